@@ -80,10 +80,10 @@ static inline uint64_t place_pages(const struct keeper_place *p)
  * such versions would win against every later change, and other servers would refuse them.
  *
  * The new versions are older than every real one. So a record stays until its end, unless another
- * server knows a later change: a withdrawal wins that came while this server was down, or that it
- * refused. All records of the file are moved, because it may have several versions of one, and the
- * newest must still win, however often they are moved. All servers move them alike, so equal copies
- * stay equal.
+ * server knows any other change of it: a withdrawal wins that came while this server was down, or
+ * that it refused. All records of the file are moved, because it may have several versions of one,
+ * and the newest must still win. Stamps are far enough apart for that (version.c). All servers move
+ * them alike, so equal copies stay equal.
  */
 static inline uint64_t keeper_aged(uint64_t version)
 {

@@ -5,7 +5,8 @@
 
 #define FLAGS      UINT64_C(7) /* P, S and W */
 #define FIRST_BITS 15          /* of the count: where a millisecond's stamps begin */
-#define STEP_BITS  8
+#define STEP_MIN   16          /* stamps stay apart when the count loses its lowest four bits */
+#define STEPS      224         /* so many lengths of a step, from STEP_MIN on */
 #define LEAP_BITS  13
 #define STAMP_MAX  (UINT64_MAX - FLAGS)
 #define WALL_BITS  (64 - VERSION_WALL_SHIFT)
@@ -27,7 +28,7 @@ static uint64_t stamp_after(const struct version_clock *c, uint64_t last, uint64
 		return STAMP_MAX;
 	if (wall > last)
 		return wall + (drawn >> (64 - FIRST_BITS)) * (FLAGS + 1);
-	uint64_t step = ((drawn >> (64 - STEP_BITS)) + 1) * (FLAGS + 1);
+	uint64_t step = (STEP_MIN + drawn % STEPS) * (FLAGS + 1);
 	last &= ~FLAGS;
 	return last < STAMP_MAX - step ? last + step : STAMP_MAX;
 }

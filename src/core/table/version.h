@@ -12,7 +12,7 @@
  *
  * When two servers change one record at the same moment, they must not make the same stamp, or each
  * would take the other's change for its own. So each server draws its own numbers: in each
- * millisecond its count begins somewhere in the first quarter, and goes on in steps of up to 256.
+ * millisecond its count begins somewhere in the first quarter, and goes on in steps of 16 to 239.
  * After a version of another server, all servers whose clocks are behind would go on from the same
  * number, so each first leaps ahead by up to a sixteenth of the count. On average that leaves more
  * than 750 stamps for a millisecond, before the clock borrows from the next one. But if servers

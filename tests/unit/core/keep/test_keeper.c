@@ -433,6 +433,38 @@ static void what_came_while_the_clock_was_ahead_is_the_newest(void **state)
 		check_newest(INT64_C(86400) * 1000 * days[i]);
 }
 
+/* The wall clock is right again, but the versions are still ahead. So each follows the last one by
+ * a small step. */
+static void the_last_of_changes_in_a_row_is_the_newest(void **state)
+{
+	static struct world w;
+	struct record r = {.ip = ip_of(0)};
+
+	(void)state;
+	setup_world(&w, test_seed());
+	w.wall_off_ms = INT64_C(86400) * 1000 * 30;
+	for (r.port = 1; r.port <= 30; r.port++)
+		for (uint32_t h = 0; h < 20; h++)
+			announce(&w, h, &r, 3600000);
+	while (plan(&w, true))
+		;
+	w.wall_off_ms = 0;
+	for (r.port = 1; r.port <= 30; r.port++) {
+		for (uint32_t h = 0; h < 20; h++) {
+			withdraw(&w, h, &r);
+			announce(&w, h, &r, 3600000);
+		}
+	}
+	restart_at(&w, 0);
+	for (uint16_t port = 1; port <= 30; port++) {
+		for (uint32_t h = 0; h < 20; h++) {
+			r.port = port;
+			assert_true(is_there(&w, h, &r));
+		}
+	}
+	end_world(&w);
+}
+
 /* Another server took the withdrawal of a record, which this one refused while it had a version
  * from the future. After a start this server accepts it, even if the wall clock is ahead again
  * later. */
@@ -557,6 +589,7 @@ int main(void)
 		cmocka_unit_test(what_was_there_before_a_limit_comes_back),
 		cmocka_unit_test(a_clock_that_was_ahead_takes_nothing_away),
 		cmocka_unit_test(what_came_while_the_clock_was_ahead_is_the_newest),
+		cmocka_unit_test(the_last_of_changes_in_a_row_is_the_newest),
 		cmocka_unit_test(what_was_withdrawn_elsewhere_does_not_come_back),
 		cmocka_unit_test(an_import_leaves_the_versions_in_the_present),
 		cmocka_unit_test(a_wall_clock_that_went_back),
