@@ -294,6 +294,7 @@ static void dropped_before_it_is_dead(void **state)
 
 	(void)state;
 	net_kill(net, 3);
+	net_run(net, net->delay_us + 1); /* an answer that is on its way would count */
 	assert_int_equal(net_state(net, 1, 3), PEER_ALIVE);
 	assert_int_equal(members_drop(net->nodes[1].m, &net->nodes[3].id), 0);
 	/* A server that is alive answers, and stays. */
