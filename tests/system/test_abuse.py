@@ -1,23 +1,25 @@
 # SPDX-License-Identifier: BSD-2-Clause
 """Honest clients beside one that floods the server, on a network of the test's own.
 
-The flood sends requests from the honest client's address and from hundreds that nobody has. It
-fills the table, and takes all places for watchers that it can get. 99 % of the honest requests must
-succeed within three tries. The server must not grow, and must still have all that it has
-acknowledged.
+The flood sends requests from the honest client's address and from hundreds that nobody has, and
+fills the table. With its own address, which it can prove, it takes all places for watchers that it
+can get. 99 % of the honest requests must succeed within three tries. The server must not grow, and
+must still have all that it has acknowledged.
 """
 import pathlib
+import socket
 import subprocess
 import sys
 
 import lab
-import network
 import raw
 import test_own_address
 
 SERVER, HONEST, FLOOD = "198.51.100.1", "198.51.100.2", "198.51.100.66"
 NOBODYS = "203.0.113.0/24"  # nobody answers there
 RECORDS, REQUESTS = 500, 200
+PLACES = 4096  # for the watchers of one address
+FULL = 3
 GROWTH_KB = 24 * 1024
 BUDGET = 16 << 20
 # Datagrams a second: many times what one client may send. If the flood were more than the processor
@@ -52,10 +54,47 @@ while True:
 """
 
 
+class Watcher:
+    """A client that proves its address, and watches hashes."""
+
+    def __init__(self, space):
+        self.socket = space.socket(socket.AF_INET, socket.SOCK_DGRAM)
+        self.socket.connect((SERVER, lab.PORT))
+        self.socket.settimeout(5)
+        self.cookie = b""
+
+    def watch(self, keys):
+        """The status of each hash; none if three tries get no DONE."""
+        transaction = raw.txid()
+        for _ in range(3):
+            self.socket.send(raw.watch(transaction, keys, 3600, self.cookie))
+            try:
+                answer = self.socket.recv(2048)
+            except socket.timeout:
+                continue
+            if answer[0] == raw.DONE:
+                return raw.done_of(answer, transaction)[1]
+            if answer[0] == raw.CHALLENGE:
+                self.cookie = raw.option(raw.COOKIE, raw.body(answer, raw.CHALLENGE, transaction))
+        return []
+
+
 class Abuse(test_own_address.NetworkTest):
-    def flood(self, server):
+    def watcher(self, space):
+        watcher = Watcher(space)
+        self.addCleanup(watcher.socket.close)
+        return watcher
+
+    def take_places(self, space):
+        """Watches hashes until the server refuses more."""
+        watcher, statuses = self.watcher(space), []
+        for _ in range(PLACES // 50 + 2):
+            statuses += watcher.watch([lab.fresh_hash() for _ in range(50)])
+        self.assertEqual(statuses, [0] * PLACES + [FULL] * (len(statuses) - PLACES))
+        self.assertEqual(statuses[-1], FULL)
+
+    def flood(self, space, server):
         """Starts the flood, and returns its process."""
-        space = self.wire.place(FLOOD + "/24")
         # The machine answers ARP for its own address only, and asks from that.
         space.run("sh", "-c", "cd /proc/sys/net/ipv4/conf; echo 1 > all/arp_ignore; "
                   "echo 2 > all/arp_announce")
@@ -76,6 +115,15 @@ class Abuse(test_own_address.NetworkTest):
                               stderr=subprocess.DEVNULL, timeout=lab.PATIENCE,
                               check=False).returncode
 
+    def assert_told(self, space, key):
+        """An honest watcher hears that a hash is withdrawn."""
+        watcher = self.watcher(space)
+        self.assertEqual(watcher.watch([bytes.fromhex(key)]), [0])
+        self.run_dht(space, SERVER, "drop", "--port", "80", key)
+        watcher.socket.settimeout(lab.PATIENCE)
+        event = raw.event_of(watcher.socket.recv(2048))
+        self.assertEqual((event.kind, event.hash.hex()), (raw.WITHDRAWN, key))
+
     def test_honest_clients_are_served(self):
         own, client = self.wire.place(SERVER + "/24"), self.wire.place(HONEST + "/24")
         server = self.other_server(
@@ -84,13 +132,19 @@ class Abuse(test_own_address.NetworkTest):
         keys = [lab.fresh_hash().hex() for _ in range(RECORDS)]
         self.run_dht(client, SERVER, "put", "--port", "80", "--ttl", "1h", *keys)
 
-        process = self.flood(own)
+        flooder = self.wire.place(FLOOD + "/24")
+        self.take_places(flooder)
+        process = self.flood(flooder, own)
         lab.wait_for(lambda: server.stats()["memoryBytes"] > BUDGET * 0.9, "a full table")
         before = server.memory_kb()
         failed = 0
         for i in range(REQUESTS):
-            words = ("get", keys[i]) if i % 3 else ("put", keys[i], "--port", "80")
-            failed += self.dht(client, *words) != 0
+            if i % 4 == 0:
+                failed += self.watcher(client).watch([lab.fresh_hash()]) != [0]
+            else:
+                words = ("get", keys[i]) if i % 3 else ("put", keys[i], "--port", "80")
+                failed += self.dht(client, *words) != 0
+        self.assert_told(client, keys.pop())
         grown = server.memory_kb() - before
         stats = server.stats()
         self.assertIsNone(process.poll())
