@@ -1,12 +1,12 @@
 # SPDX-License-Identifier: BSD-2-Clause
-"""Shell scripts pass shellcheck, Python files compile."""
+"""Shell scripts pass shellcheck, and Python files pyflakes."""
 import re
 import subprocess
 
 import tree
 
 TOP = ["bootstrap", "check", "demo", ".ci/run"]
-FOLDERS = ["src", "tests", "bench", "debian", "completions", "container", "examples"]
+FOLDERS = ["src", "tests", "bench", "debian", "completions", "container", "examples", "man"]
 
 
 def shell_scripts():
@@ -19,25 +19,22 @@ def shell_scripts():
     return paths
 
 
+def lint(command, paths, found):
+    """Runs a linter that prints FILE:LINE:COLUMN: TEXT."""
+    run = subprocess.run([tree.need(command[0]), *command[1:], *map(str, paths)], text=True,
+                         stdout=subprocess.PIPE, stderr=subprocess.STDOUT, check=False)
+    rows = re.findall(r"^(.+?):(\d+):\d+: (.*)", run.stdout, re.M)
+    for row in rows:
+        found.add(*row)
+    if run.returncode and not rows:
+        found.add("tests/lint/scripts.py", 1, f"{command[0]} failed: {run.stdout}")
+
+
 def main():
     found = tree.Findings()
-    pythons = tree.files(FOLDERS, [".py"])
-    for path in pythons:
-        try:
-            compile(path.read_text(), str(path), "exec")
-        except SyntaxError as error:
-            found.add(path, error.lineno, f"does not compile: {error.msg}")
-    shells = shell_scripts()
-    tree.need("shellcheck")
-    if shells:
-        run = subprocess.run(["shellcheck", "--format=gcc", "--severity=style"]
-                             + [str(path) for path in shells], text=True, stdout=subprocess.PIPE)
-        for line in run.stdout.splitlines():
-            match = re.match(r"(.+?):(\d+):\d+: (.*)", line)
-            if match:
-                found.add(*match.groups())
-        if run.returncode and not found.count:
-            found.add("tests/lint/scripts.py", 1, "shellcheck failed")
+    shells, pythons = shell_scripts(), tree.files(FOLDERS, [".py"])
+    lint(["shellcheck", "--format=gcc", "--severity=style"], shells, found)
+    lint(["pyflakes3"], pythons, found)
     found.end(f"{len(shells)} shell scripts, {len(pythons)} Python files")
 
 

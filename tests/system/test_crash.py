@@ -12,7 +12,6 @@ import os
 import pathlib
 import secrets
 import shutil
-import struct
 import subprocess
 import sys
 import tempfile

@@ -1,7 +1,6 @@
 # SPDX-License-Identifier: BSD-2-Clause
 """What the configuration allows clients: for which address, with which key, how much, how often."""
 import os
-import struct
 import time
 
 import fleet

@@ -228,9 +228,9 @@ class Share(unittest.TestCase):
 
     def test_the_network_reaches_no_address(self):
         self.serve()
-        for network, address in (("198.51.100.0/24", "0.0.0.0"), (NETWORK, "[::]"),
+        for served, address in (("198.51.100.0/24", "0.0.0.0"), (NETWORK, "[::]"),
                                  (NETWORK, "127.0.0.1")):
-            sharer = self.share("--to", network, "--listen", f"{address}:8480", self.folder)
+            sharer = self.share("--to", served, "--listen", f"{address}:8480", self.folder)
             sharer.says("nobody is told of the files: it listens at no address that the networks "
                         "it serves can reach: --listen ADDRESS:PORT names one\n")
             sharer.says("sharing 2 files\n")
