@@ -1,8 +1,10 @@
 # SPDX-License-Identifier: BSD-2-Clause
 """Includes only go down the layers: base ← wire ← core ← daemon, wire ← client ← tools ← share.
 
-Within core and daemon they only go down the rooms, which are the folders there.
+Within core and daemon they only go down the rooms, which are the folders there. No folder grows
+beyond what a reader can survey.
 """
+import collections
 import re
 
 import tree
@@ -40,6 +42,8 @@ MAY_MAIN = {
 }
 # Headers that only one folder may include.
 PRIVATE = {"wire/codec.h": "wire", "wire/peer_codec.h": "wire"}
+# Sources in one folder. Commands, which have a file each, do not count.
+FILES_MAX = 40
 
 INCLUDE = re.compile(r'\s*#\s*include\s+([<"])([^>"]+)')
 
@@ -92,6 +96,10 @@ def main():
         if layer in ROOMS and path.parent.name not in (layer, *ROOMS[layer]):
             found.add(path, 1, f"{path.parent.name} has no place in the order of the rooms")
         check(path, layer, found)
+    sizes = collections.Counter(path.parent for path in paths if not path.name.startswith("cmd_"))
+    for folder, size in sizes.items():
+        if size > FILES_MAX:
+            found.add(folder, 1, f"{size} files, more than {FILES_MAX}: split this folder")
     found.end(f"{len(paths)} files")
 
 
