@@ -137,6 +137,10 @@ class Story(lab.BootTest):
         self.assertLessEqual(score, EXPOSURE_MAX)
         denied = self.machine.run("journalctl", "-k", "-g", "SECCOMP|audit", check=False).stdout
         self.assertNotIn("dhtd", denied)
+        # A core file would have all keys.
+        limits = self.machine.run(
+            "sh", "-c", "cat /proc/$(systemctl show -P MainPID dht)/limits").stdout
+        self.assertRegex(limits, r"Max core file size +0 +0 ")
 
     def test_08_who_may_do_what(self):
         self.machine.run("useradd", "--no-create-home", "stranger")
