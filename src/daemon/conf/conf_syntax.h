@@ -2,6 +2,8 @@
 /*
  * conf_syntax: explains why libconfig cannot read a text.
  *
+ * It is for the administrator who has made a typing mistake in dht.conf, and has to find it.
+ *
  * libconfig only reports a line and "syntax error". To find the word where it stopped, it is given
  * that line again, shorter and shorter, until it reads all of it. That word and what stands before
  * it tell the usual mistakes:

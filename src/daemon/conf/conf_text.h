@@ -7,6 +7,8 @@
  *     dht.conf:3   };                            3                                (dht.conf, 2)
  *                                                4   };                           (dht.conf, 3)
  *
+ * It is for the administrator whose files are to mean the same on Debian 12 and 13.
+ *
  * libconfig could include files itself, but its releases differ in what a relative name counts
  * from, and they silently misread a number above 2^31. So the text is put together here. An
  * included file's name counts from the folder of the file that includes it. Big numbers get the

@@ -4,6 +4,9 @@
  *
  *     main thread ── GET from fresh ports ──▶ workers' client sockets ─▶ answer ─▶ "worker 3 reads"
  *
+ * It is for the administrator who relies on systemd's watchdog: a worker can go round its loop and
+ * still not read its socket, and only a request shows that.
+ *
  * The kernel deals datagrams to the workers' sockets by a hash of both addresses, which nobody can
  * compute from outside. So the daemon sends several probes for each worker, every time from other
  * ports: a worker that one round leaves out has its turn in the next.

@@ -2,6 +2,9 @@
 /*
  * guard: lets the process survive a call that reads a damaged file through a mapping.
  *
+ * It is for the administrator whose disk has spoilt the state file: without it, dhtd would crash at
+ * each start until somebody deletes the file.
+ *
  * Such a call may take damaged bytes for an address (SIGSEGV), or read a page that the disk cannot
  * give (SIGBUS). The signal comes to the thread that reads, in the middle of a library's code.
  * guard_run() ends the call there and says so. What the library had taken (memory, a descriptor,
