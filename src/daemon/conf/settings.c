@@ -54,7 +54,8 @@ static const struct setting settings[] = {
 		.help = "Threads that answer requests; 0: one for each CPU."},
 	{"listen.max_datagram", SETTING_INT, LANE_DATAGRAM_MIN, MSG_DATAGRAM_MAX,
 		AT(listen.max_datagram), .initial = "1232",
-		.help = "The longest datagram in bytes, in and out; above 1232 some may get lost."},
+		.help = "The longest datagram in bytes (requests: at least 1232); above 1232 some "
+			"may get lost."},
 
 	{"password", SETTING_STRING, 0, SECRET_PASSWORD_MAX, AT(password), .initial = "\"\"", LIVE,
 		.secret = true,
