@@ -24,18 +24,18 @@
 #define MUTANTS(X)                                                                                 \
 	X(1, "longest life", "a newer version keeps an older one's life when that is longer")      \
 	X(2, "first version", "a newer version of a provider who is there is ignored")             \
-	X(3, "read the dead", "who asks is told of records whose end has come")                    \
+	X(3, "read the dead", "a client is told of records whose end has come")                    \
 	X(4, "their clock", "a life is counted from what the sender's clock said")                 \
 	X(5, "arrival", "a life is counted from when it arrived, not from when it was sent")       \
 	X(6, "owner short", "one server too few owns each partition")                              \
 	X(7, "dead owners", "half of the servers have members that are dead own partitions")       \
-	X(8, "leave at once", "who leaves goes before others have what it had")                    \
+	X(8, "leave at once", "a server that leaves goes before others have its records")          \
 	X(9, "complete at once", "a new owner says that it has all before it has anything")        \
 	X(10, "drop at once", "a former owner drops a partition before the owners have it")        \
 	X(11, "own copy", "a coordinator that is an owner counts itself and stores nothing")       \
 	X(12, "early ack", "a write is acknowledged as soon as one server has it")                 \
 	X(13, "count digest", "digests are those of how many records there are, not of which")     \
-	X(14, "wrong partition", "who pulls is sent the records of another partition")             \
+	X(14, "wrong partition", "a server that pulls gets another partition's records")           \
 	X(15, "no floor", "a proof lets in what was sent before it")                               \
 	X(16, "newest twice", "the newest envelope is not written down as seen")                   \
 	X(17, "any cookie", "a proof's cookie is not looked at")                                   \
@@ -55,7 +55,7 @@
 	X(31, "told by each", "a change is told for each server that tells of it")                 \
 	X(32, "behind", "what a version from a clock ahead hides is acknowledged as stored")       \
 	X(33, "done unsaved", "a client is told that it is done before it is on the disk")         \
-	X(34, "stored unsaved", "another server is told so")                                       \
+	X(34, "stored unsaved", "another server is told so before it is on the disk")              \
 	X(35, "no clock", "ends that were read back are taken for ends of this clock")             \
 	X(36, "journal first", "the journal's pages go before images have what is in them")        \
 	X(37, "failed is done", "what was in a batch that failed is not written again")            \
@@ -65,10 +65,10 @@
 	X(41, "not yet there", "a partition is used before it was read back")                      \
 	X(42, "behind itself", "a start stamps below versions that were not read back yet")        \
 	X(43, "hands over", "a stop hands over what the server has, and deletes its own copy")     \
-	X(44, "alone has all", "who hears nobody takes what it has for all there is")              \
+	X(44, "alone has all", "a server that hears nobody takes its copy for complete")           \
 	X(45, "no memory", "a server forgets at its end who the others were")                      \
-	X(46, "goes on", "who meets somebody goes on as if it had all")                            \
-	X(47, "stopped is gone", "who has been stopped is forgotten, as if it were drained")       \
+	X(46, "goes on", "a server that meets another goes on as if it had all")                   \
+	X(47, "stopped is gone", "a stopped server is forgotten, as if it were drained")           \
 	X(48, "unmet seeds", "seeds that were never met do not count for a quorum")                \
 	X(49, "old list", "what a server remembers of a member wins over what others say of it")
 

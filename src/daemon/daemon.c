@@ -96,7 +96,7 @@ static int on_named(sd_event_source *s, uint64_t now_us, void *owner)
 	(void)now_us;
 	if (own_address_has_moved(&d->conf.c.listen.address)) {
 		d->moved = true;
-		loop_stop(d->loop, "a new start, as listen.address has another address now");
+		loop_stop(d->loop, "a restart: listen.address now stands for another IP address");
 		return 0;
 	}
 	int err = sd_event_source_set_time_relative(s, NAMED_US);

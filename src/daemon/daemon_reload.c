@@ -250,8 +250,8 @@ static void warn_of_folder(const struct conf *next, struct reading *r)
 	warn(r, "storage.path", text);
 }
 
-/* missing: which addresses this machine does not have. A reload binds that of metrics.listen, and a
- * restart the others. */
+/* Warns if a changed setting names an address that this machine lacks; `missing` is the text of the
+ * warning. A reload binds metrics.listen at once. The other addresses wait for a restart. */
 static void warn_of_addresses(struct reading *r, const char *missing)
 {
 	bool later = changes(&r->diff, "listen.address") ||

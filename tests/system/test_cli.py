@@ -147,7 +147,7 @@ class Cli(lab.FolderTest):
             _, said = keeper.communicate(timeout=lab.PATIENCE)
             self.assertEqual((keeper.returncode, said), (0, ""))
             self.assertEqual(self.dht("get", key).returncode, left)
-        self.fails(2, "put", self.new_hash(), "--withdraw", say="--withdraw belongs to --keep")
+        self.fails(2, "put", self.new_hash(), "--withdraw", say="--withdraw works only with --keep")
 
     def test_it_is_taken_back_when_the_terminal_is_closed(self):
         key = self.new_hash()

@@ -332,7 +332,8 @@ static void confirmed(
 	let_go(r, p, now);
 }
 
-/* Another server has sent what it has of a partition that is ours. digest: what we have. */
+/* Handles another server's digest of a partition that we own. If that server may have records that
+ * we lack, we pull them. digest: our own one. */
 static void meet_as_owner(struct repair *r, uint16_t slot, const struct peer_part *item,
 	uint64_t digest, bool news, const struct now *now)
 {

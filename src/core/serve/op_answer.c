@@ -45,7 +45,8 @@ static void answer_get(const struct coordinator *c, const struct op *op, struct 
 	outbox_push(rq->out, rq->flow, len);
 }
 
-/* Answers a want, unless it has fired meanwhile: then the lane that polled it answers. */
+/* Answers a WANT with the providers that were found. If an announcement has triggered it meanwhile,
+ * the lane that got it from watch_poll() answers instead. */
 static void answer_want(const struct coordinator *c, const struct op *op, struct request *rq)
 {
 	const struct op_hash *h = &op->hashes[0];

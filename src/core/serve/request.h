@@ -112,7 +112,8 @@ peer_handle_fn peer_handle_store, peer_handle_fetch, peer_handle_subscribe, peer
 
 enum proof request_proof(struct request *rq);
 
-/* Whether clients may ask from this source: CLIMB_ON, or the counter of the reason. */
+/* Checks the source address. Returns CLIMB_ON if it may send requests, or else the counter that
+ * says why the request is dropped. */
 enum stats_id request_check_source(const struct request *rq);
 
 /* Counts the request against its source's rate; false when that is used up. A source that has

@@ -256,10 +256,10 @@ size_t table_swarm(struct table *t, const struct table_key *key, struct rng *rng
  * next page, 0 at the end. The order is the same on every server, and others that come and go do
  * not disturb it: a provider that is there all the time is seen exactly once.
  *
- * The order is that of a 31-bit hash, and providers with the same hash come on one page. Among
- * 50,000 providers chance makes pairs, so let max be at least 4; it must be at least 1. If somebody
- * has made more than max providers with one hash, the page has a choice of max of them, the same on
- * all servers, and another one after each refresh.
+ * Providers are sorted by a 31-bit number that is computed from each. Those with the same number
+ * come on one page. Among 50,000 providers some have the same number by chance, so let max be at
+ * least 4; it must be at least 1. If more than max have the same number, the page has a sample of
+ * them. All servers take the same sample, and each refresh changes it.
  *
  * A page looks at a bounded number of places. Among many expired providers it may be short, even
  * empty, and yet not be the last.

@@ -265,7 +265,7 @@ static void take_word(
 		faults_add(f, conf->from[i], s->path, "%s", err_text(DHT_ENOMEM));
 	else if (exposed)
 		faults_add(f, conf->from[i], s->path,
-			"everybody here can read a command line: give password_file, or what "
+			"other users can read a command line: use password_file, or the hash that "
 			"dhtctl hash-password prints");
 	config_destroy(&parsed);
 }

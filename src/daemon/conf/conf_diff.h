@@ -6,7 +6,8 @@
  * the file's content has. Secrets show as "(secret)", the cluster's keys as their ids.
  *
  * A live setting may need a restart all the same: servers without keys cannot begin to use them,
- * nor the other way round, and a server that is in no cluster does not begin to look for one.
+ * nor the other way round, and a server that is in no cluster does not begin to look for one. Nor
+ * can the write quorum rise above the number of replicas in use.
  */
 #ifndef DHT_DAEMON_CONF_CONF_DIFF_H
 #define DHT_DAEMON_CONF_CONF_DIFF_H

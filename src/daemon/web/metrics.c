@@ -215,7 +215,8 @@ static void write_askers(struct exposition *e, const struct metrics *m)
 	write_counter(
 		e, "dhtd_control_connections", "Connections to the control socket.", c->accepted);
 	write_counter(e, "dhtd_control_refused_connections",
-		"Connections to the control socket that were closed at once.", c->refused);
+		"Connections to the control socket that dhtd refused, as when it had too many.",
+		c->refused);
 	write_counter(e, "dhtd_control_cut_off_connections",
 		"Connections to the control socket that were closed to enforce a limit.",
 		c->cut_off);

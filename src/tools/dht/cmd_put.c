@@ -148,7 +148,8 @@ static int check(const struct announce_args *given, struct session *s)
 		return s->console.fault.status;
 	if (given->withdraw && !given->keep)
 		return fault_set(&s->console.fault, EXIT_USAGE, "usage",
-			"dht drop takes it back now", "--withdraw belongs to --keep");
+			"to withdraw a hash now, use dht drop",
+			"--withdraw works only with --keep");
 	return 0;
 }
 

@@ -49,8 +49,8 @@ static void the_command_line_is_over_the_files(void **state)
 		"--set: records: is written GROUP.NAME=VALUE\n"
 		"--set: records.ttl: is written records.ttl=VALUE\n"
 		"--set: records.ttl: \"7\" has no unit: \"7s\"?\n"
-		"--set: password: everybody here can read a command line: give password_file, or "
-		"what dhtctl hash-password prints\n"
+		"--set: password: other users can read a command line: use password_file, or the "
+		"hash that dhtctl hash-password prints\n"
 		"--set: listen.client_addresses: 127.0.0.1 is there twice, or is listen.address\n");
 	faults_fini(&f);
 	conf_fini(&conf);
