@@ -123,6 +123,14 @@ bool assembly_trusts(const struct assembly *a, const struct addr *provider)
 	return true;
 }
 
+bool assembly_doubts_blame(const struct assembly *a)
+{
+	for (size_t i = 0; i < a->blamed_count; i++)
+		if (!a->blamed[i].sure)
+			return true;
+	return false;
+}
+
 /* Gives those another chance that may have been blamed for the bytes of others. */
 static bool forgive(struct assembly *a)
 {

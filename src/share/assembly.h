@@ -7,8 +7,8 @@
  *
  * A SHA-256 says whether the whole file is right, but not which part is wrong. So when the file is
  * complete and wrong, only the last part is taken back, and its provider is distrusted from that
- * point on. The next provider goes on there. If that leads to the same wrong file, or if nobody is
- * left to ask, the part before was the wrong one, and is taken back too.
+ * point on. The next provider goes on there. If that leads to the same wrong file, or if nobody
+ * else delivers, the part before was the wrong one, and is taken back too.
  *
  * What an earlier run has left in the file counts as a part without a provider.
  */
@@ -66,7 +66,10 @@ int assembly_blame(struct assembly *a);
 /* Whether the provider may be asked for what comes next. */
 bool assembly_trusts(const struct assembly *a, const struct addr *provider);
 
-/* Nobody who is trusted is left. Takes back a part more, so that others are trusted again. False
+/* Whether a provider is distrusted that may have been blamed for the bytes of others. */
+bool assembly_doubts_blame(const struct assembly *a);
+
+/* No trusted provider delivers. Takes back a part more, so that others are trusted again. False
  * when that does not help. */
 bool assembly_step_back(struct assembly *a);
 

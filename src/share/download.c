@@ -163,7 +163,8 @@ static int take_from(struct download *d, const struct addr *from)
 	if (assembly_begins_unknown(&d->assembly)) {
 		trouble(&t, " sent what does not fit the part that was here");
 	} else {
-		trouble(&t, " sent wrong bytes");
+		trouble(&t, " sent wrong bytes%s",
+			d->assembly.part_count > 1 ? ", or a provider before it did" : "");
 		d->liars[d->liar_count++ % DOWNLOAD_LIARS] = *from;
 	}
 	progress_end(&d->progress);
@@ -304,6 +305,10 @@ int download_run(struct download *d)
 			idle = IDLE_ROUNDS;
 		else if (++idle < IDLE_ROUNDS)
 			pause_ms(PAUSE_MS * idle);
+		/* The trusted ones deliver nothing, and one that was left out may be innocent. */
+		if (idle == IDLE_ROUNDS && asked < found && assembly_doubts_blame(a) &&
+			assembly_step_back(a))
+			idle = 0;
 	}
 	return fault_set(&d->session->console.fault, EXIT_FAILED, "undelivered", NULL,
 		"nobody could deliver it: %s", d->trouble);

@@ -142,12 +142,30 @@ class Breaking(Provider):
         handler.cut()
 
 
+class Stuck(Provider):
+    """Ends each answer in the middle of the file."""
+
+    def answer(self, handler, start):
+        self.begin(handler, start, len(self.data))
+        handler.send(start, len(self.data) // 2)
+        handler.cut()
+
+
 class Wrong(Provider):
     """Sends other bytes."""
 
     def answer(self, handler, start):
         self.begin(handler, start, len(self.data))
         handler.wfile.write(bytes(byte ^ 1 for byte in self.data[start:]))
+
+
+class Spoiling(Provider):
+    """Sends a wrong beginning, and never more than that."""
+
+    def answer(self, handler, start):
+        self.begin(handler, start, len(self.data))
+        handler.wfile.write(b"x" * max(0, len(self.data) // 2 - start))
+        handler.cut()
 
 
 class Short(Provider):

@@ -279,6 +279,32 @@ class Fetch(lab.FolderTest):
         self.assertGreater(good.gets()[0], 0)
         self.assertEqual(good.gets(), wrong.gets())
 
+    def test_a_wrong_beginning_is_given_up(self):
+        """The good provider ends a wrong file. The other one still answers, but sends no more."""
+        bad, good = self.offer(provider.Spoiling), self.offer()
+        bad.length = 1
+        self.shortest_first(bad, good)
+        run = self.gets(self.hash, "-o", "a", seconds=60)
+        self.is_here("a")
+        self.assertIn("or a provider before it did", run.stderr)
+        self.assertEqual(good.gets(), [SMALL // 2, 0])
+
+    def test_a_wrong_part_is_given_up_beside_a_useless_provider(self):
+        (self.folder / f"{self.hash}.part").write_bytes(b"x" * 1000)
+        self.offer(provider.Missing)
+        good = self.offer()
+        self.gets(self.hash, "-o", "a", seconds=60)
+        self.is_here("a")
+        self.assertEqual(good.gets(), [1000, 0])
+
+    def test_a_good_part_stays_beside_a_liar(self):
+        """The liar has sent a whole file alone, so nobody doubts that it lies."""
+        wrong, stuck = self.offer(provider.Wrong), self.offer(provider.Stuck)
+        wrong.length = 1
+        self.shortest_first(wrong, stuck)
+        self.fails(1, "nobody could deliver it", self.hash, seconds=60)
+        self.assertEqual((self.folder / f"{self.hash}.part").read_bytes(), self.data[:SMALL // 2])
+
     def test_a_liar_is_asked_last_for_the_next_file(self):
         more = os.urandom(SMALL)
         liar, good, other = self.offer(provider.Wrong), self.offer(), self.offer(data=more)
