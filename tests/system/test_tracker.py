@@ -2,6 +2,7 @@
 """A server is a UDP tracker for BitTorrent clients (BEP 15)."""
 import collections
 import struct
+import tempfile
 
 import fleet
 import lab
@@ -161,6 +162,22 @@ class Full(TrackerTest):
 
 
 class Restarted(TrackerTest):
+    def test_a_seeder_is_still_one(self):
+        """Its announcement came so soon after the last one that the end has hardly moved."""
+        folder = tempfile.TemporaryDirectory(prefix="dht-tracker-")
+        self.addCleanup(folder.cleanup)
+        settings = lab.merged(ON, {"listen": {"address": lab.address()},
+                                   "storage": {"path": folder.name}})
+        server = lab.Server(settings)
+        self.addCleanup(server.end)
+        one, torrent = self.at(0, server), lab.fresh_hash()
+        one.announce(torrent, STARTED, left=9)
+        one.announce(torrent, COMPLETED)
+        server.stop()
+        again = lab.Server(settings)
+        self.addCleanup(again.end)
+        self.assertEqual(self.at(1, again).scrape(torrent), [(1, 1, 0)])
+
     def test_connection_ids_outlive_a_restart(self):
         server = lab.Server(ON)
         self.addCleanup(server.end)

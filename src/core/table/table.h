@@ -200,7 +200,7 @@ struct table_wrote {
 	bool any;
 	/* It was a refresh that moved the end by little: by less than a quarter of the lifetime,
 	 * counted from the last refresh that was not little. Never true for lifetimes below
-	 * TABLE_LITTLE_LIFE_MS. */
+	 * TABLE_LITTLE_LIFE_MS, or when anything else of the record has changed. */
 	bool little;
 	struct record record; /* as it is in the table now; if it is not, as it was given */
 };

@@ -344,7 +344,8 @@ static bool is_little(const struct merge *m, const struct element *old)
 	if (withdrawn(&m->new) || withdrawn(old) || m->new.expiry < old->expiry)
 		return false;
 	if (life < TABLE_LITTLE_LIFE_MS / TICK_MS ||
-		version_is_shortened(m->new.version) != version_is_shortened(old->version))
+		version_is_shortened(m->new.version) != version_is_shortened(old->version) ||
+		version_is_partial(m->new.version) != version_is_partial(old->version))
 		return false;
 	unsigned bits = 31 - (unsigned)__builtin_clz(life / 4);
 	return m->new.expiry >> bits == old->expiry >> bits;
