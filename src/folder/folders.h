@@ -14,7 +14,8 @@
  *
  * Changes are seen at once, where the kernel tells them (inotify). It does not for what another
  * machine changes, or somebody through another name of a file, outside the folders: all folders are
- * looked through every ten minutes, and folders_open() never gives a file that has changed.
+ * looked through every ten minutes, and folders_open() never gives a file that has another size or
+ * time of its last write.
  *
  * One thread calls folders_process(), and with it waits for folders_fd(). Only folders_open() and
  * folders_status() may be called from other threads.

@@ -65,11 +65,25 @@ void watch_remove(struct folders *f, struct entry *folder)
 
 /* ---- One event ---- */
 
+/* The entry was moved away. Its name may still be there: when two names are exchanged, inotify
+ * tells of two moves, and the second one seems to take away what the first one has brought. */
+static void moved_away(struct folders *f, struct entry *e)
+{
+	struct entry *folder = e->parent;
+	char name[NAME_MAX + 1];
+
+	snprintf(name, sizeof(name), "%s", e->name);
+	files_lost(f, e);
+	look_at(f, folder, name, true);
+}
+
 static void lose_moved(struct folders *f)
 {
-	if (f->moved)
-		files_lost(f, f->moved);
+	struct entry *e = f->moved;
+
 	f->moved = NULL;
+	if (e)
+		moved_away(f, e);
 }
 
 /* Its folders and files keep what is known of them. */
@@ -97,6 +111,8 @@ static void changed_name(struct folders *f, struct entry *folder, const struct i
 		if (ev->mask & IN_MOVED_FROM && e && !f->moved &&
 			is_folder == !!(ev->mask & IN_ISDIR))
 			f->moved = e;
+		else if (ev->mask & IN_MOVED_FROM && e)
+			moved_away(f, e);
 		else if (e)
 			files_lost(f, e);
 	} else if (ev->mask & IN_MOVED_TO && f->moved && f->moved->state == ENTRY_FOLDER) {

@@ -82,6 +82,43 @@ static void another_name_changes_too(void **state)
 	rig_end(&r);
 }
 
+/* As "mv --exchange" does. Returns when the directory has all texts below d, but not `gone`. */
+static void exchange(struct rig *r, const char *one, const char *other, const char *gone)
+{
+	static const char *const texts[] = {"first", "second", "secret"};
+	char path[PATH_MAX];
+
+	snprintf(path, sizeof(path), "%s", scratch_path(one));
+	assert_int_equal(
+		renameat2(AT_FDCWD, path, AT_FDCWD, scratch_path(other), RENAME_EXCHANGE), 0);
+	rig_run(r, 100);
+	for (size_t i = 0; i < sizeof(texts) / sizeof(texts[0]); i++)
+		assert_true(rig_wait(r, texts[i], strcmp(texts[i], gone) != 0) < SOON_MS);
+	wait_hashed(r, 2);
+}
+
+static void exchanged_names_stay_shared(void **state)
+{
+	static const char *const pairs[][3] = {
+		{"d/a", "d/sub/b", "secret"},
+		{"d/a", "d/sub", "secret"},
+		{"d/a", "away/secret", "first"},
+		{"away/secret", "d/a", "first"},
+		{"d/sub", "away", "second"},
+		{"away", "d/sub", "second"},
+		{"away", "d/a", "first"},
+	};
+	struct rig r;
+
+	(void)state;
+	begin(&r);
+	for (size_t i = 0; i < sizeof(pairs) / sizeof(pairs[0]); i++) {
+		exchange(&r, pairs[i][0], pairs[i][1], pairs[i][2]);
+		exchange(&r, pairs[i][0], pairs[i][1], "secret");
+	}
+	rig_end(&r);
+}
+
 /* No file is read again, and the directory is told nothing. */
 static void new_names_change_nothing(void **state)
 {
@@ -419,6 +456,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(changes_are_followed),
 		cmocka_unit_test(another_name_changes_too),
+		cmocka_unit_test(exchanged_names_stay_shared),
 		cmocka_unit_test(new_names_change_nothing),
 		cmocka_unit_test(a_file_is_left_alone_until_it_is_closed),
 		cmocka_unit_test(so_are_files_of_another_user),
