@@ -234,9 +234,11 @@ static struct control_answer set_leaving(
 {
 	if (!d->cluster)
 		return daemon_no_cluster();
-	if (leaving && daemon_census(d)->status.members <= 1)
-		return control_refuse(
-			CONTROL_REFUSED, NULL, "there is no other member to hand over to");
+	const struct census *c = daemon_census(d);
+	if (leaving && c->status.members <= 1 + census_leaving(c))
+		return control_refuse(CONTROL_REFUSED,
+			c->status.members > 1 ? "the others hand over their records, too" : NULL,
+			"there is no other member to hand over to");
 	struct cluster *cluster = cluster_thread_lock(d->cluster);
 	bool changed = cluster_status(cluster).leaving != leaving;
 	cluster_set_leaving(cluster, leaving);
@@ -245,7 +247,7 @@ static struct control_answer set_leaving(
 		log_event(LOG_EVENT_DRAIN, NULL, "%s, asked by %s",
 			leaving ? "handing over what this server has" : "owning its share again",
 			call->asked_by);
-	const struct census *c = daemon_census(d);
+	c = daemon_census(d);
 	return control_reply(json_pack("{s:b, s:o, s:b}", "drained", (int)c->drained, "partitions",
 		census_partitions(c), "changed", (int)changed));
 }

@@ -73,6 +73,7 @@ static void look_at_health(struct daemon *d, const uint64_t n[static STATS_COUNT
 	daemon_keys_trouble(d, facts.told[HEALTH_KEYS]);
 	daemon_names_trouble(d, facts.told[HEALTH_NAME]);
 	census_troubles(daemon_census(d), facts.told);
+	facts.starting = d->census.starting;
 	daemon_look_at_files(d);
 	memcpy(facts.told[HEALTH_CONFIG], d->rejected, sizeof(d->rejected));
 	memcpy(facts.told[HEALTH_EDITED], d->faulty, sizeof(d->faulty));

@@ -38,6 +38,8 @@ class Away(day.DayTest):
         end = time.monotonic() + 8
         while time.monotonic() < end:
             self.put(first, 1, status=1)
+            # As soon as it tells a client that it is alone, its status does too.
+            self.assertNotEqual(fleet.status(first.server)["reasons"], [])
             time.sleep(0.5)
         self.is_degraded("")
         for m in others:

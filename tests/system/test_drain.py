@@ -61,6 +61,22 @@ class Changed(fleet.FleetTest):
                      {"owned": 16384, "partial": 0, "kept": 0}, "it has its share again", 30)
         self.assertFalse(fleet.status(c)["leaving"])
 
+    def test_one_of_two_is_drained(self):
+        """Until it is stopped, it counts for a quorum that cannot be reached."""
+        a, b = self.fleet(2).servers
+        self.works(b, "drain", "--timeout", "60s")
+        for s in (a, b):
+            lab.wait_for(lambda s=s: "1 of 2 members are drained or stopping" in
+                         " ".join(fleet.status(s)["reasons"]), "the status says it")
+        run = self.ctl(a, "drain")
+        self.assertEqual(run.returncode, 1)
+        self.assertIn("no other member to hand over to", run.stderr)
+        self.assertFalse(fleet.status(a)["leaving"])
+        b.stop()
+        lab.wait_for(lambda: fleet.status(a)["reasons"] == [], "the other one is healthy")
+        run = lab.dht("-S", a.address, "put", "--ip", "192.0.2.7", secrets.token_hex(32))
+        self.assertEqual(run.returncode, 0, run.stderr)
+
     def test_a_drain_takes_its_time(self):
         """While the other server is paused, the drain cannot finish. It goes on when that is
         back."""

@@ -46,6 +46,7 @@ void census_take(
 	c->count = count < RING_SLOTS ? count : RING_SLOTS;
 	c->status = cluster_status(cluster);
 	c->drained = cluster_drained(cluster);
+	c->starting = !cluster_view(cluster)->oriented;
 	c->expected = cluster_view(cluster)->expected;
 	c->replicas = cluster_view(cluster)->replicas;
 	c->write_quorum = cluster_view(cluster)->write_quorum;
@@ -85,9 +86,19 @@ static void tell_alone(const struct census *c, char *told)
 			"key; one whose address is translated needs listen.announce)");
 }
 
+unsigned census_leaving(const struct census *c)
+{
+	unsigned n = 0;
+
+	for (size_t i = 0; i < c->count; i++)
+		n += is_up(&c->all[i]) && c->all[i].profile.flags & PEER_MEMBER_LEAVING;
+	return n;
+}
+
 static void tell_quorum(const struct census *c, char *told)
 {
 	const struct cluster_status *s = &c->status;
+	unsigned leaving = census_leaving(c) + s->leaving;
 
 	if (s->members < s->known && s->members < c->write_quorum)
 		snprintf(told, HEALTH_FAULT_MAX,
@@ -97,6 +108,12 @@ static void tell_quorum(const struct census *c, char *told)
 				? ": this server hears no other (its network, a firewall, or an "
 				  "old key here?)"
 				: ": what is announced now is stored on too few servers");
+	else if (leaving > 0 && s->members < c->write_quorum + leaving)
+		snprintf(told, HEALTH_FAULT_MAX,
+			"%u of %u members are drained or stopping, and the others are fewer than "
+			"cluster.write_quorum (%u): stop a drained server, or run dhtctl undrain "
+			"there",
+			leaving, s->members, c->write_quorum);
 }
 
 /* The servers that keep records, and the dead ones that would keep some. */

@@ -25,6 +25,7 @@ struct census {
 	struct addr self;
 	struct cluster_status status;
 	bool drained;
+	bool starting;                  /* not oriented yet (member.h) */
 	uint8_t replicas, write_quorum; /* in force in the cluster */
 	uint8_t own_replicas;           /* as configured here */
 	uint16_t keepalive_port;        /* as configured here */
@@ -52,6 +53,9 @@ void census_take(
 
 /* Whether a member or a seed has this address. */
 bool census_expects(const struct census *c, const struct ip *ip);
+
+/* How many of the other members that are up hand over their records, or have done so. */
+unsigned census_leaving(const struct census *c);
 
 /* Says why the cluster is not as it should be, in the texts from HEALTH_ALONE on; "": all is
  * well. */

@@ -21,7 +21,7 @@ static const struct {
 
 static const struct {
 	const char *before;
-	/* It does not count just after the start, when a server still has to meet the others. */
+	/* It does not count just after the start, while a server still looks for the others. */
 	bool not_at_start;
 	/* It counts only when it lasts that long: somebody may be editing before a reload, or a
 	 * server may be getting what it lacks. */
@@ -56,8 +56,7 @@ void health_observe(struct health *h, const struct health_facts *facts)
 	bool was_missing = h->told[HEALTH_ADDRESS][0] != '\0';
 
 	h->now_us = facts->now_us;
-	if (!h->start_us)
-		h->start_us = facts->now_us;
+	h->starting = facts->starting;
 	observe(h, HEALTH_REFUSED, facts->refused, facts->now_us);
 	observe(h, HEALTH_OVERFLOWS, facts->overflows, facts->now_us);
 	/* While the address is missing, the system refuses to send. That needs no reason of its
@@ -73,9 +72,7 @@ void health_observe(struct health *h, const struct health_facts *facts)
 
 bool health_counts(const struct health *h, enum health_trouble which)
 {
-	bool starting = h->now_us - h->start_us < HEALTH_MOMENT_S * SECOND_US;
-
-	return h->told[which][0] && !(starting && rules[which].not_at_start) &&
+	return h->told[which][0] && !(h->starting && rules[which].not_at_start) &&
 	       h->now_us - h->since_us[which] >= rules[which].lasts_us;
 }
 

@@ -16,7 +16,7 @@
 #include <stdint.h>
 
 #define HEALTH_WINDOW_S   60
-#define HEALTH_MOMENT_S   5 /* time for a server to find the others, and to get what it lacks */
+#define HEALTH_MOMENT_S   5 /* time for a server to get what it lacks */
 #define HEALTH_EDITING_S  15
 #define HEALTH_DIFFERS_S  60 /* time to reload or restart after the files were changed */
 #define HEALTH_REASON_MAX 320
@@ -56,6 +56,7 @@ struct health_facts {
 	uint64_t refused;
 	uint64_t overflows;
 	uint64_t unsent;
+	bool starting; /* the server is not oriented yet (member.h): it looks for the others */
 	/* From HEALTH_CONFIG on: what is wrong, in valid UTF-8; "": nothing. */
 	char told[HEALTH_TROUBLES][HEALTH_FAULT_MAX];
 };
@@ -69,7 +70,8 @@ struct health {
 	} grows[HEALTH_COUNTED];
 	char told[HEALTH_TROUBLES][HEALTH_FAULT_MAX]; /* "": none */
 	uint64_t since_us[HEALTH_TROUBLES];           /* since when a present trouble has lasted */
-	uint64_t start_us, now_us; /* the first and the last time that it was shown */
+	uint64_t now_us;                              /* when it was last shown the facts */
+	bool starting;
 };
 
 /* Takes in the present facts. h is all zero at first. */

@@ -101,16 +101,18 @@ static void a_moment_is_no_trouble(void **state)
 		[HEALTH_PARTIAL] = "partial",
 	};
 	char out[HEALTH_TROUBLES][HEALTH_REASON_MAX];
-	struct health_facts facts = {.now_us = 100 * SECOND};
+	struct health_facts facts = {.now_us = 100 * SECOND, .starting = true};
 	struct health h = {0};
 
 	(void)state;
 	memcpy(facts.told, told, sizeof(told));
 	health_observe(&h, &facts);
 	assert_int_equal(reasons_of(&h, out), 0);
+	/* It has looked for the others long enough. */
+	facts.starting = false;
 	facts.now_us += HEALTH_MOMENT_S * SECOND - 1;
 	health_observe(&h, &facts);
-	assert_int_equal(reasons_of(&h, out), 0);
+	assert_int_equal(reasons_of(&h, out), 2);
 	facts.now_us++;
 	health_observe(&h, &facts);
 	assert_int_equal(reasons_of(&h, out), 3);
