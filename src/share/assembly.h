@@ -8,7 +8,7 @@
  * A SHA-256 says whether the whole file is right, but not which part is wrong. So when the file is
  * complete and wrong, only the last part is taken back, and its provider is distrusted from that
  * point on. The next provider goes on there. If that leads to the same wrong file, or if nobody
- * else delivers, the part before was the wrong one, and is taken back too.
+ * else delivers, the part before is taken back too, though it may have been right.
  *
  * What an earlier run has left in the file counts as a part without a provider.
  */
