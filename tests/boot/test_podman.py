@@ -53,7 +53,7 @@ END
 podman kube play all.yaml
 podman exec dht-pod-dht dhtctl wait -t 10s
 podman healthcheck run dht-pod-dht
-podman exec dht-pod-dht dhtctl status
+podman exec dht-pod-dht dhtctl status || [ $? = 8 ] # degraded: its seeds have no address here
 """
 
 

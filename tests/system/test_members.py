@@ -147,10 +147,8 @@ class Seen(fleet.FleetTest):
             self.addCleanup(now.end)
 
     def test_alone_among_seeds(self):
-        """It is not degraded at once, as the others may just be starting."""
         server = lab.Server(lab.merged(fleet.QUICK, {"cluster": {"seeds": [lab.address()]}}))
         self.addCleanup(server.end)
-        self.works(server, "status")
         lab.wait_for(lambda: self.ctl(server, "status").returncode == 8, "it is told", 20)
         self.assertIn("none of cluster.seeds answers", self.ctl(server, "status").stdout)
 
