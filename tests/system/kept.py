@@ -13,6 +13,7 @@ import lab
 import raw
 
 AT_ONCE = 25  # hashes in one LOOKUP, whose answer then fits one datagram
+LOOKUP_TRIES = 3
 PROVIDER = "192.0.2.7"
 PORT = 80
 
@@ -71,14 +72,24 @@ class Kept:
         shutil.rmtree(self.home, ignore_errors=True)
 
 
+def look_up(client, keys):
+    """The sections that answer a LOOKUP. A busy server that has just started may give no answer
+    rather than a wrong one, so this tries again, as every client has to."""
+    transaction = raw.txid()
+    for _ in range(LOOKUP_TRIES):
+        client.send(raw.lookup(transaction, keys))
+        while answer := client.receive(lab.PATIENCE / LOOKUP_TRIES):
+            if answer[3:11] == transaction:
+                return raw.sections_of(answer, transaction)
+    raise AssertionError(f"no answer to {LOOKUP_TRIES} LOOKUPs")
+
+
 def found_of(client, keys):
     """The set of those hashes that have a provider."""
     found = set()
     for at in range(0, len(keys), AT_ONCE):
         some = keys[at:at + AT_ONCE]
-        transaction = raw.txid()
-        answer = client.ask(raw.lookup(transaction, some))
-        sections = raw.sections_of(answer, transaction)
+        sections = look_up(client, some)
         assert len(sections) == len(some), "an answer in parts"
         found.update(some[section.index] for section in sections if section.total)
     return found
