@@ -22,19 +22,22 @@ tests_unit_folder_test_announcer_LDADD = $(folder_test_ldadd)
 
 tests_unit_folder_test_beneath_SOURCES = tests/unit/folder/test_beneath.c $(folder_test_sources)
 tests_unit_folder_test_beneath_LDADD = $(folder_test_ldadd)
-tests_unit_folder_test_beneath_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=fstatfs
+# Without -no-install libtool makes a script of such a test, which an emulator cannot run.
+tests_unit_folder_test_beneath_LDFLAGS = $(AM_LDFLAGS) -no-install -Wl,--wrap=fstatfs
 
 tests_unit_folder_test_contents_SOURCES = tests/unit/folder/test_contents.c $(folder_test_sources)
 tests_unit_folder_test_contents_LDADD = $(folder_test_ldadd)
 
 tests_unit_folder_test_folders_SOURCES = tests/unit/folder/test_folders.c $(folder_test_sources)
 tests_unit_folder_test_folders_LDADD = $(folder_test_ldadd)
-tests_unit_folder_test_folders_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=read -Wl,--wrap=clock_gettime
+tests_unit_folder_test_folders_LDFLAGS = $(AM_LDFLAGS) -no-install \
+	-Wl,--wrap=read -Wl,--wrap=clock_gettime
 
 tests_unit_folder_test_folders_fat_SOURCES = tests/unit/folder/test_folders_fat.c \
 	$(folder_test_sources)
 tests_unit_folder_test_folders_fat_LDADD = $(folder_test_ldadd)
-tests_unit_folder_test_folders_fat_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=read -Wl,--wrap=fstat \
+tests_unit_folder_test_folders_fat_LDFLAGS = $(AM_LDFLAGS) -no-install \
+	-Wl,--wrap=read -Wl,--wrap=fstat \
 	-Wl,--wrap=fstatat -Wl,--wrap=fstatfs
 
 tests_unit_folder_test_folders_random_SOURCES = tests/unit/folder/test_folders_random.c \
@@ -43,7 +46,8 @@ tests_unit_folder_test_folders_random_LDADD = $(folder_test_ldadd)
 
 tests_unit_folder_test_folders_watch_SOURCES = tests/unit/folder/test_folders_watch.c \
 	$(folder_test_sources)
-tests_unit_folder_test_folders_watch_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=time -Wl,--wrap=hash_done
+tests_unit_folder_test_folders_watch_LDFLAGS = $(AM_LDFLAGS) -no-install \
+	-Wl,--wrap=time -Wl,--wrap=hash_done
 tests_unit_folder_test_folders_watch_LDADD = $(folder_test_ldadd)
 
 tests_unit_folder_test_hasher_SOURCES = tests/unit/folder/test_hasher.c $(folder_test_sources)

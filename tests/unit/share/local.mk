@@ -19,7 +19,8 @@ tests_unit_share_test_assembly_LDADD = $(share_test_ldadd) $(SODIUM_LIBS)
 
 tests_unit_share_test_finder_SOURCES = tests/unit/share/test_finder.c $(client_test_responder)
 tests_unit_share_test_finder_LDADD = $(share_test_ldadd)
-tests_unit_share_test_finder_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=dht_look_up_again
+# Without -no-install libtool makes a script of such a test, which an emulator cannot run.
+tests_unit_share_test_finder_LDFLAGS = $(AM_LDFLAGS) -no-install -Wl,--wrap=dht_look_up_again
 
 tests_unit_share_test_known_SOURCES = tests/unit/share/test_known.c tests/unit/unit.h
 tests_unit_share_test_known_LDADD = $(share_test_ldadd)
@@ -30,7 +31,7 @@ tests_unit_share_test_neighbours_LDADD = $(share_test_ldadd)
 tests_unit_share_test_offer_SOURCES = tests/unit/share/test_offer.c tests/unit/unit.h \
 	tests/unit/daemon/own_folder.h
 tests_unit_share_test_offer_LDADD = $(share_test_ldadd)
-tests_unit_share_test_offer_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=named_address_in
+tests_unit_share_test_offer_LDFLAGS = $(AM_LDFLAGS) -no-install -Wl,--wrap=named_address_in
 
 tests_unit_share_test_manifest_SOURCES = tests/unit/share/test_manifest.c tests/unit/unit.h
 tests_unit_share_test_manifest_LDADD = $(share_test_ldadd)
@@ -47,4 +48,4 @@ tests_unit_share_test_status_LDADD = $(share_test_ldadd)
 tests_unit_share_test_place_SOURCES = tests/unit/share/test_place.c tests/unit/unit.h \
 	tests/unit/tools/scratch.h
 tests_unit_share_test_place_LDADD = $(share_test_ldadd)
-tests_unit_share_test_place_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=geteuid
+tests_unit_share_test_place_LDFLAGS = $(AM_LDFLAGS) -no-install -Wl,--wrap=geteuid
