@@ -148,7 +148,7 @@ class Stuck(Provider):
     def answer(self, handler, start):
         self.begin(handler, start, len(self.data))
         handler.send(start, len(self.data) // 2)
-        handler.cut()
+        handler.close_connection = True
 
 
 class Wrong(Provider):
@@ -165,7 +165,7 @@ class Spoiling(Provider):
     def answer(self, handler, start):
         self.begin(handler, start, len(self.data))
         handler.wfile.write(b"x" * max(0, len(self.data) // 2 - start))
-        handler.cut()
+        handler.close_connection = True
 
 
 class Short(Provider):
