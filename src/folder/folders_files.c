@@ -14,7 +14,7 @@
 /* After an error that may pass, a file is left alone for 8 seconds, and after each further one for
  * twice as long. The longest pause is 512 seconds, so that a look every ten minutes always tries
  * again. */
-#define PAUSE_S    4
+#define PAUSE_S    4u
 #define ERRORS_MAX 7
 
 /* ---- Telling the user ---- */
