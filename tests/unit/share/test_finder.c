@@ -94,7 +94,7 @@ struct scene {
 	struct sockaddr_in at[PLACES];
 	struct finder *finder;
 	sem_t told;
-	int error;
+	atomic_int error; /* read while the next answer comes */
 	struct finder_answer answer;
 	pthread_t teller; /* the thread that called back */
 };

@@ -128,8 +128,8 @@ static void answers_from_another_port(void **state)
 	json_t *reply = look_up(&lab, 0);
 	assert_int_equal(json_integer_value(json_object_get(reply, "total")), 0);
 	json_decref(reply);
-	udp_close(&lab.out[0]);
 	lab_close(&lab);
+	udp_close(&lab.out[0]);
 }
 
 static void answers_of_others_do_not_count(void **state)
