@@ -188,13 +188,12 @@ static size_t send_message(struct repair *r, struct mail *mail, uint8_t type,
 	return mail_put(mail, &flow, &m) ? sent : 0;
 }
 
-/* Sends a batch, one member after the other; returns how many of its items were sent. */
-static size_t send_batch(
-	struct repair *r, struct mail *mail, uint8_t type, struct repair_item *items, size_t n)
+/* Sends a batch that is in the order of by_slot(); returns how many of its items were sent. */
+static size_t send_batch(struct repair *r, struct mail *mail, uint8_t type,
+	const struct repair_item *items, size_t n)
 {
 	size_t sent = 0;
 
-	qsort(items, n, sizeof(items[0]), by_slot);
 	while (sent < n) {
 		size_t group = 1;
 		while (sent + group < n && items[sent + group].slot == items[sent].slot)
@@ -255,6 +254,7 @@ void repair_send_confirms(struct repair *r, struct mail *mail)
 	if (r->confirm_count == 0 || mail->now->mono_us < r->confirm_us)
 		return;
 	size_t saved = sort_out_saved(r);
+	qsort(r->confirms, saved, sizeof(r->confirms[0]), by_slot);
 	size_t sent = send_batch(r, mail, PEER_CONFIRM, r->confirms, saved);
 	r->confirm_count -= sent;
 	memmove(r->confirms, r->confirms + sent, r->confirm_count * sizeof(r->confirms[0]));
@@ -281,7 +281,7 @@ static void gather(struct repair *r, uint32_t p, struct batch_size *b, uint64_t 
 
 	for (uint32_t i = 0; i < r->view->row_len; i++)
 		if (ask >> i & 1)
-			r->batch[b->items++] = (struct repair_item){
+			r->gathered[b->items++] = (struct repair_item){
 				.slot = view_row(r->view, p)[i],
 				.partition = (uint16_t)p,
 				.flags = repair_flags(r, p),
@@ -291,6 +291,27 @@ static void gather(struct repair *r, uint32_t p, struct batch_size *b, uint64_t 
 	b->records += digest.count;
 	x->ask = 0;
 	partset_put(&r->soon, p, false);
+}
+
+/* Copies n gathered questions to the batch, in the order of by_slot(). They were gathered by rising
+ * partition, from somewhere and round the end. So counting is enough, and much faster than qsort().
+ */
+static void sort_gathered(struct repair *r, size_t n)
+{
+	uint16_t place[RING_SLOTS + 1] = {0};
+	size_t lowest = 0;
+
+	for (size_t i = 0; i < n; i++) {
+		place[r->gathered[i].slot + 1]++;
+		if (r->gathered[i].partition < r->gathered[lowest].partition)
+			lowest = i;
+	}
+	for (uint16_t slot = 1; slot < r->view->slots; slot++)
+		place[slot] += place[slot - 1];
+	for (size_t i = lowest; i < n; i++)
+		r->batch[place[r->gathered[i].slot]++] = r->gathered[i];
+	for (size_t i = 0; i < lowest; i++)
+		r->batch[place[r->gathered[i].slot]++] = r->gathered[i];
 }
 
 void repair_send_compares(struct repair *r, struct mail *mail)
@@ -304,6 +325,7 @@ void repair_send_compares(struct repair *r, struct mail *mail)
 		gather(r, p, &b, now_mono_ms(mail->now));
 		r->soon_at = p + 1;
 	}
+	sort_gathered(r, b.items);
 	for (size_t i = send_batch(r, mail, PEER_COMPARE, r->batch, b.items); i < b.items; i++) {
 		uint32_t p = r->batch[i].partition;
 		repair_ask(r, p, repair_bit(r, p, r->batch[i].slot));

@@ -117,6 +117,8 @@ struct repair {
 	uint64_t promised_us;    /* the deadline after the last tick; 0: there was none */
 	uint64_t empty;          /* the digest of an empty partition */
 
+	bool can_ask[RING_SLOTS + 1]; /* view_can_ask() of each slot; the last is for RING_NONE */
+
 	struct repair_part part[TABLE_PARTITIONS];
 	uint32_t owned, partial, unmet, kept;
 	bool keeps;             /* repair_keep_copies() */
@@ -134,7 +136,8 @@ struct repair {
 	size_t confirm_count;
 	uint64_t confirm_us;
 	struct repair_item confirms[CONFIRMS_MAX];
-	struct repair_item batch[BATCH_MAX];
+	struct repair_item gathered[BATCH_MAX]; /* questions, partition after partition */
+	struct repair_item batch[BATCH_MAX];    /* the same, member after member */
 
 	struct repair_job jobs[REPAIR_JOBS];
 	uint32_t jobs_used;

@@ -32,10 +32,12 @@ uint32_t repair_reach(const struct repair *r, uint32_t p, uint32_t mask)
 	const uint16_t *row = view_row(r->view, p);
 	uint32_t found = 0;
 
+	if (mask == 0)
+		return 0;
+	/* Without a branch: the processor could not predict it. */
 	for (uint32_t i = 0; i < r->view->row_len; i++)
-		if (mask >> i & 1 && view_can_ask(r->view, row[i]))
-			found |= 1u << i;
-	return found;
+		found |= (uint32_t)r->can_ask[row[i] < RING_SLOTS ? row[i] : RING_SLOTS] << i;
+	return found & mask;
 }
 
 uint64_t repair_digest(const struct repair *r, uint32_t p, uint64_t now_ms)

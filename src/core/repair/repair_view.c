@@ -11,6 +11,7 @@ struct change {
 	bool first;      /* there was no view before */
 	bool behind;     /* the members that come may have acknowledged what we do not know */
 	uint64_t now_us;
+	bool stays[RING_SLOTS]; /* same_member() of each slot */
 };
 
 static bool same_member(const struct view *a, const struct view *b, uint16_t slot)
@@ -25,6 +26,12 @@ static bool same_slots(const struct view *a, const struct view *b)
 		if (a->members[i].id.port != 0 && !same_member(a, b, i))
 			return false;
 	return true;
+}
+
+/* Whether the same member is at this slot in both views. */
+static bool stays(const struct change *c, uint16_t slot)
+{
+	return slot < RING_SLOTS && c->stays[slot];
 }
 
 static bool same_row(const struct change *c, uint32_t p)
@@ -42,8 +49,8 @@ static uint32_t moved(const struct change *c, uint32_t p, uint32_t mask)
 	const uint16_t *row = view_row(c->old, p);
 	uint32_t found = 0;
 
-	for (uint32_t i = 0; i < c->old->row_len; i++)
-		if (mask >> i & 1 && same_member(c->old, c->new, row[i]))
+	for (uint32_t i = 0; i < c->old->row_len && mask >> i; i++)
+		if (mask >> i & 1 && stays(c, row[i]))
 			found |= repair_bit(c->r, p, row[i]);
 	return found;
 }
@@ -74,8 +81,7 @@ static bool has_come(const struct change *c, uint16_t slot)
 {
 	if (!in_sight(&c->new->members[slot]) || c->new->members[slot].self)
 		return false;
-	return c->first || !same_member(c->old, c->new, slot) ||
-	       !in_sight(&c->old->members[slot]) ||
+	return c->first || !stays(c, slot) || !in_sight(&c->old->members[slot]) ||
 	       c->old->members[slot].start != c->new->members[slot].start;
 }
 
@@ -124,8 +130,7 @@ static bool has_lost(const struct change *c, uint32_t p)
 
 	for (uint32_t i = 0; i < c->old->replicas && !c->first; i++)
 		if (row[i] != RING_NONE && in_sight(&c->old->members[row[i]]) &&
-			!(same_member(c->old, c->new, row[i]) &&
-				in_sight(&c->new->members[row[i]])))
+			!(stays(c, row[i]) && in_sight(&c->new->members[row[i]])))
 			return true;
 	return false;
 }
@@ -186,8 +191,7 @@ static void drop_confirms(const struct change *c)
 	size_t kept = 0;
 
 	for (size_t i = 0; i < r->confirm_count; i++)
-		if (r->part[r->confirms[i].partition].owned &&
-			same_member(c->old, c->new, r->confirms[i].slot))
+		if (r->part[r->confirms[i].partition].owned && stays(c, r->confirms[i].slot))
 			r->confirms[kept++] = r->confirms[i];
 	repair_count(r, STATS_CONFIRMS_LOST, r->confirm_count - kept);
 	r->confirm_count = kept;
@@ -207,6 +211,10 @@ void repair_set_view(struct repair *r, const struct view *v, const struct now *n
 
 	c.behind = is_behind(&c);
 	r->view = v;
+	for (uint16_t slot = 0; slot < RING_SLOTS; slot++) {
+		c.stays[slot] = same_member(c.old, v, slot);
+		r->can_ask[slot] = view_can_ask(v, slot);
+	}
 	for (uint32_t p = 0; p < TABLE_PARTITIONS; p++)
 		change_part(&c, p);
 	repair_drop_jobs(r, c.old, false);
