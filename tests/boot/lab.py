@@ -43,7 +43,7 @@ import unittest
 
 import debian
 
-PATIENCE = 60  # seconds for anything that usually takes no time
+PATIENCE = 120  # seconds for anything that usually takes no time; dozens of tests share a processor
 BOOT = 300  # seconds for a boot, and for a shutdown
 LIMIT = int(os.environ.get("DHT_TEST_LIMIT", "600"))  # seconds for one file of tests
 

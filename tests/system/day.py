@@ -108,7 +108,7 @@ class DayTest(unittest.TestCase):
             getattr(m, how)()
 
     def ctl(self, m, *arguments, allowed=(0,)):
-        run = lab.dhtctl("-s", m.folder / "control", *arguments, seconds=60)
+        run = lab.dhtctl("-s", m.folder / "control", *arguments)
         self.assertIn(run.returncode, allowed, (m.address, arguments, run.stdout, run.stderr))
         return run
 

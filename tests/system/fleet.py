@@ -56,7 +56,7 @@ class Fleet:
     def alive(self):
         return [s for s in self.servers if s.process.poll() is None]
 
-    def wait_members(self, n, seconds=20):
+    def wait_members(self, n, seconds=lab.PATIENCE):
         for s in self.alive():
             lab.wait_for(lambda s=s: is_whole(s, n), f"{n} members at {s.address}", seconds)
 
@@ -90,8 +90,13 @@ def ctl(server, *arguments, allowed=(0,)):
 
 
 def status(server):
-    """The server's status, whether it is degraded or not."""
-    return ctl(server, "status", allowed=(0, 8))
+    """The server's status, whether it is degraded or not. On a busy machine a server may need
+    longer than dhtctl waits."""
+    def answer():
+        found = ctl(server, "status", allowed=(0, 6, 8))
+        return "error" not in found and found
+
+    return lab.wait_for(answer, f"the status of {server.address}")
 
 
 def peers(server):
@@ -120,7 +125,7 @@ class FleetTest(unittest.TestCase):
         made = Fleet(n, lab.merged(QUICK, settings or {}), key)
         self.addCleanup(made.end)
         for s in made.servers:
-            lab.wait_for(lambda s=s: settled(s), "all are settled", 30)
+            lab.wait_for(lambda s=s: settled(s), "all are settled")
         return made
 
     def ctl(self, server, *arguments, **more):

@@ -40,7 +40,7 @@ if LINKED.exists():
 GOLDEN = pathlib.Path(__file__).resolve().parent / "golden"
 REWRITE = os.environ.get("DHT_GOLDEN") == "write"
 PORT = 8470
-PATIENCE = 60  # seconds for anything that usually takes no time
+PATIENCE = 120  # seconds for anything that usually takes no time; dozens of tests share a processor
 LIMIT = int(os.environ.get("DHT_TEST_LIMIT", "1200"))  # seconds for one file of tests
 
 DEBUG = {"log": {"level": "debug"}}
@@ -259,7 +259,7 @@ class Server:
         assert self.process.returncode in self.expected, f"{self.process.returncode}: {self.log()}"
 
 
-def _run(program, arguments, seconds=20, env=None, stdin=None, stdout=subprocess.PIPE, **more):
+def _run(program, arguments, seconds=PATIENCE, env=None, stdin=None, stdout=subprocess.PIPE, **more):
     return subprocess.run([str(program), *map(str, arguments)], input=stdin, stdout=stdout,
                           stderr=subprocess.PIPE, text=True, timeout=seconds,
                           stdin=subprocess.DEVNULL if stdin is None else None,

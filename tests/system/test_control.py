@@ -413,7 +413,7 @@ class Permission(Control):
         here = str(pathlib.Path(varlink.__file__).parent)
         code = STRANGER.format(nobody=NOBODY, tests=here, path=str(self.path()))
         child = subprocess.run(["python3", "-B", "-c", code], stderr=subprocess.PIPE, text=True,
-                               timeout=30, cwd="/")
+                               timeout=lab.PATIENCE, cwd="/")
         self.assertEqual(child.returncode, 0, child.stderr)
         self.server.wait_line(rf"user {NOBODY} \(process \d+\) may not call Reload")
         self.answers_everybody()

@@ -434,7 +434,7 @@ class Shown(Ctl):
         for command in ("status", "export"):
             run = subprocess.run(["sh", "-c", 'exec "$0" -s "$1" "$2" >&-', lab.BUILD / "dhtctl",
                                   self.server.folder / "control", command], text=True,
-                                 stderr=subprocess.PIPE, timeout=60, check=False)
+                                 stderr=subprocess.PIPE, timeout=lab.PATIENCE, check=False)
             self.assertEqual(run.returncode, 1, (command, run.stderr))
             self.assertEqual(len(run.stderr.splitlines()), 1, run.stderr)
 
@@ -466,7 +466,7 @@ class Shown(Ctl):
     def test_a_report_through_a_pipe(self):
         run = subprocess.run([lab.DHTCTL, "-s", self.server.folder / "control", "report", "-f",
                               "-"], capture_output=True, env=lab.clean_environment(),
-                             timeout=30, check=True)
+                             timeout=lab.PATIENCE, check=True)
         self.assertIn("status.json", self.contents(run.stdout))
         self.assertIn(b"status.json", run.stderr)
 
@@ -658,10 +658,10 @@ class Changed(Ctl):
         report = lab.start_dhtctl(*where, "report", "--file", self.folder / "report")
         self.fails(6, *where, "wait", "--timeout", "300ms", say=("did not answer",))
         for call, process in zip(CALLS, running):
-            out, err = process.communicate(timeout=30)
+            out, err = process.communicate(timeout=lab.PATIENCE)
             self.assertEqual((process.returncode, out), (6, ""), (call, err))
             self.assertIn("did not answer within 10s", err)
-        _, err = report.communicate(timeout=30)
+        _, err = report.communicate(timeout=lab.PATIENCE)
         self.assertEqual(report.returncode, 7, err)
         self.assertLess(time.monotonic() - start, 20)
         self.server.process.send_signal(signal.SIGCONT)

@@ -90,7 +90,7 @@ class Changed(fleet.FleetTest):
                        say=("after 700ms, other servers still lack ", " partitions", "undrain"))
         finally:
             a.process.send_signal(signal.SIGCONT)
-        lab.wait_for(lambda: fleet.status(b)["drained"], "it is drained", 30)
+        lab.wait_for(lambda: fleet.status(b)["drained"], "it is drained")
 
 
 class Safe(day.DayTest):

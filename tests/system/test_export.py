@@ -1,7 +1,9 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-2-Clause
 """dhtctl export and import: all records must come out and back in, and nothing may be done by
-half."""
+half.
+
+DHT_EXPORT sets how many records go there and back (100000)."""
 import datetime
 import json
 import os
@@ -17,7 +19,8 @@ import lab
 import raw
 import varlink
 
-MANY = 100_000
+MANY = int(os.environ.get("DHT_EXPORT", "100000"))
+LONG = 100_000  # records of an export that lasts until a test has interrupted it
 STAMP_SHIFT = 20  # a version has milliseconds above these bits
 SETTINGS = {"listen": {"workers": 1}, "storage": {"mode": "off"}}
 EXPORT, IMPORT = "org.dht.Control.Export", "org.dht.Control.Import"
@@ -70,11 +73,10 @@ class Case(lab.CtlTest):
         return run.stdout
 
     def imported(self, *arguments, status=0, **more):
-        return json.loads(self.works("-o", "json", "import", *arguments, status=status,
-                                     seconds=120, **more))
+        return json.loads(self.works("-o", "json", "import", *arguments, status=status, **more))
 
     def exported(self, server=None):
-        return self.works("export", server=server, seconds=120)
+        return self.works("export", server=server)
 
     def file_of(self, count, name="in", **more):
         path = self.folder / name
@@ -102,7 +104,7 @@ class RoundTrip(Case):
         for form in ("ndjson", "compact"):
             path, second = self.folder / form, self.other_server(SETTINGS)
             told = json.loads(self.works("-o", "json", "export", "--format", form, path,
-                                         server=first, seconds=120))
+                                         server=first))
             self.assertEqual(told, {"file": str(path), "format": form, "records": MANY})
             found = self.imported(path, server=second)
             self.assertEqual((found["records"], found["new"]), (MANY, MANY * 9 // 10))
@@ -112,7 +114,7 @@ class RoundTrip(Case):
                 with path.open("rb") as file:
                     run = subprocess.run(
                         [lab.DHTCTL, "-s", server.folder / "control", "-o", "json", "import", "-"],
-                        stdin=file, stdout=subprocess.PIPE, timeout=120, check=True)
+                        stdin=file, stdout=subprocess.PIPE, timeout=lab.PATIENCE, check=True)
                 self.assertEqual(json.loads(run.stdout)["kept"], MANY)
             self.never_later(was, records_of(self.exported(first)))
         self.assertLess((self.folder / "compact").stat().st_size, 55 * MANY)
@@ -219,8 +221,8 @@ class Broken(Case):
             with path.open("rb") as file:
                 run = subprocess.run(
                     [lab.DHTCTL, "-s", self.server.folder / "control", "import", *options, name],
-                    stdin=file, stdout=subprocess.PIPE, stderr=subprocess.PIPE, timeout=60,
-                    check=False)
+                    stdin=file, stdout=subprocess.PIPE, stderr=subprocess.PIPE,
+                    timeout=lab.PATIENCE, check=False)
             err = run.stderr.decode()
             self.assertEqual((run.returncode, run.stdout), (1, b""), err)
             self.assertEqual(len(err.splitlines()), 1, err)
@@ -271,18 +273,20 @@ class Broken(Case):
 
 
 class Full(Case):
-    """Tests that share one server with MANY records."""
+    """Tests that share one server with many records."""
+    count = MANY
 
     @classmethod
     def setUpClass(cls):
         super().setUpClass()
-        lines = "\n".join(written(MANY, lab.rng()))
-        run = lab.dhtctl("-s", cls.server.folder / "control", "import", "--partial", stdin=lines,
-                         seconds=120)
+        lines = "\n".join(written(cls.count, lab.rng()))
+        run = lab.dhtctl("-s", cls.server.folder / "control", "import", "--partial", stdin=lines)
         assert run.returncode == 0, run.stderr
 
 
 class Interrupted(Full):
+    count = LONG
+
     def test_an_interrupt_leaves_the_old_file(self):
         path = self.folder / "file"
         path.write_text("old")
@@ -301,7 +305,7 @@ class Interrupted(Full):
             self.assertEqual(path.read_text(), "old")
 
     def test_a_server_that_ends_leaves_the_old_file(self):
-        server = self.server_with(MANY)
+        server = self.server_with(LONG)
         path = self.folder / "file"
         path.write_text("old")
         process = lab.start_dhtctl("-s", server.folder / "control", "export", path)
@@ -346,8 +350,8 @@ class Interrupted(Full):
 
     def test_who_has_seen_enough(self):
         run = subprocess.run(f"'{lab.DHTCTL}' -s '{self.server.folder}/control' export | head -n 2",
-                             shell=True, stdout=subprocess.PIPE, stderr=subprocess.PIPE, timeout=30,
-                             check=True)
+                             shell=True, stdout=subprocess.PIPE, stderr=subprocess.PIPE,
+                             timeout=lab.PATIENCE, check=True)
         self.assertEqual((len(run.stdout.splitlines()), run.stderr), (2, b""))
 
     def test_no_room_for_what_was_read(self):
@@ -480,7 +484,7 @@ class Cluster(fleet.FleetTest):
                      for s in servers]
             return sum(map(len, found)) == 40000 and len(set.union(*found)) == 20000
 
-        lab.wait_for(there, "two copies of each, and no third", 60)
+        lab.wait_for(there, "two copies of each, and no third")
         print(f"{time.monotonic() - start:.1f} s until the owners have it")
         alive = [json.loads(line) for line in lines[1:] if "withdrawn" not in line]
         for one in alive[::400]:

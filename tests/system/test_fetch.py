@@ -385,7 +385,7 @@ class Fetch(lab.FolderTest):
         script = ('mount -t tmpfs -o "$0" none "$1" && cd "$1" && shift && exec "$@"')
         return subprocess.run(["unshare", "--mount", "sh", "-c", script, options, str(self.folder),
                                str(lab.DHT), "-S", self.server.address, "fetch", *NEAR, self.hash,
-                               "-o", "a"], text=True, timeout=60, stdout=subprocess.PIPE,
+                               "-o", "a"], text=True, timeout=lab.PATIENCE, stdout=subprocess.PIPE,
                               stderr=subprocess.PIPE, env=lab.clean_environment())
 
     def test_disk_full_and_read_only(self):

@@ -140,7 +140,7 @@ class Killed(unittest.TestCase):
         self.fleet.servers.remove(victim)
         victim.end()
         self.fleet.add(address=victim.address)
-        self.fleet.wait_members(5, 30)
+        self.fleet.wait_members(5)
         self.dead = None
 
     def test_no_request_fails(self):

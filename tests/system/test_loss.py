@@ -134,7 +134,7 @@ class Loss(lab.LabTest):
             try:
                 time.sleep(0.2)
                 self.assertEqual(self.run_dht("put", key, "--ip", "192.0.2.1").returncode, 0)
-                out, _ = waiting.communicate(timeout=30)
+                out, _ = waiting.communicate(timeout=lab.PATIENCE)
                 self.assertEqual(waiting.returncode, 0)
                 self.assertIn("192.0.2.1", out)
             finally:

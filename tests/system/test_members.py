@@ -47,7 +47,7 @@ class Seen(fleet.FleetTest):
         self.assertIn("1 of 3 members are there", waiting.stderr.readline())
         for _ in range(2):
             f.add()
-        out, _ = waiting.communicate(timeout=60)
+        out, _ = waiting.communicate(timeout=lab.PATIENCE)
         self.assertEqual((waiting.returncode, out), (0, "members  3\n"))
 
     def test_what_happens_is_logged(self):
@@ -108,7 +108,7 @@ class Seen(fleet.FleetTest):
         self.assertEqual(fleet.status(a)["notes"], [])
         dead.kill()
         lab.wait_for(lambda: fleet.status(a)["notes"], "it is seen")
-        lab.wait_for(lambda: self.ctl(a, "status").returncode == 0, "all have new copies", 30)
+        lab.wait_for(lambda: self.ctl(a, "status").returncode == 0, "all have new copies")
         self.assertRegex(self.ctl(a, "status").stdout,
                          rf"(?m)^note +{re.escape(dead.address)}:8471 has been dead since ")
 
@@ -195,7 +195,7 @@ class Seen(fleet.FleetTest):
     def test_partitions(self):
         f = self.fleet(4)
         a = f.servers[0]
-        lab.wait_for(lambda: fleet.status(a)["partitions"]["kept"] == 0, "all is in its place", 60)
+        lab.wait_for(lambda: fleet.status(a)["partitions"]["kept"] == 0, "all is in its place")
         shares = fleet.ctl(a, "partitions")
         self.assertEqual(sum(s["partitions"] for s in shares["servers"]), 3 * 16384)
         self.assertEqual({s["address"] for s in shares["servers"]},

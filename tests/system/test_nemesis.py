@@ -81,9 +81,9 @@ class Nemesis(unittest.TestCase):
         """Ends all faults, and waits until the five servers agree and have compared their
         records."""
         nemesis.heal()
-        self.fleet.wait_members(5, 30)
+        self.fleet.wait_members(5)
         for s in self.fleet.alive():
-            lab.wait_for(lambda s=s: fleet.status(s)["partitions"]["partial"] == 0, "caught up", 30)
+            lab.wait_for(lambda s=s: fleet.status(s)["partitions"]["partial"] == 0, "caught up")
         time.sleep(5)
 
     def verdict(self, what):
@@ -140,10 +140,10 @@ class Nemesis(unittest.TestCase):
             self.fleet.servers.remove(victim)
             victim.end()
             self.fleet.add(address=victim.address)
-            self.fleet.wait_members(5, 30)
+            self.fleet.wait_members(5)
             for s in self.fleet.alive():
                 lab.wait_for(lambda s=s: fleet.status(s)["partitions"]["partial"] == 0,
-                             "caught up", 30)
+                             "caught up")
             time.sleep(4)
         self.ledger.stop()
         self.settle()

@@ -66,9 +66,9 @@ class Ports(unittest.TestCase):
             for _ in range(3):
                 made.add()
         for made in self.fleets:
-            made.wait_members(3, 60)
+            made.wait_members(3)
             for s in made.servers:
-                lab.wait_for(lambda s=s: is_healthy(s), f"{s.address} is healthy", 30)
+                lab.wait_for(lambda s=s: is_healthy(s), f"{s.address} is healthy")
 
     def concerned(self):
         """Yields each case with its third server, and the others that are cut off from it."""

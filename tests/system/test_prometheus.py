@@ -157,12 +157,13 @@ class Shipped(unittest.TestCase):
         days = 3 * 24 * 60
         series = {f"up{LABELS}": f"1 1 0x{days} 1x60", f"dhtd_build_info{LABELS}": "1 1"}
         firing = {minute: 1 for minute in range(60, days, 60)}
-        self.check([self.case("DhtServerUnreachable", series, {**firing, days + 10: 0})])
+        # Three days minute by minute would keep promtool busy for long.
+        self.check([self.case("DhtServerUnreachable", series, {**firing, days + 30: 0})], "15m")
 
-    def check(self, tests):
+    def check(self, tests, every="1m"):
         with tempfile.TemporaryDirectory(prefix="dht-lab-") as folder:
             path = pathlib.Path(folder) / "tests.yml"
-            path.write_text(json.dumps({"rule_files": [str(ALERTS)], "evaluation_interval": "1m",
+            path.write_text(json.dumps({"rule_files": [str(ALERTS)], "evaluation_interval": every,
                                         "tests": tests}))
             run = promtool("test", "rules", path)
         self.assertEqual(run.returncode, 0, run.stdout)

@@ -74,7 +74,7 @@ class Off(lab.LabTest):
             self.assertIn(warning, fleet.ctl(server, *arguments)["warnings"][0])
         server.stop()
         run = subprocess.run([lab.DHTD, "--check", "-c", server.conf], stderr=subprocess.PIPE,
-                             text=True, timeout=20)
+                             text=True, timeout=lab.PATIENCE)
         self.assertEqual(run.returncode, 8)
         self.assertIn(f"storage: the next start sets {self.folder}/state aside", run.stderr)
         server = self.start("off")
@@ -95,7 +95,7 @@ class Off(lab.LabTest):
 
         def joined(*servers):
             for s in servers:
-                lab.wait_for(lambda s=s: fleet.status(s)["members"] == 2, "they are joined", 20)
+                lab.wait_for(lambda s=s: fleet.status(s)["members"] == 2, "they are joined")
         a, b = (self.other_server(s) for s in settings)
         fleet.ctl(a, "add-peer", b.address)
         joined(a, b)

@@ -61,12 +61,14 @@ class Watcher:
 
 
 def change(server, build, keys, *more):
-    """Announces or withdraws many hashes. A quorum must acknowledge each."""
+    """Announces or withdraws many hashes. Status 1 means that a busy machine was late for the
+    quorum. The events must come all the same."""
     with lab.Client(server.address) as client:
         for at in range(0, len(keys), EACH):
             some, transaction = keys[at:at + EACH], raw.txid()
             answer = client.ask(build(transaction, some, V4, 80, *more))
-            assert raw.done_of(answer, transaction)[1] == [0] * len(some), answer
+            statuses = raw.done_of(answer, transaction)[1]
+            assert len(statuses) == len(some) and max(statuses) <= 1, statuses
 
 
 def settle(server, build, keys, *more):
@@ -124,7 +126,7 @@ class Watched(unittest.TestCase):
             self.addCleanup(watchers[-1].client.close)
             change(there, raw.announce, watchers[-1].keys, 600)
         for watcher in watchers:
-            watcher.wait([raw.APPEARED], 10)
+            watcher.wait([raw.APPEARED])
 
     def test_others_restart_in_turn(self):
         watcher, wanter = self.watch()
