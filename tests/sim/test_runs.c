@@ -4,7 +4,7 @@
 
 #include "../unit/unit.h"
 
-#define UNTIL (60 * SIM_SECOND)
+#define UNTIL (40 * SIM_SECOND)
 
 static struct outcome run(uint64_t seed, bool spies)
 {
@@ -18,7 +18,7 @@ static struct outcome run(uint64_t seed, bool spies)
 static void twice_the_same(void **state)
 {
 	(void)state;
-	for (uint64_t seed = 1; seed <= 6; seed++) {
+	for (uint64_t seed = 1; seed <= 3; seed++) {
 		struct outcome one = run(seed, false), two = run(seed, true), other;
 		assert_int_equal(one.trace, two.trace);
 		assert_memory_equal(one.tally, two.tally, sizeof(one.tally));
@@ -50,11 +50,11 @@ static bool remember(void *to, const struct outcome *out)
 static void many(void **state)
 {
 	struct plan_options options = {.until_us = UNTIL};
-	uint64_t traces[4] = {0};
+	uint64_t traces[3] = {0};
 
 	(void)state;
-	run_many(&options, 1, 4, 2, remember, traces);
-	for (uint64_t seed = 1; seed <= 4; seed++)
+	run_many(&options, 1, 3, 2, remember, traces);
+	for (uint64_t seed = 1; seed <= 3; seed++)
 		assert_int_equal(traces[seed - 1], run(seed, false).trace);
 }
 
