@@ -70,7 +70,10 @@
 	X(46, "goes on", "a server that meets another goes on as if it had all")                   \
 	X(47, "stopped is gone", "a stopped server is forgotten, as if it were drained")           \
 	X(48, "unmet seeds", "seeds that were never met do not count for a quorum")                \
-	X(49, "old list", "what a server remembers of a member wins over what others say of it")
+	X(49, "old list", "what a server remembers of a member wins over what others say of it")   \
+	X(50, "early watch", "a WATCH is acknowledged before an owner has noted it")               \
+	X(51, "graves count", "tombstones count towards the limit of records")                     \
+	X(52, "slow nobody", "a new cluster waits a repair interval before it is complete")
 
 #ifdef DHT_MUTANTS
 extern unsigned dht_mutant;

@@ -101,6 +101,9 @@ static void each_second(struct sim *s, struct event *e)
 			sim_fail(s, "storm", "server %u has sent %u datagrams in a second", i,
 				(unsigned)n->own_datagrams);
 		n->own_datagrams = 0;
+		/* Until it is complete, a server takes long to say that nobody has a hash. */
+		if (cluster_status(n->cluster).repair.partial && selfcheck_is_still(s, s->now_us))
+			sim_fail(s, "slow", "server %u is not complete yet", i);
 		for (uint32_t t = 0; t <= n->lanes; t++)
 			n->threads[t].ticks = 0;
 		if ((a->seconds + i) % CHECK_S == 0)

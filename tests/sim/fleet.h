@@ -101,6 +101,7 @@ struct fleet {
 	struct post *posts; /* free ones */
 	struct basic *basic;
 	uint32_t key_step; /* that servers get when they start */
+	bool was_full;     /* a server has had as many records as it may */
 };
 
 struct fleet *fleet_new(struct sim *s);

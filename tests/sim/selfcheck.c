@@ -8,7 +8,8 @@
 #include "../unit/core/watch/watch_check.h"
 #include "oracle.h"
 
-#define WAY_US (4 * SIM_SECOND)
+#define WAY_US   (4 * SIM_SECOND)
+#define STILL_US (15 * SIM_SECOND) /* the cluster has settled after a server came or went */
 
 /* Records that were read back stay, even when they are more than the limit. */
 static bool has_too_many(const struct sim *s, const struct node *n, uint64_t records)
@@ -32,6 +33,37 @@ void selfcheck(struct sim *s, struct node *n)
 	if (watch.watchers > WATCH_MAX)
 		sim_fail(s, "limit", "server %u has %u watchers", n->index,
 			(unsigned)watch.watchers);
+}
+
+bool selfcheck_is_still(const struct sim *s, uint64_t since_us)
+{
+	if (!s->plan.calm || plan_has(&s->plan, FAULT_ADMIN))
+		return false;
+	for (uint32_t i = 0; i < s->fleet->count; i++) {
+		const struct node *n = &s->fleet->nodes[i];
+		if (n->state == SERVER_LEAVING || n->state_us + STILL_US > since_us)
+			return false;
+	}
+	return true;
+}
+
+bool selfcheck_is_full(const struct sim *s, const struct node *n)
+{
+	return s->plan.max_records &&
+	       table_usage(server_table(n->server)).records >= s->plan.max_records;
+}
+
+bool selfcheck_is_watched(const struct sim *s, uint32_t hash)
+{
+	uint32_t p = table_key_of(hash_span(oracle_hash(s, hash))).partition;
+
+	for (uint32_t i = 0; i < s->fleet->count; i++) {
+		const struct node *n = &s->fleet->nodes[i];
+		const struct view *v = node_is_up(n) ? cluster_view(n->cluster) : NULL;
+		if (v && view_owns(v, p, v->self) && watch_any(n->server->watch, p))
+			return true;
+	}
+	return false;
 }
 
 bool selfcheck_finds(const struct sim *s, const struct node *n, uint32_t hash, uint32_t provider,

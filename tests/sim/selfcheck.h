@@ -11,6 +11,16 @@ void selfcheck(struct sim *s, struct node *n);
 /* Checks that each record that must be there is on as many servers as are to own it. */
 void selfcheck_copies(struct sim *s);
 
+/* Whether the run is calm, without an administrator, and no server has come or gone from some
+ * seconds before since_us until now. Then nothing excuses a server. */
+bool selfcheck_is_still(const struct sim *s, uint64_t since_us);
+
+/* Whether a server has as many live records as it may. */
+bool selfcheck_is_full(const struct sim *s, const struct node *n);
+
+/* Whether a server that owns a hash watches its partition, for a client or another server. */
+bool selfcheck_is_watched(const struct sim *s, uint32_t hash);
+
 /* Finds a live record at a server. False when it has none, or is not up. */
 bool selfcheck_finds(const struct sim *s, const struct node *n, uint32_t hash, uint32_t provider,
 	struct record *r);

@@ -7,6 +7,7 @@
 #include "fleet.h"
 #include "place.h"
 #include "post.h"
+#include "selfcheck.h"
 #include "shell.h"
 #include "witness.h"
 
@@ -157,6 +158,7 @@ static void called(struct sim *s, struct thread *t)
 	struct view *view;
 
 	t->calls++;
+	s->fleet->was_full = s->fleet->was_full || selfcheck_is_full(s, n);
 	flush(s, t);
 	keep_look(s, n, t->index != 0 ? lane_of(t) : NULL);
 	if (t->index == 0)

@@ -55,6 +55,7 @@
  *     miss          the same in a calm run, at any time
  *     forgotten     a server was stopped in order, and is back without a record that it had
  *     silence       a request, WANT or WATCH got no answer though nothing was wrong
+ *     slow          in a calm run a server is not complete 15 s after the last one came or went
  *     echo          a server told one subscription of one change twice, or answered one WANT twice
  *     agreement     live servers differ about who is a member, some time after healing
  *     unfinished    repair has not ended, some time after healing
@@ -65,7 +66,7 @@
  *     harmed        an envelope had an effect that was harmed on the way or had a false sender
  *     replay        one envelope had its effect twice
  *     accusation    a server that stood still itself suspects others at once
- *     early         a server acknowledged a change before enough servers had it
+ *     early         a server acknowledged a change or a WATCH before enough servers had it
  *     limit         there are more records, members or watchers than the limits allow
  *     spinning      a server wants to be called again and again, and time stands still
  *     unread        a server cannot read back a disk that nobody has damaged

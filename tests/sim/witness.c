@@ -7,6 +7,7 @@
 #include "oracle.h"
 #include "place.h"
 #include "promises.h"
+#include "selfcheck.h"
 #include "spy.h"
 #include "wire/list.h"
 
@@ -121,9 +122,14 @@ static void told_done(struct sim *s, struct node *n, struct ask *r, const struct
 	for (uint32_t i = 0; i < statuses->len; i++) {
 		uint8_t status = statuses->p[i];
 		if (status == STATUS_REFUSED || status > STATUS_NOT_IN_TIME ||
-			(status == STATUS_FULL && !plan_has(&s->plan, FAULT_FULL)))
+			(status == STATUS_FULL && !s->fleet->was_full))
 			sim_fail(s, "status", "server %u gives status %u to request %u", n->index,
 				status, r->number);
+		if (r->kind == ASK_WATCH && status == STATUS_STORED &&
+			selfcheck_is_still(s, r->start_us) &&
+			!selfcheck_is_watched(s, r->hashes[i]))
+			sim_fail(s, "early",
+				"server %u acknowledges a WATCH that no owner knows of", n->index);
 		if (r->kind == ASK_WATCH)
 			continue;
 		oracle_acked(s, n, r, i, status);

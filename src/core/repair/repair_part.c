@@ -212,7 +212,7 @@ static bool is_complete(const struct repair *r, uint32_t p, uint64_t now_us)
 	bool few_lost = r->view->lost < r->view->least_quorum || MUTANT(44);
 	bool all_asked = r->view->known - r->view->lost <= 1 + __builtin_popcount(all);
 	uint64_t wait_us = all_asked ? 0 : OFFERS_US;
-	if (!few_lost || offering)
+	if (!few_lost || offering || MUTANT(52))
 		wait_us = r->conf.interval_us;
 	return now_us >= x->since_us + wait_us;
 }

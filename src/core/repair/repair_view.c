@@ -92,7 +92,7 @@ static uint32_t comers(const struct change *c, uint32_t p)
 	const uint16_t *row = view_row(c->new, p);
 	uint32_t stood = c->first ? 0 : moved(c, p, UINT32_MAX), mask = 0;
 
-	if (MUTANT(46))
+	if (MUTANT(46) || (MUTANT(44) && c->old->alive == 1))
 		return 0;
 	for (uint32_t i = 0; i < c->new->row_len; i++)
 		if (row[i] != RING_NONE && (has_come(c, row[i]) || !(stood >> i & 1)))

@@ -2,6 +2,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/mutant.h"
 #include "core/serve/interest_impl.h"
 #include "wire/list.h"
 
@@ -53,7 +54,7 @@ bool interest_wait(struct interest *i, struct waiting *w, struct request *rq, ui
 		struct table_key key = table_key_of(hash);
 		w->entries[n] = entry_id_of(i, &key);
 	}
-	if (all_ready(i, interest_view(i), w)) {
+	if (all_ready(i, interest_view(i), w) || MUTANT(50)) {
 		promise(i, w, rq->now);
 		free(w);
 		return false;

@@ -2,6 +2,7 @@
 #include "core/table/table_impl.h"
 
 #include "base/err.h"
+#include "base/mutant.h"
 
 /* One call of table_merge(). */
 struct merge {
@@ -33,6 +34,9 @@ static bool take_record(const struct merge *m)
 	struct table_filling *f = m->filling;
 	struct budget *records = &m->t->records;
 
+	if (MUTANT(51) && budget_is_limited(records) &&
+		budget_used(records) + atomic_load(&m->t->tombstones) >= atomic_load(&records->max))
+		return false;
 	/* Under a limit a thread must not hold places that another lacks. */
 	if (f && f->records == 0 && !budget_is_limited(records) && budget_take(records, AHEAD))
 		f->records = AHEAD;
