@@ -338,7 +338,7 @@ class Story(lab.BootTest):
         self.machine.run("systemctl", "restart", "dht")
 
     def test_17_a_key_that_only_root_reads(self):
-        """It comes as a credential, as dht-security(7) says. dhtd --check sees it, too."""
+        """It comes as a credential, as dhtd(8) says. dhtd --check sees it, too."""
         key, unit = "/etc/dht/cluster.key", "/etc/systemd/system/dht.service.d"
         self.machine.put(self.ctl("keygen").stdout, key, mode=0o600)
         self.machine.put(f"[Service]\nLoadCredential=dht.cluster_key:{key}\n", f"{unit}/key.conf")
