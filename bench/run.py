@@ -2,14 +2,18 @@
 # SPDX-License-Identifier: BSD-2-Clause
 """What a request costs dhtd, as a ratio to a bare echo server measured beside it.
 
-    bench/run.py [--build DIR] [--pairs N] [--seconds S] [--hashes N]
+    bench/run.py [--build DIR] [--pairs N] [--seconds S] [--hashes N] [--against DIR]
 
 The server has one worker and processor 0 to itself, the load generator processor 1. A pair is a run
 of echo and then one of dhtd, with the same load. The result is the median of the pairs' ratios,
 because the machine's speed drifts. The cost is the server's processor time for each answer.
+
+With --against, the dhtd of another build takes the place of echo, to show what a change costs. Many
+short pairs then give the narrowest result.
 """
 import argparse
 import json
+import math
 import os
 import signal
 import statistics
@@ -20,6 +24,8 @@ import time
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 IP = "127.77.%d.%d" % (os.getpid() >> 8 & 255, os.getpid() & 255 or 1)
+OTHER_IP = IP.replace("127.77.", "127.76.")  # of what dhtd is compared with
+PORT = 8470
 
 
 def pinned(cpu):
@@ -35,24 +41,31 @@ def start(argv, ready):
     sys.exit("%s did not start" % argv[0])
 
 
-def load(args, port, pid, mode):
+def load(args, ip, pid, mode):
     out = subprocess.run(
-        [os.path.join(args.build, "bench/load"), IP, str(port), str(pid), str(args.seconds), mode,
+        [os.path.join(args.build, "bench/load"), ip, str(PORT), str(pid), str(args.seconds), mode,
          str(args.hashes)],
         stdout=subprocess.PIPE, check=True, preexec_fn=pinned(1), timeout=args.seconds + 300)
     return json.loads(out.stdout) if out.stdout else None
 
 
-def start_dhtd(args, folder):
-    conf = os.path.join(folder, "dht.conf")
+def start_dhtd(args, folder, build, ip):
+    conf = os.path.join(folder, ip + ".conf")
     with open(conf, "w", encoding="ascii") as f:
-        f.write('listen: { address = "%s"; workers = 1; };\n' % IP)
-    binary = os.path.join(args.build, ".libs/dhtd")
+        f.write('listen: { address = "%s"; workers = 1; };\n' % ip)
+    binary = os.path.join(build, ".libs/dhtd")
     if not os.path.exists(binary):
-        binary = os.path.join(args.build, "dhtd")
+        binary = os.path.join(build, "dhtd")
     p = start([binary, "-c", conf], "ready")
-    load(args, 8470, p.pid, "put")
+    load(args, ip, p.pid, "put")
     return p
+
+
+def median_range(values):
+    """The true median lies between these two of the values, 19 times out of 20."""
+    ordered = sorted(values)
+    outside = max(0, math.floor(len(values) / 2 - 0.98 * math.sqrt(len(values))) - 1)
+    return ordered[outside], ordered[-1 - outside]
 
 
 def report(mode, pairs):
@@ -62,7 +75,7 @@ def report(mode, pairs):
     dhtd = statistics.median(d["cpuMicrosecondsPerAnswer"] for _, d in pairs)
     lost = sum(d["lost"] for _, d in pairs)
     print("%-9s %9.3f %9.3f %9.3f %8.3f-%.3f %9.3f %6d" % (
-        mode, echo, dhtd, statistics.median(ratios), min(ratios), max(ratios),
+        mode, echo, dhtd, statistics.median(ratios), *median_range(ratios),
         statistics.median(rates), lost))
     return statistics.median(ratios)
 
@@ -74,21 +87,25 @@ def main():
     ap.add_argument("--seconds", type=float, default=3)
     ap.add_argument("--hashes", type=int, default=100000)
     ap.add_argument("--modes", default="get,miss,lookup,announce")
+    ap.add_argument("--against", metavar="DIR")
     args = ap.parse_args()
     with tempfile.TemporaryDirectory() as folder:
-        echo = start([os.path.join(args.build, "bench/echo"), IP, "8479"], "ready")
-        dhtd = start_dhtd(args, folder)
+        if args.against:
+            other = start_dhtd(args, folder, args.against, OTHER_IP)
+        else:
+            other = start([os.path.join(args.build, "bench/echo"), OTHER_IP, str(PORT)], "ready")
+        dhtd = start_dhtd(args, folder, args.build, IP)
         print("processor time for each answer, one worker, %d records, %d pairs of %g s" % (
             args.hashes, args.pairs, args.seconds))
         print("%-9s %9s %9s %9s %14s %9s %6s" % (
-            "", "echo us", "dhtd us", "ratio", "(min-max)", "rate", "lost"))
+            "", "other us" if args.against else "echo us", "dhtd us", "ratio", "(95 %)", "rate", "lost"))
         try:
             for mode in args.modes.split(","):
-                report(mode, [(load(args, 8479, echo.pid, mode),
-                               load(args, 8470, dhtd.pid, mode)) for _ in range(args.pairs)])
+                report(mode, [(load(args, OTHER_IP, other.pid, mode),
+                               load(args, IP, dhtd.pid, mode)) for _ in range(args.pairs)])
                 time.sleep(0.2)
         finally:
-            for p in (echo, dhtd):
+            for p in (other, dhtd):
                 p.send_signal(signal.SIGTERM)
                 p.wait(10)
 
