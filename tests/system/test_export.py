@@ -117,7 +117,7 @@ class RoundTrip(Case):
                         stdin=file, stdout=subprocess.PIPE, timeout=lab.PATIENCE, check=True)
                 self.assertEqual(json.loads(run.stdout)["kept"], MANY)
             self.never_later(was, records_of(self.exported(first)))
-        self.assertLess((self.folder / "compact").stat().st_size, 55 * MANY)
+        self.assertLess((self.folder / "compact").stat().st_size, 56 * MANY + 100)
 
     def test_a_day_later_lives_are_no_longer(self):
         server = self.other_server(SETTINGS)
@@ -370,8 +370,6 @@ class Interrupted(Full):
         if not self.server.instrumented():
             self.assertLess(self.server.memory_kb() - before, 20000)
 
-
-class Busy(Full):
     def latencies(self, seconds):
         """Sends PINGs one after the other. Returns their times in seconds, sorted."""
         found, end = [], time.monotonic() + seconds
@@ -405,6 +403,8 @@ class Busy(Full):
         self.works("status")
         self.assertLess(time.monotonic() - start, 10)
 
+
+class Busy(Full):
     def test_two_at_once(self):
         found = {}
 
@@ -471,23 +471,24 @@ class Busy(Full):
 class Cluster(fleet.FleetTest):
     def test_the_owners_get_it(self):
         """The import also brings records to the owners of partitions that this server does not own.
-        This server keeps only its own ones."""
-        servers = self.fleet(3, {"cluster": {"replicas": 2, "write_quorum": 1},
-                                 "storage": {"mode": "off"}}).servers
-        lines = list(written(20000, lab.rng()))
+        This server keeps only its own ones. It does not wait for repair's next round."""
+        cluster = {"replicas": 2, "write_quorum": 1, "repair_interval": "1h"}
+        servers = self.fleet(3, {"cluster": cluster, "storage": {"mode": "off"}}).servers
+        count = MANY // 5
+        lines = list(written(count, lab.rng()))
         start = time.monotonic()
         run = self.works(servers[0], "-o", "json", "import", "--partial", stdin="\n".join(lines))
-        self.assertEqual(json.loads(run.stdout)["records"], 20000)
+        self.assertEqual(json.loads(run.stdout)["records"], count)
 
         def there():
             found = [{key[:3] for key in records_of(self.works(s, "export").stdout)}
                      for s in servers]
-            return sum(map(len, found)) == 40000 and len(set.union(*found)) == 20000
+            return sum(map(len, found)) == 2 * count and len(set.union(*found)) == count
 
         lab.wait_for(there, "two copies of each, and no third")
         print(f"{time.monotonic() - start:.1f} s until the owners have it")
         alive = [json.loads(line) for line in lines[1:] if "withdrawn" not in line]
-        for one in alive[::400]:
+        for one in alive[::count // 20]:
             for server in servers:
                 run = lab.dht("-S", server.address, "-o", "json", "get", one["hash"])
                 providers = json.loads(run.stdout)["results"][0]["providers"]

@@ -77,15 +77,19 @@ bool repair_take(struct repair *r, struct mail *mail, const struct flow *flow,
 	}
 }
 
-/* Partitions in which some owner has not answered a change: compares them with all owners, soon. */
-static void take_uneven(struct repair *r, uint64_t now_us)
+/* Partitions with a change that some owner may lack: compares them with all owners, soon.
+ * anywhere: this server has the change also where it is no owner. */
+static void take_uneven(struct repair *r, struct marks *uneven, bool anywhere, uint64_t now_us)
 {
-	struct marks *uneven = &r->lane->server->uneven;
 	bool any = false;
 
 	for (uint32_t p = marks_next(uneven, 0); p < TABLE_PARTITIONS;
 		p = marks_next(uneven, p + 1)) {
-		if (!marks_take(uneven, p) || !r->part[p].owned)
+		if (!marks_take(uneven, p))
+			continue;
+		if (!r->part[p].owned && anywhere)
+			repair_find_stray(r, p, now_us);
+		if (!r->part[p].owned)
 			continue;
 		repair_set_unmet(r, p, r->part[p].unmet | repair_reach(r, p, repair_owners(r, p)));
 		any = true;
@@ -99,7 +103,8 @@ void repair_tick(struct repair *r, struct mail *mail)
 	if (!r->view)
 		return;
 	wake(r, mail->now->mono_us);
-	take_uneven(r, mail->now->mono_us);
+	take_uneven(r, &r->lane->server->uneven, false, mail->now->mono_us);
+	take_uneven(r, &r->lane->server->imported, true, mail->now->mono_us);
 	repair_steady(r, mail->now);
 	repair_pass(r, mail->now);
 	repair_pull(r, mail);

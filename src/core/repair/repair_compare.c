@@ -14,8 +14,7 @@ void repair_hurry(struct repair *r, uint64_t now_us)
 	r->pass_us = r->passed_us != 0 && due > now_us ? due : now_us;
 }
 
-/* Records were found in a partition that is not ours: begins to keep it. */
-static void find_stray(struct repair *r, uint32_t p, uint64_t now_us)
+void repair_find_stray(struct repair *r, uint32_t p, uint64_t now_us)
 {
 	if (parts_get(r->parts, p) != PART_NONE || r->keeps)
 		return;
@@ -35,7 +34,7 @@ static uint32_t not_whole(const struct repair *r, uint32_t p)
 static void steady_other(struct repair *r, uint32_t p, uint64_t now_us)
 {
 	if (!table_is_empty(r->table, p))
-		find_stray(r, p, now_us);
+		repair_find_stray(r, p, now_us);
 	else if (parts_get(r->parts, p) == PART_COMPLETE)
 		repair_ask(r, p, not_whole(r, p));
 }

@@ -204,6 +204,9 @@ void repair_pass(struct repair *r, const struct now *now);
  * again. */
 void repair_hurry(struct repair *r, uint64_t now_us);
 
+/* Records were found in a partition that is not ours: begins to keep it. */
+void repair_find_stray(struct repair *r, uint32_t p, uint64_t now_us);
+
 /* Queues a CONFIRM, if we own the partition and have some of it. When it gets lost, the server that
  * keeps the partition will offer it again. */
 void repair_confirm(

@@ -56,6 +56,8 @@ static enum server_imported merge(
 	 * read the whole partition. */
 	if (wrote.any && s->journals)
 		marks_set(&s->missed, key->partition);
+	if (wrote.any)
+		marks_set(&s->imported, key->partition);
 	/* lane_tell() uses nothing of the lane but its server, so any thread may pass this one. */
 	if (change == TABLE_APPEARED)
 		lane_tell(s->cluster_lane, key, EVENT_APPEARED, r, WATCH_OWN_TABLE, now_ms);

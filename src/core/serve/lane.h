@@ -48,6 +48,7 @@ struct server {
 	struct journal **journals; /* one for each lane, the cluster's last; NULL: not recorded */
 	struct marks missed;       /* partitions with a change that is in no journal */
 	struct marks uneven;       /* partitions with a change that an owner did not answer */
+	struct marks imported;     /* partitions that an import has changed, here alone */
 	struct marks small;        /* partitions with refreshes too small for a journal */
 	struct saving saving;      /* how far the changes in the journals have been saved */
 	bool save_first;           /* a change is acknowledged only when it is saved */
