@@ -34,6 +34,7 @@ class Away(day.DayTest):
             m.stop()
         first, *others = machines
         first.start()
+        self.ctl(first, "status", allowed=(8,))  # also in the very first moment
         self.is_told()
         end = time.monotonic() + 8
         while time.monotonic() < end:

@@ -4,9 +4,13 @@
 #include <string.h>
 
 #include "base/exitcode.h"
+#include "tools/common/clock.h"
 #include "tools/common/text.h"
 #include "tools/dhtctl/admin.h"
 #include "tools/dhtctl/commands.h"
+
+#define START_MS 5000 /* for a server to look for the others; mostly a second is enough */
+#define PAUSE_MS 50
 
 static enum tone health_tone(const char *text)
 {
@@ -104,9 +108,23 @@ static int show_status(const struct invocation *v, json_t *status)
 		&a->console, columns, json_incref(status), healthy ? EXIT_DONE : EXIT_UNHEALTHY);
 }
 
+/* A server that has just started does not know yet whether the others are there. Its 'healthy'
+ * would say too much, so wait until it knows. */
 static int status_run(const struct invocation *v)
 {
-	return admin_ask_and_show(v, CONTROL "GetStatus", NULL, show_status);
+	struct admin *a = v->context;
+	uint64_t end_ms = clock_ms() + START_MS;
+	json_t *reply = admin_ask(a, CONTROL "GetStatus", NULL);
+
+	while (json_is_true(json_object_get(reply, "starting")) && clock_ms() < end_ms &&
+		!admin_pause(a, clock_ms() + PAUSE_MS)) {
+		json_decref(reply);
+		reply = admin_ask(a, CONTROL "GetStatus", NULL);
+	}
+	int status = reply ? show_status(v, reply) : a->console.fault.status;
+
+	json_decref(reply);
+	return status;
 }
 
 const struct subcommand cmd_status = {
