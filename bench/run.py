@@ -5,7 +5,7 @@
     bench/run.py [--build DIR] [--pairs N] [--seconds S] [--hashes N] [--against DIR]
 
 The server has one worker and processor 0 to itself, the load generator processor 1. A pair is a run
-of echo and then one of dhtd, with the same load. The result is the median of the pairs' ratios,
+of echo and one of dhtd, with the same load. The result is the median of the pairs' ratios,
 because the machine's speed drifts. The cost is the server's processor time for each answer.
 
 With --against, the dhtd of another build takes the place of echo, to show what a change costs. Many
@@ -61,8 +61,16 @@ def start_dhtd(args, folder, build, ip):
     return p
 
 
+def pair(args, other, dhtd, mode, number):
+    """A run of each server. They take turns to go first."""
+    order = 1 if number % 2 else -1
+    servers = ((OTHER_IP, other), (IP, dhtd))[::order]
+    return [load(args, ip, server.pid, mode) for ip, server in servers][::order]
+
+
 def median_range(values):
-    """The true median lies between these two of the values, 19 times out of 20."""
+    """The true median lies between these two of the values, 19 times out of 20. That takes six
+    values or more."""
     ordered = sorted(values)
     outside = max(0, math.floor(len(values) / 2 - 0.98 * math.sqrt(len(values))) - 1)
     return ordered[outside], ordered[-1 - outside]
@@ -98,11 +106,11 @@ def main():
         print("processor time for each answer, one worker, %d records, %d pairs of %g s" % (
             args.hashes, args.pairs, args.seconds))
         print("%-9s %9s %9s %9s %14s %9s %6s" % (
-            "", "other us" if args.against else "echo us", "dhtd us", "ratio", "(95 %)", "rate", "lost"))
+            "", "other us" if args.against else "echo us", "dhtd us", "ratio", "(95 %)", "rate",
+            "lost"))
         try:
             for mode in args.modes.split(","):
-                report(mode, [(load(args, OTHER_IP, other.pid, mode),
-                               load(args, IP, dhtd.pid, mode)) for _ in range(args.pairs)])
+                report(mode, [pair(args, other, dhtd, mode, n) for n in range(args.pairs)])
                 time.sleep(0.2)
         finally:
             for p in (other, dhtd):
