@@ -12,8 +12,8 @@
  * tests/sim/mutants.py lets the simulator look for each. Such a build is for nothing else:
  * --version says so, and 'make install' refuses it.
  *
- * Each is a mistake that somebody could make, in one place, and that no other part of the code
- * makes up for. A number stays with its mutant for ever; a new one gets the next.
+ * Each is a mistake that somebody could make, mostly in one place, and that no other part of the
+ * code makes up for. A number stays with its mutant for ever; a new one gets the next.
  */
 #ifndef DHT_BASE_MUTANT_H
 #define DHT_BASE_MUTANT_H

@@ -66,7 +66,8 @@
  *     harmed        an envelope had an effect that was harmed on the way or had a false sender
  *     replay        one envelope had its effect twice
  *     accusation    a server that stood still itself suspects others at once
- *     early         a server acknowledged a change or a WATCH before enough servers had it
+ *     early         a server acknowledged a change before enough servers had it, or a WATCH
+ *                   before an owner had
  *     limit         there are more records, members or watchers than the limits allow
  *     spinning      a server wants to be called again and again, and time stands still
  *     unread        a server cannot read back a disk that nobody has damaged

@@ -4,7 +4,7 @@
 
 #include "../unit/unit.h"
 
-#define UNTIL (40 * SIM_SECOND)
+#define UNTIL (45 * SIM_SECOND)
 
 static struct outcome run(uint64_t seed, bool spies)
 {
@@ -22,7 +22,7 @@ static void twice_the_same(void **state)
 		struct outcome one = run(seed, false), two = run(seed, true), other;
 		assert_int_equal(one.trace, two.trace);
 		assert_memory_equal(one.tally, two.tally, sizeof(one.tally));
-		assert_true(one.tally[TALLY_DELIVERED] > 100);
+		assert_true(one.tally[TALLY_DELIVERED] > 100 && one.tally[TALLY_REQUESTS] > 0);
 		other = run(seed + 1000, false);
 		assert_int_not_equal(one.trace, other.trace);
 	}

@@ -91,12 +91,9 @@ def ctl(server, *arguments, allowed=(0,)):
 
 def status(server):
     """The server's status, whether it is degraded or not. On a busy machine a server may need
-    longer than dhtctl waits."""
-    def answer():
-        found = ctl(server, "status", allowed=(0, 6, 8))
-        return "error" not in found and found
-
-    return lab.wait_for(answer, f"the status of {server.address}")
+    longer than dhtctl waits, so it gets a second try."""
+    found = ctl(server, "status", allowed=(0, 6, 8))
+    return ctl(server, "status", allowed=(0, 8)) if "error" in found else found
 
 
 def peers(server):

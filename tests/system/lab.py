@@ -259,7 +259,8 @@ class Server:
         assert self.process.returncode in self.expected, f"{self.process.returncode}: {self.log()}"
 
 
-def _run(program, arguments, seconds=PATIENCE, env=None, stdin=None, stdout=subprocess.PIPE, **more):
+def _run(program, arguments, seconds=PATIENCE, env=None, stdin=None, stdout=subprocess.PIPE,
+         **more):
     return subprocess.run([str(program), *map(str, arguments)], input=stdin, stdout=stdout,
                           stderr=subprocess.PIPE, text=True, timeout=seconds,
                           stdin=subprocess.DEVNULL if stdin is None else None,

@@ -61,8 +61,8 @@ class Watcher:
 
 
 def change(server, build, keys, *more):
-    """Announces or withdraws many hashes. Status 1 means that a busy machine was late for the
-    quorum. The events must come all the same."""
+    """Announces or withdraws many hashes. On a busy machine a server may take other owners for
+    down, and say so with status 1. The events must come all the same."""
     with lab.Client(server.address) as client:
         for at in range(0, len(keys), EACH):
             some, transaction = keys[at:at + EACH], raw.txid()
