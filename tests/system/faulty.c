@@ -23,6 +23,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/file.h>
 #include <sys/mman.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
@@ -150,6 +151,15 @@ static bool is_hit(enum kind kind, int *error, int64_t *cut)
 	return *error != 0;
 }
 
+/* A call and its entry in the trace belong together. A test that kills the process or reads the
+ * trace takes this lock first. note() gives it back. */
+static void lock_trace(void)
+{
+	while (trace >= 0 && syscall(SYS_flock, trace, LOCK_EX) != 0)
+		if (errno != EINTR)
+			_exit(99);
+}
+
 static void note(struct entry *e, const char *name, const char *other, const struct iovec *v, int n)
 {
 	struct iovec all[64 + 3];
@@ -169,6 +179,7 @@ static void note(struct entry *e, const char *name, const char *other, const str
 	size_t len = sizeof(*e) + e->name + e->other + e->bytes;
 	if (syscall(SYS_writev, trace, all, n + 3) != (long)len)
 		_exit(99);
+	syscall(SYS_flock, trace, LOCK_UN);
 }
 
 static uint64_t inode_of(int fd)
@@ -226,6 +237,7 @@ static ssize_t put(int fd, const struct iovec *v, int n, off_t offset)
 	bool hit = is_hit(WRITE, &error, &cut);
 	size_t len = hit ? (size_t)cut : length_of(v, n);
 	n = cut_to(some, v, n, len);
+	lock_trace();
 	if (!hit || cut)
 		done = offset < 0 ? syscall(SYS_writev, fd, some, n)
 		                  : syscall(SYS_pwritev, fd, some, n, offset, 0L);
@@ -250,6 +262,7 @@ static int64_t change(enum kind kind, int fd, const char *name, const char *othe
 	struct entry e = entry_of(kind, fd);
 	e.offset = offset;
 	bool hit = is_hit(kind, &error, &cut);
+	lock_trace();
 	if (hit)
 		errno = error;
 	else

@@ -1,9 +1,10 @@
 # SPDX-License-Identifier: BSD-2-Clause
 """A disk that fails: the tests' side of faulty.c."""
 import collections
+import contextlib
 import ctypes
+import fcntl
 import mmap
-import pathlib
 import struct
 import tempfile
 import unittest
@@ -75,9 +76,21 @@ class Faulty(kept.Kept):
     def hits(self, kind):
         return self.control.rules[kind].hits
 
+    @contextlib.contextmanager
+    def _between_calls(self):
+        """Meanwhile the trace has all calls that were made, each of them whole."""
+        with open(self.trace, "rb") as file:
+            fcntl.flock(file, fcntl.LOCK_EX)
+            yield file
+
+    def kill(self):
+        with self._between_calls() if self.trace else contextlib.nullcontext():
+            return super().kill()
+
     def entries(self):
         """The trace, in the order of the calls."""
-        data = memoryview(pathlib.Path(self.trace).read_bytes())
+        with self._between_calls() as file:
+            data = memoryview(file.read())
         at = 0
         while at < len(data):
             *fields, name, other, size = HEAD.unpack_from(data, at)
