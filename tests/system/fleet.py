@@ -100,6 +100,16 @@ def peers(server):
     return {p["address"]: p for p in ctl(server, "peers")["peers"]}
 
 
+def wait_until_all_have_talked(servers):
+    """Waits until each server has had an answer from each other one. Before that, one may know of
+    another by hearsay only, and would not hear its goodbye."""
+    def has_answers(server):
+        return sum(p["roundTripMicroseconds"] > 0 for p in peers(server).values())
+
+    for s in servers:
+        lab.wait_for(lambda s=s: has_answers(s) == len(servers) - 1, f"all answer {s.address}")
+
+
 # ---- Tests ----
 
 # Settings with which servers notice soon what usually takes longer.

@@ -89,6 +89,7 @@ class Seen(fleet.FleetTest):
         """As when servers are rebooted in turn: the administrator must see that one is missing."""
         f = self.fleet(3)
         a, b, c = f.servers
+        fleet.wait_until_all_have_talked(f.servers)
         c.stop()
         for s in (a, b):
             lab.wait_for(lambda s=s: self.ctl(s, "status").returncode == 8, "it is missed")

@@ -134,6 +134,7 @@ class Restart(lab.LabTest):
                                     "key_file": str(others.key), **QUICK}
         server = self.start()
         others.wait_members(3)
+        fleet.wait_until_all_have_talked([*others.servers, server])
         return others, server
 
     def restarting(self):
