@@ -658,10 +658,10 @@ class Changed(Ctl):
         report = lab.start_dhtctl(*where, "report", "--file", self.folder / "report")
         self.fails(6, *where, "wait", "--timeout", "300ms", say=("did not answer",))
         for call, process in zip(CALLS, running):
-            out, err = process.communicate(timeout=lab.PATIENCE)
+            out, err = process.communicate(timeout=30)
             self.assertEqual((process.returncode, out), (6, ""), (call, err))
             self.assertIn("did not answer within 10s", err)
-        _, err = report.communicate(timeout=lab.PATIENCE)
+        _, err = report.communicate(timeout=30)
         self.assertEqual(report.returncode, 7, err)
         self.assertLess(time.monotonic() - start, 20)
         self.server.process.send_signal(signal.SIGCONT)

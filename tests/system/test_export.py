@@ -117,7 +117,9 @@ class RoundTrip(Case):
                         stdin=file, stdout=subprocess.PIPE, timeout=lab.PATIENCE, check=True)
                 self.assertEqual(json.loads(run.stdout)["kept"], MANY)
             self.never_later(was, records_of(self.exported(first)))
-        self.assertLess((self.folder / "compact").stat().st_size, 56 * MANY + 100)
+        # A small export takes a little more for each record.
+        most = 55 * MANY if MANY >= LONG else 56 * MANY + 100
+        self.assertLess((self.folder / "compact").stat().st_size, most)
 
     def test_a_day_later_lives_are_no_longer(self):
         server = self.other_server(SETTINGS)
