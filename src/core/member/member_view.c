@@ -97,14 +97,20 @@ struct view *members_view(struct members *m)
 	return v;
 }
 
+/* Whether a sign of life came when the member had long been without an answer. An earlier one
+ * proves nothing about the link: the member may just have been slow before it died. */
+static bool outlasts_silence(const struct members *m, const struct member *x, uint64_t sign_us)
+{
+	return sign_us >= x->silent_us + m->conf.suspect_after_us;
+}
+
 /* Whether we hear a member that has not answered for a while. A member that hears nobody holds all
  * others dead, and asks each of them only in turn: so we may hear it rarely. */
 static bool only_sends(const struct members *m, const struct member *x, const struct now *now)
 {
 	uint64_t turn_us = m->conf.suspect_after_us + m->count * MEMBER_DEAD_EVERY_US;
 
-	return x->heard_us > x->silent_us + m->conf.interval_us &&
-	       now->mono_us - x->heard_us < turn_us;
+	return outlasts_silence(m, x, x->heard_us) && now->mono_us - x->heard_us < turn_us;
 }
 
 static enum member_link link_of(
@@ -116,7 +122,8 @@ static enum member_link link_of(
 		return MEMBER_LINK_GOOD;
 	if (only_sends(m, x, now))
 		return MEMBER_LINK_HALF_IN;
-	if (x->through_us && now->mono_us - x->through_us < THROUGH_INTERVALS * m->conf.interval_us)
+	if (outlasts_silence(m, x, x->through_us) &&
+		now->mono_us - x->through_us < THROUGH_INTERVALS * m->conf.interval_us)
 		return MEMBER_LINK_THROUGH;
 	return MEMBER_LINK_NONE;
 }

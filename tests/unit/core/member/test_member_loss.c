@@ -257,6 +257,26 @@ static void a_whole_link(void **state)
 	net_free(net);
 }
 
+/* A server misses a question or two, and dies. Nobody blames a firewall. */
+static void slow_and_then_dead(void **state)
+{
+	(void)state;
+	for (uint64_t i = 0; i < 20; i++) {
+		struct net *net = started(3, true);
+		net->cut[0][2] = true;
+		net->cut[2][0] = i % 2;
+		net_run(net, SECOND + i * SECOND / 10);
+		net_kill(net, 2);
+		for (unsigned step = 0; step < 200; step++) {
+			net_run(net, SECOND / 10);
+			assert_int_not_equal(net_info(net, 0, 2).link, MEMBER_LINK_HALF_IN);
+			assert_int_not_equal(net_info(net, 0, 2).link, MEMBER_LINK_THROUGH);
+		}
+		assert_int_equal(net_state(net, 0, 2), PEER_DEAD);
+		net_free(net);
+	}
+}
+
 /* All other links lose datagrams as well. */
 static void half_a_link_and_loss(void **state)
 {
@@ -477,6 +497,7 @@ int main(void)
 		cmocka_unit_test(no_closed_port),
 		cmocka_unit_test(deaf),
 		cmocka_unit_test(a_whole_link),
+		cmocka_unit_test(slow_and_then_dead),
 		cmocka_unit_test(half_a_link_and_loss),
 		cmocka_unit_test(a_short_sleep),
 		cmocka_unit_test(a_long_sleep),
