@@ -20,8 +20,8 @@ uint64_t member_look(const struct members *m, const struct member *x)
 	uint64_t client_port = x->has_profile ? x->profile.client_port : 0;
 	bool speaks = x->start != 0;
 
-	return (shown_state(x) | (uint64_t)speaks << 9 | client_port << 16 |
-		       (uint64_t)member_flow(m, x).remote.port << 32) ^
+	return (shown_state(x) | (uint64_t)speaks << 9 | (uint64_t)x->has_profile << 10 |
+		       client_port << 16 | (uint64_t)member_flow(m, x).remote.port << 32) ^
 	       x->start * UINT64_C(0x9e3779b97f4a7c15);
 }
 
@@ -34,6 +34,7 @@ static void add_to_view(const struct members *m, struct view *v, const struct me
 		.state = shown_state(x),
 		.self = x->slot == 0,
 		.speaks = x->start != 0,
+		.vague = !x->has_profile,
 		.start = x->start,
 		.keepalive_port = member_flow(m, x).remote.port,
 		.rtt_us = x->rtt_us,

@@ -15,7 +15,8 @@
  * yet, or that has offered records which this owner has not pulled yet: that server may have
  * records that nobody else has. An owner with a complete copy may then still answer with the
  * records it has, but a miss in its table proves nothing. 'Nobody has it' counts only from an owner
- * whose copy is complete and that has compared it with all the others.
+ * whose copy is complete and that has compared it with all the others. Nor does an owner call its
+ * copy complete to a server whose group it does not see yet (peer_fetch.c).
  *
  * tests/model/complete.pml is a model of these rules, for Spin. Change a rule there first.
  */

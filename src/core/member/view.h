@@ -22,6 +22,7 @@ struct view_member {
 	uint8_t state;  /* enum peer_state */
 	bool self;
 	bool speaks;    /* it understands internal messages */
+	bool vague;     /* its profile is not known, so it stands in no row */
 	uint64_t start; /* its start; 0 when it does not speak */
 	uint16_t client_port, keepalive_port;
 	uint32_t rtt_us; /* 0: not known */

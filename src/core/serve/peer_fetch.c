@@ -98,6 +98,19 @@ static void write_sample(struct fetch_reply *a)
 			return;
 }
 
+/* Whether the asking server may be one of a group that has acknowledged records without this one:
+ * of another cluster that is just being joined, or from the other side of a cut. It sees us, but we
+ * do not see it yet. So our copy may be complete only for the servers that we see. */
+static bool is_from_beyond(const struct peer_request *rq)
+{
+	const struct view *v = rq->view;
+	uint16_t slot = view_find(v, &rq->letter->id);
+
+	if (slot == RING_NONE || v->members[slot].vague)
+		return true;
+	return !view_can_ask(v, slot) && v->lost >= v->least_quorum;
+}
+
 /* What this server claims to know of a partition. If it no longer owns the partition, it has missed
  * what came since, and claims nothing. For a sample that has addresses, its table must be complete.
  * Otherwise it must also have met all servers in sight. */
@@ -114,7 +127,8 @@ static uint8_t flags_of(const struct peer_request *rq, uint32_t partition, bool 
 	return PEER_FETCHED_OWNER | (all ? PEER_FETCHED_COMPLETE : 0);
 }
 
-static bool answer_one(struct peer_request *rq, uint8_t index, struct span hash)
+/* claims: the flags that the answer may have. */
+static bool answer_one(struct peer_request *rq, uint8_t index, struct span hash, uint8_t claims)
 {
 	const struct peer_fetch *m = &rq->msg.fetch;
 	struct fetch_reply a = {
@@ -137,7 +151,7 @@ static bool answer_one(struct peer_request *rq, uint8_t index, struct span hash)
 		write_graves(&a);
 	}
 	bool has = a.fetched.total != 0;
-	a.fetched.flags = before[has] & flags_of(rq, a.key.partition, has);
+	a.fetched.flags = claims & before[has] & flags_of(rq, a.key.partition, has);
 	a.fetched.records = (struct span){.p = a.bytes, .len = writer_used(&a.w)};
 	struct peer_msg answer = {.type = PEER_FETCHED, .fetched = a.fetched};
 	return mail_put(rq->mail, rq->flow, &answer);
@@ -147,9 +161,10 @@ static bool answer_one(struct peer_request *rq, uint8_t index, struct span hash)
 void peer_handle_fetch(struct peer_request *rq)
 {
 	struct span rest = rq->msg.fetch.hashes.items, hash;
+	uint8_t claims = PEER_FETCHED_OWNER | (is_from_beyond(rq) ? 0 : PEER_FETCHED_COMPLETE);
 
 	stats_inc(&rq->lane->stats, STATS_CLUSTER_FETCHES_TAKEN);
 	for (uint8_t i = 0; hash_list_next(&rest, &hash); i++)
-		if (!answer_one(rq, i, hash))
+		if (!answer_one(rq, i, hash, claims))
 			return;
 }

@@ -27,7 +27,11 @@ size_t peer_ask(struct net *net, unsigned node, const struct peer_msg *m)
 	struct node *x = &net->nodes[node];
 	struct now now = net_now(net, node);
 	struct flow flow = rig_flow("10.9.0.9:40000");
-	struct letter letter = {.known = true, .sent_us = now.mono_us};
+	struct letter letter = {
+		.id = x->view->members[(node + 1) % net->count].id,
+		.known = true,
+		.sent_us = now.mono_us,
+	};
 	struct mail mail = lane_mail(x->lane, &now, &net->out, LANE_OUT_MAX);
 	struct peer_request rq = {
 		.lane = x->lane,

@@ -7,7 +7,7 @@
 
 #define PEER_ANSWERS 512
 
-/* Asks a node as its neighbour would; returns the number of messages in the answer. */
+/* Asks a node as the next node would; returns the number of messages in the answer. */
 size_t peer_ask(struct net *net, unsigned node, const struct peer_msg *m);
 
 /* Answer i of the last peer_ask(). */

@@ -92,6 +92,40 @@ static void who_has_all_says_so(void **state)
 	assert_int_equal(net_stat(net, OWNER, STATS_CLUSTER_FETCHES_TAKEN), 3);
 }
 
+static bool says_complete(struct net *net)
+{
+	bool page = fetch(net, OWNER, PEER_FETCH_PAGE, 10, 0).flags & PEER_FETCHED_COMPLETE;
+	uint8_t flags = fetch(net, OWNER, PEER_FETCH_SAMPLE, 10, 0).flags;
+
+	assert_int_equal(flags, PEER_FETCHED_OWNER | (page ? PEER_FETCHED_COMPLETE : 0));
+	return page;
+}
+
+/* The one that asks has seen this server first. Its group may have records that nobody here has. */
+static void complete_only_for_those_in_sight(void **state)
+{
+	struct net *net = *state;
+
+	for (unsigned records = 0; records < 2; records++) {
+		struct view *v = net->nodes[OWNER].view;
+		struct view_member *asker = &v->members[OWNER + 1];
+		put_many(net, records, false);
+		assert_true(says_complete(net));
+		asker->vague = true;
+		assert_false(says_complete(net));
+		asker->vague = false;
+		asker->state = PEER_DEAD;
+		v->lost = 1; /* too few to have acknowledged anything */
+		assert_true(says_complete(net));
+		v->lost = 2;
+		assert_false(says_complete(net));
+		v->lost = 0;
+		*asker = (struct view_member){0};
+		assert_false(says_complete(net));
+		net_publish(net);
+	}
+}
+
 static void a_life_is_rounded_down(void **state)
 {
 	struct net *net = *state;
@@ -253,6 +287,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		TEST(who_has_all_says_so),
+		TEST(complete_only_for_those_in_sight),
 		TEST(a_life_is_rounded_down),
 		TEST(pages_of_ipv4),
 		TEST(pages_of_ipv6),
