@@ -428,7 +428,7 @@ static void do_to_running(struct sim *s, struct node *n, enum deed deed)
 static void do_to_stopped(struct sim *s, struct node *n, enum deed deed)
 {
 	/* A server that is restarting comes back by itself. */
-	if (deed == DEED_RESTART)
+	if (deed == DEED_RESTART || deed == DEED_DRAIN || deed == DEED_ADD_PEER)
 		return;
 	/* Only the administrator starts a server that he has stopped. */
 	sim_cancel(s, &n->step);

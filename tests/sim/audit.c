@@ -13,6 +13,7 @@
 #include "spy.h"
 
 #define STORM         6000              /* a second, from a server's cluster thread */
+#define STORM_EACH    160               /* more for each server: it may compare all partitions */
 #define ASKED_AT_ONCE 64                /* open questions to servers */
 #define PROBE_US      (3 * SIM_SECOND)  /* for subscriptions to be made, and for events to arrive */
 #define WANT_US       (25 * SIM_SECOND) /* for servers to renew their subscriptions */
@@ -97,7 +98,7 @@ static void each_second(struct sim *s, struct event *e)
 		struct node *n = &s->fleet->nodes[i];
 		if (!node_is_up(n))
 			continue;
-		if (n->own_datagrams > STORM)
+		if (n->own_datagrams > STORM + STORM_EACH * s->fleet->count)
 			sim_fail(s, "storm", "server %u has sent %u datagrams in a second", i,
 				(unsigned)n->own_datagrams);
 		n->own_datagrams = 0;

@@ -50,6 +50,16 @@ static void send_new(struct sim *s, uint32_t server)
 	send_msg(s, PORT_PEER, &to, &m);
 }
 
+/* The servers take turns, but for those that are gone. */
+static uint32_t in_turn(const struct sim *s)
+{
+	uint32_t count = s->fleet->count, at = (uint32_t)(s->now_us / NEW_US) % count;
+
+	for (uint32_t i = 1; i < count && s->fleet->nodes[at].state == SERVER_GONE; i++)
+		at = (at + 1) % count;
+	return at;
+}
+
 /* Sends NEW to servers that were named and have not said YES, and to one more, which may have
  * forgotten this peer. */
 static void again(struct sim *s, struct event *e)
@@ -59,7 +69,7 @@ static void again(struct sim *s, struct event *e)
 	for (uint32_t i = 0; i < s->fleet->count; i++)
 		if (b->told[i] && !b->known[i])
 			send_new(s, i);
-	send_new(s, (uint32_t)(s->now_us / NEW_US) % s->fleet->count);
+	send_new(s, in_turn(s));
 	sim_at(s, e, s->now_us + NEW_US);
 }
 
