@@ -198,12 +198,13 @@ class Found(Trouble):
                 place = self.imported(2000)
                 state = place.path / "state"
                 data = state.read_bytes()
-                # The key is found with its length before it. Remains of older transactions may have
-                # it as well.
-                keys = sorted(set(re.findall(rb"\x0b\0i[\0-\x0f].\0{8}", data, re.S)))
-                key = bytearray(keys[len(keys) // 2])
+                # The key is found with its length before it. Remains of older transactions have
+                # keys that were deleted since, but the last page of a partition is in use.
+                keys = sorted(re.findall(rb"\x0b\0i[\0-\x0f].\0{7}.", data, re.S))
+                last = max(k for k in keys if k.startswith(keys[len(keys) // 2][:5]))
+                key = bytearray(last)
                 key[2 + byte] ^= bit
-                state.write_bytes(data.replace(keys[len(keys) // 2], key))
+                state.write_bytes(data.replace(last, key))
                 self.start_over(place, "a part of it is damaged, and the rest was read back")
 
     def test_pages_that_only_a_writer_looks_at(self):
