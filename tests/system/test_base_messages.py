@@ -59,7 +59,7 @@ class Requests(lab.LabTest):
     def test_hash_sizes(self):
         client = self.client()
         for size in (1, 2, 19, 20, 21, 31, 32, 33, 63, 64):
-            key = lab.fresh_hash(size)
+            key = bytes([size]) + lab.fresh_hash(size - 1)  # so that none begins with another
             client.answers(raw.put("192.0.2.9", key))
             self.assertEqual(client.ask(raw.get(key)), raw.have("192.0.2.9"), size)
             if size > 1:
@@ -122,10 +122,14 @@ class Exit(lab.LabTest):
     def server_with(self, password):
         return self.other_server({"password": password, "listen": {"workers": 2}, **lab.DEBUG})
 
-    def try_exit(self, server, password, pause=1.1):
+    def try_exit(self, server, password):
         with lab.Client(server.address) as client:
             self.assertEqual(client.answers(raw.msg(raw.EXIT, password)), [], "never answered")
-        time.sleep(pause)
+
+    @staticmethod
+    def turned_down(server):
+        drops = server.stats()["drops"]
+        return drops["exitWrong"] + drops["exitRefused"]
 
     def end_with(self, server, password):
         """Sends the right password until the server ends: it refuses one while it still checks
@@ -140,15 +144,17 @@ class Exit(lab.LabTest):
     def test_no_password_set(self):
         server = self.other_server()
         for password in (b"", b"x", b"\0" * 500):
-            self.try_exit(server, password, 0)
+            self.try_exit(server, password)
         drops = server.stats()["drops"]
         self.assertEqual((drops["exitRefused"], drops["exitWrong"]), (3, 0))
 
     def test_wrong_then_right(self):
         server = self.server_with("secret")
         wrong = [b"", b"secre", b"secret\0", b"Secret", b"secret" * 80]
-        for password in wrong:
+        for count, password in enumerate(wrong, 1):
             self.try_exit(server, password)
+            time.sleep(1.1)
+            lab.wait_for(lambda count=count: self.turned_down(server) >= count, "it is checked")
         drops = server.stats()["drops"]
         self.assertEqual(drops["exitWrong"] + drops["exitRefused"], len(wrong))
         self.assertGreaterEqual(drops["exitWrong"], len(wrong) - 1, "an empty one needs no try")

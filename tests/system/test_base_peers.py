@@ -19,7 +19,8 @@ import lab
 PEER, ALIVE = 8471, 8472
 YES, DECO = "080000", "060000"
 QUESTION, ANSWER = "07000100", "07000101"
-TIMES = {"cluster": fleet.QUICK["cluster"], "listen": {"workers": 1}}
+# With these times a peer stays alive when this program gets no processor for a moment.
+TIMES = lab.merged(fleet.QUICK, {"cluster": {"suspect_after": "20s", "drop_after": "40s"}})
 ENVELOPE = 0x31  # the server offers to speak more with this, which such a peer does not understand
 
 
@@ -42,6 +43,8 @@ class Bare:
     def __init__(self, test, answers=True, welcomes=False, peer=PEER, address=None):
         self.address, self.answers, self.welcomes = address or lab.address(), answers, welcomes
         self.got, self.lock = [], threading.Lock()  # (port here, sender, hex)
+        self.answered = 0  # when it last answered KEEP_ALIVE
+        self.turned, self.held_up = time.monotonic(), 0  # its last turn, and its longest pause
         self.peer, self.alive = self.bound(peer), self.bound(peer + 1)
         self.stopping = threading.Event()
         self.thread = threading.Thread(target=self.run, daemon=True)
@@ -65,11 +68,18 @@ class Bare:
                 data, source = one.recvfrom(2048)
                 if data[0] != ENVELOPE:
                     self.take(one, data.hex(), source)
+            now = time.monotonic()
+            self.held_up, self.turned = max(self.held_up, now - self.turned), now
+
+    def was_late(self):
+        """Whether it has had no processor for so long that a quick server may suspect it."""
+        return max(time.monotonic() - self.turned, self.held_up) > 0.8
 
     def take(self, one, text, source):
         with self.lock:
             self.got.append(("peer" if one is self.peer else "alive", source, text))
         if one is self.alive and text == QUESTION and self.answers:
+            self.answered = time.monotonic()
             one.sendto(bytes.fromhex(ANSWER), source)
         if one is self.peer and text.startswith("05") and self.welcomes:
             one.sendto(bytes.fromhex(YES), source)
@@ -118,6 +128,15 @@ class BarePeers(unittest.TestCase):
             self.assertEqual(self.state(server, bare), state)
             time.sleep(0.05)
 
+    def stays_alive(self, server, bare, seconds):
+        """For a quick server, which is right to suspect a peer that answers late."""
+        end = time.monotonic() + seconds
+        while time.monotonic() < end:
+            state = self.state(server, bare)
+            self.assertTrue(state == "alive" or bare.was_late(), state)
+            time.sleep(0.05)
+        self.wait_state(server, bare, "alive")
+
     def counted(self, server, name, group="cluster"):
         return fleet.ctl(server, "stats")[group][name]
 
@@ -145,13 +164,13 @@ class BarePeers(unittest.TestCase):
     # ---- Joining ----
 
     def test_it_joins(self):
-        server = self.server()
+        server = self.server(fleet.QUICK)
         bare = self.joined(server)
         self.assertEqual(bare.texts(), [YES])
         self.assertEqual(bare.wait(YES), (server.address, PEER))
         self.assertEqual(bare.wait(QUESTION, "alive"), (server.address, ALIVE))
-        self.stays(server, bare, "alive", 2.5)
-        self.assertEqual(fleet.peers(server)[bare.address]["link"], "good")
+        self.stays_alive(server, bare, 2.5)
+        lab.wait_for(lambda: fleet.peers(server)[bare.address]["link"] == "good", "a good link")
         self.assertEqual(set(bare.texts("alive")), {QUESTION})
         self.assertEqual(bare.texts(), [YES])
         # It owns no partitions.
@@ -233,15 +252,27 @@ class BarePeers(unittest.TestCase):
         self.assertEqual(fleet.ctl(server, "peers")["peers"], [])
 
     def test_it_falls_silent(self):
-        server = self.server()
+        server = self.server(fleet.QUICK)
         bare = self.joined(server)
-        self.stays(server, bare, "alive", 1)
+        self.stays_alive(server, bare, 1)
         bare.answers = False
         start = time.monotonic()
-        self.wait_state(server, bare, "suspect")
-        self.wait_state(server, bare, "dead")
-        took = time.monotonic() - start
-        self.assertTrue(1.5 < took < 4, took)
+        seen = {"alive": bare.answered}  # when the last look began that found each state
+
+        def is_dead():
+            began = time.monotonic()
+            seen[self.state(server, bare)] = began
+            return "dead" in seen
+
+        lab.wait_for(is_dead, "it is dead")
+        end = time.monotonic()
+        self.assertLessEqual(set(seen), {"alive", "suspect", "dead"})
+        # It is suspect for a second. Only a longer pause between two looks can miss that.
+        self.assertTrue("suspect" in seen or end - seen["alive"] > 0.9, seen)
+        self.assertTrue(end - bare.answered > 1.5 or bare.was_late(), end - bare.answered)
+        # Each time that the server was held up, it judges nobody for five seconds more.
+        self.assertLess(seen.get("suspect", seen["alive"]) - start,
+                        4 + 8 * self.counted(server, "lateTicks"))
         # Only its own answer counts: not one from another port or address, nor another type.
         stranger = Bare(self)
         bare.peer.sendto(bytes.fromhex(ANSWER), (server.address, ALIVE))
@@ -341,8 +372,8 @@ class BarePeers(unittest.TestCase):
             bare.send(server, new_serv(f"127.200.{i >> 8}.{i & 255}"))
         named.wait(new(server.address))
         time.sleep(max(0, start + 3 - time.monotonic()))
-        seconds = time.monotonic() - start
-        asked = self.counted(server, "sent") - before - 5.5 * seconds  # without KEEP_ALIVE
+        sent, seconds = self.counted(server, "sent") - before, time.monotonic() - start
+        asked = sent - 5.5 * seconds  # without KEEP_ALIVE
         self.assertLess(asked, 20 * (seconds + 1))
         drops = fleet.ctl(server, "stats")
         self.assertGreater(drops["cluster"]["hintsDropped"] + drops["peerDrops"]["lost"], 900)

@@ -312,10 +312,13 @@ class Cli(lab.FolderTest):
             waiting.kill()
             waiting.communicate()
         self.assertIn(V4, self.dht("want", key).stdout, "one that is there")
-        for base in ((), ("--base",)):
-            run = self.dht(*base, "want", "--wait", "300ms", self.new_hash())
-            self.assertEqual(run.returncode, 6)
-            self.assertIn("nobody had it", run.stderr)
+        # The server must answer within the wait, or the client says that it did not.
+        in_vain = [lab.start_dht("-S", self.server.address, *base, "want", "--wait", "3s",
+                                 self.new_hash()) for base in ((), ("--base",))]
+        for process in in_vain:
+            _, err = process.communicate(timeout=lab.PATIENCE)
+            self.assertEqual(process.returncode, 6)
+            self.assertIn("nobody had it", err)
 
     def test_want_more_than_a_server_watches(self):
         server = self.other_server()
@@ -360,7 +363,8 @@ class Cli(lab.FolderTest):
         secret.touch(0o600)
         secret.write_text("wrong\n")
         where = ("-S", server.address, "exit", "--password-file", secret)
-        run = lab.dht(*where)
+        # The client takes a server for stopped that does not answer within the timeout.
+        run = lab.dht(*where, "--timeout", "10s", "--wait", "1500ms")
         self.assertEqual(run.returncode, 4)
         self.assertIn(f"{server.address}:8470 still answers: the password is wrong, or the server "
                       "has none", run.stderr)
@@ -382,7 +386,8 @@ class Cli(lab.FolderTest):
             silent.bind((lab.address(), lab.PORT))
             hosts.write_text(f"{silent.getsockname()[0]} moving.example\n"
                              f"{server.address} moving.example\n")
-            process = self.start_with_name(hosts, *QUICK, "exit", "--password-file", secret)
+            process = self.start_with_name(hosts, "--timeout", "1300ms", "--tries", "2", "exit",
+                                           "--password-file", secret)
             _, err = process.communicate(timeout=lab.PATIENCE)
         self.assertEqual((process.returncode, err), (0, ""))
         self.assertEqual(server.wait_end(), 0)
@@ -397,13 +402,13 @@ class Cli(lab.FolderTest):
     # ---- JSON ----
 
     def test_json(self):
-        key, nobody = self.new_hash(), self.new_hash()
+        key, nobody, start = self.new_hash(), self.new_hash(), time.monotonic()
         self.json("put", key, "--ip", V4, "--port", "80", "--ttl", "60s")
         found = self.json("get", key)
         self.assertEqual(found["results"][0]["hash"], key)
         provider, = found["results"][0]["providers"]
         self.assertLessEqual({"ip": V4, "port": 80}.items(), provider.items())
-        self.assertIn(provider["ttlSeconds"], (59, 60))
+        self.assertIn(provider["ttlSeconds"], range(59 - int(time.monotonic() - start), 61))
         self.assertEqual(self.json("get", nobody, status=5)["results"],
                          [{"hash": nobody, "providers": []}])
         for more in ({}, {"wasThere": False}):
@@ -461,7 +466,7 @@ class Cli(lab.FolderTest):
             self.dht("put", key, "--ip", V4)
             host, port = silent.getsockname()
             servers = f"{host}:{port},127.0.0.1:9,{self.server.address}"
-            run = lab.dht("-S", servers, "--timeout", "50ms", "get", key)
+            run = lab.dht("-S", servers, "--timeout", "50ms", "--tries", "14", "get", key)
             self.assertEqual(run.returncode, 0, run.stderr)
             self.assertIn(V4, run.stdout)
 

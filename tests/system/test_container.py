@@ -132,15 +132,17 @@ class ContainerTest(unittest.TestCase):
 
     def test_it_serves_as_process_1(self):
         container = self.start()
-        self.assertEqual(container.run("/usr/bin/dhtctl", "wait", "-t", "1s").returncode, 0)
+        self.assertEqual(container.run("/usr/bin/dhtctl", "wait", "-t", "10s").returncode, 0)
         self.assertEqual(container.status()[0], 0)
         put = container.run("/usr/bin/dht", "put", "deadbeef", "--ip", "192.0.2.7")
         self.assertEqual(put.returncode, 0, put.stderr)
         self.assertIn("192.0.2.7", container.run("/usr/bin/dht", "get", "deadbeef").stdout)
         # An orphan becomes dhtd's child. When it ends, it must not stay a zombie.
-        subprocess.run(["nsenter", "-t", str(container.pid), "-p", "sh", "-c", "sleep 0.3 &"],
-                       check=True, stdin=subprocess.DEVNULL, timeout=lab.PATIENCE)
-        self.assertEqual(len(container.children(container.pid)), 1)
+        # This one ends when its input is closed, at the end of the with block.
+        with subprocess.Popen(["nsenter", "-t", str(container.pid), "-p", "sh", "-c",
+                               "exec 3<&0; cat <&3 &"], stdin=subprocess.PIPE) as parent:
+            self.assertEqual(parent.wait(lab.PATIENCE), 0)
+            self.assertEqual(len(container.children(container.pid)), 1)
         lab.wait_for(lambda: not container.children(container.pid), "the orphan's end", 10)
         self.assertEqual(container.stop(), 0)
 
@@ -189,7 +191,7 @@ class ContainerTest(unittest.TestCase):
         is enough for the health check."""
         mount = 'umount "$image/run/dht"; mount -t tmpfs -o mode=1777 tmpfs "$image/run/dht"'
         container = self.start(more=mount)
-        self.assertEqual(container.run("/usr/bin/dhtctl", "wait", "-t", "1s").returncode, 0)
+        self.assertEqual(container.run("/usr/bin/dhtctl", "wait", "-t", "10s").returncode, 0)
 
     def test_the_daemon_set_starts(self):
         text = (SOURCE / "container/daemonset.yaml").read_text()

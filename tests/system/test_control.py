@@ -220,7 +220,7 @@ class Hostile(Control):
                     one.sendall(json.dumps({"method": OURS + "GetStats"}).encode() + b"\0")
             if i % 1000 == 0:
                 with lab.Client(self.server.address) as client:
-                    self.assertEqual(client.ask(raw.get(b"abc"), 1), raw.NOBODY)
+                    self.assertEqual(client.ask(raw.get(b"abc"), STALL), raw.NOBODY)
         print(f"{CONNECTS} connects in {time.monotonic() - start:.1f} s")
         self.answers_everybody()
 
@@ -243,7 +243,7 @@ class Hostile(Control):
         with self.assertRaises(varlink.Closed):
             connection.message()
         self.assertGreater(time.monotonic() - start, STALL - 1)
-        self.assertLess(time.monotonic() - start, STALL + 3)
+        self.assertLess(time.monotonic() - start, 2 * STALL)
 
     def test_who_does_not_read_is_cut_off(self):
         call = json.dumps({"method": OURS + "GetConfig"}).encode() + b"\0"

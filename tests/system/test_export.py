@@ -4,10 +4,13 @@
 half.
 
 DHT_EXPORT sets how many records go there and back (100000)."""
+import contextlib
 import datetime
 import json
 import os
+import select
 import signal
+import socket
 import subprocess
 import tempfile
 import threading
@@ -253,7 +256,7 @@ class Broken(Case):
         self.is_refused(b"hello\n", r":1:\d+: .*expected")
         self.is_refused(self.good["ndjson"], "not a compact export", "--format", "compact")
         self.is_refused(self.good["compact"], "this is a compact export", "--format", "ndjson")
-        self.is_refused(os.urandom(100000).lstrip(b"D"), ":1:")
+        self.is_refused(os.urandom(100000).lstrip(b"D \t\r\n"), ":1:")
         self.is_refused(b'{"format": "dht", "version": 2}\n', ":1:19: its version")
         lines = self.good["ndjson"].splitlines(keepends=True)
         self.is_refused(b"".join(lines[1:]), ":1:1: its first line")
@@ -289,18 +292,43 @@ class Full(Case):
 class Interrupted(Full):
     count = LONG
 
+    @contextlib.contextmanager
+    def under_way(self, server, path):
+        """Starts an export, and yields its process when it has begun to write. The test passes the
+        data on between dhtctl and the server, and passes on none during the with block. So the
+        export cannot end before the block does."""
+        def pass_on(ends):
+            for one in select.select(ends, [], [], 0.1)[0]:
+                data = one.recv(65536)
+                if not data:
+                    return False
+                ends[1 - ends.index(one)].sendall(data)
+            return True
+
+        with socket.socket(socket.AF_UNIX) as listener:
+            between = server.folder / "between"
+            listener.bind(str(between))
+            listener.listen()
+            listener.settimeout(lab.PATIENCE)
+            process = lab.start_dhtctl("-s", between, "export", path)
+            self.addCleanup(process.kill)
+            near, _ = listener.accept()
+            between.unlink()
+        with near, varlink.connected(server.folder / "control") as far:
+            while not any(p.stat().st_size for p in self.folder.glob("file.new-*")):
+                self.assertTrue(pass_on([near, far]), "it has ended")
+            yield process
+            with contextlib.suppress(ConnectionError):
+                while pass_on([near, far]):
+                    pass
+
     def test_an_interrupt_leaves_the_old_file(self):
         path = self.folder / "file"
         path.write_text("old")
         for sig in (signal.SIGINT, signal.SIGTERM):
-            process = lab.start_dhtctl("-s", self.server.folder / "control", "export", path)
-            try:
-                lab.wait_for(lambda: any(p.stat().st_size for p in self.folder.glob("file.new-*")),
-                             "it has begun")
+            with self.under_way(self.server, path) as process:
                 process.send_signal(sig)
-                _, err = process.communicate(timeout=lab.PATIENCE)
-            finally:
-                process.kill()
+            _, err = process.communicate(timeout=lab.PATIENCE)
             self.assertEqual((process.returncode, err),
                              (1, "dhtctl: the export was interrupted\n"))
             self.assertEqual(list(self.folder.iterdir()), [path])
@@ -310,14 +338,9 @@ class Interrupted(Full):
         server = self.server_with(LONG)
         path = self.folder / "file"
         path.write_text("old")
-        process = lab.start_dhtctl("-s", server.folder / "control", "export", path)
-        try:
-            lab.wait_for(lambda: any(p.stat().st_size for p in self.folder.glob("file.new-*")),
-                         "it has begun")
+        with self.under_way(server, path) as process:
             server.kill()
-            _, err = process.communicate(timeout=lab.PATIENCE)
-        finally:
-            process.kill()
+        _, err = process.communicate(timeout=lab.PATIENCE)
         self.assertEqual(process.returncode, 3, err)
         self.assertEqual({p.name for p in self.folder.iterdir()}, {"file", "first"})
         self.assertEqual(path.read_text(), "old")

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: BSD-2-Clause
 """The extended messages, with bytes written by hand: what they do, answer and refuse."""
 import os
+import time
 
 import lab
 import raw
@@ -24,6 +25,10 @@ class Extended(lab.LabTest):
         self.assertEqual(statuses, [0])
         return ttl
 
+    def assert_left(self, left, ttl, since):
+        """left must be what remains of a lifetime that began after `since`."""
+        self.assertIn(left, range(ttl - 1 - int(time.monotonic() - since), ttl + 1))
+
     # ---- LOOKUP, ANNOUNCE, WITHDRAW ----
 
     def test_nobody_has_it(self):
@@ -33,7 +38,7 @@ class Extended(lab.LabTest):
                          [raw.Section(0, 0, 0, [])])
 
     def test_announce_by_hand(self):
-        client = self.client()
+        client, start = self.client(), time.monotonic()
         datagram = bytes.fromhex("120024" "1112131415161718" "0000003c" "1f40"
                                  "00000000000000000000ffffc0000207" "01" "04cafe0001")
         self.assertEqual(datagram[2] + 3, len(datagram))
@@ -44,7 +49,7 @@ class Extended(lab.LabTest):
         head = bytes.fromhex("110029" "0102030405060708" "00" "00000001" "00000000" "0001"
                              "00000000000000000000ffffc0000207" "1f40")
         self.assertEqual(answer[:-4], head)
-        self.assertIn(int.from_bytes(answer[-4:], "big"), (59, 60))
+        self.assert_left(int.from_bytes(answer[-4:], "big"), 60, start)
         self.assertEqual(client.ask(raw.get(bytes.fromhex("cafe0001"))), raw.have("192.0.2.7"))
 
     def test_the_address_it_came_from(self):
@@ -60,10 +65,11 @@ class Extended(lab.LabTest):
         self.assertEqual(self.announce(client, key, ttl=86400), 86400)
         self.assertEqual(self.announce(client, key, ttl=86401), 86400, "cut to max_ttl")
         self.assertEqual(self.announce(client, key, ttl=2**32 - 1), 86400)
+        start = time.monotonic()
         self.announce(client, key, ttl=100)
         transaction = raw.txid()
         section, = raw.sections_of(client.ask(raw.lookup(transaction, [key])), transaction)
-        self.assertIn(section.providers[0].ttl, (99, 100), "the last one counts")
+        self.assert_left(section.providers[0].ttl, 100, start)  # the last one counts
 
     def test_many_hashes(self):
         client = self.client()
@@ -98,7 +104,7 @@ class Extended(lab.LabTest):
                 found[section.index] = section
             if len(found) == len(keys):
                 return found
-            answer = client.receive(3)
+            answer = client.receive()
 
     def test_a_lookup_in_several_datagrams(self):
         client = self.client()

@@ -111,7 +111,7 @@ class Failover(unittest.TestCase):
         silent.silent = True
         run = self.dht((silent, good), "put", "00", "--ip", "192.0.2.1")
         self.assertEqual((run.returncode, run.stderr), (0, ""))
-        self.assertEqual(set(silent.got[raw.ANNOUNCE]), set(good.got[raw.ANNOUNCE]))
+        self.assertEqual(set(silent.wait(raw.ANNOUNCE)), set(good.got[raw.ANNOUNCE]))
 
     def test_drop_waits_once_for_a_silent_server(self):
         server = self.server()
@@ -137,7 +137,9 @@ class Failover(unittest.TestCase):
     def test_keep_while_the_server_is_full(self):
         """A renewal is refused, and grants no time. The client soon tries again, and says so."""
         server = self.server(statuses=((STORED,), (FULL,), (STORED,)))
-        process = self.start("-S", server.address, "put", "--keep", "--ttl", "2s", "00")
+        # A request that the client repeats would use up a status.
+        process = self.start("-S", server.address, "--timeout", "10s", "put", "--keep", "--ttl",
+                             "2s", "00")
         server.wait(raw.ANNOUNCE, 4)
         process.terminate()
         self.assertEqual(process.communicate(timeout=lab.PATIENCE)[1],

@@ -91,13 +91,12 @@ class NotStored(lab.FolderTest):
             (self.folder / str(i)).write_text(str(i))
 
     def put(self, server, *more):
-        return lab.dht("-S", server, "--timeout", "100ms", "--tries", "3", "-o", "json", "put",
-                       "--dir", self.folder, *more)
+        return lab.dht("-S", server, "-o", "json", "put", "--dir", self.folder, *more)
 
     def test_no_answer(self):
         with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as silent:
             silent.bind((lab.address(), 0))
-            run = self.put("%s:%d" % silent.getsockname())
+            run = self.put("%s:%d" % silent.getsockname(), "--timeout", "100ms", "--tries", "3")
         self.assertEqual(run.returncode, 6, run.stdout)
         self.assertEqual(json.loads(run.stdout)["error"]["code"], "noAnswer")
 

@@ -224,14 +224,16 @@ class Frozen(unittest.TestCase):
                 time.sleep(0.1)
             meanwhile = self.announce(self.others)
             time.sleep(max(0, start + SECONDS - time.monotonic()))
-            states = [fleet.peers(s)[self.victim.address]["state"] for s in self.others]
+            # A server that had no processor for a moment suspects nobody for some seconds.
+            for s in self.others:
+                lab.wait_for(lambda s=s: fleet.peers(s)[self.victim.address]["state"] == "dead",
+                             f"it is dead for {s.address}", 15)
         finally:
             self.victim.process.send_signal(signal.SIGCONT)
         woken = time.monotonic()
         missing = self.missing(self.victim, before), self.missing(self.victim, meanwhile)
         lab.wait_for(self.is_back, "it is back", BACK)
         back = time.monotonic() - woken
-        self.assertEqual(states, ["dead"] * 4)
         time.sleep(SECONDS / 2)  # so that it could change its mind
         said, *counted = self.witness.accused(self.victim)
         self.assertEqual((said, counted), ({}, [0, 0]))

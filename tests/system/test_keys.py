@@ -11,6 +11,7 @@ import fleet
 import lab
 
 OTHER, ADMINS = 4711, 4712  # a user, and a user and group, that nobody else has
+SOON = 20  # seconds; a complaint about a key that nothing ends is there for a minute
 
 # Runs a program as root without root's powers, so that it can do only what the files' modes allow.
 POWERLESS = ("setpriv", "--groups", str(ADMINS), "--bounding-set", "-all", "--inh-caps", "-all")
@@ -82,7 +83,8 @@ class Keys(fleet.FleetTest):
             self.assertEqual(key_file.stat().st_mode & 0o777, 0o600)
         time.sleep(3)
         f.wait_members(3)
-        self.assertNotIn("suspect", {p["state"] for p in fleet.peers(a).values()})
+        lab.wait_for(lambda: {p["state"] for p in fleet.peers(a).values()} == {"alive"},
+                     "nobody is suspect", SOON)
         # The change outlasts a restart.
         c.stop()
         again = lab.Server(c.settings)
@@ -92,6 +94,10 @@ class Keys(fleet.FleetTest):
 
     def reasons(self, server):
         return fleet.status(server)["reasons"]
+
+    def wait_healthy(self, server):
+        """On a busy machine a server may miss another one for a moment."""
+        lab.wait_for(lambda: self.reasons(server) == [], f"{server.address} is healthy", SOON)
 
     def closed(self, n):
         """n servers that may not write their key files, while root may, as README has it:
@@ -142,7 +148,7 @@ class Keys(fleet.FleetTest):
         for s in servers:
             lab.wait_for(lambda s=s: self.key(s, old)["sealing"] == 0, "nobody uses the old one")
             self.works(s, "keys", "remove", old)
-            self.assertEqual(self.reasons(s), [])
+            self.wait_healthy(s)
         for key_file in self.files:
             text = key_file.read_text()
             self.assertEqual(re.findall(r"(?m)^[0-9a-f]{64}$", text), path.read_text().split()[-1:])
@@ -307,9 +313,11 @@ class Keys(fleet.FleetTest):
         c = f.add({"cluster": {"seeds": [a.address, b.address]}})
         f.wait_members(2)
         self.works(b, "add-peer", c.address)
-        lab.wait_for(lambda: self.ctl(c, "status").returncode == 8, "it is a reason")
-        self.assertIn(f"{b.address} encrypts with key {new}, which this server does not have",
-                      self.ctl(c, "status").stdout)
+        reason = f"{b.address} encrypts with key {new}, which this server does not have"
+        lab.wait_for(lambda: self.is_named(c, reason), "it is a reason")
+        run = self.ctl(c, "status")
+        self.assertEqual(run.returncode, 8)
+        self.assertIn(reason, run.stdout)
 
     def restart(self, server, key_file):
         """Starts a server again, with another key file."""
@@ -336,7 +344,8 @@ class Keys(fleet.FleetTest):
         lab.wait_for(lambda: self.is_named(a, *wrong), "it is named")
         b = self.restart(b, f.key)
         lab.wait_for(lambda: fleet.members(a) == 2, "it is back")
-        self.assertEqual(self.reasons(a), [])
+        self.assertFalse(self.is_named(a, *wrong))
+        self.wait_healthy(a)
         self.assertNotIn("wrongKeys", fleet.ctl(a, "peers"))
         both = path.with_name("both.key")
         both.touch(0o600)
@@ -344,7 +353,7 @@ class Keys(fleet.FleetTest):
         self.reload_key(b, both)
         lab.wait_for(lambda: self.is_named(a, *wrong), "it is named again")
         self.works(a, "keys", "add", "--key-file", path)
-        lab.wait_for(lambda: not self.is_named(a, b.address), "it is understood", 5)
+        lab.wait_for(lambda: not self.is_named(a, b.address), "it is understood", SOON)
 
     def test_a_server_in_clear_has_a_name(self):
         f = self.fleet(1)

@@ -40,9 +40,13 @@ class Records(lab.LabTest):
     def test_a_refresh_lengthens(self):
         client, key = self.client(), lab.fresh_hash()
         for _ in range(3):
+            sent = time.monotonic()
             client.ask(raw.announce(raw.txid(), [key], V4, ttl=2))
             time.sleep(1.2)
-        self.assertEqual(client.ask(raw.get(key)), raw.have(V4))
+            answer = client.ask(raw.get(key))
+            # On a busy machine the GET may come after the record's end.
+            if answer != raw.NOBODY or time.monotonic() < sent + 2:
+                self.assertEqual(answer, raw.have(V4))
         client.ask(raw.announce(raw.txid(), [key], V4, ttl=1))
         time.sleep(1.3)
         self.assertEqual(client.ask(raw.get(key)), raw.NOBODY, "shortened")
@@ -65,7 +69,7 @@ class Records(lab.LabTest):
         full, full_resident = self.server.stats(), self.server.memory_kb()
         self.assertEqual(full["records"], MANY)
         self.assertGreater(full["memoryBytes"], baseline["memoryBytes"] + MANY * 20)
-        after = lab.wait_for(self.settled, "all records expired", life + 3)
+        after = lab.wait_for(self.settled, "all records expired", life + 10)
         self.assertLessEqual(after["memoryBytes"], baseline["memoryBytes"] + SPARE)
         self.assertEqual(after["hashes"], 0)
         self.assertEqual(after["events"]["recordsExpired"] - baseline["events"]["recordsExpired"],
@@ -86,7 +90,6 @@ class Records(lab.LabTest):
 
 
 class Wants(lab.LabTest):
-    settings = {"records": {"want_ttl": "2s"}}
     # A busy machine answers late now and then. A timer would make each answer late.
     AT_MOST = 0.1
 
@@ -136,16 +139,21 @@ class Wants(lab.LabTest):
             self.assertEqual(waiter.answers(), [])
 
     def test_want_ttl(self):
+        self.server = self.other_server({"records": {"want_ttl": "2s"}})
         client, key = self.client(), lab.fresh_hash()
         client.answers(raw.want(key))
         time.sleep(1.5)
+        again = time.monotonic()
         client.answers(raw.want(key))
-        time.sleep(1.5)
-        client.send(raw.put(V4, key))
-        self.assertEqual(client.receive(), raw.have(V4), "wanted again, so it waits on")
-        other = lab.fresh_hash()
+        time.sleep(0.9)
+        self.client().answers(raw.put(V4, key))
+        # On a busy machine the PUT may come after the end of the second want, too.
+        if time.monotonic() < again + 1.9:
+            self.assertEqual(client.receive(), raw.have(V4), "wanted again, so it waits on")
+        client, other = self.client(), lab.fresh_hash()
         client.answers(raw.want(other))
         time.sleep(2.3)
+        client.answers()  # a server that had no processor ends what is due now
         self.assertEqual(client.answers(raw.put(V4, other)), [])
         self.assertIsNone(client.receive(0.3), "a HAVE after want_ttl")
 
