@@ -73,7 +73,9 @@
 	X(49, "old list", "what a server remembers of a member wins over what others say of it")   \
 	X(50, "early watch", "a WATCH is acknowledged before an owner has noted it")               \
 	X(51, "graves count", "tombstones count towards the limit of records")                     \
-	X(52, "slow nobody", "a new cluster waits a repair interval before it is complete")
+	X(52, "slow nobody", "a new cluster waits a repair interval before it is complete")        \
+	X(53, "full", "an owner that has refused a record takes its providers for all")            \
+	X(54, "beyond", "a copy is called complete to a server whose group is not in sight")
 
 #ifdef DHT_MUTANTS
 extern unsigned dht_mutant;

@@ -637,7 +637,7 @@ enum oracle_say oracle_say(struct sim *s, uint32_t hash, uint32_t provider, uint
 
 	if (k->announced == 0 || from_us > k->may_us + ORACLE_SLACK_US)
 		return ORACLE_MUST_NOT;
-	if (!sum.any || !sum.acked || plan_has(&s->plan, FAULT_FULL))
+	if (!sum.any || !sum.acked)
 		return ORACLE_MAY;
 	if (sum.announce && !sum.withdraw && sum.known_us + all_owners_us(s) <= from_us &&
 		to_us + early < sum.end_first_us)

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
  * parts: how much this server has of each partition. The cluster's thread writes it (repair.h); all
- * lanes read it without a lock.
+ * lanes read it without a lock. Any thread may mark a partition as cramped.
  *
  *     none ──▶ partial ──▶ complete
  *       ▲         │            │
@@ -17,6 +17,10 @@
  * records it has, but a miss in its table proves nothing. 'Nobody has it' counts only from an owner
  * whose copy is complete and that has compared it with all the others. Nor does an owner call its
  * copy complete to a server whose group it does not see yet (peer_fetch.c).
+ *
+ * A partition is *cramped* for some repair intervals after the table had no room for one of its
+ * records. The other owners may have acknowledged that record. So the providers that this server
+ * has of a hash may not be all. Its 'nobody' counts like that of any owner that has missed a write.
  *
  * tests/model/complete.pml is a model of these rules, for Spin. Change a rule there first.
  */
@@ -38,9 +42,13 @@ enum part_state {
 	PART_COMPLETE, /* has all that there is, or had it when it still owned the partition */
 };
 
+/* Repair pulls a refused record again within two intervals, which renews the mark. */
+#define PARTS_CRAMPED_ROUNDS 4
+
 struct parts {
 	_Atomic(uint8_t) state[TABLE_PARTITIONS];
 	_Atomic(bool) unmet[TABLE_PARTITIONS];
+	_Atomic(uint8_t) cramped[TABLE_PARTITIONS]; /* for so many more steady rounds of repair */
 };
 
 static inline enum part_state parts_get(const struct parts *p, uint32_t partition)
@@ -53,6 +61,27 @@ static inline bool parts_know_misses(const struct parts *p, uint32_t partition)
 {
 	return parts_get(p, partition) == PART_COMPLETE &&
 	       !atomic_load_explicit(&p->unmet[partition], memory_order_acquire);
+}
+
+/* Whether the providers that the table has of a hash are all that there are. */
+static inline bool parts_know_hits(const struct parts *p, uint32_t partition)
+{
+	return parts_get(p, partition) == PART_COMPLETE &&
+	       !atomic_load_explicit(&p->cramped[partition], memory_order_acquire);
+}
+
+static inline void parts_cramp(struct parts *p, uint32_t partition)
+{
+	atomic_store_explicit(&p->cramped[partition], PARTS_CRAMPED_ROUNDS, memory_order_release);
+}
+
+/* A steady round has passed. A mark that is renewed meanwhile stays whole. */
+static inline void parts_uncramp(struct parts *p, uint32_t partition)
+{
+	uint8_t left = atomic_load_explicit(&p->cramped[partition], memory_order_relaxed);
+
+	if (left)
+		atomic_compare_exchange_strong(&p->cramped[partition], &left, (uint8_t)(left - 1));
 }
 
 static inline void parts_set_unmet(struct parts *p, uint32_t partition, bool unmet)

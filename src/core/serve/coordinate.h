@@ -106,8 +106,7 @@ static inline const struct view *request_view(const struct request *rq)
 static inline bool coordinator_has_all(
 	const struct lane *l, const struct view *v, uint32_t partition)
 {
-	return parts_get(&l->server->parts, partition) == PART_COMPLETE &&
-	       view_owns(v, partition, v->self);
+	return parts_know_hits(&l->server->parts, partition) && view_owns(v, partition, v->self);
 }
 
 /* Whether this server alone can say that nobody has a hash of this partition. */

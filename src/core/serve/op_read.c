@@ -272,13 +272,13 @@ static void look_at_own(struct coordinator *c, const struct view *v, const struc
 	}
 	h->flags |= READ_OWNER;
 	/* Records may come and go while the table is read. */
-	bool had_all = parts_get(parts, h->partition) == PART_COMPLETE;
+	bool had_all = parts_know_hits(parts, h->partition);
 	bool knew_misses = parts_know_misses(parts, h->partition);
 	table_sample(l->server->table, &key, &l->rng, 0, l->records, &total, now_ms);
-	if (!had_all)
-		h->flags |= total ? READ_HAS : 0;
-	else if (total)
+	if (total && had_all)
 		tell_all(c, h);
+	else if (total)
+		h->flags |= READ_HAS;
 	else if (knew_misses && parts_know_misses(parts, h->partition))
 		count_nobody(c, v, h);
 }

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
+#include "base/mutant.h"
 #include "core/serve/coordinate.h"
 #include "core/serve/request.h"
 #include "core/table/page.h"
@@ -106,22 +107,25 @@ static bool is_from_beyond(const struct peer_request *rq)
 	const struct view *v = rq->view;
 	uint16_t slot = view_find(v, &rq->letter->id);
 
+	if (MUTANT(54))
+		return false;
 	if (slot == RING_NONE || v->members[slot].vague)
 		return true;
 	return !view_can_ask(v, slot) && v->lost >= v->least_quorum;
 }
 
 /* What this server claims to know of a partition. If it no longer owns the partition, it has missed
- * what came since, and claims nothing. For a sample that has addresses, its table must be complete.
- * Otherwise it must also have met all servers in sight. */
+ * what came since, and claims nothing. If it has providers, it must have had room for all. Except
+ * for a sample that has addresses, it must also have met all servers in sight. */
 static uint8_t flags_of(const struct peer_request *rq, uint32_t partition, bool has)
 {
-	bool all = has && rq->msg.fetch.mode == PEER_FETCH_SAMPLE
-	                   ? coordinator_has_all(rq->lane, rq->view, partition)
-	                   : parts_know_misses(&rq->server->parts, partition);
+	const struct parts *parts = &rq->server->parts;
+	bool is_sample = has && rq->msg.fetch.mode == PEER_FETCH_SAMPLE;
+	bool all = (!has || parts_know_hits(parts, partition)) &&
+	           (is_sample || parts_know_misses(parts, partition));
 
 	/* A server that has let go of the partition may not know yet that it no longer owns it. */
-	if (parts_get(&rq->server->parts, partition) == PART_NONE ||
+	if (parts_get(parts, partition) == PART_NONE ||
 		!view_owns(rq->view, partition, rq->view->self))
 		return 0;
 	return PEER_FETCHED_OWNER | (all ? PEER_FETCHED_COMPLETE : 0);

@@ -15,7 +15,7 @@ struct merge {
 	uint32_t now;       /* tick */
 	bool over;          /* new has expired */
 	bool copy;
-	bool wrote, little;
+	bool wrote, little, crowded;
 	struct table_filling *filling; /* or NULL */
 };
 
@@ -185,14 +185,15 @@ static bool may_bury(const struct merge *m, const struct entry *e)
 
 /* Counts m->new, which replaces old (NULL: nothing) in the entry e (NULL: a new one). False at a
  * limit. */
-static bool count_new(const struct merge *m, const struct entry *e, const struct element *old)
+static bool count_new(struct merge *m, const struct entry *e, const struct element *old)
 {
 	struct table *t = m->t;
 	bool was_live = old && !withdrawn(old), is_live = !withdrawn(&m->new);
 
 	if (old && was_live == is_live)
 		return true;
-	if (is_live ? !may_come(m, e) || !take_record(m) : !was_live && !may_bury(m, e))
+	m->crowded = is_live && !may_come(m, e);
+	if (is_live ? m->crowded || !take_record(m) : !was_live && !may_bury(m, e))
 		return false;
 	if (was_live)
 		budget_give(&t->records, 1);
@@ -441,6 +442,11 @@ int table_merge_tell(struct table *t, const struct table_key *key, const struct 
 	struct merge m = {.copy = copy};
 	int result = merge(&m, t, key, r, now_ms);
 
-	*wrote = (struct table_wrote){m.wrote, m.little, element_record(&m.new, t->epoch_ms)};
+	*wrote = (struct table_wrote){
+		.any = m.wrote,
+		.little = m.little,
+		.crowded = m.crowded,
+		.record = element_record(&m.new, t->epoch_ms),
+	};
 	return result;
 }

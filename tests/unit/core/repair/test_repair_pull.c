@@ -88,6 +88,41 @@ static void a_full_receiver(void **state)
 	rig_free(r);
 }
 
+static uint32_t unsure_of_hits(struct rig *r, unsigned node)
+{
+	uint32_t n = 0;
+
+	for (uint32_t p = 0; p < TABLE_PARTITIONS; p++)
+		n += !parts_know_hits(server_parts(r->node[node].server), p);
+	return n;
+}
+
+/* An owner that has refused a record does not take its providers for all, for as long as it lacks
+ * the record. */
+static void cramped_until_there_is_room(void **state)
+{
+	struct rig *r = rig_new(2, 1, test_seed());
+	struct table_limits limits = {.max_records = 1};
+
+	(void)state;
+	rig_cluster(r, 2);
+	table_set_limits(server_table(r->node[1].server), &limits);
+	rig_put(r, 0, 1, 1, rig_version(r), HOUR_MS);
+	rig_put(r, 0, 1, 2, rig_version(r), HOUR_MS);
+	rig_run(r, 2 * INTERVAL_MS);
+	for (unsigned i = 0; i < 20; i++) {
+		assert_int_equal(unsure_of_hits(r, 0), 0);
+		assert_int_equal(unsure_of_hits(r, 1), 1);
+		rig_run(r, INTERVAL_MS / 2);
+	}
+	limits.max_records = 0;
+	table_set_limits(server_table(r->node[1].server), &limits);
+	rig_run(r, (PARTS_CRAMPED_ROUNDS + 1) * INTERVAL_MS);
+	assert_int_equal(rig_count(r, 1), 2);
+	assert_int_equal(unsure_of_hits(r, 1), 0);
+	rig_free(r);
+}
+
 /* Two owners of a hash have reached its limit with different providers. Still all owners become
  * complete and equal, a new one too. */
 static void a_full_hash(void **state)
@@ -300,6 +335,7 @@ int main(void)
 		cmocka_unit_test(a_large_partition),
 		cmocka_unit_test(a_few_differ),
 		cmocka_unit_test(a_full_receiver),
+		cmocka_unit_test(cramped_until_there_is_room),
 		cmocka_unit_test(a_full_hash),
 		cmocka_unit_test(a_source_dies),
 		cmocka_unit_test(a_source_restarts),

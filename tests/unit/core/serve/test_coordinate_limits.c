@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/err.h"
 #include "wire/list.h"
 
 #include "../../test_seed.h"
@@ -313,6 +314,41 @@ static void views_change_all_the_time(void **state)
 	net->answer_count = 0;
 }
 
+/* The owners, 0 to 2, have each had no room for one provider of three. Each provider is on a write
+ * quorum, so each server must tell all three. */
+static void full_owners_tell_all_together(void **state)
+{
+	static const uint8_t hash[] = {0xde, 0xad, 0xbe, 0xef};
+	struct table_key key = table_key_of((struct span){hash, sizeof(hash)});
+	struct net *net = *state;
+
+	for (unsigned i = 0; i < 3; i++) {
+		struct node *n = &net->nodes[i];
+		uint64_t now_ms = net_now(net, i).mono_us / 1000;
+		struct record r = {
+			.ip = ip_from_v4((uint8_t[]){192, 0, 2, (uint8_t)(1 + i)}),
+			.version = 1 << 20,
+			.expiry_ms = now_ms + 60000,
+		};
+		n->policy.limits.max_records = 2;
+		server_set_policy(n->server, &n->policy);
+		net_put(net, i, NET_HASH, 1 + (i + 1) % 3, r.version, 60000);
+		net_put(net, i, NET_HASH, 1 + (i + 2) % 3, r.version, 60000);
+		assert_int_equal(lane_store(n->lane, &key, &r, now_ms), DHT_EFULL);
+	}
+	for (unsigned i = 0; i < net->count; i++) {
+		net->answer_count = 0;
+		get_at(net, i, 0xdeadbeef);
+		net_run_until(net, 1);
+		assert_int_equal(net->answers[0].len, MSG_HEADER_LEN + 3 * 16);
+		net_send(net, i, NET_CLIENT, "10 0014" TXID "0000 00000000 01 04" NET_HASH);
+		net_run_until(net, 2);
+		const uint8_t *total = net->answers[1].bytes + MSG_HEADER_LEN + MSG_TXID_LEN + 1;
+		assert_int_equal(load_be32(total), 3);
+	}
+	net->answer_count = 0;
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, net_setup, net_teardown)
 
 int main(void)
@@ -325,6 +361,7 @@ int main(void)
 		TEST(legs_share_datagrams),
 		TEST(what_was_acknowledged_holds),
 		TEST(views_change_all_the_time),
+		TEST(full_owners_tell_all_together),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
