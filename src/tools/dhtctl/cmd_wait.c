@@ -8,6 +8,7 @@
 
 #define PAUSE_MIN_MS   50
 #define PAUSE_MAX_MS   1000
+#define LOOK_MIN_MS    1000 /* for an answer, even when the time is nearly over */
 #define NOTE_MS        1000
 #define TIMEOUT_MS     30000
 #define TIMEOUT_ALL_MS (10 * 60 * 1000) /* somebody may be setting them up, one by one */
@@ -95,8 +96,8 @@ static int wait_for(struct admin *a, uint32_t wanted, uint32_t timeout_ms)
 		int left = clock_left_ms(end);
 		struct fault why = {0};
 
-		if (left < VARLINK_WAIT_MS) /* so that the last look can get an answer, too */
-			a->varlink.wait_ms = left > PAUSE_MIN_MS ? (uint32_t)left : PAUSE_MIN_MS;
+		if (left < VARLINK_WAIT_MS)
+			a->varlink.wait_ms = left > LOOK_MIN_MS ? (uint32_t)left : LOOK_MIN_MS;
 		if (check_members(a, wanted, &members, &why) == 0)
 			return render_sheet(&a->console, columns,
 				json_pack("{s:I}", "members", (json_int_t)members), EXIT_DONE);
