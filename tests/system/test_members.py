@@ -13,11 +13,25 @@ import lab
 import raw
 import varlink
 
+# With these settings no server is taken for dead because it had no processor for some seconds.
+PATIENT = {"cluster": {"suspect_after": "10s", "drop_after": "20s"}}
+
 
 class Seen(fleet.FleetTest):
+    def wait_reason(self, server, text):
+        """Waits until a server is degraded for this reason alone, with HH:MM for a time of day."""
+        def reasons():
+            return [re.sub(r"\d\d:\d\d:", "HH:MM:", one) for one in fleet.status(server)["reasons"]]
+        try:
+            lab.wait_for(lambda: reasons() == [text], text)
+        except AssertionError as error:
+            self.fail(f"{error}, but {reasons()}")
+        self.fails(8, server, "status")
+
     def test_peers_and_status(self):
-        f = self.fleet(3, {"cluster": {"zone": "e1"}})
+        f = self.fleet(3, lab.merged(PATIENT, {"cluster": {"zone": "e1"}}))
         a, b, c = f.servers
+        fleet.wait_until_all_have_talked(f.servers)
         lab.wait_for(lambda: fleet.peers(a)[b.address]["settled"], "it is told of")
         peer = fleet.peers(a)[b.address]
         self.assertEqual((peer["port"], peer["clientPort"], peer["state"], peer["link"]),
@@ -54,7 +68,7 @@ class Seen(fleet.FleetTest):
         f = self.fleet(2)
         a, b = f.servers
         at = f"{b.address}:8471"
-        self.assertIn(f"{at} has joined the cluster", a.log())
+        a.wait_line(f"{at} has joined the cluster")
         b.kill()
         f.wait_members(1)
         lab.wait_for(lambda: f"{at} is dead" in a.log(), "its death is logged")
@@ -72,11 +86,10 @@ class Seen(fleet.FleetTest):
         """Two servers of three are a quorum, but each record still lacks a copy."""
         f = self.fleet(3)
         a, b, c = f.servers
+        fleet.wait_until_all_have_talked(f.servers)
         c.kill()
         for s in (a, b):
-            lab.wait_for(lambda s=s: self.ctl(s, "status").returncode == 8, "it is missed")
-            reason, = fleet.status(s)["reasons"]
-            self.assertEqual(re.sub(r"\d\d:\d\d:", "HH:MM:", reason),
+            self.wait_reason(s,
                              f"{c.address}:8471 has been dead since HH:MM: each record has 2 of 3 "
                              "copies. Start it, or, if it never comes back: dhtctl drop-peer "
                              f"{c.address}")
@@ -87,14 +100,12 @@ class Seen(fleet.FleetTest):
 
     def test_who_was_stopped_is_missed_and_expected(self):
         """As when servers are rebooted in turn: the administrator must see that one is missing."""
-        f = self.fleet(3)
+        f = self.fleet(3, PATIENT)
         a, b, c = f.servers
         fleet.wait_until_all_have_talked(f.servers)
         c.stop()
         for s in (a, b):
-            lab.wait_for(lambda s=s: self.ctl(s, "status").returncode == 8, "it is missed")
-            reason, = fleet.status(s)["reasons"]
-            self.assertEqual(re.sub(r"\d\d:\d\d:", "HH:MM:", reason),
+            self.wait_reason(s,
                              f"{c.address}:8471 was stopped at HH:MM: each record has 2 of 3 "
                              "copies until it is back. If it never comes back: dhtctl drop-peer "
                              f"{c.address}")
@@ -194,7 +205,7 @@ class Seen(fleet.FleetTest):
         lab.wait_for(lambda: self.ctl(a, "status").returncode == 0, "nobody else is there")
 
     def test_partitions(self):
-        f = self.fleet(4)
+        f = self.fleet(4, PATIENT)
         a = f.servers[0]
         lab.wait_for(lambda: fleet.status(a)["partitions"]["kept"] == 0, "all is in its place")
         shares = fleet.ctl(a, "partitions")
@@ -213,16 +224,22 @@ class Seen(fleet.FleetTest):
         others = fleet.ctl(f.servers[1], "partitions", "--list")["partitions"]
         self.assertEqual([row["owners"] for row in rows], [row["owners"] for row in others])
 
-    def explain(self, server, one):
-        return json.loads(self.ctl(server, "-o", "json", "explain", one).stdout)
+    def explain(self, server, one, providers):
+        """Waits until all owners answer in time and have so many providers. The last copy may come
+        after the client's answer."""
+        def with_all_copies():
+            found = json.loads(self.ctl(server, "-o", "json", "explain", one).stdout)
+            return all(r.get("providers") == providers
+                       for r in found["replicas"] if r["owner"]) and found
+        return lab.wait_for(with_all_copies, f"each owner has {providers} providers")
 
     def test_explain(self):
-        f = self.fleet(4)
+        f = self.fleet(4, PATIENT)
         a = f.servers[0]
         one = secrets.token_hex(32)
         for i in range(3):
             lab.dht("-S", a.address, "put", "--ip", f"192.0.2.{i}", one)
-        answers = [self.explain(s, one) for s in f.servers]
+        answers = [self.explain(s, one, 3) for s in f.servers]
         for s, found in zip(f.servers, answers):
             owners = [r for r in found["replicas"] if r["owner"]]
             self.assertEqual(found["hash"], one)
@@ -234,7 +251,8 @@ class Seen(fleet.FleetTest):
                 self.assertIn(r["ttlSeconds"], range(1700, 1801))
             self.assertEqual([r["address"] for r in found["replicas"] if r["self"]],
                              [s.address])
-        self.assertEqual(self.ctl(a, "explain", secrets.token_hex(32)).returncode, 5)
+        lab.wait_for(lambda: self.ctl(a, "explain", secrets.token_hex(32)).returncode == 5,
+                     "all answer in time that they have nothing")
         victim = next(s for s in f.servers if s is not a and s.address in
                       {r["address"] for r in answers[0]["replicas"] if r["owner"]})
         victim.process.send_signal(signal.SIGSTOP)
@@ -247,7 +265,7 @@ class Seen(fleet.FleetTest):
 
     def test_many_ask_at_once(self):
         """The server answers some, and tells the others to try again. None waits for long."""
-        f = self.fleet(2)
+        f = self.fleet(2, PATIENT)
         a, b = f.servers
         b.process.send_signal(signal.SIGSTOP)
         answered, refused = 0, []

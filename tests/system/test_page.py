@@ -14,6 +14,7 @@ import raw
 
 PORT = 9470
 SOON = 12  # seconds after which a killed server is dead on the page
+FOLLOWS = 6  # seconds for the page to follow the server: a refresh, and a browser that has to wait
 # Texts from outside that a careless page would take for markup.
 NAME = "fleet <b>eu</b> & <img src=x onerror=alert(1)>"
 ZONE = "<script>alert(1)</script>"
@@ -247,7 +248,7 @@ class Cluster(PageTest):
         noticed = lab.wait_for(lambda: fleet.peers(self.server)[last.address]["state"] == "dead"
                                and time.monotonic(), "the server notices")
         lab.wait_for(lambda: self.rows("#servers")[0][:2] == [last.address, "dead"],
-                     "it is dead on the page, and first", max(killed + SOON - noticed, 3))
+                     "it is dead on the page, and first", max(killed + SOON - noticed, FOLLOWS))
         print(f"dead after {noticed - killed:.1f} s, on the page {time.monotonic() - killed:.1f} s")
         self.assertIn(last.address, self.text("#reasons") + self.text("#notes"))
         self.fleet.add(settings_at(last.address))

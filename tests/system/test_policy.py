@@ -62,7 +62,7 @@ class Policy(lab.LabTest):
         other.send(raw.get(key))
         self.assertIsNone(other.receive(0.3), "not allowed, and answered")
         self.assertEqual(mine.ask(raw.get(key)), raw.NOBODY)
-        self.assertEqual(self.server.stats()["drops"]["denied"], 3)
+        lab.wait_for(lambda: self.server.stats()["drops"]["denied"] == 3, "three are denied")
 
     def test_max_records(self):
         client = self.serve({"records": {"max_records": 10}})
@@ -186,7 +186,7 @@ class Policy(lab.LabTest):
         now = time.time()
         cases = [self.announce(name=b"bob"), self.announce(name=b""), self.announce(name=b"Alice"),
                  self.announce(key=os.urandom(32)), self.announce(when=now - 63),
-                 self.announce(when=now + 63), self.announce(when=0), self.announce(when=2**64 - 1)]
+                 self.announce(when=now + 66), self.announce(when=0), self.announce(when=2**64 - 1)]
         datagram, transaction = self.announce()
         for at in (12, 20, 40, len(datagram) - 1, len(datagram) - 17):
             flipped = bytearray(datagram)

@@ -5,6 +5,7 @@ Within cluster.drop_after each server must come to one opinion of it, keep that,
 When the port is open again, all must be well within seconds. The cases run at the same time, each
 with three servers of its own.
 """
+import contextlib
 import time
 import unittest
 
@@ -77,8 +78,12 @@ class Ports(unittest.TestCase):
 
     def said(self, case, server, by, text):
         """Checks that status and peers have this text."""
-        reasons = fleet.status(by)["reasons"]
         text = text.format(c=server.address)
+        # A server that had no processor for a while counts the silence of the others anew.
+        with contextlib.suppress(AssertionError):
+            lab.wait_for(lambda: any(text in reason for reason in fleet.status(by)["reasons"]),
+                         text, DROP_AFTER)
+        reasons = fleet.status(by)["reasons"]
         self.assertTrue(any(text in reason for reason in reasons), (case, text, reasons))
         if "firewall" in text or "port" in text:
             shown = lab.dhtctl("-s", by.folder / "control", "peers")

@@ -225,8 +225,9 @@ class Live(fleet.FleetTest):
             for _ in range(3):
                 client.answers(*[raw.get(b"abc")] * 50)
                 time.sleep(1)
+        # When a reading has come too late, the series have no present value until the next one.
         known = {name for name in self.prometheus.ask("label/__name__/values")
-                 if self.prometheus.query(f"count({name})")}
+                 if self.prometheus.query(f"count(last_over_time({name}[5m]))")}
         metrics = lab.dhtctl("-s", self.servers[0].folder / "control", "metrics").stdout
         run = promtool("check", "metrics", stdin=metrics)
         self.assertEqual((run.returncode, run.stdout), (0, ""))
@@ -237,10 +238,9 @@ class Live(fleet.FleetTest):
             self.prometheus.query(expression)
         alerts = "".join(re.findall(r"expr:(.*?)for:", ALERTS.read_text(), re.S))
         self.assertLessEqual(names_in(alerts), known)
-        self.assertGreater(self.prometheus.query(
-            'sum(increase(dhtd_requests_total{kind="get"}[1m]))')[()], 0)
-        self.assertGreater(self.prometheus.query(
-            "histogram_quantile(0.99, sum by (le) (dhtd_request_duration_seconds_bucket))")[()], 0)
+        for one in ('sum(increase(dhtd_requests_total{kind="get"}[1m]))',
+                    "histogram_quantile(0.99, sum by (le) (dhtd_request_duration_seconds_bucket))"):
+            lab.wait_for(lambda one=one: self.prometheus.query(one).get((), 0) > 0, one)
 
 
 if __name__ == "__main__":

@@ -85,7 +85,7 @@ class Unproven(lab.LabTest):
 
     def test_a_late_have_is_bounded_too(self):
         client, other = self.client(), self.client()
-        key = lab.fresh_hash(1)
+        key = b"\x99"  # a random byte could be self.tiny, which has providers
         client.answers(raw.want(key), padding=100)
         for i in range(20):
             other.send(raw.put(f"10.0.1.{i}", key))

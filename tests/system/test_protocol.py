@@ -136,13 +136,15 @@ class Protocol(lab.LabTest):
         with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as silent:
             silent.bind((lab.address(), 0))
             silent.settimeout(lab.PATIENCE)
+            start = time.monotonic()
             asks = lab.start_dht("get", "deadbeef", "-S", "%s:%d" % silent.getsockname())
             came = [(silent.recv(2048), time.monotonic()) for _ in range(3)]
             asks.kill()
             asks.communicate()
         self.assertEqual(len({datagram for datagram, _ in came}), 1)
-        for (_, before), (_, after), least in zip(came, came[1:], (0.5, 0.75)):
-            self.assertGreater(after - before, least - 0.05)
+        # Counted from the start: if this test reads one datagram late, the next seems to be early.
+        for (_, when), least in zip(came[1:], (0.5, 0.5 + 0.75)):
+            self.assertGreater(when - start, least - 0.05)
 
 
 if __name__ == "__main__":

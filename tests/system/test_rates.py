@@ -11,54 +11,61 @@ RATE = 100
 class Rates(lab.LabTest):
     settings = {"clients": {"rate": RATE}}
 
+    def answered(self, client):
+        """Counts the answers to the GETs that were sent. They all come before the answer to a PING,
+        which gets one also when it is over the rate."""
+        client.send(raw.ping(transaction := raw.txid()))
+        count = 0
+        while (answer := client.receive()) == raw.NOBODY:
+            count += 1
+        self.assertEqual(raw.split(answer)[1], transaction)
+        return count
+
     def burst(self, client, count):
         """Sends count GETs at once, and returns how many are answered."""
         for _ in range(count):
             client.send(raw.get(b"abc"))
-        answered = 0
-        while client.receive(0.3):
-            answered += 1
-        return answered
+        return self.answered(client)
+
+    def within_rate(self, answered, start):
+        """Checks that no more were answered than a second's worth, and the rate since start."""
+        self.assertLessEqual(answered, RATE * (1.1 + time.monotonic() - start) + 1)
 
     def test_one_source_and_another(self):
         greedy, modest = self.client(lab.address()), self.client(lab.address())
         start = time.monotonic()
         for _ in range(5 * RATE):
             greedy.send(raw.get(b"abc"))
-        sending = time.monotonic() - start
         for _ in range(20):
             self.assertEqual(modest.ask(raw.get(b"abc")), raw.NOBODY)
-        answered = 0
-        while greedy.receive(0.3):
-            answered += 1
+        answered = self.answered(greedy)
         self.assertGreaterEqual(answered, RATE * 9 // 10, "a second's worth at once is free")
-        self.assertLessEqual(answered, RATE * (1.1 + sending) + 1)
+        self.within_rate(answered, start)
         self.assertGreaterEqual(self.server.stats()["drops"]["rateLimited"], 5 * RATE - answered)
 
     def test_it_comes_back(self):
         client = self.client(lab.address())
         self.burst(client, 3 * RATE)
-        time.sleep(0.7)
+        time.sleep(1)
+        start = time.monotonic()
         again = self.burst(client, 3 * RATE)
         self.assertGreater(again, RATE // 2)
-        self.assertLess(again, RATE * 2)
+        self.within_rate(again, start)
 
     def test_ports_of_one_source_share(self):
-        source = lab.address()
+        source, start = lab.address(), time.monotonic()
         answered = sum(self.burst(self.client(source), RATE) for _ in range(3))
-        self.assertLess(answered, RATE * 2.5)
+        self.within_rate(answered, start)
 
     def test_an_extended_request_is_told(self):
         client = self.client(lab.address())
         self.burst(client, 3 * RATE)
-        for _ in range(RATE):
-            client.send(raw.get(b"abc"))
-        # One of them may come just when the next request is allowed.
-        sent = [raw.txid() for _ in range(10)]
+        # After a pause of the client or the server, a second's worth is allowed again.
+        sent = [raw.txid() for _ in range(3 * RATE)]
         for transaction in sent:
             client.send(raw.ping(transaction))
         answer = client.receive()
-        while answer[0] in (raw.HAVE, raw.PONG):
+        while answer[0] == raw.PONG:
             answer = client.receive()
         self.assertIn(answer[3:11], sent)
         self.assertEqual(raw.error_of(answer, answer[3:11])[0], raw.RATE_LIMITED)

@@ -333,7 +333,7 @@ class Reload(lab.LabTest):
             count = 0
             while not done.is_set():
                 client.send(raw.get(b"held"))
-                if client.receive(2) is None:
+                if client.receive() is None:
                     lost.append(count)
                 count += 1
         lost.append(-count)

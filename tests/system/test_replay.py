@@ -5,6 +5,7 @@ receiver.
 
 Needs root, to record and to send with false addresses.
 """
+import collections
 import socket
 import struct
 import sys
@@ -18,6 +19,8 @@ import raw
 PORTS = {8471, 8472}
 ETH_P_IP, PACKET_HOST = 0x0800, 0
 QUORUM_OF_TWO = {"cluster": {"replicas": 2, "write_quorum": 2}}
+# With these settings no server is taken for dead because it had no processor for some seconds.
+PATIENT = {"cluster": {"suspect_after": "10s", "drop_after": "20s"}}
 
 
 class Recorder(threading.Thread):
@@ -65,7 +68,8 @@ class Replay(fleet.FleetTest):
         except PermissionError as error:
             self.skipTest(f"no raw sockets: {error}")
         self.addCleanup(self.raw.close)
-        self.made = self.fleet(3, QUORUM_OF_TWO)
+        self.made = self.fleet(3, lab.merged(QUORUM_OF_TWO, PATIENT))
+        self.restarts = collections.Counter()  # for each server: how many others were restarted
 
     def replay(self, packets):
         for packet in packets:
@@ -83,6 +87,7 @@ class Replay(fleet.FleetTest):
             server.kill()
         self.made.servers.remove(server)
         server.end()
+        self.restarts.update(self.made.servers)
         again = self.made.add(address=server.address)
         self.made.wait_members(3)
         return again
@@ -112,9 +117,13 @@ class Replay(fleet.FleetTest):
             for s in self.made.servers:
                 self.assertEqual({p["state"] for p in fleet.peers(s).values()}, {"alive"})
         for s in self.made.servers:
+            lab.wait_for(lambda s=s: all(p["link"] == "good" and p["lastHeardMilliseconds"] < 1000
+                                         for p in fleet.peers(s).values()), "all are still heard")
             lines = "\n".join(line for line in s.lines[self.lines[s]:] if line)
-            for told in ("left the cluster", "was restarted", "does not answer", "is dead"):
+            for told in ("left the cluster", "does not answer", "is dead"):
                 self.assertNotIn(told, lines)
+            if "was restarted" in lines:  # the line about a real restart may be written late
+                self.assertLessEqual(s.log().count("was restarted"), self.restarts[s], s.log())
             for key in self.keys:
                 answer, transaction = self.ask(s, raw.lookup, [key])
                 self.assertEqual(raw.sections_of(answer, transaction)[0].total, 0, "it is back")

@@ -163,7 +163,9 @@ class Restart(lab.LabTest):
             one.wait_line(f"{server.address}.* is dead", seconds=30)
 
     def test_what_is_not_kept_is_handed_over(self):
-        one = {"cluster": {**QUICK, "repair_interval": "1s", "replicas": 1, "write_quorum": 1}}
+        # Not QUICK: a server that is only slow must not be taken for dead, or it gets nothing.
+        one = {"cluster": {"keepalive_interval": "200ms", "repair_interval": "1s", "replicas": 1,
+                           "write_quorum": 1}}
         for storage in ({"mode": "off"}, {"path": "/dev/null/none"}):
             with self.subTest(storage):
                 other = fleet.Fleet(1, one)

@@ -4,6 +4,7 @@ import signal
 import threading
 import time
 
+import fleet
 import lab
 import raw
 
@@ -61,13 +62,15 @@ class Stop(lab.LabTest):
                      for _ in range(2)]
             for thread in loads:
                 thread.start()
-            time.sleep(0.5)
-            start = time.monotonic()
-            if stop == "signal":
-                server.process.send_signal(signal.SIGTERM)
-            else:
-                self.send_exit(server)
             try:
+                time.sleep(0.5)
+                lab.wait_for(lambda s=server: fleet.ctl(s, "stats")["requests"]["get"] > 100,
+                             "the load has begun")
+                start = time.monotonic()
+                if stop == "signal":
+                    server.process.send_signal(signal.SIGTERM)
+                else:
+                    self.send_exit(server)
                 stats = self.check(server, start)
             finally:
                 done.set()

@@ -39,8 +39,8 @@ class Killed(unittest.TestCase):
         when it was killed."""
         load.run(seconds)
         load.announce()
+        when = time.monotonic()  # before the kill: this test may wake long after it
         place.kill()
-        when = time.monotonic()
         load.drain()
         place.start()
         load.drain()
@@ -52,11 +52,14 @@ class Killed(unittest.TestCase):
         load = kept.Load(place.address, RATE, TTL)
         self.addCleanup(load.close)
         lost, looked, started = 0, 0, time.monotonic()
-        for _ in range(KILLS):
+        kills = 0
+        # A server that had no processor for most of a short life has acknowledged little in it.
+        while kills < KILLS or (len(load.acked) <= len(load.sent) / 3 and kills < KILLS + 20):
+            kills += 1
             when = self.one_life(place, load, self.rng.uniform(0.05, 0.6) if load.sent else 1)
             missing, count = load.missing(when - LOOK_BACK if self.rng.random() < 0.1 else when - 2)
             lost, looked = lost + len(missing), looked + count
-        print(f"mode sync, {KILLS} kills in {time.monotonic() - started:.0f} s: {len(load.sent)} "
+        print(f"mode sync, {kills} kills in {time.monotonic() - started:.0f} s: {len(load.sent)} "
               f"announced, {len(load.acked)} acknowledged, {len(load.refused)} refused; {looked} "
               f"looked for, {lost} lost", file=sys.stderr)
         self.assertEqual(lost, 0)
@@ -90,7 +93,8 @@ class Killed(unittest.TestCase):
             when = self.one_life(place, load, self.rng.uniform(interval, 3 * interval))
             missing, _ = load.missing(when - LOOK_BACK)
             oldest = min((load.acked[n] for n in missing), default=when)
-            ages.append(when - oldest)
+            # A server that stood still before the kill could not write in that time.
+            ages.append(max(0, min(when, max(load.acked.values(), default=when)) - oldest))
             counts.append(len(missing))
             for n in missing:  # they are gone for good
                 del load.acked[n]

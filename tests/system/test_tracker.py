@@ -11,6 +11,8 @@ import tracker
 from tracker import COMPLETED, STARTED, STOPPED, Counts, Refused, Tracker
 
 ON = {"tracker": {"enabled": True}}
+# With these settings no server is taken for dead because it had no processor for some seconds.
+PATIENT = {"cluster": {"suspect_after": "10s", "drop_after": "20s"}}
 
 
 def source(number):
@@ -200,8 +202,20 @@ class Restarted(TrackerTest):
 class Cluster(fleet.FleetTest):
     """Five servers, three of which have each record."""
 
+    def five(self):
+        return self.fleet(5, lab.merged(ON, PATIENT)).servers
+
+    def wait_copies(self, server, torrent, count):
+        """Waits until all owners have so many providers, and returns their addresses. A client gets
+        its answer before the third owner has its copy."""
+        def owners():
+            found = fleet.ctl(server, "explain", torrent.hex(), allowed=(0, 7))["replicas"]
+            own = [one for one in found if one["owner"]]
+            return all(one.get("providers") == count for one in own) and own
+        return [one["address"] for one in lab.wait_for(owners, f"each owner has {count}")]
+
     def test_any_server_answers(self):
-        servers = self.fleet(5, ON).servers
+        servers = self.five()
         torrents = [lab.fresh_hash() for _ in range(12)]
         clients = [Tracker(servers[i % 5].address, source(i)) for i in range(10)]
         for one in clients:
@@ -217,7 +231,8 @@ class Cluster(fleet.FleetTest):
             self.addCleanup(one.close)
             # The id is another server's.
             one.id = clients[0].id
-            self.assertEqual(one.scrape(*torrents), [(6, 1, 3)] * 12)
+            # The third owner may get its copy of the last change a moment later.
+            lab.wait_for(lambda one=one: one.scrape(*torrents) == [(6, 1, 3)] * 12, "the counts")
             for torrent in torrents:
                 found = one.announce(torrent, left=7)
                 self.assertEqual((set(found.peers), found.leechers, found.seeders),
@@ -226,7 +241,7 @@ class Cluster(fleet.FleetTest):
 
     def test_owners_count_exactly(self):
         """Although they have to ask others how many clients have completed the download."""
-        servers = self.fleet(5, ON).servers
+        servers = self.five()
         torrents = [lab.fresh_hash() for _ in range(5)]
         clients = [Tracker(servers[0].address, source(i)) for i in range(10)]
         for one in clients:
@@ -236,8 +251,7 @@ class Cluster(fleet.FleetTest):
                 announce(client, torrent, 300)
             for one in clients:
                 one.announce(torrent, left=1)
-            owners = [one["address"] for one in
-                      fleet.ctl(servers[0], "explain", torrent.hex())["replicas"] if one["owner"]]
+            owners = self.wait_copies(servers[0], torrent, 310)
             self.assertEqual(len(owners), 3)
             for server in servers:
                 one = Tracker(server.address, source(0))
@@ -248,10 +262,13 @@ class Cluster(fleet.FleetTest):
                     self.assertEqual(counts, (300, 0, 10))
 
     def test_a_large_swarm_elsewhere(self):
-        servers = self.fleet(5, ON).servers
+        servers = self.five()
         torrent = lab.fresh_hash()
         with lab.Client(servers[0].address) as client:
             announce(client, torrent, 1000)
+        with Tracker(servers[0].address, source(1)) as one:
+            one.announce(torrent, left=5)
+        self.wait_copies(servers[0], torrent, 1001)
         for server in servers:
             one, seen, full = Tracker(server.address, source(1)), set(), 0
             self.addCleanup(one.close)

@@ -30,15 +30,16 @@ class Translated(test_own_address.NetworkTest):
         for one in servers:
             run = self.ctl("wait", "--members", "3", "--timeout", "10s", server=one)
             self.assertEqual(run.returncode, 0, run.stderr)
-            self.assertEqual(self.status(one)["reasons"], [])
+            lab.wait_for(lambda one=one: self.status(one)["reasons"] == [], "it is healthy")
 
         # A record that one server gets is found at the others, and clients learn where they can
         # reach each server.
         key = lab.fresh_hash(32).hex()
         for space, at in zip(spaces, (PLAIN, INNER, INNER_MAPPED)):
             self.run_dht(space, at, "put", key, "--port", "80")
-        found = self.run_dht(spaces[0], PLAIN, "get", key).split()
-        self.assertEqual(sorted(found), [f"{one}:80" for one in (PLAIN, ONE_TO_ONE, MAPPED)])
+        want = [f"{one}:80" for one in (PLAIN, ONE_TO_ONE, MAPPED)]
+        lab.wait_for(lambda: sorted(self.run_dht(spaces[0], PLAIN, "get", key).split()) == want,
+                     "the third copy of each record")
         for at in (PLAIN, ONE_TO_ONE, f"{MAPPED}:{8470 + SHIFT}"):
             told = self.run_dht(spaces[0], at, "servers")
             for one in (f"{PLAIN}:8470", f"{ONE_TO_ONE}:8470", f"{MAPPED}:{8470 + SHIFT}"):

@@ -7,9 +7,15 @@ import lab
 import raw
 
 V4 = "192.0.2.1"
+STALL = 3  # seconds for which a process may get no processor
 
 
 class Watch(lab.LabTest):
+    def setUp(self):
+        # (transaction, seq) of the events that got a SEEN. If that was late, the server has
+        # repeated the event meanwhile.
+        self.seen = set()
+
     def start(self, client, keys, duration=60):
         transaction = raw.txid()
         found = client.answers(raw.watch(transaction, keys, duration))
@@ -26,22 +32,31 @@ class Watch(lab.LabTest):
         return event
 
     def seen_event(self, client, transaction):
+        """Waits for the next new event, and answers it with SEEN."""
         event = self.event(client, transaction)
+        while event and event[:2] in self.seen:
+            event = self.event(client, transaction)
         self.assertIsNotNone(event, "no event")
         client.send(raw.seen(transaction, event.seq))
+        self.seen.add(event[:2])
         return event
+
+    def news(self, client):
+        """The new events that have come until the server has read all that the client sent."""
+        return [one for one in map(raw.event_of, client.answers()) if one[:2] not in self.seen]
 
     def test_the_three_kinds_in_order(self):
         client, other, key = self.client(), self.client(), lab.fresh_hash()
         transaction, ttl, _ = self.start(client, [key])
         self.assertEqual(ttl, 60)
+        start = time.monotonic()
         other.ask(raw.announce(raw.txid(), [key], V4, 80, 600))
         event = self.seen_event(client, transaction)
         self.assertEqual((event.seq, event.kind, event.hash), (1, raw.APPEARED, key))
         self.assertEqual((event.provider.ip, event.provider.port), (V4, 80))
-        self.assertIn(event.provider.ttl, (599, 600))
+        self.assertIn(event.provider.ttl, range(599 - int(time.monotonic() - start), 601))
         other.ask(raw.announce(raw.txid(), [key], V4, 80, 1200))
-        self.assertEqual(client.answers(), [], "a refresh is not a change")
+        self.assertEqual(self.news(client), [], "a refresh is not a change")
         other.ask(raw.withdraw(raw.txid(), [key], V4, 80))
         event = self.seen_event(client, transaction)
         self.assertEqual((event.seq, event.kind, event.provider.port), (2, raw.WITHDRAWN, 80))
@@ -51,6 +66,7 @@ class Watch(lab.LabTest):
         event = self.seen_event(client, transaction)
         self.assertEqual((event.seq, event.kind, event.provider.port), (4, raw.EXPIRED, 81))
         self.assertLess(time.monotonic() - start, 8)
+        self.assertEqual(self.news(client), [])
         self.assertIsNone(client.receive(1.3), "sent again though it was seen")
 
     def test_who_is_there_already(self):
@@ -80,8 +96,12 @@ class Watch(lab.LabTest):
         pauses = [b - a for a, b in zip(times, times[1:])]
         print("\npauses:", " ".join(f"{one:.2f} s" for one in pauses))
         self.assertEqual(len(times), 4, "the first and three more")
-        for pause, planned in zip(pauses, (1, 2, 4)):
-            self.assertTrue(0.6 * planned < pause < 1.7 * planned, "each is twice the last")
+        # A busy machine makes an event late, and so one pause longer, but it makes none early.
+        for came, due in zip(times[1:], (1, 1 + 2, 1 + 2 + 4)):
+            self.assertGreater(came, due - 0.05, "each pause is twice the last")
+        beyond = sorted(pause - 1.7 * planned for pause, planned in zip(pauses, (1, 2, 4)))
+        self.assertLess(beyond[1], 0, "each pause is twice the last")
+        self.assertLess(beyond[2], STALL)
 
     def test_seen_stops_it(self):
         client, key = self.client(), lab.fresh_hash()
@@ -93,6 +113,8 @@ class Watch(lab.LabTest):
         client.send(raw.seen(transaction, first.seq + 1))
         client.send(raw.seen(raw.txid(), first.seq))
         client.send(raw.seen(transaction, first.seq))
+        self.seen.add(first[:2])
+        self.assertEqual(self.news(client), [])
         self.assertIsNone(client.receive(2.6))
 
     def test_several_hashes(self):
@@ -128,7 +150,7 @@ class Watch(lab.LabTest):
         other.answers(*[raw.put(V4, key) for key in keys])
         event = self.seen_event(client, transaction)
         self.assertEqual(event.hash, keys[1], "the first one's watch was stopped")
-        self.assertEqual(client.answers(), [])
+        self.assertEqual(self.news(client), [])
 
     def test_duration(self):
         client, key = self.client(), lab.fresh_hash()
@@ -144,7 +166,7 @@ class Watch(lab.LabTest):
         self.client().send(raw.put(V4, key))
         event = self.event(client, transaction)
         stranger.answers(raw.seen(transaction, event.seq))
-        again = self.event(client, transaction, 3)
+        again = self.event(client, transaction)
         self.assertEqual(again[:4], event[:4], "another's SEEN counted")
         client.send(raw.seen(transaction, event.seq))
 

@@ -174,21 +174,17 @@ class Web(WebTest):
     def test_a_main_thread_that_stands_still(self):
         """As many wait as there is room for, and the others are refused at once. Clients notice
         nothing."""
-        with concurrent.futures.ThreadPoolExecutor(QUEUE) as pool, self.client() as client:
+        with concurrent.futures.ThreadPoolExecutor(QUEUE + 1) as pool, self.client() as client:
             with frozen(self.server.process):
-                waiting = [pool.submit(ask, self.server) for _ in range(QUEUE)]
-                lab.wait_for(lambda: ask(self.server)[0] == 503 if self.is_full() else False,
-                             "the queue is full")
+                waiting = {pool.submit(ask, self.server) for _ in range(QUEUE + 1)}
+                last = next(concurrent.futures.as_completed(waiting, lab.PATIENCE))
+                self.assertEqual(last.result()[0], 503)
+                waiting.remove(last)
                 self.assertEqual(client.ask(raw.get(HASH))[0], raw.HAVE)
                 self.assertFalse(any(one.done() for one in waiting))
             for one in waiting:
                 self.assertEqual(one.result()[0], 200)
         self.assertGreater(metrics(self.server)["dhtd_http_refused_requests_total"], 0)
-
-    def is_full(self):
-        """Whether so many connections are there that all who wait have been read, most likely."""
-        time.sleep(1)
-        return True
 
     def test_a_stop_with_open_connections(self):
         server = self.other_server(lab.merged(self.settings, {
@@ -309,6 +305,7 @@ class Cluster(fleet.FleetTest):
                 answer = client.ask(raw.announce(raw.txid(), [HASH], f"192.0.2.{i}", 80))
                 self.assertEqual(answer[0], raw.DONE)
         for server in servers:
+            lab.wait_for(lambda s=server: self.copies(s) == [100] * 3, "each owner has all")
             found, pages, cursor = set(), 0, 0
             while cursor or not pages:
                 status, _, text = ask(server, f"/v1/hashes/{HASH.hex()}?cursor={cursor}")
@@ -317,12 +314,16 @@ class Cluster(fleet.FleetTest):
                 found |= {one["ip"] for one in reply["providers"]}
                 cursor, pages = reply["next"], pages + 1
             self.assertEqual((reply["total"], len(found)), (100, 100), server.address)
-            owners = [one for one in reply["replicas"] if one["owner"]]
-            self.assertEqual([one["providers"] for one in owners], [100] * 3)
             self.assertEqual(json.loads(ask(server, "/v1/hashes/00")[2])["total"], 0)
-        self.assertEqual(metrics(servers[0])['dhtd_members{state="alive"}'], 5)
+        lab.wait_for(lambda: metrics(servers[0])['dhtd_members{state="alive"}'] == 5, "5 are alive")
         self.waits(servers)
         self.dies(servers)
+
+    @staticmethod
+    def copies(server):
+        """How many providers each owner has. The third one may get its copies late."""
+        replicas = json.loads(ask(server, f"/v1/hashes/{HASH.hex()}")[2])["replicas"]
+        return [one.get("providers") for one in replicas or () if one["owner"]]
 
     def waits(self, servers):
         """With a server that does not answer, a question takes a second. Of many at a time most are
