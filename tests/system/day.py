@@ -103,7 +103,9 @@ class DayTest(unittest.TestCase):
         """Turns machines off. how: "kill", as in a power cut, after the second whose changes mode
         "batch" may lose; or "stop"."""
         if how == "kill":
-            time.sleep(1.2)
+            time.sleep(1)
+            for m in machines:
+                m.server.wait_written(0)
         for m in machines:
             getattr(m, how)()
 

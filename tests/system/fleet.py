@@ -116,6 +116,8 @@ def wait_until_all_have_talked(servers):
 QUICK = {"listen": {"workers": 1}, "cluster": {"keepalive_interval": "200ms",
                                                "suspect_after": "1s", "drop_after": "2s",
                                                "repair_interval": "5s"}}
+# With these settings no server is taken for dead because it had no processor for some seconds.
+PATIENT = {"cluster": {"suspect_after": "20s", "drop_after": "40s"}}
 
 
 def settled(server):

@@ -6,6 +6,7 @@ tests can run side by side. Every wait is bounded. Only processes that were star
 signals, and they end with the test, however it ends.
 """
 import collections
+import contextlib
 import ctypes
 import faulthandler
 import json
@@ -217,6 +218,23 @@ class Server:
     def _status(self, field):
         text = pathlib.Path(f"/proc/{self.process.pid}/status").read_text()
         return int(re.search(rf"^{field}:\s+(\d+) kB", text, re.M).group(1))
+
+    def wait_written(self, interval):
+        """Waits until the disk has all changes until now. interval: storage.interval, in seconds.
+        By then a round is due. It is over when the storage thread sleeps: it waits neither for a
+        processor nor for the disk."""
+        def rests():
+            for task in pathlib.Path(f"/proc/{self.process.pid}/task").iterdir():
+                with contextlib.suppress(FileNotFoundError, ProcessLookupError):
+                    if re.search(r"storage\) [^S]", (task / "stat").read_text()):
+                        return False
+            return True
+
+        time.sleep(interval)
+        # A round that had begun before may have been long. The next one follows it at once.
+        for _ in range(3):
+            time.sleep(0.07)
+            wait_for(rests, "the storage thread rests")
 
     def wait_end(self, seconds=PATIENCE):
         """Waits until the server ends by itself, and returns its exit status."""

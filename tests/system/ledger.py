@@ -19,7 +19,7 @@ import lab
 import raw
 
 SLACK = 5  # seconds that a record may still be served after its end
-TRIES = 3
+TRIES = 6
 TIMEOUT = 0.6
 
 

@@ -11,9 +11,6 @@ import faulty
 import fleet
 import lab
 
-# With these times, nobody takes a server for dead that only gets no processor for a moment.
-PATIENT = {"cluster": {"suspect_after": "20s", "drop_after": "40s"}}
-
 
 class Changed(fleet.FleetTest):
     def test_add_peer(self):
@@ -35,7 +32,7 @@ class Changed(fleet.FleetTest):
         lab.wait_for(lambda: fleet.peers(a)[b.address]["state"] == "alive", "it stays", 10)
 
     def test_drain(self):
-        f = self.fleet(4, PATIENT)
+        f = self.fleet(4, fleet.PATIENT)
         a, d = f.servers[0], f.servers[3]
         many = [secrets.token_hex(32) for _ in range(300)]
         run = lab.dht("-S", d.address, "put", "--ip", "192.0.2.7", *many)
@@ -55,7 +52,7 @@ class Changed(fleet.FleetTest):
         self.assertEqual(run.stdout.count("192.0.2.7"), len(many), run.stderr)
 
     def test_undrain(self):
-        f = self.fleet(3, PATIENT)
+        f = self.fleet(3, fleet.PATIENT)
         c = f.servers[2]
         self.works(c, "drain", "--timeout", "60s")
         self.assertIn("the server gets its share again", self.works(c, "undrain").stderr)
@@ -66,7 +63,7 @@ class Changed(fleet.FleetTest):
 
     def test_one_of_two_is_drained(self):
         """Until it is stopped, it counts for a quorum that cannot be reached."""
-        a, b = self.fleet(2, PATIENT).servers
+        a, b = self.fleet(2, fleet.PATIENT).servers
         self.works(b, "drain", "--timeout", "60s")
         for s in (a, b):
             lab.wait_for(lambda s=s: "1 of 2 members are drained or stopping" in
@@ -83,7 +80,7 @@ class Changed(fleet.FleetTest):
     def test_a_drain_takes_its_time(self):
         """While the other server is paused, the drain cannot finish. It goes on when that is
         back."""
-        f = self.fleet(2, PATIENT)
+        f = self.fleet(2, fleet.PATIENT)
         a, b = f.servers
         run = lab.dht("-S", b.address, "put", "--ip", "192.0.2.7", "00")
         self.assertEqual(run.returncode, 0, run.stderr)
@@ -99,7 +96,7 @@ class Changed(fleet.FleetTest):
 class Safe(day.DayTest):
     """A server that is drained deletes its records only when the others have them on their disks.
     """
-    settings = lab.merged(fleet.QUICK, {"storage": {"interval": "1h"}, **PATIENT})
+    settings = lab.merged(fleet.QUICK, {"storage": {"interval": "1h"}, **fleet.PATIENT})
 
     def test_power_cut_after_a_drain(self):
         """Nobody has to wait for storage.interval."""

@@ -185,7 +185,7 @@ class RoundTrip(Case):
             server = self.other_server(settings)
             self.imported("--partial", self.file_of(20000), server=server)
             was = records_of(self.exported(server))
-            time.sleep(4)
+            server.wait_written(3)
             server.kill()
             self.assertEqual(records_of(self.exported(self.other_server(settings))).keys(),
                              was.keys())

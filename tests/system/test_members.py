@@ -13,9 +13,6 @@ import lab
 import raw
 import varlink
 
-# With these settings no server is taken for dead because it had no processor for some seconds.
-PATIENT = {"cluster": {"suspect_after": "10s", "drop_after": "20s"}}
-
 
 class Seen(fleet.FleetTest):
     def wait_reason(self, server, text):
@@ -29,7 +26,7 @@ class Seen(fleet.FleetTest):
         self.fails(8, server, "status")
 
     def test_peers_and_status(self):
-        f = self.fleet(3, lab.merged(PATIENT, {"cluster": {"zone": "e1"}}))
+        f = self.fleet(3, lab.merged(fleet.PATIENT, {"cluster": {"zone": "e1"}}))
         a, b, c = f.servers
         fleet.wait_until_all_have_talked(f.servers)
         lab.wait_for(lambda: fleet.peers(a)[b.address]["settled"], "it is told of")
@@ -100,7 +97,7 @@ class Seen(fleet.FleetTest):
 
     def test_who_was_stopped_is_missed_and_expected(self):
         """As when servers are rebooted in turn: the administrator must see that one is missing."""
-        f = self.fleet(3, PATIENT)
+        f = self.fleet(3, fleet.PATIENT)
         a, b, c = f.servers
         fleet.wait_until_all_have_talked(f.servers)
         c.stop()
@@ -205,7 +202,7 @@ class Seen(fleet.FleetTest):
         lab.wait_for(lambda: self.ctl(a, "status").returncode == 0, "nobody else is there")
 
     def test_partitions(self):
-        f = self.fleet(4, PATIENT)
+        f = self.fleet(4, fleet.PATIENT)
         a = f.servers[0]
         lab.wait_for(lambda: fleet.status(a)["partitions"]["kept"] == 0, "all is in its place")
         shares = fleet.ctl(a, "partitions")
@@ -234,7 +231,7 @@ class Seen(fleet.FleetTest):
         return lab.wait_for(with_all_copies, f"each owner has {providers} providers")
 
     def test_explain(self):
-        f = self.fleet(4, PATIENT)
+        f = self.fleet(4, fleet.PATIENT)
         a = f.servers[0]
         one = secrets.token_hex(32)
         for i in range(3):
@@ -265,7 +262,7 @@ class Seen(fleet.FleetTest):
 
     def test_many_ask_at_once(self):
         """The server answers some, and tells the others to try again. None waits for long."""
-        f = self.fleet(2, PATIENT)
+        f = self.fleet(2, fleet.PATIENT)
         a, b = f.servers
         b.process.send_signal(signal.SIGSTOP)
         answered, refused = 0, []

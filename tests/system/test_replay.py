@@ -19,8 +19,6 @@ import raw
 PORTS = {8471, 8472}
 ETH_P_IP, PACKET_HOST = 0x0800, 0
 QUORUM_OF_TWO = {"cluster": {"replicas": 2, "write_quorum": 2}}
-# With these settings no server is taken for dead because it had no processor for some seconds.
-PATIENT = {"cluster": {"suspect_after": "10s", "drop_after": "20s"}}
 
 
 class Recorder(threading.Thread):
@@ -68,7 +66,7 @@ class Replay(fleet.FleetTest):
         except PermissionError as error:
             self.skipTest(f"no raw sockets: {error}")
         self.addCleanup(self.raw.close)
-        self.made = self.fleet(3, lab.merged(QUORUM_OF_TWO, PATIENT))
+        self.made = self.fleet(3, lab.merged(QUORUM_OF_TWO, fleet.PATIENT))
         self.restarts = collections.Counter()  # for each server: how many others were restarted
 
     def replay(self, packets):

@@ -11,8 +11,6 @@ import tracker
 from tracker import COMPLETED, STARTED, STOPPED, Counts, Refused, Tracker
 
 ON = {"tracker": {"enabled": True}}
-# With these settings no server is taken for dead because it had no processor for some seconds.
-PATIENT = {"cluster": {"suspect_after": "10s", "drop_after": "20s"}}
 
 
 def source(number):
@@ -203,7 +201,7 @@ class Cluster(fleet.FleetTest):
     """Five servers, three of which have each record."""
 
     def five(self):
-        return self.fleet(5, lab.merged(ON, PATIENT)).servers
+        return self.fleet(5, lab.merged(ON, fleet.PATIENT)).servers
 
     def wait_copies(self, server, torrent, count):
         """Waits until all owners have so many providers, and returns their addresses. A client gets
@@ -272,13 +270,13 @@ class Cluster(fleet.FleetTest):
         for server in servers:
             one, seen, full = Tracker(server.address, source(1)), set(), 0
             self.addCleanup(one.close)
-            for _ in range(30):
+            for _ in range(40):
                 found = one.announce(torrent, left=5)
                 self.assertEqual(found.seeders + found.leechers, 1001)
                 full += len(found.peers) == 50
                 seen.update(found.peers)
             # A server that asks others seldom gets to the last few peers, which are fewer.
-            self.assertGreater(full, 25, server.address)
+            self.assertGreater(full, 33, server.address)
             self.assertGreater(len(seen), 600, server.address)
 
 
