@@ -75,7 +75,8 @@
 	X(51, "graves count", "tombstones count towards the limit of records")                     \
 	X(52, "slow nobody", "a new cluster waits a repair interval before it is complete")        \
 	X(53, "full", "an owner that has refused a record takes its providers for all")            \
-	X(54, "beyond", "a copy is called complete to a server whose group is not in sight")
+	X(54, "beyond", "a copy is called complete to a server whose group is not in sight")       \
+	X(55, "rewatch", "a server does not subscribe again at an owner that has restarted")
 
 #ifdef DHT_MUTANTS
 extern unsigned dht_mutant;

@@ -105,6 +105,8 @@ static void each_second(struct sim *s, struct event *e)
 		/* Until it is complete, a server takes long to say that nobody has a hash. */
 		if (cluster_status(n->cluster).repair.partial && selfcheck_is_still(s, s->now_us))
 			sim_fail(s, "slow", "server %u is not complete yet", i);
+		if (s->plan.calm && n->state == SERVER_UP)
+			selfcheck_watches(s, n);
 		for (uint32_t t = 0; t <= n->lanes; t++)
 			n->threads[t].ticks = 0;
 		if ((a->seconds + i) % CHECK_S == 0)

@@ -83,6 +83,7 @@ struct node {
 	uint64_t paused_us;          /* until when it or one of its threads was last stalled */
 	uint64_t stands_us;          /* until when all its threads are */
 	uint64_t own_datagrams;      /* sent by thread 0 in this second */
+	uint32_t deaf_hash, deaf_s;  /* a hash that an owner does not watch for it; how long */
 	uint64_t sent;               /* to other servers, by all threads, since its start */
 	struct event step;           /* its next start, or its end */
 	struct keep keep;            /* its disk */

@@ -7,9 +7,11 @@
 #include "../unit/core/table/table_check.h"
 #include "../unit/core/watch/watch_check.h"
 #include "oracle.h"
+#include "place.h"
 
 #define WAY_US   (4 * SIM_SECOND)
 #define STILL_US (15 * SIM_SECOND) /* the cluster has settled after a server came or went */
+#define DEAF_S   2                 /* seconds in which a server subscribes at new owners */
 
 /* Records that were read back stay, even when they are more than the limit. */
 static bool has_too_many(const struct sim *s, const struct node *n, uint64_t records)
@@ -64,6 +66,44 @@ bool selfcheck_is_watched(const struct sim *s, uint32_t hash)
 			return true;
 	}
 	return false;
+}
+
+/* Whether a client waits at n for changes of a hash that n does not own, and a running owner does
+ * not know. */
+static bool is_deaf(const struct sim *s, const struct node *n, uint32_t hash)
+{
+	struct table_key key = table_key_of(hash_span(oracle_hash(s, hash)));
+	const struct view *v = cluster_view(n->cluster);
+	const uint16_t *row = view_row(v, key.partition);
+
+	if (!watch_any(n->server->watch, key.partition) || view_owns(v, key.partition, v->self) ||
+		!watch_look(n->server->watch, &key).by_client)
+		return false;
+	for (uint32_t i = 0; i < v->replicas && row[i] != RING_NONE; i++) {
+		const struct view_member *m = &v->members[row[i]];
+		const struct node *owner = &s->fleet->nodes[place_of(&m->id.ip).index];
+		if (node_is_up(owner) && seal_start(owner->seal) == m->start &&
+			!watch_any(owner->server->watch, key.partition))
+			return true;
+	}
+	return false;
+}
+
+void selfcheck_watches(struct sim *s, struct node *n)
+{
+	if (n->deaf_s > 0 && is_deaf(s, n, n->deaf_hash)) {
+		if (++n->deaf_s > DEAF_S)
+			sim_fail(s, "deaf", "an owner does not know that server %u watches hash %u",
+				n->index, n->deaf_hash);
+		return;
+	}
+	n->deaf_s = 0;
+	if (server_watch_usage(n->server).watchers == 0)
+		return;
+	for (uint32_t hash = 0; hash < s->plan.hashes && n->deaf_s == 0; hash++) {
+		n->deaf_hash = hash;
+		n->deaf_s = is_deaf(s, n, hash);
+	}
 }
 
 bool selfcheck_finds(const struct sim *s, const struct node *n, uint32_t hash, uint32_t provider,

@@ -21,6 +21,10 @@ bool selfcheck_is_full(const struct sim *s, const struct node *n);
 /* Whether a server that owns a hash watches its partition, for a client or another server. */
 bool selfcheck_is_watched(const struct sim *s, uint32_t hash);
 
+/* To be called each second where nothing is lost: checks that the owners know of each hash that a
+ * client watches at n, also after the owners have restarted or changed. */
+void selfcheck_watches(struct sim *s, struct node *n);
+
 /* Finds a live record at a server. False when it has none, or is not up. */
 bool selfcheck_finds(const struct sim *s, const struct node *n, uint32_t hash, uint32_t provider,
 	struct record *r);

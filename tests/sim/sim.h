@@ -55,6 +55,7 @@
  *     miss          the same in a calm run, at any time
  *     forgotten     a server was stopped in order, and is back without a record that it had
  *     silence       a request, WANT or WATCH got no answer though nothing was wrong
+ *     deaf          in a calm run a client watches a hash for seconds, and an owner does not know
  *     slow          in a calm run a server is not complete 15 s after the last one came or went
  *     echo          a server told one subscription of one change twice, or answered one WANT twice
  *     agreement     live servers differ about who is a member, some time after healing

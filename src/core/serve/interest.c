@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "base/keyed.h"
+#include "base/mutant.h"
 #include "core/serve/coordinate.h"
 #include "core/serve/interest_impl.h"
 
@@ -109,7 +110,7 @@ static bool follow(const struct interest *i, struct entry *e, const struct view 
 		const struct view_member *m = &v->members[row[o]];
 		uint64_t start = m->state == PEER_DEAD ? 0 : m->start;
 		uint32_t was = index_of_owner(&old, row[o]), is = e->owners++;
-		bool is_new = was == old.owners || old.start[was] != start;
+		bool is_new = was == old.owners || (old.start[was] != start && !MUTANT(55));
 		any_new |= is_new;
 		e->row[is] = row[o];
 		e->start[is] = start;
