@@ -176,6 +176,17 @@ static struct watcher *member_find(const struct watch *w, struct span hash,
 	return found;
 }
 
+/* A server that subscribes is there, and relies on the subscription from now on. Events that it has
+ * missed before, as during a restart, must not end it. */
+static void sub_renew(struct subscription *sub, const struct flow *flow)
+{
+	sub->flow = *flow;
+	if (!is_server(flow))
+		return;
+	sub->renewed_seq = sub->seq;
+	sub->given_up = 0;
+}
+
 static int subscribe_locked(struct watch *w, const struct table_key *key, const struct flow *flow,
 	const uint8_t *txid, uint64_t until_ms, bool for_wants, struct spares *spares)
 {
@@ -184,7 +195,7 @@ static int subscribe_locked(struct watch *w, const struct table_key *key, const 
 	struct watcher *x = member_find(w, key->hash, &flow->remote, sub, &same);
 
 	if (x) {
-		sub->flow = *flow;
+		sub_renew(sub, flow);
 		heap_set(&w->ends, &x->end, until_ms);
 		return 0;
 	}
@@ -194,7 +205,7 @@ static int subscribe_locked(struct watch *w, const struct table_key *key, const 
 	if (err)
 		return err;
 	sub = sub_get(w, flow, txid, spares);
-	sub->flow = *flow;
+	sub_renew(sub, flow);
 	x->sub = sub;
 	x->joined = ++w->joined;
 	link_append(&sub->members, &x->in_sub);

@@ -76,8 +76,9 @@ struct subscription {
 	struct hmap_node by_txid;
 	struct flow flow;
 	uint8_t txid[MSG_TXID_LEN];
-	uint32_t seq; /* of the last event */
-	unsigned given_up;
+	uint32_t seq;         /* of the last event */
+	uint32_t renewed_seq; /* seq when another server last subscribed; 0 for a client */
+	unsigned given_up;    /* later events that were given up in a row */
 	struct link members, events;
 };
 

@@ -208,9 +208,11 @@ static void do_chores(struct watch *w, uint64_t now_ms)
 		if (!e || e->due_ms > now_ms)
 			break;
 		struct subscription *sub = e->sub;
+		bool counts = sub->seq - e->seq <
+		              sub->seq - sub->renewed_seq; /* numbers may wrap */
 		event_free(w, e);
 		w->given_up++;
-		if (++sub->given_up >= GIVEN_UP_LAST)
+		if (counts && ++sub->given_up >= GIVEN_UP_LAST)
 			sub_end(w, sub);
 	}
 }

@@ -270,6 +270,29 @@ static void a_subscriber_that_is_gone(void **state)
 	assert_true(watch_deadline(*state) == UINT64_MAX);
 }
 
+/* Another server was down while events were sent to it. It is back, and subscribes before the last
+ * of them are given up. */
+static void a_server_that_is_back_stays_subscribed(void **state)
+{
+	struct table_key key = key_of(1);
+	struct flow server = client(FLOW_ASK);
+
+	assert_int_equal(watch_subscribe(*state, &key, &server, txid_a, 1000000), 0);
+	for (uint16_t i = 0; i < 5; i++)
+		post(*state, 1, EVENT_APPEARED, (uint16_t)(11 + i));
+	struct watch_due due[8];
+	assert_int_equal(watch_poll(*state, due, COUNT(due), 0), 5);
+	assert_int_equal(watch_subscribe(*state, &key, &server, txid_a, 1000000), 0);
+	uint64_t now_ms = ignore_all(*state, 0);
+	assert_int_equal(watch_usage(*state).given_up, 5);
+	for (uint16_t i = 0; i < 3; i++) {
+		assert_int_equal(watch_usage(*state).watchers, 1);
+		post(*state, 1, EVENT_APPEARED, (uint16_t)(21 + i));
+		now_ms = ignore_all(*state, now_ms);
+	}
+	assert_int_equal(watch_usage(*state).watchers, 0);
+}
+
 static void the_end_of_a_subscription_takes_its_events(void **state)
 {
 	struct watch_due due;
@@ -598,6 +621,7 @@ int main(void)
 		WATCH_TEST(a_subscription),
 		WATCH_TEST(events_are_repeated),
 		WATCH_TEST(a_subscriber_that_is_gone),
+		WATCH_TEST(a_server_that_is_back_stays_subscribed),
 		WATCH_TEST(the_end_of_a_subscription_takes_its_events),
 		WATCH_TEST(subscribing_again),
 		WATCH_TEST(too_many_for_the_same),
