@@ -123,6 +123,7 @@ void cluster_configure(struct cluster *c, const struct cluster_conf *conf)
 {
 	members_configure(c->members, &conf->member);
 	repair_configure(c->repair, &conf->repair);
+	c->published_us = 0; /* a higher quorum must hold at once, even just after another view */
 }
 
 static struct mail mail_for(
