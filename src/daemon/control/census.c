@@ -95,6 +95,16 @@ unsigned census_leaving(const struct census *c)
 	return n;
 }
 
+/* The other members that have not said that they stop. Their silence has an unknown cause. */
+static unsigned count_not_stopped(const struct census *c)
+{
+	unsigned n = 0;
+
+	for (size_t i = 0; i < c->count; i++)
+		n += c->all[i].speaks && !c->all[i].stopped;
+	return n;
+}
+
 static void tell_quorum(const struct census *c, char *told)
 {
 	const struct cluster_status *s = &c->status;
@@ -104,7 +114,7 @@ static void tell_quorum(const struct census *c, char *told)
 		snprintf(told, HEALTH_FAULT_MAX,
 			"%u of %u members are alive, fewer than cluster.write_quorum (%u)%s",
 			s->members, s->known, c->write_quorum,
-			s->members == 1 && s->known > 2
+			s->members == 1 && count_not_stopped(c) > 1
 				? ": this server hears no other (its network, a firewall, or an "
 				  "old key here?)"
 				: ": what is announced now is stored on too few servers");

@@ -112,6 +112,20 @@ static void too_few_are_a_trouble(void **state)
 	assert_string_equal(told[HEALTH_QUORUM], "");
 }
 
+static void no_firewall_is_blamed_for_stops(void **state)
+{
+	struct member_info *b = add_member(2), *c = add_member(3);
+
+	(void)state;
+	kill_member(b, 1000);
+	kill_member(c, 1000);
+	census_troubles(&census, told);
+	assert_non_null(strstr(told[HEALTH_QUORUM], "firewall"));
+	b->stopped = c->stopped = true;
+	census_troubles(&census, told);
+	assert_non_null(strstr(told[HEALTH_QUORUM], "stored on too few servers"));
+}
+
 static void a_missing_copy_has_a_name(void **state)
 {
 	struct member_info *b = add_member(2), *c = add_member(3);
@@ -490,6 +504,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		TEST(alone_is_a_trouble_where_others_are_expected),
 		TEST(too_few_are_a_trouble),
+		TEST(no_firewall_is_blamed_for_stops),
 		TEST(a_missing_copy_has_a_name),
 		TEST(who_keeps_nothing_is_not_missed),
 		TEST(a_dead_one_that_nobody_misses_is_a_note),
