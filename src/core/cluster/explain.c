@@ -106,7 +106,9 @@ static void look_at_own(const struct explain *e, const struct question *q,
 	size_t n = table_page(e->table, &key, 0, EXPLAIN_PAGE, page, &next, &r->providers, now_ms);
 	for (size_t i = 0; i < n; i++)
 		weigh(r, page[i].version, page[i].expiry_ms, now_ms);
-	r->complete = r->owner && parts_get(e->parts, q->found.partition) == PART_COMPLETE;
+	r->complete = r->owner &&
+	              (r->providers ? parts_know_hits(e->parts, key.partition)
+				    : parts_get(e->parts, key.partition) == PART_COMPLETE);
 	r->answered = true;
 }
 

@@ -34,7 +34,7 @@ static void add_to_view(const struct members *m, struct view *v, const struct me
 		.state = shown_state(x),
 		.self = x->slot == 0,
 		.speaks = x->start != 0,
-		.vague = !x->has_profile,
+		.no_profile = !x->has_profile,
 		.start = x->start,
 		.keepalive_port = member_flow(m, x).remote.port,
 		.rtt_us = x->rtt_us,
@@ -100,7 +100,7 @@ struct view *members_view(struct members *m)
 
 /* Whether a sign of life came when the member had long been without an answer. An earlier one
  * proves nothing about the link: the member may just have been slow before it died. */
-static bool outlasts_silence(const struct members *m, const struct member *x, uint64_t sign_us)
+static bool came_in_long_silence(const struct members *m, const struct member *x, uint64_t sign_us)
 {
 	return sign_us >= x->silent_us + m->conf.suspect_after_us;
 }
@@ -111,7 +111,7 @@ static bool only_sends(const struct members *m, const struct member *x, const st
 {
 	uint64_t turn_us = m->conf.suspect_after_us + m->count * MEMBER_DEAD_EVERY_US;
 
-	return outlasts_silence(m, x, x->heard_us) && now->mono_us - x->heard_us < turn_us;
+	return came_in_long_silence(m, x, x->heard_us) && now->mono_us - x->heard_us < turn_us;
 }
 
 static enum member_link link_of(
@@ -123,7 +123,7 @@ static enum member_link link_of(
 		return MEMBER_LINK_GOOD;
 	if (only_sends(m, x, now))
 		return MEMBER_LINK_HALF_IN;
-	if (outlasts_silence(m, x, x->through_us) &&
+	if (came_in_long_silence(m, x, x->through_us) &&
 		now->mono_us - x->through_us < THROUGH_INTERVALS * m->conf.interval_us)
 		return MEMBER_LINK_THROUGH;
 	return MEMBER_LINK_NONE;

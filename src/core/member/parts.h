@@ -20,9 +20,10 @@
  *
  * A partition is *cramped* for some repair intervals after the table had no room for one of its
  * records. The other owners may have acknowledged that record. So the providers that this server
- * has of a hash may not be all. Its 'nobody' counts like that of any owner that has missed a write.
+ * has of a hash may not be all. It may still say 'nobody': other owners have to confirm that.
  *
- * tests/model/complete.pml is a model of these rules, for Spin. Change a rule there first.
+ * tests/model/complete.pml is a model of these rules, for Spin, but its tables are never full.
+ * Change a rule there first.
  */
 #ifndef DHT_CORE_MEMBER_PARTS_H
 #define DHT_CORE_MEMBER_PARTS_H
@@ -75,7 +76,7 @@ static inline void parts_cramp(struct parts *p, uint32_t partition)
 	atomic_store_explicit(&p->cramped[partition], PARTS_CRAMPED_ROUNDS, memory_order_release);
 }
 
-/* A steady round has passed. A mark that is renewed meanwhile stays whole. */
+/* A steady round has passed. */
 static inline void parts_uncramp(struct parts *p, uint32_t partition)
 {
 	uint8_t left = atomic_load_explicit(&p->cramped[partition], memory_order_relaxed);

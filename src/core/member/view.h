@@ -21,9 +21,9 @@ struct view_member {
 	struct addr id; /* port 0: the slot is empty */
 	uint8_t state;  /* enum peer_state */
 	bool self;
-	bool speaks;    /* it understands internal messages */
-	bool vague;     /* its profile is not known, so it stands in no row */
-	uint64_t start; /* its start; 0 when it does not speak */
+	bool speaks;     /* it understands internal messages */
+	bool no_profile; /* its profile is not known, so it stands in no row */
+	uint64_t start;  /* its start; 0 when it does not speak */
 	uint16_t client_port, keepalive_port;
 	uint32_t rtt_us; /* 0: not known */
 };
@@ -52,6 +52,12 @@ struct view {
 static inline const uint16_t *view_row(const struct view *v, uint32_t partition)
 {
 	return v->rows + (size_t)partition * v->row_len;
+}
+
+/* How many servers may run out of sight: members that are lost, and seeds that were never met. */
+static inline uint32_t view_unseen(const struct view *v)
+{
+	return (uint32_t)(v->lost + v->expected - v->known);
 }
 
 /* Whether slot is among the owners of the partition. */

@@ -100,15 +100,12 @@ static uint32_t comers(const struct change *c, uint32_t p)
 	return mask;
 }
 
-/* Whether enough members were out of sight to acknowledge something by themselves. Seeds that were
- * never met count as well. */
+/* Whether enough members were out of sight to acknowledge something by themselves. */
 static bool is_behind(const struct change *c)
 {
-	const struct view *old = c->old;
-
 	if (MUTANT(44))
 		return false;
-	return c->first || old->lost + (old->expected - old->known) >= c->new->least_quorum;
+	return c->first || view_unseen(c->old) >= c->new->least_quorum;
 }
 
 /* This server owns the partition from now on, or must treat it as if it had just become an

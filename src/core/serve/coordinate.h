@@ -32,7 +32,8 @@
  * takes longer than usual (late.h; LATE_PATIENCE_MAX_US at most), it asks the next one as well, and
  * so on through the partition's row.
  *
- *  - One complete owner that has some providers is enough.
+ *  - One complete owner that has some providers is enough. Where it is cramped (parts.h), this
+ * holds only for a sample that its providers fill, or when there is no room to ask others.
  *  - One complete owner that has none is not enough: a record counts as stored when write_quorum of
  *    the replicas have it, and this owner may be one of the others. So the client is told 'nobody'
  *    only when replicas - write_quorum + 1 complete owners have none. This server may be one of
@@ -115,6 +116,7 @@ bool coordinator_knows_misses(const struct lane *l, const struct view *v, uint32
 /* What this server can tell from its table alone. */
 enum sure {
 	SURE_OF_NOTHING, /* other servers must be asked */
+	SURE_OF_SOME,    /* some of those who have a hash: the partition is cramped (parts.h) */
 	SURE_OF_HITS,    /* who has a hash, if the table has somebody */
 	SURE_OF_ALL,     /* also that nobody has it */
 };
@@ -126,18 +128,20 @@ static inline enum sure coordinator_sure(
 {
 	if (!v)
 		return SURE_OF_ALL;
-	if (!coordinator_has_all(l, v, partition))
-		return SURE_OF_NOTHING;
-	return coordinator_knows_misses(l, v, partition) ? SURE_OF_ALL : SURE_OF_HITS;
+	if (coordinator_has_all(l, v, partition))
+		return coordinator_knows_misses(l, v, partition) ? SURE_OF_ALL : SURE_OF_HITS;
+	bool complete = parts_get(&l->server->parts, partition) == PART_COMPLETE;
+	return complete && view_owns(v, partition, v->self) ? SURE_OF_SOME : SURE_OF_NOTHING;
 }
 
-/* And this afterwards: whether what was read is the answer. found: the table has somebody. If it
- * has not, this server may just have let go of the partition. */
+/* And this afterwards: whether what was read is the answer. total: the providers in the table. If
+ * there are none, this server may just have let go of the partition. enough: with so many, it does
+ * not matter that there may be more. */
 static inline bool coordinator_still_sure(const struct lane *l, const struct view *v,
-	uint32_t partition, enum sure before, bool found)
+	uint32_t partition, enum sure before, uint32_t total, size_t enough)
 {
-	if (found)
-		return before != SURE_OF_NOTHING;
+	if (total != 0)
+		return before >= (total >= enough ? SURE_OF_SOME : SURE_OF_HITS);
 	return before == SURE_OF_ALL && coordinator_sure(l, v, partition) == SURE_OF_ALL;
 }
 

@@ -114,8 +114,9 @@ enum stats_id handle_get(struct request *rq)
 	size_t room = have_room_unproven(rq);
 	uint32_t total;
 	size_t len = have_build(rq->lane, rq->out, &key, room, rq->now_ms, &total);
+	size_t enough = sure == SURE_OF_SOME ? have_fit(have_room(rq)) : 0;
 
-	if (!coordinator_still_sure(rq->lane, v, key.partition, sure, total != 0)) {
+	if (!coordinator_still_sure(rq->lane, v, key.partition, sure, total, enough)) {
 		if (coordinator_get(rq, v, have_room(rq)))
 			return STATS_REQUEST_GET;
 		/* A provider that this server knows is better than no answer. But that it knows

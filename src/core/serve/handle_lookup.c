@@ -111,6 +111,7 @@ enum stats_id lookup_answer(struct request *rq, lookup_page_fn *page_of, void *f
 struct own_source {
 	const struct view *view;
 	struct span rest; /* hashes to come */
+	size_t enough;    /* for coordinator_still_sure() */
 };
 
 static bool own_page(
@@ -128,13 +129,13 @@ static bool own_page(
 		return false;
 	page->n = table_page(rq->server->table, &key, rq->msg.lookup.cursor, max, rq->lane->records,
 		&page->next, &page->total, rq->now_ms);
-	return coordinator_still_sure(rq->lane, v, key.partition, sure, page->total != 0);
+	return coordinator_still_sure(rq->lane, v, key.partition, sure, page->total, from->enough);
 }
 
 enum stats_id handle_lookup(struct request *rq)
 {
 	const struct msg_lookup *m = &rq->msg.lookup;
-	struct own_source from = {.view = request_view(rq), .rest = m->hashes.items};
+	struct own_source from = {request_view(rq), m->hashes.items, SIZE_MAX};
 	size_t least = ANSWER_HEAD + (size_t)m->hashes.count * MSG_SECTION_LEN;
 
 	/* Do not look at the table if even an empty answer would be too much for this source. */
@@ -149,5 +150,9 @@ enum stats_id handle_lookup(struct request *rq)
 	if (coordinator_again(rq, print) ||
 		coordinator_lookup(rq, from.view, section_max(rq), print))
 		return STATS_REQUEST_LOOKUP;
-	return request_refuse(rq, ERROR_RATE_LIMITED, STATS_DROP_BUSY);
+	/* A server that is full and busy still tells the providers that it has. */
+	from = (struct own_source){from.view, m->hashes.items, 1};
+	outcome = lookup_answer(rq, own_page, &from);
+	return outcome != CLIMB_ON ? outcome
+	                           : request_refuse(rq, ERROR_RATE_LIMITED, STATS_DROP_BUSY);
 }

@@ -273,7 +273,9 @@ static void attend(struct interest *i, struct entry *e, const struct view *v, ui
 		entry_free(i, e);
 		return;
 	}
-	follow(i, e, v);
+	/* Owners may be new without a new view: our own copy has ceased to be enough. */
+	if (follow(i, e, v) && !entry_is_told(e, v))
+		watch_missed(i->lane->server->watch, &key);
 	if (now_ms >= e->renew_ms) {
 		renew(e, now_ms);
 		if (look.known)

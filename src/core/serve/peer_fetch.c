@@ -7,6 +7,13 @@
 
 #define ADDRESSES_MAX (PARCEL_MAX / PEER_ADDRESS_MIN)
 
+/* What an answer has. That decides what this server must know to call it complete (parts.h). */
+enum content {
+	NO_PROVIDER, /* it has met all servers in sight */
+	PROVIDERS,   /* it has had room for all; for a page, it has also met all servers in sight */
+	FULL_SAMPLE, /* its copy is complete: more providers would not fit anyway */
+};
+
 /* The answer about one hash. */
 struct fetch_reply {
 	struct peer_request *rq;
@@ -102,33 +109,44 @@ static void write_sample(struct fetch_reply *a)
 /* Whether the asking server may be one of a group that has acknowledged records without this one:
  * of another cluster that is just being joined, or from the other side of a cut. It sees us, but we
  * do not see it yet. So our copy may be complete only for the servers that we see. */
-static bool is_from_beyond(const struct peer_request *rq)
+static bool may_know_more(const struct peer_request *rq)
 {
 	const struct view *v = rq->view;
 	uint16_t slot = view_find(v, &rq->letter->id);
 
 	if (MUTANT(54))
 		return false;
-	if (slot == RING_NONE || v->members[slot].vague)
+	if (slot == RING_NONE || v->members[slot].no_profile)
 		return true;
-	return !view_can_ask(v, slot) && v->lost >= v->least_quorum;
+	return !view_can_ask(v, slot) && view_unseen(v) >= v->least_quorum;
 }
 
 /* What this server claims to know of a partition. If it no longer owns the partition, it has missed
- * what came since, and claims nothing. If it has providers, it must have had room for all. Except
- * for a sample that has addresses, it must also have met all servers in sight. */
-static uint8_t flags_of(const struct peer_request *rq, uint32_t partition, bool has)
+ * what came since, and claims nothing. */
+static uint8_t flags_of(const struct peer_request *rq, uint32_t partition, enum content content)
 {
 	const struct parts *parts = &rq->server->parts;
-	bool is_sample = has && rq->msg.fetch.mode == PEER_FETCH_SAMPLE;
-	bool all = (!has || parts_know_hits(parts, partition)) &&
-	           (is_sample || parts_know_misses(parts, partition));
+	bool met = parts_know_misses(parts, partition), all;
 
 	/* A server that has let go of the partition may not know yet that it no longer owns it. */
 	if (parts_get(parts, partition) == PART_NONE ||
 		!view_owns(rq->view, partition, rq->view->self))
 		return 0;
+	if (content == NO_PROVIDER)
+		all = met;
+	else if (content == FULL_SAMPLE)
+		all = parts_get(parts, partition) == PART_COMPLETE;
+	else
+		all = parts_know_hits(parts, partition) &&
+		      (met || rq->msg.fetch.mode == PEER_FETCH_SAMPLE);
 	return PEER_FETCHED_OWNER | (all ? PEER_FETCHED_COMPLETE : 0);
+}
+
+static enum content content_of(const struct peer_fetch *m, uint32_t total)
+{
+	if (total == 0)
+		return NO_PROVIDER;
+	return m->mode == PEER_FETCH_SAMPLE && total >= m->max ? FULL_SAMPLE : PROVIDERS;
 }
 
 /* claims: the flags that the answer may have. */
@@ -145,7 +163,10 @@ static bool answer_one(struct peer_request *rq, uint8_t index, struct span hash,
 	/* Records may come or go while the table is read. So this server claims only what holds
 	 * before and afterwards. */
 	const uint8_t before[] = {
-		flags_of(rq, a.key.partition, false), flags_of(rq, a.key.partition, true)};
+		[NO_PROVIDER] = flags_of(rq, a.key.partition, NO_PROVIDER),
+		[PROVIDERS] = flags_of(rq, a.key.partition, PROVIDERS),
+		[FULL_SAMPLE] = flags_of(rq, a.key.partition, FULL_SAMPLE),
+	};
 
 	a.w = writer_of(a.bytes, a.room);
 	if (m->mode == PEER_FETCH_SAMPLE) {
@@ -154,8 +175,8 @@ static bool answer_one(struct peer_request *rq, uint8_t index, struct span hash,
 		write_page(&a);
 		write_graves(&a);
 	}
-	bool has = a.fetched.total != 0;
-	a.fetched.flags = claims & before[has] & flags_of(rq, a.key.partition, has);
+	enum content content = content_of(m, a.fetched.total);
+	a.fetched.flags = claims & before[content] & flags_of(rq, a.key.partition, content);
 	a.fetched.records = (struct span){.p = a.bytes, .len = writer_used(&a.w)};
 	struct peer_msg answer = {.type = PEER_FETCHED, .fetched = a.fetched};
 	return mail_put(rq->mail, rq->flow, &answer);
@@ -165,7 +186,7 @@ static bool answer_one(struct peer_request *rq, uint8_t index, struct span hash,
 void peer_handle_fetch(struct peer_request *rq)
 {
 	struct span rest = rq->msg.fetch.hashes.items, hash;
-	uint8_t claims = PEER_FETCHED_OWNER | (is_from_beyond(rq) ? 0 : PEER_FETCHED_COMPLETE);
+	uint8_t claims = PEER_FETCHED_OWNER | (may_know_more(rq) ? 0 : PEER_FETCHED_COMPLETE);
 
 	stats_inc(&rq->lane->stats, STATS_CLUSTER_FETCHES_TAKEN);
 	for (uint8_t i = 0; hash_list_next(&rest, &hash); i++)

@@ -83,7 +83,7 @@ static int store(struct lane *l, const struct table_key *key, const struct recor
 	 * whole table is full, other records are refused too. */
 	if (change < 0 && !tracker_is_completed(key->hash))
 		stats_inc(&l->stats, STATS_RECORDS_REFUSED);
-	if (change < 0 && !wrote.crowded && !version_is_withdrawal(r->version) && !MUTANT(53))
+	if (change < 0 && !wrote.hash_full && !version_is_withdrawal(r->version) && !MUTANT(53))
 		parts_cramp(&l->server->parts, key->partition);
 	if (change == TABLE_REFRESHED)
 		stats_inc(&l->stats, STATS_RECORDS_REFRESHED);

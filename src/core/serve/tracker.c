@@ -101,7 +101,7 @@ static bool look_here(struct request *rq, const struct view *v, const struct tab
 	if (sure == SURE_OF_NOTHING)
 		return false;
 	*n = table_swarm(rq->server->table, key, &l->rng, max, peers, swarm, rq->now_ms);
-	return coordinator_still_sure(l, v, key->partition, sure, swarm->total != 0);
+	return coordinator_still_sure(l, v, key->partition, sure, swarm->total, 1);
 }
 
 static bool answer_from_table(struct request *rq, const struct view *v, const struct table_key *key)

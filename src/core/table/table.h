@@ -202,7 +202,7 @@ struct table_wrote {
 	 * counted from the last refresh that was not little. Never true for lifetimes below
 	 * TABLE_LITTLE_LIFE_MS, or when anything else of the record has changed. */
 	bool little;
-	bool crowded;         /* it was refused because its hash has too many providers */
+	bool hash_full;       /* it was refused because its hash has too many providers */
 	struct record record; /* as it is in the table now; if it is not, as it was given */
 };
 

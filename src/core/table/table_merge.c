@@ -15,7 +15,7 @@ struct merge {
 	uint32_t now;       /* tick */
 	bool over;          /* new has expired */
 	bool copy;
-	bool wrote, little, crowded;
+	bool wrote, little, hash_full;
 	struct table_filling *filling; /* or NULL */
 };
 
@@ -192,8 +192,8 @@ static bool count_new(struct merge *m, const struct entry *e, const struct eleme
 
 	if (old && was_live == is_live)
 		return true;
-	m->crowded = is_live && !may_come(m, e);
-	if (is_live ? m->crowded || !take_record(m) : !was_live && !may_bury(m, e))
+	m->hash_full = is_live && !may_come(m, e);
+	if (is_live ? m->hash_full || !take_record(m) : !was_live && !may_bury(m, e))
 		return false;
 	if (was_live)
 		budget_give(&t->records, 1);
@@ -445,7 +445,7 @@ int table_merge_tell(struct table *t, const struct table_key *key, const struct 
 	*wrote = (struct table_wrote){
 		.any = m.wrote,
 		.little = m.little,
-		.crowded = m.crowded,
+		.hash_full = m.hash_full,
 		.record = element_record(&m.new, t->epoch_ms),
 	};
 	return result;

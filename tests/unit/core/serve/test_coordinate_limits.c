@@ -349,6 +349,41 @@ static void full_owners_tell_all_together(void **state)
 	net->answer_count = 0;
 }
 
+/* A full owner with more providers than fit the answer gives a random sample, and asks nobody. */
+static void a_full_owner_gives_a_full_sample(void **state)
+{
+	struct net *net = *state;
+
+	for (unsigned i = 0; i < 3; i++) {
+		for (unsigned n = 1; n <= 200; n++)
+			net_put(net, i, NET_HASH, n, 1 << 20, 60000);
+		for (uint32_t p = 0; p < TABLE_PARTITIONS; p++)
+			parts_cramp(server_parts(net->nodes[i].server), p);
+	}
+	get_at(net, 0, 0xdeadbeef);
+	assert_int_equal(net->answer_count, 1);
+	get_at(net, ASKED, 0xdeadbeef);
+	net_run_until(net, 2);
+	assert_int_equal(net->answers[1].len, net->answers[0].len);
+	assert_int_equal(net_stat(net, ASKED, STATS_CLUSTER_FETCHES_SENT), 1);
+	net->answer_count = 0;
+}
+
+static void a_full_and_busy_owner_tells_what_it_has(void **state)
+{
+	struct net *net = *state;
+
+	net_put(net, 0, NET_HASH, 7, 1 << 20, 60000);
+	for (uint32_t p = 0; p < TABLE_PARTITIONS; p++)
+		parts_cramp(server_parts(net->nodes[0].server), p);
+	cut_off(net, 0, true);
+	for (unsigned i = 0; i < OPS_MAX; i++)
+		get_at(net, 0, i);
+	assert_int_equal(net->answer_count, 0);
+	net_send(net, 0, NET_CLIENT, "10 0014" TXID "0000 00000000 01 04" NET_HASH);
+	net_expect(net, "11 0029" TXID "00 00000001 00000000 0001" IP_7 "0000 0000003c");
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, net_setup, net_teardown)
 
 int main(void)
@@ -362,6 +397,8 @@ int main(void)
 		TEST(what_was_acknowledged_holds),
 		TEST(views_change_all_the_time),
 		TEST(full_owners_tell_all_together),
+		TEST(a_full_owner_gives_a_full_sample),
+		TEST(a_full_and_busy_owner_tells_what_it_has),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -111,9 +111,9 @@ static void complete_only_for_those_in_sight(void **state)
 		struct view_member *asker = &v->members[OWNER + 1];
 		put_many(net, records, false);
 		assert_true(says_complete(net));
-		asker->vague = true;
+		asker->no_profile = true;
 		assert_false(says_complete(net));
-		asker->vague = false;
+		asker->no_profile = false;
 		asker->state = PEER_DEAD;
 		v->lost = 1; /* too few to have acknowledged anything */
 		assert_true(says_complete(net));
