@@ -136,6 +136,7 @@ void disk_copy(struct disk *to, const struct disk *from)
 	to->whole_us = from->whole_us;
 	to->clock_us = from->clock_us;
 	to->boot = from->boot;
+	to->harmed = from->harmed;
 }
 
 static uint64_t sum_of(struct span bytes)
@@ -191,6 +192,7 @@ void disk_harm(struct disk *d, struct rng *rng)
 {
 	uint32_t times = 1 + rng_below(rng, 8);
 
+	d->harmed = true;
 	while (times-- > 0 && d->count)
 		harm_one(d, rng_below(rng, (uint32_t)d->count), rng);
 }

@@ -22,6 +22,7 @@ struct disk {
 	uint64_t whole_us; /* it has all that the table had at this time, or newer versions */
 	uint64_t clock_us; /* when the file's clock was written, … */
 	uint32_t boot;     /* … and in which boot */
+	bool harmed;       /* it may have damage from disk_harm(); so may its copies */
 };
 
 /* Writes a batch. */

@@ -66,7 +66,6 @@ void keep_move(struct node *n, struct node *from)
 	k->mode = old->mode;
 	k->machine = old->machine;
 	k->boot = old->boot;
-	k->harmed = old->harmed;
 	k->file = old->file;
 	k->old = old->old;
 	k->members = old->members;
@@ -163,7 +162,6 @@ static void end_batch(struct sim *s, struct keep *k)
 static void settle(struct keep *k)
 {
 	disk_copy(&k->file, &k->renewed);
-	k->harmed = false;
 	k->state = FLUSH_SETTLED;
 }
 
@@ -339,7 +337,6 @@ uint64_t keep_back(struct node *n, enum keep_back how)
 		if (rng_below(&own, 2))
 			disk_harm(&k->members, &own);
 		disk_harm(&k->file, &k->rng);
-		k->harmed = true;
 		return 0;
 	default: return k->mode == KEEP_WHOLE ? SIM_NEVER : k->file.whole_us;
 	}
@@ -521,10 +518,10 @@ static void end_start(struct sim *s, struct node *n, int err)
 	if (!err)
 		err = end_reading(s, n, k->keeper);
 	if (!err) {
-		k->harmed = false;
+		k->file.harmed = false;
 		return;
 	}
-	if (!k->harmed && err != DHT_EINVAL)
+	if (!k->file.harmed && err != DHT_EINVAL)
 		sim_fail(s, "unread", "server %u cannot read back what it wrote (%d)", n->index,
 			err);
 	sim_count(s, TALLY_ASIDE);

@@ -49,7 +49,6 @@ struct keep {
 	enum flusher_file state;
 	struct disk file;    /* what a start finds */
 	struct disk renewed; /* a new file, until it replaces the old one */
-	bool harmed;         /* the file was damaged on purpose */
 	bool poked;          /* a lane waits for a write */
 	uint64_t begun_us;   /* when the last batch was planned */
 	uint64_t slow_until_us, full_until_us;
