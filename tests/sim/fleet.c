@@ -235,7 +235,7 @@ static void make_server(struct sim *s, struct node *n)
 	struct addr seeds[SEEDS_MAX];
 	size_t count = seeds_of(s, n, seeds);
 
-	n->has_seeds = count != 0;
+	promises_seeds(s, n, seeds, count);
 	fill(&n->rng, seed.secret, sizeof(seed.secret));
 	fill(&n->rng, seal_seed.start, sizeof(seal_seed.start));
 	fill(&n->rng, seal_seed.secret, sizeof(seal_seed.secret));

@@ -89,7 +89,6 @@ struct node {
 	struct keep keep;            /* its disk */
 	bool dark;                   /* its machine has lost power */
 	bool has_left;               /* it left in order, and may come back */
-	bool has_seeds;              /* its configuration names other servers */
 };
 
 struct fleet {

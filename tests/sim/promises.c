@@ -28,6 +28,7 @@ struct promises {
 	uint64_t since_us[PROMISES_SERVERS][PROMISES_SERVERS]; /* since when two see each other;
 	                                                        * SIM_NEVER: they do not */
 	uint64_t met_us[PROMISES_SERVERS][PROMISES_SERVERS];   /* when two first met; likewise */
+	uint64_t seeds[PROMISES_SERVERS];                      /* those that have not gone since */
 	uint32_t lives[PROMISES_SERVERS];                      /* the lives that this is about */
 	uint64_t clusters[PROMISES_SERVERS];                   /* promises_clusters() */
 	uint64_t news_us[PROMISES_SERVERS];                    /* when a server last met another */
@@ -113,6 +114,15 @@ uint64_t promises_clusters(const struct sim *s, const struct node *n)
 	return plan_has_task(&s->plan, TASK_UNITE) ? s->promises->clusters[n->index] : 1;
 }
 
+/* If a server that has gone for good comes again, it is a stranger to all. */
+static void note_gone(struct promises *p, uint32_t gone)
+{
+	for (uint32_t i = 0; i < PROMISES_SERVERS; i++) {
+		p->met_us[i][gone] = p->met_us[gone][i] = SIM_NEVER;
+		p->seeds[i] &= ~(UINT64_C(1) << gone);
+	}
+}
+
 static void look(struct sim *s)
 {
 	struct promises *p = s->promises;
@@ -125,6 +135,8 @@ static void look(struct sim *s)
 		for (uint32_t j = 0; p->lives[i] != n->life && j < count; j++)
 			note_pair(s, i, j, false, false);
 		p->lives[i] = n->life;
+		if (n->state == SERVER_GONE)
+			note_gone(p, i);
 	}
 	for (uint32_t i = 0; i < count; i++) {
 		for (uint32_t j = 0; j < i; j++) {
@@ -332,6 +344,15 @@ void promises_answered(struct sim *s, struct ask *r)
 
 /* ---- Acknowledgements ---- */
 
+void promises_seeds(struct sim *s, const struct node *n, const struct addr *seeds, size_t count)
+{
+	if (!promises_hold(s))
+		return;
+	s->promises->seeds[n->index] = 0;
+	for (size_t i = 0; i < count; i++)
+		s->promises->seeds[n->index] |= UINT64_C(1) << place_of(&seeds[i].ip).index;
+}
+
 uint32_t promises_quorum(const struct sim *s, const struct node *n, uint64_t since_us)
 {
 	uint32_t others = 0, quorum = n->conf.member.write_quorum;
@@ -339,7 +360,8 @@ uint32_t promises_quorum(const struct sim *s, const struct node *n, uint64_t sin
 	for (uint32_t i = 0; i < s->fleet->count; i++) {
 		const struct node *other = &s->fleet->nodes[i];
 		bool met = s->promises->met_us[n->index][i] <= since_us;
-		others += other != n && other->state != SERVER_GONE && (n->has_seeds || met);
+		bool is_seed = s->promises->seeds[n->index] >> i & 1;
+		others += other != n && other->state != SERVER_GONE && (is_seed || met);
 	}
 	return others + 1 < quorum ? others + 1 : quorum;
 }

@@ -16,6 +16,7 @@
 #define PROMISES_SERVERS 64
 
 struct ask;
+struct addr;
 struct node;
 
 struct promises *promises_new(struct sim *s);
@@ -46,8 +47,11 @@ void promises_back(struct sim *s, const struct node *n);
 void promises_rename(struct sim *s, const struct node *n, const struct node *from);
 void promises_forget(struct sim *s, const struct node *n);
 
+/* To be called when n starts, with the servers that its configuration names. */
+void promises_seeds(struct sim *s, const struct node *n, const struct addr *seeds, size_t count);
+
 /* How many servers must have a change that n acknowledges, when it was first asked for at since_us.
- * For a server with seeds all others count, not only those that it has heard of. */
+ * Its seeds count, too, not only the servers that it has met. */
 uint32_t promises_quorum(const struct sim *s, const struct node *n, uint64_t since_us);
 
 /* The clusters that have merged into n's, as a set of the servers that began them. Always the same
