@@ -12,6 +12,7 @@ enum content {
 	NO_PROVIDER, /* it has met all servers in sight */
 	PROVIDERS,   /* it has had room for all; for a page, it has also met all servers in sight */
 	FULL_SAMPLE, /* its copy is complete: more providers would not fit anyway */
+	CONTENTS,
 };
 
 /* The answer about one hash. */
@@ -121,25 +122,34 @@ static bool may_know_more(const struct peer_request *rq)
 	return !view_can_ask(v, slot) && view_unseen(v) >= v->least_quorum;
 }
 
-/* What this server claims to know of a partition. If it no longer owns the partition, it has missed
- * what came since, and claims nothing. */
-static uint8_t flags_of(const struct peer_request *rq, uint32_t partition, enum content content)
+/* What this server knows of a partition at one moment. */
+struct knowledge {
+	bool owns;
+	bool is_complete[CONTENTS];
+};
+
+/* If this server no longer owns the partition, it has missed what came since, and knows nothing. */
+static struct knowledge knowledge_of(const struct peer_request *rq, uint32_t partition)
 {
 	const struct parts *parts = &rq->server->parts;
-	bool met = parts_know_misses(parts, partition), all;
+	bool met = parts_know_misses(parts, partition);
+	bool is_sample = rq->msg.fetch.mode == PEER_FETCH_SAMPLE;
+	enum part_state state = parts_get(parts, partition);
+	struct knowledge k = {0};
 
 	/* A server that has let go of the partition may not know yet that it no longer owns it. */
-	if (parts_get(parts, partition) == PART_NONE ||
-		!view_owns(rq->view, partition, rq->view->self))
+	k.owns = state != PART_NONE && view_owns(rq->view, partition, rq->view->self);
+	k.is_complete[NO_PROVIDER] = met;
+	k.is_complete[PROVIDERS] = parts_know_hits(parts, partition) && (met || is_sample);
+	k.is_complete[FULL_SAMPLE] = state == PART_COMPLETE;
+	return k;
+}
+
+static uint8_t flags_of(struct knowledge k, enum content content)
+{
+	if (!k.owns)
 		return 0;
-	if (content == NO_PROVIDER)
-		all = met;
-	else if (content == FULL_SAMPLE)
-		all = parts_get(parts, partition) == PART_COMPLETE;
-	else
-		all = parts_know_hits(parts, partition) &&
-		      (met || rq->msg.fetch.mode == PEER_FETCH_SAMPLE);
-	return PEER_FETCHED_OWNER | (all ? PEER_FETCHED_COMPLETE : 0);
+	return PEER_FETCHED_OWNER | (k.is_complete[content] ? PEER_FETCHED_COMPLETE : 0);
 }
 
 static enum content content_of(const struct peer_fetch *m, uint32_t total)
@@ -162,11 +172,7 @@ static bool answer_one(struct peer_request *rq, uint8_t index, struct span hash,
 
 	/* Records may come or go while the table is read. So this server claims only what holds
 	 * before and afterwards. */
-	const uint8_t before[] = {
-		[NO_PROVIDER] = flags_of(rq, a.key.partition, NO_PROVIDER),
-		[PROVIDERS] = flags_of(rq, a.key.partition, PROVIDERS),
-		[FULL_SAMPLE] = flags_of(rq, a.key.partition, FULL_SAMPLE),
-	};
+	struct knowledge before = knowledge_of(rq, a.key.partition);
 
 	a.w = writer_of(a.bytes, a.room);
 	if (m->mode == PEER_FETCH_SAMPLE) {
@@ -176,7 +182,8 @@ static bool answer_one(struct peer_request *rq, uint8_t index, struct span hash,
 		write_graves(&a);
 	}
 	enum content content = content_of(m, a.fetched.total);
-	a.fetched.flags = claims & before[content] & flags_of(rq, a.key.partition, content);
+	struct knowledge after = knowledge_of(rq, a.key.partition);
+	a.fetched.flags = claims & flags_of(before, content) & flags_of(after, content);
 	a.fetched.records = (struct span){.p = a.bytes, .len = writer_used(&a.w)};
 	struct peer_msg answer = {.type = PEER_FETCHED, .fetched = a.fetched};
 	return mail_put(rq->mail, rq->flow, &answer);
