@@ -131,14 +131,15 @@ static void hurry(struct interest *i, struct entry *e, uint64_t now_ms)
 		heap_set(&i->heap, &e->due, at_ms);
 }
 
-static void entry_follow(struct interest *i, struct entry *e, const struct view *v, uint64_t now_ms)
+/* Like follow(). Until enough of the new owners notify this server, it may miss changes. */
+static bool entry_follow(struct interest *i, struct entry *e, const struct view *v)
 {
 	if (!follow(i, e, v))
-		return;
-	hurry(i, e, now_ms);
+		return false;
 	struct table_key key = entry_key(e);
 	if (!entry_is_told(e, v))
 		watch_missed(i->lane->server->watch, &key);
+	return true;
 }
 
 void interest_follow(struct interest *i, const struct view *v, uint64_t now_ms)
@@ -146,9 +147,13 @@ void interest_follow(struct interest *i, const struct view *v, uint64_t now_ms)
 	if (v->epoch == i->epoch)
 		return;
 	i->epoch = v->epoch;
-	for (size_t n = 0; n < INTEREST_CHAINS; n++)
-		for (struct hmap_node *e = i->chains[n]; e; e = e->next)
-			entry_follow(i, container_of(e, struct entry, by_id), v, now_ms);
+	for (size_t n = 0; n < INTEREST_CHAINS; n++) {
+		for (struct hmap_node *node = i->chains[n]; node; node = node->next) {
+			struct entry *e = container_of(node, struct entry, by_id);
+			if (entry_follow(i, e, v))
+				hurry(i, e, now_ms);
+		}
+	}
 	i->heard = true;
 }
 
@@ -274,8 +279,7 @@ static void attend(struct interest *i, struct entry *e, const struct view *v, ui
 		return;
 	}
 	/* Owners may be new without a new view: our own copy has ceased to be enough. */
-	if (follow(i, e, v) && !entry_is_told(e, v))
-		watch_missed(i->lane->server->watch, &key);
+	(void)entry_follow(i, e, v);
 	if (now_ms >= e->renew_ms) {
 		renew(e, now_ms);
 		if (look.known)
