@@ -419,6 +419,10 @@ class LabTest(unittest.TestCase):
         cls.server = Server(cls.settings)
         cls.addClassCleanup(cls.server.end)
 
+    def assert_left(self, left, ttl, since):
+        """left must be what remains of a lifetime that began after `since`."""
+        self.assertIn(left, range(ttl - 1 - int(time.monotonic() - since), ttl + 1))
+
     def client(self, source=None):
         client = Client(self.server.address, source=source)
         self.addCleanup(client.close)

@@ -19,8 +19,7 @@ import lab
 PEER, ALIVE = 8471, 8472
 YES, DECO = "080000", "060000"
 QUESTION, ANSWER = "07000100", "07000101"
-# With these times a peer stays alive when this program gets no processor for a moment.
-TIMES = lab.merged(fleet.QUICK, {"cluster": {"suspect_after": "20s", "drop_after": "40s"}})
+TIMES = lab.merged(fleet.QUICK, fleet.PATIENT)
 ENVELOPE = 0x31  # the server offers to speak more with this, which such a peer does not understand
 
 

@@ -408,7 +408,7 @@ class Cli(lab.FolderTest):
         self.assertEqual(found["results"][0]["hash"], key)
         provider, = found["results"][0]["providers"]
         self.assertLessEqual({"ip": V4, "port": 80}.items(), provider.items())
-        self.assertIn(provider["ttlSeconds"], range(59 - int(time.monotonic() - start), 61))
+        self.assert_left(provider["ttlSeconds"], 60, start)
         self.assertEqual(self.json("get", nobody, status=5)["results"],
                          [{"hash": nobody, "providers": []}])
         for more in ({}, {"wasThere": False}):

@@ -25,10 +25,6 @@ class Extended(lab.LabTest):
         self.assertEqual(statuses, [0])
         return ttl
 
-    def assert_left(self, left, ttl, since):
-        """left must be what remains of a lifetime that began after `since`."""
-        self.assertIn(left, range(ttl - 1 - int(time.monotonic() - since), ttl + 1))
-
     # ---- LOOKUP, ANNOUNCE, WITHDRAW ----
 
     def test_nobody_has_it(self):

@@ -54,7 +54,7 @@ class Watch(lab.LabTest):
         event = self.seen_event(client, transaction)
         self.assertEqual((event.seq, event.kind, event.hash), (1, raw.APPEARED, key))
         self.assertEqual((event.provider.ip, event.provider.port), (V4, 80))
-        self.assertIn(event.provider.ttl, range(599 - int(time.monotonic() - start), 601))
+        self.assert_left(event.provider.ttl, 600, start)
         other.ask(raw.announce(raw.txid(), [key], V4, 80, 1200))
         self.assertEqual(self.news(client), [], "a refresh is not a change")
         other.ask(raw.withdraw(raw.txid(), [key], V4, 80))
