@@ -33,7 +33,7 @@
  * so on through the partition's row.
  *
  *  - One complete owner that has some providers is enough. Where it is cramped (parts.h), this
- * holds only for a sample that its providers fill, or when there is no room to ask others.
+ *    holds only for a sample that its providers fill, or when there is no room to ask others.
  *  - One complete owner that has none is not enough: a record counts as stored when write_quorum of
  *    the replicas have it, and this owner may be one of the others. So the client is told 'nobody'
  *    only when replicas - write_quorum + 1 complete owners have none. This server may be one of

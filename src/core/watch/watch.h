@@ -38,8 +38,7 @@
  *
  * Other servers watch too (interest.h): their flow.socket is FLOW_PEER or above. The limit of one
  * address does not hold for them, and events from before their last SUBSCRIBE do not end their
- * subscription. Changes that another server has reported are not told to servers
- * again.
+ * subscription. Changes that another server has reported are not told to servers again.
  *
  * One lock guards everything, because watching is rare compared with asking. Nothing is allocated
  * or freed while it is held. Each PUT only calls watch_any(), which reads one number, unless the

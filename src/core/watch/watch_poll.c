@@ -208,8 +208,8 @@ static void do_chores(struct watch *w, uint64_t now_ms)
 		if (!e || e->due_ms > now_ms)
 			break;
 		struct subscription *sub = e->sub;
-		bool counts = sub->seq - e->seq <
-		              sub->seq - sub->renewed_seq; /* numbers may wrap */
+		/* Only events since the last renewal count. The numbers may wrap. */
+		bool counts = sub->seq - e->seq < sub->seq - sub->renewed_seq;
 		event_free(w, e);
 		w->given_up++;
 		if (counts && ++sub->given_up >= GIVEN_UP_LAST)
