@@ -333,6 +333,7 @@ static void leave_on(struct sim *s, struct event *e)
 	keep_flush(s, n);
 	shell_say(s, n, cluster_part);
 	fleet_kill(s, n, SERVER_GONE);
+	promises_left(s, n);
 	n->has_left = true;
 	if (!drained || fleet_is_small(s))
 		oracle_disk_lost(s, n->index, 0, false);

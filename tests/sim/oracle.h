@@ -42,9 +42,9 @@
  *               withdrawal counts a second after it was acknowledged.
  *     kept      A server that was stopped or restarted in order has all the records that it had,
  *               or something newer.
- *     status 0  means that write_quorum servers have the change, or all where there are fewer. A
- *               server without seeds that has met nobody is all that there is. One with seeds is
- *               not.
+ *     status 0  means that write_quorum servers have the change, or all where there are fewer. All
+ *               are the server itself, its seeds and those that it has met, but none that has left
+ *               since.
  *
  * Excused is what no server could know: what only servers have that are not reached, or that have
  * met another one in the last second, which may have brought it; what was no longer reached when

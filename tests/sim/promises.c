@@ -28,7 +28,7 @@ struct promises {
 	uint64_t since_us[PROMISES_SERVERS][PROMISES_SERVERS]; /* since when two see each other;
 	                                                        * SIM_NEVER: they do not */
 	uint64_t met_us[PROMISES_SERVERS][PROMISES_SERVERS];   /* when two first met; likewise */
-	uint64_t seeds[PROMISES_SERVERS];                      /* those that have not gone since */
+	uint64_t seeds[PROMISES_SERVERS];                      /* of each server's last start */
 	uint32_t lives[PROMISES_SERVERS];                      /* the lives that this is about */
 	uint64_t clusters[PROMISES_SERVERS];                   /* promises_clusters() */
 	uint64_t news_us[PROMISES_SERVERS];                    /* when a server last met another */
@@ -114,15 +114,6 @@ uint64_t promises_clusters(const struct sim *s, const struct node *n)
 	return plan_has_task(&s->plan, TASK_UNITE) ? s->promises->clusters[n->index] : 1;
 }
 
-/* If a server that has gone for good comes again, it is a stranger to all. */
-static void note_gone(struct promises *p, uint32_t gone)
-{
-	for (uint32_t i = 0; i < PROMISES_SERVERS; i++) {
-		p->met_us[i][gone] = p->met_us[gone][i] = SIM_NEVER;
-		p->seeds[i] &= ~(UINT64_C(1) << gone);
-	}
-}
-
 static void look(struct sim *s)
 {
 	struct promises *p = s->promises;
@@ -135,8 +126,6 @@ static void look(struct sim *s)
 		for (uint32_t j = 0; p->lives[i] != n->life && j < count; j++)
 			note_pair(s, i, j, false, false);
 		p->lives[i] = n->life;
-		if (n->state == SERVER_GONE)
-			note_gone(p, i);
 	}
 	for (uint32_t i = 0; i < count; i++) {
 		for (uint32_t j = 0; j < i; j++) {
@@ -353,6 +342,16 @@ void promises_seeds(struct sim *s, const struct node *n, const struct addr *seed
 		s->promises->seeds[n->index] |= UINT64_C(1) << place_of(&seeds[i].ip).index;
 }
 
+void promises_left(struct sim *s, const struct node *n)
+{
+	struct promises *p = s->promises;
+
+	for (uint32_t i = 0; promises_hold(s) && i < PROMISES_SERVERS; i++) {
+		p->met_us[i][n->index] = p->met_us[n->index][i] = SIM_NEVER;
+		p->seeds[i] &= ~(UINT64_C(1) << n->index);
+	}
+}
+
 uint32_t promises_quorum(const struct sim *s, const struct node *n, uint64_t since_us)
 {
 	uint32_t others = 0, quorum = n->conf.member.write_quorum;
@@ -408,6 +407,8 @@ void promises_rename(struct sim *s, const struct node *n, const struct node *fro
 	all_had **had = p->had;
 
 	unite(p, n->index, from->index);
+	for (uint32_t i = 0; i < PROMISES_SERVERS; i++)
+		p->seeds[i] |= (p->seeds[i] >> from->index & 1) << n->index;
 	free(had[n->index]);
 	had[n->index] = had[from->index];
 	had[from->index] = NULL;

@@ -50,6 +50,9 @@ void promises_forget(struct sim *s, const struct node *n);
 /* To be called when n starts, with the servers that its configuration names. */
 void promises_seeds(struct sim *s, const struct node *n, const struct addr *seeds, size_t count);
 
+/* To be called when n has left its cluster. If it comes again, it is a stranger to all. */
+void promises_left(struct sim *s, const struct node *n);
+
 /* How many servers must have a change that n acknowledges, when it was first asked for at since_us.
  * Its seeds count, too, not only the servers that it has met. */
 uint32_t promises_quorum(const struct sim *s, const struct node *n, uint64_t since_us);
