@@ -33,6 +33,25 @@ class Machines(day.DayTest):
         first.start()
         self.all_is_well()
 
+    def test_two_single_servers_are_joined(self):
+        """Both have records. Each finds those of the other as soon as the two see each other."""
+        self.seeds = []
+        first, second = self.install(lab.address()), self.install(lab.address())
+        self.wait(1)
+        for m in (first, second):
+            self.withdraw(m, self.put(m, 100)[:10])
+        self.ctl(first, "add-peer", second.address)
+        self.wait()
+        self.all_is_well()
+        self.off("stop", first, second)
+        first.start()
+        self.wait()
+        self.is_told()
+        self.put(first, status=1)  # it remembers the other, which is no seed
+        second.start()
+        self.wait()
+        self.all_is_well()
+
     def test_a_drain_that_is_cut_short(self):
         """Records for which the others have no room are on the drained server's disk only, and the
         others know that."""
