@@ -131,7 +131,8 @@ static void hurry(struct interest *i, struct entry *e, uint64_t now_ms)
 		heap_set(&i->heap, &e->due, at_ms);
 }
 
-/* Like follow(). Until enough of the new owners notify this server, it may miss changes. */
+/* Like follow(). Until enough of the new owners notify this server, changes may be missed: it tells
+ * the watch so. */
 static bool entry_follow(struct interest *i, struct entry *e, const struct view *v)
 {
 	if (!follow(i, e, v))

@@ -122,13 +122,12 @@ static bool may_know_more(const struct peer_request *rq)
 	return !view_can_ask(v, slot) && view_unseen(v) >= v->least_quorum;
 }
 
-/* What this server knows of a partition at one moment. */
+/* What this server knows of a partition. */
 struct knowledge {
 	bool owns;
 	bool is_complete[CONTENTS];
 };
 
-/* If this server no longer owns the partition, it has missed what came since, and knows nothing. */
 static struct knowledge knowledge_of(const struct peer_request *rq, uint32_t partition)
 {
 	const struct parts *parts = &rq->server->parts;
@@ -145,6 +144,7 @@ static struct knowledge knowledge_of(const struct peer_request *rq, uint32_t par
 	return k;
 }
 
+/* A server that no longer owns the partition has missed what came since, and claims nothing. */
 static uint8_t flags_of(struct knowledge k, enum content content)
 {
 	if (!k.owns)
