@@ -68,6 +68,8 @@ static int range_fault(const struct opt *o, const char *name, const char *value,
 {
 	const char *unit = o->kind == OPT_MS ? " ms" : o->kind == OPT_SECONDS ? " s" : "";
 
+	if (f->status != 0)
+		return f->status; /* an earlier fault keeps its own hint */
 	fault_set(f, EXIT_USAGE, "usage", NULL, "'%s' is out of range for %s", value, name);
 	fault_hint(f, "%u to %u%s", o->min, o->max, unit);
 	return f->status;

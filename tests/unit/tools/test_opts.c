@@ -93,6 +93,7 @@ static void what_is_wrong_is_named(void **state)
 		{"--number", "--number needs a value (N)", ""},
 		{"-n", "--number needs a value (N)", ""},
 		{"-n 1", "'1' is out of range for --number", "2 to 9"},
+		{"-n 1 --ttl 0", "'1' is out of range for --number", "2 to 9"},
 		{"-n x", "'x' is not a value for --number", "a number"},
 		{"--wait 9ms", "'9ms' is out of range for --wait", "10 to 60000 ms"},
 		{"--wait 9x", "'9x' is not a value for --wait",
