@@ -37,9 +37,9 @@ void key_watch_look(const char *file, const struct seal_keys *in_use, bool crede
 			"the file of LoadCredential=, then restart");
 	else if (!same_keys(&keys, in_use))
 		snprintf(told, HEALTH_FAULT_MAX,
-			"the next restart takes other keys than those in use, from %.80s: 'dhtctl "
-			"keys save' as root writes those in use into it, 'dhtctl reload' takes the "
-			"file's",
+			"the next restart takes other keys than those in use, from %.80s: if the "
+			"file has the right ones, run 'dhtctl reload'; if not, 'dhtctl keys save' "
+			"as root",
 			file);
 	sodium_memzero(&keys, sizeof(keys));
 	faults_fini(&f);
