@@ -310,8 +310,8 @@ static void forget_restart(struct daemon *d, const struct conf_diff *diff)
 			json_array_remove(d->restart_needed, i - 1);
 }
 
-/* Whether no reload has read this change yet. Settings that need a restart have been read, and the
- * keys have a watch of their own (key_watch.h). */
+/* Whether no reload has read this change yet. Settings that need a restart have been read, and keys
+ * that a reload can take have a watch of their own (key_watch.h). */
 static bool is_unread(const struct daemon *d, const struct conf_change *c)
 {
 	size_t i;
@@ -322,7 +322,7 @@ static bool is_unread(const struct daemon *d, const struct conf_change *c)
 		if (strcmp(json_string_value(path), c->setting->path) == 0)
 			return false;
 	}
-	return strcmp(c->setting->path, "cluster.key_file") != 0;
+	return !c->live || strcmp(c->setting->path, "cluster.key_file") != 0;
 }
 
 /* Adds a setting to a list that begins with these words, if there is room. */
@@ -334,12 +334,20 @@ static void list_setting(char told[HEALTH_FAULT_MAX], const char *words, const c
 		snprintf(told + len, HEALTH_FAULT_MAX - len, "%s%s", len ? ", " : words, path);
 }
 
+#define WAIT_RELOAD  "settings on disk wait for dhtctl reload: "
+#define WAIT_RESTART "settings on disk wait for a restart: "
+
+/* Advises a reload only if that takes all of the changes. */
 static void tell_unread(const struct daemon *d, const struct conf_diff *diff, char *told)
 {
+	const char *words = WAIT_RELOAD;
+
+	for (size_t i = 0; i < diff->count; i++)
+		if (!diff->changes[i].live && is_unread(d, &diff->changes[i]))
+			words = WAIT_RESTART;
 	for (size_t i = 0; i < diff->count; i++)
 		if (is_unread(d, &diff->changes[i]))
-			list_setting(told, "settings on disk wait for dhtctl reload: ",
-				diff->changes[i].setting->path);
+			list_setting(told, words, diff->changes[i].setting->path);
 }
 
 void daemon_restart_trouble(const struct daemon *d, char told[HEALTH_FAULT_MAX])
@@ -350,8 +358,7 @@ void daemon_restart_trouble(const struct daemon *d, char told[HEALTH_FAULT_MAX])
 	told[0] = '\0';
 	json_array_foreach(d->restart_needed, i, path)
 	{
-		list_setting(
-			told, "settings on disk wait for a restart: ", json_string_value(path));
+		list_setting(told, WAIT_RESTART, json_string_value(path));
 	}
 }
 

@@ -141,7 +141,8 @@ class Reload(lab.LabTest):
             return status["reasons"], status["notes"], status["restartNeeded"]
         waits = "settings on disk wait for dhtctl reload: "
         self.write(server, records={"ttl": "20m"}, listen={"workers": 7})
-        self.assertEqual(told(), ([], [waits + "listen.workers, records.ttl"], []))
+        self.assertEqual(told(), ([], ["settings on disk wait for a restart: "
+                                       "listen.workers, records.ttl"], []))
         self.assertEqual(self.reload(server)[1]["outcome"], "needsRestart")
         self.assertEqual(told(), ([], [], ["listen.workers"]))
         server.conf.write_text("x = 1;\n")

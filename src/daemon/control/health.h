@@ -37,7 +37,7 @@ enum health_trouble {
 	HEALTH_NAME,                    /* a member says another name of the cluster */
 	HEALTH_KEYS,                    /* the next start would take other cluster keys */
 	HEALTH_EDITED,                  /* files that no reload has read have faults */
-	HEALTH_UNREAD,                  /* settings on disk wait for a reload */
+	HEALTH_UNREAD,                  /* settings on disk that no reload has read */
 	HEALTH_RESTART,                 /* settings on disk wait for a restart */
 	HEALTH_ALONE,                   /* there are seeds, but no other member */
 	HEALTH_QUORUM,                  /* too few members are alive */
