@@ -4,6 +4,8 @@ import day
 import fleet
 import lab
 
+TOLD = 10  # seconds in which a server hears of members that are off
+
 
 class Machines(day.DayTest):
     def test_set_up_grow_and_shrink_to_one(self):
@@ -80,6 +82,35 @@ class Machines(day.DayTest):
                 self.wait()
                 self.is_told()
                 self.all_is_well()
+
+    def test_an_empty_disk_while_another_is_off(self):
+        """Only a server that has just started itself can tell it of the third one."""
+        first, second, third = self.filled(3)
+        self.off("stop", third, second, first)
+        second.wipe()
+        first.start()
+        second.start()
+        self.wait()
+        lab.wait_for(lambda: third.address in fleet.peers(second), "it knows the third", TOLD)
+        self.is_degraded(third.address)
+        self.is_told()
+
+    def test_a_new_one_while_most_are_off(self):
+        """Its only seed has just started, and soon stops again. Those that were off do not know the
+        new server, so it has to find them."""
+        first, second, third = self.filled(3)
+        self.off("stop", third, second, first)
+        first.start()
+        self.seeds = [first.address]
+        new = self.install()
+        self.wait()
+        lab.wait_for(lambda: len(fleet.peers(new)) == 3, "it knows those that are off", TOLD)
+        self.put(new)
+        first.stop()
+        second.start()
+        third.start()
+        self.wait()
+        self.is_told()
 
     def test_lost_for_good_and_replaced(self):
         """A server with another address replaces it."""

@@ -482,6 +482,7 @@ const struct member_conf *members_conf(const struct members *m)
 void members_keys_changed(struct members *m)
 {
 	members_say(m);
+	members_hurry_seeds(m);
 }
 
 void members_tick(struct members *m, struct mail *mail)
@@ -499,8 +500,8 @@ void members_tick(struct members *m, struct mail *mail)
 	members_check_late(m);
 	members_probe(m, mail);
 	members_join(m, mail);
-	members_tell_recalled(m);
 	members_try_orient(m);
+	members_tell_recalled(m);
 }
 
 uint64_t members_deadline(const struct members *m)

@@ -56,9 +56,9 @@
  *
  * A server *remembers* its members: members_memory() gives the bytes that the next start hands to
  * members_recall(). A recalled member counts as dead until this server hears it, and any other
- * update replaces what was remembered. After a while this server tells others about the recalled
- * members that nobody else has mentioned. So a start that hears nobody can tell whether it is the
- * only server, or the others are not up yet.
+ * update replaces what was remembered. So a start that hears nobody can tell whether it is the only
+ * server, or the others are not up yet. Once it has heard what the others know, it tells them about
+ * the recalled members that they have not mentioned. So a new server learns who is away.
  *
  * *Oriented*: a server is oriented when it has found all the servers that it can expect: its seeds,
  * and those that were alive when it stopped. It also becomes oriented after MEMBER_FIND_MS, plus
@@ -169,7 +169,8 @@ uint64_t members_memory_epoch(const struct members *m);
 void members_configure(struct members *m, const struct member_conf *conf);
 const struct member_conf *members_conf(const struct members *m);
 
-/* To be called after the seal's keys have changed: tells the others the ids of the new ones. */
+/* To be called after the seal's keys have changed: tells the others the ids of the new ones, and
+ * asks silent seeds again, which may understand this server now. */
 void members_keys_changed(struct members *m);
 
 /* Sets the addresses that get a NEW as long as no member is there: at once, and then with growing
@@ -249,6 +250,9 @@ uint64_t members_restarts(const struct members *m);
  * our key. A seed that is a dead member is not among them. Returns their number. */
 size_t members_silent_seeds(const struct members *m, const struct now *now,
 	struct member_seed out[static MEMBER_HINTS]);
+
+/* Lists the seeds where no member was ever met. Returns their number. */
+size_t members_list_unmet(const struct members *m, struct addr out[static MEMBER_HINTS]);
 
 /* The digest of the members that BEAT carries. */
 uint64_t members_digest(const struct members *m);

@@ -40,10 +40,11 @@ static int word_order(const struct peer_entry *e, const struct member *x)
 {
 	int order = rank(e->state) - rank(x->state);
 
-	/* Any update wins over what was only remembered, except that the member left before the
-	 * incarnation that we remember. */
+	/* Any update wins over what was only remembered, except that the member died or left
+	 * before the incarnation that we remember. */
 	if (x->recalled && !MUTANT(49))
-		return e->state == PEER_LEFT && e->incarnation < x->incarnation ? -1 : 1;
+		return rank(e->state) >= rank(PEER_DEAD) && e->incarnation < x->incarnation ? -1
+		                                                                            : 1;
 	if (e->incarnation != x->incarnation)
 		return e->incarnation > x->incarnation ? 1 : -1;
 	if (order != 0)

@@ -358,6 +358,8 @@ void members_seek(struct members *m, const struct addr *id);
 bool members_is_seed(const struct members *m, const struct addr *id);
 /* The number of seeds where no member was ever met. */
 uint16_t members_unmet_seeds(const struct members *m);
+/* Seeds where no member is get a NEW at once. */
+void members_hurry_seeds(struct members *m);
 /* Whether some server that was asked to let this one join has proven itself, but is no member yet.
  */
 bool members_awaits_yes(const struct members *m);
@@ -370,7 +372,9 @@ uint64_t member_memo(const struct member *x);
 uint64_t members_orient_due(const struct members *m);
 /* Marks this server as oriented when all expected members are there, or the time is over. */
 void members_try_orient(struct members *m);
-/* After a while, tells others of the recalled members that nobody else has mentioned. */
+/* Whether members that were recalled may still be starting, too. */
+bool members_just_recalled(const struct members *m);
+/* Tells others of the recalled members that nobody else has mentioned, when it is time. */
 void members_tell_recalled(struct members *m);
 
 /* member_view.c */

@@ -110,18 +110,44 @@ void members_without_seeds(struct members *m)
 	m->awaits_seeds = false;
 }
 
+static bool is_unmet(const struct members *m, const struct contact *c)
+{
+	return c->to.port != 0 && !was_member(m, &c->to) && !was_member(m, &c->member);
+}
+
 uint16_t members_unmet_seeds(const struct members *m)
 {
 	uint16_t n = m->awaits_seeds;
 
 	if (MUTANT(48))
 		return 0;
-	for (size_t i = 0; i < MEMBER_HINTS; i++) {
-		const struct contact *c = &m->contacts[i];
-		if (c->to.port != 0 && !was_member(m, &c->to) && !was_member(m, &c->member))
-			n++;
-	}
+	for (size_t i = 0; i < MEMBER_HINTS; i++)
+		n += is_unmet(m, &m->contacts[i]);
 	return n;
+}
+
+size_t members_list_unmet(const struct members *m, struct addr out[static MEMBER_HINTS])
+{
+	size_t n = 0;
+
+	for (size_t i = 0; i < MEMBER_HINTS; i++)
+		if (is_unmet(m, &m->contacts[i]))
+			out[n++] = m->contacts[i].to;
+	return n;
+}
+
+/* The next NEW goes out at once, and the pauses begin anew. */
+static void contact_hurry(struct members *m, struct contact *c)
+{
+	c->next_us = c->again_us = m->join_us = m->now.mono_us;
+	c->tries = 0;
+}
+
+void members_hurry_seeds(struct members *m)
+{
+	for (struct contact *c = m->contacts; c < m->contacts + MEMBER_HINTS; c++)
+		if (c->to.port != 0 && !contact_is_member(m, c))
+			contact_hurry(m, c);
 }
 
 size_t members_silent_seeds(
@@ -179,8 +205,7 @@ int members_add(struct members *m, const struct addr *id)
 		return 0;
 	}
 	if (c) {
-		c->next_us = c->again_us = m->join_us = m->now.mono_us;
-		c->tries = 0;
+		contact_hurry(m, c);
 		return 0;
 	}
 	return contact_add(m, id, false, ADDED_TRIES) ? 0 : DHT_EFULL;

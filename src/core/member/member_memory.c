@@ -14,7 +14,7 @@
 #define FORMAT           1
 #define STOPPED          PEER_LEAVING
 #define MEMBER_LEAP_SELF (UINT32_C(1) << 30) /* no incarnation can be so far ahead */
-#define TELL_AFTER       2                   /* times drop_after_us until others are told of them */
+#define TELL_AFTER       2 /* times drop_after_us until others are told at the latest */
 
 static uint8_t stored_state(const struct member *x)
 {
@@ -151,12 +151,26 @@ void members_recall(struct members *m, struct span memory)
 		m->oriented = m->settled = false;
 }
 
-/* By now others, if there are any, have had the time to tell what they know of the recalled
- * members. From here on the remembered state is an update like any other, and a server that knows
- * better corrects it. */
+bool members_just_recalled(const struct members *m)
+{
+	return m->recalled_us &&
+	       m->now.mono_us - m->recalled_us < TELL_AFTER * m->conf.drop_after_us;
+}
+
+/* Whether this server has had the time to ask each member, and has heard all that another one
+ * knows. That one may be new, and so know of nobody who is away. */
+static bool has_heard_others(const struct members *m)
+{
+	return m->oriented && m->synced && m->up > m->base_up &&
+	       m->now.mono_us - m->recalled_us >= m->count * (SECOND_US / MEMBER_HINTS_S);
+}
+
+/* Waits until others, if there are any, have told what they know of the recalled members. From then
+ * on the remembered state is an update like any other, and a server that knows better corrects
+ * it. */
 void members_tell_recalled(struct members *m)
 {
-	if (!m->recalling || m->now.mono_us - m->recalled_us < TELL_AFTER * m->conf.drop_after_us)
+	if (!m->recalling || (members_just_recalled(m) && !has_heard_others(m)))
 		return;
 	m->recalling = false;
 	for (uint16_t i = 0; i < m->count; i++) {
@@ -166,6 +180,8 @@ void members_tell_recalled(struct members *m)
 		x->recalled = false;
 		member_changed(m, x);
 		member_news(m, x);
+		m->hails = MEMBER_ASKS;
+		m->urgent = true;
 	}
 }
 

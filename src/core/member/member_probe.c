@@ -231,6 +231,8 @@ static bool is_lonely(const struct members *m)
 {
 	uint32_t silent = 0, others = 0;
 
+	if (members_just_recalled(m))
+		return false;
 	for (uint16_t i = 0; i < m->count; i++) {
 		const struct member *x = &m->all[m->sorted[i]];
 		if (x->slot == 0 || x->state == PEER_LEFT || x->recalled || x->stopped)

@@ -66,6 +66,7 @@ bool members_take(struct members *m, struct mail *mail, const struct flow *flow,
 	else
 		take_peer_message(m, &from, message);
 	members_try_orient(m);
+	members_tell_recalled(m);
 	return true;
 }
 

@@ -166,6 +166,26 @@ static void a_seed_that_is_late(void **state)
 	net_free(s.net);
 }
 
+/* The seed may have been silent because it did not have the old key. */
+static void new_keys_are_tried_at_once(void **state)
+{
+	struct scene s = scene_of(0, seed);
+
+	(void)state;
+	members_set_seeds(s.m, &y_id, 1);
+	net_run(s.net, 10 * MINUTE);
+	net_forget_caught(s.net);
+	while (!net_caught(s.net, Y_TEXT))
+		net_run(s.net, SECOND / 10);
+	net_forget_caught(s.net);
+	net_run(s.net, 5 * SECOND);
+	assert_false(net_caught(s.net, Y_TEXT));
+	members_keys_changed(s.m);
+	net_run(s.net, SECOND / 10);
+	assert_true(net_caught(s.net, Y_TEXT));
+	net_free(s.net);
+}
+
 static size_t silent_seeds(struct scene *s, struct member_seed out[static MEMBER_HINTS])
 {
 	struct now now = {.mono_us = s->net->now_us + s->net->nodes[0].mono_us};
@@ -179,7 +199,7 @@ static void a_seed_that_never_answers(void **state)
 {
 	struct scene s = scene_of(1, seed);
 	struct member_seed silent[MEMBER_HINTS];
-	struct addr z = net_addr("10.0.9.3:8471"), both[] = {z, x_id};
+	struct addr z = net_addr("10.0.9.3:8471"), both[] = {z, x_id}, unmet[MEMBER_HINTS];
 	struct msg deco = {.type = MSG_DECO};
 
 	(void)state;
@@ -193,8 +213,11 @@ static void a_seed_that_never_answers(void **state)
 	/* A reload that keeps the seed changes nothing. */
 	members_set_seeds(s.m, both, 2);
 	assert_int_equal(silent_seeds(&s, silent), 1);
+	assert_int_equal(members_list_unmet(s.m, unmet), 1);
+	assert_true(addr_equal(&unmet[0], &z));
 	beat(s.net, &z, 7, INC);
 	assert_int_equal(silent_seeds(&s, silent), 0);
+	assert_int_equal(members_list_unmet(s.m, unmet), 0);
 	net_run(s.net, MINUTE);
 	/* A seed that has stopped is still a member, until it is dropped. */
 	net_letter_base(s.net, 0, &z, 7, &deco);
@@ -448,6 +471,7 @@ int main(void)
 		cmocka_unit_test(yes_once),
 		cmocka_unit_test(too_late_a_yes),
 		cmocka_unit_test(a_seed_that_is_late),
+		cmocka_unit_test(new_keys_are_tried_at_once),
 		cmocka_unit_test(a_seed_that_never_answers),
 		cmocka_unit_test(a_hint_that_is_met),
 		cmocka_unit_test(hints_that_are_none),

@@ -130,6 +130,25 @@ static void who_was_there_is_remembered(void **state)
 	net_free(net);
 }
 
+/* All servers were off. Two are back, and one of them has lost its disk. */
+static void who_is_away_is_told_at_once(void **state)
+{
+	(void)state;
+	for (uint64_t pause = 0; pause <= 4 * SECOND; pause += 2 * SECOND) {
+		struct net *net = started(4, true);
+		net_remember(net, 0);
+		for (size_t i = 0; i < 4; i++)
+			net_kill(net, i);
+		net_restart(net, 0);
+		net_run(net, pause);
+		net_restart(net, 1);
+		net_run(net, 2 * SECOND);
+		assert_int_equal(net_state(net, 1, 2), PEER_DEAD);
+		assert_int_equal(net_state(net, 1, 3), PEER_DEAD);
+		net_free(net);
+	}
+}
+
 /* The disk can be read only after the server has run alone for a while. */
 static void what_comes_late_is_remembered_too(void **state)
 {
@@ -419,6 +438,7 @@ int main(void)
 		cmocka_unit_test(soon_oriented),
 		cmocka_unit_test(busy_others),
 		cmocka_unit_test(who_was_there_is_remembered),
+		cmocka_unit_test(who_is_away_is_told_at_once),
 		cmocka_unit_test(what_comes_late_is_remembered_too),
 		cmocka_unit_test(who_comes_back_hears_of_whom_it_finds),
 		cmocka_unit_test(who_was_stopped_is_remembered),
