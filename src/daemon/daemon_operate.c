@@ -156,13 +156,14 @@ static json_t *reasons_json(const struct daemon *d)
 /* What is worth knowing, but needs no action now. */
 static json_t *notes_json(const struct daemon *d)
 {
-	char missing[HEALTH_FAULT_MAX], seeds[SEEDS_FAULT_MAX];
+	char missing[HEALTH_FAULT_MAX], unmet[HEALTH_FAULT_MAX], seeds[SEEDS_FAULT_MAX];
 	const char *unread = health_counts(&d->health, HEALTH_UNREAD) ? "" : d->unread;
-	const char *notes[] = {missing, unread, seeds};
+	const char *notes[] = {missing, unmet, unread, seeds};
 	json_t *list = json_array();
 	int err = 0;
 
 	census_note(&d->census, missing);
+	census_note_unmet(&d->census, unmet);
 	seeds_fault(d->seeds, seeds);
 	for (size_t i = 0; i < sizeof(notes) / sizeof(notes[0]); i++)
 		if (notes[i][0])

@@ -61,6 +61,16 @@ class Seen(fleet.FleetTest):
         out, _ = waiting.communicate(timeout=lab.PATIENCE)
         self.assertEqual((waiting.returncode, out), (0, "members  3\n"))
 
+    def test_a_seed_with_a_typo_is_named(self):
+        at = [lab.address() for _ in range(3)]
+        f = self.fleet(0, {"cluster": {"seeds": at}})
+        a, _ = f.add(address=at[0]), f.add(address=at[1])
+        f.wait_members(2)
+        note, = lab.wait_for(lambda: fleet.status(a)["notes"], "it is named")
+        self.assertIn(f"seed {at[2]}:8471 has not answered yet", note)
+        f.add(address=at[2])
+        lab.wait_for(lambda: not fleet.status(a)["notes"], "it has answered")
+
     def test_what_happens_is_logged(self):
         f = self.fleet(2)
         a, b = f.servers

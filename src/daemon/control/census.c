@@ -53,6 +53,7 @@ void census_take(
 	c->own_replicas = members_conf(cluster_members(cluster))->replicas;
 	c->keepalive_port = members_conf(cluster_members(cluster))->keepalive_port;
 	c->silent_count = members_silent_seeds(cluster_members(cluster), now, c->silent);
+	c->unmet_count = members_list_unmet(cluster_members(cluster), c->unmet);
 	c->clear = seal_is_clear(seal);
 	c->stranger_count = stranger_list(seal_strangers(seal), c->strangers);
 }
@@ -247,6 +248,23 @@ void census_note(const struct census *c, char note[static HEALTH_FAULT_MAX])
 {
 	note[0] = '\0';
 	tell_dead(c, note, false);
+}
+
+/* A server that has met nobody is degraded: see tell_alone(). */
+void census_note_unmet(const struct census *c, char note[static HEALTH_FAULT_MAX])
+{
+	char at[ADDR_TEXT_MAX];
+
+	note[0] = '\0';
+	if (c->unmet_count == 0 || c->count == 0 || c->starting)
+		return;
+	addr_format(&c->unmet[0], at);
+	snprintf(note, HEALTH_FAULT_MAX, "seed %s", at);
+	log_text_more(note, HEALTH_FAULT_MAX, c->unmet_count - 1);
+	size_t len = strlen(note);
+	snprintf(note + len, HEALTH_FAULT_MAX - len,
+		" has not answered yet, and keeps no copies (does it run, with the same key? "
+		"If there is no such server, take it out of cluster.seeds)");
 }
 
 /* Says nothing when no other member is up: another text says that, and there is nobody to get

@@ -39,6 +39,8 @@ struct census {
 	size_t seed_count;
 	struct member_seed silent[MEMBER_HINTS]; /* seeds that have not answered for a long time */
 	size_t silent_count;
+	struct addr unmet[MEMBER_HINTS]; /* seeds where no member was ever met */
+	size_t unmet_count;
 };
 
 /* At first this server is alone, and owns all partitions. The caller may set fields. 0 or
@@ -63,6 +65,9 @@ void census_troubles(const struct census *c, char told[HEALTH_TROUBLES][HEALTH_F
 
 /* Names dead members when no record lacks a copy because of them; "": there are none. */
 void census_note(const struct census *c, char note[static HEALTH_FAULT_MAX]);
+
+/* Names seeds that were never met by a server that has met others; "": there are none. */
+void census_note_unmet(const struct census *c, char note[static HEALTH_FAULT_MAX]);
 
 /* The name of an enum peer_state, such as "alive". */
 const char *census_state_name(uint8_t state);
