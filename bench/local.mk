@@ -35,7 +35,7 @@ bench-cluster: bench/cluster
 	bench/cluster
 
 # Reading back, beside redis-server, and refreshes with and without a disk: a quarter of an hour.
-bench-storage: bench/pace dhtd dhtctl
+bench-storage: bench/pace dhtd dhtctl tests/system/faulty.la
 	$(top_srcdir)/bench/storage.py reload --build $(abs_top_builddir)
 	$(top_srcdir)/bench/storage.py refresh --build $(abs_top_builddir)
 	$(top_srcdir)/bench/storage.py sync --build $(abs_top_builddir)

@@ -17,7 +17,8 @@ one only those that move an end far enough.
 
 sync: how long an ANNOUNCE takes with storage.mode "sync", one after the other: at one server and,
 in turns with it, at a cluster of three that share its disk. Then the same writes without dhtd, by
-one writer and by three, as what the disk alone takes.
+one writer and by three, as what the disk alone takes. Then the servers again, each with a simulated
+disk of its own: its files are in memory, and each fdatasync() waits 1 ms (tests/system/faulty.c).
 """
 import argparse
 import contextlib
@@ -29,6 +30,7 @@ import shutil
 import signal
 import socket
 import statistics
+import struct
 import subprocess
 import sys
 import tempfile
@@ -40,7 +42,7 @@ PORT = 8470
 
 
 class Dhtd:
-    def __init__(self, args, folder, mode, ip=IP, seeds=()):
+    def __init__(self, args, folder, mode, ip=IP, seeds=(), own_disk=False):
         self.args, self.folder, self.ip = args, pathlib.Path(folder), ip
         (self.folder / "state").mkdir(parents=True, exist_ok=True)
         self.conf = self.folder / "dht.conf"
@@ -49,7 +51,16 @@ class Dhtd:
             f'storage: {{ path = "{self.folder}/state"; mode = "{mode}"; }};\n'
             f'control: {{ socket = "{self.folder}/control"; }};\n'
             f'cluster: {{ seeds = ( {", ".join(map(json.dumps, seeds))} ); }};\n')
+        self.env = {**os.environ, **self.slow_disk()} if own_disk else None
         self.process = None
+
+    def slow_disk(self):
+        """The environment in which each fdatasync() waits 1 ms. The numbers are a struct control of
+        faulty.c: two clocks, and a rule for each of eight kinds of calls."""
+        control, never, always = self.folder / "disk", [0] * 7, [0, 1, 1 << 40, 0, 0, 1, 0]
+        control.write_bytes(struct.pack("58q", 0, 0, *never, *always, *never * 6))
+        return {"LD_PRELOAD": str(self.args.build / "tests/system/.libs/faulty.so"),
+                "FAULTY_FOLDER": f"{self.folder}/state", "FAULTY_CONTROL": str(control)}
 
     def __enter__(self):
         self.start()
@@ -62,7 +73,7 @@ class Dhtd:
         """Returns (seconds that dhtd says reading back took, seconds until it was ready)."""
         since = time.monotonic()
         self.process = subprocess.Popen([self.args.build / "dhtd", "-c", self.conf],
-                                        stderr=subprocess.PIPE, text=True)
+                                        stderr=subprocess.PIPE, text=True, env=self.env)
         took = 0.0
         for line in self.process.stderr:
             match = re.search(r"(\d+) records read back in ([\d.]+) s", line)
@@ -306,12 +317,12 @@ def disk_alone(folder, writers, seconds):
     return statistics.median(times)
 
 
-def sync(args, folder):
+def one_and_three(args, folder, own_disks):
     ips = [IP.replace("127.78", f"127.{79 + i}") for i in range(4)]
     medians = {"one server": [], "three": []}
     with contextlib.ExitStack() as stack:
-        one = stack.enter_context(Dhtd(args, f"{folder}/one", "sync", ips[0]))
-        three = [stack.enter_context(Dhtd(args, f"{folder}/{ip}", "sync", ip, ips[1:]))
+        one = stack.enter_context(Dhtd(args, f"{folder}/one", "sync", ips[0], (), own_disks))
+        three = [stack.enter_context(Dhtd(args, f"{folder}/{ip}", "sync", ip, ips[1:], own_disks))
                  for ip in ips[1:]]
         while any(s.status()["members"] < 3 for s in three):
             time.sleep(0.1)
@@ -327,11 +338,19 @@ def sync(args, folder):
                 print(f"{name:10} median {medians[name][-1]:.3f} ms, "
                       f"p99 {statistics.quantiles(times, n=100)[-1]:.3f} ms", flush=True)
     one, three = (statistics.median(runs) for runs in medians.values())
-    print(f"one server {one:.3f} ms, three {three:.3f} ms: {three / one:.2f} times as long")
+    return f"one server {one:.3f} ms, three {three:.3f} ms: {three / one:.2f} times as long"
+
+
+def sync(args, folder):
+    if not (args.build / "tests/system/.libs/faulty.so").exists():
+        sys.exit("sync needs 'make tests/system/faulty.la'")
+    print("on one disk:", one_and_three(args, folder, False))
     alone, three = (statistics.median(disk_alone(folder, writers, args.seconds) for _ in range(3))
                     for writers in (1, 3))
     print(f"the disk alone: one writer {alone:.3f} ms, two of three at once {three:.3f} ms: "
           f"{three / alone:.2f} times as long")
+    with tempfile.TemporaryDirectory(prefix="dht-bench-", dir="/dev/shm") as memory:
+        print("each on a simulated disk:", one_and_three(args, memory, True))
 
 
 def main():
