@@ -99,7 +99,7 @@ class Machines(day.DayTest):
         """Its only seed has just started, and soon stops again. Those that were off do not know the
         new server, so it has to find them."""
         first, second, third = self.filled(3)
-        self.off("stop", third, second, first)
+        self.off("kill", third, second, first)
         first.start()
         self.seeds = [first.address]
         new = self.install()

@@ -55,10 +55,12 @@
  *   they agree on the owners.
  *
  * A server *remembers* its members: members_memory() gives the bytes that the next start hands to
- * members_recall(). A recalled member counts as dead until this server hears it, and any other
- * update replaces what was remembered. So a start that hears nobody can tell whether it is the only
- * server, or the others are not up yet. Once it has heard what the others know, it tells them about
- * the recalled members that they have not mentioned. So a new server learns who is away.
+ * members_recall(). A recalled member counts as dead until this server hears it. Any update
+ * replaces what was remembered, but for an older "dead" or "left". So a start that hears nobody can
+ * tell whether it is the only server, or the others are not up yet. After twice drop_after it tells
+ * others about the recalled members that nobody has mentioned. It tells them as soon as it has
+ * heard one of them, if the member was away before this server stopped, or if a new server has
+ * come.
  *
  * *Oriented*: a server is oriented when it has found all the servers that it can expect: its seeds,
  * and those that were alive when it stopped. It also becomes oriented after MEMBER_FIND_MS, plus

@@ -172,6 +172,7 @@ struct members {
 	bool lonely;       /* most others have been silent so long that they hold us dead */
 	uint16_t part_at;  /* in sorted */
 	uint64_t recalled_us;
+	uint16_t recalled_count;           /* the members that the disk named, and this server */
 	uint64_t find_end_us;              /* see members_orient_due() */
 	uint64_t deaths_us[MEMBER_DEATHS]; /* when others held us dead; a ring buffer */
 	uint32_t death_count;
@@ -372,8 +373,6 @@ uint64_t member_memo(const struct member *x);
 uint64_t members_orient_due(const struct members *m);
 /* Marks this server as oriented when all expected members are there, or the time is over. */
 void members_try_orient(struct members *m);
-/* Whether members that were recalled may still be starting, too. */
-bool members_just_recalled(const struct members *m);
 /* Tells others of the recalled members that nobody else has mentioned, when it is time. */
 void members_tell_recalled(struct members *m);
 

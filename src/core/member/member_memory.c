@@ -147,36 +147,38 @@ void members_recall(struct members *m, struct span memory)
 	while (peer_entry_next(&entries, &e))
 		recall(m, &e);
 	m->recalled_us = m->now.mono_us;
+	m->recalled_count = count;
 	if (m->recalling)
 		m->oriented = m->settled = false;
 }
 
-bool members_just_recalled(const struct members *m)
+/* Whether another server has told all that it knows, and seeking all members would be over by
+ * now. */
+static bool has_heard_another(const struct members *m)
 {
-	return m->recalled_us &&
-	       m->now.mono_us - m->recalled_us < TELL_AFTER * m->conf.drop_after_us;
-}
-
-/* Whether this server has had the time to ask each member, and has heard all that another one
- * knows. That one may be new, and so know of nobody who is away. */
-static bool has_heard_others(const struct members *m)
-{
-	return m->oriented && m->synced && m->up > m->base_up &&
+	return m->oriented && m->synced && !m->sync.active && m->up > m->base_up &&
 	       m->now.mono_us - m->recalled_us >= m->count * (SECOND_US / MEMBER_HINTS_S);
 }
 
-/* Waits until others, if there are any, have told what they know of the recalled members. From then
- * on the remembered state is an update like any other, and a server that knows better corrects
- * it. */
+/* Once it is told, the remembered state is an update like any other, and a server that knows better
+ * corrects it. But an awaited member may be alive, and only not reached yet. So this server waits
+ * with these, unless it has met a new server, which has no other way to hear of them. */
 void members_tell_recalled(struct members *m)
 {
-	if (!m->recalling || (members_just_recalled(m) && !has_heard_others(m)))
+	bool is_late = m->now.mono_us - m->recalled_us >= TELL_AFTER * m->conf.drop_after_us;
+	bool tells_all = is_late || m->count > m->recalled_count;
+
+	if (!m->recalling || !(is_late || has_heard_another(m)))
 		return;
 	m->recalling = false;
 	for (uint16_t i = 0; i < m->count; i++) {
 		struct member *x = &m->all[m->sorted[i]];
 		if (!x->recalled)
 			continue;
+		if (x->awaited && !tells_all) {
+			m->recalling = true;
+			continue;
+		}
 		x->recalled = false;
 		member_changed(m, x);
 		member_news(m, x);

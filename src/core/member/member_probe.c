@@ -231,11 +231,10 @@ static bool is_lonely(const struct members *m)
 {
 	uint32_t silent = 0, others = 0;
 
-	if (members_just_recalled(m))
-		return false;
 	for (uint16_t i = 0; i < m->count; i++) {
 		const struct member *x = &m->all[m->sorted[i]];
-		if (x->slot == 0 || x->state == PEER_LEFT || x->recalled || x->stopped)
+		bool was_away = x->state == PEER_DEAD && x->heard_us == 0; /* since our start */
+		if (x->slot == 0 || x->state == PEER_LEFT || was_away || x->recalled || x->stopped)
 			continue;
 		others++;
 		silent += x->state == PEER_DEAD ||

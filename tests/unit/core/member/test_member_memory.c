@@ -130,23 +130,47 @@ static void who_was_there_is_remembered(void **state)
 	net_free(net);
 }
 
-/* All servers were off. Two are back, and one of them has lost its disk. */
-static void who_is_away_is_told_at_once(void **state)
+/* All servers were stopped, server 0 last. Two are back, and server 1 has lost its disk. */
+static void who_was_stopped_is_told_at_once(void **state)
 {
 	(void)state;
 	for (uint64_t pause = 0; pause <= 4 * SECOND; pause += 2 * SECOND) {
-		struct net *net = started(4, true);
+		struct net *net = started(5, true);
+		for (size_t i = 1; i < 5; i++)
+			net_stop(net, i);
+		net_run(net, SECOND);
 		net_remember(net, 0);
-		for (size_t i = 0; i < 4; i++)
-			net_kill(net, i);
 		net_restart(net, 0);
 		net_run(net, pause);
 		net_restart(net, 1);
 		net_run(net, 2 * SECOND);
-		assert_int_equal(net_state(net, 1, 2), PEER_DEAD);
-		assert_int_equal(net_state(net, 1, 3), PEER_DEAD);
+		for (size_t i = 2; i < 5; i++)
+			assert_int_equal(net_state(net, 1, i), PEER_DEAD);
 		net_free(net);
 	}
+}
+
+/* All servers lose their power, and two come back. Then server 4 comes, which is new. */
+static void a_new_server_is_told_at_once(void **state)
+{
+	struct net *net = net_new(5, true, seed);
+
+	(void)state;
+	for (size_t i = 0; i < 4; i++)
+		net_start(net, i, 0);
+	net_run(net, MINUTE);
+	for (size_t i = 0; i < 4; i++) {
+		net_remember(net, i);
+		net_kill(net, i);
+	}
+	net_restart(net, 0);
+	net_restart(net, 1);
+	net_run(net, 3 * SECOND);
+	net_start(net, 4, 0);
+	net_run(net, 2 * SECOND);
+	assert_int_equal(net_state(net, 4, 2), PEER_DEAD);
+	assert_int_equal(net_state(net, 4, 3), PEER_DEAD);
+	net_free(net);
 }
 
 /* The disk can be read only after the server has run alone for a while. */
@@ -438,7 +462,8 @@ int main(void)
 		cmocka_unit_test(soon_oriented),
 		cmocka_unit_test(busy_others),
 		cmocka_unit_test(who_was_there_is_remembered),
-		cmocka_unit_test(who_is_away_is_told_at_once),
+		cmocka_unit_test(who_was_stopped_is_told_at_once),
+		cmocka_unit_test(a_new_server_is_told_at_once),
 		cmocka_unit_test(what_comes_late_is_remembered_too),
 		cmocka_unit_test(who_comes_back_hears_of_whom_it_finds),
 		cmocka_unit_test(who_was_stopped_is_remembered),
