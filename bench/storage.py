@@ -334,6 +334,8 @@ def one_and_three(args, folder, own_disks):
         for i in range(args.rounds):
             for name in sorted(medians, reverse=i % 2):
                 times = announce(socks[name], args.seconds)
+                if own_disks and statistics.median(times) < 1:
+                    sys.exit("the simulated disks do not wait")
                 medians[name].append(statistics.median(times))
                 print(f"{name:10} median {medians[name][-1]:.3f} ms, "
                       f"p99 {statistics.quantiles(times, n=100)[-1]:.3f} ms", flush=True)
