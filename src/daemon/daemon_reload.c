@@ -310,7 +310,7 @@ static void forget_restart(struct daemon *d, const struct conf_diff *diff)
 			json_array_remove(d->restart_needed, i - 1);
 }
 
-/* Whether no reload has read this change yet. Settings that need a restart have been read, and keys
+/* Whether no reload has read this change yet. Those in restart_needed have been read, and keys
  * that a reload can take have a watch of their own (key_watch.h). */
 static bool is_unread(const struct daemon *d, const struct conf_change *c)
 {

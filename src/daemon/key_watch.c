@@ -38,8 +38,8 @@ void key_watch_look(const char *file, const struct seal_keys *in_use, bool crede
 	else if (!same_keys(&keys, in_use))
 		snprintf(told, HEALTH_FAULT_MAX,
 			"the next restart takes other keys than those in use, from %.80s: if the "
-			"file has the right ones, run 'dhtctl reload'; if not, 'dhtctl keys save' "
-			"as root",
+			"file has the other servers' keys, run 'dhtctl reload'; if not, 'dhtctl "
+			"keys save' as root",
 			file);
 	sodium_memzero(&keys, sizeof(keys));
 	faults_fini(&f);

@@ -194,7 +194,7 @@ class Keys(fleet.FleetTest):
         path, new = self.keygen()
         before = f.key.read_text()
         f.key.write_text(path.read_text() + before)
-        self.assertIn(f"from {f.key}: if the file has the right ones", self.reasons(a)[0])
+        self.assertIn(f"from {f.key}: if the file has the other servers' keys", self.reasons(a)[0])
         a.wait_line("degraded: the next restart takes other keys")
         f.key.write_text(before)
         self.assertEqual(self.reasons(a), [])

@@ -52,7 +52,7 @@ static void an_edited_file_is_seen(void **state)
 	expect("abc", "");
 	folder_write(&folder, "key", B A C, 0600);
 	expect("abc", OTHER);
-	expect("abc", "/key: if the file has the right ones, run 'dhtctl reload'; if not, ");
+	expect("abc", "/key: if the file has the other servers' keys, run 'dhtctl reload'; ");
 	folder_write(&folder, "key", A B, 0600);
 	expect("abc", OTHER);
 	folder_write(&folder, "key", A B C, 0600);
