@@ -308,6 +308,7 @@ void fleet_kill(struct sim *s, struct node *n, enum server_state after)
 	n->cluster = NULL;
 	n->server = NULL;
 	n->seal = NULL;
+	n->stands_us = 0; /* the next process is not paused */
 	node_move(s, n, after);
 }
 
