@@ -550,6 +550,8 @@ void keep_start(struct sim *s, struct node *n)
 	flusher_init(&k->flusher, k->keeper, k->mode == KEEP_SYNC);
 	if (is_out_of_time(s, n)) {
 		oracle_disk_lost(s, n->index, 0, false);
+		if (missed_us(s, n) < 0)
+			oracle_lives_cut(s, (uint64_t)-missed_us(s, n));
 		/* The file is from an earlier boot, and the clock was set back by too little to
 		 * notice. */
 		if (!went_back(s, n) && missed_us(s, n) > 0)

@@ -493,6 +493,14 @@ void oracle_disk_lost(struct sim *s, uint32_t server, uint64_t since_us, bool ac
 		.acked_there = acked_there};
 }
 
+void oracle_lives_cut(struct sim *s, uint64_t by_us)
+{
+	for (uint32_t hash = 0; hash < s->plan.hashes; hash++)
+		for (uint32_t p = 0; p < ORACLE_PROVIDERS; p++)
+			for (struct act *a = s->oracle->keys[hash][p].acts; a; a = a->next)
+				a->end_first_us -= earlier(by_us, a->end_first_us);
+}
+
 /* Whether so many servers have lost their disks that this act may be lost. */
 static bool is_excused(const struct sim *s, const struct act *a)
 {

@@ -103,6 +103,11 @@ void oracle_acked(struct sim *s, struct node *n, const struct ask *r, uint32_t i
  * everything). acked_there: and except for what it had acknowledged itself. */
 void oracle_disk_lost(struct sim *s, uint32_t server, uint64_t since_us, bool acked_there);
 
+/* Notes that a machine has booted with a wall clock that was set forward by so much. Its copies end
+ * too early. Repair compares versions and not lifetimes, so it notices that only when they have
+ * ended. */
+void oracle_lives_cut(struct sim *s, uint64_t by_us);
+
 /* The administrator wants this many copies from now on, also of existing records. */
 void oracle_want_copies(struct sim *s, uint32_t replicas);
 
