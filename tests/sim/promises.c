@@ -32,6 +32,8 @@ struct promises {
 	uint32_t lives[PROMISES_SERVERS];                      /* the lives that this is about */
 	uint64_t clusters[PROMISES_SERVERS];                   /* promises_clusters() */
 	uint64_t news_us[PROMISES_SERVERS];                    /* when a server last met another */
+	uint64_t reloaded_us[PROMISES_SERVERS];                /* when it was last reloaded, … */
+	uint8_t old_quorum[PROMISES_SERVERS];                  /* … and its quorum before that */
 	uint64_t stirred_us;
 	all_had *had[PROMISES_SERVERS]; /* the records of stopped servers */
 };
@@ -352,10 +354,21 @@ void promises_left(struct sim *s, const struct node *n)
 	}
 }
 
+void promises_reload(struct sim *s, const struct node *n)
+{
+	if (!promises_hold(s))
+		return;
+	s->promises->reloaded_us[n->index] = s->now_us;
+	s->promises->old_quorum[n->index] = members_conf(cluster_members(n->cluster))->write_quorum;
+}
+
 uint32_t promises_quorum(const struct sim *s, const struct node *n, uint64_t since_us)
 {
 	uint32_t others = 0, quorum = n->conf.member.write_quorum;
+	uint32_t old = s->promises->old_quorum[n->index];
 
+	if (old && old < quorum && since_us <= s->promises->reloaded_us[n->index])
+		quorum = old;
 	for (uint32_t i = 0; i < s->fleet->count; i++) {
 		const struct node *other = &s->fleet->nodes[i];
 		bool met = s->promises->met_us[n->index][i] <= since_us;

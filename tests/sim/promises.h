@@ -53,6 +53,9 @@ void promises_seeds(struct sim *s, const struct node *n, const struct addr *seed
 /* To be called when n has left its cluster. If it comes again, it is a stranger to all. */
 void promises_left(struct sim *s, const struct node *n);
 
+/* To be called before n takes new settings. What it was asked before may have the old quorum. */
+void promises_reload(struct sim *s, const struct node *n);
+
 /* How many servers must have a change that n acknowledges, when it was first asked for at since_us.
  * Its seeds count, too, not only the servers that it has met. */
 uint32_t promises_quorum(const struct sim *s, const struct node *n, uint64_t since_us);

@@ -186,6 +186,7 @@ void service_reload(struct sim *s, struct node *n)
 		m->replicas, m->weight, m->zone);
 	if (!node_is_up(n))
 		return;
+	promises_reload(s, n);
 	cluster_configure(n->cluster, &n->conf);
 	shell_wake(s, n);
 }
