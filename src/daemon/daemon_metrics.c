@@ -19,7 +19,7 @@ char *daemon_metrics(struct daemon *d, enum exposition_form form, size_t *length
 {
 	struct web_counts web = web_counts(d->web);
 
-	/* This also takes a new census. */
+	/* This also takes a new census, and looks at the storage. */
 	daemon_look_at_health(d);
 	struct metrics m = {
 		.latency = daemon_latency(d),
@@ -30,6 +30,7 @@ char *daemon_metrics(struct daemon *d, enum exposition_form form, size_t *length
 		.census = &d->census,
 		.health = &d->health,
 		.stores = d->storage != NULL,
+		.storage = d->stored,
 		.reload_failed = d->reload_failed,
 		.loaded_ms = d->loaded_ms,
 		.restart_needed = json_array_size(d->restart_needed),
@@ -41,8 +42,6 @@ char *daemon_metrics(struct daemon *d, enum exposition_form form, size_t *length
 		.started_ms = d->started_ms,
 	};
 	daemon_counters(d, m.counters);
-	if (d->storage)
-		storage_state(d->storage, &m.storage);
 	return metrics_text(&m, form, length);
 }
 

@@ -184,18 +184,16 @@ static json_t *storage_json(const struct daemon *d)
 {
 	static const char *const modes[] = {
 		[STORAGE_OFF] = "off", [STORAGE_BATCH] = "batch", [STORAGE_SYNC] = "sync"};
-	struct storage_state state = {0};
+	const struct storage_state *state = &d->stored;
 
-	if (d->storage)
-		storage_state(d->storage, &state);
 	return json_pack("{s:s, s:o, s:o, s:o, s:o, s:o, s:o, s:o}", "mode",
 		modes[d->storage ? d->conf.c.storage.mode : STORAGE_OFF], "folder",
 		text_json(d->storage ? storage_folder(d->storage) : NULL), "fault",
-		text_json(state.why[0] ? state.why : NULL), "setAside",
-		text_json(state.aside[0] ? state.aside : NULL), "fileBytes",
-		number_json(state.file_bytes), "notWritten", number_json(state.waiting),
-		"lastWriteMicroseconds", number_json(state.write_us), "readBack",
-		number_json(state.loaded));
+		text_json(state->why[0] ? state->why : NULL), "setAside",
+		text_json(state->aside[0] ? state->aside : NULL), "fileBytes",
+		number_json(state->file_bytes), "notWritten", number_json(state->waiting),
+		"lastWriteMicroseconds", number_json(state->write_us), "readBack",
+		number_json(state->loaded));
 }
 
 /* What this server holds, and how it runs. */

@@ -181,12 +181,10 @@ bool daemon_keeps_records(struct daemon *d)
 
 void daemon_storage_trouble(struct daemon *d, char told[HEALTH_FAULT_MAX])
 {
-	struct storage_state state;
-
+	d->stored = (struct storage_state){0};
+	if (d->storage)
+		storage_state(d->storage, &d->stored);
 	told[0] = 0;
-	if (!d->storage)
-		return;
-	storage_state(d->storage, &state);
-	if (state.why[0])
-		snprintf(told, HEALTH_FAULT_MAX, "storage: %s", state.why);
+	if (d->stored.why[0])
+		snprintf(told, HEALTH_FAULT_MAX, "storage: %s", d->stored.why);
 }

@@ -28,6 +28,7 @@
  *     otherwise                                → it may be there
  *
  * It is excused when a server breaks this after a quorum of servers or more have lost their disks.
+ * After a boot with a clock that was set forward, records may end so much earlier at every server.
  *
  * With an administrator in a calm network (promises.h) this is demanded of every answer of every
  * live server, also of one that has just started or is being stopped. A server *reaches* another

@@ -22,6 +22,7 @@ import unittest
 import faulty
 import kept
 import lab
+import varlink
 
 ALL = os.environ.get("DHT_FAULTS") == "all"
 SOME = 24
@@ -369,6 +370,38 @@ class Often(unittest.TestCase):
             place.wait_mended()
         for line in ("Input/output error (requests go on", "all is written again"):
             self.assertEqual(place.server.log().count(line), 1)
+
+
+class Beginning(unittest.TestCase):
+    """A fault begins while the server puts an answer together. The first answer that names the
+    fault also says that the server is degraded."""
+
+    def first_answers(self, method, has_fault):
+        """For each of some faults, the first answer that has it."""
+        place = faulty.Faulty("batch", "100ms")
+        self.addCleanup(place.end)
+        place.start()
+        with lab.Client(place.address) as client, \
+                varlink.Connection(place.server.folder / "control") as control:
+            for _ in range(6):
+                place.fail(faulty.FDATASYNC, errno.EIO)
+                self.assertEqual(kept.announce(client, [lab.fresh_hash()]), 0)
+                end = time.monotonic() + lab.PATIENCE
+                while not has_fault(answer := control.call("org.dht.Control." + method)):
+                    self.assertLess(time.monotonic(), end)
+                yield answer
+                place.heal()
+                place.wait_mended()
+
+    def test_status(self):
+        for status in self.first_answers("GetStatus", lambda a: a["storage"]["fault"]):
+            self.assertEqual((status["health"], status["reasons"]),
+                             ("degraded", ["storage: " + status["storage"]["fault"]]))
+
+    def test_metrics(self):
+        for metrics in self.first_answers("GetMetrics",
+                                          lambda a: "\ndhtd_storage_failing 1\n" in a["text"]):
+            self.assertRegex(metrics["text"], "\ndhtd_healthy 0\n")
 
 
 class DiskFaults(unittest.TestCase):

@@ -53,6 +53,7 @@ static void an_edited_file_is_seen(void **state)
 	folder_write(&folder, "key", B A C, 0600);
 	expect("abc", OTHER);
 	expect("abc", "/key: if the file has the other servers' keys, run 'dhtctl reload'; ");
+	expect("abc", "; if not, 'dhtctl keys save' as root");
 	folder_write(&folder, "key", A B, 0600);
 	expect("abc", OTHER);
 	folder_write(&folder, "key", A B C, 0600);
