@@ -67,6 +67,9 @@ void health_observe(struct health *h, const struct health_facts *facts)
 	for (int i = HEALTH_COUNTED; i < HEALTH_TROUBLES; i++)
 		if (!h->told[i][0])
 			h->since_us[i] = facts->now_us;
+	/* Settings that a reload could not take get no second minute. */
+	if (h->told[HEALTH_UNREAD][0] && !h->told[HEALTH_RESTART][0])
+		h->since_us[HEALTH_RESTART] = h->since_us[HEALTH_UNREAD];
 	memcpy(h->told, facts->told, sizeof(h->told));
 }
 

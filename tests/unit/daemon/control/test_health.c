@@ -174,6 +174,26 @@ static void changed_settings_have_a_minute(void **state)
 	}
 }
 
+static void a_reload_in_vain_gives_no_second_minute(void **state)
+{
+	static const uint64_t reload_after_s[] = {1, 59, 3600};
+
+	(void)state;
+	for (size_t i = 0; i < 3; i++) {
+		struct health_facts facts = {
+			.now_us = 100 * SECOND, .told = {[HEALTH_UNREAD] = "x"}};
+		struct health h = {0};
+		health_observe(&h, &facts);
+		facts = (struct health_facts){.now_us = (100 + reload_after_s[i]) * SECOND,
+			.told = {[HEALTH_RESTART] = "x"}};
+		health_observe(&h, &facts);
+		assert_int_equal(health_counts(&h, HEALTH_RESTART), reload_after_s[i] >= 60);
+		facts.now_us += reload_after_s[i] < 60 ? (60 - reload_after_s[i]) * SECOND : 0;
+		health_observe(&h, &facts);
+		assert_true(health_counts(&h, HEALTH_RESTART));
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -184,6 +204,7 @@ int main(void)
 		cmocka_unit_test(a_moment_is_no_trouble),
 		cmocka_unit_test(who_edits_has_time_to_reload),
 		cmocka_unit_test(changed_settings_have_a_minute),
+		cmocka_unit_test(a_reload_in_vain_gives_no_second_minute),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }
