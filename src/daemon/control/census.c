@@ -77,10 +77,10 @@ static bool is_up(const struct member_info *m)
 }
 
 /* Says nothing when all other members were drained or dropped: then this server is alone on
- * purpose. */
+ * purpose. For a moment the counts may still have a member that the list has lost. */
 static void tell_alone(const struct census *c, char *told)
 {
-	if (c->count == 0 && c->expected > 1)
+	if (c->count == 0 && c->expected > c->status.known)
 		snprintf(told, HEALTH_FAULT_MAX,
 			"alone: none of cluster.seeds answers, so no record has a copy elsewhere "
 			"(do they run? 'dhtctl peers', here and there, names servers with another "

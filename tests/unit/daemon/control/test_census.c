@@ -84,6 +84,10 @@ static void alone_is_a_trouble_where_others_are_expected(void **state)
 	expect(HEALTH_ALONE, NULL);
 	census.expected = 2;
 	expect(HEALTH_ALONE, "none of cluster.seeds answers");
+	/* The only other member was dropped just now, and still counts. */
+	census.status.members = census.status.known = 2;
+	expect(HEALTH_ALONE, NULL);
+	census.status.members = census.status.known = 1;
 	add_member(2);
 	expect(HEALTH_ALONE, NULL);
 }
