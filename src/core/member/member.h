@@ -58,9 +58,9 @@
  * members_recall(). A recalled member counts as dead until this server hears it. Any update
  * replaces what was remembered, but for an older "dead" or "left". So a start that hears nobody can
  * tell whether it is the only server, or the others are not up yet. After twice drop_after it tells
- * others about the recalled members that nobody has mentioned. It tells them as soon as it has
- * heard one of them, if the member was away before this server stopped, or if a new server has
- * come.
+ * others about the recalled members that nobody has mentioned. It tells them earlier if the member
+ * was away before this server stopped, or if it knows more addresses than it has recalled. For that
+ * it must be oriented, have another server's list, and have had the time to seek all members.
  *
  * *Oriented*: a server is oriented when it has found all the servers that it can expect: its seeds,
  * and those that were alive when it stopped. It also becomes oriented after MEMBER_FIND_MS, plus
