@@ -2,6 +2,7 @@
 #include "daemon/daemon_state.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 #include "daemon/web/metrics.h"
 
@@ -19,7 +20,7 @@ char *daemon_metrics(struct daemon *d, enum exposition_form form, size_t *length
 {
 	struct web_counts web = web_counts(d->web);
 
-	/* This also takes a new census, and looks at the storage. */
+	/* This also takes a census, and reads the counters and the state of the storage. */
 	daemon_look_at_health(d);
 	struct metrics m = {
 		.latency = daemon_latency(d),
@@ -41,7 +42,7 @@ char *daemon_metrics(struct daemon *d, enum exposition_form form, size_t *length
 		.process = own_process(),
 		.started_ms = d->started_ms,
 	};
-	daemon_counters(d, m.counters);
+	memcpy(m.counters, d->counted, sizeof(m.counters));
 	return metrics_text(&m, form, length);
 }
 

@@ -22,7 +22,8 @@
 /* Providers in one page of Lookup. */
 #define LOOKUP_PAGE 256
 
-void daemon_counters(const struct daemon *d, uint64_t n[static STATS_COUNT])
+/* All counters, including the warden's. */
+static void read_counters(const struct daemon *d, uint64_t n[static STATS_COUNT])
 {
 	server_stats(d->server, n);
 	for (int i = 0; i < STATS_COUNT; i++)
@@ -56,13 +57,15 @@ static void measure_rate(struct daemon *d, const uint64_t n[static STATS_COUNT],
 	d->rate_us = now_us;
 }
 
-static void look_at_health(struct daemon *d, const uint64_t n[static STATS_COUNT], uint64_t now_us)
+void daemon_look_at_health(struct daemon *d)
 {
 	char reasons[HEALTH_TROUBLES][HEALTH_REASON_MAX];
+
+	read_counters(d, d->counted);
 	struct health_facts facts = {
-		.now_us = now_us,
-		.refused = n[STATS_RECORDS_REFUSED],
-		.overflows = n[STATS_RECEIVE_OVERFLOWS],
+		.now_us = clock_now().mono_us,
+		.refused = d->counted[STATS_RECORDS_REFUSED],
+		.overflows = d->counted[STATS_RECEIVE_OVERFLOWS],
 		/* Without the workers' errors: those are about clients' addresses. */
 		.unsent = stats_get(lane_stats(server_cluster_lane(d->server)), STATS_SEND_ERRORS),
 	};
@@ -87,14 +90,6 @@ static void look_at_health(struct daemon *d, const uint64_t n[static STATS_COUNT
 		log_event(LOG_EVENT_DEGRADED, (struct log_field[]){{"DHT_REASON", reasons[0]}, {0}},
 			"degraded: %s", reasons[0]);
 	d->was_healthy = healthy;
-}
-
-void daemon_look_at_health(struct daemon *d)
-{
-	uint64_t n[STATS_COUNT];
-
-	daemon_counters(d, n);
-	look_at_health(d, n, clock_now().mono_us);
 }
 
 static void write_status(struct daemon *d)
@@ -126,12 +121,9 @@ static void hurry_when_alone(struct daemon *d)
 const char *daemon_tick(void *daemon)
 {
 	struct daemon *d = daemon;
-	uint64_t now_us = clock_now().mono_us;
-	uint64_t n[STATS_COUNT];
 
-	daemon_counters(d, n);
-	measure_rate(d, n, now_us);
-	look_at_health(d, n, now_us);
+	daemon_look_at_health(d);
+	measure_rate(d, d->counted, d->health.now_us);
 	daemon_ask_names(d, true);
 	hurry_when_alone(d);
 	daemon_store_sockets(d);
@@ -258,30 +250,50 @@ struct control_answer daemon_status(void *daemon, const struct control_call *cal
 	return control_reply(control_whole(object, err));
 }
 
-struct control_answer daemon_stats(void *daemon, const struct control_call *call)
+static json_t *stats_json(const struct daemon *d, const uint64_t n[static STATS_COUNT])
 {
-	const struct daemon *d = daemon;
 	struct table_usage table = table_usage(server_table(d->server));
 	struct watch_usage watch = server_watch_usage(d->server);
 	struct control_counts control = d->control ? control_counts(d->control) : d->control_counts;
+
+	return statsjson_new(n, &table, &watch, &control);
+}
+
+struct control_answer daemon_stats(void *daemon, const struct control_call *call)
+{
 	uint64_t n[STATS_COUNT];
 
 	(void)call;
-	daemon_counters(d, n);
-	return control_reply(statsjson_new(n, &table, &watch, &control));
+	read_counters(daemon, n);
+	return control_reply(stats_json(daemon, n));
+}
+
+/* The members as of the last census. */
+static json_t *peers_json(const struct daemon *d)
+{
+	json_t *reply = census_peers(&d->census);
+	char fault[SEEDS_FAULT_MAX];
+
+	seeds_fault(d->seeds, fault);
+	if (fault[0])
+		json_object_set_new(reply, "seedFault", text_json(fault));
+	return reply;
 }
 
 struct control_answer daemon_list_peers(void *daemon, const struct control_call *call)
 {
-	const struct daemon *d = daemon;
-	json_t *reply = census_peers(daemon_census(daemon));
-	char fault[SEEDS_FAULT_MAX];
-
 	(void)call;
-	seeds_fault(d->seeds, fault);
-	if (fault[0])
-		json_object_set_new(reply, "seedFault", text_json(fault));
-	return control_reply(reply);
+	daemon_census(daemon);
+	return control_reply(peers_json(daemon));
+}
+
+json_t *daemon_overview(struct daemon *d, json_t *latency)
+{
+	/* This comes first: it takes the census and reads the counters. */
+	json_t *status = daemon_status(d, NULL).parameters;
+
+	return json_pack("{s:o, s:o, s:o, s:o}", "status", status, "peers", peers_json(d), "stats",
+		stats_json(d, d->counted), "latency", latency);
 }
 
 struct control_answer daemon_get_config(void *daemon, const struct control_call *call)

@@ -101,8 +101,9 @@ struct daemon {
 	uint64_t loaded_ms;  /* … and when a configuration was last put to use */
 	struct health health;
 	bool was_healthy;
-	struct seal_keys first_keys; /* those at the start */
-	uint64_t rate;               /* requests a second, between the last two ticks */
+	uint64_t counted[STATS_COUNT]; /* the counters at the last look at the health */
+	struct seal_keys first_keys;   /* those at the start */
+	uint64_t rate;                 /* requests a second, between the last two ticks */
 	uint64_t rate_requests, rate_us;
 	uint64_t import_said_us;         /* until then no further import is logged */
 	char rejected[HEALTH_FAULT_MAX]; /* the last reload's first fault; "": it was accepted */
@@ -246,8 +247,9 @@ void daemon_say_notes(const struct faults *f);
 /* Logs the counters. */
 void daemon_show_stats(void *daemon);
 
-/* All counters, including the warden's. */
-void daemon_counters(const struct daemon *d, uint64_t n[static STATS_COUNT]);
+/* What the status page shows: the status, the members and the counters of one moment. Takes
+ * latency. NULL when out of memory. */
+json_t *daemon_overview(struct daemon *d, json_t *latency);
 
 /* Brings rate and health up to date. Returns the status line for systemd. */
 const char *daemon_tick(void *daemon);
@@ -258,7 +260,8 @@ void daemon_look_at_files(struct daemon *d);
 /* Names the settings that wait for a restart; "": none. */
 void daemon_restart_trouble(const struct daemon *d, char told[HEALTH_FAULT_MAX]);
 
-/* Called at each tick, when the cluster has news, and when somebody asks for the status. */
+/* Called at each tick, when the cluster has news, and when somebody asks for the status. What
+ * it has judged stays in d->census, d->counted and d->stored. */
 void daemon_look_at_health(struct daemon *d);
 
 #endif

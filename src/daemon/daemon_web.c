@@ -51,13 +51,8 @@ static json_t *latency_json(const struct daemon *d)
 
 static void answer_overview(void *owner, struct http_request *r, const char *rest)
 {
-	static const struct control_call call = {0};
-
 	(void)rest;
-	web_json(r,
-		json_pack("{s:o, s:o, s:o, s:o}", "status", daemon_status(owner, &call).parameters,
-			"peers", daemon_list_peers(owner, &call).parameters, "stats",
-			daemon_stats(owner, &call).parameters, "latency", latency_json(owner)));
+	web_json(r, daemon_overview(owner, latency_json(owner)));
 }
 
 /* The page itself has nothing of this server: it asks for the overview. */

@@ -376,31 +376,31 @@ class Beginning(unittest.TestCase):
     """A fault begins while the server puts an answer together. The first answer that names the
     fault also says that the server is degraded."""
 
-    def first_answers(self, method, has_fault):
-        """For each of some faults, the first answer that has it."""
+    def first_answer(self, method, has_fault):
         place = faulty.Faulty("batch", "100ms")
-        self.addCleanup(place.end)
-        place.start()
-        with lab.Client(place.address) as client, \
-                varlink.Connection(place.server.folder / "control") as control:
-            for _ in range(6):
-                place.fail(faulty.FDATASYNC, errno.EIO)
+        try:
+            place.start()
+            place.fail(faulty.FDATASYNC, errno.EIO)
+            with lab.Client(place.address) as client, \
+                    varlink.Connection(place.server.folder / "control") as control:
                 self.assertEqual(kept.announce(client, [lab.fresh_hash()]), 0)
                 end = time.monotonic() + lab.PATIENCE
                 while not has_fault(answer := control.call("org.dht.Control." + method)):
                     self.assertLess(time.monotonic(), end)
-                yield answer
-                place.heal()
-                place.wait_mended()
+            return answer
+        finally:
+            place.end()
 
     def test_status(self):
-        for status in self.first_answers("GetStatus", lambda a: a["storage"]["fault"]):
+        for _ in range(12):
+            status = self.first_answer("GetStatus", lambda a: a["storage"]["fault"])
             self.assertEqual((status["health"], status["reasons"]),
                              ("degraded", ["storage: " + status["storage"]["fault"]]))
 
     def test_metrics(self):
-        for metrics in self.first_answers("GetMetrics",
-                                          lambda a: "\ndhtd_storage_failing 1\n" in a["text"]):
+        for _ in range(12):
+            metrics = self.first_answer(
+                "GetMetrics", lambda a: "\ndhtd_storage_failing 1\n" in a["text"])
             self.assertRegex(metrics["text"], "\ndhtd_healthy 0\n")
 
 
