@@ -29,11 +29,12 @@ struct promises {
 	                                                        * SIM_NEVER: they do not */
 	uint64_t met_us[PROMISES_SERVERS][PROMISES_SERVERS];   /* when two first met; likewise */
 	uint64_t seeds[PROMISES_SERVERS];                      /* of each server's last start */
-	uint32_t lives[PROMISES_SERVERS];                      /* the lives that this is about */
-	uint64_t clusters[PROMISES_SERVERS];                   /* promises_clusters() */
-	uint64_t news_us[PROMISES_SERVERS];                    /* when a server last met another */
-	uint64_t reloaded_us[PROMISES_SERVERS];                /* when it was last reloaded, … */
-	uint8_t old_quorum[PROMISES_SERVERS];                  /* … and its quorum before that */
+	uint64_t moved_seeds[PROMISES_SERVERS]; /* … and what these were renamed to */
+	uint32_t lives[PROMISES_SERVERS];       /* the lives that this is about */
+	uint64_t clusters[PROMISES_SERVERS];    /* promises_clusters() */
+	uint64_t news_us[PROMISES_SERVERS];     /* when a server last met another */
+	uint64_t reloaded_us[PROMISES_SERVERS]; /* when it was last reloaded, … */
+	uint8_t old_quorum[PROMISES_SERVERS];   /* … and its quorum before that */
 	uint64_t stirred_us;
 	all_had *had[PROMISES_SERVERS]; /* the records of stopped servers */
 };
@@ -339,7 +340,7 @@ void promises_seeds(struct sim *s, const struct node *n, const struct addr *seed
 {
 	if (!promises_hold(s))
 		return;
-	s->promises->seeds[n->index] = 0;
+	s->promises->seeds[n->index] = s->promises->moved_seeds[n->index] = 0;
 	for (size_t i = 0; i < count; i++)
 		s->promises->seeds[n->index] |= UINT64_C(1) << place_of(&seeds[i].ip).index;
 }
@@ -351,7 +352,19 @@ void promises_left(struct sim *s, const struct node *n)
 	for (uint32_t i = 0; promises_hold(s) && i < PROMISES_SERVERS; i++) {
 		p->met_us[i][n->index] = p->met_us[n->index][i] = SIM_NEVER;
 		p->seeds[i] &= ~(UINT64_C(1) << n->index);
+		p->moved_seeds[i] &= ~(UINT64_C(1) << n->index);
 	}
+}
+
+void promises_dropped(struct sim *s)
+{
+	for (uint32_t i = 0; promises_hold(s) && i < PROMISES_SERVERS; i++)
+		s->promises->moved_seeds[i] = 0;
+}
+
+static bool has_seed(const struct promises *p, uint32_t server, uint32_t seed)
+{
+	return (p->seeds[server] | p->moved_seeds[server]) >> seed & 1;
 }
 
 void promises_reload(struct sim *s, const struct node *n)
@@ -372,7 +385,7 @@ uint32_t promises_quorum(const struct sim *s, const struct node *n, uint64_t sin
 	for (uint32_t i = 0; i < s->fleet->count; i++) {
 		const struct node *other = &s->fleet->nodes[i];
 		bool met = s->promises->met_us[n->index][i] <= since_us;
-		bool is_seed = s->promises->seeds[n->index] >> i & 1;
+		bool is_seed = has_seed(s->promises, n->index, i);
 		others += other != n && other->state != SERVER_GONE && (is_seed || met);
 	}
 	return others + 1 < quorum ? others + 1 : quorum;
@@ -421,7 +434,7 @@ void promises_rename(struct sim *s, const struct node *n, const struct node *fro
 
 	unite(p, n->index, from->index);
 	for (uint32_t i = 0; i < PROMISES_SERVERS; i++)
-		p->seeds[i] |= (p->seeds[i] >> from->index & 1) << n->index;
+		p->moved_seeds[i] |= (uint64_t)has_seed(p, i, from->index) << n->index;
 	free(had[n->index]);
 	had[n->index] = had[from->index];
 	had[from->index] = NULL;

@@ -53,6 +53,10 @@ void promises_seeds(struct sim *s, const struct node *n, const struct addr *seed
 /* To be called when n has left its cluster. If it comes again, it is a stranger to all. */
 void promises_left(struct sim *s, const struct node *n);
 
+/* The administrator has run drop-peer. Until then a seed that was renamed still counts for a
+ * quorum. After that no server can know of it before they meet. */
+void promises_dropped(struct sim *s);
+
 /* To be called before n takes new settings. What it was asked before may have the old quorum. */
 void promises_reload(struct sim *s, const struct node *n);
 

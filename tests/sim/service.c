@@ -174,6 +174,7 @@ void service_add_peer(struct sim *s, struct node *at, const struct node *n)
 void service_drop_peer(struct sim *s, struct node *at, const struct node *n)
 {
 	sim_say(s, "server %u: drop-peer %u", at->index, n->index);
+	promises_dropped(s);
 	(void)members_drop(cluster_members(at->cluster), &n->conf.member.self);
 	shell_wake(s, at);
 }
