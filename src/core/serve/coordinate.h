@@ -79,7 +79,8 @@
 #define READS_WAITING (OPS_MAX / 8) /* with more, no read waits for new owners */
 #define LEGS_MAX      16384
 #define OP_TRIES      5
-#define OP_READ_MS    1500 /* a read ends within this */
+#define OP_READ_MS    1500 /* a read ends within this, … */
+#define OP_ANEW_MS    800  /* … but has at least this left when it has to begin anew */
 #define OP_WRITE_MS   3000 /* a write is answered within this */
 #define OP_LINGER_MS  5000
 

@@ -446,10 +446,15 @@ static void take_hits(struct coordinator *c, const struct op *op, struct op_hash
 	}
 }
 
-/* Forgets all that is known, and looks at our own table again. */
+/* Forgets all that is known, and looks at our own table again. The read gets the time to ask past
+ * some silent servers: otherwise it could end with 'nobody' before any server has answered. */
 static void begin_anew(
 	struct coordinator *c, const struct view *v, struct op *op, const struct now *now)
 {
+	uint64_t least_us = now->mono_us + OP_ANEW_MS * UINT64_C(1000);
+
+	if (op->end_us < least_us)
+		op->end_us = least_us;
 	while (!link_alone(&op->legs))
 		leg_free(c, leg_first(op));
 	op->again_us = NEVER;

@@ -130,6 +130,32 @@ static void without_word_of_it_nobody_is_found(void **state)
 	net_expect(net, NOBODY);
 }
 
+/* A read waits for a new owner, and loses its partition just before its time is over. It has to ask
+ * anew, and two of the owners are silent. */
+static void a_read_that_begins_anew_has_time_to_ask(void **state)
+{
+	static const uint8_t owners[] = {4, 5, 3};
+
+	(void)state;
+	for (unsigned left_ms = 1; left_ms < 500; left_ms += 70) {
+		struct net *net = net_new(6, 3, 2);
+		hand_over(net);
+		net_parts(net, 0, PART_PARTIAL);
+		net_send(net, 0, NET_CLIENT, GET);
+		net_run(net, OP_READ_MS - left_ms);
+		assert_int_equal(net->answer_count, 0);
+		net->state[3] = PEER_ALIVE;
+		net->nodes[4].paused = net->nodes[5].paused = true;
+		net->delay_us[3][0] = 5000;
+		net_own(net, owners, 3);
+		net_parts(net, 3, PART_COMPLETE);
+		net_publish(net);
+		net_run(net, OP_ANEW_MS);
+		net_expect(net, HAVE_7);
+		net_free(net);
+	}
+}
+
 /* When all servers have just started, no owner is complete for a while. Only a few reads may wait
  * for that, so that there is room for others. */
 static void few_reads_wait(void **state)
@@ -385,6 +411,7 @@ int main(void)
 		TEST(a_copy_becomes_complete_while_it_is_read),
 		TEST(a_copy_becomes_complete_while_it_is_read_for_another),
 		TEST(without_word_of_it_nobody_is_found),
+		cmocka_unit_test(a_read_that_begins_anew_has_time_to_ask),
 		TEST(few_reads_wait),
 		TEST(few_large_reads_wait),
 		TEST(what_lingers_does_not_count),
