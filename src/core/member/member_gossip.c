@@ -229,7 +229,7 @@ void member_hear_itself(struct members *m, struct member *x, uint64_t start, uin
 	x->behind = x->incarnation != incarnation || x->start != start;
 }
 
-static void say_own_word(struct members *m, const struct source *from)
+void members_say_own_word(struct members *m, struct mail *mail, const struct flow *flow)
 {
 	uint8_t bytes[PEER_ENTRY_MAX];
 	struct writer w = writer_of(bytes, sizeof(bytes));
@@ -238,8 +238,8 @@ static void say_own_word(struct members *m, const struct source *from)
 
 	peer_write_entry(&w, &e);
 	msg.gossip.entries = (struct span){bytes, writer_used(&w)};
-	if (mail_fits(from->mail, from->flow) > 0)
-		mail_put(from->mail, from->flow, &msg);
+	if (mail_fits(mail, flow) > 0)
+		mail_put(mail, flow, &msg);
 }
 
 void member_take_gossip(struct members *m, const struct source *from, const struct peer_msg *msg)
@@ -253,7 +253,7 @@ void member_take_gossip(struct members *m, const struct source *from, const stru
 	while (peer_entry_next(&rest, &e))
 		accused |= members_hear(m, &e, &from->letter->id, false);
 	if (accused)
-		say_own_word(m, from);
+		members_say_own_word(m, from->mail, from->flow);
 }
 
 /* Sends the update about x to the other members, with the next messages to each. Does nothing for

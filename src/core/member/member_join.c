@@ -533,14 +533,18 @@ void member_take_deco(struct members *m, const struct source *from, const struct
 }
 
 /* A bare DECO counts only from the peer port, and answers may leave from another one. So who knows
- * our start gets it in an envelope. */
-static void say_bye(const struct members *m, struct mail *mail, const struct member *x)
+ * our start gets it in an envelope. Our last incarnation goes before it: otherwise gossip about
+ * that one could come later, and make this server alive again. */
+static void say_bye(struct members *m, struct mail *mail, const struct member *x)
 {
 	static const struct msg bye = {.type = MSG_DECO};
 	struct flow flow = {.remote = x->id, .socket = FLOW_PEER};
 	uint64_t start;
+	bool in_envelope = seal_session(m->seal, &x->id, &start);
 
-	mail_put_base(mail, &flow, &bye, seal_session(m->seal, &x->id, &start));
+	if (in_envelope)
+		members_say_own_word(m, mail, &flow);
+	mail_put_base(mail, &flow, &bye, in_envelope);
 }
 
 /* Says DECO to all members that are up, or asks them, which tells them of the restart. True when

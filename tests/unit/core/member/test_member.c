@@ -302,6 +302,33 @@ static void a_goodbye_from_another_port(void **state)
 	}
 }
 
+/* The server raises its incarnation just before it stops. Gossip of that comes after its DECO. */
+static void a_goodbye_just_after_news(void **state)
+{
+	(void)state;
+	for (size_t keyed = 0; keyed < 2; keyed++) {
+		struct net *net = started(5, keyed);
+		uint8_t bytes[PEER_ENTRY_MAX];
+		struct writer w = writer_of(bytes, sizeof(bytes));
+		struct peer_entry news = {
+			.id = net->nodes[4].id,
+			.state = PEER_ALIVE,
+			.incarnation = net_info(net, 0, 4).incarnation + 1,
+			.start = seal_start(net->nodes[4].seal),
+		};
+		peer_write_entry(&w, &news);
+		struct peer_msg late = {
+			.type = PEER_GOSSIP, .gossip = {.entries = {bytes, writer_used(&w)}}};
+		members_set_leaving(net->nodes[4].m, true, false);
+		net_stop(net, 4);
+		net_until(net, last_is_dead, SECOND);
+		net_letter(net, 0, &net->nodes[1].id, seal_start(net->nodes[1].seal), &late, 1);
+		assert_true(last_is_dead(net));
+		assert_int_equal(net_info(net, 0, 4).incarnation, news.incarnation);
+		net_free(net);
+	}
+}
+
 /* All DECOs get lost, so the others must find it dead like any other server. */
 static void a_goodbye_that_is_lost(void **state)
 {
@@ -617,6 +644,7 @@ int main(void)
 		cmocka_unit_test(an_announced_restart),
 		cmocka_unit_test(a_goodbye),
 		cmocka_unit_test(a_goodbye_from_another_port),
+		cmocka_unit_test(a_goodbye_just_after_news),
 		cmocka_unit_test(a_goodbye_that_is_lost),
 		cmocka_unit_test(views),
 		cmocka_unit_test(views_are_alike),
