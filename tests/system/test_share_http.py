@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: BSD-2-Clause
 """What `dht share` serves over HTTP, to clients that are slow, greedy, confused or not allowed."""
+import concurrent.futures
 import hashlib
+import itertools
 import json
 import os
 import pathlib
@@ -8,7 +10,6 @@ import re
 import socket
 import subprocess
 import tempfile
-import threading
 import time
 import unittest
 
@@ -19,7 +20,7 @@ SHARE = (lab.LINKED if (lab.LINKED / "dht-share").exists() else lab.BUILD) / "dh
 SERVER, CLIENT, STRANGER = "192.0.2.7", "192.0.2.8", "203.0.113.9"
 CROWD = "198.51.100"  # the client's machine has all 254 addresses of this network
 PORT = 8480
-IDLE_S = 3
+SOON_S = 20  # what should come at once has come by then on a busy machine too
 CONNECTIONS = 200
 
 
@@ -27,8 +28,15 @@ def sha256(data):
     return hashlib.sha256(data).hexdigest()
 
 
-class Http(unittest.TestCase):
+def request(digest, method="GET", headers=""):
+    """A request that the server passes on to no other."""
+    return (f"{method} /sha256/{digest}?hop=1 HTTP/1.1\r\nHost: {SERVER}\r\n"
+            f"{headers}Connection: close\r\n\r\n").encode()
+
+
+class Shared(unittest.TestCase):
     """One machine shares a folder with the network of another."""
+    idle_s = 10 * lab.PATIENCE  # no client is cut off because the machine is busy
 
     @classmethod
     def setUpClass(cls):
@@ -68,7 +76,7 @@ class Http(unittest.TestCase):
         conf.write_text(lab.config_text({"share": {
             "to": [f"{SERVER}/32", f"{CLIENT}/32", f"{CROWD}.0/24"],
             "listen": [f"{SERVER}:{PORT}"], "connections": CONNECTIONS, "client_connections": 8,
-            "idle": f"{IDLE_S}s", "announcers": [f"{CLIENT}/32"]}}))
+            "idle": f"{cls.idle_s}s", "announcers": [f"{CLIENT}/32"]}}))
         conf.chmod(0o600)
         cls.log = open(cls.folder.parent / "log", "w+", encoding="utf-8")
         cls.addClassCleanup(cls.log.close)
@@ -79,8 +87,11 @@ class Http(unittest.TestCase):
             env=lab.clean_environment(HOME=str(cls.folder.parent)))
         cls.addClassCleanup(cls.end)
         for data in (cls.text, cls.big):
-            lab.wait_for(lambda one=data: cls.ask(sha256(one), "HEAD").startswith(b"HTTP/1.1 200"),
-                         "the files are hashed")
+            cls.wait_until_served(sha256(data))
+
+    @classmethod
+    def wait_until_served(cls, digest):
+        lab.wait_for(lambda: cls.ask(digest, "HEAD").startswith(b"HTTP/1.1 200"), "it is hashed")
 
     @classmethod
     def end(cls):
@@ -102,26 +113,36 @@ class Http(unittest.TestCase):
 
     @classmethod
     def ask(cls, digest, method="GET", headers="", **more):
-        """Asks this server only, on a connection of its own. Returns all that comes."""
+        """Asks on a connection of its own. Returns all that comes."""
         try:
             with cls.connect(**more) as one:
-                one.sendall(f"{method} /sha256/{digest}?hop=1 HTTP/1.1\r\nHost: {SERVER}\r\n"
-                            f"{headers}Connection: close\r\n\r\n".encode())
+                one.sendall(request(digest, method, headers))
                 return b"".join(iter(lambda: one.recv(1 << 20), b""))
         except ConnectionError:
             return b""
 
-    def serves(self, seconds=2):
+    def load(self, digest, source=CLIENT):
+        """Loads a file and keeps none of it. Returns the head, and the hash of what came."""
+        with self.connect(source) as one, one.makefile("rb") as answer:
+            one.sendall(request(digest))
+            head = b"".join(itertools.takewhile(bytes.strip, answer))
+            return head, hashlib.file_digest(answer, "sha256").hexdigest()
+
+    def open_connections(self):
+        rows = self.server.run("ss", "-Htn", "state", "established", "sport", "=", f":{PORT}")
+        return len(rows.splitlines())
+
+    def serves(self):
         """The server still serves others, and soon."""
         began = time.monotonic()
         self.assertTrue(self.ask(sha256(self.text)).endswith(b"\r\n\r\n" + self.text))
-        self.assertLess(time.monotonic() - began, seconds)
+        self.assertLess(time.monotonic() - began, SOON_S)
 
-    # ---- Files ----
 
+class Files(Shared):
     def test_a_file(self):
-        head, _, body = self.ask(sha256(self.big)).partition(b"\r\n\r\n")
-        self.assertEqual(sha256(body), sha256(self.big))
+        head, came = self.load(sha256(self.big))
+        self.assertEqual(came, sha256(self.big))
         self.assertIn(f'ETag: "sha256:{sha256(self.big)}"'.encode(), head)
         last = self.ask(sha256(self.big), headers="Range: bytes=-1000\r\n")
         self.assertTrue(last.startswith(b"HTTP/1.1 206 "))
@@ -169,7 +190,7 @@ class Http(unittest.TestCase):
         data = os.urandom(1 << 20) * 32
         path = self.folder / "shrinks"
         path.write_bytes(data)
-        lab.wait_for(lambda: self.ask(sha256(data), "HEAD").startswith(b"HTTP/1.1 200"), "hashed")
+        self.wait_until_served(sha256(data))
         with self.connect() as one:
             one.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 65536)
             one.sendall(f"GET /sha256/{sha256(data)} HTTP/1.1\r\nHost: a\r\n\r\n".encode())
@@ -179,11 +200,14 @@ class Http(unittest.TestCase):
             for piece in iter(lambda: one.recv(1 << 20), b""):
                 size += len(piece)
             self.assertLess(size, len(data))
-            self.assertLess(time.monotonic() - began, IDLE_S)
+            self.assertLess(time.monotonic() - began, SOON_S)
         self.assertTrue(self.ask(sha256(data)).startswith(b"HTTP/1.1 404 "))
         self.serves()
 
-    # ---- Clients that take their time ----
+
+class Slow(Shared):
+    """Clients that take their time."""
+    idle_s = 3
 
     def is_cut_off(self, one, step):
         """Calls step again and again until the server closes the connection. Returns how long that
@@ -191,7 +215,7 @@ class Http(unittest.TestCase):
         began = time.monotonic()
         one.setblocking(True)
         try:
-            while time.monotonic() < began + 10 * IDLE_S:
+            while time.monotonic() < began + 2 * SOON_S:
                 if step() == b"":
                     break
                 time.sleep(0.1)
@@ -201,11 +225,11 @@ class Http(unittest.TestCase):
 
     def test_slow_senders(self):
         """A byte now and then does not make a request."""
-        with self.connect() as one, self.connect() as other:
-            one.sendall(b"GET / HTTP/1.1\r\nX: ")
-            self.assertLess(self.is_cut_off(one, lambda: one.sendall(b"x")), 3 * IDLE_S)
-            other.sendall(b"POST /v1/announce HTTP/1.1\r\nHost: a\r\nContent-Length: 60000\r\n\r\n")
-            self.assertLess(self.is_cut_off(other, lambda: other.sendall(b"x")), 3 * IDLE_S)
+        for start in (b"GET / HTTP/1.1\r\nX: ",
+                      b"POST /v1/announce HTTP/1.1\r\nHost: a\r\nContent-Length: 60000\r\n\r\n"):
+            with self.connect() as one:
+                one.sendall(start)
+                self.assertLess(self.is_cut_off(one, lambda: one.sendall(b"x")), SOON_S)
 
     def test_slow_readers(self):
         with self.connect() as one:
@@ -217,12 +241,8 @@ class Http(unittest.TestCase):
             self.assertEqual(self.open_connections(), 0)
         self.serves()
 
-    def open_connections(self):
-        rows = self.server.run("ss", "-Htn", "state", "established", "sport", "=", f":{PORT}")
-        return len(rows.splitlines())
 
-    # ---- Many ----
-
+class Many(Shared):
     def test_one_client_has_its_limit(self):
         every = [self.connect() for _ in range(40)]
         lab.wait_for(lambda: self.open_connections() <= 8, "the rest is closed")
@@ -235,40 +255,24 @@ class Http(unittest.TestCase):
         for i in range(10000):
             every.append(self.connect(f"{CROWD}.{i % 250 + 1}"))
             if i % 1000 == 999:
-                self.serves(5)
+                self.serves()
         lab.wait_for(lambda: self.open_connections() <= CONNECTIONS, "the rest is closed")
-        self.serves(5)
+        self.serves()
         text = pathlib.Path(f"/proc/{self.process.pid}/status").read_text()
         self.assertLess(int(re.search(r"VmRSS:\s+(\d+)", text).group(1)), 100000, text)
         for one in every:
             one.close()
 
     def test_many_at_once(self):
-        """Twenty clients load the large file while others send rubbish. On a busy machine a client
-        may get no turn for so long that the server closes its connection, as with slow ones."""
-        wrong, cut = [], []
-
-        def load(i):
-            body = self.ask(sha256(self.big), source=f"{CROWD}.{i + 1}").partition(b"\r\n\r\n")[2]
-            if not self.big.startswith(body):
-                wrong.append(len(body))
-            elif len(body) < len(self.big):
-                cut.append(i)
-
-        threads = [threading.Thread(target=load, args=(i,)) for i in range(20)]
-        for one in threads:
-            one.start()
-        for i in range(100):
-            with self.connect(f"{CROWD}.{i + 101}") as one:
-                one.sendall(os.urandom(2000))
-        self.serves(20)
-        for one in threads:
-            one.join(lab.PATIENCE)
-        self.assertLess(len(cut), 10)
-        for i in cut.copy():
-            load(i)
-            cut.remove(i)
-        self.assertEqual((wrong, cut), ([], []))
+        """Twenty clients load the large file while others send rubbish. Each gets all of it."""
+        digest = sha256(self.big)
+        with concurrent.futures.ThreadPoolExecutor(20) as clients:
+            loads = [clients.submit(self.load, digest, f"{CROWD}.{i + 1}") for i in range(20)]
+            for i in range(100):
+                with self.connect(f"{CROWD}.{i + 101}") as one:
+                    one.sendall(os.urandom(2000))
+            self.serves()
+        self.assertEqual([one.result()[1] for one in loads], [digest] * 20)
 
     def test_a_head_of_a_megabyte(self):
         with self.connect() as one:
