@@ -62,6 +62,7 @@ void daemon_look_at_health(struct daemon *d)
 	char reasons[HEALTH_TROUBLES][HEALTH_REASON_MAX];
 
 	read_counters(d, d->counted);
+	d->stored = daemon_storage_state(d);
 	struct health_facts facts = {
 		.now_us = clock_now().mono_us,
 		.refused = d->counted[STATS_RECORDS_REFUSED],
@@ -71,7 +72,7 @@ void daemon_look_at_health(struct daemon *d)
 	};
 
 	own_address_trouble(&d->conf, facts.told[HEALTH_ADDRESS]);
-	daemon_storage_trouble(d, facts.told[HEALTH_STORAGE]);
+	daemon_storage_trouble(&d->stored, facts.told[HEALTH_STORAGE]);
 	daemon_web_trouble(d, facts.told[HEALTH_WEB]);
 	daemon_keys_trouble(d, facts.told[HEALTH_KEYS]);
 	daemon_names_trouble(d, facts.told[HEALTH_NAME]);

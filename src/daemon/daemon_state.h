@@ -72,7 +72,7 @@ struct daemon {
 	struct seeds *seeds;
 	struct storage *storage;              /* NULL: records are not stored */
 	struct storage *members_storage;      /* the same, but in mode "off" too, if possible */
-	struct storage_state stored;          /* from the last daemon_storage_trouble() */
+	struct storage_state stored;          /* from the last daemon_look_at_health() */
 	struct addr seed_addrs[CENSUS_SEEDS]; /* with seed_count under the cluster's lock */
 	size_t seed_count;
 	bool was_alone; /* at the last tick */
@@ -163,9 +163,11 @@ bool daemon_check_storage(const struct conf *conf);
 /* Applies the settings of a reload to the storage. */
 void daemon_configure_storage(struct daemon *d);
 
-/* Says what is wrong with the storage; "": nothing. Keeps what it saw in d->stored, so that an
- * answer tells the health and the storage of one moment. */
-void daemon_storage_trouble(struct daemon *d, char told[HEALTH_FAULT_MAX]);
+/* How the storage is now. All is 0 if records are not stored. */
+struct storage_state daemon_storage_state(const struct daemon *d);
+
+/* Says what is wrong with the storage; "": nothing. */
+void daemon_storage_trouble(const struct storage_state *state, char told[HEALTH_FAULT_MAX]);
 
 /* Hands this server's records over to other members, for a limited time; the workers still answer.
  * The others expect this server back, unless a drain has found new owners for all its records. */

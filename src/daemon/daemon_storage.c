@@ -171,20 +171,23 @@ void daemon_configure_storage(struct daemon *d)
 		storage_set_interval(d->storage, d->conf.c.storage.interval_ms);
 }
 
-bool daemon_keeps_records(struct daemon *d)
+struct storage_state daemon_storage_state(const struct daemon *d)
 {
-	char trouble[HEALTH_FAULT_MAX];
+	struct storage_state state = {0};
 
-	daemon_storage_trouble(d, trouble);
-	return d->storage && !trouble[0];
+	if (d->storage)
+		storage_state(d->storage, &state);
+	return state;
 }
 
-void daemon_storage_trouble(struct daemon *d, char told[HEALTH_FAULT_MAX])
+bool daemon_keeps_records(struct daemon *d)
 {
-	d->stored = (struct storage_state){0};
-	if (d->storage)
-		storage_state(d->storage, &d->stored);
+	return d->storage && !daemon_storage_state(d).why[0];
+}
+
+void daemon_storage_trouble(const struct storage_state *state, char told[HEALTH_FAULT_MAX])
+{
 	told[0] = 0;
-	if (d->stored.why[0])
-		snprintf(told, HEALTH_FAULT_MAX, "storage: %s", d->stored.why);
+	if (state->why[0])
+		snprintf(told, HEALTH_FAULT_MAX, "storage: %s", state->why);
 }
