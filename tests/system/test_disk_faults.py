@@ -377,6 +377,7 @@ class Beginning(unittest.TestCase):
     fault also says that the server is degraded."""
 
     def first_answer(self, method, has_fault):
+        """Asks without a pause, so that the fault most likely begins during an answer."""
         place = faulty.Faulty("batch", "100ms")
         try:
             place.start()

@@ -4,7 +4,7 @@
 #include "core/member/view.h"
 
 #include "../../test_seed.h"
-#include "member_rig.h"
+#include "member_scene.h"
 
 static uint64_t seed;
 
@@ -308,21 +308,12 @@ static void a_goodbye_just_after_news(void **state)
 	(void)state;
 	for (size_t keyed = 0; keyed < 2; keyed++) {
 		struct net *net = started(5, keyed);
-		uint8_t bytes[PEER_ENTRY_MAX];
-		struct writer w = writer_of(bytes, sizeof(bytes));
-		struct peer_entry news = {
-			.id = net->nodes[4].id,
-			.state = PEER_ALIVE,
-			.incarnation = net_info(net, 0, 4).incarnation + 1,
-			.start = seal_start(net->nodes[4].seal),
-		};
-		peer_write_entry(&w, &news);
-		struct peer_msg late = {
-			.type = PEER_GOSSIP, .gossip = {.entries = {bytes, writer_used(&w)}}};
+		struct peer_entry news = word(&net->nodes[4].id, PEER_ALIVE,
+			net_info(net, 0, 4).incarnation + 1, seal_start(net->nodes[4].seal));
 		members_set_leaving(net->nodes[4].m, true, false);
 		net_stop(net, 4);
 		net_until(net, last_is_dead, SECOND);
-		net_letter(net, 0, &net->nodes[1].id, seal_start(net->nodes[1].seal), &late, 1);
+		gossip(net, &net->nodes[1].id, seal_start(net->nodes[1].seal), &news, 1);
 		assert_true(last_is_dead(net));
 		assert_int_equal(net_info(net, 0, 4).incarnation, news.incarnation);
 		net_free(net);
