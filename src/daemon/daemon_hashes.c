@@ -17,7 +17,7 @@
 /* How often to look whether answers have come. */
 #define LOOK_US UINT64_C(10000)
 
-/* Clients get their answer within 1.5 s, and Explain takes 1 s. */
+/* Longer than a lookup that has to begin anew once (2.3 s), and than Explain (1 s). */
 #define PATIENCE_MS 2500
 
 /* A request about a hash, in a cluster, that waits for answers of this server and of others. */

@@ -163,7 +163,7 @@ bool daemon_check_storage(const struct conf *conf);
 /* Applies the settings of a reload to the storage. */
 void daemon_configure_storage(struct daemon *d);
 
-/* How the storage is now. All is 0 if records are not stored. */
+/* The storage's current state. All fields are 0 if records are not stored. */
 struct storage_state daemon_storage_state(const struct daemon *d);
 
 /* Says what is wrong with the storage; "": nothing. */

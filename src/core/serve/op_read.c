@@ -446,8 +446,8 @@ static void take_hits(struct coordinator *c, const struct op *op, struct op_hash
 	}
 }
 
-/* Forgets all that is known, and looks at our own table again. The read gets the time to ask past
- * some silent servers: otherwise it could end with 'nobody' before any server has answered. */
+/* Forgets all that is known, and looks at our own table again. The read gets enough time to try
+ * the next servers if some are silent. Otherwise it could end with 'nobody' before any answers. */
 static void begin_anew(
 	struct coordinator *c, const struct view *v, struct op *op, const struct now *now)
 {
