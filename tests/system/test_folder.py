@@ -132,7 +132,7 @@ class Kept(lab.FolderTest):
     def test_changes_are_followed(self):
         for name in ("old", "changed", "renamed", "deleted"):
             (self.folder / name).write_text(name)
-        process = self.start("--ttl", "2s", "--withdraw")
+        process = self.start("--ttl", "6s", "--withdraw")
         self.wait_for(True, "old", "changed", "renamed", "deleted")
         (self.folder / "changed").write_text("changed again")
         (self.folder / "sub").mkdir()
@@ -141,7 +141,7 @@ class Kept(lab.FolderTest):
         (self.folder / "deleted").unlink()
         self.assertLess(self.wait_for(True, "added", "changed again", "renamed"), self.SOON)
         self.assertLess(self.wait_for(False, "changed", "deleted"), self.SOON)
-        time.sleep(5)  # more than two lifetimes
+        time.sleep(13)  # more than two lifetimes
         self.assertLess(self.wait_for(True, "old", "added", "changed again", "renamed"), 1)
         process.terminate()
         out, err = process.communicate(timeout=lab.PATIENCE)

@@ -20,7 +20,7 @@ SHARE = (lab.LINKED if (lab.LINKED / "dht-share").exists() else lab.BUILD) / "dh
 SERVER, CLIENT, STRANGER = "192.0.2.7", "192.0.2.8", "203.0.113.9"
 CROWD = "198.51.100"  # the client's machine has all 254 addresses of this network
 PORT = 8480
-SOON_S = 20  # what should come at once has come by then on a busy machine too
+SOON_S = 20  # seconds that a prompt answer may take on a busy machine
 CONNECTIONS = 200
 
 
@@ -91,7 +91,7 @@ class Shared(unittest.TestCase):
 
     @classmethod
     def wait_until_served(cls, digest):
-        lab.wait_for(lambda: cls.ask(digest, "HEAD").startswith(b"HTTP/1.1 200"), "it is hashed")
+        lab.wait_for(lambda: cls.ask(digest, "HEAD").startswith(b"HTTP/1.1 200"), "it is served")
 
     @classmethod
     def end(cls):
@@ -232,14 +232,16 @@ class Slow(Shared):
                 self.assertLess(self.is_cut_off(one, lambda: one.sendall(b"x")), SOON_S)
 
     def test_slow_readers(self):
+        asked = f"GET /sha256/{sha256(self.big)} HTTP/1.1\r\nHost: a\r\n\r\n".encode()
         with self.connect() as one:
             one.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 4096)
-            one.sendall(f"GET /sha256/{sha256(self.big)} HTTP/1.1\r\nHost: a\r\n\r\n".encode())
+            one.sendall(asked)
             # On a busy machine it may have been cut off before this looks.
             lab.wait_for(lambda: self.open_connections() <= 1, "no other connection")
-            self.is_cut_off(one, lambda: one.recv(10) if self.open_connections() else b"")
+            took = self.is_cut_off(one, lambda: one.recv(10) if self.open_connections() else b"")
+            self.assertLess(took, SOON_S)
             self.assertEqual(self.open_connections(), 0)
-        self.serves()
+        self.wait_until_served(sha256(self.text))
 
 
 class Many(Shared):

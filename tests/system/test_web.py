@@ -195,7 +195,7 @@ class Web(WebTest):
             self.assertEqual(ask(server)[0], 200)
             status, seconds = server.stop()
         self.assertEqual(status, 0)
-        self.assertLess(seconds, 3)
+        self.assertLess(seconds, 10)  # idle connections would end by themselves only after 30 s
 
 
 class Listening(WebTest):

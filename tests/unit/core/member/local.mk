@@ -26,7 +26,8 @@ tests_unit_core_member_test_ring_model_LDADD = $(core_test_ldadd)
 tests_unit_core_member_test_view_SOURCES = tests/unit/core/member/test_view.c tests/unit/unit.h
 tests_unit_core_member_test_view_LDADD = $(core_test_ldadd)
 
-tests_unit_core_member_test_member_SOURCES = tests/unit/core/member/test_member.c $(core_member_rig)
+tests_unit_core_member_test_member_SOURCES = tests/unit/core/member/test_member.c \
+	tests/unit/core/member/member_scene.h $(core_member_rig)
 tests_unit_core_member_test_member_LDADD = $(core_test_ldadd) $(SODIUM_LIBS)
 
 tests_unit_core_member_test_member_base_SOURCES = tests/unit/core/member/test_member_base.c $(core_member_rig)
