@@ -312,13 +312,18 @@ void fleet_kill(struct sim *s, struct node *n, enum server_state after)
 	node_move(s, n, after);
 }
 
-bool fleet_is_small(const struct sim *s)
+void fleet_note_left(struct sim *s, struct node *n, bool drained)
 {
 	uint32_t left = 0;
 
 	for (uint32_t i = 0; i < s->fleet->count; i++)
 		left += s->fleet->nodes[i].state != SERVER_GONE;
-	return left < s->plan.quorum;
+	promises_left(s, n);
+	n->has_left = true;
+	if (!drained || left < s->plan.quorum)
+		oracle_disk_lost(s, n->index, 0, false);
+	else
+		oracle_limit_copies(s, left); /* older records may have had a higher quorum */
 }
 
 static void leave_on(struct sim *s, struct event *e)
@@ -334,10 +339,7 @@ static void leave_on(struct sim *s, struct event *e)
 	keep_flush(s, n);
 	shell_say(s, n, cluster_part);
 	fleet_kill(s, n, SERVER_GONE);
-	promises_left(s, n);
-	n->has_left = true;
-	if (!drained || fleet_is_small(s))
-		oracle_disk_lost(s, n->index, 0, false);
+	fleet_note_left(s, n, drained);
 }
 
 void fleet_leave(struct sim *s, struct node *n)

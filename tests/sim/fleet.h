@@ -125,9 +125,9 @@ void fleet_leave(struct sim *s, struct node *n);
 /* Tells the oracle what a server that has just ended loses, as its disk did not have it yet. */
 void fleet_lose_last(struct sim *s, struct node *n);
 
-/* Whether fewer servers than a quorum are left. Then a server that goes takes a copy of each record
- * with it. */
-bool fleet_is_small(const struct sim *s);
+/* Tells the checks that a server has left the cluster. It takes a copy of each record with it if it
+ * was not drained, or if fewer servers than a quorum are left. */
+void fleet_note_left(struct sim *s, struct node *n, bool drained);
 
 /* Stalls one thread until a time, or all threads with FLEET_THREADS. */
 void fleet_stall(struct sim *s, struct node *n, uint32_t thread, uint64_t until_us);

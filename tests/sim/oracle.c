@@ -532,8 +532,7 @@ static void repaired(const struct sim *s, struct key *k)
 		a->pardoned = a->acked && is_excused(s, a);
 }
 
-/* From now on there are no more copies of any record than this. */
-static void limit_copies(struct sim *s, uint32_t most)
+void oracle_limit_copies(struct sim *s, uint32_t most)
 {
 	for (uint32_t hash = 0; hash < ORACLE_HASHES; hash++) {
 		for (uint32_t p = 0; p < ORACLE_PROVIDERS; p++) {
@@ -548,7 +547,7 @@ static void limit_copies(struct sim *s, uint32_t most)
 void oracle_want_copies(struct sim *s, uint32_t replicas)
 {
 	s->oracle->replicas = replicas;
-	limit_copies(s, replicas);
+	oracle_limit_copies(s, replicas);
 }
 
 void oracle_repaired(struct sim *s)
@@ -556,7 +555,7 @@ void oracle_repaired(struct sim *s)
 	if (s->oracle->loss_count == 0)
 		return;
 	/* Drained servers are gone, and their copies with them. */
-	limit_copies(s, fleet_up(s->fleet));
+	oracle_limit_copies(s, fleet_up(s->fleet));
 	for (uint32_t hash = 0; hash < s->plan.hashes; hash++)
 		for (uint32_t p = 0; p < ORACLE_PROVIDERS; p++)
 			repaired(s, &s->oracle->keys[hash][p]);

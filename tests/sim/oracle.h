@@ -109,6 +109,9 @@ void oracle_disk_lost(struct sim *s, uint32_t server, uint64_t since_us, bool ac
  * ended. */
 void oracle_lives_cut(struct sim *s, uint64_t by_us);
 
+/* No record that there is now has more copies than this. */
+void oracle_limit_copies(struct sim *s, uint32_t most);
+
 /* The administrator wants this many copies from now on, also of existing records. */
 void oracle_want_copies(struct sim *s, uint32_t replicas);
 

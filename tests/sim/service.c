@@ -105,10 +105,7 @@ static void drain_on(struct sim *s, struct event *e)
 	}
 	sim_say(s, "server %u: is drained, and goes", n->index);
 	end(s, n, SERVER_GONE, cluster_part);
-	promises_left(s, n);
-	n->has_left = true;
-	if (fleet_is_small(s))
-		oracle_disk_lost(s, n->index, 0, false);
+	fleet_note_left(s, n, true);
 }
 
 void service_drain(struct sim *s, struct node *n)
