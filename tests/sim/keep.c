@@ -186,6 +186,7 @@ static void perform(struct sim *s, struct keep *k)
 	case FLUSH_WRITE: end_batch(s, k); break;
 	case FLUSH_SETTLE: settle(k); break;
 	case FLUSH_MEMBERS:
+		k->owes_members = false;
 		if (k->said.count)
 			disk_copy(&k->members, &k->said);
 		break;
@@ -208,6 +209,7 @@ static void go_on(struct sim *s, struct node *n, bool stops)
 		.us = s->now_us,
 		.interval_ms = s->plan.disk_every_us / 1000,
 		.hurries = k->poked || whole,
+		.new_members = k->owes_members,
 		.stop_us = stops && !whole ? SIM_NEVER : 0,
 	};
 	enum flusher_step step = k->flusher.step;
@@ -263,12 +265,18 @@ void keep_look(struct sim *s, struct node *n, const struct lane *lane)
 void keep_members(struct sim *s, struct node *n, struct span bytes)
 {
 	struct keep *k = &n->keep;
+	uint64_t look_us = s->now_us + FLUSHER_LOOK_MS * SIM_MS;
 
 	if (!k->keeper)
 		return;
 	disk_put_one(&k->said, bytes);
 	if (k->mode == KEEP_SYNC)
 		hurry(s, k);
+	if (k->mode != KEEP_BATCH || k->owes_members)
+		return;
+	k->owes_members = true;
+	if (!k->poked && k->flusher.step == FLUSH_REST && look_us < flusher_until_us(&k->flusher))
+		sim_at(s, &k->event, look_us);
 }
 
 struct span keep_members_found(const struct node *n)
@@ -307,7 +315,7 @@ void keep_cut(struct sim *s, struct node *n)
 	disk_clear(&k->said);
 	k->keeper = NULL;
 	k->state = FLUSH_SETTLED;
-	k->breaks = k->poked = false;
+	k->breaks = k->poked = k->owes_members = false;
 	k->slow_until_us = k->full_until_us = 0;
 }
 

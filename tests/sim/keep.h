@@ -49,6 +49,7 @@ struct keep {
 	enum flusher_file state;
 	struct disk file;    /* what a start finds */
 	struct disk renewed; /* a new file, until it replaces the old one */
+	bool owes_members;   /* the disk does not have `said` yet */
 	bool poked;          /* a lane waits for a write */
 	uint64_t begun_us;   /* when the last batch was planned */
 	uint64_t slow_until_us, full_until_us;
@@ -89,8 +90,8 @@ void keep_flush(struct sim *s, struct node *n);
 void keep_look(struct sim *s, struct node *n, const struct lane *lane);
 
 /* Gives the disk the list of members, as storage_keep_members() does: it is copied, and written
- * after the next batch (in mode "sync" at once). keep_members_found() returns what a start finds of
- * it; empty: nothing. */
+ * within FLUSHER_LOOK_MS (in mode "sync" at once). keep_members_found() returns what a start finds
+ * of it; empty: nothing. */
 void keep_members(struct sim *s, struct node *n, struct span bytes);
 struct span keep_members_found(const struct node *n);
 

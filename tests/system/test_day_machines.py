@@ -1,5 +1,7 @@
 # SPDX-License-Identifier: BSD-2-Clause
 """Machines that are added, replaced, moved, broken and removed for good."""
+import socket
+
 import day
 import fleet
 import lab
@@ -53,6 +55,21 @@ class Machines(day.DayTest):
         second.start()
         self.wait()
         self.all_is_well()
+
+    def test_a_power_cut_soon_after_a_join(self):
+        """The members do not wait for storage.interval. A server that had forgotten the other would
+        take itself for a quorum."""
+        self.seeds = []
+        first, second = (self.install(lab.address(), storage={"interval": "1h"}) for _ in range(2))
+        self.wait(1)
+        self.ctl(first, "add-peer", second.address)
+        self.wait()
+        members, known = first.path / "members", socket.inet_aton(second.address)
+        lab.wait_for(lambda: members.exists() and known in members.read_bytes(), "it is written")
+        first.kill()
+        second.kill()
+        first.start()
+        self.put(first, status=1)
 
     def test_a_drain_that_is_cut_short(self):
         """Records for which the others have no room are on the drained server's disk only, and the

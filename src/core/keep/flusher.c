@@ -25,7 +25,8 @@ static bool is_due(const struct flusher *f, const struct flusher_news *n)
 static enum flusher_step begin_round(struct flusher *f, const struct flusher_news *n)
 {
 	if (!is_due(f, n))
-		return FLUSH_REST;
+		return n->new_members && !f->retry_us && !f->members_us ? FLUSH_MEMBERS
+		                                                        : FLUSH_REST;
 	f->last = n->stop_us != 0;
 	keeper_hurry(f->keeper, f->last);
 	f->begun_us = n->us;

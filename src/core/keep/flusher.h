@@ -14,6 +14,7 @@
  *
  * What always holds:
  * - A round begins after each interval, and at once when somebody waits for it or a journal fills.
+ * - A new list of members does not wait for a round, and begins none: REST ─▶ MEMBERS ─▶ REST.
  * - Answers that wait are told that they may leave only when a start would find what they promise.
  * - After a failure they are told that nothing is saved, and the next round begins after
  *   FLUSHER_RETRY_MS, neither earlier nor later.
@@ -27,6 +28,7 @@
 #include "core/keep/keeper.h"
 
 #define FLUSHER_RETRY_MS 5000
+#define FLUSHER_LOOK_MS  250 /* while it rests, the caller looks for news this often */
 
 enum flusher_step {
 	FLUSH_REST,    /* wait until flusher_until_us(), or until there is news */
@@ -51,6 +53,7 @@ struct flusher_news {
 	uint64_t interval_ms;
 	enum flusher_file file;
 	bool hurries;     /* after a rest: somebody waits for a write */
+	bool new_members; /* after a rest: the disk does not have the list of members */
 	uint64_t stop_us; /* no batch of the last round begins after this; 0: no stop */
 };
 

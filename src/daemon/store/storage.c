@@ -23,7 +23,7 @@
 
 /* How often the thread checks whether changes come faster than before. A journal has room for half
  * a second of 40,000 changes a second. */
-#define PRESS_US UINT64_C(250000)
+#define PRESS_US (FLUSHER_LOOK_MS * UINT64_C(1000))
 
 _Static_assert(PRESS_US <= BEAT_IDLE_MAX_MS * 1000, "an idle thread looks stuck");
 
@@ -360,6 +360,7 @@ static void flush(struct storage *st)
 			.interval_ms = atomic_load(&st->interval_ms),
 			.file = file_of(st),
 			.hurries = step == FLUSH_REST && atomic_exchange(&st->poked, false),
+			.new_members = step == FLUSH_REST && !st->first && storage_owes_members(st),
 			.stop_us = is_stopping(st) ? st->last_us : 0,
 		};
 		step = flusher_next(&st->flusher, &news);

@@ -92,9 +92,10 @@ void storage_await(struct storage *st, uint32_t lane);
 int storage_wake_fd(const struct storage *st, uint32_t lane);
 
 /* Keeps the list of the cluster's members, up to 64 KB that mean nothing here. Any thread may call
- * this as often as it likes, and never waits for the disk. The bytes are copied, and written with
- * the next batch (in mode "sync" at once) if the disk has others. st may be NULL: then nothing is
- * kept. */
+ * this as often as it likes, and never waits for the disk. The bytes are copied. If they differ
+ * from the stored list, the thread writes them within FLUSHER_LOOK_MS (in mode "sync" at once), not
+ * after the interval: a server that has forgotten its members takes itself for a quorum. st may be
+ * NULL: then nothing is kept. */
 void storage_keep_members(struct storage *st, const uint8_t *bytes, size_t len);
 
 /* Whether the list that the disk had at the start has been read. Until then the caller must not

@@ -89,6 +89,8 @@ struct keeper_moment storage_moment(const struct storage *st);
 
 /* For the thread, when it has the folder: reads the members that are there, the first time only. */
 void storage_read_members(struct storage *st);
+/* Whether the disk does not have the members that were given last. */
+bool storage_owes_members(struct storage *st);
 /* Writes the members that were given since, unless they are there. */
 void storage_write_members(struct storage *st);
 /* Has the members written again, as the folder may be another one. */

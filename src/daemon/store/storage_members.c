@@ -68,6 +68,14 @@ void storage_miss_members(struct storage *st)
 	pthread_mutex_unlock(&st->lock);
 }
 
+bool storage_owes_members(struct storage *st)
+{
+	pthread_mutex_lock(&st->lock);
+	bool is_due = st->members->is_due;
+	pthread_mutex_unlock(&st->lock);
+	return is_due;
+}
+
 static void say(struct storage *st, int err)
 {
 	struct storage_members *m = st->members;

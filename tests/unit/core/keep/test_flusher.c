@@ -12,7 +12,7 @@ struct rig {
 	struct flusher f;
 	enum flusher_file file;
 	uint64_t us, stop_us;
-	bool hurries;
+	bool hurries, new_members;
 	uint32_t stored;
 };
 
@@ -55,6 +55,7 @@ static enum flusher_step next(struct rig *r)
 		.interval_ms = INTERVAL_US / 1000,
 		.file = r->file,
 		.hurries = r->hurries,
+		.new_members = r->new_members,
 		.stop_us = r->stop_us,
 	};
 
@@ -226,6 +227,25 @@ static void members_fail_alone(void **state)
 	rig_free(r);
 }
 
+/* A new list neither waits for the interval nor changes it. After a failure it waits like all. */
+static void new_members_go_alone(void **state)
+{
+	struct rig *r = rig_new(false);
+	uint64_t until_us = r->us + INTERVAL_US;
+
+	(void)state;
+	go(r, "open write tell well members rest");
+	store(r, 1);
+	r->us += SECOND;
+	r->new_members = true;
+	go(r, "members rest");
+	assert_int_equal(flusher_until_us(&r->f), until_us);
+	go(r, "members! rest rest");
+	r->us += 5 * SECOND;
+	go(r, "open write! members rest rest");
+	rig_free(r);
+}
+
 /* A stop breaks off what is under way. What comes then is the last try, and has little time. */
 static void a_stop(void **state)
 {
@@ -284,6 +304,7 @@ int main(void)
 		cmocka_unit_test(to_a_new_file),
 		cmocka_unit_test(without_a_file),
 		cmocka_unit_test(members_fail_alone),
+		cmocka_unit_test(new_members_go_alone),
 		cmocka_unit_test(a_stop),
 	};
 

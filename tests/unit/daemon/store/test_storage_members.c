@@ -111,15 +111,24 @@ static void a_stop_writes_them(void **state)
 	assert_true(file_has("a"));
 }
 
-static void sync_writes_them_at_once(void **state)
+static void wait_until_file_has(const char *text)
 {
-	struct storage *st = start(true);
-
-	(void)state;
-	keep(st, "a and b");
-	for (uint64_t end_us = clock_monotonic_us() + WAIT_US; !file_has("a and b"); rest())
+	for (uint64_t end_us = clock_monotonic_us() + WAIT_US; !file_has(text); rest())
 		assert_true(clock_monotonic_us() < end_us);
-	stop(st);
+}
+
+/* The round after a start may write one list. After that no round is due for an hour. */
+static void they_do_not_wait_for_the_interval(void **state)
+{
+	(void)state;
+	for (int is_sync = 0; is_sync < 2; is_sync++) {
+		struct storage *st = start(is_sync);
+		keep(st, "a");
+		wait_until_file_has("a");
+		keep(st, "a and b");
+		wait_until_file_has("a and b");
+		stop(st);
+	}
 }
 
 /* The status reports this like any other trouble, until it is mended. */
@@ -196,8 +205,7 @@ static void mode_off_has_them_too(void **state)
 	assert_int_equal(access(folder_path(&folder, "state.aside-1"), F_OK), 0);
 	has(st, "");
 	keep(st, "a and b");
-	for (uint64_t end_us = clock_monotonic_us() + WAIT_US; !file_has("a and b"); rest())
-		assert_true(clock_monotonic_us() < end_us);
+	wait_until_file_has("a and b");
 	/* The folder is one server's. */
 	assert_int_equal(storage_new(&second, NULL, &conf), 0);
 	assert_null(second);
@@ -226,7 +234,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test_setup_teardown(a_stop_writes_them, make_folder, remove_folder),
 		cmocka_unit_test_setup_teardown(
-			sync_writes_them_at_once, make_folder, remove_folder),
+			they_do_not_wait_for_the_interval, make_folder, remove_folder),
 		cmocka_unit_test_setup_teardown(a_folder_in_its_place, make_folder, remove_folder),
 		cmocka_unit_test_setup_teardown(
 			what_cannot_be_used_hinders_no_start, make_folder, remove_folder),
