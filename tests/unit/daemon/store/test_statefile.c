@@ -657,7 +657,7 @@ static void damage(void **state)
 const char *__lsan_default_suppressions(void);
 const char *__lsan_default_suppressions(void)
 {
-	return "leak:mdb_";
+	return "leak:liblmdb.so";
 }
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
