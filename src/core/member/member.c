@@ -290,7 +290,7 @@ void member_changed(struct members *m, struct member *x)
 	/* While it was down it may not have heard us, nor could it answer. */
 	if (up && !x->up) {
 		x->own_told = 0;
-		x->silent_us = 0;
+		x->silent_us = x->unanswered_us = 0;
 	}
 	recount(&m->up, &x->up, up);
 	recount(&m->base_up, &x->base_up, up && x->start == 0);
@@ -548,7 +548,7 @@ int members_drop(struct members *m, const struct addr *id)
 	if (member_is_up(x)) {
 		x->dropped = true;
 		member_suspect(m, x);
-		member_ask_soon(m, x);
+		member_ask_at(m, x, m->round_us); /* m->now is that of the last tick or letter */
 	} else if (x->start == 0) {
 		member_forget(m, x);
 	} else {

@@ -41,6 +41,13 @@ static uint64_t judged_us(const struct members *m, const struct member *x)
 	return max_u64(due, max_u64(m->quiet_until_us, x->excused_us));
 }
 
+/* A timer is never moved into the past: members_check_late() would take that for this server's own
+ * delay. One that is overdue already stays so. */
+static uint64_t earliest_us(const struct members *m, const struct member *x)
+{
+	return x->timer.at && x->timer.key < m->now.mono_us ? x->timer.key : m->now.mono_us;
+}
+
 void member_arm(struct members *m, struct member *x)
 {
 	uint64_t due = UINT64_MAX;
@@ -56,7 +63,7 @@ void member_arm(struct members *m, struct member *x)
 	if (due == UINT64_MAX)
 		heap_remove(&m->timers, &x->timer);
 	else
-		heap_set(&m->timers, &x->timer, due);
+		heap_set(&m->timers, &x->timer, max_u64(due, earliest_us(m, x)));
 }
 
 void member_ask_at(struct members *m, struct member *x, uint64_t at_us)

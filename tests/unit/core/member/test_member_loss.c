@@ -330,6 +330,44 @@ static void a_long_sleep(void **state)
 	}
 }
 
+/* Server 0 has a question open when server 1 goes. Much later that one is back with a new start.
+ * Server 0 ran all the time, and must not think that it stood still. */
+static void an_old_question_is_no_sleep(void **state)
+{
+	(void)state;
+	for (size_t keyed = 0; keyed < 2; keyed++) {
+		struct net *net = started(5, keyed);
+		for (unsigned i = 0; i < 3; i++) {
+			net->cut[0][1] = true;
+			net_run(net, 2 * SECOND);
+			net_stop(net, 1);
+			net->cut[0][1] = false;
+			net_run(net, MINUTE);
+			net_start(net, 1, 0);
+			net_until(net, all_agree, 5 * SECOND);
+		}
+		assert_int_equal(net_total(net, STATS_LATE_TICKS), 0);
+		assert_int_equal(net_total(net, STATS_SUSPICIONS), 0);
+		assert_int_equal(net_info(net, 2, 0).profile.weight, net->nodes[0].conf.weight);
+		net_free(net);
+	}
+}
+
+/* The administrator's order comes between two ticks, at any distance from the last one. */
+static void dropping_a_peer_is_no_sleep(void **state)
+{
+	struct net *net = started(2, true);
+
+	(void)state;
+	for (unsigned i = 0; i < 50; i++) {
+		assert_int_equal(members_drop(net->nodes[0].m, &net->nodes[1].id), 0);
+		net_run(net, 3 * SECOND + SECOND / 10);
+		assert_int_equal(net_state(net, 0, 1), PEER_ALIVE);
+	}
+	assert_int_equal(net_total(net, STATS_LATE_TICKS), 0);
+	net_free(net);
+}
+
 /* All servers sleep, as when a host stops its virtual machines. None of them accuses another. */
 static void all_sleep(void **state)
 {
@@ -501,6 +539,8 @@ int main(void)
 		cmocka_unit_test(half_a_link_and_loss),
 		cmocka_unit_test(a_short_sleep),
 		cmocka_unit_test(a_long_sleep),
+		cmocka_unit_test(an_old_question_is_no_sleep),
+		cmocka_unit_test(dropping_a_peer_is_no_sleep),
 		cmocka_unit_test(all_sleep),
 		cmocka_unit_test(a_split),
 		cmocka_unit_test(flapping),
