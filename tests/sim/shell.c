@@ -170,7 +170,8 @@ static void called(struct sim *s, struct thread *t)
 		retire(s, n, view);
 }
 
-/* A server whose own loop was late must suspect nobody. */
+/* A server whose own loop was late must suspect nobody. No other server may believe that its loop
+ * was late. */
 static void cluster_thread_tick(
 	struct sim *s, struct thread *t, const struct now *now, struct outbox *out)
 {
@@ -181,6 +182,8 @@ static void cluster_thread_tick(
 	if (s->now_us < t->blames_us && stats_get(stats, STATS_SUSPICIONS) != before)
 		sim_fail(s, "accusation", "server %u stood still and suspects others",
 			t->node->index);
+	if (t->node->paused_us == 0 && stats_get(stats, STATS_LATE_TICKS) != 0)
+		sim_fail(s, "dream", "server %u believes that it stood still", t->node->index);
 }
 
 static void tick(struct sim *s, struct event *e)
