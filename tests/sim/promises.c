@@ -42,6 +42,7 @@ struct promises {
 /* What the servers that a server reaches have, when a lookup comes to it. */
 struct demand {
 	uint64_t seen;                                    /* servers that it reaches; itself */
+	uint64_t asked[ASK_HASHES];                       /* sources_of() */
 	provider_set there[ASK_HASHES], gone[ASK_HASHES]; /* by the newest version */
 };
 
@@ -114,7 +115,14 @@ static void note_pair(struct sim *s, uint32_t i, uint32_t j, bool see, bool one_
 
 uint64_t promises_clusters(const struct sim *s, const struct node *n)
 {
-	return plan_has_task(&s->plan, TASK_UNITE) ? s->promises->clusters[n->index] : 1;
+	uint64_t met = s->promises->clusters[n->index];
+
+	if (plan_has_task(&s->plan, TASK_UNITE))
+		return met;
+	if (!promises_hold(s) || !s->plan.first_alone)
+		return 1;
+	/* The first server has no seeds, and is a cluster of its own until it meets the others. */
+	return n->index == 0 ? met : met | ~UINT64_C(1);
 }
 
 static void look(struct sim *s)
@@ -210,6 +218,12 @@ static bool owns(const struct sim *s, const struct node *n, uint32_t hash)
 	return view_owns(v, key.partition, v->self);
 }
 
+/* Of the servers that n sees, those whose records of a hash it must tell. */
+static uint64_t sources_of(const struct sim *s, const struct node *n, uint64_t seen, uint32_t hash)
+{
+	return steady(s, seen) | (uint64_t)owns(s, n, hash) << n->index;
+}
+
 /* Whether one of these servers has this version for some time to come. A server that reaches no
  * newer version knows of no later end. */
 static bool lasts(
@@ -235,8 +249,7 @@ void promises_asked(struct sim *s, const struct node *n, struct ask *r)
 	look(s);
 	d->seen = seen_by(s, n);
 	for (uint32_t i = 0; i < r->hash_count; i++) {
-		uint64_t own = (uint64_t)owns(s, n, r->hashes[i]) << n->index;
-		uint64_t asked = steady(s, d->seen) | own;
+		uint64_t asked = d->asked[i] = sources_of(s, n, d->seen, r->hashes[i]);
 		for (uint32_t p = 0; p < ORACLE_PROVIDERS; p++) {
 			if (!oracle_announced(s, r->hashes[i], p))
 				continue;
@@ -311,9 +324,11 @@ static void judge(struct sim *s, const struct ask *r, const struct node *n, cons
 	uint64_t seen = d->seen & seen_by(s, n);
 	uint32_t away = others(s, seen);
 	for (uint32_t i = 0; i < r->hash_count; i++) {
+		/* A server that has just started may meet the owners while it answers. */
+		bool meets = (d->asked[i] & ~sources_of(s, n, seen, r->hashes[i])) >> n->index & 1;
 		for (uint32_t p = 0; p < ORACLE_PROVIDERS; p++) {
 			bool found = provider_is_in(r->found[i], p);
-			bool told = seen == d->seen &&
+			bool told = seen == d->seen && !meets &&
 			            provider_is_in(found ? d->gone[i] : d->there[i], p) &&
 			            found == has_ended(s, n, r->hashes[i], p);
 			if (oracle_announced(s, r->hashes[i], p))
