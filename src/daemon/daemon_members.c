@@ -332,7 +332,9 @@ struct control_answer daemon_drop_peer(void *daemon, const struct control_call *
 		return refusal;
 	addr_format(&id, at);
 	bool dead = state_of(daemon_census(d), &id) == PEER_DEAD;
-	int err = members_drop(cluster_members(cluster_thread_lock(d->cluster)), &id);
+	struct members *members = cluster_members(cluster_thread_lock(d->cluster));
+	struct now now = clock_now();
+	int err = members_drop(members, &id, &now);
 	cluster_thread_unlock(d->cluster);
 	if (err)
 		return control_refuse(

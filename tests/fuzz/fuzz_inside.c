@@ -577,7 +577,7 @@ static void administer(struct fuzz *f, uint8_t op)
 
 	switch (op >> 1 & 7) {
 	case 0: cluster_set_leaving(f->cluster, op & 1); break;
-	case 1: (void)members_drop(m, id); break;
+	case 1: (void)members_drop(m, id, &f->now); break;
 	case 2: (void)members_add(m, id); break;
 	case 3: members_set_seeds(m, id, 1); break;
 	case 4:

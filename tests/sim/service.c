@@ -170,9 +170,11 @@ void service_add_peer(struct sim *s, struct node *at, const struct node *n)
 
 void service_drop_peer(struct sim *s, struct node *at, const struct node *n)
 {
+	struct now now = node_now(s, at);
+
 	sim_say(s, "server %u: drop-peer %u", at->index, n->index);
 	promises_dropped(s);
-	(void)members_drop(cluster_members(at->cluster), &n->conf.member.self);
+	(void)members_drop(cluster_members(at->cluster), &n->conf.member.self, &now);
 	shell_wake(s, at);
 }
 

@@ -537,7 +537,7 @@ void members_set_leaving(struct members *m, bool leaving, bool for_good)
 	m->urgent = true;
 }
 
-int members_drop(struct members *m, const struct addr *id)
+int members_drop(struct members *m, const struct addr *id, const struct now *now)
 {
 	struct member *x = member_find(m, id);
 
@@ -545,10 +545,11 @@ int members_drop(struct members *m, const struct addr *id)
 		return DHT_EINVAL;
 	if (!x || x->state == PEER_LEFT)
 		return DHT_ENOENT;
+	m->now = *now;
 	if (member_is_up(x)) {
 		x->dropped = true;
 		member_suspect(m, x);
-		member_ask_at(m, x, m->round_us); /* m->now is that of the last tick or letter */
+		member_ask_soon(m, x);
 	} else if (x->start == 0) {
 		member_forget(m, x);
 	} else {

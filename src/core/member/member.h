@@ -238,7 +238,7 @@ int members_add(struct members *m, const struct addr *id);
 /* An administrator removes a member, on all servers. A dead one is removed at once. One that is not
  * known to be dead becomes suspect: it stays if it answers. DHT_ENOENT: it is no member;
  * DHT_EINVAL: it is this server. */
-int members_drop(struct members *m, const struct addr *id);
+int members_drop(struct members *m, const struct addr *id, const struct now *now);
 
 /* Returns the number of members that have not left, without this server; fills in up to max of them
  * in the order of their ids. */

@@ -374,6 +374,13 @@ void net_stop(struct net *net, size_t i)
 	net_kill(net, i);
 }
 
+int net_drop(struct net *net, size_t i, const struct addr *id)
+{
+	struct now now = now_of(net, &net->nodes[i]);
+
+	return members_drop(net->nodes[i].m, id, &now);
+}
+
 void net_pause(struct net *net, size_t i)
 {
 	net->nodes[i].paused = true;

@@ -96,6 +96,8 @@ void net_restart(struct net *net, size_t i);
 void net_remember(struct net *net, size_t i);
 /* Server i ends and sends a DECO to all others. */
 void net_stop(struct net *net, size_t i);
+/* An administrator tells server i to drop a member. Returns what members_drop() does. */
+int net_drop(struct net *net, size_t i, const struct addr *id);
 void net_pause(struct net *net, size_t i);
 void net_resume(struct net *net, size_t i);
 

@@ -535,11 +535,11 @@ static void adding_and_dropping(void **state)
 	assert_int_equal(members_add(net->nodes[0].m, &net->nodes[0].id), DHT_EINVAL);
 	assert_int_equal(members_add(net->nodes[0].m, &bad), DHT_EINVAL);
 	assert_int_equal(members_add(net->nodes[0].m, &net->nodes[1].id), 0);
-	assert_int_equal(members_drop(net->nodes[0].m, &none), DHT_ENOENT);
-	assert_int_equal(members_drop(net->nodes[0].m, &net->nodes[0].id), DHT_EINVAL);
+	assert_int_equal(net_drop(net, 0, &none), DHT_ENOENT);
+	assert_int_equal(net_drop(net, 0, &net->nodes[0].id), DHT_EINVAL);
 
 	/* The dropped server is alive and says so, so it stays. */
-	assert_int_equal(members_drop(net->nodes[0].m, &net->nodes[2].id), 0);
+	assert_int_equal(net_drop(net, 0, &net->nodes[2].id), 0);
 	assert_int_equal(net_state(net, 0, 2), PEER_SUSPECT);
 	net_until(net, all_agree, SECOND);
 	assert_int_equal(net_total(net, STATS_DEATHS), 0);
@@ -547,11 +547,11 @@ static void adding_and_dropping(void **state)
 	/* When a dead server is dropped, all forget it. */
 	net_kill(net, 2);
 	net_until(net, last_is_dead, 13 * SECOND);
-	assert_int_equal(members_drop(net->nodes[0].m, &net->nodes[2].id), 0);
+	assert_int_equal(net_drop(net, 0, &net->nodes[2].id), 0);
 	net_until(net, last_is_gone, 3 * SECOND);
 	net_run(net, 30 * MINUTE);
 	assert_true(last_is_gone(net));
-	assert_int_equal(members_drop(net->nodes[0].m, &net->nodes[2].id), DHT_ENOENT);
+	assert_int_equal(net_drop(net, 0, &net->nodes[2].id), DHT_ENOENT);
 	net_free(net);
 }
 

@@ -39,7 +39,7 @@ static void goodbyes(void **state)
 	net_letter_base(s.net, 0, &y_id, Y_START + 1, &deco);
 	net_run(s.net, HOUR);
 	assert_int_equal(state_of(s.net, &y_id), PEER_DEAD);
-	assert_int_equal(members_drop(s.m, &y_id), 0);
+	assert_int_equal(net_drop(s.net, 0, &y_id), 0);
 	tell(s.net, word(&y_id, PEER_ALIVE, INC + 1, Y_START + 1));
 	tell(s.net, word(&y_id, PEER_DEAD, INC + 1, Y_START + 1));
 	assert_int_equal(state_of(s.net, &y_id), 0);
@@ -74,7 +74,7 @@ static void a_seed_that_has_left(void **state)
 	(void)state;
 	members_set_seeds(s.m, &x_id, 1);
 	net_letter_base(s.net, 0, &x_id, X_START, &deco);
-	assert_int_equal(members_drop(s.m, &x_id), 0);
+	assert_int_equal(net_drop(s.net, 0, &x_id), 0);
 	for (int months = 0; months < 3; months++) {
 		struct view *v = members_view(s.m);
 		assert_int_equal(v->expected, 1);
@@ -223,7 +223,7 @@ static void a_seed_that_never_answers(void **state)
 	net_letter_base(s.net, 0, &z, 7, &deco);
 	net_run(s.net, 6 * MINUTE);
 	assert_int_equal(silent_seeds(&s, silent), 0);
-	assert_int_equal(members_drop(s.m, &z), 0);
+	assert_int_equal(net_drop(s.net, 0, &z), 0);
 	net_run(s.net, 4 * MINUTE);
 	assert_int_equal(silent_seeds(&s, silent), 0);
 	net_run(s.net, 90 * SECOND);

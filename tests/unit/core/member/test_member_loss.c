@@ -109,7 +109,7 @@ static void back_with_a_good_link(void **state)
 		net->cut[k][2] = net->cut[2][k] = true;
 	net_run(net, MINUTE);
 	assert_int_equal(net_state(net, 0, 2), PEER_DEAD);
-	assert_int_equal(members_drop(net->nodes[0].m, &net->nodes[2].id), 0);
+	assert_int_equal(net_drop(net, 0, &net->nodes[2].id), 0);
 	net_run(net, MINUTE);
 	for (size_t k = 0; k < 2; k++)
 		net->cut[k][2] = net->cut[2][k] = false;
@@ -360,7 +360,7 @@ static void dropping_a_peer_is_no_sleep(void **state)
 
 	(void)state;
 	for (unsigned i = 0; i < 50; i++) {
-		assert_int_equal(members_drop(net->nodes[0].m, &net->nodes[1].id), 0);
+		assert_int_equal(net_drop(net, 0, &net->nodes[1].id), 0);
 		net_run(net, 3 * SECOND + SECOND / 10);
 		assert_int_equal(net_state(net, 0, 1), PEER_ALIVE);
 	}

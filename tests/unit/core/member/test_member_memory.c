@@ -301,7 +301,7 @@ static void gone_for_good_is_remembered(void **state)
 	net_kill(net, 0);
 	net_kill(net, 3);
 	net_until(net, last_is_dead, 13 * SECOND);
-	assert_int_equal(members_drop(net->nodes[1].m, &net->nodes[3].id), 0);
+	assert_int_equal(net_drop(net, 1, &net->nodes[3].id), 0);
 	net_run(net, 10 * SECOND);
 	net_remember(net, 1);
 	net_restart(net, 1);
@@ -339,9 +339,9 @@ static void dropped_before_it_is_dead(void **state)
 	net_kill(net, 3);
 	net_run(net, net->delay_us + 1); /* an answer that is on its way would count */
 	assert_int_equal(net_state(net, 1, 3), PEER_ALIVE);
-	assert_int_equal(members_drop(net->nodes[1].m, &net->nodes[3].id), 0);
+	assert_int_equal(net_drop(net, 1, &net->nodes[3].id), 0);
 	/* A server that is alive answers, and stays. */
-	assert_int_equal(members_drop(net->nodes[1].m, &net->nodes[2].id), 0);
+	assert_int_equal(net_drop(net, 1, &net->nodes[2].id), 0);
 	net_run(net, MINUTE);
 	for (size_t i = 0; i < 3; i++) {
 		assert_int_equal(net_state(net, i, 3), 0);
@@ -362,7 +362,7 @@ static void back_for_good_is_remembered(void **state)
 	(void)state;
 	net_kill(net, 3);
 	net_until(net, last_is_dead, 13 * SECOND);
-	assert_int_equal(members_drop(net->nodes[1].m, &net->nodes[3].id), 0);
+	assert_int_equal(net_drop(net, 1, &net->nodes[3].id), 0);
 	net_run(net, 10 * SECOND);
 	net_remember(net, 0);
 	net_kill(net, 0);
