@@ -42,8 +42,8 @@ struct promises {
 /* What the servers that a server reaches have, when a lookup comes to it. */
 struct demand {
 	uint64_t seen;                                    /* servers that it reaches; itself */
-	uint64_t asked[ASK_HASHES];                       /* sources_of() */
 	provider_set there[ASK_HASHES], gone[ASK_HASHES]; /* by the newest version */
+	provider_set own[ASK_HASHES];                     /* only the server itself has that one */
 };
 
 struct promises *promises_new(struct sim *s)
@@ -249,11 +249,14 @@ void promises_asked(struct sim *s, const struct node *n, struct ask *r)
 	look(s);
 	d->seen = seen_by(s, n);
 	for (uint32_t i = 0; i < r->hash_count; i++) {
-		uint64_t asked = d->asked[i] = sources_of(s, n, d->seen, r->hashes[i]);
+		uint64_t asked = sources_of(s, n, d->seen, r->hashes[i]);
+		uint64_t neighbours = asked & ~(UINT64_C(1) << n->index);
 		for (uint32_t p = 0; p < ORACLE_PROVIDERS; p++) {
 			if (!oracle_announced(s, r->hashes[i], p))
 				continue;
 			uint64_t version = newest(s, asked, r->hashes[i], p);
+			if (version != newest(s, neighbours, r->hashes[i], p))
+				provider_put_in(d->own[i], p);
 			if (version && version_is_withdrawal(version))
 				provider_put_in(d->gone[i], p);
 			else if (version && lasts(s, asked, r->hashes[i], p, version))
@@ -321,14 +324,16 @@ static bool has_ended(const struct sim *s, const struct node *n, uint32_t hash, 
 
 static void judge(struct sim *s, const struct ask *r, const struct node *n, const struct demand *d)
 {
+	look(s);
 	uint64_t seen = d->seen & seen_by(s, n);
 	uint32_t away = others(s, seen);
 	for (uint32_t i = 0; i < r->hash_count; i++) {
-		/* A server that has just started may meet the owners while it answers. */
-		bool meets = (d->asked[i] & ~sources_of(s, n, seen, r->hashes[i])) >> n->index & 1;
+		/* n may have met the owners while it answered. Then it believes them. */
+		bool is_source = sources_of(s, n, seen, r->hashes[i]) >> n->index & 1;
 		for (uint32_t p = 0; p < ORACLE_PROVIDERS; p++) {
 			bool found = provider_is_in(r->found[i], p);
-			bool told = seen == d->seen && !meets &&
+			bool told = seen == d->seen &&
+			            (is_source || !provider_is_in(d->own[i], p)) &&
 			            provider_is_in(found ? d->gone[i] : d->there[i], p) &&
 			            found == has_ended(s, n, r->hashes[i], p);
 			if (oracle_announced(s, r->hashes[i], p))

@@ -64,8 +64,8 @@ void promises_reload(struct sim *s, const struct node *n);
  * Its seeds count, too, not only the servers that it has met. */
 uint32_t promises_quorum(const struct sim *s, const struct node *n, uint64_t since_us);
 
-/* The clusters that have merged into n's, as a set of the servers that began them. Always the same
- * set where servers do not begin with clusters of their own. */
+/* The clusters that have merged into n's, as a set. Two servers are of one cluster if their sets
+ * overlap. Always the same set where servers do not begin with clusters of their own. */
 uint64_t promises_clusters(const struct sim *s, const struct node *n);
 
 /* When two servers last began or ceased to see each other. */

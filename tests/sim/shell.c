@@ -177,12 +177,14 @@ static void cluster_thread_tick(
 {
 	const struct stats *stats = lane_stats(server_cluster_lane(t->node->server));
 	uint64_t before = stats_get(stats, STATS_SUSPICIONS);
+	uint64_t late = stats_get(stats, STATS_LATE_TICKS);
 
 	cluster_tick(t->node->cluster, now, out);
 	if (s->now_us < t->blames_us && stats_get(stats, STATS_SUSPICIONS) != before)
 		sim_fail(s, "accusation", "server %u stood still and suspects others",
 			t->node->index);
-	if (t->node->paused_us == 0 && stats_get(stats, STATS_LATE_TICKS) != 0)
+	if (s->now_us > t->node->paused_us + SIM_SECOND &&
+		stats_get(stats, STATS_LATE_TICKS) != late)
 		sim_fail(s, "dream", "server %u believes that it stood still", t->node->index);
 }
 

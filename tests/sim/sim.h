@@ -67,7 +67,7 @@
  *     harmed        an envelope had an effect that was harmed on the way or had a false sender
  *     replay        one envelope had its effect twice
  *     accusation    a server that stood still itself suspects others at once
- *     dream         a server that has always run believes that it stood still
+ *     dream         a server believes that it has just stood still, and it has not
  *     early         a server acknowledged a change before enough servers had it, or a WATCH
  *                   before an owner had
  *     limit         there are more records, members or watchers than the limits allow
