@@ -3,9 +3,10 @@
 three servers is for them.
 
 Torrents are private ones: by this flag clients look for each other only at the tracker. But then
-they do not tell each other what a magnet link lacks. They share files over TCP only: now and then
-Transmission and libtorrent lose each other over uTP, and do not try again for minutes. The servers
-have more addresses, SHARED and SHARED_V6, which one of them has at a time.
+they do not tell each other what a magnet link lacks. They share files over TCP only. Now and then a
+download that depends on Transmission's connecting does not begin for minutes, so the tests let
+libtorrent connect, which tries again soon. The servers have more addresses, SHARED and SHARED_V6,
+which one of them has at a time.
 """
 import collections
 import hashlib
@@ -64,6 +65,11 @@ class Torrent:
     def is_in(self, folder):
         """Whether the whole file is there."""
         return digest(self.site.path(f"{folder}/{self.name}")) == digest(self.file)
+
+    def report(self):
+        """For a test that fails: what the clients say, and whom the tracker knows."""
+        return "\n".join([*(client.report() for client in self.clients),
+                          f"the tracker knows {self.site.providers(self, SERVERS[-1])}"])
 
 
 class Site(namespaces.Site):
@@ -162,9 +168,18 @@ class Client:
     def log(self):
         return self.site.path(f"{self.folder}.log").read_text()
 
+    def report(self):
+        """For a test that fails."""
+        return f"{type(self).__name__} at {self.name}:\n{self.log()[-1200:]}"
+
+    def wait_until_announced(self):
+        """Clients that come afterwards are told of this one in their first answer."""
+        lab.wait_for(lambda: self.name in self.site.providers(self.torrent, SERVERS[-1]),
+                     lambda: f"the announce of {self.report()}")
+
     def wait_for_file(self):
         lab.wait_for(lambda: self.torrent.is_in(self.folder),
-                     lambda: f"the file at {type(self).__name__}: {self.log()[-2000:]}")
+                     lambda: f"the file at {self.name}\n{self.torrent.report()}")
 
 
 class Transmission(Client):
@@ -177,7 +192,17 @@ class Transmission(Client):
     def __init__(self, *where, **more):
         super().__init__(*where, **more)
         self.site.wait_for_port(self.network, "127.0.0.1", 9091)
-        self.site.run(self.network, "transmission-remote", "--add", self.torrent.path)
+        self.remote("--add", self.torrent.path)
+
+    def remote(self, *words):
+        return self.site.run(self.network, "transmission-remote", *words).stdout
+
+    def trackers(self):
+        """What it says of its announces."""
+        return self.remote("--torrent", "all", "--info-trackers")
+
+    def report(self):
+        return super().report() + self.trackers()
 
 
 class Libtorrent(Client):

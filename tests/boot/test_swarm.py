@@ -33,8 +33,10 @@ class Swarm(unittest.TestCase):
 
     def test_01_from_transmission_to_libtorrent(self):
         Swarm.transmission = swarm.Transmission(self.film, "192.0.2.11", whole=True)
+        self.transmission.wait_until_announced()
         Swarm.libtorrent = swarm.Libtorrent(self.film, "192.0.2.12")
         self.libtorrent.wait_for_file()
+        self.assertEqual(self.libtorrent.events("answer")[0]["peers"], 1)
         self.is_true(self.film, 1, swarm.SERVERS)
 
     def test_02_the_server_dies(self):
@@ -61,21 +63,26 @@ class Swarm(unittest.TestCase):
     def test_06_a_second_tracker_in_the_torrent(self):
         """The first one is dead."""
         song = swarm.Torrent(self.site, "song", FIRST, THIRD)
-        swarm.Libtorrent(song, "192.0.2.14", whole=True)
-        swarm.Transmission(song, "192.0.2.15").wait_for_file()
+        seeder = swarm.Libtorrent(song, "192.0.2.14", whole=True)
+        seeder.wait_until_announced()
+        leecher = swarm.Transmission(song, "192.0.2.15")
+        # Once Transmission has the file, it asks again and is told of nobody.
+        lab.wait_for(lambda: "Got a list of 1 peers" in leecher.trackers()
+                     or song.is_in(leecher.folder), song.report)
+        seeder.tell("announce")  # so that it connects, too
+        leecher.wait_for_file()
         self.is_true(song, 1)
 
     def test_07_over_ipv6(self):
         book = swarm.Torrent(self.site, "book", f"[{swarm.SHARED_V6}]")
-        swarm.Libtorrent(book, "2001:db8::16", whole=True)
+        swarm.Libtorrent(book, "2001:db8::16", whole=True).wait_until_announced()
         swarm.Libtorrent(book, "2001:db8::17").wait_for_file()
         self.is_true(book, 1)
 
     def test_08_with_a_magnet_link(self):
         """The client does not know yet how long the file is, and says that it lacks nothing."""
         poem = swarm.Torrent(self.site, "poem", swarm.SHARED, private=False)
-        swarm.Libtorrent(poem, "192.0.2.18", whole=True)
-        lab.wait_for(lambda: self.site.providers(poem, THIRD), "who has it")
+        swarm.Libtorrent(poem, "192.0.2.18", whole=True).wait_until_announced()
         swarm.Aria2(poem, "192.0.2.19", magnet=True).wait_for_file()
 
 

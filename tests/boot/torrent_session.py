@@ -46,6 +46,8 @@ def main():
         "alert_mask": libtorrent.alert.category_t.all_categories,
         # A server that does not answer is given up soon, so that the test is short.
         "tracker_completion_timeout": 4, "tracker_receive_timeout": 3,
+        # A peer that it could not connect to is tried again soon, and often.
+        "min_reconnect_time": 2, "max_failcount": 30,
     })
     torrent = session.add_torrent({
         "ti": libtorrent.torrent_info(path), "save_path": folder,
