@@ -20,7 +20,7 @@
  *
  * A partition is *cramped* for some repair intervals after the table had no room for one of its
  * records. The other owners may have acknowledged that record. So the providers that this server
- * has of a hash may not be all. It may still say 'nobody': other owners have to confirm that.
+ * has of a hash may not be all. It may still say 'nobody' if other owners have to confirm that.
  *
  * tests/model/complete.pml is a model of these rules, for Spin, but its tables are never full.
  * Change a rule there first.

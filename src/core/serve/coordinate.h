@@ -111,6 +111,10 @@ static inline bool coordinator_has_all(
 	return parts_know_hits(&l->server->parts, partition) && view_owns(v, partition, v->self);
 }
 
+/* Whether this owner's 'nobody has it' counts. It may have refused the record if it is cramped, so
+ * then it counts only where other owners must confirm it. */
+bool coordinator_may_deny(const struct lane *l, const struct view *v, uint32_t partition);
+
 /* Whether this server alone can say that nobody has a hash of this partition. */
 bool coordinator_knows_misses(const struct lane *l, const struct view *v, uint32_t partition);
 

@@ -22,6 +22,14 @@ static uint32_t nobodies_needed(const struct view *v, uint32_t partition)
 	return owners - v->least_quorum + 1;
 }
 
+bool coordinator_may_deny(const struct lane *l, const struct view *v, uint32_t partition)
+{
+	const struct parts *parts = &l->server->parts;
+
+	return parts_know_misses(parts, partition) &&
+	       (v->confirm_misses || parts_know_hits(parts, partition));
+}
+
 bool coordinator_knows_misses(const struct lane *l, const struct view *v, uint32_t partition)
 {
 	return nobodies_needed(v, partition) <= 1 && coordinator_has_all(l, v, partition) &&
@@ -273,13 +281,13 @@ static void look_at_own(struct coordinator *c, const struct view *v, const struc
 	h->flags |= READ_OWNER;
 	/* Records may come and go while the table is read. */
 	bool had_all = parts_know_hits(parts, h->partition);
-	bool knew_misses = parts_know_misses(parts, h->partition);
+	bool knew_misses = coordinator_may_deny(l, v, h->partition);
 	table_sample(l->server->table, &key, &l->rng, 0, l->records, &total, now_ms);
 	if (total && had_all)
 		tell_all(c, h);
 	else if (total)
 		h->flags |= READ_HAS;
-	else if (knew_misses && parts_know_misses(parts, h->partition))
+	else if (knew_misses && coordinator_may_deny(l, v, h->partition))
 		count_nobody(c, v, h);
 }
 

@@ -9,7 +9,7 @@
 
 /* What an answer has. That decides what this server must know to call it complete (parts.h). */
 enum content {
-	NO_PROVIDER, /* it has met all servers in sight */
+	NO_PROVIDER, /* coordinator_may_deny() */
 	PROVIDERS,   /* it has had room for all; for a page, it has also met all servers in sight */
 	FULL_SAMPLE, /* its copy is complete: more providers would not fit anyway */
 	CONTENTS,
@@ -138,7 +138,7 @@ static struct knowledge knowledge_of(const struct peer_request *rq, uint32_t par
 
 	/* A server that has let go of the partition may not know yet that it no longer owns it. */
 	k.owns = state != PART_NONE && view_owns(rq->view, partition, rq->view->self);
-	k.is_complete[NO_PROVIDER] = met;
+	k.is_complete[NO_PROVIDER] = coordinator_may_deny(rq->lane, rq->view, partition);
 	k.is_complete[PROVIDERS] = parts_know_hits(parts, partition) && (met || is_sample);
 	k.is_complete[FULL_SAMPLE] = state == PART_COMPLETE;
 	return k;

@@ -349,6 +349,30 @@ static void full_owners_tell_all_together(void **state)
 	net->answer_count = 0;
 }
 
+/* Two owners have acknowledged a record that the third had no room for. Without confirm_misses,
+ * nobody would check the third one's 'nobody'. */
+static void a_full_owner_does_not_deny_alone(void **state)
+{
+	for (unsigned full = 0; full < 3; full++) {
+		assert_int_equal(net_setup(state), 0);
+		struct net *net = *state;
+		net->confirm = false;
+		net_publish(net);
+		for (unsigned i = 1; i < 3; i++)
+			net_put(net, (full + i) % 3, NET_HASH, 7, 1 << 20, 60000);
+		for (uint32_t p = 0; p < TABLE_PARTITIONS; p++)
+			parts_cramp(server_parts(net->nodes[full].server), p);
+		/* The full owner comes last, as it keeps what it is told then. */
+		for (unsigned i = 0; i < 2; i++) {
+			get_at(net, i ? full : ASKED, 0xdeadbeef);
+			net_run_until(net, 1);
+			assert_int_equal(net->answers[0].len, MSG_HEADER_LEN + 16);
+			net->answer_count = 0;
+		}
+		assert_int_equal(net_teardown(state), 0);
+	}
+}
+
 /* A full owner with more providers than fit the answer gives a random sample, and asks nobody. */
 static void a_full_owner_gives_a_full_sample(void **state)
 {
@@ -397,6 +421,7 @@ int main(void)
 		TEST(what_was_acknowledged_holds),
 		TEST(views_change_all_the_time),
 		TEST(full_owners_tell_all_together),
+		cmocka_unit_test(a_full_owner_does_not_deny_alone),
 		TEST(a_full_owner_gives_a_full_sample),
 		TEST(a_full_and_busy_owner_tells_what_it_has),
 	};
