@@ -390,7 +390,8 @@ static struct peer_part meet(struct repair *r, uint16_t slot, const struct lette
 	struct peer_part answer = {.partition = item->partition, .flags = repair_flags(r, p)};
 
 	answer.flags |= digest != item->digest ? PEER_PART_DIFFERS : 0;
-	answer.flags |= digest == r->empty ? PEER_PART_EMPTY : 0;
+	/* What ends soon is in no digest, but may replace a record of the other server. */
+	answer.flags |= digest == r->empty && table_is_empty(r->table, p) ? PEER_PART_EMPTY : 0;
 	if (slot != RING_NONE && r->part[p].owned) {
 		meet_as_owner(r, slot, item, digest, news, now);
 	} else if (slot != RING_NONE && news) {

@@ -3,6 +3,7 @@
 #include "repair_rig.h"
 
 #include "base/err.h"
+#include "core/table/version.h"
 
 #define LONG_MS (40 * INTERVAL_MS)
 #define MANY    6000
@@ -329,6 +330,30 @@ static void handing_on_keeps_lifetimes(void **state)
 	rig_free(r);
 }
 
+/* A server comes back with a long-lived record. Its successor ends so soon that it is in no digest,
+ * and is all that the partition has. */
+static void a_successor_that_ends_soon(void **state)
+{
+	struct rig *r = rig_new(2, 1, test_seed());
+	struct record x = rig_record(1, 0, 0);
+	uint8_t hash[20];
+	struct table_key key = key_of(1, hash);
+
+	(void)state;
+	rig_cluster(r, 1);
+	uint64_t old = rig_version(r), newer = rig_version(r);
+	rig_put(r, 0, 1, 1, old, HOUR_MS);
+	rig_put(r, 0, 1, 1, newer, TABLE_DIGEST_MARGIN_MS - 100);
+	rig_start(r, 1);
+	rig_put(r, 1, 1, 1, old, HOUR_MS);
+	rig_tell(r, 0);
+	rig_run(r, INTERVAL_MS + 500);
+	uint64_t there = table_version(
+		server_table(r->node[1].server), &key, &x.ip, x.port, now_mono_ms(&r->now));
+	assert_int_equal(version_order(there), newer);
+	rig_free(r);
+}
+
 int main(void)
 {
 	static const struct CMUnitTest tests[] = {
@@ -344,6 +369,7 @@ int main(void)
 		cmocka_unit_test(the_pace),
 		cmocka_unit_test(from_the_future),
 		cmocka_unit_test(handing_on_keeps_lifetimes),
+		cmocka_unit_test(a_successor_that_ends_soon),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
