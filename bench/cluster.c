@@ -1,13 +1,16 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * cluster: measures simulated clusters of several sizes and prints a table.
+ * cluster: measures simulated clusters of several sizes and prints a table in Markdown.
  *
  *     bench/cluster                         3, 10, 64, 100 and 1000 servers
  *     bench/cluster --loss 86400 1000       a day of lost datagrams at 1000 servers
  *     bench/cluster --quick 10              a few seconds, for make check
  *
- * The same arguments give the same table, byte for byte; progress goes to standard error. The exit
- * status is 1 when a limit is missed.
+ * Progress goes to standard error. The column for 1000 servers needs about 10 GB and a quarter of
+ * an hour of CPU time, the others together about six minutes.
+ *
+ * The exit status is 1 if a limit below is missed, a request is lost, refused or answered wrongly,
+ * a running server is declared dead, or the servers disagree about the owners of a partition.
  */
 #include <getopt.h>
 #include <inttypes.h>
@@ -19,7 +22,7 @@
 #define SIZES_MAX 8
 
 #define BYTES_MOST 4096 /* per server and second, up to 1000 servers */
-#define LOAD_MOST  1.1  /* the fullest server by the mean, up to LOAD_SIZE servers */
+#define LOAD_MOST  1.1  /* the fullest server over the mean, up to LOAD_SIZE servers */
 #define LOAD_SIZE  64
 #define MOVES_MOST 1.05
 #define HOPS_MOST  1
@@ -47,32 +50,32 @@ static int check(const struct scale *x)
 }
 
 #define LINES(X)                                                                                   \
-	X(hops, "hops of a request: most / mean", "%u / %.2f", x->hops_most, x->hops_mean)         \
-	X(requests, "requests followed / without an answer / answered wrongly", "%u / %u / %u",    \
+	X(hops, "hops per request: max / mean", "%u / %.2f", x->hops_most, x->hops_mean)           \
+	X(requests, "requests traced / unanswered / answered wrongly", "%u / %u / %u",             \
 		x->requests, x->lost, x->wrong)                                                    \
-	X(bytes, "membership, bytes a server and second: at rest / its highest second",            \
-		"%.0f / %u", x->member_bytes, x->calm_peak)                                        \
-	X(news, "… in the minute after all have come", "%.0f", x->news_bytes)                      \
-	X(peak, "… the highest second while servers crash and come back", "%u", x->change_peak)    \
-	X(digests, "comparing digests, bytes a server and second at rest", "%.0f",                 \
-		x->digest_bytes)                                                                   \
-	X(half, "a crash is known to half / to each, mean / p99 / the last, s",                    \
+	X(bytes, "membership traffic, bytes/s per server: idle mean / idle peak", "%.0f / %u",     \
+		x->member_bytes, x->calm_peak)                                                     \
+	X(news, "… mean in the minute after all have joined", "%.0f", x->news_bytes)               \
+	X(peak, "… peak while servers crash and restart", "%u", x->change_peak)                    \
+	X(digests, "digest traffic, bytes/s per server when idle", "%.0f", x->digest_bytes)        \
+	X(half, "crash detection, s: by half of the servers / mean / p99 / max",                   \
 		"%.1f / %.1f / %.1f / %.1f", x->half_s, x->mean_s, x->p99_s, x->all_s)             \
 	X(crashes, "… crashes", "%u", x->crashes)                                                  \
-	X(loss, "with 5 % loss: hours / suspicions / false deaths",                                \
+	X(loss, "with 5 % packet loss: hours / suspicions / false deaths",                         \
 		"%.2f / %" PRIu64 " / %" PRIu64, x->loss_s / 3600.0, x->suspicions,                \
 		x->false_deaths)                                                                   \
-	X(load, "most by mean: partitions / records", "%.3f / %.3f", x->load, x->record_load)      \
+	X(load, "load, max over mean: partitions / records", "%.3f / %.3f", x->load,               \
+		x->record_load)                                                                    \
 	X(records, "… records announced / refused", "%" PRIu64 " / %" PRIu64, x->records,          \
 		x->refused)                                                                        \
-	X(join, "a join moves, by what the new server owns: partitions / records", "%.3f / %.3f",  \
+	X(join, "data moved by a join, over the minimum: partitions / records", "%.3f / %.3f",     \
 		x->join_moved, x->join_pulled)                                                     \
-	X(share, "… partitions by an equal share / longest, s", "%.3f / %.1f", x->join_share,      \
-		x->join_s)                                                                         \
-	X(leave, "a leave moves, by what it owned: partitions / records / longest, s",             \
+	X(share, "… partitions over an equal share / max duration, s", "%.3f / %.1f",              \
+		x->join_share, x->join_s)                                                          \
+	X(leave, "the same for a leave: partitions / records / max duration, s",                   \
 		"%.3f / %.3f / %.1f", x->leave_moved, x->leave_pulled, x->leave_s)                 \
-	X(form, "all started at once: at rest after, s", "%.1f", x->form_s)                        \
-	X(memory, "memory for membership, ring and a view, MB a server", "%.2f",                   \
+	X(form, "time to settle after all start at once, s", "%.1f", x->form_s)                    \
+	X(memory, "memory for membership, ring and a view, MB per server", "%.2f",                 \
 		(double)x->memory / 1e6)
 
 #define X(name, text, ...)                                                                         \
@@ -88,6 +91,32 @@ static const struct line lines[] = {
 	LINES(X)
 #undef X
 };
+
+static const char method[] =
+	"The servers are dhtd's core in the simulator, with virtual time. So the same\n"
+	"arguments give the same table on any machine, however busy it is. They have the\n"
+	"default settings (3 replicas, a write quorum of 2, a heartbeat every second,\n"
+	"suspicion after 5 s, death after 10 s, repair every 30 s), equal weights, no\n"
+	"zones, and a cluster key. The network delays each datagram by 0.05 to 0.55 ms.\n"
+	"Each column is one run: all servers start, 10 ms apart; they idle; the network\n"
+	"loses 5 % of the datagrams; servers crash, one at a time, and restart empty;\n"
+	"records are announced; requests are traced, one at a time; servers join and leave.\n"
+	"\n"
+	"- **Hops** are server-to-server requests in sequence, 0 if the server that the\n"
+	"  client asks is an owner. Half of the requests announce 16 hashes, and an eighth\n"
+	"  look up hashes that nobody has.\n"
+	"- **Traffic** is what one server sends, encrypted, with 28 bytes for UDP and IPv4.\n"
+	"  Digests are COMPARE, COMPARED and CONFIRM. Membership is everything else that\n"
+	"  neither carries records nor asks for them. A peak is the highest second of any\n"
+	"  server. The highest is that of a restarted server, with which all others do\n"
+	"  their handshake at once.\n"
+	"- **Crash detection** is the time until another server lists the crashed one as\n"
+	"  dead, sampled every 50 ms. `cluster.drop_after` asks for 10 s.\n"
+	"- A **false death** is a running server that another one has declared dead.\n"
+	"- **Load** compares the fullest server with the mean. In a larger cluster each\n"
+	"  server has fewer partitions, so chance matters more.\n"
+	"- **Data moved** is 1 at best: just what the server that joins or leaves owns. The\n"
+	"  duration ends when all servers have deleted what they no longer own.\n";
 
 static void print_table(const struct scale *all, size_t count)
 {
@@ -170,6 +199,7 @@ int main(int argc, char **argv)
 		scale_measure(&conf, sizes[i], &all[i]);
 	}
 	print_table(all, count);
+	printf("\nThe seed is %" PRIu64 ".\n%s", conf.seed, method);
 	for (size_t i = 0; i < count; i++)
 		misses += check(&all[i]);
 	return misses > 0;

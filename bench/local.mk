@@ -42,9 +42,9 @@ bench-table: bench/ring bench/table
 bench-http: dhtd dht dht-share
 	$(record) $(top_srcdir)/bench/http.py --build $(abs_top_builddir)
 
-# The table of bench/cluster.md, in half an hour or so.
+# Simulated clusters of 3 to 1000 servers: half an hour, and 10 GB of memory.
 bench-cluster: bench/cluster
-	bench/cluster
+	$(record) bench/cluster
 
 # Reading back, beside redis-server, and refreshes with and without a disk: a quarter of an hour.
 bench-storage: bench/pace dhtd dhtctl tests/system/faulty.la

@@ -6,6 +6,7 @@
 
 Runs the command, and puts what it prints into the section of `make TARGET`, with the machine and
 the commit. The other sections stay as they are. So does this one if the command fails.
+Output that begins with a Markdown table is taken as Markdown; other output becomes a code block.
 """
 from __future__ import annotations
 
@@ -68,7 +69,8 @@ def main() -> None:
             lines.append(line)
     if process.returncode != 0:
         sys.exit(f"{sys.argv[2]} has failed, so {RESULTS} stays as it is")
-    write_section(sys.argv[1], f"```\n{''.join(lines).rstrip()}\n```")
+    output = "".join(lines).rstrip()
+    write_section(sys.argv[1], output if output.startswith("| ") else f"```\n{output}\n```")
 
 
 if __name__ == "__main__":
