@@ -19,7 +19,10 @@ dist_man_MANS = \
 if SERVER
 dist_man_MANS += \
 	man/dht-container.7 \
+	man/dht-metrics.7 \
+	man/dht-storage.7 \
 	man/dht-tracker.7 \
+	man/dht-troubleshooting.7 \
 	man/dht.conf.5 \
 	man/dhtctl.8 \
 	man/dhtd.8

@@ -99,8 +99,8 @@ def lists(build):
         ("dht-share.conf.5", "settings"): settings(build, "share"),
         ("dht-container.7", "compose"): example("compose.yaml"),
         ("dht-container.7", "daemonset"): example("daemonset.yaml"),
-        ("dhtd.8", "counters"): counters(),
-        ("dhtd.8", "events"): events(),
+        ("dht-metrics.7", "counters"): counters(),
+        ("dht-troubleshooting.7", "events"): events(),
     }
 
 

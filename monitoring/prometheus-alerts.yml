@@ -120,8 +120,8 @@ groups:
         annotations:
           summary: 'The dht server {{ $labels.instance }} refuses more than 5% of the requests.'
           description: >-
-            'dhtctl stats' counts them by reason, and dhtd(8) explains each. rateLimited: look at
-            clients.rate; authFailed: a client has another key, or its clock is wrong.
+            'dhtctl stats' counts them by reason, and dht-metrics(7) explains each. rateLimited:
+            look at clients.rate; authFailed: a client has another key, or its clock is wrong.
 
       - alert: DhtSlow
         expr: >-

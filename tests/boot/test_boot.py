@@ -302,6 +302,7 @@ class Story(lab.BootTest):
         text = self.machine.run("dpkg", "-L", *PACKAGES).stdout
         for name in ("man8/dhtd.8", "man8/dhtctl.8", "man1/dht.1", "man5/dht.conf.5",
                      "man5/dht-client.ini.5", "man7/dht-protocol.7", "man3/libdht.3",
+                     "man7/dht-metrics.7", "man7/dht-storage.7", "man7/dht-troubleshooting.7",
                      "completions/dht", "completions/dhtctl", "_dhtctl", "dhtctl.fish",
                      "libdht.so.0", "dht.pc"):
             self.assertIn(name, text)
@@ -338,7 +339,7 @@ class Story(lab.BootTest):
         self.machine.run("systemctl", "restart", "dht")
 
     def test_17_a_key_that_only_root_reads(self):
-        """It comes as a credential, as dhtd(8) says. dhtd --check sees it, too."""
+        """It comes as a credential, as dht-security(7) says. dhtd --check sees it, too."""
         key, unit = "/etc/dht/cluster.key", "/etc/systemd/system/dht.service.d"
         self.machine.put(self.ctl("keygen").stdout, key, mode=0o600)
         self.machine.put(f"[Service]\nLoadCredential=dht.cluster_key:{key}\n", f"{unit}/key.conf")
