@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * Updates about members (a `word` in the names below).
+ * Updates about members.
  *
  * An update names a member's state, incarnation and start. Of two updates the one with the higher
  * incarnation wins; with the same incarnation, the one with the worse state; with the same state,
@@ -36,7 +36,7 @@ static int rank(uint8_t state)
 }
 
 /* Positive: the update wins over what is known of x. */
-static int word_order(const struct peer_entry *e, const struct member *x)
+static int update_order(const struct peer_entry *e, const struct member *x)
 {
 	int order = rank(e->state) - rank(x->state);
 
@@ -171,17 +171,17 @@ static bool hear_of_self(struct members *m, const struct peer_entry *e)
 static struct peer_entry doubted(
 	const struct members *m, const struct member *x, const struct peer_entry *e, bool roster)
 {
-	struct peer_entry word = *e;
+	struct peer_entry update = *e;
 
 	if (e->state == PEER_DEAD && x->up && (roster || heard_lately(m, x)))
-		word.state = PEER_SUSPECT;
-	return word;
+		update.state = PEER_SUSPECT;
+	return update;
 }
 
 static void hear_of_member(struct members *m, struct member *x, const struct peer_entry *e,
 	const struct addr *teller, bool roster)
 {
-	struct peer_entry word = doubted(m, x, e, roster);
+	struct peer_entry update = doubted(m, x, e, roster);
 
 	if (e->start == 0)
 		return;
@@ -189,8 +189,8 @@ static void hear_of_member(struct members *m, struct member *x, const struct pee
 		stats_inc(m->stats, STATS_IMPLAUSIBLE_GOSSIP);
 		return;
 	}
-	if (word_order(&word, x) > 0) {
-		apply(m, x, &word);
+	if (update_order(&update, x) > 0) {
+		apply(m, x, &update);
 		return;
 	}
 	if (e->incarnation < x->incarnation)
@@ -201,17 +201,17 @@ static void hear_of_member(struct members *m, struct member *x, const struct pee
 bool members_hear(
 	struct members *m, const struct peer_entry *e, const struct addr *teller, bool roster)
 {
-	struct peer_entry word = *e;
+	struct peer_entry update = *e;
 	struct member *x = member_find(m, &e->id);
 
-	if (word.state == PEER_LEAVING)
-		word.state = PEER_ALIVE; /* the profile has a flag for leaving */
+	if (update.state == PEER_LEAVING)
+		update.state = PEER_ALIVE; /* the profile has a flag for leaving */
 	if (addr_equal(&e->id, &m->conf.self))
-		return hear_of_self(m, &word);
+		return hear_of_self(m, &update);
 	if (x)
-		hear_of_member(m, x, &word, teller, roster);
+		hear_of_member(m, x, &update, teller, roster);
 	else
-		hear_of_stranger(m, &word, teller);
+		hear_of_stranger(m, &update, teller);
 	return false;
 }
 
@@ -224,12 +224,12 @@ void member_hear_itself(struct members *m, struct member *x, uint64_t start, uin
 		.start = start,
 	};
 
-	if (incarnation != 0 && word_order(&e, x) > 0)
+	if (incarnation != 0 && update_order(&e, x) > 0)
 		apply(m, x, &e);
 	x->behind = x->incarnation != incarnation || x->start != start;
 }
 
-void members_say_own_word(struct members *m, struct mail *mail, const struct flow *flow)
+void members_send_own_update(struct members *m, struct mail *mail, const struct flow *flow)
 {
 	uint8_t bytes[PEER_ENTRY_MAX];
 	struct writer w = writer_of(bytes, sizeof(bytes));
@@ -253,7 +253,7 @@ void member_take_gossip(struct members *m, const struct source *from, const stru
 	while (peer_entry_next(&rest, &e))
 		accused |= members_hear(m, &e, &from->letter->id, false);
 	if (accused)
-		members_say_own_word(m, from->mail, from->flow);
+		members_send_own_update(m, from->mail, from->flow);
 }
 
 /* Sends the update about x to the other members, with the next messages to each. Does nothing for
@@ -304,7 +304,7 @@ size_t member_entry_size(const struct peer_entry *e)
 }
 
 /* False when it does not fit. */
-static bool write_word(struct writer *w, const struct member *x)
+static bool write_update(struct writer *w, const struct member *x)
 {
 	struct peer_entry e = member_entry(x, x->state == PEER_ALIVE);
 
@@ -318,7 +318,7 @@ static bool write_word(struct writer *w, const struct member *x)
 static void write_accusation(struct writer *w, const struct member *x)
 {
 	if (x->start && x->incarnation && !x->recalled && (x->state != PEER_ALIVE || x->behind))
-		write_word(w, x);
+		write_update(w, x);
 }
 
 static void write_own(struct members *m, struct writer *w, struct member *x)
@@ -331,7 +331,7 @@ static void write_own(struct members *m, struct writer *w, struct member *x)
 		x->own_told = 0;
 	if (x->own_told >= OWN_TIMES && now - x->own_told_us < OWN_EVERY_US)
 		return;
-	if (!write_word(w, self))
+	if (!write_update(w, self))
 		return;
 	x->own_incarnation = self->incarnation;
 	x->own_to = x->start;
@@ -359,7 +359,7 @@ static void write_news(struct members *m, struct writer *w, const struct member 
 			struct member *x = container_of(l, struct member, news);
 			if (x == to)
 				continue;
-			fits = write_word(w, x);
+			fits = write_update(w, x);
 			if (fits)
 				told[n++] = x;
 		}

@@ -332,7 +332,7 @@ void members_probe(struct members *m, struct mail *mail);
 /* member_gossip.c */
 
 /* Sends the update about this server. */
-void members_say_own_word(struct members *m, struct mail *mail, const struct flow *flow);
+void members_send_own_update(struct members *m, struct mail *mail, const struct flow *flow);
 
 /* Handles an update about any member. teller: the id of the member that sent it. roster: it came in
  * a page of that member's whole list. Returns whether it was about this server and must be

@@ -439,9 +439,9 @@ static void welcome(struct members *m, const struct source *from, const struct m
 void member_take_new(struct members *m, const struct source *from, const struct msg *msg)
 {
 	struct addr id = said_id(m, &msg->new_server);
-	bool own_word = from->letter ? addr_equal(&from->letter->id, &id)
-	                             : ip_equal(&from->flow->remote.ip, &id.ip);
-	struct member *x = own_word && members_id_ok(m, &id) && !m->parted
+	bool from_itself = from->letter ? addr_equal(&from->letter->id, &id)
+	                                : ip_equal(&from->flow->remote.ip, &id.ip);
+	struct member *x = from_itself && members_id_ok(m, &id) && !m->parted
 	                           ? member_meet(m, &id, from->letter)
 	                           : NULL;
 
@@ -543,7 +543,7 @@ static void say_bye(struct members *m, struct mail *mail, const struct member *x
 	bool in_envelope = seal_session(m->seal, &x->id, &start);
 
 	if (in_envelope)
-		members_say_own_word(m, mail, &flow);
+		members_send_own_update(m, mail, &flow);
 	mail_put_base(mail, &flow, &bye, in_envelope);
 }
 

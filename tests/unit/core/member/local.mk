@@ -9,7 +9,7 @@ tests_unit_core_member_all_SOURCES = $(unit_main) tests/unit/core/member/member_
 	tests/unit/core/member/test_member_join.c \
 	tests/unit/core/member/test_member_loss.c \
 	tests/unit/core/member/test_member_memory.c \
-	tests/unit/core/member/test_member_words.c \
+	tests/unit/core/member/test_member_updates.c \
 	tests/unit/core/member/test_ring.c \
 	tests/unit/core/member/test_ring_balance.c \
 	tests/unit/core/member/test_ring_model.c \

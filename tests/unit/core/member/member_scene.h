@@ -79,7 +79,7 @@ static inline struct scene scene_of(size_t others, uint64_t seed)
 	return s;
 }
 
-static inline struct peer_entry word(
+static inline struct peer_entry update(
 	const struct addr *id, enum peer_state state, uint32_t incarnation, uint64_t start)
 {
 	return (struct peer_entry){
@@ -88,13 +88,13 @@ static inline struct peer_entry word(
 
 /* The teller sends entries in a GOSSIP. */
 static inline void gossip(struct net *net, const struct addr *teller, uint64_t start,
-	const struct peer_entry *words, size_t n)
+	const struct peer_entry *updates, size_t n)
 {
 	uint8_t bytes[NET_DATAGRAM];
 	struct writer w = writer_of(bytes, sizeof(bytes));
 
 	for (size_t i = 0; i < n; i++)
-		peer_write_entry(&w, &words[i]);
+		peer_write_entry(&w, &updates[i]);
 	assert_false(w.failed);
 	struct peer_msg msg = {
 		.type = PEER_GOSSIP, .gossip = {.entries = {bytes, writer_used(&w)}}};

@@ -308,7 +308,7 @@ static void a_goodbye_just_after_news(void **state)
 	(void)state;
 	for (size_t keyed = 0; keyed < 2; keyed++) {
 		struct net *net = started(5, keyed);
-		struct peer_entry news = word(&net->nodes[4].id, PEER_ALIVE,
+		struct peer_entry news = update(&net->nodes[4].id, PEER_ALIVE,
 			net_info(net, 0, 4).incarnation + 1, seal_start(net->nodes[4].seal));
 		members_set_leaving(net->nodes[4].m, true, false);
 		net_stop(net, 4);

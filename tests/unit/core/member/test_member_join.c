@@ -24,8 +24,8 @@ static void goodbyes(void **state)
 	assert_int_equal(state_of(s.net, &x_id), PEER_ALIVE);
 	/* Old entries and hints do not bring it back, for as long as they may be under way. */
 	for (unsigned i = 0; i < 9; i++) {
-		tell(s.net, word(&y_id, PEER_ALIVE, INC, Y_START));
-		tell(s.net, word(&y_id, PEER_ALIVE, 0, 0));
+		tell(s.net, update(&y_id, PEER_ALIVE, INC, Y_START));
+		tell(s.net, update(&y_id, PEER_ALIVE, 0, 0));
 		beat(s.net, &y_id, Y_START, INC);
 		assert_int_equal(state_of(s.net, &y_id), PEER_DEAD);
 		net_run(s.net, MINUTE);
@@ -40,8 +40,8 @@ static void goodbyes(void **state)
 	net_run(s.net, HOUR);
 	assert_int_equal(state_of(s.net, &y_id), PEER_DEAD);
 	assert_int_equal(net_drop(s.net, 0, &y_id), 0);
-	tell(s.net, word(&y_id, PEER_ALIVE, INC + 1, Y_START + 1));
-	tell(s.net, word(&y_id, PEER_DEAD, INC + 1, Y_START + 1));
+	tell(s.net, update(&y_id, PEER_ALIVE, INC + 1, Y_START + 1));
+	tell(s.net, update(&y_id, PEER_DEAD, INC + 1, Y_START + 1));
 	assert_int_equal(state_of(s.net, &y_id), 0);
 	net_free(s.net);
 }
@@ -51,7 +51,7 @@ static void a_goodbye_for_good(void **state)
 {
 	struct scene s = scene_of(2, seed);
 	struct msg deco = {.type = MSG_DECO};
-	struct peer_entry e = word(&y_id, PEER_ALIVE, INC + 1, Y_START);
+	struct peer_entry e = update(&y_id, PEER_ALIVE, INC + 1, Y_START);
 
 	(void)state;
 	e.has_profile = true;
@@ -269,9 +269,9 @@ static void hints_that_are_none(void **state)
 		struct addr id = i < COUNT(bad) ? net_addr(bad[i]) : none;
 		struct msg msg = new_msg(MSG_NEW_SERV, &id);
 		net_letter_base(s.net, 0, &x_id, X_START, &msg);
-		tell(s.net, word(&id, PEER_ALIVE, 0, 0));
+		tell(s.net, update(&id, PEER_ALIVE, 0, 0));
 		if (!addr_equal(&id, &x_id))
-			tell(s.net, word(&id, PEER_DEAD, 4, 4));
+			tell(s.net, update(&id, PEER_DEAD, 4, 4));
 	}
 	net_forget_caught(s.net);
 	net_run(s.net, SECOND / 2);
@@ -327,7 +327,7 @@ static void all_places_taken(void **state)
 		struct addr id = net_addr("10.1.0.0:8471");
 		id.ip.b[14] = (uint8_t)(i >> 8);
 		id.ip.b[15] = (uint8_t)i;
-		tell(s.net, word(&id, i < 900 ? PEER_DEAD : PEER_ALIVE, 1, 1));
+		tell(s.net, update(&id, i < 900 ? PEER_DEAD : PEER_ALIVE, 1, 1));
 	}
 	assert_int_equal(net_known(s.net, 0), RING_SLOTS - 1);
 	assert_int_equal(net_total(s.net, STATS_MEMBERS_REFUSED), 2100 - (RING_SLOTS - 2));

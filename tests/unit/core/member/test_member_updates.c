@@ -7,19 +7,19 @@
 
 static uint64_t seed;
 
-static void a_word_makes_a_member(void **state)
+static void an_update_makes_a_member(void **state)
 {
 	struct scene s = scene_of(1, seed);
 	struct addr z = net_addr("10.0.9.3:8471"), old = net_addr("10.0.9.4:8471");
 
 	(void)state;
-	tell(s.net, word(&z, PEER_ALIVE, 5, 6));
+	tell(s.net, update(&z, PEER_ALIVE, 5, 6));
 	struct member_info info = net_info_of(s.net, 0, &z);
 	assert_int_equal(info.state, PEER_ALIVE);
 	assert_int_equal(info.start, 6);
 	assert_int_equal(info.incarnation, 5);
 	/* An entry without a start is only a hint: the server sends it a NEW. */
-	tell(s.net, word(&old, PEER_ALIVE, 0, 0));
+	tell(s.net, update(&old, PEER_ALIVE, 0, 0));
 	assert_int_equal(state_of(s.net, &old), 0);
 	net_run(s.net, SECOND / 10);
 	assert_non_null(net_caught(s.net, "10.0.9.4:8471"));
@@ -33,9 +33,9 @@ static void who_left_is_not_met(void **state)
 	struct addr z = net_addr("10.0.9.3:8471");
 
 	(void)state;
-	tell(s.net, word(&z, PEER_LEFT, 5, 6));
+	tell(s.net, update(&z, PEER_LEFT, 5, 6));
 	assert_int_equal(net_known(s.net, 0), 1);
-	tell(s.net, word(&z, PEER_DEAD, 5, 6));
+	tell(s.net, update(&z, PEER_DEAD, 5, 6));
 	assert_int_equal(state_of(s.net, &z), PEER_DEAD);
 	net_free(s.net);
 }
@@ -46,25 +46,25 @@ static void incarnations(void **state)
 	struct addr z = net_addr("10.0.9.3:8471");
 
 	(void)state;
-	tell(s.net, word(&z, PEER_ALIVE, 10, 6));
-	tell(s.net, word(&z, PEER_SUSPECT, 9, 6)); /* stale */
+	tell(s.net, update(&z, PEER_ALIVE, 10, 6));
+	tell(s.net, update(&z, PEER_SUSPECT, 9, 6)); /* stale */
 	assert_int_equal(state_of(s.net, &z), PEER_ALIVE);
 	assert_int_equal(net_total(s.net, STATS_STALE_GOSSIP), 1);
-	tell(s.net, word(&z, PEER_SUSPECT, 10, 6));
+	tell(s.net, update(&z, PEER_SUSPECT, 10, 6));
 	assert_int_equal(state_of(s.net, &z), PEER_SUSPECT);
-	tell(s.net, word(&z, PEER_ALIVE, 10, 6)); /* only a higher incarnation helps */
+	tell(s.net, update(&z, PEER_ALIVE, 10, 6)); /* only a higher incarnation helps */
 	assert_int_equal(state_of(s.net, &z), PEER_SUSPECT);
-	tell(s.net, word(&z, PEER_ALIVE, 11, 6));
+	tell(s.net, update(&z, PEER_ALIVE, 11, 6));
 	assert_int_equal(state_of(s.net, &z), PEER_ALIVE);
-	tell(s.net, word(&z, PEER_DEAD, 11, 6));
+	tell(s.net, update(&z, PEER_DEAD, 11, 6));
 	assert_int_equal(state_of(s.net, &z), PEER_DEAD);
-	tell(s.net, word(&z, PEER_SUSPECT, 11, 6));
+	tell(s.net, update(&z, PEER_SUSPECT, 11, 6));
 	assert_int_equal(state_of(s.net, &z), PEER_DEAD);
-	tell(s.net, word(&z, PEER_LEFT, 11, 6));
+	tell(s.net, update(&z, PEER_LEFT, 11, 6));
 	assert_int_equal(state_of(s.net, &z), 0);
-	tell(s.net, word(&z, PEER_ALIVE, 11, 6));
+	tell(s.net, update(&z, PEER_ALIVE, 11, 6));
 	assert_int_equal(state_of(s.net, &z), 0);
-	tell(s.net, word(&z, PEER_ALIVE, 12, 7));
+	tell(s.net, update(&z, PEER_ALIVE, 12, 7));
 	assert_int_equal(state_of(s.net, &z), PEER_ALIVE);
 	assert_int_equal(net_info_of(s.net, 0, &z).start, 7);
 	net_free(s.net);
@@ -76,17 +76,17 @@ static void leaps(void **state)
 	struct addr z = net_addr("10.0.9.3:8471");
 
 	(void)state;
-	tell(s.net, word(&z, PEER_ALIVE, 10, 6));
-	tell(s.net, word(&z, PEER_SUSPECT, 10 + MEMBER_LEAP + 1, 6));
-	tell(s.net, word(&z, PEER_ALIVE, UINT32_MAX, 7));
-	tell(s.net, word(&z, PEER_ALIVE, 0x80000100, 7));
+	tell(s.net, update(&z, PEER_ALIVE, 10, 6));
+	tell(s.net, update(&z, PEER_SUSPECT, 10 + MEMBER_LEAP + 1, 6));
+	tell(s.net, update(&z, PEER_ALIVE, UINT32_MAX, 7));
+	tell(s.net, update(&z, PEER_ALIVE, 0x80000100, 7));
 	assert_int_equal(net_info_of(s.net, 0, &z).incarnation, 10);
 	assert_int_equal(net_total(s.net, STATS_IMPLAUSIBLE_GOSSIP), 3);
-	tell(s.net, word(&z, PEER_ALIVE, 10 + MEMBER_LEAP, 6));
+	tell(s.net, update(&z, PEER_ALIVE, 10 + MEMBER_LEAP, 6));
 	assert_int_equal(net_info_of(s.net, 0, &z).incarnation, 10 + MEMBER_LEAP);
 	/* After a new start the incarnation may be far ahead. The member itself may also tell
 	 * any. */
-	tell(s.net, word(&z, PEER_ALIVE, 5000, 8));
+	tell(s.net, update(&z, PEER_ALIVE, 5000, 8));
 	assert_int_equal(net_info_of(s.net, 0, &z).incarnation, 5000);
 	beat(s.net, &z, 8, 90000);
 	assert_int_equal(net_info_of(s.net, 0, &z).incarnation, 90000);
@@ -102,30 +102,30 @@ static void any_order(void **state)
 	(void)state;
 	rng_init(&rng, seed);
 	for (unsigned round = 0; round < 50; round++) {
-		struct peer_entry words[60];
+		struct peer_entry updates[60];
 		struct scene a = scene_of(1, seed), b = scene_of(1, seed);
-		for (size_t i = 0; i < COUNT(words); i++) {
+		for (size_t i = 0; i < COUNT(updates); i++) {
 			struct addr id = net_addr("10.0.8.0:8471");
 			id.ip.b[15] = (uint8_t)(i < 5 ? i : rng_below(&rng, 5));
-			words[i] = word(&id, i < 5 ? PEER_ALIVE : states[rng_below(&rng, 4)],
+			updates[i] = update(&id, i < 5 ? PEER_ALIVE : states[rng_below(&rng, 4)],
 				i < 5 ? 1 : 1 + rng_below(&rng, 4),
 				i < 5 ? 1 : 1 + rng_below(&rng, 3));
 		}
-		for (size_t i = 0; i < COUNT(words); i++)
-			tell(a.net, words[i]);
+		for (size_t i = 0; i < COUNT(updates); i++)
+			tell(a.net, updates[i]);
 		for (size_t i = 0; i < 5; i++)
-			tell(b.net, words[i]);
-		for (size_t i = 5; i < COUNT(words); i++) {
-			size_t k = i + rng_below(&rng, (uint32_t)(COUNT(words) - i));
-			struct peer_entry e = words[k];
-			words[k] = words[i];
+			tell(b.net, updates[i]);
+		for (size_t i = 5; i < COUNT(updates); i++) {
+			size_t k = i + rng_below(&rng, (uint32_t)(COUNT(updates) - i));
+			struct peer_entry e = updates[k];
+			updates[k] = updates[i];
 			tell(b.net, e);
 			tell(b.net, e);
 		}
 		/* Compare everything except what the two servers say of themselves. */
 		for (size_t i = 0; i < 5; i++) {
-			struct member_info x = net_info_of(a.net, 0, &words[i].id);
-			struct member_info y = net_info_of(b.net, 0, &words[i].id);
+			struct member_info x = net_info_of(a.net, 0, &updates[i].id);
+			struct member_info y = net_info_of(b.net, 0, &updates[i].id);
 			assert_int_equal(x.state, y.state);
 			assert_int_equal(x.incarnation, y.incarnation);
 			assert_int_equal(x.start, y.start);
@@ -135,7 +135,7 @@ static void any_order(void **state)
 	}
 }
 
-static void a_wrong_word_about_us(void **state)
+static void a_wrong_update_about_us(void **state)
 {
 	static const enum peer_state states[] = {PEER_SUSPECT, PEER_DEAD, PEER_LEFT};
 	struct scene s = scene_of(1, seed);
@@ -144,7 +144,7 @@ static void a_wrong_word_about_us(void **state)
 	for (size_t i = 0; i < COUNT(states); i++) {
 		struct peer_entry e;
 		net_forget_caught(s.net);
-		tell(s.net, word(&s.id, states[i], s.incarnation, s.start));
+		tell(s.net, update(&s.id, states[i], s.incarnation, s.start));
 		net_run(s.net, SECOND / 100);
 		/* The server corrects the teller at once. */
 		assert_true(net_told(s.net, X_ALIVE, &s.id, &e));
@@ -155,18 +155,18 @@ static void a_wrong_word_about_us(void **state)
 	}
 	assert_int_equal(net_total(s.net, STATS_REFUTATIONS), 3);
 	/* An entry of an older incarnation needs no correction. */
-	tell(s.net, word(&s.id, PEER_DEAD, s.incarnation - 1, s.start));
+	tell(s.net, update(&s.id, PEER_DEAD, s.incarnation - 1, s.start));
 	assert_int_equal(own_incarnation(s.net), s.incarnation);
 	/* An entry of an earlier start of this server, with the same incarnation and with a higher
 	 * one. */
-	tell(s.net, word(&s.id, PEER_ALIVE, s.incarnation, s.start + 1));
+	tell(s.net, update(&s.id, PEER_ALIVE, s.incarnation, s.start + 1));
 	assert_int_equal(own_incarnation(s.net), ++s.incarnation);
-	tell(s.net, word(&s.id, PEER_ALIVE, s.incarnation + 7, s.start + 1));
+	tell(s.net, update(&s.id, PEER_ALIVE, s.incarnation + 7, s.start + 1));
 	s.incarnation += 8;
 	assert_int_equal(own_incarnation(s.net), s.incarnation);
 	/* The server can never have reached these incarnations. */
-	tell(s.net, word(&s.id, PEER_DEAD, s.incarnation + 0x80000001, s.start));
-	tell(s.net, word(&s.id, PEER_DEAD, UINT32_MAX, s.start));
+	tell(s.net, update(&s.id, PEER_DEAD, s.incarnation + 0x80000001, s.start));
+	tell(s.net, update(&s.id, PEER_DEAD, UINT32_MAX, s.start));
 	assert_int_equal(own_incarnation(s.net), s.incarnation);
 	assert_int_equal(net_known(s.net, 0), 1);
 	net_free(s.net);
@@ -182,13 +182,13 @@ static void the_highest_incarnation(void **state)
 	(void)state;
 	for (uint32_t inc = s.incarnation; inc < highest;) {
 		inc = highest - inc > INT32_MAX ? inc + INT32_MAX : highest;
-		tell(s.net, word(&s.id, PEER_ALIVE, inc, s.start + 1));
+		tell(s.net, update(&s.id, PEER_ALIVE, inc, s.start + 1));
 		inc = own_incarnation(s.net);
 	}
 	assert_int_equal(own_incarnation(s.net), highest);
 	members_set_leaving(s.m, true, false);
 	assert_int_equal(own_incarnation(s.net), highest);
-	tell(s.net, word(&s.id, PEER_DEAD, highest, s.start));
+	tell(s.net, update(&s.id, PEER_DEAD, highest, s.start));
 	assert_int_equal(own_incarnation(s.net), highest);
 	members_check(s.m);
 	net_free(s.net);
@@ -203,7 +203,7 @@ static void dead_and_heard(void **state)
 	struct peer_msg msg;
 
 	(void)state;
-	tell(s.net, word(&y_id, PEER_DEAD, INC, Y_START));
+	tell(s.net, update(&y_id, PEER_DEAD, INC, Y_START));
 	assert_int_equal(state_of(s.net, &y_id), PEER_SUSPECT);
 	net_run(s.net, SECOND / 10);
 	assert_true(net_told(s.net, Y_ALIVE, &y_id, &e));
@@ -214,7 +214,7 @@ static void dead_and_heard(void **state)
 	assert_int_equal(state_of(s.net, &y_id), PEER_ALIVE);
 	/* When it has not heard Y for long, it believes the same entry. */
 	net_run(s.net, 6 * SECOND);
-	tell(s.net, word(&y_id, PEER_DEAD, INC + 1, Y_START));
+	tell(s.net, update(&y_id, PEER_DEAD, INC + 1, Y_START));
 	assert_int_equal(state_of(s.net, &y_id), PEER_DEAD);
 	net_free(s.net);
 }
@@ -228,8 +228,8 @@ static void hearsay(void **state)
 
 	(void)state;
 	net_run(s.net, SECOND / 2);
-	tell(s.net, word(&z, PEER_ALIVE, 3, 4));
-	tell(s.net, word(&z, PEER_SUSPECT, 3, 4));
+	tell(s.net, update(&z, PEER_ALIVE, 3, 4));
+	tell(s.net, update(&z, PEER_SUSPECT, 3, 4));
 	net_run(s.net, 4 * SECOND + SECOND / 2);
 	assert_int_equal(state_of(s.net, &z), PEER_SUSPECT);
 	net_run(s.net, 2 * SECOND);
@@ -244,7 +244,7 @@ static void behind(void **state)
 	struct peer_entry e;
 
 	(void)state;
-	tell(s.net, word(&x_id, PEER_ALIVE, INC + 5, X_START));
+	tell(s.net, update(&x_id, PEER_ALIVE, INC + 5, X_START));
 	net_forget_caught(s.net);
 	own_incarnation(s.net); /* X asks with its old incarnation, INC */
 	assert_true(net_told(s.net, X_ALIVE, &x_id, &e));
@@ -255,7 +255,7 @@ static void behind(void **state)
 static void a_profile(void **state)
 {
 	struct scene s = scene_of(2, seed);
-	struct peer_entry e = word(&y_id, PEER_ALIVE, INC, Y_START);
+	struct peer_entry e = update(&y_id, PEER_ALIVE, INC, Y_START);
 
 	(void)state;
 	assert_int_equal(net_info_of(s.net, 0, &y_id).profile.client_port, 0);
@@ -342,8 +342,8 @@ static void a_roster(void **state)
 	uint8_t bytes[256];
 	struct writer w = writer_of(bytes, sizeof(bytes));
 	struct addr z = net_addr("10.0.9.3:8471");
-	struct peer_entry e = word(&z, PEER_ALIVE, 8, 9),
-			  dead = word(&y_id, PEER_DEAD, INC, Y_START);
+	struct peer_entry e = update(&z, PEER_ALIVE, 8, 9),
+			  dead = update(&y_id, PEER_DEAD, INC, Y_START);
 	struct peer_msg page = {.type = PEER_ROSTER}, msg;
 
 	(void)state;
@@ -397,7 +397,7 @@ static void pages(void **state)
 	for (unsigned i = 0; i < 200; i++) {
 		struct addr id = net_addr("10.0.200.0:8471");
 		id.ip.b[15] = (uint8_t)i;
-		tell(s.net, word(&id, i % 4 ? PEER_ALIVE : PEER_DEAD, 1 + i, 1));
+		tell(s.net, update(&id, i % 4 ? PEER_ALIVE : PEER_DEAD, 1 + i, 1));
 	}
 	for (bool last = false; !last; asked++) {
 		net_forget_caught(s.net);
@@ -489,7 +489,7 @@ static void too_many_to_ask_for(void **state)
 		struct addr id = net_addr("10.0.200.0:8471");
 		struct peer_msg ask = {.type = PEER_ASK_FOR, .ask_for = {.seq = 42}};
 		id.ip.b[15] = (uint8_t)i;
-		tell(s.net, word(&id, PEER_ALIVE, 1, 1));
+		tell(s.net, update(&id, PEER_ALIVE, 1, 1));
 		ask.ask_for.id = id;
 		net_letter(s.net, 0, &x_id, X_START, &ask, 1);
 	}
@@ -627,12 +627,12 @@ static void what_is_taken(void **state)
 UNIT_MAIN()
 {
 	static const struct CMUnitTest tests[] = {
-		cmocka_unit_test(a_word_makes_a_member),
+		cmocka_unit_test(an_update_makes_a_member),
 		cmocka_unit_test(who_left_is_not_met),
 		cmocka_unit_test(incarnations),
 		cmocka_unit_test(leaps),
 		cmocka_unit_test(any_order),
-		cmocka_unit_test(a_wrong_word_about_us),
+		cmocka_unit_test(a_wrong_update_about_us),
 		cmocka_unit_test(the_highest_incarnation),
 		cmocka_unit_test(dead_and_heard),
 		cmocka_unit_test(hearsay),
