@@ -25,27 +25,27 @@ static bool bit_test(const uint64_t *bits, uint32_t i)
 	return bits[i / 64] >> i % 64 & 1;
 }
 
-static void mark_partial(struct pool *p, uint32_t region)
+static void mark_nonfull(struct pool *p, uint32_t region)
 {
-	bit_set(p->partial, region);
-	bit_set(p->partial_words, region / 64);
+	bit_set(p->nonfull, region);
+	bit_set(p->nonfull_words, region / 64);
 }
 
 static void mark_unavailable(struct pool *p, uint32_t region)
 {
-	bit_clear(p->partial, region);
-	if (p->partial[region / 64] == 0)
-		bit_clear(p->partial_words, region / 64);
+	bit_clear(p->nonfull, region);
+	if (p->nonfull[region / 64] == 0)
+		bit_clear(p->nonfull_words, region / 64);
 }
 
 /* The lowest region with a free block, or NO_REGION. */
-static uint32_t lowest_partial(const struct pool *p)
+static uint32_t lowest_nonfull(const struct pool *p)
 {
 	for (uint32_t i = 0; i * UINT32_C(64) * 64 < p->end; i++) {
-		if (p->partial_words[i] == 0)
+		if (p->nonfull_words[i] == 0)
 			continue;
-		uint32_t word = i * 64 + (uint32_t)__builtin_ctzll(p->partial_words[i]);
-		return word * 64 + (uint32_t)__builtin_ctzll(p->partial[word]);
+		uint32_t word = i * 64 + (uint32_t)__builtin_ctzll(p->nonfull_words[i]);
+		return word * 64 + (uint32_t)__builtin_ctzll(p->nonfull[word]);
 	}
 	return NO_REGION;
 }
@@ -66,7 +66,7 @@ static bool map_regions(struct pool *p)
 		return false;
 	(void)madvise(map, map_size(p), MADV_NOHUGEPAGE);
 	p->region = map;
-	p->partial = (uint64_t *)(void *)(p->region + p->limit);
+	p->nonfull = (uint64_t *)(void *)(p->region + p->limit);
 	return true;
 }
 
@@ -110,7 +110,7 @@ static bool region_install(struct pool *p, uint8_t *base)
 		p->end++;
 	p->region[p->absent] = (struct pool_region){.base = base, .free = NO_BLOCK};
 	p->regions++;
-	mark_partial(p, p->absent);
+	mark_nonfull(p, p->absent);
 	return true;
 }
 
@@ -141,7 +141,7 @@ static uint8_t *block_at(const struct pool *p, const struct pool_region *r, uint
 /* False when no region has a free block. Called with the lock. */
 static bool take_block(struct pool *p, uint32_t *ref)
 {
-	uint32_t region = lowest_partial(p);
+	uint32_t region = lowest_nonfull(p);
 
 	if (region == NO_REGION)
 		return false;
@@ -209,7 +209,7 @@ void pool_free(struct pool *p, uint32_t ref)
 	r->free = block;
 	p->used--;
 	if (r->used-- == p->blocks)
-		mark_partial(p, region);
+		mark_nonfull(p, region);
 	if (r->used == 0)
 		base = retire_region(p, region);
 	spin_unlock(&p->lock);
@@ -225,7 +225,7 @@ bool pool_move(struct pool *p, uint32_t *ref)
 	if (region < pool_regions_allowed(p))
 		return false;
 	spin_lock(&p->lock);
-	bool got = lowest_partial(p) < region && take_block(p, &to);
+	bool got = lowest_nonfull(p) < region && take_block(p, &to);
 	spin_unlock(&p->lock);
 	if (!got)
 		return false;
@@ -240,8 +240,8 @@ static void check_region(struct pool *p, uint32_t region)
 	const struct pool_region *r = &p->region[region];
 	uint32_t free_blocks = 0;
 
-	assert(bit_test(p->partial, region) == (r->base && r->used < p->blocks));
-	assert(bit_test(p->partial_words, region / 64) == (p->partial[region / 64] != 0));
+	assert(bit_test(p->nonfull, region) == (r->base && r->used < p->blocks));
+	assert(bit_test(p->nonfull_words, region / 64) == (p->nonfull[region / 64] != 0));
 	if (!r->base) {
 		assert(r->used == 0 && region >= p->absent);
 		return;

@@ -56,8 +56,8 @@ struct pool {
 	uint32_t limit;     /* of regions */
 	struct budget *budget;
 	struct slabs *slabs;
-	uint64_t partial_words[POOL_REGIONS / 64 / 64]; /* the words of partial that are not 0 */
-	uint64_t *partial;                              /* regions with a free block */
+	uint64_t nonfull_words[POOL_REGIONS / 64 / 64]; /* the words of nonfull that are not 0 */
+	uint64_t *nonfull;                              /* regions with a free block */
 	struct pool_region *region;                     /* `limit` of them */
 };
 
