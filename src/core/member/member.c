@@ -15,12 +15,12 @@ _Static_assert(sizeof(struct peer_profile) <= PEER_ENTRY_MAX - PEER_ENTRY_MIN + 
 	"a profile has no gaps between its members");
 
 #define WEIGHT_MAX      100
-#define DEATHS_COUNT_US (600 * SECOND_US) /* deaths within this time count together */
+#define DEATHS_COUNT_US (600 * SECOND_US) /* window in which repeated deaths count as flapping */
 #define HOLD_FIRST_US   (10 * SECOND_US)
 #define HOLD_FEW_US     (3 * SECOND_US)
 #define HOLD_DOUBLINGS  4
 
-/* Copies at most max bytes, without a final zero; returns the length. */
+/* Copies at most max bytes, without a terminating NUL. Returns the length. */
 static uint8_t copy_text(char *to, const char *text, size_t max)
 {
 	size_t len = strnlen(text, max);
@@ -49,13 +49,15 @@ static struct peer_profile own_profile(const struct members *m)
 	return p;
 }
 
-/* The members stand side by side, and the bytes after the texts and keys are zero. */
+/* memcmp() is safe here: the struct has no padding, and the unused bytes of its strings and key ids
+ * are zero. */
 static bool same_profile(const struct peer_profile *a, const struct peer_profile *b)
 {
 	return memcmp(a, b, offsetof(struct peer_profile, key_ids) + sizeof(a->key_ids)) == 0;
 }
 
-/* The wall clock's seconds: higher than what an earlier start of this server has reached. */
+/* The first incarnation number is the Unix time in seconds, so that it is higher than any that an
+ * earlier run of this server reached. */
 static uint32_t first_incarnation(const struct now *now)
 {
 	uint32_t s = (uint32_t)(now->wall_ms / 1000);
@@ -117,7 +119,7 @@ void members_free(struct members *m)
 	free(m);
 }
 
-/* The first place in `sorted` whose id is not lower than this one. */
+/* Binary search: returns the first index in `sorted` whose id is not lower than id. */
 static uint16_t lower_bound(const struct members *m, const struct addr *id)
 {
 	uint16_t low = 0, high = m->count;
@@ -147,7 +149,8 @@ struct member *member_find(const struct members *m, const struct addr *id)
 	return x && addr_equal(&x->id, id) ? (struct member *)(uintptr_t)x : NULL;
 }
 
-/* Evict members that left before dead ones; among equals, the one that has been so the longest. */
+/* The eviction order: members that left go before dead ones. Within a state, the member that has
+ * been in it for the longest goes first. */
 static bool goes_before(const struct member *a, const struct member *b)
 {
 	if (a->state != b->state)
@@ -221,8 +224,8 @@ void member_forget(struct members *m, struct member *x)
 	m->memory_epoch++;
 }
 
-/* A member's part of the digest: the same on all servers that know the same of it. 0: it does not
- * count. */
+/* Returns the member's contribution to the membership digest, or 0 if it is left out. Servers that
+ * agree on the member's state compute the same value. */
 static uint64_t mix_of(const struct member *x)
 {
 	static const uint8_t key[KEYED_KEY_LEN];
@@ -267,8 +270,8 @@ static void recount(uint16_t *count, bool *was, bool is)
 	*was = is;
 }
 
-/* The number of replicas and the quorum that a member is configured with, in one number; 0 when it
- * does not count. */
+/* Packs a member's configured replica count and write quorum into one number, to detect changes.
+ * Returns 0 for this server, and for a member that is down or has no profile. */
 static uint16_t terms_of(const struct member *x)
 {
 	if (x->slot == 0 || !member_is_up(x) || !x->has_profile)
@@ -287,7 +290,8 @@ void member_changed(struct members *m, struct member *x)
 		m->hails = MEMBER_ASKS;
 		m->urgent = true;
 	}
-	/* While it was down it may not have heard us, nor could it answer. */
+	/* The member is up again. Send it our own update again, and forget the probes that it
+	 * missed while it was down. */
 	if (up && !x->up) {
 		x->own_told = 0;
 		x->silent_us = x->unanswered_us = 0;
@@ -315,7 +319,7 @@ void member_set_state(struct members *m, struct member *x, enum peer_state state
 	member_changed(m, x);
 }
 
-/* A link-local address means nothing without an interface, and an id has none. */
+/* Link-local addresses are refused: they need an interface, which a member's id does not have. */
 bool members_id_ok(const struct members *m, const struct addr *id)
 {
 	return id->port != 0 && ip_is_unicast(&id->ip) && !ip_needs_interface(&id->ip) &&
@@ -331,7 +335,7 @@ void members_raise(struct members *m, uint32_t above)
 {
 	struct member *self = members_self(m);
 
-	/* At the highest value it stays there: after it would come 0, which means 'not known'. */
+	/* Saturate at the maximum: wrapping around would give 0, which means 'unknown'. */
 	self->incarnation = above < MEMBER_INCARNATION_MAX ? above + 1 : MEMBER_INCARNATION_MAX;
 	self->profile_incarnation = self->incarnation;
 	self->profile = own_profile(m);
@@ -348,15 +352,15 @@ void members_say(struct members *m)
 		members_raise(m, self->incarnation);
 }
 
-/* One death may have any cause. From the second on within DEATHS_COUNT_US, each holds this server
- * down for twice as long as the one before. */
+/* Flap damping. The first time that others declare this server dead has no effect. From the second
+ * time within DEATHS_COUNT_US, the server is held down (it owns no partitions), each time for twice
+ * as long. */
 void members_count_death(struct members *m)
 {
 	uint32_t lately = 0, doublings;
 	uint64_t last_us = m->deaths_us[(m->death_count + MEMBER_DEATHS - 1) % MEMBER_DEATHS];
 
-	/* Others find out one after the other that this server is alive: count that as one
-	 * death. */
+	/* The other servers report the same outage one after the other. Count it only once. */
 	if (m->death_count && m->now.mono_us - last_us < m->conf.drop_after_us)
 		return;
 	m->deaths_us[m->death_count++ % MEMBER_DEATHS] = m->now.mono_us;
@@ -368,11 +372,10 @@ void members_count_death(struct members *m)
 	m->held_until_us = m->now.mono_us + (HOLD_FIRST_US << doublings);
 }
 
-/* With fewer other owners than replicas some acknowledged records would have too few owners, and if
- * all servers were held down nobody would own anything. So the hold ends early. It does not begin
- * again before the next death, or the servers would take turns. A server that has just come back
- * hears the others one after the other, so the shortage must last for HOLD_FEW_US before it
- * counts. */
+/* Ends the hold-down early if fewer than `replicas` other servers can own partitions. Otherwise
+ * records would have too few copies, or none if all servers were held down. The hold-down does not
+ * resume before the next death, or the servers would take turns. The shortage must last for
+ * HOLD_FEW_US, because a server that has just come back hears the others one by one. */
 void members_end_hold(struct members *m)
 {
 	uint32_t others = 0;
@@ -422,7 +425,7 @@ size_t members_pick(
 	return picked;
 }
 
-/* A new number of replicas needs a new ring. When there is no memory for it, the old one stays. */
+/* Rebuilds the ring for a new replica count. If memory runs out, the old ring stays in use. */
 static void set_replicas(struct members *m, uint8_t replicas)
 {
 	struct ring *old = m->ring, *ring = ring_new(replicas);
@@ -469,7 +472,8 @@ void members_configure(struct members *m, const struct member_conf *conf)
 		m->conf.write_quorum = m->conf.replicas;
 	m->view_changed = m->terms_changed = true;
 	members_say(m);
-	/* Members that have not heard of the change yet compute other owners. */
+	/* Spread the change at once: until they hear of it, the other members compute different
+	 * owners. */
 	m->hails = MEMBER_ASKS;
 	m->urgent = true;
 }
@@ -492,8 +496,8 @@ void members_tick(struct members *m, struct mail *mail)
 	m->now = *mail->now;
 	if (m->parted || m->now.mono_us < due)
 		return;
-	/* While this machine was too busy to run its ticks, it has not looked for anybody: add that
-	 * time. */
+	/* If this tick is late, the server was not searching for members meanwhile. Extend the
+	 * bootstrap deadline by the delay. */
 	if (!m->oriented)
 		m->find_end_us += m->now.mono_us - due;
 	m->urgent = false;
@@ -520,7 +524,8 @@ uint64_t members_deadline(const struct members *m)
 void members_settle(struct members *m, bool settled)
 {
 	m->settled = settled;
-	/* After its DECO, a higher incarnation would make this server alive again. */
+	/* Publish nothing after DECO (our goodbye): a higher incarnation would mark this server as
+	 * alive again. */
 	if (!m->parted)
 		members_say(m);
 }

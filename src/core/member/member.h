@@ -1,82 +1,85 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * member: the list of the cluster's members, as this server sees them.
+ * member: cluster membership and failure detection, as this server sees them.
  *
- * SWIM (Das, Gupta, Motivala, 2002) with Lifeguard's refinements (Dadgar, Phillips, Currey, 2017).
- * KEEP_ALIVE with its BEAT asks and answers; gossip travels in the same envelopes.
+ * The protocol is SWIM (Das, Gupta, Motivala, 2002) with Lifeguard's refinements (Dadgar, Phillips,
+ * Currey, 2017). A probe and its reply are each a KEEP_ALIVE followed by a BEAT. Gossip is
+ * piggybacked in the same envelopes.
  *
  *               its own message, or gossip         unanswered for suspect_after,
  *     (unknown) ─────────────────▶ alive ◀───────▶ suspect     directly and through others
  *                                    ▲    heard,      │ nobody hears it: drop_after
  *             its own message with a │    refuted     ▼
- *                 higher incarnation └───────────── dead ─ asked again from time to time, for ever
+ *                 higher incarnation └───────────── dead ─ probed again from time to time, for ever
  *
  *                                    DECO (it stops): dead at once, and marked as stopped
  *
- * A member becomes *left* only by an administrator: by draining it before it stops, or by
- * members_drop() when it never comes back. One that speaks only base messages has left as soon as
- * it sends DECO. Nobody waits for a member that has left.
+ * Only an administrator gives a member the state *left*: by draining it before it stops, or with
+ * members_drop() if it will never come back. A member that speaks only the base protocol has left
+ * as soon as it sends DECO. No server waits for a member that has left.
  *
- * - A member is known by its IP and peer port (its id), whatever address its messages come from.
- * - Only a member raises its own incarnation. It begins with the wall clock's seconds at its start.
- *   When it hears that others hold it suspect or dead, or know it by another start, it takes one
- *   above what it heard.
- * - Of two updates about a member the one with the higher incarnation wins. With the same
- *   incarnation left wins over dead, dead over suspect, and suspect over alive. An update that
+ * - A member's id is its IP and peer port, whatever address its messages come from. Its *start* is
+ *   a random number that identifies one run of its process. Its *profile* has its weight, zone,
+ *   ports and other settings.
+ * - Only a member itself raises its incarnation number, which begins at the Unix time of its start.
+ *   When the member hears that others consider it suspect or dead, or know it by another start, it
+ *   refutes this with an incarnation one higher than the one it heard.
+ * - Of two updates about a member, the one with the higher incarnation wins. With equal
+ *   incarnations, left wins over dead, dead over suspect, and suspect over alive. An update that
  *   raises the incarnation of a known start by more than MEMBER_LEAP cannot come from the member
  *   itself, and is dropped. This does not stop an attacker who has the cluster's key: two crafted
- *   updates, each with a new start, raise a member's incarnation to its highest value. The others
- *   then believe no update of that member, not even after its restart.
- * - In each interval (give or take a tenth) this server sends KEEP_ALIVE to a few members in a
- *   shuffled order, or to all when there are few. It asks those that have not answered again in
- *   each interval (only some, when they are many), and asks MEMBER_HELPERS others to ask them, too.
- *   An answer to a helper counts like one to this server. So one lost datagram or one broken link,
- *   in one direction or both, makes nobody suspect.
- * - A member that sends but hears nobody is as good as dead. So only an answer counts, or a
- *   member's statement that it has heard this server lately.
- * - Questions go to the keep-alive port and to the peer port in turn, and to both when one was not
- *   answered. So a firewall that closes one of the two makes nobody suspect, and both sides know
- *   which one it is.
- * - A server whose own tick came late suspects nobody for a while, and counts the others' silence
- *   anew. If it was very late, it tells others that it is alive before they ask.
- * - A server that hears that a member is dead, but has had an answer from it lately, does not
- *   believe it. It tells the member, which refutes.
- * - A restarted member, or one that others held dead, comes back with a higher incarnation. A
- *   member that was held dead several times within some minutes owns nothing for a while, twice as
- *   long each time. It announces this itself, by a weight of 0. It does not do so when fewer others
- *   than replicas could own anything.
- * - Each BEAT carries recent updates. An update is repeated as often as it takes to reach all. When
- *   the member digests of two servers differ for a while, one pages through the other's list (SYNC,
- *   ROSTER), one page an answer.
- * - A member that speaks only base messages is a member, but owns nothing.
- * - Servers may be configured with different numbers of replicas, for example while an
- *   administrator changes one after the other. All then compute owners with the largest number
- *   among the servers that are up, and read as if all acknowledged with the smallest quorum. So
- *   they agree on the owners.
+ *   updates, each with a new start, raise a member's incarnation to the maximum. The others then
+ *   accept no update of that member, not even after its restart.
+ * - In each interval (with a jitter of a tenth) this server probes a few members in a shuffled
+ *   order, or all if there are few. It probes those that have not replied again in each interval
+ *   (only some, if they are many), and asks MEMBER_HELPERS other members to probe them indirectly.
+ *   A reply to a helper counts like a reply to this server. So one lost datagram or one broken
+ *   link, in one direction or both, makes no member suspect.
+ * - A member that sends but receives nothing is as good as dead. So only a reply counts as a sign
+ *   of life, or the member's statement that it has heard this server recently.
+ * - Probes alternate between the keep-alive port and the peer port, and go to both after a missed
+ *   reply. So a firewall that blocks one of the two ports makes no member suspect, and both sides
+ *   know which port it is.
+ * - If this server's own tick is late, it suspects no member for a while and restarts their
+ *   timeouts. If the tick is very late, it also tells the others at once that it is alive.
+ * - If gossip calls a member dead that has replied to this server recently, this server does not
+ *   believe it. It informs the member, which refutes.
+ * - A member that restarted or was declared dead comes back with a higher incarnation. One that was
+ *   declared dead several times within minutes is *held down*: it announces a weight of 0 and so
+ *   owns nothing, each time for twice as long. It does not do so if fewer than `replicas` other
+ *   servers could own partitions.
+ * - Each BEAT carries recent updates. An update is retransmitted often enough to reach all members.
+ *   If the membership digests of two servers differ for a while, one fetches the other's list page
+ *   by page (SYNC, ROSTER).
+ * - A server that speaks only the base protocol is a member, but owns nothing.
+ * - Servers may be configured with different replica counts, for example during a rolling change.
+ *   So that they agree on the owners, all use the largest count among the servers that are up.
+ *   Reads assume that writes were acknowledged with the smallest quorum.
  *
- * A server *remembers* its members: members_memory() gives the bytes that the next start hands to
- * members_recall(). A recalled member counts as dead until this server hears it. Any update
- * replaces what was remembered, but for an older "dead" or "left". So a start that hears nobody can
- * tell whether it is the only server, or the others are not up yet. After twice drop_after it tells
- * others about the recalled members that nobody has mentioned. It tells them earlier if the member
- * was away before this server stopped, or if it knows more addresses than it has recalled. For that
- * it must be oriented, have another server's list, and have had the time to seek all members.
+ * The member list survives a restart: members_memory() serializes it, and the next run passes it to
+ * members_recall(). So a restarted server that hears nobody knows whether it is the only server or
+ * the others are not up yet. A *recalled* member counts as dead until this server hears it. Any
+ * update replaces the recalled state, except an older "dead" or "left". After twice drop_after, the
+ * server gossips about the recalled members that no other server has mentioned. It does so earlier
+ * if the member was already down before the restart, or if it knows more addresses than it
+ * recalled. For that it must be bootstrapped, have another server's list, and have had the time to
+ * contact all members.
  *
- * *Oriented*: a server is oriented when it has found all the servers that it can expect: its seeds,
- * and those that were alive when it stopped. It also becomes oriented after MEMBER_FIND_MS, plus
- * the time by which its ticks came late; or MEMBER_TOLD_MS later, if another server has answered
- * but is too busy to tell what it knows. Until then others may know more than this server does, and
- * be about to say so.
+ * A server is *bootstrapped* when it has found all servers that it expects: its seeds, and the
+ * members that were alive when it stopped. It stops waiting for them after MEMBER_FIND_MS plus the
+ * delays of its own ticks, or MEMBER_TOLD_MS later if another server has replied but has not sent
+ * its list yet. Until then, this server's view may lack members that it is about to learn of.
  *
- * *Settled*: the server has caught up with its cluster: all that it owns is complete (repair.h). It
- * tells the others of each change. One of version 0.2 stays settled until it stops.
+ * A server is *settled* when it has caught up with its cluster: all partitions that it owns are
+ * complete (repair.h). It gossips each change of this flag. A server of version 0.2 stays settled
+ * until it stops.
  *
- * What always holds: one tick or one message makes at most MEMBER_OUT datagrams. There are at most
- * RING_SLOTS members. A new one replaces a member that has left, or else the one that has been dead
- * for the longest; when all are up, the new one is refused. There are at most MEMBER_HINTS seeds,
- * and as many hints about servers that nobody has spoken with; both together cause at most
- * MEMBER_HINTS_S NEWs a second. No answer is answered. Only the cluster's thread calls this module.
- * Deterministic.
+ * What always holds: one tick or one message produces at most MEMBER_OUT datagrams. There are at
+ * most RING_SLOTS members. A new one replaces a member that has left, or else the one that has been
+ * dead for the longest; if all are up, the new one is refused. There are at most MEMBER_HINTS
+ * seeds, and as many *hints* (addresses of servers that this one has only heard of). Together they
+ * cause at most MEMBER_HINTS_S NEWs a second. A reply never causes another reply. Only the
+ * cluster's thread calls this module. It is deterministic.
  */
 #ifndef DHT_CORE_MEMBER_MEMBER_H
 #define DHT_CORE_MEMBER_MEMBER_H
@@ -113,20 +116,20 @@ struct member_conf {
 
 enum member_link {
 	MEMBER_LINK_GOOD,
-	MEMBER_LINK_HALF_IN, /* we hear it, but it does not hear us */
-	MEMBER_LINK_THROUGH, /* we don't hear it, but others do; it may still hear us */
+	MEMBER_LINK_HALF_IN, /* we hear the member, but it does not hear us */
+	MEMBER_LINK_THROUGH, /* only other servers hear the member; it may still hear us */
 	MEMBER_LINK_NONE,
 };
 
-/* A port that does not answer, while another one of the same server does. */
+/* Which port seems blocked: probes to it get no reply, while the server's other port replies. */
 enum member_closed {
 	MEMBER_CLOSED_NONE,
-	MEMBER_CLOSED_KEEP_ALIVE, /* its keep-alive port, or ours: either makes both miss answers */
-	MEMBER_CLOSED_PEER,       /* its peer port */
-	MEMBER_CLOSED_OWN_PEER,   /* our peer port does not answer it */
+	MEMBER_CLOSED_KEEP_ALIVE, /* the member's keep-alive port or ours; both look the same */
+	MEMBER_CLOSED_PEER,       /* the member's peer port */
+	MEMBER_CLOSED_OWN_PEER,   /* our peer port, as the member reports */
 };
 
-/* A seed that is no member. */
+/* A seed address at which there is no member. */
 struct member_seed {
 	struct addr id;
 	uint64_t silent_ms; /* since a member was last there, or since it became a seed */
@@ -135,15 +138,15 @@ struct member_seed {
 struct member_info {
 	struct addr id;
 	uint8_t state; /* enum peer_state */
-	bool speaks;   /* it understands internal messages */
-	bool stopped;  /* dead because it announced that an administrator stops it */
+	bool speaks;   /* it supports the internal messages, not only the base protocol */
+	bool stopped;  /* it is dead because it announced a planned stop */
 	enum member_link link;
 	enum member_closed closed;
 	uint32_t rtt_us;         /* smoothed; 0: not known */
-	uint16_t loss_permille;  /* share of our recent KEEP_ALIVEs that were not answered */
-	uint64_t heard_ms;       /* how long ago we last heard it ourselves; UINT64_MAX: never */
-	int64_t clock_offset_ms; /* its wall clock minus ours; 0 until … */
-	bool has_clock;          /* … it has answered with its time */
+	uint16_t loss_permille;  /* share of our recent probes that got no reply */
+	uint64_t heard_ms;       /* time since its last message to us; UINT64_MAX: never */
+	int64_t clock_offset_ms; /* its wall clock minus ours; 0 without has_clock */
+	bool has_clock;          /* a reply has told us its wall clock */
 	uint32_t incarnation;
 	uint64_t start;
 	struct peer_profile profile; /* all zero: it has not sent one */
@@ -155,46 +158,46 @@ struct members *members_new(const struct member_conf *conf, struct seal *seal, s
 	uint64_t random, bool has_seeds, const struct now *now);
 void members_free(struct members *m);
 
-/* Takes the bytes that members_memory() gave to an earlier start. To be called before anything
- * else, or later when the disk gives them late; members that are known by then stay as they are.
- * Bytes in any other format are ignored. */
+/* Restores the member list that an earlier run saved with members_memory(). Call this first, or
+ * later if the disk is slow; members that are known by then are not changed. Data in any other
+ * format is ignored. */
 void members_recall(struct members *m, struct span memory);
 
-/* Writes what the next start has to know of the members: at most MEMBER_MEMORY bytes. Returns their
- * number. */
+/* Serializes the member list for the next run of this server. Returns the length in bytes. */
 size_t members_memory(const struct members *m, uint8_t to[static MEMBER_MEMORY]);
 
-/* Whether this server has recalled a member that is away, and has not told the others of it yet. */
+/* Whether a member that was restored from the disk is still down, and this server has not gossiped
+ * about it yet. */
 bool members_has_untold(const struct members *m);
 
-/* Changes whenever members_memory() would give something else. */
+/* A counter that changes whenever the output of members_memory() would change. */
 uint64_t members_memory_epoch(const struct members *m);
 
-/* Takes the settings that a reload may change: times, replicas, quorum, weight, zone and
+/* Applies the settings that a reload may change: times, replicas, quorum, weight, zone and
  * version. */
 void members_configure(struct members *m, const struct member_conf *conf);
 const struct member_conf *members_conf(const struct members *m);
 
-/* To be called after the seal's keys have changed: tells the others the ids of the new ones, and
- * asks silent seeds again, which may understand this server now. */
+/* Call this after the cluster keys have changed. It gossips the new key ids and retries the silent
+ * seeds, which may accept one of the new keys. */
 void members_keys_changed(struct members *m);
 
-/* Sets the addresses that get a NEW as long as no member is there: at once, and then with growing
- * pauses of up to 30 s. Copies them; at most MEMBER_HINTS. This server's own address may be among
- * them. Until the first call with an address, seeds that were promised to members_new() count as
- * one seed that was never met. */
+/* Sets the seed addresses. Each gets a join request (NEW) until a member is there: at once, and
+ * then with a backoff of up to 30 s. Copies at most MEMBER_HINTS addresses, which may include this
+ * server's own. If members_new() got has_seeds, the missing addresses count as one unmet seed until
+ * the first call that has any. */
 void members_set_seeds(struct members *m, const struct addr *seeds, size_t n);
 
-/* The same while other seeds have no address yet. These count as one seed that was never met, until
- * members_set_seeds() is called. */
+/* Like members_set_seeds(), while the names of other seeds are still being resolved. Those count as
+ * one unmet seed until members_set_seeds() is called. */
 void members_set_first_seeds(struct members *m, const struct addr *seeds, size_t n);
 
-/* No seeds are configured any longer: stops waiting for their addresses. */
+/* Call this when the configuration has no seeds any more: stops waiting for their addresses. */
 void members_without_seeds(struct members *m);
 
-/* Handles one message of a letter from a known sender, if it is one of the membership's (BEAT,
- * GOSSIP, ASK_FOR, HEARD, SYNC, ROSTER and the base messages); returns false if it is not. flow:
- * the way back to the sender. */
+/* Handles one message of a packet from a proven sender. Returns false if it is not a membership
+ * message (BEAT, GOSSIP, ASK_FOR, HEARD, SYNC, ROSTER or a base message). flow: where replies
+ * go. */
 bool members_take(struct members *m, struct mail *mail, const struct flow *flow,
 	const struct letter *l, struct span message);
 
@@ -209,39 +212,40 @@ void members_tick(struct members *m, struct mail *mail);
 /* When members_tick() is next due, in mono_us. */
 uint64_t members_deadline(const struct members *m);
 
-/* Changes whenever members_view() would give a different view. Updates the ring first. */
+/* A counter that changes whenever members_view() would return a different view. Updates the ring
+ * first. */
 uint64_t members_epoch(struct members *m);
 
-/* Whether members_epoch() may have changed since the last call: much cheaper than asking it. */
+/* Whether members_epoch() may have changed since its last call. Much cheaper than calling it. */
 bool members_stirred(const struct members *m);
 
 /* Makes a view of the present state, which the caller frees with view_free(). NULL when there is no
  * memory. */
 struct view *members_view(struct members *m);
 
-/* This server has caught up with its cluster, or has fallen behind. Tells the others. */
+/* Sets whether this server has caught up with its cluster, and gossips a change. */
 void members_settle(struct members *m, bool settled);
 bool members_settled(const struct members *m);
 
-/* Makes this server own nothing any longer, or own its share again, and tells the others by a new
- * incarnation. for_good: an administrator drains it; when it stops, it becomes a member that has
- * left. */
+/* leaving: this server gives up all its partitions; false takes them back. The change is gossiped
+ * with a new incarnation. for_good: an administrator drains the server, so that it has left the
+ * cluster once it stops. */
 void members_set_leaving(struct members *m, bool leaving, bool for_good);
 
-/* Sends DECO to the members that are up, as many as mail has room for. Call again while it returns
- * true. */
+/* Announces this server's shutdown (DECO) to the members that are up, as many as fit into mail.
+ * Call it again while it returns true. */
 bool members_part(struct members *m, struct mail *mail);
 
 /* Tells all members that this server will be back in a moment, so that they wait longer before they
  * suspect it. Call again while it returns true. */
 bool members_announce_restart(struct members *m, struct mail *mail);
 
-/* An administrator names a server to contact. DHT_EINVAL: no server can have this address, or it is
- * our own; DHT_EFULL: too many hints. */
+/* Contacts a server that an administrator has named. Returns DHT_EINVAL if the address is invalid
+ * or our own, and DHT_EFULL if too many contacts are pending. */
 int members_add(struct members *m, const struct addr *id);
-/* An administrator removes a member, on all servers. A dead one is removed at once. One that is not
- * known to be dead becomes suspect: it stays if it answers. DHT_ENOENT: it is no member;
- * DHT_EINVAL: it is this server. */
+/* Removes a member from the whole cluster, for an administrator. A dead member is removed at once.
+ * Any other becomes suspect, and stays if it replies. Returns DHT_ENOENT if id is not a member, and
+ * DHT_EINVAL if it is this server. */
 int members_drop(struct members *m, const struct addr *id, const struct now *now);
 
 /* Returns the number of members that have not left, without this server; fills in up to max of them
@@ -252,15 +256,16 @@ size_t members_list(
 /* How many restarts of other members this server has heard of. */
 uint64_t members_restarts(const struct members *m);
 
-/* Lists the seeds where no member has been for MEMBER_SEED_MS: no server runs there, or none with
- * our key. A seed that is a dead member is not among them. Returns their number. */
+/* Lists the seeds at which no member has been for MEMBER_SEED_MS: either no server runs there, or
+ * it has another key. Seeds that are dead members are left out. Returns the count. */
 size_t members_silent_seeds(const struct members *m, const struct now *now,
 	struct member_seed out[static MEMBER_HINTS]);
 
 /* Lists the seeds where no member was ever met. Returns their number. */
 size_t members_list_unmet(const struct members *m, struct addr out[static MEMBER_HINTS]);
 
-/* The digest of the members that BEAT carries. */
+/* Returns the digest of the member list, which each BEAT carries so that servers notice
+ * differences. */
 uint64_t members_digest(const struct members *m);
 
 /* Asserts every internal invariant. */

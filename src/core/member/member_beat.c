@@ -4,11 +4,11 @@
 #include "core/member/member_impl.h"
 
 #define ECHO_US    (10 * SECOND_US) /* an answer that took longer is ignored */
-#define HELP_US    (2 * SECOND_US)  /* a member that asked for help is told within this */
-#define HELP_SEQS  3                /* HEARD may answer a request from so many questions ago */
-#define EXCUSE_US  (10 * SECOND_US) /* for a restart that was announced */
-#define OPENING_US (10 * SECOND_US) /* between envelopes, after MEMBER_OPENINGS were ignored */
-#define AGAIN_US   (SECOND_US / 20) /* between the first ones; doubles each time */
+#define HELP_US    (2 * SECOND_US)  /* how long a request for an indirect probe stays valid */
+#define HELP_SEQS  3                /* a HEARD is accepted for this many of the last probes */
+#define EXCUSE_US  (10 * SECOND_US) /* grace period for a member that announced a restart */
+#define OPENING_US (10 * SECOND_US) /* retry interval after MEMBER_OPENINGS ignored envelopes */
+#define AGAIN_US   (SECOND_US / 20) /* first retry interval for envelopes; doubles each time */
 #define RTT_SHARE  8
 #define LOSS_SHARE 16
 
@@ -30,7 +30,7 @@ static uint32_t unheard_ms(const struct members *m, const struct member *x)
 	return x->heard_us == 0 || ms > UINT32_MAX ? UINT32_MAX : (uint32_t)ms;
 }
 
-/* [KEEP_ALIVE][BEAT][GOSSIP] */
+/* Sends a probe (echo_us is 0) or a reply: KEEP_ALIVE, BEAT and GOSSIP in one envelope. */
 static void put_beat(struct members *m, struct mail *mail, const struct flow *flow,
 	struct member *x, uint32_t seq, uint64_t echo_us)
 {
@@ -62,14 +62,14 @@ static void count_loss(struct member *x, bool lost)
 	x->loss_permille = (uint16_t)(x->loss_permille + (now - x->loss_permille) / LOSS_SHARE);
 }
 
-/* How long to wait for an answer before others are asked for help: half an interval, and longer the
- * worse our own health is. */
+/* How long to wait for a reply before asking others for indirect probes: half an interval, and
+ * longer if our own health score is bad (Lifeguard). */
 static uint64_t patience_us(const struct members *m)
 {
 	return m->conf.interval_us / 2 * (1 + (uint64_t)m->health);
 }
 
-/* Notes that a question is sent; returns the ports that it goes to. */
+/* Records that a probe is being sent to x. Returns the ports to send it to. */
 static uint8_t note_question(struct members *m, struct member *x, bool own)
 {
 	uint64_t now = m->now.mono_us;
@@ -91,8 +91,8 @@ static uint8_t note_question(struct members *m, struct member *x, bool own)
 	return ports;
 }
 
-/* Whether to send an envelope to a member that seems to speak only base messages: it may just not
- * know yet that we understand more. */
+/* Whether to try an envelope on a member that seems to speak only the base protocol. It may support
+ * more, and just not know yet that we do. */
 static bool opening_due(struct members *m, struct member *x)
 {
 	uint64_t start;
@@ -107,9 +107,9 @@ static bool opening_due(struct members *m, struct member *x)
 	return true;
 }
 
-/* The others are told only once when a member comes that speaks only base messages. Those that were
- * not there then hear of it from here: with each question to such a member, one other is told of
- * it. */
+/* Gossip mentions a member that speaks only the base protocol just once, when it joins. For the
+ * servers that missed this, each probe of such a member also sends a NEW_SERV about it to one
+ * random member. */
 static void tell_of_base(struct members *m, struct mail *mail, struct member *x)
 {
 	struct member *other;
@@ -122,7 +122,7 @@ bool member_ask(struct members *m, struct mail *mail, struct member *x, bool own
 {
 	static const struct msg bare = {.type = MSG_KEEP_ALIVE};
 	struct flow flow = member_flow(m, x);
-	/* Requests for records go the same way, so a firewall treats both alike. */
+	/* Use the same socket as requests for records, so that a firewall treats both alike. */
 	struct flow peer_flow = {.remote = x->id, .socket = FLOW_ASK};
 
 	if (mail_room(mail) < MEMBER_ASK_ROOM) {
@@ -141,7 +141,7 @@ bool member_ask(struct members *m, struct mail *mail, struct member *x, bool own
 		put_beat(m, mail, &flow, x, x->seq, 0);
 	if (ports & MEMBER_PORT_PEER)
 		put_beat(m, mail, &peer_flow, x, x->seq, 0);
-	/* The first envelope only makes the two starts prove themselves: ask again soon. */
+	/* The first envelope only starts the handshake (seal.h), so probe again soon. */
 	if (x->start == 0 && member_may_speak(x))
 		member_ask_at(m, x, m->now.mono_us + (AGAIN_US << x->openings));
 	return true;
@@ -161,13 +161,13 @@ void member_ask_others(struct members *m, struct mail *mail, struct member *x)
 	}
 }
 
-/* To be called when a member is known to hear this server, and this server hears it. */
+/* Records that the link to the member works in both directions. */
 static void member_answered(struct members *m, struct member *x)
 {
 	x->answered_us = m->now.mono_us;
 	x->unanswered_us = 0;
-	/* Gossip does not cover members with base messages only: its answer shows that it is
-	 * alive. */
+	/* A member that speaks only the base protocol cannot refute by gossip, so its reply alone
+	 * makes it alive again. */
 	if (x->start == 0 && (x->state == PEER_SUSPECT || x->state == PEER_DEAD))
 		member_set_state(m, x, PEER_ALIVE);
 	else
@@ -181,7 +181,7 @@ void member_heard(struct members *m, struct member *x)
 		member_answered(m, x);
 }
 
-/* Tells the members that have asked us for help that x has answered. */
+/* Reports x's reply (HEARD) to the members that asked us to probe it for them. */
 static void serve_helps(struct members *m, struct mail *mail, const struct member *x)
 {
 	uint16_t kept = 0;
@@ -213,7 +213,7 @@ static void answered(struct members *m, struct mail *mail, const struct flow *fl
 	uint32_t rtt_us = (uint32_t)(m->now.mono_us - asked_us);
 
 	x->rtt_us = x->rtt_us ? x->rtt_us - x->rtt_us / RTT_SHARE + rtt_us / RTT_SHARE : rtt_us;
-	x->rtt_us = x->rtt_us ? x->rtt_us : 1; /* 0 is not known */
+	x->rtt_us = x->rtt_us ? x->rtt_us : 1; /* 0 would mean 'unknown' */
 	if (x->waiting)
 		count_loss(x, false);
 	x->waiting = false;
@@ -239,7 +239,8 @@ static void take_answer(
 	answered(m, from->mail, from->flow, x, b->echo_us);
 }
 
-/* Whether a BEAT is a question: the KEEP_ALIVE before it in the same envelope says so. */
+/* Whether a BEAT is a probe and not a reply. The KEEP_ALIVE before it in the same envelope says
+ * which. */
 static bool is_question(const struct members *m, const struct letter *l)
 {
 	return m->question_start == l->start && m->question_us == l->time_us;
@@ -255,7 +256,8 @@ static void answer_beat(
 	put_beat(m, from->mail, from->flow, x, seq, from->letter->time_us);
 }
 
-/* The member says how long ago it last heard this server: until then, all was well. */
+/* The member reports that it last heard this server ago_ms ago. So the link worked until then, and
+ * its timeout counts from there. */
 static void take_unheard(struct members *m, struct member *x, uint32_t ago_ms)
 {
 	uint64_t ago_us = ago_ms * UINT64_C(1000), now = m->now.mono_us;
@@ -330,8 +332,8 @@ void member_take_keep_alive(struct members *m, const struct source *from, const 
 	}
 }
 
-/* Finds the place of the help for this member and this asker, or makes one; NULL: there is no
- * room. */
+/* Finds or adds the entry for an indirect probe of id that the server at `back` requested. Returns
+ * NULL if the table is full. */
 static struct help *place_for_help(
 	struct members *m, const struct flow *back, const struct addr *id)
 {
@@ -351,9 +353,9 @@ static struct help *place_for_help(
 	return over;
 }
 
-/* Refuses a second request of a member for the same other one within half an interval. Otherwise
- * one datagram with many ASK_FOR would make this server send many, to any addresses that the sender
- * has named as members. */
+/* Handles a request for an indirect probe. A second request from the same member for the same
+ * target within half an interval is refused. Otherwise one datagram full of ASK_FORs could be
+ * amplified into many datagrams, to any addresses that the sender has named as members. */
 void member_take_ask_for(struct members *m, const struct source *from, const struct peer_msg *msg)
 {
 	struct member *x = member_find(m, &msg->ask_for.id);

@@ -1,17 +1,15 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * Updates about members.
+ * Gossip: updates about members.
  *
- * An update names a member's state, incarnation and start. Of two updates the one with the higher
- * incarnation wins; with the same incarnation, the one with the worse state; with the same state,
- * the one with the larger start, which means nothing but gives the same result everywhere. So
- * servers that have received the same updates agree, in whatever order these came.
+ * An update has a member's state, incarnation and start. Of two updates the one with the higher
+ * incarnation wins, then the one with the worse state, and then, as a tie-break, the one with the
+ * larger start. So servers that have received the same updates agree, whatever the order was.
  *
- * Two kinds of updates are not believed as they are: that a member is dead which this server has
- * heard lately, and that a member is dead when this comes from a page of a roster, for that may be
- * the view of a cut-off part of the cluster. Both only make the member suspect, and it then answers
- * for itself. What an update says about the state of a member that speaks only base messages is
- * ignored: each server sees that by itself.
+ * An update that calls a member dead is doubted in two cases: if the member has replied to this
+ * server recently, and if the update comes from a ROSTER, which may be the view of a cut-off part
+ * of the cluster. The member then only becomes suspect, and can refute. Updates about the state of
+ * a member that speaks only the base protocol are ignored: each server probes such a member itself.
  */
 #include "core/member/member_impl.h"
 
@@ -35,13 +33,13 @@ static int rank(uint8_t state)
 	}
 }
 
-/* Positive: the update wins over what is known of x. */
+/* Compares an update with what is known of x. Returns a positive number if the update wins. */
 static int update_order(const struct peer_entry *e, const struct member *x)
 {
 	int order = rank(e->state) - rank(x->state);
 
-	/* Any update wins over what was only remembered, except that the member died or left
-	 * before the incarnation that we remember. */
+	/* Any update wins over a state that was restored from the disk, except a "dead" or "left"
+	 * with an older incarnation. */
 	if (x->recalled && !MUTANT(49))
 		return rank(e->state) >= rank(PEER_DEAD) && e->incarnation < x->incarnation ? -1
 		                                                                            : 1;
@@ -52,7 +50,7 @@ static int update_order(const struct peer_entry *e, const struct member *x)
 	return (e->start > x->start) - (e->start < x->start);
 }
 
-/* Whether the update cannot have come from the member itself. */
+/* Whether the update raises the incarnation further than the member itself could have. */
 static bool is_implausible(const struct peer_entry *e, const struct member *x)
 {
 	uint32_t ahead = e->incarnation - x->incarnation;
@@ -76,7 +74,7 @@ static void set_profile(struct member *x, const struct peer_entry *e)
 	x->profile_incarnation = e->incarnation;
 }
 
-/* Takes over an update that has won. */
+/* Applies an update that has won over what was known of x, and gossips it on. */
 static void apply(struct members *m, struct member *x, const struct peer_entry *e)
 {
 	uint8_t state = member_state_of(x, e->state);
@@ -103,7 +101,8 @@ static void apply(struct members *m, struct member *x, const struct peer_entry *
 		member_ask_soon(m, x);
 }
 
-/* An update that has not won may still bring the profile that belongs to what is known. */
+/* An update that did not win may still carry the missing profile of the member's current
+ * incarnation. */
 static void take_profile(struct members *m, struct member *x, const struct peer_entry *e)
 {
 	if (!e->has_profile || member_has_current_profile(x) || e->start != x->start ||
@@ -131,7 +130,7 @@ static void hear_of_stranger(
 		return;
 	apply(m, x, e);
 	if (e->state == PEER_DEAD)
-		x->asked_us = m->now.mono_us; /* others have tried it just now */
+		x->asked_us = m->now.mono_us; /* others have just probed it */
 }
 
 /* Whether an update says something wrong about this server, which it has to refute. */
@@ -256,8 +255,8 @@ void member_take_gossip(struct members *m, const struct source *from, const stru
 		members_send_own_update(m, from->mail, from->flow);
 }
 
-/* Sends the update about x to the other members, with the next messages to each. Does nothing for
- * this server (slot 0): write_own() sends the update about it. */
+/* Queues the update about x for gossip. Does nothing for this server (slot 0), whose update
+ * write_own() sends. */
 void member_news(struct members *m, struct member *x)
 {
 	if (x->slot == 0)
@@ -303,7 +302,7 @@ size_t member_entry_size(const struct peer_entry *e)
 	       e->profile.version_len + e->profile.key_count;
 }
 
-/* False when it does not fit. */
+/* Appends the update about x. Returns false if it does not fit. */
 static bool write_update(struct writer *w, const struct member *x)
 {
 	struct peer_entry e = member_entry(x, x->state == PEER_ALIVE);
@@ -314,7 +313,8 @@ static bool write_update(struct writer *w, const struct member *x)
 	return true;
 }
 
-/* Tells a member at once what is wrongly believed of it, so that it can refute. */
+/* If we consider the receiver x suspect or dead, or know a newer incarnation of it, tells it so at
+ * once, so that it can refute. */
 static void write_accusation(struct writer *w, const struct member *x)
 {
 	if (x->start && x->incarnation && !x->recalled && (x->state != PEER_ALIVE || x->behind))
@@ -326,7 +326,7 @@ static void write_own(struct members *m, struct writer *w, struct member *x)
 	const struct member *self = members_self(m);
 	uint64_t now = m->now.mono_us;
 
-	/* The update went to an earlier start of the member, which is over: begin again. */
+	/* If our incarnation has changed or the member has restarted, it needs our update again. */
 	if (x->own_incarnation != self->incarnation || x->own_to != x->start)
 		x->own_told = 0;
 	if (x->own_told >= OWN_TIMES && now - x->own_told_us < OWN_EVERY_US)

@@ -5,13 +5,13 @@
 
 #define YES_US       (10 * SECOND_US) /* a YES must come within this time */
 #define RETRY_US     (SECOND_US / 4)
-#define LOOK_US      (SECOND_US / 50) /* pause before looking whether the other has proven itself */
-#define RETRY_EVEN   10               /* tries before the pauses begin to grow */
+#define LOOK_US      (SECOND_US / 50) /* how often to poll whether the handshake is done */
+#define RETRY_EVEN   10               /* tries before the backoff begins */
 #define RETRY_MAX_US (30 * SECOND_US)
 #define HINT_TRIES   5
 #define ADDED_TRIES  16
 #define SERVERS_TOLD 48 /* how many members a newcomer is told of */
-#define BASE_TOLD    8  /* how many members that speak only base messages are told of a newcomer */
+#define BASE_TOLD    8  /* a newcomer is announced to this many base-protocol members */
 
 static bool is_member(const struct members *m, const struct addr *id)
 {
@@ -20,8 +20,8 @@ static bool is_member(const struct members *m, const struct addr *id)
 	return x && x->state != PEER_LEFT && !x->recalled;
 }
 
-/* Whether a member was ever met at this address. One that left before it could say who it is does
- * not count. */
+/* Whether a member was ever met at this address. A server that left before it named its start does
+ * not count, unless it is known to speak only the base protocol. */
 static bool was_member(const struct members *m, const struct addr *id)
 {
 	const struct member *x = id->port ? member_find(m, id) : NULL;
@@ -42,7 +42,8 @@ static struct contact *contact_find(struct members *m, const struct addr *to)
 	return NULL;
 }
 
-/* Seeds take the first MEMBER_HINTS places, hints the others. */
+/* Adds a contact: seeds use the first half of the array, hints the second. Returns NULL if that
+ * half is full. */
 static struct contact *contact_add(
 	struct members *m, const struct addr *to, bool seed, uint8_t tries_max)
 {
@@ -76,7 +77,7 @@ void members_set_seeds(struct members *m, const struct addr *seeds, size_t n)
 		if (!members_id_ok(m, &seeds[i]) || (same && same->seed))
 			continue;
 		if (same)
-			*same = (struct contact){0}; /* it was a hint until now */
+			*same = (struct contact){0}; /* the seed replaces a hint */
 		struct contact *c = contact_add(m, &seeds[i], true, 0);
 		for (size_t k = 0; c && k < MEMBER_HINTS; k++)
 			if (old[k].to.port != 0 && addr_equal(&old[k].to, &seeds[i]))
@@ -136,7 +137,7 @@ size_t members_list_unmet(const struct members *m, struct addr out[static MEMBER
 	return n;
 }
 
-/* The next NEW goes out at once, and the pauses begin anew. */
+/* Resets the contact's backoff, so that the next NEW is sent at once. */
 static void contact_hurry(struct members *m, struct contact *c)
 {
 	c->next_us = c->again_us = m->join_us = m->now.mono_us;
@@ -169,8 +170,8 @@ size_t members_silent_seeds(
 void members_hint(struct members *m, const struct addr *id, const struct ip *teller)
 {
 	const struct member *x = member_find(m, id);
-	/* Gossip never says that a member with only base messages is back. So a hint about one that
-	 * left is taken. */
+	/* Gossip never reports the return of a member that speaks only the base protocol. So accept
+	 * a hint about such a member even if it has left. */
 	bool back = x && x->state == PEER_LEFT && x->start == 0;
 
 	if (!members_hint_ok(m, id, teller) || (x && !back) || contact_find(m, id))
@@ -190,7 +191,7 @@ void members_drop_hint(struct members *m, const struct addr *id)
 	struct contact *c = contact_find(m, id);
 
 	if (c && !c->seed)
-		c->tries = c->tries_max; /* its YES may still come */
+		c->tries = c->tries_max; /* no more NEWs, but a YES is still accepted */
 }
 
 int members_add(struct members *m, const struct addr *id)
@@ -201,7 +202,7 @@ int members_add(struct members *m, const struct addr *id)
 	if (!members_id_ok(m, id))
 		return DHT_EINVAL;
 	if (x && x->state != PEER_LEFT) {
-		x->asked_us = 0; /* if it is dead, it is the next one that is asked */
+		x->asked_us = 0; /* if it is dead, it is probed next */
 		return 0;
 	}
 	if (c) {
@@ -262,15 +263,15 @@ bool members_awaits_yes(const struct members *m)
 	return false;
 }
 
-/* Whether the last NEW has only led to the two starts proving themselves, so that it must be sent
- * again. */
+/* Whether the last NEW only triggered the handshake (seal.h). It was not processed then, and must
+ * be sent again. */
 static bool has_just_met(const struct members *m, const struct contact *c)
 {
 	return c->waiting && !c->met && has_session(m, c);
 }
 
-/* A hint is over after its last try, or when its server is a member, once no YES can come any
- * more. */
+/* Whether a hint can be deleted: it has no tries left, and no reply (YES) can still come. Seeds are
+ * never deleted. */
 static bool contact_is_over(const struct members *m, const struct contact *c)
 {
 	if (c->seed || c->tries < c->tries_max)
@@ -278,7 +279,8 @@ static bool contact_is_over(const struct members *m, const struct contact *c)
 	return !c->waiting || m->now.mono_us - c->asked_us >= YES_US;
 }
 
-/* Does what is due for one contact. False when no more NEWs may be sent now: it has to wait. */
+/* Does what is due for one contact. Returns false if the rate limit or a full outbox prevents a NEW
+ * now. */
 static bool run_contact(struct members *m, struct mail *mail, struct contact *c)
 {
 	if (contact_is_over(m, c)) {
@@ -343,7 +345,8 @@ void member_tell_of(struct mail *mail, const struct member *x, const struct memb
 	mail_put_base(mail, &flow, &msg, to->start != 0);
 }
 
-/* Sends NEW_SERV about a newcomer to some of the members that hear of it in no other way. */
+/* Announces a new member (NEW_SERV) to some of the members that speak only the base protocol, which
+ * get no gossip. */
 static void tell_base(struct members *m, struct mail *mail, struct member *newcomer)
 {
 	unsigned told = 0;
@@ -388,7 +391,7 @@ static struct addr said_id(const struct members *m, const struct msg_server *sai
 		.ip = said->ip, .port = said->has_port ? said->port : m->conf.self.port};
 }
 
-/* Makes the sender of a NEW or YES a member, if it is none; NULL when there is no place. */
+/* Finds or adds the member that sent a NEW or YES. Returns NULL if the list is full. */
 static struct member *member_meet(
 	struct members *m, const struct addr *id, const struct letter *letter)
 {
@@ -403,8 +406,8 @@ static struct member *member_meet(
 		member_news(m, x);
 		return x;
 	}
-	/* Without encryption, NEW or YES is the first that a restarted server sends: forget its old
-	 * start. */
+	/* Without encryption, a restarted server first sends a bare NEW or YES, which names no
+	 * start. Forget what we knew of its previous run. */
 	if (!letter && !x->up) {
 		if (x->start != 0) {
 			x->last_start = x->start;
@@ -458,8 +461,9 @@ static bool may_answer(const struct members *m, const struct contact *c)
 	return c->to.port != 0 && c->waiting && m->now.mono_us - c->asked_us < YES_US;
 }
 
-/* Finds the contact that a YES answers. In a letter the sender's id may differ from the address
- * that NEW was sent to; without one, the answer may come from another port. */
+/* Finds the contact to which a YES replies. If the YES came in an envelope, the sender's id may
+ * differ from the address that NEW was sent to. Without an envelope, the reply may come from
+ * another port. */
 static struct contact *contact_of(struct members *m, const struct source *from)
 {
 	const struct addr *remote = &from->flow->remote;
@@ -508,7 +512,7 @@ void member_take_new_serv(struct members *m, const struct source *from, const st
 	const struct ip *teller = from->letter ? &from->letter->id.ip : &from->flow->remote.ip;
 	uint16_t at = members_at_ip(m, teller);
 
-	/* Without encryption, an address that a stranger names is not even a hint. */
+	/* Without encryption, accept hints only from the IP of a member. */
 	if (!from->letter && (at == m->count || !ip_equal(&m->all[m->sorted[at]].id.ip, teller)))
 		stats_inc(m->stats, STATS_HINTS_DROPPED);
 	else
@@ -524,17 +528,18 @@ void member_take_deco(struct members *m, const struct source *from, const struct
 		stats_inc(m->stats, STATS_DECO_REFUSED);
 		return;
 	}
-	/* A member that was not drained will come back, and the records on its disk count. One that
-	 * speaks only base messages has none that count. */
+	/* A member that was not drained will come back with the records on its disk, so it only
+	 * counts as dead. One that speaks only the base protocol owns no records, so it has
+	 * left. */
 	bool for_good = x->start == 0 || x->profile.flags & PEER_MEMBER_DRAINED || MUTANT(47);
 	x->stopped = !for_good;
 	member_set_state(m, x, for_good ? PEER_LEFT : PEER_DEAD);
 	member_news(m, x);
 }
 
-/* A bare DECO counts only from the peer port, and answers may leave from another one. So who knows
- * our start gets it in an envelope. Our last incarnation goes before it: otherwise gossip about
- * that one could come later, and make this server alive again. */
+/* Sends DECO (goodbye) to x. A bare DECO is accepted only from the peer port, but we may send from
+ * another port. So a member that has a session with us gets it in an envelope. Our latest update
+ * goes first: if it arrived later by gossip, it would mark this server as alive again. */
 static void say_bye(struct members *m, struct mail *mail, const struct member *x)
 {
 	static const struct msg bye = {.type = MSG_DECO};
@@ -547,8 +552,8 @@ static void say_bye(struct members *m, struct mail *mail, const struct member *x
 	mail_put_base(mail, &flow, &bye, in_envelope);
 }
 
-/* Says DECO to all members that are up, or asks them, which tells them of the restart. True when
- * there was no room for all of them. */
+/* Sends DECO to all members that are up, or, if deco is false, a probe with the 'restarting' flag.
+ * Returns true if mail filled up before all were sent. */
 static bool say_to_all(struct members *m, struct mail *mail, bool deco)
 {
 	m->now = *mail->now;

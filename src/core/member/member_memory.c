@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * What a start remembers of the one before:
+ * Saves the member list for the next run of the server, and restores it. The format:
  *
- * FORMAT u8 (1) | 0 u8 | COUNT u16 | COUNT × ENTRY without a profile (wire/peer.h)
+ *     FORMAT u8 (1) | 0 u8 | COUNT u16 | COUNT × ENTRY without a profile (wire/peer.h)
  *
- * The first entry is the server's own. A member that announced its stop has the state "leaving",
- * which no other has here. Releases that do not know this count it as dead.
+ * The first entry is the server's own. The state "leaving" marks a member that announced its stop;
+ * it has no other use here. Releases that do not know this count such a member as dead.
  */
 #include "core/member/member_impl.h"
 
@@ -14,7 +14,7 @@
 #define FORMAT           1
 #define STOPPED          PEER_LEAVING
 #define MEMBER_LEAP_SELF (UINT32_C(1) << 30) /* no incarnation can be so far ahead */
-#define TELL_AFTER       2 /* times drop_after_us until others are told at the latest */
+#define TELL_AFTER       2 /* recalled members are gossiped after this × drop_after_us */
 
 static uint8_t stored_state(const struct member *x)
 {
@@ -25,13 +25,13 @@ uint64_t member_memo(const struct member *x)
 {
 	if (x->start == 0 || x->incarnation == 0)
 		return 0;
-	/* A change of any of the three changes the number, except by a rare coincidence. */
+	/* Changes with the start, the incarnation or the state, except for rare collisions. */
 	return (x->start ^ x->incarnation * UINT64_C(0x9e3779b97f4a7c15)) + stored_state(x);
 }
 
-/* Fills in what the next start has to know of a member; false when there is nothing. Members that
- * speak only base messages announce themselves, so they are left out. But a member that has just
- * come back without encryption may look like one of them: its last known start is taken. */
+/* Fills in the entry to save for a member. Returns false if there is none: members that speak only
+ * the base protocol announce themselves, so they are not saved. A member that has just rejoined
+ * without encryption looks like one of those, so its last known start is saved. */
 static bool find_entry(const struct members *m, const struct member *x, struct peer_entry *e)
 {
 	*e = member_entry(x, false);
@@ -71,16 +71,16 @@ uint64_t members_memory_epoch(const struct members *m)
 	return m->memory_epoch;
 }
 
-/* Takes the entry about this server itself. If it had another address then, the member there has
- * left. Should another server run there by now, perhaps with a copy of this disk, it will refute
- * that. When the disk could be read only late, others may have told of that address: of the same
- * start, or of another server's. */
+/* Restores the entry about this server itself. If the server had another address then, the member
+ * at that address is marked as left. If another server runs there by now, perhaps with a copy of
+ * this disk, it will refute that. If the disk was read late, gossip may already have named that
+ * address: the member is marked only if it has the saved start. */
 static void recall_self(struct members *m, const struct peer_entry *e)
 {
 	uint32_t ahead = e->incarnation - members_self(m)->incarnation;
 
-	/* The clock was set back, or this is still the same second: go above the old
-	 * incarnation. */
+	/* If the clock was set back, or the restart took less than a second, the new incarnation
+	 * must be raised above the saved one. */
 	if (addr_equal(&e->id, &m->conf.self)) {
 		if (ahead < MEMBER_LEAP_SELF)
 			members_raise(m, e->incarnation);
@@ -152,17 +152,18 @@ void members_recall(struct members *m, struct span memory)
 		m->oriented = m->settled = false;
 }
 
-/* Whether another server has told all that it knows, and seeking all members would be over by
- * now. */
+/* Whether we have another server's whole member list, and have had the time to send NEW to every
+ * member. */
 static bool has_heard_another(const struct members *m)
 {
 	return m->oriented && m->synced && !m->sync.active && m->up > m->base_up &&
 	       m->now.mono_us - m->recalled_us >= m->count * (SECOND_US / MEMBER_HINTS_S);
 }
 
-/* Once it is told, the remembered state is an update like any other, and a server that knows better
- * corrects it. But an awaited member may be alive, and only not reached yet. So this server waits
- * with these, unless it has met a new server, which has no other way to hear of them. */
+/* Once gossiped, a restored state is an update like any other, and a server that knows better
+ * corrects it. But a member that was up before our restart (`awaited`) may be alive and just not
+ * reached yet. So those are gossiped only after a timeout, or when a new server has joined, which
+ * has no other way to learn of them. */
 void members_tell_recalled(struct members *m)
 {
 	bool is_late = m->now.mono_us - m->recalled_us >= TELL_AFTER * m->conf.drop_after_us;

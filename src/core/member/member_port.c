@@ -1,22 +1,23 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * A member is asked at its keep-alive port and at its peer port, in turn. When a question was not
- * answered, the next one goes to both at once. When only one of the two answers then, again and
- * again, the other one is closed, by a firewall or by mistake.
+ * Detects blocked ports. Probes alternate between a member's keep-alive port and its peer port.
+ * After a missed reply, the next probe goes to both at once. If only one of the two replies, again
+ * and again, the other one is closed, by a firewall or by mistake.
  *
- *     keep-alive port ◀─▶ keep-alive port     both sides miss answers, whichever port is closed
- *     any port ──▶ peer port                  only the asking side does, and says so in its BEATs
+ *     keep-alive port ◀─▶ keep-alive port     both sides miss replies, whichever port is closed
+ *     any port ──▶ peer port                  only the prober does, and reports it in its BEATs
  *
- * A server with both ports closed still asks others, from other ports, and is answered. That shows
- * that it is alive, so its BEATs say that nobody answers its own side, and it is asked more often.
+ * A server with both ports closed can still probe others from other ports, and gets replies. Its
+ * probes show that it is alive. So the others flag in their BEATs that their probes go unanswered,
+ * and the server then probes them more often.
  *
- * A server that is down answers at neither port, and a network that loses datagrams loses those of
- * both ports: neither makes a port count as closed.
+ * A server that is down replies at neither port, and a lossy network affects both ports. Neither
+ * case makes a port count as closed.
  */
 #include "core/member/member_impl.h"
 
 #define BOTH  (MEMBER_PORT_KEEP_ALIVE | MEMBER_PORT_PEER)
-#define TIMES 8 /* times in a row until a port counts as closed; some seconds */
+#define TIMES 8 /* missed replies in a row until a port counts as closed */
 
 #define UNANSWERED_INTERVALS 2
 
@@ -25,7 +26,8 @@ static bool is_closed(const struct member_ports *p)
 	return p->times == TIMES;
 }
 
-/* Evaluates the answers to the last question, when there was time for them. */
+/* Evaluates the replies to the last probe: counts how often in a row only one of the two ports was
+ * silent. */
 static void judge_ports(struct member_ports *p)
 {
 	uint8_t silent = BOTH & ~p->answered;

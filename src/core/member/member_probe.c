@@ -1,14 +1,15 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 #include "core/member/member_impl.h"
 
-#define ROUND_ALL      8                        /* up to so many are all asked in each round */
-#define ROUND_SOME     4                        /* so many are asked when there are more */
-#define LEFT_FOR_US    (30 * 86400 * SECOND_US) /* kept so long, or an old start may revive it */
+#define ROUND_ALL  8 /* up to this many: each round probes all */
+#define ROUND_SOME 4 /* probes per round in larger clusters */
+/* a member that left is kept this long, so that stale gossip cannot revive it */
+#define LEFT_FOR_US    (30 * 86400 * SECOND_US)
 #define LATE_US        (SECOND_US / 2)
 #define QUIET_AFTER_US (5 * SECOND_US)
 #define LATE_HEALTH    2
 
-/* An interval, give or take up to a tenth. */
+/* Returns the probe interval with a random jitter of up to a tenth. */
 static uint64_t jittered_us(struct members *m)
 {
 	uint64_t tenth = m->conf.interval_us / 10;
@@ -29,8 +30,8 @@ static uint64_t grace_us(const struct members *m)
 	               : m->conf.interval_us;
 }
 
-/* When a member that has not answered becomes suspect, or a suspect dead. The worse this server's
- * own health, the longer it waits before it suspects others. */
+/* Returns when a silent member becomes suspect, or a suspect one dead. The worse this server's own
+ * health score, the longer it waits before it suspects others (Lifeguard). */
 static uint64_t judged_us(const struct members *m, const struct member *x)
 {
 	uint64_t due = x->unanswered_us + m->conf.suspect_after_us / MEMBER_HEALTH_MAX *
@@ -41,8 +42,9 @@ static uint64_t judged_us(const struct members *m, const struct member *x)
 	return max_u64(due, max_u64(m->quiet_until_us, x->excused_us));
 }
 
-/* A timer is never moved into the past: members_check_late() would take that for this server's own
- * delay. One that is overdue already stays so. */
+/* Returns the earliest time to which the member's timer may be set: now, or its old time if it is
+ * overdue already. Moving a timer into the past would make members_check_late() think that this
+ * server had stalled. */
 static uint64_t earliest_us(const struct members *m, const struct member *x)
 {
 	return x->timer.at && x->timer.key < m->now.mono_us ? x->timer.key : m->now.mono_us;
@@ -96,14 +98,14 @@ static void judge_member(struct members *m, struct member *x)
 	member_news(m, x);
 }
 
-/* Does what is due for one member. False when there was no room for it. */
+/* Handles a member's expired timer. Returns false if mail is full. */
 static bool run_timer(struct members *m, struct mail *mail, struct member *x)
 {
 	uint64_t now = m->now.mono_us;
 
 	if (x->state == PEER_LEFT) {
-		/* Keep a seed: once forgotten, it would look like one that was never met, and this
-		 * server would wait for it. */
+		/* Never forget a seed: it would then count as unmet, and this server would wait for
+		 * it. */
 		x->since_us = now;
 		if (members_is_seed(m, &x->id))
 			member_arm(m, x);
@@ -140,7 +142,7 @@ static void run_timers(struct members *m, struct mail *mail)
 		n = heap_first(&m->timers);
 }
 
-/* Asks the member, unless this tick has done so already. False when there was no room. */
+/* Probes the member, unless this tick has already done so. Returns false if mail is full. */
 static bool ask_in_round(struct members *m, struct mail *mail, struct member *x)
 {
 	return x->asked_us == m->now.mono_us || member_ask(m, mail, x, true);
@@ -168,7 +170,8 @@ static void shuffle(struct members *m)
 	}
 }
 
-/* Asks some members; each is asked once before any is asked twice. */
+/* Probes the next few members of a shuffled order, so that each is probed once before any is probed
+ * twice. */
 static void ask_some(struct members *m, struct mail *mail)
 {
 	unsigned asked = 0;
@@ -187,7 +190,7 @@ static void ask_some(struct members *m, struct mail *mail)
 	}
 }
 
-/* Asks members that have not answered, beginning at a random one. */
+/* Probes members whose reply is outstanding, beginning at a random one. */
 static void ask_unanswered(struct members *m, struct mail *mail)
 {
 	uint32_t start = rng_below(&m->rng, m->count), asked = 0;
@@ -202,7 +205,8 @@ static void ask_unanswered(struct members *m, struct mail *mail)
 	}
 }
 
-/* Whether a dead member has proven a new start since we asked it, but has not said more yet. */
+/* Whether a dead member has restarted: it has completed the handshake with a new start, but has
+ * sent nothing else yet. */
 static bool has_come_back(const struct members *m, const struct member *x)
 {
 	uint64_t start;
@@ -210,8 +214,8 @@ static bool has_come_back(const struct members *m, const struct member *x)
 	return seal_session(m->seal, &x->id, &start) && start != x->start;
 }
 
-/* Asks the dead member that was not asked for the longest, and those that have proven a new start
- * and only have to be asked once more. */
+/* Probes the dead member whose last probe is the oldest. Also probes the dead members that have
+ * restarted, which need one more probe to count as alive. */
 static void ask_dead(struct members *m, struct mail *mail)
 {
 	struct member *first = NULL;
@@ -231,16 +235,17 @@ static void ask_dead(struct members *m, struct mail *mail)
 		member_ask(m, mail, first, false);
 }
 
-/* Whether this server seems to be cut off from most others. Both parts of a divided cluster hold
- * each other dead, and tell each other so when they meet again. Only the smaller part counts it as
- * a death. */
+/* Whether this server seems to be cut off from most others. In a network split both sides declare
+ * each other dead, but only the servers of the smaller side count this as a death of their own, for
+ * the hold-down. */
 static bool is_lonely(const struct members *m)
 {
 	uint32_t silent = 0, others = 0;
 
 	for (uint16_t i = 0; i < m->count; i++) {
 		const struct member *x = &m->all[m->sorted[i]];
-		bool was_away = x->state == PEER_DEAD && x->heard_us == 0; /* since our start */
+		/* never heard in this run */
+		bool was_away = x->state == PEER_DEAD && x->heard_us == 0;
 		if (x->slot == 0 || x->state == PEER_LEFT || was_away || x->recalled || x->stopped)
 			continue;
 		others++;
@@ -274,8 +279,8 @@ static void run_round(struct members *m, struct mail *mail)
 	members_say(m);
 }
 
-/* Asks some members at once, which shows them that this server is here, and what is new about
- * it. */
+/* Probes some members at once, to show them that this server is alive and to spread its latest
+ * update. */
 static void hail(struct members *m, struct mail *mail)
 {
 	struct member *others[MEMBER_ASKS];
@@ -293,7 +298,8 @@ uint64_t members_probe_due(const struct members *m)
 	return first && first->key < m->round_us ? first->key : m->round_us;
 }
 
-/* While this server did not run, it could not hear any answers: the others' silence counts anew. */
+/* Restarts the members' timeouts after this server has stalled, because it could not receive their
+ * replies meanwhile. */
 static void forgive(struct members *m)
 {
 	uint64_t now = m->now.mono_us;
@@ -313,8 +319,8 @@ static void forgive(struct members *m)
 	}
 }
 
-/* Others may suspect this server by now, or hold it dead. It tells them that it is alive before
- * they ask. */
+/* After a long stall, others may have declared this server suspect or dead. Refutes that in
+ * advance, with a higher incarnation. */
 static void wake(struct members *m, uint64_t late_us)
 {
 	if (late_us >= m->conf.drop_after_us)

@@ -3,8 +3,8 @@
 
 #define SYNC_EVERY_US    (2 * SECOND_US)
 #define SYNC_TRIES       3
-#define DIFFER_INTERVALS 2  /* so long may one server's digest differ from ours */
-#define AGREE_INTERVALS  10 /* so long may all digests differ from ours */
+#define DIFFER_INTERVALS 2  /* sync if one server's digest differs for this long */
+#define AGREE_INTERVALS  10 /* sync if no digest has matched ours for this long */
 
 static void ask_page(struct members *m, struct mail *mail)
 {
@@ -54,8 +54,9 @@ void member_compare(struct members *m, struct mail *mail, struct member *x, uint
 		members_sync(m, mail, x);
 }
 
-/* Whether a member belongs in a roster. Of those that speak only base messages only the ones that
- * are alive do: each server sees their state by itself. */
+/* Whether a member is included in the list (ROSTER) that we send to other servers. One that speaks
+ * only the base protocol is included only while it is alive, because each server probes such
+ * members itself. */
 static bool is_for_roster(const struct member *x)
 {
 	return x->start ? x->incarnation != 0 && !x->recalled : x->state == PEER_ALIVE;

@@ -40,7 +40,7 @@ static void take_peer_message(struct members *m, const struct source *from, stru
 		stats_inc(m->stats, STATS_PEER_MALFORMED);
 }
 
-/* A letter that was sent long ago says nothing about the sender's present state. */
+/* An old packet does not show that its sender is still alive. */
 bool members_is_fresh(const struct members *m, const struct letter *l)
 {
 	return m->now.mono_us < l->sent_us + m->conf.suspect_after_us;

@@ -4,9 +4,9 @@
 
 #include "core/member/member_impl.h"
 
-#define THROUGH_INTERVALS 10 /* others count as hearing a member if they did within this time */
+#define THROUGH_INTERVALS 10 /* how long an indirect reply counts for the link's state */
 
-/* The state that others are shown. In messages a leaving member is alive, with a flag in its
+/* The state that views and lists show. On the wire, a leaving member is alive and has a flag in its
  * profile. */
 static uint8_t shown_state(const struct member *x)
 {
@@ -105,15 +105,17 @@ struct view *members_view(struct members *m)
 	return v;
 }
 
-/* Whether a sign of life came when the member had long been without an answer. An earlier one
- * proves nothing about the link: the member may just have been slow before it died. */
+/* Whether a sign of life (at sign_us) came after the member had left our probes unanswered for
+ * suspect_after. An earlier one proves nothing about the link: the member may just have been slow
+ * before it died. */
 static bool came_in_long_silence(const struct members *m, const struct member *x, uint64_t sign_us)
 {
 	return sign_us >= x->silent_us + m->conf.suspect_after_us;
 }
 
-/* Whether we hear a member that has not answered for a while. A member that hears nobody holds all
- * others dead, and asks each of them only in turn: so we may hear it rarely. */
+/* Whether the link is one-way: we hear the member, but it does not reply to us. A member that
+ * receives nothing considers all others dead and probes them one at a time, so we may hear it only
+ * rarely. */
 static bool only_sends(const struct members *m, const struct member *x, const struct now *now)
 {
 	uint64_t turn_us = m->conf.suspect_after_us + m->count * MEMBER_DEAD_EVERY_US;

@@ -29,8 +29,8 @@ static inline void partset_put(struct partset *s, uint32_t partition, bool in)
 	s->count += in ? 1 : UINT32_MAX;
 }
 
-/* Returns the first partition of the set from `from` on, and continues at the beginning when there
- * is none. PARTSET_NONE: the set is empty. */
+/* Returns the first partition in the set that is at least `from`, wrapping around at the end.
+ * Returns PARTSET_NONE if the set is empty. */
 static inline uint32_t partset_next(const struct partset *s, uint32_t from)
 {
 	uint32_t i = from / 64 % (TABLE_PARTITIONS / 64);

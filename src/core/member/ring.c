@@ -185,7 +185,7 @@ bool ring_set(struct ring *r, uint16_t slot, const struct ring_member *m)
 	return true;
 }
 
-/* Compares costs; between equal ones the order of the ids' bytes decides. */
+/* Orders places by cost. Ties are broken by the servers' ids. */
 static bool place_before(const struct ring *r, const struct place *a, const struct place *b)
 {
 	if (a->cost != b->cost)
@@ -213,8 +213,8 @@ static void owner_add(const struct ring *r, struct row *row, const struct place 
 	}
 }
 
-/* Removes the last owner by turn and cost. No other owner of its zone is behind it, so no turn
- * changes. */
+/* Removes and returns the worst owner, by turn and then cost. It is the last of its zone, so the
+ * turns of the others do not change. */
 static struct place owner_drop(struct row *row)
 {
 	uint32_t n = 0;
@@ -257,14 +257,15 @@ static void row_clear(struct row *row, uint32_t partition)
 	*row = (struct row){.partition = partition, .bound.limit = NO_LIMIT};
 }
 
-/* Whether a candidate's cost is good enough for some place. log / weight < limit, multiplied out.
- */
+/* Whether the candidate's cost (log / weight) is below the row's limit, computed without a
+ * division. */
 static bool bound_lets_in(const struct bound *b, const struct candidate *c, uint64_t log)
 {
 	return log < b->limit * c->weight;
 }
 
-/* Whether its zone has so few owners that no cost is too high. */
+/* Whether the candidate's zone has fewer owners in the row than other zones, so that the candidate
+ * enters at any cost. */
 static bool row_lacks_zone(const struct row *row, const struct candidate *c)
 {
 	uint32_t n = 0;
@@ -330,7 +331,7 @@ static bool row_store(struct ring *r, const struct row *row)
 	return true;
 }
 
-/* Whether a changed candidate stands in the row. */
+/* Whether the row contains a candidate that has changed. */
 static bool is_left(const struct ring *r, const uint16_t *slots)
 {
 	for (uint32_t i = 0; i < ring_row_len(r); i++)
@@ -384,7 +385,8 @@ static bool row_settle(struct ring *r, uint32_t partition)
 	return row_store(r, &row);
 }
 
-/* Two slots with the same id would make one server two owners. */
+/* Asserts that no two candidates have the same id, which would let one server count as two
+ * owners. */
 static void check_ids(const struct ring *r)
 {
 	for (uint32_t i = 0; i < r->fresh_count; i++) {

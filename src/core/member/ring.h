@@ -37,9 +37,9 @@
 #include "base/addr.h"
 #include "core/table/table.h"
 
-#define RING_SLOTS    1024 /* candidates at most */
-#define RING_REPLICAS 16   /* at most */
-#define RING_NEXT     2    /* next best after the owners */
+#define RING_SLOTS    1024 /* the most candidates */
+#define RING_REPLICAS 16   /* the highest replica count */
+#define RING_NEXT     2    /* runners-up after the owners in a row */
 #define RING_ROW_MAX  (RING_REPLICAS + RING_NEXT)
 #define RING_NONE     UINT16_MAX
 
@@ -72,8 +72,8 @@ uint32_t ring_row_len(const struct ring *r);
 /* All rows one after the other: TABLE_PARTITIONS × ring_row_len(). */
 const uint16_t *ring_rows(const struct ring *r);
 
-/* The cost of one candidate for one partition, for tests and `explain`: lower is better. In
- * 2^-48ths; UINT64_MAX with weight 0. */
+/* Returns the cost of one candidate for one partition, for tests and `dhtctl explain`. Lower is
+ * better. The unit is 2^-48; weight 0 gives UINT64_MAX. */
 uint64_t ring_cost(const struct addr *id, uint8_t weight, uint32_t partition);
 
 /* The hash of a zone's name, for ring_member.zone: 0 for the empty name only. */

@@ -33,17 +33,17 @@
 #include "core/table/table.h"
 
 #define RING_LOG2_STEPS 256
-#define RING_COST_BITS  48                               /* after the binary point */
-#define RING_COST_MAX   (UINT64_C(64) << RING_COST_BITS) /* of h = 0 and weight 1 */
+#define RING_COST_BITS  48                               /* fractional bits of a fixed-point cost */
+#define RING_COST_MAX   (UINT64_C(64) << RING_COST_BITS) /* for h = 0 and weight 1 */
 
 _Static_assert(TABLE_PARTITIONS == 1 << 14, "a turn has 14 bits");
 
-/* log2(1 + i/256) in 2^-31sts, rounded to the nearest. */
+/* log2(1 + i/256) in units of 2^-31, rounded to the nearest. */
 extern const uint32_t ring_log2[RING_LOG2_STEPS + 1];
 
 uint64_t ring_seed(const struct addr *id);
 
-/* 0 to TABLE_PARTITIONS - 1; a different one for each partition. */
+/* A permutation of the partition numbers, chosen by the seed. */
 static inline uint32_t ring_turn(uint64_t seed, uint32_t partition)
 {
 	const uint32_t mask = TABLE_PARTITIONS - 1;
@@ -64,14 +64,14 @@ static inline uint64_t ring_hash(uint64_t seed, uint32_t partition)
 	return (uint64_t)ring_turn(seed, partition) << 50 | low;
 }
 
-/* -log2(h / 2^64), with the lowest bit of h taken as set. From 1 to RING_COST_MAX; a higher h never
- * gives more. */
+/* Returns -log2(h / 2^64) in fixed point, with the lowest bit of h taken as set. The result is from
+ * 1 to RING_COST_MAX, and never rises with h. */
 static inline uint64_t ring_log(uint64_t h)
 {
 	unsigned zeros = (unsigned)__builtin_clzll(h | 1);
 	uint64_t m = (h | 1) << zeros;                   /* 1.xxx: the highest bit is set */
-	uint64_t i = m >> 55 & 255;                      /* the next 8: between which points */
-	uint64_t way = m >> 15 & UINT64_C(0xffffffffff); /* the next 40: how far along */
+	uint64_t i = m >> 55 & 255;                      /* next 8 bits: the table index */
+	uint64_t way = m >> 15 & UINT64_C(0xffffffffff); /* next 40: interpolation weight */
 	uint64_t step = ring_log2[i + 1] - ring_log2[i]; /* below 2^24 */
 	uint64_t log2_m = ((uint64_t)ring_log2[i] << 17) + (step * way >> 23);
 

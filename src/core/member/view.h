@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * view: a snapshot of the cluster, as the cluster's thread last published it for the lanes.
+ * view: an immutable snapshot of the members and of each partition's owners. The cluster's thread
+ * publishes it, and the lanes read it.
  *
- * A view never changes: each change of the cluster makes a new one. A lane reads the server's
- * pointer to the view once for each call, and does not keep it after the call. The daemon frees an
- * old view when every lane has finished a call since (RCU). A member keeps its slot until it is
- * forgotten, and another may get the slot then: code that remembers a slot must compare the id,
- * too.
+ * Each change of the cluster makes a new view. A lane loads the server's pointer to the view once
+ * per call, and does not keep it after the call. The daemon frees an old view when every lane has
+ * finished a call since (RCU). A member keeps its slot until it is forgotten, and the slot may then
+ * be reused: code that remembers a slot must compare the id, too.
  */
 #ifndef DHT_CORE_MEMBER_VIEW_H
 #define DHT_CORE_MEMBER_VIEW_H
@@ -21,28 +21,29 @@ struct view_member {
 	struct addr id; /* port 0: the slot is empty */
 	uint8_t state;  /* enum peer_state */
 	bool self;
-	bool speaks;     /* it understands internal messages */
-	bool no_profile; /* its profile is not known, so it stands in no row */
-	bool swarms;     /* PEER_MEMBER_SWARMS */
-	uint64_t start;  /* its start; 0 when it does not speak */
+	bool speaks;     /* it supports the internal messages, not only the base protocol */
+	bool no_profile; /* its profile is not known yet, so it owns nothing */
+	bool swarms;     /* it supports SWARM requests (PEER_MEMBER_SWARMS) */
+	uint64_t start;  /* id of its current run; 0 without `speaks` */
 	uint16_t client_port, keepalive_port;
 	uint32_t rtt_us; /* 0: not known */
 };
 
 struct view {
 	uint64_t epoch; /* rises with each new view of this server */
-	uint16_t self;  /* slot */
+	uint16_t self;  /* this server's slot */
 	uint16_t slots; /* members[0 … slots) */
 	uint16_t alive; /* members that are alive, suspect or leaving, with this server */
-	uint16_t known; /* members that have not left, with the dead ones and this server; without
-	                   those that speak only base messages, which own nothing */
-	uint16_t lost;  /* of the known ones: dead or suspect */
+	/* Members that have not left, including dead ones and this server. Those that speak only
+	 * the base protocol own nothing, and are not counted. */
+	uint16_t known;
+	uint16_t lost;     /* of the known ones: dead or suspect */
 	uint16_t expected; /* known, plus the seeds at which no member was ever met */
 	uint8_t replicas, write_quorum;
 	uint8_t least_quorum; /* the smallest write quorum of all servers that are up */
 	uint8_t row_len;
 	bool confirm_misses;
-	bool oriented; /* false: others may be about to say what this server does not know */
+	bool oriented; /* false: the server has just started, and may not know all members yet */
 	bool alone;    /* this server owns all partitions, and no other server has records */
 	struct view_member *members;
 	uint16_t *rows; /* TABLE_PARTITIONS × row_len */
@@ -55,7 +56,8 @@ static inline const uint16_t *view_row(const struct view *v, uint32_t partition)
 	return v->rows + (size_t)partition * v->row_len;
 }
 
-/* How many servers may run out of sight: members that are lost, and seeds that were never met. */
+/* How many servers may be running where this one cannot reach them: dead or suspect members, and
+ * seeds that were never met. */
 static inline uint32_t view_unseen(const struct view *v)
 {
 	return (uint32_t)(v->lost + v->expected - v->known);
@@ -67,7 +69,7 @@ static inline bool view_owns(const struct view *v, uint32_t partition, uint16_t 
 	const uint16_t *row = view_row(v, partition);
 	bool owns = false;
 
-	/* No early exit: the processor cannot predict where in a row a slot stands. */
+	/* No early exit: the branch would often be mispredicted. */
 	for (uint32_t i = 0; i < v->replicas; i++)
 		owns |= row[i] == slot;
 	return owns && slot != RING_NONE;
@@ -87,7 +89,7 @@ static inline uint32_t view_owner_count(const struct view *v, uint32_t partition
 /* The slot of a member, or RING_NONE when it is not there. Searches all slots. */
 uint16_t view_find(const struct view *v, const struct addr *id);
 
-/* Whether the member at slot can be asked anything: it is another server, up, and understands
+/* Whether requests can be sent to the member at slot: it is another server, is up, and supports
  * internal messages. */
 static inline bool view_can_ask(const struct view *v, uint16_t slot)
 {
