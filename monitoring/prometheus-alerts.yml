@@ -1,12 +1,12 @@
 # SPDX-License-Identifier: BSD-2-Clause
-# Alerts for Prometheus about dht servers. Name this file under rule_files: in prometheus.yml.
-# critical: a server is away, or records are lost or refused unless somebody acts. warning: look at
+# Alerts for Prometheus about dht servers. List this file under rule_files: in prometheus.yml.
+# critical: a server is down, or records are lost or refused unless somebody acts. warning: look at
 # it today.
 groups:
   - name: dht
     rules:
-      # Servers that have answered within the last day, whatever the job is called. The alert itself
-      # remembers a server that is away for longer.
+      # Matches servers that were scraped within the last day, whatever their job is called. The
+      # ALERTS term keeps the alert firing for a server that is down for longer.
       - alert: DhtServerUnreachable
         expr: >-
           up == 0 and on (job, instance) (last_over_time(dhtd_build_info[1d])
@@ -17,11 +17,11 @@ groups:
         annotations:
           summary: 'The dht server {{ $labels.instance }} does not answer Prometheus.'
           description: >-
-            Does the machine run, and dhtd on it? There, 'systemctl status dht' says why it has
-            ended. If it runs, look at metrics.listen and the firewall. If you have removed the
+            Check that the machine and dhtd are running: 'systemctl status dht' there shows why dhtd
+            exited. If it is running, check metrics.listen and the firewall. If you have removed the
             server for good, remove it from prometheus.yml, too.
 
-      # The job is known to be dht's by its other servers.
+      # A target counts as a dht server if other targets of its job export dhtd's metrics.
       - alert: DhtServerNeverScraped
         expr: >-
           up == 0 and on (job) last_over_time(dhtd_build_info[1d])
@@ -31,12 +31,12 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: 'Prometheus has never had metrics of the dht server {{ $labels.instance }}.'
+          summary: 'Prometheus has never scraped the dht server {{ $labels.instance }}.'
           description: >-
-            No other alert watches it. Prometheus shows the error under Status, Targets. Look at
-            metrics.listen on the server, and at the firewall.
+            No other alert covers this server. Prometheus shows the error under Status, Targets.
+            Check metrics.listen on the server, and the firewall.
 
-      # systemd starts dhtd again so soon that it is never away, or degraded, for long enough.
+      # A crash loop: systemd restarts dhtd so quickly that the other alerts never fire.
       - alert: DhtRestarting
         expr: >-
           changes(process_start_time_seconds[1h]) > 3
@@ -48,8 +48,8 @@ groups:
           summary: >-
             The dht server {{ $labels.instance }} has started {{ $value }} times in an hour.
           description: >-
-            'journalctl -u dht' there says why it ends: a crash, the watchdog, or the kernel for
-            lack of memory. If you have restarted it yourself, this ends within the hour.
+            'journalctl -u dht' there shows why it exits: a crash, the watchdog, or the OOM killer.
+            If you have restarted it yourself, this alert clears within an hour.
 
       - alert: DhtServerDead
         expr: max by (job) (dhtd_members{state="dead"}) > 0
@@ -59,8 +59,8 @@ groups:
         annotations:
           summary: 'Dead servers in the dht cluster {{ $labels.job }}: {{ $value }}.'
           description: >-
-            Run 'dhtctl peers' on another server to see which. Start it again. If it never comes
-            back, 'dhtctl drop-peer ADDRESS' makes the others forget it.
+            Run 'dhtctl peers' on another server to see which, and start it again. If it is gone for
+            good, 'dhtctl drop-peer ADDRESS' makes the others forget it.
 
       - alert: DhtDegraded
         expr: dhtd_healthy == 0
@@ -94,8 +94,8 @@ groups:
             The dht server {{ $labels.instance }} has reached {{ $value | humanizePercentage }} of
             its limit of records or memory.
           description: >-
-            At the limit it refuses new records. Raise records.max_memory or records.max_records, or
-            add servers to the cluster.
+            At the limit the server refuses new records. Raise records.max_memory or
+            records.max_records, or add servers to the cluster.
 
       - alert: DhtNotWritten
         expr: dhtd_storage_failing == 1
@@ -105,10 +105,10 @@ groups:
         annotations:
           summary: 'The dht server {{ $labels.instance }} cannot write its records to the disk.'
           description: >-
-            A restart would lose what has changed since. 'dhtctl status' names the fault. Once the
-            disk works, dhtd writes everything by itself.
+            A restart would lose the unwritten changes. 'dhtctl status' shows the error. Once the
+            disk works again, dhtd writes them automatically.
 
-      # Requests of rightful clients. Anybody can send nonsense, so that does not count.
+      # Counts only well-formed requests, because anybody can send malformed datagrams.
       - alert: DhtRequestsRefused
         expr: >-
           sum by (job, instance) (rate(dhtd_dropped_requests_total{
@@ -120,8 +120,8 @@ groups:
         annotations:
           summary: 'The dht server {{ $labels.instance }} refuses more than 5% of the requests.'
           description: >-
-            'dhtctl stats' counts them by reason, and dht-metrics(7) explains each. rateLimited:
-            look at clients.rate; authFailed: a client has another key, or its clock is wrong.
+            'dhtctl stats' counts them by reason, and dht-metrics(7) explains each. For rateLimited,
+            check clients.rate. authFailed means that a client has a wrong key or a wrong clock.
 
       - alert: DhtSlow
         expr: >-
@@ -132,8 +132,8 @@ groups:
           severity: warning
         annotations:
           summary: >-
-            One in 100 requests to the dht server {{ $labels.instance }} takes longer than
+            The p99 latency of the dht server {{ $labels.instance }} is
             {{ $value | humanizeDuration }}.
           description: >-
-            Other servers or the disk answer late. Look at the round trips in 'dhtctl peers', and at
+            Other servers or the disk are slow. Check the round-trip times in 'dhtctl peers', and
             the load of the machines. With storage.mode "sync" each change waits for the disk.

@@ -184,8 +184,8 @@ class Cluster(PageTest):
         shown = self.browser.run(
             "showStorage({...last.status.storage, lastWriteMicroseconds: 0, "
             "setAside: 'state.aside-1: of another cluster'}); return $('storage').innerText")
-        self.assertIn("A file was set aside\nstate.aside-1: of another cluster", shown)
-        self.assertIn("The last write took\n–", shown)
+        self.assertIn("Unusable file, set aside\nstate.aside-1: of another cluster", shown)
+        self.assertIn("Duration of the last write\n–", shown)
 
     def test_lookup(self):
         key, machines = lab.fresh_hash(32), [f"192.0.2.{n}" for n in range(1, 255)]
@@ -219,7 +219,7 @@ class Cluster(PageTest):
         self.assertEqual(self.text("#providers-part"), "")
         for wrong in ("abc", "xyz1", "00" * 65, "%3Cb%3E"):
             self.browser.run("location.hash = arguments[0]", wrong)
-            self.wait_text("#found-says", "This is no hash")
+            self.wait_text("#found-says", "This is not a hash")
         self.browser.click("#close")
         self.assertEqual(self.text("#found"), "")
         self.assertEqual(self.browser.run("return location.href"), url)
@@ -330,8 +330,8 @@ class Alone(PageTest):
         self.wait_text("#verdict", "Healthy")
         self.assertEqual(self.text("#name"), "dht")
         server.stop()
-        self.wait_text("#lost", "The server does not answer. No news since ")
-        self.assertEqual(self.text("#verdict").strip(), "Not known")
+        self.wait_text("#lost", "The server does not answer. No update since ")
+        self.assertEqual(self.text("#verdict").strip(), "Unknown")
         said = self.text("#lost")
         self.browser.run("window.kept = true")
         complaints = self.browser.complaints()

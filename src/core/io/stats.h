@@ -28,9 +28,9 @@
 	X(SEEN, "seen", "SEEN acknowledgements of events")                                         \
 	X(PING, "ping", "PING requests")                                                           \
 	X(SERVERS, "servers", "SERVERS requests")                                                  \
-	X(TRACKER_CONNECT, "trackerConnect", "BitTorrent clients that asked for a connection id")  \
-	X(TRACKER_ANNOUNCE, "trackerAnnounce", "announces of BitTorrent clients")                  \
-	X(TRACKER_SCRAPE, "trackerScrape", "scrapes of BitTorrent clients")
+	X(TRACKER_CONNECT, "trackerConnect", "connect requests of BitTorrent clients")             \
+	X(TRACKER_ANNOUNCE, "trackerAnnounce", "announce requests of BitTorrent clients")          \
+	X(TRACKER_SCRAPE, "trackerScrape", "scrape requests of BitTorrent clients")
 
 /* Datagrams that were sent, by type. */
 #define STATS_ANSWERS(X)                                                                           \
@@ -38,135 +38,164 @@
 	X(PROVIDERS, "providers", "PROVIDERS datagrams sent")                                      \
 	X(DONE, "done", "DONE datagrams sent")                                                     \
 	X(ERROR, "error", "ERROR datagrams sent")                                                  \
-	X(EVENT, "event", "EVENT datagrams sent, repeats too")                                     \
+	X(EVENT, "event", "EVENT datagrams sent, including retransmissions")                       \
 	X(CHALLENGE, "challenge", "CHALLENGE datagrams sent")                                      \
 	X(PONG, "pong", "PONG datagrams sent")                                                     \
 	X(SERVER_LIST, "serverList", "SERVER_LIST datagrams sent")                                 \
-	X(TRACKER, "tracker", "answers to BitTorrent clients")                                     \
-	X(TRACKER_ERROR, "trackerError", "BitTorrent clients told why they are refused")
+	X(TRACKER, "tracker", "replies sent to BitTorrent clients")                                \
+	X(TRACKER_ERROR, "trackerError", "error replies sent to BitTorrent clients")
 
-/* Datagrams that came in and were not carried out, by reason. Each datagram is counted once. */
+/* Datagrams from clients that were dropped or refused, by reason. Each datagram is counted once. */
 #define STATS_DROPS(X)                                                                             \
-	X(SHORT, "short", "fewer bytes than a header")                                             \
-	X(LENGTH, "length", "LENGTH does not match the datagram's size")                           \
-	X(UNKNOWN_TYPE, "unknownType", "of a type that this port does not serve")                  \
-	X(MALFORMED, "malformed", "the data does not parse as its type")                           \
-	X(NOT_A_REQUEST, "notARequest", "an answer instead of a request")                          \
+	X(SHORT, "short", "the datagram is shorter than a header")                                 \
+	X(LENGTH, "length", "the LENGTH field does not match the datagram's size")                 \
+	X(UNKNOWN_TYPE, "unknownType", "the message type is not served on this port")              \
+	X(MALFORMED, "malformed", "the message cannot be parsed")                                  \
+	X(NOT_A_REQUEST, "notARequest", "the message is a reply, not a request")                   \
 	X(DENIED, "denied", "the source is not in clients.allow, or is in clients.deny")           \
-	X(BAD_SOURCE, "badSource", "source port 0, or a source that cannot be one host")           \
-	X(RATE_LIMITED, "rateLimited", "the source is over clients.rate")                          \
-	X(UNPROVEN, "unproven", "the answer would be longer than an unproven source's request")    \
-	X(UNKNOWN_OPTION, "unknownOption", "a critical option that is not known")                  \
-	X(AUTH_NEEDED, "authNeeded", "no AUTH where it is required")                               \
-	X(AUTH_FAILED, "authFailed", "AUTH with a wrong key, time or MAC, or seen before")         \
+	X(BAD_SOURCE, "badSource", "the source port is 0, or the source is no unicast address")    \
+	X(RATE_LIMITED, "rateLimited", "the source exceeds the rate limit clients.rate")           \
+	X(UNPROVEN, "unproven",                                                                    \
+		"the source is not verified, and the reply would be longer than the request")      \
+	X(UNKNOWN_OPTION, "unknownOption",                                                         \
+		"the request has an unknown option that is marked critical")                       \
+	X(AUTH_NEEDED, "authNeeded", "the request is not signed (AUTH option), but has to be")     \
+	X(AUTH_FAILED, "authFailed",                                                               \
+		"the signature (AUTH option) has a wrong key, time or MAC, or is replayed")        \
 	X(POLICY, "policy", "refused by clients.base_put or clients.third_party_put")              \
-	X(BAD_PROVIDER, "badProvider", "a provider address that cannot be one host")               \
+	X(BAD_PROVIDER, "badProvider", "the provider's address is no unicast address")             \
 	X(FULL, "full", "a PUT or WANT refused because a limit is reached")                        \
-	X(SHUTTING_DOWN, "shuttingDown", "a change asked for while the server stops")              \
+	X(SHUTTING_DOWN, "shuttingDown", "a write request while the server shuts down")            \
 	X(EXIT_REFUSED, "exitRefused",                                                             \
-		"EXIT while no password is set, too soon, or from an untrusted source")            \
+		"EXIT while no password is set, over its rate limit, or from an untrusted source") \
 	X(EXIT_WRONG, "exitWrong", "EXIT with a wrong password")                                   \
-	X(BUSY, "busy", "no room to ask other servers")                                            \
-	X(TRUNCATED, "truncated", "too long; see listen.max_datagram")                             \
-	X(CONNECTION, "connection", "from a BitTorrent client, with a wrong or old connection id") \
+	X(BUSY, "busy", "too many requests are already waiting for other servers")                 \
+	X(TRUNCATED, "truncated", "the datagram is too long; see listen.max_datagram")             \
+	X(CONNECTION, "connection",                                                                \
+		"a BitTorrent request with an invalid or expired connection id")                   \
 	X(BLOCKED, "blocked", "a PUT or a BitTorrent announce of a hash that is blocked")
 
-/* What happened to records and around them. */
+/* Records, lookups and socket errors. */
 #define STATS_EVENTS(X)                                                                            \
-	X(RECORDS_NEW, "recordsNew", "records that appeared")                                      \
-	X(RECORDS_REFRESHED, "recordsRefreshed", "records whose lifetime changed")                 \
+	X(RECORDS_NEW, "recordsNew", "new records stored")                                         \
+	X(RECORDS_REFRESHED, "recordsRefreshed", "records refreshed with a new TTL")               \
 	X(RECORDS_WITHDRAWN, "recordsWithdrawn", "records that were withdrawn")                    \
-	X(RECORDS_EXPIRED, "recordsExpired", "records whose lifetime ended")                       \
-	X(RECORDS_REFUSED, "recordsRefused", "records refused at a limit")                         \
+	X(RECORDS_EXPIRED, "recordsExpired", "records that expired")                               \
+	X(RECORDS_REFUSED, "recordsRefused",                                                       \
+		"records refused because a limit in the section records was reached")              \
 	X(RECORDS_BLOCKED, "recordsBlocked", "records refused because their hash is blocked")      \
 	X(PEERS_REFUSED, "peersRefused",                                                           \
-		"BitTorrent peers refused at tracker.max_peers_per_address")                       \
-	X(NOT_SAVED, "notSaved", "hashes not acknowledged because the disk fails")                 \
-	X(REPEATS, "repeats", "requests with a transaction id that was carried out before")        \
-	X(HITS, "hits", "hashes asked for that had a provider")                                    \
-	X(MISSES, "misses", "hashes asked for that nobody had")                                    \
-	X(PROBES, "probes", "the watchdog's own requests, counted nowhere else")                   \
-	X(SEND_ERRORS, "sendErrors", "datagrams that the system refused to send")                  \
+		"BitTorrent peers refused because of tracker.max_peers_per_address")               \
+	X(NOT_SAVED, "notSaved",                                                                   \
+		"changed hashes that were not acknowledged because writing to the disk failed")    \
+	X(REPEATS, "repeats", "duplicate requests, recognised by their transaction id")            \
+	X(HITS, "hits", "looked-up hashes that had a provider")                                    \
+	X(MISSES, "misses", "looked-up hashes that had no provider")                               \
+	X(PROBES, "probes",                                                                        \
+		"health checks that the server sent to itself; no other counter includes them")    \
+	X(SEND_ERRORS, "sendErrors", "datagrams that the kernel refused to send")                  \
 	X(RECEIVE_OVERFLOWS, "receiveOverflows",                                                   \
 		"datagrams lost because the receive buffer was full")
 
-/* Datagrams of the peer and keep-alive planes that were dropped, by reason. */
+/* Datagrams from other servers that were dropped, by reason. */
 #define STATS_PEER_DROPS(X)                                                                        \
 	X(PEER_NO_CLUSTER, "noCluster", "this server is in no cluster")                            \
-	X(PEER_NOT_ENVELOPE, "notEnvelope", "neither an envelope nor an unencrypted base message") \
-	X(PEER_LENGTH, "length", "LENGTH does not match the datagram's size, or is too short")     \
+	X(PEER_NOT_ENVELOPE, "notEnvelope",                                                        \
+		"neither an envelope (the format between servers) nor a base message")             \
+	X(PEER_LENGTH, "length",                                                                   \
+		"the LENGTH field does not match the datagram's size, or is too small")            \
 	X(PEER_IN_CLEAR, "inClear",                                                                \
 		"unencrypted though this server has a key, or encrypted though it has none")       \
 	X(PEER_UNKNOWN_KEY, "unknownKey", "encrypted with a key that this server does not have")   \
 	X(PEER_FORGED, "forged", "forged, damaged, or encrypted with another key of the same id")  \
-	X(PEER_REPLAYED, "replayed", "seen before, or too old to tell")                            \
-	X(PEER_WRONG_ADDRESS, "wrongAddress", "from another address than the member's")            \
+	X(PEER_REPLAYED, "replayed", "a duplicate, or too old for the replay window")              \
+	X(PEER_WRONG_ADDRESS, "wrongAddress",                                                      \
+		"the source address is not that of the member that sent it")                       \
 	X(PEER_OWN, "own", "sent by this server itself")                                           \
-	X(PEER_FULL, "full", "no memory to remember what was seen")                                \
-	X(PEER_UNPROVEN, "unproven", "from a server that was asked to prove itself first")         \
+	X(PEER_FULL, "full", "no memory for the sender's replay window")                           \
+	X(PEER_UNPROVEN, "unproven", "the sender has not completed the handshake yet")             \
 	X(PEER_BAD_PROOF, "badProof",                                                              \
-		"a proof that is late, for another server, or from elsewhere")                     \
-	X(PEER_MALFORMED, "malformed", "a message inside does not parse; the others were taken")   \
-	X(PEER_LOST, "lost", "messages dropped because the cluster's thread had a full queue")
+		"a handshake reply that is late, for another server, or from a wrong address")     \
+	X(PEER_MALFORMED, "malformed",                                                             \
+		"one message in the datagram cannot be parsed; the others were handled")           \
+	X(PEER_LOST, "lost", "the queue of the cluster thread was full")
 
-/* What happened between servers. */
+/* Traffic between servers, membership and repair. */
 #define STATS_CLUSTER(X)                                                                           \
-	X(CLUSTER_ENVELOPES, "envelopes", "envelopes accepted from other servers")                 \
-	X(CLUSTER_CHALLENGES, "challenges", "times that a server was asked to prove itself")       \
+	X(CLUSTER_ENVELOPES, "envelopes", "datagrams (envelopes) accepted from other servers")     \
+	X(CLUSTER_CHALLENGES, "challenges", "handshake challenges sent to other servers")          \
 	X(CLUSTER_SENT, "sent", "datagrams sent to other servers")                                 \
 	X(CLUSTER_SENT_BYTES, "sentBytes",                                                         \
-		"bytes sent to other servers, without UDP's and IP's headers")                     \
+		"bytes sent to other servers, without UDP and IP headers")                         \
 	X(CLUSTER_MAIL_DROPPED, "mailDropped",                                                     \
-		"messages to other servers dropped because there was no room")                     \
-	X(SUBSCRIBES_SENT, "subscribesSent", "hashes whose owners were asked to report changes")   \
-	X(NOTIFIES_SENT, "notifiesSent", "changes reported to other servers, repeats too")         \
-	X(NOTIFIES_TAKEN, "notifiesTaken", "changes reported by other servers")                    \
+		"messages to other servers dropped because the send queue was full")               \
+	X(SUBSCRIBES_SENT, "subscribesSent",                                                       \
+		"subscriptions to changes of a hash that were sent to its owners")                 \
+	X(NOTIFIES_SENT, "notifiesSent",                                                           \
+		"change notifications sent to other servers, including retransmissions")           \
+	X(NOTIFIES_TAKEN, "notifiesTaken", "change notifications received from other servers")     \
 	X(INTEREST_FULL, "interestFull",                                                           \
-		"watched hashes whose owners could not be asked to report changes")                \
-	X(CLUSTER_FORWARDED, "forwarded", "clients' requests that needed other servers")           \
-	X(CLUSTER_STORES_SENT, "storesSent", "STOREs sent to owners, repeats too")                 \
-	X(CLUSTER_FETCHES_SENT, "fetchesSent", "FETCHes sent to other servers, repeats too")       \
-	X(CLUSTER_RETRIES, "retries", "STOREs and FETCHes sent again because no answer came")      \
-	X(CLUSTER_HEDGES, "hedges", "times that a second server was asked as the first was slow")  \
-	X(CLUSTER_STRAYS, "strays", "answers of other servers that nobody waited for any more")    \
-	X(CLUSTER_RESTAMPED, "restamped", "changes given a newer version, as a clock is ahead")    \
-	X(CLUSTER_QUORUM_MISSES, "quorumMisses", "hashes stored on fewer servers than the quorum") \
-	X(CLUSTER_READS_CUT, "readsCut", "reads that ended because their time was over")           \
-	X(CLUSTER_OPS_REFUSED, "opsRefused", "requests that found no room to ask other servers")   \
-	X(CLUSTER_OPS_CUT, "opsCut", "requests cut short because there was no room")               \
-	X(CLUSTER_STORES_TAKEN, "storesTaken", "STOREs of other servers")                          \
-	X(CLUSTER_FETCHES_TAKEN, "fetchesTaken", "FETCHes of other servers")                       \
-	X(CLUSTER_VIEWS, "views", "changes of the cluster as this server sees it")                 \
-	X(KEEP_ALIVES_SENT, "keepAlivesSent", "KEEP_ALIVE questions sent")                         \
-	X(ANSWERS_HEARD, "answersHeard", "answers to KEEP_ALIVEs that came in time")               \
-	X(KEEP_ALIVES_ANSWERED, "keepAlivesAnswered", "KEEP_ALIVE questions answered")             \
-	X(HELPS_REFUSED, "helpsRefused", "ASK_FORs refused: too many at a time, or repeated")      \
-	X(SUSPICIONS, "suspicions", "members that this server began to suspect")                   \
-	X(DEATHS, "deaths", "members that this server found dead")                                 \
-	X(RETURNS, "returns", "members thought dead that were heard again")                        \
-	X(REFUTATIONS, "refutations", "false reports about this server that it corrected")         \
-	X(STALE_GOSSIP, "staleGossip", "reports about members that were out of date")              \
+		"watched hashes not subscribed to at their owners, as the table was full")         \
+	X(CLUSTER_FORWARDED, "forwarded", "client requests that were forwarded to other servers")  \
+	X(CLUSTER_STORES_SENT, "storesSent",                                                       \
+		"write requests (STORE) sent to other servers, including retries")                 \
+	X(CLUSTER_FETCHES_SENT, "fetchesSent",                                                     \
+		"read requests (FETCH) sent to other servers, including retries")                  \
+	X(CLUSTER_RETRIES, "retries",                                                              \
+		"requests to other servers (STORE, FETCH) that were retried after a timeout")      \
+	X(CLUSTER_HEDGES, "hedges",                                                                \
+		"hedged requests: a second server was asked because the first was slow")           \
+	X(CLUSTER_STRAYS, "strays", "replies from other servers that matched no pending request")  \
+	X(CLUSTER_RESTAMPED, "restamped",                                                          \
+		"writes retried with a higher version, because another server's clock is ahead")   \
+	X(CLUSTER_QUORUM_MISSES, "quorumMisses",                                                   \
+		"changed hashes stored on fewer servers than cluster.write_quorum")                \
+	X(CLUSTER_READS_CUT, "readsCut", "forwarded reads that timed out")                         \
+	X(CLUSTER_OPS_REFUSED, "opsRefused",                                                       \
+		"client requests not forwarded, because too many were pending")                    \
+	X(CLUSTER_OPS_CUT, "opsCut",                                                               \
+		"forwarded requests whose result was cut short for lack of memory")                \
+	X(CLUSTER_STORES_TAKEN, "storesTaken",                                                     \
+		"write requests (STORE) received from other servers")                              \
+	X(CLUSTER_FETCHES_TAKEN, "fetchesTaken",                                                   \
+		"read requests (FETCH) received from other servers")                               \
+	X(CLUSTER_VIEWS, "views", "changes of this server's view of the cluster's membership")     \
+	X(KEEP_ALIVES_SENT, "keepAlivesSent", "heartbeats (KEEP_ALIVE) sent")                      \
+	X(ANSWERS_HEARD, "answersHeard",                                                           \
+		"replies to heartbeats (KEEP_ALIVE) that arrived in time")                         \
+	X(KEEP_ALIVES_ANSWERED, "keepAlivesAnswered",                                              \
+		"heartbeats (KEEP_ALIVE) of other servers that were answered")                     \
+	X(HELPS_REFUSED, "helpsRefused",                                                           \
+		"requests for an indirect probe (ASK_FOR) refused as too many or as duplicates")   \
+	X(SUSPICIONS, "suspicions", "times that this server suspected a member of having failed")  \
+	X(DEATHS, "deaths", "times that this server declared a member dead")                       \
+	X(RETURNS, "returns", "times that a member answered again after it was declared dead")     \
+	X(REFUTATIONS, "refutations", "times that this server refuted gossip that it had failed")  \
+	X(STALE_GOSSIP, "staleGossip", "gossip updates that were ignored as out of date")          \
 	X(IMPLAUSIBLE_GOSSIP, "implausibleGossip",                                                 \
-		"reports about members that cannot have come from them")                           \
-	X(SYNCS, "syncs", "times that another server was asked for all its members")               \
-	X(NEW_REFUSED, "newRefused", "NEW of another server than its sender, or of ours")          \
-	X(YES_UNEXPECTED, "yesUnexpected", "YES without a NEW to that server")                     \
-	X(DECO_REFUSED, "decoRefused", "DECO of a server that is no member")                       \
+		"gossip updates that were ignored for an implausible incarnation number")          \
+	X(SYNCS, "syncs", "requests to another server for its full member list")                   \
+	X(NEW_REFUSED, "newRefused",                                                               \
+		"join requests (NEW) refused because they name this server, or not their sender")  \
+	X(YES_UNEXPECTED, "yesUnexpected",                                                         \
+		"join replies (YES) from a server that was sent no join request")                  \
+	X(DECO_REFUSED, "decoRefused", "leave messages (DECO) from a server that is not a member") \
 	X(HINTS_DROPPED, "hintsDropped",                                                           \
-		"servers heard of but not asked, because there were too many")                     \
-	X(MEMBERS_REFUSED, "membersRefused",                                                       \
-		"servers refused because there was no place for them")                             \
-	X(MEMBERS_FORGOTTEN, "membersForgotten", "members that had gone, forgotten to make room")  \
+		"addresses of possible members that were not contacted, as there were too many")   \
+	X(MEMBERS_REFUSED, "membersRefused", "servers refused because the member table was full")  \
+	X(MEMBERS_FORGOTTEN, "membersForgotten",                                                   \
+		"departed members evicted from the full member table")                             \
 	X(PULLED_RECORDS, "pulledRecords", "records that repair copied from other servers")        \
-	X(PULLED_BYTES, "pulledBytes", "bytes of the messages with records for repair")            \
+	X(PULLED_BYTES, "pulledBytes", "bytes of the messages in which repair received records")   \
 	X(PULLED_REFUSED, "pulledRefused", "records that repair received but could not store")     \
 	X(PULLS_GIVEN_UP, "pullsGivenUp",                                                          \
-		"times that repair stopped copying a partition, to begin again later")             \
+		"partition transfers that repair aborted, to retry later")                         \
 	X(PARTITIONS_DROPPED, "partitionsDropped",                                                 \
-		"partitions deleted here because their owners have them")                          \
+		"partitions deleted from this server after their owners had copied them")          \
 	X(CONFIRMS_LOST, "confirmsLost",                                                           \
-		"confirmations dropped for want of room, and asked for again")                     \
-	X(LATE_TICKS, "lateTicks", "times that the cluster's thread ran too late")
+		"repair confirmations dropped from a full queue, and requested again")             \
+	X(LATE_TICKS, "lateTicks",                                                                 \
+		"times that the cluster thread was late for its timer, as under CPU overload")
 
 enum stats_id {
 #define X(id, name, help) STATS_REQUEST_##id,
@@ -210,7 +239,7 @@ struct stats {
 /* id: 0 to STATS_COUNT - 1. */
 const struct stats_info *stats_info(enum stats_id id);
 
-/* For the one thread that owns s. */
+/* Only the thread that owns s may call this. */
 static inline void stats_add(struct stats *s, enum stats_id id, uint64_t v)
 {
 	uint64_t old = atomic_load_explicit(&s->n[id], memory_order_relaxed);

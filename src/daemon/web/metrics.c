@@ -20,10 +20,10 @@ static const struct {
 	[STATS_GROUP_REQUESTS] = {"dhtd_requests", "kind", "Requests that were accepted."},
 	[STATS_GROUP_ANSWERS] = {"dhtd_answers", "kind", "Datagrams sent to clients."},
 	[STATS_GROUP_DROPS] = {"dhtd_dropped_requests", "reason",
-		"Datagrams of clients that were not carried out."},
+		"Datagrams from clients that were dropped or refused."},
 	[STATS_GROUP_EVENTS] = {"dhtd_", NULL, NULL},
 	[STATS_GROUP_PEER_DROPS] = {"dhtd_cluster_dropped_datagrams", "reason",
-		"Datagrams of other servers that were dropped."},
+		"Datagrams from other servers that were dropped."},
 	[STATS_GROUP_CLUSTER] = {"dhtd_cluster_", NULL, NULL},
 };
 
@@ -74,8 +74,7 @@ static void write_latency(struct exposition *e, const struct latency_sum *l)
 	uint64_t count = 0;
 
 	exposition_family(e, EXPOSITION_HISTOGRAM, "dhtd_request_duration_seconds",
-		"How long clients waited, from the moment when their request was read until the "
-		"answer was sent.");
+		"Request latency, from reading a client's request to sending the reply.");
 	for (size_t i = 0; i < LATENCY_BUCKETS; i++) {
 		count += l->buckets[i];
 		exposition_bucket(e, latency_bound_us(i), count);
@@ -112,31 +111,33 @@ static void write_time(struct exposition *e, const char *name, const char *help,
 static void write_records(struct exposition *e, const struct metrics *m)
 {
 	write_gauge(e, "dhtd_records", "Records in the table.", m->table.records);
-	write_limit(e, "dhtd_records_limit", "With this many records, new ones are refused.",
+	write_limit(e, "dhtd_records_limit", "Maximum number of records (records.max_records).",
 		m->max_records);
 	write_gauge(e, "dhtd_hashes", "Hashes in the table.", m->table.hashes);
-	write_gauge(e, "dhtd_tombstones", "Withdrawn records that are remembered.",
+	write_gauge(e, "dhtd_tombstones",
+		"Tombstones: markers that keep withdrawn records from coming back.",
 		m->table.tombstones);
-	write_gauge(e, "dhtd_table_memory_bytes", "Memory that the records take.", m->table.memory);
+	write_gauge(e, "dhtd_table_memory_bytes", "Memory used by records.", m->table.memory);
 	write_limit(e, "dhtd_table_memory_limit_bytes",
-		"With this much memory taken, new records are refused.", m->max_memory);
-	write_gauge(e, "dhtd_watchers", "Clients and hashes that wait for a change.",
-		m->watch.watchers);
+		"Memory limit for records (records.max_memory).", m->max_memory);
+	write_gauge(e, "dhtd_watchers",
+		"Active watches (WANT, WATCH), one for each client and hash.", m->watch.watchers);
 }
 
 static void write_storage(struct exposition *e, const struct metrics *m)
 {
 	const struct storage_state *s = &m->storage;
 
-	write_gauge(e, "dhtd_storage_enabled", "1: records are stored on the disk.", m->stores);
-	write_gauge(
-		e, "dhtd_storage_failing", "1: changes are not being written.", s->why[0] != '\0');
+	write_gauge(e, "dhtd_storage_enabled", "1 if records are stored on the disk, otherwise 0.",
+		m->stores);
+	write_gauge(e, "dhtd_storage_failing",
+		"1 if changes cannot be written to the disk, otherwise 0.", s->why[0] != '\0');
 	write_gauge(e, "dhtd_storage_unwritten_partitions",
 		"Partitions with changes that are not on the disk yet.", s->waiting);
-	write_gauge(
-		e, "dhtd_storage_file_bytes", "Size of the file with the records.", s->file_bytes);
-	write_time(
-		e, "dhtd_storage_last_write_seconds", "How long the last write took.", s->write_us);
+	write_gauge(e, "dhtd_storage_file_bytes",
+		"Size of the state file, which stores the records.", s->file_bytes);
+	write_time(e, "dhtd_storage_last_write_seconds", "Duration of the last write to the disk.",
+		s->write_us);
 }
 
 /* ---- The tracker ---- */
@@ -163,8 +164,8 @@ static void write_largest(struct exposition *e, const struct swarms *s, bool see
 /* Each tracker tells those of the whole cluster, so queries take the maximum and not the sum. */
 static void write_tracker(struct exposition *e, const struct swarms *s)
 {
-	write_gauge(e, "dhtd_tracker_torrents", "Torrents with a peer, in the whole cluster.",
-		s->torrents);
+	write_gauge(e, "dhtd_tracker_torrents",
+		"Torrents with at least one peer, in the whole cluster.", s->torrents);
 	write_peers(e, "dhtd_tracker_seeders", "Seeders in the whole cluster.", s->seeders);
 	write_peers(e, "dhtd_tracker_leechers", "Leechers in the whole cluster.", s->leechers);
 	exposition_family(e, EXPOSITION_GAUGE, "dhtd_tracker_top_seeders",
@@ -205,7 +206,7 @@ static void write_members(struct exposition *e, const struct census *c)
 	for (int i = 0; i < STATES; i++)
 		exposition_number(e, "state", state_names[i], n[i]);
 	exposition_family(e, EXPOSITION_GAUGE, "dhtd_member_round_trip_seconds",
-		"How long another member takes to answer; 0: not known.");
+		"Round-trip time (RTT) to another member; 0 if it is unknown.");
 	for (size_t i = 0; i < c->count && c->count < METRICS_MEMBERS; i++) {
 		addr_format(&c->all[i].id, at);
 		exposition_time(e, "member", at, c->all[i].rtt_us);
@@ -215,8 +216,8 @@ static void write_members(struct exposition *e, const struct census *c)
 static void write_partitions(struct exposition *e, const struct repair_progress *r)
 {
 	exposition_family(e, EXPOSITION_GAUGE, "dhtd_partitions",
-		"Partitions of which this server has something: all of it, perhaps not all yet, "
-		"or a copy that it keeps until the owners have theirs.");
+		"Partitions on this server by state: complete, partial (still being copied to it), "
+	        "or kept (until their new owners have copied them).");
 	exposition_number(e, "state", "complete", r->owned - r->partial);
 	exposition_number(e, "state", "partial", r->partial);
 	exposition_number(e, "state", "kept", r->kept);
@@ -228,21 +229,24 @@ static void write_health(struct exposition *e, const struct metrics *m)
 {
 	char reasons[HEALTH_TROUBLES][HEALTH_REASON_MAX];
 
-	exposition_family(e, EXPOSITION_INFO, "dhtd_build", "The version that runs.");
+	exposition_family(e, EXPOSITION_INFO, "dhtd_build", "The version of dhtd, in the label.");
 	exposition_number(e, "version", PACKAGE_VERSION, 1);
-	write_gauge(e, "dhtd_healthy", "1: healthy; 0: degraded, and dhtctl status says why.",
+	write_gauge(e, "dhtd_healthy",
+		"1 if the server is healthy, 0 if it is degraded (dhtctl status says why).",
 		health_reasons(m->health, reasons) == 0);
-	write_gauge(e, "dhtd_workers", "Threads that answer requests.", m->workers);
+	write_gauge(e, "dhtd_workers", "Worker threads, which answer requests.", m->workers);
 }
 
 static void write_config(struct exposition *e, const struct metrics *m)
 {
 	write_gauge(e, "dhtd_config_last_reload_successful",
-		"0: the last reload was rejected, and changed nothing.", !m->reload_failed);
+		"1 if the last reload of the configuration succeeded, 0 if it was rejected.",
+		!m->reload_failed);
 	write_time(e, "dhtd_config_last_reload_success_timestamp_seconds",
-		"When a configuration was last put to use.", m->loaded_ms * 1000);
+		"Time of the last successful load of the configuration, in Unix seconds.",
+		m->loaded_ms * 1000);
 	write_gauge(e, "dhtd_config_restart_needed_settings",
-		"Settings whose new values wait for a restart.", m->restart_needed);
+		"Changed settings that take effect only after a restart.", m->restart_needed);
 	exposition_family(e, EXPOSITION_GAUGE, "dhtd_config_listed_hashes",
 		"Hashes in records.blocked_file and records.allowed_file.");
 	exposition_number(e, "list", "blocked", hashset_count(m->filter.blocked));
@@ -257,18 +261,20 @@ static void write_askers(struct exposition *e, const struct metrics *m)
 	write_counter(
 		e, "dhtd_control_connections", "Connections to the control socket.", c->accepted);
 	write_counter(e, "dhtd_control_refused_connections",
-		"Connections to the control socket that dhtd refused, as when it had too many.",
+		"Connections to the control socket that were refused, mostly at the connection "
+	        "limit.",
 		c->refused);
 	write_counter(e, "dhtd_control_cut_off_connections",
 		"Connections to the control socket that were closed to enforce a limit.",
 		c->cut_off);
-	write_counter(e, "dhtd_control_calls", "Calls at the control socket.", c->calls);
-	write_counter(e, "dhtd_control_denied_calls",
-		"Calls at the control socket without permission.", c->denied);
 	write_counter(
-		e, "dhtd_http_requests", "HTTP requests for this server's state.", m->web_requests);
+		e, "dhtd_control_calls", "Method calls received on the control socket.", c->calls);
+	write_counter(e, "dhtd_control_denied_calls",
+		"Method calls on the control socket that were denied permission.", c->denied);
+	write_counter(e, "dhtd_http_requests", "HTTP requests for metrics and the status page.",
+		m->web_requests);
 	write_counter(e, "dhtd_http_refused_requests",
-		"HTTP requests refused because too many waited for an answer.", m->web_refused);
+		"HTTP requests refused because the request queue was full.", m->web_refused);
 }
 
 /* These have the names that all programs use. */
@@ -277,12 +283,13 @@ static void write_process(struct exposition *e, const struct metrics *m)
 	const struct own_process *p = &m->process;
 
 	exposition_family(e, EXPOSITION_COUNTER, "process_cpu_seconds",
-		"Processor time that the process has taken.");
+		"User and system CPU time of the process, in seconds.");
 	exposition_time(e, NULL, NULL, p->cpu_us);
-	write_gauge(e, "process_resident_memory_bytes", "Memory of the process.", p->memory_bytes);
+	write_gauge(e, "process_resident_memory_bytes",
+		"Resident memory (RSS) of the process, in bytes.", p->memory_bytes);
 	write_gauge(e, "process_open_fds", "Open file descriptors.", p->files);
-	write_gauge(e, "process_max_fds", "The most file descriptors there can be.", p->files_max);
-	write_time(e, "process_start_time_seconds", "When the process was started, since 1970.",
+	write_gauge(e, "process_max_fds", "Maximum number of open file descriptors.", p->files_max);
+	write_time(e, "process_start_time_seconds", "Start time of the process, in Unix seconds.",
 		m->started_ms * 1000);
 }
 
