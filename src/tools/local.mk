@@ -110,8 +110,7 @@ libdhtctltool_la_SOURCES = \
 	src/tools/dhtctl/spool.c src/tools/dhtctl/spool.h \
 	src/tools/dhtctl/varlink_call.c src/tools/dhtctl/varlink_call.h \
 	src/tools/dhtctl/varlink_reply.c src/tools/dhtctl/varlink_reply.h
-# Of core it has saved.c, for the form of records in a file is one, and nothing else.
-libdhtctltool_la_LIBADD = libtools.la libdht.la libcore.la $(SODIUM_LIBS) $(JANSSON_LIBS)
+libdhtctltool_la_LIBADD = libtools.la libdht.la libwire.la $(SODIUM_LIBS) $(JANSSON_LIBS)
 
 bin_PROGRAMS += dhtctl
 dhtctl_SOURCES = src/tools/dhtctl/main.c

@@ -7,5 +7,7 @@ libwire_la_SOURCES = \
 	src/wire/msg.c src/wire/msg.h \
 	src/wire/option.c src/wire/option.h \
 	src/wire/peer.c src/wire/peer.h \
+	src/wire/record.h \
+	src/wire/saved.c src/wire/saved.h \
 	src/wire/tracker.c src/wire/tracker.h
 libwire_la_LIBADD = libbase.la

@@ -20,7 +20,7 @@
 #include "base/keyed.h"
 #include "core/keep/keeper.h"
 #include "core/serve/lane.h"
-#include "core/keep/saved.h"
+#include "wire/saved.h"
 
 #include "fuzz.h"
 #include "../unit/core/table/table_check.h"

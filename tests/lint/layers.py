@@ -23,7 +23,7 @@ MAY = {
     "tools/dht": ("base/", "client/dht.h", "client/profile.h", "folder/", "tools/common/",
                   "tools/dht/"),
     # dhtctl writes records to files in the same form as dhtd.
-    "tools/dhtctl": ("base/", "client/dht.h", "core/keep/saved.h",
+    "tools/dhtctl": ("base/", "client/dht.h", "wire/saved.h",
                      "tools/common/", "tools/dhtctl/"),
     # dht-share reads its settings as dhtd does.
     "share": ("base/", "client/dht.h", "daemon/conf/", "daemon/sys/",

@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "core/keep/saved.h"
+#include "wire/saved.h"
 
 /* A key and, after it, its value. */
 struct pair {

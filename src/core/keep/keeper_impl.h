@@ -6,7 +6,7 @@
 #include "core/serve/journal.h"
 #include "core/keep/keeper.h"
 #include "core/member/partset.h"
-#include "core/keep/saved.h"
+#include "wire/saved.h"
 #include "core/table/version.h"
 
 /* The partition whose image is being written. */

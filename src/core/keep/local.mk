@@ -3,5 +3,4 @@ libcore_la_SOURCES += \
 	src/core/keep/flusher.c src/core/keep/flusher.h \
 	src/core/keep/keeper.c src/core/keep/keeper.h \
 	src/core/keep/keeper_impl.h \
-	src/core/keep/keeper_load.c \
-	src/core/keep/saved.c src/core/keep/saved.h
+	src/core/keep/keeper_load.c

@@ -65,6 +65,7 @@
 #include "base/addr.h"
 #include "base/bytes.h"
 #include "base/rng.h"
+#include "wire/record.h"
 
 #define TABLE_PARTITIONS 16384
 
@@ -85,13 +86,6 @@ struct table_key {
 	struct span hash;
 	uint64_t h;         /* the same on all servers */
 	uint32_t partition; /* 0 to TABLE_PARTITIONS - 1: the top bits of h */
-};
-
-struct record {
-	struct ip ip;
-	uint16_t port;
-	uint64_t version;
-	uint64_t expiry_ms; /* absolute, in the caller's monotonic clock */
 };
 
 /* Where a record that is merged comes from. That decides which limits hold. */
@@ -132,13 +126,6 @@ struct table_usage {
 
 /* With room for at least so many records, table_scan() seldom stops within a hash. */
 #define TABLE_SCAN_MIN 28
-
-/* A record with its hash. */
-struct table_item {
-	uint8_t hash_len;
-	uint8_t hash[64];
-	struct record record;
-};
 
 struct table_digest {
 	uint64_t sum;

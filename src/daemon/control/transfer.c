@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "core/keep/saved.h"
+#include "wire/saved.h"
 #include "daemon/control/control.h"
 #include "daemon/sys/number_json.h"
 

@@ -5,7 +5,7 @@
  *     table ─▶ table_scan()    ─▶ export_next() ─▶ {"page": …} ─▶ dhtctl export
  *     table ◀─ server_import() ◀─ import_page() ◀─ {"page": …} ◀─ dhtctl import
  *
- * A page is one of core/keep/saved.h in base64. Its expiry times are by the wall clock, so that
+ * A page is one of wire/saved.h in base64. Its expiry times are by the wall clock, so that
  * they mean the same on another server and on another day. An export is no snapshot: it has all
  * records that exist from its start to its end. Those that come or go meanwhile may be missing, or
  * be in it, even twice.

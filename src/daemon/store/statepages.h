@@ -19,7 +19,7 @@
  * order, and each page up to the last is reached exactly once. LMDB itself ensures this for a
  * finished transaction (mdb.c of 0.9.24: MDB_page, MDB_node, MDB_meta, mdb_audit(); format 1).
  *
- * Not checked: values, which have checksums of their own (core/keep/saved.h), and the older meta
+ * Not checked: values, which have checksums of their own (wire/saved.h), and the older meta
  * page's trees. Counts that only mdb_stat() tells may be wrong.
  */
 #ifndef DHT_DAEMON_STORE_STATEPAGES_H

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * pages: any number of records in a file, as a sequence of pages of core/keep/saved.h.
+ * pages: any number of records in a file, as a sequence of pages of wire/saved.h.
  *
  *     LEN u32 PAGE … 0 u32
  *
@@ -12,7 +12,7 @@
 #include <stdint.h>
 #include <stdio.h>
 
-#include "core/keep/saved.h"
+#include "wire/saved.h"
 
 struct pages {
 	FILE *file;

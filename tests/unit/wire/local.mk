@@ -12,4 +12,5 @@ tests_unit_wire_all_SOURCES = $(unit_main) tests/unit/wire/bodies.h tests/unit/w
 	tests/unit/wire/test_option.c \
 	tests/unit/wire/test_peer.c \
 	tests/unit/wire/test_peer_body.c \
+	tests/unit/wire/test_saved.c \
 	tests/unit/wire/test_tracker.c

@@ -4,5 +4,4 @@ tests_unit_core_keep_all_LDADD = $(core_test_ldadd)
 tests_unit_core_keep_all_SOURCES = $(unit_main) tests/unit/core/keep/keeper_rig.h \
 	tests/unit/core/keep/test_flusher.c \
 	tests/unit/core/keep/test_keeper.c \
-	tests/unit/core/keep/test_keeper_pages.c \
-	tests/unit/core/keep/test_saved.c
+	tests/unit/core/keep/test_keeper_pages.c

@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "base/rng.h"
-#include "core/keep/saved.h"
+#include "wire/saved.h"
 #include "daemon/control/transfer.h"
 
 #include "../../test_seed.h"

@@ -14,11 +14,11 @@
  * any other bytes the reader takes nothing, or only records that a page could have held. Pure;
  * allocates nothing.
  */
-#ifndef DHT_CORE_KEEP_SAVED_H
-#define DHT_CORE_KEEP_SAVED_H
+#ifndef DHT_WIRE_SAVED_H
+#define DHT_WIRE_SAVED_H
 
 #include "base/cursor.h"
-#include "core/table/table.h"
+#include "wire/record.h"
 
 #define SAVED_FORMAT     1
 #define SAVED_HEAD_LEN   12

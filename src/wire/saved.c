@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-#include "core/keep/saved.h"
+#include "wire/saved.h"
 
 #include "base/checksum.h"
 #include "wire/hash.h"

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-#include "core/keep/saved.h"
+#include "wire/saved.h"
 
 #include <string.h>
 
@@ -7,8 +7,8 @@
 #include "base/rng.h"
 #include "wire/hash.h"
 
-#include "../../test_seed.h"
-#include "../../unit.h"
+#include "../test_seed.h"
+#include "../unit.h"
 
 #define PAGE  2000
 #define ITEMS 200
