@@ -218,12 +218,12 @@ def check_messages(types, found):
 
 
 def check_alerts(found):
-    """The page for trackers explains each alert."""
-    rules, page = tree.SRC / "monitoring/prometheus-alerts.yml", MAN / "dht-tracker.7"
+    """dht-metrics(7) explains each alert."""
+    rules, page = tree.SRC / "monitoring/prometheus-alerts.yml", MAN / "dht-metrics.7"
     names = set(re.findall(r"^ *- alert: (\w+)$", rules.read_text(), re.M))
-    told = set(re.findall(r"^\.It Li (\w+)$", section(page.read_text(), "ALARMS"), re.M))
+    told = set(re.findall(r"^\.It Li (\w+)$", section(page.read_text(), "ALERTING RULES"), re.M))
     for name in sorted(names ^ told) or ([] if names else ["no alert"]):
-        found.add(page, 1, f"ALARMS: {name} {'is missing' if name in names else 'does not exist'}")
+        found.add(page, 1, f"alert {name} {'is missing' if name in names else 'does not exist'}")
 
 
 # ---- Examples ----
