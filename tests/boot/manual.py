@@ -14,6 +14,18 @@ SOURCE = pathlib.Path(__file__).resolve().parents[2]
 PROMPTS = ("# ", "$ ")
 PAGES = "man/*.[1578]"  # tests/lint/manual.py compiles what section 3 shows
 
+# test_manual.py types the commands of all sections but these: (document, section) → the test that
+# types them, and fails if one is left over.
+OTHER_TESTS = {
+    ("README.md", "Or edit the file"): "tests/boot/test_setup.py",
+    ("dht-container.7", "EXAMPLES"): "tests/boot/test_podman.py",
+    ("dht-share.1", "EXAMPLES"): "tests/boot/test_share.py",
+    **{("dht-share-recipes.7", section): "tests/boot/test_recipes.py"
+       for section in ("DESCRIPTION", "CONTAINERD", "NIX", "ARIA2", "CURL AND WGET", "NGINX")},
+    **{("dht-share-rollouts.7", section): "tests/system/test_rollout_recipes.py"
+       for section in ("A MODEL FOLDER", "APT", "HUGGING FACE", "OLLAMA")},
+}
+
 
 @dataclasses.dataclass
 class Command:

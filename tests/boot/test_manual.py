@@ -46,7 +46,9 @@ ELSEWHERE = {
     "man -l": "tests/lint/manual.py has each page read by mandoc",
     "transmission-create": "test_swarm.py",
     "podman build": "test_image.py builds the image",
-    "docker": "test_podman.py types these with that image",
+    "docker build": "the same, with podman",
+    "pip install": "tests/system/test_python.py installs the module from the source's folder",
+    "-o /srv/models/model.bin": "tests/system/test_line.py, on several machines at once",
 }
 if debian.SUITE == "bookworm":
     ELSEWHERE["varlinkctl"] = "./check debian13: Debian 12 does not have it"
@@ -254,7 +256,7 @@ class Manual(unittest.TestCase):
         if block.document == "dht-client.ini.5":
             client.machine.put(block.text, f"{folder}/dht/client.ini")
             client.type("chown", "-R", terminal.USER, folder)
-        elif block.document == "dht.conf.5":
+        elif re.match(r"(listen|cluster|records|clients|storage): {", block.text):
             client.type("install", "-g", "_dht", "-m", "640", f"{folder}/dht/lab.key",
                         "/etc/dht/keys")
             client.machine.put(block.text, "/etc/dht/dht.conf.d/example")
@@ -265,12 +267,10 @@ class Manual(unittest.TestCase):
 
     def test_commands(self):
         for block in manual.blocks():
-            if block.document.startswith("dht-share"):
-                continue  # test_share.py types them
+            if (block.document, block.section) in manual.OTHER_TESTS:
+                continue
             if block.text == "dht put":
                 continue  # a sentence only names it
-            if block.section == "Or edit the file":
-                continue  # test_setup.py does
             with self.subTest(str(block)):
                 if not block.commands():
                     self.use(block)

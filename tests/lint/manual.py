@@ -1,28 +1,31 @@
 # SPDX-License-Identifier: BSD-2-Clause
 """The manual agrees with the source: its generated lists, the options of each program's --help, the
 exit statuses, libdht's functions, the protocol's messages and examples (those of PROTOCOL.md too).
-mandoc finds nothing wrong.
+mandoc finds nothing wrong, and no command is written so that the tests which type them miss it.
 
 man/update.py renews a list that differs. Programs that are not built are left out.
 """
-import importlib.util
 import os
 import re
+import runpy
 import shutil
 import subprocess
 import tempfile
+from types import SimpleNamespace
 
 import programs
 import tree
 
-spec = importlib.util.spec_from_file_location("update", tree.SRC / "man/update.py")
-update = importlib.util.module_from_spec(spec)
-spec.loader.exec_module(update)
+update = SimpleNamespace(**runpy.run_path(str(tree.SRC / "man/update.py")))
+examples = SimpleNamespace(**runpy.run_path(str(tree.SRC / "tests/boot/manual.py")))
 
 MAN = tree.SRC / "man"
 PROTOCOL = tree.SRC / "PROTOCOL.md"
 # NAME, '>' or '<' or neither, digits in one line or more.
 EXAMPLE = re.compile(r"^ {4}([A-Z_]+) +([<>]?) ?([\da-f]{2} [\da-f ]+(?:\n {8,}[\da-f ]+)*)$", re.M)
+# A line that looks like a command: it has some kind of prompt, or begins with a program.
+COMMAND = re.compile(r"\w*\$ |\w+# |\./|(/usr/s?bin/)?(dht|dhtd|dhtctl|\w+ctl|apt(-get)?|curl|"
+                     r"docker|podman|pip|make|nft|sudo|echo|cat|install|mkdir|ch(own|mod|grp)) ")
 OWN = re.compile(r"^(lib)?dht")
 ALL = {0, 1, 2, 3, 4, 5, 6, 7, 8, 78}
 # The page that explains the program's own options, where it is another one.
@@ -192,6 +195,19 @@ def check_all_names(found):
     check_names("dhtctl.8", methods, varlink, found)
 
 
+def check_messages_quoted(found):
+    """The server has each message that an entry of these pages quotes. '...' and the name of a
+    setting may be filled in at run time."""
+    source = "".join(path.read_text() for path in tree.files(["src/daemon"], [".c"]))
+    source = re.sub(r'"\s+"', "", source)
+    for path in (MAN / "dht-troubleshooting.7", MAN / "dht-storage.7"):
+        text = path.read_text()
+        for match in re.finditer(r"^\.It Dq (.*)", text, re.M):
+            for piece in re.split(r" , Dq |\.\.\.|(?<=cluster\.)\w+", match.group(1)):
+                if piece.strip() not in source:
+                    found.add(path, line_of(text, match.start()), f"no message has '{piece}'")
+
+
 # ---- The protocol ----
 
 def message_types():
@@ -234,6 +250,22 @@ def literals(text):
         yield line_of(text, match.start()) + 1, match.group(1).replace("\\e", "\\")
     for match in re.finditer(r"^\.Dl (.*)$", text, re.M):
         yield line_of(text, match.start()), match.group(1)
+
+
+def check_commands(found):
+    """The tests that type the examples see only commands with a prompt, and leave the sections of
+    OTHER_TESTS to the tests named there."""
+    blocks = examples.blocks()
+    for block in blocks:
+        if not block.commands() and any(map(COMMAND.match, block.text.splitlines())):
+            path = block.document if block.document == "README.md" else MAN / block.document
+            found.add(path, block.line, "no test types this: begin the block with '$ ' or '# '")
+    with_commands = {(block.document, block.section) for block in blocks if block.commands()}
+    for (document, name), test in examples.OTHER_TESTS.items():
+        if (document, name) not in with_commands:
+            found.add("tests/boot/manual.py", 1, f"{document} has no commands under {name}")
+        if document not in (tree.SRC / test).read_text():
+            found.add("tests/boot/manual.py", 1, f"{test} does not read {document}")
 
 
 def wire_examples():
@@ -334,10 +366,12 @@ def main():
     check_functions(found)
     check_all_names(found)
     check_alerts(found)
+    check_messages_quoted(found)
     types = message_types()
     check_messages(types, found)
     check_protocol(types, found)
     check_wire(found)
+    check_commands(found)
     check_c(found)
     if not mandoc and not found.count:
         tree.skip("mandoc is not installed; the rest was checked, and nothing found")
