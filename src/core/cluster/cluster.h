@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * cluster: a server's part in the cluster, without its sockets. The cluster's thread runs it.
+ * cluster: what the cluster's thread does, without its sockets: membership, repair and publishing
+ * views.
  *
  *     keep-alive plane, own socket ──▶ cluster_input() ──┐
  *     peer plane ──▶ lane_peer_input() ─ parcel ─▶ cluster_take() ──▶ members, repair ──▶ outbox
@@ -9,12 +10,11 @@
  *                       table ◀──────────────────────────────────── cluster_tick()
  *                                    server.view       ◀── a view, when the members change
  *
- * The lanes answer their share of the peer plane without this thread: a server whose cluster thread
- * is slow still answers, and the other way round. When a lane finds messages for the members or for
- * repair in an envelope, it gives them to the daemon as a parcel. The daemon brings parcels here,
- * in any order, and may lose some.
+ * The lanes answer other servers' requests for records without this thread, so neither slows down
+ * the other. When a lane finds membership or repair messages in an envelope, it gives them to the
+ * daemon as a parcel. The daemon brings parcels here, in any order, and may lose some.
  *
- * The cluster has a lane of its own (server_cluster_lane()) for merging what it pulls.
+ * The cluster has a lane of its own (server_cluster_lane()) for merging the records that it pulls.
  */
 #ifndef DHT_CORE_CLUSTER_CLUSTER_H
 #define DHT_CORE_CLUSTER_CLUSTER_H
@@ -45,8 +45,8 @@ struct cluster_status {
 };
 
 /* Makes the server a part of a cluster: from now on its lanes coordinate requests with other
- * servers. Borrows server and seal. memory: what members_memory() gave to an earlier start;
- * empty: there was none. NULL when there is no memory. */
+ * servers. Borrows s and seal. memory: the member list that an earlier run saved with
+ * members_memory(), or empty. Returns NULL if allocation fails. */
 struct cluster *cluster_new(struct server *s, struct seal *seal, const struct cluster_conf *conf,
 	uint64_t random, bool has_seeds, struct span memory, const struct now *now);
 
@@ -68,16 +68,16 @@ void cluster_take(
 void cluster_tick(struct cluster *c, const struct now *now, struct outbox *out);
 uint64_t cluster_deadline(struct cluster *c);
 
-/* Returns an old view that lanes no longer get; NULL: there is none. The caller frees it with
- * view_free() when every lane has finished a call since. Call this until it gives NULL, after each
- * batch of calls: when 8 old views wait, no new one is made. */
+/* Returns a view that has been replaced, or NULL if there is none. The caller frees it with
+ * view_free() once every lane has finished a call since (RCU). Call this until it returns NULL
+ * after each batch of calls: while 8 old views wait, no new one is published. */
 struct view *cluster_retired_view(struct cluster *c);
 
 /* The view that the lanes get; valid until the next call of cluster_input(), _take() or _tick(). */
 const struct view *cluster_view(const struct cluster *c);
 
-/* Changes when there is something new to look at: another view, a restart of a member, or the
- * answer to a question (explain.h). */
+/* A counter that changes when there is a new view, a member has restarted, or an explain query
+ * (explain.h) has finished. */
 uint64_t cluster_news(const struct cluster *c);
 
 struct members *cluster_members(struct cluster *c);
@@ -86,18 +86,18 @@ struct explain *cluster_explain(struct cluster *c);
 struct survey *cluster_survey(struct cluster *c);
 struct cluster_status cluster_status(struct cluster *c);
 
-/* An administrator drains this server: it no longer owns anything, and hands over its records.
- * false ends that. */
+/* Starts draining this server, for an administrator: it gives up its partitions and hands over its
+ * records. false cancels the drain. */
 void cluster_set_leaving(struct cluster *c, bool leaving);
 
-/* The same for a server that stops and whose disk does not have its records. It keeps its copies,
- * and stays a member. */
+/* Hands over the records like a drain, for a server that stops and does not have them on its disk.
+ * The server keeps its copies, and stays a member. */
 void cluster_hand_over(struct cluster *c);
 
-/* Whether this server has nothing left that others do not have. */
+/* Whether the drain is done: the other owners have all of this server's records. */
 bool cluster_drained(struct cluster *c);
 
-/* Sends DECO to all members; call again while it returns true. */
+/* Announces this server's shutdown (DECO) to all members. Call it again while it returns true. */
 bool cluster_part(struct cluster *c, const struct now *now, struct outbox *out);
 
 /* Tells all members that this server will be back in a moment; call again while it returns true. */

@@ -32,7 +32,8 @@
 #define EXPLAIN_AGAIN_US UINT64_C(200000)
 #define EXPLAIN_PAGE     16 /* providers that each server is asked for */
 
-/* The row, and this server when it is not in the row but keeps records of the partition. */
+/* The most servers in a result: the partition's row, plus this server if it is not in the row but
+ * still has records of the partition. */
 #define EXPLAIN_REPLICAS (RING_ROW_MAX + 1)
 
 struct explain;
@@ -42,12 +43,12 @@ struct explain_replica {
 	struct addr id;
 	uint8_t state; /* enum peer_state, when it was asked */
 	bool self, owner;
-	bool swarms;   /* it understands SWARM, and so tells the leechers */
+	bool swarms;   /* it supports SWARM, so its leecher count is known */
 	bool answered; /* the fields below are known */
 	bool complete; /* it owns the partition and has all of it */
 	uint32_t providers, leechers;
-	uint64_t version; /* the newest one; 0: it has none */
-	uint64_t left_ms; /* the longest lifetime, when it answered */
+	uint64_t version; /* the newest version among its records; 0: it has none */
+	uint64_t left_ms; /* the longest remaining TTL, when it replied */
 };
 
 struct explanation {
@@ -60,13 +61,13 @@ struct explanation {
 struct explain *explain_new(struct table *table, const struct parts *parts, uint64_t random);
 void explain_free(struct explain *e);
 
-/* Begins a question. hash: 1 to HASH_MAX bytes, copied. Sets *question to a number, which the
- * caller later gives to explain_end(); or returns DHT_EFULL. */
+/* Starts a query for a hash of 1 to HASH_MAX bytes, which is copied. Sets *question to the query's
+ * id, which the caller later passes to explain_end(). Returns DHT_EFULL if too many queries run. */
 int explain_start(struct explain *e, const struct view *view, struct span hash,
 	const struct now *now, uint64_t *question);
 
-/* Copies what is known so far; false while answers are still to come. For a number that is no
- * question, out is empty, and the result true. */
+/* Copies the query's results so far. Returns false while replies are outstanding. For an unknown
+ * id, *out is empty and the result is true. */
 bool explain_look(const struct explain *e, uint64_t question, struct explanation *out);
 
 void explain_end(struct explain *e, uint64_t question);
@@ -78,7 +79,7 @@ bool explain_take(
 void explain_tick(struct explain *e, struct mail *mail);
 uint64_t explain_deadline(const struct explain *e);
 
-/* How many questions have ended since the start. */
+/* Returns how many queries have finished since the start. */
 uint64_t explain_done(const struct explain *e);
 
 #endif

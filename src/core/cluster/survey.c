@@ -5,10 +5,10 @@
 
 #include "base/cursor.h"
 
-/* What is known of one slot. */
+/* The last report of the member in one slot of the view. */
 struct surveyed {
-	uint64_t start; /* of the member that has sent the report; 0: there is none */
-	uint8_t asked;  /* since then */
+	uint64_t start; /* id of the member's run that sent the report; 0: no report */
+	uint8_t asked;  /* requests sent to it since that report */
 	struct report report;
 };
 
@@ -16,10 +16,10 @@ struct survey {
 	bool has_own;
 	struct report own;
 	bool asks;
-	uint8_t flags;            /* of the questions */
-	uint16_t next;            /* the slot whose turn it is */
-	uint64_t wanted_until_us; /* others want the torrents to be counted */
-	struct surveyed *members; /* RING_SLOTS; NULL: it has never asked */
+	uint8_t flags;            /* flags of the SURVEY requests */
+	uint16_t next;            /* the slot to poll next */
+	uint64_t wanted_until_us; /* until then, other servers want our torrent counts */
+	struct surveyed *members; /* RING_SLOTS entries, allocated by survey_ask() */
 };
 
 struct survey *survey_new(void)

@@ -1,18 +1,19 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * survey: the numbers of all members, so that one server can show the whole cluster.
+ * survey: collects the statistics of all members, so that one server can show the whole cluster.
  *
- *     survey_ask() ─▶ SURVEY to the next SURVEY_OUT members, in a circle
+ *     survey_ask() ─▶ SURVEY to the next SURVEY_OUT members, round-robin
  *     survey_of()  ◀─ REPORT: what each has last given to survey_set()
  *
- * The numbers are for people: nothing depends on them. A question that is lost is not repeated
- * before the member's next turn. So what a server sends has the same limit in any cluster, and in a
- * large one the numbers are older. A server that never calls survey_ask() sends only answers.
+ * The statistics are only for display. A lost request is not retried before the member's next turn.
+ * So the traffic has the same limit in any cluster, and in a large one the statistics are older. A
+ * server that never calls survey_ask() sends only replies.
  *
- * Several servers have each torrent, and only one of them must count it. A server's *share* is the
- * partitions of which it is the first owner that can report.
+ * Several servers have each torrent, but only one must count it. So each server counts only its
+ * *share*: the partitions of which it is the first owner that can report.
  *
- * Only the cluster's thread calls it, or another one that has the cluster's lock. Deterministic.
+ * Only the cluster's thread calls it, or a thread that holds the cluster's lock. It is
+ * deterministic.
  */
 #ifndef DHT_CORE_CLUSTER_SURVEY_H
 #define DHT_CORE_CLUSTER_SURVEY_H
@@ -24,7 +25,7 @@
 
 #define SURVEY_OUT 16
 
-/* A report counts until its member has missed so many turns. */
+/* A member's report is discarded after this many unanswered requests. */
 #define SURVEY_MISSED 5
 
 /* How long a server goes on counting torrents after a tracker has asked for that. */
@@ -33,7 +34,7 @@
 struct report {
 	uint64_t records;
 	uint64_t requests, announces, scrapes; /* per 1000 seconds */
-	struct swarms swarms;                  /* of its share */
+	struct swarms swarms;                  /* counted over its share of the partitions */
 };
 
 struct survey;
@@ -42,10 +43,10 @@ struct survey;
 struct survey *survey_new(void);
 void survey_free(struct survey *s);
 
-/* What this server answers from now on. Until the first call it does not answer. */
+/* Sets the statistics that this server reports. Until the first call it ignores SURVEY requests. */
 void survey_set(struct survey *s, const struct report *own);
 
-/* Lets the next tick ask. swarms: the members should count their torrents. */
+/* Makes the next tick poll some members. swarms: they should also count their torrents. */
 void survey_ask(struct survey *s, bool swarms);
 
 /* Whether another member wants this server to count its torrents. */
@@ -55,7 +56,7 @@ bool survey_wants_swarms(const struct survey *s, const struct now *now);
  * member is down, has restarted, or does not answer. */
 const struct report *survey_of(const struct survey *s, const struct view *v, uint16_t slot);
 
-/* This server's share. */
+/* Computes the partitions whose torrents this server counts. */
 void survey_share(const struct view *v, struct partset *out);
 
 /* Handles a SURVEY or a REPORT in a letter from a known sender; false for any other message. */

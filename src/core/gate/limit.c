@@ -14,8 +14,8 @@
 #define DUE_BITS (64 - TAG_BITS)
 #define DUE_MASK ((UINT64_C(1) << DUE_BITS) - 1)
 
-/* Due times count in quarters of a microsecond: exact for a million requests a second, and 50 bits
- * of them last for 8 years of uptime. */
+/* Due times are in quarters of a microsecond. That is exact for a million requests a second, and 50
+ * bits last for 8 years of uptime. */
 #define UNITS_PER_US 4u
 #define UNITS_PER_S  (1000000u * UNITS_PER_US)
 
@@ -54,7 +54,8 @@ static uint64_t tag_of(uint64_t slot)
 	return slot >> DUE_BITS;
 }
 
-/* The source's own slot, or the one in its row with the earliest due time. */
+/* Returns the source's slot in the row, or else the slot with the earliest due time, to be
+ * evicted. */
 static _Atomic(uint64_t) *find_slot(_Atomic(uint64_t) *row, uint64_t tag, uint64_t *value)
 {
 	_Atomic(uint64_t) *best = row;

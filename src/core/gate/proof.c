@@ -20,7 +20,8 @@ void token_init(struct token *t, const uint8_t master[static TOKEN_KEY_LEN])
 	t->epoch[0] = t->epoch[1] = UINT64_MAX;
 }
 
-/* Neighbouring epochs have different places, so that the two in use stay cached. */
+/* Returns the epoch's secret from a cache of two. Adjacent epochs use different entries, so both
+ * valid ones stay cached. */
 static const uint8_t *secret_of(struct token *t, uint64_t epoch)
 {
 	size_t i = epoch & 1;

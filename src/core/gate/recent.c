@@ -16,17 +16,17 @@
 #define TIME_MASK   ((1u << TIME_BITS) - 1)
 #define TICKS_PER_S 16u
 
-/* Each worker reads the clock once for a batch of datagrams, so another one's time may be ahead. Up
- * to this far in the future counts as now. */
+/* Each worker reads the clock once per batch of datagrams, so another worker's timestamp may be
+ * ahead of ours. A timestamp up to this far in the future counts as now. */
 #define MAX_AHEAD (10 * TICKS_PER_S)
 
 /* A slot is fingerprint (40 bits) ‖ time (24 bits); 0 is empty. */
 struct recent {
 	uint8_t secret[16];
-	uint32_t window; /* ticks */
+	uint32_t window; /* how long entries are remembered, in ticks */
 	struct spin locks[LOCKS];
 	void *memory;
-	_Atomic(uint64_t) (*rows)[ROW]; /* in memory, each in one cache line */
+	_Atomic(uint64_t) (*rows)[ROW]; /* points into `memory`; a row is a cache line */
 };
 
 _Static_assert(ROW * sizeof(uint64_t) == 64, "a row is a cache line");
@@ -75,7 +75,7 @@ static uint32_t age_of(uint64_t slot, uint32_t now)
 	return age > TIME_MASK - MAX_AHEAD ? 0 : age;
 }
 
-/* 40 bits that the row's number does not use, never 0. */
+/* The part of a fingerprint that a slot stores: the 40 bits that do not choose the row. Never 0. */
 static uint64_t mark_of(uint64_t print)
 {
 	uint64_t mark = print >> TIME_BITS;
@@ -101,7 +101,7 @@ bool recent_has(const struct recent *r, uint64_t print, uint64_t mono_ms)
 	return false;
 }
 
-/* Its own slot, an empty one, or the oldest. */
+/* Returns the fingerprint's own slot in its row, an empty slot, or else the oldest one. */
 static _Atomic(uint64_t) *slot_for(const struct recent *r, uint64_t print, uint32_t now)
 {
 	_Atomic(uint64_t) *row = row_of(r, print), *oldest = row;

@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * flow: where a datagram came in, so that its answer goes back the same way.
+ * flow: the remote address, local address and socket of a datagram, so that the reply goes back the
+ * same way.
  *
- * The core uses remote, own, and of socket only which plane it is on. The other fields are the
- * daemon's, and the core hands them back unchanged. So an answer, even a late one, leaves from the
- * address that the client asked.
+ * The core uses only `remote`, `own`, and the kind of socket. The other fields are the daemon's,
+ * and the core passes them back unchanged. So a reply, even a late one, is sent from the address
+ * that the client used.
  */
 #ifndef DHT_CORE_IO_FLOW_H
 #define DHT_CORE_IO_FLOW_H
@@ -14,13 +15,13 @@
 
 #include "base/addr.h"
 
-/* Values of flow.socket for sockets that are no listener for clients. Each thread has its own. */
+/* Values of flow.socket other than a client listener's number. Each thread has its own sockets. */
 enum flow_socket {
-	/* A bit, beside the number of a listener, if BitTorrent clients ask there. */
+	/* A flag that is ORed to a listener's number if it serves BitTorrent clients. */
 	FLOW_TRACKER = 0x8000,
-	/* The peer port: other servers' questions come in here, and their answers leave. */
+	/* The peer port: receives other servers' requests and sends the replies. */
 	FLOW_PEER = 0x10000,
-	/* The thread's own socket: its questions leave here, and the answers come in. */
+	/* The thread's own socket: sends its requests to other servers and receives the replies. */
 	FLOW_ASK,
 	/* The keep-alive port; the cluster's thread only. */
 	FLOW_KEEP_ALIVE,
@@ -28,14 +29,15 @@ enum flow_socket {
 
 struct flow {
 	struct addr remote;
-	struct ip local;  /* the address it was sent to, when the socket is bound to any */
-	uint32_t scope;   /* interface of a link-local remote, otherwise 0 */
-	uint32_t socket;  /* which of the daemon's listeners, or enum flow_socket */
-	uint32_t came_us; /* when the request was read. Of an answer's datagrams the first has it;
-	                   * 0: nobody waits for this datagram */
-	bool own;         /* the daemon itself asks, to see whether it is answered:
-	                   * clients.allow and clients.rate do not apply, and a GET
-	                   * is counted only as a probe */
+	struct ip local; /* the address it was sent to, when the socket is bound to any */
+	uint32_t scope;  /* interface of a link-local remote, otherwise 0 */
+	uint32_t socket; /* which of the daemon's listeners, or enum flow_socket */
+	/* When the request was read, for the latency. Only the first datagram of a reply has it; 0:
+	 * not measured. */
+	uint32_t came_us;
+	/* The request is the daemon's own liveness probe: clients.allow and clients.rate do not
+	 * apply, and a GET is counted only as a probe. */
+	bool own;
 };
 
 #endif

@@ -24,7 +24,7 @@ struct outgoing {
 };
 
 struct outbox {
-	struct outgoing *items; /* capacity of them */
+	struct outgoing *items; /* an array of `capacity` items */
 	uint8_t *bytes;         /* capacity × datagram_max */
 	size_t capacity;
 	size_t count;

@@ -20,7 +20,8 @@ static enum stats_id counter_of(enum seal_reason reason)
 	return counters[reason];
 }
 
-/* Answers each PROVE, and takes each PROOF. Returns whether there was a PROOF. */
+/* The handshake: replies to each challenge (PROVE) in the packet, and verifies each PROOF. Returns
+ * whether there was a PROOF. */
 static bool shake_hands(struct seal *s, const struct now *now, const struct flow *flow,
 	struct mail *mail, struct letter *l)
 {

@@ -56,7 +56,8 @@ static void encode_base(struct writer *w, const struct msg *msg)
 	write_room(w, len < 0 ? SIZE_MAX : (size_t)len);
 }
 
-/* Writes whichever of the two is not NULL. False, with w unchanged, when it did not fit. */
+/* Encodes `internal` or `base`, whichever is not NULL. Returns false, with w unchanged, if it does
+ * not fit. */
 static bool encode(struct writer *w, const struct peer_msg *internal, const struct msg *base)
 {
 	struct writer tried = *w;
@@ -84,7 +85,7 @@ static bool put_message(struct mail *m, const struct flow *flow, const struct pe
 		return dropped(m);
 	m->w = w;
 	m->item = m->out->count;
-	outbox_push(m->out, flow, 0); /* its length comes when it is closed */
+	outbox_push(m->out, flow, 0); /* mail_flush() sets the length */
 	m->left--;
 	return true;
 }

@@ -1,20 +1,20 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * mail: packs messages to other servers into datagrams.
+ * mail: batches messages to other servers into datagrams. A datagram that can hold several messages
+ * is an *envelope* (seal.h).
  *
  *     mail_put(m, to, message)   ─▶ envelope to `to`, as long as the messages are for the same flow
  *                                   and fit ─▶ sealed ─▶ outbox
  *
  * A struct mail belongs to one thread, for one call into the core: it is begun, filled and flushed.
- * Messages for the same flow (the same remote and socket) that follow each other share one
- * datagram. Without keys, base messages are sent without an envelope, each in a datagram of its
- * own, as in the original protocol, unless the caller asks for an envelope.
+ * Consecutive messages for the same flow (the same remote and socket) share one datagram. Without
+ * keys, each base message is sent in a datagram of its own without an envelope, as in the original
+ * protocol, unless the caller asks for an envelope.
  *
- * It never makes more datagrams than the caller allows or than the outbox has room for. When none
- * is left, mail_room() gives 0, and mail_put() drops the message and counts it. A message that no
- * envelope can hold is dropped in the same way. An envelope takes its place in the outbox with its
- * first message, so others may push datagrams of their own meanwhile. Nothing is kept between two
- * calls.
+ * It never makes more datagrams than the caller allows or than fit into the outbox. At that limit
+ * mail_room() returns 0, and mail_put() drops the message and counts it. A message that is too
+ * large for any envelope is dropped in the same way. An envelope takes its place in the outbox with
+ * its first message, so other code may push datagrams meanwhile. Nothing is kept between two calls.
  */
 #ifndef DHT_CORE_SEAL_MAIL_H
 #define DHT_CORE_SEAL_MAIL_H
@@ -38,7 +38,7 @@ struct mail {
 	struct writer w; /* writes into that envelope; w.start is NULL when none is open */
 };
 
-/* left: how many datagrams it may make. datagram_max: not more than the outbox's. */
+/* Begins a batch of at most `left` datagrams. datagram_max must not exceed the outbox's. */
 struct mail mail_begin(struct seal *seal, struct seal_stream *stream, struct stats *stats,
 	const struct now *now, struct outbox *out, size_t datagram_max, size_t left);
 
@@ -50,11 +50,12 @@ static inline size_t mail_room(const struct mail *m)
 	return m->left < room ? m->left : room;
 }
 
-/* Appends an internal message. False when there was no room: the message is dropped and counted. */
+/* Appends an internal message. Returns false if no datagram is left; the message is then dropped
+ * and counted. */
 bool mail_put(struct mail *m, const struct flow *flow, const struct peer_msg *msg);
 
-/* Appends a base message: in an envelope, or without one in a datagram of its own when there are no
- * keys. in_envelope: always in an envelope. False as for mail_put(). */
+/* Appends a base message. Without keys it is sent in a datagram of its own with no envelope, unless
+ * in_envelope is set. Returns false like mail_put(). */
 bool mail_put_base(
 	struct mail *m, const struct flow *flow, const struct msg *msg, bool in_envelope);
 

@@ -31,7 +31,7 @@ struct seal {
 	uint8_t start[SEAL_START_LEN];
 	uint8_t secret[32];
 	bool clear;
-	struct spin lock; /* of keys */
+	struct spin lock; /* guards keys */
 	struct seal_keys keys;
 	struct sessions *sessions;
 	struct strangers strangers;
@@ -79,8 +79,8 @@ bool seal_keys_have(const struct seal_keys *keys, const struct seal_key *k)
 	return false;
 }
 
-/* A stranger was noted because its key did not fit our keys. When a key comes or goes, the notes
- * about that key are out of date. */
+/* For each key that is in a but not in b, removes the entries about it from the list of senders
+ * with wrong keys (stranger.h). They are out of date when that key is added or removed. */
 static void note_changes(struct seal *s, const struct seal_keys *a, const struct seal_keys *b)
 {
 	for (size_t i = 0; i < a->count; i++)
@@ -151,7 +151,8 @@ static size_t keys_of(struct seal *s, uint8_t id, struct seal_key out[static SEA
 	return n;
 }
 
-/* Decrypts in place, or only checks the tag: decrypting with a wrong key destroys the bytes. */
+/* Decrypts in place, or with only_look just verifies the tag. The latter is for trying several
+ * keys: decrypting with a wrong one destroys the bytes. */
 static bool unlock(uint8_t *bytes, size_t len, const struct seal_key *key, bool only_look)
 {
 	uint8_t *inside = bytes + SEALED_INSIDE, *tag = bytes + len - SEAL_TAG_LEN;
@@ -173,7 +174,7 @@ static enum seal_reason decrypt(struct seal *s, uint8_t *bytes, size_t len)
 	return unlock(bytes, len, &keys[i], false) ? SEAL_OPENED : SEAL_FORGED;
 }
 
-/* The checks that need no key. */
+/* Validates an envelope's type and length, which needs no key. */
 static enum seal_reason check_without_key(const struct seal *s, const uint8_t *bytes, size_t len)
 {
 	size_t least = TIME_LEN + MSG_HEADER_LEN;
@@ -188,7 +189,7 @@ static enum seal_reason check_without_key(const struct seal *s, const uint8_t *b
 	return s->clear == (bytes[0] == PEER_PLAIN) ? SEAL_OPENED : SEAL_IN_CLEAR;
 }
 
-/* Fills in the letter of an envelope that is decrypted by now. */
+/* Parses the header of a decrypted envelope into *out. */
 static void read_letter(const struct seal *s, const struct addr *from, const uint8_t *bytes,
 	size_t len, struct letter *out)
 {
@@ -299,7 +300,7 @@ size_t seal_finish(
 	return len;
 }
 
-/* The tag of a challenge that was given out at time_us. */
+/* Computes the MAC of a challenge's cookie, over time_us and the sender's address and start. */
 static void cookie_tag(const struct seal *s, uint64_t time_us, const struct letter *l,
 	uint8_t tag[static COOKIE_TAG])
 {
@@ -329,8 +330,8 @@ struct peer_proof seal_proof_of(const struct seal *s, const struct peer_prove *p
 	return proof;
 }
 
-/* Whether we gave this cookie to the letter's start, at the same address and port, within the last
- * SEAL_PROOF_MS. */
+/* Whether we issued this cookie within the last SEAL_PROOF_MS, to the same run of the sender at the
+ * same address and port. */
 static bool cookie_good(
 	const struct seal *s, const struct now *now, const struct letter *l, const uint8_t *cookie)
 {

@@ -15,10 +15,11 @@
 #include "core/seal/seal_window.h"
 
 #define CHAINS 4096u
-#define SHARDS 16u /* all sessions of a chain are in one shard: both are chosen by the low bits */
+#define SHARDS 16u /* the low bits choose both chain and shard, so a chain has one lock */
 #define VOIDS  4096u
 
-/* The windows of a session, by stream. Most sessions have few, so each is alone in its chain. */
+/* A session's replay windows, in a small hash table by stream. Most sessions have few streams, so
+ * the chains are short. */
 struct windows {
 	struct window *chains[16];
 };
@@ -31,7 +32,7 @@ struct session {
 	uint8_t start[SEAL_START_LEN];
 	struct addr id;
 	uint64_t floor_us;          /* TIME of its proof; envelopes sent before it are refused */
-	_Atomic(uint64_t) heard_us; /* UINT64_MAX: it has ended */
+	_Atomic(uint64_t) heard_us; /* time of its last envelope; UINT64_MAX: ended */
 	struct skew skew;
 	struct windows windows;
 };
@@ -47,10 +48,10 @@ struct sessions {
 	struct shard shards[SHARDS];
 	struct hmap by_start, by_id;
 	struct session *free;
-	size_t fresh; /* sessions from here on were never used: their memory is not touched yet */
+	size_t fresh; /* index of the first never-used entry in list; their pages are untouched */
 	uint64_t challenged_us;  /* when the last challenge was given out */
-	uint64_t void_us[VOIDS]; /* challenges given out before this time are void */
-	struct budget budget;    /* for windows */
+	uint64_t void_us[VOIDS]; /* by hash of a server's id: older challenges are invalid */
+	struct budget budget;    /* limits the number of windows */
 	struct hmap_node *chains[2][CHAINS];
 	struct session list[SEAL_SESSIONS];
 };
@@ -70,7 +71,7 @@ static uint64_t *void_of(struct sessions *ss, uint64_t print)
 	return &ss->void_us[print / CHAINS % VOIDS];
 }
 
-/* With the book's lock. */
+/* Invalidates the server's challenges that were issued before `us`. The caller holds ss->book. */
 static void void_before(struct sessions *ss, uint64_t print, uint64_t us)
 {
 	if (us > *void_of(ss, print))
@@ -126,7 +127,7 @@ void sessions_free(struct sessions *ss)
 	free(ss);
 }
 
-/* With the shard's lock. */
+/* The caller holds the shard's lock. */
 static struct session *find_start(
 	const struct sessions *ss, const uint8_t start[static SEAL_START_LEN], uint64_t print)
 {
@@ -138,7 +139,7 @@ static struct session *find_start(
 	return NULL;
 }
 
-/* With the book's lock. */
+/* The caller holds the lock ss->book. */
 static struct session *find_id(const struct sessions *ss, const struct addr *id, uint64_t print)
 {
 	for (struct hmap_node *n = hmap_first(&ss->by_id, print); n; n = hmap_next(n)) {
@@ -149,7 +150,7 @@ static struct session *find_id(const struct sessions *ss, const struct addr *id,
 	return NULL;
 }
 
-/* Finds the stream's window. When it has none, it gets *spare, if there is one. */
+/* Returns the stream's replay window. If it has none, takes *spare for it, which may be NULL. */
 static struct window *window_of(struct session *x, uint16_t stream, struct window **spare)
 {
 	struct window **chain = &x->windows.chains[stream % WINDOW_CHAINS], *w = *chain;
@@ -166,7 +167,8 @@ static struct window *window_of(struct session *x, uint16_t stream, struct windo
 	return w;
 }
 
-/* With the shard's lock. SEAL_FULL: the stream has no window, and there is no spare one. */
+/* Checks a packet against its session's IP and replay window. Returns SEAL_FULL if the stream needs
+ * a window and *spare is NULL. The caller holds the shard's lock. */
 static enum seal_reason admit(
 	struct session *x, const struct now *now, struct letter *l, struct window **spare)
 {
@@ -226,7 +228,7 @@ void sessions_challenged(struct sessions *ss, uint64_t now_us)
 	spin_unlock(&ss->book);
 }
 
-/* With the book's lock. Returns the session's windows, which the caller frees after unlocking. */
+/* Ends a session. The caller holds ss->book, and frees the returned windows after unlocking. */
 static struct windows end(struct sessions *ss, struct session *x)
 {
 	struct spin *lock = lock_of(ss, x->by_start.print);
@@ -244,7 +246,8 @@ static struct windows end(struct sessions *ss, struct session *x)
 	return windows;
 }
 
-/* With the book's lock. NULL: there is no session. */
+/* Returns the session that has been silent for the longest, or NULL if there is none. The caller
+ * holds ss->book. */
 static struct session *least_heard(struct sessions *ss)
 {
 	struct session *least = NULL;
@@ -260,8 +263,8 @@ static struct session *least_heard(struct sessions *ss)
 	return least;
 }
 
-/* Allocates the first window of a new session. When all are in use, the session that has been
- * silent for the longest gives up its own: its server may have gone long ago. */
+/* Allocates the first replay window of a new session. If all are in use, evicts the session that
+ * has been silent for the longest: its server may be long gone. */
 static struct window *first_window(struct sessions *ss)
 {
 	struct window *w = window_new(ss);
@@ -278,9 +281,9 @@ static struct window *first_window(struct sessions *ss)
 	return window_new(ss);
 }
 
-/* With the book's lock. Returns a session that is in neither map. Ends the session of an older
- * start of the same server, or when all are in use the one that has been silent for the longest;
- * *ended becomes the windows of the session that it ended. */
+/* Returns an unused session. To get one, it ends the same server's previous session, or, if all are
+ * in use, the one that has been silent for the longest. *ended gets the windows of that session.
+ * The caller holds ss->book. */
 static struct session *take_session(
 	struct sessions *ss, const struct addr *id, uint64_t print, struct windows *ended)
 {
@@ -297,7 +300,7 @@ static struct session *take_session(
 	return x;
 }
 
-/* With the book's lock: sessions_add() for a start that has no session yet. */
+/* The part of sessions_add() that creates the session. The caller holds ss->book. */
 static struct windows add_session(struct sessions *ss, const struct now *now, struct letter *l,
 	const struct addr *id, uint64_t asked_us, struct window **spare)
 {

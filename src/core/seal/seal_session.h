@@ -1,20 +1,20 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * seal_session: the starts that have proven themselves; a part of seal.
+ * seal_session: the sessions of the servers that have completed the handshake; a part of seal.
  *
- *     shard[16] ─▶ by_start ─┐                      one of the shards' locks for each envelope
+ *     shard[16] ─▶ by_start ─┐                      a shard's lock is taken for each envelope
  *                            ├─ session ─▶ window, window, …   one for each of its streams
- *     book ──────▶ by_id ────┘                      the book's lock for what comes and goes
+ *     book ──────▶ by_id ────┘                      the lock `book`, to add and remove sessions
  *
- * A session belongs to the shard of its start; that shard's lock guards what an envelope changes. A
- * thread that makes or ends a session takes the book's lock first, then the shard's. Windows are
- * allocated and freed without a lock. When all sessions are in use, the search for the one that has
- * been silent for the longest holds only the book's lock, which no envelope needs.
+ * Sessions are sharded by their start, and a shard's lock guards what an envelope changes. A thread
+ * that creates or ends a session takes `book` first, then the shard's lock. Windows are allocated
+ * and freed without a lock. When all sessions are in use, the search for the one to evict holds
+ * only `book`, which no envelope needs.
  *
- * Void challenges: when a session has ended, a proof that was still under way must not open it
- * again, for the new session would accept envelopes that the old one had seen. So each server has a
- * time, in one of 4096 slots that its address chooses: challenges given out before it are void.
- * When two servers share a slot, the worst that happens is that one has to be challenged once more.
+ * When a session has ended, a PROOF that was still in flight must not open it again, because the
+ * new session would accept replays of envelopes that the old one had seen. So each server has a
+ * timestamp, in one of 4096 slots chosen by a hash of its address. Challenges issued before that
+ * time are *void*. If two servers share a slot, at worst one has to be challenged again.
  */
 #ifndef DHT_CORE_SEAL_SEAL_SESSION_H
 #define DHT_CORE_SEAL_SEAL_SESSION_H
@@ -30,17 +30,17 @@ struct sessions;
 struct sessions *sessions_new(const uint8_t secret[static 16]);
 void sessions_free(struct sessions *ss);
 
-/* Takes a letter whose tag is verified, and sets its known, id and sent_us; all else is set
- * already. known is false when its start has no session. Returns SEAL_OPENED, SEAL_WRONG_ADDRESS,
- * SEAL_REPLAYED or SEAL_FULL. */
+/* Checks a decrypted packet against its sender's session, and sets its known, id and sent_us. The
+ * other fields must be set already. known becomes false if the sender has no session. Returns
+ * SEAL_OPENED, SEAL_WRONG_ADDRESS, SEAL_REPLAYED or SEAL_FULL. */
 enum seal_reason sessions_admit(struct sessions *ss, const struct now *now, struct letter *l);
 
 /* To be called for each challenge that is given out. */
 void sessions_challenged(struct sessions *ss, uint64_t now_us);
 
-/* Makes a session for the letter's start, which has proven to be the server id by answering a
- * challenge given out at asked_us. Ends the session of an older start of that server. Sets the
- * letter's known, id and sent_us; false when the challenge is void, or there is no memory. */
+/* Opens a session for the packet's sender, which has proven to be the server `id` by answering a
+ * challenge issued at asked_us. Ends that server's previous session. Sets the packet's known, id
+ * and sent_us. Returns false if the challenge is void or memory runs out. */
 bool sessions_add(struct sessions *ss, const struct now *now, struct letter *l,
 	const struct addr *id, uint64_t asked_us);
 

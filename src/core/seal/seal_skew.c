@@ -16,8 +16,8 @@ static uint64_t plus(uint64_t a, uint64_t b)
 	return b > UINT64_MAX - a ? UINT64_MAX : a + b;
 }
 
-/* How far two clocks may have drifted apart while one of them went on by apart_us: each is wrong by
- * e = SEAL_DRIFT_PPM / 2, and (1 + e) / (1 - e) - 1 is less than 2e / (1 - 2e). */
+/* The most that two clocks can drift apart while one of them advances by apart_us. Each errs by up
+ * to e = SEAL_DRIFT_PPM / 2, and (1 + e) / (1 - e) - 1 is less than 2e / (1 - 2e). */
 static uint64_t drift_us(uint64_t apart_us)
 {
 	return apart_us / (1000000 / SEAL_DRIFT_PPM - 1) + ROUNDING_US;

@@ -1,21 +1,22 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * seal_skew: converts times of another server's monotonic clock to ours, never too late.
+ * seal_skew: converts times of another server's monotonic clock to ours. The result may be too
+ * early, but never too late.
  *
- *     ours    ──── asked ───────────── now ────▶      a sample: theirs said `time` when ours said
- *                      ╲              ╱               `asked` or more, because what they sent then
- *     theirs  ────────── … ── time ──╱─────────▶      was sent after they had `asked` from us
+ *     ours    ──── asked ───────────── now ────▶      a sample: we sent a request at `asked`, and
+ *                      ╲              ╱               they replied at `time` on their clock. Our
+ *     theirs  ────────── … ── time ──╱─────────▶      clock showed `asked` or more at that moment
  *
- * So a time' of theirs is asked + (time' - time) of ours or later, except for drift: each clock may
- * be wrong by half of SEAL_DRIFT_PPM in either direction, so the result is lowered by as much as
- * the two can have drifted since the sample. Of several samples' results the latest is used. The
- * best sample of this minute is kept, and the best of the last minute that had any. When no more
- * samples come, the last one stays in use: its result grows less exact, but never too late.
+ * So their time t is at least asked + (t - time) on our clock, except for drift. Each clock may err
+ * by half of SEAL_DRIFT_PPM in either direction, so the result is lowered by the most that the two
+ * can have drifted since the sample. The best sample of this minute is kept, and the best of the
+ * last minute that had any; the later of their results is used. If no more samples come, the last
+ * one stays in use, and its result grows less exact.
  *
- * A clock that stood still (a machine paused by its host) can make a sample wrong. It is noticed
- * when an envelope seems to come from the future, and corrected then; new samples do the rest.
+ * A clock that stood still (a virtual machine paused by its host) can make a sample wrong. This is
+ * noticed and corrected when an envelope seems to come from the future; new samples do the rest.
  *
- * Not safe for several threads: a session's lock guards it.
+ * Not thread-safe: a session's lock guards it.
  */
 #ifndef DHT_CORE_SEAL_SEAL_SKEW_H
 #define DHT_CORE_SEAL_SEAL_SKEW_H
@@ -23,11 +24,11 @@
 #include <stdint.h>
 
 #define SKEW_PERIOD_US UINT64_C(60000000)
-#define SKEW_OLD_US    (2 * SKEW_PERIOD_US) /* a sample whose asked_us is older says too little */
+#define SKEW_OLD_US    (2 * SKEW_PERIOD_US) /* samples with an older asked_us are too inexact */
 
 struct skew_sample {
-	uint64_t asked_us; /* by our clock */
-	uint64_t time_us;  /* by theirs */
+	uint64_t asked_us; /* when we sent the request, on our clock */
+	uint64_t time_us;  /* when they sent the reply, on their clock */
 };
 
 struct skew {
@@ -40,8 +41,8 @@ void skew_init(struct skew *k, uint64_t now_us, const struct skew_sample *s);
 /* Takes a sample into account. Ignores one from the future or from more than SKEW_OLD_US ago. */
 void skew_learn(struct skew *k, uint64_t now_us, const struct skew_sample *s);
 
-/* Converts their time_us, of an envelope that has arrived by now, to our clock: never later than it
- * was. */
+/* Converts the send time of an envelope that has arrived from the sender's clock to ours. The
+ * result is never later than the true time. */
 uint64_t skew_ours(struct skew *k, uint64_t now_us, uint64_t time_us);
 
 #endif

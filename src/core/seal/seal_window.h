@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * seal_window: remembers which envelope counts of a stream were seen already (RFC 6479).
+ * seal_window: a sliding window against replays (RFC 6479). It remembers which sequence numbers of
+ * a stream were seen.
  *
- *     top - 2047 ………………………… top         these are known one by one; what is older counts as seen,
- *     [word][word] … [word][word][    ]   what is newer moves the window
+ *     top - 2047 ………………………… top         one bit for each; older numbers count as seen,
+ *     [word][word] … [word][word][    ]   and a newer one moves the window
  *
  * The words form a ring with one word more than the window needs, so that moving the window clears
- * whole words and shifts nothing. Not safe for several threads: a session's lock guards its
- * windows.
+ * whole words and shifts nothing. Not thread-safe: a session's lock guards its windows.
  */
 #ifndef DHT_CORE_SEAL_SEAL_WINDOW_H
 #define DHT_CORE_SEAL_SEAL_WINDOW_H
@@ -30,7 +30,8 @@ struct window {
 	uint64_t bits[WINDOW_WORDS];
 };
 
-/* Marks a number, counted from 1, as seen. False when it was seen before, or is too old to know. */
+/* Marks a sequence number (from 1) as seen. Returns false if it was seen before, or is older than
+ * the window. */
 static inline bool window_take(struct window *w, uint64_t number)
 {
 	uint64_t word = number / 64, bit = UINT64_C(1) << number % 64;

@@ -4,7 +4,8 @@
 #include <stdatomic.h>
 #include <stdlib.h>
 
-/* Returns the sender's own place, or a free one, or that of the sender silent for the longest. */
+/* Returns the entry for this sender and error. If there is none, takes a free entry, or evicts the
+ * least recently seen one. */
 static struct stranger *place_for(
 	struct strangers *s, const struct ip *ip, const struct stranger *what)
 {
@@ -15,7 +16,7 @@ static struct stranger *place_for(
 		if (x->count && x->fault == what->fault && x->key_id == what->key_id &&
 			ip_equal(&x->ip, ip))
 			return x;
-		/* A free place is better than any that is taken. */
+		/* Prefer a free entry to any used one. */
 		if (x->last_ms < oldest->last_ms || (!x->count && oldest->count))
 			oldest = x;
 	}
@@ -37,8 +38,8 @@ void stranger_note(
 	spin_unlock(&s->lock);
 }
 
-/* An envelope that can be opened settles nothing about a server that names another address: its
- * envelopes always could be. */
+/* Whether a good envelope from `from` clears the entry. A server that names a wrong address
+ * (STRANGER_ELSEWHERE) sends good envelopes anyway, so only a new handshake (anew) clears that. */
 static bool stranger_is_over(const struct stranger *x, const struct addr *from, bool anew)
 {
 	return ip_equal(&x->ip, &from->ip) &&

@@ -1,22 +1,20 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * stranger: a list of the senders whose envelopes this server cannot open, so that an administrator
- * can find the server with the wrong key.
+ * stranger: a list of the senders whose envelopes this server cannot decrypt, so that an
+ * administrator can find the server with the wrong key. It also lists servers that are behind a NAT
+ * without knowing it: they name an address of their own at which they cannot be reached.
  *
- * It also names servers behind an address translation that they do not know of: they call
- * themselves by an address at which nobody could answer them.
+ * The list is only for people to read, because anybody who can send a datagram can get into it,
+ * under any address. It has STRANGERS entries; a new sender evicts the least recently seen one. An
+ * entry is identified by IP, key id and kind of error, but not by port: a server sends from several
+ * ports.
  *
- * The list is for people to read, and no decision depends on it: anybody who can send a datagram
- * can get into it, under any address. It has STRANGERS places. When all are taken, a new sender
- * replaces the one that has been silent for the longest. A place belongs to an IP, a key and a
- * fault, but not to a port: a server sends from several ports.
+ * An entry is removed as soon as its error is fixed: when an envelope from the same socket can be
+ * decrypted, when a new run of a server at that IP completes the handshake, or when this server's
+ * keys change in a way that explains the error. Another server at that IP that still has the wrong
+ * key is listed again when it next sends.
  *
- * An entry is removed as soon as its fault is put right: when an envelope from the same socket can
- * be opened, when another start of a server at that IP has proven itself, or when this server's
- * keys change in a way that explains it. Another server at that IP that still has the wrong key is
- * noted again when it next sends.
- *
- * Safe to call from several threads. A list that is all zero is empty.
+ * Thread-safe. A zeroed list is empty.
  */
 #ifndef DHT_CORE_SEAL_STRANGER_H
 #define DHT_CORE_SEAL_STRANGER_H
@@ -35,7 +33,7 @@ enum stranger_fault {
 	STRANGER_FORGED,      /* the id is that of our key, but the key differs; or a forgery */
 	STRANGER_IN_CLEAR,    /* not encrypted, and we have keys */
 	STRANGER_SEALED,      /* encrypted, and we have no keys */
-	STRANGER_ELSEWHERE,   /* proven, but calls itself by another IP */
+	STRANGER_ELSEWHERE,   /* has the key, but names another IP as its own */
 };
 
 struct stranger {
@@ -43,28 +41,29 @@ struct stranger {
 	uint16_t port;  /* the port that it sent from last */
 	uint8_t fault;  /* enum stranger_fault */
 	uint8_t key_id; /* 0 for STRANGER_IN_CLEAR and STRANGER_ELSEWHERE */
-	struct ip says; /* STRANGER_ELSEWHERE: the IP it calls itself by */
-	uint64_t count; /* datagrams; 0: the place is free */
+	struct ip says; /* for STRANGER_ELSEWHERE: the IP that it names */
+	uint64_t count; /* datagrams; 0: the entry is free */
 	uint64_t last_ms;
 };
 
 struct strangers {
 	struct spin lock;
-	_Atomic(bool) any; /* false: the list is empty, as nearly always, which saves the search */
+	_Atomic(bool) any; /* false: the list is empty, so the lock and search can be skipped */
 	struct stranger all[STRANGERS];
 };
 
-/* An envelope from this address has a fault. what: says which, and key_id or says with it. */
+/* Records a bad envelope from this address. `what` has the kind of error, and key_id or says. */
 void stranger_note(
 	struct strangers *s, const struct addr *from, const struct stranger *what, uint64_t now_ms);
 
-/* An envelope from this address could be opened. anew: its start has just proven itself. */
+/* Clears the entries that a good envelope from this address disproves. anew: the sender has just
+ * completed the handshake. */
 void stranger_is_right(struct strangers *s, const struct addr *from, bool anew);
 
-/* This server has got or lost the key of this id. */
+/* Clears the entries about a key id that this server has just added or removed. */
 void stranger_key_changed(struct strangers *s, uint8_t key_id);
 
-/* Copies all entries, the one heard last first; returns their number. */
+/* Copies all entries, the most recent first. Returns the count. */
 size_t stranger_list(struct strangers *s, struct stranger out[static STRANGERS]);
 
 #endif

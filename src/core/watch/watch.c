@@ -159,7 +159,8 @@ bool watch_unwant(struct watch *w, const struct table_key *key, const struct add
 	return x != NULL;
 }
 
-/* The member of this subscription, and how many others the client has for the same hash. */
+/* Returns the watcher of this hash that belongs to sub, or NULL. *same gets the number of the
+ * client's other subscriptions to the hash. */
 static struct watcher *member_find(const struct watch *w, struct span hash,
 	const struct addr *remote, const struct subscription *sub, size_t *same)
 {
@@ -176,8 +177,9 @@ static struct watcher *member_find(const struct watch *w, struct span hash,
 	return found;
 }
 
-/* A server that subscribes is there, and relies on the subscription from now on. Events that it has
- * missed before, as during a restart, must not end it. */
+/* A server that subscribes again is alive, and relies on the subscription from now on. So events
+ * that it failed to acknowledge earlier, for example during a restart, must not end the
+ * subscription. */
 static void sub_renew(struct subscription *sub, const struct flow *flow)
 {
 	sub->flow = *flow;

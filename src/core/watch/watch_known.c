@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * Which providers the clients that watch a hash know. They are told of a change only when it makes
- * a difference to that. So a change that several owners report is told once. A change that nobody
- * reported is noticed, and told, when this server looks at what the owners have.
+ * Tracks which providers the subscribers of a hash know, and notifies them only of changes to that
+ * set. So a change that several owners report is sent once. A change that no owner reported is
+ * noticed when this server compares the set with the owners' records.
  */
 #include <stdlib.h>
 
@@ -13,7 +13,7 @@
 /* How long owners may disagree about a provider that has just changed. */
 #define UNSETTLED_MS 5000
 
-/* How long new owners of a hash may have nothing of it. */
+/* How long the new owners of a hash may take to receive its records. */
 #define ARRIVING_MS 10000
 
 /* How far the clock that made a version may have been behind ours. */
@@ -47,7 +47,7 @@ void known_forget(struct watch *w, struct topic *t)
 	t->knowledge = KNOWS_EVENTS;
 }
 
-/* Forgets the provider that has gone the longest ago, to make room for another. */
+/* Frees an entry by forgetting the provider that has been gone for the longest. */
 static void forget_gone_provider(struct watch *w, struct topic *t)
 {
 	for (struct link *l = t->known.next; l != &t->known; l = l->next) {
@@ -58,8 +58,8 @@ static void forget_gone_provider(struct watch *w, struct topic *t)
 	}
 }
 
-/* Makes a place for a provider that is not known yet. When there is no room, forgets all providers
- * of the topic and returns NULL. */
+/* Adds an entry for a new provider. At a limit, stops tracking the topic's providers and returns
+ * NULL. */
 static struct known *known_add(struct watch *w, struct topic *t, struct spares *spares)
 {
 	struct known *k = spares->known;
@@ -91,12 +91,14 @@ static void known_set(struct topic *t, struct known *k, const struct watch_chang
 	link_append(&t->known, &k->in_topic);
 }
 
-/* Whether r says nothing newer than what is known. */
+/* Whether the record r is no newer than the entry k. there: r reports that the provider is
+ * present. */
 static bool is_old(const struct known *k, const struct record *r, bool there)
 {
 	uint64_t known = version_order(k->version), said = version_order(r->version);
 
-	/* A record that expires ends with the version that it had. */
+	/* An expiry has the same version as the record, so for a removal an equal version is
+	 * news. */
 	return there ? said <= known : said < known;
 }
 
@@ -113,8 +115,8 @@ bool known_change(
 	if (k && is_old(k, c->record, there))
 		return false;
 	bool differs = !k || k->there != there;
-	/* A record from before the watch is no news, and neither is the end of one that clients
-	 * never knew. */
+	/* Do not report a record that is older than the watch, nor the removal of one that the
+	 * clients never knew. */
 	bool is_news = !copy || k || (there && t->since && c->record->version >= t->since);
 	if (!k)
 		k = known_add(w, t, spares);
@@ -181,8 +183,8 @@ static bool is_in(const struct watch_page *page, const struct known *k)
 	return false;
 }
 
-/* Whether a provider that is missing from this page has gone, by what this owner and others say.
- * *gone is then the record to tell of. */
+/* Records that this owner lacks the provider k, and returns whether enough owners agree that it is
+ * gone. If so, *gone is the record to report. */
 static bool has_gone(struct known *k, const struct watch_page *page, struct record *gone)
 {
 	if (k->changed_ms + UNSETTLED_MS > page->now_ms)
@@ -196,14 +198,15 @@ static bool has_gone(struct known *k, const struct watch_page *page, struct reco
 	                  k->missed_ms + ARRIVING_MS <= page->now_ms;
 	*gone = (struct record){
 		.ip = k->ip, .port = k->port, .version = k->version, .expiry_ms = k->expiry_ms};
-	/* Another server may still have the record and bring it back, so do not rule it out. */
+	/* Another server may still have the record and bring it back. Use a version that lets it
+	 * reappear. */
 	if (!is_sure)
 		gone->version = version_tombstone_before(k->version);
 	return is_sure || is_nowhere;
 }
 
-/* Tells clients of one provider that has gone. False when there is none. *clear is then false if
- * there are missing providers of which that is not known yet. */
+/* Notifies the clients of one provider that is gone. Returns false if there is none; *clear then
+ * says whether no missing provider is still undecided. */
 static bool tell_one(struct watch *w, struct topic *t, const struct watch_page *page,
 	struct spares *spares, bool *clear)
 {

@@ -70,7 +70,7 @@ static struct topic *topic_get(struct watch *w, const struct table_key *key, str
 	return t;
 }
 
-/* Takes off one user. A topic without users ends. */
+/* Drops a reference to the topic, and frees it with the last one. */
 static void topic_release(struct watch *w, struct topic *t)
 {
 	assert(t->users > 0);
@@ -115,8 +115,8 @@ static uint16_t source_of(const struct watch *w, const struct ip *ip)
 	return (uint16_t)(keyed_hash64(w->secret, net.b, sizeof(net.b)) % WATCH_SOURCES);
 }
 
-/* How many of the places a watcher of this kind may use. Some are kept for subscriptions, whose
- * clients have proven their address. */
+/* Returns the limit for this kind of watcher. A quarter of the capacity is reserved for
+ * subscriptions, whose clients have proven their address. */
 static uint32_t share_of(uint32_t places, bool for_wants)
 {
 	return for_wants ? places / 4 * 3 : places;
@@ -148,7 +148,7 @@ int watcher_make(struct watch *w, const struct table_key *key, const struct flow
 	return 0;
 }
 
-/* Takes off one member. */
+/* Updates the topic's counts when one subscriber leaves it. */
 static void topic_leave(struct watch *w, struct topic *t, const struct flow *flow)
 {
 	if (is_server(flow)) {

@@ -23,9 +23,9 @@
 #define WATCH_CHAINS  32768u
 #define WATCH_SOURCES 65536u
 
-/* What the clients that watch a hash know of its providers: watch_known.c. */
+/* Whether the providers that a hash's subscribers know are tracked (watch_known.c). */
 enum knowledge {
-	KNOWS_EVENTS, /* what they were told of, and nothing is remembered */
+	KNOWS_EVENTS, /* not tracked: changes are forwarded as they come */
 	KNOWS_ALL,
 };
 
@@ -35,13 +35,13 @@ struct topic {
 	struct hmap_node by_hash;
 	struct hash hash;
 	uint32_t partition;
-	uint32_t users; /* watchers and posts */
+	uint32_t users; /* reference count: watchers and posts */
 	struct link wants, members;
 	struct link in_broken;     /* in watch.broken, when its clients' subscriptions are to end */
-	uint32_t clients, servers; /* members of each kind */
-	uint32_t known_count;      /* of known */
+	uint32_t clients, servers; /* how many members are clients, and other servers */
+	uint32_t known_count;      /* length of the list `known` */
 	struct link known;         /* struct known; the one that changed last comes last */
-	uint64_t since; /* version_at() of the first promise to tell a client; 0: there was none */
+	uint64_t since;            /* version_at() of the first watch_promise(); 0: none yet */
 	uint8_t knowledge;
 };
 
@@ -52,8 +52,8 @@ struct known {
 	uint16_t port;
 	bool there;
 	uint64_t version, expiry_ms, changed_ms;
-	uint64_t not_at;    /* owners that do not have it, a bit for each, */
-	uint64_t gone_for;  /* those of them that have all records there are */
+	uint64_t not_at;    /* bit mask of the owners that lack it */
+	uint64_t gone_for;  /* those of them whose copy is complete */
 	uint64_t missed_ms; /* when the first of them was found not to have it */
 };
 
@@ -68,7 +68,7 @@ struct watcher {
 	struct flow flow;
 	uint32_t room;
 	uint16_t source;
-	uint64_t joined; /* members stand in the topic in this order */
+	uint64_t joined; /* sequence number; a topic's members are sorted by it */
 };
 
 struct subscription {
@@ -78,12 +78,12 @@ struct subscription {
 	uint8_t txid[MSG_TXID_LEN];
 	uint32_t seq;         /* of the last event */
 	uint32_t renewed_seq; /* seq when another server last subscribed; 0 for a client */
-	unsigned given_up;    /* later events that were given up in a row */
+	unsigned given_up;    /* events since then that timed out in a row */
 	struct link members, events;
 };
 
 struct event {
-	struct link in_queue; /* watch.sent[tries - 1] */
+	struct link in_queue; /* in the list watch.sent[tries - 1] */
 	struct link in_sub;
 	struct hmap_node by_seq;
 	struct subscription *sub;
@@ -96,7 +96,7 @@ struct event {
 	uint64_t version, expiry_ms, due_ms;
 };
 
-/* A change that is to become one event for each member that had joined before it. */
+/* A queued change. It becomes one event for each subscriber that had joined before it. */
 struct post {
 	struct link in_queue;
 	struct topic *topic;
@@ -105,7 +105,7 @@ struct post {
 	uint8_t kind;
 	bool for_clients, for_servers;
 	uint64_t version, expiry_ms;
-	uint64_t joined; /* of the last member that it is for */
+	uint64_t joined; /* watcher.joined of the newest subscriber that gets it */
 };
 
 struct watch {
@@ -115,7 +115,7 @@ struct watch {
 	struct hmap topics, watchers, subs, events;
 	struct heap ends;
 	struct link fired, posts, broken, sent[WATCH_EVENT_TRIES];
-	struct link *walk; /* the first post's next member, NULL: its first one */
+	struct link *walk; /* next subscriber to get the oldest post; NULL: the first one */
 	struct link to_free;
 	uint64_t joined;
 	size_t event_count, post_count, known_count;
@@ -123,14 +123,14 @@ struct watch {
 	unsigned turn;
 	bool closing;
 
-	_Atomic(uint32_t) any[TABLE_PARTITIONS]; /* topics */
-	uint16_t sources[WATCH_SOURCES];         /* watchers, without other servers */
+	_Atomic(uint32_t) any[TABLE_PARTITIONS]; /* watched hashes per partition */
+	uint16_t sources[WATCH_SOURCES];         /* clients' watchers per hash of the source */
 	struct hmap_node *chains[4][WATCH_CHAINS];
 	struct heap_node *slots[WATCH_MAX];
 };
 
-/* Memory that an operation may need, allocated before it takes the lock. What it has used is NULL
- * afterwards. */
+/* Memory that an operation may need, allocated before it takes the lock. The operation sets the
+ * pointers that it uses to NULL. */
 struct spares {
 	struct topic *topic;
 	struct watcher *watcher;
@@ -153,13 +153,13 @@ struct event *watch_first_sent(const struct watch *w, size_t try);
 
 struct topic *topic_find(const struct watch *w, struct span hash);
 
-/* The first watcher of this client for this topic, and the next. */
+/* Iterate over one client's watchers of a topic. */
 struct watcher *watcher_first(
 	const struct watch *w, const struct topic *t, const struct addr *remote);
 struct watcher *watcher_next(const struct watcher *x);
 
-/* Makes a watcher, not yet in any of its topic's rings. for_wants: it is a want, or another
- * server's subscription for wants. DHT_EFULL at a limit. */
+/* Creates a watcher, which the caller then links into one of its topic's lists. for_wants: it is a
+ * want, or another server's subscription on behalf of wants. Returns DHT_EFULL at a limit. */
 int watcher_make(struct watch *w, const struct table_key *key, const struct flow *flow,
 	uint64_t until_ms, bool for_wants, struct spares *spares, struct watcher **out);
 
@@ -179,21 +179,22 @@ void event_free(struct watch *w, struct event *e);
 
 void post_free(struct watch *w, struct post *p);
 
-/* Queues a change for some of the members, if there are any. */
+/* Queues a change for the topic's subscribers: for its clients if for_clients is set, and for other
+ * servers if the change was made in our own table. */
 void post_add(struct watch *w, struct topic *t, const struct watch_change *c, bool for_clients,
 	struct spares *spares);
 
-/* Remembers a change for the clients. Returns whether to tell them: whether it differs from what
- * they know. */
+/* Applies a change to the set of providers that the clients know. Returns whether they must be
+ * notified. */
 bool known_change(
 	struct watch *w, struct topic *t, const struct watch_change *c, struct spares *spares);
 
-/* Forgets what the topic's clients know. */
+/* Stops tracking which providers the topic's clients know. */
 void known_forget(struct watch *w, struct topic *t);
 
 void spares_free(struct spares *spares);
 
-/* Lets watch_unlock() free a struct. first is its first member. */
+/* Defers freeing a struct until watch_unlock(). `first` is the link at the start of the struct. */
 void free_later(struct watch *w, struct link *first);
 
 #endif

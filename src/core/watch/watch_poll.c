@@ -4,8 +4,8 @@
 
 #include "core/watch/watch_parts.h"
 
-#define GIVEN_UP_LAST 3  /* events in a row, then the subscription is ended */
-#define CHORES_MAX    64 /* of each kind, each time that the lock is held */
+#define GIVEN_UP_LAST 3  /* a subscription ends after this many timeouts in a row */
+#define CHORES_MAX    64 /* bounds each kind of cleanup while the lock is held */
 
 void post_add(struct watch *w, struct topic *t, const struct watch_change *c, bool for_clients,
 	struct spares *spares)
@@ -67,7 +67,7 @@ void watch_fire(struct watch *w, const struct table_key *key)
 
 /* One round of polling. */
 struct round {
-	struct event *spare; /* for a new event; NULL: there is no memory, or it was used */
+	struct event *spare; /* preallocated for a new event; NULL if used or out of memory */
 	struct watch_due *out;
 	uint64_t now_ms;
 };
@@ -77,7 +77,7 @@ static uint64_t wait_ms(unsigned tries)
 	return (uint64_t)WATCH_EVENT_RETRY_MS << (tries - 1);
 }
 
-/* Sends e, for the first time or again. It then waits for SEEN in the queue of its tries. */
+/* Sends or retransmits the event, and queues it to wait for the acknowledgement (SEEN). */
 static void event_send(struct watch *w, struct event *e, const struct round *r)
 {
 	e->tries++;
@@ -98,7 +98,7 @@ static void event_send(struct watch *w, struct event *e, const struct round *r)
 	memcpy(r->out->txid, e->sub->txid, MSG_TXID_LEN);
 }
 
-/* Gives up the oldest event, to make room for another. It was sent the most often. */
+/* Drops the oldest unacknowledged event, to make space for a new one. */
 static void give_up_oldest(struct watch *w)
 {
 	for (size_t i = WATCH_EVENT_TRIES; i-- > 0;) {
@@ -131,7 +131,7 @@ static void event_make(
 	w->event_count++;
 }
 
-/* The next member that the first post is for, NULL when there are no more. */
+/* Returns the next subscriber that must get the oldest post p, or NULL when all have it. */
 static struct watcher *walk_on(struct watch *w, const struct post *p)
 {
 	struct link *at = w->walk ? w->walk : p->topic->members.next;
@@ -194,7 +194,7 @@ static bool take_fired(struct watch *w, struct round *r)
 	return true;
 }
 
-/* Ends watchers and events whose time is over. Nothing is sent for these. */
+/* Removes expired watchers, and events whose last try has timed out. Nothing is sent for these. */
 static void do_chores(struct watch *w, uint64_t now_ms)
 {
 	for (int i = 0; i < CHORES_MAX; i++) {
@@ -208,7 +208,8 @@ static void do_chores(struct watch *w, uint64_t now_ms)
 		if (!e || e->due_ms > now_ms)
 			break;
 		struct subscription *sub = e->sub;
-		/* Only events since the last renewal count. The numbers may wrap. */
+		/* Only events since the last renewal count towards ending the subscription.
+		 * Sequence numbers may wrap. */
 		bool counts = sub->seq - e->seq < sub->seq - sub->renewed_seq;
 		event_free(w, e);
 		w->given_up++;
@@ -257,8 +258,8 @@ static bool take_broken(struct watch *w, struct round *r)
 	return false;
 }
 
-/* Ends one subscription because the server stops. Its client has to ask anew, and then finds what
- * it was not told. */
+/* Ends one subscription because the server stops. Its client has to subscribe again, and then
+ * learns of the changes that it missed. */
 static bool end_one(struct watch *w, struct watch_due *out)
 {
 	for (int i = 0; i < CHORES_MAX && !link_alone(&w->posts); i++)
@@ -274,7 +275,7 @@ static bool end_one(struct watch *w, struct watch_due *out)
 	return false;
 }
 
-/* The kinds of work take turns, so that none keeps another waiting for long. */
+/* Finds one datagram to send. The queues are served round-robin, so that none starves. */
 static bool poll_one(struct watch *w, struct round *r)
 {
 	static bool (*const takers[])(struct watch * w, struct round * r) = {
