@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * census: a copy of what this server knows of the cluster at one moment, for people.
+ * census: a copy of this server's knowledge of the cluster at one moment, for status output.
  *
- * The cluster's thread is held up only while the copy is made; nobody waits while JSON, health
- * texts or log lines are made of it. For the main thread only. Reads no clock itself.
+ * The cluster thread is blocked only while the copy is made, not while JSON, health texts or log
+ * lines are built from it. Only the main thread uses this module. It reads no clock itself.
  */
 #ifndef DHT_DAEMON_CONTROL_CENSUS_H
 #define DHT_DAEMON_CONTROL_CENSUS_H
@@ -17,24 +17,24 @@
 #include "core/seal/stranger.h"
 #include "daemon/control/health.h"
 
-#define CENSUS_CLOCK_MS UINT64_C(30000) /* a greater difference between two clocks is a trouble */
+#define CENSUS_CLOCK_MS UINT64_C(30000) /* a larger clock skew makes the server degraded */
 #define CENSUS_SEEDS    MEMBER_HINTS
 
 struct census {
 	uint64_t now_ms, wall_ms;
 	struct addr self;
 	struct cluster_status status;
-	uint32_t backlog;         /* repair_backlog() … */
-	struct addr backlog_with; /* … and a member that it waits for */
+	uint32_t backlog;         /* partitions that are out of sync (repair_backlog()) */
+	struct addr backlog_with; /* one of the members that they are out of sync with */
 	uint64_t changes;         /* grows when a member restarts, or the view changes */
 	bool drained;
-	bool starting;                  /* not oriented yet (member.h) */
-	uint8_t replicas, write_quorum; /* in force in the cluster */
+	bool starting;                  /* it is still looking for the other members (member.h) */
+	uint8_t replicas, write_quorum; /* the values that the cluster uses */
 	uint8_t own_replicas;           /* as configured here */
 	uint16_t keepalive_port;        /* as configured here */
-	bool clear;                     /* there is no key: unencrypted */
-	uint16_t expected;       /* known servers, and seeds behind which none was ever met */
-	struct member_info *all; /* room for RING_SLOTS */
+	bool clear;                     /* there is no cluster key, so traffic is unencrypted */
+	uint16_t expected;              /* known servers, plus seeds that have never answered */
+	struct member_info *all;        /* the other members; has space for RING_SLOTS */
 	size_t count;
 	struct stranger strangers[STRANGERS];
 	size_t stranger_count;
@@ -42,66 +42,70 @@ struct census {
 	size_t seed_count;
 	struct member_seed silent[MEMBER_HINTS]; /* seeds that have not answered for a long time */
 	size_t silent_count;
-	struct addr unmet[MEMBER_HINTS]; /* seeds where no member was ever met */
+	struct addr unmet[MEMBER_HINTS]; /* seeds that have never answered */
 	size_t unmet_count;
 };
 
-/* At first this server is alone, and owns all partitions. The caller may set fields. 0 or
- * DHT_ENOMEM. */
+/* Initializes c to describe a server that is alone and owns all partitions. The caller may then set
+ * fields. Returns 0 or DHT_ENOMEM. */
 int census_init(struct census *c);
 void census_fini(struct census *c);
 
-/* To be called with the cluster's lock held. now: the ages of members and strangers are counted up
- * to here. */
+/* Copies the cluster's state into c. The caller holds the cluster's lock. The ages of members and
+ * of unknown senders are measured up to `now`. */
 void census_take(
 	struct census *c, struct cluster *cluster, struct seal *seal, const struct now *now);
 
 /* Whether a member or a seed has this address. */
 bool census_expects(const struct census *c, const struct ip *ip);
 
-/* How many of the other members that are up hand over their records, or have done so. */
+/* Counts the other live members that are draining or drained. */
 unsigned census_leaving(const struct census *c);
 
-/* The servers that keep records, and the dead ones that would keep some. */
+/* Counts of the servers that store records: those that are up, and those that are dead. */
 struct census_muster {
 	unsigned up, dead;
-	unsigned wanted;                   /* copies of a record when all of them are up */
-	const struct member_info *missing; /* one of the dead */
+	unsigned wanted;                   /* replicas per record if all these servers were up */
+	const struct member_info *missing; /* one of the dead servers, to name in messages */
 };
 
 struct census_muster census_muster(const struct census *c);
 
-/* Whether a member keeps records, or would if it were up. Members that only speak base messages,
- * are drained or have the weight 0 keep none. A dead member of which only the address is known
- * counts. So does one that handed over its records because it stopped: it keeps its share again
+/* Whether a member stores records, or would if it were up. A member stores none if it speaks only
+ * the base messages, is drained, or has weight 0. A dead member counts even if only its address is
+ * known. So does a member that handed over its records because it stopped: it owns its share again
  * when it is back. */
 bool census_keeps_records(const struct member_info *m);
 
-/* Whether a member is up, and says that it is not settled (member.h). */
+/* Whether a member is up, but reports that it is still copying its records (not settled, see
+ * member.h). */
 bool census_catches_up(const struct member_info *m);
 
 /* The wall clocks of the other members that are up. */
 struct census_clocks {
 	unsigned known, unknown;
-	int64_t ahead_ms; /* the least by which one is ahead of this server's; negative: behind */
+	int64_t ahead_ms; /* the smallest lead of their clocks over ours; negative: behind */
 };
 
 struct census_clocks census_clocks(const struct census *c);
 
-/* Says why the cluster is not as it should be, in the texts from HEALTH_STARTING on; "": all is
- * well. */
+/* Describes the cluster's problems in told[HEALTH_STARTING] and the entries after it. An empty
+ * string means that there is no such problem. */
 void census_troubles(const struct census *c, char told[HEALTH_TROUBLES][HEALTH_FAULT_MAX]);
 
-/* Names dead members when no record lacks a copy because of them; "": there are none. */
+/* Writes a note that names dead members whose records have enough replicas elsewhere, or "" if
+ * there are none. */
 void census_note(const struct census *c, char note[static HEALTH_FAULT_MAX]);
 
-/* Names seeds that were never met by a server that has met others; "": there are none. */
+/* Writes a note that names the seeds that have never answered, or "" if there are none. It is also
+ * "" while this server knows no other member. */
 void census_note_unmet(const struct census *c, char note[static HEALTH_FAULT_MAX]);
 
 /* The name of an enum peer_state, such as "alive". */
 const char *census_state_name(uint8_t state);
 
-/* The answer to ListPeers, and `partitions` of GetStatus. New; NULL when out of memory. */
+/* Build the reply to ListPeers, and the field `partitions` of GetStatus. Both return a new
+ * reference, or NULL when out of memory. */
 json_t *census_peers(const struct census *c);
 json_t *census_partitions(const struct census *c);
 

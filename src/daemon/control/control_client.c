@@ -41,7 +41,7 @@ static enum client_next flush(struct control_client *cl, uint64_t now_ms)
 	return CLIENT_AGAIN;
 }
 
-/* Takes ownership of message, which one of varlink.h's functions has made. */
+/* Starts sending a message that varlink.h has built, and takes ownership of it. */
 static enum client_next say(struct control_client *cl, char *message, size_t len, uint64_t now_ms)
 {
 	if (!message || len > CONTROL_OUT_MAX) {
@@ -127,7 +127,7 @@ static enum client_next answer_call(
 
 /* ---- In ---- */
 
-/* Whether a whole message has come. *len: its length without the NUL. */
+/* Whether the input buffer holds a complete message. Sets *len to its length without the NUL. */
 static bool find_message(struct control_client *cl, size_t *len)
 {
 	const char *nul = NULL;
@@ -142,7 +142,7 @@ static bool find_message(struct control_client *cl, size_t *len)
 	return true;
 }
 
-/* A client that sends nothing needs no buffer. */
+/* Frees the input buffer, so that an idle client uses no memory for it. */
 static void drop_in(struct control_client *cl)
 {
 	free(cl->in);
@@ -150,7 +150,8 @@ static void drop_in(struct control_client *cl)
 	cl->in_at = cl->in_len = cl->in_seen = cl->in_size = 0;
 }
 
-/* Makes room behind in_len. False when the message is too long, or when out of memory. */
+/* Makes space in the input buffer after in_len. Returns false if the message is too long, or when
+ * out of memory. */
 static bool make_room(struct control_client *cl)
 {
 	if (cl->in_at == cl->in_len)
@@ -188,7 +189,7 @@ static enum client_next receive(struct control_client *cl, uint64_t now_ms)
 	}
 	if (n == 0)
 		cl->in_ended = true;
-	/* A message's time runs from its first byte, so sending it bit by bit is no progress. */
+	/* The timeout runs from a message's first byte, so trickling bytes does not extend it. */
 	if (begins && n > 0)
 		cl->active_ms = now_ms;
 	cl->in_len += (size_t)n;
@@ -211,7 +212,7 @@ enum client_next control_client_step(
 	return receive(cl, now_ms);
 }
 
-/* ---- The end ---- */
+/* ---- Timeouts and closing ---- */
 
 /* Whether nothing is under way: no partial call, no unread answer, no stream. */
 static bool is_idle(const struct control_client *cl)

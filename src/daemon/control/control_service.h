@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * control_service: finds the answer to a call, without knowing connections.
+ * control_service: dispatches a call to its method. It knows nothing of connections.
  *
- * It looks up the method, checks whether the caller may call it in this way, and runs it.
- * org.varlink.service, which every service has, is built in; the other interface comes from the
- * owner.
+ * It looks up the method, checks the caller's permission and the parameters, and runs it.
+ * org.varlink.service, which every Varlink service has, is built in. The caller supplies the other
+ * interface.
  */
 #ifndef DHT_DAEMON_CONTROL_CONTROL_SERVICE_H
 #define DHT_DAEMON_CONTROL_CONTROL_SERVICE_H
@@ -23,7 +23,8 @@ struct control_service {
 	uint64_t calls, denied;
 };
 
-/* The caller owns the answer, and either uses each of its parts or releases the whole. */
+/* Runs a call and returns its answer. The caller owns the answer: it either consumes all its parts,
+ * or calls control_answer_release(). */
 struct control_answer control_service_answer(struct control_service *s,
 	const struct varlink_call *call, const struct control_peer *peer);
 

@@ -1,21 +1,21 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * control_socket: makes a listening Unix socket, without a moment in which the wrong users can open
- * it, and tells which user is at the other end of a connection.
+ * control_socket: creates a listening Unix socket that unauthorized users can never open, not even
+ * for a moment, and identifies the user at the other end of a connection.
  *
- * How the socket is made:
- *  - A lock file beside it (PATH.lock) is held as long as the socket is in use. It tells a running
- *    dhtd from the leftovers of a dead one.
- *  - dhtd tries to connect to a socket that is there already, and removes it only if nobody
- *    listens. It removes nothing but sockets.
- *  - umask is 0177 during bind(), so that the socket is closed to others at first. Then it gets its
- *    group, and last its mode. A second group, or one that this process is not in, gets in by an
- *    access list.
- *  - If others could replace the socket in its folder, it is refused. For the default path that is
- *    only a warning, because a container's volume is open to all there. A missing default folder is
- *    made (0755); under systemd it exists.
+ * How the socket is created:
+ * - A lock file next to it (PATH.lock) is held while the socket is in use. It distinguishes a
+ *   running dhtd from the leftovers of a dead one.
+ * - If a socket exists already, dhtd tries to connect to it, and removes it only if nobody listens.
+ *   It never removes a file that is not a socket.
+ * - The umask is 0177 during bind(), so at first only the owner has access. Then the socket gets
+ *   its group, and last its mode. A second group, or one that this process is not in, gets access
+ *   through an ACL.
+ * - A folder in which other users could replace the socket is refused. For the default path that is
+ *   only a warning, because a container's volume there is world-writable. A missing default folder
+ *   is created (0755); under systemd it exists.
  *
- * umask is the whole process's, so the socket has to be made before there are other threads.
+ * The umask belongs to the whole process, so create the socket before starting other threads.
  */
 #ifndef DHT_DAEMON_CONTROL_CONTROL_SOCKET_H
 #define DHT_DAEMON_CONTROL_CONTROL_SOCKET_H
@@ -29,27 +29,29 @@
 struct control_socket {
 	int fd;      /* listening, non-blocking, close-on-exec; -1: none */
 	int lock_fd; /* -1: systemd has made the socket */
-	char *path;  /* NULL in that case: the socket is not ours to remove */
+	char *path;  /* NULL if systemd made the socket, which we must not remove */
 	dev_t dev;   /* of the socket that was bound, so that nothing else is removed */
 	ino_t ino;
-	gid_t admin_gid; /* its members may change things, as root may; (gid_t)-1: no group */
+	gid_t admin_gid; /* this group may change the server, like root; (gid_t)-1: none */
 };
 
-/* Makes the socket. group: a name or a number; its members may connect (0660). If the group does
- * not exist or cannot be let in, that is an error with group_needed; without, only the owner may
- * connect (0600). make_folder: see above. 0, or DHT_ESYSTEM with one line in reason. */
+/* Creates the socket. Members of `group` (a name or a number) may connect (mode 0660). If the group
+ * does not exist or cannot be given access, that is an error with group_needed; without it only the
+ * owner may connect (0600). Set make_folder for the default path (see above). Returns 0, or
+ * DHT_ESYSTEM with a one-line message in reason. */
 int control_socket_open(struct control_socket *s, const char *path, const char *group,
 	bool group_needed, bool make_folder, char reason[static CONTROL_SOCKET_REASON]);
 
-/* Lets the members of one more group connect. They may read everything and change nothing. group:
- * "" for none. needed: like group_needed above. 0, or DHT_ESYSTEM with one line in reason. */
+/* Gives the members of a second group read-only access; "" means no group. `needed` is like
+ * group_needed above. Returns 0, or DHT_ESYSTEM with a one-line message in reason. */
 int control_socket_let_read(struct control_socket *s, const char *group, bool needed,
 	char reason[static CONTROL_SOCKET_REASON]);
 
 /* Takes ownership of a listening socket that systemd has made. */
 void control_socket_adopt(struct control_socket *s, int fd, const char *group);
 
-/* Closes the socket. Removes the files that _open has made, if they are still there. */
+/* Closes the socket, and removes the files that control_socket_open() created, if they still
+ * exist. */
 void control_socket_close(struct control_socket *s);
 
 struct control_peer {
@@ -62,8 +64,8 @@ struct control_peer {
 
 #define CONTROL_PEER_TEXT 80
 
-/* Describes the peer for the log: "root (process 5)". Names are not looked up, as that can take
- * long. */
+/* Describes the peer for the log: "root (process 5)". It does not look up user names, because that
+ * can block. */
 void control_peer_format(const struct control_peer *peer, char text[static CONTROL_PEER_TEXT]);
 
 /* Finds out who has connected, by SO_PEERCRED and SO_PEERGROUPS. Root, this process's own user and

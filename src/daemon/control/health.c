@@ -21,12 +21,12 @@ static const struct {
 
 static const struct {
 	const char *before;
-	/* It does not count just after the start, while a server still looks for the others. */
+	/* Ignore the problem just after the start, while the server looks for the others. */
 	bool not_at_start;
-	/* It counts only when it lasts that long: somebody may be about to reload. */
+	/* Ignore the problem until it has lasted this long: somebody may be about to reload. */
 	uint64_t lasts_us;
-	/* It is logged only when it lasts that long: somebody may be editing, or a server may be
-	 * getting what it lacks. */
+	/* Log the problem only after it has lasted this long: somebody may be editing the files, or
+	 * a server may be catching up. */
 	uint64_t quiet_us;
 } rules[HEALTH_TROUBLES] = {
 	[HEALTH_CONFIG].before = "the configuration was rejected, and the next start would fail: ",
@@ -66,9 +66,10 @@ bool health_wants_look(const struct health *h)
 	return h->backlog_us && !is_stuck(h);
 }
 
-/* What has kept copies from an owner of our partitions has probably done so in the others, too. We
- * cannot compare those, and their owners do it only in the steady round. A backlog that comes with
- * a change of the members does not count: a member that was away is compared with at once. */
+/* Whether partitions that this server does not own may lack replicas. Whatever caused a persistent
+ * backlog in our own partitions has probably lost writes to the others, too. We cannot compare
+ * those, and their owners do so only in the next periodic repair round. A backlog that comes with a
+ * membership change is ignored, because repair compares with a returning member at once. */
 static bool awaits_round(struct health *h, const struct health_facts *facts, bool was_stuck)
 {
 	bool counts = facts->round_us != 0 && facts->changes == h->changes &&
@@ -95,15 +96,15 @@ void health_observe(struct health *h, const struct health_facts *facts)
 	h->starting = facts->starting;
 	observe(h, HEALTH_REFUSED, facts->refused, facts->now_us);
 	observe(h, HEALTH_OVERFLOWS, facts->overflows, facts->now_us);
-	/* While the address is missing, the system refuses to send. That needs no reason of its
-	 * own. */
+	/* While our address is missing, every send fails. Do not report that as a second reason. */
 	if (was_missing || facts->told[HEALTH_ADDRESS][0])
 		h->grows[HEALTH_UNSENT].count = facts->unsent;
 	observe(h, HEALTH_UNSENT, facts->unsent, facts->now_us);
 	for (int i = HEALTH_COUNTED; i < HEALTH_TROUBLES; i++)
 		if (!h->told[i][0])
 			h->since_us[i] = facts->now_us;
-	/* Settings that a reload could not take get no second minute. */
+	/* If a reload finds that the edited settings need a restart, the grace period does not
+	 * start again. */
 	if (h->told[HEALTH_UNREAD][0] && !h->told[HEALTH_RESTART][0])
 		h->since_us[HEALTH_RESTART] = h->since_us[HEALTH_UNREAD];
 	memcpy(h->told, facts->told, sizeof(h->told));

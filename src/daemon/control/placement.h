@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* placement: which servers own which partitions, what this server has of them, and where a hash is,
- * for people. */
+/* placement: builds the JSON that shows which servers own which partitions, which of them this
+ * server has, and where a hash is stored. */
 #ifndef DHT_DAEMON_CONTROL_PLACEMENT_H
 #define DHT_DAEMON_CONTROL_PLACEMENT_H
 
@@ -13,19 +13,20 @@
 
 #define PLACEMENT_ROWS 512
 
-/* A copy of what placement_json() needs, so that the cluster's lock is held for that long only.
- * _alone is for a server without a cluster, which owns all partitions. The caller frees them with
- * view_free(). NULL when out of memory. */
+/* placement_copy() copies what placement_json() needs of a view, so that the cluster's lock is held
+ * only briefly. placement_alone() builds the view of a server without a cluster, which owns all
+ * partitions. Free the result with view_free(). Both return NULL when out of memory. */
 struct view *placement_copy(const struct view *v);
 struct view *placement_alone(const struct addr *self);
 
-/* The answer to ListPartitions, with the rows from first on: PLACEMENT_ROWS at most, and no more
- * than there are. parts: what this server has; NULL: all. New; NULL when out of memory. */
+/* Builds the reply to ListPartitions, with up to `count` partitions from `first` on, and at most
+ * PLACEMENT_ROWS. parts has this server's state of each partition; NULL means that all are
+ * complete. Returns a new reference, or NULL when out of memory. */
 json_t *placement_json(
 	const struct view *v, const struct parts *parts, uint32_t first, uint32_t count);
 
-/* The answer to Explain: what the servers have said about a hash, which is in hexadecimal. New;
- * NULL when out of memory. */
+/* Builds the reply to Explain from the servers' replies about a hash, given in hexadecimal. Returns
+ * a new reference, or NULL when out of memory. */
 json_t *placement_explained(const char *hash, const struct explanation *x);
 
 #endif

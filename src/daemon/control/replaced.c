@@ -6,7 +6,7 @@ static bool is_away(const struct member_info *m)
 	return census_keeps_records(m) && !peer_state_is_up(m->state);
 }
 
-/* NULL: this member is up, or unknown. */
+/* Returns the member with this id if it is down, or NULL if it is up or unknown. */
 static const struct member_info *find_away(const struct census *c, const struct addr *id)
 {
 	for (size_t i = 0; i < c->count; i++)
@@ -33,8 +33,9 @@ static void keep_those_away(struct replaced *r, const struct census *c)
 	r->count = kept;
 }
 
-/* Whether repair can make up for all that are away. Members that have not said that they stop may
- * still run behind a broken link, and a write quorum of them may acknowledge changes there. */
+/* Whether repair can restore the replicas of all members that are down. Members that did not
+ * announce a stop may still be running behind a network partition, and a write quorum of them could
+ * acknowledge writes there. */
 static bool can_be_replaced(const struct replaced *r, const struct census *c)
 {
 	unsigned silent = 0;
@@ -53,9 +54,9 @@ static bool is_whole(const struct census *c)
 	return !c->starting && c->status.repair.partial == 0 && c->backlog == 0;
 }
 
-/* A member's word that it copies its share may be under way, and one of version 0.2 does not say
- * it. They copy at the same pace, so this server gives them as long again as it has taken itself.
- */
+/* Whether the other members have probably finished copying. Their gossip that they are copying may
+ * not have arrived yet, and version 0.2 sends none. They copy at the same speed as this server, so
+ * wait as long again as it has taken itself. */
 static bool others_are_done(const struct replaced *r, const struct census *c)
 {
 	return r->up == c->replicas ||

@@ -12,7 +12,7 @@
 #define CONNECT (ACL_READ | ACL_WRITE)
 #define NO_ID   ((uint32_t)ACL_UNDEFINED_ID)
 
-/* The owner, the file's group, all others and the mask; then the groups. */
+/* Entries for the owner, the file's group, the mask and all others, plus one for each group. */
 #define ENTRIES_MAX (4 + SOCKET_ACL_GROUPS)
 
 struct list {

@@ -26,22 +26,23 @@
 
 struct export;
 
-/* Borrows s until export_free(). cluster and address: the origin of the records, which the first
- * item tells. NULL when out of memory. */
+/* Starts an export. It borrows s until export_free(). cluster and address identify this server in
+ * the first item. Returns NULL when out of memory. */
 struct export *export_new(
 	struct server *s, const char *cluster, const char *address, const struct now *now);
 void export_free(void *export);
 
-/* The next item of Export, without its page. New; NULL when out of memory, and then the export
- * cannot go on. *last: there are no more items. */
+/* Returns the next reply of Export, without its page, as a new reference. Sets *last with the last
+ * one. Returns NULL when out of memory; the export cannot continue then. */
 json_t *export_next(struct export *e, bool *last, const struct now *now);
 
-/* The page of that item in base64, valid until the next item; NULL: it has none. */
+/* Returns the page of the current item in base64, or NULL if it has none. It is valid until the
+ * next item. */
 const char *export_page(void *export);
 
-/* Merges the records of a page (base64), or none when the page is damaged; force as for
- * server_import(). Returns the reply to Import, new. NULL with *malformed set when this is no page
- * of an export, otherwise out of memory. */
+/* Merges the records of a page (in base64) into the table, or none if the page is damaged. force is
+ * as for server_import(). Returns the reply to Import as a new reference. Returns NULL if the page
+ * is invalid (then *malformed is set), or when out of memory. */
 json_t *import_page(
 	struct server *s, const char *text, bool force, bool *malformed, const struct now *now);
 

@@ -76,8 +76,8 @@ static int restore_integers(json_t *parameters)
 	return err;
 }
 
-/* An integer that is too big for Jansson is read as a real number. No parameter may be one, so the
- * method can say which parameter is wrong. */
+/* Parses the JSON. An integer that is too big for Jansson is parsed as a real number instead of
+ * failing. No parameter accepts a real, so the caller gets an error that names the parameter. */
 static json_t *load(const char *bytes, size_t len, json_error_t *error)
 {
 	const size_t flags = JSON_REJECT_DUPLICATES | JSON_ALLOW_NUL;
@@ -114,8 +114,8 @@ void varlink_call_fini(struct varlink_call *call)
 	call->parameters = NULL;
 }
 
-/* Takes ownership of object. json_dumps() will not do: it leaves a piece out when its buffer cannot
- * grow. */
+/* Serializes object, and takes ownership of it. json_dumps() is not used, because it silently drops
+ * a piece when its buffer cannot grow. */
 static char *message_of(json_t *object, size_t *len)
 {
 	size_t size = json_dumpb(object, NULL, 0, JSON_COMPACT);
@@ -133,7 +133,7 @@ static char *message_of(json_t *object, size_t *len)
 	return text;
 }
 
-/* Some clients need the key, so without parameters it writes {}. */
+/* Returns parameters, or {} for NULL, because some clients require the key "parameters". */
 static json_t *some(json_t *parameters)
 {
 	return parameters ? parameters : json_object();
@@ -146,13 +146,14 @@ char *varlink_reply(json_t *parameters, bool continues, size_t *len)
 		len);
 }
 
-/* Puts text into the string that was dumped as an empty one. Takes ownership of message. */
+/* Inserts text into the serialized message as the value of `key`, which is "" so far. Takes
+ * ownership of message. */
 static char *splice(char *message, const char *key, const char *text, size_t *len)
 {
 	char empty[VARLINK_NAME_MAX];
 	size_t more = strlen(text);
 
-	/* This matches no other text: quotes inside a text have a backslash before them. */
+	/* This cannot match inside a string value, because quotes are escaped there. */
 	int n = snprintf(empty, sizeof(empty), "\"%s\":\"\"", key);
 	char *at = message ? memmem(message, *len, empty, (size_t)n) : NULL;
 	char *whole = at ? malloc(*len + more) : NULL;

@@ -14,7 +14,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-#define VARLINK_NAME_MAX 256 /* of a method's name with its interface, and a NUL */
+#define VARLINK_NAME_MAX 256 /* bytes of "interface.Method", with the NUL */
 
 struct varlink_call {
 	char interface[VARLINK_NAME_MAX];
@@ -24,16 +24,18 @@ struct varlink_call {
 	bool upgrade; /* the client wants to speak another protocol afterwards */
 };
 
-/* Parses one message, without its NUL. 0; DHT_EINVAL when it is no valid call, and then the
- * connection cannot go on; or DHT_ENOMEM. After 0 the caller has to free call. */
+/* Parses one message, without its NUL. Returns 0, and then the caller must call
+ * varlink_call_fini(). Returns DHT_EINVAL if it is not a valid call (close the connection then), or
+ * DHT_ENOMEM. */
 int varlink_parse(struct varlink_call *call, const char *bytes, size_t len);
 void varlink_call_fini(struct varlink_call *call);
 
 /* These make a message with its NUL, from malloc(); *len counts the NUL too. NULL when out of
  * memory. All take ownership of parameters, which may be NULL for none. */
 char *varlink_reply(json_t *parameters, bool continues, size_t *len);
-/* The same with one more parameter: a long text without characters that JSON has to escape. It is
- * only copied; dumping it as JSON would cost twenty times as much. */
+/* Like varlink_reply(), with one more parameter `key`, whose value is a long text that needs no
+ * JSON escaping. The text is only copied; serializing it with Jansson would cost twenty times as
+ * much. */
 char *varlink_reply_with(
 	json_t *parameters, const char *key, const char *text, bool continues, size_t *len);
 char *varlink_error(const char *name, json_t *parameters, size_t *len);

@@ -1,21 +1,21 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * log: what the daemon tells its operator.
+ * log: the daemon's log.
  *
- * Lines go to the journal when systemd connected standard error to it (JOURNAL_STREAM names that
- * stream), otherwise to standard error, in one of the forms of log_form.h. Any thread may log; a
- * lock keeps their lines apart.
+ * Lines go to the journal if systemd has connected standard error to it (JOURNAL_STREAM names that
+ * stream), and otherwise to standard error, in one of the formats of log_form.h. Any thread may
+ * log; a lock keeps lines from interleaving.
  *
  * In the journal each line has its priority, SYSLOG_IDENTIFIER=dhtd and, for an event
  * (log_events.h), MESSAGE_ID, DHT_EVENT and the event's own DHT_* fields.
  *
- * The newest LOG_RING lines are kept for clients of the control socket, also those whose level
- * keeps them out of the journal. A reader has a cursor and asks for the next line, so a slow reader
- * costs nothing. It is told how many lines were overwritten before it read them.
+ * A ring buffer keeps the newest LOG_RING lines for clients of the control socket, including lines
+ * below the log level. Each reader has its own cursor, so a slow reader costs nothing. It learns
+ * how many lines were overwritten before it read them.
  *
- * Messages that a stranger's datagram can cause go through a log_gate, which lets one through a
- * second: nobody outside can fill a disk. Logging does not wait for a full pipe: when standard
- * error takes nothing the line is dropped, and a later line says how many were.
+ * Messages that anybody's datagram can trigger are rate-limited by a log_gate to one per second, so
+ * that an outsider cannot fill the disk. Logging never blocks on a full pipe: the line is dropped,
+ * and a later line reports how many were.
  */
 #ifndef DHT_DAEMON_LOG_LOG_H
 #define DHT_DAEMON_LOG_LOG_H
@@ -41,10 +41,12 @@ enum log_level {
 /* The levels' names, NULL at the end; index: enum log_level. */
 extern const char *const log_level_names[];
 
-/* The words of log.format, NULL at the end; index: enum log_form from LOG_FORM_TEXT on. */
+/* The values of log.format, NULL-terminated, in the order of enum log_form from LOG_FORM_TEXT
+ * on. */
 extern const char *const log_form_names[];
 
-/* Finds out where lines go. Until it is called they go to standard error. */
+/* Chooses between the journal and standard error. Until it is called, lines go to standard
+ * error. */
 void log_open(void);
 
 /* The form of lines on standard error; plain until this is called. */
@@ -61,11 +63,11 @@ __attribute__((format(printf, 1, 2))) void log_notice(const char *format, ...);
 __attribute__((format(printf, 1, 2))) void log_info(const char *format, ...);
 __attribute__((format(printf, 1, 2))) void log_debug(const char *format, ...);
 
-/* For what somebody asked to see: it is logged whatever the level. */
+/* Logs output that an administrator has requested, regardless of the log level. */
 __attribute__((format(printf, 1, 2))) void log_asked(const char *format, ...);
 
-/* Logs a CONFIG_FAULT event. line begins with the place of the mistake ("FILE:LINE: …"), and gets
- * no "dhtd: " before it. */
+/* Logs a configuration error as a CONFIG_FAULT event. line starts with the error's location
+ * ("FILE:LINE: …"), so it gets no "dhtd: " prefix. */
 void log_fault(const char *line);
 
 /* A field of the journal: a name such as "DHT_ADDRESS" (A-Z, 0-9, _) and its value. */
@@ -76,16 +78,17 @@ struct log_field {
 
 #define LOG_FIELDS_MAX 8
 
-/* Logs an event at the event's own level. fields ends with one that has no name, or is NULL. */
+/* Logs an event at the event's own level. fields is NULL, or ends with an entry whose name is
+ * NULL. */
 __attribute__((format(printf, 3, 4))) void log_event(
 	enum log_event event, const struct log_field *fields, const char *format, ...);
 
-/* Copies text as it can be in a line: cut to at most size - 1 bytes, but never within a character.
- * Control characters become spaces. If the text is not UTF-8, each byte that is not ASCII becomes
- * '?'. size: at least 1. */
+/* Copies and sanitizes text for a log line. It is truncated to size - 1 bytes, never within a UTF-8
+ * character. Control characters become spaces. If the text is not valid UTF-8, each non-ASCII byte
+ * becomes '?'. size must be at least 1. */
 void log_text_copy(char *to, size_t size, const char *from);
 
-/* Appends " (and 3 more)" to text, which has room for size bytes. more 0: nothing. */
+/* Appends " (and N more)" to text, a buffer of `size` bytes, unless `more` is 0. */
 void log_text_more(char *text, size_t size, size_t more);
 
 #define LOG_RING           256
@@ -102,9 +105,9 @@ struct log_line {
 	char fields[LOG_RING_FIELD_MAX];
 };
 
-/* Copies the oldest line that is newer than *sequence and at least as urgent as level, and sets
- * *sequence to it. When there is none it gives false, and *sequence becomes the newest line's.
- * *lost: how many lines after the old *sequence were overwritten. */
+/* Copies the oldest line after *sequence that is at least as severe as level, and sets *sequence to
+ * its number. If there is none, it returns false and sets *sequence to the newest line's number.
+ * *lost is how many lines after the old *sequence were overwritten. */
 bool log_read(uint64_t *sequence, enum log_level level, struct log_line *line, uint64_t *lost);
 
 /* The newest line's number; 0: none yet. */
@@ -116,13 +119,14 @@ void log_set_wake(int fd);
 /* The event's name for programs, such as "ready". */
 const char *log_event_name(enum log_event event);
 
-/* All zero at the start. */
+/* A rate limiter for one kind of log line: one line per second. Initialize it to all zero. */
 struct log_gate {
 	_Atomic(uint64_t) open_ms;
 	_Atomic(uint32_t) held;
 };
 
-/* True when the caller may log a line now; *held is then how many were held back since the last. */
+/* Returns true if the caller may log a line now. *held is then the number of lines that were
+ * suppressed since the last one. */
 bool log_gate_pass(struct log_gate *g, uint64_t mono_ms, uint32_t *held);
 
 #endif

@@ -11,8 +11,7 @@
 
 #define TIME_MAX 40
 
-/* Does nothing without a value. */
-#define FIELD_NAME_MAX 64 /* as in the journal */
+#define FIELD_NAME_MAX 64 /* the journal's limit */
 
 static void add_member(json_t *to, const char *name, const char *value)
 {
@@ -32,7 +31,7 @@ void log_form_fields(json_t *to, const char *fields)
 	}
 }
 
-/* 0: it does not fit, or there is no memory. */
+/* Returns the length, or 0 if the line does not fit or memory ran out. */
 static size_t write_json(char *to, size_t size, const struct log_said *s)
 {
 	char time[TIME_MAX], priority[TIME_MAX];

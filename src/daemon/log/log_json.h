@@ -7,7 +7,7 @@
 
 #include "daemon/log/log.h"
 
-/* line: as log_read() gives it. Gives a new value, or NULL when there is no memory. */
+/* Converts a line from log_read(). Returns a new reference, or NULL when out of memory. */
 json_t *log_json(const struct log_line *line);
 
 #endif

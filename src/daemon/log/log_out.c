@@ -48,7 +48,8 @@ int log_out_own(int fd)
 	return own >= 0 ? own : fd;
 }
 
-/* A pipe that poll() calls writable takes PIPE_BUF bytes without blocking. */
+/* Writes without blocking. A pipe that poll() reports as writable accepts PIPE_BUF bytes at
+ * once. */
 static ssize_t write_some(int fd, const char *bytes, size_t len)
 {
 	struct pollfd p = {.fd = fd, .events = POLLOUT};

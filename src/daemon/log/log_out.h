@@ -19,14 +19,15 @@
  * False when the journal does not take it at once. */
 bool log_out_journal(int fd, const char *path, struct iovec *pieces, size_t count);
 
-/* Gives a non-blocking descriptor for the pipe or terminal that fd is. It opens the file again, as
- * O_NONBLOCK on fd itself would hold for all processes that share fd, a shell perhaps. It gives fd
- * itself when that is neither, or when it may not open the file (it is another user's). */
+/* Returns a non-blocking descriptor for the same pipe or terminal as fd. It reopens the file,
+ * because setting O_NONBLOCK on fd would affect all processes that share it, such as a shell.
+ * Returns fd itself if that is neither a pipe nor a terminal, or cannot be reopened (it belongs to
+ * another user). */
 int log_out_own(int fd);
 
-/* Writes as much as fd takes at once, and gives how much that was. One caller at a time. This may
- * still block where log_out_own() could not open the file again: on a terminal that has little room
- * left, or a pipe that another process writes to as well. */
+/* Writes as much as fd accepts without blocking, and returns the number of bytes. One thread at a
+ * time may call it. It can still block if log_out_own() could not reopen the file: on a terminal
+ * whose buffer is nearly full, or on a pipe that another process also writes to. */
 size_t log_out_write(int fd, const char *bytes, size_t len);
 
 #endif

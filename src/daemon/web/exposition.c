@@ -13,7 +13,7 @@ const char *const exposition_types[] = {
 	[EXPOSITION_OPENMETRICS] = "application/openmetrics-text; version=1.0.0; charset=utf-8",
 };
 
-/* What each format calls a kind, and what it adds to the names of the samples. */
+/* For each kind of metric: its TYPE in the two formats, and the suffix of its samples' names. */
 static const struct {
 	const char *type[2];
 	const char *suffix;
@@ -24,7 +24,8 @@ static const struct {
 	[EXPOSITION_HISTOGRAM] = {{"histogram", "histogram"}, ""},
 };
 
-/* Whether the client takes the type that begins here: not if its weight is 0. */
+/* Whether the client accepts the media type at this place of its Accept header, that is, whether
+ * its q value is above 0. */
 static bool is_taken(const char *type)
 {
 	const char *p = type + strcspn(type, ";,");
@@ -37,7 +38,7 @@ static bool is_taken(const char *type)
 	return true;
 }
 
-/* Whether a client that takes both prefers one does not matter: they say the same. */
+/* If a client accepts both formats, its preference is ignored: they have the same content. */
 enum exposition_form exposition_form_of(const char *accept)
 {
 	const char *type = accept ? strstr(accept, "application/openmetrics-text") : NULL;
@@ -65,7 +66,7 @@ char *exposition_close(struct exposition *e, size_t *length)
 	return e->text;
 }
 
-/* Both formats escape a backslash and a line's end; quotes, only where quotes stand around. */
+/* Both formats escape backslashes and newlines. Double quotes are escaped only if `quoted`. */
 static void write_escaped(struct exposition *e, const char *text, bool quoted)
 {
 	for (; *text; text++) {
@@ -103,7 +104,7 @@ void exposition_family(
 		write_unit(e);
 }
 
-/* All of a sample but its value. */
+/* Writes a sample's name and label, up to its value. */
 static void write_name(struct exposition *e, const char *label, const char *value)
 {
 	fprintf(e->out, "%s%s", e->name, kinds[e->kind].suffix);

@@ -28,13 +28,13 @@ enum exposition_form {
 	EXPOSITION_OPENMETRICS,
 };
 
-/* The Content-Type of each. */
+/* The Content-Type of each enum exposition_form. */
 extern const char *const exposition_types[];
 
 enum exposition_kind {
 	EXPOSITION_COUNTER,   /* only grows */
 	EXPOSITION_GAUGE,     /* goes up and down */
-	EXPOSITION_INFO,      /* always 1; what it tells is in its label */
+	EXPOSITION_INFO,      /* always 1; the information is in its label */
 	EXPOSITION_HISTOGRAM, /* only for exposition_bucket() and exposition_sum() */
 };
 
@@ -43,14 +43,14 @@ struct exposition {
 	char *text;
 	size_t length;
 	enum exposition_form form;
-	enum exposition_kind kind;      /* of the present family … */
-	char name[EXPOSITION_NAME_MAX]; /* … and its name */
+	enum exposition_kind kind;      /* kind of the current metric family */
+	char name[EXPOSITION_NAME_MAX]; /* its name */
 };
 
-/* The form that an HTTP client asks for by its Accept header; NULL: it sent none. */
+/* Chooses the format from an HTTP client's Accept header, which may be NULL. */
 enum exposition_form exposition_form_of(const char *accept);
 
-/* 0 or -1. */
+/* Starts a new text. Returns 0, or -1 when out of memory. */
 int exposition_open(struct exposition *e, enum exposition_form form);
 
 /* Returns the text, which the caller frees; NULL: out of memory. */
@@ -60,15 +60,15 @@ char *exposition_close(struct exposition *e, size_t *length);
 void exposition_family(
 	struct exposition *e, enum exposition_kind kind, const char *name, const char *help);
 
-/* One sample. label NULL: it has none. */
+/* Writes one sample of the current family. label is NULL for a sample without a label. */
 void exposition_number(struct exposition *e, const char *label, const char *value, uint64_t n);
-/* The same with a time, which becomes seconds. */
+/* Like exposition_number(), for a time in microseconds, which is written in seconds. */
 void exposition_time(struct exposition *e, const char *label, const char *value, uint64_t us);
-/* The same with a limit, where 0 means that there is none. */
+/* Writes a limit as a sample without a label. 0 means no limit, and is written as +Inf. */
 void exposition_limit(struct exposition *e, uint64_t n);
 
-/* One bucket of a histogram of times, in the order of their bounds. le_us: UINT64_MAX for the last
- * one. count: how many times are not longer than that. */
+/* Writes one bucket of a histogram of durations. Call it in the order of the upper bounds le_us,
+ * with UINT64_MAX for the last. count is cumulative: all durations up to le_us. */
 void exposition_bucket(struct exposition *e, uint64_t le_us, uint64_t count);
 /* Ends the histogram. */
 void exposition_sum(struct exposition *e, uint64_t sum_us, uint64_t count);

@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * figures: what people are shown of the cluster's work: rates, the tracker's numbers, the members'
- * reports and their total, and the last minutes for the page's charts.
+ * figures: the statistics that the status and the page show: request rates, the tracker's numbers,
+ * the members' reports and their total, and the last minutes for the charts.
  *
  *     each FIGURES_STEP_US   figures_sample() ─▶ this server's rates and latency
  *                            figures_count()  ─▶ its torrents, in slices of limited time
  *                            figures_take()   ◀─ the other members' reports (survey.h)
  *                            figures_keep()   ─▶ one more point for the charts
  *
- * For the main thread only. All zero at first.
+ * Only the main thread uses this module. Initialize struct figures to all zero.
  */
 #ifndef DHT_DAEMON_WEB_FIGURES_H
 #define DHT_DAEMON_WEB_FIGURES_H
@@ -20,7 +20,7 @@
 #include "daemon/net/latency.h"
 
 #define FIGURES_STEP_US UINT64_C(2000000)
-#define FIGURES_SAMPLES 4   /* rates are taken over so many samples: six seconds */
+#define FIGURES_SAMPLES 4   /* rates are averaged over this many samples: six seconds */
 #define FIGURES_POINTS  150 /* five minutes */
 
 struct figures_sample {
@@ -32,7 +32,7 @@ struct figures_sample {
 struct figures_point {
 	uint64_t at_us;
 	uint64_t requests;       /* of the cluster, per 1000 seconds */
-	uint64_t p50_us, p99_us; /* of this server; 0: there was no request */
+	uint64_t p50_us, p99_us; /* this server's latency; 0: there was no request */
 };
 
 struct figures_member {
@@ -48,34 +48,35 @@ struct figures {
 
 	struct figures_sample samples[FIGURES_SAMPLES]; /* the oldest first */
 	size_t sample_count;
-	struct figures_point points[FIGURES_POINTS]; /* the same */
+	struct figures_point points[FIGURES_POINTS]; /* the oldest first */
 	size_t point_count;
 
-	/* The count of torrents that is under way. */
+	/* The state of the incremental count of torrents (figures_count()). */
 	struct swarms counted;
 	uint32_t partition, pos;
 };
 
-/* Takes the counters of this moment, and sets the rates in f->own. */
+/* Records the current counters as a sample, and updates the rates in f->own. */
 void figures_sample(struct figures *f, const uint64_t counters[static STATS_COUNT],
 	const struct latency_sum *latency, uint64_t now_us);
 
-/* Goes on counting the torrents of these partitions (NULL: all), for about budget_us. When it comes
- * to the end, the result replaces f->own.swarms, and the next call begins anew. */
+/* Continues counting the torrents in the partitions of `share` (NULL: all), for about budget_us.
+ * After the last partition the result replaces f->own.swarms, and the next call starts a new
+ * count. */
 void figures_count(
 	struct figures *f, struct table *t, const struct partset *share, uint64_t budget_us);
 
-/* Copies the reports of the other members. With the cluster's lock. */
+/* Copies the reports of the other members. The caller holds the cluster's lock. */
 void figures_take(struct figures *f, const struct survey *s, const struct view *v);
 
-/* Takes the torrents that t blocks out of the largest ones. A count may be older than t's lists,
- * and other members may have other lists. */
+/* Removes the torrents that t blocks from the lists of largest swarms. They can be there because a
+ * count may be older than t's block list, and other members may have other lists. */
 void figures_hide_blocked(struct figures *f, const struct table *t);
 
 /* Adds a point to the charts, for the time of the last sample. */
 void figures_keep(struct figures *f);
 
-/* Of this server and all that report. */
+/* Returns the sum of this server's report and those of the other members. */
 struct report figures_total(const struct figures *f);
 
 /* The tracker's fields of GetStatus, and `cluster` of the overview. NULL when out of memory. */

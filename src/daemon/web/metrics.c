@@ -12,8 +12,9 @@
 
 /* ---- Counters ---- */
 
-/* How the counters of each group are shown. Those of a group with a label add up to something. The
- * others are families of their own: prefix and name. */
+/* How the counters of each group are exported. A group with a label is one family, because the sum
+ * of its counters has a meaning. In the other groups each counter is its own family, and `name` is
+ * the prefix of its name. */
 static const struct {
 	const char *name, *label, *help;
 } groups[] = {
@@ -29,7 +30,7 @@ static const struct {
 
 #define GROUPS (sizeof(groups) / sizeof(groups[0]))
 
-/* Appends a counter's name: "sentBytes" becomes "sent_bytes". */
+/* Writes prefix and the counter's name in snake case: "sentBytes" becomes "sent_bytes". */
 static void add_name(char to[static EXPOSITION_NAME_MAX], const char *prefix, const char *name)
 {
 	size_t len = (size_t)snprintf(to, EXPOSITION_NAME_MAX, "%s", prefix);
@@ -161,7 +162,7 @@ static void write_largest(struct exposition *e, const struct swarms *s, bool see
 	}
 }
 
-/* Each tracker tells those of the whole cluster, so queries take the maximum and not the sum. */
+/* Every tracker exports the numbers of the whole cluster, so queries must use max(), not sum(). */
 static void write_tracker(struct exposition *e, const struct swarms *s)
 {
 	write_gauge(e, "dhtd_tracker_torrents",
@@ -217,7 +218,7 @@ static void write_partitions(struct exposition *e, const struct repair_progress 
 {
 	exposition_family(e, EXPOSITION_GAUGE, "dhtd_partitions",
 		"Partitions on this server by state: complete, partial (still being copied to it), "
-	        "or kept (until their new owners have copied them).");
+		"or kept (until their new owners have copied them).");
 	exposition_number(e, "state", "complete", r->owned - r->partial);
 	exposition_number(e, "state", "partial", r->partial);
 	exposition_number(e, "state", "kept", r->kept);
@@ -253,7 +254,7 @@ static void write_config(struct exposition *e, const struct metrics *m)
 	exposition_number(e, "list", "allowed", hashset_count(m->filter.allowed));
 }
 
-/* Who asks for numbers, at the control socket and here. */
+/* The counters of the control socket and of the HTTP server. */
 static void write_askers(struct exposition *e, const struct metrics *m)
 {
 	const struct control_counts *c = &m->control;
@@ -262,7 +263,7 @@ static void write_askers(struct exposition *e, const struct metrics *m)
 		e, "dhtd_control_connections", "Connections to the control socket.", c->accepted);
 	write_counter(e, "dhtd_control_refused_connections",
 		"Connections to the control socket that were refused, mostly at the connection "
-	        "limit.",
+		"limit.",
 		c->refused);
 	write_counter(e, "dhtd_control_cut_off_connections",
 		"Connections to the control socket that were closed to enforce a limit.",
@@ -277,7 +278,7 @@ static void write_askers(struct exposition *e, const struct metrics *m)
 		"HTTP requests refused because the request queue was full.", m->web_refused);
 }
 
-/* These have the names that all programs use. */
+/* The standard process metrics, under the names that Prometheus' client libraries use. */
 static void write_process(struct exposition *e, const struct metrics *m)
 {
 	const struct own_process *p = &m->process;

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * own_name: whether a name is one of this machine's own.
+ * own_name: checks whether a host name belongs to this machine.
  *
- * Debian gives the machine's name a loopback address, so a Prometheus that scrapes its own machine
- * by name comes over loopback, as a victim of DNS rebinding does (http/foreign.h). The name tells
- * them apart: no stranger decides where the host name leads, or a name in /etc/hosts. DNS is not
- * asked, because there a stranger does.
+ * Debian maps the machine's host name to a loopback address. So a Prometheus that scrapes its own
+ * machine by name connects over loopback, just like the victim of a DNS rebinding attack
+ * (http/foreign.h). The Host header tells them apart: an attacker controls neither the host name
+ * nor /etc/hosts. DNS is not consulted, because an attacker can control that.
  */
 #ifndef DHT_DAEMON_WEB_OWN_NAME_H
 #define DHT_DAEMON_WEB_OWN_NAME_H
@@ -14,8 +14,8 @@
 
 #define OWN_NAME_HOSTS "/etc/hosts"
 
-/* host: a Host header, with a port or without; may be NULL. True for the host name, its first
- * label, and the names that hosts_file gives a loopback address. Any thread. */
+/* Whether `host` (a Host header, with or without a port; may be NULL) is the machine's host name,
+ * its first label, or a name that hosts_file maps to a loopback address. Thread-safe. */
 bool own_name_is(const char *host, const char *hosts_file);
 
 #endif

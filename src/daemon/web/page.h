@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * page: the web page that shows the cluster. It asks for v1/overview and v1/hashes/HASH, beside
- * its own address. page.sh makes these constants from page.html.
+ * page: the web page that shows the cluster. It fetches v1/overview and v1/hashes/HASH, relative to
+ * its own URL. page.sh generates these constants from page.html.
  */
 #ifndef DHT_DAEMON_WEB_PAGE_H
 #define DHT_DAEMON_WEB_PAGE_H
@@ -11,8 +11,8 @@
 extern const char web_page[]; /* in UTF-8 */
 extern const size_t web_page_length;
 
-/* For the header Content-Security-Policy, without which nothing would keep a browser from running
- * scripts that somebody got into the page. It names the hashes of the page's own ones. */
+/* The value of the Content-Security-Policy header. It lists the hashes of the page's own scripts,
+ * so that a browser runs no injected script. */
 extern const char web_page_policy[];
 
 #endif

@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * self_lookup: asks this server who has a hash, as a client would.
+ * self_lookup: looks up a hash at this server, as a client would.
  *
- * The main thread could look into the table, but in a cluster another server may own the hash. The
- * workers know how to find all providers, and what a client would be told. So this sends them a
- * LOOKUP from this server's own address, again every SELF_LOOKUP_AGAIN_MS, and proves that address
- * when it is asked to. clients.allow has to let it in.
+ * The main thread could read the table, but in a cluster another server may own the hash. The
+ * workers already know how to find all providers. So this module sends them a LOOKUP from this
+ * server's own address, retries every SELF_LOOKUP_AGAIN_MS, and answers a CHALLENGE to prove the
+ * address. clients.allow must include that address.
  *
- * Never waits. For one thread at a time.
+ * No function blocks. One thread at a time may use a lookup.
  */
 #ifndef DHT_DAEMON_WEB_SELF_LOOKUP_H
 #define DHT_DAEMON_WEB_SELF_LOOKUP_H
@@ -30,17 +30,18 @@ struct self_lookup {
 	uint8_t txid[MSG_TXID_LEN];
 	uint8_t cookie[MSG_COOKIE_LEN];
 	bool has_cookie;
-	uint64_t again_ms; /* when to ask again */
+	uint64_t again_ms; /* time of the next retry */
 };
 
-/* Sends the first question. server: where the workers listen. cursor: 0 for the first page. 0, or
- * -1 with errno; then there is nothing to end. */
+/* Sends the first request. server is the workers' address, and cursor is 0 for the first page.
+ * Returns 0, or -1 with errno; then do not call self_lookup_end(). */
 int self_lookup_start(struct self_lookup *q, const struct addr *server, struct span hash,
 	uint32_t cursor, uint64_t now_ms);
 void self_lookup_end(struct self_lookup *q);
 
-/* Returns the answer as Lookup has it (org.dht.Control.varlink), but without the records' versions,
- * which clients are not told. NULL: there is none yet. */
+/* Polls for the reply, and retries if that is due. Returns it in the format of Lookup
+ * (org.dht.Control.varlink), but without the records' versions, which clients do not get. Returns
+ * NULL if there is no reply yet. */
 json_t *self_lookup_take(struct self_lookup *q, uint64_t now_ms);
 
 #endif

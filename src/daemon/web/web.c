@@ -18,7 +18,7 @@
 
 #define TEXT_TYPE "text/plain; charset=utf-8"
 
-/* What the state is now is not what it will be. */
+/* The state changes all the time, so replies must not be cached. */
 static const struct http_header fresh = {"Cache-Control", "no-store"};
 
 struct waiting {
@@ -30,12 +30,12 @@ struct web {
 	const struct web_route *routes;
 	size_t route_count;
 	void *owner;
-	struct http_server *http; /* NULL: it listens nowhere */
+	struct http_server *http; /* NULL: not listening */
 	struct addr at;
 	sd_event_source *source;
-	int wake_fd; /* a semaphore: one for each request that waits */
+	int wake_fd; /* an eventfd semaphore that counts the queued requests */
 	pthread_mutex_t lock;
-	struct waiting queue[WEB_QUEUE]; /* with the lock: count of them, from first on */
+	struct waiting queue[WEB_QUEUE]; /* a ring buffer, guarded by the lock */
 	size_t first, count;
 	_Atomic(uint64_t) requests, refused;
 };
@@ -95,7 +95,7 @@ static void refuse_for_now(struct http_request *r)
 
 /* ---- The threads of connections ---- */
 
-/* Whether the path is the route's, and where its rest begins. */
+/* Returns the part of the path after the route's prefix, or NULL if the route does not match. */
 static const char *rest_of(const struct web_route *route, const char *path)
 {
 	size_t len = strlen(route->path);
@@ -163,7 +163,7 @@ static void handle(void *arg, struct http_request *r)
 
 /* ---- The main thread ---- */
 
-/* False when nothing waits. */
+/* Removes the oldest request from the queue. Returns false if the queue is empty. */
 static bool take(struct web *w, struct waiting *out)
 {
 	pthread_mutex_lock(&w->lock);
@@ -177,8 +177,8 @@ static bool take(struct web *w, struct waiting *out)
 	return found;
 }
 
-/* Answers one request. The semaphore calls this again for the next, after all that is more
- * urgent. */
+/* Answers one request. If more are queued, the event loop calls this again after all work of higher
+ * priority. */
 static int on_wake(sd_event_source *s, int fd, uint32_t events, void *arg)
 {
 	struct web *w = arg;
@@ -193,8 +193,8 @@ static int on_wake(sd_event_source *s, int fd, uint32_t events, void *arg)
 	return 0;
 }
 
-/* The requests that wait may be those of a server that was stopped, and so cannot be read any
- * more. */
+/* Empties the queue without running the routes. Its requests may belong to an HTTP server that was
+ * stopped, so their contents cannot be read any more. */
 static void drop_all(struct web *w)
 {
 	struct waiting next;
@@ -213,7 +213,8 @@ static bool nobody(void *arg, const struct addr *client, const struct addr *loca
 	return false;
 }
 
-/* try: serves nobody. A request could still be in the queue when this server has been stopped. */
+/* Starts an HTTP server. With `try` it refuses all clients, because their requests could still be
+ * queued after that test server is stopped. */
 static int start(struct web *w, const struct addr *at, bool try, struct http_server **out,
 	char reason[static HTTP_REASON])
 {
@@ -239,7 +240,8 @@ static void stop(struct web *w)
 	drop_all(w);
 }
 
-/* Replaces a listener that itself is in the new one's way: one of them is at all addresses. */
+/* Stops the old listener before starting the new one, and restores it on failure. This is needed if
+ * both have the same port and one is a wildcard address. */
 static int replace(struct web *w, const struct addr *at, struct http_server **out,
 	char reason[static HTTP_REASON])
 {

@@ -1,18 +1,16 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * web: shows this server's state over HTTP: to Prometheus, to browsers, to programs. It changes
- * nothing.
+ * web: serves this server's state over HTTP, to Prometheus, browsers and programs. It is read-only.
  *
  *     client ─▶ its connection's thread ─▶ queue ─▶ main thread: a route's answer() ─▶ client
  *
- * The state belongs to the main thread, so the threads of http.h only check a request, and hand it
- * over. The main thread answers one request at a time, and everything else that it does comes
- * first. WEB_QUEUE requests may wait; more are refused at once (503). So nobody who asks too much
- * delays anything but his own answers.
+ * The main thread owns the state, so the threads of http.h only validate a request and queue it.
+ * The main thread answers one request at a time, at the lowest priority. The queue holds WEB_QUEUE
+ * requests; more are refused at once (503). So a flood of requests delays only HTTP replies.
  *
- * GET and HEAD only. A web page of another site gets nothing, except when that site gives its own
- * name this server's address, and the browser runs on another machine (http_is_foreign()). This
- * machine's own names are no other site's (own_name.h).
+ * Only GET and HEAD are allowed. Requests from a web page of another site are refused. The
+ * exception is DNS rebinding against a browser on another machine, which cannot be detected
+ * (http_is_foreign()). This machine's own names are always accepted (own_name.h).
  */
 #ifndef DHT_DAEMON_WEB_WEB_H
 #define DHT_DAEMON_WEB_WEB_H
@@ -30,32 +28,34 @@
 #define WEB_CONNECTIONS_EACH 64
 
 struct web_route {
-	const char *path; /* "/a/" is the beginning of a path; "/a" and "/" are whole ones */
-	/* Answers by http_answer(), at once or later. rest: the path behind the route's. */
+	const char *path; /* "/a/" matches as a prefix; "/a" and "/" match exactly */
+	/* Replies with http_answer(), at once or later. rest is the part of the path after the
+	 * prefix. */
 	void (*answer)(void *owner, struct http_request *r, const char *rest);
 };
 
 struct web;
 
-/* Listens nowhere yet. routes: route_count of them, borrowed. NULL with errno. */
+/* Creates the server, which does not listen until web_listen(). The routes are borrowed. Returns
+ * NULL with errno on failure. */
 struct web *web_new(
 	sd_event *event, const struct web_route *routes, size_t route_count, void *owner);
 
 /* Closes all connections, and calls no answer() any more. NULL does nothing. */
 void web_free(struct web *w);
 
-/* Listens at this address from now on, and nowhere else; port 0: nowhere. An address that this
- * machine does not have may come later. If that fails, everything stays as it was; a negative enum
- * dht_err with a line in reason. try: only finds out whether it would work. */
+/* Moves the listener to this address; port 0 stops listening. The machine need not have the address
+ * yet. On failure the old listener stays, and it returns a negative enum dht_err with a message in
+ * reason. With `try` it only tests whether this would work. */
 int web_listen(struct web *w, const struct addr *at, bool try, char reason[static HTTP_REASON]);
 
-/* Where it listens; port 0: nowhere. */
+/* Returns the address that it listens on; port 0 if there is none. */
 struct addr web_address(const struct web *w);
 
 /* Counted since web_new(). */
 struct web_counts {
 	uint64_t requests; /* handed to the main thread */
-	uint64_t refused;  /* because too many waited */
+	uint64_t refused;  /* because the queue was full */
 };
 struct web_counts web_counts(const struct web *w);
 
@@ -67,7 +67,8 @@ void web_text(struct http_request *r, unsigned status, const char *line);
 /* Answers with any text. */
 void web_body(struct http_request *r, const char *type, const char *text, size_t length);
 
-/* Answers with a document, which it takes ownership of. NULL: there was no memory for it. */
+/* Replies with a JSON document, and takes ownership of it. NULL stands for out of memory, and gives
+ * status 500. */
 void web_json(struct http_request *r, json_t *document);
 
 #endif
