@@ -202,8 +202,8 @@ def check_messages_quoted(found):
     source = re.sub(r'"\s+"', "", source)
     for path in (MAN / "dht-troubleshooting.7", MAN / "dht-storage.7"):
         text = path.read_text()
-        for match in re.finditer(r"^\.It Dq (.*)", text, re.M):
-            for piece in re.split(r" , Dq |\.\.\.|(?<=cluster\.)\w+", match.group(1)):
+        for match in re.finditer(r"^\.It Do (.*) Dc$", text, re.M):
+            for piece in re.split(r" Dc , Do |\.\.\.|(?<=cluster\.)\w+", match.group(1)):
                 if piece.strip() not in source:
                     found.add(path, line_of(text, match.start()), f"no message has '{piece}'")
 
