@@ -55,8 +55,9 @@ static void end(struct conns *c, struct conn *one)
 	shutdown(one->fd, SHUT_RDWR);
 }
 
-/* A connection of the source with the most that are sending. It is the new one itself if no source
- * has many more than its own would have. A few may be those of several clients with one hash. */
+/* Picks the connection to evict: one of the client address with the most connections that are
+ * sending. Returns `new` if no address has many more than new's own. The margin allows for
+ * different addresses with the same hash. */
 static struct conn *find_greedy(const struct conns *c, struct conn *new)
 {
 	uint16_t held[SOURCES] = {0}, most = 0;
@@ -70,8 +71,9 @@ static struct conn *find_greedy(const struct conns *c, struct conn *new)
 	return most > held[new->source] + 1 + c->limit / 64 ? found : new;
 }
 
-/* Whether the client of a new connection stays within its limit, perhaps at the cost of an idle
- * one. That must have had an answer: only then a client expects it to be closed, and asks again. */
+/* Whether the new connection's client stays within its limit, if necessary by ending one of its
+ * idle connections. Only a connection that has had a response is ended: a client expects that a
+ * kept-alive connection may close, and retries. */
 static bool fits_client(struct conns *c, const struct conn *new)
 {
 	unsigned held = 0;
@@ -90,7 +92,7 @@ static bool fits_client(struct conns *c, const struct conn *new)
 	return false;
 }
 
-/* Whether all connections stay within their limit, perhaps at the cost of another one. */
+/* Whether the new connection fits within the total limit, if necessary by evicting another. */
 static bool fits_all(struct conns *c, struct conn *new)
 {
 	struct conn *loser = NULL;
@@ -181,8 +183,8 @@ static bool file_changed(const struct conn *one)
 		       st.st_mtim.tv_nsec != one->changed.tv_nsec);
 }
 
-/* Looks at each connection over a time of idle_ms, and then over the next one. Most answers are
- * sent before the first look, and cost nothing here. */
+/* Measures the client's speed over consecutive periods of idle_ms. Most responses are complete
+ * before the first sample is taken, so they cost nothing here. */
 static bool too_slow(const struct conns *c, struct conn *one, uint64_t now_ms)
 {
 	uint64_t before = one->taken;

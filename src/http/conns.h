@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * conns: a server's open connections. Finds those that are idle, too slow or stuck, and ends them.
+ * conns: tracks an HTTP server's open connections, and ends those that are idle, too slow or stuck.
  *
  *     idle ──▶ busy ──▶ sending ──▶ idle        idle also while a request is still coming in
  *
- * A connection that is ended here is only shut down. Its owner, libmicrohttpd, sees that and closes
- * it. Several threads may call these functions.
+ * To end a connection, this module only calls shutdown() on its socket. libmicrohttpd, which owns
+ * the socket, notices that and closes it. All functions are thread-safe.
  */
 #ifndef DHT_HTTP_CONNS_H
 #define DHT_HTTP_CONNS_H
@@ -22,56 +22,58 @@
 #include "base/link.h"
 
 struct conn {
-	struct link link;   /* in conns.idle or conns.sending, or alone */
+	struct link link;   /* in conns.idle or conns.sending; in no list while busy */
 	struct link member; /* in conns.open, until it is ended */
 	struct ip client;
-	bool served;       /* it has had an answer */
+	bool served;       /* at least one response was sent on it */
 	int fd;            /* the socket */
 	uint16_t source;   /* a hash of the client's IPv4 address or IPv6 /64 */
-	uint64_t since_ms; /* idle or sending */
-	uint64_t taken;    /* what the client had received then; 0: not looked yet */
-	int file;          /* that is sent; -1: none */
-	off_t size;        /* its size and time at the start */
+	uint64_t since_ms; /* when it became idle, or its speed was last sampled */
+	uint64_t taken;    /* bytes acknowledged at since_ms, plus 1; 0: no sample yet */
+	int file;          /* descriptor of the file being sent; -1: none */
+	off_t size;        /* the file's size and mtime when sending began */
 	struct timespec changed;
 };
 
 struct conns {
 	pthread_mutex_t lock;
-	struct link idle;    /* the one that has been so the longest first */
+	struct link idle;    /* longest idle first */
 	struct link sending; /* in no order */
-	struct link open;    /* all that are not ended */
+	struct link open;    /* all connections that were not ended */
 	unsigned count, limit;
-	uint64_t sent; /* by those that are not open any more */
+	uint64_t sent; /* bytes sent on connections that have left `open` */
 	/* The caller may set these two after conns_init(). */
-	unsigned each;              /* the limit for one IP address; 0: none */
-	const char *refusal;        /* what a connection is sent that is not taken; NULL: nothing */
-	uint8_t key[KEYED_KEY_LEN]; /* of the sources' hashes */
+	unsigned each;              /* most connections from one IP address; 0: no limit */
+	const char *refusal;        /* text sent to a refused connection; NULL: none */
+	uint8_t key[KEYED_KEY_LEN]; /* random key for conn.source */
 	uint64_t idle_ms;
-	uint32_t slowest; /* bytes a second */
+	uint32_t slowest; /* the lowest speed allowed, in bytes per second */
 };
 
-/* limit: how many there may be. From three quarters of it on, each new connection ends the one that
- * has been idle longest. Beyond it, when none is idle, it ends one of the source that has the most,
- * or itself if no source has many more than its own. */
+/* limit: the most connections at a time. Above three quarters of it, each new connection evicts the
+ * one that has been idle longest. Above the limit, if none is idle, it evicts a connection of the
+ * client address that has the most. If no address has many more than its own, the new connection is
+ * refused. */
 void conns_init(struct conns *c, unsigned limit, uint64_t idle_ms, uint32_t slowest);
 void conns_fini(struct conns *c);
 
 enum conns_verdict { CONNS_TAKEN, CONNS_FULL, CONNS_CLIENT_FULL };
 
-/* A new connection, which is idle. The caller provides its memory, until conns_remove(), also if it
- * is not taken and so ended at once. A client that has `each` already loses one that is idle after
- * an answer, or else the new one. */
+/* Adds a new connection as idle. The caller keeps `one` valid until conns_remove(), even if the
+ * connection is refused. If the client already has `each` connections, one of its idle keep-alive
+ * connections is ended. If it has none, the new one is refused. */
 enum conns_verdict conns_add(
 	struct conns *c, struct conn *one, int fd, const struct ip *client, uint64_t now_ms);
 void conns_remove(struct conns *c, struct conn *one);
 
 void conns_set_idle(struct conns *c, struct conn *one, uint64_t now_ms);
-void conns_set_busy(struct conns *c, struct conn *one); /* somebody thinks about the answer */
-/* file stays open as long as the connection is sending. -1: the answer is no file. */
+void conns_set_busy(struct conns *c, struct conn *one); /* the response is being prepared */
+/* file: the descriptor being sent, which must stay open while sending; -1: the body is not a
+ * file. */
 void conns_set_sending(struct conns *c, struct conn *one, int file, uint64_t now_ms);
 
-/* Ends connections that have been idle for idle_ms, whose client has taken less than `slowest`
- * bytes a second for idle_ms, or whose file has changed. To be called about once a second. */
+/* Ends each connection that has been idle for idle_ms, whose client has read less than `slowest`
+ * bytes per second for idle_ms, or whose file has changed. Call it about once a second. */
 void conns_check(struct conns *c, uint64_t now_ms);
 
 /* The bytes that all clients have acknowledged so far. */

@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * foreign: tells requests that a web page of another site causes in somebody's browser from those
- * of programs and of our own pages. Pure, except for foreign_is_own().
+ * foreign: detects requests that a web page of another site makes through a user's browser (CSRF
+ * and DNS rebinding). Pure, except for foreign_is_own().
  *
- * Such a page can reach addresses that its author cannot, this machine's loopback among them. There
- * are two ways:
- *  - It sends the request to our address. The browser then adds an Origin header with the page's
- *    site, except when it follows a link or loads a picture, where the page does not see the
- * answer.
- *  - It gives its own name our address, and then asks its own site. The Host header has that name.
+ * Such a page can reach addresses that its author cannot, including this machine's loopback. It has
+ * two ways:
+ * - It sends the request to our address. The browser then adds an Origin header with the page's
+ *   site. Links and images get no Origin, but there the page cannot read the response.
+ * - It makes its own host name resolve to our address, and then sends a request to its own site.
+ *   The Host header then has that name.
  */
 #ifndef DHT_HTTP_FOREIGN_H
 #define DHT_HTTP_FOREIGN_H
@@ -17,23 +17,25 @@
 
 #include "base/addr.h"
 
-/* Whether Host is a name, and so perhaps another site's: neither an IP address nor localhost, with
- * or without a port. NULL: there is none, which no browser does. */
+/* Whether the Host header is a host name, which could be another site's: neither an IP address nor
+ * localhost, with or without a port. False for NULL, because browsers always send Host. */
 bool foreign_host(const char *host);
 
 #define FOREIGN_NAME_MAX 256
 
-/* Whether Host is a name that anybody could have registered: it has a dot, and does not end in a
- * domain for private use, such as .internal. Then name gets it, without a port or a last dot. */
+/* Whether the Host header is a name that anybody could have registered: it has a dot, and does not
+ * end in a domain for private use, such as .internal. If so, it is copied to `name`, without port
+ * or trailing dot. */
 bool foreign_public_name(const char *host, char name[static FOREIGN_NAME_MAX]);
 
-/* Whether such a name is this machine's: its host name, or the first label of that in one of its
- * domains. Those are the search domains of resolv.conf, and the domains that the resolver gives for
- * the host name and for the address `local`. Any other domain may be a stranger's. It may block to
- * ask the resolver. */
+/* Whether a public name belongs to this machine. It must be the host name, or the host name's first
+ * label in one of the machine's domains. Those are the search domains of resolv.conf, and the
+ * domains that the resolver returns for the host name and for the address `local`. May block on a
+ * DNS lookup. */
 bool foreign_is_own(const char *name, const struct addr *local);
 
-/* Whether Origin names another site than Host. NULL: there is none. */
+/* Whether the Origin header names a different site than the Host header. False if origin is
+ * NULL. */
 bool foreign_origin(const char *origin, const char *host);
 
 #endif

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* The names of this machine. */
+/* Decides whether a DNS name belongs to this machine (see foreign.h). */
 #include <netdb.h>
 #include <stdio.h>
 #include <string.h>
@@ -10,7 +10,7 @@
 
 #define BLANKS " \t\r\n"
 
-/* `other` may end with a dot. */
+/* Compares two DNS names. `other` may end with a dot. */
 static bool is_same(const char *name, const char *other)
 {
 	size_t len = strlen(name);
@@ -36,7 +36,7 @@ static bool is_search_domain(const char *domain)
 	return found;
 }
 
-/* What hostname -f prints. */
+/* Whether `name` is the canonical name of `host`, as hostname -f prints it. */
 static bool is_canonical(const char *name, const char *host)
 {
 	const struct addrinfo hints = {.ai_flags = AI_CANONNAME, .ai_socktype = SOCK_STREAM};

@@ -24,13 +24,15 @@
 
 #define BACKLOG   1024
 #define CHECK_S   1
-#define DRAIN_MAX (1 << 20) /* bytes of a body that are read only to refuse it */
+#define DRAIN_MAX (1 << 20) /* most bytes of an oversized body to read before refusing it */
 #define TOO_LONG  "The request is too long.\n"
-/* libmicrohttpd keeps a head there, a copy of its cookies, and the head of the answer. */
+/* libmicrohttpd's buffer for one connection. It holds the request's headers, a copy of their
+ * cookies, and the response's headers. */
 #define CONNECTION_MEMORY ((size_t)4 * HTTP_HEAD_MAX)
-#define STACK             (1 << 20) /* nested JSON takes the most of it */
-#define UNSENT_MAX        131072    /* bytes of a stream in the kernel, so that a cut is quick */
-#define SPARE             8         /* connections beyond a limit, while they are told so */
+#define STACK             (1 << 20) /* per thread; parsing nested JSON needs the most */
+/* most unsent bytes of a stream in the kernel, so that a client sees an abort quickly */
+#define UNSENT_MAX 131072
+#define SPARE      8 /* connections beyond a limit, while they are being refused */
 #define REFUSAL                                                                                    \
 	"HTTP/1.1 503 Service Unavailable\r\nRetry-After: 1\r\nContent-Length: 0\r\n"              \
 	"Connection: close\r\n\r\n"
@@ -45,38 +47,40 @@ struct listener {
 
 struct http_server {
 	struct http_conf conf;
-	atomic_uint owners;   /* the caller, until http_stop(), and the requests */
-	pthread_mutex_t lock; /* for the next fields, and where a request's fields say so */
-	pthread_cond_t wake;  /* for the thread that checks the connections */
+	atomic_uint owners;   /* reference count: the caller until http_stop(), and each request */
+	pthread_mutex_t lock; /* guards the fields below, and the marked fields of each request */
+	pthread_cond_t wake;  /* wakes the thread that checks the connections */
 	bool stopping;
 	unsigned connections;
 	struct link waiting; /* requests that have no answer yet */
 	pthread_t checker;
-	bool checks; /* that thread runs */
+	bool checks; /* the checker thread is running */
 	size_t count;
 	struct listener listeners[HTTP_LISTEN_MAX];
 };
 
 struct http_request {
 	struct listener *listener;
-	atomic_uint owners; /* libmicrohttpd, and from handle() to http_answer() the caller */
+	/* reference count: libmicrohttpd, and the caller from handle() until http_answer() */
+	atomic_uint owners;
 	const char *method, *path;
-	char *authority; /* of a target that is a whole URL; otherwise NULL */
+	/* host and port, if the request target is an absolute URL; otherwise NULL */
+	char *authority;
 	char *body;
 	size_t length;
-	/* With the server's lock: */
+	/* Guarded by the server's lock: */
 	struct MHD_Connection *connection; /* NULL: it was closed */
-	struct link link;                  /* in server.waiting, or alone */
+	struct link link;                  /* in server.waiting until it is answered */
 	pthread_cond_t wake;
 	bool answered;
-	struct MHD_Response *response; /* NULL: none yet, or there was no memory */
+	struct MHD_Response *response; /* NULL: not answered yet, or out of memory */
 	unsigned status;
-	int file;     /* that the response sends; -1: none */
-	bool streams; /* its body is produced while it is sent */
+	int file;     /* descriptor that the response sends; -1: none */
+	bool streams; /* the body is produced while it is sent */
 	struct conn *conn;
 };
 
-/* ---- What owns what ---- */
+/* ---- Reference counting ---- */
 
 static void server_release(struct http_server *s)
 {
@@ -119,14 +123,14 @@ static struct http_request *request_new(
 	return r;
 }
 
-/* ---- Answers ---- */
+/* ---- Responses ---- */
 
 static const char *header_of(struct MHD_Connection *connection, const char *name)
 {
 	return MHD_lookup_connection_value(connection, MHD_HEADER_KIND, name);
 }
 
-/* What the request wants of a file. Closed connections want nothing. */
+/* Which part of the file the request gets. If the connection is closed, returns 304: no body. */
 static struct part part_of(struct http_request *r, const struct http_file *file)
 {
 	struct http_server *s = r->listener->server;
@@ -176,7 +180,7 @@ void http_answer(struct http_request *r, const struct http_answer *a)
 	request_release(r);
 }
 
-/* ---- What libmicrohttpd calls ---- */
+/* ---- libmicrohttpd's callbacks ---- */
 
 static struct conn *conn_of(struct MHD_Connection *connection)
 {
@@ -227,7 +231,8 @@ static struct addr client_of(struct MHD_Connection *connection)
 						       : sizeof(struct sockaddr_in6));
 }
 
-/* Without memory for a struct conn the connection gets none, and on_request() closes it. */
+/* If the struct conn cannot be allocated, the context stays NULL, and on_request() closes the
+ * connection. */
 static void on_connection(void *arg, struct MHD_Connection *connection, void **context,
 	enum MHD_ConnectionNotificationCode what)
 {
@@ -251,7 +256,7 @@ static void on_connection(void *arg, struct MHD_Connection *connection, void **c
 	count_connection(l->server, what == MHD_CONNECTION_NOTIFY_STARTED);
 }
 
-/* Adds to the body. One that is too long is counted on, but not kept. */
+/* Appends to the request's body. Bytes beyond HTTP_BODY_MAX are counted, but not stored. */
 static bool add_body(struct http_request *r, const char *data, size_t size)
 {
 	if (r->length + size <= HTTP_BODY_MAX) {
@@ -279,7 +284,8 @@ static enum MHD_Result send_response(struct http_request *r)
 	pthread_mutex_unlock(&s->lock);
 	if (!ok)
 		return MHD_NO;
-	/* To wait for the body is no fault of the client. conns still sees whether it reads. */
+	/* A stream may stall without any fault of the client, so turn libmicrohttpd's timeout off.
+	 * conns_check() still ends a client that does not read. */
 	if (r->streams) {
 		MHD_set_connection_option(r->connection, MHD_CONNECTION_OPTION_TIMEOUT, 0U);
 		setsockopt(r->conn->fd, IPPROTO_TCP, TCP_NOTSENT_LOWAT, &(int){UNSENT_MAX},
@@ -303,7 +309,7 @@ static enum MHD_Result refuse(struct MHD_Connection *connection, unsigned status
 	return result;
 }
 
-/* Text with a NUL stays as it was sent, or it would seem to end there. */
+/* Decodes %XX. A text with %00 is left encoded, because the NUL would truncate it. */
 static size_t unescape(void *arg, struct MHD_Connection *connection, char *text)
 {
 	(void)arg;
@@ -311,8 +317,8 @@ static size_t unescape(void *arg, struct MHD_Connection *connection, char *text)
 	return strstr(text, "%00") ? strlen(text) : MHD_http_unescape(text);
 }
 
-/* A target may be a whole URL, whose host then counts in place of Host (RFC 9112, 3.2.2). False: no
- * memory. */
+/* The request target may be an absolute URL, whose host then replaces the Host header (RFC 9112,
+ * 3.2.2). Returns false if out of memory. */
 static bool split_target(struct http_request *r)
 {
 	static const char scheme[] = "http://";
@@ -335,8 +341,9 @@ static enum MHD_Result count_host(
 	return MHD_YES;
 }
 
-/* Refuses what is wrong before any body comes. A body that is a little too long and on its way is
- * read first: if the connection were closed on it, the client might lose the answer. */
+/* Rejects a request with invalid headers before its body is read. A body that is only a little too
+ * long, and already being sent, is read first: closing a socket with unread data resets the
+ * connection, and the client might lose the response. */
 static enum MHD_Result check_head(struct MHD_Connection *connection)
 {
 	const char *length = header_of(connection, "Content-Length");
@@ -346,7 +353,8 @@ static enum MHD_Result check_head(struct MHD_Connection *connection)
 	unsigned hosts = 0;
 
 	MHD_get_connection_values(connection, MHD_HEADER_KIND, count_host, &hosts);
-	/* libmicrohttpd 0.9.72 reports an impossible size. There its memory is the only limit. */
+	/* libmicrohttpd 0.9.72 reports an impossible header size. With that version only
+	 * CONNECTION_MEMORY limits the headers. */
 	if (head && head->header_size > HTTP_HEAD_MAX && head->header_size <= CONNECTION_MEMORY)
 		return refuse(connection, 431, TOO_LONG);
 	if (hosts > 1)
@@ -356,7 +364,8 @@ static enum MHD_Result check_head(struct MHD_Connection *connection)
 	return MHD_YES;
 }
 
-/* Called with the head of a request, then with each piece of its body, and last at its end. */
+/* libmicrohttpd calls this with a request's headers, then with each chunk of its body, and once
+ * more at its end. */
 static enum MHD_Result on_request(void *arg, struct MHD_Connection *connection, const char *path,
 	const char *method, const char *version, const char *data, size_t *size, void **state)
 {
@@ -405,7 +414,8 @@ static void on_completed(void *arg, struct MHD_Connection *connection, void **st
 
 /* ---- Start and stop ---- */
 
-/* On a kernel without this option, bind() fails while the address is missing. */
+/* Lets bind() succeed for an address that the machine does not have yet. On a kernel without this
+ * option, bind() fails as usual. */
 static void let_come_later(int fd, bool v4)
 {
 	int on = 1;
@@ -439,12 +449,13 @@ static int listen_at(struct addr *a, bool may_come_later)
 	return -1;
 }
 
-/* Starts to serve one more address. -1 with errno. */
+/* Starts listening at one more address. Returns 0, or -1 with errno. */
 static int listener_start(struct http_server *s, const struct addr *at)
 {
 	struct listener *l = &s->listeners[s->count];
 	const struct http_conf *conf = &s->conf;
-	/* Connections that conns_add() ends are there until their threads have closed them. */
+	/* libmicrohttpd's limit is higher than ours, because it counts a connection that
+	 * conns_add() has ended until its thread has closed it. */
 	unsigned most = conf->connections + conf->connections / 4 + SPARE;
 	unsigned each = ip_is_loopback(&at->ip) ? 0 : conf->connections_each;
 
@@ -467,7 +478,7 @@ static int listener_start(struct http_server *s, const struct addr *at)
 		MHD_OPTION_UNESCAPE_CALLBACK, unescape, NULL, MHD_OPTION_END);
 	if (!l->daemon) {
 		conns_fini(&l->conns);
-		errno = EAGAIN; /* there was no thread or no memory for it */
+		errno = EAGAIN; /* out of threads or memory */
 		return -1;
 	}
 	s->count++;
@@ -520,7 +531,7 @@ static struct http_server *server_new(const struct http_conf *conf)
 	return s;
 }
 
-/* Starts all threads. They inherit the signals that this one has blocked. */
+/* Starts all threads. They inherit the calling thread's signal mask. */
 static int start_all(struct http_server *s, char reason[static HTTP_REASON])
 {
 	char at[ADDR_TEXT_MAX];

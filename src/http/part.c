@@ -5,8 +5,8 @@
 #include <string.h>
 #include <strings.h>
 
-/* Whether a list of entity tags has this one, or is "*". weak: whether a weak tag with the same
- * text counts too. */
+/* Whether a header's list of ETags contains `etag`, or is "*". weak: a weak ETag (W/) with the same
+ * text matches too. */
 static bool has_tag(const char *list, const char *etag, bool weak)
 {
 	const char *at = strstr(list, etag);
@@ -21,7 +21,7 @@ static const char *skip_blanks(const char *at)
 	return at + strspn(at, " \t");
 }
 
-/* Reads digits, if there are any. A number that is too large becomes UINT64_MAX. */
+/* Parses digits, if there are any. A number that is too large becomes UINT64_MAX. */
 static const char *read_number(const char *at, uint64_t *out, bool *found)
 {
 	uint64_t n = 0;

@@ -13,7 +13,8 @@ static bool add_header(struct MHD_Response *response, const char *name, const ch
 	return MHD_add_response_header(response, name, value) == MHD_YES;
 }
 
-/* Browsers must not guess another type, nor show another site's page what it loads from here. */
+/* Sets Content-Type. Also forbids browsers to guess another type, or to embed the response in a
+ * page of another site. */
 static bool add_type(struct MHD_Response *response, const char *type)
 {
 	return add_header(response, "Content-Type", type) &&
@@ -21,7 +22,7 @@ static bool add_type(struct MHD_Response *response, const char *type)
 	       add_header(response, "Cross-Origin-Resource-Policy", "same-origin");
 }
 
-/* The headers that tell of a file and its part. */
+/* Adds ETag, Accept-Ranges and, for a range, Content-Range. */
 static bool add_file_headers(
 	struct MHD_Response *response, const struct http_file *file, const struct part *part)
 {
@@ -62,7 +63,7 @@ static struct MHD_Response *file_response(const struct http_file *file, const st
 /* A body that is produced while it is sent. */
 struct streaming {
 	struct http_stream stream;
-	uint64_t first; /* the place in the file where the body begins */
+	uint64_t first; /* the file offset at which the body begins */
 	struct conns *conns;
 	struct conn *conn;
 };

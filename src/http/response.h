@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* response: a part of http. Turns an answer into libmicrohttpd's response: its headers, and its
- * body from a text, a file or a stream. */
+/* response: turns a struct http_answer into a response of libmicrohttpd, with its headers and with
+ * a body from a text, a file or a stream. Only http.c uses it. */
 #ifndef DHT_HTTP_RESPONSE_H
 #define DHT_HTTP_RESPONSE_H
 
@@ -9,8 +9,9 @@
 #include "http/conns.h"
 #include "http/http.h"
 
-/* The response, which belongs to the caller. part: of the file, if there is one. conns and conn:
- * where a stream is sent; they are used only while it is. NULL when out of memory. */
+/* Returns the response, which the caller owns, or NULL if out of memory. part: the part of the file
+ * to send, if there is a file. conns and conn: the connection, which is used only while a stream is
+ * being sent. */
 struct MHD_Response *response_new(const struct http_answer *a, const struct part *part,
 	struct conns *conns, struct conn *conn);
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* dht fetch: gets files by their hashes. */
+/* dht fetch: downloads files by their hashes. */
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -36,7 +36,8 @@ static const struct opt options[] = {
 
 /* ---- What to fetch ---- */
 
-/* Whether the text names another function whose hashes are as long as a SHA-256. */
+/* Whether the text names another hash function with 32-byte hashes, which could be mistaken for a
+ * SHA-256. */
 static bool is_other_hash(const char *text)
 {
 	return !strcasestr(text, "sha256") && !strcasestr(text, "sha-256") &&
@@ -91,7 +92,7 @@ struct fetch {
 	struct meter meter;
 };
 
-/* {"ip", "port"} of each provider that gave a part of the file. */
+/* Returns a JSON array with {"ip", "port"} of each provider that sent a part of the file. */
 static json_t *providers_json(const struct assembly *a)
 {
 	json_t *list = json_array();
@@ -117,7 +118,8 @@ static bool has_url_part(const struct assembly *a)
 	return false;
 }
 
-/* Returns a row for the file, or leaves a fault. */
+/* Fetches one file, and returns its row of the output. On an error, returns NULL and sets the
+ * session's fault. */
 static json_t *fetch_one(
 	struct await *await, const struct fetch_args *given, const struct dht_hash *hash)
 {
@@ -136,7 +138,7 @@ static json_t *fetch_one(
 		providers_json(a), "origin", from_url ? render_text(c, origin) : NULL);
 }
 
-/* "192.0.2.7:8480, 192.0.2.8:8480" */
+/* Formats where the file came from: "192.0.2.7:8480, 192.0.2.8:8480". */
 static json_t *cell_providers(const json_t *row, const char *key)
 {
 	char text[ASSEMBLY_PARTS * (ADDR_TEXT_MAX + 2) + URL_NAME_MAX] = "";
@@ -163,7 +165,8 @@ static const struct column columns[] = {
 	{0},
 };
 
-/* Tells the fault, and goes on with the next file: people get a line, and programs a row. */
+/* Reports one file's error, as a message and in JSON also as a row. Then clears it, so that the
+ * next file can be fetched. */
 static void show_fault(struct session *s, struct renderer *r, const struct dht_hash *hash)
 {
 	struct fault *f = &s->console.fault;
@@ -202,7 +205,7 @@ static int fetch_all(struct fetcher *f, const struct invocation *v)
 	return render_end(&r, status != EXIT_DONE && done > 0 ? EXIT_PARTIAL : status);
 }
 
-/* A name of hexadecimal digits is a file's, if there is such a file. */
+/* The value of --list is a path or a hash. If it could be both, an existing file wins. */
 static int fetch_list(const struct invocation *v, const struct neighbours *near)
 {
 	const struct fetch_args *given = v->args;

@@ -9,7 +9,7 @@
 
 #define READ_LEN ((size_t)256 * 1024)
 
-static const struct addr nobody; /* the provider of what an earlier run left */
+static const struct addr nobody; /* stands for the provider of bytes from an earlier run */
 
 /* ---- A file as the sink ---- */
 
@@ -20,7 +20,7 @@ static const char *file_expect(void *arg, uint64_t total)
 	const struct assembly *a = arg;
 	struct statvfs fs;
 
-	/* File systems without a limit, such as ramfs, say that they have no blocks. */
+	/* File systems without a size limit, such as ramfs, report 0 blocks. */
 	if (total <= a->size || fstatvfs(a->fd, &fs) != 0 || fs.f_blocks == 0)
 		return NULL;
 	uint64_t free_blocks = geteuid() == 0 ? fs.f_bfree : fs.f_bavail;
@@ -114,7 +114,8 @@ bool assembly_is_right(const struct assembly *a)
 	return memcmp(digest, a->sha256, sizeof(digest)) == 0;
 }
 
-/* Takes back the last part, unless the sink cannot. sure: nobody else can be to blame. */
+/* Discards the last part, and distrusts its provider. Returns -1 if the sink cannot discard it.
+ * sure: no other provider can be at fault. */
 static int take_back(struct assembly *a, bool sure)
 {
 	const struct assembly_part *last = &a->parts[a->part_count - 1];
@@ -183,7 +184,8 @@ bool assembly_doubts_blame(const struct assembly *a)
 	return false;
 }
 
-/* Gives those another chance that may have been blamed for the bytes of others. */
+/* Trusts again the providers that may have been blamed for another's bytes. Returns whether there
+ * were any. */
 static bool forgive(struct assembly *a)
 {
 	size_t kept = 0;
@@ -200,7 +202,7 @@ bool assembly_step_back(struct assembly *a)
 {
 	if (a->taken_back >= ASSEMBLY_BLAME)
 		return false;
-	/* This provider was asked, and gave nothing. */
+	/* Drop the last part if it is empty: its provider was asked, and sent nothing. */
 	if (a->part_count > 0 && a->parts[a->part_count - 1].start == a->size)
 		a->part_count--;
 	return a->part_count > 0 ? take_back(a, false) == 0 : forgive(a);

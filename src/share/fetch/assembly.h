@@ -1,16 +1,17 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * assembly: a file that is put together from several providers, and checked as a whole.
+ * assembly: a file that is put together from the bytes of several providers, and verified as a
+ * whole.
  *
  *     |------ A ------|--- B ---|---------- C ----------|
- *                     ^ each part remembers its provider, and the hash's state at its start
+ *                     ^ each part records its provider, and the hash state at its start
  *
- * A SHA-256 says whether the whole file is right, but not which part is wrong. So when the file is
- * complete and wrong, only the last part is taken back, and its provider is distrusted from that
- * point on. The next provider goes on there. If that leads to the same wrong file, or if nobody
- * else delivers, the part before is taken back too, though it may have been right.
+ * A SHA-256 shows whether the whole file is right, but not which part is wrong. So when the
+ * complete file is wrong, only the last part is discarded, and its provider is distrusted from that
+ * offset on. The next provider continues there. If that gives the same wrong file, or if no other
+ * provider delivers, the part before is discarded too, although it may have been right.
  *
- * What an earlier run has left in the file counts as a part without a provider.
+ * Bytes that an earlier run has left in the file count as a part without a provider.
  *
  * The bytes go into a file, or to any other sink.
  */
@@ -20,82 +21,84 @@
 #include "base/addr.h"
 #include "base/sha256.h"
 
-#define ASSEMBLY_PARTS 16 /* when there are more, all become one, without a provider */
-#define ASSEMBLY_BLAME 64 /* once so many parts were taken back, nobody is trusted any more */
+#define ASSEMBLY_PARTS 16 /* beyond this, all parts are merged into one without a provider */
+#define ASSEMBLY_BLAME 64 /* after so many discarded parts, no provider is trusted any more */
 
-/* Where the bytes go. Nothing that it gets is checked yet. */
+/* Where the bytes go. The sink gets them before they are verified. */
 struct assembly_sink {
 	/* A provider says that the file has `total` bytes. NULL: its bytes are welcome. Otherwise
 	 * why not, to follow "says that it has 3 MiB, and"; static. */
 	const char *(*expect)(void *arg, uint64_t total);
-	/* Takes the next bytes, which belong at this place. It may block. 0, or -1 with errno. */
+	/* Stores the next bytes, at offset `at`. May block. Returns 0, or -1 with errno. */
 	int (*add)(void *arg, uint64_t at, const void *data, size_t len);
-	/* Forgets all from this place on. 0, or -1 with errno if that cannot be done. */
+	/* Discards everything from offset `at` on. Returns 0, or -1 with errno if it cannot. */
 	int (*cut)(void *arg, uint64_t at);
 	void *arg;
 };
 
-/* What the sink of a file says when its disk is too full. */
+/* The reason that a file sink's expect() returns when the disk is too full. */
 extern const char assembly_no_room[];
 
 struct assembly {
 	struct assembly_sink sink;
-	int fd; /* the caller's; -1: the sink is no file */
+	int fd; /* owned by the caller; -1: the sink is not a file */
 	uint8_t sha256[32];
-	uint64_t size; /* of the file until now */
+	uint64_t size; /* bytes of the file so far */
 	struct sha256_ctx hash;
 
 	struct assembly_part {
 		struct addr from;
 		uint64_t start;
-		struct sha256_ctx hash; /* of all before */
+		struct sha256_ctx hash; /* the hash state of all bytes before `start` */
 	} parts[ASSEMBLY_PARTS];
 	size_t part_count;
 
 	struct {
 		struct addr from;
 		uint64_t start;
-		bool sure; /* it gave the whole file alone */
+		bool sure; /* it sent the whole file alone, so it is surely at fault */
 	} blamed[ASSEMBLY_BLAME];
 	size_t blamed_count;
-	unsigned taken_back; /* parts */
-	uint8_t wrong[32];   /* the hash of the last complete file */
+	unsigned taken_back; /* number of parts discarded */
+	uint8_t wrong[32];   /* the hash of the last complete but wrong file */
 };
 
-/* Starts with nothing. The sink is copied. */
+/* Starts an empty assembly. The sink is copied. */
 void assembly_init(
 	struct assembly *a, const struct assembly_sink *sink, const uint8_t sha256[static 32]);
 
-/* Starts with a file as the sink, and reads what is in it already. a must not move afterwards. 0,
- * or -1 with errno. */
+/* Starts an assembly with a file as its sink, and hashes the bytes that the file already has. `a`
+ * must not move afterwards. Returns 0, or -1 with errno. */
 int assembly_open(struct assembly *a, int fd, const uint8_t sha256[static 32]);
 
-/* Whether the first bytes are from an earlier run, or from nobody knows whom. */
+/* Whether the first part has no known provider: it is from an earlier run, or from merged parts. */
 bool assembly_begins_unknown(const struct assembly *a);
 
-/* What comes next is from this provider. */
+/* Records that the following bytes come from this provider. */
 void assembly_begin(struct assembly *a, const struct addr *from);
 
 /* Adds bytes to the file. 0, or -1 with errno. */
 int assembly_add(struct assembly *a, const void *data, size_t len);
 
-/* Whether the file is right as it is. */
+/* Whether the bytes so far have the expected SHA-256. */
 bool assembly_is_right(const struct assembly *a);
 
-/* The file is complete, and wrong: takes back the part that is to blame. 0, or -1 with errno. */
+/* Call it when the file is complete but wrong. Discards the suspect part, and distrusts its
+ * provider. Returns 0, or -1 with errno. */
 int assembly_blame(struct assembly *a);
 
-/* Takes back the parts that reach beyond this place, and blames nobody. 0, or -1 with errno. */
+/* Discards the parts that reach beyond offset `at`, without distrusting any provider. Returns 0, or
+ * -1 with errno. */
 int assembly_rewind(struct assembly *a, uint64_t at);
 
-/* Whether the provider may be asked for what comes next. */
+/* Whether the provider may be asked for the bytes from the current size on. */
 bool assembly_trusts(const struct assembly *a, const struct addr *provider);
 
-/* Whether a provider is distrusted that may have been blamed for the bytes of others. */
+/* Whether some distrusted provider may be innocent, because another's bytes may have been wrong. */
 bool assembly_doubts_blame(const struct assembly *a);
 
-/* No trusted provider delivers. Takes back a part more, so that others are trusted again. False
- * when that does not help. */
+/* Call it when no trusted provider delivers. Discards one more part, so that providers that were
+ * distrusted at a later offset may be asked again. Returns false if that cannot help. */
 bool assembly_step_back(struct assembly *a);
 
 #endif

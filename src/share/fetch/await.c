@@ -8,7 +8,7 @@
 #include "tools/common/waiting.h"
 #include "tools/dht/connect.h"
 
-#define TURN_MS 5000 /* when not all hashes can be watched */
+#define TURN_MS 5000 /* polling interval, when there are too many hashes to watch */
 
 static uint64_t less(uint64_t a, uint64_t b)
 {
@@ -43,7 +43,7 @@ bool await_more(struct await *a, const struct dht_hash *hashes, size_t missing, 
 					 (uint32_t)wait_ms, NULL, NULL);
 	waiting_end();
 	a->left_ms = end_ms - less(end_ms, clock_ms());
-	/* After an error of the directory too, the next attempt tells what is wrong. */
+	/* Also after an error from the directory: the next attempt will report it. */
 	a->was_told = true;
 	finder_forget(a->fetcher->download.finder);
 	return err == 0 || a->left_ms > 0 || missing > AWAIT_HASHES;

@@ -9,22 +9,22 @@
 #include "share/fetch/download_parts.h"
 #include "tools/common/clock.h"
 
-#define IDLE_ROUNDS   3      /* rounds that brought nothing, and then no more */
-#define IDLE_MS       5000   /* or one that took so long */
-#define PAUSE_MS      500    /* after the first of them; the next pauses are longer */
-#define STEP_MIN      4096   /* bytes that a round has to bring */
-#define FULL_MS       600000 /* to wait for a provider that says that it is full */
-#define REFUSED_MS    5000   /* and for one that may be */
-#define HURRIED_MS    5000   /* the most that a hurried download waits, or tries in one round */
-#define FULL_PAUSE_MS 250    /* at first; then longer, up to four times that */
+#define IDLE_ROUNDS   3      /* give up after so many rounds without progress */
+#define IDLE_MS       5000   /* or after one such round that took this long */
+#define PAUSE_MS      500    /* pause after the first such round; later ones are longer */
+#define STEP_MIN      4096   /* fewer bytes in a round are no progress */
+#define FULL_MS       600000 /* wait for a provider that reports its connection limit */
+#define REFUSED_MS    5000   /* wait for one that refuses without saying why */
+#define HURRIED_MS    5000   /* limits a hurried download's waiting and its rounds */
+#define FULL_PAUSE_MS 250    /* first retry delay; it grows to four times this */
 #define CONNECTIONS   8L     /* kept open for the next file */
 
-/* What lasts over the rounds. */
+/* The state that lasts from round to round. */
 struct run {
-	bool proved;      /* somebody has */
-	unsigned idle;    /* rounds in a row that brought nothing */
-	unsigned waits;   /* for a full provider, in a row */
-	uint64_t full_ms; /* since when */
+	bool proved;      /* some provider has proved that it has the file */
+	unsigned idle;    /* consecutive rounds without progress */
+	unsigned waits;   /* consecutive waits for an overloaded provider */
+	uint64_t full_ms; /* when the first of these waits began */
 };
 
 /* ---- One transfer ---- */
@@ -55,7 +55,8 @@ enum download_end download_transfer(struct download *d, struct transfer *t, enum
 
 /* ---- One round ---- */
 
-/* The finder names the first few that answer. If those do not deliver, it is asked for others. */
+/* Tries each provider once. The finder returns only the first few that answer. If those do not
+ * deliver, it is asked for more. */
 static enum download_end run_round(struct download *d, struct round *r)
 {
 	enum download_end end;
@@ -98,7 +99,7 @@ enum download_end download_pause(struct download *d, unsigned ms)
 	return DOWNLOAD_GOES_ON;
 }
 
-/* Whether a provider is full, and it is not time yet to give up on it. */
+/* Whether to retry later because a provider is, or may be, at its connection limit. */
 static bool shall_wait(struct download *d, struct run *run, const struct trouble *t)
 {
 	uint64_t most_ms = t->kind == TROUBLE_FULL ? (d->hurried ? HURRIED_MS : FULL_MS)
@@ -117,7 +118,7 @@ static bool shall_wait(struct download *d, struct run *run, const struct trouble
 	return clock_ms() - run->full_ms < most_ms;
 }
 
-/* Decides what follows a round that has not brought the file. */
+/* Decides what to do after a round that has not completed the file. */
 static enum download_end judge(struct download *d, struct run *run, const struct round *r)
 {
 	struct assembly *a = &d->assembly;
@@ -137,14 +138,15 @@ static enum download_end judge(struct download *d, struct run *run, const struct
 		return DOWNLOAD_NO_ROOM;
 	if (++run->idle < IDLE_ROUNDS && !d->hurried && clock_ms() - r->begun_ms < IDLE_MS)
 		return download_pause(d, PAUSE_MS * run->idle);
-	/* The trusted ones deliver nothing, and one that was left out may be innocent. */
+	/* The trusted providers deliver nothing. If a distrusted one may be innocent, give it
+	 * another chance. */
 	run->idle = 0;
 	return r->asked < r->found_count && assembly_doubts_blame(a) && assembly_step_back(a)
 	               ? DOWNLOAD_GOES_ON
 	               : DOWNLOAD_UNDELIVERED;
 }
 
-/* One round, and the URL if that was the last. */
+/* Runs one round. If the providers are then given up, falls back to the URL. */
 static enum download_end go_on(struct download *d, struct run *run)
 {
 	struct round r = {0};
@@ -176,8 +178,9 @@ enum download_end download_run(struct download *d)
 		end = member_follow(d);
 		if (end == DOWNLOAD_GOES_ON)
 			end = go_on(d, &run);
-		/* Those that failed get another chance. A hurried download shares the finder with
-		 * many, and has no time for them. */
+		/* Clear the finder's cache, so that providers that failed are tried again. A
+		 * hurried download does not: it shares the finder with many others, and has no time
+		 * for retries. */
 		if (end == DOWNLOAD_GOES_ON && !d->hurried)
 			finder_forget(d->finder);
 	}

@@ -1,19 +1,20 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * download: brings one file into an assembly, from one provider after the other.
+ * download: downloads one file into an assembly, from one provider at a time.
  *
  *     finder ─▶ providers ─▶ transfer.h, one at a time ─▶ assembly.h ─▶ a file, or the relay
  *
- * A provider that stops, or is very slow, is left for the next one, which goes on at the same byte.
- * A round asks each provider once, and there are further rounds as long as they bring the file
- * further, or a provider is full. What providers say of the file's length is not believed: where
- * they differ, the shortest is tried first, because a lie then costs least. One that has sent wrong
- * bytes is asked last for other files.
+ * If a provider stops or is very slow, the next one resumes at the same offset. A round asks each
+ * provider once. More rounds follow as long as they make progress, or a provider is at its
+ * connection limit. The sizes that providers report are not trusted: if they differ, the smallest
+ * is tried first, because a lie then costs least. A provider that has sent wrong bytes is asked
+ * last for other files.
  *
- * A large file comes through a line (line/rules.h), of which only the first machine loads from a
- * provider. That one also tries whether another is quicker (pace.h). After wrong bytes from a line
- * there is one try in a new line, and then only providers are asked. If none delivers, and the
- * caller knows a URL, an election (line/election.h) decides who loads from there.
+ * Machines that fetch the same large file form a chain, called a line (line/rules.h). Only its
+ * first machine downloads from a provider, and also tests whether another provider is faster
+ * (pace.h). After wrong bytes from a chain, the download tries one new chain, and then uses only
+ * providers. If none delivers and the caller has a URL, an election (line/election.h) picks the
+ * machine that downloads from there.
  *
  * The calling thread does the work, and blocks meanwhile. Several downloads may share a finder.
  */
@@ -27,25 +28,25 @@
 #include "share/line/election.h"
 #include "share/line/outlet.h"
 
-/* A download's place in a line. */
+/* A download's state in the chain of machines that pass the file on (a line, see line/rules.h). */
 struct membership {
-	bool is_off;      /* it joins none any more */
-	bool has_no_head; /* the providers know nothing of lines */
+	bool is_off;      /* the download joins no more chains */
+	bool has_no_head; /* no provider gave it a position in a chain */
 	bool is_placed, was_passed;
 	struct addr head;
-	bool head_loads; /* from the URL */
+	bool head_loads; /* the head of the chain downloads from the URL */
 	struct line_watch watch;
-	uint64_t asked_ms; /* when the last check of the source began */
+	uint64_t asked_ms; /* when the last status request to the upstream machine began */
 	struct election election;
-	unsigned joins; /* since the file had joined_size */
+	unsigned joins; /* joins since the file had joined_size bytes */
 	uint64_t joined_size;
-	uint64_t unproved_from; /* the first byte that a member has sent; UINT64_MAX: none */
-	unsigned spoiled;       /* lines that have brought wrong bytes */
-	uint64_t spoiled_line;  /* the last of them */
+	uint64_t unproved_from; /* offset of the first byte from a chain; UINT64_MAX: none */
+	unsigned spoiled;       /* number of chains that have delivered wrong bytes */
+	uint64_t spoiled_line;  /* the id of the last such chain */
 
-	bool is_open;                /* the outlet was asked */
-	struct outlet_places places; /* none: the file is not passed on */
-	struct line_status status;   /* as told last */
+	bool is_open;                /* outlet.open() has been tried */
+	struct outlet_places places; /* empty: the file is not passed on */
+	struct line_status status;   /* as last reported through the outlet */
 	uint64_t told_ms;
 };
 
@@ -53,22 +54,23 @@ struct download {
 	/* The caller sets these, and zeros the rest. */
 	struct finder *finder;
 	struct assembly assembly;
-	/* Somebody waits who has another source. So a round that brings nothing is the last, the
-	 * finder's patience counts until the first byte, and a full provider gets only seconds. */
+	/* A client is waiting that has another source, so give up early: a round without progress
+	 * is the last one, the finder's short timeout applies until the first byte, and a provider
+	 * at its connection limit is awaited only for seconds. */
 	bool hurried;
-	const struct ip *client; /* as in struct transfer; only without lines and URL */
+	const struct ip *client; /* see struct transfer; only without joins_lines and url */
 	bool joins_lines;
-	struct outlet outlet; /* zeros: it is at the end of its line */
-	const char *url;      /* of the file, for when no provider delivers; NULL: none */
-	/* Called as bytes come, and at least every TRANSFER_STEP_MS unless the finder is asked.
-	 * t: NULL between transfers. False ends the download. */
+	struct outlet outlet; /* passes the file on; zeros: to no other machine */
+	const char *url;      /* fallback if no provider delivers; NULL: none */
+	/* Progress callback. Called as bytes arrive, and at least every TRANSFER_STEP_MS except
+	 * during a lookup. t is NULL between transfers. Returns false to cancel the download. */
 	bool (*step)(void *arg, const struct transfer *t);
-	void (*note)(void *arg, const char *line); /* tells people of wrong bytes, and of a wait */
+	void (*note)(void *arg, const char *line); /* logs wrong bytes, or a wait */
 	void *arg;
 
-	struct addr source;              /* the machine that is asked now; port 0: the URL */
-	struct finder_answer answer;     /* the last one */
-	char trouble[TRANSFER_TEXT_MAX]; /* with the last provider that failed */
+	struct addr source;              /* the machine being downloaded from; port 0: the URL */
+	struct finder_answer answer;     /* the finder's latest answer */
+	char trouble[TRANSFER_TEXT_MAX]; /* why the last provider failed */
 	int error;                       /* see enum download_end */
 	CURLM *multi;
 	struct line_call call;
@@ -77,18 +79,18 @@ struct download {
 };
 
 enum download_end {
-	DOWNLOAD_DONE,         /* the file is there, and right */
-	DOWNLOAD_NO_DIRECTORY, /* error: the enum dht_error */
-	DOWNLOAD_NO_PROVIDER,  /* nobody has proved to have it; answer says more */
-	DOWNLOAD_UNDELIVERED,  /* trouble says why */
-	DOWNLOAD_NO_ROOM,      /* on the disk; trouble says for what */
-	DOWNLOAD_BROKEN,       /* the sink takes nothing; error: its errno */
-	DOWNLOAD_CANCELLED,    /* by step() */
-	DOWNLOAD_GOES_ON,      /* only within download.c */
+	DOWNLOAD_DONE,         /* the file is complete and verified */
+	DOWNLOAD_NO_DIRECTORY, /* the lookup failed; `error` is the enum dht_error */
+	DOWNLOAD_NO_PROVIDER,  /* no machine proved that it has the file; see `answer` */
+	DOWNLOAD_UNDELIVERED,  /* all providers failed; `trouble` says why */
+	DOWNLOAD_NO_ROOM,      /* the disk is too full; `trouble` has the size */
+	DOWNLOAD_BROKEN,       /* the sink failed; `error` is its errno */
+	DOWNLOAD_CANCELLED,    /* step() returned false */
+	DOWNLOAD_GOES_ON,      /* internal: never returned by download_run() */
 };
 
-/* Afterwards the assembly has what can be used by the next try. With another assembly it may be
- * called again, and then uses its connections again. */
+/* Downloads the file. After a failure the assembly keeps the bytes that a retry can use. It may be
+ * called again with another assembly, and then reuses its connections. */
 enum download_end download_run(struct download *d);
 
 /* Closes the connections. */

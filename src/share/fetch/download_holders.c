@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Loading from machines that have proved to have the whole file. */
+/* Downloads from holders: machines that have proved that they have the whole file. */
 #include <errno.h>
 #include <stdio.h>
 
@@ -7,9 +7,10 @@
 #include "share/fetch/pace.h"
 #include "tools/common/clock.h"
 
-#define LIAR_MS          600000 /* a provider that has surely lied is not asked for that file */
-#define WORTH_MS         2000   /* see pace_choose() */
-#define WORTH_HURRIED_MS 10000  /* each further provider may spoil what cannot be taken back */
+#define LIAR_MS  600000 /* how long a provider that surely lied is barred for that file */
+#define WORTH_MS 2000   /* worth_ms of pace_choose() */
+/* higher: each further provider could corrupt bytes that were already relayed */
+#define WORTH_HURRIED_MS 10000
 
 struct holder {
 	struct addr at;
@@ -18,18 +19,19 @@ struct holder {
 	bool was_cut; /* it has closed the connection once */
 };
 
-/* The holders of one answer. */
+/* The holders from one answer of the finder. */
 struct holders {
 	struct download *download;
 	struct holder others[FINDER_PROVIDERS], current;
 	size_t count;
-	size_t next;                     /* the one to go on with; NONE: the best */
-	uint64_t window_ms, window_size; /* the speed is measured from there */
+	size_t next; /* index in `others` of the next to use; NONE: the best */
+	/* time and file size at the start of the speed measurement */
+	uint64_t window_ms, window_size;
 };
 
 #define NONE FINDER_PROVIDERS
 
-/* The file is whole, and wrong. */
+/* Handles a complete file with the wrong hash: reports the provider, and discards its part. */
 static enum download_end blame(struct download *d)
 {
 	struct assembly *a = &d->assembly;
@@ -55,7 +57,7 @@ static enum download_end blame(struct download *d)
 	return DOWNLOAD_BROKEN;
 }
 
-/* Sets h->next if another holder may be quicker. */
+/* Records the current holder's speed, and sets h->next if another holder may be faster. */
 static void compare(struct holders *h, uint64_t now)
 {
 	const struct download *d = h->download;
@@ -65,7 +67,8 @@ static void compare(struct holders *h, uint64_t now)
 	pace_note(&h->current.pace, size - h->window_size, now - h->window_ms, now);
 	h->window_ms = now;
 	h->window_size = size;
-	/* After wrong bytes, few parts make it easier to find the one to blame. */
+	/* Do not switch near the end, nor after wrong bytes: with fewer parts it is easier to find
+	 * the provider at fault. */
 	if (h->current.size == UINT64_MAX || h->current.size < size + LINE_FILE_MIN ||
 		d->assembly.blamed_count > 0)
 		return;
@@ -85,7 +88,8 @@ static bool on_step(void *arg, const struct transfer *t)
 	struct holders *h = arg;
 	uint64_t now = clock_ms();
 
-	/* The machine behind this one compares its round trips with these. */
+	/* Measure the round-trip time to the holder. The next machine in the chain compares its own
+	 * with it, to tell whose link is congested. */
 	if (h->download->line.is_placed && h->download->line.places.count > 0)
 		member_check(h->download, now);
 	if (now >= h->window_ms + PACE_WINDOW_MS)
@@ -99,13 +103,14 @@ static void note_failure(struct download *d, struct round *r, const struct trans
 	r->too_large += t->refusal == assembly_no_room;
 	if (t->trouble.kind > r->trouble.kind)
 		r->trouble = t->trouble;
-	/* Or each of the next files would wait for it as long. */
+	/* Bar a provider that timed out. Otherwise each of the next files would wait for it too. */
 	if (t->trouble.kind == TROUBLE_SILENT && d->hurried)
 		finder_bar(d->finder, &t->trouble, NULL, 0);
 }
 
-/* Asks the current holder for what is missing, and puts it back if it may be asked again.
- * is_trial: only to see how quick it is, which shall not slow down others. */
+/* Downloads the missing bytes from the current holder, and puts it back into `others` if it may be
+ * asked again. is_trial: the purpose is only to measure its speed, so the holder shall refuse if it
+ * is sending the file to another machine. */
 static enum download_end take_from(struct holders *h, struct round *r, bool is_trial)
 {
 	struct download *d = h->download;
@@ -138,7 +143,8 @@ static enum download_end take_from(struct holders *h, struct round *r, bool is_t
 			pace_note(&one->pace, 0, 1, clock_ms());
 		h->others[h->count++] = *one;
 	} else if (d->line.is_placed && t.was_cut && !one->was_cut) {
-		/* Perhaps this machine was passed. The next answer tells. */
+		/* The holder may have closed the connection because another machine of the chain
+		 * has overtaken this one. Ask once more: its response will say so. */
 		one->was_cut = true;
 		h->others[h->next = h->count++] = *one;
 	} else {
@@ -148,7 +154,8 @@ static enum download_end take_from(struct holders *h, struct round *r, bool is_t
 	return end;
 }
 
-/* Liars come last. What holders say of the size is not believed: the shortest costs least. */
+/* Ranks two holders. Those that have sent wrong bytes come last. Reported sizes are not trusted, so
+ * the smallest comes first: a lie then costs least. */
 static bool is_better(const struct download *d, const struct holder *a, const struct holder *b)
 {
 	bool lies = finder_lies(d->finder, &a->at);

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* A download as a member of a line: line/rules.h decides, and this talks. */
+/* A download as a member of a line: a chain of machines, each of which passes the file to the next
+ * while it arrives. line/rules.h makes the decisions, and this file does the I/O. */
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -7,20 +8,21 @@
 #include "share/fetch/download_parts.h"
 #include "tools/common/clock.h"
 
-#define JOINS_MAX   12 /* that bring less than LINE_FILE_MIN bytes; then no line is joined */
-#define JOIN_MS     50 /* a pause for each of these but the first two */
-#define SPOILED_MAX 2  /* lines with wrong bytes; the same */
-#define ASKED_MAX   3  /* holders that are asked whether they are idle */
-#define CUTS_MAX    2  /* connections to a source that end without a byte */
+/* stop joining chains after so many joins without LINE_FILE_MIN bytes of progress */
+#define JOINS_MAX   12
+#define JOIN_MS     50 /* backoff per join, from the third on */
+#define SPOILED_MAX 2  /* stop joining after so many chains with wrong bytes */
+#define ASKED_MAX   3  /* most busy holders to ask before settling for the first */
+#define CUTS_MAX    2  /* leave an upstream machine after so many early disconnects */
 #define TELL_BYTES  32768
 #define TELL_MS     10
 #define ADVANCE_MS  10
 #define LATER_MS    20
 
-/* Nobody is behind that. */
+/* The position to report while in no chain. No number is higher, so no machine is served. */
 static const struct line_place outside = {.number = UINT32_MAX};
 
-/* ---- The outlet ---- */
+/* ---- Reporting to this machine's dht share, which passes the file on ---- */
 
 static void send_status(struct download *d, uint64_t now)
 {
@@ -79,7 +81,7 @@ void member_end(struct download *d, bool is_right)
 	member_become(d, is_right ? LINE_WHOLE : LINE_MEMBER);
 }
 
-/* ---- Joining ---- */
+/* ---- Joining a chain ---- */
 
 static unsigned common_bits(const struct ip *a, const struct ip *b)
 {
@@ -90,7 +92,8 @@ static unsigned common_bits(const struct ip *a, const struct ip *b)
 	return bits;
 }
 
-/* This machine's address that is nearest to the other. Port 0: it has none. */
+/* This machine's serving address that shares the longest prefix with `other`. Port 0: it has
+ * none. */
 static struct addr own_address(const struct membership *m, const struct ip *other)
 {
 	struct addr best = {0};
@@ -102,7 +105,8 @@ static struct addr own_address(const struct membership *m, const struct ip *othe
 	return best;
 }
 
-/* A head is a stranger, and may name any address. */
+/* Removes from the ticket our own address, addresses outside the allowed networks, and known liars.
+ * The head of the chain is not trusted, and could name any address. */
 static void sift(struct download *d, struct line_ticket *t, const struct addr *self)
 {
 	size_t kept = 0;
@@ -115,7 +119,8 @@ static void sift(struct download *d, struct line_ticket *t, const struct addr *s
 	t->count = kept;
 }
 
-/* Returns the status of the head's answer; 0: none. */
+/* Asks the head of a chain for a position in it. Returns the HTTP status, or 0 without a valid
+ * response. */
 static long ask_for_place(struct download *d, const struct addr *head, bool loads, bool if_idle)
 {
 	struct membership *m = &d->line;
@@ -147,7 +152,8 @@ static long ask_for_place(struct download *d, const struct addr *head, bool load
 	return m->is_placed || d->call.status != 200 ? d->call.status : 0;
 }
 
-/* Counts a join. Machines that keep passing each other without bytes give up on lines. */
+/* Counts an attempt to join a chain, and backs off. Returns false after too many attempts without
+ * progress, as when machines keep overtaking each other. */
 static bool may_join(struct download *d)
 {
 	struct membership *m = &d->line;
@@ -167,7 +173,8 @@ bool member_join(struct download *d, const struct addr *head, bool loads)
 	return may_join(d) && ask_for_place(d, head, loads, false) == 200;
 }
 
-/* All in one rack shall choose the same head: the nearest, and of these the lowest. */
+/* Ranks two candidates for the head of the chain, so that all machines in a rack choose the same:
+ * the nearest by address prefix, up to /24 or /64, and then the lowest address. */
 static bool is_nearer(const struct membership *m, const struct addr *a, const struct addr *b)
 {
 	const struct addr *both[] = {a, b};
@@ -182,7 +189,8 @@ static bool is_nearer(const struct membership *m, const struct addr *a, const st
 	return bits[0] != bits[1] ? bits[0] > bits[1] : addr_cmp(a, b) < 0;
 }
 
-/* The holders that may head the line, the best first. Returns how many. */
+/* Lists the providers that could be the head of the chain, best first. Returns how many; 0 if too
+ * little of the file is left for a chain. */
 static size_t find_heads(struct download *d, struct addr out[static FINDER_PROVIDERS])
 {
 	const struct finder_answer *a = &d->answer;
@@ -233,7 +241,8 @@ void member_passed(struct download *d)
 	member_become(d, m->is_off ? LINE_MEMBER : LINE_JOINING);
 }
 
-/* The machine before this one is mostly innocent, so nobody is blamed. */
+/* No provider is blamed: the direct upstream machine has probably only passed the wrong bytes
+ * on. */
 enum download_end member_spoiled(struct download *d)
 {
 	struct membership *m = &d->line;
@@ -256,9 +265,9 @@ enum download_end member_spoiled(struct download *d)
 	return DOWNLOAD_GOES_ON;
 }
 
-/* ---- Following ---- */
+/* ---- Downloading from the upstream machine ---- */
 
-/* Loading from one source. */
+/* The state of downloading from one upstream machine. */
 struct visit {
 	struct download *download;
 	uint64_t advance_ms;
@@ -295,7 +304,8 @@ static bool on_step(void *arg, const struct transfer *t)
 	return download_step(d, t) && v->verdict == LINE_STAY;
 }
 
-/* Asks the source once. Sets the verdict, unless it shall be asked again. */
+/* Sends one request to the upstream machine. Sets v->verdict, unless the same machine is to be
+ * asked again. */
 static enum download_end ask_source(struct visit *v, unsigned *cuts)
 {
 	struct download *d = v->download;
@@ -320,7 +330,8 @@ static enum download_end ask_source(struct visit *v, unsigned *cuts)
 		return member_spoiled(d);
 	if (status == TALK_LATER)
 		return on_step(v, NULL) ? download_pause(d, LATER_MS) : end;
-	/* A source that cuts a reader off tells why in its next answer. */
+	/* After a disconnect ask again: the upstream machine gives the reason in its next
+	 * response. */
 	*cuts = d->assembly.size >= size + TELL_BYTES ? 0 : *cuts + 1;
 	if (status == TALK_PASSED)
 		v->verdict = LINE_TO_END;

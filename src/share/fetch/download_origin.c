@@ -1,12 +1,13 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Loading from a URL: one machine does it, and the others follow it in a line. */
+/* Downloads from the file's origin URL. One elected machine does so, and the others get the file
+ * from it through a chain (line/rules.h). */
 #include <errno.h>
 #include <stdio.h>
 
 #include "share/fetch/download_parts.h"
 
-#define TRIES    3   /* in a row that bring less than STEP_MIN bytes */
-#define PAUSE_MS 500 /* after the first of them; the next pause is longer */
+#define TRIES    3   /* give up after so many tries in a row with less than STEP_MIN bytes */
+#define PAUSE_MS 500 /* retry delay after the first such try; it then grows */
 #define STEP_MIN 4096
 
 static bool accept_head(void *arg, const struct addr *winner)
@@ -14,7 +15,8 @@ static bool accept_head(void *arg, const struct addr *winner)
 	return member_join(arg, winner, true);
 }
 
-/* False: another machine loads it, and this one has a place in its line. */
+/* Runs the election for downloading from the URL. Returns false if another machine has won, and
+ * this one has joined its chain. */
 static bool is_elected(struct download *d)
 {
 	struct membership *m = &d->line;
@@ -32,7 +34,9 @@ static bool is_elected(struct download *d)
 	member_become(d, LINE_HEAD);
 	if (!election_proclaim(e))
 		return false;
-	member_become(d, LINE_HEAD); /* it may have tried to join another one */
+	/* again: election_proclaim() may have tried to join another winner, which changes the
+	 * role */
+	member_become(d, LINE_HEAD);
 	return true;
 }
 
@@ -44,7 +48,8 @@ static bool on_step(void *arg, const struct transfer *t)
 	return download_step(d, t);
 }
 
-/* The file is whole, and wrong. Unless all of it came from the URL, that gets another try. */
+/* Handles a complete file with the wrong hash: discards it. The URL is tried again, unless all the
+ * bytes came from there. */
 static enum download_end start_over(struct download *d, const char *name)
 {
 	struct assembly *a = &d->assembly;
@@ -65,7 +70,7 @@ static enum download_end start_over(struct download *d, const char *name)
 	return DOWNLOAD_GOES_ON;
 }
 
-/* Whether the same request may work a moment later. */
+/* Whether the error is temporary, so that a retry may succeed. */
 static bool may_pass(const struct transfer *t)
 {
 	return t->trouble.kind != TROUBLE_NONE &&

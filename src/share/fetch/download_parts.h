@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* download_parts: what the files of download have in common. */
+/* download_parts: internal declarations that the download*.c files share. */
 #ifndef DHT_SHARE_FETCH_DOWNLOAD_PARTS_H
 #define DHT_SHARE_FETCH_DOWNLOAD_PARTS_H
 
@@ -7,70 +7,72 @@
 
 /* ---- download.c ---- */
 
-/* Runs a transfer of which the caller has set step, arg, and from or url. DOWNLOAD_GOES_ON: *how
- * tells what has happened; with TRANSFER_WHOLE the file is wrong. */
+/* Runs a transfer. The caller has set t's step, arg, and either from or url. With DOWNLOAD_GOES_ON,
+ * *how says how it ended; TRANSFER_WHOLE then means that the file's hash is wrong. */
 enum download_end download_transfer(struct download *d, struct transfer *t, enum transfer_end *how);
 
-/* What the step of each transfer does: tells the outlet and the caller. False: it is cancelled. */
+/* The common part of each transfer's step callback: reports progress to the outlet and to the
+ * download's caller. Returns false if the download is cancelled. */
 bool download_step(struct download *d, const struct transfer *t);
 
 enum download_end download_pause(struct download *d, unsigned ms);
 
 /* ---- download_holders.c ---- */
 
-#define ROUND_MAX 256 /* providers with a proof that one round takes */
+#define ROUND_MAX 256 /* most verified providers in one round */
 
 /* One pass over the providers. */
 struct round {
-	uint64_t begun_ms, size; /* the assembly's at the start */
-	unsigned taken_back;     /* the same */
+	uint64_t begun_ms, size; /* the time and the assembly's size at the start */
+	unsigned taken_back;     /* the assembly's taken_back at the start */
 	struct addr found[ROUND_MAX];
 	size_t found_count;
-	size_t asked;           /* those of them that are trusted */
-	size_t too_large;       /* those whose file the disk has no room for */
-	struct trouble trouble; /* the most telling one */
-	bool is_void;           /* the place in the line has changed, so it says nothing */
+	size_t asked;           /* how many of `found` were trusted, and so asked */
+	size_t too_large;       /* how many reported a size that the disk cannot hold */
+	struct trouble trouble; /* the most informative failure */
+	bool is_void;           /* our position in the chain changed: ignore this round */
 };
 
-/* Asks all providers of d->answer that are trusted, until the file is right. */
+/* Downloads from each trusted provider in d->answer in turn, until the file is verified. */
 enum download_end holders_take(struct download *d, struct round *r);
 
-/* ---- download_line.c ---- */
+/* ---- download_line.c: membership in a line, the chain of machines that pass the file on ---- */
 
-/* Before and after each file. */
+/* Call these before and after each file. */
 void member_begin(struct download *d);
 void member_end(struct download *d, bool is_right);
 
-/* Opens the outlet, if that was not tried yet. total: 0 if not known. */
+/* Prepares to pass the file on, by opening the outlet once. total: the file's size, or 0. */
 void member_open(struct download *d, uint64_t total);
 
-/* Takes a place in the line of this head. loads: it gets the file from a URL. */
+/* Joins the chain that this machine heads. loads: the head downloads the file from a URL. */
 bool member_join(struct download *d, const struct addr *head, bool loads);
 
-/* The same with one of d->answer, if the file is worth it and there is no place yet. True: there
- * are machines before this one. */
+/* Joins the chain of a provider in d->answer, if the file is large enough and this machine is in no
+ * chain yet. Returns true if there are upstream machines to download from. */
 bool member_join_holder(struct download *d);
 
-/* Loads from the machines before this one, as long as there are any. */
+/* Downloads from the upstream machines of the chain, as long as any are left. */
 enum download_end member_follow(struct download *d);
 
-/* Asks d->source for its status when that is due, and gives the answer to the watch. */
+/* Polls d->source for its status when that is due, and passes the reply to line_heard(). */
 void member_check(struct download *d, uint64_t now_ms);
 
-/* This machine was passed, and has lost its place. */
+/* Gives up this machine's position in the chain, as after another machine has overtaken it. */
 void member_passed(struct download *d);
 
-/* Tells the outlet of the role, or of the bytes if there is news. */
+/* Report to the outlet: member_become() a new role, and member_tell() the progress, if any. */
 void member_become(struct download *d, enum line_role role);
 void member_tell(struct download *d, const struct transfer *t);
 
-/* The file is whole and wrong, and has bytes from a line: takes them back. */
+/* Call it when the complete file is wrong and has bytes from a chain. Discards those bytes. */
 enum download_end member_spoiled(struct download *d);
 
 /* ---- download_origin.c ---- */
 
-/* Loads the file from d->url. DOWNLOAD_GOES_ON: another machine does, and this one follows it.
- * alone: the directory does not answer. */
+/* Downloads the file from d->url. Returns DOWNLOAD_GOES_ON if another machine was elected to do
+ * that, and this one has joined its chain. alone: the directory is unreachable, so skip the
+ * election. */
 enum download_end origin_load(struct download *d, bool alone);
 
 #endif

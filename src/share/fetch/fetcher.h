@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * fetcher: makes the file with a hash be at a path. It is what `dht fetch` does for each file.
+ * fetcher: puts the file with a given hash at a given path. `dht fetch` does this for each file.
  *
- *     place.h opens the part ─▶ download.h fills it ─▶ place.h gives it its name
- *                               └─▶ line/door.h: this machine's service passes it on meanwhile
+ *     place.h opens HASH.part ─▶ download.h fills it ─▶ place.h renames it
+ *                                └─▶ line/door.h: this machine's dht share passes it on meanwhile
  *
- * One fetcher brings any number of files, one after the other, and keeps its connections. Once the
- * directory has not answered, it is not asked for further files. The calling thread blocks.
+ * One fetcher handles any number of files, one after the other, and reuses its connections. Once
+ * the directory has failed to answer, it is not asked for further files. The calling thread blocks.
  */
 #ifndef DHT_SHARE_FETCH_FETCHER_H
 #define DHT_SHARE_FETCH_FETCHER_H
@@ -19,30 +19,32 @@ struct session;
 
 struct fetcher_progress {
 	const char *name; /* of the file */
-	uint64_t bytes;   /* that are here */
+	uint64_t bytes;   /* downloaded so far */
 	uint64_t total;   /* 0: not known */
-	const char *from; /* an address, or a URL's scheme and host; NULL: nobody sends now */
+	const char *from; /* an address, or a URL's scheme and host; NULL: no transfer now */
 };
 
 struct fetcher {
 	/* The caller sets these, and zeros the rest. */
-	struct session *session; /* gets faults and notes */
-	/* Called when a download begins, as bytes come, and about ten times a second. With NULL
-	 * when it ends, and before a note: the terminal's line has to be free then. */
+	struct session *session; /* receives errors and messages */
+	/* Called when a download begins, as bytes arrive, and about ten times a second. Called with
+	 * NULL at the end and before a message is printed: it must then clear its line on the
+	 * terminal. */
 	void (*progress)(void *arg, const struct fetcher_progress *p);
 	void *arg;
 
-	struct download download; /* its assembly tells where the last file came from */
-	struct place place;       /* of the last file */
-	int unanswered;           /* why the directory did not answer */
+	struct download download; /* its assembly records where the last file came from */
+	struct place place;       /* the paths of the last file */
+	int unanswered;           /* the enum dht_error of a failed lookup, or 0 */
 };
 
-/* Starts the finder. 0, or the fault's status. The caller calls fetcher_fini() in any case. */
+/* Starts the finder. Returns 0, or the exit status of the error. Call fetcher_fini() either way. */
 int fetcher_init(struct fetcher *f, const struct neighbours *near);
 void fetcher_fini(struct fetcher *f);
 
-/* hash: a SHA-256. to: as for place_find(). url: for when no neighbour has the file; NULL: none. A
- * file that is right already is left alone. 0, or the status of the session's fault. */
+/* Fetches one file, unless it is already there with the right hash. hash: a SHA-256. to: as for
+ * place_find(). url: the fallback if no neighbour has the file, or NULL. Returns 0, or the exit
+ * status of the error, which is stored in the session. */
 int fetcher_get(struct fetcher *f, const struct dht_hash *hash, const char *to, const char *url);
 
 #endif

@@ -29,7 +29,8 @@ static void format_figures(const struct fetcher_progress *p, uint64_t rate, char
 		p->from ? p->from : "");
 }
 
-/* The end of the name that fits. A letter that is not ASCII may take two columns. */
+/* Returns the tail of the name that fits into `columns`. It counts bytes, because a non-ASCII
+ * character may take two columns. */
 static const char *end_of(const char *name, size_t columns)
 {
 	const char *at = name + strlen(name);
@@ -58,7 +59,7 @@ void meter_format(const struct fetcher_progress *p, uint64_t rate, size_t width,
 	text_clean(out, true);
 }
 
-/* Bytes a second, over one to two SAMPLE_MS. */
+/* Returns the speed in bytes per second, over the last one to two SAMPLE_MS. */
 static uint64_t measure(struct meter *m, uint64_t bytes)
 {
 	struct meter_sample now = {clock_ms(), bytes};

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * meter: shows on a terminal how far a fetch is.
+ * meter: shows the progress of a fetch on a terminal.
  *
  *     model.bin  12.0 MiB/40.0 MiB  4.7 MiB/s  6s left  from 192.0.2.7:8480
  *
- * The speed is that of the last few seconds. On a narrow terminal the name loses its beginning, and
- * then the line its end.
+ * The speed is averaged over the last few seconds. On a narrow terminal the start of the name is
+ * cut first, and then the end of the line.
  */
 #ifndef DHT_SHARE_FETCH_METER_H
 #define DHT_SHARE_FETCH_METER_H
@@ -15,7 +15,7 @@
 
 #define METER_TEXT_MAX 1024
 
-/* It starts as zeros. */
+/* Initialize it with zeros. */
 struct meter {
 	struct progress progress;
 	bool is_on, has_bytes;
@@ -24,10 +24,11 @@ struct meter {
 	} older, newer;
 };
 
-/* Fits a fetcher's `progress`; meter is a struct meter. NULL wipes the line. */
+/* A `progress` callback for struct fetcher; `meter` is a struct meter. p == NULL clears the
+ * line. */
 void meter_show(void *meter, const struct fetcher_progress *p);
 
-/* The line, of fewer than `width` columns. rate: bytes a second. */
+/* Formats the progress line, in fewer than `width` columns. rate: bytes per second. */
 void meter_format(const struct fetcher_progress *p, uint64_t rate, size_t width,
 	char out[static METER_TEXT_MAX]);
 

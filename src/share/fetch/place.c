@@ -13,7 +13,7 @@
 
 #include "base/exitcode.h"
 
-#define NAMES    100 /* that are tried for the part */
+#define NAMES    100 /* most names to try for the partial file */
 #define SUFFIX   ".part"
 #define COPY_MAX ((size_t)1 << 30)
 
@@ -64,9 +64,9 @@ int place_find(struct place *p, const char *to, const char *hash, struct fault *
 	return 0;
 }
 
-/* Opens the part, unless it is somebody else's: they could change it later. A file that is made
- * here is our own, whatever owner the mount gives it (NFS, SMB, FAT). 0, or an errno; EEXIST when
- * another name has to be tried. */
+/* Opens the partial file, unless it belongs to another user, who could change it after it is
+ * verified. A file that this call creates counts as ours, whatever owner the mount gives it (NFS,
+ * SMB, FAT). Returns 0 or an errno; EEXIST: try another name. */
 static int open_own(struct place *p)
 {
 	const int flags = O_RDWR | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC;
@@ -84,7 +84,7 @@ static int open_own(struct place *p)
 	return EEXIST;
 }
 
-/* Tries the part's names in its folder. 0, or an errno. */
+/* Tries HASH.part, HASH.1.part and so on. Returns 0 or an errno. */
 static int open_any(struct place *p)
 {
 	size_t stem = strlen(p->part) - strlen(SUFFIX), room = sizeof(p->part) - stem;
@@ -109,7 +109,8 @@ static int open_apart(struct place *p)
 	return open_any(p);
 }
 
-/* Whether the open file still has the part's name: another process may have finished it. */
+/* Whether the open file is still the partial file: another process may have finished and renamed
+ * it. */
 static bool is_still_the_part(const struct place *p)
 {
 	struct stat ours, there;
@@ -118,7 +119,8 @@ static bool is_still_the_part(const struct place *p)
 	       ours.st_ino == there.st_ino && ours.st_dev == there.st_dev;
 }
 
-/* Others shall not read the part if they may not read the file: a service would pass it on. */
+/* Restricts the partial file to the mode of the file that it will replace. Otherwise dht share
+ * could pass on a file that it may not read. */
 static void hide(const struct place *p)
 {
 	struct stat file, part;
@@ -133,7 +135,8 @@ int place_open(struct place *p, struct fault *f)
 
 	if (!exists && errno != ENOENT)
 		return write_fault(p, errno, f);
-	/* Without the signal, a limit of the file's size is an error, like a full disk. */
+	/* With SIGXFSZ ignored, exceeding the file size limit is a write error, like a full
+	 * disk. */
 	signal(SIGXFSZ, SIG_IGN);
 	int error = open_any(p);
 	if (exists && (error == EACCES || error == EPERM || error == EROFS) && open_apart(p) == 0)
@@ -163,11 +166,13 @@ static void dress(const struct place *p)
 	if (stat(p->path, &st) != 0)
 		return;
 	if (fchown(p->fd, st.st_uid, st.st_gid) != 0)
-		st.st_mode &= 0777; /* set-user-ID was meant for another user */
+		/* drop set-user-ID and the like: they were meant for another owner */
+		st.st_mode &= 0777;
 	(void)fchmod(p->fd, st.st_mode & 07777);
 }
 
-/* Makes the new name outlive a power cut. Not every file system lets a folder be synced. */
+/* Syncs the folder, so that the rename survives a power cut. Errors are ignored, because not every
+ * file system can sync a folder. */
 static void sync_folder(const struct place *p)
 {
 	char folder[PATH_MAX];
@@ -183,7 +188,7 @@ static void sync_folder(const struct place *p)
 	close(fd);
 }
 
-/* Copies the part into the existing file. 0, or -1 with errno. */
+/* Copies the partial file into the existing destination. Returns 0, or -1 with errno. */
 static int copy_part(const struct place *p, int fd)
 {
 	struct stat st;
@@ -192,7 +197,8 @@ static int copy_part(const struct place *p, int fd)
 
 	if (fstat(p->fd, &st) != 0)
 		return -1;
-	/* A disk that is too full shall show before the old contents are gone. */
+	/* Reserve the space first, so that a full disk shows before the old contents are
+	 * overwritten. */
 	if (st.st_size > 0 && fallocate(fd, FALLOC_FL_KEEP_SIZE, 0, st.st_size) != 0 &&
 		(errno == ENOSPC || errno == EDQUOT))
 		return -1;
@@ -201,7 +207,7 @@ static int copy_part(const struct place *p, int fd)
 	return n < 0 || ftruncate(fd, at) != 0 ? -1 : fsync(fd);
 }
 
-/* 0, or an errno. */
+/* Copies the partial file over the destination, and removes it. Returns 0 or an errno. */
 static int overwrite(const struct place *p)
 {
 	int fd = open(p->path, O_WRONLY | O_NOFOLLOW | O_CLOEXEC);
@@ -214,7 +220,7 @@ static int overwrite(const struct place *p)
 	return error;
 }
 
-/* 0, or an errno. */
+/* Moves the partial file to the destination. Returns 0 or an errno. */
 static int give_name(const struct place *p)
 {
 	if (p->is_apart)
@@ -227,7 +233,8 @@ static int give_name(const struct place *p)
 		return 0;
 	}
 	int error = errno;
-	/* A mount point, or another user's file in a folder like /tmp. */
+	/* rename() cannot replace a mount point, or another user's file in a sticky folder like
+	 * /tmp. */
 	bool is_fixed = error == EBUSY || error == EXDEV || error == EPERM || error == EACCES;
 	return is_fixed && access(p->path, W_OK) == 0 ? overwrite(p) : error;
 }

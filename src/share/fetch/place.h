@@ -1,15 +1,15 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * place: a file that gets its name only once it is whole.
+ * place: the destination of a download. The file gets its final name only when it is complete.
  *
- * Until then it is HASH.part in the same folder. An interrupted fetch leaves that file, and the
- * next one goes on with it. Only one process at a time has it, and others wait. If it belongs to
- * another user, HASH.1.part is taken, and so on.
+ * Until then it is the partial file HASH.part in the same folder. An interrupted fetch leaves that
+ * behind, and the next fetch resumes it. One process at a time locks it, and others wait. If it
+ * belongs to another user, HASH.1.part is used, and so on.
  *
- * An existing file is replaced, as by cp: it must be writable, and its owner and mode stay. If it
- * is a symbolic link, the file that it names is replaced; a link that leads nowhere is refused.
- * Where its name cannot be given to another file, as at a mount point, the part is copied into it.
- * If its folder takes no new file, the part is in $TMPDIR or /var/tmp.
+ * An existing file is replaced, as by cp: it must be writable, and keeps its owner and mode. If it
+ * is a symbolic link, the link's target is replaced; a dangling link is refused. Where rename()
+ * cannot replace the file, as at a mount point, the partial file is copied into it. If its folder
+ * is not writable, the partial file goes into $TMPDIR or /var/tmp.
  */
 #ifndef DHT_SHARE_FETCH_PLACE_H
 #define DHT_SHARE_FETCH_PLACE_H
@@ -20,32 +20,34 @@
 #include "tools/common/fault.h"
 
 struct place {
-	char name[PATH_MAX]; /* as people know it */
-	char path[PATH_MAX]; /* the same without links */
+	char name[PATH_MAX]; /* the destination as the user gave it */
+	char path[PATH_MAX]; /* the same, with symbolic links resolved */
 	char part[PATH_MAX];
-	int fd;        /* of the part */
-	bool is_busy;  /* another process has the part */
-	bool is_apart; /* the part is in another folder */
+	int fd;        /* of the partial file */
+	bool is_busy;  /* another process has locked the partial file */
+	bool is_apart; /* the partial file is in a temporary folder */
 };
 
-/* Whether this names a folder: the file then gets its hash as its name there. */
+/* Whether the name is a folder. A file saved there is named by its hash. */
 bool place_is_folder(const char *name);
 
-/* Finds the names. to: a file or folder; NULL: the current folder. 0, or the fault's status. */
+/* Fills in the paths. to: a file or folder; NULL: the current folder. Returns 0, or the exit status
+ * of the error in *f. */
 int place_find(struct place *p, const char *to, const char *hash, struct fault *f);
 
-/* Opens the part. 0, or the fault's status. If is_busy is set then, it must not be used. */
+/* Opens and locks the partial file. Returns 0, or the exit status of the error in *f. If it sets
+ * is_busy, the file must not be used: call place_wait(). */
 int place_open(struct place *p, struct fault *f);
 
-/* For a busy part: waits until the other process is done with it, and closes it. The file may be
- * there then; if not, call place_find() and place_open() again. */
+/* Waits until the other process has released the partial file, and closes it. The destination may
+ * be complete then; if not, call place_find() and place_open() again. */
 void place_wait(struct place *p);
 
-/* Gives the part its name, once all of it is on the disk, and closes it. 0, or the fault's status,
- * and then the part is still there. */
+/* Syncs the partial file, renames it to the destination, and closes it. Returns 0, or the exit
+ * status of the error in *f; the partial file then remains. */
 int place_finish(struct place *p, struct fault *f);
 
-/* Closes the part. Removes it if it is empty. */
+/* Closes the partial file, and removes it if it is empty. */
 void place_leave(struct place *p);
 
 #endif

@@ -1,27 +1,29 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * relay: gets a file from other machines, and passes it on to a client while it arrives.
+ * relay: downloads a file from other machines, and streams it to an HTTP client while it arrives.
  *
  *     providers ─▶ download.h ─▶ window.h ─▶ http_stream ─▶ the client
  *                  the relay's thread        the connection's thread
  *
- * Client and providers never meet, and no header of the request reaches a provider. The whole file
- * is hashed, also if the client wants a part, and the client gets its last bytes only if the hash
- * is right. Otherwise its connection is closed.
+ * The client never talks to a provider, and none of its headers reaches one. The whole file is
+ * hashed, even if the client wants only a range. The client gets its last bytes only if the hash is
+ * right; otherwise its connection is closed.
  *
- * Until the answer has begun, wrong bytes cost only time: the next provider is asked, or the client
- * is told that nobody has the file. So the answer waits until the file is right, the window is
- * full, or RELAY_LEAD_MS have passed. A manifest always waits until it is right. So does the file
- * of a provider that has lied lately; if that does not fit into the window, it is not taken.
+ * Until the response has begun, wrong bytes cost only time: the next provider is asked, or the
+ * client gets 404. So the response is delayed until the file is verified, the buffer (window.h) is
+ * full, or RELAY_LEAD_MS have passed. A manifest is always verified first. So is a file from a
+ * provider that recently sent wrong bytes; if it is larger than the buffer, that provider is not
+ * used.
  *
- * With first_ms, relays form lines, and pass their files on from a spool. If nobody has a blob,
- * they elect one machine, whose client is told so and goes to the registry. The others hold their
- * answer until that machine has the blob or is gone, or the time is over. They do not work
- * meanwhile.
+ * With first_ms, the relays of several machines form chains (line/rules.h), and each passes its
+ * file on from a temporary copy (spool.h). If no machine has a blob, they elect one machine. Its
+ * client gets 404 and pulls from the registry. The others delay their response until that machine
+ * has the blob or is gone, or first_ms is over. They do not count as working meanwhile.
  *
- * Each relay has a thread, and up to WINDOW_SIZE bytes of the file. RELAY_AT_ONCE work at a time.
- * Further ones wait for their turn while their clients do: the caller limits how many there are.
- * Up to RELAY_FIRSTS outlive their clients as the elected machine. For further blobs it seems gone.
+ * Each relay has a thread, and buffers up to WINDOW_SIZE bytes. RELAY_AT_ONCE relays work at a
+ * time. Further ones queue as long as their clients wait: the caller limits their number. Up to
+ * RELAY_FIRSTS elected relays outlive their clients, to keep the election's result announced. For
+ * further blobs the other machines see this one as gone.
  */
 #ifndef DHT_SHARE_FETCH_RELAY_H
 #define DHT_SHARE_FETCH_RELAY_H
@@ -37,46 +39,49 @@ struct finder;
 struct folders;
 struct relays;
 
-/* Tells people what went wrong with a file; called by the relays' threads. */
+/* Logs what went wrong with a file. The relays' threads call it. */
 typedef void relays_note(void *arg, const uint8_t sha256[static 32], const char *line);
 
 struct relays_conf {
 	struct finder *finder;
-	struct folders *folders; /* where the clients put what they get; NULL: nothing is shared */
-	uint64_t first_ms;       /* to wait for the first machine; 0: no waiting, and no lines */
+	/* the shared folders, where clients store what they pull; or NULL */
+	struct folders *folders;
+	/* how long to wait for the elected machine; 0: no election, and no chains */
+	uint64_t first_ms;
 	struct spool_conf spool;
-	_Atomic(uint64_t) *loaded; /* counts bytes */
+	_Atomic(uint64_t) *loaded; /* counter of downloaded bytes */
 	relays_note *note;
 	void *arg;
 };
 
-/* Copies conf, and borrows what it points to. NULL: no memory. */
+/* Copies conf, and borrows what it points to. Returns NULL if out of memory. */
 struct relays *relays_new(const struct relays_conf *conf);
 
-/* Waits until all relays have ended, which they do once the HTTP server is stopped. NULL is fine.
- */
+/* Waits until all relays have ended, which they do once the HTTP server is stopped. Accepts
+ * NULL. */
 void relays_free(struct relays *all);
 
 struct relay_file {
 	uint64_t size;
-	const char *type; /* static */
+	const char *type; /* the Content-Type, a static string */
 	struct http_stream stream;
 };
 
 struct relay_job {
 	struct http_request *request;
 	uint8_t sha256[32];
-	const char *etag; /* of the answer; borrowed until that is given */
+	const char *etag; /* the response's ETag; borrowed until answer() is called */
 	bool is_manifest;
-	bool is_for_another; /* machine; then only providers that let `client` in are used */
+	/* the client is another machine: use only providers that allow `client` */
+	bool is_for_another;
 	struct ip client;
-	/* Has to answer the request, with this stream. Called once, by any thread. file: NULL if
-	 * nobody delivers it. */
+	/* Must answer the request with the file's stream. Called once, from any thread. file is
+	 * NULL if no provider delivers. */
 	void (*answer)(void *arg, const struct relay_file *file);
 	void *arg;
 };
 
-/* Copies the job. To be called by the request's handle(). */
+/* Starts a relay, and copies the job. Call it from the HTTP server's handle() callback. */
 void relay_start(struct relays *all, const struct relay_job *job);
 
 #endif

@@ -12,7 +12,7 @@ static int open_nameless(const char *folder)
 	int fd = open(folder, O_TMPFILE | O_RDWR | O_CLOEXEC, 0600);
 	char name[4096];
 
-	/* Not every file system has those. */
+	/* Not every file system supports O_TMPFILE. */
 	if (fd < 0 && snprintf(name, sizeof(name), "%s/spool.XXXXXX", folder) < (int)sizeof(name) &&
 		(fd = mkostemp(name, O_CLOEXEC)) >= 0)
 		unlink(name);

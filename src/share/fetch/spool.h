@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * spool: a relay's copy of its file, from which the next machine in the line is served.
+ * spool: a relay's temporary copy of its file, from which the next machine in the chain
+ * (line/rules.h) is served.
  *
- * It is a file without a name, so nothing is left after a crash. Its space is reserved at the
- * start. If the disk or the limit has no room, there is no spool, and the relay is at the end of
- * its line. If a write fails later, the machine behind it moves up.
+ * The file has no name, so a crash leaves nothing behind. Its space is reserved at the start. If
+ * the disk or the limit does not allow that, there is no spool, and the relay passes the file to no
+ * other machine. If a write fails later, the downstream machine switches to another source.
  */
 #ifndef DHT_SHARE_FETCH_SPOOL_H
 #define DHT_SHARE_FETCH_SPOOL_H
@@ -15,7 +16,7 @@
 struct spool_conf {
 	struct desk *desk;
 	const char *folder;
-	uint64_t limit; /* bytes of all spools together */
+	uint64_t limit; /* most bytes of all spools together */
 	struct outlet_places places;
 };
 
@@ -25,13 +26,13 @@ struct spool {
 	const uint8_t *sha256;
 	struct desk_part *part; /* NULL: there is no spool */
 	int fd;
-	uint64_t total; /* bytes that it may have */
-	bool is_late;   /* bytes have come before there was one */
+	uint64_t total; /* the reserved size */
+	bool is_late;   /* bytes have arrived already, so it is too late to start a spool */
 };
 
 struct outlet spool_outlet(struct spool *s);
 
-/* Takes each of the file's bytes. */
+/* Stores received bytes. It must be given every byte of the file. */
 void spool_add(struct spool *s, uint64_t at, const void *data, size_t len);
 
 void spool_close(struct spool *s);

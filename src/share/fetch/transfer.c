@@ -11,10 +11,10 @@
 #include "tools/common/text.h"
 
 #define CONNECT_MS   3000L
-#define LINE_STEP_MS 15 /* in a line, step() measures round trips */
+#define LINE_STEP_MS 15 /* shorter steps in a chain, where step() measures round-trip times */
 #define BUFFER       (512L * 1024)
 
-/* Says what is wrong with the provider. Returns false. */
+/* Writes the error message into t->text, after the provider's name. Returns false. */
 __attribute__((format(printf, 2, 3))) static bool complain(
 	struct transfer *t, const char *format, ...)
 {
@@ -28,7 +28,7 @@ __attribute__((format(printf, 2, 3))) static bool complain(
 	return false;
 }
 
-/* The same for a request that has brought no part of the file. */
+/* Like complain(), for a request that failed before any byte of the file arrived. */
 static bool complain_of(struct transfer *t, CURLcode result)
 {
 	long status = request_status(&t->request);
@@ -42,7 +42,7 @@ static bool complain_of(struct transfer *t, CURLcode result)
 	return false;
 }
 
-/* Whether the answer is the file, or what is missing of it. */
+/* Validates the response's status and headers: is the body the file, or its missing range? */
 static bool accept_answer(struct transfer *t)
 {
 	struct assembly *a = t->assembly;
@@ -57,7 +57,8 @@ static bool accept_answer(struct transfer *t)
 		return complain(t, " does not say whether the other machine that asks may have it");
 	if (status == 206 && (!head->has_range || head->first != a->size))
 		return complain(t, " sent another part than was asked for");
-	/* A web server may call a .gz file so, and may not know the length. */
+	/* Only providers must pass the next two checks. A web server may send a .gz file with
+	 * Content-Encoding, and may not know the length. */
 	if (head->encoded && !t->url)
 		return complain(t, " sent it compressed");
 	if (length == UINT64_MAX && !t->url)
@@ -124,7 +125,8 @@ static bool start(struct transfer *t)
 	       curl_multi_add_handle(t->multi, curl) == CURLM_OK;
 }
 
-/* Each TRANSFER_SLOW_MS have to bring their bytes; those that have begin the next ones. */
+/* Whether TRANSFER_SLOW_MS have passed without the minimum of bytes. A new period begins as soon as
+ * the minimum is reached. */
 static bool is_slow(struct transfer *t)
 {
 	uint64_t now = clock_ms();
@@ -136,8 +138,8 @@ static bool is_slow(struct transfer *t)
 	return now >= t->since_ms + TRANSFER_SLOW_MS;
 }
 
-/* Lets libcurl work until the request has ended, and returns its result.
- * CURLE_ABORTED_BY_CALLBACK: step() has left the provider. */
+/* Runs libcurl until the request ends, and returns its result. CURLE_ABORTED_BY_CALLBACK means that
+ * step() returned false. */
 static CURLcode perform(struct transfer *t)
 {
 	int count;
@@ -162,7 +164,8 @@ static bool is_whole(struct transfer *t, CURLcode result)
 {
 	long status = request_status(&t->request);
 
-	/* Its file is not longer than what is here. on_body() refuses the text that may follow. */
+	/* 416: the provider's file is no longer than what we have, so there is nothing more to get.
+	 * on_body() rejects any error page that follows. */
 	if (status == 416 && t->assembly->size > 0) {
 		assembly_begin(t->assembly, &t->from);
 		return true;

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * transfer: asks one provider, or a URL, for what an assembly still lacks (Range), and adds what
- * comes.
+ * transfer: one HTTP request, to a provider or a URL, for the bytes that an assembly still lacks
+ * (Range). It adds the response's body to the assembly.
  *
- * A provider that is slower than TRANSFER_SLOW_BYTES a second for TRANSFER_SLOW_MS is left. The
- * time that the sink takes does not count. The calling thread does the work, and blocks meanwhile.
+ * The transfer fails if a provider stays below TRANSFER_SLOW_BYTES per second for TRANSFER_SLOW_MS.
+ * Time spent in the sink does not count. The calling thread does the work, and blocks meanwhile.
  */
 #ifndef DHT_SHARE_FETCH_TRANSFER_H
 #define DHT_SHARE_FETCH_TRANSFER_H
@@ -24,36 +24,38 @@ struct transfer {
 	CURLM *multi; /* keeps the connection for the next transfer */
 	struct assembly *assembly;
 	struct addr from;
-	const struct ip *client; /* another machine, which the provider has to let in; NULL: none */
-	const char *url;         /* is asked in its place, with the patience of url.h; NULL: no */
-	const struct talk_claim *claim; /* NULL: none */
-	uint64_t expected;              /* an answer with another total is refused; 0: none is */
-	bool may_wait;                  /* step() decides when the provider is too slow */
-	/* Called as bytes come, and at least every TRANSFER_STEP_MS. False leaves the provider. */
+	/* on behalf of this machine, which the provider must allow; or NULL */
+	const struct ip *client;
+	const char *url; /* download from here instead, with url.h's timeouts; or NULL */
+	const struct talk_claim *claim; /* our position in a chain; or NULL */
+	/* refuse a response with another file size; 0: accept any */
+	uint64_t expected;
+	bool may_wait; /* no speed limit here: step() decides what is too slow */
+	/* Called as bytes arrive, and at least every TRANSFER_STEP_MS. Returns false to abort. */
 	bool (*step)(void *arg, const struct transfer *t);
 	void *arg;
 
-	char name[URL_NAME_MAX]; /* of whom it asks, for people */
-	bool accepted;           /* the answer is the file */
-	uint64_t total; /* bytes of the whole file, as the provider says; 0: a URL does not */
-	bool was_cut;   /* it has closed the connection in the middle of the file */
-	struct trouble trouble;       /* for TRANSFER_FAILED; its kind may be TROUBLE_NONE */
-	char text[TRANSFER_TEXT_MAX]; /* the same in words, always */
-	const char *refusal;          /* of the sink, or NULL */
+	char name[URL_NAME_MAX]; /* the provider or URL, for messages */
+	bool accepted;           /* the response's headers are valid, and its body is the file */
+	uint64_t total;          /* the file's size as reported; 0: a URL gave none */
+	bool was_cut;            /* the provider closed the connection in the middle of the file */
+	struct trouble trouble;  /* why it failed; the kind may be TROUBLE_NONE */
+	char text[TRANSFER_TEXT_MAX]; /* why it failed, as a message; always set then */
+	const char *refusal;          /* why the sink refused the size, or NULL */
 	int error;                    /* the errno for TRANSFER_BROKEN */
 
-	/* Its own. */
+	/* Private to transfer.c. */
 	struct request request;
 	struct curl_slist *headers;
-	uint64_t skip;                 /* bytes to come that the assembly has already */
-	uint64_t since_ms, came_bytes; /* the speed is measured from then on */
+	uint64_t skip;                 /* bytes of the body to skip, as the assembly has them */
+	uint64_t since_ms, came_bytes; /* the current measurement of speed */
 };
 
 enum transfer_end {
-	TRANSFER_WHOLE,  /* the provider has sent all that it has; that may be wrong */
-	TRANSFER_FAILED, /* go on elsewhere; what came stays */
-	TRANSFER_LEFT,   /* by step() */
-	TRANSFER_BROKEN, /* the sink takes nothing, or there is no memory */
+	TRANSFER_WHOLE,  /* the provider has sent all that it has; the hash may be wrong */
+	TRANSFER_FAILED, /* try another provider; the received bytes are kept */
+	TRANSFER_LEFT,   /* step() returned false */
+	TRANSFER_BROKEN, /* the sink failed, or out of memory */
 };
 
 enum transfer_end transfer_run(struct transfer *t);

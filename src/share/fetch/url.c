@@ -40,7 +40,7 @@ static CURLcode allow_the_web(CURL *curl)
 #endif
 }
 
-/* The program curl reads these, but the library does not. */
+/* Applies the environment variables for CA certificates, which curl reads but libcurl does not. */
 static bool trust_as_curl_does(CURL *curl)
 {
 	const char *file = getenv("CURL_CA_BUNDLE"), *folder = getenv("SSL_CERT_DIR");

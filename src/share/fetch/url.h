@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * url: a web address that the user has named as a file's origin.
+ * url: the URL that the user has given as a file's origin.
  *
- * It is asked as curl would ask it: with the proxy of the environment, and through redirects, but
- * only by HTTP and HTTPS. A user and password in it go to its own host alone. Its path and query
- * may be secrets too, so messages name only scheme, host and port.
+ * It is requested as the curl program would do it: through the proxy from the environment, and
+ * following redirects, but only over HTTP and HTTPS. A user name and password in it are sent only
+ * to its own host. Its path and query may be secret too, so messages show only scheme, host and
+ * port.
  */
 #ifndef DHT_SHARE_FETCH_URL_H
 #define DHT_SHARE_FETCH_URL_H
@@ -14,10 +15,10 @@
 
 #define URL_NAME_MAX 128
 
-/* Writes "https://example.org:8443". False: it is no HTTP or HTTPS address. */
+/* Writes scheme, host and port: "https://example.org:8443". False if it is not an HTTP(S) URL. */
 bool url_name(const char *url, char out[static URL_NAME_MAX]);
 
-/* Turns a handle of request.h to this address. False: no memory. */
+/* Points a libcurl handle from request.h at this URL. Returns false if out of memory. */
 bool url_aim(CURL *curl, const char *url);
 
 #endif

@@ -11,11 +11,11 @@ static uint64_t least(uint64_t a, uint64_t b)
 
 bool window_want(struct window *w, uint64_t first, uint64_t end)
 {
-	bool has_passed = first < least(w->size, end); /* some of these bytes have come */
+	bool has_passed = first < least(w->size, end); /* part of the range has arrived already */
 
 	if (has_passed && (first != w->first || least(w->size, end) > w->end))
 		return false;
-	/* Only the pages that are used cost memory. */
+	/* Allocating the full size is cheap: only the pages that are touched use memory. */
 	if (!w->ring && first < end && !(w->ring = malloc(WINDOW_SIZE)))
 		return false;
 	w->first = w->taken = first;
