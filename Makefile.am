@@ -32,6 +32,7 @@ unit_main = tests/unit/main.c tests/unit/unit.h tests/unit/test_seed.h \
 # configure may leave out the SERVER and SHARE. SERVICES: one of them is built; WHOLE: both are.
 include $(top_srcdir)/src/base/local.mk
 include $(top_srcdir)/src/wire/local.mk
+include $(top_srcdir)/src/sys/local.mk
 include $(top_srcdir)/src/client/local.mk
 include $(top_srcdir)/src/folder/local.mk
 include $(top_srcdir)/src/tools/local.mk
@@ -62,6 +63,7 @@ endif
 if HAVE_CMOCKA
 include $(top_srcdir)/tests/unit/base/local.mk
 include $(top_srcdir)/tests/unit/wire/local.mk
+include $(top_srcdir)/tests/unit/sys/local.mk
 include $(top_srcdir)/tests/unit/client/local.mk
 include $(top_srcdir)/tests/unit/folder/local.mk
 if SERVER

@@ -16,15 +16,15 @@
 #include "base/err.h"
 #include "base/exitcode.h"
 #include "base/mutant.h"
-#include "daemon/sys/clock.h"
 #include "daemon/conf/conf_check.h"
 #include "daemon/daemon_state.h"
-#include "daemon/sys/file_limit.h"
-#include "daemon/sys/guard.h"
 #include "daemon/log/log.h"
-#include "daemon/sys/notify.h"
 #include "daemon/own_address.h"
 #include "daemon/restart.h"
+#include "daemon/store/now.h"
+#include "sys/file_limit.h"
+#include "sys/guard.h"
+#include "sys/notify.h"
 
 /* How often to check whether all records have been read back. */
 #define READING_US 5000

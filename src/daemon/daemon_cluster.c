@@ -10,8 +10,8 @@
 
 #include "base/err.h"
 #include "base/exitcode.h"
-#include "daemon/sys/clock.h"
 #include "daemon/log/log.h"
+#include "sys/clock.h"
 
 static struct cluster_conf cluster_conf_of(const struct conf *conf)
 {

@@ -7,7 +7,7 @@
 
 #include "base/exitcode.h"
 #include "daemon/log/log.h"
-#include "daemon/sys/clock.h"
+#include "daemon/store/now.h"
 
 /* For counting torrents: 1% of a processor. A million torrents take several steps. */
 #define COUNT_US (FIGURES_STEP_US / 100)

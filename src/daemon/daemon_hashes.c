@@ -6,10 +6,10 @@
 #include <string.h>
 
 #include "base/hex.h"
-#include "daemon/sys/clock.h"
-#include "daemon/sys/number_json.h"
 #include "daemon/own_address.h"
 #include "daemon/web/self_lookup.h"
+#include "sys/clock.h"
+#include "sys/number_json.h"
 
 /* At a time. The other places for questions are left to the control socket. */
 #define QUESTIONS (EXPLAIN_MAX / 2)

@@ -11,15 +11,14 @@
 #include <sys/stat.h>
 
 #include "base/hex.h"
-#include "daemon/sys/clock.h"
 #include "daemon/conf/key_file.h"
 #include "daemon/conf/secret.h"
 #include "daemon/key_watch.h"
-#include "daemon/sys/readable.h"
 #include "daemon/keyring.h"
 #include "daemon/log/log.h"
-#include "daemon/conf/secret.h"
-#include "daemon/sys/text_json.h"
+#include "daemon/store/now.h"
+#include "sys/readable.h"
+#include "sys/text_json.h"
 
 void daemon_seal_changed(struct daemon *d)
 {

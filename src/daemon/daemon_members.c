@@ -14,9 +14,9 @@
 #include "base/err.h"
 #include "base/exitcode.h"
 #include "base/hex.h"
-#include "daemon/sys/clock.h"
-#include "daemon/log/log.h"
 #include "daemon/control/placement.h"
+#include "daemon/log/log.h"
+#include "daemon/store/now.h"
 
 /* Log lines about members for one look at them, at most. Without a limit, a cluster that is cut in
  * two could fill the disk. */

@@ -11,7 +11,7 @@
 #include "daemon/daemon_state.h"
 #include "daemon/log/log.h"
 #include "daemon/log/log_json.h"
-#include "daemon/sys/number_json.h"
+#include "sys/number_json.h"
 #include "wire/hash.h"
 
 /* All entries of a GetLog together; the oldest are left out. The rest is room for the reply around

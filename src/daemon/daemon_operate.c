@@ -9,14 +9,14 @@
 #include <unistd.h>
 
 #include "base/hex.h"
-#include "daemon/sys/clock.h"
 #include "daemon/conf/conf_json.h"
-#include "daemon/log/log.h"
-#include "daemon/sys/number_json.h"
-#include "daemon/own_address.h"
 #include "daemon/control/statsjson.h"
 #include "daemon/control/transfer.h"
-#include "daemon/sys/text_json.h"
+#include "daemon/log/log.h"
+#include "daemon/own_address.h"
+#include "daemon/store/now.h"
+#include "sys/number_json.h"
+#include "sys/text_json.h"
 #include "wire/hash.h"
 
 /* Providers in one page of Lookup. */

@@ -15,12 +15,12 @@
 
 #include "base/err.h"
 #include "base/exitcode.h"
-#include "daemon/sys/boot_id.h"
-#include "daemon/sys/clock.h"
+#include "daemon/conf/policy.h"
 #include "daemon/daemon_methods.h"
 #include "daemon/log/log.h"
-#include "daemon/sys/notify.h"
-#include "daemon/conf/policy.h"
+#include "daemon/store/boot_id.h"
+#include "daemon/store/now.h"
+#include "sys/notify.h"
 
 /* The number of CPUs that this process may use. */
 static size_t cpu_count(void)

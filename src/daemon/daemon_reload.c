@@ -12,15 +12,15 @@
 #include <unistd.h>
 
 #include "base/err.h"
-#include "daemon/sys/clock.h"
 #include "daemon/conf/conf_check.h"
 #include "daemon/conf/conf_diff.h"
 #include "daemon/conf/conf_json.h"
+#include "daemon/conf/policy.h"
 #include "daemon/keyring.h"
 #include "daemon/log/log.h"
-#include "daemon/sys/notify.h"
 #include "daemon/own_address.h"
-#include "daemon/conf/policy.h"
+#include "daemon/store/now.h"
+#include "sys/notify.h"
 
 /* Puts the live settings of next to use, and frees those that they replace. Takes ownership of
  * next. */

@@ -9,11 +9,11 @@
 #include <unistd.h>
 
 #include "base/exitcode.h"
-#include "daemon/sys/clock.h"
 #include "daemon/conf/cmdline.h"
+#include "daemon/conf/value.h"
 #include "daemon/daemon_state.h"
 #include "daemon/log/log.h"
-#include "daemon/conf/value.h"
+#include "daemon/store/now.h"
 
 /* A stop may take 5 s. The records have to be written within STOP_MS of its beginning; writing gets
  * at least STOP_LEAST_MS. */

@@ -12,10 +12,10 @@
 #include "base/exitcode.h"
 #include "client/dht.h"
 #include "daemon/log/log.h"
-#include "daemon/sys/clock.h"
-#include "daemon/sys/number_json.h"
 #include "daemon/web/metrics.h"
 #include "daemon/web/page.h"
+#include "sys/clock.h"
+#include "sys/number_json.h"
 
 #define PARSED_MAX 8 /* hashes of one magnet link */
 

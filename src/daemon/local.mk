@@ -1,9 +1,9 @@
 # SPDX-License-Identifier: BSD-2-Clause
 noinst_LTLIBRARIES += libdaemon.la
 libdaemon_la_SOURCES =
+libdaemon_la_LIBADD = libsys.la
 
 # dht-share needs these too.
-include $(top_srcdir)/src/daemon/sys/local.mk
 include $(top_srcdir)/src/daemon/log/local.mk
 include $(top_srcdir)/src/daemon/conf/local.mk
 

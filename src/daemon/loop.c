@@ -12,9 +12,9 @@
 #include <sys/eventfd.h>
 #include <systemd/sd-event.h>
 
-#include "daemon/sys/clock.h"
 #include "daemon/log/log.h"
-#include "daemon/sys/notify.h"
+#include "sys/clock.h"
+#include "sys/notify.h"
 
 #define SECOND_US  UINT64_C(1000000)
 #define TICK_US    (LOOP_TICK_S * SECOND_US)

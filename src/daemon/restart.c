@@ -8,7 +8,7 @@
 #include <string.h>
 #include <systemd/sd-bus.h>
 
-#include "daemon/sys/clock.h"
+#include "sys/clock.h"
 
 #define SYSTEMD "org.freedesktop.systemd1"
 

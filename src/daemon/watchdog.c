@@ -9,8 +9,8 @@
 #include <stdlib.h>
 #include <systemd/sd-daemon.h>
 
-#include "daemon/sys/clock.h"
 #include "daemon/log/log.h"
+#include "sys/clock.h"
 
 #define AGAIN_MIN_US 20000
 #define AGAIN_MAX_US 500000

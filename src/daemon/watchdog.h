@@ -24,8 +24,8 @@
 #include <stdint.h>
 #include <systemd/sd-event.h>
 
-#include "daemon/sys/beat.h"
 #include "daemon/net/probe.h"
+#include "sys/beat.h"
 
 #define WATCHDOG_ROUNDS 10
 

@@ -9,7 +9,6 @@
 
 #include "base/exitcode.h"
 #include "base/hex.h"
-#include "daemon/sys/notify.h"
 #include "folder/folders.h"
 #include "folder/probe.h"
 #include "share/commands.h"
@@ -17,6 +16,7 @@
 #include "share/offer.h"
 #include "share/service.h"
 #include "share/status.h"
+#include "sys/notify.h"
 #include "tools/common/cells.h"
 #include "tools/common/clock.h"
 #include "tools/common/interrupt.h"

@@ -6,8 +6,8 @@
 #include <string.h>
 #include <sys/random.h>
 
-#include "daemon/sys/thread.h"
 #include "share/finder_parts.h"
+#include "sys/thread.h"
 #include "tools/common/clock.h"
 
 #define SILENT_MS      60000 /* then the names of the directory's servers are looked up again */

@@ -6,9 +6,9 @@
 #include <stdlib.h>
 
 #include "base/err.h"
-#include "daemon/sys/file_limit.h"
 #include "share/line/door.h"
 #include "share/metrics.h"
+#include "sys/file_limit.h"
 #include "tools/common/clock.h"
 
 #define TOLD_MS 60000

@@ -4,7 +4,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "daemon/sys/notify.h"
+#include "sys/notify.h"
 #include "tools/common/clock.h"
 #include "tools/common/render.h"
 #include "tools/common/terminal.h"

@@ -14,19 +14,20 @@ MAY = {
     "base": ("base/",),
     "wire": ("base/", "wire/"),
     "core": ("base/", "wire/", "core/"),
+    "sys": ("base/", "sys/"),
     # dhtd's page reads hashes as the clients do.
-    "daemon": ("base/", "wire/", "core/", "client/dht.h", "http/", "daemon/"),
+    "daemon": ("base/", "wire/", "core/", "sys/", "client/dht.h", "http/", "daemon/"),
     "client": ("base/", "wire/", "client/"),
-    "http": ("base/", "http/"),
-    "folder": ("base/", "client/dht.h", "folder/"),
-    "tools/common": ("base/", "client/dht.h", "tools/common/"),
-    "tools/dht": ("base/", "client/dht.h", "client/profile.h", "folder/", "tools/common/",
+    "http": ("base/", "sys/", "http/"),
+    "folder": ("base/", "sys/", "client/dht.h", "folder/"),
+    "tools/common": ("base/", "sys/", "client/dht.h", "tools/common/"),
+    "tools/dht": ("base/", "sys/", "client/dht.h", "client/profile.h", "folder/", "tools/common/",
                   "tools/dht/"),
     # dhtctl writes records to files in the same form as dhtd.
-    "tools/dhtctl": ("base/", "client/dht.h", "wire/saved.h",
+    "tools/dhtctl": ("base/", "sys/", "client/dht.h", "wire/saved.h",
                      "tools/common/", "tools/dhtctl/"),
     # dht-share reads its settings as dhtd does.
-    "share": ("base/", "client/dht.h", "daemon/conf/", "daemon/sys/",
+    "share": ("base/", "client/dht.h", "daemon/conf/", "sys/",
               "daemon/web/exposition.h", "folder/", "http/",
               "tools/common/", "tools/dht/", "share/"),
 }
@@ -35,7 +36,7 @@ MAY = {
 ROOMS = {
     "core": ("io", "table", "watch", "seal", "member", "gate", "serve", "repair", "keep",
              "cluster"),
-    "daemon": ("sys", "log", "conf", "store", "net", "control", "web"),
+    "daemon": ("log", "conf", "store", "net", "control", "web"),
 }
 # A main.c starts its program. It may include only its own layer and the library's header.
 MAY_MAIN = {

@@ -22,9 +22,9 @@
 #include "core/serve/server.h"
 #include "core/table/table.h"
 #include "core/table/version.h"
-#include "daemon/sys/clock.h"
-#include "daemon/sys/guard.h"
+#include "daemon/store/now.h"
 #include "daemon/store/storage.h"
+#include "sys/guard.h"
 
 #define LATE_S 20
 #define SCAN   64

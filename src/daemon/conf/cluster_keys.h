@@ -13,7 +13,7 @@
 #define DHT_DAEMON_CONF_CLUSTER_KEYS_H
 
 #include "core/seal/seal.h"
-#include "daemon/sys/faults.h"
+#include "sys/faults.h"
 
 /* Gives 0 with 1 to SEAL_KEYS_MAX keys, which the caller wipes, or a negative error with faults
  * added. setting names the file, and was written at `at`. */

@@ -17,15 +17,14 @@
 
 #include "base/err.h"
 #include "base/secretfile.h"
+#include "daemon/conf/cmdline.h"
 #include "daemon/conf/conf_check.h"
 #include "daemon/conf/conf_syntax.h"
 #include "daemon/conf/conf_text.h"
 #include "daemon/conf/conf_word.h"
-#include "daemon/conf/cmdline.h"
-#include "daemon/sys/readable.h"
 #include "daemon/conf/secret.h"
-#include "daemon/sys/readable.h"
 #include "daemon/conf/value.h"
+#include "sys/readable.h"
 
 #define PATH_TEXT_MAX 256
 

@@ -22,8 +22,8 @@
 #include "core/gate/auth.h"
 #include "core/seal/seal.h"
 #include "core/table/hashset.h"
-#include "daemon/sys/faults.h"
 #include "daemon/conf/settings.h"
+#include "sys/faults.h"
 
 /* What a place has instead of a file's name for a setting of the command line (--set). */
 extern const char conf_command_line[];

@@ -19,10 +19,10 @@
 #include "base/err.h"
 #include "daemon/conf/cluster_keys.h"
 #include "daemon/conf/policy.h"
-#include "daemon/sys/group.h"
-#include "daemon/sys/readable.h"
 #include "daemon/conf/secret.h"
 #include "daemon/conf/value.h"
+#include "sys/group.h"
+#include "sys/readable.h"
 
 /* The highest cost of a password's hash: KiB of memory times passes. Checking such a hash takes a
  * second or two (libsodium calls the cost sensitive). Meanwhile the daemon cannot end, and a

@@ -6,8 +6,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "daemon/sys/text_json.h"
 #include "daemon/conf/value.h"
+#include "sys/text_json.h"
 
 static json_t *line_json(const char *file, unsigned line)
 {

@@ -8,7 +8,7 @@
 
 #include "daemon/conf/conf.h"
 #include "daemon/conf/conf_diff.h"
-#include "daemon/sys/faults.h"
+#include "sys/faults.h"
 
 /* The name of the main file; null when there is none. */
 json_t *conf_json_file(const struct conf *conf);

@@ -9,8 +9,8 @@
 #include "base/err.h"
 #include "base/units.h"
 #include "daemon/conf/conf_check.h"
-#include "daemon/sys/own_memory.h"
 #include "daemon/conf/value.h"
+#include "sys/own_memory.h"
 
 #define COLUMNS 96
 #define TAB     8

@@ -18,7 +18,7 @@
 #include <libconfig.h>
 
 #include "daemon/conf/conf_text.h"
-#include "daemon/sys/faults.h"
+#include "sys/faults.h"
 
 /* Adds a fault that says why config_read_string() of t's text failed; parsed has what was read
  * before that. Gives the line of the text from which on values may not be what was meant. */

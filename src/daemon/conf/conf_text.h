@@ -25,7 +25,7 @@
 #include <stdint.h>
 #include <sys/types.h>
 
-#include "daemon/sys/faults.h"
+#include "sys/faults.h"
 
 #define CONF_FILES_MAX 64
 #define CONF_DEPTH_MAX 8

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 #include "daemon/conf/policy.h"
 
-#include "daemon/sys/own_memory.h"
+#include "sys/own_memory.h"
 
 /* Lifetimes on the wire are whole seconds: this rounds up. */
 static uint32_t seconds(uint64_t ms)

@@ -11,7 +11,7 @@
 #include <sys/types.h>
 
 #include "core/gate/auth.h"
-#include "daemon/sys/faults.h"
+#include "sys/faults.h"
 
 #define SECRET_KEYS_MAX     4096
 #define SECRET_PASSWORD_MAX 512

@@ -10,7 +10,7 @@
 #include <stdbool.h>
 #include <sys/types.h>
 
-#include "daemon/sys/readable.h"
+#include "sys/readable.h"
 
 #define TEXTFILE_MAX (1u << 20) /* bytes */
 

@@ -15,7 +15,7 @@
 
 #include "daemon/conf/conf_text.h"
 #include "daemon/conf/settings.h"
-#include "daemon/sys/faults.h"
+#include "sys/faults.h"
 
 /* Checks v and stores it in c, freeing what was there. from: the text that v was read from, or NULL
  * for the command line. 0, or DHT_EINVAL or DHT_ENOMEM with a fault added. */

@@ -12,8 +12,8 @@
 #include "base/err.h"
 #include "daemon/control/control.h"
 #include "daemon/log/log.h"
-#include "daemon/sys/number_json.h"
-#include "daemon/sys/text_json.h"
+#include "sys/number_json.h"
+#include "sys/text_json.h"
 
 #define RECENT_MS (HEALTH_WINDOW_S * UINT64_C(1000))
 #define DAY_MS    (UINT64_C(24) * 3600 * 1000)

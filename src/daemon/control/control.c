@@ -10,10 +10,10 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "daemon/sys/clock.h"
 #include "daemon/control/control_client.h"
 #include "daemon/control/control_service.h"
 #include "daemon/log/log.h"
+#include "sys/clock.h"
 
 #define SWEEP_US 500000
 #define QUIET_MS 1000 /* a client that was quiet for so long may have to make room */

@@ -9,8 +9,8 @@
 #include <string.h>
 
 #include "base/hex.h"
-#include "daemon/sys/clock.h"
-#include "daemon/sys/text_json.h"
+#include "daemon/store/now.h"
+#include "sys/text_json.h"
 
 #define SERVICE "org.varlink.service"
 

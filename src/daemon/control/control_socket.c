@@ -19,9 +19,9 @@
 
 #include "base/err.h"
 #include "base/secretfile.h"
-#include "daemon/sys/group.h"
-#include "daemon/log/log.h"
 #include "daemon/control/socket_acl.h"
+#include "daemon/log/log.h"
+#include "sys/group.h"
 
 #define LOCK_TRIES 10
 

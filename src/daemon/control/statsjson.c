@@ -3,7 +3,7 @@
 
 #include <stddef.h>
 
-#include "daemon/sys/number_json.h"
+#include "sys/number_json.h"
 
 static const char *const group_names[] = {
 	[STATS_GROUP_REQUESTS] = "requests",

@@ -7,9 +7,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "wire/saved.h"
 #include "daemon/control/control.h"
-#include "daemon/sys/number_json.h"
+#include "sys/number_json.h"
+#include "wire/saved.h"
 
 #define ITEMS  256
 #define BASE64 sodium_base64_VARIANT_ORIGINAL

@@ -15,8 +15,8 @@
 #include <unistd.h>
 
 #include "base/utf8.h"
-#include "daemon/sys/clock.h"
 #include "daemon/log/log_out.h"
+#include "sys/clock.h"
 
 #define GATE_MS 1000
 

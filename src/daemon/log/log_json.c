@@ -7,7 +7,7 @@
 #include <stdio.h>
 #include <time.h>
 
-#include "daemon/sys/number_json.h"
+#include "sys/number_json.h"
 
 /* RFC 3339. */
 static json_t *time_json(uint64_t wall_us)

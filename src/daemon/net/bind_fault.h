@@ -4,7 +4,7 @@
 #define DHT_DAEMON_NET_BIND_FAULT_H
 
 #include "daemon/conf/conf.h"
-#include "daemon/sys/faults.h"
+#include "sys/faults.h"
 
 /* To be called with the errno of the attempt. When the system ran out of something, returns
  * DHT_ESYSTEM and leaves errno as it was. Otherwise returns DHT_EINVAL with a fault at the setting,

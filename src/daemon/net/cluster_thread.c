@@ -13,11 +13,11 @@
 #include <unistd.h>
 #include <urcu/urcu-qsbr.h>
 
-#include "daemon/sys/clock.h"
 #include "daemon/log/log.h"
 #include "daemon/net/worker.h"
+#include "daemon/store/now.h"
 #include "daemon/store/storage.h"
-#include "daemon/sys/thread.h"
+#include "sys/thread.h"
 
 #define OUTBOX_CAPACITY (UDP_BATCH + CLUSTER_OUT_MAX)
 #define EVENTS_MAX      8

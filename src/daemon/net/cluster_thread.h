@@ -17,9 +17,9 @@
 #include <stdbool.h>
 
 #include "core/cluster/cluster.h"
-#include "daemon/sys/beat.h"
 #include "daemon/net/parcels.h"
 #include "daemon/net/peer_sockets.h"
+#include "sys/beat.h"
 
 struct cluster_thread;
 

@@ -12,7 +12,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "daemon/sys/notify.h"
+#include "sys/notify.h"
 
 static const char *const prefixes[FDSTORE_ROLES] = {
 	[FDSTORE_CLIENT] = "dht-client-",

@@ -26,9 +26,9 @@
 #include <stddef.h>
 
 #include "daemon/conf/conf.h"
-#include "daemon/sys/faults.h"
 #include "daemon/net/given.h"
 #include "daemon/net/udp.h"
+#include "sys/faults.h"
 
 struct surplus {
 	struct udp_socket socket; /* nothing new comes to it */

@@ -15,9 +15,9 @@
 #define DHT_DAEMON_NET_PEER_SOCKETS_H
 
 #include "daemon/conf/conf.h"
-#include "daemon/sys/faults.h"
 #include "daemon/net/given.h"
 #include "daemon/net/udp.h"
+#include "sys/faults.h"
 
 struct peer_sockets {
 	size_t workers;              /* 0: they are not open */

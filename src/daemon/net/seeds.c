@@ -14,7 +14,7 @@
 #include <time.h>
 
 #include "daemon/log/log.h"
-#include "daemon/sys/thread.h"
+#include "sys/thread.h"
 
 /* The addresses of a round, and which name each belongs to. */
 struct round {

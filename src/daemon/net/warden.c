@@ -10,10 +10,10 @@
 #include <string.h>
 #include <sys/eventfd.h>
 
-#include "daemon/sys/clock.h"
-#include "daemon/log/log.h"
 #include "daemon/conf/secret.h"
-#include "daemon/sys/thread.h"
+#include "daemon/log/log.h"
+#include "sys/clock.h"
+#include "sys/thread.h"
 
 /* A password in a buffer of full size, so that the time of a comparison says nothing about
  * lengths. */

@@ -22,7 +22,7 @@
 #include "base/addr.h"
 #include "base/bytes.h"
 #include "core/io/stats.h"
-#include "daemon/sys/beat.h"
+#include "sys/beat.h"
 
 #define WARDEN_INTERVAL_MS 1000
 #define WARDEN_PLACES      8

@@ -14,12 +14,12 @@
 #include <unistd.h>
 #include <urcu/urcu-qsbr.h>
 
-#include "daemon/sys/clock.h"
-#include "daemon/net/listeners.h"
 #include "daemon/log/log.h"
+#include "daemon/net/listeners.h"
 #include "daemon/net/netstat.h"
 #include "daemon/net/pause.h"
-#include "daemon/sys/thread.h"
+#include "daemon/store/now.h"
+#include "sys/thread.h"
 #include "wire/tracker.h"
 
 /* How many full batches are read from one socket before the other sockets and the tick get their

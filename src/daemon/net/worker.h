@@ -27,13 +27,13 @@
 #include <stddef.h>
 
 #include "core/serve/server.h"
-#include "daemon/sys/beat.h"
 #include "daemon/net/latency.h"
 #include "daemon/net/parcels.h"
 #include "daemon/net/probe.h"
-#include "daemon/store/storage.h"
 #include "daemon/net/udp.h"
 #include "daemon/net/warden.h"
+#include "daemon/store/storage.h"
+#include "sys/beat.h"
 
 struct surplus; /* see listeners.h */
 struct worker;

@@ -1,7 +1,10 @@
 # SPDX-License-Identifier: BSD-2-Clause
 libdaemon_la_SOURCES += \
+	src/daemon/store/boot_id.c src/daemon/store/boot_id.h \
+	src/daemon/store/complaint.c src/daemon/store/complaint.h \
 	src/daemon/store/folder_owner.c src/daemon/store/folder_owner.h \
 	src/daemon/store/membersfile.c src/daemon/store/membersfile.h \
+	src/daemon/store/now.h \
 	src/daemon/store/readback.c src/daemon/store/readback.h \
 	src/daemon/store/statefile.c src/daemon/store/statefile.h \
 	src/daemon/store/statefile_impl.h \
@@ -12,4 +15,5 @@ libdaemon_la_SOURCES += \
 	src/daemon/store/storage_clock.c \
 	src/daemon/store/storage_impl.h \
 	src/daemon/store/storage_members.c \
-	src/daemon/store/storage_open.c
+	src/daemon/store/storage_open.c \
+	src/daemon/store/waiters.c src/daemon/store/waiters.h

@@ -8,8 +8,8 @@
 
 #include "base/err.h"
 #include "base/link.h"
-#include "daemon/sys/clock.h"
-#include "daemon/sys/thread.h"
+#include "daemon/store/now.h"
+#include "sys/thread.h"
 
 /* Pages between two signs of progress. */
 #define STEP 64

@@ -13,7 +13,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "daemon/sys/guard.h"
+#include "sys/guard.h"
 
 #define MAP_MIN ((size_t)64 << 20)
 

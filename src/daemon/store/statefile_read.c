@@ -12,9 +12,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "daemon/sys/guard.h"
 #include "daemon/log/log.h"
 #include "daemon/store/statepages.h"
+#include "sys/guard.h"
 
 #define KEY_MAX 511 /* LMDB's */
 

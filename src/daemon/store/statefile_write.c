@@ -12,7 +12,7 @@
 #include <unistd.h>
 
 #include "daemon/log/log.h"
-#include "daemon/sys/guard.h"
+#include "sys/guard.h"
 
 /* LMDB writes up to this much in one call. */
 #define ROOM_LEAST ((uint64_t)256 << 10)

@@ -8,12 +8,12 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "daemon/sys/clock.h"
-#include "daemon/store/folder_owner.h"
 #include "daemon/log/log.h"
-#include "daemon/sys/notify.h"
+#include "daemon/store/folder_owner.h"
 #include "daemon/store/storage_impl.h"
-#include "daemon/sys/thread.h"
+#include "sys/clock.h"
+#include "sys/notify.h"
+#include "sys/thread.h"
 
 #define FORGET_US UINT64_C(2000000)
 

@@ -26,7 +26,7 @@
 #include <stdint.h>
 
 #include "core/serve/server.h"
-#include "daemon/sys/beat.h"
+#include "sys/beat.h"
 
 #define STORAGE_WHY_MAX 240
 #define STORAGE_STOP_MS 2000 /* a stop takes no longer; after 3/4 of it no other write begins */

@@ -8,13 +8,13 @@
 #include <stdatomic.h>
 
 #include "core/keep/flusher.h"
-#include "daemon/sys/boot_id.h"
-#include "daemon/sys/complaint.h"
+#include "daemon/store/boot_id.h"
+#include "daemon/store/complaint.h"
 #include "daemon/store/membersfile.h"
 #include "daemon/store/readback.h"
 #include "daemon/store/statefile.h"
 #include "daemon/store/storage.h"
-#include "daemon/sys/waiters.h"
+#include "daemon/store/waiters.h"
 
 /* How far the first opening of the file is. OPENS: the start waits for it. OPENS_LATE: the start
  * has gone on without it. USABLE: the server can answer while the rest is read. OPENED: it is over.

@@ -5,9 +5,9 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "daemon/sys/clock.h"
 #include "daemon/log/log.h"
 #include "daemon/store/storage_impl.h"
+#include "sys/clock.h"
 
 void storage_keep_members(struct storage *st, const uint8_t *bytes, size_t len)
 {

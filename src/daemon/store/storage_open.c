@@ -8,8 +8,8 @@
 #include <unistd.h>
 
 #include "base/err.h"
-#include "daemon/sys/clock.h"
 #include "daemon/log/log.h"
+#include "daemon/store/now.h"
 #include "daemon/store/storage_impl.h"
 
 /* How long to wait until a wall clock that is behind the file's time is put right. */

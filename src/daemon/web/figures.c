@@ -7,8 +7,8 @@
 
 #include "base/hex.h"
 #include "daemon/control/control.h"
-#include "daemon/sys/clock.h"
-#include "daemon/sys/number_json.h"
+#include "daemon/store/now.h"
+#include "sys/number_json.h"
 
 /* Reading the clock costs more than a partition that is empty. */
 #define PARTITIONS_PER_LOOK 32

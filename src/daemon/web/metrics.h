@@ -22,8 +22,8 @@
 #include "daemon/control/health.h"
 #include "daemon/net/latency.h"
 #include "daemon/store/storage.h"
-#include "daemon/sys/own_process.h"
 #include "daemon/web/exposition.h"
+#include "sys/own_process.h"
 
 #define METRICS_MEMBERS 128
 

@@ -10,7 +10,7 @@
 #include "base/hex.h"
 #include "daemon/control/control.h"
 #include "daemon/net/udp.h"
-#include "daemon/sys/number_json.h"
+#include "sys/number_json.h"
 #include "wire/list.h"
 #include "wire/option.h"
 

@@ -7,8 +7,8 @@
 
 #include "base/exitcode.h"
 #include "base/hex.h"
-#include "daemon/sys/file_limit.h"
 #include "share/line/door.h"
+#include "sys/file_limit.h"
 #include "tools/common/cells.h"
 #include "tools/dht/connect.h"
 

@@ -8,11 +8,11 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "daemon/sys/thread.h"
 #include "folder/folders.h"
 #include "share/fetch/download.h"
-#include "share/manifest.h"
 #include "share/fetch/window.h"
+#include "share/manifest.h"
+#include "sys/thread.h"
 #include "tools/common/clock.h"
 
 #define WAIT_NS        100000000L /* then a waiting thread looks whether its client is there */

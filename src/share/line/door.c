@@ -10,8 +10,8 @@
 #include <unistd.h>
 
 #include "base/hex.h"
-#include "daemon/sys/thread.h"
 #include "share/line/desk.h"
+#include "sys/thread.h"
 #include "tools/common/clock.h"
 
 #define LOOK_MS  1000

@@ -13,7 +13,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "daemon/sys/faults.h"
+#include "sys/faults.h"
 
 #include "../unit.h"
 

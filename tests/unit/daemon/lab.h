@@ -5,11 +5,11 @@
 #ifndef DHT_TESTS_DAEMON_LAB_H
 #define DHT_TESTS_DAEMON_LAB_H
 
-#include "daemon/sys/clock.h"
 #include "daemon/conf/conf.h"
 #include "daemon/conf/policy.h"
 #include "daemon/net/probe.h"
 #include "daemon/net/worker.h"
+#include "daemon/store/now.h"
 
 #include "../unit.h"
 

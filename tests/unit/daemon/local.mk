@@ -17,7 +17,6 @@ tests_unit_daemon_all_SOURCES = $(unit_main) tests/unit/daemon/folder.h tests/un
 	tests/unit/daemon/test_restart.c \
 	tests/unit/daemon/test_watchdog.c
 
-include $(top_srcdir)/tests/unit/daemon/sys/local.mk
 include $(top_srcdir)/tests/unit/daemon/log/local.mk
 include $(top_srcdir)/tests/unit/daemon/conf/local.mk
 include $(top_srcdir)/tests/unit/daemon/store/local.mk

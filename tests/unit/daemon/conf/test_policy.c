@@ -2,8 +2,8 @@
 #include <string.h>
 
 #include "base/err.h"
-#include "daemon/sys/own_memory.h"
 #include "daemon/conf/policy.h"
+#include "sys/own_memory.h"
 
 #include "../../unit.h"
 

@@ -14,8 +14,8 @@
 
 #include "base/err.h"
 #include "daemon/control/control_socket.h"
-#include "daemon/sys/group.h"
 #include "daemon/log/log.h"
+#include "sys/group.h"
 
 #include "../own_folder.h"
 

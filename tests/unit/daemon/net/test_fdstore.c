@@ -12,7 +12,7 @@
 #include <unistd.h>
 
 #include "daemon/net/fdstore.h"
-#include "daemon/sys/notify.h"
+#include "sys/notify.h"
 
 #include "../own_folder.h"
 

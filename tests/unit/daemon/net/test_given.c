@@ -11,9 +11,9 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "daemon/net/given.h"
 #include "daemon/log/log.h"
-#include "daemon/sys/notify.h"
+#include "daemon/net/given.h"
+#include "sys/notify.h"
 
 #include "../notify_rig.h"
 

@@ -6,9 +6,9 @@
 
 #include "base/err.h"
 #include "core/serve/lane.h"
-#include "daemon/sys/clock.h"
-#include "daemon/sys/guard.h"
+#include "daemon/store/now.h"
 #include "daemon/store/readback.h"
+#include "sys/guard.h"
 
 #include "statefile_rig.h"
 

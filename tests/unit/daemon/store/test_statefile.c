@@ -15,9 +15,9 @@
 #include <unistd.h>
 
 #include "base/rng.h"
-#include "daemon/sys/clock.h"
-#include "daemon/sys/guard.h"
 #include "daemon/store/statefile.h"
+#include "sys/clock.h"
+#include "sys/guard.h"
 
 #include "../../test_seed.h"
 

@@ -9,8 +9,8 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "daemon/sys/guard.h"
 #include "daemon/store/statefile.h"
+#include "sys/guard.h"
 
 #include "../../unit.h"
 

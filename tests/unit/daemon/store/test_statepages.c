@@ -8,9 +8,9 @@
 #include <unistd.h>
 
 #include "base/rng.h"
-#include "daemon/sys/guard.h"
 #include "daemon/store/statefile.h"
 #include "daemon/store/statepages.h"
+#include "sys/guard.h"
 
 #include "../../test_seed.h"
 #include "../../unit.h"

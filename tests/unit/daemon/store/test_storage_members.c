@@ -9,8 +9,8 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "daemon/sys/clock.h"
 #include "daemon/store/membersfile.h"
+#include "daemon/store/now.h"
 #include "daemon/store/storage.h"
 
 #include "../own_folder.h"

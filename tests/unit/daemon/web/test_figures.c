@@ -5,7 +5,7 @@
 
 #include <string.h>
 
-#include "daemon/sys/clock.h"
+#include "sys/clock.h"
 
 #include "../../unit.h"
 

@@ -1,0 +1,17 @@
+# SPDX-License-Identifier: BSD-2-Clause
+noinst_LTLIBRARIES += libsys.la
+libsys_la_SOURCES = \
+	src/sys/beat.h \
+	src/sys/clock.h \
+	src/sys/faults.c src/sys/faults.h \
+	src/sys/file_limit.h \
+	src/sys/group.c src/sys/group.h \
+	src/sys/guard.c src/sys/guard.h \
+	src/sys/notify.c src/sys/notify.h \
+	src/sys/number_json.h \
+	src/sys/own_memory.c src/sys/own_memory.h \
+	src/sys/own_process.c src/sys/own_process.h \
+	src/sys/readable.c src/sys/readable.h \
+	src/sys/text_json.c src/sys/text_json.h \
+	src/sys/thread.c src/sys/thread.h
+libsys_la_LIBADD = libbase.la $(JANSSON_LIBS) -lpthread

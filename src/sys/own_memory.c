@@ -1,0 +1,100 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+#include "config.h"
+
+#include "sys/own_memory.h"
+
+#include <inttypes.h>
+#include <stdbool.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "base/units.h"
+
+#define LEAST (UINT64_C(1) << 20)
+
+/* Lowers *limit to the number in a file, if there is one ("max" is none). */
+static void heed(const char *path, uint64_t *limit)
+{
+	FILE *in = fopen(path, "re");
+	uint64_t bytes;
+
+	if (!in)
+		return;
+	if (fscanf(in, "%" SCNu64, &bytes) == 1 && bytes < *limit)
+		*limit = bytes;
+	fclose(in);
+}
+
+/* Applies the limits of a group and of all groups above it. */
+static void heed_groups(const char *mount, char *group, const char *file, uint64_t *limit)
+{
+	char path[4096];
+	char *end = group + strlen(group);
+
+	/* If the group is outside of what this process can see, only the root's limit can be
+	 * read. */
+	if (strstr(group, "/.."))
+		end = group;
+	for (;;) {
+		*end = '\0';
+		if (snprintf(path, sizeof(path), "%s%s/%s", mount, group, file) < (int)sizeof(path))
+			heed(path, limit);
+		if (end == group)
+			return;
+		while (end > group && *--end != '/')
+			;
+	}
+}
+
+/* A line of /proc/self/cgroup: 0::/GROUP in version 2, NUMBER:CONTROLLERS:/GROUP in version 1. */
+static void heed_line(const char *root, char *line, uint64_t *limit)
+{
+	char mount[512], *group = strstr(line, ":/");
+
+	if (!group)
+		return;
+	line[strcspn(line, "\n")] = '\0';
+	*group++ = '\0';
+	if (strcmp(line, "0:") == 0) {
+		snprintf(mount, sizeof(mount), "%s/sys/fs/cgroup", root);
+		heed_groups(mount, group, "memory.max", limit);
+	} else if (strstr(line, "memory")) {
+		snprintf(mount, sizeof(mount), "%s/sys/fs/cgroup/memory", root);
+		heed_groups(mount, group, "memory.limit_in_bytes", limit);
+	}
+}
+
+uint64_t own_memory_in(const char *root, uint64_t machine)
+{
+	char path[512], *line = NULL;
+	uint64_t limit = machine;
+	size_t size = 0;
+
+	snprintf(path, sizeof(path), "%s/proc/self/cgroup", root);
+	FILE *in = fopen(path, "re");
+	if (!in)
+		return limit;
+	while (getline(&line, &size, in) > 0)
+		heed_line(root, line, &limit);
+	free(line);
+	fclose(in);
+	return limit;
+}
+
+uint64_t own_memory(void)
+{
+	long pages = sysconf(_SC_PHYS_PAGES), page = sysconf(_SC_PAGESIZE);
+
+	return own_memory_in("", pages > 0 && page > 0 ? (uint64_t)pages * (uint64_t)page : LEAST);
+}
+
+uint64_t own_memory_share(uint64_t size, uint64_t memory)
+{
+	uint64_t percent = size_percent(size), bytes = memory / 100 * percent;
+
+	if (!percent)
+		return size;
+	return bytes > LEAST ? bytes : LEAST;
+}

@@ -1,0 +1,114 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+#include "config.h"
+
+#include "sys/readable.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <grp.h>
+#include <limits.h>
+#include <pwd.h>
+#include <stdbool.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/secretfile.h"
+
+#define NAME_TEXT_MAX  40
+#define SERVICE_FOLDER DHT_SYSCONFDIR "/dht/"
+
+/* Writes the number where there is no name. */
+static void write_name(char to[static NAME_TEXT_MAX], const char *name, unsigned id)
+{
+	if (name)
+		snprintf(to, NAME_TEXT_MAX, "%s", name);
+	else
+		snprintf(to, NAME_TEXT_MAX, "%u", id);
+}
+
+/* Cuts path at the first folder that this process may not enter. False when there is none. */
+static bool cut_at_closed(char *path)
+{
+	for (char *p = path[0] ? strchr(path + 1, '/') : NULL; p; p = strchr(p + 1, '/')) {
+		*p = '\0';
+		if (faccessat(AT_FDCWD, path, X_OK, AT_EACCESS) != 0 && errno == EACCES)
+			return true;
+		*p = '/';
+	}
+	return false;
+}
+
+bool readable_is_service(void)
+{
+	return getenv("INVOCATION_ID") != NULL;
+}
+
+/* The group of dht.service, if a person checks a file that it may need; otherwise NULL. */
+static const struct group *service_group(const char *file)
+{
+	bool its_file = strncmp(file, SERVICE_FOLDER, strlen(SERVICE_FOLDER)) == 0;
+
+	if (readable_is_service() || (geteuid() != 0 && !its_file))
+		return NULL;
+	return getgrnam(SECRETFILE_SERVICE);
+}
+
+void readable_protect(char *text, size_t size, const char *file)
+{
+	const struct group *g = service_group(file);
+	gid_t gid = g ? g->gr_gid : getegid();
+	char group[NAME_TEXT_MAX];
+	struct stat st;
+	bool stays_readable = stat(file, &st) != 0 || (st.st_gid == gid && st.st_mode & S_IRGRP) ||
+	                      (!g && (geteuid() == 0 || st.st_uid == geteuid()));
+
+	g = getgrgid(gid);
+	write_name(group, g ? g->gr_name : NULL, gid);
+	secretfile_fix(text, size, file, stays_readable ? NULL : group);
+}
+
+/* Whether the file is rightly closed to the person who runs this: a command that let the person in
+ * would lock the service out. */
+static bool is_for_service(const char *file)
+{
+	const struct group *g = service_group(file);
+	struct stat st;
+
+	return g && stat(file, &st) == 0 && st.st_gid == g->gr_gid && st.st_mode & S_IRGRP &&
+	       g->gr_gid != getegid();
+}
+
+void readable_error(char text[static READABLE_TEXT_MAX], const char *file, int error)
+{
+	char user[NAME_TEXT_MAX], group[NAME_TEXT_MAX], path[PATH_MAX], word[READABLE_TEXT_MAX];
+	struct stat st;
+
+	snprintf(text, READABLE_TEXT_MAX, "%s", strerror(error));
+	if (error != EACCES)
+		return;
+	const struct passwd *p = getpwuid(geteuid());
+	const struct group *g = getgrgid(getegid());
+	write_name(user, p ? p->pw_name : NULL, geteuid());
+	write_name(group, g ? g->gr_name : NULL, getegid());
+	snprintf(path, sizeof(path), "%s", file);
+	bool folder = cut_at_closed(path) || (stat(file, &st) == 0 && S_ISDIR(st.st_mode));
+	size_t used = strlen(text);
+	if (is_for_service(path)) {
+		snprintf(text + used, READABLE_TEXT_MAX - used,
+			": only root and the group " SECRETFILE_SERVICE " may read it: use sudo");
+		return;
+	}
+	used += (size_t)snprintf(
+		text + used, READABLE_TEXT_MAX - used, ": the server runs as %s", user);
+	if (!secretfile_shell_word(word, sizeof(word), path))
+		return;
+	size_t room = READABLE_TEXT_MAX - used;
+	int n = snprintf(text + used, room, ": chown root:%s %s && chmod %s %s", group, word,
+		folder ? "750" : "640", word);
+	/* Half a command would be worse than none. */
+	if (n < 0 || (size_t)n >= room)
+		text[used] = '\0';
+}

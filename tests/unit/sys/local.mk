@@ -1,0 +1,12 @@
+# SPDX-License-Identifier: BSD-2-Clause
+check_PROGRAMS += tests/unit/sys/all
+tests_unit_sys_all_LDADD = libsys.la $(CMOCKA_LIBS)
+tests_unit_sys_all_SOURCES = $(unit_main) \
+	tests/unit/sys/test_faults.c \
+	tests/unit/sys/test_group.c \
+	tests/unit/sys/test_notify.c \
+	tests/unit/sys/test_own_memory.c \
+	tests/unit/sys/test_own_process.c \
+	tests/unit/sys/test_readable.c \
+	tests/unit/sys/test_text_json.c \
+	tests/unit/sys/test_thread.c
