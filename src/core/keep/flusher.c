@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 #include "core/keep/flusher.h"
 
-/* The longest interval when answers wait for each write. It is for imports and copies between
- * servers, for which nobody asks for a write. */
+/* The longest flush interval when replies wait for the disk. It matters for imports and for records
+ * from other servers, which do not trigger a flush themselves. */
 #define FIRST_MS 1000
 
 void flusher_init(struct flusher *f, struct keeper *k, bool first)
@@ -15,7 +15,8 @@ uint64_t flusher_until_us(const struct flusher *f)
 	return f->retry_us ? f->retry_us : f->next_us;
 }
 
-/* While saving fails no answer waits, so nobody hurries. */
+/* Whether a flush is due. After a failed write no reply waits for the disk, so do not flush
+ * early. */
 static bool is_due(const struct flusher *f, const struct flusher_news *n)
 {
 	return n->stop_us || n->us >= flusher_until_us(f) ||
@@ -54,7 +55,8 @@ static enum flusher_step write_members(struct flusher *f, const struct flusher_n
 	return FLUSH_MEMBERS;
 }
 
-/* What was planned is on the disk. */
+/* Call this when the planned batch is on the disk. Releases the replies that waited for it, or
+ * fails them if the file is not yet the one that a restart would read. */
 static enum flusher_step tell(struct flusher *f, const struct flusher_news *n)
 {
 	if (n->file == FLUSH_SETTLED)
@@ -95,8 +97,8 @@ static enum flusher_step follow(struct flusher *f, const struct flusher_news *n)
 	case FLUSH_OPEN: return n->file == FLUSH_SPENT ? FLUSH_RENEW : write_on(f, n);
 	case FLUSH_RENEW: keeper_restart(f->keeper); break;
 	case FLUSH_WRITE: keeper_done(f->keeper, true); return tell(f, n);
-	/* New answers wait for the next batch. It has to follow now, or they would all be refused
-	 * until then. */
+	/* New replies wait for the next batch. Write it now, or they would all be refused until the
+	 * next round. */
 	case FLUSH_SETTLE: f->more = !f->last; break;
 	default: break;
 	}

@@ -11,8 +11,8 @@
 
 /* The partition whose image is being written. */
 struct imaging {
-	bool active, changed; /* changed: the journal got a change of it meanwhile */
-	bool whole;           /* all of it was read: the old image can be deleted */
+	bool active, changed; /* changed: one of its records was journaled meanwhile */
+	bool whole;           /* the scan is done, so the old image can be deleted */
 	uint32_t partition;
 	uint64_t first; /* number of its first page */
 	uint64_t cursor;
@@ -39,34 +39,34 @@ struct keeper {
 	uint64_t images; /* pages */
 	uint32_t oldest; /* the partition that last needed the journal's oldest page */
 
-	uint64_t gone; /* journal pages before this one have records that others own now */
+	uint64_t gone; /* journal pages below this number have handed-over records */
 
 	bool hurries; /* no image is written just to shorten the journal */
 	bool planned;
-	bool fresh;             /* the clock has to be written */
+	bool fresh;             /* the next batch must write the clock record */
 	bool timed;             /* the file that is read back has a clock */
 	uint64_t time_ms;       /* the file's time minus the caller's clock */
-	bool aged;              /* all that is read back gets versions from long ago */
-	uint64_t booted_after;  /* no version from before this boot is newer; 0: there are none */
+	bool aged;              /* loaded records get their versions moved back */
+	uint64_t booted_after;  /* the newest version from before the reboot; 0: none */
 	uint32_t expected;      /* hashes to expect in each partition while reading back */
-	uint64_t clock_ms;      /* when the clock was last written, by the caller's … */
-	uint64_t clock_wall_ms; /* … and by the wall clock */
+	uint64_t clock_ms;      /* when the clock record was last written */
+	uint64_t clock_wall_ms; /* the same by the wall clock */
 	uint64_t credit;    /* pages of images that may be written just to shorten the journal */
 	uint64_t earned_ms; /* the time up to which credit was computed */
-	uint32_t round;     /* where the search goes on for images that shorten it … */
-	uint32_t missed_at; /* … for those marked as missed … */
-	uint32_t small_at;  /* … and for those with small refreshes */
+	uint32_t round;     /* round-robin cursor over the partitions, for compaction */
+	uint32_t missed_at; /* the same for partitions that are marked as missed */
+	uint32_t small_at;  /* the same for partitions with small refreshes */
 	uint64_t small_ms;  /* when small_at was reached */
 	struct imaging imaging; /* may go on over several batches */
 	struct undo undo;
 	uint64_t *pushed; /* how far each journal was filled when the batch began */
-	uint64_t sampled_ms, came, changes_s; /* how fast the fullest journal fills */
+	uint64_t sampled_ms, came, changes_s; /* measure the change rate of the busiest journal */
 	uint64_t number; /* number of the batch, as on the tickets that lanes hold (hold.h) */
 	uint64_t whole;  /* the last written batch that had all changes from before it began */
 	bool is_whole;   /* the present batch has them all */
 
 	struct keeper_batch batch;
-	size_t used; /* of bytes */
+	size_t used; /* how much of `bytes` the batch uses */
 	uint8_t bytes[KEEPER_PAGES * KEEPER_VALUE_MAX];
 };
 
@@ -77,26 +77,27 @@ static inline uint64_t place_pages(const struct keeper_place *p)
 
 /*
  * Moves a version back to the years before 2005. keeper_load() does this to all records of a file
- * that has versions from the future: the wall clock was ahead, or it is behind now. As they are,
- * such versions would win against every later change, and other servers would refuse them.
+ * that has versions from the future, because the wall clock was ahead then or is behind now.
+ * Unchanged, such versions would win against every later change, and other servers would refuse
+ * them.
  *
- * The new versions are older than every real one. So a record stays until its end, unless another
- * server knows any other change of it: a withdrawal wins that came while this server was down, or
- * that it refused. All records of the file are moved, because it may have several versions of one,
- * and the newest must still win. Stamps are far enough apart for that (version.c). All servers move
- * them alike, so equal copies stay equal.
+ * The new versions are older than every real one. So a record stays until it expires, unless
+ * another server knows any other change of it, such as a withdrawal that this server missed or
+ * refused. All records of the file are moved, because it may have several versions of one record,
+ * and the newest must still win. Versions are far enough apart for that (version.c). All servers
+ * move them alike, so equal copies stay equal.
  */
 static inline uint64_t keeper_aged(uint64_t version)
 {
 	return (version >> 4 & ~UINT64_C(7)) | (version & 7);
 }
 
-/* The contents of 'c'. */
+/* The clock record: the value of the key 'c'. */
 struct keeper_clock {
 	uint64_t time_ms; /* the file's time at the moment given to keeper_read_clock() */
 	uint64_t newest;  /* no version in the file is newer */
 	uint64_t hashes;  /* hashes that the table had */
-	bool by_wall;     /* only the wall clock has told how much time has passed */
+	bool by_wall;     /* the machine has rebooted, so time_ms relies on the wall clock */
 };
 
 #define KEEPER_CLOCK_LEN 64

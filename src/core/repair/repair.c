@@ -40,7 +40,8 @@ struct flow repair_flow(const struct repair *r, uint16_t slot)
 	return (struct flow){.remote = r->view->members[slot].id, .socket = FLOW_ASK};
 }
 
-/* After a pause of this process the others may have gone on without it. */
+/* Detects that this process was paused. It may have missed changes meanwhile, so it compares all
+ * its partitions again. After a long pause it also treats them as partial. */
 static void wake(struct repair *r, uint64_t now_us)
 {
 	uint64_t late_us = r->promised_us && now_us > r->promised_us ? now_us - r->promised_us : 0;
@@ -78,9 +79,10 @@ bool repair_take(struct repair *r, struct mail *mail, const struct flow *flow,
 	}
 }
 
-/* Partitions with a change that some owner may lack: compares them with all owners, soon.
- * anywhere: this server has the change also where it is no owner. The mark of a partial partition
- * stays until that is complete, for the others do not pull from a partial owner. */
+/* Schedules a comparison with all owners for each partition that is marked as having a change that
+ * some owner may lack. anywhere: this server may also have such changes in partitions that it does
+ * not own. A partial partition keeps its mark until it is complete, because the others do not pull
+ * from a partial owner. */
 static void take_uneven(struct repair *r, struct marks *uneven, bool anywhere, uint64_t now_us)
 {
 	bool any = false;

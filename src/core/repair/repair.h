@@ -1,52 +1,55 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * repair: copies records between servers until every owner of a partition has all that any server
- * has of it. No server drops its copy before that.
+ * repair: anti-entropy. It copies records between servers until every owner of a partition has all
+ * records that any server has of it. No server drops its copy before that.
  *
- *     compare:  COMPARE (partition, digest) … ──▶ other     at a steady pace through all partitions
- *               ◀── COMPARED: differs? complete?            once an interval, sooner after a change
- *     pull:     PULL (partition, prints of what I have) ──▶ a server whose digest differs
- *               ◀── PULLED: what is not among them          its lane answers, from the table
+ *     compare:  COMPARE (partition, digest) … ──▶ other     the *steady round*: all partitions once
+ *               ◀── COMPARED: differs? complete?            an interval; sooner after a change
+ *     pull:     PULL (partition, prints of my records) ──▶ a server whose digest differs
+ *               ◀── PULLED: the other records               its lane replies, from the table
  *     confirm:  CONFIRM (partition, its digest) ──▶ a server that keeps it but does not own it:
  *                                                   it may drop its copy
+ *
+ * A partition's *row* is its owners and the next best servers (ring.h). A member is *in sight*
+ * while this server considers it alive.
  *
  * - An owner whose digest of a partition differs from another server's pulls from that server.
  *   Records merge (table.h), so pulling anything from any server at any time is harmless.
  * - An owner is *partial* at first: when it has just become an owner, and after each start,
- *   whatever is on its disk. Only a server that is a cluster of its own is not. An owner becomes
- *   complete when it has everything that these servers have:
- *     R - W + 1 other owners that are complete, for they overlap with any write quorum;
- *     or, if there are not so many, all members of the row that are complete;
- *     or, if none is complete, all members of the row, when too few members are out of sight to
- *     have acknowledged anything without one of these;
- *     or the same, when more are out of sight, but not before an interval has passed in which no
- *     other server offered anything.
- *   To have everything of a server means to have pulled it, or to have had the same digest.
- * - A member that comes into sight (it has started, was dead or suspect, or is new) may know more
- *   than all others. The partitions in whose row it stands are *unmet* at their owners until these
- *   have compared them with it (parts.h). When a write quorum of members or more was out of sight
- *   before, these may have acknowledged what nobody here knows: then the partitions are partial
- *   again, too.
+ *   whatever is on its disk. The only exception is a server that is a cluster of its own. With R
+ *   replicas and a write quorum of W, an owner becomes complete when it has all records of
+ *     R - W + 1 other owners that are complete, because they overlap with any write quorum;
+ *     or, if there are not that many, all members of the row that are complete;
+ *     or, if none is complete, all members of the row, provided that too few members are out of
+ *     sight to have acknowledged a write by themselves;
+ *     or the same if more are out of sight, but only after an interval in which no other server
+ *     offered any records.
+ *   It has all records of a server when it has pulled from it, or their digests were equal.
+ * - A member that comes into sight (it has started, was dead or suspect, or is new) may have
+ *   records that no other has. The partitions whose row contains it are *unsynced* at their owners
+ *   until these have compared them with it (parts.h). If a write quorum of members or more was out
+ *   of sight before, they may have acknowledged writes that are unknown here. Then the partitions
+ *   also become partial again.
  * - A server that has records of a partition that it does not own *keeps* them. It offers them to
- *   each owner (its COMPARE says so), and drops them when all owners have confirmed exactly the
- *   digest that it has then. Only an owner confirms, and only what was sent after the server began
- *   to keep the partition counts: so two servers that each take the other for the owner never both
- *   drop it. A server remembers that its copy was complete until the owners are complete, even when
- *   the partition is empty. An owner that stores its records sends a CONFIRM only when they are on
- *   its disk (hold.h).
- * - A server whose tick came late by REPAIR_LATE_MS compares all that it owns at once. When the
- *   tick was much later, others may have taken its place meanwhile: all that it owns is partial
- *   again.
+ *   each owner (in its COMPARE), and drops them when all owners have confirmed exactly its current
+ *   digest. Only an owner confirms, and only messages sent after the server began to keep the
+ *   partition count. So two servers that each consider the other the owner never both drop it. A
+ *   server remembers that its copy was complete until the owners are complete, even if the
+ *   partition is empty. An owner with storage sends a CONFIRM only when the records are on its disk
+ *   (hold.h).
+ * - A server whose tick is late by REPAIR_LATE_MS compares all its partitions at once. If the tick
+ *   is much later, others may have replaced it as an owner meanwhile, so all its partitions become
+ *   partial again.
  * - Partial partitions come first, then those that other servers offered, then the steady round.
- * - Pace: REPAIR_BYTES_S of answers a second, REPAIR_JOBS pulls at a time, REPAIR_OUT datagrams a
- *   tick. A pull that is not answered is tried again, then with another server. So a server that
- *   does not answer can take up all REPAIR_JOBS for some seconds, until PULL_TRIES are over.
- * - When the table refuses a merge because it is full, the partition is not complete, and nothing
- *   is confirmed. After each interval this server pulls the refused records again.
- * - The lane's counters tell how much was pulled, refused, given up and dropped.
+ * - Rate limits: REPAIR_BYTES_S of replies a second, REPAIR_JOBS concurrent pulls, REPAIR_OUT
+ *   datagrams a tick. A pull that times out is retried, then tried with another server. So a server
+ *   that does not reply can occupy all REPAIR_JOBS for some seconds, until PULL_TRIES are used up.
+ * - If the table refuses a merge because it is full, the partition is not complete, and nothing is
+ *   confirmed. This server pulls the refused records again after each interval.
+ * - The lane's counters show how much was pulled, refused, given up and dropped.
  *
- * Only the cluster's thread calls this module. Deterministic. Its state has a fixed size for each
- * partition.
+ * Only the cluster's thread calls this module. It is deterministic. Its state has a fixed size for
+ * each partition.
  */
 #ifndef DHT_CORE_REPAIR_REPAIR_H
 #define DHT_CORE_REPAIR_REPAIR_H
@@ -74,7 +77,7 @@ struct repair_conf {
 struct repair_progress {
 	uint32_t owned;         /* partitions */
 	uint32_t partial;       /* owned, but not complete yet */
-	uint32_t unmet;         /* owned, but not compared with a member that has come */
+	uint32_t unmet;         /* owned, but still to be compared with some member */
 	uint32_t kept;          /* not owned, but this server still has a copy */
 	uint64_t last_round_us; /* when the last steady round ended; 0: none has ended yet */
 
@@ -82,8 +85,8 @@ struct repair_progress {
 	uint64_t pulled_records, pulled_bytes;
 	uint64_t refused_records;    /* pulled, but the table refused them */
 	uint64_t dropped_partitions; /* dropped because all owners have them */
-	uint64_t given_up;           /* pulls */
-	uint64_t lost_confirms;      /* not sent: no room; the other server offers again */
+	uint64_t given_up;           /* pulls that failed */
+	uint64_t lost_confirms;      /* CONFIRMs that were dropped; the other server offers again */
 };
 
 /* Borrows parts and lane. Merges go through the lane, so that watchers are told; it must be the
@@ -93,16 +96,16 @@ struct repair *repair_new(
 void repair_free(struct repair *r);
 void repair_configure(struct repair *r, const struct repair_conf *conf);
 
-/* The cluster has changed. Borrows the view until the next call. Call this before the lanes get the
- * view, so that they never take a partition for complete that has just become ours again. */
+/* Applies a new view, which it borrows until the next call. Call this before the lanes get the
+ * view. Otherwise they could treat a partition that has just become ours again as complete. */
 void repair_set_view(struct repair *r, const struct view *v, const struct now *now);
 
-/* From now on no copy is dropped, even when all owners have it: this server stops, and the records
- * on its disk are to be there when it comes back. */
+/* From now on this server drops no copy, even when all owners have it. This is for a server that
+ * stops, and should find its records on its disk when it comes back. */
 void repair_keep_copies(struct repair *r);
 
-/* Handles COMPARE, COMPARED, PULLED and CONFIRM in a letter from a known sender. True for PULL as
- * well, which a lane has answered already; false for any other message. */
+/* Handles COMPARE, COMPARED, PULLED and CONFIRM in a packet from a proven sender. Also returns true
+ * for PULL, which a lane has already answered. Returns false for any other message. */
 bool repair_take(struct repair *r, struct mail *mail, const struct flow *flow,
 	const struct letter *l, struct span message);
 
@@ -114,9 +117,10 @@ uint64_t repair_deadline(const struct repair *r);
 
 struct repair_progress repair_progress(const struct repair *r);
 
-/* How many partitions may lack copies, here or at another owner. Under load a few are unmet at any
- * moment, for a round trip. So only those count that are overdue, or were unmet when many were.
- * *with: a member that one of them waits for; unchanged if there is none. */
+/* Returns how many partitions may lack copies, here or at another owner. Under load a few are
+ * unsynced at any moment, for a round trip. So it counts only those that are overdue, or were part
+ * of a large group of unsynced ones. *with gets a member that one of them waits for, if there is
+ * any. */
 uint32_t repair_backlog(const struct repair *r, const struct now *now, struct addr *with);
 
 /* Whether all partitions that this server owns are complete. */

@@ -23,14 +23,15 @@ void repair_find_stray(struct repair *r, uint32_t p, uint64_t now_us)
 	repair_hurry(r, now_us);
 }
 
-/* A mask of the owners that have not said yet that they are complete. */
+/* Returns the mask of the other owners that have not reported a complete copy yet. */
 static uint32_t not_whole(const struct repair *r, uint32_t p)
 {
 	return repair_owners(r, p) & ~r->part[p].whole;
 }
 
-/* The steady round for a partition that is not ours. An empty copy that was complete still tells
- * the owners that there is nothing, until they are complete themselves; there is no hurry. */
+/* The steady round's step for a partition that this server does not own. Stray records are offered
+ * to the owners. An empty copy that was complete is still reported to the owners, without hurry,
+ * until they are complete: it tells them that there is nothing to pull. */
 static void steady_other(struct repair *r, uint32_t p, uint64_t now_us)
 {
 	if (!table_is_empty(r->table, p))
@@ -71,8 +72,9 @@ void repair_steady(struct repair *r, const struct now *now)
 		r->steady_us = now->mono_us + gap;
 }
 
-/* Drops a partition that all owners have. While records are being dropped it is marked as partial,
- * so that no lane takes what it finds for complete (peer_pull.c). */
+/* Drops our copy of a partition that we do not own, once all owners have confirmed it. The
+ * partition is marked as partial while its records are deleted, so that no lane reports the
+ * remainder as complete (peer_pull.c). */
 static void let_go(struct repair *r, uint32_t p, const struct now *now)
 {
 	struct repair_part *x = &r->part[p];
@@ -156,8 +158,8 @@ static int by_slot(const void *a, const void *b)
 	return (x->partition > y->partition) - (x->partition < y->partition);
 }
 
-/* Sends as many of items[0 … n), which are all for one member, as fit one message; returns their
- * number, 0 when there is no room. */
+/* Sends one message with as many of items[0 … n) as fit. All are for the same member. Returns how
+ * many were sent, or 0 if mail is full. */
 static size_t send_message(struct repair *r, struct mail *mail, uint8_t type,
 	const struct repair_item *items, size_t n)
 {
@@ -224,9 +226,9 @@ void repair_confirm(
 	};
 }
 
-/* A server that receives a CONFIRM may drop its copy, also from its disk. So the records must be on
- * our disk first, if we have one. Moves the CONFIRMs whose records are saved to the front,
- * and removes those whose records will not be; returns the number of saved ones. */
+/* A server that receives a CONFIRM may delete its copy, also from its disk. So the records must be
+ * on our disk first, if we have one. Moves the queued CONFIRMs whose records are saved to the
+ * front, and removes those whose save has failed. Returns the number of saved ones. */
 static size_t sort_out_saved(struct repair *r)
 {
 	size_t saved = 0, kept = 0;
@@ -261,7 +263,7 @@ void repair_send_confirms(struct repair *r, struct mail *mail)
 	r->confirm_us = mail->now->mono_us + BATCH_GAP_US;
 }
 
-/* The size of a batch of questions while it is put together. */
+/* The size of a batch of COMPARE items while it is being built. */
 struct batch_size {
 	size_t items, parts, records;
 };
@@ -272,7 +274,7 @@ static bool is_full(const struct batch_size *b)
 	       b->records >= BATCH_RECORDS;
 }
 
-/* Adds the questions about one partition to the batch. */
+/* Adds a COMPARE item to the batch for each member with which the partition is to be compared. */
 static void gather(struct repair *r, uint32_t p, struct batch_size *b, uint64_t now_ms)
 {
 	struct repair_part *x = &r->part[p];
@@ -293,9 +295,9 @@ static void gather(struct repair *r, uint32_t p, struct batch_size *b, uint64_t 
 	partset_put(&r->soon, p, false);
 }
 
-/* Copies n gathered questions to the batch, in the order of by_slot(). They were gathered by rising
- * partition, from somewhere and round the end. So counting is enough, and much faster than qsort().
- */
+/* Copies n gathered items to the batch, in the order of by_slot(). They are already sorted by
+ * partition, except for one wrap-around. So a counting sort by slot is enough, and much faster than
+ * qsort(). */
 static void sort_gathered(struct repair *r, size_t n)
 {
 	uint16_t place[RING_SLOTS + 1] = {0};
@@ -333,8 +335,8 @@ void repair_send_compares(struct repair *r, struct mail *mail)
 	r->batch_us = mail->now->mono_us + BATCH_GAP_US;
 }
 
-/* Whether something that was said at the time us is about the partition as it has been since it
- * last changed hands. */
+/* Whether a message that was sent at the time `us` is still relevant: the partition has not been
+ * reset since, as it is when this server gains or loses it. */
 static bool is_news(const struct repair *r, uint32_t p, uint64_t us)
 {
 	return us >= r->part[p].since_us;
@@ -354,8 +356,8 @@ static void confirmed(
 	let_go(r, p, now);
 }
 
-/* Handles another server's digest of a partition that we own. If that server may have records that
- * we lack, we pull them. digest: our own one. */
+/* Handles another server's digest of a partition that we own, and schedules a pull if that server
+ * may have records that we lack. digest: our own digest. */
 static void meet_as_owner(struct repair *r, uint16_t slot, const struct peer_part *item,
 	uint64_t digest, bool news, const struct now *now)
 {
@@ -363,7 +365,8 @@ static void meet_as_owner(struct repair *r, uint16_t slot, const struct peer_par
 	bool owner = item->flags & PEER_PART_OWNER, whole = item->flags & PEER_PART_COMPLETE;
 	bool same = item->digest == digest, lacks = !same && item->digest != r->empty;
 
-	/* It may compare because it knows of a change that has not reached all owners. */
+	/* The other owner may be comparing because it knows of a change that has not reached all
+	 * owners. */
 	if (whole && owner && lacks) {
 		repair_set_unmet(r, p, r->part[p].unmet | bit);
 		repair_note_offer(r, p, slot, item->digest);
@@ -376,8 +379,9 @@ static void meet_as_owner(struct repair *r, uint16_t slot, const struct peer_par
 		r->offered_us = now->mono_us;
 	if (same && !owner)
 		repair_confirm(r, p, slot, digest, now);
-	/* An owner that is partial itself only looks for what it lacks, unless it has just come
-	 * into sight: then it may have what nobody else has. */
+	/* Do not pull from a partial owner, which is only catching up itself. The exception is one
+	 * that we have not synced with since it came into sight: it may have records that no other
+	 * server has. */
 	if (lacks && (whole || !owner || unmet))
 		repair_want(r, p, slot, now->mono_us);
 	repair_pursue(r, p, now->mono_us);
@@ -392,13 +396,14 @@ static struct peer_part meet(struct repair *r, uint16_t slot, const struct lette
 	struct peer_part answer = {.partition = item->partition, .flags = repair_flags(r, p)};
 
 	answer.flags |= digest != item->digest ? PEER_PART_DIFFERS : 0;
-	/* What ends soon is in no digest, but may replace a record of the other server. */
+	/* The digest leaves out records that expire soon, but these may still replace a record of
+	 * the other server. So check the table, too. */
 	answer.flags |= digest == r->empty && table_is_empty(r->table, p) ? PEER_PART_EMPTY : 0;
 	if (slot != RING_NONE && r->part[p].owned) {
 		meet_as_owner(r, slot, item, digest, news, now);
 	} else if (slot != RING_NONE && news) {
-		/* An equal digest at an owner does not count as its confirmation: the owner sends
-		 * that when the records are safe there. */
+		/* An owner's equal digest does not count as a confirmation: the owner sends CONFIRM
+		 * only once the records are on its disk. */
 		repair_heard(r, p, slot, item->flags, false);
 		stop_keeping_empty(r, p);
 	}

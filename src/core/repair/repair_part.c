@@ -2,9 +2,10 @@
 #include "core/repair/repair_impl.h"
 
 #define ALL_PLACES UINT32_MAX
-#define OFFERS_US  2000000 /* by then other servers have offered what they have but do not own */
+#define OFFERS_US  2000000 /* time for non-owners to offer the records that they have */
 
-/* More unmet partitions than this are no differences that the steady round has found. */
+/* More than MANY_LEAST + owned / MANY_SHARE unsynced partitions are a real backlog, and not just
+ * the passing differences that the steady round finds. */
 #define MANY_LEAST 16
 #define MANY_SHARE 64
 
@@ -38,7 +39,7 @@ uint32_t repair_reach(const struct repair *r, uint32_t p, uint32_t mask)
 
 	if (mask == 0)
 		return 0;
-	/* Without a branch: the processor could not predict it. */
+	/* Branch-free, because a branch here would often be mispredicted. */
 	for (uint32_t i = 0; i < r->view->row_len; i++)
 		found |= (uint32_t)r->can_ask[row[i] < RING_SLOTS ? row[i] : RING_SLOTS] << i;
 	return found & mask;
@@ -73,7 +74,7 @@ static void count(struct repair *r, uint32_t p, uint32_t by)
 	}
 }
 
-/* Updates whether each pass looks at the partition. */
+/* Adds the partition to the set `fast`, which each pass visits, or removes it. */
 static void hurry_up(struct repair *r, uint32_t p)
 {
 	const struct repair_part *x = &r->part[p];
@@ -92,7 +93,8 @@ void repair_mark(struct repair *r, uint32_t p, bool owned, enum part_state state
 	repair_queue(r, p);
 }
 
-/* Until we have pulled what a server outside the row has offered, a miss proves nothing. */
+/* Publishes to the lanes whether the partition is unsynced. It also is while a server outside the
+ * row has offered records that we have not pulled. */
 static void tell_unmet(struct repair *r, uint32_t p)
 {
 	const struct repair_part *x = &r->part[p];
@@ -170,9 +172,9 @@ void repair_want(struct repair *r, uint32_t p, uint16_t slot, uint64_t now_us)
 	repair_queue(r, p);
 }
 
-/* When a server was not known to be complete before, it may have received records since we last had
- * all of its own: that no longer counts. For a partition that we only keep, only the word of an
- * owner counts that it is complete. */
+/* If a server has only now become complete, it may have received records since we last had all of
+ * its records, so `have` is cleared. For a partition that we keep without owning it, only an owner
+ * counts as complete. */
 void repair_heard(struct repair *r, uint32_t p, uint16_t slot, uint8_t flags, bool have)
 {
 	struct repair_part *x = &r->part[p];
@@ -217,13 +219,14 @@ static bool is_complete(const struct repair *r, uint32_t p, uint64_t now_us)
 		return true;
 	if (has_offers(r, p))
 		return false;
-	/* We have all that the complete ones have, though these are few. */
+	/* There are too few complete servers for a quorum, but we have all records of those that
+	 * are. */
 	if (x->authority && !(all & ~x->heard) && !(all & x->whole & ~x->have))
 		return true;
-	/* None is complete: what all members of the row have must be enough. Servers outside of the
-	 * row may still offer records that they do not own; when there are none, there is nothing
-	 * to wait for. A server with millions of records needs longer until it has offered all, but
-	 * begins at once. */
+	/* No server is complete, so the records of all members of the row must do. First wait for
+	 * servers outside the row, if there are any: they may still offer records that they do not
+	 * own. A server with millions of records takes longer to offer them all, but it begins at
+	 * once. */
 	if (all & ~x->have || !r->view->oriented)
 		return false;
 	bool offering = r->offered_us != 0 && now_us < r->offered_us + OFFERS_US;
@@ -235,7 +238,8 @@ static bool is_complete(const struct repair *r, uint32_t p, uint64_t now_us)
 	return now_us >= x->since_us + wait_us;
 }
 
-/* Asks the other owners first, and all members of the row when these owners cannot be enough. */
+/* Compares with the other owners first, and with all members of the row if the owners cannot be
+ * enough to make the partition complete. */
 void repair_pursue(struct repair *r, uint32_t p, uint64_t now_us)
 {
 	struct repair_part *x = &r->part[p];

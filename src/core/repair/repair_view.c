@@ -9,7 +9,7 @@ struct change {
 	const struct view *old, *new;
 	bool same_slots; /* no slot has changed its member */
 	bool first;      /* there was no view before */
-	bool behind;     /* the members that come may have acknowledged what we do not know */
+	bool behind;     /* returning members may have acknowledged writes that we lack */
 	uint64_t now_us;
 	bool stays[RING_SLOTS]; /* same_member() of each slot */
 };
@@ -77,7 +77,7 @@ static bool in_sight(const struct view_member *m)
 	return m->speaks && (m->state == PEER_ALIVE || m->state == PEER_LEAVING);
 }
 
-/* Whether the member at this slot has come into sight. */
+/* Whether the member at this slot is alive in the new view, and was not before or has restarted. */
 static bool has_come(const struct change *c, uint16_t slot)
 {
 	if (!in_sight(&c->new->members[slot]) || c->new->members[slot].self)
@@ -86,8 +86,8 @@ static bool has_come(const struct change *c, uint16_t slot)
 	       c->old->members[slot].start != c->new->members[slot].start;
 }
 
-/* A mask of the row's members that have just come into sight or into the row: we have not asked
- * them yet what they have. */
+/* Returns the mask of the row's members that have just become reachable or entered the row. We have
+ * not compared the partition with them yet. */
 static uint32_t comers(const struct change *c, uint32_t p)
 {
 	const uint16_t *row = view_row(c->new, p);
@@ -101,7 +101,7 @@ static uint32_t comers(const struct change *c, uint32_t p)
 	return mask;
 }
 
-/* Whether enough members were out of sight to acknowledge something by themselves. */
+/* Whether enough members were unreachable to form a write quorum among themselves. */
 static bool is_behind(const struct change *c)
 {
 	if (MUTANT(44))
@@ -120,8 +120,8 @@ static void gain_partition(const struct change *c, uint32_t p)
 	repair_set_unmet(c->r, p, known ? 0 : repair_reach(c->r, p, UINT32_MAX));
 }
 
-/* Whether an owner of the partition has gone out of sight: a change that it coordinated may have
- * reached only some of the others. */
+/* Whether an owner of the partition has become unreachable. A write that it coordinated may have
+ * reached only some of the other owners. */
 static bool has_lost(const struct change *c, uint32_t p)
 {
 	const uint16_t *row = view_row(c->old, p);
@@ -133,7 +133,7 @@ static bool has_lost(const struct change *c, uint32_t p)
 	return false;
 }
 
-/* This server still owns the partition. */
+/* Handles a partition that this server owns in both views. */
 static void keep_partition(const struct change *c, uint32_t p)
 {
 	struct repair *r = c->r;
@@ -181,8 +181,8 @@ static void change_part(const struct change *c, uint32_t p)
 		repair_mark(r, p, false, PART_PARTIAL);
 }
 
-/* A CONFIRM that waits is not for another member that has got the slot. Nor is it true any longer
- * when we no longer own the partition, for then we may drop it. */
+/* Drops the queued CONFIRMs that the new view makes wrong: those whose slot has another member now,
+ * and those for partitions that we no longer own and so may delete. */
 static void drop_confirms(const struct change *c)
 {
 	struct repair *r = c->r;

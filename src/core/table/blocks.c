@@ -60,7 +60,7 @@ void blocks_move(struct blocks *b, uint32_t *handle)
 		*handle = (*handle & ~BLOCK_REF_MASK) | ref;
 }
 
-/* What malloc really uses: with its header, in steps of 16. */
+/* The memory that malloc really uses for a request: it adds a header and rounds up to 16 bytes. */
 static uint64_t malloc_cost(size_t bytes)
 {
 	return bytes <= 24 ? 32 : (bytes + 8 + 15) / 16 * 16;

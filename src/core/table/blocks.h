@@ -38,8 +38,8 @@ int blocks_alloc(struct blocks *b, size_t bytes, uint32_t *handle);
 /* Does nothing for handle 0. */
 void blocks_free(struct blocks *b, uint32_t handle);
 
-/* Whether the pools waste memory (pool_wasteful()). If so, blocks_move() for each block brings them
- * together. */
+/* Whether the pools are fragmented (pool_wasteful()). If so, calling blocks_move() for each block
+ * compacts them. */
 bool blocks_wasteful(const struct blocks *b);
 void blocks_move(struct blocks *b, uint32_t *handle);
 

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * bucket: providers of one address family, in one block.
+ * bucket: an unsorted array of one hash's providers of one address family, in one block.
  *
- * They stand without gaps, in no order. A block of 64, 128, 256 or 512 bytes has room for 3, 6, 13
- * or 28 IPv4 providers, or 1, 4, 8 or 16 IPv6 ones.
+ * A block of 64, 128, 256 or 512 bytes holds 3, 6, 13 or 28 IPv4 providers, or 1, 4, 8 or 16 IPv6
+ * ones.
  */
 #ifndef DHT_CORE_TABLE_BUCKET_H
 #define DHT_CORE_TABLE_BUCKET_H
@@ -15,19 +15,19 @@
 #include "base/addr.h"
 #include "core/table/version.h"
 
-#define BUCKET_MAX  28  /* providers in the largest */
-#define TICK_MS     100 /* times are ticks since the table was made */
+#define BUCKET_MAX  28  /* providers in the largest bucket */
+#define TICK_MS     100 /* the table counts time in ticks since its creation */
 #define EXPIRY_NONE UINT32_MAX
 
-/* One provider of one hash, outside of a bucket. */
+/* One provider of one hash, unpacked. */
 struct element {
 	struct ip ip;
 	uint16_t port;
-	uint32_t expiry; /* tick; below EXPIRY_NONE */
+	uint32_t expiry; /* in ticks; less than EXPIRY_NONE */
 	uint64_t version;
 };
 
-/* The same inside. */
+/* A provider as it is stored in a bucket. */
 struct __attribute__((packed)) packed {
 	uint32_t expiry;
 	uint64_t version;
@@ -37,10 +37,10 @@ struct __attribute__((packed)) packed {
 
 struct bucket {
 	uint8_t count;
-	/* How many are not withdrawn, expired or not. Readers skip a bucket that has none, so a set
-	 * full of tombstones does not cost them a look at each. */
+	/* How many providers are not withdrawn, including expired ones. Readers skip a bucket that
+	 * has none, so they need not scan the tombstones of a large set. */
 	uint8_t live;
-	uint8_t partial;   /* how many of these do not have all of it yet (version.h) */
+	uint8_t partial;   /* how many of these are still downloading (version.h) */
 	uint32_t earliest; /* a lower bound of all expiries */
 	uint8_t bytes[];   /* struct packed, count of them */
 };
@@ -62,13 +62,13 @@ static inline uint32_t packed_size(enum family f)
 	return (uint32_t)sizeof(struct packed) + family_ip_len(f);
 }
 
-/* Not withdrawn, but perhaps expired. */
+/* Whether the provider is not withdrawn. It may have expired. */
 static inline bool packed_announced(const struct packed *p)
 {
 	return !version_is_withdrawal(p->version);
 }
 
-/* Announced by a provider that does not have all of it yet. */
+/* Whether the provider is a leecher (it is still downloading) and not withdrawn. */
 static inline bool packed_partial(const struct packed *p)
 {
 	return packed_announced(p) && version_is_partial(p->version);

@@ -76,8 +76,9 @@ static bool may_cut(uint64_t a, uint64_t b, bool alike)
 	return a != b && is_alike(a, b) == alike;
 }
 
-/* Cuts as near to the middle as possible, between two neighbours that are alike, or between two
- * that are not. 0: there are none. */
+/* Finds the split point nearest to the middle of the sorted hashes. `alike` says whether to split
+ * between two neighbours that are alike (deal.h) or between two that are not. Returns 0 if there is
+ * no such point. */
 static uint64_t cut_sorted(const uint64_t *sorted, uint32_t n, bool alike)
 {
 	for (uint32_t off = 0; off <= n / 2; off++) {

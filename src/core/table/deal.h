@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * deal: sorts a bucket's providers by their provider hash, and divides those of one full bucket, or
- * of two buckets, between two.
+ * deal: sorts a bucket's providers by their provider hash, splits a full bucket, and rebalances two
+ * buckets.
  *
- * Providers are 'alike' when the first PROVIDER_HASH_BITS of their hashes are the same. They stay
- * in one bucket as long as there is another place to cut, because a page begins with all providers
- * that are alike or with none of them.
+ * Providers are *alike* when the first PROVIDER_HASH_BITS of their hashes are equal. They stay in
+ * one bucket as long as there is another split point, because a paging cursor cannot tell them
+ * apart.
  */
 #ifndef DHT_CORE_TABLE_DEAL_H
 #define DHT_CORE_TABLE_DEAL_H
@@ -26,15 +26,15 @@ static inline bool is_alike(uint64_t a, uint64_t b)
 	return a >> PROVIDER_HASH_REST == b >> PROVIDER_HASH_REST;
 }
 
-/* Inserts new into n sorted ones. The order is the same on every server. */
+/* Inserts `new` into a sorted array of n providers. The order is the same on every server. */
 void rank_in(struct ranked *ranked, uint32_t n, struct ranked new, enum family f);
 
-/* Gives all providers of a bucket in this order. Returns their number. */
+/* Fills out with the bucket's providers, sorted by provider hash. Returns the count. */
 uint32_t bucket_rank(
 	const struct bucket *bucket, enum family f, struct ranked out[static BUCKET_MAX]);
 
-/* Providers that were picked up from one or two buckets, as a hand of cards, to be dealt out again.
- * All zero at first. */
+/* A temporary array of the providers of one or two buckets, while they are redistributed. Zero it
+ * first. */
 struct hand {
 	uint32_t n;
 	uint64_t hash[2 * BUCKET_MAX];
@@ -49,10 +49,11 @@ void hand_deal(const struct hand *hand, struct bucket *low, struct bucket *high,
 
 uint32_t hand_count_below(const struct hand *hand, uint64_t hash);
 
-/* The `from` for hand_deal() that makes both parts most equal. 0: all have the same hash. */
+/* Returns the split point (`from` of hand_deal()) that divides the providers most evenly, or 0 if
+ * all have the same hash. */
 uint64_t hand_cut(const struct hand *hand);
 
-/* The same for two hashes, which differ. */
+/* Returns a split point between two different provider hashes. */
 uint64_t cut_between(uint64_t a, uint64_t b);
 
 #endif

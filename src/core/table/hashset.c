@@ -40,7 +40,7 @@ static uint64_t mark_of(const struct table_key *key)
 	return key->h ? key->h : 1;
 }
 
-/* The slot that has this mark, or the free one where it belongs. */
+/* Linear probing: returns the slot with this value, or the free slot where it belongs. */
 static uint64_t *slot_of(const struct hashset *s, uint64_t mark)
 {
 	size_t i = (size_t)mark & (s->size - 1);

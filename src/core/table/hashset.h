@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * hashset: an administrator's list of hashes, and the filter that two such lists make.
+ * hashset: an administrator's list of hashes, and the filter that a block list and an allow list
+ * make.
  *
- * A set keeps only the 64 bits that the table computes of each hash (struct table_key), in an open
- * hash table that is at most half full: a million hashes take 16 MB. With so many, one in 10^13
- * other hashes passes for one of them.
+ * A set stores only the 64-bit hash that the table computes of each hash (struct table_key), with
+ * open addressing and at most half full: a million hashes take 16 MB. With that many, the false
+ * positive rate is one in 10^13.
  *
  * One thread fills a set. After that it never changes, and any thread may read it.
  */
@@ -28,10 +29,10 @@ size_t hashset_count(const struct hashset *s);
 /* Whether both have the same hashes, or both are NULL. */
 bool hashset_equal(const struct hashset *a, const struct hashset *b);
 
-/* Borrows its sets. */
+/* A block list and an allow list. The filter borrows both. */
 struct hash_filter {
-	const struct hashset *blocked; /* NULL: none is */
-	const struct hashset *allowed; /* NULL: all are */
+	const struct hashset *blocked; /* NULL: no hash is blocked */
+	const struct hashset *allowed; /* NULL: all hashes are allowed */
 };
 
 static inline bool hash_filter_is_set(const struct hash_filter *f)
@@ -39,8 +40,8 @@ static inline bool hash_filter_is_set(const struct hash_filter *f)
 	return f->blocked || f->allowed;
 }
 
-/* Whether a hash is blocked, or not allowed. A torrent's completed downloads (wire/tracker.h) go
- * with the torrent. */
+/* Whether a hash is on the block list, or missing from the allow list. The hash that counts a
+ * torrent's completed downloads (wire/tracker.h) is treated like the torrent's own. */
 bool hash_filter_blocks(const struct hash_filter *f, const struct table_key *key);
 
 #endif

@@ -17,7 +17,7 @@ static int compare_numbers(uint64_t a, uint64_t b)
 	return (a > b) - (a < b);
 }
 
-/* The newest copy of a provider is the first. */
+/* Sorts in the order of pages. Of several copies of one provider, the newest comes first. */
 static int compare(const void *left, const void *right)
 {
 	const struct record *a = left, *b = right;

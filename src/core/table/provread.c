@@ -7,7 +7,8 @@
 #include "core/table/deal.h"
 #include "core/table/page.h"
 
-/* Darts draw samples of up to DRAW_MAX providers, out of at least DRAW_RATIO times as many. */
+/* Rejection sampling ('darts', provread.h) is used for samples of up to DRAW_MAX providers, out of
+ * at least DRAW_RATIO times as many. */
 #define DRAW_MAX   128
 #define DRAW_RATIO 4
 
@@ -74,8 +75,8 @@ static const struct packed *walk_next(const struct provread *r, struct provider_
 	return NULL;
 }
 
-/* Knuth, The Art of Computer Programming 2, 3.4.2, algorithm S: each provider is taken with the
- * probability of those still wanted among those still to come. The result is in the order of the
+/* Selection sampling (Knuth, The Art of Computer Programming 2, 3.4.2, algorithm S): takes each
+ * provider with the probability (still needed) / (still to come). The result is in the order of the
  * walk. */
 static size_t select_walking(
 	const struct provread *r, struct rng *rng, size_t max, struct record *out)
@@ -94,12 +95,12 @@ static size_t select_walking(
 	return n;
 }
 
-/* Which (family, place, slot) were drawn: a small hash table of numbers. */
+/* The providers that a sample already has: a small hash set of (family, place, slot). */
 struct drawn {
 	uint32_t ids[2 * DRAW_MAX];
 };
 
-/* False when it was in already. */
+/* Adds id to the set. Returns false if it was already there. */
 static bool drawn_add(struct drawn *d, uint32_t id)
 {
 	uint32_t i = id * UINT32_C(0x9e3779b1) >> 24;
@@ -112,7 +113,7 @@ static bool drawn_add(struct drawn *d, uint32_t id)
 	return true;
 }
 
-/* The provider at this place among those of the bucket that are not withdrawn. */
+/* Returns the index of the bucket's nth provider that is not withdrawn. */
 static uint32_t slot_of_announced(const struct bucket *bucket, enum family f, uint32_t nth)
 {
 	uint32_t slot = 0;
@@ -122,8 +123,9 @@ static uint32_t slot_of_announced(const struct bucket *bucket, enum family f, ui
 	return slot;
 }
 
-/* Throws one dart. NULL when it hit no live provider, or one that was drawn before. A dart among
- * tombstones costs only a look into the directory. */
+/* One try of rejection sampling: picks a random position in a random bucket. Returns NULL if no
+ * live provider is there, or one that was already drawn. A miss among tombstones reads only the
+ * directory, not the bucket. */
 static const struct packed *throw_dart(
 	const struct provread *r, enum family f, struct rng *rng, struct drawn *d)
 {
@@ -142,9 +144,9 @@ static const struct packed *throw_dart(
 	return e;
 }
 
-/* Draws max providers out of more. False when too many darts missed, as they do when the set is
- * full of tombstones. The misses say nothing about the providers that were drawn, so the caller can
- * start over with the walk and the sample stays fair. */
+/* Draws max providers by rejection sampling. Returns false after too many misses, as in a set full
+ * of tombstones. Failing does not depend on which providers were drawn, so the caller can fall back
+ * to select_walking() without biasing the sample. */
 static bool select_drawing(
 	const struct provread *r, struct rng *rng, size_t max, struct record *out)
 {
@@ -187,10 +189,10 @@ size_t provread_sample(const struct provread *r, struct rng *rng, size_t max, st
 struct page {
 	struct record *out;
 	size_t max, n;
-	uint32_t buckets; /* that were looked into */
+	uint32_t buckets; /* how many were read so far */
 	uint32_t next;
-	/* The group of alike providers that the last one belongs to: */
-	uint64_t hash;  /* of one of them */
+	/* The current run of providers that are alike (deal.h). */
+	uint64_t hash;  /* the provider hash of one of them */
 	size_t first;   /* where they begin in out */
 	uint32_t count; /* how many there were so far; 0: there is no group yet */
 };
@@ -228,9 +230,10 @@ static uint32_t cursor_at(enum family f, uint64_t hash)
 	return provread_cursor(f, (uint32_t)(hash >> PROVIDER_HASH_REST));
 }
 
-/* Called when more providers are alike than a page holds, and no cursor can tell them apart. The
- * page then gets a fair choice of them (Vitter's algorithm R). It depends only on their versions,
- * so all servers choose the same, and each refresh leads to another choice. */
+/* Called when more providers are alike than fit into a page, so that no cursor can tell them apart.
+ * The page then gets a fair sample of them (reservoir sampling, Vitter's algorithm R). The sample
+ * depends only on their versions, so all servers choose the same one, and each refresh changes
+ * it. */
 static void choose(struct page *page, const struct record *r)
 {
 	uint64_t at = rng_mix(version_order(r->version)) % page->count;
@@ -239,9 +242,9 @@ static void choose(struct page *page, const struct record *r)
 		page->out[at] = *r;
 }
 
-/* Adds a provider. Those that are alike come on one page: when they do not fit, it returns false
- * and the next page begins with them. Among 50,000 providers chance makes pairs that are alike, and
- * hardly ever larger groups. */
+/* Adds a provider to the page. Providers that are alike (deal.h) stay on one page: if they do not
+ * fit, it returns false and the next page begins with them. Among 50,000 providers there are pairs
+ * that are alike by chance, but hardly ever larger groups. */
 static bool page_add(
 	const struct provread *r, const struct ranked *ranked, enum family f, struct page *page)
 {
