@@ -1,15 +1,15 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* A datagram that came in: finds the request that it answers, and handles what it says. */
+/* Handles incoming datagrams: matches each reply to its request, and applies it. */
 #include <stdlib.h>
 
 #include "client/state.h"
 #include "wire/list.h"
 
-#define CHALLENGES_MAX         4 /* for one batch: cookies expire, but not that fast */
-#define AUTH_TRIES             2 /* a datagram that the network doubled looks like a replay */
+#define CHALLENGES_MAX         4 /* per batch: cookies do not expire that fast */
+#define AUTH_TRIES             2 /* one retry: a duplicated datagram looks like a replay */
 #define WATCH_DURATION_LEAST_S 2
 
-/* How often to check that the server of a watch is still there, when there are or may be others. */
+/* How often a watch checks that its server is alive, if there may be servers to fail over to. */
 #define WATCH_CHECK_US (10 * US_PER_S)
 
 /* ---- LOOKUP ---- */
@@ -66,7 +66,7 @@ static void on_providers(struct requester *r, struct batch *b, uint32_t server, 
 
 /* ---- ANNOUNCE, WITHDRAW, WATCH ---- */
 
-/* Several servers may answer, or one twice: the best status counts. */
+/* Keeps the best status, as several servers may reply, or one server twice. */
 static void take_status(struct request *q, uint8_t status, uint32_t ttl_s)
 {
 	if (q->status < DHT_NOT_IN_TIME && q->status <= status)
@@ -75,7 +75,7 @@ static void take_status(struct request *q, uint8_t status, uint32_t ttl_s)
 	q->granted_s = ttl_s;
 }
 
-/* Whether DONE has a status for each hash. */
+/* Whether the DONE reply has a status for each hash of the batch. */
 static bool is_whole(struct batch *b, const struct msg_done *done)
 {
 	if (done->statuses.len != b->count)
@@ -83,8 +83,8 @@ static bool is_whole(struct batch *b, const struct msg_done *done)
 	return done->statuses.len == b->count;
 }
 
-/* Hashes that were done in time wait for the rest. The batch must be repeated with the same hashes
- * and the same TXID: only then does the server know the request again, and go on where it was. */
+/* Handles DONE. If some hashes timed out, the finished ones wait too: the retry must have the same
+ * hashes and the same TXID, so that the server recognises the request and resumes it. */
 static void on_done(struct requester *r, struct batch *b, uint32_t server, const struct msg *m)
 {
 	bool late = false;
@@ -104,8 +104,8 @@ static void on_done(struct requester *r, struct batch *b, uint32_t server, const
 		batch_late(r, b);
 }
 
-/* Ends the requests that the server does not watch. Those that were not in time are tried again
- * with the next renewal. */
+/* Fails the requests that the server refused to watch. Those that timed out are retried with the
+ * next renewal. */
 static void end_unwatched(struct requester *r, struct batch *b, const struct msg_done *done)
 {
 	for (size_t i = 0; i < b->count; i++) {
@@ -262,11 +262,11 @@ static void on_error(struct requester *r, struct batch *b, const struct msg *m)
 	}
 }
 
-/* ---- Whose answer it is ---- */
+/* ---- Matching replies to batches ---- */
 
 typedef void answer_fn(struct requester *r, struct batch *b, uint32_t server, const struct msg *m);
 
-/* The message that answers each kind of request; take is NULL where nothing does. */
+/* The reply type and its handler for each kind of request. take is NULL if no reply is expected. */
 static const struct {
 	enum msg_type type;
 	answer_fn *take;
@@ -280,8 +280,8 @@ static const struct {
 	[REQUEST_WATCH] = {MSG_DONE, on_watch_done},
 };
 
-/* Handles an answer from a server that may have been asked long ago. A good answer counts whenever
- * it comes; an error or challenge counts only from the server that is asked now. */
+/* Handles a reply, which may be late. A successful reply is accepted from any server that got the
+ * batch; an error or challenge only from the batch's current server. */
 static void take_answer(struct requester *r, struct batch *b, uint32_t server, const struct msg *m)
 {
 	bool current = server == b->server;

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* One transaction: which requests share it, when and where it is tried again, when it fails. */
+/* A batch is one transaction: requests that share a datagram. This file has their packing, retries,
+ * failover and failure. */
 #include <assert.h>
 #include <stdlib.h>
 
@@ -8,9 +9,9 @@
 #include "wire/option.h"
 
 #define TIMEOUT_MAX_US   (60 * US_PER_S)
-#define TRIES_PER_SERVER 2 /* before the next server is asked, if there are enough tries */
+#define TRIES_PER_SERVER 2 /* before failing over, if enough tries are left */
 #define REFUSALS_EACH    2 /* a server that is just being restarted gets a second chance */
-#define LATE_MAX         3 /* 'not in time' answers before a transaction settles for what it has */
+#define LATE_MAX         3 /* 'not in time' replies before a batch stops retrying */
 #define WATCH_PAUSE_US   (5 * US_PER_S)
 
 struct batch *batch_find(const struct requester *r, const uint8_t txid[static MSG_TXID_LEN])
@@ -20,16 +21,17 @@ struct batch *batch_find(const struct requester *r, const uint8_t txid[static MS
 	return n ? container_of(n, struct batch, by_txid) : NULL;
 }
 
-/* A TXID needs no hashing for the map: only we make them, and they are random. */
+/* Gives the batch a new TXID. A TXID is random and made by us, so the map uses it without
+ * hashing. */
 static void new_txid(struct requester *r, struct batch *b)
 {
 	requester_derive(r, b->txid, sizeof(b->txid));
 	hmap_add(&r->by_txid, &b->by_txid, load_be64(b->txid));
 }
 
-/* Whether the batch takes a place in the window. A want does not, as it only waits for news. Nor
- * does a watch that was granted, even while it is renewed: with no server there it would renew
- * without end, and keep all others out. */
+/* Whether the batch counts against the send window. A WANT does not, as it only waits. Nor does an
+ * accepted watch, even during a renewal: with no server up it would retry for ever, and block all
+ * other requests. */
 static bool is_active(const struct batch *b)
 {
 	return !b->granted && b->kind != REQUEST_WANT;
@@ -43,8 +45,8 @@ static bool has_gaps(const struct batch *b)
 	return false;
 }
 
-/* Closes the gaps that requests left and frees the cancelled ones. The batch gets a new TXID,
- * except a watch: its server knows it by the TXID. */
+/* Removes the finished requests from the batch, and frees the cancelled ones. The batch gets a new
+ * TXID, unless it is a watch, which its server identifies by the TXID. */
 static void compact(struct requester *r, struct batch *b)
 {
 	uint16_t kept = 0;
@@ -84,9 +86,9 @@ void batch_set(struct requester *r, struct batch *b, enum batch_state state, uin
 		r->deadline_us = deadline_us;
 }
 
-/* ---- What goes together ---- */
+/* ---- Packing requests into batches ---- */
 
-/* Whether q can share a request with first; their hashes may differ, all else must fit. */
+/* Whether q can share a datagram with `first`. Only their hashes may differ. */
 static bool go_together(const struct request *first, const struct request *q)
 {
 	if (q->server != first->server || q->tries != first->tries)
@@ -131,16 +133,16 @@ bool batch_may_start(const struct requester *r, enum request_kind kind)
 	return !is_plain(r, kind) || plain_may_start(r, kind);
 }
 
-/* Moves the batch to another server. A cursor means nothing there, so the lookup starts again from
- * the first page. */
+/* Moves the batch to another server. A paging cursor is valid at one server only, so a lookup
+ * restarts from the first page. */
 static void go_to(struct requester *r, struct batch *b, uint32_t server)
 {
 	const struct ip *from = &r->servers[b->server].addr.ip, *to = &r->servers[server].addr.ip;
 
 	if (server == b->server)
 		return;
-	/* The new server needs a socket of the other address family. What the last server may still
-	 * answer is lost. */
+	/* The new server needs a socket of the other address family. Late replies from the old
+	 * server are lost. */
 	if (b->slot && ip_is_v4(from) != ip_is_v4(to))
 		r->slots[b->slot].generation++;
 	b->server = server;
@@ -261,7 +263,7 @@ void batch_free(struct requester *r, struct batch *b)
 	free(b);
 }
 
-/* ---- Again, and elsewhere ---- */
+/* ---- Retries and failover ---- */
 
 /* How long to wait for the answer to this try. */
 static uint64_t timeout_us(struct requester *r, const struct batch *b)
@@ -272,8 +274,8 @@ static uint64_t timeout_us(struct requester *r, const struct batch *b)
 		us += us / 2;
 	if (us > TIMEOUT_MAX_US)
 		us = TIMEOUT_MAX_US;
-	/* Add up to an eighth, so that datagrams that were lost together are not sent together
-	 * again. */
+	/* Add up to an eighth of jitter, so that datagrams that were lost together are not retried
+	 * together. */
 	return us + rng_below(&r->rng, (uint32_t)(us / 8) + 1);
 }
 
@@ -300,7 +302,7 @@ static void grow_window(struct requester *r)
 {
 	uint32_t max = r->window * WINDOW_UNIT;
 
-	/* Grows by one batch for each window full of answers. */
+	/* Additive increase: one more batch for each full window of replies. */
 	r->window_now += 1 + WINDOW_UNIT * WINDOW_UNIT / r->window_now;
 	if (r->window_now > max)
 		r->window_now = max;
@@ -313,7 +315,7 @@ void batch_heard(struct requester *r, const struct batch *b, uint32_t server)
 
 	r->preferred = server;
 	grow_window(r);
-	/* The trip is about the caller's requests only. */
+	/* dht_last_trip() reports only the caller's own requests. */
 	if (b->kind == REQUEST_LEARN)
 		return;
 	r->trip.server = server;
@@ -321,7 +323,7 @@ void batch_heard(struct requester *r, const struct batch *b, uint32_t server)
 	r->trip.round_trip_us = round_trip_us < UINT32_MAX ? (uint32_t)round_trip_us : UINT32_MAX;
 }
 
-/* Tries the batch again, at `server` unless it is pinned to the one that it has. */
+/* Counts a retry, and moves the batch to `server` unless it is pinned to its current server. */
 static void try_elsewhere(struct requester *r, struct batch *b, uint32_t server)
 {
 	b->tries++;
@@ -344,7 +346,8 @@ static uint32_t tries_per_server(const struct requester *r, const struct batch *
 	return each < 1 ? 1 : each > TRIES_PER_SERVER ? TRIES_PER_SERVER : each;
 }
 
-/* Pauses a watch that was granted once: it survives while no server answers. */
+/* Pauses an accepted watch before its next retry. Such a watch survives an outage of all
+ * servers. */
 static void watch_pause(struct requester *r, struct batch *b)
 {
 	b->tries = b->tries_here = 1;
@@ -444,13 +447,13 @@ static void no_answer(struct requester *r, struct batch *b)
 		batch_set(r, b, BATCH_DUE, 0);
 }
 
-/* Renews a watch, at another server if its own is avoided. */
+/* Renews a watch. It moves to another server if its own has failed recently. */
 static void renew(struct requester *r, struct batch *b)
 {
 	compact(r, b);
 	b->tries = b->tries_here = 1;
 	b->refusals = 0;
-	b->challenges = 0; /* a watch lasts longer than a cookie */
+	b->challenges = 0; /* cookies expire during a long watch */
 	b->auth_failures = 0;
 	b->complaint = 0;
 	b->first_sent_us = 0;
@@ -458,7 +461,7 @@ static void renew(struct requester *r, struct batch *b)
 	batch_set(r, b, BATCH_DUE, 0);
 }
 
-/* Whether b has a request that goes on for one of other's hashes. */
+/* Whether b has a live request for one of the hashes in `other`. */
 static bool shares_hash(const struct batch *b, const struct batch *other)
 {
 	for (size_t i = 0; i < b->count; i++) {
@@ -544,7 +547,7 @@ void batch_refused(struct requester *r, struct batch *b, int error)
 		batch_set(r, b, BATCH_DUE, 0);
 }
 
-/* Lets the batch be sent again after a pause. */
+/* Schedules a retry of the batch after a backoff. */
 static void pause_batch(struct requester *r, struct batch *b)
 {
 	batch_set(r, b, BATCH_PAUSED, r->now.mono_us + timeout_us(r, b));

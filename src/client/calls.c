@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * The blocking calls: each starts its requests, and processes until all of them have ended. Every
- * request ends by itself, so these calls do too. dht_want() has a time limit of its own.
+ * The blocking calls. Each starts its requests, and runs the event loop until all have finished.
+ * Every request times out by itself, so these calls always return. dht_want() has its own deadline.
  */
 #include <errno.h>
 #include <stdlib.h>
@@ -12,13 +12,13 @@
 #include "client/handle.h"
 
 #define EXIT_PAUSE_MS 50   /* between checks whether the server still answers */
-#define EXIT_AGAIN_MS 1000 /* EXIT may have been lost; more than twice would look like guessing */
+#define EXIT_AGAIN_MS 1000 /* resend EXIT only once: more would look like password guessing */
 #define EXIT_PINGS    2
-#define GATHER_LEAST  1000 /* requests; with so many left, answers are read several at a time */
+#define GATHER_LEAST  1000 /* with this many requests pending, replies are read in batches */
 #define GATHER_NS     200000
 #define FOR_EVER_US   UINT64_MAX
 
-/* A call under way: one item for each hash. */
+/* The state of one blocking call, with one item for each hash. */
 struct call {
 	struct dht_request *items;
 	size_t n;
@@ -31,7 +31,8 @@ struct call {
 	uint8_t *statuses;            /* put, drop; may be NULL */
 	uint32_t ttl_s;               /* put: the shortest lifetime that was granted */
 	struct dht_server_info *info; /* ping; may be NULL */
-	uint32_t found;               /* want: providers found so far; one, drawn at random: */
+	/* want: providers seen; the fields below pick one at random */
+	uint32_t found;
 	struct rng rng;
 	size_t which;
 	struct dht_provider provider;
@@ -102,8 +103,8 @@ static void tell_progress(const struct dht *d, const struct call *c)
 		d->progress(d->progress_arg, c->n - c->left, c->n);
 }
 
-/* Starts n requests like spec, one for each hash, and waits until they have ended. Returns the
- * error that kept it from doing so, or what the requests together amount to. */
+/* Starts a request like `spec` for each hash, and waits until all have finished. Returns a system
+ * or memory error, or else the combined result of the requests. */
 static int call_run(
 	struct dht *d, struct call *c, struct request_spec *spec, const struct dht_hash *hashes)
 {
@@ -111,7 +112,7 @@ static int call_run(
 	size_t told = c->n;
 
 	while (err == 0 && c->left > 0) {
-		/* To wake up for each answer would cost more than to handle it. */
+		/* Let replies pile up: a wakeup per reply costs more than handling it. */
 		if (c->left >= GATHER_LEAST && dht_timeout_ms(d) != 0)
 			nanosleep(&(struct timespec){.tv_nsec = GATHER_NS}, NULL);
 		err = handle_wait(d, FOR_EVER_US);
@@ -223,19 +224,18 @@ static void take_want(struct call *c, size_t i, const struct outcome *o)
 		free(o->answer.providers);
 		count_outcome(c, o->error, true);
 	}
-	/* This error ends the call, even if others came before it. */
+	/* DHT_ERR_FULL ends the call, so it replaces any earlier error. */
 	if (o->error == DHT_ERR_FULL)
 		c->error = DHT_ERR_FULL;
 }
 
-/* How long the servers may be silent before their names are looked up again. A watch asks its
- * server every 10 or 30 s whether it is there. A base WANT is not answered before somebody has the
- * hash. */
+/* How long the servers may be silent before their names are resolved again. A watch gets a reply
+ * every 10 or 30 s. A base WANT gets none until the hash has a provider. */
 #define WANT_SILENT_MS 15000
 #define BASE_SILENT_MS 300000
 
-/* Waits until somebody has a hash, nobody can have one any more, or a server takes no further
- * watch. */
+/* Waits until a hash has a provider, all requests have failed, a server's watch limit is reached,
+ * or end_us has passed. */
 static int wait_for_want(struct dht *d, struct call *c, uint64_t end_us)
 {
 	uint32_t silent_ms = d->base_only ? BASE_SILENT_MS : WANT_SILENT_MS;
@@ -253,7 +253,7 @@ static int wait_for_want(struct dht *d, struct call *c, uint64_t end_us)
 	return c->found ? 0 : c->error;
 }
 
-/* Starts a request of this kind for each hash, and waits as above. */
+/* Starts a request of this kind for each hash, and waits with wait_for_want(). */
 static int want(struct dht *d, struct call *c, enum request_kind kind,
 	const struct dht_hash *hashes, uint64_t end_us)
 {
@@ -282,7 +282,8 @@ int dht_want(struct dht *d, const struct dht_hash *hashes, size_t n, uint32_t wa
 	rng_init(&c.rng, now_us);
 	int err = want(d, &c, d->base_only ? REQUEST_WANT : REQUEST_WATCH, hashes, end_us);
 	if (err == DHT_ERR_FULL) {
-		/* The server does not watch all of them. But somebody may have one already. */
+		/* The server's watch limit is reached. Look the hashes up once, as one may have a
+		 * provider already. */
 		c.error = 0;
 		err = want(d, &c, REQUEST_GET, hashes, end_us);
 		if (!c.found && (err == 0 || err == DHT_ERR_TIMEOUT))
@@ -393,7 +394,8 @@ int dht_exit(struct dht *d, const char *password, uint32_t wait_ms)
 	if (!password || strlen(password) > REQUESTER_PASSWORD_MAX)
 		return DHT_ERR_ARGUMENT;
 	int server = -1, err = DHT_ERR_RESOLVE;
-	/* Ask first: a server that was never there looks the same as one that has stopped. */
+	/* Ping first. Otherwise a server that was never up would look like one that has obeyed
+	 * EXIT. */
 	for (size_t i = 0; err && i < d->server_count && d->servers[i].first; i++) {
 		server = (int)i;
 		err = ping(d, server, 0, NULL);

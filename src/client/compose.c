@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Writes a batch as one datagram with an extended message. */
+/* Encodes a batch as one datagram of the extended protocol. */
 #include <assert.h>
 #include <sodium.h>
 
@@ -10,8 +10,8 @@
 
 #define WATCH_DURATION_S 60
 
-/* To a client that it does not know yet, a server sends no more bytes than it got. Padding makes
- * room for an answer of the usual size, so that the server need not ask for a cookie first. */
+/* Against amplification, a server sends an unverified client no more bytes than it received. We pad
+ * requests to the size of a usual reply, which saves the round trip for a cookie. */
 #define PAD_TO          64
 #define PAD_STRANGER_TO 256 /* LOOKUP, PING and SERVERS without a cookie */
 
@@ -23,7 +23,8 @@
 #define WATCH_HEAD_LEN    (MSG_HEADER_LEN + MSG_TXID_LEN + 4 + 1)
 #define OPTION_HEAD_LEN   2
 
-/* head_len: with all that comes before the items of HASHES; 0: the message has no hashes. */
+/* The message for each kind of request. head_len counts all bytes before the list of hashes; it is
+ * 0 if the message has no hashes. */
 static const struct form {
 	enum msg_type type;
 	uint8_t head_len;
@@ -62,8 +63,8 @@ static size_t auth_len(const struct requester *r)
 	return OPTION_HEAD_LEN + 1 + r->key_name_len + 8 + OPTION_MAC_LEN;
 }
 
-/* Whether a batch is about the address that the server sees. The server is then asked to say which
- * address that is. */
+/* Whether a put or drop names no address. The server then uses the source address, and we ask it to
+ * report that address. */
 static bool asks_address(enum request_kind kind, const struct request *first)
 {
 	return (kind == REQUEST_PUT || kind == REQUEST_DROP) && ip_is_unspecified(&first->ip);
@@ -80,8 +81,8 @@ size_t compose_room(const struct requester *r, enum request_kind kind)
 	return r->max_datagram - forms[kind].head_len - options;
 }
 
-/* A request that is sent twice within a second would carry the same time and so the same MAC, which
- * a server refuses as a replay. This padding tells them apart. */
+/* Adds a nonce, as a padding option. Without it a retry within the same second would have the same
+ * timestamp and MAC, and the server would reject it as a replay. */
 static void write_nonce(struct writer *w, const struct batch *b)
 {
 	write_u8(w, OPTION_PADDING);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* dht_open_configured(): a handle for the servers that the program dht would ask. */
+/* dht_open_configured(): opens a handle with the settings of client.ini and the environment. */
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
@@ -15,7 +15,7 @@
 
 #define KEY_LINE_MAX 512
 
-/* NULL, or what is wrong with the file. */
+/* Reads the signing key. Returns NULL, or a text that says what is wrong with the file. */
 static const char *read_key(int fd, struct named_key *key)
 {
 	char text[KEY_LINE_MAX];

@@ -194,8 +194,8 @@ int dht_timeout_ms(const struct dht *d)
 	return ms < INT_MAX ? (int)ms : INT_MAX;
 }
 
-/* Calls back for all outcomes. A callback may cancel the very watch that it is about, which frees
- * its hash; so the callback gets a copy. */
+/* Runs the callbacks of all results and events. A callback may cancel its own watch, which frees
+ * the hash, so it gets a copy of the hash. */
 static void deliver(struct dht *d)
 {
 	struct outcome o;
@@ -209,7 +209,7 @@ static void deliver(struct dht *d)
 	}
 }
 
-/* Takes over learned servers from the requester, so that datagrams can be sent to them. */
+/* Copies newly discovered servers from the requester, so that the sockets can send to them. */
 static void take_learned(struct dht *d)
 {
 	if (requester_changes(d->requester) == d->changes)
@@ -245,7 +245,7 @@ int dht_look_up_again(struct dht *d, uint32_t silent_ms)
 	return n < 0 ? n : 0;
 }
 
-/* Finds our address on the way to each server again: this machine may be in another network now. */
+/* Looks up our source address for each server again, as this machine may have changed networks. */
 static void find_local(struct dht *d)
 {
 	for (size_t i = 0; i < d->server_count; i++) {
@@ -330,7 +330,7 @@ static void tell_watch(struct dht_request *q, const struct outcome *o)
 	free(q);
 }
 
-/* like has the request's callbacks; it is copied. */
+/* Starts a request, whose callbacks are copied from `like`. */
 static struct dht_request *start_request(
 	struct dht *d, const struct dht_request *like, struct request_spec *spec)
 {
@@ -375,7 +375,8 @@ struct dht_request *dht_start_put(struct dht *d, const struct dht_hash *hash,
 	return start_request(d, &like, &spec);
 }
 
-/* Base messages can neither withdraw nor watch. */
+/* Returns true and sets errno with base_only, as the base protocol can neither withdraw nor
+ * watch. */
 static bool needs_extended(const struct dht *d)
 {
 	if (d->base_only)

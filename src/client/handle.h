@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* handle: what is behind a struct dht, shared by the files that implement dht.h. */
+/* handle: the definition of struct dht, shared by the files that implement dht.h. */
 #ifndef DHT_CLIENT_HANDLE_H
 #define DHT_CLIENT_HANDLE_H
 
@@ -11,8 +11,8 @@
 
 struct dht_request;
 
-/* Called for each outcome of a request. With OUTCOME_END the requester lets go of q, and the callee
- * may free it. */
+/* Called for each result or event of a request. After OUTCOME_END the requester does not use q, and
+ * the callback may free it. */
 typedef void request_outcome(struct dht_request *q, const struct outcome *o);
 
 struct dht_request {
@@ -28,12 +28,12 @@ struct dht {
 	struct requester *requester;
 	struct resolved servers[REQUESTER_SERVERS_MAX];
 	size_t server_count;
-	char *names;       /* as the caller gave them */
-	uint64_t named_us; /* when they were last looked up */
+	char *names;       /* the list of servers, as the caller gave it */
+	uint64_t named_us; /* when the names were last resolved */
 	uint32_t changes;  /* requester_changes() when servers was last updated */
 	struct sockets sockets;
 	bool base_only;
-	bool finds_local; /* a PUT was started that has to name our address */
+	bool finds_local; /* a base PUT needs our source address looked up */
 	bool closing;
 	dht_progress *progress;
 	void *progress_arg;
@@ -42,7 +42,7 @@ struct dht {
 	uint32_t granted_ttl_s; /* of the put that has just ended */
 };
 
-/* Starts q, which the caller owns; its outcomes go to q->outcome. Sets spec->user.
+/* Starts q, which the caller owns; its results go to q->outcome. Sets spec->user. Returns 0 or
  * DHT_ERR_MEMORY. */
 int handle_start(struct dht *d, struct dht_request *q, struct request_spec *spec);
 

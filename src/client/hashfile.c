@@ -9,7 +9,7 @@
 
 #define READ_LEN ((size_t)256 * 1024)
 
-/* Gives the number of bytes read, 0 at the end, -1 with errno. */
+/* read(), retried on EINTR. Returns the number of bytes, 0 at the end, or -1 with errno set. */
 static ssize_t read_some(int fd, uint8_t *to, size_t size)
 {
 	ssize_t n;

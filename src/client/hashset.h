@@ -20,7 +20,7 @@
 
 struct hashset_entry {
 	uint32_t chain; /* the next slot in its bucket, or the next free one; 0: none */
-	uint32_t next;  /* the caller's, as are status and flags; all three are 0 at first */
+	uint32_t next;  /* next, status and flags are for the caller; 0 at first */
 	uint8_t status;
 	uint8_t flags;
 	uint8_t len; /* 0: the slot is free */
@@ -38,14 +38,15 @@ struct hashset {
 	uint32_t count;
 };
 
-/* key: random bytes, as strangers may choose the hashes. Allocates nothing yet. */
+/* key: random bytes for the hash function, as an attacker may choose the hashes. Allocates
+ * nothing. */
 void hashset_init(struct hashset *s, const uint8_t key[static KEYED_KEY_LEN]);
 void hashset_fini(struct hashset *s);
 
 /* The slot of the hash; 0 when it is not in the set. */
 uint32_t hashset_find(const struct hashset *s, const struct dht_hash *h);
 
-/* The slot of the hash, which is added unless it is there. 0 when there is no memory. */
+/* Adds the hash if it is missing, and returns its slot. Returns 0 when out of memory. */
 uint32_t hashset_add(struct hashset *s, const struct dht_hash *h);
 
 void hashset_remove(struct hashset *s, uint32_t slot);

@@ -15,8 +15,8 @@
 #include "base/hex.h"
 #include "client/dht.h"
 
-#define TOPIC_MAX     192 /* longer than any topic (value of xt) that is a hash */
-#define NIX_BARE_LEN  52  /* digits of a SHA-256: too many to be an ordinary word */
+#define TOPIC_MAX     192 /* longer than any hash in a magnet link's xt= */
+#define NIX_BARE_LEN  52  /* a SHA-256 in Nix's base32, accepted without prefix */
 #define SHA1_LEN      20
 #define SHA256_LEN    32
 #define COUNT(things) (sizeof(things) / sizeof((things)[0]))
@@ -41,14 +41,14 @@ static const struct function functions[] = {
 	{"blake3", 32},
 };
 
-/* ---- The ways in which tools write the bytes ---- */
+/* ---- Hexadecimal, base32 and base64 ---- */
 
 enum base32 {
 	BASE32_RFC, /* RFC 4648's, without padding: magnet links, Gnutella */
 	BASE32_NIX, /* nix-hash, nix-prefetch-url */
 };
 
-/* Digits for size bytes: each has five bits, and the last is filled up with zeros. */
+/* The number of base32 digits for `size` bytes. The last digit is padded with zero bits. */
 static size_t base32_len(size_t size)
 {
 	return (size * 8 + 4) / 5;
@@ -62,7 +62,7 @@ static int digit_of(const char *alphabet, char c)
 	return found ? (int)(found - alphabet) : -1;
 }
 
-/* The first digit has the highest bits of the first byte. */
+/* Decodes RFC 4648 base32: the first digit has the highest bits of the first byte. */
 static bool read_rfc(const char *text, size_t len, uint8_t *out)
 {
 	uint32_t bits = 0;
@@ -83,7 +83,7 @@ static bool read_rfc(const char *text, size_t len, uint8_t *out)
 	return bits == 0;
 }
 
-/* The last digit has the lowest bits of the first byte. */
+/* Decodes Nix's base32: the last digit has the lowest bits of the first byte. */
 static bool read_nix(const char *text, size_t len, uint8_t *out, size_t size)
 {
 	memset(out, 0, size);
@@ -138,9 +138,10 @@ static int read_as(
 	return 0;
 }
 
-/* ---- With the function's name ---- */
+/* ---- Hashes with an algorithm prefix ---- */
 
-/* Reads a function's name, one of separators, and digits up to one of the characters in end. */
+/* Parses an algorithm's name, one of the `separators`, and the digest up to a character of
+ * `end`. */
 static int parse_named(const char *text, const char *separators, const char *end, enum base32 kind,
 	struct dht_hash *out)
 {
@@ -188,8 +189,8 @@ struct form {
 	int (*parse)(const char *rest, struct dht_hash *out);
 };
 
-/* The first SWARMS forms are BitTorrent swarms. If a link has one of them, its other hashes do not
- * count. */
+/* The URI forms. The first SWARMS entries are BitTorrent info hashes. If a magnet link has one of
+ * those, its other hashes are ignored. */
 static const struct form forms[] = {
 	{"urn:btih:", parse_btih},
 	{"urn:btmh:1220", parse_btmh},
@@ -230,7 +231,7 @@ static void add_hash(struct found *f, const struct dht_hash *h)
 	f->count++;
 }
 
-/* Copies the value of a link's xt, as much as fits, and decodes its percent signs. */
+/* Copies the value of a magnet link's xt parameter, percent-decoded and truncated to fit. */
 static void copy_topic(const char *from, size_t len, char to[static TOPIC_MAX])
 {
 	size_t used = 0;
@@ -288,7 +289,7 @@ static int parse_one(const char *text, struct dht_hash *out)
 
 	if (parse_bare(text, out) == 0 || parse_forms(0, COUNT(forms), text, out) == 0)
 		return 0;
-	/* SRI allows options behind a question mark. */
+	/* Subresource Integrity (SRI) allows options after a question mark. */
 	if (parse_named(text, ":-=", "?", BASE32_NIX, out) == 0)
 		return 0;
 	return digest && digest > text ? parse_named(digest + 1, ":", "", BASE32_NIX, out)

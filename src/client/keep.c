@@ -8,9 +8,9 @@
 #include "client/hashset.h"
 
 #define GROUP_REQUESTS 1024 /* started together, so that they fill datagrams */
-#define UNKNOWN_TTL_S  600  /* a short records.ttl; base messages do not tell */
+#define UNKNOWN_TTL_S  600  /* assumed when the server reports no TTL */
 #define RETRY_US       UINT64_C(5000000)
-#define REFUSED_US     UINT64_C(60000000) /* before what a server refused is tried again */
+#define REFUSED_US     UINT64_C(60000000) /* backoff after a server has refused a hash */
 #define NEVER_US       UINT64_MAX
 
 /* The flags of an entry. */
@@ -22,7 +22,7 @@ enum {
 	FAILED = 16, /* its last requests failed, and will be tried again */
 };
 
-/* The requests for one hash: one for each place. */
+/* The requests in flight for one hash: one for each address that it is announced for. */
 struct flight {
 	struct link link;
 	struct dht_keep *keep;
@@ -30,7 +30,7 @@ struct flight {
 	uint32_t slot;
 	uint16_t left;  /* requests that have not ended */
 	uint8_t status; /* the worst so far */
-	bool change;    /* it counts as pending */
+	bool change;    /* it is counted in dht_keep.pending */
 	struct dht_request requests[];
 };
 
@@ -40,17 +40,17 @@ struct place {
 };
 
 struct dht_keep {
-	struct link link; /* in the handle's ring */
+	struct link link; /* in the handle's list of sets */
 	struct requester *requester;
 	bool can_withdraw;
 	struct hashset hashes;
 	uint32_t first, last; /* the queue of changes */
-	uint32_t sweep;       /* the next slot of the sweep; 0: there is none */
+	uint32_t sweep;       /* the next slot to scan; 0: no scan is running */
 	bool sweep_all;
 	uint64_t now_us; /* of the last run */
 	uint64_t renew_us, retry_us;
 	struct link flights;
-	size_t flying; /* requests */
+	size_t flying; /* number of requests in flight */
 	bool outage;   /* a request has found that no server answers */
 	size_t wanted, pending, failed;
 	uint32_t ttl_s;
@@ -215,8 +215,9 @@ static void set_failed(struct dht_keep *k, struct hashset_entry *e, bool failed)
 	e->flags = (uint8_t)((e->flags & ~FAILED) | (failed ? FAILED : 0));
 }
 
-/* Notes how the last requests for a hash went. A withdrawal that was refused, or done below quorum,
- * is not tried again: the hash stays until the next sweep only so that its status can be read. */
+/* Records the result of a hash's requests, and schedules a retry if they failed. A withdrawal that
+ * was refused or below quorum is not retried: the hash stays until the next sweep, only so that its
+ * status can be read. */
 static void settle(struct dht_keep *k, uint32_t slot, uint8_t status)
 {
 	struct hashset_entry *e = hashset_at(&k->hashes, slot);
@@ -287,7 +288,8 @@ static void on_put(struct dht_request *q, const struct outcome *o)
 
 /* ---- Requests ---- */
 
-/* Whether the sweep has to make requests for a slot. Frees the slot if its hash has left. */
+/* Whether the running sweep has to send requests for this slot. Frees the slot of a removed
+ * hash. */
 static bool sweeps(struct dht_keep *k, uint32_t slot)
 {
 	const struct hashset_entry *e = hashset_at(&k->hashes, slot);
@@ -318,7 +320,7 @@ static uint32_t take_due(struct dht_keep *k)
 	return 0;
 }
 
-/* Ends what is due for a slot without making requests. */
+/* Records `status` as the result for a slot, without sending requests. */
 static void skip(struct dht_keep *k, uint32_t slot, uint8_t status)
 {
 	struct hashset_entry *e = hashset_at(&k->hashes, slot);
@@ -376,7 +378,8 @@ static void start_request(struct dht_keep *k, struct flight *f, size_t place)
 		end_request(f, DHT_ERR_MEMORY, DHT_NO_ANSWER);
 }
 
-/* Requests for the same place follow each other, as only these can share a datagram. */
+/* Starts the next group of requests, ordered by provider address, because only requests for the
+ * same address can share a datagram. */
 static void start_group(struct dht_keep *k)
 {
 	struct flight *group[GROUP_REQUESTS];
@@ -391,7 +394,7 @@ static void start_group(struct dht_keep *k)
 		for (size_t i = 0; i < count; i++)
 			start_request(k, group[i], place);
 	for (size_t i = 0; i < count; i++)
-		land(group[i]); /* there may have been no memory for its requests */
+		land(group[i]); /* frees it if none of its requests could be started */
 }
 
 static bool may_start(const struct dht_keep *k)

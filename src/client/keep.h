@@ -22,8 +22,8 @@
 
 #define KEEP_REQUESTS 6144
 
-/* A new set, which is put into the ring `sets`; NULL when there is no memory. places: 1 to
- * DHT_KEEP_PLACES_MAX, copied. The outcomes of its requests have a struct dht_request as user. */
+/* Creates a set and appends it to the list `sets`. Returns NULL when out of memory. Copies the 1 to
+ * DHT_KEEP_PLACES_MAX places. In the outcomes of its requests, `user` is a struct dht_request. */
 struct dht_keep *keep_new(struct link *sets, struct requester *r, bool can_withdraw,
 	const struct dht_put_options *places, size_t place_count);
 

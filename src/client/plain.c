@@ -80,7 +80,7 @@ void plain_give_slot(struct requester *r, struct batch *b)
 	b->slot = 0;
 }
 
-/* ---- Out ---- */
+/* ---- Sending ---- */
 
 static size_t encode(const struct requester *r, const struct msg *m, uint8_t *bytes)
 {
@@ -153,7 +153,7 @@ void plain_want_due(struct requester *r, struct batch *b)
 
 void plain_want_refused(struct requester *r, struct batch *b)
 {
-	/* The next lookup finds a better server. It waits for a while, so that this cannot loop. */
+	/* The next lookup will pick another server. Wait before it, to avoid a busy loop. */
 	batch_set(r, b, BATCH_FLYING, r->now.mono_us + r->timeout_ms * US_PER_MS);
 }
 
@@ -172,9 +172,9 @@ void plain_want_looked_up(struct requester *r, struct request *want, struct requ
 	}
 }
 
-/* ---- In ---- */
+/* ---- Receiving ---- */
 
-/* The whole HAVE answers the one request of this batch. */
+/* Finishes the batch's only request with the addresses in a HAVE reply. */
 static void take_have(struct requester *r, struct batch *b, const struct msg_have *have)
 {
 	struct request *q = batch_remove(b, 0);

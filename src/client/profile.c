@@ -41,7 +41,7 @@ struct parse {
 	struct profile_error *fault;
 };
 
-/* Notes an error, unless there is one already. hint may be NULL. Returns the first error. */
+/* Records an error, unless one is recorded already. hint may be NULL. Returns the first error. */
 __attribute__((format(printf, 3, 4))) static int fail(
 	struct profile_error *e, const char *hint, const char *format, ...)
 {
@@ -216,7 +216,8 @@ static void assign_text(struct parse *p, enum row row, const char *value, const 
 		fail_memory(p->fault);
 }
 
-/* A time is in milliseconds, and digits alone are seconds. Returns 0 after an error. */
+/* Parses a number, or for the timeout a duration in milliseconds, where bare digits mean seconds.
+ * Returns 0 on an error. */
 static uint32_t number_of(
 	struct parse *p, enum row row, const char *value, uint32_t min, uint32_t max)
 {
@@ -269,7 +270,8 @@ static void assign(struct parse *p, enum row row, const char *value)
 	}
 }
 
-/* Checks for faults that even a value of the right kind can have. */
+/* Returns false and records an error if the setting is repeated, or a server's address is
+ * malformed. */
 static bool is_fit(struct parse *p, enum row row, const char *value)
 {
 	int *line = &p->set_on[row];
@@ -349,8 +351,8 @@ static int take_setting(void *user, const char *section, const char *name, const
 
 /* ---- Files ---- */
 
-/* Whether there is no such file. One in another user's home counts as absent, as in a container
- * that was told HOME=/root and runs as another user. */
+/* After a failed open(): whether to treat the file as missing. That includes a file in a folder
+ * that we may not enter, as in a container that has HOME=/root but runs as another user. */
 static bool is_absent(const char *path)
 {
 	struct stat st;
@@ -374,7 +376,7 @@ static int load_file(struct parse *p)
 	p->line = 0;
 	p->into = NULL;
 	memset(p->set_on, 0, sizeof(p->set_on));
-	/* A named pipe without a writer is like an empty file, instead of waiting for one. */
+	/* With O_NONBLOCK a FIFO without a writer reads as empty, instead of blocking. */
 	int fd = open(p->path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
 	p->file = fd >= 0 ? fdopen(fd, "r") : NULL;
 	if (!p->file && is_absent(p->path))
@@ -440,8 +442,8 @@ void profile_free(struct profile *p)
 	settings_free(&p->others);
 }
 
-/* Finds one of the user's folders (XDG Base Directory Specification): the variable's, or this one
- * at home. False: the user has none. */
+/* Finds an XDG base folder: the value of `variable`, or else `at_home` below $HOME. Returns false
+ * if neither is an absolute path. */
 static bool find_folder(const char *variable, const char *at_home, char out[static FOLDER_MAX])
 {
 	const char *xdg = secure_getenv(variable), *home = secure_getenv("HOME");
@@ -496,7 +498,7 @@ static const char *environment(const char *name)
 	return value && *value ? value : NULL;
 }
 
-/* NULL if no dhtd runs here, or one that does not tell its address. */
+/* Returns the address that the local dhtd has published, or NULL if there is none. */
 static const char *find_local_server(char text[static ADDR_TEXT_MAX])
 {
 	FILE *file = fopen(PROFILE_ADDRESS_FILE, "re");

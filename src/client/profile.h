@@ -39,7 +39,7 @@
 #define DHT_SYSCONFDIR "/etc"
 #endif
 #define PROFILE_SYSTEM_FILE  DHT_SYSCONFDIR "/dht/client.ini"
-#define PROFILE_ADDRESS_FILE "/run/dht/address" /* dhtd writes where it listens */
+#define PROFILE_ADDRESS_FILE "/run/dht/address" /* dhtd writes its address there */
 
 /* The settings from one source; zero or NULL means 'not set'. */
 struct settings {
@@ -50,7 +50,8 @@ struct settings {
 	int output; /* 1 to 3: table, plain, json, as in the tools' enum output */
 };
 
-/* What is wrong, and what to do about it. The texts may have any bytes of the file. */
+/* An error message and a hint. They may quote any bytes of the file, so escape them for
+ * printing. */
 struct profile_error {
 	int error; /* 0, DHT_ERR_CONFIG or DHT_ERR_MEMORY */
 	char message[600];
@@ -78,9 +79,9 @@ bool profile_cache_file(char out[static PATH_MAX]);
 int profile_load(struct profile *p, const char *const *paths, size_t path_count, const char *name,
 	struct profile_error *f);
 
-/* Loads the two usual files, and merges [default], DHT_SERVER and the profile into *out, which
- * borrows its strings. If none of them names a server, it is the one that runs on this machine.
- * name: NULL for that of DHT_PROFILE. Otherwise as above. */
+/* Loads the system's and the user's file, and merges [default], DHT_SERVER and the profile into
+ * *out, which borrows p's strings. If none names a server, the local dhtd is used. If name is NULL,
+ * DHT_PROFILE names the profile. Returns like profile_load(). */
 int profile_find(
 	struct profile *p, const char *name, struct settings *out, struct profile_error *f);
 

@@ -27,7 +27,7 @@ int provider_compare(const struct dht_provider *a, const struct dht_provider *b)
 	return order ? order : (a->port > b->port) - (a->port < b->port);
 }
 
-/* Of equal providers the longest-lived one comes first, and is the one kept. */
+/* Orders equal providers by TTL, longest first, because providers_sort() keeps the first. */
 static int compare_for_sort(const void *left, const void *right)
 {
 	const struct dht_provider *a = left, *b = right;

@@ -20,7 +20,7 @@ void requester_derive(struct requester *r, uint8_t *to, size_t len)
 	}
 }
 
-/* Whether there is a message for this kind; base_only has fewer. */
+/* Whether this kind of request is supported. The base protocol lacks some. */
 static bool kind_is_spoken(const struct requester *r, enum request_kind kind)
 {
 	if (!r->base_only)
@@ -108,7 +108,7 @@ void request_enqueue(struct requester *r, struct request *q, bool first)
 {
 	q->place = PLACE_QUEUE;
 	q->batch = NULL;
-	/* Insert before the first request, or before the ring's own link, which is its end. */
+	/* The queue is circular: inserting before its head link appends. */
 	link_append(first ? r->queues[q->kind].next : &r->queues[q->kind], &q->link);
 }
 
@@ -164,7 +164,7 @@ static void cancel_child(struct requester *r, struct request *q)
 	requester_cancel(r, child);
 }
 
-/* Whether the requester started the request for itself, so that nobody waits for its end. */
+/* Whether the requester started the request itself, so that no caller waits for its result. */
 static bool is_our_own(const struct request *q)
 {
 	return q->kind == REQUEST_UNWATCH || q->kind == REQUEST_LEARN;
@@ -191,8 +191,7 @@ void request_end(struct requester *r, struct request *q, int error)
 		request_tell(r, q);
 }
 
-/* Tells the server that the watch is over; otherwise it would send events until the watch runs
- * out. */
+/* Unsubscribes at the server, which would otherwise send events until the watch expires. */
 static void say_farewell(struct requester *r, const struct request *q)
 {
 	struct request_spec spec = {
@@ -229,8 +228,8 @@ void request_fail_queued(struct requester *r, int error)
 		struct request *q = queue_first(r, kind), *next;
 		for (; q; q = next) {
 			next = queue_next(r, kind, &q->link);
-			/* A want waits for a slot, not for the window, and it goes on while servers
-			 * are silent. */
+			/* Skip requests for one given server, and WANTs, which outlast an
+			 * outage. */
 			if (q->server >= 0 || q->kind == REQUEST_WANT)
 				continue;
 			link_remove(&q->link);

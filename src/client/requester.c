@@ -112,10 +112,10 @@ void requester_free(struct requester *r)
 	free(r);
 }
 
-/* ---- Out ---- */
+/* ---- Sending ---- */
 
-/* Starts a batch of the next kind in turn that may start; NULL when none may. An UNWATCH goes
- * first, as it would also end a new watch of the same hash. */
+/* Starts a batch from the queues, round-robin; returns NULL if none may start. An UNWATCH goes
+ * first, because sent later it would cancel a new watch of the same hash. */
 static struct batch *start_next(struct requester *r)
 {
 	unsigned first = queue_first(r, REQUEST_UNWATCH) ? REQUEST_UNWATCH : r->turn;
@@ -192,7 +192,7 @@ bool requester_output(struct requester *r, const struct requester_time *now, uin
 	}
 	while ((b = next_due(r))) {
 		bool more = false;
-		/* Part of the answer may have come while the batch waited to be sent again. */
+		/* Some hashes may have been answered while the batch waited for its retry. */
 		if (!b->plain)
 			batch_close_gaps(r, b);
 		size_t len = b->plain ? plain_compose(r, b, bytes, &more)
@@ -214,8 +214,8 @@ bool requester_output(struct requester *r, const struct requester_time *now, uin
 
 /* ---- Time ---- */
 
-/* A batch in others that is due; NULL when none is. Handling it may change the whole list, so the
- * search always starts again. */
+/* Returns a batch whose deadline has passed, or NULL. Handling a batch may change the whole list,
+ * so each search starts from the head. */
 static struct batch *first_due(const struct requester *r)
 {
 	for (const struct link *l = r->others.next; l != &r->others; l = l->next)
@@ -248,7 +248,7 @@ uint64_t requester_deadline(const struct requester *r)
 	return r->deadline_us;
 }
 
-/* ---- What the network says ---- */
+/* ---- Network errors ---- */
 
 static struct batch *flying_to(const struct requester *r, size_t server)
 {

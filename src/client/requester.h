@@ -63,7 +63,7 @@ struct requester_time {
 
 struct requester_server {
 	struct addr addr;
-	struct ip local; /* our address on the way to it, for PUT; may be :: */
+	struct ip local; /* our source address for it, for PUT; may be :: */
 };
 
 /* Like struct dht_options, but without defaults: every value is set, and within the limits
@@ -92,19 +92,19 @@ enum request_kind {
 	REQUEST_PING,
 	REQUEST_SERVERS,
 	REQUEST_WATCH,
-	REQUEST_UNWATCH, /* the requester's own: ends a watch at its server */
+	REQUEST_UNWATCH, /* internal: ends a watch at its server */
 	REQUEST_WANT,    /* uses base messages, even without base_only */
 	REQUEST_EXIT,    /* ends as soon as it is sent */
-	REQUEST_LEARN,   /* the requester's own: asks which servers there are */
+	REQUEST_LEARN,   /* internal: discovers other servers */
 	REQUEST_KINDS,
 };
 
-/* Whether servers that answer are asked for other servers, which are then used after the configured
- * ones. Off at first. Has no effect with base_only, because base messages cannot ask this. */
+/* Turns discovery on or off: servers that answer are asked for other servers, which are used after
+ * the configured ones. Off at first. Has no effect with base_only, which lacks that request. */
 void requester_set_learning(struct requester *r, bool on);
 
-/* The servers: first the configured ones, then the learned ones. requester_input() may change the
- * number and the addresses of the learned ones; _changes() then gives another number. */
+/* The list of servers: first the configured ones, then the discovered ones. requester_input() may
+ * change the discovered ones; requester_changes() counts these changes. */
 size_t requester_server_count(const struct requester *r);
 const struct addr *requester_server(const struct requester *r, size_t i);
 uint32_t requester_changes(const struct requester *r);
@@ -112,13 +112,13 @@ uint32_t requester_changes(const struct requester *r);
 /* Adds a server as if it had been learned, unless it is known already or there is no room. */
 void requester_add_server(struct requester *r, const struct requester_server *server);
 
-/* Our address on the way to server i has changed. */
+/* Sets our source address for server i. */
 void requester_set_local(struct requester *r, size_t i, const struct ip *local);
 
-/* When any server was last heard; 0: never. */
+/* When any server last replied; 0: never. */
 uint64_t requester_heard_us(const struct requester *r);
 
-/* Writes len bytes that nobody can guess, different ones each time. */
+/* Writes len unpredictable bytes, derived from the secret and a counter. */
 void requester_derive(struct requester *r, uint8_t *to, size_t len);
 
 struct request_spec {
@@ -148,29 +148,29 @@ enum outcome_kind {
 struct outcome {
 	enum outcome_kind kind;
 	void *user;
-	const struct dht_hash *hash; /* view, until the next requester_take(), _cancel() */
+	const struct dht_hash *hash; /* valid until the next _take() or _cancel() */
 	int error;                   /* enum dht_error */
 	uint8_t status;              /* PUT, DROP: enum dht_status */
 	uint32_t ttl_s;              /* PUT: granted */
 	struct dht_answer answer;    /* GET, WANT, SERVERS. The caller frees answer.providers */
-	const struct dht_server_info *info; /* PING; view as well. NULL: base messages */
+	const struct dht_server_info *info; /* PING; valid like hash. NULL with base_only */
 	enum dht_event_kind event;          /* OUTCOME_EVENT, with provider */
 	struct dht_provider provider;
 };
 
-/* Gives the next outcome; false when there is none. If changes of a watch undo each other before
- * they are taken, neither is told. */
+/* Fetches the next result or event; returns false if there is none. Changes of a watch that undo
+ * each other before they are fetched are not reported. */
 bool requester_take(struct requester *r, struct outcome *out);
 
-/* Whether requester_take() might give something. */
+/* Whether requester_take() might return something. */
 bool requester_has_news(const struct requester *r);
 
 /* The hash of a request; a view that is valid as long as the request is. */
 const struct dht_hash *request_hash_of(const struct request *q);
 
-/* Where a datagram leaves and where its answers arrive. Slot 0 is for all extended messages. Every
+/* Identifies the socket for a datagram and its replies. Slot 0 carries all extended messages. Every
  * other slot is a socket of its own. When a slot's generation changes, the caller must open a new
- * socket, with another port, so that no answer to an earlier question can arrive there. */
+ * socket on another port, so that no reply to an earlier request can arrive there. */
 struct requester_path {
 	uint16_t slot;
 	uint32_t generation;
@@ -187,7 +187,7 @@ struct requester_datagram {
 bool requester_output(struct requester *r, const struct requester_time *now, uint8_t *bytes,
 	struct requester_datagram *out);
 
-/* Whether requester_output() would give something if it were called now. */
+/* Whether requester_output() has a datagram to send. */
 bool requester_has_output(const struct requester *r);
 
 /* A datagram came in on path. The bytes are not kept. */
@@ -205,7 +205,7 @@ void requester_tick(struct requester *r, const struct requester_time *now);
 /* When to call requester_tick() next, in mono_us; may be early. UINT64_MAX: never. */
 uint64_t requester_deadline(const struct requester *r);
 
-/* How the last batch went. server: SIZE_MAX when there was none. */
+/* Server, round-trip time and tries of the last batch. server is SIZE_MAX if there was none. */
 struct requester_trip {
 	size_t server;
 	uint32_t round_trip_us; /* 0: no answer */
@@ -213,8 +213,7 @@ struct requester_trip {
 };
 struct requester_trip requester_last_trip(const struct requester *r);
 
-/* The provider's address in the last PUT or DROP that named none; :: when its server did not say
- * it. */
+/* Our address as the server reported it for the last PUT or DROP that named none; :: if unknown. */
 struct ip requester_own_ip(const struct requester *r);
 
 #endif

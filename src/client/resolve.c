@@ -59,7 +59,7 @@ static bool is_known(const struct resolved *all, size_t count, const struct addr
 	return false;
 }
 
-/* Appends the addresses of a name to the count that are in out; gives their new number. */
+/* Resolves a name and appends its addresses to out[0..count). Returns the new count. */
 static size_t add_target(const struct target *t, struct resolved *out, size_t count, size_t max)
 {
 	struct addrinfo hints = {.ai_socktype = SOCK_DGRAM, .ai_flags = AI_NUMERICSERV};

@@ -18,18 +18,18 @@
 
 #define AVOID_FIRST_US (10 * US_PER_S)
 #define AVOID_MAX_US   (120 * US_PER_S)
-#define AVOID_DOUBLED  4 /* doublings from the first to the maximum */
+#define AVOID_DOUBLED  4 /* doublings until AVOID_MAX_US is reached */
 
 #define LEARN_EVERY_US     (300 * US_PER_S)
-#define LEARN_ELSEWHERE_US (10 * US_PER_S) /* if another server answers than the last time */
+#define LEARN_ELSEWHERE_US (10 * US_PER_S) /* interval after a failover */
 
 bool servers_avoided(const struct requester *r, uint32_t i)
 {
 	return r->servers[i].avoid_until_us > r->now.mono_us;
 }
 
-/* The next server after `from` among [first, end), in a circle, that is not avoided; `from` when
- * there is none. */
+/* Returns the next server after `from` in [first, end), wrapping around, that has not failed
+ * recently. Returns `from` if there is none. */
 static uint32_t next_of(const struct requester *r, uint32_t from, uint32_t first, uint32_t end)
 {
 	uint32_t n = end - first;
@@ -98,11 +98,12 @@ void servers_ask(struct requester *r, uint32_t server)
 		return;
 	r->learned_us = r->now.mono_us;
 	r->learned_from = server;
-	/* If there is no memory, it is asked the next time. */
+	/* When out of memory, discovery waits for the next interval. */
 	(void)requester_start(r, &spec);
 }
 
-/* Whether this address means the same server to us as to the teller. */
+/* Whether we can use an address that the server `teller` has listed. Link-local addresses, and
+ * loopback addresses of a remote server, would lead us to another host. */
 static bool is_learnable(const struct addr *a, const struct ip *teller)
 {
 	return a->port != 0 && ip_is_unicast(&a->ip) && !ip_needs_interface(&a->ip) &&
@@ -133,7 +134,7 @@ static bool is_used(const struct requester *r, uint32_t server)
 {
 	const struct request *q = queue_first(r, REQUEST_GET);
 
-	/* Requests that wait for their next page are at the head. */
+	/* Lookups that wait for their next page are at the head of the queue. */
 	for (; q && q->cursor != 0; q = queue_next(r, REQUEST_GET, &q->link))
 		if (q->page_server == server)
 			return true;
@@ -141,15 +142,15 @@ static bool is_used(const struct requester *r, uint32_t server)
 	       ring_uses(&r->others, server);
 }
 
-/* Marks the server as not asked by any batch: its answers no longer count. */
+/* Clears the server's bit in each batch of the list, so that replies from it are ignored. */
 static void mark_not_asked(struct link *ring, uint32_t server)
 {
 	for (const struct link *l = ring->next; l != ring; l = l->next)
 		batch_of(l)->asked &= ~(UINT64_C(1) << server);
 }
 
-/* Adds a server, unless it is known. named: a bit for each server that must stay. False when there
- * is no place. */
+/* Adds a server, unless it is known. If the list is full, it replaces a failed one whose bit in
+ * *named is clear. Returns false if there is no space. */
 static bool add_server(struct requester *r, const struct server *one, uint64_t *named)
 {
 	uint32_t i = r->own_count;

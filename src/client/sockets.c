@@ -9,7 +9,7 @@
 #include <time.h>
 #include <unistd.h>
 
-/* It uses struct timespec, which musl has not declared before time.h. */
+/* The next header needs struct timespec, which musl declares only in time.h. */
 #include <linux/errqueue.h>
 
 #include "wire/msg.h"
@@ -76,7 +76,8 @@ static struct sock *sock_for(struct sockets *s, const struct requester_datagram 
 
 	if (sock->fd >= 0 && sock->generation == d->path.generation)
 		return sock;
-	/* After a fork the other process may have it too, and then closing does not remove it. */
+	/* After a fork another process may share the socket, and then close() would leave it in the
+	 * epoll set. */
 	if (sock->fd >= 0)
 		(void)epoll_ctl(s->epoll_fd, EPOLL_CTL_DEL, sock->fd, NULL);
 	sock_close(sock);
@@ -157,7 +158,7 @@ static void tell_unreachable(struct sockets *s, struct requester *r,
 			requester_unreachable(r, now, path, i);
 }
 
-/* Reads a socket's error queue; gives whether there was anything in it. */
+/* Drains a socket's error queue. Returns whether it had any entries. */
 static bool read_errors(struct sockets *s, struct sock *sock, struct requester_path path,
 	struct requester *r, const struct requester_time *now)
 {
@@ -193,9 +194,9 @@ static struct requester_path path_of(const struct sock *sock, uint32_t tag)
 	};
 }
 
-/* ---- Out ---- */
+/* ---- Sending ---- */
 
-/* blocked: datagrams wait until epoll says that the socket has room. */
+/* Turns EPOLLOUT on or off. While blocked, datagrams wait until the socket is writable. */
 static int set_blocked(struct sockets *s, const struct sock *sock, uint32_t tag, bool blocked)
 {
 	struct epoll_event event = {.events = EPOLLIN, .data.u32 = tag};
@@ -222,7 +223,7 @@ static size_t run_length(const struct sockets *s)
 	return n;
 }
 
-/* Sends n datagrams with one system call; gives how many it took, or -1 with errno. */
+/* Sends n datagrams with one system call. Returns how many were sent, or -1 with errno set. */
 static int send_run(struct sockets *s, const struct sock *sock, size_t n)
 {
 	struct mmsghdr messages[SOCKETS_SEND_MAX] = {0};
@@ -241,9 +242,8 @@ static int send_run(struct sockets *s, const struct sock *sock, size_t n)
 	return sendmmsg(sock->fd, messages, (unsigned)n, MSG_DONTWAIT);
 }
 
-/* Tries to send the first run of waiting datagrams; returns what send_run() does. The socket may
- * report an error that belongs to an earlier datagram: then the error is read away, and the run is
- * tried again. */
+/* Sends the leading queued datagrams that share a socket, and returns like send_run(). The socket
+ * may report an error of an earlier datagram; then this drains the error queue and retries. */
 static int try_run(
 	struct sockets *s, struct sock *sock, struct requester *r, const struct requester_time *now)
 {
@@ -254,8 +254,8 @@ static int try_run(
 		if (sent > 0 || errno == EAGAIN || errno == ENOBUFS || i == ERRORS_MAX)
 			return sent;
 		int error = errno;
-		/* Even if the queue was empty, the error may have been an earlier one's: try once
-		 * more. */
+		/* Even with an empty error queue, the error may belong to an earlier datagram, so
+		 * retry once. */
 		if (error != EINTR && !read_errors(s, sock, path, r, now) && i > 0) {
 			errno = error;
 			return -1;
@@ -286,7 +286,7 @@ static int send_first(struct sockets *s, struct requester *r, const struct reque
 		return DHT_ERR_SYSTEM;
 	if (sock && errno == EAGAIN)
 		return set_blocked(s, sock, tag, true);
-	/* ENOBUFS: the network device's queue is full, which is a loss like any other. */
+	/* ENOBUFS means that the device's queue is full. Treat it as packet loss. */
 	if (errno != ENOBUFS)
 		requester_unreachable(r, now, d->path, d->server);
 	s->first++;
@@ -313,7 +313,7 @@ int sockets_send(struct sockets *s, struct requester *r, const struct requester_
 	}
 }
 
-/* ---- In ---- */
+/* ---- Receiving ---- */
 
 static int receive_some(struct sockets *s, const struct sock *sock, struct mmsghdr *messages,
 	struct sockaddr_storage *from)
@@ -367,8 +367,8 @@ int sockets_receive(struct sockets *s, struct requester *r, const struct request
 		struct requester_path path = path_of(sock, tag);
 		if (events[i].events & EPOLLERR)
 			(void)read_errors(s, sock, path, r, now);
-		/* Receive after an error too: it may have left nothing in the queue, and receiving
-		 * clears it. */
+		/* Also receive after EPOLLERR: an error without an entry in the error queue is
+		 * cleared only by receiving. */
 		if (events[i].events & (EPOLLIN | EPOLLERR))
 			receive_all(s, sock, path, r, now);
 		if (events[i].events & EPOLLOUT)

@@ -40,8 +40,8 @@ struct sockets {
 
 	uint8_t *out; /* SOCKETS_SEND_MAX × max_datagram */
 	struct requester_datagram waiting[SOCKETS_SEND_MAX];
-	size_t first, end; /* of waiting */
-	bool blocked;      /* until epoll says that there is room */
+	size_t first, end; /* the unsent range of `waiting` */
+	bool blocked;      /* the send buffer is full; wait for EPOLLOUT */
 	uint8_t *in;
 };
 

@@ -44,9 +44,9 @@
 #define NEVER_US  UINT64_MAX
 
 #define TXID_CHAINS 1024
-#define SEENS_MAX   256   /* SEENs waiting to be sent; more are dropped: the EVENT comes again */
+#define SEENS_MAX   256   /* queued acks of events; beyond that the server resends */
 #define WINDOW_UNIT 256   /* the window is counted in fractions of a batch */
-#define PAGES_MAX   65536 /* of one hash */
+#define PAGES_MAX   65536 /* the most pages in a lookup of one hash */
 
 /* How often a lookup may start again from the first page at another server. Without a limit, two
  * servers that both lose the second page would hand it to each other for ever. */
@@ -65,8 +65,8 @@ struct known {
 	uint32_t seq;        /* the last event's number */
 	uint32_t server;     /* the server that sent that event; each numbers its own */
 	uint64_t changed_us; /* when the last event came; 0: known from a lookup only */
-	bool present;        /* it has the hash now, as the server says */
-	bool told;           /* the user was last told that it has the hash */
+	bool present;        /* the server lists it as a provider */
+	bool told;           /* `present`, as last reported to the user */
 	uint8_t gone;        /* why it is not present: enum dht_event_kind */
 };
 
@@ -74,7 +74,7 @@ struct known {
 struct watching {
 	struct known *items;
 	size_t count, capacity;
-	size_t scan;        /* nothing before this index is news */
+	size_t scan;        /* no unreported change is before this index */
 	uint64_t looked_us; /* when the lookup under way was started */
 };
 
@@ -124,7 +124,7 @@ enum batch_state {
 };
 
 struct batch {
-	struct link link; /* in due, or in others */
+	struct link link; /* in requester.due or requester.others */
 	struct hmap_node by_txid;
 	uint64_t deadline_us;
 	uint64_t first_sent_us; /* 0: not sent yet */
@@ -132,7 +132,7 @@ struct batch {
 	uint64_t compared_us; /* a watch: when its hashes were last looked up */
 	uint64_t asked;       /* the servers that it was sent to, a bit for each */
 	uint32_t server;      /* the one that is asked now, or that answered */
-	uint32_t granted_by;  /* a watch that was granted: the server whose events count */
+	uint32_t granted_by;  /* an accepted watch: the server whose events count */
 	uint32_t tries;       /* number of this try, from 1; a watch starts anew each time */
 	uint32_t tries_max;
 	uint32_t tries_here; /* tries at this server */
@@ -147,7 +147,7 @@ struct batch {
 	uint8_t late;               /* how many answers said 'not in time' */
 	bool pinned;                /* may be sent to its server only */
 	bool plain;                 /* base messages */
-	bool granted;               /* a watch that was granted once */
+	bool granted;               /* a watch that a server has accepted */
 	bool missed;                /* events may be missing: its server was away or ended it */
 	uint16_t slot;              /* 0: the shared one */
 	uint16_t step;              /* plain: datagrams of this round that were sent already */
@@ -200,7 +200,7 @@ struct requester {
 	struct link queues[REQUEST_KINDS];
 	uint32_t turn; /* the queue that is served next */
 	struct link due;
-	struct link others; /* every state but DUE */
+	struct link others; /* batches in every state but DUE */
 	struct hmap by_txid;
 	struct hmap_node *chains[TXID_CHAINS];
 	struct slot slots[REQUESTER_SLOTS];
@@ -218,7 +218,7 @@ struct requester {
 	struct link all;       /* every request, wherever it is */
 	struct request *taken; /* freed at the next call of requester_take() */
 	struct requester_trip trip;
-	struct ip own_ip; /* what the last DONE said of a request without an ip, or :: */
+	struct ip own_ip; /* our address as the last DONE reported it, or :: */
 };
 
 /* ---- servers.c ---- */
@@ -226,23 +226,23 @@ struct requester {
 /* Whether the server is avoided because it failed lately. */
 bool servers_avoided(const struct requester *r, uint32_t i);
 
-/* The server to ask instead of `from`: one that is not avoided, or `from` itself when there is
- * none. */
+/* Returns a server to fail over to from `from`, one that has not failed recently. Returns `from` if
+ * there is none. */
 uint32_t servers_better(const struct requester *r, uint32_t from);
 
-/* The same, but when all are avoided it gives another one anyway: then all are tried. */
+/* Like servers_better(), but if all have failed recently, returns the next server anyway. */
 uint32_t servers_next(const struct requester *r, uint32_t from);
 
 /* The server that a new batch asks first. */
 uint32_t servers_first(const struct requester *r);
 
-/* The server does not answer, or said that it will not: avoids it for a while. */
+/* Marks a server that was silent or refused us as failed, so that it is skipped for a while. */
 void servers_avoid(struct requester *r, uint32_t i);
 
-/* The server was heard: avoids it no longer. */
+/* Records a reply from the server, which ends its backoff. */
 void servers_heard(struct requester *r, uint32_t i);
 
-/* The server answered a request: asks it for other servers, if it is time to. */
+/* Called after a reply: asks that server for the list of servers, if discovery is due. */
 void servers_ask(struct requester *r, uint32_t server);
 
 /* Adds the servers of the SERVER_LIST that teller sent. */
@@ -257,7 +257,7 @@ void request_enqueue(struct requester *r, struct request *q, bool first);
  * taken q out of its queue or batch. */
 void request_end(struct requester *r, struct request *q, int error);
 
-/* Lets requester_take() look at q: it has news. */
+/* Queues q for requester_take(), because it has a result or an event. */
 void request_tell(struct requester *r, struct request *q);
 
 /* Starts a lookup of q's hash, whose result goes to q. False when there is no memory. */
@@ -287,7 +287,7 @@ struct batch *batch_find(const struct requester *r, const uint8_t txid[static MS
 /* Moves a batch to another state. If it becomes DUE and has gaps, it is compacted. */
 void batch_set(struct requester *r, struct batch *b, enum batch_state state, uint64_t deadline_us);
 
-/* The server granted a watch; the batch rests until renew_us. */
+/* Called when the server has accepted a watch. The batch is idle until its renewal at renew_us. */
 void batch_grant(struct requester *r, struct batch *b, uint64_t renew_us);
 
 /* The server ended a watch that it had granted: asks again, at another server if there is one. */
@@ -299,29 +299,30 @@ int batch_error_of(uint8_t status);
 /* Ends each request of the batch with the status that servers gave it, and frees the batch. */
 void batch_settle(struct requester *r, struct batch *b);
 
-/* The same when all of it is done, and no server says so. */
+/* Like batch_settle(), with success for all requests. For messages without an acknowledgement. */
 void batch_done(struct requester *r, struct batch *b);
 
-/* The server did not do all of it in time: tries again after a pause, or settles. */
+/* Handles a 'not in time' reply: retries after a backoff, or finishes with the statuses so far. */
 void batch_late(struct requester *r, struct batch *b);
 
 /* Moves watches and wants away from a server that fails. */
 void batches_leave(struct requester *r, uint32_t server);
 
-/* The farewell, an UNWATCH, was written. It ends all watches that this client has at the server for
- * the same hashes. Those that go on are sent again right after it, and look up what they missed. */
+/* Called after the UNWATCH batch `farewell` was written. It cancels all our watches of its hashes
+ * at that server. So this resends the watches that are still wanted, and they look up what they
+ * missed. */
 void batches_watch_again(struct requester *r, const struct batch *farewell);
 
-/* The batch was sent; if a round has several datagrams, the last one was. */
+/* Called when the batch's last datagram was sent. Starts the timeout. */
 void batch_sent(struct requester *r, struct batch *b);
 
-/* The batch's deadline has come. */
+/* Called at the batch's deadline: retries, renews or fails it. */
 void batch_due(struct requester *r, struct batch *b);
 
-/* The server will not do it now: DHT_ERR_UNREACHABLE or DHT_ERR_SHUTTING_DOWN. */
+/* Fails over after DHT_ERR_UNREACHABLE or DHT_ERR_SHUTTING_DOWN, or gives up. */
 void batch_refused(struct requester *r, struct batch *b, int error);
 
-/* The server wants fewer requests. */
+/* Handles RATE_LIMITED: halves the window and backs off. */
 void batch_rate_limited(struct requester *r, struct batch *b);
 
 /* A server answered the batch: updates the window and requester_last_trip(). */
@@ -334,29 +335,29 @@ int batch_asked(const struct requester *r, const struct batch *b, const struct a
 /* Takes request i out of the batch. */
 struct request *batch_remove(struct batch *b, size_t i);
 
-/* Compacts the batch if it has gaps: what is left of a partly answered lookup is a new, smaller
- * one. */
+/* Removes answered requests from the batch, so that the retry of a lookup asks only for the
+ * rest. */
 void batch_close_gaps(struct requester *r, struct batch *b);
 
 /* ---- compose.c ---- */
 
-/* How many bytes of HASHES (without COUNT) a request of this kind has room for. */
+/* How many bytes of a datagram of this kind are left for its list of hashes, without the count. */
 size_t compose_room(const struct requester *r, enum request_kind kind);
 
-/* Writes batch b as one datagram of at most max_datagram bytes; gives its size. */
+/* Encodes batch b as one datagram of at most max_datagram bytes. Returns its size. */
 size_t compose_batch(const struct requester *r, const struct batch *b, uint8_t *bytes);
 size_t compose_seen(const struct requester *r, const struct seen *s, uint8_t *bytes);
 
 /* ---- watching.c ---- */
 
-/* A server granted the WATCH for q: looks up who has the hash already. anew: the server may have
- * restarted, and count its events from 1 again. */
+/* Called when a server has accepted q's WATCH: looks up the current providers. anew: the server may
+ * have restarted, so its events may be numbered from 1 again. */
 void watching_granted(struct requester *r, struct request *q, bool anew);
 void watching_looked_up(struct requester *r, struct request *q, struct request *lookup);
 void watching_event(
 	struct requester *r, struct request *q, uint32_t server, const struct msg_event *event);
 
-/* Gives the next change that the user was not told yet; false when there is none. */
+/* Fetches the next change that has not been reported to the user; false if there is none. */
 bool watching_take(struct request *q, struct outcome *out);
 
 /* ---- plain.c ---- */
@@ -367,12 +368,12 @@ bool plain_may_start(const struct requester *r, enum request_kind kind);
 /* How many requests go in one batch at most. */
 size_t plain_pack(enum request_kind kind);
 
-/* Gives a batch a slot, which it holds until it ends, and takes it back. */
+/* Assign a slot (a socket of its own) to a batch, and release it. */
 void plain_take_slot(struct requester *r, struct batch *b);
 void plain_give_slot(struct requester *r, struct batch *b);
 
-/* Writes the next datagram of this round; gives its size, or 0 when it cannot be built for this
- * server. *more: further datagrams of the round follow. */
+/* Encodes the batch's next datagram. Returns its size, or 0 if it cannot be built for this server.
+ * Sets *more if further datagrams follow. */
 size_t plain_compose(const struct requester *r, const struct batch *b, uint8_t *bytes, bool *more);
 
 /* A want's deadline has come, or its server cannot be reached. */
@@ -386,7 +387,7 @@ void plain_want_looked_up(struct requester *r, struct request *want, struct requ
 void plain_have(struct requester *r, struct requester_path path, const struct addr *from,
 	const struct msg_have *have);
 
-/* ---- shared small things ---- */
+/* ---- Inline helpers ---- */
 
 static inline struct dht_provider provider_of(const struct ip *ip, uint16_t port, uint32_t ttl_s)
 {

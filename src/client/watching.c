@@ -1,14 +1,13 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * What a watch knows of its hash: each provider that was ever mentioned, whether it is there, and
- * whether the user was told so. Events and lookups change what is there; what differs from what the
- * user was told is news. So the user is told once, even if an event comes twice, from two servers,
- * or together with a lookup that says the same. If an event was lost, the next lookup makes up for
- * it.
+ * The state of a watch: each provider seen so far, whether it is present, and what was last
+ * reported to the user. Events and lookups update the presence; any difference from the last report
+ * is a change to report. So each change is reported once, even if an event arrives twice, from two
+ * servers, or together with a lookup that says the same. The next lookup makes up for a lost event.
  *
- * Events of one provider may overtake each other, because one was lost and sent again. An event is
- * old when it comes from the same server as the last one and its number is not higher. A number
- * that is far lower means that the server has restarted.
+ * Events of one provider may be reordered by retransmission. An event is stale if it comes from the
+ * same server as the last one and its sequence number is not higher. A far lower number means that
+ * the server has restarted.
  */
 #include <stdlib.h>
 
@@ -20,7 +19,8 @@
 
 #define SERVER_NONE UINT32_MAX
 
-/* The index of p, or the index where it belongs; *there says which of the two. */
+/* Binary search. Returns the index of p, or where to insert it; *there says whether it was
+ * found. */
 static size_t known_find(const struct watching *w, const struct dht_provider *p, bool *there)
 {
 	size_t low = 0, high = w->count;
@@ -62,7 +62,7 @@ void watching_granted(struct requester *r, struct request *q, bool anew)
 	if (q->child)
 		return;
 	q->watching.looked_us = r->now.mono_us;
-	/* If there is no memory, the next renewal looks again. */
+	/* When out of memory, the next renewal repeats the lookup. */
 	(void)request_look_up(r, q);
 }
 
