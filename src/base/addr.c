@@ -112,7 +112,7 @@ int ip_parse(const char *text, struct ip *out)
 	return inet_pton(AF_INET6, text, out->b) == 1 ? 0 : DHT_EMALFORMED;
 }
 
-/* Writes no NUL, and returns the end. */
+/* Formats ip without a NUL. Returns the end of the text. */
 static char *put_ip(const struct ip *ip, char text[static IP_TEXT_MAX])
 {
 	if (!ip_is_v4(ip))

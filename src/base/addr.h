@@ -38,8 +38,8 @@ struct prefix {
 bool ip_equal(const struct ip *a, const struct ip *b);
 bool ip_is_v4(const struct ip *ip);
 
-/* The address that a source is counted by: an IPv4 address as it is, an IPv6 address cut to its
- * /64, because one host can use all addresses of that. */
+/* The key for per-source limits: an IPv4 address itself, or an IPv6 address's /64, because one host
+ * can use every address in a /64. */
 struct ip ip_source(const struct ip *ip);
 
 /* :: or 0.0.0.0. */
@@ -65,7 +65,7 @@ struct ip ip_dummy(void);
  * address without its ffff, ::50 for a port written where the address belongs. */
 bool ip_is_reserved(const struct ip *ip);
 
-/* From how far away an address still leads to the same host. */
+/* Where an address is valid: on its own host, on its link, or anywhere. */
 enum ip_reach {
 	IP_REACH_HOST, /* loopback */
 	IP_REACH_LINK, /* link-local */
@@ -73,7 +73,7 @@ enum ip_reach {
 };
 enum ip_reach ip_reach(const struct ip *ip);
 
-/* Who can connect to an address, the fewest first. */
+/* The scope of an address, from the narrowest to the widest. */
 enum ip_scope {
 	IP_SCOPE_HOST,    /* loopback */
 	IP_SCOPE_PRIVATE, /* RFC 1918, carrier-grade NAT (RFC 6598), fc00::/7, and link-local */
@@ -119,9 +119,9 @@ int addr_cmp(const struct addr *a, const struct addr *b);
 /* Digits only. DHT_EMALFORMED, or DHT_ERANGE above 65535. */
 int port_parse(const char *text, uint16_t *out);
 
-/* Splits HOST, HOST:PORT, IPv6, [IPv6] or [IPv6]:PORT, without a look at what the two are. Copies
- * the host; size is the room for it with its NUL. *port points to the port's text, or is NULL when
- * there is none. DHT_EMALFORMED. */
+/* Splits HOST, HOST:PORT, IPv6, [IPv6] or [IPv6]:PORT, without validating the parts. Copies the
+ * host into a buffer of `size` bytes. *port points to the port's text, or is NULL if there is none.
+ * Returns 0 or DHT_EMALFORMED. */
 int addr_split(const char *text, char *host, size_t size, const char **port);
 
 /* "192.0.2.7", "192.0.2.7:8470", "2001:db8::7", "[2001:db8::7]", "[2001:db8::7]:8470"; without

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* bom: finds what editors, Windows and spreadsheets do to text files. Some put U+FEFF in front.
- * Some end lines with CR alone, so that a comment would swallow the rest of the file. */
+/* bom: detects byte order marks, UTF-16 and CR-only line ends in text files. With CR-only line
+ * ends, one comment would swallow the rest of the file. */
 #ifndef DHT_BASE_BOM_H
 #define DHT_BASE_BOM_H
 

@@ -13,7 +13,7 @@
 #include <stdint.h>
 #include <string.h>
 
-/* Views bytes that live elsewhere; valid as long as they do. */
+/* A pointer and a length. It does not own the bytes. */
 struct span {
 	const uint8_t *p;
 	size_t len;

@@ -11,8 +11,8 @@
 #define PI_3 UINT64_C(0xa4093822299f31d0)
 #define PI_4 UINT64_C(0x082efa98ec4e6c89)
 
-/* Mixes 32 bytes into the two rows. If a row equals the word that it is mixed with, the product is
- * 0 and the word beside it is lost: a chance of 1 in 2^64. */
+/* Mixes 32 bytes into the two accumulators. If an accumulator equals its input word, the product is
+ * 0 and the neighbouring word is lost; the chance is 1 in 2^64. */
 static void mix_block(const uint8_t *p, uint64_t *a, uint64_t *b)
 {
 	*a = fold64(load_be64(p) ^ *a, load_be64(p + 8) ^ PI_1);

@@ -121,8 +121,7 @@ static inline size_t writer_left(const struct writer *w)
 	return w->failed ? 0 : (size_t)(w->end - w->p);
 }
 
-/* Returns room for len bytes, which the caller fills, and moves past it; NULL when there is
- * none. */
+/* Reserves len bytes for the caller to fill, and returns them; NULL if they do not fit. */
 static inline uint8_t *write_room(struct writer *w, size_t len)
 {
 	if (w->failed || (size_t)(w->end - w->p) < len) {

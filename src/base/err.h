@@ -19,10 +19,10 @@ enum dht_err {
 	DHT_ENOENT,         /* there is no such thing */
 	DHT_ERANGE,         /* a number outside what its setting or field allows */
 	DHT_EUNITS,         /* a number without the unit that it needs */
-	DHT_EAUTH,          /* a proof is missing or wrong */
+	DHT_EAUTH,          /* authentication is missing or has failed */
 	DHT_ESYSTEM,        /* a system call failed; errno says why */
-	DHT_EBUSY,          /* not now: something of the same kind is under way */
-	DHT_ESTALE,         /* something newer is there already, or this was seen before */
+	DHT_EBUSY,          /* a similar operation is in progress */
+	DHT_ESTALE,         /* out of date, or a duplicate */
 };
 
 /* A short lower-case text without a full stop, for any value above (also 0). Never NULL. */

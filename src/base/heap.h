@@ -27,7 +27,7 @@ struct heap {
 /* Borrows slots, capacity of them, until the heap is no longer used. */
 void heap_init(struct heap *h, struct heap_node **slots, size_t capacity);
 
-/* Puts n in, or moves it when it is in already. There must be room. */
+/* Inserts n with this key, or updates its key if it is in the heap. The heap must have space. */
 void heap_set(struct heap *h, struct heap_node *n, uint64_t key);
 
 /* Takes n out; does nothing when it is not in. */

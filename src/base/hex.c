@@ -9,13 +9,14 @@
 
 #define EACH(byte) (UINT64_C(0x0101010101010101) * (byte))
 
-/* 1 in each byte of word that is from low to high, 0 in the others. For ASCII only. */
+/* Sets each byte of the result to 1 if that byte of word is in [low, high], else to 0. ASCII
+ * only. */
 static uint64_t within(uint64_t word, uint8_t low, uint8_t high)
 {
 	return ((word + EACH(128 - low)) & ~(word + EACH(127 - high))) >> 7 & EACH(1);
 }
 
-/* Writes the four bytes. Returns 0, unless a character is no digit. */
+/* Decodes eight hexadecimal digits into four bytes. Returns nonzero if a character is invalid. */
 static inline uint64_t decode_word(const char *text, uint8_t *out)
 {
 	uint64_t word = load_be64((const uint8_t *)text);

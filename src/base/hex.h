@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* hex: bytes as hexadecimal text. Reads both cases, writes lower case. No branch and no address
- * depends on a digit's value, so keys may pass through here. */
+/* hex: converts between bytes and hexadecimal. Reads both cases, writes lower case. It runs in
+ * constant time, so it is safe for keys. */
 #ifndef DHT_BASE_HEX_H
 #define DHT_BASE_HEX_H
 

@@ -39,7 +39,7 @@ static inline void hmap_add(struct hmap *m, struct hmap_node *n, uint64_t print)
 	*chain = n;
 }
 
-/* n must be in. */
+/* Removes n, which must be in the table. */
 static inline void hmap_remove(struct hmap *m, struct hmap_node *n)
 {
 	struct hmap_node **at = &m->chains[n->print & m->mask];

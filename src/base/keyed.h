@@ -17,10 +17,10 @@
 
 uint64_t keyed_hash64(const uint8_t key[static KEYED_KEY_LEN], const void *data, size_t len);
 
-/* The same of IP ‖ PORT u16. */
+/* keyed_hash64() of an address's 16 bytes, followed by its big-endian port. */
 uint64_t keyed_addr64(const uint8_t key[static KEYED_KEY_LEN], const struct addr *a);
 
-/* 16 bytes, for a tag that a stranger must not be able to guess. */
+/* Computes a 128-bit MAC, which cannot be guessed without the key. */
 void keyed_tag(const uint8_t key[static KEYED_KEY_LEN], const void *data, size_t len,
 	uint8_t out[static 16]);
 

@@ -31,7 +31,7 @@ static inline bool link_alone(const struct link *l)
 	return l->next == l;
 }
 
-/* Puts a link that is alone at the end of a ring. */
+/* Appends l, which must be in no list, to a ring. */
 static inline void link_append(struct link *ring, struct link *l)
 {
 	l->prev = ring->prev;
@@ -40,7 +40,7 @@ static inline void link_append(struct link *ring, struct link *l)
 	ring->prev = l;
 }
 
-/* Takes a link out of its ring, if it is in one. It is alone then. */
+/* Unlinks l from its ring, if it is in one. l then points to itself. */
 static inline void link_remove(struct link *l)
 {
 	l->prev->next = l->next;

@@ -55,8 +55,8 @@ static size_t map_size(const struct pool *p)
 	return p->limit * sizeof(*p->region) + p->limit / 8;
 }
 
-/* Not by calloc(), which touches all the memory when it was in use before. Without large pages: of
- * most pools only the beginning is ever used. */
+/* Maps the array of regions. calloc() would touch all of it when it reuses memory. Huge pages are
+ * off, because most pools use only the start of the array. */
 static bool map_regions(struct pool *p)
 {
 	void *map = mmap(NULL, map_size(p), PROT_READ | PROT_WRITE,

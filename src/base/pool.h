@@ -37,7 +37,7 @@
 
 struct pool_region {
 	uint8_t *base; /* NULL: there is none */
-	uint32_t free; /* the first of the freed blocks, each of which names the next */
+	uint32_t free; /* head of the free list of blocks */
 	uint16_t used;
 	uint16_t fresh; /* blocks from here on were never in use */
 };
@@ -46,14 +46,14 @@ struct pool {
 	/* These change whenever a block is taken or freed. */
 	_Alignas(64) struct spin lock;
 	uint32_t spare;                  /* the empty region that is kept, or UINT32_MAX */
-	uint32_t absent;                 /* every region below exists */
+	uint32_t absent;                 /* no region below this index is missing */
 	uint32_t end;                    /* no region from here on ever existed */
 	_Atomic(uint32_t) used, regions; /* written with the lock, read without */
 	/* All threads read these to reach a block, so they are in cache lines of their own. */
 	_Alignas(64) uint32_t block_size;
-	uint16_t blocks;    /* in a region */
-	uint8_t block_bits; /* of a ref */
-	uint32_t limit;     /* of regions */
+	uint16_t blocks;    /* blocks per region */
+	uint8_t block_bits; /* bits of a ref that number the block */
+	uint32_t limit;     /* the most regions */
 	struct budget *budget;
 	struct slabs *slabs;
 	uint64_t nonfull_words[POOL_REGIONS / 64 / 64]; /* the words of nonfull that are not 0 */
@@ -73,8 +73,8 @@ void pool_fini(struct pool *p);
 int pool_alloc(struct pool *p, uint32_t *ref);
 void pool_free(struct pool *p, uint32_t ref);
 
-/* How many regions the pool may have without being wasteful: a quarter more than the fewest
- * possible, and two. */
+/* How many regions the pool may have before it needs compacting: the minimum, plus 25%, plus
+ * two. */
 static inline uint32_t pool_regions_allowed(const struct pool *p)
 {
 	uint32_t used = atomic_load_explicit(&p->used, memory_order_relaxed);
@@ -83,7 +83,7 @@ static inline uint32_t pool_regions_allowed(const struct pool *p)
 	return least + least / 4 + 2;
 }
 
-/* The pool may have one more than is allowed: the empty region that is kept. */
+/* Whether the pool needs compacting. The spare empty region does not count. */
 static inline bool pool_wasteful(const struct pool *p)
 {
 	return atomic_load_explicit(&p->regions, memory_order_relaxed) >

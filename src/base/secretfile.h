@@ -42,9 +42,9 @@ enum secretfile_care secretfile_care(mode_t mode, bool read_only_mount);
  * them, that no command takes for an option. False when it does not fit. */
 bool secretfile_shell_word(char *out, size_t size, const char *path);
 
-/* Writes the command that protects a file, and lets this group go on reading it; NULL: the file's
- * owner and group are right. It names FILE if the path is too long: half a command would be worse.
- */
+/* Writes a shell command that fixes a secret file's permissions, and lets `group` read it. group is
+ * NULL if the file's owner and group are right. If the path is too long, the command says FILE, as
+ * a truncated command could do harm. */
 void secretfile_fix(char *out, size_t size, const char *path, const char *group);
 
 /* Reads one line: NAME and 64 hexadecimal digits; '#' starts a comment. Returns NULL, or a text

@@ -9,11 +9,11 @@
 #define STRIDE  (UINT32_C(256) * 1024)
 #define ALL     ((1u << REGIONS) - 1)
 
-/* The end of the last region keeps its memory, because the note's page must stay. This is the
- * largest page size there is. */
+/* The largest page size that we support. So much of the last region is never released, because its
+ * page may hold struct slab. */
 #define PAGE_MAX (UINT32_C(64) * 1024)
 
-/* The note at the end of a slab. */
+/* A slab's metadata, stored in its last bytes. */
 struct slab {
 	struct slab *next, *before;
 	uint32_t taken; /* a bit for each region */
@@ -116,8 +116,8 @@ uint8_t *slabs_take(struct slabs *s)
 	return region;
 }
 
-/* Gives a region's memory back to the system, but not the note's. Huge pages are turned off first,
- * or the system would make one of the rest of the slab and take all the memory again. */
+/* Releases a region's memory, except for the page with struct slab. Huge pages are turned off
+ * first, or the kernel would merge the slab into a huge page and allocate all of it again. */
 static void empty_region(struct slab *slab, uint8_t *region, bool thinned)
 {
 	bool last = (uintptr_t)region % SLAB_SIZE == SLAB_SIZE - STRIDE;

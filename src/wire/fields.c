@@ -38,7 +38,8 @@ static bool hashes_ok(const struct hash_list *list)
 	return reader_done(&r) == 0;
 }
 
-/* Reads a length, and that many bytes to the array behind it. */
+/* Reads a length byte into *length, and that many bytes into the array that follows it in
+ * memory. */
 static void read_text(struct reader *r, uint8_t *length, uint8_t room)
 {
 	*length = read_u8(r);
@@ -60,7 +61,7 @@ static bool number_ok(const struct field *f, uint64_t number)
 	return number >= f->min && (f->max == 0 || number <= f->max);
 }
 
-/* Whether any value will do, as in most fields. */
+/* Whether the field allows any value, so that it needs no validation. */
 static bool is_free(const struct field *f)
 {
 	return f->kind <= FIELD_BYTES && f->min == 0 && f->max == 0;
@@ -80,7 +81,7 @@ static bool field_ok(const struct field *f, const void *whole, bool deep)
 	case FIELD_SHORT: return span->len <= UINT8_MAX && (!deep || f->ok(*span));
 	case FIELD_LIST: return span->len % f->size == 0;
 	case FIELD_REST:
-		if (f->size > 1) /* a division takes longer than all the rest */
+		if (f->size > 1) /* skip the slow division for single bytes */
 			return span->len % f->size == 0;
 		return !deep || !f->ok || f->ok(*span);
 	case FIELD_ITEMS: return !deep || items_ok(f->items, *span);
@@ -95,7 +96,7 @@ static bool field_ok(const struct field *f, const void *whole, bool deep)
 	return false;
 }
 
-/* Whether the field says that none follows it. */
+/* Whether this is a flag that is 0, which ends the message. */
 static bool is_last(const struct field *f, const void *whole)
 {
 	return (f->kind == FIELD_FLAG || f->kind == FIELD_MORE) &&

@@ -72,8 +72,8 @@ bool is_hash(struct span s);
  * allowed. */
 void fields_read(struct reader *r, const struct field *f, void *to);
 
-/* Whether fields_read() would allow what is in the struct. deep: looks at the bytes that spans
- * view, too. */
+/* Whether the struct's values are valid for encoding. With `deep`, also validates the contents of
+ * its spans. */
 bool fields_ok(const struct field *f, const void *from, bool deep);
 
 void fields_write(struct writer *w, const struct field *f, const void *from);

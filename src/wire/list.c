@@ -21,7 +21,7 @@ static const struct field provider_fields[] = {
 static const struct field server_fields[] = {ADDRESS(server), {0}};
 static const struct field ip_fields[] = {BYTES(ip), {0}};
 
-/* Not by a description, as servers do this for each hash that they are asked for. */
+/* Parsed by hand, not with fields.h, because this runs for every hash of every request. */
 bool hash_list_next(struct span *rest, struct span *hash)
 {
 	struct reader r = reader_of(rest->p, rest->len);

@@ -132,7 +132,7 @@ struct msg_lookup {
 struct msg_announce {
 	uint32_t ttl_s; /* 0: the server's default */
 	uint16_t port;
-	struct ip ip; /* all zero: the address that this came from, or over loopback the server's */
+	struct ip ip; /* all zero: the source address, or over loopback the server's */
 	struct hash_list hashes;
 	struct span options;
 };
@@ -183,7 +183,7 @@ struct msg {
 		} exit;
 		struct msg_server new_server, new_serv;
 		struct {
-			uint8_t answer; /* 0 asks, 1 answers */
+			uint8_t answer; /* 0: request, 1: reply */
 		} keep_alive;
 		struct msg_lookup lookup;
 		struct {
@@ -232,7 +232,7 @@ struct msg_type_info {
 /* NULL for a number that no message has. */
 const struct msg_type_info *msg_type_of(uint8_t type);
 
-/* Why bytes are no message. The order is the order of the checks, cheapest first. */
+/* Why a datagram is invalid, in the order of the checks, cheapest first. */
 enum msg_reason {
 	MSG_GOOD = 0,
 	MSG_SHORT,        /* fewer bytes than a header */

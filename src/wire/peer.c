@@ -186,7 +186,7 @@ static bool are_subscribed(struct span statuses)
 	return are_statuses(statuses, PEER_SUBSCRIBED_FULL);
 }
 
-/* A cursor belongs to one hash, so a question with a cursor must have just that hash. */
+/* A cursor belongs to one hash, so a request with a cursor must have exactly one hash. */
 static bool is_fetch(const void *whole)
 {
 	const struct peer_fetch *fetch = &((const struct peer_msg *)whole)->fetch;

@@ -57,7 +57,7 @@ enum peer_type {
 	PEER_SEALED = 48, /* envelopes: seal.h */
 	PEER_PLAIN = 49,
 
-	PEER_PROVE = 50, /* asks a server to prove its start, which is not known yet */
+	PEER_PROVE = 50, /* challenges a newly started server to authenticate */
 	PEER_PROOF = 51,
 	PEER_BEAT = 52,    /* goes with each KEEP_ALIVE */
 	PEER_GOSSIP = 53,  /* news of members */
@@ -65,7 +65,7 @@ enum peer_type {
 	PEER_HEARD = 55,   /* the third server has answered */
 	PEER_SYNC = 56,    /* asks for a page of the list of members */
 	PEER_ROSTER = 57,
-	PEER_SURVEY = 58, /* asks for the receiver's numbers, to show them to people */
+	PEER_SURVEY = 58, /* asks for the receiver's statistics */
 	PEER_REPORT = 59,
 
 	PEER_STORE = 64, /* one change of one provider, of one or more hashes */
@@ -98,8 +98,8 @@ struct peer_proof {
 };
 
 struct peer_beat {
-	uint32_t seq;         /* an answer repeats the question's */
-	uint64_t echo_us;     /* an answer repeats the TIME of the question; a question has 0 */
+	uint32_t seq;         /* a reply repeats the request's */
+	uint64_t echo_us;     /* a reply repeats the request's TIME; a request has 0 */
 	uint64_t wall_ms;     /* the sender's wall clock, to be shown only */
 	uint64_t view;        /* digest of the members as the sender knows them */
 	uint32_t incarnation; /* the sender's */
@@ -209,7 +209,7 @@ enum peer_store_status {
 struct peer_stored {
 	uint64_t id;
 	uint64_t newer;       /* the newer version, or 0 */
-	struct span statuses; /* 1 to 255 of peer_store_status, one for each hash of the question */
+	struct span statuses; /* 1 to 255 of peer_store_status, one for each hash */
 };
 
 enum peer_fetch_mode {
@@ -245,7 +245,7 @@ struct peer_record {
 
 struct peer_fetched {
 	uint64_t id;
-	uint8_t index; /* which of the question's hashes */
+	uint8_t index; /* index into the request's hashes */
 	uint8_t flags;
 	uint32_t total;
 	uint32_t next;
@@ -259,7 +259,7 @@ struct peer_swarm {
 	uint8_t v4;           /* 1: peers with IPv4 addresses; 0: those with IPv6 */
 	uint8_t partial_only; /* 1: leechers */
 	uint8_t scope;        /* the least enum ip_scope */
-	struct addr asker;    /* is left out */
+	struct addr asker;    /* the client, left out of the reply */
 	struct hash_list hashes;
 };
 

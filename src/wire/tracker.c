@@ -5,7 +5,7 @@
 
 #define PEER_ID_LEN 20
 
-/* BEP 41. Options of other numbers have a length, and are for others. */
+/* The options of BEP 41 without a length byte. All others have one, and are skipped. */
 enum option {
 	END_OF_OPTIONS = 0,
 	NO_OPERATION = 1,
@@ -46,7 +46,7 @@ static enum tracker_fault decode_announce(struct reader *r, struct tracker_reque
 	return options_are_whole(r) ? TRACKER_GOOD : TRACKER_BAD;
 }
 
-/* A few bytes too many behind the last hash do no harm. */
+/* Ignores a few extra bytes after the last hash. */
 static enum tracker_fault decode_scrape(struct reader *r, struct tracker_request *out)
 {
 	size_t count = reader_left(r) / TRACKER_HASH_LEN;

@@ -36,7 +36,7 @@
 #define TRACKER_DATAGRAM_MAX 2048
 #define TRACKER_SCRAPE_MAX   100
 
-/* Completed downloads are providers of the torrent's hash with this byte appended. */
+/* A completed download is stored as a provider of the torrent's hash with this byte appended. */
 #define TRACKER_COMPLETED_TAG 'c'
 
 enum tracker_action {
@@ -62,7 +62,7 @@ struct tracker_request {
 	uint64_t left;  /* bytes that the client still lacks; 0 also if it does not know the size */
 	bool moved;     /* it has downloaded or uploaded something since it started */
 	uint32_t event; /* enum tracker_event, or another number */
-	struct ip ip;   /* the client's, as it says; unspecified: its source */
+	struct ip ip;   /* the address that the client claims; unspecified: its source */
 	int32_t want;   /* peers; negative: as many as the tracker likes */
 	uint16_t port;
 };
@@ -70,10 +70,10 @@ struct tracker_request {
 enum tracker_fault {
 	TRACKER_GOOD,
 	TRACKER_FOREIGN, /* none of these messages: no answer */
-	TRACKER_BAD,     /* action and transaction are known, but the rest is not as it should be */
+	TRACKER_BAD,     /* a known action, but a malformed body */
 };
 
-/* Decodes a datagram. The result views its bytes. */
+/* Decodes a datagram. *out points into its bytes. */
 enum tracker_fault tracker_decode(struct span datagram, struct tracker_request *out);
 
 /* Begins an answer to this request. */

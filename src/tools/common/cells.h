@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * cells: reads the fields of an answer, and makes of them what people see (render.h).
+ * cells: reads the fields of a JSON reply, and formats them as table cells (render.h).
  *
  * Fields that are missing, or of another type than expected, read as empty or zero.
  */
@@ -10,13 +10,13 @@
 #include <jansson.h>
 #include <stdint.h>
 
-/* The text, borrowed; "" when it is no text. */
+/* Returns a string field, borrowed; "" if the field is not a string. */
 const char *reply_text(const json_t *object, const char *key);
 
-/* The number; 0 when it is no whole number, or negative. */
+/* Returns an integer field; 0 if the field is not an integer, or is negative. */
 uint64_t reply_number(const json_t *object, const char *key);
 
-/* ---- For columns: each makes a new text, or returns NULL for none ---- */
+/* ---- Cell formatters: each returns a new string, or NULL for an empty cell ---- */
 
 /* The text, unless it is empty. */
 json_t *cell_text(const json_t *row, const char *key);
@@ -25,11 +25,11 @@ json_t *cell_text(const json_t *row, const char *key);
  * it is. */
 json_t *cell_place(const json_t *row, const char *key);
 
-/* Seconds as text_duration() has them, and the same for a lifetime, where 0 is 'unknown'. */
+/* Format seconds with text_duration(). cell_time_left() treats 0 as unknown, and returns NULL. */
 json_t *cell_duration(const json_t *row, const char *key);
 json_t *cell_time_left(const json_t *row, const char *key);
 
-/* Microseconds as text_micros() has them, and bytes as text_bytes() does. */
+/* Format microseconds with text_micros(), and bytes with text_bytes(). */
 json_t *cell_micros(const json_t *row, const char *key);
 json_t *cell_bytes(const json_t *row, const char *key);
 

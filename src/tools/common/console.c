@@ -15,8 +15,8 @@
 
 const char *const output_names[] = {"table", "plain", "json", NULL};
 
-/* In place of a closed standard stream the next file or connection would be opened, and get the
- * output. Writing to this one fails, so that the program says so. */
+/* Opens /dev/null read-only on any closed standard descriptor. Otherwise the next file or socket
+ * would get that number, and our output with it. This way writes fail, and are reported. */
 static void occupy_streams(void)
 {
 	for (int fd = 0; fd <= STDERR_FILENO; fd++)
@@ -45,8 +45,8 @@ static int output_fault(struct console *c)
 		&c->fault, EXIT_FAILED, "output", NULL, "standard output: %s", strerror(errno));
 }
 
-/* False with errno. Checks for earlier errors too: text may have been lost although later text was
- * written, as to a pipe that does not wait, or to a disk that was full for a moment. */
+/* Flushes, and returns false with errno set on an error. Earlier errors count too: a non-blocking
+ * pipe or a briefly full disk may have lost text, although later writes succeeded. */
 static bool is_written(FILE *out)
 {
 	if (fflush(out) != 0)

@@ -17,7 +17,7 @@
 
 #include "tools/common/fault.h"
 
-/* output_names has their names, counted from 1. */
+/* The output format. output_names[i] is the name of value i + 1. */
 enum output {
 	OUTPUT_AUTO = 0,
 	OUTPUT_TABLE,
@@ -48,15 +48,15 @@ bool console_json(const struct console *c);
  * no message when the reader has closed the pipe, as it has seen enough. */
 int console_written(struct console *c, int status);
 
-/* Prints one line of the output for people, without what could move a terminal's cursor. */
+/* Prints one line on standard output, with control characters replaced. */
 void console_line(const struct console *c, const char *format, ...)
 	__attribute__((format(printf, 2, 3)));
 
-/* Prints one line on standard error, "PROGRAM: …", unless a program reads JSON. */
+/* Prints "PROGRAM: …" on standard error, unless the output format is JSON. */
 void console_note(const struct console *c, const char *format, ...)
 	__attribute__((format(printf, 2, 3)));
 
-/* Prints it in any case: for files that cannot be read, as no result names them. */
+/* Like console_note(), but also with JSON output. For problems that the result does not show. */
 void console_warn(const struct console *c, const char *format, ...)
 	__attribute__((format(printf, 2, 3)));
 

@@ -26,12 +26,12 @@ struct fault {
 	char hint[300]; /* what to do about it; may be empty */
 };
 
-/* Notes the fault and returns its status. hint may be NULL; fault_hint() sets one that needs a
- * format. */
+/* Records an error, unless f has one already, and returns the recorded exit status. hint may be
+ * NULL; use fault_hint() for a formatted one. */
 int fault_set(struct fault *f, int status, const char *code, const char *hint, const char *format,
 	...) __attribute__((format(printf, 5, 6)));
 
-/* The exit status for an errno that a file has met. */
+/* Returns the exit status for the errno of a failed file operation. */
 int fault_file_status(int error);
 
 /* Replaces the hint. */

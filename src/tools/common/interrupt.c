@@ -14,7 +14,7 @@ int interrupt_open(void)
 	sigemptyset(&set);
 	sigaddset(&set, SIGINT);
 	sigaddset(&set, SIGTERM);
-	/* A blocked signal comes also where it was ignored. */
+	/* Leave out SIGHUP if it is ignored (nohup): signalfd would deliver it anyway. */
 	if (sigaction(SIGHUP, NULL, &hangup) == 0 && hangup.sa_handler != SIG_IGN)
 		sigaddset(&set, SIGHUP);
 	fd = signalfd(-1, &set, SFD_CLOEXEC);

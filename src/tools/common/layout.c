@@ -32,7 +32,7 @@ static bool fits(const struct layout *t, const struct fit *fit)
 	return t->limit == 0 || total_width(t, fit) <= t->limit;
 }
 
-/* Takes from column i what the table has too much, but leaves it `least`. */
+/* Narrows column i until the table fits, but not below `least` characters. */
 static void narrow(const struct layout *t, struct fit *fit, size_t i, size_t least)
 {
 	if (fits(t, fit) || fit->widths[i] <= least)
@@ -41,7 +41,8 @@ static void narrow(const struct layout *t, struct fit *fit, size_t i, size_t lea
 	fit->widths[i] -= excess < spare ? excess : spare;
 }
 
-/* False when the rows need a line for each column. */
+/* Computes the column widths. Returns false if the table cannot fit, so that each cell needs a line
+ * of its own. */
 static bool find_fit(const struct layout *t, bool single, struct fit *fit)
 {
 	bool titled = t->columns[0].title;
@@ -65,7 +66,7 @@ static bool find_fit(const struct layout *t, bool single, struct fit *fit)
 
 /* ---- Cells ---- */
 
-/* The text behind its first n characters. */
+/* Skips the first n UTF-8 characters of text. */
 static const char *behind(const char *text, size_t n)
 {
 	for (; *text && n > 0; n--)
@@ -90,7 +91,7 @@ static void print_title(const struct layout *t, const char *title, FILE *out)
 	fprintf(out, t->bold ? "\033[1m%s\033[0m" : "%s", title);
 }
 
-/* Nothing is padded behind a row's last cell. texts: NULL for the head. */
+/* Prints one row, without trailing padding. If texts is NULL, prints the header. */
 static void print_row(
 	const struct layout *t, const struct fit *fit, const char *const *texts, FILE *out)
 {

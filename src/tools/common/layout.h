@@ -21,7 +21,7 @@
 
 #define LAYOUT_COLUMNS_MAX 24
 
-/* Which part of a cell may be left out. Ends are cut before starts. */
+/* Which end of a cell may be truncated. CUT_END columns are truncated first. */
 enum cut {
 	CUT_NOTHING,
 	CUT_END,   /* of a hash */
@@ -40,11 +40,11 @@ struct layout {
 	size_t count;
 	size_t limit; /* the terminal's width; 0: none */
 	bool bold;    /* the titles */
-	size_t rows;  /* that were printed */
+	size_t rows;  /* rows printed so far */
 };
 
-/* Prints more rows, and before the first one the head. cells: their texts, row after row. Columns
- * only grow from call to call. last: no more rows follow. */
+/* Prints more rows, with the header before the first. `cells` has their texts, row by row. Column
+ * widths only grow from call to call. Set `last` if no more rows follow. */
 void layout_print(struct layout *t, const json_t *cells, bool last, FILE *out);
 
 #endif

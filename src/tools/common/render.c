@@ -16,7 +16,8 @@ static int no_memory(struct console *c)
 
 /* ---- JSON ---- */
 
-/* JSON may have U+007F to U+009F unescaped, but some terminals obey them. */
+/* Jansson's flags for escaping. JSON allows U+007F to U+009F unescaped, but some terminals treat
+ * them as control codes. */
 static size_t escapes_for(const struct console *c)
 {
 	return isatty(fileno(c->out)) ? JSON_ENSURE_ASCII : 0;
@@ -33,8 +34,8 @@ static int dump(struct console *c, json_t *document, size_t shape, int status)
 	return console_written(c, status);
 }
 
-/* Writes a piece of a row, as deep as it stands in the document. Jansson gives a line end as a
- * piece of its own. */
+/* Jansson's output callback: indents a row to its depth in the document. Jansson passes each
+ * newline in a call of its own. */
 static int write_nested(const char *piece, size_t len, void *out)
 {
 	if (len == 1 && *piece == '\n')
@@ -114,7 +115,7 @@ static json_t *value_of(const struct column *c, const json_t *row)
 	return c->value ? c->value(row, c->key) : json_incref(field);
 }
 
-/* Adds a text without what could move a terminal's cursor. escape begins its colour; "": none. */
+/* Adds a cell, with control characters replaced. `escape` is its colour sequence, or "". */
 static void add_cell(struct renderer *r, const char *text, const char *escape)
 {
 	char *clean = strdup(text);
@@ -149,7 +150,7 @@ static void add_value(struct renderer *r, const struct column *c, const json_t *
 	add_cell(r, text, r->colour && c->tone ? escapes[c->tone(text)] : "");
 }
 
-/* Plain output does not wait for the other rows. */
+/* Prints the row at once if the output is plain, which needs no column widths. */
 static void end_row(struct renderer *r, const char *gap)
 {
 	json_t *cell;
@@ -199,7 +200,7 @@ void render_start(
 void render_row(struct renderer *r, json_t *row)
 {
 	if (r->rows) {
-		/* Rather no document than one that lacks a row. */
+		/* Drop the whole document, so that no row is silently missing. */
 		if (json_array_append_new(r->rows, row) != 0) {
 			json_decref(r->document);
 			r->document = NULL;

@@ -36,19 +36,19 @@ struct column {
 	const char *title; /* NULL in the first column: no head line */
 	bool right;        /* aligned to the right */
 	enum cut cut;      /* what may be left out where a terminal is too narrow */
-	enum output only;  /* OUTPUT_TABLE or OUTPUT_PLAIN: not in the other */
+	enum output only;  /* show only in OUTPUT_TABLE or only in OUTPUT_PLAIN */
 
-	/* Makes what people see of the field (cells.h); NULL as if there were no field. Without
-	 * this function they see the field as it is. */
+	/* Formats the field for display (cells.h), and returns NULL to treat it as missing. If this
+	 * pointer is NULL, the field is shown as it is. */
 	json_t *(*value)(const json_t *row, const char *key);
 	enum tone (*tone)(const char *text); /* NULL: none */
 };
 
-/* A text that may have any bytes, such as a file's name, for a document: as it is for people, and
- * in UTF-8 for programs. */
+/* Makes a JSON string of arbitrary bytes, such as a file name. They stay as they are for tables,
+ * and are made valid UTF-8 for JSON output. */
 json_t *render_text(const struct console *c, const char *text);
 
-/* Shows the document to programs only. */
+/* Prints the document if the output format is JSON; otherwise prints nothing. */
 int render_document(struct console *c, json_t *document, int status);
 
 /* Shows each object in the document's `list` as a row. */
@@ -59,7 +59,7 @@ int render_rows(struct console *c, const struct column *columns, const char *lis
  * "key=value". */
 int render_sheet(struct console *c, const struct column *columns, json_t *document, int status);
 
-/* Shows one of many documents at once: as JSON on one line, or as a plain row. */
+/* Prints one document of a stream immediately: as one line of JSON, or as a plain row. */
 int render_event(struct console *c, const struct column *columns, json_t *event);
 
 /* ---- Row by row, for lists of any length ---- */
@@ -69,7 +69,7 @@ struct renderer {
 	const struct column *columns;
 	enum output output;
 	bool terminal, colour;
-	json_t *document; /* for programs: {list: rows}, to which fields may be added; else NULL */
+	json_t *document; /* JSON output: {list: rows}, and any added fields; else NULL */
 	const char *list;
 	json_t *rows;
 	size_t flushed; /* rows of the document that were printed */

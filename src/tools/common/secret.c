@@ -122,7 +122,7 @@ void secret_hint_protect(struct fault *f, const char *path, bool shared)
 	fault_hint(f, "%s", fix);
 }
 
-/* Whether it may be the file of dhtd's own password. */
+/* Whether the file may be dhtd's own password file, which the daemon must still be able to read. */
 static bool is_servers_password(const char *path, const struct form *form)
 {
 	static const char folder[] = DHT_SYSCONFDIR "/dht/";
@@ -235,7 +235,7 @@ static void signals_release(const struct sigaction old[static WATCHED_COUNT])
 		raise(caught);
 }
 
-/* False with errno. */
+/* Prompts and reads a line with the echo off. Returns false with errno set. */
 static bool ask_silently(int fd, const char *prompt, char *out, size_t size)
 {
 	struct sigaction old[WATCHED_COUNT];
@@ -256,7 +256,8 @@ static bool ask_silently(int fd, const char *prompt, char *out, size_t size)
 	return ok;
 }
 
-/* -1 without a terminal, and in the background, where reading from it would stop the program. */
+/* Opens /dev/tty. Returns -1 if there is none, or in a background job, where a read would suspend
+ * the program. */
 static int open_terminal(void)
 {
 	int fd = open("/dev/tty", O_RDWR | O_CLOEXEC | O_NOCTTY);

@@ -15,7 +15,7 @@
 /* Reads the file's first line, without its end. 0, or the fault's status. */
 int secret_file(const char *path, char *out, size_t size, struct fault *f);
 
-/* The same from standard input. */
+/* Like secret_file(), from standard input. */
 int secret_input(char *out, size_t size, struct fault *f);
 
 /* Reads the first line that is neither empty nor a comment ('#') from a file, or from standard

@@ -40,8 +40,9 @@ struct subcommand {
 
 	int (*run)(const struct invocation *v); /* returns the exit status */
 
-	/* Another program that has this command, or NULL. Nothing behind the command is parsed
-	 * then, and main starts that program. Only name and summary are needed besides. */
+	/* The name of an external program that implements this command, or NULL. main then runs
+	 * that program, and the remaining arguments are not parsed. Such an entry needs only name
+	 * and summary. */
 	const char *program;
 };
 
@@ -51,11 +52,11 @@ struct command_group {
 	const struct subcommand *first;
 };
 
-/* Words that people take for commands, and where to send them. */
+/* Words that users mistake for commands, and the hint to print for them. */
 struct slip {
 	const char *words; /* with blanks between them; NULL ends a table */
 	const char *hint;
-	const char *after; /* NULL: the hint is all; otherwise the word and this follow it */
+	const char *after; /* if not NULL, the hint is followed by the word and this */
 };
 
 struct program {
@@ -79,12 +80,12 @@ struct invocation {
 	bool help; /* it was 'help', or 'help COMMAND' */
 };
 
-/* options_target: the struct for the program's own options. 0, or the fault's status; the options
- * are read even if there is a fault. */
+/* Parses the command line; the global options go to options_target. Returns 0, or an exit status
+ * with f set. The options are parsed even after an error. */
 int subcommand_parse(const struct program *p, void *options_target, int argc, char **argv,
 	struct invocation *out, struct fault *f);
 
-/* Makes a fault when there are more operands than this. 0, or its status. */
+/* Sets a usage error if there are more than `most` operands. Returns 0 or its exit status. */
 int subcommand_check(const struct invocation *v, int most, struct fault *f);
 
 /* Runs the command, unless there are too many operands. Returns the exit status. */

@@ -61,7 +61,7 @@ static void format_bar(
 	snprintf(out, size, "%.*s  [%s]  %.*s", LINE_BYTES_MAX, label, bar, LINE_BYTES_MAX, counts);
 }
 
-/* Below 0 when the total is not known. */
+/* Returns the fraction done, or -1 if the total is unknown. */
 static double part_of(uint64_t done, uint64_t total)
 {
 	return total > 0 ? (double)done / (double)total : -1;
@@ -91,7 +91,7 @@ bool progress_is_due(const struct progress *p)
 	return now - p->start_ms >= SHOW_AFTER_MS && now - p->drawn_ms >= DRAW_EVERY_MS;
 }
 
-/* A bar that is full from the start says nothing: only a single answer was slow. */
+/* Whether to redraw the bar. A bar that would first appear at 100% is not shown. */
 static bool is_due(const struct progress *p, bool complete)
 {
 	return (p->visible || !complete) && progress_is_due(p);

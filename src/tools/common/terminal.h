@@ -38,7 +38,7 @@ void progress_end(struct progress *p);
 /* Like progress_step(), for a number of bytes: "1.5 GiB/4.0 GiB". */
 void progress_bytes(void *progress, uint64_t done, uint64_t total);
 
-/* For a line of the caller's own making: whether it is time to draw, and drawing it. */
+/* For a custom progress line: check whether a redraw is due, and draw the line. */
 bool progress_is_due(const struct progress *p);
 void progress_draw(struct progress *p, const char *line);
 

@@ -12,7 +12,7 @@
 
 #define WHAT_MAX 400
 
-/* The handler reads line, which changes only while no alarm is set. */
+/* The SIGALRM handler reads `line`, so it changes only while no alarm is set. */
 static const char *speaker;
 static char line[WHAT_MAX + 64];
 static volatile sig_atomic_t told;

@@ -13,14 +13,15 @@
 #ifndef DHT_TOOLS_WAITING_H
 #define DHT_TOOLS_WAITING_H
 
-/* The program's name, in front of the line. Borrowed. Until this is called, nothing is told. */
+/* Sets the program's name, which is borrowed and prefixes the line. Nothing is printed before this
+ * call. */
 void waiting_init(const char *program);
 
 void waiting_start(const char *format, ...) __attribute__((format(printf, 1, 2)));
 void waiting_end(void);
 
-/* Starts a wait for what a person types, if fd is a terminal; otherwise one that says nothing.
- * what: "hashes". */
+/* Like waiting_start(), for input from fd; silent unless fd is a terminal. `what` is, for example,
+ * "hashes". */
 void waiting_for_input(int fd, const char *what);
 
 #endif

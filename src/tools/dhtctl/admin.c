@@ -13,7 +13,7 @@
 const char *const admin_outputs[] = {"table", "json", NULL};
 
 #define JSON_CHOICE 2
-#define PAGES_MAX   65536 /* more than any answer has */
+#define PAGES_MAX   65536 /* more pages than any real reply has */
 
 void admin_init(struct admin *a)
 {
@@ -129,7 +129,7 @@ int admin_ask_and_show(
 	return status;
 }
 
-/* Makes a fault unless there is one operand. what: "hash". */
+/* Sets a usage error unless there is exactly one operand. `what` names it, such as "hash". */
 static int take_one(const struct invocation *v, const char *what)
 {
 	const char *name = v->command->name;

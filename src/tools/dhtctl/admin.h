@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * admin: what a command of dhtctl gets from main: the options, the console, and a connection to the
- * daemon that opens when it is first used.
+ * admin: the context of a dhtctl command: the options, the console, and a connection to the daemon
+ * that opens on first use.
  *
- * A command asks the daemon, shows the answer (render.h), and returns an exit status. It
- * leaves an error in the console's fault, which main prints. Fields of an answer that are missing,
- * or of another type than org.dht.Control says, read as empty or zero. Daemons of other versions
- * have other fields, and nothing in an answer may harm this program.
+ * A command calls the daemon, prints the reply (render.h), and returns an exit status. It stores an
+ * error in the console's struct fault, which main prints. Fields of a reply that are missing, or
+ * have the wrong type, read as empty or zero. Daemons of other versions have other fields, and no
+ * reply may crash this program.
  */
 #ifndef DHT_TOOLS_DHTCTL_ADMIN_H
 #define DHT_TOOLS_DHTCTL_ADMIN_H
@@ -29,12 +29,12 @@
 /* The program's own options. */
 struct flags {
 	const char *socket; /* NULL: ADMIN_SOCKET */
-	int output;         /* an index into admin_outputs, from 1; 0: the first */
+	int output;         /* index into admin_outputs, from 1; 0: not given */
 	bool help;
 	bool version;
 };
 
-/* "table", "json", NULL. */
+/* The values of --output, terminated by NULL. */
 extern const char *const admin_outputs[];
 
 struct admin {
@@ -43,39 +43,39 @@ struct admin {
 	struct varlink varlink;
 };
 
-/* To be called when the options have been read into flags, also after a fault. */
+/* Call this after the options were parsed into a->flags, even if parsing failed. */
 void admin_init(struct admin *a);
 
-/* From now on an interrupt ends the waiting, and not the program (interrupt.h). */
+/* After this call, Ctrl-C interrupts waits instead of killing the program (interrupt.h). */
 void admin_catch_interrupt(struct admin *a);
 
-/* The same for a command that prints on and on. The waiting also ends when nobody reads that any
- * more. */
+/* Like admin_catch_interrupt(), for a command that streams output. Waits also end when the reader
+ * closes standard output. */
 void admin_follow(struct admin *a);
 
-/* Prints the fault and closes what is open. Returns the program's exit status. */
+/* Prints the pending error and closes the descriptors. Returns the program's exit status. */
 int admin_end(struct admin *a, int status);
 
-/* Calls a method, such as CONTROL "GetStatus". Returns the reply's parameters, new, or NULL with
- * the fault set. Takes ownership of parameters. */
+/* Calls a method, such as CONTROL "GetStatus". Returns a new reference to the reply's parameters,
+ * or NULL with the error set. Takes ownership of parameters. */
 json_t *admin_ask(struct admin *a, const char *method, json_t *parameters);
 
-/* The same for an answer in pages. The first page's reply gets the items of all pages in its array
- * `list`. The parameter `from` asks for a later page. */
+/* Like admin_ask(), for a paged reply. Returns the first page, with the items of all pages in its
+ * array `list`. `from` names the method's cursor parameter. */
 json_t *admin_ask_all(struct admin *a, const char *method, json_t *parameters, const char *from,
 	const char *list);
 
-/* Finds out whether the daemon answers at all. Returns the fault's status. */
+/* Checks that the daemon answers. Returns 0, or the error's exit status. */
 int admin_check_answers(struct admin *a);
 
-/* Waits for the interrupt or the deadline (clock.h). Returns whether it was the interrupt. */
+/* Sleeps until end_ms or an interrupt. Returns true if it was interrupted. */
 bool admin_pause(const struct admin *a, uint64_t end_ms);
 
-/* Whether the fault is that somebody interrupted a call. If so, clears it. */
+/* Returns whether the pending error is an interrupted call, and if so clears it. */
 bool admin_interrupted(struct admin *a);
 
-/* Returns the status of a call with this value. If the server has not accepted the value, the fault
- * then says that it is not `what`. */
+/* Returns `status`, the result of a call. But if the server rejected the parameter, replaces the
+ * error with the usage error "'VALUE' is not WHAT". */
 int admin_value_status(
 	struct admin *a, int status, const char *value, const char *what, const char *hint);
 
@@ -88,10 +88,10 @@ typedef int admin_show(const struct invocation *v, json_t *reply);
 int admin_ask_and_show(
 	const struct invocation *v, const char *method, json_t *parameters, admin_show *show);
 
-/* The same for a method whose parameter is the address of a server, the only operand. */
+/* Like admin_ask_and_show(), with the only operand, a server's address, as the parameter. */
 int admin_ask_about_peer(const struct invocation *v, const char *method, admin_show *show);
 
-/* Reads the only operand, a hash. 0, or the fault's status. */
+/* Parses the only operand as a hash, and writes it in hexadecimal. Returns 0 or an exit status. */
 int admin_read_hash(const struct invocation *v, char text[static ADMIN_HASH_MAX]);
 
 #endif

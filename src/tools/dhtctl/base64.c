@@ -7,7 +7,7 @@
 
 #define NO_DIGIT (UINT32_C(1) << 31)
 
-/* The 24 bits of four digits, or NO_DIGIT among them. */
+/* Decodes four base64 digits into 24 bits. NO_DIGIT is set if one of them is invalid. */
 static inline uint32_t decode_group(const uint32_t values[static 256], const char *text)
 {
 	const uint8_t *at = (const uint8_t *)text;

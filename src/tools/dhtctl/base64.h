@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* base64: reads the standard form of RFC 4648, with padding, fast. Its time depends on the text, so
- * it is not for secrets; libsodium's takes a constant time, and ten times as long. */
+/* base64: a fast decoder for the standard form of RFC 4648, with padding. It is not constant-time,
+ * so do not use it for secrets. libsodium's decoder is, but takes ten times as long. */
 #ifndef DHT_TOOLS_DHTCTL_BASE64_H
 #define DHT_TOOLS_DHTCTL_BASE64_H
 

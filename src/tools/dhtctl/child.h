@@ -18,8 +18,8 @@ enum child_end {
 	CHILD_INTERRUPTED = -2, /* interrupt_fd has become readable */
 };
 
-/* argv ends with NULL. Returns the program's exit status, one of those above, or an enum
- * child_end. */
+/* Runs argv, which ends with NULL. Returns the program's exit status, CHILD_MISSING,
+ * CHILD_SIGNALLED plus a signal, or an enum child_end. */
 int child_run(char *const *argv, int out_fd, int err_fd, int interrupt_fd, uint32_t timeout_ms);
 
 #endif

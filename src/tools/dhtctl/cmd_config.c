@@ -28,7 +28,8 @@ static bool is_named(const char *path, const char *name)
 	return strncmp(path, name, n) == 0 && (path[n] == '\0' || path[n] == '.');
 }
 
-/* A setting that is in no file is at its default, even if the two are spelt differently. */
+/* A setting that no file sets counts as unchanged, even if its value is spelt unlike its
+ * default. */
 static bool is_changed(const json_t *setting)
 {
 	return *reply_text(setting, "file") &&

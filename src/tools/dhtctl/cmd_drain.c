@@ -31,7 +31,7 @@ static const struct column columns[] = {
 	{0},
 };
 
-/* What this server still has. */
+/* The progress of a drain: the partitions that this server still owns, or keeps for others. */
 struct left {
 	bool drained;
 	uint64_t owned, kept;

@@ -50,7 +50,8 @@ static const struct column columns[] = {
 	{0},
 };
 
-/* 5 when all have answered and none has it, 7 when not all have answered. */
+/* The exit status: EXIT_PARTIAL if a server did not answer, else EXIT_NOT_FOUND if no server has a
+ * provider. */
 static int outcome(const json_t *replicas)
 {
 	bool found = false, whole = true;

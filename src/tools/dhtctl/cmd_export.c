@@ -47,7 +47,7 @@ static void begin(struct exporting *x, const json_t *item)
 	x->begun = true;
 }
 
-/* Takes a page in base64. */
+/* Decodes one base64 page of records, and writes them to the export. */
 static int take_page(struct exporting *x, const json_t *text, struct fault *f)
 {
 	struct saved_reader page;
@@ -79,7 +79,7 @@ static int take_item(struct exporting *x, const json_t *item, struct fault *f)
 	return reply_number(item, "records") == x->writer.sum.records ? 0 : protocol_fault(f);
 }
 
-/* An export always has a next item, so each has to come within the usual time. */
+/* Reads the next item of the stream. An export never idles, so the usual timeout applies. */
 static json_t *next_item(struct exporting *x, struct fault *f)
 {
 	struct varlink *v = &x->admin->varlink;
@@ -130,7 +130,7 @@ static int to_file(struct exporting *x, const char *name)
 
 	if (outfile_open(&out, name, f) != 0)
 		return f->status;
-	/* Not for a pipe: it may take nothing for ever, and leaves no file to remove. */
+	/* Catch Ctrl-C only to remove a temporary file. A write to a pipe may block for ever. */
 	if (out.temp[0])
 		admin_catch_interrupt(x->admin);
 	x->file = out.file;
@@ -141,7 +141,7 @@ static int to_file(struct exporting *x, const char *name)
 	return f->status == 0 ? show_exported_file(x, name) : f->status;
 }
 
-/* An interrupt ends the program here, as it does for a pipe with a name. */
+/* Exports to standard output. There is nothing to clean up, so Ctrl-C kills the program. */
 static int to_output(struct exporting *x)
 {
 	struct console *c = &x->admin->console;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* dhtctl hash-password: turns a password into what dht.conf can hold. */
+/* dhtctl hash-password: hashes a password for dht.conf. */
 #include <sodium.h>
 #include <string.h>
 #include <unistd.h>

@@ -15,7 +15,7 @@
 #include "tools/dhtctl/spool.h"
 
 struct import_args {
-	int format; /* an index into dump_formats, from 1; 0: find out */
+	int format; /* index into dump_formats, from 1; 0: detect it */
 	bool partial;
 	bool force;
 };
@@ -34,7 +34,7 @@ struct importing {
 	struct admin *admin;
 	struct dump_reader reader;
 	struct spool spool;
-	json_t *counts; /* what has become of the records, as in the replies */
+	json_t *counts; /* the replies' counters, summed up */
 	bool force;
 	char text[sodium_base64_ENCODED_LEN(SAVED_PAGE_MAX, sodium_base64_VARIANT_ORIGINAL)];
 };
@@ -135,7 +135,7 @@ static int send_all(struct importing *m)
 	while ((len = spool_next(&m->spool, f)) > 0)
 		if (send_page(m, (size_t)len) != 0)
 			break;
-	/* Those that are kept out are among the kept. */
+	/* "keptOut" is a subset of "kept", so do not count it twice. */
 	merged = sum_of(m->counts) - reply_number(m->counts, "keptOut") +
 	         sum_of(json_object_get(m->counts, "refused"));
 	if (f->status != 0 && merged > 0)
@@ -200,7 +200,7 @@ static int import_run(const struct invocation *v)
 	struct importing *m;
 	int status;
 
-	/* Before much is read in vain. */
+	/* Fail early if the daemon is down, before reading a large file. */
 	if (admin_check_answers(a) != 0)
 		return a->console.fault.status;
 	/* The server would close a connection that is silent while the file is read. */

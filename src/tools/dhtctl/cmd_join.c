@@ -9,10 +9,10 @@
 #include "tools/dhtctl/setup/setup.h"
 
 #define INPUT_MAX 1024
-#define LINES_MAX 20 /* up to the token */
+#define LINES_MAX 20 /* lines of input to search for the token */
 #define HINT      "'dhtctl token' on a server of the cluster prints it"
 
-/* The messages do not repeat the text: most of it may be the key. */
+/* The error messages do not quote the text, because it may contain the key. */
 static int parse_token(const char *text, struct token *out, struct fault *f)
 {
 	int err = token_parse(text, out);
@@ -45,7 +45,7 @@ static int read_token(const struct invocation *v, struct token *out, struct faul
 
 	if (v->argc > 0 && strcmp(v->argv[0], "-") != 0) {
 		parse_token(v->argv[0], out, f);
-		memset(v->argv[0], 'x', strlen(v->argv[0])); /* ps(1) shows it to everybody */
+		memset(v->argv[0], 'x', strlen(v->argv[0])); /* hide the token from ps(1) */
 		return f->status;
 	}
 	bool is_read = isatty(STDIN_FILENO) ? secret_ask("Token: ", text, sizeof(text), &why) == 0

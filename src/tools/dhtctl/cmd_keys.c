@@ -52,7 +52,7 @@ static const struct action {
 	const char *name;
 	int least, most; /* how many operands */
 	const char *method;
-	/* What to do by hand when the change could not be saved, and what happens otherwise. */
+	/* The advice to print if the key file could not be updated. */
 	const char *cure;
 } actions[] = {
 	{"list", 0, 0, CONTROL "ListKeys", ""},
@@ -76,7 +76,7 @@ static const struct action *find_action(const struct invocation *v)
 	return NULL;
 }
 
-/* A note of its own, so that people who only read the table do not overlook it. */
+/* Warns that the keys were not saved. A separate note is harder to overlook than a table cell. */
 static void warn(const struct invocation *v, const json_t *reply)
 {
 	struct admin *a = v->context;
@@ -89,8 +89,8 @@ static void warn(const struct invocation *v, const json_t *reply)
 			socket ? " -s " : "", socket ? socket : "");
 }
 
-/* Root may write the file where the daemon may not. If that fails too, the problem is why root
- * could not. */
+/* If the daemon could not write the key file and we are root, writes it. If that fails too, our
+ * error replaces the reply's "problem". */
 static void save(struct admin *a, json_t *reply)
 {
 	struct fault *f = &a->console.fault;
@@ -122,7 +122,7 @@ static int show_keys(const struct invocation *v, json_t *reply)
 	return status;
 }
 
-/* The parameters for a new key, or NULL with a fault. */
+/* Reads a key from the file or standard input. Returns AddKey's parameters, or NULL with f set. */
 static json_t *read_key(const char *file, struct fault *f)
 {
 	char line[LINE_SIZE] = "", hex[2 * CLUSTERKEY_LEN + 1] = "";

@@ -61,8 +61,8 @@ static int monitor_run(const struct invocation *v)
 	struct admin *a = v->context;
 	int status;
 
-	/* A daemon that accepts the next call but is stuck would look like one that logs nothing.
-	 */
+	/* Check first that the daemon answers: a hung daemon would look like one that logs
+	 * nothing. */
 	if (admin_check_answers(a) != 0)
 		return a->console.fault.status;
 	admin_follow(a);

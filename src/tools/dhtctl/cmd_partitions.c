@@ -8,7 +8,7 @@
 #include "tools/dhtctl/admin.h"
 #include "tools/dhtctl/commands.h"
 
-#define OWNERS_MAX 1024 /* for the owners of one partition, as text */
+#define OWNERS_MAX 1024 /* buffer size for the owners of one partition */
 
 struct partitions_args {
 	bool list;
@@ -73,7 +73,7 @@ static const struct column row_columns[] = {
 	{0},
 };
 
-/* Adds to the servers what their lines need of the whole reply. */
+/* Copies the reply's totals into each server's object, where the table's columns read them. */
 static void complete_servers(json_t *reply)
 {
 	json_t *server;

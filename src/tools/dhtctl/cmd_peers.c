@@ -13,7 +13,7 @@ static enum tone state_tone(const char *text)
 {
 	if (strcmp(text, "alive") == 0)
 		return TONE_GOOD;
-	return strcmp(text, "dead") == 0 ? TONE_BAD : TONE_WARN; /* somebody has stopped it */
+	return strcmp(text, "dead") == 0 ? TONE_BAD : TONE_WARN; /* suspect, leaving or stopped */
 }
 
 static enum tone link_tone(const char *text)
@@ -21,7 +21,7 @@ static enum tone link_tone(const char *text)
 	return strcmp(text, "good") == 0 ? TONE_NONE : TONE_WARN;
 }
 
-/* "31 ms", "1.2 s"; from a minute on as text_duration() has it. */
+/* Formats a duration as "31 ms" or "1.2 s", and from one minute on with text_duration(). */
 static void format_ms(uint64_t ms, char out[static TEXT_DURATION_MAX])
 {
 	if (ms < 1000)
@@ -39,7 +39,7 @@ static json_t *state_of(const json_t *peer, const char *key)
 	                                                      : cell_text(peer, key);
 }
 
-/* If one of the two ports is closed, the link works for keep-alives, but not for everything. */
+/* The LINK cell. A link with one of its two ports blocked passes keep-alives, but is not "good". */
 static json_t *link_of(const json_t *peer, const char *key)
 {
 	bool half = strcmp(reply_text(peer, key), "good") == 0 && *reply_text(peer, "linkFault");
@@ -67,7 +67,7 @@ static json_t *heard_of(const json_t *peer, const char *key)
 	return json_string(text);
 }
 
-/* "+1.2 s": the peer's clock is ahead. */
+/* The CLOCK cell: "+1.2 s" means that the peer's clock is ahead. */
 static json_t *clock_of(const json_t *peer, const char *key)
 {
 	json_int_t ms = json_integer_value(json_object_get(peer, key));
@@ -115,7 +115,8 @@ static void note_wrong_key(const struct console *c, const json_t *wrong)
 		reply_text(wrong, "address"), what, count, count == 1 ? "" : "s", ago);
 }
 
-/* Other seeds may answer, and then nobody notices the silent one until they are gone. */
+/* Warns of a seed that does not answer. That would otherwise go unnoticed until the other seeds
+ * fail. */
 static void note_silent_seed(const struct console *c, const json_t *seed)
 {
 	json_t *at = cell_place(seed, "address");

@@ -100,7 +100,7 @@ static int reload_run(const struct invocation *v)
 	json_t *parameters = json_pack("{s:b}", "dryRun", given->dry_run);
 	int status;
 
-	/* Check this: a call without parameters would be no dry run. */
+	/* Without its parameters, a dry run would become a real reload. */
 	if (!parameters)
 		return fault_set(&a->console.fault, EXIT_FAILED, "memory", NULL, "no memory");
 	status = admin_ask_and_show(v, CONTROL "Reload", parameters, show_reload);

@@ -44,7 +44,7 @@ static const char shown[] =
 	"ExecMainCode,ActiveEnterTimestamp,WatchdogUSec,MemoryCurrent,CPUUsageNSec,TasksCurrent,"
 	"LimitNOFILE,FragmentPath,DropInPaths";
 
-/* The answers of systemd in the report, where it runs. */
+/* The systemctl commands whose output goes into the report, if systemctl is installed. */
 static const struct {
 	const char *name;
 	const char *const argv[6];
@@ -69,8 +69,8 @@ static void add_missing(struct making *m, const char *name, const char *reason)
 		m->missing, json_pack("{s:s, s:o}", "name", name, "reason", text_json(reason)));
 }
 
-/* Adds one answer of the daemon. An answer that it does not give is listed as missing, which is no
- * fault. Once the daemon cannot be reached, it is not asked again. */
+/* Calls a method and adds its reply to the report. A failed call is listed as missing, and is not
+ * an error. Once the daemon is unreachable, no further call is tried. */
 static int add_answer(struct making *m, const char *name, const char *method)
 {
 	struct varlink *v = &m->admin->varlink;

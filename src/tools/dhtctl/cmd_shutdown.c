@@ -14,8 +14,8 @@
 
 static const struct column columns[] = {{.key = "stopped", .title = "stopped"}, {0}};
 
-/* Looks for the process first: if systemd listens on the socket, connecting would start another
- * daemon. */
+/* Whether the daemon has exited. Checks the process first, because with socket activation a
+ * connection would start a new daemon. */
 static bool has_gone(struct admin *a, pid_t process)
 {
 	struct fault f = {0};
@@ -34,7 +34,7 @@ static int still_there(struct admin *a)
 		"dhtd at %s is still there after 10s", a->varlink.path);
 }
 
-/* The daemon's end closes the connection a moment before the process is gone. */
+/* Waits for the daemon to exit. It closes the connection shortly before its process ends. */
 static int wait_gone(struct admin *a, pid_t process)
 {
 	uint64_t end = clock_ms() + WAIT_MS;

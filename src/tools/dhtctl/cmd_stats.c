@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* dhtctl stats: shows the counters, once or again and again. */
+/* dhtctl stats: shows the counters once, or their rates periodically. */
 #include <string.h>
 
 #include "base/exitcode.h"
@@ -41,7 +41,8 @@ static const struct column columns[] = {
 	{0},
 };
 
-/* Adds a group's counters; only the first has the group's name. all: zeros too. */
+/* Adds a row for each counter of a group; only the first row names the group. Zeros are skipped
+ * unless `all` is set. */
 static void add_group(json_t *rows, const char *group, const json_t *counters, bool all)
 {
 	json_t *value;
@@ -60,7 +61,7 @@ static void add_group(json_t *rows, const char *group, const json_t *counters, b
 	}
 }
 
-/* For people: the groups, and then the numbers that are in no group. */
+/* Prints the counters by group, and then the gauges, which are in no group. */
 static int show_counters(const struct invocation *v, json_t *stats)
 {
 	const struct stats_args *given = v->args;
@@ -79,7 +80,7 @@ static int show_counters(const struct invocation *v, json_t *stats)
 		&a->console, columns, "rows", json_pack("{s:o}", "rows", rows), EXIT_DONE);
 }
 
-/* ---- Again and again ---- */
+/* ---- With --watch ---- */
 
 /* Shows what has changed since the last answer. */
 static int show_rates(struct console *c, const json_t *before, const json_t *stats,
@@ -105,7 +106,7 @@ static int watch(struct admin *a, uint32_t interval_ms, uint32_t count)
 	while ((stats = admin_ask(a, CONTROL "GetStats", NULL))) {
 		uint64_t now = clock_ms();
 
-		/* For people, the first answer has no rates yet. */
+		/* JSON shows each sample. The table shows rates, which need two samples. */
 		if (console_json(&a->console))
 			status = render_event(&a->console, NULL, json_incref(stats));
 		else if (before)
@@ -117,7 +118,7 @@ static int watch(struct admin *a, uint32_t interval_ms, uint32_t count)
 		before_ms = now;
 		if (interval_ms > SILENCE_MAX_MS)
 			varlink_close(&a->varlink);
-		/* After a delay, do not catch up. */
+		/* After a delay, skip the missed intervals. */
 		next_ms = next_ms + interval_ms > now ? next_ms + interval_ms : now;
 		if (status != 0 || (count > 0 && lines >= count) || admin_pause(a, next_ms))
 			break;

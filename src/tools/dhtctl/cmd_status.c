@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* dhtctl status: shows how the server is. */
+/* dhtctl status: shows the server's health and main figures. */
 #include <inttypes.h>
 #include <string.h>
 
@@ -9,7 +9,7 @@
 #include "tools/dhtctl/admin.h"
 #include "tools/dhtctl/commands.h"
 
-#define START_MS 5000 /* for a server to look for the others; mostly a second is enough */
+#define START_MS 5000 /* the longest wait for a starting server to find its peers */
 #define PAUSE_MS 50
 
 #define SWARMS_SHOWN 3 /* the JSON has more */
@@ -59,7 +59,8 @@ static json_t *set_aside(const json_t *status, const char *key)
 	return cell_text(json_object_get(status, key), "setAside");
 }
 
-/* "batch, /var/lib/dht, 12.3 MiB, 17 partitions to be written". Problems are among the reasons. */
+/* Formats the storage line: "batch, /var/lib/dht, 12.3 MiB, 17 partitions to be written". Storage
+ * errors appear in the "reason" lines. */
 static json_t *storage_of(const json_t *status, const char *key)
 {
 	const json_t *storage = json_object_get(status, key);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* dhtctl undrain: makes the server own its share again. */
+/* dhtctl undrain: cancels a drain, so that the server owns partitions again. */
 #include "base/exitcode.h"
 #include "tools/dhtctl/admin.h"
 #include "tools/dhtctl/commands.h"

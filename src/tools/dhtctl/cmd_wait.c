@@ -11,10 +11,10 @@
 
 #define PAUSE_MIN_MS   50
 #define PAUSE_MAX_MS   1000
-#define LOOK_MIN_MS    1000 /* for an answer, even when the time is nearly over */
+#define LOOK_MIN_MS    1000 /* least timeout of a call, even near the deadline */
 #define NOTE_MS        1000
 #define TIMEOUT_MS     30000
-#define TIMEOUT_ALL_MS (10 * 60 * 1000) /* somebody may be setting them up, one by one */
+#define TIMEOUT_ALL_MS (10 * 60 * 1000) /* time to set up servers one by one */
 #define TIMEOUT_MAX_MS (24 * 3600 * 1000)
 #define MEMBERS_MAX    65536
 
@@ -37,7 +37,8 @@ static const struct wait_args defaults = {.members = 1};
 
 static const struct column columns[] = {{.key = "members", .title = "members"}, {0}};
 
-/* A dhtd of version 0.2 calls itself healthy while it starts and copies its records. */
+/* Returns 0 if the server is healthy. Also checks "starting" and "partial", because dhtd 0.2
+ * reports itself healthy while it still copies records. */
 static int check_health(const json_t *status, struct fault *why)
 {
 	const json_t *reasons = json_object_get(status, "reasons");
@@ -51,8 +52,8 @@ static int check_health(const json_t *status, struct fault *why)
 		reason ? reason : "it does not have all its records yet");
 }
 
-/* Asks once. 0 when the server is there and is as wanted; otherwise sets why, and returns its
- * status. */
+/* Polls the server once. Returns 0 if it meets the conditions; otherwise sets `why` and returns its
+ * exit status. */
 static int check_server(
 	struct admin *a, const struct wait_args *wanted, uint64_t *found, struct fault *why)
 {
@@ -72,10 +73,10 @@ static int check_server(
 	return result;
 }
 
-/* For notes to the person who waits, and may still have to set up the other servers. */
+/* The state of the progress messages, so that none is printed twice. */
 struct note {
-	uint64_t due_ms, end_ms, members; /* members: the number that was told last */
-	bool degraded;                    /* a reason was told */
+	uint64_t due_ms, end_ms, members; /* members: the count printed last */
+	bool degraded;                    /* a reason was printed */
 };
 
 static void tell_missing_members(
@@ -105,7 +106,7 @@ static void tell_degraded(
 	console_note(&a->console, "%s; dhtctl waits up to %s", why->message, span);
 }
 
-/* Whether waiting may help. */
+/* Whether the error may be temporary, so that a retry makes sense. */
 static bool may_pass(const struct fault *why)
 {
 	return why->status == EXIT_UNREACHABLE || why->status == EXIT_NO_ANSWER;

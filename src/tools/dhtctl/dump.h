@@ -36,7 +36,7 @@
 
 #define DUMP_VERSION  1
 #define DUMP_LINE_MAX 65536
-#define DUMP_TEXT_MAX 256 /* of a name, with the NUL */
+#define DUMP_TEXT_MAX 256 /* buffer size for a name */
 
 /* The latest expiry that is accepted: a page has 48 bits for it. */
 #define DUMP_END_MAX SAVED_EXPIRY_MAX
@@ -47,7 +47,7 @@ enum dump_format {
 	DUMP_COMPACT,
 };
 
-/* "ndjson", "compact", NULL: counted from 1. */
+/* The values of --format, terminated by NULL. Index i is enum dump_format i + 1. */
 extern const char *const dump_formats[];
 
 /* The server that the records are from, and the time of the export in milliseconds since 1970. */
@@ -62,7 +62,8 @@ struct dump_sum {
 	uint64_t digest;
 };
 
-/* Adds one record. It expires by the wall clock, as all records here. */
+/* Adds a record to the count and the digest. Its expiry is wall-clock time, as everywhere in a
+ * dump. */
 void dump_sum_add(struct dump_sum *s, struct span hash, const struct record *r);
 
 /* ---- Writing ---- */
@@ -75,7 +76,7 @@ struct dump_writer {
 	struct pages pages; /* for the compact format */
 };
 
-/* Errors stay in the file (ferror()), which is borrowed. */
+/* These write an export to a borrowed file. Check ferror() for write errors. */
 void dump_begin(
 	struct dump_writer *w, FILE *file, enum dump_format format, const struct dump_head *head);
 void dump_add(struct dump_writer *w, struct span hash, const struct record *r);
@@ -85,12 +86,12 @@ void dump_end(struct dump_writer *w);
 
 struct dump_reader {
 	FILE *file;
-	const char *name; /* for faults */
+	const char *name; /* for error messages */
 	enum dump_format format;
 	bool partial; /* head and tail may be missing, and the tail may be wrong */
 	struct dump_head head;
 	struct dump_sum sum;
-	bool ended; /* the tail was read, or it is missing and may be */
+	bool ended; /* the trailer was read, or may be missing and is */
 
 	bool again;      /* NDJSON: the line in text has to be read again */
 	uint64_t line;   /* NDJSON: the number of the line in text, from 1 */
@@ -101,12 +102,12 @@ struct dump_reader {
 	char text[DUMP_LINE_MAX]; /* a line, or a page */
 };
 
-/* Reads the head. format: DUMP_ANY to find it out. now_ms: the wall clock; without a head,
- * lifetimes count from there. Borrows file and name. 0, or the fault's status. */
+/* Reads the header. With DUMP_ANY the format is detected. now_ms is the wall clock, from which TTLs
+ * count if there is no header. Borrows file and name. Returns 0, or an exit status with f set. */
 int dump_open(struct dump_reader *r, FILE *file, const char *name, enum dump_format format,
 	bool partial, uint64_t now_ms, struct fault *f);
 
-/* Reads the next record into item. 1; 0 at the end of a complete file; -1 with a fault. */
+/* Reads the next record into item. Returns 1; 0 at the end of a complete file; or -1 with f set. */
 int dump_next(struct dump_reader *r, struct table_item *item, struct fault *f);
 
 /* ---- Inside (dump_ndjson.c, dump_compact.c) ---- */
@@ -122,8 +123,8 @@ void dump_compact_end(struct dump_writer *w);
 int dump_compact_open(struct dump_reader *r, struct fault *f);
 int dump_compact_next(struct dump_reader *r, struct table_item *item, struct fault *f);
 
-/* 0 when the tail fits the records that were read, or need not (partial). Otherwise the status of a
- * fault at `place`. */
+/* Compares the trailer's count and digest with the records that were read, unless r->partial is
+ * set. Returns 0, or an exit status with an error at `place`. */
 int dump_check(const struct dump_reader *r, const struct dump_sum *said, const char *place,
 	struct fault *f);
 

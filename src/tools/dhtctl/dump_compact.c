@@ -77,8 +77,8 @@ static int fault_at(const struct dump_reader *r, uint64_t offset, const char *co
 	return -1;
 }
 
-/* Called when bytes are missing. Returns -1 with a fault. When the file may be a part of an export,
- * there is no fault, and r->ended is set. */
+/* Handles a short read, and returns -1. Sets f, unless a truncated export is allowed (--partial);
+ * then it sets r->ended. */
 static int ends_here(struct dump_reader *r, struct fault *f)
 {
 	if (ferror(r->file))
@@ -90,7 +90,7 @@ static int ends_here(struct dump_reader *r, struct fault *f)
 	return fault_at(r, r->offset, "cutShort", "it ends here: it was cut short", f);
 }
 
-/* 0, or -1 like ends_here(). */
+/* Reads exactly len bytes. Returns 0, or -1 through ends_here(). */
 static int get_bytes(struct dump_reader *r, void *to, size_t len, struct fault *f)
 {
 	size_t n = fread(to, 1, len, r->file);
@@ -154,7 +154,7 @@ static int read_tail(struct dump_reader *r, struct fault *f)
 	return 0;
 }
 
-/* 1: a page; 0: there are no more; -1 like get_bytes(). */
+/* Reads the next page. Returns 1, 0 after the last page, or -1 like get_bytes(). */
 static int read_page(struct dump_reader *r, struct fault *f)
 {
 	uint8_t *page = (uint8_t *)r->text;

@@ -14,7 +14,7 @@
 #define HASH_BYTES      64
 #define VERSION_LEN     16
 #define PLACE_MAX       600
-#define LAST_MS         UINT64_C(253402300799999) /* the last one of the year 9999 */
+#define LAST_MS         UINT64_C(253402300799999) /* the end of the year 9999 */
 #define RECORD_LINE_MAX (2 * HASH_BYTES + IP_TEXT_MAX + 128)
 
 /* ---- Times ---- */
@@ -37,7 +37,8 @@ int dump_time_parse(const char *text, uint64_t *ms)
 	char usual[DUMP_TIME_TEXT];
 	unsigned fraction = 0;
 
-	/* strptime() takes more than that: 30 February, or one digit where there should be two. */
+	/* strptime() is too lenient: it accepts 30 February and single digits. So format the result
+	 * again, and compare. */
 	dump_time_format((uint64_t)seconds * 1000, usual);
 	if (seconds < 0 || strncmp(text, usual, strlen("2026-01-31T23:59:59")) != 0)
 		return -1;
@@ -73,7 +74,8 @@ void dump_ndjson_begin(struct dump_writer *w, const struct dump_head *head)
 			    "cluster", head->cluster, "time", time, "server", head->server));
 }
 
-/* A record that had expired by the head's time has 0 seconds left. Returns the text's end. */
+/* Writes the TTL in seconds since the export's time, 0 for an expired record. Returns the text's
+ * end. */
 static char *put_ttl(char *text, const struct dump_writer *w, uint64_t end_ms)
 {
 	uint64_t left_ms = end_ms > w->time_ms ? end_ms - w->time_ms : 0;
@@ -113,9 +115,9 @@ void dump_ndjson_end(struct dump_writer *w)
 		w->sum.records, w->sum.digest);
 }
 
-/* ---- Faults ---- */
+/* ---- Errors ---- */
 
-/* column: from 1; 0: the whole line. */
+/* Formats "FILE:LINE:COLUMN". Columns count from 1; 0 leaves the column out. */
 static void format_position(const struct dump_reader *r, int column, char place[static PLACE_MAX])
 {
 	if (column > 0)
@@ -178,7 +180,7 @@ static int read_mark(struct dump_reader *r, struct fault *f)
 	return 0;
 }
 
-/* 1: a line; 0: there are no more; -1 with a fault. */
+/* Reads a line into r->text. Returns 1, 0 at the end of the file, or -1 with f set. */
 static int read_line(struct dump_reader *r, struct fault *f)
 {
 	int c = EOF;
@@ -203,7 +205,7 @@ static bool is_cut(const struct dump_reader *r)
 	return feof(r->file) && r->text[0] == '{' && !strchr("}\r", r->text[r->len - 1]);
 }
 
-/* Reads the next line that is not blank into a new object: 1; 0 at the end; -1 with a fault. */
+/* Parses the next non-blank line into a new object. Returns 1, 0 at the end, or -1 with f set. */
 static int read_object(struct dump_reader *r, json_t **object, struct fault *f)
 {
 	json_error_t error;
@@ -310,7 +312,8 @@ static int read_ttl(struct dump_reader *r, const json_t *v, struct record *recor
 	return 0;
 }
 
-/* A record without a version gets only the lowest bit, which says 'withdrawn'. */
+/* Parses the record's version, whose lowest bit means 'withdrawn'. If the line has no version, only
+ * that bit is set. */
 static int read_version(
 	struct dump_reader *r, const json_t *line, struct record *record, struct fault *f)
 {
@@ -347,7 +350,7 @@ static int read_record(
 #define CUT_SHORT "it ends here, without its last line: it was cut short"
 #define NO_HEAD   "its first line does not say what it is: {\"format\": \"dht\", \"version\": 1, …}"
 
-/* If the first line is no head, it is read again as a record. */
+/* Reads the header. If the first line is not a header, it is parsed again as a record. */
 int dump_ndjson_open(struct dump_reader *r, struct fault *f)
 {
 	json_t *line = NULL;
@@ -377,7 +380,7 @@ static int read_again(struct dump_reader *r, json_t **line, struct fault *f)
 	return *line ? 1 : fault_at(r, 1, "memory", NULL, "no memory", f);
 }
 
-/* Handles a line after the head. 1: a record; 0: the tail; -1 with a fault. */
+/* Parses a line after the header. Returns 1 for a record, 0 for the trailer, or -1 with f set. */
 static int take_line(
 	struct dump_reader *r, const json_t *line, struct table_item *item, struct fault *f)
 {

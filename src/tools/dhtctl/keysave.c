@@ -45,7 +45,7 @@ static int write_it(const char *file, const char *text, struct fault *f)
 	return status;
 }
 
-/* The file keeps its mode, so that has to be fit for secrets. */
+/* Refuses a file that others can read or write, because the new file inherits its mode. */
 static int check_mode(const char *file, struct fault *f)
 {
 	struct stat st;
@@ -58,7 +58,7 @@ static int check_mode(const char *file, struct fault *f)
 	return f->status;
 }
 
-/* A file that somebody names by mistake, such as dht.conf, must not be lost. */
+/* Refuses to overwrite a file with anything but keys in it, such as dht.conf named by mistake. */
 static int check_content(const char *file, struct fault *f)
 {
 	uint8_t key[CLUSTERKEY_LEN];

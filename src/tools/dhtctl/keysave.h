@@ -10,8 +10,9 @@
 
 #define KEYSAVE_FILE_MAX 4096
 
-/* Asks the daemon for the keys, which it tells root only, and replaces the file: given, or NULL for
- * the one of cluster.key_file. Stores its name in file. 0, or the status of a->console.fault. */
+/* Asks the daemon for its keys, which only root may do, and replaces the file `given`, or
+ * cluster.key_file if that is NULL. Stores the name in `file`. Returns 0, or an exit status with
+ * a->console.fault set. */
 int keysave(struct admin *a, const char *given, char file[static KEYSAVE_FILE_MAX]);
 
 #endif

@@ -7,7 +7,7 @@
 
 #include "base/hex.h"
 
-#define LINE_LEN_MAX 256 /* what comes later in a line is a comment */
+#define LINE_LEN_MAX 256 /* longer lines are cut: the rest is a comment */
 
 void keytext_today(char out[static KEYTEXT_DAY_MAX])
 {

@@ -11,7 +11,7 @@
 /* Today as "2026-12-31", in UTC. */
 void keytext_today(char out[static KEYTEXT_DAY_MAX]);
 
-/* A file with this key, below a comment with its id and today's date. */
+/* Formats a key file: a comment with the key's id and today's date, then the key. */
 void keytext_format(const uint8_t key[static CLUSTERKEY_LEN], char out[static KEYTEXT_MAX]);
 
 /* Finds the first key, with which a server encrypts. */

@@ -21,7 +21,8 @@ static int set_file_fault(const struct outfile *o, const char *what, struct faul
 		o->name, strerror(errno));
 }
 
-/* If path is a link, replaces it by the link's target. 1; 0: it is none; -1 with errno. */
+/* If path is a symbolic link, replaces it by its target and returns 1. Returns 0 if it is no link,
+ * or -1 with errno set. */
 static int follow(char path[static PATH_MAX])
 {
 	char target[PATH_MAX];
@@ -44,8 +45,8 @@ static int find_path(struct outfile *o)
 {
 	struct stat st;
 
-	/* The kernel may refuse to follow links that others have put into /tmp, but realpath()
-	 * follows them. */
+	/* stat() first: the kernel may refuse to follow another user's link in /tmp, while
+	 * realpath() would follow it. */
 	if (stat(o->name, &st) != 0 && errno != ENOENT)
 		return -1;
 	if (realpath(o->name, o->path))
@@ -89,8 +90,8 @@ static int open_it(struct outfile *o)
 int outfile_open(struct outfile *o, const char *name, struct fault *f)
 {
 	o->name = name;
-	/* Without the signal, a limit of the file's size is an error, like a full disk. The signal
-	 * would end the program, and leave a partial file. */
+	/* Ignore SIGXFSZ, so that a file size limit is a write error. The signal would kill the
+	 * program and leave a partial file. */
 	signal(SIGXFSZ, SIG_IGN);
 	int fd = open_it(o);
 	if (fd < 0)
@@ -156,7 +157,7 @@ static void sync_folder(const struct outfile *o)
 	close(fd);
 }
 
-/* Closes the file with all of it on the disk. False with errno. */
+/* Flushes, fsyncs and closes the file. Returns false with errno set. */
 static bool close_whole(struct outfile *o)
 {
 	bool good = !ferror(o->file) && fflush(o->file) == 0 &&

@@ -22,15 +22,16 @@ struct outfile {
 	char temp[PATH_MAX]; /* the new file; "": none is replaced */
 };
 
-/* Borrows name. 0, or the fault's status; then there is nothing to close. */
+/* Opens the temporary file. Borrows name. Returns 0, or an exit status with f set; then there is
+ * nothing to close. */
 int outfile_open(struct outfile *o, const char *name, struct fault *f);
 
 /* Copies the owner, mode and access list of the old file, so that the same users may read and write
  * the new one. Without this only this user may. 0, or the fault's status. */
 int outfile_dress(struct outfile *o, struct fault *f);
 
-/* To be called when all was written. Closes the new file and puts it in its place. 0, or the
- * fault's status, and then the old file is unchanged. */
+/* Closes the new file and renames it over the old one. Returns 0, or an exit status with f set;
+ * then the old file is unchanged. */
 int outfile_finish(struct outfile *o, struct fault *f);
 
 /* Closes and removes the new file. The old one is unchanged. */

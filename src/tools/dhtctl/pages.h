@@ -20,14 +20,14 @@ struct pages {
 	uint8_t room[SAVED_PAGE_MAX];
 };
 
-/* Errors stay in the file (ferror()), which is borrowed. */
+/* These write pages to a borrowed file. Check ferror() for write errors. */
 void pages_begin(struct pages *p, FILE *file);
 void pages_add(struct pages *p, struct span hash, const struct record *r);
 void pages_end(struct pages *p);
 
-/* Reads the next page, which may be any bytes. Returns its length; 0 at the end; DHT_EMALFORMED
- * when no page is that long; DHT_ENOENT when the file ends too early, or cannot be read (ferror()).
- * Adds to *offset what it has read. */
+/* Reads the next page without validating it, and adds the bytes read to *offset. Returns its
+ * length; 0 at the end; DHT_EMALFORMED for an impossible length; DHT_ENOENT if the file is
+ * truncated or unreadable (see ferror()). */
 int pages_next(FILE *file, uint8_t room[static SAVED_PAGE_MAX], uint64_t *offset);
 
 #endif

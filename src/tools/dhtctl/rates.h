@@ -8,11 +8,11 @@
 
 #define RATES_LINE_MAX 128
 
-/* The line above the others. */
+/* The header line of the table. */
 extern const char rates_head[];
 
-/* Rates are per second, over elapsed_ms; 0 for a counter that went back (of another daemon).
- * Records and memory are those of after. */
+/* Formats the rates per second between two samples, and the records and memory of the later one. A
+ * counter that went down, as after a restart, has the rate 0. */
 void rates_line(const json_t *before, const json_t *after, uint64_t elapsed_ms,
 	char out[static RATES_LINE_MAX]);
 

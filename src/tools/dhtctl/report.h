@@ -27,23 +27,23 @@ struct report {
 	int interrupt_fd;           /* ends the wait for a program when readable; -1: none */
 };
 
-/* file: NULL for NAME.tar.gz in the current folder, or "-" for standard output. 0, or the fault's
- * status. The caller has to call report_close() in both cases. */
+/* Creates the archive `file`: NULL for NAME.tar.gz in the current folder, "-" for standard output.
+ * Returns 0, or an exit status with f set. Call report_close() in both cases. */
 int report_open(struct report *r, const char *file, int interrupt_fd, struct fault *f);
 
 /* Adds a file. 0, or the fault's status. */
 int report_add_json(struct report *r, const char *name, const json_t *value, struct fault *f);
 int report_add_text(struct report *r, const char *name, const char *text, struct fault *f);
 
-/* Adds the output of a program, whatever its exit status. 0, also when there is no such program, or
- * the fault's status. *added: whether there is one. */
+/* Runs a program and adds its output, whatever its exit status. A missing program is no error, but
+ * leaves *added false. Returns 0, or an exit status with f set. */
 int report_add_output(
 	struct report *r, const char *name, char *const *argv, bool *added, struct fault *f);
 
 /* Writes the archive. 0, or the fault's status. */
 int report_pack(struct report *r, struct fault *f);
 
-/* keep: the archive is complete, and stays. */
+/* Removes the temporary folder, and also the archive unless `keep` is set. */
 void report_close(struct report *r, bool keep);
 
 #endif

@@ -23,7 +23,7 @@ static int set_spool_fault(struct fault *f)
 		"cannot keep what was read in %s: %s", folder_of(), strerror(errno));
 }
 
-/* Returns a descriptor, or -1 with errno. The file loses its name at once. */
+/* Creates a temporary file and unlinks it at once. Returns its descriptor, or -1 with errno set. */
 static int open_nameless(void)
 {
 	char path[PATH_MAX];

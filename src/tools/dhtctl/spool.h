@@ -23,14 +23,14 @@ struct spool {
 	uint8_t page[SAVED_PAGE_MAX]; /* the one that was read last */
 };
 
-/* 0, or the fault's status; then there is nothing to close. */
+/* Returns 0, or an exit status with f set; then there is nothing to close. */
 int spool_open(struct spool *s, struct fault *f);
 void spool_close(struct spool *s);
 
-/* Adds a record, which expires by the wall clock. 0, or the fault's status. */
+/* Appends a record, whose expiry is wall-clock time. Returns 0, or an exit status with f set. */
 int spool_add(struct spool *s, struct span hash, const struct record *r, struct fault *f);
 
-/* Ends the writing and starts the reading. 0, or the fault's status. */
+/* Switches from writing to reading. Returns 0, or an exit status with f set. */
 int spool_rewind(struct spool *s, struct fault *f);
 
 /* Reads the next page into s->page. Returns its length; 0 after the last one; -1 with a fault. */

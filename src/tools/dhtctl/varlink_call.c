@@ -20,7 +20,7 @@
 
 #define BACKLOG_WAIT 20 /* ms between two tries, while the backlog is full */
 
-/* ---- Errors in words ---- */
+/* ---- Error messages ---- */
 
 struct meaning {
 	int error;
@@ -56,11 +56,10 @@ static const struct meaning meanings[] = {
 	{EINTR, EXIT_FAILED, "interrupted", "asking dhtd at ", " was interrupted", ""},
 };
 
-/* This hint is for the usual socket, which is the unit's. Somebody else starts the daemon of
- * another socket. */
+/* The hint for the default socket only. The daemon of another socket is not dht.service. */
 #define ABSENT_UNIT "is it running? systemctl status dht says"
 
-/* Several errors mean the same to a person; this maps them to one of them. */
+/* Maps errno values that mean the same to a user onto one entry of meanings[]. */
 static int same_as(const char *path, int error)
 {
 	struct stat st;
@@ -141,7 +140,8 @@ static bool wait_ready(struct varlink *v, short events)
 	return false;
 }
 
-/* While the backlog is full, connect() does not wait, so this tries again. False with errno. */
+/* Connects, and retries while the listen backlog is full, as a non-blocking connect() fails then.
+ * Returns false with errno set. */
 static bool connect_patiently(struct varlink *v, const struct sockaddr_un *address)
 {
 	struct pollfd interrupt = {.fd = v->interrupt_fd, .events = POLLIN};
@@ -182,7 +182,7 @@ int varlink_open(struct varlink *v, struct fault *f)
 
 /* ---- Messages ---- */
 
-/* False with errno. */
+/* Sends all bytes before the call's deadline. Returns false with errno set. */
 static bool send_all(struct varlink *v, const char *bytes, size_t len)
 {
 	while (len > 0) {
@@ -201,7 +201,7 @@ static bool send_all(struct varlink *v, const char *bytes, size_t len)
 	return true;
 }
 
-/* Takes ownership of parameters. NULL when out of memory. */
+/* Serializes a call as JSON. Takes ownership of parameters. Returns NULL when out of memory. */
 static char *call_text(const char *method, json_t *parameters, bool more)
 {
 	json_t *call = json_pack("{s:s}", "method", method);
@@ -229,7 +229,7 @@ static int send_call(
 	if (varlink_open(v, f) == 0) {
 		v->method = method;
 		v->end_ms = clock_ms() + v->wait_ms;
-		errno = EPROTO; /* for an answer that came before the call */
+		errno = EPROTO; /* the error if unread data precedes the call */
 		sent = v->len == 0 && send_all(v, text, strlen(text) + 1);
 		if (!sent)
 			close_with_fault(v, f);
@@ -238,8 +238,8 @@ static int send_call(
 	return sent ? 0 : f->status;
 }
 
-/* False with errno. There is room for the longest reply from the start: the system provides memory
- * only for the part that is used. */
+/* Receives more bytes; returns false with errno set. The buffer has the maximum size from the
+ * start, as untouched pages cost no memory. */
 static bool receive_some(struct varlink *v)
 {
 	ssize_t n;

@@ -33,7 +33,7 @@ struct varlink {
 	const char *path;
 	int fd;             /* -1: not connected */
 	int interrupt_fd;   /* ends all waiting when readable; -1: none */
-	int output_fd;      /* the same when its reader has closed it; -1: none */
+	int output_fd;      /* ends all waiting when its reader closes it; -1: none */
 	uint32_t wait_ms;   /* how long a call may take */
 	uint64_t end_ms;    /* deadline of the call under way; UINT64_MAX: none */
 	bool streaming;     /* more replies of a stream are to come */
@@ -48,7 +48,7 @@ struct varlink {
 /* Borrows path. Opens nothing yet. */
 void varlink_init(struct varlink *v, const char *path);
 
-/* Connects, unless that is done. 0, or the fault's status. */
+/* Connects, unless already connected. Returns 0, or an exit status with f set. */
 int varlink_open(struct varlink *v, struct fault *f);
 
 /* Calls a method, "interface.Method", and returns its reply's parameters, a new object; NULL with

@@ -29,9 +29,9 @@ static bool find_page(const char *bytes, size_t len, size_t *start, size_t *end)
 	return true;
 }
 
-/* Jansson reads a string letter by letter, which would take most of the time of an export. So it
- * gets the message with a mark for the page, and the page is put in afterwards. NULL: the message
- * has no page among its parameters, or is wrong. */
+/* Parses a reply that has a large base64 "page". Jansson's string parser would take most of an
+ * export's time, so it parses the message with a placeholder, and the page is inserted afterwards.
+ * Returns NULL if the message has no page, or is malformed. */
 static json_t *load_around_page(const char *bytes, size_t len)
 {
 	char rest[AROUND_PAGE_MAX];

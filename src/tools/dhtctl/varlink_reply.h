@@ -20,7 +20,7 @@ struct varlink_reply {
 int varlink_reply_parse(struct varlink_reply *r, const char *bytes, size_t len, bool more);
 void varlink_reply_fini(struct varlink_reply *r);
 
-/* Describes an error to the person who called this method. Returns the fault's status. */
+/* Turns the error reply to `method` into a message and a hint in f. Returns the exit status. */
 int varlink_reply_fault(const struct varlink_reply *r, const char *method, struct fault *f);
 
 #endif

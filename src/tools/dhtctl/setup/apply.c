@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Carries out the plan, or takes it back. */
+/* Applies the setup plan, and rolls it back on failure. */
 #include "tools/dhtctl/setup/setup_impl.h"
 
 #include <errno.h>
@@ -19,7 +19,7 @@
 
 struct unit {
 	const char *name;
-	bool was_active, restarted, enabled; /* the last two: by this run */
+	bool was_active, restarted, enabled; /* restarted and enabled: by this run */
 };
 
 struct changes {
@@ -48,7 +48,7 @@ static int make_folder(struct changes *c, const char *path)
 	return undo_made(&c->undo, path, f);
 }
 
-/* The key is root's, and the server may read it. Other files keep their owner and mode. */
+/* Sets owner and mode: root and the service's group, 0640, for the key. Other files keep theirs. */
 static int set_owner(struct outfile *out, enum setup_file file, struct fault *f)
 {
 	int fd = fileno(out->file);
@@ -86,7 +86,8 @@ static int write_file(struct changes *c, enum setup_file file)
 	return outfile_finish(&out, f);
 }
 
-/* Has the file's program read it. A file with a later name may override what it says. */
+/* Checks that the new file's settings take effect, as a file later in the order may override
+ * them. */
 static int check_file(struct setup *s, enum setup_file file)
 {
 	json_t *now = plan_read_settings(s, file, s->fault), *value;
@@ -118,7 +119,7 @@ static int write_files(struct changes *c)
 	return 0;
 }
 
-/* Remembers a file of the server's storage.path. aside: and takes it away. */
+/* Backs up a file in the server's storage.path for a rollback. With `aside`, also removes it. */
 static int remember_stored(struct changes *c, const char *name, bool aside)
 {
 	char folder[PATH_MAX / 2], path[PATH_MAX];
@@ -133,7 +134,7 @@ static int remember_stored(struct changes *c, const char *name, bool aside)
 
 /* ---- Services ---- */
 
-/* It is not interrupted, as systemd would go on with the job anyway. */
+/* Runs systemctl. Ctrl-C does not interrupt it, as systemd would continue the job anyway. */
 static bool systemctl(const char *verb, const struct unit *u, struct fault *f)
 {
 	struct fault ignored = {0};
@@ -156,7 +157,7 @@ static int check_interrupt(struct setup *s)
 static int restart(struct setup *s, struct unit *u)
 {
 	u->restarted = true;
-	systemctl("reset-failed", u, NULL); /* or starts that failed just now would count */
+	systemctl("reset-failed", u, NULL); /* reset systemd's start rate limit */
 	if (!systemctl("restart", u, s->fault))
 		fault_hint(s->fault, "'journalctl -e -u %s' says why", u->name);
 	varlink_close(&s->admin->varlink);
@@ -192,7 +193,8 @@ static int start_server(struct changes *c)
 	return enable(s, &c->server);
 }
 
-/* dht-share reads client.ini too, and has to tell a new cluster of its files. */
+/* Starts dht-share if --share was given. A running one is restarted after any change, because it
+ * reads client.ini and must announce its files to the new cluster. */
 static int start_share(struct changes *c)
 {
 	struct setup *s = c->setup;
@@ -204,7 +206,7 @@ static int start_share(struct changes *c)
 	return is_wanted ? enable(s, &c->share) : 0;
 }
 
-/* ---- Taking back ---- */
+/* ---- Rollback ---- */
 
 static bool restore_unit(const struct unit *u)
 {
@@ -222,12 +224,14 @@ static void take_back(struct changes *c)
 	int interrupt_fd = s->admin->varlink.interrupt_fd;
 
 	s->admin->varlink.interrupt_fd = -1;
-	/* The terminal also signals systemctl, which inherits this. */
+	/* Ignore signals during the rollback. systemctl inherits that, and gets the terminal's
+	 * signals too. */
 	signal(SIGINT, SIG_IGN);
 	signal(SIGHUP, SIG_IGN);
 	if (c->server.restarted && !s->is_member) {
 		await_leaving(s);
-		systemctl("stop", &c->server, NULL); /* it writes its members at the stop */
+		/* first, as it writes its member list on exit */
+		systemctl("stop", &c->server, NULL);
 	}
 	bool whole = undo_all(&c->undo);
 	whole &= restore_unit(&c->server);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* The token of the running server's cluster, and the network in it. */
+/* Builds the join token from the running server's settings, and parses a cluster's network. */
 #include "tools/dhtctl/setup/setup.h"
 
 #include <stdlib.h>
@@ -72,7 +72,8 @@ static int find_network(const json_t *config, struct token *t, struct fault *f)
 		"this server's address does not tell which network the cluster is in");
 }
 
-/* A port in listen.announce moves all ports by as much. */
+/* Copies the cluster's settings into the token. If listen.announce has a port, it shifts the client
+ * port by the same offset as the peer port. */
 static void take_settings(const json_t *config, struct token *t)
 {
 	char text[ADDR_TEXT_MAX];

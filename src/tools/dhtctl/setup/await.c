@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Waits for the running server. */
+/* Waits until the running server has met its cluster, is healthy, or is drained. */
 #include "tools/dhtctl/setup/setup_impl.h"
 
 #include "base/exitcode.h"
@@ -11,7 +11,7 @@
 #define LEAVE_MS 5000
 #define PROOF_MS 6500
 
-/* NULL if the server does not answer. */
+/* Calls a method. Returns NULL on any error. */
 static json_t *ask(struct setup *s, const char *method, json_t *parameters)
 {
 	struct fault ignored = {0};
@@ -28,7 +28,8 @@ bool await_is_current(struct setup *s)
 	return is_current;
 }
 
-/* Looks once. True if the server is as wanted; otherwise says in `why` what is missing. */
+/* Checks a condition once. Returns true if it holds; otherwise describes in `why` what is
+ * missing. */
 typedef bool await_check(struct setup *s, struct fault *why);
 
 static uint64_t partial_count(const struct setup *s)
@@ -70,7 +71,8 @@ static bool is_seed(const struct setup *s, const json_t *peer)
 	       ip_equal(&ip, &s->token.server.ip);
 }
 
-/* Servers meet even if one of their two ports is closed, and need some seconds to find that out. */
+/* Whether the link to the seed has been up for long enough. Servers connect even if one of their
+ * two ports is blocked, and need some seconds to detect that. */
 static bool has_proved_link(struct setup *s)
 {
 	uint64_t half_ms = s->args->timeout_ms / 2;

@@ -32,7 +32,7 @@ static const char *next_line(const char *line)
 
 char *client_ini_with(const char *text, const char *servers, unsigned *replaced)
 {
-	const char *from = NULL, *to = NULL; /* the new line takes the place of what is between */
+	const char *from = NULL, *to = NULL; /* the new line replaces this range */
 	bool is_default = false;
 	bool is_other_example = false; /* below the name of a section that is commented out */
 	unsigned number = 0;
@@ -56,7 +56,8 @@ char *client_ini_with(const char *text, const char *servers, unsigned *replaced)
 			to = next_line(line);
 		} else if (is_default && !*replaced && !is_other_example &&
 			   (!from || (*word == '#' && sets_server(word + 1)))) {
-			/* Below the example, or else below the section's name. */
+			/* Insert below a commented-out "server" line, or else below the section
+			 * header. */
 			from = to = next_line(line);
 		}
 	}

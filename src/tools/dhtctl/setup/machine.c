@@ -74,7 +74,7 @@ bool machine_has_address(const struct ip *ip, struct prefix *subnet)
 	return machine_address(&(struct prefix){*ip, 8 * sizeof(ip->b)}, &same, subnet);
 }
 
-/* NULL with errno. */
+/* Reads a whole file into a new string. Returns NULL with errno set. */
 static char *read_whole(int fd)
 {
 	struct stat st;
@@ -115,7 +115,7 @@ bool machine_may_read(const char *user, const char *folder)
 	return pid > 0 && waitpid(pid, &status, 0) == pid && status == 0;
 }
 
-/* The program's path if it is installed with this one, or else its name. */
+/* Writes the path of a program that is installed beside dhtctl, or else its bare name. */
 static void locate(const char *name, char path[static PATH_MAX])
 {
 	static const char *const folders[] = {"", "/../sbin"};

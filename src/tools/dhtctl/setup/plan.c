@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Decides which files to write, and finds what stands in the way. */
+/* Decides which files to write, and detects conflicts with existing settings. */
 #include "tools/dhtctl/setup/setup_impl.h"
 
 #include <stdlib.h>

@@ -22,7 +22,8 @@ enum keys {
 	KEYS_OURS,
 };
 
-/* What a file has. dhtctl init takes its first key, so that it never cuts a server off. */
+/* Whether a file has no key, our cluster's key, or another. dhtctl init adopts the file's first
+ * key, so that it never cuts a server off from its cluster. */
 static enum keys look_at_keys(struct setup *s, const char *path)
 {
 	char *text = machine_read(path, s->fault);
@@ -46,7 +47,7 @@ static int other_key(struct setup *s, const char *path)
 		"%s has the key of another cluster", path);
 }
 
-/* Somebody has put the key there. It is written again if the server cannot read it, or all can. */
+/* Uses the existing key file. It is rewritten if the server cannot read it, or other users can. */
 static int adopt_key(struct setup *s)
 {
 	const struct group *group = getgrnam(SECRETFILE_SERVICE);
@@ -60,7 +61,7 @@ static int adopt_key(struct setup *s)
 	return s->fault->status;
 }
 
-/* *in_use: cluster.key_file has the cluster's key already. */
+/* Plans the key file. Sets *in_use if cluster.key_file has the cluster's key already. */
 static int plan_key(struct setup *s, bool *in_use)
 {
 	char named[PATH_MAX], text[KEYTEXT_MAX];
@@ -75,7 +76,8 @@ static int plan_key(struct setup *s, bool *in_use)
 		return adopt_key(s);
 	if (keys == KEYS_OTHER && other_key(s, SETUP_KEY_FILE) != 0)
 		return s->fault->status;
-	/* The server may have had that key as a credential, or with settings that are gone. */
+	/* Assume that the stored records belong to that other key's cluster. The server may have
+	 * used the key as a systemd credential, or through settings since removed. */
 	s->leaves |= keys == KEYS_OTHER && s->joins;
 	if (!s->joins)
 		randombytes_buf(s->token.key, sizeof(s->token.key));
@@ -148,7 +150,8 @@ static void plan_cluster(struct setup *s, bool key_in_use)
 		false);
 }
 
-/* This machine's server comes first. The token's server answers while that one is down. */
+/* Formats the server list for client.ini: the local server, then the token's server as a
+ * fallback. */
 static void name_servers(const struct setup *s, char *out, size_t size)
 {
 	const char *more = "listen.client_addresses";
@@ -193,7 +196,7 @@ int plan_server(struct setup *s)
 
 	if (plan_key(s, &key_in_use) != 0)
 		return s->fault->status;
-	/* Then the administrator may have changed the rest since. */
+	/* Leave a member's settings alone, as the administrator may have edited them. */
 	s->is_member = key_in_use && listens;
 	if (!s->is_member) {
 		plan_listen(s, listens);

@@ -53,7 +53,7 @@ static int add_folder(struct setup *s, const char *given)
 			s->fault, EXIT_FAILED, "noFolder", NULL, "%s: %s", given, strerror(errno));
 	if (is_there && (stat(path, &st) != 0 || !S_ISDIR(st.st_mode)))
 		return fault_set(s->fault, EXIT_FAILED, "noFolder", NULL, "%s is no folder", given);
-	/* An administrator may have changed the unit. */
+	/* --force skips these checks, as an administrator may have changed the unit. */
 	if (!s->args->force && hidden_by(path))
 		return fault_set(s->fault, EXIT_FAILED, "hiddenFolder", HINT,
 			"dht-share.service does not see %s", hidden_by(path));
@@ -66,7 +66,7 @@ static int add_folder(struct setup *s, const char *given)
 	return 0;
 }
 
-/* Whether the file is as an earlier run for this network has left it. */
+/* Whether the share file is exactly as an earlier run for this network wrote it. */
 static bool is_untouched(struct setup *s, const char *network)
 {
 	json_t *settings = json_pack("{s:s, s:s}", FOLDERS, printed_value(s->share, FOLDERS), TO,
@@ -81,7 +81,7 @@ static bool is_untouched(struct setup *s, const char *network)
 	return same;
 }
 
-/* The list `start` with those of our folders that it lacks. */
+/* Returns the list `start`, in configuration syntax, extended by the missing folders of --share. */
 static json_t *with_folders(const struct setup *s, const char *start)
 {
 	json_t *list = json_string(start);
@@ -114,7 +114,8 @@ static bool has_all_folders(const struct setup *s)
 	return true;
 }
 
-/* Folders that somebody has listed by hand are never opened to the network along with ours. */
+/* Plans share.folders and share.to. Folders that were listed by hand are never carried over, as
+ * that would expose them to the network. */
 static int plan_settings(struct setup *s)
 {
 	char network[PREFIX_TEXT_MAX];

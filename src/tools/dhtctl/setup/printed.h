@@ -16,10 +16,10 @@
 #include <jansson.h>
 #include <stdbool.h>
 
-/* New; NULL when there is no memory. */
+/* Parses the output of --print-config. Returns a new object, or NULL when out of memory. */
 json_t *printed_parse(const char *text);
 
-/* Both are borrowed. The place is "FILE:LINE", or "" for a default. */
+/* Return a setting's value, and its origin: "FILE:LINE", or "" for a default. Both are borrowed. */
 const char *printed_value(const json_t *settings, const char *path);
 const char *printed_place(const json_t *settings, const char *path);
 
@@ -32,10 +32,11 @@ bool printed_is_from(const json_t *settings, const char *path, const char *file)
 /* Whether the value is this text, or a list with it. */
 bool printed_has(const json_t *settings, const char *path, const char *text);
 
-/* A text as a value: in quotes, with backslashes. New; NULL when there is no memory. */
+/* Quotes and escapes a text for a configuration file. Returns a new string; NULL when out of
+ * memory. */
 json_t *printed_quote(const char *text);
 
-/* The reverse. Cuts the text to size; "" if the value is no text. */
+/* Undoes printed_quote(), truncating to size. Writes "" if the value is not a quoted string. */
 void printed_unquote(const char *value, char *out, size_t size);
 
 #endif

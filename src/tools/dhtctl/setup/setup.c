@@ -78,7 +78,7 @@ static void print_changes(const struct setup *s)
 		console_line(c, "This machine is set up already.");
 }
 
-/* token: NULL for a machine that has joined. */
+/* Prints the summary. token is NULL after dhtctl join. */
 static int show_result(const struct setup *s, const char *token)
 {
 	uint64_t members = reply_number(s->status, "members");
@@ -142,7 +142,7 @@ static int check_machine(bool joins, struct fault *f)
 	return 0;
 }
 
-/* The descriptor, or -1 with the fault set. */
+/* Locks out other runs of init and join. Returns the lock's descriptor, or -1 with f set. */
 static int take_lock(struct fault *f)
 {
 	int fd = open(LOCK_FILE, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
@@ -197,7 +197,7 @@ static int set_up(struct setup *s)
 	s->written = json_array();
 	int lock = check_machine(s->joins, s->fault) == 0 ? take_lock(s->fault) : -1;
 	admin_catch_interrupt(s->admin);
-	signal(SIGPIPE, SIG_IGN); /* a reader that goes away must not end it halfway */
+	signal(SIGPIPE, SIG_IGN); /* a closed pipe must not abort the setup halfway */
 	umask(022);
 	if (lock >= 0 && plan_all(s) == 0) {
 		printed_unquote(printed_value(s->server, "control.socket"), socket, sizeof(socket));

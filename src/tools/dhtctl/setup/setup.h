@@ -28,11 +28,12 @@ struct setup_args {
 extern const struct opt setup_options[];
 extern const struct setup_args setup_defaults;
 
-/* Both do all, print the result, and return the exit status. */
+/* These run the whole setup, print the result, and return the exit status. */
 int setup_init(struct admin *a, const struct setup_args *args, const struct prefix *network);
 int setup_join(struct admin *a, const struct setup_args *args, const struct token *token);
 
-/* Reads the network of a cluster. text NULL: none is given. 0, or the fault's status. */
+/* Parses a cluster's network; text is NULL if none was given. Returns 0, or an exit status with f
+ * set. */
 int setup_read_network(const char *text, struct prefix *out, struct fault *f);
 
 /* Asks the running server for the token of its cluster. network NULL: the one in listen.address, or

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* What the files of setup.h share. A function returns 0, or the status of the setup's fault. */
+/* Internals of the setup. Unless noted, a function returns 0, or an exit status with s->fault
+ * set. */
 #ifndef DHT_TOOLS_DHTCTL_SETUP_SETUP_IMPL_H
 #define DHT_TOOLS_DHTCTL_SETUP_SETUP_IMPL_H
 
@@ -25,7 +26,7 @@ enum setup_file {
 
 struct planned {
 	char *text;       /* NULL: the file stays as it is */
-	bool replaces;    /* what somebody else wrote, so the old file is kept */
+	bool replaces;    /* it overwrites a hand-written file: keep a backup */
 	json_t *settings; /* {path: value}: what the text sets, if it is a configuration */
 };
 
@@ -58,14 +59,15 @@ extern const char *const setup_paths[SETUP_FILES];
 
 int plan_all(struct setup *s);
 
-/* Runs dhtd or dht-share, as the file's reader, with --print-config. NULL with f set. */
+/* Reads the current settings from dhtd or dht-share with --print-config. Returns NULL with f
+ * set. */
 json_t *plan_read_settings(const struct setup *s, enum setup_file file, struct fault *f);
 
-/* Something at this place stands in the way. With --force that is no fault. */
+/* Reports that the setting `what` at `place` conflicts with the plan. With --force, returns 0. */
 int plan_conflict(struct setup *s, const char *place, const char *what);
 
-/* Adds a setting to a planned file, unless another file has a value that `fits`. Takes ownership of
- * value, which is spelt as in the file. */
+/* Adds a setting to a planned file, unless the default or another file already has an acceptable
+ * value (`fits`). Takes ownership of value, which is in configuration syntax. */
 int plan_setting(struct setup *s, enum setup_file file, const char *path, json_t *value, bool fits);
 
 /* The text of a file with these settings, which the caller frees; NULL when there is no memory. */
@@ -82,7 +84,7 @@ int plan_share(struct setup *s);
 
 /* ---- apply.c ---- */
 
-/* Does all up to the mark in setup.h. After a fault the machine is as it was. */
+/* Writes the files, restarts the services and waits for the cluster. Rolls back on an error. */
 int apply_all(struct setup *s);
 
 /* ---- await.c ---- */

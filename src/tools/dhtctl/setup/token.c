@@ -80,7 +80,7 @@ static struct ip read_ip(const uint8_t *b, size_t width)
 	return ip;
 }
 
-/* len: without the checksum. */
+/* Parses the decoded bytes of a token. len excludes the checksum. */
 static int read_fields(const uint8_t *b, size_t len, struct token *t)
 {
 	size_t width = b[AT_WIDTH], at_name = AT_SERVER + 2 * width;

@@ -33,8 +33,8 @@ struct token {
 
 void token_format(const struct token *t, char text[static TOKEN_TEXT_MAX]);
 
-/* Ignores spaces and line ends around it. DHT_EMALFORMED: it does not begin like a token;
- * DHT_EINVAL: it does, but is damaged. */
+/* Parses a token, ignoring white space. Returns DHT_EMALFORMED if it lacks the prefix, and
+ * DHT_EINVAL if it is damaged. */
 int token_parse(const char *text, struct token *out);
 
 #endif

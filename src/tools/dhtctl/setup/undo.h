@@ -14,22 +14,22 @@
 
 #include "tools/common/fault.h"
 
-/* Begins zeroed. */
+/* A list of changes. Initialize it with zeros. */
 struct undo {
 	json_t *files; /* [{"path", "old", "stays"}]; "old" is "" if there was no such file */
 };
 
-/* Remembers a file, or that there is none of this name. stays: FILE.old is kept when
- * the changes are. 0, or the fault's status. */
+/* Backs up a file as FILE.old, or records that it does not exist. With `stays`, undo_forget() keeps
+ * the backup. Returns 0, or an exit status with f set. */
 int undo_remember(struct undo *u, const char *path, bool stays, struct fault *f);
 
 /* Remembers that a folder was just made. 0, or the fault's status. */
 int undo_made(struct undo *u, const char *path, struct fault *f);
 
-/* Takes all changes back, the last one first. False if one could not be. */
+/* Rolls all changes back, in reverse order. Returns false if any step failed. */
 bool undo_all(struct undo *u);
 
-/* Keeps the changes. Returns a new list with the names of the old files that stay. */
+/* Commits the changes. Returns a new list with the names of the backups that are kept. */
 json_t *undo_forget(struct undo *u);
 
 #endif
