@@ -26,11 +26,11 @@ func ask(udp net.Conn, kind byte, data []byte) []byte {
 		udp.SetReadDeadline(time.Now().Add(wait))
 		n, err := udp.Read(answer)
 		for err == nil && string(answer[3:11]) != string(txid) {
-			n, err = udp.Read(answer) // that one answered something else
+			n, err = udp.Read(answer) // skip replies to other requests
 		}
 		if err == nil && answer[0] != 25 {
 			return answer[:n]
-		} else if err == nil { // CHALLENGE: again, with the option COOKIE
+		} else if err == nil { // CHALLENGE: resend with the option COOKIE
 			cookie = "\x01\x10" + string(answer[11:n])
 		}
 	}
@@ -41,12 +41,12 @@ func ask(udp net.Conn, kind byte, data []byte) []byte {
 func main() {
 	args := append(os.Args, "0")
 	port, _ := strconv.Atoi(args[4])
-	// PORT; IP all zero: the address that this comes from.
+	// PORT, and a zero IP for our source address.
 	here := append([]byte{byte(port >> 8), byte(port)}, make([]byte, 16)...)
 	kind := map[string]byte{"lookup": 16, "announce": 18, "withdraw": 19}[args[2]]
 	data := map[string][]byte{
 		"lookup":   make([]byte, 6),                  // MAX and CURSOR
-		"announce": append(make([]byte, 4), here...), // TTL: the server's choice
+		"announce": append(make([]byte, 4), here...), // TTL 0: the server's default
 		"withdraw": here}[args[2]]
 	hash, _ := hex.DecodeString(args[3])
 	udp, err := net.Dial("udp", net.JoinHostPort(args[1], "8470"))

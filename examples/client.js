@@ -2,14 +2,14 @@
 // node client.js SERVER announce|lookup|withdraw HASH [PORT], from PROTOCOL.md alone.
 const [server, command, key, port = 0] = process.argv.slice(2);
 const udp = require('dgram').createSocket('udp4');
-const here = Buffer.alloc(18); // PORT; IP all zero: the address that this comes from
+const here = Buffer.alloc(18); // PORT, and a zero IP for our source address
 here.writeUInt16BE(port);
 const [kind, ...data] = {
 	lookup: [16, Buffer.alloc(6)], // MAX and CURSOR
-	announce: [18, Buffer.alloc(4), here], // TTL: the server's choice
+	announce: [18, Buffer.alloc(4), here], // TTL 0: the server's default
 	withdraw: [19, here],
 }[command];
-data.push(Buffer.from([1, key.length / 2]), Buffer.from(key, 'hex')); // HASHES: one
+data.push(Buffer.from([1, key.length / 2]), Buffer.from(key, 'hex')); // a list of one hash
 
 // Sends a request until it is answered; then calls done(answer).
 function ask(kind, data, done) {
@@ -22,10 +22,10 @@ function ask(kind, data, done) {
 		wait *= 1.5;
 	}
 	udp.on('message', (answer) => {
-		if (!answer.subarray(3, 11).equals(txid)) return; // it answers something else
+		if (!answer.subarray(3, 11).equals(txid)) return; // a reply to another request
 		clearTimeout(timer);
 		if (answer[0] !== 25) return done(answer);
-		// CHALLENGE: again, with the option COOKIE.
+		// CHALLENGE: resend with the option COOKIE.
 		data = [...data, Buffer.from([1, 16]), answer.subarray(11)];
 		send();
 	});

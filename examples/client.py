@@ -7,11 +7,11 @@ import struct
 import sys
 
 server, command, key, port = (sys.argv + ["0"])[1:5]
-here = struct.pack(">H16x", int(port))  # PORT; IP all zero: the address that this comes from
+here = struct.pack(">H16x", int(port))  # PORT, and a zero IP for our source address
 kind, data = {"lookup": (16, bytes(6)),  # MAX and CURSOR
-              "announce": (18, bytes(4) + here),  # TTL: the server's choice
+              "announce": (18, bytes(4) + here),  # TTL 0: the server's default
               "withdraw": (19, here)}[command]
-data += bytes([1, len(key) // 2]) + bytes.fromhex(key)  # HASHES: one
+data += bytes([1, len(key) // 2]) + bytes.fromhex(key)  # a list of one hash
 udp = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
 udp.connect((server, 8470))
 
@@ -24,12 +24,12 @@ def ask(kind, data):
         udp.settimeout(wait)
         try:
             while (answer := udp.recv(2048))[3:11] != txid:
-                pass  # it answers something else
+                pass  # a reply to another request
         except socket.timeout:
             continue
         if answer[0] != 25:
             return answer
-        cookie = b"\1\x10" + answer[11:]  # CHALLENGE: again, with the option COOKIE
+        cookie = b"\1\x10" + answer[11:]  # CHALLENGE: resend with the option COOKIE
     sys.exit("no answer")
 
 

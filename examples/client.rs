@@ -15,11 +15,11 @@ fn ask(udp: &net::UdpSocket, kind: u8, data: &[u8]) -> Option<Vec<u8>> {
         udp.set_read_timeout(Some(Duration::from_millis(wait))).unwrap();
         while let Ok(n) = udp.recv(&mut answer) {
             if answer[3..11] != txid {
-                continue; // it answers something else
+                continue; // a reply to another request
             } else if answer[0] != 25 {
                 return Some(answer[..n].to_vec());
             }
-            // CHALLENGE: again, with the option COOKIE.
+            // CHALLENGE: resend with the option COOKIE.
             cookie = [&[1, 16], &answer[11..n]].concat();
             break;
         }
@@ -30,15 +30,15 @@ fn ask(udp: &net::UdpSocket, kind: u8, data: &[u8]) -> Option<Vec<u8>> {
 fn main() {
     let args: Vec<String> = env::args().collect();
     let port: u16 = args.get(4).map_or(0, |text| text.parse().expect("PORT is a number"));
-    // PORT; IP all zero: the address that this comes from.
+    // PORT, and a zero IP for our source address.
     let here = [&port.to_be_bytes()[..], &[0; 16]].concat();
     let (kind, mut data) = match &args[2][..] {
-        "announce" => (18, [&[0; 4], &here[..]].concat()), // TTL: the server's choice
+        "announce" => (18, [&[0; 4], &here[..]].concat()), // TTL 0: the server's default
         "withdraw" => (19, here),
         _ => (16, vec![0; 6]), // MAX and CURSOR
     };
     let byte = |i| u8::from_str_radix(&args[3][i..i + 2], 16).expect("HASH is hexadecimal");
-    data.extend([1, args[3].len() as u8 / 2]); // HASHES: one
+    data.extend([1, args[3].len() as u8 / 2]); // a list of one hash
     data.extend((0..args[3].len()).step_by(2).map(byte));
     let udp = net::UdpSocket::bind("0.0.0.0:0").unwrap();
     udp.connect((&args[1][..], 8470)).unwrap();

@@ -1,23 +1,23 @@
 #!/bin/bash
 # SPDX-License-Identifier: BSD-2-Clause
 # bash client.sh SERVER announce|lookup|withdraw HASH [PORT], from PROTOCOL.md alone. Needs xxd.
-here=$(printf '%04x%032x' "${4:-0}" 0) # PORT; IP all zero: the address that this comes from
+here=$(printf '%04x%032x' "${4:-0}" 0) # PORT, and a zero IP for our source address
 case $2 in
 lookup) type=10 data=000000000000 ;;    # MAX and CURSOR
-announce) type=12 data=00000000$here ;; # TTL: the server's choice
+announce) type=12 data=00000000$here ;; # TTL 0: the server's default
 withdraw) type=13 data=$here ;;
 esac
 txid=$(xxd -l 8 -p /dev/urandom)
-body=$txid$data$(printf '01%02x' $((${#3} / 2)))$3 # HASHES: one
+body=$txid$data$(printf '01%02x' $((${#3} / 2)))$3 # a list of one hash
 exec 3<>"/dev/udp/$1/8470" || exit
 
 for wait in 0.5 0.75 1.1 1.7 2.5 3.8; do # until it is answered
 	printf '%s%04x%s' "$type" $((${#body} / 2)) "$body" | xxd -r -p >&3
 	while answer=$(timeout "$wait" dd bs=2048 count=1 <&3 2>/dev/null | xxd -p | tr -d '\n')
-		[[ $answer && ${answer:6:16} != "$txid" ]]; do :; done # it answers something else
+		[[ $answer && ${answer:6:16} != "$txid" ]]; do :; done # a reply to another request
 	case $answer in
 	'') ;;
-	19*) body+=0110${answer:22} ;; # CHALLENGE: again, with the option COOKIE
+	19*) body+=0110${answer:22} ;; # CHALLENGE: resend with the option COOKIE
 	*) break ;;
 	esac
 done

@@ -35,7 +35,7 @@ class AsyncWatch:
         news = await self._news.get()
         if isinstance(news, Event):
             return news
-        self._news.put_nowait(news)  # the end stays
+        self._news.put_nowait(news)  # later calls must see the end too
         if isinstance(news, Error):
             raise news
         raise StopAsyncIteration
@@ -76,7 +76,7 @@ class AsyncKept:
 
 
 class AsyncClient:
-    """Like Client. If the configuration is wrong, 'async with' or the first call says so."""
+    """Like Client. An error in the configuration is raised by 'async with' or the first call."""
 
     def __init__(self, servers: str | None = None, *, profile: str | None = None,
                  timeout: float = 0, tries: int = 0, key: tuple[str, bytes] | None = None) -> None:
@@ -106,7 +106,7 @@ class AsyncClient:
         try:
             await asyncio.wrap_future(keeping.open(hashes, put_options(ip, port, ttl)))
         except BaseException:
-            keeping.close(withdraw=False)  # cancelled: nobody could end the renewals later
+            keeping.close(withdraw=False)  # the caller gets no object to close
             raise
         return AsyncKept(keeping)
 

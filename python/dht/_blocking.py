@@ -22,7 +22,7 @@ def wait(future: Future[T]) -> T:
 
 
 class Watch:
-    """An iterator over the changes of some hashes. Those that nobody reads pile up."""
+    """An iterator over the changes of some hashes. Unread events queue up without a limit."""
 
     def __init__(self, client: Client, hashes: Hashes) -> None:
         self._news: queue.SimpleQueue[_tasks.News] = queue.SimpleQueue()
@@ -36,7 +36,7 @@ class Watch:
         except queue.Empty:
             return None
         if not isinstance(news, Event):
-            self._news.put(news)  # the end stays
+            self._news.put(news)  # later calls must see the end too
         if isinstance(news, Error):
             raise news
         return news
@@ -67,18 +67,18 @@ class Kept:
         self._keeping = keeping
 
     def add(self, hashes: Hashes) -> KeptState:
-        """Adds hashes, and waits for the first attempt. What has failed is tried again."""
+        """Adds hashes, and waits for the first attempt. Failed announcements are retried."""
         return wait(self._keeping.change(hashes))
 
     def remove(self, hashes: Hashes) -> KeptState:
-        """Removes and withdraws hashes, and waits in the same way."""
+        """Removes and withdraws hashes, and waits for the first attempt."""
         return wait(self._keeping.change(hashes, remove=True))
 
     def state(self) -> KeptState:
         return wait(self._keeping.state())
 
     def close(self, withdraw: bool = True) -> None:
-        """Ends the renewals. What is not withdrawn expires by itself."""
+        """Stops the renewals. With withdraw=False, the announcements stay until they expire."""
         wait(self._keeping.close(withdraw))
 
     def __contains__(self, one: Hash) -> bool:
@@ -92,10 +92,10 @@ class Kept:
 
 
 class Client:
-    """Asks dht servers. What is not given comes from client.ini and DHT_SERVER.
+    """A client of dht servers. Omitted arguments come from client.ini and DHT_SERVER.
 
     servers: "HOST[:PORT],...". timeout: of the first try, in seconds. key: its name and 32 bytes.
-    A hash is bytes or text; where several are taken, so is a single one.
+    A hash is bytes or text. A method that takes several hashes also accepts a single one.
     """
 
     def __init__(self, servers: str | None = None, *, profile: str | None = None,
@@ -104,11 +104,11 @@ class Client:
         self._engine.opened.result()
 
     def get(self, one: Hash) -> list[Provider]:
-        """Who has the hash, in random order."""
+        """Returns the providers of the hash, in random order."""
         return self.get_many([one])[one]
 
     def get_many(self, hashes: Hashes) -> dict[Hash, list[Provider]]:
-        """Who has each of the hashes. The keys are the hashes as they were given."""
+        """Returns the providers of each hash. The keys are the hashes as they were given."""
         return wait(_tasks.Get(self._engine, hashes).submit())
 
     def put(self, hashes: Hashes, *, ip: str | None = None, port: int = 0,
@@ -121,7 +121,7 @@ class Client:
         return wait(_tasks.Change(self._engine, hashes, put_options(ip, port), drop=True).submit())
 
     def watch(self, hashes: Hashes) -> Watch:
-        """Tells each change of the hashes' providers, first those that are there."""
+        """Returns an iterator over the hashes' current providers, and then over each change."""
         return Watch(self, hashes)
 
     def keep(self, hashes: Hashes = (), *, ip: str | None = None, port: int = 0,
@@ -131,7 +131,7 @@ class Client:
         try:
             wait(keeping.open(hashes, put_options(ip, port, ttl)))
         except BaseException:
-            keeping.close(withdraw=False)  # cancelled: nobody could end the renewals later
+            keeping.close(withdraw=False)  # the caller gets no object to close
             raise
         return Kept(keeping)
 

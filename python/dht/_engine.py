@@ -27,14 +27,14 @@ from ._values import Error, checked, error_of
 
 T = TypeVar("T")
 
-SILENT_MS = 15000  # without an answer, before the servers' names are looked up again
-FAILING_MS = 2000  # the same after a request has failed
+SILENT_MS = 15000  # resolve the servers' names again after this long without a reply
+FAILING_MS = 2000  # replaces SILENT_MS after a request has failed
 FAULT_S = 0.1  # pause when the process is out of descriptors
 FORKED = "a client does not survive fork(): make one in each process"
 
 
 class Task(Protocol):
-    """Work that goes on in the engine."""
+    """A long-running operation in the engine's thread."""
 
     def advance(self) -> None:
         """Called after each dht_process()."""
@@ -44,7 +44,7 @@ class Task(Protocol):
 
 
 def resolve(future: Future[T], result: T | BaseException) -> None:
-    """Ends a future, unless its caller has cancelled it."""
+    """Sets a future's result or exception, unless its caller has cancelled it."""
     with contextlib.suppress(InvalidStateError):
         if isinstance(result, BaseException):
             future.set_exception(result)
@@ -75,14 +75,14 @@ class Engine:
         self._work = queue.SimpleQueue()
         self._bell, self._ear = socket.socketpair()
         self._bell.setblocking(False)
-        self._bell_lock = threading.RLock()  # a finalizer may ring in the middle of anything
+        self._bell_lock = threading.RLock()  # reentrant: a finalizer may call _ring() at any time
         self._closing = self._released = False
         self._refusal: BaseException | None = None  # set when the thread takes no more work
         threading.Thread(target=self._run, args=(options, profile), name="dht",
                          daemon=True).start()
 
     def submit(self, work: Callable[[Future[T]], None]) -> Future[T]:
-        """Runs work in the engine. It resolves the future, at once or later."""
+        """Runs work(future) in the engine's thread. work resolves the future, at once or later."""
         future: Future[T] = Future()
         if os.getpid() != self._pid:
             resolve(future, error_of(_library.ERR_CANCELLED, FORKED))
@@ -101,14 +101,14 @@ class Engine:
         return self.ended
 
     def release(self) -> None:
-        """Nobody has the client any more: the engine ends when its tasks have."""
+        """Called when the client is garbage-collected. The thread exits after its last task."""
         self._released = True
         self._ring()
 
     def _ring(self) -> None:
         if os.getpid() != self._pid:
             return
-        # OSError: it is ringing already, or the engine has ended.
+        # Wakes the thread. OSError means that a wakeup is pending, or that the thread has exited.
         with self._bell_lock, contextlib.suppress(OSError):
             self._bell.send(b"!", socket.MSG_NOSIGNAL)
 
@@ -182,7 +182,7 @@ def _c_text(text: str | None) -> bytes | None:
 
 def start_engine(client: object, servers: str | None, profile: str | None, timeout: float,
                  tries: int, key: tuple[str, bytes] | None) -> Engine:
-    """The engine of a client, which is released with it."""
+    """Starts an engine, which is released when the client is garbage-collected."""
     options = _library.Options(servers=_c_text(servers), tries=checked("tries", tries, 1000),
                                timeout_ms=checked("timeout in ms", timeout * 1000, 60000))
     if key and len(key[1]) != 32:

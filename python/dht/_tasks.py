@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: BSD-2-Clause
-"""What goes on in an engine: requests in bulk, watches, and sets of kept hashes.
+"""The tasks of an engine: bulk requests, watches, and sets of kept hashes.
 
-A method that returns a future is for any thread; the others run in the engine.
+Any thread may call a method that returns a future. The others run in the engine's thread.
 """
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ T = TypeVar("T")
 News = Union[Event, Error, None]  # of a watch; None: it is closed
 Waiter = Callable[[Union[KeptState, Error]], None]
 
-SLICE = 16384  # hashes of one call that are under way together
+SLICE = 16384  # the most hashes of one call that are in flight together
 EVENT_KINDS: dict[int, Literal["appeared", "withdrawn", "expired"]] = {
     1: "appeared", 2: "withdrawn", 3: "expired"}
 
@@ -30,7 +30,7 @@ log = logging.getLogger("dht")
 
 
 class Bulk(Generic[T]):
-    """A request for each of some hashes."""
+    """One call on many hashes, with a libdht request for each."""
 
     future: Future[T]
 
@@ -145,7 +145,7 @@ class Change(Bulk[Receipt]):
 
 
 class Watching:
-    """Watches for some hashes. tell gets each event, and last an error or None."""
+    """Watches some hashes. Calls tell() with each event, and finally with an error or None."""
 
     def __init__(self, engine: Engine, hashes: Hashes, tell: Callable[[News], object]) -> None:
         self.engine, self.tell = engine, tell
@@ -274,7 +274,7 @@ class Keeping:
         self.next_round.append((change, waiter))
 
     def _turn(self, state: KeptState) -> None:
-        """Ends a round and starts the next. A waiter may close the set, which empties both."""
+        """Ends a round and starts the next. A waiter may close the set, which clears both lists."""
         while self.waiters:
             self.waiters.pop(0)(state)
         while self.next_round:
@@ -286,7 +286,7 @@ class Keeping:
                 self.waiters.append(waiter)
 
     def _state(self) -> tuple[KeptState, int]:
-        """And how many changes are pending."""
+        """Returns the set's state, and the number of pending changes."""
         now = _library.KeepState()
         lib.dht_keep_state(self._open_set(), now)
         error = error_of(now.error) if now.error else None

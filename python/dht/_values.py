@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-2-Clause
-"""What calls take and give, and its conversion from and to libdht's forms."""
+"""The public types and errors, and their conversion to and from libdht's structs."""
 from __future__ import annotations
 
 import ctypes
@@ -22,7 +22,7 @@ class Provider(NamedTuple):
     """A machine that has a hash. As text it is 192.0.2.7:8000 or [2001:db8::7]:8000."""
 
     ip: str
-    port: int  # 0: it gave none
+    port: int  # 0: none was announced
     ttl: int  # seconds that its announcement has left
 
     def __str__(self) -> str:
@@ -47,12 +47,12 @@ class Receipt(NamedTuple):
 
 
 class KeptState(NamedTuple):
-    """How a set of kept hashes is."""
+    """The state of a set of kept hashes."""
 
     hashes: int  # in the set
-    failed: int  # whose last announcement or withdrawal failed; they are tried again
+    failed: int  # hashes whose last announcement or withdrawal failed; they are retried
     ttl: int  # the lifetime that was granted last, in seconds
-    error: Error | None  # why an attempt failed last, while failed is not 0
+    error: Error | None  # the last error; None if failed is 0
 
 
 class Error(Exception):
@@ -75,13 +75,13 @@ class Unavailable(Error):
 
 
 class Refused(Error):
-    """The server's policy, key, rate limit or lack of room forbids it."""
+    """The server refused: because of its policy, the key, its rate limit, or being full."""
 
 
 class PartialError(Error):
-    """Some hashes were done, and some not.
+    """The call succeeded for some hashes, and failed for others.
 
-    failed has the error of each that was not; result is what the call returns for the others.
+    failed maps each failed hash to its error. result is the call's result for the others.
     """
 
     def __init__(self, failed: dict[Hash, Error], result: Any) -> None:
@@ -103,7 +103,7 @@ def error_of(code: int, message: str = "") -> Error:
 
 
 def parse_hash(text: str) -> bytes:
-    """The bytes of a hash in hexadecimal, as sha256:..., or as a magnet link. ValueError."""
+    """Parses a hash in hexadecimal, as sha256:..., or as a magnet link. Raises ValueError."""
     packed = ctypes.create_string_buffer(1 + _library.HASH_MAX)
     if "\0" in text or lib.dht_hash_parse(text.encode(errors="replace"), packed) != 0:
         raise ValueError(f"{text[:200]!r} is not a hash")
@@ -111,7 +111,7 @@ def parse_hash(text: str) -> bytes:
 
 
 def pack_hash(one: Hash) -> bytes:
-    """A struct dht_hash."""
+    """Returns the hash as the bytes of a struct dht_hash."""
     if isinstance(one, str):
         one = parse_hash(one)
     elif not isinstance(one, bytes):
@@ -122,13 +122,13 @@ def pack_hash(one: Hash) -> bytes:
 
 
 def pack_hashes(hashes: Hashes) -> dict[Hash, bytes]:
-    """One hash or many, without repetitions, each with its struct dht_hash."""
+    """Takes one hash or many, and maps each distinct one to its struct dht_hash."""
     many = [hashes] if isinstance(hashes, (bytes, str)) else hashes
     return {one: pack_hash(one) for one in many}
 
 
 def checked(name: str, value: float, most: int) -> int:
-    """ctypes would silently cut a number that is too large."""
+    """Checks a number's range, as ctypes would silently truncate it, and rounds it up."""
     if not 0 <= value <= most:
         raise ValueError(f"{name} is out of range: 0 to {most}")
     return math.ceil(value)

@@ -116,7 +116,7 @@ bool addr_equal(const struct addr *a, const struct addr *b);
 /* Negative, 0 or positive: the order of the IP's bytes, then of the port. */
 int addr_cmp(const struct addr *a, const struct addr *b);
 
-/* Digits only. DHT_EMALFORMED, or DHT_ERANGE above 65535. */
+/* Parses a port, in digits only. Returns 0, DHT_EMALFORMED, or DHT_ERANGE above 65535. */
 int port_parse(const char *text, uint16_t *out);
 
 /* Splits HOST, HOST:PORT, IPv6, [IPv6] or [IPv6]:PORT, without validating the parts. Copies the

@@ -15,7 +15,7 @@
 
 #define UNITS_TEXT_MAX 24
 
-/* DHT_EMALFORMED, DHT_EUNITS, or DHT_ERANGE when it does not fit 64 bits of milliseconds. */
+/* Parses a duration. Returns 0, DHT_EMALFORMED, DHT_EUNITS, or DHT_ERANGE on overflow. */
 int duration_parse(const char *text, uint64_t *out_ms);
 
 /* The shortest exact form: 90000 is "90s", 1800000 is "30m". */

@@ -17,7 +17,7 @@
  * there, or it is cut off. */
 size_t utf8_character(const uint8_t *bytes, size_t len);
 
-/* True for len 0; bytes may then be NULL. */
+/* Whether all bytes are valid UTF-8. True for len 0; bytes may then be NULL. */
 bool utf8_valid(const uint8_t *bytes, size_t len);
 
 #endif

@@ -45,7 +45,7 @@ struct sockets {
 	uint8_t *in;
 };
 
-/* servers are borrowed. DHT_ERR_MEMORY, or DHT_ERR_SYSTEM with errno. */
+/* Borrows servers. Returns 0, DHT_ERR_MEMORY, or DHT_ERR_SYSTEM with errno set. */
 int sockets_init(struct sockets *s, const struct resolved *servers, size_t server_count,
 	size_t max_datagram);
 void sockets_fini(struct sockets *s);
@@ -54,7 +54,8 @@ void sockets_fini(struct sockets *s);
  * out of descriptors or memory; the datagrams are kept. */
 int sockets_send(struct sockets *s, struct requester *r, const struct requester_time *now);
 
-/* Gives arrived datagrams to the requester, a bounded number of them. DHT_ERR_SYSTEM with errno. */
+/* Passes a bounded number of received datagrams to the requester. Returns 0, or DHT_ERR_SYSTEM with
+ * errno set. */
 int sockets_receive(struct sockets *s, struct requester *r, const struct requester_time *now);
 
 #endif

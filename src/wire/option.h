@@ -43,7 +43,7 @@ int options_parse(struct span raw, struct options *out);
 /* Whether raw consists of (CODE, LEN, VALUE), whatever they are. */
 bool options_ok(struct span raw);
 
-/* value: up to 255 bytes. */
+/* Appends an option, whose value has up to 255 bytes. */
 void write_option(struct writer *w, enum option_code code, struct span value);
 
 /* Adds padding options of zeros until the writer holds at least size bytes. The result may be one

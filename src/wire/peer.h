@@ -404,8 +404,9 @@ struct peer_msg {
 /* "STORE", or NULL for a number that no internal message has. */
 const char *peer_type_name(uint8_t type);
 
-/* Gives the next message of an envelope, with its header, in *message. *rest starts as all messages
- * of the envelope. False at the end, and when the rest is no message (*rest is then not empty). */
+/* Stores the next message of an envelope, with its header, in *message. *rest starts as the
+ * envelope's whole payload. Returns false at the end, and also for a truncated message; then *rest
+ * is not empty. */
 bool peer_next(struct span *rest, struct span *message);
 
 /* Decodes one message of peer_next(): PEER_PROVE and above. *out points into the bytes. */

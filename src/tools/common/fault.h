@@ -1,15 +1,15 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * fault: an error, as a value.
+ * fault: an error as a value, with an exit status, a message and a hint.
  *
- * A function that meets an error describes it here, as it knows most about it, and returns its exit
- * status. Only main prints it, as one line
+ * The function that detects an error describes it here, and returns its exit status. Only main
+ * prints it, as one line
  *
  *     dht: 127.0.0.1:8470 cannot be reached: is dhtd running there?
  *          ^ message                         ^ hint
  *
  * on standard error, or with JSON output as {"error": {"code", "message", "hint"}} on standard
- * output. The first fault stays; later ones are ignored.
+ * output. The first error is kept; later ones are ignored.
  */
 #ifndef DHT_TOOLS_FAULT_H
 #define DHT_TOOLS_FAULT_H

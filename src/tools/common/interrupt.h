@@ -4,8 +4,8 @@
 #ifndef DHT_TOOLS_INTERRUPT_H
 #define DHT_TOOLS_INTERRUPT_H
 
-/* From now on SIGINT, SIGTERM and SIGHUP only make this descriptor readable. SIGHUP does nothing
- * when it was ignored, as nohup does. -1 with errno, and then the signals work as before. */
+/* Blocks SIGINT, SIGTERM and SIGHUP, and returns a signalfd for them. An ignored SIGHUP (nohup)
+ * stays ignored. Returns -1 with errno set on failure, and then leaves the signals as they were. */
 int interrupt_open(void);
 
 #endif

@@ -12,7 +12,7 @@
 
 #include "tools/common/fault.h"
 
-/* Reads the file's first line, without its end. 0, or the fault's status. */
+/* Reads the file's first line, without the newline. Returns 0, or an exit status with f set. */
 int secret_file(const char *path, char *out, size_t size, struct fault *f);
 
 /* Like secret_file(), from standard input. */

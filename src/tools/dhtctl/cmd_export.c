@@ -88,7 +88,7 @@ static json_t *next_item(struct exporting *x, struct fault *f)
 	return varlink_next(v, f);
 }
 
-/* Receives the whole stream. 0, or the fault's status. */
+/* Receives the whole stream of records. Returns 0, or an exit status with f set. */
 static int receive(struct exporting *x, struct fault *f)
 {
 	struct varlink *v = &x->admin->varlink;

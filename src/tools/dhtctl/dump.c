@@ -64,7 +64,7 @@ void dump_end(struct dump_writer *w)
 
 /* ---- Reading ---- */
 
-/* The first byte tells the format. */
+/* Detects the format from the first byte, without consuming it. */
 static enum dump_format look_at(FILE *file)
 {
 	int c = getc(file);

@@ -14,7 +14,7 @@
 #include "tools/common/secret.h"
 #include "tools/dhtctl/outfile.h"
 
-/* Whether this name is the same file here as for the daemon, which may be in a container. */
+/* Whether this path names the same inode for us as for the daemon, which may be in a container. */
 static bool is_the_same(const char *file, const char *id)
 {
 	char own[64];
@@ -80,7 +80,7 @@ static int check_content(const char *file, struct fault *f)
 			      "%s has more in it than keys", file);
 }
 
-/* Finds out which file to write. 0, or the fault's status. */
+/* Chooses the key file to write, and checks it. Returns 0, or an exit status with f set. */
 static int find_file(
 	const json_t *reply, const char *given, char file[static KEYSAVE_FILE_MAX], struct fault *f)
 {

@@ -65,7 +65,7 @@ static int find_path(struct outfile *o)
 	return -1;
 }
 
-/* Both return a file descriptor, or -1 with errno. */
+/* This and open_it() return a file descriptor, or -1 with errno set. */
 static int open_beside(struct outfile *o)
 {
 	errno = ENAMETOOLONG;

@@ -26,8 +26,8 @@ struct outfile {
  * nothing to close. */
 int outfile_open(struct outfile *o, const char *name, struct fault *f);
 
-/* Copies the owner, mode and access list of the old file, so that the same users may read and write
- * the new one. Without this only this user may. 0, or the fault's status. */
+/* Copies the old file's owner, mode and ACL to the new one, which is otherwise private to this
+ * user. Returns 0, or an exit status with f set. */
 int outfile_dress(struct outfile *o, struct fault *f);
 
 /* Closes the new file and renames it over the old one. Returns 0, or an exit status with f set;

@@ -31,7 +31,7 @@ struct report {
  * Returns 0, or an exit status with f set. Call report_close() in both cases. */
 int report_open(struct report *r, const char *file, int interrupt_fd, struct fault *f);
 
-/* Adds a file. 0, or the fault's status. */
+/* These add a file to the report. They return 0, or an exit status with f set. */
 int report_add_json(struct report *r, const char *name, const json_t *value, struct fault *f);
 int report_add_text(struct report *r, const char *name, const char *text, struct fault *f);
 
@@ -40,7 +40,7 @@ int report_add_text(struct report *r, const char *name, const char *text, struct
 int report_add_output(
 	struct report *r, const char *name, char *const *argv, bool *added, struct fault *f);
 
-/* Writes the archive. 0, or the fault's status. */
+/* Writes the archive with tar. Returns 0, or an exit status with f set. */
 int report_pack(struct report *r, struct fault *f);
 
 /* Removes the temporary folder, and also the archive unless `keep` is set. */

@@ -33,7 +33,7 @@ int spool_add(struct spool *s, struct span hash, const struct record *r, struct 
 /* Switches from writing to reading. Returns 0, or an exit status with f set. */
 int spool_rewind(struct spool *s, struct fault *f);
 
-/* Reads the next page into s->page. Returns its length; 0 after the last one; -1 with a fault. */
+/* Reads the next page into s->page. Returns its length, 0 after the last one, or -1 with f set. */
 int spool_next(struct spool *s, struct fault *f);
 
 #endif

@@ -278,7 +278,7 @@ static ssize_t receive_message(struct varlink *v)
 	}
 }
 
-/* Receives a reply. False with errno. */
+/* Receives and parses one reply. Returns false with errno set. */
 static bool take_reply(struct varlink *v, bool more, struct varlink_reply *r)
 {
 	ssize_t n = receive_message(v);
@@ -295,7 +295,7 @@ static bool take_reply(struct varlink *v, bool more, struct varlink_reply *r)
 	return err == 0;
 }
 
-/* The reply's parameters; NULL, with the fault set, when it is an error. Takes ownership of r. */
+/* Returns the reply's parameters, or NULL with f set for an error reply. Takes ownership of r. */
 static json_t *unpack(struct varlink *v, struct varlink_reply *r, struct fault *f)
 {
 	json_t *parameters = json_incref(r->parameters);

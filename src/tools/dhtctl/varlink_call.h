@@ -56,12 +56,12 @@ int varlink_open(struct varlink *v, struct fault *f);
  * After a fault the connection is closed, unless the service has answered with an error. */
 json_t *varlink_call(struct varlink *v, const char *method, json_t *parameters, struct fault *f);
 
-/* The same for a method that answers with a stream; varlink_next() returns its items. Borrows
+/* Like varlink_call(), for a method that streams replies; read them with varlink_next(). Borrows
  * method until the stream ends. */
 int varlink_start(struct varlink *v, const char *method, json_t *parameters, struct fault *f);
 
-/* The next item, as from varlink_call(). NULL without a fault when the stream has ended, or when
- * interrupt_fd or output_fd ends the waiting. */
+/* Returns the stream's next reply, like varlink_call(). Returns NULL without setting f at the end
+ * of the stream, or when interrupt_fd or output_fd ends the wait. */
 json_t *varlink_next(struct varlink *v, struct fault *f);
 
 /* Waits until the service closes the connection, for wait_ms at most. False when it did not, or

@@ -12,8 +12,8 @@ bool machine_address(const struct prefix *within, struct ip *ip, struct prefix *
 
 bool machine_has_address(const struct ip *ip, struct prefix *subnet);
 
-/* The text of a file, which the caller frees; "" if there is no such file. NULL with the fault
- * set. */
+/* Reads a file into a string, which the caller frees; "" if there is no such file. Returns NULL
+ * with f set on an error. */
 char *machine_read(const char *path, struct fault *f);
 
 /* Whether this user may list a folder and open what is in it. Only root can find that out. */

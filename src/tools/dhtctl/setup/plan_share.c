@@ -29,7 +29,8 @@ static const char *hidden_by(const char *path)
 	return NULL;
 }
 
-/* The absolute path of a folder that will be made, and the folder above it. False with errno. */
+/* Resolves the absolute path of a folder that does not exist yet, and that of its parent. Returns
+ * false with errno set. */
 static bool resolve_new(const char *given, char path[static PATH_MAX], char above[static PATH_MAX])
 {
 	char copy[PATH_MAX];

@@ -12,7 +12,8 @@
 
 #define NAMES_MAX 100
 
-/* Gives the file the first free name of FILE.old, FILE.old-2, … 0, or -1 with errno. */
+/* Hard-links the file to the first free name of FILE.old, FILE.old-2, … Returns 0, or -1 with errno
+ * set. */
 static int link_old(const char *path, char old[static PATH_MAX])
 {
 	for (int i = 1; i <= NAMES_MAX; i++) {

@@ -23,7 +23,7 @@ struct undo {
  * the backup. Returns 0, or an exit status with f set. */
 int undo_remember(struct undo *u, const char *path, bool stays, struct fault *f);
 
-/* Remembers that a folder was just made. 0, or the fault's status. */
+/* Records that a folder was just created. Returns 0, or an exit status with f set. */
 int undo_made(struct undo *u, const char *path, struct fault *f);
 
 /* Rolls all changes back, in reverse order. Returns false if any step failed. */
