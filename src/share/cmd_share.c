@@ -24,14 +24,15 @@
 #include "tools/dht/session.h"
 
 #define TTL_MAX_S    (365 * 86400)
-#define STAT_MS      5000 /* for a folder on the command line */
+#define STAT_MS      5000 /* timeout of stat() on a folder from the command line */
 #define STOP_S       15
 #define WITHDRAW_MS  5000
 #define PAUSE_MS     1000
 #define SETTLED_MS   1000
 #define LOOK_UP_MS   30000
-#define ADDRESSES_MS 5000 /* between two looks at this machine's addresses */
-#define DIRECTORY_MS 2000 /* then programs that ask at the local address go elsewhere */
+#define ADDRESSES_MS 5000 /* interval for checking this machine's addresses */
+/* timeout of a lookup; local programs then get 404, and download elsewhere */
+#define DIRECTORY_MS 2000
 #define LOCAL        "127.0.0.1:8480"
 #define HINT_REFUSED "does its dht.conf block a file's hash, or say third_party_put = false?"
 
@@ -55,7 +56,8 @@ static const struct opt options[] = {
 	{0},
 };
 
-/* The file that remembers hashes: systemd gives the service a folder. False when there is none. */
+/* Writes the path of the cache of file hashes: in systemd's state folder for the service, otherwise
+ * in the user's cache. Returns false if there is no such place. */
 static bool memory_file(char out[static PATH_MAX])
 {
 	const char *state = getenv("STATE_DIRECTORY");
@@ -74,10 +76,10 @@ static int print_config(const struct offer *o, struct console *c)
 
 /* ---- While it runs ---- */
 
-/* How the directory takes the announcements. */
+/* Whether the dht servers accept the announcements. */
 enum uptake {
 	UPTAKE_ALL,
-	UPTAKE_NOT_ALL, /* it answers, but refuses some, such as blocked hashes */
+	UPTAKE_NOT_ALL, /* they answer, but refuse some, such as blocked hashes */
 	UPTAKE_CUT_OFF,
 };
 
@@ -89,14 +91,14 @@ struct sharing {
 	struct folders *folders;
 	struct finder *finder;
 	struct service *service;
-	enum uptake uptake;  /* as the user knows it */
-	uint64_t changed_ms; /* when that was last as the user knows it */
-	int fault;           /* the errno that the user knows of */
-	bool is_closed;      /* the user knows what helps against EACCES */
+	enum uptake uptake;  /* as last reported to the user */
+	uint64_t changed_ms; /* when the real state last matched `uptake` */
+	int fault;           /* the errno last reported to the user */
+	bool is_closed;      /* the hint about EACCES has been printed */
 };
 
-/* The unit gives the service temporary folders of its own (PrivateTmp=), so that one which is there
- * for everybody else seems to be missing. */
+/* Whether a folder may only seem to be missing: the systemd unit gives the service its own /tmp and
+ * /var/tmp (PrivateTmp=). */
 static bool is_hidden_by_unit(const struct folders_event *e)
 {
 	return e->error == ENOENT && e->path &&
@@ -122,8 +124,8 @@ static void on_event(void *arg, const struct folders_event *e)
 		"THE SERVICE in dht-share(1) says how to share what its user may not read");
 }
 
-/* The finder has a thread and a handle of its own, for the programs that ask at the local
- * address. */
+/* Starts the finder, which locates files on other machines for this machine's programs. It has its
+ * own thread and libdht handle. */
 static int start_finder(struct sharing *sh)
 {
 	const struct prefix_list *neighbours = &sh->offer->conf.c.share.neighbours;
@@ -135,7 +137,8 @@ static int start_finder(struct sharing *sh)
 		.patience_ms = patience_ms,
 		.directory_ms = patience_ms > DIRECTORY_MS ? patience_ms : DIRECTORY_MS,
 		.learns = !s->settings.server ||
-	                  !strchr(s->settings.server, ','), /* as connect_learn() */
+	                  /* the same rule as in connect_learn() */
+	                  !strchr(s->settings.server, ','),
 	};
 	struct dht_options servers;
 	struct named_key key;
@@ -270,7 +273,8 @@ static int start_service(struct sharing *sh)
 	return 0;
 }
 
-/* Says what is wrong when it listens, but at no address that the networks can reach. */
+/* Warns if the allowed networks can reach none of the listening addresses, so nothing is
+ * announced. */
 static void tell_unannounced(const struct sharing *sh)
 {
 	const struct offer *o = sh->offer;
@@ -282,7 +286,7 @@ static void tell_unannounced(const struct sharing *sh)
 			o->from_file ? "share.listen" : "--listen ADDRESS:PORT");
 }
 
-/* Says who can get the files, and where. */
+/* Prints which machines can get the files, and at which addresses. */
 static void tell_places(const struct sharing *sh)
 {
 	const struct console *c = &sh->session->console;
@@ -317,14 +321,14 @@ static enum uptake uptake_of(int error)
 	return error ? UPTAKE_CUT_OFF : UPTAKE_ALL;
 }
 
-/* Says when the directory can no longer be told about files, and when it can again. A trouble of
- * less than a second is not worth a line. Returns in how many milliseconds to call this again; -1:
- * after a change. */
+/* Logs when announcements start to fail, and when they succeed again. A change that lasts less than
+ * a second is not logged. Returns the milliseconds until the next call is due; -1: not before the
+ * state changes. */
 static int tell_directory(struct sharing *sh, int error)
 {
 	uint64_t now = clock_ms();
 
-	if (sh->uptake == UPTAKE_CUT_OFF) /* its name may have another address now */
+	if (sh->uptake == UPTAKE_CUT_OFF) /* the server's name may resolve to another address now */
 		(void)dht_look_up_again(sh->session->dht, LOOK_UP_MS);
 	if (uptake_of(error) == sh->uptake) {
 		sh->changed_ms = now;
@@ -348,7 +352,8 @@ static int tell_directory(struct sharing *sh, int error)
 	return -1;
 }
 
-/* Lets the folders do what is due. A fault of the system, such as too many open files, may pass. */
+/* Does the pending work on the shared folders. A system error, such as too many open files, may be
+ * temporary: it is logged once, and the work is retried after a pause. */
 static void process(struct sharing *sh)
 {
 	if (folders_process(sh->folders) == 0) {
@@ -364,14 +369,14 @@ static void process(struct sharing *sh)
 	poll(NULL, 0, PAUSE_MS);
 }
 
-/* The sooner of two times to wait; -1: for ever. */
+/* The shorter of two poll() timeouts, where -1 means none. */
 static int sooner(int a, int b)
 {
 	return a < 0 || (b >= 0 && b < a) ? b : a;
 }
 
-/* Runs until a signal comes. True: this machine has another address, so that all must start
- * again. */
+/* The main loop. Returns false after a signal, and true if this machine has got a new address, so
+ * that sharing must restart. */
 static bool serve(struct sharing *sh)
 {
 	bool serves_others = sh->offer->conf.c.share.to.count > 0;
@@ -398,9 +403,8 @@ static bool serve(struct sharing *sh)
 	return false;
 }
 
-/* Withdraws the files first, so that nobody is sent here any more. A disk that no longer answers
- * may keep a thread for ever. Then the program is ended by SIGALRM, and systemd can start it again.
- */
+/* Withdraws the announcements first, so that no more clients are sent here. A hung disk may block a
+ * thread for ever. SIGALRM then kills the process, and systemd can restart it. */
 static void stop(struct sharing *sh, bool for_good)
 {
 	struct folders_status now = {0};
@@ -411,7 +415,7 @@ static void stop(struct sharing *sh, bool for_good)
 		folders_withdraw(sh->folders, WITHDRAW_MS);
 		folders_status(sh->folders, &now);
 	}
-	/* The threads of connections that were reading from there would never end. */
+	/* Threads that were reading from a hung mount would never end, so do not wait for them. */
 	if (for_good && now.hung_mounts > 0) {
 		fflush(NULL);
 		_exit(EXIT_DONE);
@@ -424,7 +428,7 @@ static void stop(struct sharing *sh, bool for_good)
 	sh->session->dht = NULL;
 }
 
-/* Shares until a signal comes, or until *moved. */
+/* Shares until a signal arrives, or until this machine gets a new address, which sets *moved. */
 static int share_once(struct session *s, struct offer *o, int signals, bool *moved)
 {
 	struct sharing sh = {.session = s, .offer = o, .signals = signals};
@@ -452,7 +456,8 @@ static int share_once(struct session *s, struct offer *o, int signals, bool *mov
 
 static int share_folders(struct session *s, struct offer *o)
 {
-	int signals = interrupt_open(); /* before any thread starts, as it would get the signals */
+	/* before any thread starts, so that all threads block the signals */
+	int signals = interrupt_open();
 	int status;
 	bool moved;
 
@@ -470,8 +475,8 @@ static void stat_path(struct probe *p)
 	p->error = stat(p->path, &p->st) == 0 ? 0 : errno;
 }
 
-/* What is wrong with a folder. NULL: nothing, or its mount does not answer in time, which is said
- * later. */
+/* Returns why the path cannot be shared, or NULL. Also NULL if its mount does not respond in time:
+ * that is reported later. */
 static const char *fault_of_folder(const char *path)
 {
 	struct probe *p = strlen(path) < PATH_MAX ? probe_new(-1) : NULL;
@@ -488,7 +493,7 @@ static const char *fault_of_folder(const char *path)
 	return fault;
 }
 
-/* A folder that is named here has to be there. One of share.conf may come later. */
+/* A folder on the command line must exist now. A folder in share.conf may appear later. */
 static int check_folders(const struct invocation *v, struct fault *f)
 {
 	for (int i = 0; i < v->argc; i++) {

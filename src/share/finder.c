@@ -10,13 +10,13 @@
 #include "sys/thread.h"
 #include "tools/common/clock.h"
 
-#define SILENT_MS      60000 /* then the names of the directory's servers are looked up again */
-#define CONNECTIONS    64    /* kept open for further questions */
-#define FIRST_TRY      4     /* the part of directory_ms that the first try may take */
+#define SILENT_MS      60000 /* resolve the servers' names again after so long without a reply */
+#define CONNECTIONS    64    /* to providers, kept open for later queries */
+#define FIRST_TRY      4     /* the first try of a lookup may take directory_ms divided by this */
 #define PAUSE_MAX_MS   60000
-#define RETRY_MS       100 /* after a system call of libdht's has failed */
+#define RETRY_MS       100 /* delay after a system call in libdht has failed */
 #define LEARN_MS       300000
-#define LEARN_AGAIN_MS 5000 /* when no server has answered */
+#define LEARN_AGAIN_MS 5000 /* replaces LEARN_MS when no server has answered */
 
 void finder_hand_over(struct finder *f, struct call *c)
 {
@@ -27,7 +27,7 @@ void finder_hand_over(struct finder *f, struct call *c)
 	curl_multi_wakeup(f->multi);
 }
 
-/* ---- The directory's silence ---- */
+/* ---- Failing fast while the directory does not answer ---- */
 
 static void be_silent(struct finder *f, uint64_t until_ms)
 {
@@ -37,10 +37,10 @@ static void be_silent(struct finder *f, uint64_t until_ms)
 	pthread_mutex_unlock(&f->lock);
 }
 
-/* ---- Questions ---- */
+/* ---- Queries ---- */
 
-/* Whether a question is answered at once: from the memory, or with the error of a directory that is
- * silent. */
+/* Answers a query at once if possible: from the cache, or with the error of a directory that has
+ * just failed. Returns whether it did. */
 static bool recall(struct finder *f, const struct question *q)
 {
 	struct finder_answer answer = {0};
@@ -116,7 +116,7 @@ int finder_wait(struct finder *f, const struct finder_wish *wish, struct finder_
 	return w.error;
 }
 
-/* ---- The memory ---- */
+/* ---- The cache ---- */
 
 void finder_bar(struct finder *f, const struct trouble *t, const uint8_t *sha256, uint32_t span_ms)
 {
@@ -159,7 +159,7 @@ void finder_forget(struct finder *f)
 
 /* ---- The thread ---- */
 
-/* Starts what others have handed over. False when the thread has to end. */
+/* Starts the calls that other threads have queued. Returns false when the thread has to stop. */
 static bool start_calls(struct finder *f)
 {
 	bool stopping;
@@ -179,8 +179,8 @@ static bool start_calls(struct finder *f)
 	} while (true);
 }
 
-/* After the directory has failed: its servers' names may have other addresses now. To look them up
- * may take long, and nobody waits for that: questions that have not started get the error first. */
+/* Resolves the servers' names again after a failed lookup, as their addresses may have changed. DNS
+ * may block for long, so the queued queries get the error first. */
 static void look_up_again(struct finder *f)
 {
 	be_silent(f, CLOCK_NEVER);
@@ -201,8 +201,8 @@ static void on_learned(void *arg, const struct dht_hash *hash, int error, uint8_
 	f->learn_ms = clock_ms() + (error ? LEARN_AGAIN_MS : LEARN_MS);
 }
 
-/* libdht learns servers only from one that has answered, and the first question may come when that
- * one is down. So any hash is looked up now and then. */
+/* Looks up a dummy hash now and then. libdht learns the cluster's other servers only from a server
+ * that answers, and the configured one may be down when the first real query comes. */
 static void learn(struct finder *f)
 {
 	if (clock_left_ms(f->learn_ms) != 0)
@@ -211,7 +211,7 @@ static void learn(struct finder *f)
 	(void)dht_start_get(f->dht, &(struct dht_hash){.len = 32}, on_learned, f);
 }
 
-/* How long there is nothing to do. due_ms: for the searches. */
+/* Returns how long the thread may sleep. due_ms: the searches' next deadline. */
 static int pause_ms(struct finder *f, uint64_t due_ms)
 {
 	const int left[] = {
@@ -262,8 +262,8 @@ int finder_new(struct finder **out, const struct finder_conf *conf)
 
 	if (!f)
 		return DHT_ERR_MEMORY;
-	/* libdht asks the next server after two tries. These must end before the question does, or
-	 * each question would begin at the same silent server. */
+	/* libdht moves to the next server after two tries. Both must time out before the query's
+	 * deadline, or every query would start at the same dead server. */
 	if (first_ms > 0 && (servers.timeout_ms == 0 || servers.timeout_ms > first_ms))
 		servers.timeout_ms = first_ms;
 	f->patience_ms = conf->patience_ms ? conf->patience_ms : FINDER_PATIENCE_MS;

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* The finder's requests that only concern the directory: who has announced a hash, and announcing.
- */
+/* The finder's plain requests to the directory: looking a hash up, announcing and withdrawing. */
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
@@ -50,7 +49,7 @@ struct put_item {
 	struct dht_hash hash;
 };
 
-/* Many hashes that are announced or withdrawn. */
+/* One request to announce or withdraw many hashes. */
 struct put {
 	struct call call;
 	bool withdraw;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* finder_parts: what the files of the finder have in common. */
+/* finder_parts: internal declarations that the finder*.c files share. */
 #ifndef DHT_SHARE_FINDER_PARTS_H
 #define DHT_SHARE_FINDER_PARTS_H
 
@@ -13,35 +13,35 @@
 struct finder {
 	struct dht *dht;
 	CURLM *multi;
-	bool by_default; /* the neighbours */
+	bool by_default; /* `neighbours` is the default, and is refreshed */
 	uint32_t patience_ms, directory_ms;
 	pthread_t thread;
 
-	/* The thread's own. */
+	/* Used only by the finder's thread. */
 	struct link searches; /* the oldest first */
 	size_t search_count;
-	struct link checks; /* of all searches */
+	struct link checks; /* running HEAD requests of all searches */
 	size_t check_count;
-	int unanswered;    /* the enum dht_error of a directory that has just failed, or 0 */
-	uint64_t heard_ms; /* when it answered last */
-	uint64_t learn_ms; /* when to ask it something, only to learn its servers */
+	int unanswered;    /* the enum dht_error of a lookup that has just failed, or 0 */
+	uint64_t heard_ms; /* when the directory last answered */
+	uint64_t learn_ms; /* when to do the next dummy lookup, to learn servers */
 
 	pthread_mutex_t lock; /* guards what follows; never held during a callback */
-	struct link calls;    /* not started yet */
+	struct link calls;    /* queued by other threads, not started yet */
 	bool stopping;
 	struct neighbours neighbours;
 	struct known known;
-	int silence;              /* why nobody waits for the directory now: an enum dht_error */
-	uint64_t silent_until_ms; /* nobody does before this */
+	int silence;              /* the enum dht_error with which queries fail at once */
+	uint64_t silent_until_ms; /* they do so until this time */
 };
 
-/* What another thread wants to be done. */
+/* A piece of work that another thread queues for the finder's thread. */
 struct call {
 	struct link link;
 	void (*start)(struct finder *f, struct call *c);
 };
 
-/* Somebody waits for the providers of a hash. */
+/* A pending query for the providers of a hash. */
 struct question {
 	struct call call;
 	uint8_t sha256[32];
@@ -50,22 +50,23 @@ struct question {
 	void *arg;
 };
 
-/* finder.c: gives a call to the finder's thread. */
+/* finder.c: queues a call for the finder's thread, and wakes it. */
 void finder_hand_over(struct finder *f, struct call *c);
 
 /* ---- finder_search.c, for the finder's thread ---- */
 
-/* Takes the question, which is answered and freed later. False: no memory. */
+/* Takes ownership of the query, which is answered and freed later. False if out of memory. */
 bool searches_add(struct finder *f, struct question *q);
 
-/* Whether another search can begin. One that nobody waits for is ended to make room. */
+/* Whether another search can start. If all slots are used, it ends a search that no query waits
+ * for. */
 bool searches_make_room(struct finder *f);
 
-/* Takes the providers' answers, and does what is due. Returns when to call it again at the latest,
- * by clock_ms(). */
+/* Handles the providers' responses and timeouts. Returns the latest time for the next call, on
+ * clock_ms(). */
 uint64_t searches_process(struct finder *f);
 
-/* Ends all, with DHT_ERR_CANCELLED. The directory's handle is closed before. */
+/* Ends all searches with DHT_ERR_CANCELLED. The libdht handle must be closed first. */
 void searches_cancel(struct finder *f);
 
 #endif

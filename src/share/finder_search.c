@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* The finder's searches: each asks the directory for one hash, and then the providers for a proof.
- */
+/* The finder's searches. Each looks one hash up in the directory, and then checks the providers
+ * with HEAD requests. A response with the right ETag is a proof that the provider has the file. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -8,32 +8,33 @@
 #include "share/request.h"
 #include "tools/common/clock.h"
 
-#define CHECKS     16  /* providers that a search asks at first */
-#define CHECKS_ALL 256 /* while so many are asked in all, no search asks more than CHECKS */
-#define WIDEN      8   /* after each such part of the patience without a proof: twice as many */
-#define GRACE      10  /* the part of the patience that is left for others after the first proof */
-#define KEPT       2   /* connections to one provider that stay open: they count in its limit */
+#define CHECKS     16  /* providers that a search checks in parallel at first */
+#define CHECKS_ALL 256 /* with so many checks running in all, no search exceeds CHECKS */
+#define WIDEN      8   /* without a proof, parallelism doubles every patience_ms / WIDEN */
+#define GRACE      10  /* after the first proof, wait patience_ms / GRACE for more */
+#define KEPT       2   /* connections kept open per provider: they count against its limit */
 
-/* One hash that is looked for. It goes on after the questions were answered, until all checks have
- * ended, to find out which providers fail, and which are only late. */
+/* The search for one hash. After its queries are answered it goes on until all checks have ended,
+ * to learn which providers fail and which are only slow. */
 struct search {
 	struct link link;
 	struct finder *finder;
 	uint8_t sha256[32];
 	struct link questions;
-	bool shared, patient;        /* see struct finder_wish; shared: there is none */
-	struct dht_request *request; /* for the directory; NULL: it has answered */
-	struct addr *candidates;     /* that may be asked */
+	/* shared: cacheable, for finder_ask(); patient: see finder_wish */
+	bool shared, patient;
+	struct dht_request *request; /* the running lookup; NULL once it is answered */
+	struct addr *candidates;     /* the providers that may be checked */
 	size_t candidate_count, next;
-	size_t running, width; /* the number of checks, and its limit */
-	size_t surplus;        /* proofs that the answer has no room for */
-	uint64_t begun_ms;     /* when the directory was asked */
-	uint64_t widen_ms;     /* when the width grows next */
-	uint64_t due_ms;       /* when the questions are answered, once the directory has */
+	size_t running, width; /* running checks, and their current limit */
+	size_t surplus;        /* proofs beyond FINDER_PROVIDERS */
+	uint64_t begun_ms;     /* when the lookup started */
+	uint64_t widen_ms;     /* when `width` doubles next */
+	uint64_t due_ms;       /* after the lookup: the deadline for answering the queries */
 	struct finder_answer answer;
 };
 
-/* One provider that is asked. */
+/* A HEAD request to one provider. */
 struct check {
 	struct link link;
 	struct search *search;
@@ -70,7 +71,8 @@ static size_t count_checks(const struct finder *f, const struct addr *provider)
 	return count;
 }
 
-/* A provider that was late gets twice the time that it took then, and the questions wait for it. */
+/* Sets a check's deadline. A provider that was recently late gets twice the time that it took then,
+ * and the search waits for it. */
 static void set_due(struct check *c)
 {
 	struct search *s = c->search;
@@ -127,7 +129,8 @@ static void free_check(struct check *c)
 	free(c);
 }
 
-/* Puts the answer into the memory. That of a full provider would be out of date at once. */
+/* Caches the answer. An empty answer due to an overloaded provider is not cached, because it would
+ * be stale at once. */
 static void remember(struct search *s)
 {
 	struct finder *f = s->finder;
@@ -187,8 +190,8 @@ static void end_check(struct check *c, CURLcode result)
 	free_check(c);
 }
 
-/* Other searches leave out a provider whose time is over, until it answers after all. Returns when
- * that of the next one is. */
+/* Marks providers that missed their deadline as silent, so that other searches skip them until they
+ * respond after all. Returns the next deadline. */
 static uint64_t mark_overdue(struct finder *f, uint64_t now)
 {
 	uint64_t next = CLOCK_NEVER;
@@ -207,7 +210,7 @@ static uint64_t mark_overdue(struct finder *f, uint64_t now)
 
 /* ---- Searches ---- */
 
-/* Answers all questions of a search. */
+/* Answers all queries that wait for this search. */
 static void tell(struct search *s, int error)
 {
 	if (error == 0)
@@ -235,7 +238,8 @@ static void free_search(struct search *s)
 	free(s);
 }
 
-/* Notes how a search went. If the directory has answered another one meanwhile, it is there. */
+/* Records a lookup's result. An error counts against the directory only if it has answered no other
+ * lookup meanwhile. */
 static void note_directory(const struct search *s, int error)
 {
 	struct finder *f = s->finder;
@@ -258,7 +262,7 @@ static bool is_excepted(const struct search *s, const struct addr *provider)
 	return false;
 }
 
-/* Notes which of the providers may be asked. */
+/* Selects the candidates: the providers in allowed networks that have not failed recently. */
 static int choose(struct search *s, const struct dht_answer *a)
 {
 	struct finder *f = s->finder;
@@ -310,7 +314,7 @@ static struct search *find_search(const struct finder *f, const uint8_t sha256[s
 {
 	for (struct link *l = f->searches.next; l != &f->searches; l = l->next) {
 		struct search *s = container_of(l, struct search, link);
-		/* One that has given its answer is out of date. */
+		/* A search that has already answered its queries is stale, and is not joined. */
 		if (s->shared && !link_alone(&s->questions) &&
 			memcmp(s->sha256, sha256, sizeof(s->sha256)) == 0)
 			return s;
@@ -368,7 +372,7 @@ bool searches_make_room(struct finder *f)
 	return false;
 }
 
-/* Starts further checks while they are worth it. Returns when more may be started. */
+/* Starts more checks, unless there are enough proofs. Returns when to try again. */
 static uint64_t start_checks(struct search *s, uint64_t now)
 {
 	const struct finder *f = s->finder;
@@ -387,7 +391,8 @@ static uint64_t start_checks(struct search *s, uint64_t now)
 	return s->answer.count == 0 && s->next < s->candidate_count ? s->widen_ms : CLOCK_NEVER;
 }
 
-/* Waits for the directory, unless it has just failed another search. Returns until when. */
+/* Returns the deadline of the search's lookup. If that has passed, or another lookup has just
+ * failed, it fails the search instead. */
 static uint64_t await_directory(struct search *s, uint64_t now)
 {
 	struct finder *f = s->finder;
@@ -404,8 +409,8 @@ static uint64_t await_directory(struct search *s, uint64_t now)
 	return now;
 }
 
-/* Does what is due for one search, which may end it. Returns when there is more to do: now, if
- * there may be room for another search. */
+/* Advances one search, and may free it. Returns when to call again: `now` if a slot for another
+ * search may have become free. */
 static uint64_t advance(struct search *s, uint64_t now)
 {
 	if (s->request)
@@ -420,7 +425,8 @@ static uint64_t advance(struct search *s, uint64_t now)
 		return next;
 	if (now < s->due_ms)
 		return sooner(next, s->due_ms);
-	/* Somebody was asked, though the time of no check may be over yet. */
+	/* The search's time is over, though perhaps no single check's. Report the last provider
+	 * asked as silent. */
 	note_trouble(s, &(struct trouble){s->candidates[s->next - 1], TROUBLE_SILENT, 0});
 	tell(s, 0);
 	return now;

@@ -20,7 +20,8 @@ static bool is_blank(char c)
 	return c == ' ' || c == '\t' || c == '\r' || c == '\n';
 }
 
-/* Goes past a word, in upper or lower case, and the blanks after it. False: it is not there. */
+/* Skips `word`, ignoring case, and the blanks after it. False if the text does not start with
+ * it. */
 static bool skip_word(struct text *t, const char *word)
 {
 	size_t len = strlen(word);
@@ -64,7 +65,8 @@ void head_add(struct head *h, const uint8_t sha256[static 32], const char *line,
 		t.end--;
 	if (skip_word(&t, "HTTP/"))
 		*h = (struct head){0};
-	else if (skip_word(&t, "ETag:")) /* nginx adds its own to one from its configuration */
+	/* there may be several: nginx adds its own to a configured one */
+	else if (skip_word(&t, "ETag:"))
 		h->proves = h->proves || is_proof(&t, sha256);
 	else if (skip_word(&t, "Content-Encoding:"))
 		h->encoded = true;

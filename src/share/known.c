@@ -44,7 +44,7 @@ void known_failed(struct known *k, const struct trouble *t, const uint8_t *sha25
 	bool again = f->print == print && now_ms < f->until_ms + f->span_ms;
 
 	if (span_ms == 0 && again && now_ms < f->until_ms)
-		span_ms = f->span_ms; /* requests that were under way together fail together */
+		span_ms = f->span_ms; /* concurrent requests fail together: back off only once */
 	else if (span_ms == 0 && again)
 		span_ms = f->span_ms < KNOWN_FAILED_MAX_MS / 2 ? 2 * f->span_ms
 		                                               : KNOWN_FAILED_MAX_MS;

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* dht-share: the commands of dht that serve and fetch files. People type 'dht share' and 'dht
- * fetch', so its messages name it dht. */
+/* dht-share: the program that dht runs for its commands `share` and `fetch`. Users type 'dht share'
+ * and 'dht fetch', so it calls itself dht in messages. */
 #include <stddef.h>
 
 #include "share/commands.h"

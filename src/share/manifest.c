@@ -9,7 +9,8 @@
 
 #define OTHER "application/octet-stream"
 
-/* Types that a manifest may name as its own, and what one has that does not name its type. */
+/* The known media types. `member` is the JSON field that identifies a manifest without
+ * mediaType. */
 static const struct {
 	const char *type, *member;
 } known[] = {
@@ -20,7 +21,7 @@ static const struct {
 	{"application/vnd.docker.distribution.manifest.v1+prettyjws", "signatures"},
 };
 
-/* Other JSON files are not worth parsing: they name neither a type nor one of those members. */
+/* A cheap test before parsing: a manifest contains "mediaType", or one of the fields in known[]. */
 static bool may_be_one(const void *bytes, size_t size)
 {
 	if (size == 0 || size > MANIFEST_MAX)

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * manifest: the media type of a container image's manifest.
+ * manifest: finds the media type of a container image's manifest.
  *
- * A client that has only an image's digest learns from the Content-Type header what the manifest
- * is, and how to read it. A folder with files does not say that, but the manifest itself does.
+ * A client that has only an image's digest needs the Content-Type header to parse the manifest. A
+ * shared folder does not store that type, so it is derived from the manifest's contents.
  */
 #ifndef DHT_SHARE_MANIFEST_H
 #define DHT_SHARE_MANIFEST_H
@@ -11,9 +11,10 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#define MANIFEST_MAX (4 << 20) /* clients take none that are longer */
+#define MANIFEST_MAX (4 << 20) /* container clients accept no larger manifest */
 
-/* The type of the manifest with these bytes; "application/octet-stream" when it is none. Static. */
+/* Returns the manifest's media type as a static string; "application/octet-stream" if the bytes are
+ * not a manifest. */
 const char *manifest_type_of(const void *bytes, size_t size);
 
 /* The same for a file. */

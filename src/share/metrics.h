@@ -2,8 +2,8 @@
 /*
  * metrics: GET /metrics of `dht share`, for Prometheus.
  *
- * It has addresses of its own, which serve nothing else. So a machine that reads the numbers need
- * not be allowed to read the files. The numbers name no file and no machine.
+ * The metrics have their own listening addresses, which serve nothing else. So a machine that
+ * scrapes them needs no access to the files. The metrics name no file and no machine.
  */
 #ifndef DHT_SHARE_METRICS_H
 #define DHT_SHARE_METRICS_H
@@ -23,17 +23,17 @@ enum metrics_result {
 	METRICS_RESULTS
 };
 
-/* Any thread adds to them. */
+/* Counters, which any thread may increment. */
 struct metrics_counts {
 	_Atomic(uint64_t) requests[METRICS_RESULTS];
-	_Atomic(uint64_t) relayed_bytes; /* that the relay has loaded */
-	_Atomic(uint64_t) fetched_bytes; /* that dht fetch has loaded through a line */
+	_Atomic(uint64_t) relayed_bytes; /* downloaded by the relay */
+	_Atomic(uint64_t) fetched_bytes; /* downloaded by dht fetch as a member of a chain */
 };
 
 struct metrics {
 	struct metrics_counts counts;
 	struct folders *folders;       /* NULL: nothing is shared */
-	struct http_server *served[2]; /* whose bytes count; NULL: none */
+	struct http_server *served[2]; /* the servers whose sent bytes are counted; may be NULL */
 };
 
 /* Serves the metrics at these addresses, until http_stop(). Borrows m. Errors as http_start(). */

@@ -19,7 +19,7 @@ static void add(struct neighbours *n, const struct prefix *p)
 		n->networks[n->count++] = *p;
 }
 
-/* The ones at the mask's start, in 128 bits. */
+/* Converts a netmask to a prefix length. IPv4 is mapped into IPv6, so its lengths start at 96. */
 static uint8_t mask_len(const struct ip *mask, bool v4)
 {
 	uint8_t len = v4 ? 96 : 0;
@@ -29,8 +29,8 @@ static uint8_t mask_len(const struct ip *mask, bool v4)
 	return len;
 }
 
-/* Neither interfaces without an IP address count, nor loopback and link-local addresses: everybody
- * has the same. */
+/* Adds the network of an interface. Skips interfaces without an IP address, and loopback and
+ * link-local addresses, which are the same on every machine. */
 static void add_own(struct neighbours *n, const struct ifaddrs *interface)
 {
 	struct sockaddr_storage ss = {0};

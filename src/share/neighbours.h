@@ -19,11 +19,12 @@
 #define NEIGHBOURS_MAX OPTS_TEXTS_MAX
 
 struct neighbours {
-	struct prefix networks[NEIGHBOURS_MAX]; /* further ones are left out */
+	struct prefix networks[NEIGHBOURS_MAX]; /* any further networks are ignored */
 	size_t count;
 };
 
-/* Fills in the default. Ask again from time to time, as the machine may get other addresses. */
+/* Fills in the default networks. Call it again from time to time, as the machine's addresses may
+ * change. */
 void neighbours_default(struct neighbours *n);
 
 bool neighbours_allow(const struct neighbours *n, const struct ip *ip);
@@ -32,7 +33,7 @@ bool neighbours_allow(const struct neighbours *n, const struct ip *ip);
  * that of docker0. */
 bool neighbours_is_guest(const struct ip *ip);
 
-/* Reads what --neighbours names. 0, or the fault's status (EXIT_USAGE). */
+/* Parses the values of --neighbours. Returns 0, or EXIT_USAGE with the error in *f. */
 int neighbours_parse(struct neighbours *n, const struct opt_texts *texts, struct fault *f);
 
 #endif

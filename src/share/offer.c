@@ -5,7 +5,8 @@
 #include "daemon/conf/named_address.h"
 #include "share/service.h"
 
-/* Makes the last mistake the fault, and the others notes before it. 0 when there is none. */
+/* Prints all errors but the last, which becomes the command's error. Returns `status`, or 0 if
+ * there are none. */
 static int show_faults(const struct faults *found, int status, struct console *c)
 {
 	size_t last = found->count - 1;
@@ -37,7 +38,8 @@ static void take_options(struct offer *o, const struct offer_args *args, char *c
 		o->conf.c.share.ttl_ms = (uint64_t)args->ttl_s * 1000;
 }
 
-/* The option is a text, as 0 has to override the file too. 0, or the fault's status. */
+/* Parses --wait-for-first. It is passed as text, so that 0 can be told from "not given" and
+ * overrides the file. Returns 0, or the exit status of the error. */
 static int take_wait(struct offer *o, const char *text, struct fault *f)
 {
 	static const struct opt time = {.kind = OPT_MS, .max = 86400000};
@@ -83,8 +85,8 @@ static bool is_known(const struct offer *o, const struct addr *a)
 	return false;
 }
 
-/* Finds this machine's addresses in a network of share.to, by their index. False: it has no
- * further one now. */
+/* Finds this machine's address number `index` in share.to[network]. False if it has no such
+ * address. */
 static bool find_own(const struct offer *o, size_t network, size_t index, struct ip *own)
 {
 	const struct ip none = ip_dummy();
@@ -100,8 +102,9 @@ bool offer_is_away(const struct offer *o, size_t network)
 	return o->conf.c.share.listen.count == 0 && !find_own(o, network, 0, &own);
 }
 
-/* Listens at this machine's addresses in each network. One may come later, such as that of a VPN.
- * But who types a network without any probably means another one. */
+/* Listens at this machine's addresses in each allowed network. An address may appear later, such as
+ * that of a VPN. But if the networks are from the command line and none has an address, that is
+ * probably a typo, and an error. */
 static int listen_there(struct offer *o, struct fault *f)
 {
 	const struct prefix_list *to = &o->conf.c.share.to;
@@ -130,8 +133,8 @@ static bool is_announced(const struct offer *o, const struct ip *ip, uint16_t po
 	return false;
 }
 
-/* Whether one of the networks reaches the address. Another machine would take 127.0.0.1 for
- * its own. */
+/* Whether the address makes sense to one of the allowed networks. Another machine would take
+ * 127.0.0.1 to mean itself. */
 static bool is_reached(const struct offer *o, const struct ip *ip)
 {
 	const struct prefix_list *to = &o->conf.c.share.to;
@@ -157,7 +160,8 @@ static void announce(struct offer *o, const struct ip *ip, uint16_t port)
 	o->place_count++;
 }
 
-/* A wildcard stands for this machine's address in each network. "::" takes no IPv4 connections. */
+/* For a wildcard address, announces this machine's addresses of the same family in each allowed
+ * network. "::" accepts no IPv4 connections. */
 static void announce_wildcard(struct offer *o, const struct addr *any)
 {
 	struct ip own;

@@ -23,13 +23,13 @@ struct offer_args {
 	struct opt_texts to, listen, neighbours;
 	uint32_t ttl_s;
 	const char *wait_for_first;
-	const char *config; /* NULL: no file if folders are named, otherwise the default one */
+	const char *config; /* NULL: no file if folders are given, otherwise the default file */
 	bool check, print_config;
 };
 
 struct offer {
-	struct conf conf; /* its c.share has all values */
-	bool from_file;   /* a file was named, and not only options */
+	struct conf conf; /* conf.c.share has all settings */
+	bool from_file;   /* --config was given */
 	const char *folders[OFFER_FOLDERS_MAX];
 	size_t folder_count;
 	struct addr listen[OFFER_PLACES_MAX];
@@ -40,22 +40,21 @@ struct offer {
 	size_t place_count;
 };
 
-/* Reads the file and the options; folders: the operands, count of them. 0, or the status of a
- * fault; further mistakes are notes on the console. The caller calls offer_fini() in any case. */
+/* Reads the configuration file and the options. folders: the `count` operands. Returns 0, or the
+ * exit status of the last error; earlier errors are printed. Call offer_fini() either way. */
 int offer_read(struct offer *o, const struct offer_args *args, char *const *folders, size_t count,
 	struct console *c);
 
-/* Finds out where to listen, and what to announce. Nothing is announced if no network is served.
- * 0, or the status of a fault, as when this machine has no address in any of the networks that were
- * typed. */
+/* Determines the addresses to listen at and to announce. Without allowed networks nothing is
+ * announced. Returns 0, or the exit status of an error, as when this machine has no address in any
+ * network of --to. */
 int offer_locate(struct offer *o, struct fault *f);
 
-/* Whether this machine has no address in the network with this number in share.to, and so does not
- * serve it now. */
+/* Whether this machine currently has no address in share.to[network], and so does not serve it. */
 bool offer_is_away(const struct offer *o, size_t network);
 
-/* Whether this machine has another address in one of the networks now, as after a move or a new
- * lease, and would announce it. Then everything has to start again, with offer_locate(). */
+/* Whether this machine has a new address to announce, as after a new DHCP lease. Sharing must then
+ * restart, beginning with offer_locate(). */
 bool offer_has_moved(const struct offer *o);
 
 void offer_fini(struct offer *o);

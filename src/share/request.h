@@ -19,24 +19,24 @@ struct request {
 	CURL *curl;
 	struct addr provider;
 	uint8_t sha256[32];
-	struct head head; /* of the answer */
+	struct head head; /* the parsed response headers */
 };
 
-/* False: no memory. The caller calls request_fini() in any case. */
+/* Returns false if out of memory. Call request_fini() either way. */
 bool request_init(struct request *r, const struct addr *provider, const uint8_t sha256[static 32]);
 void request_fini(struct request *r);
 
-/* Asks on behalf of another machine: head.admits tells whether that one may have the file. False:
- * no memory. */
+/* Makes the request on behalf of another machine. head.admits then says whether that machine may
+ * read the file. Returns false if out of memory. */
 bool request_for(struct request *r, const struct ip *client);
 
-/* The status of the answer; 0: none came. */
+/* The HTTP status of the response; 0 if none arrived. */
 long request_status(const struct request *r);
 
-/* The Content-Length of the answer; UINT64_MAX: it has none. */
+/* The response's Content-Length; UINT64_MAX if it has none. */
 uint64_t request_length(const struct request *r);
 
-/* Why a request that ended with this result has not brought the file. */
+/* Classifies why a request that ended with this result did not deliver the file. */
 struct trouble request_trouble(const struct request *r, CURLcode result);
 
 #endif

@@ -17,8 +17,8 @@
 	"share.names.\n"
 
 static const struct route {
-	const char *path;  /* with a slash at its end: the beginning of one */
-	const char *allow; /* methods */
+	const char *path;  /* a prefix if it ends with a slash, otherwise the exact path */
+	const char *allow; /* the allowed methods */
 	routes_run *run;
 } table[] = {
 	{"/v2/", "GET, HEAD", routes_v2},
@@ -74,8 +74,8 @@ bool routes_admit(const struct routes *routes, const struct addr *client, const 
 	       prefixes_contain(routes->to, routes->to_count, &client->ip);
 }
 
-/* Whether the client asks by a name that another site may have given our address (DNS rebinding).
- */
+/* Whether Host is a public name that is not ours, which another site may have pointed at our
+ * address (DNS rebinding). */
 static bool is_foreign_name(const struct routes *routes, const struct http_request *r)
 {
 	char name[FOREIGN_NAME_MAX];
@@ -89,9 +89,10 @@ static bool is_foreign_name(const struct routes *routes, const struct http_reque
 	return !foreign_is_own(name, &local);
 }
 
-/* Nix asks for MIRROR/ALGORITHM/HASH with the hash as a package wrote it: in hexadecimal, base32 or
- * base64, and perhaps after "sha256-" or "sha256:". The algorithm may be empty then, and the mirror
- * may end with a slash. False: the path is not of this kind. */
+/* Handles /sha256/HASH and Nix's variants of it; returns false for other paths. Nix requests
+ * MIRROR/ALGORITHM/HASH with the hash as a package spells it: in hexadecimal, base32 or base64, and
+ * perhaps after "sha256-" or "sha256:". The algorithm may then be empty, and the mirror may end
+ * with a slash. */
 static bool answer_by_hash(const struct routes *routes, struct http_request *r, const char *path)
 {
 	const char *text = path + strspn(path, "/");
@@ -108,7 +109,7 @@ static bool answer_by_hash(const struct routes *routes, struct http_request *r, 
 	else if (!has_algorithm)
 		return false;
 	if (has_method("GET, HEAD", http_method(r)))
-		routes_sha256(routes, r, hex); /* which refuses "" */
+		routes_sha256(routes, r, hex); /* if hex is "", this answers 400 */
 	else
 		refuse_method(r, "GET, HEAD");
 	return true;

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * routes: what `dht share` answers to each request.
+ * routes: the HTTP endpoints of `dht share`.
  *
  *     GET /sha256/HASH                      the file (200), a redirect to machines that have it
  *                                           (307), or 404
@@ -8,15 +8,14 @@
  *                                           relayed (relay.h), or 404; never a redirect
  *     GET /v2/NAME/manifests/sha256:HASH    the same, with the manifest's type
  *     GET /v1/providers/HASH                JSON: who has it
- *     GET, POST /v1/line/HASH               JSON: for machines in a line (line/talk.h)
+ *     GET, POST /v1/line/HASH               JSON: for machines that pass a file on (line/talk.h)
  *     POST /v1/announce, /v1/withdraw       JSON: tells the directory what this machine has
  *
- * A path is only compared with these, and read for a hash. It never becomes a file's name, and
- * nothing of it comes back in an answer.
+ * A request's path is only matched against these, and parsed for a hash. It is never used as a file
+ * name, and never echoed in a response.
  *
- * Requests that a web page of another site may have caused are refused (http_is_foreign()). Only
- * this machine may announce and withdraw, and those that are named here. Each does so for its own
- * address.
+ * Requests that a web page of another site may have made are refused (http_is_foreign()). Only this
+ * machine and those in `announcers` may announce and withdraw, each for its own address.
  */
 #ifndef DHT_SHARE_ROUTES_H
 #define DHT_SHARE_ROUTES_H
@@ -32,15 +31,16 @@ struct server_list;
 
 struct routes {
 	struct folders *folders;         /* NULL: nothing is shared */
-	struct finder *finder;           /* NULL: nobody else is asked */
-	const struct prefix *announcers; /* they may announce and withdraw too */
+	struct finder *finder;           /* NULL: no other machine is asked */
+	const struct prefix *announcers; /* other clients that may announce and withdraw */
 	size_t announcer_count;
-	const struct prefix *to; /* who may read, besides this machine */
+	const struct prefix *to; /* the networks that may read, besides this machine */
 	size_t to_count;
-	const struct server_list *names; /* public ones by which clients may ask; NULL: none */
+	const struct server_list *names; /* public host names that clients may use; or NULL */
 	struct metrics_counts *counts;   /* NULL: nothing is counted */
-	struct relays *relays;           /* NULL: container clients get only what is here */
-	struct desk *desk;               /* NULL: this machine takes no part in lines */
+	struct relays *relays;           /* NULL: container clients get only local files */
+	/* NULL: this machine takes no part in chains (line/rules.h) */
+	struct desk *desk;
 };
 
 /* Whether the client is this machine itself: it has the address that it connects to, or a loopback
@@ -50,7 +50,7 @@ bool routes_is_own(const struct addr *client, const struct addr *local);
 /* Whether the client may read this machine's files. */
 bool routes_admit(const struct routes *routes, const struct addr *client, const struct addr *local);
 
-/* The handle of an http_conf, whose arg is a struct routes. */
+/* The handle() callback for struct http_conf. arg is a struct routes. */
 void routes_handle(void *arg, struct http_request *r);
 
 #endif

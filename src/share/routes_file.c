@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Files by their hash: from this machine's folders, relayed, or with a redirect to others. */
+/* Serves files by their hash: from this machine's folders, relayed from other machines, or with a
+ * redirect to them. */
 #include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -30,10 +31,12 @@ struct wanted {
 	struct http_request *request;
 	uint8_t hash[32];
 	char etag[ETAG_SIZE];
-	enum form { PLAIN, BLOB, MANIFEST } form; /* of a 404; a manifest also gets its type */
-	struct metrics_counts *counts;            /* NULL: the request does not count */
-	bool is_container;                        /* the client: it asks under /v2/ */
-	bool is_admitted;                         /* the machine that the request names with for= */
+	/* selects the format of a 404; a manifest also gets its type */
+	enum form { PLAIN, BLOB, MANIFEST } form;
+	struct metrics_counts *counts; /* NULL: the request is not counted */
+	bool is_container;             /* a container client: the path is under /v2/ */
+	/* the machine in the request's for= may read the file */
+	bool is_admitted;
 };
 
 bool routes_read_hash(const char *text, uint8_t out[static 32])
@@ -57,8 +60,8 @@ static void count_result(const struct wanted *w, enum metrics_result result)
 		w->counts->requests[result]++;
 }
 
-/* All clients ask elsewhere after a 404. After another error Nix tries again for long, and some
- * container clients give up. */
+/* Answers that the file is not available. All clients try their next source after a 404. After
+ * other errors Nix retries for long, and some container clients give up. */
 static void answer_nobody(const struct wanted *w, unsigned status, const char *line)
 {
 	static const char blob[] =
@@ -77,7 +80,7 @@ static void answer_nobody(const struct wanted *w, unsigned status, const char *l
 						.length = strlen(json)});
 }
 
-/* The value of a Digest header (RFC 3230), by which aria2 checks what it gets. */
+/* Formats the value of a Digest header (RFC 3230), with which aria2 verifies its download. */
 static void format_sum(const uint8_t hash[static 32], char text[static SUM_SIZE])
 {
 	size_t len = (size_t)snprintf(text, SUM_SIZE, "SHA-256=");
@@ -85,7 +88,7 @@ static void format_sum(const uint8_t hash[static 32], char text[static SUM_SIZE]
 	sodium_bin2base64(text + len, SUM_SIZE - len, hash, 32, sodium_base64_VARIANT_ORIGINAL);
 }
 
-/* stream: NULL, or what has the bytes in place of fd. */
+/* Responds with a file, whose bytes come from `stream` if that is not NULL, otherwise from fd. */
 static void answer_file(const struct wanted *w, int fd, uint64_t size, const char *type,
 	const struct http_stream *stream)
 {
@@ -106,7 +109,7 @@ static void answer_file(const struct wanted *w, int fd, uint64_t size, const cha
 					.stream = stream});
 }
 
-/* The answer of a relay_job. */
+/* The answer() callback of a relay_job. */
 static void answer_relayed(void *arg, const struct relay_file *file)
 {
 	struct wanted *w = arg;
@@ -129,7 +132,8 @@ static void format_url(
 		w->form == MANIFEST ? "&as=manifest" : "");
 }
 
-/* The first provider is where the client shall go; aria2 loads from the others too. */
+/* Redirects to the first provider. The others go into Link headers, from which aria2 downloads in
+ * parallel. */
 static void redirect(const struct wanted *w, const struct finder_answer *found)
 {
 	char url[URL_SIZE], sum[SUM_SIZE], links[FINDER_PROVIDERS][LINK_SIZE];
@@ -149,7 +153,7 @@ static void redirect(const struct wanted *w, const struct finder_answer *found)
 		&(struct http_answer){.status = 307, .headers = headers, .header_count = count});
 }
 
-/* A finder_done. */
+/* The finder's callback: redirects to the providers, or explains why there are none. */
 static void answer_found(void *arg, int error, const struct finder_answer *found)
 {
 	struct wanted *w = arg;
@@ -183,8 +187,8 @@ static bool may_ask_others(const struct routes *routes, const struct wanted *w)
 	return w->is_container ? routes->relays != NULL : routes->finder != NULL;
 }
 
-/* Takes w. A container client is never redirected: it would give the registry's password to a
- * provider that asks for one. */
+/* Gets the file from other machines, and takes ownership of w. A container client is never
+ * redirected: it would send the registry's password to any provider that asks for one. */
 static void ask_others(const struct routes *routes, struct wanted *w)
 {
 	struct addr client = http_client(w->request), local = http_local(w->request);
@@ -195,8 +199,9 @@ static void ask_others(const struct routes *routes, struct wanted *w)
 		.arg = w};
 
 	memcpy(job.sha256, w->hash, sizeof(job.sha256));
-	/* A provider sees this machine as the client, so another one must not get around its `to`.
-	 * Containers would reach it from this machine's address anyway. */
+	/* A provider sees only this machine's address. So a request from another machine is marked,
+	 * lest it bypass the provider's share.to. Local containers are not: they would reach the
+	 * provider from this machine's address anyway. */
 	job.client = client.ip;
 	job.is_for_another = w->is_container && !routes_is_own(&client, &local) &&
 	                     !neighbours_is_guest(&client.ip);
@@ -206,7 +211,8 @@ static void ask_others(const struct routes *routes, struct wanted *w)
 		finder_ask(routes->finder, job.sha256, answer_found, w);
 }
 
-/* Answers a member of a line, and takes fd. False: the request is like any other. */
+/* Serves a request with a Dht-Line header, from the next machine of a chain, and takes ownership of
+ * fd. Returns false, and leaves fd open, if it is to be handled as an ordinary request. */
 static bool answer_member(const struct routes *routes, const struct wanted *w, int fd)
 {
 	const char *header = http_header(w->request, TALK_HEADER);
@@ -290,8 +296,9 @@ static bool read_v2(const char *rest, struct wanted *w)
 	return false;
 }
 
-/* Tags are not answered, because only the registry knows what they mean. Clients without ns= expect
- * all of an image from one source, which nobody here can promise. */
+/* The registry API. Tags get 404, because only the registry knows what they point to. So do
+ * requests without ns=: those clients expect a whole image from one source, which dht share cannot
+ * promise. */
 void routes_v2(const struct routes *routes, struct http_request *r, const char *rest)
 {
 	struct wanted w = {.request = r, .form = MANIFEST, .is_container = true};

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* The directory over HTTP: who has a hash, and what this machine has. */
+/* The directory as a JSON API: look up the providers of a hash, announce and withdraw. */
 #include <jansson.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -13,7 +13,7 @@
 #include "share/routes_parts.h"
 #include "tools/dht/session.h"
 
-#define PROVIDERS     20 /* in an answer, unless the request says how many */
+#define PROVIDERS     20 /* default for max=, the most providers in a response */
 #define PROVIDERS_MAX 1000
 #define HASHES_MAX    1000
 #define FAULT_MAX     256
@@ -41,7 +41,7 @@ static void refuse(struct http_request *r, unsigned status, const char *code, co
 		r, status, json_pack("{s:{s:s, s:s}}", "error", "code", code, "message", message));
 }
 
-/* Whether there is a directory to ask; if not, answers. */
+/* Whether a dht server is configured. If not, responds with 503. */
 static bool has_finder(const struct routes *routes, struct http_request *r)
 {
 	if (!routes->finder)
@@ -49,7 +49,7 @@ static bool has_finder(const struct routes *routes, struct http_request *r)
 	return routes->finder;
 }
 
-/* ---- Who has it ---- */
+/* ---- GET /v1/providers/HASH ---- */
 
 struct question {
 	struct http_request *request;
@@ -68,7 +68,7 @@ static json_t *place_json(const struct dht_provider *p)
 		(int)p->port, "ttlSeconds", (json_int_t)p->ttl_s);
 }
 
-/* A finder_listed. */
+/* The callback of finder_list(): responds with the providers. */
 static void answer_providers(void *arg, int error, const struct dht_answer *answer)
 {
 	struct question *q = arg;
@@ -118,7 +118,7 @@ void routes_providers(const struct routes *routes, struct http_request *r, const
 	}
 }
 
-/* ---- What this machine has ---- */
+/* ---- POST /v1/announce and /v1/withdraw ---- */
 
 static const char *status_name(uint8_t status, const char *done)
 {
@@ -141,7 +141,7 @@ static void answer_put(struct http_request *r, const char *done, const uint8_t *
 	answer_json(r, 200, json_pack("{s:o}", "results", rows));
 }
 
-/* Two finder_put_done. */
+/* The two callbacks of finder_put(). */
 static void answer_announced(void *arg, int error, const uint8_t *statuses, size_t count)
 {
 	(void)error;
@@ -154,15 +154,15 @@ static void answer_withdrawn(void *arg, int error, const uint8_t *statuses, size
 	answer_put(arg, "withdrawn", statuses, count);
 }
 
-/* A body: {"hashes": ["…"], "port": 8000, "ttlSeconds": 1800, "ip": "192.0.2.7"}. The last two are
- * optional. */
+/* A parsed request body: {"hashes": ["…"], "port": 8000, "ttlSeconds": 1800, "ip": "192.0.2.7"}.
+ * The last two fields are optional. */
 struct put {
 	struct dht_hash hashes[HASHES_MAX];
 	size_t count;
 	struct dht_put_options options;
 	bool has_ip;
 	struct ip ip;
-	char fault[FAULT_MAX]; /* what is wrong with it */
+	char fault[FAULT_MAX]; /* the error message, if the body is invalid */
 };
 
 __attribute__((format(printf, 2, 3))) static bool is_wrong(struct put *p, const char *format, ...)
@@ -175,8 +175,9 @@ __attribute__((format(printf, 2, 3))) static bool is_wrong(struct put *p, const 
 	return false;
 }
 
-/* The member that a client probably means by this name; NULL: none. Such a name must not be
- * ignored, as others are: the answer would be "stored" for something else than was asked. */
+/* Returns the field that a client probably means by this name, or NULL. Unknown fields are ignored,
+ * but a misspelt one is an error: otherwise the response would be "stored" for something other than
+ * the client asked for. */
 static const char *meant_by(const char *name)
 {
 	static const char *const beginnings[][2] = {{"ttl", "ttlSeconds"}, {"expir", "ttlSeconds"},
@@ -255,7 +256,7 @@ static bool read_put(struct put *p, struct http_request *r)
 	json_t *root = json_loadb(body ? body : "", length, JSON_REJECT_DUPLICATES, &error);
 	bool ok = root && read_members(p, root);
 
-	if (!root) /* Jansson's own text may quote bytes that are no UTF-8 */
+	if (!root) /* not Jansson's own message, which may quote bytes that are not UTF-8 */
 		is_wrong(p, "the body %s, at line %d, column %d",
 			json_error_code(&error) == json_error_duplicate_key ? "has a member twice"
 									    : "is no JSON",

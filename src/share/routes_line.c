@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Lines over HTTP: places, the status, and files for members (line/talk.h). */
+/* The endpoints for a line, a chain of machines that pass a file on: joining it, and a machine's
+ * status (line/talk.h). */
 #include <stdlib.h>
 #include <unistd.h>
 
@@ -15,7 +16,7 @@ void routes_line_refuse(struct http_request *r, unsigned status)
 					: "This machine has nothing of this file for you.\n");
 }
 
-/* Takes the text. */
+/* Responds with this JSON text, and frees it. NULL gives 503. */
 static void answer_text(struct http_request *r, char *text)
 {
 	if (text)

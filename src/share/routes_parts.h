@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* routes_parts: what the files of routes have in common. */
+/* routes_parts: internal declarations that the routes*.c files share. */
 #ifndef DHT_SHARE_ROUTES_PARTS_H
 #define DHT_SHARE_ROUTES_PARTS_H
 
@@ -7,14 +7,14 @@
 
 #define ROUTES_NOTHING "Files are at /sha256/HASH.\n"
 
-/* Answers requests for a path. rest: what comes after its beginning in the table. */
+/* The handler of a route. rest: the part of the path after the route's prefix. */
 typedef void routes_run(const struct routes *routes, struct http_request *r, const char *rest);
 
 /* routes_file.c */
 routes_run routes_sha256;
 routes_run routes_v2;
 
-/* Reads text that is nothing but a hash. */
+/* Parses a bare SHA-256, in hexadecimal or in Nix's base32. */
 bool routes_read_hash(const char *text, uint8_t out[static 32]);
 
 /* routes_line.c */

@@ -21,14 +21,14 @@ struct service {
 	bool is_local;
 	void (*turned_away)(void *arg, const struct ip *client, enum http_refusal why);
 	void *arg;
-	pthread_mutex_t lock; /* for told */
+	pthread_mutex_t lock; /* guards `told` */
 	struct told {
 		struct ip client;
 		uint64_t until_ms;
 	} told[SERVICE_TOLD];
 };
 
-/* An http_conf's allow. */
+/* The allow() callback for struct http_conf. */
 static bool allow(void *arg, const struct addr *client, const struct addr *local)
 {
 	const struct service *s = arg;
@@ -36,7 +36,8 @@ static bool allow(void *arg, const struct addr *client, const struct addr *local
 	return routes_admit(&s->routes, client, local);
 }
 
-/* Whether to tell of this client now. If so, it is noted. */
+/* The rate limit for logging refused clients: whether to log this one now. If so, it is
+ * recorded. */
 static bool is_news(struct service *s, const struct ip *client)
 {
 	uint64_t now = clock_ms();
@@ -77,7 +78,7 @@ static struct addr default_local(void)
 	return (struct addr){.ip = ip_from_v4(loopback), .port = SERVICE_PORT};
 }
 
-/* Whether one of `listen` is the local address, or has it too. */
+/* Whether `listen` already covers the local address, directly or by a wildcard. */
 static bool has_local(const struct service_conf *conf, const struct addr *local)
 {
 	for (size_t i = 0; i < conf->listen_count; i++) {
@@ -89,7 +90,8 @@ static bool has_local(const struct service_conf *conf, const struct addr *local)
 	return false;
 }
 
-/* Starts a server for `listen`, and one for the local address, which may fail. */
+/* Starts one HTTP server for `listen`, and one for the local address. It is no error if the local
+ * address is in use. */
 static int start(struct service *s, const struct service_conf *conf, char reason[HTTP_REASON])
 {
 	const struct addr local = conf->local ? *conf->local : default_local();
@@ -166,7 +168,8 @@ int service_start(
 	s->turned_away = conf->turned_away;
 	s->arg = conf->arg;
 	pthread_mutex_init(&s->lock, NULL);
-	/* A connection takes a descriptor, and the file that it sends another. */
+	/* Each connection needs one descriptor for its socket, and one for the file that it
+	 * sends. */
 	file_limit_raise();
 	int err = start_parts(s, conf, reason);
 	if (err == 0)

@@ -73,7 +73,7 @@ void status_wipe(struct status *s)
 	s->shown[0] = '\0';
 }
 
-/* A text that fills the whole width would leave the cursor in the next line. */
+/* The last column stays empty, because filling it would move the cursor to the next line. */
 static void draw(struct status *s, const char *text)
 {
 	if (strcmp(s->shown, text) == 0)
@@ -83,7 +83,7 @@ static void draw(struct status *s, const char *text)
 	fflush(s->console->err);
 }
 
-/* Programs that wait for this line read it from a pipe, so it has to leave at once. */
+/* Prints "sharing N files" and flushes it, because scripts wait for this line on a pipe. */
 static void tell(struct status *s, const struct folders_status *f)
 {
 	status_wipe(s);

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * status: tells people how far `dht share` is.
+ * status: shows the progress of `dht share`.
  *
- *     hashed 12 of 24 files, 1.2 GiB of 3.0 GiB        redrawn in its line on a terminal
- *     sharing 24 files                                 once, when all that was there is announced
+ *     hashed 12 of 24 files, 1.2 GiB of 3.0 GiB        redrawn in place on a terminal
+ *     sharing 24 files                                 once, when all initial files are announced
  *
- * systemctl status shows the first line too. On a terminal it comes back when files change. It ends
- * with what is left out, if anything is: "; left out: 2 unreadable, 1 symbolic link".
+ * systemctl status shows the first line too. On a terminal it reappears when files change. It ends
+ * with the files that are not shared, if any: "; left out: 2 unreadable, 1 symbolic link".
  */
 #ifndef DHT_SHARE_STATUS_H
 #define DHT_SHARE_STATUS_H
@@ -18,33 +18,33 @@
 
 struct status {
 	struct console *console;
-	bool terminal; /* there is a line to redraw */
-	bool told;     /* that all is shared */
-	size_t files;  /* how many that were */
+	bool terminal; /* standard error is a terminal, so the line is redrawn */
+	bool told;     /* "sharing N files" has been printed */
+	size_t files;  /* the N of that message */
 	struct status_budget {
-		unsigned used;   /* lines that were printed */
-		uint64_t end_ms; /* then it begins anew */
+		unsigned used;   /* warnings printed in this period */
+		uint64_t end_ms; /* when the period ends */
 	} budgets[FOLDERS_REASONS];
-	uint64_t next_ms;            /* not drawn before */
-	char shown[STATUS_TEXT_MAX]; /* on the terminal; "": nothing */
-	char last[STATUS_TEXT_MAX];  /* what systemd was told */
+	uint64_t next_ms;            /* the earliest time for the next redraw */
+	char shown[STATUS_TEXT_MAX]; /* the text now on the terminal; "": none */
+	char last[STATUS_TEXT_MAX];  /* the last status sent to systemd */
 };
 
 /* Borrows the console. */
 void status_init(struct status *s, struct console *c);
 
-/* To be called often. Returns in how many milliseconds it wants to be called again; -1: when
- * something has changed. */
+/* Updates the status line. Returns the milliseconds until the next call is due; -1: not before
+ * something changes. */
 int status_show(struct status *s, const struct folders_status *f);
 
-/* Prints a trouble or a note, whatever the output. There may be thousands, so each reason gets only
- * some lines a minute. */
+/* Prints a warning about a file or folder, in every output format. There may be thousands, so each
+ * reason is limited to a few lines a minute. */
 void status_trouble(struct status *s, const struct folders_event *e, uint64_t now_ms);
 
-/* Wipes the line. To be called before anything else is printed. */
+/* Clears the status line. Call it before printing anything else. */
 void status_wipe(struct status *s);
 
-/* The line for a state. */
+/* Formats the status line. */
 void status_format(const struct folders_status *f, char out[static STATUS_TEXT_MAX]);
 
 #endif

@@ -51,7 +51,7 @@ static int nobody_fault(const struct download *d, struct fault *f)
 						: trouble_format(&a->trouble, text));
 }
 
-/* Downloads what the assembly lacks. 0, or the fault's status. */
+/* Downloads the bytes that the assembly lacks. Returns 0, or the exit status of the error. */
 static int complete(struct fetcher *fe, const char *name)
 {
 	struct fault *f = &fe->session->console.fault;
@@ -75,7 +75,7 @@ static int complete(struct fetcher *fe, const char *name)
 	}
 }
 
-/* Whether the file is there already, and right. */
+/* Whether the file already exists with the right hash. */
 static bool is_there(const char *path, const struct dht_hash *hash)
 {
 	int fd = open(path, O_RDONLY | O_CLOEXEC);
@@ -105,7 +105,8 @@ static int fetch_into(struct fetcher *fe, struct place *p, const struct dht_hash
 	return status ? status : place_finish(p, f);
 }
 
-/* Makes the right file be at its place. 0, or the fault's status. */
+/* Fetches the file unless it is already there. Waits while another process is fetching it. Returns
+ * 0, or the exit status of the error. */
 static int provide(struct fetcher *fe, struct place *p, const char *to, const struct dht_hash *hash)
 {
 	struct console *c = &fe->session->console;
@@ -146,7 +147,7 @@ int fetcher_init(struct fetcher *f, const struct neighbours *near)
 
 	f->download = (struct download){
 		.joins_lines = true, .step = on_step, .note = on_note, .arg = f};
-	file_limit_raise(); /* many providers may be asked at once */
+	file_limit_raise(); /* many providers may be asked at once, each over its own socket */
 	if (status == 0)
 		err = finder_new(&f->download.finder, &conf);
 	explicit_bzero(&key, sizeof(key));

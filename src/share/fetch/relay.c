@@ -15,10 +15,13 @@
 #include "sys/thread.h"
 #include "tools/common/clock.h"
 
-#define WAIT_NS        100000000L /* then a waiting thread looks whether its client is there */
-#define SUSPECT_MS     60000      /* longer than a client waits before it tries a pull again */
-#define SPOILED        32         /* files that are remembered to have come wrong through a line */
-#define FIRST_PAUSE_MS 50         /* between looks for the first machine; it grows twentyfold */
+/* how often a waiting thread checks that its client is still there */
+#define WAIT_NS 100000000L
+/* how long suspects are barred: longer than a client's retry delay */
+#define SUSPECT_MS 60000
+#define SPOILED    32 /* how many files to remember that a chain has corrupted */
+/* first polling interval for the elected machine; it grows twentyfold */
+#define FIRST_PAUSE_MS 50
 
 static_assert(MANIFEST_MAX <= WINDOW_SIZE, "a manifest is read in the window");
 
@@ -37,22 +40,22 @@ struct relay {
 	struct relay_job job;
 	bool is_head;
 
-	/* The thread's own. */
+	/* Used only by the relay's thread. */
 	struct download download;
 	struct spool spool;
 	struct election election;
-	struct addr first;  /* the machine that has won it */
-	bool is_first;      /* this one has */
-	bool works;         /* it has had its turn */
-	bool answered;      /* so the request is gone */
-	uint64_t total;     /* bytes of the file, as is believed */
-	uint64_t answer_ms; /* when the answer need not wait any longer */
+	struct addr first;  /* the machine that has won the election */
+	bool is_first;      /* this machine has won it */
+	bool works;         /* it counts as one of the RELAY_AT_ONCE */
+	bool answered;      /* the response has begun, so job.request is invalid */
+	uint64_t total;     /* the file's size, as a provider reports it */
+	uint64_t answer_ms; /* when to begin the response even if the file is not verified */
 
 	pthread_mutex_t lock; /* guards what follows */
 	pthread_cond_t changed;
 	struct window window;
-	bool ended;  /* the download */
-	bool closed; /* the stream, or there will be none */
+	bool ended;  /* the download has ended */
+	bool closed; /* the client's stream is closed, or there will be none */
 };
 
 static void wait_a_moment(pthread_cond_t *changed, pthread_mutex_t *lock)
@@ -126,7 +129,8 @@ static void stream_close(void *arg)
 	let_go(r, &r->closed);
 }
 
-/* Before this only the relay's thread uses the window, and afterwards it needs the lock. */
+/* Begins the response. Until then only the relay's thread uses the window; afterwards each access
+ * needs the lock. */
 static void answer(struct relay *r)
 {
 	const struct relay_file file = {
@@ -140,8 +144,8 @@ static void answer(struct relay *r)
 	r->job.answer(r->job.arg, &file);
 }
 
-/* Whether to answer before the file is known to be right. An answer with a body needs a byte of it:
- * until there is one, the client can still be sent elsewhere. */
+/* Whether to begin the response although the file is not verified yet. A response with a body waits
+ * for its first byte: until then the client can still get a 404, and go elsewhere. */
 static bool is_due(const struct relay *r)
 {
 	const struct window *w = &r->window;
@@ -153,7 +157,8 @@ static bool is_due(const struct relay *r)
 
 /* ---- The providers' side ---- */
 
-/* Sets the window for a file of this size. */
+/* Sets the window to the range that the client wants of a file of `total` bytes. Returns false if
+ * the size cannot be changed any more. */
 static bool believe(struct relay *r, uint64_t total)
 {
 	struct part part = {.length = total};
@@ -189,7 +194,7 @@ static int sink_add(void *arg, uint64_t at, const void *data, size_t len)
 	struct relay *r = arg;
 	size_t done = 0;
 
-	assert(at == r->window.size); /* what is hashed is what is sent */
+	assert(at == r->window.size); /* so the client gets exactly the bytes that are hashed */
 	*r->all->conf.loaded += len;
 	spool_add(&r->spool, at, data, len);
 	if (!r->answered) {
@@ -244,7 +249,8 @@ static void on_note(void *arg, const char *line)
 
 /* ---- One relay ---- */
 
-/* False when the client has left before. */
+/* Waits until fewer than RELAY_AT_ONCE relays are working. Returns false if the client leaves
+ * first. */
 static bool await_turn(struct relay *r)
 {
 	struct relays *all = r->all;
@@ -258,9 +264,10 @@ static bool await_turn(struct relay *r)
 	return r->works;
 }
 
-/* The client has bytes that nobody could check. It gets the rest elsewhere, and if the file is
- * wrong then, it asks here again. Those who sent them must not spoil that try too. The last one
- * of a whole file is spared: alone it is barred already, and otherwise it may be innocent. */
+/* Bars the providers of a download that failed after the client got unverified bytes. The client
+ * gets the rest elsewhere, and if its file is then wrong, it asks here again. These providers must
+ * not corrupt that retry too. The last provider of a complete file is skipped: if it was the only
+ * one it is barred already, and otherwise it may be innocent. */
 static void bar_senders(struct relay *r, bool is_whole)
 {
 	const struct assembly *a = &r->download.assembly;
@@ -282,7 +289,8 @@ static void end_turn(struct relay *r)
 	pthread_mutex_unlock(&all->lock);
 }
 
-/* Whether the file may come through a line. After wrong bytes the client's next try must not. */
+/* Whether the file may come through a chain of other machines. After a chain has sent wrong bytes,
+ * the client's retry must not use one. */
 static bool joins_lines(const struct relay *r)
 {
 	struct relays *all = r->all;
@@ -305,7 +313,7 @@ static void note_spoiled(const struct relay *r)
 	pthread_mutex_unlock(&all->lock);
 }
 
-/* ---- Waiting for the first machine ---- */
+/* ---- Waiting for the machine that is elected to pull from the registry ---- */
 
 static bool accept_first(void *arg, const struct addr *winner)
 {
@@ -315,7 +323,8 @@ static bool accept_first(void *arg, const struct addr *winner)
 	return true;
 }
 
-/* Looks become rarer the longer it takes. False: the time is over, or the service stops. */
+/* Sleeps between two polls, longer as time goes on. Returns false if first_ms is over, or the
+ * service is stopping. */
 static bool pause_for_first(const struct relay *r, uint64_t begun_ms)
 {
 	struct relays *all = r->all;
@@ -330,7 +339,9 @@ static bool pause_for_first(const struct relay *r, uint64_t begun_ms)
 	return !stopping && clock_ms() - begun_ms < all->conf.first_ms;
 }
 
-/* Nobody has the file. True: now somebody has. */
+/* Called when no machine has the file. Elects one machine to pull it, and waits for that machine.
+ * Returns true if the file is available now; false if this machine was elected, or the wait
+ * failed. */
 static bool await_first(struct relay *r)
 {
 	const struct relays_conf *conf = &r->all->conf;
@@ -359,7 +370,9 @@ static bool await_first(struct relay *r)
 	return false;
 }
 
-/* The client has gone to the registry. The others shall wait until the file is in a folder here. */
+/* This machine was elected, and its client pulls from the registry. Renews the winner's
+ * announcement until the file appears in a shared folder, so that the other machines keep
+ * waiting. */
 static void stay_first(struct relay *r)
 {
 	struct relays *all = r->all;
@@ -380,9 +393,9 @@ static void stay_first(struct relay *r)
 	pthread_mutex_unlock(&all->lock);
 }
 
-/* ---- Loading ---- */
+/* ---- Downloading ---- */
 
-/* Whether the file has come, and is right. */
+/* Downloads the file. Returns whether it is complete and verified. */
 static bool load(struct relay *r)
 {
 	struct download *d = &r->download;
@@ -405,14 +418,15 @@ static bool load(struct relay *r)
 	spool_close(&r->spool);
 	if (d->line.spoiled > 0)
 		note_spoiled(r);
-	/* A provider may have promised more than the right bytes that it sent. */
+	/* Set the size again: a provider may have reported a larger size than the verified file
+	 * has. */
 	if (end == DOWNLOAD_DONE && believe(r, d->assembly.size))
 		return true;
 	if (end == DOWNLOAD_CANCELLED || (end == DOWNLOAD_BROKEN && d->error == EPIPE))
 		return false;
 	if (r->answered)
 		bar_senders(r, end == DOWNLOAD_BROKEN);
-	/* on_note() has told of wrong bytes. */
+	/* Log the failure, unless it was wrong bytes, which the download has logged already. */
 	if (end == DOWNLOAD_UNDELIVERED && d->assembly.taken_back == 0)
 		on_note(r, d->trouble);
 	return false;
@@ -464,7 +478,7 @@ void relay_start(struct relays *all, const struct relay_job *job)
 	relay_free(r);
 }
 
-/* ---- All of them ---- */
+/* ---- The set of all relays ---- */
 
 struct relays *relays_new(const struct relays_conf *conf)
 {

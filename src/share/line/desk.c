@@ -10,8 +10,8 @@
 #include "base/link.h"
 #include "tools/common/clock.h"
 
-#define WAIT_MS   100  /* then a stream looks whether its client is still there */
-#define ACTIVE_MS 2000 /* a reader that has taken nothing for so long keeps nobody away */
+#define WAIT_MS   100  /* how often a waiting stream checks that its client is still there */
+#define ACTIVE_MS 2000 /* a reader that is idle for so long no longer blocks others */
 
 struct desk {
 	pthread_mutex_t lock; /* guards everything; never held while a file is read */
@@ -20,21 +20,22 @@ struct desk {
 	uint64_t spooled;
 };
 
-/* All that is known of one hash. */
+/* The state of one file: its download, its readers, and the chain that this machine heads for
+ * it. */
 struct desk_part {
 	struct link link;
 	struct desk *desk;
 	uint8_t sha256[32];
 	pthread_cond_t changed;
 	struct link readers;
-	unsigned users;             /* threads that hold a pointer, and are no readers */
-	uint64_t used_ms;           /* when somebody asked or read last */
-	struct line_roster *roster; /* NULL: it heads no line */
+	unsigned users;             /* waiting threads that hold a pointer to this */
+	uint64_t used_ms;           /* time of the last request or read */
+	struct line_roster *roster; /* the chain's members; NULL: this machine is not its head */
 
-	int fd;       /* of the part; -1: there is none */
-	bool is_open; /* somebody writes it */
+	int fd;       /* the file being downloaded; -1: there is none */
+	bool is_open; /* a download is writing it */
 	uint64_t closed_ms, spooled;
-	unsigned round; /* changes when its readers have to go */
+	unsigned round; /* incremented to disconnect the current readers */
 	struct line_status status;
 };
 
@@ -43,8 +44,8 @@ struct reader {
 	struct desk_part *file;
 	struct line_place place;
 	int fd;
-	bool is_checked;    /* fd is the file of a shared folder, and not the part */
-	struct stat opened; /* of that */
+	bool is_checked;    /* fd is a verified file in a shared folder, not a download */
+	struct stat opened; /* that file's stat when it was opened */
 	unsigned round;
 	uint64_t read_ms;
 };
@@ -96,7 +97,7 @@ static struct desk_part *find_file(const struct desk *d, const uint8_t sha256[st
 	return NULL;
 }
 
-/* NULL: there is no room. */
+/* Returns NULL if DESK_FILES is reached, or if out of memory. */
 static struct desk_part *find_or_add(struct desk *d, const uint8_t sha256[static 32])
 {
 	struct desk_part *p = find_file(d, sha256);
@@ -118,7 +119,7 @@ static struct desk_part *find_or_add(struct desk *d, const uint8_t sha256[static
 	return p;
 }
 
-/* False when that time has come. */
+/* Waits until the file's state changes. Returns false on a timeout at end_ms. */
 static bool await_change(struct desk_part *p, uint64_t end_ms)
 {
 	const struct timespec end = {(time_t)(end_ms / 1000), (long)(end_ms % 1000) * 1000000};
@@ -200,7 +201,7 @@ void desk_close(struct desk_part *p)
 	pthread_mutex_unlock(&d->lock);
 }
 
-/* ---- Who reads ---- */
+/* ---- Which downstream machine may read ---- */
 
 static bool is_active(const struct reader *r, uint64_t now)
 {
@@ -220,7 +221,7 @@ static uint32_t find_rival(const struct desk_part *p, uint64_t line, uint64_t no
 	return rival;
 }
 
-/* Whether the file goes to somebody outside this line; 0: to anybody. */
+/* Whether the file is being sent to a machine outside the chain `line`; with 0, to any machine. */
 static bool is_busy(const struct desk_part *p, uint64_t line, uint64_t now)
 {
 	for (struct link *l = p->readers.next; l != &p->readers; l = l->next) {
@@ -243,7 +244,8 @@ static enum line_answer admit(const struct reader *r, uint64_t now)
 
 /* ---- Streams ---- */
 
-/* How many bytes from `at` on may be sent, after a short wait for some. -1: the reader must go. */
+/* Waits briefly for data, and returns how many bytes from offset `at` may be sent. Returns -1 if
+ * the reader must be disconnected. */
 static ssize_t await_bytes(struct reader *r, uint64_t at, size_t max)
 {
 	struct desk_part *p = r->file;
@@ -297,7 +299,7 @@ static void reader_close(void *arg)
 	free(r);
 }
 
-/* Makes r one of its file's readers, if it may be. */
+/* Adds r to the file's readers, if the chain's rules admit it. Returns the HTTP status. */
 static unsigned seat(struct reader *r, bool if_idle, uint64_t *total)
 {
 	static const unsigned codes[] = {[LINE_SERVE] = 200,
@@ -373,7 +375,7 @@ static bool begin_line(struct desk_part *p)
 	p->roster = getrandom(&random, sizeof(random), 0) == sizeof(random)
 	                    ? calloc(1, sizeof(*p->roster))
 	                    : NULL;
-	/* It stays exact as a number in JavaScript. */
+	/* The chain's id stays within 53 bits, so it is exact as a number in JavaScript. */
 	if (p->roster)
 		p->roster->line = (random >> 12) + 1;
 	return p->roster != NULL;

@@ -1,17 +1,19 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * desk: the service's part in lines. It gives out numbers, and sends files to members.
+ * desk: the server side of lines, the chains of machines that pass a file on (rules.h). It runs in
+ * dht share, assigns positions in a chain, and sends the file to downstream machines.
  *
  *     dht fetch ─▶ door.h ─┐                      ┌─▶ the next machine
  *                          ├─▶ a desk_part ─▶ desk ◀── joins, and requests for the status
  *     relay.h, its spool ──┘      folders.h ─────▶┘
  *
- * A part is a file that is still arriving. It is read from where it is written, and goes only to
- * askers with the header of talk.h, who check the hash themselves. Once whole it is kept for
- * DESK_LINGER_MS after its last use, which covers the time in which the folders hash it.
+ * A part is a file that is still being downloaded. It is read from where it is being written. It is
+ * sent only to requests with the Dht-Line header (talk.h), because those clients verify the hash
+ * themselves. Once complete, it is kept for DESK_LINGER_MS after its last use, which bridges the
+ * time until the shared folders have hashed it.
  *
- * The desk has up to DESK_FILES files. For further ones no numbers are given, and no part is taken;
- * whole ones are still sent. All functions may be called from any thread.
+ * The desk tracks up to DESK_FILES files. For further files it assigns no positions and accepts no
+ * part; complete files are still sent. All functions are thread-safe.
  */
 #ifndef DHT_SHARE_LINE_DESK_H
 #define DHT_SHARE_LINE_DESK_H
@@ -21,38 +23,41 @@
 
 #define DESK_FILES     256
 #define DESK_LINGER_MS 15000
-#define DESK_HOLD_MS   500 /* a request waits so long before it gets TALK_LATER */
+#define DESK_HOLD_MS   500 /* a request waits this long before it gets TALK_LATER */
 
 struct desk;
 struct desk_part;
 
-/* NULL: no memory. */
+/* Returns NULL if out of memory. */
 struct desk *desk_new(void);
 
-/* After all parts and streams are closed. NULL is fine. */
+/* All parts and streams must be closed first. d may be NULL. */
 void desk_free(struct desk *d);
 
-/* Lets go of what is no longer needed. To be called about once a second. */
+/* Frees the entries that are no longer in use. Call it about once a second. */
 void desk_tidy(struct desk *d);
 
-/* ---- Parts ---- */
+/* ---- Parts: files that are still being downloaded ---- */
 
-/* Takes fd, also if it fails. The part is LINE_JOINING. spooled: the bytes that it counts for in
- * desk's spool, of which there may be spool_max. NULL: no room, or the file is arriving already. */
+/* Registers a file that is being downloaded, in the role LINE_JOINING. Takes ownership of fd, even
+ * on failure. spooled: the bytes that it adds to the total of all spools, which is limited to
+ * spool_max. Returns NULL if a limit is reached, or the file is already being downloaded. */
 struct desk_part *desk_open(struct desk *d, const uint8_t sha256[static 32], int fd,
 	uint64_t spooled, uint64_t spool_max);
 void desk_update(struct desk_part *p, const struct line_status *status);
 
-/* Its readers are cut off, unless it is whole. */
+/* Ends a download. Unless the file is complete, the machines that read it are disconnected. */
 void desk_close(struct desk_part *p);
 
-/* ---- Requests ----
+/*
+ * ---- Requests from other machines ----
  *
- * Each returns the status of the answer: 200, or one of talk.h. */
+ * Each function returns the HTTP status: 200, or one of those in talk.h.
+ */
 
 struct desk_request {
 	const uint8_t *sha256;
-	int fd; /* of the checked file in a shared folder; -1: there is none */
+	int fd; /* the verified file in a shared folder; -1: there is none */
 	uint64_t size;
 };
 
@@ -60,8 +65,9 @@ unsigned desk_status(struct desk *d, const struct desk_request *r, struct line_s
 unsigned desk_join(struct desk *d, const struct desk_request *r, const struct talk_join *join,
 	struct line_ticket *out);
 
-/* With 200 the stream has taken r's fd, and the caller has to use or close it. 0: the desk has no
- * room, and the caller sends the checked file as to anybody. */
+/* Opens a stream of the file for a downstream machine. With 200 the stream owns r's fd, and the
+ * caller must use or close the stream. Returns 0 if DESK_FILES is reached: the caller then sends
+ * the verified file as to any client. */
 unsigned desk_read(struct desk *d, const struct desk_request *r, const struct talk_claim *claim,
 	struct http_stream *stream, uint64_t *total);
 

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* The side of dht share. */
+/* The side of dht share: listens at a Unix socket (a door) for each shared folder, and accepts the
+ * partial files of `dht fetch` processes (guests). See door.h. */
 #include "share/line/door.h"
 
 #include <errno.h>
@@ -15,20 +16,20 @@
 #include "tools/common/clock.h"
 
 #define LOOK_MS  1000
-#define KNOCK_MS 5000 /* for a guest to say what it has */
-#define BATCH    64   /* messages of one guest at a time */
+#define KNOCK_MS 5000 /* timeout for a new connection's first message */
+#define BATCH    64   /* most messages to read from one connection in a row */
 
 struct door {
-	int fd; /* -1: another program has the name, or the folder is not there */
+	int fd; /* the listening socket; -1: its name is taken, or the folder is missing */
 	struct folders_top top;
 };
 
 struct guest {
-	int fd; /* -1: the seat is free */
+	int fd; /* the connection of a dht fetch; -1: the slot is free */
 	size_t door;
 	uint64_t came_ms;
-	struct desk_part *part; /* NULL: it has not knocked yet */
-	uint64_t size;          /* in its last status; UINT64_MAX: it has sent none */
+	struct desk_part *part; /* NULL: it has not named its file yet */
+	uint64_t size;          /* the file's size in its last status; UINT64_MAX: none yet */
 };
 
 struct doors {
@@ -44,7 +45,7 @@ struct doors {
 	struct guest guests[DOOR_GUESTS];
 };
 
-/* ---- Guests ---- */
+/* ---- Connections of dht fetch ---- */
 
 static void dismiss(struct guest *g)
 {
@@ -59,7 +60,7 @@ static void let_in(struct doors *d, size_t door)
 	int fd = accept4(d->doors[door].fd, NULL, NULL, SOCK_NONBLOCK | SOCK_CLOEXEC);
 
 	if (fd < 0) {
-		poll(NULL, 0, 10); /* without descriptors the door stays readable */
+		poll(NULL, 0, 10); /* out of descriptors the socket stays readable: do not spin */
 		return;
 	}
 	for (struct guest *g = d->guests; g < d->guests + DOOR_GUESTS; g++)
@@ -70,7 +71,7 @@ static void let_in(struct doors *d, size_t door)
 	close(fd);
 }
 
-/* HASH.part, or HASH.1.part and so on (place.h). */
+/* Whether the path names the hash's partial file: HASH.part, HASH.1.part and so on (place.h). */
 static bool names_a_part(const struct door_knock *k)
 {
 	const char *slash = strrchr(k->path, '/'), *name = slash ? slash + 1 : k->path;
@@ -93,7 +94,7 @@ static bool take_knock(struct doors *d, struct guest *g)
 	return g->part && send(g->fd, &d->places, sizeof(d->places), MSG_NOSIGNAL) > 0;
 }
 
-/* False: the guest has left. */
+/* Reads status messages from a dht fetch. Returns false if it has disconnected, or sent garbage. */
 static bool take_statuses(struct doors *d, struct guest *g)
 {
 	struct line_status status;
@@ -112,7 +113,7 @@ static bool take_statuses(struct doors *d, struct guest *g)
 	return true;
 }
 
-/* ---- Doors ---- */
+/* ---- The listening sockets ---- */
 
 static void shut(struct door *door)
 {
@@ -152,7 +153,7 @@ static void look_around(struct doors *d)
 	desk_tidy(d->desk);
 }
 
-/* Waits for something to do, and does it. True: the thread was woken. */
+/* Polls all sockets once, and handles them. Returns true if doors_wake() was called. */
 static bool serve(struct doors *d, int wait_ms)
 {
 	struct pollfd fds[1 + DOOR_FOLDERS + DOOR_GUESTS] = {{.fd = d->wake_fd, .events = POLLIN}};

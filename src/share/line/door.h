@@ -1,20 +1,23 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * door: lets `dht fetch` give its growing file to the `dht share` that shares the folder.
+ * door: a Unix socket over which `dht fetch` offers its partial file to the `dht share` that shares
+ * the folder. dht share then passes the file on to other machines while it grows. In the code a
+ * door is such a socket, a guest is a connected fetch, and a knock is its first message.
  *
- *     dht fetch ── the part's path below the shared folder ──▶ dht share ─▶ desk.h
- *               ◀── where other machines reach the service ──
- *               ── its status, again and again ──▶
+ *     dht fetch ── the partial file's path below the shared folder ──▶ dht share ─▶ desk.h
+ *               ◀── the addresses at which other machines reach dht share ──
+ *               ── its status, repeatedly ──▶
  *
- * The service has an abstract Unix socket for each shared folder, named by its device and inode. A
- * fetch tries the folders above its file. So the two meet without a setting, also if the service
- * sees the folder at another path, and a file outside the shared folders is never passed on.
+ * dht share has an abstract socket for each shared folder, named after the folder's device and
+ * inode. A fetch tries each folder above its file. So the two need no setting to find each other,
+ * even if dht share sees the folder at another path. A file outside the shared folders is never
+ * passed on.
  *
- * Any local program can knock, or take such a name. So no descriptor is passed: the service opens
- * the file with its own rights, below its folder, and only if it has the name of this hash's part.
- * The end of the connection tells it that the fetch is gone.
+ * Any local program can connect, or bind such a name. So no descriptor is passed: dht share opens
+ * the file with its own permissions, below its folder, and only if it is named like this hash's
+ * partial file. When the connection closes, it knows that the fetch has ended.
  *
- * One thread serves up to DOOR_GUESTS fetches. Further ones are at the end of their lines.
+ * One thread serves up to DOOR_GUESTS fetches. Further fetches do not pass their files on.
  */
 #ifndef DHT_SHARE_LINE_DOOR_H
 #define DHT_SHARE_LINE_DOOR_H
@@ -28,40 +31,44 @@
 #define DOOR_GUESTS  128
 #define DOOR_FOLDERS 256
 
-/* ---- The service's side: door.c ---- */
+/* ---- The side of dht share: door.c ---- */
 
 struct desk;
 struct doors;
 
-/* Borrows desk and folders, and copies places. Without any, it only keeps the desk tidy. *loaded
- * counts the bytes by which the guests' files grow. NULL: no memory or no thread. */
+/* Starts the thread that serves the sockets. Borrows desk and folders, and copies places. Without
+ * places it opens no socket, and only calls desk_tidy(). *loaded counts the bytes that the
+ * connected fetches download. Returns NULL if memory or a thread is lacking. */
 struct doors *doors_start(struct desk *desk, struct folders *folders,
 	const struct outlet_places *places, _Atomic(uint64_t) *loaded);
 
-/* The shared folders may be others now. */
+/* Makes the thread update its sockets, because the shared folders may have changed. */
 void doors_wake(struct doors *d);
 
-/* NULL is fine. */
+/* d may be NULL. */
 void doors_stop(struct doors *d);
 
-/* ---- The fetch's side: door_guest.c ---- */
+/* ---- The side of dht fetch: door_guest.c ---- */
 
 struct door_guest {
-	/* The caller sets these, and fd to -1. */
-	const char *part; /* its path */
+	/* The caller sets part and sha256, and fd to -1. */
+	const char *part; /* the path of the partial file */
 	const uint8_t *sha256;
 	int fd;
 	struct line_status told;
 };
 
-/* Makes an outlet of the guest. */
+/* Returns the callbacks by which a download reports to dht share over this connection. */
 struct outlet door_outlet(struct door_guest *g);
 void door_leave(struct door_guest *g);
 
-/* ---- Between the two ----
+/*
+ * ---- The protocol between the two ----
  *
- * Both are the same program, but may be of different versions: the socket's name has a number that
- * changes with these structs, and with struct outlet_places. A status is the text of talk.h. */
+ * Both sides are the same program, but their versions may differ. So the socket's name has a
+ * version number, which must change with struct door_knock and struct outlet_places. A status is
+ * sent as the JSON of talk.h.
+ */
 
 struct door_knock {
 	uint8_t sha256[32];

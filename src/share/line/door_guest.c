@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* The side of dht fetch. */
+/* The side of dht fetch: connects to the Unix socket of dht share, and reports the download's
+ * progress. See door.h. */
 #include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -9,7 +10,7 @@
 #include "share/line/door.h"
 #include "share/line/talk.h"
 
-#define ANSWER_MS 2000 /* for the service */
+#define ANSWER_MS 2000 /* timeout for dht share to respond */
 
 socklen_t door_address(const struct folders_top *top, struct sockaddr_un *out)
 {
@@ -24,7 +25,8 @@ static bool is_ready(int fd, short events)
 	return poll(&(struct pollfd){.fd = fd, .events = events}, 1, ANSWER_MS) == 1;
 }
 
-/* Asks the service that shares this folder, if there is one. below: the part's path there. */
+/* Offers the partial file to the dht share that shares this folder, if there is one. below: the
+ * file's path relative to the folder. */
 static bool knock(
 	struct door_guest *g, const char *folder, const char *below, struct outlet_places *out)
 {
@@ -66,8 +68,9 @@ static bool guest_open(void *arg, uint64_t total, struct outlet_places *out)
 	return false;
 }
 
-/* A service that is behind misses some sizes, but never a new place. If it does not take that, the
- * connection ends, and with it the passing on. */
+/* Sends a status to dht share. If the socket is full, a mere progress update is dropped. A change
+ * of role or position must arrive: if it cannot be sent, the connection is closed, and the file is
+ * no longer passed on. */
 static void guest_tell(void *arg, const struct line_status *status)
 {
 	struct door_guest *g = arg;

@@ -8,22 +8,23 @@
 #include "tools/common/clock.h"
 
 #define POLL_MS  50
-#define DELAY_MS 1000 /* for the lowest candidate to say that it has won */
+#define DELAY_MS 1000 /* time for the lowest candidate to announce its win */
 #define RENEW_MS 3000
-#define LOWEST   8 /* addresses of an answer that are kept */
+#define LOWEST   8 /* how many of the lowest addresses to keep from a lookup */
 
 static const char candidates[] = "candidates", winners[] = "winners";
 
-/* A question to the directory. */
+/* A request to the directory, and its result. */
 struct tally {
 	const struct election *election;
 	sem_t told;
 	int error;
-	struct addr lowest[LOWEST]; /* in order; only other neighbours that are not shunned */
+	/* ascending; only other machines that are allowed and not ignored */
+	struct addr lowest[LOWEST];
 	size_t count;
 };
 
-/* SHA-256 of "dht PURPOSE KIND " and the hash's 32 bytes. */
+/* Derives the election's key: the SHA-256 of "dht PURPOSE KIND " and the file hash's 32 bytes. */
 static struct dht_hash key_of(const struct election *e, const char *kind)
 {
 	const char *const words[] = {"dht", e->purpose, kind};
@@ -91,7 +92,7 @@ static void on_listed(void *arg, int error, const struct dht_answer *answer)
 	sem_post(&t->told);
 }
 
-/* False: the directory does not answer. */
+/* Looks up the candidates or the winners. Returns false if the directory does not answer. */
 static bool look_up(const struct election *e, const char *kind, struct tally *t)
 {
 	const struct dht_hash key = key_of(e, kind);
@@ -115,7 +116,7 @@ static void on_put(void *arg, int error, const uint8_t *statuses, size_t count)
 	sem_post(&t->told);
 }
 
-/* t: is told of the end; NULL: nobody is. */
+/* Starts to announce or withdraw this machine. t: signalled on completion; may be NULL. */
 static void start_put(const struct election *e, const char *kind, bool withdraw, struct tally *t)
 {
 	const struct dht_hash key = key_of(e, kind);
@@ -136,7 +137,8 @@ static bool announce(const struct election *e, const char *kind)
 
 /* ---- The election ---- */
 
-/* below: only winners with a lower address than this machine's count. */
+/* Looks up the winners, and returns whether one was accepted. below: consider only addresses lower
+ * than this machine's. */
 static bool accept_a_winner(struct election *e, bool below)
 {
 	struct tally t;
@@ -150,7 +152,9 @@ static bool accept_a_winner(struct election *e, bool below)
 	return false;
 }
 
-/* The candidates are looked up first: a winner is announced before its candidacy is withdrawn. */
+/* Polls until the election is decided, and returns whether this machine has won. Candidates are
+ * looked up before winners: a winner announces its win before it withdraws its candidacy, so it
+ * cannot be missed. */
 static bool count_votes(struct election *e)
 {
 	uint64_t end_ms = clock_ms() + ELECTION_MS, due_ms = 0;

@@ -1,14 +1,16 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * election: machines that want a file which nobody has agree on one that gets it from outside.
+ * election: machines that want a file which no machine has elect one of them to download it from
+ * its origin.
  *
- * They meet in the directory, under two keys that are derived from the hash: one for candidates,
- * and one for winners. A candidate announces itself, waits ELECTION_WAIT_MS, and looks both up. If
- * there is no winner, the lowest address wins. A lower one that does not say so within a second is
- * passed over.
+ * They use the directory for this, with two keys that are derived from the hash: one for
+ * candidates, and one for winners. A candidate announces itself, waits ELECTION_WAIT_MS, and looks
+ * both keys up. If there is no winner yet, the lowest address wins. A lower candidate that does not
+ * announce its win within a second is skipped.
  *
- * Two winners are rare, and cost only a second copy. Without a directory everybody wins, and so
- * does a machine that has found no winner in ELECTION_MS. The calling thread blocks.
+ * Two winners are rare, and cost only a second download. If the directory is unreachable, every
+ * machine wins. So does a machine that has found no winner within ELECTION_MS. The calling thread
+ * blocks.
  */
 #ifndef DHT_SHARE_LINE_ELECTION_H
 #define DHT_SHARE_LINE_ELECTION_H
@@ -24,31 +26,31 @@ struct election {
 	/* The caller sets these, and zeros the rest. */
 	struct finder *finder;
 	const uint8_t *sha256;
-	const char *purpose; /* elections for different purposes do not meet */
+	const char *purpose; /* part of the keys, to keep different elections apart */
 	struct addr self;    /* port 0: this machine cannot serve the others, and is no candidate */
-	/* Whether to follow this winner. If not, it is shunned. */
+	/* Returns whether to download from this winner. If not, it is ignored from then on. */
 	bool (*accept)(void *arg, const struct addr *winner);
 	void *arg;
 
-	struct addr shunned[ELECTION_SHUNNED]; /* the latest ones */
+	struct addr shunned[ELECTION_SHUNNED]; /* the latest machines to ignore */
 	size_t shunned_count;
 	uint64_t renew_ms;
 };
 
-/* True: this machine has won, and calls election_proclaim() when it is ready for the others. False:
- * it has accepted a winner. */
+/* Returns true if this machine has won: it then calls election_proclaim() when it is ready to serve
+ * the others. Returns false if it has accepted another winner. */
 bool election_run(struct election *e);
 
 /* Announces this machine as the winner. False: a lower address has won too, and was accepted. */
 bool election_proclaim(struct election *e);
 
-/* Keeps that announced; to be called at least once a second. It does not block. */
+/* Renews the winner's announcement when due. Call it at least once a second. It does not block. */
 void election_renew(struct election *e);
 
-/* Whether the directory still names this winner. */
+/* Whether the directory still lists this winner. */
 bool election_stands(struct election *e, const struct addr *winner);
 
-/* Never takes this machine for a winner or a candidate again. */
+/* Ignores this machine as a winner or a candidate from now on. */
 void election_shun(struct election *e, const struct addr *machine);
 
 #endif

@@ -1,20 +1,22 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 #include "share/line/rules.h"
 
-#define WINDOW_MS   900                   /* speeds are compared over two checks */
-#define PAUSE_MS    500                   /* between two steps: this machine has stood still */
-#define LAG         ((uint64_t)512 << 10) /* more than is on its way to a follower that keeps up */
-#define QUEUE_MS    50                    /* more of a round trip than chance explains */
+#define WINDOW_MS 900 /* speeds are compared over two status polls */
+/* a longer gap between steps means that this machine stalled */
+#define PAUSE_MS    500
+#define LAG         ((uint64_t)512 << 10) /* more than is in flight to a machine that keeps up */
+#define QUEUE_MS    50                    /* extra round-trip time that jitter does not explain */
 #define FUTILE_MAX  2
-#define SLOW_MS     20000 /* a machine takes itself for slow so long */
-#define TRIAL_S     10    /* of work left, which make a pass without evidence worth its cost */
+#define SLOW_MS     20000 /* how long a machine considers its own link slow */
+#define TRIAL_S     10    /* with more download time left, overtaking as a test is worth its cost */
 #define LEAF_S      3
-#define STALL_BYTES 50000 /* less than that in STALL_MS is no progress */
+#define STALL_BYTES 50000 /* fewer bytes in STALL_MS are no progress */
 #define STALL_MS    5000
-#define STAGGER_MS  100     /* more for each number: bytes need time, and only one shall move up */
-#define NO_BYTE_MS  1800000 /* whatever the source says of its own progress */
+/* added per position: bytes reach later members later, and only one shall move up */
+#define STAGGER_MS 100
+#define NO_BYTE_MS 1800000 /* move up after so long without a byte, whatever the source reports */
 
-/* ---- The head ---- */
+/* ---- The head of the chain ---- */
 
 void line_enrol(struct line_roster *r, const struct addr *member, struct line_ticket *out)
 {
@@ -35,7 +37,7 @@ void line_enrol(struct line_roster *r, const struct addr *member, struct line_ti
 		r->members[++r->last % LINE_ROSTER] = *member;
 }
 
-/* ---- A machine that is asked for bytes ---- */
+/* ---- The upstream side: serving a request for bytes ---- */
 
 enum line_answer line_admit(
 	const struct line_status *self, const struct line_place *asker, uint32_t rival)
@@ -51,9 +53,9 @@ enum line_answer line_admit(
 	return self->total > 0 || self->role == LINE_WHOLE ? LINE_SERVE : LINE_LATER;
 }
 
-/* ---- The asker ---- */
+/* ---- The downstream side: watching the upstream machine ---- */
 
-/* Gives the source all its time anew. */
+/* Restarts all timeouts and measurements for the upstream machine. */
 static void begin_watch(struct line_watch *w, uint64_t now_ms)
 {
 	w->step_ms = w->heard_ms = w->byte_ms = now_ms;
@@ -107,8 +109,9 @@ static uint64_t beyond(uint64_t a, uint64_t b)
 	return a > b ? a - b : 0;
 }
 
-/* A source that waits for its own source is not stalled while bytes come there. But one without a
- * size can send nothing, and is waited for only as long as nobody knows the size. */
+/* Whether the upstream machine has stalled. It has not while it is itself receiving bytes, even if
+ * it sends none. But if it does not know the file's size it cannot send, so its progress counts
+ * only while no machine knows the size. */
 static bool is_stalled(struct line_watch *w, uint64_t now_ms)
 {
 	uint32_t number = w->ticket.place.number;
@@ -123,9 +126,10 @@ static bool is_stalled(struct line_watch *w, uint64_t now_ms)
 	return now_ms - w->grown.ms >= patience_ms || now_ms - w->byte_ms >= NO_BYTE_MS;
 }
 
-/* A full link mostly has a long queue, which delays all checks that cross it. A slow uplink holds
- * up a machine's acknowledgements so, and with them its download. If the source's own checks are
- * quick, the queue is here. */
+/* Whether this machine's own link is congested. A saturated link usually has a long queue, which
+ * delays our status polls. A slow uplink delays our TCP acknowledgements in the same way, and so
+ * our download. If the upstream machine's polls are fast while ours are slow, the queue is at our
+ * end. */
 static bool has_own_queue(const struct line_watch *w)
 {
 	uint64_t most_ms = 2 * (uint64_t)w->source.rtt_ms + QUEUE_MS;
@@ -133,8 +137,8 @@ static bool has_own_queue(const struct line_watch *w)
 	return w->source.rtt_ms > 0 && w->rtt_ms[0] > most_ms && w->rtt_ms[1] > most_ms;
 }
 
-/* Without a queue, a slow sender and a slow receiver look the same. Other sources tell them apart.
- */
+/* Whether this machine is the slow one. Without a queue, a slow sender and a slow receiver look the
+ * same. But if FUTILE_MAX other sources in a row were not much faster, it is the receiver. */
 static bool has_proved_slow(struct line_watch *w, uint64_t rate)
 {
 	if (w->left_rate == 0)
@@ -144,8 +148,9 @@ static bool has_proved_slow(struct line_watch *w, uint64_t rate)
 	return w->futile >= FUTILE_MAX;
 }
 
-/* Nobody sees how fast a whole file could be sent. So where the source has one, or loads from one,
- * only a trial shows whether it holds the line up. One at the front is enough. */
+/* Whether to overtake the upstream machine as a test. If it has the whole file, or downloads from a
+ * machine that has, no lag shows how fast it could send. Only a test shows whether it is the
+ * bottleneck. One test at the front of the chain is enough. */
 static bool is_worth_a_trial(const struct line_watch *w, uint64_t seconds_left)
 {
 	return !w->has_tried && seconds_left > TRIAL_S &&
@@ -153,7 +158,8 @@ static bool is_worth_a_trial(const struct line_watch *w, uint64_t seconds_left)
 		       (w->source.role == LINE_FIRST && !w->source.has_tried));
 }
 
-/* Compares what the source and this machine have got since the window began. */
+/* Compares the progress of the upstream machine with ours since the measurement began, and decides
+ * whether to stay. */
 static enum line_verdict judge_speed(struct line_watch *w, const struct line_sample *now)
 {
 	uint64_t got = beyond(now->own, w->window.own),
@@ -165,7 +171,8 @@ static enum line_verdict judge_speed(struct line_watch *w, const struct line_sam
 	if (w->ticket.place.is_leaf)
 		return w->source.role == LINE_WHOLE && seconds_left > LEAF_S ? LINE_LEAVE
 		                                                             : LINE_STAY;
-	/* A source without a size can send nothing, and one that is behind has nothing to send. */
+	/* The upstream machine is not at fault if it does not know the size yet, or has fewer bytes
+	 * than we have. */
 	if (w->source.total == 0 || (now->theirs < w->window.own && !w->source.is_slow) ||
 		now->ms < w->slow_until_ms)
 		return LINE_STAY;
@@ -178,7 +185,8 @@ static enum line_verdict judge_speed(struct line_watch *w, const struct line_sam
 		w->left_rate = rate + 1;
 		return LINE_MOVE_UP;
 	}
-	/* The source may have repaired the line itself during the first of these. */
+	/* Wait for a second such measurement: during the first, the upstream machine may have fixed
+	 * the bottleneck itself. */
 	w->doubts = is_worth_a_trial(w, seconds_left) ? w->doubts + 1 : 0;
 	if (w->doubts < 2)
 		return LINE_STAY;

@@ -8,7 +8,7 @@
 
 static const char *const roles[LINE_ROLES] = {"joining", "member", "first", "head", "whole"};
 
-/* ---- The header ---- */
+/* ---- The Dht-Line header ---- */
 
 void talk_write_claim(const struct talk_claim *c, char text[static TALK_CLAIM_MAX])
 {
@@ -16,7 +16,7 @@ void talk_write_claim(const struct talk_claim *c, char text[static TALK_CLAIM_MA
 		c->place.number, c->place.is_leaf ? " leaf" : "", c->if_idle ? " idle" : "");
 }
 
-/* Reads digits, and the space behind them if there is one. */
+/* Parses a number up to `most`, and skips the space after it, if any. */
 static bool read_number(const char **text, uint64_t most, uint64_t *out)
 {
 	size_t digits = strspn(*text, "0123456789");
@@ -40,7 +40,7 @@ bool talk_read_claim(const char *text, struct talk_claim *out)
 
 /* ---- JSON ---- */
 
-/* Takes the value, which may be NULL. */
+/* Serializes the value, and releases it. It may be NULL. */
 static char *dump(json_t *value)
 {
 	char *text = value ? json_dumps(value, JSON_COMPACT) : NULL;

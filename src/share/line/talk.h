@@ -1,14 +1,15 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * talk: what the machines of a line say to each other over HTTP, as text. Pure.
+ * talk: formats and parses the HTTP messages between the machines of a chain (rules.h). Pure.
  *
  *     POST /v1/line/HASH    a join     ─▶ a ticket
  *     GET  /v1/line/HASH               ─▶ a status
  *     GET  /sha256/HASH?hop=1 with the header Dht-Line, a claim ─▶ the file, also while it arrives
  *
- * dht-share(1) has the members and the status codes. Readers take any bytes, ignore members that
- * they do not know, and return false if the text is not what they read. Writers return what the
- * caller frees, or NULL without memory.
+ * A claim is the requester's position in its chain. dht-share(1) lists the JSON fields and status
+ * codes. The talk_read functions accept any bytes, ignore unknown fields, and return false if the
+ * text is invalid. The JSON writers return a string that the caller frees, or NULL if out of
+ * memory.
  */
 #ifndef DHT_SHARE_LINE_TALK_H
 #define DHT_SHARE_LINE_TALK_H
@@ -20,21 +21,21 @@
 #define TALK_TEXT_MAX  4096
 
 #define TALK_GONE   404
-#define TALK_PASSED 409 /* or not idle */
+#define TALK_PASSED 409 /* also the reply to if_idle from a busy machine */
 #define TALK_LATER  425
 
 struct talk_claim {
 	struct line_place place;
-	bool if_idle; /* the asker has other providers, and wants none that is sending the file */
+	bool if_idle; /* refuse if busy with this file: the requester has other providers */
 };
 
 void talk_write_claim(const struct talk_claim *c, char text[static TALK_CLAIM_MAX]);
 bool talk_read_claim(const char *text, struct talk_claim *out);
 
 struct talk_join {
-	struct addr member; /* port 0: a leaf */
+	struct addr member; /* where it passes the file on; port 0: it cannot */
 	bool if_idle;
-	uint64_t spoiled; /* a line that has brought wrong bytes, and shall not go on; 0: none */
+	uint64_t spoiled; /* id of a chain that sent wrong bytes and must be replaced; 0: none */
 };
 
 char *talk_write_join(const struct talk_join *j);

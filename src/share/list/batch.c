@@ -8,29 +8,29 @@
 #include "share/request.h"
 #include "tools/common/clock.h"
 
-#define PROVIDERS  256 /* further ones are not used */
-#define CANDIDATES 4   /* for one file */
-#define WIDTH      8   /* requests to one provider at a time */
+#define PROVIDERS  256 /* most providers in one batch; further ones are not used */
+#define CANDIDATES 4   /* most providers to try for one file */
+#define WIDTH      8   /* parallel requests to one provider */
 #define SILENT_MS  5000
-#define TOTAL_MS   60000L /* for one file */
+#define TOTAL_MS   60000L /* timeout for one file */
 #define POLL_MS    500
 
 struct provider {
 	struct addr addr;
 	unsigned running, strikes;
-	unsigned width; /* 1 until it has delivered */
+	unsigned width; /* limit of `running`: 1 until it has delivered a file */
 	bool was_full;
 };
 
-/* A job that was looked up, and its providers that were not asked yet. */
+/* A job that has been looked up, with the providers that were not tried yet. */
 struct wish {
 	struct batch_job *job;
 	struct provider *candidates[CANDIDATES];
 };
 
 struct slot {
-	struct wish wish;          /* its job is NULL: the slot is free */
-	struct provider *provider; /* NULL: it waits for one */
+	struct wish wish;          /* wish.job == NULL: the slot is free */
+	struct provider *provider; /* NULL: waiting until a provider can take a request */
 	struct request request;
 	uint8_t *data; /* BATCH_FILE_MAX bytes */
 	size_t len;
@@ -55,7 +55,7 @@ struct batch {
 
 /* ---- Looking up ---- */
 
-/* NULL: it is not to be asked. */
+/* Finds or adds the provider's entry. Returns NULL if it must not be used. */
 static struct provider *provider_at(struct batch *b, const struct dht_provider *named)
 {
 	struct addr addr = {.port = named->port};
@@ -71,7 +71,8 @@ static struct provider *provider_at(struct batch *b, const struct dht_provider *
 	return &b->providers[b->provider_count++];
 }
 
-/* The answer's order is random. The last place is for a provider that is known to deliver. */
+/* Picks a job's candidates. The directory returns providers in random order, so the first ones are
+ * taken. The last slot prefers a provider that has already delivered a file. */
 static void add_wish(struct batch *b, struct batch_job *job, const struct dht_answer *a)
 {
 	struct wish w = {.job = job};
@@ -169,7 +170,8 @@ static void end_request(struct batch *b, struct slot *s)
 	s->provider = NULL;
 }
 
-/* Asks the next provider of a slot's file, if one has room. Frees the slot if none is left. */
+/* Requests the slot's file from its least busy candidate, if one is below its limit. Frees the slot
+ * if no candidate is left. */
 static void ask_next(struct batch *b, struct slot *s)
 {
 	struct provider **best = NULL;
@@ -223,7 +225,8 @@ static void note_failure(struct provider *p, const struct trouble *t)
 		p->width /= 2;
 	} else if (t->kind == TROUBLE_SILENT || t->kind == TROUBLE_UNREACHABLE) {
 		p->strikes = BATCH_STRIKES;
-	} else if (t->kind != TROUBLE_STATUS || t->code != 404) { /* a file may have gone */
+		/* a 404 is no strike: the file may have been deleted */
+	} else if (t->kind != TROUBLE_STATUS || t->code != 404) {
 		p->strikes++;
 	}
 }
@@ -264,7 +267,7 @@ static bool take_wish(struct batch *b, struct slot *s)
 	return true;
 }
 
-/* Gives each slot work. False: there is none any more. */
+/* Starts a request in each idle slot. Returns false when all work is done. */
 static bool fill_slots(struct batch *b)
 {
 	bool is_busy = false;
@@ -279,7 +282,7 @@ static bool fill_slots(struct batch *b)
 	return is_busy && !b->is_ended;
 }
 
-/* Lets libcurl work. True: a request has ended. */
+/* Runs libcurl, and handles finished and timed-out requests. Returns whether there were any. */
 static bool advance(struct batch *b)
 {
 	uint64_t now = clock_ms();

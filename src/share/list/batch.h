@@ -1,15 +1,15 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * batch: brings many small files at once, into memory.
+ * batch: downloads many small files in parallel, into memory.
  *
- * It looks up BATCH_LOOKUP hashes at a time, and loads up to BATCH_SLOTS files side by side, over
- * connections that it keeps. A provider is not asked for a proof first, which would double the
- * requests: a wrong answer costs less than BATCH_FILE_MAX bytes. A file goes to the provider with
- * the fewest open requests, so a slow one gets few. One that fails BATCH_STRIKES times in a row
- * gets no more.
+ * It looks up BATCH_LOOKUP hashes at a time, and downloads up to BATCH_SLOTS files at once over
+ * kept-alive connections. Providers are not checked with HEAD first, which would double the
+ * requests: a wrong response costs less than BATCH_FILE_MAX bytes. Each file is requested from the
+ * provider with the fewest open requests, so a slow one gets few. A provider that fails
+ * BATCH_STRIKES times in a row is dropped.
  *
- * It is only the quick way. What it does not bring is left to download.h, which knows how to wait,
- * and can say what is wrong. The calling thread does the work, and blocks meanwhile.
+ * This is only the fast path. Files that it fails to get are left to download.h, which can wait and
+ * retry, and reports what is wrong. The calling thread does the work, and blocks meanwhile.
  */
 #ifndef DHT_SHARE_LIST_BATCH_H
 #define DHT_SHARE_LIST_BATCH_H
@@ -25,8 +25,8 @@
 
 enum batch_result {
 	BATCH_LEFT,   /* no provider has delivered it */
-	BATCH_LARGE,  /* a provider says that it is not small */
-	BATCH_NOBODY, /* has announced it */
+	BATCH_LARGE,  /* a provider reports a size of BATCH_FILE_MAX or more */
+	BATCH_NOBODY, /* no machine has announced it */
 	BATCH_DONE,
 };
 
@@ -38,16 +38,16 @@ struct batch_job {
 
 struct batch_conf {
 	struct dht *dht;
-	const struct neighbours *near; /* none: the default */
-	struct finder *finder;         /* is told who has sent wrong bytes */
-	/* Gets a file whose hash is right. False ends the batch. */
+	const struct neighbours *near; /* the allowed networks; empty: the default */
+	struct finder *finder;         /* records which providers sent wrong bytes */
+	/* Receives each verified file. Returns false to stop the batch. */
 	bool (*take)(void *arg, const struct batch_job *job, const void *data, size_t len,
 		const struct addr *from);
-	void (*note)(void *arg, const char *line); /* tells people of wrong bytes */
+	void (*note)(void *arg, const char *line); /* logs wrong bytes */
 	void *arg;
 };
 
-/* 0, or the enum dht_error that has kept the directory from answering; DHT_ERR_MEMORY. */
+/* Returns 0, the enum dht_error of a failed lookup, or DHT_ERR_MEMORY. */
 int batch_run(const struct batch_conf *conf, struct batch_job *jobs, size_t count);
 
 #endif

@@ -19,7 +19,8 @@
 #include "tools/common/waiting.h"
 #include "tools/dht/connect.h"
 
-/* After so many small files in a row whose failure has taken this long, the rest is given up. */
+/* After so many small files in a row have each taken this long to fail, the remaining small files
+ * are given up. */
 #define SLOW_FAILURES   5
 #define SLOW_FAILURE_MS 1000
 
@@ -27,34 +28,34 @@
 struct item {
 	const struct sums_entry *entry;
 	struct item *twin; /* the next file with the same hash */
-	bool is_first;     /* of these */
+	bool is_first;     /* the first of the files with this hash */
 	bool is_there;
 	enum batch_result batched;
-	const char *code; /* of the fault that has kept it away; NULL: none */
+	const char *code; /* the error code if it could not be fetched, or NULL */
 	char *why;
-	bool may_come; /* by waiting */
+	bool may_come; /* --wait may still bring it */
 };
 
 struct release {
 	const struct release_conf *conf;
 	struct session *session;
-	struct fault *fault; /* the session's: one that stays there ends all */
+	struct fault *fault; /* the session's error; if it stays set, the whole fetch ends */
 	struct fetcher fetcher;
 	struct await await;
 	struct meter meter;
 	struct progress reading;
 	struct target target;
 	struct sums sums;
-	struct sums_entry own;   /* the list itself, if it came by its hash */
-	char own_path[PATH_MAX]; /* where that waits for its name; "": nowhere */
+	struct sums_entry own;   /* the entry for the list itself, if it was fetched by its hash */
+	char own_path[PATH_MAX]; /* its temporary path until the final rename; "": none */
 	struct item *items;
 	size_t count;
-	const struct item *current; /* that the fetcher brings */
+	const struct item *current; /* the file that the fetcher is downloading */
 	size_t files, fetched;
-	uint64_t bytes, total; /* that have come, and are to come; total 0: not known */
+	uint64_t bytes, total; /* bytes downloaded, and to download in all (0: not known) */
 };
 
-/* ---- Telling ---- */
+/* ---- Progress and messages ---- */
 
 static void wipe(struct release *r)
 {
@@ -86,7 +87,7 @@ static void on_reading(void *arg, const char *name, uint64_t done, uint64_t tota
 	r->reading.label = "";
 }
 
-/* The figures are those of the whole list, if it has sizes. */
+/* Shows the progress of the whole list if the list has sizes, and otherwise of the current file. */
 static void on_progress(void *arg, const struct fetcher_progress *p)
 {
 	struct release *r = arg;
@@ -128,7 +129,7 @@ static void give_up_all(struct item *first, const struct fault *f)
 			give_up(it, f);
 }
 
-/* Notes how writing went. A full disk ends all. */
+/* Records the result of writing an entry. A full disk ends the whole fetch. */
 static void settle(struct release *r, struct item *it, int error)
 {
 	struct fault f = {0};
@@ -145,7 +146,7 @@ static void settle(struct release *r, struct item *it, int error)
 
 /* ---- Files ---- */
 
-/* The one of the equal files that is to be loaded; NULL: none. */
+/* For the first of a group of identical files, returns the one to download; otherwise NULL. */
 static struct item *first_wanted(struct item *it)
 {
 	struct item *first = it->is_first ? it : NULL;
@@ -155,7 +156,7 @@ static struct item *first_wanted(struct item *it)
 	return first;
 }
 
-/* Makes those of the equal files that are missing, if one is there. */
+/* If one of a group of identical files exists, copies it to the missing ones. */
 static void copy_twins(struct release *r, struct item *first)
 {
 	const struct item *source = first;
@@ -236,7 +237,8 @@ static void fetch_small(struct release *r)
 		connect_fault(r->session, err);
 }
 
-/* Brings one file with all care. Leaves in *f what has kept it away. */
+/* Downloads one file with the fetcher, which retries and fails over. On failure, *f has the
+ * error. */
 static void fetch_one(struct release *r, struct item *first, struct fault *f)
 {
 	struct dht_hash hash = hash_of(first->entry);
@@ -284,7 +286,7 @@ static void fetch_rest(struct release *r, enum batch_result which)
 	}
 }
 
-/* Tries all files, again and again while --wait allows. */
+/* Fetches all files, and retries the missing ones while --wait allows. */
 static void fetch_files(struct release *r)
 {
 	struct dht_hash hashes[AWAIT_HASHES];
@@ -308,7 +310,7 @@ static void fetch_files(struct release *r)
 		 await_more(&r->await, hashes, missing, idle_ms));
 }
 
-/* ---- Before the files ---- */
+/* ---- Before the downloads ---- */
 
 static int by_hash(const void *a, const void *b)
 {
@@ -333,7 +335,7 @@ static int make_items(struct release *r)
 		const struct sums_entry *e = &r->sums.entries[i];
 		bool is_large = e->size >= BATCH_FILE_MAX && e->size != SUMS_NO_SIZE;
 		if (r->conf->hash && strcmp(e->name, SUMS_NAME) == 0)
-			continue; /* no list has its own hash */
+			continue; /* a list cannot contain its own hash */
 		r->items[r->count] = (struct item){
 			e, .batched = is_large ? BATCH_LARGE : BATCH_LEFT};
 		if (sums_is_file(e))
@@ -432,9 +434,9 @@ static int open_folder(struct release *r)
 	return 0;
 }
 
-/* ---- After the files ---- */
+/* ---- After the downloads ---- */
 
-/* Names what is missing: people get a line for each, and programs a list, which is returned. */
+/* Prints a message for each missing entry, and returns them as an array for the JSON output. */
 static json_t *tell_missing(const struct release *r, size_t *count)
 {
 	const struct console *c = &r->session->console;
@@ -470,7 +472,7 @@ static int finish(struct release *r)
 	json_t *list = tell_missing(r, &missing);
 	if (error == 0 && missing == 0 && r->own_path[0]) {
 		error = target_commit(&r->target, &r->own);
-		(void)fsync(r->target.top); /* not every file system can */
+		(void)fsync(r->target.top); /* not every file system can sync a folder */
 	}
 	if (error != 0 || r->fault->status != 0) {
 		json_decref(list);

@@ -17,9 +17,9 @@
 #define STAGED_MAX (64 + sizeof(STAGED))
 #define READ_LEN   (128 * 1024)
 
-/* Where an entry belongs. */
+/* The folder, final name and temporary name of an entry. */
 struct spot {
-	int folder; /* the target's */
+	int folder; /* a descriptor that struct target owns */
 	const char *name;
 	char staged[STAGED_MAX];
 };
@@ -31,7 +31,8 @@ int target_open(struct target *t, const char *path)
 	*t = (struct target){.path = path, .top = -1, .inner = -1};
 	if (snprintf(above, sizeof(above), "%s/", path) >= (int)sizeof(above))
 		return ENAMETOOLONG;
-	/* Without the signal, a limit of a file's size is an error, like a full disk. */
+	/* With SIGXFSZ ignored, exceeding the file size limit is a write error, like a full
+	 * disk. */
 	signal(SIGXFSZ, SIG_IGN);
 	for (char *slash = above; (slash = strchr(slash + 1, '/')); *slash = '/') {
 		*slash = '\0';
@@ -51,7 +52,7 @@ void target_close(struct target *t)
 	t->inner = t->top = -1;
 }
 
-/* Some network file systems have no locks for folders. */
+/* Other errors count as success, because some network file systems cannot lock a folder. */
 bool target_lock(const struct target *t, bool waits)
 {
 	while (flock(t->top, waits ? LOCK_EX : LOCK_EX | LOCK_NB) != 0)
@@ -67,7 +68,8 @@ int target_sync(const struct target *t)
 
 /* ---- Folders ---- */
 
-/* Opens a folder below the top, and makes what is missing of it. A descriptor, or -1 with errno. */
+/* Opens a folder below `top`, creating missing ones as mkdir -p does. Returns a descriptor, or -1
+ * with errno. */
 static int make_folders(int top, const char *path)
 {
 	int fd = beneath_open_folder(top, path), at = top;
@@ -149,7 +151,8 @@ static int check(struct target *t, const struct sums_entry *e, int fd, off_t siz
 	return error == 0 && memcmp(found, e->sha256, sizeof(found)) != 0 ? ESTALE : error;
 }
 
-/* Each user that may read an executable file may run it. */
+/* Returns `mode` with the executable bits as the list says. An executable file may be run by each
+ * user that may read it. */
 static mode_t mode_for(const struct sums_entry *e, mode_t mode)
 {
 	mode &= 0777;
@@ -167,14 +170,15 @@ bool target_has(struct target *t, const struct sums_entry *e)
 		return false;
 	bool is_right = (e->size == SUMS_NO_SIZE || e->size == (uint64_t)st.st_size) &&
 	                check(t, e, fd, st.st_size, -1) == 0;
-	/* Another name of the file may be outside the folder, and its mode must stay. */
+	/* Do not chmod a file with several hard links: one may be outside the folder. */
 	if (is_right && mode_for(e, st.st_mode) != (st.st_mode & 0777))
 		is_right = st.st_nlink == 1 && fchmod(fd, mode_for(e, st.st_mode)) == 0;
 	close(fd);
 	return is_right;
 }
 
-/* Not every file system has owners and modes, and only root gives files away. */
+/* Gives the new file the owner and mode of the one that it replaces. Errors are tolerated: not
+ * every file system has owners and modes, and only root may change the owner. */
 static void dress(const struct spot *s, const struct sums_entry *e, int fd)
 {
 	struct stat own, old;
@@ -190,7 +194,7 @@ static void dress(const struct spot *s, const struct sums_entry *e, int fd)
 		(void)fchmod(fd, mode_for(e, old.st_mode));
 }
 
-/* Closes the staged file, and gives it its name unless there was an error. */
+/* Closes the temporary file. Renames it to its final name, or removes it after an error. */
 static int finish(const struct spot *s, const struct sums_entry *e, int fd, int error)
 {
 	if (error == 0)
