@@ -78,8 +78,9 @@ static bool is_up(const struct member_info *m)
 	return peer_state_is_up(m->state);
 }
 
-/* Says nothing when all other members were drained or dropped: then this server is alone on
- * purpose. For a moment the counts may still have a member that the list has lost. */
+/* Reports that no seed answers. It reports nothing if all other members were drained or dropped,
+ * because then this server is alone on purpose. For a moment the counts may still include a member
+ * that has left the list. */
 static void tell_alone(const struct census *c, char *told)
 {
 	if (c->count == 0 && c->expected > c->status.known)
@@ -98,7 +99,8 @@ unsigned census_leaving(const struct census *c)
 	return n;
 }
 
-/* The other members that have not said that they stop. Their silence has an unknown cause. */
+/* Counts the other members that have not announced a stop. If they are silent, the cause is
+ * unknown. */
 static unsigned count_not_stopped(const struct census *c)
 {
 	unsigned n = 0;
@@ -162,12 +164,12 @@ struct census_muster census_muster(const struct census *c)
 	return all;
 }
 
-/* When the member was last heard: "14:02", with the date if that is a day or more ago; "": not
- * since this server was started. */
+/* Formats when the member was last heard: "14:02", with the date if that is a day or more ago.
+ * Writes "" if it has not been heard since this server started. */
 static void format_heard(
 	const struct census *c, const struct member_info *m, char text[static TIME_MAX])
 {
-	/* A member that only does not hear us has been heard until now. */
+	/* On a one-way link we still hear the member, so there is no such time. */
 	bool heard = m->heard_ms < c->wall_ms && m->link != MEMBER_LINK_HALF_IN;
 	time_t then = heard ? (time_t)((c->wall_ms - m->heard_ms) / 1000) : 0;
 	struct tm day;
@@ -177,7 +179,7 @@ static void format_heard(
 		strftime(text, TIME_MAX, m->heard_ms < DAY_MS ? "%H:%M" : "%Y-%m-%d %H:%M", &day);
 }
 
-/* "192.0.2.12:8471 has been dead since 14:02 (and 1 more)" */
+/* Writes a text such as "192.0.2.12:8471 has been dead since 14:02 (and 1 more)". */
 static void tell_missing(const struct census *c, const struct census_muster *all, char *told)
 {
 	const struct member_info *m = all->missing;
@@ -209,8 +211,8 @@ static bool may_have_all(const struct census *c, const struct census_muster *all
 	return all->dead > 0 && all->dead >= c->replicas;
 }
 
-/* Names dead members: as a trouble when records lack copies because of them, otherwise as a note.
- */
+/* Names the dead members. With as_trouble it does so only if records lack replicas because of them,
+ * and without it only if they do not. */
 static void tell_dead(const struct census *c, char *told, bool as_trouble)
 {
 	struct census_muster all = census_muster(c);
@@ -246,8 +248,8 @@ void census_note(const struct census *c, char note[static HEALTH_FAULT_MAX])
 	tell_dead(c, note, false);
 }
 
-/* A server with a new disk knows a member that is off only as a seed, until another one tells of
- * it. */
+/* Reports replicas that are missing because a seed has never answered. That seed may be a member
+ * that is down: a server with a new disk knows it only as a seed, until gossip mentions it. */
 static void tell_unmet(const struct census *c, char *told)
 {
 	unsigned up = census_muster(c).up, all = up + (unsigned)c->unmet_count;
@@ -261,7 +263,7 @@ static void tell_unmet(const struct census *c, char *told)
 	log_text_more(told, HEALTH_FAULT_MAX, c->unmet_count - 1);
 }
 
-/* A server that has met nobody is degraded: see tell_alone(). */
+/* A server that knows no other member gets no note, because tell_alone() reports that. */
 void census_note_unmet(const struct census *c, char note[static HEALTH_FAULT_MAX])
 {
 	char at[ADDR_TEXT_MAX];
@@ -278,8 +280,8 @@ void census_note_unmet(const struct census *c, char note[static HEALTH_FAULT_MAX
 		"If there is no such server, take it out of cluster.seeds)");
 }
 
-/* Says nothing when no other member is up: another text says that, and there is nobody to get
- * records from. */
+/* Reports partitions that are still being copied. If no other member is up, there is nobody to copy
+ * from, and another reason already says so. */
 static void tell_partial(const struct census *c, char *told)
 {
 	const struct repair_progress *r = &c->status.repair;
@@ -291,7 +293,8 @@ static void tell_partial(const struct census *c, char *told)
 			r->partial, r->owned);
 }
 
-/* Partial partitions have a reason of their own. */
+/* Reports partitions that are out of sync, unless tell_partial() already reports incomplete
+ * ones. */
 static void tell_backlog(const struct census *c, char *told)
 {
 	char at[ADDR_TEXT_MAX];
@@ -354,15 +357,15 @@ static void tell_key(const struct census *c, const struct stranger *s, char *tol
 	}
 }
 
-/* A worker may have seen the stranger after the census was begun. */
+/* Time since the sender was last seen. A worker may have seen it after now_ms was read. */
 static uint64_t ago_ms(const struct census *c, const struct stranger *s)
 {
 	return s->last_ms < c->now_ms ? c->now_ms - s->last_ms : 0;
 }
 
-/* Strangers count when they were seen lately, at an address that we know: anybody can send
- * something from anywhere. At any address a server counts that has our key and has answered
- * there. */
+/* Whether a sender with a wrong key or address affects health. It must have been seen recently, and
+ * at the address of a member or seed, because anybody can send us datagrams. A server behind NAT
+ * that has proven that it has our key counts at any address. */
 static bool counts(const struct census *c, const struct stranger *s)
 {
 	return ago_ms(c, s) <= RECENT_MS &&
@@ -383,8 +386,8 @@ static void tell_wrong_keys(const struct census *c, char *told)
 	log_text_more(told, HEALTH_FAULT_MAX, n ? n - 1 : 0);
 }
 
-/* Says which setting a member has otherwise, unless it has not told its settings. If both differ,
- * names the number of replicas, as owners are computed from it. */
+/* Reports a member whose cluster.replicas or write_quorum differs from ours, if we know its
+ * settings. If both differ, it names replicas, because the owners are computed from that. */
 static void tell_replicas(const struct census *c, const struct member_info *m, char *told)
 {
 	const struct peer_profile *p = &m->profile;
@@ -473,7 +476,8 @@ static void tell_clock(const struct census *c, const struct member_info *m, char
 		off_ms / 1000, m->clock_offset_ms > 0 ? "ahead of" : "behind");
 }
 
-/* Tells of the first member of which tell() has something to say, and how many more there are. */
+/* Keeps the message of the first member for which tell() writes one, and appends how many more such
+ * members there are. */
 static void tell_members(const struct census *c, char *told,
 	void (*tell)(const struct census *c, const struct member_info *m, char *told))
 {
@@ -551,8 +555,8 @@ static json_t *key_ids(const struct peer_profile *p)
 	return control_whole(list, err);
 }
 
-/* A member may describe itself in bytes that are not UTF-8. Then '?' stands for all that is not
- * printable ASCII. */
+/* Converts a string that a member sent to JSON. If it is not valid UTF-8, every byte that is not
+ * printable ASCII becomes '?'. */
 static json_t *text(const char *bytes, size_t len)
 {
 	json_t *value = json_stringn(bytes, len);
@@ -617,7 +621,7 @@ static int set_unless_empty(json_t *object, const char *key, json_t *list)
 	return list ? 0 : -1;
 }
 
-/* Adds what is wrong with the link, if anything is. */
+/* The member as JSON, with the field linkFault if its link has a problem. */
 static json_t *linked_peer_json(const struct census *c, const struct member_info *m)
 {
 	json_t *peer = peer_json(m);

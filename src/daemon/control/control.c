@@ -16,14 +16,14 @@
 #include "sys/clock.h"
 
 #define SWEEP_US 500000
-#define QUIET_MS 1000 /* a client that was quiet for so long may have to make room */
+#define QUIET_MS 1000 /* a client that has been idle this long may be evicted */
 
 struct connection {
-	struct control *control; /* NULL: this place is free */
+	struct control *control; /* NULL: this slot is free */
 	struct control_client client;
 	sd_event_source *io;
-	/* A timer that is always over, on when the next step need not wait. Unlike sources of
-	 * sd_event_add_defer(), it lets others that are ready come first. */
+	/* A timer that has always expired. It is enabled when the client's next step can run at
+	 * once. Unlike a source of sd_event_add_defer(), it lets other ready sources run first. */
 	sd_event_source *turn;
 };
 
@@ -54,7 +54,7 @@ static bool is_taken(const struct connection *n)
 
 static void disconnect(struct connection *n)
 {
-	/* This comes before the file is closed, because epoll still watches it. */
+	/* Remove the event sources before the socket is closed, because epoll still watches it. */
 	sd_event_source_disable_unref(n->io);
 	sd_event_source_disable_unref(n->turn);
 	control_client_fini(&n->client);
@@ -119,13 +119,15 @@ void control_wake(struct control *c)
 
 /* ---- Connecting ---- */
 
-/* Streams may always have to make room: one that is never quiet could keep its place for ever. */
+/* Whether the connection may be evicted. A stream always may, because a busy one could otherwise
+ * keep its slot for ever. */
 static bool may_go(const struct connection *n)
 {
 	return is_stream(n) || n->client.active_ms + QUIET_MS <= now_ms();
 }
 
-/* A free place, or that of the client that has been quiet longest; NULL: all are busy. */
+/* Returns a free slot, if necessary by evicting the client that has been idle longest. Returns NULL
+ * if all clients are busy. */
 static struct connection *find_place(struct control *c)
 {
 	struct connection *quiet = NULL;
@@ -142,7 +144,7 @@ static struct connection *find_place(struct control *c)
 	return quiet;
 }
 
-/* Takes ownership of fd. Returns whether the client has a place now. */
+/* Takes ownership of fd. Returns whether the client was given a slot. */
 static bool admit(struct control *c, int fd)
 {
 	struct connection *n = find_place(c);
@@ -163,8 +165,8 @@ static bool admit(struct control *c, int fd)
 	return false;
 }
 
-/* Mostly there are no free file descriptors. The listening socket would wake the loop again and
- * again for nothing, so it is left alone until the next sweep. */
+/* Pauses accepting after an error, which is usually a lack of file descriptors. The listening
+ * socket would otherwise keep the loop spinning. The next sweep enables it again. */
 static void rest(struct control *c, int why)
 {
 	uint32_t held;
@@ -192,7 +194,7 @@ static int on_listen(sd_event_source *s, int fd, uint32_t events, void *arg)
 	return 0;
 }
 
-/* ---- Waiting too long ---- */
+/* ---- Timeouts ---- */
 
 static int on_sweep(sd_event_source *s, uint64_t usec, void *arg)
 {

@@ -123,7 +123,7 @@ static bool is_right(const json_t *value, const struct control_param *p)
 	return false;
 }
 
-/* The name of the first wrong parameter; NULL: all are right. */
+/* Returns the name of the first unknown, missing or invalid parameter, or NULL if all are valid. */
 static const char *wrong_param(const struct control_method *method, const json_t *object)
 {
 	const char *name;
@@ -177,7 +177,7 @@ static struct control_answer describe(void *owner, const struct control_call *ca
 	return control_reply(json_pack("{s:s}", "description", description));
 }
 
-/* Their owner is the struct control_service. */
+/* These handlers get the struct control_service as their `owner`. */
 static const struct control_method service_methods[] = {
 	{"GetInfo", CONTROL_READ, .run = get_info},
 	{"GetInterfaceDescription", CONTROL_READ, .run = describe,

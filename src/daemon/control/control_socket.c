@@ -83,7 +83,7 @@ static int check_folder(const char *folder, bool is_asked_for, char *reason)
 			"others can write to the folder %s and replace the control socket: "
 			"chmod go-w %s, or change control.socket",
 			folder, word);
-	/* This is how Kubernetes makes its volumes. */
+	/* Kubernetes creates its volumes world-writable, so only warn. */
 	log_warning(
 		"others can write to the folder %s and replace the control socket: chmod go-w %s",
 		folder, word);
@@ -114,7 +114,8 @@ static bool still_there(const char *path, dev_t dev, ino_t ino)
 	return lstat(path, &st) == 0 && st.st_dev == dev && st.st_ino == ino;
 }
 
-/* 1 when fd has the lock now; 0 when the lock file has been removed meanwhile. */
+/* Tries to lock fd. Returns 1 if it holds the lock, 0 if the lock file was removed meanwhile, or
+ * DHT_ESYSTEM. */
 static int lock_taken(int fd, const char *path, const char *socket_path, char *reason)
 {
 	struct stat st;
@@ -132,7 +133,8 @@ static int lock_taken(int fd, const char *path, const char *socket_path, char *r
 	return still_there(path, st.st_dev, st.st_ino);
 }
 
-/* The lock cannot be opened. Often it is not there, and its folder is another user's. */
+/* Explains why the lock file cannot be opened. Often it does not exist, and its folder belongs to
+ * another user. */
 static int refuse_lock(const char *path, int error, char *reason)
 {
 	struct stat st;
@@ -168,9 +170,9 @@ static int take_lock(const char *socket_path, char *reason)
 	return refuse(reason, "%s is removed again and again: is another dhtd starting?", path);
 }
 
-/* ---- What is there already ---- */
+/* ---- A socket that exists already ---- */
 
-/* 0 when nobody listens there; otherwise an errno value. */
+/* Returns 0 if nobody listens on the socket, otherwise an errno value. */
 static int connect_to(const struct sockaddr_un *at)
 {
 	int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
@@ -196,7 +198,7 @@ static int remove_stale(const struct sockaddr_un *at, char *reason)
 		return refuse(reason,
 			"%s is there and is no socket: remove it, or change control.socket", path);
 	int why = connect_to(at);
-	/* EAGAIN: somebody listens, but has too many connections to accept. */
+	/* EAGAIN means that a process listens, but its backlog is full. */
 	if (why == EISCONN || why == EAGAIN)
 		return refuse(reason,
 			"another process listens on %s: stop it, or change control.socket", path);
@@ -231,8 +233,8 @@ static int bind_closed(struct control_socket *s, const struct sockaddr_un *at, c
 	return 0;
 }
 
-/* Whether the socket has the group from the start. It does when that is this process's own group;
- * then there is no need for a call that a sandbox may forbid. */
+/* Whether the socket already belongs to the admin group, as it does if that is this process's own
+ * group. Then no chown is needed, which a sandbox may forbid. */
 static bool has_group(const struct control_socket *s)
 {
 	struct stat st;
@@ -245,8 +247,8 @@ static int give_to_group(const struct control_socket *s, const char *group, char
 	if (s->admin_gid == GROUP_NONE)
 		return refuse(reason,
 			"there is no group %s: make it, or change control.admin_group", group);
-	/* A process cannot give a file to a group that it is not in, but it can let the group in by
-	 * an access list. */
+	/* A process cannot chown a file to a group that it is not in, but it can grant that group
+	 * access through an ACL. */
 	bool owns = has_group(s) || lchown(s->path, (uid_t)-1, s->admin_gid) == 0;
 	if ((owns ? chmod(s->path, 0660) : socket_acl_set(s->path, &s->admin_gid, 1)) != 0)
 		return refuse(reason,
@@ -340,8 +342,8 @@ void control_socket_adopt(struct control_socket *s, int fd, const char *group)
 	fcntl(fd, F_SETFL, fcntl(fd, F_GETFL) | O_NONBLOCK);
 }
 
-/* Removes the file while it is locked. Another dhtd that has opened it either finds it locked, or
- * sees that it is gone and makes a new one. */
+/* Removes the lock file while we still hold the lock. Another dhtd that has opened it either finds
+ * it locked, or sees that it is gone and creates a new one. */
 static void remove_lock(const struct control_socket *s, const char *socket_path)
 {
 	char path[PATH_MAX];
@@ -368,7 +370,7 @@ void control_socket_close(struct control_socket *s)
 
 /* ---- The peer ---- */
 
-/* The peer's groups, from malloc(); NULL when the system does not tell them. */
+/* Returns the peer's supplementary groups in memory from malloc(), or NULL on failure. */
 static gid_t *groups_of(int fd, size_t *count)
 {
 	socklen_t len = 32 * sizeof(gid_t), room = len;

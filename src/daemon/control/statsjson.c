@@ -31,7 +31,7 @@ static int set_group(json_t *object, size_t group, const uint64_t n[static STATS
 		if (info->group == group)
 			err |= set_number(members, info->name, n[id]);
 	}
-	/* Frees members when it fails. */
+	/* This frees `members` if it fails. */
 	return json_object_set_new(object, group_names[group], members) | err;
 }
 

@@ -62,8 +62,8 @@ static struct {
 	char text[1 + LOG_FORMED_MAX]; /* a newline, then the line for standard error */
 } out = {.lock = PTHREAD_MUTEX_INITIALIZER, .journal_fd = -1, .stderr_fd = STDERR_FILENO};
 
-/* JOURNAL_STREAM is "device:inode" of the stream that systemd gave us. Somebody may have pointed
- * standard error elsewhere since. */
+/* JOURNAL_STREAM is "device:inode" of the stream that systemd gave us. Standard error may have been
+ * redirected since, so compare the two. */
 static bool stderr_is_journal(void)
 {
 	const char *stream = getenv("JOURNAL_STREAM");
@@ -118,7 +118,8 @@ void log_text_copy(char *to, size_t size, const char *from)
 
 	if (len == size)
 		len--;
-	/* Goes back to where a character begins. from[len] is there: at worst it is the NUL. */
+	/* Back up to the start of a UTF-8 character. from[len] is readable: at worst it is the
+	 * NUL. */
 	while (len > 0 && ((unsigned char)from[len] & 0xc0) == 0x80)
 		len--;
 	bool is_utf8 = utf8_valid((const uint8_t *)from, len);
@@ -185,8 +186,8 @@ static bool put_stderr(const struct line *l)
 	return start + taken == end;
 }
 
-/* When the journal does not take the line, standard error is tried: it is a stream to the
- * journal. */
+/* If the journal's socket does not accept the line, fall back to standard error, which under
+ * systemd also leads to the journal. */
 static bool put_log_line(const struct line *l)
 {
 	return (out.journal_fd >= 0 && put_journal(l)) || put_stderr(l);
@@ -222,8 +223,8 @@ static struct {
 	struct log_line lines[LOG_RING];
 } ring = {.lock = PTHREAD_MUTEX_INITIALIZER, .wake_fd = -1};
 
-/* Keeps a line for readers that come later. The lock is held while the eventfd is written to, so a
- * caller that has taken it back with log_set_wake(-1) can close it. */
+/* Stores a line in the ring buffer. The eventfd is written under the lock, so that its owner can
+ * safely close it after log_set_wake(-1). */
 static void keep_line(const struct line *from)
 {
 	static const uint64_t one = 1;

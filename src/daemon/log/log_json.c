@@ -9,7 +9,7 @@
 
 #include "sys/number_json.h"
 
-/* RFC 3339. */
+/* Formats a time as in RFC 3339, in UTC. */
 static json_t *time_json(uint64_t wall_us)
 {
 	time_t seconds = (time_t)(wall_us / 1000000);

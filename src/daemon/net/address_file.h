@@ -1,17 +1,18 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * address_file: tells the clients on this machine where its server listens.
+ * address_file: tells clients on this machine where the local server listens.
  *
- * The file is FOLDER/address, and has one line, ADDRESS:PORT. Everybody may read it. A client reads
- * /run/dht/address if nothing else names a server, so it needs neither dht.conf nor the control
- * socket, which are closed to most users.
+ * The file is FOLDER/address. It is world-readable and has one line, ADDRESS:PORT. A client reads
+ * /run/dht/address if no server is configured, so it needs neither dht.conf nor the control socket,
+ * which most users cannot open.
  */
 #ifndef DHT_DAEMON_NET_ADDRESS_FILE_H
 #define DHT_DAEMON_NET_ADDRESS_FILE_H
 
 #include "daemon/conf/settings.h"
 
-/* A loopback address is preferred, as it never changes. 0, or -1 with errno. */
+/* Writes the file. It prefers a loopback address, which never changes. Returns 0, or -1 with
+ * errno. */
 int address_file_write(const char *folder, const struct config *c);
 
 void address_file_remove(const char *folder);

@@ -14,7 +14,7 @@ static bool is_shortage(int why)
 	return why == EMFILE || why == ENFILE || why == ENOMEM || why == ENOBUFS;
 }
 
-/* Where to look next. */
+/* Returns a hint to append to the error message, or "". */
 static const char *cure(int why)
 {
 	switch (why) {

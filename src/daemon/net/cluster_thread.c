@@ -22,7 +22,7 @@
 #define OUTBOX_CAPACITY (UDP_BATCH + CLUSTER_OUT_MAX)
 #define EVENTS_MAX      8
 
-/* Limits of the work between two looks at the time. */
+/* Limits on the work per event, so that timers are checked often enough. */
 #define PARCELS_MAX 256
 #define BATCHES_MAX 4
 #define TICKS_MAX   16
@@ -30,7 +30,7 @@
 #define TIMEOUT_MAX_MS 100
 _Static_assert(TIMEOUT_MAX_MS <= BEAT_IDLE_MAX_MS, "an idle thread looks stuck");
 
-/* What an event of epoll is about. */
+/* The source of an epoll event. */
 enum source {
 	SOURCE_KEEP_ALIVE,
 	SOURCE_ASK,
@@ -74,7 +74,7 @@ static void collect_views(struct cluster_thread *t, struct retired_views *r)
 		r->v[r->count++] = v;
 }
 
-/* Called without the lock. */
+/* Waits until no worker uses the old views, and frees them. Called without the lock. */
 static void free_views(const struct cluster_thread *t, const struct retired_views *r)
 {
 	if (r->count == 0)
@@ -184,8 +184,8 @@ static void tell_news(struct cluster_thread *t)
 	eventfd_write(t->parts.news_fd, 1);
 }
 
-/* Reads the members that an earlier start stored, as soon as the disk gives them. Returns whether
- * that is done. */
+/* Loads the member list that the last run stored, as soon as the storage thread has read it.
+ * Returns whether it is loaded. */
 static bool recall(struct cluster_thread *t)
 {
 	uint8_t known[MEMBER_MEMORY];
@@ -198,8 +198,9 @@ static bool recall(struct cluster_thread *t)
 	return true;
 }
 
-/* Stores who the members are, for the next start. Without an address this server has not met any,
- * and its next start would take the dummy address for a real one. */
+/* Stores the member list for the next start, if it has changed. A server that has only the dummy
+ * address stores nothing: it has met no member, and its next start would mistake the dummy for a
+ * real address. */
 static void remember(struct cluster_thread *t)
 {
 	const struct ip dummy = ip_dummy();

@@ -1,11 +1,12 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * cluster_thread: the thread that makes this server a member of the cluster. It is a thread of its
- * own so that load on the others does not look like death, and its work delays no client.
+ * cluster_thread: the thread that runs membership and repair. It is separate from the workers, so
+ * that heavy load does not delay heartbeats and make the server look dead, and so that its work
+ * delays no client.
  *
  *     keep-alive socket ─┐
  *     its own socket ────┼─▶ core/cluster/cluster.h ─▶ outbox ─▶ sockets
- *     workers' parcels ──┘         │
+ *     workers' queues ───┘         │
  *                                  └─▶ a new view ─▶ workers; the old one is freed by RCU (liburcu)
  *
  * To read or change anything about the cluster, the main thread takes this thread's lock. The
@@ -27,7 +28,7 @@ struct cluster_thread;
 struct cluster_parts {
 	struct server *server;
 	struct seal *seal;
-	struct cluster_conf conf; /* with all that it points to */
+	struct cluster_conf conf; /* what it points to is borrowed, too */
 	uint64_t random;
 	bool has_seeds;
 	struct storage *storage; /* stores the list of members; NULL: it is not stored */
@@ -39,11 +40,11 @@ struct cluster_parts {
 	int news_fd; /* an eventfd, written to when cluster_news() has changed */
 };
 
-/* Makes the cluster, with this server as a member. The thread does not run yet, because the workers
- * are started in between. NULL with errno. */
+/* Creates the cluster's state, with this server as a member. It does not start the thread, because
+ * the workers have to start first. Returns NULL with errno on failure. */
 struct cluster_thread *cluster_thread_new(const struct cluster_parts *parts);
 
-/* 0, or -1 with errno. */
+/* Starts the thread. Returns 0, or -1 with errno. */
 int cluster_thread_start(struct cluster_thread *t);
 
 /* Ends the thread while the workers still run. The cluster exists until cluster_thread_free(). */
@@ -54,12 +55,13 @@ void cluster_thread_free(struct cluster_thread *t);
 
 const struct beat *cluster_thread_beat(const struct cluster_thread *t);
 
-/* Locks the cluster for a moment; only the caller can use it until it is unlocked. Then the thread
- * reacts to changes at once. */
+/* Locks the cluster's state and returns it; hold the lock only briefly. Unlocking wakes the thread,
+ * so that it acts on changes at once. */
 struct cluster *cluster_thread_lock(struct cluster_thread *t);
 void cluster_thread_unlock(struct cluster_thread *t);
 
-/* Sends DECO to all members, and does not wait for answers. The thread must have been stopped. */
+/* Tells all members that this server leaves (DECO), without waiting for replies. The thread must
+ * have been stopped. */
 void cluster_thread_part(struct cluster_thread *t);
 
 /* Used instead of cluster_thread_part(): tells all members that this server will be back in a

@@ -1,25 +1,24 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
  * fdstore: systemd's file-descriptor store (FDSTORE=1, sd_pid_notify_with_fds(3)), which keeps the
- * receiving sockets while no dhtd runs.
+ * receiving sockets open while no dhtd runs.
  *
  *     bound ──fdstore_put()──▶ systemd ──LISTEN_FDS──▶ the next dhtd: given_take()
  *                                 │
  *                                 └─ fdstore_forget(): no longer needed
  *
- * Datagrams that come to such a socket meanwhile wait in its queue. dhtd puts the sockets there as
- * soon as they are bound, not when it ends, so a crash or the watchdog loses nothing either.
- * systemd gives them back after a restart, and drops them when the unit is stopped. The new dhtd
- * answers the clients' requests that have waited. It drops the envelopes of other servers, because
- * it first has to challenge their senders (seal.h); these send again.
+ * Datagrams that arrive meanwhile wait in the socket's receive queue. dhtd stores the sockets as
+ * soon as they are bound, not when it exits, so a crash or the watchdog loses nothing either.
+ * systemd passes them back after a restart, and closes them when the unit is stopped. The new dhtd
+ * answers the clients' queued requests. It drops queued datagrams of other servers, because these
+ * have to repeat the handshake first (seal.h); they then retransmit.
  *
- * Each socket has a name of its own, "dht-client-1f3": its purpose, and a number that the kernel
- * gives to no other socket before the next boot. So a start that removes a socket from the store
- * can never remove one that another start has just put there. FDPOLL=0 keeps systemd from dropping
- * a socket with a pending error.
+ * Each socket has a unique name such as "dht-client-1f3": its role, and its SO_COOKIE, which is
+ * unique until the next boot. So removing an old socket from the store can never remove one that
+ * another run has just added. FDPOLL=0 keeps systemd from closing a socket with a pending error.
  *
- * The unit's FileDescriptorStoreMax= says how many sockets the store holds. systemd logs any beyond
- * that, and drops them. For one thread only.
+ * The unit's FileDescriptorStoreMax= limits the store. systemd logs and closes sockets beyond that.
+ * Only one thread may use this module.
  */
 #ifndef DHT_DAEMON_NET_FDSTORE_H
 #define DHT_DAEMON_NET_FDSTORE_H
@@ -41,16 +40,16 @@ enum fdstore_role {
 /* The role of the socket that has this name in the store. */
 enum fdstore_role fdstore_role_of(const char *name);
 
-/* Puts fd into the store. False when systemd does not take it now: try again later. True when there
- * is no systemd. Never waits. fd stays the caller's. */
+/* Adds fd to the store, without blocking; the caller keeps fd. Returns false if systemd's queue is
+ * full, so retry later. Without systemd it returns true. */
 bool fdstore_put(enum fdstore_role role, int fd);
 
-/* Removes the socket of this name from the store. False when systemd does not take the message now.
- * Never waits. */
+/* Removes the socket of this name from the store, without blocking. Returns false if systemd's
+ * queue is full, so retry later. */
 bool fdstore_forget(const char *name);
 
-/* Waits until systemd has handled the messages sent before, for FDSTORE_SETTLE_MS at most. Until
- * then it holds the sockets that it is to drop, and their addresses are in use. */
+/* Waits up to FDSTORE_SETTLE_MS until systemd has handled all earlier messages. Until then it still
+ * holds the removed sockets, so their addresses are in use. */
 void fdstore_settle(void);
 
 #endif

@@ -17,7 +17,7 @@
 
 #define PAUSE_MS 10
 
-/* sd_listen_fds_with_names() has made it close-on-exec already. */
+/* Makes fd non-blocking. sd_listen_fds_with_names() has already made it close-on-exec. */
 static bool make_ready(int fd)
 {
 	int flags = fcntl(fd, F_GETFL);
@@ -99,8 +99,8 @@ static bool is_datagram_at(int fd, const struct addr *local)
 	       addr_equal(&at, local);
 }
 
-/* Connects the socket to itself, so that the kernel deals no new datagrams to it. Closing it here
- * is not enough while systemd still has it. What is queued can still be read. */
+/* Connects the socket to itself, so that the kernel delivers no new datagrams to it. Closing it is
+ * not enough while systemd still holds it. Queued datagrams can still be read. */
 static void retire(int fd)
 {
 	struct sockaddr_storage own;
@@ -111,7 +111,7 @@ static void retire(int fd)
 		(void)connect(fd, (struct sockaddr *)&own, len);
 }
 
-/* Whether an earlier start has retired the socket, and ended before systemd heard of it. */
+/* Whether an earlier run called retire() on the socket, but exited before systemd removed it. */
 static bool is_retired(int fd)
 {
 	struct sockaddr_storage peer;
@@ -178,7 +178,8 @@ bool given_forget_again(struct given *g)
 	return all;
 }
 
-/* Waits until systemd has dropped the sockets. It may not take so many messages at once. */
+/* Waits until systemd has closed the removed sockets. It retries, because systemd's queue may not
+ * accept all messages at once. */
 static void wait_until_dropped(struct given *g)
 {
 	const struct timespec pause = {.tv_nsec = PAUSE_MS * 1000000};

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * latency: how long clients wait for their answers, as a histogram.
+ * latency: a histogram of request latency.
  *
- * A wait lasts from the moment when a worker has read the request to the moment when the answer has
- * been sent, with the time that other servers and the disk took. Requests that get no answer (PUT,
- * and what is dropped) do not count, nor do the watchdog's own.
+ * Latency is measured from when a worker has read the request until the reply has been sent, so it
+ * includes waiting for other servers and the disk. Requests without a reply (PUT, and dropped ones)
+ * do not count, nor do the watchdog's probes.
  *
- * Each worker has a histogram of its own (one writer, so adding is a plain store). A reader adds up
+ * Each worker has its own histogram (one writer, so adding is a plain store). A reader adds up
  * those of all workers. They start at zero with the process and are never reset.
  */
 #ifndef DHT_DAEMON_NET_LATENCY_H
@@ -18,8 +18,8 @@
 
 #include "core/io/outbox.h"
 
-/* Bucket i has the waits of up to latency_bound_us(i) that are in no bucket before it. The last one
- * has all longer ones: more than 4.2 s. */
+/* Bucket i counts latencies up to latency_bound_us(i) that are in no earlier bucket. The last one
+ * counts all above 4.2 s. */
 #define LATENCY_BUCKETS 21
 
 struct latency {
@@ -33,10 +33,11 @@ struct latency_sum {
 	uint64_t count, sum_us;
 };
 
-/* 8 µs, and twice that for each next one. UINT64_MAX for the last. */
+/* A bucket's upper bound: 8 µs for the first, doubling with each, and UINT64_MAX for the last. */
 uint64_t latency_bound_us(size_t bucket);
 
-/* For the one thread that owns l: these datagrams have been sent by now_us. */
+/* Records the latency of the replies among `sent`, which were sent at now_us. Only the thread that
+ * owns l may call it. */
 void latency_note(struct latency *l, const struct outgoing *sent, size_t count, uint64_t now_us);
 
 void latency_add(struct latency_sum *sum, const struct latency *l);

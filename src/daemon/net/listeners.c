@@ -22,7 +22,7 @@ static const char *setting_of(const struct listeners *l, size_t listener)
 	return listener == 0 ? "listen.address" : "listen.client_addresses";
 }
 
-/* Whether another listener has the wildcard of this one's family, and so its port already. */
+/* Whether another listener binds the wildcard address of the same family and port. */
 static bool is_covered(const struct listeners *l, size_t listener)
 {
 	const struct addr *at = &l->addrs[listener];
@@ -40,8 +40,9 @@ static enum udp_claim first_claim(const struct listeners *l, size_t listener)
 	return is_covered(l, listener) ? UDP_JOIN : UDP_FIRST;
 }
 
-/* The store may have sockets at single addresses, which a new wildcard socket has to join. They
- * have been bound all the time, so no other process has the wildcard. */
+/* Chooses how to bind a listener's first socket. A new wildcard socket has to share the port with
+ * stored sockets at single addresses. That is safe: they were bound all the time, so no other
+ * process can have the wildcard. */
 static enum udp_claim first_claim_in(
 	const struct listeners *l, size_t listener, const struct given *given)
 {
@@ -63,8 +64,8 @@ static void say_few(const struct listeners *l, const struct addr *at, size_t wit
 		text, with, with == 1 ? "" : "s", l->workers - with, l->workers);
 }
 
-/* Sockets from a socket unit come first: there may be fewer of them than workers, and those in the
- * store can wait. */
+/* Prefers sockets from a socket unit. There may be fewer of them than workers, and those from the
+ * store then fill the gap. */
 static int take_given(struct given *given, const struct addr *at)
 {
 	int fd = given_take(given, FDSTORE_NONE, at);
@@ -93,7 +94,7 @@ static int open_in(struct listeners *l, size_t listener, struct given *given)
 		s->rests = fd >= 0;
 		claim = UDP_JOIN;
 		if (is_tracker(l, listener))
-			udp_send_whole(s); /* at most 200 peers, or the counts of 100 torrents */
+			udp_send_whole(s); /* replies are short: 200 peers, or 100 scrape results */
 	}
 	return 0;
 }
@@ -123,7 +124,7 @@ static void share_in(struct listeners *l, size_t listener)
 	}
 }
 
-/* Opens all sockets of one listener; a fault says what cannot be bound. */
+/* Opens all sockets of one listener, and reports in f what cannot be bound. */
 static int open_listener(struct listeners *l, size_t listener, const struct conf *conf,
 	struct given *given, struct faults *f)
 {

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * listeners: the clients' sockets of all workers, as the configuration wants them.
+ * listeners: opens the client sockets of all workers, as configured.
  *
  *                     worker 0        worker 1
  *     listener 0    in[0] out[0]    in[2] out[2]     listen.address
@@ -8,17 +8,17 @@
  *
  * With tracker.enabled the same addresses follow once more, with tracker.port.
  *
- * Requests come in through `in`, and their answers leave through `out`. That is the same socket or,
- * with listen.ports.client_reply, a second one at the same address, which receives nothing.
- * BitTorrent clients take answers only from the port that they asked.
+ * Requests arrive on `in`, and replies are sent from `out`. That is the same socket or, with
+ * listen.ports.client_reply, a second, send-only one at the same address. The tracker always uses
+ * the same socket, because BitTorrent clients accept replies only from the port that they sent to.
  *
- * Sockets that systemd has (given.h) are used first, one for each worker. Workers for which there
- * is none open their own beside them. The system refuses that when the given ones belong to another
- * user. Such a worker has no `in` at that address (fd -1), and sends its messages to watchers
- * through the first worker's socket.
+ * Sockets from systemd (given.h) are used first, one for each worker. The remaining workers open
+ * their own with SO_REUSEPORT. The kernel refuses that if systemd's sockets belong to another user.
+ * Such a worker has no `in` at that address (fd -1), and sends its events to watchers through the
+ * first worker's socket.
  *
- * An earlier start with more workers may have left more sockets in systemd's store than are needed
- * now. One of the workers answers what is queued in such a surplus socket, and closes it.
+ * An earlier run with more workers may have left surplus sockets in systemd's store. One worker
+ * answers the requests that are queued in them, and closes them.
  */
 #ifndef DHT_DAEMON_NET_LISTENERS_H
 #define DHT_DAEMON_NET_LISTENERS_H
@@ -31,14 +31,14 @@
 #include "sys/faults.h"
 
 struct surplus {
-	struct udp_socket socket; /* nothing new comes to it */
+	struct udp_socket socket; /* receives no new datagrams */
 	uint32_t listener;
 };
 
 struct listeners {
 	struct addr *addrs; /* count of them */
 	size_t count;
-	size_t clients; /* how many of them; the others are for BitTorrent clients */
+	size_t clients; /* the first so many are for dht's clients, the rest for the tracker */
 	size_t workers;
 	bool separate;          /* whether out has sockets of its own, not those of in */
 	struct udp_socket *in;  /* in[worker * count + listener] */
@@ -47,9 +47,9 @@ struct listeners {
 	size_t surplus_count;
 };
 
-/* Opens all sockets. 0; DHT_EINVAL with a fault for each address that cannot be
- * bound; or DHT_ESYSTEM with errno when the system ran out of memory or of files. The caller has to
- * close l in any case. */
+/* Opens all sockets. Returns 0; DHT_EINVAL with an error in f for each address that cannot be
+ * bound; or DHT_ESYSTEM with errno when out of memory or descriptors. The caller must close l in
+ * any case. */
 int listeners_open(struct listeners *l, const struct conf *conf, size_t workers,
 	struct given *given, struct faults *f);
 void listeners_close(struct listeners *l);

@@ -10,7 +10,8 @@
 
 #define TEXT_MAX 8192
 
-/* In this file a line of names comes before a line of numbers. 0: there is no such name. */
+/* Reads a counter from snmp, where a line of names precedes a line of values. Returns 0 if the name
+ * is missing. */
 static int64_t find_column(const char *text, const char *name)
 {
 	const char *names = strstr(text, "Udp: "),
@@ -30,7 +31,8 @@ static int64_t find_column(const char *text, const char *name)
 	return 0;
 }
 
-/* In this file each line has a name and its number. 0: there is no such name. */
+/* Reads a counter from snmp6, where each line has a name and a value. Returns 0 if the name is
+ * missing. */
 static int64_t find_line(const char *text, const char *name)
 {
 	const char *line = strstr(text, "Udp6");
@@ -40,8 +42,8 @@ static int64_t find_line(const char *text, const char *name)
 	return line ? strtoll(line + 4 + strlen(name), NULL, 10) : 0;
 }
 
-/* InErrors counts all losses. Those for want of room are in RcvbufErrors (the socket's buffer) and
- * MemErrors (the memory of all sockets together), which older kernels do not have. */
+/* InErrors counts all drops. Subtract those for lack of memory: RcvbufErrors (the socket's buffer
+ * is full) and MemErrors (the limit for all sockets; older kernels lack it). */
 int64_t netstat_parse(const char *snmp, const char *snmp6)
 {
 	return find_column(snmp, "InErrors") - find_column(snmp, "RcvbufErrors") -

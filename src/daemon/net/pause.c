@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 #include "daemon/net/pause.h"
 
-/* Workers share awake_us, so they do not write it for each batch. */
+/* All workers share awake_us, so they update it only this often, to avoid cache contention. */
 #define NOTE_EVERY_US 10000
 
 void pause_init(struct pause *p, uint64_t now_us)
@@ -11,8 +11,8 @@ void pause_init(struct pause *p, uint64_t now_us)
 	atomic_store(&p->awake_us, now_us);
 }
 
-/* awake_us comes last: a worker that sees it finds the pause, and one that does not notes it too.
- */
+/* awake_us is stored last. A worker that sees the new value also sees the pause, and one that sees
+ * the old value records the pause itself. */
 void pause_note(struct pause *p, uint64_t now_us)
 {
 	uint64_t awake_us = atomic_load(&p->awake_us);

@@ -1,14 +1,16 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * pause: notices that the whole process has stood still, and what that means for the time at which
- * a datagram has arrived.
+ * pause: detects that the whole process was paused, and corrects the arrival time of datagrams for
+ * that.
  *
- * The kernel stamps each datagram. But when a virtual machine is paused, its kernel is too: the
- * datagrams wait outside, and get their stamps when it goes on. So one whose stamp is within
- * PAUSE_AROUND_US of the end of a pause may be older by the length of that pause.
+ * The kernel timestamps each datagram. But a paused virtual machine's kernel is paused too:
+ * datagrams queue up outside it, and get their timestamps when it resumes. So a datagram whose
+ * timestamp is within PAUSE_AROUND_US of the end of a pause may be older by the length of that
+ * pause.
  *
- * Workers wake regularly, so a time in which none has run is a pause. A pause that the machine's
- * clocks do not count cannot be noticed. Any thread may call these functions. Reads no clock.
+ * Workers wake regularly, so a period in which none has run is a pause. A pause during which the
+ * machine's clocks also stop cannot be detected. Any thread may call these functions. They read no
+ * clock.
  */
 #ifndef DHT_DAEMON_NET_PAUSE_H
 #define DHT_DAEMON_NET_PAUSE_H
@@ -28,18 +30,18 @@ struct pause {
 	_Atomic(uint64_t) end_us, length_us; /* of the last pause; 0: there was none */
 };
 
-/* Begins to watch. */
+/* Starts detecting pauses from now_us on. */
 void pause_init(struct pause *p, uint64_t now_us);
 
-/* A worker runs. */
+/* Workers call this whenever they run. A long gap since the last call is recorded as a pause. */
 void pause_note(struct pause *p, uint64_t now_us);
 
-/* The arrival of a datagram that the kernel has stamped at wall_us, which was ago_us before now_us.
- * All zero if it has not waited for long. */
+/* Estimates the real arrival of a datagram whose kernel timestamp is wall_us, which was ago_us
+ * before now_us. Returns all zero if it has waited no longer than ARRIVAL_LATE_US. */
 struct arrival pause_arrival(
 	const struct pause *p, uint64_t now_us, uint64_t wall_us, uint64_t ago_us);
 
-/* Whether a datagram that was stamped just now may have waited nevertheless. */
+/* Whether a pause ended so recently that even a datagram with a fresh timestamp may have waited. */
 bool pause_is_recent(const struct pause *p, uint64_t now_us);
 
 #endif

@@ -50,7 +50,7 @@ static int open_asked(struct peer_sockets *s, const struct addr *at, struct give
 	return 0;
 }
 
-/* Opens the sockets for questions, each at a port that the system chooses. */
+/* Opens the sockets for requests to other servers, each on an ephemeral port. */
 static int open_asking(struct peer_sockets *s, const struct ip *ip)
 {
 	struct addr any = {.ip = *ip};

@@ -26,7 +26,8 @@ struct probes *probes_new(const struct addr *to, size_t workers)
 	return p;
 }
 
-/* The workers forget the ports before another process can get them. */
+/* Clears the port bitmap before closing the sockets, so that another process that gets such a port
+ * is not mistaken for a probe. */
 static void close_all(struct probes *p)
 {
 	for (size_t i = 0; i < sizeof(p->ports) / sizeof(p->ports[0]); i++)
@@ -45,8 +46,8 @@ void probes_free(struct probes *p)
 	free(p);
 }
 
-/* Opens a socket at the address that the workers listen on, and tells them its port, so that they
- * know its datagrams as ours. Returns -1 on failure. */
+/* Opens a socket at the workers' address, and marks its port in the bitmap, so that they recognise
+ * its datagrams as probes. Returns the descriptor, or -1. */
 static int open_known(struct probes *p)
 {
 	int fd = udp_open_asker(&p->to.ip);
@@ -62,7 +63,7 @@ static int open_known(struct probes *p)
 	return fd;
 }
 
-/* Returns the probe's socket, which stays open for the answer; -1: none. */
+/* Sends one probe. Returns its socket, which stays open for the reply, or -1. */
 static int ask(struct probes *p)
 {
 	static const uint8_t hash[32];

@@ -1,24 +1,24 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * probe: requests that the daemon sends to itself, to see whether each worker reads its socket.
+ * probe: health checks that the daemon sends to itself, to see whether each worker reads its
+ * socket.
  *
  *     main thread ── GET from fresh ports ──▶ workers' client sockets ─▶ answer ─▶ "worker 3 reads"
  *
- * It is for the administrator who relies on systemd's watchdog: a worker can go round its loop and
- * still not read its socket, and only a request shows that.
+ * They serve systemd's watchdog: a worker can keep running its loop and still not read its socket,
+ * and only a request reveals that.
  *
- * The kernel deals datagrams to the workers' sockets by a hash of both addresses, which nobody can
- * compute from outside. So the daemon sends several probes for each worker, every time from other
- * ports: a worker that one round leaves out has its turn in the next.
+ * The kernel distributes datagrams among the workers' sockets by a hash of the addresses and ports,
+ * which we cannot predict. So each round sends several probes per worker, from new ports: a worker
+ * that one round misses is reached by a later one.
  *
- * A worker is at fault when something waits in its socket, and it has answered nothing since the
- * round began. Whose request waits there does not matter. So nothing has to be known of a probe
- * that never arrives: because a flood has filled the socket, because a firewall drops it, or
- * because the address has gone.
+ * A worker has failed if its socket has queued datagrams and it has answered nothing since the
+ * round began. It does not matter whose datagrams they are. So a lost probe causes no false alarm,
+ * whether a flood has filled the socket, a firewall drops it, or the address has gone.
  *
  * A probe comes from this server's own address, and from a port that only this process has. The
- * workers know these ports, and their datagrams pass clients.allow and clients.rate (struct flow's
- * `own`). Probes are counted as events.probes and nowhere else.
+ * workers know these ports, and exempt their datagrams from clients.allow and clients.rate (struct
+ * flow's `own`). Probes are counted as events.probes and nowhere else.
  */
 #ifndef DHT_DAEMON_NET_PROBE_H
 #define DHT_DAEMON_NET_PROBE_H
@@ -31,26 +31,26 @@
 #include "base/addr.h"
 #include "core/serve/server.h"
 
-#define PROBES_EACH 4 /* in a round, for each worker */
+#define PROBES_EACH 4 /* probes per worker and round */
 #define PROBES_MAX  256
 
-/* Workers only read `ports`; each notes in `answers` that it has answered. */
+/* Workers only read `ports`, and set their entry of `answers` when they have answered a request. */
 struct probes {
 	struct addr to;
-	size_t count;                        /* sent in each round */
-	int fds[PROBES_MAX];                 /* of the last round; -1: none */
-	_Atomic(uint64_t) ports[65536 / 64]; /* theirs */
-	int sockets[SERVER_LANES_MAX];       /* the workers'; -1: none */
+	size_t count;                        /* probes per round */
+	int fds[PROBES_MAX];                 /* the last round's sockets; -1: none */
+	_Atomic(uint64_t) ports[65536 / 64]; /* a bitmap of their ports */
+	int sockets[SERVER_LANES_MAX];       /* each worker's client socket; -1: none */
 	_Atomic(bool) answers[SERVER_LANES_MAX];
 };
 
-/* Probes for `workers` workers that listen at `to`. It is no wildcard, because listen.address is
- * one host. Sends nothing yet. NULL when out of memory. */
+/* Creates the probes for `workers` workers that listen at `to`, which is listen.address and so
+ * never a wildcard. It sends nothing yet. Returns NULL when out of memory. */
 struct probes *probes_new(const struct addr *to, size_t workers);
 void probes_free(struct probes *p);
 
-/* For workers: whether a datagram from this address is a probe. For others that costs two loads and
- * a compare. */
+/* For workers: whether a datagram from this address is a probe. For other datagrams this costs two
+ * loads and a compare. */
 static inline bool probe_is_own(const struct probes *p, const struct addr *from)
 {
 	uint64_t word = atomic_load_explicit(&p->ports[from->port / 64], memory_order_relaxed);
@@ -58,8 +58,8 @@ static inline bool probe_is_own(const struct probes *p, const struct addr *from)
 	return (word >> (from->port % 64) & 1) && ip_equal(&from->ip, &p->to.ip);
 }
 
-/* For workers: notes that this one has answered what it found in its socket. It writes once a round
- * only, because the workers share this memory. */
+/* For workers: records that this worker has answered a batch from its socket. It writes only once
+ * per round, because all workers share the cache line. */
 static inline void probe_note(struct probes *p, uint32_t worker)
 {
 	if (!atomic_load_explicit(&p->answers[worker], memory_order_relaxed))
@@ -69,7 +69,7 @@ static inline void probe_note(struct probes *p, uint32_t worker)
 /* Begins a round, in which no worker has answered yet, and sends its probes. */
 void probes_begin(struct probes *p);
 
-/* Whether the worker leaves in its socket what came there. */
+/* Whether the worker has datagrams queued in its socket, but has answered none in this round. */
 bool probes_ignored(const struct probes *p, size_t worker);
 
 #endif

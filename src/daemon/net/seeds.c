@@ -23,23 +23,23 @@ struct round {
 	size_t count;
 };
 
-/* Shared by the thread and its owner. If there is a thread it frees this, otherwise seeds_free()
+/* Shared by the thread and its owner. The thread frees it; if there is no thread, seeds_free()
  * does. */
 struct seeds {
 	pthread_mutex_t lock;
 	pthread_cond_t woken;
 	bool abandoned;
-	bool thread_runs;   /* for the owner only */
-	seeds_found *found; /* NULL: seeds_try() waits for one round, and logs nothing */
+	bool thread_runs;   /* only the owner uses this */
+	seeds_found *found; /* NULL for seeds_try(), which logs nothing */
 	void *owner;
 	struct addr self;
 	size_t count;
 	struct round now, last;
-	size_t left_out, said; /* in this round, and as last logged */
-	size_t awaited;        /* names that never had an address yet */
-	size_t in_vain;        /* names that were not found in this round, … */
+	size_t left_out, said; /* addresses over the limit: now, and as last logged */
+	size_t awaited;        /* names that have never resolved */
+	size_t in_vain;        /* names that failed in this round */
 	char why[SEEDS_FAULT_MAX];
-	char fault[SEEDS_FAULT_MAX]; /* … and the fault of the last round that ended */
+	char fault[SEEDS_FAULT_MAX]; /* the error of the last completed round */
 	unsigned pause_s;
 	bool hurried;
 	bool looked_up;
@@ -120,7 +120,8 @@ static void look_up(struct seeds *s, size_t at)
 	freeaddrinfo(list);
 }
 
-/* Names are looked up again and again, so only a new number is logged. */
+/* Logs that there are too many addresses, but only when their number changes, not in every
+ * round. */
 static void say_left_out(struct seeds *s)
 {
 	if (s->found && s->left_out && s->left_out != s->said)
@@ -129,7 +130,7 @@ static void say_left_out(struct seeds *s)
 	s->said = s->left_out;
 }
 
-/* Keeps the fault, and logs it when it is a new one. */
+/* Publishes this round's error, and logs it if it has changed. */
 static void tell_fault(struct seeds *s)
 {
 	log_text_more(s->why, sizeof(s->why), s->in_vain ? s->in_vain - 1 : 0);
@@ -138,7 +139,8 @@ static void tell_fault(struct seeds *s)
 	memcpy(s->fault, s->why, sizeof(s->fault));
 }
 
-/* One round, without the lock. names: look them up too. Returns whether there are any names. */
+/* Runs one round, without the lock. Host names are resolved only if `names` is true. Returns
+ * whether any seed is a host name. */
 static bool round_of(struct seeds *s, bool names)
 {
 	bool any = false;

@@ -14,7 +14,8 @@
 
 #include "base/err.h"
 
-/* Datagrams in a run. More would gain little, and a full queue drops a run as a whole. */
+/* The most datagrams in one GSO send. More would gain little, and a full queue drops them all
+ * together. */
 #define RUN_MAX     16
 #define RUN_CONTROL CMSG_SPACE(sizeof(uint16_t))
 
@@ -26,7 +27,7 @@ static int set(int fd, int level, int option, int value)
 	return setsockopt(fd, level, option, &value, sizeof(value));
 }
 
-/* More than net.core.rmem_max takes a privilege. A smaller buffer works as well. */
+/* Exceeding net.core.rmem_max needs CAP_NET_ADMIN. Without it, take what the kernel grants. */
 static void enlarge_buffers(int fd)
 {
 	if (set(fd, SOL_SOCKET, SO_RCVBUFFORCE, UDP_BUFFER_BYTES) != 0)
@@ -78,7 +79,7 @@ static struct udp_socket socket_of(int fd, const struct addr *local)
 		.fd = fd,
 		.v4 = ip_is_v4(&local->ip),
 		.any = ip_is_unspecified(&local->ip),
-		/* Linux before 4.18 would send a run as one datagram. */
+		/* Test for GSO: Linux before 4.18 would send a run as one datagram. */
 		.runs = fd >= 0 && set(fd, IPPROTO_UDP, UDP_SEGMENT, 0) == 0,
 	};
 }
@@ -119,7 +120,7 @@ int udp_adopt(struct udp_socket *s, int fd, const struct addr *local)
 	return close_failed(s);
 }
 
-/* PROBE sets the header's DF bit, and ignores what (forged) ICMP says of the network. */
+/* IP_PMTUDISC_PROBE sets the DF bit, and ignores the path MTU from ICMP, which can be forged. */
 void udp_send_whole(const struct udp_socket *s)
 {
 	if (s->v4)
@@ -170,8 +171,9 @@ int udp_open_asker(const struct ip *own)
 	return s.fd;
 }
 
-/* systemd may give the socket to a dhtd of version 0.2, which has no room for stamps beside the
- * destination. The kernel goes on stamping, and only does not tell any more. */
+/* Turns SO_TIMESTAMP off on a socket that systemd keeps. The next dhtd may be version 0.2, whose
+ * control buffer has no space for a timestamp next to the destination address. The kernel still
+ * timestamps datagrams, and only stops reporting it. */
 void udp_close(struct udp_socket *s)
 {
 	if (s->fd >= 0 && s->rests)
@@ -228,7 +230,7 @@ static void read_control(struct msghdr *h, struct flow *flow)
 		if (c->cmsg_level == IPPROTO_IP && c->cmsg_type == IP_PKTINFO) {
 			struct in_pktinfo info;
 			memcpy(&info, CMSG_DATA(c), sizeof(info));
-			/* Not ipi_addr, which may be a broadcast address: this is the local
+			/* ipi_spec_dst is our local address. ipi_addr could be a broadcast
 			 * address. */
 			flow->local = ip_from_v4((const uint8_t *)&info.ipi_spec_dst);
 		} else if (c->cmsg_level == IPPROTO_IPV6 && c->cmsg_type == IPV6_PKTINFO) {
@@ -305,7 +307,7 @@ size_t udp_receive(struct udp_socket *s, uint32_t listener, struct udp_buffers *
 	return n > 0 ? (size_t)n : 0;
 }
 
-/* Makes the kernel send from the address that was asked. */
+/* On a wildcard socket, sets the reply's source to the address that the request was sent to. */
 static void write_control(const struct udp_socket *s, const struct flow *flow,
 	union udp_control *control, struct msghdr *h)
 {
@@ -347,14 +349,14 @@ static void prepare(struct udp_slots *tx, size_t slot, const struct udp_socket *
 	write_control(s, flow, &tx->controls[slot], h);
 }
 
-/* Whether a datagram goes the same way as the one before it, and is as long. */
+/* Whether two datagrams have the same addresses and length, and so can share a GSO send. */
 static bool is_like(const struct outgoing *a, const struct outgoing *b)
 {
 	return a->len == b->len && addr_equal(&a->flow.remote, &b->flow.remote) &&
 	       a->flow.scope == b->flow.scope && ip_equal(&a->flow.local, &b->flow.local);
 }
 
-/* Adds the next vector to a slot's run. False when that is full. */
+/* Appends the next datagram to the slot's GSO run. Returns false if the run is full. */
 static bool lengthen_run(struct udp_slots *tx, size_t slot)
 {
 	struct msghdr *h = &tx->headers[slot].msg_hdr;
@@ -375,8 +377,8 @@ static bool lengthen_run(struct udp_slots *tx, size_t slot)
 	return true;
 }
 
-/* Like sendmmsg(), but waits once for room. Returns at least 1, or -1 when the first datagram
- * cannot be sent. */
+/* Like sendmmsg(), but waits once if the send buffer is full. Returns at least 1, or -1 if the
+ * first datagram cannot be sent. */
 static int send_some(int fd, struct mmsghdr *headers, size_t n)
 {
 	struct pollfd p = {.fd = fd, .events = POLLOUT};
@@ -388,9 +390,9 @@ static int send_some(int fd, struct mmsghdr *headers, size_t n)
 	return sendmmsg(fd, headers, (unsigned)n, MSG_DONTWAIT);
 }
 
-/* Handles a slot that the kernel has refused, and returns how many datagrams are lost. A run is
- * also refused where its datagrams need fragments or IPsec, or the interface computes no checksums.
- * Then they go one by one. */
+/* Handles a slot that the kernel has refused, and returns how many datagrams are lost. The kernel
+ * refuses a GSO run if its datagrams need fragmentation or IPsec, or if the interface has no
+ * checksum offload. So a run is retried datagram by datagram. */
 static size_t send_singly(int fd, const struct msghdr *slot)
 {
 	struct mmsghdr one = {.msg_hdr = *slot};

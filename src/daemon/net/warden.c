@@ -15,14 +15,13 @@
 #include "sys/clock.h"
 #include "sys/thread.h"
 
-/* A password in a buffer of full size, so that the time of a comparison says nothing about
- * lengths. */
+/* A password, padded to a fixed size, so that the time of a comparison does not leak its length. */
 struct password {
 	size_t len;
 	char text[SECRET_PASSWORD_MAX + 1];
 };
 
-/* The password that tries are compared with. */
+/* The configured password, with which attempts are compared. */
 struct right {
 	struct password password;
 	bool is_set, is_hash;
@@ -34,7 +33,7 @@ struct attempt {
 	struct addr from;
 };
 
-/* A source that has tried lately. */
+/* A source address that has made an attempt recently, for its rate limit. */
 struct caller {
 	struct ip source;
 	uint64_t open_ms; /* when its next try is accepted */
@@ -54,8 +53,8 @@ struct warden {
 	struct attempt waiting[WARDEN_PLACES]; /* the oldest first */
 	size_t count;
 	struct caller callers[WARDEN_PLACES];
-	uint64_t second_ms; /* when the present second began */
-	unsigned taken;     /* tries accepted in it */
+	uint64_t second_ms; /* start of the current one-second window */
+	unsigned taken;     /* attempts accepted in that window */
 };
 
 static void password_set(struct password *p, const void *text, size_t len)
@@ -102,7 +101,7 @@ static void tell_result(struct warden *w, bool right, const struct addr *from)
 	log_event(LOG_EVENT_EXIT_WRONG, fields, "EXIT with a wrong password from %s", text);
 }
 
-/* Any stranger can cause this line, so the gate limits how often it is logged. */
+/* Anybody on the network can trigger this line, so it is rate-limited. */
 static void tell_unset(struct warden *w, const struct addr *from, uint64_t mono_ms)
 {
 	char text[ADDR_TEXT_MAX];
@@ -228,8 +227,8 @@ void warden_set_password(struct warden *w, const char *password)
 	pthread_mutex_unlock(&w->lock);
 }
 
-/* The source's own entry among those that tried lately, or the oldest entry, which it may
- * replace. */
+/* Returns the source's entry among the recent callers. If it has none, returns the oldest entry, to
+ * be replaced. */
 static struct caller *caller_of(struct warden *w, const struct ip *source)
 {
 	struct caller *found = w->callers;
@@ -253,7 +252,8 @@ static bool has_place(const struct warden *w, const struct ip *source)
 	return false;
 }
 
-/* Whether a try of this source is accepted now. If so, it is counted. Called with the lock held. */
+/* Applies the rate limits: returns whether this source may make an attempt now, and if so counts
+ * it. Called with the lock held. */
 static bool is_taken(struct warden *w, const struct ip *source, uint64_t mono_ms)
 {
 	struct caller *caller = caller_of(w, source);

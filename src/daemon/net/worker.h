@@ -38,35 +38,36 @@
 struct surplus; /* see listeners.h */
 struct worker;
 
-/* What a worker is made of. All borrowed until worker_join(). */
+/* A worker's dependencies. All are borrowed until worker_join(). */
 struct worker_parts {
 	uint32_t index; /* its number: the thread's name is "worker-INDEX" */
 	struct lane *lane;
 	struct warden *warden;
-	struct probes *probes;  /* NULL: there will be none */
+	struct probes *probes;  /* NULL: the watchdog sends none */
 	struct udp_socket *in;  /* one for each listener; any may be missing (fd -1) */
-	struct udp_socket *out; /* where answers to requests from `in` of the same index leave */
+	struct udp_socket *out; /* out[i] sends the replies to requests from in[i] */
 	size_t listeners;
-	size_t clients; /* how many of these are for dht's own clients; the others are trackers */
+	/* the first so many listeners are for dht's clients, the rest for the tracker */
+	size_t clients;
 	struct surplus *surplus; /* surplus_count of them: read until they are empty, then closed */
 	size_t surplus_count;
-	/* For the other servers; NULL without a cluster. */
+	/* For traffic with other servers; NULL without a cluster. */
 	struct udp_socket *peer;           /* the peer port */
-	const struct udp_socket *peer_out; /* where its answers leave */
-	struct udp_socket *ask;            /* this worker's own, for questions */
+	const struct udp_socket *peer_out; /* sends the replies to its requests */
+	struct udp_socket *ask;            /* sends this worker's own requests */
 	struct parcels *parcels;
 	struct storage *storage; /* NULL: no answer waits for the disk */
 	size_t datagram_max;
 };
 
-/* Starts the thread. It blocks all signals except those that report a fault (thread.h). NULL with
- * errno. */
+/* Starts the thread, with all signals blocked except those of a crash (thread.h). Returns NULL with
+ * errno on failure. */
 struct worker *worker_start(const struct worker_parts *parts);
 
-/* Asks the worker to end. For WORKER_DRAIN_MS at most it answers what is queued already, and
- * requests that wait for other servers. Then it tells clients whose changes are still under way
- * what is known of them, and ends. leave: what comes later to a socket in systemd's store is left
- * to the next dhtd. */
+/* Asks the worker to stop. For up to WORKER_DRAIN_MS it still answers queued requests, and those
+ * that wait for other servers. Then it sends the current status to clients whose writes are still
+ * pending, and exits. With `leave`, datagrams that arrive later on a socket in systemd's store stay
+ * queued for the next dhtd. */
 void worker_ask_stop(struct worker *w, bool leave);
 
 /* Waits for the worker's end, and frees it. NULL does nothing. */
@@ -77,7 +78,7 @@ void worker_join(struct worker *w);
 /* Its sign of life. */
 const struct beat *worker_beat(const struct worker *w);
 
-/* How long its clients waited for their answers. Any thread may read it, until worker_join(). */
+/* The worker's latency histogram. Any thread may read it, until worker_join(). */
 const struct latency *worker_latency(const struct worker *w);
 
 /* Waits until every worker has finished the batch in which it may use what the server had before

@@ -10,7 +10,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-/* Only regular files with one name: nobody can have root give away another file through a link. */
+/* Chowns only regular files with a single link, so that nobody can trick root into giving away
+ * another file through a link. */
 static void hand_over(int folder, const char *name, const struct stat *owner)
 {
 	struct stat st;

@@ -3,10 +3,10 @@
 #ifndef DHT_DAEMON_STORE_FOLDER_OWNER_H
 #define DHT_DAEMON_STORE_FOLDER_OWNER_H
 
-/* For a thread of a root process: the files that it makes from now on belong to the folder's owner,
- * and root's files in the folder are given to that owner. So the service can still use them after
- * somebody has run dhtd once as root to see what is wrong. Does nothing when the process is not
- * root's, when the folder is root's own, and where root may not do it. */
+/* For a thread of a root process: sets its file system user to the folder's owner, so that new
+ * files belong to that user, and chowns root's files in the folder. The service can then still use
+ * them after somebody has run dhtd as root to debug it. Does nothing if the process is not root, if
+ * root owns the folder, or if it is not permitted. */
 void folder_owner_become(const char *folder);
 
 #endif

@@ -39,7 +39,8 @@ static struct head head_of(const char *cluster, const uint8_t *bytes, size_t len
 
 /* ---- Reading ---- */
 
-/* Compares the head that a file has with the one that it should have. NULL, or what is wrong. */
+/* Compares the file's header with the expected one. Returns NULL if they match, otherwise the
+ * reason why not. */
 static const char *judge(const struct head *is, const struct head *ours)
 {
 	const size_t format = sizeof(FORMAT) - 1, name = format + SUM + 1;
@@ -54,7 +55,7 @@ static const char *judge(const struct head *is, const struct head *ours)
 	return memcmp(is->text, ours->text, ours->len) == 0 ? NULL : "it is damaged";
 }
 
-/* NULL, or why the file cannot be used. */
+/* Reads and validates the file. Returns NULL, or the reason why it cannot be used. */
 static const char *read_file(
 	int fd, const char *cluster, uint8_t to[static MEMBERSFILE_MAX], size_t *len)
 {
@@ -109,7 +110,7 @@ size_t membersfile_read(const char *folder, const char *cluster, uint8_t to[stat
 
 /* ---- Writing ---- */
 
-/* A write is cut short when the disk has no more room. */
+/* A short write means that the disk is full. */
 static int write_all(int fd, const void *bytes, size_t len)
 {
 	ssize_t n = write(fd, bytes, len);
@@ -119,8 +120,8 @@ static int write_all(int fd, const void *bytes, size_t len)
 	return (size_t)n == len ? 0 : ENOSPC;
 }
 
-/* Removes what a failed write has left, and makes sure of that before the name is used again: after
- * a crash the old file could otherwise have the name that the new one was given. */
+/* Removes the temporary file of a failed write, and syncs the folder before the name is reused.
+ * Otherwise, after a crash, the rename could turn out to have installed that old file. */
 static int remove_new(int at)
 {
 	if (unlinkat(at, MEMBERS_NEW, 0) != 0)
@@ -128,7 +129,8 @@ static int remove_new(int at)
 	return fsync(at) == 0 ? 0 : errno;
 }
 
-/* Makes a new file each time: after a failed write, a file may never get its bytes to the disk. */
+/* Always creates a new file: after a failed write or fsync, the old one may never reach the
+ * disk. */
 static int write_new(int at, const struct head *h, const uint8_t *bytes, size_t len)
 {
 	int err = remove_new(at);

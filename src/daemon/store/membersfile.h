@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * membersfile: FOLDER/members, where a server keeps the list of its cluster's members.
+ * membersfile: FOLDER/members, where a server stores the list of its cluster's members.
  *
  *     dht members 1 0123456789abcdef default\n     the format, a checksum of the rest, the cluster
- *     …                                            what core/cluster/cluster.h gave, as it is
+ *     …                                            opaque bytes from core/cluster/cluster.h
  *
- * Each write makes a new file, which replaces the old one once it is on the disk. So a start finds
- * either the old list or the new one, whole. Only the server that has the folder's lock
- * (statefile.h) reads and writes here. A release that does not know the file leaves it alone.
+ * Each write creates a new file, syncs it, and renames it over the old one. So a start finds either
+ * the complete old list or the complete new one. Only the server that holds the folder's lock
+ * (statefile.h) reads and writes the file. A release that does not know the file leaves it alone.
  */
 #ifndef DHT_DAEMON_STORE_MEMBERSFILE_H
 #define DHT_DAEMON_STORE_MEMBERSFILE_H
@@ -19,14 +19,14 @@
 
 #define MEMBERSFILE_MAX ((size_t)64 << 10)
 
-/* Reads the bytes that folder/members has for this cluster, and gives their number; 0: none. A file
- * that cannot be used is set aside, and found says so. When that fails too, found->fault says
- * why. */
+/* Reads this cluster's member list from folder/members, and returns its length; 0 if there is none.
+ * An unusable file is set aside (renamed), which *found reports. If that fails too, found->fault
+ * says why. */
 size_t membersfile_read(const char *folder, const char *cluster, uint8_t to[static MEMBERSFILE_MAX],
 	struct statefile_found *found);
 
-/* len: up to MEMBERSFILE_MAX. 0 when the bytes are on the disk, or an errno value: then a start
- * finds either them or the ones before. */
+/* Writes len bytes, at most MEMBERSFILE_MAX. Returns 0 once they are on the disk. Otherwise it
+ * returns an errno value, and a start finds either the new list or the old one. */
 int membersfile_write(const char *folder, const char *cluster, const uint8_t *bytes, size_t len);
 
 #endif

@@ -11,7 +11,7 @@
 #include "daemon/store/now.h"
 #include "sys/thread.h"
 
-/* Pages between two signs of progress. */
+/* Report progress after every so many pages. */
 #define STEP 64
 
 /* The first key that an image of this partition, or of a later one, can have. */
@@ -22,7 +22,7 @@ static struct span image_start(uint32_t partition, uint8_t room[static 3])
 	return (struct span){room, 3};
 }
 
-/* ---- Reading a partition before its turn ---- */
+/* ---- Loading a partition on demand ---- */
 
 struct early_reader {
 	const struct keeper *keeper;
@@ -46,16 +46,16 @@ static int read_early(struct keeper_early *e, struct keeper_load *l, uint32_t pa
 		image_start(partition, first), image_start(partition + 1, last), take_early, &r);
 }
 
-/* ---- Reading everything in turn ---- */
+/* ---- Loading everything in order ---- */
 
 struct reader_thread {
-	/* On a cache line of its own, as each thread counts what it reads. */
+	/* Aligned to a cache line, because each thread keeps writing its counters. */
 	_Alignas(64) const struct readback_job *job;
 	struct keeper_load load;
 	struct now now;
 	uint32_t index, count;
-	uint32_t next, end; /* what is left of its share of the partitions */
-	uint32_t seen;      /* pages that it came past, its own and others' */
+	uint32_t next, end; /* the range of partitions that it has yet to read */
+	uint32_t seen;      /* pages visited, including those that other threads load */
 	void (*read)(struct reader_thread *r);
 	pthread_t thread;
 	bool runs;
@@ -78,7 +78,8 @@ static void take_pair(void *arg, struct span key, struct span value)
 	keeper_load(r->job->keeper, &r->load, key, value, &r->now);
 }
 
-/* The threads share the journal's pages by number, as nobody knows which numbers there are. */
+/* Every thread scans the whole journal and loads the pages whose number modulo the thread count is
+ * its own. Ranges cannot be used, because the numbers in use are not known. */
 static void take_dealt(void *arg, struct span key, struct span value)
 {
 	struct reader_thread *r = arg;
@@ -89,7 +90,7 @@ static void take_dealt(void *arg, struct span key, struct span value)
 		note_progress(r);
 }
 
-/* Marks the partitions before this one as read: nobody needs to read them early. */
+/* Marks the partitions before this one as loaded, so that nobody loads them on demand. */
 static void pass_to(struct reader_thread *r, uint32_t partition)
 {
 	for (; r->next < partition && r->next < r->end; r->next++)
@@ -165,7 +166,8 @@ static void keep_value(void *arg, struct span key, struct span value)
 	memcpy((uint8_t *)(uintptr_t)out->p, value.p, value.len);
 }
 
-/* Reads where the file's time stands (keeper.h). */
+/* Reads the file's clock record, which relates the stored expiry times to the present
+ * (keeper.h). */
 static int read_clock(const struct readback_job *job, const char **why)
 {
 	static const uint8_t clock = KEEPER_CLOCK, after = KEEPER_CLOCK + 1;
@@ -200,7 +202,7 @@ static void read_all(const struct readback_job *job, struct reader_thread *r)
 {
 	const struct timespec pause = {.tv_nsec = 100000};
 	struct readback_early *e = job->early;
-	/* Ask this before statefile_want() has the system read the file. */
+	/* Check this before statefile_want() starts readahead, which changes the answer. */
 	bool early = statefile_is_in_memory(job->file);
 
 	statefile_want(job->file);
@@ -213,7 +215,7 @@ static void read_all(const struct readback_job *job, struct reader_thread *r)
 		job->usable(job->arg);
 	}
 	run_readers(r, read_images);
-	/* When no thread reads a partition any more, nobody else uses the file. */
+	/* Wait until all on-demand loads have ended. After that no other thread uses the file. */
 	while (early && !keeper_end_early(&e->early))
 		nanosleep(&pause, NULL);
 }

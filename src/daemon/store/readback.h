@@ -1,18 +1,18 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * readback: merges what a state file has into the table, with several threads.
+ * readback: loads a state file into the table, with several threads.
  *
- *     journal   1, 2, 3 …     first: page N is merged by thread N % threads
- *     images    0 … 16383     then: each thread reads a range of partitions
+ *     journal     1, 2, 3 …     first: page N is merged by thread N % threads
+ *     snapshots   0 … 16383     then: each thread reads a range of partitions
  *
- * The table can be used before everything is there. Once the journal is read, a thread that needs a
- * partition reads its image itself (keeper_early); the image is read once more in its turn. So
- * nobody waits for more than the journal, which is a ninth of the file or less, unless there was a
- * rush just before. This is done only when the system has the file in memory, as after a restart,
- * because no request may wait for a disk. Otherwise everything is read first.
+ * The table can be used before loading is complete. Once the journal is read, a thread that needs a
+ * partition loads its snapshot on demand (keeper_early); the loading threads read it again in its
+ * turn. So requests wait only for the journal, which is at most a ninth of the file, except after a
+ * burst of writes. Loading on demand is used only if the file is in the page cache, as after a
+ * restart, because no request may wait for a disk. Otherwise everything is loaded first.
  *
- * What always holds: each pair of the file is read by one of the threads, or the file counts as
- * damaged. What could be read of a damaged file is in the table all the same.
+ * What always holds: every key-value pair of the file is read by one of the threads, or the file
+ * counts as damaged. The readable part of a damaged file is loaded all the same.
  *
  * Limits: READBACK_THREADS threads, each with 400 KB while it reads.
  */
@@ -26,11 +26,11 @@
 
 #define READBACK_THREADS 8
 
-/* Why a file is not good although something could be read from it. */
+/* Reasons why a file was loaded only in part. */
 #define READBACK_DAMAGED "a part of it is damaged, and the rest was read back"
 #define READBACK_FULL    "it has more than records.max_memory allows, and only a part was read back"
 
-/* For threads that need a partition before its turn. */
+/* The state for loading partitions on demand. */
 struct readback_early {
 	struct keeper_early early;
 	struct statefile *file;
@@ -41,21 +41,25 @@ struct readback_job {
 	struct statefile *file;
 	uint32_t threads;
 	struct keeper_moment at;
-	_Atomic(uint64_t) *progress;  /* counts up while the disk gives something */
-	struct readback_early *early; /* all zero; outlives every user of the table */
-	void (*usable)(void *arg);    /* called if the table can be used early */
+	_Atomic(uint64_t) *progress;  /* incremented while reading makes progress */
+	struct readback_early *early; /* all zero; must outlive every user of the table */
+	void (*usable)(void *arg);    /* called once partitions can be loaded on demand */
 	void *arg;
 };
 
 struct readback {
-	struct keeper_load sum; /* of all threads */
-	const char *why;        /* on failure */
+	struct keeper_load sum; /* totals of all threads */
+	const char *why;        /* the reason for a failure */
 };
 
-/* Reads all of the job's file; nobody may write to it meanwhile. DHT_EMALFORMED, or DHT_EFULL when
- * the table had no room for everything: the file cannot be used as it is. DHT_EINVAL: it cannot be
- * used before the wall clock is put right. out->why has the reason for these. DHT_ENOMEM: nothing
- * was read. */
+/*
+ * Loads the job's whole file; nobody may write to it meanwhile. Returns 0, or:
+ * - DHT_EMALFORMED if it is damaged, or DHT_EFULL if it exceeds the table's limits;
+ * - DHT_EINVAL if it cannot be used until the wall clock is corrected;
+ * - DHT_ENOMEM if nothing was read for lack of memory.
+ *
+ * For all but the last, out->why has the reason.
+ */
 int readback(struct readback *out, const struct readback_job *job);
 
 #endif

@@ -19,8 +19,8 @@
 
 #define ASIDE_MAX 9
 
-/* What check_head() says of a file that is whole, and look() of one of 0 bytes. LMDB has no such
- * errors. */
+/* Our own error codes, next to LMDB's. check_head() returns FOREIGN for another cluster's file and
+ * NEWER for a newer format; look() returns EMPTY for a file of 0 bytes. */
 enum { FOREIGN = -1, NEWER = -2, EMPTY = -3 };
 
 const char *statefile_error(int error)
@@ -34,8 +34,8 @@ const char *statefile_error(int error)
 	}
 }
 
-/* Why a file has to be set aside that could not be opened; NULL: the error says nothing about the
- * file, and may pass. */
+/* Returns the reason to set aside a file that could not be opened, or NULL if the error is not the
+ * file's fault and may be temporary. */
 static const char *verdict(int err)
 {
 	switch (err) {
@@ -46,10 +46,10 @@ static const char *verdict(int err)
 	}
 }
 
-/* ---- Which file it is ---- */
+/* ---- File identity ---- */
 
-/* Identifies a file. Another file soon gets the inode number of a deleted one, so the time of its
- * birth is read as well (where the file system has that). 0, or why it cannot be said. */
+/* Reads a file's identity. Inode numbers are reused quickly, so it includes the birth time, if the
+ * file system has one. Returns 0 or an errno value. */
 static int identify(int at, const char *name, int flags, struct statx *id)
 {
 	return statx(at, name, flags, STATX_INO | STATX_SIZE | STATX_BTIME, id) == 0 ? 0 : errno;
@@ -98,8 +98,7 @@ static size_t map_size(const char *path)
 	return size;
 }
 
-/* Locks the file as well as the folder: somebody may have deleted the folder's lock file, thinking
- * that it was left behind. */
+/* Locks the state file too, because somebody may have deleted the folder's lock file as stale. */
 static int lock_env(MDB_env *env)
 {
 	mdb_filehandle_t fd;
@@ -157,7 +156,7 @@ struct opening {
 	int err;
 };
 
-/* Gives a new file its head, and checks that of another one. */
+/* Writes the header record of a new file, or validates that of an existing one. */
 static int begin(struct opening *o, MDB_txn *txn)
 {
 	struct statefile *f = o->f;
@@ -198,7 +197,8 @@ int statefile_open_file(struct statefile *f, unsigned flags, bool is_new)
 	struct opening o = {.f = f, .flags = flags, .is_new = is_new};
 
 	if (!guard_run(run_opening, &o)) {
-		/* LMDB was in the middle of something, so it cannot close the file either. */
+		/* LMDB was interrupted in an unknown state, so closing the file is not safe. Leak
+		 * it. */
 		f->env = NULL;
 		return MDB_CORRUPTED;
 	}
@@ -212,11 +212,11 @@ void statefile_path_to(struct statefile *f, const char *name)
 	snprintf(f->path, sizeof(f->path), "%s/%s", f->name, name);
 }
 
-/* As long as the file is open, LMDB keeps the memory of a transaction for the next one, and the
- * pages that it has read. If the file has lost its name, LMDB would make a new one, which may get
- * the old one's inode number as soon as that is closed. So the name is checked first, and the old
- * file held until it is open again. If somebody has put another file in its place meanwhile, that
- * one is not ours to write to. */
+/* LMDB keeps its transaction buffers and the mapped pages as long as the file is open, so close and
+ * reopen it. If the file was deleted, LMDB would create a new one, which could reuse the inode
+ * number once the old one is closed. So check the name first, and hold a descriptor of the old file
+ * until it is reopened. If another file has replaced it meanwhile, we must not write to that
+ * one. */
 int statefile_forget(struct statefile *f)
 {
 	struct statx before, now;
@@ -243,7 +243,8 @@ int statefile_forget(struct statefile *f)
 
 /* ---- Setting aside ---- */
 
-/* Falls back to renaming: not all file systems have links, and a folder cannot have one. */
+/* With `stays`, makes a hard link. It falls back to renaming, because some file systems have no
+ * hard links, and a folder cannot have one. */
 static int rename_to(int folder, const char *name, const char *to, bool stays)
 {
 	if (stays && linkat(folder, name, folder, to, 0) == 0)
@@ -271,15 +272,16 @@ int statefile_set_aside(
 	return 0;
 }
 
-/* Remembers the open file as ours: it has the name state now. */
+/* Records the identity of the open file, which is now named "state", so that we recognise it
+ * later. */
 static void own(struct statefile *f)
 {
 	if (identify_env(f->env, &f->own) != 0)
 		f->own = (struct statx){0};
 }
 
-/* Makes way for the new file. It may replace our own file, unless that is condemned. A condemned
- * file, and one that is not ours, is set aside. */
+/* Prepares for renaming the new file to "state". Our own old file may be overwritten, unless it is
+ * marked as unusable (statefile_condemn()). Such a file, and one that is not ours, is set aside. */
 static int clear_place(struct statefile *f, struct statefile_found *found)
 {
 	struct statx id;
@@ -308,7 +310,8 @@ int statefile_settle(struct statefile *f, struct statefile_found *found)
 	own(f);
 	if (fsync(f->folder) == 0)
 		return 0;
-	/* Nobody knows which of the two a start would find, and another fsync would not tell. */
+	/* It is unknown which of the two files a start would find, and retrying fsync would not
+	 * help. */
 	f->spent = true;
 	return errno;
 }
@@ -324,7 +327,8 @@ static void leave_folder(struct statefile *f)
 	f->lock = f->folder = -1;
 }
 
-/* The lock file says whose the folder is, for servers that find it locked. */
+/* Opens and locks the folder. Our address goes into the lock file, so that another server can
+ * report who holds the lock. */
 static int take_folder(struct statefile *f)
 {
 	const struct flock all = {.l_type = F_WRLCK};
@@ -368,8 +372,8 @@ static struct statefile *make(const char *folder, const char *cluster, const cha
 	return NULL;
 }
 
-/* ENOENT: there is no file. Only a regular file is ever opened: a FIFO would wait
- * until somebody writes to it. */
+/* Checks the state file before it is opened; ENOENT means that there is none. Only a regular file
+ * is accepted, because opening a FIFO would block. */
 static int look(const struct statefile *f)
 {
 	struct stat st;
@@ -381,8 +385,8 @@ static int look(const struct statefile *f)
 	return st.st_size ? 0 : EMPTY;
 }
 
-/* The file has another name until it has its first transaction. So a file named state was whole
- * once. */
+/* Creates the file as state.new, and renames it after its first commit. So a file named "state" was
+ * always valid once. */
 static int make_file(struct statefile *f, struct statefile_found *found)
 {
 	statefile_path_to(f, STATE_NEW);
@@ -408,7 +412,8 @@ static int open_or_make(struct statefile *f, struct statefile_found *found)
 	return !err || err == ENOENT ? make_file(f, found) : err;
 }
 
-/* The folder's permissions may be right, and those of a file that somebody copied into it wrong. */
+/* Returns the path to name in an error message. For a permission error that is the file: somebody
+ * may have copied it, with the wrong owner, into a folder whose permissions are right. */
 static const char *place_of(const struct statefile *f, const char *folder, int err)
 {
 	return f && (err == EACCES || err == EPERM) && f->path[0] ? f->path : folder;
@@ -454,7 +459,7 @@ struct statefile *statefile_retire(
 	if (!err && fsync(f->folder) != 0)
 		err = errno;
 	statefile_path_to(f, STATE);
-	/* Records of another user or server are none of this one's business. */
+	/* It is no error if the file belongs to another user or server. */
 	if (err && err != EACCES && err != EWOULDBLOCK && lstat(f->path, &st) == 0)
 		snprintf(found->fault, sizeof(found->fault), "%s", statefile_error(err));
 	if (taken)
@@ -491,8 +496,8 @@ struct statefile *statefile_peek(
 		err = statefile_open_file(f, MDB_RDONLY, false);
 	if (!err && !used)
 		return f;
-	/* A file that another process writes to may seem to be damaged, but its cluster does not
-	 * change. */
+	/* A file that another process is writing may look damaged, but its cluster name is
+	 * reliable. */
 	const char *why = !used || err == FOREIGN ? verdict(err) : NULL;
 	if (why)
 		snprintf(found->why, sizeof(found->why), "%s", why);

@@ -16,9 +16,9 @@
 #define STATEFILE_FORMAT  1
 #define STATEFILE_MAP_MAX ((size_t)1 << 46)
 
-/* What the file is: STATEFILE_FORMAT u16, the cluster's name, and a transaction's number u64. Each
- * transaction writes its own number here. When the meta page in use has another one, LMDB does not
- * see the newest transaction. */
+/* The key of the header record. Its value is STATEFILE_FORMAT (u16), the cluster's name, and a
+ * transaction number (u64). Each transaction writes its own number there. If the meta page in use
+ * has another number, LMDB is not seeing the newest transaction. */
 static const char head_key[] = "f";
 #define HEAD                                                                                       \
 	{                                                                                          \
@@ -33,23 +33,24 @@ struct statefile {
 	MDB_stat stat; /* after the last transaction */
 	char path[PATH_MAX];
 	bool spent, is_new;    /* is_new: writes go to state.new */
-	bool in_order;         /* keys come in order, so pages can be filled */
+	bool in_order;         /* keys arrive sorted, so MDB_APPEND can fill pages */
 	struct statx own;      /* identifies our file named state; all zero: there was none */
 	const char *condemned; /* why that file is to be set aside; NULL: it is not */
 };
 
-/* Makes f->path that of a file in the folder. */
+/* Sets f->path to the path of `name` in the folder. */
 void statefile_path_to(struct statefile *f, const char *name);
 
-/* Makes the file at f->path, or opens it if it is good and of this cluster. flags: LMDB's. */
+/* Creates the file at f->path (is_new), or opens it if it is valid and belongs to this cluster.
+ * flags are passed to mdb_env_open(). */
 int statefile_open_file(struct statefile *f, unsigned flags, bool is_new);
 void statefile_close_env(struct statefile *f);
 
-/* Writes into a transaction what the file is, and the transaction's number. */
+/* Writes the header record in this transaction. */
 int statefile_put_head(const struct statefile *f, MDB_txn *txn);
 
-/* Checks the file's structure, or only the meta pages (statepages.h). MDB_CORRUPTED: it is damaged.
- * An errno value: it cannot be read now. To be called in guard_run(). */
+/* Checks the file's structure, or only its meta pages (statepages.h). Returns 0, MDB_CORRUPTED if
+ * it is damaged, or an errno value if it cannot be read now. Call it inside guard_run(). */
 int statefile_check(const char *path, bool metas_only);
 
 /* How many bytes of the file are in use. */

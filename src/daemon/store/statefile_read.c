@@ -16,7 +16,7 @@
 #include "daemon/store/statepages.h"
 #include "sys/guard.h"
 
-#define KEY_MAX 511 /* LMDB's */
+#define KEY_MAX 511 /* LMDB's limit */
 
 /* ---- Checking ---- */
 
@@ -53,8 +53,8 @@ struct reading {
 	int err;
 };
 
-/* Copies the pair, and calls back without the guard: a fault in the callback must not be taken for
- * the file's. */
+/* Copies the pair, and runs the callback with the crash guard off: a crash in the callback must not
+ * be mistaken for damage in the file. */
 static void give(const struct reading *r, const MDB_val *key, const MDB_val *value)
 {
 	uint8_t k[KEY_MAX], v[STATEFILE_VALUE_MAX];
@@ -68,8 +68,8 @@ static void give(const struct reading *r, const MDB_val *key, const MDB_val *val
 	guard_resume(p);
 }
 
-/* A damaged tree may lead round in a ring, or have keys that are not where they belong. So there
- * may be no more pairs than the tree says it has, and each key must come after the one before. */
+/* A damaged tree may have a cycle or misplaced keys. So fail if there are more pairs than the
+ * tree's count, or if a key is not greater than the one before. */
 static int each(const struct reading *r)
 {
 	MDB_cursor *c = r->cursor;
@@ -118,8 +118,8 @@ int statefile_each(
 	};
 
 	int err = guard_run(run_reading, &r) ? r.err : MDB_CORRUPTED;
-	/* Also after damage has ended the call: each damaged place is met again and again, and must
-	 * not leak. */
+	/* Clean up even after the guard has caught a crash. Damage can be hit many times, and must
+	 * not leak memory each time. */
 	if (r.cursor)
 		mdb_cursor_close(r.cursor);
 	if (r.txn)
@@ -129,7 +129,7 @@ int statefile_each(
 
 uint64_t statefile_count(const struct statefile *f)
 {
-	/* The head does not count. */
+	/* Do not count the header record. */
 	return f->stat.ms_entries > 0 ? f->stat.ms_entries - 1 : 0;
 }
 
@@ -160,7 +160,7 @@ bool statefile_is_whole(const struct statefile *f)
 	return guard_run(run_checking, &c) && c.err != MDB_CORRUPTED;
 }
 
-/* Bytes of the file that are in memory; 0 when that cannot be said. */
+/* Returns how many bytes of the file are in the page cache, or 0 if that is unknown. */
 static uint64_t bytes_in_memory(int fd)
 {
 	size_t page = (size_t)sysconf(_SC_PAGESIZE), pages;

@@ -52,14 +52,14 @@ static int transact(const struct writing *w)
 		else if (w->pause_us && i % STATEFILE_BREATH == STATEFILE_BREATH - 1)
 			nanosleep(&pause, NULL);
 	}
-	/* A page is damaged, or an earlier commit failed half-way: neither will pass. */
+	/* A page is damaged, or an earlier commit failed half-way. Both are permanent. */
 	if (err < 0 && err != MDB_MAP_FULL)
 		f->spent = true;
 	if (err)
 		return err;
 	mdb_stat(txn, f->dbi, &f->stat);
 	err = mdb_txn_commit(txn);
-	/* Without room this write failed, but what was written before is still good. */
+	/* A full disk fails only this write, and the file stays usable. */
 	if (err && err != ENOSPC && err != EDQUOT && err != MDB_MAP_FULL)
 		f->spent = true;
 	return err;
@@ -73,7 +73,7 @@ static int grow(struct statefile *f)
 	if (err || info.me_mapsize >= STATEFILE_MAP_MAX)
 		return err ? err : MDB_MAP_FULL;
 	err = mdb_env_set_mapsize(f->env, info.me_mapsize * 2);
-	/* LMDB has unmapped the old map already, and would go on reading there. */
+	/* LMDB has already unmapped the old region, so any further use would crash. */
 	if (err)
 		statefile_close_env(f);
 	return err;
@@ -90,7 +90,7 @@ static void run_writing(void *arg)
 	}
 }
 
-/* When a write was cut short, as by a full disk, LMDB only says that it failed (EIO). */
+/* LMDB reports a short write as EIO. Turn that into ENOSPC if the disk is full. */
 static int cause_of(const struct statefile *f, int err)
 {
 	struct statvfs v;
@@ -111,8 +111,8 @@ int statefile_write(struct statefile *f, const struct keeper_batch *b, uint32_t 
 		return err;
 	if (guard_run(run_writing, &w))
 		return cause_of(f, w.err);
-	/* Nobody knows what LMDB was in the middle of, so its environment cannot be closed
-	 * either. */
+	/* LMDB was interrupted in an unknown state, so closing its environment is not safe. Leak
+	 * it. */
 	f->env = NULL;
 	f->spent = true;
 	return MDB_CORRUPTED;
@@ -120,9 +120,9 @@ int statefile_write(struct statefile *f, const struct keeper_batch *b, uint32_t 
 
 /* ---- Shrinking ---- */
 
-#define LEAST ((uint64_t)64 << 20)  /* a smaller file may stay as it is */
-#define MOST  ((uint64_t)512 << 20) /* a start has time to copy this much */
-#define PART  4                     /* a file stays as it is if 1/PART of it or more is in use */
+#define LEAST ((uint64_t)64 << 20)  /* a smaller file is not compacted */
+#define MOST  ((uint64_t)512 << 20) /* the most live data that a start has time to copy */
+#define PART  4                     /* compact only if less than 1/PART is in use */
 
 struct copying {
 	struct statefile to;

@@ -21,7 +21,7 @@ enum { BRANCH = 1, LEAF = 2, OVERFLOW = 4, META = 8 };
 enum { BIG = 1 };
 enum { INTEGER_KEY = 0x08, ANY_ORDER = 0x7e };
 
-/* As they stand in the file, in the machine's own byte order and sizes. */
+/* LMDB's structures as they are in the file, in the machine's native byte order and sizes. */
 struct page {
 	size_t number;
 	uint16_t unused, flags;
@@ -29,7 +29,7 @@ struct page {
 		struct {
 			uint16_t lower, upper;
 		};
-		uint32_t pages; /* in the first page of a long value: how many it has */
+		uint32_t pages; /* in a long value's first page: its number of pages */
 	};
 	uint16_t offsets[]; /* of the nodes, in the order of their keys */
 };
@@ -60,8 +60,8 @@ struct walk {
 	struct meta meta;
 	uint64_t *reached;         /* a bit for each page up to the last */
 	size_t count;              /* pages reached */
-	bool in_free;              /* the tree is the free one */
-	const struct node *before; /* has the key that came last; NULL: there was none */
+	bool in_free;              /* the tree being checked is the free tree */
+	const struct node *before; /* the node with the previous key, or NULL */
 	bool before_in_leaf;
 	const char *why;
 };
@@ -82,7 +82,7 @@ static const struct node *node_at(const struct page *p, size_t offset)
 	return (const void *)((const uint8_t *)p + offset);
 }
 
-/* At any address. */
+/* Loads a size_t from an address that need not be aligned. */
 static size_t load_size(const uint8_t *p)
 {
 	size_t v;
@@ -91,7 +91,7 @@ static size_t load_size(const uint8_t *p)
 	return v;
 }
 
-/* ---- Pages, each once ---- */
+/* ---- Reaching each page exactly once ---- */
 
 static bool reach(struct walk *w, size_t page)
 {
@@ -106,7 +106,8 @@ static bool reach(struct walk *w, size_t page)
 	return true;
 }
 
-/* Free pages may be missing at the end of the file, but pages in use may not. */
+/* Marks a page that is in use as reached, and returns it; NULL if it is invalid. Free pages may lie
+ * beyond the end of the file, but pages in use may not. */
 static const struct page *enter(struct walk *w, size_t page)
 {
 	if (!reach(w, page))
@@ -122,7 +123,7 @@ static const struct page *enter(struct walk *w, size_t page)
 
 /* ---- One page ---- */
 
-/* In 64 bits, as a damaged node may claim to have 4 GB. */
+/* The size of a node. It is computed in 64 bits, because a damaged node may claim 4 GB. */
 static uint64_t node_len(const struct node *n, bool is_leaf)
 {
 	uint64_t len = sizeof(*n) + n->key_len;
@@ -132,7 +133,8 @@ static uint64_t node_len(const struct node *n, bool is_leaf)
 	return len + len % 2;
 }
 
-/* Whether the nodes fill the page from upper to its end, and each has one offset. */
+/* Whether the nodes exactly fill the page from `upper` to its end, and each is named by exactly one
+ * offset. */
 static bool has_its_nodes(const struct page *p, size_t size, unsigned count)
 {
 	uint64_t starts[PAGE_MAX / 2 / 64];
@@ -158,7 +160,7 @@ static bool has_its_nodes(const struct page *p, size_t size, unsigned count)
 	return found == count;
 }
 
-/* How many nodes a page of a tree has; 0: it is damaged. */
+/* Validates a branch or leaf page, and returns its number of nodes; 0 if it is damaged. */
 static unsigned check_page(struct walk *w, const struct page *p, unsigned flags)
 {
 	unsigned count = p->lower > sizeof(*p) ? (p->lower - (unsigned)sizeof(*p)) / 2 : 0;
@@ -186,8 +188,8 @@ static int compare(const struct walk *w, const struct node *a, const struct node
 	return order ? order : (a->key_len > b->key_len) - (a->key_len < b->key_len);
 }
 
-/* Each key comes after the one before. Only the first key below a branch's node may be the same as
- * that node's. */
+/* Checks that keys are strictly ascending. Only the first key below a branch node may equal that
+ * node's key. */
 static bool take_key(struct walk *w, const struct node *n, bool in_leaf)
 {
 	if (w->in_free ? n->key_len != sizeof(size_t) : n->key_len == 0 || n->key_len > KEY_MAX)
@@ -200,8 +202,8 @@ static bool take_key(struct walk *w, const struct node *n, bool in_leaf)
 	return true;
 }
 
-/* Enters a long value, which has pages of its own. It may have more than it needs, as it may have
- * been longer once. */
+/* Checks the overflow pages of a long value, and returns the value. It may have more pages than it
+ * needs, if it was longer once. */
 static const uint8_t *enter_value(struct walk *w, size_t first, size_t len)
 {
 	const struct page *p = enter(w, first);
@@ -220,7 +222,7 @@ static const uint8_t *enter_value(struct walk *w, size_t first, size_t len)
 	return (const uint8_t *)(p + 1);
 }
 
-/* Takes a list of free pages: COUNT, then as many numbers, the highest first. */
+/* Checks a list of free pages: a count, then that many page numbers in descending order. */
 static bool take_free(struct walk *w, const uint8_t *list, size_t len)
 {
 	size_t count = len >= sizeof(size_t) ? load_size(list) : SIZE_MAX, before = SIZE_MAX;
@@ -310,9 +312,9 @@ static bool read_meta(struct walk *w, size_t number, struct meta *m)
 	return true;
 }
 
-/* The two meta pages must be of successive transactions, or both of none. Each page is either in
- * the file, or free and its number is in the file. So there is a limit to the last page's number.
- */
+/* Reads both meta pages, and chooses the newer. Their transaction numbers must be consecutive, or
+ * both 0. The last page number is bounded by the file's size, because each page is either in the
+ * file, or is free and listed in it. */
 static bool read_metas(struct walk *w)
 {
 	struct meta first, second;

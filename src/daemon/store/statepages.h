@@ -32,9 +32,9 @@
 /* The meta pages are in a file's first bytes. */
 #define STATEPAGES_METAS 65536
 
-/* What is wrong with the file; NULL: nothing, or there is no memory to check it. metas_only: checks
- * only the meta pages. When these do not fit together, LMDB may use an older transaction than the
- * last. Reads nothing outside of the len bytes, whatever they say. */
+/* Returns what is wrong with the file, or NULL if it is valid or there is no memory to check it.
+ * metas_only checks only the meta pages; if these are inconsistent, LMDB may use an older
+ * transaction than the last. It never reads outside the len bytes, whatever they contain. */
 const char *statepages_fault(const uint8_t *bytes, size_t len, bool metas_only);
 
 #endif

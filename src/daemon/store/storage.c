@@ -17,21 +17,22 @@
 
 #define FORGET_US UINT64_C(2000000)
 
-/* A pause within a write. Without it, each second's write would take a worker's processor for ten
- * milliseconds at once. */
+/* The length of the short sleeps within a write. Without them, each write would take a worker's CPU
+ * for ten milliseconds at a stretch. */
 #define PAUSE_US 150
 
-/* How often the thread checks whether changes come faster than before. A journal has room for half
- * a second of 40,000 changes a second. */
+/* How often the thread checks whether the journal is filling up. A journal holds half a second of
+ * changes at 40,000 per second. */
 #define PRESS_US (FLUSHER_LOOK_MS * UINT64_C(1000))
 
 _Static_assert(PRESS_US <= BEAT_IDLE_MAX_MS * 1000, "an idle thread looks stuck");
 
-/* A write may take as long as the disk needs. storage_state() says when it takes long. */
+/* How long the watchdog tolerates a blocked disk call: in effect for ever. storage_state() reports
+ * slow calls instead. */
 #define EXCUSE_US (UINT64_C(24) * 3600 * 1000000)
 
-/* How long a start waits for a disk that gives nothing, how often it looks, and how much time it
- * asks systemd for. */
+/* During a start: how long to wait for a stalled disk, how often to check its progress, and by how
+ * much to extend systemd's start timeout. */
 #define STALL_US  UINT64_C(5000000)
 #define LOOK_US   UINT64_C(1000000)
 #define EXTEND_US UINT64_C(30000000)
@@ -47,8 +48,8 @@ void storage_hurry(struct storage *st)
 {
 	if (atomic_exchange(&st->poked, true))
 		return;
-	/* By now the thread sleeps, or it will look at poked again. If it were woken with the lock
-	 * held, it would have to wait for the lock. */
+	/* Taking the lock ensures that the thread either sleeps already or will still see `poked`.
+	 * Signal after unlocking, so that it does not wake only to wait for the lock. */
 	pthread_mutex_lock(&st->lock);
 	pthread_mutex_unlock(&st->lock);
 	pthread_cond_signal(&st->woken);
@@ -107,7 +108,7 @@ void storage_state(struct storage *st, struct storage_state *out)
 {
 	pthread_mutex_lock(&st->lock);
 	*out = st->state;
-	/* Read under the lock, or a wait could begin after it. */
+	/* Read the clock under the lock, so that it cannot be earlier than waiting_since_us. */
 	uint64_t now_us = clock_monotonic_us();
 	uint64_t us = st->waiting_since_us ? now_us - st->waiting_since_us : 0;
 	if (us > STORAGE_SLOW_US || (us && st->opening == OPENS_LATE))
@@ -151,7 +152,8 @@ void storage_end_wait(struct storage *st)
 
 /* ---- Writing ---- */
 
-/* Asking for the file's size may wait for the disk, so it is done without the lock. */
+/* Updates the statistics after a write. stat() may block on the disk, so it runs outside the
+ * lock. */
 static void note_write(struct storage *st, uint64_t us)
 {
 	struct keeper_usage u = keeper_usage(st->keeper);
@@ -176,7 +178,7 @@ static void write_batch(struct storage *st)
 		fail_to(st, "cannot write to", err);
 }
 
-/* Somebody may have deleted the file, or put another one in its place. Only a look tells. */
+/* Checks whether somebody has deleted or replaced the file, which writes alone do not reveal. */
 static void look_after(struct storage *st)
 {
 	char text[STORAGE_WHY_MAX];
@@ -189,8 +191,8 @@ static void look_after(struct storage *st)
 	say_failed(st, text, text, clock_monotonic_us());
 }
 
-/* Checks what must be known of a file before it is written to, but need not delay a start. A file
- * that cannot be mapped again is not damaged: the next write deals with it. */
+/* Validates the file's structure. That must precede the first write, but need not delay the start.
+ * If remapping the file fails it is not damaged, and the next write handles the error. */
 static void look_over(struct storage *st)
 {
 	if (statefile_is_spent(st->file))
@@ -200,8 +202,8 @@ static void look_over(struct storage *st)
 	(void)statefile_forget(st->file);
 }
 
-/* All that is in the table has to be written. Called with the lock, so that nobody is told before
- * that the disk works. */
+/* Marks the whole table as unwritten. Called with the lock held, so that storage_state() cannot
+ * report a working disk with nothing pending in between. */
 static void catch_up(struct storage *st)
 {
 	keeper_catch_up(st->keeper);
@@ -247,7 +249,7 @@ static void settle(struct storage *st)
 		fail_to(st, "cannot rename the new file in", err);
 }
 
-/* If the last write of a stop has failed, the log tells where the records went. */
+/* Logs that changes are lost, if the final write of a stop has failed. */
 static void say_lost(struct storage *st)
 {
 	struct storage_state state;
@@ -266,7 +268,7 @@ static void tell(struct storage *st)
 	waiters_wake(&st->waiters);
 }
 
-/* What the flusher asks for, and whether that may wait for the disk. */
+/* The handler for each step of the flusher, and whether it may block on the disk. */
 static const struct {
 	void (*perform)(struct storage *st);
 	bool waits;
@@ -277,7 +279,7 @@ static const struct {
 	[FLUSH_TELL] = {tell, false},
 	[FLUSH_SETTLE] = {settle, true},
 	[FLUSH_WELL] = {works, false},
-	[FLUSH_MEMBERS] = {storage_write_members, false}, /* it says itself when it waits */
+	[FLUSH_MEMBERS] = {storage_write_members, false}, /* calls storage_begin_wait() */
 	[FLUSH_END] = {say_lost, false},
 };
 
@@ -290,7 +292,7 @@ static void perform(struct storage *st, enum flusher_step step)
 		storage_end_wait(st);
 }
 
-/* Gives memory back, now and then, when something was written since. */
+/* Releases LMDB's memory after a write, at most every FORGET_US. */
 static void forget(struct storage *st)
 {
 	uint64_t now_us = clock_monotonic_us();
@@ -346,7 +348,7 @@ static enum flusher_file file_of(const struct storage *st)
 	return statefile_is_settled(st->file) ? FLUSH_SETTLED : FLUSH_NEW;
 }
 
-/* Does what the flusher says, up to the end of a stop. */
+/* The thread's main loop: runs the flusher's steps until a stop is complete. */
 static void flush(struct storage *st)
 {
 	enum flusher_step step = FLUSH_REST;
@@ -374,7 +376,8 @@ static void flush(struct storage *st)
 	} while (step != FLUSH_END);
 }
 
-/* Notes how the opening ended. True when the start has gone on without it. */
+/* Records the result of the first open. Returns true if the server has already started without
+ * waiting for it. */
 static bool end_opening(struct storage *st, bool is_kept)
 {
 	pthread_mutex_lock(&st->lock);
@@ -389,14 +392,15 @@ static bool end_opening(struct storage *st, bool is_kept)
 	return late;
 }
 
-/* Whether the folder is there, but closed to this process. In a container that is a volume of
- * another user, and the person who mounted it wants the records kept. */
+/* Whether the folder exists, but this process may not use it. In a container that is a volume with
+ * the wrong owner. It was mounted to store the records, so it is an error even if storage is
+ * optional. */
 static bool is_closed(const char *folder)
 {
 	return access(folder, W_OK | X_OK) != 0 && errno != ENOENT;
 }
 
-/* Opens the file for the first time. False: nothing is to be kept. */
+/* Opens the file for the first time. Returns false if the server is to run without storage. */
 static bool open_first(struct storage *st)
 {
 	struct statefile_found found;
@@ -419,7 +423,7 @@ static bool open_first(struct storage *st)
 	return late;
 }
 
-/* The same in mode "off". A folder that cannot be used is no fault then. */
+/* Like open_first(), for mode "off", in which an unusable folder is not an error. */
 static bool open_off(struct storage *st)
 {
 	storage_retire_file(st);
@@ -427,7 +431,7 @@ static bool open_off(struct storage *st)
 	return st->file || late;
 }
 
-/* The start does not wait for this, but the first write does. */
+/* Compacts the file. The start does not wait for this, but the first write does. */
 static void shrink(struct storage *st)
 {
 	storage_begin_wait(st, "a copy");
@@ -436,7 +440,7 @@ static void shrink(struct storage *st)
 	storage_end_wait(st);
 }
 
-/* What mode "off" has instead of flush(). */
+/* The thread's main loop in mode "off", which writes only the member list. */
 static void flush_members(struct storage *st)
 {
 	bool stops;
@@ -530,8 +534,8 @@ static struct storage *allocate(struct server *s, const struct storage_conf *con
 	return NULL;
 }
 
-/* Whether the opening is past this state, or has become late because the disk has given nothing for
- * STALL_US. With the lock held, and for the main thread only. */
+/* Whether loading has left `state`. If it has made no progress for STALL_US, this gives up waiting,
+ * sets OPENS_LATE and returns true. Only the main thread calls it, with the lock held. */
 static bool is_past(struct storage *st, enum opening state)
 {
 	uint64_t now_us = clock_monotonic_us(), progress = atomic_load(&st->progress);
@@ -601,7 +605,7 @@ bool storage_is_read(struct storage *st)
 
 bool storage_stop(struct storage *st, uint64_t ms)
 {
-	/* Changes can be written only when it is known what the disk has. */
+	/* Changes can be written only after loading has shown what is on the disk. */
 	if (st->runs)
 		(void)wait_past(st, USABLE);
 	uint64_t now_us = clock_monotonic_us(), last_us = now_us + ms * 1000 * 3 / 4;

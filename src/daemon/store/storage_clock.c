@@ -25,8 +25,9 @@ bool storage_doubts_clock(struct storage *st)
 	return atomic_load(&st->clock.doubted);
 }
 
-/* By how much the wall clock was set forward since the records were read. Much later that is no
- * correction of the boot any more, and may be a mistake. */
+/* Returns how far the wall clock was set forward since the records were loaded. After
+ * STORAGE_STEP_MS it returns 0: so late a step is no correction of the boot time, and may be a
+ * mistake. */
 static uint64_t step_ms(const struct keeper_moment *read, const struct keeper_moment *at)
 {
 	uint64_t passed_ms = at->boot_ms - read->boot_ms, due_ms = read->wall_ms + passed_ms;
@@ -34,7 +35,8 @@ static uint64_t step_ms(const struct keeper_moment *read, const struct keeper_mo
 	return passed_ms < STORAGE_STEP_MS && at->wall_ms > due_ms ? at->wall_ms - due_ms : 0;
 }
 
-/* If the clock was set a moment ago, it agrees with the others, and yet the records are wrong. */
+/* Also checks for a step of our own clock: one that was just corrected agrees with the other
+ * servers', but the records were loaded with the wrong time. */
 void storage_clock_is_behind(struct storage *st, int64_t ms)
 {
 	struct keeper_moment at = storage_moment(st);
@@ -49,7 +51,8 @@ void storage_clock_is_behind(struct storage *st, int64_t ms)
 	storage_hurry(st);
 }
 
-/* The others' clocks and the step tell of the same time, so they do not add up. */
+/* The other servers' lead and the step of our clock measure the same error, so use the larger, not
+ * the sum. */
 void storage_check_clock(struct storage *st)
 {
 	struct storage_clock *c = &st->clock;

@@ -16,42 +16,45 @@
 #include "daemon/store/storage.h"
 #include "daemon/store/waiters.h"
 
-/* How far the first opening of the file is. OPENS: the start waits for it. OPENS_LATE: the start
- * has gone on without it. USABLE: the server can answer while the rest is read. OPENED: it is over.
- * NOT_KEPT: there is nothing to keep records in. */
+/* The state of the first opening and loading of the file:
+ * - OPENS: in progress, and the start waits for it.
+ * - OPENS_LATE: in progress, but the server has started without it.
+ * - USABLE: the server can answer while the rest is loaded.
+ * - OPENED: finished.
+ * - NOT_KEPT: the server runs without storage. */
 enum opening { OPENS, OPENS_LATE, USABLE, OPENED, NOT_KEPT };
 
-/* How long the main thread has waited for a disk that gives nothing. */
+/* The main thread's state for detecting a stalled disk during the start. */
 struct patience {
-	uint64_t seen, since_us; /* the last progress, and since when it has not changed */
-	uint64_t told_us;        /* when systemd was last told to wait */
+	uint64_t seen, since_us; /* the last value of `progress`, and when it changed */
+	uint64_t told_us;        /* when systemd's start timeout was last extended */
 };
 
-/* The list of the cluster's members: first what the disk had, then what was given. */
+/* The list of the cluster's members: first as loaded, then as passed to storage_keep_members(). */
 struct storage_members {
-	_Atomic(bool) is_read; /* what the disk had */
+	_Atomic(bool) is_read; /* the stored list has been loaded */
 	/* Guarded by the storage's lock. */
 	bool is_due; /* the disk does not have the list yet */
 	size_t len;
 	uint8_t bytes[MEMBERSFILE_MAX];
-	/* The storage thread's. What is wrong with the file is in the storage's members_why. */
+	/* Only the storage thread uses these. Its errors go to members_why in struct storage. */
 	uint8_t copy[MEMBERSFILE_MAX];
 	struct complaint complaint;
-	uint32_t failures; /* in a row */
+	uint32_t failures; /* consecutive failed writes */
 };
 
 /* What is known of the wall clock after a boot. */
 struct storage_clock {
 	struct keeper_moment read;   /* when the records were read back */
-	uint64_t skipped_ms;         /* by so much they were ended earlier since */
-	_Atomic(bool) doubted;       /* the main thread has not told of other clocks yet */
-	_Atomic(uint64_t) behind_ms; /* what it has told, until that is dealt with; 0: nothing */
+	uint64_t skipped_ms;         /* how much earlier they have been made to expire */
+	_Atomic(bool) doubted;       /* waiting for storage_clock_is_behind() */
+	_Atomic(uint64_t) behind_ms; /* the error that it reported, until applied; 0: none */
 };
 
 struct storage {
-	struct waiters waiters; /* lanes that wait for a write; none but in mode "sync" */
+	struct waiters waiters; /* lanes that wait for a write, in mode "sync" */
 	_Atomic(bool) poked;
-	_Atomic(bool) stopping; /* set with the lock held, for threads that sleep */
+	_Atomic(bool) stopping; /* set under the lock, so that no wakeup is lost */
 	char *folder, *cluster, *self;
 	char owner[STATEFILE_OWNER_MAX]; /* another server that has the folder; "": none */
 	_Atomic(uint64_t) interval_ms;
@@ -67,7 +70,7 @@ struct storage {
 	struct readback_early early;
 	struct storage_clock clock;
 	uint64_t forget_us, early_us;
-	uint64_t usable_us; /* when the table could be used early; 0: it could not */
+	uint64_t usable_us; /* when loading on demand began; 0: it was not used */
 	struct complaint complaint;
 	bool remembers; /* LMDB has memory from the last write */
 	struct storage_members *members;
@@ -80,34 +83,37 @@ struct storage {
 	enum opening opening;
 	struct patience patience;
 	bool ended;                /* the thread has written for the last time */
-	uint64_t last_us;          /* of a stop: no write begins after this */
-	uint64_t waiting_since_us; /* for the disk; 0: it does not wait */
+	uint64_t last_us;          /* during a stop: no write starts after this time */
+	uint64_t waiting_since_us; /* start of the current disk call; 0: none */
 	const char *waiting_for;
 	struct storage_state state;
 	char members_why[STORAGE_WHY_MAX]; /* why the members cannot be written; "": they can */
 };
 
-/* The thread is about to call the disk, which may take as long as it likes. what: the call's name
- * in storage_state(). */
+/* Call this before a disk operation that may block for any time. `what` names the operation in the
+ * message of storage_state(). */
 void storage_begin_wait(struct storage *st, const char *what);
-/* That call is over. */
+/* Call this after that operation. */
 void storage_end_wait(struct storage *st);
 
-/* The present moment, by the clocks that the file's time depends on. */
+/* Returns the current time by the boot clock and the wall clock, with the boot id. */
 struct keeper_moment storage_moment(const struct storage *st);
 
-/* For the thread: the records can be used, which were read back at clock.read. */
+/* For the storage thread, once the records are usable: withholds them from other servers if their
+ * expiry depends on the wall clock. */
 void storage_doubt_clock(struct storage *st);
-/* For the thread, between two batches: ends the records earlier if the wall clock was behind. */
+/* For the storage thread, between two batches: makes the records expire earlier if the wall clock
+ * was behind. */
 void storage_check_clock(struct storage *st);
 
-/* For the thread, when it has the folder: reads the members that are there, the first time only. */
+/* For the storage thread, once it has locked the folder: loads the member list, unless that is
+ * done. */
 void storage_read_members(struct storage *st);
-/* Whether the disk does not have the members that were given last. */
+/* Whether the newest member list has yet to be written. */
 bool storage_owes_members(struct storage *st);
-/* Writes the members that were given since, unless they are there. */
+/* Writes the member list, if it has changed. */
 void storage_write_members(struct storage *st);
-/* Has the members written again, as the folder may be another one. */
+/* Marks the member list as unwritten, because the folder may have been replaced. */
 void storage_miss_members(struct storage *st);
 
 void storage_say_aside(struct storage *st, const struct statefile_found *found);
@@ -116,8 +122,8 @@ void storage_say_aside(struct storage *st, const struct statefile_found *found);
  * found->fault, when there is no file to write to. */
 bool storage_open_file(struct storage *st, struct statefile_found *found);
 
-/* For mode "off": sets aside the file that is there, and reads the members. Without st->file the
- * folder cannot be used. */
+/* For mode "off": sets aside an existing state file, and loads the member list. st->file stays NULL
+ * if the folder cannot be used. */
 void storage_retire_file(struct storage *st);
 
 #endif

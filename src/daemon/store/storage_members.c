@@ -88,8 +88,8 @@ static void say(struct storage *st, int err)
 	memcpy(st->members_why, why, sizeof(why));
 	bool records_too = st->state.why[0];
 	pthread_mutex_unlock(&st->lock);
-	/* Trouble with the disk is logged once: for the records, when these cannot be written
-	 * either. */
+	/* Log a disk error only once. So say nothing at the first failure, or if writing the
+	 * records fails too, which is logged elsewhere. */
 	m->failures = err ? m->failures + 1 : 0;
 	if (m->failures == 1 || (err && records_too))
 		return;

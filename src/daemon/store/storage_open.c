@@ -12,7 +12,8 @@
 #include "daemon/store/now.h"
 #include "daemon/store/storage_impl.h"
 
-/* How long to wait until a wall clock that is behind the file's time is put right. */
+/* How long to wait for the wall clock to be corrected, if it is earlier than the file's last
+ * write. */
 #define EARLY_US (UINT64_C(120) * 1000000)
 
 struct keeper_moment storage_moment(const struct storage *st)
@@ -24,7 +25,8 @@ struct keeper_moment storage_moment(const struct storage *st)
 	return m;
 }
 
-/* since_us: when reading began. A restart's pause only has the part until the table was usable. */
+/* Logs how long loading took since since_us. Clients wait only for the part until the table was
+ * usable. */
 static void say_read(struct storage *st, const struct keeper_load *r, uint64_t since_us)
 {
 	uint64_t end_us = clock_monotonic_us();
@@ -41,7 +43,7 @@ static void say_read(struct storage *st, const struct keeper_load *r, uint64_t s
 			(double)(usable_us - since_us) / 1e6, r->over, r->refused);
 }
 
-/* The start need not wait for the rest. */
+/* Callback from readback(): the table is usable, so the start need not wait for the rest. */
 static void note_usable(void *arg)
 {
 	struct storage *st = arg;
@@ -85,7 +87,7 @@ void storage_say_aside(struct storage *st, const struct statefile_found *found)
 	bool is_members = strncmp(found->name, "members", strlen("members")) == 0;
 
 	pthread_mutex_lock(&st->lock);
-	/* The records' file matters more than the members'. */
+	/* The status shows only one file, and the state file matters more than the member list. */
 	if (!is_members || !st->state.aside[0])
 		snprintf(st->state.aside, sizeof(st->state.aside), "%s: %.160s", found->name,
 			found->why);
@@ -95,7 +97,8 @@ void storage_say_aside(struct storage *st, const struct statefile_found *found)
 		(int)strcspn(found->name, "."), found->name, found->why, found->name);
 }
 
-/* Whether the wall clock is to blame (since early_us; 0: it is not), and may soon be put right. */
+/* Whether loading failed because the wall clock is too early, and it is still worth waiting for its
+ * correction. Sets early_us to when that began, or to 0. */
 static bool is_early(struct storage *st, int err)
 {
 	uint64_t now_us = clock_now().mono_us;
@@ -112,7 +115,8 @@ bool storage_open_file(struct storage *st, struct statefile_found *found)
 	const char *why;
 
 	*found = (struct statefile_found){0};
-	/* Do not wait until the other server restarts, and then take its records. */
+	/* Never retry a folder that another server has locked, or we would take over its records
+	 * when it restarts. */
 	if (!st->owner[0]) {
 		st->file = statefile_open(st->folder, st->cluster, st->self, found);
 		memcpy(st->owner, found->owner, sizeof(st->owner));
@@ -162,7 +166,7 @@ void storage_retire_file(struct storage *st)
 
 /* ---- Checking ---- */
 
-/* Whether a start would find what is kept there. */
+/* Whether a start could load the records in this folder. */
 static bool is_good(const char *folder, const char *cluster)
 {
 	static const struct span all;

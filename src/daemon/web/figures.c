@@ -10,7 +10,8 @@
 #include "daemon/store/now.h"
 #include "sys/number_json.h"
 
-/* Reading the clock costs more than a partition that is empty. */
+/* Check the time budget only after this many partitions: reading the clock costs more than an empty
+ * partition. */
 #define PARTITIONS_PER_LOOK 32
 
 static uint64_t per_1000_s(uint64_t count, uint64_t us)
@@ -111,8 +112,8 @@ struct report figures_total(const struct figures *f)
 	return total;
 }
 
-/* The latency that this share of the requests between two samples have stayed under, as Prometheus
- * computes it from a histogram. 0: there were none. */
+/* Estimates a quantile (such as 0.99) of the latency between two samples, by interpolation as in
+ * Prometheus' histogram_quantile(). Returns 0 if there were no requests. */
 static uint64_t quantile_us(
 	const struct latency_sum *from, const struct latency_sum *to, double share)
 {
@@ -149,7 +150,8 @@ void figures_keep(struct figures *f)
 
 /* ---- JSON ---- */
 
-/* In eighths, which print with few digits. What is not nothing stays so. */
+/* Converts a rate to per second, rounded to eighths so that it prints with few digits. A rate above
+ * 0 is never rounded to 0. */
 static json_t *rate_json(uint64_t per_1000)
 {
 	uint64_t eighths = per_1000 / 125 + (per_1000 % 125 > 62 || (per_1000 && per_1000 < 125));

@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * metrics: what this server counts and knows of itself, for Prometheus.
+ * metrics: this server's counters and state, for Prometheus.
  *
- * Every counter of core/io/stats.h is there without a line here: those of requests, answers and
- * drops as one family each with a label, and the others as families of their own. The values of
- * labels are the names that `dhtctl stats` prints.
+ * Every counter of core/io/stats.h is exported automatically. Requests, answers and drops are one
+ * family each, with a label whose values are the names that `dhtctl stats` prints. Every other
+ * counter is a family of its own.
  *
- * All series are there from the start, zeros too. Their number is fixed, except for those of the
- * largest torrents, and one for each other member; those are left out in a cluster of more than
- * METRICS_MEMBERS servers, where they would be a million in all.
+ * All series exist from the start, even if they are 0. Their number is fixed, except for those of
+ * the largest torrents, and the RTT of each other member. The RTTs are left out in a cluster of
+ * more than METRICS_MEMBERS servers, where there could be a million series in all.
  */
 #ifndef DHT_DAEMON_WEB_METRICS_H
 #define DHT_DAEMON_WEB_METRICS_H
@@ -27,7 +27,7 @@
 
 #define METRICS_MEMBERS 128
 
-/* All that the text is made of. Borrowed. */
+/* The input of metrics_text(). Pointers are borrowed. */
 struct metrics {
 	uint64_t counters[STATS_COUNT];
 	struct latency_sum latency;
@@ -40,14 +40,14 @@ struct metrics {
 	struct hash_filter filter;
 	bool stores; /* records are stored */
 	struct storage_state storage;
-	bool reload_failed;    /* the last one was rejected */
-	uint64_t loaded_ms;    /* since 1970: when a configuration was last put to use */
-	size_t restart_needed; /* settings that wait for one */
+	bool reload_failed;    /* the last reload was rejected */
+	uint64_t loaded_ms;    /* Unix time of the last successful load of the configuration */
+	size_t restart_needed; /* changed settings that need a restart */
 	size_t workers;
 	struct control_counts control;
 	uint64_t web_requests, web_refused;
 	struct own_process process;
-	uint64_t started_ms; /* since 1970 */
+	uint64_t started_ms; /* Unix time */
 };
 
 /* Returns the text, which the caller frees; NULL: out of memory. */

@@ -14,8 +14,8 @@
 #include "wire/list.h"
 #include "wire/option.h"
 
-/* A server never sends more to an unproven address than came from there. This is room for the
- * CHALLENGE. */
+/* Requests are padded to this size. A server never sends an unverified address more bytes than it
+ * received, and the CHALLENGE has to fit. */
 #define QUESTION_MIN 64
 
 static void ask(struct self_lookup *q, uint64_t now_ms)
@@ -35,7 +35,7 @@ static void ask(struct self_lookup *q, uint64_t now_ms)
 	socklen_t to_len = addr_to_sockaddr(&q->server, ip_is_v4(&q->server.ip), &to);
 	ssize_t sent = sendto(
 		q->fd, bytes, (size_t)len, MSG_DONTWAIT, (struct sockaddr *)&to, to_len);
-	(void)sent; /* if it fails, the question is asked again */
+	(void)sent; /* a failed send is retried like a lost one */
 	q->again_ms = now_ms + SELF_LOOKUP_AGAIN_MS;
 }
 
@@ -88,7 +88,8 @@ static json_t *reply_of(const struct self_lookup *q, const struct msg *m)
 		"providers", providers_json(s.providers), "next", number_json(s.next));
 }
 
-/* Receives a datagram. *good: it comes from the server's address. Its length, or -1. */
+/* Receives a datagram, and returns its length or -1. Sets *good if it came from the server's
+ * address. */
 static ssize_t receive(const struct self_lookup *q, uint8_t *bytes, size_t size, bool *good)
 {
 	struct sockaddr_storage ss = {0};
