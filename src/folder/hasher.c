@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <pthread.h>
+#include <sched.h>
 #include <signal.h>
 #include <stdatomic.h>
 #include <stdlib.h>
@@ -102,6 +103,7 @@ static int read_all(
 		hash_smaller(h, out->size, buffer);
 	}
 	atomic_fetch_sub(&h->bytes, bytes);
+	out->bytes_read = bytes;
 	sha256_result(&state, out->sha256);
 	if (n < 0)
 		return errno;
@@ -118,7 +120,9 @@ static int hash_file(
 	struct hasher *h, const struct hash_job *job, struct hash_result *out, uint8_t *buffer)
 {
 	struct stat st;
-	int fd = beneath_open_file(job->folder, job->path, &st), err;
+	int fd = h->conf.open_file ? h->conf.open_file(job, &st)
+	                           : beneath_open_file(job->folder, job->path, &st);
+	int err;
 
 	if (fd < 0)
 		return errno;
@@ -140,11 +144,23 @@ static void hash_one(struct hasher *h, const struct hash_job *job, uint8_t *buff
 	h->conf.done(h->conf.arg, &result);
 }
 
+static void hash_all(struct hasher *h)
+{
+	uint8_t buffer[READ_LEN];
+	struct hash_job job;
+
+	while (!atomic_load(&h->stopping) && h->conf.next(h->conf.arg, UINT64_MAX, &job))
+		hash_one(h, &job, buffer);
+}
+
+void hasher_run_here(const struct hasher_conf *conf)
+{
+	hash_all(&(struct hasher){.conf = *conf});
+}
+
 static void *work(void *hasher)
 {
 	struct hasher *h = hasher;
-	uint8_t buffer[READ_LEN];
-	struct hash_job job;
 
 	if (h->conf.threads == 0)
 		(void)setpriority(PRIO_PROCESS, 0, LOW_NICE); /* of this thread, on Linux */
@@ -152,8 +168,7 @@ static void *work(void *hasher)
 	while (!atomic_load(&h->stopping)) {
 		unsigned wakes = h->wakes;
 		pthread_mutex_unlock(&h->lock);
-		while (!atomic_load(&h->stopping) && h->conf.next(h->conf.arg, UINT64_MAX, &job))
-			hash_one(h, &job, buffer);
+		hash_all(h);
 		pthread_mutex_lock(&h->lock);
 		while (wakes == h->wakes && !atomic_load(&h->stopping))
 			pthread_cond_wait(&h->woken, &h->lock);
@@ -162,13 +177,15 @@ static void *work(void *hasher)
 	return NULL;
 }
 
-/* Signals are for the owner's threads. */
+/* The threads block signals, which the owner's threads handle. SIGTTIN is the exception: if it is
+ * blocked, a background job that reads its terminal gets EIO and is not stopped. */
 static int start_threads(struct hasher *h, unsigned wanted)
 {
 	sigset_t all, before;
 	int err;
 
 	sigfillset(&all);
+	sigdelset(&all, SIGTTIN);
 	pthread_sigmask(SIG_SETMASK, &all, &before);
 	do
 		err = pthread_create(&h->threads[h->count], NULL, work, h);
@@ -196,6 +213,13 @@ struct hasher *hasher_new(const struct hasher_conf *conf)
 	return NULL;
 }
 
+unsigned hasher_cpus(void)
+{
+	cpu_set_t cpus;
+
+	return sched_getaffinity(0, sizeof(cpus), &cpus) == 0 ? (unsigned)CPU_COUNT(&cpus) : 1;
+}
+
 void hasher_wake(struct hasher *h)
 {
 	pthread_mutex_lock(&h->lock);
@@ -217,19 +241,19 @@ void hasher_add_thread(struct hasher *h, unsigned stuck)
 		(void)start_threads(h, wanted);
 }
 
-bool hasher_free(struct hasher *h)
+/* deadline: by CLOCK_REALTIME, or NULL for none. */
+static bool stop(struct hasher *h, const struct timespec *deadline)
 {
-	struct timespec end;
 	bool ended = true;
 
 	if (!h)
 		return true;
 	atomic_store(&h->stopping, true);
 	hasher_wake(h);
-	clock_gettime(CLOCK_REALTIME, &end);
-	end.tv_sec += END_S;
 	for (unsigned i = 0; i < h->count; i++)
-		if (pthread_timedjoin_np(h->threads[i], NULL, &end) != 0) {
+		if (!deadline) {
+			pthread_join(h->threads[i], NULL);
+		} else if (pthread_timedjoin_np(h->threads[i], NULL, deadline) != 0) {
 			pthread_detach(h->threads[i]);
 			ended = false;
 		}
@@ -239,6 +263,20 @@ bool hasher_free(struct hasher *h)
 	pthread_mutex_destroy(&h->lock);
 	free(h);
 	return true;
+}
+
+bool hasher_free(struct hasher *h)
+{
+	struct timespec end;
+
+	clock_gettime(CLOCK_REALTIME, &end);
+	end.tv_sec += END_S;
+	return stop(h, &end);
+}
+
+void hasher_join(struct hasher *h)
+{
+	(void)stop(h, NULL);
 }
 
 bool hasher_confirms(int fd, const uint8_t sha256[static 32])

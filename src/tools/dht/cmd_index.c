@@ -2,7 +2,6 @@
 /* dht index: writes the list of a folder, so that one hash names all of it. */
 #include <errno.h>
 #include <fcntl.h>
-#include <fts.h>
 #include <limits.h>
 #include <stdlib.h>
 #include <string.h>
@@ -19,6 +18,7 @@
 struct index {
 	struct console *console;
 	const char *folder;
+	size_t folder_len; /* without trailing slashes */
 	struct sums sums;
 	struct files files; /* those of sums, in the order in which they were found */
 	size_t left_out;
@@ -91,32 +91,29 @@ static int take_found(struct index *x, FTSENT *e, char *name)
 	}
 }
 
+static int visit_entry(void *index, FTSENT *e)
+{
+	struct index *x = index;
+	char *name = e->fts_path + x->folder_len;
+
+	if (e->fts_level > FTS_ROOTLEVEL)
+		return take_found(x, e, name + (*name == '/'));
+	if (e->fts_info == FTS_D || e->fts_info == FTS_DP)
+		return 0;
+	return unreadable(x, x->folder, e->fts_errno ? e->fts_errno : ENOTDIR);
+}
+
 static int collect(struct index *x)
 {
 	char root[PATH_MAX];
-	char *const roots[] = {root, NULL};
 	size_t len = strlen(x->folder);
-	int status = 0;
-	FTSENT *e;
 
 	while (len > 1 && x->folder[len - 1] == '/')
 		len--;
 	snprintf(root, sizeof(root), "%.*s", (int)len, x->folder);
-	if (len >= sizeof(root))
-		return unreadable(x, x->folder, ENAMETOOLONG);
-	FTS *fts = fts_open(roots, FTS_PHYSICAL | FTS_COMFOLLOW | FTS_NOCHDIR, NULL);
-	if (!fts)
-		return unreadable(x, x->folder, errno);
-	while (status == 0 && (e = fts_read(fts))) {
-		if (e->fts_level > FTS_ROOTLEVEL)
-			status = take_found(x, e, e->fts_path + len + (e->fts_path[len] == '/'));
-		else if (e->fts_info != FTS_D && e->fts_info != FTS_DP)
-			status = unreadable(x, x->folder, e->fts_errno ? e->fts_errno : ENOTDIR);
-	}
-	if (status == 0 && errno != 0)
-		status = unreadable(x, x->folder, errno);
-	fts_close(fts);
-	return status;
+	x->folder_len = len;
+	int error = len < sizeof(root) ? files_visit(root, visit_entry, x) : ENAMETOOLONG;
+	return error != 0 ? unreadable(x, x->folder, error) : x->console->fault.status;
 }
 
 /* A list that lacks a file would pass for the whole folder. */

@@ -3,12 +3,12 @@
 
 #include <errno.h>
 #include <poll.h>
-#include <sched.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 
 #include "base/exitcode.h"
+#include "folder/hasher.h"
 #include "tools/common/text.h"
 #include "tools/dht/connect.h"
 
@@ -109,13 +109,6 @@ static struct dht_put_options *make_places(const struct announce *a)
 	return places;
 }
 
-static unsigned processors(void)
-{
-	cpu_set_t cpus;
-
-	return sched_getaffinity(0, sizeof(cpus), &cpus) == 0 ? (unsigned)CPU_COUNT(&cpus) : 1;
-}
-
 int dirs_start(struct dirs *d, const struct announce *a, const struct announce_args *args,
 	struct session *s)
 {
@@ -128,7 +121,7 @@ int dirs_start(struct dirs *d, const struct announce *a, const struct announce_a
 		.event = on_event,
 		.arg = d,
 		.once = !args->keep,
-		.threads = args->keep ? 0 : processors(),
+		.threads = args->keep ? 0 : hasher_cpus(),
 		.memory = args->keep && profile_cache_file(memory) ? memory : NULL,
 	};
 	struct dht_put_options *places;

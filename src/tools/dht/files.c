@@ -3,9 +3,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <fts.h>
-#include <pthread.h>
-#include <sched.h>
+#include <semaphore.h>
 #include <stdatomic.h>
 #include <stdlib.h>
 #include <string.h>
@@ -14,12 +12,10 @@
 #include <unistd.h>
 
 #include "base/exitcode.h"
-#include "base/sha256.h"
+#include "folder/hasher.h"
 
-#define THREADS_MAX      32
-#define FILES_PER_THREAD 8 /* for fewer, another thread is not worth it */
-#define READ_LEN         ((size_t)256 * 1024)
-#define TELL_NS          100000000
+#define FILES_PER_THREAD 8 /* for fewer files, another thread costs more than it saves */
+#define PROGRESS_NS      100000000
 
 static struct file *append(struct files *f, const char *path, struct fault *fault)
 {
@@ -70,7 +66,23 @@ static int by_name(const FTSENT **a, const FTSENT **b)
 	return strcmp((*a)->fts_name, (*b)->fts_name);
 }
 
-/* The errno that keeps this entry from being read; 0: none. */
+int files_visit(const char *dir, files_visitor *visit, void *arg)
+{
+	char *const roots[] = {strdup(dir), NULL};
+	FTS *fts = roots[0] ? fts_open(roots, FTS_PHYSICAL | FTS_COMFOLLOW | FTS_NOCHDIR, by_name)
+	                    : NULL;
+	FTSENT *e = NULL;
+
+	while (fts && (e = fts_read(fts)) && visit(arg, e) == 0)
+		continue;
+	int error = e ? 0 : errno;
+	if (fts)
+		fts_close(fts);
+	free(roots[0]);
+	return error;
+}
+
+/* Returns the errno that keeps this entry from being read, or 0. */
 static int entry_error(const FTSENT *e)
 {
 	switch (e->fts_info) {
@@ -84,137 +96,89 @@ static int entry_error(const FTSENT *e)
 	}
 }
 
-static bool take_entry(struct files *f, const FTSENT *e, struct fault *fault)
+struct walk {
+	struct files *files;
+	struct fault *fault;
+};
+
+static int add_entry(void *walk, FTSENT *e)
 {
+	const struct walk *w = walk;
 	int error = entry_error(e);
 	struct file *item;
 
 	if (!error && e->fts_info != FTS_F)
-		return true;
-	item = append(f, e->fts_path, fault);
+		return 0;
+	item = append(w->files, e->fts_path, w->fault);
 	if (!item)
-		return false;
+		return w->fault->status;
 	item->error = error;
 	item->walked = true;
-	return true;
+	return 0;
 }
 
 int files_walk(struct files *f, const char *dir, struct fault *fault)
 {
-	char *copy = strdup(dir);
-	char *const roots[] = {copy, NULL};
-	FTS *fts = copy ? fts_open(roots, FTS_PHYSICAL | FTS_COMFOLLOW | FTS_NOCHDIR, by_name)
-	                : NULL;
-	FTSENT *e;
+	int error = files_visit(dir, add_entry, &(struct walk){f, fault});
 
-	if (!fts) {
-		fault_set(fault, EXIT_FAILED, "system", NULL, "%s: %s", dir, strerror(errno));
-		goto out;
-	}
-	while ((e = fts_read(fts)) && take_entry(f, e, fault))
-		;
-	if (!e && errno != 0)
-		fault_set(fault, EXIT_FAILED, "system", NULL, "%s: %s", dir, strerror(errno));
-	fts_close(fts);
-out:
-	free(copy);
+	if (error != 0)
+		fault_set(fault, EXIT_FAILED, "system", NULL, "%s: %s", dir, strerror(error));
 	return fault->status;
 }
 
 /* ---- Hashing ---- */
 
-struct pool {
+/* What the hasher's callbacks share. */
+struct batch {
 	struct files *files;
-	atomic_size_t next;
-	_Atomic(uint64_t) done; /* bytes */
-	uint64_t total;
-	files_progress *progress;
-	void *arg;
+	atomic_size_t next;      /* the index of the next file to hash */
+	atomic_size_t left;      /* files that have no result yet */
+	_Atomic(uint64_t) bytes; /* that were read from the files that have a result */
+	sem_t finished;          /* posted when left reaches 0 */
 };
 
-/* A regular file that the walk has found may be a link or a pipe by now, which is not followed or
- * waited for. A file that the user has named may be anything that can be read. */
-static int open_one(const struct file *item)
+/* A file that the walk has found may have become a link or a pipe since: do not follow it, and do
+ * not block on it. A file that the user has named may be anything that can be read. */
+static int open_file(const struct hash_job *job, struct stat *st)
 {
+	const struct file *item = job->file;
 	int guard = item->walked ? O_NOFOLLOW | O_NONBLOCK : 0;
-	struct stat st;
-	int fd;
+	int fd = !item->walked && strcmp(item->path, "-") == 0
+	                 ? fcntl(STDIN_FILENO, F_DUPFD_CLOEXEC, 0)
+	                 : open(item->path, O_RDONLY | O_CLOEXEC | O_NOCTTY | guard);
 
-	if (!item->walked && strcmp(item->path, "-") == 0)
-		return fcntl(STDIN_FILENO, F_DUPFD_CLOEXEC, 0);
-	fd = open(item->path, O_RDONLY | O_CLOEXEC | O_NOCTTY | guard);
-	if (fd < 0 || !item->walked || (fstat(fd, &st) == 0 && S_ISREG(st.st_mode)))
+	if (fd < 0 || (fstat(fd, st) == 0 && (!item->walked || S_ISREG(st->st_mode))))
 		return fd;
 	close(fd);
 	errno = ENOENT;
 	return -1;
 }
 
-static void tell_progress(struct pool *p)
+/* The caller waits for all files, so small ones need not overtake a big one. */
+static bool next_file(void *batch, uint64_t below, struct hash_job *job)
 {
-	if (p->progress)
-		p->progress(p->arg, atomic_load(&p->done), p->total);
-}
-
-/* Returns 0, or an errno. */
-static int hash_contents(struct pool *p, int fd, bool tell, struct dht_hash *out)
-{
-	uint8_t *buffer = malloc(READ_LEN);
-	struct sha256_ctx state;
-	int error = buffer ? 0 : ENOMEM;
-	ssize_t n;
-
-	sha256_init(&state);
-	while (error == 0 && (n = read(fd, buffer, READ_LEN)) != 0) {
-		if (n < 0) {
-			error = errno == EINTR ? 0 : errno;
-			continue;
-		}
-		sha256_update(&state, (size_t)n, buffer);
-		atomic_fetch_add(&p->done, (uint64_t)n);
-		if (tell)
-			tell_progress(p);
-	}
-	free(buffer);
-	*out = (struct dht_hash){.len = SHA256_DIGEST_SIZE};
-	sha256_result(&state, out->bytes);
-	return error;
-}
-
-static void work(struct pool *p, bool tell)
-{
+	struct batch *b = batch;
 	size_t i;
 
-	while ((i = atomic_fetch_add(&p->next, 1)) < p->files->count) {
-		struct file *item = &p->files->items[i];
-		if (item->error != 0)
-			continue;
-		int fd = open_one(item);
-		item->error = fd < 0 ? errno : hash_contents(p, fd, tell, &item->hash);
-		if (fd >= 0)
-			close(fd);
-	}
+	while (below == UINT64_MAX && (i = atomic_fetch_add(&b->next, 1)) < b->files->count)
+		if (b->files->items[i].error == 0) {
+			*job = (struct hash_job){.file = &b->files->items[i]};
+			return true;
+		}
+	return false;
 }
 
-static void *work_quietly(void *pool)
+static void store_result(void *batch, const struct hash_result *result)
 {
-	work(pool, false);
-	return NULL;
-}
+	struct batch *b = batch;
+	struct file *item = result->file;
 
-/* How many threads to start besides this one. */
-static size_t helpers(size_t files)
-{
-	cpu_set_t cpus;
-	size_t n = 1;
-
-	if (sched_getaffinity(0, sizeof(cpus), &cpus) == 0)
-		n = (size_t)CPU_COUNT(&cpus);
-	if (n > THREADS_MAX)
-		n = THREADS_MAX;
-	if (n > files / FILES_PER_THREAD + 1)
-		n = files / FILES_PER_THREAD + 1;
-	return n - 1;
+	item->error = result->error;
+	item->hash.len = sizeof(result->sha256);
+	memcpy(item->hash.bytes, result->sha256, sizeof(result->sha256));
+	atomic_fetch_add(&b->bytes, result->bytes_read);
+	if (atomic_fetch_sub(&b->left, 1) == 1)
+		sem_post(&b->finished);
 }
 
 static uint64_t total_bytes(const struct files *f)
@@ -228,32 +192,46 @@ static uint64_t total_bytes(const struct files *f)
 	return total;
 }
 
-/* Waits for a thread, which may have the largest file. */
-static void join_helper(struct pool *p, pthread_t thread)
+/* Waits until all files have a result, or for PROGRESS_NS. */
+static void wait_a_moment(struct batch *b)
 {
 	struct timespec until;
 
-	do {
-		tell_progress(p);
-		clock_gettime(CLOCK_REALTIME, &until);
-		until.tv_sec += (until.tv_nsec + TELL_NS) / 1000000000;
-		until.tv_nsec = (until.tv_nsec + TELL_NS) % 1000000000;
-	} while (pthread_timedjoin_np(thread, NULL, &until) == ETIMEDOUT);
+	clock_gettime(CLOCK_REALTIME, &until);
+	until.tv_sec += (until.tv_nsec + PROGRESS_NS) / 1000000000;
+	until.tv_nsec = (until.tv_nsec + PROGRESS_NS) % 1000000000;
+	(void)sem_timedwait(&b->finished, &until);
 }
 
 void files_hash(struct files *f, files_progress *progress, void *arg)
 {
-	struct pool pool = {.files = f,
-		.total = progress ? total_bytes(f) : 0,
-		.progress = progress,
-		.arg = arg};
-	pthread_t threads[THREADS_MAX];
-	size_t n = helpers(f->count), started = 0;
+	struct batch b = {.files = f};
+	unsigned cpus = hasher_cpus(), useful = (unsigned)(f->count / FILES_PER_THREAD + 1);
+	const struct hasher_conf conf = {
+		.next = next_file,
+		.done = store_result,
+		.open_file = open_file,
+		.arg = &b,
+		.threads = useful < cpus ? useful : cpus,
+		.as_is = true,
+	};
+	uint64_t total = progress ? total_bytes(f) : 0;
 
-	while (started < n && pthread_create(&threads[started], NULL, work_quietly, &pool) == 0)
-		started++;
-	work(&pool, true);
-	while (started > 0)
-		join_helper(&pool, threads[--started]);
-	tell_progress(&pool);
+	for (size_t i = 0; i < f->count; i++)
+		b.left += f->items[i].error == 0;
+	sem_init(&b.finished, 0, 0);
+	/* A single thread is started only to leave this one free for the progress. */
+	struct hasher *h = progress || conf.threads > 1 ? hasher_new(&conf) : NULL;
+	if (!h)
+		hasher_run_here(&conf);
+	while (atomic_load(&b.left) > 0) {
+		uint64_t done = atomic_load(&b.bytes); /* first, so that no file counts twice */
+		if (progress)
+			progress(arg, done + hasher_bytes(h), total);
+		wait_a_moment(&b);
+	}
+	hasher_join(h);
+	sem_destroy(&b.finished);
+	if (progress)
+		progress(arg, atomic_load(&b.bytes), total);
 }

@@ -1,14 +1,17 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * files: computes the SHA-256 of many files, as fast as the machine can.
+ * files: a list of the files that a command names, and their SHA-256 hashes.
  *
- * Paths are collected first. Then one thread for each CPU hashes them; a shared counter tells each
- * thread the next path. The results stay in the order of collection, and a folder's files are
- * sorted by name.
+ * The paths are collected first. Then the threads of folder/hasher.h hash them, one thread for each
+ * CPU. The results stay in the order of the list, and a folder's files are sorted by name.
+ *
+ * Unlike folder/folders.h, this takes a folder as it is: with duplicates, with files that are being
+ * written, and on any file system.
  */
 #ifndef DHT_TOOLS_DHT_FILES_H
 #define DHT_TOOLS_DHT_FILES_H
 
+#include <fts.h>
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -32,6 +35,13 @@ struct files {
 
 /* Copies path; "-" is standard input. 0, or the fault's status. */
 int files_add(struct files *f, const char *path, struct fault *fault);
+
+/* Returns 0 to continue the walk, anything else to stop it. */
+typedef int files_visitor(void *arg, FTSENT *e);
+
+/* Calls visit for dir and for each entry below it, as fts(3) returns them, sorted by name. It
+ * follows no symbolic link except dir itself. Returns 0, or the errno of a walk that has failed. */
+int files_visit(const char *dir, files_visitor *visit, void *arg);
 
 /* Adds each regular file below dir, not following symbolic links. A file that cannot be read is
  * added with its error, and so is dir when it is no folder. 0, or the fault's status. */
