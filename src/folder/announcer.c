@@ -5,12 +5,12 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define GROUPS_ASKED  2  /* so many hashes are under way at most */
-#define GATHER_MS     50 /* a hash waits so long for others that can share its datagram */
+#define GROUPS_ASKED  2  /* the hashes of at most this many groups are in flight */
+#define GATHER_MS     50 /* a hash waits this long for others to share a datagram with */
 #define RETRY_MS      5000
-#define UNKNOWN_TTL_S 1800  /* a server's usual default; base messages do not tell */
-#define FAILED_TTL_S  60    /* what was refused is tried again soon, as if it ended then */
-#define MARGIN_MS     10000 /* a renewal may need several tries */
+#define UNKNOWN_TTL_S 1800  /* assumed if the reply has no TTL: the server's usual default */
+#define FAILED_TTL_S  60    /* assumed after an error, so that the retry comes soon */
+#define MARGIN_MS     10000 /* renew at least this early, to leave time for retries */
 
 static bool copy_places(struct announcer *a, const struct dht_put_options *places, size_t count)
 {
@@ -94,8 +94,8 @@ void announcer_changed(struct announcer *a, uint32_t content)
 
 /* ---- Renewals ---- */
 
-/* How long after an announcement the next one follows: a tenth of the lifetime before its end, or
- * earlier when that leaves no time for several tries. */
+/* Returns the time from an announcement to its renewal. The renewal is due a tenth of the TTL
+ * before the record expires, or earlier if that would leave no time for retries. */
 static uint64_t interval_ms(uint32_t ttl_s)
 {
 	uint64_t ttl_ms = (uint64_t)(ttl_s ? ttl_s : UNKNOWN_TTL_S) * 1000;
@@ -104,8 +104,9 @@ static uint64_t interval_ms(uint32_t ttl_s)
 	return ttl_ms - (margin_ms < ttl_ms / 2 ? margin_ms : ttl_ms / 2);
 }
 
-/* The group's first renewal comes early, and each group's at another time: the golden ratio spreads
- * them evenly, however many there will be. */
+/* Returns the time until a group's first renewal, which is a fraction of the interval. The
+ * fractions follow the golden ratio, which spreads any number of groups evenly over the
+ * interval. */
 static uint64_t in_turn_ms(size_t group, uint64_t interval)
 {
 	uint32_t part = (uint32_t)group * UINT32_C(2654435769);
@@ -160,7 +161,7 @@ static void set_there(struct announcer *a, struct content *c, bool there)
 	c->there = there;
 }
 
-/* All requests for the hash have ended. */
+/* Records the outcome once all requests for a hash have completed. */
 static void settle(struct announcer *a, uint32_t i)
 {
 	struct content *c = &a->contents->items[i];
@@ -180,7 +181,8 @@ static void settle(struct announcer *a, uint32_t i)
 		c->renew = false;
 	if (a->told && c->there != was_there)
 		a->told(a->arg, i);
-	/* If no file has it, and the directory has lost it, it is to be removed. */
+	/* Queue the hash again if it has changed meanwhile, if the request timed out, or if neither
+	 * a file nor the directory has it, so that prepare() frees it. */
 	if (c->again || (silent && !a->stopping) || (!c->files && !c->sent))
 		enqueue(a, i);
 	c->again = false;
@@ -215,7 +217,7 @@ static void landed(void *flight, const struct dht_hash *hash, int error, uint8_t
 	f->next = a->free;
 	a->free = (uint32_t)(f - a->flights);
 	a->asked--;
-	if (error != DHT_ERR_CANCELLED) /* the caller closes the handle */
+	if (error != DHT_ERR_CANCELLED) /* cancelled: the caller is closing libdht's handle */
 		end_one(a, f->content, error, status);
 }
 
@@ -233,12 +235,13 @@ static void start(struct announcer *a, uint32_t i, const struct dht_put_options 
 		a->free = f->next;
 		a->asked++;
 	} else {
-		/* EINVAL: base messages cannot withdraw. */
+		/* EINVAL: the protocol's base messages have no way to withdraw a hash. */
 		end_one(a, i, DHT_ERR_MEMORY, errno == EINVAL ? DHT_REFUSED : DHT_NO_ANSWER);
 	}
 }
 
-/* Decides what to do about a hash in the queue. False: nothing. */
+/* Decides whether a hash from the queue has to be announced or withdrawn. Returns false if it needs
+ * no request, and then frees it if it is unused. */
 static bool prepare(struct announcer *a, uint32_t i)
 {
 	struct content *c = &a->contents->items[i];
@@ -259,7 +262,8 @@ static bool prepare(struct announcer *a, uint32_t i)
 	return false;
 }
 
-/* Requests for the same place follow each other, as only these can share a datagram. */
+/* Starts the requests for up to one group of hashes. They are ordered by provider address, because
+ * only requests for the same address can share a datagram. */
 static void start_some(struct announcer *a)
 {
 	uint32_t some[ANNOUNCER_GROUP];
@@ -274,7 +278,7 @@ static void start_some(struct announcer *a)
 			start(a, some[i], &a->places[k]);
 }
 
-/* Whether to wait for more hashes. */
+/* Whether to delay the queued hashes, so that more of them go into one batch. */
 static bool gather(struct announcer *a)
 {
 	if (!a->first)

@@ -23,11 +23,13 @@
 #define SMB2_SUPER_MAGIC 0xfe534d42
 #endif
 
-#define TRIES 8 /* the kernel may ask for another one when somebody renames folders */
+#define TRIES 8 /* openat2 fails with EAGAIN if it races with a rename */
 
-static const uint8_t key[KEYED_KEY_LEN]; /* the same for ever, as stamps are saved */
+/* all zeros, and must never change: stamps are saved in a file */
+static const uint8_t key[KEYED_KEY_LEN];
 
-/* Does what openat2 does for us. An absolute path is refused if it has to stay beneath. */
+/* The fallback for openat2: opens the path one name at a time, and follows no link. If beneath is
+ * set, an absolute path is refused. */
 static int walk(int folder, const char *path, int flags, bool beneath)
 {
 	char name[NAME_MAX + 1];
@@ -73,7 +75,7 @@ static int open_without_links(int folder, const char *path, uint64_t flags, uint
 		if (fd >= 0 || (errno != EAGAIN && errno != EINTR))
 			break;
 	}
-	/* Filters of system calls answer with either. */
+	/* openat2 is missing, or seccomp blocks it: filters return ENOSYS or EPERM. */
 	if (fd < 0 && (errno == ENOSYS || errno == EPERM))
 		return walk(folder, path, (int)flags, resolve & RESOLVE_BENEATH);
 	return (int)fd;
@@ -116,8 +118,8 @@ static bool is_on(int fd, const unsigned long *types, size_t count)
 	return false;
 }
 
-/* On these, another machine decides about leases. EAGAIN then only means that it has not let this
- * one keep the file in its cache. */
+/* Whether the file is on NFS or SMB, where the file server decides about leases. There EAGAIN does
+ * not mean that somebody writes, only that this machine may not cache the file. */
 static bool is_remote(int fd)
 {
 	static const unsigned long remote[] = {NFS_SUPER_MAGIC, CIFS_SUPER_MAGIC, SMB2_SUPER_MAGIC};
@@ -127,8 +129,9 @@ static bool is_remote(int fd)
 
 enum beneath_writers beneath_writers(int fd)
 {
-	/* A lease for reading is only given while nobody can write. If somebody opens the file
-	 * before it is given back, the kernel sends a signal: let it be one that does nothing. */
+	/* The kernel grants a read lease only if nobody has the file open for writing. If somebody
+	 * opens the file while we hold the lease, the kernel sends us a signal. Choose SIGURG,
+	 * which is ignored by default. */
 	if (fcntl(fd, F_SETSIG, SIGURG) != 0)
 		return BENEATH_UNKNOWN;
 	if (fcntl(fd, F_SETLEASE, F_RDLCK) != 0)
@@ -213,7 +216,7 @@ enum beneath_kind beneath_kind(int fd)
 	struct statfs fs;
 
 	if (fstatfs(fd, &fs) != 0)
-		return BENEATH_REMOTE; /* the careful guess */
+		return BENEATH_REMOTE; /* the safest assumption */
 	switch ((uint32_t)fs.f_type) {
 	case PROC_SUPER_MAGIC:
 	case SYSFS_MAGIC:

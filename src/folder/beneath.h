@@ -14,50 +14,56 @@
 #include <stdint.h>
 #include <sys/stat.h>
 
-/* Tells whether a file is still the one that was hashed. Of 96 bits, so two files that differ have
- * the same one only by a very rare accident. */
+/* A fingerprint of a file's metadata, to detect whether the file has changed since it was hashed.
+ * It has 96 bits, so collisions are very rare. */
 struct stamp {
-	uint32_t file[2]; /* its inode, size and time of the last write */
-	uint32_t changed; /* the time of the last change of any kind: of its name or rights too */
+	uint32_t file[2]; /* a hash of the inode number, size and mtime */
+	uint32_t changed; /* a hash of the ctime, which a rename or chmod changes too */
 };
 
-/* FAT, sshfs and some others give files no lasting inode numbers: they invent one when a file is
- * looked up. There a hash of its path, the file's place, stands for the number. This returns the
- * place of an open folder, or 0 if its files have lasting numbers. */
+/* FAT, sshfs and some other file systems have no stable inode numbers. There a hash of a file's
+ * path, called its place, is used in place of the number. Returns the place of an open folder, or 0
+ * if its file system has stable inode numbers. */
 uint64_t beneath_place(int folder);
 
-/* The place of a file in the folder with this place; 0 if that is 0. */
+/* Returns the place (a hash of the path) of a file, given the place of its folder. Returns 0 if the
+ * folder's is 0. */
 uint64_t beneath_place_of(uint64_t folder, const char *name);
 
-/* place: the file's, or 0.
+/*
+ * Computes a file's stamp. place comes from beneath_place_of(), and may be 0.
  *
- * The device counts only where times have whole seconds, as in images: many files of two images may
- * have the same ones. Elsewhere the time of the last change tells files apart, and a device often
- * gets another number when the machine starts. */
+ * The device number goes into the stamp only if the ctime has whole seconds, as in disk images,
+ * where files of two images often have the same times. Elsewhere the ctime tells files apart, and
+ * the device number is left out because it may change with a reboot.
+ */
 struct stamp stamp_of(const struct stat *st, uint64_t place);
 
-/* The stamp that earlier versions gave the file, in which the device always counts. Hashes that
- * they remembered are found by it. */
+/* Returns the stamp as older versions of dht computed it, always with the device number. It finds
+ * the entries that those versions have written to the hash cache. */
 struct stamp stamp_before(const struct stat *st);
 
-/* Whether a stamp of this file still means something after a time in which nobody watched it. That
- * takes a time of the last change that only the kernel sets. A time in whole seconds is not one: it
- * is fixed in a reproducible image, and a copy of the time of the last write on FAT and sshfs. */
+/* Whether the file's stamp can be trusted after a time in which nobody watched the file. That needs
+ * a ctime that only the kernel sets. A ctime in whole seconds does not qualify: it is fixed in a
+ * reproducible image, and a copy of the mtime on FAT and sshfs. */
 bool stamp_lasts(const struct stat *st);
 
 bool stamp_equal(const struct stamp *a, const struct stamp *b);
 
-/* Whether they differ at most in the time of the last change. A new name or new rights do that, but
- * so does a write after which somebody has set the time back. */
+/* Whether two stamps differ at most in the ctime. A rename or chmod has that effect, but so has a
+ * write after which somebody has reset the mtime. */
 bool stamp_same_contents(const struct stamp *a, const struct stamp *b);
 
-/* Opens a folder by an absolute path without links. A descriptor for reading, or -1 with errno. */
+/* Opens a folder by an absolute path that has no symbolic links. Returns a descriptor for reading,
+ * or -1 with errno. */
 int beneath_open_top(const char *path);
 
-/* The same for a folder below. */
+/* Opens the folder at path below folder, following no link. Returns a descriptor for reading, or -1
+ * with errno. */
 int beneath_open_folder(int folder, const char *path);
 
-/* The same for a regular file. For anything else -1 with ENOENT, without waiting for it. */
+/* Opens the regular file at path below folder, following no link, and fills in st. Returns a
+ * descriptor, or -1 with errno. Any other kind of file fails with ENOENT and never blocks. */
 int beneath_open_file(int folder, const char *path, struct stat *st);
 
 /* Whether somebody has the file open for writing. This cannot be known when the file belongs to
@@ -65,19 +71,19 @@ int beneath_open_file(int folder, const char *path, struct stat *st);
 enum beneath_writers { BENEATH_COMPLETE, BENEATH_WRITTEN, BENEATH_UNKNOWN };
 enum beneath_writers beneath_writers(int fd);
 
-/* Looks at what is there, of whatever kind, without opening it. 0, or -1 with errno. */
+/* Like lstat(), for a path below folder. Returns 0, or -1 with errno. */
 int beneath_stat(int folder, const char *path, struct stat *st);
 
 enum beneath_kind {
 	BENEATH_LOCAL,
-	BENEATH_IMAGE,  /* made as a whole, with any times: its next version may have the same */
-	BENEATH_REMOTE, /* may change without a word from inotify, or hang: NFS, SMB, FUSE, … */
-	/* Such as /proc and /sys. What is in there are no files with contents of their own, and
-	 * reading some of them never ends. */
+	BENEATH_IMAGE,  /* squashfs and the like: a new image may reuse the same times */
+	BENEATH_REMOTE, /* NFS, SMB, FUSE, …: may hang, or change with no inotify event */
+	/* /proc, /sys and the like. Their files have no stored contents, and reading some of them
+	 * never ends. */
 	BENEATH_KERNEL,
 };
 
-/* The kind of file system that has the open folder. */
+/* Returns the kind of file system that the open folder is on. */
 enum beneath_kind beneath_kind(int fd);
 
 #endif

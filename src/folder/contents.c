@@ -50,7 +50,7 @@ static void put(struct contents *c, uint32_t i)
 	*chain = i;
 }
 
-/* Makes room for twice as many. */
+/* Doubles the capacity of the table. Returns false when out of memory. */
 static bool grow(struct contents *c)
 {
 	uint32_t capacity = c->capacity * 2;

@@ -14,16 +14,16 @@
 #include "folder/clock.h"
 #include "folder/state.h"
 
-#define SLEEP_MS 60000 /* for one wait, which does not count suspended time */
+#define SLEEP_MS 60000 /* the longest timeout, since poll() ignores suspended time */
 
-/* The pause between two times that the memory is saved, which takes a hundredth of the time at
- * most. */
+/* The pause between two saves of the hash cache is SAVE_MS, or SAVE_TIMES the duration of the last
+ * save if that is longer. */
 #define SAVE_MS    60000
 #define SAVE_TIMES 100
 
-#define CONFIRM_MAX (64 << 20) /* bytes of a file in doubt that folders_open() reads itself */
+#define CONFIRM_MAX (64 << 20) /* the largest file that folders_open() hashes again itself */
 
-#define SAVE_TRIES    20 /* at the end */
+#define SAVE_TRIES    20 /* at shutdown, while another process locks the hash cache */
 #define SAVE_PAUSE_US 50000
 
 /* ---- Starting ---- */
@@ -46,7 +46,8 @@ static int open_descriptors(struct folders *f)
 	if (f->once)
 		return 0;
 	f->mounts_fd = open("/proc/self/mounts", O_RDONLY | O_CLOEXEC);
-	/* Without it, for example when the user has too many already, we look more often. */
+	/* If this fails, as at the user's limit of inotify instances, the folders are scanned more
+	 * often instead. */
 	f->inotify_fd = inotify_init1(IN_CLOEXEC | IN_NONBLOCK);
 	if (f->inotify_fd >= 0 && poll_for(f, f->inotify_fd) != 0)
 		return DHT_ERR_SYSTEM;
@@ -96,7 +97,7 @@ static int start(struct folders *f, const struct folders_conf *conf)
 		err = open_descriptors(f);
 	if (err)
 		return err;
-	f->top_ms = 1; /* at once */
+	f->top_ms = 1; /* the first check is due at once */
 	f->save_ms = clock_boot_ms() + SAVE_MS;
 	f->probe = probe_new(f->inotify_fd);
 	f->hasher = f->probe ? hasher_new(&hashing) : NULL;
@@ -127,7 +128,7 @@ int folders_new(struct folders **out, const struct folders_conf *conf)
 	return 0;
 }
 
-/* ---- What is remembered over a restart ---- */
+/* ---- The hash cache ---- */
 
 struct list {
 	struct folders *folders;
@@ -144,7 +145,7 @@ static void list_one(void *list, struct entry *e)
 			&e->stamp, l->folders->contents.items[e->content].sha256};
 }
 
-/* 0, or an errno. */
+/* Writes the hashes of all known files to the hash cache. Returns 0 or an errno. */
 static int save(struct folders *f)
 {
 	struct list list = {.folders = f};
@@ -161,7 +162,8 @@ static int save(struct folders *f)
 	return err;
 }
 
-/* Saves once all that was there is hashed, and now and then before and after that. */
+/* Saves the hash cache if it is out of date: periodically, and once as soon as the first scan is
+ * fully hashed. */
 static void save_if_due(struct folders *f, uint64_t now_ms)
 {
 	bool all = look_done(f) && f->pending == 0 && !f->saved_all;
@@ -196,7 +198,7 @@ void folders_withdraw(struct folders *f, uint32_t wait_ms)
 	}
 }
 
-/* Frees the entries that only this list still has. */
+/* Frees those entries of the list that were removed from the tree. */
 static void free_list(struct entry *e)
 {
 	struct entry *next;
@@ -245,11 +247,12 @@ void folders_free(struct folders *f)
 	probe_free(f->probe);
 	for (size_t i = 0; i < f->hang_count; i++)
 		probe_free(f->hangs[i].probe);
-	/* Other processes may be ending too, and saving theirs. */
+	/* Retry while the hash cache is locked: other processes may be shutting down and saving
+	 * too. */
 	for (int i = 0; f->learned && save(f) == EWOULDBLOCK && i < SAVE_TRIES; i++)
 		usleep(SAVE_PAUSE_US);
 	announcer_fini(&f->announcer);
-	if (!ended) /* a thread is stuck on a mount, and needs the rest when it comes back */
+	if (!ended) /* a stuck hasher thread may still wake up and use f */
 		return;
 	free_entries(f);
 	close_all(f);
@@ -271,7 +274,7 @@ int folders_fd(const struct folders *f)
 	return f->epoll_fd;
 }
 
-/* The earliest of the times that are set. */
+/* Returns the earliest of the timers that are set. */
 static uint64_t next_due(const struct folders *f)
 {
 	const uint64_t times[] = {
@@ -347,7 +350,7 @@ int folders_process(struct folders *f)
 	(void)!read(f->wake_fd, &wakes, sizeof(wakes));
 	if (!f->interrupted)
 		follow_files(f, clock_boot_ms());
-	else /* its events would wake the caller all the time */
+	else /* nobody reads inotify any more, so epoll would report it forever */
 		(void)epoll_ctl(f->epoll_fd, EPOLL_CTL_DEL, f->inotify_fd, NULL);
 	err = folders_announce(f, clock_boot_ms());
 	take_stock(f);
@@ -363,7 +366,8 @@ void folders_status(struct folders *f, struct folders_status *out)
 	pthread_mutex_unlock(&f->lock);
 }
 
-/* The i-th file with these contents. False: there are not so many. */
+/* Fills in job and stamp for the i-th file with this hash, not counting files on hung mounts.
+ * Returns false if there are fewer files. */
 static bool find(struct folders *f, const uint8_t *sha256, size_t i, struct hash_job *job,
 	struct stamp *stamp)
 {
@@ -405,7 +409,8 @@ int folders_open(struct folders *f, const uint8_t sha256[static 32], uint64_t *s
 		struct stamp now = stamp_of(&st, job.place);
 		if (stamp_equal(&known, &now))
 			break;
-		/* Mostly it has only got or lost a hard link, of which inotify tells nothing. */
+		/* If only the ctime differs, the file has usually just gained or lost a hard link,
+		 * which inotify does not report. Hash it again to be sure. */
 		if (!stamp_same_contents(&known, &now) || st.st_size > CONFIRM_MAX ||
 			!hasher_confirms(fd, sha256)) {
 			close(fd);

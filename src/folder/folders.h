@@ -4,26 +4,26 @@
  * files come, change and go.
  *
  *     folders ─┬─▶ tree.h       every file and folder below the shared ones
- *              ├─▶ probe.h      a thread that reads folders, and may hang in our place
- *              ├─▶ hasher.h     a thread that reads files, small ones first
- *              ├─▶ memory.h     remembers the hashes over a restart
- *              ├─▶ contents.h   the different hashes, and the files that have each
- *              └─▶ announcer.h  tells the directory, over libdht
+ *              ├─▶ probe.h      a thread that reads folders, so that only it blocks on a hung mount
+ *              ├─▶ hasher.h     a thread that hashes files, small ones first
+ *              ├─▶ memory.h     the hash cache, which keeps the hashes over a restart
+ *              ├─▶ contents.h   the distinct hashes, and the files that have each
+ *              └─▶ announcer.h  announces them to the directory, through libdht
  *
  * A hash is announced only after a file with these contents was read here. It is withdrawn when the
  * last such file has gone or changed.
  *
- * Changes are seen at once, where the kernel tells them (inotify). It does not on network file
- * systems: then all folders are looked through every two seconds, or more seldom if that takes over
- * a fiftieth of the time. Nor does it for a hard link outside the folders: all folders are looked
- * through every ten minutes. A file with a new time of its last change is read again, and
- * folders_open() does not give it unread.
+ * Changes that inotify reports are seen at once. On network file systems it does not report them,
+ * so all folders are scanned every two seconds, or less often if scanning would take over 2% of the
+ * time. It also misses writes through a hard link outside the folders, so all folders are always
+ * scanned every ten minutes. A file whose ctime has changed is hashed again, and folders_open()
+ * does not return it before that.
  *
- * Whatever is in a folder is either shared, or counted with the reason why it is left out. A mount
- * that hangs holds up the others for some seconds, and never their renewals.
+ * Everything in a folder is either shared, or counted with the reason why it is left out. A hung
+ * mount delays the work on other mounts by some seconds, and never delays their renewals.
  *
- * One thread calls folders_process(), and with it waits for folders_fd(). Other threads may call
- * only the functions that say so.
+ * One thread waits for folders_fd() and calls folders_process(). Other threads may call only the
+ * functions that say so.
  */
 #ifndef DHT_FOLDER_FOLDERS_H
 #define DHT_FOLDER_FOLDERS_H
@@ -38,96 +38,97 @@
 struct folders;
 
 enum folders_event_kind {
-	FOLDERS_HASHED,    /* a file's contents are known */
+	FOLDERS_HASHED,    /* a file's hash is known */
 	FOLDERS_ANNOUNCED, /* the directory has a file's hash now */
-	FOLDERS_WITHDRAWN, /* a hash was taken back; path is NULL */
-	FOLDERS_TROUBLE,   /* something cannot be shared, or not be followed; text says why */
-	FOLDERS_NOTE,      /* the user should know this, but it is no error; text says what */
+	FOLDERS_WITHDRAWN, /* a hash was withdrawn; path is NULL */
+	FOLDERS_TROUBLE,   /* something cannot be shared or watched; text says why */
+	FOLDERS_NOTE,      /* a notice for the user, which is no error; text has it */
 };
 
 /* Why something is left out. */
 enum folders_reason {
 	FOLDERS_NO_REASON,
-	FOLDERS_UNREADABLE, /* a file, or a folder with whatever is in it */
+	FOLDERS_UNREADABLE, /* a file that cannot be read, or such a folder with all in it */
 	FOLDERS_WRITTEN,    /* somebody has it open for writing */
 	FOLDERS_LINK,       /* a symbolic link */
 	FOLDERS_SPECIAL,    /* a device, a socket or a FIFO */
-	FOLDERS_HUNG,       /* its mount does not answer */
+	FOLDERS_HUNG,       /* its mount does not respond */
 	FOLDERS_REASONS,
 };
 
-/* All pointers are valid during the call only. */
+/* What the event callback receives. The pointers are valid only during the call. */
 struct folders_event {
 	enum folders_event_kind kind;
-	const char *path;      /* as the caller named the folder, and what is below it; or NULL */
+	const char *path;      /* begins with the folder as the caller has named it; or NULL */
 	const uint8_t *sha256; /* 32 bytes, or NULL */
-	const char *text;      /* of a trouble or note, for people; otherwise NULL */
-	int error;             /* of a trouble: the errno that text explains, or 0 */
-	enum folders_reason reason; /* of a trouble or note about what is left out */
+	const char *text;      /* the message of FOLDERS_TROUBLE or FOLDERS_NOTE; otherwise NULL */
+	int error;             /* of FOLDERS_TROUBLE: the errno that text explains, or 0 */
+	enum folders_reason reason; /* set if the event is about something that is left out */
 };
 
 struct folders_conf {
 	const char *const *paths; /* files and folders; copied */
 	size_t path_count;
-	const char *memory; /* a file where hashes are remembered over a restart; NULL: nowhere */
+	const char *memory; /* the path of the hash cache; NULL: no cache */
 	struct dht *dht;    /* borrowed; folders_process() drives it. NULL: nothing is announced */
-	const struct dht_put_options *places; /* each hash is announced for each of these; copied */
+	const struct dht_put_options *places; /* the provider addresses to announce; copied */
 	size_t place_count;
-	void (*event)(void *arg, const struct folders_event *e); /* NULL: none */
+	void (*event)(void *arg, const struct folders_event *e); /* may be NULL */
 	void *arg;
-	unsigned threads; /* that hash; 0: a single one, at low priority */
-	/* Looks only once. It follows no changes then, and also takes files that are being written,
-	 * as they are. */
+	unsigned threads; /* for hashing; 0: a single thread, at low priority */
+	/* Scan only once, and do not watch for changes. Files that are being written are then
+	 * hashed as they are. */
 	bool once;
 };
 
 struct folders_status {
 	size_t files, hashed;
-	uint64_t bytes, hashed_bytes; /* of all files, and read so far */
-	size_t unreadable;            /* files that will not be hashed as they are */
+	uint64_t bytes, hashed_bytes; /* the size of all files, and how much of it is hashed */
+	size_t unreadable;            /* files that could not be hashed */
 	size_t left_out[FOLDERS_REASONS];
-	size_t hung_mounts;       /* left_out has only those of their files that were known */
-	size_t hashes, announced; /* different ones */
-	uint32_t ttl_s; /* the shortest lifetime that the directory has granted; 0: none */
-	int error;      /* enum dht_error: why the directory could not be told last; 0: it could */
-	bool asking;    /* the directory has yet to answer for some hashes */
-	bool settled;   /* nothing is under way: what is not announced now will be tried later */
-	bool complete;  /* all that is there is hashed and announced, but for what is being written
-	                 */
+	size_t hung_mounts;       /* left_out counts only the files known before the hang */
+	size_t hashes, announced; /* distinct hashes, and how many of them are announced */
+	uint32_t ttl_s;           /* the shortest TTL that a server has granted; 0: none yet */
+	int error;                /* enum dht_error of the last failed request; 0: none */
+	bool asking;              /* requests to the directory are queued or in flight */
+	bool settled;             /* no work is in progress; what has failed is retried later */
+	bool complete; /* every file is hashed and announced, except those being written */
 };
 
-/* Starts to share. A path that is not there, or cannot be read, is a trouble and no error: it is
- * looked at again later. DHT_ERR_MEMORY, DHT_ERR_SYSTEM with errno. */
+/* Starts to share the paths. A path that is missing or unreadable does not make this fail: it is
+ * reported as FOLDERS_TROUBLE and retried later. Returns 0, DHT_ERR_MEMORY, or DHT_ERR_SYSTEM with
+ * errno. */
 int folders_new(struct folders **out, const struct folders_conf *conf);
 
-/* Readable when folders_process() has something to do. */
+/* Returns a descriptor that is readable when folders_process() has work to do. */
 int folders_fd(const struct folders *f);
 
-/* In how many milliseconds to call folders_process() even if folders_fd() is not readable; -1:
- * never. */
+/* Returns the timeout for waiting on folders_fd(), after which folders_process() has to be called
+ * anyway; -1: no timeout. */
 int folders_timeout_ms(const struct folders *f);
 
-/* While a call of the file system hangs, folders_process() returns as soon as this descriptor is
- * readable, as one for signals. It looks at no file after that: the caller is about to end. */
+/* Sets a descriptor, such as a signalfd, that interrupts folders_process() while it waits for a
+ * hung file system. After an interruption no file is accessed again, because the caller is about to
+ * exit. */
 void folders_interrupt_by(struct folders *f, int fd);
 
-/* Does what is due, for some hundredths of a second, unless the file system is slow. 0, or
- * DHT_ERR_SYSTEM with errno; it may be called again then. */
+/* Does the work that is due. That takes some tens of milliseconds, unless the file system is slow.
+ * Returns 0, or DHT_ERR_SYSTEM with errno; it may be called again after an error. */
 int folders_process(struct folders *f);
 
-/* From any thread. */
+/* Copies the status as of the last folders_process(). Any thread may call this. */
 void folders_status(struct folders *f, struct folders_status *out);
 
-/* Calls back for each file that was hashed, sorted by path. status is what the directory said of
- * its hash last: an enum dht_status; DHT_NO_ANSWER if it was not asked. Only for the thread of
- * folders_process(). DHT_ERR_MEMORY. */
+/* Calls each for every file that was hashed, sorted by path. status is the directory's last reply
+ * for the hash (enum dht_status), or DHT_NO_ANSWER if there is none. Only the thread of
+ * folders_process() may call this. Returns 0 or DHT_ERR_MEMORY. */
 int folders_list(struct folders *f,
 	void (*each)(void *arg, const char *path, const uint8_t sha256[32], uint8_t status),
 	void *arg);
 
-/* From any thread: opens a shared file with these contents for reading. Returns a descriptor, or -1
- * with ENOENT. Gives only files that were hashed here and have not changed since. size may be
- * NULL. */
+/* Opens a shared file with this hash for reading. Only files that were hashed here and have not
+ * changed since qualify. Returns a descriptor, or -1 with ENOENT. size may be NULL. Any thread may
+ * call this. */
 int folders_open(struct folders *f, const uint8_t sha256[static 32], uint64_t *size);
 
 struct folders_top {
@@ -135,19 +136,20 @@ struct folders_top {
 	ino_t inode;
 };
 
-/* From any thread: writes which folder each of the first `most` paths is now, and returns how many
- * that are. Zeros for a single file, and for a folder that is not there. */
+/* Writes the device and inode of each shared path to out, for at most `most` paths, and returns
+ * their number. A single file, or a folder that is missing, gets zeros. Any thread may call
+ * this. */
 size_t folders_tops(struct folders *f, struct folders_top *out, size_t most);
 
-/* From any thread: opens a regular file below the folder with this index, whether or not it was
- * hashed. It follows no link. A descriptor, or -1 with errno. */
+/* Opens a regular file below the shared folder with the index top, whether or not the file was
+ * hashed. Follows no link. Returns a descriptor, or -1 with errno. Any thread may call this. */
 int folders_open_below(struct folders *f, size_t top, const char *path);
 
 /* Withdraws all that is announced, and waits for the answers, for wait_ms at most. Nothing is
  * announced after this. */
 void folders_withdraw(struct folders *f, uint32_t wait_ms);
 
-/* NULL is fine. The directory keeps what was not withdrawn until its lifetime ends. */
+/* f may be NULL. Hashes that were not withdrawn stay in the directory until they expire. */
 void folders_free(struct folders *f);
 
 #endif

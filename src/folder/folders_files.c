@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* What is known of each file: whether it is to be hashed, and which contents it has. */
+/* The state of each file: whether it has to be hashed, and which hash it has. */
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
@@ -11,13 +11,13 @@
 
 #define AGAIN_MS 1000
 
-/* After an error that may pass, a file is left alone for 8 seconds, and after each further one for
- * twice as long. The longest pause is 512 seconds, so that a look every ten minutes always tries
- * again. */
+/* Backoff after an error that may be transient: the file is retried after 8 seconds, and the pause
+ * doubles with each further error. The longest pause is 512 seconds, so the scan that runs every
+ * ten minutes always retries it. */
 #define PAUSE_S    4u
 #define ERRORS_MAX 7
 
-/* ---- Telling the user ---- */
+/* ---- Events ---- */
 
 static void tell_hash(struct folders *f, const struct entry *e, enum folders_event_kind kind)
 {
@@ -40,7 +40,7 @@ void files_told(void *folders, uint32_t content)
 
 /* ---- Changes of one file ---- */
 
-/* Adds the file to the counts, or with -1 takes it out of them. */
+/* Adds the file to the status counters (sign 1), or subtracts it from them (sign -1). */
 static void count(struct folders *f, const struct entry *e, int sign)
 {
 	size_t one = (size_t)sign;
@@ -66,7 +66,7 @@ static void count(struct folders *f, const struct entry *e, int sign)
 	}
 }
 
-/* Takes the file out of the list of those that are looked at later, if it is there. */
+/* Removes the file from f->later, the list of files to check again, if it is in that list. */
 static void hurry(struct folders *f, struct entry *e)
 {
 	struct entry **at = &f->later;
@@ -80,7 +80,7 @@ static void hurry(struct folders *f, struct entry *e)
 	e->held = false;
 }
 
-/* Gives the file another state, and takes its contents from it. */
+/* Sets the file's state and forgets its hash. The hash is withdrawn if no other file has it. */
 static void change(struct folders *f, struct entry *e, enum entry_state state)
 {
 	uint32_t had = e->content;
@@ -124,7 +124,7 @@ void files_refused(struct folders *f, struct entry *e, int error)
 	change(f, e, ENTRY_IDLE);
 	tell_left_out(f, e, e->hung ? FOLDERS_HUNG : FOLDERS_UNREADABLE, e->hung ? 0 : error);
 	if (e->hung)
-		e->untold = 0; /* its mount was named */
+		e->untold = 0; /* the hung mount was reported, so its files are not */
 	if (lasts)
 		e->errors = 0;
 	else if (e->errors < ERRORS_MAX)
@@ -132,14 +132,14 @@ void files_refused(struct folders *f, struct entry *e, int error)
 	e->again_s = now_s() + (PAUSE_S << e->errors);
 }
 
-/* Whether an error has kept the file out, and it is time to try again. */
+/* Whether reading the file has failed, and the retry is due. */
 static bool is_due(const struct entry *e)
 {
 	return e->state == ENTRY_IDLE && e->errors > 0 && now_s() >= e->again_s;
 }
 
-/* Whether the name promises another SHA-256, as "sha256-9f86…" or "sha256/9f86…" do. Hexadecimal
- * digits alone promise nothing: caches name files by keys. */
+/* Whether the file is named after a SHA-256 ("sha256-9f86…" or "sha256/9f86…") that is not its own.
+ * A name of hexadecimal digits alone does not count, because caches name files after their keys. */
 static bool is_misnamed(const struct entry *e, const uint8_t *sha256)
 {
 	static const char prefix[] = "sha256";
@@ -219,7 +219,7 @@ void files_written(struct folders *f, struct entry *e)
 		f->later_ms = clock_boot_ms() + AGAIN_MS;
 }
 
-/* The hasher reads this, too. */
+/* Takes the lock, because the hasher's threads read these fields. */
 static void set_open(struct folders *f, struct entry *e, bool open)
 {
 	pthread_mutex_lock(&f->lock);
@@ -240,8 +240,8 @@ void files_modified(struct folders *f, struct entry *e)
 void files_closed(struct folders *f, struct entry *e, bool moved)
 {
 	set_open(f, e, false);
-	/* Two files without numbers have the same stamp if one takes the other's place, and has its
-	 * size and time. */
+	/* Hash the file again if it may have changed and kept its stamp: through mmap, or because a
+	 * file of the same size and time has replaced it where inode numbers are not stable. */
 	if ((e->state == ENTRY_KNOWN && e->unsure) || (moved && e->parent->place))
 		change(f, e, ENTRY_WAITING);
 }
@@ -255,9 +255,10 @@ void files_try_again(struct folders *f, uint64_t now_ms)
 		change(f, f->later, ENTRY_WAITING);
 }
 
-/* ---- What there is ---- */
+/* ---- Files that a scan has found ---- */
 
-/* The file of this name, or what else is no folder; a new one if there is none. NULL: no memory. */
+/* Returns the entry with this name, and creates it if it is missing or of another kind. other: the
+ * name is not a regular file. Returns NULL when out of memory. */
 static struct entry *find_file(
 	struct folders *f, struct entry *folder, const char *name, bool other)
 {
@@ -299,8 +300,9 @@ void files_found_closed(struct folders *f, struct entry *folder, const char *nam
 	set_stamp(f, e, &(struct hash_result){0});
 }
 
-/* Whether the file is the one that was moved, and its contents are known. The move has given it a
- * new time of its last change. That may hide a write, unless inotify tells of each one. */
+/* Whether this is the file that was just renamed, and its hash is still valid; if so, copies the
+ * hash to r. The rename has changed the ctime, which could hide a write. So this holds only where
+ * inotify reports every write. */
 static bool has_moved(const struct folders *f, const struct stat *st, struct hash_result *r)
 {
 	const struct entry *from = f->moved;
@@ -316,8 +318,8 @@ static bool has_moved(const struct folders *f, const struct stat *st, struct has
 	return true;
 }
 
-/* Whether the memory has the contents. If an earlier version has put them there, they are then
- * saved with the stamp that the file has now. */
+/* Looks the file up in the hash cache, and copies its hash to r. An entry in the format of an older
+ * version is found too, and is later saved under the current stamp. */
 static bool is_remembered(
 	struct folders *f, const struct entry *e, const struct stat *st, struct hash_result *r)
 {
@@ -344,17 +346,19 @@ void files_found(struct folders *f, struct entry *folder, const char *name, cons
 
 	if (!e || (e->state != ENTRY_WRITTEN && stamp_equal(&e->stamp, &r.stamp) && !is_due(e)))
 		return;
-	/* Only its folder has another name, which counts where files have no numbers. */
+	/* The file is unchanged, and only its folder was renamed. That changes the stamp on file
+	 * systems without stable inode numbers. */
 	bool same = e->state == ENTRY_KNOWN && stamp_equal(&e->stamp, &before);
-	/* Its other names have changed too, and inotify tells nothing of them. */
+	/* The file's other hard links have changed too, and inotify does not report those. */
 	if (!same && st->st_nlink > 1 &&
 		(e->state == ENTRY_KNOWN || e->state == ENTRY_WRITTEN || !complete))
 		look_at_all(f);
-	/* Before it has the new stamp, or folders_open() would give it meanwhile. */
+	/* Forget the old hash before setting the new stamp. Otherwise folders_open() could return
+	 * the changed file for the old hash. */
 	if (!same && e->state == ENTRY_KNOWN)
 		change(f, e, ENTRY_IDLE);
 	set_stamp(f, e, &r);
-	f->learned |= same || f->moved; /* the same contents, with a new stamp */
+	f->learned |= same || f->moved; /* the cache needs the hash under the new stamp */
 	if (same)
 		return;
 	if (!e->held && (has_moved(f, st, &r) || is_remembered(f, e, st, &r)))
@@ -365,10 +369,10 @@ void files_found(struct folders *f, struct entry *folder, const char *name, cons
 		files_written(f, e);
 }
 
-/* ---- What is gone ---- */
+/* ---- Files that have gone ---- */
 
-/* Takes the entry out of the tree. Folders must be freed later, as there may be something in them;
- * the others are gone now. */
+/* Removes the entry from the tree. A file is freed here unless it is held. A folder is freed later
+ * by the caller, because its children still point to it. */
 static void take_out(struct folders *f, struct entry *e)
 {
 	bool folder = e->state == ENTRY_FOLDER;
@@ -389,7 +393,7 @@ static void take_out(struct folders *f, struct entry *e)
 
 struct sweep {
 	struct folders *folders;
-	bool unseen;                /* also what has not been seen in this round */
+	bool unseen;                /* also remove what the last full scan has not seen */
 	struct entry *folders_gone; /* linked by chain */
 };
 

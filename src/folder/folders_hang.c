@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * Mounts that do not answer.
+ * Handles mounts that hang.
  *
- * While a call takes its time, renewals go on. After some seconds its probe is left behind, and its
- * mount counts as hung: nothing there is looked at, read or announced, but what is known of it is
- * kept. That ends when the call returns.
+ * Renewals continue while a file system call is slow. After some seconds the probe thread that
+ * makes the call is abandoned, and the mount counts as hung. Its files are then neither scanned,
+ * read nor announced, but their hashes are kept. The mount is used again when the call returns.
  */
 #include <errno.h>
 #include <mntent.h>
@@ -17,8 +17,8 @@
 
 #define STEP_MS 50
 
-/* How long a call may take. A mount that has answered late gets the longer time for a while, or one
- * that is always slow would never be read. */
+/* Timeouts for a file system call. After a late answer the long timeout applies for SLOW_FOR_MS.
+ * Otherwise a mount that is always slow would never be read. */
 #define PATIENCE_MS      8000
 #define LONG_PATIENCE_MS 120000
 #define SLOW_FOR_MS      1800000
@@ -31,8 +31,8 @@ static bool is_below(const char *path, const char *folder)
 	       (path[len] == '/' || path[len] == '\0' || folder[len - 1] == '/');
 }
 
-/* The mount that has this path, from the kernel's list, which touches no mount. The path itself if
- * there is no such list. */
+/* Finds the mount point that path is on. It reads /proc/self/mounts, which cannot block on a hung
+ * mount. Without that file the result is path itself. */
 static void find_mount(const char *path, char mount[static PATH_MAX])
 {
 	FILE *list = setmntent("/proc/self/mounts", "re");
@@ -72,7 +72,7 @@ bool hang_has_root(const struct folders *f, const struct root *r)
 	return hang_has_path(f, r->top.path);
 }
 
-/* ---- What is on them ---- */
+/* ---- Files on hung mounts ---- */
 
 static void mark_folder(void *folders, struct entry *e)
 {
@@ -124,7 +124,8 @@ void hang_check(struct folders *f, uint64_t now_ms)
 
 /* ---- Calls ---- */
 
-/* Leaves the probe behind, and takes another one. False: there is none. */
+/* Abandons the blocked probe thread, marks its mount as hung, and starts a new probe. Returns false
+ * if no new probe can be started. */
 static bool give_up(struct folders *f, const struct entry *folder, const struct root *r)
 {
 	struct probe *next = f->hang_count < HANGS_MAX ? probe_new(f->inotify_fd) : NULL;
@@ -139,7 +140,7 @@ static bool give_up(struct folders *f, const struct entry *folder, const struct 
 		find_mount(path, h->path);
 	else if (r && r->top.path[0] && r->top.links == 0)
 		find_mount(r->top.path, h->path);
-	else if (r) /* a link on the way may be what hangs, on another mount */
+	else if (r) /* the path has a link, so the hang may be on another mount */
 		strcpy(h->path, r->top.path);
 	mark_all(f);
 	tell_hang(f, h, false);
@@ -170,7 +171,7 @@ bool hang_call(
 			return false;
 		}
 		if (now_ms - began_ms >= patience_ms && give_up(f, folder, r)) {
-			f->began_ms += now_ms - began_ms; /* it says nothing of the next look */
+			f->began_ms += now_ms - began_ms; /* the wait does not count as scan time */
 			return false;
 		}
 	}

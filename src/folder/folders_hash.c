@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Between the files and the hasher: which one is next, and what was found. */
+/* Passes the files to the hasher, smallest first, and applies its results. */
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -8,9 +8,10 @@
 
 #include "folder/state.h"
 
-/* So many results are taken up together: to wake the other thread costs more than a small file. */
+/* The hasher wakes the thread of folders_process() after this many results. A wakeup for each
+ * result would cost more than hashing a small file. */
 #define RESULTS_TOLD 64
-#define BIG          (1 << 20) /* a file that others should not wait for */
+#define BIG          (1 << 20) /* pending results are delivered before such a file is hashed */
 
 static unsigned bits(uint64_t size)
 {
@@ -36,7 +37,8 @@ void hash_wake(struct folders *f)
 	(void)!write(f->wake_fd, &one, sizeof(one));
 }
 
-/* Takes a file out of a list. NULL: it is empty. */
+/* Pops the first file off a list, and frees those that have gone. Returns NULL if the list is
+ * empty. */
 static struct entry *take(struct entry **list)
 {
 	struct entry *e;
@@ -125,7 +127,8 @@ static void take_result(struct folders *f, const struct hash_result *r)
 		f->learned = true;
 		files_read(f, e, r);
 	} else if (r->error == ENOENT || r->error == ELOOP || r->error == ENOTDIR) {
-		/* It has gone, something else has its name, or a folder has got another one. */
+		/* The path no longer leads to the file: it was deleted or replaced, or a folder
+		 * above it was renamed. */
 		char name[NAME_MAX + 1];
 		snprintf(name, sizeof(name), "%s", e->name); /* e may be freed */
 		files_written(f, e);

@@ -27,8 +27,8 @@ static size_t depth(const struct entry *e)
 	return n;
 }
 
-/* Compares two files by the names where their paths part. Shared folders are in the order in which
- * they were given, as their descriptors are. */
+/* Compares two files by the first names in which their paths differ. Shared folders are compared by
+ * their descriptors, which are in the order in which the user gave them. */
 static int compare(const void *one, const void *other)
 {
 	const struct entry *a = *(const struct entry *const *)one;

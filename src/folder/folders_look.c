@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Looks through folders, to find what is in them. */
+/* Scans folders for the files in them. A "look" in the names is a scan. */
 #include <errno.h>
 #include <poll.h>
 #include <stdio.h>
@@ -11,15 +11,15 @@
 
 #define SLICE_MS 20
 
-#define TOP_MS 2000 /* between two looks whether the shared folders are still there */
+#define TOP_MS 2000 /* how often to check that the shared folders still exist */
 
-/* How soon to look through all folders again: soon where changes cannot be followed; otherwise now
- * and then, for what inotify does not tell, such as changes through a name outside the
- * folders. It takes a fiftieth of the time at most. */
+/* The pause between full scans. It is BLIND_MS if some folders cannot be watched. Otherwise it is
+ * SELDOM_MS, to catch what inotify misses, such as writes through a hard link outside the folders.
+ * It is always at least AGAIN_TIMES the duration of the last scan. */
 #define BLIND_MS    2000
 #define SELDOM_MS   600000
 #define AGAIN_TIMES 50
-#define LATE_MS     60000 /* if changes are seen later than this, the user is told */
+#define LATE_MS     60000 /* warn the user if the pause is longer than this */
 
 void look_add(struct folders *f, struct entry *folder)
 {
@@ -32,7 +32,7 @@ void look_add(struct folders *f, struct entry *folder)
 	f->unread = folder;
 }
 
-/* ---- All folders ---- */
+/* ---- Full scans ---- */
 
 void look_at_all(struct folders *f)
 {
@@ -82,8 +82,9 @@ static void plan_next(struct folders *f)
 	files_event(f, &(struct folders_event){.kind = FOLDERS_NOTE, .text = text});
 }
 
-/* inotify does not tell when something is mounted on a folder. Mounts may change all the time on a
- * machine with containers, so this too takes a fiftieth of the time at most. */
+/* Schedules a full scan if the mount table has changed, which inotify does not report. On a machine
+ * with containers mounts may change all the time, so these scans too are limited to 2% of the
+ * time. */
 static void check_mounts(struct folders *f)
 {
 	struct pollfd mounts = {.fd = f->mounts_fd, .events = POLLPRI};
@@ -128,8 +129,8 @@ static bool means_gone(int error)
 	return error == ENOENT || error == ENOTDIR || error == ELOOP;
 }
 
-/* st is known unless there is an error. What the user has named itself is looked at only there, so
- * that it counts once. */
+/* Handles one name in a folder. st is valid only if error is 0. A path that the user has also named
+ * directly is skipped here, so that it counts only once. */
 static void found(struct folders *f, struct entry *folder, const char *name, const struct stat *st,
 	int error, bool complete)
 {
@@ -167,7 +168,8 @@ void look_at(struct folders *f, struct entry *folder, const char *name, bool com
 		p->error = ENAMETOOLONG;
 	else if (!probe_set_base(p, tree_root(folder)->fd))
 		p->error = errno;
-	else if (!is_remote(folder)) /* its inode has just been in use, so no disk is asked */
+	/* a local inode that was just used is cached, and cannot block */
+	else if (!is_remote(folder))
 		probe_stat(p);
 	else if (!hang_call(f, probe_stat, folder, NULL))
 		return;
@@ -177,13 +179,13 @@ void look_at(struct folders *f, struct entry *folder, const char *name, bool com
 static void cannot_read(struct folders *f, struct entry *e, int err)
 {
 	if (means_gone(err)) {
-		if (e->parent) /* roots_check() looks after the shared ones */
+		if (e->parent) /* a shared folder is handled by roots_check() */
 			files_lost(f, e);
 		return;
 	}
-	f->blind |= e->kind == BENEATH_REMOTE; /* nothing tells when the error is over */
+	f->blind |= e->kind == BENEATH_REMOTE; /* no event comes when the error ends, so poll */
 	if (e->inside > 0 && e->reason == FOLDERS_NO_REASON)
-		look_at_all(f); /* then its files will be missing */
+		look_at_all(f); /* the full scan drops the files that were in it */
 	tell_left_out(f, e, FOLDERS_UNREADABLE, err);
 }
 
@@ -200,7 +202,7 @@ static void close_this(struct folders *f)
 	f->reread = false;
 }
 
-/* Takes up the names that the probe has read. */
+/* Processes the batch of names that the probe has read. */
 static void take_names(struct folders *f)
 {
 	const struct probe *p = f->probe;
@@ -263,7 +265,8 @@ static void read_on(struct folders *f)
 {
 	struct entry *e = f->reading;
 
-	/* The probe that had it open may have been left behind in another call. */
+	/* If the probe that had the folder open was abandoned in another call, read the folder
+	 * again from its start. */
 	f->reread |= !f->probe->dir;
 	if (!e->gone && !e->hung && f->probe->dir && hang_call(f, probe_read_folder, e, NULL))
 		take_names(f);
@@ -294,7 +297,8 @@ void look_run(struct folders *f, uint64_t now_ms)
 		return;
 	if (f->all)
 		end(f);
-	/* A folder that cannot be watched may have come since the next look was planned. */
+	/* Schedule the next full scan. Schedule it sooner if a folder that cannot be watched has
+	 * appeared meanwhile. */
 	if (!f->once && (f->look_ms == 0 || (f->blind && !f->planned_blind)))
 		plan_next(f);
 }

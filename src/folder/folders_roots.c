@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* The folders and files that the user has named. */
+/* The roots: the folders and files that the user has named to be shared. */
 #include <errno.h>
 #include <fcntl.h>
 #include <libgen.h>
@@ -56,8 +56,8 @@ bool roots_have(const struct folders *f, const struct entry *folder, const char 
 	return false;
 }
 
-/* Its files may also be in another shared folder, where they were left to this one. The next look
- * through all folders finds them there. */
+/* Drops a root that has gone. Its files may also lie below another root, whose scan has skipped
+ * them, so a full scan is scheduled. */
 static void lose_top(struct folders *f, struct root *r)
 {
 	if (!r->folder)
@@ -70,7 +70,7 @@ static void lose_top(struct folders *f, struct root *r)
 	look_at_all(f);
 }
 
-/* Whether the user has named the same folder or file twice, and it is open already. */
+/* Whether another root is the same folder or file, and is open already. */
 static bool is_double(const struct folders *f, const struct root *r)
 {
 	for (size_t i = 0; i < f->root_count; i++) {
@@ -82,7 +82,8 @@ static bool is_double(const struct folders *f, const struct root *r)
 	return false;
 }
 
-/* Takes the descriptor. The entry has the name that the user gave. 0, or an errno. */
+/* Adds an opened root to the tree, under the name that the user gave. Takes ownership of fd.
+ * Returns 0 or an errno. */
 static int add_top(struct folders *f, struct root *r, int fd)
 {
 	char name[PATH_MAX];

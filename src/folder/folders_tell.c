@@ -1,16 +1,16 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * Counts what is left out, and tells the user.
+ * Counts the files that are left out, and reports them to the user.
  *
- * Much of it passes: rsync keeps a file private until it is whole. So once all that was there at
- * the start is done, an entry is named only when it has been left out for some seconds.
+ * Many reasons are transient: rsync, for example, keeps a file unreadable until it is complete. So
+ * after the first scan an entry is reported only when it has been left out for some seconds.
  */
 #include <string.h>
 
 #include "folder/clock.h"
 #include "folder/state.h"
 
-#define TELL_MS 3000 /* an entry is named the second time that this comes round */
+#define TELL_MS 3000 /* an entry is reported at the second tick of this timer */
 
 void files_event(struct folders *f, const struct folders_event *event)
 {

@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * Follows changes with inotify. Where that is not possible, or has lost something, all folders are
- * looked through again.
+ * Watches the folders with inotify. If a folder cannot be watched, or events were lost, a full scan
+ * is done instead.
  *
- * A folder may be shared twice, by itself and as a part of another one, or be mounted in a second
- * place. It has one number with inotify then, and each event is for all of its entries.
+ * One folder may have several entries in the tree: it may be shared directly and as part of another
+ * folder, or be mounted twice. It still has only one watch descriptor, so each event is applied to
+ * all of these entries.
  */
 #include <errno.h>
 #include <poll.h>
@@ -17,14 +18,15 @@
 #include "folder/state.h"
 
 #define SLICE_MS     20
-#define PAIR_WAIT_MS 2 /* the second half of a renaming may come a little later */
+#define PAIR_WAIT_MS 2 /* how long IN_MOVED_TO may lag behind its IN_MOVED_FROM */
 
 void watch_add(struct folders *f, struct entry *folder, int watch)
 {
 	f->blind |= folder->kind == BENEATH_REMOTE;
 	if (watch == (int)folder->by_watch.print)
 		return;
-	/* It is another folder now, and what was in the last one has gone. */
+	/* A new watch descriptor means that the folder was replaced. A full scan drops the files of
+	 * the old one. */
 	if (folder->by_watch.print != 0)
 		look_at_all(f);
 	watch_remove(f, folder);
@@ -54,8 +56,9 @@ void watch_remove(struct folders *f, struct entry *folder)
 
 /* ---- One event ---- */
 
-/* The entry was moved away. Its name may still be there: when two names are exchanged, inotify
- * tells of two moves, and the second one seems to take away what the first one has brought. */
+/* Drops an entry that was renamed, and checks its old name again. The name may still exist: inotify
+ * reports RENAME_EXCHANGE as two moves, and the second seems to remove what the first has put
+ * there. */
 static void moved_away(struct folders *f, struct entry *e)
 {
 	struct entry *folder = e->parent;
@@ -75,7 +78,7 @@ static void lose_moved(struct folders *f)
 		moved_away(f, e);
 }
 
-/* Its folders and files keep what is known of them. */
+/* Applies the renaming of the folder f->moved. The files below it keep their hashes. */
 static void move_folder(struct folders *f, struct entry *to, const char *name)
 {
 	struct entry *there = tree_find(&f->tree, to, name);
@@ -86,7 +89,7 @@ static void move_folder(struct folders *f, struct entry *to, const char *name)
 	tree_move(&f->tree, f->moved, to, name);
 	pthread_mutex_unlock(&f->lock);
 	f->moved->round = f->round;
-	look_add(f, f->moved); /* a look through all folders may miss it otherwise */
+	look_add(f, f->moved); /* a full scan in progress could otherwise miss it */
 	f->moved = NULL;
 }
 
@@ -96,7 +99,8 @@ static void changed_name(struct folders *f, struct entry *folder, const struct i
 	bool is_folder = e && e->state == ENTRY_FOLDER;
 
 	if (ev->mask & (IN_MOVED_FROM | IN_DELETE)) {
-		/* The name may already be that of something newer, of another kind. */
+		/* The entry may already be a newer one of another kind with the same name, so
+		 * compare the kinds. */
 		if (ev->mask & IN_MOVED_FROM && e && !f->moved &&
 			is_folder == !!(ev->mask & IN_ISDIR))
 			f->moved = e;
@@ -115,7 +119,8 @@ static void changed_name(struct folders *f, struct entry *folder, const struct i
 	}
 }
 
-/* Each folder of the mount gets the event. Its top takes all others with it, in one sweep. */
+/* Handles IN_UNMOUNT, which every folder of the mount gets. Dropping the mount's top folder removes
+ * all the others in one pass. */
 static void lose_mount(struct folders *f, struct entry *folder)
 {
 	while (folder->parent->parent && folder->parent->device == folder->device)
@@ -125,7 +130,8 @@ static void lose_mount(struct folders *f, struct entry *folder)
 
 static void changed(struct folders *f, struct entry *folder, const struct inotify_event *ev)
 {
-	/* What is mounted there next may have other bytes under the same stamps. */
+	/* Forget the files after an unmount: the next file system there may have other contents
+	 * with the same stamps. */
 	if (ev->mask & IN_UNMOUNT && folder->parent)
 		lose_mount(f, folder);
 	else if (ev->len > 0 && look_is_shared(f, folder, ev->name))
@@ -145,7 +151,8 @@ static void take_event(struct folders *f, const struct inotify_event *ev)
 		look_at_all(f);
 	for (n = hmap_first(&f->watches, (uint64_t)ev->wd); n; n = hmap_next(n))
 		count++;
-	/* An event may remove an entry, so the others are counted anew each time. */
+	/* Handling the event may remove an entry from the list, so walk the list from its start for
+	 * each entry. */
 	for (unsigned i = count; i > 0; i--) {
 		n = hmap_first(&f->watches, (uint64_t)ev->wd);
 		for (unsigned k = 1; k < i && n; k++)

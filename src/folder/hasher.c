@@ -17,11 +17,11 @@
 
 #define THREADS_MAX 32
 #define READ_LEN    (128 * 1024)
-#define SPEED       (256 << 20) /* so many bytes are read in a second, or fewer */
-#define QUIET_S     60          /* after so long without a change, a file may be complete */
-#define COARSE_S    3           /* times in whole seconds may have steps of two */
-#define END_S       3           /* a thread that takes longer to end is stuck */
-#define LOW_NICE    10          /* where others want the processor, it gets a tenth of it */
+#define SPEED       (256 << 20) /* the assumed reading speed, in bytes a second */
+#define QUIET_S     60          /* a file unchanged for this long may be taken as complete */
+#define COARSE_S    3           /* timestamps in whole seconds may move in steps of two (FAT) */
+#define END_S       3           /* a thread that takes longer to exit counts as stuck */
+#define LOW_NICE    10          /* gets about a tenth of a CPU that others compete for */
 
 struct hasher {
 	struct hasher_conf conf;
@@ -29,14 +29,15 @@ struct hasher {
 	pthread_cond_t woken;
 	unsigned wakes; /* counts hasher_wake() */
 	atomic_bool stopping;
-	atomic_uint_fast64_t bytes; /* read of files that are being hashed */
+	atomic_uint_fast64_t bytes; /* read so far from the files that are being hashed */
 	unsigned count;
 	pthread_t threads[THREADS_MAX];
 };
 
 static void hash_one(struct hasher *h, const struct hash_job *job, uint8_t *buffer);
 
-/* Hashes the files that are at most half as big, so that the calls never nest deeply. */
+/* Called between two reads of a big file: hashes the waiting files of at most half its size first.
+ * The halving bounds the depth of the recursion. */
 static void hash_smaller(struct hasher *h, uint64_t size, uint8_t *buffer)
 {
 	struct hash_job job;
@@ -59,20 +60,24 @@ static bool was_written_within(const struct stat *st, int64_t seconds)
 {
 	int64_t quiet_s = time(NULL) - st->st_mtim.tv_sec;
 
-	/* time() lags by up to a tick, so a file that was just written may seem to be ahead. */
+	/* time() lags by up to a tick, so the mtime of a file that was just written may be in the
+	 * future. */
 	return quiet_s > -COARSE_S && quiet_s < seconds;
 }
 
-/* Whether to leave the file alone for now. */
+/* Whether the file seems to be still being written, so that hashing it should wait. Sets *unsure if
+ * the file could change without a new timestamp. */
 static bool is_busy(int fd, const struct stat *st, const struct hash_job *job, bool *unsure)
 {
 	enum beneath_writers writers = beneath_writers(fd);
 
-	/* Until a change through a mapping is on the disk, which takes half a minute, the next one
-	 * gives the file no new time. Where files have no numbers, times may be coarse, too. */
+	/* A write through mmap sets no new timestamp while the page is still dirty, which can last
+	 * half a minute. File systems without stable inode numbers may have coarse timestamps
+	 * too. */
 	*unsure = (writers == BENEATH_UNKNOWN || job->place) &&
 	          time(NULL) - st->st_ctim.tv_sec < QUIET_S;
-	/* Nothing would tell of a second write with the same time. */
+	/* With coarse timestamps and no inotify, a second write in the same second would go
+	 * unnoticed. */
 	if (job->remote && !stamp_lasts(st) && was_written_within(st, COARSE_S))
 		return true;
 	return writers == BENEATH_WRITTEN ||
@@ -113,7 +118,7 @@ static int read_all(
 		return 0;
 	if (has_changed(fd, place, &out->stamp))
 		return EAGAIN;
-	return bytes == out->size ? 0 : EOPNOTSUPP; /* no file that others could get whole */
+	return bytes == out->size ? 0 : EOPNOTSUPP; /* not of its stated size: cannot be served */
 }
 
 static int hash_file(
@@ -163,7 +168,8 @@ static void *work(void *hasher)
 	struct hasher *h = hasher;
 
 	if (h->conf.threads == 0)
-		(void)setpriority(PRIO_PROCESS, 0, LOW_NICE); /* of this thread, on Linux */
+		/* on Linux this affects only this thread */
+		(void)setpriority(PRIO_PROCESS, 0, LOW_NICE);
 	pthread_mutex_lock(&h->lock);
 	while (!atomic_load(&h->stopping)) {
 		unsigned wakes = h->wakes;
@@ -241,7 +247,8 @@ void hasher_add_thread(struct hasher *h, unsigned stuck)
 		(void)start_threads(h, wanted);
 }
 
-/* deadline: by CLOCK_REALTIME, or NULL for none. */
+/* Stops the threads and frees h. deadline is by CLOCK_REALTIME, or NULL for none. Returns false if
+ * a thread has not exited by then; h then stays allocated. */
 static bool stop(struct hasher *h, const struct timespec *deadline)
 {
 	bool ended = true;

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * hasher: threads that compute the SHA-256 of files.
+ * hasher: a pool of threads that compute the SHA-256 of files.
  *
- * The owner decides which file is next. While a thread reads a big file it asks for smaller ones
- * after each piece, and hashes those first, so that nobody waits for the big one.
+ * The owner supplies the files through a callback. Between the reads of a big file a thread asks
+ * for smaller files and hashes those first, so that a big file does not delay them.
  */
 #ifndef DHT_FOLDER_HASHER_H
 #define DHT_FOLDER_HASHER_H
@@ -15,39 +15,42 @@
 #include "folder/beneath.h"
 
 struct hash_result {
-	void *file; /* the owner's, from the job */
+	void *file; /* copied from the job */
 	int error;  /* 0, or errno; EAGAIN: the file is being written */
 	uint64_t size;
 	uint64_t bytes_read; /* differs from size for a pipe, and after an error */
 	struct stamp stamp;
 	uint8_t sha256[32];
-	bool unsure; /* somebody may have it open, and change it without a new time (mmap) */
+	bool unsure; /* a writer may change the file without a new timestamp (mmap) */
 };
 
 struct hash_job {
-	void *file; /* the owner's */
-	int folder; /* the file is beneath it */
+	void *file; /* the owner's handle, returned in the result */
+	int folder; /* a descriptor of the folder that path is relative to */
 	char path[PATH_MAX];
-	uint64_t place; /* as in beneath.h */
-	/* Somebody has written to the file, and not closed it. Where it cannot be known that nobody
-	 * else does so, it is left alone until it is closed, or quiet for a minute. */
+	uint64_t place; /* stands in for the inode number, or 0; see beneath_place() */
+	/* Somebody has written to the file and not closed it. If the kernel cannot say whether
+	 * there is a writer, the file is hashed only once it is closed, or unchanged for a
+	 * minute. */
 	bool open;
-	/* The file was written while it was read. It is left alone until it has been quiet for as
-	 * long as reading it takes; otherwise we might read a big file all the time. */
+	/* The file changed during the last attempt to hash it. It is hashed only once it has been
+	 * unchanged for as long as reading it takes. Otherwise a big file might be read over and
+	 * over. */
 	bool restless;
-	bool remote; /* inotify does not tell of all changes there */
-	bool hung;   /* its mount does not answer: the result is ETIMEDOUT */
+	bool remote; /* on a network file system, where inotify misses changes */
+	bool hung;   /* its mount does not respond: the result is ETIMEDOUT */
 };
 
 struct hasher_conf {
-	/* Gives the next file that is smaller than below; false: there is none now. */
+	/* Fills in job with the next file of fewer than `below` bytes. Returns false if there is
+	 * none at the moment. */
 	bool (*next)(void *arg, uint64_t below, struct hash_job *job);
 	void (*done)(void *arg, const struct hash_result *result);
 	/* Opens job->file and fills in st. Returns a descriptor, or -1 with errno. If this is NULL,
 	 * the regular file job->path is opened beneath job->folder. */
 	int (*open_file)(const struct hash_job *job, struct stat *st);
 	void *arg;        /* any of the threads may call the callbacks */
-	unsigned threads; /* 0: a single one, at low priority */
+	unsigned threads; /* 0: a single thread, at low priority */
 	bool as_is;       /* files that are being written are hashed too */
 };
 
@@ -62,17 +65,19 @@ void hasher_run_here(const struct hasher_conf *conf);
 /* The number of CPUs that this process may use. More threads than that do not hash faster. */
 unsigned hasher_cpus(void);
 
-/* There is something for next() to give. */
+/* Wakes the threads. Call it when next() has new files. */
 void hasher_wake(struct hasher *h);
 
-/* How much was read of the files that are being hashed. */
+/* Returns the bytes read so far from the files that are being hashed. */
 uint64_t hasher_bytes(const struct hasher *h);
 
-/* So many threads may be stuck on mounts that hang: starts more, if there are not enough. */
+/* Starts more threads if needed, to make up for `stuck` threads that may be blocked on hung
+ * mounts. */
 void hasher_add_thread(struct hasher *h, unsigned stuck);
 
-/* Ends the threads, without waiting for big files. False: one is stuck in a call, and was left
- * behind. It may still call back, so the owner has to keep all that the callbacks use. */
+/* Stops the threads, also in the middle of a file, and frees h. Returns false if a thread is stuck
+ * in a system call and was abandoned. That thread may still call back, so the owner must not free
+ * what the callbacks use. */
 bool hasher_free(struct hasher *h);
 
 /* Like hasher_free(), but waits for the threads however long they take. */

@@ -16,11 +16,12 @@
 
 #define BLOCK     16 /* records that are read together */
 #define DAYS_KEPT 30
-#define FORMAT    UINT64_C(0x6468742073686101) /* changes with the form of the records */
+/* mixed into the checksums; change it with the format */
+#define FORMAT UINT64_C(0x6468742073686101)
 
 struct record {
 	struct stamp stamp;
-	uint32_t day; /* when it was last in use, since 1970 */
+	uint32_t day; /* when it was last used, in days since 1970 */
 	uint8_t sha256[32];
 	uint64_t check;
 };
@@ -37,7 +38,7 @@ static int compare(const struct stamp *a, const struct stamp *b)
 
 /* ---- Reading ---- */
 
-/* Returns how many records there are in the block, right or wrong. */
+/* Reads a block, and returns the number of records in it. It does not validate them. */
 static size_t read_block(int fd, size_t number, struct record block[static BLOCK])
 {
 	const size_t size = BLOCK * sizeof(*block);
@@ -46,7 +47,7 @@ static size_t read_block(int fd, size_t number, struct record block[static BLOCK
 	return len > 0 ? (size_t)len / sizeof(*block) : 0;
 }
 
-/* The same, but 0 when one of them is wrong. */
+/* Like read_block(), but returns 0 if a checksum is wrong or the records are not sorted. */
 static size_t read_checked(int fd, size_t number, struct record block[static BLOCK])
 {
 	size_t count = read_block(fd, number, block);
@@ -68,7 +69,7 @@ static void forget(struct memory *m)
 	m->fd = -1;
 }
 
-/* Checks each record once, and notes where each block begins. */
+/* Validates the whole file, and builds the index of each block's first stamp. */
 static bool read_starts(struct memory *m, size_t size)
 {
 	struct record block[BLOCK];
@@ -120,7 +121,7 @@ bool memory_find(const struct memory *m, const struct stamp *stamp, uint8_t sha2
 	size_t low = 0, high = (m->count + BLOCK - 1) / BLOCK, count;
 	struct record block[BLOCK];
 
-	/* The last block that begins at stamp or before. */
+	/* Binary search for the last block whose first stamp is not above stamp. */
 	while (high - low > 1) {
 		size_t middle = low + (high - low) / 2;
 		if (compare(&m->starts[middle], stamp) <= 0)
@@ -152,7 +153,7 @@ static void write_record(FILE *file, struct record *r)
 	(void)fwrite(r, sizeof(*r), 1, file);
 }
 
-/* Merges the items with what is in the file now. */
+/* Writes the new file: a sorted merge of the items and the unexpired records of the old file. */
 static void write_all(
 	const struct memory *old, FILE *file, const struct memory_item *items, size_t count)
 {
@@ -171,9 +172,9 @@ static void write_all(
 			if (order > 0)
 				break;
 			if (order == 0)
-				r->day = 0; /* ours replaces it */
+				r->day = 0; /* expire the old record: the new one replaces it */
 			if (at > 0 && compare(items[at - 1].stamp, items[at].stamp) == 0)
-				continue; /* a hard link */
+				continue; /* a hard link to the file before */
 			memcpy(own.sha256, items[at].sha256, sizeof(own.sha256));
 			write_record(file, &own);
 		}

@@ -1,12 +1,13 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * memory: remembers over a restart which contents a file had, so that it need not be read again.
+ * memory: the hash cache. It keeps the hashes of files over a restart, so that unchanged files need
+ * not be read again.
  *
- * This is a cache in a file of sorted records, each with a checksum. It is only ever replaced as a
- * whole. If anything in it is wrong, or it belongs to another user, it counts as empty.
+ * The cache is a file of records sorted by stamp (beneath.h), each with a checksum. It is only ever
+ * replaced as a whole. If it is corrupt, or belongs to another user, it counts as empty.
  *
- * Several processes may use one file: each keeps the records of the others. Records that nobody has
- * used for 30 days are dropped.
+ * Several processes may share one cache, and each preserves the records of the others. Records that
+ * nobody has used for 30 days are dropped.
  */
 #ifndef DHT_FOLDER_MEMORY_H
 #define DHT_FOLDER_MEMORY_H
@@ -17,28 +18,28 @@
 
 #include "folder/beneath.h"
 
-/* What the caller knows of a file; borrowed. */
+/* A file's stamp and hash, for memory_save(). Both are borrowed. */
 struct memory_item {
 	const struct stamp *stamp;
 	const uint8_t *sha256;
 };
 
 struct memory {
-	char *path;           /* NULL: nothing is remembered */
+	char *path;           /* NULL: there is no cache */
 	int fd;               /* -1: there is no file yet */
-	size_t count;         /* records */
-	struct stamp *starts; /* of the first record in each block */
+	size_t count;         /* records in the file */
+	struct stamp *starts; /* the stamp of the first record in each block */
 };
 
-/* Opens the file if it is there. path may be NULL. False: no memory. */
+/* Opens the cache file if it exists. path may be NULL. Returns false when out of memory. */
 bool memory_init(struct memory *m, const char *path);
 void memory_fini(struct memory *m);
 
-/* Whether the contents of this file are remembered. */
+/* Looks up the hash of the file with this stamp. Returns false if the cache does not have it. */
 bool memory_find(const struct memory *m, const struct stamp *stamp, uint8_t sha256[static 32]);
 
-/* Writes the file anew, with these items and the records of others. Sorts items. 0, or an errno:
- * EWOULDBLOCK while another process does the same. */
+/* Replaces the cache file with a merge of these items and its present records. Sorts items. Returns
+ * 0 or an errno, which is EWOULDBLOCK while another process is saving. */
 int memory_save(struct memory *m, struct memory_item *items, size_t count);
 
 #endif

@@ -80,7 +80,7 @@ struct probe *probe_new(int inotify_fd)
 	pthread_condattr_setclock(&monotonic, CLOCK_MONOTONIC);
 	pthread_cond_init(&p->changed, &monotonic);
 	pthread_condattr_destroy(&monotonic);
-	sigfillset(&all); /* signals are for the owner's threads */
+	sigfillset(&all); /* the new thread must not receive signals */
 	pthread_sigmask(SIG_SETMASK, &all, &before);
 	err = pthread_create(&p->thread, NULL, make_calls, p);
 	pthread_sigmask(SIG_SETMASK, &before, NULL);
@@ -164,7 +164,8 @@ void probe_stat(struct probe *p)
 	close_if_open(&p->base);
 }
 
-/* By its descriptor, so that this is the folder that will be read. */
+/* Adds the inotify watch through /proc/self/fd, so that it is on the opened folder even if the path
+ * has changed. */
 static int watch_folder(const struct probe *p, int fd)
 {
 	char path[32];

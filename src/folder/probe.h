@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * probe: makes calls of the file system in a thread that can be left behind.
+ * probe: makes file system calls in a thread that can be abandoned.
  *
  * A call on a mount whose server is gone may never return, and cannot be interrupted. So a probe
- * owns all that its call reads and writes, descriptors too. The caller fills in the arguments,
- * starts the call, and touches nothing until it has returned. It may free the probe at any time.
+ * owns everything that its call reads and writes, including the descriptors. The caller fills in
+ * the arguments, starts the call, and touches no field until the call has returned. The caller may
+ * free the probe at any time.
  */
 #ifndef DHT_FOLDER_PROBE_H
 #define DHT_FOLDER_PROBE_H
@@ -15,7 +16,7 @@
 #include "folder/beneath.h"
 #include "folder/top.h"
 
-#define PROBE_NAMES 64 /* that one call reads */
+#define PROBE_NAMES 64 /* the most names that one call reads from a folder */
 
 struct probe;
 
@@ -23,26 +24,26 @@ typedef void probe_call(struct probe *p);
 
 struct probe_name {
 	char name[NAME_MAX + 1];
-	struct stat st; /* of a folder only st_mode: it may be another mount, which hangs */
+	struct stat st; /* for a folder only st_mode is set: stat() could hang on a mount point */
 	int error;      /* why st is not known, or 0 */
 };
 
 struct probe {
 	/* Arguments. */
-	int base; /* path is beneath it; set by probe_set_base() */
+	int base; /* the folder that path is relative to; see probe_set_base() */
 	char path[PATH_MAX];
 	char only[NAME_MAX + 1]; /* the only name that is read; "": all */
-	uint32_t events;         /* for inotify; 0: the folder is not watched */
-	struct top top;          /* also a result */
+	uint32_t events;         /* the mask for inotify; 0: do not watch the folder */
+	struct top top;          /* the shared folder to open or check; the call updates it */
 
 	/* Results. */
 	int error;   /* an errno, or 0 */
-	bool is_new; /* the top is not the one that was open */
-	int fd;      /* of a new top, or -1; who takes it sets this to -1 */
+	bool is_new; /* top leads to another folder than the one that was open */
+	int fd;      /* of that new folder, or -1; the caller takes it and sets -1 */
 	struct stat st;
 	enum beneath_kind kind;
-	uint64_t place; /* as in beneath.h */
-	int watch;      /* inotify's number, or a negative errno */
+	uint64_t place; /* stands in for the inode number; see beneath_place() */
+	int watch;      /* the inotify watch descriptor, or a negative errno */
 	struct probe_name names[PROBE_NAMES];
 	size_t count;
 	DIR *dir; /* NULL: there are no more names */
@@ -52,30 +53,31 @@ struct probe {
 	pthread_t thread;
 	pthread_mutex_t lock;
 	pthread_cond_t changed;
-	probe_call *call; /* NULL: none is under way */
+	probe_call *call; /* NULL: no call is in progress */
 	bool freed;
 	bool is_left; /* it was freed during a call, so its thread has to clean up */
 };
 
-/* inotify_fd is duplicated; it may be -1. NULL with errno. */
+/* Starts the probe's thread. inotify_fd is duplicated, and may be -1. Returns NULL with errno on
+ * failure. */
 struct probe *probe_new(int inotify_fd);
 
-/* Does not wait for a call that is under way. NULL is fine. */
+/* Frees the probe without waiting for a call in progress. p may be NULL. */
 void probe_free(struct probe *p);
 
-/* Duplicates the descriptor. False with errno. */
+/* Sets p->base to a duplicate of folder. Returns false with errno on failure. */
 bool probe_set_base(struct probe *p, int folder);
 
-/* Starts a call in the probe's thread. One that cannot hang may be made directly instead. */
+/* Starts a call in the probe's thread. A call that cannot hang may be made directly instead. */
 void probe_start(struct probe *p, probe_call *call);
 
-/* Whether the call has returned. Waits for that wait_ms at most. */
+/* Waits up to wait_ms for the call, and returns whether it has finished. */
 bool probe_wait(struct probe *p, unsigned wait_ms);
 
-/* ---- The calls ---- */
+/* ---- The calls, each with its arguments ─▶ results ---- */
 
 probe_call probe_open_top;    /* top ─▶ is_new, top, fd, error */
-probe_call probe_check_top;   /* the same, if it is no longer the one that is open */
+probe_call probe_check_top;   /* the same, but reopens only if top has changed */
 probe_call probe_stat;        /* base, path ─▶ st, error */
 probe_call probe_open_folder; /* base, path, events ─▶ st, kind, place, watch, and as below */
 probe_call probe_read_folder; /* only ─▶ names, count, dir, error */

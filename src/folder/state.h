@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * state: what is behind a struct folders, shared by the files that implement folders.h.
+ * state: the fields of struct folders, and the functions that the files behind folders.h share.
  *
- * Only the thread of folders_process() changes anything here, except that the hasher takes files
- * that are waiting, and adds results. Each thread holds the lock while it changes something, and
- * while it reads what another one may change. Nobody holds it during a system call or a callback.
+ * Only the thread of folders_process() changes the state, except that the hasher's threads take
+ * waiting files and add results. A thread holds the lock while it changes something, and while it
+ * reads what another thread may change. The lock is never held during a system call or a callback.
  */
 #ifndef DHT_FOLDER_STATE_H
 #define DHT_FOLDER_STATE_H
@@ -21,25 +21,26 @@
 #include "folder/probe.h"
 #include "folder/tree.h"
 
-#define SIZE_CLASSES 65 /* files whose sizes have equally many bits are hashed in any order */
+#define SIZE_CLASSES 65 /* one queue for each power of two of the file size */
 #define RESULTS_MAX  256
 #define WATCH_CHAINS 4096
-#define HANGS_MAX    16 /* for one more mount that hangs, all but the renewals waits */
+#define HANGS_MAX    16 /* one more hung mount blocks everything but the renewals */
 
-/* What the user wants to share: a folder, or a single file in one. */
+/* A path that the user has named to be shared: a folder, or a single file. */
 struct root {
 	struct top top;
-	struct entry *folder;      /* NULL: it is not there now */
-	int fd;                    /* stays the same, as other threads may be about to use it */
-	bool told;                 /* the user knows that it is not there */
-	struct folders_top shared; /* with the lock; zeros: no whole folder is, now */
+	struct entry *folder; /* NULL: the path does not exist at the moment */
+	/* keeps its number when reopened: other threads may be using it */
+	int fd;
+	bool told;                 /* the user was told that it cannot be opened */
+	struct folders_top shared; /* needs the lock; zeros for a single file, or if missing */
 };
 
-/* A call that has not returned. */
+/* A file system call that has timed out and is still blocked. */
 struct hang {
 	struct probe *probe;
-	char path[PATH_MAX];     /* what is below it is left alone; "": nothing */
-	const struct root *root; /* that it was to check, or NULL */
+	char path[PATH_MAX];     /* nothing below this path is accessed; may be "" */
+	const struct root *root; /* the root that the call was checking, or NULL */
 };
 
 struct folders {
@@ -48,194 +49,201 @@ struct folders {
 	struct contents contents;
 	struct announcer announcer;
 	struct memory memory;
-	struct folders_status counts; /* of files; the rest of it is not used */
+	struct folders_status counts; /* only the counters of files are used */
 	size_t pending;               /* files that are waiting or being hashed */
-	struct folders_status status; /* for other threads, after each folders_process() */
+	struct folders_status status; /* the copy that other threads read */
 	struct root *roots;
 	size_t root_count;
 	bool once;
-	bool started;     /* all that was there at first has been looked at */
-	uint64_t tell_ms; /* when to name what stays left out; 0: there is nothing */
+	bool started;     /* the first scan is hashed and announced */
+	uint64_t tell_ms; /* when to report entries that are still left out; 0: none */
 
 	/* Calls that may hang. */
 	struct probe *probe; /* NULL once interrupted */
 	struct hang hangs[HANGS_MAX];
 	size_t hang_count;
-	uint64_t slow_until_ms; /* a mount has answered late */
+	uint64_t slow_until_ms; /* use the long timeout until then: a mount was slow */
 	int interrupt_fd;
-	bool interrupted; /* no file is looked at any more */
+	bool interrupted; /* shutting down: no file is accessed any more */
 
-	/* Looking through folders. */
-	struct entry *unread;  /* those that are to be read, linked by next */
-	struct entry *reading; /* the probe has it open, unless that was left behind */
-	uint64_t last_place;   /* of reading, before it was opened: it may have been moved since */
-	bool reread;           /* reading is to be read once more */
+	/* Scanning folders. */
+	struct entry *unread;  /* the folders that wait for a scan, linked by next */
+	struct entry *reading; /* the folder being scanned, which the probe has open */
+	uint64_t last_place;   /* that folder's place (beneath.h) at its previous scan */
+	bool reread;           /* that folder has to be scanned once more */
 	uint8_t round;
-	bool all;         /* this look goes through all folders: what it does not see has gone */
+	bool all;         /* a full scan is running: what it does not find has gone */
 	uint64_t top_ms;  /* when to check the shared folders themselves; 0: never */
-	uint64_t look_ms; /* when to look through all folders; 0: not planned */
+	uint64_t look_ms; /* when the next full scan starts; 0: not scheduled */
 	uint64_t began_ms, took_ms;
-	uint64_t rest_ms; /* no look through all folders begins before this */
+	uint64_t rest_ms; /* no full scan starts before this time */
 
-	/* Following changes. */
+	/* Watching for changes. */
 	int inotify_fd;
-	int mounts_fd; /* the kernel's list of mounts: poll() tells when it has changed */
+	int mounts_fd; /* /proc/self/mounts: poll() reports when it changes */
 	struct hmap watches;
 	struct hmap_node *watch_chains[WATCH_CHAINS];
 	bool blind;          /* some folders cannot be watched */
-	bool planned_blind;  /* it was so when the next look was planned */
-	bool told_blind;     /* the user knows it */
-	bool told_seldom;    /* the user knows that this takes long */
-	struct entry *moved; /* has got another name, which the next event tells */
-	uint32_t cookie;     /* of the last event; the two of a renaming have the same */
+	bool planned_blind;  /* blind, as it was when the next scan was scheduled */
+	bool told_blind;     /* the user was warned of unwatched folders */
+	bool told_seldom;    /* the user was warned of slow scans */
+	struct entry *moved; /* had IN_MOVED_FROM, and waits for its IN_MOVED_TO */
+	uint32_t cookie;     /* of the last event; pairs the two events of a rename */
 	struct entry *later; /* files that may still be written, linked by next */
-	uint64_t later_ms;   /* when to look at them again; 0: there are none */
-	atomic_bool doubt;   /* a file was found changed when it was opened */
+	uint64_t later_ms;   /* when to check those files again; 0: there are none */
+	atomic_bool doubt;   /* folders_open() has found a changed file: scan again */
 
 	/* Hashing. */
 	struct hasher *hasher;
 	struct entry *waiting[SIZE_CLASSES];
 	struct hash_result results[RESULTS_MAX];
 	size_t result_count;
-	pthread_cond_t room; /* for results */
+	pthread_cond_t room; /* signalled when results has free slots again */
 	bool closing;
 	bool more;        /* there are new files for the hasher */
-	bool learned;     /* the memory does not have all yet */
-	bool saved_all;   /* it had all once */
-	uint64_t save_ms; /* when to save it again */
+	bool learned;     /* there are hashes that the cache file lacks */
+	bool saved_all;   /* the cache was saved after the first scan was hashed */
+	uint64_t save_ms; /* when to save the cache next */
 
 	int epoll_fd;
-	int wake_fd; /* an eventfd: another thread has something for this one */
+	int wake_fd; /* an eventfd with which other threads wake this one */
 	void (*event)(void *arg, const struct folders_event *e);
 	void *arg;
 };
 
-/* ---- folders_files.c: what is known of each file ---- */
+/* ---- folders_files.c: the state of each file ---- */
 
-/* There is a file of this name. If it is new or has changed, it will be hashed: soon if it is
- * complete, otherwise as files_written() says. */
+/* Records a regular file that was found. If it is new or has changed, it will be hashed: soon if
+ * complete is set, otherwise after the delay of files_written(). */
 void files_found(struct folders *f, struct entry *folder, const char *name, const struct stat *st,
 	bool complete);
 
-/* The file is being written, or has just changed. It is looked at again when it is closed, or after
- * a second, as some changes come without an end. */
+/* Marks the file as being written. It is checked again when it is closed, or after a second,
+ * because some changes are not followed by a close event. */
 void files_written(struct folders *f, struct entry *e);
 
-/* Somebody has written to the file. */
+/* Handles IN_MODIFY: somebody has written to the file. */
 void files_modified(struct folders *f, struct entry *e);
 
-/* Somebody who could write to the file has closed it, or (moved) has moved another one to its
- * place. */
+/* Handles IN_CLOSE_WRITE: a writer has closed the file. With moved, it handles IN_MOVED_TO: another
+ * file has replaced this one. */
 void files_closed(struct folders *f, struct entry *e, bool moved);
 
-/* The file was read, and has these contents. */
+/* Records the hash that was computed for the file, and has it announced. */
 void files_read(struct folders *f, struct entry *e, const struct hash_result *r);
 
-/* The file cannot be shared as it is. If the error may pass, as one of a disk or of another
- * machine, a later look through its folder tries again: after some seconds at first, and after ever
- * longer pauses while the error stays. */
+/* Marks the file as unreadable. If the error may be transient, like an I/O or network error, a
+ * later scan of its folder retries it, with exponential backoff. */
 void files_refused(struct folders *f, struct entry *e, int error);
 
-/* Looks at these files again. */
+/* Queues the files that files_written() has delayed for hashing, once the delay is over. */
 void files_try_again(struct folders *f, uint64_t now_ms);
 
-/* The file or folder is no longer there. */
+/* Removes a file or folder that no longer exists, with everything below it. */
 void files_lost(struct folders *f, struct entry *e);
 
-/* Drops all that a look through all folders has not seen. */
+/* Removes all entries that the last full scan has not found. */
 void files_sweep(struct folders *f);
 
-/* The directory got a hash, or lost it. */
+/* The announcer's callback: the directory has gained or lost a hash. Reports that as events. */
 void files_told(void *folders, uint32_t content);
 
-/* There is something of this name that is no file or folder. */
+/* Records a name that is neither a regular file nor a folder. */
 void files_found_other(struct folders *f, struct entry *folder, const char *name, bool is_link);
 
-/* There is something of this name, but this error tells nothing more. */
+/* Records a name that exists, but for which stat() has failed with this error. */
 void files_found_closed(struct folders *f, struct entry *folder, const char *name, int error);
 
-/* The file's mount hangs, or answers again. */
+/* Records that the file's mount hangs, or responds again. */
 void files_set_hung(struct folders *f, struct entry *e, bool hung);
 
-/* ---- folders_tell.c: what the user is told ---- */
+/* ---- folders_tell.c: events for the user ---- */
 
 void files_event(struct folders *f, const struct folders_event *event);
 
-/* The same, with the entry's path. */
+/* Like files_event(), and sets the event's path to that of the entry. */
 void tell_about(struct folders *f, const struct entry *e, struct folders_event event);
 
-/* Tells the user at once. text may be NULL when there is an error. */
+/* Reports FOLDERS_TROUBLE at once. If text is NULL, the message is strerror(error). */
 void files_trouble(struct folders *f, const struct entry *e, int error, const char *text);
 
-/* The entry is left out, or with FOLDERS_NO_REASON no longer. error: of FOLDERS_UNREADABLE. */
+/* Records why the entry is left out; FOLDERS_NO_REASON means that it no longer is. error is the
+ * errno for FOLDERS_UNREADABLE. */
 void tell_left_out(struct folders *f, struct entry *e, enum folders_reason reason, int error);
 
-/* Names what has been left out for some seconds. */
+/* Reports the entries that have been left out for some seconds. */
 void tell_run(struct folders *f, uint64_t now_ms);
 
 /* ---- folders.c ---- */
 
-/* Does what is due with the directory. Changes no entry. As folders_process() returns. */
+/* Sends the requests that are due, and processes the directory's replies. Changes no entry. Returns
+ * the same as folders_process(). */
 int folders_announce(struct folders *f, uint64_t now_ms);
 
-/* ---- folders_hang.c: mounts that do not answer ---- */
+/* ---- folders_hang.c: mounts that hang ---- */
 
-/* Makes a call with f->probe, about a folder or else a root. False: it has not returned, and
- * f->probe is another one, or none. No entry is added or freed meanwhile. */
+/* Makes a file system call in the thread of f->probe, and waits for it. The call concerns folder,
+ * or r if folder is NULL. Returns false if it has timed out or was interrupted; f->probe is then a
+ * new probe, or NULL. No entry is added or freed meanwhile. */
 bool hang_call(
 	struct folders *f, probe_call *call, const struct entry *folder, const struct root *r);
 
-/* Whether this is to be left alone. */
+/* Whether the folder or root is on a hung mount, and so must not be accessed. */
 bool hang_has_folder(const struct folders *f, const struct entry *folder);
 bool hang_has_root(const struct folders *f, const struct root *r);
 
-/* Takes up the mounts that answer again. */
+/* Resumes sharing on the hung mounts whose blocked call has returned. */
 void hang_check(struct folders *f, uint64_t now_ms);
 
-/* ---- folders_roots.c: what the user has named ---- */
+/* ---- folders_roots.c: the paths that the user has named ---- */
 
-/* Opens those that have come, and drops those that have gone: nothing else tells of that. */
+/* Opens the roots that have appeared, and drops those that have gone. No inotify event reports
+ * either. */
 void roots_check(struct folders *f);
 
-/* The only file in the folder that is shared. "": all that is in it is shared. */
+/* Returns the name of the only file in the folder that is shared, or "" if the whole folder is
+ * shared. */
 const char *roots_only(const struct folders *f, const struct entry *folder);
 
-/* Whether the user has named this folder or file, too, beside one that it is in. */
+/* Whether this name in the folder is also a root of its own, because the user has named it too. */
 bool roots_have(const struct folders *f, const struct entry *folder, const char *name);
 
-/* The entry's absolute path, without links. False: it is too long. */
+/* Writes the entry's absolute path, which has no symbolic links. Returns false if it is too
+ * long. */
 bool roots_path(const struct folders *f, const struct entry *e, char path[static PATH_MAX]);
 
 /* ---- folders_hash.c: between the files and the hasher ---- */
 
-/* Lets the file be hashed. The lock is held. */
+/* Queues the file for hashing. The caller holds the lock. */
 void hash_soon(struct folders *f, struct entry *e);
 
-/* Takes up what the hasher has found. */
+/* Applies the results that the hasher's threads have delivered. */
 void hash_results(struct folders *f);
 
-/* Lets the thread of folders_process() look for what another thread has for it. */
+/* Wakes the thread of folders_process(). Any thread may call this. */
 void hash_wake(struct folders *f);
 
-/* For the hasher. */
+/* The hasher's callbacks next and done. */
 bool hash_next(void *folders, uint64_t below, struct hash_job *job);
 void hash_done(void *folders, const struct hash_result *result);
 
-/* ---- folders_look.c: which files there are ---- */
+/* ---- folders_look.c: scanning folders ---- */
 
-/* Looks through a folder soon. */
+/* Queues a folder for a scan. */
 void look_add(struct folders *f, struct entry *folder);
 
-/* Looks through all folders soon. */
+/* Schedules a full scan of all folders as soon as one is allowed. */
 void look_at_all(struct folders *f);
 
-/* Looks for some hundredths of a second. */
+/* Continues scanning for some tens of milliseconds. */
 void look_run(struct folders *f, uint64_t now_ms);
 
-/* Looks at what has this name now. complete: as for files_found(). */
+/* Calls stat() on one name in the folder, and updates its entry. complete is as for
+ * files_found(). */
 void look_at(struct folders *f, struct entry *folder, const char *name, bool complete);
 
-/* Whether this name is shared. Of the folder of a shared file, only that file is. */
+/* Whether this name is shared. If the user has named a single file, the other names in its folder
+ * are not. */
 bool look_is_shared(const struct folders *f, const struct entry *folder, const char *name);
 
 static inline bool look_done(const struct folders *f)
@@ -243,17 +251,18 @@ static inline bool look_done(const struct folders *f)
 	return !f->unread && !f->reading;
 }
 
-/* ---- folders_watch.c: what inotify tells ---- */
+/* ---- folders_watch.c: inotify ---- */
 
 #define WATCH_EVENTS                                                                               \
 	(IN_ATTRIB | IN_CLOSE_WRITE | IN_CREATE | IN_DELETE | IN_MODIFY | IN_MOVED_FROM |          \
 		IN_MOVED_TO | IN_EXCL_UNLINK | IN_ONLYDIR)
 
-/* Follows changes in the folder. watch: inotify's number for it, or a negative errno. */
+/* Registers the folder's inotify watch. watch is the watch descriptor, or a negative errno if
+ * adding it has failed. */
 void watch_add(struct folders *f, struct entry *folder, int watch);
 void watch_remove(struct folders *f, struct entry *folder);
 
-/* Takes up what has changed. */
+/* Reads the pending inotify events, and applies them. */
 void watch_run(struct folders *f);
 
 #endif

@@ -10,7 +10,8 @@
 #include "base/keyed.h"
 #include "folder/beneath.h"
 
-/* Finds out which folder and which file in it the user means. False with errno. */
+/* Resolves t->given to the folder's real path, and to the file's name if it is a single file.
+ * Returns false with errno on failure. */
 static bool resolve(struct top *t)
 {
 	char path[PATH_MAX];
@@ -32,7 +33,7 @@ static bool resolve(struct top *t)
 	return true;
 }
 
-/* Notes which parts of the user's path are links, and what these say. */
+/* Records which components of the user's path are symbolic links, and a hash of their targets. */
 static void read_links(struct top *t)
 {
 	static const uint8_t key[KEYED_KEY_LEN];
@@ -56,7 +57,8 @@ static void read_links(struct top *t)
 	}
 }
 
-/* Goes where the links point now. False: nothing has changed that may be followed. */
+/* Resolves the path again if one of its symbolic links has a new target. Returns false if none has,
+ * or if a component has become a link, which is not followed. */
 static bool follow_links(struct top *t)
 {
 	struct top now = *t;

@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * top: finds and opens the folder that a user's path leads to, and notices when it leads elsewhere.
+ * top: opens the folder that a shared path leads to, and detects when the path leads to another
+ * one.
  *
- * A link that the user named is followed, also when it changes, as "current" does after an update.
- * What was no link must not become one: somebody else may have put it there.
+ * A symbolic link in the user's path is followed, also when its target changes, as that of
+ * "current" does in a deployment. A component that becomes a link later is not followed, because
+ * somebody else may have planted it.
  */
 #ifndef DHT_FOLDER_TOP_H
 #define DHT_FOLDER_TOP_H
@@ -13,14 +15,14 @@
 #include <stdint.h>
 #include <sys/types.h>
 
-/* A plain value. It begins as zeros, but for `given`. */
+/* Owns no resources, and may be copied. Initialize it with zeros, and set `given`. */
 struct top {
-	char given[PATH_MAX];    /* a folder, or a single file in one */
+	char given[PATH_MAX];    /* the path as the user gave it: a folder or a single file */
 	char path[PATH_MAX];     /* of the folder, absolute and without links; "": not found yet */
 	char only[NAME_MAX + 1]; /* the name of the file; "": all that is in the folder is shared */
-	uint64_t links;   /* which parts of `given` were links when it was found, a bit each */
-	uint64_t targets; /* a hash of what these say */
-	dev_t device;     /* of the folder that was opened last */
+	uint64_t links;          /* a bit for each component of `given` that was a link at first */
+	uint64_t targets;        /* a hash of the targets of those links */
+	dev_t device;            /* of the folder that was opened last */
 	ino_t inode;
 };
 
@@ -28,7 +30,7 @@ struct top {
  * replaced it, or have mounted something there. */
 bool top_is_there(struct top *t);
 
-/* Opens the folder that is there now. A descriptor, or -1 with errno. */
+/* Opens the folder that the path leads to now. Returns a descriptor, or -1 with errno. */
 int top_open(struct top *t);
 
 #endif

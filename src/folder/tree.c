@@ -12,7 +12,8 @@ static struct entry **chain_of(const struct tree *t, const struct entry *parent,
 {
 	uint64_t print = keyed_hash64(t->key, name, strlen(name));
 
-	/* Equal names in different folders are common: index.html. */
+	/* Mix the parent in, because many folders have files of the same name, such as
+	 * index.html. */
 	print += (uint64_t)(uintptr_t)parent * UINT64_C(0x9e3779b97f4a7c15) >> 16;
 	return &t->chains[print & t->mask];
 }
@@ -68,7 +69,7 @@ static void remove_from_chain(struct tree *t, struct entry *e)
 	*at = e->chain;
 }
 
-/* Twice as many chains. Without memory for that the table only gets slower. */
+/* Doubles the number of hash buckets. If memory runs out, the table only gets slower. */
 static void grow(struct tree *t)
 {
 	size_t count = t->mask + 1;
@@ -91,7 +92,8 @@ struct entry *tree_add(
 {
 	size_t len = strlen(name) + 1, room = len;
 
-	/* A folder may get another name later, and what is in it must still find it then. */
+	/* Reserve space for the longest name: a folder may be renamed, and its entry cannot move,
+	 * because its children point to it. */
 	if (state == ENTRY_FOLDER && len <= NAME_MAX)
 		room = NAME_MAX + 1;
 	size_t size = offsetof(struct entry, name) + room;
@@ -141,8 +143,8 @@ void tree_each(struct tree *t, void (*each)(void *arg, struct entry *e), void *a
 		}
 }
 
-/* Writes the names from the shared folder (or what is below it) to e, at the end of path. Returns
- * where they begin; NULL: they do not fit. */
+/* Builds the path of e backwards from the end of the buffer. with_root includes the shared folder's
+ * name. Returns where the path begins, or NULL if it does not fit. */
 static char *write_names(const struct entry *e, char path[static PATH_MAX], bool with_root)
 {
 	char *at = path + PATH_MAX - 1;
@@ -173,7 +175,7 @@ void tree_name(const struct entry *e, char path[static PATH_MAX])
 {
 	const char *from = write_names(e, path, true);
 
-	/* Too long for the system, and so for people: the last name says enough. */
+	/* The path is longer than PATH_MAX: show only its last component. */
 	if (!from)
 		from = e->name;
 	memmove(path, from, strlen(from) + 1);

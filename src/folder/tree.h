@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * tree: the folders and files below the shared ones, by name.
+ * tree: a hash table of the folders and files below the shared ones, keyed by parent and name.
  *
- * A folder may have a million files, so an entry is small: one allocation with its name, and no
- * list of what is in a folder. To find all that is in a folder, go through all entries.
+ * A folder may have a million files, so an entry is small: it is one allocation with its name, and
+ * a folder has no list of its children. To find a folder's children, iterate over all entries.
  */
 #ifndef DHT_FOLDER_TREE_H
 #define DHT_FOLDER_TREE_H
@@ -20,52 +20,51 @@ enum entry_state {
 	ENTRY_FOLDER,
 	ENTRY_IDLE,    /* a file that cannot be read */
 	ENTRY_OTHER,   /* a symbolic link, a device, a socket or a FIFO */
-	ENTRY_WRITTEN, /* is being written */
-	ENTRY_WAITING, /* is to be hashed, or being hashed */
-	ENTRY_KNOWN,   /* has contents */
+	ENTRY_WRITTEN, /* a file that is being written */
+	ENTRY_WAITING, /* a file that is queued for hashing, or being hashed */
+	ENTRY_KNOWN,   /* a file whose hash is known */
 };
 
 enum hashing {
 	HASHING_NOT,
 	HASHING_NOW,
-	HASHING_CLOSED, /* somebody who could write to the file has closed it since */
-	HASHING_AGAIN,  /* the file has changed since it was begun */
+	HASHING_CLOSED, /* a writer has closed the file since hashing began */
+	HASHING_AGAIN,  /* the file has changed since hashing began */
 };
 
 struct entry {
-	struct entry *chain;  /* in the table of names */
+	struct entry *chain;  /* the next entry in the hash bucket */
 	struct entry *parent; /* the folder that it is in; NULL: it is a shared folder */
-	struct entry
-		*next; /* files: with the same contents, or to be hashed; folders: to be read */
+	struct entry *next;   /* in a work queue, or among the files of one hash */
 	union {
 		struct {
 			uint64_t size;
 			struct stamp stamp;
 			uint32_t content;     /* an index for contents.h; 0: none */
-			struct entry *before; /* the equal file whose next is this one */
+			struct entry *before; /* the previous file with this hash */
 		};
 		struct {
-			struct hmap_node by_watch; /* its print is inotify's number */
+			struct hmap_node by_watch; /* keyed by the watch descriptor */
 			uint32_t inside;           /* how many entries are in the folder */
 			int fd;                    /* of a shared folder; otherwise -1 */
-			uint64_t place;            /* as in beneath.h */
+			uint64_t place;            /* see beneath_place() */
 		};
 	};
 	union {
-		uint32_t again_s; /* a file with errors: when it may be read again */
+		uint32_t again_s; /* a file with errors: when to retry it */
 		uint32_t device;  /* a folder: the low bits of its device's number */
 	};
 	uint8_t errors; /* a file: how often reading it has failed since it last worked */
 	uint8_t state;
-	uint8_t hashing; /* only for a thread that holds the lock */
-	uint8_t round;   /* when it was last seen: the number of a look through all folders */
+	uint8_t hashing; /* enum hashing; needs the lock */
+	uint8_t round;   /* the number of the last full scan that has found it */
 	uint8_t kind;    /* a folder: enum beneath_kind */
 	uint8_t reason;  /* enum folders_reason: why it is left out */
-	uint8_t error;   /* the errno of that, or 0 */
-	uint8_t untold;  /* counts down until the user is told of that */
-	bool held;       /* in a list, or with the hasher: must not be freed */
-	bool gone;       /* no longer in the tree; the holder frees it */
-	bool hung;       /* it is on a mount that does not answer */
+	uint8_t error;   /* the errno behind reason, or 0 */
+	uint8_t untold;  /* timer ticks until reason is reported to the user */
+	bool held;       /* a work queue or the hasher points to it: do not free it */
+	bool gone;       /* removed from the tree; the queue that holds it frees it */
+	bool hung;       /* it is on a mount that does not respond */
 	bool restless;   /* a file: it was written while it was read */
 	bool open;       /* a file: somebody has written to it, and not closed it */
 	bool unsure;     /* a file: it may have changed and kept its stamp */
@@ -79,37 +78,39 @@ struct tree {
 	uint8_t key[KEYED_KEY_LEN];
 };
 
-/* False without memory or random numbers. */
+/* Returns false when out of memory, or if getrandom() fails. */
 bool tree_init(struct tree *t);
 
 /* Frees all entries. */
 void tree_fini(struct tree *t);
 
-/* NULL: there is none. parent NULL finds a shared folder by its path. */
+/* Returns the entry with this name in parent, or NULL. If parent is NULL, name is the path of a
+ * shared folder. */
 struct entry *tree_find(const struct tree *t, const struct entry *parent, const char *name);
 
-/* Adds an entry that is not there yet; all but its names and state is zero. NULL: no memory. */
+/* Adds an entry that does not exist yet. All fields but parent, name and state start as zero, and a
+ * folder's fd as -1. Returns NULL when out of memory. */
 struct entry *tree_add(
 	struct tree *t, struct entry *parent, const char *name, enum entry_state state);
 
-/* Gives a folder another name, and a place in another folder. */
+/* Renames a folder, and moves it into parent. */
 void tree_move(struct tree *t, struct entry *folder, struct entry *parent, const char *name);
 
-/* Takes an entry out. It stays as it is until it is freed, but for its chain. */
+/* Removes an entry from the table without freeing it. Its fields stay valid, except for chain. */
 void tree_take(struct tree *t, struct entry *e);
 
-/* Calls back for every entry. The callback may take out the entry that it is about, and no
- * other. */
+/* Calls each for every entry. The callback may remove the entry that it is given, and no other. */
 void tree_each(struct tree *t, void (*each)(void *arg, struct entry *e), void *arg);
 
-/* Writes the path below the shared folder, "." for that itself. False: it is longer than PATH_MAX,
- * and path is "", which no file has. */
+/* Writes the entry's path relative to its shared folder, or "." for that folder itself. If the path
+ * is longer than PATH_MAX, writes "" and returns false. */
 bool tree_path(const struct entry *e, char path[static PATH_MAX]);
 
-/* Writes the path as the user knows it, cut where it is too long. */
+/* Writes the entry's path for messages, beginning with the folder as the user named it. Of a path
+ * that is too long it writes only the last component. */
 void tree_name(const struct entry *e, char path[static PATH_MAX]);
 
-/* The shared folder that has this entry. */
+/* Returns the shared folder that the entry is in. */
 const struct entry *tree_root(const struct entry *e);
 
 #endif

@@ -11,7 +11,7 @@
 
 #define SCREEN_ROWS 20
 #define NOT_THERE   "notThere"
-#define WHERE_MAX   512 /* for the addresses, as text */
+#define WHERE_MAX   512 /* the length of the provider addresses as text */
 
 const struct opt announce_options[] = {
 	{"ip", 0, OPT_TEXTS, "A", "the provider's address (the one this comes from)",
@@ -26,7 +26,7 @@ struct outcome {
 	uint8_t status;
 	const char *name;
 	int exit;
-	const char *cause, *cure; /* the cause, and where to look; NULL: the name says it all */
+	const char *cause, *cure; /* the cause and a hint for the user; NULL: the name is enough */
 };
 
 static const struct outcome outcomes[] = {
@@ -205,7 +205,7 @@ void announce_look(struct announce *a, struct session *s)
 	if (connect_skips(s))
 		return;
 	session_progress(s, &progress, "looking");
-	/* Without an answer, nobody knows what was there, and the output does not mention it. */
+	/* If the lookup fails, the output just does not say which hashes had not been announced. */
 	(void)dht_get(s->dht, a->input.hashes, a->input.count, &a->before);
 	progress_end(&progress);
 }
@@ -220,7 +220,8 @@ void announce_fini(struct announce *a)
 
 /* ---- The provider's addresses ---- */
 
-/* The i-th address. False after the last one, and when only the server knows it. */
+/* Writes the provider's i-th address to out. Returns false if i is past the last one, or if only
+ * the server knows the address. */
 static bool address(const struct announce *a, const struct session *s, size_t i, struct ip *out)
 {
 	if (a->ip_count == 0)
@@ -230,7 +231,8 @@ static bool address(const struct announce *a, const struct session *s, size_t i,
 	return i < a->ip_count;
 }
 
-/* "192.0.2.7:8000,192.0.2.8:8000", as many as fit; empty when they are not known. */
+/* Formats the provider's addresses as "192.0.2.7:8000,192.0.2.8:8000", as many as fit. The text is
+ * empty if they are not known. */
 static void where(const struct announce *a, const struct session *s, char text[static WHERE_MAX])
 {
 	struct dht_provider p = {.port = a->options.port};
@@ -261,8 +263,8 @@ static json_t *providers_json(const struct announce *a, const struct session *s)
 	return providers;
 }
 
-/* Says why a server refuses to tell others about this address. False when the address is not the
- * reason. */
+/* Writes to why the reason that a server refuses this provider address. named: it was given with
+ * --ip. Returns false if nothing is wrong with the address. */
 static bool is_nobodys(const struct ip *ip, bool named, char *why, size_t size)
 {
 	static const uint8_t zero[13];
@@ -297,8 +299,8 @@ static bool address_fault(const struct announce *a, const struct session *s, cha
 
 /* ---- What was there before a withdrawal ---- */
 
-/* Whether one of the addresses was a provider. If not, *port is another port that the same address
- * had announced, or 0. */
+/* Whether the lookup `had` lists one of our addresses, with our port. If not, *port is another port
+ * that one of our addresses had announced, or 0. */
 static bool was_there(const struct announce *a, const struct session *s,
 	const struct dht_answer *had, uint16_t *port)
 {
@@ -317,7 +319,7 @@ static bool was_there(const struct announce *a, const struct session *s,
 	return false;
 }
 
-/* Whether the hash is known to have had none of the withdrawn providers. */
+/* Whether the lookup before the withdrawal has shown that we had not announced hash i. */
 static bool was_not_there(
 	const struct announce *a, const struct session *s, size_t i, uint16_t *port)
 {
@@ -343,7 +345,7 @@ static const char *status_word(const struct announce *a, size_t i)
 	return a->input.minus[i] ? "withdrawn" : a->done;
 }
 
-/* provider: the addresses, as text; may be empty. */
+/* Prints the row of hash i in plain output. provider is the addresses as text, and may be empty. */
 static void print_row(const struct announce *a, size_t i, const char *provider)
 {
 	char line[HASH_TEXT_MAX + 32 + WHERE_MAX], *end = line + 2 * (size_t)a->input.hashes[i].len;
@@ -425,7 +427,7 @@ bool announce_show(struct announce *a, struct session *s)
 	return last || !a->showing || render_flush(&a->renderer) == EXIT_DONE;
 }
 
-/* The first outcome of any hash that has a cure, or NULL. */
+/* Returns the first outcome that has occurred and has a hint for the user, or NULL. */
 static const struct outcome *curable(const struct announce *a)
 {
 	for (size_t i = 0; i < OUTCOMES; i++)
@@ -482,7 +484,8 @@ static void note_not_there(const struct announce *a, const struct session *s, co
 			provider, a->not_there, a->tally.count, hint);
 }
 
-/* Sums up what the table has left out for a person, and what the reader of a pipe may overlook. */
+/* Prints a summary on standard error: of the rows that a long table has left out, and of failures
+ * that a script could overlook. */
 static void note(const struct announce *a, const struct session *s, const char *provider)
 {
 	size_t below = count_of(&a->tally, DHT_BELOW_QUORUM), count = a->tally.count;

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* announce: what put and drop share: the hashes, the provider's addresses, and the outcome for each
- * hash. */
+/* announce: the code that dht put and dht drop have in common. It holds the hashes and the
+ * provider's addresses, sends the requests, and prints the outcome for each hash. */
 #ifndef DHT_TOOLS_DHT_ANNOUNCE_H
 #define DHT_TOOLS_DHT_ANNOUNCE_H
 
@@ -28,63 +28,64 @@ struct announce_tally {
 	size_t count;
 };
 
-/* The work under way. The hashes come in batches (input.h). */
+/* The state of a put or drop command. The hashes come in batches (input.h). */
 struct announce {
 	struct input input;
 	uint8_t *statuses;  /* enum dht_status of each hash: the worst of all addresses */
-	size_t room;        /* for statuses: two for each hash */
+	size_t room;        /* the capacity of statuses: two for each hash */
 	uint8_t (*ips)[16]; /* ip_count of them; 0: the address that the server sees */
 	size_t ip_count;
-	struct dht_answer *before;      /* the providers of each hash before; NULL: not asked for */
-	struct dht_put_options options; /* with the address that is being sent */
+	struct dht_answer *before;      /* drop: each hash's providers beforehand; or NULL */
+	struct dht_put_options options; /* its ip is the address that is being sent */
 	uint32_t granted_ttl_s;
 	int error;        /* the first error of libdht in this batch */
-	const char *done; /* the word for DHT_STORED */
-	bool heard;       /* a server has answered, so a batch without an answer is no fault */
+	const char *done; /* what the output calls DHT_STORED */
+	bool heard;       /* a server has answered, so a later timeout is not fatal */
 
 	/* The output, over all batches. */
 	bool showing;
-	bool brief; /* a table leaves out the hashes that went well */
+	bool brief; /* the table omits the hashes that have succeeded */
 	struct column columns[ANNOUNCE_COLUMNS];
 	struct renderer renderer;
 	struct announce_tally tally;
-	size_t withdrawn;    /* by lines -HASH */
+	size_t withdrawn;    /* hashes withdrawn by lines of the form -HASH */
 	size_t not_there;    /* withdrawn hashes that had not been announced */
-	uint16_t other_port; /* with which the first of these had been; 0: none */
+	uint16_t other_port; /* the port that the first of those had instead; 0: none */
 };
 
 /* Calls libdht once, for all hashes of the batch and the address in options. */
 typedef int announce_call(
 	struct dht *d, const struct announce *a, uint8_t *statuses, uint32_t *granted_ttl_s);
 
-/* Makes the first batch, which may be empty, and opens the connection. 0, or the fault's status.
- * The caller has to call announce_fini() in both cases. */
+/* Reads the first batch of hashes, which may be empty, and opens the connection. Returns 0, or the
+ * exit status of the error. The caller has to call announce_fini() in both cases. */
 int announce_init(struct announce *a, const struct invocation *v, const char *done);
 
-/* Makes room for the statuses of the batch, before it is sent. False with a fault. */
+/* Allocates the statuses for the batch, before it is sent. Returns false and sets f when out of
+ * memory. */
 bool announce_prepare(struct announce *a, struct fault *f);
 
-/* Adds a hash that was announced in another way, with its file and status. 0, or the fault's
- * status. */
+/* Adds a row for a hash that dirs.h has announced, with its file and status. Returns 0, or the exit
+ * status of the error in f. */
 int announce_add(struct announce *a, const struct dht_hash *hash, const char *file, uint8_t status,
 	struct fault *f);
 
-/* Checks that a server answers. 0, or the fault's status. */
+/* Checks that a server answers. Returns 0, or the exit status of the error. */
 int announce_ping(struct session *s);
 
 /* Looks up the batch, so that announce_show() can tell which hashes had not been announced. */
 void announce_look(struct announce *a, struct session *s);
 
-/* Makes the call for each address, and shows a progress bar. */
+/* Sends the batch: runs call once for each provider address, with a progress bar. */
 void announce_send(struct announce *a, struct session *s, announce_call *call);
 
-/* Shows a row for each hash of the batch. A table longer than a screen leaves out the hashes that
- * went well. False when the command cannot go on: the output has failed, or no server has ever
- * answered. */
+/* Prints a row for each hash of the batch. A table longer than a screen omits the hashes that have
+ * succeeded. Returns false if the command cannot continue, because the output has failed or no
+ * server has ever answered. */
 bool announce_show(struct announce *a, struct session *s);
 
-/* Ends the output with the provider's addresses and, with_ttl, the lifetime, and says once what
- * went wrong. Returns the exit status. */
+/* Finishes the output. JSON gets the provider's addresses, and the granted TTL if with_ttl is set.
+ * Failures are summed up on standard error. Returns the exit status. */
 int announce_end(struct announce *a, struct session *s, bool with_ttl);
 
 void announce_count(struct announce_tally *t, const uint8_t *statuses, size_t count);

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* dht bench: loads a server for a bounded time and prints rate and latency percentiles. */
+/* dht bench: puts a server under load for a set time, and prints the request rate and latency
+ * percentiles. */
 #include <pthread.h>
 #include <stdlib.h>
 #include <string.h>
@@ -58,7 +59,8 @@ struct bench {
 
 /* ---- Before and after ---- */
 
-/* The seed is new each time, so nobody else has these hashes. */
+/* Generates random hashes. The seed is new for each run, so they do not collide with anybody
+ * else's. */
 static bool make_hashes(struct bench *b)
 {
 	uint64_t seed;
@@ -93,7 +95,7 @@ static int populate(struct bench *b)
 	return err ? connect_fault(b->session, err) : 0;
 }
 
-/* Withdraws the hashes. Base messages cannot do that; then they expire. */
+/* Withdraws the hashes. With --base there is no message for that, and they just expire. */
 static void tidy(struct bench *b)
 {
 	const struct dht_put_options put = {0};
@@ -164,7 +166,8 @@ static const struct load *sum(const struct bench *b)
 
 /* ---- The result ---- */
 
-/* A percentile has a column for each kind of output. */
+/* Each percentile has two columns: this one with a unit for tables, and a bare number for plain
+ * output. */
 #define PERCENTILE(key_, title_)                                                                   \
 	{                                                                                          \
 		.key = key_, .title = title_, .right = true, .only = OUTPUT_TABLE,                 \

@@ -17,8 +17,9 @@ static int drop_all(struct announce *a, struct session *s, const struct announce
 	struct fault *f = &s->console.fault;
 
 	for (bool first = true; input_wait(&a->input, f) && announce_prepare(a, f); first = false) {
-		/* A look-up alone does not tell whether a server is there: one that misses others
-		 * of its cluster leaves it unanswered, but takes the withdrawal. */
+		/* Ping first, because a lookup that times out does not show that the server is
+		 * down. A server that cannot reach the rest of its cluster leaves lookups
+		 * unanswered, but accepts withdrawals. */
 		if (first && announce_ping(s) != 0)
 			return f->status;
 		announce_look(a, s);

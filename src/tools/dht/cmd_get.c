@@ -8,7 +8,7 @@
 #include "tools/dht/input.h"
 #include "tools/dht/session.h"
 
-/* The command, from batch to batch. */
+/* The state of dht get, kept over all batches of hashes. */
 struct getting {
 	struct session *session;
 	struct input input;
@@ -43,7 +43,7 @@ static void show_answer(struct getting *g, size_t i, const struct dht_answer *a)
 		a->error && g->renderer.document ? connect_error_json(g->session, a->error) : NULL);
 }
 
-/* Asks for the batch, and shows its rows. False when the command cannot go on. */
+/* Looks up the batch, and prints its rows. Returns false if the command cannot continue. */
 static bool get_batch(struct getting *g)
 {
 	struct session *s = g->session;

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* dht index: writes the list of a folder, so that one hash names all of it. */
+/* dht index: writes a checksum list of a folder. The hash of that list then identifies the whole
+ * folder. */
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
@@ -20,7 +21,7 @@ struct index {
 	const char *folder;
 	size_t folder_len; /* without trailing slashes */
 	struct sums sums;
-	struct files files; /* those of sums, in the order in which they were found */
+	struct files files; /* the regular files of sums, in the same order */
 	size_t left_out;
 	uint64_t bytes;
 };
@@ -67,7 +68,8 @@ static int take_file(struct index *x, const FTSENT *e, struct sums_entry *entry)
 	return sums_add(&x->sums, entry, f);
 }
 
-/* name: below the folder. 0, or the fault's status. */
+/* Adds one entry to the list. name is relative to the indexed folder. A folder is listed only if
+ * nothing in it is. Returns 0, or the exit status of the error. */
 static int take_found(struct index *x, FTSENT *e, char *name)
 {
 	struct sums_entry entry = {.name = name, .kind = SUMS_FOLDER};
@@ -116,7 +118,8 @@ static int collect(struct index *x)
 	return error != 0 ? unreadable(x, x->folder, error) : x->console->fault.status;
 }
 
-/* A list that lacks a file would pass for the whole folder. */
+/* Hashes the files. One unreadable file fails the command, because a list without it would be taken
+ * for the whole folder. */
 static int hash_all(struct index *x)
 {
 	const struct file *file = x->files.items;

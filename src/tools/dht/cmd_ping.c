@@ -43,7 +43,7 @@ static int ping_run(const struct invocation *v)
 	answer = json_pack("{s:o, s:I, s:I}", "server", text_json(trip.server),
 		"roundTripMicroseconds", (json_int_t)trip.round_trip_us, "tries",
 		(json_int_t)trip.tries);
-	/* Base answers have none of this: they only show that a server is there. */
+	/* With --base the reply has none of these fields: it only shows that a server is there. */
 	if (!s->flags.base)
 		json_object_update_new(
 			answer, json_pack("{s:o, s:I, s:I, s:I}", "name", text_json(info.name),

@@ -36,9 +36,9 @@ static void leave(int number)
 	_exit(EXIT_DONE);
 }
 
-/* Returns a descriptor to wait on (interrupt.h) when there is something to do at the end: withdraw,
- * leave the folders, or close a JSON document. Otherwise an interrupt may end the program at any
- * time: what was announced expires by itself. Returns -1 then. */
+/* Sets up SIGINT and SIGTERM. If there is cleanup to do (withdrawing, saving the folders' hashes,
+ * or closing a JSON document), returns a descriptor that reports the signals (interrupt.h).
+ * Otherwise a signal exits at once, the records expire by themselves, and -1 is returned. */
 static int end_on_signals(const struct announce_args *given, bool open_document)
 {
 	struct sigaction action = {.sa_handler = leave};
@@ -53,15 +53,16 @@ static int end_on_signals(const struct announce_args *given, bool open_document)
 	return -1;
 }
 
-/* Hashes that no server has stored, and none will store, need not be renewed. A folder that is
- * empty may get files. */
+/* Whether --keep should go on running. It should not if the servers have refused every hash. It
+ * should if there are no hashes yet, because an empty folder may get files. */
 static bool worth_keeping(const struct announce *a, const struct session *s, int status)
 {
 	return s->console.fault.status == 0 && status != EXIT_NOT_PERMITTED &&
 	       (status != EXIT_FAILED || a->tally.count == 0);
 }
 
-/* Programs that read JSON have ttlSeconds instead. */
+/* Warns if the server has granted a shorter TTL than was asked for. JSON output has ttlSeconds for
+ * that. */
 static void tell_if_cut(const struct announce *a, const struct session *s)
 {
 	uint32_t asked = a->options.ttl_s, granted = a->granted_ttl_s;
@@ -73,7 +74,7 @@ static void tell_if_cut(const struct announce *a, const struct session *s)
 	console_note(&s->console, "the server keeps it for %s only (records.max_ttl)", text);
 }
 
-/* The options that do not go together. 0, or the fault's status. */
+/* Rejects options that conflict. Returns 0, or the exit status of the error. */
 static int check(const struct announce_args *given, struct session *s)
 {
 	if ((given->port && session_no_base(s, "carries a port") != 0) ||
@@ -99,7 +100,7 @@ static int end_output(struct announce *a, struct session *s, const struct announ
 	return announce_end(a, s, true);
 }
 
-/* The files of the folders are shown with the first batch. */
+/* Runs put without --keep, batch by batch. The files of --dir are printed with the first batch. */
 static int put_all(
 	struct announce *a, struct dirs *d, struct session *s, const struct announce_args *given)
 {
@@ -120,7 +121,8 @@ static int put_all(
 	return end_output(a, s, given);
 }
 
-/* Keeps batch after batch until the input ends. True when a signal has come first. */
+/* Hands each batch to libdht for renewal, until the input ends. Returns true if a signal has come
+ * first. */
 static bool keep_input(struct keeping *k, struct announce *a, struct session *s)
 {
 	while (announce_prepare(a, &s->console.fault)) {
@@ -142,8 +144,8 @@ static int keep_all(
 
 	if (keeping_start(&k, a, d, s) != 0)
 		return s->console.fault.status;
-	/* The first line may come much later. A wrong server is to be noticed now, and an outage
-	 * then is not to end the command. */
+	/* The first line of input may come much later. Ping now, so that a wrong server is noticed
+	 * at once, and a later outage does not end the command. */
 	a->heard = a->input.count == 0 && a->input.lines;
 	if (a->heard && announce_ping(s) != 0)
 		return s->console.fault.status;

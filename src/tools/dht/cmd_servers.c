@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* dht servers: lists the servers that the asked one knows. */
+/* dht servers: asks a server for the servers of its cluster. */
 #include <stdlib.h>
 
 #include "base/exitcode.h"

@@ -18,7 +18,7 @@
 #include "tools/dht/session.h"
 
 #define WAIT_MAX_MS (UINT32_MAX - 1) /* libdht takes UINT32_MAX for 'for ever' */
-#define QUIET_MS    1000 /* watches end datagram by datagram; one message is to count them all */
+#define QUIET_MS    1000             /* watches fail in batches: wait this long, then warn once */
 
 struct want_args {
 	struct input_args input;
@@ -85,8 +85,8 @@ static const struct column event_columns[] = {
 struct follow {
 	struct session *session;
 	size_t hashes, watched; /* all, and those that are still watched */
-	size_t told;            /* watched, when people were last told of an end */
-	int64_t tell_ms;        /* when to tell them next; 0: there is no need */
+	size_t told;            /* the value of watched at the last warning */
+	int64_t tell_ms;        /* when to warn of failed watches; 0: no need */
 	int error;
 	int output_status; /* EXIT_FAILED: the output failed */
 };
@@ -102,10 +102,10 @@ static const char *event_name(enum dht_event_kind kind)
 	return "ended";
 }
 
-/* One hash of them. */
+/* One watched hash. */
 struct followed {
 	struct follow *all;
-	struct dht_request *request; /* NULL: it has ended */
+	struct dht_request *request; /* NULL: the watch has ended */
 };
 
 /* Prints each event as a document of its own. */
@@ -127,7 +127,8 @@ static void on_event(void *arg, const struct dht_hash *hash, enum dht_event_kind
 			"provider", provider_json(provider)));
 }
 
-/* Says so when some of the watches have ended. If all have, the command fails and says why. */
+/* Warns if some watches have failed since the last warning. If all have, the command fails with an
+ * error instead. */
 static void tell_ends(struct follow *f)
 {
 	if (f->watched > 0 && f->watched < f->told)
@@ -137,7 +138,8 @@ static void tell_ends(struct follow *f)
 	f->tell_ms = 0;
 }
 
-/* How long to wait: the shorter of libdht's time-out and the time left until end (0: no end). */
+/* Returns the timeout for poll(): libdht's timeout, or the time until end if that is shorter. end
+ * is 0 for no deadline. */
 static int pause_ms(const struct dht *d, int64_t end)
 {
 	int pause = dht_timeout_ms(d);
@@ -150,13 +152,14 @@ static int pause_ms(const struct dht *d, int64_t end)
 	return pause < 0 || left < pause ? (end ? (int)left : pause) : pause;
 }
 
-/* A watch asks its server every 10 s whether it is still there. */
+/* After this long without a reply, the servers' names are resolved again. A watch contacts its
+ * server every 10 s. */
 #define SILENT_MS 15000
 
 static int follow_loop(struct follow *f, int signals, uint32_t wait_ms)
 {
 	struct dht *d = f->session->dht;
-	/* The last one tells when nobody reads the output any more. */
+	/* The output is polled to notice when its reader has closed the pipe. */
 	struct pollfd fds[3] = {{.fd = dht_fd(d), .events = POLLIN},
 		{.fd = signals, .events = POLLIN}, {.fd = fileno(f->session->console.out)}};
 	int64_t end = wait_ms ? (int64_t)clock_boot_ms() + wait_ms : 0;
@@ -195,12 +198,13 @@ static int follow_all(struct session *s, const struct input *in, uint32_t wait_m
 		status = connect_fault(s, DHT_ERR_SYSTEM);
 	waiting_end();
 	tell_ends(&f);
-	/* Otherwise the server keeps the watches for a minute, and has no room for others. */
+	/* Cancel the watches. Otherwise the server keeps them for a minute, and they count against
+	 * its limit. */
 	for (size_t i = 0; i < in->count && each; i++)
 		if (each[i].request)
 			dht_cancel(s->dht, each[i].request);
 	(void)dht_process(s->dht);
-	dht_close(s->dht); /* here, as its callbacks use f */
+	dht_close(s->dht); /* close it here, because its callbacks use the local f */
 	s->dht = NULL;
 	free(each);
 	if (signals >= 0)

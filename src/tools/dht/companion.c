@@ -8,7 +8,8 @@
 
 #include "base/exitcode.h"
 
-/* The program's path beside this process's own executable. False with errno. */
+/* Writes the path that program would have in the folder of this process's executable. Returns false
+ * with errno on failure. */
 static bool path_of(const char *program, char out[static PATH_MAX])
 {
 	ssize_t n = readlink("/proc/self/exe", out, PATH_MAX - 1);

@@ -1,12 +1,14 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* companion: starts a program that has some of dht's commands, and a Debian package of its own. */
+/* companion: runs dht-share for the commands that it implements. That program has a Debian package
+ * of its own, and may be missing. */
 #ifndef DHT_TOOLS_DHT_COMPANION_H
 #define DHT_TOOLS_DHT_COMPANION_H
 
 #include "tools/common/subcommand.h"
 
-/* Replaces this process by c->program, with all arguments. The program must be in the folder of
- * this process's own executable. Returns only if it could not be started: the fault's status. */
+/* Executes c->program in place of this process, with the same arguments. The program must be in the
+ * same folder as this executable. Returns only on failure, with the exit status of the error in
+ * f. */
 int companion_start(const struct subcommand *c, char *const *argv, struct fault *f);
 
 #endif

@@ -14,10 +14,10 @@
 
 #define KEY_LINE_MAX 512
 #define SKIP_MS      1000
-#define SKIP_LEAST   1000 /* hashes; fewer may be an accident */
+#define SKIP_LEAST   1000 /* a smaller batch may time out by bad luck alone */
 #define HINT_HERE    "is dhtd running, and on this address? dhtctl status"
 
-/* People read the server, the message and the hint. */
+/* How a libdht error is shown: the user sees the server's address, then message, then hint. */
 struct meaning {
 	int error;
 	int status;
@@ -87,7 +87,8 @@ void connect_server(const struct session *s, char out[static CONNECT_SERVER_TEXT
 	text_clean(out, true);
 }
 
-/* Ends the sentence 'none of these servers …'; NULL: the error is about a single server. */
+/* Returns the verb for the message "none of SERVERS …", or NULL if the error concerns a single
+ * server. */
 static const char *none_does(int error)
 {
 	switch (error) {
@@ -98,7 +99,7 @@ static const char *none_does(int error)
 	}
 }
 
-/* Whether several servers were asked. If so, lists them for people: "a, b". */
+/* Whether several servers were tried. If so, writes them to out as "a, b". */
 static bool several(const struct session *s, char out[static CONNECT_SERVER_TEXT])
 {
 	const char *servers = s->settings.server ? s->settings.server : "";

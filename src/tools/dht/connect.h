@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* connect: opens a libdht handle by the settings, and turns libdht's errors into words and exit
- * statuses. */
+/* connect: opens a libdht handle with the user's settings, and turns libdht's errors into messages
+ * and exit statuses. */
 #ifndef DHT_TOOLS_DHT_CONNECT_H
 #define DHT_TOOLS_DHT_CONNECT_H
 
@@ -11,41 +11,42 @@
 #define CONNECT_SERVER_TEXT    (DHT_ADDRESS_TEXT + 256)
 #define CONNECT_FULL           "records.max_records, max_memory, max_providers_per_hash"
 
-/* Makes the options for dht_open() from the settings. They point into key, which is the caller's
- * and stays empty when no key is set. 0, or the fault's status. */
+/* Fills in the options for dht_open() from the settings. They point into key, which the caller owns
+ * and which stays empty if no key is set. Returns 0, or the exit status of the error. */
 int connect_options(struct session *s, struct named_key *key, struct dht_options *out);
 
-/* Opens s->dht. 0, or the fault's status. */
+/* Opens s->dht. Returns 0, or the exit status of the error. */
 int connect_open(struct session *s);
 
-/* For a command that goes on running. If only one server was named, it is asked for the others of
- * its cluster, which can then take its place. */
+/* Enables failover for a long-running command. If only one server was named, libdht asks it for the
+ * other servers of its cluster. */
 void connect_learn(struct session *s);
 
-/* Starts a wait (waiting.h) for the servers' answer. */
+/* Shows that the command is waiting for the servers, if that takes long (waiting.h). */
 void connect_waiting(const struct session *s);
 
-/* For a command that works through batches. connect_heard() notes the result of a call for count
- * hashes. If many got no answer at all, connect_skips() returns that error for the next second,
- * otherwise 0: the batches that waited behind them are to fail too, without time-outs of their
- * own. */
+/* These let a command with many batches fail fast. connect_heard() records the result of a call for
+ * count hashes. If a large batch got no reply at all, connect_skips() returns that error for the
+ * next second, and otherwise 0. The batches that were queued behind it then fail without waiting
+ * for timeouts of their own. */
 void connect_heard(struct session *s, int error, size_t count);
 int connect_skips(const struct session *s);
 
 /* Whether the last datagram was answered only after it was sent again. */
 bool connect_is_lossy(const struct session *s);
 
-/* Puts a libdht error into the fault, and returns its exit status. */
+/* Sets the session's error message from a libdht error, and returns the exit status for it. */
 int connect_fault(struct session *s, int error);
 
-/* Sets the fault for servers that have not answered at all within wait_ms. Returns its exit
- * status. */
+/* Sets the session's error message to say that no server has answered within wait_ms. Returns the
+ * exit status for it. */
 int connect_silence(struct session *s, uint32_t wait_ms);
 
-/* The server that was asked last, or all that could have been asked, as text for people. */
+/* Writes the address of the server that was asked last, for a message. If none was asked, writes
+ * the configured servers. */
 void connect_server(const struct session *s, char out[static CONNECT_SERVER_TEXT]);
 
-/* A libdht error as {"code", "message", "hint"}, new. */
+/* Returns a libdht error as a new JSON object {"code", "message", "hint"}. */
 json_t *connect_error_json(const struct session *s, int error);
 
 #endif

@@ -12,10 +12,10 @@
 #include "tools/common/text.h"
 #include "tools/dht/connect.h"
 
-#define SLEEP_MS    60000 /* for one poll(), which does not count suspended time */
-#define FAULT_MS    1000  /* pause after an error of the system */
-#define SHOW_MS     200   /* between two looks at the progress */
-#define LINKS_MAX   20    /* that are named */
+#define SLEEP_MS    60000 /* the longest timeout, since poll() ignores suspended time */
+#define FAULT_MS    1000  /* the pause after a failed system call */
+#define SHOW_MS     200   /* how often the progress bar is updated */
+#define LINKS_MAX   20    /* warn of at most this many symbolic links */
 #define WITHDRAW_MS 10000
 
 /* ---- What cannot be read ---- */
@@ -29,8 +29,8 @@ static void tell_first(struct dirs *d)
 	d->first[0] = '\0';
 }
 
-/* The first message waits for a second one, or for a file: if neither comes, it becomes the
- * fault. */
+/* Warns of a path that cannot be shared. The first warning is held back until there is a second
+ * one, or a file is hashed. If neither happens, it becomes the command's error message. */
 static void complain(struct dirs *d, const char *path, const char *why, bool unreadable)
 {
 	char line[sizeof(d->first)];
@@ -47,7 +47,8 @@ static void complain(struct dirs *d, const char *path, const char *why, bool unr
 	console_warn(&d->session->console, "%s", line);
 }
 
-/* What is no error does not change the exit status. A folder may have thousands of links. */
+/* Prints a notice, which does not change the exit status. Notices of symbolic links are limited,
+ * because a folder may have thousands. */
 static void note(struct dirs *d, const struct folders_event *e)
 {
 	struct console *c = &d->session->console;
@@ -80,7 +81,8 @@ static int set_fault(struct dirs *d, struct fault *f)
 
 /* ---- Starting ---- */
 
-/* Keeps the paths that are folders. */
+/* Copies those of the given paths that are folders to paths, and returns their number. Warns of the
+ * others. */
 static size_t choose(struct dirs *d, const struct opt_texts *given, const char **paths)
 {
 	struct stat st;
@@ -143,7 +145,7 @@ int dirs_start(struct dirs *d, const struct announce *a, const struct announce_a
 
 void dirs_free(struct dirs *d)
 {
-	tell_first(d); /* after a signal */
+	tell_first(d); /* a signal may have left the warning unprinted */
 	folders_free(d->folders);
 	d->folders = NULL;
 }
@@ -210,7 +212,7 @@ bool dirs_settle(struct dirs *d, struct announce *a, int signals)
 
 	if (!d->folders)
 		return false;
-	/* When nobody answers, there is no use in hashing the rest first. */
+	/* Stop early if no server answers: hashing the remaining files would be of no use. */
 	while (!now.settled && !(now.error && now.announced == 0 && !now.asking)) {
 		if (dirs_work(d, signals, -1, SHOW_MS))
 			return true;

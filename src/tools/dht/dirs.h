@@ -16,28 +16,30 @@ struct dirs {
 	struct session *session;
 	struct folders *folders; /* NULL: --dir was not given */
 	struct progress progress;
-	size_t unreadable; /* what could not be read at the start */
-	char first[600];   /* its message, while there is only one */
-	size_t links;      /* symbolic ones that were left out */
-	bool started;      /* all that was there was announced */
-	bool failing;      /* nobody answers: the user knows it */
+	size_t unreadable; /* paths that could not be read at the start */
+	char first[600];   /* the warning for the first one, while it is held back */
+	size_t links;      /* symbolic links that were left out */
+	bool started;      /* the first scan is hashed and announced */
+	bool failing;      /* announcing fails, and the user was told */
 };
 
-/* Starts to announce. The connection is open, and a has the addresses. 0, or the fault's status.
- * The caller has to call dirs_free() in both cases. */
+/* Starts to announce the folders. The session must be connected, and a must have the provider's
+ * addresses. Returns 0, or the exit status of the error. The caller has to call dirs_free() in both
+ * cases. */
 int dirs_start(struct dirs *d, const struct announce *a, const struct announce_args *args,
 	struct session *s);
 
-/* Waits until all that is there was announced, and adds the hashes and their statuses to a. Returns
- * true when a signal ended that. */
+/* Waits until the files that exist now are announced, and adds their hashes and statuses to a.
+ * Returns true if a signal has interrupted the wait. */
 bool dirs_settle(struct dirs *d, struct announce *a, int signals);
 
-/* Works for ms at most, also for what libdht does by itself. Returns true when a signal has come,
- * and may return false earlier. signals, and lines, which also ends the wait: descriptors, or -1.
- */
+/* Runs one round of the event loop for the folders and libdht, and waits ms at most. signals and
+ * lines are descriptors that end the wait when they are readable, or -1. Returns true if a signal
+ * has come. */
 bool dirs_work(struct dirs *d, int signals, int lines, uint64_t ms);
 
-/* Withdraws all hashes. False: some are left, and expire by themselves. */
+/* Withdraws all hashes. Returns false if some could not be withdrawn; those expire by
+ * themselves. */
 bool dirs_withdraw(struct dirs *d);
 
 void dirs_free(struct dirs *d);

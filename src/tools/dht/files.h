@@ -33,7 +33,8 @@ struct files {
 	size_t count, capacity;
 };
 
-/* Copies path; "-" is standard input. 0, or the fault's status. */
+/* Appends a copy of path; "-" is standard input. Returns 0, or the exit status of the error in
+ * fault. */
 int files_add(struct files *f, const char *path, struct fault *fault);
 
 /* Returns 0 to continue the walk, anything else to stop it. */
@@ -43,11 +44,12 @@ typedef int files_visitor(void *arg, FTSENT *e);
  * follows no symbolic link except dir itself. Returns 0, or the errno of a walk that has failed. */
 int files_visit(const char *dir, files_visitor *visit, void *arg);
 
-/* Adds each regular file below dir, not following symbolic links. A file that cannot be read is
- * added with its error, and so is dir when it is no folder. 0, or the fault's status. */
+/* Appends each regular file below dir, not following symbolic links. An entry that cannot be read
+ * is appended with its error, and so is dir if it is not a folder. Returns 0, or the exit status of
+ * the error in fault. */
 int files_walk(struct files *f, const char *dir, struct fault *fault);
 
-/* Bytes that were read, and that the regular files had at the start. */
+/* done is the bytes hashed so far, total the size of all regular files at the start. */
 typedef void files_progress(void *arg, uint64_t done, uint64_t total);
 
 /* Hashes all files. progress may be NULL, and is called from this thread. */

@@ -7,9 +7,10 @@
 #include "base/hex.h"
 
 #define BLANKS   " \t\r\n"
-#define TEXT_MAX 256 /* longer than a function's name and any digits */
+#define TEXT_MAX 256 /* enough for a hash function's name and any digest */
 
-/* Reads digits that cannot be understood without the function's name, such as base64. */
+/* Parses a digest together with the name of its hash function. Some encodings, such as base64, are
+ * ambiguous without that name. */
 static int read_named(
 	const char *name, int name_len, const char *digits, struct dht_hash *out, size_t n)
 {
@@ -20,8 +21,8 @@ static int read_named(
 	return len < TEXT_MAX ? dht_hash_parse_all(text, out, n) : DHT_ERR_ARGUMENT;
 }
 
-/* The digits of "SHA256 (file) = digits", for any name of the file; NULL: it is another kind of
- * line. */
+/* Returns the digest in a line of the form "SHA256 (file) = digest", whatever characters the file's
+ * name has. Returns NULL for a line of another form. */
 static char *tagged_digits(char *line)
 {
 	char *name = line + strcspn(line, " (");
@@ -41,7 +42,7 @@ static int read_tagged(char *line, char *digits, struct dht_hash *out, size_t n)
 	return found > 0 ? found : read_named("", 0, digits, out, n);
 }
 
-/* "HASH …", or "SHA256 HASH …". */
+/* Parses a line of the form "HASH …" or "SHA256 HASH …". */
 static int read_words(char *line, struct dht_hash *out, size_t n)
 {
 	size_t len = strcspn(line, BLANKS);
@@ -56,7 +57,7 @@ static int read_words(char *line, struct dht_hash *out, size_t n)
 				   line, (int)len, line + len + strspn(line + len, BLANKS), out, n);
 }
 
-/* Replaces what a spreadsheet puts around and between cells by blanks. */
+/* Replaces the quotes and separators of a CSV line by blanks. */
 static void open_cells(char *line)
 {
 	for (char *at = line; (at = strpbrk(at, "\"',;")); at++)
@@ -71,7 +72,7 @@ static int read_line(char *line, struct dht_hash *out, size_t n)
 	return digits ? read_tagged(line, digits, out, n) : read_words(line, out, n);
 }
 
-/* Hexadecimal alone, as programs write it. */
+/* The fast path: parses a line that has nothing but hexadecimal digits. */
 static bool read_bare(const char *line, struct dht_hash *out)
 {
 	int len = hex_decode(line, strlen(line), out->bytes, sizeof(out->bytes));
@@ -88,7 +89,7 @@ int hashline_read(char *line, struct dht_hash *out, size_t n)
 	if (n > 0 && read_bare(line, out))
 		return 1;
 	start = line + strspn(line, BLANKS);
-	start += *start == '\\'; /* sha256sum puts it there when it has escaped the name */
+	start += *start == '\\'; /* sha256sum begins a line with it if the name is escaped */
 	memmove(line, start, strlen(start) + 1);
 	if (!*line || *line == '#')
 		return 0;
@@ -120,7 +121,8 @@ void hashline_unescape(char *name)
 	*out = '\0';
 }
 
-/* Whether the word, with the name of a function before it or not, is a hash. */
+/* Whether the word parses as a hash. function is the name of its hash function, and may be
+ * empty. */
 static bool is_hash(const char *function, size_t function_len, const char *word, size_t len)
 {
 	char text[TEXT_MAX];
@@ -130,7 +132,7 @@ static bool is_hash(const char *function, size_t function_len, const char *word,
 	return read_named(function, (int)function_len, text, &hash, 1) > 0;
 }
 
-/* What follows the hash in a row of a spreadsheet, without its quotes. */
+/* Copies the CSV cell that follows the hash to name, without its quotes. */
 static void copy_cell(const char *at, char *name)
 {
 	at += strspn(at, "\"'");
@@ -146,7 +148,8 @@ static void copy_cell(const char *at, char *name)
 	*name = '\0';
 }
 
-/* For a line that has a hash, and is not tagged. Returns the length of what is before the name. */
+/* Copies the file name from a line of the form "HASH name" or "SHA256 HASH name". Returns the
+ * length of the text before the name. */
 static size_t copy_after_hash(const char *line, char *name)
 {
 	static const char gaps[] = "\"',;" BLANKS;
@@ -163,7 +166,8 @@ static size_t copy_after_hash(const char *line, char *name)
 		copy_cell(at, name);
 		return (size_t)(at - line);
 	}
-	/* A name may begin with a blank, except in a table. */
+	/* A file name may begin with a blank, except in PowerShell's table, which pads its
+	 * columns. */
 	at += has_columns ? strspn(at, BLANKS) : at[1] == ' ' || at[1] == '*' ? 2U : 1U;
 	size_t name_len = strlen(at);
 	while (has_columns && name_len > 0 && at[name_len - 1] == ' ')
@@ -174,7 +178,8 @@ static size_t copy_after_hash(const char *line, char *name)
 	return (size_t)(at - line);
 }
 
-/* These have hashes that are as long as a SHA-256. */
+/* Whether the line names BLAKE, SHA-3 or a BitTorrent v2 hash. Those have the length of a file's
+ * SHA-256, and must not be taken for one. */
 static bool names_other_function(const char *line, size_t len)
 {
 	char text[TEXT_MAX];
@@ -191,7 +196,8 @@ int hashline_read_named(char *line, struct dht_hash *out, char *name)
 	size_t before;
 
 	start += is_escaped;
-	/* In "HASH (1) = 2" the hash is no tag. */
+	/* A line that begins with a hash is not in BSD's format, even if the file's name is "(1) =
+	 * 2". */
 	size_t tag = strcspn(start, " (");
 	const char *digits = is_hash("", 0, start, tag) ? NULL : tagged_digits(start);
 	if (digits) {

@@ -12,14 +12,14 @@
 
 #include "client/dht.h"
 
-/* Puts the hashes in line into out, n at most; a magnet link may have several. Returns how many
- * there are; 0 for an empty line or a comment; DHT_ERR_ARGUMENT when there is none. Afterwards line
- * has only the text that was taken for the hash, for a message. */
+/* Parses the hashes in line into out, n at most; a magnet link may have several. Returns their
+ * number, 0 for an empty line or a comment, or DHT_ERR_ARGUMENT if the line has no hash. It cuts
+ * line down to the text that was parsed as the hash, for use in an error message. */
 int hashline_read(char *line, struct dht_hash *out, size_t n);
 
-/* The same for one hash, and also gives the file's name; "" if the line has none. name needs as
- * much room as line. DHT_ERR_ARGUMENT also when the line says that the function is BLAKE or SHA-3.
- */
+/* Like hashline_read() for one hash, and also copies the file's name to name, or "" if the line has
+ * none. name must be as large as line. Also returns DHT_ERR_ARGUMENT if the line says that the hash
+ * function is BLAKE or SHA-3. */
 int hashline_read_named(char *line, struct dht_hash *out, char *name);
 
 /* Undoes what sha256sum does to line ends and backslashes in a name. */

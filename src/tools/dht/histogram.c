@@ -6,7 +6,7 @@
 #define SUB_COUNT (UINT64_C(1) << HISTOGRAM_SUB_BITS)
 #define LARGEST   ((UINT64_C(1) << HISTOGRAM_MAX_BITS) - 1)
 
-/* How many low bits to drop from a value, so that its leading seven are left. */
+/* Returns how many low bits to drop from a value, so that its seven leading bits are left. */
 static unsigned shift_of(uint64_t value)
 {
 	return value < SUB_COUNT ? 0 : 63 - (unsigned)__builtin_clzll(value) - HISTOGRAM_SUB_BITS;

@@ -23,7 +23,7 @@ struct histogram {
 void histogram_add(struct histogram *h, uint64_t value);
 void histogram_merge(struct histogram *into, const struct histogram *from);
 
-/* The value that `part` of 10000 values do not exceed (9990: the 99.9th percentile); 0 when h is
+/* Returns a percentile. part is in hundredths of a per cent: 9990 is p99.9. Returns 0 if h is
  * empty. */
 uint64_t histogram_percentile(const struct histogram *h, uint32_t part);
 

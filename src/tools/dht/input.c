@@ -21,7 +21,7 @@
 
 #define HASH_HINT  "hexadecimal of 1 to 64 bytes, sha256:..., or a magnet link"
 #define LINK_MAX   4         /* a hybrid torrent's link has two hashes */
-#define PIPE_BYTES (1 << 20) /* room for a whole batch of lines */
+#define PIPE_BYTES (1 << 20) /* the pipe is enlarged to hold a whole batch of lines */
 
 const struct opt input_options[] = {
 	{"file", 'f', OPT_TEXTS, "F", "a file's SHA-256", offsetof(struct input_args, files), 0, 0,
@@ -78,7 +78,7 @@ static int append_all(struct input *in, const struct dht_hash *hashes, int n, st
 	return 0;
 }
 
-/* What to do about an operand that is no hash. */
+/* Returns the hint for an operand that is not a hash, by guessing what the user meant. */
 static const char *operand_hint(const char *operand)
 {
 	struct stat st;
@@ -155,7 +155,8 @@ size_t input_hash_files(struct files *files, struct fault *f)
 	return bad;
 }
 
-/* more: there are or will be other hashes, so it is no fault if none of these files can be read. */
+/* Hashes the files, and adds them to the batch. more: hashes come from other sources too, so the
+ * command does not fail if none of these files can be read. */
 static int add_hashed(struct input *in, struct files *files, bool more, struct fault *f)
 {
 	if (more)
@@ -215,7 +216,8 @@ static void parse_line(
 			"standard input, line %zu: '%.200s' is not a hash", number, text);
 }
 
-/* Reads one line. For a bad one it sets the fault, and returns LINES_LINE with a count below 0. */
+/* Reads and parses one line. For a bad line it sets the error f, and returns LINES_LINE with
+ * out->count below 0. */
 static enum lines_result read_line(const struct input *in, struct line *out, struct fault *f)
 {
 	char *text;
@@ -234,7 +236,8 @@ static enum lines_result read_line(const struct input *in, struct line *out, str
 	return result == LINES_TOO_LONG ? LINES_LINE : result;
 }
 
-/* Reads a regular file to its end, and goes back. 0, or the status of its first bad line. */
+/* Validates all lines of a regular file, and then seeks back. Returns 0, or the exit status for the
+ * first bad line. */
 static int check_file(struct input *in, int fd, struct fault *f)
 {
 	off_t start = lseek(fd, 0, SEEK_CUR);
@@ -249,7 +252,7 @@ static int check_file(struct input *in, int fd, struct fault *f)
 	return f->status;
 }
 
-/* Adds the lines that have come, until the batch has `most` hashes. */
+/* Adds the lines that can be read without blocking, until the batch has `most` hashes. */
 static void add_lines(struct input *in, size_t most, struct fault *f)
 {
 	enum lines_result result = LINES_LINE;
@@ -258,7 +261,8 @@ static void add_lines(struct input *in, size_t most, struct fault *f)
 	while (f->status == 0 && in->count < most &&
 		(result = read_line(in, &line, f)) == LINES_LINE) {
 		size_t first = in->count;
-		/* One bad line must not cost all the hashes that are kept. */
+		/* With --keep, skip a bad line with a warning: exiting would stop the renewal of
+		 * all earlier hashes. */
 		if (line.count < 0 && in->signs && in->before + in->count > 0) {
 			fprintf(stderr, "dht: %s: it is left out\n", f->message);
 			*f = (struct fault){0};

@@ -7,7 +7,7 @@
 #include "tools/common/waiting.h"
 #include "tools/dht/connect.h"
 
-#define SILENT_MS 2000 /* while renewals fail: between two look-ups of the servers' names */
+#define SILENT_MS 2000 /* while renewals fail, resolve the servers' names this often */
 
 int keeping_start(struct keeping *k, const struct announce *a, struct dirs *d, struct session *s)
 {
@@ -24,8 +24,9 @@ int keeping_start(struct keeping *k, const struct announce *a, struct dirs *d, s
 	return err ? connect_fault(s, err) : 0;
 }
 
-/* Waits until something happens, for ms at most, and deals with it. lines: a descriptor to wait for
- * too, or -1. */
+/* Runs one round of the event loop, and waits ms at most. Reports when renewals begin to fail, and
+ * when they recover. lines is a further descriptor to wait for, or -1. Returns true if a signal has
+ * come. */
 static bool work(struct keeping *k, int lines, uint64_t ms, struct dht_keep_state *now)
 {
 	const struct console *c = &k->session->console;
@@ -48,7 +49,8 @@ static bool work(struct keeping *k, int lines, uint64_t ms, struct dht_keep_stat
 static bool settle_changes(struct keeping *k, const char *label, struct dht_keep_state *now)
 {
 	struct progress progress;
-	/* Also when nothing is pending: a flood of lines must not keep renewals out. */
+	/* Run one round even if nothing is pending, so that a flood of input lines cannot starve
+	 * the renewals. */
 	bool signalled = work(k, -1, 0, now);
 	size_t total = now->pending;
 
@@ -77,7 +79,7 @@ bool keeping_send(struct keeping *k, struct announce *a)
 	}
 	if (settle_changes(k, "sending", &now))
 		return true;
-	/* A hash may be added and removed in one batch: both rows say what has become of it. */
+	/* A batch may both add and remove a hash. Both of its rows then show the final state. */
 	for (size_t i = 0; i < in->count; i++)
 		in->minus[i] = !dht_keep_has(k->set, &in->hashes[i], &a->statuses[i]);
 	a->error = now.error;
@@ -121,7 +123,7 @@ int keeping_withdraw(struct keeping *k)
 	int status = EXIT_DONE;
 
 	k->started = false;
-	k->signals = -1; /* it stays readable */
+	k->signals = -1; /* the signal that has come would end every further wait */
 	dht_keep_state(k->set, &before);
 	dht_keep_clear(k->set);
 	settle_changes(k, "withdrawing", &now);

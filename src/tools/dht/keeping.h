@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * keeping: what dht put --keep does besides the folders. The hashes go into a set of libdht, which
- * renews them. This module waits meanwhile for lines, answers and signals, and tells people when
- * the renewals fail and when they work again.
+ * keeping: the part of dht put --keep for hashes that do not come from --dir. They go into a set of
+ * libdht, which renews them. Meanwhile this module waits for input lines, replies and signals, and
+ * reports when the renewals fail and when they recover.
  *
- * Each function that waits returns true when a signal has ended that.
+ * Each function that waits returns true if a signal has interrupted it.
  */
 #ifndef DHT_TOOLS_DHT_KEEPING_H
 #define DHT_TOOLS_DHT_KEEPING_H
@@ -21,7 +21,8 @@ struct keeping {
 	bool failing; /* some hashes are not announced, and the user knows it */
 };
 
-/* Makes the set for a's addresses. It goes with the session's handle. 0, or the fault's status. */
+/* Creates libdht's set of hashes for a's provider addresses. The set is freed with the session's
+ * handle. Returns 0, or the exit status of the error. */
 int keeping_start(struct keeping *k, const struct announce *a, struct dirs *d, struct session *s);
 
 /* Adds or removes the hashes of a's batch, and waits for their statuses. */
@@ -30,7 +31,7 @@ bool keeping_send(struct keeping *k, struct announce *a);
 /* Replaces the batch by the next one, and waits until it has a hash or the input ends. */
 bool keeping_next(struct keeping *k, struct input *in);
 
-/* Waits for a signal. */
+/* Renews the hashes until a signal comes. */
 void keeping_stay(struct keeping *k);
 
 /* Withdraws all hashes, those of the folders too. Returns the exit status. */

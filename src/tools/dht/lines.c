@@ -11,7 +11,7 @@ void lines_init(struct lines *l, int fd)
 	*l = (struct lines){.fd = fd, .ending = -1};
 }
 
-/* The byte that ends the next line; NULL when it has not come. */
+/* Returns the byte that ends the next line, or NULL if the line is not complete yet. */
 static char *find_ending(struct lines *l)
 {
 	char *start = l->buffer + l->start, *end = l->buffer + l->end;
@@ -20,7 +20,8 @@ static char *find_ending(struct lines *l)
 		return memchr(start, '\0', (size_t)(end - start));
 	*end = '\0';
 	for (char *at = start; (at += strcspn(at, "\r\n")) < end; at++) {
-		/* In UTF-16 a zero byte follows the first letter, and is no ending. */
+		/* The first line decides whether lines end in a newline or a zero byte. A zero
+		 * among its first two bytes does not count: that is UTF-16. */
 		bool decides = l->ending < 0 && at - start > 1;
 		if (decides)
 			l->ending = *at ? '\n' : '\0';
@@ -30,8 +31,8 @@ static char *find_ending(struct lines *l)
 	return NULL;
 }
 
-/* Reads more bytes if there are any: LINES_LINE then. The descriptor stays blocking, as other
- * processes may share it. */
+/* Reads more bytes if some are available, and then returns LINES_LINE. It polls first and leaves
+ * the descriptor in blocking mode, because other processes may share it. */
 static enum lines_result fill(struct lines *l)
 {
 	struct pollfd p = {.fd = l->fd, .events = POLLIN};
@@ -49,8 +50,8 @@ static enum lines_result fill(struct lines *l)
 	return LINES_LINE;
 }
 
-/* Takes the bytes before ending as a line. False when they are the rest of one that was too
- * long. */
+/* Consumes the bytes up to ending as a line. Returns false if they are only the rest of a line that
+ * was too long. */
 static bool take_line(struct lines *l, char *ending, char **line, size_t *len)
 {
 	bool rest = l->skipping;

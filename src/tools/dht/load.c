@@ -10,7 +10,7 @@
 #define GRACE_NS  (2000 * NS_PER_MS)
 #define POLL_MS   100
 
-/* One request under way. */
+/* One request in flight. */
 struct slot {
 	struct load *load;
 	uint64_t started_ns;

@@ -2,8 +2,9 @@
 /*
  * load: one connection that keeps a server busy, for dht bench.
  *
- * A closed loop: `depth` requests are always under way, and each that ends starts the next, until
- * the time is over. Each load has a handle, a thread and histograms of its own, and shares nothing.
+ * It is a closed loop: `depth` requests are always in flight, and each completion starts the next
+ * request until the time is up. Each load has its own libdht handle, thread and histograms, and
+ * shares nothing.
  */
 #ifndef DHT_TOOLS_DHT_LOAD_H
 #define DHT_TOOLS_DHT_LOAD_H
@@ -44,9 +45,9 @@ struct load {
 	uint64_t run_ns;
 };
 
-/* A thread's function. arg is a struct load that has plan, dht and a seeded rng, and zeros
- * otherwise. Requests that are not answered 2 s after the time is over are given up, and count as
- * errors. */
+/* The start function of a load's thread. arg is a zeroed struct load in which plan, dht and a
+ * seeded rng are set. Requests that are still unanswered 2 s after the end of the run are
+ * cancelled, and count as errors. */
 void *load_run(void *arg);
 
 #endif

@@ -145,7 +145,7 @@ static void write_file(const struct sums_entry *e, FILE *out)
 	hex_encode(e->sha256, sizeof(e->sha256), hex);
 	if (e->size != SUMS_NO_SIZE)
 		fprintf(out, "%s%" PRIu64 "\n", words[e->kind], e->size);
-	/* For sha256sum, "-" is standard input. */
+	/* Write a file named "-" as "./-", because sha256sum would read standard input. */
 	fprintf(out, "%s%s  %s", strpbrk(e->name, special) ? "\\" : "", hex,
 		strcmp(e->name, "-") == 0 ? "./" : "");
 	write_escaped(e->name, special, out);
@@ -179,8 +179,8 @@ struct reader {
 	const char *source;
 	struct fault *fault;
 	bool is_index;
-	struct sums_entry next;    /* what a comment has said of the next file */
-	char whole[LINES_LEN_MAX]; /* the line as it came */
+	struct sums_entry next;    /* the size and kind that a comment gave for the next file */
+	char whole[LINES_LEN_MAX]; /* the unparsed line, for error messages */
 	struct lines lines;
 };
 
@@ -291,7 +291,8 @@ static bool are_equal(const struct sums_entry *a, const struct sums_entry *b)
 	       (!a->target || strcmp(a->target, b->target) == 0);
 }
 
-/* Keeps one of equal entries. Returns a name that two different ones have, or NULL. */
+/* Removes duplicate entries from the sorted list. If two entries have the same name but differ,
+ * returns that name; otherwise NULL. */
 static const char *drop_doubles(struct sums *s)
 {
 	size_t kept = 0;
@@ -312,7 +313,8 @@ static const char *drop_doubles(struct sums *s)
 	return NULL;
 }
 
-/* Whether a name begins with this one and a slash. */
+/* Whether the sorted list has a name below entry index, that is, one that begins with its name and
+ * a slash. */
 static bool has_names_below(const struct sums *s, size_t index)
 {
 	const char *name = s->entries[index].name;

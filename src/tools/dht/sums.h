@@ -10,13 +10,13 @@
  *     # file 4000000
  *     5e2b77c0…  weights/v2
  *
- * sha256sum -c reads that too. The comments count only after that first line; without it the list
- * may have any form of hashline.h. Names are escaped as sha256sum does it, and in comments ">" too.
+ * sha256sum -c can read this format too. The comments have a meaning only in a list that begins
+ * with "# dht index 1". Other lists may have any format of hashline.h. Names are escaped as
+ * sha256sum does it; in comments ">" is escaped too.
  *
- * A list may be a stranger's. In one that was read:
- *  - Each name is relative, has no "." or "..", and is there once.
- *  - No name is below a file or a link of the list, and none is that of a part (sums_is_part()).
- *  - Each link stays inside (sums_stays_inside()).
+ * A list is untrusted input. After sums_read() has accepted one: - Each name is relative, unique,
+ * and has no component "." or "..". - No name is below a file or link of the list, or is that of a
+ * partial download (sums_is_part()). - No link leads out of the folder (sums_stays_inside()).
  */
 #ifndef DHT_TOOLS_DHT_SUMS_H
 #define DHT_TOOLS_DHT_SUMS_H
@@ -36,11 +36,11 @@ struct sums_entry {
 	char *name;
 	char *target; /* of a link */
 	uint8_t sha256[32];
-	uint64_t size; /* SUMS_NO_SIZE: the list says neither that nor whether it is executable */
+	uint64_t size; /* SUMS_NO_SIZE: the list has neither the size nor the mode */
 	enum sums_kind kind;
 };
 
-/* It starts as zeros. */
+/* Initialize it with zeros. */
 struct sums {
 	struct sums_entry *entries;
 	size_t count, capacity;
@@ -51,23 +51,25 @@ static inline bool sums_is_file(const struct sums_entry *e)
 	return e->kind == SUMS_FILE || e->kind == SUMS_EXECUTABLE;
 }
 
-/* Copies the entry with its texts. 0, or the fault's status. */
+/* Appends a copy of the entry and its strings. Returns 0, or the exit status of the error in f. */
 int sums_add(struct sums *s, const struct sums_entry *e, struct fault *f);
 
-/* By the bytes of the names. */
+/* Sorts the entries by name, bytewise. */
 void sums_sort(struct sums *s);
 
-/* Reads fd to its end, and sorts. source: what messages call it. A list with any flaw is refused as
- * a whole. 0, or the fault's status; the caller calls sums_free() in both cases. */
+/* Reads a list from fd, validates it and sorts it. source is its name in error messages. One bad
+ * line rejects the whole list. Returns 0, or the exit status of the error in f. The caller calls
+ * sums_free() in both cases. */
 int sums_read(struct sums *s, int fd, const char *source, struct fault *f);
 
-/* The caller checks ferror(). */
+/* Writes the list in the format of dht index. The caller checks ferror(). */
 void sums_write(const struct sums *s, FILE *out);
 
 void sums_free(struct sums *s);
 
-/* Whether a link with this name leads to a place in the folder. ".." may only begin the target:
- * after another link it could lead anywhere. */
+/* Whether a symbolic link with this name and target stays inside the folder. ".." is allowed only
+ * at the start of the target, because after a component that is itself a link it could lead
+ * anywhere. */
 bool sums_stays_inside(const char *name, const char *target);
 
 /* Whether this is the name of a file that a fetch is still writing: HASH.part, HASH.WORD.part. */
