@@ -19,7 +19,7 @@
 
 #define AUTH_KEY_LEN  32
 #define AUTH_NAME_MAX 64
-#define AUTH_SEEN_MS  125000 /* a request's time is valid for AUTH_SKEW_S before and after */
+#define AUTH_SEEN_MS  125000 /* how long MACs are remembered: over twice AUTH_SKEW_S */
 #define AUTH_SKEW_S   60
 
 struct auth_key {
@@ -28,13 +28,14 @@ struct auth_key {
 	uint8_t key[AUTH_KEY_LEN];
 };
 
-/* mac: 16 bytes inside datagram; they count as zero, whatever they are. */
+/* Computes the MAC of a datagram. mac points to the MAC's 16 bytes inside the datagram, which are
+ * hashed as zeros. */
 void auth_mac(const uint8_t key[static AUTH_KEY_LEN], struct span datagram, const uint8_t *mac,
 	uint8_t out[static OPTION_MAC_LEN]);
 
-/* Returns 0; DHT_EAUTH for an unknown key, a wrong MAC or a time too far off; DHT_ESTALE when the
- * request is right but its MAC was seen before. seen is the set of those MACs, and has nothing else
- * in it. */
+/* Verifies a request's AUTH option. Returns 0; DHT_EAUTH for an unknown key, a wrong MAC or a time
+ * too far off; DHT_ESTALE for a replay. seen is the set of recent MACs, and must be used for
+ * nothing else. */
 int auth_check(const struct auth_key *keys, size_t n, struct span datagram, const struct options *o,
 	struct recent *seen, const struct now *now);
 

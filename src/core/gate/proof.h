@@ -43,19 +43,19 @@ void token_init(struct token *t, const uint8_t master[static TOKEN_KEY_LEN]);
 void token_make(struct token *t, const struct ip *ip, uint64_t wall_s,
 	uint8_t cookie[static MSG_COOKIE_LEN]);
 
-/* In constant time for a given TIME. */
+/* Verifies a cookie, in constant time for a given TIME. */
 bool token_check(struct token *t, const struct ip *ip, uint64_t wall_s,
 	const uint8_t cookie[static MSG_COOKIE_LEN]);
 
 struct proof_secrets {
-	_Atomic(uint32_t) turn; /* counts the changes */
+	_Atomic(uint32_t) turn; /* counts the key changes */
 	struct spin lock;       /* guards all below */
 	uint8_t current[TOKEN_KEY_LEN];
 	uint8_t former[TOKEN_KEY_LEN];
-	uint64_t changed_ms; /* the last time; monotonic */
+	uint64_t changed_ms; /* monotonic time of the last key change */
 };
 
-/* A lane's copies. */
+/* A lane's own copy of the keys, which it uses without a lock. */
 struct proof_tokens {
 	uint32_t turn;
 	uint64_t changed_ms;
@@ -64,7 +64,8 @@ struct proof_tokens {
 
 void proof_init(struct proof_secrets *s, const uint8_t master[static TOKEN_KEY_LEN]);
 
-/* From now on cookies are made with this secret. Does nothing when it is the current one. */
+/* Rotates the master key: new cookies are made with this one. Does nothing if it is the current
+ * key. */
 void proof_change(
 	struct proof_secrets *s, const uint8_t master[static TOKEN_KEY_LEN], uint64_t now_ms);
 
@@ -73,8 +74,8 @@ void proof_tokens_init(struct proof_tokens *t, struct proof_secrets *s);
 /* Copies the keys again if they have changed. */
 void proof_renew(struct proof_tokens *t, struct proof_secrets *s);
 
-/* Whether the former key still counts: for life_s after the change, and not before the first one.
- * So a stolen key is of no use for longer. */
+/* Whether the previous master key is still accepted. It is for life_s after a rotation, so a stolen
+ * key is useless after that. */
 bool proof_former_counts(const struct proof_tokens *t, const struct now *now, uint32_t life_s);
 
 void proof_make(struct proof_tokens *t, struct proof_secrets *s, const struct ip *ip,

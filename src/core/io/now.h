@@ -6,8 +6,8 @@
 #include <stdint.h>
 
 struct now {
-	uint64_t mono_us; /* never goes back, counts the machine's sleep too; for lifetimes */
-	uint64_t wall_ms; /* since 1970, may step; for times that leave the process */
+	uint64_t mono_us; /* monotonic, includes system suspend; for TTLs */
+	uint64_t wall_ms; /* Unix time, may jump; for times that leave the process */
 };
 
 static inline uint64_t now_mono_ms(const struct now *n)

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* What BitTorrent clients need of a hash's providers: counts, a choice, and a limit for each. */
+/* What BitTorrent clients need of a hash's providers: the counts, a random selection of peers, and
+ * a limit on the peers of one source. */
 #include "core/table/provread.h"
 
 #include <assert.h>
@@ -7,18 +8,19 @@
 
 #include "base/bytes.h"
 
-/* So many tries to hit a provider by chance cost about as much as going through as many buckets. */
+/* The most random tries to find a starting provider. A try costs about as much as scanning one
+ * bucket. */
 #define START_DARTS 16
 
 #define BUCKETS_AHEAD 8 /* the most that are prefetched */
 
-/* To find peers of other sources, a choice looks at so many more providers at most. */
+/* The most further providers that a selection examines to find peers of other sources. */
 #define SPREAD_LOOK  4096
 #define SPREAD_SLOTS 512
 
 _Static_assert(SPREAD_SLOTS >= 2 * TABLE_SWARM_MAX, "the set of sources is never full");
 
-/* A source's peers are counted among so many times its limit of other providers. */
+/* Counting a source's peers stops after this many times its limit of other providers. */
 #define CROWD_LOOK 16
 
 uint32_t provread_partial(const struct provread *r, enum family f)
@@ -53,14 +55,14 @@ static uint64_t source_of(const uint8_t *ip, enum family f)
 	return f == FAMILY_V4 ? load_be32(ip) : load_be64(ip);
 }
 
-/* Once around the providers of one family, from any of them on. */
+/* An iterator over all providers of one family. It starts at any of them and wraps around. */
 struct round {
 	const struct provread *r;
 	const struct table_swarm *asker;
 	enum family f;
-	uint32_t place, slot; /* of the next one */
+	uint32_t place, slot; /* bucket and index of the next provider */
 	uint32_t first_slot;
-	uint32_t buckets_left; /* after this one; the first comes again at the end */
+	uint32_t buckets_left; /* the first bucket is visited again at the end */
 };
 
 /* How many providers of the bucket at place are of the kind that the client wants, expired or
@@ -72,8 +74,8 @@ static uint32_t wanted_in(const struct round *w, uint32_t place)
 	return w->asker->partial_only ? half_partial(h, place) : half_live(h, place);
 }
 
-/* Draws one of the wanted providers, each with the same chance. Sets w->place, and gives its number
- * among those of that bucket. */
+/* Picks one of the wanted providers uniformly at random. Sets w->place to its bucket, and returns
+ * its index among that bucket's wanted providers. */
 static uint32_t draw_start(struct round *w, struct rng *rng, uint32_t wanted)
 {
 	const struct half *h = &w->r->half[w->f];
@@ -111,11 +113,12 @@ static void prefetch_round(const struct round *w, size_t max)
 	for (uint32_t i = 0, n = 0; h->dir && i < h->buckets && i < BUCKETS_AHEAD && n < max; i++) {
 		uint32_t place = (w->place + i) % h->buckets;
 		blocks_prefetch(w->r->blocks, h->dir[place].block);
-		n += i ? wanted_in(w, place) : 0; /* the choice may begin at the first one's end */
+		n += i ? wanted_in(w, place) : 0; /* we may start at the first bucket's end */
 	}
 }
 
-/* False when the client can use nobody. */
+/* Starts the iterator at a random provider. Returns false if there is none of the kind that the
+ * client wants. */
 static bool round_begin(struct round *w, struct rng *rng, size_t max)
 {
 	const struct half *h = &w->r->half[w->f];
@@ -127,7 +130,8 @@ static bool round_begin(struct round *w, struct rng *rng, size_t max)
 		wanted = h->dir ? h->partial : h->block->partial;
 	if (wanted == 0)
 		return false;
-	/* To begin at one that has expired would favour those behind it. */
+	/* Draw again if the start has expired, or the providers after it would be chosen too
+	 * often. */
 	for (int i = 0; i < START_DARTS; i++) {
 		uint32_t nth = draw_start(w, rng, wanted);
 		prefetch_round(w, max);
@@ -140,8 +144,9 @@ static bool round_begin(struct round *w, struct rng *rng, size_t max)
 	return true;
 }
 
-/* Writes up to max further providers of this bucket that the client can use, as it gets them.
- * Returns their number. This loop is most of what an announce costs, so each family has a copy. */
+/* Writes up to max further providers of the current bucket that the client can use, in the wire
+ * format. Returns the count. This loop is most of an announce's cost, so it is inlined for each
+ * family. */
 static inline __attribute__((always_inline)) size_t take_from(
 	struct round *w, enum family f, size_t max, uint8_t *peers)
 {
@@ -169,7 +174,7 @@ static inline __attribute__((always_inline)) size_t take_from(
 	return n;
 }
 
-/* The same across buckets. Fewer than max: the round is over. */
+/* Like take_from(), across buckets. It returns fewer than max when all providers were visited. */
 static size_t round_take(struct round *w, size_t max, uint8_t *peers)
 {
 	uint32_t buckets = w->r->half[w->f].buckets;
@@ -187,8 +192,8 @@ static size_t round_take(struct round *w, size_t max, uint8_t *peers)
 	}
 }
 
-/* Whether a source that is not trusted has a good part of these peers. Their order has nothing to
- * do with their addresses, so it is enough to compare neighbours. */
+/* Whether one untrusted source has a large part of these peers. Their order is independent of their
+ * addresses, so it is enough to count neighbours with the same source. */
 static bool is_lopsided(const struct round *w, const uint8_t *peers, size_t n)
 {
 	size_t len = family_ip_len(w->f), size = len + 2, pairs = 0;
@@ -216,8 +221,8 @@ static bool source_add(uint64_t set[static SPREAD_SLOTS], uint64_t source)
 	return true;
 }
 
-/* Replaces peers whose source is named already by peers of other sources, as far as there are
- * any. */
+/* Replaces peers whose source already appears in the selection with peers of other sources, as long
+ * as there are any. */
 static void spread(struct round *w, uint8_t *peers, size_t n)
 {
 	size_t size = family_ip_len(w->f) + 2, repeats = 0;
@@ -267,7 +272,7 @@ bool provread_is_crowded(const struct provread *r, const struct element *p, uint
 	if (r->alive[f] < max)
 		return false;
 	uint32_t first = half_place(h, provider_hash64(&p->ip, p->port));
-	/* Nearly all sources have one peer. Theirs cost no more than this. */
+	/* Fast path: nearly all sources have only one peer, so none is found in this bucket. */
 	if (!has_source(half_bucket(r->blocks, h, first), f, source))
 		return false;
 	for (uint32_t i = 0; i < h->buckets && own < max && others < CROWD_LOOK * max; i++) {

@@ -9,21 +9,20 @@
 #include "base/keyed.h"
 #include "core/table/deal.h"
 
-/* Marks the handle of a head, by a size that no block has. The rest is the head's ref in the pool
- * of 64-byte blocks. */
+/* Marks a handle as that of a struct head, with a size code that no block has. The other bits are
+ * the head's ref in the pool of 64-byte blocks. */
 #define HEAD_MARK (UINT32_C(5) << POOL_REF_BITS)
 
-#define DIRECTORY_MIN 4 /* places */
+#define DIRECTORY_MIN 4 /* entries */
 
-/* A full bucket shares with a neighbour that has at most this many providers. So providers that are
- * added in the order of their hashes leave buckets behind that are three quarters full, not half
- * full. */
+/* A full bucket is rebalanced with a neighbour that has at most this many providers. So adding
+ * providers in the order of their hashes leaves buckets three quarters full, not half full. */
 #define SHARE_MAX(room) ((room)*9 / 16)
 
 /*
- * dead counts the providers of the half that have expired, but are neither withdrawn nor swept. It
- * holds from the tick dead_from until before dead_until. So a set of 50,000 that is asked for all
- * the time is counted at most ten times a second.
+ * A cached count of the providers that have expired, but are neither withdrawn nor removed yet. It
+ * is valid from the tick dead_from until before dead_until. So a set of 50,000 that is read all the
+ * time is recounted at most ten times a second.
  */
 struct dead {
 	uint32_t all, partial;
@@ -32,16 +31,17 @@ struct dead {
 struct head {
 	struct stretch *dir;
 	uint32_t buckets;
-	uint32_t places; /* that the directory has room for */
+	uint32_t places; /* capacity of dir */
 	uint32_t count;
-	uint32_t partial; /* the sum of all buckets' */
+	uint32_t partial; /* sum over all buckets */
 	struct dead dead;
 	uint32_t dead_from, dead_until;
 };
 
 _Static_assert(sizeof(struct head) <= BLOCK_MIN, "a head fits the smallest block");
 
-/* Public and the same everywhere: a page's cursor goes from server to server. */
+/* The key is public and the same on all servers, because a paging cursor must be valid on each of
+ * them. */
 static const uint8_t provider_key[KEYED_KEY_LEN] = "dht provider v1";
 
 uint64_t provider_hash64(const struct ip *ip, uint16_t port)
@@ -78,7 +78,7 @@ static size_t dir_bytes(uint32_t places)
 	return sizeof(struct stretch) * places;
 }
 
-/* The last of n stretches that begins at the hash or before it. */
+/* Binary search: returns the index of the directory entry whose range contains the hash. */
 static uint32_t find_stretch(const struct stretch *dir, uint32_t n, uint64_t hash)
 {
 	uint32_t at = 0;
@@ -101,7 +101,7 @@ static struct bucket *bucket_in(const struct blocks *b, uint32_t block)
 	return blocks_at(b, block);
 }
 
-/* Called when a bucket has changed: tells the directory how many providers it has now. */
+/* Copies a changed bucket's counts to its directory entry. */
 static void note_bucket(struct stretch *stretch, const struct bucket *bucket)
 {
 	stretch->live = bucket->live;
@@ -253,8 +253,8 @@ static int resize_directory(struct blocks *b, struct head *head, uint32_t places
 	return 0;
 }
 
-/* Puts the providers in the hand into the bucket at place and the next one, which begins with the
- * hash from. */
+/* Redistributes the providers in `hand` over the bucket at place and the next one, which gets the
+ * hashes from `from` on. */
 static void deal(struct blocks *b, struct head *head, enum family f, uint32_t place, uint64_t from,
 	const struct hand *hand)
 {
@@ -266,8 +266,8 @@ static void deal(struct blocks *b, struct head *head, enum family f, uint32_t pl
 	note_bucket(high, bucket_in(b, high->block));
 }
 
-/* Divides the providers of the bucket at place and the next one evenly, when one is full and the
- * other has enough room to make it worth while. */
+/* Rebalances the bucket at place and the next one, of which one is full. Returns false if the other
+ * has too little free space to make that worthwhile. */
 static bool share(struct blocks *b, struct head *head, enum family f, uint32_t place)
 {
 	const struct bucket *low = blocks_at(b, head->dir[place].block);
@@ -315,7 +315,7 @@ static int split(struct blocks *b, struct head *head, enum family f, uint32_t pl
 	uint64_t from = hand_cut(&hand);
 	if (from == 0 && hash == hand.hash[0])
 		return DHT_EFULL;
-	if (from == 0) /* the new one gets a bucket alone */
+	if (from == 0) /* all have one hash: the new provider gets its own bucket */
 		from = cut_between(hash, hand.hash[0]);
 	int err = insert_bucket(b, head, place, from);
 	if (err)
@@ -324,7 +324,8 @@ static int split(struct blocks *b, struct head *head, enum family f, uint32_t pl
 	return 0;
 }
 
-/* Finds or makes room in the directory for a provider of this hash, and gives the bucket. */
+/* Finds the bucket for a new provider with this hash, and rebalances or splits it if it is full.
+ * Sets *at to the bucket. */
 static int room_in_directory(
 	struct blocks *b, struct head *head, enum family f, uint64_t hash, struct provpos *at)
 {
@@ -342,7 +343,8 @@ static int room_in_directory(
 	return err;
 }
 
-/* Finds or makes room for p in a half of any form, and gives the bucket. May change the form. */
+/* Finds or makes space for p in one family's half of the set, and sets *at to the bucket. The half
+ * may grow from nothing to one block, and from that to a directory. */
 static int room_for(struct blocks *b, uint32_t *half, enum family f, const struct element *p,
 	struct provpos *at)
 {
@@ -393,7 +395,8 @@ int provset_add(struct blocks *b, struct provset *s, const struct element *p)
 	return 0;
 }
 
-/* Called when a provider's expiry changes: dead may no longer hold, or not for as long. */
+/* Call this when a provider's expiry changes. Invalidates the cached count `dead`, or shortens its
+ * validity. */
 static void note_expiry(struct head *head, uint32_t was, uint32_t will_be)
 {
 	if (was < head->dead_until)
@@ -426,7 +429,8 @@ void provset_update(
 		s->earliest = p->expiry;
 }
 
-/* Removes or changes the expired providers of one bucket. False when the reaper stopped it. */
+/* Removes the expired providers of one bucket, or changes them as the reaper decides. Returns false
+ * if the reaper stopped early. */
 static bool reap_bucket(
 	struct bucket *bucket, enum family f, struct reaper *r, uint32_t *live, uint32_t *gone)
 {
@@ -458,9 +462,8 @@ static bool reap_bucket(
 	return all;
 }
 
-/* Moves all providers of the bucket at place `from` into the one at place `into`, when one of them
- * is empty, or when together they fill at most three quarters: so the next few providers do not
- * split it again. */
+/* Merges the bucket at `from` into the one at `into`, if one is empty or together they fill at most
+ * three quarters. The slack keeps the next few providers from splitting it again. */
 static bool unite(struct blocks *b, struct head *head, enum family f, uint32_t into, uint32_t from)
 {
 	struct bucket *low = blocks_at(b, head->dir[into].block);
@@ -505,7 +508,8 @@ static void free_head(struct blocks *b, uint32_t half)
 	blocks_free(b, head_block(half));
 }
 
-/* Called after providers were removed: gives a half of any form the smallest form that will do. */
+/* Call this after providers were removed. Shrinks a half to the smallest form that holds the
+ * rest. */
 static void compact_half(struct blocks *b, uint32_t *half, enum family f)
 {
 	if (is_head(*half)) {
@@ -621,8 +625,8 @@ void provset_free_index(struct blocks *b, const struct provset *s)
 			free_directory(b, s->half[f]);
 }
 
-/* Adds the providers of a bucket that have expired but are not withdrawn. Lowers *until to the next
- * expiry. */
+/* Counts in *dead the providers of a bucket that have expired but are not withdrawn. Lowers *until
+ * to the next expiry. */
 static void count_dead(const struct bucket *bucket, enum family f, uint32_t now, struct dead *dead,
 	uint32_t *until)
 {

@@ -1,31 +1,31 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * provset: the providers of one hash, unless that has just one IPv4 provider.
+ * provset: the set of providers of one hash. A hash with just one IPv4 provider has no set.
  *
- * IPv4 and IPv6 providers are in separate halves. A half is empty, or one block (bucket.h) that
- * grows from 64 to 512 bytes, or a head with a directory of 512-byte buckets. The directory is
- * sorted by a 64-bit hash of the provider:
+ * IPv4 and IPv6 providers are in separate *halves*. A half is empty, or one block (bucket.h) that
+ * grows from 64 to 512 bytes, or a *head* with a directory of 512-byte buckets. The directory is
+ * sorted by a 64-bit hash of the provider, and a bucket's *place* is its index there:
  *
  *     directory: from           0     0x1a…        0x2f…      0x64…
  *                block          │       │            │          │
  *     buckets                  21      28           16         19 providers, in no order
  *
  * Pages follow this order, and their cursors have the first PROVIDER_HASH_BITS of a provider's
- * hash. Providers that have these bits in common are called alike. They are all in one bucket,
+ * hash. Providers that have these bits in common are called *alike*. They are all in one bucket,
  * unless there are more than a bucket holds; then the lower bits of the next bucket's `from` are
  * not 0.
  *
- * When a provider is added to a full bucket, that shares its providers with a neighbour that has
- * much room. If there is none, it splits in the middle. So providers may be added in any order,
- * even in that of their hashes, as another server sends them. Two neighbours that together fill no
- * more than three quarters of a bucket are merged.
+ * As in a B-tree, a full bucket is rebalanced with a neighbour that has much free space, or else
+ * split in the middle. So providers may be added in any order, even in that of their hashes, as
+ * another server sends them. Two neighbours that together fill no more than three quarters of a
+ * bucket are merged.
  *
- * The provider hash has a public key, because every server must come to the same order. So somebody
+ * The provider hash has a public key, because every server must get the same order. So an attacker
  * with many addresses can choose those whose hashes are near each other. They get buckets of their
- * own, which costs nobody else anything. Of providers with the very same 64 bits, a set takes only
- * as many as fit one bucket; to find so many would take some 2^60 tries.
+ * own, which does not slow down the others. Of providers with the very same 64 bits, a set takes
+ * only as many as fit one bucket; finding that many would take some 2^60 tries.
  *
- * Tombstones stand among the providers. Nothing here takes a lock: the caller does.
+ * Tombstones are stored among the providers. The caller does the locking.
  */
 #ifndef DHT_CORE_TABLE_PROVSET_H
 #define DHT_CORE_TABLE_PROVSET_H
@@ -40,23 +40,24 @@
 #define PROVIDER_HASH_BITS 31
 #define PROVIDER_HASH_REST (64 - PROVIDER_HASH_BITS)
 
-/* Of one half. Each has room for 28 IPv4 or 16 IPv6 providers, and is mostly at least half full. */
+/* The most buckets in one half. Each holds 28 IPv4 or 16 IPv6 providers, and is usually at least
+ * half full. */
 #define PROVSET_BUCKETS_MAX 65536
 
-/* A copy of what an entry keeps of its set. After a change the caller writes it back to the
+/* A provider set, unpacked from its hash's entry. After a change the caller writes it back to the
  * entry. */
 struct provset {
 	uint32_t half[FAMILIES]; /* 0, the handle of a block, or of a head */
-	uint32_t live[FAMILIES]; /* not withdrawn, expired or not; below 2^24 */
+	uint32_t live[FAMILIES]; /* providers not withdrawn, even if expired; below 2^24 */
 	uint32_t earliest;       /* a lower bound of all expiries */
 };
 
-/* A bucket, and the lowest provider hash that belongs in it. */
+/* A directory entry: a bucket, and the lowest provider hash that belongs in it. */
 struct stretch {
 	uint64_t from;
 	uint32_t block; /* handle */
-	/* The same numbers as in the bucket. Readers go through the directory to find those that
-	 * have what they look for, so tombstones between them cost little. */
+	/* Copies of the bucket's counts, so that readers can skip buckets of tombstones without
+	 * touching them. */
 	uint8_t live, partial;
 };
 
@@ -75,7 +76,7 @@ enum reaped {
 	REAPED_CHANGED, /* keep it, with the version and expiry that take() has given it */
 };
 
-/* Decides about all providers that have expired, one after the other. */
+/* A callback that decides what happens to each expired provider. */
 struct reaper {
 	uint32_t now; /* tick */
 	enum reaped (*take)(struct reaper *r, struct element *p);
@@ -86,16 +87,17 @@ struct half {
 	const struct stretch *dir;
 	const struct bucket *block;
 	uint32_t buckets;
-	uint32_t room; /* providers to a bucket */
-	/* Of a directory: how many providers are partial, expired or not; and how many of these the
-	 * last provset_alive() found expired, if it found any provider so. */
+	uint32_t room; /* capacity of each bucket */
+	/* Only with a directory: the number of leechers, including expired ones; and how many of
+	 * them the last provset_alive() found expired. The latter is valid only if that call found
+	 * any expired provider. */
 	uint32_t partial, dead_partial;
 };
 
 /* SipHash-2-4(public key, 16 bytes of IP ‖ port in network order). */
 uint64_t provider_hash64(const struct ip *ip, uint16_t port);
 
-/* Its top 31 bits. */
+/* The top 31 bits of provider_hash64(). */
 uint32_t provider_hash(const struct ip *ip, uint16_t port);
 
 /* The number of providers, tombstones included. */
@@ -109,8 +111,8 @@ enum provset_depth { PROVSET_HALVES, PROVSET_DIRECTORIES, PROVSET_DEPTHS };
 /* Prefetches one level of a set, and reads the levels above it. */
 void provset_prefetch(const struct blocks *b, const struct provset *s, enum provset_depth depth);
 
-/* Adds a provider that is not there. After DHT_EFULL or DHT_ENOMEM the set has the same providers
- * as before, but it may have changed its form: the caller must write it back all the same. */
+/* Adds a provider that is not in the set. After DHT_EFULL or DHT_ENOMEM the set has the same
+ * providers as before, but its layout may have changed: the caller must still write it back. */
 int provset_add(struct blocks *b, struct provset *s, const struct element *p);
 
 /* Gives the provider at pos another expiry and version. */
@@ -121,7 +123,7 @@ void provset_update(
  * it. */
 bool provset_reap(struct blocks *b, struct provset *s, struct reaper *r);
 
-/* Moves its blocks together with others when memory is wasted (pool_move()). */
+/* Moves the set's blocks to compact their pools, if these are fragmented (pool_move()). */
 void provset_tidy(struct blocks *b, struct provset *s);
 
 /* The one provider of a set of one. */
@@ -152,7 +154,7 @@ static inline uint32_t half_live(const struct half *h, uint32_t place)
 	return h->dir ? h->dir[place].live : h->block->live;
 }
 
-/* How many of these are partial. */
+/* How many providers of the bucket at place are leechers and not withdrawn. */
 static inline uint32_t half_partial(const struct half *h, uint32_t place)
 {
 	return h->dir ? h->dir[place].partial : h->block->partial;
@@ -164,8 +166,7 @@ static inline uint64_t half_from(const struct half *h, uint32_t place)
 	return h->dir ? h->dir[place].from : 0;
 }
 
-/* Whether the bucket at place begins with providers that are alike to the last ones of the bucket
- * before. */
+/* Whether a run of alike providers continues from the previous bucket into the one at place. */
 static inline bool half_goes_on(const struct half *h, uint32_t place)
 {
 	return (half_from(h, place) & ((UINT64_C(1) << PROVIDER_HASH_REST) - 1)) != 0;

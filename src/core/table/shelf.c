@@ -10,7 +10,7 @@
 #define KEY_MAX 64
 
 #define TAG_FREE    0
-#define TAG_DELETED 1 /* free, but a search goes on after it */
+#define TAG_DELETED 1 /* free, but probing continues past it */
 
 #define TYPE(key, per)                                                                             \
 	{                                                                                          \
@@ -96,7 +96,7 @@ static void move_slot(const struct parts *parts, uint32_t slot, uint32_t pos)
 		*narrow_at(parts, slot) = (uint16_t)pos;
 }
 
-/* How many entries and deleted tags so many slots may have. */
+/* The load limit: how many of these slots may be used or marked as deleted. */
 static uint32_t slots_room(uint32_t slots)
 {
 	return slots * 4 / 5;
@@ -146,7 +146,7 @@ static uint64_t entry_hash(const struct stock *st, const struct shelf *s, const 
 	return key_hash(st, e->key, type_of(s)->key_size, e->key_len);
 }
 
-/* The same for a key that is shorter than its place in an entry. */
+/* Like key_hash(), for a key that is shorter than size. It is padded with zeros. */
 static uint64_t padded_hash(const struct stock *st, struct span hash, uint32_t size)
 {
 	uint8_t padded[KEY_MAX] = {0};
@@ -230,7 +230,8 @@ uint32_t shelf_find(const struct stock *st, const struct shelf *s, const struct 
 	return SHELF_NONE;
 }
 
-/* The position that is probably the entry's, going by the tag; SHELF_NONE when there is none. */
+/* Returns the position of the first entry with a matching tag, without comparing keys, or
+ * SHELF_NONE. */
 static uint32_t likely_pos(const struct parts *parts, uint64_t hash)
 {
 	uint8_t tag = tag_of(hash);
@@ -287,7 +288,7 @@ void shelf_prefetch_entry(const struct stock *st, const struct shelf *s, uint32_
 	__builtin_prefetch((const uint8_t *)e + type_of(s)->entry_size - 1);
 }
 
-/* The first slot, from the hash's own on, that an entry can be put in. */
+/* Returns the first free or deleted slot in the hash's probe sequence. */
 static uint32_t open_slot(const struct parts *parts, uint64_t hash)
 {
 	uint32_t slot = home_slot(hash, parts->slots);
@@ -297,7 +298,7 @@ static uint32_t open_slot(const struct parts *parts, uint64_t hash)
 	return slot;
 }
 
-/* The slot that leads to pos. */
+/* Returns the slot of the index that points to the entry at pos. */
 static uint32_t slot_of(const struct parts *parts, uint64_t hash, uint32_t pos)
 {
 	uint32_t slot = home_slot(hash, parts->slots);
@@ -326,7 +327,7 @@ static void index_entries(const struct stock *st, const struct shelf *s, const s
 	}
 }
 
-/* The same, but copies another index; both are wide. */
+/* Fills an empty wide index from another wide one, without reading the entries. */
 static void copy_index(const struct parts *to, const struct parts *from)
 {
 	for (uint32_t i = 0; i < from->slots; i++) {
@@ -364,7 +365,8 @@ static int reindex(struct stock *st, struct shelf *s, uint32_t slots)
 	return 0;
 }
 
-/* Makes room in the index for one more, and for as many as are expected. */
+/* Makes sure that the index has space for one more entry. If it must grow, it grows to at least
+ * `expected` entries. */
 static int grow_index(struct stock *st, struct shelf *s, uint32_t expected)
 {
 	uint32_t slots = atomic_load_explicit(&s->slots, memory_order_relaxed);
@@ -374,7 +376,7 @@ static int grow_index(struct stock *st, struct shelf *s, uint32_t expected)
 		return DHT_EFULL;
 	if (s->entries + s->deleted < room)
 		return 0;
-	/* When many are deleted, the same size will do without them. */
+	/* If many slots are marked as deleted, rebuilding at the same size is enough. */
 	uint32_t next = wanted * 8 <= room * 7 ? slots : slots + slots / 4 + 5;
 	if (expected > SHELF_MAX)
 		expected = SHELF_MAX;
@@ -407,8 +409,8 @@ static int grow_chunk(struct stock *st, struct shelf *s, uint32_t pos, uint32_t 
 	return 0;
 }
 
-/* Fills size bytes, at least 16. A memcpy() of a short and varying length is slow, so it is left to
- * hashes of unusual lengths. */
+/* Copies a key into size bytes (at least 16). A memcpy() with a short, variable length is slow, so
+ * it is used only for hashes of unusual lengths. */
 static void copy_key(uint8_t *to, const struct shelf_key *key, uint32_t size)
 {
 	const uint8_t *from = key->b;

@@ -39,17 +39,18 @@
 
 #define SHELF_TYPES 3
 #define SHELF_BITS  28
-#define SHELF_MAX   ((UINT32_C(1) << SHELF_BITS) - 1) /* entries: at least 11 GB of them */
-#define SHELF_NONE  UINT32_MAX
+/* the most entries; they would take at least 11 GB */
+#define SHELF_MAX  ((UINT32_C(1) << SHELF_BITS) - 1)
+#define SHELF_NONE UINT32_MAX
 
-/* The most slots with positions of 2 bytes: 4/5 of them may be in use, which is 65534. */
+/* The largest index with 2-byte positions. 4/5 of its slots may be in use, which is 65534. */
 #define SLOTS_NARROW 81918
 
 /* A hash, and either its one IPv4 provider or its provider set. */
 struct __attribute__((packed)) entry {
 	uint8_t key_len : 7;
 	uint8_t is_set : 1;
-	uint32_t expiry; /* of a set: the earliest. A single provider's struct packed begins here */
+	uint32_t expiry; /* for a set, the earliest; else the first field of a struct packed */
 	uint32_t half[FAMILIES];
 	uint64_t live_v4 : 24, live_v6 : 24;
 	uint8_t key[]; /* 20, 32 or 64 bytes, filled up with zeros */
@@ -74,11 +75,12 @@ extern const struct shelf_type shelf_types[SHELF_TYPES];
 
 struct chunk {
 	uint32_t block;    /* handle */
-	uint32_t earliest; /* expiry */
+	uint32_t earliest; /* a lower bound of the expiries in the chunk */
 };
 
 struct shelf {
-	/* Atomic only because shelf_prefetch_slot() reads them without the lock. */
+	/* memory and slots are atomic only because shelf_prefetch_slot() reads them without the
+	 * lock. */
 	_Atomic(uint8_t *) memory; /* positions, tags, chunks; NULL when there are no entries */
 	_Atomic(uint32_t) slots;
 	uint32_t deleted; /* slots whose tag says 'deleted' */
@@ -99,9 +101,10 @@ struct shelf_key {
 void shelf_init(struct shelf *s, uint8_t type);
 struct shelf_key shelf_key_of(const struct stock *st, struct span hash);
 
-/* Three steps towards key's entry. Each prefetches the memory that the next one reads. The first
- * needs no lock. The others need the partition's lock, which may be released between them. The
- * second gives the position that the entry probably has, or SHELF_NONE; the third takes any. */
+/* A lookup's prefetching, in three stages. Each prefetches the memory that the next one reads. The
+ * first needs no lock. The others need the partition's lock, which may be released between them.
+ * The second returns the entry's probable position, or SHELF_NONE; the third accepts any
+ * position. */
 void shelf_prefetch_slot(const struct shelf *s, uint64_t hash);
 uint32_t shelf_prefetch_chunk(const struct shelf *s, uint64_t hash);
 void shelf_prefetch_entry(const struct stock *st, const struct shelf *s, uint32_t pos);
@@ -135,8 +138,8 @@ static inline uint32_t shelf_chunk_of(const struct shelf_type *type, uint32_t po
 	return (uint32_t)((uint64_t)pos * type->per_chunk_inverse >> INVERSE_BITS);
 }
 
-/* Moves its blocks, and those of its sets, together with others when memory is wasted
- * (pool_move()): for max entries from this position on. False when there are more after them. */
+/* Compacts fragmented pools (pool_move()) by moving the blocks of up to max entries, from position
+ * `from` on, and of their sets. Returns false if more entries follow. */
 bool shelf_tidy(struct stock *st, struct shelf *s, uint32_t from, uint32_t max);
 
 /* Moves all entries from `from` to `to`, which need not be initialized. `from` is empty then. */
@@ -158,7 +161,7 @@ static inline struct element entry_provider(const struct entry *e)
 	return element_get(entry_packed(e), FAMILY_V4);
 }
 
-/* shelf_set_expiry() has to follow. */
+/* Stores a single IPv4 provider in the entry. The caller must then call shelf_set_expiry(). */
 static inline void entry_put_provider(struct entry *e, const struct element *p)
 {
 	e->is_set = false;
@@ -174,7 +177,7 @@ static inline struct provset entry_set(const struct entry *e)
 	};
 }
 
-/* The same for a provider set. */
+/* Stores a provider set in the entry. The caller must then call shelf_set_expiry(). */
 static inline void entry_put_set(struct entry *e, const struct provset *s)
 {
 	e->is_set = true;

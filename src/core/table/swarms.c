@@ -6,7 +6,8 @@
 
 #include "core/table/table_impl.h"
 
-/* Of equal ones the lower hash comes first, so that all servers show the same. */
+/* Orders torrents by their number of peers. Ties go to the lower hash, so that all servers show the
+ * same list. */
 static bool is_larger(const struct swarm_size *a, const struct swarm_size *b)
 {
 	uint64_t of_a = (uint64_t)a->seeders + a->leechers,
@@ -21,7 +22,7 @@ void swarms_rank(struct swarms *s, const struct swarm_size *one)
 
 	if (at == SWARMS_LARGEST && !is_larger(one, &s->largest[at - 1]))
 		return;
-	/* While its partition moves, two servers may count a torrent. */
+	/* Skip duplicates: two servers may report a torrent while its partition moves. */
 	for (size_t i = 0; i < s->largest_count; i++)
 		if (memcmp(s->largest[i].hash, one->hash, sizeof(one->hash)) == 0)
 			return;

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * swarms: a tracker's numbers: how many torrents, seeders and leechers a table has, and which
+ * swarms: a tracker's statistics: how many torrents, seeders and leechers a table has, and which
  * torrents are the largest.
  *
- * A torrent is a hash of 20 bytes that has a live provider and is not blocked. Nothing is counted
- * while records change, so that announces cost nothing for it: the caller goes
- * through the partitions, in short pieces.
+ * A torrent is a hash of 20 bytes that has a live provider and is not blocked. No counters are
+ * updated when records change, so announces pay nothing for this. Instead the caller scans the
+ * partitions, in short pieces.
  */
 #ifndef DHT_CORE_TABLE_SWARMS_H
 #define DHT_CORE_TABLE_SWARMS_H
@@ -14,7 +14,7 @@
 #include "wire/tracker.h"
 
 #define SWARMS_LARGEST 10
-#define SWARMS_PIECE   512 /* hashes that one call looks at, with the partition's lock */
+#define SWARMS_PIECE   512 /* the most hashes that one call scans under the lock */
 
 struct swarm_size {
 	uint8_t hash[TRACKER_HASH_LEN];
@@ -29,9 +29,9 @@ struct swarms {
 	struct swarm_size largest[SWARMS_LARGEST]; /* those with the most peers first */
 };
 
-/* Adds the next piece of a partition's torrents. *pos is 0 for the first call; each call sets it to
- * where the next goes on, and to 0 at the end. When a torrent goes between two pieces, another may
- * be missed. Any thread. */
+/* Counts the next piece of a partition's torrents into s. *pos is a cursor: 0 for the first call,
+ * and 0 again at the end. If a torrent is removed between two calls, another may be missed. Any
+ * thread may call this. */
 void swarms_count(
 	struct swarms *s, struct table *t, uint32_t partition, uint32_t *pos, uint64_t now_ms);
 

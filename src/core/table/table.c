@@ -9,11 +9,11 @@
 #include "core/table/hashset.h"
 
 #define PARTITION_BITS 14
-#define PREFETCH_BATCH 64 /* more would push each other out of the nearest cache */
+#define PREFETCH_BATCH 64 /* more keys would evict each other from the L1 cache */
 
-/* Withdrawals of records that are not there may make as many tombstones as there may be records, or
- * TOMBSTONES_MIN if that is more. Where memory is limited, there may be at most one for each
- * TOMBSTONE_SHARE bytes: together they take about an eighth of it. */
+/* Limits the tombstones that withdrawals of unknown records create: as many as max_records, but at
+ * least TOMBSTONES_MIN. With a memory limit, there is also at most one for each TOMBSTONE_SHARE
+ * bytes, so that they take about an eighth of the memory. */
 #define TOMBSTONES_MIN  (UINT64_C(1) << 20)
 #define TOMBSTONE_SHARE 512
 
@@ -294,8 +294,8 @@ uint32_t table_cursor_of(const struct ip *ip, uint16_t port)
 	return provread_cursor(family_of(ip), provider_hash(ip, port));
 }
 
-/* Opens key's providers for reading. When there are some, the caller has the partition's lock
- * afterwards. */
+/* Opens the hash's providers for reading. If it returns true, the partition is locked, and the
+ * caller must unlock it. */
 static bool open_key(
 	struct table *t, const struct table_key *key, uint64_t now_ms, struct provread *r)
 {

@@ -1,59 +1,60 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * table: who has which hash.
+ * table: the in-memory store of who has which hash.
  *
  * It owns the records of this server: (hash, provider IP and port) → expiry, version. The hash
- * space is cut into 16384 partitions, each with a lock of its own, so workers share the table and
+ * space is divided into 16384 partitions, each with its own lock, so workers share the table and
  * seldom wait for each other.
  *
  *     partition ─┬─ shelf for hashes of up to 20 bytes ──┬─ index: 1-byte tags, positions
- *                ├─ shelf for up to 32 bytes             └─ chunks: a dense row of entries
+ *                ├─ shelf for up to 32 bytes             └─ chunks: a dense array of entries
  *                └─ shelf for up to 64 bytes
  *     entry = key, expiry, and either the one IPv4 provider with its version, or a provider set
  *
- * Entries stand without gaps in chunks of 512 bytes, which come from a pool. So the table grows
- * without moving its entries and is never rehashed as a whole. Expired records free their memory,
- * and when much has gone, the rest is moved together. A set keeps its providers sorted by a hash,
- * in buckets that split one at a time, so adding to, paging through and sampling 50,000 of them
- * cost as little as five.
+ * Entries are packed into chunks of 512 bytes, which come from a pool. So the table grows without
+ * moving its entries, and is never rehashed as a whole. Expired records free their memory, and the
+ * pools are compacted when much is free. A set keeps its providers sorted by a hash, in buckets
+ * that split one at a time. So adding, paging and sampling cost as little with 50,000 providers as
+ * with five.
  *
  * What always holds:
- *  - A record is never given out after its expiry, which every read checks.
- *  - In a merge the higher version wins (version.h). So the same changes give the same table in any
- *    order, repeated or split. Merging the same version again never extends a record's lifetime. It
- *    shortens it only if the new copy has lost more than TABLE_LOST_MS: copies lose a little
- *    whenever they are passed on (bounds of clocks, rounding), and so these losses do not add up.
- *  - A withdrawn record stays as a tombstone, which no lookup sees. It stays until its own expiry
- *    and those of all older copies that were merged with it. So the order of changes matters only
- *    for when a tombstone ends, and not even for that when withdrawals are given the longest
- *    lifetime there can be.
- *  - A record is marked 'shortened' (version.h) when it replaced an older copy with a longer life,
- *    or when such a copy was merged later. Without the mark the table would forget the record at
- *    its end, and the older copy, which other servers may still have, could come back for the rest
- *    of its life. So at its end a shortened record becomes a tombstone of its version, which lasts
- *    for as long as any older copy can. A withdrawal of it lasts as long. In another order of
- *    changes more or fewer records may be marked: that matters only for which tombstones there are.
- *  - Records and memory never exceed their limits. At a limit new records are refused, but existing
- *    ones can still be refreshed and withdrawn. Memory is counted as it is taken: in regions of 256
- *    KiB for each of four sizes of blocks, and from malloc. While records are read back from disk,
- *    only the limit of memory holds, also for what clients announce meanwhile.
- *  - Tombstones never count as records. An existing record can always be withdrawn: its tombstone
- *    takes no more memory than it did. So only memory limits their number, and within a hash the
- *    size of a provider set: about a million. There is a lower limit for withdrawals of records
- *    that are not there, or anybody could fill the memory with them: as many tombstones as
- *    max_records, but at least a million, and fewer where max_memory is small.
+ * - A record is never returned after its expiry, which every read checks.
+ * - In a merge the higher version wins (version.h). So the same changes give the same table in any
+ *   order, repeated or split. Merging the same version again never extends a record's TTL. It
+ *   shortens the TTL only if the new copy expires more than TABLE_LOST_MS earlier. A copy loses a
+ *   little TTL whenever it is passed on (clock bounds, rounding), and this margin keeps the losses
+ *   from adding up.
+ * - A withdrawn record stays as a tombstone, which no lookup sees. The tombstone stays until its
+ *   own expiry and those of all older copies that were merged with it. So the order of changes
+ *   matters only for when a tombstone expires, and not even for that if withdrawals are given the
+ *   longest possible TTL.
+ * - A record is marked *shortened* (version.h) when it replaced an older copy that expires later,
+ *   or when such a copy was merged afterwards. Without the mark the table would forget the record
+ *   at its expiry, and the older copy, which other servers may still have, could come back. So a
+ *   shortened record that expires becomes a tombstone of its version, which lasts as long as any
+ *   older copy can. A withdrawal of it lasts as long. With another order of changes more or fewer
+ *   records may be marked; that only affects which tombstones there are.
+ * - Records and memory never exceed their limits. At a limit new records are refused, but existing
+ *   ones can still be refreshed and withdrawn. Memory is counted as it is allocated: in regions of
+ *   256 KiB for each of four block sizes, and from malloc. While records are loaded from the disk,
+ *   only the memory limit applies, also to what clients announce meanwhile.
+ * - Tombstones never count as records. An existing record can always be withdrawn, because its
+ *   tombstone takes no more memory. So only memory limits their number, and within a hash the size
+ *   of a provider set: about a million. Withdrawals of unknown records have a lower limit, or
+ *   anybody could fill the memory with them: as many tombstones as max_records, but at least a
+ *   million, and fewer if max_memory is small.
  *
- * The table can be used before all records were read back from disk. A source (struct table_source)
- * then loads each partition when it is first needed. Reads and merges see no difference;
+ * The table can be used before all records are loaded from the disk. A *source* (struct
+ * table_source) then loads each partition on demand. Reads and merges see no difference;
  * table_usage(), table_is_empty() and table_drop() do.
  *
- * The index's hash is keyed by a secret of this process, so nobody outside can aim at one slot. The
- * partition of a hash and the order of a page are computed with public keys, because every server
- * of a cluster must compute the same. So anybody can fill one partition, which takes whatever the
- * limits allow.
+ * The index's hash is keyed with a secret of this process, so an attacker cannot cause collisions.
+ * The partition of a hash and the order of a page are computed with public keys, because all
+ * servers of a cluster must agree on them. So anybody can fill one partition, up to the table's
+ * limits.
  *
- * All functions but table_new() and table_free() may be called from several threads. Times are
- * milliseconds of the caller's monotonic clock. Lifetimes are kept in steps of 100 ms, rounded up.
+ * All functions but table_new() and table_free() are thread-safe. Times are milliseconds of the
+ * caller's monotonic clock. Expiry times are rounded up to ticks of 100 ms.
  */
 #ifndef DHT_CORE_TABLE_TABLE_H
 #define DHT_CORE_TABLE_TABLE_H
@@ -72,12 +73,12 @@
 struct table;
 
 struct table_limits {
-	uint64_t max_records;            /* 0: none */
-	uint64_t max_memory;             /* bytes of everything that grows with records; 0: none */
-	uint32_t max_providers_per_hash; /* 0: none */
-	uint32_t max_peers_per_source;   /* in one hash, for TABLE_PEER; 0: none */
-	/* How long the tombstone stays that a shortened record leaves at its end: the longest life
-	 * that any record is given. 0: it leaves none. */
+	uint64_t max_records;            /* 0: no limit */
+	uint64_t max_memory;             /* bytes of all that grows with the records; 0: no limit */
+	uint32_t max_providers_per_hash; /* 0: no limit */
+	uint32_t max_peers_per_source;   /* per hash, for TABLE_PEER; 0: no limit */
+	/* The TTL of the tombstone that a shortened record leaves when it expires. It should be the
+	 * longest TTL that any record gets. 0: no tombstone is left. */
 	uint64_t grave_ms;
 };
 
@@ -88,10 +89,10 @@ struct table_key {
 	uint32_t partition; /* 0 to TABLE_PARTITIONS - 1: the top bits of h */
 };
 
-/* Where a record that is merged comes from. That decides which limits hold. */
+/* Where a merged record comes from. This decides which limits apply. */
 enum table_origin {
 	TABLE_CLIENT,
-	/* Another server's table, or a file. The limit of tombstones does not hold, and that of
+	/* Another server's table, or a file. The limit on tombstones does not apply, and that on
 	 * providers is four times as high. */
 	TABLE_COPY,
 	TABLE_PEER, /* a BitTorrent client that is not trusted: max_peers_per_source holds too */
@@ -110,21 +111,21 @@ struct table_usage {
 	uint64_t records; /* alive, or expired and not yet swept; without tombstones */
 	uint64_t tombstones;
 	uint64_t hashes; /* with at least one record or tombstone */
-	uint64_t memory; /* bytes, as max_memory counts them: without 1.6 MB that do not grow */
+	uint64_t memory; /* bytes, as max_memory counts them: without the fixed 1.6 MB */
 };
 
-/* Lifetimes are kept in steps of this, rounded up. */
+/* Expiry times are rounded up to a multiple of this. */
 #define TABLE_TICK_MS 100
 
 #define TABLE_LOST_MS 1000
 
-/* The most lanes that can share the sweeping. */
+/* The most lanes that can share the work of removing expired records. */
 #define TABLE_LANES_MAX 256
 
-/* Digests leave out records that end within this time. */
+/* Digests leave out records that expire within this time. */
 #define TABLE_DIGEST_MARGIN_MS 5000
 
-/* With room for at least so many records, table_scan() seldom stops within a hash. */
+/* With an output array of at least this size, table_scan() seldom stops in the middle of a hash. */
 #define TABLE_SCAN_MIN 28
 
 struct table_digest {
@@ -149,16 +150,16 @@ void table_set_limits(struct table *t, const struct table_limits *limits);
 
 struct hash_filter; /* hashset.h */
 
-/* From now on table_sample(), _swarm(), _page() and _graves() find nothing of the hashes that the
- * filter blocks; NULL: there is none. Their records stay until they end, and are merged, scanned
- * and summed like others, so that servers with different filters still come to the same digests.
- * Borrows f. Another thread may still be reading the former one. */
+/* Sets the filter, or none if f is NULL. table_sample(), _swarm(), _page() and _graves() then
+ * return nothing for blocked hashes. Their records stay until they expire, and are merged, scanned
+ * and summed like others, so that servers with different filters still get the same digests.
+ * Borrows f. Another thread may still be reading the previous filter. */
 void table_set_filter(struct table *t, const struct hash_filter *f);
 
 /* Whether the filter blocks this hash. */
 bool table_blocks(const struct table *t, const struct table_key *key);
 
-/* hash: 1 to 64 bytes. Pure. */
+/* Computes the key of a hash of 1 to 64 bytes. A pure function. */
 struct table_key table_key_of(struct span hash);
 
 /* Prefetches the memory that reads or merges of these keys will touch, for all keys at once. Worth
@@ -173,29 +174,29 @@ void table_prefetch(struct table *t, const struct table_key *keys, size_t n);
 int table_merge(struct table *t, const struct table_key *key, const struct record *r,
 	enum table_origin origin, uint64_t now_ms);
 
-/* What one thread keeps while it reads records back with table_fill(). All zero at first. */
+/* The state of one thread that loads records with table_fill(). Zero it first. */
 struct table_filling {
-	uint32_t expected;        /* how many hashes the partition will have, so that
-	                           * room for them is made at once; 0: not known */
-	uint32_t records, hashes; /* counted in advance, so that threads seldom meet */
-	bool known_only;          /* refuse providers that are not there: DHT_EFULL */
+	/* How many hashes the partition will have, to preallocate for them; 0: not known. */
+	uint32_t expected;
+	uint32_t records, hashes; /* reserved in batches from the shared counters */
+	bool known_only;          /* refuse providers that are not in the table, with DHT_EFULL */
 };
 
-/* Merges a record that is read back from disk, as table_merge() does a copy. */
+/* Merges a record that is loaded from the disk, like table_merge() with TABLE_COPY. */
 int table_fill(struct table *t, struct table_filling *f, const struct table_key *key,
 	const struct record *r, uint64_t now_ms);
 
-/* Ends the filling, and gives back what was counted in advance. */
+/* Ends a thread's loading, and returns its unused reservations to the table's counters. */
 void table_fill_end(struct table *t, struct table_filling *f);
 
-/* Loads the records that are not in the table yet. fetch() loads a partition with table_fill(),
- * unless that was done before. Each thread that needs a partition calls it, perhaps several at
- * once. It is the one call that leaves the core, and may read a mapped file and allocate. */
+/* A callback for loading on demand. fetch() loads a partition with table_fill(), unless that was
+ * done before. Each thread that needs a partition calls it, perhaps several at once. It is the only
+ * call that leaves the core, and may read a mapped file and allocate. */
 struct table_source {
 	void (*fetch)(struct table_source *s, uint32_t partition);
 };
 
-/* Whether all records are in the table: there is no source. */
+/* Whether all records are loaded, so that the table has no source. */
 bool table_is_whole(const struct table *t);
 
 /* Sets the source; NULL: all records are there. Borrows s. Another thread may still be calling the
@@ -205,18 +206,19 @@ void table_set_source(struct table *t, struct table_source *s);
 /* What a merge wrote, for a caller that keeps a copy of the table on disk. */
 struct table_wrote {
 	bool any;
-	/* It was a refresh that moved the end by little: by less than a quarter of the lifetime,
-	 * counted from the last refresh that was not little. Never true for lifetimes below
-	 * TABLE_LITTLE_LIFE_MS, or when anything else of the record has changed. */
+	/* The merge was a small refresh, which need not be written at once. It moved the expiry by
+	 * less than a quarter of the TTL, counted from the last refresh that was not small. Never
+	 * true for TTLs below TABLE_LITTLE_LIFE_MS, or when anything else in the record has
+	 * changed. */
 	bool little;
 	bool hash_full;       /* it was refused because its hash has too many providers */
-	bool source_full;     /* … of the record's own source; hash_full is set too */
+	bool source_full;     /* too many of them are from its source; implies hash_full */
 	struct record record; /* as it is in the table now; if it is not, as it was given */
 };
 
 #define TABLE_LITTLE_LIFE_MS (UINT64_C(16) * 60 * 1000)
 
-/* As table_merge(), and tells what it wrote. */
+/* Like table_merge(), and describes the result in *wrote. */
 int table_merge_tell(struct table *t, const struct table_key *key, const struct record *r,
 	enum table_origin origin, uint64_t now_ms, struct table_wrote *wrote);
 
@@ -239,29 +241,29 @@ size_t table_sample(struct table *t, const struct table_key *key, struct rng *rn
 
 /* The providers of a hash as a BitTorrent client sees them (version.h: P). */
 struct table_swarm {
-	/* The client that asks, which is left out; and what it can use: */
+	/* Input: the requesting client, which is left out, and which providers it can use. */
 	struct ip ip;
 	uint16_t port;
 	bool v4;           /* providers with IPv4 addresses, otherwise those with IPv6 */
-	bool partial_only; /* those that do not have all of it yet */
-	uint8_t scope;     /* those whose addresses have at least this enum ip_scope */
-	/* Sources that may have much of a choice. Others have one peer in it, as far as there are
+	bool partial_only; /* only providers that are still downloading */
+	uint8_t scope;     /* only addresses with at least this enum ip_scope */
+	/* Sources that may have many peers in a selection. Any other source gets one, if there are
 	 * enough sources. */
 	const struct prefix *trusted;
 	size_t trusted_count;
-	/* What there is, of both families: */
+	/* Output: the counts of live providers and of leechers, in both families. */
 	uint32_t total, partial;
 };
 
-#define TABLE_SWARM_MAX 200 /* providers in a choice */
+#define TABLE_SWARM_MAX 200 /* the most providers in one selection */
 
 /* Whether the client can use this provider. Pure. */
 bool table_swarm_takes(const struct table_swarm *asker, const struct record *r);
 
-/* Gives a random choice of up to max providers that the client can use, in no special order, and
- * counts all that are alive. Returns how many it gives. They are written to peers as clients get
- * them: 4 or 16 bytes of address and 2 of port, in network order. With a max of 0, rng and peers
- * may be NULL. */
+/* Selects up to max random providers that the client can use, and counts all live ones in *swarm.
+ * Returns how many it selected. They are written to peers in no special order, in the wire format:
+ * 4 or 16 bytes of address and 2 of port, in network order. If max is 0, rng and peers may be
+ * NULL. */
 size_t table_swarm(struct table *t, const struct table_key *key, struct rng *rng, size_t max,
 	uint8_t *peers, struct table_swarm *swarm, uint64_t now_ms);
 
@@ -281,7 +283,8 @@ size_t table_swarm(struct table *t, const struct table_key *key, struct rng *rng
 size_t table_page(struct table *t, const struct table_key *key, uint32_t cursor, size_t max,
 	struct record *out, uint32_t *next, uint32_t *total, uint64_t now_ms);
 
-/* The same for the hash's tombstones, with live providers in the place of expired ones. */
+/* Like table_page(), but lists the hash's tombstones. Among many live providers a page may be short
+ * or empty without being the last. */
 size_t table_graves(struct table *t, const struct table_key *key, uint32_t cursor, size_t max,
 	struct record *out, uint32_t *next, uint64_t now_ms);
 
@@ -307,14 +310,15 @@ uint64_t table_print(
 	const struct table_key *key, const struct ip *ip, uint16_t port, uint64_t version);
 
 /*
- * The sum of the prints of all records in a partition, tombstones too. It leaves out those that end
- * within TABLE_DIGEST_MARGIN_MS, because other servers may have slightly different ends for them.
+ * Returns the digest of a partition: the sum of the prints of all its records and tombstones. It
+ * leaves out those that expire within TABLE_DIGEST_MARGIN_MS, because other servers may have
+ * slightly different expiry times for them.
  *
- * The first digest of a partition reads all of it. From then on the table keeps the sum, and a
- * digest costs only as much as the records that it leaves out. If these are more than some 256,
- * they are read in pieces. When another thread changes the partition in between, the digest is
- * wrong and most likely equal to no other. That does no harm: the servers find that they differ,
- * and compare again.
+ * The first digest of a partition reads all of it. From then on the table maintains the sum, and a
+ * digest costs only as much as the records that it leaves out. If these are more than about 256,
+ * they are read in pieces. If another thread changes the partition in between, the digest is wrong
+ * and most likely matches no other. That does no harm: the servers find that they differ, and
+ * compare again.
  */
 struct table_digest table_digest(struct table *t, uint32_t partition, uint64_t now_ms);
 
@@ -326,40 +330,41 @@ uint64_t table_digest_of(struct table_digest d);
  * records. */
 bool table_is_empty(const struct table *t, uint32_t partition);
 
-/* Removes all records of a partition, if its digest (table_digest_of()) is still this one and no
- * other thread changes it meanwhile. Otherwise returns false and changes nothing. So a record that
- * was merged too late to be in the digest survives. Records that the digest leaves out because they
- * end soon are removed as well, and no sweep tells of their end. Holds the lock no longer than a
- * digest does. False as long as there is a source, which might bring the records again. */
+/* Removes all records of a partition, if its digest (table_digest_of()) still equals this one and
+ * no other thread changes it meanwhile. Otherwise returns false and changes nothing. So a record
+ * that was merged too late to be in the digest survives. Records that the digest leaves out because
+ * they expire soon are removed as well, and no sweep reports them. Holds the lock no longer than a
+ * digest does. Returns false while the table is still loading, which might bring the records
+ * back. */
 bool table_drop(struct table *t, uint32_t partition, uint64_t digest, uint64_t now_ms);
 
 /*
- * Removes expired records from the partitions first, first + step, …, and makes tombstones of those
- * that were shortened. Writes the records that were alive into out, at most max, and returns their
- * number. It does not tell of tombstones, and of nothing when out is NULL and max 0. It tells of
- * each record once, but not when another took its place between its end and the sweep.
+ * Removes expired records from the partitions first, first + step, …, and turns the shortened ones
+ * into tombstones. Reports up to max of the expired records in out, and returns their number.
+ * Expired tombstones are not reported; out may be NULL if max is 0. Each record is reported once,
+ * unless another replaced it between its expiry and the sweep.
  *
- * A call does a bounded amount of work: when there is more to do, table_deadline() is past. step:
- * the number of lanes, up to TABLE_LANES_MAX; first: below it.
+ * The work per call is bounded: if more is left, table_deadline() stays in the past. step: the
+ * number of lanes, up to TABLE_LANES_MAX. first: less than step.
  */
 size_t table_sweep(struct table *t, uint32_t first, uint32_t step, struct table_expired *out,
 	size_t max, uint64_t now_ms);
 
-/* When table_sweep(first, step) next has something to do, which is within half a second of a
- * record's end. Past when the last sweep was for another step; UINT64_MAX: never. Reads two
+/* Returns when table_sweep(first, step) is next due, which is within half a second after a record
+ * expires; UINT64_MAX: never. If the last sweep had another step, it is due at once. Reads only two
  * numbers. */
 uint64_t table_deadline(const struct table *t, uint32_t first, uint32_t step);
 
-/* Whether a record from disk is still alive. Its expiry is on a clock that now stands at clock_ms;
- * if it is alive, converts the expiry to the clock of now_ms. The table rounds expiries up to its
- * tick. So that this does not add up, a record with less than a tick left counts as over. *ago_ms:
- * how long ago it ended. */
+/* Whether a record from the disk is still alive. Its expiry is on a clock that now shows clock_ms;
+ * if it is alive, the expiry is converted to the clock of now_ms. The table rounds expiries up to a
+ * tick. So that this does not add up over restarts, a record with less than a tick left counts as
+ * expired. *ago_ms gets how long ago it expired. */
 bool table_lives(struct record *r, uint64_t clock_ms, uint64_t now_ms, uint64_t *ago_ms);
 
-/* What is left of a record from disk that ended ago_ms ago. If it was shortened, changes r to a
- * tombstone of the older copies that it had replaced. Otherwise nothing is left (false). The
- * tombstone does not cover the record itself: another server that still has it may be right, as
- * this one's clock may have been wrong. */
+/* Handles a record from the disk that expired ago_ms ago. If it was shortened, turns r into a
+ * tombstone for the older copies that it had replaced. Otherwise returns false: nothing is left.
+ * The tombstone does not cover the record itself, because our clock may be wrong, and another
+ * server that still has the record may be right. */
 bool table_remains(const struct table *t, struct record *r, uint64_t ago_ms, uint64_t now_ms);
 
 struct table_usage table_usage(const struct table *t);

@@ -3,7 +3,7 @@
 
 #include <assert.h>
 
-/* Any odd number without a pattern. */
+/* A multiplier for mixing: any odd number without a pattern will do. */
 #define SPREAD UINT64_C(0x9e3779b97f4a7c15)
 
 uint64_t table_print_root(uint64_t h, const struct ip *ip, uint16_t port)
@@ -38,7 +38,7 @@ struct summing {
 	struct table_walk walk;
 	struct table_digest digest;
 	uint32_t now;              /* tick */
-	const struct entry *entry; /* the entry whose hash has this h */
+	const struct entry *entry; /* the last entry visited; h caches its hash */
 	uint64_t h;
 };
 
@@ -86,8 +86,8 @@ void table_begin_sum(struct table *t, uint32_t partition)
 	part->summed = true;
 }
 
-/* Keep a partition's sum only once somebody has asked for its digest: a server on its own never
- * does. */
+/* Starts to maintain the partition's sum. This is put off until the first digest, because a server
+ * without a cluster never needs it. */
 static void keep_sum(struct table *t, uint32_t partition)
 {
 	struct partition *part = &t->partitions[partition];
@@ -99,7 +99,7 @@ static void keep_sum(struct table *t, uint32_t partition)
 	spin_unlock(&part->lock);
 }
 
-/* Corrects the stored sum for one record: takes it off if it has ended or will soon, and adds the
+/* Corrects the stored sum for one record: subtracts it if it has expired or soon will, and adds the
  * tombstone that it may have become. */
 static void correct(struct table_walk *walk, const struct element *p)
 {
@@ -117,8 +117,8 @@ static void correct(struct table_walk *walk, const struct element *p)
 	s->digest.count++;
 }
 
-/* False when another thread changed the partition meanwhile. *changes is the partition's count of
- * changes at the digest. */
+/* Computes the partition's digest. Returns false if another thread changed the partition meanwhile.
+ * *changes gets the partition's change counter. */
 static bool sum_partition(struct table *t, uint32_t partition, uint64_t now_ms,
 	struct table_digest *out, uint32_t *changes)
 {

@@ -1,27 +1,27 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * table_impl: what the table's own files share: table.c (life, keys, reading), table_merge.c,
- * table_sweep.c, and table_scan.c and table_digest.c, both on table_walk.c.
+ * table_impl: what the table's own files share: table.c (creation, keys, reading), table_merge.c,
+ * table_sweep.c, and table_scan.c and table_digest.c, which both use table_walk.c.
  *
- * Order of locks: a partition's, then a pool's. Times are ticks of 100 ms since the table was made.
+ * Lock order: a partition's, then a pool's. Times are ticks of 100 ms since the table was created.
  * A record's expiry is rounded up to a tick; it is alive while its expiry is above the current
  * tick.
  *
  * earliest[] has a lower bound of the expiries in each partition. It is written under the
- * partition's lock and read without. A share is what one lane sweeps: the partitions first, first +
- * step, …. Its `due` is when the lane next has to sweep, so table_deadline() need not look at the
+ * partition's lock and read without. A *share* is the partitions that one lane sweeps: first, first
+ * + step, …. Its `due` is when the lane next has to sweep, so table_deadline() need not read the
  * partitions:
  *
  *     merge: lower earliest[p], then lower due          sweep: due = never, then read earliest[],
  *                                                              then lower due to what was found
  *
- * All of this is in one total order (seq_cst), so whichever of the two comes second sees the other.
+ * These accesses are seq_cst, so whichever of the two comes second sees the other.
  *
- * A partition's sum adds up the prints of all that is stored in it, swept or not. A server on its
- * own never needs it, so the table keeps it only from the first digest on, or from SUM_EARLY
- * entries on, while reading them all is still quick. A digest is about the records that are there
- * at a moment. So it takes off the sum those that have ended or are about to. The lower bounds of
- * chunks and buckets lead to them, so the cost depends on their number and not on that of all
+ * A partition's `sum` adds up the prints of all its stored records, including expired ones that
+ * were not swept yet. A server without a cluster never needs it. So the table maintains it only
+ * from the first digest on, or from SUM_EARLY entries on, while reading them all is still quick. A
+ * digest subtracts from the sum the records that have expired or are about to. It finds them by the
+ * lower bounds of chunks and buckets, so its cost depends on their number and not on that of all
  * records.
  */
 #ifndef DHT_CORE_TABLE_TABLE_IMPL_H
@@ -55,13 +55,14 @@ struct share {
 
 struct table {
 	struct stock stock;
-	/* These counters change with each new record, so they are apart from what is only read. */
-	_Alignas(64) struct budget records; /* as they are stored, expired or not */
+	/* These counters change with each new record, so they get a cache line apart from the
+	 * read-only fields. */
+	_Alignas(64) struct budget records; /* stored records, including expired ones */
 	_Atomic(uint64_t) tombstones, hashes;
 	_Alignas(64) uint64_t epoch_ms;   /* of tick 0 */
-	_Atomic(uint64_t) max_tombstones; /* but for copies; 0: no limit */
+	_Atomic(uint64_t) max_tombstones; /* not for TABLE_COPY; 0: no limit */
 	_Atomic(uint32_t) max_providers, max_peers;
-	_Atomic(uint32_t) grave; /* ticks */
+	_Atomic(uint32_t) grave; /* grave_ms, in ticks */
 	_Atomic(uint32_t) step;  /* the number of lanes that share[] is for */
 	_Atomic(struct table_source *) source;
 	_Atomic(const struct hash_filter *) filter;
@@ -70,8 +71,8 @@ struct table {
 	struct partition partitions[TABLE_PARTITIONS];
 };
 
-/* Loads a partition if there is a source. Called without a lock, before anything but the source
- * reads or changes the partition. */
+/* Loads a partition on demand while the table has a source. Call it without a lock before reading
+ * or changing the partition, except from the source itself. */
 static inline void table_need(const struct table *t, uint32_t partition)
 {
 	struct table_source *s = atomic_load_explicit(&t->source, memory_order_acquire);
@@ -111,8 +112,9 @@ static inline uint32_t tick_after_grave(const struct table *t, uint32_t tick)
 	return grave < EXPIRY_NONE - tick ? tick + grave : EXPIRY_NONE - 1;
 }
 
-/* Changes p to what it is at tick now, whether or not it was swept: itself, or the tombstone that a
- * shortened record leaves at its end. False when nothing is left. */
+/* Updates p to its state at the tick now, even if no sweep has run yet: it stays as it is, or, if
+ * it was shortened and has expired, becomes a tombstone. Returns false if it has expired and
+ * nothing is left. */
 static inline bool element_becomes(const struct table *t, struct element *p, uint32_t now)
 {
 	if (p->expiry > now)
@@ -129,7 +131,8 @@ static inline struct table_key entry_table_key(const struct entry *e)
 	return table_key_of((struct span){.p = e->key, .len = e->key_len});
 }
 
-/* Opens an entry's providers for reading, as they are at the tick now. With the lock. */
+/* Opens an entry's providers for reading, as they are at the tick now. The caller holds the
+ * partition's lock. */
 static inline void table_read_entry(
 	const struct table *t, const struct entry *e, uint32_t now, struct provread *r)
 {
@@ -142,7 +145,7 @@ static inline void table_read_entry(
 	}
 }
 
-/* Gives the entry's provider p to a caller of the table. */
+/* Copies the entry's hash and its provider p to *out. */
 static inline void give_item(const struct table *t, const struct entry *e, const struct element *p,
 	struct table_item *out)
 {
@@ -151,11 +154,13 @@ static inline void give_item(const struct table *t, const struct entry *e, const
 	out->record = element_record(p, t->epoch_ms);
 }
 
-/* What the prints of all versions of one provider of a hash have in common. */
+/* A record's print, in two steps. The root depends only on the hash and the provider, so it can be
+ * reused for several versions. */
 uint64_t table_print_root(uint64_t h, const struct ip *ip, uint16_t port);
 uint64_t table_print_at(uint64_t root, uint64_t version);
 
-/* Add a record to a partition's sum, or take it off. root: table_print_root(). With the lock. */
+/* Add a record to a partition's sum, or subtract it. root comes from table_print_root(). The caller
+ * holds the partition's lock. */
 static inline void table_count_in(struct partition *part, uint64_t root, uint64_t version)
 {
 	part->sum += table_print_at(root, version);
@@ -168,17 +173,18 @@ static inline void table_count_out(struct partition *part, uint64_t root, uint64
 	part->count--;
 }
 
-/* Computes the sum and the count from all that is stored. With the lock. */
+/* Computes the partition's sum and count from all stored records. The caller holds its lock. */
 struct table_digest table_count_stored(struct table *t, uint32_t partition);
 
-/* Computes both and keeps them from now on. With the lock, for as long as it takes to read
- * everything. */
+/* Computes the partition's sum and count, and maintains them from now on. The caller holds its lock
+ * during the whole scan. */
 void table_begin_sum(struct table *t, uint32_t partition);
 
 /* When a shelf has this many entries, its partition's sum is kept from then on. */
 #define SUM_EARLY 16384
 
-/* A record in this partition ends at tick. Called with its lock. */
+/* Schedules a sweep for a record of this partition that expires at tick. The caller holds the
+ * partition's lock. */
 void table_note_expiry(struct table *t, uint32_t partition, uint32_t tick);
 
 /* Frees a shelf and all its entries, and takes them off the table's counts. No other thread may see

@@ -10,8 +10,8 @@ struct merge {
 	struct partition *part;
 	struct shelf *s;
 	struct shelf_key key;
-	struct element new; /* as it was given; then as it is to be written */
-	uint64_t h;         /* of the hash */
+	struct element new; /* the incoming record; resolve() turns it into what is written */
+	uint64_t h;         /* table_key.h */
 	uint32_t now;       /* tick */
 	bool over;          /* new has expired */
 	enum table_origin origin;
@@ -19,14 +19,15 @@ struct merge {
 	struct table_filling *filling; /* or NULL */
 };
 
-/* How many records and hashes a filling counts in advance. */
+/* How many records and hashes a loading thread reserves from the shared counters at once. */
 #define AHEAD 256
 
-/* With so many tombstones, a hash takes no withdrawals of providers that are not there. */
+/* A hash with this many tombstones refuses withdrawals of providers that it does not have. */
 #define TOMBSTONES_HERE 65535
 
-/* Owners that were cut off from each other may each have filled a hash with other providers. Copies
- * of these must find room: they may be so many times max_providers_per_hash. */
+/* During a network split, each owner may fill a hash with different providers. So that all can be
+ * merged later, copies from other servers may fill it to this multiple of
+ * max_providers_per_hash. */
 #define COPIES_TIMES 4
 
 static bool take_record(const struct merge *m)
@@ -37,7 +38,8 @@ static bool take_record(const struct merge *m)
 	if (MUTANT(51) && budget_is_limited(records) &&
 		budget_used(records) + atomic_load(&m->t->tombstones) >= atomic_load(&records->max))
 		return false;
-	/* Under a limit a thread must not hold places that another lacks. */
+	/* Reserve in batches only without a limit. With one, a thread's unused reservation could
+	 * make another thread's record fail. */
 	if (f && f->records == 0 && !budget_is_limited(records) && budget_take(records, AHEAD))
 		f->records = AHEAD;
 	if (!f || f->records == 0)
@@ -86,8 +88,8 @@ static bool outlived(const struct element *p, const struct element *older)
 	return (older->expiry > p->expiry || version_is_shortened(older->version)) && !MUTANT(30);
 }
 
-/* Merges with a tombstone of the same version or a newer one. The tombstone must outlive every copy
- * that was merged with it, or those would come back. */
+/* Merges m->new with a tombstone of the same or a newer version. The tombstone must outlive every
+ * copy that was merged with it, or those would come back. */
 static enum table_change resolve_buried(struct merge *m, const struct element *old, bool *write)
 {
 	uint32_t last = last_return(m, &m->new);
@@ -100,8 +102,8 @@ static enum table_change resolve_buried(struct merge *m, const struct element *o
 	return *write && withdrawal ? TABLE_BURIED : TABLE_UNCHANGED;
 }
 
-/* Merges with a live record of the same version or a newer one. The same version can shorten a
- * lifetime but never extend it, so no record lives for ever by being passed around. */
+/* Merges m->new with a live record of the same or a newer version. The same version can shorten the
+ * TTL but never extend it, so that no record lives for ever by being passed around. */
 static enum table_change resolve_not_newer(struct merge *m, const struct element *old, bool *write)
 {
 	struct element given = m->new;
@@ -117,7 +119,7 @@ static enum table_change resolve_not_newer(struct merge *m, const struct element
 	return shorter ? TABLE_REFRESHED : TABLE_UNCHANGED;
 }
 
-/* Merges with an older version. */
+/* Merges m->new with a stored record or tombstone of an older version. */
 static enum table_change resolve_newer(struct merge *m, const struct element *old, bool *write)
 {
 	if (withdrawn(&m->new)) {
@@ -137,8 +139,8 @@ static enum table_change resolve_newer(struct merge *m, const struct element *ol
 	return withdrawn(old) ? TABLE_APPEARED : TABLE_REFRESHED;
 }
 
-/* Decides what merging m->new with old gives (NULL: there is nothing, or it has ended). *write:
- * m->new, which this may have changed, is to replace old. */
+/* Decides the result of merging m->new with old (NULL if there is none, or it has expired). Sets
+ * *write if m->new, which this may have changed, is to replace old. */
 static enum table_change resolve(struct merge *m, const struct element *old, bool *write)
 {
 	if (!old) {
@@ -173,7 +175,7 @@ static bool may_come(const struct merge *m, const struct entry *e)
 	       count_in(m, e, false) < (m->origin == TABLE_COPY ? COPIES_TIMES * max : max);
 }
 
-/* Whether the source of m->new has all the records that it may have in the entry e. */
+/* Whether the source of m->new has reached its limit of peers in the entry e. */
 static bool is_source_full(const struct merge *m, const struct entry *e)
 {
 	uint32_t max = atomic_load_explicit(&m->t->max_peers, memory_order_relaxed);
@@ -186,7 +188,7 @@ static bool is_source_full(const struct merge *m, const struct entry *e)
 	return provread_is_crowded(&r, &m->new, max);
 }
 
-/* Whether a tombstone may come to the entry e, although there is no record to withdraw. */
+/* Whether the limits allow a tombstone in the entry e for a record that the table does not have. */
 static bool may_bury(const struct merge *m, const struct entry *e)
 {
 	uint64_t max = atomic_load_explicit(&m->t->max_tombstones, memory_order_relaxed);
@@ -197,8 +199,8 @@ static bool may_bury(const struct merge *m, const struct entry *e)
 	       (max == 0 || atomic_load_explicit(&m->t->tombstones, memory_order_relaxed) < max);
 }
 
-/* Counts m->new, which replaces old (NULL: nothing) in the entry e (NULL: a new one). False at a
- * limit. */
+/* Updates the counts of records and tombstones for m->new, which replaces old (NULL: nothing) in
+ * the entry e (NULL: a new one). Returns false if that would exceed a limit. */
 static bool count_new(struct merge *m, const struct entry *e, const struct element *old)
 {
 	struct table *t = m->t;
@@ -352,10 +354,11 @@ static int replace_provider(struct merge *m, uint32_t pos, struct entry *e,
 }
 
 /*
- * Time is divided into slots, between an eighth and a quarter of the lifetime wide. A refresh is
- * little when the new end is in the same slot as the old one. The widths are powers of two, so
- * narrow slots lie within wide ones. So a row of little refreshes, whatever their lifetimes, never
- * leaves the widest of their slots.
+ * Whether a refresh is small, so that it need not be written to the disk at once. Time is divided
+ * into slots between an eighth and a quarter of the TTL wide, and a refresh is small if the new
+ * expiry is in the same slot as the old one. The widths are powers of two, so narrow slots lie
+ * within wide ones. So a series of small refreshes, whatever their TTLs, never leaves the widest of
+ * their slots.
  */
 static bool is_little(const struct merge *m, const struct element *old)
 {
@@ -416,7 +419,7 @@ static int merge(struct merge *m, struct table *t, const struct table_key *key,
 		.version = r->version,
 		.expiry = tick_of_expiry(t, r->expiry_ms),
 	};
-	if (withdrawn(&m->new)) /* its expiry says what it outlives, not S */
+	if (withdrawn(&m->new)) /* a tombstone needs no flag S: its expiry covers older copies */
 		m->new.version = version_order(m->new.version);
 	if (!m->filling)
 		table_need(t, key->partition);

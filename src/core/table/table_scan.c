@@ -4,13 +4,14 @@
 #include <assert.h>
 
 /*
- * A cursor goes to another server and comes back. So it has the whole position in it, and any
- * number must be harmless:
+ * A scan's cursor is sent to another server and comes back. So it holds the whole position, and any
+ * value must be harmless:
  *
  *     | 1 | among | type of shelf | entries left | family | hash or, if among, met |
  *       1     1           2              28          1       31          0: start, end
  *
- * among: the position is amid providers that are alike, after the first `met` of the family.
+ * among: the position is inside a run of alike providers (provset.h), so it is given as the number
+ * of the family's providers that were visited (`met`).
  */
 #define CURSOR_SET   (UINT64_C(1) << 63)
 #define CURSOR_AMONG (UINT64_C(1) << 62)

@@ -3,12 +3,12 @@
 
 #include <assert.h>
 
-/* The fewest ticks from the start of one pass over a share to the next, so that records that expire
- * at about the same time are removed in one pass. A record's memory is free again after at most
- * this, a tick and the pass. */
+/* The fewest ticks between two sweeps of a lane's partitions, so that records that expire at about
+ * the same time are removed together. An expired record's memory is free again after at most this
+ * time, plus a tick and the sweep itself. */
 #define PASS_TICKS 4
 
-/* The most that one call does. This bounds how long it holds a lock and keeps its caller. */
+/* Limits on the work of one call. They bound how long it holds a lock and blocks its caller. */
 #define SWEEP_PARTITIONS 64
 #define SWEEP_ITEMS      256
 #define TIDY_PARTITIONS  64
@@ -19,12 +19,12 @@ struct sweep {
 	struct reaper reaper;
 	struct table *t;
 	struct table_expired *out;
-	size_t max, n;             /* of out */
-	uint32_t looked_at;        /* expired records */
-	uint64_t records;          /* that were alive until now */
-	uint64_t tombstones;       /* that were removed */
+	size_t max, n;             /* capacity and length of out */
+	uint32_t looked_at;        /* expired records and tombstones examined */
+	uint64_t records;          /* expired records that were not withdrawn */
+	uint64_t tombstones;       /* tombstones removed */
 	const struct entry *entry; /* the entry that is being swept */
-	uint64_t h;                /* of its hash; 0: not known yet */
+	uint64_t h;                /* table_key.h of that entry; 0: not computed yet */
 	uint32_t partition;
 };
 
@@ -148,13 +148,13 @@ static enum swept sweep_entry(struct sweep *w, struct shelf *s, uint32_t pos)
 	return SWEPT_STAYS;
 }
 
-/* False when it stopped before the end. */
+/* Sweeps the entries of one chunk. Returns false if it stopped at a limit. */
 static bool sweep_chunk(struct sweep *w, struct shelf *s, uint32_t chunk)
 {
 	uint32_t per_chunk = shelf_types[s->type].per_chunk;
 	uint32_t pos = chunk * per_chunk, end = pos + per_chunk, earliest = EXPIRY_NONE;
 
-	/* The last entry takes the place of one that is removed, so look here again. */
+	/* Removing an entry moves the last one into its position, so do not advance then. */
 	while (pos < end && pos < s->entries) {
 		enum swept swept = sweep_entry(w, s, pos);
 		if (swept == SWEPT_STOPPED)
@@ -208,7 +208,7 @@ static bool sweep_partition(struct sweep *w, uint32_t partition)
 	return all;
 }
 
-/* The earliest expiry in a share. */
+/* Returns the earliest expiry in the partitions first, first + step, …. */
 static uint32_t share_earliest(const struct table *t, uint32_t first, uint32_t step)
 {
 	uint32_t earliest = EXPIRY_NONE;
@@ -221,8 +221,8 @@ static uint32_t share_earliest(const struct table *t, uint32_t first, uint32_t s
 	return earliest;
 }
 
-/* Sweeps the share from *cursor on. When the call has done its part before the end, returns false,
- * and in *cursor where to go on. */
+/* Sweeps one lane's partitions from *cursor on. If it reaches the work limit before the end,
+ * returns false and leaves *cursor where the next call continues. */
 static bool sweep_share(struct sweep *w, uint32_t step, uint32_t *cursor)
 {
 	uint32_t due[SWEEP_PARTITIONS], n = 0, p = *cursor;
@@ -246,8 +246,8 @@ static bool sweep_share(struct sweep *w, uint32_t step, uint32_t *cursor)
 	return p >= TABLE_PARTITIONS;
 }
 
-/* After many records have gone, moves the blocks of the others together, a few partitions in each
- * tick, until no memory is wasted. False when none is. */
+/* Compacts the pools after many records were removed, a few partitions in each tick. Returns false
+ * if they are not fragmented. */
 static bool tidy_share(struct table *t, struct share *share, uint32_t first, uint32_t step)
 {
 	uint32_t p = atomic_load(&share->tidied), pos = atomic_load(&share->tidied_pos);
@@ -273,7 +273,8 @@ static bool tidy_share(struct table *t, struct share *share, uint32_t first, uin
 	return true;
 }
 
-/* The shares are for one step, which hardly ever changes. When it does, all are swept anew. */
+/* Sets the number of lanes that sweep, which hardly ever changes. If it does, the partitions are
+ * divided differently, so all sweeps start over. */
 static void set_step(struct table *t, uint32_t step)
 {
 	if (atomic_exchange(&t->step, step) == step)
@@ -317,8 +318,8 @@ size_t table_sweep(struct table *t, uint32_t first, uint32_t step, struct table_
 
 uint64_t table_deadline(const struct table *t, uint32_t first, uint32_t step)
 {
-	/* Shares for another step say nothing about this one. A sweep is due at once, and renews
-	 * them. */
+	/* The stored deadlines are for another number of lanes. Ask for a sweep at once, which
+	 * renews them. */
 	if (atomic_load_explicit(&t->step, memory_order_relaxed) != step)
 		return t->epoch_ms;
 	uint32_t due = atomic_load_explicit(&t->share[first].due, memory_order_relaxed);

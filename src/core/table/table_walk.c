@@ -12,7 +12,7 @@ static void visit(struct table_walk *w, const struct element *p)
 	w->visit(w, p);
 }
 
-/* A place in a set where a piece may end. */
+/* A position in a provider set at which the walk may pause. */
 struct cut {
 	const struct half *half;
 	uint32_t place;
@@ -29,7 +29,7 @@ static uint32_t count_before(const struct table_walk *w, const struct half *h, u
 	return n;
 }
 
-/* Ends the piece: the next one begins at c. */
+/* Pauses the walk: saves c as the position at which the next piece begins. */
 static void stop_at(struct table_walk *w, const struct cut *c)
 {
 	const struct ranked *next = &c->ranked[c->i];
@@ -39,8 +39,8 @@ static void stop_at(struct table_walk *w, const struct cut *c)
 	w->at.met = among ? count_before(w, c->half, c->place) + c->i : 0;
 }
 
-/* How many of ranked[i … n) are alike to the first of them and still there. *end: where they
- * end. */
+/* Counts the unexpired providers in the run of alike ones (provset.h) that begins at ranked[i].
+ * *end gets the index after the run. */
 static uint32_t count_alike(const struct table_walk *w, const struct ranked *ranked, uint32_t i,
 	uint32_t n, uint32_t *end)
 {
@@ -53,8 +53,8 @@ static uint32_t count_alike(const struct table_walk *w, const struct ranked *ran
 	return count;
 }
 
-/* Visits a bucket from its i-th provider on. Those that are alike stay in one piece if possible.
- * False when some did not fit. */
+/* Visits a bucket's sorted providers from c->i on. A run of alike ones (provset.h) is kept in one
+ * piece if possible. Returns false if the piece is full before the end. */
 static bool walk_ranked(struct table_walk *w, struct cut *c, uint32_t n)
 {
 	uint32_t end;
@@ -109,7 +109,8 @@ static bool walk_bucket(
 		w, &(struct cut){.half = h, .place = place, .ranked = ranked, .i = skip}, n);
 }
 
-/* The place at which the piece begins; *skip: how many of the bucket there were met before. */
+/* Returns the bucket at which the walk resumes. *skip gets how many of its providers were already
+ * visited. */
 static uint32_t first_place(const struct table_walk *w, const struct half *h, uint32_t *skip)
 {
 	uint32_t place = 0;
@@ -126,7 +127,7 @@ static uint32_t first_place(const struct table_walk *w, const struct half *h, ui
 	return place;
 }
 
-/* False when the piece ends inside. */
+/* Visits one family's providers in a set. Returns false if the piece ends before the last one. */
 static bool walk_half(struct table_walk *w, const struct half *h)
 {
 	uint64_t from = w->at.met ? 0 : (uint64_t)w->at.hash << PROVIDER_HASH_REST;
@@ -195,7 +196,7 @@ static bool walk_shelf(struct table_walk *w, const struct shelf *s)
 	return true;
 }
 
-/* False when it came to the end. */
+/* Continues the walk for up to places_max steps. Returns false when it has reached the end. */
 static bool walk_on(struct table_walk *w, uint32_t places_max)
 {
 	const struct partition *part = &w->table->partitions[w->partition];

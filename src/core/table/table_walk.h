@@ -1,24 +1,26 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * table_walk: visits all records of one partition, in pieces, while other threads change it.
+ * table_walk: iterates over all records of one partition, in *pieces*, while other threads change
+ * it.
  *
- * A piece holds the lock for WALK_PLACES elements and a bucket at most. Between two pieces records
- * may come, go and move. Still, a record that is there all the time is met at least once:
+ * A piece holds the lock for at most WALK_PLACES elements and a bucket. Between two pieces records
+ * may be added, removed and moved. Still, a record that is there all the time is visited at least
+ * once:
  *
- *     entries of a shelf:  0 1 2 3 4 5 6 7     from the last down. When 1 goes, the last takes its
- *                          . . . . ◀ x x x     place: 7, which is met again. Entries only ever move
- *                                              down, so none gets past the walk without being met.
+ *     entries of a shelf:  0 1 2 3 4 5 6 7     from the last down. When 1 is removed, 7 takes its
+ *                          . . . . ◀ x x x     position and is visited again. Entries only ever
+ *                                              move down, so none gets past the walk unvisited.
  *     providers of a set:  IPv4, then IPv6, in the order of the provider hash, which stays the same
- *                          however buckets split and unite.
+ *                          however buckets split and merge.
  *
- * When a piece has stopped in the middle of a set, the next piece may find another entry in that
- * place: one that was met before, or a new one. If the set itself has moved down, it is met again
- * as a whole.
+ * If a piece has stopped in the middle of a set, the next piece may find another entry in that
+ * position: one that was visited before, or a new one. If the set itself has moved down, it is
+ * visited again as a whole.
  *
  * A piece ends between providers that are not alike (provset.h), and the next one begins at a
- * provider hash. Sometimes more are alike than a whole piece has room for, which does not happen by
- * chance. Then the piece ends among them, and the next one skips as many as were met. In that case
- * a provider may be missed when another one goes meanwhile.
+ * provider hash. Sometimes more providers are alike than fit into a piece, which does not happen by
+ * chance. Then the piece ends among them, and the next one skips as many as were visited. In that
+ * case a provider may be missed if another one is removed meanwhile.
  */
 #ifndef DHT_CORE_TABLE_TABLE_WALK_H
 #define DHT_CORE_TABLE_TABLE_WALK_H
@@ -26,23 +28,23 @@
 #include "core/table/table_impl.h"
 
 #define WALK_PLACES 256
-#define WALK_ALL    SHELF_NONE /* more than any shelf has */
+#define WALK_ALL    SHELF_NONE /* more entries than any shelf has */
 
 /* The position of a walk. The first one is {.left = WALK_ALL}. */
 struct walk_at {
 	uint32_t type; /* of shelf; SHELF_TYPES: the end */
 	uint32_t left; /* entries still to come; the last of them is the current one */
-	/* In the current entry's set, the walk goes on in this family … */
+	/* Where to resume in the current entry's set. */
 	enum family family;
-	uint32_t hash; /* … at this provider hash, or … */
-	uint32_t met;  /* … after so many providers; 0: at the hash */
+	uint32_t hash; /* the provider hash to resume at, if met is 0 */
+	uint32_t met;  /* otherwise, how many providers to skip */
 };
 
 struct table_walk {
 	struct table *table;
 	uint32_t partition;
 	uint32_t now;   /* tick: records are visited as they are then; 0: as they are stored */
-	uint32_t until; /* tick: records that end later may be skipped; EXPIRY_NONE: none is */
+	uint32_t until; /* records that expire after this tick may be skipped */
 	struct walk_at at;
 	size_t room; /* how many records visit() can take in this piece */
 	/* Called for each record, tombstones too, with the lock held. */
@@ -52,7 +54,7 @@ struct table_walk {
 		*entry;   /* the entry of the record that is visited; good for this piece */
 	uint32_t changes; /* the partition's count of changes, in this piece */
 	struct table_digest stored; /* the partition's sum, in this piece */
-	uint32_t places;            /* that this piece has looked at */
+	uint32_t places;            /* elements that this piece has examined */
 	uint32_t places_max;
 	bool given; /* this piece has visited a record */
 };

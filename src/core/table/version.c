@@ -4,9 +4,9 @@
 #include "base/rng.h"
 
 #define FLAGS      UINT64_C(7) /* P, S and W */
-#define FIRST_BITS 15          /* of the count: where a millisecond's stamps begin */
+#define FIRST_BITS 15          /* a millisecond's first count is random in this many bits */
 #define STEP_MIN   16          /* stamps stay apart when the count loses its lowest four bits */
-#define STEPS      224         /* so many lengths of a step, from STEP_MIN on */
+#define STEPS      224         /* a step is STEP_MIN plus a random number below this */
 #define LEAP_BITS  13
 #define STAMP_MAX  (UINT64_MAX - FLAGS)
 #define WALL_BITS  (64 - VERSION_WALL_SHIFT)
@@ -17,8 +17,8 @@ void version_clock_init(struct version_clock *c, uint64_t salt)
 	c->salt = salt;
 }
 
-/* A stamp above every version seen so far, with P, S and W clear. At the highest number it stays
- * there: callers must refuse versions that are so far ahead. */
+/* Returns the next stamp (a version with P, S and W clear) above `last`. It saturates at the
+ * maximum, so callers must refuse versions that are that far ahead. */
 static uint64_t stamp_after(const struct version_clock *c, uint64_t last, uint64_t wall_ms)
 {
 	uint64_t wall = wall_ms < UINT64_C(1) << WALL_BITS ? version_at(wall_ms) : STAMP_MAX;
@@ -54,8 +54,8 @@ uint64_t version_past(struct version_clock *c, uint64_t wall_us)
 	return stamp;
 }
 
-/* Where stamps go on after another server's version. Others go on after the same one, so each leaps
- * to a place of its own. */
+/* Returns where our stamps continue after another server's version. Other servers see the same
+ * version, so each adds a different random leap to avoid equal stamps. */
 static uint64_t leap_from(const struct version_clock *c, uint64_t order)
 {
 	uint64_t leap = (rng_mix(c->salt ^ order) >> (64 - LEAP_BITS)) * (FLAGS + 1);

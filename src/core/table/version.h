@@ -43,22 +43,22 @@
 
 struct version_clock {
 	_Atomic(uint64_t) last;
-	uint64_t salt; /* differs from server to server: the steps are drawn from it */
+	uint64_t salt; /* random per server; seeds the steps */
 };
 
 void version_clock_init(struct version_clock *c, uint64_t salt);
 
-/* A stamp above every earlier one, with P, S and W clear. */
+/* Returns a new stamp: a version above every earlier one, with the flags P, S and W clear. */
 uint64_t version_next(struct version_clock *c, uint64_t wall_ms);
 
-/* A stamp of a past moment, for a change that has had to wait. Those of later microseconds are
- * higher. */
+/* Returns a stamp for a past moment, for a change that was delayed. Later microseconds give higher
+ * stamps. */
 uint64_t version_past(struct version_clock *c, uint64_t wall_us);
 
-/* Shows the clock another server's version: later stamps will be above it. */
+/* Advances the clock past another server's version, so that later stamps are above it. */
 void version_observe(struct version_clock *c, uint64_t version);
 
-/* The version without S, by which versions are compared. */
+/* Returns the version without the 'shortened' flag S, which comparisons must ignore. */
 static inline uint64_t version_order(uint64_t version)
 {
 	return version & ~UINT64_C(2);
@@ -80,9 +80,9 @@ static inline uint64_t version_tombstone(uint64_t version)
 	return version_withdrawal(version_order(version));
 }
 
-/* The version of a tombstone for everything older than this version, which is no withdrawal, but
- * not for this version itself. It is for a server that finds the record expired, but whose clock
- * may be wrong. */
+/* Returns the version of a tombstone that deletes all older versions, but not this one, which must
+ * not be a withdrawal. It is for a server that finds the record expired, but whose clock may be
+ * wrong. */
 static inline uint64_t version_tombstone_before(uint64_t version)
 {
 	return version_withdrawal((version & ~UINT64_C(3)) - 4);
