@@ -51,6 +51,14 @@ bench-storage: bench/pace dhtd dhtctl tests/system/faulty.la
 	$(record) sh -ec 'for part in reload refresh sync; do \
 		$(top_srcdir)/bench/storage.py $$part --build $(abs_top_builddir); done'
 
+# Restarts under load in a booted Debian: as root, with the packages that ./check has built.
+.PHONY: bench-restart
+bench-restart:
+	DHT_DEBS=$${DHT_DEBS:-$(abs_top_srcdir)/build-check/deb} DHT_RESTARTS=40 DHT_RECORDS=1000000 \
+	DHT_TEST_LIMIT=1200 $(record) sh -c 'out=$$(python3 -B $(top_srcdir)/tests/boot/test_restart.py \
+		Restart.test_1_restarts_under_load 2>&1) || { echo "$$out"; exit 1; }; \
+		echo "$$out" | grep -o "[0-9]* restarts with .*"'
+
 # 100,000 files over five lifetimes: ten minutes.
 bench-folder: dhtd dht dhtctl
 	$(record) $(top_srcdir)/bench/folder.py --build $(abs_top_builddir)

@@ -18,6 +18,7 @@ dist_man_MANS = \
 	man/libdht.3
 if SERVER
 dist_man_MANS += \
+	man/dht-cluster.7 \
 	man/dht-container.7 \
 	man/dht-metrics.7 \
 	man/dht-storage.7 \

@@ -4,7 +4,6 @@
 In a page they are in what .Dl and .Bd -literal display. There each has a prompt before it: "$ " for
 anybody, "# " for root. In README.md they are in the blocks of code, which have such prompts too or
 are scripts for root, and in the sentences: code there that has a space is a command for root.
-A block that is marked "conf" is a file.
 """
 import dataclasses
 import pathlib
@@ -17,7 +16,7 @@ PAGES = "man/*.[1578]"  # tests/lint/manual.py compiles what section 3 shows
 # test_manual.py types the commands of all sections but these: (document, section) → the test that
 # types them, and fails if one is left over.
 OTHER_TESTS = {
-    ("README.md", "Or edit the file"): "tests/boot/test_setup.py",
+    ("dht-cluster.7", "ONE FILE FOR ALL SERVERS"): "tests/boot/test_setup.py",
     ("dht-container.7", "EXAMPLES"): "tests/boot/test_podman.py",
     ("dht-share.1", "EXAMPLES"): "tests/boot/test_share.py",
     **{("dht-share-recipes.7", section): "tests/boot/test_recipes.py"
@@ -78,7 +77,7 @@ def _readme():
         before = text[:match.start()]
         block = match[1] or match[3] or re.sub(r"^ {4}", "", match[2], flags=re.M)
         yield Block("README.md", before.count("\n") + 1, re.findall(r"^#+ (.*)", before, re.M)[-1],
-                    block, not block.startswith(PROMPTS) and not match[0].startswith("```conf"))
+                    block, not block.startswith(PROMPTS))
 
 
 def _page(path):
@@ -92,8 +91,9 @@ def _page(path):
 
 
 def blocks(document=None):
-    """The blocks of all documents in their order, or those of one."""
+    """The blocks of all documents, or those of one. dht-cluster(7) comes right after README.md,
+    because it goes on with README's cluster."""
     found = list(_readme())
-    for path in sorted(SOURCE.glob(PAGES)):
+    for path in sorted(SOURCE.glob(PAGES), key=lambda page: (page.stem != "dht-cluster", page)):
         found += _page(path)
     return [block for block in found if document in (None, block.document)]

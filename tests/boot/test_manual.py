@@ -40,7 +40,6 @@ ELSEWHERE = {
     "../configure": "the same",
     "make uninstall": "./check dist",
     "make bench": "nothing: these measure for minutes, and need a machine of their own",
-    "test_restart.py": "./check boot, with fewer restarts",
     "dht index": "tests/system/test_rollout_recipes.py",
     "dht fetch --list": "the same",
     "man -l": "tests/lint/manual.py has each page read by mandoc",

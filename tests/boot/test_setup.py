@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: BSD-2-Clause
 """Three machines become a cluster with dhtctl init and dhtctl join, and share a folder. On the way
 all goes wrong that can, and each failure must leave the machine as it was. Others
-become a cluster by README's dht.conf, and with IPv6.
+become a cluster by the dht.conf of dht-cluster(7), and with IPv6.
 
 DHT_DEBS is the folder of the .deb files. The tests tell one story, in the order of their names.
 """
@@ -84,9 +84,9 @@ class Machines(unittest.TestCase):
 
 
 class ByTheFile(Machines):
-    def test_readme(self):
-        conf, script = (block for block in manual.blocks("README.md")
-                        if block.section == "Or edit the file")
+    def test_manual(self):
+        conf, script = (block for block in manual.blocks("dht-cluster.7")
+                        if block.section == "ONE FILE FOR ALL SERVERS")
         once, *each = script.commands()
         self.first.type("sh", "-c", once.text)
         key = self.first.type("cat", KEY).stdout
