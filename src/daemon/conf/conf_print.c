@@ -30,12 +30,25 @@ static void separate(size_t i, FILE *out)
 		putc('\n', out);
 }
 
+/* Writes the setting's help as a comment, wrapped between words. */
+static void print_help(const struct setting *s, FILE *out)
+{
+	size_t width = COLUMNS - setting_depth(s) * TAB - 2;
+
+	for (const char *rest = s->help; *rest; rest += *rest == ' ') {
+		const char *space = strlen(rest) > width ? memrchr(rest, ' ', width + 1) : NULL;
+		size_t len = space ? (size_t)(space - rest) : strlen(rest);
+		indent(setting_depth(s), out);
+		fprintf(out, "# %.*s\n", (int)len, rest);
+		rest += len;
+	}
+}
+
 static void open_group(const struct setting *s, FILE *out)
 {
 	unsigned depth = setting_depth(s);
 
-	indent(depth, out);
-	fprintf(out, "# %s\n", s->help);
+	print_help(s, out);
 	indent(depth, out);
 	fprintf(out, "%s:\n", setting_name(s));
 	indent(depth, out);
@@ -89,8 +102,7 @@ static void print_assignment(
 
 static void print_initial_row(const struct setting *s, FILE *out)
 {
-	indent(setting_depth(s), out);
-	fprintf(out, "# %s\n", s->help);
+	print_help(s, out);
 	print_assignment(setting_name(s), s->initial, "#", setting_depth(s), out);
 	putc('\n', out);
 }
