@@ -364,7 +364,7 @@ do_asan_system() {
 
 # The unit tests that have threads: all of the programs' and the library's, and some of the core's.
 threaded=$(printf 'tests/unit/%s/%% ' daemon client tools http folder share base core/serve \
-	core/seal core/table)
+	core/state core/reply core/coordinate core/subscribe core/seal core/table)
 
 do_tsan() {
 	say 'ThreadSanitizer'

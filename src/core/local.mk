@@ -10,6 +10,10 @@ include $(top_srcdir)/src/core/watch/local.mk
 include $(top_srcdir)/src/core/seal/local.mk
 include $(top_srcdir)/src/core/member/local.mk
 include $(top_srcdir)/src/core/gate/local.mk
+include $(top_srcdir)/src/core/state/local.mk
+include $(top_srcdir)/src/core/reply/local.mk
+include $(top_srcdir)/src/core/coordinate/local.mk
+include $(top_srcdir)/src/core/subscribe/local.mk
 include $(top_srcdir)/src/core/serve/local.mk
 include $(top_srcdir)/src/core/repair/local.mk
 include $(top_srcdir)/src/core/keep/local.mk

@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "base/hex.h"
+#include "core/reply/reply.h"
 #include "daemon/conf/conf_json.h"
 #include "daemon/control/statsjson.h"
 #include "daemon/control/transfer.h"

@@ -23,9 +23,9 @@
 #include <string.h>
 
 #include "core/cluster/cluster.h"
-#include "core/serve/coordinate.h"
-#include "core/serve/interest.h"
-#include "core/serve/lane.h"
+#include "core/coordinate/coordinate.h"
+#include "core/subscribe/interest.h"
+#include "core/state/lane.h"
 #include "wire/list.h"
 
 #include "fuzz.h"

@@ -19,7 +19,7 @@
 #include "base/checksum.h"
 #include "base/keyed.h"
 #include "core/keep/keeper.h"
-#include "core/serve/lane.h"
+#include "core/state/lane.h"
 #include "wire/saved.h"
 
 #include "fuzz.h"

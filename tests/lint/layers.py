@@ -34,8 +34,8 @@ MAY = {
 # The rooms of a layer, from the lowest up. A file may include headers of its own room and of lower
 # ones. A file outside the rooms may include all.
 ROOMS = {
-    "core": ("io", "table", "watch", "seal", "member", "gate", "serve", "repair", "keep",
-             "cluster"),
+    "core": ("io", "table", "watch", "seal", "member", "gate", "state", "reply", "coordinate",
+             "subscribe", "serve", "repair", "keep", "cluster"),
     "daemon": ("log", "conf", "store", "net", "control", "web"),
 }
 # A main.c starts its program. It may include only its own layer and the library's header.

@@ -7,7 +7,8 @@
 
 #include "base/err.h"
 #include "base/link.h"
-#include "core/serve/lane.h"
+#include "core/reply/save.h"
+#include "core/state/lane.h"
 
 #include "chance.h"
 #include "fleet.h"

@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "core/serve/lane.h"
+#include "core/state/lane.h"
 
 #include "chance.h"
 #include "crowd.h"

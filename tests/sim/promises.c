@@ -4,7 +4,7 @@
 #include <assert.h>
 #include <stdlib.h>
 
-#include "core/serve/lane.h"
+#include "core/state/lane.h"
 #include "core/table/version.h"
 
 #include "crowd.h"

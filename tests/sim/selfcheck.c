@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 #include "selfcheck.h"
 
-#include "core/serve/coordinate.h"
-#include "core/serve/lane.h"
+#include "core/coordinate/coordinate.h"
+#include "core/state/lane.h"
 
 #include "../unit/core/table/table_check.h"
 #include "../unit/core/watch/watch_check.h"

@@ -5,7 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "core/serve/lane.h"
+#include "core/state/lane.h"
 
 #include "crowd.h"
 #include "fleet.h"

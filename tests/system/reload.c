@@ -18,7 +18,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "core/serve/lane.h"
+#include "core/state/lane.h"
 #include "core/serve/server.h"
 #include "core/table/table.h"
 #include "core/table/version.h"

@@ -5,7 +5,7 @@
 #include <stdlib.h>
 
 #include "core/seal/envelope.h"
-#include "core/serve/lane.h"
+#include "core/state/lane.h"
 
 /* Changes within this time make one new view. In a large cluster the time is longer: as much again
  * for each PUBLISH_MANY members. */

@@ -5,7 +5,8 @@
 
 #include "base/err.h"
 #include "base/rng.h"
-#include "core/serve/lane.h"
+#include "core/state/lane.h"
+#include "core/state/authority.h"
 #include "wire/list.h"
 #include "wire/tracker.h"
 
@@ -114,7 +115,7 @@ static void look_at_own(const struct explain *e, const struct question *q,
 	(void)table_swarm(e->table, &key, NULL, 0, NULL, &swarm, now_ms);
 	r->leechers = swarm.partial;
 	r->complete = r->owner &&
-	              (r->providers ? parts_know_hits(e->parts, key.partition)
+	              (r->providers ? authority_knows_hits(e->parts, key.partition)
 				    : parts_get(e->parts, key.partition) == PART_COMPLETE);
 	r->answered = true;
 }

@@ -6,7 +6,8 @@
 #include "base/keyed.h"
 #include "base/mutant.h"
 #include "core/keep/keeper_impl.h"
-#include "core/serve/lane.h"
+#include "core/state/lane.h"
+#include "core/state/store.h"
 
 #define SCAN          64   /* records at a time */
 #define JOURNAL_MIN   1024 /* pages that the journal may always have */

@@ -48,7 +48,7 @@
 #ifndef DHT_CORE_KEEP_KEEPER_H
 #define DHT_CORE_KEEP_KEEPER_H
 
-#include "core/serve/journal.h"
+#include "core/state/journal.h"
 #include "core/serve/server.h"
 
 #define KEEPER_VALUE_MAX 2000

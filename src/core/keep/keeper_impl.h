@@ -3,7 +3,7 @@
 #ifndef DHT_CORE_KEEP_KEEPER_IMPL_H
 #define DHT_CORE_KEEP_KEEPER_IMPL_H
 
-#include "core/serve/journal.h"
+#include "core/state/journal.h"
 #include "core/keep/keeper.h"
 #include "core/member/partset.h"
 #include "wire/saved.h"

@@ -2,7 +2,8 @@
 #include "base/err.h"
 #include "base/link.h"
 #include "core/keep/keeper_impl.h"
-#include "core/serve/lane.h"
+#include "core/state/lane.h"
+#include "core/state/store.h"
 
 /* For so long a withdrawal that has just expired still stands after a start. All pages are read at
  * nearly one moment, and each start shortens lifetimes by up to a tick. So a copy that was written

@@ -62,20 +62,6 @@ static inline enum part_state parts_get(const struct parts *p, uint32_t partitio
 	return (enum part_state)atomic_load_explicit(&p->state[partition], memory_order_acquire);
 }
 
-/* Whether this server may say 'nobody has it' of a hash that its table does not have. */
-static inline bool parts_know_misses(const struct parts *p, uint32_t partition)
-{
-	return parts_get(p, partition) == PART_COMPLETE &&
-	       !atomic_load_explicit(&p->unmet[partition], memory_order_acquire);
-}
-
-/* Whether the providers that the table has of a hash are all that there are. */
-static inline bool parts_know_hits(const struct parts *p, uint32_t partition)
-{
-	return parts_get(p, partition) == PART_COMPLETE &&
-	       !atomic_load_explicit(&p->cramped[partition], memory_order_acquire);
-}
-
 /* Questions for records get no answer meanwhile; they come again. */
 static inline bool parts_withheld(const struct parts *p)
 {

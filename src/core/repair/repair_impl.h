@@ -24,7 +24,7 @@
 
 #include "base/mutant.h"
 #include "base/rng.h"
-#include "core/serve/lane.h"
+#include "core/state/lane.h"
 #include "core/member/partset.h"
 #include "core/repair/repair.h"
 

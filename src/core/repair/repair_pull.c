@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 #include "core/repair/repair_impl.h"
+#include "core/state/store.h"
 
 #define SCAN_BATCH 32
 #define CHOICES    64 /* partitions that are looked at to begin one job */

@@ -1,123 +1,24 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-#include <assert.h>
-#include <string.h>
-
 #include "base/err.h"
-#include "core/serve/change.h"
-#include "core/serve/coordinate.h"
-#include "core/serve/request.h"
+#include "core/reply/change.h"
+#include "core/coordinate/coordinate.h"
+#include "core/reply/reply.h"
+#include "core/serve/handlers.h"
+#include "core/subscribe/interest.h"
+#include "core/state/authority.h"
 #include "wire/list.h"
-
-/* A HAVE with room for one address may always be sent; a longer one may be HAVE_FACTOR times its
- * request. */
-#define HAVE_LEAST  (MSG_HEADER_LEN + sizeof(struct ip))
-#define HAVE_FACTOR 3
-
-#define HAVE_SPARE_LEAST 8
-
-size_t have_fit(size_t room)
-{
-	return (room - MSG_HEADER_LEN) / sizeof(struct ip);
-}
-
-/* The longest HAVE that this request may get if its source has not proven its address. */
-static size_t have_room_unproven(const struct request *rq)
-{
-	size_t room = HAVE_FACTOR * rq->datagram.len;
-
-	if (room < HAVE_LEAST)
-		room = HAVE_LEAST;
-	return room < rq->policy->max_datagram ? room : rq->policy->max_datagram;
-}
-
-static size_t have_room(struct request *rq)
-{
-	return request_proven(rq) ? rq->policy->max_datagram : have_room_unproven(rq);
-}
-
-static size_t ip_slot(const struct lane *l, const struct ip *ip)
-{
-	uint64_t h = (load_be64(ip->b) ^ l->ip_mix[0]) * l->ip_mix[1];
-
-	h = ((h ^ h >> 32) + load_be64(ip->b + 8)) * l->ip_mix[0];
-	return (size_t)(h >> 32);
-}
-
-/* The addresses written so far; l->distinct has their positions (from 1), as a hash set. */
-struct distinct {
-	struct lane *lane;
-	struct ip *ips;
-	size_t count;
-	size_t mask;
-};
-
-static void distinct_add(struct distinct *d, const struct ip *ip)
-{
-	uint16_t *slots = d->lane->distinct;
-	size_t at = ip_slot(d->lane, ip) & d->mask;
-
-	while (slots[at] != 0) {
-		if (ip_equal(&d->ips[slots[at] - 1u], ip))
-			return;
-		at = (at + 1) & d->mask;
-	}
-	d->ips[d->count] = *ip;
-	slots[at] = (uint16_t)++d->count;
-}
-
-size_t lane_distinct(struct lane *l, size_t n, size_t max, struct ip *ips)
-{
-	struct distinct d = {.lane = l, .ips = ips, .mask = 15};
-
-	while (d.mask + 1 < 2 * (n < max ? n : max))
-		d.mask = 2 * d.mask + 1;
-	assert(d.mask < LANE_DISTINCT);
-	memset(l->distinct, 0, (d.mask + 1) * sizeof(l->distinct[0]));
-	for (size_t i = 0; i < n && d.count < max; i++)
-		distinct_add(&d, &l->records[i].ip);
-	return d.count;
-}
-
-size_t lane_draw(
-	struct lane *l, const struct table_key *key, size_t max, uint64_t now_ms, uint32_t *total)
-{
-	size_t draw = max + (max < HAVE_SPARE ? max + HAVE_SPARE_LEAST : HAVE_SPARE);
-
-	return table_sample(l->server->table, key, &l->rng, draw, l->records, total, now_ms);
-}
-
-size_t have_write(struct lane *l, struct outbox *out, size_t n, size_t room)
-{
-	uint8_t *to = outbox_room(out);
-	/* The records are in random order, so the first that fit are as good a sample as any. A
-	 * struct ip is only bytes and needs no alignment. */
-	size_t count = lane_distinct(l, n, have_fit(room), (struct ip *)(to + MSG_HEADER_LEN));
-	size_t data = count * sizeof(struct ip);
-
-	to[0] = MSG_HAVE;
-	store_be16(to + 1, (uint16_t)data);
-	return MSG_HEADER_LEN + data;
-}
-
-/* Builds a HAVE of at most room bytes in outbox_room(). Gives its size, and in *total how many
- * providers there are. */
-static size_t have_build(struct lane *l, struct outbox *out, const struct table_key *key,
-	size_t room, uint64_t now_ms, uint32_t *total)
-{
-	return have_write(l, out, lane_draw(l, key, have_fit(room), now_ms, total), room);
-}
 
 enum stats_id handle_get(struct request *rq)
 {
 	struct table_key key = table_key_of(rq->msg.get.hash);
 	const struct view *v = request_view(rq);
-	enum sure sure = coordinator_sure(rq->lane, v, key.partition);
+	enum sure sure = authority_sure(&rq->server->parts, v, key.partition);
 	size_t room = have_room_unproven(rq);
 	uint32_t total;
 	size_t len = have_build(rq->lane, rq->out, &key, room, rq->now_ms, &total);
 	size_t enough = sure == SURE_OF_SOME ? have_fit(have_room(rq)) : 0;
 
-	if (!coordinator_still_sure(rq->lane, v, key.partition, sure, total, enough)) {
+	if (!authority_still_sure(&rq->server->parts, v, key.partition, sure, total, enough)) {
 		if (coordinator_get(rq, v, have_room(rq)))
 			return STATS_REQUEST_GET;
 		/* A provider that this server knows is better than no answer. But that it knows
@@ -162,7 +63,7 @@ enum stats_id handle_put(struct request *rq)
 	}
 	uint8_t item[1 + HASH_MAX];
 	change.hashes = hash_list_of(put->hash, item);
-	return coordinator_write(rq, v, &change, 0) ? STATS_REQUEST_PUT : STATS_DROP_BUSY;
+	return coordinator_write(rq, v, &change, 0, NULL) ? STATS_REQUEST_PUT : STATS_DROP_BUSY;
 }
 
 /*
@@ -199,7 +100,7 @@ int want_answer(struct lane *l, struct outbox *out, const struct table_key *key,
 			outbox_push(out, flow, len);
 		return 0;
 	}
-	if (v && l->coordinator && !coordinator_knows_misses(l, v, key->partition))
+	if (v && l->coordinator && !authority_denies_alone(&l->server->parts, v, key->partition))
 		coordinator_want(l, v, key->hash, flow, room, now);
 	return 0;
 }

@@ -1,70 +1,17 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-#include <assert.h>
 #include <string.h>
 
 #include "base/err.h"
 #include "base/utf8.h"
-#include "core/serve/change.h"
-#include "core/serve/coordinate.h"
-#include "core/serve/interest.h"
-#include "core/serve/request.h"
+#include "core/reply/change.h"
+#include "core/coordinate/coordinate.h"
+#include "core/reply/reply.h"
+#include "core/reply/save.h"
+#include "core/serve/handlers.h"
+#include "core/subscribe/interest.h"
 #include "wire/list.h"
 
 #define PONG_NAME_MAX 255
-
-static struct writer answer_start(struct request *rq, enum msg_type type)
-{
-	return build_start(outbox_room(rq->out), rq->policy->max_datagram, type, rq->msg.txid);
-}
-
-struct writer done_start(struct request *rq, uint32_t ttl_s, uint8_t count)
-{
-	struct writer w = answer_start(rq, MSG_DONE);
-
-	write_u32(&w, ttl_s);
-	write_u8(&w, count);
-	return w;
-}
-
-/* A request is always at least as long as the DONE that answers it. So its source need not prove
- * its address for the answer, and never has to repeat a change that was made already. */
-size_t done_finish(const struct request *rq, struct writer *w)
-{
-	if (rq->about)
-		write_copy(w, rq->about->b, sizeof(rq->about->b));
-	int len = build_finish(w);
-	assert(len > 0 && (size_t)len <= rq->datagram.len);
-	return (size_t)len;
-}
-
-enum stats_id done_push(struct request *rq, struct writer *w, enum stats_id outcome)
-{
-	return request_answer(rq, (int)done_finish(rq, w), outcome);
-}
-
-static enum stats_id done_all(struct request *rq, uint32_t ttl_s, uint8_t count,
-	enum msg_status status, enum stats_id outcome)
-{
-	struct writer w = done_start(rq, ttl_s, count);
-
-	for (unsigned i = 0; i < count; i++)
-		write_u8(&w, (uint8_t)status);
-	return done_push(rq, &w, outcome);
-}
-
-uint64_t request_print(const struct request *rq, struct span options)
-{
-	const struct recent *set = rq->server->carried_out;
-	const struct addr *remote = &rq->flow->remote;
-	size_t body = rq->datagram.len - MSG_HEADER_LEN - options.len;
-	uint8_t who[8 + 16 + 2 + 1];
-
-	store_be64(who, recent_print(set, rq->datagram.p + MSG_HEADER_LEN, body));
-	memcpy(who + 8, remote->ip.b, 16);
-	store_be16(who + 24, remote->port);
-	who[26] = rq->msg.type;
-	return recent_print(set, who, sizeof(who));
-}
 
 static enum stats_id change_all(
 	struct request *rq, const struct change *c, uint64_t print, enum stats_id outcome)
@@ -98,7 +45,7 @@ static enum stats_id change_everywhere(
 	change_stamp(rq, c);
 	if (!v)
 		return change_all(rq, c, print, outcome);
-	if (coordinator_write(rq, v, c, print))
+	if (coordinator_write(rq, v, c, print, NULL))
 		return outcome;
 	return request_refuse(rq, ERROR_RATE_LIMITED, STATS_DROP_BUSY);
 }
@@ -238,7 +185,7 @@ static struct span pong_name(const char *name)
 enum stats_id handle_ping(struct request *rq)
 {
 	const struct view *v = atomic_load(&rq->server->view);
-	struct writer w = answer_start(rq, MSG_PONG);
+	struct writer w = reply_start(rq, MSG_PONG);
 
 	write_u8(&w, MSG_PROTOCOL_VERSION);
 	write_u16(&w, v ? v->alive : 1);
@@ -282,7 +229,7 @@ enum stats_id handle_servers(struct request *rq)
 {
 	const struct addr *self = &rq->policy->self;
 	const struct view *v = atomic_load(&rq->server->view);
-	struct writer w = answer_start(rq, MSG_SERVER_LIST);
+	struct writer w = reply_start(rq, MSG_SERVER_LIST);
 	uint8_t *count = write_room(&w, 2);
 	uint16_t n = 1;
 

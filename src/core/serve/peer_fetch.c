@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 #include "base/mutant.h"
-#include "core/serve/coordinate.h"
-#include "core/serve/request.h"
+#include "core/reply/reply.h"
+#include "core/serve/handlers.h"
+#include "core/state/authority.h"
+#include "core/state/store.h"
 #include "core/table/page.h"
 #include "wire/tracker.h"
 
@@ -9,7 +11,7 @@
 
 /* What an answer has. That decides what this server must know to call it complete (parts.h). */
 enum content {
-	NO_PROVIDER, /* coordinator_may_deny() */
+	NO_PROVIDER, /* authority_may_deny() */
 	PROVIDERS,   /* it has had room for all; for a page, it has also met all servers in sight */
 	FULL_SAMPLE, /* its copy is complete: more providers would not fit anyway */
 	CONTENTS,
@@ -131,14 +133,14 @@ static struct knowledge knowledge_of(
 	const struct peer_request *rq, uint32_t partition, bool is_sample)
 {
 	const struct parts *parts = &rq->server->parts;
-	bool met = parts_know_misses(parts, partition);
+	bool met = authority_knows_misses(parts, partition);
 	enum part_state state = parts_get(parts, partition);
 	struct knowledge k = {0};
 
 	/* A server that has let go of the partition may not know yet that it no longer owns it. */
 	k.owns = state != PART_NONE && view_owns(rq->view, partition, rq->view->self);
-	k.is_complete[NO_PROVIDER] = coordinator_may_deny(rq->lane, rq->view, partition);
-	k.is_complete[PROVIDERS] = parts_know_hits(parts, partition) && (met || is_sample);
+	k.is_complete[NO_PROVIDER] = authority_may_deny(&rq->server->parts, rq->view, partition);
+	k.is_complete[PROVIDERS] = authority_knows_hits(parts, partition) && (met || is_sample);
 	k.is_complete[FULL_SAMPLE] = state == PART_COMPLETE;
 	return k;
 }

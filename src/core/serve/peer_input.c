@@ -2,37 +2,10 @@
 #include <assert.h>
 #include <string.h>
 
-#include "base/mutant.h"
-#include "core/serve/coordinate.h"
+#include "core/coordinate/coordinate.h"
 #include "core/seal/envelope.h"
-#include "core/serve/interest.h"
-#include "core/serve/request.h"
-
-struct mail lane_mail(struct lane *l, const struct now *now, struct outbox *out, size_t left)
-{
-	size_t max = out->datagram_max < PARCEL_MAX ? out->datagram_max : PARCEL_MAX;
-
-	return mail_begin(l->server->seal, &l->stream, &l->stats, now, out, max, left);
-}
-
-/* Far longer than any lifetime that is granted; a letter may contain any number. */
-#define LIFE_MAX_MS (UINT64_C(100) * 365 * 24 * 3600 * 1000)
-
-uint64_t letter_expiry_ms(const struct letter *l, uint64_t life_ms)
-{
-	return (MUTANT(4) ? l->time_us : l->sent_us) / 1000 +
-	       (life_ms < LIFE_MAX_MS ? life_ms : LIFE_MAX_MS);
-}
-
-struct record letter_record(const struct letter *l, const struct peer_record *told)
-{
-	return (struct record){
-		.ip = told->ip,
-		.port = told->port,
-		.version = told->version,
-		.expiry_ms = letter_expiry_ms(l, (uint64_t)told->life * PEER_LIFE_UNIT_MS),
-	};
-}
+#include "core/serve/handlers.h"
+#include "core/subscribe/interest.h"
 
 static peer_handle_fn *const handlers[PEER_TYPE_END] = {
 	[PEER_STORE] = peer_handle_store,

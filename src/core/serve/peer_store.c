@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 #include "base/err.h"
 #include "base/mutant.h"
-#include "core/serve/change.h"
-#include "core/serve/coordinate.h"
-#include "core/serve/request.h"
+#include "core/reply/change.h"
+#include "core/reply/save.h"
+#include "core/serve/handlers.h"
+#include "core/state/store.h"
 
 /* Whether the table has a newer version than the one that came; raises *newer to at least that
  * version. */

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-#include "core/serve/lane.h"
-#include "wire/list.h"
+#include "core/serve/server.h"
 #include "wire/tracker.h"
 
 #define BATCH 32
@@ -46,17 +45,6 @@ static bool info_hash(struct span d, struct span *hash)
 	return true;
 }
 
-void lane_prefetch_keys(struct lane *l, const struct table_key *keys, size_t n)
-{
-	const struct view *v = atomic_load(&l->server->view);
-
-	if (n < 2) /* one alone gains nothing */
-		return;
-	for (size_t i = 0; v && i < n; i++)
-		__builtin_prefetch(view_row(v, keys[i].partition));
-	table_prefetch(l->server->table, keys, n);
-}
-
 void lane_prefetch(struct lane *l, bool tracker, const struct span *datagrams, size_t n)
 {
 	struct table_key keys[BATCH];
@@ -73,15 +61,4 @@ void lane_prefetch(struct lane *l, bool tracker, const struct span *datagrams, s
 		}
 	}
 	lane_prefetch_keys(l, keys, found);
-}
-
-size_t lane_keys_of(struct lane *l, struct span hashes, struct table_key keys[static UINT8_MAX])
-{
-	size_t n = 0;
-	struct span hash;
-
-	while (n < UINT8_MAX && hash_list_next(&hashes, &hash))
-		keys[n++] = table_key_of(hash);
-	lane_prefetch_keys(l, keys, n);
-	return n;
 }

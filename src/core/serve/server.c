@@ -6,9 +6,13 @@
 #include <sodium.h>
 
 #include "base/err.h"
-#include "core/serve/coordinate.h"
-#include "core/serve/interest.h"
-#include "core/serve/request.h"
+#include "base/mutant.h"
+#include "core/coordinate/coordinate.h"
+#include "core/reply/reply.h"
+#include "core/reply/save.h"
+#include "core/serve/handlers.h"
+#include "core/state/store.h"
+#include "core/subscribe/interest.h"
 #include "wire/list.h"
 
 /* How long repeats of a request are recognised. A client gives up long before that, and the network
@@ -103,36 +107,6 @@ static bool make_lanes(struct server *s, const struct server_seed *seed, uint32_
 	}
 	s->cluster_lane = lane_new(s, seed, lanes, lanes);
 	return s->cluster_lane != NULL;
-}
-
-int server_record_changes(struct server *s, bool first)
-{
-	saving_init(&s->saving);
-	atomic_init(&s->imaging, TABLE_PARTITIONS);
-	s->save_first = first;
-	s->journals = calloc(s->lane_count + 1, sizeof(s->journals[0]));
-	bool ok = s->journals != NULL;
-	for (uint32_t i = 0; i <= s->lane_count && ok; i++)
-		ok = (s->journals[i] = journal_new()) != NULL;
-	for (uint32_t i = 0; i < s->lane_count && ok && first; i++)
-		ok = (s->lanes[i]->hold = hold_new()) != NULL;
-	if (!ok)
-		server_forget_changes(s);
-	return ok ? 0 : DHT_ENOMEM;
-}
-
-void server_forget_changes(struct server *s)
-{
-	for (uint32_t i = 0; s->journals && i <= s->lane_count; i++)
-		journal_free(s->journals[i]);
-	free(s->journals);
-	s->journals = NULL;
-	s->save_first = false;
-	atomic_store(&s->unread, false);
-	for (uint32_t i = 0; i < s->lane_count; i++) {
-		hold_free(s->lanes[i]->hold);
-		s->lanes[i]->hold = NULL;
-	}
 }
 
 struct server *server_new(const struct policy *policy, const struct server_seed *seed,
@@ -243,6 +217,22 @@ struct lane *server_cluster_lane(struct server *s)
 	return s->cluster_lane;
 }
 
+void lane_set_arrival(struct lane *l, struct arrival a)
+{
+	if (!MUTANT(56))
+		l->arrival = a;
+}
+
+void server_set_clock_lead(struct server *s, uint64_t ms)
+{
+	atomic_store(&s->clock_lead_ms, ms);
+}
+
+bool server_is_ahead(const struct server *s, const struct now *now)
+{
+	return lane_version_ahead(atomic_load(&s->clock.last), now);
+}
+
 void server_shut_down(struct server *s)
 {
 	atomic_store_explicit(&s->shutting_down, true, memory_order_relaxed);
@@ -257,18 +247,6 @@ struct lane *server_lane(struct server *s, uint32_t i)
 struct stats *lane_stats(struct lane *l)
 {
 	return &l->stats;
-}
-
-/* The table rounds ends up by up to 100 ms. So a second that has begun counts only from 100 ms on;
- * otherwise clients would be told a longer life than was granted. */
-uint32_t ttl_left_s(uint64_t expiry_ms, uint64_t now_ms)
-{
-	if (expiry_ms <= now_ms)
-		return 0;
-	uint64_t left_s = (expiry_ms - now_ms + 900) / 1000;
-	if (left_s == 0)
-		return 1;
-	return left_s < UINT32_MAX ? (uint32_t)left_s : UINT32_MAX;
 }
 
 static void sweep(struct lane *l, uint64_t now_ms)

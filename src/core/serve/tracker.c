@@ -1,15 +1,42 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-#include "core/serve/tracker.h"
-
+/*
+ * tracker: a server as BitTorrent's UDP tracker (BEP 15).
+ *
+ *     lane_tracker_input() ─▶ checks ─▶ announce: store ─▶ all owners have it? ─▶ peers ─▶ answer
+ *                                    └▶ scrape: count ───────────────────────────────────▶ answer
+ *
+ * A BitTorrent client that announces itself is a provider of the 20-byte hash, like any other: GET
+ * and LOOKUP find it, and the client finds providers that were announced with ANNOUNCE or PUT.
+ * Those count as seeders. A client that still downloads is marked in its record's version (P in
+ * version.h), and so is known on all servers.
+ *
+ * Each download that a client completes becomes a record of its own, under the hash with the byte
+ * TRACKER_COMPLETED_TAG appended. It lasts for records.max_ttl, so scrapes tell how many downloads
+ * were completed in this time, up to records.max_providers_per_hash.
+ *
+ * An owner of the hash counts the peers and chooses some, for other servers' clients too (SWARM).
+ * It also keeps one source from filling a torrent (TABLE_PEER). A client gets no peers whose
+ * addresses it cannot reach (enum ip_scope).
+ *
+ * A client first gets a connection id (connection.h). Without a good one nothing is changed or
+ * looked up, and no answer is longer than its request.
+ *
+ * An answer does not wait for this server's disk, in the mode "sync" neither: clients announce
+ * themselves again and again, and BEP 15 has no words for 'not saved'. If the table is full, the
+ * client still gets peers.
+ */
 #include <assert.h>
 #include <string.h>
 
 #include "core/gate/connection.h"
-#include "core/serve/change.h"
-#include "core/serve/coordinate.h"
+#include "core/reply/change.h"
+#include "core/serve/handlers.h"
+#include "core/coordinate/op.h"
+#include "core/state/authority.h"
 #include "core/table/page.h"
 #include "core/table/provread.h"
 #include "wire/list.h"
+#include "wire/tracker.h"
 
 #define PEERS_DEFAULT 50
 #define HEAD_LEN      8
@@ -107,12 +134,12 @@ static bool look_here(struct request *rq, const struct view *v, const struct tab
 	size_t max, uint8_t *peers, struct table_swarm *swarm, size_t *n)
 {
 	struct lane *l = rq->lane;
-	enum sure sure = coordinator_sure(l, v, key->partition);
+	enum sure sure = authority_sure(&l->server->parts, v, key->partition);
 
 	if (sure == SURE_OF_NOTHING)
 		return false;
 	*n = table_swarm(rq->server->table, key, &l->rng, max, peers, swarm, rq->now_ms);
-	return coordinator_still_sure(l, v, key->partition, sure, swarm->total, 1);
+	return authority_still_sure(&l->server->parts, v, key->partition, sure, swarm->total, 1);
 }
 
 static bool answer_from_table(struct request *rq, const struct view *v, const struct table_key *key)
@@ -129,16 +156,19 @@ static bool answer_from_table(struct request *rq, const struct view *v, const st
 	return true;
 }
 
+static op_answer_fn answer_read;
+
 /* Looks a hash up at other servers, from cursor on. False when there is no room for that. */
 static bool look_up(
 	struct request *rq, const struct view *v, const struct hash_list *hashes, uint32_t cursor)
 {
 	rq->msg.type = MSG_LOOKUP;
 	rq->msg.lookup = (struct msg_lookup){.cursor = cursor, .hashes = *hashes};
-	return coordinator_lookup(rq, v, OP_PAGE, rng_u64(&rq->lane->rng));
+	return coordinator_lookup(rq, v, OP_PAGE, rng_u64(&rq->lane->rng), answer_read);
 }
 
-void tracker_changed(struct request *rq, const struct op *op)
+/* The owners have stored the announce: replies with peers, which may take a read first. */
+static void answer_write(struct request *rq, struct op *op)
 {
 	struct table_key key = op_key(&op->hashes[0]);
 	const struct view *v = request_view(rq);
@@ -190,13 +220,13 @@ static size_t choose(struct lane *l, size_t n, const struct table_swarm *swarm, 
 }
 
 /* Answers from pages, while no owner is complete or none of them understands SWARM. */
-static void finish_from_page(struct request *rq, struct op *op, lookup_page_fn *page_of)
+static void finish_from_page(struct request *rq, struct op *op)
 {
 	struct table_swarm swarm = swarm_for(rq);
 	const struct view *v = request_view(rq);
 	struct lookup_page page;
 
-	(void)page_of(op, rq, 0, OP_PAGE, &page);
+	(void)op_page(op, rq, 0, OP_PAGE, &page);
 	/* The other servers may have left the cluster meanwhile. Then this page must do. */
 	uint32_t cursor = v ? look_on_at(rq, op->cursor, page.next) : 0;
 	if (cursor != 0) {
@@ -205,7 +235,7 @@ static void finish_from_page(struct request *rq, struct op *op, lookup_page_fn *
 		if (look_up(rq, v, &hashes, cursor))
 			return;
 		/* Even if it fails, it may have used lane->records. */
-		(void)page_of(op, rq, 0, OP_PAGE, &page);
+		(void)op_page(op, rq, 0, OP_PAGE, &page);
 	}
 	swarm.total = page.total;
 	swarm.partial = estimate_partial(rq->lane, page.n, page.total);
@@ -217,13 +247,13 @@ static void finish_from_page(struct request *rq, struct op *op, lookup_page_fn *
 	answer_push(rq, &w);
 }
 
-static void finish_announce(struct request *rq, struct op *op, lookup_page_fn *page_of)
+static void finish_announce(struct request *rq, struct op *op)
 {
 	const struct op_hash *h = &op->hashes[0];
 	struct table_swarm swarm = swarm_for(rq);
 
 	if (!(h->flags & READ_SWARM)) {
-		finish_from_page(rq, op, page_of);
+		finish_from_page(rq, op);
 		return;
 	}
 	swarm.total = h->total;
@@ -259,7 +289,7 @@ static void count_completed(struct request *rq, const struct change *announced, 
 	completed.msg.type = MSG_PUT; /* nobody waits for an answer */
 	change_stamp(&completed, &c);
 	if (v)
-		(void)coordinator_write(&completed, v, &c, 0);
+		(void)coordinator_write(&completed, v, &c, 0, NULL);
 	else
 		(void)change_here(&completed, &c, &key);
 }
@@ -331,7 +361,7 @@ static enum stats_id announce(struct request *rq, const struct tracker_request *
 	if (!v) {
 		(void)change_here(rq, &c, &key);
 		(void)answer_from_table(rq, v, &key);
-	} else if (!coordinator_write(rq, v, &c, print)) {
+	} else if (!coordinator_write(rq, v, &c, print, answer_write)) {
 		return refuse(rq, "busy, try again", STATS_DROP_BUSY);
 	}
 	return STATS_REQUEST_TRACKER_ANNOUNCE;
@@ -389,8 +419,7 @@ static bool scrape_elsewhere(struct request *rq, const struct view *v, struct sp
 
 /* The counts of hash i of a scrape: an owner's, or else our own table's if that has all, or else an
  * estimate from a page. */
-static struct table_swarm counted(
-	struct request *rq, struct op *op, uint8_t i, lookup_page_fn *page_of)
+static struct table_swarm counted(struct request *rq, struct op *op, uint8_t i)
 {
 	const struct op_hash *h = &op->hashes[i];
 	struct table_swarm swarm = {.total = h->total, .partial = h->partial};
@@ -400,19 +429,19 @@ static struct table_swarm counted(
 
 	if (h->flags & READ_SWARM || look_here(rq, request_view(rq), &key, 0, NULL, &swarm, &none))
 		return swarm;
-	(void)page_of(op, rq, i, OP_PAGE, &page);
+	(void)op_page(op, rq, i, OP_PAGE, &page);
 	swarm.total = page.total;
 	swarm.partial = estimate_partial(rq->lane, page.n, page.total);
 	return swarm;
 }
 
-static void finish_scrape(struct request *rq, struct op *op, lookup_page_fn *page_of)
+static void finish_scrape(struct request *rq, struct op *op)
 {
 	struct writer w = answer_start(rq, TRACKER_SCRAPE);
 
 	for (uint8_t i = 0; i + 1 < op->count; i += 2) {
-		struct table_swarm swarm = counted(rq, op, i, page_of);
-		struct table_swarm completed = counted(rq, op, i + 1, page_of);
+		struct table_swarm swarm = counted(rq, op, i);
+		struct table_swarm completed = counted(rq, op, i + 1);
 		write_counts(&w, &(struct counts){swarm.total - swarm.partial, completed.total,
 					 swarm.partial});
 	}
@@ -433,12 +462,13 @@ static enum stats_id scrape(struct request *rq, const struct tracker_request *m)
 	return STATS_REQUEST_TRACKER_SCRAPE;
 }
 
-void tracker_looked_up(struct request *rq, struct op *op, lookup_page_fn *page_of)
+/* Other servers have answered a read: replies to the client, or starts one more read. */
+static void answer_read(struct request *rq, struct op *op)
 {
 	if (rq->tracker.action == TRACKER_ANNOUNCE)
-		finish_announce(rq, op, page_of);
+		finish_announce(rq, op);
 	else
-		finish_scrape(rq, op, page_of);
+		finish_scrape(rq, op);
 }
 
 /* ---- All requests ---- */

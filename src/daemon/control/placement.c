@@ -6,6 +6,7 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "core/reply/reply.h"
 #include "core/serve/server.h"
 #include "daemon/control/census.h"
 #include "daemon/control/control.h"

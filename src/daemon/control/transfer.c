@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "core/state/import.h"
 #include "daemon/control/control.h"
 #include "sys/number_json.h"
 #include "wire/saved.h"

@@ -14,6 +14,7 @@
 #include <unistd.h>
 #include <urcu/urcu-qsbr.h>
 
+#include "core/reply/save.h"
 #include "daemon/log/log.h"
 #include "daemon/net/listeners.h"
 #include "daemon/net/netstat.h"

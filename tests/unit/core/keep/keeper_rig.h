@@ -14,7 +14,8 @@
 
 #include "base/rng.h"
 #include "core/keep/keeper.h"
-#include "core/serve/lane.h"
+#include "core/state/lane.h"
+#include "core/state/store.h"
 
 #include "../../test_seed.h"
 #include "../../unit.h"

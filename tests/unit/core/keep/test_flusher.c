@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /* What the flusher wants done, one step after the other, on disks that fail. */
 #include "core/keep/flusher.h"
+#include "core/state/store.h"
 
 #include "keeper_rig.h"
 

@@ -3,6 +3,7 @@
 #include "core/keep/keeper.h"
 
 #include "base/err.h"
+#include "core/state/store.h"
 
 #include "keeper_rig.h"
 

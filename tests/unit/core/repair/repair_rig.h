@@ -13,8 +13,9 @@
 #ifndef DHT_TESTS_UNIT_CORE_REPAIR_RIG_H
 #define DHT_TESTS_UNIT_CORE_REPAIR_RIG_H
 
-#include "core/serve/request.h"
 #include "core/repair/repair.h"
+#include "core/serve/handlers.h"
+#include "core/state/store.h"
 
 #include "../../test_seed.h"
 #include "../../unit.h"

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
+#include "core/state/authority.h"
 #include "repair_rig.h"
 
 #include <inttypes.h>
@@ -398,12 +399,12 @@ static void an_offer_is_no_miss(void **state)
 	rig_tell(r, 0);
 	assert_true(rig_until(r, all_quiet, LONG_MS));
 	parts = server_parts(r->node[1].server);
-	assert_true(parts_know_misses(parts, 7));
+	assert_true(authority_knows_misses(parts, 7));
 	rig_say(r, 1, 0, PEER_COMPARE, r->now.mono_us, 7, 0, 1);
 	assert_int_equal(parts_get(parts, 7), PART_COMPLETE);
-	assert_false(parts_know_misses(parts, 7));
+	assert_false(authority_knows_misses(parts, 7));
 	rig_run(r, 100);
-	assert_true(parts_know_misses(parts, 7));
+	assert_true(authority_knows_misses(parts, 7));
 	rig_free(r);
 }
 

@@ -3,6 +3,8 @@
 #include "repair_rig.h"
 
 #include "base/err.h"
+#include "core/state/authority.h"
+#include "core/state/store.h"
 #include "core/table/version.h"
 
 #define LONG_MS (40 * INTERVAL_MS)
@@ -94,7 +96,7 @@ static uint32_t unsure_of_hits(struct rig *r, unsigned node)
 	uint32_t n = 0;
 
 	for (uint32_t p = 0; p < TABLE_PARTITIONS; p++)
-		n += !parts_know_hits(server_parts(r->node[node].server), p);
+		n += !authority_knows_hits(server_parts(r->node[node].server), p);
 	return n;
 }
 

@@ -1,27 +1,9 @@
 # SPDX-License-Identifier: BSD-2-Clause
 check_PROGRAMS += tests/unit/core/serve/all
 tests_unit_core_serve_all_LDADD = $(core_test_ldadd)
-tests_unit_core_serve_all_SOURCES = $(unit_main) tests/unit/core/serve/interest_rig.c \
-	tests/unit/core/serve/interest_rig.h tests/unit/core/serve/net_rig.c \
-	tests/unit/core/serve/net_rig.h tests/unit/core/serve/peer_ask.c \
-	tests/unit/core/serve/peer_ask.h tests/unit/core/serve/rig.c tests/unit/core/serve/rig.h \
-	tests/unit/core/serve/test_coordinate.c \
-	tests/unit/core/serve/test_coordinate_late.c \
-	tests/unit/core/serve/test_coordinate_follow.c \
-	tests/unit/core/serve/test_coordinate_forged.c \
-	tests/unit/core/serve/test_coordinate_limits.c \
-	tests/unit/core/serve/test_coordinate_read.c \
-	tests/unit/core/serve/test_coordinate_save.c \
-	tests/unit/core/serve/test_hold.c \
-	tests/unit/core/serve/test_import.c \
-	tests/unit/core/serve/test_interest.c \
-	tests/unit/core/serve/test_interest_ask.c \
-	tests/unit/core/serve/test_interest_wait.c \
-	tests/unit/core/serve/test_journal.c \
-	tests/unit/core/serve/test_late.c \
+tests_unit_core_serve_all_SOURCES = $(unit_main) $(server_rigs) \
 	tests/unit/core/serve/test_peer_fetch.c \
 	tests/unit/core/serve/test_peer_store.c \
-	tests/unit/core/serve/test_save.c \
 	tests/unit/core/serve/test_server_auth.c \
 	tests/unit/core/serve/test_server_base.c \
 	tests/unit/core/serve/test_server_bytes.c \

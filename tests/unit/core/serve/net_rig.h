@@ -11,8 +11,8 @@
 #define DHT_TESTS_UNIT_CORE_NET_RIG_H
 
 #include "base/rng.h"
-#include "core/serve/op.h"
-#include "core/serve/lane.h"
+#include "core/coordinate/op.h"
+#include "core/state/lane.h"
 
 #include "../../unit.h"
 

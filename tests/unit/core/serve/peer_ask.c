@@ -3,6 +3,9 @@
 
 #include <string.h>
 
+#include "core/serve/handlers.h"
+#include "core/subscribe/interest.h"
+
 #include "rig.h"
 
 #define INSIDE (MSG_HEADER_LEN + SEAL_NONCE_LEN + 8) /* of an unencrypted envelope */

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /* How a lane answers PULL. */
+#include "core/state/store.h"
 #include "../repair/repair_rig.h"
 
 #include <stdlib.h>

@@ -5,7 +5,8 @@
 #include <pthread.h>
 
 #include "base/err.h"
-#include "core/serve/lane.h"
+#include "core/state/lane.h"
+#include "core/state/store.h"
 #include "daemon/store/now.h"
 #include "daemon/store/readback.h"
 #include "sys/guard.h"

@@ -1,0 +1,323 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/*
+ * op: what a coordinator's own files share. Elsewhere only an op_answer_fn needs it.
+ *
+ *     coordinate.c   a coordinator's life, its tick, what comes in
+ *     op.c           ops, legs and records found, and where their memory comes from
+ *     op_write.c     PUT, ANNOUNCE, WITHDRAW: which owners have what
+ *     op_read.c      GET, LOOKUP, WANT: which servers to ask, and what they said
+ *     op_send.c      how much a leg may ask for; puts legs into the mail
+ *     op_answer.c    answers the client
+ *
+ * An *op* is one client request. A *leg* is what one other server is asked for it: some of the op's
+ * hashes, as many as fit one message. The message is repeated unchanged until it is answered. An op
+ * is
+ *
+ *     open ──▶ answering ──▶ lingering ──▶ free
+ *                  ▲             │
+ *                  └─────────────┘  its client repeats itself
+ *
+ * A read is freed as soon as it was answered. A PUT lingers from the start, because its client
+ * waits for no answer. Legs may be added and answered in every state.
+ *
+ * When there are too many ops, hashes or legs, the oldest lingering op is given up, and repair does
+ * what was left of it.
+ */
+#ifndef DHT_CORE_COORDINATE_OP_H
+#define DHT_CORE_COORDINATE_OP_H
+
+#include "base/heap.h"
+#include "base/hmap.h"
+#include "base/link.h"
+#include "base/mutant.h"
+#include "base/rng.h"
+#include "core/reply/reply.h"
+#include "core/coordinate/coordinate.h"
+#include "core/coordinate/late.h"
+#include "wire/hash.h"
+
+#define OP_HASHES    UINT8_MAX /* in one op */
+#define OP_COPIES    3         /* times that a write may get a newer version */
+#define OP_PRINTS    4096      /* a power of two */
+#define OP_PER_TICK  256       /* ops that one call looks at */
+#define NEVER        UINT64_MAX
+#define HASHES_MAX   65536              /* of all ops of a lane */
+#define FOUND_MAX    65536              /* records, likewise */
+#define OP_PAGE      64                 /* records that are asked for to compare or merge */
+#define OP_DATAGRAMS (LANE_OUT_MAX / 2) /* datagrams in the answer to one leg, at most */
+
+enum op_hash_flags {
+	WRITE_KEPT = 1,   /* our own table has it */
+	WRITE_FULL = 2,   /* our own table was full */
+	READ_OWNER = 4,   /* we own the partition: we merge what others say, and our table counts */
+	READ_TOLD = 8,    /* complete owners have said all that there is to say */
+	READ_DONE = 16,   /* nobody else has to be asked */
+	READ_HAS = 32,    /* our own table, or a PEERS, has some, but may be wrong */
+	READ_OTHERS = 64, /* a server has answered that is no owner */
+	READ_TWICE = 128, /* all servers were asked once more */
+	READ_DENIED = 256, /* a server that we take for an owner says that it is none */
+	READ_KEPT = 512,   /* we do not own the partition, but have a record that we keep */
+	READ_SWARM = 1024, /* a complete owner has counted the peers, and chosen op.peers */
+};
+
+/* A record that another server has sent. */
+struct found {
+	struct found *next;
+	struct record record;
+};
+
+/* One hash of an op. */
+struct op_hash {
+	struct found *found;
+	uint64_t h; /* this and the partition: as in its struct table_key */
+	uint16_t partition;
+	uint16_t flags;
+	uint8_t nobody;   /* how many complete owners have nothing, this server included */
+	bool blocked;     /* writes: it is refused (change_is_blocked()) */
+	uint32_t total;   /* the highest number of providers that any server has */
+	uint32_t partial; /* with READ_SWARM: how many of these are leechers */
+	uint32_t next;    /* where the shortest page ends; 0: no page was cut */
+	struct hash hash;
+};
+
+enum op_state {
+	OP_OPEN,
+	OP_ANSWERING,
+	OP_LINGERING,
+};
+
+struct op {
+	struct heap_node due;
+	struct link place; /* in the coordinator's ring for its state */
+	struct hmap_node by_print;
+	struct link legs;
+	uint64_t epoch; /* of the last view that it has seen */
+	uint8_t state;
+	bool has_print;
+	uint8_t count;
+	uint8_t stamps; /* times that a write was given a newer version */
+	uint32_t salt;
+	struct client client;
+	op_answer_fn *answer; /* builds the reply; NULL: op_answer.c does */
+	uint64_t start_us;
+	uint64_t end_us; /* when waiting ends or, if it lingers, trying */
+
+	/* Reads. */
+	uint8_t mode;       /* enum peer_fetch_mode */
+	uint8_t leg_hashes; /* how many hashes a leg may have, so that its answer fits */
+	uint16_t asked_max; /* LOOKUP: the client's MAX */
+	uint16_t max;       /* records for each hash to ask other servers for */
+	uint32_t cursor;
+	bool swarms; /* servers that understand SWARM get that, and only the others a FETCH */
+	uint16_t peer_count;
+	uint8_t *peers;    /* room for client.tracker.peers, as the client gets them; or NULL */
+	size_t room;       /* the HAVE's largest size */
+	bool unasked;      /* some server was not asked, because no leg was left */
+	uint64_t again_us; /* when to ask servers again that were not complete; NEVER: do not */
+
+	/* Writes. */
+	struct record record;
+	bool tells_ip;  /* DONE ends with the record's address */
+	uint8_t origin; /* enum table_origin */
+	uint32_t ttl_s;
+	uint64_t asks_until_us; /* its client surely waits for this server until then; 0: not known
+	                         */
+	uint64_t outbid;        /* the highest version that has stood in its way since; 0: none */
+	struct save_point changed; /* when our own table was last changed */
+
+	struct op_hash hashes[]; /* count of them */
+};
+
+enum leg_hash_flags {
+	LEG_ASKS = 1, /* the leg is about this hash */
+	LEG_WAITS = 2,
+	LEG_KEPT = 4, /* writes: the peer has it */
+	LEG_FULL = 8, /* writes: the peer had no room for it */
+};
+
+struct leg {
+	struct link in_op;
+	struct link in_queue;   /* in its peer's queue, while it waits to be sent */
+	struct hmap_node by_id; /* its print is the id in the leg's messages */
+	struct op *op;
+	struct addr peer;
+	uint16_t slot;
+	uint8_t count;  /* hashes */
+	uint16_t bytes; /* length of the hashes in a message */
+	uint8_t tries;
+	bool heard;   /* some answer to it has come */
+	bool overdue; /* its first answer is later than usual */
+	bool over;    /* not to be sent again */
+	uint64_t sent_us, due_us;
+	uint8_t of[]; /* enum leg_hash_flags for each of the op's hashes */
+};
+
+/* The legs that are to be sent to one slot. */
+struct leg_queue {
+	struct link ready; /* in coordinator.ready, until op_send() finds no leg */
+	struct link legs;
+};
+
+struct coordinator {
+	struct lane *lane;
+	struct rng rng;
+	uint64_t epoch;                    /* of the last view that it has seen */
+	uint32_t ops, hashes, legs, found; /* how many there are */
+	uint32_t reads, read_hashes;       /* of these, those of reads */
+	struct link open, answering, lingering;
+	struct link ready; /* queues with a leg */
+	struct leg_queue queues[RING_SLOTS];
+	struct late late;
+	struct heap due;
+	struct hmap prints, ids;
+	struct heap_node *due_slots[OPS_MAX];
+	struct hmap_node *print_chains[OP_PRINTS], *id_chains[LEGS_MAX];
+};
+
+static inline bool op_is_read(const struct op *op)
+{
+	uint8_t type = op->client.type;
+
+	return type == MSG_GET || type == MSG_LOOKUP || type == MSG_WANT;
+}
+
+static inline struct table_key op_key(const struct op_hash *h)
+{
+	return (struct table_key){hash_span(&h->hash), h->h, h->partition};
+}
+
+/* Go through the legs of an op; NULL at the end. */
+static inline struct leg *leg_at(const struct op *op, const struct link *in_op)
+{
+	return in_op == &op->legs ? NULL : container_of(in_op, struct leg, in_op);
+}
+
+static inline struct leg *leg_first(const struct op *op)
+{
+	return leg_at(op, op->legs.next);
+}
+
+static inline struct leg *leg_after(const struct op *op, const struct leg *leg)
+{
+	return leg_at(op, leg->in_op.next);
+}
+
+/* Whether the leg's slot still belongs to the same member. */
+static inline bool leg_is_to(const struct leg *leg, const struct view *v)
+{
+	return leg->slot < v->slots && addr_equal(&v->members[leg->slot].id, &leg->peer);
+}
+
+static inline void op_count(const struct coordinator *c, enum stats_id id)
+{
+	stats_inc(&c->lane->stats, id);
+}
+
+/* op.c */
+
+/* Makes an op of one or more hashes: open, without legs. NULL, and counted, when there is no room.
+ */
+struct op *op_new(struct coordinator *c, const struct client *client,
+	const struct hash_list *hashes, const struct now *now);
+void op_free(struct coordinator *c, struct op *op);
+
+/* Lets repeats of the request find the op. */
+void op_set_print(struct coordinator *c, struct op *op, uint64_t print);
+
+/* Lets the next tick answer the op. Afterwards it lingers, unless it is a read. */
+void op_answer_soon(struct coordinator *c, struct op *op);
+void op_linger(struct coordinator *c, struct op *op, uint64_t now_us);
+
+/* Works out from the op's legs when it is next due. */
+void op_schedule(struct coordinator *c, struct op *op);
+
+/* How many bytes of messages fit an envelope to any other server. */
+size_t op_inside(const struct coordinator *c);
+
+/* Asks the member at slot about hash i: with a leg that was not sent yet, or a new one. False when
+ * no leg is left. */
+bool op_ask(struct coordinator *c, const struct view *v, struct op *op, uint16_t slot, unsigned i);
+
+/* Whether a leg of op asks or has asked this member about hash i. */
+bool op_has_asked(const struct op *op, const struct view *v, uint16_t slot, unsigned i);
+
+/* Lets the next tick send the leg. */
+void leg_queue(struct coordinator *c, struct leg *leg);
+
+/* Whether the leg still waits for an answer about some hash. */
+bool leg_waits(const struct leg *leg);
+
+/* Ends a leg: it is not sent again. */
+void leg_end(struct leg *leg);
+void leg_end_if_done(struct leg *leg);
+/* Removes a leg, as if it had never been. */
+void leg_free(struct coordinator *c, struct leg *leg);
+
+/* Handles the legs that were not answered in time, or not about everything: sends them again, or
+ * asks other servers. */
+void legs_run(struct coordinator *c, const struct view *v, struct op *op, const struct now *now);
+
+/* The leg's member has answered, perhaps not about every hash. */
+void leg_heard(struct coordinator *c, struct leg *leg, uint64_t now_us);
+
+/* Keeps a record that another server has of hash h. False when there is no room. */
+bool found_add(struct coordinator *c, struct op_hash *h, const struct record *r);
+void found_drop(struct coordinator *c, struct op_hash *h);
+
+/* Adds peers that an owner has chosen to op->peers, each once and as far as the client wants them.
+ */
+void swarm_add(struct coordinator *c, struct op *op, struct span peers);
+
+/* op_write.c */
+
+void write_stored(struct coordinator *c, const struct view *v, struct leg *leg,
+	const struct peer_stored *stored, const struct now *now);
+
+/* Adapts the op to the newest view, and does what is due. May free op. */
+void write_run(struct coordinator *c, const struct view *v, struct op *op, const struct now *now);
+
+/* The client has repeated its request, so it still waits for this server. */
+void write_asked_again(struct coordinator *c, struct op *op, const struct request *rq);
+
+/* The status that the client gets for hash i now. own: our own copy counts. */
+enum msg_status write_status(const struct view *v, const struct op *op, unsigned i, bool own);
+
+/* op_read.c */
+
+void read_fetched(struct coordinator *c, const struct view *v, struct leg *leg,
+	const struct peer_fetched *fetched, const struct letter *l, const struct now *now);
+void read_peers(struct coordinator *c, const struct view *v, struct leg *leg,
+	const struct peer_peers *peers, const struct letter *l, const struct now *now);
+/* The same for a read. */
+void read_run(struct coordinator *c, const struct view *v, struct op *op, const struct now *now);
+
+/* Asks other servers what a leg was not told in time. False when there is no other server. */
+bool read_hedge(
+	struct coordinator *c, const struct view *v, const struct leg *leg, const struct now *now);
+
+/* op_send.c */
+
+/* How many hashes a leg may have so that its answer fits OP_DATAGRAMS. */
+uint8_t op_hashes_per_leg(const struct coordinator *c, const struct op *op);
+
+/* Long pages need many legs, and each leg a datagram in both directions. If other servers only have
+ * to confirm that nobody has the hashes, their pages will almost always be empty. So they are asked
+ * for pages that are short enough for one leg. If they do have more, the client pages on. */
+void op_shorten_pages(const struct coordinator *c, struct op *op);
+
+void op_send(struct coordinator *c, const struct view *v, const struct now *now, struct mail *mail);
+
+/* op_answer.c */
+
+/* A lookup_page_fn whose source is an op: merges this server's page with those of other servers. */
+bool op_page(void *source, const struct request *rq, uint8_t index, size_t max,
+	struct lookup_page *page);
+
+/* How many datagrams the op's answer may need. */
+size_t op_answer_room(const struct op *op);
+
+/* Builds the answer; out has room for that many datagrams. Frees the op if it is a read. */
+void op_answer(struct coordinator *c, const struct view *v, struct op *op, const struct now *now,
+	struct outbox *out);
+
+#endif

@@ -1,0 +1,409 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+#include "core/coordinate/op.h"
+
+#include "base/err.h"
+#include "core/reply/change.h"
+#include "core/reply/save.h"
+#include "core/state/store.h"
+
+#define PENDING (-1)
+
+/* Counts the owners of one hash. */
+struct tally {
+	uint32_t alive; /* owners that can be reached, this server included */
+	uint32_t kept, full;
+};
+
+static void tally_legs(
+	const struct op *op, const struct view *v, uint16_t slot, unsigned i, struct tally *t)
+{
+	for (const struct leg *leg = leg_first(op); leg; leg = leg_after(op, leg)) {
+		if (leg->slot != slot || !leg_is_to(leg, v))
+			continue;
+		t->kept += (leg->of[i] & LEG_KEPT) != 0;
+		t->full += (leg->of[i] & LEG_FULL) != 0;
+	}
+}
+
+/* Counts the owners of hash i. own: our own copy counts. */
+static struct tally tally_of(const struct view *v, const struct op *op, unsigned i, bool own)
+{
+	const struct op_hash *h = &op->hashes[i];
+	const uint16_t *row = view_row(v, h->partition);
+	struct tally t = {0};
+
+	for (unsigned at = 0; at < v->replicas && row[at] != RING_NONE; at++) {
+		if (row[at] == v->self) {
+			t.alive++;
+			t.kept += own && (h->flags & WRITE_KEPT);
+			t.full += (h->flags & WRITE_FULL) != 0;
+		} else if (view_can_ask(v, row[at])) {
+			t.alive++;
+			tally_legs(op, v, row[at], i, &t);
+		}
+	}
+	return t;
+}
+
+/* How many copies are needed: the quorum, or one for each known member when those are fewer.
+ * Members that are down count, and so does a seed that was never met. A server that has just
+ * started does not know who there is. While it knows nobody its own copy is not enough, because no
+ * other server would find it. */
+static uint32_t needed(const struct view *v)
+{
+	uint32_t quorum = MUTANT(12) ? 1 : v->write_quorum;
+
+	if (!v->oriented)
+		return quorum < 2 && v->known < 2 ? 2 : quorum;
+	return quorum < v->expected ? quorum : v->expected;
+}
+
+/* An enum msg_status, or PENDING. */
+static int status_of(const struct view *v, const struct op *op, unsigned i, bool own)
+{
+	if (op->hashes[i].blocked)
+		return STATUS_REFUSED;
+	struct tally t = tally_of(v, op, i, own);
+	uint32_t need = needed(v);
+	uint32_t can = need < t.alive ? need : t.alive;
+
+	if (t.kept != 0 && t.kept >= can && (t.kept >= need || MUTANT(26)))
+		return STATUS_STORED;
+	/* While this server is not oriented, it may still meet others in time. */
+	if (t.kept != 0 && t.kept >= can)
+		return v->oriented ? STATUS_BELOW_QUORUM : PENDING;
+	return t.alive - t.full < can ? STATUS_FULL : PENDING;
+}
+
+enum msg_status write_status(const struct view *v, const struct op *op, unsigned i, bool own)
+{
+	int status = status_of(v, op, i, own);
+
+	if (status != PENDING)
+		return (enum msg_status)status;
+	return !v->oriented && tally_of(v, op, i, own).kept ? STATUS_BELOW_QUORUM
+	                                                    : STATUS_NOT_IN_TIME;
+}
+
+static bool all_decided(const struct coordinator *c, const struct view *v, const struct op *op)
+{
+	bool own = lane_may_save(c->lane, &op->changed);
+
+	for (unsigned i = 0; i < op->count; i++)
+		if (status_of(v, op, i, own) == PENDING)
+			return false;
+	return true;
+}
+
+static bool all_over(const struct op *op)
+{
+	for (const struct leg *leg = leg_first(op); leg; leg = leg_after(op, leg))
+		if (!leg->over)
+			return false;
+	return true;
+}
+
+/* Answers or frees the op if it is ready for that. A server that has just started may not know all
+ * owners yet: so it keeps an op that was answered, to send the change to owners that it meets. */
+static void settle_write(struct coordinator *c, const struct view *v, struct op *op)
+{
+	if (op->state == OP_OPEN && all_decided(c, v, op))
+		op_answer_soon(c, op);
+	if (op->state == OP_LINGERING && v->oriented && all_over(op))
+		op_free(c, op);
+	else
+		op_schedule(c, op);
+}
+
+/* Makes legs to all owners that have none yet. False when there was no leg left for one of them. */
+static bool plan(struct coordinator *c, const struct view *v, struct op *op)
+{
+	for (unsigned i = 0; i < op->count; i++) {
+		const uint16_t *row = view_row(v, op->hashes[i].partition);
+		if (op->hashes[i].blocked)
+			continue;
+		for (unsigned at = 0; at < v->replicas && row[at] != RING_NONE; at++)
+			if (view_can_ask(v, row[at]) && !op_has_asked(op, v, row[at], i) &&
+				!op_ask(c, v, op, row[at], i))
+				return false;
+	}
+	return true;
+}
+
+/* Whether an owner that has this newer version does not count for the op. The version may be from a
+ * clock that is ahead, so the change would be lost there for no reason that its client could know.
+ */
+static bool is_outbid(const struct op *op, uint64_t newer, const struct now *now)
+{
+	return lane_version_ahead(newer, now) ||
+	       (op->state == OP_OPEN && now->mono_us >= op->asks_until_us);
+}
+
+/* Stores one hash in our own table. Gives the version that stood in its way; 0: none. Nothing is
+ * kept if is_outbid() says so. */
+static uint64_t store_own(
+	struct coordinator *c, const struct op *op, struct op_hash *h, const struct now *now)
+{
+	uint64_t now_ms = now_mono_ms(now);
+	struct table_key key = op_key(h);
+	const struct record *r = &op->record;
+	int change = MUTANT(11) ? TABLE_REFRESHED
+	                        : lane_store_from(c->lane, &key, r, op->origin, now_ms);
+
+	h->flags = (uint16_t)(h->flags & ~(WRITE_KEPT | WRITE_FULL));
+	if (change != DHT_EBUSY)
+		h->flags |= change < 0 ? WRITE_FULL : WRITE_KEPT;
+	if (change != TABLE_UNCHANGED)
+		return 0;
+	uint64_t there = version_order(
+		table_version(c->lane->server->table, &key, &r->ip, r->port, now_ms));
+	if (there <= r->version)
+		return 0;
+	if (is_outbid(op, there, now))
+		h->flags = (uint16_t)(h->flags & ~WRITE_KEPT);
+	return there;
+}
+
+/* Stores all hashes that we own and have not stored yet. Gives the highest version that stood in
+ * the way; 0: none. */
+static uint64_t store_all_own(
+	struct coordinator *c, const struct view *v, struct op *op, const struct now *now)
+{
+	uint64_t newest = 0;
+	bool changed = false;
+
+	for (unsigned i = 0; i < op->count; i++) {
+		struct op_hash *h = &op->hashes[i];
+		if (h->flags & WRITE_KEPT || h->blocked || !view_owns(v, h->partition, v->self))
+			continue;
+		uint64_t newer = store_own(c, op, h, now);
+		changed = true;
+		if (newer > newest)
+			newest = newer;
+	}
+	/* The disk is as slow as another server, so it starts at the same time. */
+	if (changed)
+		op->changed = lane_save_point(c->lane, now);
+	return newest;
+}
+
+/* Whether to store again, above the version that stood in the way. That version may be from an
+ * earlier request, made by a server whose clock is ahead, however little. If it won, the change
+ * would be lost silently, although its client is about to be told that it is done. Until the client
+ * is told, the two requests overlap, so this one may win. Afterwards the other one is the later
+ * request. It may also be that when the client has been told by another server. */
+static bool must_pass(const struct op *op, uint64_t newer, const struct now *now)
+{
+	bool waited_for = now->mono_us < op->asks_until_us &&
+	                  (op->client.type == MSG_PUT || op->state == OP_OPEN);
+
+	return waited_for && !MUTANT(32) && op->stamps < OP_COPIES &&
+	       !lane_version_ahead(newer, now) &&
+	       version_order(newer) > version_order(op->record.version);
+}
+
+/* Sends a leg again as if for the first time. Answers to the earlier message no longer count. */
+static void leg_again(struct coordinator *c, struct leg *leg)
+{
+	hmap_remove(&c->ids, &leg->by_id);
+	hmap_add(&c->ids, &leg->by_id, rng_u64(&c->rng));
+	leg->tries = 0;
+	leg->heard = leg->overdue = leg->over = false;
+	leg_queue(c, leg);
+}
+
+static void stamp(struct coordinator *c, struct op *op, const struct now *now)
+{
+	uint64_t version = version_next(&c->lane->server->clock, now->wall_ms);
+
+	if (op->client.type == MSG_WITHDRAW)
+		version = version_withdrawal(version);
+	else if (version_is_partial(op->record.version))
+		version = version_partial(version);
+	op->record.version = version;
+	op->stamps++;
+	op->outbid = 0;
+	op_count(c, STATS_CLUSTER_RESTAMPED);
+	for (unsigned i = 0; i < op->count; i++)
+		op->hashes[i].flags = 0;
+	for (struct leg *leg = leg_first(op); leg; leg = leg_after(op, leg)) {
+		for (unsigned i = 0; i < op->count; i++)
+			leg->of[i] = leg->of[i] ? LEG_ASKS | LEG_WAITS : 0;
+		leg_again(c, leg);
+	}
+}
+
+/* Stores in our own table what we own, with a newer version when that is needed. */
+static void write_own(
+	struct coordinator *c, const struct view *v, struct op *op, const struct now *now)
+{
+	uint64_t newer = store_all_own(c, v, op, now);
+
+	while (newer && must_pass(op, newer, now)) {
+		version_observe(&c->lane->server->clock, newer);
+		stamp(c, op, now);
+		newer = store_all_own(c, v, op, now);
+	}
+	if (newer > op->outbid)
+		op->outbid = newer;
+}
+
+static void note_asked(struct op *op, const struct request *rq)
+{
+	if (!change_is_late(rq))
+		op->asks_until_us = rq->now->mono_us + UINT64_C(1000) * OP_ASKS_MS;
+}
+
+void write_asked_again(struct coordinator *c, struct op *op, const struct request *rq)
+{
+	note_asked(op, rq);
+	if (op->outbid)
+		heap_set(&c->due, &op->due, 0);
+}
+
+bool coordinator_write(struct request *rq, const struct view *v, const struct change *change,
+	uint64_t print, op_answer_fn *answer)
+{
+	struct coordinator *c = rq->lane->coordinator;
+	struct client client = request_client(rq);
+	struct op *op = change_is_over(rq, change) ? NULL
+	                                           : op_new(c, &client, &change->hashes, rq->now);
+
+	if (!op)
+		return false;
+	note_asked(op, rq);
+	op->answer = answer;
+	op->epoch = v->epoch;
+	op->record = change->record;
+	op->tells_ip = rq->about != NULL;
+	op->ttl_s = change->ttl_s;
+	op->origin = change->origin;
+	for (unsigned i = 0; hash_filter_is_set(&rq->policy->filter) && i < op->count; i++) {
+		struct table_key key = op_key(&op->hashes[i]);
+		op->hashes[i].blocked = change_is_blocked(c->lane, &op->record, &key);
+	}
+	if (!plan(c, v, op)) {
+		op_free(c, op);
+		op_count(c, STATS_CLUSTER_OPS_REFUSED);
+		return false;
+	}
+	op_count(c, STATS_CLUSTER_FORWARDED);
+	if (rq->msg.type == MSG_PUT)
+		op_linger(c, op, rq->now->mono_us);
+	else
+		op_set_print(c, op, print);
+	write_own(c, v, op, rq->now);
+	settle_write(c, v, op);
+	return true;
+}
+
+/* outbid: is_outbid() for the version that stood in the way. */
+static void take_status(struct leg *leg, unsigned i, uint8_t status, bool outbid)
+{
+	/* The peer says that it does not own the partition, we think that it does: soon one of the
+	 * two gets a newer view. */
+	if (status == PEER_STORE_NOT_OWNER)
+		return;
+	leg->of[i] &= (uint8_t)~LEG_WAITS;
+	if (status == PEER_STORE_KEPT || (status == PEER_STORE_NEWER && !outbid))
+		leg->of[i] |= LEG_KEPT;
+	if (status == PEER_STORE_FULL)
+		leg->of[i] |= LEG_FULL;
+}
+
+void write_stored(struct coordinator *c, const struct view *v, struct leg *leg,
+	const struct peer_stored *stored, const struct now *now)
+{
+	struct op *op = leg->op;
+	bool ahead = lane_version_ahead(stored->newer, now);
+
+	leg_heard(c, leg, now->mono_us);
+	if (stored->newer && !ahead) {
+		version_observe(&c->lane->server->clock, stored->newer);
+		if (must_pass(op, stored->newer, now)) {
+			stamp(c, op, now);
+			write_own(c, v, op, now);
+			settle_write(c, v, op);
+			return;
+		}
+		if (stored->newer > op->outbid)
+			op->outbid = stored->newer;
+	}
+	bool outbid = is_outbid(op, stored->newer, now);
+	for (unsigned i = 0, n = 0; i < op->count; i++)
+		if (leg->of[i])
+			take_status(leg, i, stored->statuses.p[n++], outbid);
+	leg_end_if_done(leg);
+	settle_write(c, v, op);
+}
+
+/* Checks that our own copies are still there. Between two views this server may have lost the
+ * partition, and dropped them. */
+static void doubt_own(struct coordinator *c, struct op *op, const struct now *now)
+{
+	for (unsigned i = 0; i < op->count; i++) {
+		struct op_hash *h = &op->hashes[i];
+		struct table_key key = op_key(h);
+		uint64_t there = table_version(c->lane->server->table, &key, &op->record.ip,
+			op->record.port, now_mono_ms(now));
+		if (version_order(there) < op->record.version)
+			h->flags = (uint16_t)(h->flags & ~WRITE_KEPT);
+	}
+}
+
+/* Adapts a leg to the new owners. A server that no longer owns a hash may drop it; repair copies it
+ * to the new owners. A server that owns it again may have dropped it, and is asked once more. */
+static void follow_owners(struct coordinator *c, const struct view *v, struct leg *leg)
+{
+	bool there = view_can_ask(v, leg->slot) && leg_is_to(leg, v), again = false;
+
+	for (unsigned i = 0; i < leg->op->count; i++) {
+		if (!leg->of[i])
+			continue;
+		if (!there || !view_owns(v, leg->op->hashes[i].partition, leg->slot)) {
+			leg->of[i] &= (uint8_t) ~(LEG_WAITS | LEG_KEPT);
+		} else if (leg->of[i] == LEG_ASKS) {
+			leg->of[i] |= LEG_WAITS;
+			again = true;
+		}
+	}
+	if (again)
+		leg_again(c, leg);
+	else
+		leg_end_if_done(leg);
+}
+
+/* Adapts the op to a new view. */
+static void follow_view(
+	struct coordinator *c, const struct view *v, struct op *op, const struct now *now)
+{
+	op->epoch = v->epoch;
+	for (struct leg *leg = leg_first(op); leg; leg = leg_after(op, leg))
+		follow_owners(c, v, leg);
+	/* If there is no leg for an owner, repair brings the change to it. */
+	(void)plan(c, v, op);
+	doubt_own(c, op, now);
+	write_own(c, v, op, now);
+}
+
+void write_run(struct coordinator *c, const struct view *v, struct op *op, const struct now *now)
+{
+	if (op->epoch != v->epoch)
+		follow_view(c, v, op, now);
+	if (op->outbid && must_pass(op, op->outbid, now)) {
+		version_observe(&c->lane->server->clock, op->outbid);
+		stamp(c, op, now);
+		write_own(c, v, op, now);
+	}
+	legs_run(c, v, op, now);
+	if (op->state == OP_LINGERING && now->mono_us >= op->end_us) {
+		if (MUTANT(27))
+			heap_remove(&c->due, &op->due);
+		else
+			op_free(c, op);
+		return;
+	}
+	if (op->state == OP_OPEN && now->mono_us >= op->end_us)
+		op_answer_soon(c, op);
+	settle_write(c, v, op);
+}

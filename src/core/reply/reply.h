@@ -1,0 +1,85 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/*
+ * reply: builds the replies to clients (HAVE, PROVIDERS, DONE) in the outbox. The handlers use it
+ * for replies from this server's table, and the coordinator after it has asked other servers.
+ */
+#ifndef DHT_CORE_REPLY_REPLY_H
+#define DHT_CORE_REPLY_REPLY_H
+
+#include "core/reply/request.h"
+
+/* The rest of a lifetime in whole seconds, as clients are told it: 0 when it is over, otherwise at
+ * least 1. The table rounds ends up by up to a tenth of a second; that never adds a second here. */
+uint32_t ttl_left_s(uint64_t expiry_ms, uint64_t now_ms);
+
+/* Begins a reply with the request's transaction id, in outbox_room(). */
+struct writer reply_start(struct request *rq, enum msg_type type);
+
+/* Counts the answers to clients in the outbox, from item first on. */
+void lane_count_answers(struct lane *l, const struct outbox *out, size_t first);
+
+/* How many addresses fit a HAVE of room bytes. */
+size_t have_fit(size_t room);
+
+/* The longest HAVE that this request may get if its source has not proven its address. */
+size_t have_room_unproven(const struct request *rq);
+
+/* The longest HAVE that this request may get, in bytes. */
+size_t have_room(struct request *rq);
+
+/* Draws random records of a hash into l->records: so many that max different addresses are among
+ * them, even though a provider with several ports comes several times. Gives their number, and in
+ * *total how many providers there are. */
+size_t lane_draw(
+	struct lane *l, const struct table_key *key, size_t max, uint64_t now_ms, uint32_t *total);
+
+/* Writes up to max different addresses of l->records[0 … n) to ips, in their order; gives their
+ * number. */
+size_t lane_distinct(struct lane *l, size_t n, size_t max, struct ip *ips);
+
+/* Builds a HAVE of at most room bytes from l->records[0 … n) in outbox_room(); gives its size. */
+size_t have_write(struct lane *l, struct outbox *out, size_t n, size_t room);
+
+/* Builds a HAVE of at most room bytes in outbox_room(). Gives its size, and in *total how many
+ * providers there are. */
+size_t have_build(struct lane *l, struct outbox *out, const struct table_key *key, size_t room,
+	uint64_t now_ms, uint32_t *total);
+
+#define PROVIDERS_HEAD_LEN (MSG_HEADER_LEN + MSG_TXID_LEN)
+
+/* The most providers that the reply to this LOOKUP may list for one hash. */
+size_t lookup_section_max(const struct request *rq);
+
+/* One hash's page in the answer to a LOOKUP: l->records[0 … n). */
+struct lookup_page {
+	size_t n;
+	uint32_t next, total;
+};
+
+/* Gives the page of hash number index, from a source that the caller of lookup_answer() knows.
+ * False when the source cannot. */
+typedef bool lookup_page_fn(
+	void *from, const struct request *rq, uint8_t index, size_t max, struct lookup_page *out);
+
+/* Answers a LOOKUP, or challenges its source. Returns CLIMB_ON, with nothing sent, when one of the
+ * pages could not be had. */
+enum stats_id lookup_answer(struct request *rq, lookup_page_fn *page_of, void *from);
+
+/* done_start() begins a DONE in outbox_room(). The caller then writes count statuses to it, which
+ * stand behind DONE_HEAD_LEN bytes. done_finish() ends it and gives its size; done_push() ends it
+ * and sends it. */
+#define DONE_HEAD_LEN (MSG_HEADER_LEN + MSG_TXID_LEN + 4 + 1)
+struct writer done_start(struct request *rq, uint32_t ttl_s, uint8_t count);
+size_t done_finish(const struct request *rq, struct writer *w);
+enum stats_id done_push(struct request *rq, struct writer *w, enum stats_id outcome);
+
+/* Sends a DONE with the same status for all `count` hashes. Returns outcome. */
+enum stats_id done_all(struct request *rq, uint32_t ttl_s, uint8_t count, enum msg_status status,
+	enum stats_id outcome);
+
+/* Like done_push(), for a request that has been carried out. Remembers print (request_print()), to
+ * know repeats of the request; 0: remembers nothing. */
+enum stats_id done_carried_out(
+	struct request *rq, struct writer *w, uint64_t print, enum stats_id outcome);
+
+#endif

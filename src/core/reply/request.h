@@ -1,0 +1,136 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/*
+ * request: a request while a lane handles it: who sent it, whether the sender has proven its
+ * address, how many bytes it may get, and how to refuse it. reply.h builds the replies.
+ */
+#ifndef DHT_CORE_REPLY_REQUEST_H
+#define DHT_CORE_REPLY_REQUEST_H
+
+#include "core/state/lane.h"
+#include "wire/msg.h"
+
+/* How a source has proven that it receives at its address, the weakest first. */
+enum proof {
+	PROOF_UNKNOWN, /* not checked yet */
+	PROOF_NONE,
+	PROOF_NETWORK, /* it is in clients.trusted: enough for one datagram */
+	PROOF_GIVEN,   /* it sent a good cookie */
+};
+
+/* What a BitTorrent client wants (serve/tracker.c). */
+struct tracker_asker {
+	uint8_t action;   /* enum tracker_action; 0: it is a client of dht's own protocol */
+	bool is_seeder;   /* it has the whole file for sure, and needs no other seeders */
+	uint8_t scope;    /* the least enum ip_scope of peers that it can reach */
+	uint16_t peers;   /* the most that the answer may have */
+	struct addr self; /* as it is announced */
+};
+
+/* One datagram on its way up the ladder. */
+struct request {
+	struct lane *lane;
+	struct server *server;
+	const struct policy *policy;
+	const struct now *now;
+	const struct flow *flow;
+	struct span datagram;
+	struct outbox *out;
+	uint64_t now_ms;
+	size_t out_start; /* number of items in the outbox before this request */
+	bool has_txid;    /* the transaction id is known, so an ERROR can answer */
+	bool seen_auth;   /* AUTH is right, but was used before */
+	enum proof proof;
+	int options_err; /* of options_parse() */
+	struct options options;
+	struct msg msg;
+	struct save_point changed; /* when its changes were made; turn 0: now */
+	const struct ip *about;    /* the address that DONE ends with; NULL: it asked for none */
+	struct tracker_asker tracker;
+};
+
+/* What is kept of a request whose answer comes later. */
+struct client {
+	struct flow flow;
+	size_t request_len;
+	uint8_t txid[MSG_TXID_LEN];
+	uint8_t type; /* enum msg_type, of the request */
+	enum proof proof;
+	struct tracker_asker tracker;
+};
+struct client request_client(struct request *rq);
+
+/* Makes a request of a datagram. It was not checked yet. */
+struct request request_new(struct lane *l, const struct now *now, const struct flow *flow,
+	struct span datagram, struct outbox *out);
+
+/* Makes the request again, for the functions that build its answer. */
+struct request request_again(
+	struct lane *l, const struct client *client, const struct now *now, struct outbox *out);
+
+/* What a check returns when the request has passed it, and there is nothing to count yet. */
+#define CLIMB_ON STATS_COUNT
+
+/* One message from another server, while a lane handles it. */
+struct peer_request {
+	struct lane *lane;
+	struct server *server;
+	const struct policy *policy;
+	const struct view *view;
+	const struct now *now;
+	uint64_t now_ms;
+	const struct letter *letter; /* its sender has proven itself */
+	const struct flow *flow;     /* where the answer goes */
+	struct mail *mail;           /* answers */
+	struct peer_msg msg;
+};
+
+enum proof request_proof(struct request *rq);
+
+/* Checks the source address. Returns CLIMB_ON if it may send requests, or else the counter that
+ * says why the request is dropped. */
+enum stats_id request_check_source(const struct request *rq);
+
+/* Counts the request against its source's rate; false when that is used up. A source that has
+ * proven its address has an allowance of its own. Others, who only write that address on their
+ * datagrams, cannot use it up. */
+bool request_within_rate(const struct request *rq, bool proven);
+
+/* Whether an answer of one datagram may be longer than the request. */
+bool request_proven(struct request *rq);
+
+/* Whether the request has a good cookie. Only then may more than one datagram go to its source,
+ * even if that is trusted: on a trusted network, anybody can write another's address on a
+ * request. */
+bool request_has_cookie(struct request *rq);
+
+/* Whether answers of this many bytes in all may go out. */
+bool request_may_send(struct request *rq, size_t bytes);
+
+#define CHALLENGE_LEN (MSG_HEADER_LEN + MSG_TXID_LEN + MSG_COOKIE_LEN)
+
+/* Drops the answers built so far, and sends a CHALLENGE instead, unless that would be longer than
+ * such a source may get. */
+enum stats_id request_challenge(struct request *rq);
+
+/* Sends the one datagram of len bytes that was built in outbox_room(), and returns outcome. Sends a
+ * CHALLENGE instead if the source has to prove its address first. */
+enum stats_id request_answer(struct request *rq, int len, enum stats_id outcome);
+
+/* Refuses the request, with an ERROR if one may be sent. Returns outcome. */
+enum stats_id request_refuse(struct request *rq, enum msg_error_code code, enum stats_id outcome);
+
+/* Returns CLIMB_ON when this source may announce this provider, otherwise the counter of the
+ * reason. */
+enum stats_id request_may_put(const struct request *rq, const struct ip *ip);
+
+/* A fingerprint of what was asked and by whom, without the options: a client that repeats its
+ * request with a cookie, or with a new AUTH, still asks for the same. */
+uint64_t request_print(const struct request *rq, struct span options);
+
+/* lane_view() for a request. The watchdog's own are answered by this server alone. */
+static inline const struct view *request_view(const struct request *rq)
+{
+	return rq->flow->own ? NULL : lane_view(rq->lane);
+}
+
+#endif

@@ -1,0 +1,192 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+#include "core/reply/save.h"
+
+#include <assert.h>
+#include <string.h>
+
+#include "base/mutant.h"
+#include "core/reply/reply.h"
+
+struct save_point lane_save_point(struct lane *l, const struct now *now)
+{
+	if (!l->hold)
+		return (struct save_point){0};
+	return hold_point(l->hold, &l->server->saving, now->mono_us);
+}
+
+/* Whether changes made up to `since` are saved; since->turn 0: up to now. */
+static enum saving_state state_since(const struct lane *l, const struct save_point *since)
+{
+	const struct saving *saving = &l->server->saving;
+	enum saving_state state = since->turn ? saving_state(saving, since->ticket) : SAVING;
+
+	return state == SAVING && saving_fails(saving) ? NOT_SAVED : state;
+}
+
+bool lane_may_save(const struct lane *l, const struct save_point *since)
+{
+	return !l->hold || state_since(l, since) != NOT_SAVED;
+}
+
+/* The first batch that has begun since has the last change, unless it could not take all: then
+ * another one is needed. */
+bool lane_hurries(const struct lane *l)
+{
+	if (!l->hold)
+		return false;
+	const struct save_point *newest = &l->hold->newest;
+	return newest->turn && saving_state(&l->server->saving, newest->ticket) == SAVING &&
+	       !saving_has_begun(&l->server->saving, newest->ticket);
+}
+
+/* Corrects the statuses of changes that could not be saved. */
+static void refuse(struct lane *l, enum held_kind kind, uint8_t *statuses, size_t n)
+{
+	uint8_t last_done = kind == HELD_DONE ? STATUS_BELOW_QUORUM : PEER_STORE_NEWER;
+	uint8_t undone = kind == HELD_DONE ? STATUS_NOT_IN_TIME : PEER_STORE_REFUSED;
+
+	for (size_t i = 0; i < n; i++) {
+		if (statuses[i] > last_done)
+			continue;
+		statuses[i] = undone;
+		stats_inc(&l->stats, STATS_NOT_SAVED);
+	}
+}
+
+/* Adds an answer that waits for the changes made up to `since`; NULL: it cannot wait. */
+static struct held *begin(struct lane *l, enum held_kind kind, const struct flow *flow,
+	const struct save_point *since)
+{
+	struct held *h = lane_may_save(l, since) ? hold_add(l->hold, since) : NULL;
+
+	if (!h)
+		return NULL;
+	h->kind = (uint8_t)kind;
+	h->flow = *flow;
+	return h;
+}
+
+static bool promises(const uint8_t *statuses, size_t n)
+{
+	for (size_t i = 0; i < n; i++)
+		if (statuses[i] <= STATUS_BELOW_QUORUM)
+			return true;
+	return false;
+}
+
+enum stats_id done_when_saved(
+	struct request *rq, struct writer *w, uint8_t count, uint64_t print, enum stats_id outcome)
+{
+	struct lane *l = rq->lane;
+	uint8_t *statuses = w->start + DONE_HEAD_LEN;
+
+	if (l->hold && !MUTANT(33) && promises(statuses, count)) {
+		struct save_point since = rq->changed.turn ? rq->changed
+		                                           : lane_save_point(l, rq->now);
+		if (state_since(l, &since) == SAVED)
+			return done_carried_out(rq, w, print, outcome);
+		struct held *h = begin(l, HELD_DONE, rq->flow, &since);
+		if (h) {
+			h->len = (uint16_t)done_finish(rq, w);
+			assert(h->len <= sizeof(h->bytes));
+			memcpy(h->bytes, w->start, h->len);
+			h->statuses = count;
+			h->id = print;
+			return outcome;
+		}
+		refuse(l, HELD_DONE, statuses, count);
+		print = 0;
+	}
+	return done_carried_out(rq, w, print, outcome);
+}
+
+static void put_stored(struct mail *mail, const struct flow *flow, uint64_t id, uint64_t newer,
+	struct span statuses)
+{
+	struct peer_msg answer = {
+		.type = PEER_STORED, .stored = {.id = id, .newer = newer, .statuses = statuses}};
+
+	mail_put(mail, flow, &answer);
+}
+
+void stored_when_saved(struct peer_request *rq, uint64_t newer, uint8_t *statuses, size_t n)
+{
+	struct lane *l = rq->lane;
+
+	if (l->hold && !MUTANT(34)) {
+		struct save_point since = lane_save_point(l, rq->now);
+		struct held *h = begin(l, HELD_STORED, rq->flow, &since);
+		if (h) {
+			memcpy(h->bytes, statuses, n);
+			h->statuses = (uint8_t)n;
+			h->id = rq->msg.store.id;
+			h->newer = newer;
+			return;
+		}
+		refuse(l, HELD_STORED, statuses, n);
+	}
+	put_stored(rq->mail, rq->flow, rq->msg.store.id, newer, (struct span){statuses, n});
+}
+
+static void release(struct lane *l, struct held *h, bool saved, const struct now *now,
+	struct mail *mail, struct outbox *out)
+{
+	uint8_t *statuses = h->bytes + (h->kind == HELD_DONE ? DONE_HEAD_LEN : 0);
+
+	if (!saved)
+		refuse(l, h->kind, statuses, h->statuses);
+	if (h->kind == HELD_STORED) {
+		put_stored(mail, &h->flow, h->id, h->newer, (struct span){statuses, h->statuses});
+		return;
+	}
+	if (saved && h->id)
+		recent_add(l->server->carried_out, h->id, now_mono_ms(now));
+	memcpy(outbox_room(out), h->bytes, h->len);
+	outbox_push(out, &h->flow, h->len);
+}
+
+/* Whether an answer can leave now, and what it then says about the change. */
+static enum saving_state state_of(struct lane *l, const struct held *h, uint64_t now_us)
+{
+	enum saving_state state = saving_state(&l->server->saving, h->since.ticket);
+
+	if (state != SAVING)
+		return state;
+	if (now_us >= hold_deadline_us(h)) {
+		saving_is_late(&l->server->saving);
+		return NOT_SAVED;
+	}
+	return l->finishing ? NOT_SAVED : SAVING;
+}
+
+size_t lane_release(
+	struct lane *l, const struct now *now, struct mail *mail, struct outbox *out, size_t room)
+{
+	size_t first = out->count;
+
+	while (l->hold && out->count - first < room) {
+		struct held *h = hold_first(l->hold);
+		enum saving_state state = h ? state_of(l, h, now->mono_us) : SAVING;
+		if (state == SAVING || (h->kind == HELD_STORED && mail_room(mail) == 0))
+			break;
+		release(l, h, state == SAVED, now, mail, out);
+		hold_drop(l->hold);
+	}
+	return out->count - first;
+}
+
+uint64_t lane_release_us(const struct lane *l)
+{
+	const struct held *h = l->hold ? hold_first(l->hold) : NULL;
+
+	if (!h)
+		return UINT64_MAX;
+	return l->finishing || saving_state(&l->server->saving, h->since.ticket) != SAVING
+	               ? 0
+	               : hold_deadline_us(h);
+}
+
+bool lane_holds(const struct lane *l)
+{
+	return l->hold && hold_first(l->hold) != NULL;
+}

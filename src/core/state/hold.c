@@ -1,0 +1,132 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+#include "core/state/hold.h"
+
+#include <assert.h>
+#include <stdlib.h>
+
+#include "base/link.h"
+
+/* ---- How far saving has come ---- */
+
+void saving_init(struct saving *s)
+{
+	/* Batches start at 1, so that no ticket counts as lost at first. */
+	atomic_init(&s->begun, 1);
+	atomic_init(&s->safe, 0);
+	atomic_init(&s->lost, 0);
+	atomic_init(&s->late, 0);
+}
+
+/* This and saving_begin() both write the same atomic variable, so one of them comes after the other
+ * and sees what was done before it. Either the ticket is the new batch's number, or the new batch
+ * sees the change. */
+uint64_t saving_ticket(struct saving *s)
+{
+	return atomic_fetch_add_explicit(&s->begun, 0, memory_order_acq_rel);
+}
+
+uint64_t saving_begin(struct saving *s)
+{
+	return atomic_fetch_add_explicit(&s->begun, 1, memory_order_acq_rel) + 1;
+}
+
+enum saving_state saving_state(const struct saving *s, uint64_t ticket)
+{
+	/* Read safe before lost: a batch that failed comes before a later one that did not. Both
+	 * are sequentially consistent, because a lane asks to be woken and then looks here, while
+	 * the keeper writes here and then wakes lanes; they must not miss each other. */
+	uint64_t safe = atomic_load(&s->safe);
+
+	if (atomic_load(&s->lost) >= ticket)
+		return NOT_SAVED;
+	return safe > ticket ? SAVED : SAVING;
+}
+
+bool saving_has_begun(const struct saving *s, uint64_t ticket)
+{
+	return atomic_load_explicit(&s->begun, memory_order_acquire) == ticket + 1;
+}
+
+bool saving_fails(const struct saving *s)
+{
+	uint64_t late = atomic_load_explicit(&s->late, memory_order_relaxed);
+	uint64_t lost = atomic_load_explicit(&s->lost, memory_order_acquire);
+
+	return lost >= atomic_load_explicit(&s->begun, memory_order_acquire) ||
+	       (lost < late && atomic_load_explicit(&s->safe, memory_order_acquire) < late);
+}
+
+/* Take the number of the last batch, not the answer's ticket: the answer's own batch may be safe
+ * already, and the next one may be the slow one. When no batch is under way, the last one is safe,
+ * and this has no effect. */
+void saving_is_late(struct saving *s)
+{
+	uint64_t begun = atomic_load_explicit(&s->begun, memory_order_relaxed);
+
+	atomic_store_explicit(&s->late, begun, memory_order_relaxed);
+}
+
+void saving_done(struct saving *s, uint64_t batch)
+{
+	atomic_store(&s->safe, batch);
+}
+
+void saving_give_up(struct saving *s)
+{
+	uint64_t begun = atomic_load_explicit(&s->begun, memory_order_relaxed);
+
+	atomic_store(&s->lost, begun);
+}
+
+/* ---- Answers that wait ---- */
+
+struct hold *hold_new(void)
+{
+	struct hold *h = calloc(1, sizeof(*h));
+
+	if (h)
+		heap_init(&h->waiting, h->places, HOLD_SLOTS);
+	return h;
+}
+
+void hold_free(struct hold *h)
+{
+	while (h && hold_first(h))
+		hold_drop(h);
+	free(h);
+}
+
+struct save_point hold_point(struct hold *h, struct saving *s, uint64_t now_us)
+{
+	h->newest = (struct save_point){
+		.turn = h->newest.turn + 1, .ticket = saving_ticket(s), .since_us = now_us};
+	return h->newest;
+}
+
+struct held *hold_add(struct hold *h, const struct save_point *since)
+{
+	struct held *one = h->waiting.count < HOLD_SLOTS ? calloc(1, sizeof(*one)) : NULL;
+
+	assert(since->turn);
+	if (!one)
+		return NULL;
+	one->since = *since;
+	heap_set(&h->waiting, &one->node, since->turn);
+	return one;
+}
+
+struct held *hold_first(const struct hold *h)
+{
+	struct heap_node *first = heap_first(&h->waiting);
+
+	return first ? container_of(first, struct held, node) : NULL;
+}
+
+void hold_drop(struct hold *h)
+{
+	struct held *one = hold_first(h);
+
+	assert(one);
+	heap_remove(&h->waiting, &one->node);
+	free(one);
+}

@@ -1,0 +1,117 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/*
+ * hold: answers that wait until what they promise is on the disk.
+ *
+ *     lane:    changes the table, writes it to its journal ─▶ hold_add()
+ *     keeper:  a batch with all that the journals had ─▶ on the disk ─▶ saving: safe
+ *     lane:    hold_first() ─▶ is it safe? ─▶ the answer leaves
+ *
+ * Batches are numbered. After a lane has written a change to its journal, it takes a ticket: the
+ * number of the last batch that has begun. The next batch that begins has the change, and when that
+ * one is safe, so is the change. When a batch fails, all answers with a ticket up to then say that
+ * their change was not saved, even if only a part of it was in the batch.
+ *
+ * Each lane has a hold of its own, with room for HOLD_SLOTS answers. They leave in the order in
+ * which their changes were made, not in the order in which they came here: a change may have waited
+ * for other servers first. When the hold is full, or the disk has been silent for HOLD_MS, an
+ * answer says that the change was not stored in time. Later answers then say so at once, until the
+ * batch that was under way is over.
+ */
+#ifndef DHT_CORE_STATE_HOLD_H
+#define DHT_CORE_STATE_HOLD_H
+
+#include <stdatomic.h>
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "base/heap.h"
+#include "core/io/flow.h"
+#include "wire/msg.h"
+
+#define HOLD_SLOTS 4096
+#define HOLD_MS    3000
+#define HELD_MAX   (MSG_HEADER_LEN + MSG_TXID_LEN + 4 + 1 + UINT8_MAX + 16) /* a DONE */
+
+/* How far saving has come. All lanes and the keeper share one of these. */
+struct saving {
+	_Atomic(uint64_t) begun; /* the last batch that has begun */
+	_Atomic(uint64_t) safe;  /* the last batch that is whole on the disk */
+	_Atomic(uint64_t) lost;  /* changes with a ticket up to this were not saved */
+	_Atomic(uint64_t) late;  /* the batch under way when an answer had waited too long */
+};
+
+enum saving_state { SAVING, SAVED, NOT_SAVED };
+
+void saving_init(struct saving *s);
+
+/* Gives the ticket for a change. Call it after the change is in the journal. */
+uint64_t saving_ticket(struct saving *s);
+enum saving_state saving_state(const struct saving *s, uint64_t ticket);
+
+/* Whether the batch under way is the first that has the change. */
+bool saving_has_begun(const struct saving *s, uint64_t ticket);
+
+/* Whether changes made now will not be saved, or not in time, because the disk takes nothing. */
+bool saving_fails(const struct saving *s);
+
+/* An answer has waited for HOLD_MS in vain: as long as the batch under way lasts, no other answer
+ * need wait. */
+void saving_is_late(struct saving *s);
+
+/* For the keeper. A batch begins; call this before looking into any journal. Gives the batch's
+ * number. */
+uint64_t saving_begin(struct saving *s);
+/* A batch is on the disk that had all that was in the journals when it began. */
+void saving_done(struct saving *s, uint64_t batch);
+/* Nothing that waits now will be saved. */
+void saving_give_up(struct saving *s);
+
+/* The moment at which a lane had made a change. */
+struct save_point {
+	uint64_t turn; /* counts this lane's moments, from 1; 0: no such moment */
+	uint64_t ticket, since_us;
+};
+
+enum held_kind {
+	HELD_DONE,   /* bytes: the datagram */
+	HELD_STORED, /* bytes: the statuses */
+};
+
+struct held {
+	struct heap_node node; /* in the heap, by turn */
+	struct save_point since;
+	struct flow flow;
+	uint64_t id, newer; /* of STORED; of DONE the print to remember (id), 0: none */
+	uint8_t kind;
+	uint8_t statuses; /* how many statuses; in a DONE they stand behind DONE_HEAD_LEN bytes */
+	uint16_t len;     /* of a DONE */
+	uint8_t bytes[HELD_MAX];
+};
+
+struct hold {
+	struct save_point newest; /* the last moment that was given */
+	struct heap waiting;
+	struct heap_node *places[HOLD_SLOTS];
+};
+
+/* NULL when there is no memory. */
+struct hold *hold_new(void);
+void hold_free(struct hold *h);
+
+/* Gives the present moment. The next batch that begins has all that was changed before. */
+struct save_point hold_point(struct hold *h, struct saving *s, uint64_t now_us);
+
+/* Adds an answer, which the caller fills in. NULL: the hold is full, or there is no memory. */
+struct held *hold_add(struct hold *h, const struct save_point *since);
+
+/* The answer with the earliest turn; NULL: there is none. */
+struct held *hold_first(const struct hold *h);
+void hold_drop(struct hold *h);
+
+static inline uint64_t hold_deadline_us(const struct held *first)
+{
+	return first->since.since_us + HOLD_MS * UINT64_C(1000);
+}
+
+#endif

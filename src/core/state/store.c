@@ -1,0 +1,204 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+#include "core/state/store.h"
+
+#include <string.h>
+
+#include "base/err.h"
+#include "base/mutant.h"
+#include "wire/tracker.h"
+
+/* If a version is further ahead than this, the clock that stamped it is wrong, and its record would
+ * win for ever. */
+#define VERSION_AHEAD_MS (UINT64_C(24) * 3600 * 1000)
+
+/* A fingerprint of a change, equal for all reports of the same change. */
+static uint64_t change_print(const struct recent *set, const struct table_key *key,
+	enum msg_event_kind kind, const struct record *r)
+{
+	uint8_t data[1 + 16 + 2 + 8 + HASH_MAX];
+
+	/* Expiry and withdrawal count as the same change: a record that was shortened ends here by
+	 * itself, and elsewhere by the tombstone it leaves. */
+	data[0] = kind == EVENT_APPEARED;
+	memcpy(data + 1, r->ip.b, 16);
+	store_be16(data + 17, r->port);
+	store_be64(data + 19, version_tombstone(r->version));
+	memcpy(data + 27, key->hash.p, key->hash.len);
+	return recent_print(set, data, 27 + key->hash.len);
+}
+
+/*
+ * The watchers are looked up after the merge. A client that begins to watch is registered first and
+ * looks at the table then. Both of these go through the partition's lock, so one of the two sees
+ * the other.
+ */
+void lane_tell(struct lane *l, const struct table_key *key, enum msg_event_kind kind,
+	const struct record *r, enum watch_origin origin, uint64_t now_ms)
+{
+	struct server *s = l->server;
+
+	if (!watch_any(s->watch, key->partition) || table_blocks(s->table, key))
+		return;
+	/* In a cluster several servers see the same change, and this one hears of it from all. It
+	 * still posts the repeats, marked as such: a want that the first report fired may have
+	 * asked owners that had not seen the change yet. */
+	bool again = s->seal && !recent_add(s->told, change_print(s->told, key, kind, r), now_ms);
+	watch_post(s->watch, key,
+		&(struct watch_change){.kind = kind,
+			.origin = origin,
+			.again = again && !MUTANT(31),
+			.record = r,
+			.now_ms = now_ms});
+}
+
+/* Records a merge for the keeper, after the table has the change. If changes are saved before they
+ * are acknowledged, even a merge that changed nothing goes to the journal: the same change may have
+ * come through another lane, and not be saved yet. What goes there is the record that stands in the
+ * table now, not one that lost against it. Otherwise a copy that a tombstone has buried could
+ * outlive the tombstone on the disk, where that may stand for less long. */
+static int save(
+	struct lane *l, const struct table_key *key, const struct table_wrote *wrote, int change)
+{
+	struct server *s = l->server;
+
+	if (!s->journals || change < 0 || (!wrote->any && !l->hold))
+		return change;
+	if (wrote->little && !s->save_first) {
+		marks_set(&s->small, key->partition);
+		return change;
+	}
+	if (journal_push(s->journals[l->index], key->hash, &wrote->record))
+		return change;
+	marks_set(&s->missed, key->partition);
+	return l->hold ? DHT_EBUSY : change;
+}
+
+static int store(struct lane *l, const struct table_key *key, const struct record *r, bool news,
+	enum table_origin origin, uint64_t now_ms)
+{
+	struct table_wrote wrote;
+	int change = table_merge_tell(l->server->table, key, r, origin, now_ms, &wrote);
+	int result = save(l, key, &wrote, change);
+
+	/* Nobody misses a completed download that is not counted, so it raises no alarm. If the
+	 * whole table is full, other records are refused too. */
+	if (change < 0 && !tracker_is_completed(key->hash))
+		stats_inc(
+			&l->stats, wrote.source_full ? STATS_PEERS_REFUSED : STATS_RECORDS_REFUSED);
+	if (change < 0 && !wrote.hash_full && !version_is_withdrawal(r->version) && !MUTANT(53))
+		parts_cramp(&l->server->parts, key->partition);
+	if (change == TABLE_REFRESHED)
+		stats_inc(&l->stats, STATS_RECORDS_REFRESHED);
+	if (change == TABLE_APPEARED) {
+		stats_inc(&l->stats, STATS_RECORDS_NEW);
+		/* A copy may still be new to clients that watch here. */
+		struct watch_change known = {.kind = EVENT_APPEARED,
+			.origin = WATCH_COPY,
+			.record = r,
+			.now_ms = now_ms};
+		if (news)
+			lane_tell(l, key, EVENT_APPEARED, r, WATCH_OWN_TABLE, now_ms);
+		else if (watch_any(l->server->watch, key->partition) &&
+			 !table_blocks(l->server->table, key))
+			watch_post(l->server->watch, key, &known);
+	}
+	if (change == TABLE_WITHDRAWN) {
+		stats_inc(&l->stats, STATS_RECORDS_WITHDRAWN);
+		lane_tell(l, key, EVENT_WITHDRAWN, r, WATCH_OWN_TABLE, now_ms);
+	}
+	return result;
+}
+
+int lane_store(struct lane *l, const struct table_key *key, const struct record *r, uint64_t now_ms)
+{
+	return store(l, key, r, true, TABLE_CLIENT, now_ms);
+}
+
+int lane_store_from(struct lane *l, const struct table_key *key, const struct record *r,
+	enum table_origin origin, uint64_t now_ms)
+{
+	return store(l, key, r, true, origin, now_ms);
+}
+
+bool lane_version_ahead(uint64_t version, const struct now *now)
+{
+	return version_wall_ms(version) > now->wall_ms + VERSION_AHEAD_MS;
+}
+
+bool lane_believe(const struct lane *l, struct record *r, const struct now *now)
+{
+	const struct policy *policy = atomic_load(&l->server->policy);
+	uint64_t last_ms = now_mono_ms(now) + policy_life_max_ms(policy);
+
+	if (r->expiry_ms > last_ms)
+		r->expiry_ms = last_ms;
+	return !lane_version_ahead(r->version, now) && ip_is_unicast(&r->ip);
+}
+
+/* While this server is still catching up with the partition, a copy is no news: the other owners
+ * told the watchers long ago. */
+int lane_store_foreign(struct lane *l, const struct table_key *key, const struct record *told,
+	enum table_origin origin, const struct now *now)
+{
+	bool news = origin != TABLE_COPY ||
+	            parts_get(&l->server->parts, key->partition) != PART_PARTIAL;
+	struct record r = *told;
+
+	if (!lane_believe(l, &r, now))
+		return DHT_EINVAL;
+	version_observe(&l->server->clock, r.version);
+	return store(l, key, &r, news, origin, now_mono_ms(now));
+}
+
+void server_observe_restored(struct server *s, uint64_t newest)
+{
+	if (!MUTANT(42))
+		version_observe(&s->clock, newest);
+}
+
+int server_restore(struct server *s, struct table_filling *f, const struct table_key *key,
+	const struct record *r, const struct now *now)
+{
+	if (!ip_is_unicast(&r->ip))
+		return DHT_EINVAL;
+	/* Once something found no room, add no new records. It may have been a withdrawal, and what
+	 * it withdraws must not come back. */
+	f->known_only = atomic_load(&s->restored_full);
+	int change = table_fill(s->table, f, key, r, now_mono_ms(now));
+	if (change == DHT_EFULL || change == DHT_ENOMEM)
+		atomic_store(&s->restored_full, true);
+	return change;
+}
+
+/* The table rounds an end up to its tick, and other servers' tables would do so again: so one tick
+ * is taken off. */
+bool lane_tell_record(const struct record *r, uint64_t now_ms, struct peer_record *out)
+{
+	uint64_t left_ms = r->expiry_ms > now_ms ? r->expiry_ms - now_ms : 0;
+
+	if (MUTANT(22))
+		left_ms += 10000 - left_ms % 10000;
+	uint64_t life = left_ms / PEER_LIFE_UNIT_MS;
+	*out = (struct peer_record){.ip = r->ip, .port = r->port, .version = r->version};
+	if (life <= 1)
+		return false;
+	out->life = life - 1 < UINT32_MAX ? (uint32_t)(life - 1) : UINT32_MAX;
+	return true;
+}
+
+int lane_withdraw(struct lane *l, const struct table_key *key, const struct ip *ip, uint16_t port,
+	uint64_t stamp, uint64_t now_ms)
+{
+	struct record r;
+
+	if (!table_find(l->server->table, key, ip, port, now_ms, &r)) {
+		if (!l->hold)
+			return TABLE_UNCHANGED;
+		/* As in save(): another lane may be withdrawing it. This withdrawal then ends when
+		 * that one does. */
+		r = (struct record){.ip = *ip, .port = port, .expiry_ms = now_ms};
+	}
+	/* No other server has a copy that could come back after this record's own end. */
+	r.version = version_withdrawal(stamp);
+	return lane_store(l, key, &r, now_ms);
+}

@@ -1,0 +1,357 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+#include "core/subscribe/interest.h"
+
+#include <assert.h>
+#include <stdlib.h>
+
+#include "base/keyed.h"
+#include "base/mutant.h"
+#include "core/subscribe/interest_impl.h"
+#include "core/state/authority.h"
+
+/* How many entries are asked about in each millisecond, when many are due at once. */
+#define SPREAD 16
+
+struct interest *interest_new(struct lane *l, uint64_t random)
+{
+	struct interest *i = calloc(1, sizeof(*i));
+
+	if (!i)
+		return NULL;
+	i->lane = l;
+	rng_init(&i->rng, random);
+	hmap_init(&i->map, i->chains, INTEREST_CHAINS);
+	heap_init(&i->heap, i->slots, INTEREST_MAX);
+	link_init(&i->waiting);
+	return i;
+}
+
+static void entry_free(struct interest *i, struct entry *e)
+{
+	hmap_remove(&i->map, &e->by_id);
+	heap_remove(&i->heap, &e->due);
+	free(e);
+}
+
+void interest_free(struct interest *i)
+{
+	if (!i)
+		return;
+	interest_finish(i);
+	while (i->heap.count > 0)
+		entry_free(i, container_of(heap_first(&i->heap), struct entry, due));
+	free(i);
+}
+
+/* Strangers choose the hashes. They can compute key->h, and with it could fill one chain of the
+ * map. */
+uint64_t entry_id_of(const struct interest *i, const struct table_key *key)
+{
+	return keyed_hash64(i->lane->server->interest_secret, key->hash.p, key->hash.len);
+}
+
+struct entry *entry_find(const struct interest *i, uint64_t id)
+{
+	struct hmap_node *n = hmap_first(&i->map, id);
+
+	return n ? container_of(n, struct entry, by_id) : NULL;
+}
+
+/* ---- Owners that notify this server ---- */
+
+uint32_t interest_enough(const struct view *v, uint32_t partition)
+{
+	uint32_t owners = view_owner_count(v, partition);
+
+	return owners > v->least_quorum ? owners - v->least_quorum + 1 : 1;
+}
+
+bool entry_is_told(const struct entry *e, const struct view *v)
+{
+	uint32_t own = view_owns(v, e->partition, v->self), there = own, told = own;
+	uint32_t need = interest_enough(v, e->partition);
+
+	/* A server that has just started and met nobody yet takes itself for the only owner. */
+	if (!v->oriented && v->known < 2)
+		return false;
+	for (uint32_t n = 0; n < e->owners; n++) {
+		bool can = view_can_ask(v, e->row[n]);
+		there += can;
+		told += can && (e->noted & ~e->to_look) >> n & 1;
+	}
+	return told != 0 && told >= (need < there ? need : there);
+}
+
+static uint32_t index_of_owner(const struct entry *e, uint16_t slot)
+{
+	uint32_t n = 0;
+
+	while (n < e->owners && e->row[n] != slot)
+		n++;
+	return n;
+}
+
+/* Updates the entry's owners. True when one of them has no subscription of ours: it is new, or it
+ * has restarted, or we held it dead, and so it has given us up. If this server owns the hash's
+ * partition and has all of it, it sees the changes itself and asks nobody. */
+static bool follow(const struct interest *i, struct entry *e, const struct view *v)
+{
+	const uint16_t *row = view_row(v, e->partition);
+	struct entry old = *e;
+	bool any_new = false;
+
+	e->owners = 0;
+	e->noted = e->to_ask = e->to_look = 0;
+	if (authority_has_all(&i->lane->server->parts, v, e->partition))
+		return false;
+	for (uint32_t o = 0; o < v->replicas && o < INTEREST_OWNERS && row[o] != RING_NONE; o++) {
+		if (row[o] == v->self)
+			continue;
+		const struct view_member *m = &v->members[row[o]];
+		uint64_t start = m->state == PEER_DEAD ? 0 : m->start;
+		uint32_t was = index_of_owner(&old, row[o]), is = e->owners++;
+		bool is_new = was == old.owners || (old.start[was] != start && !MUTANT(55));
+		any_new |= is_new;
+		e->row[is] = row[o];
+		e->start[is] = start;
+		e->to_ask |= (uint16_t)((is_new || old.to_ask >> was & 1) << is);
+		e->to_look |= (uint16_t)((is_new || old.to_look >> was & 1) << is);
+		e->noted |= (uint16_t)((!is_new && old.noted >> was & 1) << is);
+	}
+	return any_new;
+}
+
+/* Lets the entry's owners be asked as soon as possible. */
+static void hurry(struct interest *i, struct entry *e, uint64_t now_ms)
+{
+	uint64_t at_ms = now_ms + rng_below(&i->rng, (uint32_t)(i->heap.count / SPREAD) + 1);
+
+	e->tries = 0;
+	if (at_ms < e->due.key)
+		heap_set(&i->heap, &e->due, at_ms);
+}
+
+/* Like follow(). Until enough of the new owners notify this server, changes may be missed: it tells
+ * the watch so. */
+static bool entry_follow(struct interest *i, struct entry *e, const struct view *v)
+{
+	if (!follow(i, e, v))
+		return false;
+	struct table_key key = entry_key(e);
+	if (!entry_is_told(e, v))
+		watch_missed(i->lane->server->watch, &key);
+	return true;
+}
+
+void interest_follow(struct interest *i, const struct view *v, uint64_t now_ms)
+{
+	if (v->epoch == i->epoch)
+		return;
+	i->epoch = v->epoch;
+	for (size_t n = 0; n < INTEREST_CHAINS; n++) {
+		for (struct hmap_node *node = i->chains[n]; node; node = node->next) {
+			struct entry *e = container_of(node, struct entry, by_id);
+			if (entry_follow(i, e, v))
+				hurry(i, e, now_ms);
+		}
+	}
+	i->heard = true;
+}
+
+/* ---- Entries ---- */
+
+/* If this server owns the hash, compares what its own table has with what the clients know. */
+static void look_at_own(struct interest *i, const struct entry *e, uint64_t now_ms)
+{
+	const struct view *v = interest_view(i);
+	struct lane *l = i->lane;
+	struct table_key key = entry_key(e);
+	uint32_t next, total;
+
+	if (!view_owns(v, e->partition, v->self))
+		return;
+	size_t count = table_page(
+		l->server->table, &key, 0, WATCH_KNOWN_HASH, l->records, &next, &total, now_ms);
+	(void)entry_compare(i, e, v->self, count, next,
+		authority_has_all(&l->server->parts, v, e->partition), now_ms);
+}
+
+static uint16_t all_owners(const struct entry *e)
+{
+	return (uint16_t)((1u << e->owners) - 1);
+}
+
+static struct entry *entry_new(
+	struct interest *i, const struct table_key *key, bool events, uint64_t now_ms)
+{
+	size_t places = events ? INTEREST_MAX : INTEREST_MAX / 4 * 3;
+	struct entry *e = i->heap.count < places ? calloc(1, sizeof(*e)) : NULL;
+
+	if (!e) {
+		stats_inc(&i->lane->stats, STATS_INTEREST_FULL);
+		return NULL;
+	}
+	e->hash = hash_of(key->hash);
+	e->partition = key->partition;
+	e->renew_ms = now_ms + INTEREST_RENEW_MS;
+	e->watched = events;
+	follow(i, e, interest_view(i));
+	hmap_add(&i->map, &e->by_id, entry_id_of(i, key));
+	heap_set(&i->heap, &e->due, e->to_ask ? now_ms : e->renew_ms);
+	return e;
+}
+
+bool interest_add(struct interest *i, const struct table_key *key, bool events, uint64_t now_ms)
+{
+	interest_follow(i, interest_view(i), now_ms);
+	struct entry *e = entry_find(i, entry_id_of(i, key));
+	if (!e)
+		e = entry_new(i, key, events, now_ms);
+	if (!e)
+		return false;
+	/* Owners may have refused what was only for a WANT. */
+	if (events && !e->watched) {
+		e->watched = true;
+		e->to_ask |= (uint16_t)(all_owners(e) & ~e->noted);
+		hurry(i, e, now_ms);
+	}
+	if (!events || !watch_know(i->lane->server->watch, key))
+		return true;
+	/* This is the first client that watches the hash. What this server and the other owners
+	 * have now counts as known to it. */
+	look_at_own(i, e, now_ms);
+	e->to_look = all_owners(e);
+	if (e->to_look)
+		hurry(i, e, now_ms);
+	return true;
+}
+
+bool lane_watches(struct lane *l, const struct table_key *key, bool events, uint64_t now_ms)
+{
+	return !l->interest || interest_add(l->interest, key, events, now_ms);
+}
+
+void entry_answered(struct interest *i, struct entry *e)
+{
+	i->heard = true;
+	if (!(e->to_ask | e->to_look))
+		heap_set(&i->heap, &e->due, e->renew_ms);
+}
+
+void entry_ask(struct interest *i, const struct entry *e, uint32_t place)
+{
+	if (i->ask_count < INTEREST_ASKS)
+		i->asks[i->ask_count++] = (struct ask){
+			.entry = e->by_id.print,
+			.slot = e->row[place],
+			.place = (uint8_t)place,
+		};
+}
+
+static uint64_t patience_ms(const struct entry *e)
+{
+	uint64_t ms = (uint64_t)INTEREST_RETRY_MS << (e->tries < 16 ? e->tries : 16);
+
+	return ms < INTEREST_PAUSE_MS ? ms : INTEREST_PAUSE_MS;
+}
+
+/* Lets all owners be asked anew, and compares with one of them, or with all when there is a
+ * reason. */
+static void renew(struct entry *e, uint64_t now_ms)
+{
+	e->renew_ms = now_ms + INTEREST_RENEW_MS;
+	e->tries = 0;
+	e->to_ask = all_owners(e);
+	if (e->doubt)
+		e->to_look = all_owners(e);
+	else if (e->owners)
+		e->to_look |= (uint16_t)(1u << e->turn++ % e->owners);
+	e->doubt = false;
+}
+
+/* Handles one entry that is due. */
+static void attend(struct interest *i, struct entry *e, const struct view *v, uint64_t now_ms)
+{
+	struct table_key key = entry_key(e);
+	struct watch_look look = watch_look(i->lane->server->watch, &key);
+
+	if (!look.by_client) {
+		entry_free(i, e);
+		return;
+	}
+	/* Owners may be new without a new view: our own copy has ceased to be enough. */
+	(void)entry_follow(i, e, v);
+	if (now_ms >= e->renew_ms) {
+		renew(e, now_ms);
+		if (look.known)
+			look_at_own(i, e, now_ms);
+	}
+	if (!look.known)
+		e->to_look = 0;
+	uint16_t to_ask = e->to_ask | e->to_look;
+	for (uint32_t o = 0; o < e->owners; o++)
+		if (to_ask >> o & 1 && view_can_ask(v, e->row[o]))
+			entry_ask(i, e, o);
+	i->heard |= to_ask == 0;
+	uint64_t again_ms = to_ask ? now_ms + patience_ms(e) : e->renew_ms;
+	e->tries++;
+	heap_set(&i->heap, &e->due, again_ms < e->renew_ms ? again_ms : e->renew_ms);
+}
+
+static void attend_all(struct interest *i, const struct view *v, uint64_t now_ms)
+{
+	while (i->ask_count + INTEREST_OWNERS <= INTEREST_ASKS) {
+		struct heap_node *first = heap_first(&i->heap);
+		if (!first || first->key > now_ms)
+			return;
+		attend(i, container_of(first, struct entry, due), v, now_ms);
+	}
+}
+
+void interest_tick(struct interest *i, const struct now *now, struct mail *mail)
+{
+	const struct view *v = interest_view(i);
+	uint64_t now_ms = now_mono_ms(now);
+
+	if (!v || (i->heap.count == 0 && link_alone(&i->waiting)))
+		return;
+	interest_follow(i, v, now_ms);
+	attend_all(i, v, now_ms);
+	interest_send(i, v, mail);
+	interest_answer(i, v, now, mail);
+}
+
+uint64_t interest_deadline(const struct interest *i)
+{
+	const struct view *v = interest_view(i);
+	const struct heap_node *first = heap_first(&i->heap);
+	bool anybody_waits = interest_is_waited_for(i);
+
+	if (!first && !anybody_waits)
+		return UINT64_MAX;
+	if (i->ask_count != 0 || (v && v->epoch != i->epoch))
+		return 0;
+	if (anybody_waits && (i->heard || !first))
+		return 0;
+	if (!anybody_waits)
+		return first->key * 1000;
+	return earlier(first->key, container_of(i->waiting.next, struct waiting, link)->end_ms) *
+	       1000;
+}
+
+void interest_check(const struct interest *i)
+{
+	size_t chained = 0, waiting = 0;
+
+	heap_check(&i->heap);
+	for (size_t n = 0; n < INTEREST_CHAINS; n++)
+		for (struct hmap_node *node = i->chains[n]; node; node = node->next) {
+			const struct entry *e = container_of(node, struct entry, by_id);
+			assert((e->to_ask | e->to_look | e->noted) >> e->owners == 0);
+			chained++;
+		}
+	assert(chained == i->heap.count);
+	for (const struct link *l = i->waiting.next; l != &i->waiting; l = l->next)
+		waiting++;
+	assert(waiting == i->waiting_count);
+}

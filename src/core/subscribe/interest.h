@@ -1,0 +1,100 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/*
+ * interest: a lane's watchers of hashes that other servers own.
+ *
+ *     WANT, WATCH ─▶ watch.h (local) ─▶ interest_add() ── SUBSCRIBE ──▶ owners: watch.h, where
+ *     DONE of WATCH ◀─────────────────────────────────── SUBSCRIBED ──   this server watches
+ *
+ *     HAVE, EVENT ◀─ watch.h ◀─────────────────────────── NOTIFY ◀────── a change of their tables
+ *                                                         NOTED ───────▶ it need not be told again
+ *
+ * As long as a client here watches a hash, this server subscribes at the hash's owners. A WATCH is
+ * acknowledged when so many owners have noted it that every change which is acknowledged from then
+ * on comes to at least one of them (owners - write_quorum + 1), or when all that can be reached
+ * have. If that takes longer than INTEREST_WAIT_MS, it is acknowledged with status 1.
+ *
+ * A server that owns the hash and has all its records subscribes nowhere: it sees the changes in
+ * its own table. But when another owner was away and is back, changes may come only to that one
+ * until this server learns of its return. Repair brings them later. So clients here are told late,
+ * and never of an announcement that was withdrawn meanwhile.
+ *
+ * Subscriptions are renewed every INTEREST_RENEW_MS. Owners that are new to the hash are subscribed
+ * at within a fraction of a second, and so are those that have restarted and forgotten the
+ * subscription. An owner that does not answer is asked again after INTEREST_RETRY_MS, then twice as
+ * long each time, up to INTEREST_PAUSE_MS.
+ *
+ * This server remembers what its clients know of a hash (watch.h), and compares it with what the
+ * owners have (by FETCH, one page). It compares with each owner at which it has just subscribed,
+ * because a change may have come before that; and with one owner, in turn, at each renewal, because
+ * a NOTIFY may have been given up. Clients are told what differs: late, but not never. Wants also
+ * fire when an owner says that there are providers already.
+ *
+ * Limits: INTEREST_MAX hashes a lane; more are refused (a WATCH: status 3), and counted. A WANT is
+ * refused at three quarters of them, here and at the owners, because anybody can forge its address.
+ * INTEREST_WAITING WATCHes may wait for their DONE at a time; more are refused (ERROR 6). One lane
+ * uses it.
+ */
+#ifndef DHT_CORE_SUBSCRIBE_INTEREST_H
+#define DHT_CORE_SUBSCRIBE_INTEREST_H
+
+#include "core/reply/request.h"
+
+#define INTEREST_MAX      65536
+#define INTEREST_WAITING  1024
+#define INTEREST_WAIT_MS  400 /* less than clients wait before they ask again */
+#define INTEREST_RENEW_MS 20000
+#define INTEREST_LIFE_S   60 /* even; a second more where only WANTs wait */
+#define INTEREST_RETRY_MS 50
+#define INTEREST_PAUSE_MS 5000
+#define INTEREST_DOUBT_MS 6000
+
+struct interest;
+struct waiting;
+
+/* NULL when there is no memory. */
+struct interest *interest_new(struct lane *l, uint64_t random);
+void interest_free(struct interest *i);
+
+/* From now on a client here wants this hash, or (events) watches it. False at the limit. */
+bool interest_add(struct interest *i, const struct table_key *key, bool events, uint64_t now_ms);
+
+/* From now on a client of this lane wants the hash, or (events) watches it. False when too many
+ * hashes are watched already to ask this one's owners to report changes. */
+bool lane_watches(struct lane *l, const struct table_key *key, bool events, uint64_t now_ms);
+
+/* A place for a WATCH that waits for its DONE. NULL: there is none left. */
+struct waiting *interest_place(const struct interest *i);
+
+/* Answers a WATCH later, when the owners have noted the hashes that it watches. statuses has one
+ * for each hash. False: the owners have noted them already, so the caller answers at once. w is
+ * used up in any case. */
+bool interest_wait(struct interest *i, struct waiting *w, struct request *rq, uint32_t ttl_s,
+	const uint8_t *statuses);
+
+/* Whether a client waits for a DONE. */
+bool interest_is_waited_for(const struct interest *i);
+
+/* The server is about to end: WATCHes that wait get no DONE any more. watch_close() tells their
+ * clients. */
+void interest_finish(struct interest *i);
+
+/* Takes SUBSCRIBED, NOTIFY, and FETCHED if this lane's interest has asked for it, from a letter
+ * whose sender has proven itself. False for any other message. */
+bool interest_take(struct interest *i, const struct letter *l, const struct flow *flow,
+	struct span message, struct mail *mail);
+
+/* Does what is due. Takes the datagrams that it pushes itself off mail->left. */
+void interest_tick(struct interest *i, const struct now *now, struct mail *mail);
+uint64_t interest_deadline(const struct interest *i);
+
+/* The owner's side: handle SUBSCRIBE and NOTED from another server. */
+void peer_handle_subscribe(struct peer_request *rq);
+void peer_handle_noted(struct peer_request *rq);
+
+/* Tells another server about a change: an event whose watcher is a server. */
+void interest_notify(
+	struct lane *l, const struct watch_due *due, uint64_t now_ms, struct mail *mail);
+
+void interest_check(const struct interest *i);
+
+#endif

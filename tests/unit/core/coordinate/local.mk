@@ -1,0 +1,12 @@
+# SPDX-License-Identifier: BSD-2-Clause
+check_PROGRAMS += tests/unit/core/coordinate/all
+tests_unit_core_coordinate_all_LDADD = $(core_test_ldadd)
+tests_unit_core_coordinate_all_SOURCES = $(unit_main) $(server_rigs) \
+	tests/unit/core/coordinate/test_coordinate.c \
+	tests/unit/core/coordinate/test_coordinate_follow.c \
+	tests/unit/core/coordinate/test_coordinate_forged.c \
+	tests/unit/core/coordinate/test_coordinate_late.c \
+	tests/unit/core/coordinate/test_coordinate_limits.c \
+	tests/unit/core/coordinate/test_coordinate_read.c \
+	tests/unit/core/coordinate/test_coordinate_save.c \
+	tests/unit/core/coordinate/test_late.c
