@@ -7,8 +7,8 @@
 #include "core/seal/envelope.h"
 #include "core/state/lane.h"
 
-/* Changes within this time make one new view. In a large cluster the time is longer: as much again
- * for each PUBLISH_MANY members. */
+/* Membership changes within this time are batched into one new view. The time grows by the same
+ * amount for each PUBLISH_MANY members. */
 #define PUBLISH_EVERY_US UINT64_C(20000)
 #define PUBLISH_MANY     100
 
@@ -23,12 +23,12 @@ struct cluster {
 	struct explain *explain;
 	struct survey *survey;
 	size_t datagram_max;
-	const struct view *view; /* that the lanes get; owned */
+	const struct view *view; /* the published view; this struct owns it */
 	uint64_t epoch;          /* members_epoch() when the view was made */
 	uint64_t published_us;   /* when a view was last published, or could not be made */
 	bool leaving;
 	struct view
-		*retired[RETIRED_MAX]; /* until the caller of cluster_retired_view() frees them */
+		*retired[RETIRED_MAX]; /* old views, until cluster_retired_view() returns them */
 	size_t retired_count;
 };
 
@@ -38,8 +38,8 @@ static uint64_t publish_due_us(const struct cluster *c)
 	return c->published_us + PUBLISH_EVERY_US * (1u + c->view->alive / PUBLISH_MANY);
 }
 
-/* Looks at the members' epoch only when a view may be published: it updates the ring, which is most
- * of the work while a large cluster forms. */
+/* Publishes a new view if the members have changed. It checks the rate limit first, because
+ * members_epoch() updates the ring, which is most of the work while a large cluster forms. */
 static void publish(struct cluster *c, const struct now *now)
 {
 	if (now->mono_us < publish_due_us(c))
@@ -48,7 +48,7 @@ static void publish(struct cluster *c, const struct now *now)
 	if (epoch == c->epoch)
 		return;
 	struct view *v = c->retired_count < RETIRED_MAX ? members_view(c->members) : NULL;
-	c->published_us = now->mono_us; /* without memory, the next try comes as much later */
+	c->published_us = now->mono_us; /* also delays the retry if memory ran out */
 	if (!v)
 		return;
 	stats_inc(&c->lane->stats, STATS_CLUSTER_VIEWS);
@@ -59,7 +59,9 @@ static void publish(struct cluster *c, const struct now *now)
 	c->epoch = epoch;
 }
 
-/* A server with a new disk must not take a cluster for whole while this one alone knows better. */
+/* Updates this server's 'settled' flag. It stays unset while too few servers are up and this one
+ * remembers a missing member that it has not gossiped about. Otherwise a server with a new disk
+ * would think that the cluster is complete. */
 static void settle_members(struct cluster *c)
 {
 	bool knows_more = c->view->alive < c->view->replicas && members_has_untold(c->members);
@@ -130,7 +132,7 @@ void cluster_configure(struct cluster *c, const struct cluster_conf *conf)
 {
 	members_configure(c->members, &conf->member);
 	repair_configure(c->repair, &conf->repair);
-	c->published_us = 0; /* a higher quorum must hold at once, even just after another view */
+	c->published_us = 0; /* publish at once: a higher quorum must apply without delay */
 }
 
 static struct mail mail_for(

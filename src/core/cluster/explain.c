@@ -11,7 +11,7 @@
 #include "wire/tracker.h"
 
 struct question {
-	uint64_t id; /* 0: the place is free */
+	uint64_t id; /* 0: the entry is free */
 	bool done;
 	struct hash hash;
 	uint64_t end_us, again_us;
@@ -37,7 +37,7 @@ struct explain *explain_new(struct table *table, const struct parts *parts, uint
 	rng_init(&rng, random);
 	e->table = table;
 	e->parts = parts;
-	e->last_id = rng_u64(&rng) >> 1; /* never comes to 0 */
+	e->last_id = rng_u64(&rng) >> 1; /* 63 bits, so it never wraps to 0 */
 	return e;
 }
 
@@ -176,7 +176,7 @@ void explain_end(struct explain *e, uint64_t question)
 		q->id = 0;
 }
 
-/* ---- Answers ---- */
+/* ---- Replies ---- */
 
 static struct explain_replica *replica_of(struct question *q, const struct addr *id)
 {
@@ -229,9 +229,9 @@ bool explain_take(
 	return true;
 }
 
-/* ---- Questions ---- */
+/* ---- Requests ---- */
 
-/* False when there was no room. */
+/* Sends the query's requests to one replica. Returns false if mail is full. */
 static bool ask_replica(
 	const struct question *q, const struct explain_replica *r, struct mail *mail)
 {
@@ -245,7 +245,7 @@ static bool ask_replica(
 			.hashes = hash_list_of(hash_span(&q->hash), item)},
 	};
 
-	/* This one first, because the answer to the FETCH ends the waiting. */
+	/* Send SWARM first, because the reply to FETCH marks the replica as done. */
 	if (r->swarms && q->hash.len == TRACKER_HASH_LEN)
 		(void)mail_put(mail, &flow,
 			&(struct peer_msg){.type = PEER_SWARM,

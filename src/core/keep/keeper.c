@@ -13,11 +13,11 @@
 #define JOURNAL_MIN   1024 /* pages that the journal may always have */
 #define JOURNAL_OPS   1024 /* journal pages in a batch, at most */
 #define DELETE_OPS    1024
-#define REST_PAGES    1024  /* pages of images a second to shorten the journal, normally … */
-#define ROUND_PAGES   4096  /* … and while the journal is too long */
-#define CLOCK_MS      60000 /* age at which the clock is written even when nothing else is */
+#define REST_PAGES    1024  /* rate limit: image pages a second, to compact the journal */
+#define ROUND_PAGES   4096  /* the same limit while the journal is too long */
+#define CLOCK_MS      60000 /* the clock record is written at least this often */
 #define CLOCK_STEP_MS 1000
-#define REST_MIN_MS   10 /* least pause between batches; changes are counted for as long */
+#define REST_MIN_MS   10 /* shortest pause between batches, and window for the change rate */
 #define OPS_SPARE     4
 
 _Static_assert(SCAN >= TABLE_SCAN_MIN, "a scan gives all");
@@ -106,7 +106,7 @@ static void begin_page(struct keeper *k, struct saved_writer *w, enum saved_kind
 	saved_begin(w, kind, k->bytes + k->used, KEEPER_VALUE_MAX);
 }
 
-/* To be called before a batch changes `since` or `places` of a partition: notes the old values. */
+/* Saves the partition's `since` and `places` for undo. Call this before a batch changes them. */
 static void touch(struct keeper *k, uint32_t partition)
 {
 	if (partset_has(&k->undo.touched, partition))
@@ -158,8 +158,8 @@ static void add_change(struct keeper *k, struct saved_writer *w, const struct ta
 	note_change(k, table_key_of(hash).partition);
 }
 
-/* Writes the changes from all journals to new pages, as far as there is room; true when there is
- * more. */
+/* Moves changes from the lanes' journals into journal pages of the batch, as many as fit. Returns
+ * true if more are left. */
 static bool plan_journal(struct keeper *k)
 {
 	uint64_t first = k->next;
@@ -202,8 +202,8 @@ static bool plan_deletes(struct keeper *k)
 
 /* ---- Images ---- */
 
-/* To be called before the partition's marks are taken off, so that server_is_saved() always sees
- * either these or `imaging`. */
+/* Call this before clearing the partition's dirty marks, so that server_is_saved() always sees
+ * either a mark or that the partition is being written. */
 static void begin_image(struct keeper *k, uint32_t partition)
 {
 	atomic_store_explicit(&k->server->imaging, partition, memory_order_seq_cst);
@@ -219,7 +219,8 @@ static void end_image(struct keeper *k)
 	atomic_store_explicit(&k->server->imaging, TABLE_PARTITIONS, memory_order_seq_cst);
 }
 
-/* Deletes the partition's old image; false: there is more of it. */
+/* Deletes the pages of the partition's old image. Returns false if the batch is full before all are
+ * deleted. */
 static bool delete_old(struct keeper *k)
 {
 	struct keeper_place *place = &k->places[k->imaging.partition];
@@ -285,8 +286,8 @@ static bool go_on_imaging(struct keeper *k, uint64_t now_ms)
 	return true;
 }
 
-/* Takes marked partitions in turn: on a slow disk the first ones are marked again before the last
- * one has had its turn. */
+/* Returns the next partition that is marked for rewriting, round-robin. Otherwise, on a slow disk,
+ * the first ones would be marked again and the last ones would starve. */
 static uint32_t next_missed(const struct keeper *k)
 {
 	uint32_t p = marks_next(&k->server->missed, k->missed_at);
@@ -294,8 +295,9 @@ static uint32_t next_missed(const struct keeper *k)
 	return p < TABLE_PARTITIONS ? p : marks_next(&k->server->missed, 0);
 }
 
-/* Begins the image of a partition that a journal had no room for a change of, or one with small
- * refreshes whose turn has come. */
+/* Begins the image of a dirty partition: one with a change that did not fit into a lane's journal,
+ * or else one with unwritten small refreshes whose turn has come. Returns false if there is
+ * none. */
 static bool begin_marked(struct keeper *k, uint64_t now_ms)
 {
 	uint32_t p = next_missed(k);
@@ -320,11 +322,11 @@ static bool begin_marked(struct keeper *k, uint64_t now_ms)
 	return false;
 }
 
-/* A server that reads back answers nobody before it has read the journal. So the journal should not
- * be longer than an eighth of the images, and is cut to a sixteenth when there is time. The images
- * written for that take processor time from the workers, too. While many changes come, their number
- * is limited, and the journal grows as long as a round through all images takes. After the rush,
- * one batch follows the other. */
+/* After a restart, the server answers no request until it has read the journal. So the journal
+ * should stay below an eighth of the size of the images, and is compacted to a sixteenth when there
+ * is time. Writing the images for that takes CPU time from the workers. So under heavy load it is
+ * rate-limited, and the journal grows for as long as one round through all images takes. When the
+ * load is over, batches follow each other without a pause. */
 static bool journal_exceeds(const struct keeper *k, uint64_t pages)
 {
 	uint64_t has = k->next - k->least;
@@ -342,7 +344,8 @@ static bool is_rush(const struct keeper *k)
 	return k->changes_s > JOURNAL_SIZE / 8;
 }
 
-/* Computes how many pages of images may be written just to shorten the journal. */
+/* Refills the token bucket (`credit`) that limits how many pages of images are written just to
+ * compact the journal. */
 static void earn(struct keeper *k, uint64_t now_ms)
 {
 	bool too_long = is_too_long(k);
@@ -357,9 +360,9 @@ static void earn(struct keeper *k, uint64_t now_ms)
 		k->credit = each_s;
 }
 
-/* Begins the image of a partition that needs old pages of the journal. Pages with records that were
- * handed over to others must not stay even in a short journal: the others may withdraw such a
- * record, and this server would serve it again if it started alone. */
+/* Begins the image of a partition that keeps old journal pages alive. Pages with records that were
+ * handed over to other servers must be deleted even if the journal is short: the others may
+ * withdraw such a record, and this server would serve it again if it restarted alone. */
 static bool begin_round(struct keeper *k)
 {
 	bool too_long = journal_exceeds(k, k->images / 16);
@@ -378,7 +381,7 @@ static bool begin_round(struct keeper *k)
 	return false;
 }
 
-/* Writes images as far as there is room; true when there are more to write at once. */
+/* Adds pages of images to the batch, as many as fit. Returns true if more are due at once. */
 static bool plan_images(struct keeper *k, uint64_t now_ms)
 {
 	while (pages_left(k) > SCAN) {
@@ -419,7 +422,7 @@ static void plan_clock(struct keeper *k, const struct keeper_moment *at, uint64_
 	k->fresh = false;
 }
 
-/* Whether the clock was last written long ago, or the wall clock was set since. */
+/* Whether the clock record must be written: it is old, or the wall clock has jumped since. */
 static bool clock_is_due(const struct keeper *k, const struct keeper_moment *at, uint64_t now_ms)
 {
 	uint64_t wall_ms = k->clock_wall_ms + (now_ms - k->clock_ms);
@@ -481,7 +484,8 @@ int keeper_clock(
 	int err = keeper_read_clock(value, at, &clock);
 	struct now wall = {.wall_ms = at->wall_ms};
 	/* The file may be read later, when the wall clock is right. Changes made until then must
-	 * win against it. But other servers refuse versions that are far ahead. */
+	 * win against its records, so advance our version clock. But not if its versions are so far
+	 * ahead that other servers would refuse ours. */
 	if (err == DHT_EINVAL && !lane_version_ahead(clock.newest, &wall))
 		server_observe_restored(k->server, clock.newest);
 	if (err)
@@ -497,8 +501,8 @@ int keeper_clock(
 
 /* ---- Batches ---- */
 
-/* Notes how far each journal is filled, which this batch has to reach, and how fast the fullest one
- * fills. */
+/* Records each lane's journal position, up to which this batch should read. Also measures the
+ * change rate of the busiest journal. */
 static void note_pushed(struct keeper *k, uint64_t now_ms)
 {
 	uint64_t most = 0, passed_ms = now_ms - k->sampled_ms;

@@ -1,49 +1,49 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * keeper: decides what of the table is written to the disk, and brings it back at a start.
+ * keeper: decides which records are written to the disk, and loads them at a start.
  *
  *     lanes ── journals ──▶ keeper_plan() ──▶ a batch of puts and deletes ──▶ one transaction
  *     table ── scans ─────▶                   keeper_done() ◀──────────────── which has ended
  *
- * It does no I/O. The disk holds an ordered map of short keys and values, which is changed a batch
- * at a time:
+ * The keeper does no I/O. The disk holds an ordered map of short keys and values, which is changed
+ * one batch at a time:
  *
- *     'c'                           the clock: the file's time, and what else has to be known
+ *     'c'                           the clock record: the file's time, and what else must be known
  *                                   before anything is read
  *     'i' PARTITION u16 NUMBER u64  a page (saved.h) of a partition's image
  *     'j' NUMBER u64                a page of the journal
  *
- * An image is a snapshot of a partition; the journal has the changes since. Reading back merges
- * both, in any order, but a server that uses the table before everything is read needs the journal
- * first. The pages of a new image are numbered after those of the old one, which are deleted when
- * the new image is complete:
+ * An image is a snapshot of a partition; the journal has the changes since. Loading merges both, in
+ * any order, but a server that uses the table before everything is loaded needs the journal first.
+ * The pages of a new image are numbered after those of the old one, which are deleted when the new
+ * image is complete:
  *
  *     3 4 5 6   ──▶   3 4 5 6 7 8   ──▶   7 8 9 10
  *
  * A partition gets a new image
- * - when a journal (journal.h) had no room for a change of it;
- * - when the journal on the disk is longer than a share of the images: the partitions take turns,
+ * - when one of its changes did not fit into a lane's journal (journal.h);
+ * - when the journal on the disk is too long compared with the images: the partitions take turns,
  *   so that its oldest pages can be deleted;
  * - when the oldest pages of the journal still have records that this server has handed over to
  *   others;
- * - within KEEPER_ROUND_MS, when it had refreshes that were too small to be written each (table.h).
+ * - within KEEPER_ROUND_MS, when it had refreshes that were too small to be journaled (table.h).
  *
  * What always holds after each batch that was written, even if others failed:
- * - All that was in the table when the batch was planned comes back. It never ends later than it
- *   should, and at most a small refresh earlier. Anything else on the disk is an older version or
- *   has expired.
+ * - A restart restores every record that was in the table when the batch was planned. It never
+ *   expires later than it should, and at most a small refresh earlier. Anything else on the disk is
+ *   an older version or has expired.
  * - Pages of the journal are deleted only when every partition with a change in them has a newer
  *   image.
- * - A batch that was not written loses nothing: what it contained is read from the table again.
+ * - A failed batch loses nothing: its contents are read from the table again.
  *
- * Expiry times are in the file's own time: milliseconds that go on while no server runs. They
- * follow the boot's clock until the machine is booted again, and the wall clock after that. When
- * the wall clock then stands before the file's last moment, nobody knows how long ago that was.
- * Nothing of the file can be used then, for expired records might come back. A wall clock that is
- * behind by less, as that of a machine without a battery, shows only later: see keeper_skip().
+ * Expiry times are in the *file's time*: milliseconds that keep counting while no server runs. They
+ * follow the boot clock until the machine reboots, and the wall clock across a reboot. If the wall
+ * clock is then earlier than the file's last write, the downtime is unknown. Nothing in the file
+ * can be used then, because expired records might come back. A wall clock that is behind by less,
+ * as on a machine without a battery, is only noticed later: see keeper_skip().
  *
- * Only the storage thread calls it, except where a function says otherwise. Memory: 4 MB for a
- * batch, and 50 bytes for each partition.
+ * Only the storage thread calls this module, except where a function says otherwise. Memory: 4 MB
+ * for a batch, and 50 bytes for each partition.
  */
 #ifndef DHT_CORE_KEEP_KEEPER_H
 #define DHT_CORE_KEEP_KEEPER_H
@@ -54,7 +54,7 @@
 #define KEEPER_VALUE_MAX 2000
 #define KEEPER_KEY_MAX   11
 #define KEEPER_OPS       4096
-#define KEEPER_PAGES     2048 /* operations with a value */
+#define KEEPER_PAGES     2048 /* the most puts in a batch */
 
 /* The first byte of a key. */
 #define KEEPER_CLOCK   'c'
@@ -63,7 +63,7 @@
 
 #define KEEPER_ROUND_MS (UINT64_C(10) * 60 * 1000)
 
-/* How far the wall clock may stand before the file's last moment. */
+/* How much earlier than the file's last write the wall clock may be at a start. */
 #define KEEPER_BACK_MS 5000
 
 struct keeper_op {
@@ -85,11 +85,11 @@ struct keeper_moment {
 
 struct keeper;
 
-/* Makes the lanes of s record their changes. first: a lane also holds back its answer to a change
- * until a start would find the change on the disk, which keeper_settled() tells it (hold.h).
- * Borrows s; NULL when there is no memory. */
+/* Makes the lanes of s journal their changes. first: a lane also delays its reply to a change until
+ * keeper_settled() reports that the change is durable (hold.h). Borrows s. Returns NULL if memory
+ * runs out. */
 struct keeper *keeper_new(struct server *s, bool first);
-/* Ends that. To be called before s is freed, and while no lane runs. */
+/* Stops the journaling. Call this before s is freed, and while no lane runs. */
 void keeper_free(struct keeper *k);
 
 /* Returns the next batch, or NULL when there is nothing to write. *more: another batch should
@@ -98,31 +98,31 @@ void keeper_free(struct keeper *k);
 const struct keeper_batch *keeper_plan(
 	struct keeper *k, const struct keeper_moment *at, uint64_t now_ms, bool *more);
 
-/* How long to wait after the last batch, at most most_ms. It is so short that no journal fills up
- * at the recent pace; a partition with a change that finds its journal full is written as a
- * whole. */
+/* Returns how long to wait after the last batch, at most most_ms. The pause is short enough that no
+ * journal overflows at the recent rate of changes. An overflow would force a whole partition to be
+ * rewritten. */
 uint64_t keeper_rest_ms(const struct keeper *k, uint64_t most_ms);
 
 /* Whether the next batch is due now: changes come faster than keeper_rest_ms() expected, or another
  * server waits until its records are saved here. */
 bool keeper_is_pressed(const struct keeper *k);
 
-/* Ends the batch. written: all of it is on the disk for good; otherwise nothing of it is. */
+/* Ends the batch. written: it was committed; otherwise none of it is on the disk. */
 void keeper_done(struct keeper *k, bool written);
 
-/* hurries: from now on only what the disk lacks is planned, and no images just to shorten the
- * journal. */
+/* With hurries set, as at a shutdown, batches contain only what the disk lacks. The journal is not
+ * compacted. */
 void keeper_hurry(struct keeper *k, bool hurries);
 
-/* The disk has nothing, or no longer has anything: plans to write everything again. */
+/* Call this when the file is new or was lost. Schedules the whole table for writing. */
 void keeper_restart(struct keeper *k);
 
-/* To be called when the file was read back late, while lanes ran: plans to write what else is in
- * the table, which the disk does not have. */
+/* Call this if the file was loaded late, while lanes were already running. Schedules all partitions
+ * with records for writing, because the disk lacks the changes of that time. */
 void keeper_catch_up(struct keeper *k);
 
-/* A start would find everything that was written up to now: lanes may send the answers that waited
- * for it. */
+/* Call this when everything written so far would survive a restart. The lanes may then send the
+ * replies that waited for it. */
 void keeper_settled(struct keeper *k);
 
 /* Tells lanes whose answers wait for unwritten changes that these will not be on the disk in time.
@@ -136,11 +136,10 @@ struct keeper_usage {
 
 struct keeper_usage keeper_usage(const struct keeper *k);
 
-/* ---- Reading back. Lanes may run meanwhile; when they ran before it began, call keeper_catch_up()
- * after it ---- */
+/* ---- Loading. Lanes may run meanwhile. If they ran before it, call keeper_catch_up() after it.
+ * ---- */
 
-/* The pages of an image, or of the journal, have the numbers from `first` up to, but without,
- * `next`. */
+/* The page numbers of an image or of the journal: first … next - 1. */
 struct keeper_place {
 	uint64_t first, next;
 };
@@ -152,34 +151,34 @@ struct keeper_found {
 	uint64_t since[TABLE_PARTITIONS]; /* the first journal page with a change of it; 0: none */
 };
 
-/* What one reading thread keeps. All zero at first, except found. */
+/* The state of one loading thread. Zero it first, except for `found`. */
 struct keeper_load {
 	struct keeper_found *found; /* NULL: another thread notes where pages are */
 	uint64_t pages, malformed;
 	uint64_t records, over, refused; /* records read, expired, and refused by the table */
 	uint64_t unread;                 /* refused because the table was full */
-	uint64_t aged;                   /* got a version from long ago */
+	uint64_t aged;                   /* records whose version was moved back (keeper_aged()) */
 	int64_t alive;                   /* new records, minus those that withdrawals removed */
 	bool begun;
 	struct table_filling filling;
 };
 
-/* Computes the file's time now from the value of 'c' (empty: there is none). Versions that this
- * server makes from then on are newer than all that it has written. DHT_EMALFORMED; DHT_EINVAL when
- * the wall clock has gone back. */
+/* Computes the file's current time from the clock record, the value of 'c' (empty if there is
+ * none). Versions that this server makes from then on are newer than all that it has written.
+ * Returns 0, DHT_EMALFORMED, or DHT_EINVAL if the wall clock has gone back. */
 int keeper_clock(
 	struct keeper *k, struct span value, const struct keeper_moment *at, uint64_t now_ms);
 
 /*
- * Loads one key and its value. To be called after keeper_clock(); without a clock, pages are
- * malformed. Several threads may load, each with a load of its own, and a page may be read twice.
+ * Loads one key and its value. Call keeper_clock() first; without a clock record, all pages count
+ * as malformed. Several threads may load, each with its own l, and a page may be loaded twice.
  *
- * Until all loads have ended, the table's only limit is that of its memory, raised by an eighth:
- * records that were acknowledged within the limits come back. (Where even that was too little, the
- * next start may find a little less room: memory is never packed in the same way twice.) As soon as
- * one record finds no room, only records that are in the table already are changed. The caller then
- * has to read the journal once more before any image: a withdrawal that was read before the record
- * that it withdraws finds that record in the table now.
+ * Until all loads have ended, the table's only limit is that of its memory, raised by an eighth, so
+ * that records that were acknowledged within the limits fit again. (If even that was too little,
+ * the next start may fit slightly fewer: memory is never packed in the same way twice.) Once a
+ * record does not fit, only records that are already in the table are changed. The caller must then
+ * load the journal once more before any image, so that a withdrawal that was read before its record
+ * now finds that record in the table.
  */
 void keeper_load(const struct keeper *k, struct keeper_load *l, struct span key, struct span value,
 	const struct now *now);
@@ -187,8 +186,8 @@ void keeper_load(const struct keeper *k, struct keeper_load *l, struct span key,
 /* Ends a thread's load. */
 void keeper_load_end(const struct keeper *k, struct keeper_load *l);
 
-/* Lets threads use the table once the journal is read. One that needs a partition loads its image
- * itself, unless that is there. The images are all loaded once more in their turn. */
+/* Lets threads use the table as soon as the journal is loaded. A thread loads a missing partition
+ * on demand. The regular load still reads every image later. */
 struct keeper_early {
 	struct table_source source;
 	const struct keeper *keeper;
@@ -196,41 +195,44 @@ struct keeper_early {
 	int (*read)(struct keeper_early *e, struct keeper_load *l, uint32_t partition);
 	_Atomic(uint32_t) readers; /* threads that load at this moment */
 	_Atomic(bool) over;
-	_Atomic(int64_t) alive; /* as in keeper_load */
-	struct marks has;       /* partitions that are in the table */
+	_Atomic(int64_t) alive; /* as in struct keeper_load */
+	struct marks has;       /* partitions that were loaded on demand */
 };
 
-/* e is all zero but for `read`, and outlives every user of the table. */
+/* Starts loading on demand. e must be zeroed except for `read`, and must outlive every user of the
+ * table. */
 void keeper_begin_early(const struct keeper *k, struct keeper_early *e);
 
-/* All images are loaded. False: a thread still loads one; to be called again. */
+/* Stops loading on demand, once all images are loaded. Returns false if a thread is still loading
+ * one; call it again then. */
 bool keeper_end_early(struct keeper_early *e);
 
-/* Whether the records that were read back are from before a boot, so that their ends depend on the
+/* Whether the loaded records are from before a reboot, so that their expiry times depend on the
  * wall clock. */
 bool keeper_relies_on_wall(const struct keeper *k);
 
-/* The machine was off for ms longer than the wall clock has said: ends the records from before the
- * boot so much earlier, in the table and on the disk. Reads the whole table. Not between
- * keeper_plan() and keeper_done(). */
+/* Call this when the machine was off for ms longer than the wall clock said. Moves the expiry of
+ * all records from before the reboot that much earlier, in the table and on the disk. Scans the
+ * whole table. Must not be called between keeper_plan() and keeper_done(). */
 void keeper_skip(struct keeper *k, uint64_t ms, uint64_t now_ms);
 
-/* What keeper_look() has found in a file, without a server. All zero at first. */
+/* The result of checking a file with keeper_look(), which needs no server. Zero it first. */
 struct keeper_survey {
 	uint64_t pages, malformed;
 	bool timed;
 	struct keeper_found found;
 };
 
-/* survey: a struct keeper_survey. */
+/* Validates one key and value of a file without loading it. survey points to a struct
+ * keeper_survey. */
 void keeper_look(void *survey, struct span key, struct span value);
 
 /* Whether all the pairs that keeper_look() has seen are good, and none is missing. */
 bool keeper_looks_good(const struct keeper_survey *s);
 
-/* Ends the loads of all threads, each with a `found` of its own. The first load gets the sums of
- * all. DHT_EFULL: the table had no room for everything. DHT_EMALFORMED: pages are damaged or
- * missing. Then nothing is known of where pages are, and the file cannot be written to. */
+/* Ends the loads of all threads, each with a `found` of its own, and sums them up in loads[0].
+ * Returns DHT_EFULL if not all records fit into the table, or DHT_EMALFORMED if pages are damaged
+ * or missing. After an error the page numbers are unknown, and the file must not be written to. */
 int keeper_loaded(struct keeper *k, struct keeper_load *loads, size_t n);
 
 #endif

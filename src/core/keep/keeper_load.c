@@ -5,14 +5,15 @@
 #include "core/state/lane.h"
 #include "core/state/store.h"
 
-/* For so long a withdrawal that has just expired still stands after a start. All pages are read at
- * nearly one moment, and each start shortens lifetimes by up to a tick. So a copy that was written
- * some starts ago may end a little later than the withdrawal that buries it. */
+/* How long a tombstone that has just expired is still applied at a start. Each restart shortens
+ * TTLs by up to a tick. So a record that was written several restarts ago may expire slightly later
+ * than the tombstone that deletes it. */
 #define BURIED_MS UINT64_C(10000)
 
-/* Turns an expired record into the tombstone that is left of it; false: nothing is left. An older
- * version that it had replaced may also be on the disk, may be read before or after it, and may
- * have any lifetime left. A tombstone that has met that version stands for as long as it lives. */
+/* Turns an expired record into the tombstone that it leaves. Returns false if it leaves none. The
+ * tombstone is needed because an older version of the record, with a longer TTL, may also be on the
+ * disk, and may be loaded before or after it. A tombstone that has met that version is kept until
+ * that version would expire. */
 static bool remains(const struct keeper *k, struct record *r, uint64_t ago_ms, uint64_t now_ms)
 {
 	if (table_remains(k->table, r, ago_ms, now_ms))
@@ -26,7 +27,8 @@ static bool remains(const struct keeper *k, struct record *r, uint64_t ago_ms, u
 	return true;
 }
 
-/* Converts r, whose end is in the file's time, to what it is now; false: nothing is left of it. */
+/* Converts r's expiry from the file's time to our clock. An expired record may become a tombstone.
+ * Returns false if nothing is left of it. */
 static bool still_is(const struct keeper *k, struct record *r, uint64_t now_ms)
 {
 	uint64_t ago_ms;
@@ -38,8 +40,8 @@ static bool still_is(const struct keeper *k, struct record *r, uint64_t now_ms)
 static void load_record(const struct keeper *k, struct keeper_load *l, const struct table_key *key,
 	struct record *r, const struct now *now)
 {
-	/* The second condition is for what is left of an earlier start that did not get as far as
-	 * renew_images(). */
+	/* The second condition catches records of an earlier run that stopped before it had
+	 * rewritten them (renew_images()). */
 	if (k->aged || lane_version_ahead(r->version, now)) {
 		r->version = keeper_aged(r->version);
 		l->aged++;
@@ -211,10 +213,10 @@ void keeper_load_end(const struct keeper *k, struct keeper_load *l)
 	l->begun = false;
 }
 
-/* ---- Loading a partition before its turn ---- */
+/* ---- Loading a partition on demand ---- */
 
-/* A partition that cannot be read is tried again by the next thread that needs it, and in its
- * turn. */
+/* Loads one partition on demand. If that fails, the next thread that needs it tries again, and so
+ * does the regular load. */
 static void load_early(struct keeper_early *e, uint32_t partition)
 {
 	struct keeper_load l = {0};
@@ -261,8 +263,8 @@ bool keeper_relies_on_wall(const struct keeper *k)
 	return k->booted_after != 0;
 }
 
-/* A copy of the same version with an earlier end shortens a record, but one that has ended changes
- * nothing (table.h). So what is over gets the shortest life there is. */
+/* Moves a record's expiry ms earlier by merging a copy of the same version. A merge ignores copies
+ * that have already expired (table.h), so the shortest TTL that it sets is 1 ms. */
 static bool shorten(struct keeper *k, struct table_item *item, uint64_t ms, uint64_t now_ms)
 {
 	struct record *r = &item->record;
@@ -287,7 +289,7 @@ void keeper_skip(struct keeper *k, uint64_t ms, uint64_t now_ms)
 					marks_set(&k->server->missed, p);
 		} while (cursor != 0);
 	}
-	k->gone = k->next; /* the journal has the old ends too */
+	k->gone = k->next; /* the journal has the old expiry times: compact it */
 }
 
 /* ---- What was found ---- */
@@ -353,8 +355,8 @@ bool keeper_looks_good(const struct keeper_survey *s)
 	return s->malformed == 0 && (s->timed || s->pages == 0) && is_whole(&s->found);
 }
 
-/* The disk must not keep the versions from the future: they would win against the changes that are
- * written from now on. */
+/* Schedules all partitions for rewriting. The disk must not keep versions from the future, which
+ * would win against the changes that are written from now on. */
 static void renew_images(struct keeper *k)
 {
 	for (uint32_t p = 0; p < TABLE_PARTITIONS; p++)

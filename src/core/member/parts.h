@@ -1,30 +1,31 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
  * parts: how much this server has of each partition. The cluster's thread writes it (repair.h); all
- * lanes read it without a lock. Any thread may mark a partition as cramped.
+ * lanes read it without a lock. Any thread may mark a partition as overflowed.
  *
  *     none ──▶ partial ──▶ complete
  *       ▲         │            │
  *       └─────────┴────────────┘  all owners have it
  *
  * Which servers own a partition is a separate question (view.h). An owner whose copy is not
- * complete is still catching up. A server that no longer owns a partition keeps what it has of it
- * until all owners have it.
+ * complete is still catching up. A server that no longer owns a partition keeps its records until
+ * all owners have them.
  *
- * A partition is *unmet* while another server is in sight with which this owner has not compared it
- * yet, or that has offered records which this owner has not pulled yet: that server may have
- * records that nobody else has. An owner with a complete copy may then still answer with the
- * records it has, but a miss in its table proves nothing. 'Nobody has it' counts only from an owner
- * whose copy is complete and that has compared it with all the others. Nor does an owner call its
- * copy complete to a server whose group it does not see yet (peer_fetch.c).
+ * A partition is *unsynced* while another reachable server may have records of it that no other
+ * has: this owner has not compared the partition with that server yet, or has not pulled the
+ * records that it offered. An owner with a complete copy may then still reply with the records that
+ * it has, but a miss in its table proves nothing. 'Nobody has it' counts only from an owner whose
+ * copy is complete and synced with all the others. Nor does an owner call its copy complete to a
+ * server whose group it does not see yet (peer_fetch.c).
  *
- * A partition is *cramped* for some repair intervals after the table had no room for one of its
- * records. The other owners may have acknowledged that record. So the providers that this server
- * has of a hash may not be all. It may still say 'nobody' if other owners have to confirm that.
+ * A partition is *overflowed* for some repair intervals after the table refused one of its records
+ * for lack of space. The other owners may have acknowledged that record, so this server's list of
+ * providers for a hash may be incomplete. It may still reply 'nobody' if other owners have to
+ * confirm that.
  *
- * All partitions are *withheld* after a boot, until another server's clock has confirmed how long
- * the machine was off (keeper.h). Meanwhile this server gives no records to others: they may have
- * ended.
+ * All partitions are *withheld* after a reboot, until another server's clock has confirmed how long
+ * the machine was off (keeper.h). Meanwhile this server sends no records to others, because they
+ * may have expired.
  *
  * tests/model/complete.pml is a model of these rules, for Spin, but its tables are never full.
  * Change a rule there first.
@@ -53,7 +54,7 @@ enum part_state {
 struct parts {
 	_Atomic(uint8_t) state[TABLE_PARTITIONS];
 	_Atomic(bool) unmet[TABLE_PARTITIONS];
-	_Atomic(uint8_t) cramped[TABLE_PARTITIONS]; /* for so many more steady rounds of repair */
+	_Atomic(uint8_t) cramped[TABLE_PARTITIONS]; /* repair rounds until the mark expires */
 	_Atomic(bool) withheld;
 };
 
@@ -62,7 +63,7 @@ static inline enum part_state parts_get(const struct parts *p, uint32_t partitio
 	return (enum part_state)atomic_load_explicit(&p->state[partition], memory_order_acquire);
 }
 
-/* Questions for records get no answer meanwhile; they come again. */
+/* While this is true, other servers' requests for records are dropped. They will retry. */
 static inline bool parts_withheld(const struct parts *p)
 {
 	return atomic_load_explicit(&p->withheld, memory_order_acquire);
@@ -73,7 +74,7 @@ static inline void parts_cramp(struct parts *p, uint32_t partition)
 	atomic_store_explicit(&p->cramped[partition], PARTS_CRAMPED_ROUNDS, memory_order_release);
 }
 
-/* A steady round has passed. */
+/* Counts the mark down by one. Called once per steady round of repair. */
 static inline void parts_uncramp(struct parts *p, uint32_t partition)
 {
 	uint8_t left = atomic_load_explicit(&p->cramped[partition], memory_order_relaxed);

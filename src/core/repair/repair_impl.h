@@ -2,22 +2,22 @@
 /*
  * repair_impl: what repair's own files share.
  *
- *     repair.c          making and freeing it, messages, what is due when, progress
- *     repair_view.c     a new view: which partitions become ours, and which are no longer
+ *     repair.c          creation, dispatch of messages, deadlines, progress
+ *     repair_view.c     a new view: which partitions this server gains and loses
  *     repair_part.c     what is known of a partition, and when it is complete
  *     repair_compare.c  when to compare with which servers; COMPARE, COMPARED, CONFIRM
  *     repair_pull.c     PULL, PULLED
  *
- * What is known of others is kept in masks: bit i stands for the member at place i of the
- * partition's row. A partition goes from set to set:
+ * What is known of other servers is kept in bit masks: bit i stands for the member at index i of
+ * the partition's row. A partition moves through these sets:
  *
  *     fast ── each pass ──▶ soon ── COMPARE ──▶ differs ──▶ want ── PULL ──▶ a job
- *     (partial, unmet, kept) ▲ ▲                                              │
- *             the steady round └───────── others that differed, too ◀─────────┘
+ *     (partial, unsynced,    ▲ ▲                                              │
+ *      kept)    steady round ┘ └───────── others that differed, too ◀─────────┘
  *
- * The pause between two passes begins with PASS_FIRST_US and doubles each time, up to a quarter of
- * the interval or PASS_SLOWEST_US. So what can be settled is settled at once, and what cannot be
- * causes little traffic.
+ * A *pass* visits all partitions in `fast`. Passes back off: the pause begins at PASS_FIRST_US and
+ * doubles, up to a quarter of the interval or PASS_SLOWEST_US. So what can be repaired is repaired
+ * at once, and what cannot causes little traffic.
  */
 #ifndef DHT_CORE_REPAIR_REPAIR_IMPL_H
 #define DHT_CORE_REPAIR_REPAIR_IMPL_H
@@ -33,68 +33,69 @@
 #define PASS_FIRST_US   500000
 #define PASS_SLOWEST_US 15000000
 #define LOST_MS         10000 /* after a pause this long, others may own what was ours */
-#define BATCH_MAX       4096  /* questions that one tick asks at most */
-#define BATCH_PARTS     2048  /* partitions that these questions are about */
-#define BATCH_RECORDS   65536 /* records in these partitions, whose digests are computed */
+#define BATCH_MAX       4096  /* the most COMPARE items that one tick sends */
+#define BATCH_PARTS     2048  /* the most partitions in these items */
+#define BATCH_RECORDS   65536 /* the most records in these partitions; bounds the digest work */
 #define BATCH_GAP_US    20000
 #define CONFIRMS_MAX    TABLE_PARTITIONS
 #define PULL_TRIES      5
-#define PULL_WAIT_US    UINT64_C(300000) /* for the first answer; doubles with each try */
+#define PULL_WAIT_US    UINT64_C(300000) /* timeout of the first try; doubles with each try */
 #define PULL_EACH       8                /* PULLs to one server in a tick, at most */
-#define PULL_DATAGRAMS  LANE_OUT_MAX     /* datagrams that may answer these PULLs */
-#define PULL_STEPS      (1u << 20)       /* PULLs of one job at most … */
-#define PULL_LATE       256              /* … and of these, those with an incomplete answer */
+#define PULL_DATAGRAMS  LANE_OUT_MAX     /* the most datagrams in the replies to these PULLs */
+#define PULL_STEPS      (1u << 20)       /* a job gives up after this many PULLs */
+#define PULL_LATE       256              /* or after this many incomplete replies */
 #define PULL_PRINTS     128              /* prints in one PULL */
 #define PULL_REFUSED    512              /* a job gives up after so many refused records */
 #define BURST_BYTES     (REPAIR_BYTES_S / 16)
 
 struct repair_part {
-	uint32_t heard;     /* members that have said what they have; a mask, as below */
-	uint32_t whole;     /* of these: the complete ones */
-	uint32_t have;      /* we have all that these had when compared or pulled */
+	uint32_t heard;     /* members that have reported on their copy; all these are masks */
+	uint32_t whole;     /* those of them whose copy is complete */
+	uint32_t have;      /* members all of whose records we had at the last compare or pull */
 	uint32_t want;      /* their digest differs: to be pulled from */
 	uint32_t ask;       /* to be compared with soon */
-	uint32_t unmet;     /* they came into sight, and were not compared yet (parts.h) */
-	uint32_t again;     /* of these: only a COMPARE sent since again_us counts */
+	uint32_t unmet;     /* members that we must compare with before a miss counts (parts.h) */
+	uint32_t again;     /* those of them for which only a COMPARE sent since again_us counts */
 	uint32_t confirmed; /* not owned: the owners that have confirmed `digest` */
 	uint64_t digest;
 	uint64_t since_us; /* older messages about the partition do not count */
 	uint64_t unmet_us; /* since when it has been unmet */
 	uint64_t again_us;
 	uint64_t rest_us;  /* the table was full: no pulls until then */
-	uint16_t next_sub; /* where the next job begins: where the last one ended */
+	uint16_t next_sub; /* the sub (see repair_job) at which the next job resumes */
 	uint16_t guest;    /* a member outside of the row to pull from; RING_NONE: none */
 	bool owned;
 	bool pulling;
-	bool authority; /* since it became partial, we have had all that some complete server had */
+	bool authority; /* since it became partial, we got all records of some complete server */
 };
 
 /*
- * A pull of one partition from one server. The partition is cut into subs, which are pulled one
- * after the other, each with as many PULLs as it takes. A sub is so small that the prints of our
- * records in it fit a PULL. To find these prints, the job reads our whole partition for each sub,
- * so the time to fetch a partition grows with the square of its size.
+ * A pull of one partition from one server. The partition is split into *subs* by the low bits of
+ * the records' prints. The subs are pulled one after the other, each with as many PULLs as it
+ * takes. A sub is small enough that the prints of our records in it fit into one PULL. To find
+ * them, the job scans our whole partition for each sub, so the time to pull a partition grows with
+ * the square of its size.
  *
- * A job that gives up has not brought all subs. The next one begins with those that are missing, so
- * that all come in the end, however large the partition is.
+ * If a job gives up, the next one resumes with the missing subs. So all subs arrive in the end,
+ * however large the partition is.
  */
 struct repair_job {
 	bool used;
 	bool sent; /* its PULL is sent, and waits for an answer */
 	uint8_t split, window, tries;
-	uint8_t of;    /* how many messages the answer has; 0: not known */
-	uint32_t got;  /* which of these have come; a mask */
+	uint8_t of;    /* number of messages in the reply; 0: not known */
+	uint32_t got;  /* bit mask of those that have arrived */
 	uint16_t slot; /* the member that it pulls from */
 	uint32_t partition;
 	uint32_t first, subs; /* the sub that it began with, and how many are done */
 	uint32_t id;          /* id of the last PULL */
 	uint32_t steps;       /* PULLs sent */
-	uint32_t late;        /* of these, with an incomplete answer */
+	uint32_t late;        /* PULLs whose reply was incomplete */
 	uint32_t refused;
-	bool gained;      /* it has brought something that we did not have */
-	uint64_t offered; /* the digest in the source's last COMPARE meanwhile; 0: none came */
+	bool gained;      /* it has pulled a record that we lacked */
+	uint64_t offered; /* digest of a COMPARE that the source sent meanwhile; 0: none */
 	uint64_t cursor, due_us;
-	uint64_t next[PEER_WINDOW_MAX]; /* where to go on after each message */
+	uint64_t next[PEER_WINDOW_MAX]; /* the cursor after each message of the reply */
 	bool begun;                     /* the fields below are set */
 	bool whole;                     /* the source has always said that it is complete */
 	bool steady;                    /* the source's digest has always been `digest` */
@@ -118,18 +119,18 @@ struct repair {
 	struct table *table;
 	struct rng rng;
 	const struct view *view; /* NULL: none yet */
-	uint64_t promised_us;    /* the deadline after the last tick; 0: there was none */
-	uint64_t now_us;         /* of the present call */
-	uint64_t many_us;        /* when many partitions were last unmet at once */
+	uint64_t promised_us;    /* when this tick was due; 0: it is the first */
+	uint64_t now_us;         /* time of the current call */
+	uint64_t many_us;        /* when many partitions were last unsynced at once */
 	uint64_t empty;          /* the digest of an empty partition */
 
 	bool can_ask[RING_SLOTS + 1]; /* view_can_ask() of each slot; the last is for RING_NONE */
 
 	struct repair_part part[TABLE_PARTITIONS];
 	uint32_t owned, partial, unmet, kept;
-	bool keeps;             /* repair_keep_copies() */
+	bool keeps;             /* set by repair_keep_copies() */
 	struct partset fast;    /* partial, unmet or kept */
-	struct partset soon;    /* ask is not empty */
+	struct partset soon;    /* partitions whose mask `ask` is not empty */
 	struct partset want[2]; /* to be pulled, but no job yet; [0]: partial, [1]: others */
 	uint32_t soon_at, want_at[2];
 
@@ -142,23 +143,23 @@ struct repair {
 	size_t confirm_count;
 	uint64_t confirm_us;
 	struct repair_item confirms[CONFIRMS_MAX];
-	struct repair_item gathered[BATCH_MAX]; /* questions, partition after partition */
-	struct repair_item batch[BATCH_MAX];    /* the same, member after member */
+	struct repair_item gathered[BATCH_MAX]; /* COMPARE items, sorted by partition */
+	struct repair_item batch[BATCH_MAX];    /* the same items, sorted by member */
 
 	struct repair_job jobs[REPAIR_JOBS];
 	uint32_t jobs_used;
 	uint32_t last_id;
-	int64_t budget; /* bytes that may come before this server asks for more; negative: overdrawn
-	                 */
+	int64_t budget;     /* token bucket for pulled bytes; negative: overdrawn */
 	uint64_t budget_us; /* the time for which budget was computed */
 
 	uint64_t last_round_us;
-	uint64_t offered_us; /* when a server outside the row last had what we lack; 0: never */
+	uint64_t offered_us; /* when a server outside the row last offered records; 0: never */
 };
 
 /* repair_part.c */
 
-/* The mask of slot's place in the row; 0 when it has none. */
+/* Returns the bit that stands for the member `slot` in the partition's masks, or 0 if it is not in
+ * the row. */
 uint32_t repair_bit(const struct repair *r, uint32_t p, uint16_t slot);
 
 /* A mask of the other owners. */
@@ -178,26 +179,31 @@ void repair_mark(struct repair *r, uint32_t p, bool owned, enum part_state state
 /* Forgets what is known of the others' copies; only what they say from now on counts. */
 void repair_reset(struct repair *r, uint32_t p, uint64_t now_us);
 
-/* Sets which members the partition must be compared with before 'nobody has it' counts. */
+/* Sets the members with which the partition must be compared before a miss in our table may be
+ * trusted. */
 void repair_set_unmet(struct repair *r, uint32_t p, uint32_t mask);
 
-/* The partition has changed, here or at these members. They are unmet until a comparison has ended
- * that begins after now: one that is under way may have missed the change. */
+/* Call this when the partition has changed, here or at these members. They count as unsynced until
+ * a comparison that begins after now has finished, because one in flight may have missed the
+ * change. */
 void repair_compare_again(struct repair *r, uint32_t p, uint32_t mask);
 
 /* Must be called when want, guest, pulling, owned or the state has changed. */
 void repair_queue(struct repair *r, uint32_t p);
 
-/* Will compare the partition with these members soon. */
+/* Schedules a comparison of the partition with these members. */
 void repair_ask(struct repair *r, uint32_t p, uint32_t mask);
 
-/* Will pull the partition from this member, unless it rests because the table was full. */
+/* Schedules a pull of the partition from this member, unless pulls are paused because the table was
+ * full. */
 void repair_want(struct repair *r, uint32_t p, uint16_t slot, uint64_t now_us);
 
-/* Notes what a member said of its copy (PEER_PART_…). have: we have all that it has. */
+/* Records what a member reported about its copy (PEER_PART_… flags). have: we have all its
+ * records. */
 void repair_heard(struct repair *r, uint32_t p, uint16_t slot, uint8_t flags, bool have);
 
-/* Marks an owned partition as complete when it is; otherwise asks for what is missing for that. */
+/* Marks an owned partition as complete if it is. Otherwise schedules the comparisons and pulls that
+ * are still needed. */
 void repair_pursue(struct repair *r, uint32_t p, uint64_t now_us);
 
 /* repair_view.c */
@@ -210,15 +216,15 @@ void repair_doubt(struct repair *r, uint64_t now_us);
 void repair_steady(struct repair *r, const struct now *now);
 void repair_pass(struct repair *r, const struct now *now);
 
-/* Makes the next pass come at once, or PASS_FIRST_US after the last one, and the pauses short
- * again. */
+/* Resets the backoff of the passes: the next one runs at once, or PASS_FIRST_US after the last. */
 void repair_hurry(struct repair *r, uint64_t now_us);
 
-/* Records were found in a partition that is not ours: begins to keep it. */
+/* Call this when the table has records of a partition that we do not own. Starts offering them to
+ * the owners. */
 void repair_find_stray(struct repair *r, uint32_t p, uint64_t now_us);
 
-/* Queues a CONFIRM, if we own the partition and have some of it. When it gets lost, the server that
- * keeps the partition will offer it again. */
+/* Queues a CONFIRM, if we own the partition and it is not empty. If the CONFIRM is lost, the server
+ * that keeps a copy offers it again. */
 void repair_confirm(
 	struct repair *r, uint32_t p, uint16_t slot, uint64_t digest, const struct now *now);
 void repair_send_confirms(struct repair *r, struct mail *mail);
@@ -253,7 +259,7 @@ static inline void repair_count(struct repair *r, enum stats_id id, uint64_t n)
 	stats_add(&r->lane->stats, id, n);
 }
 
-/* The way to a member's peer port. */
+/* Returns the flow that leads to a member's peer port. */
 struct flow repair_flow(const struct repair *r, uint16_t slot);
 
 #endif

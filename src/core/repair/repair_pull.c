@@ -3,7 +3,7 @@
 #include "core/state/store.h"
 
 #define SCAN_BATCH 32
-#define CHOICES    64 /* partitions that are looked at to begin one job */
+#define CHOICES    64 /* the most partitions to try when starting a job */
 
 static void refill(struct repair *r, uint64_t now_us)
 {
@@ -17,7 +17,7 @@ static void refill(struct repair *r, uint64_t now_us)
 	r->budget_us = now_us;
 }
 
-/* The sub that the job is at. */
+/* Returns the sub (part of the partition) that the job is pulling now. */
 static uint16_t sub_of(const struct repair_job *j)
 {
 	return (uint16_t)((j->first + j->subs) & ((1u << j->split) - 1));
@@ -50,8 +50,8 @@ static void give_up_job(struct repair *r, struct repair_job *j)
 	cancel(r, j);
 }
 
-/* Everything that the source had is here now. The digests of others that differed before may be
- * equal now, so they are compared again. */
+/* Ends a job that has pulled all of the source's records. Other servers whose digests differed from
+ * ours may match now, so they are compared again. */
 static void complete_job(struct repair *r, struct repair_job *j, const struct now *now)
 {
 	uint32_t p = j->partition, bit = repair_bit(r, p, j->slot);
@@ -145,8 +145,9 @@ static bool begin_job(struct repair *r, struct repair_job *j)
 	return true;
 }
 
-/* The answer is missing or incomplete: go on after the messages that came without a gap. A source
- * that always answers incompletely must not hold the job for ever. */
+/* Handles a timeout: the reply is missing or incomplete. The job resumes after the messages that
+ * arrived without a gap. Incomplete replies are limited, too, so that a source cannot occupy the
+ * job for ever. */
 static void late_answer(struct repair *r, struct repair_job *j)
 {
 	uint32_t first = 0;
@@ -165,8 +166,8 @@ static void late_answer(struct repair *r, struct repair_job *j)
 		j->sent = false;
 }
 
-/* Into how many subs (as a power of two) a partition of so many records is cut, so that the prints
- * of each nearly always fit a PULL. */
+/* Returns log2 of the number of subs into which to split a partition of `count` records, so that
+ * each sub nearly always has at most max records. */
 static uint8_t split_of(uint32_t count, size_t max)
 {
 	uint8_t split = 0;
@@ -176,8 +177,8 @@ static uint8_t split_of(uint32_t count, size_t max)
 	return split;
 }
 
-/* Finds the prints of our records in the job's sub, up to max. Records whose prints do not fit are
- * sent to us though we have them. */
+/* Collects the prints of up to max of our records in the job's current sub. The source will send us
+ * any further records although we have them. */
 static void find_prints(const struct repair *r, struct repair_job *j, size_t max, uint64_t now_ms)
 {
 	struct writer w = writer_of(j->prints, max * PEER_PRINT_LEN);
@@ -237,8 +238,8 @@ static bool send_pull(struct repair *r, struct mail *mail, struct repair_job *j,
 	return true;
 }
 
-/* Sends the PULLs for one server. They may share a datagram, and the lane that receives them has
- * PULL_DATAGRAMS for all answers. */
+/* Sends the due PULLs for one server. They may share a datagram, so together they may ask for only
+ * PULL_DATAGRAMS replies: the most that the receiving lane can send for one datagram. */
 static bool send_to(struct repair *r, struct mail *mail, uint16_t slot)
 {
 	struct repair_job *group[PULL_EACH];
@@ -317,7 +318,7 @@ static void take_items(struct repair *r, struct repair_job *j, const struct lett
 	}
 }
 
-/* The whole answer has come: goes on to the next PULL, or ends the job. */
+/* Call this when the whole reply has arrived. Prepares the next PULL, or ends the job. */
 static void advance(struct repair *r, struct repair_job *j, const struct now *now)
 {
 	j->cursor = j->next[j->of - 1];
@@ -325,7 +326,7 @@ static void advance(struct repair *r, struct repair_job *j, const struct now *no
 	j->sent = false;
 	j->subs += j->cursor == 0;
 	bool done = j->subs >> j->split != 0;
-	/* The table was full: there may be room next time. */
+	/* The table was full. Wait for an interval; there may be space then. */
 	if (j->refused)
 		r->part[j->partition].rest_us = now->mono_us + r->conf.interval_us;
 	if (j->refused >= PULL_REFUSED || j->steps == PULL_STEPS || (done && j->refused))
@@ -346,15 +347,15 @@ static struct repair_job *find_job(
 	return NULL;
 }
 
-/* Refuses messages that have come before, and answers longer than was asked for: a source that
- * repeats everything must not use up the budget that others need. */
+/* Rejects duplicate messages, and replies that are longer than requested. Otherwise one source
+ * could use up the byte budget of all pulls. */
 static bool is_asked_for(const struct repair_job *j, const struct peer_pulled *m)
 {
 	return m->of <= j->window && (j->of == 0 || j->of == m->of) && !(j->got >> m->index & 1);
 }
 
-/* Whether the source is still the start that the job began with. After a restart of the source the
- * job has to begin again. */
+/* Records the source's digest and state from a reply. Returns false if the source has restarted
+ * since the job began; the job must then start over. */
 static bool note_source(struct repair_job *j, const struct letter *l, const struct peer_pulled *m)
 {
 	bool whole = m->flags & PEER_PULLED_COMPLETE;
