@@ -36,7 +36,8 @@ struct promises {
 	uint64_t reloaded_us[PROMISES_SERVERS]; /* when it was last reloaded, … */
 	uint8_t old_quorum[PROMISES_SERVERS];   /* … and its quorum before that */
 	uint64_t stirred_us;
-	all_had *had[PROMISES_SERVERS]; /* the records of stopped servers */
+	/* The records of stopped servers. Every start reads its entry, also in a large fleet. */
+	all_had *had[PLAN_FLEET_MAX];
 };
 
 /* What the servers that a server reaches have, when a lookup comes to it. */
@@ -61,7 +62,7 @@ struct promises *promises_new(struct sim *s)
 
 void promises_free(struct promises *p)
 {
-	for (uint32_t i = 0; p && i < PROMISES_SERVERS; i++)
+	for (uint32_t i = 0; p && i < PLAN_FLEET_MAX; i++)
 		free(p->had[i]);
 	free(p);
 }
