@@ -9,6 +9,15 @@
 #include "../tools/scratch.h"
 #include "folder/beneath.h"
 
+/* The headers of Linux have these since 5.17. */
+#ifndef FUSE_SUPER_MAGIC
+#define FUSE_SUPER_MAGIC 0x65735546
+#endif
+#ifndef CIFS_SUPER_MAGIC
+#define CIFS_SUPER_MAGIC 0xff534d42
+#define SMB2_SUPER_MAGIC 0xfe534d42
+#endif
+
 static unsigned long pretended; /* the type of all file systems; 0: what it is */
 
 int __real_fstatfs(int fd, struct statfs *fs);

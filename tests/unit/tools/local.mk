@@ -48,7 +48,7 @@ tests_unit_tools_all_SOURCES = $(unit_main) tests/unit/tools/command.h tests/uni
 
 check_PROGRAMS += tests/unit/tools/commands
 tests_unit_tools_commands_LDADD = $(tools_test_ldadd)
-tests_unit_tools_commands_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=admin_pause,--wrap=poll
+tests_unit_tools_commands_LDFLAGS = $(AM_LDFLAGS) -no-install -Wl,--wrap=admin_pause,--wrap=poll
 tests_unit_tools_commands_SOURCES = $(unit_main) tests/unit/tools/virtual_waits.c \
 	tests/unit/tools/test_commands.c \
 	tests/unit/tools/test_commands_cluster.c \
