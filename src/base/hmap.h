@@ -15,7 +15,7 @@
 
 struct hmap_node {
 	struct hmap_node *next;
-	uint64_t print;
+	uint64_t fingerprint;
 };
 
 struct hmap {
@@ -30,11 +30,11 @@ static inline void hmap_init(struct hmap *m, struct hmap_node **chains, size_t c
 	*m = (struct hmap){.chains = chains, .mask = count - 1};
 }
 
-static inline void hmap_add(struct hmap *m, struct hmap_node *n, uint64_t print)
+static inline void hmap_add(struct hmap *m, struct hmap_node *n, uint64_t fingerprint)
 {
-	struct hmap_node **chain = &m->chains[print & m->mask];
+	struct hmap_node **chain = &m->chains[fingerprint & m->mask];
 
-	n->print = print;
+	n->fingerprint = fingerprint;
 	n->next = *chain;
 	*chain = n;
 }
@@ -42,7 +42,7 @@ static inline void hmap_add(struct hmap *m, struct hmap_node *n, uint64_t print)
 /* Removes n, which must be in the table. */
 static inline void hmap_remove(struct hmap *m, struct hmap_node *n)
 {
-	struct hmap_node **at = &m->chains[n->print & m->mask];
+	struct hmap_node **at = &m->chains[n->fingerprint & m->mask];
 
 	while (*at != n) {
 		assert(*at);
@@ -52,22 +52,22 @@ static inline void hmap_remove(struct hmap *m, struct hmap_node *n)
 }
 
 /* The first node from n on that has this fingerprint, NULL when there is none. */
-static inline struct hmap_node *hmap_from(struct hmap_node *n, uint64_t print)
+static inline struct hmap_node *hmap_from(struct hmap_node *n, uint64_t fingerprint)
 {
-	while (n && n->print != print)
+	while (n && n->fingerprint != fingerprint)
 		n = n->next;
 	return n;
 }
 
-static inline struct hmap_node *hmap_first(const struct hmap *m, uint64_t print)
+static inline struct hmap_node *hmap_first(const struct hmap *m, uint64_t fingerprint)
 {
-	return hmap_from(m->chains[print & m->mask], print);
+	return hmap_from(m->chains[fingerprint & m->mask], fingerprint);
 }
 
 /* The next one with the same fingerprint as n. */
 static inline struct hmap_node *hmap_next(const struct hmap_node *n)
 {
-	return hmap_from(n->next, n->print);
+	return hmap_from(n->next, n->fingerprint);
 }
 
 #endif

@@ -178,10 +178,10 @@ static struct stamp make_stamp(const struct stat *st, uint64_t device, uint64_t 
 	const uint64_t file[] = {device, number, (uint64_t)st->st_size,
 		(uint64_t)st->st_mtim.tv_sec, (uint64_t)st->st_mtim.tv_nsec};
 	const uint64_t changed[] = {(uint64_t)st->st_ctim.tv_sec, (uint64_t)st->st_ctim.tv_nsec};
-	uint64_t print = keyed_hash64(key, file, sizeof(file));
+	uint64_t fingerprint = keyed_hash64(key, file, sizeof(file));
 
 	return (struct stamp){
-		.file = {(uint32_t)(print >> 32), (uint32_t)print},
+		.file = {(uint32_t)(fingerprint >> 32), (uint32_t)fingerprint},
 		.changed = (uint32_t)keyed_hash64(key, changed, sizeof(changed)),
 	};
 }

@@ -23,11 +23,11 @@
 void watch_add(struct folders *f, struct entry *folder, int watch)
 {
 	f->blind |= folder->kind == BENEATH_REMOTE;
-	if (watch == (int)folder->by_watch.print)
+	if (watch == (int)folder->by_watch.fingerprint)
 		return;
 	/* A new watch descriptor means that the folder was replaced. A full scan drops the files of
 	 * the old one. */
-	if (folder->by_watch.print != 0)
+	if (folder->by_watch.fingerprint != 0)
 		look_at_all(f);
 	watch_remove(f, folder);
 	if (watch > 0) {
@@ -44,12 +44,12 @@ void watch_add(struct folders *f, struct entry *folder, int watch)
 
 void watch_remove(struct folders *f, struct entry *folder)
 {
-	uint64_t watch = folder->by_watch.print;
+	uint64_t watch = folder->by_watch.fingerprint;
 
 	if (watch == 0)
 		return;
 	hmap_remove(&f->watches, &folder->by_watch);
-	folder->by_watch.print = 0;
+	folder->by_watch.fingerprint = 0;
 	if (!hmap_first(&f->watches, watch))
 		(void)inotify_rm_watch(f->inotify_fd, (int)watch);
 }

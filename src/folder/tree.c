@@ -10,12 +10,12 @@
 
 static struct entry **chain_of(const struct tree *t, const struct entry *parent, const char *name)
 {
-	uint64_t print = keyed_hash64(t->key, name, strlen(name));
+	uint64_t fingerprint = keyed_hash64(t->key, name, strlen(name));
 
 	/* Mix the parent in, because many folders have files of the same name, such as
 	 * index.html. */
-	print += (uint64_t)(uintptr_t)parent * UINT64_C(0x9e3779b97f4a7c15) >> 16;
-	return &t->chains[print & t->mask];
+	fingerprint += (uint64_t)(uintptr_t)parent * UINT64_C(0x9e3779b97f4a7c15) >> 16;
+	return &t->chains[fingerprint & t->mask];
 }
 
 bool tree_init(struct tree *t)

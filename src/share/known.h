@@ -34,13 +34,13 @@ struct known {
 		struct finder_answer answer;
 	} answers[KNOWN_ANSWERS];
 	struct known_failure {
-		uint64_t print, until_ms;
+		uint64_t fingerprint, until_ms;
 		uint32_t span_ms;
 		enum trouble_kind kind;
 		int code;
 	} failures[KNOWN_FAILURES];
 	struct known_habit {
-		uint64_t print, until_ms;
+		uint64_t fingerprint, until_ms;
 		uint32_t took_ms; /* latency of the late response */
 	} late[KNOWN_HABITS], liars[KNOWN_HABITS];
 };

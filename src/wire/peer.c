@@ -274,7 +274,7 @@ static const struct message {
 		{NUMBER(pull.id), PARTITION(pull.partition),
 			IN_RANGE(pull.split, 0, PEER_SPLIT_MAX), NUMBER(pull.sub),
 			RULE(sub_is_below_split), IN_RANGE(pull.window, 1, PEER_WINDOW_MAX),
-			NUMBER(pull.cursor), REST_OF(pull.prints, PEER_PRINT_LEN)}},
+			NUMBER(pull.cursor), REST_OF(pull.fingerprints, PEER_FINGERPRINT_LEN)}},
 	[PEER_PULLED] = {"PULLED",
 		{NUMBER(pulled.id), PARTITION(pulled.partition), NUMBER(pulled.flags),
 			NUMBER(pulled.index), IN_RANGE(pulled.of, 1, PEER_WINDOW_MAX),

@@ -32,16 +32,16 @@
 #include "wire/hash.h"
 #include "wire/msg.h"
 
-#define PEER_COOKIE_LEN   24
-#define PEER_ZONE_MAX     64 /* bytes */
-#define PEER_VERSION_MAX  32 /* bytes of the software's version */
-#define PEER_KEYS_MAX     8
-#define PEER_REPLICAS_MAX 16
-#define PEER_LIFE_UNIT_MS 100
-#define PEER_PARTITIONS   16384
-#define PEER_SPLIT_MAX    16
-#define PEER_WINDOW_MAX   8 /* the most datagrams that answer one PULL */
-#define PEER_PRINT_LEN    8
+#define PEER_COOKIE_LEN      24
+#define PEER_ZONE_MAX        64 /* bytes */
+#define PEER_VERSION_MAX     32 /* bytes of the software's version */
+#define PEER_KEYS_MAX        8
+#define PEER_REPLICAS_MAX    16
+#define PEER_LIFE_UNIT_MS    100
+#define PEER_PARTITIONS      16384
+#define PEER_SPLIT_MAX       16
+#define PEER_WINDOW_MAX      8 /* the most datagrams that answer one PULL */
+#define PEER_FINGERPRINT_LEN 8
 
 /* Bytes of messages without their lists, but with the header. CONFIRM has fewer than COMPARE. */
 #define PEER_STORE_HEAD   (MSG_HEADER_LEN + 43) /* with the COUNT of HASHES */
@@ -323,8 +323,8 @@ struct peer_compared {
 	struct span items;
 };
 
-/* Asks for the records of the partition whose print (table.h) has `sub` as its `split` low bits,
- * except for those whose prints are listed. */
+/* Asks for the records of the partition whose fingerprint (table.h) has `sub` as its `split` low
+ * bits, except for those whose fingerprints are listed. */
 struct peer_pull {
 	uint32_t id;
 	uint16_t partition;
@@ -332,7 +332,7 @@ struct peer_pull {
 	uint16_t sub;    /* below 1 << split */
 	uint8_t window;  /* the most datagrams that may answer, 1 to PEER_WINDOW_MAX */
 	uint64_t cursor; /* the CURSOR of the last answer; 0: from the start */
-	struct span prints;
+	struct span fingerprints;
 };
 
 #define PEER_PULLED_COMPLETE 1 /* the sender has all records of this partition */

@@ -23,7 +23,7 @@ struct coordinator *coordinator_new(struct lane *l, uint64_t random)
 		link_init(&c->queues[i].legs);
 	}
 	heap_init(&c->due, c->due_slots, OPS_MAX);
-	hmap_init(&c->prints, c->print_chains, OP_PRINTS);
+	hmap_init(&c->fingerprints, c->fingerprint_chains, OP_FINGERPRINTS);
 	hmap_init(&c->ids, c->id_chains, LEGS_MAX);
 	return c;
 }
@@ -39,14 +39,14 @@ void coordinator_free(struct coordinator *c)
 	free(c);
 }
 
-bool coordinator_again(struct request *rq, uint64_t print)
+bool coordinator_again(struct request *rq, uint64_t fingerprint)
 {
 	struct coordinator *c = rq->lane->coordinator;
-	struct hmap_node *n = c ? hmap_first(&c->prints, print) : NULL;
+	struct hmap_node *n = c ? hmap_first(&c->fingerprints, fingerprint) : NULL;
 
 	if (!n)
 		return false;
-	struct op *op = container_of(n, struct op, by_print);
+	struct op *op = container_of(n, struct op, by_fingerprint);
 	stats_inc(&rq->lane->stats, STATS_REPEATS);
 	if (request_proof(rq) > op->client.proof)
 		op->client.proof = request_proof(rq);

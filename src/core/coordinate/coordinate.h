@@ -105,8 +105,8 @@ typedef void op_answer_fn(struct request *rq, struct op *op);
 /* Take on a request, and answer it later. False when there is no room. If `answer` is NULL, the
  * coordinator builds the reply. */
 bool coordinator_get(struct request *rq, const struct view *v, size_t room);
-bool coordinator_lookup(
-	struct request *rq, const struct view *v, size_t max, uint64_t print, op_answer_fn *answer);
+bool coordinator_lookup(struct request *rq, const struct view *v, size_t max, uint64_t fingerprint,
+	op_answer_fn *answer);
 
 /* Looks for a provider of the hash that flow.remote wants. The want is registered already
  * (watch.h). */
@@ -115,13 +115,13 @@ void coordinator_want(struct lane *l, const struct view *v, struct span hash,
 
 struct change; /* change.h */
 
-/* Takes on a change in the same way. print is request_print()'s; it means nothing for a PUT, which
- * has no answer. */
+/* Takes on a change in the same way. fingerprint is request_fingerprint()'s; it means nothing for a
+ * PUT, which has no answer. */
 bool coordinator_write(struct request *rq, const struct view *v, const struct change *change,
-	uint64_t print, op_answer_fn *answer);
+	uint64_t fingerprint, op_answer_fn *answer);
 
 /* Whether an op for this very request is still there: then that op answers it. */
-bool coordinator_again(struct request *rq, uint64_t print);
+bool coordinator_again(struct request *rq, uint64_t fingerprint);
 
 /* Takes answers of other servers (STORED, FETCHED, PEERS), from a letter whose sender has proven
  * itself. False for any other message. */

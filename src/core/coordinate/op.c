@@ -137,8 +137,8 @@ void op_free(struct coordinator *c, struct op *op)
 		leg_free(c, leg_first(op));
 	for (unsigned i = 0; i < op->count; i++)
 		found_drop(c, &op->hashes[i]);
-	if (op->has_print)
-		hmap_remove(&c->prints, &op->by_print);
+	if (op->has_fingerprint)
+		hmap_remove(&c->fingerprints, &op->by_fingerprint);
 	heap_remove(&c->due, &op->due);
 	link_remove(&op->place);
 	c->ops--;
@@ -149,11 +149,11 @@ void op_free(struct coordinator *c, struct op *op)
 	free(op);
 }
 
-void op_set_print(struct coordinator *c, struct op *op, uint64_t print)
+void op_set_fingerprint(struct coordinator *c, struct op *op, uint64_t fingerprint)
 {
-	assert(!op->has_print);
-	op->has_print = true;
-	hmap_add(&c->prints, &op->by_print, print);
+	assert(!op->has_fingerprint);
+	op->has_fingerprint = true;
+	hmap_add(&c->fingerprints, &op->by_fingerprint, fingerprint);
 }
 
 /* Moves an op to the ring for its new state. */

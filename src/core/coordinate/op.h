@@ -36,15 +36,15 @@
 #include "core/coordinate/late.h"
 #include "wire/hash.h"
 
-#define OP_HASHES    UINT8_MAX /* in one op */
-#define OP_COPIES    3         /* times that a write may get a newer version */
-#define OP_PRINTS    4096      /* a power of two */
-#define OP_PER_TICK  256       /* ops that one call looks at */
-#define NEVER        UINT64_MAX
-#define HASHES_MAX   65536              /* of all ops of a lane */
-#define FOUND_MAX    65536              /* records, likewise */
-#define OP_PAGE      64                 /* records that are asked for to compare or merge */
-#define OP_DATAGRAMS (LANE_OUT_MAX / 2) /* datagrams in the answer to one leg, at most */
+#define OP_HASHES       UINT8_MAX /* in one op */
+#define OP_COPIES       3         /* times that a write may get a newer version */
+#define OP_FINGERPRINTS 4096      /* a power of two */
+#define OP_PER_TICK     256       /* ops that one call looks at */
+#define NEVER           UINT64_MAX
+#define HASHES_MAX      65536              /* of all ops of a lane */
+#define FOUND_MAX       65536              /* records, likewise */
+#define OP_PAGE         64                 /* records that are asked for to compare or merge */
+#define OP_DATAGRAMS    (LANE_OUT_MAX / 2) /* datagrams in the answer to one leg, at most */
 
 enum op_hash_flags {
 	WRITE_KEPT = 1,   /* our own table has it */
@@ -89,11 +89,11 @@ enum op_state {
 struct op {
 	struct heap_node due;
 	struct link place; /* in the coordinator's ring for its state */
-	struct hmap_node by_print;
+	struct hmap_node by_fingerprint;
 	struct link legs;
 	uint64_t epoch; /* of the last view that it has seen */
 	uint8_t state;
-	bool has_print;
+	bool has_fingerprint;
 	uint8_t count;
 	uint8_t stamps; /* times that a write was given a newer version */
 	uint32_t salt;
@@ -138,7 +138,7 @@ enum leg_hash_flags {
 struct leg {
 	struct link in_op;
 	struct link in_queue;   /* in its peer's queue, while it waits to be sent */
-	struct hmap_node by_id; /* its print is the id in the leg's messages */
+	struct hmap_node by_id; /* its fingerprint is the id in the leg's messages */
 	struct op *op;
 	struct addr peer;
 	uint16_t slot;
@@ -169,9 +169,9 @@ struct coordinator {
 	struct leg_queue queues[RING_SLOTS];
 	struct late late;
 	struct heap due;
-	struct hmap prints, ids;
+	struct hmap fingerprints, ids;
 	struct heap_node *due_slots[OPS_MAX];
-	struct hmap_node *print_chains[OP_PRINTS], *id_chains[LEGS_MAX];
+	struct hmap_node *fingerprint_chains[OP_FINGERPRINTS], *id_chains[LEGS_MAX];
 };
 
 static inline bool op_is_read(const struct op *op)
@@ -222,7 +222,7 @@ struct op *op_new(struct coordinator *c, const struct client *client,
 void op_free(struct coordinator *c, struct op *op);
 
 /* Lets repeats of the request find the op. */
-void op_set_print(struct coordinator *c, struct op *op, uint64_t print);
+void op_set_fingerprint(struct coordinator *c, struct op *op, uint64_t fingerprint);
 
 /* Lets the next tick answer the op. Afterwards it lingers, unless it is a read. */
 void op_answer_soon(struct coordinator *c, struct op *op);

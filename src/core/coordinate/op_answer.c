@@ -115,11 +115,11 @@ static void answer_change(
 		if (status == STATUS_BELOW_QUORUM || status == STATUS_NOT_IN_TIME)
 			op_count(c, STATS_CLUSTER_QUORUM_MISSES);
 	}
-	uint64_t print = all_stored ? op->by_print.print : 0;
+	uint64_t fingerprint = all_stored ? op->by_fingerprint.fingerprint : 0;
 	if (own && kept)
-		(void)done_when_saved(rq, &w, op->count, print, STATS_REQUEST_ANNOUNCE);
+		(void)done_when_saved(rq, &w, op->count, fingerprint, STATS_REQUEST_ANNOUNCE);
 	else
-		(void)done_carried_out(rq, &w, print, STATS_REQUEST_ANNOUNCE);
+		(void)done_carried_out(rq, &w, fingerprint, STATS_REQUEST_ANNOUNCE);
 }
 
 size_t op_answer_room(const struct op *op)

@@ -331,8 +331,8 @@ void coordinator_want(struct lane *l, const struct view *v, struct span hash,
 	(void)read_have(l, v, &client, hash, room, now);
 }
 
-bool coordinator_lookup(
-	struct request *rq, const struct view *v, size_t max, uint64_t print, op_answer_fn *answer)
+bool coordinator_lookup(struct request *rq, const struct view *v, size_t max, uint64_t fingerprint,
+	op_answer_fn *answer)
 {
 	const struct msg_lookup *m = &rq->msg.lookup;
 	struct coordinator *c = rq->lane->coordinator;
@@ -347,7 +347,7 @@ bool coordinator_lookup(
 	op->max = (uint16_t)max;
 	op->cursor = m->cursor;
 	op->swarms = rq->tracker.action && m->cursor == 0;
-	op_set_print(c, op, print);
+	op_set_fingerprint(c, op, fingerprint);
 	return start_read(c, v, op, rq->now);
 }
 

@@ -94,11 +94,11 @@ static struct peer_msg message_of(
 
 	if (m.type == PEER_SWARM) {
 		m.swarm = swarm_question(op);
-		m.swarm.id = leg->by_id.print;
+		m.swarm.id = leg->by_id.fingerprint;
 		m.swarm.hashes = list;
 	} else if (m.type == PEER_FETCH) {
 		m.fetch = (struct peer_fetch){
-			.id = leg->by_id.print,
+			.id = leg->by_id.fingerprint,
 			.mode = op->mode,
 			.max = op->max,
 			.cursor = op->cursor,
@@ -106,7 +106,7 @@ static struct peer_msg message_of(
 		};
 	} else {
 		m.store = (struct peer_store){
-			.id = leg->by_id.print,
+			.id = leg->by_id.fingerprint,
 			.version = op->record.version,
 			.life_ms = op->record.expiry_ms - now_ms,
 			.ip = op->record.ip,

@@ -262,7 +262,7 @@ void write_asked_again(struct coordinator *c, struct op *op, const struct reques
 }
 
 bool coordinator_write(struct request *rq, const struct view *v, const struct change *change,
-	uint64_t print, op_answer_fn *answer)
+	uint64_t fingerprint, op_answer_fn *answer)
 {
 	struct coordinator *c = rq->lane->coordinator;
 	struct client client = request_client(rq);
@@ -291,7 +291,7 @@ bool coordinator_write(struct request *rq, const struct view *v, const struct ch
 	if (rq->msg.type == MSG_PUT)
 		op_linger(c, op, rq->now->mono_us);
 	else
-		op_set_print(c, op, print);
+		op_set_fingerprint(c, op, fingerprint);
 	write_own(c, v, op, rq->now);
 	settle_write(c, v, op);
 	return true;

@@ -58,6 +58,6 @@ int auth_check(const struct auth_key *keys, size_t n, struct span datagram, cons
 	if (sodium_memcmp(mac, o->mac, sizeof(mac)) != 0)
 		return DHT_EAUTH;
 
-	uint64_t print = recent_print(seen, mac, sizeof(mac));
-	return recent_add(seen, print, now_mono_ms(now)) ? 0 : DHT_ESTALE;
+	uint64_t fingerprint = recent_fingerprint(seen, mac, sizeof(mac));
+	return recent_add(seen, fingerprint, now_mono_ms(now)) ? 0 : DHT_ESTALE;
 }

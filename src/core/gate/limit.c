@@ -39,7 +39,7 @@ void limit_free(struct limit *l)
 	free(l);
 }
 
-static uint64_t source_print(const struct limit *l, const struct ip *ip, enum limit_kind kind)
+static uint64_t source_fingerprint(const struct limit *l, const struct ip *ip, enum limit_kind kind)
 {
 	struct ip net = ip_source(ip);
 	uint8_t who[sizeof(net.b) + 1];
@@ -75,9 +75,9 @@ bool limit_allow(struct limit *l, const struct ip *ip, enum limit_kind kind, uin
 	uint64_t burst, uint64_t mono_us)
 {
 	assert(rate_per_s != 0);
-	uint64_t print = source_print(l, ip, kind);
-	uint64_t tag = print >> DUE_BITS;
-	_Atomic(uint64_t) *row = &l->slots[print % (SLOTS / ROW) * ROW];
+	uint64_t fingerprint = source_fingerprint(l, ip, kind);
+	uint64_t tag = fingerprint >> DUE_BITS;
+	_Atomic(uint64_t) *row = &l->slots[fingerprint % (SLOTS / ROW) * ROW];
 	uint64_t now = mono_us * UNITS_PER_US & DUE_MASK;
 	uint64_t cost = 1 + (UNITS_PER_S - 1) / rate_per_s;
 	uint64_t ahead = burst > rate_per_s ? burst * cost : UNITS_PER_S;

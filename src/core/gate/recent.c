@@ -58,7 +58,7 @@ void recent_free(struct recent *r)
 	free(r);
 }
 
-uint64_t recent_print(const struct recent *r, const void *data, size_t len)
+uint64_t recent_fingerprint(const struct recent *r, const void *data, size_t len)
 {
 	return keyed_hash64(r->secret, data, len);
 }
@@ -76,40 +76,40 @@ static uint32_t age_of(uint64_t slot, uint32_t now)
 }
 
 /* The part of a fingerprint that a slot stores: the 40 bits that do not choose the row. Never 0. */
-static uint64_t mark_of(uint64_t print)
+static uint64_t mark_of(uint64_t fingerprint)
 {
-	uint64_t mark = print >> TIME_BITS;
+	uint64_t mark = fingerprint >> TIME_BITS;
 
 	return mark ? mark : 1;
 }
 
-static _Atomic(uint64_t) *row_of(const struct recent *r, uint64_t print)
+static _Atomic(uint64_t) *row_of(const struct recent *r, uint64_t fingerprint)
 {
-	return r->rows[print % ROWS];
+	return r->rows[fingerprint % ROWS];
 }
 
-bool recent_has(const struct recent *r, uint64_t print, uint64_t mono_ms)
+bool recent_has(const struct recent *r, uint64_t fingerprint, uint64_t mono_ms)
 {
-	_Atomic(uint64_t) *row = row_of(r, print);
+	_Atomic(uint64_t) *row = row_of(r, fingerprint);
 	uint32_t now = ticks_of(mono_ms);
 
 	for (size_t i = 0; i < ROW; i++) {
 		uint64_t slot = atomic_load_explicit(&row[i], memory_order_relaxed);
-		if (slot >> TIME_BITS == mark_of(print))
+		if (slot >> TIME_BITS == mark_of(fingerprint))
 			return age_of(slot, now) <= r->window;
 	}
 	return false;
 }
 
 /* Returns the fingerprint's own slot in its row, an empty slot, or else the oldest one. */
-static _Atomic(uint64_t) *slot_for(const struct recent *r, uint64_t print, uint32_t now)
+static _Atomic(uint64_t) *slot_for(const struct recent *r, uint64_t fingerprint, uint32_t now)
 {
-	_Atomic(uint64_t) *row = row_of(r, print), *oldest = row;
+	_Atomic(uint64_t) *row = row_of(r, fingerprint), *oldest = row;
 	uint32_t oldest_age = 0;
 
 	for (size_t i = 0; i < ROW; i++) {
 		uint64_t slot = atomic_load_explicit(&row[i], memory_order_relaxed);
-		if (slot == 0 || slot >> TIME_BITS == mark_of(print))
+		if (slot == 0 || slot >> TIME_BITS == mark_of(fingerprint))
 			return &row[i];
 		if (age_of(slot, now) >= oldest_age) {
 			oldest = &row[i];
@@ -119,16 +119,16 @@ static _Atomic(uint64_t) *slot_for(const struct recent *r, uint64_t print, uint3
 	return oldest;
 }
 
-bool recent_add(struct recent *r, uint64_t print, uint64_t mono_ms)
+bool recent_add(struct recent *r, uint64_t fingerprint, uint64_t mono_ms)
 {
-	struct spin *lock = &r->locks[print % ROWS % LOCKS];
+	struct spin *lock = &r->locks[fingerprint % ROWS % LOCKS];
 	uint32_t now = ticks_of(mono_ms);
 
 	spin_lock(lock);
-	bool there = recent_has(r, print, mono_ms);
+	bool there = recent_has(r, fingerprint, mono_ms);
 	if (!there)
-		atomic_store_explicit(slot_for(r, print, now), mark_of(print) << TIME_BITS | now,
-			memory_order_relaxed);
+		atomic_store_explicit(slot_for(r, fingerprint, now),
+			mark_of(fingerprint) << TIME_BITS | now, memory_order_relaxed);
 	spin_unlock(lock);
 	return !there;
 }

@@ -27,11 +27,11 @@ struct recent *recent_new(const uint8_t secret[static 16], uint32_t window_ms);
 void recent_free(struct recent *r);
 
 /* A fingerprint of some bytes under the set's secret. */
-uint64_t recent_print(const struct recent *r, const void *data, size_t len);
+uint64_t recent_fingerprint(const struct recent *r, const void *data, size_t len);
 
-bool recent_has(const struct recent *r, uint64_t print, uint64_t mono_ms);
+bool recent_has(const struct recent *r, uint64_t fingerprint, uint64_t mono_ms);
 
 /* Adds a fingerprint. Returns false if it was already in the set. */
-bool recent_add(struct recent *r, uint64_t print, uint64_t mono_ms);
+bool recent_add(struct recent *r, uint64_t fingerprint, uint64_t mono_ms);
 
 #endif

@@ -5,7 +5,7 @@
  *
  *     compare:  COMPARE (partition, digest) … ──▶ other     the *steady round*: all partitions once
  *               ◀── COMPARED: differs? complete?            an interval; sooner after a change
- *     pull:     PULL (partition, prints of my records) ──▶ a server whose digest differs
+ *     pull:     PULL (partition, fingerprints of my records) ──▶ a server whose digest differs
  *               ◀── PULLED: the other records               its lane replies, from the table
  *     confirm:  CONFIRM (partition, its digest) ──▶ a server that keeps it but does not own it:
  *                                                   it may drop its copy

@@ -28,25 +28,25 @@
 #include "core/member/partset.h"
 #include "core/repair/repair.h"
 
-#define STEADY_STEPS    128 /* steps of a steady round */
-#define STEADY_PARTS    (TABLE_PARTITIONS / STEADY_STEPS)
-#define PASS_FIRST_US   500000
-#define PASS_SLOWEST_US 15000000
-#define LOST_MS         10000 /* after a pause this long, others may own what was ours */
-#define BATCH_MAX       4096  /* the most COMPARE items that one tick sends */
-#define BATCH_PARTS     2048  /* the most partitions in these items */
-#define BATCH_RECORDS   65536 /* the most records in these partitions; bounds the digest work */
-#define BATCH_GAP_US    20000
-#define CONFIRMS_MAX    TABLE_PARTITIONS
-#define PULL_TRIES      5
-#define PULL_WAIT_US    UINT64_C(300000) /* timeout of the first try; doubles with each try */
-#define PULL_EACH       8                /* PULLs to one server in a tick, at most */
-#define PULL_DATAGRAMS  LANE_OUT_MAX     /* the most datagrams in the replies to these PULLs */
-#define PULL_STEPS      (1u << 20)       /* a job gives up after this many PULLs */
-#define PULL_LATE       256              /* or after this many incomplete replies */
-#define PULL_PRINTS     128              /* prints in one PULL */
-#define PULL_REFUSED    512              /* a job gives up after so many refused records */
-#define BURST_BYTES     (REPAIR_BYTES_S / 16)
+#define STEADY_STEPS      128 /* steps of a steady round */
+#define STEADY_PARTS      (TABLE_PARTITIONS / STEADY_STEPS)
+#define PASS_FIRST_US     500000
+#define PASS_SLOWEST_US   15000000
+#define LOST_MS           10000 /* after a pause this long, others may own what was ours */
+#define BATCH_MAX         4096  /* the most COMPARE items that one tick sends */
+#define BATCH_PARTS       2048  /* the most partitions in these items */
+#define BATCH_RECORDS     65536 /* the most records in these partitions; bounds the digest work */
+#define BATCH_GAP_US      20000
+#define CONFIRMS_MAX      TABLE_PARTITIONS
+#define PULL_TRIES        5
+#define PULL_WAIT_US      UINT64_C(300000) /* timeout of the first try; doubles with each try */
+#define PULL_EACH         8                /* PULLs to one server in a tick, at most */
+#define PULL_DATAGRAMS    LANE_OUT_MAX     /* the most datagrams in the replies to these PULLs */
+#define PULL_STEPS        (1u << 20)       /* a job gives up after this many PULLs */
+#define PULL_LATE         256              /* or after this many incomplete replies */
+#define PULL_FINGERPRINTS 128              /* fingerprints in one PULL */
+#define PULL_REFUSED      512              /* a job gives up after so many refused records */
+#define BURST_BYTES       (REPAIR_BYTES_S / 16)
 
 struct repair_part {
 	uint32_t heard;     /* members that have reported on their copy; all these are masks */
@@ -71,10 +71,10 @@ struct repair_part {
 
 /*
  * A pull of one partition from one server. The partition is split into *subs* by the low bits of
- * the records' prints. The subs are pulled one after the other, each with as many PULLs as it
- * takes. A sub is small enough that the prints of our records in it fit into one PULL. To find
- * them, the job scans our whole partition for each sub, so the time to pull a partition grows with
- * the square of its size.
+ * the records' fingerprints. The subs are pulled one after the other, each with as many PULLs as it
+ * takes. A sub is small enough that the fingerprints of our records in it fit into one PULL. To
+ * find them, the job scans our whole partition for each sub, so the time to pull a partition grows
+ * with the square of its size.
  *
  * If a job gives up, the next one resumes with the missing subs. So all subs arrive in the end,
  * however large the partition is.
@@ -100,8 +100,9 @@ struct repair_job {
 	bool whole;                     /* the source has always said that it is complete */
 	bool steady;                    /* the source's digest has always been `digest` */
 	uint64_t digest, start;
-	size_t prints_len;
-	uint8_t prints[PULL_PRINTS * PEER_PRINT_LEN]; /* of our records in the present sub */
+	size_t fingerprints_len;
+	uint8_t fingerprints[PULL_FINGERPRINTS *
+			     PEER_FINGERPRINT_LEN]; /* of our records in the present sub */
 };
 
 /* An item of a COMPARE or CONFIRM for a member. */

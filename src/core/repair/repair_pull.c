@@ -177,46 +177,47 @@ static uint8_t split_of(uint32_t count, size_t max)
 	return split;
 }
 
-/* Collects the prints of up to max of our records in the job's current sub. The source will send us
- * any further records although we have them. */
-static void find_prints(const struct repair *r, struct repair_job *j, size_t max, uint64_t now_ms)
+/* Collects the fingerprints of up to max of our records in the job's current sub. The source will
+ * send us any further records although we have them. */
+static void find_fingerprints(
+	const struct repair *r, struct repair_job *j, size_t max, uint64_t now_ms)
 {
-	struct writer w = writer_of(j->prints, max * PEER_PRINT_LEN);
+	struct writer w = writer_of(j->fingerprints, max * PEER_FINGERPRINT_LEN);
 	struct table_item items[SCAN_BATCH];
 	uint64_t cursor = 0;
 
 	do {
 		size_t n = table_scan(r->table, j->partition, &cursor, items, SCAN_BATCH, now_ms);
-		for (size_t i = 0; i < n && writer_left(&w) >= PEER_PRINT_LEN; i++) {
+		for (size_t i = 0; i < n && writer_left(&w) >= PEER_FINGERPRINT_LEN; i++) {
 			const struct record *x = &items[i].record;
 			struct table_key key = table_key_of(
 				(struct span){items[i].hash, items[i].hash_len});
-			uint64_t print = table_print(&key, &x->ip, x->port, x->version);
-			if ((print & ((UINT64_C(1) << j->split) - 1)) == sub_of(j))
-				write_u64(&w, print);
+			uint64_t fingerprint = table_fingerprint(&key, &x->ip, x->port, x->version);
+			if ((fingerprint & ((UINT64_C(1) << j->split) - 1)) == sub_of(j))
+				write_u64(&w, fingerprint);
 		}
 	} while (cursor != 0);
-	j->prints_len = writer_used(&w);
+	j->fingerprints_len = writer_used(&w);
 }
 
-/* How many prints fit a PULL. */
-static size_t prints_max(const struct mail *mail)
+/* How many fingerprints fit a PULL. */
+static size_t fingerprints_max(const struct mail *mail)
 {
-	size_t max = (mail_inside(mail) - PEER_PULL_HEAD) / PEER_PRINT_LEN;
+	size_t max = (mail_inside(mail) - PEER_PULL_HEAD) / PEER_FINGERPRINT_LEN;
 
-	return max < PULL_PRINTS ? max : PULL_PRINTS;
+	return max < PULL_FINGERPRINTS ? max : PULL_FINGERPRINTS;
 }
 
 static bool send_pull(struct repair *r, struct mail *mail, struct repair_job *j, uint8_t window)
 {
 	uint64_t now_ms = now_mono_ms(mail->now);
 	struct flow flow = repair_flow(r, j->slot);
-	size_t max = prints_max(mail);
+	size_t max = fingerprints_max(mail);
 
 	if (j->steps == 0)
 		j->split = split_of(table_digest(r->table, j->partition, now_ms).count, max);
 	if (j->cursor == 0)
-		find_prints(r, j, max, now_ms);
+		find_fingerprints(r, j, max, now_ms);
 	struct peer_msg m = {
 		.type = PEER_PULL,
 		.pull = {.id = ++r->last_id,
@@ -225,7 +226,7 @@ static bool send_pull(struct repair *r, struct mail *mail, struct repair_job *j,
 			.sub = sub_of(j),
 			.window = window,
 			.cursor = j->cursor,
-			.prints = {j->prints, j->prints_len}},
+			.fingerprints = {j->fingerprints, j->fingerprints_len}},
 	};
 	if (!mail_put(mail, &flow, &m))
 		return false;

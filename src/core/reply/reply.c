@@ -289,9 +289,9 @@ enum stats_id done_all(struct request *rq, uint32_t ttl_s, uint8_t count, enum m
 /* Remembers only what was stored: a client may repeat a refused request with the same transaction
  * id. */
 enum stats_id done_carried_out(
-	struct request *rq, struct writer *w, uint64_t print, enum stats_id outcome)
+	struct request *rq, struct writer *w, uint64_t fingerprint, enum stats_id outcome)
 {
-	if (print)
-		recent_add(rq->server->carried_out, print, rq->now_ms);
+	if (fingerprint)
+		recent_add(rq->server->carried_out, fingerprint, rq->now_ms);
 	return done_push(rq, w, outcome);
 }

@@ -77,9 +77,9 @@ enum stats_id done_push(struct request *rq, struct writer *w, enum stats_id outc
 enum stats_id done_all(struct request *rq, uint32_t ttl_s, uint8_t count, enum msg_status status,
 	enum stats_id outcome);
 
-/* Like done_push(), for a request that has been carried out. Remembers print (request_print()), to
- * know repeats of the request; 0: remembers nothing. */
+/* Like done_push(), for a request that has been carried out. Remembers fingerprint
+ * (request_fingerprint()), to know repeats of the request; 0: remembers nothing. */
 enum stats_id done_carried_out(
-	struct request *rq, struct writer *w, uint64_t print, enum stats_id outcome);
+	struct request *rq, struct writer *w, uint64_t fingerprint, enum stats_id outcome);
 
 #endif

@@ -160,16 +160,16 @@ bool request_within_rate(const struct request *rq, bool proven)
 				    proven ? rq->policy->burst : 0, rq->now->mono_us);
 }
 
-uint64_t request_print(const struct request *rq, struct span options)
+uint64_t request_fingerprint(const struct request *rq, struct span options)
 {
 	const struct recent *set = rq->server->carried_out;
 	const struct addr *remote = &rq->flow->remote;
 	size_t body = rq->datagram.len - MSG_HEADER_LEN - options.len;
 	uint8_t who[8 + 16 + 2 + 1];
 
-	store_be64(who, recent_print(set, rq->datagram.p + MSG_HEADER_LEN, body));
+	store_be64(who, recent_fingerprint(set, rq->datagram.p + MSG_HEADER_LEN, body));
 	memcpy(who + 8, remote->ip.b, 16);
 	store_be16(who + 24, remote->port);
 	who[26] = rq->msg.type;
-	return recent_print(set, who, sizeof(who));
+	return recent_fingerprint(set, who, sizeof(who));
 }

@@ -125,7 +125,7 @@ enum stats_id request_may_put(const struct request *rq, const struct ip *ip);
 
 /* A fingerprint of what was asked and by whom, without the options: a client that repeats its
  * request with a cookie, or with a new AUTH, still asks for the same. */
-uint64_t request_print(const struct request *rq, struct span options);
+uint64_t request_fingerprint(const struct request *rq, struct span options);
 
 /* lane_view() for a request. The watchdog's own are answered by this server alone. */
 static inline const struct view *request_view(const struct request *rq)

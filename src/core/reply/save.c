@@ -74,8 +74,8 @@ static bool promises(const uint8_t *statuses, size_t n)
 	return false;
 }
 
-enum stats_id done_when_saved(
-	struct request *rq, struct writer *w, uint8_t count, uint64_t print, enum stats_id outcome)
+enum stats_id done_when_saved(struct request *rq, struct writer *w, uint8_t count,
+	uint64_t fingerprint, enum stats_id outcome)
 {
 	struct lane *l = rq->lane;
 	uint8_t *statuses = w->start + DONE_HEAD_LEN;
@@ -84,20 +84,20 @@ enum stats_id done_when_saved(
 		struct save_point since = rq->changed.turn ? rq->changed
 		                                           : lane_save_point(l, rq->now);
 		if (state_since(l, &since) == SAVED)
-			return done_carried_out(rq, w, print, outcome);
+			return done_carried_out(rq, w, fingerprint, outcome);
 		struct held *h = begin(l, HELD_DONE, rq->flow, &since);
 		if (h) {
 			h->len = (uint16_t)done_finish(rq, w);
 			assert(h->len <= sizeof(h->bytes));
 			memcpy(h->bytes, w->start, h->len);
 			h->statuses = count;
-			h->id = print;
+			h->id = fingerprint;
 			return outcome;
 		}
 		refuse(l, HELD_DONE, statuses, count);
-		print = 0;
+		fingerprint = 0;
 	}
-	return done_carried_out(rq, w, print, outcome);
+	return done_carried_out(rq, w, fingerprint, outcome);
 }
 
 static void put_stored(struct mail *mail, const struct flow *flow, uint64_t id, uint64_t newer,

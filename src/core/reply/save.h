@@ -10,8 +10,8 @@
 
 /* done_carried_out() for changes that this lane has made itself. In a server that saves before it
  * acknowledges, the DONE waits until they are on the disk; if they cannot be saved, it says so. */
-enum stats_id done_when_saved(
-	struct request *rq, struct writer *w, uint8_t count, uint64_t print, enum stats_id outcome);
+enum stats_id done_when_saved(struct request *rq, struct writer *w, uint8_t count,
+	uint64_t fingerprint, enum stats_id outcome);
 
 /* Sends the answer to a STORE in the same way. Changes statuses if the records cannot be saved. */
 void stored_when_saved(struct peer_request *rq, uint64_t newer, uint8_t *statuses, size_t n);

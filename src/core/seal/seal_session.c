@@ -56,26 +56,27 @@ struct sessions {
 	struct session list[SEAL_SESSIONS];
 };
 
-static uint64_t print_start(const struct sessions *ss, const uint8_t start[static SEAL_START_LEN])
+static uint64_t start_fingerprint(
+	const struct sessions *ss, const uint8_t start[static SEAL_START_LEN])
 {
 	return keyed_hash64(ss->secret, start, SEAL_START_LEN);
 }
 
-static struct spin *lock_of(struct sessions *ss, uint64_t print)
+static struct spin *lock_of(struct sessions *ss, uint64_t fingerprint)
 {
-	return &ss->shards[print % SHARDS].lock;
+	return &ss->shards[fingerprint % SHARDS].lock;
 }
 
-static uint64_t *void_of(struct sessions *ss, uint64_t print)
+static uint64_t *void_of(struct sessions *ss, uint64_t fingerprint)
 {
-	return &ss->void_us[print / CHAINS % VOIDS];
+	return &ss->void_us[fingerprint / CHAINS % VOIDS];
 }
 
 /* Invalidates the server's challenges that were issued before `us`. The caller holds ss->book. */
-static void void_before(struct sessions *ss, uint64_t print, uint64_t us)
+static void void_before(struct sessions *ss, uint64_t fingerprint, uint64_t us)
 {
-	if (us > *void_of(ss, print))
-		*void_of(ss, print) = us;
+	if (us > *void_of(ss, fingerprint))
+		*void_of(ss, fingerprint) = us;
 }
 
 struct sessions *sessions_new(const uint8_t secret[static 16])
@@ -129,9 +130,9 @@ void sessions_free(struct sessions *ss)
 
 /* The caller holds the shard's lock. */
 static struct session *find_start(
-	const struct sessions *ss, const uint8_t start[static SEAL_START_LEN], uint64_t print)
+	const struct sessions *ss, const uint8_t start[static SEAL_START_LEN], uint64_t fingerprint)
 {
-	for (struct hmap_node *n = hmap_first(&ss->by_start, print); n; n = hmap_next(n)) {
+	for (struct hmap_node *n = hmap_first(&ss->by_start, fingerprint); n; n = hmap_next(n)) {
 		struct session *x = container_of(n, struct session, by_start);
 		if (memcmp(x->start, start, SEAL_START_LEN) == 0)
 			return x;
@@ -140,9 +141,10 @@ static struct session *find_start(
 }
 
 /* The caller holds the lock ss->book. */
-static struct session *find_id(const struct sessions *ss, const struct addr *id, uint64_t print)
+static struct session *find_id(
+	const struct sessions *ss, const struct addr *id, uint64_t fingerprint)
 {
-	for (struct hmap_node *n = hmap_first(&ss->by_id, print); n; n = hmap_next(n)) {
+	for (struct hmap_node *n = hmap_first(&ss->by_id, fingerprint); n; n = hmap_next(n)) {
 		struct session *x = container_of(n, struct session, by_id);
 		if (addr_equal(&x->id, id))
 			return x;
@@ -193,14 +195,14 @@ static enum seal_reason admit(
 static enum seal_reason try_admit(
 	struct sessions *ss, const struct now *now, struct letter *l, struct window **spare)
 {
-	uint64_t print = print_start(ss, l->start16);
+	uint64_t fingerprint = start_fingerprint(ss, l->start16);
 	enum seal_reason reason = SEAL_OPENED;
 
-	spin_lock(lock_of(ss, print));
-	struct session *x = find_start(ss, l->start16, print);
+	spin_lock(lock_of(ss, fingerprint));
+	struct session *x = find_start(ss, l->start16, fingerprint);
 	if (x)
 		reason = admit(x, now, l, spare);
-	spin_unlock(lock_of(ss, print));
+	spin_unlock(lock_of(ss, fingerprint));
 	return reason;
 }
 
@@ -231,7 +233,7 @@ void sessions_challenged(struct sessions *ss, uint64_t now_us)
 /* Ends a session. The caller holds ss->book, and frees the returned windows after unlocking. */
 static struct windows end(struct sessions *ss, struct session *x)
 {
-	struct spin *lock = lock_of(ss, x->by_start.print);
+	struct spin *lock = lock_of(ss, x->by_start.fingerprint);
 
 	spin_lock(lock);
 	hmap_remove(&ss->by_start, &x->by_start);
@@ -239,7 +241,7 @@ static struct windows end(struct sessions *ss, struct session *x)
 	x->windows = (struct windows){0};
 	spin_unlock(lock);
 	hmap_remove(&ss->by_id, &x->by_id);
-	void_before(ss, x->by_id.print, ss->challenged_us + 1);
+	void_before(ss, x->by_id.fingerprint, ss->challenged_us + 1);
 	atomic_store_explicit(&x->heard_us, UINT64_MAX, memory_order_relaxed);
 	x->next_free = ss->free;
 	ss->free = x;
@@ -285,9 +287,9 @@ static struct window *first_window(struct sessions *ss)
  * in use, the one that has been silent for the longest. *ended gets the windows of that session.
  * The caller holds ss->book. */
 static struct session *take_session(
-	struct sessions *ss, const struct addr *id, uint64_t print, struct windows *ended)
+	struct sessions *ss, const struct addr *id, uint64_t fingerprint, struct windows *ended)
 {
-	struct session *older = find_id(ss, id, print), *x;
+	struct session *older = find_id(ss, id, fingerprint), *x;
 
 	if (older)
 		*ended = end(ss, older);
@@ -304,7 +306,7 @@ static struct session *take_session(
 static struct windows add_session(struct sessions *ss, const struct now *now, struct letter *l,
 	const struct addr *id, uint64_t asked_us, struct window **spare)
 {
-	uint64_t by_id = keyed_addr64(ss->secret, id), by_start = print_start(ss, l->start16);
+	uint64_t by_id = keyed_addr64(ss->secret, id), by_start = start_fingerprint(ss, l->start16);
 	struct windows ended = {0};
 	struct session *x = take_session(ss, id, by_id, &ended);
 
@@ -324,11 +326,11 @@ static struct windows add_session(struct sessions *ss, const struct now *now, st
 
 static bool has_session(struct sessions *ss, const uint8_t start[static SEAL_START_LEN])
 {
-	uint64_t print = print_start(ss, start);
+	uint64_t fingerprint = start_fingerprint(ss, start);
 
-	spin_lock(lock_of(ss, print));
-	bool has = find_start(ss, start, print) != NULL;
-	spin_unlock(lock_of(ss, print));
+	spin_lock(lock_of(ss, fingerprint));
+	bool has = find_start(ss, start, fingerprint) != NULL;
+	spin_unlock(lock_of(ss, fingerprint));
 	return has;
 }
 
@@ -356,13 +358,13 @@ bool sessions_add(struct sessions *ss, const struct now *now, struct letter *l,
 void sessions_sample(
 	struct sessions *ss, const struct now *now, const struct letter *l, uint64_t asked_us)
 {
-	uint64_t print = print_start(ss, l->start16);
+	uint64_t fingerprint = start_fingerprint(ss, l->start16);
 
-	spin_lock(lock_of(ss, print));
-	struct session *x = find_start(ss, l->start16, print);
+	spin_lock(lock_of(ss, fingerprint));
+	struct session *x = find_start(ss, l->start16, fingerprint);
 	if (x)
 		skew_learn(&x->skew, now->mono_us, &(struct skew_sample){asked_us, l->time_us});
-	spin_unlock(lock_of(ss, print));
+	spin_unlock(lock_of(ss, fingerprint));
 }
 
 bool sessions_find(struct sessions *ss, const struct addr *id, uint64_t *start)

@@ -14,7 +14,7 @@
 #define PONG_NAME_MAX 255
 
 static enum stats_id change_all(
-	struct request *rq, const struct change *c, uint64_t print, enum stats_id outcome)
+	struct request *rq, const struct change *c, uint64_t fingerprint, enum stats_id outcome)
 {
 	struct writer w = done_start(rq, c->ttl_s, c->hashes.count);
 	struct table_key keys[UINT8_MAX];
@@ -33,19 +33,19 @@ static enum stats_id change_all(
 						   : STATUS_FULL);
 		all_stored = all_stored && change >= 0;
 	}
-	return done_when_saved(rq, &w, c->hashes.count, all_stored ? print : 0, outcome);
+	return done_when_saved(rq, &w, c->hashes.count, all_stored ? fingerprint : 0, outcome);
 }
 
 /* Makes the change here and at the other owners. */
 static enum stats_id change_everywhere(
-	struct request *rq, struct change *c, uint64_t print, enum stats_id outcome)
+	struct request *rq, struct change *c, uint64_t fingerprint, enum stats_id outcome)
 {
 	const struct view *v = request_view(rq);
 
 	change_stamp(rq, c);
 	if (!v)
-		return change_all(rq, c, print, outcome);
-	if (coordinator_write(rq, v, c, print, NULL))
+		return change_all(rq, c, fingerprint, outcome);
+	if (coordinator_write(rq, v, c, fingerprint, NULL))
 		return outcome;
 	return request_refuse(rq, ERROR_RATE_LIMITED, STATS_DROP_BUSY);
 }
@@ -60,12 +60,12 @@ static enum stats_id change_apply(
 		c->record.ip = change_asker(rq);
 	if (rq->options.address)
 		rq->about = &c->record.ip;
-	uint64_t print = request_print(rq, options);
-	if (recent_has(rq->server->carried_out, print, rq->now_ms)) {
+	uint64_t fingerprint = request_fingerprint(rq, options);
+	if (recent_has(rq->server->carried_out, fingerprint, rq->now_ms)) {
 		stats_inc(&rq->lane->stats, STATS_REPEATS);
 		return done_all(rq, c->ttl_s, c->hashes.count, STATUS_STORED, outcome);
 	}
-	if (coordinator_again(rq, print))
+	if (coordinator_again(rq, fingerprint))
 		return outcome;
 	enum stats_id refused = request_may_put(rq, own ? &rq->flow->remote.ip : &c->record.ip);
 	if (refused == CLIMB_ON)
@@ -83,7 +83,7 @@ static enum stats_id change_apply(
 	 * datagram. */
 	if (!rq->policy->third_party_put && !request_proven(rq))
 		return request_challenge(rq);
-	return change_everywhere(rq, c, print, outcome);
+	return change_everywhere(rq, c, fingerprint, outcome);
 }
 
 static uint32_t granted_ttl_s(const struct policy *policy, uint32_t asked_s)

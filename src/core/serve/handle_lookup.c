@@ -43,9 +43,9 @@ enum stats_id handle_lookup(struct request *rq)
 	if (outcome != CLIMB_ON)
 		return outcome;
 	/* Other servers are needed. */
-	uint64_t print = request_print(rq, m->options);
-	if (coordinator_again(rq, print) ||
-		coordinator_lookup(rq, from.view, lookup_section_max(rq), print, NULL))
+	uint64_t fingerprint = request_fingerprint(rq, m->options);
+	if (coordinator_again(rq, fingerprint) ||
+		coordinator_lookup(rq, from.view, lookup_section_max(rq), fingerprint, NULL))
 		return STATS_REQUEST_LOOKUP;
 	/* A server that is full and busy still tells the providers that it has. */
 	from.enough = 1;

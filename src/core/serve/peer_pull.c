@@ -23,10 +23,10 @@ struct pull_reply {
 	struct page page[PEER_WINDOW_MAX];
 };
 
-static bool is_listed(struct span prints, uint64_t print)
+static bool is_listed(struct span fingerprints, uint64_t fingerprint)
 {
-	for (size_t i = 0; i + PEER_PRINT_LEN <= prints.len; i += PEER_PRINT_LEN)
-		if (load_be64(prints.p + i) == print)
+	for (size_t i = 0; i + PEER_FINGERPRINT_LEN <= fingerprints.len; i += PEER_FINGERPRINT_LEN)
+		if (load_be64(fingerprints.p + i) == fingerprint)
 			return true;
 	return false;
 }
@@ -34,11 +34,11 @@ static bool is_listed(struct span prints, uint64_t print)
 static bool is_wanted(
 	const struct peer_pull *q, const struct table_key *key, const struct record *r)
 {
-	uint64_t print = table_print(key, &r->ip, r->port, r->version);
+	uint64_t fingerprint = table_fingerprint(key, &r->ip, r->port, r->version);
 
-	if ((print & ((UINT64_C(1) << q->split) - 1)) != q->sub)
+	if ((fingerprint & ((UINT64_C(1) << q->split) - 1)) != q->sub)
 		return false;
-	return !is_listed(q->prints, print);
+	return !is_listed(q->fingerprints, fingerprint);
 }
 
 /* Writes those of n items that are wanted. */

@@ -352,8 +352,8 @@ static enum stats_id announce(struct request *rq, const struct tracker_request *
 	rq->tracker.scope = (uint8_t)scope_for(from, trusted);
 	rq->tracker.peers = stopped ? 0 : peers_for(rq, m->want, v4);
 	/* A client that got no answer repeats its request. */
-	uint64_t print = v ? request_print(rq, (struct span){0}) : 0;
-	if (v && coordinator_again(rq, print))
+	uint64_t fingerprint = v ? request_fingerprint(rq, (struct span){0}) : 0;
+	if (v && coordinator_again(rq, fingerprint))
 		return STATS_REQUEST_TRACKER_ANNOUNCE;
 	change_stamp(rq, &c);
 	if (m->event == TRACKER_COMPLETED)
@@ -361,7 +361,7 @@ static enum stats_id announce(struct request *rq, const struct tracker_request *
 	if (!v) {
 		(void)change_here(rq, &c, &key);
 		(void)answer_from_table(rq, v, &key);
-	} else if (!coordinator_write(rq, v, &c, print, answer_write)) {
+	} else if (!coordinator_write(rq, v, &c, fingerprint, answer_write)) {
 		return refuse(rq, "busy, try again", STATS_DROP_BUSY);
 	}
 	return STATS_REQUEST_TRACKER_ANNOUNCE;

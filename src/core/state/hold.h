@@ -82,7 +82,7 @@ struct held {
 	struct heap_node node; /* in the heap, by turn */
 	struct save_point since;
 	struct flow flow;
-	uint64_t id, newer; /* of STORED; of DONE the print to remember (id), 0: none */
+	uint64_t id, newer; /* of STORED; of DONE the fingerprint to remember (id), 0: none */
 	uint8_t kind;
 	uint8_t statuses; /* how many statuses; in a DONE they stand behind DONE_HEAD_LEN bytes */
 	uint16_t len;     /* of a DONE */

@@ -62,7 +62,7 @@ struct server {
 	struct watch *watch;
 	struct limit *limit;
 	struct proof_secrets cookies, connections;
-	struct recent *carried_out; /* requests that were carried out, by request_print() */
+	struct recent *carried_out; /* requests that were carried out, by request_fingerprint() */
 	struct recent *macs;        /* of AUTHs that were used */
 	struct recent *told;        /* in a cluster: changes that watchers were told of */
 	uint8_t interest_secret[16];

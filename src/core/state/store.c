@@ -12,7 +12,7 @@
 #define VERSION_AHEAD_MS (UINT64_C(24) * 3600 * 1000)
 
 /* A fingerprint of a change, equal for all reports of the same change. */
-static uint64_t change_print(const struct recent *set, const struct table_key *key,
+static uint64_t change_fingerprint(const struct recent *set, const struct table_key *key,
 	enum msg_event_kind kind, const struct record *r)
 {
 	uint8_t data[1 + 16 + 2 + 8 + HASH_MAX];
@@ -24,7 +24,7 @@ static uint64_t change_print(const struct recent *set, const struct table_key *k
 	store_be16(data + 17, r->port);
 	store_be64(data + 19, version_tombstone(r->version));
 	memcpy(data + 27, key->hash.p, key->hash.len);
-	return recent_print(set, data, 27 + key->hash.len);
+	return recent_fingerprint(set, data, 27 + key->hash.len);
 }
 
 /*
@@ -42,7 +42,8 @@ void lane_tell(struct lane *l, const struct table_key *key, enum msg_event_kind 
 	/* In a cluster several servers see the same change, and this one hears of it from all. It
 	 * still posts the repeats, marked as such: a want that the first report fired may have
 	 * asked owners that had not seen the change yet. */
-	bool again = s->seal && !recent_add(s->told, change_print(s->told, key, kind, r), now_ms);
+	bool again = s->seal &&
+	             !recent_add(s->told, change_fingerprint(s->told, key, kind, r), now_ms);
 	watch_post(s->watch, key,
 		&(struct watch_change){.kind = kind,
 			.origin = origin,

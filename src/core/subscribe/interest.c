@@ -242,7 +242,7 @@ void entry_ask(struct interest *i, const struct entry *e, uint32_t place)
 {
 	if (i->ask_count < INTEREST_ASKS)
 		i->asks[i->ask_count++] = (struct ask){
-			.entry = e->by_id.print,
+			.entry = e->by_id.fingerprint,
 			.slot = e->row[place],
 			.place = (uint8_t)place,
 		};

@@ -23,11 +23,11 @@ static void ask_owner(struct interest *i, const struct entry *e, bool subscribe,
 	struct peer_msg msg = {.type = subscribe ? PEER_SUBSCRIBE : PEER_FETCH};
 
 	if (subscribe)
-		msg.subscribe = (struct peer_subscribe){.id = e->by_id.print,
+		msg.subscribe = (struct peer_subscribe){.id = e->by_id.fingerprint,
 			.seconds = INTEREST_LIFE_S + !e->watched,
 			.hashes = hashes};
 	else
-		msg.fetch = (struct peer_fetch){.id = e->by_id.print,
+		msg.fetch = (struct peer_fetch){.id = e->by_id.fingerprint,
 			.mode = PEER_FETCH_PAGE,
 			.max = WATCH_KNOWN_HASH,
 			.hashes = hashes};

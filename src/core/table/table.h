@@ -306,12 +306,12 @@ size_t table_scan(struct table *t, uint32_t partition, uint64_t *cursor, struct 
 
 /* The fingerprint of (hash, provider, version without S), the same on every server. Any of its bits
  * can be used to divide records into groups. */
-uint64_t table_print(
+uint64_t table_fingerprint(
 	const struct table_key *key, const struct ip *ip, uint16_t port, uint64_t version);
 
 /*
- * Returns the digest of a partition: the sum of the prints of all its records and tombstones. It
- * leaves out those that expire within TABLE_DIGEST_MARGIN_MS, because other servers may have
+ * Returns the digest of a partition: the sum of the fingerprints of all its records and tombstones.
+ * It leaves out those that expire within TABLE_DIGEST_MARGIN_MS, because other servers may have
  * slightly different expiry times for them.
  *
  * The first digest of a partition reads all of it. From then on the table maintains the sum, and a

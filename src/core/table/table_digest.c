@@ -6,20 +6,20 @@
 /* A multiplier for mixing: any odd number without a pattern will do. */
 #define SPREAD UINT64_C(0x9e3779b97f4a7c15)
 
-uint64_t table_print_root(uint64_t h, const struct ip *ip, uint16_t port)
+uint64_t table_fingerprint_root(uint64_t h, const struct ip *ip, uint16_t port)
 {
 	return rng_mix(h + provider_hash64(ip, port) * SPREAD);
 }
 
-uint64_t table_print_at(uint64_t root, uint64_t version)
+uint64_t table_fingerprint_at(uint64_t root, uint64_t version)
 {
 	return rng_mix(root + version_order(version));
 }
 
-uint64_t table_print(
+uint64_t table_fingerprint(
 	const struct table_key *key, const struct ip *ip, uint16_t port, uint64_t version)
 {
-	return table_print_at(table_print_root(key->h, ip, port), version);
+	return table_fingerprint_at(table_fingerprint_root(key->h, ip, port), version);
 }
 
 uint64_t table_digest_of(struct table_digest d)
@@ -33,7 +33,7 @@ bool table_is_empty(const struct table *t, uint32_t partition)
 	return table_is_whole(t) && atomic_load(&t->earliest[partition]) == EXPIRY_NONE;
 }
 
-/* A walk that adds up the prints of all records as they are stored. */
+/* A walk that adds up the fingerprints of all records as they are stored. */
 struct summing {
 	struct table_walk walk;
 	struct table_digest digest;
@@ -50,14 +50,14 @@ static uint64_t root_of(struct summing *s, const struct element *p)
 		s->entry = e;
 		s->h = entry_table_key(e).h;
 	}
-	return table_print_root(s->h, &p->ip, p->port);
+	return table_fingerprint_root(s->h, &p->ip, p->port);
 }
 
 static void sum_element(struct table_walk *walk, const struct element *p)
 {
 	struct summing *s = (struct summing *)(void *)walk;
 
-	s->digest.sum += table_print_at(root_of(s, p), p->version);
+	s->digest.sum += table_fingerprint_at(root_of(s, p), p->version);
 	s->digest.count++;
 }
 
@@ -109,11 +109,11 @@ static void correct(struct table_walk *walk, const struct element *p)
 	if (p->expiry > walk->until)
 		return;
 	uint64_t root = root_of(s, p);
-	s->digest.sum -= table_print_at(root, p->version);
+	s->digest.sum -= table_fingerprint_at(root, p->version);
 	s->digest.count--;
 	if (!element_becomes(walk->table, &is, s->now) || is.expiry <= walk->until)
 		return;
-	s->digest.sum += table_print_at(root, is.version);
+	s->digest.sum += table_fingerprint_at(root, is.version);
 	s->digest.count++;
 }
 

@@ -17,12 +17,12 @@
  *
  * These accesses are seq_cst, so whichever of the two comes second sees the other.
  *
- * A partition's `sum` adds up the prints of all its stored records, including expired ones that
- * were not swept yet. A server without a cluster never needs it. So the table maintains it only
- * from the first digest on, or from SUM_EARLY entries on, while reading them all is still quick. A
- * digest subtracts from the sum the records that have expired or are about to. It finds them by the
- * lower bounds of chunks and buckets, so its cost depends on their number and not on that of all
- * records.
+ * A partition's `sum` adds up the fingerprints of all its stored records, including expired ones
+ * that were not swept yet. A server without a cluster never needs it. So the table maintains it
+ * only from the first digest on, or from SUM_EARLY entries on, while reading them all is still
+ * quick. A digest subtracts from the sum the records that have expired or are about to. It finds
+ * them by the lower bounds of chunks and buckets, so its cost depends on their number and not on
+ * that of all records.
  */
 #ifndef DHT_CORE_TABLE_TABLE_IMPL_H
 #define DHT_CORE_TABLE_TABLE_IMPL_H
@@ -39,7 +39,7 @@ _Static_assert(TICK_MS == TABLE_TICK_MS, "what is promised is kept");
 struct partition {
 	struct spin lock;
 	uint32_t changes; /* counts all writes, so that a read in pieces notices them */
-	uint64_t sum;     /* of the prints of all that is stored; count: how many these are */
+	uint64_t sum;     /* of the fingerprints of all that is stored; count: how many these are */
 	uint32_t count;
 	bool summed; /* sum and count are kept */
 	struct shelf shelves[SHELF_TYPES];
@@ -154,22 +154,22 @@ static inline void give_item(const struct table *t, const struct entry *e, const
 	out->record = element_record(p, t->epoch_ms);
 }
 
-/* A record's print, in two steps. The root depends only on the hash and the provider, so it can be
- * reused for several versions. */
-uint64_t table_print_root(uint64_t h, const struct ip *ip, uint16_t port);
-uint64_t table_print_at(uint64_t root, uint64_t version);
+/* A record's fingerprint, in two steps. The root depends only on the hash and the provider, so it
+ * can be reused for several versions. */
+uint64_t table_fingerprint_root(uint64_t h, const struct ip *ip, uint16_t port);
+uint64_t table_fingerprint_at(uint64_t root, uint64_t version);
 
-/* Add a record to a partition's sum, or subtract it. root comes from table_print_root(). The caller
- * holds the partition's lock. */
+/* Add a record to a partition's sum, or subtract it. root comes from table_fingerprint_root(). The
+ * caller holds the partition's lock. */
 static inline void table_count_in(struct partition *part, uint64_t root, uint64_t version)
 {
-	part->sum += table_print_at(root, version);
+	part->sum += table_fingerprint_at(root, version);
 	part->count++;
 }
 
 static inline void table_count_out(struct partition *part, uint64_t root, uint64_t version)
 {
-	part->sum -= table_print_at(root, version);
+	part->sum -= table_fingerprint_at(root, version);
 	part->count--;
 }
 

@@ -231,11 +231,11 @@ static void uncount_new(const struct merge *m)
 }
 
 /* Updates the partition's sum: m->new replaces old (NULL: nothing). */
-static void count_prints(struct merge *m, const struct element *old)
+static void count_fingerprints(struct merge *m, const struct element *old)
 {
 	if (!m->part->summed)
 		return;
-	uint64_t root = table_print_root(m->h, &m->new.ip, m->new.port);
+	uint64_t root = table_fingerprint_root(m->h, &m->new.ip, m->new.port);
 	if (old)
 		table_count_out(m->part, root, old->version);
 	table_count_in(m->part, root, m->new.version);
@@ -398,7 +398,7 @@ static int merge_locked(struct merge *m)
 		return err;
 	m->wrote = true;
 	m->little = there && is_little(m, &seen);
-	count_prints(m, found ? &old : NULL);
+	count_fingerprints(m, found ? &old : NULL);
 	m->part->changes++;
 	return (int)change;
 }

@@ -54,7 +54,8 @@ void table_note_expiry(struct table *t, uint32_t partition, uint32_t tick)
 }
 
 /* Updates the partition's sum: new replaces old (NULL: nothing does). */
-static void count_prints(struct sweep *w, const struct element *old, const struct element *new)
+static void count_fingerprints(
+	struct sweep *w, const struct element *old, const struct element *new)
 {
 	struct partition *part = &w->t->partitions[w->partition];
 
@@ -62,7 +63,7 @@ static void count_prints(struct sweep *w, const struct element *old, const struc
 		return;
 	if (w->h == 0)
 		w->h = entry_table_key(w->entry).h;
-	uint64_t root = table_print_root(w->h, &old->ip, old->port);
+	uint64_t root = table_fingerprint_root(w->h, &old->ip, old->port);
 	table_count_out(part, root, old->version);
 	if (new)
 		table_count_in(part, root, new->version);
@@ -83,12 +84,12 @@ static enum reaped reap_element(struct reaper *reaper, struct element *p)
 	}
 	w->records += !withdrawn;
 	if (element_becomes(w->t, p, w->reaper.now)) {
-		count_prints(w, &old, p);
+		count_fingerprints(w, &old, p);
 		/* Count it now: another thread may replace it as soon as the lock is released. */
 		atomic_fetch_add_explicit(&w->t->tombstones, 1, memory_order_relaxed);
 		return REAPED_CHANGED;
 	}
-	count_prints(w, &old, NULL);
+	count_fingerprints(w, &old, NULL);
 	w->tombstones += withdrawn;
 	return REAPED_GONE;
 }

@@ -264,7 +264,7 @@ bool watch_seen(struct watch *w, const struct addr *remote, const uint8_t txid[s
 
 	spin_lock(&w->lock);
 	struct subscription *sub = sub_find(w, remote, txid);
-	struct hmap_node *n = sub ? hmap_first(&w->events, event_print(w, sub, seq)) : NULL;
+	struct hmap_node *n = sub ? hmap_first(&w->events, event_fingerprint(w, sub, seq)) : NULL;
 	for (; n && !found; n = hmap_next(n)) {
 		struct event *e = container_of(n, struct event, by_seq);
 		if (e->sub != sub || e->seq != seq)

@@ -14,13 +14,13 @@ void free_later(struct watch *w, struct link *first)
 	link_append(&w->to_free, first);
 }
 
-static uint64_t hash_print(const struct watch *w, struct span hash)
+static uint64_t hash_fingerprint(const struct watch *w, struct span hash)
 {
 	return keyed_hash64(w->secret, hash.p, hash.len);
 }
 
 /* A fingerprint of a client's address and a number, and of a transaction id unless that is NULL. */
-static uint64_t client_print(
+static uint64_t client_fingerprint(
 	const struct watch *w, uint64_t number, const struct addr *remote, const uint8_t *txid)
 {
 	uint8_t data[8 + 16 + 2 + MSG_TXID_LEN] = {0};
@@ -33,14 +33,14 @@ static uint64_t client_print(
 	return keyed_hash64(w->secret, data, sizeof(data));
 }
 
-uint64_t event_print(const struct watch *w, const struct subscription *sub, uint32_t seq)
+uint64_t event_fingerprint(const struct watch *w, const struct subscription *sub, uint32_t seq)
 {
-	return client_print(w, seq, &sub->flow.remote, sub->txid);
+	return client_fingerprint(w, seq, &sub->flow.remote, sub->txid);
 }
 
 struct topic *topic_find(const struct watch *w, struct span hash)
 {
-	struct hmap_node *n = hmap_first(&w->topics, hash_print(w, hash));
+	struct hmap_node *n = hmap_first(&w->topics, hash_fingerprint(w, hash));
 
 	for (; n; n = hmap_next(n)) {
 		struct topic *t = container_of(n, struct topic, by_hash);
@@ -65,7 +65,7 @@ static struct topic *topic_get(struct watch *w, const struct table_key *key, str
 	link_init(&t->members);
 	link_init(&t->known);
 	link_init(&t->in_broken);
-	hmap_add(&w->topics, &t->by_hash, hash_print(w, key->hash));
+	hmap_add(&w->topics, &t->by_hash, hash_fingerprint(w, key->hash));
 	atomic_fetch_add_explicit(&w->any[t->partition], 1, memory_order_relaxed);
 	return t;
 }
@@ -97,9 +97,9 @@ static struct watcher *watcher_from(
 struct watcher *watcher_first(
 	const struct watch *w, const struct topic *t, const struct addr *remote)
 {
-	uint64_t print = client_print(w, t->by_hash.print, remote, NULL);
+	uint64_t fingerprint = client_fingerprint(w, t->by_hash.fingerprint, remote, NULL);
 
-	return watcher_from(hmap_first(&w->watchers, print), t, remote);
+	return watcher_from(hmap_first(&w->watchers, fingerprint), t, remote);
 }
 
 /* The client's next watcher of the same hash. */
@@ -142,7 +142,7 @@ int watcher_make(struct watch *w, const struct table_key *key, const struct flow
 	link_init(&x->in_topic);
 	link_init(&x->in_sub);
 	hmap_add(&w->watchers, &x->by_address,
-		client_print(w, x->topic->by_hash.print, &flow->remote, NULL));
+		client_fingerprint(w, x->topic->by_hash.fingerprint, &flow->remote, NULL));
 	heap_set(&w->ends, &x->end, until_ms);
 	*out = x;
 	return 0;
@@ -205,7 +205,7 @@ void watcher_free(struct watch *w, struct watcher *x)
 
 struct subscription *sub_find(const struct watch *w, const struct addr *remote, const uint8_t *txid)
 {
-	struct hmap_node *n = hmap_first(&w->subs, client_print(w, 0, remote, txid));
+	struct hmap_node *n = hmap_first(&w->subs, client_fingerprint(w, 0, remote, txid));
 
 	for (; n; n = hmap_next(n)) {
 		struct subscription *sub = container_of(n, struct subscription, by_txid);
@@ -230,7 +230,7 @@ struct subscription *sub_get(
 	link_init(&sub->free_link);
 	link_init(&sub->members);
 	link_init(&sub->events);
-	hmap_add(&w->subs, &sub->by_txid, client_print(w, 0, &flow->remote, txid));
+	hmap_add(&w->subs, &sub->by_txid, client_fingerprint(w, 0, &flow->remote, txid));
 	return sub;
 }
 

@@ -174,7 +174,7 @@ struct subscription *sub_get(
 /* Ends a subscription with all its members and events. */
 void sub_end(struct watch *w, struct subscription *sub);
 
-uint64_t event_print(const struct watch *w, const struct subscription *sub, uint32_t seq);
+uint64_t event_fingerprint(const struct watch *w, const struct subscription *sub, uint32_t seq);
 void event_free(struct watch *w, struct event *e);
 
 void post_free(struct watch *w, struct post *p);

@@ -127,7 +127,7 @@ static void event_make(
 	link_init(&e->in_queue);
 	link_init(&e->in_sub);
 	link_append(&sub->events, &e->in_sub);
-	hmap_add(&w->events, &e->by_seq, event_print(w, sub, e->seq));
+	hmap_add(&w->events, &e->by_seq, event_fingerprint(w, sub, e->seq));
 	w->event_count++;
 }
 

@@ -61,15 +61,15 @@ static void chains(void **state)
 	hmap_init(&m, memory, COUNT(memory));
 	for (uint64_t i = 0; i < COUNT(t); i++)
 		hmap_add(&m, &t[i].node, i / 2); /* two of each */
-	for (uint64_t print = 0; print < COUNT(t) / 2; print++) {
-		struct hmap_node *a = hmap_first(&m, print), *b = hmap_next(a);
+	for (uint64_t fingerprint = 0; fingerprint < COUNT(t) / 2; fingerprint++) {
+		struct hmap_node *a = hmap_first(&m, fingerprint), *b = hmap_next(a);
 		assert_non_null(b);
 		assert_null(hmap_next(b));
-		assert_int_equal(a->print + b->print, 2 * print);
+		assert_int_equal(a->fingerprint + b->fingerprint, 2 * fingerprint);
 		hmap_remove(&m, a);
-		assert_ptr_equal(hmap_first(&m, print), b);
+		assert_ptr_equal(hmap_first(&m, fingerprint), b);
 		hmap_remove(&m, b);
-		assert_null(hmap_first(&m, print));
+		assert_null(hmap_first(&m, fingerprint));
 	}
 }
 

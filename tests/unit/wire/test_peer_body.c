@@ -463,24 +463,24 @@ static void compare_and_compared(void **state)
 
 static void pull(void **state)
 {
-	uint8_t prints[16];
+	uint8_t fingerprints[16];
 	struct peer_msg m = decode("pull");
 
 	(void)state;
-	memset(prints, 0x11, 8);
-	memset(prints + 8, 0x22, 8);
+	memset(fingerprints, 0x11, 8);
+	memset(fingerprints + 8, 0x22, 8);
 	assert_int_equal(m.pull.id, 42);
 	assert_int_equal(m.pull.partition, 16383);
 	assert_int_equal(m.pull.split, 16);
 	assert_int_equal(m.pull.sub, 0xffff);
 	assert_int_equal(m.pull.window, 8);
 	assert_int_equal(m.pull.cursor, 0);
-	assert_span(m.pull.prints, (struct span){prints, sizeof(prints)});
-	assert_encodes(
-		(struct peer_msg){.pull = {42, 16383, 16, 0xffff, 8, 0, {prints, 16}}}, "pull");
+	assert_span(m.pull.fingerprints, (struct span){fingerprints, sizeof(fingerprints)});
+	assert_encodes((struct peer_msg){.pull = {42, 16383, 16, 0xffff, 8, 0, {fingerprints, 16}}},
+		"pull");
 	m = decode("pull-further");
 	assert_int_equal(m.pull.cursor, 0x1122334455667788);
-	assert_int_equal(m.pull.prints.len, 0);
+	assert_int_equal(m.pull.fingerprints.len, 0);
 	assert_encodes((struct peer_msg){.pull = {42, 1, 0, 0, 1, 0x1122334455667788, {0}}},
 		"pull-further");
 }

@@ -37,8 +37,8 @@ static void a_large_partition(void **state)
 	rig_free(r);
 }
 
-/* Both servers have thousands of the same records and a few different ones. Both send the prints of
- * theirs, and few records are sent that the other has. */
+/* Both servers have thousands of the same records and a few different ones. Both send the
+ * fingerprints of theirs, and few records are sent that the other has. */
 static void a_few_differ(void **state)
 {
 	struct rig *r = rig_new(2, 1, test_seed());
@@ -50,12 +50,12 @@ static void a_few_differ(void **state)
 	for (uint32_t k = 0; k < 6; k++)
 		rig_put(r, k % 2, 1, MANY + k, rig_version(r), HOUR_MS);
 	uint64_t pulled = rig_progress(r, 0).pulled_records + rig_progress(r, 1).pulled_records;
-	uint64_t prints = r->sent_of[PEER_PULL];
+	uint64_t fingerprints = r->sent_of[PEER_PULL];
 	assert_true(rig_until(r, all_alike, LONG_MS));
 	assert_int_equal(rig_count(r, 1), MANY + 6);
 	pulled = rig_progress(r, 0).pulled_records + rig_progress(r, 1).pulled_records - pulled;
 	assert_in_range(pulled, 6, 6 + 2 * MANY / 100);
-	assert_in_range(r->sent_of[PEER_PULL] - prints, MANY * 8 * 9 / 10, 3 * MANY * 8);
+	assert_in_range(r->sent_of[PEER_PULL] - fingerprints, MANY * 8 * 9 / 10, 3 * MANY * 8);
 	rig_free(r);
 }
 

@@ -183,7 +183,7 @@ static void subs_part_them(void **state)
 static void what_is_listed_does_not_come(void **state)
 {
 	struct rig *r = one_server();
-	uint8_t hash[20], prints[8 * 30], seen[60] = {0};
+	uint8_t hash[20], fingerprints[8 * 30], seen[60] = {0};
 	struct table_key key = key_of(1, hash);
 	struct peer_pull q = {.partition = (uint16_t)key.partition, .window = 1};
 
@@ -192,10 +192,10 @@ static void what_is_listed_does_not_come(void **state)
 		struct record x = rig_record(k, rig_version(r), 0);
 		rig_put(r, 0, 1, k, x.version, HOUR_MS);
 		if (k % 2)
-			store_be64(
-				prints + 8 * (k / 2), table_print(&key, &x.ip, x.port, x.version));
+			store_be64(fingerprints + 8 * (k / 2),
+				table_fingerprint(&key, &x.ip, x.port, x.version));
 	}
-	q.prints = (struct span){prints, sizeof(prints)};
+	q.fingerprints = (struct span){fingerprints, sizeof(fingerprints)};
 	ask_all(r, &q, DATAGRAM, seen, 60);
 	for (uint32_t k = 0; k < 60; k++)
 		assert_int_equal(seen[k], k % 2 == 0);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Prints, digests, and dropping a partition whose digest has not changed. */
+/* Fingerprints, digests, and dropping a partition whose digest has not changed. */
 #include "table_rig.h"
 
 #include <time.h>
@@ -12,48 +12,50 @@
 #define GRAVE 100000
 
 /* Computed by an independent implementation in another language. */
-static void prints_are_public(void **state)
+static void fingerprints_are_public(void **state)
 {
 	static const uint8_t hash[] = {0xde, 0xad, 0xbe, 0xef};
 	struct ip v4 = {{[10] = 0xff, 0xff, 192, 0, 2, 7}};
 	struct ip v6 = {{0x20, 0x01, 0x0d, 0xb8, [15] = 7}};
 	struct table_key key = rig_key(hash, sizeof(hash));
 	uint64_t version = UINT64_C(1) << 40;
-	uint64_t a = table_print(&key, &v4, 8470, version);
-	uint64_t b = table_print(&key, &v6, 1, version_withdrawal(version));
+	uint64_t a = table_fingerprint(&key, &v4, 8470, version);
+	uint64_t b = table_fingerprint(&key, &v6, 1, version_withdrawal(version));
 
 	(void)state;
 	assert_true(a == UINT64_C(0x31cb8643f29a5b77));
 	assert_true(b == UINT64_C(0x9fff0e3252bf4373));
-	assert_true(table_print(&key, &v4, 8470, version_shortened(version)) == a);
+	assert_true(table_fingerprint(&key, &v4, 8470, version_shortened(version)) == a);
 	struct table_digest both = {.sum = a + b, .count = 2}, none = {0};
 	assert_true(table_digest_of(both) == UINT64_C(0xe1205309551021e));
 	assert_true(table_digest_of(none) == 0);
 }
 
-/* The low bits of a print choose a part of the partition. They must be spread evenly even if the
- * records differ very little. */
-static void the_low_bits_of_prints_are_even(void **state)
+/* The low bits of a fingerprint choose a part of the partition. They must be spread evenly even if
+ * the records differ very little. */
+static void the_low_bits_of_fingerprints_are_even(void **state)
 {
-	enum { PRINTS = 65536, PARTS = 64 };
+	enum { FINGERPRINTS = 65536, PARTS = 64 };
 	uint32_t by_hash[PARTS] = {0}, by_provider[PARTS] = {0}, by_version[PARTS] = {0};
 	uint8_t hash[64];
 
 	(void)state;
-	for (uint32_t i = 0; i < PRINTS; i++) {
+	for (uint32_t i = 0; i < FINGERPRINTS; i++) {
 		struct ip one = rig_ip(1, false), other = rig_ip(i, false);
 		memset(hash, 0, sizeof(hash));
 		struct table_key key = rig_key(hash, 20);
-		by_provider[table_print(&key, &other, 8470, 40) % PARTS]++;
-		by_version[table_print(&key, &one, 8470, 4 * i) % PARTS]++;
+		by_provider[table_fingerprint(&key, &other, 8470, 40) % PARTS]++;
+		by_version[table_fingerprint(&key, &one, 8470, 4 * i) % PARTS]++;
 		store_be64(hash, i);
 		key = rig_key(hash, 20);
-		by_hash[table_print(&key, &one, 8470, 40) % PARTS]++;
+		by_hash[table_fingerprint(&key, &one, 8470, 40) % PARTS]++;
 	}
 	for (uint32_t i = 0; i < PARTS; i++) {
-		assert_in_range(by_hash[i], PRINTS / PARTS - 200, PRINTS / PARTS + 200);
-		assert_in_range(by_provider[i], PRINTS / PARTS - 200, PRINTS / PARTS + 200);
-		assert_in_range(by_version[i], PRINTS / PARTS - 200, PRINTS / PARTS + 200);
+		assert_in_range(by_hash[i], FINGERPRINTS / PARTS - 200, FINGERPRINTS / PARTS + 200);
+		assert_in_range(
+			by_provider[i], FINGERPRINTS / PARTS - 200, FINGERPRINTS / PARTS + 200);
+		assert_in_range(
+			by_version[i], FINGERPRINTS / PARTS - 200, FINGERPRINTS / PARTS + 200);
 	}
 }
 
@@ -134,14 +136,14 @@ static struct table_digest sum_of_scan(struct table *t, uint64_t now_ms)
 			struct table_key key = rig_key(out[i].hash, out[i].hash_len);
 			if (r->expiry_ms <= now_ms + TABLE_DIGEST_MARGIN_MS)
 				continue;
-			want.sum += table_print(&key, &r->ip, r->port, r->version);
+			want.sum += table_fingerprint(&key, &r->ip, r->port, r->version);
 			want.count++;
 		}
 	} while (cursor);
 	return want;
 }
 
-static void it_is_the_sum_of_the_prints(void **state)
+static void it_is_the_sum_of_the_fingerprints(void **state)
 {
 	struct table *t = table_with_graves();
 	struct table_digest none = table_digest(t, 0, NOW);
@@ -401,9 +403,9 @@ static void time_passes_for_a_drop_too(void **state)
 UNIT_MAIN()
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(prints_are_public),
-		cmocka_unit_test(the_low_bits_of_prints_are_even),
-		TEST(it_is_the_sum_of_the_prints),
+		cmocka_unit_test(fingerprints_are_public),
+		cmocka_unit_test(the_low_bits_of_fingerprints_are_even),
+		TEST(it_is_the_sum_of_the_fingerprints),
 		TEST(it_is_that_sum_at_any_time),
 		TEST(it_is_not_made_anew_each_time),
 		TEST(what_ends_in_a_moment_is_left_out),

@@ -222,7 +222,7 @@ static uint32_t collect(struct drama *d, uint32_t *numbers, uint64_t *digest)
 		for (size_t i = 0; i < n && sum.count < COUNT(d->dropped); i++) {
 			const struct record *r = &out[i].record;
 			struct table_key key = rig_key(out[i].hash, out[i].hash_len);
-			sum.sum += table_print(&key, &r->ip, r->port, r->version);
+			sum.sum += table_fingerprint(&key, &r->ip, r->port, r->version);
 			numbers[sum.count++] = rig_ip_number(&r->ip);
 		}
 	} while (cursor);

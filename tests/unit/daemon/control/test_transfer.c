@@ -75,7 +75,7 @@ static uint64_t sum_of(struct server *s, const struct now *now, bool ends)
 					(struct span){items[i].hash, items[i].hash_len});
 				const struct record *r = &items[i].record;
 				sum += ends ? r->expiry_ms - now_mono_ms(now)
-				            : table_print(&key, &r->ip, r->port, r->version);
+				            : table_fingerprint(&key, &r->ip, r->port, r->version);
 			}
 		} while (cursor);
 	}
