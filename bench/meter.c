@@ -25,9 +25,9 @@ static enum meter_class class_of_type(uint8_t type)
 
 /* An envelope that cannot be decrypted counts as membership, which may get too much but never too
  * little. */
-static enum meter_class class_of(const struct meter *m, const struct packet *p)
+static enum meter_class class_of(const struct meter *m, const struct datagram *p)
 {
-	uint8_t inside[NET_PACKET_MAX];
+	uint8_t inside[NET_DATAGRAM_MAX];
 	unsigned long long len = 0;
 	const uint8_t *nonce = p->bytes + HEAD_LEN, *sealed = nonce + SEAL_NONCE_LEN;
 	size_t before = HEAD_LEN + SEAL_NONCE_LEN;
@@ -40,7 +40,7 @@ static enum meter_class class_of(const struct meter *m, const struct packet *p)
 	return class_of_type(inside[TIME_LEN]);
 }
 
-static void count(struct meter *m, const struct packet *p, uint32_t from)
+static void count(struct meter *m, const struct datagram *p, uint32_t from)
 {
 	enum meter_class class = class_of(m, p);
 	uint32_t size = p->len + METER_HEADERS;
@@ -51,7 +51,7 @@ static void count(struct meter *m, const struct packet *p, uint32_t from)
 }
 
 /* Counts a hop when p is a question that a lane asks another server. */
-static void follow(struct meter *m, const struct packet *p, uint32_t from, uint32_t to)
+static void follow(struct meter *m, const struct datagram *p, uint32_t from, uint32_t to)
 {
 	bool lane = p->from.port > PORT_ASK && p->from.port <= PORT_ASK + FLEET_LANES_MAX;
 
@@ -74,7 +74,7 @@ static void told_providers(struct meter *m, const struct msg *answer)
 	}
 }
 
-static void told(struct meter *m, const struct packet *p)
+static void told(struct meter *m, const struct datagram *p)
 {
 	struct msg answer;
 	bool has_txid;
@@ -89,7 +89,7 @@ static void told(struct meter *m, const struct packet *p)
 		m->stored += answer.done.statuses.p[i] == STATUS_STORED;
 }
 
-static void tap(void *to, const struct packet *p)
+static void tap(void *to, const struct datagram *p)
 {
 	struct meter *m = to;
 	struct addr client = meter_client();

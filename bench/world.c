@@ -255,7 +255,7 @@ static void ask(struct world *w, uint32_t server, struct writer *to)
 void world_announce(struct world *w, uint32_t server, uint64_t n)
 {
 	struct addr provider = place_addr(PLACE_PROVIDER, 1, true, 7000);
-	uint8_t bytes[NET_PACKET_MAX];
+	uint8_t bytes[NET_DATAGRAM_MAX];
 	struct writer to = begin(w, bytes, sizeof(bytes), MSG_ANNOUNCE);
 
 	write_u32(&to, TTL_S);
@@ -269,7 +269,7 @@ void world_announce(struct world *w, uint32_t server, uint64_t n)
 
 void world_lookup(struct world *w, uint32_t server, uint64_t n)
 {
-	uint8_t bytes[NET_PACKET_MAX];
+	uint8_t bytes[NET_DATAGRAM_MAX];
 	struct writer to = begin(w, bytes, sizeof(bytes), MSG_LOOKUP);
 
 	write_u16(&to, 0);

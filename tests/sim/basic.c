@@ -82,7 +82,7 @@ void basic_start(struct sim *s)
 		sim_at(s, &b->event, NEW_US);
 }
 
-static void take(struct sim *s, const struct packet *p, const struct msg *m)
+static void take(struct sim *s, const struct datagram *p, const struct msg *m)
 {
 	struct basic *b = s->fleet->basic;
 	struct place from = place_of(&p->from.ip);
@@ -108,7 +108,7 @@ static void take(struct sim *s, const struct packet *p, const struct msg *m)
 	}
 }
 
-void basic_receive(struct sim *s, struct packet *p)
+void basic_receive(struct sim *s, struct datagram *p)
 {
 	bool has_txid;
 	struct msg m;

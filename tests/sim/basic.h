@@ -19,6 +19,6 @@ void basic_free(struct basic *b);
 void basic_start(struct sim *s);
 
 /* Takes ownership of p. */
-void basic_receive(struct sim *s, struct packet *p);
+void basic_receive(struct sim *s, struct datagram *p);
 
 #endif

@@ -124,7 +124,7 @@ static void send_ask(struct sim *s, struct ask *r)
 {
 	struct addr from = client_addr(s, r);
 	struct addr to = place_addr(PLACE_SERVER, r->server, true, PORT_CLIENT);
-	uint8_t bytes[NET_PACKET_MAX];
+	uint8_t bytes[NET_DATAGRAM_MAX];
 	size_t len = ask_write(s, r, bytes, sizeof(bytes));
 
 	r->live = s->fleet->nodes[r->server].life;
@@ -336,7 +336,7 @@ static void say_seen(
 	net_send(s, &from, server, bytes, (size_t)len, r->number);
 }
 
-void crowd_receive(struct sim *s, struct packet *p)
+void crowd_receive(struct sim *s, struct datagram *p)
 {
 	struct ask *r = crowd_find(s, crowd_number(s, &p->to));
 	bool has_txid, had_cookie = r && r->has_cookie;

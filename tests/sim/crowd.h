@@ -104,7 +104,7 @@ void crowd_start(struct sim *s);
 void crowd_stop(struct sim *s);
 
 /* Gives a datagram to a client. Takes ownership of p. */
-void crowd_receive(struct sim *s, struct packet *p);
+void crowd_receive(struct sim *s, struct datagram *p);
 
 /* The request with a number; NULL when there is none. */
 struct ask *crowd_find(const struct sim *s, uint32_t number);

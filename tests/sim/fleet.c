@@ -392,7 +392,7 @@ void fleet_resume(struct sim *s, struct node *n)
 			shell_resume(s, &n->threads[i]);
 }
 
-void fleet_receive(struct sim *s, struct packet *p)
+void fleet_receive(struct sim *s, struct datagram *p)
 {
 	struct place to = place_of(&p->to.ip);
 

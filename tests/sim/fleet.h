@@ -46,10 +46,10 @@ struct thread {
 	struct node *node;
 	uint32_t index;
 	bool stalled;
-	uint64_t stalled_us;          /* since when */
-	uint64_t blames_us;           /* until then it must suspect nobody */
-	struct packet *first, **last; /* waiting datagrams */
-	size_t waiting;               /* bytes of these */
+	uint64_t stalled_us;            /* since when */
+	uint64_t blames_us;             /* until then it must suspect nobody */
+	struct datagram *first, **last; /* waiting datagrams */
+	size_t waiting;                 /* bytes of these */
 	uint64_t calls;
 	uint32_t ticks; /* in this second */
 };
@@ -141,7 +141,7 @@ void fleet_set_keys(struct sim *s, struct node *n, uint32_t step);
 
 /* Gives a datagram to a server, or to a peer that knows base messages only. Takes ownership of
  * p. */
-void fleet_receive(struct sim *s, struct packet *p);
+void fleet_receive(struct sim *s, struct datagram *p);
 
 static inline bool node_is_up(const struct node *n)
 {

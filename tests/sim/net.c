@@ -10,7 +10,7 @@
 #include "fleet.h"
 #include "place.h"
 
-#define SLAB      64   /* packets that are allocated at once */
+#define SLAB      64   /* datagrams that are allocated at once */
 #define RECORDS   128  /* datagrams that are recorded at a time */
 #define RECORD    8000 /* one in 125 is recorded */
 #define LAN_US    50
@@ -34,7 +34,7 @@ enum stream {
 
 struct slab {
 	struct slab *next;
-	struct packet packets[SLAB];
+	struct datagram datagrams[SLAB];
 	struct twin twins[SLAB];
 };
 
@@ -48,9 +48,9 @@ struct wire {
 struct net {
 	struct rng rng[STREAM_COUNT];
 	struct slab *slabs;
-	struct packet *free;
+	struct datagram *free;
 	struct twin *free_twins;
-	struct packet *records[RECORDS];
+	struct datagram *records[RECORDS];
 	uint32_t ends;      /* of links: servers, then basic peers */
 	struct wire *wires; /* ends × ends */
 };
@@ -102,18 +102,18 @@ static void more(struct net *n)
 	slab->next = n->slabs;
 	n->slabs = slab;
 	for (size_t i = 0; i < SLAB; i++) {
-		slab->packets[i].next = n->free;
-		n->free = &slab->packets[i];
+		slab->datagrams[i].next = n->free;
+		n->free = &slab->datagrams[i];
 		slab->twins[i].next = n->free_twins;
 		n->free_twins = &slab->twins[i];
 	}
 }
 
-static struct packet *packet_get(struct net *n)
+static struct datagram *datagram_get(struct net *n)
 {
 	if (!n->free)
 		more(n);
-	struct packet *p = n->free;
+	struct datagram *p = n->free;
 	n->free = p->next;
 	p->next = NULL;
 	p->twin = NULL;
@@ -129,17 +129,17 @@ static void twin_drop(struct net *n, struct twin *t)
 	}
 }
 
-void net_release(struct sim *s, struct packet *p)
+void net_release(struct sim *s, struct datagram *p)
 {
 	twin_drop(s->net, p->twin);
 	p->next = s->net->free;
 	s->net->free = p;
 }
 
-/* Another packet with the same bytes. */
-static struct packet *copy_of(struct net *n, struct packet *p)
+/* Another datagram with the same bytes. */
+static struct datagram *copy_of(struct net *n, struct datagram *p)
 {
-	struct packet *c = packet_get(n);
+	struct datagram *c = datagram_get(n);
 
 	if (!p->twin) {
 		if (!n->free_twins)
@@ -162,7 +162,7 @@ static struct packet *copy_of(struct net *n, struct packet *p)
 
 static void arrive(struct sim *s, struct event *e)
 {
-	struct packet *p = (struct packet *)e;
+	struct datagram *p = (struct datagram *)e;
 	struct place to = place_of(&p->to.ip);
 
 	sim_trace_number(s, s->now_us);
@@ -178,7 +178,7 @@ static void arrive(struct sim *s, struct event *e)
 		net_release(s, p);
 }
 
-static void depart(struct sim *s, struct packet *p, uint64_t at_us)
+static void depart(struct sim *s, struct datagram *p, uint64_t at_us)
 {
 	if (!sim_has_room(s)) {
 		sim_count(s, TALLY_OVERFLOW);
@@ -216,7 +216,7 @@ static uint32_t end_of(const struct sim *s, const struct ip *ip)
 }
 
 /* Flips an odd number of bits, so that the flips cannot undo each other. */
-static void flip_bits(struct packet *p, struct rng *rng)
+static void flip_bits(struct datagram *p, struct rng *rng)
 {
 	for (uint32_t n = 1 + 2 * rng_below(rng, FLIPS_MAX); n > 0; n--) {
 		uint32_t bit = rng_below(rng, 8u * p->len);
@@ -224,7 +224,7 @@ static void flip_bits(struct packet *p, struct rng *rng)
 	}
 }
 
-static void harm(struct sim *s, struct packet *p)
+static void harm(struct sim *s, struct datagram *p)
 {
 	struct rng *rng = &s->net->rng[STREAM_HARM];
 	bool flip = chance(rng, s->plan.flip), cut = chance(rng, s->plan.truncate);
@@ -246,7 +246,7 @@ static void harm(struct sim *s, struct packet *p)
 }
 
 /* Records some datagrams, and now and then sends a recorded one again. */
-static void replay(struct sim *s, struct packet *p)
+static void replay(struct sim *s, struct datagram *p)
 {
 	struct net *n = s->net;
 	struct rng *rng = &n->rng[STREAM_REPLAY];
@@ -280,7 +280,7 @@ static uint64_t between_servers_us(struct sim *s, uint32_t from, uint32_t to)
 }
 
 /* Sends a datagram from one server to another. Takes ownership of p. */
-static void to_server(struct sim *s, struct packet *p, uint32_t from, uint32_t to)
+static void to_server(struct sim *s, struct datagram *p, uint32_t from, uint32_t to)
 {
 	struct net *n = s->net;
 	bool lost = chance(&n->rng[STREAM_LOSS], wire_at(n, from, to)->loss);
@@ -306,7 +306,7 @@ static void to_server(struct sim *s, struct packet *p, uint32_t from, uint32_t t
 }
 
 /* Sends a datagram from or to a client. Takes ownership of p. */
-static void at_the_edge(struct sim *s, struct packet *p)
+static void at_the_edge(struct sim *s, struct datagram *p)
 {
 	struct net *n = s->net;
 	struct rng *rng = &n->rng[STREAM_CLIENTS];
@@ -332,9 +332,9 @@ void net_send(struct sim *s, const struct addr *from, const struct addr *to, con
 	size_t len, uint32_t request)
 {
 	uint32_t here = end_of(s, &from->ip), there = end_of(s, &to->ip);
-	struct packet *p = packet_get(s->net);
+	struct datagram *p = datagram_get(s->net);
 
-	assert(len <= NET_PACKET_MAX);
+	assert(len <= NET_DATAGRAM_MAX);
 	sim_count(s, TALLY_SENT);
 	p->from = *from;
 	p->to = *to;

@@ -10,7 +10,7 @@
  * that they may overlap) and clogs. Between clients and servers there is loss, delay and
  * repetition. After healing there is only a delay of a fraction of a millisecond.
  *
- * Packets come from a pool. When SIM_EVENTS events wait, further datagrams are lost and counted.
+ * Datagrams come from a pool. When SIM_EVENTS events wait, further datagrams are lost and counted.
  */
 #ifndef DHT_TESTS_SIM_NET_H
 #define DHT_TESTS_SIM_NET_H
@@ -19,9 +19,9 @@
 
 #include "sim.h"
 
-#define NET_PACKET_MAX 1280
-#define NET_BASIC      4 /* peers that know base messages only, at most */
-#define NET_ENDS       (PLAN_SERVERS_MAX + NET_BASIC) /* ends of links in a run of a seed */
+#define NET_DATAGRAM_MAX 1280
+#define NET_BASIC        4 /* peers that know base messages only, at most */
+#define NET_ENDS         (PLAN_SERVERS_MAX + NET_BASIC) /* ends of links in a run of a seed */
 
 /* What copies of one datagram share. */
 struct twin {
@@ -30,9 +30,9 @@ struct twin {
 	uint64_t taken_by; /* the start of the server that accepted a copy; 0: none yet */
 };
 
-struct packet {
+struct datagram {
 	struct event event;
-	struct packet *next; /* in a list of its owner's */
+	struct datagram *next; /* in a list of its owner's */
 	struct addr from, to;
 	struct twin *twin; /* NULL: there are no copies */
 	uint64_t queued_us;
@@ -40,18 +40,18 @@ struct packet {
 	bool harmed;      /* its bytes were changed on the way */
 	bool strange;     /* its sender's address was */
 	uint16_t len;
-	uint8_t bytes[NET_PACKET_MAX];
+	uint8_t bytes[NET_DATAGRAM_MAX];
 };
 
 struct net *net_new(struct sim *s);
 void net_free(struct net *n);
 
-/* Sends a copy of a datagram's bytes; request as in struct packet. */
+/* Sends a copy of a datagram's bytes; request as in struct datagram. */
 void net_send(struct sim *s, const struct addr *from, const struct addr *to, const uint8_t *bytes,
 	size_t len, uint32_t request);
 
-/* Gives a packet back to the pool. */
-void net_release(struct sim *s, struct packet *p);
+/* Gives a datagram back to the pool. */
+void net_release(struct sim *s, struct datagram *p);
 
 /* Adds (1) or removes (-1) a cut from one end to the other. An end is the index of a server, or
  * plan.most and that of a basic peer. */

@@ -203,13 +203,14 @@ static void tick(struct sim *s, struct event *e)
 	called(s, t);
 }
 
-static struct flow flow_of(const struct packet *p, uint32_t socket)
+static struct flow flow_of(const struct datagram *p, uint32_t socket)
 {
 	return (struct flow){.remote = p->from, .local = p->to.ip, .socket = socket};
 }
 
 /* As the kernel's stamp tells it to dhtd. */
-static struct arrival arrival_of(const struct sim *s, const struct node *n, const struct packet *p)
+static struct arrival arrival_of(
+	const struct sim *s, const struct node *n, const struct datagram *p)
 {
 	uint64_t waited_us = s->now_us - p->queued_us;
 	uint64_t wall_ms = clock_now(&n->clock, p->queued_us).wall_ms;
@@ -219,7 +220,7 @@ static struct arrival arrival_of(const struct sim *s, const struct node *n, cons
 	return (struct arrival){wall_ms * SIM_MS + p->queued_us % SIM_MS, waited_us};
 }
 
-static void client_input(struct sim *s, struct thread *t, struct packet *p)
+static void client_input(struct sim *s, struct thread *t, struct datagram *p)
 {
 	struct now now = node_now(s, t->node);
 	struct flow flow = flow_of(p, 0);
@@ -246,7 +247,7 @@ static uint64_t heard(const struct thread *t)
 
 /* Checks an envelope that a server has accepted: it must be as it was sent, come from its real
  * sender, and be accepted only once, also over several starts of the server. */
-static void taken(struct sim *s, const struct node *n, struct packet *p)
+static void taken(struct sim *s, const struct node *n, struct datagram *p)
 {
 	if (p->harmed || p->strange)
 		sim_fail(s, "harmed", "server %u listens to an envelope that %s", n->index,
@@ -258,7 +259,7 @@ static void taken(struct sim *s, const struct node *n, struct packet *p)
 	p->twin->taken_by = seal_start(n->seal);
 }
 
-static void peer_input(struct sim *s, struct thread *t, struct packet *p, uint32_t socket)
+static void peer_input(struct sim *s, struct thread *t, struct datagram *p, uint32_t socket)
 {
 	struct now now = node_now(s, t->node);
 	struct flow flow = flow_of(p, socket);
@@ -272,7 +273,7 @@ static void peer_input(struct sim *s, struct thread *t, struct packet *p, uint32
 		post_send(s, t->node, parcel);
 }
 
-static void cluster_thread_input(struct sim *s, struct thread *t, struct packet *p)
+static void cluster_thread_input(struct sim *s, struct thread *t, struct datagram *p)
 {
 	struct now now = node_now(s, t->node);
 	bool keep_alive = p->to.port == PORT_KEEP_ALIVE;
@@ -286,7 +287,7 @@ static void cluster_thread_input(struct sim *s, struct thread *t, struct packet 
 }
 
 /* Gives a datagram to a thread. Takes ownership of p. */
-static void input(struct sim *s, struct thread *t, struct packet *p)
+static void input(struct sim *s, struct thread *t, struct datagram *p)
 {
 	uint64_t before = heard(t);
 
@@ -303,7 +304,7 @@ static void input(struct sim *s, struct thread *t, struct packet *p)
 }
 
 /* The thread whose socket the datagram is for; NULL: there is none. */
-static struct thread *receiver(struct node *n, const struct packet *p)
+static struct thread *receiver(struct node *n, const struct datagram *p)
 {
 	uint32_t lane = (p->from.ip.b[15] + p->from.port) % n->lanes;
 
@@ -316,7 +317,7 @@ static struct thread *receiver(struct node *n, const struct packet *p)
 	return NULL;
 }
 
-static void wait_in_buffer(struct sim *s, struct thread *t, struct packet *p)
+static void wait_in_buffer(struct sim *s, struct thread *t, struct datagram *p)
 {
 	if (t->waiting + p->len + RECORD > FLEET_BUFFER) {
 		sim_count(s, TALLY_OVERFLOW);
@@ -329,7 +330,7 @@ static void wait_in_buffer(struct sim *s, struct thread *t, struct packet *p)
 	t->last = &p->next;
 }
 
-void shell_receive(struct sim *s, struct node *n, struct packet *p)
+void shell_receive(struct sim *s, struct node *n, struct datagram *p)
 {
 	struct thread *t = receiver(n, p);
 
@@ -344,7 +345,7 @@ void shell_receive(struct sim *s, struct node *n, struct packet *p)
 
 void shell_resume(struct sim *s, struct thread *t)
 {
-	struct packet *p = t->first;
+	struct datagram *p = t->first;
 
 	t->stalled = false;
 	if (s->now_us - t->stalled_us >= STOOD_US)
@@ -354,7 +355,7 @@ void shell_resume(struct sim *s, struct thread *t)
 	t->waiting = 0;
 	sim_cancel(s, &t->resume);
 	while (p) {
-		struct packet *next = p->next;
+		struct datagram *next = p->next;
 		input(s, t, p);
 		p = next;
 	}
@@ -389,7 +390,7 @@ void shell_stop(struct sim *s, struct node *n)
 		sim_cancel(s, &t->wake);
 		sim_cancel(s, &t->resume);
 		while (t->first) {
-			struct packet *next = t->first->next;
+			struct datagram *next = t->first->next;
 			net_release(s, t->first);
 			t->first = next;
 		}

@@ -14,7 +14,7 @@ void shell_stop(struct sim *s, struct node *n);
 void shell_wake(struct sim *s, struct node *n);
 
 /* Gives a datagram to the thread that it is for. Takes ownership of p. */
-void shell_receive(struct sim *s, struct node *n, struct packet *p);
+void shell_receive(struct sim *s, struct node *n, struct datagram *p);
 
 /* Gives the cluster's thread a parcel from a lane. */
 void shell_take(struct sim *s, struct node *n, struct parcel *p);

@@ -105,7 +105,7 @@
 #define SIM_EVENTS 262144
 
 struct sim;
-struct packet;
+struct datagram;
 
 /* Something that happens at a set time. It is a member of the struct that it is about, which must
  * not move while the event waits. */
@@ -177,7 +177,7 @@ struct sim {
 	void (*say)(void *to, const char *line); /* NULL: nobody listens */
 	void *say_to;
 	/* NULL, or called for each datagram that is sent, also for one that is then lost. */
-	void (*tap)(void *to, const struct packet *p);
+	void (*tap)(void *to, const struct datagram *p);
 	void *tap_to;
 
 	struct net *net;

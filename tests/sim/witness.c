@@ -26,7 +26,7 @@ static bool changes(const struct ask *r)
 	return r->kind == ASK_PUT || r->kind == ASK_ANNOUNCE || r->kind == ASK_WITHDRAW;
 }
 
-void witness_asked(struct sim *s, struct node *n, const struct packet *p)
+void witness_asked(struct sim *s, struct node *n, const struct datagram *p)
 {
 	struct ask *r = crowd_find(s, p->request);
 
@@ -51,14 +51,14 @@ void witness_asked(struct sim *s, struct node *n, const struct packet *p)
 
 /* The request of a datagram that changes something, if it has waited for so long that its client
  * may have gone on with another server; otherwise NULL. */
-static const struct ask *late_change(const struct sim *s, const struct packet *p)
+static const struct ask *late_change(const struct sim *s, const struct datagram *p)
 {
 	const struct ask *r = crowd_find(s, p->request);
 
 	return r && changes(r) && s->now_us - p->queued_us > FAILS_OVER_US ? r : NULL;
 }
 
-void witness_versions(const struct sim *s, const struct node *n, const struct packet *p,
+void witness_versions(const struct sim *s, const struct node *n, const struct datagram *p,
 	uint64_t versions[static ASK_HASHES])
 {
 	const struct ask *r = late_change(s, p);
@@ -67,7 +67,7 @@ void witness_versions(const struct sim *s, const struct node *n, const struct pa
 		versions[i] = selfcheck_version(s, n->index, r->hashes[i], r->provider);
 }
 
-void witness_handled(struct sim *s, const struct node *n, const struct packet *p,
+void witness_handled(struct sim *s, const struct node *n, const struct datagram *p,
 	const uint64_t before[static ASK_HASHES])
 {
 	const struct ask *r = late_change(s, p);

@@ -13,13 +13,13 @@
 #include "net.h"
 
 /* To be called before a datagram is given to a lane. */
-void witness_asked(struct sim *s, struct node *n, const struct packet *p);
+void witness_asked(struct sim *s, struct node *n, const struct datagram *p);
 
 /* Notes the versions that a server has of the keys that a client's datagram changes, before it
  * handles the datagram. Afterwards witness_handled() checks those that it has given them. */
-void witness_versions(const struct sim *s, const struct node *n, const struct packet *p,
+void witness_versions(const struct sim *s, const struct node *n, const struct datagram *p,
 	uint64_t versions[static ASK_HASHES]);
-void witness_handled(struct sim *s, const struct node *n, const struct packet *p,
+void witness_handled(struct sim *s, const struct node *n, const struct datagram *p,
 	const uint64_t before[static ASK_HASHES]);
 
 /* To be called when a server sends a datagram from its client port. */

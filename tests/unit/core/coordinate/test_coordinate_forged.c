@@ -25,7 +25,7 @@ static struct peer_msg intercept(struct net *net, unsigned node)
 	struct peer_msg m = {0};
 
 	net_run(net, 0);
-	for (struct net_packet *p = net->packets; p < net->packets + NET_PACKETS; p++) {
+	for (struct net_datagram *p = net->datagrams; p < net->datagrams + NET_DATAGRAMS; p++) {
 		if (p->due_us == UINT64_MAX || p->from != ASKED || p->to != node)
 			continue;
 		struct span rest = {.p = p->bytes + INSIDE, .len = p->len - INSIDE}, message;

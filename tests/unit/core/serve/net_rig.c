@@ -149,12 +149,12 @@ static void node_new(struct net *net, unsigned i)
 static void post(struct net *net, unsigned from, unsigned to, enum flow_socket socket,
 	const uint8_t *bytes, size_t len)
 {
-	struct net_packet *p = net->packets;
+	struct net_datagram *p = net->datagrams;
 
-	while (p < net->packets + NET_PACKETS && p->due_us != UINT64_MAX)
+	while (p < net->datagrams + NET_DATAGRAMS && p->due_us != UINT64_MAX)
 		p++;
-	assert_true(p < net->packets + NET_PACKETS);
-	*p = (struct net_packet){
+	assert_true(p < net->datagrams + NET_DATAGRAMS);
+	*p = (struct net_datagram){
 		.due_us = net->now_us + DELAY_US + net->delay_us[from][to],
 		.from = (uint8_t)from,
 		.to = (uint8_t)to,
@@ -243,7 +243,7 @@ void net_send_tracker(struct net *net, unsigned node, const char *from, const ch
 	collect(net, node);
 }
 
-static void deliver(struct net *net, struct net_packet *p)
+static void deliver(struct net *net, struct net_datagram *p)
 {
 	struct flow flow = {.remote = id_of(p->from), .socket = p->socket};
 	struct now now = net_now(net, p->to);
@@ -258,7 +258,7 @@ static void deliver(struct net *net, struct net_packet *p)
 	collect(net, p->to);
 }
 
-static bool is_due(const struct net *net, const struct net_packet *p)
+static bool is_due(const struct net *net, const struct net_datagram *p)
 {
 	return p->due_us <= net->now_us && !net->nodes[p->to].still;
 }
@@ -268,7 +268,7 @@ static bool step(struct net *net)
 {
 	bool any = false;
 
-	for (struct net_packet *p = net->packets; p < net->packets + NET_PACKETS; p++)
+	for (struct net_datagram *p = net->datagrams; p < net->datagrams + NET_DATAGRAMS; p++)
 		if (is_due(net, p)) {
 			deliver(net, p);
 			any = true;
@@ -290,7 +290,7 @@ static uint64_t next_us(const struct net *net)
 {
 	uint64_t next = UINT64_MAX;
 
-	for (const struct net_packet *p = net->packets; p < net->packets + NET_PACKETS; p++)
+	for (const struct net_datagram *p = net->datagrams; p < net->datagrams + NET_DATAGRAMS; p++)
 		if (p->due_us < next && !net->nodes[p->to].still)
 			next = p->due_us;
 	for (unsigned i = 0; i < net->count; i++) {
@@ -410,8 +410,8 @@ struct net *net_new(unsigned nodes, uint8_t replicas, uint8_t quorum)
 	net->confirm = true;
 	net->now_us = NOW_US;
 	memset(net->state, PEER_ALIVE, sizeof(net->state));
-	for (size_t i = 0; i < NET_PACKETS; i++)
-		net->packets[i].due_us = UINT64_MAX;
+	for (size_t i = 0; i < NET_DATAGRAMS; i++)
+		net->datagrams[i].due_us = UINT64_MAX;
 	net->out = (struct outbox){
 		.items = net->items,
 		.bytes = net->bytes,

@@ -16,14 +16,14 @@
 
 #include "../../unit.h"
 
-#define NET_NODES   24
-#define NET_PACKETS 4096
-#define NET_ANSWERS 4096
+#define NET_NODES     24
+#define NET_DATAGRAMS 4096
+#define NET_ANSWERS   4096
 
 #define NET_CLIENT "10.0.0.1:1000" /* trusted */
 #define NET_HASH   "deadbeef"
 
-struct net_packet {
+struct net_datagram {
 	uint64_t due_us; /* UINT64_MAX: none */
 	uint8_t from, to;
 	enum flow_socket socket; /* the socket that it arrives at */
@@ -74,7 +74,7 @@ struct net {
 	uint32_t lose_permille, repeat_permille;
 	uint64_t carried; /* datagrams sent between nodes */
 
-	struct net_packet packets[NET_PACKETS];
+	struct net_datagram datagrams[NET_DATAGRAMS];
 	struct net_answer answers[NET_ANSWERS];
 	size_t answer_count;
 
