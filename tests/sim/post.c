@@ -53,7 +53,7 @@ static void hand_over(struct sim *s, struct post *p)
 	struct node *n = p->node;
 
 	take_out(n, p);
-	p->parcel.letter.messages = (struct span){.p = p->parcel.bytes, .len = p->parcel.len};
+	p->parcel.packet.messages = (struct span){.p = p->parcel.bytes, .len = p->parcel.len};
 	shell_take(s, n, &p->parcel);
 	post_put(s->fleet, p);
 }

@@ -144,18 +144,18 @@ static struct mail mail_for(
 	return mail_begin(c->seal, &c->lane->stream, &c->lane->stats, now, out, max, left);
 }
 
-static void take_letter(
-	struct cluster *c, struct mail *mail, const struct flow *flow, const struct letter *l)
+static void take_packet(
+	struct cluster *c, struct mail *mail, const struct flow *flow, const struct packet *pkt)
 {
-	struct span rest = l->messages, message;
+	struct span rest = pkt->messages, message;
 
 	while (peer_next(&rest, &message)) {
 		uint8_t type = message.p[0];
 		if (type != PEER_PROVE && type != PEER_PROOF &&
-			!members_take(c->members, mail, flow, l, message) &&
-			!explain_take(c->explain, mail->now, l, message) &&
-			!survey_take(c->survey, c->view, mail, flow, l, message) &&
-			!repair_take(c->repair, mail, flow, l, message))
+			!members_take(c->members, mail, flow, pkt, message) &&
+			!explain_take(c->explain, mail->now, pkt, message) &&
+			!survey_take(c->survey, c->view, mail, flow, pkt, message) &&
+			!repair_take(c->repair, mail, flow, pkt, message))
 			stats_inc(&c->lane->stats, STATS_PEER_MALFORMED);
 	}
 }
@@ -176,14 +176,14 @@ void cluster_input(struct cluster *c, const struct now *now, enum msg_plane plan
 	const struct flow *flow, uint8_t *bytes, size_t len, struct outbox *out)
 {
 	struct mail mail = mail_for(c, now, out, CLUSTER_OUT_MAX);
-	struct letter letter;
+	struct packet packet;
 
 	if (len > PARCEL_MAX || !ip_is_unicast(&flow->remote.ip) || flow->remote.port == 0)
 		stats_inc(&c->lane->stats, STATS_PEER_LENGTH);
 	else if (seal_is_bare(c->seal, bytes, len))
 		take_bare(c, &mail, plane, flow, (struct span){bytes, len});
-	else if (envelope_open(c->seal, now, flow, bytes, len, &mail, &letter))
-		take_letter(c, &mail, flow, &letter);
+	else if (envelope_open(c->seal, now, flow, bytes, len, &mail, &packet))
+		take_packet(c, &mail, flow, &packet);
 	mail_flush(&mail);
 	follow(c, now);
 }
@@ -193,13 +193,13 @@ void cluster_take(
 {
 	struct mail mail = mail_for(c, now, out, CLUSTER_OUT_MAX);
 	struct span bytes = {.p = p->bytes, .len = p->len};
-	struct letter letter = p->letter;
+	struct packet packet = p->packet;
 
-	letter.messages = bytes;
+	packet.messages = bytes;
 	if (p->bare)
 		take_bare(c, &mail, PLANE_PEER, &p->flow, bytes);
 	else
-		take_letter(c, &mail, &p->flow, &letter);
+		take_packet(c, &mail, &p->flow, &packet);
 	mail_flush(&mail);
 	follow(c, now);
 }

@@ -186,18 +186,18 @@ static struct explain_replica *replica_of(struct question *q, const struct addr 
 	return NULL;
 }
 
-static void take_fetched(struct explain *e, const struct now *now, const struct letter *l,
+static void take_fetched(struct explain *e, const struct now *now, const struct packet *pkt,
 	const struct peer_fetched *m)
 {
 	struct question *q = find_question(e, m->id);
-	struct explain_replica *r = q ? replica_of(q, &l->id) : NULL;
+	struct explain_replica *r = q ? replica_of(q, &pkt->id) : NULL;
 	struct span rest = m->records;
 	struct peer_record one;
 
 	if (!r || r->answered || q->done)
 		return;
 	while (peer_record_next(&rest, &one))
-		weigh(r, one.version, letter_record(l, &one).expiry_ms, now_mono_ms(now));
+		weigh(r, one.version, packet_record(pkt, &one).expiry_ms, now_mono_ms(now));
 	r->providers = m->total;
 	r->complete = m->flags & PEER_FETCHED_COMPLETE;
 	r->answered = true;
@@ -205,17 +205,17 @@ static void take_fetched(struct explain *e, const struct now *now, const struct 
 		finish(e, q);
 }
 
-static void take_peers(struct explain *e, const struct letter *l, const struct peer_peers *m)
+static void take_peers(struct explain *e, const struct packet *pkt, const struct peer_peers *m)
 {
 	struct question *q = find_question(e, m->id);
-	struct explain_replica *r = q ? replica_of(q, &l->id) : NULL;
+	struct explain_replica *r = q ? replica_of(q, &pkt->id) : NULL;
 
 	if (r)
 		r->leechers = m->partial;
 }
 
 bool explain_take(
-	struct explain *e, const struct now *now, const struct letter *l, struct span message)
+	struct explain *e, const struct now *now, const struct packet *pkt, struct span message)
 {
 	struct peer_msg m;
 
@@ -223,9 +223,9 @@ bool explain_take(
 		peer_decode(message, &m) != MSG_GOOD)
 		return false;
 	if (m.type == PEER_PEERS)
-		take_peers(e, l, &m.peers);
+		take_peers(e, pkt, &m.peers);
 	else
-		take_fetched(e, now, l, &m.fetched);
+		take_fetched(e, now, pkt, &m.fetched);
 	return true;
 }
 

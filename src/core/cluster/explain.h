@@ -72,9 +72,9 @@ bool explain_look(const struct explain *e, uint64_t question, struct explanation
 
 void explain_end(struct explain *e, uint64_t question);
 
-/* Handles a FETCHED or PEERS in a letter from a known sender; false for any other message. */
+/* Handles a FETCHED or PEERS in a packet from a known sender; false for any other message. */
 bool explain_take(
-	struct explain *e, const struct now *now, const struct letter *l, struct span message);
+	struct explain *e, const struct now *now, const struct packet *pkt, struct span message);
 
 void explain_tick(struct explain *e, struct mail *mail);
 uint64_t explain_deadline(const struct explain *e);

@@ -127,7 +127,7 @@ static struct report report_of(const struct peer_report *m)
 }
 
 bool survey_take(struct survey *s, const struct view *v, struct mail *mail, const struct flow *flow,
-	const struct letter *l, struct span message)
+	const struct packet *pkt, struct span message)
 {
 	uint8_t type = message.p[0];
 	struct peer_msg m;
@@ -141,7 +141,7 @@ bool survey_take(struct survey *s, const struct view *v, struct mail *mail, cons
 			send_report(&s->own, mail, flow);
 		return true;
 	}
-	uint16_t slot = view_find(v, &l->id);
+	uint16_t slot = view_find(v, &pkt->id);
 	if (s->members && slot != RING_NONE)
 		s->members[slot] = (struct surveyed){
 			.start = v->members[slot].start, .report = report_of(&m.report)};

@@ -59,9 +59,9 @@ const struct report *survey_of(const struct survey *s, const struct view *v, uin
 /* Computes the partitions whose torrents this server counts. */
 void survey_share(const struct view *v, struct partset *out);
 
-/* Handles a SURVEY or a REPORT in a letter from a known sender; false for any other message. */
+/* Handles a SURVEY or a REPORT in a packet from a known sender; false for any other message. */
 bool survey_take(struct survey *s, const struct view *v, struct mail *mail, const struct flow *flow,
-	const struct letter *l, struct span message);
+	const struct packet *pkt, struct span message);
 
 void survey_tick(struct survey *s, const struct view *v, struct mail *mail);
 uint64_t survey_deadline(const struct survey *s);

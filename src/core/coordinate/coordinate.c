@@ -70,7 +70,7 @@ static uint64_t leg_id_of(const struct peer_msg *answer)
 }
 
 bool coordinator_take(
-	struct coordinator *c, const struct now *now, const struct letter *l, struct span message)
+	struct coordinator *c, const struct now *now, const struct packet *pkt, struct span message)
 {
 	const struct view *v = atomic_load(&c->lane->server->view);
 	struct peer_msg m;
@@ -82,11 +82,11 @@ bool coordinator_take(
 	bool read = m.type != PEER_STORED;
 	struct hmap_node *n = hmap_first(&c->ids, leg_id_of(&m));
 	struct leg *leg = n ? container_of(n, struct leg, by_id) : NULL;
-	bool asked = leg && addr_equal(&leg->peer, &l->id) && op_is_read(leg->op) == read;
+	bool asked = leg && addr_equal(&leg->peer, &pkt->id) && op_is_read(leg->op) == read;
 	if (asked && m.type == PEER_FETCHED && m.fetched.index < leg->count)
-		read_fetched(c, v, leg, &m.fetched, l, now);
+		read_fetched(c, v, leg, &m.fetched, pkt, now);
 	else if (asked && m.type == PEER_PEERS && leg->op->swarms && m.peers.index < leg->count)
-		read_peers(c, v, leg, &m.peers, l, now);
+		read_peers(c, v, leg, &m.peers, pkt, now);
 	else if (asked && !read && m.stored.statuses.len == leg->count)
 		write_stored(c, v, leg, &m.stored, now);
 	else

@@ -123,10 +123,10 @@ bool coordinator_write(struct request *rq, const struct view *v, const struct ch
 /* Whether an op for this very request is still there: then that op answers it. */
 bool coordinator_again(struct request *rq, uint64_t fingerprint);
 
-/* Takes answers of other servers (STORED, FETCHED, PEERS), from a letter whose sender has proven
+/* Takes answers of other servers (STORED, FETCHED, PEERS), from a packet whose sender has proven
  * itself. False for any other message. */
-bool coordinator_take(
-	struct coordinator *c, const struct now *now, const struct letter *l, struct span message);
+bool coordinator_take(struct coordinator *c, const struct now *now, const struct packet *pkt,
+	struct span message);
 
 /* Sends, repeats, answers and gives up what is due. Takes the datagrams that it pushes itself off
  * mail->left. */

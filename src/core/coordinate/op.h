@@ -285,9 +285,9 @@ enum msg_status write_status(const struct view *v, const struct op *op, unsigned
 /* op_read.c */
 
 void read_fetched(struct coordinator *c, const struct view *v, struct leg *leg,
-	const struct peer_fetched *fetched, const struct letter *l, const struct now *now);
+	const struct peer_fetched *fetched, const struct packet *pkt, const struct now *now);
 void read_peers(struct coordinator *c, const struct view *v, struct leg *leg,
-	const struct peer_peers *peers, const struct letter *l, const struct now *now);
+	const struct peer_peers *peers, const struct packet *pkt, const struct now *now);
 /* The same for a read. */
 void read_run(struct coordinator *c, const struct view *v, struct op *op, const struct now *now);
 

@@ -403,7 +403,7 @@ static bool has_future(const struct peer_fetched *fetched, const struct now *now
 /* Takes what one server has. The word of a complete owner is the answer, unless the others have to
  * confirm it; what others have is merged. */
 static void take_hits(struct coordinator *c, const struct op *op, struct op_hash *h,
-	const struct peer_fetched *fetched, const struct letter *l, const struct now *now)
+	const struct peer_fetched *fetched, const struct packet *pkt, const struct now *now)
 {
 	struct span rest = fetched->records;
 	struct peer_record told;
@@ -416,7 +416,7 @@ static void take_hits(struct coordinator *c, const struct op *op, struct op_hash
 	if (fetched->next != 0 && (h->next == 0 || fetched->next < h->next))
 		h->next = fetched->next;
 	for (unsigned n = 0; peer_record_next(&rest, &told);) {
-		struct record r = letter_record(l, &told);
+		struct record r = packet_record(pkt, &told);
 		/* A sample has no lifetimes, so its records may be told for as long as the read
 		 * waits, and a moment more, until the tick that ends it. If this server stands
 		 * still for a while, it tells none of them afterwards. */
@@ -504,7 +504,7 @@ static unsigned hash_of_leg(const struct leg *leg, unsigned n)
 }
 
 void read_fetched(struct coordinator *c, const struct view *v, struct leg *leg,
-	const struct peer_fetched *fetched, const struct letter *l, const struct now *now)
+	const struct peer_fetched *fetched, const struct packet *pkt, const struct now *now)
 {
 	unsigned i = hash_of_leg(leg, fetched->index);
 	struct op *op = leg->op;
@@ -524,7 +524,7 @@ void read_fetched(struct coordinator *c, const struct view *v, struct leg *leg,
 		op->leg_hashes = op_hashes_per_leg(c, op);
 		begin_anew(c, v, op, now);
 	} else {
-		take_hits(c, op, h, fetched, l, now);
+		take_hits(c, op, h, fetched, pkt, now);
 	}
 	if (fetched->total == 0 && (fetched->flags & PEER_FETCHED_COMPLETE || MUTANT(28)) &&
 		leg_is_to(leg, v) && view_owns(v, h->partition, leg->slot)) {
@@ -541,7 +541,7 @@ void read_fetched(struct coordinator *c, const struct view *v, struct leg *leg,
 
 /* The word of a complete owner that has peers is the answer. Others count like an empty FETCHED. */
 void read_peers(struct coordinator *c, const struct view *v, struct leg *leg,
-	const struct peer_peers *peers, const struct letter *l, const struct now *now)
+	const struct peer_peers *peers, const struct packet *pkt, const struct now *now)
 {
 	unsigned i = hash_of_leg(leg, peers->index);
 	struct op *op = leg->op;
@@ -562,7 +562,7 @@ void read_peers(struct coordinator *c, const struct view *v, struct leg *leg,
 		h->flags |= READ_HAS;
 	}
 	read_fetched(c, v, leg,
-		&(struct peer_fetched){.index = peers->index, .flags = peers->flags}, l, now);
+		&(struct peer_fetched){.index = peers->index, .flags = peers->flags}, pkt, now);
 	if (open && told)
 		settle_read(c, op);
 }

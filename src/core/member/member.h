@@ -199,7 +199,7 @@ void members_without_seeds(struct members *m);
  * message (BEAT, GOSSIP, ASK_FOR, HEARD, SYNC, ROSTER or a base message). flow: where replies
  * go. */
 bool members_take(struct members *m, struct mail *mail, const struct flow *flow,
-	const struct letter *l, struct span message);
+	const struct packet *pkt, struct span message);
 
 /* Handles a base message that came without an envelope, as in clusters without keys. The caller has
  * decoded it for the plane that it came from. */

@@ -233,7 +233,7 @@ static void take_answer(
 
 	if (b->echo_us == 0 || b->echo_us > now || now - b->echo_us > ECHO_US)
 		return;
-	seal_clock_sample(m->seal, &m->now, from->letter, b->echo_us);
+	seal_clock_sample(m->seal, &m->now, from->packet, b->echo_us);
 	x->clock_offset_ms = (int64_t)(b->wall_ms - m->now.wall_ms + (now - b->echo_us) / 2000);
 	x->has_clock = true;
 	answered(m, from->mail, from->flow, x, b->echo_us);
@@ -241,9 +241,9 @@ static void take_answer(
 
 /* Whether a BEAT is a probe and not a reply. The KEEP_ALIVE before it in the same envelope says
  * which. */
-static bool is_question(const struct members *m, const struct letter *l)
+static bool is_question(const struct members *m, const struct packet *pkt)
 {
-	return m->question_start == l->start && m->question_us == l->time_us;
+	return m->question_start == pkt->start && m->question_us == pkt->time_us;
 }
 
 static void answer_beat(
@@ -253,7 +253,7 @@ static void answer_beat(
 	if (mail_fits(from->mail, from->flow) == 0)
 		return;
 	stats_inc(m->stats, STATS_KEEP_ALIVES_ANSWERED);
-	put_beat(m, from->mail, from->flow, x, seq, from->letter->time_us);
+	put_beat(m, from->mail, from->flow, x, seq, from->packet->time_us);
 }
 
 /* The member reports that it last heard this server ago_ms ago. So the link worked until then, and
@@ -276,21 +276,21 @@ static void take_unheard(struct members *m, struct member *x, uint32_t ago_ms)
 void member_take_beat(struct members *m, const struct source *from, const struct peer_msg *msg)
 {
 	const struct peer_beat *b = &msg->beat;
-	const struct letter *l = from->letter;
-	struct member *x = from->member ? from->member : member_add(m, &l->id);
-	bool fresh = members_is_fresh(m, l);
+	const struct packet *pkt = from->packet;
+	struct member *x = from->member ? from->member : member_add(m, &pkt->id);
+	bool fresh = members_is_fresh(m, pkt);
 
 	if (!x)
 		return;
 	if (fresh && !from->member)
 		member_heard(m, x);
-	member_hear_itself(m, x, l->start, b->incarnation);
+	member_hear_itself(m, x, pkt->start, b->incarnation);
 	member_port_heard(m, x, b->flags);
 	if (fresh)
 		take_unheard(m, x, b->unheard_ms);
 	if (b->flags & PEER_BEAT_RESTARTING)
 		x->excused_us = m->now.mono_us + EXCUSE_US;
-	if (is_question(m, l))
+	if (is_question(m, pkt))
 		answer_beat(m, from, x, b->seq);
 	else
 		take_answer(m, from, x, b);
@@ -321,9 +321,9 @@ void member_take_keep_alive(struct members *m, const struct source *from, const 
 	static const struct msg yes = {.type = MSG_KEEP_ALIVE, .keep_alive = {.answer = 1}};
 	bool question = msg->keep_alive.answer == 0;
 
-	if (from->letter) {
-		m->question_start = question ? from->letter->start : 0;
-		m->question_us = from->letter->time_us;
+	if (from->packet) {
+		m->question_start = question ? from->packet->start : 0;
+		m->question_us = from->packet->time_us;
 	} else if (!question) {
 		take_bare_answer(m, from);
 	} else if (mail_room(from->mail) > 0) {

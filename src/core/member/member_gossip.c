@@ -250,7 +250,7 @@ void member_take_gossip(struct members *m, const struct source *from, const stru
 	if (!from->member)
 		return;
 	while (peer_entry_next(&rest, &e))
-		accused |= members_hear(m, &e, &from->letter->id, false);
+		accused |= members_hear(m, &e, &from->packet->id, false);
 	if (accused)
 		members_send_own_update(m, from->mail, from->flow);
 }

@@ -210,7 +210,7 @@ struct members {
 struct source {
 	struct mail *mail;
 	const struct flow *flow;
-	const struct letter *letter; /* NULL: it came without an envelope */
+	const struct packet *packet; /* NULL: it came without an envelope */
 	struct member *member;       /* NULL: the sender is no member */
 };
 
@@ -292,7 +292,7 @@ size_t members_pick(
 /* member_take.c */
 
 /* Whether the packet is recent enough to count as a sign of life of its sender. */
-bool members_is_fresh(const struct members *m, const struct letter *l);
+bool members_is_fresh(const struct members *m, const struct packet *pkt);
 
 /* member.c */
 

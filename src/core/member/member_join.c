@@ -393,7 +393,7 @@ static struct addr said_id(const struct members *m, const struct msg_server *sai
 
 /* Finds or adds the member that sent a NEW or YES. Returns NULL if the list is full. */
 static struct member *member_meet(
-	struct members *m, const struct addr *id, const struct letter *letter)
+	struct members *m, const struct addr *id, const struct packet *packet)
 {
 	struct member *x = member_find(m, id);
 
@@ -401,14 +401,14 @@ static struct member *member_meet(
 		x = member_add(m, id);
 		if (!x)
 			return NULL;
-		x->start = letter ? letter->start : 0;
+		x->start = packet ? packet->start : 0;
 		member_changed(m, x);
 		member_news(m, x);
 		return x;
 	}
 	/* Without encryption, a restarted server first sends a bare NEW or YES, which names no
 	 * start. Forget what we knew of its previous run. */
-	if (!letter && !x->up) {
+	if (!packet && !x->up) {
 		if (x->start != 0) {
 			x->last_start = x->start;
 			x->last_incarnation = x->incarnation;
@@ -430,7 +430,7 @@ static void welcome(struct members *m, const struct source *from, const struct m
 	struct msg yes = {.type = MSG_YES};
 	struct member *others[SERVERS_TOLD];
 	size_t n = members_pick(m, x, false, others, SERVERS_TOLD);
-	bool in_envelope = from->letter != NULL;
+	bool in_envelope = from->packet != NULL;
 
 	mail_put_base(from->mail, from->flow, &yes, in_envelope);
 	for (size_t i = 0; i < n && mail_fits(from->mail, from->flow) > 0; i++) {
@@ -442,10 +442,10 @@ static void welcome(struct members *m, const struct source *from, const struct m
 void member_take_new(struct members *m, const struct source *from, const struct msg *msg)
 {
 	struct addr id = said_id(m, &msg->new_server);
-	bool from_itself = from->letter ? addr_equal(&from->letter->id, &id)
+	bool from_itself = from->packet ? addr_equal(&from->packet->id, &id)
 	                                : ip_equal(&from->flow->remote.ip, &id.ip);
 	struct member *x = from_itself && members_id_ok(m, &id) && !m->parted
-	                           ? member_meet(m, &id, from->letter)
+	                           ? member_meet(m, &id, from->packet)
 	                           : NULL;
 
 	if (!x) {
@@ -467,7 +467,7 @@ static bool may_answer(const struct members *m, const struct contact *c)
 static struct contact *contact_of(struct members *m, const struct source *from)
 {
 	const struct addr *remote = &from->flow->remote;
-	const struct addr *id = from->letter ? &from->letter->id : remote;
+	const struct addr *id = from->packet ? &from->packet->id : remote;
 	struct contact *near = NULL;
 
 	for (size_t i = 0; i < 2 * MEMBER_HINTS; i++) {
@@ -492,28 +492,28 @@ void member_take_yes(struct members *m, const struct source *from, const struct 
 		stats_inc(m->stats, STATS_YES_UNEXPECTED);
 		return;
 	}
-	id = from->letter ? from->letter->id : c->to;
+	id = from->packet ? from->packet->id : c->to;
 	c->waiting = false;
 	c->member = id;
 	m->view_changed = true;
 	if (!c->seed)
 		c->tries = c->tries_max;
-	struct member *x = member_meet(m, &id, from->letter);
+	struct member *x = member_meet(m, &id, from->packet);
 	if (!x)
 		return;
 	member_ask(m, from->mail, x, true);
-	if (from->letter && !m->synced)
+	if (from->packet && !m->synced)
 		members_sync(m, from->mail, x);
 }
 
 void member_take_new_serv(struct members *m, const struct source *from, const struct msg *msg)
 {
 	struct addr id = said_id(m, &msg->new_serv);
-	const struct ip *teller = from->letter ? &from->letter->id.ip : &from->flow->remote.ip;
+	const struct ip *teller = from->packet ? &from->packet->id.ip : &from->flow->remote.ip;
 	uint16_t at = members_at_ip(m, teller);
 
 	/* Without encryption, accept hints only from the IP of a member. */
-	if (!from->letter && (at == m->count || !ip_equal(&m->all[m->sorted[at]].id.ip, teller)))
+	if (!from->packet && (at == m->count || !ip_equal(&m->all[m->sorted[at]].id.ip, teller)))
 		stats_inc(m->stats, STATS_HINTS_DROPPED);
 	else
 		members_hint(m, &id, teller);
@@ -521,7 +521,7 @@ void member_take_new_serv(struct members *m, const struct source *from, const st
 
 void member_take_deco(struct members *m, const struct source *from, const struct msg *msg)
 {
-	struct member *x = from->letter ? from->member : member_find(m, &from->flow->remote);
+	struct member *x = from->packet ? from->member : member_find(m, &from->flow->remote);
 
 	(void)msg;
 	if (!x || x->slot == 0 || x->state == PEER_LEFT || x->stopped) {

@@ -94,10 +94,10 @@ void member_take_roster(struct members *m, const struct source *from, const stru
 	struct addr last = m->sync.after;
 	struct peer_entry e;
 
-	if (!from->member || !m->sync.active || !addr_equal(&m->sync.with, &from->letter->id))
+	if (!from->member || !m->sync.active || !addr_equal(&m->sync.with, &from->packet->id))
 		return;
 	while (peer_entry_next(&rest, &e)) {
-		members_hear(m, &e, &from->letter->id, true);
+		members_hear(m, &e, &from->packet->id, true);
 		if (addr_cmp(&e.id, &last) > 0)
 			last = e.id;
 	}

@@ -41,25 +41,25 @@ static void take_peer_message(struct members *m, const struct source *from, stru
 }
 
 /* An old packet does not show that its sender is still alive. */
-bool members_is_fresh(const struct members *m, const struct letter *l)
+bool members_is_fresh(const struct members *m, const struct packet *pkt)
 {
-	return m->now.mono_us < l->sent_us + m->conf.suspect_after_us;
+	return m->now.mono_us < pkt->sent_us + m->conf.suspect_after_us;
 }
 
 bool members_take(struct members *m, struct mail *mail, const struct flow *flow,
-	const struct letter *l, struct span message)
+	const struct packet *pkt, struct span message)
 {
 	uint8_t type = message.p[0];
 	bool base = type < MSG_TYPE_COUNT && base_takers[type];
-	struct source from = {.mail = mail, .flow = flow, .letter = l};
+	struct source from = {.mail = mail, .flow = flow, .packet = pkt};
 
 	if (!base && (type >= PEER_TYPE_END || !takers[type]))
 		return false;
 	m->now = *mail->now;
-	if (!members_id_ok(m, &l->id))
+	if (!members_id_ok(m, &pkt->id))
 		return true;
-	from.member = member_find(m, &l->id);
-	if (from.member && members_is_fresh(m, l))
+	from.member = member_find(m, &pkt->id);
+	if (from.member && members_is_fresh(m, pkt))
 		member_heard(m, from.member);
 	if (base)
 		take_base(m, &from, message);

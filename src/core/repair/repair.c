@@ -62,7 +62,7 @@ static void wake(struct repair *r, uint64_t now_us)
 }
 
 bool repair_take(struct repair *r, struct mail *mail, const struct flow *flow,
-	const struct letter *l, struct span message)
+	const struct packet *pkt, struct span message)
 {
 	struct peer_msg m;
 
@@ -70,10 +70,12 @@ bool repair_take(struct repair *r, struct mail *mail, const struct flow *flow,
 		return false;
 	wake(r, mail->now->mono_us);
 	switch (m.type) {
-	case PEER_COMPARE: repair_take_compare(r, mail, flow, l, &m.compare); return true;
-	case PEER_COMPARED: repair_take_compared(r, l, &m.compared, mail->now); return true;
-	case PEER_PULLED: repair_take_pulled(r, l, &m.pulled, message.len, mail->now); return true;
-	case PEER_CONFIRM: repair_take_confirm(r, l, &m.confirm, mail->now); return true;
+	case PEER_COMPARE: repair_take_compare(r, mail, flow, pkt, &m.compare); return true;
+	case PEER_COMPARED: repair_take_compared(r, pkt, &m.compared, mail->now); return true;
+	case PEER_PULLED:
+		repair_take_pulled(r, pkt, &m.pulled, message.len, mail->now);
+		return true;
+	case PEER_CONFIRM: repair_take_confirm(r, pkt, &m.confirm, mail->now); return true;
 	case PEER_PULL: return true;
 	default: return false;
 	}

@@ -107,7 +107,7 @@ void repair_keep_copies(struct repair *r);
 /* Handles COMPARE, COMPARED, PULLED and CONFIRM in a packet from a proven sender. Also returns true
  * for PULL, which a lane has already answered. Returns false for any other message. */
 bool repair_take(struct repair *r, struct mail *mail, const struct flow *flow,
-	const struct letter *l, struct span message);
+	const struct packet *pkt, struct span message);
 
 /* Does all work that is due. mail must have room for REPAIR_OUT datagrams. */
 void repair_tick(struct repair *r, struct mail *mail);

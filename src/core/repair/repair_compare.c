@@ -387,12 +387,12 @@ static void meet_as_owner(struct repair *r, uint16_t slot, const struct peer_par
 	repair_pursue(r, p, now->mono_us);
 }
 
-static struct peer_part meet(struct repair *r, uint16_t slot, const struct letter *l,
+static struct peer_part meet(struct repair *r, uint16_t slot, const struct packet *pkt,
 	const struct peer_part *item, const struct now *now)
 {
 	uint32_t p = item->partition;
 	uint64_t digest = repair_digest(r, p, now_mono_ms(now));
-	bool news = is_news(r, p, l->sent_us);
+	bool news = is_news(r, p, pkt->sent_us);
 	struct peer_part answer = {.partition = item->partition, .flags = repair_flags(r, p)};
 
 	answer.flags |= digest != item->digest ? PEER_PART_DIFFERS : 0;
@@ -411,16 +411,16 @@ static struct peer_part meet(struct repair *r, uint16_t slot, const struct lette
 }
 
 void repair_take_compare(struct repair *r, struct mail *mail, const struct flow *flow,
-	const struct letter *l, const struct peer_compare *m)
+	const struct packet *pkt, const struct peer_compare *m)
 {
-	uint16_t slot = view_find(r->view, &l->id);
+	uint16_t slot = view_find(r->view, &pkt->id);
 	uint8_t bytes[ANSWER_ITEMS * PEER_COMPARED_LEN];
 	struct writer w = writer_of(bytes, sizeof(bytes));
 	struct span rest = m->items;
 	struct peer_part item;
 
 	while (writer_left(&w) >= PEER_COMPARED_LEN && peer_part_next(PEER_COMPARE, &rest, &item)) {
-		struct peer_part answer = meet(r, slot, l, &item, mail->now);
+		struct peer_part answer = meet(r, slot, pkt, &item, mail->now);
 		peer_write_part(&w, PEER_COMPARED, &answer);
 	}
 	struct peer_msg answer = {
@@ -450,10 +450,10 @@ static void compared(struct repair *r, uint16_t slot, const struct peer_part *it
 	repair_pursue(r, p, now->mono_us);
 }
 
-void repair_take_compared(struct repair *r, const struct letter *l, const struct peer_compared *m,
+void repair_take_compared(struct repair *r, const struct packet *pkt, const struct peer_compared *m,
 	const struct now *now)
 {
-	uint16_t slot = view_find(r->view, &l->id);
+	uint16_t slot = view_find(r->view, &pkt->id);
 	uint32_t age_us = (uint32_t)now->mono_us - m->round;
 	struct span rest = m->items;
 	struct peer_part item;
@@ -464,16 +464,16 @@ void repair_take_compared(struct repair *r, const struct letter *l, const struct
 		compared(r, slot, &item, now->mono_us - age_us, now);
 }
 
-void repair_take_confirm(struct repair *r, const struct letter *l, const struct peer_confirm *m,
+void repair_take_confirm(struct repair *r, const struct packet *pkt, const struct peer_confirm *m,
 	const struct now *now)
 {
-	uint16_t slot = view_find(r->view, &l->id);
+	uint16_t slot = view_find(r->view, &pkt->id);
 	struct span rest = m->items;
 	struct peer_part item;
 
 	if (slot == RING_NONE)
 		return;
 	while (peer_part_next(PEER_CONFIRM, &rest, &item))
-		if (is_news(r, item.partition, l->sent_us))
+		if (is_news(r, item.partition, pkt->sent_us))
 			confirmed(r, item.partition, slot, item.digest, now);
 }

@@ -232,16 +232,16 @@ void repair_send_confirms(struct repair *r, struct mail *mail);
 void repair_send_compares(struct repair *r, struct mail *mail);
 
 void repair_take_compare(struct repair *r, struct mail *mail, const struct flow *flow,
-	const struct letter *l, const struct peer_compare *m);
-void repair_take_compared(struct repair *r, const struct letter *l, const struct peer_compared *m,
+	const struct packet *pkt, const struct peer_compare *m);
+void repair_take_compared(struct repair *r, const struct packet *pkt, const struct peer_compared *m,
 	const struct now *now);
-void repair_take_confirm(struct repair *r, const struct letter *l, const struct peer_confirm *m,
+void repair_take_confirm(struct repair *r, const struct packet *pkt, const struct peer_confirm *m,
 	const struct now *now);
 
 /* repair_pull.c */
 
 void repair_pull(struct repair *r, struct mail *mail);
-void repair_take_pulled(struct repair *r, const struct letter *l, const struct peer_pulled *m,
+void repair_take_pulled(struct repair *r, const struct packet *pkt, const struct peer_pulled *m,
 	size_t len, const struct now *now);
 
 /* Notes the digest that a member has now, for the job that pulls the partition from it, if any. */

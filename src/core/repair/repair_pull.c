@@ -301,14 +301,14 @@ uint64_t repair_pull_deadline(const struct repair *r)
 	return due_us;
 }
 
-static void take_items(struct repair *r, struct repair_job *j, const struct letter *l,
+static void take_items(struct repair *r, struct repair_job *j, const struct packet *pkt,
 	struct span rest, const struct now *now)
 {
 	struct peer_item item;
 
 	while (peer_item_next(&rest, &item)) {
 		struct table_key key = table_key_of(item.hash);
-		struct record record = letter_record(l, &item.record);
+		struct record record = packet_record(pkt, &item.record);
 		int change = lane_store_foreign(r->lane, &key, &record, TABLE_COPY, now);
 		repair_count(r, STATS_PULLED_RECORDS, 1);
 		j->gained |= change > TABLE_UNCHANGED;
@@ -337,12 +337,12 @@ static void advance(struct repair *r, struct repair_job *j, const struct now *no
 }
 
 static struct repair_job *find_job(
-	struct repair *r, const struct letter *l, const struct peer_pulled *m)
+	struct repair *r, const struct packet *pkt, const struct peer_pulled *m)
 {
 	for (size_t i = 0; i < REPAIR_JOBS; i++) {
 		struct repair_job *j = &r->jobs[i];
 		if (j->used && j->sent && j->id == m->id && j->partition == m->partition &&
-			addr_equal(&r->view->members[j->slot].id, &l->id))
+			addr_equal(&r->view->members[j->slot].id, &pkt->id))
 			return j;
 	}
 	return NULL;
@@ -357,7 +357,7 @@ static bool is_asked_for(const struct repair_job *j, const struct peer_pulled *m
 
 /* Records the source's digest and state from a reply. Returns false if the source has restarted
  * since the job began; the job must then start over. */
-static bool note_source(struct repair_job *j, const struct letter *l, const struct peer_pulled *m)
+static bool note_source(struct repair_job *j, const struct packet *pkt, const struct peer_pulled *m)
 {
 	bool whole = m->flags & PEER_PULLED_COMPLETE;
 
@@ -365,27 +365,27 @@ static bool note_source(struct repair_job *j, const struct letter *l, const stru
 		j->begun = j->steady = true;
 		j->whole = whole;
 		j->digest = m->digest;
-		j->start = l->start;
+		j->start = pkt->start;
 	}
 	j->steady &= j->digest == m->digest;
 	j->whole &= whole;
-	return j->start == l->start;
+	return j->start == pkt->start;
 }
 
-void repair_take_pulled(struct repair *r, const struct letter *l, const struct peer_pulled *m,
+void repair_take_pulled(struct repair *r, const struct packet *pkt, const struct peer_pulled *m,
 	size_t len, const struct now *now)
 {
-	struct repair_job *j = find_job(r, l, m);
+	struct repair_job *j = find_job(r, pkt, m);
 
 	if (!j || !is_asked_for(j, m))
 		return;
 	repair_count(r, STATS_PULLED_BYTES, len);
 	r->budget -= (int64_t)len;
-	if (!note_source(j, l, m)) {
+	if (!note_source(j, pkt, m)) {
 		give_up_job(r, j);
 		return;
 	}
-	take_items(r, j, l, m->items, now);
+	take_items(r, j, pkt, m->items, now);
 	j->next[m->index] = m->cursor;
 	j->got |= 1u << m->index;
 	j->of = m->of;

@@ -78,7 +78,7 @@ struct peer_request {
 	const struct view *view;
 	const struct now *now;
 	uint64_t now_ms;
-	const struct letter *letter; /* its sender has proven itself */
+	const struct packet *packet; /* its sender has proven itself */
 	const struct flow *flow;     /* where the answer goes */
 	struct mail *mail;           /* answers */
 	struct peer_msg msg;

@@ -23,9 +23,9 @@ static enum stats_id counter_of(enum seal_reason reason)
 /* The handshake: replies to each challenge (PROVE) in the packet, and verifies each PROOF. Returns
  * whether there was a PROOF. */
 static bool shake_hands(struct seal *s, const struct now *now, const struct flow *flow,
-	struct mail *mail, struct letter *l)
+	struct mail *mail, struct packet *pkt)
 {
-	struct span rest = l->messages, message;
+	struct span rest = pkt->messages, message;
 	struct peer_msg m;
 	bool proof_seen = false;
 
@@ -41,14 +41,14 @@ static bool shake_hands(struct seal *s, const struct now *now, const struct flow
 			continue;
 		}
 		proof_seen = true;
-		if (!seal_proven(s, now, l, &m.proof))
+		if (!seal_proven(s, now, pkt, &m.proof))
 			stats_inc(mail->stats, STATS_PEER_BAD_PROOF);
 	}
 	return proof_seen;
 }
 
 bool envelope_open(struct seal *s, const struct now *now, const struct flow *flow, uint8_t *bytes,
-	size_t len, struct mail *mail, struct letter *out)
+	size_t len, struct mail *mail, struct packet *out)
 {
 	enum seal_reason reason = seal_open(s, now, &flow->remote, bytes, len, out);
 

@@ -21,6 +21,6 @@
  * proven itself: the caller then processes the messages in *out, except PROVE and PROOF. Otherwise
  * counts the reason for the drop in mail->stats and returns false. */
 bool envelope_open(struct seal *s, const struct now *now, const struct flow *flow, uint8_t *bytes,
-	size_t len, struct mail *mail, struct letter *out);
+	size_t len, struct mail *mail, struct packet *out);
 
 #endif

@@ -190,15 +190,15 @@ static enum seal_reason check_without_key(const struct seal *s, const uint8_t *b
 }
 
 /* Parses the header of a decrypted envelope into *out. */
-static void read_letter(const struct seal *s, const struct addr *from, const uint8_t *bytes,
-	size_t len, struct letter *out)
+static void read_packet(const struct seal *s, const struct addr *from, const uint8_t *bytes,
+	size_t len, struct packet *out)
 {
 	size_t inside = s->clear ? PLAIN_INSIDE : SEALED_INSIDE;
 	size_t end = len - (s->clear ? 0 : SEAL_TAG_LEN);
 	const uint8_t *nonce = bytes + inside - SEAL_NONCE_LEN;
 	uint64_t stream_count = load_be64(nonce + SEAL_START_LEN);
 
-	*out = (struct letter){
+	*out = (struct packet){
 		.from = *from,
 		.start = load_be64(nonce),
 		.stream = (uint16_t)(stream_count >> COUNT_BITS),
@@ -210,10 +210,10 @@ static void read_letter(const struct seal *s, const struct addr *from, const uin
 }
 
 static enum seal_reason open_envelope(struct seal *s, const struct now *now,
-	const struct addr *from, uint8_t *bytes, size_t len, struct letter *out)
+	const struct addr *from, uint8_t *bytes, size_t len, struct packet *out)
 {
 	enum seal_reason reason = check_without_key(s, bytes, len);
-	struct letter l;
+	struct packet pkt;
 
 	if (reason != SEAL_OPENED)
 		return reason;
@@ -225,10 +225,10 @@ static enum seal_reason open_envelope(struct seal *s, const struct now *now,
 		if (reason != SEAL_OPENED)
 			return reason;
 	}
-	read_letter(s, from, bytes, len, &l);
-	reason = sessions_admit(s->sessions, now, &l);
+	read_packet(s, from, bytes, len, &pkt);
+	reason = sessions_admit(s->sessions, now, &pkt);
 	if (reason == SEAL_OPENED)
-		*out = l;
+		*out = pkt;
 	return reason;
 }
 
@@ -250,7 +250,7 @@ static void note_stranger(struct seal *s, const struct now *now, const struct ad
 }
 
 enum seal_reason seal_open(struct seal *s, const struct now *now, const struct addr *from,
-	uint8_t *bytes, size_t len, struct letter *out)
+	uint8_t *bytes, size_t len, struct packet *out)
 {
 	enum seal_reason reason = open_envelope(s, now, from, bytes, len, out);
 
@@ -301,25 +301,25 @@ size_t seal_finish(
 }
 
 /* Computes the MAC of a challenge's cookie, over time_us and the sender's address and start. */
-static void cookie_tag(const struct seal *s, uint64_t time_us, const struct letter *l,
+static void cookie_tag(const struct seal *s, uint64_t time_us, const struct packet *pkt,
 	uint8_t tag[static COOKIE_TAG])
 {
-	uint8_t data[TIME_LEN + sizeof(l->from.ip.b) + 2 + SEAL_START_LEN];
+	uint8_t data[TIME_LEN + sizeof(pkt->from.ip.b) + 2 + SEAL_START_LEN];
 	struct writer w = writer_of(data, sizeof(data));
 
 	write_u64(&w, time_us);
-	write_copy(&w, l->from.ip.b, sizeof(l->from.ip.b));
-	write_u16(&w, l->from.port);
-	write_copy(&w, l->start16, sizeof(l->start16));
+	write_copy(&w, pkt->from.ip.b, sizeof(pkt->from.ip.b));
+	write_u16(&w, pkt->from.port);
+	write_copy(&w, pkt->start16, sizeof(pkt->start16));
 	crypto_generichash(tag, COOKIE_TAG, data, sizeof(data), s->secret, sizeof(s->secret));
 }
 
 void seal_prove(
-	struct seal *s, const struct now *now, const struct letter *l, struct peer_prove *out)
+	struct seal *s, const struct now *now, const struct packet *pkt, struct peer_prove *out)
 {
 	sessions_challenged(s->sessions, now->mono_us);
 	store_be64(out->cookie, now->mono_us);
-	cookie_tag(s, now->mono_us, l, out->cookie + TIME_LEN);
+	cookie_tag(s, now->mono_us, pkt, out->cookie + TIME_LEN);
 }
 
 struct peer_proof seal_proof_of(const struct seal *s, const struct peer_prove *p)
@@ -332,8 +332,8 @@ struct peer_proof seal_proof_of(const struct seal *s, const struct peer_prove *p
 
 /* Whether we issued this cookie within the last SEAL_PROOF_MS, to the same run of the sender at the
  * same address and port. */
-static bool cookie_good(
-	const struct seal *s, const struct now *now, const struct letter *l, const uint8_t *cookie)
+static bool cookie_good(const struct seal *s, const struct now *now, const struct packet *pkt,
+	const uint8_t *cookie)
 {
 	uint64_t time_us = load_be64(cookie);
 	uint8_t tag[COOKIE_TAG];
@@ -342,33 +342,33 @@ static bool cookie_good(
 		return true;
 	if (time_us > now->mono_us || now->mono_us - time_us > SEAL_PROOF_MS * UINT64_C(1000))
 		return false;
-	cookie_tag(s, time_us, l, tag);
+	cookie_tag(s, time_us, pkt, tag);
 	return sodium_memcmp(tag, cookie + TIME_LEN, COOKIE_TAG) == 0;
 }
 
 bool seal_proven(
-	struct seal *s, const struct now *now, struct letter *l, const struct peer_proof *p)
+	struct seal *s, const struct now *now, struct packet *pkt, const struct peer_proof *p)
 {
-	if (l->known)
+	if (pkt->known)
 		return true;
-	if (p->id.port == 0 || addr_equal(&p->id, &s->self) || !cookie_good(s, now, l, p->cookie))
+	if (p->id.port == 0 || addr_equal(&p->id, &s->self) || !cookie_good(s, now, pkt, p->cookie))
 		return false;
-	if (!ip_equal(&p->id.ip, &l->from.ip)) {
+	if (!ip_equal(&p->id.ip, &pkt->from.ip)) {
 		struct stranger what = {.fault = STRANGER_ELSEWHERE, .says = p->id.ip};
-		stranger_note(&s->strangers, &l->from, &what, now_mono_ms(now));
+		stranger_note(&s->strangers, &pkt->from, &what, now_mono_ms(now));
 		return false;
 	}
-	if (!sessions_add(s->sessions, now, l, &p->id, load_be64(p->cookie)))
+	if (!sessions_add(s->sessions, now, pkt, &p->id, load_be64(p->cookie)))
 		return false;
-	stranger_is_right(&s->strangers, &l->from, true);
+	stranger_is_right(&s->strangers, &pkt->from, true);
 	return true;
 }
 
 void seal_clock_sample(
-	struct seal *s, const struct now *now, const struct letter *l, uint64_t asked_us)
+	struct seal *s, const struct now *now, const struct packet *pkt, uint64_t asked_us)
 {
-	if (l->known)
-		sessions_sample(s->sessions, now, l, asked_us);
+	if (pkt->known)
+		sessions_sample(s->sessions, now, pkt, asked_us);
 }
 
 bool seal_session(struct seal *s, const struct addr *id, uint64_t *start)

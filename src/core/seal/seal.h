@@ -104,7 +104,7 @@ struct seal_stream {
 };
 
 /* A packet: an envelope from another server, after decryption. */
-struct letter {
+struct packet {
 	struct addr from; /* the address and port that it came from */
 	bool known;       /* the sender has a session: id is valid, the messages are trusted */
 	struct addr id;   /* the sender's IP and peer port */
@@ -154,7 +154,7 @@ uint64_t seal_start(const struct seal *s);
 /* Verifies an envelope and decrypts it in place. On SEAL_OPENED it sets *out, whose messages point
  * into bytes. */
 enum seal_reason seal_open(struct seal *s, const struct now *now, const struct addr *from,
-	uint8_t *bytes, size_t len, struct letter *out);
+	uint8_t *bytes, size_t len, struct packet *out);
 
 /* Begins an envelope in to[0 … size). Returns a writer for the messages, which leaves space for the
  * tag. */
@@ -167,7 +167,7 @@ size_t seal_finish(
 
 /* Makes a challenge for the packet's sender, to be sent to the packet's `from` address. */
 void seal_prove(
-	struct seal *s, const struct now *now, const struct letter *l, struct peer_prove *out);
+	struct seal *s, const struct now *now, const struct packet *pkt, struct peer_prove *out);
 
 /* The answer to a challenge: always the same for the same cookie. */
 struct peer_proof seal_proof_of(const struct seal *s, const struct peer_prove *p);
@@ -177,13 +177,13 @@ struct peer_proof seal_proof_of(const struct seal *s, const struct peer_prove *p
  * too old, or for another socket or start; if the named address is not the sender's, or is our own;
  * or if memory runs out. If the packet is already known, just returns true. */
 bool seal_proven(
-	struct seal *s, const struct now *now, struct letter *l, const struct peer_proof *p);
+	struct seal *s, const struct now *now, struct packet *pkt, const struct peer_proof *p);
 
 /* Refines the estimate of the sender's clock offset from a packet that replies to an envelope of
  * ours, whose TIME was asked_us. Ignores an asked_us that is in the future or minutes old, and
  * packets without a session. */
 void seal_clock_sample(
-	struct seal *s, const struct now *now, const struct letter *l, uint64_t asked_us);
+	struct seal *s, const struct now *now, const struct packet *pkt, uint64_t asked_us);
 
 /* Whether the server with this id has a session. If so, sets *start to the id of its run. */
 bool seal_session(struct seal *s, const struct addr *id, uint64_t *start);

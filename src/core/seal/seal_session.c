@@ -172,52 +172,52 @@ static struct window *window_of(struct session *x, uint16_t stream, struct windo
 /* Checks a packet against its session's IP and replay window. Returns SEAL_FULL if the stream needs
  * a window and *spare is NULL. The caller holds the shard's lock. */
 static enum seal_reason admit(
-	struct session *x, const struct now *now, struct letter *l, struct window **spare)
+	struct session *x, const struct now *now, struct packet *pkt, struct window **spare)
 {
-	if (!ip_equal(&x->id.ip, &l->from.ip) && !MUTANT(25))
+	if (!ip_equal(&x->id.ip, &pkt->from.ip) && !MUTANT(25))
 		return SEAL_WRONG_ADDRESS;
-	if (l->time_us < x->floor_us)
+	if (pkt->time_us < x->floor_us)
 		return SEAL_REPLAYED;
-	struct window *w = window_of(x, l->stream, spare);
+	struct window *w = window_of(x, pkt->stream, spare);
 	if (!w)
 		return SEAL_FULL;
-	if (!window_take(w, l->count))
+	if (!window_take(w, pkt->count))
 		return SEAL_REPLAYED;
 	atomic_store_explicit(&x->heard_us, now->mono_us, memory_order_relaxed);
-	l->known = true;
-	l->id = x->id;
-	l->sent_us = skew_ours(&x->skew, now->mono_us, l->time_us);
+	pkt->known = true;
+	pkt->id = x->id;
+	pkt->sent_us = skew_ours(&x->skew, now->mono_us, pkt->time_us);
 	if (MUTANT(5))
-		l->sent_us = now->mono_us;
+		pkt->sent_us = now->mono_us;
 	return SEAL_OPENED;
 }
 
 static enum seal_reason try_admit(
-	struct sessions *ss, const struct now *now, struct letter *l, struct window **spare)
+	struct sessions *ss, const struct now *now, struct packet *pkt, struct window **spare)
 {
-	uint64_t fingerprint = start_fingerprint(ss, l->start16);
+	uint64_t fingerprint = start_fingerprint(ss, pkt->start16);
 	enum seal_reason reason = SEAL_OPENED;
 
 	spin_lock(lock_of(ss, fingerprint));
-	struct session *x = find_start(ss, l->start16, fingerprint);
+	struct session *x = find_start(ss, pkt->start16, fingerprint);
 	if (x)
-		reason = admit(x, now, l, spare);
+		reason = admit(x, now, pkt, spare);
 	spin_unlock(lock_of(ss, fingerprint));
 	return reason;
 }
 
-enum seal_reason sessions_admit(struct sessions *ss, const struct now *now, struct letter *l)
+enum seal_reason sessions_admit(struct sessions *ss, const struct now *now, struct packet *pkt)
 {
 	struct window *spare = NULL;
 
-	l->known = false;
-	if (l->stream >= SEAL_STREAMS)
+	pkt->known = false;
+	if (pkt->stream >= SEAL_STREAMS)
 		return SEAL_FULL;
-	if (l->count == 0)
+	if (pkt->count == 0)
 		return SEAL_REPLAYED;
-	enum seal_reason reason = try_admit(ss, now, l, &spare);
+	enum seal_reason reason = try_admit(ss, now, pkt, &spare);
 	if (reason == SEAL_FULL && (spare = window_new(ss)) != NULL)
-		reason = try_admit(ss, now, l, &spare);
+		reason = try_admit(ss, now, pkt, &spare);
 	chain_free(ss, spare);
 	return reason;
 }
@@ -303,21 +303,22 @@ static struct session *take_session(
 }
 
 /* The part of sessions_add() that creates the session. The caller holds ss->book. */
-static struct windows add_session(struct sessions *ss, const struct now *now, struct letter *l,
+static struct windows add_session(struct sessions *ss, const struct now *now, struct packet *pkt,
 	const struct addr *id, uint64_t asked_us, struct window **spare)
 {
-	uint64_t by_id = keyed_addr64(ss->secret, id), by_start = start_fingerprint(ss, l->start16);
+	uint64_t by_id = keyed_addr64(ss->secret, id),
+		 by_start = start_fingerprint(ss, pkt->start16);
 	struct windows ended = {0};
 	struct session *x = take_session(ss, id, by_id, &ended);
 
-	memcpy(x->start, l->start16, sizeof(x->start));
+	memcpy(x->start, pkt->start16, sizeof(x->start));
 	x->id = *id;
-	x->floor_us = MUTANT(15) ? 0 : l->time_us;
-	skew_init(&x->skew, now->mono_us, &(struct skew_sample){asked_us, l->time_us});
+	x->floor_us = MUTANT(15) ? 0 : pkt->time_us;
+	skew_init(&x->skew, now->mono_us, &(struct skew_sample){asked_us, pkt->time_us});
 	void_before(ss, by_id, asked_us);
 	hmap_add(&ss->by_id, &x->by_id, by_id);
 	spin_lock(lock_of(ss, by_start));
-	enum seal_reason reason = admit(x, now, l, spare);
+	enum seal_reason reason = admit(x, now, pkt, spare);
 	assert(reason == SEAL_OPENED);
 	hmap_add(&ss->by_start, &x->by_start, by_start);
 	spin_unlock(lock_of(ss, by_start));
@@ -334,36 +335,36 @@ static bool has_session(struct sessions *ss, const uint8_t start[static SEAL_STA
 	return has;
 }
 
-bool sessions_add(struct sessions *ss, const struct now *now, struct letter *l,
+bool sessions_add(struct sessions *ss, const struct now *now, struct packet *pkt,
 	const struct addr *id, uint64_t asked_us)
 {
 	struct window *spare = first_window(ss);
 	struct windows ended = {0};
 
-	assert(!l->known && l->stream < SEAL_STREAMS && l->count != 0);
+	assert(!pkt->known && pkt->stream < SEAL_STREAMS && pkt->count != 0);
 	if (!spare)
 		return false;
 	spin_lock(&ss->book);
-	bool there = has_session(ss, l->start16);
+	bool there = has_session(ss, pkt->start16);
 	if (!there && asked_us >= *void_of(ss, keyed_addr64(ss->secret, id)))
-		ended = add_session(ss, now, l, id, asked_us, &spare);
+		ended = add_session(ss, now, pkt, id, asked_us, &spare);
 	spin_unlock(&ss->book);
 	chain_free(ss, spare);
 	windows_free(ss, &ended);
-	if (there) /* another thread has made the session: treat this letter like any other */
-		return sessions_admit(ss, now, l) == SEAL_OPENED && l->known;
-	return l->known;
+	if (there) /* another thread has made the session: treat this packet like any other */
+		return sessions_admit(ss, now, pkt) == SEAL_OPENED && pkt->known;
+	return pkt->known;
 }
 
 void sessions_sample(
-	struct sessions *ss, const struct now *now, const struct letter *l, uint64_t asked_us)
+	struct sessions *ss, const struct now *now, const struct packet *pkt, uint64_t asked_us)
 {
-	uint64_t fingerprint = start_fingerprint(ss, l->start16);
+	uint64_t fingerprint = start_fingerprint(ss, pkt->start16);
 
 	spin_lock(lock_of(ss, fingerprint));
-	struct session *x = find_start(ss, l->start16, fingerprint);
+	struct session *x = find_start(ss, pkt->start16, fingerprint);
 	if (x)
-		skew_learn(&x->skew, now->mono_us, &(struct skew_sample){asked_us, l->time_us});
+		skew_learn(&x->skew, now->mono_us, &(struct skew_sample){asked_us, pkt->time_us});
 	spin_unlock(lock_of(ss, fingerprint));
 }
 

@@ -33,7 +33,7 @@ void sessions_free(struct sessions *ss);
 /* Checks a decrypted packet against its sender's session, and sets its known, id and sent_us. The
  * other fields must be set already. known becomes false if the sender has no session. Returns
  * SEAL_OPENED, SEAL_WRONG_ADDRESS, SEAL_REPLAYED or SEAL_FULL. */
-enum seal_reason sessions_admit(struct sessions *ss, const struct now *now, struct letter *l);
+enum seal_reason sessions_admit(struct sessions *ss, const struct now *now, struct packet *pkt);
 
 /* To be called for each challenge that is given out. */
 void sessions_challenged(struct sessions *ss, uint64_t now_us);
@@ -41,11 +41,11 @@ void sessions_challenged(struct sessions *ss, uint64_t now_us);
 /* Opens a session for the packet's sender, which has proven to be the server `id` by answering a
  * challenge issued at asked_us. Ends that server's previous session. Sets the packet's known, id
  * and sent_us. Returns false if the challenge is void or memory runs out. */
-bool sessions_add(struct sessions *ss, const struct now *now, struct letter *l,
+bool sessions_add(struct sessions *ss, const struct now *now, struct packet *pkt,
 	const struct addr *id, uint64_t asked_us);
 
 void sessions_sample(
-	struct sessions *ss, const struct now *now, const struct letter *l, uint64_t asked_us);
+	struct sessions *ss, const struct now *now, const struct packet *pkt, uint64_t asked_us);
 
 bool sessions_find(struct sessions *ss, const struct addr *id, uint64_t *start);
 

@@ -114,7 +114,7 @@ static void write_sample(struct fetch_reply *a)
 static bool may_know_more(const struct peer_request *rq)
 {
 	const struct view *v = rq->view;
-	uint16_t slot = view_find(v, &rq->letter->id);
+	uint16_t slot = view_find(v, &rq->packet->id);
 
 	if (MUTANT(54))
 		return false;

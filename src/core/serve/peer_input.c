@@ -41,15 +41,15 @@ static bool take_message(struct peer_request *rq, struct span message)
 		return false;
 	}
 	/* The coordinator counts answers that it has not asked for as strays. */
-	if (!interest_take(rq->lane->interest, rq->letter, rq->flow, message, rq->mail) &&
-		!coordinator_take(rq->lane->coordinator, rq->now, rq->letter, message))
+	if (!interest_take(rq->lane->interest, rq->packet, rq->flow, message, rq->mail) &&
+		!coordinator_take(rq->lane->coordinator, rq->now, rq->packet, message))
 		stats_inc(&rq->lane->stats, STATS_PEER_MALFORMED);
 	return false;
 }
 
-static bool take_letter(struct peer_request *rq)
+static bool take_packet(struct peer_request *rq)
 {
-	struct span rest = rq->letter->messages, message;
+	struct span rest = rq->packet->messages, message;
 	bool for_cluster = false;
 
 	while (peer_next(&rest, &message))
@@ -72,7 +72,7 @@ bool lane_peer_input(struct lane *l, const struct now *now, const struct flow *f
 {
 	struct server *s = l->server;
 	const struct view *view = atomic_load(&s->view);
-	struct letter letter;
+	struct packet packet;
 
 	assert(out->capacity - out->count >= LANE_OUT_MAX);
 	if (!view || len > PARCEL_MAX || !ip_is_unicast(&flow->remote.ip) || !flow->remote.port) {
@@ -93,16 +93,16 @@ bool lane_peer_input(struct lane *l, const struct now *now, const struct flow *f
 		.view = view,
 		.now = now,
 		.now_ms = now_mono_ms(now),
-		.letter = &letter,
+		.packet = &packet,
 		.flow = flow,
 		.mail = &mail,
 	};
-	bool for_cluster = envelope_open(s->seal, now, flow, bytes, len, &mail, &letter) &&
-	                   take_letter(&rq);
+	bool for_cluster = envelope_open(s->seal, now, flow, bytes, len, &mail, &packet) &&
+	                   take_packet(&rq);
 	mail_flush(&mail);
 	if (!for_cluster)
 		return false;
-	parcel_fill(parcel, flow, letter.messages);
-	parcel->letter = letter;
+	parcel_fill(parcel, flow, packet.messages);
+	parcel->packet = packet;
 	return true;
 }

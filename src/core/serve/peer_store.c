@@ -62,7 +62,7 @@ void peer_handle_store(struct peer_request *rq)
 		.ip = m->ip,
 		.port = m->port,
 		.version = m->version,
-		.expiry_ms = letter_expiry_ms(rq->letter, m->life_ms),
+		.expiry_ms = packet_expiry_ms(rq->packet, m->life_ms),
 	};
 
 	for (size_t i = 0; i < n; i++)

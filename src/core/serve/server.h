@@ -118,8 +118,8 @@ void lane_tracker_input(struct lane *l, const struct now *now, const struct flow
  * copy, so that it can wait in a queue. */
 struct parcel {
 	struct flow flow;
-	bool bare;            /* one unencrypted base message; letter means nothing */
-	struct letter letter; /* before use, set its messages to bytes[0 … len) */
+	bool bare;            /* one unencrypted base message; packet means nothing */
+	struct packet packet; /* before use, set its messages to bytes[0 … len) */
 	size_t len;
 	uint8_t bytes[PARCEL_MAX];
 };

@@ -14,22 +14,22 @@ struct mail lane_mail(struct lane *l, const struct now *now, struct outbox *out,
 	return mail_begin(l->server->seal, &l->stream, &l->stats, now, out, max, left);
 }
 
-/* Far longer than any lifetime that is granted; a letter may contain any number. */
+/* Far longer than any lifetime that is granted; a packet may contain any number. */
 #define LIFE_MAX_MS (UINT64_C(100) * 365 * 24 * 3600 * 1000)
 
-uint64_t letter_expiry_ms(const struct letter *l, uint64_t life_ms)
+uint64_t packet_expiry_ms(const struct packet *pkt, uint64_t life_ms)
 {
-	return (MUTANT(4) ? l->time_us : l->sent_us) / 1000 +
+	return (MUTANT(4) ? pkt->time_us : pkt->sent_us) / 1000 +
 	       (life_ms < LIFE_MAX_MS ? life_ms : LIFE_MAX_MS);
 }
 
-struct record letter_record(const struct letter *l, const struct peer_record *told)
+struct record packet_record(const struct packet *pkt, const struct peer_record *told)
 {
 	return (struct record){
 		.ip = told->ip,
 		.port = told->port,
 		.version = told->version,
-		.expiry_ms = letter_expiry_ms(l, (uint64_t)told->life * PEER_LIFE_UNIT_MS),
+		.expiry_ms = packet_expiry_ms(pkt, (uint64_t)told->life * PEER_LIFE_UNIT_MS),
 	};
 }
 

@@ -115,12 +115,12 @@ static inline const struct view *lane_view(const struct lane *l)
 /* A lane's mail for one call: up to `left` datagrams. */
 struct mail lane_mail(struct lane *l, const struct now *now, struct outbox *out, size_t left);
 
-/* Turns the rest of a lifetime, as a letter gave it, into an end by our clock. That end is never
+/* Turns the rest of a lifetime, as a packet gave it, into an end by our clock. That end is never
  * later than the sender meant. */
-uint64_t letter_expiry_ms(const struct letter *l, uint64_t life_ms);
+uint64_t packet_expiry_ms(const struct packet *pkt, uint64_t life_ms);
 
-/* Turns a record from a letter into one for our table. */
-struct record letter_record(const struct letter *l, const struct peer_record *told);
+/* Turns a record from a packet into one for our table. */
+struct record packet_record(const struct packet *pkt, const struct peer_record *told);
 
 /* Prefetches what the table and the view have of these keys, so that the lane waits for memory once
  * for all of them. */

@@ -78,9 +78,9 @@ bool interest_is_waited_for(const struct interest *i);
  * clients. */
 void interest_finish(struct interest *i);
 
-/* Takes SUBSCRIBED, NOTIFY, and FETCHED if this lane's interest has asked for it, from a letter
+/* Takes SUBSCRIBED, NOTIFY, and FETCHED if this lane's interest has asked for it, from a packet
  * whose sender has proven itself. False for any other message. */
-bool interest_take(struct interest *i, const struct letter *l, const struct flow *flow,
+bool interest_take(struct interest *i, const struct packet *pkt, const struct flow *flow,
 	struct span message, struct mail *mail);
 
 /* Does what is due. Takes the datagrams that it pushes itself off mail->left. */

@@ -91,10 +91,10 @@ static struct entry *entry_asked_about(
 }
 
 static void take_subscribed(
-	struct interest *i, const struct letter *l, const struct peer_subscribed *m)
+	struct interest *i, const struct packet *pkt, const struct peer_subscribed *m)
 {
 	uint32_t place;
-	struct entry *e = entry_asked_about(i, m->id, &l->id, &place);
+	struct entry *e = entry_asked_about(i, m->id, &pkt->id, &place);
 
 	if (!e)
 		return;
@@ -151,14 +151,14 @@ bool entry_compare(struct interest *i, const struct entry *e, uint16_t owner, si
 }
 
 static size_t read_records(
-	struct interest *i, const struct letter *l, struct span rest, const struct now *now)
+	struct interest *i, const struct packet *pkt, struct span rest, const struct now *now)
 {
 	struct record *records = i->lane->records;
 	struct peer_record told;
 	size_t count = 0;
 
 	while (count < LANE_RECORDS && peer_record_next(&rest, &told)) {
-		records[count] = letter_record(l, &told);
+		records[count] = packet_record(pkt, &told);
 		count += told.version != 0 && lane_believe(i->lane, &records[count], now);
 	}
 	return count;
@@ -166,18 +166,18 @@ static size_t read_records(
 
 /* Takes what one owner has of a hash. False when the coordinator (coordinate.h) has asked for
  * it. */
-static bool take_fetched(struct interest *i, const struct letter *l, const struct peer_fetched *m,
+static bool take_fetched(struct interest *i, const struct packet *pkt, const struct peer_fetched *m,
 	const struct now *now)
 {
 	uint32_t place;
-	struct entry *e = entry_asked_about(i, m->id, &l->id, &place);
+	struct entry *e = entry_asked_about(i, m->id, &pkt->id, &place);
 
 	if (!e)
 		return false;
 	if (!(e->to_look >> place & 1))
 		return true;
 	uint64_t now_ms = now_mono_ms(now), soon_ms = now_ms + INTEREST_DOUBT_MS;
-	size_t count = read_records(i, l, m->records, now);
+	size_t count = read_records(i, pkt, m->records, now);
 	e->to_look &= (uint16_t) ~(1u << place);
 	if (!entry_compare(i, e, e->row[place], count, m->next, m->flags & PEER_FETCHED_COMPLETE,
 		    now_ms) &&
@@ -189,12 +189,12 @@ static bool take_fetched(struct interest *i, const struct letter *l, const struc
 	return true;
 }
 
-static void take_notify(struct interest *i, const struct letter *l, const struct flow *flow,
+static void take_notify(struct interest *i, const struct packet *pkt, const struct flow *flow,
 	const struct peer_notify *m, struct mail *mail)
 {
 	struct peer_msg noted = {.type = PEER_NOTED, .noted = {.seq = m->seq}};
 	struct table_key key = table_key_of(m->hash);
-	struct record r = letter_record(l, &m->record);
+	struct record r = packet_record(pkt, &m->record);
 
 	mail_put(mail, flow, &noted);
 	stats_inc(&i->lane->stats, STATS_NOTIFIES_TAKEN);
@@ -203,7 +203,7 @@ static void take_notify(struct interest *i, const struct letter *l, const struct
 	lane_tell(i->lane, &key, m->kind, &r, WATCH_OTHER_SERVER, now_mono_ms(mail->now));
 }
 
-bool interest_take(struct interest *i, const struct letter *l, const struct flow *flow,
+bool interest_take(struct interest *i, const struct packet *pkt, const struct flow *flow,
 	struct span message, struct mail *mail)
 {
 	struct peer_msg m;
@@ -214,10 +214,10 @@ bool interest_take(struct interest *i, const struct letter *l, const struct flow
 	if (peer_decode(message, &m) != MSG_GOOD)
 		return false;
 	if (type == PEER_FETCHED)
-		return take_fetched(i, l, &m.fetched, mail->now);
+		return take_fetched(i, pkt, &m.fetched, mail->now);
 	if (type == PEER_SUBSCRIBED)
-		take_subscribed(i, l, &m.subscribed);
+		take_subscribed(i, pkt, &m.subscribed);
 	else
-		take_notify(i, l, flow, &m.notify, mail);
+		take_notify(i, pkt, flow, &m.notify, mail);
 	return true;
 }

@@ -13,7 +13,7 @@ static uint8_t subscribe_one(struct peer_request *rq, struct span hash, uint64_t
 	bool for_wants = rq->msg.subscribe.seconds & 1;
 	struct server *s = rq->server;
 	struct table_key key = table_key_of(hash);
-	struct flow flow = {.remote = rq->letter->id, .socket = FLOW_ASK};
+	struct flow flow = {.remote = rq->packet->id, .socket = FLOW_ASK};
 	struct record one;
 	uint32_t total;
 
@@ -41,7 +41,7 @@ void peer_handle_subscribe(struct peer_request *rq)
 
 void peer_handle_noted(struct peer_request *rq)
 {
-	watch_seen(rq->server->watch, &rq->letter->id, servers_txid, rq->msg.noted.seq);
+	watch_seen(rq->server->watch, &rq->packet->id, servers_txid, rq->msg.noted.seq);
 }
 
 void interest_notify(

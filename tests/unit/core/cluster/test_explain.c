@@ -131,19 +131,19 @@ static uint8_t asked(size_t i, uint64_t question)
 	return lab.items[i].flow.remote.ip.b[15];
 }
 
-/* Server i answers, with a letter that it sent ago_ms ago. */
+/* Server i answers, with a packet that it sent ago_ms ago. */
 static bool answer(uint8_t i, uint64_t question, struct peer_fetched fetched, uint64_t ago_ms)
 {
 	uint8_t bytes[512];
 	struct writer w = writer_of(bytes, sizeof(bytes));
 	struct peer_msg m = {.type = PEER_FETCHED, .fetched = fetched};
-	struct letter l = {
+	struct packet pkt = {
 		.known = true, .id = server(i), .sent_us = lab.side.now.mono_us - ago_ms * MS};
 
 	m.fetched.id = question;
 	peer_encode(&w, &m);
 	struct span message = {bytes, writer_used(&w)};
-	return explain_take(lab.explain, &lab.side.now, &l, message);
+	return explain_take(lab.explain, &lab.side.now, &pkt, message);
 }
 
 static const struct explain_replica *replica(uint8_t i)
@@ -330,14 +330,14 @@ static void other_messages_are_not_taken(void **state)
 {
 	static const uint8_t noted[] = {PEER_NOTED, 0, 4, 0, 0, 0, 1};
 	static const uint8_t broken[] = {PEER_FETCHED, 0, 1, 0};
-	struct letter l = {.known = true, .id = server(1)};
+	struct packet pkt = {.known = true, .id = server(1)};
 
 	(void)state;
 	ask();
-	assert_false(
-		explain_take(lab.explain, &lab.side.now, &l, (struct span){noted, sizeof(noted)}));
 	assert_false(explain_take(
-		lab.explain, &lab.side.now, &l, (struct span){broken, sizeof(broken)}));
+		lab.explain, &lab.side.now, &pkt, (struct span){noted, sizeof(noted)}));
+	assert_false(explain_take(
+		lab.explain, &lab.side.now, &pkt, (struct span){broken, sizeof(broken)}));
 }
 
 #define TEST(f) cmocka_unit_test_setup_teardown(f, start, stop)

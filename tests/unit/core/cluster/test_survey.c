@@ -66,10 +66,10 @@ static struct mail mail_of(size_t room)
 static void deliver(struct survey *to, size_t i)
 {
 	struct span message = {outbox_bytes(&lab.out, i) + PLAIN, lab.items[i].len - PLAIN};
-	struct letter letter = {.id = lab.items[i].flow.remote};
+	struct packet packet = {.id = lab.items[i].flow.remote};
 	struct mail mail = mail_of(1);
 
-	assert_true(survey_take(to, lab.view, &mail, &lab.items[i].flow, &letter, message));
+	assert_true(survey_take(to, lab.view, &mail, &lab.items[i].flow, &packet, message));
 	mail_flush(&mail);
 }
 

@@ -58,10 +58,10 @@ static void answer(struct net *net, unsigned node, const struct peer_msg *m)
 	struct now now = net_now(net, ASKED);
 
 	id[7] = (char)('0' + node);
-	struct letter letter = {.known = true, .id = rig_flow(id).remote, .sent_us = now.mono_us};
+	struct packet packet = {.known = true, .id = rig_flow(id).remote, .sent_us = now.mono_us};
 	peer_encode(&w, m);
 	assert_false(w.failed);
-	assert_true(coordinator_take(net->nodes[ASKED].lane->coordinator, &now, &letter,
+	assert_true(coordinator_take(net->nodes[ASKED].lane->coordinator, &now, &packet,
 		(struct span){bytes, writer_used(&w)}));
 	coordinator_check(net->nodes[ASKED].lane->coordinator);
 }

@@ -236,7 +236,7 @@ static void input(struct net *net, size_t i, struct sent *s)
 	struct flow flow = {.remote = s->from, .socket = socket_of(s->to.port)};
 	enum msg_plane plane = flow.socket == FLOW_KEEP_ALIVE ? PLANE_KEEP_ALIVE : PLANE_PEER;
 	struct call *call = call_begin(net, i);
-	struct letter letter;
+	struct packet packet;
 	struct span message;
 	struct msg m;
 	bool has_txid;
@@ -245,10 +245,10 @@ static void input(struct net *net, size_t i, struct sent *s)
 		if (msg_decode(s->bytes, s->len, plane, &m, &has_txid) == MSG_GOOD)
 			members_take_bare(node->m, &call->mail, &flow, &m);
 	} else if (envelope_open(
-			   node->seal, &call->now, &flow, s->bytes, s->len, &call->mail, &letter)) {
-		struct span rest = letter.messages;
+			   node->seal, &call->now, &flow, s->bytes, s->len, &call->mail, &packet)) {
+		struct span rest = packet.messages;
 		while (peer_next(&rest, &message))
-			members_take(node->m, &call->mail, &flow, &letter, message);
+			members_take(node->m, &call->mail, &flow, &packet, message);
 	}
 	call_end(net, i, call);
 }
@@ -618,30 +618,30 @@ void net_forget_caught(struct net *net)
 	net->caught_count = 0;
 }
 
-static void letter_bytes(struct net *net, size_t i, const struct addr *id, uint64_t start,
+static void packet_bytes(struct net *net, size_t i, const struct addr *id, uint64_t start,
 	const uint8_t *bytes, size_t len)
 {
 	struct node *node = &net->nodes[i];
 	struct call *call = call_begin(net, i);
-	struct letter letter = {
+	struct packet packet = {
 		.from = {.ip = id->ip, .port = KEEP_ALIVE_PORT},
 		.known = true,
 		.id = *id,
 		.start = start,
 		.time_us = net->now_us,
-		.sent_us = call->now.mono_us - net->letter_age_us,
+		.sent_us = call->now.mono_us - net->packet_age_us,
 		.messages = {bytes, len},
 	};
-	struct flow flow = {.remote = letter.from, .socket = FLOW_KEEP_ALIVE};
-	struct span rest = letter.messages, message;
+	struct flow flow = {.remote = packet.from, .socket = FLOW_KEEP_ALIVE};
+	struct span rest = packet.messages, message;
 
 	while (peer_next(&rest, &message))
-		assert_true(members_take(node->m, &call->mail, &flow, &letter, message));
+		assert_true(members_take(node->m, &call->mail, &flow, &packet, message));
 	assert_int_equal(rest.len, 0);
 	call_end(net, i, call);
 }
 
-void net_letter(struct net *net, size_t i, const struct addr *id, uint64_t start,
+void net_packet(struct net *net, size_t i, const struct addr *id, uint64_t start,
 	const struct peer_msg *msgs, size_t n)
 {
 	uint8_t bytes[NET_DATAGRAM];
@@ -650,17 +650,17 @@ void net_letter(struct net *net, size_t i, const struct addr *id, uint64_t start
 	for (size_t k = 0; k < n; k++)
 		peer_encode(&w, &msgs[k]);
 	assert_false(w.failed);
-	letter_bytes(net, i, id, start, bytes, writer_used(&w));
+	packet_bytes(net, i, id, start, bytes, writer_used(&w));
 }
 
-void net_letter_base(
+void net_packet_base(
 	struct net *net, size_t i, const struct addr *id, uint64_t start, const struct msg *msg)
 {
 	uint8_t bytes[64];
 	int len = msg_encode(msg, bytes, sizeof(bytes));
 
 	assert_true(len > 0);
-	letter_bytes(net, i, id, start, bytes, (size_t)len);
+	packet_bytes(net, i, id, start, bytes, (size_t)len);
 }
 
 void net_free(struct net *net)

@@ -61,7 +61,7 @@ struct net {
 	bool keyed;
 	bool slow;                  /* servers do not catch up with settled ones */
 	uint16_t reply_port;        /* what leaves from the peer port has this one; 0: its own */
-	uint64_t letter_age_us;     /* how old the letters of net_letter() are */
+	uint64_t packet_age_us;     /* how old the packets of net_packet() are */
 	unsigned loss;              /* percent of the datagrams that get lost */
 	unsigned doubled;           /* percent that arrive twice */
 	uint64_t delay_us;          /* the longest delay */
@@ -141,11 +141,11 @@ bool net_said(struct net *net, const char *to, uint8_t type, struct peer_msg *ou
 bool net_told(struct net *net, const char *to, const struct addr *id, struct peer_entry *out);
 void net_forget_caught(struct net *net);
 
-/* Gives messages directly to members_take(), as if they had come in a letter of the server known by
+/* Gives messages directly to members_take(), as if they had come in a packet of the server known by
  * id. The rig sends what comes out. */
-void net_letter(struct net *net, size_t i, const struct addr *id, uint64_t start,
+void net_packet(struct net *net, size_t i, const struct addr *id, uint64_t start,
 	const struct peer_msg *msgs, size_t n);
-void net_letter_base(
+void net_packet_base(
 	struct net *net, size_t i, const struct addr *id, uint64_t start, const struct msg *msg);
 
 #endif

@@ -2,7 +2,7 @@
 /*
  * member_scene: one real server, and two members X and Y that the test plays.
  *
- * The test gives letters of any sender directly to members_take(). What the server sends to X and Y
+ * The test gives packets of any sender directly to members_take(). What the server sends to X and Y
  * is caught, unencrypted.
  */
 #ifndef DHT_TESTS_UNIT_CORE_MEMBER_SCENE_H
@@ -42,7 +42,7 @@ static inline void beat(
 {
 	struct peer_msg msg = beat_msg(incarnation, 1);
 
-	net_letter(net, 0, id, start, &msg, 1);
+	net_packet(net, 0, id, start, &msg, 1);
 }
 
 /* The server's incarnation, as it tells X when X asks. */
@@ -52,9 +52,9 @@ static inline uint32_t own_incarnation(struct net *net)
 
 	net_forget_caught(net);
 	struct msg question = {.type = MSG_KEEP_ALIVE};
-	net_letter_base(net, 0, &x_id, X_START, &question);
+	net_packet_base(net, 0, &x_id, X_START, &question);
 	msg = beat_msg(INC, 0);
-	net_letter(net, 0, &x_id, X_START, &msg, 1);
+	net_packet(net, 0, &x_id, X_START, &msg, 1);
 	net_run(net, SECOND / 100);
 	assert_true(net_said(net, X_ALIVE, PEER_BEAT, &msg));
 	return msg.beat.incarnation;
@@ -98,7 +98,7 @@ static inline void gossip(struct net *net, const struct addr *teller, uint64_t s
 	assert_false(w.failed);
 	struct peer_msg msg = {
 		.type = PEER_GOSSIP, .gossip = {.entries = {bytes, writer_used(&w)}}};
-	net_letter(net, 0, teller, start, &msg, 1);
+	net_packet(net, 0, teller, start, &msg, 1);
 }
 
 static inline void tell(struct net *net, struct peer_entry e)

@@ -14,10 +14,10 @@ static void goodbyes(void **state)
 	struct addr z = net_addr("10.0.9.3:8471");
 
 	(void)state;
-	net_letter_base(s.net, 0, &z, 1, &deco); /* not a member */
+	net_packet_base(s.net, 0, &z, 1, &deco); /* not a member */
 	assert_int_equal(net_total(s.net, STATS_DECO_REFUSED), 1);
-	net_letter_base(s.net, 0, &y_id, Y_START, &deco);
-	net_letter_base(s.net, 0, &y_id, Y_START, &deco);
+	net_packet_base(s.net, 0, &y_id, Y_START, &deco);
+	net_packet_base(s.net, 0, &y_id, Y_START, &deco);
 	assert_int_equal(net_total(s.net, STATS_DECO_REFUSED), 2);
 	assert_int_equal(state_of(s.net, &y_id), PEER_DEAD);
 	assert_true(net_info_of(s.net, 0, &y_id).stopped);
@@ -36,7 +36,7 @@ static void goodbyes(void **state)
 	assert_int_equal(state_of(s.net, &y_id), PEER_ALIVE);
 	assert_false(net_info_of(s.net, 0, &y_id).stopped);
 	/* The server stays known until an administrator drops it. */
-	net_letter_base(s.net, 0, &y_id, Y_START + 1, &deco);
+	net_packet_base(s.net, 0, &y_id, Y_START + 1, &deco);
 	net_run(s.net, HOUR);
 	assert_int_equal(state_of(s.net, &y_id), PEER_DEAD);
 	assert_int_equal(net_drop(s.net, 0, &y_id), 0);
@@ -60,7 +60,7 @@ static void a_goodbye_for_good(void **state)
 	e.profile.flags = PEER_MEMBER_LEAVING | PEER_MEMBER_DRAINED;
 	tell(s.net, e);
 	assert_int_equal(state_of(s.net, &y_id), PEER_LEAVING);
-	net_letter_base(s.net, 0, &y_id, Y_START, &deco);
+	net_packet_base(s.net, 0, &y_id, Y_START, &deco);
 	assert_int_equal(state_of(s.net, &y_id), 0);
 	net_free(s.net);
 }
@@ -73,7 +73,7 @@ static void a_seed_that_has_left(void **state)
 
 	(void)state;
 	members_set_seeds(s.m, &x_id, 1);
-	net_letter_base(s.net, 0, &x_id, X_START, &deco);
+	net_packet_base(s.net, 0, &x_id, X_START, &deco);
 	assert_int_equal(net_drop(s.net, 0, &x_id), 0);
 	for (int months = 0; months <= test_size(1, 3); months++) {
 		net_run(s.net, months ? 31 * 24 * HOUR : 0);
@@ -99,12 +99,12 @@ static void only_its_own_new(void **state)
 	struct msg msg = new_msg(MSG_NEW, &z), yes = {.type = MSG_YES};
 
 	(void)state;
-	net_letter_base(s.net, 0, &x_id, X_START, &msg);
+	net_packet_base(s.net, 0, &x_id, X_START, &msg);
 	msg = new_msg(MSG_NEW, &s.id);
-	net_letter_base(s.net, 0, &x_id, X_START, &msg);
+	net_packet_base(s.net, 0, &x_id, X_START, &msg);
 	assert_int_equal(net_total(s.net, STATS_NEW_REFUSED), 2);
 	assert_int_equal(net_known(s.net, 0), 1);
-	net_letter_base(s.net, 0, &x_id, X_START, &yes);
+	net_packet_base(s.net, 0, &x_id, X_START, &yes);
 	assert_int_equal(net_total(s.net, STATS_YES_UNEXPECTED), 1);
 	net_free(s.net);
 }
@@ -117,10 +117,10 @@ static void yes_once(void **state)
 	(void)state;
 	members_set_seeds(s.m, &y_id, 1);
 	net_run(s.net, SECOND / 10);
-	net_letter_base(s.net, 0, &y_id, Y_START, &yes);
+	net_packet_base(s.net, 0, &y_id, Y_START, &yes);
 	assert_int_equal(state_of(s.net, &y_id), PEER_ALIVE);
 	assert_int_equal(net_total(s.net, STATS_YES_UNEXPECTED), 0);
-	net_letter_base(s.net, 0, &y_id, Y_START, &yes);
+	net_packet_base(s.net, 0, &y_id, Y_START, &yes);
 	assert_int_equal(net_total(s.net, STATS_YES_UNEXPECTED), 1);
 	/* The server asks Y for all members that Y knows. */
 	struct peer_msg msg;
@@ -137,7 +137,7 @@ static void too_late_a_yes(void **state)
 	(void)state;
 	assert_int_equal(members_add(s.m, &y_id), 0);
 	net_run(s.net, 10 * MINUTE);
-	net_letter_base(s.net, 0, &y_id, Y_START, &yes);
+	net_packet_base(s.net, 0, &y_id, Y_START, &yes);
 	assert_int_equal(net_known(s.net, 0), 0);
 	assert_int_equal(net_total(s.net, STATS_YES_UNEXPECTED), 1);
 	net_free(s.net);
@@ -157,11 +157,11 @@ static void a_seed_that_is_late(void **state)
 	while (!net_caught(s.net, Y_TEXT))
 		net_run(s.net, SECOND / 10);
 	net_run(s.net, 12 * SECOND);
-	net_letter_base(s.net, 0, &y_id, Y_START, &yes);
+	net_packet_base(s.net, 0, &y_id, Y_START, &yes);
 	assert_int_equal(net_known(s.net, 0), 0);
 	assert_int_equal(net_total(s.net, STATS_YES_UNEXPECTED), 1);
 	net_run(s.net, 18 * SECOND);
-	net_letter_base(s.net, 0, &y_id, Y_START, &yes);
+	net_packet_base(s.net, 0, &y_id, Y_START, &yes);
 	assert_int_equal(net_known(s.net, 0), 1);
 	net_free(s.net);
 }
@@ -220,7 +220,7 @@ static void a_seed_that_never_answers(void **state)
 	assert_int_equal(members_list_unmet(s.m, unmet), 0);
 	net_run(s.net, MINUTE);
 	/* A seed that has stopped is still a member, until it is dropped. */
-	net_letter_base(s.net, 0, &z, 7, &deco);
+	net_packet_base(s.net, 0, &z, 7, &deco);
 	net_run(s.net, 6 * MINUTE);
 	assert_int_equal(silent_seeds(&s, silent), 0);
 	assert_int_equal(net_drop(s.net, 0, &z), 0);
@@ -242,7 +242,7 @@ static void a_hint_that_is_met(void **state)
 	const char *text;
 
 	(void)state;
-	net_letter_base(s.net, 0, &x_id, X_START, &msg);
+	net_packet_base(s.net, 0, &x_id, X_START, &msg);
 	net_run(s.net, SECOND / 100);
 	text = net_caught(s.net, Y_TEXT);
 	assert_non_null(text);
@@ -268,7 +268,7 @@ static void hints_that_are_none(void **state)
 	for (size_t i = 0; i <= COUNT(bad); i++) {
 		struct addr id = i < COUNT(bad) ? net_addr(bad[i]) : none;
 		struct msg msg = new_msg(MSG_NEW_SERV, &id);
-		net_letter_base(s.net, 0, &x_id, X_START, &msg);
+		net_packet_base(s.net, 0, &x_id, X_START, &msg);
 		tell(s.net, update(&id, PEER_ALIVE, 0, 0));
 		if (!addr_equal(&id, &x_id))
 			tell(s.net, update(&id, PEER_DEAD, 4, 4));
@@ -303,7 +303,7 @@ static void a_storm_of_hints(void **state)
 		id.ip.b[14] = (uint8_t)(i >> 8);
 		id.ip.b[15] = (uint8_t)i;
 		struct msg msg = new_msg(MSG_NEW_SERV, &id);
-		net_letter_base(s.net, 0, &x_id, X_START, &msg);
+		net_packet_base(s.net, 0, &x_id, X_START, &msg);
 	}
 	assert_int_equal(net_total(s.net, STATS_HINTS_DROPPED), 10000 - MEMBER_HINTS);
 	assert_int_equal(members_epoch(s.m), epoch);
@@ -388,7 +388,7 @@ static size_t any_entries(struct rng *rng, uint8_t *bytes, size_t size)
 	return writer_used(&w);
 }
 
-static void any_letter(struct net *net, struct rng *rng)
+static void any_packet(struct net *net, struct rng *rng)
 {
 	static const uint8_t types[] = {
 		PEER_BEAT, PEER_GOSSIP, PEER_ASK_FOR, PEER_HEARD, PEER_SYNC, PEER_ROSTER};
@@ -408,7 +408,7 @@ static void any_letter(struct net *net, struct rng *rng)
 	else if (msg.type == PEER_ROSTER)
 		msg.roster = (struct peer_roster){
 			.last = rng_below(rng, 9) == 0, .entries = {bytes, len}};
-	net_letter(net, 0, &from, rng_below(rng, 3), &msg, 1);
+	net_packet(net, 0, &from, rng_below(rng, 3), &msg, 1);
 }
 
 static void any_base(struct net *net, struct rng *rng)
@@ -423,7 +423,7 @@ static void any_base(struct net *net, struct rng *rng)
 	else if (msg.type == MSG_KEEP_ALIVE)
 		msg.keep_alive.answer = (uint8_t)rng_below(rng, 2);
 	if (rng_below(rng, 2)) {
-		net_letter_base(net, 0, &from, rng_below(rng, 3), &msg);
+		net_packet_base(net, 0, &from, rng_below(rng, 3), &msg);
 		return;
 	}
 	uint8_t bytes[64];
@@ -450,7 +450,7 @@ static void anything_said(void **state)
 		if (rng_below(&rng, 4) == 0)
 			any_base(s.net, &rng);
 		else
-			any_letter(s.net, &rng);
+			any_packet(s.net, &rng);
 		net_run(s.net, rng_below(&rng, 20) ? 0 : rng_below(&rng, 3000) * 1000);
 		net_forget_caught(s.net);
 	}

@@ -301,7 +301,7 @@ static void a_digest_that_never_fits(void **state)
 	for (unsigned i = 0; i < 600; i++) {
 		struct peer_msg msg = {.type = PEER_ROSTER, .roster = {.last = 1}};
 		beat(s.net, &x_id, X_START, INC);
-		net_letter(s.net, 0, &x_id, X_START, &msg, 1);
+		net_packet(s.net, 0, &x_id, X_START, &msg, 1);
 		net_run(s.net, SECOND / 10);
 		struct peer_msg asked;
 		syncs += net_said(s.net, X_TEXT, PEER_SYNC, &asked);
@@ -321,12 +321,12 @@ static void one_that_differs(void **state)
 	for (unsigned i = 0; i < 100; i++) {
 		msg = beat_msg(INC, 1);
 		msg.beat.view = members_digest(s.m);
-		net_letter(s.net, 0, &y_id, Y_START, &msg, 1);
+		net_packet(s.net, 0, &y_id, Y_START, &msg, 1);
 		if (i < 60)
-			net_letter(s.net, 0, &x_id, X_START, &msg, 1);
+			net_packet(s.net, 0, &x_id, X_START, &msg, 1);
 		else
 			beat(s.net, &x_id, X_START, INC);
-		net_letter(s.net, 0, &x_id, X_START, &page, 1);
+		net_packet(s.net, 0, &x_id, X_START, &page, 1);
 		if (i < 80)
 			net_forget_caught(s.net);
 		net_run(s.net, SECOND / 10);
@@ -354,12 +354,12 @@ static void a_roster(void **state)
 		net_run(s.net, SECOND);
 		msg = beat_msg(INC, 1);
 		msg.beat.view = members_digest(s.m); /* Y is alive, and has the same digest */
-		net_letter(s.net, 0, &y_id, Y_START, &msg, 1);
+		net_packet(s.net, 0, &y_id, Y_START, &msg, 1);
 	}
 	beat(s.net, &x_id, X_START, INC);
 	net_run(s.net, SECOND / 100);
 	assert_true(net_said(s.net, X_TEXT, PEER_SYNC, &msg));
-	net_letter(s.net, 0, &y_id, Y_START + 1, &page, 1); /* a page that Y was not asked for */
+	net_packet(s.net, 0, &y_id, Y_START + 1, &page, 1); /* a page that Y was not asked for */
 	assert_int_equal(state_of(s.net, &z), 0);
 	net_run(s.net, 7 * SECOND);
 	net_forget_caught(s.net);
@@ -370,7 +370,7 @@ static void a_roster(void **state)
 	}
 	assert_int_equal(state_of(s.net, &y_id), PEER_SUSPECT);
 	net_forget_caught(s.net);
-	net_letter(s.net, 0, &x_id, X_START, &page, 1);
+	net_packet(s.net, 0, &x_id, X_START, &page, 1);
 	assert_int_equal(state_of(s.net, &z), PEER_ALIVE);
 	/* A page that calls Y dead makes it only suspect. The next page begins after this one. */
 	assert_int_equal(state_of(s.net, &y_id), PEER_SUSPECT);
@@ -380,7 +380,7 @@ static void a_roster(void **state)
 	page.roster.entries.len = 0;
 	page.roster.last = 1;
 	net_forget_caught(s.net);
-	net_letter(s.net, 0, &x_id, X_START, &page, 1);
+	net_packet(s.net, 0, &x_id, X_START, &page, 1);
 	net_run(s.net, SECOND / 100);
 	assert_false(net_said(s.net, X_TEXT, PEER_SYNC, &msg));
 	net_free(s.net);
@@ -401,7 +401,7 @@ static void pages(void **state)
 	}
 	for (bool last = false; !last; asked++) {
 		net_forget_caught(s.net);
-		net_letter(s.net, 0, &x_id, X_START, &msg, 1);
+		net_packet(s.net, 0, &x_id, X_START, &msg, 1);
 		net_run(s.net, SECOND / 100);
 		assert_true(net_said(s.net, X_ALIVE, PEER_ROSTER, &page));
 		last = page.roster.last;
@@ -425,18 +425,18 @@ static void asking_for_others(void **state)
 	struct addr z = net_addr("10.0.9.3:8471");
 
 	(void)state;
-	net_letter(s.net, 0, &x_id, X_START, &ask, 1);
+	net_packet(s.net, 0, &x_id, X_START, &ask, 1);
 	net_run(s.net, SECOND / 100);
 	assert_true(net_said(s.net, Y_ALIVE, PEER_BEAT, &msg));
 	assert_int_equal(msg.beat.echo_us, 0);
 	assert_false(net_said(s.net, X_ALIVE, PEER_HEARD, &msg));
 	/* A late answer to an earlier question does not count. */
 	msg = beat_msg(INC, s.net->now_us + s.net->nodes[0].mono_us - 11 * SECOND);
-	net_letter(s.net, 0, &y_id, Y_START, &msg, 1);
+	net_packet(s.net, 0, &y_id, Y_START, &msg, 1);
 	net_run(s.net, SECOND / 100);
 	assert_false(net_said(s.net, X_ALIVE, PEER_HEARD, &msg));
 	msg = beat_msg(INC, s.net->now_us + s.net->nodes[0].mono_us);
-	net_letter(s.net, 0, &y_id, Y_START, &msg, 1);
+	net_packet(s.net, 0, &y_id, Y_START, &msg, 1);
 	net_run(s.net, SECOND / 100);
 	assert_true(net_said(s.net, X_ALIVE, PEER_HEARD, &msg));
 	assert_int_equal(msg.heard.seq, 42);
@@ -447,11 +447,11 @@ static void asking_for_others(void **state)
 	 * or about a server that is not a member. */
 	net_forget_caught(s.net);
 	ask.ask_for.id = x_id;
-	net_letter(s.net, 0, &x_id, X_START, &ask, 1);
+	net_packet(s.net, 0, &x_id, X_START, &ask, 1);
 	ask.ask_for.id = s.id;
-	net_letter(s.net, 0, &x_id, X_START, &ask, 1);
+	net_packet(s.net, 0, &x_id, X_START, &ask, 1);
 	ask.ask_for.id = z;
-	net_letter(s.net, 0, &x_id, X_START, &ask, 1);
+	net_packet(s.net, 0, &x_id, X_START, &ask, 1);
 	net_run(s.net, SECOND / 100);
 	assert_int_equal(s.net->caught_count, 0);
 	net_free(s.net);
@@ -468,13 +468,13 @@ static void asking_for_one_again_and_again(void **state)
 	for (unsigned i = 0; i < 20; i++)
 		ask[i] = (struct peer_msg){.type = PEER_ASK_FOR, .ask_for = {.seq = i, .id = y_id}};
 	for (unsigned i = 0; i < 10; i++) {
-		net_letter(s.net, 0, &x_id, X_START, ask, 20);
+		net_packet(s.net, 0, &x_id, X_START, ask, 20);
 		net_run(s.net, SECOND / 100);
 	}
 	assert_true(net_total(s.net, STATS_KEEP_ALIVES_SENT) - before <= 3);
 	net_run(s.net, SECOND);
 	net_forget_caught(s.net);
-	net_letter(s.net, 0, &x_id, X_START, ask, 1);
+	net_packet(s.net, 0, &x_id, X_START, ask, 1);
 	net_run(s.net, SECOND / 100);
 	assert_true(net_said(s.net, Y_ALIVE, PEER_BEAT, &ask[1]));
 	net_free(s.net);
@@ -491,19 +491,19 @@ static void too_many_to_ask_for(void **state)
 		id.ip.b[15] = (uint8_t)i;
 		tell(s.net, update(&id, PEER_ALIVE, 1, 1));
 		ask.ask_for.id = id;
-		net_letter(s.net, 0, &x_id, X_START, &ask, 1);
+		net_packet(s.net, 0, &x_id, X_START, &ask, 1);
 	}
 	assert_int_equal(net_total(s.net, STATS_HELPS_REFUSED), 100 - 64);
 	net_free(s.net);
 }
 
-/* Letters that were sent long ago do not show that their sender is alive. */
-static void old_letters(void **state)
+/* Packets that were sent long ago do not show that their sender is alive. */
+static void old_packets(void **state)
 {
 	struct scene s = scene_of(2, seed);
 
 	(void)state;
-	s.net->letter_age_us = 20 * SECOND;
+	s.net->packet_age_us = 20 * SECOND;
 	for (unsigned i = 0; i < 13; i++) {
 		gossip(s.net, &y_id, Y_START, NULL, 0);
 		net_run(s.net, SECOND);
@@ -512,16 +512,16 @@ static void old_letters(void **state)
 	net_free(s.net);
 }
 
-static void an_old_letter_of_a_stranger(void **state)
+static void an_old_packet_of_a_stranger(void **state)
 {
 	struct scene s = scene_of(1, seed);
 
 	(void)state;
-	s.net->letter_age_us = 20 * SECOND;
+	s.net->packet_age_us = 20 * SECOND;
 	beat(s.net, &y_id, Y_START, INC);
 	assert_int_equal(state_of(s.net, &y_id), PEER_ALIVE);
 	assert_true(net_info_of(s.net, 0, &y_id).heard_ms == UINT64_MAX);
-	s.net->letter_age_us = 0;
+	s.net->packet_age_us = 0;
 	beat(s.net, &y_id, Y_START, INC);
 	assert_int_equal(net_info_of(s.net, 0, &y_id).heard_ms, 0);
 	net_free(s.net);
@@ -566,7 +566,7 @@ static void heard_unasked(void **state)
 	for (unsigned i = 0; i < 130; i++) {
 		beat(s.net, &x_id, X_START, INC);
 		heard.heard.seq = 0x1000;
-		net_letter(s.net, 0, &x_id, X_START, &heard, 1);
+		net_packet(s.net, 0, &x_id, X_START, &heard, 1);
 		net_run(s.net, SECOND / 10);
 	}
 	assert_int_equal(state_of(s.net, &y_id), PEER_DEAD);
@@ -587,7 +587,7 @@ static void heard_through_others(void **state)
 		if (net_said(s.net, X_ALIVE, PEER_ASK_FOR, &msg)) {
 			assert_true(addr_equal(&msg.ask_for.id, &y_id));
 			heard.heard.seq = msg.ask_for.seq;
-			net_letter(s.net, 0, &x_id, X_START, &heard, 1);
+			net_packet(s.net, 0, &x_id, X_START, &heard, 1);
 		}
 		net_forget_caught(s.net);
 		net_run(s.net, SECOND / 10);
@@ -604,14 +604,14 @@ static void what_is_taken(void **state)
 	static const uint8_t bad[][8] = {{PEER_BEAT, 0, 1, 0}, {PEER_GOSSIP, 0, 1, 0},
 		{PEER_ROSTER, 0, 1, 2}, {MSG_NEW, 0, 1, 0}};
 	struct scene s = scene_of(1, seed);
-	struct letter letter = {.known = true, .id = x_id, .start = X_START};
+	struct packet packet = {.known = true, .id = x_id, .start = X_START};
 	struct flow flow = {.remote = x_id, .socket = FLOW_PEER};
 	struct now now = {.mono_us = s.net->now_us + s.net->nodes[0].mono_us};
 	struct mail mail = {.now = &now};
 
 	(void)state;
 	for (size_t i = 0; i < COUNT(bad); i++)
-		assert_true(members_take(s.m, &mail, &flow, &letter, (struct span){bad[i], 4}));
+		assert_true(members_take(s.m, &mail, &flow, &packet, (struct span){bad[i], 4}));
 	assert_int_equal(net_total(s.net, STATS_PEER_MALFORMED), COUNT(bad));
 	for (unsigned type = 0; type < 256; type++) {
 		uint8_t bytes[] = {(uint8_t)type, 0, 0};
@@ -619,7 +619,7 @@ static void what_is_taken(void **state)
 		            (type >= PEER_BEAT && type <= PEER_ROSTER);
 		if (!ours)
 			assert_false(
-				members_take(s.m, &mail, &flow, &letter, (struct span){bytes, 3}));
+				members_take(s.m, &mail, &flow, &packet, (struct span){bytes, 3}));
 	}
 	net_free(s.net);
 }
@@ -645,8 +645,8 @@ UNIT_MAIN()
 		cmocka_unit_test(asking_for_others),
 		cmocka_unit_test(asking_for_one_again_and_again),
 		cmocka_unit_test(too_many_to_ask_for),
-		cmocka_unit_test(old_letters),
-		cmocka_unit_test(an_old_letter_of_a_stranger),
+		cmocka_unit_test(old_packets),
+		cmocka_unit_test(an_old_packet_of_a_stranger),
 		cmocka_unit_test(waking),
 		cmocka_unit_test(heard_unasked),
 		cmocka_unit_test(heard_through_others),

@@ -238,7 +238,7 @@ static struct mail begin_mail(struct rig *r, struct node *n, size_t left)
 		n->seal, &n->lane->stream, &n->lane->stats, &r->now, &r->out, DATAGRAM, left);
 }
 
-static void answer_pull(struct rig *r, struct node *n, const struct letter *l,
+static void answer_pull(struct rig *r, struct node *n, const struct packet *pkt,
 	const struct flow *flow, struct span message, struct mail *mail)
 {
 	struct peer_request rq = {
@@ -248,7 +248,7 @@ static void answer_pull(struct rig *r, struct node *n, const struct letter *l,
 		.view = n->view,
 		.now = &r->now,
 		.now_ms = now_mono_ms(&r->now),
-		.letter = l,
+		.packet = pkt,
 		.flow = flow,
 		.mail = mail,
 	};
@@ -279,7 +279,7 @@ static void deliver(struct rig *r, const struct datagram *d)
 	struct flow flow = {.remote = d->from->id, .socket = FLOW_PEER};
 	struct span all = {d->bytes + PLAIN_HEAD + 8, d->len - PLAIN_HEAD - 8}, rest, message;
 	uint64_t time_us = load_be64(d->bytes + PLAIN_HEAD);
-	struct letter l = {
+	struct packet pkt = {
 		.from = d->from->id,
 		.id = d->from->id,
 		.known = true,
@@ -292,37 +292,37 @@ static void deliver(struct rig *r, const struct datagram *d)
 
 	for (rest = all; peer_next(&rest, &message);)
 		if (message.p[0] == PEER_PULL)
-			answer_pull(r, n, &l, &flow, message, &mail);
+			answer_pull(r, n, &pkt, &flow, message, &mail);
 	mail_flush(&mail);
 	send_all(r, n);
 	mail = begin_mail(r, n, REPAIR_OUT);
 	for (rest = all; peer_next(&rest, &message);) {
 		if (message.p[0] == PEER_PULLED)
 			spend(r, n, message.len);
-		assert_true(repair_take(n->repair, &mail, &flow, &l, message));
+		assert_true(repair_take(n->repair, &mail, &flow, &pkt, message));
 	}
 	mail_flush(&mail);
 	send_all(r, n);
 }
 
-void rig_take(struct rig *r, uint32_t n, const struct letter *l, const struct peer_msg *m)
+void rig_take(struct rig *r, uint32_t n, const struct packet *pkt, const struct peer_msg *m)
 {
 	uint8_t bytes[DATAGRAM];
-	struct flow flow = {.remote = l->id, .socket = FLOW_PEER};
+	struct flow flow = {.remote = pkt->id, .socket = FLOW_PEER};
 	struct writer w = writer_of(bytes, sizeof(bytes));
 	struct mail mail = begin_mail(r, &r->node[n], REPAIR_OUT);
 
 	peer_encode(&w, m);
 	assert_true(writer_done(&w) > 0);
 	assert_true(repair_take(
-		r->node[n].repair, &mail, &flow, l, (struct span){bytes, writer_used(&w)}));
+		r->node[n].repair, &mail, &flow, pkt, (struct span){bytes, writer_used(&w)}));
 	mail_flush(&mail);
 }
 
 void rig_say(struct rig *r, uint32_t to, uint32_t from, uint8_t type, uint64_t us, uint32_t p,
 	uint8_t flags, uint64_t digest)
 {
-	struct letter l = {.known = true, .id = r->node[from].id, .sent_us = us};
+	struct packet pkt = {.known = true, .id = r->node[from].id, .sent_us = us};
 	struct peer_msg m = {.type = type};
 	uint8_t bytes[32];
 	struct writer w = writer_of(bytes, sizeof(bytes));
@@ -335,7 +335,7 @@ void rig_say(struct rig *r, uint32_t to, uint32_t from, uint8_t type, uint64_t u
 		m.compared = (struct peer_compared){(uint32_t)us, list};
 	else
 		m.confirm = (struct peer_confirm){list};
-	rig_take(r, to, &l, &m);
+	rig_take(r, to, &pkt, &m);
 }
 
 static void deliver_due(struct rig *r)

@@ -5,7 +5,7 @@
  * Each has a real table, a lane that answers PULLs, and a repair. Views come from a real ring. The
  * test decides when each server gets a new one, so that they may differ for a while. Datagrams take
  * about a millisecond; the rig can lose, repeat or delay them. Servers do not have to prove their
- * starts, and all have the same clock, but each letter counts as a little older than it is.
+ * starts, and all have the same clock, but each packet counts as a little older than it is.
  *
  * The rig checks at each call how much comes out, and that no server gets more than REPAIR_BYTES_S
  * of answers.
@@ -101,7 +101,7 @@ void rig_cluster(struct rig *r, uint32_t n);
 
 /* Gives node n one message, from the sender that l names. What n sends stays in r->out and is not
  * delivered. */
-void rig_take(struct rig *r, uint32_t n, const struct letter *l, const struct peer_msg *m);
+void rig_take(struct rig *r, uint32_t n, const struct packet *pkt, const struct peer_msg *m);
 
 /* The same for a COMPARE, COMPARED or CONFIRM of node `from` about one partition. us: when it was
  * sent. */

@@ -409,22 +409,22 @@ static void nonsense(void **state)
 	struct rig *r = rig_new(2, 1, test_seed());
 	struct mail mail = {0};
 	struct flow flow = {0};
-	struct letter l = {.known = true};
+	struct packet pkt = {.known = true};
 	static const uint8_t beat[] = {PEER_NOTED, 0, 4, 0, 0, 0, 0},
 			     half[] = {PEER_CONFIRM, 0, 1, 0};
 
 	(void)state;
 	rig_cluster(r, 2);
 	mail.now = &r->now;
-	assert_false(repair_take(r->node[0].repair, &mail, &flow, &l, (struct span){beat, 7}));
-	assert_false(repair_take(r->node[0].repair, &mail, &flow, &l, (struct span){half, 4}));
+	assert_false(repair_take(r->node[0].repair, &mail, &flow, &pkt, (struct span){beat, 7}));
+	assert_false(repair_take(r->node[0].repair, &mail, &flow, &pkt, (struct span){half, 4}));
 	for (unsigned type = PEER_COMPARED; type <= PEER_CONFIRM; type++) {
 		struct peer_msg m = {.type = (uint8_t)type};
 		if (type == PEER_PULL)
 			m.pull.window = 1;
 		if (type == PEER_PULLED)
 			m.pulled.of = 1;
-		rig_take(r, 0, &l, &m);
+		rig_take(r, 0, &pkt, &m);
 		assert_int_equal(r->out.count, 0);
 	}
 	rig_free(r);
@@ -470,9 +470,9 @@ static struct peer_msg pulled_of(const struct repair_job *j, uint8_t index, uint
 
 static void hear_from(struct rig *r, const struct addr *id, const struct peer_msg *m)
 {
-	struct letter l = {.known = true, .id = *id, .start = 1, .sent_us = r->now.mono_us};
+	struct packet pkt = {.known = true, .id = *id, .start = 1, .sent_us = r->now.mono_us};
 
-	rig_take(r, 0, &l, m);
+	rig_take(r, 0, &pkt, m);
 }
 
 /* Node 1 answers with one datagram. */

@@ -70,35 +70,35 @@ struct posted side_send(struct side *x)
 	return side_send_len(x, 20);
 }
 
-enum seal_reason side_open(struct side *x, const struct posted *p, struct letter *l)
+enum seal_reason side_open(struct side *x, const struct posted *p, struct packet *pkt)
 {
 	/* A copy of exact size, so that a sanitizer sees reads beyond it. */
 	uint8_t *bytes = malloc(p->len ? p->len : 1);
 
 	assert_non_null(bytes);
 	memcpy(bytes, p->bytes, p->len);
-	enum seal_reason reason = seal_open(x->seal, &x->now, &p->from, bytes, p->len, l);
+	enum seal_reason reason = seal_open(x->seal, &x->now, &p->from, bytes, p->len, pkt);
 	if (reason == SEAL_OPENED)
-		l->messages = (struct span){p->bytes, l->messages.len};
+		pkt->messages = (struct span){p->bytes, pkt->messages.len};
 	free(bytes);
 	return reason;
 }
 
 bool side_takes(struct side *x, const struct posted *p)
 {
-	struct letter l;
+	struct packet pkt;
 
-	return side_open(x, p, &l) == SEAL_OPENED && l.known;
+	return side_open(x, p, &pkt) == SEAL_OPENED && pkt.known;
 }
 
 struct peer_proof side_challenge(struct side *to, struct side *x)
 {
 	struct posted p = side_send(x);
 	struct peer_prove prove;
-	struct letter l;
+	struct packet pkt;
 
-	assert_int_equal(side_open(to, &p, &l), SEAL_OPENED);
-	seal_prove(to->seal, &to->now, &l, &prove);
+	assert_int_equal(side_open(to, &p, &pkt), SEAL_OPENED);
+	seal_prove(to->seal, &to->now, &pkt, &prove);
 	return seal_proof_of(x->seal, &prove);
 }
 
@@ -106,10 +106,10 @@ bool side_prove(struct side *x, struct side *y)
 {
 	struct peer_proof proof = side_challenge(y, x);
 	struct posted p = side_send(x);
-	struct letter l;
+	struct packet pkt;
 
-	assert_int_equal(side_open(y, &p, &l), SEAL_OPENED);
-	return seal_proven(y->seal, &y->now, &l, &proof);
+	assert_int_equal(side_open(y, &p, &pkt), SEAL_OPENED);
+	return seal_proven(y->seal, &y->now, &pkt, &proof);
 }
 
 void side_meet(struct side *x, struct side *y)

@@ -46,7 +46,7 @@ struct posted side_send_len(struct side *x, size_t len);
 struct posted side_send(struct side *x);
 
 /* Opens a copy of p. */
-enum seal_reason side_open(struct side *x, const struct posted *p, struct letter *l);
+enum seal_reason side_open(struct side *x, const struct posted *p, struct packet *pkt);
 
 /* Whether x accepts a copy of p: it can open it and knows the sender's start. */
 bool side_takes(struct side *x, const struct posted *p);

@@ -5,7 +5,7 @@
 
 #define ROOM 8
 
-/* A server that writes letters, and the outbox that they go into. */
+/* A server that writes packets, and the outbox that they go into. */
 struct post_office {
 	struct side a, b;
 	struct stats stats;
@@ -70,14 +70,14 @@ static bool put(struct post_office *o, const struct flow *flow, struct peer_msg 
 static struct span inside(struct post_office *o, size_t i)
 {
 	const struct addr *from = &o->a.id;
-	struct letter l;
+	struct packet pkt;
 
 	assert_true(i < o->out.count);
 	assert_int_equal(seal_open(o->b.seal, &o->b.now, from, outbox_bytes(&o->out, i),
-				 o->items[i].len, &l),
+				 o->items[i].len, &pkt),
 		SEAL_OPENED);
-	assert_true(l.known);
-	return l.messages;
+	assert_true(pkt.known);
+	return pkt.messages;
 }
 
 static void assert_noted(struct span *rest, uint32_t seq)

@@ -71,18 +71,18 @@ static void what_goes_in_comes_out(void **state)
 		side_meet(&a, &b);
 		for (size_t len = 3; len <= SIDE_DATAGRAM - SEAL_OVERHEAD; len++) {
 			struct posted p = side_send_len(&a, len);
-			struct letter l;
-			assert_int_equal(seal_open(b.seal, &b.now, &p.from, p.bytes, p.len, &l),
+			struct packet pkt;
+			assert_int_equal(seal_open(b.seal, &b.now, &p.from, p.bytes, p.len, &pkt),
 				SEAL_OPENED);
-			assert_true(l.known);
-			assert_true(addr_equal(&l.id, &a.id) && addr_equal(&l.from, &a.id));
-			assert_int_equal(l.start, seal_start(a.seal));
-			assert_int_equal(load_be64(l.start16), l.start);
-			assert_int_equal(l.time_us, a.now.mono_us);
-			assert_int_equal(l.messages.len, len);
-			assert_int_equal(load_be16(l.messages.p + 1), len - 3);
+			assert_true(pkt.known);
+			assert_true(addr_equal(&pkt.id, &a.id) && addr_equal(&pkt.from, &a.id));
+			assert_int_equal(pkt.start, seal_start(a.seal));
+			assert_int_equal(load_be64(pkt.start16), pkt.start);
+			assert_int_equal(pkt.time_us, a.now.mono_us);
+			assert_int_equal(pkt.messages.len, len);
+			assert_int_equal(load_be16(pkt.messages.p + 1), len - 3);
 			for (size_t i = 3; i < len; i++)
-				assert_int_equal(l.messages.p[i], (uint8_t)i);
+				assert_int_equal(pkt.messages.p[i], (uint8_t)i);
 		}
 		side_fini(&a);
 		side_fini(&b);
@@ -109,7 +109,7 @@ static void an_envelope_ends_where_its_tag_must_go(void **state)
 static void every_bit_counts(void **state)
 {
 	struct side a, b;
-	struct letter l;
+	struct packet pkt;
 
 	(void)state;
 	side_init(&a, 1, "k");
@@ -124,7 +124,7 @@ static void every_bit_counts(void **state)
 		p.bytes[bit / 8] ^= (uint8_t)(1u << bit % 8);
 		if (bit == 0) /* that makes it an unencrypted envelope, without a tag */
 			expected = SEAL_IN_CLEAR;
-		assert_int_equal(side_open(&b, &p, &l), expected);
+		assert_int_equal(side_open(&b, &p, &pkt), expected);
 		p.bytes[bit / 8] ^= (uint8_t)(1u << bit % 8);
 	}
 	assert_true(side_takes(&b, &p));
@@ -136,7 +136,7 @@ static void every_bit_counts(void **state)
 static void every_length(void **state)
 {
 	struct side a, b;
-	struct letter l;
+	struct packet pkt;
 
 	(void)state;
 	for (int clear = 0; clear < 2; clear++) {
@@ -147,18 +147,18 @@ static void every_length(void **state)
 			if (cut.len == p.len)
 				continue;
 			store_be16(cut.bytes + 1, load_be16(p.bytes + 1));
-			assert_int_equal(side_open(&b, &cut, &l), SEAL_BAD_LENGTH);
+			assert_int_equal(side_open(&b, &cut, &pkt), SEAL_BAD_LENGTH);
 			if (cut.len < 3)
 				continue;
 			store_be16(cut.bytes + 1, (uint16_t)(cut.len - 3));
-			enum seal_reason reason = side_open(&b, &cut, &l);
+			enum seal_reason reason = side_open(&b, &cut, &pkt);
 			assert_int_equal(reason, cut.len < p.len ? SEAL_BAD_LENGTH
 						 : clear         ? SEAL_OPENED
 								 : SEAL_FORGED);
 		}
 		cut.len = 0;
-		assert_int_equal(side_open(&b, &cut, &l), SEAL_NOT_ENVELOPE);
-		assert_int_equal(side_open(&b, &p, &l), SEAL_OPENED);
+		assert_int_equal(side_open(&b, &cut, &pkt), SEAL_NOT_ENVELOPE);
+		assert_int_equal(side_open(&b, &p, &pkt), SEAL_OPENED);
 		side_fini(&a);
 		side_fini(&b);
 	}
@@ -167,7 +167,7 @@ static void every_length(void **state)
 static void junk(void **state)
 {
 	struct side a, b;
-	struct letter l;
+	struct packet pkt;
 	struct rng rng;
 
 	(void)state;
@@ -182,7 +182,7 @@ static void junk(void **state)
 				p.bytes[i] = (uint8_t)rng_u64(&rng);
 		if (p.len >= 3 && rng_below(&rng, 8))
 			store_be16(p.bytes + 1, (uint16_t)(p.len - 3));
-		assert_int_not_equal(side_open(&b, &p, &l), SEAL_OPENED);
+		assert_int_not_equal(side_open(&b, &p, &pkt), SEAL_OPENED);
 	}
 	side_fini(&a);
 	side_fini(&b);
@@ -191,7 +191,7 @@ static void junk(void **state)
 static void keys_come_and_go(void **state)
 {
 	struct side a, b;
-	struct letter l;
+	struct packet pkt;
 
 	(void)state;
 	side_init(&a, 1, "k");
@@ -206,7 +206,7 @@ static void keys_come_and_go(void **state)
 	assert_int_equal(new.bytes[3], seal_key_id(last.key[0].key));
 	assert_true(side_takes(&b, &new));
 	seal_set_keys(b.seal, &last);
-	assert_int_equal(side_open(&b, &late, &l), SEAL_UNKNOWN_KEY);
+	assert_int_equal(side_open(&b, &late, &pkt), SEAL_UNKNOWN_KEY);
 	assert_true(side_takes(&b, &newer));
 	/* When a removed key is back, its old envelopes still count as replayed. */
 	seal_set_keys(b.seal, &both);
@@ -234,7 +234,7 @@ static void two_keys_of_one_id(void **state)
 {
 	struct seal_keys both = twins(), one = both, other = {.count = 1, .key = {both.key[1]}};
 	struct side a, b;
-	struct letter l;
+	struct packet pkt;
 
 	(void)state;
 	one.count = 1;
@@ -243,14 +243,14 @@ static void two_keys_of_one_id(void **state)
 	seal_set_keys(b.seal, &both);
 	seal_set_keys(a.seal, &one);
 	struct posted first = side_send(&a);
-	assert_int_equal(side_open(&b, &first, &l), SEAL_OPENED);
+	assert_int_equal(side_open(&b, &first, &pkt), SEAL_OPENED);
 	seal_set_keys(a.seal, &other);
 	struct posted second = side_send(&a);
-	assert_int_equal(side_open(&b, &second, &l), SEAL_OPENED);
+	assert_int_equal(side_open(&b, &second, &pkt), SEAL_OPENED);
 	second.bytes[40] ^= 1;
-	assert_int_equal(side_open(&b, &second, &l), SEAL_FORGED);
+	assert_int_equal(side_open(&b, &second, &pkt), SEAL_FORGED);
 	seal_set_keys(b.seal, &other);
-	assert_int_equal(side_open(&b, &first, &l), SEAL_FORGED);
+	assert_int_equal(side_open(&b, &first, &pkt), SEAL_FORGED);
 	side_fini(&a);
 	side_fini(&b);
 }
@@ -258,14 +258,14 @@ static void two_keys_of_one_id(void **state)
 static void in_clear_or_not(void **state)
 {
 	struct side a, b;
-	struct letter l;
+	struct packet pkt;
 
 	(void)state;
 	side_init(&a, 1, "k");
 	side_init(&b, 2, "");
 	struct posted sealed = side_send(&a), plain = side_send(&b);
-	assert_int_equal(side_open(&b, &sealed, &l), SEAL_IN_CLEAR);
-	assert_int_equal(side_open(&a, &plain, &l), SEAL_IN_CLEAR);
+	assert_int_equal(side_open(&b, &sealed, &pkt), SEAL_IN_CLEAR);
+	assert_int_equal(side_open(&a, &plain, &pkt), SEAL_IN_CLEAR);
 	side_fini(&a);
 	side_fini(&b);
 }
@@ -273,22 +273,22 @@ static void in_clear_or_not(void **state)
 static void our_own_comes_back(void **state)
 {
 	struct side a;
-	struct letter l;
+	struct packet pkt;
 	struct peer_prove prove;
 
 	(void)state;
 	for (int clear = 0; clear < 2; clear++) {
 		side_init(&a, 1, clear ? "" : "k");
 		struct posted p = side_send(&a);
-		assert_int_equal(side_open(&a, &p, &l), SEAL_OWN);
+		assert_int_equal(side_open(&a, &p, &pkt), SEAL_OWN);
 		/* An envelope from this server's last start proves nothing, and cannot be used to
 		 * pose as another server. */
 		side_restart(&a);
-		assert_int_equal(side_open(&a, &p, &l), SEAL_OPENED);
-		assert_false(l.known);
-		seal_prove(a.seal, &a.now, &l, &prove);
+		assert_int_equal(side_open(&a, &p, &pkt), SEAL_OPENED);
+		assert_false(pkt.known);
+		seal_prove(a.seal, &a.now, &pkt, &prove);
 		struct peer_proof proof = seal_proof_of(a.seal, &prove);
-		assert_false(seal_proven(a.seal, &a.now, &l, &proof));
+		assert_false(seal_proven(a.seal, &a.now, &pkt, &proof));
 		side_fini(&a);
 	}
 }
@@ -297,7 +297,7 @@ static void our_own_comes_back(void **state)
 static void streams_and_counts_out_of_range(void **state)
 {
 	struct side a, b;
-	struct letter l;
+	struct packet pkt;
 
 	(void)state;
 	side_init(&a, 1, "");
@@ -305,14 +305,14 @@ static void streams_and_counts_out_of_range(void **state)
 	for (int proven = 0; proven < 2; proven++) {
 		struct posted p = side_send(&a);
 		store_be64(p.bytes + 3 + 16, UINT64_C(1) << 48);
-		assert_int_equal(side_open(&b, &p, &l), SEAL_REPLAYED);
+		assert_int_equal(side_open(&b, &p, &pkt), SEAL_REPLAYED);
 		store_be16(p.bytes + 3 + 16, SEAL_STREAMS);
-		assert_int_equal(side_open(&b, &p, &l), SEAL_FULL);
+		assert_int_equal(side_open(&b, &p, &pkt), SEAL_FULL);
 		store_be16(p.bytes + 3 + 16, UINT16_MAX);
-		assert_int_equal(side_open(&b, &p, &l), SEAL_FULL);
+		assert_int_equal(side_open(&b, &p, &pkt), SEAL_FULL);
 		store_be64(p.bytes + 3 + 16, ((uint64_t)SEAL_STREAMS << 48) - 1);
-		assert_int_equal(side_open(&b, &p, &l), SEAL_OPENED);
-		assert_int_equal(l.known, proven);
+		assert_int_equal(side_open(&b, &p, &pkt), SEAL_OPENED);
+		assert_int_equal(pkt.known, proven);
 		if (!proven)
 			side_meet(&a, &b);
 	}
@@ -326,7 +326,7 @@ static void absurd_times(void **state)
 	static const uint64_t times[] = {
 		0, 1, INT64_MAX, UINT64_C(1) << 63, UINT64_MAX - 1, UINT64_MAX};
 	struct side a, b;
-	struct letter l;
+	struct packet pkt;
 
 	(void)state;
 	for (size_t i = 0; i < COUNT(times); i++) {
@@ -337,13 +337,13 @@ static void absurd_times(void **state)
 			assert_true(side_prove(&a, &b));
 			a.now.mono_us = times[j];
 			struct posted p = side_send(&a);
-			enum seal_reason reason = side_open(&b, &p, &l);
+			enum seal_reason reason = side_open(&b, &p, &pkt);
 			assert_int_equal(reason, j < i ? SEAL_REPLAYED : SEAL_OPENED);
 			if (reason == SEAL_OPENED) {
-				assert_true(l.known && l.sent_us <= b.now.mono_us);
-				seal_clock_sample(b.seal, &b.now, &l, b.now.mono_us);
-				seal_clock_sample(b.seal, &b.now, &l, UINT64_MAX);
-				seal_clock_sample(b.seal, &b.now, &l, 0);
+				assert_true(pkt.known && pkt.sent_us <= b.now.mono_us);
+				seal_clock_sample(b.seal, &b.now, &pkt, b.now.mono_us);
+				seal_clock_sample(b.seal, &b.now, &pkt, UINT64_MAX);
+				seal_clock_sample(b.seal, &b.now, &pkt, 0);
 			}
 			side_fini(&a);
 			side_fini(&b);

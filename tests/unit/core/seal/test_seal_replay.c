@@ -152,7 +152,7 @@ static void with_a_proof_that_was_held_back(void **state)
 	struct tape *t = *state;
 	struct posted held[3];
 	struct peer_proof proof[3];
-	struct letter l;
+	struct packet pkt;
 
 	side_restart(&t->a);
 	for (size_t i = 0; i < COUNT(held); i++) {
@@ -160,15 +160,15 @@ static void with_a_proof_that_was_held_back(void **state)
 		proof[i] = side_challenge(&t->b, &t->a);
 		held[i] = side_send(&t->a);
 	}
-	assert_int_equal(side_open(&t->b, &held[0], &l), SEAL_OPENED);
-	assert_true(seal_proven(t->b.seal, &t->b.now, &l, &proof[0]));
+	assert_int_equal(side_open(&t->b, &held[0], &pkt), SEAL_OPENED);
+	assert_true(seal_proven(t->b.seal, &t->b.now, &pkt, &proof[0]));
 	assert_int_equal(deliver(t, NULL), RECORDED);
 	for (int again = 0; again < 2; again++) {
 		side_restart(&t->a);
 		assert_true(side_prove(&t->a, &t->b));
 		for (size_t i = 0; i < COUNT(held); i++) {
-			assert_int_equal(side_open(&t->b, &held[i], &l), SEAL_OPENED);
-			assert_false(seal_proven(t->b.seal, &t->b.now, &l, &proof[i]));
+			assert_int_equal(side_open(&t->b, &held[i], &pkt), SEAL_OPENED);
+			assert_false(seal_proven(t->b.seal, &t->b.now, &pkt, &proof[i]));
 		}
 		assert_int_equal(replay(t), 0);
 		sides_wait(&t->a, &t->b, 10);
@@ -278,15 +278,15 @@ static void *speak(void *arg)
 {
 	struct worker *w = arg;
 	struct side b = w->tape->b, c;
-	struct letter l;
+	struct packet pkt;
 
 	side_init(&c, (uint8_t)w->seed, "k");
 	for (int i = 0; i < 300; i++) {
 		sides_wait(&b, &c, 10);
 		bool proven = side_prove(&c, &b);
 		struct posted p = side_send(&c);
-		if (side_open(&b, &p, &l) == SEAL_OPENED && l.known) {
-			seal_clock_sample(b.seal, &b.now, &l, b.now.mono_us - 5);
+		if (side_open(&b, &p, &pkt) == SEAL_OPENED && pkt.known) {
+			seal_clock_sample(b.seal, &b.now, &pkt, b.now.mono_us - 5);
 			w->taken += proven;
 		}
 		if (i % 3 == 0 && c.restarts < UINT8_MAX)

@@ -37,29 +37,29 @@ static bool proven_from(
 	struct side *to, struct side *x, const struct addr *from, const struct peer_proof *proof)
 {
 	struct posted p = side_send(x);
-	struct letter l;
+	struct packet pkt;
 
 	p.from = *from;
-	assert_int_equal(side_open(to, &p, &l), SEAL_OPENED);
-	assert_false(l.known);
-	bool proven = seal_proven(to->seal, &to->now, &l, proof);
-	assert_int_equal(l.known, proven);
+	assert_int_equal(side_open(to, &p, &pkt), SEAL_OPENED);
+	assert_false(pkt.known);
+	bool proven = seal_proven(to->seal, &to->now, &pkt, proof);
+	assert_int_equal(pkt.known, proven);
 	return proven;
 }
 
 static void nobody_is_known_without_a_proof(void **state)
 {
 	struct pair p = pair_of("k");
-	struct letter l;
+	struct packet pkt;
 
 	(void)state;
 	for (int i = 0; i < 3; i++) {
 		struct posted x = side_send(&p.a);
-		assert_int_equal(side_open(&p.b, &x, &l), SEAL_OPENED);
-		assert_false(l.known);
+		assert_int_equal(side_open(&p.b, &x, &pkt), SEAL_OPENED);
+		assert_false(pkt.known);
 		/* The receiver does not remember the envelope either. */
-		assert_int_equal(side_open(&p.b, &x, &l), SEAL_OPENED);
-		seal_clock_sample(p.b.seal, &p.b.now, &l, p.b.now.mono_us);
+		assert_int_equal(side_open(&p.b, &x, &pkt), SEAL_OPENED);
+		seal_clock_sample(p.b.seal, &p.b.now, &pkt, p.b.now.mono_us);
 	}
 	assert_false(knows(&p.b, &p.a));
 	side_meet(&p.a, &p.b);
@@ -112,17 +112,17 @@ static void a_proof_of_another_port_than_its_socket(void **state)
 	struct pair p = pair_of("k");
 	struct posted x = side_send(&p.a);
 	struct peer_prove prove;
-	struct letter l;
+	struct packet pkt;
 
 	(void)state;
 	x.from.port = 8472;
-	assert_int_equal(side_open(&p.b, &x, &l), SEAL_OPENED);
-	seal_prove(p.b.seal, &p.b.now, &l, &prove);
+	assert_int_equal(side_open(&p.b, &x, &pkt), SEAL_OPENED);
+	seal_prove(p.b.seal, &p.b.now, &pkt, &prove);
 	struct peer_proof proof = seal_proof_of(p.a.seal, &prove);
-	assert_true(proven_from(&p.b, &p.a, &l.from, &proof));
+	assert_true(proven_from(&p.b, &p.a, &pkt.from, &proof));
 	x = side_send(&p.a);
-	assert_int_equal(side_open(&p.b, &x, &l), SEAL_OPENED);
-	assert_true(l.known && addr_equal(&l.id, &p.a.id));
+	assert_int_equal(side_open(&p.b, &x, &pkt), SEAL_OPENED);
+	assert_true(pkt.known && addr_equal(&pkt.id, &p.a.id));
 	pair_end(&p);
 }
 
@@ -184,7 +184,7 @@ static void servers_of_one_address(void **state)
 static void a_proof_twice(void **state)
 {
 	struct pair p = pair_of("k");
-	struct letter first, again, copy;
+	struct packet first, again, copy;
 
 	(void)state;
 	struct peer_proof proof = side_challenge(&p.b, &p.a);
@@ -215,7 +215,7 @@ static void a_proof_twice(void **state)
 static void a_new_start_ends_the_old(void **state)
 {
 	struct pair p = pair_of("k");
-	struct letter l;
+	struct packet pkt;
 
 	(void)state;
 	side_meet(&p.a, &p.b);
@@ -226,8 +226,8 @@ static void a_new_start_ends_the_old(void **state)
 	assert_true(seal_session(p.b.seal, &p.a.id, &start) && start != seal_start(p.a.seal));
 	assert_true(side_prove(&p.a, &p.b));
 	assert_true(knows(&p.b, &p.a));
-	assert_int_equal(side_open(&p.b, &old, &l), SEAL_OPENED);
-	assert_false(l.known);
+	assert_int_equal(side_open(&p.b, &old, &pkt), SEAL_OPENED);
+	assert_false(pkt.known);
 	pair_end(&p);
 }
 
@@ -235,7 +235,7 @@ static void a_new_start_ends_the_old(void **state)
 static void an_old_starts_proof_comes_late(void **state)
 {
 	struct pair p = pair_of("k");
-	struct letter l;
+	struct packet pkt;
 
 	(void)state;
 	struct peer_proof proof = side_challenge(&p.b, &p.a);
@@ -243,8 +243,8 @@ static void an_old_starts_proof_comes_late(void **state)
 	sides_wait(&p.a, &p.b, SECOND_US);
 	side_restart(&p.a);
 	assert_true(side_prove(&p.a, &p.b));
-	assert_int_equal(side_open(&p.b, &late, &l), SEAL_OPENED);
-	assert_false(seal_proven(p.b.seal, &p.b.now, &l, &proof));
+	assert_int_equal(side_open(&p.b, &late, &pkt), SEAL_OPENED);
+	assert_false(seal_proven(p.b.seal, &p.b.now, &pkt, &proof));
 	assert_true(knows(&p.b, &p.a));
 	pair_end(&p);
 }
@@ -252,13 +252,13 @@ static void an_old_starts_proof_comes_late(void **state)
 static void another_address_than_its_own(void **state)
 {
 	struct pair p = pair_of("k");
-	struct letter l;
+	struct packet pkt;
 
 	(void)state;
 	side_meet(&p.a, &p.b);
 	struct posted x = side_send(&p.a);
 	x.from.ip.b[15] = 77;
-	assert_int_equal(side_open(&p.b, &x, &l), SEAL_WRONG_ADDRESS);
+	assert_int_equal(side_open(&p.b, &x, &pkt), SEAL_WRONG_ADDRESS);
 	x.from = (struct addr){p.a.id.ip, 1};
 	assert_true(side_takes(&p.b, &x));
 	pair_end(&p);
@@ -281,13 +281,13 @@ static bool crowd_prove(struct side *x, struct side *b, uint32_t server)
 	struct posted p = crowd_send(x, server, 1);
 	struct peer_prove prove;
 	struct peer_proof proof = {.id = p.from};
-	struct letter l;
+	struct packet pkt;
 
-	assert_int_equal(side_open(b, &p, &l), SEAL_OPENED);
-	assert_false(l.known);
-	seal_prove(b->seal, &b->now, &l, &prove);
+	assert_int_equal(side_open(b, &p, &pkt), SEAL_OPENED);
+	assert_false(pkt.known);
+	seal_prove(b->seal, &b->now, &pkt, &prove);
 	memcpy(proof.cookie, prove.cookie, sizeof(proof.cookie));
-	return seal_proven(b->seal, &b->now, &l, &proof);
+	return seal_proven(b->seal, &b->now, &pkt, &proof);
 }
 
 static void more_servers_than_there_is_room_for(void **state)
@@ -320,7 +320,7 @@ static void more_windows_than_there_is_room_for(void **state)
 	struct pair p = pair_of("");
 	uint32_t left = SEAL_WINDOWS;
 	struct posted x;
-	struct letter l;
+	struct packet pkt;
 
 	(void)state;
 	for (uint32_t i = 0; i <= FULL; i++) {
@@ -329,7 +329,7 @@ static void more_windows_than_there_is_room_for(void **state)
 		left--;
 		for (uint16_t stream = 0; stream < SEAL_STREAMS; stream++) {
 			x = crowd_send(&p.a, i, stream);
-			assert_int_equal(side_open(&p.b, &x, &l),
+			assert_int_equal(side_open(&p.b, &x, &pkt),
 				stream == 1 || left > 0 ? SEAL_OPENED : SEAL_FULL);
 			left -= stream != 1 && left > 0;
 		}

@@ -93,7 +93,7 @@ static void a_clock_that_stood_still(void **state)
 	(void)state;
 	skew_init(&k, now, &(struct skew_sample){now, 0});
 	assert_int_equal(skew_ours(&k, now + SECOND_US, hour + SECOND_US), now + SECOND_US);
-	/* A letter that was sent a second later must not count as later than that. */
+	/* A packet that was sent a second later must not count as later than that. */
 	assert_true(
 		skew_ours(&k, now + 5 * SECOND_US, hour + 2 * SECOND_US) <= now + 2 * SECOND_US);
 }
@@ -113,7 +113,7 @@ struct world {
 	uint64_t heard_ns; /* when a last heard b; a's answers refer to that */
 	uint64_t heard_us; /* the TIME of what a heard */
 	uint64_t worst_us;
-	unsigned letters;
+	unsigned packets;
 };
 
 static void set_clocks(struct world *w, uint64_t ns)
@@ -133,15 +133,15 @@ static void world_init(struct world *w, struct rng *rng, uint32_t ppm, uint64_t 
 	set_clocks(w, S_NS);
 	struct posted hello = side_send(&w->a);
 	struct peer_prove prove;
-	struct letter l;
-	assert_int_equal(side_open(&w->b, &hello, &l), SEAL_OPENED);
-	seal_prove(w->b.seal, &w->b.now, &l, &prove);
+	struct packet pkt;
+	assert_int_equal(side_open(&w->b, &hello, &pkt), SEAL_OPENED);
+	seal_prove(w->b.seal, &w->b.now, &pkt, &prove);
 	set_clocks(w, w->now_ns + rng_u64(&w->rng) % (delay_ns + 1));
 	struct peer_proof proof = seal_proof_of(w->a.seal, &prove);
 	struct posted x = side_send(&w->a);
 	set_clocks(w, w->now_ns + rng_u64(&w->rng) % (delay_ns + 1));
-	assert_int_equal(side_open(&w->b, &x, &l), SEAL_OPENED);
-	bool in_time = seal_proven(w->b.seal, &w->b.now, &l, &proof);
+	assert_int_equal(side_open(&w->b, &x, &pkt), SEAL_OPENED);
+	bool in_time = seal_proven(w->b.seal, &w->b.now, &pkt, &proof);
 	assert_true(in_time || delay_ns > 4 * S_NS);
 	*rng = w->rng;
 }
@@ -150,17 +150,17 @@ static void world_init(struct world *w, struct rng *rng, uint32_t ppm, uint64_t 
  * was. */
 static void arrive(struct world *w, const struct travel *t)
 {
-	struct letter l;
+	struct packet pkt;
 
 	set_clocks(w, t->arrives_ns);
-	if (side_open(&w->b, &t->p, &l) != SEAL_OPENED || !l.known)
+	if (side_open(&w->b, &t->p, &pkt) != SEAL_OPENED || !pkt.known)
 		return;
 	uint64_t truth_us = read_clock(&w->b_clock, t->sent_ns);
-	assert_true(l.sent_us <= truth_us && l.sent_us <= w->b.now.mono_us);
-	w->worst_us = truth_us - l.sent_us > w->worst_us ? truth_us - l.sent_us : w->worst_us;
-	w->letters++;
+	assert_true(pkt.sent_us <= truth_us && pkt.sent_us <= w->b.now.mono_us);
+	w->worst_us = truth_us - pkt.sent_us > w->worst_us ? truth_us - pkt.sent_us : w->worst_us;
+	w->packets++;
 	if (t->asked_us)
-		seal_clock_sample(w->b.seal, &w->b.now, &l, t->asked_us);
+		seal_clock_sample(w->b.seal, &w->b.now, &pkt, t->asked_us);
 }
 
 static int by_arrival(const void *a, const void *b)
@@ -197,7 +197,7 @@ static void burst(struct world *w, size_t n, uint64_t apart_ns)
 /* Whatever the delays and the drift are, an estimated time is never later than the true one. */
 static void never_too_late(void **state)
 {
-	unsigned letters = 0;
+	unsigned packets = 0;
 	struct rng rng;
 
 	(void)state;
@@ -209,12 +209,12 @@ static void never_too_late(void **state)
 		uint64_t apart_ns = rng_below(&w.rng, 2) ? MS_NS : 20 * S_NS;
 		for (int i = 0; i < 30; i++)
 			burst(&w, 1 + rng_below(&w.rng, 64), apart_ns);
-		letters += w.letters;
+		packets += w.packets;
 		rng = w.rng;
 		side_fini(&w.a);
 		side_fini(&w.b);
 	}
-	assert_true(letters > 50000);
+	assert_true(packets > 50000);
 }
 
 /* With one exchange a second, the error stays below the round trip plus a second's drift. */

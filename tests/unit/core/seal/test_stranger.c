@@ -118,25 +118,25 @@ static void expect_one(struct side *x, enum stranger_fault fault, uint8_t key_id
 static void what_a_seal_cannot_open_is_noted(void **state)
 {
 	struct side ours, theirs, clear;
-	struct letter l;
+	struct packet pkt;
 
 	(void)state;
 	side_init(&ours, 1, "k");
 	side_init(&theirs, 2, "l");
 	side_init(&clear, 3, "");
 	struct posted p = side_send(&theirs);
-	assert_int_equal(side_open(&ours, &p, &l), SEAL_UNKNOWN_KEY);
+	assert_int_equal(side_open(&ours, &p, &pkt), SEAL_UNKNOWN_KEY);
 	expect_one(&ours, STRANGER_UNKNOWN_KEY, theirs.keys.key[0].id);
-	assert_int_equal(side_open(&clear, &p, &l), SEAL_IN_CLEAR);
+	assert_int_equal(side_open(&clear, &p, &pkt), SEAL_IN_CLEAR);
 	expect_one(&clear, STRANGER_SEALED, theirs.keys.key[0].id);
 	side_restart(&ours);
 	p = side_send(&clear);
-	assert_int_equal(side_open(&ours, &p, &l), SEAL_IN_CLEAR);
+	assert_int_equal(side_open(&ours, &p, &pkt), SEAL_IN_CLEAR);
 	expect_one(&ours, STRANGER_IN_CLEAR, 0);
 	side_restart(&theirs);
 	p = side_send(&ours);
 	p.bytes[3] = theirs.keys.key[0].id;
-	assert_int_equal(side_open(&theirs, &p, &l), SEAL_FORGED);
+	assert_int_equal(side_open(&theirs, &p, &pkt), SEAL_FORGED);
 	expect_one(&theirs, STRANGER_FORGED, theirs.keys.key[0].id);
 	side_fini(&ours);
 	side_fini(&theirs);
@@ -148,7 +148,7 @@ static void a_seal_forgets_what_it_can_open(void **state)
 {
 	struct side ours, theirs;
 	struct seal_keys own;
-	struct letter l;
+	struct packet pkt;
 
 	(void)state;
 	side_init(&ours, 1, "k");
@@ -156,21 +156,21 @@ static void a_seal_forgets_what_it_can_open(void **state)
 	struct strangers *noted = seal_strangers(ours.seal);
 	own = theirs.keys;
 	struct posted p = side_send(&theirs);
-	assert_int_equal(side_open(&ours, &p, &l), SEAL_UNKNOWN_KEY);
+	assert_int_equal(side_open(&ours, &p, &pkt), SEAL_UNKNOWN_KEY);
 	seal_set_keys(ours.seal, &own);
 	expect_count(noted, 0);
 	seal_set_keys(ours.seal, &ours.keys);
 	p = side_send(&theirs);
-	assert_int_equal(side_open(&ours, &p, &l), SEAL_UNKNOWN_KEY);
+	assert_int_equal(side_open(&ours, &p, &pkt), SEAL_UNKNOWN_KEY);
 	seal_set_keys(theirs.seal, &ours.keys);
 	expect_count(noted, 1);
 	p = side_send(&theirs);
-	assert_int_equal(side_open(&ours, &p, &l), SEAL_OPENED);
+	assert_int_equal(side_open(&ours, &p, &pkt), SEAL_OPENED);
 	expect_count(noted, 0);
 	seal_set_keys(theirs.seal, &own);
 	p = side_send(&theirs);
 	p.from.port = 40000; /* from the start that is about to end */
-	assert_int_equal(side_open(&ours, &p, &l), SEAL_UNKNOWN_KEY);
+	assert_int_equal(side_open(&ours, &p, &pkt), SEAL_UNKNOWN_KEY);
 	theirs.keys = ours.keys;
 	side_restart(&theirs);
 	side_meet(&ours, &theirs);
@@ -185,18 +185,18 @@ static void bare_messages_are_noted_and_rubbish_is_not(void **state)
 	struct posted p = {.len = sizeof(bytes)};
 	struct stranger list[STRANGERS];
 	struct side ours;
-	struct letter l;
+	struct packet pkt;
 
 	(void)state;
 	side_init(&ours, 1, "k");
 	p.from = from(7, 8471);
 	p.bytes[0] = 200;
-	assert_int_equal(side_open(&ours, &p, &l), SEAL_NOT_ENVELOPE);
+	assert_int_equal(side_open(&ours, &p, &pkt), SEAL_NOT_ENVELOPE);
 	p.bytes[0] = PEER_SEALED;
-	assert_int_equal(side_open(&ours, &p, &l), SEAL_BAD_LENGTH);
+	assert_int_equal(side_open(&ours, &p, &pkt), SEAL_BAD_LENGTH);
 	assert_int_equal(stranger_list(seal_strangers(ours.seal), list), 0);
 	memcpy(p.bytes, bytes, sizeof(bytes));
-	assert_int_equal(side_open(&ours, &p, &l), SEAL_IN_CLEAR);
+	assert_int_equal(side_open(&ours, &p, &pkt), SEAL_IN_CLEAR);
 	expect_one(&ours, STRANGER_IN_CLEAR, 0);
 	side_fini(&ours);
 }
@@ -220,8 +220,8 @@ static void who_is_translated_is_noted_until_it_is_right(void **state)
 	assert_true(ip_equal(&list[0].says, &says));
 	/* Neither an envelope that can be opened nor a new key here puts this right. */
 	struct posted p = side_send(&inner);
-	struct letter l;
-	assert_int_equal(side_open(&ours, &p, &l), SEAL_OPENED);
+	struct packet pkt;
+	assert_int_equal(side_open(&ours, &p, &pkt), SEAL_OPENED);
 	stranger_key_changed(seal_strangers(ours.seal), 0);
 	assert_int_equal(stranger_list(seal_strangers(ours.seal), list), 1);
 	stranger_is_right(seal_strangers(ours.seal), &inner.id, true);

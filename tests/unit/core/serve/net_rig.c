@@ -367,13 +367,13 @@ static void compare_clocks(struct net *net, unsigned from, unsigned to)
 	struct seal *s = net->nodes[to].seal;
 	struct now now = net_now(net, to);
 	struct addr id = id_of(from);
-	struct letter letter;
+	struct packet packet;
 
 	say_hello(net, from, to);
 	assert_int_equal(
-		seal_open(s, &now, &id, net->bytes, net->items[0].len, &letter), SEAL_OPENED);
-	assert_true(letter.known);
-	seal_clock_sample(s, &now, &letter, now.mono_us);
+		seal_open(s, &now, &id, net->bytes, net->items[0].len, &packet), SEAL_OPENED);
+	assert_true(packet.known);
+	seal_clock_sample(s, &now, &packet, now.mono_us);
 	net->out.count = 0;
 }
 

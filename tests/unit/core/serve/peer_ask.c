@@ -30,7 +30,7 @@ size_t peer_ask(struct net *net, unsigned node, const struct peer_msg *m)
 	struct node *x = &net->nodes[node];
 	struct now now = net_now(net, node);
 	struct flow flow = rig_flow("10.9.0.9:40000");
-	struct letter letter = {
+	struct packet packet = {
 		.id = x->view->members[(node + 1) % net->count].id,
 		.known = true,
 		.sent_us = now.mono_us,
@@ -43,7 +43,7 @@ size_t peer_ask(struct net *net, unsigned node, const struct peer_msg *m)
 		.view = x->view,
 		.now = &now,
 		.now_ms = now_mono_ms(&now),
-		.letter = &letter,
+		.packet = &packet,
 		.flow = &flow,
 		.mail = &mail,
 		.msg = *m,

@@ -58,12 +58,12 @@ void hear(struct net *net, unsigned node, const struct peer_msg *m)
 
 	id[7] = (char)('0' + node);
 	struct flow flow = rig_flow(id);
-	struct letter letter = {.known = true, .id = flow.remote, .sent_us = now.mono_us};
+	struct packet packet = {.known = true, .id = flow.remote, .sent_us = now.mono_us};
 	peer_encode(&w, m);
 	assert_false(w.failed);
 	struct mail mail = lane_mail(l, &now, &net->out, LANE_OUT_MAX);
 	assert_true(interest_take(
-		l->interest, &letter, &flow, (struct span){bytes, writer_used(&w)}, &mail));
+		l->interest, &packet, &flow, (struct span){bytes, writer_used(&w)}, &mail));
 	mail_flush(&mail);
 	net->out.count = 0;
 }
