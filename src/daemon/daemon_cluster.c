@@ -35,7 +35,7 @@ static struct cluster_conf cluster_conf_of(const struct conf *conf)
 				.confirm_misses = c->cluster.confirm_misses,
 			},
 		.repair = {.interval_us = c->cluster.repair_interval_ms * 1000},
-		.datagram_max = PARCEL_MAX,
+		.datagram_max = PACKET_MAX,
 	};
 }
 
@@ -92,7 +92,7 @@ static bool make_cluster(struct daemon *d)
 		.has_seeds = d->conf.c.cluster.seeds.count != 0,
 		.storage = d->members_storage,
 		.sockets = &d->peer_sockets,
-		.parcels = d->parcels,
+		.packet_queue = d->packet_queue,
 		.beats = d->worker_beats,
 		.workers = d->worker_count,
 		.news_fd = d->news_fd,
@@ -113,8 +113,8 @@ int daemon_start_cluster(struct daemon *d)
 			 "cluster.seeds nor a cluster.key_file");
 	if (result != EXIT_DONE || d->peer_sockets.workers == 0)
 		return result;
-	d->parcels = parcels_new(d->worker_count);
-	if (d->parcels && make_seal(d) && make_cluster(d))
+	d->packet_queue = packet_queue_new(d->worker_count);
+	if (d->packet_queue && make_seal(d) && make_cluster(d))
 		return EXIT_DONE;
 	log_error("cannot make this server a member of a cluster: %s", strerror(errno));
 	return EXIT_FAILED;
@@ -124,7 +124,7 @@ void daemon_stop_cluster(struct daemon *d)
 {
 	cluster_thread_free(d->cluster);
 	seal_free(d->seal);
-	parcels_free(d->parcels);
+	packet_queue_free(d->packet_queue);
 	peer_sockets_close(&d->peer_sockets);
 	d->cluster = NULL;
 }

@@ -234,7 +234,7 @@ static int start_workers(struct daemon *d)
 			.peer = d->cluster ? &d->peer_sockets.in[i] : NULL,
 			.peer_out = d->cluster ? &d->peer_sockets.out[i] : NULL,
 			.ask = d->cluster ? &d->peer_sockets.ask[i] : NULL,
-			.parcels = d->parcels,
+			.packet_queue = d->packet_queue,
 			.storage = d->conf.c.storage.mode == STORAGE_SYNC ? d->storage : NULL,
 			.datagram_max = (size_t)d->conf.c.listen.max_datagram,
 		};

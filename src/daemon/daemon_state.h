@@ -37,7 +37,7 @@
 #include "daemon/loop.h"
 #include "daemon/member_names.h"
 #include "daemon/member_news.h"
-#include "daemon/net/parcels.h"
+#include "daemon/net/packet_queue.h"
 #include "daemon/net/peer_sockets.h"
 #include "daemon/net/probe.h"
 #include "daemon/control/replaced.h"
@@ -70,7 +70,7 @@ struct daemon {
 	struct member_names *member_names; /* NULL: members are not asked for their names */
 	int news_fd;                       /* an eventfd: the cluster has news */
 	struct peer_sockets peer_sockets;
-	struct parcels *parcels; /* NULL without a cluster, as the next three are */
+	struct packet_queue *packet_queue; /* NULL without a cluster, as the next three are */
 	struct seal *seal;
 	struct cluster_thread *cluster;
 	struct seeds *seeds;

@@ -48,7 +48,7 @@ struct member {
 	struct seal *seal;
 	struct seal_stream stream;
 	uint32_t starts;
-	uint8_t bytes[PARCEL_MAX];
+	uint8_t bytes[PACKET_MAX];
 	struct writer w; /* the open envelope; start NULL: none is open */
 
 	/* The server's last questions to this member. */
@@ -76,7 +76,7 @@ struct fuzz {
 	struct member members[MEMBERS];
 	uint64_t question; /* the administrator's, for explain_start() */
 	struct outgoing items[CLUSTER_OUT_MAX];
-	uint8_t bytes[CLUSTER_OUT_MAX * PARCEL_MAX];
+	uint8_t bytes[CLUSTER_OUT_MAX * PACKET_MAX];
 	struct outbox out;
 };
 
@@ -234,17 +234,17 @@ static void deliver(struct fuzz *f, const struct member *x, enum socket to, stru
 	struct flow flow = flow_to(x, to);
 	uint8_t *bytes = malloc(datagram.len ? datagram.len : 1);
 	enum msg_plane plane = to == TO_KEEP_ALIVE ? PLANE_KEEP_ALIVE : PLANE_PEER;
-	struct parcel parcel;
+	struct queued_packet queued;
 
 	assert(bytes);
 	memcpy(bytes, datagram.p, datagram.len);
 	if (to == TO_KEEP_ALIVE || to == TO_CLUSTER_ASK) {
 		cluster_input(f->cluster, &f->now, plane, &flow, bytes, datagram.len, &f->out);
 	} else if (lane_peer_input(
-			   f->lane, &f->now, &flow, bytes, datagram.len, &f->out, &parcel)) {
+			   f->lane, &f->now, &flow, bytes, datagram.len, &f->out, &queued)) {
 		assert(f->out.count <= LANE_OUT_MAX);
 		check_out(f);
-		cluster_take(f->cluster, &f->now, &parcel, &f->out);
+		cluster_take(f->cluster, &f->now, &queued, &f->out);
 	}
 	free(bytes);
 	check_out(f);
@@ -442,7 +442,7 @@ static void set_conf(struct fuzz *f)
 		.trusted_count = 1,
 		.third_party_put = true,
 		.base_put = true,
-		.max_datagram = PARCEL_MAX,
+		.max_datagram = PACKET_MAX,
 		.name = "fuzz",
 		.self = addr_of(9, PEER_PORT - 1),
 		.limits = {.max_providers_per_hash = 100, .grave_ms = 60000, .max_records = 5000},
@@ -461,7 +461,7 @@ static void set_conf(struct fuzz *f)
 			.write_quorum = 2,
 			.confirm_misses = true},
 		.repair = {.interval_us = 10 * SECOND},
-		.datagram_max = PARCEL_MAX,
+		.datagram_max = PACKET_MAX,
 	};
 }
 
@@ -481,7 +481,7 @@ static struct fuzz *start(void)
 	f->out = (struct outbox){.items = f->items,
 		.bytes = f->bytes,
 		.capacity = CLUSTER_OUT_MAX,
-		.datagram_max = PARCEL_MAX};
+		.datagram_max = PACKET_MAX};
 	f->server = server_new(&f->policy, &seed, 1, &f->now);
 	f->seal = seal_new(&f->conf.member.self, &clear, &seal_seed);
 	assert(f->server && f->seal);

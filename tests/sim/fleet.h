@@ -97,7 +97,7 @@ struct fleet {
 	struct outgoing items[CLUSTER_OUT_MAX];
 	uint8_t bytes[CLUSTER_OUT_MAX * MSG_DATAGRAM_DEFAULT];
 	struct outbox out;
-	struct parcel parcel;
+	struct queued_packet queued;
 	struct post *posts; /* free ones */
 	struct basic *basic;
 	uint32_t key_step; /* that servers get when they start */

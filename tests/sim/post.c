@@ -17,7 +17,7 @@ struct post {
 	struct post *next; /* in the list of its server, or of free ones */
 	struct node *node;
 	bool due; /* it has arrived, but the thread is stalled */
-	struct parcel parcel;
+	struct queued_packet queued;
 };
 
 static struct post *post_get(struct fleet *f)
@@ -53,8 +53,8 @@ static void hand_over(struct sim *s, struct post *p)
 	struct node *n = p->node;
 
 	take_out(n, p);
-	p->parcel.packet.messages = (struct span){.p = p->parcel.bytes, .len = p->parcel.len};
-	shell_take(s, n, &p->parcel);
+	p->queued.packet.messages = (struct span){.p = p->queued.bytes, .len = p->queued.len};
+	shell_take(s, n, &p->queued);
 	post_put(s->fleet, p);
 }
 
@@ -68,13 +68,13 @@ static void come(struct sim *s, struct event *e)
 		hand_over(s, p);
 }
 
-/* Copies only the bytes that the parcel has. */
-static void copy(struct parcel *to, const struct parcel *from)
+/* Copies only the bytes that the packet has. */
+static void copy(struct queued_packet *to, const struct queued_packet *from)
 {
-	memcpy(to, from, offsetof(struct parcel, bytes) + from->len);
+	memcpy(to, from, offsetof(struct queued_packet, bytes) + from->len);
 }
 
-void post_send(struct sim *s, struct node *n, const struct parcel *p)
+void post_send(struct sim *s, struct node *n, const struct queued_packet *p)
 {
 	uint64_t slow_us = plan_has(&s->plan, FAULT_QUEUE) && !s->healed ? s->plan.queue_us
 	                                                                 : SLOW_US;
@@ -87,7 +87,7 @@ void post_send(struct sim *s, struct node *n, const struct parcel *p)
 		return;
 	}
 	struct post *post = post_get(s->fleet);
-	copy(&post->parcel, p);
+	copy(&post->queued, p);
 	post->node = n;
 	post->due = false;
 	post->next = n->posted;

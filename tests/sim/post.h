@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * post: carries parcels from a server's lanes to its cluster's thread.
+ * post: carries packets from a server's lanes to its cluster's thread.
  *
- * Each parcel takes a moment, and they may arrive in any order. A parcel is lost by chance where
+ * Each packet takes a moment, and they may arrive in any order. A packet is lost by chance where
  * the plan says so, or when FLEET_POSTS of its server wait already.
  */
 #ifndef DHT_TESTS_SIM_POST_H
@@ -16,12 +16,12 @@ struct fleet;
 struct node;
 
 /* Sends a copy of p. */
-void post_send(struct sim *s, struct node *n, const struct parcel *p);
+void post_send(struct sim *s, struct node *n, const struct queued_packet *p);
 
-/* The cluster's thread is no longer stalled: gives it the parcels that have arrived. */
+/* The cluster's thread is no longer stalled: gives it the packets that have arrived. */
 void post_resume(struct sim *s, struct node *n);
 
-/* The server ends: drops its parcels. */
+/* The server ends: drops its packets. */
 void post_forget(struct sim *s, struct node *n);
 
 /* Frees the unused ones, which are all when no server is up. */

@@ -263,14 +263,14 @@ static void peer_input(struct sim *s, struct thread *t, struct datagram *p, uint
 {
 	struct now now = node_now(s, t->node);
 	struct flow flow = flow_of(p, socket);
-	struct parcel *parcel = &s->fleet->parcel;
+	struct queued_packet *queued = &s->fleet->queued;
 	struct outbox *out = outbox_of(s, t->node);
-	bool has = lane_peer_input(lane_of(t), &now, &flow, p->bytes, p->len, out, parcel);
+	bool has = lane_peer_input(lane_of(t), &now, &flow, p->bytes, p->len, out, queued);
 
 	if (p->harmed && out->count)
 		sim_fail(s, "harmed", "server %u answers a harmed envelope", t->node->index);
 	if (has)
-		post_send(s, t->node, parcel);
+		post_send(s, t->node, queued);
 }
 
 static void cluster_thread_input(struct sim *s, struct thread *t, struct datagram *p)
@@ -400,7 +400,7 @@ void shell_stop(struct sim *s, struct node *n)
 	free_retired(n, true);
 }
 
-void shell_take(struct sim *s, struct node *n, struct parcel *p)
+void shell_take(struct sim *s, struct node *n, struct queued_packet *p)
 {
 	struct now now = node_now(s, n);
 

@@ -16,8 +16,8 @@ void shell_wake(struct sim *s, struct node *n);
 /* Gives a datagram to the thread that it is for. Takes ownership of p. */
 void shell_receive(struct sim *s, struct node *n, struct datagram *p);
 
-/* Gives the cluster's thread a parcel from a lane. */
-void shell_take(struct sim *s, struct node *n, struct parcel *p);
+/* Gives the cluster's thread a packet from a lane. */
+void shell_take(struct sim *s, struct node *n, struct queued_packet *p);
 
 /* Ends a thread's stall, and gives it the datagrams that have waited. */
 void shell_resume(struct sim *s, struct thread *t);

@@ -106,7 +106,7 @@ struct cluster *cluster_new(struct server *s, struct seal *seal, const struct cl
 	c->server = s;
 	c->seal = seal;
 	c->lane = server_cluster_lane(s);
-	c->datagram_max = conf->datagram_max < PARCEL_MAX ? conf->datagram_max : PARCEL_MAX;
+	c->datagram_max = conf->datagram_max < PACKET_MAX ? conf->datagram_max : PACKET_MAX;
 	if (init_cluster(c, conf, random, has_seeds, memory, now))
 		return c;
 	cluster_free(c);
@@ -178,7 +178,7 @@ void cluster_input(struct cluster *c, const struct now *now, enum msg_plane plan
 	struct mail mail = mail_for(c, now, out, CLUSTER_OUT_MAX);
 	struct packet packet;
 
-	if (len > PARCEL_MAX || !ip_is_unicast(&flow->remote.ip) || flow->remote.port == 0)
+	if (len > PACKET_MAX || !ip_is_unicast(&flow->remote.ip) || flow->remote.port == 0)
 		stats_inc(&c->lane->stats, STATS_PEER_LENGTH);
 	else if (seal_is_bare(c->seal, bytes, len))
 		take_bare(c, &mail, plane, flow, (struct span){bytes, len});
@@ -189,7 +189,7 @@ void cluster_input(struct cluster *c, const struct now *now, enum msg_plane plan
 }
 
 void cluster_take(
-	struct cluster *c, const struct now *now, const struct parcel *p, struct outbox *out)
+	struct cluster *c, const struct now *now, const struct queued_packet *p, struct outbox *out)
 {
 	struct mail mail = mail_for(c, now, out, CLUSTER_OUT_MAX);
 	struct span bytes = {.p = p->bytes, .len = p->len};

@@ -4,7 +4,7 @@
  * views.
  *
  *     keep-alive plane, own socket ──▶ cluster_input() ──┐
- *     peer plane ──▶ lane_peer_input() ─ parcel ─▶ cluster_take() ──▶ members, repair ──▶ outbox
+ *     peer plane ──▶ lane_peer_input() ─ packet ─▶ cluster_take() ──▶ members, repair ──▶ outbox
  *                         │ STORE, FETCH, PULL, SUBSCRIBE: answered there     │
  *                         ▼                                                   ▼
  *                       table ◀──────────────────────────────────── cluster_tick()
@@ -12,7 +12,7 @@
  *
  * The lanes answer other servers' requests for records without this thread, so neither slows down
  * the other. When a lane finds membership or repair messages in an envelope, it gives them to the
- * daemon as a parcel. The daemon brings parcels here, in any order, and may lose some.
+ * daemon as a queued packet. The daemon brings these here, in any order, and may lose some.
  *
  * The cluster has a lane of its own (server_cluster_lane()) for merging the records that it pulls.
  */
@@ -60,9 +60,9 @@ void cluster_configure(struct cluster *c, const struct cluster_conf *conf);
 void cluster_input(struct cluster *c, const struct now *now, enum msg_plane plane,
 	const struct flow *flow, uint8_t *bytes, size_t len, struct outbox *out);
 
-/* Handles a parcel from a lane. out must have room for CLUSTER_OUT_MAX. */
-void cluster_take(
-	struct cluster *c, const struct now *now, const struct parcel *p, struct outbox *out);
+/* Handles a packet that a lane has queued. out must have room for CLUSTER_OUT_MAX. */
+void cluster_take(struct cluster *c, const struct now *now, const struct queued_packet *p,
+	struct outbox *out);
 
 /* Does all work that is due. out must have room for CLUSTER_OUT_MAX. */
 void cluster_tick(struct cluster *c, const struct now *now, struct outbox *out);

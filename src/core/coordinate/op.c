@@ -216,7 +216,7 @@ static struct leg *leg_new(
 size_t op_inside(const struct coordinator *c)
 {
 	const struct policy *policy = atomic_load(&c->lane->server->policy);
-	size_t datagram = policy->max_datagram < PARCEL_MAX ? policy->max_datagram : PARCEL_MAX;
+	size_t datagram = policy->max_datagram < PACKET_MAX ? policy->max_datagram : PACKET_MAX;
 
 	return datagram - SEAL_OVERHEAD;
 }

@@ -131,7 +131,7 @@ static void leg_send(struct sending *s, struct leg *leg)
 {
 	struct coordinator *c = s->c;
 	bool read = op_is_read(leg->op);
-	uint8_t items[PARCEL_MAX];
+	uint8_t items[PACKET_MAX];
 	struct hash_list list = list_of(leg, items, sizeof(items));
 	struct peer_msg m = message_of(s->v, leg, list, now_mono_ms(s->now));
 

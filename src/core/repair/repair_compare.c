@@ -3,7 +3,7 @@
 
 #include <stdlib.h>
 
-#define ANSWER_ITEMS   (PARCEL_MAX / PEER_COMPARE_LEN)
+#define ANSWER_ITEMS   (PACKET_MAX / PEER_COMPARE_LEN)
 #define ANSWER_LATE_US 60000000 /* ROUND counts microseconds, and wraps after 71 minutes */
 
 void repair_hurry(struct repair *r, uint64_t now_us)
@@ -165,7 +165,7 @@ static size_t send_message(struct repair *r, struct mail *mail, uint8_t type,
 {
 	size_t each = type == PEER_COMPARE ? PEER_COMPARE_LEN : PEER_CONFIRM_LEN;
 	struct flow flow = repair_flow(r, items[0].slot);
-	uint8_t bytes[PARCEL_MAX];
+	uint8_t bytes[PACKET_MAX];
 	size_t fits = mail_fits(mail, &flow), sent = 0;
 
 	if (fits < PEER_COMPARE_HEAD + each)

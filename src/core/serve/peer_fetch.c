@@ -7,7 +7,7 @@
 #include "core/table/page.h"
 #include "wire/tracker.h"
 
-#define ADDRESSES_MAX (PARCEL_MAX / PEER_ADDRESS_MIN)
+#define ADDRESSES_MAX (PACKET_MAX / PEER_ADDRESS_MIN)
 
 /* What an answer has. That decides what this server must know to call it complete (parts.h). */
 enum content {
@@ -165,7 +165,7 @@ static bool answer_one(
 	struct peer_request *rq, uint8_t index, const struct table_key *key, uint8_t claims)
 {
 	const struct peer_fetch *m = &rq->msg.fetch;
-	uint8_t bytes[PARCEL_MAX];
+	uint8_t bytes[PACKET_MAX];
 	struct fetch_reply a = {
 		.rq = rq,
 		.key = *key,

@@ -59,7 +59,7 @@ static bool take_packet(struct peer_request *rq)
 	return for_cluster;
 }
 
-static void parcel_fill(struct parcel *p, const struct flow *flow, struct span bytes)
+static void queued_packet_fill(struct queued_packet *p, const struct flow *flow, struct span bytes)
 {
 	assert(bytes.len <= sizeof(p->bytes));
 	p->flow = *flow;
@@ -68,20 +68,20 @@ static void parcel_fill(struct parcel *p, const struct flow *flow, struct span b
 }
 
 bool lane_peer_input(struct lane *l, const struct now *now, const struct flow *flow, uint8_t *bytes,
-	size_t len, struct outbox *out, struct parcel *parcel)
+	size_t len, struct outbox *out, struct queued_packet *queued)
 {
 	struct server *s = l->server;
 	const struct view *view = atomic_load(&s->view);
 	struct packet packet;
 
 	assert(out->capacity - out->count >= LANE_OUT_MAX);
-	if (!view || len > PARCEL_MAX || !ip_is_unicast(&flow->remote.ip) || !flow->remote.port) {
+	if (!view || len > PACKET_MAX || !ip_is_unicast(&flow->remote.ip) || !flow->remote.port) {
 		stats_inc(&l->stats, view ? STATS_PEER_LENGTH : STATS_PEER_NO_CLUSTER);
 		return false;
 	}
-	parcel->bare = seal_is_bare(s->seal, bytes, len);
-	if (parcel->bare) {
-		parcel_fill(parcel, flow, (struct span){bytes, len});
+	queued->bare = seal_is_bare(s->seal, bytes, len);
+	if (queued->bare) {
+		queued_packet_fill(queued, flow, (struct span){bytes, len});
 		return true;
 	}
 
@@ -102,7 +102,7 @@ bool lane_peer_input(struct lane *l, const struct now *now, const struct flow *f
 	mail_flush(&mail);
 	if (!for_cluster)
 		return false;
-	parcel_fill(parcel, flow, packet.messages);
-	parcel->packet = packet;
+	queued_packet_fill(queued, flow, packet.messages);
+	queued->packet = packet;
 	return true;
 }

@@ -10,7 +10,7 @@
 struct page {
 	uint64_t cursor; /* where the next page begins */
 	size_t len;
-	uint8_t bytes[PARCEL_MAX];
+	uint8_t bytes[PACKET_MAX];
 };
 
 /* The answer to one PULL while it grows. */
@@ -129,8 +129,8 @@ void peer_handle_pull(struct peer_request *rq)
 	a.cursor = q->cursor;
 	a.looked = 0;
 	a.pages = 0;
-	if (size > PARCEL_MAX)
-		size = PARCEL_MAX;
+	if (size > PACKET_MAX)
+		size = PACKET_MAX;
 	do {
 		add_page(&a, size);
 	} while (!pull_is_over(&a) && a.pages < q->window && a.pages < room);

@@ -116,19 +116,19 @@ void lane_tracker_input(struct lane *l, const struct now *now, const struct flow
 
 /* A datagram from another server that a lane hands on to the cluster's thread (cluster.h). It is a
  * copy, so that it can wait in a queue. */
-struct parcel {
+struct queued_packet {
 	struct flow flow;
 	bool bare;            /* one unencrypted base message; packet means nothing */
 	struct packet packet; /* before use, set its messages to bytes[0 … len) */
 	size_t len;
-	uint8_t bytes[PARCEL_MAX];
+	uint8_t bytes[PACKET_MAX];
 };
 
 /* Handles one datagram from another server: from the peer port (flow->socket FLOW_PEER) or from the
  * lane's own socket (FLOW_ASK). Decrypts bytes in place. out needs room for LANE_OUT_MAX datagrams.
- * True: *parcel has something for the cluster. A server without a cluster drops every datagram. */
+ * True: *queued has something for the cluster. A server without a cluster drops every datagram. */
 bool lane_peer_input(struct lane *l, const struct now *now, const struct flow *flow, uint8_t *bytes,
-	size_t len, struct outbox *out, struct parcel *parcel);
+	size_t len, struct outbox *out, struct queued_packet *queued);
 
 /* Makes the server a member of a cluster, before its lanes run. seal (for envelopes) and view are
  * borrowed. random seeds the lanes' requests to other servers. DHT_ENOMEM. */

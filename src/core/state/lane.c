@@ -9,7 +9,7 @@
 
 struct mail lane_mail(struct lane *l, const struct now *now, struct outbox *out, size_t left)
 {
-	size_t max = out->datagram_max < PARCEL_MAX ? out->datagram_max : PARCEL_MAX;
+	size_t max = out->datagram_max < PACKET_MAX ? out->datagram_max : PACKET_MAX;
 
 	return mail_begin(l->server->seal, &l->stream, &l->stats, now, out, max, left);
 }

@@ -24,8 +24,8 @@
 /* The most datagrams that one lane_input() or lane_tick() makes. */
 #define LANE_OUT_MAX 16
 
-/* The most bytes of messages in a parcel: as many as fit one datagram between servers. */
-#define PARCEL_MAX MSG_DATAGRAM_DEFAULT
+/* The most bytes of messages in a queued packet: as many as fit one datagram between servers. */
+#define PACKET_MAX MSG_DATAGRAM_DEFAULT
 
 /* When a datagram has arrived that had to wait, because the server was paused or restarted. */
 struct arrival {

@@ -23,9 +23,9 @@
 #define EVENTS_MAX      8
 
 /* Limits on the work per event, so that timers are checked often enough. */
-#define PARCELS_MAX 256
-#define BATCHES_MAX 4
-#define TICKS_MAX   16
+#define PACKETS_A_ROUND 256
+#define BATCHES_MAX     4
+#define TICKS_MAX       16
 
 #define TIMEOUT_MAX_MS 100
 _Static_assert(TIMEOUT_MAX_MS <= BEAT_IDLE_MAX_MS, "an idle thread looks stuck");
@@ -34,7 +34,7 @@ _Static_assert(TIMEOUT_MAX_MS <= BEAT_IDLE_MAX_MS, "an idle thread looks stuck")
 enum source {
 	SOURCE_KEEP_ALIVE,
 	SOURCE_ASK,
-	SOURCE_PARCELS,
+	SOURCE_QUEUE,
 	SOURCE_WAKE,
 };
 
@@ -122,21 +122,21 @@ static void serve_socket(struct cluster_thread *t, struct udp_socket *s, uint32_
 	}
 }
 
-static void serve_parcels(struct cluster_thread *t)
+static void serve_queue(struct cluster_thread *t)
 {
 	struct now now = clock_now();
-	const struct parcel *p;
+	const struct queued_packet *p;
 
-	parcels_clear(t->parts.parcels);
-	for (int n = 0; (p = parcels_next(t->parts.parcels)) != NULL; n++) {
+	packet_queue_clear(t->parts.packet_queue);
+	for (int n = 0; (p = packet_queue_next(t->parts.packet_queue)) != NULL; n++) {
 		/* Leave the rest for the next round. */
-		if (n == PARCELS_MAX) {
+		if (n == PACKETS_A_ROUND) {
 			eventfd_write(t->wake_fd, 1);
 			break;
 		}
 		flush_if_full(t, &now);
 		cluster_take(t->cluster, &now, p, &t->udp.out);
-		parcels_done(t->parts.parcels);
+		packet_queue_done(t->parts.packet_queue);
 	}
 	udp_send(&t->udp, now_mono_ms(&now));
 }
@@ -146,7 +146,7 @@ static void serve_wake(struct cluster_thread *t)
 	eventfd_t n;
 
 	eventfd_read(t->wake_fd, &n);
-	serve_parcels(t);
+	serve_queue(t);
 }
 
 static void serve(struct cluster_thread *t, uint32_t source)
@@ -156,7 +156,7 @@ static void serve(struct cluster_thread *t, uint32_t source)
 	switch (source) {
 	case SOURCE_KEEP_ALIVE: serve_socket(t, &s->keep_alive, FLOW_KEEP_ALIVE); break;
 	case SOURCE_ASK: serve_socket(t, &s->ask[s->workers], FLOW_ASK); break;
-	case SOURCE_PARCELS: serve_parcels(t); break;
+	case SOURCE_QUEUE: serve_queue(t); break;
 	default: serve_wake(t); break;
 	}
 }
@@ -279,7 +279,7 @@ static int open_events(struct cluster_thread *t)
 		return -1;
 	return watch_fd(t, s->keep_alive.fd, SOURCE_KEEP_ALIVE) |
 	       watch_fd(t, s->ask[s->workers].fd, SOURCE_ASK) |
-	       watch_fd(t, parcels_fd(t->parts.parcels), SOURCE_PARCELS) |
+	       watch_fd(t, packet_queue_fd(t->parts.packet_queue), SOURCE_QUEUE) |
 	       watch_fd(t, t->wake_fd, SOURCE_WAKE);
 }
 
@@ -308,7 +308,7 @@ struct cluster_thread *cluster_thread_new(const struct cluster_parts *parts)
 		parts->has_seeds, memory, &now);
 	if (!t->cluster)
 		errno = ENOMEM;
-	if (t->cluster && udp_buffers_init(&t->udp, PARCEL_MAX, OUTBOX_CAPACITY, PARCEL_MAX) == 0 &&
+	if (t->cluster && udp_buffers_init(&t->udp, PACKET_MAX, OUTBOX_CAPACITY, PACKET_MAX) == 0 &&
 		open_events(t) == 0)
 		return t;
 	cluster_thread_free(t);

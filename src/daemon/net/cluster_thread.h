@@ -18,7 +18,7 @@
 #include <stdbool.h>
 
 #include "core/cluster/cluster.h"
-#include "daemon/net/parcels.h"
+#include "daemon/net/packet_queue.h"
 #include "daemon/net/peer_sockets.h"
 #include "sys/beat.h"
 
@@ -33,7 +33,7 @@ struct cluster_parts {
 	bool has_seeds;
 	struct storage *storage; /* stores the list of members; NULL: it is not stored */
 	struct peer_sockets *sockets;
-	struct parcels *parcels;
+	struct packet_queue *packet_queue;
 	/* The workers' beats, `workers` of them; each is NULL until its worker runs. */
 	const struct beat *const *beats;
 	size_t workers;

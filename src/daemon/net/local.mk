@@ -8,7 +8,7 @@ libdaemon_la_SOURCES += \
 	src/daemon/net/latency.c src/daemon/net/latency.h \
 	src/daemon/net/listeners.c src/daemon/net/listeners.h \
 	src/daemon/net/netstat.c src/daemon/net/netstat.h \
-	src/daemon/net/parcels.c src/daemon/net/parcels.h \
+	src/daemon/net/packet_queue.c src/daemon/net/packet_queue.h \
 	src/daemon/net/pause.c src/daemon/net/pause.h \
 	src/daemon/net/peer_sockets.c src/daemon/net/peer_sockets.h \
 	src/daemon/net/probe.c src/daemon/net/probe.h \

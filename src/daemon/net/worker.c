@@ -120,13 +120,13 @@ static void answer_client(struct worker *w, const struct udp_got *g, const struc
 /* Handles a datagram from another server. */
 static void take_peer_datagram(struct worker *w, struct udp_got *g, const struct now *now)
 {
-	struct parcel lost, *room = parcels_room(w->parts.parcels, w->parts.index);
+	struct queued_packet lost, *room = packet_queue_room(w->parts.packet_queue, w->parts.index);
 
 	if (!lane_peer_input(w->parts.lane, now, &g->flow, g->bytes, g->len, &w->udp.out,
 		    room ? room : &lost))
 		return;
 	if (room)
-		parcels_send(w->parts.parcels, w->parts.index);
+		packet_queue_send(w->parts.packet_queue, w->parts.index);
 	else
 		stats_inc(w->stats, STATS_PEER_LOST);
 }
@@ -478,7 +478,7 @@ struct worker *worker_start(const struct worker_parts *parts)
 		parts->probes->sockets[parts->index] = parts->in[0].fd;
 	/* Clients and other servers do not know listen.max_datagram, so there is always room for
 	 * what every IPv6 path carries. */
-	size_t max = parts->datagram_max, in_max = max > PARCEL_MAX ? max : PARCEL_MAX;
+	size_t max = parts->datagram_max, in_max = max > PACKET_MAX ? max : PACKET_MAX;
 	w->request_max = in_max;
 	if (parts->listeners > parts->clients && in_max < TRACKER_DATAGRAM_MAX)
 		in_max = TRACKER_DATAGRAM_MAX;

@@ -28,7 +28,7 @@
 
 #include "core/serve/server.h"
 #include "daemon/net/latency.h"
-#include "daemon/net/parcels.h"
+#include "daemon/net/packet_queue.h"
 #include "daemon/net/probe.h"
 #include "daemon/net/udp.h"
 #include "daemon/net/warden.h"
@@ -55,7 +55,7 @@ struct worker_parts {
 	struct udp_socket *peer;           /* the peer port */
 	const struct udp_socket *peer_out; /* sends the replies to its requests */
 	struct udp_socket *ask;            /* sends this worker's own requests */
-	struct parcels *parcels;
+	struct packet_queue *packet_queue;
 	struct storage *storage; /* NULL: no answer waits for the disk */
 	size_t datagram_max;
 };

@@ -222,13 +222,13 @@ static void sources_that_are_no_host(void **state)
 	struct net *net = *state;
 	struct now now = net_now(net, ASKED);
 	uint8_t bytes[32];
-	struct parcel parcel;
+	struct queued_packet queued;
 
 	for (size_t i = 0; i <= COUNT(bad); i++) {
 		struct flow flow = rig_flow(i < COUNT(bad) ? bad[i] : "192.0.2.1:8471");
 		size_t len = rig_unhex("05 0010" IP_7, bytes, sizeof(bytes));
 		assert_int_equal(lane_peer_input(net->nodes[ASKED].lane, &now, &flow, bytes, len,
-					 &net->out, &parcel),
+					 &net->out, &queued),
 			i == COUNT(bad));
 	}
 	assert_int_equal(net->out.count, 0);

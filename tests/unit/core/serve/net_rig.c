@@ -247,14 +247,14 @@ static void deliver(struct net *net, struct net_datagram *p)
 {
 	struct flow flow = {.remote = id_of(p->from), .socket = p->socket};
 	struct now now = net_now(net, p->to);
-	struct parcel parcel;
+	struct queued_packet queued;
 
 	p->due_us = UINT64_MAX;
 	if (net->nodes[p->to].paused)
 		return;
 	if (p->socket == FLOW_PEER)
 		flow.remote.port = ASK_PORT;
-	lane_peer_input(net->nodes[p->to].lane, &now, &flow, p->bytes, p->len, &net->out, &parcel);
+	lane_peer_input(net->nodes[p->to].lane, &now, &flow, p->bytes, p->len, &net->out, &queued);
 	collect(net, p->to);
 }
 

@@ -8,7 +8,7 @@ tests_unit_daemon_net_all_SOURCES = $(unit_main) \
 	tests/unit/daemon/net/test_latency.c \
 	tests/unit/daemon/net/test_listeners.c \
 	tests/unit/daemon/net/test_netstat.c \
-	tests/unit/daemon/net/test_parcels.c \
+	tests/unit/daemon/net/test_packet_queue.c \
 	tests/unit/daemon/net/test_pause.c \
 	tests/unit/daemon/net/test_peer_sockets.c \
 	tests/unit/daemon/net/test_probe.c \

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 #include "config.h"
 
-#include "daemon/net/parcels.h"
+#include "daemon/net/packet_queue.h"
 
 #include <stdatomic.h>
 #include <stdlib.h>
@@ -11,39 +11,39 @@
 struct ring {
 	_Alignas(64) _Atomic(uint32_t) head; /* written by the worker */
 	_Alignas(64) _Atomic(uint32_t) tail; /* written by the reader */
-	struct parcel *slots;                /* PARCELS_RING of them */
+	struct queued_packet *slots;         /* PACKET_QUEUE_RING of them */
 };
 
-struct parcels {
+struct packet_queue {
 	int fd;
 	size_t count;
 	size_t turn; /* the ring to look at next */
 	struct ring rings[];
 };
 
-struct parcels *parcels_new(size_t workers)
+struct packet_queue *packet_queue_new(size_t workers)
 {
-	size_t size = sizeof(struct parcels) + workers * sizeof(struct ring);
-	struct parcels *p = aligned_alloc(64, (size + 63) / 64 * 64);
+	size_t size = sizeof(struct packet_queue) + workers * sizeof(struct ring);
+	struct packet_queue *p = aligned_alloc(64, (size + 63) / 64 * 64);
 
 	if (!p)
 		return NULL;
-	*p = (struct parcels){.fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)};
+	*p = (struct packet_queue){.fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)};
 	for (; p->count < workers; p->count++) {
 		struct ring *r = &p->rings[p->count];
 		atomic_init(&r->head, 0);
 		atomic_init(&r->tail, 0);
-		r->slots = calloc(PARCELS_RING, sizeof(*r->slots));
+		r->slots = calloc(PACKET_QUEUE_RING, sizeof(*r->slots));
 		if (!r->slots)
 			break;
 	}
 	if (p->fd >= 0 && p->count == workers)
 		return p;
-	parcels_free(p);
+	packet_queue_free(p);
 	return NULL;
 }
 
-void parcels_free(struct parcels *p)
+void packet_queue_free(struct packet_queue *p)
 {
 	if (!p)
 		return;
@@ -54,17 +54,17 @@ void parcels_free(struct parcels *p)
 	free(p);
 }
 
-struct parcel *parcels_room(struct parcels *p, size_t worker)
+struct queued_packet *packet_queue_room(struct packet_queue *p, size_t worker)
 {
 	struct ring *r = &p->rings[worker];
 	uint32_t head = atomic_load_explicit(&r->head, memory_order_relaxed);
 
-	if (head - atomic_load_explicit(&r->tail, memory_order_acquire) == PARCELS_RING)
+	if (head - atomic_load_explicit(&r->tail, memory_order_acquire) == PACKET_QUEUE_RING)
 		return NULL;
-	return &r->slots[head % PARCELS_RING];
+	return &r->slots[head % PACKET_QUEUE_RING];
 }
 
-void parcels_send(struct parcels *p, size_t worker)
+void packet_queue_send(struct packet_queue *p, size_t worker)
 {
 	struct ring *r = &p->rings[worker];
 	uint32_t head = atomic_load_explicit(&r->head, memory_order_relaxed);
@@ -73,31 +73,31 @@ void parcels_send(struct parcels *p, size_t worker)
 	eventfd_write(p->fd, 1);
 }
 
-int parcels_fd(const struct parcels *p)
+int packet_queue_fd(const struct packet_queue *p)
 {
 	return p->fd;
 }
 
-void parcels_clear(struct parcels *p)
+void packet_queue_clear(struct packet_queue *p)
 {
 	eventfd_t n;
 
 	eventfd_read(p->fd, &n);
 }
 
-const struct parcel *parcels_next(struct parcels *p)
+const struct queued_packet *packet_queue_next(struct packet_queue *p)
 {
 	for (size_t i = 0; i < p->count; i++) {
 		struct ring *r = &p->rings[p->turn];
 		uint32_t tail = atomic_load_explicit(&r->tail, memory_order_relaxed);
 		if (tail != atomic_load_explicit(&r->head, memory_order_acquire))
-			return &r->slots[tail % PARCELS_RING];
+			return &r->slots[tail % PACKET_QUEUE_RING];
 		p->turn = (p->turn + 1) % p->count;
 	}
 	return NULL;
 }
 
-void parcels_done(struct parcels *p)
+void packet_queue_done(struct packet_queue *p)
 {
 	struct ring *r = &p->rings[p->turn];
 	uint32_t tail = atomic_load_explicit(&r->tail, memory_order_relaxed);
