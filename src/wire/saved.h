@@ -6,9 +6,9 @@
  *     entry = FLAGS u8, [HLEN u8, HASH], IP (4 or 16 bytes), PORT u16, VERSION u64, EXPIRY u48
  *
  * The FLAGS tell when an entry is for the same hash as the one before it, and leaves the hash out.
- * EXPIRY is in milliseconds of the file's own time (keeper.h), which continues from start to start;
- * in an export, of the wall clock. CHECK covers all other bytes. It protects against accidents
- * only: anybody who can write the file can write any record.
+ * EXPIRY is in milliseconds of the file's own time (checkpoint.h), which continues from start to
+ * start; in an export, of the wall clock. CHECK covers all other bytes. It protects against
+ * accidents only: anybody who can write the file can write any record.
  *
  * What always holds: a page that was written reads back as the same records in the same order. From
  * any other bytes the reader takes nothing, or only records that a page could have held. Pure;

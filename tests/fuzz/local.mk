@@ -3,7 +3,7 @@
 # targets with libFuzzer as well:  tests/fuzz/fuzz_msg NEW-INPUTS tests/fuzz/corpus/msg
 fuzz_replays = tests/fuzz/replay_client tests/fuzz/replay_conf tests/fuzz/replay_dump \
 	tests/fuzz/replay_head tests/fuzz/replay_http tests/fuzz/replay_inside \
-	tests/fuzz/replay_keeper tests/fuzz/replay_msg tests/fuzz/replay_pages tests/fuzz/replay_peer \
+	tests/fuzz/replay_checkpoint tests/fuzz/replay_msg tests/fuzz/replay_pages tests/fuzz/replay_peer \
 	tests/fuzz/replay_server tests/fuzz/replay_sums tests/fuzz/replay_talk \
 	tests/fuzz/replay_tracker tests/fuzz/replay_varlink
 
@@ -32,8 +32,8 @@ tests_fuzz_replay_http_LDADD = $(fuzz_daemon_ldadd)
 tests_fuzz_replay_inside_SOURCES = tests/fuzz/fuzz_inside.c tests/fuzz/fuzz.h tests/fuzz/replay.c
 tests_fuzz_replay_inside_LDADD = libcore.la
 
-tests_fuzz_replay_keeper_SOURCES = tests/fuzz/fuzz_keeper.c tests/fuzz/fuzz.h tests/fuzz/replay.c
-tests_fuzz_replay_keeper_LDADD = libcore.la
+tests_fuzz_replay_checkpoint_SOURCES = tests/fuzz/fuzz_checkpoint.c tests/fuzz/fuzz.h tests/fuzz/replay.c
+tests_fuzz_replay_checkpoint_LDADD = libcore.la
 
 tests_fuzz_replay_msg_SOURCES = tests/fuzz/fuzz_msg.c tests/fuzz/fuzz.h tests/fuzz/replay.c
 tests_fuzz_replay_msg_LDADD = libwire.la
@@ -66,7 +66,7 @@ tests_fuzz_replay_varlink_LDADD = $(fuzz_daemon_ldadd)
 if FUZZERS
 fuzz_ldflags = $(AM_LDFLAGS) -fsanitize=fuzzer
 noinst_PROGRAMS += tests/fuzz/fuzz_client tests/fuzz/fuzz_conf tests/fuzz/fuzz_dump \
-	tests/fuzz/fuzz_head tests/fuzz/fuzz_http tests/fuzz/fuzz_inside tests/fuzz/fuzz_keeper \
+	tests/fuzz/fuzz_head tests/fuzz/fuzz_http tests/fuzz/fuzz_inside tests/fuzz/fuzz_checkpoint \
 	tests/fuzz/fuzz_msg tests/fuzz/fuzz_pages tests/fuzz/fuzz_peer tests/fuzz/fuzz_server \
 	tests/fuzz/fuzz_sums tests/fuzz/fuzz_talk tests/fuzz/fuzz_tracker tests/fuzz/fuzz_varlink
 tests_fuzz_fuzz_client_SOURCES = tests/fuzz/fuzz_client.c tests/fuzz/fuzz.h
@@ -87,9 +87,9 @@ tests_fuzz_fuzz_http_LDFLAGS = $(fuzz_ldflags)
 tests_fuzz_fuzz_inside_SOURCES = tests/fuzz/fuzz_inside.c tests/fuzz/fuzz.h
 tests_fuzz_fuzz_inside_LDADD = libcore.la
 tests_fuzz_fuzz_inside_LDFLAGS = $(fuzz_ldflags)
-tests_fuzz_fuzz_keeper_SOURCES = tests/fuzz/fuzz_keeper.c tests/fuzz/fuzz.h
-tests_fuzz_fuzz_keeper_LDADD = libcore.la
-tests_fuzz_fuzz_keeper_LDFLAGS = $(fuzz_ldflags)
+tests_fuzz_fuzz_checkpoint_SOURCES = tests/fuzz/fuzz_checkpoint.c tests/fuzz/fuzz.h
+tests_fuzz_fuzz_checkpoint_LDADD = libcore.la
+tests_fuzz_fuzz_checkpoint_LDFLAGS = $(fuzz_ldflags)
 tests_fuzz_fuzz_msg_SOURCES = tests/fuzz/fuzz_msg.c tests/fuzz/fuzz.h
 tests_fuzz_fuzz_msg_LDADD = libwire.la
 tests_fuzz_fuzz_msg_LDFLAGS = $(fuzz_ldflags)

@@ -91,7 +91,7 @@ static void put_in(struct disk *d, size_t at, struct pair *p)
 	d->count++;
 }
 
-static void apply(struct disk *d, const struct keeper_op *op)
+static void apply(struct disk *d, const struct checkpoint_op *op)
 {
 	struct span key = {.p = op->key, .len = op->key_len};
 	bool there;
@@ -110,7 +110,7 @@ static void apply(struct disk *d, const struct keeper_op *op)
 	}
 }
 
-void disk_apply(struct disk *d, const struct keeper_batch *b)
+void disk_apply(struct disk *d, const struct checkpoint_batch *b)
 {
 	for (size_t i = 0; i < b->count; i++)
 		apply(d, &b->ops[i]);
@@ -241,10 +241,10 @@ static bool page_has(const struct pair *p, const struct hash *hash, const struct
  * were written. */
 bool disk_has(const struct disk *d, const struct hash *hash, const struct addr *provider)
 {
-	uint8_t key[3] = {KEEPER_IMAGE};
+	uint8_t key[3] = {CHECKPOINT_IMAGE};
 	bool there;
 
-	for (size_t i = d->count; i > 0 && d->pairs[i - 1]->bytes[0] == KEEPER_JOURNAL; i--)
+	for (size_t i = d->count; i > 0 && d->pairs[i - 1]->bytes[0] == CHECKPOINT_JOURNAL; i--)
 		if (page_has(d->pairs[i - 1], hash, provider))
 			return true;
 	store_be16(key + 1, (uint16_t)table_key_of(hash_span(hash)).partition);

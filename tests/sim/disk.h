@@ -26,7 +26,7 @@ struct disk {
 };
 
 /* Writes a batch. */
-void disk_apply(struct disk *d, const struct keeper_batch *b);
+void disk_apply(struct disk *d, const struct checkpoint_batch *b);
 
 /* Replaces everything by one value of up to DISK_ONE_MAX bytes. disk_one() returns it as it was
  * written, or nothing (len 0) when it was damaged. */

@@ -105,12 +105,12 @@ static struct disk *written(struct keep *k)
 	return k->state == FLUSH_NEW ? &k->renewed : &k->file;
 }
 
-/* The keeper's clocks. With KEEP_WHOLE all is as if the machine never rebooted. */
-static struct keeper_moment moment(const struct sim *s, const struct node *n)
+/* The checkpointer's clocks. With KEEP_WHOLE all is as if the machine never rebooted. */
+static struct checkpoint_moment moment(const struct sim *s, const struct node *n)
 {
 	struct now now = node_now(s, n);
 	bool whole = n->keep.mode == KEEP_WHOLE;
-	struct keeper_moment m = {
+	struct checkpoint_moment m = {
 		.boot_ms = (now.mono_us - (whole ? n->clock.epoch_us : 0)) / 1000,
 		.wall_ms = now.wall_ms,
 		.boot = {1},
@@ -259,7 +259,7 @@ void keep_look(struct sim *s, struct node *n, const struct lane *lane)
 	struct keep *k = &n->keep;
 	bool waits = lane ? lane_hurries(lane) : atomic_load(&n->server->awaited);
 
-	if (k->keeper && !k->poked && waits)
+	if (k->checkpoint && !k->poked && waits)
 		hurry(s, k);
 }
 
@@ -268,7 +268,7 @@ void keep_members(struct sim *s, struct node *n, struct span bytes)
 	struct keep *k = &n->keep;
 	uint64_t look_us = s->now_us + FLUSHER_LOOK_MS * SIM_MS;
 
-	if (!k->keeper)
+	if (!k->checkpoint)
 		return;
 	disk_put_one(&k->said, bytes);
 	if (k->mode == KEEP_SYNC)
@@ -289,7 +289,7 @@ void keep_flush(struct sim *s, struct node *n)
 {
 	if (n->keep.found)
 		end_start(s, n, 0);
-	if (n->keep.keeper)
+	if (n->keep.checkpoint)
 		go_on(s, n, true);
 }
 
@@ -299,7 +299,7 @@ void keep_cut(struct sim *s, struct node *n)
 {
 	struct keep *k = &n->keep;
 
-	if (!k->keeper)
+	if (!k->checkpoint)
 		return;
 	if (k->mode == KEEP_WHOLE)
 		keep_flush(s, n);
@@ -311,10 +311,10 @@ void keep_cut(struct sim *s, struct node *n)
 	free(k->found);
 	k->found = NULL;
 	table_set_source(server_table(n->server), NULL);
-	keeper_free(k->keeper);
+	checkpoint_free(k->checkpoint);
 	disk_clear(&k->renewed);
 	disk_clear(&k->said);
-	k->keeper = NULL;
+	k->checkpoint = NULL;
 	k->state = FLUSH_SETTLED;
 	k->breaks = k->poked = k->owes_members = false;
 	k->slow_until_us = k->full_until_us = 0;
@@ -383,7 +383,7 @@ void keep_heal(struct sim *s, struct node *n)
 
 static struct span clock_of(const struct disk *d)
 {
-	static const uint8_t clock = KEEPER_CLOCK;
+	static const uint8_t clock = CHECKPOINT_CLOCK;
 
 	return disk_get(d, (struct span){.p = &clock, .len = 1});
 }
@@ -414,7 +414,7 @@ static int64_t precision_us(const struct sim *s, const struct node *n)
 
 static bool went_back(const struct sim *s, const struct node *n)
 {
-	return node_now(s, n).wall_ms + KEEPER_BACK_MS < wall_ms(&n->keep.file);
+	return node_now(s, n).wall_ms + CHECKPOINT_BACK_MS < wall_ms(&n->keep.file);
 }
 
 bool keep_may_reboot(const struct sim *s, const struct node *n)
@@ -448,7 +448,7 @@ static size_t *shuffled(struct rng *rng, size_t count)
 }
 
 /* Reads all pages of one kind, by several threads and in random order. */
-static void read_pages(struct sim *s, struct node *n, struct keeper *into, uint8_t kind)
+static void read_pages(struct sim *s, struct node *n, struct checkpoint *into, uint8_t kind)
 {
 	struct keep *k = &n->keep;
 	struct now now = node_now(s, n);
@@ -458,62 +458,62 @@ static void read_pages(struct sim *s, struct node *n, struct keeper *into, uint8
 	size_t *order = shuffled(&k->rng, count);
 
 	for (size_t i = 0; i < count; i++)
-		keeper_load(into, &k->loads[rng_below(&k->rng, KEEP_LOADS)],
+		checkpoint_load(into, &k->loads[rng_below(&k->rng, KEEP_LOADS)],
 			disk_key(&k->file, first + order[i]),
 			disk_value(&k->file, first + order[i]), &now);
 	free(order);
 	k->loaded = 0;
 	for (uint32_t i = 0; i < KEEP_LOADS; i++) {
-		keeper_load_end(into, &k->loads[i]);
+		checkpoint_load_end(into, &k->loads[i]);
 		k->loaded += k->loads[i].records - k->loads[i].refused;
 	}
 }
 
 /* Reads a partition that a lane needs before its turn. */
-static int read_early(struct keeper_early *e, struct keeper_load *l, uint32_t partition)
+static int read_early(struct checkpoint_early *e, struct checkpoint_load *l, uint32_t partition)
 {
 	struct keep *k = container_of(e, struct keep, early);
 	struct now now = node_now(k->sim, container_of(k, struct node, keep));
-	uint8_t first[3] = {KEEPER_IMAGE};
+	uint8_t first[3] = {CHECKPOINT_IMAGE};
 
 	store_be16(first + 1, (uint16_t)partition);
 	for (size_t i = disk_find(&k->file, (struct span){first, 3}); i < k->file.count; i++) {
 		struct span key = disk_key(&k->file, i);
 		if (key.len < sizeof(first) || memcmp(key.p, first, sizeof(first)) != 0)
 			break;
-		keeper_load(e->keeper, l, key, disk_value(&k->file, i), &now);
+		checkpoint_load(e->checkpoint, l, key, disk_value(&k->file, i), &now);
 	}
 	k->loaded += l->records - l->refused;
 	return 0;
 }
 
 /* Reads as much as the server needs to begin. */
-static int begin_reading(struct sim *s, struct node *n, struct keeper *into)
+static int begin_reading(struct sim *s, struct node *n, struct checkpoint *into)
 {
 	struct keep *k = &n->keep;
-	struct keeper_moment at = moment(s, n);
+	struct checkpoint_moment at = moment(s, n);
 	struct now now = node_now(s, n);
-	int err = keeper_clock(into, clock_of(&k->file), &at, now_mono_ms(&now));
+	int err = checkpoint_clock(into, clock_of(&k->file), &at, now_mono_ms(&now));
 
 	if (err)
 		return err;
 	k->found = calloc(KEEP_LOADS, sizeof(*k->found));
 	assert(k->found);
 	for (uint32_t i = 0; i < KEEP_LOADS; i++)
-		k->loads[i] = (struct keeper_load){.found = &k->found[i]};
-	read_pages(s, n, into, KEEPER_JOURNAL);
-	k->early = (struct keeper_early){.read = read_early};
-	keeper_begin_early(into, &k->early);
+		k->loads[i] = (struct checkpoint_load){.found = &k->found[i]};
+	read_pages(s, n, into, CHECKPOINT_JOURNAL);
+	k->early = (struct checkpoint_early){.read = read_early};
+	checkpoint_begin_early(into, &k->early);
 	return 0;
 }
 
-static int end_reading(struct sim *s, struct node *n, struct keeper *into)
+static int end_reading(struct sim *s, struct node *n, struct checkpoint *into)
 {
 	struct keep *k = &n->keep;
 
-	read_pages(s, n, into, KEEPER_IMAGE);
-	(void)keeper_end_early(&k->early);
-	int err = keeper_loaded(into, k->loads, KEEP_LOADS);
+	read_pages(s, n, into, CHECKPOINT_IMAGE);
+	(void)checkpoint_end_early(&k->early);
+	int err = checkpoint_loaded(into, k->loads, KEEP_LOADS);
 	free(k->found);
 	k->found = NULL;
 	return err;
@@ -525,7 +525,7 @@ static void end_start(struct sim *s, struct node *n, int err)
 	struct keep *k = &n->keep;
 
 	if (!err)
-		err = end_reading(s, n, k->keeper);
+		err = end_reading(s, n, k->checkpoint);
 	if (!err) {
 		k->file.harmed = false;
 		return;
@@ -554,9 +554,9 @@ void keep_start(struct sim *s, struct node *n)
 
 	if (k->mode == KEEP_NONE || k->mode == KEEP_OFF)
 		return;
-	k->keeper = keeper_new(n->server, k->mode == KEEP_SYNC);
-	assert(k->keeper);
-	flusher_init(&k->flusher, k->keeper, k->mode == KEEP_SYNC);
+	k->checkpoint = checkpoint_new(n->server, k->mode == KEEP_SYNC);
+	assert(k->checkpoint);
+	flusher_init(&k->flusher, k->checkpoint, k->mode == KEEP_SYNC);
 	if (is_out_of_time(s, n)) {
 		oracle_disk_lost(s, n->index, 0, false);
 		if (missed_us(s, n) < 0)
@@ -566,7 +566,7 @@ void keep_start(struct sim *s, struct node *n)
 		if (!went_back(s, n) && missed_us(s, n) > 0)
 			disk_clear(&k->file);
 	}
-	int err = begin_reading(s, n, k->keeper);
+	int err = begin_reading(s, n, k->checkpoint);
 	if (err || !is_impatient(s, n))
 		end_start(s, n, err);
 	uint64_t first_us = s->now_us + rng_below(&k->rng, (uint32_t)s->plan.disk_every_us + 1);
@@ -632,14 +632,14 @@ void keep_check(struct sim *s, struct node *n)
 	struct now now = node_now(s, n);
 
 	keep_flush(s, n);
-	if (!k->keeper || !k->flusher.has_all)
+	if (!k->checkpoint || !k->flusher.has_all)
 		return;
 	struct server *other = server_new(&n->policy, &seed, 1, &now);
-	struct keeper *into = other ? keeper_new(other, false) : NULL;
+	struct checkpoint *into = other ? checkpoint_new(other, false) : NULL;
 	assert(into);
 	if (begin_reading(s, n, into) != 0 || end_reading(s, n, into) != 0)
 		sim_fail(s, "unread", "server %u could not read back what it wrote", n->index);
 	compare(s, n, server_table(other));
-	keeper_free(into);
+	checkpoint_free(into);
 	server_free(other);
 }

@@ -44,7 +44,7 @@ struct keep {
 	struct event event; /* the thread's next turn */
 	enum keep_mode mode;
 	struct rng rng;
-	struct keeper *keeper; /* NULL: the server is down, or keeps nothing */
+	struct checkpoint *checkpoint; /* NULL: the server is down, or keeps nothing */
 	struct flusher flusher;
 	enum flusher_file state;
 	struct disk file;    /* what a start finds */
@@ -61,9 +61,9 @@ struct keep {
 	struct disk said, members, old_members;
 	uint64_t loaded; /* records that the last start has read */
 	/* For reading back. Some starts do not wait for the images. */
-	struct keeper_load loads[KEEP_LOADS];
-	struct keeper_found *found;
-	struct keeper_early early;
+	struct checkpoint_load loads[KEEP_LOADS];
+	struct checkpoint_found *found;
+	struct checkpoint_early early;
 };
 
 void keep_init(struct sim *s, struct node *n);

@@ -23,14 +23,14 @@
  * over each datagram that is delivered (time, sender, receiver, bytes) and each event of the plan:
  * equal traces are equal runs, with any compiler and any sanitizer.
  *
- * A server's disk has what the core's keeper has written there, a batch at a time, and the keeper
- * reads it back as well. In a run disks are off, written in batches, written before anything is
- * acknowledged ('sync'), or some of each. They are slow, full and broken at times, and the power
- * may fail in the middle of a batch, for one machine or for all. Without the class 'disk' a disk
- * has at the end all that its server had. Files come back as they were, in an old state, damaged or
- * not at all, and wall clocks are set while a server is down. One case is left out, as no server
- * could notice it: a wall clock is set back by less than the time that its machine was down, and
- * the machine reboots.
+ * A server's disk has what the core's checkpointer has written there, a batch at a time, and the
+ * checkpointer reads it back as well. In a run disks are off, written in batches, written before
+ * anything is acknowledged ('sync'), or some of each. They are slow, full and broken at times, and
+ * the power may fail in the middle of a batch, for one machine or for all. Without the class 'disk'
+ * a disk has at the end all that its server had. Files come back as they were, in an old state,
+ * damaged or not at all, and wall clocks are set while a server is down. One case is left out, as
+ * no server could notice it: a wall clock is set back by less than the time that its machine was
+ * down, and the machine reboots.
  *
  * A run has one to three rounds. In each, faults come for some minutes, of the classes that the
  * seed has (most classes have a chance of one half). Meanwhile everything that leaves a server is

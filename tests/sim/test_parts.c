@@ -253,10 +253,10 @@ static void names_of_faults(void **state)
 
 static void disk_op(struct disk *d, uint8_t key, uint8_t value, size_t len)
 {
-	static struct keeper_batch b;
+	static struct checkpoint_batch b;
 
-	b = (struct keeper_batch){.count = 1};
-	b.ops[0] = (struct keeper_op){.key_len = 2,
+	b = (struct checkpoint_batch){.count = 1};
+	b.ops[0] = (struct checkpoint_op){.key_len = 2,
 		.key = {key, 1},
 		.value = {.p = (const uint8_t[]){value, value, value}, .len = len}};
 	disk_apply(d, &b);

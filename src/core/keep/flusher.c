@@ -5,9 +5,9 @@
  * from other servers, which do not trigger a flush themselves. */
 #define FIRST_MS 1000
 
-void flusher_init(struct flusher *f, struct keeper *k, bool first)
+void flusher_init(struct flusher *f, struct checkpoint *cp, bool first)
 {
-	*f = (struct flusher){.keeper = k, .first = first};
+	*f = (struct flusher){.checkpoint = cp, .first = first};
 }
 
 uint64_t flusher_until_us(const struct flusher *f)
@@ -20,7 +20,7 @@ uint64_t flusher_until_us(const struct flusher *f)
 static bool is_due(const struct flusher *f, const struct flusher_news *n)
 {
 	return n->stop_us || n->us >= flusher_until_us(f) ||
-	       (!f->retry_us && (n->hurries || keeper_is_pressed(f->keeper)));
+	       (!f->retry_us && (n->hurries || checkpoint_is_pressed(f->checkpoint)));
 }
 
 static enum flusher_step begin_round(struct flusher *f, const struct flusher_news *n)
@@ -29,7 +29,7 @@ static enum flusher_step begin_round(struct flusher *f, const struct flusher_new
 		return n->new_members && !f->retry_us && !f->members_us ? FLUSH_MEMBERS
 		                                                        : FLUSH_REST;
 	f->last = n->stop_us != 0;
-	keeper_hurry(f->keeper, f->last);
+	checkpoint_hurry(f->checkpoint, f->last);
 	f->begun_us = n->us;
 	f->retry_us = 0;
 	f->more = true;
@@ -41,7 +41,7 @@ static enum flusher_step end_round(struct flusher *f, const struct flusher_news 
 {
 	uint64_t most_ms = f->first && n->interval_ms > FIRST_MS ? FIRST_MS : n->interval_ms;
 
-	f->next_us = f->begun_us + keeper_rest_ms(f->keeper, most_ms) * 1000;
+	f->next_us = f->begun_us + checkpoint_rest_ms(f->checkpoint, most_ms) * 1000;
 	if (f->members_us && f->members_us < f->next_us)
 		f->next_us = f->members_us;
 	return f->last ? FLUSH_END : FLUSH_REST;
@@ -60,9 +60,9 @@ static enum flusher_step write_members(struct flusher *f, const struct flusher_n
 static enum flusher_step tell(struct flusher *f, const struct flusher_news *n)
 {
 	if (n->file == FLUSH_SETTLED)
-		keeper_settled(f->keeper);
+		checkpoint_settled(f->checkpoint);
 	else
-		keeper_give_up(f->keeper);
+		checkpoint_give_up(f->checkpoint);
 	return FLUSH_TELL;
 }
 
@@ -71,10 +71,10 @@ static enum flusher_step write_on(struct flusher *f, const struct flusher_news *
 	bool stops = n->stop_us && (!f->last || n->us >= n->stop_us);
 
 	if (f->more && !stops) {
-		f->batch = keeper_plan(f->keeper, &n->at, n->now_ms, &f->more);
+		f->batch = checkpoint_plan(f->checkpoint, &n->at, n->now_ms, &f->more);
 		return f->batch ? FLUSH_WRITE : tell(f, n);
 	}
-	if (f->more || keeper_usage(f->keeper).waiting)
+	if (f->more || checkpoint_usage(f->checkpoint).waiting)
 		return write_members(f, n);
 	if (n->file == FLUSH_NEW)
 		return FLUSH_SETTLE;
@@ -95,8 +95,8 @@ static enum flusher_step follow(struct flusher *f, const struct flusher_news *n)
 		return write_members(f, n);
 	switch (f->step) {
 	case FLUSH_OPEN: return n->file == FLUSH_SPENT ? FLUSH_RENEW : write_on(f, n);
-	case FLUSH_RENEW: keeper_restart(f->keeper); break;
-	case FLUSH_WRITE: keeper_done(f->keeper, true); return tell(f, n);
+	case FLUSH_RENEW: checkpoint_restart(f->checkpoint); break;
+	case FLUSH_WRITE: checkpoint_done(f->checkpoint, true); return tell(f, n);
 	/* New replies wait for the next batch. Write it now, or they would all be refused until the
 	 * next round. */
 	case FLUSH_SETTLE: f->more = !f->last; break;
@@ -122,7 +122,7 @@ void flusher_fail(struct flusher *f, uint64_t us)
 	}
 	f->retry_us = retry_us;
 	if (f->step == FLUSH_WRITE)
-		keeper_done(f->keeper, false);
+		checkpoint_done(f->checkpoint, false);
 	else
-		keeper_give_up(f->keeper);
+		checkpoint_give_up(f->checkpoint);
 }

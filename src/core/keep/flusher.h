@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * flusher: the state machine that decides when the keeper's batches are written, and what happens
- * when the disk fails.
+ * flusher: the state machine that decides when the checkpointer's batches are written, and what
+ * happens when the disk fails.
  *
  *     flusher_next() ── a step ──▶ the caller does it ──▶ flusher_fail(), if that failed
  *          ▲                                                   │
@@ -28,7 +28,7 @@
 #ifndef DHT_CORE_KEEP_FLUSHER_H
 #define DHT_CORE_KEEP_FLUSHER_H
 
-#include "core/keep/keeper.h"
+#include "core/keep/checkpoint.h"
 
 #define FLUSHER_RETRY_MS 5000
 #define FLUSHER_LOOK_MS  250 /* the caller's polling interval during FLUSH_REST */
@@ -51,7 +51,7 @@ enum flusher_file { FLUSH_SPENT, FLUSH_NEW, FLUSH_SETTLED };
 
 /* The inputs that the caller passes in after each step. */
 struct flusher_news {
-	struct keeper_moment at;
+	struct checkpoint_moment at;
 	uint64_t now_ms; /* the server's clock */
 	uint64_t us;     /* the clock for timeouts */
 	uint64_t interval_ms;
@@ -62,10 +62,10 @@ struct flusher_news {
 };
 
 struct flusher {
-	struct keeper *keeper;
+	struct checkpoint *checkpoint;
 	bool first; /* replies wait until their change is on the disk */
 	enum flusher_step step;
-	const struct keeper_batch *batch;
+	const struct checkpoint_batch *batch;
 	bool more;    /* another batch is to follow */
 	bool last;    /* the round is the last one of a stop */
 	bool has_all; /* the last round has written everything */
@@ -73,8 +73,8 @@ struct flusher {
 	uint64_t retry_us, members_us; /* when to try again what has failed; 0: nothing has */
 };
 
-/* Borrows k. first: as in keeper_new(). */
-void flusher_init(struct flusher *f, struct keeper *k, bool first);
+/* Borrows cp. first: as in checkpoint_new(). */
+void flusher_init(struct flusher *f, struct checkpoint *cp, bool first);
 
 /* Returns the next step, once the previous one is done. After FLUSH_END another last round may
  * follow. */

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: BSD-2-Clause
 libcore_la_SOURCES += \
 	src/core/keep/flusher.c src/core/keep/flusher.h \
-	src/core/keep/keeper.c src/core/keep/keeper.h \
-	src/core/keep/keeper_impl.h \
-	src/core/keep/keeper_load.c
+	src/core/keep/checkpoint.c src/core/keep/checkpoint.h \
+	src/core/keep/checkpoint_impl.h \
+	src/core/keep/checkpoint_load.c

@@ -24,8 +24,8 @@
  * confirm that.
  *
  * All partitions are *withheld* after a reboot, until another server's clock has confirmed how long
- * the machine was off (keeper.h). Meanwhile this server sends no records to others, because they
- * may have expired.
+ * the machine was off (checkpoint.h). Meanwhile this server sends no records to others, because
+ * they may have expired.
  *
  * tests/model/complete.pml is a model of these rules, for Spin, but its tables are never full.
  * Change a rule there first.

@@ -36,8 +36,8 @@ uint64_t lane_release_us(const struct lane *l);
 /* Whether answers wait for the disk: then call lane_tick() after each write to it. */
 bool lane_holds(const struct lane *l);
 
-/* Whether an answer waits, or will wait, for a change that no batch has yet: the keeper (keeper.h)
- * should begin one. */
+/* Whether an answer waits, or will wait, for a change that no batch has yet: the checkpointer
+ * (checkpoint.h) should begin one. */
 bool lane_hurries(const struct lane *l);
 
 #endif

@@ -34,7 +34,7 @@ enum saving_state saving_state(const struct saving *s, uint64_t ticket)
 {
 	/* Read safe before lost: a batch that failed comes before a later one that did not. Both
 	 * are sequentially consistent, because a lane asks to be woken and then looks here, while
-	 * the keeper writes here and then wakes lanes; they must not miss each other. */
+	 * the checkpointer writes here and then wakes lanes; they must not miss each other. */
 	uint64_t safe = atomic_load(&s->safe);
 
 	if (atomic_load(&s->lost) >= ticket)

@@ -3,7 +3,7 @@
  * hold: answers that wait until what they promise is on the disk.
  *
  *     lane:    changes the table, writes it to its journal ─▶ hold_add()
- *     keeper:  a batch with all that the journals had ─▶ on the disk ─▶ saving: safe
+ *     storage: a batch with all that the journals had ─▶ on the disk ─▶ saving: safe
  *     lane:    hold_first() ─▶ is it safe? ─▶ the answer leaves
  *
  * Batches are numbered. After a lane has written a change to its journal, it takes a ticket: the
@@ -33,7 +33,7 @@
 #define HOLD_MS    3000
 #define HELD_MAX   (MSG_HEADER_LEN + MSG_TXID_LEN + 4 + 1 + UINT8_MAX + 16) /* a DONE */
 
-/* How far saving has come. All lanes and the keeper share one of these. */
+/* How far saving has come. All lanes and the checkpointer share one of these. */
 struct saving {
 	_Atomic(uint64_t) begun; /* the last batch that has begun */
 	_Atomic(uint64_t) safe;  /* the last batch that is whole on the disk */
@@ -59,8 +59,8 @@ bool saving_fails(const struct saving *s);
  * need wait. */
 void saving_is_late(struct saving *s);
 
-/* For the keeper. A batch begins; call this before looking into any journal. Gives the batch's
- * number. */
+/* For the checkpointer. A batch begins; call this before looking into any journal. Gives the
+ * batch's number. */
 uint64_t saving_begin(struct saving *s);
 /* A batch is on the disk that had all that was in the journals when it began. */
 void saving_done(struct saving *s, uint64_t batch);

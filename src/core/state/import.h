@@ -28,9 +28,9 @@ enum server_imported {
 
 /* Merges a record that was in a table once, of this server or another. told's end is by the wall
  * clock, in milliseconds since 1970; its lifetime is cut to the policy's longest. A version without
- * a stamp (0, or 1 for a withdrawal) gets a stamp of now. Watchers are told, the keeper writes the
- * change down, and repair brings it to the other owners. force: a record that was withdrawn here
- * later gets a version of now, and so is back. Any thread. */
+ * a stamp (0, or 1 for a withdrawal) gets a stamp of now. Watchers are told, the checkpointer
+ * writes the change down, and repair brings it to the other owners. force: a record that was
+ * withdrawn here later gets a version of now, and so is back. Any thread. */
 enum server_imported server_import(struct server *s, const struct table_key *key,
 	const struct record *told, bool force, const struct now *now);
 

@@ -1,16 +1,16 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * journal: what a lane has changed in the table, on its way to the keeper, which writes it to the
- * disk.
+ * journal: what a lane has changed in the table, on its way to the checkpointer, which writes it to
+ * the disk.
  *
- *     lane, one thread ── journal_push() ──▶ ring ── journal_take() ──▶ keeper, another
+ *     lane, one thread ── journal_push() ──▶ ring ── journal_take() ──▶ checkpointer, another
  *                          │ no room left
  *                          └──────────────▶ marks: this partition has to be read anew
  *
  * What always holds: when lane_store() returns, the change is in a journal, or was taken from it,
  * or its partition is marked. So no lane waits for a disk, and no change is missed. A partition is
- * marked after the table was changed, and the keeper takes the mark off before it reads the
- * partition: so a change that the keeper did not see leaves its mark behind.
+ * marked after the table was changed, and the checkpointer takes the mark off before it reads the
+ * partition: so a change that the checkpointer did not see leaves its mark behind.
  *
  * One thread pushes and one takes; there is no lock, and no memory is allocated after
  * journal_new().

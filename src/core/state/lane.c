@@ -89,7 +89,7 @@ enum saving_state server_is_saved(struct server *s, uint32_t partition, uint64_t
 {
 	if (!s->journals)
 		return SAVED;
-	/* Look in this order: the keeper sets imaging before it takes the mark off. */
+	/* Look in this order: the checkpointer sets imaging before it takes the mark off. */
 	if (*ticket == 0 && !marks_has(&s->missed, partition) &&
 		atomic_load(&s->imaging) != partition)
 		*ticket = saving_ticket(&s->saving);

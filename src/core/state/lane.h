@@ -75,7 +75,8 @@ struct server {
 	bool save_first;           /* a change is acknowledged only when it is saved */
 	_Atomic(bool) unread;      /* the disk may have records that the table does not have yet */
 	_Atomic(bool) awaited;     /* another server waits until its records are saved here */
-	_Atomic(uint32_t) imaging; /* the partition that the keeper reads, or TABLE_PARTITIONS */
+	_Atomic(uint32_t)
+		imaging; /* the partition that the checkpointer reads, or TABLE_PARTITIONS */
 	uint32_t lane_count;
 	struct lane **lanes;
 	struct lane *cluster_lane;
@@ -138,8 +139,8 @@ int server_record_changes(struct server *s, bool first);
 void server_forget_changes(struct server *s);
 
 /* Whether all that the table has of a partition is on the disk, so that a restart would find it. If
- * not, the keeper writes soon. Always SAVED in a server that stores nothing. Set *ticket to 0 for
- * the first question; later ones with the same ticket are about the same moment. */
+ * not, the checkpointer writes soon. Always SAVED in a server that stores nothing. Set *ticket to 0
+ * for the first question; later ones with the same ticket are about the same moment. */
 enum saving_state server_is_saved(struct server *s, uint32_t partition, uint64_t *ticket);
 
 #endif

@@ -52,11 +52,11 @@ void lane_tell(struct lane *l, const struct table_key *key, enum msg_event_kind 
 			.now_ms = now_ms});
 }
 
-/* Records a merge for the keeper, after the table has the change. If changes are saved before they
- * are acknowledged, even a merge that changed nothing goes to the journal: the same change may have
- * come through another lane, and not be saved yet. What goes there is the record that stands in the
- * table now, not one that lost against it. Otherwise a copy that a tombstone has buried could
- * outlive the tombstone on the disk, where that may stand for less long. */
+/* Records a merge for the checkpointer, after the table has the change. If changes are saved before
+ * they are acknowledged, even a merge that changed nothing goes to the journal: the same change may
+ * have come through another lane, and not be saved yet. What goes there is the record that stands
+ * in the table now, not one that lost against it. Otherwise a copy that a tombstone has buried
+ * could outlive the tombstone on the disk, where that may stand for less long. */
 static int save(
 	struct lane *l, const struct table_key *key, const struct table_wrote *wrote, int change)
 {

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
  * boot_id: which boot of the machine this is. Within one boot the boot's clock says how long ago
- * something was written, whatever was done to the wall clock since (core/keep/keeper.h).
+ * something was written, whatever was done to the wall clock since (core/keep/checkpoint.h).
  *
  * The kernel tells it below /proc/sys, which a unit may hide (ProcSubset=pid). There systemd
  * passes it in the environment (DHT_BOOT_ID=%b), which is read first.

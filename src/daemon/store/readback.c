@@ -17,7 +17,7 @@
 /* The first key that an image of this partition, or of a later one, can have. */
 static struct span image_start(uint32_t partition, uint8_t room[static 3])
 {
-	room[0] = KEEPER_IMAGE;
+	room[0] = CHECKPOINT_IMAGE;
 	store_be16(room + 1, (uint16_t)partition);
 	return (struct span){room, 3};
 }
@@ -25,8 +25,8 @@ static struct span image_start(uint32_t partition, uint8_t room[static 3])
 /* ---- Loading a partition on demand ---- */
 
 struct early_reader {
-	const struct keeper *keeper;
-	struct keeper_load *load;
+	const struct checkpoint *checkpoint;
+	struct checkpoint_load *load;
 	struct now now;
 };
 
@@ -34,12 +34,12 @@ static void take_early(void *arg, struct span key, struct span value)
 {
 	struct early_reader *r = arg;
 
-	keeper_load(r->keeper, r->load, key, value, &r->now);
+	checkpoint_load(r->checkpoint, r->load, key, value, &r->now);
 }
 
-static int read_early(struct keeper_early *e, struct keeper_load *l, uint32_t partition)
+static int read_early(struct checkpoint_early *e, struct checkpoint_load *l, uint32_t partition)
 {
-	struct early_reader r = {.keeper = e->keeper, .load = l, .now = clock_now()};
+	struct early_reader r = {.checkpoint = e->checkpoint, .load = l, .now = clock_now()};
 	uint8_t first[3], last[3];
 
 	return statefile_each(container_of(e, struct readback_early, early)->file,
@@ -51,7 +51,7 @@ static int read_early(struct keeper_early *e, struct keeper_load *l, uint32_t pa
 struct reader_thread {
 	/* Aligned to a cache line, because each thread keeps writing its counters. */
 	_Alignas(64) const struct readback_job *job;
-	struct keeper_load load;
+	struct checkpoint_load load;
 	struct now now;
 	uint32_t index, count;
 	uint32_t next, end; /* the range of partitions that it has yet to read */
@@ -75,7 +75,7 @@ static void take_pair(void *arg, struct span key, struct span value)
 	struct reader_thread *r = arg;
 
 	note_progress(r);
-	keeper_load(r->job->keeper, &r->load, key, value, &r->now);
+	checkpoint_load(r->job->checkpoint, &r->load, key, value, &r->now);
 }
 
 /* Every thread scans the whole journal and loads the pages whose number modulo the thread count is
@@ -99,14 +99,14 @@ static void pass_to(struct reader_thread *r, uint32_t partition)
 
 static void take_image(void *arg, struct span key, struct span value)
 {
-	if (key.len == KEEPER_KEY_MAX && key.p[0] == KEEPER_IMAGE)
+	if (key.len == CHECKPOINT_KEY_MAX && key.p[0] == CHECKPOINT_IMAGE)
 		pass_to(arg, load_be16(key.p + 1));
 	take_pair(arg, key, value);
 }
 
 static void read_journal(struct reader_thread *r)
 {
-	static const uint8_t journal = KEEPER_JOURNAL;
+	static const uint8_t journal = CHECKPOINT_JOURNAL;
 
 	r->err = statefile_each(
 		r->job->file, (struct span){&journal, 1}, (struct span){0}, take_dealt, r);
@@ -116,7 +116,7 @@ static void read_journal(struct reader_thread *r)
  * and the journal, so that no key is left out. After damage it goes on with the next partition. */
 static void read_images(struct reader_thread *r)
 {
-	static const uint8_t journal = KEEPER_JOURNAL;
+	static const uint8_t journal = CHECKPOINT_JOURNAL;
 	uint8_t first[3], last[3];
 	struct span end = r->end == TABLE_PARTITIONS ? (struct span){&journal, 1}
 	                                             : image_start(r->end, last);
@@ -167,22 +167,23 @@ static void keep_value(void *arg, struct span key, struct span value)
 }
 
 /* Reads the file's clock record, which relates the stored expiry times to the present
- * (keeper.h). */
+ * (checkpoint.h). */
 static int read_clock(const struct readback_job *job, const char **why)
 {
-	static const uint8_t clock = KEEPER_CLOCK, after = KEEPER_CLOCK + 1;
+	static const uint8_t clock = CHECKPOINT_CLOCK, after = CHECKPOINT_CLOCK + 1;
 	uint8_t room[STATEFILE_VALUE_MAX];
 	struct span value = {.p = room};
 
 	int err = statefile_each(
 		job->file, (struct span){&clock, 1}, (struct span){&after, 1}, keep_value, &value);
 	if (!err)
-		err = keeper_clock(job->keeper, value, &job->at, job->at.boot_ms);
+		err = checkpoint_clock(job->checkpoint, value, &job->at, job->at.boot_ms);
 	*why = err == DHT_EINVAL ? "the wall clock stands before it" : "it is damaged";
 	return err && err != DHT_EINVAL ? DHT_EMALFORMED : err;
 }
 
-/* When the table had no room for all of the journal, keeper_load() wants it read a second time. */
+/* When the table had no room for all of the journal, checkpoint_load() wants it read a second time.
+ */
 static void read_journal_again(struct reader_thread *r)
 {
 	uint64_t unread = 0;
@@ -192,7 +193,7 @@ static void read_journal_again(struct reader_thread *r)
 	if (!unread)
 		return;
 	for (uint32_t i = 0; i < r[0].count; i++) {
-		struct keeper_load *l = &r[i].load;
+		struct checkpoint_load *l = &r[i].load;
 		l->records = l->over = l->refused = 0;
 	}
 	run_readers(r, read_journal);
@@ -211,19 +212,19 @@ static void read_all(const struct readback_job *job, struct reader_thread *r)
 	if (early) {
 		e->early.read = read_early;
 		e->file = job->file;
-		keeper_begin_early(job->keeper, &e->early);
+		checkpoint_begin_early(job->checkpoint, &e->early);
 		job->usable(job->arg);
 	}
 	run_readers(r, read_images);
 	/* Wait until all on-demand loads have ended. After that no other thread uses the file. */
-	while (early && !keeper_end_early(&e->early))
+	while (early && !checkpoint_end_early(&e->early))
 		nanosleep(&pause, NULL);
 }
 
 /* Adds up what the threads have found. */
 static int add_up(struct readback *out, const struct readback_job *job, struct reader_thread *r)
 {
-	struct keeper_load loads[READBACK_THREADS];
+	struct checkpoint_load loads[READBACK_THREADS];
 	uint32_t n = r[0].count;
 	bool good = true;
 
@@ -231,7 +232,7 @@ static int add_up(struct readback *out, const struct readback_job *job, struct r
 		loads[i] = r[i].load;
 		good &= r[i].err == 0;
 	}
-	int err = keeper_loaded(job->keeper, loads, n);
+	int err = checkpoint_loaded(job->checkpoint, loads, n);
 	out->sum = loads[0];
 	out->sum.found = NULL;
 	out->sum.alive += atomic_load(&job->early->early.alive);
@@ -243,7 +244,7 @@ static int add_up(struct readback *out, const struct readback_job *job, struct r
 static int read_pages(struct readback *out, const struct readback_job *job)
 {
 	uint32_t n = job->threads < READBACK_THREADS ? job->threads : READBACK_THREADS;
-	struct keeper_found *found = calloc(n, sizeof(*found));
+	struct checkpoint_found *found = calloc(n, sizeof(*found));
 	struct reader_thread r[READBACK_THREADS] = {0};
 
 	if (!found)

@@ -6,10 +6,10 @@
  *     snapshots   0 … 16383     then: each thread reads a range of partitions
  *
  * The table can be used before loading is complete. Once the journal is read, a thread that needs a
- * partition loads its snapshot on demand (keeper_early); the loading threads read it again in its
- * turn. So requests wait only for the journal, which is at most a ninth of the file, except after a
- * burst of writes. Loading on demand is used only if the file is in the page cache, as after a
- * restart, because no request may wait for a disk. Otherwise everything is loaded first.
+ * partition loads its snapshot on demand (checkpoint_early); the loading threads read it again in
+ * its turn. So requests wait only for the journal, which is at most a ninth of the file, except
+ * after a burst of writes. Loading on demand is used only if the file is in the page cache, as
+ * after a restart, because no request may wait for a disk. Otherwise everything is loaded first.
  *
  * What always holds: every key-value pair of the file is read by one of the threads, or the file
  * counts as damaged. The readable part of a damaged file is loaded all the same.
@@ -21,7 +21,7 @@
 
 #include <stdatomic.h>
 
-#include "core/keep/keeper.h"
+#include "core/keep/checkpoint.h"
 #include "daemon/store/statefile.h"
 
 #define READBACK_THREADS 8
@@ -32,15 +32,15 @@
 
 /* The state for loading partitions on demand. */
 struct readback_early {
-	struct keeper_early early;
+	struct checkpoint_early early;
 	struct statefile *file;
 };
 
 struct readback_job {
-	struct keeper *keeper;
+	struct checkpoint *checkpoint;
 	struct statefile *file;
 	uint32_t threads;
-	struct keeper_moment at;
+	struct checkpoint_moment at;
 	_Atomic(uint64_t) *progress;  /* incremented while reading makes progress */
 	struct readback_early *early; /* all zero; must outlive every user of the table */
 	void (*usable)(void *arg);    /* called once partitions can be loaded on demand */
@@ -48,8 +48,8 @@ struct readback_job {
 };
 
 struct readback {
-	struct keeper_load sum; /* totals of all threads */
-	const char *why;        /* the reason for a failure */
+	struct checkpoint_load sum; /* totals of all threads */
+	const char *why;            /* the reason for a failure */
 };
 
 /*

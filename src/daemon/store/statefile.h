@@ -30,7 +30,7 @@
 
 #include <stdbool.h>
 
-#include "core/keep/keeper.h"
+#include "core/keep/checkpoint.h"
 
 #define STATEFILE_WHY_MAX   320
 #define STATEFILE_OWNER_MAX 64
@@ -82,7 +82,7 @@ bool statefile_is_used(const struct statefile *f);
 /* Writes the batch as one atomic transaction. Returns 0 or an error. It sleeps for pause_us (may be
  * 0) after every STATEFILE_BREATH changes, so that other threads on this CPU need not wait for the
  * whole write. */
-int statefile_write(struct statefile *f, const struct keeper_batch *b, uint32_t pause_us);
+int statefile_write(struct statefile *f, const struct checkpoint_batch *b, uint32_t pause_us);
 
 #define STATEFILE_BREATH 16
 
@@ -103,9 +103,9 @@ bool statefile_is_settled(const struct statefile *f);
  * statefile_open() left it). Does nothing if the new file is already in place. */
 int statefile_settle(struct statefile *f, struct statefile_found *found);
 
-/* No valid value is longer than KEEPER_VALUE_MAX. A longer one in a damaged file is truncated to
- * this size. */
-#define STATEFILE_VALUE_MAX (KEEPER_VALUE_MAX + 1)
+/* No valid value is longer than CHECKPOINT_VALUE_MAX. A longer one in a damaged file is truncated
+ * to this size. */
+#define STATEFILE_VALUE_MAX (CHECKPOINT_VALUE_MAX + 1)
 
 /* Calls pair for all pairs with first <= key < last, in order; an empty first or last sets no
  * bound. Key and value are copies, valid during the call. Several threads may do this while nobody

@@ -19,12 +19,12 @@
 
 struct writing {
 	struct statefile *f;
-	const struct keeper_batch *b;
+	const struct checkpoint_batch *b;
 	uint32_t pause_us;
 	int err;
 };
 
-static int apply(struct statefile *f, MDB_txn *txn, const struct keeper_op *op)
+static int apply(struct statefile *f, MDB_txn *txn, const struct checkpoint_op *op)
 {
 	MDB_val key = {op->key_len, (void *)(uintptr_t)op->key};
 	MDB_val value = {op->value.len, (void *)(uintptr_t)op->value.p};
@@ -40,7 +40,7 @@ static int apply(struct statefile *f, MDB_txn *txn, const struct keeper_op *op)
 static int transact(const struct writing *w)
 {
 	const struct timespec pause = {.tv_nsec = (long)w->pause_us * 1000};
-	const struct keeper_batch *b = w->b;
+	const struct checkpoint_batch *b = w->b;
 	struct statefile *f = w->f;
 	MDB_txn *txn;
 	int err = mdb_txn_begin(f->env, NULL, 0, &txn);
@@ -100,7 +100,7 @@ static int cause_of(const struct statefile *f, int err)
 	return (uint64_t)v.f_bavail * v.f_frsize < ROOM_LEAST ? ENOSPC : err;
 }
 
-int statefile_write(struct statefile *f, const struct keeper_batch *b, uint32_t pause_us)
+int statefile_write(struct statefile *f, const struct checkpoint_batch *b, uint32_t pause_us)
 {
 	struct writing w = {.f = f, .b = b, .pause_us = pause_us};
 
@@ -128,8 +128,8 @@ struct copying {
 	struct statefile to;
 	const _Atomic(bool) *stop;
 	int err;
-	struct keeper_batch batch;
-	uint8_t values[KEEPER_OPS][STATEFILE_VALUE_MAX];
+	struct checkpoint_batch batch;
+	uint8_t values[CHECKPOINT_OPS][STATEFILE_VALUE_MAX];
 };
 
 static void write_copies(struct copying *c)
@@ -142,7 +142,7 @@ static void write_copies(struct copying *c)
 static void copy_pair(void *arg, struct span key, struct span value)
 {
 	struct copying *c = arg;
-	struct keeper_op *op = &c->batch.ops[c->batch.count];
+	struct checkpoint_op *op = &c->batch.ops[c->batch.count];
 	uint8_t *copy = c->values[c->batch.count];
 
 	if (!c->err && (atomic_load(c->stop) || key.len > sizeof(op->key)))
@@ -153,7 +153,7 @@ static void copy_pair(void *arg, struct span key, struct span value)
 	memcpy(copy, value.p, value.len);
 	op->key_len = (uint8_t)key.len;
 	op->value = (struct span){copy, value.len};
-	if (++c->batch.count == KEEPER_OPS)
+	if (++c->batch.count == CHECKPOINT_OPS)
 		write_copies(c);
 }
 

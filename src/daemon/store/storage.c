@@ -156,7 +156,7 @@ void storage_end_wait(struct storage *st)
  * lock. */
 static void note_write(struct storage *st, uint64_t us)
 {
-	struct keeper_usage u = keeper_usage(st->keeper);
+	struct checkpoint_usage u = checkpoint_usage(st->checkpoint);
 	uint64_t bytes = st->file ? statefile_size(st->file) : 0;
 
 	pthread_mutex_lock(&st->lock);
@@ -206,8 +206,8 @@ static void look_over(struct storage *st)
  * report a working disk with nothing pending in between. */
 static void catch_up(struct storage *st)
 {
-	keeper_catch_up(st->keeper);
-	st->state.waiting = keeper_usage(st->keeper).waiting;
+	checkpoint_catch_up(st->checkpoint);
+	st->state.waiting = checkpoint_usage(st->checkpoint).waiting;
 }
 
 static void open_file(struct storage *st)
@@ -354,7 +354,7 @@ static void flush(struct storage *st)
 	enum flusher_step step = FLUSH_REST;
 
 	do {
-		const struct keeper_moment at = storage_moment(st);
+		const struct checkpoint_moment at = storage_moment(st);
 		const struct flusher_news news = {
 			.at = at,
 			.now_ms = at.boot_ms,
@@ -382,10 +382,10 @@ static bool end_opening(struct storage *st, bool is_kept)
 {
 	pthread_mutex_lock(&st->lock);
 	bool late = st->opening == OPENS_LATE;
-	if (st->opening == OPENS && st->keeper)
+	if (st->opening == OPENS && st->checkpoint)
 		storage_doubt_clock(st);
 	st->opening = is_kept || late ? OPENED : NOT_KEPT;
-	if (late && st->keeper && st->file)
+	if (late && st->checkpoint && st->file)
 		catch_up(st);
 	pthread_cond_signal(&st->woken);
 	pthread_mutex_unlock(&st->lock);
@@ -462,11 +462,11 @@ static void *run(void *arg)
 	thread_name("storage");
 	folder_owner_become(st->folder);
 	storage_begin_wait(st, "reading back");
-	bool is_kept = st->keeper ? open_first(st) : open_off(st);
+	bool is_kept = st->checkpoint ? open_first(st) : open_off(st);
 	storage_end_wait(st);
 	if (!is_kept)
 		return NULL;
-	if (st->keeper) {
+	if (st->checkpoint) {
 		shrink(st);
 		flush(st);
 	} else {
@@ -519,15 +519,15 @@ static struct storage *allocate(struct server *s, const struct storage_conf *con
 	st->cluster = strdup(conf->cluster);
 	st->self = strdup(conf->self ? conf->self : "");
 	st->server = s;
-	st->keeper = conf->off ? NULL : keeper_new(s, conf->first);
-	flusher_init(&st->flusher, st->keeper, conf->first);
+	st->checkpoint = conf->off ? NULL : checkpoint_new(s, conf->first);
+	flusher_init(&st->flusher, st->checkpoint, conf->first);
 	st->members = calloc(1, sizeof(*st->members));
 	pthread_mutex_init(&st->lock, NULL);
 	pthread_condattr_init(&attr);
 	pthread_condattr_setclock(&attr, CLOCK_MONOTONIC);
 	pthread_cond_init(&st->woken, &attr);
 	pthread_condattr_destroy(&attr);
-	if (st->folder && st->cluster && st->self && (st->keeper || conf->off) && st->members &&
+	if (st->folder && st->cluster && st->self && (st->checkpoint || conf->off) && st->members &&
 		(!conf->first || waiters_init(&st->waiters, conf->threads)))
 		return st;
 	storage_free(st);
@@ -550,7 +550,7 @@ static bool is_past(struct storage *st, enum opening state)
 		log_event(LOG_EVENT_STORAGE_FAULT, NULL,
 			"storage: %s: the disk does not answer: this server starts without %s "
 			"there, and reads them back as soon as it can",
-			st->folder, st->keeper ? "some of the records" : "the list of members");
+			st->folder, st->checkpoint ? "some of the records" : "the list of members");
 		return true;
 	}
 	if (now_us - p->told_us >= LOOK_US) {
@@ -627,7 +627,7 @@ void storage_free(struct storage *st)
 		return;
 	waiters_fini(&st->waiters);
 	statefile_close(st->file);
-	keeper_free(st->keeper);
+	checkpoint_free(st->checkpoint);
 	pthread_cond_destroy(&st->woken);
 	pthread_mutex_destroy(&st->lock);
 	free(st->members);

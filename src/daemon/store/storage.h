@@ -2,7 +2,7 @@
 /*
  * storage: the thread that writes the table to the disk, and loads it at the start.
  *
- *     keeper.h ── a batch ──▶ statefile.h ── is it on the disk? ──▶ keeper.h
+ *     checkpoint.h ── a batch ──▶ statefile.h ── is it on the disk? ──▶ checkpoint.h
  *
  * It writes a batch every interval. In mode "sync" it writes as soon as a reply waits for the disk
  * (storage_hurry()); changes that arrive meanwhile go into the next batch (group commit).

@@ -14,7 +14,7 @@ static void withhold(struct storage *st, bool withheld)
 
 void storage_doubt_clock(struct storage *st)
 {
-	bool doubted = keeper_relies_on_wall(st->keeper);
+	bool doubted = checkpoint_relies_on_wall(st->checkpoint);
 
 	withhold(st, doubted);
 	atomic_store(&st->clock.doubted, doubted);
@@ -28,7 +28,7 @@ bool storage_doubts_clock(struct storage *st)
 /* Returns how far the wall clock was set forward since the records were loaded. After
  * STORAGE_STEP_MS it returns 0: so late a step is no correction of the boot time, and may be a
  * mistake. */
-static uint64_t step_ms(const struct keeper_moment *read, const struct keeper_moment *at)
+static uint64_t step_ms(const struct checkpoint_moment *read, const struct checkpoint_moment *at)
 {
 	uint64_t passed_ms = at->boot_ms - read->boot_ms, due_ms = read->wall_ms + passed_ms;
 
@@ -39,7 +39,7 @@ static uint64_t step_ms(const struct keeper_moment *read, const struct keeper_mo
  * servers', but the records were loaded with the wrong time. */
 void storage_clock_is_behind(struct storage *st, int64_t ms)
 {
-	struct keeper_moment at = storage_moment(st);
+	struct checkpoint_moment at = storage_moment(st);
 	int64_t stepped_ms = (int64_t)step_ms(&st->clock.read, &at);
 
 	atomic_store(&st->clock.doubted, false);
@@ -56,13 +56,13 @@ void storage_clock_is_behind(struct storage *st, int64_t ms)
 void storage_check_clock(struct storage *st)
 {
 	struct storage_clock *c = &st->clock;
-	struct keeper_moment at = storage_moment(st);
+	struct checkpoint_moment at = storage_moment(st);
 	uint64_t told_ms = atomic_exchange(&c->behind_ms, 0), stepped_ms = step_ms(&c->read, &at);
 	uint64_t ms = told_ms > stepped_ms ? told_ms : stepped_ms;
 
-	if (keeper_relies_on_wall(st->keeper) && ms >= c->skipped_ms + STORAGE_SKEW_MS) {
+	if (checkpoint_relies_on_wall(st->checkpoint) && ms >= c->skipped_ms + STORAGE_SKEW_MS) {
 		storage_begin_wait(st, "a correction of the time");
-		keeper_skip(st->keeper, ms - c->skipped_ms, at.boot_ms);
+		checkpoint_skip(st->checkpoint, ms - c->skipped_ms, at.boot_ms);
 		storage_end_wait(st);
 		c->skipped_ms = ms;
 		log_warning("storage: the clock was %" PRIu64 " s behind at the start: the records "

@@ -45,10 +45,10 @@ struct storage_members {
 
 /* What is known of the wall clock after a boot. */
 struct storage_clock {
-	struct keeper_moment read;   /* when the records were read back */
-	uint64_t skipped_ms;         /* how much earlier they have been made to expire */
-	_Atomic(bool) doubted;       /* waiting for storage_clock_is_behind() */
-	_Atomic(uint64_t) behind_ms; /* the error that it reported, until applied; 0: none */
+	struct checkpoint_moment read; /* when the records were read back */
+	uint64_t skipped_ms;           /* how much earlier they have been made to expire */
+	_Atomic(bool) doubted;         /* waiting for storage_clock_is_behind() */
+	_Atomic(uint64_t) behind_ms;   /* the error that it reported, until applied; 0: none */
 };
 
 struct storage {
@@ -64,7 +64,7 @@ struct storage {
 	_Atomic(uint64_t) progress; /* counts up while records are read back */
 	uint8_t boot[BOOT_ID_LEN];
 	struct server *server;
-	struct keeper *keeper; /* NULL: mode "off" */
+	struct checkpoint *checkpoint; /* NULL: mode "off" */
 	struct flusher flusher;
 	struct statefile *file; /* NULL: it could not be opened */
 	struct readback_early early;
@@ -97,7 +97,7 @@ void storage_begin_wait(struct storage *st, const char *what);
 void storage_end_wait(struct storage *st);
 
 /* Returns the current time by the boot clock and the wall clock, with the boot id. */
-struct keeper_moment storage_moment(const struct storage *st);
+struct checkpoint_moment storage_moment(const struct storage *st);
 
 /* For the storage thread, once the records are usable: withholds them from other servers if their
  * expiry depends on the wall clock. */

@@ -16,10 +16,10 @@
  * write. */
 #define EARLY_US (UINT64_C(120) * 1000000)
 
-struct keeper_moment storage_moment(const struct storage *st)
+struct checkpoint_moment storage_moment(const struct storage *st)
 {
 	struct now now = clock_now();
-	struct keeper_moment m = {.boot_ms = now_mono_ms(&now), .wall_ms = now.wall_ms};
+	struct checkpoint_moment m = {.boot_ms = now_mono_ms(&now), .wall_ms = now.wall_ms};
 
 	memcpy(m.boot, st->boot, sizeof(m.boot));
 	return m;
@@ -27,7 +27,7 @@ struct keeper_moment storage_moment(const struct storage *st)
 
 /* Logs how long loading took since since_us. Clients wait only for the part until the table was
  * usable. */
-static void say_read(struct storage *st, const struct keeper_load *r, uint64_t since_us)
+static void say_read(struct storage *st, const struct checkpoint_load *r, uint64_t since_us)
 {
 	uint64_t end_us = clock_monotonic_us();
 	uint64_t usable_us = st->usable_us ? st->usable_us : end_us;
@@ -62,7 +62,7 @@ static int read_back(struct storage *st, const char **why)
 {
 	uint64_t since_us = clock_monotonic_us();
 	const struct readback_job job = {
-		.keeper = st->keeper,
+		.checkpoint = st->checkpoint,
 		.file = st->file,
 		.threads = st->readers,
 		.at = storage_moment(st),
@@ -170,7 +170,7 @@ void storage_retire_file(struct storage *st)
 static bool is_good(const char *folder, const char *cluster)
 {
 	static const struct span all;
-	struct keeper_survey survey = {0};
+	struct checkpoint_survey survey = {0};
 	struct statefile_found found;
 	struct statefile *f = statefile_peek(folder, cluster, &found);
 
@@ -183,8 +183,8 @@ static bool is_good(const char *folder, const char *cluster)
 	if (!f)
 		return !found.fault[0] && !found.why[0];
 	statefile_want(f);
-	int err = statefile_each(f, all, all, keeper_look, &survey);
-	bool good = !err && keeper_looks_good(&survey) && survey.pages == statefile_count(f);
+	int err = statefile_each(f, all, all, checkpoint_look, &survey);
+	bool good = !err && checkpoint_looks_good(&survey) && survey.pages == statefile_count(f);
 	bool whole = statefile_is_whole(f), used = statefile_is_used(f);
 	statefile_close(f);
 	/* Another dhtd has started meanwhile. It has found the file good, or logged what is

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /* One of three owners saves a change before it acknowledges. Its disk and the other owners work at
  * the same time. */
-#include "core/keep/keeper.h"
+#include "core/keep/checkpoint.h"
 #include "core/reply/save.h"
 
 #include "../serve/net_rig.h"
@@ -11,37 +11,37 @@
 #define ANNOUNCE "12 0024" TXID "0000003c 0000" IP_7 "01 04 deadbeef"
 #define STORED   "14 000e" TXID "0000003c 01 00"
 
-static struct keeper *keeper;
+static struct checkpoint *checkpoint;
 
 static int setup(void **state)
 {
 	int err = net_setup(state);
 	struct net *net = *state;
 
-	keeper = keeper_new(net->nodes[OWNER].server, true);
-	return err || !keeper ? -1 : 0;
+	checkpoint = checkpoint_new(net->nodes[OWNER].server, true);
+	return err || !checkpoint ? -1 : 0;
 }
 
 static int teardown(void **state)
 {
-	keeper_free(keeper);
+	checkpoint_free(checkpoint);
 	return net_teardown(state);
 }
 
 static void begin(const struct net *net)
 {
 	struct now now = net_now(net, OWNER);
-	struct keeper_moment at = {.boot_ms = now_mono_ms(&now), .wall_ms = now.wall_ms};
+	struct checkpoint_moment at = {.boot_ms = now_mono_ms(&now), .wall_ms = now.wall_ms};
 	bool more;
 
-	assert_non_null(keeper_plan(keeper, &at, at.boot_ms, &more));
+	assert_non_null(checkpoint_plan(checkpoint, &at, at.boot_ms, &more));
 }
 
 static void end(bool written)
 {
-	keeper_done(keeper, written);
+	checkpoint_done(checkpoint, written);
 	if (written)
-		keeper_settled(keeper);
+		checkpoint_settled(checkpoint);
 }
 
 static void the_disk_is_the_first_to_be_done(void **state)

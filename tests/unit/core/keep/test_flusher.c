@@ -3,7 +3,7 @@
 #include "core/keep/flusher.h"
 #include "core/state/store.h"
 
-#include "keeper_rig.h"
+#include "checkpoint_rig.h"
 
 #define SECOND      UINT64_C(1000000)
 #define INTERVAL_US (10 * SECOND)
@@ -35,7 +35,7 @@ static struct rig *rig_new(bool first)
 
 	assert_non_null(r);
 	setup_world(&r->w, 1);
-	flusher_init(&r->f, r->w.keeper, first);
+	flusher_init(&r->f, r->w.checkpoint, first);
 	r->file = FLUSH_SETTLED;
 	r->us = SECOND;
 	return r;

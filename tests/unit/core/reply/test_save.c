@@ -2,7 +2,7 @@
 /* A server that saves before it acknowledges. The test decides what its disk does. */
 #include <stdio.h>
 
-#include "core/keep/keeper.h"
+#include "core/keep/checkpoint.h"
 #include "core/reply/save.h"
 #include "core/state/lane.h"
 #include "core/state/store.h"
@@ -17,7 +17,7 @@
 
 struct scene {
 	struct rig *rig;
-	struct keeper *keeper;
+	struct checkpoint *checkpoint;
 };
 
 static int setup(void **state)
@@ -25,16 +25,16 @@ static int setup(void **state)
 	static struct scene s;
 
 	s.rig = rig_new();
-	s.keeper = keeper_new(s.rig->server, true);
+	s.checkpoint = checkpoint_new(s.rig->server, true);
 	*state = &s;
-	return s.keeper ? 0 : -1;
+	return s.checkpoint ? 0 : -1;
 }
 
 static int teardown(void **state)
 {
 	struct scene *s = *state;
 
-	keeper_free(s->keeper);
+	checkpoint_free(s->checkpoint);
 	rig_free(s->rig);
 	return 0;
 }
@@ -42,17 +42,17 @@ static int teardown(void **state)
 static bool begin(struct scene *s)
 {
 	uint64_t now_ms = now_mono_ms(&s->rig->now);
-	struct keeper_moment at = {.boot_ms = now_ms, .wall_ms = s->rig->now.wall_ms};
+	struct checkpoint_moment at = {.boot_ms = now_ms, .wall_ms = s->rig->now.wall_ms};
 	bool more;
 
-	return keeper_plan(s->keeper, &at, now_ms, &more) != NULL;
+	return checkpoint_plan(s->checkpoint, &at, now_ms, &more) != NULL;
 }
 
 static void write_all(struct scene *s)
 {
 	if (begin(s))
-		keeper_done(s->keeper, true);
-	keeper_settled(s->keeper);
+		checkpoint_done(s->checkpoint, true);
+	checkpoint_settled(s->checkpoint);
 }
 
 /* Lets time pass and checks that this answer comes; NULL: none. */
@@ -103,9 +103,9 @@ static void what_came_while_a_batch_was_written_waits_for_the_next(void **state)
 	rig_expect(s->rig, TRUSTED, ANNOUNCE, NULL);
 	assert_true(begin(s));
 	rig_expect(s->rig, TRUSTED, WITHDRAW, NULL);
-	keeper_done(s->keeper, true);
+	checkpoint_done(s->checkpoint, true);
 	comes(s, 0, NULL);
-	keeper_settled(s->keeper);
+	checkpoint_settled(s->checkpoint);
 	comes(s, 0, DONE);
 	comes(s, 0, NULL);
 	write_all(s);
@@ -158,7 +158,7 @@ static void a_disk_that_fails(void **state)
 
 	rig_expect(s->rig, TRUSTED, ANNOUNCE, NULL);
 	assert_true(begin(s));
-	keeper_done(s->keeper, false);
+	checkpoint_done(s->checkpoint, false);
 	comes(s, 0, NOT_IN_TIME);
 	/* While the disk fails, the server answers at once and does not remember the request. */
 	rig_expect(s->rig, TRUSTED, ANNOUNCE, NOT_IN_TIME);
@@ -198,8 +198,8 @@ static void a_batch_that_stalls(void **state)
 	rig_expect(s->rig, TRUSTED, ANNOUNCE, NOT_IN_TIME);
 	assert_int_equal(rig_stat(s->rig, STATS_NOT_SAVED), 2);
 	/* A client that still waits may get a good answer. */
-	keeper_done(s->keeper, true);
-	keeper_settled(s->keeper);
+	checkpoint_done(s->checkpoint, true);
+	checkpoint_settled(s->checkpoint);
 	comes(s, 0, NULL);
 	rig_expect(s->rig, TRUSTED, ANNOUNCE, NULL);
 	write_all(s);
@@ -336,14 +336,14 @@ static void a_partition_is_saved(void **state)
 	assert_true(begin(s));
 	assert_int_equal(server_is_saved(server, key.partition, &ticket), SAVING);
 	assert_int_not_equal(ticket, 0);
-	keeper_done(s->keeper, true);
-	keeper_settled(s->keeper);
+	checkpoint_done(s->checkpoint, true);
+	checkpoint_settled(s->checkpoint);
 	assert_int_equal(server_is_saved(server, key.partition, &ticket), SAVING);
 	write_all(s);
 	assert_int_equal(server_is_saved(server, key.partition, &ticket), SAVED);
 	ticket = 0;
 	assert_int_equal(server_is_saved(server, key.partition, &ticket), SAVING);
-	keeper_give_up(s->keeper);
+	checkpoint_give_up(s->checkpoint);
 	assert_int_equal(server_is_saved(server, key.partition, &ticket), NOT_SAVED);
 }
 
@@ -362,12 +362,12 @@ static void a_little_refresh_from_another_server(void **state)
 	r.expiry_ms = now_ms + UINT64_C(24) * 3600 * 1000;
 	assert_int_equal(lane_store(l, &key, &r, now_ms), TABLE_APPEARED);
 	write_all(s);
-	assert_int_equal(keeper_usage(s->keeper).journal, 1);
+	assert_int_equal(checkpoint_usage(s->checkpoint).journal, 1);
 	r.version = version_next(&l->server->clock, s->rig->now.wall_ms);
 	r.expiry_ms += UINT64_C(600) * 1000;
 	assert_int_equal(lane_store(l, &key, &r, now_ms), TABLE_REFRESHED);
 	write_all(s);
-	assert_int_equal(keeper_usage(s->keeper).journal, 2);
+	assert_int_equal(checkpoint_usage(s->checkpoint).journal, 2);
 }
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)

@@ -62,9 +62,9 @@ static inline struct statefile *open_it(struct place *p)
 }
 
 /* Adds key n to a batch. Its value is n, in n % 1500 + 4 bytes. gone: deletes the key. */
-static inline void put(struct keeper_batch *b, uint8_t *room, uint32_t n, bool gone)
+static inline void put(struct checkpoint_batch *b, uint8_t *room, uint32_t n, bool gone)
 {
-	struct keeper_op *op = &b->ops[b->count++];
+	struct checkpoint_op *op = &b->ops[b->count++];
 	size_t len = 4 + n % 1500;
 
 	op->key_len = 5;
@@ -77,8 +77,8 @@ static inline void put(struct keeper_batch *b, uint8_t *room, uint32_t n, bool g
 
 static inline int write_some(struct statefile *f, uint32_t first, uint32_t n, bool gone)
 {
-	static uint8_t room[KEEPER_OPS][KEEPER_VALUE_MAX];
-	static struct keeper_batch b;
+	static uint8_t room[CHECKPOINT_OPS][CHECKPOINT_VALUE_MAX];
+	static struct checkpoint_batch b;
 
 	b.count = 0;
 	for (uint32_t i = 0; i < n; i++)

@@ -27,7 +27,7 @@ static const struct policy policy = {
 
 struct side {
 	struct server *server;
-	struct keeper *keeper;
+	struct checkpoint *checkpoint;
 	struct statefile *file;
 };
 
@@ -37,23 +37,23 @@ static void start(struct side *s, struct place *p)
 	struct now now = clock_now();
 
 	s->server = server_new(&policy, &seed, 1, &now);
-	s->keeper = s->server ? keeper_new(s->server, false) : NULL;
-	assert_non_null(s->keeper);
+	s->checkpoint = s->server ? checkpoint_new(s->server, false) : NULL;
+	assert_non_null(s->checkpoint);
 	s->file = open_it(p);
 }
 
 static void stop(struct side *s)
 {
 	statefile_close(s->file);
-	keeper_free(s->keeper);
+	checkpoint_free(s->checkpoint);
 	server_free(s->server);
 }
 
-static struct keeper_moment moment(void)
+static struct checkpoint_moment moment(void)
 {
 	struct now now = clock_now();
 
-	return (struct keeper_moment){
+	return (struct checkpoint_moment){
 		.boot_ms = now_mono_ms(&now), .wall_ms = now.wall_ms, .boot = {1}};
 }
 
@@ -76,12 +76,13 @@ static void write_all(struct side *s)
 	bool more = true;
 
 	while (more) {
-		struct keeper_moment at = moment();
-		const struct keeper_batch *b = keeper_plan(s->keeper, &at, at.boot_ms, &more);
+		struct checkpoint_moment at = moment();
+		const struct checkpoint_batch *b = checkpoint_plan(
+			s->checkpoint, &at, at.boot_ms, &more);
 		if (!b)
 			continue;
 		assert_int_equal(statefile_write(s->file, b, 0), 0);
-		keeper_done(s->keeper, true);
+		checkpoint_done(s->checkpoint, true);
 	}
 }
 
@@ -150,7 +151,7 @@ static int read_all(struct readback *out, struct crowd *c, struct readback_early
 {
 	_Atomic(uint64_t) progress = 0;
 	const struct readback_job job = {
-		.keeper = c->s.keeper,
+		.checkpoint = c->s.checkpoint,
 		.file = c->s.file,
 		.threads = 2,
 		.at = moment(),
@@ -179,8 +180,8 @@ static void nobody_misses_anything(void **state)
 	assert_int_equal(c.missed, 0);
 	assert_int_equal(out.sum.alive, RECORDS);
 	assert_int_equal(table_usage(server_table(c.s.server)).records, RECORDS);
-	/* The keeper knows that everything is on the disk, so nothing waits to be written. */
-	assert_int_equal(keeper_usage(c.s.keeper).waiting, 0);
+	/* The checkpointer knows that everything is on the disk, so nothing waits to be written. */
+	assert_int_equal(checkpoint_usage(c.s.checkpoint).waiting, 0);
 	stop(&c.s);
 	free(early);
 }
@@ -230,12 +231,12 @@ static uint64_t read_damaged(struct place *p, uint8_t kind, int nth)
 /* A damaged journal loses none of the records in images. */
 static void a_damaged_journal_harms_no_image(void **state)
 {
-	assert_in_range(read_damaged(*state, KEEPER_JOURNAL, 1), RECORDS / 10 * 9, RECORDS - 1);
+	assert_in_range(read_damaged(*state, CHECKPOINT_JOURNAL, 1), RECORDS / 10 * 9, RECORDS - 1);
 }
 
 static void what_is_behind_the_damage_is_read(void **state)
 {
-	assert_in_range(read_damaged(*state, KEEPER_IMAGE, 20), RECORDS / 10 * 8, RECORDS - 1);
+	assert_in_range(read_damaged(*state, CHECKPOINT_IMAGE, 20), RECORDS / 10 * 8, RECORDS - 1);
 }
 
 static void a_wall_clock_that_went_back(void **state)
@@ -248,7 +249,7 @@ static void a_wall_clock_that_went_back(void **state)
 	assert_non_null(early);
 	fill(*state);
 	start(&s, *state);
-	struct readback_job job = {.keeper = s.keeper,
+	struct readback_job job = {.checkpoint = s.checkpoint,
 		.file = s.file,
 		.threads = 2,
 		.at = moment(),

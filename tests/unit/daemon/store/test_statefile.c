@@ -53,8 +53,8 @@ static void what_is_written_is_there(void **state)
  * file is shorter than its head says. */
 static void a_page_that_was_not_needed(void **state)
 {
-	static uint8_t room[30][KEEPER_VALUE_MAX];
-	static struct keeper_batch b;
+	static uint8_t room[30][CHECKPOINT_VALUE_MAX];
+	static struct checkpoint_batch b;
 	struct place *p = *state;
 	struct statefile *f = open_it(p);
 
@@ -75,8 +75,8 @@ static void a_page_that_was_not_needed(void **state)
 /* A long write pauses, so that other threads get the processor. */
 static void it_pauses(void **state)
 {
-	static uint8_t room[5 * STATEFILE_BREATH][KEEPER_VALUE_MAX];
-	static struct keeper_batch b;
+	static uint8_t room[5 * STATEFILE_BREATH][CHECKPOINT_VALUE_MAX];
+	static struct checkpoint_batch b;
 	struct place *p = *state;
 	struct statefile *f = open_it(p);
 

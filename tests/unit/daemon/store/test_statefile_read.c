@@ -45,12 +45,12 @@ static int teardown(void **state)
 
 static void write_one(size_t len)
 {
-	static struct keeper_batch b;
+	static struct checkpoint_batch b;
 	static uint8_t value[9000];
 
 	memset(value, 7, sizeof(value));
 	b.count = 1;
-	b.ops[0] = (struct keeper_op){.key_len = 2, .key = "j", .value = {value, len}};
+	b.ops[0] = (struct checkpoint_op){.key_len = 2, .key = "j", .value = {value, len}};
 	assert_int_equal(statefile_write(file, &b, 0), 0);
 }
 
@@ -66,7 +66,7 @@ static void note_length(void *arg, struct span key, struct span value)
 static void a_value_that_is_too_long(void **state)
 {
 	static const size_t lengths[] = {
-		1, KEEPER_VALUE_MAX, STATEFILE_VALUE_MAX, STATEFILE_VALUE_MAX + 1, 9000};
+		1, CHECKPOINT_VALUE_MAX, STATEFILE_VALUE_MAX, STATEFILE_VALUE_MAX + 1, 9000};
 	size_t len;
 
 	(void)state;

@@ -35,16 +35,16 @@ static struct statefile *open_in(const struct folder *folder)
 static void write_keys(struct statefile *f, uint32_t but_one_of)
 {
 	static uint8_t room[1500];
-	static struct keeper_batch b;
+	static struct checkpoint_batch b;
 
 	for (uint32_t n = 0; n < KEYS; n += BATCH) {
 		b.count = 0;
 		for (uint32_t i = n; i < n + BATCH; i++) {
-			struct keeper_op *op = &b.ops[b.count];
+			struct checkpoint_op *op = &b.ops[b.count];
 			if (but_one_of && i % but_one_of == 0)
 				continue;
 			op->key_len = 5;
-			op->key[0] = KEEPER_IMAGE;
+			op->key[0] = CHECKPOINT_IMAGE;
 			store_be32(op->key + 1, i);
 			op->value = (struct span){room, but_one_of ? 0 : sizeof(room)};
 			b.count++;

@@ -40,13 +40,13 @@ static struct statefile *open_in(const struct folder *folder)
 /* Writes as a server does: images come and go, and the journal moves on. */
 static int write_some(struct statefile *f, struct rng *rng, uint32_t keys, uint32_t n)
 {
-	static uint8_t room[KEEPER_VALUE_MAX];
-	static struct keeper_batch b;
+	static uint8_t room[CHECKPOINT_VALUE_MAX];
+	static struct checkpoint_batch b;
 
 	for (b.count = 0; b.count < n; b.count++) {
-		struct keeper_op *op = &b.ops[b.count];
+		struct checkpoint_op *op = &b.ops[b.count];
 		op->key_len = 5;
-		op->key[0] = rng_below(rng, 3) ? KEEPER_IMAGE : KEEPER_JOURNAL;
+		op->key[0] = rng_below(rng, 3) ? CHECKPOINT_IMAGE : CHECKPOINT_JOURNAL;
 		store_be32(op->key + 1, rng_below(rng, keys));
 		op->value = (struct span){room, rng_below(rng, 3) * rng_below(rng, 1000)};
 	}
@@ -118,7 +118,7 @@ static void healthy(void **state)
 		uint32_t keys = 1 + rng_below(&file->rng, 5000);
 		for (int i = 0; i < 12; i++) {
 			f = open_in(&file->folder);
-			uint32_t n = rng_below(&file->rng, KEEPER_OPS);
+			uint32_t n = rng_below(&file->rng, CHECKPOINT_OPS);
 			assert_int_equal(write_some(f, &file->rng, keys, n), 0);
 			read_bytes(file);
 			if (!is_good(file))
@@ -136,16 +136,16 @@ static void healthy(void **state)
 static void free_pages_at_the_end(void **state)
 {
 	struct file *file = *state;
-	static uint8_t room[KEEPER_VALUE_MAX];
-	static struct keeper_batch b;
+	static uint8_t room[CHECKPOINT_VALUE_MAX];
+	static struct checkpoint_batch b;
 	size_t last;
 
-	for (b.count = 0; b.count < KEEPER_OPS; b.count++) {
-		struct keeper_op *op = &b.ops[b.count];
-		bool gone = b.count >= KEEPER_OPS / 2;
+	for (b.count = 0; b.count < CHECKPOINT_OPS; b.count++) {
+		struct checkpoint_op *op = &b.ops[b.count];
+		bool gone = b.count >= CHECKPOINT_OPS / 2;
 		op->key_len = 5;
-		op->key[0] = KEEPER_JOURNAL + 1;
-		store_be32(op->key + 1, (uint32_t)(gone ? KEEPER_OPS - 1 - b.count : b.count));
+		op->key[0] = CHECKPOINT_JOURNAL + 1;
+		store_be32(op->key + 1, (uint32_t)(gone ? CHECKPOINT_OPS - 1 - b.count : b.count));
 		op->value = (struct span){room, gone ? 0 : sizeof(room)};
 	}
 	struct statefile *f = open_in(&file->folder);

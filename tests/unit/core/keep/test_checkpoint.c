@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /* What was written comes back, whatever happens to the disk and the clocks. */
-#include "core/keep/keeper.h"
+#include "core/keep/checkpoint.h"
 
 #include "base/err.h"
 #include "core/state/import.h"
 #include "core/state/store.h"
 
-#include "keeper_rig.h"
+#include "checkpoint_rig.h"
 
 static void what_was_written_comes_back(void **state)
 {
@@ -19,7 +19,7 @@ static void what_was_written_comes_back(void **state)
 			change(&w);
 		w.ms += rng_below(&w.rng, 2000);
 		if (rng_below(&w.rng, 200) == 0)
-			w.ms += KEEPER_ROUND_MS;
+			w.ms += CHECKPOINT_ROUND_MS;
 		bool written = rng_below(&w.rng, 5) != 0;
 		while (plan(&w, written))
 			;
@@ -28,7 +28,7 @@ static void what_was_written_comes_back(void **state)
 		if (rng_below(&w.rng, 400) == 0) {
 			w.disk.count = 0;
 			memset(w.written, 0, sizeof(w.written));
-			keeper_restart(w.keeper);
+			checkpoint_restart(w.checkpoint);
 		}
 	}
 	end_world(&w);
@@ -48,7 +48,7 @@ static void the_disk_does_not_grow_for_ever(void **state)
 			;
 		assert_in_range(w.disk.count, 1, 4096 + 4 * HASHES + 2);
 	}
-	assert_true(keeper_usage(w.keeper).journal <= 4097);
+	assert_true(checkpoint_usage(w.checkpoint).journal <= 4097);
 	restart(&w);
 	end_world(&w);
 }
@@ -70,11 +70,11 @@ static void a_disk_that_comes_late(void **state)
 	for (int n = 0; n < 20; n++)
 		change(&w);
 	load(&w, 0);
-	keeper_catch_up(w.keeper);
+	checkpoint_catch_up(w.checkpoint);
 	while (plan(&w, true))
 		;
 	assert_int_equal(pages_of(&w, 'j'), 0);
-	assert_int_equal(keeper_usage(w.keeper).images, pages_of(&w, 'i'));
+	assert_int_equal(checkpoint_usage(w.checkpoint).images, pages_of(&w, 'i'));
 	restart(&w);
 	end_world(&w);
 }
@@ -88,10 +88,10 @@ static void too_much_at_once(void **state)
 	setup_world(&w, test_seed());
 	for (int n = 0; n < 100000; n++)
 		change(&w);
-	assert_true(keeper_usage(w.keeper).waiting != 0);
+	assert_true(checkpoint_usage(w.checkpoint).waiting != 0);
 	while (plan(&w, true))
 		;
-	assert_int_equal(keeper_usage(w.keeper).waiting, 0);
+	assert_int_equal(checkpoint_usage(w.checkpoint).waiting, 0);
 	restart(&w);
 	end_world(&w);
 }
@@ -537,7 +537,7 @@ static void a_wall_clock_that_went_back(void **state)
 	stop(&w);
 	w.boot++;
 	w.boot_ms = w.ms;
-	w.wall_off_ms -= KEEPER_BACK_MS + 1;
+	w.wall_off_ms -= CHECKPOINT_BACK_MS + 1;
 	start(&w);
 	load(&w, DHT_EINVAL);
 	w.wall_off_ms++;

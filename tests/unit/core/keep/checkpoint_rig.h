@@ -1,19 +1,19 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * keeper_rig: a server whose disk is an array, and which the test restarts again and again.
+ * checkpoint_rig: a server whose disk is an array, and which the test restarts again and again.
  *
  * A world has one time; the test sets the clocks that the server reads. The rig notes what the
  * table has before each batch. After a start the table must have what was written, and no record
  * may end later than before.
  */
-#ifndef DHT_TESTS_UNIT_CORE_KEEPER_RIG_H
-#define DHT_TESTS_UNIT_CORE_KEEPER_RIG_H
+#ifndef DHT_TESTS_UNIT_CORE_CHECKPOINT_RIG_H
+#define DHT_TESTS_UNIT_CORE_CHECKPOINT_RIG_H
 
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/rng.h"
-#include "core/keep/keeper.h"
+#include "core/keep/checkpoint.h"
 #include "core/state/lane.h"
 #include "core/state/store.h"
 
@@ -28,8 +28,8 @@
 #define WALL_MS   UINT64_C(1750000000000)
 
 struct pair {
-	uint8_t key[KEEPER_KEY_MAX], key_len;
-	uint8_t value[KEEPER_VALUE_MAX];
+	uint8_t key[CHECKPOINT_KEY_MAX], key_len;
+	uint8_t value[CHECKPOINT_VALUE_MAX];
 	size_t value_len;
 };
 
@@ -50,7 +50,7 @@ struct world {
 	struct policy policy;
 	struct prefix allow[1];
 	struct server *server;
-	struct keeper *keeper;
+	struct checkpoint *checkpoint;
 	struct disk disk;
 	uint64_t ms;      /* the world's time */
 	uint64_t boot_ms; /* when this boot began, in the world's time */
@@ -68,9 +68,9 @@ static inline struct now now_of(const struct world *w)
 	};
 }
 
-static inline struct keeper_moment moment_of(const struct world *w)
+static inline struct checkpoint_moment moment_of(const struct world *w)
 {
-	struct keeper_moment m = {.boot_ms = w->ms - w->boot_ms, .wall_ms = now_of(w).wall_ms};
+	struct checkpoint_moment m = {.boot_ms = w->ms - w->boot_ms, .wall_ms = now_of(w).wall_ms};
 
 	m.boot[0] = w->boot;
 	return m;
@@ -95,7 +95,7 @@ static inline struct ip ip_of(uint32_t p)
 
 /* ---- The disk ---- */
 
-static inline struct pair *disk_find(struct disk *d, const struct keeper_op *op)
+static inline struct pair *disk_find(struct disk *d, const struct checkpoint_op *op)
 {
 	for (size_t i = 0; i < d->count; i++)
 		if (d->v[i].key_len == op->key_len &&
@@ -104,10 +104,10 @@ static inline struct pair *disk_find(struct disk *d, const struct keeper_op *op)
 	return NULL;
 }
 
-static inline void disk_apply(struct disk *d, const struct keeper_batch *b)
+static inline void disk_apply(struct disk *d, const struct checkpoint_batch *b)
 {
 	for (size_t i = 0; i < b->count; i++) {
-		const struct keeper_op *op = &b->ops[i];
+		const struct checkpoint_op *op = &b->ops[i];
 		struct pair *at = disk_find(d, op);
 		if (op->value.len == 0) {
 			if (at)
@@ -144,46 +144,47 @@ static inline void start(struct world *w)
 	now = now_of(w);
 	w->server = server_new(&w->policy, &seed, LANES, &now);
 	assert_non_null(w->server);
-	w->keeper = keeper_new(w->server, false);
-	assert_non_null(w->keeper);
+	w->checkpoint = checkpoint_new(w->server, false);
+	assert_non_null(w->checkpoint);
 }
 
 /* Reads everything on the disk, spread over n loads. */
 static inline void load_pairs(
-	struct world *w, struct keeper_load *loads, size_t n, const struct now *now)
+	struct world *w, struct checkpoint_load *loads, size_t n, const struct now *now)
 {
 	for (size_t i = 0; i < w->disk.count; i++) {
 		const struct pair *p = &w->disk.v[i];
-		keeper_load(w->keeper, &loads[i % n], (struct span){p->key, p->key_len},
+		checkpoint_load(w->checkpoint, &loads[i % n], (struct span){p->key, p->key_len},
 			(struct span){p->value, p->value_len}, now);
 	}
 }
 
-static inline struct keeper_load *load(struct world *w, int result)
+static inline struct checkpoint_load *load(struct world *w, int result)
 {
-	static struct keeper_found found[2];
-	static struct keeper_load loads[2];
-	struct keeper_moment at = moment_of(w);
+	static struct checkpoint_found found[2];
+	static struct checkpoint_load loads[2];
+	struct checkpoint_moment at = moment_of(w);
 	struct now now = now_of(w);
 
 	memset(found, 0, sizeof(found));
 	for (size_t i = 0; i < 2; i++)
-		loads[i] = (struct keeper_load){.found = &found[i]};
+		loads[i] = (struct checkpoint_load){.found = &found[i]};
 	assert_int_equal(
-		keeper_clock(w->keeper, disk_clock(&w->disk), &at, now_mono_ms(&now)), result);
+		checkpoint_clock(w->checkpoint, disk_clock(&w->disk), &at, now_mono_ms(&now)),
+		result);
 	if (result != 0)
 		return loads;
 	load_pairs(w, loads, 2, &now);
 	for (size_t i = 0; i < 2; i++)
-		keeper_load_end(w->keeper, &loads[i]);
+		checkpoint_load_end(w->checkpoint, &loads[i]);
 	assert_int_equal(loads[0].malformed + loads[1].malformed, 0);
-	assert_int_equal(keeper_loaded(w->keeper, loads, 2), 0);
+	assert_int_equal(checkpoint_loaded(w->checkpoint, loads, 2), 0);
 	return loads;
 }
 
 static inline void stop(struct world *w)
 {
-	keeper_free(w->keeper);
+	checkpoint_free(w->checkpoint);
 	server_free(w->server);
 }
 
@@ -274,24 +275,25 @@ static inline void change(struct world *w)
 /* Plans one batch, if there is something to write. Returns true when another is to follow. */
 static inline bool plan(struct world *w, bool written)
 {
-	struct keeper_moment at = moment_of(w);
+	struct checkpoint_moment at = moment_of(w);
 	struct now now = now_of(w);
 	bool more;
 
 	look(w);
 	memcpy(w->planned, w->now, sizeof(w->now));
-	const struct keeper_batch *b = keeper_plan(w->keeper, &at, now_mono_ms(&now), &more);
+	const struct checkpoint_batch *b = checkpoint_plan(
+		w->checkpoint, &at, now_mono_ms(&now), &more);
 	if (!b) {
 		memcpy(w->written, w->planned, sizeof(w->written));
 		return false;
 	}
-	assert_in_range(b->count, 1, KEEPER_OPS);
+	assert_in_range(b->count, 1, CHECKPOINT_OPS);
 	if (written) {
 		disk_apply(&w->disk, b);
 		if (!more)
 			memcpy(w->written, w->planned, sizeof(w->written));
 	}
-	keeper_done(w->keeper, written);
+	checkpoint_done(w->checkpoint, written);
 	return more && written;
 }
 
@@ -328,7 +330,7 @@ static inline void setup_world(struct world *w, uint64_t seed)
 		.allow = w->allow,
 		.allow_count = 1,
 		.max_datagram = LANE_DATAGRAM_MIN,
-		.name = "keeper",
+		.name = "checkpoint",
 		.limits = {.grave_ms = 86400000},
 	};
 	w->ms = w->boot_ms = 1000000;

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* keeper_impl: what keeper.c (writing) and keeper_load.c (reading back) share. */
-#ifndef DHT_CORE_KEEP_KEEPER_IMPL_H
-#define DHT_CORE_KEEP_KEEPER_IMPL_H
+/* checkpoint_impl: what checkpoint.c (writing) and checkpoint_load.c (reading back) share. */
+#ifndef DHT_CORE_KEEP_CHECKPOINT_IMPL_H
+#define DHT_CORE_KEEP_CHECKPOINT_IMPL_H
 
 #include "core/state/journal.h"
-#include "core/keep/keeper.h"
+#include "core/keep/checkpoint.h"
 #include "core/member/partset.h"
 #include "wire/saved.h"
 #include "core/table/version.h"
@@ -19,15 +19,15 @@ struct imaging {
 	uint64_t from; /* the next page of the journal when the image was begun */
 };
 
-/* What a batch has changed in struct keeper, so that it can be undone. */
+/* What a batch has changed in struct checkpoint, so that it can be undone. */
 struct undo {
 	struct partset touched;
 	uint64_t since[TABLE_PARTITIONS];
-	struct keeper_place places[TABLE_PARTITIONS];
+	struct checkpoint_place places[TABLE_PARTITIONS];
 	uint64_t least, next, images;
 };
 
-struct keeper {
+struct checkpoint {
 	struct server *server;
 	struct table *table;
 	uint32_t lanes; /* number of journals */
@@ -35,7 +35,7 @@ struct keeper {
 	/* The state of the disk once the planned batch is written. */
 	uint64_t least, next;             /* the journal's pages are least … next - 1 */
 	uint64_t since[TABLE_PARTITIONS]; /* first journal page that its image lacks; 0: none */
-	struct keeper_place places[TABLE_PARTITIONS];
+	struct checkpoint_place places[TABLE_PARTITIONS];
 	uint64_t images; /* pages */
 	uint32_t oldest; /* the partition that last needed the journal's oldest page */
 
@@ -65,19 +65,19 @@ struct keeper {
 	uint64_t whole;  /* the last written batch that had all changes from before it began */
 	bool is_whole;   /* the present batch has them all */
 
-	struct keeper_batch batch;
+	struct checkpoint_batch batch;
 	size_t used; /* how much of `bytes` the batch uses */
-	uint8_t bytes[KEEPER_PAGES * KEEPER_VALUE_MAX];
+	uint8_t bytes[CHECKPOINT_PAGES * CHECKPOINT_VALUE_MAX];
 };
 
-static inline uint64_t place_pages(const struct keeper_place *p)
+static inline uint64_t place_pages(const struct checkpoint_place *p)
 {
 	return p->next - p->first;
 }
 
 /*
- * Moves a version back to the years before 2005. keeper_load() does this to all records of a file
- * that has versions from the future, because the wall clock was ahead then or is behind now.
+ * Moves a version back to the years before 2005. checkpoint_load() does this to all records of a
+ * file that has versions from the future, because the wall clock was ahead then or is behind now.
  * Unchanged, such versions would win against every later change, and other servers would refuse
  * them.
  *
@@ -87,24 +87,25 @@ static inline uint64_t place_pages(const struct keeper_place *p)
  * and the newest must still win. Versions are far enough apart for that (version.c). All servers
  * move them alike, so equal copies stay equal.
  */
-static inline uint64_t keeper_aged(uint64_t version)
+static inline uint64_t checkpoint_aged(uint64_t version)
 {
 	return (version >> 4 & ~UINT64_C(7)) | (version & 7);
 }
 
 /* The clock record: the value of the key 'c'. */
-struct keeper_clock {
-	uint64_t time_ms; /* the file's time at the moment given to keeper_read_clock() */
+struct checkpoint_clock {
+	uint64_t time_ms; /* the file's time at the moment given to checkpoint_read_clock() */
 	uint64_t newest;  /* no version in the file is newer */
 	uint64_t hashes;  /* hashes that the table had */
 	bool by_wall;     /* the machine has rebooted, so time_ms relies on the wall clock */
 };
 
-#define KEEPER_CLOCK_LEN 64
+#define CHECKPOINT_CLOCK_LEN 64
 /* The length in an older format, without `newest` and `hashes`. */
-#define KEEPER_CLOCK_OLD 48
+#define CHECKPOINT_CLOCK_OLD 48
 
-/* Reads the value of 'c'. DHT_EMALFORMED; DHT_EINVAL as for keeper_clock(). */
-int keeper_read_clock(struct span value, const struct keeper_moment *at, struct keeper_clock *out);
+/* Reads the value of 'c'. DHT_EMALFORMED; DHT_EINVAL as for checkpoint_clock(). */
+int checkpoint_read_clock(
+	struct span value, const struct checkpoint_moment *at, struct checkpoint_clock *out);
 
 #endif

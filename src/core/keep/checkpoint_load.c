@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 #include "base/err.h"
 #include "base/link.h"
-#include "core/keep/keeper_impl.h"
+#include "core/keep/checkpoint_impl.h"
 #include "core/state/lane.h"
 #include "core/state/store.h"
 
@@ -14,9 +14,9 @@
  * tombstone is needed because an older version of the record, with a longer TTL, may also be on the
  * disk, and may be loaded before or after it. A tombstone that has met that version is kept until
  * that version would expire. */
-static bool remains(const struct keeper *k, struct record *r, uint64_t ago_ms, uint64_t now_ms)
+static bool remains(const struct checkpoint *cp, struct record *r, uint64_t ago_ms, uint64_t now_ms)
 {
-	if (table_remains(k->table, r, ago_ms, now_ms))
+	if (table_remains(cp->table, r, ago_ms, now_ms))
 		return true;
 	bool just_over = version_is_withdrawal(r->version) && ago_ms < BURIED_MS;
 	if (!just_over && !version_is_shortened(r->version))
@@ -29,28 +29,28 @@ static bool remains(const struct keeper *k, struct record *r, uint64_t ago_ms, u
 
 /* Converts r's expiry from the file's time to our clock. An expired record may become a tombstone.
  * Returns false if nothing is left of it. */
-static bool still_is(const struct keeper *k, struct record *r, uint64_t now_ms)
+static bool still_is(const struct checkpoint *cp, struct record *r, uint64_t now_ms)
 {
 	uint64_t ago_ms;
 
-	return table_lives(r, now_ms + k->time_ms, now_ms, &ago_ms) ||
-	       remains(k, r, ago_ms, now_ms);
+	return table_lives(r, now_ms + cp->time_ms, now_ms, &ago_ms) ||
+	       remains(cp, r, ago_ms, now_ms);
 }
 
-static void load_record(const struct keeper *k, struct keeper_load *l, const struct table_key *key,
-	struct record *r, const struct now *now)
+static void load_record(const struct checkpoint *cp, struct checkpoint_load *l,
+	const struct table_key *key, struct record *r, const struct now *now)
 {
 	/* The second condition catches records of an earlier run that stopped before it had
 	 * rewritten them (renew_images()). */
-	if (k->aged || lane_version_ahead(r->version, now)) {
-		r->version = keeper_aged(r->version);
+	if (cp->aged || lane_version_ahead(r->version, now)) {
+		r->version = checkpoint_aged(r->version);
 		l->aged++;
 	}
-	if (!still_is(k, r, now_mono_ms(now))) {
+	if (!still_is(cp, r, now_mono_ms(now))) {
 		l->over++;
 		return;
 	}
-	int change = server_restore(k->server, &l->filling, key, r, now);
+	int change = server_restore(cp->server, &l->filling, key, r, now);
 	l->records++;
 	l->refused += change < 0;
 	l->unread += change == DHT_EFULL || change == DHT_ENOMEM;
@@ -59,7 +59,7 @@ static void load_record(const struct keeper *k, struct keeper_load *l, const str
 
 static bool is_clock(struct span key)
 {
-	return key.len == 1 && key.p[0] == KEEPER_CLOCK;
+	return key.len == 1 && key.p[0] == CHECKPOINT_CLOCK;
 }
 
 struct page_key {
@@ -73,7 +73,7 @@ static bool read_key(struct span key, struct page_key *k)
 	struct reader r = reader_of(key.p, key.len);
 	uint8_t first = read_u8(&r);
 
-	if (first == KEEPER_IMAGE) {
+	if (first == CHECKPOINT_IMAGE) {
 		k->kind = SAVED_IMAGE;
 		k->partition = read_u16(&r);
 		k->number = read_u64(&r);
@@ -82,7 +82,7 @@ static bool read_key(struct span key, struct page_key *k)
 	}
 	k->kind = SAVED_JOURNAL;
 	k->number = read_u64(&r);
-	return first == KEEPER_JOURNAL && reader_done(&r) == 0 && k->number > 0 &&
+	return first == CHECKPOINT_JOURNAL && reader_done(&r) == 0 && k->number > 0 &&
 	       k->number < UINT64_MAX / 2;
 }
 
@@ -108,7 +108,7 @@ static void read_batch(struct saved_reader *page, struct batch *b)
 }
 
 /* Notes the first page of the journal with changes of each partition. */
-static void note_changes(struct keeper_found *found, const struct batch *b, uint64_t number)
+static void note_changes(struct checkpoint_found *found, const struct batch *b, uint64_t number)
 {
 	for (size_t i = 0; found && i < b->count; i++) {
 		uint64_t *since = &found->since[b->keys[i].partition];
@@ -125,14 +125,14 @@ static bool is_of(const struct batch *b, uint32_t partition)
 	return true;
 }
 
-static void load_batch(
-	const struct keeper *k, struct keeper_load *l, struct batch *b, const struct now *now)
+static void load_batch(const struct checkpoint *cp, struct checkpoint_load *l, struct batch *b,
+	const struct now *now)
 {
 	for (size_t i = 0; i < b->count; i++)
-		load_record(k, l, &b->keys[i], &b->records[i], now);
+		load_record(cp, l, &b->keys[i], &b->records[i], now);
 }
 
-static void note_number(struct keeper_place *place, uint64_t number)
+static void note_number(struct checkpoint_place *place, uint64_t number)
 {
 	if (place->next == 0 || place->first > number)
 		place->first = number;
@@ -140,7 +140,7 @@ static void note_number(struct keeper_place *place, uint64_t number)
 		place->next = number + 1;
 }
 
-static void note_found(struct keeper_found *found, const struct page_key *key)
+static void note_found(struct checkpoint_found *found, const struct page_key *key)
 {
 	if (key->kind == SAVED_IMAGE) {
 		found->images++;
@@ -151,8 +151,8 @@ static void note_found(struct keeper_found *found, const struct page_key *key)
 	}
 }
 
-static bool load_image(const struct keeper *k, struct keeper_load *l, const struct page_key *key,
-	struct span value, const struct now *now)
+static bool load_image(const struct checkpoint *cp, struct checkpoint_load *l,
+	const struct page_key *key, struct span value, const struct now *now)
 {
 	uint32_t partition = key->partition;
 	struct saved_reader page;
@@ -163,12 +163,12 @@ static bool load_image(const struct keeper *k, struct keeper_load *l, const stru
 	for (read_batch(&page, &b); b.count; read_batch(&page, &b)) {
 		if (!is_of(&b, partition))
 			return false;
-		load_batch(k, l, &b, now);
+		load_batch(cp, l, &b, now);
 	}
 	return true;
 }
 
-static bool load_journal(const struct keeper *k, struct keeper_load *l, uint64_t number,
+static bool load_journal(const struct checkpoint *cp, struct checkpoint_load *l, uint64_t number,
 	struct span value, const struct now *now)
 {
 	struct saved_reader page;
@@ -177,39 +177,39 @@ static bool load_journal(const struct keeper *k, struct keeper_load *l, uint64_t
 	if (saved_open(&page, value) != 0 || page.kind != SAVED_JOURNAL)
 		return false;
 	for (read_batch(&page, &b); b.count; read_batch(&page, &b)) {
-		table_prefetch(k->table, b.keys, b.count);
+		table_prefetch(cp->table, b.keys, b.count);
 		note_changes(l->found, &b, number);
-		load_batch(k, l, &b, now);
+		load_batch(cp, l, &b, now);
 	}
 	return true;
 }
 
-void keeper_load(const struct keeper *k, struct keeper_load *l, struct span key, struct span value,
-	const struct now *now)
+void checkpoint_load(const struct checkpoint *cp, struct checkpoint_load *l, struct span key,
+	struct span value, const struct now *now)
 {
 	struct page_key page;
 	bool good = is_clock(key);
 
 	if (!l->begun) {
-		server_restoring(k->server, 1);
-		l->filling.expected = k->expected;
+		server_restoring(cp->server, 1);
+		l->filling.expected = cp->expected;
 		l->begun = true;
 	}
-	if (k->timed && read_key(key, &page)) {
+	if (cp->timed && read_key(key, &page)) {
 		if (l->found)
 			note_found(l->found, &page);
-		good = page.kind == SAVED_IMAGE ? load_image(k, l, &page, value, now)
-		                                : load_journal(k, l, page.number, value, now);
+		good = page.kind == SAVED_IMAGE ? load_image(cp, l, &page, value, now)
+		                                : load_journal(cp, l, page.number, value, now);
 	}
 	l->pages++;
 	l->malformed += !good;
 }
 
-void keeper_load_end(const struct keeper *k, struct keeper_load *l)
+void checkpoint_load_end(const struct checkpoint *cp, struct checkpoint_load *l)
 {
-	table_fill_end(k->table, &l->filling);
+	table_fill_end(cp->table, &l->filling);
 	if (l->begun)
-		server_restoring(k->server, -1);
+		server_restoring(cp->server, -1);
 	l->begun = false;
 }
 
@@ -217,12 +217,12 @@ void keeper_load_end(const struct keeper *k, struct keeper_load *l)
 
 /* Loads one partition on demand. If that fails, the next thread that needs it tries again, and so
  * does the regular load. */
-static void load_early(struct keeper_early *e, uint32_t partition)
+static void load_early(struct checkpoint_early *e, uint32_t partition)
 {
-	struct keeper_load l = {0};
+	struct checkpoint_load l = {0};
 	int err = e->read(e, &l, partition);
 
-	keeper_load_end(e->keeper, &l);
+	checkpoint_load_end(e->checkpoint, &l);
 	atomic_fetch_add(&e->alive, l.alive);
 	if (!err)
 		marks_set(&e->has, partition);
@@ -230,7 +230,7 @@ static void load_early(struct keeper_early *e, uint32_t partition)
 
 static void fetch(struct table_source *s, uint32_t partition)
 {
-	struct keeper_early *e = container_of(s, struct keeper_early, source);
+	struct checkpoint_early *e = container_of(s, struct checkpoint_early, source);
 
 	if (marks_has(&e->has, partition))
 		return;
@@ -240,70 +240,70 @@ static void fetch(struct table_source *s, uint32_t partition)
 	atomic_fetch_sub(&e->readers, 1);
 }
 
-void keeper_begin_early(const struct keeper *k, struct keeper_early *e)
+void checkpoint_begin_early(const struct checkpoint *cp, struct checkpoint_early *e)
 {
-	e->keeper = k;
+	e->checkpoint = cp;
 	e->source.fetch = fetch;
-	table_set_source(k->table, &e->source);
+	table_set_source(cp->table, &e->source);
 }
 
-bool keeper_end_early(struct keeper_early *e)
+bool checkpoint_end_early(struct checkpoint_early *e)
 {
 	atomic_store(&e->over, true);
 	if (atomic_load(&e->readers))
 		return false;
-	table_set_source(e->keeper->table, NULL);
+	table_set_source(e->checkpoint->table, NULL);
 	return true;
 }
 
 /* ---- A wall clock that was behind ---- */
 
-bool keeper_relies_on_wall(const struct keeper *k)
+bool checkpoint_relies_on_wall(const struct checkpoint *cp)
 {
-	return k->booted_after != 0;
+	return cp->booted_after != 0;
 }
 
 /* Moves a record's expiry ms earlier by merging a copy of the same version. A merge ignores copies
  * that have already expired (table.h), so the shortest TTL that it sets is 1 ms. */
-static bool shorten(struct keeper *k, struct table_item *item, uint64_t ms, uint64_t now_ms)
+static bool shorten(struct checkpoint *cp, struct table_item *item, uint64_t ms, uint64_t now_ms)
 {
 	struct record *r = &item->record;
 
-	if (version_is_withdrawal(r->version) || r->version > (k->booted_after | 7))
+	if (version_is_withdrawal(r->version) || r->version > (cp->booted_after | 7))
 		return false;
 	struct table_key key = table_key_of((struct span){item->hash, item->hash_len});
 	r->expiry_ms = r->expiry_ms > now_ms + ms ? r->expiry_ms - ms : now_ms + 1;
-	return table_merge(k->table, &key, r, true, now_ms) == TABLE_REFRESHED;
+	return table_merge(cp->table, &key, r, true, now_ms) == TABLE_REFRESHED;
 }
 
-void keeper_skip(struct keeper *k, uint64_t ms, uint64_t now_ms)
+void checkpoint_skip(struct checkpoint *cp, uint64_t ms, uint64_t now_ms)
 {
 	struct table_item items[BATCH];
 
 	for (uint32_t p = 0; p < TABLE_PARTITIONS; p++) {
 		uint64_t cursor = 0;
 		do {
-			size_t n = table_scan(k->table, p, &cursor, items, BATCH, now_ms);
+			size_t n = table_scan(cp->table, p, &cursor, items, BATCH, now_ms);
 			for (size_t i = 0; i < n; i++)
-				if (shorten(k, &items[i], ms, now_ms))
-					marks_set(&k->server->missed, p);
+				if (shorten(cp, &items[i], ms, now_ms))
+					marks_set(&cp->server->missed, p);
 		} while (cursor != 0);
 	}
-	k->gone = k->next; /* the journal has the old expiry times: compact it */
+	cp->gone = cp->next; /* the journal has the old expiry times: compact it */
 }
 
 /* ---- What was found ---- */
 
-void keeper_look(void *survey, struct span key, struct span value)
+void checkpoint_look(void *survey, struct span key, struct span value)
 {
-	struct keeper_survey *s = survey;
+	struct checkpoint_survey *s = survey;
 	struct saved_reader page;
 	struct page_key k;
-	struct keeper_clock clock;
+	struct checkpoint_clock clock;
 
 	s->pages++;
 	if (is_clock(key)) {
-		s->timed = keeper_read_clock(value, &(struct keeper_moment){0}, &clock) !=
+		s->timed = checkpoint_read_clock(value, &(struct checkpoint_moment){0}, &clock) !=
 		           DHT_EMALFORMED;
 		s->malformed += !s->timed;
 		return;
@@ -315,7 +315,7 @@ void keeper_look(void *survey, struct span key, struct span value)
 }
 
 /* Adds what another thread has found of the same image. */
-static void join_place(struct keeper_place *to, const struct keeper_place *place)
+static void join_place(struct checkpoint_place *to, const struct checkpoint_place *place)
 {
 	if (place->next == 0)
 		return;
@@ -323,7 +323,7 @@ static void join_place(struct keeper_place *to, const struct keeper_place *place
 	note_number(to, place->next - 1);
 }
 
-static void join_found(struct keeper_found *to, const struct keeper_found *found)
+static void join_found(struct checkpoint_found *to, const struct checkpoint_found *found)
 {
 	to->images += found->images;
 	to->journals += found->journals;
@@ -337,7 +337,7 @@ static void join_found(struct keeper_found *to, const struct keeper_found *found
 
 /* Whether the pages' numbers have no gaps. If one damaged key had a number far from all others,
  * deleting the pages between them would never end. */
-static bool is_whole(const struct keeper_found *found)
+static bool is_whole(const struct checkpoint_found *found)
 {
 	uint64_t left = found->images;
 
@@ -350,21 +350,21 @@ static bool is_whole(const struct keeper_found *found)
 	return left == 0 && place_pages(&found->journal) == found->journals;
 }
 
-bool keeper_looks_good(const struct keeper_survey *s)
+bool checkpoint_looks_good(const struct checkpoint_survey *s)
 {
 	return s->malformed == 0 && (s->timed || s->pages == 0) && is_whole(&s->found);
 }
 
 /* Schedules all partitions for rewriting. The disk must not keep versions from the future, which
  * would win against the changes that are written from now on. */
-static void renew_images(struct keeper *k)
+static void renew_images(struct checkpoint *cp)
 {
 	for (uint32_t p = 0; p < TABLE_PARTITIONS; p++)
-		if (place_pages(&k->places[p]) || k->since[p])
-			marks_set(&k->server->missed, p);
+		if (place_pages(&cp->places[p]) || cp->since[p])
+			marks_set(&cp->server->missed, p);
 }
 
-static void join_load(struct keeper_load *to, const struct keeper_load *l)
+static void join_load(struct checkpoint_load *to, const struct checkpoint_load *l)
 {
 	join_found(to->found, l->found);
 	to->pages += l->pages;
@@ -377,25 +377,25 @@ static void join_load(struct keeper_load *to, const struct keeper_load *l)
 	to->alive += l->alive;
 }
 
-int keeper_loaded(struct keeper *k, struct keeper_load *loads, size_t n)
+int checkpoint_loaded(struct checkpoint *cp, struct checkpoint_load *loads, size_t n)
 {
-	struct keeper_found *found = loads[0].found;
+	struct checkpoint_found *found = loads[0].found;
 
 	for (size_t i = 0; i < n; i++)
-		keeper_load_end(k, &loads[i]);
+		checkpoint_load_end(cp, &loads[i]);
 	for (size_t i = 1; i < n; i++)
 		join_load(&loads[0], &loads[i]);
-	atomic_store(&k->server->unread, false);
+	atomic_store(&cp->server->unread, false);
 	if (loads[0].unread)
 		return DHT_EFULL;
 	if (loads[0].malformed || !is_whole(found))
 		return DHT_EMALFORMED;
-	memcpy(k->places, found->places, sizeof(k->places));
-	memcpy(k->since, found->since, sizeof(k->since));
-	k->images = found->images;
-	k->least = found->journals ? found->journal.first : 1;
-	k->next = found->journals ? found->journal.next : 1;
+	memcpy(cp->places, found->places, sizeof(cp->places));
+	memcpy(cp->since, found->since, sizeof(cp->since));
+	cp->images = found->images;
+	cp->least = found->journals ? found->journal.first : 1;
+	cp->next = found->journals ? found->journal.next : 1;
 	if (loads[0].aged)
-		renew_images(k);
+		renew_images(cp);
 	return 0;
 }

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/*
- * keeper: decides which records are written to the disk, and loads them at a start.
+/* checkpoint: the checkpointer decides which records are written to the disk, and loads them at a
+ * start.
  *
- *     lanes ── journals ──▶ keeper_plan() ──▶ a batch of puts and deletes ──▶ one transaction
- *     table ── scans ─────▶                   keeper_done() ◀──────────────── which has ended
+ *     lanes ── journals ──▶ checkpoint_plan() ──▶ a batch of puts and deletes ──▶ one transaction
+ *     table ── scans ─────▶                   checkpoint_done() ◀──────────────── which has ended
  *
- * The keeper does no I/O. The disk holds an ordered map of short keys and values, which is changed
- * one batch at a time:
+ * The checkpointer does no I/O. The disk holds an ordered map of short keys and values, which is
+ * changed one batch at a time:
  *
  *     'c'                           the clock record: the file's time, and what else must be known
  *                                   before anything is read
@@ -26,7 +26,8 @@
  *   so that its oldest pages can be deleted;
  * - when the oldest pages of the journal still have records that this server has handed over to
  *   others;
- * - within KEEPER_ROUND_MS, when it had refreshes that were too small to be journaled (table.h).
+ * - within CHECKPOINT_ROUND_MS, when it had refreshes that were too small to be journaled
+ * (table.h).
  *
  * What always holds after each batch that was written, even if others failed:
  * - A restart restores every record that was in the table when the batch was planned. It never
@@ -40,125 +41,126 @@
  * follow the boot clock until the machine reboots, and the wall clock across a reboot. If the wall
  * clock is then earlier than the file's last write, the downtime is unknown. Nothing in the file
  * can be used then, because expired records might come back. A wall clock that is behind by less,
- * as on a machine without a battery, is only noticed later: see keeper_skip().
+ * as on a machine without a battery, is only noticed later: see checkpoint_skip().
  *
  * Only the storage thread calls this module, except where a function says otherwise. Memory: 4 MB
  * for a batch, and 50 bytes for each partition.
  */
-#ifndef DHT_CORE_KEEP_KEEPER_H
-#define DHT_CORE_KEEP_KEEPER_H
+#ifndef DHT_CORE_KEEP_CHECKPOINT_H
+#define DHT_CORE_KEEP_CHECKPOINT_H
 
 #include "core/state/journal.h"
 #include "core/serve/server.h"
 
-#define KEEPER_VALUE_MAX 2000
-#define KEEPER_KEY_MAX   11
-#define KEEPER_OPS       4096
-#define KEEPER_PAGES     2048 /* the most puts in a batch */
+#define CHECKPOINT_VALUE_MAX 2000
+#define CHECKPOINT_KEY_MAX   11
+#define CHECKPOINT_OPS       4096
+#define CHECKPOINT_PAGES     2048 /* the most puts in a batch */
 
 /* The first byte of a key. */
-#define KEEPER_CLOCK   'c'
-#define KEEPER_IMAGE   'i'
-#define KEEPER_JOURNAL 'j'
+#define CHECKPOINT_CLOCK   'c'
+#define CHECKPOINT_IMAGE   'i'
+#define CHECKPOINT_JOURNAL 'j'
 
-#define KEEPER_ROUND_MS (UINT64_C(10) * 60 * 1000)
+#define CHECKPOINT_ROUND_MS (UINT64_C(10) * 60 * 1000)
 
 /* How much earlier than the file's last write the wall clock may be at a start. */
-#define KEEPER_BACK_MS 5000
+#define CHECKPOINT_BACK_MS 5000
 
-struct keeper_op {
+struct checkpoint_op {
 	uint8_t key_len;
-	uint8_t key[KEEPER_KEY_MAX];
+	uint8_t key[CHECKPOINT_KEY_MAX];
 	struct span value; /* len 0: delete the key, if it is there */
 };
 
-struct keeper_batch {
+struct checkpoint_batch {
 	size_t count;
-	struct keeper_op ops[KEEPER_OPS];
+	struct checkpoint_op ops[CHECKPOINT_OPS];
 };
 
 /* A moment, by the boot's clock and by the wall clock. */
-struct keeper_moment {
+struct checkpoint_moment {
 	uint64_t boot_ms, wall_ms;
 	uint8_t boot[16]; /* identifies the boot; all zero: not known */
 };
 
-struct keeper;
+struct checkpoint;
 
 /* Makes the lanes of s journal their changes. first: a lane also delays its reply to a change until
- * keeper_settled() reports that the change is durable (hold.h). Borrows s. Returns NULL if memory
- * runs out. */
-struct keeper *keeper_new(struct server *s, bool first);
+ * checkpoint_settled() reports that the change is durable (hold.h). Borrows s. Returns NULL if
+ * memory runs out. */
+struct checkpoint *checkpoint_new(struct server *s, bool first);
 /* Stops the journaling. Call this before s is freed, and while no lane runs. */
-void keeper_free(struct keeper *k);
+void checkpoint_free(struct checkpoint *cp);
 
 /* Returns the next batch, or NULL when there is nothing to write. *more: another batch should
- * follow at once. The batch is valid until keeper_done(), which must be called before the next
- * keeper_plan(). */
-const struct keeper_batch *keeper_plan(
-	struct keeper *k, const struct keeper_moment *at, uint64_t now_ms, bool *more);
+ * follow at once. The batch is valid until checkpoint_done(), which must be called before the next
+ * checkpoint_plan(). */
+const struct checkpoint_batch *checkpoint_plan(
+	struct checkpoint *cp, const struct checkpoint_moment *at, uint64_t now_ms, bool *more);
 
 /* Returns how long to wait after the last batch, at most most_ms. The pause is short enough that no
  * journal overflows at the recent rate of changes. An overflow would force a whole partition to be
  * rewritten. */
-uint64_t keeper_rest_ms(const struct keeper *k, uint64_t most_ms);
+uint64_t checkpoint_rest_ms(const struct checkpoint *cp, uint64_t most_ms);
 
-/* Whether the next batch is due now: changes come faster than keeper_rest_ms() expected, or another
- * server waits until its records are saved here. */
-bool keeper_is_pressed(const struct keeper *k);
+/* Whether the next batch is due now: changes come faster than checkpoint_rest_ms() expected, or
+ * another server waits until its records are saved here. */
+bool checkpoint_is_pressed(const struct checkpoint *cp);
 
 /* Ends the batch. written: it was committed; otherwise none of it is on the disk. */
-void keeper_done(struct keeper *k, bool written);
+void checkpoint_done(struct checkpoint *cp, bool written);
 
 /* With hurries set, as at a shutdown, batches contain only what the disk lacks. The journal is not
  * compacted. */
-void keeper_hurry(struct keeper *k, bool hurries);
+void checkpoint_hurry(struct checkpoint *cp, bool hurries);
 
 /* Call this when the file is new or was lost. Schedules the whole table for writing. */
-void keeper_restart(struct keeper *k);
+void checkpoint_restart(struct checkpoint *cp);
 
 /* Call this if the file was loaded late, while lanes were already running. Schedules all partitions
  * with records for writing, because the disk lacks the changes of that time. */
-void keeper_catch_up(struct keeper *k);
+void checkpoint_catch_up(struct checkpoint *cp);
 
 /* Call this when everything written so far would survive a restart. The lanes may then send the
  * replies that waited for it. */
-void keeper_settled(struct keeper *k);
+void checkpoint_settled(struct checkpoint *cp);
 
 /* Tells lanes whose answers wait for unwritten changes that these will not be on the disk in time.
- * keeper_done() does this for a batch that was not written. */
-void keeper_give_up(struct keeper *k);
+ * checkpoint_done() does this for a batch that was not written. */
+void checkpoint_give_up(struct checkpoint *cp);
 
-struct keeper_usage {
+struct checkpoint_usage {
 	uint64_t images, journal; /* pages */
 	uint64_t waiting;         /* partitions that need a new image */
 };
 
-struct keeper_usage keeper_usage(const struct keeper *k);
+struct checkpoint_usage checkpoint_usage(const struct checkpoint *cp);
 
-/* ---- Loading. Lanes may run meanwhile. If they ran before it, call keeper_catch_up() after it.
+/* ---- Loading. Lanes may run meanwhile. If they ran before it, call checkpoint_catch_up() after
+ * it.
  * ---- */
 
 /* The page numbers of an image or of the journal: first … next - 1. */
-struct keeper_place {
+struct checkpoint_place {
 	uint64_t first, next;
 };
 
 /* Where pages were found. */
-struct keeper_found {
+struct checkpoint_found {
 	uint64_t images, journals; /* pages */
-	struct keeper_place journal, places[TABLE_PARTITIONS];
+	struct checkpoint_place journal, places[TABLE_PARTITIONS];
 	uint64_t since[TABLE_PARTITIONS]; /* the first journal page with a change of it; 0: none */
 };
 
 /* The state of one loading thread. Zero it first, except for `found`. */
-struct keeper_load {
-	struct keeper_found *found; /* NULL: another thread notes where pages are */
+struct checkpoint_load {
+	struct checkpoint_found *found; /* NULL: another thread notes where pages are */
 	uint64_t pages, malformed;
 	uint64_t records, over, refused; /* records read, expired, and refused by the table */
 	uint64_t unread;                 /* refused because the table was full */
-	uint64_t aged;                   /* records whose version was moved back (keeper_aged()) */
-	int64_t alive;                   /* new records, minus those that withdrawals removed */
+	uint64_t aged; /* records whose version was moved back (checkpoint_aged()) */
+	int64_t alive; /* new records, minus those that withdrawals removed */
 	bool begun;
 	struct table_filling filling;
 };
@@ -166,12 +168,13 @@ struct keeper_load {
 /* Computes the file's current time from the clock record, the value of 'c' (empty if there is
  * none). Versions that this server makes from then on are newer than all that it has written.
  * Returns 0, DHT_EMALFORMED, or DHT_EINVAL if the wall clock has gone back. */
-int keeper_clock(
-	struct keeper *k, struct span value, const struct keeper_moment *at, uint64_t now_ms);
+int checkpoint_clock(struct checkpoint *cp, struct span value, const struct checkpoint_moment *at,
+	uint64_t now_ms);
 
 /*
- * Loads one key and its value. Call keeper_clock() first; without a clock record, all pages count
- * as malformed. Several threads may load, each with its own l, and a page may be loaded twice.
+ * Loads one key and its value. Call checkpoint_clock() first; without a clock record, all pages
+ * count as malformed. Several threads may load, each with its own l, and a page may be loaded
+ * twice.
  *
  * Until all loads have ended, the table's only limit is that of its memory, raised by an eighth, so
  * that records that were acknowledged within the limits fit again. (If even that was too little,
@@ -180,59 +183,59 @@ int keeper_clock(
  * load the journal once more before any image, so that a withdrawal that was read before its record
  * now finds that record in the table.
  */
-void keeper_load(const struct keeper *k, struct keeper_load *l, struct span key, struct span value,
-	const struct now *now);
+void checkpoint_load(const struct checkpoint *cp, struct checkpoint_load *l, struct span key,
+	struct span value, const struct now *now);
 
 /* Ends a thread's load. */
-void keeper_load_end(const struct keeper *k, struct keeper_load *l);
+void checkpoint_load_end(const struct checkpoint *cp, struct checkpoint_load *l);
 
 /* Lets threads use the table as soon as the journal is loaded. A thread loads a missing partition
  * on demand. The regular load still reads every image later. */
-struct keeper_early {
+struct checkpoint_early {
 	struct table_source source;
-	const struct keeper *keeper;
+	const struct checkpoint *checkpoint;
 	/* Loads the pages of a partition's image. 0 or an error. Any thread may call this. */
-	int (*read)(struct keeper_early *e, struct keeper_load *l, uint32_t partition);
+	int (*read)(struct checkpoint_early *e, struct checkpoint_load *l, uint32_t partition);
 	_Atomic(uint32_t) readers; /* threads that load at this moment */
 	_Atomic(bool) over;
-	_Atomic(int64_t) alive; /* as in struct keeper_load */
+	_Atomic(int64_t) alive; /* as in struct checkpoint_load */
 	struct marks has;       /* partitions that were loaded on demand */
 };
 
 /* Starts loading on demand. e must be zeroed except for `read`, and must outlive every user of the
  * table. */
-void keeper_begin_early(const struct keeper *k, struct keeper_early *e);
+void checkpoint_begin_early(const struct checkpoint *cp, struct checkpoint_early *e);
 
 /* Stops loading on demand, once all images are loaded. Returns false if a thread is still loading
  * one; call it again then. */
-bool keeper_end_early(struct keeper_early *e);
+bool checkpoint_end_early(struct checkpoint_early *e);
 
 /* Whether the loaded records are from before a reboot, so that their expiry times depend on the
  * wall clock. */
-bool keeper_relies_on_wall(const struct keeper *k);
+bool checkpoint_relies_on_wall(const struct checkpoint *cp);
 
 /* Call this when the machine was off for ms longer than the wall clock said. Moves the expiry of
  * all records from before the reboot that much earlier, in the table and on the disk. Scans the
- * whole table. Must not be called between keeper_plan() and keeper_done(). */
-void keeper_skip(struct keeper *k, uint64_t ms, uint64_t now_ms);
+ * whole table. Must not be called between checkpoint_plan() and checkpoint_done(). */
+void checkpoint_skip(struct checkpoint *cp, uint64_t ms, uint64_t now_ms);
 
-/* The result of checking a file with keeper_look(), which needs no server. Zero it first. */
-struct keeper_survey {
+/* The result of checking a file with checkpoint_look(), which needs no server. Zero it first. */
+struct checkpoint_survey {
 	uint64_t pages, malformed;
 	bool timed;
-	struct keeper_found found;
+	struct checkpoint_found found;
 };
 
 /* Validates one key and value of a file without loading it. survey points to a struct
- * keeper_survey. */
-void keeper_look(void *survey, struct span key, struct span value);
+ * checkpoint_survey. */
+void checkpoint_look(void *survey, struct span key, struct span value);
 
-/* Whether all the pairs that keeper_look() has seen are good, and none is missing. */
-bool keeper_looks_good(const struct keeper_survey *s);
+/* Whether all the pairs that checkpoint_look() has seen are good, and none is missing. */
+bool checkpoint_looks_good(const struct checkpoint_survey *s);
 
 /* Ends the loads of all threads, each with a `found` of its own, and sums them up in loads[0].
  * Returns DHT_EFULL if not all records fit into the table, or DHT_EMALFORMED if pages are damaged
  * or missing. After an error the page numbers are unknown, and the file must not be written to. */
-int keeper_loaded(struct keeper *k, struct keeper_load *loads, size_t n);
+int checkpoint_loaded(struct checkpoint *cp, struct checkpoint_load *loads, size_t n);
 
 #endif

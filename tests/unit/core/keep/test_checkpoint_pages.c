@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /* Images that take more than one batch, and pages that are missing. */
-#include "core/keep/keeper.h"
+#include "core/keep/checkpoint.h"
 
 #include "base/err.h"
 #include "core/state/store.h"
 
-#include "keeper_rig.h"
+#include "checkpoint_rig.h"
 
 /* ---- More than a batch ---- */
 
@@ -70,7 +70,7 @@ static void a_crash_in_the_midst_of_an_image(void **state)
 	crowd_comes(&w, crowd, 1);
 	while (plan(&w, true))
 		;
-	assert_true(keeper_usage(w.keeper).images > KEEPER_PAGES);
+	assert_true(checkpoint_usage(w.checkpoint).images > CHECKPOINT_PAGES);
 	for (int batches = test_size(3, 1); batches < 5; batches++) {
 		bool more = true;
 		w.ms += 1000;
@@ -84,7 +84,7 @@ static void a_crash_in_the_midst_of_an_image(void **state)
 		assert_int_equal(crowd_lacks(&w, crowd, 1), 0);
 	}
 	assert_int_equal(crowd_lacks(&w, crowd, 2), 0);
-	assert_int_equal(keeper_usage(w.keeper).images, pages_of(&w, 'i'));
+	assert_int_equal(checkpoint_usage(w.checkpoint).images, pages_of(&w, 'i'));
 	end_world(&w);
 }
 
@@ -113,8 +113,8 @@ static void marked_ones_take_turns(void **state)
 static void pages_without_a_clock(void **state)
 {
 	static const uint8_t c = 'c';
-	const struct keeper_op clock = {.key_len = 1, .key = {c}};
-	static struct keeper_load loads;
+	const struct checkpoint_op clock = {.key_len = 1, .key = {c}};
+	static struct checkpoint_load loads;
 	static struct world w;
 
 	(void)state;
@@ -124,12 +124,13 @@ static void pages_without_a_clock(void **state)
 		;
 	stop(&w);
 	start(&w);
-	struct keeper_moment at = moment_of(&w);
+	struct checkpoint_moment at = moment_of(&w);
 	struct now now = now_of(&w);
 	struct pair *p = disk_find(&w.disk, &clock);
 	assert_non_null(p);
 	*p = w.disk.v[--w.disk.count];
-	assert_int_equal(keeper_clock(w.keeper, (struct span){0}, &at, now_mono_ms(&now)), 0);
+	assert_int_equal(
+		checkpoint_clock(w.checkpoint, (struct span){0}, &at, now_mono_ms(&now)), 0);
 	memset(&loads, 0, sizeof(loads));
 	load_pairs(&w, &loads, 1, &now);
 	assert_int_equal(loads.pages, w.disk.count);
@@ -139,20 +140,21 @@ static void pages_without_a_clock(void **state)
 }
 
 /* Restarts the server and reads everything that it has written, in one thread. */
-static struct keeper_load *read_again(struct world *w)
+static struct checkpoint_load *read_again(struct world *w)
 {
-	static struct keeper_found found;
-	static struct keeper_load loads;
+	static struct checkpoint_found found;
+	static struct checkpoint_load loads;
 
 	stop(w);
 	start(w);
-	struct keeper_moment at = moment_of(w);
+	struct checkpoint_moment at = moment_of(w);
 	struct now now = now_of(w);
 	memset(&found, 0, sizeof(found));
-	loads = (struct keeper_load){.found = &found};
-	assert_int_equal(keeper_clock(w->keeper, disk_clock(&w->disk), &at, now_mono_ms(&now)), 0);
+	loads = (struct checkpoint_load){.found = &found};
+	assert_int_equal(
+		checkpoint_clock(w->checkpoint, disk_clock(&w->disk), &at, now_mono_ms(&now)), 0);
 	load_pairs(w, &loads, 1, &now);
-	keeper_load_end(w->keeper, &loads);
+	checkpoint_load_end(w->checkpoint, &loads);
 	return &loads;
 }
 
@@ -169,16 +171,16 @@ static void an_image_that_lacks_a_page(void **state)
 	crowd_comes(&w, crowd, 1);
 	while (plan(&w, true))
 		;
-	struct keeper_load *loads = read_again(&w);
-	assert_int_equal(keeper_loaded(w.keeper, loads, 1), 0);
+	struct checkpoint_load *loads = read_again(&w);
+	assert_int_equal(checkpoint_loaded(w.checkpoint, loads, 1), 0);
 	while (i < w.disk.count && w.disk.v[i].key[0] != 'i')
 		i++;
 	assert_true(i < w.disk.count);
 	w.disk.v[i].key[3] ^= 0x40;
 	loads = read_again(&w);
 	assert_int_equal(loads->malformed, 0);
-	assert_int_equal(keeper_loaded(w.keeper, loads, 1), DHT_EMALFORMED);
-	assert_int_equal(keeper_usage(w.keeper).images, 0);
+	assert_int_equal(checkpoint_loaded(w.checkpoint, loads, 1), DHT_EMALFORMED);
+	assert_int_equal(checkpoint_usage(w.checkpoint).images, 0);
 	end_world(&w);
 }
 
@@ -196,11 +198,12 @@ static void stamps_after_a_start(void **state)
 		;
 	w.wall_off_ms -= 3600 * 1000;
 	uint64_t newest = atomic_load(&w.server->clock.last);
-	struct keeper_moment at = moment_of(&w);
+	struct checkpoint_moment at = moment_of(&w);
 	stop(&w);
 	start(&w);
 	struct now now = now_of(&w);
-	assert_int_equal(keeper_clock(w.keeper, disk_clock(&w.disk), &at, now_mono_ms(&now)), 0);
+	assert_int_equal(
+		checkpoint_clock(w.checkpoint, disk_clock(&w.disk), &at, now_mono_ms(&now)), 0);
 	assert_true(version_next(&w.server->clock, now.wall_ms) > newest);
 	end_world(&w);
 }
@@ -210,13 +213,13 @@ static void stamps_after_a_start(void **state)
 /* Writes a batch to a disk that accepts everything and keeps nothing. */
 static bool write_batch(struct world *w)
 {
-	struct keeper_moment at = moment_of(w);
+	struct checkpoint_moment at = moment_of(w);
 	struct now now = now_of(w);
 	bool more;
 
-	if (!keeper_plan(w->keeper, &at, now_mono_ms(&now), &more))
+	if (!checkpoint_plan(w->checkpoint, &at, now_mono_ms(&now), &more))
 		return false;
-	keeper_done(w->keeper, true);
+	checkpoint_done(w->checkpoint, true);
 	return more;
 }
 
@@ -252,7 +255,7 @@ static void a_journal_after_a_rush(void **state)
 	w.ms += 100;
 	while (write_batch(&w))
 		;
-	struct keeper_usage u = keeper_usage(w.keeper);
+	struct checkpoint_usage u = checkpoint_usage(w.checkpoint);
 	assert_in_range(u.images, RUSH / 70, RUSH / 30);
 	assert_in_range(u.journal, 0, u.images / 8);
 	end_world(&w);
@@ -269,18 +272,18 @@ static void a_rush_is_written_sooner(void **state)
 	write_batch(&w);
 	w.ms += 1000;
 	write_batch(&w);
-	assert_int_equal(keeper_rest_ms(w.keeper, 1000), 1000);
-	assert_false(keeper_is_pressed(w.keeper));
+	assert_int_equal(checkpoint_rest_ms(w.checkpoint, 1000), 1000);
+	assert_false(checkpoint_is_pressed(w.checkpoint));
 	for (int n = 0; n < 20000; n++)
 		change(&w);
-	assert_true(keeper_is_pressed(w.keeper));
+	assert_true(checkpoint_is_pressed(w.checkpoint));
 	w.ms += 1000;
 	write_batch(&w);
-	assert_false(keeper_is_pressed(w.keeper));
-	assert_in_range(keeper_rest_ms(w.keeper, 1000), 200, 900);
+	assert_false(checkpoint_is_pressed(w.checkpoint));
+	assert_in_range(checkpoint_rest_ms(w.checkpoint, 1000), 200, 900);
 	w.ms += 1000;
 	write_batch(&w);
-	assert_int_equal(keeper_rest_ms(w.keeper, 1000), 1000);
+	assert_int_equal(checkpoint_rest_ms(w.checkpoint, 1000), 1000);
 	end_world(&w);
 }
 

@@ -9,8 +9,8 @@
  *     OP & 1: the value gets the valid checksum of a page; OP & 2: the second load reads it
  *
  * Whatever the file has, the records that are read pass the table's checks, have addresses that a
- * host can have, and end within the longest life that a file can state. The keeper can then write
- * valid batches.
+ * host can have, and end within the longest life that a file can state. The checkpointer can then
+ * write valid batches.
  */
 #include <assert.h>
 #include <stdlib.h>
@@ -18,7 +18,7 @@
 
 #include "base/checksum.h"
 #include "base/keyed.h"
-#include "core/keep/keeper.h"
+#include "core/keep/checkpoint.h"
 #include "core/state/lane.h"
 #include "wire/saved.h"
 
@@ -37,11 +37,11 @@ struct fuzz {
 	struct policy policy;
 	struct prefix any;
 	struct now now;
-	struct keeper_moment at;
+	struct checkpoint_moment at;
 	struct server *server;
-	struct keeper *keeper;
-	struct keeper_found found[LOADS];
-	struct keeper_load loads[LOADS];
+	struct checkpoint *checkpoint;
+	struct checkpoint_found found[LOADS];
+	struct checkpoint_load loads[LOADS];
 };
 
 /* Copies to an allocation of exactly the size, for the sanitizers. */
@@ -89,16 +89,16 @@ static void start(struct fuzz *f)
 		.limits = {.max_providers_per_hash = 100, .grave_ms = 60000, .max_records = 5000},
 	};
 	f->now = (struct now){.mono_us = MONO_MS * 1000, .wall_ms = WALL_MS};
-	f->at = (struct keeper_moment){.boot_ms = MONO_MS, .wall_ms = WALL_MS, .boot = {1}};
+	f->at = (struct checkpoint_moment){.boot_ms = MONO_MS, .wall_ms = WALL_MS, .boot = {1}};
 	f->server = server_new(&f->policy, &seed, 1, &f->now);
 	assert(f->server);
-	f->keeper = keeper_new(f->server, false);
-	assert(f->keeper);
+	f->checkpoint = checkpoint_new(f->server, false);
+	assert(f->checkpoint);
 }
 
 static void end(struct fuzz *f)
 {
-	keeper_free(f->keeper);
+	checkpoint_free(f->checkpoint);
 	server_free(f->server);
 	f->server = NULL;
 }
@@ -118,8 +118,8 @@ static bool read_clock(struct fuzz *f, struct reader *r)
 	if (flags & 1)
 		fit_clock(clock, value.len);
 	f->at.boot[0] = flags & 2 ? 2 : 1;
-	int err = keeper_clock(
-		f->keeper, (struct span){.p = clock, .len = value.len}, &f->at, MONO_MS);
+	int err = checkpoint_clock(
+		f->checkpoint, (struct span){.p = clock, .len = value.len}, &f->at, MONO_MS);
 	free(clock);
 	return err == 0;
 }
@@ -132,7 +132,7 @@ static void read_pair(struct fuzz *f, struct reader *r)
 
 	if (op & 1)
 		fit_page(bytes, value.len);
-	keeper_load(f->keeper, &f->loads[op >> 1 & 1],
+	checkpoint_load(f->checkpoint, &f->loads[op >> 1 & 1],
 		(struct span){.p = key_bytes, .len = key.len},
 		(struct span){.p = bytes, .len = value.len}, &f->now);
 	free(bytes);
@@ -164,13 +164,15 @@ static void write_on(struct fuzz *f)
 	bool more = true;
 
 	for (int i = 0; more && i < BATCHES; i++) {
-		const struct keeper_batch *b = keeper_plan(f->keeper, &f->at, MONO_MS, &more);
+		const struct checkpoint_batch *b = checkpoint_plan(
+			f->checkpoint, &f->at, MONO_MS, &more);
 		if (!b)
 			continue;
-		assert(b->count > 0 && b->count <= KEEPER_OPS);
+		assert(b->count > 0 && b->count <= CHECKPOINT_OPS);
 		for (size_t n = 0; n < b->count; n++)
-			assert(b->ops[n].key_len > 0 && b->ops[n].value.len <= KEEPER_VALUE_MAX);
-		keeper_done(f->keeper, i % 4 != 3);
+			assert(b->ops[n].key_len > 0 &&
+				b->ops[n].value.len <= CHECKPOINT_VALUE_MAX);
+		checkpoint_done(f->checkpoint, i % 4 != 3);
 	}
 }
 
@@ -180,17 +182,17 @@ static void read_pairs(struct fuzz *f, struct reader *r)
 
 	memset(f->found, 0, sizeof(f->found));
 	for (int i = 0; i < LOADS; i++)
-		f->loads[i] = (struct keeper_load){.found = &f->found[i]};
+		f->loads[i] = (struct checkpoint_load){.found = &f->found[i]};
 	while (reader_left(r) > 0 && !r->failed)
 		read_pair(f, r);
 	for (int i = 0; i < LOADS; i++) {
-		keeper_load_end(f->keeper, &f->loads[i]);
+		checkpoint_load_end(f->checkpoint, &f->loads[i]);
 		assert(f->loads[i].malformed <= f->loads[i].pages);
 		assert(f->loads[i].refused <= f->loads[i].records);
 		good = good && f->loads[i].malformed == 0;
 	}
-	if (!good || keeper_loaded(f->keeper, f->loads, LOADS) != 0)
-		keeper_restart(f->keeper);
+	if (!good || checkpoint_loaded(f->checkpoint, f->loads, LOADS) != 0)
+		checkpoint_restart(f->checkpoint);
 }
 
 /* A server that has read one file can read another, so that LIFE inputs share one. */
