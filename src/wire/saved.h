@@ -29,9 +29,9 @@
 #define SAVED_PAGE_MAX 48000
 
 enum saved_kind {
-	SAVED_IMAGE,   /* a snapshot of one partition */
-	SAVED_JOURNAL, /* changes of any partitions, in their order */
-	SAVED_EXPORT,  /* of any partitions, in any order; EXPIRY is in milliseconds since 1970 */
+	SAVED_SNAPSHOT, /* the records of one partition */
+	SAVED_JOURNAL,  /* changes of any partitions, in their order */
+	SAVED_EXPORT,   /* of any partitions, in any order; EXPIRY is in milliseconds since 1970 */
 	SAVED_KINDS,
 };
 

@@ -241,7 +241,7 @@ static bool page_has(const struct pair *p, const struct hash *hash, const struct
  * were written. */
 bool disk_has(const struct disk *d, const struct hash *hash, const struct addr *provider)
 {
-	uint8_t key[3] = {CHECKPOINT_IMAGE};
+	uint8_t key[3] = {CHECKPOINT_SNAPSHOT};
 	bool there;
 
 	for (size_t i = d->count; i > 0 && d->pairs[i - 1]->bytes[0] == CHECKPOINT_JOURNAL; i--)

@@ -474,7 +474,7 @@ static int read_early(struct checkpoint_early *e, struct checkpoint_load *l, uin
 {
 	struct keep *k = container_of(e, struct keep, early);
 	struct now now = node_now(k->sim, container_of(k, struct node, keep));
-	uint8_t first[3] = {CHECKPOINT_IMAGE};
+	uint8_t first[3] = {CHECKPOINT_SNAPSHOT};
 
 	store_be16(first + 1, (uint16_t)partition);
 	for (size_t i = disk_find(&k->file, (struct span){first, 3}); i < k->file.count; i++) {
@@ -511,7 +511,7 @@ static int end_reading(struct sim *s, struct node *n, struct checkpoint *into)
 {
 	struct keep *k = &n->keep;
 
-	read_pages(s, n, into, CHECKPOINT_IMAGE);
+	read_pages(s, n, into, CHECKPOINT_SNAPSHOT);
 	(void)checkpoint_end_early(&k->early);
 	int err = checkpoint_loaded(into, k->loads, KEEP_LOADS);
 	free(k->found);

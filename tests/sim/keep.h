@@ -60,7 +60,7 @@ struct keep {
 	 * state. */
 	struct disk said, members, old_members;
 	uint64_t loaded; /* records that the last start has read */
-	/* For reading back. Some starts do not wait for the images. */
+	/* For reading back. Some starts do not wait for the snapshots. */
 	struct checkpoint_load loads[KEEP_LOADS];
 	struct checkpoint_found *found;
 	struct checkpoint_early early;

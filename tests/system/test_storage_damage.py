@@ -94,7 +94,7 @@ class Found(troubles.Trouble):
 
     def imported(self, count):
         """A place that is stopped, with records that all came at once, so that most are in
-        images."""
+        snapshots."""
         place = self.place()
         place.start()
         lines = "\n".join(json.dumps({"hash": seeded.data(20).hex(), "ip": "192.0.2.7", "port": 80,

@@ -13,7 +13,7 @@
 #define JOURNAL_MIN   1024 /* pages that the journal may always have */
 #define JOURNAL_OPS   1024 /* journal pages in a batch, at most */
 #define DELETE_OPS    1024
-#define REST_PAGES    1024  /* rate limit: image pages a second, to compact the journal */
+#define REST_PAGES    1024  /* rate limit: snapshot pages a second, to compact the journal */
 #define ROUND_PAGES   4096  /* the same limit while the journal is too long */
 #define CLOCK_MS      60000 /* the clock record is written at least this often */
 #define CLOCK_STEP_MS 1000
@@ -76,9 +76,9 @@ static struct checkpoint_op *op_add(struct checkpoint *cp, const uint8_t *key, s
 	return op;
 }
 
-static struct checkpoint_op *op_image(struct checkpoint *cp, uint32_t partition, uint64_t number)
+static struct checkpoint_op *op_snapshot(struct checkpoint *cp, uint32_t partition, uint64_t number)
 {
-	uint8_t key[11] = {CHECKPOINT_IMAGE};
+	uint8_t key[11] = {CHECKPOINT_SNAPSHOT};
 
 	store_be16(key + 1, (uint16_t)partition);
 	store_be64(key + 3, number);
@@ -131,8 +131,8 @@ static void note_change(struct checkpoint *cp, uint32_t partition)
 	touch(cp, partition);
 	if (cp->since[partition] == 0)
 		cp->since[partition] = cp->next;
-	if (cp->imaging.active && cp->imaging.partition == partition)
-		cp->imaging.changed = true;
+	if (cp->snapshot.active && cp->snapshot.partition == partition)
+		cp->snapshot.changed = true;
 }
 
 static void end_journal_page(struct checkpoint *cp, struct saved_writer *w)
@@ -180,8 +180,8 @@ static bool plan_journal(struct checkpoint *cp)
 	return more;
 }
 
-/* Deletes the oldest pages of the journal, if every change in them is in an image; true when there
- * are more to delete. */
+/* Deletes the oldest pages of the journal, if every change in them is in a snapshot; true when
+ * there are more to delete. */
 static bool plan_deletes(struct checkpoint *cp)
 {
 	uint64_t least = cp->next;
@@ -200,48 +200,48 @@ static bool plan_deletes(struct checkpoint *cp)
 	return cp->least < least;
 }
 
-/* ---- Images ---- */
+/* ---- Snapshots ---- */
 
 /* Call this before clearing the partition's dirty marks, so that server_is_saved() always sees
  * either a mark or that the partition is being written. */
-static void begin_image(struct checkpoint *cp, uint32_t partition)
+static void begin_snapshot(struct checkpoint *cp, uint32_t partition)
 {
-	atomic_store_explicit(&cp->server->imaging, partition, memory_order_seq_cst);
-	cp->imaging = (struct imaging){.active = true,
+	atomic_store_explicit(&cp->server->snapshotting, partition, memory_order_seq_cst);
+	cp->snapshot = (struct snapshot){.active = true,
 		.partition = partition,
 		.first = cp->places[partition].next,
 		.from = cp->next};
 }
 
-static void end_image(struct checkpoint *cp)
+static void end_snapshot(struct checkpoint *cp)
 {
-	cp->imaging.active = false;
-	atomic_store_explicit(&cp->server->imaging, TABLE_PARTITIONS, memory_order_seq_cst);
+	cp->snapshot.active = false;
+	atomic_store_explicit(&cp->server->snapshotting, TABLE_PARTITIONS, memory_order_seq_cst);
 }
 
-/* Deletes the pages of the partition's old image. Returns false if the batch is full before all are
- * deleted. */
+/* Deletes the pages of the partition's old snapshot. Returns false if the batch is full before all
+ * are deleted. */
 static bool delete_old(struct checkpoint *cp)
 {
-	struct checkpoint_place *place = &cp->places[cp->imaging.partition];
+	struct checkpoint_place *place = &cp->places[cp->snapshot.partition];
 
-	while (place->first < cp->imaging.first) {
+	while (place->first < cp->snapshot.first) {
 		if (!ops_left(cp))
 			return false;
-		op_image(cp, cp->imaging.partition, place->first++);
-		cp->images--;
+		op_snapshot(cp, cp->snapshot.partition, place->first++);
+		cp->snapshots--;
 	}
 	return true;
 }
 
 static void put_page(struct checkpoint *cp, struct saved_writer *w)
 {
-	uint32_t p = cp->imaging.partition;
+	uint32_t p = cp->snapshot.partition;
 
 	if (w->count == 0)
 		return;
-	op_take(cp, op_image(cp, p, cp->places[p].next++), w);
-	cp->images++;
+	op_take(cp, op_snapshot(cp, p, cp->places[p].next++), w);
+	cp->snapshots++;
 }
 
 static void add_items(
@@ -255,21 +255,21 @@ static void add_items(
 		if (saved_add(w, hash, &r))
 			continue;
 		put_page(cp, w);
-		begin_page(cp, w, SAVED_IMAGE);
+		begin_page(cp, w, SAVED_SNAPSHOT);
 		saved_add(w, hash, &r);
 	}
 }
 
-/* Continues the image that was begun; true when it is done. The last page in a batch may have fewer
- * records than fit, which does no harm. */
-static bool go_on_imaging(struct checkpoint *cp, uint64_t now_ms)
+/* Continues the snapshot that was begun; true when it is done. The last page in a batch may have
+ * fewer records than fit, which does no harm. */
+static bool go_on_snapshotting(struct checkpoint *cp, uint64_t now_ms)
 {
-	struct imaging *m = &cp->imaging;
+	struct snapshot *m = &cp->snapshot;
 	struct table_item items[SCAN];
 	struct saved_writer w;
 
 	touch(cp, m->partition);
-	begin_page(cp, &w, SAVED_IMAGE);
+	begin_page(cp, &w, SAVED_SNAPSHOT);
 	/* The records of one scan fill fewer than SCAN pages. */
 	while (!m->whole && pages_left(cp) > SCAN) {
 		size_t n = table_scan(cp->table, m->partition, &m->cursor, items, SCAN, now_ms);
@@ -282,7 +282,7 @@ static bool go_on_imaging(struct checkpoint *cp, uint64_t now_ms)
 	if (cp->since[m->partition] && table_is_empty(cp->table, m->partition))
 		cp->gone = m->from;
 	cp->since[m->partition] = m->changed ? m->from : 0;
-	end_image(cp);
+	end_snapshot(cp);
 	return true;
 }
 
@@ -295,16 +295,16 @@ static uint32_t next_missed(const struct checkpoint *cp)
 	return p < TABLE_PARTITIONS ? p : marks_next(&cp->server->missed, 0);
 }
 
-/* Begins the image of a dirty partition: one with a change that did not fit into a lane's journal,
- * or else one with unwritten small refreshes whose turn has come. Returns false if there is
- * none. */
+/* Begins the snapshot of a dirty partition: one with a change that did not fit into a lane's
+ * journal, or else one with unwritten small refreshes whose turn has come. Returns false if there
+ * is none. */
 static bool begin_marked(struct checkpoint *cp, uint64_t now_ms)
 {
 	uint32_t p = next_missed(cp);
 
 	if (p < TABLE_PARTITIONS) {
 		cp->missed_at = (p + 1) % TABLE_PARTITIONS;
-		begin_image(cp, p);
+		begin_snapshot(cp, p);
 		marks_take(&cp->server->missed, p);
 		marks_take(&cp->server->small, p);
 		return true;
@@ -315,7 +315,7 @@ static bool begin_marked(struct checkpoint *cp, uint64_t now_ms)
 		cp->small_at = (p + 1) % TABLE_PARTITIONS;
 		cp->small_ms += step;
 		if (marks_take(&cp->server->small, p)) {
-			begin_image(cp, p);
+			begin_snapshot(cp, p);
 			return true;
 		}
 	}
@@ -323,10 +323,10 @@ static bool begin_marked(struct checkpoint *cp, uint64_t now_ms)
 }
 
 /* After a restart, the server answers no request until it has read the journal. So the journal
- * should stay below an eighth of the size of the images, and is compacted to a sixteenth when there
- * is time. Writing the images for that takes CPU time from the workers. So under heavy load it is
- * rate-limited, and the journal grows for as long as one round through all images takes. When the
- * load is over, batches follow each other without a pause. */
+ * should stay below an eighth of the size of the snapshots, and is compacted to a sixteenth when
+ * there is time. Writing the snapshots for that takes CPU time from the workers. So under heavy
+ * load it is rate-limited, and the journal grows for as long as one round through all snapshots
+ * takes. When the load is over, batches follow each other without a pause. */
 static bool journal_exceeds(const struct checkpoint *cp, uint64_t pages)
 {
 	uint64_t has = cp->next - cp->least;
@@ -336,7 +336,7 @@ static bool journal_exceeds(const struct checkpoint *cp, uint64_t pages)
 
 static bool is_too_long(const struct checkpoint *cp)
 {
-	return journal_exceeds(cp, cp->images / 8);
+	return journal_exceeds(cp, cp->snapshots / 8);
 }
 
 static bool is_rush(const struct checkpoint *cp)
@@ -344,7 +344,7 @@ static bool is_rush(const struct checkpoint *cp)
 	return cp->changes_s > JOURNAL_SIZE / 8;
 }
 
-/* Refills the token bucket (`credit`) that limits how many pages of images are written just to
+/* Refills the token bucket (`credit`) that limits how many pages of snapshots are written just to
  * compact the journal. */
 static void earn(struct checkpoint *cp, uint64_t now_ms)
 {
@@ -360,12 +360,12 @@ static void earn(struct checkpoint *cp, uint64_t now_ms)
 		cp->credit = each_s;
 }
 
-/* Begins the image of a partition that keeps old journal pages alive. Pages with records that were
- * handed over to other servers must be deleted even if the journal is short: the others may
+/* Begins the snapshot of a partition that keeps old journal pages alive. Pages with records that
+ * were handed over to other servers must be deleted even if the journal is short: the others may
  * withdraw such a record, and this server would serve it again if it restarted alone. */
 static bool begin_round(struct checkpoint *cp)
 {
-	bool too_long = journal_exceeds(cp, cp->images / 16);
+	bool too_long = journal_exceeds(cp, cp->snapshots / 16);
 
 	if (cp->hurries || cp->credit == 0 || (!too_long && cp->least >= cp->gone))
 		return false;
@@ -375,21 +375,21 @@ static bool begin_round(struct checkpoint *cp)
 		if (cp->since[p] == 0 || (!too_long && cp->since[p] >= cp->gone))
 			continue;
 		marks_take(&cp->server->small, p);
-		begin_image(cp, p);
+		begin_snapshot(cp, p);
 		return true;
 	}
 	return false;
 }
 
-/* Adds pages of images to the batch, as many as fit. Returns true if more are due at once. */
-static bool plan_images(struct checkpoint *cp, uint64_t now_ms)
+/* Adds pages of snapshots to the batch, as many as fit. Returns true if more are due at once. */
+static bool plan_snapshots(struct checkpoint *cp, uint64_t now_ms)
 {
 	while (pages_left(cp) > SCAN) {
-		if (!cp->imaging.active && !begin_marked(cp, now_ms) && !begin_round(cp))
+		if (!cp->snapshot.active && !begin_marked(cp, now_ms) && !begin_round(cp))
 			return false;
-		const struct checkpoint_place *place = &cp->places[cp->imaging.partition];
+		const struct checkpoint_place *place = &cp->places[cp->snapshot.partition];
 		uint64_t before = place->next;
-		bool done = go_on_imaging(cp, now_ms);
+		bool done = go_on_snapshotting(cp, now_ms);
 		uint64_t pages = place->next - before;
 		cp->credit -= cp->credit < pages ? cp->credit : pages;
 		if (!done)
@@ -551,7 +551,7 @@ const struct checkpoint_batch *checkpoint_plan(
 	cp->undo.touched = (struct partset){0};
 	cp->undo.least = cp->least;
 	cp->undo.next = cp->next;
-	cp->undo.images = cp->images;
+	cp->undo.snapshots = cp->snapshots;
 	if (cp->fresh)
 		cp->small_ms = cp->earned_ms = now_ms;
 	atomic_store(&cp->server->awaited, false);
@@ -559,7 +559,7 @@ const struct checkpoint_batch *checkpoint_plan(
 	note_pushed(cp, now_ms);
 	*more = plan_journal(cp);
 	earn(cp, now_ms);
-	*more |= plan_images(cp, now_ms);
+	*more |= plan_snapshots(cp, now_ms);
 	bool goes_on = plan_deletes(cp) || (is_too_long(cp) && !is_rush(cp));
 	*more |= goes_on && !cp->hurries;
 	if (cp->batch.count == 0 && !clock_is_due(cp, at, now_ms)) {
@@ -578,7 +578,7 @@ static void take_back(struct checkpoint *cp)
 
 	cp->least = cp->undo.least;
 	cp->next = cp->undo.next;
-	cp->images = cp->undo.images;
+	cp->snapshots = cp->undo.snapshots;
 	while (touched->count) {
 		uint32_t p = partset_next(touched, 0);
 		partset_put(touched, p, false);
@@ -587,7 +587,7 @@ static void take_back(struct checkpoint *cp)
 		if (!MUTANT(37))
 			marks_set(&cp->server->missed, p);
 	}
-	end_image(cp);
+	end_snapshot(cp);
 	cp->fresh = true;
 }
 
@@ -621,7 +621,7 @@ void checkpoint_give_up(struct checkpoint *cp)
 void checkpoint_catch_up(struct checkpoint *cp)
 {
 	assert(!cp->planned);
-	end_image(cp);
+	end_snapshot(cp);
 	cp->fresh = true;
 	for (uint32_t p = 0; p < TABLE_PARTITIONS; p++)
 		if (!table_is_empty(cp->table, p) && !MUTANT(38))
@@ -631,7 +631,7 @@ void checkpoint_catch_up(struct checkpoint *cp)
 void checkpoint_restart(struct checkpoint *cp)
 {
 	cp->least = cp->next;
-	cp->images = 0;
+	cp->snapshots = 0;
 	for (uint32_t p = 0; p < TABLE_PARTITIONS; p++) {
 		cp->since[p] = 0;
 		cp->places[p] = (struct checkpoint_place){0};
@@ -642,7 +642,7 @@ void checkpoint_restart(struct checkpoint *cp)
 
 struct checkpoint_usage checkpoint_usage(const struct checkpoint *cp)
 {
-	struct checkpoint_usage u = {.images = cp->images, .journal = cp->next - cp->least};
+	struct checkpoint_usage u = {.snapshots = cp->snapshots, .journal = cp->next - cp->least};
 
 	for (size_t i = 0; i < TABLE_PARTITIONS / 64; i++)
 		u.waiting += (uint64_t)__builtin_popcountll(

@@ -10,20 +10,20 @@
  *
  *     'c'                           the clock record: the file's time, and what else must be known
  *                                   before anything is read
- *     'i' PARTITION u16 NUMBER u64  a page (saved.h) of a partition's image
+ *     'i' PARTITION u16 NUMBER u64  a page (saved.h) of a partition's snapshot
  *     'j' NUMBER u64                a page of the journal
  *
- * An image is a snapshot of a partition; the journal has the changes since. Loading merges both, in
- * any order, but a server that uses the table before everything is loaded needs the journal first.
- * The pages of a new image are numbered after those of the old one, which are deleted when the new
- * image is complete:
+ * A snapshot has the records of one partition; the journal has the changes since. Loading merges
+ * both, in any order, but a server that uses the table before everything is loaded needs the
+ * journal first. The pages of a new snapshot are numbered after those of the old one, which are
+ * deleted when the new snapshot is complete:
  *
  *     3 4 5 6   ──▶   3 4 5 6 7 8   ──▶   7 8 9 10
  *
- * A partition gets a new image
+ * A partition gets a new snapshot
  * - when one of its changes did not fit into a lane's journal (journal.h);
- * - when the journal on the disk is too long compared with the images: the partitions take turns,
- *   so that its oldest pages can be deleted;
+ * - when the journal on the disk is too long compared with the snapshots: the partitions take
+ * turns, so that its oldest pages can be deleted;
  * - when the oldest pages of the journal still have records that this server has handed over to
  *   others;
  * - within CHECKPOINT_ROUND_MS, when it had refreshes that were too small to be journaled
@@ -34,7 +34,7 @@
  *   expires later than it should, and at most a small refresh earlier. Anything else on the disk is
  *   an older version or has expired.
  * - Pages of the journal are deleted only when every partition with a change in them has a newer
- *   image.
+ *   snapshot.
  * - A failed batch loses nothing: its contents are read from the table again.
  *
  * Expiry times are in the *file's time*: milliseconds that keep counting while no server runs. They
@@ -58,9 +58,9 @@
 #define CHECKPOINT_PAGES     2048 /* the most puts in a batch */
 
 /* The first byte of a key. */
-#define CHECKPOINT_CLOCK   'c'
-#define CHECKPOINT_IMAGE   'i'
-#define CHECKPOINT_JOURNAL 'j'
+#define CHECKPOINT_CLOCK    'c'
+#define CHECKPOINT_SNAPSHOT 'i'
+#define CHECKPOINT_JOURNAL  'j'
 
 #define CHECKPOINT_ROUND_MS (UINT64_C(10) * 60 * 1000)
 
@@ -131,8 +131,8 @@ void checkpoint_settled(struct checkpoint *cp);
 void checkpoint_give_up(struct checkpoint *cp);
 
 struct checkpoint_usage {
-	uint64_t images, journal; /* pages */
-	uint64_t waiting;         /* partitions that need a new image */
+	uint64_t snapshots, journal; /* pages */
+	uint64_t waiting;            /* partitions that need a new snapshot */
 };
 
 struct checkpoint_usage checkpoint_usage(const struct checkpoint *cp);
@@ -141,14 +141,14 @@ struct checkpoint_usage checkpoint_usage(const struct checkpoint *cp);
  * it.
  * ---- */
 
-/* The page numbers of an image or of the journal: first … next - 1. */
+/* The page numbers of a snapshot or of the journal: first … next - 1. */
 struct checkpoint_place {
 	uint64_t first, next;
 };
 
 /* Where pages were found. */
 struct checkpoint_found {
-	uint64_t images, journals; /* pages */
+	uint64_t snapshots, journals; /* pages */
 	struct checkpoint_place journal, places[TABLE_PARTITIONS];
 	uint64_t since[TABLE_PARTITIONS]; /* the first journal page with a change of it; 0: none */
 };
@@ -180,8 +180,8 @@ int checkpoint_clock(struct checkpoint *cp, struct span value, const struct chec
  * that records that were acknowledged within the limits fit again. (If even that was too little,
  * the next start may fit slightly fewer: memory is never packed in the same way twice.) Once a
  * record does not fit, only records that are already in the table are changed. The caller must then
- * load the journal once more before any image, so that a withdrawal that was read before its record
- * now finds that record in the table.
+ * load the journal once more before any snapshot, so that a withdrawal that was read before its
+ * record now finds that record in the table.
  */
 void checkpoint_load(const struct checkpoint *cp, struct checkpoint_load *l, struct span key,
 	struct span value, const struct now *now);
@@ -190,11 +190,11 @@ void checkpoint_load(const struct checkpoint *cp, struct checkpoint_load *l, str
 void checkpoint_load_end(const struct checkpoint *cp, struct checkpoint_load *l);
 
 /* Lets threads use the table as soon as the journal is loaded. A thread loads a missing partition
- * on demand. The regular load still reads every image later. */
+ * on demand. The regular load still reads every snapshot later. */
 struct checkpoint_early {
 	struct table_source source;
 	const struct checkpoint *checkpoint;
-	/* Loads the pages of a partition's image. 0 or an error. Any thread may call this. */
+	/* Loads the pages of a partition's snapshot. 0 or an error. Any thread may call this. */
 	int (*read)(struct checkpoint_early *e, struct checkpoint_load *l, uint32_t partition);
 	_Atomic(uint32_t) readers; /* threads that load at this moment */
 	_Atomic(bool) over;
@@ -206,8 +206,8 @@ struct checkpoint_early {
  * table. */
 void checkpoint_begin_early(const struct checkpoint *cp, struct checkpoint_early *e);
 
-/* Stops loading on demand, once all images are loaded. Returns false if a thread is still loading
- * one; call it again then. */
+/* Stops loading on demand, once all snapshots are loaded. Returns false if a thread is still
+ * loading one; call it again then. */
 bool checkpoint_end_early(struct checkpoint_early *e);
 
 /* Whether the loaded records are from before a reboot, so that their expiry times depend on the

@@ -9,14 +9,14 @@
 #include "wire/saved.h"
 #include "core/table/version.h"
 
-/* The partition whose image is being written. */
-struct imaging {
+/* The partition whose snapshot is being written. */
+struct snapshot {
 	bool active, changed; /* changed: one of its records was journaled meanwhile */
-	bool whole;           /* the scan is done, so the old image can be deleted */
+	bool whole;           /* the scan is done, so the old snapshot can be deleted */
 	uint32_t partition;
 	uint64_t first; /* number of its first page */
 	uint64_t cursor;
-	uint64_t from; /* the next page of the journal when the image was begun */
+	uint64_t from; /* the next page of the journal when the snapshot was begun */
 };
 
 /* What a batch has changed in struct checkpoint, so that it can be undone. */
@@ -24,7 +24,7 @@ struct undo {
 	struct partset touched;
 	uint64_t since[TABLE_PARTITIONS];
 	struct checkpoint_place places[TABLE_PARTITIONS];
-	uint64_t least, next, images;
+	uint64_t least, next, snapshots;
 };
 
 struct checkpoint {
@@ -34,14 +34,14 @@ struct checkpoint {
 
 	/* The state of the disk once the planned batch is written. */
 	uint64_t least, next;             /* the journal's pages are least … next - 1 */
-	uint64_t since[TABLE_PARTITIONS]; /* first journal page that its image lacks; 0: none */
+	uint64_t since[TABLE_PARTITIONS]; /* first journal page that its snapshot lacks; 0: none */
 	struct checkpoint_place places[TABLE_PARTITIONS];
-	uint64_t images; /* pages */
-	uint32_t oldest; /* the partition that last needed the journal's oldest page */
+	uint64_t snapshots; /* pages */
+	uint32_t oldest;    /* the partition that last needed the journal's oldest page */
 
 	uint64_t gone; /* journal pages below this number have handed-over records */
 
-	bool hurries; /* no image is written just to shorten the journal */
+	bool hurries; /* no snapshot is written just to shorten the journal */
 	bool planned;
 	bool fresh;             /* the next batch must write the clock record */
 	bool timed;             /* the file that is read back has a clock */
@@ -51,13 +51,13 @@ struct checkpoint {
 	uint32_t expected;      /* hashes to expect in each partition while reading back */
 	uint64_t clock_ms;      /* when the clock record was last written */
 	uint64_t clock_wall_ms; /* the same by the wall clock */
-	uint64_t credit;    /* pages of images that may be written just to shorten the journal */
+	uint64_t credit;    /* pages of snapshots that may be written just to shorten the journal */
 	uint64_t earned_ms; /* the time up to which credit was computed */
 	uint32_t round;     /* round-robin cursor over the partitions, for compaction */
 	uint32_t missed_at; /* the same for partitions that are marked as missed */
 	uint32_t small_at;  /* the same for partitions with small refreshes */
 	uint64_t small_ms;  /* when small_at was reached */
-	struct imaging imaging; /* may go on over several batches */
+	struct snapshot snapshot; /* may go on over several batches */
 	struct undo undo;
 	uint64_t *pushed; /* how far each journal was filled when the batch began */
 	uint64_t sampled_ms, came, changes_s; /* measure the change rate of the busiest journal */

@@ -41,7 +41,7 @@ static void load_record(const struct checkpoint *cp, struct checkpoint_load *l,
 	const struct table_key *key, struct record *r, const struct now *now)
 {
 	/* The second condition catches records of an earlier run that stopped before it had
-	 * rewritten them (renew_images()). */
+	 * rewritten them (renew_snapshots()). */
 	if (cp->aged || lane_version_ahead(r->version, now)) {
 		r->version = checkpoint_aged(r->version);
 		l->aged++;
@@ -64,7 +64,7 @@ static bool is_clock(struct span key)
 
 struct page_key {
 	enum saved_kind kind;
-	uint32_t partition; /* of an image */
+	uint32_t partition; /* of a snapshot */
 	uint64_t number;
 };
 
@@ -73,8 +73,8 @@ static bool read_key(struct span key, struct page_key *k)
 	struct reader r = reader_of(key.p, key.len);
 	uint8_t first = read_u8(&r);
 
-	if (first == CHECKPOINT_IMAGE) {
-		k->kind = SAVED_IMAGE;
+	if (first == CHECKPOINT_SNAPSHOT) {
+		k->kind = SAVED_SNAPSHOT;
 		k->partition = read_u16(&r);
 		k->number = read_u64(&r);
 		return reader_done(&r) == 0 && k->partition < TABLE_PARTITIONS &&
@@ -142,8 +142,8 @@ static void note_number(struct checkpoint_place *place, uint64_t number)
 
 static void note_found(struct checkpoint_found *found, const struct page_key *key)
 {
-	if (key->kind == SAVED_IMAGE) {
-		found->images++;
+	if (key->kind == SAVED_SNAPSHOT) {
+		found->snapshots++;
 		note_number(&found->places[key->partition], key->number);
 	} else {
 		found->journals++;
@@ -151,14 +151,14 @@ static void note_found(struct checkpoint_found *found, const struct page_key *ke
 	}
 }
 
-static bool load_image(const struct checkpoint *cp, struct checkpoint_load *l,
+static bool load_snapshot(const struct checkpoint *cp, struct checkpoint_load *l,
 	const struct page_key *key, struct span value, const struct now *now)
 {
 	uint32_t partition = key->partition;
 	struct saved_reader page;
 	struct batch b;
 
-	if (saved_open(&page, value) != 0 || page.kind != SAVED_IMAGE)
+	if (saved_open(&page, value) != 0 || page.kind != SAVED_SNAPSHOT)
 		return false;
 	for (read_batch(&page, &b); b.count; read_batch(&page, &b)) {
 		if (!is_of(&b, partition))
@@ -198,8 +198,8 @@ void checkpoint_load(const struct checkpoint *cp, struct checkpoint_load *l, str
 	if (cp->timed && read_key(key, &page)) {
 		if (l->found)
 			note_found(l->found, &page);
-		good = page.kind == SAVED_IMAGE ? load_image(cp, l, &page, value, now)
-		                                : load_journal(cp, l, page.number, value, now);
+		good = page.kind == SAVED_SNAPSHOT ? load_snapshot(cp, l, &page, value, now)
+		                                   : load_journal(cp, l, page.number, value, now);
 	}
 	l->pages++;
 	l->malformed += !good;
@@ -314,7 +314,7 @@ void checkpoint_look(void *survey, struct span key, struct span value)
 	s->malformed += !good || saved_open(&page, value) != 0 || page.kind != k.kind;
 }
 
-/* Adds what another thread has found of the same image. */
+/* Adds what another thread has found of the same snapshot. */
 static void join_place(struct checkpoint_place *to, const struct checkpoint_place *place)
 {
 	if (place->next == 0)
@@ -325,7 +325,7 @@ static void join_place(struct checkpoint_place *to, const struct checkpoint_plac
 
 static void join_found(struct checkpoint_found *to, const struct checkpoint_found *found)
 {
-	to->images += found->images;
+	to->snapshots += found->snapshots;
 	to->journals += found->journals;
 	join_place(&to->journal, &found->journal);
 	for (uint32_t p = 0; p < TABLE_PARTITIONS; p++) {
@@ -339,7 +339,7 @@ static void join_found(struct checkpoint_found *to, const struct checkpoint_foun
  * deleting the pages between them would never end. */
 static bool is_whole(const struct checkpoint_found *found)
 {
-	uint64_t left = found->images;
+	uint64_t left = found->snapshots;
 
 	for (uint32_t p = 0; p < TABLE_PARTITIONS; p++) {
 		uint64_t pages = place_pages(&found->places[p]);
@@ -357,7 +357,7 @@ bool checkpoint_looks_good(const struct checkpoint_survey *s)
 
 /* Schedules all partitions for rewriting. The disk must not keep versions from the future, which
  * would win against the changes that are written from now on. */
-static void renew_images(struct checkpoint *cp)
+static void renew_snapshots(struct checkpoint *cp)
 {
 	for (uint32_t p = 0; p < TABLE_PARTITIONS; p++)
 		if (place_pages(&cp->places[p]) || cp->since[p])
@@ -392,10 +392,10 @@ int checkpoint_loaded(struct checkpoint *cp, struct checkpoint_load *loads, size
 		return DHT_EMALFORMED;
 	memcpy(cp->places, found->places, sizeof(cp->places));
 	memcpy(cp->since, found->since, sizeof(cp->since));
-	cp->images = found->images;
+	cp->snapshots = found->snapshots;
 	cp->least = found->journals ? found->journal.first : 1;
 	cp->next = found->journals ? found->journal.next : 1;
 	if (loads[0].aged)
-		renew_images(cp);
+		renew_snapshots(cp);
 	return 0;
 }

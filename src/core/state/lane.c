@@ -58,7 +58,7 @@ size_t lane_keys_of(struct lane *l, struct span hashes, struct table_key keys[st
 int server_record_changes(struct server *s, bool first)
 {
 	saving_init(&s->saving);
-	atomic_init(&s->imaging, TABLE_PARTITIONS);
+	atomic_init(&s->snapshotting, TABLE_PARTITIONS);
 	s->save_first = first;
 	s->journals = calloc(s->lane_count + 1, sizeof(s->journals[0]));
 	bool ok = s->journals != NULL;
@@ -89,9 +89,9 @@ enum saving_state server_is_saved(struct server *s, uint32_t partition, uint64_t
 {
 	if (!s->journals)
 		return SAVED;
-	/* Look in this order: the checkpointer sets imaging before it takes the mark off. */
+	/* Look in this order: the checkpointer sets snapshotting before it takes the mark off. */
 	if (*ticket == 0 && !marks_has(&s->missed, partition) &&
-		atomic_load(&s->imaging) != partition)
+		atomic_load(&s->snapshotting) != partition)
 		*ticket = saving_ticket(&s->saving);
 	enum saving_state state = *ticket ? saving_state(&s->saving, *ticket) : SAVING;
 	if (state == SAVING)

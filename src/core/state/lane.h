@@ -76,7 +76,7 @@ struct server {
 	_Atomic(bool) unread;      /* the disk may have records that the table does not have yet */
 	_Atomic(bool) awaited;     /* another server waits until its records are saved here */
 	_Atomic(uint32_t)
-		imaging; /* the partition that the checkpointer reads, or TABLE_PARTITIONS */
+		snapshotting; /* the partition that the checkpointer reads, or TABLE_PARTITIONS */
 	uint32_t lane_count;
 	struct lane **lanes;
 	struct lane *cluster_lane;

@@ -14,10 +14,10 @@
 /* Report progress after every so many pages. */
 #define STEP 64
 
-/* The first key that an image of this partition, or of a later one, can have. */
-static struct span image_start(uint32_t partition, uint8_t room[static 3])
+/* The first key that a snapshot of this partition, or of a later one, can have. */
+static struct span snapshot_start(uint32_t partition, uint8_t room[static 3])
 {
-	room[0] = CHECKPOINT_IMAGE;
+	room[0] = CHECKPOINT_SNAPSHOT;
 	store_be16(room + 1, (uint16_t)partition);
 	return (struct span){room, 3};
 }
@@ -43,7 +43,8 @@ static int read_early(struct checkpoint_early *e, struct checkpoint_load *l, uin
 	uint8_t first[3], last[3];
 
 	return statefile_each(container_of(e, struct readback_early, early)->file,
-		image_start(partition, first), image_start(partition + 1, last), take_early, &r);
+		snapshot_start(partition, first), snapshot_start(partition + 1, last), take_early,
+		&r);
 }
 
 /* ---- Loading everything in order ---- */
@@ -97,9 +98,9 @@ static void pass_to(struct reader_thread *r, uint32_t partition)
 		marks_set(&r->job->early->early.has, r->next);
 }
 
-static void take_image(void *arg, struct span key, struct span value)
+static void take_snapshot(void *arg, struct span key, struct span value)
 {
-	if (key.len == CHECKPOINT_KEY_MAX && key.p[0] == CHECKPOINT_IMAGE)
+	if (key.len == CHECKPOINT_KEY_MAX && key.p[0] == CHECKPOINT_SNAPSHOT)
 		pass_to(arg, load_be16(key.p + 1));
 	take_pair(arg, key, value);
 }
@@ -112,18 +113,20 @@ static void read_journal(struct reader_thread *r)
 		r->job->file, (struct span){&journal, 1}, (struct span){0}, take_dealt, r);
 }
 
-/* The first thread also reads the keys before all images, and the last one those between the images
- * and the journal, so that no key is left out. After damage it goes on with the next partition. */
-static void read_images(struct reader_thread *r)
+/* The first thread also reads the keys before all snapshots, and the last one those between the
+ * snapshots and the journal, so that no key is left out. After damage it goes on with the next
+ * partition. */
+static void read_snapshots(struct reader_thread *r)
 {
 	static const uint8_t journal = CHECKPOINT_JOURNAL;
 	uint8_t first[3], last[3];
 	struct span end = r->end == TABLE_PARTITIONS ? (struct span){&journal, 1}
-	                                             : image_start(r->end, last);
+	                                             : snapshot_start(r->end, last);
 
 	while (r->next < r->end) {
-		struct span start = r->next == 0 ? (struct span){0} : image_start(r->next, first);
-		int err = statefile_each(r->job->file, start, end, take_image, r);
+		struct span start = r->next == 0 ? (struct span){0}
+		                                 : snapshot_start(r->next, first);
+		int err = statefile_each(r->job->file, start, end, take_snapshot, r);
 		if (!err)
 			pass_to(r, r->end);
 		else
@@ -215,7 +218,7 @@ static void read_all(const struct readback_job *job, struct reader_thread *r)
 		checkpoint_begin_early(job->checkpoint, &e->early);
 		job->usable(job->arg);
 	}
-	run_readers(r, read_images);
+	run_readers(r, read_snapshots);
 	/* Wait until all on-demand loads have ended. After that no other thread uses the file. */
 	while (early && !checkpoint_end_early(&e->early))
 		nanosleep(&pause, NULL);

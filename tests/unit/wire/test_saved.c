@@ -46,7 +46,7 @@ static size_t fill(
 	struct saved_writer w;
 	size_t n = 0;
 
-	saved_begin(&w, SAVED_IMAGE, page, room);
+	saved_begin(&w, SAVED_SNAPSHOT, page, room);
 	for (; n < ITEMS; n++) {
 		items[n] = random_item(rng, n ? &items[n - 1] : NULL);
 		if (!saved_add(&w, hash_in(&items[n]), &items[n].record))
@@ -74,7 +74,7 @@ static void what_was_written_is_read(void **state)
 		assert_in_range(n, 1, ITEMS);
 		assert_in_range(len, 1, room);
 		assert_int_equal(saved_open(&r, (struct span){page, len}), 0);
-		assert_int_equal(r.kind, SAVED_IMAGE);
+		assert_int_equal(r.kind, SAVED_SNAPSHOT);
 		for (size_t i = 0; i < n; i++) {
 			assert_true(saved_next(&r, &hash, &record));
 			assert_int_equal(hash.len, items[i].hash_len);

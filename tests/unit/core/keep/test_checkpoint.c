@@ -34,7 +34,7 @@ static void what_was_written_comes_back(void **state)
 	end_world(&w);
 }
 
-/* The journal on the disk stays bounded, and so do the images. */
+/* The journal on the disk stays bounded, and so do the snapshots. */
 static void the_disk_does_not_grow_for_ever(void **state)
 {
 	static struct world w;
@@ -74,7 +74,7 @@ static void a_disk_that_comes_late(void **state)
 	while (plan(&w, true))
 		;
 	assert_int_equal(pages_of(&w, 'j'), 0);
-	assert_int_equal(checkpoint_usage(w.checkpoint).images, pages_of(&w, 'i'));
+	assert_int_equal(checkpoint_usage(w.checkpoint).snapshots, pages_of(&w, 'i'));
 	restart(&w);
 	end_world(&w);
 }

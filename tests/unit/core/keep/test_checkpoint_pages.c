@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Images that take more than one batch, and pages that are missing. */
+/* Snapshots that take more than one batch, and pages that are missing. */
 #include "core/keep/checkpoint.h"
 
 #include "base/err.h"
@@ -58,8 +58,8 @@ static uint32_t crowd_lacks(struct world *w, uint8_t crowd[CROWD_HASHES][20], ui
 	return lacks;
 }
 
-/* The old image stays until the new one is complete, however many batches that takes. */
-static void a_crash_in_the_midst_of_an_image(void **state)
+/* The old snapshot stays until the new one is complete, however many batches that takes. */
+static void a_crash_in_the_midst_of_a_snapshot(void **state)
 {
 	static uint8_t crowd[CROWD_HASHES][20];
 	static struct world w;
@@ -70,7 +70,7 @@ static void a_crash_in_the_midst_of_an_image(void **state)
 	crowd_comes(&w, crowd, 1);
 	while (plan(&w, true))
 		;
-	assert_true(checkpoint_usage(w.checkpoint).images > CHECKPOINT_PAGES);
+	assert_true(checkpoint_usage(w.checkpoint).snapshots > CHECKPOINT_PAGES);
 	for (int batches = test_size(3, 1); batches < 5; batches++) {
 		bool more = true;
 		w.ms += 1000;
@@ -84,7 +84,7 @@ static void a_crash_in_the_midst_of_an_image(void **state)
 		assert_int_equal(crowd_lacks(&w, crowd, 1), 0);
 	}
 	assert_int_equal(crowd_lacks(&w, crowd, 2), 0);
-	assert_int_equal(checkpoint_usage(w.checkpoint).images, pages_of(&w, 'i'));
+	assert_int_equal(checkpoint_usage(w.checkpoint).snapshots, pages_of(&w, 'i'));
 	end_world(&w);
 }
 
@@ -158,8 +158,8 @@ static struct checkpoint_load *read_again(struct world *w)
 	return &loads;
 }
 
-/* One page gets a number that is too high, so that the image lacks the page that it was. */
-static void an_image_that_lacks_a_page(void **state)
+/* One page gets a number that is too high, so that the snapshot lacks the page that it was. */
+static void a_snapshot_that_lacks_a_page(void **state)
 {
 	static uint8_t crowd[CROWD_HASHES][20];
 	static struct world w;
@@ -180,7 +180,7 @@ static void an_image_that_lacks_a_page(void **state)
 	loads = read_again(&w);
 	assert_int_equal(loads->malformed, 0);
 	assert_int_equal(checkpoint_loaded(w.checkpoint, loads, 1), DHT_EMALFORMED);
-	assert_int_equal(checkpoint_usage(w.checkpoint).images, 0);
+	assert_int_equal(checkpoint_usage(w.checkpoint).snapshots, 0);
 	end_world(&w);
 }
 
@@ -256,8 +256,8 @@ static void a_journal_after_a_rush(void **state)
 	while (write_batch(&w))
 		;
 	struct checkpoint_usage u = checkpoint_usage(w.checkpoint);
-	assert_in_range(u.images, RUSH / 70, RUSH / 30);
-	assert_in_range(u.journal, 0, u.images / 8);
+	assert_in_range(u.snapshots, RUSH / 70, RUSH / 30);
+	assert_in_range(u.journal, 0, u.snapshots / 8);
 	end_world(&w);
 }
 
@@ -290,10 +290,10 @@ static void a_rush_is_written_sooner(void **state)
 UNIT_MAIN()
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(a_crash_in_the_midst_of_an_image),
+		cmocka_unit_test(a_crash_in_the_midst_of_a_snapshot),
 		cmocka_unit_test(marked_ones_take_turns),
 		cmocka_unit_test(pages_without_a_clock),
-		cmocka_unit_test(an_image_that_lacks_a_page),
+		cmocka_unit_test(a_snapshot_that_lacks_a_page),
 		cmocka_unit_test(stamps_after_a_start),
 		cmocka_unit_test(a_journal_after_a_rush),
 		cmocka_unit_test(a_rush_is_written_sooner),

@@ -86,7 +86,7 @@ static void write_all(struct side *s)
 	}
 }
 
-/* Writes most records in images, and the last ones in the journal. */
+/* Writes most records in snapshots, and the last ones in the journal. */
 static void fill(struct place *p)
 {
 	struct side s;
@@ -228,15 +228,16 @@ static uint64_t read_damaged(struct place *p, uint8_t kind, int nth)
 	return (uint64_t)out.sum.alive;
 }
 
-/* A damaged journal loses none of the records in images. */
-static void a_damaged_journal_harms_no_image(void **state)
+/* A damaged journal loses none of the records in snapshots. */
+static void a_damaged_journal_harms_no_snapshot(void **state)
 {
 	assert_in_range(read_damaged(*state, CHECKPOINT_JOURNAL, 1), RECORDS / 10 * 9, RECORDS - 1);
 }
 
 static void what_is_behind_the_damage_is_read(void **state)
 {
-	assert_in_range(read_damaged(*state, CHECKPOINT_IMAGE, 20), RECORDS / 10 * 8, RECORDS - 1);
+	assert_in_range(
+		read_damaged(*state, CHECKPOINT_SNAPSHOT, 20), RECORDS / 10 * 8, RECORDS - 1);
 }
 
 static void a_wall_clock_that_went_back(void **state)
@@ -268,7 +269,8 @@ UNIT_MAIN()
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test_setup_teardown(nobody_misses_anything, setup, teardown),
-		cmocka_unit_test_setup_teardown(a_damaged_journal_harms_no_image, setup, teardown),
+		cmocka_unit_test_setup_teardown(
+			a_damaged_journal_harms_no_snapshot, setup, teardown),
 		cmocka_unit_test_setup_teardown(what_is_behind_the_damage_is_read, setup, teardown),
 		cmocka_unit_test_setup_teardown(a_wall_clock_that_went_back, setup, teardown),
 	};

@@ -44,7 +44,7 @@ static void write_keys(struct statefile *f, uint32_t but_one_of)
 			if (but_one_of && i % but_one_of == 0)
 				continue;
 			op->key_len = 5;
-			op->key[0] = CHECKPOINT_IMAGE;
+			op->key[0] = CHECKPOINT_SNAPSHOT;
 			store_be32(op->key + 1, i);
 			op->value = (struct span){room, but_one_of ? 0 : sizeof(room)};
 			b.count++;

@@ -37,7 +37,7 @@ static struct statefile *open_in(const struct folder *folder)
 	return f;
 }
 
-/* Writes as a server does: images come and go, and the journal moves on. */
+/* Writes as a server does: snapshots come and go, and the journal moves on. */
 static int write_some(struct statefile *f, struct rng *rng, uint32_t keys, uint32_t n)
 {
 	static uint8_t room[CHECKPOINT_VALUE_MAX];
@@ -46,7 +46,7 @@ static int write_some(struct statefile *f, struct rng *rng, uint32_t keys, uint3
 	for (b.count = 0; b.count < n; b.count++) {
 		struct checkpoint_op *op = &b.ops[b.count];
 		op->key_len = 5;
-		op->key[0] = rng_below(rng, 3) ? CHECKPOINT_IMAGE : CHECKPOINT_JOURNAL;
+		op->key[0] = rng_below(rng, 3) ? CHECKPOINT_SNAPSHOT : CHECKPOINT_JOURNAL;
 		store_be32(op->key + 1, rng_below(rng, keys));
 		op->value = (struct span){room, rng_below(rng, 3) * rng_below(rng, 1000)};
 	}
