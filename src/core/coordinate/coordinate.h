@@ -35,7 +35,7 @@
  * takes longer than usual (late.h; LATE_PATIENCE_MAX_US at most), it asks the next one as well, and
  * so on through the partition's row.
  *
- *  - One complete owner that has some providers is enough. Where it is cramped (parts.h), this
+ *  - One complete owner that has some providers is enough. Where it has overflowed (parts.h), this
  *    holds only for a sample that its providers fill, or when there is no room to ask others.
  *  - One complete owner that has none is not enough: a record counts as stored when write_quorum of
  *    the replicas have it, and this owner may be one of the others. So the client is told 'nobody'

@@ -49,12 +49,12 @@ enum part_state {
 };
 
 /* Repair pulls a refused record again within two intervals, which renews the mark. */
-#define PARTS_CRAMPED_ROUNDS 4
+#define PARTS_OVERFLOWED_ROUNDS 4
 
 struct parts {
 	_Atomic(uint8_t) state[TABLE_PARTITIONS];
 	_Atomic(bool) unmet[TABLE_PARTITIONS];
-	_Atomic(uint8_t) cramped[TABLE_PARTITIONS]; /* repair rounds until the mark expires */
+	_Atomic(uint8_t) overflowed[TABLE_PARTITIONS]; /* repair rounds until the mark expires */
 	_Atomic(bool) withheld;
 };
 
@@ -69,18 +69,20 @@ static inline bool parts_withheld(const struct parts *p)
 	return atomic_load_explicit(&p->withheld, memory_order_acquire);
 }
 
-static inline void parts_cramp(struct parts *p, uint32_t partition)
+static inline void parts_set_overflowed(struct parts *p, uint32_t partition)
 {
-	atomic_store_explicit(&p->cramped[partition], PARTS_CRAMPED_ROUNDS, memory_order_release);
+	atomic_store_explicit(
+		&p->overflowed[partition], PARTS_OVERFLOWED_ROUNDS, memory_order_release);
 }
 
 /* Counts the mark down by one. Called once per steady round of repair. */
-static inline void parts_uncramp(struct parts *p, uint32_t partition)
+static inline void parts_age_overflow(struct parts *p, uint32_t partition)
 {
-	uint8_t left = atomic_load_explicit(&p->cramped[partition], memory_order_relaxed);
+	uint8_t left = atomic_load_explicit(&p->overflowed[partition], memory_order_relaxed);
 
 	if (left)
-		atomic_compare_exchange_strong(&p->cramped[partition], &left, (uint8_t)(left - 1));
+		atomic_compare_exchange_strong(
+			&p->overflowed[partition], &left, (uint8_t)(left - 1));
 }
 
 static inline void parts_set_unmet(struct parts *p, uint32_t partition, bool unmet)

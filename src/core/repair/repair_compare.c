@@ -44,7 +44,7 @@ static void steady_step(struct repair *r, uint64_t now_us)
 {
 	for (uint32_t i = 0; i < STEADY_PARTS; i++, r->steady_at++) {
 		uint32_t p = r->steady_at;
-		parts_uncramp(r->parts, p);
+		parts_age_overflow(r->parts, p);
 		if (!r->part[p].owned)
 			steady_other(r, p, now_us);
 		else if (parts_get(r->parts, p) == PART_COMPLETE && !table_is_empty(r->table, p))

@@ -10,7 +10,7 @@
 #include "core/member/view.h"
 
 /* Whether the providers that the table has of a hash are all of them: the copy of the partition is
- * complete, and not cramped. */
+ * complete, and not overflowed. */
 bool authority_knows_hits(const struct parts *p, uint32_t partition);
 
 /* Whether a miss in the table means something: the copy of the partition is complete, and was

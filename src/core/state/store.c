@@ -87,7 +87,7 @@ static int store(struct lane *l, const struct table_key *key, const struct recor
 		stats_inc(
 			&l->stats, wrote.source_full ? STATS_PEERS_REFUSED : STATS_RECORDS_REFUSED);
 	if (change < 0 && !wrote.hash_full && !version_is_withdrawal(r->version) && !MUTANT(53))
-		parts_cramp(&l->server->parts, key->partition);
+		parts_set_overflowed(&l->server->parts, key->partition);
 	if (change == TABLE_REFRESHED)
 		stats_inc(&l->stats, STATS_RECORDS_REFRESHED);
 	if (change == TABLE_APPEARED) {

@@ -102,7 +102,7 @@ static uint32_t unsure_of_hits(struct rig *r, unsigned node)
 
 /* An owner that has refused a record does not take its providers for all, for as long as it lacks
  * the record. */
-static void cramped_until_there_is_room(void **state)
+static void overflowed_until_there_is_room(void **state)
 {
 	struct rig *r = rig_new(2, 1, test_seed());
 	struct table_limits limits = {.max_records = 1};
@@ -120,7 +120,7 @@ static void cramped_until_there_is_room(void **state)
 	}
 	limits.max_records = 0;
 	table_set_limits(server_table(r->node[1].server), &limits);
-	rig_run(r, (PARTS_CRAMPED_ROUNDS + 1) * INTERVAL_MS);
+	rig_run(r, (PARTS_OVERFLOWED_ROUNDS + 1) * INTERVAL_MS);
 	assert_int_equal(rig_count(r, 1), 2);
 	assert_int_equal(unsure_of_hits(r, 1), 0);
 	rig_free(r);
@@ -362,7 +362,7 @@ UNIT_MAIN()
 		cmocka_unit_test(a_large_partition),
 		cmocka_unit_test(a_few_differ),
 		cmocka_unit_test(a_full_receiver),
-		cmocka_unit_test(cramped_until_there_is_room),
+		cmocka_unit_test(overflowed_until_there_is_room),
 		cmocka_unit_test(a_full_hash),
 		cmocka_unit_test(a_source_dies),
 		cmocka_unit_test(a_source_restarts),

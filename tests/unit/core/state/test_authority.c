@@ -77,7 +77,7 @@ static void a_miss_does_not_count_before_all_were_compared(void **state)
 static void a_full_table_answers_only_full_replies(void **state)
 {
 	(void)state;
-	parts_cramp(&parts, PART);
+	parts_set_overflowed(&parts, PART);
 	assert_true(authority_still_sure(&parts, view, PART, sure(), 5, 5));
 	assert_false(authority_still_sure(&parts, view, PART, sure(), 4, 5));
 	assert_true(authority_may_deny(&parts, view, PART));
