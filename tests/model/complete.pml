@@ -49,7 +49,7 @@ byte known[N]; /* the members on its list, with itself */
 /* In memory. */
 byte up;       /* the servers that run */
 byte sees[N];  /* those that it takes for alive */
-byte unmet[N]; /* of these: those with which it has to compare */
+byte unsynced[N]; /* of these: those with which it has to compare */
 byte whole;    /* those that are COMPLETE; the others are PARTIAL */
 byte with[N];  /* of a PARTIAL one: those that were COMPLETE when it compared with them */
 
@@ -91,9 +91,9 @@ inline lookup() {
 		if
 		:: y != x && has(reach[x], y) ->
 			found = max(found, copy[y]);
-			nobody = nobody + (has(whole, y) && !unmet[y] && silent(y));
+			nobody = nobody + (has(whole, y) && !unsynced[y] && silent(y));
 #ifdef FIRST
-			first = (has(whole, y) && (ANY_FIRST || !unmet[y]) && tells(y) ->
+			first = (has(whole, y) && (ANY_FIRST || !unsynced[y]) && tells(y) ->
 				min(first, max(copy[x], copy[y])) : first)
 #endif
 		:: else
@@ -107,10 +107,10 @@ inline lookup() {
 	:: has(whole, x) && !silent(x) ->
 		found = copy[x];
 		for (y : 0 .. N - 1) {
-			found = (has(unmet[x] & reach[x], y) -> max(found, copy[y]) : found)
+			found = (has(unsynced[x] & reach[x], y) -> max(found, copy[y]) : found)
 		}
 #endif
-	:: has(whole, x) && silent(x) && !unmet[x] && nobody >= N - W -> found = 0
+	:: has(whole, x) && silent(x) && !unsynced[x] && nobody >= N - W -> found = 0
 	:: else
 	fi
 }
@@ -122,7 +122,7 @@ inline lookup() {
 inline excuse() {
 	excused = w_ver && has(w_to, x);
 #ifdef GRACE
-	excused = excused || (unmet[x] & reach[x]);
+	excused = excused || (unsynced[x] & reach[x]);
 #endif
 	for (y : 0 .. N - 1) {
 		excused = excused || has(reach[x], y) && (sees[y] | bit(y)) != reach[x]
@@ -152,10 +152,10 @@ inline promises() {
 
 /* When a PARTIAL copy becomes COMPLETE. */
 #define by_many(i) (size(with[i]) >= N - W + 1)
-#define by_one(i)  (!unmet[i] && (with[i] & sees[i]))
-#define by_few(i)  (!unmet[i] && away(i) < W)
+#define by_one(i)  (!unsynced[i] && (with[i] & sees[i]))
+#define by_few(i)  (!unsynced[i] && away(i) < W)
 #ifdef LATE
-#define by_time(i) (!unmet[i])
+#define by_time(i) (!unsynced[i])
 #else
 #define by_time(i) 0
 #endif
@@ -163,7 +163,7 @@ inline promises() {
 
 /* When all see each other and nothing is due, all are COMPLETE and have the newest version. */
 #define newest  max(max(copy[0], copy[1]), copy[2])
-#define met(i)  (has(gone, i) || has(up, i) && !unmet[i] && (sees[i] | bit(i)) == (ALL & ~gone))
+#define met(i)  (has(gone, i) || has(up, i) && !unsynced[i] && (sees[i] | bit(i)) == (ALL & ~gone))
 #define fine(i) (has(gone, i) || copy[i] == newest && (has(whole, i) || can_finish(i)))
 inline rest() {
 	assert(w_ver || !met(0) || !met(1) || !met(2) ||
@@ -183,7 +183,8 @@ inline start(i) {
 inline stop(i) {
 	atomic { has(up, i) && faults < FAULTS -> d_step {
 		faults++;
-		up = up & ~bit(i); whole = whole & ~bit(i); sees[i] = 0; unmet[i] = 0; with[i] = 0;
+		up = up & ~bit(i); whole = whole & ~bit(i); sees[i] = 0; unsynced[i] = 0;
+		with[i] = 0;
 		if
 		:: w_ver && w_by == i -> w_ver = 0; w_by = 0; w_to = 0; w_got = 0; w_said = 0
 		:: else
@@ -201,7 +202,7 @@ inline arrive(i, j) {
 	fi;
 #endif
 	sees[i] = sees[i] | bit(j);
-	unmet[i] = unmet[i] | bit(j);
+	unsynced[i] = unsynced[i] | bit(j);
 	w_to = (w_ver && w_by == i && !has(w_got, j) -> w_to | bit(j) : w_to)
 }
 
@@ -226,9 +227,9 @@ inline anew(i) {
 	for (z : 0 .. N - 1) {
 		if
 		:: pair(i, z) ->
-			unmet[i] = unmet[i] | bit(z);
+			unsynced[i] = unsynced[i] | bit(z);
 #ifndef ONE_WAY
-			unmet[z] = unmet[z] | bit(i)
+			unsynced[z] = unsynced[z] | bit(i)
 #endif
 		:: else
 		fi
@@ -240,7 +241,7 @@ inline anew(i) {
 inline miss(i, j) {
 	atomic { has(sees[i], j) && (faults < FAULTS || !pair(i, j)) -> d_step {
 		faults = faults + pair(i, j);
-		sees[i] = sees[i] & ~bit(j); unmet[i] = unmet[i] & ~bit(j);
+		sees[i] = sees[i] & ~bit(j); unsynced[i] = unsynced[i] & ~bit(j);
 #ifndef NO_ANEW
 		anew(i);
 #endif
@@ -249,8 +250,8 @@ inline miss(i, j) {
 
 /* i takes from j what is newer there. */
 inline compare(i, j) {
-	atomic { pair(i, j) && has(unmet[i], j) -> d_step {
-		keep(i, copy[j]); unmet[i] = unmet[i] & ~bit(j);
+	atomic { pair(i, j) && has(unsynced[i], j) -> d_step {
+		keep(i, copy[j]); unsynced[i] = unsynced[i] & ~bit(j);
 		with[i] = (has(whole, j) && !has(whole, i) -> with[i] | bit(j) : with[i]);
 		refill = (has(fresh, i) -> refill | bit(j) : refill);
 		fresh = ((refill | fresh | gone) == ALL -> 0 : fresh);
@@ -282,8 +283,8 @@ inline abandon(j) {
 	atomic { has(w_to, j) && (faults < FAULTS || !pair(w_by, j)) -> d_step {
 		faults = faults + pair(w_by, j);
 		w_to = w_to & ~bit(j);
-		unmet[w_by] = unmet[w_by] | (has(sees[w_by], j) -> bit(j) : 0);
-		unmet[j] = unmet[j] | (pair(w_by, j) -> bit(w_by) : 0);
+		unsynced[w_by] = unsynced[w_by] | (has(sees[w_by], j) -> bit(j) : 0);
+		unsynced[j] = unsynced[j] | (pair(w_by, j) -> bit(w_by) : 0);
 		printf("%d waits no more for %d\n", w_by, j) } }
 }
 

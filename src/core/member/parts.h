@@ -53,7 +53,7 @@ enum part_state {
 
 struct parts {
 	_Atomic(uint8_t) state[TABLE_PARTITIONS];
-	_Atomic(bool) unmet[TABLE_PARTITIONS];
+	_Atomic(bool) unsynced[TABLE_PARTITIONS];
 	_Atomic(uint8_t) overflowed[TABLE_PARTITIONS]; /* repair rounds until the mark expires */
 	_Atomic(bool) withheld;
 };
@@ -85,9 +85,9 @@ static inline void parts_age_overflow(struct parts *p, uint32_t partition)
 			&p->overflowed[partition], &left, (uint8_t)(left - 1));
 }
 
-static inline void parts_set_unmet(struct parts *p, uint32_t partition, bool unmet)
+static inline void parts_set_unsynced(struct parts *p, uint32_t partition, bool unsynced)
 {
-	atomic_store_explicit(&p->unmet[partition], unmet, memory_order_release);
+	atomic_store_explicit(&p->unsynced[partition], unsynced, memory_order_release);
 }
 
 static inline void parts_set(struct parts *p, uint32_t partition, enum part_state state)

@@ -56,8 +56,8 @@ static void wake(struct repair *r, uint64_t now_us)
 	}
 	for (uint32_t p = 0; p < TABLE_PARTITIONS; p++)
 		if (r->part[p].owned)
-			repair_set_unmet(
-				r, p, r->part[p].unmet | repair_reach(r, p, repair_owners(r, p)));
+			repair_set_unsynced(r, p,
+				r->part[p].unsynced | repair_reach(r, p, repair_owners(r, p)));
 	repair_hurry(r, now_us);
 }
 
@@ -143,7 +143,7 @@ struct repair_progress repair_progress(const struct repair *r)
 	return (struct repair_progress){
 		.owned = r->owned,
 		.partial = r->partial,
-		.unmet = r->unmet,
+		.unsynced = r->unsynced,
 		.kept = r->kept,
 		.pulled_records = stats_get(stats, STATS_PULLED_RECORDS),
 		.pulled_bytes = stats_get(stats, STATS_PULLED_BYTES),
@@ -159,13 +159,13 @@ uint32_t repair_backlog(const struct repair *r, const struct now *now, struct ad
 {
 	uint32_t n = 0;
 
-	for (uint32_t p = 0; p < TABLE_PARTITIONS && r->unmet; p++) {
+	for (uint32_t p = 0; p < TABLE_PARTITIONS && r->unsynced; p++) {
 		const struct repair_part *x = &r->part[p];
-		if (!partset_has(&r->fast, p) || !x->unmet)
+		if (!partset_has(&r->fast, p) || !x->unsynced)
 			continue;
-		bool overdue = now->mono_us >= x->unmet_us + REPAIR_SLOW_MS * UINT64_C(1000);
-		uint32_t others = repair_reach(r, p, x->unmet);
-		if (!others || (!overdue && x->unmet_us > r->many_us))
+		bool overdue = now->mono_us >= x->unsynced_us + REPAIR_SLOW_MS * UINT64_C(1000);
+		uint32_t others = repair_reach(r, p, x->unsynced);
+		if (!others || (!overdue && x->unsynced_us > r->many_us))
 			continue;
 		*with = r->view->members[view_row(r->view, p)[__builtin_ctz(others)]].id;
 		n++;
@@ -203,13 +203,14 @@ static void check_part(const struct repair *r, uint32_t p)
 
 	assert(!x->owned || state != PART_NONE);
 	assert(x->owned == view_owns(r->view, p, r->view->self));
-	assert(partset_has(&r->fast, p) == (x->owned ? partial || x->unmet : state != PART_NONE));
-	assert((x->owned || !x->unmet) && !(x->again & ~x->unmet));
+	assert(partset_has(&r->fast, p) ==
+		(x->owned ? partial || x->unsynced : state != PART_NONE));
+	assert((x->owned || !x->unsynced) && !(x->again & ~x->unsynced));
 	assert(partset_has(&r->soon, p) == (x->ask != 0));
 	assert(partset_has(&r->want[0], p) == (x->owned && any && !x->pulling && partial));
 	assert(partset_has(&r->want[1], p) == (x->owned && any && !x->pulling && !partial));
 	assert(!x->pulling || x->owned);
-	assert(!((x->heard | x->want | x->ask | x->unmet | x->confirmed) >> r->view->row_len));
+	assert(!((x->heard | x->want | x->ask | x->unsynced | x->confirmed) >> r->view->row_len));
 	assert(!(x->whole & ~x->heard) && !(x->have & ~x->heard));
 }
 
@@ -232,7 +233,7 @@ static void check_jobs(const struct repair *r)
 
 void repair_check(const struct repair *r)
 {
-	uint32_t owned = 0, partial = 0, unmet = 0, kept = 0;
+	uint32_t owned = 0, partial = 0, unsynced = 0, kept = 0;
 
 	if (!r->view)
 		return;
@@ -241,11 +242,11 @@ void repair_check(const struct repair *r)
 		check_part(r, p);
 		owned += r->part[p].owned;
 		partial += r->part[p].owned && state == PART_PARTIAL;
-		unmet += r->part[p].unmet != 0;
+		unsynced += r->part[p].unsynced != 0;
 		kept += !r->part[p].owned && state != PART_NONE;
 	}
 	assert(owned == r->owned && partial == r->partial && kept == r->kept);
-	assert(unmet == r->unmet);
+	assert(unsynced == r->unsynced);
 	assert(r->confirm_count <= CONFIRMS_MAX && r->budget <= BURST_BYTES);
 	check_jobs(r);
 }

@@ -77,7 +77,7 @@ struct repair_conf {
 struct repair_progress {
 	uint32_t owned;         /* partitions */
 	uint32_t partial;       /* owned, but not complete yet */
-	uint32_t unmet;         /* owned, but still to be compared with some member */
+	uint32_t unsynced;      /* owned, but still to be compared with some member */
 	uint32_t kept;          /* not owned, but this server still has a copy */
 	uint64_t last_round_us; /* when the last steady round ended; 0: none has ended yet */
 

@@ -368,10 +368,10 @@ static void meet_as_owner(struct repair *r, uint16_t slot, const struct peer_par
 	/* The other owner may be comparing because it knows of a change that has not reached all
 	 * owners. */
 	if (whole && owner && lacks) {
-		repair_set_unmet(r, p, r->part[p].unmet | bit);
+		repair_set_unsynced(r, p, r->part[p].unsynced | bit);
 		repair_note_offer(r, p, slot, item->digest);
 	}
-	bool unmet = r->part[p].unmet & bit;
+	bool unsynced = r->part[p].unsynced & bit;
 
 	if (news)
 		repair_heard(r, p, slot, item->flags, !lacks);
@@ -382,7 +382,7 @@ static void meet_as_owner(struct repair *r, uint16_t slot, const struct peer_par
 	/* Do not pull from a partial owner, which is only catching up itself. The exception is one
 	 * that we have not synced with since it came into sight: it may have records that no other
 	 * server has. */
-	if (lacks && (whole || !owner || unmet))
+	if (lacks && (whole || !owner || unsynced))
 		repair_want(r, p, slot, now->mono_us);
 	repair_pursue(r, p, now->mono_us);
 }

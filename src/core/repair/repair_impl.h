@@ -54,12 +54,12 @@ struct repair_part {
 	uint32_t have;      /* members all of whose records we had at the last compare or pull */
 	uint32_t want;      /* their digest differs: to be pulled from */
 	uint32_t ask;       /* to be compared with soon */
-	uint32_t unmet;     /* members that we must compare with before a miss counts (parts.h) */
+	uint32_t unsynced;  /* members that we must compare with before a miss counts (parts.h) */
 	uint32_t again;     /* those of them for which only a COMPARE sent since again_us counts */
 	uint32_t confirmed; /* not owned: the owners that have confirmed `digest` */
 	uint64_t digest;
-	uint64_t since_us; /* older messages about the partition do not count */
-	uint64_t unmet_us; /* since when it has been unmet */
+	uint64_t since_us;    /* older messages about the partition do not count */
+	uint64_t unsynced_us; /* since when it has been unsynced */
 	uint64_t again_us;
 	uint64_t rest_us;  /* the table was full: no pulls until then */
 	uint16_t next_sub; /* the sub (see repair_job) at which the next job resumes */
@@ -128,9 +128,9 @@ struct repair {
 	bool can_ask[RING_SLOTS + 1]; /* view_can_ask() of each slot; the last is for RING_NONE */
 
 	struct repair_part part[TABLE_PARTITIONS];
-	uint32_t owned, partial, unmet, kept;
+	uint32_t owned, partial, unsynced, kept;
 	bool keeps;             /* set by repair_keep_copies() */
-	struct partset fast;    /* partial, unmet or kept */
+	struct partset fast;    /* partial, unsynced or kept */
 	struct partset soon;    /* partitions whose mask `ask` is not empty */
 	struct partset want[2]; /* to be pulled, but no job yet; [0]: partial, [1]: others */
 	uint32_t soon_at, want_at[2];
@@ -182,7 +182,7 @@ void repair_reset(struct repair *r, uint32_t p, uint64_t now_us);
 
 /* Sets the members with which the partition must be compared before a miss in our table may be
  * trusted. */
-void repair_set_unmet(struct repair *r, uint32_t p, uint32_t mask);
+void repair_set_unsynced(struct repair *r, uint32_t p, uint32_t mask);
 
 /* Call this when the partition has changed, here or at these members. They count as unsynced until
  * a comparison that begins after now has finished, because one in flight may have missed the

@@ -68,7 +68,7 @@ static void count(struct repair *r, uint32_t p, uint32_t by)
 	if (r->part[p].owned) {
 		r->owned += by;
 		r->partial += state == PART_PARTIAL ? by : 0;
-		r->unmet += r->part[p].unmet ? by : 0;
+		r->unsynced += r->part[p].unsynced ? by : 0;
 	} else {
 		r->kept += state != PART_NONE ? by : 0;
 	}
@@ -80,7 +80,8 @@ static void hurry_up(struct repair *r, uint32_t p)
 	const struct repair_part *x = &r->part[p];
 	enum part_state state = parts_get(r->parts, p);
 
-	partset_put(&r->fast, p, x->owned ? state == PART_PARTIAL || x->unmet : state != PART_NONE);
+	partset_put(
+		&r->fast, p, x->owned ? state == PART_PARTIAL || x->unsynced : state != PART_NONE);
 }
 
 void repair_mark(struct repair *r, uint32_t p, bool owned, enum part_state state)
@@ -95,25 +96,25 @@ void repair_mark(struct repair *r, uint32_t p, bool owned, enum part_state state
 
 /* Publishes to the lanes whether the partition is unsynced. It also is while a server outside the
  * row has offered records that we have not pulled. */
-static void tell_unmet(struct repair *r, uint32_t p)
+static void tell_unsynced(struct repair *r, uint32_t p)
 {
 	const struct repair_part *x = &r->part[p];
 
-	parts_set_unmet(r->parts, p, x->unmet != 0 || x->guest != RING_NONE);
+	parts_set_unsynced(r->parts, p, x->unsynced != 0 || x->guest != RING_NONE);
 }
 
-void repair_set_unmet(struct repair *r, uint32_t p, uint32_t mask)
+void repair_set_unsynced(struct repair *r, uint32_t p, uint32_t mask)
 {
-	if (mask == r->part[p].unmet)
+	if (mask == r->part[p].unsynced)
 		return;
-	if (r->part[p].unmet == 0)
-		r->part[p].unmet_us = r->now_us;
+	if (r->part[p].unsynced == 0)
+		r->part[p].unsynced_us = r->now_us;
 	count(r, p, UINT32_MAX);
-	r->part[p].unmet = mask;
+	r->part[p].unsynced = mask;
 	r->part[p].again &= mask;
-	tell_unmet(r, p);
+	tell_unsynced(r, p);
 	count(r, p, 1);
-	if (r->unmet > MANY_LEAST + r->owned / MANY_SHARE)
+	if (r->unsynced > MANY_LEAST + r->owned / MANY_SHARE)
 		r->many_us = r->now_us;
 	hurry_up(r, p);
 }
@@ -124,7 +125,7 @@ void repair_compare_again(struct repair *r, uint32_t p, uint32_t mask)
 
 	x->again |= repair_reach(r, p, mask);
 	x->again_us = r->now_us;
-	repair_set_unmet(r, p, x->unmet | x->again);
+	repair_set_unsynced(r, p, x->unsynced | x->again);
 }
 
 void repair_reset(struct repair *r, uint32_t p, uint64_t now_us)
@@ -147,7 +148,7 @@ void repair_queue(struct repair *r, uint32_t p)
 
 	partset_put(&r->want[0], p, in && partial);
 	partset_put(&r->want[1], p, in && !partial);
-	tell_unmet(r, p);
+	tell_unsynced(r, p);
 }
 
 void repair_ask(struct repair *r, uint32_t p, uint32_t mask)
@@ -184,7 +185,7 @@ void repair_heard(struct repair *r, uint32_t p, uint16_t slot, uint8_t flags, bo
 	if (whole && !(x->whole & bit))
 		x->have &= ~bit;
 	if (have)
-		repair_set_unmet(r, p, (x->unmet & ~bit) | x->again);
+		repair_set_unsynced(r, p, (x->unsynced & ~bit) | x->again);
 	x->heard |= bit;
 	x->whole = whole ? x->whole | bit : x->whole & ~bit;
 	x->have |= have ? bit : 0;
@@ -248,7 +249,7 @@ void repair_pursue(struct repair *r, uint32_t p, uint64_t now_us)
 		repair_mark(r, p, true, PART_COMPLETE);
 	if (x->rest_us > now_us)
 		return;
-	repair_ask(r, p, x->unmet & ~x->want);
+	repair_ask(r, p, x->unsynced & ~x->want);
 	if (!is_partial(r, p) || has_offers(r, p))
 		return;
 	uint32_t all = repair_reach(r, p, ALL_PLACES), first = all & repair_owners(r, p);

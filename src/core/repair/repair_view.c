@@ -66,7 +66,7 @@ static void move_masks(const struct change *c, uint32_t p)
 	x->ask = moved(c, p, x->ask);
 	x->confirmed = moved(c, p, x->confirmed);
 	x->again = moved(c, p, x->again);
-	repair_set_unmet(c->r, p, moved(c, p, x->unmet));
+	repair_set_unsynced(c->r, p, moved(c, p, x->unsynced));
 	x->guest = RING_NONE;
 	partset_put(&c->r->soon, p, x->ask != 0);
 	repair_queue(c->r, p);
@@ -117,7 +117,7 @@ static void gain_partition(const struct change *c, uint32_t p)
 
 	repair_reset(c->r, p, c->now_us);
 	repair_mark(c->r, p, true, known ? PART_COMPLETE : PART_PARTIAL);
-	repair_set_unmet(c->r, p, known ? 0 : repair_reach(c->r, p, UINT32_MAX));
+	repair_set_unsynced(c->r, p, known ? 0 : repair_reach(c->r, p, UINT32_MAX));
 }
 
 /* Whether an owner of the partition has become unreachable. A write that it coordinated may have
@@ -138,12 +138,12 @@ static void keep_partition(const struct change *c, uint32_t p)
 {
 	struct repair *r = c->r;
 	uint32_t came = comers(c, p) & repair_reach(r, p, UINT32_MAX);
-	uint32_t unmet = r->part[p].unmet | came | (has_lost(c, p) ? repair_owners(r, p) : 0);
+	uint32_t unsynced = r->part[p].unsynced | came | (has_lost(c, p) ? repair_owners(r, p) : 0);
 
 	if (c->new->alone ? parts_get(r->parts, p) != PART_COMPLETE : came && c->behind)
 		gain_partition(c, p);
 	else
-		repair_set_unmet(r, p, repair_reach(r, p, unmet));
+		repair_set_unsynced(r, p, repair_reach(r, p, unsynced));
 }
 
 /* This server no longer owns the partition. If its copy was complete, the owners need to know that
@@ -156,7 +156,7 @@ static void lose_partition(const struct change *c, uint32_t p)
 	if (state == PART_PARTIAL && table_is_empty(r->table, p))
 		state = PART_NONE;
 	repair_reset(r, p, c->now_us);
-	repair_set_unmet(r, p, 0);
+	repair_set_unsynced(r, p, 0);
 	repair_mark(r, p, false, state);
 	if (state == PART_COMPLETE)
 		repair_ask(r, p, repair_owners(r, p));
@@ -229,7 +229,7 @@ void repair_doubt(struct repair *r, uint64_t now_us)
 			continue;
 		repair_reset(r, p, now_us);
 		repair_mark(r, p, owned, owned ? PART_PARTIAL : parts_get(r->parts, p));
-		repair_set_unmet(r, p, owned ? repair_reach(r, p, UINT32_MAX) : 0);
+		repair_set_unsynced(r, p, owned ? repair_reach(r, p, UINT32_MAX) : 0);
 	}
 	repair_drop_jobs(r, r->view, true);
 	repair_hurry(r, now_us);

@@ -12,7 +12,7 @@
  *     owners - write_quorum + 1 owners have reported a miss: two, with three replicas and a quorum
  *     of two. If cluster.confirm_misses is off, one is enough.
  *  4. Its table has no provider, and it has not yet compared the partition with some server in
- *     sight (the partition is unmet). That server may have records that nobody else has.
+ *     sight (the partition is unsynced). That server may have records that nobody else has.
  *  5. Its table was full lately, and refused a record of the partition (the partition has
  * overflowed). The other owners may have acknowledged that record. So the server answers alone only
  * if its providers fill the reply, or if it is too busy to ask.
@@ -36,7 +36,7 @@ bool authority_knows_hits(const struct parts *p, uint32_t partition)
 bool authority_knows_misses(const struct parts *p, uint32_t partition)
 {
 	return parts_get(p, partition) == PART_COMPLETE &&
-	       !atomic_load_explicit(&p->unmet[partition], memory_order_acquire);
+	       !atomic_load_explicit(&p->unsynced[partition], memory_order_acquire);
 }
 
 bool authority_has_all(const struct parts *p, const struct view *v, uint32_t partition)

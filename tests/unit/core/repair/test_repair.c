@@ -450,7 +450,8 @@ static void an_import_during_a_comparison(void **state)
 			import_one(r, n + 1);
 			rig_run(r, 4000);
 			assert_true(rig_has(r, 1, 0, n) && rig_has(r, 1, 0, n + 1));
-			assert_int_equal(rig_progress(r, 0).unmet + rig_progress(r, 1).unmet, 0);
+			assert_int_equal(
+				rig_progress(r, 0).unsynced + rig_progress(r, 1).unsynced, 0);
 		}
 	}
 	rig_free(r);

@@ -222,9 +222,9 @@ static void out_and_in_again(void **state)
 	leave_and_return(r, 0);
 	assert_int_equal(rig_progress(r, 0).partial, rig_progress(r, 0).owned);
 	assert_int_equal(rig_progress(r, 1).partial, 0);
-	assert_true(rig_progress(r, 1).unmet > 0);
+	assert_true(rig_progress(r, 1).unsynced > 0);
 	assert_true(rig_until(r, all_complete, 1000));
-	assert_int_equal(rig_progress(r, 1).unmet, 0);
+	assert_int_equal(rig_progress(r, 1).unsynced, 0);
 	rig_free(r);
 }
 

@@ -69,7 +69,7 @@ static void a_miss_does_not_count_before_all_were_compared(void **state)
 {
 	(void)state;
 	view->confirm_misses = false;
-	parts_set_unmet(&parts, PART, true);
+	parts_set_unsynced(&parts, PART, true);
 	assert_int_equal(sure(), SURE_OF_HITS);
 	assert_false(authority_may_deny(&parts, view, PART));
 }
