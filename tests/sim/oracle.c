@@ -403,7 +403,7 @@ void oracle_asked(struct sim *s, struct node *n, const struct ask *r, uint64_t c
 		a->last_us = s->now_us;
 		a->end_last_us = s->now_us + r->ttl_s * SIM_SECOND;
 		a->wall_ms = wall_ms < a->wall_ms ? wall_ms : a->wall_ms;
-		if (v->oriented && (a->known == 0 || v->known < a->known))
+		if (v->bootstrapped && (a->known == 0 || v->known < a->known))
 			a->known = v->known;
 		group_add(&a->servers, n->index);
 		a->clusters |= promises_clusters(s, n);
@@ -463,12 +463,12 @@ void oracle_acked(struct sim *s, struct node *n, const struct ask *r, uint32_t i
 	a->acked_us = s->now_us;
 	/* A server that has just started tells the others when it meets them. */
 	a->known_us = s->now_us;
-	if (!v->oriented && v->known != 1 && !promises_hold(s))
+	if (!v->bootstrapped && v->known != 1 && !promises_hold(s))
 		a->known_us += LINGER_US;
 	/* The server may have decided before it met another one, and answered only when its disk
 	 * had the change. */
-	uint32_t known = v->oriented && (a->known == 0 || v->known < a->known) ? v->known
-	                                                                       : a->known;
+	uint32_t known = v->bootstrapped && (a->known == 0 || v->known < a->known) ? v->known
+	                                                                           : a->known;
 	a->quorum = known && known < s->plan.quorum ? known : s->plan.quorum;
 	if (promises_hold(s))
 		a->quorum = promises_quorum(s, n, a->first_us);

@@ -153,8 +153,8 @@ class DayTest(unittest.TestCase):
     # ---- What has to hold ----
 
     def got(self, m, keys):
-        """Which of these hashes a server finds with GET. One that is not oriented yet may give no
-        answer, so this asks again, as every client has to."""
+        """Which of these hashes a server finds with GET. One that is not bootstrapped yet may give
+        no answer, so this asks again, as every client has to."""
         def answer(key, client):
             for _ in range(kept.LOOKUP_TRIES):
                 if found := client.receive(lab.PATIENCE / kept.LOOKUP_TRIES):

@@ -65,7 +65,7 @@ static void publish(struct cluster *c, const struct now *now)
 static void settle_members(struct cluster *c)
 {
 	bool knows_more = c->view->alive < c->view->replicas && members_has_untold(c->members);
-	bool settled = c->view->oriented && repair_caught_up(c->repair) && !knows_more;
+	bool settled = c->view->bootstrapped && repair_caught_up(c->repair) && !knows_more;
 
 	if (settled != members_settled(c->members))
 		members_settle(c->members, settled);

@@ -44,8 +44,8 @@
  *    too. With confirm_misses off one complete owner is enough.
  *  - Answers of owners that are not complete are merged, withdrawals too; for each provider the
  *    newest version counts. If this server is an owner, it merges what it learns into its table.
- *  - When the time is over, the client gets what is known. But while this server is not oriented,
- *    the client gets no answer, and asks another server.
+ *  - When the time is over, the client gets what is known. But while this server is not
+ * bootstrapped, the client gets no answer, and asks another server.
  *  - If the whole row was asked and nobody in it was complete, the partition may be moving from one
  *    server to another: then all are asked once more.
  *  - If the servers do not agree who owns the partition, the coordinator asks them again, and any
@@ -55,9 +55,9 @@
  * A BitTorrent client's read is a LOOKUP, but owners get a SWARM: they count the peers and choose
  * some, as for a client of their own. Pages are merged only if no complete owner understands that.
  *
- * A server that is not oriented (member.h) may not know yet who there is, or whether what it has
- * still holds. So it holds three answers back until it is oriented: status 1, 'nobody', and, if it
- * knows other members, providers that it read from its disk.
+ * A server that is not bootstrapped (member.h) may not know yet who there is, or whether what it
+ * has still holds. So it holds three answers back until it is bootstrapped: status 1, 'nobody',
+ * and, if it knows other members, providers that it read from its disk.
  *
  * WANT, WATCH: this server subscribes at the owners for its own watchers, and renews that. The
  * owners report changes of their tables by NOTIFY. If several report the same change, the client is

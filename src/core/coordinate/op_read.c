@@ -99,8 +99,8 @@ static void tell_nobody(struct coordinator *c, struct op_hash *h)
 static bool may_be_more(const struct view *v, const struct op *op, const struct op_hash *h)
 {
 	if (h->total != 0 || h->flags & READ_HAS)
-		return !v->oriented && v->known > 1;
-	if (op->unasked || !v->oriented)
+		return !v->bootstrapped && v->known > 1;
+	if (op->unasked || !v->bootstrapped)
 		return true;
 	if (h->nobody > 0 || !leg_first(op))
 		return false;
@@ -117,7 +117,7 @@ static bool few_wait(const struct coordinator *c)
 
 static bool may_wait(const struct coordinator *c, const struct view *v, const struct op *op)
 {
-	if (op->unasked || !v->oriented || few_wait(c))
+	if (op->unasked || !v->bootstrapped || few_wait(c))
 		return true;
 	op_count(c, STATS_CLUSTER_OPS_CUT);
 	return false;
@@ -623,7 +623,7 @@ static void forget_answers(struct coordinator *c, struct op *op, uint64_t now_us
 static void end_read(struct coordinator *c, const struct view *v, struct op *op)
 {
 	op_count(c, STATS_CLUSTER_READS_CUT);
-	if (!v->oriented) {
+	if (!v->bootstrapped) {
 		op_free(c, op);
 		return;
 	}

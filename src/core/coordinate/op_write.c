@@ -53,7 +53,7 @@ static uint32_t needed(const struct view *v)
 {
 	uint32_t quorum = MUTANT(12) ? 1 : v->write_quorum;
 
-	if (!v->oriented)
+	if (!v->bootstrapped)
 		return quorum < 2 && v->known < 2 ? 2 : quorum;
 	return quorum < v->expected ? quorum : v->expected;
 }
@@ -69,9 +69,9 @@ static int status_of(const struct view *v, const struct op *op, unsigned i, bool
 
 	if (t.kept != 0 && t.kept >= can && (t.kept >= need || MUTANT(26)))
 		return STATUS_STORED;
-	/* While this server is not oriented, it may still meet others in time. */
+	/* While this server is not bootstrapped, it may still meet others in time. */
 	if (t.kept != 0 && t.kept >= can)
-		return v->oriented ? STATUS_BELOW_QUORUM : PENDING;
+		return v->bootstrapped ? STATUS_BELOW_QUORUM : PENDING;
 	return t.alive - t.full < can ? STATUS_FULL : PENDING;
 }
 
@@ -81,8 +81,8 @@ enum msg_status write_status(const struct view *v, const struct op *op, unsigned
 
 	if (status != PENDING)
 		return (enum msg_status)status;
-	return !v->oriented && tally_of(v, op, i, own).kept ? STATUS_BELOW_QUORUM
-	                                                    : STATUS_NOT_IN_TIME;
+	return !v->bootstrapped && tally_of(v, op, i, own).kept ? STATUS_BELOW_QUORUM
+	                                                        : STATUS_NOT_IN_TIME;
 }
 
 static bool all_decided(const struct coordinator *c, const struct view *v, const struct op *op)
@@ -109,7 +109,7 @@ static void settle_write(struct coordinator *c, const struct view *v, struct op 
 {
 	if (op->state == OP_OPEN && all_decided(c, v, op))
 		op_answer_soon(c, op);
-	if (op->state == OP_LINGERING && v->oriented && all_over(op))
+	if (op->state == OP_LINGERING && v->bootstrapped && all_over(op))
 		op_free(c, op);
 	else
 		op_schedule(c, op);

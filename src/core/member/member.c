@@ -98,7 +98,7 @@ struct members *members_new(const struct member_conf *conf, struct seal *seal, s
 	m->seal = seal;
 	m->stats = stats;
 	m->now = *now;
-	m->oriented = m->settled = !has_seeds;
+	m->bootstrapped = m->settled = !has_seeds;
 	m->awaits_seeds = has_seeds;
 	m->agreed_us = m->round_us = now->mono_us;
 	m->find_end_us = now->mono_us + MEMBER_FIND_MS * UINT64_C(1000);
@@ -498,13 +498,13 @@ void members_tick(struct members *m, struct mail *mail)
 		return;
 	/* If this tick is late, the server was not searching for members meanwhile. Extend the
 	 * bootstrap deadline by the delay. */
-	if (!m->oriented)
+	if (!m->bootstrapped)
 		m->find_end_us += m->now.mono_us - due;
 	m->urgent = false;
 	members_check_late(m);
 	members_probe(m, mail);
 	members_join(m, mail);
-	members_try_orient(m);
+	members_try_bootstrap(m);
 	members_tell_recalled(m);
 }
 
@@ -515,9 +515,9 @@ uint64_t members_deadline(const struct members *m)
 	if (m->urgent)
 		return m->now.mono_us;
 	uint64_t due = members_probe_due(m);
-	uint64_t orient_us = m->oriented ? UINT64_MAX : members_orient_due(m);
-	if (orient_us < due)
-		due = orient_us;
+	uint64_t bootstrap_us = m->bootstrapped ? UINT64_MAX : members_bootstrap_due(m);
+	if (bootstrap_us < due)
+		due = bootstrap_us;
 	return m->join_us < due ? m->join_us : due;
 }
 

@@ -168,14 +168,14 @@ struct members {
 	uint64_t epoch;
 	uint64_t restarts; /* restarts of others that we have heard of */
 
-	bool oriented, settled, leaving, for_good, parted, restarting;
+	bool bootstrapped, settled, leaving, for_good, parted, restarting;
 	bool recalling;    /* some members are still marked as recalled */
 	bool awaits_seeds; /* seeds are configured, but their addresses are not known yet */
 	bool lonely;       /* most others have been silent so long that they consider us dead */
 	uint16_t part_at;  /* index in sorted of the next member to tell of our stop or restart */
 	uint64_t recalled_us;
 	uint16_t recalled_count;           /* entries in the restored list, including this server */
-	uint64_t find_end_us;              /* see members_orient_due() */
+	uint64_t find_end_us;              /* see members_bootstrap_due() */
 	uint64_t deaths_us[MEMBER_DEATHS]; /* when others declared us dead; a ring buffer */
 	uint32_t death_count;
 	uint64_t held_until_us;
@@ -378,9 +378,9 @@ bool members_awaits_yes(const struct members *m);
 /* A checksum of what members_memory() saves of x, to detect changes. */
 uint64_t member_memo(const struct member *x);
 /* The deadline at which this server counts as bootstrapped even if some members were not found. */
-uint64_t members_orient_due(const struct members *m);
-/* Marks this server as oriented when all expected members are there, or the time is over. */
-void members_try_orient(struct members *m);
+uint64_t members_bootstrap_due(const struct members *m);
+/* Marks this server as bootstrapped when all expected members are there, or the time is over. */
+void members_try_bootstrap(struct members *m);
 /* When it is time, gossips about the members restored from the disk that no other server has
  * mentioned. */
 void members_tell_recalled(struct members *m);

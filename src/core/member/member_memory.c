@@ -149,14 +149,14 @@ void members_recall(struct members *m, struct span memory)
 	m->recalled_us = m->now.mono_us;
 	m->recalled_count = count;
 	if (m->recalling)
-		m->oriented = m->settled = false;
+		m->bootstrapped = m->settled = false;
 }
 
 /* Whether we have another server's whole member list, and have had the time to send NEW to every
  * member. */
 static bool has_heard_another(const struct members *m)
 {
-	return m->oriented && m->synced && !m->sync.active && m->up > m->base_up &&
+	return m->bootstrapped && m->synced && !m->sync.active && m->up > m->base_up &&
 	       m->now.mono_us - m->recalled_us >= m->count * (SECOND_US / MEMBER_HINTS_S);
 }
 
@@ -208,16 +208,16 @@ static bool all_are_here(const struct members *m)
 	return members_unmet_seeds(m) == 0 && (m->up == 0 || m->synced);
 }
 
-uint64_t members_orient_due(const struct members *m)
+uint64_t members_bootstrap_due(const struct members *m)
 {
 	bool is_told = (m->up > m->base_up && !m->synced) || members_awaits_yes(m);
 
 	return m->find_end_us + (is_told ? MEMBER_TOLD_MS * UINT64_C(1000) : 0);
 }
 
-void members_try_orient(struct members *m)
+void members_try_bootstrap(struct members *m)
 {
-	if (m->oriented || (m->now.mono_us < members_orient_due(m) && !all_are_here(m)))
+	if (m->bootstrapped || (m->now.mono_us < members_bootstrap_due(m) && !all_are_here(m)))
 		return;
-	m->oriented = m->view_changed = true;
+	m->bootstrapped = m->view_changed = true;
 }

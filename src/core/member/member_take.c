@@ -65,7 +65,7 @@ bool members_take(struct members *m, struct mail *mail, const struct flow *flow,
 		take_base(m, &from, message);
 	else
 		take_peer_message(m, &from, message);
-	members_try_orient(m);
+	members_try_bootstrap(m);
 	members_tell_recalled(m);
 	return true;
 }

@@ -75,7 +75,7 @@ bool members_stirred(const struct members *m)
 /* Whether no other server can have any records. */
 static bool is_alone(const struct members *m, const struct view *v)
 {
-	return v->expected == 1 && v->oriented && m->all[0].profile.weight > 0 && !m->leaving;
+	return v->expected == 1 && v->bootstrapped && m->all[0].profile.weight > 0 && !m->leaving;
 }
 
 struct view *members_view(struct members *m)
@@ -97,7 +97,7 @@ struct view *members_view(struct members *m)
 	v->confirm_misses = m->conf.confirm_misses;
 	for (uint16_t i = 0; i < m->count; i++)
 		add_to_view(m, v, &m->all[m->sorted[i]]);
-	v->oriented = m->oriented;
+	v->bootstrapped = m->bootstrapped;
 	v->expected = (uint16_t)(v->known + members_unmet_seeds(m));
 	v->alone = is_alone(m, v);
 	memcpy(v->rows, ring_rows(m->ring),

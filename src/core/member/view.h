@@ -43,8 +43,9 @@ struct view {
 	uint8_t least_quorum; /* the smallest write quorum of all servers that are up */
 	uint8_t row_len;
 	bool confirm_misses;
-	bool oriented; /* false: the server has just started, and may not know all members yet */
-	bool alone;    /* this server owns all partitions, and no other server has records */
+	/* false: the server has just started, and may not know all members yet */
+	bool bootstrapped;
+	bool alone; /* this server owns all partitions, and no other server has records */
 	struct view_member *members;
 	uint16_t *rows; /* TABLE_PARTITIONS × row_len */
 };

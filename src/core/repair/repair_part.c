@@ -228,7 +228,7 @@ static bool is_complete(const struct repair *r, uint32_t p, uint64_t now_us)
 	 * servers outside the row, if there are any: they may still offer records that they do not
 	 * own. A server with millions of records takes longer to offer them all, but it begins at
 	 * once. */
-	if (all & ~x->have || !r->view->oriented)
+	if (all & ~x->have || !r->view->bootstrapped)
 		return false;
 	bool offering = r->offered_us != 0 && now_us < r->offered_us + OFFERS_US;
 	bool few_lost = r->view->lost < r->view->least_quorum || MUTANT(44);

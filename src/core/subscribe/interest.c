@@ -72,7 +72,7 @@ bool entry_is_told(const struct entry *e, const struct view *v)
 	uint32_t need = interest_enough(v, e->partition);
 
 	/* A server that has just started and met nobody yet takes itself for the only owner. */
-	if (!v->oriented && v->known < 2)
+	if (!v->bootstrapped && v->known < 2)
 		return false;
 	for (uint32_t n = 0; n < e->owners; n++) {
 		bool can = view_can_ask(v, e->row[n]);

@@ -48,7 +48,7 @@ void census_take(
 	c->backlog = repair_backlog(cluster_repair(cluster), now, &c->backlog_with);
 	c->changes = cluster_view(cluster)->epoch + members_restarts(cluster_members(cluster));
 	c->drained = cluster_drained(cluster);
-	c->starting = !cluster_view(cluster)->oriented;
+	c->starting = !cluster_view(cluster)->bootstrapped;
 	c->expected = cluster_view(cluster)->expected;
 	c->replicas = cluster_view(cluster)->replicas;
 	c->write_quorum = cluster_view(cluster)->write_quorum;

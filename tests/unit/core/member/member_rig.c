@@ -16,9 +16,9 @@
 #define WALL_MS         UINT64_C(1750000000000)
 #define CHECK_EVERY     50
 
-bool net_oriented(const struct net *net, size_t i)
+bool net_bootstrapped(const struct net *net, size_t i)
 {
-	return net->nodes[i].m->oriented;
+	return net->nodes[i].m->bootstrapped;
 }
 
 bool net_was_answered(const struct net *net, size_t i)
@@ -215,7 +215,7 @@ static void call_end(struct net *net, size_t i, struct call *call)
 	struct members *m = net->nodes[i].m;
 
 	/* As cluster.c does when there is nothing to catch up with. */
-	if (!net->slow && !members_settled(m) && m->oriented)
+	if (!net->slow && !members_settled(m) && m->bootstrapped)
 		members_settle(m, true);
 	mail_flush(&call->mail);
 	assert_true(call->out.count <= MEMBER_OUT);

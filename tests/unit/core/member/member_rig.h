@@ -122,7 +122,7 @@ struct member_info net_info_of(struct net *net, size_t i, const struct addr *id)
 size_t net_known(struct net *net, size_t i);
 
 /* Whether server i knows its cluster, or has given up looking for others. */
-bool net_oriented(const struct net *net, size_t i);
+bool net_bootstrapped(const struct net *net, size_t i);
 /* Whether any other server has answered this one since its start. */
 bool net_was_answered(const struct net *net, size_t i);
 

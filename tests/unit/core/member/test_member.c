@@ -100,9 +100,9 @@ static void alone_at_first(void **state)
 	(void)state;
 	net_start(net, 1, 0);
 	net_run(net, MEMBER_FIND_MS * 1000 - SECOND / 10);
-	assert_false(net_oriented(net, 1));
+	assert_false(net_bootstrapped(net, 1));
 	net_run(net, SECOND / 5);
-	assert_true(net_oriented(net, 1));
+	assert_true(net_bootstrapped(net, 1));
 	struct view *v = members_view(net->nodes[1].m);
 	assert_false(v->alone);
 	assert_int_equal(v->known, 1);
@@ -128,9 +128,9 @@ static void a_slow_start(void **state)
 	net_run(net, 3 * MEMBER_FIND_MS * 1000);
 	net_resume(net, 1);
 	net_run(net, MEMBER_FIND_MS * 1000 - SECOND / 10);
-	assert_false(net_oriented(net, 1));
+	assert_false(net_bootstrapped(net, 1));
 	net_run(net, SECOND / 5);
-	assert_true(net_oriented(net, 1));
+	assert_true(net_bootstrapped(net, 1));
 	net_free(net);
 }
 
@@ -154,7 +154,7 @@ static void seeds_that_are_still_to_come(void **state)
 	net_start(net, 0, 0);
 	struct members *m = members_new(&n->conf, n->seal, &n->stats, 1, true, &now);
 	struct view *v = members_view(m);
-	assert_false(v->oriented || v->alone);
+	assert_false(v->bootstrapped || v->alone);
 	view_free(v);
 	members_set_seeds(m, NULL, 0);
 	assert_expects(m, 2);

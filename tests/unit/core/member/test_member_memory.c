@@ -48,23 +48,23 @@ static struct net *started(size_t n, bool keyed)
 	return net;
 }
 
-static bool all_oriented(struct net *net)
+static bool all_bootstrapped(struct net *net)
 {
 	for (size_t i = 0; i < net->count; i++)
-		if (net->nodes[i].on && !net_oriented(net, i))
+		if (net->nodes[i].on && !net_bootstrapped(net, i))
 			return false;
 	return true;
 }
 
 /* A server that finds all of its seeds need not wait for others. */
-static void soon_oriented(void **state)
+static void soon_bootstrapped(void **state)
 {
 	struct net *net = started(3, true);
 
 	(void)state;
 	net_restart(net, 2);
-	assert_false(net_oriented(net, 2));
-	assert_true(net_until(net, all_oriented, SECOND) < SECOND / 2);
+	assert_false(net_bootstrapped(net, 2));
+	assert_true(net_until(net, all_bootstrapped, SECOND) < SECOND / 2);
 	net_free(net);
 }
 
@@ -80,7 +80,7 @@ static void busy_others(void **state)
 		net->delay_us = SECOND * 3 / 10;
 		net_restart(net, 2);
 		bool was_answered = false;
-		while (!net_oriented(net, 2)) {
+		while (!net_bootstrapped(net, 2)) {
 			was_answered = net_was_answered(net, 2);
 			net_run(net, SECOND / 1000);
 		}
@@ -113,7 +113,7 @@ static void who_was_there_is_remembered(void **state)
 	struct view *v = view_of(net, 0);
 	assert_int_equal(v->known, 4);
 	assert_int_equal(v->lost, 3);
-	assert_false(v->alone || v->oriented);
+	assert_false(v->alone || v->bootstrapped);
 	view_free(v);
 	net_run(net, HOUR);
 	assert_int_equal(net_known(net, 0), 3);
@@ -195,7 +195,7 @@ static void what_comes_late_is_remembered_too(void **state)
 	struct view *v = view_of(net, 0);
 	assert_int_equal(v->known, 4);
 	assert_int_equal(v->lost, 3);
-	assert_true(v->oriented && !v->alone);
+	assert_true(v->bootstrapped && !v->alone);
 	view_free(v);
 	for (size_t i = 1; i < 4; i++)
 		net_restart(net, i);
@@ -459,7 +459,7 @@ static void a_bad_memory(void **state)
 UNIT_MAIN()
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(soon_oriented),
+		cmocka_unit_test(soon_bootstrapped),
 		cmocka_unit_test(busy_others),
 		cmocka_unit_test(who_was_there_is_remembered),
 		cmocka_unit_test(who_was_stopped_is_told_at_once),

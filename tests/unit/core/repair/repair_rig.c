@@ -145,7 +145,7 @@ static struct view *make_view(const struct rig *r, uint32_t self)
 					.id = n->id, .weight = !n->light, .leaving = n->leaving});
 	}
 	v->expected = v->known;
-	v->oriented = true;
+	v->bootstrapped = true;
 	v->alone = v->known == 1 && r->node[self].founder;
 	ring_settle(ring);
 	memcpy(v->rows, ring_rows(ring), (size_t)TABLE_PARTITIONS * v->row_len * sizeof(*v->rows));
