@@ -75,7 +75,7 @@ static uint64_t own_leechers(const struct daemon *d, struct span hash)
 
 	(void)table_swarm(
 		server_table(d->server), &key, NULL, 0, NULL, &swarm, clock_now_us() / 1000);
-	return swarm.partial;
+	return swarm.leechers;
 }
 
 /* Frees the place. Its request has an answer. */

@@ -208,11 +208,11 @@ static bool index_is_below_of(const void *whole)
 	return pulled->index < pulled->of;
 }
 
-static bool partial_is_in_total(const void *whole)
+static bool leechers_are_in_total(const void *whole)
 {
 	const struct peer_peers *peers = &((const struct peer_msg *)whole)->peers;
 
-	return peers->partial <= peers->total;
+	return peers->leechers <= peers->total;
 }
 
 #define STORE_FIELDS                                                                               \
@@ -260,12 +260,12 @@ static const struct message {
 			SHORT(notify.hash, is_hash), RECORD(notify.record)}},
 	[PEER_NOTED] = {"NOTED", {NUMBER(noted.seq)}},
 	[PEER_SWARM] = {"SWARM", {NUMBER(swarm.id), NUMBER(swarm.max), IN_RANGE(swarm.v4, 0, 1),
-					 IN_RANGE(swarm.partial_only, 0, 1),
+					 IN_RANGE(swarm.leechers_only, 0, 1),
 					 IN_RANGE(swarm.scope, 0, IP_SCOPE_PUBLIC),
 					 ADDRESS(swarm.asker), HASHES(swarm.hashes)}},
-	[PEER_PEERS] = {"PEERS",
-		{NUMBER(peers.id), NUMBER(peers.index), NUMBER(peers.flags), NUMBER(peers.total),
-			NUMBER(peers.partial), RULE(partial_is_in_total), REST_OF(peers.peers, 6)}},
+	[PEER_PEERS] = {"PEERS", {NUMBER(peers.id), NUMBER(peers.index), NUMBER(peers.flags),
+					 NUMBER(peers.total), NUMBER(peers.leechers),
+					 RULE(leechers_are_in_total), REST_OF(peers.peers, 6)}},
 	[PEER_STORE_PEER] = {"STORE_PEER", {STORE_FIELDS}},
 	[PEER_COMPARE] = {"COMPARE", {NUMBER(compare.round), ITEMS(compare.items, compare_fields)}},
 	[PEER_COMPARED] = {"COMPARED",

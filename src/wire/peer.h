@@ -255,11 +255,11 @@ struct peer_fetched {
 /* The BitTorrent client for which peers are chosen, and what it can use. */
 struct peer_swarm {
 	uint64_t id;
-	uint16_t max;         /* peers for each hash; 0: only count */
-	uint8_t v4;           /* 1: peers with IPv4 addresses; 0: those with IPv6 */
-	uint8_t partial_only; /* 1: leechers */
-	uint8_t scope;        /* the least enum ip_scope */
-	struct addr asker;    /* the client, left out of the reply */
+	uint16_t max;          /* peers for each hash; 0: only count */
+	uint8_t v4;            /* 1: peers with IPv4 addresses; 0: those with IPv6 */
+	uint8_t leechers_only; /* 0 or 1 */
+	uint8_t scope;         /* the least enum ip_scope */
+	struct addr asker;     /* the client, left out of the reply */
 	struct hash_list hashes;
 };
 
@@ -270,7 +270,7 @@ struct peer_peers {
 	uint8_t index;
 	uint8_t flags; /* PEER_FETCHED_…, PEER_PEERS_MORE */
 	uint32_t total;
-	uint32_t partial;  /* up to total */
+	uint32_t leechers; /* up to total */
 	struct span peers; /* as the client gets them (wire/tracker.h) */
 };
 

@@ -113,7 +113,7 @@ static void look_at_own(const struct explain *e, const struct question *q,
 		weigh(r, page[i].version, page[i].expiry_ms, now_ms);
 	struct table_swarm swarm = {0};
 	(void)table_swarm(e->table, &key, NULL, 0, NULL, &swarm, now_ms);
-	r->leechers = swarm.partial;
+	r->leechers = swarm.leechers;
 	r->complete = r->owner &&
 	              (r->providers ? authority_knows_hits(e->parts, key.partition)
 				    : parts_get(e->parts, key.partition) == PART_COMPLETE);
@@ -211,7 +211,7 @@ static void take_peers(struct explain *e, const struct packet *pkt, const struct
 	struct explain_replica *r = q ? replica_of(q, &pkt->id) : NULL;
 
 	if (r)
-		r->leechers = m->partial;
+		r->leechers = m->leechers;
 }
 
 bool explain_take(

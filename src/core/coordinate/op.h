@@ -72,11 +72,11 @@ struct op_hash {
 	uint64_t h; /* this and the partition: as in its struct table_key */
 	uint16_t partition;
 	uint16_t flags;
-	uint8_t nobody;   /* how many complete owners have nothing, this server included */
-	bool blocked;     /* writes: it is refused (change_is_blocked()) */
-	uint32_t total;   /* the highest number of providers that any server has */
-	uint32_t partial; /* with READ_SWARM: how many of these are leechers */
-	uint32_t next;    /* where the shortest page ends; 0: no page was cut */
+	uint8_t nobody;    /* how many complete owners have nothing, this server included */
+	bool blocked;      /* writes: it is refused (change_is_blocked()) */
+	uint32_t total;    /* the highest number of providers that any server has */
+	uint32_t leechers; /* with READ_SWARM: how many of these are leechers */
+	uint32_t next;     /* where the shortest page ends; 0: no page was cut */
 	struct hash hash;
 };
 

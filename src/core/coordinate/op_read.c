@@ -74,7 +74,7 @@ static struct asked asked_of(const struct op *op, unsigned i)
 static void tell_all(struct coordinator *c, struct op_hash *h)
 {
 	found_drop(c, h);
-	h->total = h->partial = h->next = 0;
+	h->total = h->leechers = h->next = 0;
 	h->flags |= READ_TOLD | READ_DONE;
 }
 
@@ -557,7 +557,7 @@ void read_peers(struct coordinator *c, const struct view *v, struct leg *leg,
 		tell_all(c, h);
 		h->flags |= READ_SWARM;
 		h->total = peers->total;
-		h->partial = peers->partial;
+		h->leechers = peers->leechers;
 	} else if (open && (peers->total != 0 || h->total != 0)) {
 		h->flags |= READ_HAS;
 	}

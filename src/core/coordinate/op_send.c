@@ -80,7 +80,7 @@ static struct peer_swarm swarm_question(const struct op *op)
 	return (struct peer_swarm){
 		.max = a->peers,
 		.v4 = ip_is_v4(&op->client.flow.remote.ip),
-		.partial_only = a->is_seeder,
+		.leechers_only = a->is_seeder,
 		.scope = a->scope,
 		.asker = a->self,
 	};

@@ -218,8 +218,8 @@ static void stamp(struct coordinator *c, struct op *op, const struct now *now)
 
 	if (op->client.type == MSG_WITHDRAW)
 		version = version_withdrawal(version);
-	else if (version_is_partial(op->record.version))
-		version = version_partial(version);
+	else if (version_is_leecher(op->record.version))
+		version = version_leecher(version);
 	op->record.version = version;
 	op->stamps++;
 	op->outbid = 0;

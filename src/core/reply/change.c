@@ -30,8 +30,8 @@ void change_stamp(const struct request *rq, struct change *c)
 	uint64_t life_ms = UINT64_C(1000) * c->ttl_s;
 
 	c->record.version = next_version(rq);
-	if (c->partial)
-		c->record.version = version_partial(c->record.version);
+	if (c->is_leecher)
+		c->record.version = version_leecher(c->record.version);
 	if (rq->msg.type == MSG_WITHDRAW) {
 		/* It must outlive every copy of what it withdraws. */
 		life_ms = policy_life_max_ms(rq->policy);

@@ -11,7 +11,7 @@
 struct change {
 	struct record record; /* the caller sets IP and port, change_stamp() the rest */
 	uint32_t ttl_s;       /* the lifetime to grant; 0 for a withdrawal */
-	bool partial;         /* the provider does not have all of it yet (version.h) */
+	bool is_leecher;      /* the provider does not have all of it yet (version.h) */
 	uint8_t origin;       /* enum table_origin */
 	struct hash_list hashes;
 };

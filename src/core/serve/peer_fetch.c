@@ -219,7 +219,7 @@ static bool answer_swarm(
 		.ip = m->asker.ip,
 		.port = m->asker.port,
 		.v4 = m->v4,
-		.partial_only = m->partial_only,
+		.leechers_only = m->leechers_only,
 		.scope = m->scope,
 		.trusted = rq->policy->trusted,
 		.trusted_count = rq->policy->trusted_count,
@@ -236,7 +236,7 @@ static bool answer_swarm(
 		.index = index,
 		.flags = claims & flags_of(before, content) & flags_of(after, content),
 		.total = swarm.total,
-		.partial = swarm.partial,
+		.leechers = swarm.leechers,
 		.peers = {peers, n * peer_len},
 	};
 

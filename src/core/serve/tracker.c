@@ -101,7 +101,7 @@ static struct table_swarm swarm_for(const struct request *rq)
 		.ip = a->self.ip,
 		.port = a->self.port,
 		.v4 = ip_is_v4(&rq->flow->remote.ip),
-		.partial_only = a->is_seeder,
+		.leechers_only = a->is_seeder,
 		.scope = a->scope,
 		.trusted = rq->policy->trusted,
 		.trusted_count = rq->policy->trusted_count,
@@ -123,8 +123,8 @@ static struct writer announce_start(struct request *rq, const struct table_swarm
 	struct writer w = answer_start(rq, TRACKER_ANNOUNCE);
 
 	write_u32(&w, draw_interval_s(rq));
-	write_u32(&w, swarm->partial);
-	write_u32(&w, swarm->total - swarm->partial);
+	write_u32(&w, swarm->leechers);
+	write_u32(&w, swarm->total - swarm->leechers);
 	return w;
 }
 
@@ -197,14 +197,14 @@ static uint32_t look_on_at(struct request *rq, uint32_t cursor, uint32_t next)
 	return seen < hashes ? first + 1 + rng_below(&rq->lane->rng, hashes - seen) : 0;
 }
 
-/* Estimates from the n records of a page how many of all providers are partial. */
-static uint32_t estimate_partial(const struct lane *l, size_t n, uint32_t total)
+/* Estimates from the n records of a page how many of all providers are leechers. */
+static uint32_t estimate_leechers(const struct lane *l, size_t n, uint32_t total)
 {
-	uint32_t partial = 0;
+	uint32_t leechers = 0;
 
 	for (size_t i = 0; i < n; i++)
-		partial += version_is_partial(l->records[i].version);
-	return n ? (uint32_t)((uint64_t)total * partial / n) : 0;
+		leechers += version_is_leecher(l->records[i].version);
+	return n ? (uint32_t)((uint64_t)total * leechers / n) : 0;
 }
 
 /* Keeps a random choice of up to max records of a page that the client can use. */
@@ -238,7 +238,7 @@ static void finish_from_page(struct request *rq, struct op *op)
 		(void)op_page(op, rq, 0, OP_PAGE, &page);
 	}
 	swarm.total = page.total;
-	swarm.partial = estimate_partial(rq->lane, page.n, page.total);
+	swarm.leechers = estimate_leechers(rq->lane, page.n, page.total);
 	size_t n = choose(rq->lane, page.n, &swarm, rq->tracker.peers);
 	struct writer w = announce_start(rq, &swarm);
 	for (size_t i = 0; i < n; i++)
@@ -257,7 +257,7 @@ static void finish_announce(struct request *rq, struct op *op)
 		return;
 	}
 	swarm.total = h->total;
-	swarm.partial = h->partial;
+	swarm.leechers = h->leechers;
 	struct writer w = announce_start(rq, &swarm);
 	if (op->peers)
 		write_copy(&w, op->peers, op->peer_count * tracker_peer_len(swarm.v4));
@@ -336,7 +336,7 @@ static enum stats_id announce(struct request *rq, const struct tracker_request *
 	uint8_t item[1 + HASH_MAX];
 	struct change c = {
 		.ttl_s = stopped ? 0 : rq->policy->tracker_ttl_s,
-		.partial = m->left != 0,
+		.is_leecher = m->left != 0,
 		.origin = trusted ? TABLE_CLIENT : TABLE_PEER,
 		.hashes = hash_list_of(m->hashes, item),
 	};
@@ -394,8 +394,8 @@ static bool scrape_here(struct request *rq, const struct view *v, struct span ha
 		if (!look_here(rq, v, &key, 0, NULL, &swarm, &none) ||
 			!look_here(rq, v, &completed_key, 0, NULL, &completed, &none))
 			return false;
-		write_counts(&w, &(struct counts){swarm.total - swarm.partial, completed.total,
-					 swarm.partial});
+		write_counts(&w, &(struct counts){swarm.total - swarm.leechers, completed.total,
+					 swarm.leechers});
 	}
 	answer_push(rq, &w);
 	return true;
@@ -422,7 +422,7 @@ static bool scrape_elsewhere(struct request *rq, const struct view *v, struct sp
 static struct table_swarm counted(struct request *rq, struct op *op, uint8_t i)
 {
 	const struct op_hash *h = &op->hashes[i];
-	struct table_swarm swarm = {.total = h->total, .partial = h->partial};
+	struct table_swarm swarm = {.total = h->total, .leechers = h->leechers};
 	struct table_key key = op_key(h);
 	struct lookup_page page;
 	size_t none;
@@ -431,7 +431,7 @@ static struct table_swarm counted(struct request *rq, struct op *op, uint8_t i)
 		return swarm;
 	(void)op_page(op, rq, i, OP_PAGE, &page);
 	swarm.total = page.total;
-	swarm.partial = estimate_partial(rq->lane, page.n, page.total);
+	swarm.leechers = estimate_leechers(rq->lane, page.n, page.total);
 	return swarm;
 }
 
@@ -442,8 +442,8 @@ static void finish_scrape(struct request *rq, struct op *op)
 	for (uint8_t i = 0; i + 1 < op->count; i += 2) {
 		struct table_swarm swarm = counted(rq, op, i);
 		struct table_swarm completed = counted(rq, op, i + 1);
-		write_counts(&w, &(struct counts){swarm.total - swarm.partial, completed.total,
-					 swarm.partial});
+		write_counts(&w, &(struct counts){swarm.total - swarm.leechers, completed.total,
+					 swarm.leechers});
 	}
 	answer_push(rq, &w);
 }

@@ -40,7 +40,7 @@ struct bucket {
 	/* How many providers are not withdrawn, including expired ones. Readers skip a bucket that
 	 * has none, so they need not scan the tombstones of a large set. */
 	uint8_t live;
-	uint8_t partial;   /* how many of these are still downloading (version.h) */
+	uint8_t leechers;  /* how many of these are still downloading (version.h) */
 	uint32_t earliest; /* a lower bound of all expiries */
 	uint8_t bytes[];   /* struct packed, count of them */
 };
@@ -69,9 +69,9 @@ static inline bool packed_announced(const struct packed *p)
 }
 
 /* Whether the provider is a leecher (it is still downloading) and not withdrawn. */
-static inline bool packed_partial(const struct packed *p)
+static inline bool packed_leecher(const struct packed *p)
 {
-	return packed_announced(p) && version_is_partial(p->version);
+	return packed_announced(p) && version_is_leecher(p->version);
 }
 
 static inline bool packed_alive(const struct packed *p, uint32_t now)
@@ -117,7 +117,7 @@ static inline void bucket_push(struct bucket *b, enum family f, const struct ele
 
 	element_put(p, f, e);
 	b->live += packed_announced(p);
-	b->partial += packed_partial(p);
+	b->leechers += packed_leecher(p);
 	if (e->expiry < b->earliest)
 		b->earliest = e->expiry;
 }

@@ -59,8 +59,8 @@ static inline uint32_t provread_total(const struct provread *r)
 	return r->alive[FAMILY_V4] + r->alive[FAMILY_V6];
 }
 
-/* How many of alive[f] are partial. */
-uint32_t provread_partial(const struct provread *r, enum family f);
+/* How many of alive[f] are leechers. */
+uint32_t provread_leechers(const struct provread *r, enum family f);
 
 /* Whether the source (ip_source()) of p already has max providers. Counters per source would take
  * memory, so this counts the source's providers near p's position. So in a large set a source can

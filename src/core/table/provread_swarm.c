@@ -23,28 +23,28 @@ _Static_assert(SPREAD_SLOTS >= 2 * TABLE_SWARM_MAX, "the set of sources is never
 /* Counting a source's peers stops after this many times its limit of other providers. */
 #define CROWD_LOOK 16
 
-uint32_t provread_partial(const struct provread *r, enum family f)
+uint32_t provread_leechers(const struct provread *r, enum family f)
 {
 	const struct half *h = &r->half[f];
-	uint32_t partial = 0;
+	uint32_t leechers = 0;
 
 	if (r->alive[f] == 0)
 		return 0;
 	if (h->dir)
-		return h->partial - (r->dead[f] ? h->dead_partial : 0);
+		return h->leechers - (r->dead[f] ? h->dead_leechers : 0);
 	if (r->dead[f] == 0)
-		return h->block->partial;
+		return h->block->leechers;
 	for (uint32_t i = 0; i < h->block->count; i++) {
 		const struct packed *e = bucket_at(h->block, f, i);
-		partial += packed_alive(e, r->now) && packed_partial(e);
+		leechers += packed_alive(e, r->now) && packed_leecher(e);
 	}
-	return partial;
+	return leechers;
 }
 
 /* A provider without a port was announced with PUT, and no client can connect to it. */
 bool table_swarm_takes(const struct table_swarm *asker, const struct record *r)
 {
-	return r->port != 0 && (!asker->partial_only || version_is_partial(r->version)) &&
+	return r->port != 0 && (!asker->leechers_only || version_is_leecher(r->version)) &&
 	       ip_is_v4(&r->ip) == asker->v4 && ip_scope(&r->ip) >= asker->scope &&
 	       !(r->port == asker->port && ip_equal(&r->ip, &asker->ip));
 }
@@ -71,7 +71,7 @@ static uint32_t wanted_in(const struct round *w, uint32_t place)
 {
 	const struct half *h = &w->r->half[w->f];
 
-	return w->asker->partial_only ? half_partial(h, place) : half_live(h, place);
+	return w->asker->leechers_only ? half_leechers(h, place) : half_live(h, place);
 }
 
 /* Picks one of the wanted providers uniformly at random. Sets w->place to its bucket, and returns
@@ -99,7 +99,7 @@ static uint32_t slot_of_wanted(const struct round *w, const struct bucket *bucke
 		return nth;
 	for (uint32_t slot = 0;; slot++) {
 		const struct packed *e = bucket_at(bucket, w->f, slot);
-		if ((w->asker->partial_only ? packed_partial(e) : packed_announced(e)) &&
+		if ((w->asker->leechers_only ? packed_leecher(e) : packed_announced(e)) &&
 			nth-- == 0)
 			return slot;
 	}
@@ -126,8 +126,8 @@ static bool round_begin(struct round *w, struct rng *rng, size_t max)
 
 	if (w->r->alive[w->f] == 0)
 		return false;
-	if (w->asker->partial_only)
-		wanted = h->dir ? h->partial : h->block->partial;
+	if (w->asker->leechers_only)
+		wanted = h->dir ? h->leechers : h->block->leechers;
 	if (wanted == 0)
 		return false;
 	/* Draw again if the start has expired, or the providers after it would be chosen too
@@ -158,7 +158,7 @@ static inline __attribute__((always_inline)) size_t take_from(
 
 	for (; slot < end && n < max; slot++) {
 		const struct packed *e = bucket_at(bucket, f, slot);
-		if (!packed_alive(e, now) || (asker.partial_only && !packed_partial(e)) ||
+		if (!packed_alive(e, now) || (asker.leechers_only && !packed_leecher(e)) ||
 			e->port == 0)
 			continue;
 		if (asker.scope != IP_SCOPE_HOST &&
@@ -244,7 +244,7 @@ size_t provread_swarm(const struct provread *r, struct rng *rng, size_t max, uin
 
 	assert(max <= TABLE_SWARM_MAX);
 	swarm->total = provread_total(r);
-	swarm->partial = provread_partial(r, FAMILY_V4) + provread_partial(r, FAMILY_V6);
+	swarm->leechers = provread_leechers(r, FAMILY_V4) + provread_leechers(r, FAMILY_V6);
 	if (max == 0 || !round_begin(&w, rng, max))
 		return 0;
 	size_t n = round_take(&w, max, peers);

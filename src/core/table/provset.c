@@ -25,7 +25,7 @@
  * time is recounted at most ten times a second.
  */
 struct dead {
-	uint32_t all, partial;
+	uint32_t all, leechers;
 };
 
 struct head {
@@ -33,7 +33,7 @@ struct head {
 	uint32_t buckets;
 	uint32_t places; /* capacity of dir */
 	uint32_t count;
-	uint32_t partial; /* sum over all buckets */
+	uint32_t leechers; /* sum over all buckets */
 	struct dead dead;
 	uint32_t dead_from, dead_until;
 };
@@ -105,7 +105,7 @@ static struct bucket *bucket_in(const struct blocks *b, uint32_t block)
 static void note_bucket(struct stretch *stretch, const struct bucket *bucket)
 {
 	stretch->live = bucket->live;
-	stretch->partial = bucket->partial;
+	stretch->leechers = bucket->leechers;
 }
 
 static uint32_t half_count(const struct blocks *b, uint32_t half)
@@ -134,8 +134,8 @@ struct half provset_half(const struct blocks *b, const struct provset *s, enum f
 	return (struct half){.dir = head->dir,
 		.buckets = head->buckets,
 		.room = bucket_room(BLOCK_MAX, f),
-		.partial = head->partial,
-		.dead_partial = head->dead.partial};
+		.leechers = head->leechers,
+		.dead_leechers = head->dead.leechers};
 }
 
 void provset_prefetch(const struct blocks *b, const struct provset *s, enum provset_depth depth)
@@ -234,7 +234,7 @@ static int make_head(struct blocks *b, uint32_t *half)
 		.buckets = 1,
 		.places = DIRECTORY_MIN,
 		.count = bucket_in(b, dir[0].block)->count,
-		.partial = dir[0].partial};
+		.leechers = dir[0].leechers};
 	return 0;
 }
 
@@ -384,8 +384,8 @@ int provset_add(struct blocks *b, struct provset *s, const struct element *p)
 	if (is_head(s->half[f])) {
 		struct head *head = head_at(b, s->half[f]);
 		head->count++;
-		head->partial += version_is_partial(p->version) &&
-		                 !version_is_withdrawal(p->version);
+		head->leechers += version_is_leecher(p->version) &&
+		                  !version_is_withdrawal(p->version);
 		if (p->expiry < head->dead_until)
 			head->dead_until = p->expiry;
 	}
@@ -410,18 +410,18 @@ void provset_update(
 {
 	enum family f = pos->family;
 	int more = !version_is_withdrawal(p->version) - packed_announced(pos->element);
-	int partial = -packed_partial(pos->element);
+	int leechers = -packed_leecher(pos->element);
 
 	if (is_head(s->half[f]))
 		note_expiry(head_at(b, s->half[f]), pos->element->expiry, p->expiry);
 	element_put(pos->element, f, p);
 	s->live[f] += (uint32_t)more;
 	pos->bucket->live = (uint8_t)(pos->bucket->live + more);
-	partial += packed_partial(pos->element);
-	pos->bucket->partial = (uint8_t)(pos->bucket->partial + partial);
+	leechers += packed_leecher(pos->element);
+	pos->bucket->leechers = (uint8_t)(pos->bucket->leechers + leechers);
 	if (pos->stretch) {
 		note_bucket(pos->stretch, pos->bucket);
-		head_at(b, s->half[f])->partial += (uint32_t)partial;
+		head_at(b, s->half[f])->leechers += (uint32_t)leechers;
 	}
 	if (p->expiry < pos->bucket->earliest)
 		pos->bucket->earliest = p->expiry;
@@ -435,7 +435,7 @@ static bool reap_bucket(
 	struct bucket *bucket, enum family f, struct reaper *r, uint32_t *live, uint32_t *gone)
 {
 	uint32_t n = bucket->count, i = 0, earliest = EXPIRY_NONE;
-	uint8_t is_live = 0, partial = 0;
+	uint8_t is_live = 0, leechers = 0;
 	bool all = true;
 
 	while (i < n) {
@@ -452,13 +452,13 @@ static bool reap_bucket(
 		else if (p.expiry <= r->now)
 			all = false;
 		is_live += packed_announced(e);
-		partial += packed_partial(e);
+		leechers += packed_leecher(e);
 		if (p.expiry < earliest)
 			earliest = p.expiry;
 		i++;
 	}
 	*live -= bucket->live - is_live;
-	*bucket = (struct bucket){(uint8_t)n, is_live, partial, earliest};
+	*bucket = (struct bucket){(uint8_t)n, is_live, leechers, earliest};
 	return all;
 }
 
@@ -538,7 +538,7 @@ static bool reap_half(
 {
 	struct half h = provset_half(b, s, f);
 	struct head *head = h.dir ? head_at(b, s->half[f]) : NULL;
-	uint32_t gone = 0, partial = 0;
+	uint32_t gone = 0, leechers = 0;
 	bool all = true;
 
 	for (uint32_t i = 0; i < h.buckets; i++) {
@@ -547,13 +547,13 @@ static bool reap_half(
 			all = reap_bucket(bucket, f, r, &s->live[f], &gone);
 		if (head)
 			note_bucket(&head->dir[i], bucket);
-		partial += bucket->partial;
+		leechers += bucket->leechers;
 		if (bucket->earliest < *earliest)
 			*earliest = bucket->earliest;
 	}
 	if (head) {
 		head->count -= gone;
-		head->partial = partial;
+		head->leechers = leechers;
 		head->dead_until = 0;
 	}
 	if (gone)
@@ -640,7 +640,7 @@ static void count_dead(const struct bucket *bucket, enum family f, uint32_t now,
 		uint32_t expiry = e->expiry;
 		if (expiry <= now) {
 			dead->all += packed_announced(e);
-			dead->partial += packed_partial(e);
+			dead->leechers += packed_leecher(e);
 		} else if (expiry < *until) {
 			*until = expiry;
 		}

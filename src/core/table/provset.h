@@ -58,7 +58,7 @@ struct stretch {
 	uint32_t block; /* handle */
 	/* Copies of the bucket's counts, so that readers can skip buckets of tombstones without
 	 * touching them. */
-	uint8_t live, partial;
+	uint8_t live, leechers;
 };
 
 /* Where a provider is; valid until the next change of the set. */
@@ -91,7 +91,7 @@ struct half {
 	/* Only with a directory: the number of leechers, including expired ones; and how many of
 	 * them the last provset_alive() found expired. The latter is valid only if that call found
 	 * any expired provider. */
-	uint32_t partial, dead_partial;
+	uint32_t leechers, dead_leechers;
 };
 
 /* SipHash-2-4(public key, 16 bytes of IP ‖ port in network order). */
@@ -155,9 +155,9 @@ static inline uint32_t half_live(const struct half *h, uint32_t place)
 }
 
 /* How many providers of the bucket at place are leechers and not withdrawn. */
-static inline uint32_t half_partial(const struct half *h, uint32_t place)
+static inline uint32_t half_leechers(const struct half *h, uint32_t place)
 {
-	return h->dir ? h->dir[place].partial : h->block->partial;
+	return h->dir ? h->dir[place].leechers : h->block->leechers;
 }
 
 /* The lowest hash that can be in the bucket at place. */

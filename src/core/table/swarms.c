@@ -63,7 +63,7 @@ static void count_entry(struct swarms *s, struct table *t, const struct entry *e
 		return;
 	table_read_entry(t, e, now, &r);
 	for (enum family f = 0; f < FAMILIES; f++) {
-		uint32_t leechers = provread_partial(&r, f);
+		uint32_t leechers = provread_leechers(&r, f);
 		s->seeders[f] += r.alive[f] - leechers;
 		s->leechers[f] += leechers;
 		one.leechers += leechers;

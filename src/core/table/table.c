@@ -335,7 +335,7 @@ size_t table_swarm(struct table *t, const struct table_key *key, struct rng *rng
 {
 	struct provread r;
 
-	swarm->total = swarm->partial = 0;
+	swarm->total = swarm->leechers = 0;
 	if (!open_key(t, key, now_ms, &r))
 		return 0;
 	size_t n = provread_swarm(&r, rng, max, peers, swarm);

@@ -244,15 +244,15 @@ struct table_swarm {
 	/* Input: the requesting client, which is left out, and which providers it can use. */
 	struct ip ip;
 	uint16_t port;
-	bool v4;           /* providers with IPv4 addresses, otherwise those with IPv6 */
-	bool partial_only; /* only providers that are still downloading */
-	uint8_t scope;     /* only addresses with at least this enum ip_scope */
+	bool v4;            /* providers with IPv4 addresses, otherwise those with IPv6 */
+	bool leechers_only; /* only providers that are still downloading */
+	uint8_t scope;      /* only addresses with at least this enum ip_scope */
 	/* Sources that may have many peers in a selection. Any other source gets one, if there are
 	 * enough sources. */
 	const struct prefix *trusted;
 	size_t trusted_count;
 	/* Output: the counts of live providers and of leechers, in both families. */
-	uint32_t total, partial;
+	uint32_t total, leechers;
 };
 
 #define TABLE_SWARM_MAX 200 /* the most providers in one selection */

@@ -368,7 +368,7 @@ static bool is_little(const struct merge *m, const struct element *old)
 		return false;
 	if (life < TABLE_LITTLE_LIFE_MS / TICK_MS ||
 		version_is_shortened(m->new.version) != version_is_shortened(old->version) ||
-		version_is_partial(m->new.version) != version_is_partial(old->version))
+		version_is_leecher(m->new.version) != version_is_leecher(old->version))
 		return false;
 	unsigned bits = 31 - (unsigned)__builtin_clz(life / 4);
 	return m->new.expiry >> bits == old->expiry >> bits;

@@ -26,8 +26,8 @@
  * other servers may outlive it. S is a note about a version, not a part of it. Versions are
  * compared without it, by version_order().
  *
- * P says 'partial': the provider does not have all of it yet, as a BitTorrent client that is still
- * downloading. It is a part of the version. Before version 0.2 of dht this bit belonged to the
+ * P ('partial' in PROTOCOL.md) marks a leecher: a provider that is still downloading the content.
+ * It is a part of the version. Before version 0.2 of dht this bit belonged to the
  * count, so in a record of such a server it means nothing.
  *
  * One clock serves all workers of a server (an atomic, touched once for each change).
@@ -88,12 +88,12 @@ static inline uint64_t version_tombstone_before(uint64_t version)
 	return version_withdrawal((version & ~UINT64_C(3)) - 4);
 }
 
-static inline bool version_is_partial(uint64_t version)
+static inline bool version_is_leecher(uint64_t version)
 {
 	return version & 4;
 }
 
-static inline uint64_t version_partial(uint64_t stamp)
+static inline uint64_t version_leecher(uint64_t stamp)
 {
 	return stamp | 4;
 }

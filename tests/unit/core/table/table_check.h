@@ -37,7 +37,7 @@ static inline uint32_t check_bucket(const struct blocks *b, const struct provset
 	const struct half *h, enum family f, uint32_t place)
 {
 	const struct bucket *bucket = half_bucket(b, h, place);
-	uint32_t live = 0, partial = 0;
+	uint32_t live = 0, leechers = 0;
 
 	assert(bucket->count > 0 && bucket->count <= h->room);
 	assert(s->earliest <= bucket->earliest);
@@ -51,10 +51,10 @@ static inline uint32_t check_bucket(const struct blocks *b, const struct provset
 		assert(p.expiry >= bucket->earliest);
 		assert(packed_announced(e) || !version_is_shortened(p.version));
 		live += packed_announced(e);
-		partial += packed_partial(e);
+		leechers += packed_leecher(e);
 	}
-	assert(live == bucket->live && partial == bucket->partial);
-	assert(live == half_live(h, place) && partial == half_partial(h, place));
+	assert(live == bucket->live && leechers == bucket->leechers);
+	assert(live == half_live(h, place) && leechers == half_leechers(h, place));
 	return live;
 }
 

@@ -106,7 +106,7 @@ static void a_large_sample_is_fair(void **state)
 	assert_fair(c, 5000, 1000, 2000, NOW);
 }
 
-/* Providers 1 to 300 have IPv4 addresses; the even ones are partial. There are others among them,
+/* Providers 1 to 300 have IPv4 addresses; the even ones are leechers. There are others among them,
  * which must not come: dead ones, one without a port, and those with IPv6 addresses. */
 static void fill_swarm(struct crowd *c)
 {
@@ -126,23 +126,23 @@ static void fill_swarm(struct crowd *c)
 #define PEER 6 /* bytes of an address and a port */
 
 /* Provider 1 asks. In so many samples, each of the others comes as often as chance allows. */
-static void assert_fair_swarm(struct crowd *c, bool partial_only, size_t max)
+static void assert_fair_swarm(struct crowd *c, bool leechers_only, size_t max)
 {
 	enum { SAMPLES = 20000 };
 	struct record asker = rig_record(1, false, 0, 0);
 	uint8_t peers[300 * PEER];
-	uint32_t hits[301] = {0}, usable = partial_only ? 150 : 299;
+	uint32_t hits[301] = {0}, usable = leechers_only ? 150 : 299;
 	double chance = (double)max / usable;
 
 	for (int i = 0; i < SAMPLES; i++) {
 		struct table_swarm s = {.ip = asker.ip,
 			.port = asker.port,
 			.v4 = true,
-			.partial_only = partial_only};
+			.leechers_only = leechers_only};
 		assert_int_equal(
 			table_swarm(c->table, &c->key, &c->rng, max, peers, &s, SOON + 100), max);
 		assert_int_equal(s.total, 311);
-		assert_int_equal(s.partial, 161);
+		assert_int_equal(s.leechers, 161);
 		for (size_t j = 0; j < max; j++) {
 			struct ip ip = ip_from_v4(peers + PEER * j);
 			assert_in_range(rig_ip_number(&ip), 2, 300);
@@ -151,7 +151,7 @@ static void assert_fair_swarm(struct crowd *c, bool partial_only, size_t max)
 		}
 	}
 	for (uint32_t i = 2; i <= 300; i++) {
-		double expected = partial_only && i % 2 ? 0 : SAMPLES * chance;
+		double expected = leechers_only && i % 2 ? 0 : SAMPLES * chance;
 		/* A provider behind one that is left out comes a little more often. */
 		assert_true(fabs(hits[i] - expected) <=
 			    expected * 2 / (double)max + 6 * sqrt(expected * (1 - chance)));
@@ -171,12 +171,12 @@ static void a_swarm_is_fair(void **state)
 /* Asks for up to max peers for a client at another address. Checks that no peer comes twice, and
  * that all are alive: below alive. */
 static size_t ask_swarm(
-	struct crowd *c, bool partial_only, size_t max, uint32_t alive, struct table_swarm *s)
+	struct crowd *c, bool leechers_only, size_t max, uint32_t alive, struct table_swarm *s)
 {
 	uint8_t peers[300 * PEER];
 	bool seen[300] = {false};
 
-	*s = (struct table_swarm){.v4 = true, .partial_only = partial_only};
+	*s = (struct table_swarm){.v4 = true, .leechers_only = leechers_only};
 	size_t n = table_swarm(c->table, &c->key, &c->rng, max, peers, s, SOON + 100);
 	for (size_t i = 0; i < n; i++) {
 		struct ip ip = ip_from_v4(peers + PEER * i);
@@ -204,7 +204,7 @@ static void assert_found_among(struct crowd *c, uint32_t left, uint32_t expired)
 		assert_int_equal(ask_swarm(c, true, 200, 30, &s), 30);
 		assert_int_equal(ask_swarm(c, false, 0, 300, &s), 0);
 		assert_int_equal(s.total, 300);
-		assert_int_equal(s.partial, 30);
+		assert_int_equal(s.leechers, 30);
 	}
 }
 

@@ -46,11 +46,11 @@ static void counts_are_exact_whatever_happens(void **state)
 			if (model[i].expiry_ms <= now_ms || version_is_withdrawal(model[i].version))
 				continue;
 			right.total++;
-			right.partial += version_is_partial(model[i].version);
+			right.leechers += version_is_leecher(model[i].version);
 		}
 		table_swarm(c->table, &c->key, &c->rng, 0, NULL, &told, now_ms);
 		assert_int_equal(told.total, right.total);
-		assert_int_equal(told.partial, right.partial);
+		assert_int_equal(told.leechers, right.leechers);
 	}
 }
 

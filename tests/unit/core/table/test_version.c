@@ -41,21 +41,21 @@ static void shortened_takes_no_part_in_the_order(void **state)
 	assert_in_range(version_next(&d, WALL), v + 8, v + LEAP_MAX + STEP_MAX);
 }
 
-/* A copy that is partial is another version than one that is whole, and later stamps pass both. */
-static void partial_is_part_of_the_version(void **state)
+/* A leecher's record has another version than a seeder's, and later stamps pass both. */
+static void leecher_is_part_of_the_version(void **state)
 {
 	struct version_clock c = {0};
-	uint64_t v = version_next(&c, WALL), p = version_partial(v);
+	uint64_t v = version_next(&c, WALL), p = version_leecher(v);
 
 	(void)state;
-	assert_false(version_is_partial(v));
-	assert_true(version_is_partial(p));
+	assert_false(version_is_leecher(v));
+	assert_true(version_is_leecher(p));
 	assert_true(version_order(p) > version_order(v));
 	assert_false(version_is_withdrawal(p) || version_is_shortened(p));
 	assert_int_equal(version_wall_ms(p), WALL);
 	version_observe(&c, p);
 	assert_true(version_next(&c, WALL) > version_withdrawal(p));
-	assert_false(version_is_partial(version_next(&c, WALL)));
+	assert_false(version_is_leecher(version_next(&c, WALL)));
 }
 
 static void stamps_rise_whatever_the_wall_does(void **state)
@@ -195,7 +195,7 @@ UNIT_MAIN()
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_stamp_has_the_wall_time),
 		cmocka_unit_test(shortened_takes_no_part_in_the_order),
-		cmocka_unit_test(partial_is_part_of_the_version),
+		cmocka_unit_test(leecher_is_part_of_the_version),
 		cmocka_unit_test(stamps_rise_whatever_the_wall_does),
 		cmocka_unit_test(many_in_a_millisecond_borrow_the_next),
 		cmocka_unit_test(past_stamps_keep_their_order),
