@@ -4,7 +4,7 @@
 #include "base/err.h"
 #include "core/coordinate/op.h"
 #include "core/state/authority.h"
-#include "core/state/store.h"
+#include "core/state/apply.h"
 #include "wire/list.h"
 
 #define SAMPLE_LATE_MS 2000
@@ -376,7 +376,7 @@ static void take_record(
 {
 	if (r->version != 0 && (h->flags & READ_OWNER)) {
 		struct table_key key = op_key(h);
-		int change = lane_store_foreign(c->lane, &key, r, TABLE_COPY, now);
+		int change = lane_apply_foreign(c->lane, &key, r, TABLE_COPY, now);
 		if (change >= 0)
 			return;
 	}

@@ -4,7 +4,7 @@
 #include "base/err.h"
 #include "core/reply/change.h"
 #include "core/reply/save.h"
-#include "core/state/store.h"
+#include "core/state/apply.h"
 
 #define PENDING (-1)
 
@@ -141,14 +141,14 @@ static bool is_outbid(const struct op *op, uint64_t newer, const struct now *now
 
 /* Stores one hash in our own table. Gives the version that stood in its way; 0: none. Nothing is
  * kept if is_outbid() says so. */
-static uint64_t store_own(
+static uint64_t apply_own(
 	struct coordinator *c, const struct op *op, struct op_hash *h, const struct now *now)
 {
 	uint64_t now_ms = now_mono_ms(now);
 	struct table_key key = op_key(h);
 	const struct record *r = &op->record;
 	int change = MUTANT(11) ? TABLE_REFRESHED
-	                        : lane_store_from(c->lane, &key, r, op->origin, now_ms);
+	                        : lane_apply_from(c->lane, &key, r, op->origin, now_ms);
 
 	h->flags = (uint16_t)(h->flags & ~(WRITE_KEPT | WRITE_FULL));
 	if (change != DHT_EBUSY)
@@ -166,7 +166,7 @@ static uint64_t store_own(
 
 /* Stores all hashes that we own and have not stored yet. Gives the highest version that stood in
  * the way; 0: none. */
-static uint64_t store_all_own(
+static uint64_t apply_all_own(
 	struct coordinator *c, const struct view *v, struct op *op, const struct now *now)
 {
 	uint64_t newest = 0;
@@ -176,7 +176,7 @@ static uint64_t store_all_own(
 		struct op_hash *h = &op->hashes[i];
 		if (h->flags & WRITE_KEPT || h->blocked || !view_owns(v, h->partition, v->self))
 			continue;
-		uint64_t newer = store_own(c, op, h, now);
+		uint64_t newer = apply_own(c, op, h, now);
 		changed = true;
 		if (newer > newest)
 			newest = newer;
@@ -237,12 +237,12 @@ static void stamp(struct coordinator *c, struct op *op, const struct now *now)
 static void write_own(
 	struct coordinator *c, const struct view *v, struct op *op, const struct now *now)
 {
-	uint64_t newer = store_all_own(c, v, op, now);
+	uint64_t newer = apply_all_own(c, v, op, now);
 
 	while (newer && must_pass(op, newer, now)) {
 		version_observe(&c->lane->server->clock, newer);
 		stamp(c, op, now);
-		newer = store_all_own(c, v, op, now);
+		newer = apply_all_own(c, v, op, now);
 	}
 	if (newer > op->outbid)
 		op->outbid = newer;

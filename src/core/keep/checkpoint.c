@@ -7,7 +7,7 @@
 #include "base/mutant.h"
 #include "core/keep/checkpoint_impl.h"
 #include "core/state/lane.h"
-#include "core/state/store.h"
+#include "core/state/apply.h"
 
 #define SCAN          64   /* records at a time */
 #define JOURNAL_MIN   1024 /* pages that the journal may always have */

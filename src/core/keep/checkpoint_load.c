@@ -3,7 +3,7 @@
 #include "base/link.h"
 #include "core/keep/checkpoint_impl.h"
 #include "core/state/lane.h"
-#include "core/state/store.h"
+#include "core/state/apply.h"
 
 /* How long a tombstone that has just expired is still applied at a start. Each restart shortens
  * TTLs by up to a tick. So a record that was written several restarts ago may expire slightly later

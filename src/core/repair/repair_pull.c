@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 #include "core/repair/repair_impl.h"
-#include "core/state/store.h"
+#include "core/state/apply.h"
 
 #define SCAN_BATCH 32
 #define CHOICES    64 /* the most partitions to try when starting a job */
@@ -309,7 +309,7 @@ static void take_items(struct repair *r, struct repair_job *j, const struct pack
 	while (peer_item_next(&rest, &item)) {
 		struct table_key key = table_key_of(item.hash);
 		struct record record = packet_record(pkt, &item.record);
-		int change = lane_store_foreign(r->lane, &key, &record, TABLE_COPY, now);
+		int change = lane_apply_foreign(r->lane, &key, &record, TABLE_COPY, now);
 		repair_count(r, STATS_PULLED_RECORDS, 1);
 		j->gained |= change > TABLE_UNCHANGED;
 		if (change < 0) {

@@ -2,7 +2,7 @@
 #include "core/reply/change.h"
 
 #include "base/err.h"
-#include "core/state/store.h"
+#include "core/state/apply.h"
 
 static uint64_t next_version(const struct request *rq)
 {
@@ -48,7 +48,7 @@ bool change_is_blocked(struct lane *l, const struct record *r, const struct tabl
 	return true;
 }
 
-static int store_here(struct request *rq, const struct change *c, const struct table_key *key)
+static int apply_here(struct request *rq, const struct change *c, const struct table_key *key)
 {
 	const struct record *r = &c->record;
 
@@ -61,7 +61,7 @@ static int store_here(struct request *rq, const struct change *c, const struct t
 		(!rq->server->seal ||
 			table_version(rq->server->table, key, &r->ip, r->port, rq->now_ms)))
 		return lane_withdraw(rq->lane, key, &r->ip, r->port, r->version, rq->now_ms);
-	return lane_store_from(rq->lane, key, r, c->origin, rq->now_ms);
+	return lane_apply_from(rq->lane, key, r, c->origin, rq->now_ms);
 }
 
 int change_here(struct request *rq, const struct change *c, const struct table_key *key)
@@ -70,7 +70,7 @@ int change_here(struct request *rq, const struct change *c, const struct table_k
 
 	if (change_is_over(rq, c))
 		return DHT_EBUSY;
-	int change = store_here(rq, c, key);
+	int change = apply_here(rq, c, key);
 	if (change != TABLE_UNCHANGED || !change_is_late(rq))
 		return change;
 	uint64_t there = table_version(rq->server->table, key, &r->ip, r->port, rq->now_ms);

@@ -47,7 +47,7 @@ static inline bool change_is_over(const struct request *rq, const struct change 
 bool change_is_blocked(struct lane *l, const struct record *r, const struct table_key *key);
 
 /* Makes the change of one hash in this server's table, for a server that is alone. Returns what
- * lane_store() does; DHT_EBUSY also for a change that is too late. */
+ * lane_apply() does; DHT_EBUSY also for a change that is too late. */
 int change_here(struct request *rq, const struct change *c, const struct table_key *key);
 
 #endif

@@ -3,7 +3,7 @@
 #include "core/reply/reply.h"
 #include "core/serve/handlers.h"
 #include "core/state/authority.h"
-#include "core/state/store.h"
+#include "core/state/apply.h"
 #include "core/table/page.h"
 #include "wire/tracker.h"
 

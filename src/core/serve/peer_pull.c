@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 #include "base/mutant.h"
 #include "core/serve/handlers.h"
-#include "core/state/store.h"
+#include "core/state/apply.h"
 
 #define ITEM_MAX (1 + HASH_MAX + PEER_RECORD_MAX)
 #define LOOK_MAX 16384 /* how many records one answer looks at */

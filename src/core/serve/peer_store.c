@@ -4,7 +4,7 @@
 #include "core/reply/change.h"
 #include "core/reply/save.h"
 #include "core/serve/handlers.h"
-#include "core/state/store.h"
+#include "core/state/apply.h"
 
 /* Whether the table has a newer version than the one that came; raises *newer to at least that
  * version. */
@@ -29,7 +29,7 @@ static bool record_is_over(const struct peer_request *rq, const struct record *r
 	return !version_is_withdrawal(r->version) && r->expiry_ms <= rq->now_ms;
 }
 
-static enum peer_store_status store_one(struct peer_request *rq, const struct table_key *key,
+static enum peer_store_status apply_one(struct peer_request *rq, const struct table_key *key,
 	const struct record *r, uint64_t *newer)
 {
 	enum table_origin origin = rq->msg.type == PEER_STORE_PEER ? TABLE_PEER : TABLE_CLIENT;
@@ -38,7 +38,7 @@ static enum peer_store_status store_one(struct peer_request *rq, const struct ta
 	 * it answer its client at once. */
 	if (change_is_blocked(rq->lane, r, key))
 		return PEER_STORE_FULL;
-	int change = lane_store_foreign(rq->lane, key, r, origin, rq->now);
+	int change = lane_apply_foreign(rq->lane, key, r, origin, rq->now);
 	if (change == DHT_EINVAL || change == DHT_EBUSY || record_is_over(rq, r))
 		return PEER_STORE_REFUSED;
 	if (change < 0 && !MUTANT(23))
@@ -66,7 +66,7 @@ void peer_handle_store(struct peer_request *rq)
 	};
 
 	for (size_t i = 0; i < n; i++)
-		statuses[i] = (uint8_t)store_one(rq, &keys[i], &r, &newer);
+		statuses[i] = (uint8_t)apply_one(rq, &keys[i], &r, &newer);
 	stats_inc(&rq->lane->stats, STATS_CLUSTER_STORES_TAKEN);
 	stored_when_saved(rq, newer, statuses, n);
 }

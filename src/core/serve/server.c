@@ -11,7 +11,7 @@
 #include "core/reply/reply.h"
 #include "core/reply/save.h"
 #include "core/serve/handlers.h"
-#include "core/state/store.h"
+#include "core/state/apply.h"
 #include "core/subscribe/interest.h"
 #include "wire/list.h"
 

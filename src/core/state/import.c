@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 #include "core/state/import.h"
 
-#include "core/state/store.h"
+#include "core/state/apply.h"
 
 /* Versions below this have no stamp, only the bits W and S. */
 #define NO_VERSION 4

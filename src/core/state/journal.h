@@ -7,7 +7,7 @@
  *                          │ no room left
  *                          └──────────────▶ marks: this partition has to be read anew
  *
- * What always holds: when lane_store() returns, the change is in a journal, or was taken from it,
+ * What always holds: when lane_apply() returns, the change is in a journal, or was taken from it,
  * or its partition is marked. So no lane waits for a disk, and no change is missed. A partition is
  * marked after the table was changed, and the checkpointer takes the mark off before it reads the
  * partition: so a change that the checkpointer did not see leaves its mark behind.

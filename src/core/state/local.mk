@@ -6,4 +6,4 @@ libcore_la_SOURCES += \
 	src/core/state/journal.c src/core/state/journal.h \
 	src/core/state/lane.c src/core/state/lane.h \
 	src/core/state/policy.h \
-	src/core/state/store.c src/core/state/store.h
+	src/core/state/apply.c src/core/state/apply.h

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-#include "core/state/store.h"
+#include "core/state/apply.h"
 #include "core/subscribe/interest_impl.h"
 #include "wire/list.h"
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /* The owner's side of interest.h: other servers watch hashes in this server's table. */
-#include "core/state/store.h"
+#include "core/state/apply.h"
 #include "core/subscribe/interest.h"
 #include "core/reply/request.h"
 #include "wire/list.h"

@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "base/err.h"
-#include "core/state/store.h"
+#include "core/state/apply.h"
 #include "wire/list.h"
 
 #include "../../test_seed.h"
@@ -335,7 +335,7 @@ static void full_owners_tell_all_together(void **state)
 		server_set_policy(n->server, &n->policy);
 		net_put(net, i, NET_HASH, 1 + (i + 1) % 3, r.version, 60000);
 		net_put(net, i, NET_HASH, 1 + (i + 2) % 3, r.version, 60000);
-		assert_int_equal(lane_store(n->lane, &key, &r, now_ms), DHT_EFULL);
+		assert_int_equal(lane_apply(n->lane, &key, &r, now_ms), DHT_EFULL);
 	}
 	for (unsigned i = 0; i < net->count; i++) {
 		net->answer_count = 0;

@@ -15,7 +15,7 @@
 #include "base/rng.h"
 #include "core/keep/checkpoint.h"
 #include "core/state/lane.h"
-#include "core/state/store.h"
+#include "core/state/apply.h"
 
 #include "../../test_seed.h"
 #include "../../unit.h"
@@ -264,7 +264,7 @@ static inline void change(struct world *w)
 	if (rng_below(&w->rng, 5) == 0) {
 		lane_withdraw(l, &key, &r.ip, r.port, r.version, now_mono_ms(&now));
 	} else {
-		assert_true(lane_store(l, &key, &r, now_mono_ms(&now)) >= 0);
+		assert_true(lane_apply(l, &key, &r, now_mono_ms(&now)) >= 0);
 		if (life * UINT64_C(1000) > c->life_ms)
 			c->life_ms = life * UINT64_C(1000);
 		if (r.expiry_ms - w->mono_base > c->end_ms)

@@ -4,7 +4,7 @@
 
 #include "base/err.h"
 #include "core/state/import.h"
-#include "core/state/store.h"
+#include "core/state/apply.h"
 
 #include "checkpoint_rig.h"
 
@@ -109,7 +109,7 @@ static void less_is_left_than_a_tick(void **state)
 	setup_world(&w, test_seed());
 	struct now now = now_of(&w);
 	r.expiry_ms = now_mono_ms(&now) + 5000;
-	lane_store(server_lane(w.server, 0), &key, &r, now_mono_ms(&now));
+	lane_apply(server_lane(w.server, 0), &key, &r, now_mono_ms(&now));
 	while (plan(&w, true))
 		;
 	stop(&w);
@@ -130,7 +130,7 @@ static void announce(struct world *w, uint32_t h, struct record *r, uint64_t lif
 
 	r->version = version_next(&w->server->clock, now.wall_ms);
 	r->expiry_ms = now_mono_ms(&now) + life_ms;
-	lane_store(server_lane(w->server, 0), &key, r, now_mono_ms(&now));
+	lane_apply(server_lane(w->server, 0), &key, r, now_mono_ms(&now));
 }
 
 /* Records that other owners took over may be withdrawn there, so they must soon go from this disk
@@ -487,14 +487,14 @@ static void what_was_withdrawn_elsewhere_does_not_come_back(void **state)
 	struct record gone = r;
 	gone.version = version_withdrawal(version_at(now.wall_ms));
 	struct lane *l = server_lane(w.server, 0);
-	assert_int_equal(lane_store_foreign(l, &key, &gone, false, &now), TABLE_UNCHANGED);
+	assert_int_equal(lane_apply_foreign(l, &key, &gone, false, &now), TABLE_UNCHANGED);
 	w.ms += 1000;
 	restart_at(&w, 0);
 	assert_true(is_there(&w, 0, &r));
 	now = now_of(&w);
 	gone.expiry_ms = r.expiry_ms;
 	l = server_lane(w.server, 0);
-	assert_int_equal(lane_store_foreign(l, &key, &gone, true, &now), TABLE_WITHDRAWN);
+	assert_int_equal(lane_apply_foreign(l, &key, &gone, true, &now), TABLE_WITHDRAWN);
 	restart_at(&w, 0);
 	assert_false(is_there(&w, 0, &r));
 	restart_at(&w, INT64_C(30) * 86400 * 1000);

@@ -3,7 +3,7 @@
 #include "core/keep/checkpoint.h"
 
 #include "base/err.h"
-#include "core/state/store.h"
+#include "core/state/apply.h"
 
 #include "checkpoint_rig.h"
 
@@ -40,7 +40,7 @@ static void crowd_comes(struct world *w, uint8_t crowd[CROWD_HASHES][20], uint8_
 		struct record r = {.ip = crowd_ip(generation, i / CROWD_HASHES), .port = 7};
 		r.version = version_next(&w->server->clock, now.wall_ms);
 		r.expiry_ms = now_mono_ms(&now) + 80000000;
-		lane_store(server_lane(w->server, 0), &key, &r, now_mono_ms(&now));
+		lane_apply(server_lane(w->server, 0), &key, &r, now_mono_ms(&now));
 	}
 }
 
@@ -235,7 +235,7 @@ static void rush(struct world *w)
 		struct record r = {.ip = ip_of(0), .port = 7};
 		r.version = version_next(&w->server->clock, now.wall_ms);
 		r.expiry_ms = now_mono_ms(&now) + 80000000;
-		lane_store(server_lane(w->server, 0), &key, &r, now_mono_ms(&now));
+		lane_apply(server_lane(w->server, 0), &key, &r, now_mono_ms(&now));
 		if (i % 10000 == 0)
 			write_batch(w);
 	}

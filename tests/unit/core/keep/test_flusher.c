@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /* What the flusher wants done, one step after the other, on disks that fail. */
 #include "core/keep/flusher.h"
-#include "core/state/store.h"
+#include "core/state/apply.h"
 
 #include "checkpoint_rig.h"
 
@@ -99,7 +99,7 @@ static uint64_t store(struct rig *r, uint32_t count)
 			.version = version_next(&w->server->clock, now.wall_ms),
 			.expiry_ms = now_mono_ms(&now) + 3600000};
 		struct table_key key = table_key_of((struct span){bytes, sizeof(bytes)});
-		assert_true(lane_store(server_lane(w->server, 0), &key, &record,
+		assert_true(lane_apply(server_lane(w->server, 0), &key, &record,
 				    now_mono_ms(&now)) >= 0);
 	}
 	return saving_ticket(&w->server->saving);

@@ -542,7 +542,7 @@ int rig_put(struct rig *r, uint32_t n, uint32_t hash, uint32_t provider, uint64_
 
 	rig_hash(hash, bytes);
 	struct table_key key = table_key_of((struct span){bytes, sizeof(bytes)});
-	return lane_store_foreign(r->node[n].lane, &key, &record, false, &r->now);
+	return lane_apply_foreign(r->node[n].lane, &key, &record, false, &r->now);
 }
 
 bool rig_store(struct rig *r, uint32_t by, uint32_t hash, uint32_t provider, uint64_t version,

@@ -15,7 +15,7 @@
 
 #include "core/repair/repair.h"
 #include "core/serve/handlers.h"
-#include "core/state/store.h"
+#include "core/state/apply.h"
 
 #include "../../test_seed.h"
 #include "../../unit.h"

@@ -4,7 +4,7 @@
 
 #include "base/err.h"
 #include "core/state/authority.h"
-#include "core/state/store.h"
+#include "core/state/apply.h"
 #include "core/table/version.h"
 
 #define LONG_MS (40 * INTERVAL_MS)
@@ -292,7 +292,7 @@ static void from_the_future(void **state)
 	struct record x = rig_record(
 		k, version_at(r->now.wall_ms + 25 * HOUR_MS), now_mono_ms(&r->now) + HOUR_MS);
 	assert_int_equal(
-		lane_store(r->node[0].lane, &key, &x, now_mono_ms(&r->now)), TABLE_APPEARED);
+		lane_apply(r->node[0].lane, &key, &x, now_mono_ms(&r->now)), TABLE_APPEARED);
 	rig_run(r, 5 * INTERVAL_MS);
 	assert_true(rig_has(r, 0, k, k));
 	assert_false(rig_has(r, 1, k, k));

@@ -5,7 +5,7 @@
 #include "core/keep/checkpoint.h"
 #include "core/reply/save.h"
 #include "core/state/lane.h"
-#include "core/state/store.h"
+#include "core/state/apply.h"
 
 #include "../serve/rig.h"
 
@@ -140,12 +140,12 @@ static void what_lost_against_a_newer_one_is_not_written(void **state)
 	for (int withdrawn = 0; withdrawn < 2; withdrawn++) {
 		r.version = newer | (uint64_t)withdrawn;
 		r.expiry_ms = now_ms + 60000;
-		lane_store(l, &key, &r, now_ms);
+		lane_apply(l, &key, &r, now_ms);
 		assert_true(journal_take(s->rig->server->journals[l->index], &item));
 		assert_true(item.record.version == r.version);
 		r.version = version_at(s->rig->now.wall_ms - 1000);
 		r.expiry_ms = now_ms + 50000;
-		assert_int_equal(lane_store(l, &key, &r, now_ms), TABLE_UNCHANGED);
+		assert_int_equal(lane_apply(l, &key, &r, now_ms), TABLE_UNCHANGED);
 		assert_true(journal_take(s->rig->server->journals[l->index], &item));
 		assert_true(item.record.version == (newer | (uint64_t)withdrawn));
 		assert_in_range(item.record.expiry_ms, now_ms + 60000, now_ms + 60000 + 100);
@@ -246,7 +246,7 @@ static void a_full_journal(void **state)
 	r.expiry_ms = now_ms + 60000;
 	for (size_t n = 0; change >= 0; n++) {
 		assert_true(n <= JOURNAL_SIZE);
-		change = lane_store(s->rig->lane, &key, &r, now_ms);
+		change = lane_apply(s->rig->lane, &key, &r, now_ms);
 		r.version += 4;
 	}
 	rig_expect(s->rig, TRUSTED, ANNOUNCE, NOT_IN_TIME);
@@ -269,14 +269,14 @@ static void what_is_there_already_is_written_too(void **state)
 		.expiry_ms = now_ms + 3600000};
 	const struct journal *j = s->rig->server->journals[0];
 
-	assert_int_equal(lane_store(s->rig->lane, &key, &r, now_ms), TABLE_APPEARED);
+	assert_int_equal(lane_apply(s->rig->lane, &key, &r, now_ms), TABLE_APPEARED);
 	uint64_t first = journal_pushed(j);
-	assert_int_equal(lane_store(s->rig->lane, &key, &r, now_ms), TABLE_UNCHANGED);
+	assert_int_equal(lane_apply(s->rig->lane, &key, &r, now_ms), TABLE_UNCHANGED);
 	assert_int_equal(journal_pushed(j), 2 * first);
 	/* A small refresh is written as well. */
 	r.version += 4;
 	r.expiry_ms += 100;
-	assert_int_equal(lane_store(s->rig->lane, &key, &r, now_ms), TABLE_REFRESHED);
+	assert_int_equal(lane_apply(s->rig->lane, &key, &r, now_ms), TABLE_REFRESHED);
 	assert_int_equal(journal_pushed(j), 3 * first);
 }
 
@@ -295,7 +295,7 @@ static void what_is_withdrawn_already_is_written_too(void **state)
 	struct record tombstone = r;
 	struct table_item item;
 
-	assert_int_equal(lane_store(l, &key, &r, now_ms), TABLE_APPEARED);
+	assert_int_equal(lane_apply(l, &key, &r, now_ms), TABLE_APPEARED);
 	assert_true(journal_take(server->journals[l->index], &item));
 	tombstone.version = version_withdrawal(1004);
 	assert_int_equal(
@@ -323,7 +323,7 @@ static void a_partition_is_saved(void **state)
 		.version = 1000,
 		.expiry_ms = now_ms + 3600000};
 
-	assert_true(lane_store(server_cluster_lane(server), &key, &r, now_ms) >= 0);
+	assert_true(lane_apply(server_cluster_lane(server), &key, &r, now_ms) >= 0);
 	assert_int_equal(server_is_saved(server, key.partition, &ticket), SAVING);
 	write_all(s);
 	assert_int_equal(server_is_saved(server, key.partition, &ticket), SAVED);
@@ -360,12 +360,12 @@ static void a_little_refresh_from_another_server(void **state)
 
 	r.ip = ip_from_v4((const uint8_t[]){192, 0, 2, 7});
 	r.expiry_ms = now_ms + UINT64_C(24) * 3600 * 1000;
-	assert_int_equal(lane_store(l, &key, &r, now_ms), TABLE_APPEARED);
+	assert_int_equal(lane_apply(l, &key, &r, now_ms), TABLE_APPEARED);
 	write_all(s);
 	assert_int_equal(checkpoint_usage(s->checkpoint).journal, 1);
 	r.version = version_next(&l->server->clock, s->rig->now.wall_ms);
 	r.expiry_ms += UINT64_C(600) * 1000;
-	assert_int_equal(lane_store(l, &key, &r, now_ms), TABLE_REFRESHED);
+	assert_int_equal(lane_apply(l, &key, &r, now_ms), TABLE_REFRESHED);
 	write_all(s);
 	assert_int_equal(checkpoint_usage(s->checkpoint).journal, 2);
 }

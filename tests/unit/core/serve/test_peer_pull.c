@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /* How a lane answers PULL. */
-#include "core/state/store.h"
+#include "core/state/apply.h"
 #include "../repair/repair_rig.h"
 
 #include <stdlib.h>
@@ -223,7 +223,7 @@ static void all_sizes(void **state)
 			continue;
 		if (rng_below(&rng, 2))
 			x.ip.b[0] = 0x20; /* IPv6 */
-		assert_int_equal(lane_store(r->node[0].lane, &key, &x, now_mono_ms(&r->now)),
+		assert_int_equal(lane_apply(r->node[0].lane, &key, &x, now_mono_ms(&r->now)),
 			TABLE_APPEARED);
 		n++;
 	}

@@ -6,7 +6,7 @@
 
 #include "base/err.h"
 #include "core/state/lane.h"
-#include "core/state/store.h"
+#include "core/state/apply.h"
 #include "daemon/store/now.h"
 #include "daemon/store/readback.h"
 #include "sys/guard.h"
@@ -100,7 +100,7 @@ static void fill(struct place *p)
 			.port = 80,
 			.version = version_next(&s.server->clock, now.wall_ms),
 			.expiry_ms = now_mono_ms(&now) + 3600000};
-		lane_store(server_lane(s.server, 0), &key, &r, now_mono_ms(&now));
+		lane_apply(server_lane(s.server, 0), &key, &r, now_mono_ms(&now));
 		if (i == RECORDS / 10 * 9) {
 			for (uint32_t part = 0; part < TABLE_PARTITIONS; part++)
 				marks_set(&s.server->missed, part);

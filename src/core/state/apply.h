@@ -1,27 +1,27 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * store: applies a change to the table. With it go the counters, the entry in the lane's journal,
+ * apply: applies a change to the table. With it go the counters, the entry in the lane's journal,
  * and the events for clients that watch the hash. Clients, other servers and repair all write
  * through these functions.
  */
-#ifndef DHT_CORE_STATE_STORE_H
-#define DHT_CORE_STATE_STORE_H
+#ifndef DHT_CORE_STATE_APPLY_H
+#define DHT_CORE_STATE_APPLY_H
 
 #include "core/state/lane.h"
 
 /* Merges one record into the table; a withdrawal leaves a tombstone. Updates the counters and tells
  * the watchers. Returns what table_merge() does. */
-int lane_store(
+int lane_apply(
 	struct lane *l, const struct table_key *key, const struct record *r, uint64_t now_ms);
 
 /* The same with other limits than TABLE_CLIENT's. */
-int lane_store_from(struct lane *l, const struct table_key *key, const struct record *r,
+int lane_apply_from(struct lane *l, const struct table_key *key, const struct record *r,
 	enum table_origin origin, uint64_t now_ms);
 
 /* The same for a record that another server sent. This server's later versions will be above the
  * record's. TABLE_COPY: the other server has had it for some time. DHT_EINVAL when the version is
  * too far in the future, or no host can have the address. */
-int lane_store_foreign(struct lane *l, const struct table_key *key, const struct record *told,
+int lane_apply_foreign(struct lane *l, const struct table_key *key, const struct record *told,
 	enum table_origin origin, const struct now *now);
 
 /* Withdraws the record of one provider if it is there. Negative on failure. */

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-#include "core/state/store.h"
+#include "core/state/apply.h"
 
 #include <string.h>
 
@@ -110,12 +110,12 @@ static int store(struct lane *l, const struct table_key *key, const struct recor
 	return result;
 }
 
-int lane_store(struct lane *l, const struct table_key *key, const struct record *r, uint64_t now_ms)
+int lane_apply(struct lane *l, const struct table_key *key, const struct record *r, uint64_t now_ms)
 {
 	return store(l, key, r, true, TABLE_CLIENT, now_ms);
 }
 
-int lane_store_from(struct lane *l, const struct table_key *key, const struct record *r,
+int lane_apply_from(struct lane *l, const struct table_key *key, const struct record *r,
 	enum table_origin origin, uint64_t now_ms)
 {
 	return store(l, key, r, true, origin, now_ms);
@@ -138,7 +138,7 @@ bool lane_believe(const struct lane *l, struct record *r, const struct now *now)
 
 /* While this server is still catching up with the partition, a copy is no news: the other owners
  * told the watchers long ago. */
-int lane_store_foreign(struct lane *l, const struct table_key *key, const struct record *told,
+int lane_apply_foreign(struct lane *l, const struct table_key *key, const struct record *told,
 	enum table_origin origin, const struct now *now)
 {
 	bool news = origin != TABLE_COPY ||
@@ -201,5 +201,5 @@ int lane_withdraw(struct lane *l, const struct table_key *key, const struct ip *
 	}
 	/* No other server has a copy that could come back after this record's own end. */
 	r.version = version_withdrawal(stamp);
-	return lane_store(l, key, &r, now_ms);
+	return lane_apply(l, key, &r, now_ms);
 }
