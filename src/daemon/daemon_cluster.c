@@ -93,7 +93,7 @@ static bool make_cluster(struct daemon *d)
 		.storage = d->members_storage,
 		.sockets = &d->peer_sockets,
 		.packet_queue = d->packet_queue,
-		.beats = d->worker_beats,
+		.heartbeats = d->worker_heartbeats,
 		.workers = d->worker_count,
 		.news_fd = d->news_fd,
 	};

@@ -241,7 +241,7 @@ static int start_workers(struct daemon *d)
 		dealt += share;
 		d->workers[i] = worker_start(&parts);
 		if (d->workers[i]) {
-			d->worker_beats[i] = worker_beat(d->workers[i]);
+			d->worker_heartbeats[i] = worker_heartbeat(d->workers[i]);
 			continue;
 		}
 		log_error("cannot start worker %zu: %s", i + 1, strerror(errno));
@@ -328,14 +328,15 @@ static int start_watchdog(struct daemon *d)
 		return EXIT_DONE;
 	for (size_t i = 0; i < d->worker_count; i++) {
 		snprintf(names[i], sizeof(names[i]), "worker-%zu", i);
-		watched[i] = (struct watched){names[i], worker_beat(d->workers[i]), (int)i};
+		watched[i] = (struct watched){names[i], worker_heartbeat(d->workers[i]), (int)i};
 	}
-	watched[count++] = (struct watched){"warden", warden_beat(d->warden), -1};
+	watched[count++] = (struct watched){"warden", warden_heartbeat(d->warden), -1};
 	if (d->cluster)
-		watched[count++] = (struct watched){"cluster", cluster_thread_beat(d->cluster), -1};
+		watched[count++] = (struct watched){
+			"cluster", cluster_thread_heartbeat(d->cluster), -1};
 	if (d->members_storage)
 		watched[count++] = (struct watched){
-			"storage", storage_beat(d->members_storage), -1};
+			"storage", storage_heartbeat(d->members_storage), -1};
 	d->watchdog = watchdog_new(
 		loop_event(d->loop), watchdog_period_us(), watched, count, d->probes, feed, d);
 	if (d->watchdog)

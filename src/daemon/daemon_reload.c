@@ -47,7 +47,7 @@ static int apply(struct daemon *d, struct conf *next, struct faults *f)
 	daemon_configure_storage(d);
 	/* The cluster's thread is done with the old policy, as daemon_configure_cluster() has held
 	 * its lock. */
-	workers_await(d->worker_beats, d->worker_count);
+	workers_await(d->worker_heartbeats, d->worker_count);
 	free(d->policy);
 	d->policy = policy;
 	d->loaded_ms = clock_now().wall_ms;

@@ -81,7 +81,7 @@ struct daemon {
 	size_t seed_count;
 	uint64_t clocks_ms; /* when another member's clock was first known; 0: not yet */
 	bool was_alone;     /* at the last tick */
-	const struct beat *worker_beats[WORKERS_MAX];
+	const struct heartbeat *worker_heartbeats[WORKERS_MAX];
 	int exit_fd;
 	struct loop *loop;
 	struct warden *warden;

@@ -17,7 +17,7 @@
 
 struct thread {
 	struct watched watched;
-	uint64_t count; /* its beats when the round began */
+	uint64_t count; /* its heartbeats when the round began */
 	bool is_told;   /* the log has said that it hangs */
 };
 
@@ -37,9 +37,9 @@ static const char *trouble_of(const struct watchdog *w, const struct thread *t, 
 {
 	const struct watched *watched = &t->watched;
 
-	if (beat_excused_until(watched->beat) > now_us)
+	if (heartbeat_excused_until(watched->heartbeat) > now_us)
 		return NULL;
-	if (beat_count(watched->beat) == t->count)
+	if (heartbeat_count(watched->heartbeat) == t->count)
 		return "has not moved";
 	if (watched->worker >= 0 && w->probes && probes_ignored(w->probes, (size_t)watched->worker))
 		return "has not answered a request";
@@ -89,7 +89,7 @@ static bool look_at_all(struct watchdog *w, uint64_t now_us)
 static void begin_round(struct watchdog *w)
 {
 	for (size_t i = 0; i < w->count; i++)
-		w->threads[i].count = beat_count(w->threads[i].watched.beat);
+		w->threads[i].count = heartbeat_count(w->threads[i].watched.heartbeat);
 	if (w->probes)
 		probes_begin(w->probes);
 }

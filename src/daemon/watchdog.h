@@ -2,7 +2,7 @@
 /*
  * watchdog: tells systemd that the daemon is alive, as long as all its threads are.
  *
- *     every WatchdogSec / 10: has each thread's beat moved, or is it excused?
+ *     every WatchdogSec / 10: has each thread's heartbeat moved, or is it excused?
  *                             has each worker answered what came to its real socket?
  *        yes ─▶ WATCHDOG=1, and a new round begins        no ─▶ look again soon, feed nothing
  *
@@ -25,14 +25,14 @@
 #include <systemd/sd-event.h>
 
 #include "daemon/net/probe.h"
-#include "sys/beat.h"
+#include "sys/heartbeat.h"
 
 #define WATCHDOG_ROUNDS 10
 
-/* A thread to watch. Its name and beat are borrowed. */
+/* A thread to watch. Its name and heartbeat are borrowed. */
 struct watched {
 	const char *name; /* "worker-0", "warden" */
-	const struct beat *beat;
+	const struct heartbeat *heartbeat;
 	int worker; /* its number, for the probes; -1: it is no worker */
 };
 

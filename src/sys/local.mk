@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: BSD-2-Clause
 noinst_LTLIBRARIES += libsys.la
 libsys_la_SOURCES = \
-	src/sys/beat.h \
+	src/sys/heartbeat.h \
 	src/sys/clock.h \
 	src/sys/faults.c src/sys/faults.h \
 	src/sys/file_limit.h \

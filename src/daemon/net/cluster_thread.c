@@ -28,7 +28,7 @@
 #define TICKS_MAX       16
 
 #define TIMEOUT_MAX_MS 100
-_Static_assert(TIMEOUT_MAX_MS <= BEAT_IDLE_MAX_MS, "an idle thread looks stuck");
+_Static_assert(TIMEOUT_MAX_MS <= HEARTBEAT_IDLE_MAX_MS, "an idle thread looks stuck");
 
 /* The source of an epoll event. */
 enum source {
@@ -39,7 +39,7 @@ enum source {
 };
 
 struct cluster_thread {
-	struct beat beat;
+	struct heartbeat heartbeat;
 	struct cluster_parts parts;
 	struct cluster *cluster;
 	pthread_mutex_t lock;
@@ -79,7 +79,7 @@ static void free_views(const struct cluster_thread *t, const struct retired_view
 {
 	if (r->count == 0)
 		return;
-	workers_await(t->parts.beats, t->parts.workers);
+	workers_await(t->parts.heartbeats, t->parts.workers);
 	for (size_t i = 0; i < r->count; i++)
 		view_free(r->v[i]);
 }
@@ -252,7 +252,7 @@ static void *run_cluster(void *arg)
 	thread_name("cluster");
 	urcu_qsbr_register_thread();
 	while (!atomic_load_explicit(&t->stopping, memory_order_relaxed)) {
-		beat_tick(&t->beat);
+		heartbeat_tick(&t->heartbeat);
 		pthread_mutex_lock(&t->lock);
 		int timeout = timeout_ms(t);
 		pthread_mutex_unlock(&t->lock);
@@ -349,9 +349,9 @@ void cluster_thread_free(struct cluster_thread *t)
 	errno = why;
 }
 
-const struct beat *cluster_thread_beat(const struct cluster_thread *t)
+const struct heartbeat *cluster_thread_heartbeat(const struct cluster_thread *t)
 {
-	return &t->beat;
+	return &t->heartbeat;
 }
 
 struct cluster *cluster_thread_lock(struct cluster_thread *t)

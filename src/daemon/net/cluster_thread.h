@@ -20,7 +20,7 @@
 #include "core/cluster/cluster.h"
 #include "daemon/net/packet_queue.h"
 #include "daemon/net/peer_sockets.h"
-#include "sys/beat.h"
+#include "sys/heartbeat.h"
 
 struct cluster_thread;
 
@@ -34,8 +34,8 @@ struct cluster_parts {
 	struct storage *storage; /* stores the list of members; NULL: it is not stored */
 	struct peer_sockets *sockets;
 	struct packet_queue *packet_queue;
-	/* The workers' beats, `workers` of them; each is NULL until its worker runs. */
-	const struct beat *const *beats;
+	/* The workers' heartbeats, `workers` of them; each is NULL until its worker runs. */
+	const struct heartbeat *const *heartbeats;
 	size_t workers;
 	int news_fd; /* an eventfd, written to when cluster_news() has changed */
 };
@@ -53,7 +53,7 @@ void cluster_thread_stop(struct cluster_thread *t);
 /* To be called when the workers have ended. NULL does nothing. */
 void cluster_thread_free(struct cluster_thread *t);
 
-const struct beat *cluster_thread_beat(const struct cluster_thread *t);
+const struct heartbeat *cluster_thread_heartbeat(const struct cluster_thread *t);
 
 /* Locks the cluster's state and returns it; hold the lock only briefly. Unlocking wakes the thread,
  * so that it acts on changes at once. */

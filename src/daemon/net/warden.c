@@ -40,7 +40,7 @@ struct caller {
 };
 
 struct warden {
-	struct beat beat;
+	struct heartbeat heartbeat;
 	struct stats stats; /* written by the thread only */
 	int right_fd;
 	struct log_gate unset_gate, unproven_gate;
@@ -132,7 +132,7 @@ void warden_tell_unproven(struct warden *w, const struct addr *from, uint64_t mo
  * the lock held. */
 static void wait_a_while(struct warden *w)
 {
-	uint64_t until_us = clock_monotonic_us() + BEAT_IDLE_MAX_MS * 1000;
+	uint64_t until_us = clock_monotonic_us() + HEARTBEAT_IDLE_MAX_MS * 1000;
 	struct timespec until = {.tv_sec = (time_t)(until_us / 1000000),
 		.tv_nsec = (long)(until_us % 1000000) * 1000};
 
@@ -157,7 +157,8 @@ static void check_oldest_try(struct warden *w)
 	struct attempt given = take_first(w);
 
 	pthread_mutex_unlock(&w->lock);
-	beat_excuse(&w->beat, clock_monotonic_us() + WARDEN_LOOK_MAX_S * UINT64_C(1000000));
+	heartbeat_excuse(
+		&w->heartbeat, clock_monotonic_us() + WARDEN_LOOK_MAX_S * UINT64_C(1000000));
 	tell_result(w, is_right(&right, &given.password), &given.from);
 	sodium_memzero(&right, sizeof(right));
 	sodium_memzero(&given, sizeof(given));
@@ -171,7 +172,7 @@ static void *run_warden(void *arg)
 	thread_name("warden");
 	pthread_mutex_lock(&w->lock);
 	while (!w->stopping) {
-		beat_tick(&w->beat);
+		heartbeat_tick(&w->heartbeat);
 		if (w->count)
 			check_oldest_try(w);
 		else
@@ -297,7 +298,7 @@ const struct stats *warden_stats(const struct warden *w)
 	return &w->stats;
 }
 
-const struct beat *warden_beat(const struct warden *w)
+const struct heartbeat *warden_heartbeat(const struct warden *w)
 {
-	return &w->beat;
+	return &w->heartbeat;
 }

@@ -22,7 +22,7 @@
 #include "base/addr.h"
 #include "base/bytes.h"
 #include "core/io/stats.h"
-#include "sys/beat.h"
+#include "sys/heartbeat.h"
 
 #define WARDEN_INTERVAL_MS 1000
 #define WARDEN_PLACES      8
@@ -49,7 +49,7 @@ bool warden_try(struct warden *w, struct span password, const struct addr *from,
 const struct stats *warden_stats(const struct warden *w);
 
 /* Its sign of life. */
-const struct beat *warden_beat(const struct warden *w);
+const struct heartbeat *warden_heartbeat(const struct warden *w);
 
 /* Logs an EXIT that was dropped for its source; not more often than a log gate allows. */
 void warden_tell_unproven(struct warden *w, const struct addr *from, uint64_t mono_ms);

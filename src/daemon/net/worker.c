@@ -43,14 +43,14 @@
 /* Another worker can bring this one's deadline nearer, by storing a record that this one has to
  * sweep. To look again after a while costs less than to tell each other. */
 #define TIMEOUT_MAX_MS 200
-_Static_assert(TIMEOUT_MAX_MS <= BEAT_IDLE_MAX_MS, "an idle worker looks stuck");
+_Static_assert(TIMEOUT_MAX_MS <= HEARTBEAT_IDLE_MAX_MS, "an idle worker looks stuck");
 _Static_assert(2 * TIMEOUT_MAX_MS * 1000 <= PAUSE_MIN_US, "an idle server looks paused");
 
 #define OVERFLOWS_EVERY_US 500000
 #define NETSTAT_EVERY_US   10000000
 
 struct worker {
-	struct beat beat;
+	struct heartbeat heartbeat;
 	struct worker_parts parts;
 	struct stats *stats; /* the lane's, which this thread writes */
 	pthread_t thread;
@@ -249,7 +249,7 @@ static void serve_surplus(struct worker *w)
 	for (size_t i = 0; i < w->parts.surplus_count; i++) {
 		struct surplus *s = &w->parts.surplus[i];
 		for (int n = 0; n < SURPLUS_BATCHES_MAX; n++) {
-			beat_tick(&w->beat);
+			heartbeat_tick(&w->heartbeat);
 			if (serve_batch(w, &s->socket, flow_of(w, s->listener)) == 0)
 				break;
 		}
@@ -299,8 +299,8 @@ static int timeout_ms(const struct worker *w, const struct now *now)
 	return ms < TIMEOUT_MAX_MS ? (int)ms : TIMEOUT_MAX_MS;
 }
 
-/* While a worker waits it uses no view of the cluster. Its beat tells that to the threads that free
- * old views. */
+/* While a worker waits it uses no view of the cluster. Its heartbeat tells that to the threads that
+ * free old views. */
 static int wait(struct worker *w, struct epoll_event *events, const struct now *now)
 {
 	if (lane_holds(w->parts.lane))
@@ -309,7 +309,7 @@ static int wait(struct worker *w, struct epoll_event *events, const struct now *
 		storage_hurry(w->parts.storage);
 	/* This has to come after storage_await(): a write that ended before it wakes nobody. */
 	int timeout = timeout_ms(w, now);
-	beat_tick(&w->beat);
+	heartbeat_tick(&w->heartbeat);
 	urcu_qsbr_thread_offline();
 	int n = epoll_wait(w->epoll_fd, events, EVENTS_MAX, timeout);
 	urcu_qsbr_thread_online();
@@ -407,7 +407,7 @@ static void *run_worker(void *arg)
 	urcu_qsbr_register_thread();
 	serve_surplus(w);
 	while (!atomic_load_explicit(&w->stopping, memory_order_acquire)) {
-		beat_tick(&w->beat);
+		heartbeat_tick(&w->heartbeat);
 		struct now now = clock_now();
 		tick(w, &now);
 		int n = wait(w, events, &now);
@@ -504,9 +504,9 @@ void worker_join(struct worker *w)
 	release(w);
 }
 
-const struct beat *worker_beat(const struct worker *w)
+const struct heartbeat *worker_heartbeat(const struct worker *w)
 {
-	return &w->beat;
+	return &w->heartbeat;
 }
 
 const struct latency *worker_latency(const struct worker *w)
@@ -514,12 +514,12 @@ const struct latency *worker_latency(const struct worker *w)
 	return &w->latency;
 }
 
-/* A worker is offline for liburcu while it waits, and counts up its beat before that. Reading the
- * beats makes sure that what it has read before comes before the end of this. */
-void workers_await(const struct beat *const *beats, size_t count)
+/* A worker is offline for liburcu while it waits, and counts up its heartbeat before that. Reading
+ * the heartbeats makes sure that what it has read before comes before the end of this. */
+void workers_await(const struct heartbeat *const *heartbeats, size_t count)
 {
 	urcu_qsbr_synchronize_rcu();
 	for (size_t i = 0; i < count; i++)
-		if (beats[i])
-			(void)beat_count(beats[i]);
+		if (heartbeats[i])
+			(void)heartbeat_count(heartbeats[i]);
 }

@@ -17,9 +17,9 @@
  * In a cluster it has two more sockets: one at the peer port, where other servers ask, and one of
  * its own, from which it asks them and to which they answer.
  *
- * Each round of its loop counts up its beat. Between two rounds it uses nothing that the server
- * shares (the policy, the view of the cluster). It tells the watchdog's probes that it has answered
- * (probe.h).
+ * Each round of its loop counts up its heartbeat. Between two rounds it uses nothing that the
+ * server shares (the policy, the view of the cluster). It tells the watchdog's probes that it has
+ * answered (probe.h).
  */
 #ifndef DHT_DAEMON_NET_WORKER_H
 #define DHT_DAEMON_NET_WORKER_H
@@ -33,7 +33,7 @@
 #include "daemon/net/udp.h"
 #include "daemon/net/warden.h"
 #include "daemon/store/storage.h"
-#include "sys/beat.h"
+#include "sys/heartbeat.h"
 
 struct surplus; /* see listeners.h */
 struct worker;
@@ -76,13 +76,14 @@ void worker_join(struct worker *w);
 #define WORKER_DRAIN_MS 500
 
 /* Its sign of life. */
-const struct beat *worker_beat(const struct worker *w);
+const struct heartbeat *worker_heartbeat(const struct worker *w);
 
 /* The worker's latency histogram. Any thread may read it, until worker_join(). */
 const struct latency *worker_latency(const struct worker *w);
 
 /* Waits until every worker has finished the batch in which it may use what the server had before
- * (the policy, the view of the cluster). beats: the workers'; NULL for one that does not run. */
-void workers_await(const struct beat *const *beats, size_t count);
+ * (the policy, the view of the cluster). heartbeats: the workers'; NULL for one that does not run.
+ */
+void workers_await(const struct heartbeat *const *heartbeats, size_t count);
 
 #endif

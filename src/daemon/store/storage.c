@@ -25,7 +25,7 @@
  * changes at 40,000 per second. */
 #define PRESS_US (FLUSHER_LOOK_MS * UINT64_C(1000))
 
-_Static_assert(PRESS_US <= BEAT_IDLE_MAX_MS * 1000, "an idle thread looks stuck");
+_Static_assert(PRESS_US <= HEARTBEAT_IDLE_MAX_MS * 1000, "an idle thread looks stuck");
 
 /* How long the watchdog tolerates a blocked disk call: in effect for ever. storage_state() reports
  * slow calls instead. */
@@ -124,9 +124,9 @@ const char *storage_folder(const struct storage *st)
 	return st->folder;
 }
 
-const struct beat *storage_beat(const struct storage *st)
+const struct heartbeat *storage_heartbeat(const struct storage *st)
 {
-	return &st->beat;
+	return &st->heartbeat;
 }
 
 /* ---- Waiting for the disk ---- */
@@ -135,7 +135,7 @@ void storage_begin_wait(struct storage *st, const char *what)
 {
 	uint64_t now_us = clock_monotonic_us();
 
-	beat_excuse(&st->beat, now_us + EXCUSE_US);
+	heartbeat_excuse(&st->heartbeat, now_us + EXCUSE_US);
 	pthread_mutex_lock(&st->lock);
 	st->waiting_since_us = now_us;
 	st->waiting_for = what;
@@ -147,7 +147,7 @@ void storage_end_wait(struct storage *st)
 	pthread_mutex_lock(&st->lock);
 	st->waiting_since_us = 0;
 	pthread_mutex_unlock(&st->lock);
-	beat_tick(&st->beat);
+	heartbeat_tick(&st->heartbeat);
 }
 
 /* ---- Writing ---- */
@@ -338,7 +338,7 @@ static void rest(struct storage *st)
 	while (err == 0 && !has_work(st))
 		err = pthread_cond_timedwait(&st->woken, &st->lock, &at);
 	pthread_mutex_unlock(&st->lock);
-	beat_tick(&st->beat);
+	heartbeat_tick(&st->heartbeat);
 }
 
 static enum flusher_file file_of(const struct storage *st)

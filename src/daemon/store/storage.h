@@ -24,7 +24,7 @@
 #include <stdint.h>
 
 #include "core/serve/server.h"
-#include "sys/beat.h"
+#include "sys/heartbeat.h"
 
 #define STORAGE_WHY_MAX 240
 #define STORAGE_STOP_MS 2000 /* deadline of a stop; no write starts after 3/4 of it */
@@ -123,6 +123,6 @@ const char *storage_folder(const struct storage *st);
 
 /* Any thread may call these. */
 void storage_state(struct storage *st, struct storage_state *out);
-const struct beat *storage_beat(const struct storage *st);
+const struct heartbeat *storage_heartbeat(const struct storage *st);
 
 #endif

@@ -74,7 +74,7 @@ struct storage {
 	struct complaint complaint;
 	bool remembers; /* LMDB has memory from the last write */
 	struct storage_members *members;
-	struct beat beat;
+	struct heartbeat heartbeat;
 	pthread_t thread;
 	bool runs;
 

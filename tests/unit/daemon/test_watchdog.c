@@ -17,7 +17,7 @@
 
 /* Stands for a thread: it ticks at each step of the time, unless it hangs. */
 static struct fake {
-	struct beat beat;
+	struct heartbeat heartbeat;
 	bool hangs;
 } fakes[2];
 
@@ -57,11 +57,11 @@ static void settle(void)
 
 	for (size_t i = 0; i < lab.count; i++)
 		if (lab.workers[i])
-			before[i] = beat_count(worker_beat(lab.workers[i]));
+			before[i] = heartbeat_count(worker_heartbeat(lab.workers[i]));
 	for (size_t i = 0; i < lab.count; i++) {
 		if (!lab.workers[i])
 			continue;
-		WAIT_UNTIL(beat_count(worker_beat(lab.workers[i])) != before[i] &&
+		WAIT_UNTIL(heartbeat_count(worker_heartbeat(lab.workers[i])) != before[i] &&
 			   !probes_ignored(lab.probes, i));
 	}
 	must_settle = false;
@@ -75,7 +75,7 @@ static void run_us(uint64_t us)
 			settle();
 		for (size_t i = 0; i < COUNT(fakes); i++)
 			if (!fakes[i].hangs)
-				beat_tick(&fakes[i].beat);
+				heartbeat_tick(&fakes[i].heartbeat);
 		test_clock_advance(STEP_US);
 		assert_true(sd_event_run(event, 0) >= 0);
 	}
@@ -114,7 +114,7 @@ static void threads_that_move_are_fed(void **state)
 
 	(void)state;
 	const struct watched watched[] = {
-		{"worker-0", &fakes[0].beat, -1}, {"warden", &fakes[1].beat, -1}};
+		{"worker-0", &fakes[0].heartbeat, -1}, {"warden", &fakes[1].heartbeat, -1}};
 	struct watchdog *w = watchdog_new(event, PERIOD_US, watched, 2, NULL, feed, &fed);
 	assert_non_null(w);
 	run_us(3 * PERIOD_US);
@@ -134,7 +134,7 @@ static void one_that_hangs_is_told_and_not_fed(void **state)
 
 	(void)state;
 	const struct watched watched[] = {
-		{"worker-0", &fakes[0].beat, -1}, {"warden", &fakes[1].beat, -1}};
+		{"worker-0", &fakes[0].heartbeat, -1}, {"warden", &fakes[1].heartbeat, -1}};
 	struct watchdog *w = watchdog_new(event, PERIOD_US, watched, 2, NULL, feed, &fed);
 	assert_true(is_fed());
 	fakes[1].hangs = true;
@@ -159,11 +159,11 @@ static void one_that_hangs_is_told_and_not_fed(void **state)
 static void one_that_is_excused_is_fed(void **state)
 {
 	(void)state;
-	const struct watched watched = {"warden", &fakes[0].beat, -1};
+	const struct watched watched = {"warden", &fakes[0].heartbeat, -1};
 	struct watchdog *w = watchdog_new(event, PERIOD_US, &watched, 1, NULL, feed, &fed);
 	fakes[0].hangs = true;
 	uint64_t until_us = clock_monotonic_us() + 3 * PERIOD_US;
-	beat_excuse(&fakes[0].beat, until_us);
+	heartbeat_excuse(&fakes[0].heartbeat, until_us);
 	while (clock_monotonic_us() < until_us - PERIOD_US)
 		assert_true(is_fed());
 	while (clock_monotonic_us() < until_us)
@@ -176,8 +176,8 @@ static void one_that_is_excused_is_fed(void **state)
 
 static void without_a_period_it_does_nothing(void **state)
 {
-	struct beat beat = {0};
-	const struct watched watched = {"warden", &beat, -1};
+	struct heartbeat heartbeat = {0};
+	const struct watched watched = {"warden", &heartbeat, -1};
 	struct watchdog *w = watchdog_new(event, 0, &watched, 1, NULL, feed, &fed);
 
 	(void)state;
@@ -211,7 +211,8 @@ static struct watchdog *watch_workers(struct fake *missing)
 
 	for (size_t i = 0; i < lab.count; i++)
 		watched[i] = (struct watched){"worker",
-			lab.workers[i] ? worker_beat(lab.workers[i]) : &missing->beat, (int)i};
+			lab.workers[i] ? worker_heartbeat(lab.workers[i]) : &missing->heartbeat,
+			(int)i};
 	struct watchdog *w = watchdog_new(
 		event, PERIOD_US, watched, lab.count, lab.probes, feed, &fed);
 	assert_non_null(w);

@@ -168,7 +168,7 @@ static void a_look_ends_with_the_password_that_it_began_with(void **state)
 		0);
 	w = warden_start(hash, right_fd);
 	try(w, "sesame");
-	WAIT_UNTIL(beat_excused_until(warden_beat(w)) != 0 || is_right(0));
+	WAIT_UNTIL(heartbeat_excused_until(warden_heartbeat(w)) != 0 || is_right(0));
 	warden_set_password(w, NULL);
 	assert_true(is_right(HANG_MS));
 	warden_stop(w);
@@ -179,25 +179,25 @@ static void a_look_ends_with_the_password_that_it_began_with(void **state)
 static void it_gives_signs_of_life(void **state)
 {
 	struct warden *w = warden_start(NULL, right_fd);
-	const struct beat *beat = warden_beat(w);
-	uint64_t before = beat_count(beat);
+	const struct heartbeat *heartbeat = warden_heartbeat(w);
+	uint64_t before = heartbeat_count(heartbeat);
 
 	(void)state;
-	WAIT_UNTIL(beat_count(beat) >= before + 2);
-	assert_int_equal(beat_excused_until(beat), 0);
+	WAIT_UNTIL(heartbeat_count(heartbeat) >= before + 2);
+	assert_int_equal(heartbeat_excused_until(heartbeat), 0);
 	warden_stop(w);
 }
 
 static void an_excuse_ends(void **state)
 {
 	struct warden *w = warden_start("sesame", right_fd);
-	const struct beat *beat = warden_beat(w);
+	const struct heartbeat *heartbeat = warden_heartbeat(w);
 
 	(void)state;
 	try_wrong(w, "wrong");
-	uint64_t before = beat_count(beat);
-	WAIT_UNTIL(beat_count(beat) != before);
-	assert_int_equal(beat_excused_until(beat), 0);
+	uint64_t before = heartbeat_count(heartbeat);
+	WAIT_UNTIL(heartbeat_count(heartbeat) != before);
+	assert_int_equal(heartbeat_excused_until(heartbeat), 0);
 	warden_stop(w);
 }
 

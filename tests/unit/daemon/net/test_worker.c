@@ -196,8 +196,8 @@ static void it_gives_signs_of_life(void **state)
 	const struct lab *lab = *state;
 
 	for (size_t i = 0; i < lab->count; i++) {
-		uint64_t before = beat_count(worker_beat(lab->workers[i]));
-		WAIT_UNTIL(beat_count(worker_beat(lab->workers[i])) >= before + 2);
+		uint64_t before = heartbeat_count(worker_heartbeat(lab->workers[i]));
+		WAIT_UNTIL(heartbeat_count(worker_heartbeat(lab->workers[i])) >= before + 2);
 	}
 }
 
