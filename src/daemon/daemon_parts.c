@@ -362,7 +362,7 @@ static const struct daemon_part {
 	{daemon_start_census, daemon_stop_census},
 	{daemon_start_storage, daemon_stop_storage},
 	{daemon_start_cluster, daemon_stop_cluster},
-	{daemon_start_store, daemon_stop_store},
+	{daemon_start_fdstore, daemon_stop_fdstore},
 	{start_loop, stop_loop},
 	{start_probes, stop_probes},
 	{start_warden, stop_warden},

@@ -126,7 +126,7 @@ static struct put put_all(struct daemon *d)
 	return p;
 }
 
-int daemon_start_store(struct daemon *d)
+int daemon_start_fdstore(struct daemon *d)
 {
 	given_drop_rest(&d->given);
 	struct put p = put_all(d);
@@ -142,12 +142,12 @@ int daemon_start_store(struct daemon *d)
 
 /* The sockets stay in the store. systemd knows whether this is a restart, and drops them if it is
  * not. */
-void daemon_stop_store(struct daemon *d)
+void daemon_stop_fdstore(struct daemon *d)
 {
 	d->rests = true;
 }
 
-void daemon_store_sockets(struct daemon *d)
+void daemon_retry_fdstore(struct daemon *d)
 {
 	if (!d->rests)
 		put_all(d);

@@ -132,19 +132,19 @@ int daemon_load(const struct cmdline *o, const char *file, struct conf *conf, st
 int daemon_start(struct daemon *d);
 void daemon_stop(struct daemon *d);
 
-/* _start_listeners opens the clients' sockets. _start_store comes when the peers' sockets are open
- * too, and puts all that receive into systemd's store. Both return an enum exit_code. */
+/* _start_listeners opens the clients' sockets. _start_fdstore comes when the peers' sockets are
+ * open too, and puts all that receive into systemd's store. Both return an enum exit_code. */
 int daemon_start_listeners(struct daemon *d);
 void daemon_stop_listeners(struct daemon *d);
-int daemon_start_store(struct daemon *d);
-void daemon_stop_store(struct daemon *d);
+int daemon_start_fdstore(struct daemon *d);
+void daemon_stop_fdstore(struct daemon *d);
 
 /* Tells the clients of this machine where it listens (address_file.h), if it can. */
 int daemon_start_address_file(struct daemon *d);
 void daemon_stop_address_file(struct daemon *d);
 
 /* Offers systemd again the sockets that it did not take at once. */
-void daemon_store_sockets(struct daemon *d);
+void daemon_retry_fdstore(struct daemon *d);
 
 /* Logs it when the kernel gives sockets less room for a burst of datagrams than
  * UDP_BUFFER_BYTES. */

@@ -133,7 +133,7 @@ int given_take(struct given *g, enum fdstore_role role, const struct addr *local
 	return -1;
 }
 
-bool given_has_stored(const struct given *g, enum fdstore_role role, const struct addr *near)
+bool given_in_fdstore(const struct given *g, enum fdstore_role role, const struct addr *near)
 {
 	struct addr at;
 

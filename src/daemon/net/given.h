@@ -59,7 +59,7 @@ int given_take(struct given *g, enum fdstore_role role, const struct addr *local
 int given_take_surplus(struct given *g, enum fdstore_role role, const struct addr *local);
 
 /* Whether an untaken socket with this role has the port and the address family of `near`. */
-bool given_has_stored(const struct given *g, enum fdstore_role role, const struct addr *near);
+bool given_in_fdstore(const struct given *g, enum fdstore_role role, const struct addr *near);
 
 /* Whether a socket with this role at this address is still wanted. */
 typedef bool given_is_wanted(const void *owner, enum fdstore_role role, const struct addr *local);

@@ -48,7 +48,7 @@ static enum udp_claim first_claim_in(
 {
 	const struct addr *at = &l->addrs[listener];
 
-	if (ip_is_unspecified(&at->ip) && given_has_stored(given, FDSTORE_CLIENT, at))
+	if (ip_is_unspecified(&at->ip) && given_in_fdstore(given, FDSTORE_CLIENT, at))
 		return UDP_JOIN;
 	return first_claim(l, listener);
 }

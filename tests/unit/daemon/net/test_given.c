@@ -141,11 +141,11 @@ static void the_store_is_matched_by_what_it_is_for(void **state)
 	add(&g, "dht-client-3", d);
 	add(&g, "dht-client-4", s);
 	struct addr near = {.port = other.port};
-	assert_true(given_has_stored(&g, FDSTORE_CLIENT, &other));
-	assert_false(given_has_stored(&g, FDSTORE_PEER, &other));
-	assert_false(given_has_stored(&g, FDSTORE_CLIENT, &near)); /* [::] */
+	assert_true(given_in_fdstore(&g, FDSTORE_CLIENT, &other));
+	assert_false(given_in_fdstore(&g, FDSTORE_PEER, &other));
+	assert_false(given_in_fdstore(&g, FDSTORE_CLIENT, &near)); /* [::] */
 	near.ip = ip_from_v4((const uint8_t[4]){0, 0, 0, 0});
-	assert_true(given_has_stored(&g, FDSTORE_CLIENT, &near));
+	assert_true(given_in_fdstore(&g, FDSTORE_CLIENT, &near));
 	/* A given socket and a stored one are not mixed up. */
 	assert_int_equal(given_take(&g, FDSTORE_NONE, &at), a);
 	assert_int_equal(given_take(&g, FDSTORE_NONE, &at), -1);
@@ -155,7 +155,7 @@ static void the_store_is_matched_by_what_it_is_for(void **state)
 	assert_int_equal(given_take(&g, FDSTORE_KEEP_ALIVE, &at), -1);
 	assert_int_equal(given_take(&g, FDSTORE_PEER, &at), c);
 	assert_int_equal(given_take(&g, FDSTORE_CLIENT, &other), d);
-	assert_false(given_has_stored(&g, FDSTORE_CLIENT, &other));
+	assert_false(given_in_fdstore(&g, FDSTORE_CLIENT, &other));
 	assert_int_equal(g.stored, 3);
 	close(a);
 	close(b);
