@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* checkpoint: the checkpointer decides which records are written to the disk, and loads them at a
+/*
+ * checkpoint: the checkpointer decides which records are written to the disk, and loads them at a
  * start.
  *
  *     lanes ── journals ──▶ checkpoint_plan() ──▶ a batch of puts and deletes ──▶ one transaction
- *     table ── scans ─────▶                   checkpoint_done() ◀──────────────── which has ended
+ *     table ── scans ─────▶ checkpoint_done() ◀────────────────────────── has ended
  *
  * The checkpointer does no I/O. The disk holds an ordered map of short keys and values, which is
  * changed one batch at a time:
