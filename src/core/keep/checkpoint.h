@@ -3,8 +3,8 @@
  * checkpoint: the checkpointer decides which records are written to the disk, and loads them at a
  * start.
  *
- *     lanes ── journals ──▶ checkpoint_plan() ──▶ a batch of puts and deletes ──▶ one transaction
- *     table ── scans ─────▶ checkpoint_done() ◀────────────────────────── has ended
+ *     lanes ── journals ─┬─▶ checkpoint_plan() ──▶ a batch of puts and deletes ──▶ one transaction
+ *     table ── scans ────┘   checkpoint_done() ◀── committed or failed ───────────────────┘
  *
  * The checkpointer does no I/O. The disk holds an ordered map of short keys and values, which is
  * changed one batch at a time:
