@@ -17,7 +17,7 @@ LOOKUP_TRIES = 3
 PROVIDER = "192.0.2.7"
 PORT = 80
 TIMED_OUT = 4  # the status of a change that no quorum has stored in time
-WRITE_S = 3  # OP_WRITE_MS and HOLD_MS: that time
+WRITE_S = 3  # OP_WRITE_MS and PENDING_ACK_MS: that time
 
 
 class Kept:

@@ -88,8 +88,8 @@ struct checkpoint_moment {
 struct checkpoint;
 
 /* Makes the lanes of s journal their changes. first: a lane also delays its reply to a change until
- * checkpoint_settled() reports that the change is durable (hold.h). Borrows s. Returns NULL if
- * memory runs out. */
+ * checkpoint_settled() reports that the change is durable (pending_acks.h). Borrows s. Returns NULL
+ * if memory runs out. */
 struct checkpoint *checkpoint_new(struct server *s, bool first);
 /* Stops the journaling. Call this before s is freed, and while no lane runs. */
 void checkpoint_free(struct checkpoint *cp);

@@ -61,7 +61,8 @@ struct checkpoint {
 	struct undo undo;
 	uint64_t *pushed; /* how far each journal was filled when the batch began */
 	uint64_t sampled_ms, came, changes_s; /* measure the change rate of the busiest journal */
-	uint64_t number; /* number of the batch, as on the tickets that lanes hold (hold.h) */
+	uint64_t number; /* number of the batch, as on the tickets that lanes hold (pending_acks.h)
+	                  */
 	uint64_t whole;  /* the last written batch that had all changes from before it began */
 	bool is_whole;   /* the present batch has them all */
 

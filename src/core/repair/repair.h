@@ -36,7 +36,7 @@
  *   partition count. So two servers that each consider the other the owner never both drop it. A
  *   server remembers that its copy was complete until the owners are complete, even if the
  *   partition is empty. An owner with storage sends a CONFIRM only when the records are on its disk
- *   (hold.h).
+ *   (pending_acks.h).
  * - A server whose tick is late by REPAIR_LATE_MS compares all its partitions at once. If the tick
  *   is much later, others may have replaced it as an owner meanwhile, so all its partitions become
  *   partial again.

@@ -9,9 +9,9 @@
 
 struct save_point lane_save_point(struct lane *l, const struct now *now)
 {
-	if (!l->hold)
+	if (!l->pending_acks)
 		return (struct save_point){0};
-	return hold_point(l->hold, &l->server->saving, now->mono_us);
+	return pending_acks_point(l->pending_acks, &l->server->saving, now->mono_us);
 }
 
 /* Whether changes made up to `since` are saved; since->turn 0: up to now. */
@@ -25,25 +25,25 @@ static enum saving_state state_since(const struct lane *l, const struct save_poi
 
 bool lane_may_save(const struct lane *l, const struct save_point *since)
 {
-	return !l->hold || state_since(l, since) != NOT_SAVED;
+	return !l->pending_acks || state_since(l, since) != NOT_SAVED;
 }
 
 /* The first batch that has begun since has the last change, unless it could not take all: then
  * another one is needed. */
 bool lane_hurries(const struct lane *l)
 {
-	if (!l->hold)
+	if (!l->pending_acks)
 		return false;
-	const struct save_point *newest = &l->hold->newest;
+	const struct save_point *newest = &l->pending_acks->newest;
 	return newest->turn && saving_state(&l->server->saving, newest->ticket) == SAVING &&
 	       !saving_has_begun(&l->server->saving, newest->ticket);
 }
 
 /* Corrects the statuses of changes that could not be saved. */
-static void refuse(struct lane *l, enum held_kind kind, uint8_t *statuses, size_t n)
+static void refuse(struct lane *l, enum pending_ack_kind kind, uint8_t *statuses, size_t n)
 {
-	uint8_t last_done = kind == HELD_DONE ? STATUS_BELOW_QUORUM : PEER_STORE_NEWER;
-	uint8_t undone = kind == HELD_DONE ? STATUS_NOT_IN_TIME : PEER_STORE_REFUSED;
+	uint8_t last_done = kind == PENDING_DONE ? STATUS_BELOW_QUORUM : PEER_STORE_NEWER;
+	uint8_t undone = kind == PENDING_DONE ? STATUS_NOT_IN_TIME : PEER_STORE_REFUSED;
 
 	for (size_t i = 0; i < n; i++) {
 		if (statuses[i] > last_done)
@@ -54,10 +54,11 @@ static void refuse(struct lane *l, enum held_kind kind, uint8_t *statuses, size_
 }
 
 /* Adds an answer that waits for the changes made up to `since`; NULL: it cannot wait. */
-static struct held *begin(struct lane *l, enum held_kind kind, const struct flow *flow,
-	const struct save_point *since)
+static struct pending_ack *begin(struct lane *l, enum pending_ack_kind kind,
+	const struct flow *flow, const struct save_point *since)
 {
-	struct held *h = lane_may_save(l, since) ? hold_add(l->hold, since) : NULL;
+	struct pending_ack *h = lane_may_save(l, since) ? pending_acks_add(l->pending_acks, since)
+	                                                : NULL;
 
 	if (!h)
 		return NULL;
@@ -80,12 +81,12 @@ enum stats_id done_when_saved(struct request *rq, struct writer *w, uint8_t coun
 	struct lane *l = rq->lane;
 	uint8_t *statuses = w->start + DONE_HEAD_LEN;
 
-	if (l->hold && !MUTANT(33) && promises(statuses, count)) {
+	if (l->pending_acks && !MUTANT(33) && promises(statuses, count)) {
 		struct save_point since = rq->changed.turn ? rq->changed
 		                                           : lane_save_point(l, rq->now);
 		if (state_since(l, &since) == SAVED)
 			return done_carried_out(rq, w, fingerprint, outcome);
-		struct held *h = begin(l, HELD_DONE, rq->flow, &since);
+		struct pending_ack *h = begin(l, PENDING_DONE, rq->flow, &since);
 		if (h) {
 			h->len = (uint16_t)done_finish(rq, w);
 			assert(h->len <= sizeof(h->bytes));
@@ -94,7 +95,7 @@ enum stats_id done_when_saved(struct request *rq, struct writer *w, uint8_t coun
 			h->id = fingerprint;
 			return outcome;
 		}
-		refuse(l, HELD_DONE, statuses, count);
+		refuse(l, PENDING_DONE, statuses, count);
 		fingerprint = 0;
 	}
 	return done_carried_out(rq, w, fingerprint, outcome);
@@ -113,9 +114,9 @@ void stored_when_saved(struct peer_request *rq, uint64_t newer, uint8_t *statuse
 {
 	struct lane *l = rq->lane;
 
-	if (l->hold && !MUTANT(34)) {
+	if (l->pending_acks && !MUTANT(34)) {
 		struct save_point since = lane_save_point(l, rq->now);
-		struct held *h = begin(l, HELD_STORED, rq->flow, &since);
+		struct pending_ack *h = begin(l, PENDING_STORED, rq->flow, &since);
 		if (h) {
 			memcpy(h->bytes, statuses, n);
 			h->statuses = (uint8_t)n;
@@ -123,19 +124,19 @@ void stored_when_saved(struct peer_request *rq, uint64_t newer, uint8_t *statuse
 			h->newer = newer;
 			return;
 		}
-		refuse(l, HELD_STORED, statuses, n);
+		refuse(l, PENDING_STORED, statuses, n);
 	}
 	put_stored(rq->mail, rq->flow, rq->msg.store.id, newer, (struct span){statuses, n});
 }
 
-static void release(struct lane *l, struct held *h, bool saved, const struct now *now,
+static void release(struct lane *l, struct pending_ack *h, bool saved, const struct now *now,
 	struct mail *mail, struct outbox *out)
 {
-	uint8_t *statuses = h->bytes + (h->kind == HELD_DONE ? DONE_HEAD_LEN : 0);
+	uint8_t *statuses = h->bytes + (h->kind == PENDING_DONE ? DONE_HEAD_LEN : 0);
 
 	if (!saved)
 		refuse(l, h->kind, statuses, h->statuses);
-	if (h->kind == HELD_STORED) {
+	if (h->kind == PENDING_STORED) {
 		put_stored(mail, &h->flow, h->id, h->newer, (struct span){statuses, h->statuses});
 		return;
 	}
@@ -146,13 +147,13 @@ static void release(struct lane *l, struct held *h, bool saved, const struct now
 }
 
 /* Whether an answer can leave now, and what it then says about the change. */
-static enum saving_state state_of(struct lane *l, const struct held *h, uint64_t now_us)
+static enum saving_state state_of(struct lane *l, const struct pending_ack *h, uint64_t now_us)
 {
 	enum saving_state state = saving_state(&l->server->saving, h->since.ticket);
 
 	if (state != SAVING)
 		return state;
-	if (now_us >= hold_deadline_us(h)) {
+	if (now_us >= pending_acks_deadline_us(h)) {
 		saving_is_late(&l->server->saving);
 		return NOT_SAVED;
 	}
@@ -164,29 +165,29 @@ size_t lane_release(
 {
 	size_t first = out->count;
 
-	while (l->hold && out->count - first < room) {
-		struct held *h = hold_first(l->hold);
+	while (l->pending_acks && out->count - first < room) {
+		struct pending_ack *h = pending_acks_first(l->pending_acks);
 		enum saving_state state = h ? state_of(l, h, now->mono_us) : SAVING;
-		if (state == SAVING || (h->kind == HELD_STORED && mail_room(mail) == 0))
+		if (state == SAVING || (h->kind == PENDING_STORED && mail_room(mail) == 0))
 			break;
 		release(l, h, state == SAVED, now, mail, out);
-		hold_drop(l->hold);
+		pending_acks_drop(l->pending_acks);
 	}
 	return out->count - first;
 }
 
 uint64_t lane_release_us(const struct lane *l)
 {
-	const struct held *h = l->hold ? hold_first(l->hold) : NULL;
+	const struct pending_ack *h = l->pending_acks ? pending_acks_first(l->pending_acks) : NULL;
 
 	if (!h)
 		return UINT64_MAX;
 	return l->finishing || saving_state(&l->server->saving, h->since.ticket) != SAVING
 	               ? 0
-	               : hold_deadline_us(h);
+	               : pending_acks_deadline_us(h);
 }
 
-bool lane_holds(const struct lane *l)
+bool lane_has_pending_acks(const struct lane *l)
 {
-	return l->hold && hold_first(l->hold) != NULL;
+	return l->pending_acks && pending_acks_first(l->pending_acks) != NULL;
 }

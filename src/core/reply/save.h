@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
  * save: in the storage mode "sync", delays the reply to a change until the change is on the disk.
- * In the other modes these functions send the reply at once. state/hold.h has the queue.
+ * In the other modes these functions send the reply at once. state/pending_acks.h has the queue.
  */
 #ifndef DHT_CORE_REPLY_SAVE_H
 #define DHT_CORE_REPLY_SAVE_H
@@ -34,7 +34,7 @@ size_t lane_release(
 uint64_t lane_release_us(const struct lane *l);
 
 /* Whether answers wait for the disk: then call lane_tick() after each write to it. */
-bool lane_holds(const struct lane *l);
+bool lane_has_pending_acks(const struct lane *l);
 
 /* Whether an answer waits, or will wait, for a change that no batch has yet: the checkpointer
  * (checkpoint.h) should begin one. */

@@ -373,7 +373,7 @@ void lane_tick(struct lane *l, const struct now *now, struct outbox *out)
 
 bool lane_is_waited_for(const struct lane *l)
 {
-	if (lane_holds(l))
+	if (lane_has_pending_acks(l))
 		return true;
 	return l->coordinator &&
 	       (coordinator_is_waited_for(l->coordinator) || interest_is_waited_for(l->interest));

@@ -62,7 +62,7 @@ static int save(
 {
 	struct server *s = l->server;
 
-	if (!s->journals || change < 0 || (!wrote->any && !l->hold))
+	if (!s->journals || change < 0 || (!wrote->any && !l->pending_acks))
 		return change;
 	if (wrote->little && !s->save_first) {
 		marks_set(&s->small, key->partition);
@@ -71,7 +71,7 @@ static int save(
 	if (journal_push(s->journals[l->index], key->hash, &wrote->record))
 		return change;
 	marks_set(&s->missed, key->partition);
-	return l->hold ? DHT_EBUSY : change;
+	return l->pending_acks ? DHT_EBUSY : change;
 }
 
 static int store(struct lane *l, const struct table_key *key, const struct record *r, bool news,
@@ -193,7 +193,7 @@ int lane_withdraw(struct lane *l, const struct table_key *key, const struct ip *
 	struct record r;
 
 	if (!table_find(l->server->table, key, ip, port, now_ms, &r)) {
-		if (!l->hold)
+		if (!l->pending_acks)
 			return TABLE_UNCHANGED;
 		/* As in save(): another lane may be withdrawing it. This withdrawal then ends when
 		 * that one does. */

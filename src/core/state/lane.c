@@ -65,7 +65,7 @@ int server_record_changes(struct server *s, bool first)
 	for (uint32_t i = 0; i <= s->lane_count && ok; i++)
 		ok = (s->journals[i] = journal_new()) != NULL;
 	for (uint32_t i = 0; i < s->lane_count && ok && first; i++)
-		ok = (s->lanes[i]->hold = hold_new()) != NULL;
+		ok = (s->lanes[i]->pending_acks = pending_acks_new()) != NULL;
 	if (!ok)
 		server_forget_changes(s);
 	return ok ? 0 : DHT_ENOMEM;
@@ -80,8 +80,8 @@ void server_forget_changes(struct server *s)
 	s->save_first = false;
 	atomic_store(&s->unread, false);
 	for (uint32_t i = 0; i < s->lane_count; i++) {
-		hold_free(s->lanes[i]->hold);
-		s->lanes[i]->hold = NULL;
+		pending_acks_free(s->lanes[i]->pending_acks);
+		s->lanes[i]->pending_acks = NULL;
 	}
 }
 

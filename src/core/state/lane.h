@@ -15,7 +15,7 @@
 #include "core/member/parts.h"
 #include "core/member/view.h"
 #include "core/seal/mail.h"
-#include "core/state/hold.h"
+#include "core/state/pending_acks.h"
 #include "core/state/journal.h"
 #include "core/state/policy.h"
 #include "core/table/version.h"
@@ -89,13 +89,13 @@ struct lane {
 	struct rng rng;
 	struct proof_tokens tokens, connections; /* copies of the server's secrets */
 	struct seal_stream stream;
-	struct coordinator *coordinator; /* NULL: in no cluster, or the cluster's lane */
-	struct interest *interest;       /* NULL: in no cluster, or the cluster's lane */
-	struct hold *hold;               /* NULL: answers do not wait for the disk */
-	bool finishing;                  /* the server is ending: answers no longer wait */
-	bool others_first;               /* in a cluster: the last tick asked others first */
-	struct arrival arrival;          /* of the datagram that it handles */
-	uint64_t ip_mix[2];              /* random, odd: spread addresses over distinct */
+	struct coordinator *coordinator;   /* NULL: in no cluster, or the cluster's lane */
+	struct interest *interest;         /* NULL: in no cluster, or the cluster's lane */
+	struct pending_acks *pending_acks; /* NULL: answers do not wait for the disk */
+	bool finishing;                    /* the server is ending: answers no longer wait */
+	bool others_first;                 /* in a cluster: the last tick asked others first */
+	struct arrival arrival;            /* of the datagram that it handles */
+	uint64_t ip_mix[2];                /* random, odd: spread addresses over distinct */
 
 	/* Scratch memory. Its contents mean nothing between two calls, and it is never cleared as a
 	 * whole. */

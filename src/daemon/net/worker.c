@@ -303,7 +303,7 @@ static int timeout_ms(const struct worker *w, const struct now *now)
  * free old views. */
 static int wait(struct worker *w, struct epoll_event *events, const struct now *now)
 {
-	if (lane_holds(w->parts.lane))
+	if (lane_has_pending_acks(w->parts.lane))
 		storage_await(w->parts.storage, w->parts.index);
 	if (lane_hurries(w->parts.lane))
 		storage_hurry(w->parts.storage);

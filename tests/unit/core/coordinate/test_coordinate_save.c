@@ -60,7 +60,7 @@ static void the_disk_is_the_first_to_be_done(void **state)
 	/* After this point no client waits for the disk. */
 	net_run_until(net, 1);
 	net_expect(net, STORED);
-	assert_false(lane_hurries(l) || lane_holds(l));
+	assert_false(lane_hurries(l) || lane_has_pending_acks(l));
 }
 
 static void the_disk_is_the_last(void **state)
@@ -73,7 +73,7 @@ static void the_disk_is_the_last(void **state)
 	net_run(net, 100);
 	assert_int_equal(net->answer_count, 0);
 	/* It only waits for the batch that is under way. */
-	assert_true(lane_holds(l));
+	assert_true(lane_has_pending_acks(l));
 	assert_false(lane_hurries(l));
 	end(true);
 	net_run_until(net, 1);

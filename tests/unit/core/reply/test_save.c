@@ -68,7 +68,7 @@ static void done_is_said_when_it_is_saved(void **state)
 	struct scene *s = *state;
 
 	rig_expect(s->rig, TRUSTED, ANNOUNCE, NULL);
-	assert_true(lane_holds(s->rig->lane) && lane_is_waited_for(s->rig->lane));
+	assert_true(lane_has_pending_acks(s->rig->lane) && lane_is_waited_for(s->rig->lane));
 	/* Other clients find the record at once. */
 	rig_expect(s->rig, OTHER, "00 0004 deadbeef", "03 0010" IP_7);
 	comes(s, 10, NULL);
@@ -76,7 +76,7 @@ static void done_is_said_when_it_is_saved(void **state)
 	write_all(s);
 	assert_int_equal(lane_deadline(s->rig->lane), 0);
 	comes(s, 0, DONE);
-	assert_false(lane_holds(s->rig->lane));
+	assert_false(lane_has_pending_acks(s->rig->lane));
 	rig_expect(s->rig, TRUSTED, WITHDRAW, NULL);
 	write_all(s);
 	comes(s, 0, WITHDRAWN);
@@ -93,7 +93,7 @@ static void an_address_waits_with_its_done(void **state)
 	comes(s, 0, "14 001e" TXID "0000003c 01 00" IP_7);
 	/* The disk does not answer. The status in the DONE says that the change is not saved. */
 	rig_expect(s->rig, TRUSTED, "13 0022" TXID "1f90" IP_7 "01 04 deadbeef 0300", NULL);
-	comes(s, HOLD_MS, "14 001e" TXID "00000000 01 04" IP_7);
+	comes(s, PENDING_ACK_MS, "14 001e" TXID "00000000 01 04" IP_7);
 }
 
 static void what_came_while_a_batch_was_written_waits_for_the_next(void **state)
@@ -175,7 +175,7 @@ static void a_disk_that_is_silent(void **state)
 	struct scene *s = *state;
 
 	rig_expect(s->rig, TRUSTED, ANNOUNCE, NULL);
-	comes(s, HOLD_MS - 1, NULL);
+	comes(s, PENDING_ACK_MS - 1, NULL);
 	assert_int_equal(lane_deadline(s->rig->lane), s->rig->now.mono_us + 1000);
 	comes(s, 1, NOT_IN_TIME);
 	write_all(s);
@@ -192,7 +192,7 @@ static void a_batch_that_stalls(void **state)
 	write_all(s);
 	rig_expect(s->rig, TRUSTED, ANNOUNCE, NULL);
 	assert_true(begin(s));
-	comes(s, HOLD_MS - 1, NULL);
+	comes(s, PENDING_ACK_MS - 1, NULL);
 	rig_expect(s->rig, TRUSTED, WITHDRAW, NULL);
 	comes(s, 1, NOT_IN_TIME);
 	rig_expect(s->rig, TRUSTED, ANNOUNCE, NOT_IN_TIME);
@@ -216,7 +216,7 @@ static void too_many_wait(void **state)
 	char announce[128];
 	size_t held = 0, refused = 0;
 
-	for (unsigned i = 0; i < HOLD_SLOTS + 10; i++) {
+	for (unsigned i = 0; i < PENDING_ACKS_MAX + 10; i++) {
 		snprintf(announce, sizeof(announce),
 			"12 0024 %016x 0000003c 1f90" IP_7 "01 04 deadbeef", i);
 		if (rig_send(s->rig, TRUSTED, announce) == 0)
@@ -224,7 +224,7 @@ static void too_many_wait(void **state)
 		else
 			refused++;
 	}
-	assert_int_equal(held, HOLD_SLOTS);
+	assert_int_equal(held, PENDING_ACKS_MAX);
 	assert_int_equal(rig_stat(s->rig, STATS_NOT_SAVED), refused);
 	write_all(s);
 	while (held) {

@@ -1,24 +1,24 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * hold: answers that wait until what they promise is on the disk.
+ * pending_acks: answers that wait until what they promise is on the disk.
  *
- *     lane:    changes the table, writes it to its journal ─▶ hold_add()
+ *     lane:    changes the table, writes it to its journal ─▶ pending_acks_add()
  *     storage: a batch with all that the journals had ─▶ on the disk ─▶ saving: safe
- *     lane:    hold_first() ─▶ is it safe? ─▶ the answer leaves
+ *     lane:    pending_acks_first() ─▶ is it safe? ─▶ the answer leaves
  *
  * Batches are numbered. After a lane has written a change to its journal, it takes a ticket: the
  * number of the last batch that has begun. The next batch that begins has the change, and when that
  * one is safe, so is the change. When a batch fails, all answers with a ticket up to then say that
  * their change was not saved, even if only a part of it was in the batch.
  *
- * Each lane has a hold of its own, with room for HOLD_SLOTS answers. They leave in the order in
- * which their changes were made, not in the order in which they came here: a change may have waited
- * for other servers first. When the hold is full, or the disk has been silent for HOLD_MS, an
- * answer says that the change was not stored in time. Later answers then say so at once, until the
- * batch that was under way is over.
+ * Each lane has a queue of its own, with room for PENDING_ACKS_MAX answers. They leave in the order
+ * in which their changes were made, not in the order in which they came here: a change may have
+ * waited for other servers first. When the queue is full, or the disk has been silent for
+ * PENDING_ACK_MS, an answer says that the change was not stored in time. Later answers then say so
+ * at once, until the batch that was under way is over.
  */
-#ifndef DHT_CORE_STATE_HOLD_H
-#define DHT_CORE_STATE_HOLD_H
+#ifndef DHT_CORE_STATE_PENDING_ACKS_H
+#define DHT_CORE_STATE_PENDING_ACKS_H
 
 #include <stdatomic.h>
 #include <stdbool.h>
@@ -29,9 +29,9 @@
 #include "core/io/flow.h"
 #include "wire/msg.h"
 
-#define HOLD_SLOTS 4096
-#define HOLD_MS    3000
-#define HELD_MAX   (MSG_HEADER_LEN + MSG_TXID_LEN + 4 + 1 + UINT8_MAX + 16) /* a DONE */
+#define PENDING_ACKS_MAX 4096
+#define PENDING_ACK_MS   3000
+#define PENDING_ACK_LEN  (MSG_HEADER_LEN + MSG_TXID_LEN + 4 + 1 + UINT8_MAX + 16) /* a DONE */
 
 /* How far saving has come. All lanes and the checkpointer share one of these. */
 struct saving {
@@ -55,8 +55,8 @@ bool saving_has_begun(const struct saving *s, uint64_t ticket);
 /* Whether changes made now will not be saved, or not in time, because the disk takes nothing. */
 bool saving_fails(const struct saving *s);
 
-/* An answer has waited for HOLD_MS in vain: as long as the batch under way lasts, no other answer
- * need wait. */
+/* An answer has waited for PENDING_ACK_MS in vain: as long as the batch under way lasts, no other
+ * answer need wait. */
 void saving_is_late(struct saving *s);
 
 /* For the checkpointer. A batch begins; call this before looking into any journal. Gives the
@@ -73,12 +73,12 @@ struct save_point {
 	uint64_t ticket, since_us;
 };
 
-enum held_kind {
-	HELD_DONE,   /* bytes: the datagram */
-	HELD_STORED, /* bytes: the statuses */
+enum pending_ack_kind {
+	PENDING_DONE,   /* bytes: the datagram */
+	PENDING_STORED, /* bytes: the statuses */
 };
 
-struct held {
+struct pending_ack {
 	struct heap_node node; /* in the heap, by turn */
 	struct save_point since;
 	struct flow flow;
@@ -86,32 +86,32 @@ struct held {
 	uint8_t kind;
 	uint8_t statuses; /* how many statuses; in a DONE they stand behind DONE_HEAD_LEN bytes */
 	uint16_t len;     /* of a DONE */
-	uint8_t bytes[HELD_MAX];
+	uint8_t bytes[PENDING_ACK_LEN];
 };
 
-struct hold {
+struct pending_acks {
 	struct save_point newest; /* the last moment that was given */
 	struct heap waiting;
-	struct heap_node *places[HOLD_SLOTS];
+	struct heap_node *places[PENDING_ACKS_MAX];
 };
 
 /* NULL when there is no memory. */
-struct hold *hold_new(void);
-void hold_free(struct hold *h);
+struct pending_acks *pending_acks_new(void);
+void pending_acks_free(struct pending_acks *h);
 
 /* Gives the present moment. The next batch that begins has all that was changed before. */
-struct save_point hold_point(struct hold *h, struct saving *s, uint64_t now_us);
+struct save_point pending_acks_point(struct pending_acks *h, struct saving *s, uint64_t now_us);
 
-/* Adds an answer, which the caller fills in. NULL: the hold is full, or there is no memory. */
-struct held *hold_add(struct hold *h, const struct save_point *since);
+/* Adds an answer, which the caller fills in. NULL: the queue is full, or there is no memory. */
+struct pending_ack *pending_acks_add(struct pending_acks *h, const struct save_point *since);
 
 /* The answer with the earliest turn; NULL: there is none. */
-struct held *hold_first(const struct hold *h);
-void hold_drop(struct hold *h);
+struct pending_ack *pending_acks_first(const struct pending_acks *h);
+void pending_acks_drop(struct pending_acks *h);
 
-static inline uint64_t hold_deadline_us(const struct held *first)
+static inline uint64_t pending_acks_deadline_us(const struct pending_ack *first)
 {
-	return first->since.since_us + HOLD_MS * UINT64_C(1000);
+	return first->since.since_us + PENDING_ACK_MS * UINT64_C(1000);
 }
 
 #endif

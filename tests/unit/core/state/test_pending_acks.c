@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-#include "core/state/hold.h"
+#include "core/state/pending_acks.h"
 
 #include "../../unit.h"
 
@@ -76,36 +76,36 @@ static void a_batch_that_takes_too_long(void **state)
 
 static void answers_leave_in_the_order_of_their_changes(void **state)
 {
-	struct hold *h = hold_new();
+	struct pending_acks *h = pending_acks_new();
 	struct save_point late, since;
 	struct saving s;
 
 	(void)state;
 	assert_non_null(h);
-	assert_null(hold_first(h));
+	assert_null(pending_acks_first(h));
 	saving_init(&s);
-	late = hold_point(h, &s, 0);
-	for (uint64_t in = 1, out = 1; out < 3 * HOLD_SLOTS; out++) {
-		struct held *room;
-		while (in < 3 * HOLD_SLOTS && (room = hold_add(h, &late))) {
+	late = pending_acks_point(h, &s, 0);
+	for (uint64_t in = 1, out = 1; out < 3 * PENDING_ACKS_MAX; out++) {
+		struct pending_ack *room;
+		while (in < 3 * PENDING_ACKS_MAX && (room = pending_acks_add(h, &late))) {
 			room->id = in++;
-			late = hold_point(h, &s, in);
+			late = pending_acks_point(h, &s, in);
 		}
-		assert_true(in == 3 * HOLD_SLOTS || in - out == HOLD_SLOTS);
-		assert_int_equal(hold_first(h)->id, out);
-		hold_drop(h);
+		assert_true(in == 3 * PENDING_ACKS_MAX || in - out == PENDING_ACKS_MAX);
+		assert_int_equal(pending_acks_first(h)->id, out);
+		pending_acks_drop(h);
 	}
-	assert_null(hold_first(h));
+	assert_null(pending_acks_first(h));
 	/* Answers leave in the order of their changes, even if the first change's answer was ready
 	 * last. */
 	for (int i = 0; i < 2; i++) {
-		since = i ? late : hold_point(h, &s, 0);
-		assert_non_null(hold_add(h, &since));
+		since = i ? late : pending_acks_point(h, &s, 0);
+		assert_non_null(pending_acks_add(h, &since));
 	}
-	assert_int_equal(hold_first(h)->since.turn, late.turn);
-	hold_drop(h);
-	assert_int_equal(hold_first(h)->since.turn, late.turn + 1);
-	hold_free(h);
+	assert_int_equal(pending_acks_first(h)->since.turn, late.turn);
+	pending_acks_drop(h);
+	assert_int_equal(pending_acks_first(h)->since.turn, late.turn + 1);
+	pending_acks_free(h);
 }
 
 UNIT_MAIN()

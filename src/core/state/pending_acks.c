@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-#include "core/state/hold.h"
+#include "core/state/pending_acks.h"
 
 #include <assert.h>
 #include <stdlib.h>
@@ -80,32 +80,33 @@ void saving_give_up(struct saving *s)
 
 /* ---- Answers that wait ---- */
 
-struct hold *hold_new(void)
+struct pending_acks *pending_acks_new(void)
 {
-	struct hold *h = calloc(1, sizeof(*h));
+	struct pending_acks *h = calloc(1, sizeof(*h));
 
 	if (h)
-		heap_init(&h->waiting, h->places, HOLD_SLOTS);
+		heap_init(&h->waiting, h->places, PENDING_ACKS_MAX);
 	return h;
 }
 
-void hold_free(struct hold *h)
+void pending_acks_free(struct pending_acks *h)
 {
-	while (h && hold_first(h))
-		hold_drop(h);
+	while (h && pending_acks_first(h))
+		pending_acks_drop(h);
 	free(h);
 }
 
-struct save_point hold_point(struct hold *h, struct saving *s, uint64_t now_us)
+struct save_point pending_acks_point(struct pending_acks *h, struct saving *s, uint64_t now_us)
 {
 	h->newest = (struct save_point){
 		.turn = h->newest.turn + 1, .ticket = saving_ticket(s), .since_us = now_us};
 	return h->newest;
 }
 
-struct held *hold_add(struct hold *h, const struct save_point *since)
+struct pending_ack *pending_acks_add(struct pending_acks *h, const struct save_point *since)
 {
-	struct held *one = h->waiting.count < HOLD_SLOTS ? calloc(1, sizeof(*one)) : NULL;
+	struct pending_ack *one = h->waiting.count < PENDING_ACKS_MAX ? calloc(1, sizeof(*one))
+	                                                              : NULL;
 
 	assert(since->turn);
 	if (!one)
@@ -115,16 +116,16 @@ struct held *hold_add(struct hold *h, const struct save_point *since)
 	return one;
 }
 
-struct held *hold_first(const struct hold *h)
+struct pending_ack *pending_acks_first(const struct pending_acks *h)
 {
 	struct heap_node *first = heap_first(&h->waiting);
 
-	return first ? container_of(first, struct held, node) : NULL;
+	return first ? container_of(first, struct pending_ack, node) : NULL;
 }
 
-void hold_drop(struct hold *h)
+void pending_acks_drop(struct pending_acks *h)
 {
-	struct held *one = hold_first(h);
+	struct pending_ack *one = pending_acks_first(h);
 
 	assert(one);
 	heap_remove(&h->waiting, &one->node);
