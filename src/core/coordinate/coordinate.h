@@ -32,7 +32,7 @@
  *
  * GET, LOOKUP: if this server is a complete owner and has providers, it answers from its table at
  * once. Otherwise it sends a FETCH to the owner that has answered fastest lately. When that one
- * takes longer than usual (late.h; LATE_PATIENCE_MAX_US at most), it asks the next one as well, and
+ * takes longer than usual (rtt.h; RTT_TIMEOUT_MAX_US at most), it asks the next one as well, and
  * so on through the partition's row.
  *
  *  - One complete owner that has some providers is enough. Where it has overflowed (parts.h), this

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: BSD-2-Clause
 libcore_la_SOURCES += \
 	src/core/coordinate/coordinate.c src/core/coordinate/coordinate.h \
-	src/core/coordinate/late.c src/core/coordinate/late.h \
+	src/core/coordinate/rtt.c src/core/coordinate/rtt.h \
 	src/core/coordinate/op.c src/core/coordinate/op.h \
 	src/core/coordinate/op_answer.c \
 	src/core/coordinate/op_read.c \

@@ -293,7 +293,7 @@ void leg_end_if_done(struct leg *leg)
 void leg_heard(struct coordinator *c, struct leg *leg, uint64_t now_us)
 {
 	if (!leg->heard && leg->tries == 1)
-		late_answered(&c->late, leg->slot, &leg->peer, now_us - leg->sent_us);
+		rtt_answered(&c->rtt, leg->slot, &leg->peer, now_us - leg->sent_us);
 	leg->heard = true;
 }
 
@@ -307,9 +307,9 @@ static void leg_is_due(
 	leg->due_us = NEVER;
 	leg->overdue = true;
 	if (first && !leg->heard)
-		late_missed(&c->late, leg->slot, &leg->peer, now->mono_us);
+		rtt_missed(&c->rtt, leg->slot, &leg->peer, now->mono_us);
 	if (op_is_read(leg->op) && read_hedge(c, v, leg, now) && first && !leg->over) {
-		leg->due_us = now->mono_us + LATE_PATIENCE_MAX_US;
+		leg->due_us = now->mono_us + RTT_TIMEOUT_MAX_US;
 	} else if (leg->tries < OP_TRIES && !leg->over) {
 		op_count(c, STATS_CLUSTER_RETRIES);
 		leg_queue(c, leg);

@@ -33,7 +33,7 @@
 #include "base/rng.h"
 #include "core/reply/reply.h"
 #include "core/coordinate/coordinate.h"
-#include "core/coordinate/late.h"
+#include "core/coordinate/rtt.h"
 #include "wire/hash.h"
 
 #define OP_HASHES       UINT8_MAX /* in one op */
@@ -167,7 +167,7 @@ struct coordinator {
 	struct link open, answering, lingering;
 	struct link ready; /* queues with a leg */
 	struct leg_queue queues[RING_SLOTS];
-	struct late late;
+	struct rtt rtt;
 	struct heap due;
 	struct hmap fingerprints, ids;
 	struct heap_node *due_slots[OPS_MAX];

@@ -26,9 +26,9 @@ static uint16_t next_to_ask(const struct coordinator *c, const struct view *v, c
 		uint16_t slot = row[at];
 		if (!view_can_ask(v, slot) || op_has_asked(op, v, slot, i))
 			continue;
-		uint64_t rank = late_rank(&c->late, v, slot, op->salt, now_us);
+		uint64_t rank = rtt_rank(&c->rtt, v, slot, op->salt, now_us);
 		rank |= at < v->replicas ? 0 : UINT64_C(1) << 32;
-		rank |= op->swarms && !v->members[slot].swarms ? LATE_RANK_LESSER : 0;
+		rank |= op->swarms && !v->members[slot].swarms ? RTT_RANK_LESSER : 0;
 		if (rank < best_rank) {
 			best_rank = rank;
 			best = slot;

@@ -121,10 +121,10 @@ static struct peer_msg message_of(
 static uint64_t wait_us(const struct coordinator *c, const struct leg *leg)
 {
 	if (leg->tries == 1)
-		return late_patience_us(&c->late, leg->slot, &leg->peer);
+		return rtt_timeout_us(&c->rtt, leg->slot, &leg->peer);
 	if (op_is_read(leg->op))
 		return READ_AGAIN_US;
-	return (uint64_t)LATE_PATIENCE_MAX_US << (leg->tries - 1);
+	return (uint64_t)RTT_TIMEOUT_MAX_US << (leg->tries - 1);
 }
 
 static void leg_send(struct sending *s, struct leg *leg)

@@ -1,39 +1,39 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-#include "core/coordinate/late.h"
+#include "core/coordinate/rtt.h"
 
 #include <assert.h>
 
-#define SMOOTHING   8
-#define PATIENCE    4
-#define UNKNOWN_US  50000 /* assumed for a member of which nothing is known */
-#define STEP_MIN_US 256   /* members that are quicker than this count as equal */
+#define SMOOTHING      8
+#define TIMEOUT_FACTOR 4
+#define UNKNOWN_US     50000 /* assumed for a member of which nothing is known */
+#define STEP_MIN_US    256   /* members that are quicker than this count as equal */
 
 #define RANK_SUSPECT (UINT32_C(1) << 31)
 #define RANK_SLOW    (UINT32_C(1) << 30)
 #define SALT_BITS    16 /* the lowest bits; the step stands above them */
 
 /* What is known of a member; NULL when its slot had another member before. */
-static const struct late_peer *known(const struct late *l, uint16_t slot, const struct addr *id)
+static const struct rtt_peer *known(const struct rtt *l, uint16_t slot, const struct addr *id)
 {
 	assert(slot < RING_SLOTS);
 	return addr_equal(&l->peers[slot].id, id) ? &l->peers[slot] : NULL;
 }
 
 /* A member's place, cleared when its slot had another member before. */
-static struct late_peer *place(struct late *l, uint16_t slot, const struct addr *id)
+static struct rtt_peer *place(struct rtt *l, uint16_t slot, const struct addr *id)
 {
-	struct late_peer *p = &l->peers[slot];
+	struct rtt_peer *p = &l->peers[slot];
 
 	assert(slot < RING_SLOTS);
 	if (!addr_equal(&p->id, id))
-		*p = (struct late_peer){.id = *id};
+		*p = (struct rtt_peer){.id = *id};
 	return p;
 }
 
-void late_answered(struct late *l, uint16_t slot, const struct addr *id, uint64_t took_us)
+void rtt_answered(struct rtt *l, uint16_t slot, const struct addr *id, uint64_t took_us)
 {
-	struct late_peer *p = place(l, slot, id);
-	uint32_t took = took_us < LATE_SLOW_US ? (uint32_t)took_us : LATE_SLOW_US;
+	struct rtt_peer *p = place(l, slot, id);
+	uint32_t took = took_us < RTT_SLOW_US ? (uint32_t)took_us : RTT_SLOW_US;
 
 	p->slow_until_us = 0;
 	if (p->usual_us == 0)
@@ -44,21 +44,21 @@ void late_answered(struct late *l, uint16_t slot, const struct addr *id, uint64_
 		p->usual_us = 1;
 }
 
-void late_missed(struct late *l, uint16_t slot, const struct addr *id, uint64_t now_us)
+void rtt_missed(struct rtt *l, uint16_t slot, const struct addr *id, uint64_t now_us)
 {
-	place(l, slot, id)->slow_until_us = now_us + LATE_SLOW_US;
+	place(l, slot, id)->slow_until_us = now_us + RTT_SLOW_US;
 }
 
-uint64_t late_patience_us(const struct late *l, uint16_t slot, const struct addr *id)
+uint64_t rtt_timeout_us(const struct rtt *l, uint16_t slot, const struct addr *id)
 {
-	const struct late_peer *p = known(l, slot, id);
+	const struct rtt_peer *p = known(l, slot, id);
 
 	if (!p || p->usual_us == 0)
-		return LATE_PATIENCE_MAX_US;
-	uint64_t us = UINT64_C(1) * PATIENCE * p->usual_us;
-	if (us < LATE_PATIENCE_MIN_US)
-		return LATE_PATIENCE_MIN_US;
-	return us < LATE_PATIENCE_MAX_US ? us : LATE_PATIENCE_MAX_US;
+		return RTT_TIMEOUT_MAX_US;
+	uint64_t us = UINT64_C(1) * TIMEOUT_FACTOR * p->usual_us;
+	if (us < RTT_TIMEOUT_MIN_US)
+		return RTT_TIMEOUT_MIN_US;
+	return us < RTT_TIMEOUT_MAX_US ? us : RTT_TIMEOUT_MAX_US;
 }
 
 /* The number of doublings from STEP_MIN_US to us. */
@@ -71,11 +71,11 @@ static uint32_t step_of(uint32_t us)
 	return step;
 }
 
-uint32_t late_rank(
-	const struct late *l, const struct view *v, uint16_t slot, uint32_t salt, uint64_t now_us)
+uint32_t rtt_rank(
+	const struct rtt *l, const struct view *v, uint16_t slot, uint32_t salt, uint64_t now_us)
 {
 	const struct view_member *m = &v->members[slot];
-	const struct late_peer *p = known(l, slot, &m->id);
+	const struct rtt_peer *p = known(l, slot, &m->id);
 	uint32_t us = m->rtt_us ? m->rtt_us : UNKNOWN_US;
 
 	if (p && p->usual_us)
