@@ -37,9 +37,12 @@ include $(top_srcdir)/src/client/local.mk
 include $(top_srcdir)/src/folder/local.mk
 include $(top_srcdir)/src/tools/local.mk
 if SERVICES
+include $(top_srcdir)/src/conf/local.mk
+include $(top_srcdir)/src/http/local.mk
+endif
+if SERVER
 include $(top_srcdir)/src/core/local.mk
 include $(top_srcdir)/src/daemon/local.mk
-include $(top_srcdir)/src/http/local.mk
 endif
 if SHARE
 include $(top_srcdir)/src/share/local.mk
@@ -73,6 +76,7 @@ include $(top_srcdir)/tests/unit/http/local.mk
 include $(top_srcdir)/tests/unit/tools/local.mk
 endif
 if WHOLE
+include $(top_srcdir)/tests/unit/conf/local.mk
 include $(top_srcdir)/tests/unit/share/local.mk
 endif
 endif

@@ -101,3 +101,10 @@ $(man_put_links): man/dht_put.3
 	$(man_link)
 
 EXTRA_DIST += man/update.py
+
+if WHOLE
+# Writes the files in etc, and the lists of settings in the manual, from the tables of settings.
+noinst_PROGRAMS += mkconf
+mkconf_SOURCES = man/mkconf.c
+mkconf_LDADD = $(dhtd_LDADD) libshare.la
+endif

@@ -318,7 +318,8 @@ part() (
 do_parts() {
 	say 'without the server, without dht-share, and with musl'
 	install musl || return
-	step 'no server' part no-server 'dht dht-share' 'lmdb liburcu-qsbr' --disable-server &&
+	step 'no server' part no-server 'dht dht-share' 'lmdb liburcu-qsbr libsystemd' \
+		--disable-server &&
 		step 'no dht-share' part no-share 'dht dhtctl dhtd' libcurl --disable-share &&
 		step 'only the client' part client dht \
 			'lmdb liburcu-qsbr libcurl libconfig libsystemd libmicrohttpd' \

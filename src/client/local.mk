@@ -5,6 +5,10 @@ noinst_LTLIBRARIES += libprofile.la
 libprofile_la_SOURCES = src/client/profile.c src/client/profile.h
 libprofile_la_LIBADD = $(INIH_LIBS)
 
+# Hashes as text, which dhtd's page reads as the clients do.
+noinst_LTLIBRARIES += libhashtext.la
+libhashtext_la_SOURCES = src/client/hashtext.c
+
 # Everything, for the programs and the tests of the tree.
 noinst_LTLIBRARIES += libclient.la
 libclient_la_SOURCES = \
@@ -17,7 +21,6 @@ libclient_la_SOURCES = \
 	src/client/handle.c src/client/handle.h \
 	src/client/hashfile.c \
 	src/client/hashset.c src/client/hashset.h \
-	src/client/hashtext.c \
 	src/client/keep.c src/client/keep.h \
 	src/client/plain.c \
 	src/client/providers.c src/client/providers.h \
@@ -29,7 +32,7 @@ libclient_la_SOURCES = \
 	src/client/state.h \
 	src/client/text.c \
 	src/client/watching.c
-libclient_la_LIBADD = libprofile.la libwire.la $(NETTLE_LIBS) $(SODIUM_LIBS)
+libclient_la_LIBADD = libhashtext.la libprofile.la libwire.la $(NETTLE_LIBS) $(SODIUM_LIBS)
 
 # What is installed: the same, with nothing visible but dht.h's names.
 lib_LTLIBRARIES += libdht.la

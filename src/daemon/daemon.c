@@ -40,10 +40,11 @@ static void say_ready(const struct daemon *d)
 	char text[ADDR_TEXT_MAX];
 
 	addr_format(&d->listeners.addrs[0], text);
-	if (d->conf.main_file)
-		log_info("configured by %s", d->conf.main_file);
+	if (d->conf.src.main_file)
+		log_info("configured by %s", d->conf.src.main_file);
 	log_event(LOG_EVENT_READY,
-		(struct log_field[]){{"DHT_ADDRESS", text}, {"DHT_FILE", d->conf.main_file}, {0}},
+		(struct log_field[]){
+			{"DHT_ADDRESS", text}, {"DHT_FILE", d->conf.src.main_file}, {0}},
 		"ready on %s (%zu worker%s)", text, d->worker_count,
 		d->worker_count == 1 ? "" : "s");
 	for (size_t i = 1; i < d->listeners.count; i++) {

@@ -11,8 +11,8 @@
 #include <sys/stat.h>
 
 #include "base/hex.h"
+#include "conf/secret.h"
 #include "daemon/conf/key_file.h"
-#include "daemon/conf/secret.h"
 #include "daemon/key_watch.h"
 #include "daemon/keyring.h"
 #include "daemon/log/log.h"

@@ -384,7 +384,7 @@ void daemon_restart_trouble(const struct daemon *d, char told[HEALTH_FAULT_MAX])
  * The groups are checked only when dhtd makes the control socket itself. */
 static int load(struct daemon *d, struct conf *next, struct faults *f)
 {
-	const char *file = d->cmdline->file ? d->conf.main_file : NULL;
+	const char *file = d->cmdline->file ? d->conf.src.main_file : NULL;
 	int err = daemon_load(d->cmdline, file, next, f);
 
 	conf_take_names(&d->conf, next);

@@ -9,8 +9,8 @@
 #include <unistd.h>
 
 #include "base/exitcode.h"
+#include "conf/value.h"
 #include "daemon/conf/cmdline.h"
-#include "daemon/conf/value.h"
 #include "daemon/daemon_state.h"
 #include "daemon/log/log.h"
 #include "daemon/store/now.h"
@@ -61,7 +61,7 @@ static bool is_default(const char *folder)
  * or somebody runs a second dhtd by hand. */
 static bool is_own(const struct conf *conf)
 {
-	const char *file = conf->main_file;
+	const char *file = conf->src.main_file;
 
 	return getenv("STATE_DIRECTORY") || conf_is_written(conf, "storage.path") || !file ||
 	       strcmp(file, CMDLINE_DEFAULT_FILE) == 0;

@@ -1,14 +1,7 @@
 # SPDX-License-Identifier: BSD-2-Clause
 noinst_LTLIBRARIES += libdaemon.la
-libdaemon_la_SOURCES =
-libdaemon_la_LIBADD = libsys.la
-
-# dht-share needs these too.
-include $(top_srcdir)/src/daemon/log/local.mk
-include $(top_srcdir)/src/daemon/conf/local.mk
-
-if SERVER
-libdaemon_la_SOURCES += \
+libdaemon_la_LIBADD = libconf.la libhashtext.la
+libdaemon_la_SOURCES = \
 	src/daemon/daemon.c src/daemon/daemon.h \
 	src/daemon/daemon_cluster.c \
 	src/daemon/daemon_figures.c \
@@ -31,8 +24,6 @@ libdaemon_la_SOURCES += \
 	src/daemon/own_address.c src/daemon/own_address.h \
 	src/daemon/restart.c src/daemon/restart.h \
 	src/daemon/watchdog.c src/daemon/watchdog.h
-# The page reads hashes as the clients do.
-libdaemon_la_SOURCES += src/client/hashtext.c
 
 # The control protocol's description as a string. On top of the build folder: in a build in the tree
 # it would lie among the sources otherwise.
@@ -49,13 +40,9 @@ dhtd_SOURCES = src/daemon/main.c
 dhtd_LDADD = libdaemon.la libhttp.la libcore.la $(CONFIG_LIBS) $(SODIUM_LIBS) $(SYSTEMD_LIBS) \
 	$(JANSSON_LIBS) $(LMDB_LIBS) $(URCU_LIBS) -lpthread
 
-# Writes etc/dht.conf and dht.conf(5)'s list from the table of settings.
-noinst_PROGRAMS += mkconf
-mkconf_SOURCES = src/daemon/mkconf.c
-mkconf_LDADD = $(dhtd_LDADD)
-
+include $(top_srcdir)/src/daemon/log/local.mk
+include $(top_srcdir)/src/daemon/conf/local.mk
 include $(top_srcdir)/src/daemon/store/local.mk
 include $(top_srcdir)/src/daemon/net/local.mk
 include $(top_srcdir)/src/daemon/control/local.mk
 include $(top_srcdir)/src/daemon/web/local.mk
-endif

@@ -2,6 +2,7 @@
 noinst_LTLIBRARIES += libhttp.la
 libhttp_la_SOURCES = \
 	src/http/conns.c src/http/conns.h \
+	src/http/exposition.c src/http/exposition.h \
 	src/http/foreign.c src/http/foreign_own.c src/http/foreign.h \
 	src/http/http.c src/http/http.h \
 	src/http/part.c src/http/part.h \

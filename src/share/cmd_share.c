@@ -7,8 +7,10 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/err.h"
 #include "base/exitcode.h"
 #include "base/hex.h"
+#include "conf/conf_print.h"
 #include "folder/folders.h"
 #include "folder/probe.h"
 #include "share/commands.h"
@@ -69,7 +71,7 @@ static bool memory_file(char out[static PATH_MAX])
 
 static int print_config(const struct offer *o, struct console *c)
 {
-	if (conf_print(&o->conf, c->out) == 0)
+	if (conf_print_values(&o->sources, &o->conf, NULL, c->out) == 0)
 		return EXIT_DONE;
 	return fault_set(&c->fault, EXIT_FAILED, "memory", NULL, "no memory");
 }
@@ -128,8 +130,8 @@ static void on_event(void *arg, const struct folders_event *e)
  * own thread and libdht handle. */
 static int start_finder(struct sharing *sh)
 {
-	const struct prefix_list *neighbours = &sh->offer->conf.c.share.neighbours;
-	uint32_t patience_ms = (uint32_t)sh->offer->conf.c.share.patience_ms;
+	const struct prefix_list *neighbours = &sh->offer->conf.neighbours;
+	uint32_t patience_ms = (uint32_t)sh->offer->conf.patience_ms;
 	struct session *s = sh->session;
 	struct finder_conf conf = {
 		.neighbours = neighbours->v,
@@ -227,25 +229,25 @@ static int start_service(struct sharing *sh)
 	const struct service_conf conf = {
 		.listen = o->listen,
 		.listen_count = o->listen_count,
-		.metrics = o->conf.c.share.metrics.v,
-		.metrics_count = o->conf.c.share.metrics.count,
-		.to = o->conf.c.share.to.v,
-		.to_count = o->conf.c.share.to.count,
+		.metrics = o->conf.metrics.v,
+		.metrics_count = o->conf.metrics.count,
+		.to = o->conf.to.v,
+		.to_count = o->conf.to.count,
 		.routes = {.folders = sh->folders,
 			.finder = sh->finder,
-			.names = &o->conf.c.share.names,
-			.announcers = o->conf.c.share.announcers.v,
-			.announcer_count = o->conf.c.share.announcers.count},
+			.names = &o->conf.names,
+			.announcers = o->conf.announcers.v,
+			.announcer_count = o->conf.announcers.count},
 		.places = announced_places(o),
-		.first_ms = o->conf.c.share.wait_for_first_ms,
+		.first_ms = o->conf.wait_for_first_ms,
 		.spool_folder = spool_folder(),
-		.spool_limit = o->conf.c.share.spool,
+		.spool_limit = o->conf.spool,
 		.turned_away = tell_turned_away,
 		.note = tell_relay_trouble,
 		.arg = sh,
-		.connections = (unsigned)o->conf.c.share.connections,
-		.connections_each = (unsigned)o->conf.c.share.client_connections,
-		.idle_s = (uint32_t)(o->conf.c.share.idle_ms / 1000),
+		.connections = (unsigned)o->conf.connections,
+		.connections_each = (unsigned)o->conf.client_connections,
+		.idle_s = (uint32_t)(o->conf.idle_ms / 1000),
 	};
 	struct console *c = &sh->session->console;
 	char reason[HTTP_REASON];
@@ -279,7 +281,7 @@ static void tell_unannounced(const struct sharing *sh)
 {
 	const struct offer *o = sh->offer;
 
-	if (o->conf.c.share.to.count > 0 && o->listen_count > 0 && o->place_count == 0)
+	if (o->conf.to.count > 0 && o->listen_count > 0 && o->place_count == 0)
 		console_note(&sh->session->console,
 			"nobody is told of the files: it listens at no address that the networks "
 			"it serves can reach: %s names one",
@@ -297,9 +299,9 @@ static void tell_places(const struct sharing *sh)
 		addr_format(&sh->offer->listen[i], text);
 		console_note(c, "serving at http://%s", text);
 	}
-	for (size_t i = 0; i < sh->offer->conf.c.share.to.count; i++) {
+	for (size_t i = 0; i < sh->offer->conf.to.count; i++) {
 		char network[PREFIX_TEXT_MAX];
-		prefix_format(&sh->offer->conf.c.share.to.v[i], network);
+		prefix_format(&sh->offer->conf.to.v[i], network);
 		if (offer_is_away(sh->offer, i))
 			console_note(c,
 				"this machine has no address in %s now: it also listens there as "
@@ -309,7 +311,7 @@ static void tell_places(const struct sharing *sh)
 	tell_unannounced(sh);
 	if (sh->offer->folder_count == 0)
 		console_note(c, "no folder is shared: share.folders names them");
-	else if (sh->offer->conf.c.share.to.count == 0)
+	else if (sh->offer->conf.to.count == 0)
 		console_note(c, "only this machine can get the files: %s lets others",
 			is_service ? "share.to = ( \"192.0.2.0/24\" )" : "--to 192.0.2.0/24");
 }
@@ -379,7 +381,7 @@ static int sooner(int a, int b)
  * that sharing must restart. */
 static bool serve(struct sharing *sh)
 {
-	bool serves_others = sh->offer->conf.c.share.to.count > 0;
+	bool serves_others = sh->offer->conf.to.count > 0;
 	uint64_t look_ms = serves_others ? clock_ms() + ADDRESSES_MS : CLOCK_NEVER;
 	struct pollfd fds[] = {
 		{.fd = sh->signals, .events = POLLIN},

@@ -50,13 +50,14 @@ libshare_la_SOURCES = \
 	src/share/routes_line.c \
 	src/share/routes_parts.h \
 	src/share/service.c src/share/service.h \
+	src/share/settings.c src/share/settings.h \
 	src/share/status.c src/share/status.h \
 	src/share/trouble.c src/share/trouble.h
 
-# For the program and its tests. Of the daemon it has the reader of settings.
-share_ldadd = libshare.la libhttp.la libfolder.la libdhttool.la libdaemon.la libcore.la \
+# For the program and its tests.
+share_ldadd = libshare.la libhttp.la libfolder.la libdhttool.la libconf.la \
 	libtools.la libdht.la $(HTTPD_LIBS) $(CURL_LIBS) $(CONFIG_LIBS) $(INIH_LIBS) \
-	$(JANSSON_LIBS) $(SODIUM_LIBS) $(SYSTEMD_LIBS) -lpthread
+	$(JANSSON_LIBS) $(SODIUM_LIBS) -lpthread
 
 bin_PROGRAMS += dht-share
 dht_share_SOURCES = src/share/main.c

@@ -6,8 +6,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "daemon/web/exposition.h"
 #include "folder/folders.h"
+#include "http/exposition.h"
 
 #define CONNECTIONS 16
 

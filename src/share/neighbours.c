@@ -8,7 +8,7 @@
 
 #include "base/err.h"
 #include "base/exitcode.h"
-#include "daemon/conf/named_address.h"
+#include "conf/named_address.h"
 
 static const char *const private_ranges[] = {
 	"10.0.0.0/8", "172.16.0.0/12", "192.168.0.0/16", "fc00::/7"};

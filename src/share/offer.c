@@ -2,7 +2,7 @@
 #include "share/offer.h"
 
 #include "base/exitcode.h"
-#include "daemon/conf/named_address.h"
+#include "conf/named_address.h"
 #include "share/service.h"
 
 /* Prints all errors but the last, which becomes the command's error. Returns `status`, or 0 if
@@ -23,7 +23,7 @@ static void take_list(struct offer *o, const char *path, const char *option,
 	const char *const *texts, size_t count, struct faults *f)
 {
 	if (count > 0)
-		(void)conf_set_list(&o->conf, path, option, texts, count, f);
+		(void)reader_set_list(&o->sources, &o->conf, path, option, texts, count, f);
 }
 
 static void take_options(struct offer *o, const struct offer_args *args, char *const *folders,
@@ -35,7 +35,7 @@ static void take_options(struct offer *o, const struct offer_args *args, char *c
 	take_list(o, "share.neighbours", "--neighbours", args->neighbours.items,
 		args->neighbours.count, f);
 	if (args->ttl_s)
-		o->conf.c.share.ttl_ms = (uint64_t)args->ttl_s * 1000;
+		o->conf.ttl_ms = (uint64_t)args->ttl_s * 1000;
 }
 
 /* Parses --wait-for-first. It is passed as text, so that 0 can be told from "not given" and
@@ -46,7 +46,7 @@ static int take_wait(struct offer *o, const char *text, struct fault *f)
 	uint32_t ms = 0;
 	int status = opts_assign(&time, "--wait-for-first", text, &ms, f);
 
-	o->conf.c.share.wait_for_first_ms = ms;
+	o->conf.wait_for_first_ms = ms;
 	return status;
 }
 
@@ -58,7 +58,7 @@ int offer_read(struct offer *o, const struct offer_args *args, char *const *fold
 	int status;
 
 	*o = (struct offer){.from_file = args->config != NULL};
-	(void)conf_load_share(&o->conf, file, &f);
+	(void)reader_load(&o->sources, &o->conf, &share_settings, file, NULL, &f);
 	status = show_faults(&f, EXIT_BAD_CONFIG, c);
 	faults_fini(&f);
 	if (status != 0)
@@ -69,9 +69,9 @@ int offer_read(struct offer *o, const struct offer_args *args, char *const *fold
 	faults_fini(&f);
 	if (status == 0 && args->wait_for_first)
 		status = take_wait(o, args->wait_for_first, &c->fault);
-	o->folder_count = o->conf.c.share.folders.count;
+	o->folder_count = o->conf.folders.count;
 	for (size_t i = 0; i < o->folder_count; i++)
-		o->folders[i] = o->conf.c.share.folders.v[i].path;
+		o->folders[i] = o->conf.folders.v[i].path;
 	return status;
 }
 
@@ -91,7 +91,7 @@ static bool find_own(const struct offer *o, size_t network, size_t index, struct
 {
 	const struct ip none = ip_dummy();
 
-	*own = named_address_in(&o->conf.c.share.to.v[network], index);
+	*own = named_address_in(&o->conf.to.v[network], index);
 	return !ip_equal(own, &none);
 }
 
@@ -99,7 +99,7 @@ bool offer_is_away(const struct offer *o, size_t network)
 {
 	struct ip own;
 
-	return o->conf.c.share.listen.count == 0 && !find_own(o, network, 0, &own);
+	return o->conf.listen.count == 0 && !find_own(o, network, 0, &own);
 }
 
 /* Listens at this machine's addresses in each allowed network. An address may appear later, such as
@@ -107,7 +107,7 @@ bool offer_is_away(const struct offer *o, size_t network)
  * probably a typo, and an error. */
 static int listen_there(struct offer *o, struct fault *f)
 {
-	const struct prefix_list *to = &o->conf.c.share.to;
+	const struct prefix_list *to = &o->conf.to;
 	char text[PREFIX_TEXT_MAX];
 
 	for (size_t i = 0; i < to->count; i++) {
@@ -137,7 +137,7 @@ static bool is_announced(const struct offer *o, const struct ip *ip, uint16_t po
  * 127.0.0.1 to mean itself. */
 static bool is_reached(const struct offer *o, const struct ip *ip)
 {
-	const struct prefix_list *to = &o->conf.c.share.to;
+	const struct prefix_list *to = &o->conf.to;
 
 	for (size_t i = 0; i < to->count; i++)
 		if (ip_reach(&to->v[i].ip) <= ip_reach(ip))
@@ -155,7 +155,7 @@ static void announce(struct offer *o, const struct ip *ip, uint16_t port)
 	o->places[i] = (struct dht_put_options){
 		.ip = o->announced[i].b,
 		.port = port,
-		.ttl_s = (uint32_t)(o->conf.c.share.ttl_ms / 1000),
+		.ttl_s = (uint32_t)(o->conf.ttl_ms / 1000),
 	};
 	o->place_count++;
 }
@@ -166,7 +166,7 @@ static void announce_wildcard(struct offer *o, const struct addr *any)
 {
 	struct ip own;
 
-	for (size_t i = 0; i < o->conf.c.share.to.count; i++)
+	for (size_t i = 0; i < o->conf.to.count; i++)
 		for (size_t n = 0; find_own(o, i, n, &own); n++)
 			if (ip_is_v4(&own) == ip_is_v4(&any->ip))
 				announce(o, &own, any->port);
@@ -174,7 +174,7 @@ static void announce_wildcard(struct offer *o, const struct addr *any)
 
 int offer_locate(struct offer *o, struct fault *f)
 {
-	const struct endpoint_list *given = &o->conf.c.share.listen;
+	const struct endpoint_list *given = &o->conf.listen;
 	int status = 0;
 
 	o->listen_count = o->place_count = 0;
@@ -183,7 +183,7 @@ int offer_locate(struct offer *o, struct fault *f)
 			o->listen[o->listen_count++] = given->v[i];
 	if (given->count == 0)
 		status = listen_there(o, f);
-	if (o->conf.c.share.to.count == 0)
+	if (o->conf.to.count == 0)
 		return status;
 	for (size_t i = 0; i < o->listen_count; i++) {
 		if (ip_is_unspecified(&o->listen[i].ip))
@@ -208,5 +208,5 @@ bool offer_has_moved(const struct offer *o)
 
 void offer_fini(struct offer *o)
 {
-	conf_fini(&o->conf);
+	reader_fini(&o->sources, &o->conf);
 }

@@ -4,14 +4,15 @@
  *
  *     share.conf ◀── the command line, which overrides its lists
  *
- * Both go through the reader of daemon/conf, so the same mistake gets the same message.
+ * Both go through the reader of src/conf, so the same mistake gets the same message.
  */
 #ifndef DHT_SHARE_OFFER_H
 #define DHT_SHARE_OFFER_H
 
-#include "daemon/conf/conf.h"
-#include "http/http.h"
 #include "client/dht.h"
+#include "conf/reader.h"
+#include "http/http.h"
+#include "share/settings.h"
 #include "tools/common/console.h"
 #include "tools/common/opts.h"
 
@@ -28,8 +29,9 @@ struct offer_args {
 };
 
 struct offer {
-	struct conf conf; /* conf.c.share has all settings */
-	bool from_file;   /* --config was given */
+	struct share_config conf;
+	struct conf_sources sources;
+	bool from_file; /* --config was given */
 	const char *folders[OFFER_FOLDERS_MAX];
 	size_t folder_count;
 	struct addr listen[OFFER_PLACES_MAX];

@@ -7,7 +7,7 @@
 
 #include "base/hex.h"
 #include "client/dht.h"
-#include "daemon/conf/settings.h"
+#include "conf/setting.h"
 #include "http/foreign.h"
 #include "share/routes_parts.h"
 

@@ -9,7 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "daemon/web/exposition.h"
+#include "http/exposition.h"
 #include "http/foreign.h"
 #include "http/part.h"
 

@@ -15,8 +15,9 @@ MAY = {
     "wire": ("base/", "wire/"),
     "core": ("base/", "wire/", "core/"),
     "sys": ("base/", "sys/"),
+    "conf": ("base/", "sys/", "conf/"),
     # dhtd's page reads hashes as the clients do.
-    "daemon": ("base/", "wire/", "core/", "sys/", "client/dht.h", "http/", "daemon/"),
+    "daemon": ("base/", "wire/", "core/", "sys/", "conf/", "client/dht.h", "http/", "daemon/"),
     "client": ("base/", "wire/", "client/"),
     "http": ("base/", "sys/", "http/"),
     "folder": ("base/", "sys/", "client/dht.h", "folder/"),
@@ -26,9 +27,7 @@ MAY = {
     # dhtctl writes records to files in the same form as dhtd.
     "tools/dhtctl": ("base/", "sys/", "client/dht.h", "wire/saved.h",
                      "tools/common/", "tools/dhtctl/"),
-    # dht-share reads its settings as dhtd does.
-    "share": ("base/", "client/dht.h", "daemon/conf/", "sys/",
-              "daemon/web/exposition.h", "folder/", "http/",
+    "share": ("base/", "sys/", "conf/", "client/dht.h", "folder/", "http/",
               "tools/common/", "tools/dht/", "share/"),
 }
 # The rooms of a layer, from the lowest up. A file may include headers of its own room and of lower

@@ -8,7 +8,8 @@ import tempfile
 
 import tree
 
-TABLE = "src/daemon/conf/settings.c"
+# file → its table
+TABLES = {"etc/dht.conf": "src/daemon/conf/settings.c", "etc/share.conf": "src/share/settings.c"}
 # file → the command that checks it
 FILES = {"etc/dht.conf": ("dhtd", "--check", "-c"),
          "etc/share.conf": ("dht-share", "share", "--check", "--config")}
@@ -23,17 +24,16 @@ def unquoted(text):
     return "".join(re.sub(r"\\(.)", r"\1", piece[1:-1]) for piece in pieces)
 
 
-def table_rows():
-    """path → (type, default as text, file) of each row of the table."""
-    text = (tree.SRC / TABLE).read_text()
+def table_rows(table):
+    """path → (type, default as text) of each row of the table."""
+    text = (tree.SRC / table).read_text()
     text = text[text.index("settings[] = {"):]
     text = text[:text.index("\n};")]
     rows = {}
     for row in re.findall(r'^\t\{("[a-z_.]+", SETTING_.*?)\},$', text, re.M | re.S):
         path, kind = re.match(r'"([a-z_.]+)", SETTING_(\w+)', row).groups()
         initial = re.search(rf"\.initial\s*=\s*((?:{STRING}\s*)+)", row)
-        file = "etc/share.conf" if re.search(r"\bSHARE\b", row) else "etc/dht.conf"
-        rows[path] = (kind, unquoted(initial.group(1)) if initial else None, file)
+        rows[path] = (kind, unquoted(initial.group(1)) if initial else None)
     return rows
 
 
@@ -64,24 +64,24 @@ def file_values(text):
 
 
 def check_file(file, found):
-    rows = {path: initial for path, (kind, initial, home) in table_rows().items()
-            if kind != "GROUP" and home == file}
+    table = TABLES[file]
+    rows = {path: initial for path, (kind, initial) in table_rows(table).items() if kind != "GROUP"}
     if len(rows) < 5:
-        found.add(TABLE, 1, f"only {len(rows)} rows could be read")
+        found.add(table, 1, f"only {len(rows)} rows could be read")
     # "# words" is a comment, "#name = value;" a setting at its default.
     text = re.sub(r"^#(?=[\t\w])", "", (tree.SRC / file).read_text(), flags=re.M)
     text = re.sub(r"^#(?=\t)", "", text, flags=re.M)
     values = file_values(text)
     for path, initial in rows.items():
         if initial is None:
-            found.add(TABLE, 1, f"{path} has no default")
+            found.add(table, 1, f"{path} has no default")
         elif path not in values:
             found.add(file, 1, f"{path} is missing")
         elif values[path][1] != re.sub(r"\s+", " ", initial).replace("()", "( )"):
             line, value = values[path]
-            found.add(file, line, f"{path} is {value}, and {initial} in {TABLE}")
+            found.add(file, line, f"{path} is {value}, and {initial} in {table}")
     for path in values.keys() - rows.keys():
-        found.add(file, values[path][0], f"{path} is not in {TABLE}")
+        found.add(file, values[path][0], f"{path} is not in {table}")
     active = file_values((tree.SRC / file).read_text())
     for path, (line, _) in active.items():
         found.add(file, line, f"{path} is not commented out")
@@ -141,7 +141,8 @@ def main():
     counters = check_counters(found)
     for file in FILES:
         check_with_program(file, check_file(file, found), found)
-    found.end(f"{len(table_rows())} settings, {counters} counters")
+    settings = sum(len(table_rows(table)) for table in TABLES.values())
+    found.end(f"{settings} settings, {counters} counters")
 
 
 main()

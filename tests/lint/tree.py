@@ -18,8 +18,8 @@ BUILD = pathlib.Path(os.environ.get("BUILDDIR") or SRC / "build").resolve()
 # Those of Debian 12.
 VERSIONS = {"clang-format": "14", "clang-tidy": "14", "mypy": "1.0", "pyflakes3": "2.5",
             "shellcheck": "0.9"}
-LAYERS = ("base", "wire", "core", "sys", "daemon", "client", "http", "folder", "tools/common",
-          "tools/dht", "tools/dhtctl", "share")
+LAYERS = ("base", "wire", "core", "sys", "conf", "daemon", "client", "http", "folder",
+          "tools/common", "tools/dht", "tools/dhtctl", "share")
 
 
 def is_built(path):

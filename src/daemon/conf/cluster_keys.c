@@ -7,7 +7,7 @@
 
 #include "base/clusterkey.h"
 #include "base/err.h"
-#include "daemon/conf/secret.h"
+#include "conf/secret.h"
 
 static bool has_id(const struct seal_keys *keys, uint8_t id)
 {

@@ -12,8 +12,8 @@
 #ifndef DHT_DAEMON_CONF_CLUSTER_KEYS_H
 #define DHT_DAEMON_CONF_CLUSTER_KEYS_H
 
+#include "conf/faults.h"
 #include "core/seal/seal.h"
-#include "sys/faults.h"
 
 /* Gives 0 with 1 to SEAL_KEYS_MAX keys, which the caller wipes, or a negative error with faults
  * added. setting names the file, and was written at `at`. */

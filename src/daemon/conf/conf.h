@@ -1,14 +1,9 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * conf: the configuration as it was found, checked as a whole.
+ * conf: dhtd's configuration. conf/reader.h reads the files. This module then checks the settings
+ * against each other, and reads the secrets. A configuration with any error is not used at all.
  *
  *     defaults ◀── dht.conf (with its @includes) ◀── dht.conf.d, in order ◀── --set ◀── secrets
- *
- * Each file overrides only what it names. Reading does not stop at the first mistake: every setting
- * of every file is checked, and all that is wrong goes into a list of faults, in the order of the
- * files and their lines. A configuration with a fault is not used at all.
- *
- * dht-share reads its share.conf in the same way, but without the last two.
  *
  * The module is not called config because of autoconf's config.h.
  */
@@ -19,37 +14,21 @@
 #include <stddef.h>
 #include <stdio.h>
 
+#include "conf/reader.h"
 #include "core/gate/auth.h"
 #include "core/seal/seal.h"
 #include "core/table/hashset.h"
 #include "daemon/conf/settings.h"
-#include "sys/faults.h"
-
-/* What a place has instead of a file's name for a setting of the command line (--set). */
-extern const char conf_command_line[];
 
 /* The systemd credential that is the password where no setting says otherwise. */
 #define CONF_CREDENTIAL "dht.password"
 /* … and the cluster's keys where cluster.key_file does not say. */
 #define CONF_KEY_CREDENTIAL "dht.cluster_key"
 
-/* The name of a file, which places borrow. */
-struct conf_name {
-	struct conf_name *next;
-	char name[];
-};
-
 struct conf {
 	struct config c;
-	enum setting_file file;          /* which of the two was read */
-	const char *main_file;           /* absolute, for reloads; NULL: there is none */
-	struct place from[SETTINGS_MAX]; /* for each row of the table; file NULL: the default */
-	unsigned nth[SETTINGS_MAX];      /* its number among all values; 0: the default */
-	unsigned value_count;            /* that were read */
-	bool bad[SETTINGS_MAX];          /* the value was at fault, and is not in c */
-	bool broken;                     /* a file had a syntax error: not all was read */
-	bool no_peers;                   /* in no cluster, because its ports were taken */
-	struct conf_name *names;         /* borrowed by main_file and from; last read first */
+	struct conf_sources src;
+	bool no_peers; /* in no cluster, because its ports were taken */
 
 	/* From the files that the settings name. */
 	char *password; /* for EXIT, from wherever it came; NULL: none */
@@ -76,16 +55,6 @@ int conf_load(struct conf *conf, const char *file, const char *credentials, stru
  * at the end. */
 int conf_load_with(struct conf *conf, const char *file, const char *const *words,
 	const char *credentials, struct faults *f);
-
-/* The same for share.conf: file NULL means this one, if it exists. */
-#define CONF_SHARE_FILE DHT_SYSCONFDIR "/dht/share.conf"
-int conf_load_share(struct conf *conf, const char *file, struct faults *f);
-
-/* Replaces a list by what an option of a command line gives. texts: count of them, as they would
- * stand in the file without their quotes. option: its name, for faults and places; borrowed. path
- * must be a list of the table. 0, or DHT_EINVAL with faults added. */
-int conf_set_list(struct conf *conf, const char *path, const char *option, const char *const *texts,
-	size_t count, struct faults *f);
 
 /*
  * Reads a list of hashes, in the format of opentracker's access lists:
@@ -124,9 +93,5 @@ struct conf_self conf_self(const struct config *c);
 /* Prints every setting with its value and where it comes from, but no secrets. libconfig can read
  * the output. 0 or DHT_ENOMEM. */
 int conf_print(const struct conf *conf, FILE *out);
-
-/* Prints the file with every setting commented out at its default: etc/dht.conf, or
- * etc/share.conf. */
-void conf_print_initial(enum setting_file file, FILE *out);
 
 #endif

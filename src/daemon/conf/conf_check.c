@@ -17,10 +17,11 @@
 #include <unistd.h>
 
 #include "base/err.h"
+#include "conf/secret.h"
+#include "conf/value.h"
+#include "daemon/conf/client_keys.h"
 #include "daemon/conf/cluster_keys.h"
 #include "daemon/conf/policy.h"
-#include "daemon/conf/secret.h"
-#include "daemon/conf/value.h"
 #include "sys/group.h"
 #include "sys/readable.h"
 
@@ -31,7 +32,7 @@
 
 static bool is_bad(const struct conf *conf, const char *path)
 {
-	return conf->bad[setting_index(setting_find(path))];
+	return conf->src.bad[setting_index(setting_find(path))];
 }
 
 static uint64_t number(const struct conf *conf, const char *path)
@@ -41,7 +42,7 @@ static uint64_t number(const struct conf *conf, const char *path)
 
 static unsigned nth(const struct conf *conf, const char *path)
 {
-	return conf->nth[setting_index(setting_find(path))];
+	return conf->src.nth[setting_index(setting_find(path))];
 }
 
 /* Pairs of settings of one type where low must be less than high, or, if alike, not more. */
@@ -277,7 +278,7 @@ static void find_keys(struct conf *conf, struct faults *f)
 	int err = 0;
 
 	if (file[0] != '\0')
-		err = secret_read_keys(
+		err = client_keys_read(
 			file, conf_place(conf, setting), setting, &conf->keys, &conf->key_count, f);
 	if (err == 0 && !is_bad(conf, setting) && conf->c.clients.require_auth &&
 		conf->key_count == 0)
@@ -425,9 +426,9 @@ static void check_files(const struct conf *conf, struct faults *f)
 {
 	char *folder;
 
-	for (const struct conf_name *n = conf->names; n; n = n->next)
+	for (const struct conf_name *n = conf->src.names; n; n = n->next)
 		check_file(n->name, f);
-	if (conf->main_file && asprintf(&folder, "%s.d", conf->main_file) >= 0) {
+	if (conf->src.main_file && asprintf(&folder, "%s.d", conf->src.main_file) >= 0) {
 		check_file(folder, f);
 		free(folder);
 	}

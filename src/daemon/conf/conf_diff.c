@@ -8,7 +8,7 @@
 #include <string.h>
 
 #include "base/err.h"
-#include "daemon/conf/value.h"
+#include "conf/value.h"
 
 #define HIDDEN "(secret)"
 
@@ -156,7 +156,7 @@ static const char *own_name(const struct conf *running, const char *name)
 {
 	if (!name || name == conf_command_line)
 		return name;
-	for (const struct conf_name *n = running->names; n; n = n->next)
+	for (const struct conf_name *n = running->src.names; n; n = n->next)
 		if (strcmp(n->name, name) == 0)
 			return n->name;
 	return NULL;
@@ -164,7 +164,7 @@ static const char *own_name(const struct conf *running, const char *name)
 
 void conf_take_names(struct conf *running, struct conf *loaded)
 {
-	struct conf_name **at = &loaded->names;
+	struct conf_name **at = &loaded->src.names;
 
 	while (*at) {
 		struct conf_name *n = *at;
@@ -173,8 +173,8 @@ void conf_take_names(struct conf *running, struct conf *loaded)
 			continue;
 		}
 		*at = n->next;
-		n->next = running->names;
-		running->names = n;
+		n->next = running->src.names;
+		running->src.names = n;
 	}
 }
 
@@ -195,14 +195,14 @@ void conf_swap_live(struct conf *running, struct conf *loaded)
 	const struct setting *s;
 
 	conf_take_names(running, loaded);
-	running->main_file = own_name(running, loaded->main_file);
+	running->src.main_file = own_name(running, loaded->src.main_file);
 	for (size_t i = 0; (s = setting_at(i)); i++) {
 		if (s->type == SETTING_GROUP || !is_live(s, running, loaded))
 			continue;
 		value_swap(s, &running->c, &loaded->c);
-		swap(&running->nth[i], &loaded->nth[i], sizeof(running->nth[i]));
-		swap(&running->from[i], &loaded->from[i], sizeof(running->from[i]));
-		running->from[i].file = own_name(running, running->from[i].file);
+		swap(&running->src.nth[i], &loaded->src.nth[i], sizeof(running->src.nth[i]));
+		swap(&running->src.from[i], &loaded->src.from[i], sizeof(running->src.from[i]));
+		running->src.from[i].file = own_name(running, running->src.from[i].file);
 	}
 	swap(&running->password, &loaded->password, sizeof(running->password));
 	swap(&running->blocked, &loaded->blocked, sizeof(struct hashset *));

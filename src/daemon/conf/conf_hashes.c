@@ -8,7 +8,7 @@
 
 #include "base/err.h"
 #include "base/hex.h"
-#include "daemon/conf/textfile.h"
+#include "conf/textfile.h"
 #include "wire/hash.h"
 #include "wire/tracker.h"
 

@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "daemon/conf/value.h"
+#include "conf/value.h"
 #include "sys/text_json.h"
 
 static json_t *line_json(const char *file, unsigned line)
@@ -42,7 +42,7 @@ static bool is_credential(const struct conf *conf, const struct setting *s)
 static json_t *setting_json(const struct conf *conf, const struct setting *s)
 {
 	bool credential = is_credential(conf, s);
-	struct place at = conf->from[setting_index(s)];
+	struct place at = conf->src.from[setting_index(s)];
 	char *value = credential ? strdup("(secret)") : value_text(s, &conf->c);
 	char *initial = default_text(s);
 
@@ -62,7 +62,7 @@ static json_t *setting_json(const struct conf *conf, const struct setting *s)
 
 json_t *conf_json_file(const struct conf *conf)
 {
-	return text_json(conf->main_file);
+	return text_json(conf->src.main_file);
 }
 
 json_t *conf_json(const struct conf *conf)
@@ -71,8 +71,7 @@ json_t *conf_json(const struct conf *conf)
 	const struct setting *s;
 
 	for (size_t i = 0; settings && (s = setting_at(i)); i++) {
-		if (s->type == SETTING_GROUP || s->file != conf->file ||
-			append(settings, setting_json(conf, s)))
+		if (s->type == SETTING_GROUP || append(settings, setting_json(conf, s)))
 			continue;
 		json_decref(settings);
 		settings = NULL;

@@ -6,9 +6,9 @@
 
 #include <jansson.h>
 
+#include "conf/faults.h"
 #include "daemon/conf/conf.h"
 #include "daemon/conf/conf_diff.h"
-#include "sys/faults.h"
 
 /* The name of the main file; null when there is none. */
 json_t *conf_json_file(const struct conf *conf);

@@ -32,15 +32,15 @@ static void stamp_file(struct look *l, const char *name)
 bool edited_look(struct edited *e, const struct conf *conf, int64_t now_s)
 {
 	struct look now = {0};
-	const char *main_file = conf->main_file ? conf->main_file : CMDLINE_DEFAULT_FILE;
+	const char *main_file = conf->src.main_file ? conf->src.main_file : CMDLINE_DEFAULT_FILE;
 	char folder[4096];
 
 	/* A drop-in that comes or goes changes its folder. */
 	if ((size_t)snprintf(folder, sizeof(folder), "%s.d", main_file) < sizeof(folder))
 		stamp_file(&now, folder);
-	if (!conf->main_file)
+	if (!conf->src.main_file)
 		stamp_file(&now, main_file);
-	for (const struct conf_name *n = conf->names; n; n = n->next)
+	for (const struct conf_name *n = conf->src.names; n; n = n->next)
 		stamp_file(&now, n->name);
 	stamp_file(&now, conf->c.password_file);
 	stamp_file(&now, conf->c.clients.keys_file);

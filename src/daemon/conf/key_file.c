@@ -17,7 +17,7 @@
 
 #include "base/clusterkey.h"
 #include "base/hex.h"
-#include "daemon/conf/secret.h"
+#include "conf/secret.h"
 
 #define DAY_MAX 32
 

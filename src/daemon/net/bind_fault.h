@@ -3,8 +3,8 @@
 #ifndef DHT_DAEMON_NET_BIND_FAULT_H
 #define DHT_DAEMON_NET_BIND_FAULT_H
 
+#include "conf/faults.h"
 #include "daemon/conf/conf.h"
-#include "sys/faults.h"
 
 /* Call this with errno from the failed attempt. If the system is out of memory or descriptors, it
  * returns DHT_ESYSTEM and keeps errno. Otherwise it adds an error for `setting` to f, with a hint,

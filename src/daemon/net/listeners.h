@@ -25,10 +25,10 @@
 
 #include <stddef.h>
 
+#include "conf/faults.h"
 #include "daemon/conf/conf.h"
 #include "daemon/net/given.h"
 #include "daemon/net/udp.h"
-#include "sys/faults.h"
 
 struct surplus {
 	struct udp_socket socket; /* receives no new datagrams */

@@ -14,10 +14,10 @@
 #ifndef DHT_DAEMON_NET_PEER_SOCKETS_H
 #define DHT_DAEMON_NET_PEER_SOCKETS_H
 
+#include "conf/faults.h"
 #include "daemon/conf/conf.h"
 #include "daemon/net/given.h"
 #include "daemon/net/udp.h"
-#include "sys/faults.h"
 
 struct peer_sockets {
 	size_t workers;              /* 0: they are not open */

@@ -10,7 +10,7 @@
 #include <string.h>
 #include <sys/eventfd.h>
 
-#include "daemon/conf/secret.h"
+#include "conf/secret.h"
 #include "daemon/log/log.h"
 #include "sys/clock.h"
 #include "sys/thread.h"

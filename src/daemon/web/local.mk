@@ -1,6 +1,5 @@
 # SPDX-License-Identifier: BSD-2-Clause
 libdaemon_la_SOURCES += \
-	src/daemon/web/exposition.c src/daemon/web/exposition.h \
 	src/daemon/web/figures.c src/daemon/web/figures.h \
 	src/daemon/web/metrics.c src/daemon/web/metrics.h \
 	src/daemon/web/own_name.c src/daemon/web/own_name.h \

@@ -22,7 +22,7 @@
 #include "daemon/control/health.h"
 #include "daemon/net/latency.h"
 #include "daemon/store/storage.h"
-#include "daemon/web/exposition.h"
+#include "http/exposition.h"
 #include "sys/own_process.h"
 
 #define METRICS_MEMBERS 128

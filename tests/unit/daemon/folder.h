@@ -13,7 +13,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "sys/faults.h"
+#include "conf/faults.h"
 
 #include "../unit.h"
 

@@ -56,9 +56,9 @@ static void options_are_over_the_file(void **state)
 	assert_int_equal(read_offer(&o, &args, NULL), 0);
 	assert_int_equal(o.folder_count, 1);
 	assert_string_equal(o.folders[0], folder_path(&folder, "a"));
-	assert_int_equal(o.conf.c.share.to.count, 2);
-	assert_int_equal(o.conf.c.share.neighbours.count, 1);
-	assert_int_equal(o.conf.c.share.ttl_ms, 7000);
+	assert_int_equal(o.conf.to.count, 2);
+	assert_int_equal(o.conf.neighbours.count, 1);
+	assert_int_equal(o.conf.ttl_ms, 7000);
 	offer_fini(&o);
 	assert_int_equal(read_offer(&o, &args, "b"), 0);
 	assert_int_equal(o.folder_count, 1);

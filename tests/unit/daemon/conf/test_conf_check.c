@@ -9,8 +9,8 @@
 #include <sodium.h>
 
 #include "base/err.h"
+#include "conf/secret.h"
 #include "daemon/conf/conf_check.h"
-#include "daemon/conf/secret.h"
 
 #include "../folder.h"
 

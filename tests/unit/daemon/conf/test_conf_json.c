@@ -54,7 +54,7 @@ static void each_setting_is_there(void **state)
 		json_string_value(json_object_get(json, "file")), folder_path(&folder, "dht.conf"));
 	json_t *settings = json_object_get(json, "settings");
 	for (size_t i = 0; (s = setting_at(i)); i++)
-		rows += s->type != SETTING_GROUP && s->file == SETTING_DHT_CONF;
+		rows += s->type != SETTING_GROUP;
 	assert_int_equal(json_array_size(settings), rows);
 
 	json_t *one = with_path(settings, "records.ttl");
@@ -97,10 +97,10 @@ static void a_default_has_no_place(void **state)
 
 	(void)state;
 	assert_int_equal(conf_load(&conf, "/dev/null", NULL, &f), 0);
-	conf.main_file = NULL;
+	conf.src.main_file = NULL;
 	json_t *json = conf_json(&conf);
 	assert_true(json_is_null(json_object_get(json, "file")));
-	conf.main_file = "b\xff.conf";
+	conf.src.main_file = "b\xff.conf";
 	json_t *file = conf_json_file(&conf);
 	assert_string_equal(json_string_value(file), "b?.conf");
 	json_decref(file);
@@ -109,7 +109,7 @@ static void a_default_has_no_place(void **state)
 	json_decref(json);
 	expect(one, "{\"path\":\"tracker.port\",\"type\":\"integer\",\"value\":\"6969\","
 		    "\"default\":\"6969\",\"file\":null,\"line\":null,\"live\":false,"
-		    "\"used\":true,\"help\":\"For requests of BitTorrent clients.\"}");
+		    "\"used\":true,\"help\":\"The tracker's UDP port.\"}");
 	conf_fini(&conf);
 }
 

@@ -80,7 +80,7 @@ static void a_new_file_counts(void **state)
 	(void)state;
 	load(&conf);
 	folder_write(&folder, "dht.conf.d/b.conf", "x = 1;", 0644);
-	assert_int_equal(conf_load(&next, conf.main_file, NULL, &f), DHT_EINVAL);
+	assert_int_equal(conf_load(&next, conf.src.main_file, NULL, &f), DHT_EINVAL);
 	conf_take_names(&conf, &next);
 	conf_fini(&next);
 	faults_fini(&f);

@@ -8,9 +8,9 @@
 #include <unistd.h>
 
 #include "base/hex.h"
+#include "conf/secret.h"
 #include "daemon/conf/cluster_keys.h"
 #include "daemon/conf/key_file.h"
-#include "daemon/conf/secret.h"
 
 #include "../own_folder.h"
 

@@ -8,8 +8,8 @@
 #include <sys/eventfd.h>
 #include <unistd.h>
 
+#include "conf/secret.h"
 #include "daemon/log/log.h"
-#include "daemon/conf/secret.h"
 #include "daemon/net/warden.h"
 
 #include "../../unit.h"

@@ -1,0 +1,239 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+#include "config.h"
+
+#include "conf/conf_syntax.h"
+
+#include <ctype.h>
+#include <sodium.h>
+#include <stdbool.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "conf/secret.h"
+#include "conf/setting.h"
+
+#define WORDS_MAX     200 /* of a line: each takes a run of libconfig */
+#define NAME_TEXT_MAX 41
+#define PATH_TEXT_MAX 256
+#define HINT_MAX      200
+#define GROUPS_MAX    8
+
+#define BLANKS " \t\r\n"
+#define MARKS  BLANKS ";,=:{}()[]\""
+
+/* The usual mistakes: one of the characters that stand before the word where libconfig stopped, and
+ * one that the word begins with. "" stands for all. */
+static const struct {
+	const char *before, *word, *hint;
+} mistakes[] = {
+	{"", "\xc2\xe2", "outside of quotes and comments there is only ASCII, and \" for a quote"},
+	{"=:", ";", "the value is missing"},
+	{"=:", "'", "text stands in \"double quotes\""},
+	{"=:", "", "a value is true or false, a number, or text in \"quotes\""},
+	{",", ")]", "the comma before it is one too many"},
+	{";,", ";,", "there is one too many"},
+	{"", "})]", "it closes nothing that is open"},
+	{"", "{[", "a group is written NAME: { … };"},
+	{"", "", "a setting is written NAME = VALUE; and a list ( VALUE, VALUE )"},
+};
+
+void conf_syntax_destroy(config_t *parsed)
+{
+	const char *text;
+
+	if (config_lookup_string(parsed, SETTING_PASSWORD, &text))
+		sodium_memzero((char *)(uintptr_t)text, strlen(text));
+	config_destroy(parsed);
+}
+
+/* Lets libconfig read the text up to `end`, and closes so many groups there. */
+static bool read_part(const struct conf_text *t, const char *end, int groups, config_t *parsed)
+{
+	char *part;
+
+	config_init(parsed);
+	if (asprintf(&part, "%.*s\n%.*s", (int)(end - t->text), t->text, groups, "}}}}}}}}") < 0)
+		return false;
+	bool good = config_read_string(parsed, part);
+	secret_free(part);
+	return good;
+}
+
+/* The word of this line where libconfig stops; NULL: not found. */
+static const char *find_stop(const struct conf_text *t, unsigned line)
+{
+	const char *word = t->text;
+
+	for (unsigned n = 1; n < line; n++)
+		word = strchr(word, '\n') + 1;
+	word += strspn(word, BLANKS);
+	for (int i = 0; i < WORDS_MAX && *word; i++) {
+		config_t parsed;
+		size_t len = strcspn(word, MARKS);
+		const char *end = word + (len ? len : 1);
+		bool good = read_part(t, end, 0, &parsed) ||
+		            (unsigned)config_error_line(&parsed) > line;
+		conf_syntax_destroy(&parsed);
+		if (!good)
+			return word;
+		word = end + strspn(end, BLANKS);
+	}
+	return NULL;
+}
+
+/* The end of what stands before the word. */
+static const char *end_before(const struct conf_text *t, const char *word)
+{
+	while (word > t->text && strchr(BLANKS, word[-1]))
+		word--;
+	return word;
+}
+
+/* libconfig takes 30s for a number and a name, and stops only at what follows. */
+static const char *find_mistake(const struct conf_text *t, const char *stop)
+{
+	const char *end = end_before(t, stop), *word = end;
+
+	while (word > t->text && !strchr(MARKS, word[-1]))
+		word--;
+	return isdigit((unsigned char)*word) && word + strspn(word, "0123456789.") < end ? word
+	                                                                                 : stop;
+}
+
+static bool fits(const char *set, char c)
+{
+	return set[0] == '\0' || strchr(set, c);
+}
+
+static void write_hint(char before, const char *word, char hint[static HINT_MAX])
+{
+	char group[NAME_TEXT_MAX], name[NAME_TEXT_MAX];
+	size_t i = 0;
+
+	while (!fits(mistakes[i].before, before) || !fits(mistakes[i].word, *word))
+		i++;
+	snprintf(hint, HINT_MAX, "%s", mistakes[i].hint);
+	if (fits("=:", before))
+		return;
+	if (sscanf(word, "[%40[a-z_]", group) == 1)
+		snprintf(hint, HINT_MAX, "a group is written %s: { … };", group);
+	else if (sscanf(word, "%40[a-z_].%40[a-z_.]", group, name) == 2)
+		snprintf(hint, HINT_MAX, "a group is written %s: { %s = …; };", group, name);
+}
+
+/* Whether a message may repeat a word of this line: not if there is a password. */
+static bool can_be_shown(const char *line)
+{
+	return !memmem(line, strcspn(line, "\n"), SETTING_PASSWORD, strlen(SETTING_PASSWORD));
+}
+
+static void add_syntax(const struct conf_text *t, const char *stop, struct faults *f)
+{
+	const char *word = find_mistake(t, stop), *end = end_before(t, word), *line = t->text;
+	size_t len = strcspn(word, MARKS);
+	char hint[HINT_MAX];
+	unsigned n = 1;
+
+	for (const char *next; (next = strchr(line, '\n')) && next < word; line = next + 1)
+		n++;
+	write_hint(end > t->text ? end[-1] : ';', word, hint);
+	if (can_be_shown(line))
+		faults_add(f, conf_text_place(t, n), NULL, "syntax error near '%.*s': %s",
+			len ? (int)len : 1, word, hint);
+	else
+		faults_add(f, conf_text_place(t, n), NULL, "syntax error: %s", hint);
+}
+
+/* ---- Groups ---- */
+
+static void add_name(char path[static PATH_TEXT_MAX], const char *name)
+{
+	size_t used = strlen(path);
+
+	snprintf(path + used, PATH_TEXT_MAX - used, "%s%s", used ? "." : "", name);
+}
+
+/* Finds the group that is open at `end`, and its path. With as many brackets as are missing,
+ * libconfig can read the text up to there, and the open groups are the last members. NULL: not
+ * found. The caller destroys parsed. */
+static const config_setting_t *find_open(const struct conf_text *t, const char *end,
+	config_t *parsed, char path[static PATH_TEXT_MAX])
+{
+	int groups = 0;
+
+	path[0] = '\0';
+	while (!read_part(t, end, groups, parsed)) {
+		if (groups++ == GROUPS_MAX)
+			return NULL;
+		conf_syntax_destroy(parsed);
+	}
+	const config_setting_t *open = config_root_setting(parsed);
+	for (; groups > 0; groups--) {
+		open = config_setting_get_elem(open, (unsigned)config_setting_length(open) - 1);
+		add_name(path, config_setting_name(open));
+	}
+	return open;
+}
+
+/* Explains an error at the end of the text. */
+static unsigned add_end(const struct conf_text *t, struct faults *f)
+{
+	char path[PATH_TEXT_MAX];
+	config_t parsed;
+	const config_setting_t *open = find_open(t, t->text + t->len, &parsed, path);
+	unsigned line = path[0] ? config_setting_source_line(open) : (unsigned)t->line_count;
+
+	if (path[0])
+		faults_add(f, conf_text_place(t, line), path,
+			"syntax error: a '}' is missing, as this group has no end");
+	else
+		faults_add(
+			f, conf_text_place(t, line), NULL, "syntax error at the end of the file");
+	conf_syntax_destroy(&parsed);
+	return line;
+}
+
+/* Explains that the name is there already. False when that is not found. */
+static bool add_twice(const struct conf_text *t, unsigned line, const char *word, struct faults *f)
+{
+	char path[PATH_TEXT_MAX], name[NAME_TEXT_MAX], where[HINT_MAX];
+	config_t parsed;
+	const config_setting_t *open = find_open(t, word, &parsed, path);
+
+	snprintf(name, sizeof(name), "%.*s", (int)strcspn(word, MARKS), word);
+	const config_setting_t *first = open ? config_setting_get_member(open, name) : NULL;
+	if (first) {
+		struct place at = conf_text_place(t, line);
+		struct place before = conf_text_place(t, config_setting_source_line(first));
+		if (strcmp(at.file, before.file) == 0)
+			snprintf(where, sizeof(where), "in this file (first on line %u)",
+				before.line);
+		else
+			snprintf(
+				where, sizeof(where), "(first at %s:%u)", before.file, before.line);
+		add_name(path, name);
+		faults_add(f, at, path,
+			config_setting_is_group(first)
+				? "the group is there twice %s: put both into one"
+				: "is set twice %s",
+			where);
+	}
+	conf_syntax_destroy(&parsed);
+	return first;
+}
+
+unsigned conf_syntax_fault(const struct conf_text *t, const config_t *parsed, struct faults *f)
+{
+	unsigned line = (unsigned)config_error_line(parsed);
+	const char *text = config_error_text(parsed);
+
+	if (line > t->line_count)
+		return add_end(t, f);
+	const char *stop = find_stop(t, line);
+	if (stop && strcmp(text, "syntax error") == 0)
+		add_syntax(t, stop, f);
+	else if (!stop || !add_twice(t, line, stop, f))
+		faults_add(f, conf_text_place(t, line), NULL, "%s", text);
+	return line;
+}

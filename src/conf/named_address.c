@@ -1,0 +1,233 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+#include "config.h"
+
+#include "conf/named_address.h"
+
+#include <linux/ethtool.h>
+#include <linux/sockios.h>
+#include <net/if.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/ioctl.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#include "base/err.h"
+#include "base/hex.h"
+
+#define INTERFACES_MAX 1024
+#define MATCHES_MAX    32 /* interfaces; when there are more, the worst are left out */
+
+/* IFA_F_TEMPORARY, IFA_F_DADFAILED, IFA_F_DEPRECATED, IFA_F_TENTATIVE: others should not be told
+ * such an address. */
+#define PASSING 0x69
+
+struct wanted {
+	const char *name; /* of an interface; NULL: prefix counts */
+	struct prefix prefix;
+	bool alike; /* the address reaches as far as the prefix's own one */
+};
+
+/* How likely other machines reach an interface; the best first. */
+enum rank { ORDINARY, BRIDGE, INSIDE };
+
+/* One address of each interface, the best first. */
+struct matches {
+	size_t count;
+	struct match {
+		char name[IF_NAMESIZE];
+		struct ip ip;
+		enum rank rank;
+	} v[MATCHES_MAX + 1];
+};
+
+static bool is_network(const char *text, struct prefix *out)
+{
+	return strchr(text, '/') && prefix_parse(text, out) == 0;
+}
+
+static bool is_interface(const char *text)
+{
+	static const char digits[] = "0123456789";
+
+	if (text[0] == '\0' || strlen(text) >= IF_NAMESIZE || strpbrk(text, "/: \t\""))
+		return false;
+	if (if_nametoindex(text) != 0)
+		return true;
+	return strpbrk(text, digits) && !strchr(text, '.') && !strchr(digits, text[0]);
+}
+
+/* A link-local address is taken only for its network, and not for an interface: eth0 may have had
+ * one before DHCP. */
+static bool is_meant(const struct wanted *w, const char *name, const struct ip *ip)
+{
+	if (!ip_is_unicast(ip) || (w->alike && ip_reach(ip) != ip_reach(&w->prefix.ip)))
+		return false;
+	return w->name ? strcmp(w->name, name) == 0 && !ip_is_link_local(ip)
+	               : prefix_contains(&w->prefix, ip);
+}
+
+/* ---- Which interface is best ---- */
+
+bool named_address_is_for_guests(const char *name)
+{
+	static const char *const starts[] = {"docker", "podman", "cni", "nerdctl", "flannel",
+		"cilium_", "kube-", "tunl0", "vxlan.calico", "nodelocaldns", "virbr", "lxcbr",
+		"lxdbr", "incusbr", "vboxnet", "vmnet"};
+
+	for (size_t i = 0; i < sizeof(starts) / sizeof(starts[0]); i++)
+		if (strncmp(name, starts[i], strlen(starts[i])) == 0)
+			return true;
+	/* Docker's other networks. */
+	return strncmp(name, "br-", 3) == 0 && strspn(name + 3, "0123456789abcdef") == 12;
+}
+
+static bool has_default_route(const char *name)
+{
+	FILE *f = fopen("/proc/self/net/route", "re");
+	char line[256], device[IF_NAMESIZE], mask[9];
+	bool found = false;
+
+	/* interface, destination, gateway, flags, references, uses, metric, mask */
+	while (f && !found && fgets(line, sizeof(line), f))
+		found = sscanf(line, "%15s %*s %*s %*s %*s %*s %*s %8s", device, mask) == 2 &&
+		        strcmp(device, name) == 0 && strcmp(mask, "00000000") == 0;
+	if (f)
+		fclose(f);
+	return found;
+}
+
+static enum rank rank_of(const char *name)
+{
+	struct ethtool_drvinfo driver = {.cmd = ETHTOOL_GDRVINFO};
+	struct ifreq r = {0};
+	int fd = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+
+	snprintf(r.ifr_name, sizeof(r.ifr_name), "%s", name);
+	bool is_down = ioctl(fd, SIOCGIFFLAGS, &r) == 0 && !(r.ifr_flags & IFF_UP);
+	r.ifr_data = (void *)&driver;
+	bool is_bridge = ioctl(fd, SIOCETHTOOL, &r) == 0 && strcmp(driver.driver, "bridge") == 0;
+	if (fd >= 0)
+		close(fd);
+	if (is_down || named_address_is_for_guests(name))
+		return INSIDE;
+	return is_bridge && !has_default_route(name) ? BRIDGE : ORDINARY;
+}
+
+/* Of one rank, IPv4 addresses stay in the kernel's order. It lists IPv6 addresses in another order
+ * after each boot, so of those the lowest one is first. */
+static bool is_before(const struct match *a, const struct match *b)
+{
+	if (a->rank != b->rank)
+		return a->rank < b->rank;
+	return !ip_is_v4(&a->ip) && !ip_is_v4(&b->ip) &&
+	       memcmp(a->ip.b, b->ip.b, sizeof(a->ip.b)) < 0;
+}
+
+static void add_match(struct matches *m, const char *name, const struct ip *ip)
+{
+	struct match new = {.ip = *ip};
+	size_t i = 0;
+
+	snprintf(new.name, sizeof(new.name), "%s", name);
+	while (i < m->count && strcmp(m->v[i].name, name) != 0)
+		i++;
+	new.rank = i < m->count ? m->v[i].rank : rank_of(name);
+	if (i < m->count && !is_before(&new, &m->v[i]))
+		return;
+	if (i == m->count && m->count < MATCHES_MAX)
+		m->count++;
+	for (; i > 0 && is_before(&new, &m->v[i - 1]); i--)
+		m->v[i] = m->v[i - 1];
+	m->v[i] = new;
+}
+
+/* ---- Addresses ---- */
+
+static void find_v4(const struct wanted *w, struct matches *m)
+{
+	static struct ifreq all[INTERFACES_MAX];
+	struct ifconf list = {.ifc_len = sizeof(all), .ifc_req = all};
+	int fd = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+
+	if (fd < 0)
+		return;
+	size_t n = ioctl(fd, SIOCGIFCONF, &list) == 0 ? (size_t)list.ifc_len / sizeof(all[0]) : 0;
+	close(fd);
+	for (size_t i = 0; i < n; i++) {
+		struct sockaddr_storage ss = {0};
+		struct addr at;
+		memcpy(&ss, &all[i].ifr_addr, sizeof(all[i].ifr_addr));
+		/* A second address of eth0 may be called eth0:1. */
+		all[i].ifr_name[strcspn(all[i].ifr_name, ":")] = '\0';
+		if (addr_from_sockaddr(&ss, &at) == 0 && is_meant(w, all[i].ifr_name, &at.ip))
+			add_match(m, all[i].ifr_name, &at.ip);
+	}
+}
+
+static void find_v6(const struct wanted *w, struct matches *m)
+{
+	FILE *f = fopen("/proc/self/net/if_inet6", "re");
+	char hex[33], name[IF_NAMESIZE];
+	unsigned scope, flags;
+
+	/* address, interface's number, prefix's length, scope, flags, interface's name */
+	while (f && fscanf(f, "%32s %*x %*x %x %x %15s", hex, &scope, &flags, name) == 4) {
+		struct ip ip;
+		if (hex_decode(hex, strlen(hex), ip.b, sizeof(ip.b)) == sizeof(ip.b) &&
+			!(flags & PASSING) && (scope == 0 || !w->name) && is_meant(w, name, &ip))
+			add_match(m, name, &ip);
+	}
+	if (f)
+		fclose(f);
+}
+
+static struct ip find(const struct wanted *w, size_t index)
+{
+	struct matches m = {0};
+
+	find_v4(w, &m);
+	if (m.count == 0)
+		find_v6(w, &m);
+	return index < m.count && (index == 0 || m.v[index].rank != INSIDE) ? m.v[index].ip
+	                                                                    : ip_dummy();
+}
+
+struct ip named_address_find(const char *name)
+{
+	struct wanted w = {0};
+
+	if (!is_network(name, &w.prefix))
+		w.name = name;
+	return find(&w, 0);
+}
+
+struct ip named_address_in(const struct prefix *network, size_t index)
+{
+	return find(&(struct wanted){.prefix = *network, .alike = true}, index);
+}
+
+int named_address_read(const char *text, struct named_address *out)
+{
+	struct prefix network;
+
+	if (strlen(text) >= NAMED_ADDRESS_MAX ||
+		!(is_network(text, &network) || is_interface(text)))
+		return DHT_EMALFORMED;
+	*out = (struct named_address){.ip = named_address_find(text)};
+	memcpy(out->name, text, strlen(text));
+	return 0;
+}
+
+void named_address_format(const struct named_address *a, char text[static NAMED_ADDRESS_MAX])
+{
+	if (a->name[0])
+		memcpy(text, a->name, sizeof(a->name));
+	else
+		ip_format(&a->ip, text);
+}
+
+bool named_address_equal(const struct named_address *a, const struct named_address *b)
+{
+	return strcmp(a->name, b->name) == 0 && (a->name[0] || ip_equal(&a->ip, &b->ip));
+}

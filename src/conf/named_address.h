@@ -1,0 +1,51 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/*
+ * named_address: the address of this machine on an interface or in a network. With such a name, one
+ * configuration does for a whole fleet.
+ *
+ *     "eth0"            the first address of eth0: IPv4 before IPv6, but no link-local one
+ *     "192.0.2.0/24"    the first address in this network, on any interface
+ *
+ * A wide network may also have an address that leads only to this machine's containers, and is the
+ * same on every machine. So in a network, a bridge without the default route comes after other
+ * interfaces. Last are those that are down, and those of Docker, Kubernetes and their like.
+ *
+ * This works without netlink, which the systemd unit does not allow.
+ */
+#ifndef DHT_CONF_NAMED_ADDRESS_H
+#define DHT_CONF_NAMED_ADDRESS_H
+
+#include <stdbool.h>
+#include <stddef.h>
+
+#include "base/addr.h"
+
+#define NAMED_ADDRESS_MAX 64 /* bytes of a name, with a NUL */
+
+struct named_address {
+	struct ip ip;                 /* ip_dummy() while there is none */
+	char name[NAMED_ADDRESS_MAX]; /* "": the address itself was written */
+};
+
+/* Reads a name, and looks for its address. An interface that is not there yet is accepted only if
+ * its name has a digit, as such names do: anything else is more likely a mistake. 0 or
+ * DHT_EMALFORMED. */
+int named_address_read(const char *text, struct named_address *out);
+
+/* The address that a name stands for now, or ip_dummy(). */
+struct ip named_address_find(const char *name);
+
+/* This machine's address in a network, or ip_dummy(). A loopback or link-local address is found
+ * only in a network of that kind, so that 0.0.0.0/0 finds one that others can reach. index: 0 for
+ * the best one, then 1, 2, … for one of each other interface that may lead to other machines. */
+struct ip named_address_in(const struct prefix *network, size_t index);
+
+/* Whether an interface leads to this machine's containers or virtual machines. It goes by the names
+ * that container engines and hypervisors give. */
+bool named_address_is_for_guests(const char *name);
+
+/* Writes the name or the address, as it was configured. */
+void named_address_format(const struct named_address *a, char text[static NAMED_ADDRESS_MAX]);
+bool named_address_equal(const struct named_address *a, const struct named_address *b);
+
+#endif

@@ -1,0 +1,59 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/*
+ * reader: reads a program's configuration files, as its table of settings describes them.
+ *
+ *     defaults ◀── FILE (with its @includes) ◀── FILE.d, in order ◀── the command line
+ *
+ * Each source overrides only the settings that it names. Reading does not stop at the first error.
+ * Every setting of every file is validated, and all errors go into a list (faults.h), sorted by
+ * file and line.
+ *
+ * In these functions, `values` is the program's struct to which the rows' offsets refer.
+ */
+#ifndef DHT_CONF_READER_H
+#define DHT_CONF_READER_H
+
+#include <stdbool.h>
+#include <stddef.h>
+
+#include "conf/faults.h"
+#include "conf/setting.h"
+
+/* The name of a file, which places borrow. */
+struct conf_name {
+	struct conf_name *next;
+	char name[];
+};
+
+/* Where each value came from. The arrays have an entry for each row of the table. */
+struct conf_sources {
+	const struct setting_table *table;
+	const char *main_file;           /* absolute, for reloads; NULL if there is none */
+	struct place from[SETTINGS_MAX]; /* file is NULL for a default */
+	unsigned nth[SETTINGS_MAX];      /* 1 for the value that was read first; 0 for a default */
+	unsigned value_count;            /* how many values were read */
+	bool bad[SETTINGS_MAX];          /* the value was invalid, and was not stored */
+	bool broken;                     /* reading stopped early, as after a syntax error */
+	struct conf_name *names;         /* main_file and from point into these; newest first */
+};
+
+/* Initialises src, and fills values, which must be all zero. If file is NULL, the table's default
+ * file is read if it exists. A relative name starts at the working directory. words is NULL, or a
+ * NULL-terminated list of "PATH=VALUE" that override the files. Returns 0, or DHT_EINVAL after
+ * adding errors to f. The caller calls reader_fini() in either case. */
+int reader_load(struct conf_sources *src, void *values, const struct setting_table *table,
+	const char *file, const char *const *words, struct faults *f);
+
+/* Replaces the list setting `path` with the count texts that a command line option gives. They are
+ * written as in the file, without quotes. option is the option's name, for messages; src keeps the
+ * pointer. Returns 0, or DHT_EINVAL after adding errors to f. */
+int reader_set_list(struct conf_sources *src, void *values, const char *path, const char *option,
+	const char *const *texts, size_t count, struct faults *f);
+
+/* Sorts the errors from index first on, in the order in which their files and lines were read. */
+void reader_sort_faults(const struct conf_sources *src, struct faults *f, size_t first);
+
+/* Frees what src and values own. src may be all zero. */
+void reader_fini(struct conf_sources *src, void *values);
+
+#endif

@@ -1,0 +1,129 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/*
+ * setting: how a program describes its configuration file to the reader (reader.h).
+ *
+ * Each setting is one row of a table: its path in the file, its type and range, its default,
+ * whether it can change while the program runs, a line of help, and the field that receives its
+ * value. The parser, --check, --print-config, the commented file in etc/ and the list in the manual
+ * are all made from these rows. So a new setting needs a row and a field, and nothing else.
+ *
+ * Rows are in the order of the file. A group's row comes before the rows of its members.
+ */
+#ifndef DHT_CONF_SETTING_H
+#define DHT_CONF_SETTING_H
+
+#include <limits.h>
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "base/addr.h"
+#include "conf/named_address.h"
+#include "conf/server_name.h"
+
+/* The most rows that a table may have. */
+#define SETTINGS_MAX 96
+
+/* The only path that a secret row may have. A syntax error never quotes a line with this word, even
+ * in a file that has no such setting. */
+#define SETTING_PASSWORD "password"
+
+/* For the limits of durations. */
+#define SETTING_MINUTE_MS UINT64_C(60000)
+#define SETTING_DAY_MS    (1440 * SETTING_MINUTE_MS)
+
+struct ip_list {
+	struct ip *v;
+	size_t count;
+};
+
+struct prefix_list {
+	struct prefix *v;
+	size_t count;
+};
+
+struct server_list {
+	struct server_name *v;
+	size_t count;
+};
+
+struct endpoint_list {
+	struct addr *v;
+	size_t count;
+};
+
+struct folder_name {
+	char path[PATH_MAX];
+};
+
+struct folder_list {
+	struct folder_name *v;
+	size_t count;
+};
+
+enum setting_type {
+	SETTING_GROUP,     /* no value */
+	SETTING_BOOL,      /* bool */
+	SETTING_INT,       /* uint64_t, min to max */
+	SETTING_DURATION,  /* uint64_t milliseconds, min to max */
+	SETTING_SIZE,      /* uint64_t bytes, min to max, or 0 when or_zero */
+	SETTING_STRING,    /* char *, UTF-8 of min to max bytes without control characters */
+	SETTING_PATH,      /* char *, "" for none; in the file relative to the file's folder */
+	SETTING_HOST,      /* struct named_address of one host */
+	SETTING_ADDRESSES, /* struct ip_list of at most max, "0.0.0.0" and "::" too */
+	SETTING_PREFIXES,  /* struct prefix_list of at most max */
+	SETTING_ENDPOINT,  /* struct addr with a port, wildcards too; "" for none */
+	SETTING_ANNOUNCED, /* struct addr of one host, port 0 for none; "" for none at all */
+	SETTING_SERVERS,   /* struct server_list of at most max */
+	SETTING_ENDPOINTS, /* struct endpoint_list of at most max, each with a port */
+	SETTING_FOLDERS,   /* struct folder_list of at most max; relative ones as SETTING_PATH */
+	SETTING_CHOICE,    /* uint64_t, an index into words */
+};
+
+struct setting {
+	const char *path;
+	enum setting_type type;
+	uint64_t min, max;
+	const char *const *words; /* SETTING_CHOICE; NULL at the end */
+	const char *initial;      /* the default, as it would stand in the file */
+	bool or_zero;             /* 0 is allowed too, below min */
+	bool or_share;            /* so is a share of this machine's memory */
+	bool live;                /* can change without a restart */
+	bool secret;              /* never printed */
+	size_t offset;            /* of its field in the program's struct of values */
+	const char *help;
+};
+
+struct setting_table {
+	const struct setting *rows;
+	size_t count;
+	const char *default_file; /* read when the user names no file; it may be missing */
+	const char *head;         /* the comment at the top of the file in etc/ */
+	/* The top-level names in the other program's file (NULL at the end), and how an error
+	 * message describes that file. */
+	const char *const *other_names;
+	const char *other_file;
+};
+
+/* Returns the row with this path, or NULL. */
+const struct setting *setting_table_find(const struct setting_table *t, const char *path);
+
+/* Returns the path that a misspelt path probably means, or NULL if none is similar. */
+const char *setting_table_nearest(const struct setting_table *t, const char *path);
+
+/* Whether the path belongs in the other program's file. */
+bool setting_table_is_other(const struct setting_table *t, const char *path);
+
+/* What a type is called; index: enum setting_type. */
+extern const struct setting_type_names {
+	const char *word; /* for programs: "integer" */
+	const char *name; /* for the manual: "a whole number" */
+} setting_types[];
+
+/* The part of the path after the last dot. */
+const char *setting_name(const struct setting *s);
+
+/* How many groups the setting is in. */
+unsigned setting_depth(const struct setting *s);
+
+#endif

@@ -1,0 +1,92 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+#include "config.h"
+
+#include "conf/textfile.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <sodium.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <sys/statvfs.h>
+#include <sys/sysmacros.h>
+#include <unistd.h>
+
+#include "base/bom.h"
+
+/* Why a file of this kind cannot be read; NULL: it can. */
+static const char *wrong_kind(const struct stat *st)
+{
+	bool is_null = S_ISCHR(st->st_mode) && st->st_rdev == makedev(1, 3);
+
+	if (S_ISREG(st->st_mode) || is_null)
+		return NULL;
+	return S_ISDIR(st->st_mode) ? "it is a folder" : "it is not a regular file";
+}
+
+/* Reads a file of size bytes. NULL, or what is wrong; the caller frees *text in any case. */
+static const char *read_text(int fd, size_t size, size_t max, char **text)
+{
+	size_t used = 0;
+	ssize_t n;
+
+	if (size > max)
+		return strerror(EFBIG);
+	*text = calloc(1, size + 2);
+	if (!*text)
+		return strerror(ENOMEM);
+	while ((n = read(fd, *text + used, size + 1 - used)) > 0)
+		used += (size_t)n;
+	if (n < 0)
+		return strerror(errno);
+	if (used > size)
+		return "it grows while it is read";
+	int mark = bom_len(*text, used);
+	if (mark < 0)
+		return BOM_UTF16;
+	if (strlen(*text) != used)
+		return "it has a zero byte: is it a text?";
+	memmove(*text, *text + mark, used + 1 - (size_t)mark);
+	for (char *cr = *text; (cr = strchr(cr, '\r')); cr++)
+		if (cr[1] != '\n')
+			*cr = '\n';
+	return NULL;
+}
+
+bool textfile_read(struct textfile *t, const char *file, char why[static READABLE_TEXT_MAX])
+{
+	return textfile_read_up_to(t, file, TEXTFILE_MAX, why);
+}
+
+bool textfile_read_up_to(
+	struct textfile *t, const char *file, size_t max, char why[static READABLE_TEXT_MAX])
+{
+	/* O_NONBLOCK: opening a FIFO must not wait for a writer. */
+	int fd = open(file, O_RDONLY | O_CLOEXEC | O_NOCTTY | O_NONBLOCK);
+	struct statvfs fs;
+	struct stat st;
+
+	*t = (struct textfile){0};
+	if (fd < 0 || fstat(fd, &st) != 0 || fstatvfs(fd, &fs) != 0) {
+		readable_error(why, file, errno);
+		if (fd >= 0)
+			close(fd);
+		return false;
+	}
+	t->mode = st.st_mode;
+	t->read_only_mount = fs.f_flag & ST_RDONLY;
+	const char *wrong = wrong_kind(&st);
+	if (!wrong)
+		wrong = read_text(fd, (size_t)st.st_size, max, &t->text);
+	close(fd);
+	if (!wrong)
+		return true;
+	snprintf(why, READABLE_TEXT_MAX, "%s", wrong);
+	if (t->text)
+		sodium_memzero(t->text, (size_t)st.st_size);
+	free(t->text);
+	t->text = NULL;
+	return false;
+}

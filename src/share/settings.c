@@ -1,0 +1,78 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+#include "share/settings.h"
+
+#define AT(member) .offset = offsetof(struct share_config, member)
+
+static const struct setting settings[] = {
+	{"share", SETTING_GROUP, .help = "Files that others can get from this machine."},
+	{"share.folders", SETTING_FOLDERS, 0, 256, AT(folders), .initial = "()",
+		.help = "All files below these folders are shared."},
+	{"share.to", SETTING_PREFIXES, 0, 256, AT(to), .initial = "()",
+		.help = "The networks that may download the shared files, such as "
+			"\"192.0.2.0/24\". If the list is empty, only this machine may."},
+	{"share.listen", SETTING_ENDPOINTS, 0, 16, AT(listen), .initial = "()",
+		.help = "The addresses and ports to listen on, such as \"192.0.2.7:8480\". If the "
+			"list is empty, port 8480 of this machine's addresses in the networks of "
+			"share.to."},
+	{"share.neighbours", SETTING_PREFIXES, 0, 256, AT(neighbours), .initial = "()",
+		.help = "The networks to download files from. If the list is empty, these are all "
+			"private networks and this machine's own."},
+	{"share.patience", SETTING_DURATION, 10, SETTING_MINUTE_MS, AT(patience_ms),
+		.initial = "\"100ms\"",
+		.help = "How long a request for a file that is not here waits for another machine "
+			"to prove that it has the file."},
+	{"share.wait_for_first", SETTING_DURATION, 0, SETTING_DAY_MS, AT(wait_for_first_ms),
+		.initial = "\"0s\"",
+		.help = "How long containerd waits for another machine that is already pulling the "
+			"same layer, before it pulls from the registry itself."},
+	{"share.spool", SETTING_SIZE, 0, UINT64_C(1) << 50, AT(spool), .initial = "\"8G\"",
+		.help = "With share.wait_for_first: the disk space for copies of layers that this "
+			"machine forwards to others while it downloads them."},
+	{"share.ttl", SETTING_DURATION, 1000, 365 * SETTING_DAY_MS, AT(ttl_ms),
+		.initial = "\"30m\"",
+		.help = "The lifetime (TTL) of the announcements. If this machine goes down, they "
+			"expire after this long."},
+	{"share.announcers", SETTING_PREFIXES, 0, 256, AT(announcers), .initial = "()",
+		.help = "Machines in these networks may announce their own files through this one, "
+			"at /v1/announce."},
+	{"share.names", SETTING_SERVERS, 0, 64, AT(names), .initial = "()",
+		.help = "Public DNS names of this machine, besides its host name, that are "
+			"accepted in the Host header of requests."},
+	{"share.metrics", SETTING_ENDPOINTS, 0, 16, AT(metrics), .initial = "()",
+		.help = "Further addresses and ports that serve only /metrics, to anybody, such as "
+			"\"192.0.2.7:8481\"."},
+	{"share.connections", SETTING_INT, 4, 16384, AT(connections), .initial = "512",
+		.help = "The maximum number of connections on each listening address. If most are "
+			"in use, new ones replace idle ones."},
+	{"share.client_connections", SETTING_INT, 1, 16384, AT(client_connections), .initial = "64",
+		.help = "The maximum number of connections from one client machine."},
+	{"share.idle", SETTING_DURATION, 1000, 60 * SETTING_MINUTE_MS, AT(idle_ms),
+		.initial = "\"30s\"",
+		.help = "The idle timeout: a client that sends or reads too slowly for this long "
+			"is disconnected."},
+};
+
+#define COUNT (sizeof(settings) / sizeof(settings[0]))
+_Static_assert(COUNT <= SETTINGS_MAX, "SETTINGS_MAX is too small");
+
+static const char head[] =
+	"# share.conf: what dht-share.service shares. Every setting is commented out and\n"
+	"# shows its default. 'systemctl restart dht-share' applies a change.\n"
+	"#\n"
+	"# The files in share.conf.d whose names end in .conf are read after this one, in\n"
+	"# the order of their names. 'dht share --check' reports what is wrong in them, and\n"
+	"# 'dht share --print-config' shows the resulting settings.\n\n";
+
+/* The top-level names of dht.conf. tests/unit/conf/test_setting.c compares them with dhtd's table.
+ */
+static const char *const dhtd_names[] = {"listen", "password", "password_file", "cluster",
+	"records", "clients", "storage", "control", "tracker", "metrics", "log", NULL};
+
+const struct setting_table share_settings = {
+	.rows = settings,
+	.count = COUNT,
+	.default_file = CONF_SHARE_FILE,
+	.head = head,
+	.other_names = dhtd_names,
+	.other_file = "dht.conf, which dhtd reads",
+};

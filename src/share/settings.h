@@ -1,0 +1,28 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/* settings: the table of everything that share.conf can set (conf/setting.h), and the struct that
+ * receives the values. */
+#ifndef DHT_SHARE_SETTINGS_H
+#define DHT_SHARE_SETTINGS_H
+
+#include "conf/setting.h"
+
+#define CONF_SHARE_FILE DHT_SYSCONFDIR "/dht/share.conf"
+
+struct share_config {
+	struct folder_list folders;
+	struct prefix_list to;
+	struct endpoint_list listen;
+	struct prefix_list neighbours;
+	uint64_t patience_ms;
+	uint64_t wait_for_first_ms, spool;
+	uint64_t ttl_ms;
+	struct prefix_list announcers;
+	struct server_list names;
+	struct endpoint_list metrics;
+	uint64_t connections, client_connections;
+	uint64_t idle_ms;
+};
+
+extern const struct setting_table share_settings;
+
+#endif
