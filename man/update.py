@@ -84,7 +84,7 @@ def settings(build, *file):
                          stdout=subprocess.PIPE)
     # Each sentence begins a line, and a long default may be broken into several.
     return [piece for line in run.stdout.splitlines()
-            for sentence in re.split(r"(?<=[a-z]\.) (?=[A-Z])", line)
+            for sentence in re.split(r"(?<=[a-z0-9]\.) (?=[A-Z])", line)
             for piece in textwrap.wrap(sentence, 80, break_on_hyphens=False)]
 
 

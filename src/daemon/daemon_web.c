@@ -114,7 +114,7 @@ static const char *cure(const struct addr *at, int err)
 {
 	if (err == DHT_EBUSY)
 		return " (ss -tlpn shows by whom)";
-	return at->port < 1024 ? " (a port below 1024 needs a privilege)" : "";
+	return at->port < 1024 ? " (a port below 1024 needs CAP_NET_BIND_SERVICE)" : "";
 }
 
 int daemon_listen_web(struct daemon *d, const struct conf *conf, bool try, struct faults *f)

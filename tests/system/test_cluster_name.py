@@ -54,7 +54,7 @@ class Name(fleet.FleetTest):
         server.stop()
         again = lab.Server(server.settings)
         self.addCleanup(again.end)
-        again.wait_line("it is of another cluster; it is state.aside-1 now")
+        again.wait_line("it belongs to another cluster; renamed to state.aside-1")
         self.assertEqual(fleet.status(server)["records"], 0)
 
     def test_a_new_folder_is_warned_of(self):

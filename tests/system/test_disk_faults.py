@@ -168,7 +168,7 @@ class Often(unittest.TestCase):
             place.heal()
             place.wait_mended()
         minutes = int(time.monotonic() - began) // 60
-        for line in ("Input/output error (requests go on", "all is written again"):
+        for line in ("Input/output error (requests are still answered", "all is written again"):
             self.assertIn(place.server.log().count(line), range(1, 2 + minutes))
 
 

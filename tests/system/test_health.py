@@ -112,7 +112,8 @@ class Healthy(day.DayTest):
                 self.wait_healthy(m)
         self.all_is_well()
         for m in self.running():
-            self.assertIn("its share belongs to the others now", m.status()["notes"][0])
+            self.assertIn("the other servers have taken over its partitions",
+                          m.status()["notes"][0])
 
     def test_machines_are_stopped_and_replaced(self):
         self.replace_in_turn("stop")

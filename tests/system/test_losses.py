@@ -56,7 +56,7 @@ class Losses(lab.CtlTest):
             client.send(raw.get(b"\1" * 64))
         self.server.process.send_signal(signal.SIGCONT)
         lab.wait_for(lambda: self.overflows() > before + 1000, "they are counted")
-        self.assertIn("full receive buffer", self.ctl("status").stdout)
+        self.assertIn("receive buffer overflows", self.ctl("status").stdout)
 
 
 if __name__ == "__main__":

@@ -142,7 +142,7 @@ class Told(unittest.TestCase):
         place.settings["records"] = {"max_memory": "1M"}
         why = "it has more than records.max_memory allows, and only a part was read back"
         place.start()
-        place.server.wait_line(f"{why}; it is state.aside-1 now")
+        place.server.wait_line(f"{why}; renamed to state.aside-1")
         status = place.status()
         self.assertEqual(status["storage"]["setAside"], f"state.aside-1: {why}")
         self.assertTrue(20000 < status["records"] < FITS_NOT, status["records"])
@@ -251,7 +251,7 @@ class Lifetimes(unittest.TestCase):
             place.kill()
             place.boot_anew(-3600 * 1000)
             place.start()
-            place.wait_fault("the wall clock stands before it")
+            place.wait_fault("the file is newer than the system clock")
             self.assertEqual(self.ends(place, keys), [None] * len(keys))
             place.server.stop()
             place.start()
@@ -270,15 +270,15 @@ class Lifetimes(unittest.TestCase):
         place.boot_anew(-3600 * 1000)
         began = time.monotonic()
         place.start()
-        place.wait_fault("the wall clock stands before it")
+        place.wait_fault("the file is newer than the system clock")
         place.control.boot_ms, opened = 100 * 1000, place.calls(faulty.OPEN)
         lab.wait_for(lambda: place.calls(faulty.OPEN) > opened, "it tries again")
         place.server.wait_written(0)
         fault = place.fault()
         if time.monotonic() - began < 20:  # it waits for two minutes
-            self.assertIn("the wall clock stands before it", fault)
+            self.assertIn("the file is newer than the system clock", fault)
         place.control.boot_ms = 121 * 1000
-        place.server.wait_line("the wall clock stands before it; it is state.aside-1 now")
+        place.server.wait_line("the file is newer than the system clock; renamed to state.aside-1")
         place.wait_mended()
         self.assertEqual(self.ends(place, keys), [None] * len(keys))
 
@@ -314,7 +314,7 @@ class Lifetimes(unittest.TestCase):
         place.boot_anew()
         place.kill()
         place.start()
-        place.server.wait_line("the wall clock stands before it")
+        place.server.wait_line("the file is newer than the system clock")
 
     def test_a_stop_of_many(self):
         """A stop takes no longer than usual, however much there is to write."""

@@ -22,7 +22,7 @@ class Found(troubles.Trouble):
         before = troubles.digest(state) if is_small else None
         place.start()
         if why:
-            place.server.wait_line(f"could not be used: {why}; it is state.aside-1 now")
+            place.server.wait_line(f"could not be used: {why}; renamed to state.aside-1")
             self.assertEqual(place.status()["storage"]["setAside"], f"state.aside-1: {why}")
             if before:
                 self.assertEqual(troubles.digest(place.path / "state.aside-1"), before)
@@ -35,7 +35,7 @@ class Found(troubles.Trouble):
     def test_another_clusters(self):
         place = self.with_records(cluster={"name": "another"})
         place.settings["cluster"]["name"] = "default"
-        self.start_over(place, "it is of another cluster")
+        self.start_over(place, "it belongs to another cluster")
 
     def test_a_newer_format(self):
         place = self.with_records()
@@ -88,7 +88,7 @@ class Found(troubles.Trouble):
         (place.path / "state.new").mkdir()
         place.start()
         place.wait_fault("Is a directory")
-        place.server.wait_line("could not be used: it is damaged; it is state.aside-1 now")
+        place.server.wait_line("could not be used: it is damaged; renamed to state.aside-1")
         (place.path / "state.new").rmdir()
         self.is_well(place)
 
@@ -155,7 +155,7 @@ class Found(troubles.Trouble):
             (place.path / f"state.aside-{n}").write_bytes(bytes([n]))
         (place.path / "state").write_bytes(b"x")
         place.start()
-        place.wait_fault("state.aside-1 to -9 are there: move some away")
+        place.wait_fault("state.aside-1 to -9 all exist: move some away")
         self.serves(place)
         self.assertEqual((place.path / "state").read_bytes(), b"x")
         (place.path / "state.aside-5").unlink()

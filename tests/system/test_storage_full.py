@@ -75,7 +75,7 @@ class Full(troubles.Trouble):
         return seconds
 
     def log_lines(self, place):
-        return place.server.log().count("(requests go on")
+        return place.server.log().count("(requests are still answered")
 
     def by_another_file(self, mode, want):
         # Without the other file it has room for all records, however late the server notices.

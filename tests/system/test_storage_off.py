@@ -36,7 +36,7 @@ class Off(lab.LabTest):
         server.stop()
         server = self.start("off")
         server.wait_line(r"/state is out of date from now on: nothing is written while "
-                         r'storage\.mode is "off"; it is state\.aside-1 now')
+                         r'storage\.mode is "off"; renamed to state\.aside-1')
         self.announce(server, GONE)
         answer = self.ask(server, raw.withdraw(raw.txid(), [GONE], "192.0.2.7"))
         self.assertEqual(answer[0], raw.DONE)

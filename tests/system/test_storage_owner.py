@@ -67,7 +67,7 @@ class Owner(troubles.Trouble):
         second.wait_fault(f"it is the folder of the server at {first.address}:8470")
         first.server.stop()
         time.sleep(6)  # the second server tries again every five seconds, and tells nobody
-        second.wait_fault("storage.path has to be another one")
+        second.wait_fault("give each server its own storage.path")
         self.serves(second)
         self.known = known
         first.start()

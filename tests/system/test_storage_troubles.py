@@ -74,7 +74,7 @@ class Folder(troubles.Trouble):
         self.announce(place, want=(4,))
         place.wait_fault("No such file")
         place.path.write_bytes(b"")
-        place.server.wait_line(r"cannot .*Not a directory \(requests go on")
+        place.server.wait_line(r"cannot .*Not a directory \(requests are still answered")
         place.path.unlink()
         place.path.mkdir()
         self.is_well(place)
@@ -112,8 +112,8 @@ class Folder(troubles.Trouble):
         self.announce(place)
         os.replace(other.path / "state", place.path / "state")
         self.serves(place)
-        place.server.wait_line("it was put there while another one was written; "
-                               "it is state.aside-1 now")
+        place.server.wait_line("it appeared while dhtd was writing a new state file; "
+                               "renamed to state.aside-1")
         self.is_well(place)
         self.assertEqual(troubles.digest(place.path / "state.aside-1"), theirs)
 

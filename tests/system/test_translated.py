@@ -50,8 +50,8 @@ class Translated(test_own_address.NetworkTest):
         """Both servers say what is wrong, and what to do."""
         plain = self.start(self.wire.place(PLAIN + "/24"), PLAIN)
         inner = self.start(self.wire.behind(ONE_TO_ONE, INNER), INNER)
-        want = (f"{ONE_TO_ONE} has our key and calls itself {INNER}: its address is translated on "
-                f"the way, so set listen.announce = \"{ONE_TO_ONE}\" there")
+        want = (f"{ONE_TO_ONE} has our key but reports the address {INNER}: it is behind NAT, "
+                f"so set listen.announce = \"{ONE_TO_ONE}\" on it")
         lab.wait_for(lambda: want in self.status(plain)["reasons"], want)
         lab.wait_for(lambda: "listen.announce" in "".join(self.status(inner)["reasons"]),
                      "a reason at the other side")

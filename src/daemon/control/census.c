@@ -85,9 +85,9 @@ static void tell_alone(const struct census *c, char *told)
 {
 	if (c->count == 0 && c->expected > c->status.known)
 		snprintf(told, HEALTH_FAULT_MAX,
-			"alone: none of cluster.seeds answers, so no record has a copy elsewhere "
-			"(do they run? 'dhtctl peers', here and there, names servers with another "
-			"key; one whose address is translated needs listen.announce)");
+			"alone: none of cluster.seeds answers, so no record has a replica on "
+		        "another server (are they running? 'dhtctl peers' on both sides shows key "
+		        "mismatches; a server behind NAT needs listen.announce)");
 }
 
 unsigned census_leaving(const struct census *c)
@@ -120,9 +120,9 @@ static void tell_quorum(const struct census *c, char *told)
 			"%u of %u members are alive, fewer than cluster.write_quorum (%u)%s",
 			s->members, s->known, c->write_quorum,
 			s->members == 1 && count_not_stopped(c) > 1
-				? ": this server hears no other (its network, a firewall, or an "
-				  "old key here?)"
-				: ": what is announced now is stored on too few servers");
+				? ": this server hears no other member (check its network, its "
+		                  "firewall, and that it has the current key)"
+				: ": new announcements are stored on too few servers");
 	else if (leaving > 0 && s->members < c->write_quorum + leaving)
 		snprintf(told, HEALTH_FAULT_MAX,
 			"%u of %u members are drained or stopping, and the others are fewer than "
@@ -237,8 +237,8 @@ static void tell_dead(const struct census *c, char *told, bool as_trouble)
 	else
 		snprintf(told + len, HEALTH_FAULT_MAX - len,
 			": %s. If it never comes back: dhtctl drop-peer %s",
-			as_trouble ? "what no other server has is not found until it is back"
-				   : "its share belongs to the others now",
+			as_trouble ? "records that only the dead servers have are unavailable"
+				   : "the other servers have taken over its partitions",
 			peer);
 }
 
@@ -288,8 +288,8 @@ static void tell_partial(const struct census *c, char *told)
 
 	if (r->partial > 0 && c->status.members > 1)
 		snprintf(told, HEALTH_FAULT_MAX,
-			"%u of the %u partitions that this server owns are not complete yet: it "
-			"gets what it lacks from the others",
+			"%u of the %u partitions that this server owns are not complete yet: it is "
+		        "copying the missing records from the other servers",
 			r->partial, r->owned);
 }
 
@@ -303,8 +303,9 @@ static void tell_backlog(const struct census *c, char *told)
 		return;
 	addr_format(&c->backlog_with, at);
 	snprintf(told, HEALTH_FAULT_MAX,
-		"%u partitions are not in sync with %s yet, and may lack copies (if this lasts: is "
-		"one of the two full, or does the network between them drop long datagrams?)",
+		"%u partitions are not in sync with %s yet, and may lack copies (if this lasts, "
+	        "check whether one of the two servers is full, or the network between them drops "
+	        "large datagrams)",
 		c->backlog, at);
 }
 
@@ -350,8 +351,8 @@ static void tell_key(const struct census *c, const struct stranger *s, char *tol
 	case STRANGER_ELSEWHERE:
 		ip_format(&s->says, says);
 		snprintf(told, HEALTH_FAULT_MAX,
-			"%s %s and calls itself %s: its address is translated on the way, so set "
-			"listen.announce = \"%s\" there",
+			"%s %s but reports the address %s: it is behind NAT, so set "
+		        "listen.announce = \"%s\" on it",
 			ip, c->clear ? "is a server" : "has our key", says, ip);
 		break;
 	}

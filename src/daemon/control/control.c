@@ -173,8 +173,8 @@ static void rest(struct control *c, int why)
 
 	sd_event_source_set_enabled(c->listen, SD_EVENT_OFF);
 	if (log_gate_pass(&c->accept_gate, now_ms(), &held))
-		log_warning("control: no connection can be taken for now: %s (for files: raise "
-			    "LimitNOFILE=)",
+		log_warning("control: cannot accept connections for now: %s (if file descriptors "
+		            "ran out, raise LimitNOFILE=)",
 			strerror(why));
 }
 

@@ -15,7 +15,7 @@
 #define SERVICE "org.varlink.service"
 
 static const char service_idl[] =
-	"# What every Varlink service tells of itself.\n"
+	"# The introspection interface that every Varlink service has.\n"
 	"interface org.varlink.service\n"
 	"\n"
 	"# Who made the service, and which interfaces it has.\n"
@@ -42,10 +42,10 @@ static const char service_idl[] =
 	"# A parameter is unknown, missing, of another type or out of its range.\n"
 	"error InvalidParameter (parameter: string)\n"
 	"\n"
-	"# Others may call this, the caller may not.\n"
+	"# The caller is not permitted to call this method.\n"
 	"error PermissionDenied ()\n"
 	"\n"
-	"# The method has to be called with more.\n"
+	"# The method must be called with the flag 'more'.\n"
 	"error ExpectedMore ()\n";
 
 /* ---- Answers ---- */
@@ -222,8 +222,8 @@ static void say_denied(struct control_service *s, const struct control_method *m
 		{NULL, NULL},
 	};
 	log_event(LOG_EVENT_CONTROL_DENIED, fields, "user %s (process %s) may not call %s: %s%s",
-		uid, pid, method->name, own ? "only root may" : "control.admin_group says who may",
-		more);
+		uid, pid, method->name,
+		own ? "it needs root" : "it needs root or control.admin_group", more);
 }
 
 static bool may_call(const struct control_peer *peer, enum control_access access)

@@ -51,7 +51,7 @@ static int make_missing(const char *folder, char *reason)
 	umask(before);
 	if (err == 0 || why == EEXIST)
 		return 0;
-	return refuse(reason, "cannot make the folder %s of the control socket: %s", folder,
+	return refuse(reason, "cannot create the folder %s of the control socket: %s", folder,
 		strerror(why));
 }
 
@@ -63,11 +63,11 @@ static int check_folder(const char *folder, bool is_asked_for, char *reason)
 
 	if (stat(folder, &st) != 0)
 		return refuse(reason,
-			"cannot use the folder %s of the control socket: %s: make it, or change "
-			"control.socket",
+			"cannot use the folder %s of the control socket: %s: create it, or change "
+		        "control.socket",
 			folder, strerror(errno));
 	if (!S_ISDIR(st.st_mode))
-		return refuse(reason, "%s is no folder: change control.socket", folder);
+		return refuse(reason, "%s is not a folder: change control.socket", folder);
 	if (st.st_uid != 0 && st.st_uid != geteuid())
 		return refuse(reason,
 			"user %u owns the folder %s and could replace the control socket: change "
@@ -144,9 +144,9 @@ static int refuse_lock(const char *path, int error, char *reason)
 			"cannot open %s: %s: remove it when no other dhtd runs, or change "
 			"control.socket",
 			path, strerror(error));
-	return refuse(reason, "cannot make %s: %s: %s", path, strerror(error),
-		error == EACCES ? "start dhtd by systemctl start dht, or give it a socket in a "
-				  "folder of your own with --control"
+	return refuse(reason, "cannot create %s: %s: %s", path, strerror(error),
+		error == EACCES ? "run systemctl start dht, or put the socket into a folder of "
+	                          "your own with --control"
 				: "change control.socket");
 }
 
@@ -167,7 +167,8 @@ static int take_lock(const char *socket_path, char *reason)
 		if (taken < 0)
 			return taken;
 	}
-	return refuse(reason, "%s is removed again and again: is another dhtd starting?", path);
+	return refuse(
+		reason, "the lock file %s keeps being removed: is another dhtd starting?", path);
 }
 
 /* ---- A socket that exists already ---- */
@@ -192,11 +193,11 @@ static int remove_stale(const struct sockaddr_un *at, char *reason)
 	if (lstat(path, &st) != 0) {
 		if (errno == ENOENT)
 			return 0;
-		return refuse(reason, "cannot look at %s: %s", path, strerror(errno));
+		return refuse(reason, "cannot stat %s: %s", path, strerror(errno));
 	}
 	if (!S_ISSOCK(st.st_mode))
 		return refuse(reason,
-			"%s is there and is no socket: remove it, or change control.socket", path);
+			"%s exists and is not a socket: remove it, or change control.socket", path);
 	int why = connect_to(at);
 	/* EAGAIN means that a process listens, but its backlog is full. */
 	if (why == EISCONN || why == EAGAIN)
@@ -218,16 +219,18 @@ static int bind_closed(struct control_socket *s, const struct sockaddr_un *at, c
 
 	s->fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
 	if (s->fd < 0)
-		return refuse(reason, "cannot make a socket: %s", strerror(errno));
+		return refuse(reason, "cannot create a socket: %s", strerror(errno));
 	mode_t before = umask(0177);
 	int err = bind(s->fd, (const struct sockaddr *)at, sizeof(*at));
 	int why = errno;
 	umask(before);
 	if (err != 0)
-		return refuse(reason, "cannot make the control socket %s: %s", at->sun_path,
+		return refuse(reason, "cannot create the control socket %s: %s", at->sun_path,
 			strerror(why));
 	if (lstat(at->sun_path, &st) != 0)
-		return refuse(reason, "%s is gone again: %s", at->sun_path, strerror(errno));
+		return refuse(reason,
+			"the control socket %s disappeared right after it was created: %s",
+			at->sun_path, strerror(errno));
 	s->dev = st.st_dev;
 	s->ino = st.st_ino;
 	return 0;
@@ -246,14 +249,14 @@ static int give_to_group(const struct control_socket *s, const char *group, char
 {
 	if (s->admin_gid == GROUP_NONE)
 		return refuse(reason,
-			"there is no group %s: make it, or change control.admin_group", group);
+			"there is no group %s: create it, or change control.admin_group", group);
 	/* A process cannot chown a file to a group that it is not in, but it can grant that group
 	 * access through an ACL. */
 	bool owns = has_group(s) || lchown(s->path, (uid_t)-1, s->admin_gid) == 0;
 	if ((owns ? chmod(s->path, 0660) : socket_acl_set(s->path, &s->admin_gid, 1)) != 0)
 		return refuse(reason,
-			"cannot open %s for the group %s: %s: change control.admin_group", s->path,
-			group, strerror(errno));
+			"cannot make %s accessible to the group %s: %s: change control.admin_group",
+			s->path, group, strerror(errno));
 	return 0;
 }
 
@@ -287,7 +290,8 @@ int control_socket_open(struct control_socket *s, const char *path, const char *
 	s->admin_gid = group_find(group);
 	if (len == 0 || len >= sizeof(at.sun_path))
 		return refuse(reason,
-			"the path of the control socket has %zu bytes, not 1 to %zu: change "
+			"the path of the control socket has %zu bytes, but must have 1 to %zu: "
+		        "change "
 			"control.socket",
 			len, sizeof(at.sun_path) - 1);
 	memcpy(at.sun_path, path, len);
@@ -321,15 +325,16 @@ int control_socket_let_read(struct control_socket *s, const char *group, bool ne
 	if (!s->path || !*group || (gid == GROUP_NONE && !needed))
 		return 0;
 	if (gid == GROUP_NONE)
-		return refuse(reason, "there is no group %s: make it, or change control.read_group",
-			group);
+		return refuse(reason,
+			"there is no group %s: create it, or change control.read_group", group);
 	if (socket_acl_set(s->path, both, s->admin_gid == GROUP_NONE ? 1 : 2) == 0)
 		return 0;
-	int err = refuse(reason, "cannot open %s for the group %s: %s: change control.read_group",
-		s->path, group, strerror(errno));
+	int err = refuse(reason,
+		"cannot make %s accessible to the group %s: %s: change control.read_group", s->path,
+		group, strerror(errno));
 	if (needed)
 		return err;
-	log_info("the members of %s cannot see how this server is: %s", group, reason);
+	log_info("the group %s gets no read access to the control socket: %s", group, reason);
 	return 0;
 }
 

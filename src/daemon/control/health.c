@@ -9,12 +9,13 @@
 static const struct {
 	const char *what, *why;
 } sentences[HEALTH_COUNTED] = {
-	[HEALTH_REFUSED] = {"records refused lately",
-		"records.max_records, max_memory or max_providers_per_hash is reached"},
-	[HEALTH_OVERFLOWS] = {"datagrams lost lately in front of a full receive buffer",
-		"more come than are answered, or net.core.rmem_max is small"},
-	[HEALTH_UNSENT] = {"datagrams for other servers refused lately by this system",
-		"a firewall here, or no route to them; the log says which"},
+	[HEALTH_REFUSED] = {"records refused recently",
+		"a limit is reached: raise records.max_records, max_memory or "
+                "max_providers_per_hash"},
+	[HEALTH_OVERFLOWS] = {"datagrams lost recently to receive buffer overflows",
+		"requests arrive faster than they are answered, or net.core.rmem_max is too small"},
+	[HEALTH_UNSENT] = {"datagrams for other servers that recently failed to send",
+		"a local firewall blocks them, or there is no route; the log has the error"},
 };
 
 #define SECOND_US UINT64_C(1000000)

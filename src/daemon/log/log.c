@@ -198,8 +198,9 @@ static bool tell_lost(void)
 	char message[100];
 	struct line l = {LOG_LEVEL_WARNING, NO_EVENT, "dhtd: ", message, ""};
 
-	snprintf(message, sizeof(message), "%" PRIu64 " log line%s lost: not taken in time",
-		out.lost, out.lost == 1 ? "" : "s");
+	snprintf(message, sizeof(message),
+		"%" PRIu64 " log line%s lost: the log's reader was too slow", out.lost,
+		out.lost == 1 ? "" : "s");
 	return put_log_line(&l);
 }
 

@@ -19,7 +19,7 @@ static const char *cure(int why)
 {
 	switch (why) {
 	case EADDRINUSE: return " (ss -ulpn shows by whom)";
-	case EACCES: return " (a port below 1024 needs a privilege)";
+	case EACCES: return " (a port below 1024 needs CAP_NET_BIND_SERVICE)";
 	default: return "";
 	}
 }

@@ -54,7 +54,8 @@ void given_collect(struct given *g)
 	}
 	free(names);
 	if (unusable)
-		log_warning("%zu of %d file descriptors of systemd cannot be used: closed",
+		log_warning("closed %zu of the %d file descriptors from systemd, as they cannot be "
+		            "used",
 			unusable, n);
 }
 
@@ -217,8 +218,8 @@ static void drop(struct given_socket *s)
 
 	if (bound_to(s->fd, &at))
 		addr_format(&at, text);
-	log_warning("systemd's socket \"%s\" (%s) is not needed: closed (it is to have "
-		    "FileDescriptorName=control, or a client address and port of dht.conf)",
+	log_warning("closed systemd's socket \"%s\" (%s), which is not needed: it must have "
+	            "FileDescriptorName=control, or a client address and port of dht.conf",
 		s->name, text);
 	close(take_descriptor(s));
 }

@@ -58,9 +58,9 @@ static void say_few(const struct listeners *l, const struct addr *at, size_t wit
 	char text[ADDR_TEXT_MAX];
 
 	addr_format(at, text);
-	log_info("%s: systemd gave %zu socket%s, which only its own user can add to: %zu of %zu "
-		 "workers have none there (its socket unit can have one ListenDatagram= for each, "
-		 "with ReusePort=yes)",
+	log_info("%s: systemd passed %zu socket%s, and dhtd's user cannot share the port: %zu of "
+	         "%zu workers have no socket there (give the socket unit ReusePort=yes and one "
+	         "ListenDatagram= for each worker)",
 		text, with, with == 1 ? "" : "s", l->workers - with, l->workers);
 }
 

@@ -125,7 +125,7 @@ static void look_up(struct seeds *s, size_t at)
 static void say_left_out(struct seeds *s)
 {
 	if (s->found && s->left_out && s->left_out != s->said)
-		log_warning("cluster.seeds: %zu addresses, of which the first %d are asked",
+		log_warning("cluster.seeds has %zu addresses; only the first %d are used",
 			s->now.count + s->left_out, SEEDS_ADDRS_MAX);
 	s->said = s->left_out;
 }
@@ -135,7 +135,7 @@ static void tell_fault(struct seeds *s)
 {
 	log_text_more(s->why, sizeof(s->why), s->in_vain ? s->in_vain - 1 : 0);
 	if (s->found && s->why[0] && strcmp(s->why, s->fault) != 0)
-		log_info("%s (tried again and again)", s->why);
+		log_info("%s (dhtd keeps retrying)", s->why);
 	memcpy(s->fault, s->why, sizeof(s->fault));
 }
 

@@ -48,10 +48,10 @@ static const char *judge(const struct head *is, const struct head *ours)
 	if (is->len < name || memcmp(is->text, KIND, sizeof(KIND) - 1) != 0)
 		return "it is damaged";
 	if (memcmp(is->text, FORMAT, format) != 0)
-		return "it is of a newer version";
+		return "it has the format of a newer dhtd";
 	if (is->len < ours->len ||
 		memcmp(is->text + name, ours->text + name, ours->len - name) != 0)
-		return "it is of another cluster";
+		return "it belongs to another cluster";
 	return memcmp(is->text, ours->text, ours->len) == 0 ? NULL : "it is damaged";
 }
 

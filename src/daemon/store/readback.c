@@ -181,7 +181,7 @@ static int read_clock(const struct readback_job *job, const char **why)
 		job->file, (struct span){&clock, 1}, (struct span){&after, 1}, keep_value, &value);
 	if (!err)
 		err = checkpoint_clock(job->checkpoint, value, &job->at, job->at.boot_ms);
-	*why = err == DHT_EINVAL ? "the wall clock stands before it" : "it is damaged";
+	*why = err == DHT_EINVAL ? "the file is newer than the system clock" : "it is damaged";
 	return err && err != DHT_EINVAL ? DHT_EMALFORMED : err;
 }
 

@@ -28,8 +28,8 @@ const char *statefile_error(int error)
 	switch (error) {
 	case EWOULDBLOCK: return "another dhtd uses it";
 	case EEXIST:
-		return "its state is to be set aside, and all of state.aside-1 to -9 are there: "
-		       "move some away";
+		return "cannot rename the unusable file, as state.aside-1 to -9 all exist: move "
+		       "some away";
 	default: return mdb_strerror(error);
 	}
 }
@@ -39,7 +39,7 @@ const char *statefile_error(int error)
 static const char *verdict(int err)
 {
 	switch (err) {
-	case FOREIGN: return "it is of another cluster";
+	case FOREIGN: return "it belongs to another cluster";
 	case EMPTY: return "it is empty";
 	case NEWER: return "it has the format of a newer dhtd";
 	default: return err < 0 || err == EINVAL || err == EOVERFLOW ? "it is damaged" : NULL;
@@ -291,7 +291,7 @@ static int clear_place(struct statefile *f, struct statefile_found *found)
 		return err == ENOENT ? 0 : err;
 	const char *why = is_same_file(&id, &f->own)
 	                          ? f->condemned
-	                          : "it was put there while another one was written";
+	                          : "it appeared while dhtd was writing a new state file";
 	return why ? statefile_set_aside(f->folder, STATE, why, true, found) : 0;
 }
 

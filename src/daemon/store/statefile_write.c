@@ -195,9 +195,8 @@ void statefile_shrink(struct statefile *f, const _Atomic(bool) *stop)
 		*f = c->to;
 		f->in_order = false;
 		(void)statefile_settle(f, &found);
-		log_info("storage: %s had %" PRIu64 " MB, most of them free, and has %" PRIu64
-			 " now",
-			f->path, size >> 20, statefile_size(f) >> 20);
+		log_info("storage: compacted %s from %" PRIu64 " MB to %" PRIu64 " MB", f->path,
+			size >> 20, statefile_size(f) >> 20);
 	}
 	free(c);
 }

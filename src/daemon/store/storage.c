@@ -73,7 +73,7 @@ static void say_failed(struct storage *st, const char *text, const char *why, ui
 {
 	if (complaint_is_due(&st->complaint, why, now_us))
 		log_event(LOG_EVENT_STORAGE_FAULT, NULL,
-			"storage: %s (requests go on; tried again every %d s)", text,
+			"storage: %s (requests are still answered; retrying every %d s)", text,
 			FLUSHER_RETRY_MS / 1000);
 }
 
@@ -258,9 +258,9 @@ static void say_lost(struct storage *st)
 		return;
 	storage_state(st, &state);
 	log_event(LOG_EVENT_STORAGE_FAULT, NULL,
-		"storage: %s: this stop loses what could not be written (a start finds what was "
-		"written before)",
-		state.why[0] ? state.why : "there was no time to write all");
+		"storage: %s: this stop loses what could not be written (earlier changes are on "
+	        "the disk)",
+		state.why[0] ? state.why : "the final write timed out");
 }
 
 static void tell(struct storage *st)
@@ -417,8 +417,8 @@ static bool open_first(struct storage *st)
 	if (late)
 		fail(st, "cannot use", found.fault);
 	else
-		log_info("nothing is kept over a restart: cannot use %s (storage.path sets "
-			 "another place)",
+		log_info("records will not survive a restart: cannot use %s (set storage.path to a "
+		         "usable folder)",
 			found.fault);
 	return late;
 }
@@ -548,8 +548,8 @@ static bool is_past(struct storage *st, enum opening state)
 	if (now_us - p->since_us >= STALL_US) {
 		st->opening = OPENS_LATE;
 		log_event(LOG_EVENT_STORAGE_FAULT, NULL,
-			"storage: %s: the disk does not answer: this server starts without %s "
-			"there, and reads them back as soon as it can",
+			"storage: %s: the disk does not respond: this server starts without %s for "
+		        "now, and keeps loading in the background",
 			st->folder, st->checkpoint ? "some of the records" : "the list of members");
 		return true;
 	}

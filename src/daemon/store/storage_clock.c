@@ -61,12 +61,13 @@ void storage_check_clock(struct storage *st)
 	uint64_t ms = told_ms > stepped_ms ? told_ms : stepped_ms;
 
 	if (checkpoint_relies_on_wall(st->checkpoint) && ms >= c->skipped_ms + STORAGE_SKEW_MS) {
-		storage_begin_wait(st, "a correction of the time");
+		storage_begin_wait(st, "a clock correction");
 		checkpoint_skip(st->checkpoint, ms - c->skipped_ms, at.boot_ms);
 		storage_end_wait(st);
 		c->skipped_ms = ms;
-		log_warning("storage: the clock was %" PRIu64 " s behind at the start: the records "
-			    "from before the boot end so much earlier",
+		log_warning("storage: the clock was %" PRIu64
+			    " s behind at the start: records from before the boot expire that much "
+		            "earlier",
 			ms / 1000);
 	}
 	if (told_ms)

@@ -95,7 +95,7 @@ static void say(struct storage *st, int err)
 		return;
 	if (err && complaint_is_due(&m->complaint, why, clock_monotonic_us()))
 		log_event(LOG_EVENT_STORAGE_FAULT, NULL,
-			"storage: %s (requests go on; tried again every %d s)", why,
+			"storage: %s (requests are still answered; retrying every %d s)", why,
 			FLUSHER_RETRY_MS / 1000);
 	else if (!err && complaint_is_over(&m->complaint))
 		log_event(LOG_EVENT_STORAGE_BACK, NULL, "storage: the members are written again");

@@ -38,7 +38,7 @@ static void say_read(struct storage *st, const struct checkpoint_load *r, uint64
 	pthread_mutex_unlock(&st->lock);
 	if (r->records || r->over)
 		log_info("storage: %" PRIu64 " records read back in %.3f s, usable after %.3f s"
-			 " (%" PRIu64 " had ended, %" PRIu64 " refused)",
+			 " (%" PRIu64 " had expired, %" PRIu64 " refused)",
 			alive, (double)(end_us - since_us) / 1e6,
 			(double)(usable_us - since_us) / 1e6, r->over, r->refused);
 }
@@ -93,7 +93,7 @@ void storage_say_aside(struct storage *st, const struct statefile_found *found)
 			found->why);
 	pthread_mutex_unlock(&st->lock);
 	log_event(LOG_EVENT_STORAGE_ASIDE, NULL,
-		"storage: %s/%.*s could not be used: %s; it is %s now", st->folder,
+		"storage: %s/%.*s could not be used: %s; renamed to %s", st->folder,
 		(int)strcspn(found->name, "."), found->name, found->why, found->name);
 }
 
@@ -123,8 +123,8 @@ bool storage_open_file(struct storage *st, struct statefile_found *found)
 	}
 	if (st->owner[0])
 		snprintf(found->fault, sizeof(found->fault),
-			"%.150s: it is the folder of the server at %s: storage.path has to be "
-			"another one",
+			"%.150s: it is the folder of the server at %s: give each server its own "
+		        "storage.path",
 			st->folder, st->owner);
 	if (found->aside)
 		storage_say_aside(st, found);
@@ -154,11 +154,11 @@ void storage_retire_file(struct storage *st)
 	st->file = statefile_retire(st->folder, st->self, &found);
 	if (found.aside)
 		log_event(LOG_EVENT_STORAGE_ASIDE, NULL,
-			"storage: %s/state is out of date from now on: %s; it is %s now",
+			"storage: %s/state is out of date from now on: %s; renamed to %s",
 			st->folder, found.why, found.name);
 	if (found.fault[0])
-		log_warning("storage: %s/state is out of date from now on, and cannot be set "
-			    "aside: %s: delete it before storage.mode is changed back",
+		log_warning("storage: %s/state is out of date from now on, and cannot be renamed: "
+		            "%s: delete it before storage.mode is changed back",
 			st->folder, found.fault);
 	if (st->file)
 		storage_read_members(st);

@@ -90,7 +90,7 @@ static void refuse(
 static void refuse_for_now(struct http_request *r)
 {
 	refuse(r, 503, &(struct http_header){"Retry-After", "1"},
-		"Too many requests wait for an answer. Try again.\n");
+		"Too many requests are queued. Try again later.\n");
 }
 
 /* ---- The threads of connections ---- */
@@ -145,7 +145,7 @@ static void handle(void *arg, struct http_request *r)
 	}
 	const struct web_route *route = find_route(w, http_path(r));
 	if (!route) {
-		web_text(r, 404, "There is nothing here. Try /metrics.\n");
+		web_text(r, 404, "Not found. Try /metrics.\n");
 		return;
 	}
 	if (strcmp(method, "GET") != 0 && strcmp(method, "HEAD") != 0) {

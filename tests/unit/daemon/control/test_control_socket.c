@@ -224,7 +224,7 @@ static void a_folder_has_to_be_one(void **state)
 {
 	(void)state;
 	folder_write(&folder, "file", "", 0600);
-	expect_refused(folder_path(&folder, "file/control"), "is no folder");
+	expect_refused(folder_path(&folder, "file/control"), "is not a folder");
 }
 
 /* ---- A file at the socket's path ---- */
@@ -297,14 +297,14 @@ static void nothing_but_a_socket_is_removed(void **state)
 
 	(void)state;
 	folder_write(&folder, "control", "mine", 0600);
-	expect_refused(path, "is no socket");
+	expect_refused(path, "is not a socket");
 	assert_true(exists(path));
 	assert_int_equal(remove(path), 0);
 	assert_int_equal(mkdir(path, 0700), 0);
-	expect_refused(path, "is no socket");
+	expect_refused(path, "is not a socket");
 	assert_int_equal(remove(path), 0);
 	assert_int_equal(symlink("elsewhere", path), 0);
-	expect_refused(path, "is no socket");
+	expect_refused(path, "is not a socket");
 	assert_true(exists(path));
 }
 
@@ -482,7 +482,7 @@ static void readers_that_are_unknown(void **state)
 	assert_int_equal(mode_of(path), 0600);
 	assert_int_equal(control_socket_let_read(&s, "no such group", true, reason), DHT_ESYSTEM);
 	assert_string_equal(
-		reason, "there is no group no such group: make it, or change control.read_group");
+		reason, "there is no group no such group: create it, or change control.read_group");
 	control_socket_close(&s);
 }
 

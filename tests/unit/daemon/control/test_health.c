@@ -33,7 +33,7 @@ static void what_grew_within_the_window_is_told(void **state)
 	health_observe(&h, &(struct health_facts){.now_us = 1 * SECOND, .refused = 7});
 	health_observe(&h, &(struct health_facts){.now_us = 2 * SECOND, .refused = 9});
 	assert_int_equal(reasons_of(&h, out), 1);
-	assert_non_null(strstr(out[0], "refused lately: 9 "));
+	assert_non_null(strstr(out[0], "refused recently: 9 "));
 
 	health_observe(&h, &(struct health_facts){.now_us = 61 * SECOND, .refused = 9});
 	assert_int_equal(reasons_of(&h, out), 1);
@@ -42,7 +42,7 @@ static void what_grew_within_the_window_is_told(void **state)
 
 	health_observe(&h, &(struct health_facts){.now_us = 90 * SECOND, .refused = 10});
 	assert_int_equal(reasons_of(&h, out), 1);
-	assert_non_null(strstr(out[0], "refused lately: 1 "));
+	assert_non_null(strstr(out[0], "refused recently: 1 "));
 }
 
 static void troubles_are_told_side_by_side(void **state)
@@ -58,8 +58,8 @@ static void troubles_are_told_side_by_side(void **state)
 				   .told = {[HEALTH_CONFIG] = "dht.conf:3: unknown setting",
 					   [HEALTH_CLOCK] = "a clock is off"}});
 	assert_int_equal(reasons_of(&h, out), 5);
-	assert_non_null(strstr(out[1], "full receive buffer: 12 "));
-	assert_non_null(strstr(out[2], "refused lately by this system: 3 "));
+	assert_non_null(strstr(out[1], "receive buffer overflows: 12 "));
+	assert_non_null(strstr(out[2], "recently failed to send: 3 "));
 	assert_string_equal(out[3],
 		"the configuration was rejected, and the next start would fail: "
 		"dht.conf:3: unknown setting");

@@ -273,7 +273,8 @@ static void a_full_pipe_loses_lines_and_tells(void **state)
 	drain(got, sizeof(got));
 	/* The reader may have got the beginning of a line. */
 	const char *line = got[0] == '\n' ? got + 1 : got;
-	assert_int_equal(sscanf(line, "dhtd: %d log lines lost: not taken in time\n", &lost), 1);
+	assert_int_equal(
+		sscanf(line, "dhtd: %d log lines lost: the log's reader was too slow\n", &lost), 1);
 	assert_int_equal(told + lost, said);
 	assert_string_equal(strchr(line, '\n'), "\ndhtd: again\n");
 	log_error("and again");

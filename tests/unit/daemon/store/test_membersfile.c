@@ -130,11 +130,11 @@ static void what_is_not_ours(void **state)
 
 	(void)state;
 	assert_int_equal(membersfile_write(folder.path, "blue", some, 100), 0);
-	goes_aside("blu", "it is of another cluster", "members.aside-1");
+	goes_aside("blu", "it belongs to another cluster", "members.aside-1");
 	assert_int_equal(membersfile_write(folder.path, "blue", some, 100), 0);
-	goes_aside("bluebell", "it is of another cluster", "members.aside-2");
+	goes_aside("bluebell", "it belongs to another cluster", "members.aside-2");
 	folder_write(&folder, "members", newer, 0600);
-	goes_aside("blue", "it is of a newer version", "members.aside-3");
+	goes_aside("blue", "it has the format of a newer dhtd", "members.aside-3");
 	folder_write(&folder, "members", "", 0600);
 	goes_aside("blue", "it is damaged", "members.aside-4");
 	folder_write(&folder, "members", "", 0600);

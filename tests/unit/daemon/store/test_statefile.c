@@ -179,7 +179,7 @@ static void of_another_cluster(void **state)
 	f = statefile_open(p->folder, "clusters", "", &p->found);
 	assert_non_null(f);
 	assert_true(p->found.aside);
-	assert_string_equal(p->found.why, "it is of another cluster");
+	assert_string_equal(p->found.why, "it belongs to another cluster");
 	assert_string_equal(p->found.name, "state.aside-1");
 	assert_int_equal(count_in(f, "", ""), 0);
 	statefile_close(f);
