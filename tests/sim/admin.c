@@ -13,13 +13,16 @@
 #define RNG_ADMIN 600 /* for sim_rng() */
 
 #define STEPS_MAX   (8 * PROMISES_SERVERS)
-#define SERVERS_MAX 10                  /* that the administrator adds up to */
-#define LOOK_US     (100 * SIM_MS)      /* between two looks at what he waits for */
-#define BACK_US     2000000             /* the longest pause of a restart */
-#define LONG_US     (600 * SIM_SECOND)  /* during longer waits the clients stop … */
-#define EARLY_US    (10 * SIM_SECOND)   /* … and begin again this long before the end */
-#define WELL_US     (1800 * SIM_SECOND) /* by then all must be well in a calm network; … */
-#define HOPE_US     (60 * SIM_SECOND)   /* … in others he waits no longer than this */
+#define SERVERS_MAX 10 /* the administrator grows the cluster up to this size */
+/* polling interval while the administrator waits for something */
+#define LOOK_US  (100 * SIM_MS)
+#define BACK_US  2000000            /* the longest pause of a restart */
+#define LONG_US  (600 * SIM_SECOND) /* the clients pause during waits longer than this */
+#define EARLY_US (10 * SIM_SECOND)  /* they resume this long before the wait ends */
+/* without faults, the cluster must be healthy within this */
+#define WELL_US (1800 * SIM_SECOND)
+/* with faults, the administrator stops waiting after this */
+#define HOPE_US (60 * SIM_SECOND)
 
 enum deed {
 	DEED_START,
@@ -34,7 +37,7 @@ enum deed {
 	DEED_ADD_PEER,
 	DEED_DROP_PEER,
 	DEED_CONFIGURE,
-	DEED_AWAIT, /* until all is well */
+	DEED_AWAIT, /* wait until the cluster is healthy */
 };
 
 struct step {
@@ -49,9 +52,9 @@ struct admin {
 	uint32_t jobs; /* left in this round */
 	bool has_set_up;
 	bool is_away;
-	bool patient;              /* waits until the server that he stops is down … */
-	bool careful;              /* … and until all is well before the next server */
-	uint32_t replicas, quorum; /* as his configuration files have them */
+	bool patient;              /* he waits until a server that he stops is down */
+	bool careful;              /* he waits for a healthy cluster before the next server */
+	uint32_t replicas, quorum; /* as in his configuration files */
 	uint64_t step_us;          /* when the next step is due */
 	uint32_t next, count;
 	struct step steps[STEPS_MAX];
@@ -87,7 +90,7 @@ static bool coin(struct sim *s)
 	return rng_below(&s->admin->rng, 2);
 }
 
-/* How long he waits before a step: often not at all, mostly briefly. */
+/* Draws the administrator's wait before a step: often none, mostly short. */
 static uint64_t draw_wait(struct sim *s)
 {
 	struct rng *rng = &s->admin->rng;
@@ -110,7 +113,7 @@ static void add(struct sim *s, enum deed deed, uint32_t server)
 	a->steps[a->count++] = (struct step){deed, server, draw_wait(s)};
 }
 
-/* In half of the jobs he waits until all is well before he goes on. */
+/* In half of the jobs, the administrator waits here until the cluster is healthy. */
 static void add_await(struct sim *s)
 {
 	if (s->admin->careful)
@@ -171,8 +174,8 @@ static void set_up(struct sim *s)
 		add(s, DEED_START, o.servers[i]);
 }
 
-/* Introduces all other servers to the one that was started first, and waits until they have met: if
- * that one were lost before, nobody would find the others. */
+/* Starts separate servers, introduces all to the one that was started first, and waits until they
+ * have met. If that server were lost earlier, the others could not find each other. */
 static void unite(struct sim *s)
 {
 	struct order o = shuffled(s);
@@ -272,7 +275,7 @@ static void lose_one(struct sim *s)
 	add_await(s);
 }
 
-/* While the servers' settings differ, only the lower quorum is sure. */
+/* Changes the settings of all servers in turn. Meanwhile only the lower quorum is guaranteed. */
 static void configure_all(struct sim *s)
 {
 	struct admin *a = s->admin;
@@ -311,7 +314,8 @@ static void (*const tasks[TASK_COUNT])(struct sim *s) = {
 	[TASK_CONFIGURE] = configure_all,
 };
 
-/* One of the tasks that the seed has; the first servers are set up first of all. */
+/* Draws the next task from those that the plan enables. Setting the cluster up always comes
+ * first. */
 static enum plan_task draw_task(struct sim *s)
 {
 	struct admin *a = s->admin;
@@ -338,7 +342,7 @@ static void begin_job(struct sim *s)
 	tasks[task](s);
 }
 
-/* ---- Doing it ---- */
+/* ---- Executing the steps ---- */
 
 /* Another running server; NULL: there is none. */
 static struct node *neighbour(struct sim *s, const struct node *n)
@@ -386,8 +390,9 @@ static void configure(struct sim *s, struct node *n)
 	service_reload(s, n);
 }
 
-/* All is well: each record has all its copies, and all servers have the administrator's replicas
- * and quorum, except for servers that chaos.c has added with older ones. */
+/* Called when the cluster is healthy. Each record has all its copies, and all servers have the
+ * administrator's replicas and quorum, except for servers that chaos.c has added with older
+ * settings. */
 static void find_well(struct sim *s)
 {
 	sim_say(s, "all is well");

@@ -1,13 +1,15 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * admin: simulates the person who runs the cluster, and does what is done on ordinary days.
+ * admin: simulates the administrator of the cluster, who does routine operations such as restarts,
+ * drains and disk replacements.
  *
  *     a job ─▶ steps: stop 2, wait, stop 0, wait, start 2, … ─▶ the next job ─▶ … ─▶ the round ends
  *
- * The plan says which jobs the administrator has, and how long he may wait between two steps: not
- * at all, for seconds, minutes or hours. He stops a server as dhtd is stopped, and waits until it
- * has stopped or goes on at once. At the end of a round all servers that he has stopped run again.
- * While he waits for long, the clients stop too, as they would run out of ports.
+ * The plan (plan.h) says which kinds of jobs there are, and how long the administrator may wait
+ * between two steps: not at all, seconds, minutes or hours. He stops a server the way dhtd is
+ * stopped, and either waits for it or goes on at once. At the end of a round all servers that he
+ * has stopped run again. During a long wait the clients pause too, because they would run out of
+ * ports.
  */
 #ifndef DHT_TESTS_SIM_ADMIN_H
 #define DHT_TESTS_SIM_ADMIN_H

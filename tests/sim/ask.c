@@ -10,8 +10,8 @@
 
 #include "crowd.h"
 
-/* Requests are padded to this length, which allows the server a CHALLENGE, and most answers without
- * one. */
+/* Requests are padded to this length. The amplification limit then lets a server send a CHALLENGE,
+ * and most replies without one. */
 #define PADDED 96
 
 static const uint8_t types[ASK_KINDS] = {
@@ -36,7 +36,7 @@ static void write_ip(struct writer *w, const struct ip *ip)
 	write_copy(w, ip->b, sizeof(ip->b));
 }
 
-/* Writes the provider of a request. A client does not write its own address. */
+/* Writes the provider of a request. A client that announces itself leaves the address zero. */
 static void write_provider_of(const struct sim *s, const struct ask *r, struct writer *w)
 {
 	struct addr a = oracle_provider(s, r->provider);
@@ -134,7 +134,7 @@ static void take_section(
 		r->seen |= (uint8_t)(1u << i);
 }
 
-/* Turns to the next page. Without one the request is answered. */
+/* Advances to the next page of a LOOKUP. If none is left, the request is answered. */
 static void turn_page(struct ask *r)
 {
 	for (uint8_t i = 0; i < r->hash_count; i++) {
@@ -186,8 +186,8 @@ static void take_done(struct ask *r, const struct msg *m)
 	r->answered = true;
 }
 
-/* Notes an event for the auditor: found[0] has providers that appeared, found[1] those that
- * went. */
+/* Records an EVENT for the auditor: found[0] has the providers that appeared, and found[1] those
+ * that disappeared. */
 static void take_event(const struct sim *s, struct ask *r, const struct msg *m)
 {
 	struct provider p = m->event.provider;

@@ -12,9 +12,11 @@
 #include "selfcheck.h"
 #include "spy.h"
 
-#define STORM         6000              /* a second, from a server's cluster thread */
-#define STORM_EACH    160               /* more for each server: it may compare all partitions */
-#define ASKED_AT_ONCE 64                /* open questions to servers */
+/* most datagrams per second from a server's cluster thread */
+#define STORM 6000
+/* extra for each server, as it may compare all partitions */
+#define STORM_EACH    160
+#define ASKED_AT_ONCE 64                /* the auditor's lookups in flight */
 #define PROBE_US      (3 * SIM_SECOND)  /* for subscriptions to be made, and for events to arrive */
 #define WANT_US       (25 * SIM_SECOND) /* for servers to renew their subscriptions */
 #define QUIET_US      (30 * SIM_SECOND)
@@ -25,16 +27,17 @@ struct audit {
 	uint64_t seconds;
 	struct member_info members[PLAN_SERVERS_MAX + 8];
 
-	/* Asking: the next server and hash, and the number of open questions. */
+	/* The audit's lookups: the next server and hash, and how many are in flight. */
 	uint32_t server, hash, waiting;
 
-	/* Probing. */
+	/* A probe checks that WANT and WATCH at each server report a new change. */
 	uint32_t probes; /* how many were made; each has its own hash */
 	struct ask *wants[PLAN_SERVERS_MAX], *watches[PLAN_SERVERS_MAX];
 
-	uint64_t sent[PLAN_SERVERS_MAX]; /* by each server when the quiet began */
+	uint64_t sent[PLAN_SERVERS_MAX]; /* each server's node.sent when the idle phase began */
 	uint64_t held_us;                /* when a server was last held down */
-	uint64_t agree_by_us;            /* by then all that is gossiped must agree */
+	/* the deadline for the servers' digests of the members to agree */
+	uint64_t agree_by_us;
 };
 
 static void agree(struct sim *s, struct event *e);
@@ -52,8 +55,8 @@ void audit_free(struct audit *a)
 	free(a);
 }
 
-/* Whether a server knows of one that is *held down*: it owns nothing for a while, as it died
- * several times. */
+/* Whether a server knows of a member that is *held down*: one that owns nothing for a while,
+ * because it has died repeatedly. */
 static bool is_held(struct sim *s, const struct node *n)
 {
 	struct audit *a = s->audit;
@@ -84,7 +87,7 @@ static uint64_t repair_time_us(const struct sim *s)
 	return 2 * s->plan.repair_us + ORACLE_SLACK_US;
 }
 
-/* Each second. */
+/* The checks that run once per simulated second. */
 
 static void each_second(struct sim *s, struct event *e)
 {
@@ -102,7 +105,8 @@ static void each_second(struct sim *s, struct event *e)
 			sim_fail(s, "storm", "server %u has sent %u datagrams in a second", i,
 				(unsigned)n->own_datagrams);
 		n->own_datagrams = 0;
-		/* Until it is complete, a server takes long to say that nobody has a hash. */
+		/* A server must catch up soon. Until then it is slow to reply that nobody has a
+		 * hash. */
 		if (cluster_status(n->cluster).repair.partial && selfcheck_is_still(s, s->now_us))
 			sim_fail(s, "slow", "server %u is not complete yet", i);
 		if (s->plan.calm && n->state == SERVER_UP)
@@ -134,7 +138,7 @@ void audit_healed(struct sim *s)
 	later(s, agree, AUDIT_INTERVALS * p->interval_us + p->drop_us + AUDIT_GOSSIP_US);
 }
 
-/* Members. */
+/* ---- Do the servers agree on the members? ---- */
 
 static bool is_member(uint8_t state)
 {
@@ -208,7 +212,8 @@ static bool disagree(const struct sim *s, uint32_t *one, uint32_t *other)
 	return false;
 }
 
-/* All digests must be equal. News may still be on its way, so they have until agree_by_us. */
+/* All servers' digests of the members must be equal. Gossip may still be under way, so the check is
+ * retried until agree_by_us. */
 static void agree_in_all(struct sim *s, struct event *e)
 {
 	uint32_t one, other;
@@ -233,7 +238,7 @@ static void agree(struct sim *s, struct event *e)
 	agree_in_all(s, e);
 }
 
-/* What each server finds. */
+/* ---- Does each server find the right records? ---- */
 
 static void say_one(struct sim *s, uint32_t server, uint32_t hash, uint32_t provider, bool found,
 	enum oracle_say say)
@@ -320,8 +325,7 @@ static void ask_all(struct sim *s, struct event *e)
 	struct audit *a = s->audit;
 
 	(void)e;
-	/* When a server that was held down owns something again, repair has another change to
-	 * make. */
+	/* When a server that was held down becomes an owner again, repair needs more time. */
 	uint64_t repaired_us = a->held_us + repair_time_us(s);
 	if (s->now_us < repaired_us && s->now_us - s->heal_us < AUDIT_HELD_US) {
 		later(s, ask_all, repaired_us - s->now_us);
@@ -345,7 +349,7 @@ static void ask_all(struct sim *s, struct event *e)
 	ask_more(s);
 }
 
-/* Probing. */
+/* ---- Do WANT and WATCH report changes? ---- */
 
 static void probe_withdrawn(struct sim *s, struct event *e)
 {
@@ -380,7 +384,7 @@ static void change(struct sim *s, enum ask_kind kind)
 	crowd_send(s, r, n->index);
 }
 
-/* The answer to a WANT may be late: the asked server may not have heard yet of what came to another
+/* A WANT gets more time than a WATCH: its server may not have heard yet of a change at another
  * owner. */
 static void probe_wanted(struct sim *s, struct event *e)
 {
@@ -455,11 +459,11 @@ static void probe(struct sim *s)
 	later(s, probe_subscribed, PROBE_US);
 }
 
-/* Quiet. */
+/* ---- Do idle servers stay quiet? ---- */
 
-/* How much a server may send in QUIET_US when it has nothing to do. In each interval it asks each
- * member, and answers each. In each repair interval it compares what it owns with the other owners,
- * and pulls in vain what it has no room for. */
+/* The most datagrams that an idle server may send in QUIET_US. In each keep-alive interval it pings
+ * each member, and answers each. In each repair interval it compares its partitions with the other
+ * owners, and if it is full, pulls records that it then cannot store. */
 static uint64_t quiet_most(const struct sim *s, const struct node *of)
 {
 	const struct plan *p = &s->plan;

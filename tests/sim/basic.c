@@ -12,7 +12,7 @@
 
 struct basic {
 	struct event event;
-	bool known[PLAN_SERVERS_MAX]; /* servers that have said YES */
+	bool known[PLAN_SERVERS_MAX]; /* servers that have replied YES */
 	bool told[PLAN_SERVERS_MAX];  /* servers that NEW_SERV has named */
 };
 
@@ -50,7 +50,7 @@ static void send_new(struct sim *s, uint32_t server)
 	send_msg(s, PORT_PEER, &to, &m);
 }
 
-/* The servers take turns, but for those that are gone. */
+/* Picks a server round-robin, skipping those that are gone. */
 static uint32_t in_turn(const struct sim *s)
 {
 	uint32_t count = s->fleet->count, at = (uint32_t)(s->now_us / NEW_US) % count;

@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * basic: a peer that knows only the base messages, in clusters without a key.
+ * basic: simulates a peer that knows only the base messages of the protocol, in clusters without a
+ * key.
  *
- * It sends NEW to a server until YES comes, and to each that NEW_SERV names; answers NEW and
- * KEEP_ALIVE; and believes DECO. It never stops, so a server that loses sight of it must find it
- * again.
+ * It sends NEW to a server until it gets YES, and to each server that a NEW_SERV names. It answers
+ * NEW and KEEP_ALIVE, and believes DECO. It never stops, so a server that loses contact with it
+ * must find it again.
  */
 #ifndef DHT_TESTS_SIM_BASIC_H
 #define DHT_TESTS_SIM_BASIC_H

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* chance: random draws in whole numbers, so that they are the same on every machine. */
+/* chance: random distributions in integer arithmetic, so that they are the same on every
+ * machine. */
 #ifndef DHT_TESTS_SIM_CHANCE_H
 #define DHT_TESTS_SIM_CHANCE_H
 
@@ -21,7 +22,7 @@ static inline uint64_t chance_between(struct rng *rng, uint64_t least, uint64_t 
 	return least + rng_u64(rng) % (most - least + 1);
 }
 
-/* Exponentially distributed, with this mean (below 2^40). */
+/* Returns an exponentially distributed wait. mean must be below 2^40. */
 uint64_t chance_wait(struct rng *rng, uint64_t mean);
 
 #endif

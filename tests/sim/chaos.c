@@ -18,24 +18,26 @@
 #include "visitor.h"
 
 #define RNG_CHAOS  500 /* for sim_rng() */
-#define RNG_PHASES 22  /* the number of c->rng, among those of the faults */
+#define RNG_PHASES 22  /* sim_rng()'s index for c->rng, among those for the faults */
 
 #define CUTS_MAX  8
-#define START_US  (2 * SIM_SECOND)  /* within which the first servers start */
+#define START_US  (2 * SIM_SECOND)  /* the first servers start within this time */
 #define CROWD_US  (5 * SIM_SECOND)  /* when clients begin */
 #define CALM_US   (40 * SIM_SECOND) /* the same in a calm run */
-#define JOINS_MAX 3                 /* at once */
-#define JOIN_MAX  12                /* in all */
+#define JOINS_MAX 3                 /* most servers that join at once */
+#define JOIN_MAX  12                /* most servers that join in a run */
 #define BACK_US   SIM_SECOND        /* after healing all servers come back within this */
-#define QUIET_US  (60 * SIM_SECOND) /* after the clients have gone */
+#define QUIET_US  (60 * SIM_SECOND) /* wait after the clients stop, before checking for quiet */
 
-/* Keeps groups of servers apart for a while. */
+/* A temporary network partition. */
 struct cut {
 	struct event event; /* ends it */
 	bool active;
 	bool to, from; /* the directions that are cut */
 	uint8_t group[NET_ENDS];
-	bool all; /* all servers from each other; otherwise group 1 from 0, or with pair 1 from 2 */
+	/* cuts all servers from each other; otherwise group 1 from group 0, or with `pair` from
+	 * group 2 */
+	bool all;
 	bool pair;
 };
 
@@ -84,7 +86,7 @@ static uint64_t some_us(const struct sim *s, struct habit *h)
 	return 100 * SIM_MS + rng_u64(&h->rng) % (bound + 1);
 }
 
-/* Cuts. */
+/* ---- Network faults ---- */
 
 static bool is_cut(const struct cut *c, uint32_t from, uint32_t to)
 {
@@ -172,9 +174,9 @@ static void clog_links(struct sim *s, struct habit *h)
 	sim_say(s, "links of server %u are clogged", one);
 }
 
-/* Servers. */
+/* ---- Faults of servers ---- */
 
-/* Whether n may lose its disk: quorum - 1 servers may lose theirs in a round. */
+/* Whether n may lose its disk. With spare_disks, at most quorum - 1 servers may in one round. */
 static bool may_wipe(const struct sim *s, const struct node *n)
 {
 	const uint64_t *wiped = s->chaos->wiped;
@@ -222,7 +224,7 @@ static void crash(struct sim *s, struct habit *h)
 	die(s, n, kind, back_us);
 }
 
-/* Whether no server would lose anything that it has acknowledged. */
+/* Whether a power cut of all servers would lose no acknowledged change. */
 static bool all_save_first(const struct sim *s)
 {
 	for (uint32_t i = 0; i < s->fleet->count; i++) {
@@ -263,8 +265,8 @@ static void trouble(struct sim *s, struct habit *h)
 	}
 }
 
-/* Two times out of three the state of a disk is remembered. Otherwise a server dies, and comes back
- * with the state that was remembered. */
+/* Two times out of three, saves a copy of a server's disk. Otherwise a server dies, and restarts
+ * with its saved copy. */
 static void stale(struct sim *s, struct habit *h)
 {
 	struct node *n;
@@ -330,8 +332,8 @@ static void garble(struct sim *s, struct habit *h)
 	garbage_send(s, &h->rng);
 }
 
-/* One server that is not stalled takes the current step of the key's change. When all have taken
- * it, the next step begins. */
+/* Advances the key rotation: one server that is not stalled gets the current step's keys. When all
+ * have them, the next step begins. */
 static void rotate(struct sim *s, struct habit *h)
 {
 	struct fleet *f = s->fleet;
@@ -369,8 +371,8 @@ static void (*const deeds[FAULT_COUNT])(struct sim *s, struct habit *h) = {
 	[FAULT_POWER] = black_out,
 };
 
-/* The mean time between two faults of a class. Keys change more often than the plan says, as a
- * change has many steps. */
+/* The mean time between two faults of a class. It is shortened for the key rotation, which needs
+ * many steps. */
 static uint64_t every_us(const struct sim *s, enum plan_fault f)
 {
 	return f == FAULT_ROTATE ? s->plan.every_us[f] / (3 * s->plan.servers)
@@ -385,7 +387,7 @@ static void do_it(struct sim *s, struct event *e)
 	sim_at(s, &h->event, s->now_us + chance_wait(&h->rng, every_us(s, h->fault)));
 }
 
-/* Phases. */
+/* ---- The phases of a run ---- */
 
 static void begin_round(struct sim *s)
 {
@@ -408,7 +410,8 @@ static void begin_round(struct sim *s)
 	sim_at(s, &c->phase, s->now_us + s->plan.chaos_us[c->round]);
 }
 
-/* The server comes back, or stays away for good, which clients must not notice. */
+/* Decides whether a dead server restarts after the faults, or stays away permanently. Clients must
+ * not notice either way. */
 static void decide(struct sim *s, struct node *n)
 {
 	bool away = rng_below(&s->chaos->rng, 5) == 0;

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * chaos: decides when faults begin and when they stop.
+ * chaos: schedules the faults, and the phases of a run.
  *
  *     start ─▶ faults ─▶ heal ─▶ audit ─▶ faults ─▶ … ─▶ audit ─▶ clients stop ─▶ is it quiet?
  *
- * Faults of each class come at times of their own, exponentially distributed, with a mean that the
- * plan has. A cut separates one server from the others, two groups, a pair, or all from all, in one
- * direction or both. Cuts may overlap.
+ * Each class of faults has its own exponentially distributed intervals, with a mean from the plan.
+ * A cut is a network partition: between one server and the others, two groups, a pair, or all
+ * servers, in one direction or both. Cuts may overlap.
  */
 #ifndef DHT_TESTS_SIM_CHAOS_H
 #define DHT_TESTS_SIM_CHAOS_H

@@ -3,7 +3,7 @@
 
 #define MILLION UINT64_C(1000000)
 
-/* Longer than any run, and short enough for products with a million. */
+/* Longer than any run, and small enough to be multiplied by a million without overflow. */
 #define CLOCK_MAX_US (UINT64_C(1) << 43)
 
 static uint64_t speed(const struct clock *c)

@@ -2,8 +2,8 @@
 /*
  * clock: one machine's clocks, as functions of the simulated time.
  *
- * The monotonic clock starts anywhere and drifts. The wall clock drifts with it, is off by some
- * time, and may step once. All is computed in whole numbers, so that it is the same on every
+ * The monotonic clock starts at any value, and drifts. The wall clock drifts with it, has an
+ * offset, and may jump once. All arithmetic is in integers, so that it is the same on every
  * machine.
  */
 #ifndef DHT_TESTS_SIM_CLOCK_H
@@ -16,10 +16,10 @@
 #define CLOCK_WALL_MS UINT64_C(1750000000000) /* the true wall clock at time 0 */
 
 struct clock {
-	uint64_t epoch_us; /* monotonic, at time 0 */
-	int32_t drift_ppm; /* faster than the true time */
+	uint64_t epoch_us; /* the monotonic clock at time 0 */
+	int32_t drift_ppm; /* how much faster than the true time both clocks run */
 	int64_t offset_ms; /* of the wall clock */
-	int64_t step_ms;   /* added to it from step_at_us on */
+	int64_t step_ms;   /* added to the wall clock from step_at_us on */
 	uint64_t step_at_us;
 };
 

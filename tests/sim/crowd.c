@@ -16,8 +16,9 @@
 #define PORTS      (65536 - PORT_FIRST)
 #define CHUNK      256
 
-#define TRY_US      SIM_SECOND
-#define QUIET_US    (30 * SIM_SECOND) /* after healing or a start answers may be missing */
+#define TRY_US SIM_SECOND
+/* replies may be missing for so long after faults or a start */
+#define QUIET_US    (30 * SIM_SECOND)
 #define JOIN_US     (5 * SIM_SECOND)
 #define WATCH_MIN_S 10
 #define WATCH_MAX_S 120
@@ -131,7 +132,8 @@ static void send_ask(struct sim *s, struct ask *r)
 	net_send(s, &from, &to, bytes, len, r->number);
 }
 
-/* In a calm run a server that has joined must find what was there during the whole lookup. */
+/* In a run without faults, a server that has joined must return each record that existed during the
+ * whole lookup. */
 static void check_miss(struct sim *s, const struct ask *r)
 {
 	const struct node *n = &s->fleet->nodes[r->server];
@@ -171,7 +173,7 @@ void crowd_end(struct sim *s, struct ask *r)
 	end(s, r);
 }
 
-/* Where nothing is lost, a server that ran all the time must have answered. */
+/* While no datagrams are lost, a server that ran all the time must have replied. */
 static void check_silence(struct sim *s, const struct ask *r)
 {
 	const struct node *n = &s->fleet->nodes[r->server];
@@ -184,14 +186,14 @@ static void check_silence(struct sim *s, const struct ask *r)
 		r->kind);
 }
 
-/* The second try goes to the same server, later ones to random ones. */
+/* Retries a request: the second try at the same server, later ones at random servers. */
 static void again(struct sim *s, struct event *e)
 {
 	struct ask *r = (struct ask *)e;
 	struct client *c = &s->crowd->clients[r->client];
 	uint32_t other = rng_below(&c->rng, s->fleet->count);
 
-	/* A WANT is answered when somebody puts the hash, which may be at any time. */
+	/* A WANT is not retried: its reply comes only when the hash is announced. */
 	if (r->answered || r->tries == ASK_TRIES || r->kind == ASK_WANT) {
 		check_silence(s, r);
 		end(s, r);
@@ -211,14 +213,14 @@ void crowd_send(struct sim *s, struct ask *r, uint32_t server)
 	r->tries = 1;
 	r->event.fire = again;
 	send_ask(s, r);
-	/* Nobody answers a PUT. */
+	/* A PUT gets no reply. */
 	if (r->kind == ASK_PUT)
 		end(s, r);
 	else
 		sim_at(s, &r->event, s->now_us + TRY_US);
 }
 
-/* Draws changes more often than questions, as changes are what may be lost. */
+/* Draws more writes than reads, because writes are what can be lost. */
 static enum ask_kind draw_kind(struct rng *rng)
 {
 	static const uint8_t parts[ASK_KINDS] = {
@@ -266,7 +268,7 @@ static void draw_hashes(const struct sim *s, struct client *c, struct ask *r, ui
 		r->hashes[i] = (uint16_t)((first + i * 7) % n);
 }
 
-/* Mostly short lifetimes, so that records end during the run. */
+/* Draws mostly short TTLs, so that records expire during the run. */
 static uint32_t draw_ttl_s(const struct sim *s, struct client *c)
 {
 	uint32_t most = s->plan.ttl_max_s;
@@ -322,7 +324,7 @@ void crowd_stop(struct sim *s)
 	s->crowd->stopped = true;
 }
 
-/* Tells the server that the client has got an event. */
+/* Acknowledges an EVENT with SEEN. */
 static void say_seen(
 	struct sim *s, const struct ask *r, const struct addr *server, const struct msg *event)
 {

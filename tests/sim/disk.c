@@ -9,7 +9,7 @@
 
 /* A key and, after it, its value. */
 struct pair {
-	uint32_t users; /* maps that have it */
+	uint32_t users; /* reference count */
 	uint16_t key_len, value_len;
 	uint8_t bytes[];
 };
@@ -51,7 +51,7 @@ static int compare(struct span a, struct span b)
 	return order;
 }
 
-/* The place of the first pair whose key is not below this one. */
+/* Binary search: the index of the first pair whose key is not less than this one. */
 static size_t find(const struct disk *d, struct span key, bool *there)
 {
 	size_t low = 0, high = d->count;
@@ -167,7 +167,7 @@ struct span disk_one(const struct disk *d)
 	return load_be64(d->pairs[0]->bytes) == sum_of(bytes) ? bytes : (struct span){0};
 }
 
-/* Damages a copy, as other maps may have the same pair. */
+/* Corrupts one pair. It works on a copy, because other maps may share the pair. */
 static void harm_one(struct disk *d, size_t at, struct rng *rng)
 {
 	struct pair *old = d->pairs[at];
@@ -237,8 +237,8 @@ static bool page_has(const struct pair *p, const struct hash *hash, const struct
 	return false;
 }
 
-/* Looks at the journal first, from its last page on. Its keys come last, in the order in which they
- * were written. */
+/* Searches the journal first, from its newest page, and then the partition's snapshot. The
+ * journal's keys sort last, in the order in which they were written. */
 bool disk_has(const struct disk *d, const struct hash *hash, const struct addr *provider)
 {
 	uint8_t key[3] = {CHECKPOINT_SNAPSHOT};

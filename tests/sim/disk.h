@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * disk: the contents of a disk, as an ordered map from short keys to values. It changes a batch at
- * a time.
+ * disk: the contents of a simulated disk, as an ordered map from short keys to values. It is
+ * changed in atomic batches.
  *
- * A pair never changes once it is written, and all maps that have it share it. So an old state
- * costs no more than a list of pointers.
+ * Pairs are immutable, and shared between maps. So a copy of an old state costs only an array of
+ * pointers.
  */
 #ifndef DHT_TESTS_SIM_DISK_H
 #define DHT_TESTS_SIM_DISK_H
@@ -19,10 +19,11 @@ struct pair;
 struct disk {
 	struct pair **pairs; /* sorted by key */
 	size_t count, capacity;
-	uint64_t whole_us; /* it has all that the table had at this time, or newer versions */
-	uint64_t clock_us; /* when the file's clock was written, … */
-	uint32_t boot;     /* … and in which boot */
-	bool harmed;       /* it may have damage from disk_harm(); so may its copies */
+	/* it has all records that the table had at this time, or newer versions */
+	uint64_t whole_us;
+	uint64_t clock_us; /* when the file's clock record was written */
+	uint32_t boot;     /* the boot in which it was written */
+	bool harmed;       /* disk_harm() may have damaged it; copies inherit this */
 };
 
 /* Writes a batch. */
@@ -40,13 +41,13 @@ void disk_copy(struct disk *to, const struct disk *from);
 /* Empties the map and frees its memory. */
 void disk_clear(struct disk *d);
 
-/* Does damage: removes pairs, cuts values short and flips bits. */
+/* Corrupts the disk: removes pairs, truncates values and flips bits. */
 void disk_harm(struct disk *d, struct rng *rng);
 
 /* The value of a key; empty when there is none. */
 struct span disk_get(const struct disk *d, struct span key);
 
-/* The place of the first pair whose key is not before this one; d->count: there is none. */
+/* The index of the first pair whose key is not less than this one; d->count if there is none. */
 size_t disk_find(const struct disk *d, struct span key);
 
 /* The key and the value of pair i < count. */

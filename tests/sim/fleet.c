@@ -22,7 +22,7 @@
 #define DRIFT_PPM 500
 #define STEP_MS   3600000
 #define EPOCH_US  (100 * 24 * 3600 * SIM_SECOND)
-#define WATCH_US  (100 * SIM_MS) /* between two looks at whether a server is drained */
+#define WATCH_US  (100 * SIM_MS) /* polling interval while a server is draining */
 #define WANT_S    120
 
 static const struct prefix *allow_all(void)
@@ -62,7 +62,7 @@ struct fleet *fleet_new(struct sim *s)
 	return f;
 }
 
-/* Running servers take their events out of the queue, which must still be there. */
+/* The event queue must still exist, because running servers cancel their events. */
 void fleet_free(struct sim *s)
 {
 	struct fleet *f = s->fleet;
@@ -80,7 +80,8 @@ void fleet_free(struct sim *s)
 	free(f);
 }
 
-/* Draws numbers for all classes of faults, so that leaving one out does not change the others. */
+/* Draws the values of all clock faults, even disabled ones, so that disabling one does not change
+ * the others. */
 static void make_clock(struct sim *s, struct node *n)
 {
 	const struct plan *plan = &s->plan;
@@ -202,9 +203,9 @@ void fleet_set_keys(struct sim *s, struct node *n, uint32_t step)
 		seal_set_keys(n->seal, &keys);
 }
 
-/* Whether a server is configured without seeds. This is so at its first start only: later the
- * administrator knows the others, and so he does for servers that come later. With plan.unlisted he
- * never writes them down, and relies on what a server remembers of them. */
+/* Whether a server is configured without seeds. That happens only at the first start of the initial
+ * servers: later the administrator lists the others. With plan.unlisted he never does, and relies
+ * on the members that the server has saved. */
 static bool is_for_itself(const struct sim *s, const struct node *n)
 {
 	bool remembers = s->plan.unlisted && keep_members_found(n).len > 0;

@@ -29,14 +29,14 @@
 #define FLEET_THREADS   (1 + FLEET_LANES_MAX)
 #define FLEET_BUFFER    (4u << 20)
 #define FLEET_POSTS     256
-#define FLEET_TTL_S     60 /* the lifetime that every server grants */
+#define FLEET_TTL_S     60 /* the servers' default TTL */
 
 enum server_state {
 	SERVER_UNUSED,
 	SERVER_UP,
-	SERVER_LEAVING, /* up, and about to go */
+	SERVER_LEAVING, /* running, but being stopped or drained */
 	SERVER_DOWN,    /* dead, and may come back */
-	SERVER_GONE,    /* has left, or is dead for good */
+	SERVER_GONE,    /* has left the cluster, or is permanently dead */
 };
 
 struct node;
@@ -46,12 +46,13 @@ struct thread {
 	struct node *node;
 	uint32_t index;
 	bool stalled;
-	uint64_t stalled_us;            /* since when */
-	uint64_t blames_us;             /* until then it must suspect nobody */
-	struct datagram *first, **last; /* waiting datagrams */
-	size_t waiting;                 /* bytes of these */
+	uint64_t stalled_us; /* when the stall began */
+	/* after a stall it must suspect no server until this time */
+	uint64_t blames_us;
+	struct datagram *first, **last; /* datagrams queued during a stall */
+	size_t waiting;                 /* their size in bytes */
 	uint64_t calls;
-	uint32_t ticks; /* in this second */
+	uint32_t ticks; /* timer calls in this second */
 };
 
 /* A replaced view, to be freed when no lane uses it any longer. */
@@ -64,7 +65,7 @@ struct retired {
 struct node {
 	uint32_t index;
 	enum server_state state;
-	uint32_t life; /* the number of its starts */
+	uint32_t life; /* how often it has been started */
 	struct clock clock;
 	struct rng rng;
 	uint32_t lanes;
@@ -75,39 +76,40 @@ struct node {
 	struct cluster *cluster;
 	struct thread threads[FLEET_THREADS];
 	struct retired *retired;
-	struct post *posted; /* on their way to thread 0 */
+	struct post *posted; /* packets from the lanes on their way to thread 0 */
 	uint32_t posts;
 	uint64_t remembered;         /* members_memory_epoch() when the members were last written */
-	uint32_t key_step;           /* its step in the change of the key */
-	uint64_t start_us, state_us; /* the last start; when it got into its state */
-	uint64_t paused_us;          /* until when it or one of its threads was last stalled */
-	uint64_t stands_us;          /* until when all its threads are */
+	uint32_t key_step;           /* its step in the rotation of the cluster key */
+	uint64_t start_us, state_us; /* the last start; the last change of `state` */
+	uint64_t paused_us;          /* the end of the last stall of any of its threads */
+	uint64_t stands_us;          /* the end of the pause of all its threads */
 	uint64_t own_datagrams;      /* sent by thread 0 in this second */
-	uint32_t deaf_hash, deaf_s;  /* a hash that an owner does not watch for it; how long */
-	uint64_t sent;               /* to other servers, by all threads, since its start */
-	struct event step;           /* its next start, or its end */
-	struct keep keep;            /* its disk */
-	bool dark;                   /* its machine has lost power */
-	bool has_left;               /* it left in order, and may come back */
+	/* a watched hash that an owner does not know of; for how many seconds */
+	uint32_t deaf_hash, deaf_s;
+	uint64_t sent;     /* datagrams that all its threads have sent */
+	struct event step; /* its next start, or the next step of stopping */
+	struct keep keep;  /* its disk */
+	bool dark;         /* its machine has lost power */
+	bool has_left;     /* it left the cluster cleanly, and may come back */
 };
 
 struct fleet {
-	struct node *nodes; /* room for plan.most */
+	struct node *nodes; /* an array of plan.most */
 	uint32_t count;     /* nodes that were ever used */
 	struct outgoing items[CLUSTER_OUT_MAX];
 	uint8_t bytes[CLUSTER_OUT_MAX * MSG_DATAGRAM_DEFAULT];
 	struct outbox out;
 	struct queued_packet queued;
-	struct post *posts; /* free ones */
+	struct post *posts; /* the free list */
 	struct basic *basic;
-	uint32_t key_step; /* that servers get when they start */
-	bool was_full;     /* a server has had as many records as it may */
+	uint32_t key_step; /* the key rotation's step for servers that start now */
+	bool was_full;     /* some server has reached max_records */
 };
 
 struct fleet *fleet_new(struct sim *s);
 void fleet_free(struct sim *s);
 
-/* Adds a new server, which is down. NULL when there were plan.most. */
+/* Adds a new server, which is down. Returns NULL if there are already plan.most. */
 struct node *fleet_add(struct sim *s);
 
 /* Starts a server, with what is on its disk. */
@@ -116,27 +118,29 @@ void fleet_start(struct sim *s, struct node *n);
 /* Starts a server at this time. */
 void fleet_start_at(struct sim *s, struct node *n, uint64_t at_us);
 
-/* Ends a server at once, without a word to others. */
+/* Kills a server at once. It sends no goodbye to the others. */
 void fleet_kill(struct sim *s, struct node *n, enum server_state after);
 
-/* Makes a server leave. It goes when it has handed over all its records, or after plan.leave_us. */
+/* Makes a server leave the cluster. It stops when it has handed over all its records, or after
+ * plan.leave_us. */
 void fleet_leave(struct sim *s, struct node *n);
 
-/* Tells the oracle what a server that has just ended loses, as its disk did not have it yet. */
+/* Tells the oracle which changes a server that has just died loses, because they were not on its
+ * disk yet. */
 void fleet_lose_last(struct sim *s, struct node *n);
 
-/* Tells the checks that a server has left the cluster. It takes a copy of each record with it if it
- * was not drained, or if fewer servers than a quorum are left. */
+/* Tells the checks that a server has left the cluster. Its copies count as lost if it was not
+ * drained, or if fewer servers than a quorum remain. */
 void fleet_note_left(struct sim *s, struct node *n, bool drained);
 
-/* Stalls one thread until a time, or all threads with FLEET_THREADS. */
+/* Stalls one thread until until_us; all threads if thread is FLEET_THREADS. */
 void fleet_stall(struct sim *s, struct node *n, uint32_t thread, uint64_t until_us);
 void fleet_resume(struct sim *s, struct node *n);
 
-/* The keys in a step of their change. */
+/* The cluster keys at one step of the key rotation. */
 struct seal_keys fleet_keys(const struct sim *s, uint32_t step);
 
-/* Gives a server the keys of a step. */
+/* Gives a server the keys of one step of the key rotation. */
 void fleet_set_keys(struct sim *s, struct node *n, uint32_t step);
 
 /* Gives a datagram to a server, or to a peer that knows base messages only. Takes ownership of
@@ -159,13 +163,13 @@ static inline struct now node_now(const struct sim *s, const struct node *n)
 	return clock_now(&n->clock, s->now_us);
 }
 
-/* How many changes the running servers have given a newer version. */
+/* How often the running servers have retried a change with a newer version. */
 uint64_t fleet_restamped(const struct fleet *f);
 
-/* How many servers run and are not about to go. */
+/* How many servers are running, and not being stopped or drained. */
 uint32_t fleet_up(const struct fleet *f);
 
-/* A random one of them; NULL when there is none. */
+/* Picks a random server in the state SERVER_UP; NULL if there is none. */
 struct node *fleet_any(struct fleet *f, struct rng *rng);
 
 /* The highest wall clock of all running servers. */

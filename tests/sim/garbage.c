@@ -10,7 +10,7 @@
 
 static const uint16_t ports[] = {PORT_CLIENT, PORT_PEER, PORT_KEEP_ALIVE, PORT_ASK, PORT_ASK + 1};
 
-/* Types that change nothing at a server. */
+/* Message types that change nothing at a server. */
 static const uint8_t harmless[] = {
 	MSG_GET, MSG_HAVE, MSG_LOOKUP, MSG_PROVIDERS, MSG_DONE, MSG_SEEN, MSG_PING, 12, 200};
 static const uint8_t peers[] = {MSG_NEW, MSG_DECO, MSG_KEEP_ALIVE, MSG_YES, MSG_NEW_SERV,

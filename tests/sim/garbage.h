@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* garbage: nonsense for any port, from strangers or with a server's address. None of it parses as a
- * change, so all of it must have no effect. */
+/* garbage: sends random datagrams to any port, from unknown addresses or with a server's address.
+ * None of them parses as a change, so they must have no effect. */
 #ifndef DHT_TESTS_SIM_GARBAGE_H
 #define DHT_TESTS_SIM_GARBAGE_H
 

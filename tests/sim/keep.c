@@ -18,8 +18,8 @@
 #define RNG_KEEP  203 /* for sim_rng() */
 #define RNG_EARLY 204
 
-#define WAKE_US 50   /* from the first waiting request to its batch */
-#define NEAR_MS 1000 /* records that end so soon may be missing */
+#define WAKE_US 50   /* delay from the first waiting request to its batch */
+#define NEAR_MS 1000 /* records that expire this soon may be missing on the disk */
 
 /* ---- The disk ---- */
 
@@ -130,7 +130,7 @@ static uint64_t commit_us(struct sim *s, struct keep *k)
 	return s->now_us < k->slow_until_us ? us + (k->slow_until_us - s->now_us) : us;
 }
 
-/* The batch under way reaches the disk. */
+/* Applies the current batch to the disk. */
 static void put(struct keep *k)
 {
 	struct disk *d = written(k);
@@ -147,7 +147,7 @@ static void fail(struct sim *s, struct keep *k)
 	flusher_fail(&k->flusher, s->now_us);
 }
 
-/* The batch under way is over. After an error nobody knows what is on the disk. */
+/* Completes the current batch. After an I/O error it may or may not be on the disk. */
 static void end_batch(struct sim *s, struct keep *k)
 {
 	if (!k->breaks || rng_below(&k->rng, 2))
@@ -172,7 +172,7 @@ static void renew(struct keep *k)
 	k->state = FLUSH_NEW;
 }
 
-/* Ends the flusher's step. */
+/* Carries out the flusher's current step on the simulated disk. */
 static void perform(struct sim *s, struct keep *k)
 {
 	enum flusher_step step = k->flusher.step;
@@ -197,8 +197,8 @@ static void perform(struct sim *s, struct keep *k)
 		k->file.whole_us = k->begun_us;
 }
 
-/* Does what the flusher says until it rests or writes, which takes time; in a stop, until the end.
- * In mode KEEP_WHOLE writing takes no time. */
+/* Runs the flusher's steps until it sleeps, or starts a write, which takes simulated time. With
+ * `stops` it runs to the end. In mode KEEP_WHOLE writes take no time. */
 static void go_on(struct sim *s, struct node *n, bool stops)
 {
 	struct keep *k = &n->keep;
@@ -246,7 +246,7 @@ static void run(struct sim *s, struct event *e)
 	shell_wake(s, n);
 }
 
-/* Somebody waits for the disk. */
+/* Wakes the storage thread early, because a request or a server waits for the disk. */
 static void hurry(struct sim *s, struct keep *k)
 {
 	k->poked = true;
@@ -293,7 +293,7 @@ void keep_flush(struct sim *s, struct node *n)
 		go_on(s, n, true);
 }
 
-/* ---- The end, and what is left on the disk ---- */
+/* ---- A server's death, and what is left on its disk ---- */
 
 void keep_cut(struct sim *s, struct node *n)
 {
@@ -331,7 +331,7 @@ void keep_remember(struct sim *s, struct node *n)
 uint64_t keep_back(struct node *n, enum keep_back how)
 {
 	struct keep *k = &n->keep;
-	struct rng own = k->rng; /* a copy, so that other draws do not change */
+	struct rng own = k->rng; /* a copy, so that other random draws are not affected */
 
 	switch (how) {
 	case KEEP_OLD:
@@ -388,7 +388,7 @@ static struct span clock_of(const struct disk *d)
 	return disk_get(d, (struct span){.p = &clock, .len = 1});
 }
 
-/* The wall clock's time in the file. */
+/* The wall clock time that the file has recorded. */
 static uint64_t wall_ms(const struct disk *d)
 {
 	struct span value = clock_of(d);
@@ -406,7 +406,7 @@ static int64_t missed_us(const struct sim *s, const struct node *n)
 	return (int64_t)(s->now_us - d->clock_us) - (wall > 0 ? wall : 0);
 }
 
-/* Up to this the difference does not matter, as clocks drift. */
+/* The clock error that is tolerated as drift. */
 static int64_t precision_us(const struct sim *s, const struct node *n)
 {
 	return (int64_t)(100 * SIM_MS + (s->now_us - n->keep.file.clock_us) / 1000);
@@ -423,8 +423,8 @@ bool keep_may_reboot(const struct sim *s, const struct node *n)
 	       missed_us(s, n) < precision_us(s, n);
 }
 
-/* Whether the machine has rebooted with a wall clock that makes the file's records end too early or
- * too late, or the file useless. */
+/* Whether the machine has rebooted with a wall clock so wrong that the file's records expire too
+ * early or too late, or that the file cannot be used. */
 static bool is_out_of_time(const struct sim *s, const struct node *n)
 {
 	const struct keep *k = &n->keep;
@@ -447,7 +447,7 @@ static size_t *shuffled(struct rng *rng, size_t count)
 	return order;
 }
 
-/* Reads all pages of one kind, by several threads and in random order. */
+/* Loads all pages of one kind, in random order and spread over several simulated threads. */
 static void read_pages(struct sim *s, struct node *n, struct checkpoint *into, uint8_t kind)
 {
 	struct keep *k = &n->keep;
@@ -469,7 +469,7 @@ static void read_pages(struct sim *s, struct node *n, struct checkpoint *into, u
 	}
 }
 
-/* Reads a partition that a lane needs before its turn. */
+/* Loads a partition on demand, because a lane needs it before the start has reached it. */
 static int read_early(struct checkpoint_early *e, struct checkpoint_load *l, uint32_t partition)
 {
 	struct keep *k = container_of(e, struct keep, early);
@@ -487,7 +487,7 @@ static int read_early(struct checkpoint_early *e, struct checkpoint_load *l, uin
 	return 0;
 }
 
-/* Reads as much as the server needs to begin. */
+/* Loads what the server needs before it can serve: the clock and the journal. */
 static int begin_reading(struct sim *s, struct node *n, struct checkpoint *into)
 {
 	struct keep *k = &n->keep;
@@ -519,7 +519,7 @@ static int end_reading(struct sim *s, struct node *n, struct checkpoint *into)
 	return err;
 }
 
-/* What cannot be used stays until all is in a new file. */
+/* Finishes loading. An unreadable file is kept until a new file has everything. */
 static void end_start(struct sim *s, struct node *n, int err)
 {
 	struct keep *k = &n->keep;
@@ -539,7 +539,7 @@ static void end_start(struct sim *s, struct node *n, int err)
 	k->state = FLUSH_SPENT;
 }
 
-/* Whether the server answers before everything is read back. Some starts do so. */
+/* Draws whether this start serves requests before all records are loaded. */
 static bool is_impatient(struct sim *s, struct node *n)
 {
 	struct rng rng;
@@ -574,7 +574,7 @@ void keep_start(struct sim *s, struct node *n)
 		sim_at(s, &k->event, first_us);
 }
 
-/* ---- What a start would find ---- */
+/* ---- Checking what a restart would load ---- */
 
 static void compare_item(
 	struct sim *s, struct node *n, struct table *found, const struct table_item *item)
@@ -583,16 +583,17 @@ static void compare_item(
 	const struct record *r = &item->record;
 	struct now now = node_now(s, n);
 
-	/* Small refreshes of long lives may be written much later. */
+	/* A refresh that extends a long lifetime only a little may be written much later. */
 	bool little = s->plan.ttl_max_s * UINT64_C(1000) >= TABLE_LITTLE_LIFE_MS;
 	uint64_t near_ms = little ? oracle_early_us(s) / 1000 : NEAR_MS;
 	if (r->expiry_ms < now_mono_ms(&now) + near_ms)
 		return;
 	uint64_t there = table_version(found, &key, &r->ip, r->port, now_mono_ms(&now));
-	/* The disk may have an older tombstone: merging may have made the newer one last longer
-	 * when it was read back, which is not written. Each lasts as long as what it buries. The
-	 * journal may have a newer version, which this server gave to others who lost it. And a
-	 * record whose end is rounded may not have become a tombstone there yet. */
+	/* For a tombstone the disk may differ in three ways. It may have an older tombstone: a
+	 * merge at loading may have extended the newer one, which is not written, and each lasts as
+	 * long as the record that it hides. The journal may have a newer version, which this server
+	 * handed to others that lost it. And a record whose expiry was rounded may not have become
+	 * a tombstone there yet. */
 	bool is_kept = version_is_withdrawal(r->version)
 	                       ? !there || version_is_withdrawal(there) ||
 	                                 version_tombstone(there) == r->version ||

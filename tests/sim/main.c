@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* dhtsim: runs simulations (sim.h) and reports what came of them. */
+/* dhtsim: runs simulations (sim.h), and reports their results. */
 #include <getopt.h>
 #include <inttypes.h>
 #include <stdio.h>

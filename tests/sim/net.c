@@ -10,15 +10,15 @@
 #include "fleet.h"
 #include "place.h"
 
-#define SLAB      64   /* datagrams that are allocated at once */
-#define RECORDS   128  /* datagrams that are recorded at a time */
-#define RECORD    8000 /* one in 125 is recorded */
+#define SLAB      64   /* datagrams per allocation */
+#define RECORDS   128  /* most datagrams kept for replay */
+#define RECORD    8000 /* in millionths: one in 125 is kept for replay */
 #define LAN_US    50
-#define LATE      10000 /* in millionths: this part comes very late */
+#define LATE      10000 /* in millionths: the share that is delayed by up to LATE_US */
 #define LATE_US   (30 * SIM_SECOND)
 #define FLIPS_MAX 4
 
-/* Each kind of decision has its own generator. */
+/* Each kind of random decision has its own generator. */
 enum stream {
 	STREAM_LAN,
 	STREAM_LOSS,
@@ -51,7 +51,7 @@ struct net {
 	struct datagram *free;
 	struct twin *free_twins;
 	struct datagram *records[RECORDS];
-	uint32_t ends;      /* of links: servers, then basic peers */
+	uint32_t ends;      /* number of endpoints: servers, then basic peers */
 	struct wire *wires; /* ends × ends */
 };
 
@@ -203,7 +203,7 @@ static uint64_t late_us(struct rng *rng, uint64_t mean_us)
 	return very ? most : wait;
 }
 
-/* The number of the end of links that has this address; UINT32_MAX: none. */
+/* The index of the endpoint with this address; UINT32_MAX: none. */
 static uint32_t end_of(const struct sim *s, const struct ip *ip)
 {
 	struct place p = place_of(ip);

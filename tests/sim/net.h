@@ -20,25 +20,26 @@
 #include "sim.h"
 
 #define NET_DATAGRAM_MAX 1280
-#define NET_BASIC        4 /* peers that know base messages only, at most */
-#define NET_ENDS         (PLAN_SERVERS_MAX + NET_BASIC) /* ends of links in a run of a seed */
+#define NET_BASIC        4 /* most peers that know only the base messages */
+/* most endpoints of links in a seeded run */
+#define NET_ENDS (PLAN_SERVERS_MAX + NET_BASIC)
 
-/* What copies of one datagram share. */
+/* State that all duplicates of one datagram share. */
 struct twin {
 	struct twin *next; /* in the list of free ones */
 	uint32_t copies;
-	uint64_t taken_by; /* the start of the server that accepted a copy; 0: none yet */
+	uint64_t taken_by; /* start id of the server that accepted a copy; 0: none yet */
 };
 
 struct datagram {
 	struct event event;
-	struct datagram *next; /* in a list of its owner's */
+	struct datagram *next; /* for a queue, or the free list */
 	struct addr from, to;
 	struct twin *twin; /* NULL: there are no copies */
 	uint64_t queued_us;
 	uint32_t request; /* number of the client's request that it belongs to; 0: none */
-	bool harmed;      /* its bytes were changed on the way */
-	bool strange;     /* its sender's address was */
+	bool harmed;      /* its bytes were corrupted on the way */
+	bool strange;     /* its source address was forged */
 	uint16_t len;
 	uint8_t bytes[NET_DATAGRAM_MAX];
 };
@@ -53,15 +54,14 @@ void net_send(struct sim *s, const struct addr *from, const struct addr *to, con
 /* Gives a datagram back to the pool. */
 void net_release(struct sim *s, struct datagram *p);
 
-/* Adds (1) or removes (-1) a cut from one end to the other. An end is the index of a server, or
- * plan.most and that of a basic peer. */
+/* Adds (1) or removes (-1) a cut of the link from one endpoint to the other. An endpoint is a
+ * server's index, or plan.most plus a basic peer's index. */
 void net_cut(struct sim *s, uint32_t from, uint32_t to, int change);
 
-/* Datagrams that are sent from one end to the other before until_us arrive after it. */
+/* Clogs a link: datagrams that are sent on it before until_us are held back until then. */
 void net_clog(struct sim *s, uint32_t from, uint32_t to, uint64_t until_us);
 
-/* Gives all datagrams between servers the same chance to be lost, in millionths. The plan must have
- * FAULT_LOSS. */
+/* Sets the loss rate of all links between servers, in millionths. The plan must have FAULT_LOSS. */
 void net_lose(struct sim *s, uint32_t loss);
 
 /* Removes cuts and clogs, and forgets recorded datagrams. */

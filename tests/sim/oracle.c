@@ -18,12 +18,12 @@
 
 #define RNG_HASHES 300 /* for sim_rng() */
 
-/* A little more than the core's OP_WRITE_MS: until then a server may still give a request that is
- * not answered another version. */
+/* A little more than the core's OP_WRITE_MS. For so long a server may still give an unanswered
+ * request a new version. */
 #define WRITE_US  (3500 * SIM_MS)
 #define RESUME_US SIM_SECOND
-/* A little more than the core's OP_LINGER_MS: until then a server may still make copies of what it
- * has answered. */
+/* A little more than the core's OP_LINGER_MS. For so long a server may still replicate a change
+ * that it has answered. */
 #define LINGER_US (8 * SIM_SECOND)
 /* A version may be ahead of its server's clock by this much. */
 #define STAMP_MS 4
@@ -34,39 +34,41 @@ struct act {
 	struct act *next;
 	uint32_t request;
 	bool withdraws, acked;
-	bool late;       /* made for a copy of a forgotten request: does nothing, or wins again */
-	bool pardoned;   /* it was excused in an audit: it may be lost for good */
-	bool torn;       /* a later one may be only where disks with this one were lost */
-	uint32_t quorum; /* servers that have it when it is acked */
-	uint32_t known;  /* the fewest members that one of its servers knew for sure; 0: none did */
+	bool late;     /* a duplicate of a forgotten request: it has no effect, or wins again */
+	bool pardoned; /* an audit excused its loss, so it may stay lost */
+	/* a later act may have missed it, as their common owners lost their disks */
+	bool torn;
+	uint32_t quorum; /* how many servers have it when it is acknowledged */
+	/* the smallest cluster size that a bootstrapped server of it knew; 0: none */
+	uint32_t known;
 	uint64_t first_us, last_us, acked_us;
 	uint64_t came_us;  /* when the last copy arrived; at last_us it was handled */
-	uint64_t known_us; /* from then on each server must know of it, once it is acked */
+	uint64_t known_us; /* once it is acknowledged, each server must know of it from this time */
 	uint64_t end_first_us, end_last_us;
-	uint64_t wall_ms;      /* the lowest clock of its servers when a copy came */
+	uint64_t wall_ms;      /* the lowest wall clock of its servers when a copy arrived */
 	uint64_t clusters;     /* promises_clusters() of its servers */
-	struct group servers;  /* those that a copy came to; acked_by: that have acknowledged it */
-	struct group acked_by; /* each gives it a version of its own */
-	struct group owners;   /* of the hash, as its servers saw them */
+	struct group servers;  /* the servers that received a copy; each gives it its own version */
+	struct group acked_by; /* the servers that have acknowledged it */
+	struct group owners;   /* the hash's owners, as its servers saw them */
 	struct group held;     /* servers that had a version of its key before it came */
-	bool owners_vary;      /* owners differed by server, or in the course of time */
+	bool owners_vary;      /* the owners differed between servers, or over time */
 };
 
 struct key {
 	struct act *acts;
-	uint64_t may_us; /* the latest end of all announcements */
-	/* About acts that were forgotten before their ends: the first arrival, the latest end. */
+	uint64_t may_us; /* the latest expiry of all announcements */
+	/* The first arrival and the latest expiry of announcements that were superseded. */
 	uint64_t older_us, older_end_us;
-	uint32_t older_quorum;      /* the lowest of the acts that replaced them */
-	uint64_t older_pardoned_us; /* until then it is excused when one of them comes back */
-	bool older_lost; /* what replaced them was lost with its disks, before the last audit */
+	uint32_t older_quorum;      /* the lowest quorum of the acts that superseded them */
+	uint64_t older_pardoned_us; /* until then one of them may come back without a failure */
+	bool older_lost; /* the superseding acts were lost with disks, before the last audit */
 	uint32_t announced, withdrawn;
 };
 
 struct loss {
 	uint32_t server;
 	uint64_t at_us, since_us;
-	bool acked_there; /* except for what it has acknowledged */
+	bool acked_there; /* the server kept what it had acknowledged */
 };
 
 struct oracle {
@@ -74,7 +76,7 @@ struct oracle {
 	struct key keys[ORACLE_HASHES][ORACLE_PROVIDERS];
 	struct loss losses[LOSSES_MAX];
 	uint32_t loss_count;
-	uint32_t replicas; /* that the administrator wants; 0: he has not said */
+	uint32_t replicas; /* as set by the administrator; 0: not set */
 	struct act *free;
 };
 
@@ -91,7 +93,7 @@ struct oracle *oracle_new(struct sim *s)
 		h->len = (uint8_t)(rng_below(&rng, 2) ? 32 : 4 + rng_below(&rng, HASH_MAX - 3));
 		for (uint32_t at = 0; at < h->len; at++)
 			h->b[at] = (uint8_t)rng_u64(&rng);
-		/* Makes them all different. */
+		/* The index makes each hash unique. */
 		h->b[0] = (uint8_t)i;
 		h->b[1] = (uint8_t)(i >> 8);
 	}
@@ -128,7 +130,7 @@ const struct hash *oracle_hash(const struct sim *s, uint32_t hash)
 	return &s->oracle->hashes[hash];
 }
 
-/* A third of the providers have no port: they can be PUT as well. */
+/* A third of the providers have no port, so that PUT can announce them too. */
 struct addr oracle_provider(const struct sim *s, uint32_t provider)
 {
 	uint32_t client = provider - PLAN_PROVIDERS_MAX;
@@ -237,7 +239,7 @@ static uint64_t highest_ms(const struct sim *s, uint64_t until_us)
 	return most;
 }
 
-/* From when on no server can give a copy of the act a new version. */
+/* The time from which no server can give a copy of the act a new version. */
 static uint64_t done_us(const struct sim *s, const struct act *a)
 {
 	uint64_t done = a->last_us + WRITE_US;
@@ -252,7 +254,7 @@ static uint64_t done_us(const struct sim *s, const struct act *a)
 	return done;
 }
 
-/* How many owners have it when a quorum must. */
+/* How many owners have an acknowledged act: the quorum, or all owners if there are fewer. */
 static uint32_t copies(const struct act *a, uint32_t quorum)
 {
 	uint32_t owners = group_size(&a->owners);
@@ -260,7 +262,7 @@ static uint32_t copies(const struct act *a, uint32_t quorum)
 	return quorum < owners ? quorum : owners;
 }
 
-/* How many servers are at least in both quorums. */
+/* The least number of servers that are in both acts' quorums. */
 static uint32_t common(
 	const struct act *a, uint32_t quorum_a, const struct act *b, uint32_t quorum_b)
 {
@@ -281,7 +283,7 @@ static bool held(const struct act *a, const struct act *b, uint32_t quorum_b)
 	return copies(b, quorum_b) + group_size(&there) > group_size(&b->owners);
 }
 
-/* Whether b's servers must have seen a, which was before it, in each version that a was given. */
+/* Whether b's servers must have seen the earlier act a, in each version that a was given. */
 static bool overlap(const struct act *a, uint32_t quorum_a, const struct act *b, uint32_t quorum_b)
 {
 	return !a->torn && memcmp(&a->servers, &a->acked_by, sizeof(a->servers)) == 0 &&
@@ -293,7 +295,7 @@ static bool surely_before(const struct sim *s, const struct act *a, const struct
 	uint64_t done = done_us(s, a);
 	uint64_t stamped = earlier(done, a->came_us + WRITE_US);
 
-	/* An act in one cluster changes nothing in another one. */
+	/* An act in one cluster has no effect on another cluster. */
 	if (!b->acked || stamped >= b->first_us || !(a->clusters & b->clusters))
 		return false;
 	if (highest_ms(s, stamped) + STAMP_MS < b->wall_ms)
@@ -301,7 +303,7 @@ static bool surely_before(const struct sim *s, const struct act *a, const struct
 	return done < b->first_us && a->acked && overlap(a, a->quorum, b, b->quorum);
 }
 
-/* An acknowledged act that was surely later; NULL: there is none. */
+/* Finds an acknowledged act that was surely later than a; NULL if there is none. */
 static const struct act *act_after(const struct sim *s, const struct key *k, const struct act *a)
 {
 	for (const struct act *b = k->acts; b; b = b->next)
@@ -310,8 +312,8 @@ static const struct act *act_after(const struct sim *s, const struct key *k, con
 	return NULL;
 }
 
-/* Forgets a because of b. When a had other owners, and b ends first, then maybe nobody is left who
- * knows that b replaced a. */
+/* Records that act a is forgotten because b supersedes it. If a had other owners, and b expires
+ * first, no server may be left that knows of b, and a may come back. */
 static void note_older(const struct sim *s, struct key *k, const struct act *a, const struct act *b)
 {
 	if (a->withdraws)
@@ -331,9 +333,9 @@ static void note_older(const struct sim *s, struct key *k, const struct act *a, 
 		k->older_pardoned_us = a->end_last_us;
 }
 
-/* Whether a server may have lost what came to it between two times, for act a (NULL: any). A server
- * that came to own a key later got its records from another owner, at an unknown time. So each of
- * its losses may be one of these, whatever it had acknowledged. */
+/* Whether the disk loss l may have hit data that arrived between two times, for act a (NULL: any
+ * act). A server that became an owner later got its records from another owner, at an unknown time.
+ * So any of its losses counts, whatever it had acknowledged. */
 static bool is_of(const struct loss *l, const struct act *a, uint64_t first_us, uint64_t last_us)
 {
 	bool owned = a && !a->owners_vary && group_has(&a->owners, l->server);
@@ -344,7 +346,7 @@ static bool is_of(const struct loss *l, const struct act *a, uint64_t first_us, 
 	             : a || l->since_us <= last_us + LINGER_US;
 }
 
-/* How many servers may have lost what came to them between two times. */
+/* How many servers may have lost data that arrived between two times. */
 static uint32_t losers(
 	const struct sim *s, const struct act *a, uint64_t first_us, uint64_t last_us)
 {
@@ -356,8 +358,8 @@ static uint32_t losers(
 	return group_size(&lost);
 }
 
-/* Called when b is acknowledged: marks acts that b may not have seen, as the servers that both have
- * in common may have lost them. */
+/* Called when b is acknowledged. Marks the acts that b may not have seen, because the servers in
+ * both quorums may have lost them. */
 static void note_torn(const struct sim *s, struct key *k, const struct act *b)
 {
 	for (struct act *a = k->acts; a; a = a->next) {
@@ -416,14 +418,14 @@ void oracle_asked(struct sim *s, struct node *n, const struct ask *r, uint64_t c
 	}
 }
 
-/* An acknowledged change must be on as many servers as a quorum has, unless its end is near. A
- * withdrawal is kept only as long as a copy can live that the server knows of, and a server whose
- * disk was lost may know of none. */
+/* Checks that an acknowledged change is on a quorum of servers, unless it is about to expire. A
+ * tombstone is kept only as long as a copy that the server knows of can live, and a server that
+ * lost its disk may know of none. */
 static void check_holders(
 	struct sim *s, const struct node *n, const struct act *a, uint32_t hash, uint32_t provider)
 {
 	const struct key *k = &s->oracle->keys[hash][provider];
-	/* New owners need not have written what they were given meanwhile. */
+	/* If the owners changed meanwhile, the new ones need not have it on their disks yet. */
 	uint32_t holders = selfcheck_holders(s, hash, provider, a->first_us, !a->owners_vary);
 	uint64_t end_us = a->withdraws ? k->may_us : a->end_first_us;
 
@@ -445,7 +447,7 @@ void oracle_acked(struct sim *s, struct node *n, const struct ask *r, uint32_t i
 
 	for (a = k->acts; a && a->request != r->number;)
 		a = a->next;
-	/* A repetition may be acknowledged when its act is forgotten. */
+	/* A duplicate request may be acknowledged after its act was forgotten. */
 	if (!a || a->late)
 		return;
 	if (status == STATUS_STORED) {
@@ -461,21 +463,21 @@ void oracle_acked(struct sim *s, struct node *n, const struct ask *r, uint32_t i
 	sim_count(s, a->withdraws ? TALLY_WITHDRAWN : TALLY_ACKED);
 	a->acked = true;
 	a->acked_us = s->now_us;
-	/* A server that has just started tells the others when it meets them. */
+	/* A server that has just started replicates the change only when it meets the others. */
 	a->known_us = s->now_us;
 	if (!v->bootstrapped && v->known != 1 && !promises_hold(s))
 		a->known_us += LINGER_US;
-	/* The server may have decided before it met another one, and answered only when its disk
-	 * had the change. */
+	/* Use the smaller cluster size: the server may have reached its quorum before it met
+	 * another server, and replied only after the disk write. */
 	uint32_t known = v->bootstrapped && (a->known == 0 || v->known < a->known) ? v->known
 	                                                                           : a->known;
 	a->quorum = known && known < s->plan.quorum ? known : s->plan.quorum;
 	if (promises_hold(s))
 		a->quorum = promises_quorum(s, n, a->first_us);
-	/* With more than one copy, this one may have been replaced already. */
+	/* If the request arrived more than once, this copy may have been superseded already. */
 	if (r->asked_count == 1)
 		check_holders(s, n, a, r->hashes[i], r->provider);
-	/* Servers that have the administrator's settings already drop the other copies. */
+	/* Servers that already have the lower setting of replicas drop the extra copies. */
 	if (s->oracle->replicas && a->quorum > s->oracle->replicas)
 		a->quorum = s->oracle->replicas;
 	note_torn(s, k, a);
@@ -509,16 +511,15 @@ static bool is_excused(const struct sim *s, const struct act *a)
 	return a->pardoned || losers(s, a, a->first_us, a->acked_us) >= a->quorum;
 }
 
-/* Whether so many servers have lost their disks that nobody may know what replaced the key's
- * forgotten acts. */
+/* Whether enough disks were lost that the acts which superseded the forgotten ones may be gone. */
 static bool older_is_lost(const struct sim *s, const struct key *k, uint64_t from_us)
 {
 	return from_us <= k->older_end_us + ORACLE_SLACK_US &&
 	       (k->older_lost || losers(s, NULL, k->older_us, s->now_us) >= k->older_quorum);
 }
 
-/* Whether a forgotten act may come back. It must not where a server has seen both it and what
- * replaced it. */
+/* Whether a superseded announcement may come back. It must not if some server has seen both it and
+ * the act that superseded it. */
 static bool older_is_excused(const struct sim *s, const struct key *k, uint64_t from_us)
 {
 	return (k->older_pardoned_us && from_us <= k->older_pardoned_us + ORACLE_SLACK_US) ||
@@ -583,10 +584,10 @@ void oracle_told(struct sim *s, struct node *n, uint32_t hash, uint32_t provider
 	oracle_explain(s, hash, provider);
 }
 
-/* What the remaining acts of a key say together. */
+/* A summary of a record's remaining acts. */
 struct summary {
 	bool any, acked, excused, announce, withdraw;
-	uint64_t end_first_us, end_last_us; /* of those that announce */
+	uint64_t end_first_us, end_last_us; /* earliest and latest expiry of the announcements */
 	uint64_t known_us;                  /* since when all this holds */
 };
 
@@ -614,8 +615,8 @@ static struct summary sum_up(const struct sim *s, const struct key *k)
 	return sum;
 }
 
-/* Servers round lifetimes down when they send them, and know the differences of their clocks only
- * roughly. And a disk need not have small refreshes of long lives. */
+/* Servers round lifetimes down when they send them, and know their clock offsets only roughly. A
+ * disk may also lack a refresh that extends a long lifetime only a little. */
 uint64_t oracle_early_us(const struct sim *s)
 {
 	uint64_t life_us = s->plan.ttl_max_s * SIM_SECOND;
@@ -630,8 +631,8 @@ static uint64_t spread_us(const struct sim *s)
 	return promises_hold(s) ? SIM_SECOND : WRITE_US;
 }
 
-/* Without confirm_misses a server believes one owner that has nothing. So a change is found for
- * sure only when all owners have it. */
+/* Without confirm_misses a server believes a single owner's empty reply. So a change is sure to be
+ * found only when all owners have it. */
 static uint64_t all_owners_us(const struct sim *s)
 {
 	return s->plan.confirm_misses ? 0 : WRITE_US;

@@ -1,58 +1,63 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * oracle: knows what clients asked for and what servers promised, and so what a server may and what
- * it must tell.
+ * oracle: records what clients requested and what servers acknowledged. From that it derives which
+ * records a server may return, and which it must.
  *
  * For each key (hash, provider) it keeps *acts*: one for each request that changes the key. Several
- * copies of a request may come to several servers, and each may take effect with a version of its
- * own. The oracle sees a request when it enters a server (witness.h), so it knows of an act before
- * that can show. A copy that has waited in a paused server counts from its arrival: its client may
- * have gone on with another server, and what was acknowledged there later must stand.
+ * copies of a request may reach several servers, and each may take effect with its own version. The
+ * oracle sees a request when it enters a server (witness.h), so it knows of an act before the act
+ * can have an effect. A copy that has waited in a paused server counts from its arrival: its client
+ * may have failed over to another server, and what was acknowledged there later must win.
  *
  *     act:   first copy ─── last copy ─── done: acknowledged, or no copy can take a new version
  *            └ lives until this + ttl at least, and the last copy + ttl at most
  *
- * *a surely before b* means that a was done before b's first copy came, that b was acknowledged,
- * and one of two things. Either no server's clock was as late when a was done as the clock of b's
- * server when b came: then a's version is lower. Or a was acknowledged, and the quorums of both
- * share an owner that still had a: then b saw a, and took a higher version. (Servers that are cut
- * off from each other have separate quorums, and b does not see what went to other owners.) An
- * owner that has lost its disk since a counts as one without a, even if repair has given it a
- * again: so the oracle excuses a little more than it must. Acts that are surely before an
- * acknowledged one are forgotten. From the remaining ones follows:
+ * *a surely before b* means that a was done before b's first copy arrived, that b was acknowledged,
+ * and that one of two things holds:
+ * - When a was done, every server's clock was behind the clock that b's server had when b arrived.
+ *   Then a's version is lower.
+ * - a was acknowledged, and the quorums of both share an owner that still had a. Then b saw a, and
+ *   took a higher version. (Servers that are cut off from each other have separate quorums, and b
+ *   does not see what went to other owners.)
  *
- *     some are acknowledged, and all announce  → it must be there until the first of them may end
+ * An owner that has lost its disk since a counts as not having a, even if repair has restored it.
+ * So the oracle excuses a little more than it must. Acts that are surely before an acknowledged one
+ * are forgotten. The remaining acts decide about the record:
+ *
+ *     some are acknowledged, and all announce  → it must be there until the first may expire
  *                                                (some seconds later if its server was new)
  *     some are acknowledged, and all withdraw  → it must not be there (once repaired)
- *     all have ended                           → it must not be there (once repaired; at once when
- *                                                every announcement ever made has ended)
+ *     all have expired                         → it must not be there (once repaired; at once when
+ *                                                every announcement ever made has expired)
  *     otherwise                                → it may be there
  *
- * It is excused when a server breaks this after a quorum of servers or more have lost their disks.
- * After a boot with a clock that was set forward, records may end so much earlier at every server.
+ * A violation is excused after a quorum of servers or more have lost their disks. After a boot with
+ * a clock that was set forward, records may expire that much earlier at every server.
  *
- * With an administrator in a calm network (promises.h) this is demanded of every answer of every
- * live server, also of one that has just started or is being stopped. A server *reaches* another
- * one when each of the two has taken the other for alive for a second. A server is *away* when it
- * has ever run, was not drained and is not reached. Then:
+ * In a run with an administrator and without faults (promises.h), this is required of every reply
+ * of every live server, even one that has just started or is being stopped. A server *reaches*
+ * another when each has considered the other alive for a second. A server is *away* when it has
+ * ever run, was not drained, and is not reached. Then:
  *
- *     found     A server must tell of a record when it or a server that it reaches has it. It must
+ *     found     A server must return a record when it or a server that it reaches has it. It must
  *               also do so when fewer servers are away than had the record at its acknowledgement,
  *               not counting those that have lost their disks since.
- *     gone      A server must not tell of a withdrawn record when the withdrawal is the newest
+ *     gone      A server must not return a withdrawn record when the withdrawal is the newest
  *               version that it and those that it reaches have; nor when as few are away. A
- *               withdrawal counts a second after it was acknowledged.
- *     kept      A server that was stopped or restarted in order has all the records that it had,
- *               or something newer.
- *     status 0  means that write_quorum servers have the change, or all where there are fewer. All
- *               are the server itself, its seeds and those that it has met, but none that has left
- *               since.
+ *               withdrawal counts from a second after it was acknowledged.
+ *     kept      A server that was stopped or restarted cleanly has all the records that it had,
+ *               or newer versions.
+ *     status 0  means that write_quorum servers have the change, or all if there are fewer. "All"
+ *               are the server itself, its seeds and the servers that it has met, except those
+ *               that have left since.
  *
- * Excused is what no server could know: what only servers have that are not reached, or that have
- * met another one in the last second, which may have brought it; what was no longer reached when
- * the answer came; what was done in another cluster, before the two were joined; and what a disk
- * need not keep: the last moments before its server was unplugged, and the last quarter of a long
- * life.
+ * What no server could know is excused:
+ * - records that only unreached servers have, or only servers that have met another one in the last
+ *   second, which may have brought them;
+ * - records of servers that were no longer reached when the reply came;
+ * - changes made in another cluster, before the two were joined;
+ * - what a disk need not keep: the last moments before a power cut, and the last quarter of a long
+ *   lifetime.
  */
 #ifndef DHT_TESTS_SIM_ORACLE_H
 #define DHT_TESTS_SIM_ORACLE_H
@@ -62,15 +67,15 @@
 
 #include "sim.h"
 
-/* No record is served for longer than this after its end. The oracle knows ends no better than
- * this. */
+/* No record may be served for longer than this after it expires. It is also the precision with
+ * which the oracle knows expiry times. */
 #define ORACLE_SLACK_US (5 * SIM_SECOND)
 
-/* After the providers of the plan there is one for each client: its own address. */
+/* The plan's providers are followed by one for each client: the client's own address. */
 #define ORACLE_PROVIDERS (PLAN_PROVIDERS_MAX + PLAN_CLIENTS_MAX)
 #define ORACLE_NONE      UINT32_MAX
 
-/* After the hashes of the plan there is one for each of the auditor's probes, from 1 on. */
+/* The plan's hashes are followed by one for each of the auditor's probes, counted from 1. */
 #define ORACLE_HASHES (PLAN_HASHES_MAX + PLAN_ROUNDS_MAX + 1)
 
 struct oracle;
@@ -81,7 +86,7 @@ enum oracle_say {
 	ORACLE_MAY,
 	ORACLE_MUST,
 	ORACLE_MUST_NOT,
-	ORACLE_EXCUSED, /* it must or must not, but disks were lost */
+	ORACLE_EXCUSED, /* it would be MUST or MUST_NOT, but too many disks were lost */
 };
 
 struct oracle *oracle_new(struct sim *s);
@@ -95,52 +100,53 @@ struct addr oracle_provider(const struct sim *s, uint32_t provider);
 /* The provider with this address; ORACLE_NONE: there never was one. port NULL: with any port. */
 uint32_t oracle_find(const struct sim *s, const struct ip *ip, const uint16_t *port);
 
-/* To be called when a copy of a request that changes something is handled by a server. came_us:
- * when it got into that server's queue. */
+/* Call it when a server handles a copy of a request that changes records. came_us: when the copy
+ * entered that server's queue. */
 void oracle_asked(struct sim *s, struct node *n, const struct ask *r, uint64_t came_us);
 
-/* To be called when a server says what became of hash i of a request. */
+/* Call it when a server replies with the status for hash i of a request. */
 void oracle_acked(struct sim *s, struct node *n, const struct ask *r, uint32_t i, uint8_t status);
 
-/* Notes that a server has lost what it had, except for what it had at since_us (0: it has lost
- * everything). acked_there: and except for what it had acknowledged itself. */
+/* Records that a server has lost the changes since since_us (0: everything). acked_there: it has
+ * kept those that it acknowledged itself. */
 void oracle_disk_lost(struct sim *s, uint32_t server, uint64_t since_us, bool acked_there);
 
-/* Notes that a machine has booted with a wall clock that was set forward by so much. Its copies end
- * too early. Repair compares versions and not lifetimes, so it notices that only when they have
- * ended. */
+/* Records that a machine has booted with its wall clock set forward by by_us, so that its copies
+ * expire too early. Repair compares versions and not lifetimes, so it notices only once they have
+ * expired. */
 void oracle_lives_cut(struct sim *s, uint64_t by_us);
 
-/* No record that there is now has more copies than this. */
+/* Records that no existing record has more than `most` copies. */
 void oracle_limit_copies(struct sim *s, uint32_t most);
 
-/* The administrator wants this many copies from now on, also of existing records. */
+/* Records that the administrator has set the number of replicas, also for existing records. */
 void oracle_want_copies(struct sim *s, uint32_t replicas);
 
-/* All servers were found to have all that they must: disk losses before now excuse nothing new. */
+/* Call it when all servers were found to have what they must. Earlier disk losses then excuse no
+ * further losses. */
 void oracle_repaired(struct sim *s);
 
-/* Checks one provider that a server tells of. life_us: the lifetime that is left, as the server
- * says; SIM_NEVER: it does not say. */
+/* Checks one provider that a server has returned. life_us: the remaining lifetime that the server
+ * reports; SIM_NEVER if it reports none. */
 void oracle_told(struct sim *s, struct node *n, uint32_t hash, uint32_t provider, uint64_t life_us);
 
-/* What must have been told of a key during all the time from from_us to to_us, which is not in the
- * future. repaired: what was withdrawn must be gone. */
+/* Whether a record may, must or must not have been returned during all of from_us to to_us, which
+ * is not in the future. repaired: repair has finished, so withdrawn records must be gone. */
 enum oracle_say oracle_say(struct sim *s, uint32_t hash, uint32_t provider, uint64_t from_us,
 	uint64_t to_us, bool repaired);
 
-/* When fewer servers than this are away, each acknowledged change of a key is still known. 0:
- * nothing is sure. */
+/* Returns a number n: with fewer than n servers away, each acknowledged change of this record is
+ * still on a reachable server. 0: there is no guarantee. */
 uint32_t oracle_spare(const struct sim *s, uint32_t hash, uint32_t provider);
 
-/* How much too early a record may end. */
+/* How much too early a record may expire. */
 uint64_t oracle_early_us(const struct sim *s);
 
-/* How many copies of requests have come that announce a key, and that withdraw it. */
+/* How many copies of requests have arrived that announce this record, and that withdraw it. */
 uint32_t oracle_announced(const struct sim *s, uint32_t hash, uint32_t provider);
 uint32_t oracle_withdrawn(const struct sim *s, uint32_t hash, uint32_t provider);
 
-/* Prints what is known of a key, for people. */
+/* Prints the record's history, to explain a failure. */
 void oracle_explain(struct sim *s, uint32_t hash, uint32_t provider);
 
 #endif

@@ -32,12 +32,12 @@ enum place_kind {
 
 struct place {
 	enum place_kind kind;
-	uint32_t index; /* 0 to 255; of servers, to 65535 */
+	uint32_t index; /* 0 to 255; for servers up to 65535 */
 };
 
 struct place place_of(const struct ip *ip);
 
-/* proven: the client is one that servers trust. */
+/* proven: a client gets an address that the servers trust. */
 struct ip place_ip(enum place_kind kind, uint32_t index, bool proven);
 struct addr place_addr(enum place_kind kind, uint32_t index, bool proven, uint16_t port);
 

@@ -25,7 +25,7 @@ static const char *const helps[FAULT_COUNT] = {
 #undef X
 };
 
-/* Groups of draws. Each has its own generator. */
+/* Groups of parameters. Each has its own random generator. */
 enum group {
 	GROUP_FAULT, /* one for each class: GROUP_FAULT + its number */
 	GROUP_SIZES = 1000,
@@ -60,7 +60,7 @@ static uint64_t between_us(struct rng *rng, uint64_t least, uint64_t most)
 	return least + rng_u64(rng) % (most - least + 1);
 }
 
-/* Faults of a class come this often at the rarest, and last this long at most. */
+/* For each class of faults: the longest mean interval, and the longest duration. */
 static const struct {
 	uint64_t every_us, for_us;
 } habits[FAULT_COUNT] = {
@@ -136,8 +136,8 @@ static void draw_times(struct plan *p)
 	p->repair_us = one_in(&rng, 2) ? 30 * SECOND : between_us(&rng, 5 * SECOND, 30 * SECOND);
 }
 
-/* Draws only some of the tasks, so that one whose fault shows at once does not hide the others'.
- * The administrator is quick or slow, and records live longer than servers are away, or not. */
+/* Enables only some tasks, so that a bug that one task shows at once does not hide those of the
+ * others. Also draws how long the administrator pauses, and whether records outlive his pauses. */
 static void draw_admin(struct plan *p)
 {
 	static const uint64_t pauses_us[] = {
@@ -152,14 +152,15 @@ static void draw_admin(struct plan *p)
 	for (uint32_t task = 0; task < TASK_COUNT; task++)
 		p->tasks |= (uint32_t)one_in(&rng, 4) << task;
 	p->tasks |= 1u << between(&rng, TASK_STOP, TASK_COUNT - 1);
-	/* A server that is introduced only once stays alone when that message is lost. */
+	/* TASK_UNITE introduces each server only once, so it needs a network without loss. */
 	if (!p->calm)
 		p->tasks &= ~(1u << TASK_UNITE);
 	p->ttl_max_s = one_in(&rng, 3) ? between(&rng, 60, 600) : between(&rng, 1000, 86400);
 	p->unlisted = plan_has_task(p, TASK_UNITE) && one_in(&rng, 2);
 }
 
-/* Half of the time weak, so that runs also get to states that take much to go well. */
+/* Draws a fault's strength. Half of the time it is weak, so that runs also reach states that need
+ * many things to succeed. */
 static uint32_t strength(struct rng *rng, uint32_t most)
 {
 	return 1 + rng_below(rng, one_in(rng, 2) ? most : most / 8);
@@ -183,7 +184,7 @@ static void draw_wire(struct plan *p)
 	p->max_records = between(&rng, 20, 2000);
 }
 
-/* With spare_disks all servers have disks: without them each crash would lose one. */
+/* With spare_disks all servers have storage: otherwise each crash would count as a lost disk. */
 static void draw_disks(struct plan *p)
 {
 	static const enum plan_disks any[] = {DISKS_SYNC, DISKS_SYNC, DISKS_SYNC, DISKS_BATCH,
@@ -215,7 +216,7 @@ static void draw_faults(struct plan *p)
 	}
 }
 
-/* Removes classes that mean nothing, or too much, together with the other draws. */
+/* Disables classes of faults that make no sense with the other parameters, or would be too much. */
 static void reconcile(struct plan *p)
 {
 	const uint32_t calm = 1u << FAULT_LEAVE | 1u << FAULT_JOIN | 1u << FAULT_DRIFT |
@@ -227,14 +228,14 @@ static void reconcile(struct plan *p)
 
 	if (p->calm)
 		p->faults &= calm;
-	/* In a calm run all that the administrator does must go well, so nobody else adds or
-	 * removes servers. */
+	/* Without faults, each step of the administrator must succeed. So no servers join or leave
+	 * at random. */
 	if (p->calm && plan_has(p, FAULT_ADMIN))
 		p->faults &= ~(1u << FAULT_LEAVE | 1u << FAULT_JOIN);
-	/* Over hours a drifting clock goes wrong by more than the ends of records may. */
+	/* Over hours, a drifting clock would be off by more than the tolerance for expiry. */
 	if (p->ttl_max_s >= 1000)
 		p->faults &= ~(1u << FAULT_DRIFT);
-	/* Without a key nothing protects base messages. */
+	/* Without a cluster key, nothing protects the messages against these faults. */
 	if (p->clear)
 		p->faults &= ~sealed;
 	if (p->servers > 16) {
@@ -248,7 +249,8 @@ static void reconcile(struct plan *p)
 		p->tasks = 0;
 }
 
-/* Drawn first, as it decides what else is drawn. */
+/* Draws whether the run has an administrator. That comes first, because other draws depend on
+ * it. */
 static uint32_t any_admin(const struct plan *p)
 {
 	struct rng rng = group_rng(p, GROUP_FAULT + FAULT_ADMIN);

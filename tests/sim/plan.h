@@ -1,10 +1,12 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * plan: everything that a seed decides: sizes, classes of faults and their strengths.
+ * plan: the parameters of a run, which its seed decides: sizes, classes of faults, and their
+ * strengths.
  *
- * All of it is drawn at once, and each group of numbers has its own generator. So leaving out a
- * class of faults, or asking for fewer servers, changes nothing else. Only an administrator changes
- * more: most runs with one are calm, and have records that live for long.
+ * All are drawn at the start, and each group of parameters has its own random generator. So leaving
+ * out a class of faults, or asking for fewer servers, changes nothing else. The exception is the
+ * class 'admin': most runs with an administrator have no other faults, and records with long
+ * lifetimes.
  */
 #ifndef DHT_TESTS_SIM_PLAN_H
 #define DHT_TESTS_SIM_PLAN_H
@@ -51,15 +53,15 @@ enum plan_fault {
 
 /* The disks that servers have. */
 enum plan_disks {
-	DISKS_NONE, /* none: in runs that a program drives itself */
+	DISKS_NONE, /* no disks: for runs that another program drives (sim_with) */
 	DISKS_OFF,
 	DISKS_BATCH,
 	DISKS_SYNC,
-	DISKS_MIXED, /* each server has another mode */
+	DISKS_MIXED, /* each server draws its own mode */
 };
 
-#define PLAN_SERVERS_MAX   128  /* servers that there are ever in a run of a seed */
-#define PLAN_FLEET_MAX     1024 /* the same in a run that a program drives itself (sim_with) */
+#define PLAN_SERVERS_MAX   128  /* most servers over a whole seeded run */
+#define PLAN_FLEET_MAX     1024 /* the same for a run that another program drives (sim_with) */
 #define PLAN_CLIENTS_MAX   4
 #define PLAN_HASHES_MAX    300
 #define PLAN_PROVIDERS_MAX 64
@@ -68,7 +70,7 @@ enum plan_disks {
 /* X(identifier): what an administrator may have to do (admin.h). */
 #define PLAN_TASKS(X)                                                                              \
 	X(SET_UP)    /* start the servers for the first time, with pauses */                       \
-	X(UNITE)     /* the same with each in a cluster of its own, and then join these */         \
+	X(UNITE)     /* start each as a cluster of its own, then join them */                      \
 	X(STOP)      /* stop one or some, and start them again */                                  \
 	X(RESTART)   /* restart one after the other */                                             \
 	X(OFF)       /* stop all, and start one after the other */                                 \
@@ -92,8 +94,8 @@ struct plan_options {
 	uint64_t seed;
 	uint32_t without;  /* classes of faults to leave out, 1 << FAULT_… */
 	uint32_t with;     /* classes to have, whatever the seed says */
-	uint32_t servers;  /* 0: as the seed says */
-	uint64_t until_us; /* 0: as the seed says */
+	uint32_t servers;  /* 0: from the seed */
+	uint64_t until_us; /* 0: from the seed */
 	bool spies;        /* prints the state of one key (spy.h) */
 	uint32_t hash, provider;
 };
@@ -103,25 +105,26 @@ struct plan {
 	uint32_t faults;         /* 1 << FAULT_… */
 	bool calm;               /* no faults: all lookups must be right */
 	bool clear;              /* no cluster key */
-	bool spare_disks;        /* fewer disks are lost than a quorum has */
+	bool spare_disks;        /* fewer disks than a quorum are lost in a round */
 	bool first_alone;        /* the first server is configured without seeds */
 	bool unlisted;           /* seeds are not configured: servers remember each other */
 	bool proven;             /* clients are in clients.trusted */
-	bool zones, weights;     /* servers have different ones */
-	bool confirm_misses;     /* as the configuration has it */
+	bool zones, weights;     /* servers have different zones; different weights */
+	bool confirm_misses;     /* the setting of that name */
 	bool shared;             /* clients announce each other's providers */
-	uint32_t servers, lanes; /* at the start; of each server */
-	uint32_t most;           /* servers that there ever are */
+	uint32_t servers, lanes; /* servers at the start; lanes per server */
+	uint32_t most;           /* most servers over the whole run */
 	uint32_t basic;          /* peers that know base messages only */
 	uint32_t replicas, quorum;
 	uint32_t clients, hashes, providers;
 	uint32_t ttl_max_s; /* the longest lifetime that clients ask for */
-	uint32_t rate;      /* requests a minute of each client */
+	uint32_t rate;      /* requests per minute from each client */
 	uint32_t rounds;
 	uint64_t chaos_us[PLAN_ROUNDS_MAX];
 	uint64_t until_us;
 
-	/* Strengths of faults, where their class is there. Parts are in millionths. */
+	/* Strengths of the faults, used if their class is enabled. Probabilities are in
+	 * millionths. */
 	uint32_t loss, repeat, flip, truncate, replay;
 	uint32_t clients_loss, clients_repeat;
 	uint64_t delay_us, clients_delay_us; /* mean */
@@ -134,13 +137,13 @@ struct plan {
 	uint64_t suspect_us, drop_us;
 	enum plan_disks disks;  /* with FAULT_DISK; otherwise disks keep everything */
 	uint64_t disk_us;       /* mean time that a batch takes */
-	uint64_t disk_every_us; /* between two batches, when nobody waits */
+	uint64_t disk_every_us; /* between two batches, when no request waits */
 	uint64_t leave_us;      /* how long a leaving server may hand over its records */
 
 	/* For the administrator. */
-	uint32_t tasks;    /* the tasks that he has in this seed, 1 << TASK_… */
-	uint32_t jobs;     /* how many jobs he does in a round */
-	uint64_t pause_us; /* his longest wait between two steps */
+	uint32_t tasks;    /* the tasks enabled for this seed, 1 << TASK_… */
+	uint32_t jobs;     /* jobs per round */
+	uint64_t pause_us; /* the longest wait between two steps */
 };
 
 void plan_draw(struct plan *p, const struct plan_options *options);
@@ -159,7 +162,7 @@ static inline bool plan_has_task(const struct plan *p, enum plan_task t)
 const char *plan_fault_name(enum plan_fault f);
 const char *plan_fault_help(enum plan_fault f);
 
-/* "loss,cut" as bits. False for a name that no class has. */
+/* Parses a list such as "loss,cut" into bits. Returns false for an unknown name. */
 bool plan_faults_parse(const char *text, uint32_t *faults);
 
 /* Writes the plan as one line. */

@@ -97,7 +97,7 @@ void post_send(struct sim *s, struct node *n, const struct queued_packet *p)
 	sim_at(s, &post->event, s->now_us + after_us);
 }
 
-/* The due post that has waited for the longest: the last one in the list. */
+/* The oldest packet that has arrived: the last due one in the list. */
 static struct post *first_due(struct node *n)
 {
 	struct post *found = NULL;

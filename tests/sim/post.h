@@ -21,10 +21,10 @@ void post_send(struct sim *s, struct node *n, const struct queued_packet *p);
 /* The cluster's thread is no longer stalled: gives it the packets that have arrived. */
 void post_resume(struct sim *s, struct node *n);
 
-/* The server ends: drops its packets. */
+/* Drops the queued packets of a server that has stopped. */
 void post_forget(struct sim *s, struct node *n);
 
-/* Frees the unused ones, which are all when no server is up. */
+/* Frees the free list. When no server is up, that is all posts. */
 void post_free_all(struct fleet *f);
 
 #endif

@@ -13,8 +13,9 @@
 #include "place.h"
 #include "selfcheck.h"
 
-#define LOOK_US  (100 * SIM_MS)
-#define COUNT_US SIM_SECOND /* servers that see each other for so long find what the other has */
+#define LOOK_US (100 * SIM_MS)
+/* after seeing each other for so long, servers must find each other's records */
+#define COUNT_US SIM_SECOND
 
 /* A live record that a server had when it was stopped. */
 struct had {
@@ -27,24 +28,29 @@ struct promises {
 	struct event event;
 	uint64_t since_us[PROMISES_SERVERS][PROMISES_SERVERS]; /* since when two see each other;
 	                                                        * SIM_NEVER: they do not */
-	uint64_t met_us[PROMISES_SERVERS][PROMISES_SERVERS];   /* when two first met; likewise */
-	uint64_t seeds[PROMISES_SERVERS];                      /* of each server's last start */
-	uint64_t moved_seeds[PROMISES_SERVERS]; /* … and what these were renamed to */
-	uint32_t lives[PROMISES_SERVERS];       /* the lives that this is about */
+	/* when two first met, or SIM_NEVER */
+	uint64_t met_us[PROMISES_SERVERS][PROMISES_SERVERS];
+	/* a bitmap of each server's seeds at its last start */
+	uint64_t seeds[PROMISES_SERVERS];
+	uint64_t moved_seeds[PROMISES_SERVERS]; /* the new addresses of seeds that have moved */
+	uint32_t lives[PROMISES_SERVERS];       /* each server's node.life at the last poll */
 	uint64_t clusters[PROMISES_SERVERS];    /* promises_clusters() */
 	uint64_t news_us[PROMISES_SERVERS];     /* when a server last met another */
-	uint64_t reloaded_us[PROMISES_SERVERS]; /* when it was last reloaded, … */
-	uint8_t old_quorum[PROMISES_SERVERS];   /* … and its quorum before that */
+	uint64_t reloaded_us[PROMISES_SERVERS]; /* when a server last reloaded its settings */
+	uint8_t old_quorum[PROMISES_SERVERS];   /* its write quorum before that */
 	uint64_t stirred_us;
 	/* The records of stopped servers. Every start reads its entry, also in a large fleet. */
 	all_had *had[PLAN_FLEET_MAX];
 };
 
-/* What the servers that a server reaches have, when a lookup comes to it. */
+/* What a lookup's reply must contain, from the records of the reachable servers when it arrives. */
 struct demand {
-	uint64_t seen;                                    /* servers that it reaches; itself */
-	provider_set there[ASK_HASHES], gone[ASK_HASHES]; /* by the newest version */
-	provider_set own[ASK_HASHES];                     /* only the server itself has that one */
+	/* the reachable servers, and the server itself */
+	uint64_t seen;
+	/* providers whose newest version is live; is withdrawn */
+	provider_set there[ASK_HASHES], gone[ASK_HASHES];
+	/* providers whose newest version only the server itself has */
+	provider_set own[ASK_HASHES];
 };
 
 struct promises *promises_new(struct sim *s)
@@ -69,7 +75,7 @@ void promises_free(struct promises *p)
 
 /* ---- Who sees whom ---- */
 
-/* The servers that n takes for alive. */
+/* A bitmap of the servers that n considers alive. */
 static uint64_t taken_for_alive(const struct node *n)
 {
 	uint64_t alive = 0;
@@ -97,7 +103,7 @@ static void unite(struct promises *p, uint32_t i, uint32_t j)
 			p->clusters[k] = both;
 }
 
-/* Notes whether two servers see each other. One may see the other first (one_sees). */
+/* Records whether two servers see each other. one_sees: at least one of them sees the other. */
 static void note_pair(struct sim *s, uint32_t i, uint32_t j, bool see, bool one_sees)
 {
 	struct promises *p = s->promises;
@@ -184,8 +190,8 @@ static uint64_t seen_by(const struct sim *s, const struct node *n)
 	return seen;
 }
 
-/* Leaves out servers that have met another one in the last second: what a newcomer has brought them
- * counts as late as if the newcomer were asked itself. */
+/* Removes the servers that have met another server in the last second. Records that a newcomer has
+ * brought them get the same grace period as at the newcomer itself. */
 static uint64_t steady(const struct sim *s, uint64_t servers)
 {
 	for (uint32_t i = 0; i < s->fleet->count; i++)
@@ -209,8 +215,8 @@ static uint64_t newest(const struct sim *s, uint64_t servers, uint32_t hash, uin
 	return most;
 }
 
-/* Whether n owns a hash. Then it tells at once what it has itself. Otherwise it believes the
- * owners, who have a second to ask it for what it has brought. */
+/* Whether n owns a hash. An owner must return its own records at once. Another server relies on the
+ * owners, which get a second to pull the records that it has brought. */
 static bool owns(const struct sim *s, const struct node *n, uint32_t hash)
 {
 	struct table_key key = table_key_of(hash_span(oracle_hash(s, hash)));
@@ -219,14 +225,14 @@ static bool owns(const struct sim *s, const struct node *n, uint32_t hash)
 	return view_owns(v, key.partition, v->self);
 }
 
-/* Of the servers that n sees, those whose records of a hash it must tell. */
+/* Of the servers that n sees, those whose records of the hash n must return. */
 static uint64_t sources_of(const struct sim *s, const struct node *n, uint64_t seen, uint32_t hash)
 {
 	return steady(s, seen) | (uint64_t)owns(s, n, hash) << n->index;
 }
 
-/* Whether one of these servers has this version for some time to come. A server that reaches no
- * newer version knows of no later end. */
+/* Whether one of these servers has this version, and it does not expire soon. A server that reaches
+ * no newer version cannot know of a later expiry. */
 static bool lasts(
 	const struct sim *s, uint64_t servers, uint32_t hash, uint32_t provider, uint64_t version)
 {
@@ -266,7 +272,7 @@ void promises_asked(struct sim *s, const struct node *n, struct ask *r)
 	}
 }
 
-/* How many servers may have something that none of these has. */
+/* How many servers outside this set may have records: those that have run, and are not gone. */
 static uint32_t others(const struct sim *s, uint64_t servers)
 {
 	uint32_t count = 0;
@@ -278,7 +284,7 @@ static uint32_t others(const struct sim *s, uint64_t servers)
 	return count;
 }
 
-/* For people: the servers that could have been asked, and what they have now. */
+/* Explains a failure: prints the servers that could have been asked, and their versions. */
 static void explain(struct sim *s, const struct ask *r, uint32_t hash, uint32_t provider)
 {
 	oracle_explain(s, hash, provider);
@@ -311,8 +317,8 @@ static void compare(struct sim *s, const struct ask *r, uint32_t i, uint32_t pro
 	explain(s, r, hash, provider);
 }
 
-/* Whether the record has ended, as far as any server knows that n sees. This includes one that has
- * just come, as it may know of an end or of a newer version. */
+/* Whether the newest version among all servers that n sees is a tombstone. Servers that have just
+ * appeared count too, as they may know of a withdrawal or of a newer version. */
 static bool has_ended(const struct sim *s, const struct node *n, uint32_t hash, uint32_t provider)
 {
 	uint64_t reached = UINT64_C(1) << n->index;
@@ -329,7 +335,8 @@ static void judge(struct sim *s, const struct ask *r, const struct node *n, cons
 	uint64_t seen = d->seen & seen_by(s, n);
 	uint32_t away = others(s, seen);
 	for (uint32_t i = 0; i < r->hash_count; i++) {
-		/* n may have met the owners while it answered. Then it believes them. */
+		/* n may have met the owners during the lookup. Then it relies on them, not on its
+		 * own table. */
 		bool is_source = sources_of(s, n, seen, r->hashes[i]) >> n->index & 1;
 		for (uint32_t p = 0; p < ORACLE_PROVIDERS; p++) {
 			bool found = provider_is_in(r->found[i], p);
@@ -435,8 +442,8 @@ void promises_stop(struct sim *s, const struct node *n)
 	}
 }
 
-/* Whether a server still has a record that it had, or something newer; or the record is nearly
- * over. */
+/* Whether a server still has a record that it had, or a newer version. Also true if the record is
+ * about to expire. */
 static bool is_kept(const struct sim *s, const struct node *n, const struct had *had, uint32_t hash,
 	uint32_t provider)
 {

@@ -13,7 +13,7 @@
 
 #define JOBS_MAX 64
 
-/* Processor time, as other runs go on beside this one. */
+/* CPU time, not real time, because other runs share the machine. */
 static uint64_t spent_us(void)
 {
 	struct timespec t;
@@ -96,7 +96,7 @@ static bool job_start(struct job *j, const struct plan_options *options)
 	return j->pid > 0;
 }
 
-/* Waits for a job's outcome. A process that ends without one has died. */
+/* Waits for a job's outcome. A process that exits without one has crashed. */
 static void job_end(struct job *j, struct outcome *out)
 {
 	size_t got = 0;

@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * run: does one run here or in a process of its own, does many runs, and makes a failing run
- * smaller.
+ * run: executes one run in this process or in a child, executes many runs, and shrinks a failing
+ * run.
  *
- * With a process of its own a run may end in an abort of the core, or by a sanitizer, and still
- * have an outcome.
+ * A run in a child process still has an outcome if the core aborts or a sanitizer ends it.
  */
 #ifndef DHT_TESTS_SIM_RUN_H
 #define DHT_TESTS_SIM_RUN_H
@@ -18,7 +17,7 @@ struct outcome {
 	struct sim_failure failure;
 };
 
-/* Runs in this process. trace: prints each line of what happens to standard output. */
+/* Runs in this process. trace: print each event's line to standard output. */
 void run_here(const struct plan_options *options, bool trace, struct outcome *out);
 
 /* Runs in a process of its own. */
@@ -29,8 +28,8 @@ void run_apart(const struct plan_options *options, struct outcome *out);
 void run_many(const struct plan_options *options, uint64_t first, uint64_t last, unsigned jobs,
 	bool (*done)(void *to, const struct outcome *out), void *to);
 
-/* Makes a failing run smaller as long as it fails: fewer classes of faults, fewer servers, an
- * earlier end. */
+/* Shrinks a run as long as it still fails: fewer classes of faults, fewer servers, an earlier
+ * end. */
 void run_shrink(struct outcome *failing);
 
 #endif

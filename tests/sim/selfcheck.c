@@ -9,11 +9,12 @@
 #include "oracle.h"
 #include "place.h"
 
-#define WAY_US   (4 * SIM_SECOND)
-#define STILL_US (15 * SIM_SECOND) /* the cluster has settled after a server came or went */
-#define DEAF_S   2                 /* seconds in which a server subscribes at new owners */
+#define WAY_US (4 * SIM_SECOND)
+/* time for the cluster to settle after a server joins or leaves */
+#define STILL_US (15 * SIM_SECOND)
+#define DEAF_S   2 /* seconds that a server may take to subscribe at new owners */
 
-/* Records that were read back stay, even when they are more than the limit. */
+/* Records that were loaded from the disk may exceed the limit. */
 static bool has_too_many(const struct sim *s, const struct node *n, uint64_t records)
 {
 	return s->plan.max_records && records > s->plan.max_records && records > n->keep.loaded;
@@ -68,8 +69,8 @@ bool selfcheck_is_watched(const struct sim *s, uint32_t hash)
 	return false;
 }
 
-/* Whether a client waits at n for changes of a hash that n does not own, and a running owner does
- * not know. */
+/* Whether a client watches a hash at n, which n does not own, while a running owner has no
+ * subscription for it. */
 static bool is_deaf(const struct sim *s, const struct node *n, uint32_t hash)
 {
 	struct table_key key = table_key_of(hash_span(oracle_hash(s, hash)));
@@ -119,7 +120,7 @@ bool selfcheck_finds(const struct sim *s, const struct node *n, uint32_t hash, u
 
 static void check_copies(struct sim *s, uint32_t hash, uint32_t provider, uint32_t least)
 {
-	/* What a quorum has just acknowledged may still be on its way to the others. */
+	/* What a quorum has just acknowledged may still be on its way to the other owners. */
 	uint64_t since_us = s->now_us - (s->now_us < WAY_US ? s->now_us : WAY_US);
 	uint32_t copies = 0;
 
@@ -165,7 +166,8 @@ bool selfcheck_holds(const struct sim *s, uint32_t server, uint32_t hash, uint32
 	return selfcheck_version(s, server, hash, provider) != 0;
 }
 
-/* Whether the record is on n's disk. It has to be only where n saves before it acknowledges. */
+/* Whether the record is on n's disk. That is required only in mode "sync", so otherwise it is
+ * true. */
 static bool is_saved(const struct sim *s, const struct node *n, uint32_t hash, uint32_t provider)
 {
 	struct addr addr = oracle_provider(s, provider);

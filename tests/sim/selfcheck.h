@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* selfcheck: looks into servers: runs each module's own check, and finds who has which record. */
+/* selfcheck: inspects the servers' internal state. It runs each module's consistency check, and
+ * finds which server has which record. */
 #ifndef DHT_TESTS_SIM_SELFCHECK_H
 #define DHT_TESTS_SIM_SELFCHECK_H
 
@@ -8,21 +9,21 @@
 /* Checks the modules of one server, and its limits. */
 void selfcheck(struct sim *s, struct node *n);
 
-/* Checks that each record that must be there is on as many servers as are to own it. */
+/* Checks that each record that must exist has its full number of replicas. */
 void selfcheck_copies(struct sim *s);
 
-/* Whether the run is calm, without an administrator, and no server has come or gone from some
- * seconds before since_us until now. Then nothing excuses a server. */
+/* Whether the cluster has been stable since some seconds before since_us: no faults, no
+ * administrator, and no server has joined or left. Then no failure is excused. */
 bool selfcheck_is_still(const struct sim *s, uint64_t since_us);
 
-/* Whether a server has as many live records as it may. */
+/* Whether a server has reached max_records. */
 bool selfcheck_is_full(const struct sim *s, const struct node *n);
 
 /* Whether a server that owns a hash watches its partition, for a client or another server. */
 bool selfcheck_is_watched(const struct sim *s, uint32_t hash);
 
-/* To be called each second where nothing is lost: checks that the owners know of each hash that a
- * client watches at n, also after the owners have restarted or changed. */
+/* Checks that the owners know of each hash that a client watches at n, even after they have
+ * restarted or changed. Call it each second, in runs without packet loss. */
 void selfcheck_watches(struct sim *s, struct node *n);
 
 /* Finds a live record at a server. False when it has none, or is not up. */
@@ -35,9 +36,9 @@ uint64_t selfcheck_version(const struct sim *s, uint32_t server, uint32_t hash, 
 /* Whether a server that is up has a record or a tombstone of a key. */
 bool selfcheck_holds(const struct sim *s, uint32_t server, uint32_t hash, uint32_t provider);
 
-/* How many servers may have a change that was first asked for at since_us: those with a version of
- * the key, and those that are down or were since. saved: a server that saves before it acknowledges
- * counts only when its disk has it. */
+/* How many servers may have a change whose request first arrived at since_us: those that have a
+ * version of the record, and those that have been down since. saved: a server in mode "sync" counts
+ * only if the record is on its disk. */
 uint32_t selfcheck_holders(
 	const struct sim *s, uint32_t hash, uint32_t provider, uint64_t since_us, bool saved);
 

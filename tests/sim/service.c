@@ -9,9 +9,9 @@
 #include "promises.h"
 #include "shell.h"
 
-#define WATCH_US (100 * SIM_MS)      /* between two looks at whether a server is drained */
+#define WATCH_US (100 * SIM_MS)      /* polling interval while a server is draining */
 #define STOP_US  (3500 * SIM_MS)     /* as LEAVE_MAX_MS of dhtd */
-#define DRAIN_US (1800 * SIM_SECOND) /* a drain takes at most this in a calm network */
+#define DRAIN_US (1800 * SIM_SECOND) /* the longest that a drain may take without faults */
 
 static struct node *node_of(struct event *e)
 {
@@ -20,7 +20,7 @@ static struct node *node_of(struct event *e)
 
 /* ---- Stopping ---- */
 
-/* Ends a server in order: it writes everything to its disk, and says something to the others. */
+/* Stops a server cleanly: it flushes to its disk, and notifies the other servers with `say`. */
 static void end(struct sim *s, struct node *n, enum server_state after,
 	bool (*say)(struct cluster *c, const struct now *now, struct outbox *out))
 {
@@ -37,8 +37,8 @@ static bool hands_over(const struct node *n)
 	return n->keep.mode == KEEP_OFF || MUTANT(43);
 }
 
-/* Ends the server when others have taken its records, or time is up. Without a disk all is lost
- * that nobody has taken. */
+/* Stops the server once others have taken over its records, or the time is up. Without a disk,
+ * records that were not handed over are lost. */
 static void stop_on(struct sim *s, struct event *e)
 {
 	struct node *n = node_of(e);
@@ -159,7 +159,7 @@ void service_lose(struct sim *s, struct node *n)
 	node_move(s, n, SERVER_GONE);
 }
 
-/* ---- What dhtctl says to a running server ---- */
+/* ---- dhtctl's commands to a running server ---- */
 
 void service_add_peer(struct sim *s, struct node *at, const struct node *n)
 {

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * service: does to servers what people do to them, the way dhtd, systemd and dhtctl carry it out.
+ * service: the administrator's operations on a server, simulated the way dhtd, systemd and dhtctl
+ * carry them out.
  *
  * A server that is being stopped or drained is SERVER_LEAVING until that is done.
  */
@@ -9,16 +10,17 @@
 
 #include "fleet.h"
 
-/* Stops a server that is up. It is then down. */
+/* Stops a running server cleanly. It ends up in SERVER_DOWN. */
 void service_stop(struct sim *s, struct node *n);
 
-/* Restarts a server that keeps its records. It is back pause_us later. */
+/* Restarts a server that has storage. It is back pause_us later. */
 void service_restart(struct sim *s, struct node *n, uint64_t pause_us);
 
 /* Cuts the power of a server and its machine. What its disk did not have yet is lost. */
 void service_unplug(struct sim *s, struct node *n);
 
-/* Makes a server hand over all its records, however long that takes. It is then gone. */
+/* Drains a server: it hands over all its records, however long that takes, and ends up
+ * SERVER_GONE. */
 void service_drain(struct sim *s, struct node *n);
 
 /* Gives a server that is down an empty disk. */
@@ -28,17 +30,17 @@ void service_replace_disk(struct sim *s, struct node *n);
  * left. */
 struct node *service_rename(struct sim *s, struct node *n);
 
-/* Breaks the machine of a server for good. */
+/* Destroys a server's machine permanently, with its disk. */
 void service_lose(struct sim *s, struct node *n);
 
-/* Tells server `at` that n is in the cluster, or that n will never be back. */
+/* Simulate dhtctl add-peer and drop-peer for n, run at the server `at`. */
 void service_add_peer(struct sim *s, struct node *at, const struct node *n);
 void service_drop_peer(struct sim *s, struct node *at, const struct node *n);
 
 /* Gives a server its changed configuration, if it is up. */
 void service_reload(struct sim *s, struct node *n);
 
-/* Whether all servers see each other and have what they should. */
+/* Whether all servers see each other, and repair has nothing left to do. */
 bool service_is_well(const struct sim *s);
 
 #endif

@@ -11,11 +11,12 @@
 #include "shell.h"
 #include "witness.h"
 
-#define LOOP_US   20               /* between two calls of a thread, at least */
-#define STOOD_US  (3 * SIM_SECOND) /* a thread that was stalled for so long … */
-#define BLAMES_US (4 * SIM_SECOND) /* … must suspect nobody for so long */
-#define SPINS_MAX 20000            /* ticks in a second: a thread with more is spinning */
-#define RECORD    256              /* memory of a waiting datagram beside its bytes */
+#define LOOP_US  20               /* the least time between two calls of a thread */
+#define STOOD_US (3 * SIM_SECOND) /* a stall of this length starts the grace period BLAMES_US */
+/* after such a stall, a thread must suspect no server for so long */
+#define BLAMES_US (4 * SIM_SECOND)
+#define SPINS_MAX 20000 /* a thread with more ticks per second is spinning */
+#define RECORD    256   /* buffer overhead of a queued datagram */
 
 static struct thread *thread_of(struct node *n, uint32_t index)
 {
@@ -97,7 +98,7 @@ static void flush(struct sim *s, struct thread *t)
 	t->node->sent += out->count;
 }
 
-/* The lanes no longer use a view when each of them was called since it was replaced. */
+/* Whether a replaced view can be freed: each lane has been called since it was replaced. */
 static bool let_go(const struct node *n, const struct retired *r)
 {
 	for (uint32_t i = 0; i < n->lanes; i++)
@@ -139,7 +140,7 @@ static void retire(struct sim *s, struct node *n, struct view *view)
 	}
 }
 
-/* Writes the members down for the next start, as dhtd's thread does. */
+/* Saves the member list for the next start, as dhtd's cluster thread does. */
 static void remember(struct sim *s, struct node *n)
 {
 	uint64_t epoch = members_memory_epoch(cluster_members(n->cluster));
@@ -170,8 +171,8 @@ static void called(struct sim *s, struct thread *t)
 		retire(s, n, view);
 }
 
-/* A server whose own loop was late must suspect nobody. No other server may believe that its loop
- * was late. */
+/* Ticks the cluster's thread, and checks its detection of stalls. A server that was stalled must
+ * suspect no other server. A server that was not stalled must not believe that it was. */
 static void cluster_thread_tick(
 	struct sim *s, struct thread *t, const struct now *now, struct outbox *out)
 {
@@ -208,7 +209,7 @@ static struct flow flow_of(const struct datagram *p, uint32_t socket)
 	return (struct flow){.remote = p->from, .local = p->to.ip, .socket = socket};
 }
 
-/* As the kernel's stamp tells it to dhtd. */
+/* The datagram's arrival time, as dhtd gets it from the kernel's timestamp. */
 static struct arrival arrival_of(
 	const struct sim *s, const struct node *n, const struct datagram *p)
 {
@@ -230,7 +231,7 @@ static void client_input(struct sim *s, struct thread *t, struct datagram *p)
 	witness_asked(s, t->node, p);
 	witness_versions(s, t->node, p, versions);
 	lane_set_arrival(lane_of(t), arrival_of(s, t->node, p));
-	/* Garbage may look like an EXIT. Its password is wrong, so nothing comes of it. */
+	/* Garbage may parse as an EXIT. Its password is wrong, so it is ignored here. */
 	(void)lane_input(
 		lane_of(t), &now, &flow, p->bytes, p->len, outbox_of(s, t->node), &password);
 	witness_handled(s, t->node, p, versions);
@@ -245,8 +246,8 @@ static uint64_t heard(const struct thread *t)
 	return stats_get(lane_stats(l), STATS_CLUSTER_ENVELOPES);
 }
 
-/* Checks an envelope that a server has accepted: it must be as it was sent, come from its real
- * sender, and be accepted only once, also over several starts of the server. */
+/* Checks an envelope that a server has accepted. It must be uncorrupted, come from its real sender,
+ * and be accepted only once, even across restarts. */
 static void taken(struct sim *s, const struct node *n, struct datagram *p)
 {
 	if (p->harmed || p->strange)

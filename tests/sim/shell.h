@@ -22,7 +22,7 @@ void shell_take(struct sim *s, struct node *n, struct queued_packet *p);
 /* Ends a thread's stall, and gives it the datagrams that have waited. */
 void shell_resume(struct sim *s, struct thread *t);
 
-/* Says something to all other servers, with a function such as cluster_part(). */
+/* Sends a message to all other servers, using a function such as cluster_part(). */
 void shell_say(struct sim *s, struct node *n,
 	bool (*say)(struct cluster *c, const struct now *now, struct outbox *out));
 

@@ -18,7 +18,7 @@
 #include "promises.h"
 #include "visitor.h"
 
-/* The key of an event in the queue: its time, then its place among those of the same time. */
+/* An event's key in the queue is its time, followed by a sequence number in the low bits. */
 #define ORDER_BITS 24
 #define ORDER_MASK ((UINT64_C(1) << ORDER_BITS) - 1)
 
@@ -72,7 +72,7 @@ void sim_free(struct sim *s)
 {
 	if (!s)
 		return;
-	/* First, as it still takes events out of the queue. */
+	/* The fleet goes first, because it still cancels events in the queue. */
 	fleet_free(s);
 	visitor_free(s->visitor);
 	admin_free(s->admin);

@@ -47,35 +47,31 @@
  * sim_fail() reports what goes wrong, under the name of the rule that was broken. The first failure
  * ends the run:
  *
- *     invention     a server told something that nobody had put
- *     immortality   a server told something more than 5 s after its end, or with a longer life
+ *     invention     a server returned a record that was never announced
+ *     immortality   a server returned a record over 5 s after its expiry, or with too long a TTL
  *     resurrection  a withdrawal was acknowledged, and after healing the record is back; in a calm
  *                   run with an administrator at any time
  *     loss          an announcement was acknowledged, and after healing a server does not find it
  *     miss          the same in a calm run, at any time
- *     overtaking    a change has waited in a paused server, and got a version newer than its
- * arrival forgotten     a server was stopped in order, and is back without a record that it had
+ *     overtaking    a change queued in a paused server got a version newer than its arrival
+ *     forgotten     a server was stopped cleanly, and is back without a record that it had
  *     silence       a request, WANT or WATCH got no answer though nothing was wrong
  *     deaf          in a calm run a client watches a hash for seconds, and an owner does not know
  *     slow          in a calm run a server is not complete 15 s after the last one came or went
- *     echo          a server told one subscription of one change twice, or answered one WANT twice
- *     agreement     live servers differ about who is a member, some time after healing
- *     unfinished    repair has not ended, some time after healing
- *     copies        an acknowledged record is on fewer servers than should own it
- *     storm         a server sends more by itself than it may
- *     restless      a server that has nothing to do sends more than it may
- *     amplification a server sent more to an unproven address than had come from there
- *     harmed        an envelope had an effect that was harmed on the way or had a false sender
- *     replay        one envelope had its effect twice
- *     accusation    a server that stood still itself suspects others at once
- *     dream         a server believes that it has just stood still, and it has not
- *     early         a server acknowledged a change before enough servers had it, or a WATCH
- *                   before an owner had
- *     limit         there are more records, members or watchers than the limits allow
+ *     echo          a server sent one subscription the same change twice, or answered one WANT
+ * twice agreement     live servers differ about who is a member, some time after healing unfinished
+ * repair has not ended, some time after healing copies        an acknowledged record is on fewer
+ * servers than should own it storm         a server sends too many datagrams unasked restless an
+ * idle server sends too many datagrams amplification a server sent more to an unproven address than
+ * had come from there harmed        a corrupted envelope, or one with a forged sender, had an
+ * effect replay        one envelope had its effect twice accusation    a server that was itself
+ * stalled suspects others at once dream         a server believes that it was stalled, and it was
+ * not early         a server acknowledged a change before enough servers had it, or a WATCH before
+ * an owner had limit         there are more records, members or watchers than the limits allow
  *     spinning      a server wants to be called again and again, and time stands still
  *     unread        a server cannot read back a disk that nobody has damaged
  *     unsaved       after healing a server's disk lacks something that its table has
- *     status        a server says what cannot be
+ *     status        a server sends an impossible reply
  *
  * Excused losses are counted. An acknowledged record may be lost when more than write_quorum - 1
  * servers have lost it with their disks since the last audit. What a crash may lose depends on the
@@ -101,14 +97,14 @@
 #define SIM_MS     UINT64_C(1000)
 #define SIM_NEVER  UINT64_MAX
 
-/* Events that can wait at a time. Further datagrams are lost. */
+/* The capacity of the event queue. When it is full, datagrams are dropped. */
 #define SIM_EVENTS 262144
 
 struct sim;
 struct datagram;
 
-/* Something that happens at a set time. It is a member of the struct that it is about, which must
- * not move while the event waits. */
+/* A timer in the simulator's queue. It is embedded in the struct that it belongs to, which must not
+ * move while the event is queued. */
 struct event {
 	struct heap_node place;
 	void (*fire)(struct sim *s, struct event *e);
@@ -169,12 +165,12 @@ struct sim {
 	bool over;               /* the run has ended */
 	bool healed;             /* no faults at the moment */
 	uint64_t heal_us;        /* when faults last stopped */
-	uint64_t heal_restamped; /* fleet_restamped() then */
+	uint64_t heal_restamped; /* fleet_restamped() at heal_us */
 	uint64_t trace;
 	uint64_t tally[TALLY_COUNT];
 	struct sim_failure failure;
 	char spied[1000];                        /* the spy's last line */
-	void (*say)(void *to, const char *line); /* NULL: nobody listens */
+	void (*say)(void *to, const char *line); /* prints a line of the trace; may be NULL */
 	void *say_to;
 	/* NULL, or called for each datagram that is sent, also for one that is then lost. */
 	void (*tap)(void *to, const struct datagram *p);
@@ -195,7 +191,7 @@ struct sim {
 	struct heap_node **slots;
 };
 
-/* Draws the plan and makes everything. NULL when there is no memory. */
+/* Draws the plan, and creates the simulation. Returns NULL if out of memory. */
 struct sim *sim_new(const struct plan_options *options);
 void sim_free(struct sim *s);
 
@@ -208,8 +204,8 @@ void sim_run(struct sim *s);
 struct sim *sim_with(const struct plan *p);
 void sim_until(struct sim *s, uint64_t until_us);
 
-/* Puts e in the queue, or moves it there. It fires at at_us, or now if that is past. The caller has
- * set e->fire. Events for the same time fire in the order of these calls. */
+/* Schedules or reschedules e for at_us, or for now if that is past. The caller has set e->fire.
+ * Events for the same time fire in the order of these calls. */
 void sim_at(struct sim *s, struct event *e, uint64_t at_us);
 void sim_cancel(struct sim *s, struct event *e);
 static inline bool sim_waits(const struct event *e)
@@ -223,14 +219,14 @@ static inline bool sim_has_room(const struct sim *s)
 	return s->queue.count < s->queue.capacity;
 }
 
-/* Starts a generator for one use. `what` and `which` are any numbers that stand for this use. */
+/* Seeds a random generator for one purpose. `what` and `which` are any numbers that identify it. */
 void sim_rng(const struct sim *s, struct rng *rng, uint32_t what, uint32_t which);
 
 /* Adds bytes to the trace. */
 void sim_trace(struct sim *s, const void *bytes, size_t len);
 void sim_trace_number(struct sim *s, uint64_t n);
 
-/* Reports one line of what happens, to people and to the trace. */
+/* Logs one line about what happens, and adds it to the trace hash. */
 void sim_say(struct sim *s, const char *format, ...) __attribute__((format(printf, 2, 3)));
 
 /* Fails the run: the rule `check` was broken. Only the first failure counts. */

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * spy: shows which servers have one key, for people who look for a fault: a line each second in
- * which that changes, and for each request that changes the key.
+ * spy: a debugging aid that shows which servers have one record. It prints a line for each second
+ * in which that changes, and for each request that changes the record.
  *
  *     0:C [1 0 3|2] 2a40003@302.7   server 0 has all of the partition (C; P: perhaps a part;
  *                                   -: nothing; u: it is not settled), takes 1, 0 and 3 for the

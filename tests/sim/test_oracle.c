@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Tells the oracle of acts by hand, on servers that do nothing, and looks at what it says. */
+/* Tests the oracle: reports requests to it directly, with idle servers, and checks its verdicts. */
 #include "crowd.h"
 #include "fleet.h"
 #include "oracle.h"
@@ -10,7 +10,7 @@
 #define PROVIDER 3
 #define TTL_S    100
 
-/* A run without faults; the rest of the plan that matters here is set below. */
+/* Creates a run without faults, and sets the parts of the plan that matter here. */
 static struct sim *setup(void)
 {
 	struct plan_options options = {.seed = 1, .without = UINT32_MAX};
@@ -21,7 +21,7 @@ static struct sim *setup(void)
 	s->plan.quorum = 2;
 	s->plan.ttl_max_s = 600;
 	s->plan.hashes = 20;
-	/* They have not heard of each other yet, so a quorum is two. */
+	/* The servers have not heard of each other yet, so a quorum is two. */
 	for (uint32_t i = 0; i < 3; i++)
 		assert_non_null(fleet_add(s));
 	for (uint32_t i = 0; i < 3; i++)
@@ -48,7 +48,8 @@ static void comes(struct sim *s, const struct ask *r, uint32_t server)
 	oracle_asked(s, &s->fleet->nodes[server], r, s->now_us);
 }
 
-/* As if a second copy had come. Otherwise the oracle would look for the record at the servers. */
+/* Acknowledges a request. It pretends that a second copy came, because otherwise the oracle would
+ * check that the servers have the record. */
 static void acked(struct sim *s, struct ask *r, uint32_t server)
 {
 	r->asked_count = 2;
@@ -89,7 +90,7 @@ static void an_announcement(void **state)
 	assert_int_equal(say(s, true), ORACLE_MUST);
 	pass(s, TTL_S / 2);
 	assert_int_equal(say(s, false), ORACLE_MUST);
-	/* Near its end it may be there or not. */
+	/* Near its expiry the record may or may not be there. */
 	pass(s, TTL_S / 2);
 	assert_int_equal(say(s, true), ORACLE_MAY);
 	pass(s, 6);
@@ -167,8 +168,8 @@ static void a_late_copy(void **state)
 	sim_free(s);
 }
 
-/* A copy of a forgotten request may be answered as the first one was, and change nothing; or it
- * takes effect. */
+/* A duplicate of a superseded request may be answered like the first copy and change nothing, or
+ * may take effect again. */
 static void a_copy_of_what_is_forgotten(void **state)
 {
 	struct sim *s = setup();
@@ -210,7 +211,8 @@ static void other_owners(void **state)
 	sim_free(s);
 }
 
-/* A second copy came to a server whose clock is ahead, and which has not answered: it may win. */
+/* A second copy of the announcement reached a server whose clock is ahead, and which has not
+ * replied. That copy may win. */
 static void a_copy_that_is_not_acknowledged(void **state)
 {
 	struct sim *s = setup();
@@ -230,7 +232,8 @@ static void a_copy_that_is_not_acknowledged(void **state)
 	sim_free(s);
 }
 
-/* An announcement may win that a server whose clock is ahead has not acknowledged. */
+/* An unacknowledged announcement at a server whose clock is ahead may win over a later
+ * withdrawal. */
 static void a_clock_ahead(void **state)
 {
 	struct sim *s = setup();
@@ -265,7 +268,7 @@ static void lost_disks(void **state)
 	oracle_disk_lost(s, 0, 0, false);
 	oracle_disk_lost(s, 1, 0, false);
 	assert_int_equal(say(s, true), ORACLE_EXCUSED);
-	/* It is lost for good: nobody brings it back. */
+	/* The record stays excused after the audit, because no server can restore it. */
 	oracle_repaired(s);
 	assert_int_equal(say(s, true), ORACLE_EXCUSED);
 	sim_free(s);

@@ -138,7 +138,7 @@ static void waits_have_their_mean(void **state)
 		longer += wait > 3000000;
 	}
 	assert_in_range(sum / 100000, 980000, 1020000);
-	/* e^-3 of them. */
+	/* The share of waits above three times the mean is e^-3. */
 	assert_in_range(longer, 4700, 5300);
 }
 
@@ -173,7 +173,7 @@ static void fire_once(struct sim *s, struct event *e)
 	fired++;
 }
 
-/* Drives a simulation from outside, with more servers than a seed has. */
+/* Drives a simulation from outside, with more servers than a seeded run allows. */
 static void until_a_time(void **state)
 {
 	struct plan plan = {.seed = 1, .most = PLAN_FLEET_MAX, .clients = 1, .hashes = 1};
@@ -278,7 +278,7 @@ static void look_at_disk(const struct disk *d, const uint8_t value[256])
 		assert_true(memcmp(disk_key(d, i - 1).p, disk_key(d, i).p, 2) < 0);
 }
 
-/* An old state stays as it was, whatever becomes of the disk. */
+/* A copy of a disk is not affected by later changes or damage to the original. */
 static void disks_and_old_ones(void **state)
 {
 	uint8_t value[256] = {0}, old[256] = {0};
@@ -318,7 +318,8 @@ static uint8_t found_members(const struct node *n)
 	return found.len ? found.p[0] : 0;
 }
 
-/* The members come back as the rest of the disk does: the last ones written, old ones or none. */
+/* The member list is restored like the rest of the disk: the last one written, an old one, or
+ * none. */
 static void members_on_a_disk(void **state)
 {
 	struct plan_options options = {.seed = 1, .without = ~(1u << FAULT_DISK)};

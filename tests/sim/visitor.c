@@ -9,7 +9,7 @@
 
 #define OFTEN_US  (100 * SIM_MS)
 #define SELDOM_US (10 * SIM_SECOND)
-#define STIR_US   (40 * SIM_SECOND) /* how long it looks often after a change */
+#define STIR_US   (40 * SIM_SECOND) /* how long the lookups stay frequent after a change */
 
 struct visitor {
 	struct event event;

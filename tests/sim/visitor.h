@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * visitor: looks up all hashes at each live server, over and over, while an administrator is at
- * work. It does so often when servers have just begun or ceased to see each other, otherwise now
- * and then.
+ * visitor: a client that looks up all hashes at each live server, over and over, while the
+ * administrator works. It does so often just after servers have gained or lost contact, and seldom
+ * otherwise.
  */
 #ifndef DHT_TESTS_SIM_VISITOR_H
 #define DHT_TESTS_SIM_VISITOR_H

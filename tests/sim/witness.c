@@ -17,9 +17,10 @@
 #define HAVE_LEAST  19u
 #define HAVE_FACTOR 3u
 
-#define ECHO_US       (40 * SIM_SECOND) /* after healing; before, echoes are allowed */
-#define FAILS_OVER_US (500 * SIM_MS)    /* a client may turn to another server after so long */
-#define AT_ONCE       2u                /* requests that change one key in the same moment */
+/* duplicate events are allowed for so long after the faults */
+#define ECHO_US       (40 * SIM_SECOND)
+#define FAILS_OVER_US (500 * SIM_MS) /* a client may fail over to another server after so long */
+#define AT_ONCE       2u             /* requests that may change one record at the same moment */
 
 static bool changes(const struct ask *r)
 {
@@ -49,8 +50,8 @@ void witness_asked(struct sim *s, struct node *n, const struct datagram *p)
 		spy_change(s, n, r, i, -1);
 }
 
-/* The request of a datagram that changes something, if it has waited for so long that its client
- * may have gone on with another server; otherwise NULL. */
+/* Returns the datagram's request if it is a change, and has been queued for so long that its client
+ * may have failed over. Otherwise NULL. */
 static const struct ask *late_change(const struct sim *s, const struct datagram *p)
 {
 	const struct ask *r = crowd_find(s, p->request);
@@ -188,10 +189,10 @@ static uint32_t hash_of_event(const struct sim *s, const struct ask *r, struct s
 	return ASK_HASHES;
 }
 
-/* Where nothing is wrong, a subscription is told of each announcement at most once, and of its end
- * at most once; the same is true of withdrawals. With faults a server may hear of a change so late
- * that it has forgotten that it told it. And when a change was given a newer version, a server may
- * hear of both, from two owners. */
+/* Checks for duplicate events. Without faults, a subscription hears of each announcement, of its
+ * expiry, and of each withdrawal at most once. With faults a server may hear of a change so late
+ * that it has forgotten reporting it. And if a change was retried with a newer version, a server
+ * may hear of both, from two owners. */
 static void check_echo(
 	struct sim *s, struct node *n, struct ask *r, uint32_t i, uint32_t provider, uint8_t kind)
 {
@@ -202,16 +203,16 @@ static void check_echo(
 	bool calm = s->plan.calm && !plan_has(&s->plan, FAULT_ADMIN);
 	if (!calm && !(s->healed && s->now_us - s->heal_us > ECHO_US))
 		return;
-	/* An owner that had no room for a record may take it much later. */
+	/* A full owner may accept a record much later. */
 	if (plan_has(&s->plan, FAULT_FULL))
 		return;
-	/* The first event may be about the last requests of each kind. */
+	/* The first event may be about one of the last AT_ONCE requests of each kind. */
 	if (k->since_us != s->heal_us + 1)
 		*k = (struct told_key){.since_us = s->heal_us + 1,
 			.announced = announced < AT_ONCE ? 0 : announced - AT_ONCE,
 			.withdrawn = withdrawn < AT_ONCE ? 0 : withdrawn - AT_ONCE};
 	uint32_t most = announced - k->announced;
-	/* A record that replaced one with a longer life leaves a tombstone at its end. */
+	/* A record that replaced one with a longer lifetime leaves a tombstone when it expires. */
 	if (kind == EVENT_WITHDRAWN)
 		most += withdrawn - k->withdrawn;
 	if (++k->times[kind] > most && fleet_restamped(s->fleet) == s->heal_restamped)
@@ -221,8 +222,8 @@ static void check_echo(
 			n->index, r->number, k->times[kind], kind, most, r->hashes[i], provider);
 }
 
-/* A server repeats an event until it is seen: only a higher number is a new event. When a request
- * came to two servers, both may rightly tell the same change. */
+/* A server repeats an event until it is acknowledged, so only a higher sequence number is a new
+ * event. If a WATCH reached two servers, both may rightly report the same change. */
 static void told_event(struct sim *s, struct node *n, struct ask *r, const struct msg *m)
 {
 	const struct msg_event *e = &m->event;
@@ -253,7 +254,7 @@ void witness_told(
 		return;
 	}
 	if (!r) {
-		/* Garbage may come from any address but a client's. */
+		/* Replies to garbage belong to no request. Garbage never has a client's address. */
 		if (place_of(&to->ip).kind == PLACE_CLIENT)
 			sim_fail(s, "status", "server %u sends to nobody", n->index);
 		return;

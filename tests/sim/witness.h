@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * witness: sees what servers and clients send each other, at the server's door.
+ * witness: observes the datagrams between clients and servers, at the server's socket.
  *
- * A request counts when it comes in, however late and however often; an answer counts when it
- * leaves. So no delay of the network blurs what the oracle knows and checks.
+ * A request counts when it arrives, however late and however often, and a reply when it leaves. So
+ * network delays do not blur what the oracle knows and checks.
  */
 #ifndef DHT_TESTS_SIM_WITNESS_H
 #define DHT_TESTS_SIM_WITNESS_H
@@ -15,8 +15,9 @@
 /* To be called before a datagram is given to a lane. */
 void witness_asked(struct sim *s, struct node *n, const struct datagram *p);
 
-/* Notes the versions that a server has of the keys that a client's datagram changes, before it
- * handles the datagram. Afterwards witness_handled() checks those that it has given them. */
+/* Checks that a change that has waited in a paused server gets no version newer than its arrival.
+ * witness_versions() saves the server's versions before it handles the datagram, and
+ * witness_handled() compares them afterwards. */
 void witness_versions(const struct sim *s, const struct node *n, const struct datagram *p,
 	uint64_t versions[static ASK_HASHES]);
 void witness_handled(struct sim *s, const struct node *n, const struct datagram *p,

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* unit: cmocka, and what makes a file of tests a part of its folder's program (main.c). */
+/* unit: includes cmocka, and registers a file of tests with its folder's test program (main.c). */
 #ifndef DHT_TESTS_UNIT_H
 #define DHT_TESTS_UNIT_H
 
@@ -17,7 +17,7 @@
 
 #define COUNT(array) (sizeof(array) / sizeof((array)[0]))
 
-/* The limit against hangs. No other limit on real time may fail a test, except in TIMED(). */
+/* The timeout against hangs. No other limit on real time may fail a test, except in TIMED(). */
 #define HANG_MS 120000
 #define HANG_S  (HANG_MS / 1000)
 
@@ -26,7 +26,8 @@
 	for (uint64_t wait_end_ms = test_real_ms() + HANG_MS; !(condition); poll(NULL, 0, 1))      \
 	assert_true(test_real_ms() < wait_end_ms)
 
-/* A promise about real time. It is checked only if DHT_TIMING is set, on a quiet machine. */
+/* Asserts an upper bound on real time, but only if DHT_TIMING is set: that needs an idle
+ * machine. */
 #define TIMED(what, took_ms, limit_ms)                                                             \
 	do {                                                                                       \
 		double timed_s = (double)(took_ms) / 1000, limit_s = (double)(limit_ms) / 1000;    \
@@ -52,7 +53,7 @@ struct unit_file {
 
 void unit_add(struct unit_file *file);
 
-/* Stands where a file of tests would have `int main(void)`. */
+/* Use this in place of `int main(void)` in a file of tests. */
 #define UNIT_MAIN()                                                                                \
 	static int unit_run(void);                                                                 \
 	__attribute__((constructor)) static void unit_register(void)                               \
@@ -63,8 +64,7 @@ void unit_add(struct unit_file *file);
 	}                                                                                          \
 	static int unit_run(void)
 
-/* Skips a test of something that the kernel of an emulated program (qemu-user) does not do. The log
- * shows why. */
+/* Skips a test under qemu-user, which lacks some kernel features. The log shows the reason. */
 #define SKIP_IF_EMULATED(why)                                                                      \
 	do {                                                                                       \
 		if (getenv("DHT_EMULATED")) {                                                      \
