@@ -21,8 +21,8 @@ SYNTAX = {"bash": ["bash", "-n"], "zsh": ["zsh", "-f", "-n"], "fish": ["fish", "
 
 
 def run(command, folder=None, **variables):
-    """Returns standard output's lines, and standard error. folder: has the configuration and a bin
-    folder for the command."""
+    """Runs a command, and returns the lines of standard output, and standard error. folder: its
+    home, with its configuration and a bin folder."""
     environment = dict(os.environ, HOME=folder or os.devnull, LC_ALL="C.UTF-8", **variables)
     environment["XDG_CONFIG_HOME"] = folder or os.devnull
     environment["PATH"] = f"{folder}/bin:{environment['PATH']}"
@@ -45,8 +45,8 @@ def ask_bash(name, words, folder=None):
     return run(["bash", "--norc", "-c", BASH, "bash", str(FOLDER / name), *words], folder)
 
 
-# _arguments prints its specifications. Where it may change the state, it sends the function on to
-# the command. _describe prints the list that it is given.
+# Stubs for zsh's completion system. _arguments prints its specifications, and where it would set
+# the state, makes the function continue with the command. _describe prints its list.
 ZSH = """
 _arguments() {
 	if [[ $1 == -C ]]; then
@@ -139,12 +139,12 @@ VALUES = [
     (["dhtctl", "-s", "@/control", "keys", "use", ""], {"3f", "a1"}),
     (["dhtctl", "keys", "--key-file", "@/dht/c"], {"@/dht/client.ini"}),
 ]
-# bash takes '=' for a word of its own.
+# bash treats '=' as a separate word.
 BASH_VALUES = [(["dht", "--output", "=", "j"], {"json"}), (["dht", "--output", "="],
                {"table", "plain", "json"}), (["dht", "--server", "=", "x", "pi"], {"ping"})]
 
 INI = "[default]\n[profile lab] ; of ours\n[profile $(far)]\n"
-# Answers as dhtctl does, but for one socket only.
+# A stub of dhtctl that answers for one socket only.
 DHTCTL = """#!/bin/sh
 case "$*" in
 "-s ${0%/bin/*}/control -o json config")

@@ -21,14 +21,14 @@ examples = SimpleNamespace(**runpy.run_path(str(tree.SRC / "tests/boot/manual.py
 
 MAN = tree.SRC / "man"
 PROTOCOL = tree.SRC / "PROTOCOL.md"
-# NAME, '>' or '<' or neither, digits in one line or more.
+# A message's example: NAME, an optional '>' or '<', and hexadecimal bytes on one or more lines.
 EXAMPLE = re.compile(r"^ {4}([A-Z_]+) +([<>]?) ?([\da-f]{2} [\da-f ]+(?:\n {8,}[\da-f ]+)*)$", re.M)
 # A line that looks like a command: it has some kind of prompt, or begins with a program.
 COMMAND = re.compile(r"\w*\$ |\w+# |\./|(/usr/s?bin/)?(dht|dhtd|dhtctl|\w+ctl|apt(-get)?|curl|"
                      r"docker|podman|pip|make|nft|sudo|echo|cat|install|mkdir|ch(own|mod|grp)) ")
 OWN = re.compile(r"^(lib)?dht")
 ALL = {0, 1, 2, 3, 4, 5, 6, 7, 8, 78}
-# The page that explains the program's own options, where it is another one.
+# For a page that does not explain its program's global options: the page that does.
 OPTIONS_OF = {"dht-share.1": "dht.1"}
 STATUSES = {"dht.1": ALL - {8}, "dhtctl.8": ALL, "dhtd.8": {0, 1, 2, 8, 78}}
 
@@ -60,7 +60,8 @@ def check_mandoc(path, found):
 
 
 def check_quotes(path, text, found):
-    """roff removes the quotes around a macro's arguments. Only titles and widths need them."""
+    """Reports quotes around a macro's arguments, which roff removes. Only titles and widths need
+    them."""
     for match in re.finditer(r'^\.(?:Dl|Li|It|Ic|Pa|Cm)\b.* "', text, re.M):
         found.add(path, line_of(text, match.start()), "these quotes are not shown: use .Bd")
 
@@ -196,8 +197,8 @@ def check_all_names(found):
 
 
 def check_messages_quoted(found):
-    """The server has each message that an entry of these pages quotes. '...' and the name of a
-    setting may be filled in at run time."""
+    """Checks that each message that these pages quote exists in the server's source. '...' and the
+    name of a setting stand for text that is filled in at run time."""
     source = "".join(path.read_text() for path in tree.files(["src/daemon"], [".c"]))
     source = re.sub(r'"\s+"', "", source)
     for path in (MAN / "dht-troubleshooting.7", MAN / "dht-storage.7"):
@@ -283,7 +284,8 @@ def wire_examples():
 
 
 def messages_in(datagram, types):
-    """The messages in an envelope that is not encrypted; any other datagram is one itself."""
+    """Returns the messages inside an unencrypted envelope. Any other datagram is a single
+    message."""
     if datagram[0] != types["PLAIN"]:
         return [datagram]
     messages, rest = [], datagram[3 + 24 + 8:]  # header, NONCE, TIME

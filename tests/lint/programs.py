@@ -6,7 +6,7 @@ import subprocess
 
 import tree
 
-# The commands that dht has from dht-share.
+# The commands that dht passes on to dht-share.
 COMPANIONS = ("share", "fetch")
 
 # options: {"-o", "--output", …}; commands: name → its own options; values: option → the word for

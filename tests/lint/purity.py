@@ -1,10 +1,9 @@
 # SPDX-License-Identifier: BSD-2-Clause
-"""base, wire, core and client are pure: their objects use no outside symbol that pure-symbols does
-not list (no clock, file, socket, thread), and have no variables of their own.
+"""Checks that base, wire, core and client are pure: their objects use only the external symbols in
+the list pure-symbols (no clock, file, socket or thread), and have no global variables.
 
-The files in face-files are libdht's face to the system. They may use any symbol, but must have no
-variables either. Usage: purity.py [BUILDDIR]
-"""
+The files in the list face-files are libdht's interface to the system. They may use any symbol, but
+must have no global variables either. Usage: purity.py [BUILDDIR]"""
 import fnmatch
 import pathlib
 import subprocess

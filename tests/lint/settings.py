@@ -107,13 +107,13 @@ def check_with_program(file, text, found):
                 found.add(file, 1, f"{program} gives {run.returncode}")
 
 
-# The identifiers in these lists repeat the name of their group, which the counters' names do not.
+# The C identifiers in these lists have their group as a prefix; the counters' names do not.
 PREFIXES = {"STATS_PEER_DROPS": "PEER_", "STATS_CLUSTER": "CLUSTER_"}
 
 
 def check_counters(found):
-    """Checks the counters' names and explanations. A name must be unique in its group, as it is
-    shown with that."""
+    """Checks the counters' names and help texts. A name need only be unique within its group,
+    because it is always shown with the group."""
     text = (tree.SRC / COUNTERS).read_text()
     count = 0
     pattern = rf'X\((\w+),\s*(?:\\\n\s*)?"(\w+)",\s*(?:\\\n\s*)?({STRING}(?:\s*{STRING})*)\)'

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: BSD-2-Clause
-"""Rules for every text file: licence line, width, length, guards, no paths of one machine, no 'who'
-for a server or a client."""
+"""Rules for every text file: licence line, width, length, header guards, no paths of a particular
+machine, and no 'who' as a noun for a server or a client."""
 import os
 import re
 
@@ -14,7 +14,7 @@ SPDX = "SPDX-License-Identifier: BSD-2-Clause"
 EVERYWHERE = [*FOLDERS, "doc", "etc", "man", "systemd", "debian", "completions", "container", ".ci"]
 TOP = ["bootstrap", "check", "demo", "configure.ac", "Makefile.am", "README.md", "HACKING.md",
        "PROTOCOL.md", "NEWS", "COPYING", ".clang-format", ".clang-tidy", ".gitignore"]
-# In two pieces, so that the test does not find this file.
+# The words are split, so that the check does not report this file.
 MARKERS = re.compile(r"\b(TO" r"DO|FIX" r"ME|XX" r"X)\b")
 HOMES = re.compile(r"/(?:home|Users)/[a-z][\w.-]*/")
 

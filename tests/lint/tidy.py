@@ -11,7 +11,7 @@ import subprocess
 import tree
 
 QUICK = os.environ.get("DHT_TIDY") == "quick"
-# Tests allocate and compare things on purpose that lead the analyser astray.
+# Checks to skip in tests, whose deliberate oddities cause false positives.
 NOT_FOR_TESTS = "-clang-analyzer-*,-bugprone-suspicious-missing-comma"
 NOT_QUICK = "-clang-analyzer-*"
 LIBRARIES = ["libsodium", "nettle", "libconfig", "inih", "libsystemd", "jansson", "cmocka"]

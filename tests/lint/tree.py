@@ -15,7 +15,7 @@ HERE = pathlib.Path(__file__).resolve().parent
 SRC = pathlib.Path(os.environ.get("SRCDIR") or HERE.parents[1]).resolve()
 BUILD = pathlib.Path(os.environ.get("BUILDDIR") or SRC / "build").resolve()
 
-# Those of Debian 12.
+# The linters' versions in Debian 12.
 VERSIONS = {"clang-format": "14", "clang-tidy": "14", "mypy": "1.0", "pyflakes3": "2.5",
             "shellcheck": "0.9"}
 LAYERS = ("base", "wire", "core", "sys", "conf", "daemon", "client", "http", "folder",
@@ -75,7 +75,8 @@ def need(program):
 
 
 def why_not(linter):
-    """Why a linter cannot be used, or None. Other versions find other things in the same code."""
+    """Returns why a linter cannot be used, or None. Another version is not used, because it would
+    report different findings."""
     if not shutil.which(linter):
         return f"{linter} is not installed"
     text = subprocess.run([linter, "--version"], text=True, stdout=subprocess.PIPE).stdout

@@ -18,7 +18,7 @@ TARGETS = ["sysinit", "basic", "shutdown", "multi-user", "network-online", "nss-
 
 
 def run(*command):
-    # make may run this test: this inner make must not inherit its jobs and variables.
+    # When make runs this test, the inner make must not inherit its job server and variables.
     env = {name: text for name, text in os.environ.items() if not re.match("M(AKE|FLAGS)", name)}
     return subprocess.run(command, text=True, timeout=120, stdin=subprocess.DEVNULL, env=env,
                           stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
@@ -79,7 +79,8 @@ def score(root, unit, most, found):
 
 
 def check_folders(root, found):
-    """The folders for drop-ins, which README.md writes to, come and go with the configuration."""
+    """Checks that the folders for drop-ins, which README.md uses, are installed and uninstalled
+    with the configuration."""
     etc = root / f"{variable('sysconfdir')}/dht".lstrip("/")
     make("install-data-local", f"DESTDIR={root}")
     for name in ("dht.conf.d", "share.conf.d"):

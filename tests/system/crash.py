@@ -1,12 +1,12 @@
 # SPDX-License-Identifier: BSD-2-Clause
-"""What a stopped machine may leave of a folder, worked out from the trace of all calls that changed
-it.
+"""Computes the states in which a power cut may leave a folder, from a trace of all system calls
+that changed it.
 
-Of a file's writes since its last sync, each may be there or not, in any order, and the last one in
-part. A write through a descriptor with O_DSYNC is there once the call is over. The same is true of
-names: those made, renamed and removed since the folder's last sync. Writes that were not synced
-when a sync failed may never reach the disk, whatever a later sync says.
-"""
+Each write since the file's last sync may or may not have reached the disk, in any order, and the
+last one may be partial. A write through a descriptor with O_DSYNC is on the disk once the call
+returns. The same holds for names that were created, renamed or removed since the folder's last
+sync. Writes that were unsynced when a sync failed may never reach the disk, whatever a later sync
+returns."""
 import os
 
 import faulty
@@ -17,8 +17,8 @@ CUTS = (1, SECTOR, 2048, 4096)
 
 
 class File:
-    """base: what is surely there at the start; log: the writes after it, as [offset, bytes,
-    state]."""
+    """One file in the trace. base: its contents that are surely on the disk; log: the later writes,
+    as [offset, bytes, state]."""
 
     def __init__(self):
         self.base, self.log = bytearray(), []
@@ -34,8 +34,8 @@ class File:
         return [one for one in self.log if one[2] != SURE]
 
     def image(self, kept, extra=()):
-        """The file's bytes, with only those unsure writes that are in `kept`. extra: (offset,
-        bytes) to write last."""
+        """The file's contents if, of the unsynced writes, only those in `kept` reached the disk.
+        extra: (offset, bytes) pairs to write last."""
         data = bytearray(self.base)
         held = set(map(id, kept))
         for one in self.log:
@@ -61,7 +61,7 @@ class Disk:
 
     def __init__(self):
         self.files, self.names, self.moves = {}, {}, []
-        self.commits = []  # (when it was over, inode) for each transaction
+        self.commits = []  # (end time, inode) of each transaction
 
     def take(self, entry):
         done = entry.error == 0
@@ -99,8 +99,9 @@ class Disk:
             self.moves = []
 
     def begun_before(self):
-        """When the transaction before the last one was over, in the file that a start would find.
-        All changes before that time are in the last one, if the same process was asked for them."""
+        """The end time of the second-to-last transaction, in the file that a start would read. The
+        last transaction has all changes from before that time, if the same process received
+        them."""
         inode = self.names.get("state")
         for at in range(len(self.commits) - 1, 0, -1):
             if self.commits[at][1] == inode:
@@ -111,8 +112,8 @@ class Disk:
         return [one for file in self.files.values() for one in file.open_writes()]
 
     def write(self, folder, kept, moves, torn=None):
-        """Makes the folder. torn: (inode, [(offset, bytes), …]), the parts that are there of the
-        next write."""
+        """Writes this crash state into a folder. torn: (inode, [(offset, bytes), …]), the pieces of
+        the next write that reached the disk."""
         for name, inode in moved(self.names, moves).items():
             extra = torn[1] if torn and torn[0] == inode else ()
             (folder / name).write_bytes(self.files[inode].image(kept, extra))
@@ -152,8 +153,8 @@ def torn_pieces(rng, entry):
 
 
 def variants(rng, disk, following):
-    """Yields images of one moment, of all kinds that are possible: (kind, kept writes, moves,
-    torn). following: the entry that was under way."""
+    """Yields the possible kinds of crash state at one moment: (kind, kept writes, moves, torn).
+    following: the call that was in progress."""
     writes, moves = disk.unsure(), disk.moves
     yield "prefix", writes, moves, None
     if writes or moves:

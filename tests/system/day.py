@@ -1,12 +1,11 @@
 # SPDX-License-Identifier: BSD-2-Clause
-"""What an administrator does with a cluster in a week, and what must hold after each step.
+"""Helpers for tests of routine administration, and the checks that must hold after each step.
 
-A machine has an address and a disk, and dhtd runs there or does not. The test remembers what was
-acknowledged, and looks at every running server whether it holds: see DayTest.all_is_well().
+A Machine has an address and a disk, and dhtd may or may not be running there. The test records
+which changes were acknowledged, and checks them at every running server: see DayTest.all_is_well().
 
-The servers are patient (fleet.py), so a test that needs a death calls DayTest.wait_dead(). Under
-stress and in the benchmark they have the default timeouts.
-"""
+The servers have long timeouts (fleet.py), so a test that needs a death calls DayTest.wait_dead().
+In ./check stress and ./check timing they have the default timeouts."""
 import contextlib
 import json
 import shutil
@@ -20,8 +19,8 @@ import raw
 
 AT_ONCE = 20
 SOME = lab.size(12, 20)  # records that a step announces
-EXPLAIN_S = 1  # for so long a server waits for the others to say what they have of a hash
-SOON = 30  # seconds until a cluster that nobody touches has made all copies
+EXPLAIN_S = 1  # how long a server waits for the other servers in `dhtctl explain`
+SOON = 30  # seconds in which an undisturbed cluster must make all copies
 TIMES = {} if lab.STRESS or lab.TIMING else fleet.PATIENT
 
 
@@ -80,7 +79,7 @@ class DayTest(unittest.TestCase):
         return m
 
     def cluster(self, n):
-        """Installs machines one after the other. The administrator waits at the end only."""
+        """Installs n machines one after the other, and waits only at the end."""
         for _ in range(n):
             self.install()
         self.wait()
@@ -111,8 +110,8 @@ class DayTest(unittest.TestCase):
         fleet.wait_dead([m.server for m in self.running()], *(m.address for m in machines))
 
     def off(self, how, *machines):
-        """Turns machines off. how: "kill", as in a power cut, after the second whose changes mode
-        "batch" may lose; or "stop"."""
+        """Turns machines off. how: "stop", or "kill" for a power cut. Before a kill it waits for
+        the second whose changes the mode "batch" may lose."""
         if how == "kill":
             time.sleep(1)
             for m in machines:
@@ -194,13 +193,13 @@ class DayTest(unittest.TestCase):
             self.assertEqual(run.returncode, 0, run.stderr)
 
     def copies(self, key):
-        """How many running servers have a record themselves."""
+        """How many running servers have the record in their own table."""
         at = {m.address for m in self.running()}
         found = fleet.call(self.running()[0], "Explain", hash=key.hex())
         return sum(r["address"] in at and bool(r.get("providers")) for r in found["replicas"])
 
     def is_healthy(self, m):
-        """Whether dhtctl status says so. Its exit status and its reasons must agree."""
+        """Whether `dhtctl status` reports healthy. Its exit status and its reasons must agree."""
         run = lab.dhtctl("-s", m.folder / "control", "-o", "json", "status")
         self.assertIn(run.returncode, (0, 6, 8), run.stderr)
         if run.returncode == 6:  # the server has stalled for longer than dhtctl waits
@@ -211,7 +210,7 @@ class DayTest(unittest.TestCase):
         return run.returncode == 0
 
     def soon(self, condition, what, seconds=SOON):
-        """Waits for something. The benchmark checks that it comes within so many seconds."""
+        """Waits for a condition. ./check timing also asserts that it holds within `seconds`."""
         with lab.within(what, seconds):
             lab.wait_for(condition, what)
 
@@ -230,8 +229,8 @@ class DayTest(unittest.TestCase):
         self.is_told()
 
     def is_degraded(self, *reasons):
-        """Soon each running server must be degraded, for these reasons; a busy one may name others
-        first."""
+        """Waits until each running server reports that it is degraded for these reasons. A busy one
+        may report others first."""
         def is_told(m, reason):
             return (any(reason in one for one in fleet.status(m)["reasons"]) and
                     self.is_healthy(m) is False)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-2-Clause
-"""A disk that fails: the tests' side of faulty.c."""
+"""Injects disk faults: the Python side of faulty.c."""
 import collections
 import contextlib
 import ctypes
@@ -38,8 +38,8 @@ class Control(ctypes.Structure):
 
 
 class Faulty(kept.Kept):
-    """A Kept whose folder is on such a disk. trace: all calls that change the folder are written
-    down. rng: for a thread, which must not draw from the seeded stream."""
+    """A Kept server whose folder is on a faulty disk. trace: record all calls that change the
+    folder. rng: for use in a thread, which must not draw from the shared seeded stream."""
 
     def __init__(self, *arguments, trace=False, small_map=0, rng=None, **more):
         super().__init__(*arguments, **more)
@@ -62,8 +62,7 @@ class Faulty(kept.Kept):
         return super().start(env=self.env if faults else None, **more)
 
     def boot_anew(self, wall_ms=0):
-        """The next start finds a machine that has rebooted since, and a wall clock that is this far
-        ahead."""
+        """Simulates a reboot before the next start, with the wall clock this far ahead."""
         self.env["DHT_BOOT_ID"] = self.rng.randbytes(16).hex()  # as systemd tells it to dht.service
         self.control.wall_ms = wall_ms
 
@@ -86,7 +85,8 @@ class Faulty(kept.Kept):
 
     @contextlib.contextmanager
     def _between_calls(self):
-        """Meanwhile the trace has all calls that were made, each of them whole."""
+        """Locks the trace, so that within this context it has every call so far, and none in
+        part."""
         with open(self.trace, "rb") as file:
             fcntl.flock(file, fcntl.LOCK_EX)
             yield file
@@ -130,8 +130,8 @@ class Notified(threading.Thread):
         self.socket.close()
 
     def stays_alive(self, since):
-        """Waits for a new sign of life, later than the watchdog would have struck. The benchmark
-        checks that no pause was that long."""
+        """Waits for a watchdog ping that comes after the watchdog's timeout would have expired.
+        ./check timing also asserts that no gap between pings was that long."""
         after = max(time.monotonic(), since + WATCHDOG_S)
         lab.wait_for(lambda: self.alive and self.alive[-1] > after, "a sign of life")
         times = [t for t in self.alive if t >= since] + [time.monotonic()]
@@ -142,7 +142,8 @@ class WatchedTest(unittest.TestCase):
     """A test of a server with a watchdog and 200 known records."""
 
     def watched(self, mode):
-        """Starts one, and returns its place. self.notified listens in place of its manager."""
+        """Starts such a server, and returns its Faulty. self.notified receives its notifications to
+        systemd."""
         place = Faulty(mode, "100ms")
         self.addCleanup(place.end)
         self.addCleanup(place.heal)

@@ -1,9 +1,9 @@
 # SPDX-License-Identifier: BSD-2-Clause
-"""Several servers on this machine's loopback that are one cluster.
+"""A cluster of several servers on this machine's loopback.
 
-Clusters are patient: no server is taken for dead because it had no processor for a while. A test
-that needs a death calls wait_dead(), or has quick() timeouts for as long as it needs them.
-"""
+By default its failure detection has very long timeouts (PATIENT), so that no server is declared
+dead just because it got no CPU for a while. A test that needs a death calls wait_dead(), or uses
+quick() for as long as it needs short timeouts."""
 import contextlib
 import hashlib
 import json
@@ -18,32 +18,33 @@ import seeded
 import varlink
 
 PEER, KEEP_ALIVE = 8471, 8472
-READ_S = 1.5  # OP_READ_MS: after so long a server answers with what it knows, without silent owners
+READ_S = 1.5  # OP_READ_MS: after this a server replies without the owners that are silent
 
 PATIENT = {"cluster": {"suspect_after": "2m", "drop_after": "4m"}}
 IMPATIENT = {"cluster": {"suspect_after": "1s", "drop_after": "2s"}}
-# Servers do soon what usually takes longer, but they are patient.
+# Short intervals for background work, but still long timeouts for failure detection.
 BRISK = lab.merged(PATIENT, {"listen": {"workers": 1},
                              "cluster": {"keepalive_interval": "200ms", "repair_interval": "5s"}})
-# They also take a server for dead soon, even one that only waits for a processor.
+# Short timeouts too: a server is soon declared dead, even if it only waits for a CPU.
 QUICK = lab.merged(BRISK, IMPATIENT)
 
 
 def key_id(key):
-    """The id of a cluster key, which has one byte. Both are hex."""
+    """The one-byte id of a cluster key. Both are in hexadecimal."""
     return hashlib.blake2b(bytes.fromhex(key), digest_size=32).hexdigest()[:2]
 
 
 def new_key(high=False):
-    """A key whose id is below 80; or not below, for tests that add a key."""
+    """A new key whose id is below 0x80. With `high` it is 0x80 or above, for tests that add a
+    second key."""
     while (key_id(key := seeded.data(32).hex()) >= "80") != high:
         pass
     return key
 
 
 class Fleet:
-    """n servers with one key (key=False: unencrypted). The first three are the seeds of the
-    others. They are patient, unless the settings say otherwise."""
+    """n servers with one key (key=False: unencrypted). The first three are the seeds of the others.
+    They have the PATIENT timeouts, unless the settings say otherwise."""
 
     def __init__(self, n, settings=None, key=True):
         self.folder = tempfile.TemporaryDirectory(prefix="dht-fleet-")
@@ -87,8 +88,8 @@ class Fleet:
 
 
 def members(server):
-    """How many members this server says are alive, with itself. 0 when it does not answer in time:
-    a busy one may lose a datagram."""
+    """How many members this server reports as alive, including itself. 0 if it does not reply in
+    time: a busy server may lose a datagram."""
     with lab.Client(server.address) as client:
         transaction = raw.txid()
         client.send(raw.ping(transaction))
@@ -116,7 +117,7 @@ def call(server, method, **parameters):
 
 
 def status(server):
-    """The server's status. Like dhtctl, this waits until it has looked for the other servers."""
+    """The server's status. Like dhtctl, this waits while the server is still starting."""
     def started():
         found = call(server, "GetStatus")
         return not found.get("starting") and found
@@ -132,12 +133,13 @@ def stats(server):
 
 
 def state(server, address):
-    """What a server takes another one for: "alive", "dead", …, or None."""
+    """The state that a server reports for the member at this address: "alive", "dead", …, or
+    None."""
     return peers(server).get(address, {}).get("state")
 
 
 def configure(server, settings):
-    """Gives a running server these settings in place of its own."""
+    """Replaces a running server's settings, and reloads them."""
     server.settings = settings
     server.conf.write_text(lab.config_text(settings))
     call(server, "Reload")
@@ -145,7 +147,8 @@ def configure(server, settings):
 
 @contextlib.contextmanager
 def quick(*servers):
-    """For this time the servers have the timeouts of QUICK. They may take each other for dead."""
+    """Within this context the servers have the short timeouts of QUICK, so they may declare each
+    other dead."""
     before = [s.settings for s in servers]
     for s in servers:
         configure(s, lab.merged(s.settings, {"cluster": {"keepalive_interval": "200ms",
@@ -159,7 +162,7 @@ def quick(*servers):
 
 
 def wait_alive(servers):
-    """Waits until each of the servers takes all the others for alive."""
+    """Waits until each of the servers considers all the others alive."""
     def sees_all(server):
         found = peers(server)
         return all(found.get(s.address, {}).get("state") == "alive"
@@ -168,7 +171,8 @@ def wait_alive(servers):
 
 
 def wait_heard(servers):
-    """Waits until each of the servers has heard all the others anew, over a good link."""
+    """Waits until each of the servers has heard from all the others since this call, over a good
+    link."""
     since = time.monotonic()
 
     def has_heard(server):
@@ -181,8 +185,8 @@ def wait_heard(servers):
 
 
 def wait_dead(servers, *addresses):
-    """Makes the servers notice soon that those at the addresses are silent. Afterwards they are
-    patient again, and take each other for alive."""
+    """Shortens the timeouts until the servers have declared those at the addresses dead. Afterwards
+    they have long timeouts again, and consider each other alive."""
     with quick(*servers):
         lab.wait_for(lambda: all(state(s, a) == "dead" for s in servers for a in addresses),
                      f"{addresses} are dead for all")
@@ -190,8 +194,8 @@ def wait_dead(servers, *addresses):
 
 
 def read(ask, is_right, seconds=READ_S):
-    """Returns ask(), which reads at a server. A wrong answer is final, unless it took so long that
-    the server may have given up on a stalled owner. The benchmark takes no such excuse."""
+    """Returns ask(), which reads from a server. A wrong answer is retried only if it took so long
+    that the server may have given up on a stalled owner, and never in ./check timing."""
     end = time.monotonic() + lab.PATIENCE
     while True:
         began = time.monotonic()
@@ -207,8 +211,8 @@ def dht(server, *arguments):
 
 
 def wait_until_all_have_talked(servers):
-    """Waits until each server has had an answer from each other one. Before that, one may know of
-    another by hearsay only, and would not hear its goodbye."""
+    """Waits until each server has had a reply from each other one. Before that, one may know
+    another only from gossip, and would miss its goodbye."""
     def has_answers(server):
         return sum(p["roundTripMicroseconds"] > 0 for p in peers(server).values())
 
@@ -219,16 +223,16 @@ def wait_until_all_have_talked(servers):
 # ---- Tests ----
 
 def settled(server):
-    """Whether a server has all that it owns."""
+    """Whether a server has finished copying all partitions that it owns."""
     found = status(server)
     return found["settled"] and found["partitions"]["partial"] == 0
 
 
 class FleetTest(unittest.TestCase):
-    """Helpers for the administration of brisk fleets."""
+    """A test case with helpers to start and administer clusters with the BRISK settings."""
 
     def fleet(self, n, settings=None, key=True):
-        """n servers that each have all that they own."""
+        """Starts a cluster of n servers, and waits until each has all partitions that it owns."""
         made = Fleet(n, lab.merged(BRISK, settings or {}), key)
         self.addCleanup(made.end)
         return made

@@ -81,7 +81,7 @@ def reserved(address):
 
 
 def options_verdict(options):
-    """The verdict on a request for its options. None when they allow to carry it out."""
+    """The verdict on a request's options. None if they allow the request to be carried out."""
     seen = set()
     auth = False
     for code, value in options:

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: BSD-2-Clause
-"""What the tests of the storage share: a dhtd that is started again and again on the same folder,
-and a load that remembers every answer."""
+"""Helpers for the storage tests: a dhtd that is restarted on the same folder, and a load generator
+that records every reply."""
 import pathlib
 import shutil
 import struct
@@ -21,8 +21,8 @@ WRITE_S = 3  # OP_WRITE_MS and PENDING_ACK_MS: that time
 
 
 class Kept:
-    """The place of one server: its address, settings and folder. start() returns a lab.Server
-    there."""
+    """The address, settings and storage folder of one server, which last across restarts. start()
+    returns a lab.Server with them."""
 
     def __init__(self, mode, interval="1s", path=None, address=None, **more):
         self.home = pathlib.Path(tempfile.mkdtemp(prefix="dht-kept-"))
@@ -108,8 +108,8 @@ def announce(client, keys, ttl=600):
 
 
 def store(client, keys, ttl=600):
-    """Announces as a client does: again, if a stalled server or disk has made the request time out.
-    The benchmark takes no such excuse."""
+    """Announces like a real client: retries if a stalled server or disk made the request time out.
+    In ./check timing it does not retry."""
     began = time.monotonic()
     status = announce(client, keys, ttl)
     if status != TIMED_OUT or time.monotonic() - began < 0.9 * WRITE_S or lab.TIMING:
@@ -151,7 +151,7 @@ class Load:
             pass
 
     def run(self, seconds):
-        """Goes on for so long, and until the server has acknowledged something."""
+        """Runs for this many seconds, and at least until the server has acknowledged something."""
         start, first, acked = time.monotonic(), len(self.sent), len(self.acked)
         while (now := time.monotonic()) < start + seconds or len(self.acked) == acked:
             assert now < start + seconds + lab.PATIENCE, "nothing is acknowledged"

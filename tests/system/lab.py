@@ -1,10 +1,9 @@
 # SPDX-License-Identifier: BSD-2-Clause
-"""Real daemons and clients on this machine's loopback, for the system tests.
+"""The system tests' harness: runs real daemons and clients on this machine's loopback.
 
-Every test process has addresses of its own in 127.64.0.0/10, so that tests can run side by side.
-Every wait is bounded. Only processes that were started here get signals, and they end with the
-test, however it ends.
-"""
+Every test process has its own addresses in 127.64.0.0/10, so that tests can run in parallel. Every
+wait has a timeout. Only processes that were started here get signals, and they end with the test,
+however it ends."""
 import collections
 import contextlib
 import ctypes
@@ -34,8 +33,8 @@ BUILD = pathlib.Path(os.environ.get("BUILDDIR") or
                      pathlib.Path(__file__).resolve().parents[2] / "build").resolve()
 DHTD = BUILD / "dhtd"
 TSAN_OPTIONS = f"suppressions={pathlib.Path(__file__).resolve().parent / 'tsan-suppressions'}"
-# The programs themselves. libtool may have put scripts in front, which take longer than the
-# programs.
+# Use the real binaries. libtool may have put wrapper scripts in their place, which take longer than
+# the programs.
 LINKED = BUILD / ".libs"
 DHT, DHTCTL = ((LINKED if (LINKED / name).exists() else BUILD) / name for name in ("dht", "dhtctl"))
 if LINKED.exists():
@@ -43,12 +42,12 @@ if LINKED.exists():
 GOLDEN = pathlib.Path(__file__).resolve().parent / "golden"
 REWRITE = os.environ.get("DHT_GOLDEN") == "write"
 PORT = 8470
-PATIENCE = 120  # seconds for anything that usually takes no time; dozens of tests share a processor
-LIMIT = int(os.environ.get("DHT_TEST_LIMIT", "1200"))  # seconds for one file of tests
+PATIENCE = 120  # timeout in seconds against hangs; long, as dozens of tests share a CPU
+LIMIT = int(os.environ.get("DHT_TEST_LIMIT", "1200"))  # timeout in seconds for a file of tests
 
 DEBUG = {"log": {"level": "debug"}}
 STRESS = bool(os.environ.get("DHT_STRESS"))  # the long form of the tests: ./check stress
-TIMING = bool(os.environ.get("DHT_TIMING"))  # the benchmark of promises about time: ./check timing
+TIMING = bool(os.environ.get("DHT_TIMING"))  # check limits on real time: ./check timing
 OLDER = os.environ.get("DHT_OLD_BUILD")  # the build folder of the last release
 
 with_older = unittest.skipUnless(OLDER, "DHT_OLD_BUILD names no build of version 0.2")
@@ -58,9 +57,10 @@ timing = unittest.skipUnless(TIMING, "it runs in ./check timing")
 
 
 def _own_addresses():
-    """Yields addresses from blocks of 64. A block belongs to the process that has bound its name as
-    an abstract socket, which ends with that process. The search starts at a place that depends only
-    on the file and the seed, as the servers' addresses decide which of them own a hash."""
+    """Yields loopback addresses, reserved in blocks of 64. A process reserves a block by binding an
+    abstract socket with its name, which is released when the process ends. The search starts at a
+    block that depends only on the test file and the seed, because the servers' addresses decide
+    which of them own a hash."""
     first = zlib.crc32(f"{seeded.SEED} {pathlib.Path(sys.argv[0]).name}".encode())
     for block in (number % 2**16 for number in range(first, first + 2**16)):
         lock = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM)
@@ -78,24 +78,25 @@ _addresses, _addresses_lock = _own_addresses(), threading.Lock()
 
 
 def address():
-    """The next one of this process's own addresses."""
+    """Returns a new loopback address that only this process uses."""
     with _addresses_lock:
         return next(_addresses)
 
 
 def rng():
-    """A generator of its own, from the seed."""
+    """Returns a new random generator, derived from the test's seed."""
     return seeded.fork()
 
 
 def size(short, long, name=None):
-    """How much a test does: little in the gate, much under stress, or what a variable says."""
+    """Returns a test's size: `short` in the gate, `long` in ./check stress, or the value of the
+    environment variable `name`."""
     return type(long)(os.environ.get(name or "") or (long if STRESS else short))
 
 
 def timed(what, seconds, limit):
-    """A promise that something takes at most `limit` seconds. Only an idle machine can keep it, so
-    only the benchmark prints the figure and holds it against the limit."""
+    """Asserts that `seconds` is within `limit`, and prints both. That needs an idle machine, so it
+    does nothing except in ./check timing."""
     if TIMING:
         print(f"\nTIME: {what}: {seconds:.3f} s, limit {limit:g} s", file=sys.stderr, flush=True)
         assert seconds <= limit, f"{what}: {seconds:.3f} s, more than {limit:g} s"
@@ -103,7 +104,7 @@ def timed(what, seconds, limit):
 
 @contextlib.contextmanager
 def within(what, limit):
-    """timed() for the statements of a `with`."""
+    """Applies timed() to the body of a `with` statement."""
     began = time.monotonic()
     yield
     timed(what, time.monotonic() - began, limit)
@@ -111,7 +112,7 @@ def within(what, limit):
 
 @contextlib.contextmanager
 def older():
-    """A context in which servers start with the program of the last release."""
+    """Within this context, servers run the dhtd of the last release."""
     global DHTD
     own, DHTD = DHTD, f"{OLDER}/dhtd"
     try:
@@ -121,8 +122,8 @@ def older():
 
 
 def wait_for(condition, what, seconds=PATIENCE):
-    """Waits until condition() returns something true, and returns that. It sleeps for longer than a
-    check takes, as the tests that run beside this one need the processor."""
+    """Polls until condition() returns a true value, and returns it. It sleeps longer than a check
+    takes, to leave the CPU to parallel tests."""
     end = time.monotonic() + seconds
     while True:
         began = time.monotonic()
@@ -136,8 +137,8 @@ def wait_for(condition, what, seconds=PATIENCE):
 
 
 def catches(pid, program, number):
-    """Whether a process has become this program (before, it is a shell or Python), and handles or
-    blocks a signal."""
+    """Whether a process has exec'd this program (before that it is a shell or Python), and handles
+    or blocks the signal `number`."""
     text = pathlib.Path(f"/proc/{pid}/status").read_text()
     masks = re.findall(r"^Sig(?:Blk|Cgt):\s+(\w+)", text, re.M)
     return (os.readlink(f"/proc/{pid}/exe").endswith(program) and
@@ -145,7 +146,7 @@ def catches(pid, program, number):
 
 
 def sleeps(pid, program):
-    """Whether a process has become this program, and waits for something."""
+    """Whether a process has exec'd this program, and is sleeping in a system call."""
     return (os.readlink(f"/proc/{pid}/exe").endswith(program) and
             "State:\tS" in pathlib.Path(f"/proc/{pid}/status").read_text())
 
@@ -153,7 +154,7 @@ def sleeps(pid, program):
 # ---- Configuration ----
 
 def config_text(value, depth=0):
-    """A dict of dicts, lists, strings, numbers and booleans as text for libconfig."""
+    """Formats nested dicts, lists, strings, numbers and booleans in libconfig's syntax."""
     if isinstance(value, dict):
         rows = (f"{key} = {config_text(one, depth + 1)};" for key, one in value.items())
         return "\n".join(rows) + "\n" if depth == 0 else "{ " + " ".join(rows) + " }"
@@ -167,7 +168,7 @@ def config_text(value, depth=0):
 
 
 def merged(base, more):
-    """A copy of a configuration, with the values of another one in place of its own."""
+    """Returns a deep merge of two configurations, in which `more` overrides `base`."""
     result = dict(base)
     for key, value in more.items():
         both = isinstance(value, dict) and isinstance(result.get(key), dict)
@@ -177,7 +178,8 @@ def merged(base, more):
 
 # ---- Processes ----
 
-_prctl = ctypes.CDLL(None).prctl  # after a fork, another thread may hold the loader's lock
+# Resolved now, because after a fork another thread may hold the loader's lock.
+_prctl = ctypes.CDLL(None).prctl
 
 
 def _die_with_parent():
@@ -186,7 +188,7 @@ def _die_with_parent():
 
 @functools.cache
 def _home():
-    """An empty home for this process's programs, which may keep caches there."""
+    """An empty home folder for the programs under test, which may keep caches there."""
     home = tempfile.TemporaryDirectory(prefix="dht-home-")
     os.chmod(home.name, 0o755)
     return home
@@ -200,8 +202,8 @@ def clean_environment(**more):
 
 class Server:
     """One running dhtd. settings: a dict like dht.conf, which may leave out the address. starter: a
-    command that runs dhtd's command line. env, files and arguments: more variables, open files and
-    arguments for it."""
+    command prefix, such as nsenter. env, files and arguments: additional variables, descriptors to
+    inherit, and arguments."""
 
     def __init__(self, settings=None, wait=True, text=None, starter=(), env=None, files=(),
                  arguments=()):
@@ -216,12 +218,12 @@ class Server:
         self.conf.touch(0o600)
         self.conf.write_text(config_text(self.settings) if text is None else text)
         self.lines, self.changed = [], threading.Condition()
-        self.expected = (0, 78)  # exit statuses that are no fault
+        self.expected = (0, 78)  # exit statuses that do not fail the test
         self.process = subprocess.Popen(
             [*starter, str(DHTD), "-c", str(self.conf), *arguments], stdin=subprocess.DEVNULL,
             stdout=subprocess.DEVNULL, stderr=subprocess.PIPE, pass_fds=files,
             env=clean_environment(**(env or {})), preexec_fn=_die_with_parent)
-        self._rest = b""  # the log's last line, until its end has come
+        self._rest = b""  # the log's incomplete last line
         self.reader = threading.Thread(target=self._read, daemon=True)
         self.reader.start()
         if wait:
@@ -238,7 +240,7 @@ class Server:
             self._take()
 
     def _says_more(self, milliseconds):
-        ready = select.poll()  # two threads cannot share one
+        ready = select.poll()  # two threads cannot share a poll object
         ready.register(self.process.stderr, select.POLLIN)
         return ready.poll(milliseconds)
 
@@ -295,9 +297,8 @@ class Server:
         return int(re.search(rf"^{field}:\s+(\d+) kB", text, re.M).group(1))
 
     def wait_written(self, interval):
-        """Waits until the disk has all changes until now. interval: storage.interval, in seconds.
-        By then a round is due. It is over when the storage thread sleeps: it waits neither for a
-        processor nor for the disk."""
+        """Waits until all changes so far are on the disk. interval: storage.interval, in seconds.
+        After that time a write is due, and it is done when the storage thread sleeps (state S)."""
         def rests():
             for task in pathlib.Path(f"/proc/{self.process.pid}/task").iterdir():
                 with contextlib.suppress(FileNotFoundError, ProcessLookupError):
@@ -306,14 +307,15 @@ class Server:
             return True
 
         time.sleep(interval)
-        # A round that had begun before may have been long. The next one follows it at once.
+        # An earlier write may have been slow, and the next follows at once. So check several times.
         for _ in range(3):
             time.sleep(0.07)
             wait_for(rests, "the storage thread rests")
 
     @contextlib.contextmanager
     def paused(self):
-        """The server stands still, so that it finds all that is sent meanwhile at once."""
+        """Suspends the server (SIGSTOP) for this context. It then receives everything that was sent
+        meanwhile at once."""
         def stands():
             with contextlib.suppress(FileNotFoundError, ProcessLookupError):
                 return all("State:\tT" in (task / "status").read_text()
@@ -334,7 +336,7 @@ class Server:
         return status
 
     def last_stats(self):
-        """The counters that a server with DEBUG logs when it stops in order."""
+        """The counters that a server with the DEBUG settings logs at a clean stop."""
         found = re.findall(r"stats (\{.*\})", self.log())
         assert found, self.log()
         return json.loads(found[-1])
@@ -382,7 +384,7 @@ def dht(*arguments, **more):
 
 
 def dhtctl(*arguments, **more):
-    """Runs the administration program, and waits for its end. more: as for dht(), and user, cwd."""
+    """Runs dhtctl, and waits for its end. more: as for dht(), and user, cwd."""
     return _run(DHTCTL, arguments, **more)
 
 
@@ -395,7 +397,7 @@ def start_dht(*arguments, program=DHT, **more):
 
 
 def start_dhtctl(*arguments):
-    """Starts the administration program in the same way."""
+    """Starts dhtctl, like start_dht()."""
     return start_dht(*arguments, program=DHTCTL)
 
 
@@ -448,9 +450,9 @@ class Client:
         return answer
 
     def answers(self, *datagrams, padding=0):
-        """Sends some datagrams and then a PING, and returns all answers before that of the PING:
-        the server takes the datagrams of one socket in order. padding: bytes of padding in the
-        PING."""
+        """Sends the datagrams and then a PING, and returns all replies before the PONG. That works
+        because the server handles the datagrams of one socket in order. padding: bytes of padding
+        in the PING."""
         for datagram in datagrams:
             self.send(datagram)
         transaction = raw.txid()
@@ -465,8 +467,8 @@ class Client:
             found.append(answer)
 
     def ask_all(self, datagrams, window=64):
-        """Sends many requests that each get one answer, with up to `window` of them under way.
-        Yields the answers as they come."""
+        """Sends many requests that each get one reply, with up to `window` in flight. Yields the
+        replies as they arrive."""
         flying = 0
         for datagram in datagrams:
             self.send(datagram)
@@ -483,8 +485,7 @@ class Client:
             yield answer
 
     def pages(self, key, limit=0):
-        """All that LOOKUP finds for one hash, page by page: (providers, totals, number of
-        pages)."""
+        """Pages through a LOOKUP of one hash. Returns (providers, totals, number of pages)."""
         providers, totals, cursor, count = [], collections.Counter(), 0, 0
         while True:
             transaction = raw.txid()
@@ -511,7 +512,7 @@ class LabTest(unittest.TestCase):
         cls.addClassCleanup(cls.server.end)
 
     def assert_left(self, left, ttl, since):
-        """left must be what remains of a lifetime that began after `since`."""
+        """Asserts that `left` is a plausible remainder of a TTL that began after `since`."""
         self.assertIn(left, range(ttl - 1 - int(time.monotonic() - since), ttl + 1))
 
     def client(self, source=None):
@@ -535,14 +536,14 @@ class FolderTest(LabTest):
 
 
 class CtlTest(FolderTest):
-    """A FolderTest of the administration program."""
+    """A FolderTest with helpers for running dhtctl."""
 
     def ctl(self, *arguments, server=None, **more):
         return dhtctl("-s", (server or self.server).folder / "control", *arguments, **more)
 
     def as_nobody(self, server, *arguments, **more):
-        """Runs ctl() as the user nobody, which only root can. Skips the test where nobody cannot
-        run the program."""
+        """Runs ctl() as the user 'nobody', which needs root. Skips the test if that user cannot run
+        the program."""
         nobody = pwd.getpwnam("nobody")
         try:
             run = self.ctl(*arguments, server=server, user=nobody.pw_uid, group=nobody.pw_gid,
@@ -575,7 +576,7 @@ class _SeededResult(unittest.TextTestResult):
 
     def stopTest(self, test):
         super().stopTest(test)
-        seeded.begin("setUpClass")  # whatever the cases before it have drawn
+        seeded.begin("setUpClass")  # independent of what earlier cases have drawn
 
 
 class _SeededRunner(unittest.TextTestRunner):
@@ -583,8 +584,8 @@ class _SeededRunner(unittest.TextTestRunner):
 
 
 def main(timed_cases=None):
-    """Runs the tests of the calling file. Ends with status 77 when the programs are not built.
-    timed_cases: the names of the only classes and cases that the benchmark needs."""
+    """Runs the tests of the calling file. Exits with status 77 if the programs are not built.
+    timed_cases: the classes and cases to run in ./check timing."""
     if not all(program.exists() for program in (DHTD, DHT, DHTCTL)):
         print(f"SKIP: no dhtd, dht and dhtctl in {BUILD}: build first, or set BUILDDIR")
         sys.exit(77)

@@ -1,13 +1,13 @@
 # SPDX-License-Identifier: BSD-2-Clause
-"""Remembers what clients were told, and so what the servers may say after that.
+"""Records which changes were acknowledged to clients, and so what the servers may return later.
 
-Every announced record has a provider address and port of its own. So whatever a server returns was
-announced once, or is an invention. A record is
+Every announced record has a unique provider address and port. So whatever a server returns was
+either announced once, or is made up. A record is
 
-    wanted    when a quorum has acknowledged it, it was not withdrawn since, and its end is not near
-    possible  from the first time it was sent until its end, unless a withdrawal was acknowledged
-              and nothing was sent since
-"""
+    wanted    when a quorum has acknowledged it, it was not withdrawn since, and it does not
+              expire soon
+    possible  from the first time it was sent until it expires, unless a withdrawal was
+              acknowledged and nothing was sent since"""
 import collections
 import math
 import random
@@ -19,12 +19,12 @@ import kept
 import lab
 import raw
 
-SLACK = 5  # seconds that a record may still be served after its end
+SLACK = 5  # seconds that a record may still be served after it expires
 TRIES = 6
 MOMENT = 0.1  # seconds after which a server's clock gives a higher version
 TIMEOUT = 0.6
-# Seconds for which a request that got no answer may still be carried out. Nobody knows that of a
-# server that stalls, so the gate draws no conclusion from later changes of such a record.
+# Seconds during which an unanswered request may still take effect. For a server that stalls there
+# is no such bound, so the gate draws no conclusion from later changes of such a record.
 LINGERS = TRIES * TIMEOUT + 4 if lab.STRESS or lab.TIMING else math.inf
 
 
@@ -194,8 +194,8 @@ class Ledger:
         return {r for r in self.records.values() if r.acked_until - 3 >= until and not r.withdrawn}
 
     def check(self, address, wanted):
-        """Checks one server when all is well again: it must have the wanted records, and none that
-        was withdrawn. Returns what is wrong."""
+        """Checks one server after the faults are over: it must have the wanted records, and none
+        that was withdrawn. Returns a list of errors."""
         wrong = []
         with lab.Client(address) as client:
             for key, records in self.by_key.items():

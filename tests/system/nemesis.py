@@ -1,10 +1,9 @@
 # SPDX-License-Identifier: BSD-2-Clause
-"""A network of this process's own, in a network namespace, and faults in it, made with nftables.
+"""Injects network faults with nftables, in a private network namespace.
 
 enter() moves the whole process into a new network namespace, which has only a loopback interface
-and ends with the process. Datagrams are dropped where they come in, so that the sender does not
-notice, as on a real wire.
-"""
+and ends with the process. Datagrams are dropped on input, so that the sender gets no error, as on a
+real network."""
 import ctypes
 import itertools
 import os
@@ -15,13 +14,13 @@ CLONE_NEWNET = 0x40000000
 
 
 def enter():
-    """Returns None, or why there can be no such network here."""
+    """Enters a new network namespace. Returns None, or the reason why that is not possible."""
     if os.geteuid() != 0:
         return "needs root"
     if ctypes.CDLL(None, use_errno=True).unshare(CLONE_NEWNET) != 0:
         return f"no network namespaces: {os.strerror(ctypes.get_errno())}"
     try:
-        # As on a wire, captures and rules see single datagrams, not the sender's runs (UDP GSO).
+        # Turn UDP GSO off, so that captures and rules see single datagrams, as on a real network.
         subprocess.run(["ip", "link", "set", "lo", "up", "gso_max_segs", "1"], check=True,
                        capture_output=True)
         rules([])
@@ -31,8 +30,8 @@ def enter():
 
 
 def rules(drops, egress=()):
-    """Puts these rules in place of all others. drops: for datagrams that come in; egress: for those
-    that leave by loopback."""
+    """Replaces all nftables rules. drops: for incoming datagrams; egress: for those that leave by
+    loopback."""
     lines = ["flush ruleset", "table inet faults {", " chain in {",
              "  type filter hook input priority 0;", *(f"  {line}" for line in drops), " }", "}"]
     if egress:

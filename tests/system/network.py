@@ -1,9 +1,8 @@
 # SPDX-License-Identifier: BSD-2-Clause
-"""Networks of a test's own: servers in network namespaces, each with an interface eth0 on one
+"""Private networks for a test: servers in network namespaces, each with an interface eth0 on one
 bridge.
 
-No datagram leaves them, nothing outside is seen or changed, and all of it ends with the test.
-"""
+No datagram leaves them, nothing outside is read or changed, and they disappear with the test."""
 import ctypes
 import socket
 import subprocess
@@ -34,7 +33,7 @@ class Space:
 
     @property
     def starter(self):
-        """The beginning of a command line that runs in this namespace."""
+        """The command prefix that runs a program in this namespace."""
         return ["nsenter", f"--net=/proc/{self.holder.pid}/ns/net"]
 
     def run(self, *words, stdin=""):
@@ -67,7 +66,7 @@ class Space:
 
 
 class Wire:
-    """One segment of Ethernet."""
+    """One Ethernet segment: a bridge that namespaces are plugged into."""
 
     def __init__(self):
         self.hub, self.spaces, self.inner = Space(), [], []
@@ -91,9 +90,9 @@ class Wire:
         return space
 
     def behind(self, outer, inner, mapped=0):
-        """Adds a machine with the address inner, behind a router with the address outer. The router
-        sends all that comes to outer on to inner. With `mapped` it does so as for a container's
-        ports: only for a server's ports plus `mapped`, to the ports without it."""
+        """Adds a machine with the address `inner`, behind a NAT router with the address `outer`.
+        The router forwards everything to `inner`. With `mapped` it forwards only ports, as for a
+        container: each of a server's ports is reached at its number plus `mapped`."""
         router, space = self.place(outer + "/24"), Space()
         self.inner.append(space)
         gate = inner.rpartition(".")[0] + ".1"

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-2-Clause
-"""Web servers that have one file each, and may have a flaw, for the tests of dht fetch and of
+"""Web servers that each provide one file, most with some flaw, for the tests of dht fetch and of
 the relay."""
 import contextlib
 import fcntl
@@ -71,13 +71,14 @@ class Handler(http.server.BaseHTTPRequestHandler):
             start += len(data)
 
     def has_no_more(self, length):
-        """Says that the file ends before the part that was asked for, with a text as from nginx."""
+        """Responds with 416, because the range starts beyond the file, and with a body like
+        nginx's."""
         text = b"<html>416 Requested Range Not Satisfiable</html>"
         self.head(416, len(text), Content_Range=f"bytes */{length}")
         self.wfile.write(text)
 
     def cut(self):
-        """Ends the connection as a crash does, once all that was sent has arrived."""
+        """Resets the connection as a crash would, once all that was sent has arrived."""
         lab.wait_for(lambda: fcntl.ioctl(self.connection, termios.TIOCOUTQ, bytes(4)) == bytes(4),
                      "the client takes what was sent")
         self.connection.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
@@ -86,8 +87,8 @@ class Handler(http.server.BaseHTTPRequestHandler):
 
 
 class Together:
-    """Lets some providers say in the same moment what they have. A client waits only briefly for
-    further answers after the first, so its process is stopped while they are sent."""
+    """Makes several providers answer the client's HEAD requests at the same moment. The client
+    waits only briefly after the first response, so its process is suspended while they are sent."""
 
     def __init__(self, count):
         self.client, self.handlers = None, []
@@ -110,7 +111,8 @@ class Together:
 class Server(http.server.ThreadingHTTPServer):
     daemon_threads = True
     block_on_close = False
-    # With Python's 5, the kernel drops further connections, and the provider seems to be gone.
+    # The listen backlog. With Python's default of 5 the kernel drops connections, and the provider
+    # seems dead.
     request_queue_size = 256
 
     def handle_error(self, request, client_address):
@@ -120,21 +122,22 @@ class Server(http.server.ThreadingHTTPServer):
 
 
 class Provider:
-    """A good one. name: the hash that it says it has; data: what it sends. listener: a
-    socket of another network namespace, which has the address."""
-    ranges = True  # whether it knows Range
+    """A correct provider. name: the hash that it claims to have; data: what it sends. listener: a
+    socket from another network namespace, which has the address."""
+    ranges = True  # whether it supports Range
     boasts = False  # whether it says that it has every file
 
     def __init__(self, data, name=None, listener=None, address=None):
         self.data, self.hash = data, name or hashlib.sha256(data).hexdigest()
         self.length = len(data)
         self.requests, self.headers, self.sent = [], [], 0
-        self.together = None  # a Together: it says what it has when the others do
+        self.together = None  # a Together, to answer HEAD at the same moment as others
         self.server = Server((address or lab.address(), 0), Handler, bind_and_activate=False)
         if listener:
             self.server.socket.close()
             self.server.socket = listener
-        socketserver.TCPServer.server_bind(self.server)  # HTTPServer's would ask the DNS
+        # HTTPServer's own server_bind() would query the DNS.
+        socketserver.TCPServer.server_bind(self.server)
         self.server.server_activate()
         self.server.provider = self
         self.address, self.port = self.server.server_address
@@ -142,7 +145,7 @@ class Provider:
         self.thread.start()
 
     def gets(self):
-        """Where each GET started."""
+        """The start offset of each GET so far."""
         return [start for method, start in self.requests if method == "GET"]
 
     def prove(self, handler):
@@ -156,7 +159,7 @@ class Provider:
         handler.send(start, len(self.data))
 
     def begin(self, handler, start, length):
-        """Sends the head of an answer, from start on, for a file of this length."""
+        """Sends the response's headers, for the range from `start` of a file of this length."""
         if start > 0:
             handler.head(206, length - start, Content_Range=f"bytes {start}-{length - 1}/{length}")
         else:
@@ -168,7 +171,7 @@ class Provider:
 
 
 class Dying(Provider):
-    """Ends in the middle of the first answer, and is gone then."""
+    """Dies in the middle of its first response."""
 
     def answer(self, handler, start):
         self.begin(handler, start, len(self.data))
@@ -178,7 +181,7 @@ class Dying(Provider):
 
 
 class Breaking(Provider):
-    """Ends each answer after a quarter of the file."""
+    """Breaks off each response after a quarter of the file."""
 
     def answer(self, handler, start):
         self.begin(handler, start, len(self.data))
@@ -187,7 +190,7 @@ class Breaking(Provider):
 
 
 class Stuck(Provider):
-    """Ends each answer in the middle of the file."""
+    """Breaks off each response at the middle of the file."""
 
     def answer(self, handler, start):
         self.begin(handler, start, len(self.data))
@@ -196,7 +199,7 @@ class Stuck(Provider):
 
 
 class Wrong(Provider):
-    """Sends other bytes."""
+    """Sends wrong bytes."""
 
     def answer(self, handler, start):
         self.begin(handler, start, len(self.data))
@@ -225,7 +228,7 @@ class Short(Provider):
 
 
 class Long(Provider):
-    """Has more than the file."""
+    """Sends extra bytes after the file."""
 
     def answer(self, handler, start):
         self.begin(handler, start, len(self.data) + 1000)
@@ -241,7 +244,7 @@ class Silent(Provider):
 
 
 class Missing(Provider):
-    """Does not have it after all."""
+    """Answers HEAD as if it had the file, but GET with 404."""
 
     def answer(self, handler, start):
         handler.head(404, 0)
@@ -255,7 +258,7 @@ class Curious(Provider):
 
 
 class Elsewhere(Provider):
-    """Sends the client to another place, which has the file."""
+    """Redirects the client to another path, which has the file."""
 
     def answer(self, handler, start):
         place = f"http://{self.address}:{self.port}/other"
@@ -263,12 +266,12 @@ class Elsewhere(Provider):
 
 
 class Plain(Provider):
-    """Does not know Range."""
+    """Does not support Range."""
     ranges = False
 
 
 class Packed(Provider):
-    """Sends it compressed, though nobody asked for that."""
+    """Sends the file compressed, although the client did not ask for that."""
 
     def answer(self, handler, start):
         data = gzip.compress(self.data, 1)
@@ -295,8 +298,8 @@ class Boasting(Provider):
 
 
 class Steady(Provider):
-    """Sends half of the file, and then just enough that the client goes on, until it is told to
-    hurry."""
+    """Sends half of the file, and then just enough to avoid the client's timeout, until `hurry` is
+    set."""
 
     def __init__(self, data, name=None):
         self.hurry = threading.Event()
@@ -313,7 +316,7 @@ class Steady(Provider):
 
 
 class Late(Provider):
-    """Says what it has only once it is told to."""
+    """Delays its response to HEAD until `now` is set."""
 
     def __init__(self, data, name=None):
         self.now = threading.Event()

@@ -1,9 +1,8 @@
 # SPDX-License-Identifier: BSD-2-Clause
-"""The messages as bytes, written by hand from PROTOCOL.md.
+"""Encodes and parses the protocol's messages, written from PROTOCOL.md alone.
 
 The project's own encoder is not used, so that the tests do not repeat its mistakes. A datagram is
-TYPE u8 | LENGTH u16 | DATA; numbers are big-endian.
-"""
+TYPE u8 | LENGTH u16 | DATA; numbers are big-endian."""
 import collections
 import hashlib
 import ipaddress

@@ -1,19 +1,18 @@
 # SPDX-License-Identifier: BSD-2-Clause
-"""The one source of random values for the system tests. The same DHT_TEST_SEED repeats them.
+"""The only source of random values for the system tests. The same DHT_TEST_SEED repeats them.
 
-lab.main() starts a new stream for each case, so a case draws the same when it runs alone.
-"""
+lab.main() reseeds the stream for each case, so a case draws the same values when it runs alone."""
 import os
 import random
 
 SEED = int(os.environ.get("DHT_TEST_SEED") or "1", 0)
 
-# For choice(), sample() and the like. A thread that draws has a generator of its own: see fork().
+# For choice(), sample() and the like. Another thread needs its own generator: see fork().
 stream = random.Random(SEED)
 
 
 def begin(name):
-    """Starts the stream that has this name."""
+    """Reseeds the stream from the seed and this name."""
     stream.seed(f"{SEED} {name}")
 
 
@@ -23,5 +22,5 @@ def fork():
 
 
 def data(size):
-    """So many random bytes."""
+    """Returns `size` random bytes."""
     return stream.randbytes(size)

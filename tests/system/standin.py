@@ -1,10 +1,9 @@
 # SPDX-License-Identifier: BSD-2-Clause
-"""Plays those parts of systemd that dhtd meets: $NOTIFY_SOCKET, the file-descriptor store, sockets
-that it passes on, and a bus on which dhtd can ask why it is stopped.
+"""A mock of the parts of systemd that dhtd uses: $NOTIFY_SOCKET, the file-descriptor store, socket
+activation, and a D-Bus on which dhtd can ask why it is being stopped.
 
-The store lives as long as the Systemd object: the next dhtd gets what the one before has put there,
-as after a restart.
-"""
+The store lives as long as the Systemd object: the next dhtd gets what the previous one has put
+there, as after a restart."""
 import array
 import contextlib
 import os
@@ -153,8 +152,8 @@ def _pad(raw, size):
 
 
 class Bus:
-    """One client of the bus, accepted without a check, and its calls to systemd. This is
-    little-endian D-Bus with only what these calls need."""
+    """Serves one D-Bus client, without authentication, and answers its calls to systemd. It
+    implements only the little-endian subset that these calls need."""
 
     def __init__(self, stream, job):
         self.stream, self.job, self.buffer, self.serial = stream, job, b"", 0

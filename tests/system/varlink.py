@@ -20,8 +20,8 @@ class Closed(Exception):
 
 
 def connected(path, seconds=lab.PATIENCE):
-    """Returns a connected socket. connect() blocks, as otherwise it would not wait for a place in a
-    full backlog."""
+    """Returns a connected socket. connect() is blocking, because otherwise it would fail when the
+    backlog is full."""
     one = socket.socket(socket.AF_UNIX, socket.SOCK_STREAM)
     one.setsockopt(socket.SOL_SOCKET, socket.SO_SNDTIMEO, struct.pack("ll", seconds, 0))
     try:
