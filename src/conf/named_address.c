@@ -16,19 +16,19 @@
 #include "base/hex.h"
 
 #define INTERFACES_MAX 1024
-#define MATCHES_MAX    32 /* interfaces; when there are more, the worst are left out */
+#define MATCHES_MAX    32 /* the most interfaces kept; the lowest ranked are dropped */
 
-/* IFA_F_TEMPORARY, IFA_F_DADFAILED, IFA_F_DEPRECATED, IFA_F_TENTATIVE: others should not be told
- * such an address. */
+/* IFA_F_TEMPORARY | IFA_F_DADFAILED | IFA_F_DEPRECATED | IFA_F_TENTATIVE. An IPv6 address with one
+ * of these flags is not stable enough to give to others. */
 #define PASSING 0x69
 
 struct wanted {
-	const char *name; /* of an interface; NULL: prefix counts */
+	const char *name; /* an interface's name; NULL: match by prefix */
 	struct prefix prefix;
-	bool alike; /* the address reaches as far as the prefix's own one */
+	bool alike; /* the address must have the same scope as the prefix */
 };
 
-/* How likely other machines reach an interface; the best first. */
+/* Ranks interfaces by how likely other machines can reach them, the best first. */
 enum rank { ORDINARY, BRIDGE, INSIDE };
 
 /* One address of each interface, the best first. */
@@ -57,8 +57,8 @@ static bool is_interface(const char *text)
 	return strpbrk(text, digits) && !strchr(text, '.') && !strchr(digits, text[0]);
 }
 
-/* A link-local address is taken only for its network, and not for an interface: eth0 may have had
- * one before DHCP. */
+/* Whether an interface's address matches. A link-local address matches only a network, never an
+ * interface's name: eth0 may have one just until DHCP is done. */
 static bool is_meant(const struct wanted *w, const char *name, const struct ip *ip)
 {
 	if (!ip_is_unicast(ip) || (w->alike && ip_reach(ip) != ip_reach(&w->prefix.ip)))
@@ -114,8 +114,8 @@ static enum rank rank_of(const char *name)
 	return is_bridge && !has_default_route(name) ? BRIDGE : ORDINARY;
 }
 
-/* Of one rank, IPv4 addresses stay in the kernel's order. It lists IPv6 addresses in another order
- * after each boot, so of those the lowest one is first. */
+/* Orders matches by rank. Within a rank, IPv4 addresses keep the kernel's order. Its order of IPv6
+ * addresses changes with each boot, so of those the lowest comes first. */
 static bool is_before(const struct match *a, const struct match *b)
 {
 	if (a->rank != b->rank)

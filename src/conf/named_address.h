@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * named_address: the address of this machine on an interface or in a network. With such a name, one
- * configuration does for a whole fleet.
+ * named_address: finds this machine's address on an interface or in a network. With such a name,
+ * one configuration file works for a whole fleet.
  *
  *     "eth0"            the first address of eth0: IPv4 before IPv6, but no link-local one
  *     "192.0.2.0/24"    the first address in this network, on any interface
  *
- * A wide network may also have an address that leads only to this machine's containers, and is the
- * same on every machine. So in a network, a bridge without the default route comes after other
- * interfaces. Last are those that are down, and those of Docker, Kubernetes and their like.
+ * A large network may also contain an address that leads only to this machine's containers, and is
+ * the same on every machine. So a bridge without the default route ranks after other interfaces.
+ * Last come interfaces that are down, and those of Docker, Kubernetes and the like.
  *
  * This works without netlink, which the systemd unit does not allow.
  */
@@ -24,12 +24,12 @@
 
 struct named_address {
 	struct ip ip;                 /* ip_dummy() while there is none */
-	char name[NAMED_ADDRESS_MAX]; /* "": the address itself was written */
+	char name[NAMED_ADDRESS_MAX]; /* "": a literal address was configured */
 };
 
-/* Reads a name, and looks for its address. An interface that is not there yet is accepted only if
- * its name has a digit, as such names do: anything else is more likely a mistake. 0 or
- * DHT_EMALFORMED. */
+/* Parses an interface's name or a network, and looks up its address. An interface that does not
+ * exist yet is accepted only if its name has a digit, as in eth0; anything else is probably a typo.
+ * Returns 0 or DHT_EMALFORMED. */
 int named_address_read(const char *text, struct named_address *out);
 
 /* The address that a name stands for now, or ip_dummy(). */

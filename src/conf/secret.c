@@ -81,7 +81,7 @@ int secret_read_lines(const char *file, struct place at, const char *setting,
 		faults_add(f, here, setting, "%s", wrong);
 		err = DHT_EMALFORMED;
 	}
-	/* By size, because each line ends with a NUL now. */
+	/* Wipe by size, because strsep() has put a NUL after each line. */
 	sodium_memzero(text, size);
 	free(text);
 	return err;

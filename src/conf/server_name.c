@@ -23,8 +23,8 @@ static bool is_label(const char *text, size_t len)
 	return true;
 }
 
-/* Labels with dots between them, perhaps with a dot at the end. The last one must have a letter:
- * otherwise this is an address with a slip in it. */
+/* Whether text is a host name: labels separated by dots, with an optional final dot. The last label
+ * must not be all digits, as that would be a mistyped IP address. */
 static bool is_host(const char *text)
 {
 	for (;;) {

@@ -11,16 +11,16 @@
 
 #include <stdint.h>
 
-#define SERVER_HOST_MAX 256 /* with the NUL; even, so that there is no gap in the struct */
+#define SERVER_HOST_MAX 256 /* with the NUL; even, so that the struct has no padding */
 #define SERVER_NAME_MAX (SERVER_HOST_MAX + 8)
 
 struct server_name {
-	char host[SERVER_HOST_MAX]; /* an address in its usual form; zero after its end */
+	char host[SERVER_HOST_MAX]; /* a name or a canonical address; zero-filled */
 	uint16_t port;              /* 0: the default port */
 };
 
-/* DHT_EMALFORMED when text is neither a name (RFC 1123) nor an address, or has a bad port;
- * DHT_EINVAL for an address that no single host can have. */
+/* Parses "HOST" or "HOST:PORT". Returns 0; DHT_EMALFORMED if text is neither a name (RFC 1123) nor
+ * an address, or has a bad port; or DHT_EINVAL for an address that is not unicast. */
 int server_name_parse(const char *text, struct server_name *out);
 void server_name_format(const struct server_name *s, char text[static SERVER_NAME_MAX]);
 

@@ -55,7 +55,7 @@ static const struct option long_options[] = {
 	{NULL, 0, NULL, 0},
 };
 
-/* Puts getopt_long's '?' or ':' into words. word: the argument that it could not take. */
+/* Writes the error message for getopt_long()'s '?' or ':'. word is the offending argument. */
 static void explain(int c, const char *word, char *error)
 {
 	if (c == ':')
@@ -98,7 +98,7 @@ static int take_option(struct cmdline *o, int c, const char *word, char *error)
 int cmdline_parse(struct cmdline *o, int argc, char **argv, char error[static CMDLINE_ERROR_MAX])
 {
 	*o = (struct cmdline){.log_level = -1};
-	optind = 0; /* glibc: start anew, also when called again */
+	optind = 0; /* makes glibc's getopt start over */
 	opterr = 0;
 	for (;;) {
 		int at = optind ? optind : 1;

@@ -26,14 +26,14 @@ enum cmdline_action {
 
 struct cmdline {
 	enum cmdline_action action;
-	const char *file;    /* views argv; NULL: the default file, if it exists */
-	const char *control; /* the control socket, likewise; "": none; NULL: as configured */
+	const char *file;    /* points into argv; NULL: the default file, if it exists */
+	const char *control; /* the control socket; "": none; NULL: as configured */
 	int log_level;       /* enum log_level, or -1: as configured */
 	const char *sets[CMDLINE_SETS_MAX + 1]; /* "PATH=VALUE" each; NULL at the end */
 	size_t set_count;
 };
 
-/* 0, or DHT_EINVAL with one line in error that says what is wrong. */
+/* Parses the arguments. Returns 0, or DHT_EINVAL with a one-line message in error. */
 int cmdline_parse(struct cmdline *o, int argc, char **argv, char error[static CMDLINE_ERROR_MAX]);
 
 extern const char cmdline_help[];

@@ -25,9 +25,9 @@
 #include "sys/group.h"
 #include "sys/readable.h"
 
-/* The highest cost of a password's hash: KiB of memory times passes. Checking such a hash takes a
- * second or two (libsodium calls the cost sensitive). Meanwhile the daemon cannot end, and a
- * stranger may cause this with every EXIT. */
+/* The highest Argon2 cost that is accepted for a password hash: KiB of memory times passes.
+ * Verifying such a hash takes a second or two (libsodium's "sensitive" level). The daemon cannot
+ * exit meanwhile, and anybody can trigger it with an EXIT. */
 #define HASH_COST_MAX (4u << 20)
 
 static bool is_bad(const struct conf *conf, const char *path)
@@ -45,11 +45,11 @@ static unsigned nth(const struct conf *conf, const char *path)
 	return conf->src.nth[setting_index(setting_find(path))];
 }
 
-/* Pairs of settings of one type where low must be less than high, or, if alike, not more. */
+/* Pairs of settings where `low` must be less than `high`. */
 static const struct order {
 	const char *low, *high;
-	bool alike;                   /* both may be the same */
-	const char *low_is, *high_is; /* what a fault says of either */
+	bool alike;                   /* they may also be equal */
+	const char *low_is, *high_is; /* the wording of the error for either setting */
 } orders[] = {
 	{"records.ttl", "records.max_ttl", true, "longer than", "shorter than"},
 	{"cluster.write_quorum", "cluster.replicas", true, "more than", "less than"},
@@ -82,29 +82,29 @@ static void check_order(const struct conf *conf, const struct order *o, struct f
 	if (is_bad(conf, o->low) || is_bad(conf, o->high) || low < high ||
 		(low == high && o->alike))
 		return;
-	/* The fault is for the setting that was written, as that is the one to correct. */
+	/* Report the error for the setting that the user wrote, not for one at its default. */
 	if (nth(conf, o->low))
 		add_comparison(conf, o->low, o->low_is, o->high, f);
 	else
 		add_comparison(conf, o->high, o->high_is, o->low, f);
 }
 
-/* All are UDP, on the same addresses. */
+/* These ports must differ, because all are UDP ports on the same addresses. */
 static const char *const ports[] = {"listen.ports.client", "listen.ports.peer",
 	"listen.ports.keepalive", "listen.ports.client_reply", "listen.ports.peer_reply",
 	"tracker.port"};
 
 #define PORTS (sizeof(ports) / sizeof(ports[0]))
 
-/* Whether somebody wants other servers, and so needs the ports where their messages come in. */
+/* Whether the configuration asks for a cluster, and so needs the ports for other servers. */
 static bool wants_cluster(const struct conf *conf)
 {
 	return conf->c.cluster.seeds.count || conf->c.cluster.key_file[0] != '\0' ||
 	       conf->c.cluster.insecure;
 }
 
-/* Whether the port can be in conflict with another. A default port that is not needed cannot: the
- * server then does without it. */
+/* Whether the port takes part in the check for conflicts. A port that is at its default and not
+ * needed does not: the server then runs without it. */
 static bool port_counts(const struct conf *conf, const char *path)
 {
 	bool clients = strncmp(path, "listen.ports.client", strlen("listen.ports.client")) == 0;
@@ -140,7 +140,7 @@ static void check_port(const struct conf *conf, const char *a, const char *b, st
 		return;
 	const char *later = nth(conf, a) > nth(conf, b) ? a : b;
 	const char *sooner = later == a ? b : a;
-	/* With 0 an answer leaves from the port that was asked. */
+	/* The reply ports may be 0, so suggest that. */
 	bool optional = setting_find(later)->min == 0;
 	faults_add(f, conf_place(conf, later), later, "%" PRIu64 " is %s already%s",
 		number(conf, later), sooner, optional ? "; 0 means the port that was asked" : "");
@@ -166,8 +166,8 @@ static void check_addresses(const struct conf *conf, struct faults *f)
 	}
 }
 
-/* The name has to fit a socket's address. If there is a file of that name, it must be a socket:
- * only that is replaced. */
+/* The control socket's path must fit into sockaddr_un. An existing file there must be a socket,
+ * because dhtd replaces nothing else. */
 static void check_socket(const struct conf *conf, struct faults *f)
 {
 	const char *setting = "control.socket";
@@ -184,7 +184,7 @@ static void check_socket(const struct conf *conf, struct faults *f)
 			conf->c.control.socket, max);
 }
 
-/* What checking the hash costs. libsodium has found that it is a hash. */
+/* Returns the cost of verifying an Argon2 hash, whose syntax libsodium has already checked. */
 static uint64_t hash_cost(const char *hash)
 {
 	uint64_t memory = 0, passes = 0;
@@ -195,7 +195,7 @@ static uint64_t hash_cost(const char *hash)
 	return memory * passes;
 }
 
-/* Checks that the password can be used; it was found at `at`. */
+/* Validates the password. `at` is where it was set, for error messages. */
 static void check_password(
 	const struct conf *conf, struct place at, const char *setting, struct faults *f)
 {
@@ -218,8 +218,8 @@ static void check_password(
 			HASH_COST_MAX);
 }
 
-/* Reads the file's one line, without its end. dht exit --password-file reads the same from that
- * file. */
+/* Reads the password: the file's only line, without the newline. dht exit --password-file reads the
+ * file in the same way. */
 static void read_password_file(
 	struct conf *conf, const char *file, struct place at, const char *setting, struct faults *f)
 {
@@ -234,7 +234,7 @@ static void read_password_file(
 		check_password(conf, at, setting, f);
 }
 
-/* The file of a credential, which the caller frees; NULL: there is none. */
+/* Returns the path of a systemd credential, which the caller frees, or NULL if there is none. */
 static char *find_credential(const char *folder, const char *name)
 {
 	char *file;
@@ -247,8 +247,8 @@ static char *find_credential(const char *folder, const char *name)
 	return NULL;
 }
 
-/* A setting in the file goes before a credential: somebody who looks for the reason finds it
- * sooner. */
+/* Finds the password. A setting takes precedence over a credential, because it is easier for an
+ * administrator to see. */
 static void find_password(struct conf *conf, const char *credentials, struct faults *f)
 {
 	bool plain = conf->c.password[0] != '\0', in_file = conf->c.password_file[0] != '\0';
@@ -305,7 +305,8 @@ static void find_cluster_keys(struct conf *conf, const char *credentials, struct
 	free(credential);
 }
 
-/* A port in listen.announce moves all three ports, which must stay in range. */
+/* A port in listen.announce shifts all three ports by the same amount. Check that they stay in
+ * range. */
 static void check_announced(const struct conf *conf, struct faults *f)
 {
 	const struct addr *a = &conf->c.listen.announce;
@@ -315,8 +316,7 @@ static void check_announced(const struct conf *conf, struct faults *f)
 
 	if (ip_is_unspecified(&a->ip) || is_bad(conf, setting) || is_bad(conf, "listen.address"))
 		return;
-	/* While listen.address is an interface without an address, nobody knows whether it will be
-	 * IPv4. */
+	/* If listen.address is an interface without an address yet, its family is unknown. */
 	if (!ip_equal(own, &dummy) && ip_is_v4(&a->ip) != ip_is_v4(own))
 		faults_add(f, conf_place(conf, setting), setting,
 			"must be an IPv%d address, as listen.address is one",
@@ -331,7 +331,8 @@ static void check_announced(const struct conf *conf, struct faults *f)
 	}
 }
 
-/* Without a key, servers believe everything that comes to their ports. */
+/* Refuses an unencrypted cluster beyond loopback, unless cluster.insecure is set. Without a key,
+ * servers trust every datagram that reaches their ports. */
 static void check_clear(const struct conf *conf, struct faults *f)
 {
 	const char *setting = "cluster.seeds";
@@ -446,7 +447,7 @@ int conf_check_reader(const struct conf *conf, const char *user, struct faults *
 	uid_t uid = geteuid();
 	gid_t gid = getegid();
 
-	/* As root this process needs no groups of its own afterwards. */
+	/* Root's supplementary groups are not restored afterwards, as root does not need them. */
 	if (p && initgroups(user, p->pw_gid) == 0 && setegid(p->pw_gid) == 0 &&
 		seteuid(p->pw_uid) == 0)
 		check_files(conf, f);

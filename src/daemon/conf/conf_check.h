@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * conf_check: the checks that need all settings.
+ * conf_check: validation that needs all settings at once.
  *
- * It finds settings that do not go together, and reads the files that settings name. So --check and
- * the start find a secret that is missing or that others can read, and not its first use.
+ * It finds settings that conflict, and reads the files that settings name. So a missing or
+ * world-readable secret is reported by --check and at the start, not at its first use.
  */
 #ifndef DHT_DAEMON_CONF_CONF_CHECK_H
 #define DHT_DAEMON_CONF_CONF_CHECK_H
@@ -11,12 +11,12 @@
 #include "base/secretfile.h"
 #include "daemon/conf/conf.h"
 
-/* Fills in conf's password and keys, and adds a fault for everything that is wrong. A setting that
- * is at fault already is not compared with others. */
+/* Loads conf's password and keys, and adds an error to f for everything that is wrong. A setting
+ * that already has an error is not compared with others. */
 void conf_check(struct conf *conf, const char *credentials, struct faults *f);
 
-/* Whether the groups that conf names exist; without them a start fails. 0, or DHT_EINVAL with
- * faults added. */
+/* Checks that the groups named in conf exist, as a start would fail without them. Returns 0, or
+ * DHT_EINVAL with errors added to f. */
 int conf_check_groups(const struct conf *conf, struct faults *f);
 
 /* The user that the service runs as. */
@@ -25,14 +25,14 @@ int conf_check_groups(const struct conf *conf, struct faults *f);
 /* Where root finds the credentials of dht.service while it runs. */
 #define CONF_SERVICE_CREDENTIALS "/run/credentials/dht.service"
 
-/* Whether this user can read every file that conf came from, and those that its settings name: root
- * checks a configuration, but the server runs as another user. 0, also when there is no such user
- * or this process may not become that user for a moment; or DHT_EINVAL with faults added. To be
- * called while there is one thread. */
+/* Checks that `user` can read all configuration files and the files that they name. Root may run
+ * the check, but the server runs as another user. Returns 0, also if there is no such user or this
+ * process cannot switch to it; or DHT_EINVAL with errors added to f. Call it only while the process
+ * has one thread. */
 int conf_check_reader(const struct conf *conf, const char *user, struct faults *f);
 
-/* Whether this is a default port that the server does without, because another setting has the same
- * port. Written out, it would be a conflict. */
+/* Whether this port is at its default and unused, because another setting has the same number.
+ * Writing it into the file explicitly would be a conflict. */
 bool conf_port_is_idle(const struct conf *conf, const char *path);
 
 #endif

@@ -19,7 +19,7 @@ static bool same_password(const struct conf *a, const struct conf *b)
 	return strcmp(a->password, b->password) == 0;
 }
 
-/* Keys can be compared as bytes: they have no gaps, and are zero after the name's end. */
+/* memcmp() works for keys: they have no padding, and the name is zero-filled. */
 static bool same_keys(const struct conf *a, const struct conf *b)
 {
 	return a->key_count == b->key_count &&
@@ -81,8 +81,8 @@ static bool is_live(const struct setting *s, const struct conf *running, const s
 		return has_cluster_keys(running) == has_cluster_keys(next);
 	if (strcmp(s->path, "cluster.seeds") == 0)
 		return conf_cluster(running) != CONF_CLUSTER_NONE && !running->no_peers;
-	/* A change of cluster.replicas waits for a restart. Until then the running value counts,
-	 * and a higher quorum would be out of reach. */
+	/* A change of cluster.replicas needs a restart. Until then a quorum above the running value
+	 * could never be reached. */
 	if (strcmp(s->path, "cluster.write_quorum") == 0)
 		return next->c.cluster.write_quorum <= running->c.cluster.replicas;
 	return s->live;
@@ -96,8 +96,8 @@ static char *hashes_text(const struct hashset *hashes)
 	return asprintf(&text, "(%zu hash%s)", n, n == 1 ? "" : "es") < 0 ? NULL : text;
 }
 
-/* "(secret)", "(3 hashes)", or the ids of the cluster's keys, which are no secret: "(keys 3f, a1)".
- */
+/* Describes a file's contents without revealing secrets: "(secret)", "(3 hashes)", or the ids of
+ * the cluster's keys, as in "(keys 3f, a1)". */
 static char *hidden_text(const struct setting *s, const struct conf *conf)
 {
 	const struct seal_keys *keys = &conf->cluster_keys;
@@ -151,7 +151,7 @@ void conf_diff_fini(struct conf_diff *d)
 	*d = (struct conf_diff){0};
 }
 
-/* Returns running's own copy of a name that place or main_file has, or NULL. */
+/* Returns the copy of this file name that `running` owns, or NULL if it has none. */
 static const char *own_name(const struct conf *running, const char *name)
 {
 	if (!name || name == conf_command_line)
@@ -178,7 +178,7 @@ void conf_take_names(struct conf *running, struct conf *loaded)
 	}
 }
 
-/* Leaves no copy on the stack, as these may be keys. */
+/* Swaps byte by byte, so that no copy of a key is left on the stack. */
 static void swap(void *a, void *b, size_t size)
 {
 	uint8_t *x = a, *y = b;

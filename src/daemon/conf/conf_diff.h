@@ -1,13 +1,14 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * conf_diff: the settings that differ between two configurations, and which of them need a restart.
+ * conf_diff: finds the settings that differ between two configurations, and which of them need a
+ * restart.
  *
- * A setting has changed when its value has. One that names a secret's file has also changed when
- * the file's content has. Secrets show as "(secret)", the cluster's keys as their ids.
+ * A setting that names a file with secrets or hashes has also changed if the file's contents have.
+ * Secrets are shown as "(secret)", and the cluster's keys as their ids.
  *
- * A live setting may need a restart all the same: servers without keys cannot begin to use them,
- * nor the other way round, and a server that is in no cluster does not begin to look for one. Nor
- * can the write quorum rise above the number of replicas in use.
+ * A setting that can normally be reloaded (a *live* one) still needs a restart in three cases:
+ * turning encryption on or off, adding seeds to a server that runs without a cluster, and raising
+ * the write quorum above the number of replicas in use.
  */
 #ifndef DHT_DAEMON_CONF_CONF_DIFF_H
 #define DHT_DAEMON_CONF_CONF_DIFF_H
@@ -16,7 +17,7 @@
 
 struct conf_change {
 	const struct setting *setting;
-	char *from, *to; /* as they would stand in the file */
+	char *from, *to; /* in the syntax of the file */
 	bool live;       /* takes effect without a restart */
 };
 
@@ -25,12 +26,12 @@ struct conf_diff {
 	size_t count;
 };
 
-/* 0 or DHT_ENOMEM. The caller calls conf_diff_fini() in any case. */
+/* Compares two configurations. Returns 0 or DHT_ENOMEM. Call conf_diff_fini() in any case. */
 int conf_diff(const struct conf *from, const struct conf *to, struct conf_diff *out);
 void conf_diff_fini(struct conf_diff *d);
 
-/* Adds the names of the files that were read for `loaded` to those of `running`, so that
- * edited_look() looks at these too. `loaded` borrows them from then on, and must be freed first. */
+/* Moves the names of the files that were read for `loaded` to `running`, so that edited_look()
+ * checks those files too. `loaded` borrows them from then on, and must be freed first. */
 void conf_take_names(struct conf *running, struct conf *loaded);
 
 /* Swaps the values of all settings that can change without a restart between `running` and

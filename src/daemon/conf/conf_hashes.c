@@ -15,14 +15,16 @@
 #define HASH_FILE_MAX (1u << 30) /* bytes */
 #define V2_HASH_LEN   32
 
-/* Adds the hash that the line begins with. DHT_EMALFORMED when there is none; DHT_ENOMEM. */
+/* Adds the hash at the start of the line. Returns 0, DHT_EMALFORMED if there is none, or
+ * DHT_ENOMEM. */
 static int add_line(struct hashset *set, const char *line)
 {
 	size_t digits = strspn(line, "0123456789abcdefABCDEF");
 	uint8_t hash[HASH_MAX];
 	int len = hex_decode(line, digits, hash, sizeof(hash));
 
-	/* "2024-05-01" and "deadline" only begin like a short hash. strchr() finds the NUL too. */
+	/* A short hash must end at whitespace, or "2024-05-01" and "deadline" would count as
+	 * hashes. strchr() also matches the NUL. */
 	if (len <= 0 || (len < TRACKER_HASH_LEN && !strchr(" \t\r\n", line[digits])))
 		return DHT_EMALFORMED;
 	int err = hashset_add(set, (struct span){hash, (size_t)len});

@@ -14,13 +14,15 @@ static json_t *line_json(const char *file, unsigned line)
 	return file && line ? json_integer(line) : json_null();
 }
 
-/* json_array_append_new() takes no NULL, and frees the item when it fails. */
+/* Appends item, which may be NULL after a failed allocation. It takes ownership of item, even on
+ * failure. */
 static bool append(json_t *array, json_t *item)
 {
 	return item && json_array_append_new(array, item) == 0;
 }
 
-/* The default as value_text() gives it; the caller frees it. NULL: no memory. */
+/* Returns the setting's default, formatted by value_text(), which the caller frees. Returns NULL
+ * when out of memory. */
 static char *default_text(const struct setting *s)
 {
 	struct config only = {0};
@@ -76,7 +78,7 @@ json_t *conf_json(const struct conf *conf)
 		json_decref(settings);
 		settings = NULL;
 	}
-	/* When one of them is NULL, json_pack() frees the others and gives NULL. */
+	/* If one of the values is NULL, json_pack() frees the others and returns NULL. */
 	return json_pack("{s:o, s:o}", "file", conf_json_file(conf), "settings", settings);
 }
 

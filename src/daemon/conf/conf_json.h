@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* conf_json: configurations, their changes and their faults as the control protocol has them
- * (org.dht.Control.varlink). All functions give new values, or NULL when there is no memory. */
+/* conf_json: configurations, their changes and their errors as JSON for the control protocol
+ * (org.dht.Control.varlink). All functions return new references, or NULL when out of memory. */
 #ifndef DHT_DAEMON_CONF_CONF_JSON_H
 #define DHT_DAEMON_CONF_CONF_JSON_H
 
@@ -13,13 +13,13 @@
 /* The name of the main file; null when there is none. */
 json_t *conf_json_file(const struct conf *conf);
 
-/* GetConfig's answer. */
+/* The reply to GetConfig. */
 json_t *conf_json(const struct conf *conf);
 
-/* An array of Change, either of those that are live or of those that are not. */
+/* An array of Change: those that take effect at once (live), or those that need a restart. */
 json_t *conf_json_changes(const struct conf_diff *d, bool live);
 
-/* An array of Fault; a last one says how many are not shown. */
+/* An array of Fault. If some errors were left out, a last entry says how many. */
 json_t *conf_json_faults(const struct faults *f);
 
 #endif

@@ -8,8 +8,8 @@
 
 #include "daemon/conf/cmdline.h"
 
-/* The times of a file may be no finer than this: a file that was changed just now may change again
- * and look the same. */
+/* File timestamps may be this coarse, so a file that has just changed could change again without a
+ * new timestamp. */
 #define FRESH_S 2
 
 struct look {
@@ -17,7 +17,7 @@ struct look {
 	int64_t newest;
 };
 
-/* Each change of a file gives it another ctime, and so another sum. */
+/* Adds the file's ctime to the sum, which therefore changes whenever any file does. */
 static void stamp_file(struct look *l, const char *name)
 {
 	struct stat st;
@@ -35,7 +35,7 @@ bool edited_look(struct edited *e, const struct conf *conf, int64_t now_s)
 	const char *main_file = conf->src.main_file ? conf->src.main_file : CMDLINE_DEFAULT_FILE;
 	char folder[4096];
 
-	/* A drop-in that comes or goes changes its folder. */
+	/* Adding or removing a drop-in file changes its folder's ctime. */
 	if ((size_t)snprintf(folder, sizeof(folder), "%s.d", main_file) < sizeof(folder))
 		stamp_file(&now, folder);
 	if (!conf->src.main_file)

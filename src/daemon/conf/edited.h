@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * edited: notices when the configuration's files may say something else than when they were read.
+ * edited: detects that the configuration files may have changed since they were read.
  *
- * Somebody who edits the files and forgets the reload gets other settings at the next start,
- * perhaps months later. So the daemon looks every few seconds, which costs a stat(2) for each file.
- * It reads the files again when one was changed, added or removed.
+ * An administrator who edits the files and forgets to reload gets other settings at the next start,
+ * perhaps months later. So the daemon checks every few seconds, which costs one stat(2) per file,
+ * and parses the files again if one was changed, added or removed.
  */
 #ifndef DHT_DAEMON_CONF_EDITED_H
 #define DHT_DAEMON_CONF_EDITED_H
@@ -14,13 +14,13 @@
 
 #include "daemon/conf/conf.h"
 
-/* All zero at first. */
+/* Initialize it to all zero. */
 struct edited {
-	uint64_t stamp; /* of all files, when they were last looked at */
+	uint64_t stamp; /* sum of the files' ctimes at the last check */
 };
 
-/* conf: what was read; now_s: the time of day, as files have it. True when only reading the files
- * again can tell. */
+/* Returns true if the files of conf may have changed since the last call, so that they have to be
+ * parsed again. now_s is the current Unix time. */
 bool edited_look(struct edited *e, const struct conf *conf, int64_t now_s);
 
 #endif

@@ -33,7 +33,7 @@ static const char *end_of(const char *line)
 
 enum line_kind { LINE_KEY, LINE_COMMENT, LINE_EMPTY, LINE_WRONG };
 
-/* What kind of line this is. key: the key that it has. */
+/* Classifies a line. For LINE_KEY it also stores the key. */
 static enum line_kind kind_of(const char *line, uint8_t key[static CLUSTERKEY_LEN])
 {
 	char text[256];
@@ -98,12 +98,12 @@ static void write_key(FILE *to, const char *old, const struct seal_key *k, time_
 	sodium_memzero(hex, sizeof(hex));
 }
 
-/* Writes all keys where the first one was, and otherwise the old text. A line that cannot be read
- * is left out, as the next start would fail because of it. */
+/* Copies the old text, and writes all keys at the place of its first key. An invalid line is left
+ * out, because it would make the next start fail. */
 static void write_text(FILE *to, const char *old, const struct seal_keys *keys, time_t now)
 {
 	uint8_t key[CLUSTERKEY_LEN];
-	const char *begin = old; /* of what is not written yet */
+	const char *begin = old; /* start of the text that is not copied yet */
 	size_t n = 0;
 
 	for (const char *line = old; *line; line = end_of(line)) {
@@ -180,14 +180,14 @@ static bool replace(const char *path, const struct stat *like, const char *text)
 	errno = ENAMETOOLONG;
 	if (snprintf(fresh, sizeof(fresh), "%s.new", path) >= (int)sizeof(fresh))
 		return false;
-	/* What an earlier try has left behind is not in use. */
+	/* Remove what an earlier attempt may have left. */
 	unlink(fresh);
 	int fd = open(fresh, O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, 0600);
 	if (fd < 0)
 		return false;
 	bool good = dress(fd, path, like);
 	if (good) {
-		errno = ENOSPC; /* when only a part is written */
+		errno = ENOSPC; /* the error for a short write */
 		good = write(fd, text, len) == (ssize_t)len && fsync(fd) == 0 &&
 		       rename(fresh, path) == 0;
 	}
@@ -215,7 +215,7 @@ static void sync_folder(char *path)
 	close(fd);
 }
 
-/* Reads the file that is there. NULL with the reason. */
+/* Reads the existing file. On failure it returns NULL, with a message in reason. */
 static char *read_old(const char *path, char reason[static KEY_FILE_REASON])
 {
 	struct faults f = {0};

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * key_file: rewrites cluster.key_file after the keys have changed, so that they are the same after
- * a restart.
+ * key_file: rewrites cluster.key_file after the keys have changed, so that a restart loads the same
+ * keys.
  *
- * The file is replaced as a whole or not at all, and keeps its owner, mode and access list.
- * Comments right above a key's line move with the key, and go when the key goes. All keys come
- * where the first one was. Everything else stays where it is.
+ * The file is replaced atomically, and keeps its owner, mode and ACL. Comments directly above a
+ * key's line move with the key, and are removed with it. All keys are written at the place of the
+ * first one. Everything else stays where it is.
  */
 #ifndef DHT_DAEMON_CONF_KEY_FILE_H
 #define DHT_DAEMON_CONF_KEY_FILE_H
@@ -21,10 +21,12 @@
  * the text with secret_free(); NULL when there is no memory. */
 char *key_file_text(const char *old, const struct seal_keys *keys, time_t now);
 
-/* The same from the file as it is now, for somebody who may write it. */
+/* Like key_file_text(), with the old text read from path. It is for a client that may write the
+ * file when dhtd may not. */
 char *key_file_wanted(const char *path, const struct seal_keys *keys);
 
-/* Rewrites the file. 0, or -1 with the reason in words: "dhtd may not write PATH". */
+/* Rewrites the file. Returns 0, or -1 with a message such as "dhtd may not write PATH" in
+ * reason. */
 int key_file_write(
 	const char *path, const struct seal_keys *keys, char reason[static KEY_FILE_REASON]);
 

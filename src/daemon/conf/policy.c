@@ -9,8 +9,8 @@ static uint32_t seconds(uint64_t ms)
 	return (uint32_t)((ms + 999) / 1000);
 }
 
-/* BitTorrent clients are forgotten when they have missed an announce. They are told to announce
- * early enough, however short the longest lifetime is. */
+/* Derives the tracker's TTL and interval. A peer expires once it has missed an announce. If
+ * records.max_ttl is short, the interval is shortened too, so that clients announce in time. */
 static void set_tracker(struct policy *p, const struct config *c)
 {
 	uint32_t interval_s = seconds(c->tracker.interval_ms);
@@ -60,7 +60,7 @@ struct policy policy_of(const struct conf *conf)
 	                                                          c->records.max_providers_per_hash,
 				.grave_ms = c->records.max_ttl_ms,
 			},
-		/* Stored records may take more than the default limit, but not all. */
+		/* Loading stored records may exceed the default limit, up to 3/4 of the memory. */
 		.max_restored = conf_is_written(conf, "records.max_memory") ? 0 : memory / 4 * 3,
 	};
 	set_tracker(&p, c);

@@ -18,13 +18,13 @@
 struct export
 {
 	struct table *table;
-	uint64_t wall_ms, mono_ms; /* the same moment by both clocks */
+	uint64_t wall_ms, mono_ms; /* the start of the export, by both clocks */
 	json_t *origin;            /* for the first item; NULL after that */
 
 	uint32_t partition; /* TABLE_PARTITIONS: all have been read */
 	uint64_t cursor;
 	struct table_item items[ITEMS];
-	size_t at, count; /* the items from at to count are in no page yet */
+	size_t at, count; /* items[at] to items[count - 1] are not in a page yet */
 
 	uint64_t records;
 	uint8_t page[SAVED_PAGE_MAX];

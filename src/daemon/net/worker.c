@@ -27,21 +27,21 @@
  * turn: about 5 ms. */
 #define BATCHES_MAX 16
 
-/* More than the queue of a surplus socket holds; nothing new comes to it. */
+/* Enough batches to drain a surplus socket, which receives no new datagrams. */
 #define SURPLUS_BATCHES_MAX 1024
 
-/* More ticks than it takes to answer all that a lane can hold. */
+/* Enough ticks to answer all requests that a lane can have pending. */
 #define FINISH_TICKS 1024
 
-/* Room for the answers to a batch, and for all that the last request may cause. */
+/* Space for the replies to a batch, plus the most that one more request can produce. */
 #define OUTBOX_CAPACITY (UDP_BATCH + LANE_OUT_MAX)
 
 #define EVENTS_MAX  16
 #define STOP_EVENT  UINT32_MAX
 #define SAVED_EVENT (UINT32_MAX - 1)
 
-/* Another worker can bring this one's deadline nearer, by storing a record that this one has to
- * sweep. To look again after a while costs less than to tell each other. */
+/* The longest sleep. Another worker can move this one's deadline earlier, by storing a record that
+ * this one has to expire. Polling for that is cheaper than waking each other. */
 #define TIMEOUT_MAX_MS 200
 _Static_assert(TIMEOUT_MAX_MS <= HEARTBEAT_IDLE_MAX_MS, "an idle worker looks stuck");
 _Static_assert(2 * TIMEOUT_MAX_MS * 1000 <= PAUSE_MIN_US, "an idle server looks paused");
@@ -56,18 +56,18 @@ struct worker {
 	pthread_t thread;
 	int epoll_fd, stop_fd;
 	_Atomic(bool) stopping;
-	bool leaves; /* when it stops, it leaves new datagrams in the sockets that systemd has */
+	bool leaves; /* see `leave` of worker_ask_stop() */
 	struct udp_buffers udp;
 	size_t request_max; /* bytes */
 	struct latency latency;
 	uint64_t overflows_due_us, netstat_due_us;
-	int64_t netstat; /* netstat_other_losses() when it was last asked */
+	int64_t netstat; /* the last result of netstat_other_losses() */
 };
 
-/* For all workers together: log lines about datagrams that could not be sent. */
+/* Rate limit for log lines about send errors, shared by all workers. */
 static struct log_gate send_gate;
 
-/* For all workers together, too. */
+/* The pause detector, shared by all workers. */
 static struct pause pauses;
 
 static const struct udp_socket *socket_of(const void *owner, uint32_t flow_socket)
@@ -81,13 +81,13 @@ static const struct udp_socket *socket_of(const void *owner, uint32_t flow_socke
 	return &w->parts.out[flow_socket & ~(uint32_t)FLOW_TRACKER];
 }
 
-/* What the flows of a listener's datagrams have as socket. */
+/* Returns the value of struct flow's `socket` for datagrams from this listener. */
 static uint32_t flow_of(const struct worker *w, uint32_t listener)
 {
 	return listener < w->parts.clients ? listener : listener | FLOW_TRACKER;
 }
 
-/* Sends all datagrams, and notes how long the clients have waited for those that are answers. */
+/* Sends the outbox, and records the latency of the replies in it. */
 static void send_out(struct worker *w, const struct now *now)
 {
 	size_t count = w->udp.out.count;
@@ -155,8 +155,7 @@ static void handle(struct worker *w, struct udp_got *g, const struct now *now)
 	answer_client(w, g, now);
 }
 
-/* Makes the processor fetch the parts of the table that the whole batch will need, before they are
- * needed. */
+/* Prefetches into the CPU cache the parts of the table that the batch will need. */
 static void prefetch(struct worker *w)
 {
 	struct span datagrams[UDP_BATCH];
@@ -186,7 +185,8 @@ static void tick_if_due(struct worker *w, const struct now *now)
 	lane_tick(w->parts.lane, now, &w->udp.out);
 }
 
-/* Whether some request of the batch may have waited. The first one is the oldest. */
+/* Whether any request of the batch may have been queued for long. Checking the first, which is the
+ * oldest, is enough. */
 static bool may_have_waited(const struct worker *w, const struct now *now)
 {
 	uint64_t stamp_us = w->udp.count ? udp_stamp_us(&w->udp.got[0]) : 0;
@@ -226,7 +226,7 @@ static size_t serve_batch(struct worker *w, struct udp_socket *in, uint32_t flow
 	else
 		for (size_t i = 0; i < w->udp.count; i++)
 			handle(w, &w->udp.got[i], &now);
-	/* The questions to other servers that these requests cause go out with the answers. */
+	/* Tick now, so that forwarded requests are sent in the same batch as the replies. */
 	tick_if_due(w, &now);
 	send_out(w, &now);
 	if (w->parts.probes && flow_socket == 0)
@@ -234,7 +234,7 @@ static size_t serve_batch(struct worker *w, struct udp_socket *in, uint32_t flow
 	return taken;
 }
 
-/* Returns true when the socket is empty. */
+/* Serves up to BATCHES_MAX batches from one socket. Returns true if the socket is then empty. */
 static bool serve(struct worker *w, uint32_t flow_socket)
 {
 	for (int i = 0; i < BATCHES_MAX; i++)
@@ -243,7 +243,7 @@ static bool serve(struct worker *w, uint32_t flow_socket)
 	return false;
 }
 
-/* Answers what was sent to the workers of an earlier start that had more of them. */
+/* Drains and closes the surplus sockets, which an earlier run with more workers has left. */
 static void serve_surplus(struct worker *w)
 {
 	for (size_t i = 0; i < w->parts.surplus_count; i++) {
@@ -257,9 +257,9 @@ static void serve_surplus(struct worker *w)
 	}
 }
 
-/* Called every OVERFLOWS_EVERY_US, and when the worker stops. Sockets also lose datagrams for other
- * reasons, such as a wrong checksum. Those are counted only for all sockets of the machine
- * together, and are subtracted here. */
+/* Counts receive buffer overflows, every OVERFLOWS_EVERY_US and when the worker stops. A socket's
+ * drop counter also includes other causes, such as checksum errors. The kernel counts those only
+ * for the whole machine, so that number's increase is subtracted. */
 static void count_overflows(struct worker *w, uint64_t mono_us)
 {
 	uint32_t lost = 0;
@@ -307,7 +307,8 @@ static int wait(struct worker *w, struct epoll_event *events, const struct now *
 		storage_await(w->parts.storage, w->parts.index);
 	if (lane_hurries(w->parts.lane))
 		storage_hurry(w->parts.storage);
-	/* This has to come after storage_await(): a write that ended before it wakes nobody. */
+	/* Compute the timeout after storage_await(): a write that completed before that call does
+	 * not wake us. */
 	int timeout = timeout_ms(w, now);
 	heartbeat_tick(&w->heartbeat);
 	urcu_qsbr_thread_offline();
@@ -321,8 +322,8 @@ static bool is_left(const struct worker *w, const struct udp_socket *s)
 	return s->fd < 0 || (w->leaves && s->rests);
 }
 
-/* Serves all sockets; with_left, also those that are left to the next dhtd. Returns true when all
- * are empty. */
+/* Serves all sockets once, and returns true if all are then empty. Sockets that are left to the
+ * next dhtd are included only if with_left is set. */
 static bool serve_all(struct worker *w, bool with_left)
 {
 	bool empty = true;
@@ -349,7 +350,7 @@ static void forget_left(struct worker *w)
 		epoll_ctl(w->epoll_fd, EPOLL_CTL_DEL, w->parts.peer->fd, NULL);
 }
 
-/* Tells clients that still wait for a change what is known of it. */
+/* Sends the current status to clients whose writes are still pending. */
 static void finish(struct worker *w)
 {
 	struct now now = clock_now();
@@ -370,8 +371,8 @@ static void take_event(struct worker *w, uint32_t what)
 		serve(w, what);
 }
 
-/* Answers what was queued when the stop came, and requests that wait for other servers, so that no
- * client that was in time goes without an answer. */
+/* At a stop, answers the queued requests and those that wait for other servers, so that every
+ * request that arrived in time gets a reply. */
 static void drain(struct worker *w)
 {
 	struct now now = clock_now();
@@ -379,7 +380,7 @@ static void drain(struct worker *w)
 	struct epoll_event events[EVENTS_MAX];
 	eventfd_t stop;
 
-	eventfd_read(w->stop_fd, &stop); /* otherwise epoll would never wait again */
+	eventfd_read(w->stop_fd, &stop); /* reset it, or epoll_wait() would always return at once */
 	if (w->leaves)
 		serve_all(w, true);
 	forget_left(w);
@@ -476,8 +477,8 @@ struct worker *worker_start(const struct worker_parts *parts)
 	/* Probes go to the first address. */
 	if (parts->probes)
 		parts->probes->sockets[parts->index] = parts->in[0].fd;
-	/* Clients and other servers do not know listen.max_datagram, so there is always room for
-	 * what every IPv6 path carries. */
+	/* Clients and other servers do not know our listen.max_datagram, so always accept the size
+	 * that fits every IPv6 path. */
 	size_t max = parts->datagram_max, in_max = max > PACKET_MAX ? max : PACKET_MAX;
 	w->request_max = in_max;
 	if (parts->listeners > parts->clients && in_max < TRACKER_DATAGRAM_MAX)
