@@ -358,7 +358,7 @@ static enum MHD_Result check_head(struct MHD_Connection *connection)
 	if (head && head->header_size > HTTP_HEAD_MAX && head->header_size <= CONNECTION_MEMORY)
 		return refuse(connection, 431, TOO_LONG);
 	if (hosts > 1)
-		return refuse(connection, 400, "The request has more than one Host.\n");
+		return refuse(connection, 400, "The request has more than one Host header.\n");
 	if (length && strtoull(length, NULL, 10) > most)
 		return refuse(connection, 413, TOO_LONG);
 	return MHD_YES;
@@ -546,7 +546,7 @@ static int start_all(struct http_server *s, char reason[static HTTP_REASON])
 	s->checks = pthread_create(&s->checker, NULL, check, s) == 0;
 	if (s->checks)
 		return 0;
-	snprintf(reason, HTTP_REASON, "no thread can be started");
+	snprintf(reason, HTTP_REASON, "cannot start a thread for the HTTP server");
 	return DHT_ESYSTEM;
 }
 

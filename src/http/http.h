@@ -114,8 +114,8 @@ bool http_is_foreign(const struct http_request *r);
 /* The response to such a request. An administrator may see it too, for example behind a reverse
  * proxy that passes on the original Host header. */
 #define HTTP_FOREIGN                                                                               \
-	"Web pages of other sites may not ask here. Programs on this machine have to ask for an "  \
-	"IP address or localhost, not for another name.\n"
+	"Requests from web pages of other sites are refused. A program on this machine must use "  \
+	"an IP address or localhost in the URL, not another host name.\n"
 
 /* Whether the response is no longer wanted: the client has closed its side, or the server is
  * stopped. May be called until the request is answered, even after http_stop(). */

@@ -21,15 +21,15 @@ struct fetch_args {
 };
 
 static const struct opt options[] = {
-	{"save", 'o', OPT_TEXT, "FILE", "where to; a folder gets HASH (.)",
+	{"save", 'o', OPT_TEXT, "FILE", "the file or folder to save to (./HASH)",
 		offsetof(struct fetch_args, to), 0, 0, NULL},
-	{"from", 0, OPT_TEXT, "URL", "one machine loads it there, if none has it",
+	{"from", 0, OPT_TEXT, "URL", "download from URL if no machine has the file",
 		offsetof(struct fetch_args, from), 0, 0, NULL},
-	{"list", 0, OPT_TEXT, "LIST", "all files of a list: a file, -, or its hash",
+	{"list", 0, OPT_TEXT, "LIST", "fetch all files of LIST: a path, -, or a hash",
 		offsetof(struct fetch_args, list), 0, 0, NULL},
-	{"wait", 0, OPT_MS, "T", "wait so long until somebody has it",
+	{"wait", 0, OPT_MS, "T", "wait up to T for a machine to have the file",
 		offsetof(struct fetch_args, wait_ms), 0, WAIT_MAX_MS, NULL},
-	{"neighbours", 0, OPT_TEXTS, "NETWORK", "from where (private and own networks)",
+	{"neighbours", 0, OPT_TEXTS, "NETWORK", "networks to fetch from (private and attached)",
 		offsetof(struct fetch_args, neighbours), 0, 0, NULL},
 	{0},
 };
@@ -47,11 +47,11 @@ static bool is_other_hash(const char *text)
 static int parse_hash(const char *text, struct dht_hash *out, struct fault *f)
 {
 	if (dht_hash_parse(text, out) != 0)
-		return fault_set(f, EXIT_USAGE, "notAHash", "sha256:..., or 64 hexadecimal digits",
-			"'%.200s' is not a hash", text);
+		return fault_set(f, EXIT_USAGE, "notAHash",
+			"give sha256:... or 64 hexadecimal digits", "'%.200s' is not a hash", text);
 	if (out->len != 32 || is_other_hash(text))
 		return fault_set(f, EXIT_USAGE, "notSha256",
-			"files can be fetched by their SHA-256 only", "'%.200s' is another hash",
+			"files can be fetched by their SHA-256 only", "'%.200s' is not a SHA-256",
 			text);
 	return 0;
 }
@@ -63,8 +63,8 @@ static int check_args(const struct invocation *v, struct neighbours *near, struc
 	struct dht_hash hash;
 
 	if (given->list && v->argc > 0)
-		return fault_set(f, EXIT_USAGE, "usage", "-o names the folder",
-			"--list takes no further hashes");
+		return fault_set(f, EXIT_USAGE, "usage", "use -o to name the folder",
+			"--list cannot be combined with hashes");
 	if (!given->list && v->argc == 0)
 		return fault_set(f, EXIT_USAGE, "usage", NULL, "no hash is given");
 	for (int i = 0; i < v->argc; i++)
@@ -72,16 +72,17 @@ static int check_args(const struct invocation *v, struct neighbours *near, struc
 			return f->status;
 	if (given->to && strcmp(given->to, "-") == 0)
 		return fault_set(f, EXIT_USAGE, "usage",
-			given->list ? "name a folder" : "name a file",
-			"fetch checks a file first, so it cannot write to standard output");
+			given->list ? "give -o a folder" : "give -o a file name",
+			"fetch cannot write to standard output, because it verifies a file first");
 	if (given->to && v->argc > 1 && !place_is_folder(given->to))
-		return fault_set(f, EXIT_USAGE, "usage", "several files need one",
+		return fault_set(f, EXIT_USAGE, "usage", "to fetch several files, give -o a folder",
 			"%s is not a folder", given->to);
 	if (given->from && v->argc > 1)
-		return fault_set(f, EXIT_USAGE, "usage", "give one hash", "--from names one file");
+		return fault_set(f, EXIT_USAGE, "usage", "give only one hash",
+			"--from is the URL of a single file");
 	if (given->from && !url_name(given->from, origin))
 		return fault_set(f, EXIT_USAGE, "usage", "it has to begin with http:// or https://",
-			"--from names no web address");
+			"the value of --from is not a valid URL");
 	return neighbours_parse(near, &given->neighbours, f);
 }
 
@@ -224,8 +225,9 @@ static int fetch_list(const struct invocation *v, const struct neighbours *near)
 		conf.hash = &hash;
 	}
 	if (conf.url && !conf.hash)
-		return fault_set(&s->console.fault, EXIT_USAGE, "usage", "give the list's hash",
-			"with --list, --from names where the list itself is");
+		return fault_set(&s->console.fault, EXIT_USAGE, "usage",
+			"give --list the list's hash",
+			"with --list, --from is the URL of the list itself");
 	return release_fetch(s, &conf);
 }
 
@@ -238,7 +240,7 @@ static int fetch_run(const struct invocation *v)
 	int status = session_no_base(s, "tells a provider's port");
 
 	if (!fe)
-		status = fault_set(&s->console.fault, EXIT_FAILED, "memory", NULL, "no memory");
+		status = fault_set(&s->console.fault, EXIT_FAILED, "memory", NULL, "out of memory");
 	if (status == 0)
 		status = check_args(v, &near, &s->console.fault);
 	if (status == 0 && given->list) {
@@ -261,9 +263,9 @@ const struct subcommand cmd_fetch = {
 	.operands_max = SUBCOMMAND_OPERANDS,
 	.summary = "get a file or a folder by its hash",
 	.notes = "An existing FILE is replaced, as by cp, once the new one is whole and checked.\n"
-		 "With --list, -o names a folder; dht index makes such lists.\n"
-		 "Behind the command -o is this one: say --output json, or dht -o json fetch.\n"
-		 "Exit status: 0 all are here, 7 some, 5 nobody has it, 1 no right copy was found.",
+		 "With --list, -o names a folder. dht index writes the list of a folder.\n"
+		 "After fetch, -o means --save. For JSON use --output json, or dht -o json fetch.\n"
+		 "Exit status: 0 all files fetched, 7 only some, 5 nobody has it, 1 no valid copy.",
 	.options = {options},
 	.args_size = sizeof(struct fetch_args),
 	.example = "dht fetch sha256:$sum -o model.bin",

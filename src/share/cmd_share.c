@@ -36,24 +36,24 @@
 /* timeout of a lookup; local programs then get 404, and download elsewhere */
 #define DIRECTORY_MS 2000
 #define LOCAL        "127.0.0.1:8480"
-#define HINT_REFUSED "does its dht.conf block a file's hash, or say third_party_put = false?"
+#define HINT_REFUSED "check its dht.conf for a blocked hash, or third_party_put = false"
 
 static const struct opt options[] = {
-	{"to", 0, OPT_TEXTS, "NETWORK", "who may read the files, as 192.0.2.0/24",
+	{"to", 0, OPT_TEXTS, "NETWORK", "a network that may read the files: 192.0.2.0/24",
 		offsetof(struct offer_args, to), 0, 0, NULL},
-	{"listen", 0, OPT_TEXTS, "A:PORT", "where (this machine's address there, 8480)",
+	{"listen", 0, OPT_TEXTS, "A:PORT", "where to listen (own address in --to, port 8480)",
 		offsetof(struct offer_args, listen), 0, 0, NULL},
-	{"neighbours", 0, OPT_TEXTS, "NETWORK", "networks to get files from, for programs here",
+	{"neighbours", 0, OPT_TEXTS, "NETWORK", "networks to fetch from for local programs",
 		offsetof(struct offer_args, neighbours), 0, 0, NULL},
-	{"ttl", 0, OPT_SECONDS, "T", "how long they are known without renewal (30m)",
+	{"ttl", 0, OPT_SECONDS, "T", "lifetime of each announcement (30m)",
 		offsetof(struct offer_args, ttl_s), 1, TTL_MAX_S, NULL},
-	{"wait-for-first", 0, OPT_TEXT, "T", "let one machine pull a layer, and wait for it",
+	{"wait-for-first", 0, OPT_TEXT, "T", "wait up to T while one machine pulls a layer",
 		offsetof(struct offer_args, wait_for_first), 0, 0, NULL},
 	{"config", 0, OPT_TEXT, "FILE", "read the folders and options from FILE too",
 		offsetof(struct offer_args, config), 0, 0, NULL},
-	{"check", 0, OPT_FLAG, NULL, "only say what is wrong with share.conf",
+	{"check", 0, OPT_FLAG, NULL, "check share.conf for errors, and exit",
 		offsetof(struct offer_args, check), 0, 0, NULL},
-	{"print-config", 0, OPT_FLAG, NULL, "only print the settings, and where they are from",
+	{"print-config", 0, OPT_FLAG, NULL, "print each setting and its source, and exit",
 		offsetof(struct offer_args, print_config), 0, 0, NULL},
 	{0},
 };
@@ -73,7 +73,7 @@ static int print_config(const struct offer *o, struct console *c)
 {
 	if (conf_print_values(&o->sources, &o->conf, NULL, c->out) == 0)
 		return EXIT_DONE;
-	return fault_set(&c->fault, EXIT_FAILED, "memory", NULL, "no memory");
+	return fault_set(&c->fault, EXIT_FAILED, "memory", NULL, "out of memory");
 }
 
 /* ---- While it runs ---- */
@@ -123,7 +123,8 @@ static void on_event(void *arg, const struct folders_event *e)
 		return;
 	sh->is_closed = true;
 	console_note(&sh->session->console,
-		"THE SERVICE in dht-share(1) says how to share what its user may not read");
+		"to share files that the service's user may not read, see THE SERVICE in "
+		"dht-share(1)");
 }
 
 /* Starts the finder, which locates files on other machines for this machine's programs. It has its
@@ -188,9 +189,9 @@ static void tell_turned_away(void *arg, const struct ip *client, enum http_refus
 	char text[IP_TEXT_MAX];
 
 	ip_format(client, text);
-	console_note(&sh->session->console, "%s is turned away: %s", text,
-		why == HTTP_FULL          ? "all of share.connections are in use"
-		: why == HTTP_CLIENT_FULL ? "it has all of its share.client_connections"
+	console_note(&sh->session->console, "refused a connection from %s: %s", text,
+		why == HTTP_FULL          ? "the limit share.connections is reached"
+		: why == HTTP_CLIENT_FULL ? "it has reached the limit share.client_connections"
 		: sh->offer->from_file    ? "it is in no network of share.to"
 					  : "it is in no network of --to");
 }
@@ -255,23 +256,22 @@ static int start_service(struct sharing *sh)
 
 	if (err)
 		return fault_set(&c->fault, EXIT_FAILED, "noService",
-			err == DHT_EBUSY ? "is dht share running already? --listen, or "
-					   "share.listen in share.conf, names another "
-					   "address and port"
-					 : NULL,
+			err == DHT_EBUSY
+				? "is dht share running already? Choose another address and port "
+				  "with --listen, or with share.listen in share.conf"
+				: NULL,
 			"%s", reason);
 	if (service_is_local(sh->service))
 		return 0;
 	if (o->listen_count == 0)
 		return fault_set(&c->fault, EXIT_FAILED, "noService",
-			o->from_file
-				? "ss -tlpn says which; share.listen in share.conf names another "
-				  "address and port"
-				: "is dht-share.service running? --listen names another address "
-				  "and port",
-			"another program has " LOCAL);
-	console_note(c, LOCAL " is in use: if that is dht-share.service, it serves the programs "
-			      "on this machine");
+			o->from_file ? "find it with ss -tlpn, or set another address and port "
+				       "with share.listen in share.conf"
+				     : "is dht-share.service running? Choose another address and "
+				       "port with --listen",
+			"another program listens at " LOCAL);
+	console_note(c, LOCAL " is in use: if that is dht-share.service, this machine's programs "
+			      "go on using that service");
 	return 0;
 }
 
@@ -283,8 +283,8 @@ static void tell_unannounced(const struct sharing *sh)
 
 	if (o->conf.to.count > 0 && o->listen_count > 0 && o->place_count == 0)
 		console_note(&sh->session->console,
-			"nobody is told of the files: it listens at no address that the networks "
-			"it serves can reach: %s names one",
+			"the files are not announced: the allowed networks cannot reach any "
+			"address that dht share listens at: choose one with %s",
 			o->from_file ? "share.listen" : "--listen ADDRESS:PORT");
 }
 
@@ -304,15 +304,15 @@ static void tell_places(const struct sharing *sh)
 		prefix_format(&sh->offer->conf.to.v[i], network);
 		if (offer_is_away(sh->offer, i))
 			console_note(c,
-				"this machine has no address in %s now: it also listens there as "
-				"soon as there is one",
+				"this machine has no address in %s now: dht share will listen "
+				"there as soon as it has one",
 				network);
 	}
 	tell_unannounced(sh);
 	if (sh->offer->folder_count == 0)
-		console_note(c, "no folder is shared: share.folders names them");
+		console_note(c, "no folder is shared: add one to share.folders");
 	else if (sh->offer->conf.to.count == 0)
-		console_note(c, "only this machine can get the files: %s lets others",
+		console_note(c, "only this machine can get the files: allow others with %s",
 			is_service ? "share.to = ( \"192.0.2.0/24\" )" : "--to 192.0.2.0/24");
 }
 
@@ -346,7 +346,7 @@ static int tell_directory(struct sharing *sh, int error)
 	}
 	json_t *why = connect_error_json(sh->session, error);
 	console_note(&sh->session->console, "%s: %s: %s",
-		sh->uptake == UPTAKE_CUT_OFF ? "nobody is told of the files"
+		sh->uptake == UPTAKE_CUT_OFF ? "the files are not announced"
 					     : "not all files are announced",
 		reply_text(why, "message"),
 		error == DHT_ERR_REFUSED ? HINT_REFUSED : reply_text(why, "hint"));

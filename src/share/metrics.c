@@ -28,16 +28,18 @@ static void write_files(struct exposition *e, const struct folders_status *s)
 	write_gauge(e, "dht_share_files", "Files in the shared folders.", s->files);
 	write_gauge(
 		e, "dht_share_files_bytes", "Size of the files in the shared folders.", s->bytes);
-	write_gauge(
-		e, "dht_share_hashed_files", "Files that were read, and can be served.", s->hashed);
-	write_gauge(e, "dht_share_hashes", "Different hashes among the files.", s->hashes);
-	write_gauge(e, "dht_share_announced_hashes", "Hashes that the directory has stored.",
+	write_gauge(e, "dht_share_hashed_files", "Files that have been hashed and can be served.",
+		s->hashed);
+	write_gauge(e, "dht_share_hashes", "Distinct hashes among the shared files.", s->hashes);
+	write_gauge(e, "dht_share_announced_hashes",
+		"Hashes of shared files whose announcement the dht servers have stored.",
 		s->announced);
 	exposition_family(e, EXPOSITION_GAUGE, "dht_share_left_out_files",
 		"Files that are not shared, by reason.");
 	for (int i = FOLDERS_UNREADABLE; i < FOLDERS_REASONS; i++)
 		exposition_number(e, "reason", reasons[i], s->left_out[i]);
-	write_gauge(e, "dht_share_hung_mounts", "Mounts that do not answer.", s->hung_mounts);
+	write_gauge(e, "dht_share_hung_mounts",
+		"Mounted file systems in the shared folders that do not respond.", s->hung_mounts);
 }
 
 static void write_traffic(struct exposition *e, struct metrics *m)
@@ -49,10 +51,11 @@ static void write_traffic(struct exposition *e, struct metrics *m)
 	for (int i = 0; i < METRICS_RESULTS; i++)
 		exposition_number(e, "result", results[i], m->counts.requests[i]);
 	exposition_family(e, EXPOSITION_COUNTER, "dht_share_sent_bytes",
-		"Bytes that clients have received, with the HTTP headers.");
+		"Bytes sent to HTTP clients, including headers.");
 	exposition_number(e, NULL, NULL, http_sent(m->served[0]) + http_sent(m->served[1]));
 	exposition_family(e, EXPOSITION_COUNTER, "dht_share_received_bytes",
-		"Bytes loaded by the relay, and by dht fetch for large files in a shared folder.");
+		"Bytes downloaded for container clients (relay), and by dht fetch for large files "
+		"in a shared folder (fetch).");
 	exposition_number(e, "by", "relay", m->counts.relayed_bytes);
 	exposition_number(e, "by", "fetch", m->counts.fetched_bytes);
 }
@@ -96,7 +99,7 @@ static void handle_scrape(void *arg, struct http_request *r)
 		answer_text(r, 403, "text/plain", HTTP_FOREIGN);
 	else if (strcmp(http_path(r), "/metrics") != 0 ||
 		 (strcmp(method, "GET") != 0 && strcmp(method, "HEAD") != 0))
-		answer_text(r, 404, "text/plain", "This address has only GET /metrics.\n");
+		answer_text(r, 404, "text/plain", "This address serves only GET /metrics.\n");
 	else
 		answer_metrics(arg, r);
 }

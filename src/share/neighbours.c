@@ -102,8 +102,9 @@ int neighbours_parse(struct neighbours *n, const struct opt_texts *texts, struct
 		int err = prefix_parse(texts->items[i], &p);
 		if (err)
 			return fault_set(f, EXIT_USAGE, "usage",
-				err == DHT_EINVAL ? "bits after the prefix have to be zero"
-						  : "a network such as 192.0.2.0/24",
+				err == DHT_EINVAL
+					? "the bits after the prefix length have to be zero"
+					: "give a network such as 192.0.2.0/24",
 				"'%.200s' is not a value for --neighbours", texts->items[i]);
 		add(n, &p);
 	}

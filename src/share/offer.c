@@ -121,7 +121,7 @@ static int listen_there(struct offer *o, struct fault *f)
 		return 0;
 	prefix_format(&to->v[0], text);
 	return fault_set(f, EXIT_FAILED, "noAddress",
-		"--listen ADDRESS:PORT names the one that this network reaches",
+		"use --listen ADDRESS:PORT with an address which that network can reach",
 		"this machine has no address in %s", text);
 }
 

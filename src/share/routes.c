@@ -13,8 +13,8 @@
 
 #define BY_HASH "sha256/"
 #define FOREIGN_NAME                                                                               \
-	"This name may be that of another site. Ask for an IP address, or add the name to "        \
-	"share.names.\n"
+	"The host name in this request may belong to another site. Use an IP address in the URL, " \
+	"or add the name to share.names.\n"
 
 static const struct route {
 	const char *path;  /* a prefix if it ends with a slash, otherwise the exact path */
@@ -38,7 +38,7 @@ void routes_text(struct http_request *r, unsigned status, const char *line)
 
 static void refuse_method(struct http_request *r, const char *allow)
 {
-	static const char line[] = "This address does not take this method.\n";
+	static const char line[] = "This method is not allowed for this path.\n";
 	struct http_header header = {"Allow", allow};
 
 	http_answer(r, &(struct http_answer){.status = 405,

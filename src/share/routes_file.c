@@ -163,7 +163,8 @@ static void answer_found(void *arg, int error, const struct finder_answer *found
 	if (found->count > 0) {
 		redirect(w, found);
 	} else if (error != 0) {
-		snprintf(line, sizeof(line), "No directory to ask: %s.\n", dht_strerror(error));
+		snprintf(line, sizeof(line), "The lookup at the dht servers failed: %s.\n",
+			dht_strerror(error));
 		answer_nobody(w, 404, line);
 	} else {
 		if (found->trouble.kind != TROUBLE_NONE)
@@ -171,7 +172,8 @@ static void answer_found(void *arg, int error, const struct finder_answer *found
 		if (found->named > 0)
 			snprintf(line, sizeof(line),
 				"Machines that announced this file: %u. None of them proved that "
-				"it has it; %u are outside the neighbours' networks.\n%s%s",
+				"it has the file; %u are outside the networks of "
+				"share.neighbours.\n%s%s",
 				found->named, found->outside, trouble, *trouble ? ".\n" : "");
 		answer_nobody(w, 404, line);
 	}
@@ -267,7 +269,7 @@ void routes_sha256(const struct routes *routes, struct http_request *r, const ch
 	struct addr client = {0}, local = http_local(r);
 
 	if (!routes_read_hash(rest, w.hash)) {
-		routes_text(r, 400, "This is no SHA-256: it has 64 hexadecimal digits.\n");
+		routes_text(r, 400, "This is not a SHA-256. Give 64 hexadecimal digits.\n");
 		return;
 	}
 	w.is_admitted = behalf && ip_parse(behalf, &client.ip) == 0 &&

@@ -45,7 +45,7 @@ static void refuse(struct http_request *r, unsigned status, const char *code, co
 static bool has_finder(const struct routes *routes, struct http_request *r)
 {
 	if (!routes->finder)
-		refuse(r, 503, "noDirectory", "no directory is configured");
+		refuse(r, 503, "noDirectory", "no dht server is configured");
 	return routes->finder;
 }
 
@@ -104,9 +104,9 @@ void routes_providers(const struct routes *routes, struct http_request *r, const
 	struct question q = {.request = r}, *kept;
 
 	if (dht_hash_parse(rest, &q.hash) != 0) {
-		refuse(r, 400, "malformed", "this is no hash");
+		refuse(r, 400, "malformed", "the path does not end in a valid hash");
 	} else if (!read_max(http_query(r, "max"), &q.max)) {
-		refuse(r, 400, "malformed", "max is a number from 1 to 1000");
+		refuse(r, 400, "malformed", "max has to be a number from 1 to 1000");
 	} else if (has_finder(routes, r)) {
 		kept = malloc(sizeof(*kept));
 		if (!kept) {
@@ -202,7 +202,7 @@ static bool check_names(struct put *p, json_t *root)
 		const char *meant = meant_by(name);
 		size_t shown = strspn(name, plain);
 		if (meant && strcmp(meant, name) != 0)
-			return is_wrong(p, "there is no member \"%.*s\": did you mean \"%s\"?",
+			return is_wrong(p, "unknown field \"%.*s\": did you mean \"%s\"?",
 				shown < 40 ? (int)shown : 40, name, meant);
 	}
 	return true;
@@ -216,7 +216,7 @@ static bool read_hashes(struct put *p, const json_t *list)
 	for (size_t i = 0; i < p->count; i++) {
 		const char *text = json_string_value(json_array_get(list, i));
 		if (!text || dht_hash_parse(text, &p->hashes[i]) != 0)
-			return is_wrong(p, "hashes[%zu] is no hash", i);
+			return is_wrong(p, "hashes[%zu] is not a hash", i);
 	}
 	return true;
 }
@@ -258,8 +258,8 @@ static bool read_put(struct put *p, struct http_request *r)
 
 	if (!root) /* not Jansson's own message, which may quote bytes that are not UTF-8 */
 		is_wrong(p, "the body %s, at line %d, column %d",
-			json_error_code(&error) == json_error_duplicate_key ? "has a member twice"
-									    : "is no JSON",
+			json_error_code(&error) == json_error_duplicate_key ? "has a field twice"
+									    : "is not valid JSON",
 			error.line, error.column);
 	json_decref(root);
 	return ok;
@@ -273,7 +273,7 @@ static void put(const struct routes *routes, struct http_request *r, bool withdr
 	struct put *p;
 
 	if (!own && !prefixes_contain(routes->announcers, routes->announcer_count, &client.ip)) {
-		refuse(r, 403, "refused", "share.announcers does not name this client");
+		refuse(r, 403, "refused", "this client's address is not in share.announcers");
 		return;
 	}
 	if (!type || strncasecmp(type, "application/json", 16) != 0) {

@@ -11,9 +11,11 @@
 void routes_line_refuse(struct http_request *r, unsigned status)
 {
 	routes_text(r, status,
-		status == TALK_LATER    ? "This machine is not ready yet.\n"
-		: status == TALK_PASSED ? "This machine sends the file to another one.\n"
-					: "This machine has nothing of this file for you.\n");
+		status == TALK_LATER
+			? "This machine is not ready to send the file yet. Try again.\n"
+		: status == TALK_PASSED
+			? "This machine is already sending the file to another machine.\n"
+			: "This machine cannot send you this file. Ask another machine.\n");
 }
 
 /* Responds with this JSON text, and frees it. NULL gives 503. */

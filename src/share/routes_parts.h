@@ -5,7 +5,7 @@
 
 #include "share/routes.h"
 
-#define ROUTES_NOTHING "Files are at /sha256/HASH.\n"
+#define ROUTES_NOTHING "Not found. Files are at /sha256/HASH.\n"
 
 /* The handler of a route. rest: the part of the path after the route's prefix. */
 typedef void routes_run(const struct routes *routes, struct http_request *r, const char *rest);

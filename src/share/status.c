@@ -136,6 +136,6 @@ void status_trouble(struct status *s, const struct folders_event *e, uint64_t no
 	else
 		console_warn(s->console, "%s", e->text);
 	if (++budget->used == TROUBLES_MAX)
-		console_warn(s->console,
-			"further troubles are not shown for a minute, if they are of this kind");
+		console_warn(
+			s->console, "further warnings of this kind are suppressed for a minute");
 }

@@ -11,7 +11,7 @@ static const char *const words[] = {
 	[TROUBLE_UNREACHABLE] = "cannot be reached",
 	[TROUBLE_GARBLED] = "answered something that is not HTTP",
 	[TROUBLE_STATUS] = "answered",
-	[TROUBLE_UNPROVED] = "answered without the ETag that proves the file",
+	[TROUBLE_UNPROVED] = "answered without an ETag with the file's hash",
 	[TROUBLE_STOPPED] = "stopped in the middle of the file",
 	[TROUBLE_LIED] = "sent wrong bytes",
 	[TROUBLE_REFUSED] = "closed the connection without an answer",
@@ -42,8 +42,10 @@ const char *trouble_hint(const struct trouble *t)
 		                               : "is that machine up?";
 	case TROUBLE_REFUSED:
 		return t->code ? NULL
-		               : "does its --to, or share.to, have this machine? Its log says why";
-	case TROUBLE_FULL: return "share.connections and share.client_connections there allow more";
+		               : "check that its --to or share.to includes this machine. Its log "
+		                 "has the reason";
+	case TROUBLE_FULL:
+		return "raise share.connections or share.client_connections on that machine";
 	default: return NULL;
 	}
 }

@@ -152,7 +152,7 @@ class Share(unittest.TestCase):
         first.machine.put('share: { folders = ( "/root/models" ); };\n',
                           "/etc/dht/share.conf.d/zz.conf")
         first.type("systemctl", "restart", "dht-share")
-        lab.wait_for(lambda: "THE SERVICE in dht-share(1) says" in
+        lab.wait_for(lambda: "may not read, see THE SERVICE in dht-share(1)" in
                      first.type("journalctl", "-u", "dht-share").stdout, "the hint")
         block, = [block for block in manual.blocks("dht-share.1") if "[Service]" in block.text]
         first.machine.put(block.text, "/etc/systemd/system/dht-share.service.d/folders.conf")

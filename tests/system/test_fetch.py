@@ -29,9 +29,9 @@ FLAWS = ((provider.Silent, "stopped"),
          (provider.Long, "sent wrong bytes"),
          (provider.Missing, "answered 404"),
          (provider.Elsewhere, "answered 307"),
-         (provider.Packed, "sent it compressed"),
-         (provider.Endless, "did not say how long it is"),
-         (provider.Boasting, "there is no room for that"))
+         (provider.Packed, "sent the file compressed"),
+         (provider.Endless, "sent no Content-Length"),
+         (provider.Boasting, "but the disk has too little free space for that"))
 
 
 class Fetch(lab.FolderTest):
@@ -341,7 +341,7 @@ class Fetch(lab.FolderTest):
         wrong, stuck = self.offer(provider.Wrong), self.offer(provider.Stuck)
         wrong.length = 1
         self.shortest_first(wrong, stuck)
-        self.fails(1, "nobody could deliver it", self.hash)
+        self.fails(1, "no machine could deliver the file", self.hash)
         self.assertEqual((self.folder / f"{self.hash}.part").read_bytes(), self.data[:SMALL // 2])
 
     def test_a_liar_is_asked_last_for_the_next_file(self):
@@ -402,7 +402,7 @@ class Fetch(lab.FolderTest):
         for left in (b"x" * 1000, b"x" * (SMALL + 1000), self.data + b"x"):
             (self.folder / f"{self.hash}.part").write_bytes(left)
             run = self.gets(self.hash, "-o", "a")
-            self.assertIn("sent what does not fit the part that was here", run.stderr)
+            self.assertIn("sent bytes that do not match the partial file on the disk", run.stderr)
             self.is_here("a")
             (self.folder / "a").unlink()
         self.assertEqual(one.gets()[-1], 0)
@@ -435,8 +435,8 @@ class Fetch(lab.FolderTest):
     def test_places_that_do_not_take_it(self):
         one = self.offer()
         self.fails(1, "cannot write none/a: No such file or directory", self.hash, "-o", "none/a")
-        self.fails(1, "/dev/null is no regular file", self.hash, "-o", "/dev/null")
-        self.fails(2, "name a file", self.hash, "-o", "-")
+        self.fails(1, "/dev/null is not a regular file", self.hash, "-o", "/dev/null")
+        self.fails(2, "give -o a file name", self.hash, "-o", "-")
         (self.folder / self.hash).mkdir()
         run = self.fetch(self.hash)
         self.assertEqual(run.returncode, 1)

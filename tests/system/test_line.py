@@ -206,11 +206,11 @@ class Line(LineTest):
         misled = [one for one in (victim, last) if one.part.read_bytes()[:HALF] == bytes(HALF)]
         web.rest.set()
         head.finish()
-        self.assertIn("does not fit the part that was here", culprit.finish())
+        self.assertIn("do not match the partial file on the disk", culprit.finish())
         for one in (victim, last):
             notes = one.finish()
             if one in misled:
-                self.assertRegex(notes, "wrong bytes|does not fit")
+                self.assertRegex(notes, "wrong bytes|do not match")
 
     def test_what_lands_outside_the_shared_folder_is_not_passed_on(self):
         web, (head,) = self.line(1)

@@ -125,13 +125,14 @@ class Providers(Machines):
         fetches = {self.start_fetch(name): say for name, say in (
             (silent, f"{GONE}.1:{PORT} did not answer in time: is that machine up"),
             (closed, f"{THERE}:81 cannot be reached (Connection refused): is dht share running"),
-            (self.hash, f"{THERE}:{PORT} closed the connection without an answer: does its --to"))}
+            (self.hash, f"{THERE}:{PORT} closed the connection without an answer: "
+                        "check that its --to"))}
         for process, say in fetches.items():
             status, errors = self.finish(process)
             self.assertEqual(status, 6, errors)
             self.assertIn(say, errors)
-        log = sharer.says(f"{HERE} is turned away: it is in no network of share.to\n")
-        self.assertEqual(log.count("turned away"), 1, log)
+        log = sharer.says(f"refused a connection from {HERE}: it is in no network of share.to\n")
+        self.assertEqual(log.count("refused a connection"), 1, log)
 
     def test_a_late_proof_counts(self):
         """For the next request, which may be for another file."""
@@ -154,7 +155,8 @@ class Providers(Machines):
         process = self.start_fetch(self.hash)
         self.assertEqual(process.stderr.readline(),
                          f"dht: {THERE}:{PORT} has too many connections: waiting\n")
-        sharer.says(f"{HERE} is turned away: it has all of its share.client_connections\n")
+        sharer.says(f"refused a connection from {HERE}: it has reached the limit "
+                    "share.client_connections\n")
         for connection in held:
             connection.close()
         self.assertEqual(self.finish(process), (0, ""))

@@ -171,7 +171,7 @@ class Fetch(ReleaseTest):
         fill(self.target, {"weights": bytes(LARGE), "many/0/0": b"x", "mine": b"stays"})
         (self.target / "many/0/0").chmod(0o600)
         (self.target / "run").chmod(0o644)
-        self.assertIn("2 new, 50 B loaded", self.fetch(name).stdout)
+        self.assertIn("2 new, 50 B downloaded", self.fetch(name).stdout)
         self.assertEqual(self.served(), once + 1)
         self.assertEqual((self.target / "many/0/0").stat().st_mode & 0o777, 0o600)
         (self.target / "mine").unlink()
@@ -229,7 +229,7 @@ class Fetch(ReleaseTest):
         run = lab.dht("-S", self.server.address, "fetch", "--list", "-", "-o", self.target,
                       stdin=f"{one.hash}  file\n")
         self.assertEqual((run.returncode, one.requests), (7, []))
-        self.assertIn("only outside of the networks", run.stderr)
+        self.assertIn("are outside the allowed networks", run.stderr)
 
     def test_no_directory(self):
         run = lab.dht("-S", lab.address(), "fetch", "--list", "-", "-o", self.target,

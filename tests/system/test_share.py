@@ -127,18 +127,18 @@ class Share(ShareTest):
         self.assertTrue(answer.endswith(b"\r\n\r\none"), answer)
         self.assertEqual(sharer.stop()[0], 0)
         sharer = self.share(self.folder)
-        sharer.says("only this machine can get the files: --to 192.0.2.0/24 lets others")
+        sharer.says("only this machine can get the files: allow others with --to 192.0.2.0/24")
 
     def test_one_of_two_networks_is_away(self):
         self.serve()
         self.share("--to", NETWORK, "--to", "198.51.100.0/24", self.folder).says(
-            "this machine has no address in 198.51.100.0/24 now: it also listens there as soon as "
-            "there is one\n")
+            "this machine has no address in 198.51.100.0/24 now: dht share will listen there as "
+            "soon as it has one\n")
 
     def test_two_at_a_time(self):
         self.serve()
         self.share("--to", NETWORK, self.folder).says("sharing")
-        self.refuses(1, "another program has 127.0.0.1:8480", self.folder)
+        self.refuses(1, "another program listens at 127.0.0.1:8480", self.folder)
         self.refuses(1, f"{PLACE}: Address already in use", "--to", NETWORK, self.folder)
         other = self.share("--to", NETWORK, "--listen", f"{ADDRESS}:81", self.folder / "one")
         other.says("127.0.0.1:8480 is in use: if that is dht-share.service")
@@ -147,7 +147,7 @@ class Share(ShareTest):
 
     def test_the_directory_is_away(self):
         sharer = self.share("--to", NETWORK, self.folder)
-        found = sharer.says("nobody is told of the files: 127.0.0.1:8470 cannot be reached")
+        found = sharer.says("the files are not announced: 127.0.0.1:8470 cannot be reached")
         self.assertNotIn("sharing", found)
         self.serve()
         sharer.says("sharing 2 files\n")
@@ -161,13 +161,13 @@ class Share(ShareTest):
         server = self.serve(records={"blocked_file": str(blocked)})
         sharer = self.share("--to", NETWORK, self.folder)
         found = sharer.says("not all files are announced: 127.0.0.1:8470 refuses this request: "
-                            "does its dht.conf block")
+                            "check its dht.conf for a blocked hash")
         self.assertNotIn("nobody", found)
         lab.wait_for(lambda: self.providers(self.folder / "one") == [PLACE], "the other file")
         self.assertEqual(self.providers(self.folder / "two"), [])
         server.stop()
         (self.folder / "three").write_text("three")
-        sharer.says("nobody is told of the files: ")
+        sharer.says("the files are not announced: ")
 
     def test_a_silent_directory_keeps_nobody_waiting(self):
         """containerd and Nix then go on to where they would have gone without dht."""
@@ -181,7 +181,8 @@ class Share(ShareTest):
         with lab.within("ten requests while the directory is silent", 8):
             for path in paths * 5:
                 self.assertIn(b" 404 ", self.get(path))
-        self.assertIn(b"No directory to ask: no answer in time.", self.get(paths[1]))
+        self.assertIn(b"The lookup at the dht servers failed: no answer in time.",
+                      self.get(paths[1]))
         server.process.send_signal(signal.SIGCONT)
         lab.wait_for(lambda: b"Nobody has announced this file." in self.get(paths[1]),
                      "the directory's answer")
@@ -220,8 +221,9 @@ class Share(ShareTest):
         for served, address in (("198.51.100.0/24", "0.0.0.0"), (NETWORK, "[::]"),
                                  (NETWORK, "127.0.0.1")):
             sharer = self.share("--to", served, "--listen", f"{address}:8480", self.folder)
-            sharer.says("nobody is told of the files: it listens at no address that the networks "
-                        "it serves can reach: --listen ADDRESS:PORT names one\n")
+            sharer.says("the files are not announced: the allowed networks cannot reach any "
+                        "address that dht share listens at: choose one with --listen "
+                        "ADDRESS:PORT\n")
             sharer.says("sharing 2 files\n")
             self.assertEqual(self.providers(self.folder / "one"), [])
             self.assertEqual(sharer.stop()[0], 0)

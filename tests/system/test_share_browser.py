@@ -107,7 +107,7 @@ class Browser(lab.FolderTest):
     def test_a_name_that_leads_here(self):
         """The other site's name has got our address, so the browser takes us for that site."""
         text = self.browse(f"http://{NAME}:8480/v1/providers/{SHA256}")
-        self.assertIn("Web pages of other sites may not ask here.", text)
+        self.assertIn("Requests from web pages of other sites are refused.", text)
         text = self.browse(f"http://{self.share}:8480/v1/providers/{SHA256}")
         self.assertIn(SHA256, text)
 

@@ -147,7 +147,7 @@ class Web(WebTest):
         for more in ({"Host": "evil.example"}, {"Origin": "http://evil.example"}):
             status, _, text = ask(self.server, **more)
             self.assertEqual(status, 403, more)
-            self.assertIn("ask for an IP address or localhost", text)
+            self.assertIn("must use an IP address or localhost", text)
 
     def test_the_machines_own_name(self):
         """Debian gives it a loopback address, and a Prometheus on the machine asks by it."""

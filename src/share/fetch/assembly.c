@@ -13,7 +13,7 @@ static const struct addr nobody; /* stands for the provider of bytes from an ear
 
 /* ---- A file as the sink ---- */
 
-const char assembly_no_room[] = "there is no room for that";
+const char assembly_no_room[] = "the disk has too little free space for that";
 
 static const char *file_expect(void *arg, uint64_t total)
 {

@@ -26,8 +26,8 @@
 
 /* Where the bytes go. The sink gets them before they are verified. */
 struct assembly_sink {
-	/* A provider says that the file has `total` bytes. NULL: its bytes are welcome. Otherwise
-	 * why not, to follow "says that it has 3 MiB, and"; static. */
+	/* Called when a provider reports that the file has `total` bytes. Returns NULL to accept,
+	 * or a static reason that continues "reports a file size of 3 MiB, but". */
 	const char *(*expect)(void *arg, uint64_t total);
 	/* Stores the next bytes, at offset `at`. May block. Returns 0, or -1 with errno. */
 	int (*add)(void *arg, uint64_t at, const void *data, size_t len);

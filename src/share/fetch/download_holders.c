@@ -40,7 +40,7 @@ static enum download_end blame(struct download *d)
 
 	addr_format(&d->source, at);
 	snprintf(d->trouble, sizeof(d->trouble), "%s sent %s", at,
-		unknown ? "what does not fit the part that was here"
+		unknown ? "bytes that do not match the partial file on the disk"
 		: sure  ? "wrong bytes"
 			: "wrong bytes, or a provider before it did");
 	if (sure || (!unknown && !d->hurried))

@@ -249,8 +249,9 @@ enum download_end member_spoiled(struct download *d)
 
 	snprintf(d->trouble, sizeof(d->trouble), "%s",
 		assembly_begins_unknown(&d->assembly)
-			? "what came through the line does not fit the part that was here"
-			: "a machine in the line sent wrong bytes");
+			? "other fetching machines sent bytes that do not match the partial file "
+			  "on the disk"
+			: "one of the machines that pass this file on sent wrong bytes");
 	d->note(d->arg, d->trouble);
 	m->spoiled_line = m->watch.ticket.place.line;
 	m->spoiled++;

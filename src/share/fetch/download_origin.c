@@ -57,7 +57,8 @@ static enum download_end start_over(struct download *d, const char *name)
 	enum line_role role = d->line.status.role;
 
 	snprintf(d->trouble, sizeof(d->trouble), "%s sent %s", name,
-		sure ? "a file with another hash" : "what does not fit the part that was here");
+		sure ? "a file with another hash"
+		     : "bytes that do not match the partial file on the disk");
 	member_become(d, LINE_JOINING);
 	if (assembly_rewind(a, 0) != 0) {
 		d->error = errno;

@@ -43,10 +43,10 @@ static int nobody_fault(const struct download *d, struct fault *f)
 		return fault_set(f, EXIT_NOT_FOUND, "nobody", NULL, "nobody has %s", hash);
 	if (a->outside == a->named)
 		return fault_set(f, EXIT_NOT_FOUND, "notNear",
-			"--neighbours NETWORK allows others; dht get lists them",
-			"%s is only outside of the networks that files may come from", hash);
+			"list them with dht get, and allow their network with --neighbours",
+			"all machines that have %s are outside the allowed networks", hash);
 	return fault_set(f, EXIT_NO_ANSWER, "noProvider", trouble_hint(&a->trouble),
-		"no machine that has announced %s answers as it should: %s", hash,
+		"none of the machines that announced %s serves it: %s", hash,
 		a->trouble.kind == TROUBLE_NONE ? "none has announced a port"
 						: trouble_format(&a->trouble, text));
 }
@@ -70,8 +70,8 @@ static int complete(struct fetcher *fe, const char *name)
 		return fault_set(f, EXIT_FAILED, "file", NULL, "cannot write %s: %s", name,
 			strerror(d->error));
 	default:
-		return fault_set(f, EXIT_FAILED, "undelivered", NULL, "nobody could deliver it: %s",
-			d->trouble);
+		return fault_set(f, EXIT_FAILED, "undelivered", NULL,
+			"no machine could deliver the file: %s", d->trouble);
 	}
 }
 

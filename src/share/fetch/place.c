@@ -55,12 +55,12 @@ int place_find(struct place *p, const char *to, const char *hash, struct fault *
 		return errno == ENOENT ? 0 : write_fault(p, errno, f);
 	if (S_ISLNK(st.st_mode))
 		return fault_set(f, EXIT_FAILED, "file", NULL,
-			"%s is a link to a file that is not there", p->name);
+			"%s is a symbolic link to a file that does not exist", p->name);
 	if (S_ISDIR(st.st_mode))
 		return write_fault(p, EISDIR, f);
 	if (!S_ISREG(st.st_mode))
 		return fault_set(f, EXIT_FAILED, "file", NULL,
-			"%s is no regular file, and is not replaced", p->name);
+			"%s is not a regular file, so it is not replaced", p->name);
 	return 0;
 }
 

@@ -180,11 +180,11 @@ static const char *sink_expect(void *arg, uint64_t total)
 	bool lies = finder_lies(r->all->conf.finder, &r->download.source);
 
 	if (r->job.is_manifest && total > MANIFEST_MAX)
-		return "that is too much for a manifest";
+		return "that is too large for a container manifest";
 	if (lies && (r->answered || total > WINDOW_SIZE))
-		return "it has sent wrong bytes before";
+		return "is not trusted because it has sent wrong bytes before";
 	if (!believe(r, total))
-		return "another provider has said otherwise";
+		return "another provider has reported a different size";
 	r->answer_ms = lies || r->job.is_manifest ? CLOCK_NEVER : clock_ms() + RELAY_LEAD_MS;
 	return NULL;
 }

@@ -54,23 +54,24 @@ static bool accept_answer(struct transfer *t)
 	if (status != 200 && (status != 206 || a->size == 0))
 		return complain_of(t, CURLE_OK);
 	if (t->client && !head->admits)
-		return complain(t, " does not say whether the other machine that asks may have it");
+		return complain(
+			t, " did not confirm that the requesting machine may read the file");
 	if (status == 206 && (!head->has_range || head->first != a->size))
-		return complain(t, " sent another part than was asked for");
+		return complain(t, " sent a different byte range than requested");
 	/* Only providers must pass the next two checks. A web server may send a .gz file with
 	 * Content-Encoding, and may not know the length. */
 	if (head->encoded && !t->url)
-		return complain(t, " sent it compressed");
+		return complain(t, " sent the file compressed, which is not supported");
 	if (length == UINT64_MAX && !t->url)
-		return complain(t, " did not say how long it is");
+		return complain(t, " sent no Content-Length");
 	t->skip = status == 200 ? a->size : 0;
 	t->total = length == UINT64_MAX ? 0 : length + (status == 206 ? a->size : 0);
 	if (t->expected != 0 && t->total != t->expected)
-		return complain(t, " has a file of another size");
+		return complain(t, " reports a different file size than expected");
 	t->refusal = a->sink.expect(a->sink.arg, t->total);
 	text_bytes(t->total, size);
 	if (t->refusal)
-		return complain(t, " says that it has %s, and %s", size, t->refusal);
+		return complain(t, " reports a file size of %s, but %s", size, t->refusal);
 	assembly_begin(a, &t->from);
 	return t->accepted = true;
 }

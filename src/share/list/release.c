@@ -328,7 +328,7 @@ static int make_items(struct release *r)
 	r->items = calloc(r->sums.count + 1, sizeof(*r->items));
 	if (!files || !r->items) {
 		free(files);
-		fault_set(r->fault, EXIT_FAILED, "memory", NULL, "no memory for the list");
+		fault_set(r->fault, EXIT_FAILED, "memory", NULL, "out of memory for the list");
 		return EXIT_FAILED;
 	}
 	for (size_t i = 0; i < r->sums.count; i++) {
@@ -443,7 +443,7 @@ static json_t *tell_missing(const struct release *r, size_t *count)
 	json_t *list = json_array();
 
 	for (const struct item *it = r->items; it < r->items + r->count; it++) {
-		const char *why = it->why ? it->why : "no memory";
+		const char *why = it->why ? it->why : "out of memory";
 		if (it->is_there)
 			continue;
 		++*count;
@@ -480,7 +480,7 @@ static int finish(struct release *r)
 	}
 	text_bytes(r->bytes, bytes);
 	if (!console_json(c))
-		console_line(c, "%s has %zu of %zu files: %zu new, %s loaded", r->conf->folder,
+		console_line(c, "%s has %zu of %zu files: %zu new, %s downloaded", r->conf->folder,
 			there, r->files, r->fetched, bytes);
 	return render_document(c,
 		json_pack("{s:I, s:I, s:I, s:o}", "files", (json_int_t)r->files, "new",
@@ -508,7 +508,7 @@ int release_fetch(struct session *s, const struct release_conf *conf)
 	struct release *r = calloc(1, sizeof(*r));
 
 	if (!r)
-		return fault_set(&s->console.fault, EXIT_FAILED, "memory", NULL, "no memory");
+		return fault_set(&s->console.fault, EXIT_FAILED, "memory", NULL, "out of memory");
 	r->conf = conf;
 	r->session = s;
 	r->fault = &s->console.fault;

@@ -239,7 +239,8 @@ static void a_file_from_nowhere(void **state)
 	assert_non_null(strstr(get("/sha256/" NOWHERE), "announced this file: 2."));
 	has("192.0.2.7:8480 answered 403.\n");
 	has("HTTP/1.1 404 ");
-	assert_string_equal(get("/sha256/" BROKEN), "No directory to ask: no answer in time.\n");
+	assert_string_equal(get("/sha256/" BROKEN),
+		"The lookup at the dht servers failed: no answer in time.\n");
 	has("HTTP/1.1 404 ");
 }
 
@@ -412,10 +413,10 @@ static void a_body_is_honoured_or_its_fault_is_named(void **state)
 		{WITH("\"ip\":\"192.0.2.7\""), " 403 ", "that the request comes from"},
 		{WITH("\"ip\":7"), " 400 ", "an IP address"},
 		{WITH("\"ttlSeconds\":\"1m\""), " 400 ", "ttlSeconds\\\" has to be a whole"},
-		{WITH("\"port\":81"), " 400 ", "a member twice"},
-		{"{\"hashes\":[\"00\",\"x\"],\"port\":80}", " 400 ", "hashes[1] is no hash"},
+		{WITH("\"port\":81"), " 400 ", "a field twice"},
+		{"{\"hashes\":[\"00\",\"x\"],\"port\":80}", " 400 ", "hashes[1] is not a hash"},
 		{"{\"hashes\":[\"00\"]}", " 400 ", "port\\\" has to be"},
-		{"{\n\xff", " 400 ", "no JSON, at line 2"},
+		{"{\n\xff", " 400 ", "not valid JSON, at line 2"},
 		{WITH("\"ip\":\"127.0.0.1\""), " 200 ", "stored"},
 	};
 

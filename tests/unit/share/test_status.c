@@ -114,7 +114,7 @@ static void only_the_first_troubles_are_printed(void **state)
 		lines++;
 	assert_int_equal(lines, 23);
 	assert_memory_equal(text, "dht: a/b: Permission denied\n", 28);
-	assert_non_null(strstr(text, "\ndht: further troubles are not shown"));
+	assert_non_null(strstr(text, "\ndht: further warnings of this kind are suppressed"));
 	assert_non_null(strstr(text, "\ndht: c: a link\ndht: a/b: Permission denied\n"));
 	free(text);
 }
