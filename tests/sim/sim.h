@@ -58,18 +58,22 @@
  *     silence       a request, WANT or WATCH got no answer though nothing was wrong
  *     deaf          in a calm run a client watches a hash for seconds, and an owner does not know
  *     slow          in a calm run a server is not complete 15 s after the last one came or went
- *     echo          a server sent one subscription the same change twice, or answered one WANT
- * twice agreement     live servers differ about who is a member, some time after healing unfinished
- * repair has not ended, some time after healing copies        an acknowledged record is on fewer
- * servers than should own it storm         a server sends too many datagrams unasked restless an
- * idle server sends too many datagrams amplification a server sent more to an unproven address than
- * had come from there harmed        a corrupted envelope, or one with a forged sender, had an
- * effect replay        one envelope had its effect twice accusation    a server that was itself
- * stalled suspects others at once dream         a server believes that it was stalled, and it was
- * not early         a server acknowledged a change before enough servers had it, or a WATCH before
- * an owner had limit         there are more records, members or watchers than the limits allow
+ *     echo          a server sent a subscription one change twice, or answered a WANT twice
+ *     agreement     live servers differ about who is a member, some time after healing
+ *     unfinished    repair has not ended, some time after healing
+ *     copies        an acknowledged record is on fewer servers than should own it
+ *     storm         a server sends too many datagrams unasked
+ *     restless      an idle server sends too many datagrams
+ *     amplification a server sent more to an unproven address than had come from there
+ *     harmed        a corrupted envelope, or one with a forged sender, had an effect
+ *     replay        one envelope had its effect twice
+ *     accusation    a server that was itself stalled suspects others at once
+ *     dream         a server believes that it was stalled, and it was not
+ *     early         a server acknowledged a change before enough servers had it, or a WATCH
+ *                   before an owner had
+ *     limit         there are more records, members or watchers than the limits allow
  *     spinning      a server wants to be called again and again, and time stands still
- *     unread        a server cannot read back a disk that nobody has damaged
+ *     unread        a server cannot load a disk that was not damaged
  *     unsaved       after healing a server's disk lacks something that its table has
  *     status        a server sends an impossible reply
  *
