@@ -39,7 +39,7 @@ static const char *take_key(const char *line, void *list)
 	if (!wrong && l->count == CLIENT_KEYS_MAX)
 		wrong = "too many keys";
 	if (!wrong && has_name(l, &key))
-		wrong = "the name is there twice";
+		wrong = "the name is listed twice";
 	if (!wrong) {
 		to->name_len = key.name_len;
 		memcpy(to->name, key.name, key.name_len);

@@ -30,7 +30,7 @@ static const char *take_line(const char *line, void *user)
 	if (keys->count == SEAL_KEYS_MAX)
 		wrong = "too many keys: at most 8 can be in use";
 	else if (has_id(keys, k.id))
-		wrong = "the key is there twice, or has the id of another one";
+		wrong = "the key is listed twice, or has the same id as another key";
 	else
 		keys->key[keys->count++] = k;
 	sodium_memzero(&k, sizeof(k));
@@ -45,7 +45,7 @@ int cluster_keys_read(const char *file, struct place at, const char *setting,
 
 	if (err == 0 && keys->count == 0) {
 		faults_add(f, (struct place){.file = file}, setting,
-			"there is no key in it (dhtctl keygen makes one)");
+			"the file has no key (dhtctl keygen generates one)");
 		err = DHT_EMALFORMED;
 	}
 	if (err)

@@ -17,18 +17,18 @@ const char cmdline_help[] =
 	"The daemon of dht: answers who has which hash. Stays in the foreground.\n"
 	"\n"
 	"  -c, --config FILE    read FILE instead of " CMDLINE_DEFAULT_FILE "\n"
-	"      --check          say what is wrong with the configuration and the records\n"
+	"      --check          check the configuration and the stored records, and exit\n"
 	"      --print-config   print the settings in effect, and exit\n"
-	"      --control SOCKET the socket for dhtctl, instead of the file's; \"\": none\n"
-	"      --log-level L    instead of the file's: error, warning, notice, info or\n"
+	"      --control SOCKET override control.socket; \"\" means no socket\n"
+	"      --log-level L    override log.level: error, warning, notice, info or\n"
 	"                       debug\n"
-	"      --set S=VALUE    a setting, instead of the file's, as in\n"
-	"                       --set listen.address=192.0.2.11; any number of them\n"
+	"      --set S=VALUE    override a setting, as in\n"
+	"                       --set listen.address=192.0.2.11; may be repeated\n"
 	"  -V, --version        print the version, and exit\n"
 	"  -h, --help           print this, and exit\n"
 	"\n"
-	"SIGHUP reads the configuration again; 'dhtctl reload' does so too, and says\n"
-	"what came of it. SIGTERM and SIGINT stop it cleanly, SIGUSR1 logs its\n"
+	"SIGHUP reloads the configuration; 'dhtctl reload' does so too, and prints\n"
+	"the result. SIGTERM and SIGINT stop dhtd cleanly, SIGUSR1 logs its\n"
 	"counters.\n"
 	"Exit status: 0 done, 1 failed, 2 usage, 8 records unusable, 78 bad\n"
 	"configuration.\n"
@@ -76,7 +76,7 @@ static int take_option(struct cmdline *o, int c, const char *word, char *error)
 	case OPT_CONTROL: o->control = optarg; return 0;
 	case OPT_SET:
 		if (o->set_count == CMDLINE_SETS_MAX) {
-			snprintf(error, CMDLINE_ERROR_MAX, "--set: more than %d of them",
+			snprintf(error, CMDLINE_ERROR_MAX, "--set: given more than %d times",
 				CMDLINE_SETS_MAX);
 			return DHT_EINVAL;
 		}

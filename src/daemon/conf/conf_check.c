@@ -142,8 +142,9 @@ static void check_port(const struct conf *conf, const char *a, const char *b, st
 	const char *sooner = later == a ? b : a;
 	/* The reply ports may be 0, so suggest that. */
 	bool optional = setting_find(later)->min == 0;
-	faults_add(f, conf_place(conf, later), later, "%" PRIu64 " is %s already%s",
-		number(conf, later), sooner, optional ? "; 0 means the port that was asked" : "");
+	faults_add(f, conf_place(conf, later), later, "%" PRIu64 " is already used by %s%s",
+		number(conf, later), sooner,
+		optional ? "; with 0, replies use the port that received the request" : "");
 }
 
 static void check_addresses(const struct conf *conf, struct faults *f)
@@ -162,7 +163,7 @@ static void check_addresses(const struct conf *conf, struct faults *f)
 			continue;
 		ip_format(&more->v[i], text);
 		faults_add(f, conf_place(conf, setting), setting,
-			"%s is there twice, or is listen.address", text);
+			"%s is listed twice, or equals listen.address", text);
 	}
 }
 
@@ -176,7 +177,7 @@ static void check_socket(const struct conf *conf, struct faults *f)
 
 	if (lstat(conf->c.control.socket, &st) == 0 && !S_ISSOCK(st.st_mode))
 		faults_add(f, conf_place(conf, setting), setting,
-			"%s is there and is no socket: remove it, or name another file",
+			"%s exists and is not a socket: remove it, or name another file",
 			conf->c.control.socket);
 	else if (strlen(conf->c.control.socket) > max)
 		faults_add(f, conf_place(conf, setting), setting,
@@ -210,11 +211,11 @@ static void check_password(
 		 (len >= crypto_pwhash_STRBYTES ||
 			 crypto_pwhash_str_needs_rehash(conf->password, crypto_pwhash_OPSLIMIT_MIN,
 				 crypto_pwhash_MEMLIMIT_MIN) < 0))
-		faults_add(f, at, setting, "looks like an Argon2 hash, but is none");
+		faults_add(f, at, setting, "starts like an Argon2 hash, but is not a valid one");
 	else if (secret_is_hash(conf->password) && hash_cost(conf->password) > HASH_COST_MAX)
 		faults_add(f, at, setting,
-			"the hash costs too much to check: m times t is above %u (dhtctl "
-			"hash-password makes one that does not)",
+			"the hash costs too much to check: Argon2's m times t is above %u (use "
+		        "dhtctl hash-password)",
 			HASH_COST_MAX);
 }
 
@@ -257,7 +258,7 @@ static void find_password(struct conf *conf, const char *credentials, struct fau
 	char *credential = find_credential(credentials, CONF_CREDENTIAL);
 
 	if (plain && in_file) {
-		faults_add(f, file_at, "password_file", "must not be set beside password");
+		faults_add(f, file_at, "password_file", "must not be set together with password");
 	} else if (plain) {
 		conf->password = strdup(conf->c.password);
 		if (conf->password)
@@ -325,8 +326,9 @@ static void check_announced(const struct conf *conf, struct faults *f)
 		int64_t moved = (int64_t)(others[i] + a->port) - (int64_t)conf->c.listen.peer_port;
 		if (moved < 1 || moved > UINT16_MAX)
 			faults_add(f, conf_place(conf, setting), setting,
-				"with port %u for %u, port %u would be %d", a->port,
-				(unsigned)conf->c.listen.peer_port, (unsigned)others[i],
+				"public port %u for port %u would shift port %u to %d, which is "
+			        "out of range",
+				a->port, (unsigned)conf->c.listen.peer_port, (unsigned)others[i],
 				(int)moved);
 	}
 }
@@ -364,7 +366,7 @@ static void check_tracker(const struct conf *conf, struct faults *f)
 		return;
 	if (conf->c.clients.require_auth)
 		faults_note(f, "tracker.enabled: BitTorrent clients can only scrape, because "
-			       "clients.require_auth wants signed announcements");
+			       "clients.require_auth demands signed announcements");
 	if (conf->c.records.max_ttl_ms <= POLICY_SLOW_CLIENT_S * UINT64_C(1100))
 		faults_note(f,
 			"records.max_ttl: some BitTorrent clients announce only every %d s, "

@@ -54,7 +54,8 @@ static void the_command_line_is_over_the_files(void **state)
 		"--set: records.ttl: \"7\" has no unit: \"7s\"?\n"
 		"--set: password: other users can read a command line: use password_file, or the "
 		"hash that dhtctl hash-password prints\n"
-		"--set: listen.client_addresses: 127.0.0.1 is there twice, or is listen.address\n");
+		"--set: listen.client_addresses: 127.0.0.1 is listed twice, or equals "
+	        "listen.address\n");
 	faults_fini(&f);
 	conf_fini(&conf);
 }
@@ -262,8 +263,9 @@ static void faults_are_in_order(void **state)
 		0600);
 	unlink(folder_path(&folder, "dht.conf.d/20-b.conf"));
 	unlink(folder_path(&folder, "dht.conf.d/10-c.conf"));
-	expect_faults("@/dht.conf:1: records.ttl: \"48h\" is longer than records.max_ttl, \"24h\"\n"
-		      "@/dht.conf:3: listen.ports.peer: 5 is listen.ports.client already\n");
+	expect_faults(
+		"@/dht.conf:1: records.ttl: \"48h\" is longer than records.max_ttl, \"24h\"\n"
+		"@/dht.conf:3: listen.ports.peer: 5 is already used by listen.ports.client\n");
 }
 
 static void a_file_that_is_not_there(void **state)

@@ -90,7 +90,7 @@ static void each_bad_key_is_told(void **state)
 	assert_int_equal(client_keys_read(file, here, "x", &keys, &count, &f), DHT_EMALFORMED);
 	assert_int_equal(count, 1);
 	client_keys_free(keys, count);
-	expect_fault(&f, "@/keys:2: x: the name is there twice\n"
+	expect_fault(&f, "@/keys:2: x: the name is listed twice\n"
 			 "@/keys:3: x: must be a name and 64 hexadecimal digits\n"
 			 "@/keys:4: x: the key must be 64 hexadecimal digits\n"
 			 "@/keys:5: x: the key must be 64 hexadecimal digits\n"

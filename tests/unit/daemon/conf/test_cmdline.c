@@ -89,7 +89,7 @@ static void settings_are_kept_in_their_order(void **state)
 	for (size_t i = 1; i <= CMDLINE_SETS_MAX + 1; i++)
 		many[i] = one;
 	assert_int_equal(cmdline_parse(&c, CMDLINE_SETS_MAX + 2, many, error), DHT_EINVAL);
-	assert_string_equal(error, "--set: more than 128 of them");
+	assert_string_equal(error, "--set: given more than 128 times");
 }
 
 static void bad_ones_are_refused_in_one_line(void **state)

@@ -72,17 +72,18 @@ static void ports_that_are_alike(void **state)
 	static const struct faulty cases[] = {
 		/* The fault is reported at the later of the two settings. */
 		{"listen: { ports: { client_reply = 5;\n client = 5; }; };",
-			"@/dht.conf:2: listen.ports.client: 5 is listen.ports.client_reply "
-			"already\n"},
+			"@/dht.conf:2: listen.ports.client: 5 is already used by "
+	                "listen.ports.client_reply\n"},
 		{"tracker: { port = 9;\n };\nlisten: { ports: { peer = 9;\n keepalive = 8470; }; "
 		 "};",
-			"@/dht.conf:3: listen.ports.peer: 9 is tracker.port already\n"
-			"@/dht.conf:4: listen.ports.keepalive: 8470 is listen.ports.client "
-			"already\n"},
+			"@/dht.conf:3: listen.ports.peer: 9 is already used by tracker.port\n"
+			"@/dht.conf:4: listen.ports.keepalive: 8470 is already used by "
+	                "listen.ports.client\n"},
 		/* Ports that are not set and not used are no conflict. */
 		{"listen: { ports: { client = 8471; client_reply = 6969; }; };", ""},
 		{"listen: { ports: { client = 8471; peer = 8471; }; };",
-			"@/dht.conf:1: listen.ports.peer: 8471 is listen.ports.client already\n"},
+			"@/dht.conf:1: listen.ports.peer: 8471 is already used by "
+	                "listen.ports.client\n"},
 	};
 
 	(void)state;
@@ -134,15 +135,15 @@ static void settings_that_do_not_go_together(void **state)
 			"@/dht.conf:1: records.max_ttl: must be a duration in quotes, such as "
 			"\"30s\" or \"24h\", not a whole number\n"},
 		{"listen: { ports: { client = 5; client_reply = 5; }; };",
-			"@/dht.conf:1: listen.ports.client_reply: 5 is listen.ports.client "
-			"already; "
-			"0 means the port that was asked\n"},
+			"@/dht.conf:1: listen.ports.client_reply: 5 is already used by "
+	                "listen.ports.client; with 0, replies use the port that received the "
+	                "request\n"},
 		{"listen: { announce = \"192.0.2.7:65535\"; };",
-			"@/dht.conf:1: listen.announce: with port 65535 for 8471, port 8472 would "
-			"be 65536\n"},
+			"@/dht.conf:1: listen.announce: public port 65535 for port 8471 would "
+	                "shift port 8472 to 65536, which is out of range\n"},
 		{"listen: { announce = \"192.0.2.7:1\"; };",
-			"@/dht.conf:1: listen.announce: with port 1 for 8471, port 8470 would be "
-			"0\n"},
+			"@/dht.conf:1: listen.announce: public port 1 for port 8471 would shift "
+	                "port 8470 to 0, which is out of range\n"},
 		{"listen: { announce = \"::1\"; };",
 			"@/dht.conf:1: listen.announce: must be an IPv4 address, as listen.address "
 			"is one\n"},
@@ -154,24 +155,24 @@ static void settings_that_do_not_go_together(void **state)
 			"cluster.insecure = true; a key that systemd passes with LoadCredential= "
 			"is there only while the unit runs\n"},
 		{"listen: { client_addresses = ( \"127.0.0.1\" ); };",
-			"@/dht.conf:1: listen.client_addresses: 127.0.0.1 is there twice, or is "
-			"listen.address\n"},
+			"@/dht.conf:1: listen.client_addresses: 127.0.0.1 is listed twice, or "
+	                "equals listen.address\n"},
 		{"listen: { client_addresses = ( \"::1\", \"127.0.0.2\", \"0::1\" ); };",
-			"@/dht.conf:1: listen.client_addresses: ::1 is there twice, or is "
-			"listen.address\n"},
+			"@/dht.conf:1: listen.client_addresses: ::1 is listed twice, or equals "
+	                "listen.address\n"},
 		{"clients: { require_auth = true; };",
 			"@/dht.conf:1: clients.require_auth: there is no key in clients.keys_file, "
 			"so nobody could announce anything\n"},
 		{"password = \"a\";\npassword_file = \"b\";",
-			"@/dht.conf:2: password_file: must not be set beside password\n"},
-		{"password = \"$argon2id$v=19$broken\";",
-			"@/dht.conf:1: password: looks like an Argon2 hash, but is none\n"},
+			"@/dht.conf:2: password_file: must not be set together with password\n"},
+		{"password = \"$argon2id$v=19$broken\";", "@/dht.conf:1: password: starts like an "
+	                                                  "Argon2 hash, but is not a valid one\n"},
 		{HASHED("m=8,t=4294967295,p=1"),
-			"@/dht.conf:1: password: the hash costs too much to check: m times t is "
-			"above 4194304 (dhtctl hash-password makes one that does not)\n"},
+			"@/dht.conf:1: password: the hash costs too much to check: Argon2's m "
+	                "times t is above 4194304 (use dhtctl hash-password)\n"},
 		{HASHED("m=1048577,t=4,p=1"),
-			"@/dht.conf:1: password: the hash costs too much to check: m times t is "
-			"above 4194304 (dhtctl hash-password makes one that does not)\n"},
+			"@/dht.conf:1: password: the hash costs too much to check: Argon2's m "
+	                "times t is above 4194304 (use dhtctl hash-password)\n"},
 		{HASHED("m=1048576,t=4,p=1"), ""},
 		{"password_file = \"none\";",
 			"@/dht.conf:1: password_file: cannot open @/none: No such file or "
@@ -214,7 +215,7 @@ static void a_socket_where_something_else_is(void **state)
 	folder_write(&folder, "no-socket", "x", 0600);
 	snprintf(text, sizeof(text), "control: { socket = \"%s\"; };",
 		folder_path(&folder, "no-socket"));
-	expect(text, "@/dht.conf:1: control.socket: @/no-socket is there and is no socket: remove "
+	expect(text, "@/dht.conf:1: control.socket: @/no-socket exists and is not a socket: remove "
 		     "it, or "
 		     "name another file\n");
 	snprintf(text, sizeof(text), "control: { socket = \"%s\"; };",
