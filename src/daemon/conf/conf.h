@@ -20,39 +20,39 @@
 #include "core/table/hashset.h"
 #include "daemon/conf/settings.h"
 
-/* The systemd credential that is the password where no setting says otherwise. */
+/* The systemd credential with the password, used if no setting has one. */
 #define CONF_CREDENTIAL "dht.password"
-/* … and the cluster's keys where cluster.key_file does not say. */
+/* The systemd credential with the cluster's keys, used if cluster.key_file is not set. */
 #define CONF_KEY_CREDENTIAL "dht.cluster_key"
 
 struct conf {
 	struct config c;
 	struct conf_sources src;
-	bool no_peers; /* in no cluster, because its ports were taken */
+	bool no_peers; /* runs without a cluster, because the peer ports were in use */
 
-	/* From the files that the settings name. */
-	char *password; /* for EXIT, from wherever it came; NULL: none */
+	/* The contents of the files that the settings name. */
+	char *password; /* for EXIT, from a setting, file or credential; NULL: none */
 	struct auth_key *keys;
 	size_t key_count;
-	struct seal_keys cluster_keys;     /* none: servers send unencrypted, or not at all */
+	struct seal_keys cluster_keys;     /* may be empty: then there is no encryption */
 	struct hashset *blocked, *allowed; /* NULL: the setting names no file */
 };
 
 /* Whether this server talks to other servers. */
 enum conf_cluster {
-	CONF_CLUSTER_NONE,   /* nobody asked for it, and on a network it would be unencrypted */
-	CONF_CLUSTER_READY,  /* nobody asked for it, but on loopback it costs nothing */
-	CONF_CLUSTER_WANTED, /* asked for by seeds, keys, `insecure`, or ports on loopback */
+	CONF_CLUSTER_NONE,   /* not configured, and it would be unencrypted on a network */
+	CONF_CLUSTER_READY,  /* not configured, but safe on loopback, so others may join */
+	CONF_CLUSTER_WANTED, /* configured by seeds, keys, `insecure`, or ports on loopback */
 };
 
-/* Fills conf, which need not be initialised, from file. file NULL: from the default file, if there
- * is one. A relative name counts from the working directory. credentials: the folder of systemd's
- * credentials, or NULL. 0, or DHT_EINVAL with faults added. The caller calls conf_fini() in any
- * case. This can be called while another conf is in use. */
+/* Loads `file` into conf, which need not be initialised. If file is NULL it loads the default file,
+ * if that exists. A relative path starts at the working directory. credentials is the folder of
+ * systemd's credentials, or NULL. Returns 0, or DHT_EINVAL with errors added to f. Call conf_fini()
+ * in any case. Another conf may be in use meanwhile. */
 int conf_load(struct conf *conf, const char *file, const char *credentials, struct faults *f);
 
-/* The same, with settings that go before those of the files. words: "PATH=VALUE" each, with a NULL
- * at the end. */
+/* Like conf_load(), with settings that override the files. words is a NULL-terminated array of
+ * "PATH=VALUE". */
 int conf_load_with(struct conf *conf, const char *file, const char *const *words,
 	const char *credentials, struct faults *f);
 
@@ -62,29 +62,31 @@ int conf_load_with(struct conf *conf, const char *file, const char *const *words
  *     # a comment
  *     0123456789abcdef0123456789abcdef01234567 anything after the hash is a comment too
  *
- * A hash has 1 to 64 bytes. One of 32 bytes also stands for its first 20: clients announce the
- * info-hash of a BitTorrent v2 torrent so (BEP 52). Other lines are skipped, as opentracker does,
- * but with a note: a hash with a typing error blocks nothing.
+ * A hash has 1 to 64 bytes. One of 32 bytes also stands for its first 20, because that is how
+ * clients announce a BitTorrent v2 torrent (BEP 52). Other lines are skipped, as opentracker does,
+ * but with a note in f, because a mistyped hash blocks nothing.
  *
- * The caller frees the set. NULL, with a fault of this setting, when the file cannot be read.
+ * The caller frees the set. If the file cannot be read, it returns NULL and adds an error for
+ * `setting` to f.
  */
 struct hashset *conf_read_hashes(
 	const char *file, struct place at, const char *setting, struct faults *f);
 
 void conf_fini(struct conf *conf);
 
-/* Where this setting was written. For a default, the main file, which could set it. path must be in
- * the table. */
+/* Returns the file and line where this setting was written. For a setting at its default, it
+ * returns the main file. path must be in the table. */
 struct place conf_place(const struct conf *conf, const char *path);
 
-/* Whether this setting was written somewhere, and so must work as it says. path must be in the
- * table. */
+/* Whether this setting was set explicitly. If so, failing to apply it is an error. path must be in
+ * the table. */
 bool conf_is_written(const struct conf *conf, const char *path);
 
 enum conf_cluster conf_cluster(const struct conf *conf);
 
-/* The addresses that others know this server by: listen.announce, or where it listens. A port in
- * announce is the peers' port; the other two are as far from it as they are here. */
+/* The addresses by which others know this server: listen.announce, or else where it listens. A port
+ * in listen.announce is the public peer port, and the other two ports are shifted by the same
+ * amount. */
 struct conf_self {
 	struct addr client, peer, keepalive;
 };

@@ -5,15 +5,15 @@
  *     table ─▶ table_scan()    ─▶ export_next() ─▶ {"page": …} ─▶ dhtctl export
  *     table ◀─ server_import() ◀─ import_page() ◀─ {"page": …} ◀─ dhtctl import
  *
- * A page is one of wire/saved.h in base64. Its expiry times are by the wall clock, so that
- * they mean the same on another server and on another day. An export is no snapshot: it has all
- * records that exist from its start to its end. Those that come or go meanwhile may be missing, or
- * be in it, even twice.
+ * A page is a block of records in the format of wire/saved.h, in base64. Its expiry times are
+ * wall-clock times, so that they mean the same on another server and on another day. An export is
+ * not an atomic snapshot: it has all records that exist from its start to its end. Records that are
+ * added or removed meanwhile may be missing, or appear once or twice.
  *
- * Both run in the main thread, so they work in pieces of a millisecond. An export's next piece is
- * made when the client has taken the last one. It scans the table EXPORT_SCANS times at most, so an
- * item may have no page. A piece of an import is one call. Memory: 110 kB for each export under
- * way.
+ * Both run in the main thread, so they work in steps of about a millisecond. An export's next item
+ * is built when the client has read the last one. One step calls table_scan() at most EXPORT_SCANS
+ * times, so an item may have no page. An import handles one page per call. Each running export uses
+ * 110 kB.
  */
 #ifndef DHT_DAEMON_CONTROL_TRANSFER_H
 #define DHT_DAEMON_CONTROL_TRANSFER_H

@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * packet_queue: carries messages of other servers from the workers to the cluster's thread.
+ * packet_queue: passes messages of other servers from the workers to the cluster thread.
  *
- *     worker i ──▶ ring i (PACKET_QUEUE_RING, one writer, one reader) ──▶ the cluster's thread
- *                   └─ eventfd: there is something
+ *     worker i ──▶ ring i (PACKET_QUEUE_RING, one writer, one reader) ──▶ the cluster thread
+ *                   └─ eventfd: wakes the reader
  *
- * No thread waits. When a ring is full, the packet is lost and counted, as a datagram would be, and
- * its sender tries again. Little goes this way: joining, gossip and digests, but never a request or
- * its answer.
+ * The rings are lock-free, and no thread waits. If a ring is full, the packet is dropped and
+ * counted, and its sender retries as after a lost datagram. The traffic is low: joins, gossip and
+ * repair digests, but never a client's request or its reply.
  */
 #ifndef DHT_DAEMON_NET_PACKET_QUEUE_H
 #define DHT_DAEMON_NET_PACKET_QUEUE_H
@@ -20,21 +20,21 @@
 
 struct packet_queue;
 
-/* NULL with errno. */
+/* Creates one ring for each worker. Returns NULL with errno on failure. */
 struct packet_queue *packet_queue_new(size_t workers);
 void packet_queue_free(struct packet_queue *p);
 
-/* Where this worker has to write its next packet; NULL: its ring is full. Only the worker itself
- * may call this, and packet_queue_send() once the packet is written. */
+/* packet_queue_room() returns the slot for this worker's next packet, or NULL if its ring is full.
+ * packet_queue_send() publishes the filled slot. Only the worker itself may call them. */
 struct queued_packet *packet_queue_room(struct packet_queue *p, size_t worker);
 void packet_queue_send(struct packet_queue *p, size_t worker);
 
-/* A file that is readable when there is a packet. */
+/* Returns an eventfd that is readable when a packet is queued. */
 int packet_queue_fd(const struct packet_queue *p);
 
-/* The next packet of any worker, valid until packet_queue_done(); NULL: there is none. The reader
- * calls packet_queue_clear() first, so that packets that come meanwhile make the file readable
- * again. */
+/* For the reader. packet_queue_clear() resets the eventfd; call it first, so that packets that
+ * arrive meanwhile make it readable again. packet_queue_next() returns the next packet of any
+ * worker, or NULL. The packet is valid until packet_queue_done(). */
 void packet_queue_clear(struct packet_queue *p);
 const struct queued_packet *packet_queue_next(struct packet_queue *p);
 void packet_queue_done(struct packet_queue *p);

@@ -30,28 +30,28 @@
 
 struct warden;
 
-/* Starts the thread. password: an Argon2 string, or plain text of 1 to SECRET_PASSWORD_MAX bytes;
- * copied. NULL: every try is refused. right: an eventfd, written to when the right password came.
- * NULL with errno. */
+/* Starts the thread. password is an Argon2 hash, or plain text of 1 to SECRET_PASSWORD_MAX bytes,
+ * and is copied. If it is NULL, every attempt is refused. The eventfd `right` is signalled when the
+ * right password arrives. Returns NULL with errno on failure. */
 struct warden *warden_start(const char *password, int right);
 
-/* Waits for a check that is under way. NULL does nothing. */
+/* Stops the thread, after any check in progress, and frees w. w may be NULL. */
 void warden_stop(struct warden *w);
 
 /* Sets another password (as in warden_start()), or none. A check that is under way still uses the
  * old one. For the main thread. */
 void warden_set_password(struct warden *w, const char *password);
 
-/* Hands in a password that came from `from`; it is copied. False when it is refused unchecked. */
+/* Queues a copy of a password that came from `from`. Returns false if it is refused unchecked. */
 bool warden_try(struct warden *w, struct span password, const struct addr *from, uint64_t mono_ms);
 
 /* Counts the right passwords (as requests) and the wrong ones. */
 const struct stats *warden_stats(const struct warden *w);
 
-/* Its sign of life. */
+/* The thread's heartbeat, for the watchdog. */
 const struct heartbeat *warden_heartbeat(const struct warden *w);
 
-/* Logs an EXIT that was dropped for its source; not more often than a log gate allows. */
+/* Logs, with a rate limit, that an EXIT was dropped because its source is not trusted. */
 void warden_tell_unproven(struct warden *w, const struct addr *from, uint64_t mono_ms);
 
 #endif

@@ -299,8 +299,8 @@ static int timeout_ms(const struct worker *w, const struct now *now)
 	return ms < TIMEOUT_MAX_MS ? (int)ms : TIMEOUT_MAX_MS;
 }
 
-/* While a worker waits it uses no view of the cluster. Its heartbeat tells that to the threads that
- * free old views. */
+/* Waits for events. The worker holds no view of the cluster meanwhile, so it goes offline for RCU,
+ * and old views can be freed. */
 static int wait(struct worker *w, struct epoll_event *events, const struct now *now)
 {
 	if (lane_has_pending_acks(w->parts.lane))
@@ -515,8 +515,8 @@ const struct latency *worker_latency(const struct worker *w)
 	return &w->latency;
 }
 
-/* A worker is offline for liburcu while it waits, and counts up its heartbeat before that. Reading
- * the heartbeats makes sure that what it has read before comes before the end of this. */
+/* A worker increments its heartbeat before it goes offline for RCU. Reading the heartbeats here
+ * orders its earlier reads of the old data before our return. */
 void workers_await(const struct heartbeat *const *heartbeats, size_t count)
 {
 	urcu_qsbr_synchronize_rcu();

@@ -5,21 +5,21 @@
  *     ┌▶ tick when due ─▶ epoll ─▶ each ready socket: receive a batch ─▶ lane_input ─▶ send ─┐
  *     └──────────────────────────────────────────────────────────────────────────────────────┘
  *
- * Each worker has its own lane, its own sockets at every address and its own buffers. All are made
- * before it runs, so it allocates nothing while it answers, and waits for no other thread. It reads
- * the clock once for each batch, and once more after it has sent the answers. While a socket gives
- * full batches, the worker reads it again without asking epoll. There is a limit to that, so that
- * the other sockets and the tick get their turn.
+ * Each worker has its own lane (its private state in the core), its own sockets at every address,
+ * and its own buffers. All are created before it runs, so it allocates nothing while it answers,
+ * and waits for no other thread. It reads the clock once per batch, and once more after sending the
+ * replies. While a socket returns full batches, the worker reads it again without epoll, up to a
+ * limit, so that the other sockets and the timers get their turn.
  *
- * It tells the lane when a request has had to wait, in a queue or outside a paused machine
- * (pause.h).
+ * It passes the real arrival time to the lane if a request was delayed, in a queue or outside a
+ * paused machine (pause.h).
  *
- * In a cluster it has two more sockets: one at the peer port, where other servers ask, and one of
- * its own, from which it asks them and to which they answer.
+ * In a cluster it has two more sockets: one on the peer port, for requests from other servers, and
+ * a private one for its own requests to them and their replies.
  *
- * Each round of its loop counts up its heartbeat. Between two rounds it uses nothing that the
- * server shares (the policy, the view of the cluster). It tells the watchdog's probes that it has
- * answered (probe.h).
+ * Each iteration of its loop increments its heartbeat for the watchdog. Between two iterations it
+ * holds no pointer to shared data (the policy, the view of the cluster), so RCU can free old
+ * versions. It also records that it has answered, for the watchdog's probes (probe.h).
  */
 #ifndef DHT_DAEMON_NET_WORKER_H
 #define DHT_DAEMON_NET_WORKER_H
@@ -47,7 +47,7 @@ struct worker_parts {
 	struct udp_socket *in;  /* one for each listener; any may be missing (fd -1) */
 	struct udp_socket *out; /* out[i] sends the replies to requests from in[i] */
 	size_t listeners;
-	/* the first so many listeners are for dht's clients, the rest for the tracker */
+	/* How many listeners are for dht's clients. They come first; the rest are the tracker's. */
 	size_t clients;
 	struct surplus *surplus; /* surplus_count of them: read until they are empty, then closed */
 	size_t surplus_count;
@@ -75,15 +75,14 @@ void worker_join(struct worker *w);
 
 #define WORKER_DRAIN_MS 500
 
-/* Its sign of life. */
+/* The worker's heartbeat, for the watchdog. */
 const struct heartbeat *worker_heartbeat(const struct worker *w);
 
 /* The worker's latency histogram. Any thread may read it, until worker_join(). */
 const struct latency *worker_latency(const struct worker *w);
 
-/* Waits until every worker has finished the batch in which it may use what the server had before
- * (the policy, the view of the cluster). heartbeats: the workers'; NULL for one that does not run.
- */
+/* Waits for an RCU grace period: until no worker can still be using a replaced policy or view of
+ * the cluster. heartbeats has one entry per worker, which is NULL if it is not running. */
 void workers_await(const struct heartbeat *const *heartbeats, size_t count);
 
 #endif

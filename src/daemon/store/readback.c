@@ -185,8 +185,8 @@ static int read_clock(const struct readback_job *job, const char **why)
 	return err && err != DHT_EINVAL ? DHT_EMALFORMED : err;
 }
 
-/* When the table had no room for all of the journal, checkpoint_load() wants it read a second time.
- */
+/* Reads the journal a second time if it did not fit into the table at the first, as
+ * checkpoint_load() requires. */
 static void read_journal_again(struct reader_thread *r)
 {
 	uint64_t unread = 0;

@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * waiters: lets workers wait for another thread, each on an eventfd among its other descriptors.
+ * waiters: lets another thread wake workers, each through an eventfd in its epoll set.
  *
- * A worker says that it waits (waiters_add()) and goes on with its loop. The other thread makes the
- * descriptors of all waiting workers readable (waiters_wake()). A worker that is woken checks
- * whether what it waited for is there, and may wait again.
+ * A worker registers with waiters_add(), and continues its loop. waiters_wake() makes the eventfds
+ * of all registered workers readable. A woken worker checks its condition, and may register again.
  */
 #ifndef DHT_DAEMON_STORE_WAITERS_H
 #define DHT_DAEMON_STORE_WAITERS_H
@@ -14,13 +13,14 @@
 
 struct waiter;
 
-/* All zero: nobody can wait. */
+/* If it is all zero, it has no waiters. */
 struct waiters {
 	struct waiter *v;
 	uint32_t count;
 };
 
-/* False when there is no memory or no descriptor. The caller calls waiters_fini() in any case. */
+/* Creates `count` eventfds. Returns false when out of memory or descriptors. Call waiters_fini() in
+ * any case. */
 bool waiters_init(struct waiters *w, uint32_t count);
 void waiters_fini(struct waiters *w);
 
