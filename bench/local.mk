@@ -18,7 +18,7 @@ bench_tracker_SOURCES = bench/tracker.c bench/swarms.c bench/swarms.h \
 EXTRA_DIST += bench/fetch.py
 EXTRA_DIST += bench/client.py
 EXTRA_DIST += bench/folder.py bench/hash.py bench/http.py bench/run.py bench/storage.py \
-	bench/tracker.py bench/cluster.md
+	bench/tracker.py
 CLEANFILES += bench/cluster bench/echo bench/load bench/pace bench/ring bench/table bench/tracker
 
 .PHONY: bench bench-cluster bench-folder bench-hash bench-http bench-storage bench-tracker
