@@ -52,8 +52,8 @@ bool coordinator_again(struct request *rq, uint64_t fingerprint)
 		op->client.proof = request_proof(rq);
 	if (op->state == OP_OPEN && !op_is_read(op))
 		write_asked_again(c, op, rq);
-	/* A lingering op was answered already. That answer fell short and so was not remembered:
-	 * answer again, with what is known now. */
+	/* A lingering op has replied already, but not with full success, or the retry would not get
+	 * here. Reply again, with the current state. */
 	if (op->state == OP_LINGERING) {
 		op->client.flow.came_us = rq->flow->came_us;
 		op_answer_soon(c, op);
@@ -100,7 +100,7 @@ static void hurry_all(struct coordinator *c, const struct link *ring)
 		heap_set(&c->due, &container_of(at, struct op, place)->due, 0);
 }
 
-/* Lets all ops adapt to the newest view. */
+/* When the members have changed, makes all ops due, so that they adapt to the new view. */
 static void follow_view(struct coordinator *c, const struct view *v)
 {
 	if (c->epoch == v->epoch)
@@ -125,8 +125,7 @@ static void run_due(struct coordinator *c, const struct view *v, const struct no
 	}
 }
 
-/* Answers the ops that are ready, in the order in which they became so. Each datagram of an answer
- * takes one off the mail's room. */
+/* Replies for the ops that are ready, oldest first. Each datagram counts against mail->left. */
 static void answer_ready(struct coordinator *c, const struct view *v, const struct now *now,
 	struct mail *mail, struct outbox *out)
 {

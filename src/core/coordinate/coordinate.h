@@ -82,13 +82,13 @@
 #include "core/reply/request.h"
 
 #define OPS_MAX       4096
-#define READS_WAITING (OPS_MAX / 8) /* with more, no read waits for new owners */
+#define READS_WAITING (OPS_MAX / 8) /* with more reads open, none waits for new owners */
 #define LEGS_MAX      16384
 #define OP_TRIES      5
-#define OP_READ_MS    1500 /* a read ends within this, … */
-#define OP_ANEW_MS    800  /* … but has at least this left when it has to begin anew */
-#define OP_WRITE_MS   3000 /* a write is answered within this */
-#define OP_ASKS_MS    450  /* no client turns to another server sooner (PROTOCOL.md) */
+#define OP_READ_MS    1500 /* the timeout of a read */
+#define OP_ANEW_MS    800  /* a read that starts over gets at least this long */
+#define OP_WRITE_MS   3000 /* the timeout of a write */
+#define OP_ASKS_MS    450  /* no client fails over sooner (PROTOCOL.md) */
 #define OP_LINGER_MS  5000
 
 struct coordinator;
@@ -102,34 +102,34 @@ struct op; /* op.h */
 /* Builds the reply to an op's client, in place of the coordinator. It may start another op. */
 typedef void op_answer_fn(struct request *rq, struct op *op);
 
-/* Take on a request, and answer it later. False when there is no room. If `answer` is NULL, the
- * coordinator builds the reply. */
+/* Start an op that asks other servers, and replies later. They return false if a limit is reached.
+ * If `answer` is NULL, the coordinator builds the reply. */
 bool coordinator_get(struct request *rq, const struct view *v, size_t room);
 bool coordinator_lookup(struct request *rq, const struct view *v, size_t max, uint64_t fingerprint,
 	op_answer_fn *answer);
 
-/* Looks for a provider of the hash that flow.remote wants. The want is registered already
- * (watch.h). */
+/* Asks other servers for a provider of the hash, for the WANT of flow->remote. The WANT must be
+ * registered already (watch.h). */
 void coordinator_want(struct lane *l, const struct view *v, struct span hash,
 	const struct flow *flow, size_t room, const struct now *now);
 
 struct change; /* change.h */
 
-/* Takes on a change in the same way. fingerprint is request_fingerprint()'s; it means nothing for a
- * PUT, which has no answer. */
+/* Starts an op that stores a change at the owners, and replies later; returns false if a limit is
+ * reached. `fingerprint` is request_fingerprint(). It is ignored for a PUT, which has no reply. */
 bool coordinator_write(struct request *rq, const struct view *v, const struct change *change,
 	uint64_t fingerprint, op_answer_fn *answer);
 
-/* Whether an op for this very request is still there: then that op answers it. */
+/* Whether this request is a retry of one whose op still exists. That op then sends the reply. */
 bool coordinator_again(struct request *rq, uint64_t fingerprint);
 
-/* Takes answers of other servers (STORED, FETCHED, PEERS), from a packet whose sender has proven
- * itself. False for any other message. */
+/* Handles a reply of another server (STORED, FETCHED, PEERS) from an authenticated packet. Returns
+ * false for any other message. */
 bool coordinator_take(struct coordinator *c, const struct now *now, const struct packet *pkt,
 	struct span message);
 
-/* Sends, repeats, answers and gives up what is due. Takes the datagrams that it pushes itself off
- * mail->left. */
+/* Does what is due: sends and retries legs, replies to clients, and ends ops that have timed out.
+ * Replies to clients count against mail->left. */
 void coordinator_tick(
 	struct coordinator *c, const struct now *now, struct mail *mail, struct outbox *out);
 uint64_t coordinator_deadline(const struct coordinator *c);
@@ -137,9 +137,9 @@ uint64_t coordinator_deadline(const struct coordinator *c);
 /* Whether a client still waits for the answer to an op. */
 bool coordinator_is_waited_for(const struct coordinator *c);
 
-/* The server is about to end: clients that wait for a change are told now what has become of it.
- * Reads go on. A client that gets no answer asks another server, which is better than a 'nobody'
- * too early. */
+/* Call this at shutdown: clients that wait for a write get its current status at once. Reads go on,
+ * because a client without a reply asks another server, which is better than a false 'not
+ * found'. */
 void coordinator_finish(struct coordinator *c, const struct now *now);
 
 /* Checks every internal invariant, for tests; asserts. */

@@ -40,7 +40,7 @@ static bool is_among(const uint8_t *peers, size_t count, const uint8_t *peer, si
 	return false;
 }
 
-/* Peers that came earlier may be of another choice, if the question was repeated. */
+/* After a retry, the owner's second random choice may overlap the first, so skip duplicates. */
 void swarm_add(struct coordinator *c, struct op *op, struct span peers)
 {
 	size_t len = tracker_peer_len(ip_is_v4(&op->client.flow.remote.ip));
@@ -119,8 +119,8 @@ void leg_free(struct coordinator *c, struct leg *leg)
 	c->legs--;
 }
 
-/* Marks partitions of which an owner has not confirmed a change: it may lack the change, and not
- * know that. */
+/* Marks the partitions in which an owner has not confirmed this write. That owner may lack the
+ * change without knowing it. */
 static void note_uneven(struct coordinator *c, const struct op *op)
 {
 	for (const struct leg *leg = leg_first(op); leg; leg = leg_after(op, leg))
@@ -156,7 +156,7 @@ void op_set_fingerprint(struct coordinator *c, struct op *op, uint64_t fingerpri
 	hmap_add(&c->fingerprints, &op->by_fingerprint, fingerprint);
 }
 
-/* Moves an op to the ring for its new state. */
+/* Moves an op to the list for its new state. */
 static void op_enter(struct op *op, enum op_state state, struct link *ring)
 {
 	link_remove(&op->place);
@@ -189,11 +189,11 @@ void op_schedule(struct coordinator *c, struct op *op)
 		heap_set(&c->due, &op->due, due_us);
 }
 
-/* Makes a leg to a member, without hashes. NULL when there is none left. */
+/* Makes an empty leg to a member. Returns NULL at the limit of legs. */
 static struct leg *leg_new(
 	struct coordinator *c, struct op *op, const struct view *v, uint16_t slot)
 {
-	/* The op that needs the leg must not be given up for it. */
+	/* At the limit, evict lingering ops, but never the op that needs the leg. */
 	while (c->legs == LEGS_MAX && c->lingering.next != &op->place && evict(c))
 		;
 	struct leg *leg = c->legs < LEGS_MAX ? calloc(1, sizeof(*leg) + op->count) : NULL;
@@ -225,7 +225,7 @@ static bool leg_has_room(const struct coordinator *c, const struct leg *leg, siz
 {
 	const struct op *op = leg->op;
 
-	/* Of STORE, FETCH and SWARM, STORE has the longest head. */
+	/* Reserve STORE's header, the longest of STORE, FETCH and SWARM. */
 	if (leg->tries > 0 || leg->over || leg->bytes + len + PEER_STORE_HEAD > op_inside(c))
 		return false;
 	return !op_is_read(op) || leg->count < op->leg_hashes;
@@ -297,8 +297,8 @@ void leg_heard(struct coordinator *c, struct leg *leg, uint64_t now_us)
 	leg->heard = true;
 }
 
-/* The first time that a leg to read is late, another server is asked; after that, the leg is sent
- * again too. */
+/* A leg has timed out. At its first timeout a read asks another server instead (a hedged request).
+ * Otherwise the leg is sent again, up to OP_TRIES times. */
 static void leg_is_due(
 	struct coordinator *c, const struct view *v, struct leg *leg, const struct now *now)
 {

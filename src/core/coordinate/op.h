@@ -37,26 +37,26 @@
 #include "wire/hash.h"
 
 #define OP_HASHES       UINT8_MAX /* in one op */
-#define OP_COPIES       3         /* times that a write may get a newer version */
+#define OP_COPIES       3         /* retries of a write with a higher version */
 #define OP_FINGERPRINTS 4096      /* a power of two */
-#define OP_PER_TICK     256       /* ops that one call looks at */
+#define OP_PER_TICK     256       /* most ops handled in one tick */
 #define NEVER           UINT64_MAX
 #define HASHES_MAX      65536              /* of all ops of a lane */
-#define FOUND_MAX       65536              /* records, likewise */
-#define OP_PAGE         64                 /* records that are asked for to compare or merge */
+#define FOUND_MAX       65536              /* records from other servers, in all ops */
+#define OP_PAGE         64                 /* page size when records are compared or merged */
 #define OP_DATAGRAMS    (LANE_OUT_MAX / 2) /* datagrams in the answer to one leg, at most */
 
 enum op_hash_flags {
-	WRITE_KEPT = 1,   /* our own table has it */
-	WRITE_FULL = 2,   /* our own table was full */
-	READ_OWNER = 4,   /* we own the partition: we merge what others say, and our table counts */
-	READ_TOLD = 8,    /* complete owners have said all that there is to say */
-	READ_DONE = 16,   /* nobody else has to be asked */
-	READ_HAS = 32,    /* our own table, or a PEERS, has some, but may be wrong */
-	READ_OTHERS = 64, /* a server has answered that is no owner */
-	READ_TWICE = 128, /* all servers were asked once more */
-	READ_DENIED = 256, /* a server that we take for an owner says that it is none */
-	READ_KEPT = 512,   /* we do not own the partition, but have a record that we keep */
+	WRITE_KEPT = 1,    /* our own table has it */
+	WRITE_FULL = 2,    /* our own table was full */
+	READ_OWNER = 4,    /* we own the partition, so replies are merged into our table */
+	READ_TOLD = 8,     /* owners with a complete copy have given the final result */
+	READ_DONE = 16,    /* nobody else has to be asked */
+	READ_HAS = 32,     /* providers exist, but only by a source that may be stale */
+	READ_OTHERS = 64,  /* a server that is not an owner has replied */
+	READ_TWICE = 128,  /* all servers have been asked a second time */
+	READ_DENIED = 256, /* a server that is an owner in our view says that it is not */
+	READ_KEPT = 512,   /* we are a former owner, and still have a record of the hash */
 	READ_SWARM = 1024, /* a complete owner has counted the peers, and chosen op.peers */
 };
 
@@ -72,11 +72,11 @@ struct op_hash {
 	uint64_t h; /* this and the partition: as in its struct table_key */
 	uint16_t partition;
 	uint16_t flags;
-	uint8_t nobody;    /* how many complete owners have nothing, this server included */
+	uint8_t nobody;    /* misses reported by complete owners, this server included */
 	bool blocked;      /* writes: it is refused (change_is_blocked()) */
 	uint32_t total;    /* the highest number of providers that any server has */
 	uint32_t leechers; /* with READ_SWARM: how many of these are leechers */
-	uint32_t next;     /* where the shortest page ends; 0: no page was cut */
+	uint32_t next;     /* cursor where the shortest page ends; 0: no page was cut */
 	struct hash hash;
 };
 
@@ -88,10 +88,10 @@ enum op_state {
 
 struct op {
 	struct heap_node due;
-	struct link place; /* in the coordinator's ring for its state */
+	struct link place; /* in the coordinator's list for its state */
 	struct hmap_node by_fingerprint;
 	struct link legs;
-	uint64_t epoch; /* of the last view that it has seen */
+	uint64_t epoch; /* of the last view that the op has adapted to */
 	uint8_t state;
 	bool has_fingerprint;
 	uint8_t count;
@@ -100,7 +100,7 @@ struct op {
 	struct client client;
 	op_answer_fn *answer; /* builds the reply; NULL: op_answer.c does */
 	uint64_t start_us;
-	uint64_t end_us; /* when waiting ends or, if it lingers, trying */
+	uint64_t end_us; /* its deadline; while it lingers, the end of its retries */
 
 	/* Reads. */
 	uint8_t mode;       /* enum peer_fetch_mode */
@@ -108,21 +108,20 @@ struct op {
 	uint16_t asked_max; /* LOOKUP: the client's MAX */
 	uint16_t max;       /* records for each hash to ask other servers for */
 	uint32_t cursor;
-	bool swarms; /* servers that understand SWARM get that, and only the others a FETCH */
+	bool swarms; /* send SWARM, not FETCH, to the servers that support it */
 	uint16_t peer_count;
-	uint8_t *peers;    /* room for client.tracker.peers, as the client gets them; or NULL */
+	uint8_t *peers;    /* buffer for client.tracker.peers peers in BEP 15 format, or NULL */
 	size_t room;       /* the HAVE's largest size */
-	bool unasked;      /* some server was not asked, because no leg was left */
-	uint64_t again_us; /* when to ask servers again that were not complete; NEVER: do not */
+	bool unasked;      /* a server was not asked because of the limit on legs */
+	uint64_t again_us; /* when to ask servers with incomplete copies again, or NEVER */
 
 	/* Writes. */
 	struct record record;
 	bool tells_ip;  /* DONE ends with the record's address */
 	uint8_t origin; /* enum table_origin */
 	uint32_t ttl_s;
-	uint64_t asks_until_us; /* its client surely waits for this server until then; 0: not known
-	                         */
-	uint64_t outbid;        /* the highest version that has stood in its way since; 0: none */
+	uint64_t asks_until_us;    /* the client will not fail over before this; 0: unknown */
+	uint64_t outbid;           /* the highest version that has beaten this write; 0: none */
 	struct save_point changed; /* when our own table was last changed */
 
 	struct op_hash hashes[]; /* count of them */
@@ -132,13 +131,13 @@ enum leg_hash_flags {
 	LEG_ASKS = 1, /* the leg is about this hash */
 	LEG_WAITS = 2,
 	LEG_KEPT = 4, /* writes: the peer has it */
-	LEG_FULL = 8, /* writes: the peer had no room for it */
+	LEG_FULL = 8, /* writes: the peer's table was full */
 };
 
 struct leg {
 	struct link in_op;
 	struct link in_queue;   /* in its peer's queue, while it waits to be sent */
-	struct hmap_node by_id; /* its fingerprint is the id in the leg's messages */
+	struct hmap_node by_id; /* its key is the request id in the leg's messages */
 	struct op *op;
 	struct addr peer;
 	uint16_t slot;
@@ -152,7 +151,7 @@ struct leg {
 	uint8_t of[]; /* enum leg_hash_flags for each of the op's hashes */
 };
 
-/* The legs that are to be sent to one slot. */
+/* The legs that wait to be sent to one member. */
 struct leg_queue {
 	struct link ready; /* in coordinator.ready, until op_send() finds no leg */
 	struct link legs;
@@ -161,9 +160,9 @@ struct leg_queue {
 struct coordinator {
 	struct lane *lane;
 	struct rng rng;
-	uint64_t epoch;                    /* of the last view that it has seen */
+	uint64_t epoch;                    /* of the last view that all ops have adapted to */
 	uint32_t ops, hashes, legs, found; /* how many there are */
-	uint32_t reads, read_hashes;       /* of these, those of reads */
+	uint32_t reads, read_hashes;       /* the share of reads in ops and hashes */
 	struct link open, answering, lingering;
 	struct link ready; /* queues with a leg */
 	struct leg_queue queues[RING_SLOTS];
@@ -215,27 +214,28 @@ static inline void op_count(const struct coordinator *c, enum stats_id id)
 
 /* op.c */
 
-/* Makes an op of one or more hashes: open, without legs. NULL, and counted, when there is no room.
- */
+/* Makes an op for one or more hashes, in the state OP_OPEN and without legs. At a limit it returns
+ * NULL, and counts that. */
 struct op *op_new(struct coordinator *c, const struct client *client,
 	const struct hash_list *hashes, const struct now *now);
 void op_free(struct coordinator *c, struct op *op);
 
-/* Lets repeats of the request find the op. */
+/* Indexes the op by its request's fingerprint, so that a retry finds it. */
 void op_set_fingerprint(struct coordinator *c, struct op *op, uint64_t fingerprint);
 
-/* Lets the next tick answer the op. Afterwards it lingers, unless it is a read. */
+/* Queues the op for a reply in the next tick. After the reply a write lingers, and a read is
+ * freed. */
 void op_answer_soon(struct coordinator *c, struct op *op);
 void op_linger(struct coordinator *c, struct op *op, uint64_t now_us);
 
 /* Works out from the op's legs when it is next due. */
 void op_schedule(struct coordinator *c, struct op *op);
 
-/* How many bytes of messages fit an envelope to any other server. */
+/* How many bytes of messages fit one encrypted datagram to another server. */
 size_t op_inside(const struct coordinator *c);
 
-/* Asks the member at slot about hash i: with a leg that was not sent yet, or a new one. False when
- * no leg is left. */
+/* Adds hash i to a leg for the member at `slot`: to one that is not sent yet, or to a new one.
+ * Returns false at the limit of legs. */
 bool op_ask(struct coordinator *c, const struct view *v, struct op *op, uint16_t slot, unsigned i);
 
 /* Whether a leg of op asks or has asked this member about hash i. */
@@ -253,19 +253,18 @@ void leg_end_if_done(struct leg *leg);
 /* Removes a leg, as if it had never been. */
 void leg_free(struct coordinator *c, struct leg *leg);
 
-/* Handles the legs that were not answered in time, or not about everything: sends them again, or
- * asks other servers. */
+/* Handles the op's legs that have timed out: sends them again, or asks other servers. */
 void legs_run(struct coordinator *c, const struct view *v, struct op *op, const struct now *now);
 
-/* The leg's member has answered, perhaps not about every hash. */
+/* Notes that the leg's member has replied, and records the round-trip time. */
 void leg_heard(struct coordinator *c, struct leg *leg, uint64_t now_us);
 
 /* Keeps a record that another server has of hash h. False when there is no room. */
 bool found_add(struct coordinator *c, struct op_hash *h, const struct record *r);
 void found_drop(struct coordinator *c, struct op_hash *h);
 
-/* Adds peers that an owner has chosen to op->peers, each once and as far as the client wants them.
- */
+/* Adds the peers that an owner has chosen to op->peers, without duplicates and up to the number
+ * that the client wants. */
 void swarm_add(struct coordinator *c, struct op *op, struct span peers);
 
 /* op_write.c */
@@ -279,7 +278,8 @@ void write_run(struct coordinator *c, const struct view *v, struct op *op, const
 /* The client has repeated its request, so it still waits for this server. */
 void write_asked_again(struct coordinator *c, struct op *op, const struct request *rq);
 
-/* The status that the client gets for hash i now. own: our own copy counts. */
+/* The status that the client would get for hash i now. `own`: this server's copy counts towards the
+ * quorum. */
 enum msg_status write_status(const struct view *v, const struct op *op, unsigned i, bool own);
 
 /* op_read.c */
@@ -288,10 +288,11 @@ void read_fetched(struct coordinator *c, const struct view *v, struct leg *leg,
 	const struct peer_fetched *fetched, const struct packet *pkt, const struct now *now);
 void read_peers(struct coordinator *c, const struct view *v, struct leg *leg,
 	const struct peer_peers *peers, const struct packet *pkt, const struct now *now);
-/* The same for a read. */
+/* Adapts a read to the newest view, and does what is due. May free op. */
 void read_run(struct coordinator *c, const struct view *v, struct op *op, const struct now *now);
 
-/* Asks other servers what a leg was not told in time. False when there is no other server. */
+/* Asks other servers about the hashes of a leg that has timed out. Returns false if there is no
+ * other server to ask. */
 bool read_hedge(
 	struct coordinator *c, const struct view *v, const struct leg *leg, const struct now *now);
 
@@ -300,9 +301,9 @@ bool read_hedge(
 /* How many hashes a leg may have so that its answer fits OP_DATAGRAMS. */
 uint8_t op_hashes_per_leg(const struct coordinator *c, const struct op *op);
 
-/* Long pages need many legs, and each leg a datagram in both directions. If other servers only have
- * to confirm that nobody has the hashes, their pages will almost always be empty. So they are asked
- * for pages that are short enough for one leg. If they do have more, the client pages on. */
+/* Reduces the page size of a read that only needs other owners to confirm misses. Their pages will
+ * almost always be empty, and small pages let all hashes share one leg. If an owner does have more,
+ * the client asks for the next page. */
 void op_shorten_pages(const struct coordinator *c, struct op *op);
 
 void op_send(struct coordinator *c, const struct view *v, const struct now *now, struct mail *mail);

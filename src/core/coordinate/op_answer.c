@@ -45,8 +45,8 @@ static void answer_get(const struct coordinator *c, const struct op *op, struct 
 	outbox_push(rq->out, rq->flow, len);
 }
 
-/* Answers a WANT with the providers that were found. If an announcement has triggered it meanwhile,
- * the lane that got it from watch_poll() answers instead. */
+/* Replies to a WANT with the providers that were found. If a new announcement has triggered the
+ * WANT meanwhile, the lane that polled it from the watch replies instead. */
 static void answer_want(const struct coordinator *c, const struct op *op, struct request *rq)
 {
 	const struct op_hash *h = &op->hashes[0];
@@ -76,8 +76,8 @@ bool op_page(
 		page->next = h->next;
 	size_t n = add_found(l, h, own, rq->now_ms);
 	page->n = page_unite(l->records, n, max, &page->next);
-	/* If no server was complete, each may count providers that are withdrawn elsewhere. So if
-	 * this one page has all, count its records. */
+	/* Without a complete owner, each server's total may include providers that were withdrawn
+	 * elsewhere. So if all providers fit this page, count them here. */
 	if (!(h->flags & READ_TOLD) && op->cursor == 0 && page->next == 0)
 		page->total = (uint32_t)page->n;
 	else if (page->total < h->total)
@@ -87,7 +87,7 @@ bool op_page(
 	return true;
 }
 
-/* While the op has waited, others have pushed its entries out of the caches. */
+/* While the op waited, its table entries have probably left the CPU's caches. */
 static void prefetch_own(const struct coordinator *c, const struct op *op)
 {
 	struct table_key keys[OP_HASHES];
@@ -103,8 +103,8 @@ static void answer_change(
 	const struct coordinator *c, const struct view *v, struct op *op, struct request *rq)
 {
 	struct writer w = done_start(rq, op->ttl_s, op->count);
-	/* Ask only once: if our own copy counts here, the answer waits for the disk, whatever the
-	 * disk does meanwhile. */
+	/* Call lane_may_save() only once, as its result can change: if our own copy counts towards
+	 * the quorum, the reply must also wait for our disk. */
 	bool all_stored = true, own = lane_may_save(c->lane, &op->changed), kept = false;
 
 	for (unsigned i = 0; i < op->count; i++) {

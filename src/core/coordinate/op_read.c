@@ -8,13 +8,13 @@
 #include "wire/list.h"
 
 #define SAMPLE_LATE_MS 2000
-#define HASHES_WAITING (HASHES_MAX / 8) /* of reads; with more, none waits for new owners */
-#define ASK_ANEW_US    UINT64_C(300000) /* pause before all are asked again … */
-#define ASK_TWICE_US   UINT64_C(20000)  /* … the first time, if they agree who owns the hash */
-#define OUTSIDERS      8                /* how many servers outside the row are asked at once */
+#define HASHES_WAITING (HASHES_MAX / 8) /* with more hashes in open reads, none waits */
+#define ASK_ANEW_US    UINT64_C(300000) /* delay before all servers are asked again */
+#define ASK_TWICE_US   UINT64_C(20000)  /* the same, the first time, if they agree on owners */
+#define OUTSIDERS      8                /* most servers outside the row asked at a time */
 
-/* The best server to ask about hash i, of those that were not asked yet; RING_NONE: none is
- * left. */
+/* Returns the best server that has not been asked about hash i yet: owners first, then by
+ * round-trip time. RING_NONE if none is left. */
 static uint16_t next_to_ask(const struct coordinator *c, const struct view *v, const struct op *op,
 	unsigned i, uint64_t now_us)
 {
@@ -53,7 +53,7 @@ static bool ask_one(struct coordinator *c, const struct view *v, struct op *op, 
 /* Servers that were asked about hash i and have not answered yet. */
 struct asked {
 	uint32_t any;
-	uint32_t timely; /* of these: not later than usual so far */
+	uint32_t timely; /* those of them that are not overdue */
 };
 
 static struct asked asked_of(const struct op *op, unsigned i)
@@ -69,8 +69,8 @@ static struct asked asked_of(const struct op *op, unsigned i)
 	return a;
 }
 
-/* Ends the questions about a hash: complete owners have settled it. What others said before does
- * not count. */
+/* Marks a hash as settled by owners with a complete copy, and discards what other servers said
+ * before. */
 static void tell_all(struct coordinator *c, struct op_hash *h)
 {
 	found_drop(c, h);
@@ -78,8 +78,9 @@ static void tell_all(struct coordinator *c, struct op_hash *h)
 	h->flags |= READ_TOLD | READ_DONE;
 }
 
-/* So many complete owners have nothing that nobody has the hash. But what this server keeps may not
- * have reached them yet. It is told, unless they know of its withdrawal. */
+/* Enough owners have reported a miss. But if this server is a former owner, its records may not
+ * have reached them yet. Those records stay in the reply, unless an owner has sent a tombstone for
+ * them. */
 static void tell_nobody(struct coordinator *c, struct op_hash *h)
 {
 	if (h->flags & READ_KEPT)
@@ -88,14 +89,16 @@ static void tell_nobody(struct coordinator *c, struct op_hash *h)
 		tell_all(c, h);
 }
 
-/* Whether more may be learnt of a hash although no server is left to ask. If some providers are
- * known, that is so only while this server has just started: it may not know yet who there is, nor
- * what they have withdrawn.
+/*
+ * Whether it is worth asking again about a hash, although every candidate has been asked.
  *
- * If none is known, it is also so when there was no leg to ask some server with, or when no owner
- * is complete. Then there may be a new owner that this server has not heard of yet; or a server
- * that stands in no row may still have the hash; or the hash may have come to an owner just after
- * we asked it. */
+ * With some providers found: only while this server is starting, as it may not know all members and
+ * their withdrawals yet.
+ *
+ * With none found: also if a server was skipped at the limit of legs, or no owner has a complete
+ * copy. There may then be a new owner that this server has not heard of, a former owner may still
+ * have the hash, or it may have reached an owner just after we asked.
+ */
 static bool may_be_more(const struct view *v, const struct op *op, const struct op_hash *h)
 {
 	if (h->total != 0 || h->flags & READ_HAS)
@@ -108,8 +111,8 @@ static bool may_be_more(const struct view *v, const struct op *op, const struct 
 	       (h->flags & (READ_OTHERS | READ_TWICE)) == READ_OTHERS;
 }
 
-/* Whether few reads wait. When all servers have just started, there may be no complete owner for
- * half a minute; reads that wait for one must not take the places of all others. */
+/* Whether few reads are open. After all servers have started at once, a partition may have no
+ * complete owner for half a minute. Reads that wait for one must not use up all ops. */
 static bool few_wait(const struct coordinator *c)
 {
 	return c->reads <= READS_WAITING && c->read_hashes <= HASHES_WAITING;
@@ -133,9 +136,9 @@ static bool is_in_row(const struct view *v, uint32_t partition, uint16_t slot)
 	return false;
 }
 
-/* Asks servers outside the row while the owners are silent or not complete: such a server may have
- * brought the hash from its disk. In a small cluster this asks all servers. False when none was
- * left to ask. */
+/* Asks servers outside the partition's row (its owners and their successors), while the owners are
+ * silent or have no complete copy. Such a server may have loaded the hash from its disk. In a small
+ * cluster this asks all servers. Returns false if none was left to ask. */
 static bool ask_outsiders(struct coordinator *c, const struct view *v, struct op *op, unsigned i)
 {
 	const struct op_hash *h = &op->hashes[i];
@@ -158,9 +161,8 @@ static bool ask_outsiders(struct coordinator *c, const struct view *v, struct op
 }
 
 /*
- * Asks as many servers about hash i as are needed at once: one that may know it; or, when a
- * complete owner has nothing, as many as must confirm that. The hash is done when no server is left
- * to ask.
+ * Keeps enough requests about hash i in flight: one at first, and after a miss as many as must
+ * confirm it. The hash is done when no server is left to ask.
  */
 static void ask_needed(struct coordinator *c, const struct view *v, struct op *op, unsigned i,
 	const struct now *now)
@@ -176,18 +178,18 @@ static void ask_needed(struct coordinator *c, const struct view *v, struct op *o
 	struct asked a = asked_of(op, i);
 	bool some = h->total != 0 || h->flags & READ_HAS;
 
-	/* A server that may be wrong has some providers: ask the whole row. */
+	/* Providers were found, but not at a complete owner: ask all servers of the row. */
 	if (some)
 		wanted = v->row_len;
 	while (a.timely < wanted && ask_one(c, v, op, i, now)) {
 		a.timely++;
 		a.any++;
 	}
-	/* While an owner is silent, what was found may not be all there is either. */
+	/* While an owner is silent, the providers found so far may not be all. */
 	if (a.timely == 0 && (!some || a.any > 0) && ask_outsiders(c, v, op, i))
 		return;
-	/* A server that does not answer, and is not known to be dead yet, must not hold up what was
-	 * found. */
+	/* Wait for the pending replies, except if providers were found and only overdue servers are
+	 * left: they may be dead. */
 	if (a.any > 0 && !(some && a.timely == 0))
 		return;
 	if (!may_be_more(v, op, h) || !may_wait(c, v, op))
@@ -202,14 +204,15 @@ static void settle_read(struct coordinator *c, struct op *op)
 {
 	bool done = true;
 
-	for (unsigned i = op->count; done && i-- > 0;) /* the last ones are answered last */
+	/* the last hash is usually the last to finish */
+	for (unsigned i = op->count; done && i-- > 0;)
 		done = op->hashes[i].flags & READ_DONE;
 	if (done)
 		op_answer_soon(c, op);
 	op_schedule(c, op);
 }
 
-/* Counts a complete owner that has nothing. */
+/* Counts a miss from an owner with a complete copy. */
 static void count_nobody(struct coordinator *c, const struct view *v, struct op_hash *h)
 {
 	h->nobody++;
@@ -226,8 +229,8 @@ static void cut_before(struct op_hash *h, const struct record *r)
 		h->next = cursor;
 }
 
-/* Looks at what this server keeps as a former owner. It does so first, because it drops the records
- * as soon as the new owners have confirmed them, and that may be after these owners were asked. */
+/* Reads the records that this server still has as a former owner. This must come before the new
+ * owners are asked: the records are dropped as soon as those have confirmed their copies. */
 static void look_at_kept(
 	struct coordinator *c, const struct op *op, struct op_hash *h, uint64_t now_ms)
 {
@@ -273,8 +276,8 @@ static void look_at_own(struct coordinator *c, const struct view *v, const struc
 		count_nobody(c, v, h);
 }
 
-/* Starts a read. False when some server could not be asked that should be: otherwise the answer
- * might be 'nobody' before any server was asked. */
+/* Starts a read. Returns false if the limit of legs kept it from asking a server, as the reply
+ * could then be a false 'not found'. */
 static bool start_read(
 	struct coordinator *c, const struct view *v, struct op *op, const struct now *now)
 {
@@ -368,9 +371,9 @@ static bool is_buried_here(const struct coordinator *c, const struct op_hash *h,
 		       version_order(here) > version_order(r->version));
 }
 
-/* Takes one record: into our own table if this server is an owner and has room, otherwise into the
- * op. A record whose version is too far ahead for our table is told all the same: perhaps it is our
- * clock that is wrong, and the client would hear that nobody has the hash. */
+/* Stores a record from a reply: in our table if this server is an owner and has space, otherwise in
+ * the op. A record with a version far in the future still goes to the client. Our own clock may be
+ * the wrong one, and the client would get a false 'not found'. */
 static void take_record(
 	struct coordinator *c, struct op_hash *h, struct record *r, const struct now *now)
 {
@@ -387,8 +390,8 @@ static void take_record(
 		cut_before(h, r);
 }
 
-/* Whether a provider's version is from the future. Either its server's clock was ahead, and all
- * other owners refused the record; or our clock is behind, and they have it too. */
+/* Whether the reply has a version far in the future. Either the clock that made it was ahead, and
+ * the other owners refused the record; or our clock is behind, and they have it too. */
 static bool has_future(const struct peer_fetched *fetched, const struct now *now)
 {
 	struct span rest = fetched->records;
@@ -400,8 +403,8 @@ static bool has_future(const struct peer_fetched *fetched, const struct now *now
 	return false;
 }
 
-/* Takes what one server has. The word of a complete owner is the answer, unless the others have to
- * confirm it; what others have is merged. */
+/* Handles the providers in one server's reply. A reply from an owner with a complete copy is final,
+ * unless it has a version from the future. Other replies are merged. */
 static void take_hits(struct coordinator *c, const struct op *op, struct op_hash *h,
 	const struct peer_fetched *fetched, const struct packet *pkt, const struct now *now)
 {
@@ -417,9 +420,8 @@ static void take_hits(struct coordinator *c, const struct op *op, struct op_hash
 		h->next = fetched->next;
 	for (unsigned n = 0; peer_record_next(&rest, &told);) {
 		struct record r = packet_record(pkt, &told);
-		/* A sample has no lifetimes, so its records may be told for as long as the read
-		 * waits, and a moment more, until the tick that ends it. If this server stands
-		 * still for a while, it tells none of them afterwards. */
+		/* A sample has addresses only, without TTLs. Let them expire shortly after the
+		 * read's deadline, so that a server that was paused does not return stale ones. */
 		if (r.version == 0)
 			r.expiry_ms = op->end_us / 1000 + SAMPLE_LATE_MS;
 		n += !version_is_withdrawal(r.version);
@@ -429,8 +431,8 @@ static void take_hits(struct coordinator *c, const struct op *op, struct op_hash
 	}
 }
 
-/* Forgets all that is known, and looks at our own table again. The read gets enough time to try
- * the next servers if some are silent. Otherwise it could end with 'nobody' before any answers. */
+/* Starts a read over: discards its results, and reads our own table again. The deadline is extended
+ * so that silent servers can be skipped; otherwise the read could end with a false 'not found'. */
 static void begin_anew(
 	struct coordinator *c, const struct view *v, struct op *op, const struct now *now)
 {
@@ -450,8 +452,8 @@ static void begin_anew(
 	}
 }
 
-/* Settles a read. But if a SWARM has found peers, and no complete owner that has them, the read
- * begins anew, to compare whole records. */
+/* settle_read(), except if a SWARM found peers only at servers without a complete copy. The read
+ * then starts over with FETCH, to compare whole records. */
 static void settle_or_compare(
 	struct coordinator *c, const struct view *v, struct op *op, const struct now *now)
 {
@@ -468,8 +470,9 @@ static void settle_or_compare(
 	settle_read(c, op);
 }
 
-/* Whether whole records are needed: a server that may be wrong has some providers, or a complete
- * owner has none. Addresses alone cannot be compared with what others say. */
+/* Whether a read that asked for addresses only must start over with whole records. That is so if
+ * providers were found at a server without a complete copy, or a complete owner has reported a
+ * miss: only versions can tell which server is right. */
 static bool has_to_compare(
 	const struct op *op, const struct op_hash *h, const struct peer_fetched *fetched)
 {
@@ -477,8 +480,8 @@ static bool has_to_compare(
 	       (!(fetched->flags & PEER_FETCHED_COMPLETE) || h->nobody > 0);
 }
 
-/* Notes whether a server that answered is an owner, and agrees. While a hash is on its way from one
- * server to another, 'nobody' may be wrong even if all of them say so. */
+/* Notes if the server that replied is not an owner, in our view or in its own. While a partition
+ * moves between servers, all of them may report a miss for a hash that exists. */
 static void note_owner(
 	const struct view *v, const struct leg *leg, struct op_hash *h, uint8_t flags)
 {
@@ -528,8 +531,9 @@ void read_fetched(struct coordinator *c, const struct view *v, struct leg *leg,
 	}
 	if (fetched->total == 0 && (fetched->flags & PEER_FETCHED_COMPLETE || MUTANT(28)) &&
 		leg_is_to(leg, v) && view_owns(v, h->partition, leg->slot)) {
-		/* Of so many withdrawals, some may have found no room. Servers of version 0.1 send
-		 * none of them, and no PEER_FETCHED_OWNER. */
+		/* Do not trust our records as a former owner if this reply may lack tombstones: it
+		 * is so long that some may not have fitted, or it is from version 0.1, which sends
+		 * none (and no PEER_FETCHED_OWNER). */
 		if (fetched->records.len > LANE_DATAGRAM_MIN / 2 ||
 			!(fetched->flags & PEER_FETCHED_OWNER))
 			h->flags &= (uint16_t)~READ_KEPT;
@@ -539,7 +543,8 @@ void read_fetched(struct coordinator *c, const struct view *v, struct leg *leg,
 	settle_or_compare(c, v, op, now);
 }
 
-/* The word of a complete owner that has peers is the answer. Others count like an empty FETCHED. */
+/* A reply with peers from an owner with a complete copy is final. Any other reply is handled like
+ * an empty FETCHED. */
 void read_peers(struct coordinator *c, const struct view *v, struct leg *leg,
 	const struct peer_peers *peers, const struct packet *pkt, const struct now *now)
 {
@@ -583,8 +588,8 @@ bool read_hedge(
 	return asked;
 }
 
-/* Whether a leg's server may be asked again. Not if a complete owner's 'nobody' could then count
- * twice. */
+/* Whether a leg's server may be asked again. It may not if a miss that it reported could then be
+ * counted twice. */
 static bool may_ask_again(const struct op *op, const struct leg *leg)
 {
 	if (leg_waits(leg))
@@ -597,8 +602,8 @@ static bool may_ask_again(const struct op *op, const struct leg *leg)
 	return true;
 }
 
-/* Forgets answers when it is time to ask again: servers that were not complete may be so by now.
- * Outside the row others are asked than before. */
+/* When it is time to ask again, frees the finished legs, so that their servers are asked again:
+ * their copies may be complete by now. Other servers outside the row are chosen than before. */
 static void forget_answers(struct coordinator *c, struct op *op, uint64_t now_us)
 {
 	struct leg *next;
@@ -618,8 +623,8 @@ static void forget_answers(struct coordinator *c, struct op *op, uint64_t now_us
 	}
 }
 
-/* Ends a read whose time is over. The client gets what is known; but no answer if this server does
- * not know yet who there is, so that the client asks another one. */
+/* Ends a read that has timed out. The client gets the providers found so far. But a server that is
+ * still starting sends no reply, so that the client asks another one. */
 static void end_read(struct coordinator *c, const struct view *v, struct op *op)
 {
 	op_count(c, STATS_CLUSTER_READS_CUT);

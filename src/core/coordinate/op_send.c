@@ -5,19 +5,19 @@
 
 #include "wire/list.h"
 
-/* Reads are soon over, so their questions are repeated at an even pace. */
+/* The retry interval of reads. They time out soon, so there is no backoff. */
 #define READ_AGAIN_US 300000
 
 #define CONFIRM_PAGE_MIN 4 /* records; table_page() says why */
 
-/* What goes to one member in one call. */
+/* The state while legs are sent to one member. */
 struct sending {
 	struct coordinator *c;
 	const struct view *v;
 	const struct now *now;
 	struct mail *mail;
 	struct flow flow;
-	size_t expected; /* bytes that the answers to the open envelope may take */
+	size_t expected; /* most bytes of replies to the datagram being filled */
 };
 
 uint8_t op_hashes_per_leg(const struct coordinator *c, const struct op *op)
@@ -144,7 +144,8 @@ static void leg_send(struct sending *s, struct leg *leg)
 	op_schedule(c, leg->op);
 }
 
-/* Ends a leg that cannot be sent any longer. Its op is due at once, to do something about it. */
+/* Ends a leg that can no longer be sent, and makes its op due at once, so that it can choose
+ * another server. */
 static void leg_lose(struct sending *s, struct leg *leg)
 {
 	leg_end(leg);
@@ -168,9 +169,9 @@ static size_t answer_of(const struct leg *leg)
 }
 
 /*
- * Makes room for a leg; false when there is none. A server answers each datagram with a limited
- * number of datagrams. If the answers to what is in the envelope would be more, a new envelope is
- * begun.
+ * Makes sure that the leg fits the datagram being filled; returns false if no datagram is left. A
+ * server sends only a limited number of datagrams in reply to one. So if the replies could exceed
+ * that, a new datagram is started.
  */
 static bool make_room_for_leg(struct sending *s, const struct leg *leg)
 {

@@ -45,10 +45,9 @@ static struct tally tally_of(const struct view *v, const struct op *op, unsigned
 	return t;
 }
 
-/* How many copies are needed: the quorum, or one for each known member when those are fewer.
- * Members that are down count, and so does a seed that was never met. A server that has just
- * started does not know who there is. While it knows nobody its own copy is not enough, because no
- * other server would find it. */
+/* How many copies a write needs: the write quorum, or the number of known members if that is
+ * smaller. Members that are down count, and so does a seed that was never reached. A starting
+ * server that knows no other one yet needs two, because no other server would find its copy. */
 static uint32_t needed(const struct view *v)
 {
 	uint32_t quorum = MUTANT(12) ? 1 : v->write_quorum;
@@ -69,7 +68,7 @@ static int status_of(const struct view *v, const struct op *op, unsigned i, bool
 
 	if (t.kept != 0 && t.kept >= can && (t.kept >= need || MUTANT(26)))
 		return STATUS_STORED;
-	/* While this server is not bootstrapped, it may still meet others in time. */
+	/* A server that is still starting may yet find more owners before the deadline. */
 	if (t.kept != 0 && t.kept >= can)
 		return v->bootstrapped ? STATUS_BELOW_QUORUM : PENDING;
 	return t.alive - t.full < can ? STATUS_FULL : PENDING;
@@ -103,8 +102,8 @@ static bool all_over(const struct op *op)
 	return true;
 }
 
-/* Answers or frees the op if it is ready for that. A server that has just started may not know all
- * owners yet: so it keeps an op that was answered, to send the change to owners that it meets. */
+/* Queues the reply, or frees the op, if it is ready for that. A server that is still starting keeps
+ * the op after the reply, to send the change to owners that it finds later. */
 static void settle_write(struct coordinator *c, const struct view *v, struct op *op)
 {
 	if (op->state == OP_OPEN && all_decided(c, v, op))
@@ -115,7 +114,7 @@ static void settle_write(struct coordinator *c, const struct view *v, struct op 
 		op_schedule(c, op);
 }
 
-/* Makes legs to all owners that have none yet. False when there was no leg left for one of them. */
+/* Adds legs for all owners that have none yet. Returns false at the limit of legs. */
 static bool plan(struct coordinator *c, const struct view *v, struct op *op)
 {
 	for (unsigned i = 0; i < op->count; i++) {
@@ -130,17 +129,16 @@ static bool plan(struct coordinator *c, const struct view *v, struct op *op)
 	return true;
 }
 
-/* Whether an owner that has this newer version does not count for the op. The version may be from a
- * clock that is ahead, so the change would be lost there for no reason that its client could know.
- */
+/* Whether an owner that has the version `newer` must not count towards the quorum. That version may
+ * come from a clock that is ahead, and the client would not learn that its change was lost. */
 static bool is_outbid(const struct op *op, uint64_t newer, const struct now *now)
 {
 	return lane_version_ahead(newer, now) ||
 	       (op->state == OP_OPEN && now->mono_us >= op->asks_until_us);
 }
 
-/* Stores one hash in our own table. Gives the version that stood in its way; 0: none. Nothing is
- * kept if is_outbid() says so. */
+/* Applies the write for one hash to our own table. Returns the table's version if that is newer,
+ * else 0. If is_outbid(), our copy does not count. */
 static uint64_t apply_own(
 	struct coordinator *c, const struct op *op, struct op_hash *h, const struct now *now)
 {
@@ -164,8 +162,8 @@ static uint64_t apply_own(
 	return there;
 }
 
-/* Stores all hashes that we own and have not stored yet. Gives the highest version that stood in
- * the way; 0: none. */
+/* Applies the write to our table, for all hashes that we own and have not stored yet. Returns the
+ * highest version that has beaten it, or 0. */
 static uint64_t apply_all_own(
 	struct coordinator *c, const struct view *v, struct op *op, const struct now *now)
 {
@@ -181,17 +179,20 @@ static uint64_t apply_all_own(
 		if (newer > newest)
 			newest = newer;
 	}
-	/* The disk is as slow as another server, so it starts at the same time. */
+	/* Start the disk write now, so that it overlaps the wait for other servers. */
 	if (changed)
 		op->changed = lane_save_point(c->lane, now);
 	return newest;
 }
 
-/* Whether to store again, above the version that stood in the way. That version may be from an
- * earlier request, made by a server whose clock is ahead, however little. If it won, the change
- * would be lost silently, although its client is about to be told that it is done. Until the client
- * is told, the two requests overlap, so this one may win. Afterwards the other one is the later
- * request. It may also be that when the client has been told by another server. */
+/*
+ * Whether to retry the write with a version above `newer`. That version may be from an earlier
+ * request, at a server whose clock is slightly ahead. If it won, the client would be told 'stored'
+ * for a change that was lost.
+ *
+ * While the client waits here, the two requests overlap, so this one may win. Once the client has
+ * its reply, or may have failed over, `newer` may be from its next request, and must stay.
+ */
 static bool must_pass(const struct op *op, uint64_t newer, const struct now *now)
 {
 	bool waited_for = now->mono_us < op->asks_until_us &&
@@ -233,7 +234,8 @@ static void stamp(struct coordinator *c, struct op *op, const struct now *now)
 	}
 }
 
-/* Stores in our own table what we own, with a newer version when that is needed. */
+/* Applies the write to the hashes that we own, and retries with a higher version if must_pass()
+ * says so. */
 static void write_own(
 	struct coordinator *c, const struct view *v, struct op *op, const struct now *now)
 {
@@ -297,11 +299,12 @@ bool coordinator_write(struct request *rq, const struct view *v, const struct ch
 	return true;
 }
 
-/* outbid: is_outbid() for the version that stood in the way. */
+/* Records an owner's status for hash i. `outbid` is is_outbid() for the newer version that the
+ * owner reported. */
 static void take_status(struct leg *leg, unsigned i, uint8_t status, bool outbid)
 {
-	/* The peer says that it does not own the partition, we think that it does: soon one of the
-	 * two gets a newer view. */
+	/* The peer says that it does not own the partition, but our view says that it does. Keep
+	 * waiting: one of us will soon get a newer view. */
 	if (status == PEER_STORE_NOT_OWNER)
 		return;
 	leg->of[i] &= (uint8_t)~LEG_WAITS;

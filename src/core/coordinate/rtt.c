@@ -10,16 +10,16 @@
 
 #define RANK_SUSPECT (UINT32_C(1) << 31)
 #define RANK_SLOW    (UINT32_C(1) << 30)
-#define SALT_BITS    16 /* the lowest bits; the step stands above them */
+#define SALT_BITS    16 /* a rank's lowest bits, which break ties */
 
-/* What is known of a member; NULL when its slot had another member before. */
+/* Returns a member's entry, or NULL if the entry is still that of the slot's previous member. */
 static const struct rtt_peer *known(const struct rtt *l, uint16_t slot, const struct addr *id)
 {
 	assert(slot < RING_SLOTS);
 	return addr_equal(&l->peers[slot].id, id) ? &l->peers[slot] : NULL;
 }
 
-/* A member's place, cleared when its slot had another member before. */
+/* Returns a member's entry, and resets it first if it was that of the slot's previous member. */
 static struct rtt_peer *place(struct rtt *l, uint16_t slot, const struct addr *id)
 {
 	struct rtt_peer *p = &l->peers[slot];

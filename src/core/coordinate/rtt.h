@@ -1,12 +1,11 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * rtt: how long other servers lately took to answer this lane. It decides which server to ask
- * first, and when to ask another one.
+ * rtt: the round-trip times from this lane to other servers. They decide which server is asked
+ * first, and when a request times out.
  *
- * There is a smoothed time for each slot of the view (view.h), from questions that were answered at
- * their first try. A server that let a question go unanswered for longer than usual ranks behind
- * the others for RTT_SLOW_US. After that it is asked again, so that one bad moment does not
- * exclude it for ever.
+ * Each member has a moving average, taken from requests that were answered without a retry. After a
+ * timeout a member ranks behind the others for RTT_SLOW_US. Then it is asked again, so that one bad
+ * moment does not exclude it for ever.
  */
 #ifndef DHT_CORE_COORDINATE_RTT_H
 #define DHT_CORE_COORDINATE_RTT_H
@@ -29,7 +28,7 @@ struct rtt {
 	struct rtt_peer peers[RING_SLOTS];
 };
 
-/* A member took this long to answer. A struct rtt starts as all zero. */
+/* Records a round-trip time. Initialise a struct rtt with zeros. */
 void rtt_answered(struct rtt *l, uint16_t slot, const struct addr *id, uint64_t took_us);
 
 /* A member has not answered in time. */
@@ -41,8 +40,8 @@ uint64_t rtt_timeout_us(const struct rtt *l, uint16_t slot, const struct addr *i
 /* Added to a rank, puts a member behind all others that are neither slow nor suspect. */
 #define RTT_RANK_LESSER (UINT32_C(1) << 29)
 
-/* Ranks a member: ask the lowest first. Members that are about equally quick are ordered by salt
- * alone, so that they get equal load. A suspect comes last. */
+/* Ranks a member: the lowest rank is asked first. Members with similar round-trip times are ordered
+ * by `salt`, which spreads the load. A member that is suspected of being dead comes last. */
 uint32_t rtt_rank(
 	const struct rtt *l, const struct view *v, uint16_t slot, uint32_t salt, uint64_t now_us);
 

@@ -13,7 +13,7 @@ static uint64_t next_version(const struct request *rq)
 	return version_past(&rq->server->clock, at_us - 1000 * lead_ms);
 }
 
-/* What is left of a lifetime that began with the arrival; 0 if it may be over. */
+/* The remaining TTL, counted from the request's arrival; 0 if it may have run out. */
 static uint64_t life_left_ms(const struct request *rq, uint64_t life_ms)
 {
 	const struct arrival *a = &rq->lane->arrival;
@@ -33,7 +33,7 @@ void change_stamp(const struct request *rq, struct change *c)
 	if (c->is_leecher)
 		c->record.version = version_leecher(c->record.version);
 	if (rq->msg.type == MSG_WITHDRAW) {
-		/* It must outlive every copy of what it withdraws. */
+		/* The tombstone must outlive every copy of the record that it withdraws. */
 		life_ms = policy_life_max_ms(rq->policy);
 		c->record.version = version_withdrawal(c->record.version);
 	}
@@ -52,10 +52,10 @@ static int apply_here(struct request *rq, const struct change *c, const struct t
 {
 	const struct record *r = &c->record;
 
-	/* This server is alone. If it has the record, nobody else does, so the tombstone can end
-	 * with it. If it does not have the record, a server that joins later may bring it. So may
-	 * its own disk, even with a later end, until that is read, and after a pause another
-	 * lane. */
+	/* This server is alone. If it has the record, there is no other copy, so the tombstone can
+	 * expire with the record. In all other cases the tombstone gets the longest TTL: a copy may
+	 * still come from a server that joins later, from this server's disk while that is being
+	 * read, or from another lane after a pause. */
 	if (rq->msg.type == MSG_WITHDRAW && !atomic_load(&rq->server->unread) &&
 		!change_is_late(rq) &&
 		(!rq->server->seal ||

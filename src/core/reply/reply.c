@@ -7,8 +7,8 @@
 #include "wire/list.h"
 #include "wire/tracker.h"
 
-/* The table rounds ends up by up to 100 ms. So a second that has begun counts only from 100 ms on;
- * otherwise clients would be told a longer life than was granted. */
+/* The table rounds expiry times up by up to 100 ms. So ignore the first 100 ms of a second when
+ * rounding up; otherwise clients would see a longer TTL than was granted. */
 uint32_t ttl_left_s(uint64_t expiry_ms, uint64_t now_ms)
 {
 	if (expiry_ms <= now_ms)
@@ -51,8 +51,8 @@ void lane_count_answers(struct lane *l, const struct outbox *out, size_t first)
 
 /* ---- HAVE ---- */
 
-/* A HAVE with room for one address may always be sent; a longer one may be HAVE_FACTOR times its
- * request. */
+/* A source that has not proven its address may always get a HAVE with one address. A longer one may
+ * be at most HAVE_FACTOR times the size of the request, to limit amplification. */
 #define HAVE_LEAST  (MSG_HEADER_LEN + sizeof(struct ip))
 #define HAVE_FACTOR 3
 
@@ -149,20 +149,18 @@ size_t have_build(struct lane *l, struct outbox *out, const struct table_key *ke
 
 /* ---- PROVIDERS ---- */
 
-/* The answer to one LOOKUP while it grows. */
+/* The reply to one LOOKUP while it is being built. */
 struct lookup_reply {
 	struct request *rq;
 	struct writer w; /* the datagram that is being built */
 	size_t max;      /* providers in a section */
-	size_t pushed;   /* bytes of the datagrams before it */
+	size_t pushed;   /* bytes in the datagrams already finished */
 	uint64_t hits, misses;
 };
 
 /*
- * The most providers in a section. Every hash must get its section within LANE_OUT_MAX datagrams,
- * however many providers there are. So when there are more hashes than datagrams, several sections
- * must fit one datagram. Sections are written one after the other, and a new datagram begins when
- * the next section does not fit: so each datagram holds at least that many.
+ * The whole reply must fit LANE_OUT_MAX datagrams, with one section for each hash. If there are
+ * more hashes than datagrams, sections share a datagram, and get an equal part of it.
  */
 size_t lookup_section_max(const struct request *rq)
 {
@@ -260,8 +258,8 @@ struct writer done_start(struct request *rq, uint32_t ttl_s, uint8_t count)
 	return w;
 }
 
-/* A request is always at least as long as the DONE that answers it. So its source need not prove
- * its address for the answer, and never has to repeat a change that was made already. */
+/* A DONE is never longer than its request. So the sender never gets a CHALLENGE in its place, and
+ * need not repeat a change that was already made. */
 size_t done_finish(const struct request *rq, struct writer *w)
 {
 	if (rq->about)

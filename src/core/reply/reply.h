@@ -8,8 +8,8 @@
 
 #include "core/reply/request.h"
 
-/* The rest of a lifetime in whole seconds, as clients are told it: 0 when it is over, otherwise at
- * least 1. The table rounds ends up by up to a tenth of a second; that never adds a second here. */
+/* The remaining TTL in whole seconds, as clients see it: 0 if the record has expired, otherwise at
+ * least 1. */
 uint32_t ttl_left_s(uint64_t expiry_ms, uint64_t now_ms);
 
 /* Begins a reply with the request's transaction id, in outbox_room(). */
@@ -27,9 +27,9 @@ size_t have_room_unproven(const struct request *rq);
 /* The longest HAVE that this request may get, in bytes. */
 size_t have_room(struct request *rq);
 
-/* Draws random records of a hash into l->records: so many that max different addresses are among
- * them, even though a provider with several ports comes several times. Gives their number, and in
- * *total how many providers there are. */
+/* Samples records of a hash at random into l->records. It takes more than `max`, because a provider
+ * with several ports appears several times. Returns their number, and sets *total to the number of
+ * providers. */
 size_t lane_draw(
 	struct lane *l, const struct table_key *key, size_t max, uint64_t now_ms, uint32_t *total);
 
@@ -56,13 +56,13 @@ struct lookup_page {
 	uint32_t next, total;
 };
 
-/* Gives the page of hash number index, from a source that the caller of lookup_answer() knows.
- * False when the source cannot. */
+/* Fetches the page of the LOOKUP's hash number `index` from `from`, which the caller of
+ * lookup_answer() supplies. Returns false if the page is not available there. */
 typedef bool lookup_page_fn(
 	void *from, const struct request *rq, uint8_t index, size_t max, struct lookup_page *out);
 
-/* Answers a LOOKUP, or challenges its source. Returns CLIMB_ON, with nothing sent, when one of the
- * pages could not be had. */
+/* Replies to a LOOKUP, or sends a CHALLENGE if the source must prove its address first. Returns
+ * CLIMB_ON, and sends nothing, if a page is not available. */
 enum stats_id lookup_answer(struct request *rq, lookup_page_fn *page_of, void *from);
 
 /* done_start() begins a DONE in outbox_room(). The caller then writes count statuses to it, which
@@ -77,8 +77,8 @@ enum stats_id done_push(struct request *rq, struct writer *w, enum stats_id outc
 enum stats_id done_all(struct request *rq, uint32_t ttl_s, uint8_t count, enum msg_status status,
 	enum stats_id outcome);
 
-/* Like done_push(), for a request that has been carried out. Remembers fingerprint
- * (request_fingerprint()), to know repeats of the request; 0: remembers nothing. */
+/* done_push() for a change that was applied. Remembers the request's fingerprint, unless it is 0,
+ * so that a retry is recognised. */
 enum stats_id done_carried_out(
 	struct request *rq, struct writer *w, uint64_t fingerprint, enum stats_id outcome);
 

@@ -13,17 +13,17 @@
 enum proof {
 	PROOF_UNKNOWN, /* not checked yet */
 	PROOF_NONE,
-	PROOF_NETWORK, /* it is in clients.trusted: enough for one datagram */
-	PROOF_GIVEN,   /* it sent a good cookie */
+	PROOF_NETWORK, /* it is in clients.trusted: good for a reply of one datagram */
+	PROOF_GIVEN,   /* it sent a valid cookie */
 };
 
 /* What a BitTorrent client wants (serve/tracker.c). */
 struct tracker_asker {
 	uint8_t action;   /* enum tracker_action; 0: it is a client of dht's own protocol */
 	bool is_seeder;   /* it has the whole file for sure, and needs no other seeders */
-	uint8_t scope;    /* the least enum ip_scope of peers that it can reach */
-	uint16_t peers;   /* the most that the answer may have */
-	struct addr self; /* as it is announced */
+	uint8_t scope;    /* the narrowest enum ip_scope of peers that it can reach */
+	uint16_t peers;   /* the most peers that the reply may list */
+	struct addr self; /* the address and port that it announces */
 };
 
 /* One datagram on its way up the ladder. */
@@ -37,18 +37,18 @@ struct request {
 	struct outbox *out;
 	uint64_t now_ms;
 	size_t out_start; /* number of items in the outbox before this request */
-	bool has_txid;    /* the transaction id is known, so an ERROR can answer */
-	bool seen_auth;   /* AUTH is right, but was used before */
+	bool has_txid;    /* the transaction id was read, so an ERROR reply is possible */
+	bool seen_auth;   /* the signature is valid, but was seen before */
 	enum proof proof;
 	int options_err; /* of options_parse() */
 	struct options options;
 	struct msg msg;
-	struct save_point changed; /* when its changes were made; turn 0: now */
-	const struct ip *about;    /* the address that DONE ends with; NULL: it asked for none */
+	struct save_point changed; /* when its changes were applied; turn 0: just now */
+	const struct ip *about;    /* the provider's address, if the client wants it in DONE */
 	struct tracker_asker tracker;
 };
 
-/* What is kept of a request whose answer comes later. */
+/* What is saved of a request in order to reply later. */
 struct client {
 	struct flow flow;
 	size_t request_len;
@@ -59,11 +59,11 @@ struct client {
 };
 struct client request_client(struct request *rq);
 
-/* Makes a request of a datagram. It was not checked yet. */
+/* Wraps a datagram in a request, without checking or parsing it. */
 struct request request_new(struct lane *l, const struct now *now, const struct flow *flow,
 	struct span datagram, struct outbox *out);
 
-/* Makes the request again, for the functions that build its answer. */
+/* Rebuilds a request from what was saved of it, in order to reply. */
 struct request request_again(
 	struct lane *l, const struct client *client, const struct now *now, struct outbox *out);
 
@@ -78,7 +78,7 @@ struct peer_request {
 	const struct view *view;
 	const struct now *now;
 	uint64_t now_ms;
-	const struct packet *packet; /* its sender has proven itself */
+	const struct packet *packet; /* its sender is authenticated */
 	const struct flow *flow;     /* where the answer goes */
 	struct mail *mail;           /* answers */
 	struct peer_msg msg;
@@ -90,20 +90,20 @@ enum proof request_proof(struct request *rq);
  * says why the request is dropped. */
 enum stats_id request_check_source(const struct request *rq);
 
-/* Counts the request against its source's rate; false when that is used up. A source that has
- * proven its address has an allowance of its own. Others, who only write that address on their
- * datagrams, cannot use it up. */
+/* Applies the rate limit of the request's source; returns false if it is exceeded. A source that
+ * has proven its address has a separate allowance, which requests with a forged address cannot use
+ * up. */
 bool request_within_rate(const struct request *rq, bool proven);
 
-/* Whether an answer of one datagram may be longer than the request. */
+/* Whether the source has proven its address, so that a reply may be longer than the request. */
 bool request_proven(struct request *rq);
 
-/* Whether the request has a good cookie. Only then may more than one datagram go to its source,
- * even if that is trusted: on a trusted network, anybody can write another's address on a
- * request. */
+/* Whether the request has a valid cookie. Only then may the reply have several datagrams, even for
+ * a trusted source: addresses can be forged on a trusted network too. */
 bool request_has_cookie(struct request *rq);
 
-/* Whether answers of this many bytes in all may go out. */
+/* Whether the source may get this many bytes in reply: no more than it sent, unless it has proven
+ * its address. */
 bool request_may_send(struct request *rq, size_t bytes);
 
 #define CHALLENGE_LEN (MSG_HEADER_LEN + MSG_TXID_LEN + MSG_COOKIE_LEN)
@@ -123,11 +123,12 @@ enum stats_id request_refuse(struct request *rq, enum msg_error_code code, enum 
  * reason. */
 enum stats_id request_may_put(const struct request *rq, const struct ip *ip);
 
-/* A fingerprint of what was asked and by whom, without the options: a client that repeats its
- * request with a cookie, or with a new AUTH, still asks for the same. */
+/* A fingerprint of the request's body and source. It leaves out the options, so that a retry with a
+ * cookie or a new signature has the same fingerprint. */
 uint64_t request_fingerprint(const struct request *rq, struct span options);
 
-/* lane_view() for a request. The watchdog's own are answered by this server alone. */
+/* lane_view() for a request. NULL for the watchdog's requests, which are always answered
+ * locally. */
 static inline const struct view *request_view(const struct request *rq)
 {
 	return rq->flow->own ? NULL : lane_view(rq->lane);

@@ -28,8 +28,8 @@ bool lane_may_save(const struct lane *l, const struct save_point *since)
 	return !l->pending_acks || state_since(l, since) != NOT_SAVED;
 }
 
-/* The first batch that has begun since has the last change, unless it could not take all: then
- * another one is needed. */
+/* The first batch that began after the newest change normally has it. If that batch was too small
+ * for all changes, another one is needed. */
 bool lane_hurries(const struct lane *l)
 {
 	if (!l->pending_acks)
@@ -39,7 +39,7 @@ bool lane_hurries(const struct lane *l)
 	       !saving_has_begun(&l->server->saving, newest->ticket);
 }
 
-/* Corrects the statuses of changes that could not be saved. */
+/* Changes 'stored' to a failure in the statuses of changes that could not be saved. */
 static void refuse(struct lane *l, enum pending_ack_kind kind, uint8_t *statuses, size_t n)
 {
 	uint8_t last_done = kind == PENDING_DONE ? STATUS_BELOW_QUORUM : PEER_STORE_NEWER;
@@ -146,7 +146,7 @@ static void release(struct lane *l, struct pending_ack *h, bool saved, const str
 	outbox_push(out, &h->flow, h->len);
 }
 
-/* Whether an answer can leave now, and what it then says about the change. */
+/* Returns SAVING while the reply must still wait, and then whether its change was saved. */
 static enum saving_state state_of(struct lane *l, const struct pending_ack *h, uint64_t now_us)
 {
 	enum saving_state state = saving_state(&l->server->saving, h->since.ticket);

@@ -8,36 +8,37 @@
 
 #include "core/reply/request.h"
 
-/* done_carried_out() for changes that this lane has made itself. In a server that saves before it
- * acknowledges, the DONE waits until they are on the disk; if they cannot be saved, it says so. */
+/* done_carried_out() for changes that this lane applied. In the mode "sync" the DONE waits until
+ * they are on the disk, and reports a failure if they cannot be saved. */
 enum stats_id done_when_saved(struct request *rq, struct writer *w, uint8_t count,
 	uint64_t fingerprint, enum stats_id outcome);
 
-/* Sends the answer to a STORE in the same way. Changes statuses if the records cannot be saved. */
+/* Sends the reply to another server's STORE; in the mode "sync" once the records are on the disk.
+ * Overwrites `statuses` if they cannot be saved. */
 void stored_when_saved(struct peer_request *rq, uint64_t newer, uint8_t *statuses, size_t n);
 
-/* Call this after a change whose answer comes later: the change is to be written from now on
- * (lane_hurries()). The answer needs the result as request.changed. Does nothing where no answer
- * waits for the disk. */
+/* Call this after a change that is answered later, so that the disk starts writing at once
+ * (lane_hurries()). Pass the result to the reply as request.changed. Does nothing unless the mode
+ * is "sync". */
 struct save_point lane_save_point(struct lane *l, const struct now *now);
 
 /* Whether changes made up to `since` are on the disk or may still get there; since->turn 0: up to
  * now. */
 bool lane_may_save(const struct lane *l, const struct save_point *since);
 
-/* Sends the answers that need not wait for the disk any longer, up to room datagrams; gives how
- * many that were. */
+/* Sends the queued replies whose wait for the disk is over, in at most `room` datagrams. Returns
+ * the number of datagrams. */
 size_t lane_release(
 	struct lane *l, const struct now *now, struct mail *mail, struct outbox *out, size_t room);
 
 /* When lane_release() is next due, in mono_us. */
 uint64_t lane_release_us(const struct lane *l);
 
-/* Whether answers wait for the disk: then call lane_tick() after each write to it. */
+/* Whether replies are waiting for the disk. If so, call lane_tick() after each write to it. */
 bool lane_has_pending_acks(const struct lane *l);
 
-/* Whether an answer waits, or will wait, for a change that no batch has yet: the checkpointer
- * (checkpoint.h) should begin one. */
+/* Whether a reply waits, or will wait, for a change that is in no batch yet. The checkpointer
+ * (checkpoint.h) should then start one. */
 bool lane_hurries(const struct lane *l);
 
 #endif

@@ -21,8 +21,8 @@ enum stats_id handle_get(struct request *rq)
 	if (!authority_still_sure(&rq->server->parts, v, key.partition, sure, total, enough)) {
 		if (coordinator_get(rq, v, have_room(rq)))
 			return STATS_REQUEST_GET;
-		/* A provider that this server knows is better than no answer. But that it knows
-		 * none says nothing. */
+		/* Too busy to ask other servers. Return the providers that this server has, but
+		 * never an empty reply, which could be false. */
 		if (total == 0)
 			return STATS_DROP_BUSY;
 	}
@@ -67,10 +67,10 @@ enum stats_id handle_put(struct request *rq)
 }
 
 /*
- * A provider that comes between the first look and the registration would be missed: hence the
- * second look. One that comes after the registration fires the want. The lane that then polls the
- * watch, this one or another, sends the one HAVE. If other servers were asked and know a provider,
- * this lane's coordinator sends it, unless the want has fired already.
+ * The table is read again after the WANT is registered, because a provider that arrives just before
+ * that would be missed. A provider that arrives later triggers the WANT, and the lane that polls
+ * the watch next sends the HAVE. If other servers are asked and have a provider, this lane's
+ * coordinator sends it, unless the WANT was triggered first.
  */
 int want_answer(struct lane *l, struct outbox *out, const struct table_key *key,
 	const struct flow *flow, size_t room, uint64_t until_ms, const struct now *now)
@@ -91,7 +91,7 @@ int want_answer(struct lane *l, struct outbox *out, const struct table_key *key,
 	int err = watch_want(watch, key, flow, room, until_ms);
 	if (err)
 		return err;
-	/* A refusal is counted there; a PUT to this server fires the want in any case. */
+	/* A failure is counted inside. Even then, a PUT to this server triggers the WANT. */
 	(void)lane_watches(l, key, false, now_ms);
 	if (own)
 		len = have_build(l, out, key, room, now_ms, &total);

@@ -79,8 +79,8 @@ static enum stats_id change_apply(
 		return request_challenge(rq);
 	if (rq->seen_auth)
 		return request_refuse(rq, ERROR_AUTH_FAILED, STATS_DROP_AUTH_FAILED);
-	/* The source's address decides here, and anybody can write somebody else's address on a
-	 * datagram. */
+	/* Only the provider itself may announce, and a source address can be forged: so it must be
+	 * proven. */
 	if (!rq->policy->third_party_put && !request_proven(rq))
 		return request_challenge(rq);
 	return change_everywhere(rq, c, fingerprint, outcome);
@@ -172,7 +172,7 @@ enum stats_id handle_seen(struct request *rq)
 	return STATS_REQUEST_SEEN;
 }
 
-/* The longest beginning of the name that fits and is valid UTF-8. */
+/* The longest prefix of the name that fits a PONG and is valid UTF-8. */
 static struct span pong_name(const char *name)
 {
 	struct span s = {.p = (const uint8_t *)name, .len = strnlen(name, PONG_NAME_MAX)};
@@ -208,7 +208,8 @@ static bool is_listed(const struct view_member *m)
 	       (m->state == PEER_ALIVE || m->state == PEER_SUSPECT);
 }
 
-/* Writes members from slot `first` on, in a circle, as many as fit; gives their number. */
+/* Writes as many members as fit, starting at slot `first` and wrapping around. Returns their
+ * number. */
 static uint16_t write_members(struct writer *w, const struct view *v, uint16_t first)
 {
 	uint16_t n = 0;

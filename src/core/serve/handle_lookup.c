@@ -4,7 +4,7 @@
 #include "core/serve/handlers.h"
 #include "core/state/authority.h"
 
-/* Pages of our own table, for the hashes of which this server alone can say who has them. */
+/* A source of pages for lookup_answer(): this server's table, where it may answer alone. */
 struct own_source {
 	const struct view *view;
 	const struct table_key *keys;
@@ -47,7 +47,8 @@ enum stats_id handle_lookup(struct request *rq)
 	if (coordinator_again(rq, fingerprint) ||
 		coordinator_lookup(rq, from.view, lookup_section_max(rq), fingerprint, NULL))
 		return STATS_REQUEST_LOOKUP;
-	/* A server that is full and busy still tells the providers that it has. */
+	/* Too busy to ask other servers. Return the providers that this server has, even if its
+	 * table was full and may lack some. */
 	from.enough = 1;
 	outcome = lookup_answer(rq, own_page, &from);
 	return outcome != CLIMB_ON ? outcome

@@ -6,8 +6,9 @@
  *     ladder.c       lane_input(): checks a client's datagram and calls its handler
  *     handle_*.c     the handlers for clients
  *     tracker.c      lane_tracker_input(): BitTorrent clients
- *     peer_input.c   lane_peer_input(): decrypts a datagram of another server and calls the
- * handlers peer_*.c       the handlers for other servers prefetch.c     lane_prefetch()
+ *     peer_input.c   lane_peer_input(): decrypts a server's datagram and calls its handlers
+ *     peer_*.c       the handlers for other servers
+ *     prefetch.c     lane_prefetch()
  *
  * A handler builds its replies in the outbox, and returns the counter under which its datagram is
  * counted. So each datagram is counted exactly once.
@@ -25,8 +26,8 @@ handle_fn handle_get, handle_put, handle_want, handle_exit;
 handle_fn handle_lookup, handle_announce, handle_withdraw, handle_watch, handle_seen, handle_ping,
 	handle_servers;
 
-/* Answers a question of another server from this server's table, and from nothing else. The answer
- * goes out with mail_put(rq->mail, rq->flow, …); when there is no room for it, it is dropped. */
+/* Answers another server's request from this server's table only; it is never forwarded. The reply
+ * goes out with mail_put(rq->mail, rq->flow, …), and is dropped if the outbox is full. */
 typedef void peer_handle_fn(struct peer_request *rq);
 
 peer_handle_fn peer_handle_store, peer_handle_fetch, peer_handle_swarm, peer_handle_pull;

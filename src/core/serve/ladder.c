@@ -9,9 +9,9 @@
 
 struct handler {
 	handle_fn *handle;
-	size_t options;  /* where struct msg has them */
+	size_t options;  /* offset of the options in struct msg */
 	bool needs_auth; /* under policy.require_auth */
-	bool changes;    /* is refused while shutting down, because the client can be told so */
+	bool changes;    /* refuse it with an ERROR while the server shuts down */
 };
 
 #define OPTIONS_OF(member) offsetof(struct msg, member.options)
@@ -37,9 +37,9 @@ static bool within_rate(struct request *rq)
 	return request_within_rate(rq, rq->options.cookie && request_has_cookie(rq));
 }
 
-/* Refuses a request that is over the rate. Others may have sent the rest of the requests under this
- * source's address. So it gets a CHALLENGE if possible: with the cookie it has an allowance of its
- * own. */
+/* Refuses a request that exceeds the rate limit. Somebody else may have used up the limit with a
+ * forged address. So send a CHALLENGE if possible: with a cookie the source gets a separate
+ * allowance. */
 static enum stats_id over_rate(struct request *rq, const struct handler *h)
 {
 	if (h->options != NO_OPTIONS && rq->options_err == 0 && !request_has_cookie(rq) &&
@@ -50,8 +50,8 @@ static enum stats_id over_rate(struct request *rq, const struct handler *h)
 	return request_refuse(rq, ERROR_RATE_LIMITED, STATS_DROP_RATE_LIMITED);
 }
 
-/* Decodes the datagram. One that is no message at all, or an answer, is dropped without counting
- * against its source's rate. */
+/* Decodes the datagram, and applies the rate limit. A datagram that is not a request is dropped
+ * without counting against that limit. */
 static enum stats_id check_message(struct request *rq)
 {
 	const struct span *d = &rq->datagram;
@@ -80,10 +80,9 @@ static enum stats_id check_message(struct request *rq)
 }
 
 /*
- * A client that did not get its DONE sends the same bytes again. Their MAC was used before, but the
- * client must get the same answer, and the request must take effect only once. So requests that are
- * recognised by source and transaction id when they come again pass here, and their handler
- * decides.
+ * A client that did not get its DONE sends the same bytes again, so their MAC looks like a replay.
+ * The client must still get the same reply. So writes with a used MAC pass here, and their handler
+ * checks by source and transaction id whether they are retries.
  */
 static enum stats_id check_auth(struct request *rq, const struct handler *h)
 {

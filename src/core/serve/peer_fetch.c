@@ -9,11 +9,11 @@
 
 #define ADDRESSES_MAX (PACKET_MAX / PEER_ADDRESS_MIN)
 
-/* What an answer has. That decides what this server must know to call it complete (parts.h). */
+/* What a reply holds. That decides when this server may flag it as complete (authority.h). */
 enum content {
-	NO_PROVIDER, /* authority_may_deny() */
-	PROVIDERS,   /* it has had room for all; for a page, it has also met all servers in sight */
-	FULL_SAMPLE, /* its copy is complete: more providers would not fit anyway */
+	NO_PROVIDER, /* complete if authority_may_deny() */
+	PROVIDERS,   /* if no record was refused and, for a page, the partition is synced */
+	FULL_SAMPLE, /* if the copy is complete: more providers would not fit anyway */
 	CONTENTS,
 };
 
@@ -43,7 +43,7 @@ static size_t smaller(size_t a, size_t b)
 	return a < b ? a : b;
 }
 
-/* How many of l->records[0 … n) fit. Records that are about to end need no room. */
+/* How many of l->records[0 … n) fit the reply. Records that are about to expire are left out. */
 static size_t fitting(const struct fetch_reply *a, size_t n)
 {
 	const struct lane *l = a->rq->lane;
@@ -72,8 +72,8 @@ static void write_page(struct fetch_reply *a)
 			peer_write_record(&a->w, &told);
 }
 
-/* Adds withdrawals of providers that would be on this page, as far as there is room. The asking
- * server may have heard of these providers from a server that missed the withdrawal. */
+/* Adds the tombstones in this page's range, as many as fit. The requesting server may have got
+ * these providers from a server that missed the withdrawal. */
 static void write_graves(struct fetch_reply *a)
 {
 	struct peer_request *rq = a->rq;
@@ -108,9 +108,9 @@ static void write_sample(struct fetch_reply *a)
 			return;
 }
 
-/* Whether the asking server may be one of a group that has acknowledged records without this one:
- * of another cluster that is just being joined, or from the other side of a cut. It sees us, but we
- * do not see it yet. So our copy may be complete only for the servers that we see. */
+/* Whether the requesting server may belong to a group that has acknowledged records without us:
+ * another cluster that is merging with ours, or the other side of a network split. It sees us, but
+ * we do not see it yet, so our copy may not be complete from its point of view. */
 static bool may_know_more(const struct peer_request *rq)
 {
 	const struct view *v = rq->view;
@@ -137,7 +137,7 @@ static struct knowledge knowledge_of(
 	enum part_state state = parts_get(parts, partition);
 	struct knowledge k = {0};
 
-	/* A server that has let go of the partition may not know yet that it no longer owns it. */
+	/* This server may have dropped the partition before this lane's view shows that. */
 	k.owns = state != PART_NONE && view_owns(rq->view, partition, rq->view->self);
 	k.is_complete[NO_PROVIDER] = authority_may_deny(&rq->server->parts, rq->view, partition);
 	k.is_complete[PROVIDERS] = authority_knows_hits(parts, partition) && (met || is_sample);
@@ -145,7 +145,7 @@ static struct knowledge knowledge_of(
 	return k;
 }
 
-/* A server that no longer owns the partition has missed what came since, and claims nothing. */
+/* The flags for a reply. A former owner has missed later writes, so it sets none. */
 static uint8_t flags_of(struct knowledge k, enum content content)
 {
 	if (!k.owns)
@@ -160,7 +160,7 @@ static enum content content_of(const struct peer_fetch *m, uint32_t total)
 	return m->mode == PEER_FETCH_SAMPLE && total >= m->max ? FULL_SAMPLE : PROVIDERS;
 }
 
-/* claims: the flags that the answer may have. */
+/* Replies about one hash. `claims` masks the flags that the reply may have. */
 static bool answer_one(
 	struct peer_request *rq, uint8_t index, const struct table_key *key, uint8_t claims)
 {
@@ -173,8 +173,8 @@ static bool answer_one(
 		.room = mail_inside(rq->mail) - PEER_FETCHED_HEAD,
 	};
 
-	/* Records may come or go while the table is read. So this server claims only what holds
-	 * before and afterwards. */
+	/* The partition's state may change while the table is read. So set only the flags that hold
+	 * both before and after. */
 	bool is_sample = m->mode == PEER_FETCH_SAMPLE;
 	struct knowledge before = knowledge_of(rq, a.key.partition, is_sample);
 
@@ -210,7 +210,7 @@ static bool send_peers(struct peer_request *rq, struct peer_peers all, size_t pe
 	return mail_put(rq->mail, rq->flow, &answer);
 }
 
-/* The answer is complete whenever this server would give it to a client of its own. */
+/* The reply is flagged as complete whenever this server would give it to one of its own clients. */
 static bool answer_swarm(
 	struct peer_request *rq, uint8_t index, const struct table_key *key, uint8_t claims)
 {
@@ -243,7 +243,7 @@ static bool answer_swarm(
 	return send_peers(rq, answer, peer_len);
 }
 
-/* If there is no room for all answers, the other server asks again. */
+/* Replies about each hash until the outbox is full. The other server asks again for the rest. */
 static void answer_each(struct peer_request *rq, struct span hashes,
 	bool (*answer)(struct peer_request *rq, uint8_t index, const struct table_key *key,
 		uint8_t claims))

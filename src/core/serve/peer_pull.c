@@ -60,8 +60,8 @@ static bool pull_is_over(const struct pull_reply *a)
 	return a->cursor == 0 || a->looked >= LOOK_MAX;
 }
 
-/* Fills one message. It asks the table for as many records at a time as fit in any case, so that
- * the cursor always stops where the table can go on. */
+/* Fills one message. Each scan asks for no more records than are sure to fit, because the table's
+ * cursor cannot go back. */
 static void add_page(struct pull_reply *a, size_t size)
 {
 	const struct peer_request *rq = a->rq;
@@ -80,8 +80,8 @@ static void add_page(struct pull_reply *a, size_t size)
 	page->cursor = a->cursor;
 }
 
-/* Called after all records were read. The cluster's thread marks a partition before it drops
- * records from it, so a partition with missing records is never called complete. */
+/* Call this after the records were read. The cluster's thread changes a partition's state before it
+ * drops records, so a partition with missing records is never flagged as complete. */
 static uint8_t flags_of(const struct peer_request *rq)
 {
 	uint32_t p = rq->msg.pull.partition;

@@ -21,9 +21,9 @@ static bool stood_in_the_way(struct peer_request *rq, const struct table_key *ke
 	return true;
 }
 
-/* Whether the record is over already. We know the sender's clock only within bounds, so a record
- * ends here a little earlier than the sender meant, and a short life may be over on arrival. Then
- * this server has kept nothing that the sender could count. */
+/* Whether the record has expired on arrival. To allow for clock skew, a record expires here
+ * slightly earlier than at the sender, so that can happen with a short TTL. The sender must then
+ * not count this server's copy. */
 static bool record_is_over(const struct peer_request *rq, const struct record *r)
 {
 	return !version_is_withdrawal(r->version) && r->expiry_ms <= rq->now_ms;
@@ -34,8 +34,8 @@ static enum peer_store_status apply_one(struct peer_request *rq, const struct ta
 {
 	enum table_origin origin = rq->msg.type == PEER_STORE_PEER ? TABLE_PEER : TABLE_CLIENT;
 
-	/* The sender has another list. Of the statuses that all versions know, only this one lets
-	 * it answer its client at once. */
+	/* The hash is blocked here, but not at the sender. Report 'full': of the statuses that all
+	 * versions know, only that one lets the sender reply to its client at once. */
 	if (change_is_blocked(rq->lane, r, key))
 		return PEER_STORE_FULL;
 	int change = lane_apply_foreign(rq->lane, key, r, origin, rq->now);

@@ -4,8 +4,8 @@
 
 #define BATCH 32
 
-/* Where the first hash of a request is. In HASHES (counted) its length stands before it; otherwise
- * it takes the rest of the datagram. */
+/* The offset of the first hash in each type of request. If `counted`, a length byte comes first;
+ * otherwise the hash takes the rest of the datagram. */
 static const struct place {
 	uint8_t at; /* 0: it has none */
 	bool counted;
@@ -18,7 +18,8 @@ static const struct place {
 	[MSG_WITHDRAW] = {MSG_HEADER_LEN + MSG_TXID_LEN + 2 + 16 + 1, true},
 };
 
-/* Finds what looks like the first hash of a datagram. If it is none, that does no harm. */
+/* Finds the first hash of a datagram without validating it. A wrong guess only wastes a
+ * prefetch. */
 static bool first_hash(struct span d, struct span *hash)
 {
 	if (d.len == 0 || d.p[0] >= MSG_TYPE_COUNT || places[d.p[0]].at == 0)
@@ -36,7 +37,7 @@ static bool first_hash(struct span d, struct span *hash)
 	return hash_len_ok(hash->len);
 }
 
-/* The same for a BitTorrent client's. */
+/* first_hash() for a BitTorrent client's datagram. */
 static bool info_hash(struct span d, struct span *hash)
 {
 	if (d.len < TRACKER_SCRAPE_LEN + TRACKER_HASH_LEN)

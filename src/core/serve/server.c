@@ -19,11 +19,11 @@
  * does not keep a datagram for longer. */
 #define REPEAT_WINDOW_MS 60000
 
-/* Room for a region of each size of blocks (pool.h), twice. */
+/* Extra memory while records are loaded: two regions for each block size (pool.h). */
 #define RESTORE_SPARE (UINT64_C(2) << 20)
 
-/* How long a change is remembered that watchers were told of. It reaches all owners, and from them
- * the servers with watchers, within this time. */
+/* How long a reported change is remembered, to recognise repeats. Within this time it reaches all
+ * owners, and from them all servers with watchers. */
 #define TOLD_WINDOW_MS 60000
 
 /* Derives a secret for one part of the server, so that nothing learnt about one part helps against
@@ -253,8 +253,8 @@ static void sweep(struct lane *l, uint64_t now_ms)
 {
 	struct server *s = l->server;
 
-	/* A sweep looks at every partition of this lane's share, so only start one when something
-	 * is due. */
+	/* A sweep visits all of this lane's partitions, so start one only when a record is due to
+	 * expire. */
 	if (table_deadline(s->table, l->index, s->lane_count) > now_ms)
 		return;
 	size_t n = table_sweep(s->table, l->index, s->lane_count, l->expired, LANE_EXPIRED, now_ms);
@@ -286,8 +286,8 @@ static void send_event(struct outbox *out, const struct watch_due *due, uint64_t
 	outbox_push(out, &due->flow, (size_t)build_finish(&w));
 }
 
-/* Tells a client that its watch is over before its time, so that it asks again, here or
- * elsewhere. */
+/* Tells a client that its watch ends early, so that it subscribes again, here or at another
+ * server. */
 static void send_end(struct outbox *out, const struct watch_due *due)
 {
 	struct writer w = build_start(outbox_room(out), out->datagram_max, MSG_ERROR, due->txid);
@@ -296,16 +296,16 @@ static void send_end(struct outbox *out, const struct watch_due *due)
 	outbox_push(out, &due->flow, (size_t)build_finish(&w));
 }
 
-/* Sends the HAVE for a want that has fired. If the provider was withdrawn since, the want goes
- * on. */
+/* Sends the HAVE for a WANT that was triggered. If the provider was withdrawn since, the WANT waits
+ * again. */
 static void send_have(struct lane *l, struct outbox *out, const struct policy *policy,
 	const struct watch_due *due, const struct now *now)
 {
 	struct table_key key = table_key_of(hash_span(&due->hash));
 	size_t room = due->room < policy->max_datagram ? due->room : policy->max_datagram;
 
-	/* If all places for watchers were taken meanwhile, the want is lost: it is not a
-	 * promise. */
+	/* If the limit of watchers was reached meanwhile, the WANT is dropped: it is best
+	 * effort. */
 	(void)want_answer(l, out, &key, &due->flow, room, due->until_ms, now);
 }
 
@@ -324,7 +324,7 @@ static void tell_watchers(struct lane *l, const struct policy *policy, const str
 
 	for (size_t i = 0; i < n; i++) {
 		struct watch_due *due = &l->due[i];
-		due->flow.came_us = 0; /* the request was answered, or had to wait for this */
+		due->flow.came_us = 0; /* an event does not count towards request latency */
 		if (due->kind == WATCH_HAVE)
 			send_have(l, out, policy, due, now);
 		else if (due->kind == WATCH_ENDED)
@@ -358,8 +358,8 @@ void lane_tick(struct lane *l, const struct now *now, struct outbox *out)
 	sweep(l, now_mono_ms(now));
 	lane_release(l, now, &mail, out, LANE_OUT_MAX / 2);
 	mail.left = tick_room(out, first);
-	/* Asking others and telling watchers take turns in going first, so that neither can use up
-	 * all the room. */
+	/* Requests to other servers and events for watchers take turns at going first, so that
+	 * neither can starve the other of the tick's datagrams. */
 	l->others_first = !l->others_first;
 	if (l->others_first)
 		ask_others(l, now, &mail, out);

@@ -39,15 +39,16 @@
 /* What the caller of lane_input() has to do besides sending. */
 enum lane_verdict {
 	LANE_NOTHING,
-	LANE_EXIT, /* an EXIT whose password is to be checked: *password views the datagram. The
-	            * caller counts the datagram, as a request or as a drop: the check decides. */
-	LANE_EXIT_UNPROVEN, /* an EXIT that was dropped, and counted, for its source */
+	/* an EXIT: the caller checks *password, which points into the datagram, and counts the
+	 * datagram as a request or as a drop */
+	LANE_EXIT,
+	LANE_EXIT_UNPROVEN, /* an EXIT from an unproven source: dropped and counted */
 };
 
 struct server_seed {
 	uint8_t secret[32];      /* for keyed hashes; never leaves the process */
 	uint8_t cookies[32];     /* master key of cookies (proof.h) */
-	uint8_t connections[32]; /* that of connection ids (connection.h) */
+	uint8_t connections[32]; /* master key of connection ids (connection.h) */
 	uint64_t random;         /* seeds the lanes' generators */
 };
 
@@ -70,9 +71,9 @@ void server_set_connections(
 /* How much memory records may take while they are read back; 0: no limit. */
 uint64_t server_restored_max(const struct policy *p);
 
-/* A thread that restores records calls this before (1) and after (-1). The records were accepted
- * under earlier limits and stay, as they do whenever limits change. So meanwhile only the limit of
- * memory holds, with an eighth more. */
+/* A thread that loads records from disk calls this with 1 before, and with -1 after. Those records
+ * were accepted under earlier limits, and must not be lost to new ones. So meanwhile only the
+ * memory limit applies, raised by an eighth. */
 void server_restoring(struct server *s, int more);
 
 /* Each lane uses the new policy from its next call on. */
@@ -85,20 +86,18 @@ void server_shut_down(struct server *s);
 struct lane *server_lane(struct server *s, uint32_t i);
 struct stats *lane_stats(struct lane *l);
 
-/* Asks the processor to load the memory that these datagrams will touch, for all of them at once.
- * Worth a call before their lane_input()s when there are several: in a table larger than the
- * processor's caches, a lookup mostly waits for memory. tracker: they came to the tracker's port.
- * Changes nothing. */
+/* Prefetches the table entries for a batch of datagrams, before their lane_input() calls. In a
+ * table larger than the CPU's caches, a lookup mostly waits for memory. `tracker`: the datagrams
+ * came to the tracker's port. Changes no state. */
 void lane_prefetch(struct lane *l, bool tracker, const struct span *datagrams, size_t n);
 
-/* Applies to the clients' datagrams that the lane gets from now on. The client of one that has
- * waited may have gone on with another server, and made later changes there. So its change gets a
- * version and an end from the time of its arrival, and is not acknowledged where a newer one
- * stands. */
+/* Sets the arrival time for the client datagrams that the lane handles next. If a datagram has
+ * waited, its client may have failed over and made later changes elsewhere. So its change gets the
+ * version and expiry time of its arrival, and is not acknowledged if the table has a newer one. */
 void lane_set_arrival(struct lane *l, struct arrival a);
 
-/* By how much this server's wall clock is ahead of the slowest one in the cluster. Changes that
- * have waited are dated by that one. Any thread may call this. */
+/* Sets how far this server's wall clock is ahead of the slowest one in the cluster. Changes that
+ * have waited get their version from that slowest clock. Any thread may call this. */
 void server_set_clock_lead(struct server *s, uint64_t ms);
 
 /* Whether this server's versions are so far ahead of its wall clock that other servers refuse them.
@@ -118,8 +117,8 @@ void lane_tracker_input(struct lane *l, const struct now *now, const struct flow
  * copy, so that it can wait in a queue. */
 struct queued_packet {
 	struct flow flow;
-	bool bare;            /* one unencrypted base message; packet means nothing */
-	struct packet packet; /* before use, set its messages to bytes[0 … len) */
+	bool bare;            /* an unencrypted base message; `packet` is then unused */
+	struct packet packet; /* set packet.messages to bytes[0 … len) before use */
 	size_t len;
 	uint8_t bytes[PACKET_MAX];
 };
@@ -130,25 +129,26 @@ struct queued_packet {
 bool lane_peer_input(struct lane *l, const struct now *now, const struct flow *flow, uint8_t *bytes,
 	size_t len, struct outbox *out, struct queued_packet *queued);
 
-/* Makes the server a member of a cluster, before its lanes run. seal (for envelopes) and view are
- * borrowed. random seeds the lanes' requests to other servers. DHT_ENOMEM. */
+/* Makes the server a member of a cluster; call it before the lanes run. `seal` (the encryption
+ * state) and `view` are borrowed. `random` seeds the ids of requests to other servers. Returns 0 or
+ * DHT_ENOMEM. */
 int server_join(struct server *s, struct seal *seal, const struct view *view, uint64_t random);
 
-/* What this server has of each partition. */
+/* The state of this server's copy of each partition. */
 struct parts *server_parts(struct server *s);
 
 /* The lane of the cluster's thread; no worker uses it. */
 struct lane *server_cluster_lane(struct server *s);
 
-/* Does what is due: removes expired records from this lane's share, sends HAVEs and EVENTs. out
- * needs room for LANE_OUT_MAX datagrams. */
+/* Does what is due: removes expired records from this lane's partitions, and sends HAVEs and
+ * EVENTs. `out` needs space for LANE_OUT_MAX datagrams. */
 void lane_tick(struct lane *l, const struct now *now, struct outbox *out);
 
 /* Whether a client waits for an answer that needs other servers, or the disk. */
 bool lane_is_waited_for(const struct lane *l);
 
-/* Call this when the server is about to end. From now on lane_tick() answers clients that wait for
- * a change with what is known of it, and tells clients that watch to ask again. */
+/* Call this at shutdown. From then on lane_tick() gives clients that wait for a write its current
+ * status, and tells watching clients to subscribe again. */
 void lane_finish(struct lane *l, const struct now *now);
 
 /* When lane_tick() is next due, in mono_us; may be in the past. UINT64_MAX: never. */

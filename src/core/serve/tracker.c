@@ -108,8 +108,8 @@ static struct table_swarm swarm_for(const struct request *rq)
 	};
 }
 
-/* Up to a tenth more or less than tracker.interval. Otherwise the clients that came back together
- * after an outage would come together for ever. */
+/* Returns tracker.interval with a jitter of 10 %. Without it, clients that came back together after
+ * an outage would keep announcing at the same time. */
 static uint32_t draw_interval_s(struct request *rq)
 {
 	uint32_t mean_s = rq->policy->tracker_interval_s, jitter_s = mean_s / 10;
@@ -128,8 +128,8 @@ static struct writer announce_start(struct request *rq, const struct table_swarm
 	return w;
 }
 
-/* Takes up to max peers from this server's table, and counts all. False when the table may lack
- * some. v: request_view(), here and below. */
+/* Reads up to `max` peers and the counts from this server's table. Returns false if the table may
+ * lack some peers. Here and below, v is request_view(). */
 static bool look_here(struct request *rq, const struct view *v, const struct table_key *key,
 	size_t max, uint8_t *peers, struct table_swarm *swarm, size_t *n)
 {
@@ -151,14 +151,15 @@ static bool answer_from_table(struct request *rq, const struct view *v, const st
 	if (!look_here(rq, v, key, rq->tracker.peers, peers, &swarm, &n))
 		return false;
 	struct writer w = announce_start(rq, &swarm);
-	(void)write_room(&w, n * tracker_peer_len(swarm.v4)); /* they are there */
+	/* look_here() has written the peers */
+	(void)write_room(&w, n * tracker_peer_len(swarm.v4));
 	answer_push(rq, &w);
 	return true;
 }
 
 static op_answer_fn answer_read;
 
-/* Looks a hash up at other servers, from cursor on. False when there is no room for that. */
+/* Starts a read at other servers, from `cursor` on. Returns false if a limit is reached. */
 static bool look_up(
 	struct request *rq, const struct view *v, const struct hash_list *hashes, uint32_t cursor)
 {
@@ -179,11 +180,10 @@ static void answer_write(struct request *rq, struct op *op)
 		stats_inc(&rq->lane->stats, STATS_CLUSTER_OPS_CUT);
 }
 
-/* Where to look on after this page, which begins at cursor; 0: the page will do. Pages have first
- * the providers with IPv4 addresses, in the order of their hashes. So for a large swarm the first
- * one is the same for everybody, and may have nobody of the client's family. Then the family's own
- * first page tells how close its providers stand, and the answer comes from a random place. Behind
- * that, as much is left as the page took, so that it is seldom the last few alone. */
+/* Returns the cursor of a better page to take peers from, or 0 if the page at `cursor` will do.
+ * Pages list the IPv4 providers first, in a fixed order. So in a large swarm the first page is the
+ * same for all clients, and may have no peer of the client's address family. Go to that family's
+ * first page, and then to a random place that leaves at least one page to read. */
 static uint32_t look_on_at(struct request *rq, uint32_t cursor, uint32_t next)
 {
 	const uint32_t hashes = UINT32_C(1) << PROVIDER_HASH_BITS;
@@ -219,7 +219,8 @@ static size_t choose(struct lane *l, size_t n, const struct table_swarm *swarm, 
 	return usable;
 }
 
-/* Answers from pages, while no owner is complete or none of them understands SWARM. */
+/* Builds the reply to an announce from pages of records. This is the fallback while no owner has a
+ * complete copy, or none supports SWARM. */
 static void finish_from_page(struct request *rq, struct op *op)
 {
 	struct table_swarm swarm = swarm_for(rq);
@@ -234,7 +235,8 @@ static void finish_from_page(struct request *rq, struct op *op)
 		struct hash_list hashes = hash_list_of(hash_span(&op->hashes[0].hash), item);
 		if (look_up(rq, v, &hashes, cursor))
 			return;
-		/* Even if it fails, it may have used lane->records. */
+		/* The failed look_up() may have overwritten lane->records, so read the page
+		 * again. */
 		(void)op_page(op, rq, 0, OP_PAGE, &page);
 	}
 	swarm.total = page.total;
@@ -264,7 +266,8 @@ static void finish_announce(struct request *rq, struct op *op)
 	answer_push(rq, &w);
 }
 
-/* The hash whose providers have completed the download of this one. */
+/* Returns the hash under which a torrent's completed downloads are recorded: the info-hash plus a
+ * tag byte. */
 static struct span tag(const uint8_t *hash, uint8_t tagged[static TRACKER_HASH_LEN + 1])
 {
 	memcpy(tagged, hash, TRACKER_HASH_LEN);
@@ -286,7 +289,7 @@ static void count_completed(struct request *rq, const struct change *announced, 
 	const struct view *v = request_view(rq);
 
 	c.hashes = hash_list_of(key.hash, item);
-	completed.msg.type = MSG_PUT; /* nobody waits for an answer */
+	completed.msg.type = MSG_PUT; /* a PUT has no reply */
 	change_stamp(&completed, &c);
 	if (v)
 		(void)coordinator_write(&completed, v, &c, 0, NULL);
@@ -294,8 +297,8 @@ static void count_completed(struct request *rq, const struct change *announced, 
 		(void)change_here(&completed, &c, &key);
 }
 
-/* The address that a client is announced with. Only trusted clients may name another than their
- * own, as far as third parties may be announced at all. */
+/* Chooses the address that a client is announced with. Only a trusted client may name another
+ * address than its own, and only if clients.third_party_put is on. */
 static enum stats_id find_provider(
 	struct request *rq, const struct tracker_request *m, bool trusted, struct record *out)
 {
@@ -317,8 +320,8 @@ static bool is_seeder(const struct tracker_request *m)
 	return m->left == 0 && (m->moved || m->event == TRACKER_COMPLETED);
 }
 
-/* The least scope of the peers that a client can reach. A trusted one is inside, even if its own
- * address is public. */
+/* The narrowest address scope of the peers that a client can reach. A trusted client can reach
+ * private addresses, even if its own is public. */
 static enum ip_scope scope_for(const struct ip *from, bool trusted)
 {
 	enum ip_scope scope = ip_scope(from);
@@ -401,7 +404,8 @@ static bool scrape_here(struct request *rq, const struct view *v, struct span ha
 	return true;
 }
 
-/* Looks all hashes up at other servers, each followed by the one of its completed downloads. */
+/* Asks other servers for all hashes of a scrape, each followed by its tag() hash, which counts the
+ * completed downloads. */
 static bool scrape_elsewhere(struct request *rq, const struct view *v, struct span hashes)
 {
 	uint8_t items[TRACKER_SCRAPE_MAX * (2 * TRACKER_HASH_LEN + 3)];
@@ -417,8 +421,8 @@ static bool scrape_elsewhere(struct request *rq, const struct view *v, struct sp
 	return look_up(rq, v, &list, 0);
 }
 
-/* The counts of hash i of a scrape: an owner's, or else our own table's if that has all, or else an
- * estimate from a page. */
+/* The counts for hash i of a scrape: from an owner if one has counted, else from our own table if
+ * that is complete, else estimated from a page of records. */
 static struct table_swarm counted(struct request *rq, struct op *op, uint8_t i)
 {
 	const struct op_hash *h = &op->hashes[i];
@@ -454,7 +458,8 @@ static enum stats_id scrape(struct request *rq, const struct tracker_request *m)
 	size_t count = m->hashes.len / TRACKER_HASH_LEN;
 	const struct view *v = request_view(rq);
 
-	/* transmission then asks for fewer, if the error has these very words. */
+	/* The Transmission client retries with fewer hashes if the error has exactly these
+	 * words. */
 	if (count > TRACKER_SCRAPE_MAX || count > room)
 		return refuse(rq, "Bad Request: too many hashes", STATS_DROP_MALFORMED);
 	if (!scrape_here(rq, v, m->hashes) && !scrape_elsewhere(rq, v, m->hashes))
@@ -504,8 +509,8 @@ static enum stats_id climb(struct request *rq)
 		return STATS_DROP_UNKNOWN_TYPE;
 	store_be32(rq->msg.txid, m.transaction);
 	rq->tracker.action = (uint8_t)m.action;
-	/* Requests without a good connection id may come from somebody else who forges the client's
-	 * address. So they do not count against its rate. */
+	/* A request without a valid connection id may have a forged source address, so it does not
+	 * count against that address's rate limit. */
 	if (m.action == TRACKER_CONNECT)
 		return give_connection(rq);
 	rq->proof = is_connected(rq, &m) ? PROOF_GIVEN : PROOF_NONE;

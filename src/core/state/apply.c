@@ -17,8 +17,8 @@ static uint64_t change_fingerprint(const struct recent *set, const struct table_
 {
 	uint8_t data[1 + 16 + 2 + 8 + HASH_MAX];
 
-	/* Expiry and withdrawal count as the same change: a record that was shortened ends here by
-	 * itself, and elsewhere by the tombstone it leaves. */
+	/* Expiry and withdrawal count as the same change. A record whose TTL was shortened expires
+	 * here, while other servers learn of its end from a tombstone. */
 	data[0] = kind == EVENT_APPEARED;
 	memcpy(data + 1, r->ip.b, 16);
 	store_be16(data + 17, r->port);
@@ -28,9 +28,8 @@ static uint64_t change_fingerprint(const struct recent *set, const struct table_
 }
 
 /*
- * The watchers are looked up after the merge. A client that begins to watch is registered first and
- * looks at the table then. Both of these go through the partition's lock, so one of the two sees
- * the other.
+ * Call this after the merge. A new watcher registers first, and then reads the table. Both sides
+ * take the partition's lock, so either the watcher sees the record, or this call sees the watcher.
  */
 void lane_tell(struct lane *l, const struct table_key *key, enum msg_event_kind kind,
 	const struct record *r, enum watch_origin origin, uint64_t now_ms)
@@ -39,9 +38,9 @@ void lane_tell(struct lane *l, const struct table_key *key, enum msg_event_kind 
 
 	if (!watch_any(s->watch, key->partition) || table_blocks(s->table, key))
 		return;
-	/* In a cluster several servers see the same change, and this one hears of it from all. It
-	 * still posts the repeats, marked as such: a want that the first report fired may have
-	 * asked owners that had not seen the change yet. */
+	/* In a cluster, several owners report the same change. The repeats are posted too, marked
+	 * as repeats: a WANT that the first report triggered may have asked owners that did not
+	 * have the change yet. */
 	bool again = s->seal &&
 	             !recent_add(s->told, change_fingerprint(s->told, key, kind, r), now_ms);
 	watch_post(s->watch, key,
@@ -52,11 +51,10 @@ void lane_tell(struct lane *l, const struct table_key *key, enum msg_event_kind 
 			.now_ms = now_ms});
 }
 
-/* Records a merge for the checkpointer, after the table has the change. If changes are saved before
- * they are acknowledged, even a merge that changed nothing goes to the journal: the same change may
- * have come through another lane, and not be saved yet. What goes there is the record that stands
- * in the table now, not one that lost against it. Otherwise a copy that a tombstone has buried
- * could outlive the tombstone on the disk, where that may stand for less long. */
+/* Writes a merge to the lane's journal, from where it goes to the disk. In the mode "sync", even a
+ * merge that changed nothing is written: another lane may have made the same change, and it may not
+ * be on the disk yet. The journal gets the record that is in the table now, not one that lost
+ * against it. Otherwise a withdrawn record could outlive its tombstone on the disk. */
 static int save(
 	struct lane *l, const struct table_key *key, const struct table_wrote *wrote, int change)
 {
@@ -81,8 +79,8 @@ static int store(struct lane *l, const struct table_key *key, const struct recor
 	int change = table_merge_tell(l->server->table, key, r, origin, now_ms, &wrote);
 	int result = save(l, key, &wrote, change);
 
-	/* Nobody misses a completed download that is not counted, so it raises no alarm. If the
-	 * whole table is full, other records are refused too. */
+	/* A record that only counts a completed BitTorrent download is not important, so its
+	 * refusal is not counted. */
 	if (change < 0 && !tracker_is_completed(key->hash))
 		stats_inc(
 			&l->stats, wrote.source_full ? STATS_PEERS_REFUSED : STATS_RECORDS_REFUSED);
@@ -92,7 +90,8 @@ static int store(struct lane *l, const struct table_key *key, const struct recor
 		stats_inc(&l->stats, STATS_RECORDS_REFRESHED);
 	if (change == TABLE_APPEARED) {
 		stats_inc(&l->stats, STATS_RECORDS_NEW);
-		/* A copy may still be new to clients that watch here. */
+		/* Even a record that is old in the cluster may be new to the clients that watch
+		 * here. */
 		struct watch_change known = {.kind = EVENT_APPEARED,
 			.origin = WATCH_COPY,
 			.record = r,
@@ -136,8 +135,8 @@ bool lane_believe(const struct lane *l, struct record *r, const struct now *now)
 	return !lane_version_ahead(r->version, now) && ip_is_unicast(&r->ip);
 }
 
-/* While this server is still catching up with the partition, a copy is no news: the other owners
- * told the watchers long ago. */
+/* While this server is still copying the partition, a copied record causes no event: the other
+ * owners notified the watchers long ago. */
 int lane_apply_foreign(struct lane *l, const struct table_key *key, const struct record *told,
 	enum table_origin origin, const struct now *now)
 {
@@ -162,8 +161,8 @@ int server_restore(struct server *s, struct table_filling *f, const struct table
 {
 	if (!ip_is_unicast(&r->ip))
 		return DHT_EINVAL;
-	/* Once something found no room, add no new records. It may have been a withdrawal, and what
-	 * it withdraws must not come back. */
+	/* After a record was refused because the table is full, add no new records. The refused one
+	 * may have been a tombstone, and the record that it withdraws must not come back. */
 	f->known_only = atomic_load(&s->restored_full);
 	int change = table_fill(s->table, f, key, r, now_mono_ms(now));
 	if (change == DHT_EFULL || change == DHT_ENOMEM)
@@ -171,8 +170,8 @@ int server_restore(struct server *s, struct table_filling *f, const struct table
 	return change;
 }
 
-/* The table rounds an end up to its tick, and other servers' tables would do so again: so one tick
- * is taken off. */
+/* The table rounds each expiry time up to a tick, and the receiver's table does so again. Subtract
+ * one tick, so that copying never extends a TTL. */
 bool lane_tell_record(const struct record *r, uint64_t now_ms, struct peer_record *out)
 {
 	uint64_t left_ms = r->expiry_ms > now_ms ? r->expiry_ms - now_ms : 0;
@@ -195,11 +194,12 @@ int lane_withdraw(struct lane *l, const struct table_key *key, const struct ip *
 	if (!table_find(l->server->table, key, ip, port, now_ms, &r)) {
 		if (!l->pending_acks)
 			return TABLE_UNCHANGED;
-		/* As in save(): another lane may be withdrawing it. This withdrawal then ends when
-		 * that one does. */
+		/* Another lane may be withdrawing the same record (see save()). Write a tombstone
+		 * anyway, so that the reply waits for the disk. */
 		r = (struct record){.ip = *ip, .port = port, .expiry_ms = now_ms};
 	}
-	/* No other server has a copy that could come back after this record's own end. */
+	/* The tombstone may expire with the record: no other server has a copy that could come back
+	 * later. */
 	r.version = version_withdrawal(stamp);
 	return lane_apply(l, key, &r, now_ms);
 }

@@ -14,17 +14,18 @@
 int lane_apply(
 	struct lane *l, const struct table_key *key, const struct record *r, uint64_t now_ms);
 
-/* The same with other limits than TABLE_CLIENT's. */
+/* lane_apply() under the table's limits for `origin`, in place of those for TABLE_CLIENT. */
 int lane_apply_from(struct lane *l, const struct table_key *key, const struct record *r,
 	enum table_origin origin, uint64_t now_ms);
 
-/* The same for a record that another server sent. This server's later versions will be above the
- * record's. TABLE_COPY: the other server has had it for some time. DHT_EINVAL when the version is
- * too far in the future, or no host can have the address. */
+/* lane_apply() for a record that another server sent. Versions that this server makes later will be
+ * higher than the record's. The origin TABLE_COPY means an old record, not a new write. Returns
+ * DHT_EINVAL if the version is too far in the future, or the address is not unicast. */
 int lane_apply_foreign(struct lane *l, const struct table_key *key, const struct record *told,
 	enum table_origin origin, const struct now *now);
 
-/* Withdraws the record of one provider if it is there. Negative on failure. */
+/* Withdraws the record of one provider, if the table has it. Returns a negative error on
+ * failure. */
 int lane_withdraw(struct lane *l, const struct table_key *key, const struct ip *ip, uint16_t port,
 	uint64_t stamp, uint64_t now_ms);
 
@@ -32,26 +33,25 @@ int lane_withdraw(struct lane *l, const struct table_key *key, const struct ip *
 void lane_tell(struct lane *l, const struct table_key *key, enum msg_event_kind kind,
 	const struct record *r, enum watch_origin origin, uint64_t now_ms);
 
-/* Merges a record that this server itself wrote down before it was restarted; nobody is told. Any
- * thread, even while the lanes run. DHT_EINVAL when no host can have the address. After the last
- * record the caller calls table_fill_end(). */
+/* Merges a record that was read from this server's disk at startup, without notifying watchers. Any
+ * thread may call this, even while the lanes run. Returns DHT_EINVAL if the address is not unicast.
+ * Call table_fill_end() after the last record. */
 int server_restore(struct server *s, struct table_filling *f, const struct table_key *key,
 	const struct record *r, const struct now *now);
 
-/* newest: the newest version of all records that will be restored. This server's next versions will
- * be above it. */
+/* Makes sure that the versions that this server makes from now on are higher than `newest`, the
+ * highest version on its disk. */
 void server_observe_restored(struct server *s, uint64_t newest);
 
 /* Whether a version is too far ahead of our wall clock to be accepted. */
 bool lane_version_ahead(uint64_t version, const struct now *now);
 
-/* Whether a record from another server can be true: a host can have its address, and its version is
- * not too far ahead. Also cuts its lifetime to the longest that this server
- * gives. */
+/* Validates a record from another server: its address must be unicast, and its version not too far
+ * in the future. Also cuts its TTL to this server's maximum. */
 bool lane_believe(const struct lane *l, struct record *r, const struct now *now);
 
-/* Writes a record as other servers are told it, so that they never let it live longer than we do.
- * False when it is about to end. */
+/* Converts a record to the form that is sent to other servers. Their copy never expires later than
+ * ours. Returns false if the record is about to expire. */
 bool lane_tell_record(const struct record *r, uint64_t now_ms, struct peer_record *out);
 
 #endif

@@ -3,11 +3,11 @@
 
 #include "core/state/apply.h"
 
-/* Versions below this have no stamp, only the bits W and S. */
+/* A version below this has no timestamp, only the two flag bits (version.h). */
 #define NO_VERSION 4
 
-/* Turns r, whose end is by the wall clock, into what it is now by our clock. False: nothing is left
- * of it. */
+/* Converts r's expiry time from the wall clock to the monotonic clock. Returns false if the record
+ * has expired, and needs no tombstone either. */
 static bool still_is(const struct server *s, struct record *r, const struct now *now)
 {
 	const struct policy *policy = atomic_load(&s->policy);
@@ -21,9 +21,9 @@ static bool still_is(const struct server *s, struct record *r, const struct now 
 	return true;
 }
 
-/* Whether the table has the very same record. Merging it again would shorten its life each time, by
- * the difference of two clocks. A tombstone that stands for longer than ours is not the same: it
- * has met a copy that ours has not. */
+/* Whether the table already has this very record. Merging it again would shorten its TTL each time,
+ * by the difference between two clocks. A tombstone that expires later than ours counts as
+ * different: it was extended to outlive a copy that ours has not seen. */
 static bool is_there(const struct server *s, const struct table_key *key, const struct record *r,
 	uint64_t now_ms)
 {
@@ -37,7 +37,7 @@ static bool is_there(const struct server *s, const struct table_key *key, const 
 	               : here.expiry_ms <= r->expiry_ms + SERVER_IMPORT_SLACK_MS;
 }
 
-/* The version of a withdrawal here that is newer than r; 0: there is none. */
+/* Returns the version of a tombstone in the table that is newer than r, or 0 if there is none. */
 static uint64_t buried_by(const struct server *s, const struct table_key *key,
 	const struct record *r, uint64_t now_ms)
 {
@@ -60,7 +60,8 @@ static enum server_imported merge(
 		marks_set(&s->missed, key->partition);
 	if (wrote.any)
 		marks_set(&s->imported, key->partition);
-	/* lane_tell() uses nothing of the lane but its server, so any thread may pass this one. */
+	/* lane_tell() uses only the lane's pointer to the server, so any thread may pass the
+	 * cluster's lane. */
 	if (change == TABLE_APPEARED)
 		lane_tell(s->cluster_lane, key, EVENT_APPEARED, r, WATCH_OWN_TABLE, now_ms);
 	if (change == TABLE_WITHDRAWN)

@@ -22,15 +22,20 @@ enum server_imported {
 	SERVER_IMPORT_COUNT,
 };
 
-/* If the table has the same version, and it ends at most this much later than the imported one, it
- * stays as it is. */
+/* An imported record is skipped if the table has the same version, and that expires at most this
+ * much later. */
 #define SERVER_IMPORT_SLACK_MS 1000
 
-/* Merges a record that was in a table once, of this server or another. told's end is by the wall
- * clock, in milliseconds since 1970; its lifetime is cut to the policy's longest. A version without
- * a stamp (0, or 1 for a withdrawal) gets a stamp of now. Watchers are told, the checkpointer
- * writes the change down, and repair brings it to the other owners. force: a record that was
- * withdrawn here later gets a version of now, and so is back. Any thread. */
+/*
+ * Merges a record that was exported from this server or another. Any thread may call this.
+ *
+ * `told` has its expiry time in Unix milliseconds; its TTL is cut to the policy's maximum. A
+ * version without a timestamp (0, or 1 for a withdrawal) gets the current time. With `force`, a
+ * record that was withdrawn here after the export gets a new version, and so comes back.
+ *
+ * Watchers are notified, the change is written to the disk, and repair copies it to the other
+ * owners.
+ */
 enum server_imported server_import(struct server *s, const struct table_key *key,
 	const struct record *told, bool force, const struct now *now);
 

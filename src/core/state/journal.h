@@ -34,7 +34,8 @@ struct journal {
 struct journal *journal_new(void);
 void journal_free(struct journal *j);
 
-/* Adds a change. r's end is by the caller's clock. False when there is no room. */
+/* Appends a change; r's expiry time is on the caller's monotonic clock. Returns false if the
+ * journal is full. */
 bool journal_push(struct journal *j, struct span hash, const struct record *r);
 
 /* Takes the oldest change that was not taken yet; false: there is none. */

@@ -14,7 +14,7 @@ struct mail lane_mail(struct lane *l, const struct now *now, struct outbox *out,
 	return mail_begin(l->server->seal, &l->stream, &l->stats, now, out, max, left);
 }
 
-/* Far longer than any lifetime that is granted; a packet may contain any number. */
+/* Caps the TTL in a packet, which may be any number. Far longer than any TTL that is granted. */
 #define LIFE_MAX_MS (UINT64_C(100) * 365 * 24 * 3600 * 1000)
 
 uint64_t packet_expiry_ms(const struct packet *pkt, uint64_t life_ms)
@@ -37,7 +37,7 @@ void lane_prefetch_keys(struct lane *l, const struct table_key *keys, size_t n)
 {
 	const struct view *v = atomic_load(&l->server->view);
 
-	if (n < 2) /* one alone gains nothing */
+	if (n < 2) /* prefetching one key gains nothing */
 		return;
 	for (size_t i = 0; v && i < n; i++)
 		__builtin_prefetch(view_row(v, keys[i].partition));
@@ -89,7 +89,8 @@ enum saving_state server_is_saved(struct server *s, uint32_t partition, uint64_t
 {
 	if (!s->journals)
 		return SAVED;
-	/* Look in this order: the checkpointer sets snapshotting before it takes the mark off. */
+	/* Keep this order of reads: the checkpointer sets `snapshotting` before it clears the
+	 * partition's mark in `missed`. */
 	if (*ticket == 0 && !marks_has(&s->missed, partition) &&
 		atomic_load(&s->snapshotting) != partition)
 		*ticket = saving_ticket(&s->saving);

@@ -27,16 +27,18 @@
 /* The most bytes of messages in a queued packet: as many as fit one datagram between servers. */
 #define PACKET_MAX MSG_DATAGRAM_DEFAULT
 
-/* When a datagram has arrived that had to wait, because the server was paused or restarted. */
+/* The arrival time of a datagram that waited in its socket while the server was paused or
+ * restarted. */
 struct arrival {
-	uint64_t wall_us;   /* not before this, by the wall clock; 0: it has not waited */
-	uint64_t waited_us; /* at least so long ago */
+	uint64_t wall_us;   /* earliest possible arrival, by the wall clock; 0: no wait */
+	uint64_t waited_us; /* it has waited at least this long */
 };
 
-#define ARRIVAL_LATE_US                                                                            \
-	UINT64_C(50000) /* a shorter wait does not count: no client gives up so soon */
+#define ARRIVAL_LATE_US UINT64_C(50000) /* shorter waits are ignored: no client times out so soon  \
+	                                 */
 
-/* The most addresses in a HAVE, and how many more records are drawn at most. */
+/* The most addresses in a HAVE, and the most extra records that lane_draw() samples to make up for
+ * duplicate addresses. */
 #define HAVE_FIT_MAX ((MSG_DATAGRAM_MAX - MSG_HEADER_LEN) / sizeof(struct ip))
 #define HAVE_SPARE   52
 
@@ -48,7 +50,7 @@ _Static_assert(LANE_DISTINCT >= 2 * HAVE_FIT_MAX, "a full HAVE leaves places fre
 
 struct server {
 	_Atomic(const struct policy *) policy;
-	_Atomic(const struct view *) view; /* for each lane's next call; NULL: in no cluster */
+	_Atomic(const struct view *) view; /* the current members; NULL: not in a cluster */
 	struct seal *seal;                 /* NULL: in no cluster */
 	struct parts parts;
 	_Atomic(bool) shutting_down;
@@ -56,21 +58,21 @@ struct server {
 	struct version_clock clock;
 	_Atomic(uint64_t) clock_lead_ms; /* server_set_clock_lead() */
 	struct table *table;
-	struct spin limiting;        /* guards the table's limits and … */
-	int restoring;               /* … how many threads restore records */
-	_Atomic(bool) restored_full; /* some record to be restored found no room */
+	struct spin limiting;        /* guards the table's limits, and `restoring` */
+	int restoring;               /* threads that are loading records from disk */
+	_Atomic(bool) restored_full; /* the table was full while records were loaded */
 	struct watch *watch;
 	struct limit *limit;
 	struct proof_secrets cookies, connections;
-	struct recent *carried_out; /* requests that were carried out, by request_fingerprint() */
-	struct recent *macs;        /* of AUTHs that were used */
-	struct recent *told;        /* in a cluster: changes that watchers were told of */
+	struct recent *carried_out; /* fingerprints of recent writes, to detect retries */
+	struct recent *macs;        /* MACs of recent signed requests, against replay */
+	struct recent *told;        /* changes recently reported to watchers, in a cluster */
 	uint8_t interest_secret[16];
-	struct journal **journals; /* one for each lane, the cluster's last; NULL: not recorded */
+	struct journal **journals; /* one per lane, the cluster's last; NULL: storage is off */
 	struct marks missed;       /* partitions with a change that is in no journal */
-	struct marks uneven;       /* partitions with a change that an owner did not answer */
-	struct marks imported;     /* partitions that an import has changed, here alone */
-	struct marks small;        /* partitions with refreshes too small for a journal */
+	struct marks uneven;       /* partitions with a write that an owner never confirmed */
+	struct marks imported;     /* partitions changed by an import, on this server only */
+	struct marks small;        /* partitions with small TTL changes, not journaled */
 	struct saving saving;      /* how far the changes in the journals have been saved */
 	bool save_first;           /* a change is acknowledged only when it is saved */
 	_Atomic(bool) unread;      /* the disk may have records that the table does not have yet */
@@ -93,9 +95,9 @@ struct lane {
 	struct interest *interest;         /* NULL: in no cluster, or the cluster's lane */
 	struct pending_acks *pending_acks; /* NULL: answers do not wait for the disk */
 	bool finishing;                    /* the server is ending: answers no longer wait */
-	bool others_first;                 /* in a cluster: the last tick asked others first */
-	struct arrival arrival;            /* of the datagram that it handles */
-	uint64_t ip_mix[2];                /* random, odd: spread addresses over distinct */
+	bool others_first;                 /* lane_tick()'s order: other servers before watchers */
+	struct arrival arrival;            /* of the datagram being handled */
+	uint64_t ip_mix[2];                /* random odd factors of the hash for `distinct` */
 
 	/* Scratch memory. Its contents mean nothing between two calls, and it is never cleared as a
 	 * whole. */
@@ -105,7 +107,7 @@ struct lane {
 	struct record records[LANE_RECORDS];
 };
 
-/* The view to ask other servers by. NULL: nobody else has any records. */
+/* Returns the current view of the cluster, or NULL if no other server has records. */
 static inline const struct view *lane_view(const struct lane *l)
 {
 	const struct view *v = atomic_load(&l->server->view);
@@ -113,34 +115,35 @@ static inline const struct view *lane_view(const struct lane *l)
 	return v && !v->alone ? v : NULL;
 }
 
-/* A lane's mail for one call: up to `left` datagrams. */
+/* Starts a batch of at most `left` datagrams to other servers. */
 struct mail lane_mail(struct lane *l, const struct now *now, struct outbox *out, size_t left);
 
-/* Turns the rest of a lifetime, as a packet gave it, into an end by our clock. That end is never
- * later than the sender meant. */
+/* Converts the remaining TTL in a packet to an expiry time on our monotonic clock. The result is
+ * never later than the sender's. */
 uint64_t packet_expiry_ms(const struct packet *pkt, uint64_t life_ms);
 
 /* Turns a record from a packet into one for our table. */
 struct record packet_record(const struct packet *pkt, const struct peer_record *told);
 
-/* Prefetches what the table and the view have of these keys, so that the lane waits for memory once
- * for all of them. */
+/* Prefetches the table's and the view's entries for these keys, so that their cache misses
+ * overlap. */
 void lane_prefetch_keys(struct lane *l, const struct table_key *keys, size_t n);
 
 /* Computes the keys of a message's hashes (hash_list.items), and prefetches for them. Returns their
  * number. */
 size_t lane_keys_of(struct lane *l, struct span hashes, struct table_key keys[static UINT8_MAX]);
 
-/* From now on the lanes write what they change to journals. first: they also acknowledge a change
- * only when it is saved; a change that finds no room in the journal then returns DHT_EBUSY.
+/* Gives each lane a journal for its changes. With `first`, a lane acknowledges a change only when
+ * it is on the disk, and a change fails with DHT_EBUSY if the journal is full. Returns 0 or
  * DHT_ENOMEM. */
 int server_record_changes(struct server *s, bool first);
-/* Ends that. No lane may be running. */
+/* Frees the journals. No lane may be running. */
 void server_forget_changes(struct server *s);
 
-/* Whether all that the table has of a partition is on the disk, so that a restart would find it. If
- * not, the checkpointer writes soon. Always SAVED in a server that stores nothing. Set *ticket to 0
- * for the first question; later ones with the same ticket are about the same moment. */
+/* Whether the partition's records are all on the disk, so that a restart would find them. If not,
+ * the checkpointer is asked to write soon. Always SAVED if storage is off. Set *ticket to 0 before
+ * the first call; later calls with that ticket ask about the records as they were at the first
+ * call. */
 enum saving_state server_is_saved(struct server *s, uint32_t partition, uint64_t *ticket);
 
 #endif

@@ -17,9 +17,9 @@ void saving_init(struct saving *s)
 	atomic_init(&s->late, 0);
 }
 
-/* This and saving_begin() both write the same atomic variable, so one of them comes after the other
- * and sees what was done before it. Either the ticket is the new batch's number, or the new batch
- * sees the change. */
+/* This function and saving_begin() both do a read-modify-write on `begun`, so the later one sees
+ * all that was done before the earlier one. Either the ticket is the new batch's number, or the new
+ * batch sees the change. */
 uint64_t saving_ticket(struct saving *s)
 {
 	return atomic_fetch_add_explicit(&s->begun, 0, memory_order_acq_rel);
@@ -56,9 +56,8 @@ bool saving_fails(const struct saving *s)
 	       (lost < late && atomic_load_explicit(&s->safe, memory_order_acquire) < late);
 }
 
-/* Take the number of the last batch, not the answer's ticket: the answer's own batch may be safe
- * already, and the next one may be the slow one. When no batch is under way, the last one is safe,
- * and this has no effect. */
+/* Marks the newest batch as slow, not the batch of the reply that timed out: that one may be on the
+ * disk already. If no batch is being written, this has no effect. */
 void saving_is_late(struct saving *s)
 {
 	uint64_t begun = atomic_load_explicit(&s->begun, memory_order_relaxed);

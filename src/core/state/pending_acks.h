@@ -36,40 +36,41 @@
 /* How far saving has come. All lanes and the checkpointer share one of these. */
 struct saving {
 	_Atomic(uint64_t) begun; /* the last batch that has begun */
-	_Atomic(uint64_t) safe;  /* the last batch that is whole on the disk */
+	_Atomic(uint64_t) safe;  /* the last batch that is completely on the disk */
 	_Atomic(uint64_t) lost;  /* changes with a ticket up to this were not saved */
-	_Atomic(uint64_t) late;  /* the batch under way when an answer had waited too long */
+	_Atomic(uint64_t) late;  /* the batch being written when a reply timed out */
 };
 
 enum saving_state { SAVING, SAVED, NOT_SAVED };
 
 void saving_init(struct saving *s);
 
-/* Gives the ticket for a change. Call it after the change is in the journal. */
+/* Returns the ticket for a change: the number of the last batch that has begun. Call it after the
+ * change is in the journal. */
 uint64_t saving_ticket(struct saving *s);
 enum saving_state saving_state(const struct saving *s, uint64_t ticket);
 
 /* Whether the batch under way is the first that has the change. */
 bool saving_has_begun(const struct saving *s, uint64_t ticket);
 
-/* Whether changes made now will not be saved, or not in time, because the disk takes nothing. */
+/* Whether the disk is failing or too slow, so that changes made now will not be saved in time. */
 bool saving_fails(const struct saving *s);
 
-/* An answer has waited for PENDING_ACK_MS in vain: as long as the batch under way lasts, no other
- * answer need wait. */
+/* Notes that a reply has timed out (PENDING_ACK_MS). Until the current batch is written, other
+ * replies fail at once. */
 void saving_is_late(struct saving *s);
 
-/* For the checkpointer. A batch begins; call this before looking into any journal. Gives the
- * batch's number. */
+/* The checkpointer starts a batch; it calls this before it reads any journal. Returns the batch's
+ * number. */
 uint64_t saving_begin(struct saving *s);
-/* A batch is on the disk that had all that was in the journals when it began. */
+/* Reports that a batch is on the disk, with all that the journals had when it began. */
 void saving_done(struct saving *s, uint64_t batch);
-/* Nothing that waits now will be saved. */
+/* Reports a failed write: the changes that are waiting now count as not saved. */
 void saving_give_up(struct saving *s);
 
-/* The moment at which a lane had made a change. */
+/* A point in a lane's sequence of changes, for a reply to wait for. */
 struct save_point {
-	uint64_t turn; /* counts this lane's moments, from 1; 0: no such moment */
+	uint64_t turn; /* sequence number in this lane, from 1; 0: none */
 	uint64_t ticket, since_us;
 };
 
@@ -82,15 +83,15 @@ struct pending_ack {
 	struct heap_node node; /* in the heap, by turn */
 	struct save_point since;
 	struct flow flow;
-	uint64_t id, newer; /* of STORED; of DONE the fingerprint to remember (id), 0: none */
+	uint64_t id, newer; /* STORED: its fields. DONE: id is the request's fingerprint, or 0 */
 	uint8_t kind;
-	uint8_t statuses; /* how many statuses; in a DONE they stand behind DONE_HEAD_LEN bytes */
+	uint8_t statuses; /* their number; in a DONE they start at offset DONE_HEAD_LEN */
 	uint16_t len;     /* of a DONE */
 	uint8_t bytes[PENDING_ACK_LEN];
 };
 
 struct pending_acks {
-	struct save_point newest; /* the last moment that was given */
+	struct save_point newest; /* the last save point handed out */
 	struct heap waiting;
 	struct heap_node *places[PENDING_ACKS_MAX];
 };
@@ -99,13 +100,13 @@ struct pending_acks {
 struct pending_acks *pending_acks_new(void);
 void pending_acks_free(struct pending_acks *h);
 
-/* Gives the present moment. The next batch that begins has all that was changed before. */
+/* Returns a new save point. The next batch to begin has all changes made before this call. */
 struct save_point pending_acks_point(struct pending_acks *h, struct saving *s, uint64_t now_us);
 
 /* Adds an answer, which the caller fills in. NULL: the queue is full, or there is no memory. */
 struct pending_ack *pending_acks_add(struct pending_acks *h, const struct save_point *since);
 
-/* The answer with the earliest turn; NULL: there is none. */
+/* Returns the reply with the oldest save point, or NULL if the queue is empty. */
 struct pending_ack *pending_acks_first(const struct pending_acks *h);
 void pending_acks_drop(struct pending_acks *h);
 

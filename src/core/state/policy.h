@@ -15,14 +15,14 @@
 #include "core/table/hashset.h"
 #include "core/table/table.h"
 
-/* The smallest policy.max_datagram: what every IPv4 host accepts (576), less the headers. It is
- * also about the least with which LANE_OUT_MAX datagrams can answer a LOOKUP of 255 hashes. */
+/* The smallest policy.max_datagram: the 576 bytes that every IPv4 host accepts, less the headers.
+ * Smaller datagrams could not hold the reply to a LOOKUP of 255 hashes in LANE_OUT_MAX of them. */
 #define LANE_DATAGRAM_MIN 548
 
-/* What the configuration says about requests. It never changes once a server has it. Its arrays are
- * borrowed. */
+/* The settings for handling requests. A policy is immutable while a server uses it. The caller owns
+ * its arrays. */
 struct policy {
-	uint32_t ttl_s;     /* of a PUT, and of an ANNOUNCE that asks for 0 */
+	uint32_t ttl_s;     /* default TTL: for a PUT, and an ANNOUNCE that asks for 0 */
 	uint32_t max_ttl_s; /* longer lifetimes are cut to this */
 	uint32_t want_ttl_s;
 	const struct prefix *allow;
@@ -38,21 +38,22 @@ struct policy {
 	size_t key_count;
 	uint32_t rate;       /* requests a second for each source; 0: no limit */
 	uint64_t burst;      /* requests at once, for a source that has proven its address */
-	size_t max_datagram; /* bytes; LANE_DATAGRAM_MIN to the outbox's */
+	size_t max_datagram; /* bytes; from LANE_DATAGRAM_MIN to the outbox's datagram_max */
 	const char *name;    /* PONG's NAME */
 	struct addr self;    /* the address and client port by which others know this server */
-	struct ip bound;     /* the address that it has on its own machine; may differ */
-	/* For BitTorrent clients: how often they should announce themselves, how long that is good
-	 * for, and how long a connection id is (up to CONNECTION_LIFE_MAX_S). */
+	struct ip bound;     /* the local address; differs from self behind a NAT */
+	/* For BitTorrent clients: the announce interval, the TTL of an announce, and the lifetime
+	 * of a connection id (up to CONNECTION_LIFE_MAX_S). */
 	uint32_t tracker_interval_s, tracker_ttl_s, connection_life_s;
 	struct table_limits limits;
-	struct hash_filter filter; /* hashes that are neither stored nor told */
-	/* Replaces limits.max_memory while records are read back; 0: an eighth more than that. */
+	struct hash_filter filter; /* blocked hashes: never stored or returned */
+	/* The memory limit while records are loaded from disk; 0: limits.max_memory plus an
+	 * eighth. */
 	uint64_t max_restored;
 };
 
-/* The longest lifetime that any record is given, also by other servers: records.max_ttl and a
- * minute, which is more than clocks and delays may add. */
+/* The longest TTL that a record can have, even a copy from another server: records.max_ttl, plus a
+ * minute for clock skew and delays. */
 static inline uint64_t policy_life_max_ms(const struct policy *p)
 {
 	return UINT64_C(1000) * p->max_ttl_s + 60000;

@@ -9,7 +9,7 @@
 #include "core/subscribe/interest_impl.h"
 #include "core/state/authority.h"
 
-/* How many entries are asked about in each millisecond, when many are due at once. */
+/* When many entries are due at once, about this many are handled per millisecond. */
 #define SPREAD 16
 
 struct interest *interest_new(struct lane *l, uint64_t random)
@@ -43,8 +43,8 @@ void interest_free(struct interest *i)
 	free(i);
 }
 
-/* Strangers choose the hashes. They can compute key->h, and with it could fill one chain of the
- * map. */
+/* Use a keyed hash: clients choose the hashes and can compute key->h, so they could fill one chain
+ * of the map. */
 uint64_t entry_id_of(const struct interest *i, const struct table_key *key)
 {
 	return keyed_hash64(i->lane->server->interest_secret, key->hash.p, key->hash.len);
@@ -91,9 +91,9 @@ static uint32_t index_of_owner(const struct entry *e, uint16_t slot)
 	return n;
 }
 
-/* Updates the entry's owners. True when one of them has no subscription of ours: it is new, or it
- * has restarted, or we held it dead, and so it has given us up. If this server owns the hash's
- * partition and has all of it, it sees the changes itself and asks nobody. */
+/* Updates the entry's owners from the view. Returns true if one of them lacks our subscription: it
+ * is new, has restarted, or was declared dead. A server that owns the partition and has a complete
+ * copy sees all changes itself, and subscribes nowhere. */
 static bool follow(const struct interest *i, struct entry *e, const struct view *v)
 {
 	const uint16_t *row = view_row(v, e->partition);
@@ -121,7 +121,7 @@ static bool follow(const struct interest *i, struct entry *e, const struct view 
 	return any_new;
 }
 
-/* Lets the entry's owners be asked as soon as possible. */
+/* Makes the entry due soon, so that its owners are asked; with jitter if there are many entries. */
 static void hurry(struct interest *i, struct entry *e, uint64_t now_ms)
 {
 	uint64_t at_ms = now_ms + rng_below(&i->rng, (uint32_t)(i->heap.count / SPREAD) + 1);
@@ -131,8 +131,8 @@ static void hurry(struct interest *i, struct entry *e, uint64_t now_ms)
 		heap_set(&i->heap, &e->due, at_ms);
 }
 
-/* Like follow(). Until enough of the new owners notify this server, changes may be missed: it tells
- * the watch so. */
+/* follow(), and if too few of the new owners notify this server yet, also tells the watch that
+ * events may have been missed. */
 static bool entry_follow(struct interest *i, struct entry *e, const struct view *v)
 {
 	if (!follow(i, e, v))
@@ -209,7 +209,8 @@ bool interest_add(struct interest *i, const struct table_key *key, bool events, 
 		e = entry_new(i, key, events, now_ms);
 	if (!e)
 		return false;
-	/* Owners may have refused what was only for a WANT. */
+	/* The first WATCH for a hash that only had WANTs: ask again the owners that refused to
+	 * subscribe for a mere WANT. */
 	if (events && !e->watched) {
 		e->watched = true;
 		e->to_ask |= (uint16_t)(all_owners(e) & ~e->noted);
@@ -217,8 +218,8 @@ bool interest_add(struct interest *i, const struct table_key *key, bool events, 
 	}
 	if (!events || !watch_know(i->lane->server->watch, key))
 		return true;
-	/* This is the first client that watches the hash. What this server and the other owners
-	 * have now counts as known to it. */
+	/* This is the first client that watches the hash. Read the current providers from all
+	 * owners, as the baseline for later events. */
 	look_at_own(i, e, now_ms);
 	e->to_look = all_owners(e);
 	if (e->to_look)
@@ -255,8 +256,8 @@ static uint64_t patience_ms(const struct entry *e)
 	return ms < INTEREST_PAUSE_MS ? ms : INTEREST_PAUSE_MS;
 }
 
-/* Lets all owners be asked anew, and compares with one of them, or with all when there is a
- * reason. */
+/* Schedules the renewal of the subscription at all owners, and a comparison with one of them in
+ * turn; with all if the last one found a difference. */
 static void renew(struct entry *e, uint64_t now_ms)
 {
 	e->renew_ms = now_ms + INTEREST_RENEW_MS;
@@ -279,7 +280,8 @@ static void attend(struct interest *i, struct entry *e, const struct view *v, ui
 		entry_free(i, e);
 		return;
 	}
-	/* Owners may be new without a new view: our own copy has ceased to be enough. */
+	/* The owners to subscribe at can change without a new view, when our own copy stops being
+	 * complete. */
 	(void)entry_follow(i, e, v);
 	if (now_ms >= e->renew_ms) {
 		renew(e, now_ms);

@@ -41,9 +41,9 @@
 
 #define INTEREST_MAX      65536
 #define INTEREST_WAITING  1024
-#define INTEREST_WAIT_MS  400 /* less than clients wait before they ask again */
+#define INTEREST_WAIT_MS  400 /* shorter than a client's retry interval */
 #define INTEREST_RENEW_MS 20000
-#define INTEREST_LIFE_S   60 /* even; a second more where only WANTs wait */
+#define INTEREST_LIFE_S   60 /* must be even: an odd value marks a subscription for WANTs */
 #define INTEREST_RETRY_MS 50
 #define INTEREST_PAUSE_MS 5000
 #define INTEREST_DOUBT_MS 6000
@@ -55,35 +55,35 @@ struct waiting;
 struct interest *interest_new(struct lane *l, uint64_t random);
 void interest_free(struct interest *i);
 
-/* From now on a client here wants this hash, or (events) watches it. False at the limit. */
+/* Subscribes at the hash's owners for a local client's WANT, or its WATCH if `events`. Returns
+ * false at the limit. */
 bool interest_add(struct interest *i, const struct table_key *key, bool events, uint64_t now_ms);
 
-/* From now on a client of this lane wants the hash, or (events) watches it. False when too many
- * hashes are watched already to ask this one's owners to report changes. */
+/* interest_add() for the lane, if the server is in a cluster. Returns false at the limit. */
 bool lane_watches(struct lane *l, const struct table_key *key, bool events, uint64_t now_ms);
 
-/* A place for a WATCH that waits for its DONE. NULL: there is none left. */
+/* Allocates the state for a WATCH that waits for its DONE. Returns NULL at the limit. */
 struct waiting *interest_place(const struct interest *i);
 
-/* Answers a WATCH later, when the owners have noted the hashes that it watches. statuses has one
- * for each hash. False: the owners have noted them already, so the caller answers at once. w is
- * used up in any case. */
+/* Delays the reply to a WATCH until the owners have confirmed the subscriptions. `statuses` has one
+ * entry per hash. Returns false if they are confirmed already; the caller then replies at once.
+ * Takes ownership of w. */
 bool interest_wait(struct interest *i, struct waiting *w, struct request *rq, uint32_t ttl_s,
 	const uint8_t *statuses);
 
 /* Whether a client waits for a DONE. */
 bool interest_is_waited_for(const struct interest *i);
 
-/* The server is about to end: WATCHes that wait get no DONE any more. watch_close() tells their
- * clients. */
+/* Call this at shutdown: the waiting WATCHes get no DONE. watch_close() notifies their clients. */
 void interest_finish(struct interest *i);
 
-/* Takes SUBSCRIBED, NOTIFY, and FETCHED if this lane's interest has asked for it, from a packet
- * whose sender has proven itself. False for any other message. */
+/* Handles SUBSCRIBED, NOTIFY, and a FETCHED that this module asked for, from an authenticated
+ * packet. Returns false for any other message. */
 bool interest_take(struct interest *i, const struct packet *pkt, const struct flow *flow,
 	struct span message, struct mail *mail);
 
-/* Does what is due. Takes the datagrams that it pushes itself off mail->left. */
+/* Sends the subscriptions and the replies to WATCHes that are due. Replies count against
+ * mail->left. */
 void interest_tick(struct interest *i, const struct now *now, struct mail *mail);
 uint64_t interest_deadline(const struct interest *i);
 
@@ -91,7 +91,7 @@ uint64_t interest_deadline(const struct interest *i);
 void peer_handle_subscribe(struct peer_request *rq);
 void peer_handle_noted(struct peer_request *rq);
 
-/* Tells another server about a change: an event whose watcher is a server. */
+/* Sends a NOTIFY about a change to another server that has subscribed here. */
 void interest_notify(
 	struct lane *l, const struct watch_due *due, uint64_t now_ms, struct mail *mail);
 

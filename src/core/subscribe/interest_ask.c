@@ -3,18 +3,18 @@
 #include "core/subscribe/interest_impl.h"
 #include "wire/list.h"
 
-/* The longest question: ID, SECONDS and one hash. */
+/* The longest request to an owner: header, ID, SECONDS and one hash. */
 #define ASK_LEN (MSG_HEADER_LEN + 8 + 2 + 1 + 1 + HASH_MAX)
 
-/* ---- Questions ---- */
+/* ---- Requests ---- */
 
 static bool has_room(const struct mail *mail, const struct flow *flow)
 {
 	return mail_room(mail) > 0 || mail_fits(mail, flow) >= ASK_LEN;
 }
 
-/* Asks an owner to notify us of changes, or what it has. The subscription goes first, so that no
- * change falls in between. */
+/* Sends an owner a SUBSCRIBE, or a FETCH for its current providers. The SUBSCRIBE comes first, so
+ * that no change is missed in between. */
 static void ask_owner(struct interest *i, const struct entry *e, bool subscribe,
 	const struct flow *flow, struct mail *mail)
 {
@@ -36,7 +36,7 @@ static void ask_owner(struct interest *i, const struct entry *e, bool subscribe,
 			subscribe ? STATS_SUBSCRIBES_SENT : STATS_CLUSTER_FETCHES_SENT);
 }
 
-/* The entry of a question that still needs an answer; NULL: it does not. */
+/* Returns the entry of a queued request, or NULL if the request is no longer needed. */
 static const struct entry *still_asked(const struct interest *i, const struct ask *a)
 {
 	const struct entry *e = entry_find(i, a->entry);
@@ -46,7 +46,8 @@ static const struct entry *still_asked(const struct interest *i, const struct as
 	return (e->to_ask | e->to_look) >> a->place & 1 ? e : NULL;
 }
 
-/* Sends all questions for the member that the first one is for, in as few datagrams as possible. */
+/* Sends all queued requests for one member, that of the first request, in as few datagrams as
+ * possible. */
 static void send_to_one(struct interest *i, const struct view *v, struct mail *mail)
 {
 	uint16_t slot = i->asks[0].slot;
@@ -75,7 +76,8 @@ void interest_send(struct interest *i, const struct view *v, struct mail *mail)
 
 /* ---- Answers ---- */
 
-/* The entry that an answer is about, and the place of the owner that has sent it; NULL: none. */
+/* Returns the entry that a reply is about, and sets *place to the sender's index among its owners.
+ * NULL if there is no such entry or owner. */
 static struct entry *entry_asked_about(
 	struct interest *i, uint64_t id, const struct addr *from, uint32_t *place)
 {
@@ -164,8 +166,8 @@ static size_t read_records(
 	return count;
 }
 
-/* Takes what one owner has of a hash. False when the coordinator (coordinate.h) has asked for
- * it. */
+/* Handles an owner's FETCHED. Returns false if it is not for this module, but for the
+ * coordinator. */
 static bool take_fetched(struct interest *i, const struct packet *pkt, const struct peer_fetched *m,
 	const struct now *now)
 {

@@ -19,7 +19,7 @@
 #define INTEREST_CHAINS 16384
 #define INTEREST_OWNERS RING_REPLICAS
 
-/* Questions that wait for room in a datagram. */
+/* The most requests to owners that are queued for sending. */
 #define INTEREST_ASKS 512
 
 /* A hash that a client of this lane wants or watches. */
@@ -29,19 +29,19 @@ struct entry {
 	uint64_t renew_ms;    /* when to subscribe anew at all owners */
 	struct hash hash;
 	uint32_t partition;
-	uint8_t tries; /* tries since an owner was newly to be asked */
+	uint8_t tries; /* attempts so far, for the backoff */
 	uint8_t owners;
 	uint16_t row[INTEREST_OWNERS];   /* slots of the owners that are to notify this server */
-	uint64_t start[INTEREST_OWNERS]; /* their starts; 0: dead */
-	uint16_t to_ask;                 /* where to subscribe: a bit for each place in row */
-	uint16_t noted;                  /* which of them have noted the subscription */
-	uint16_t to_look; /* which of them to compare with, as events may be missing */
-	uint8_t turn;     /* the next to compare with though nothing may be missing */
-	bool watched;     /* by a WATCH, and not only a WANT */
-	bool doubt;       /* not all owners have what clients know: compare with all */
+	uint64_t start[INTEREST_OWNERS]; /* the id of each one's current run; 0: dead */
+	uint16_t to_ask;                 /* owners to subscribe at: a bit per entry of row */
+	uint16_t noted;                  /* owners that have confirmed the subscription */
+	uint16_t to_look;                /* owners to fetch from, as events may have been missed */
+	uint8_t turn;                    /* the next owner for the routine comparison */
+	bool watched;                    /* by a WATCH, and not only a WANT */
+	bool doubt; /* an owner differs from what clients know: compare with all */
 };
 
-/* A question: about which entry, and to which owner in its row. */
+/* A queued request to one owner about one entry. */
 struct ask {
 	uint64_t entry; /* its id */
 	uint16_t slot;
@@ -54,7 +54,7 @@ struct waiting {
 	uint64_t end_ms;
 	struct client client;
 	uint32_t ttl_s;
-	uint8_t count, ready; /* hashes; how many of them, from the first on, are ready */
+	uint8_t count, ready; /* its hashes; how many of the first ones are subscribed */
 	uint8_t statuses[UINT8_MAX];
 	uint64_t entries[UINT8_MAX]; /* their ids */
 };
@@ -96,21 +96,22 @@ static inline struct table_key entry_key(const struct entry *e)
  * one of them. */
 bool entry_is_told(const struct entry *e, const struct view *v);
 
-/* Adapts the rows to this view. Lets owners be asked that are new to a hash, or have restarted. */
+/* Updates each entry's owners from this view, and schedules a subscription at owners that are new
+ * or have restarted. */
 void interest_follow(struct interest *i, const struct view *v, uint64_t now_ms);
 
-/* Sends the questions in asks, as many as there is room for. */
+/* Sends the queued requests, as many as `mail` takes. */
 void interest_send(struct interest *i, const struct view *v, struct mail *mail);
 
 /* An owner has answered about this entry; a WATCH may be ready now. */
 void entry_answered(struct interest *i, struct entry *e);
 
-/* Asks the owner at this place of the row with the next interest_send(), if there is room. */
+/* Queues a request to the entry's owner number `place`, unless the queue is full. */
 void entry_ask(struct interest *i, const struct entry *e, uint32_t place);
 
-/* Compares what an owner (this server or another) has of a hash with what clients know, and tells
- * them the difference. count records are in the lane's records; next: 0, or the owner has more than
- * those. False when this owner alone cannot settle it: then compare with all owners. */
+/* Compares one owner's providers of a hash with those that the watching clients know, and sends
+ * events for the differences. The `count` records are in lane->records; `next` is not 0 if the
+ * owner has more. Returns false if this owner alone cannot decide: then compare with all owners. */
 bool entry_compare(struct interest *i, const struct entry *e, uint16_t owner, size_t count,
 	uint32_t next, bool is_complete, uint64_t now_ms);
 

@@ -30,7 +30,7 @@ static bool all_ready(const struct interest *i, const struct view *v, struct wai
 	return w->ready == w->count;
 }
 
-/* Notes that the client is told about changes from now on. */
+/* Records in the watch that the client is owed events from now on. */
 static void promise(const struct interest *i, const struct waiting *w, const struct now *now)
 {
 	for (unsigned n = 0; n < w->count; n++) {
@@ -68,8 +68,8 @@ bool interest_wait(struct interest *i, struct waiting *w, struct request *rq, ui
 	return true;
 }
 
-/* Answers a WATCH. Hashes that are not ready yet are watched, but fewer owners notify this server
- * than should: their status says so. */
+/* Replies to a WATCH. A hash for which too few owners have confirmed the subscription is still
+ * watched, but gets STATUS_BELOW_QUORUM. */
 static void answer_watch(struct interest *i, const struct view *v, struct waiting *w,
 	const struct now *now, struct outbox *out)
 {

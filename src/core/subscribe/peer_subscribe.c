@@ -5,7 +5,8 @@
 #include "core/reply/request.h"
 #include "wire/list.h"
 
-/* All subscriptions of one server count as one, whichever of its threads asked. */
+/* The transaction id of all subscriptions by servers: a server subscribes once per hash, whichever
+ * of its threads asks. */
 static const uint8_t servers_txid[MSG_TXID_LEN];
 
 static uint8_t subscribe_one(struct peer_request *rq, struct span hash, uint64_t until_ms)
