@@ -16,11 +16,15 @@
 #include "base/err.h"
 #include "base/exitcode.h"
 #include "base/mutant.h"
+#include "daemon/cluster/membership.h"
 #include "daemon/conf/conf_check.h"
-#include "daemon/daemon_state.h"
+#include "daemon/control/own_address.h"
+#include "daemon/load.h"
 #include "daemon/log/log.h"
-#include "daemon/own_address.h"
-#include "daemon/restart.h"
+#include "daemon/parts.h"
+#include "daemon/persistence.h"
+#include "daemon/service/restart.h"
+#include "daemon/sockets.h"
 #include "daemon/store/now.h"
 #include "sys/file_limit.h"
 #include "sys/guard.h"
@@ -168,45 +172,6 @@ static void hold_standard_files(void)
 	while (fd >= 0 && fd <= STDERR_FILENO);
 	if (fd >= 0)
 		close(fd);
-}
-
-/* The command line overrides the files, each time they are read. */
-static int lay_over(struct conf *conf, const struct cmdline *o, struct faults *f)
-{
-	if (o->log_level >= 0)
-		conf->c.log.level = (uint64_t)o->log_level;
-	if (!o->control)
-		return 0;
-	char *path = strdup(o->control);
-	if (!path) {
-		faults_add(f, (struct place){0}, NULL, "%s", err_text(DHT_ENOMEM));
-		return DHT_EINVAL;
-	}
-	free(conf->c.control.socket);
-	conf->c.control.socket = path;
-	return 0;
-}
-
-/* The folder of systemd's credentials, or NULL. Somebody who looks at the configuration of
- * dht.service wants to see what that gets. */
-static const char *credentials(const struct cmdline *o, const char *file)
-{
-	const char *given = getenv("CREDENTIALS_DIRECTORY");
-
-	return given || file || o->action == CMDLINE_RUN ? given : CONF_SERVICE_CREDENTIALS;
-}
-
-int daemon_load(const struct cmdline *o, const char *file, struct conf *conf, struct faults *f)
-{
-	if (conf_load_with(conf, file, o->sets, credentials(o, file), f) != 0)
-		return DHT_EINVAL;
-	return lay_over(conf, o, f);
-}
-
-void daemon_say_notes(const struct faults *f)
-{
-	for (size_t i = 0; i < f->note_count; i++)
-		log_warning("%s", f->notes[i]);
 }
 
 static int print(const struct conf *conf)

@@ -5,10 +5,10 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "daemon/api/methods.h"
 #include "daemon/control/control_service.h"
-#include "daemon/daemon_methods.h"
-#include "daemon/log/log.h"
 #include "daemon/control/varlink.h"
+#include "daemon/log/log.h"
 
 #include "fuzz.h"
 

@@ -35,7 +35,7 @@ MAY = {
 ROOMS = {
     "core": ("io", "table", "watch", "seal", "member", "gate", "state", "reply", "coordinate",
              "subscribe", "serve", "repair", "keep", "cluster"),
-    "daemon": ("log", "conf", "store", "net", "control", "web"),
+    "daemon": ("log", "conf", "store", "net", "control", "web", "service", "cluster", "api"),
 }
 # A main.c starts its program. It may include only its own layer and the library's header.
 MAY_MAIN = {
@@ -65,7 +65,7 @@ def goes_up(path, layer, header):
     own, other = path.parent.name, header.split("/")[1]
     if not header.startswith(f"{layer}/") or own not in rooms:
         return False
-    return other not in rooms or rooms.index(other) > rooms.index(own)
+    return other in rooms and rooms.index(other) > rooms.index(own)
 
 
 def check(path, layer, found):

@@ -191,7 +191,7 @@ def check_all_names(found):
     rows = (tree.SRC / profile).read_text()
     rows = re.search(r"row_names\[ROWS\] = \{(.*?)\}", rows, re.S).group(1)
     check_names("dht-client.ini.5", re.findall(r'"(\w+)"', rows), profile, found)
-    varlink = "src/daemon/org.dht.Control.varlink"
+    varlink = "src/daemon/api/org.dht.Control.varlink"
     methods = re.findall(r"^method (\w+)", (tree.SRC / varlink).read_text(), re.M)
     check_names("dhtctl.8", methods, varlink, found)
 

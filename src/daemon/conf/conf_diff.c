@@ -142,6 +142,14 @@ int conf_diff(const struct conf *from, const struct conf *to, struct conf_diff *
 	return err;
 }
 
+bool conf_diff_has(const struct conf_diff *diff, const char *path)
+{
+	for (size_t i = 0; i < diff->count; i++)
+		if (strcmp(diff->changes[i].setting->path, path) == 0)
+			return true;
+	return false;
+}
+
 void conf_diff_fini(struct conf_diff *d)
 {
 	for (size_t i = 0; i < d->count; i++) {

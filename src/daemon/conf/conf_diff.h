@@ -30,6 +30,9 @@ struct conf_diff {
 int conf_diff(const struct conf *from, const struct conf *to, struct conf_diff *out);
 void conf_diff_fini(struct conf_diff *d);
 
+/* Whether the setting with this path is among the changes. */
+bool conf_diff_has(const struct conf_diff *diff, const char *path);
+
 /* Moves the names of the files that were read for `loaded` to `running`, so that edited_look()
  * checks those files too. `loaded` borrows them from then on, and must be freed first. */
 void conf_take_names(struct conf *running, struct conf *loaded);

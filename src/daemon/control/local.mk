@@ -6,6 +6,7 @@ libdaemon_la_SOURCES += \
 	src/daemon/control/control_service.c src/daemon/control/control_service.h \
 	src/daemon/control/control_socket.c src/daemon/control/control_socket.h \
 	src/daemon/control/health.c src/daemon/control/health.h \
+	src/daemon/control/own_address.c src/daemon/control/own_address.h \
 	src/daemon/control/placement.c src/daemon/control/placement.h \
 	src/daemon/control/replaced.c src/daemon/control/replaced.h \
 	src/daemon/control/socket_acl.c src/daemon/control/socket_acl.h \

@@ -16,4 +16,5 @@ libdaemon_la_SOURCES += \
 	src/daemon/store/storage_impl.h \
 	src/daemon/store/storage_members.c \
 	src/daemon/store/storage_open.c \
+	src/daemon/store/storage_wait.c \
 	src/daemon/store/waiters.c src/daemon/store/waiters.h

@@ -27,10 +27,6 @@
 
 _Static_assert(PRESS_US <= HEARTBEAT_IDLE_MAX_MS * 1000, "an idle thread looks stuck");
 
-/* How long the watchdog tolerates a blocked disk call: in effect for ever. storage_state() reports
- * slow calls instead. */
-#define EXCUSE_US (UINT64_C(24) * 3600 * 1000000)
-
 /* During a start: how long to wait for a stalled disk, how often to check its progress, and by how
  * much to extend systemd's start timeout. */
 #define STALL_US  UINT64_C(5000000)
@@ -42,17 +38,6 @@ _Static_assert(PRESS_US <= HEARTBEAT_IDLE_MAX_MS * 1000, "an idle thread looks s
 int storage_wake_fd(const struct storage *st, uint32_t lane)
 {
 	return waiters_fd(&st->waiters, lane);
-}
-
-void storage_hurry(struct storage *st)
-{
-	if (atomic_exchange(&st->poked, true))
-		return;
-	/* Taking the lock ensures that the thread either sleeps already or will still see `poked`.
-	 * Signal after unlocking, so that it does not wake only to wait for the lock. */
-	pthread_mutex_lock(&st->lock);
-	pthread_mutex_unlock(&st->lock);
-	pthread_cond_signal(&st->woken);
 }
 
 void storage_await(struct storage *st, uint32_t lane)
@@ -130,25 +115,6 @@ const struct heartbeat *storage_heartbeat(const struct storage *st)
 }
 
 /* ---- Waiting for the disk ---- */
-
-void storage_begin_wait(struct storage *st, const char *what)
-{
-	uint64_t now_us = clock_monotonic_us();
-
-	heartbeat_excuse(&st->heartbeat, now_us + EXCUSE_US);
-	pthread_mutex_lock(&st->lock);
-	st->waiting_since_us = now_us;
-	st->waiting_for = what;
-	pthread_mutex_unlock(&st->lock);
-}
-
-void storage_end_wait(struct storage *st)
-{
-	pthread_mutex_lock(&st->lock);
-	st->waiting_since_us = 0;
-	pthread_mutex_unlock(&st->lock);
-	heartbeat_tick(&st->heartbeat);
-}
 
 /* ---- Writing ---- */
 
@@ -259,7 +225,7 @@ static void say_lost(struct storage *st)
 	storage_state(st, &state);
 	log_event(LOG_EVENT_STORAGE_FAULT, NULL,
 		"storage: %s: this stop loses what could not be written (earlier changes are on "
-	        "the disk)",
+		"the disk)",
 		state.why[0] ? state.why : "the final write timed out");
 }
 
@@ -418,7 +384,7 @@ static bool open_first(struct storage *st)
 		fail(st, "cannot use", found.fault);
 	else
 		log_info("records will not survive a restart: cannot use %s (set storage.path to a "
-		         "usable folder)",
+			 "usable folder)",
 			found.fault);
 	return late;
 }
@@ -549,7 +515,7 @@ static bool is_past(struct storage *st, enum opening state)
 		st->opening = OPENS_LATE;
 		log_event(LOG_EVENT_STORAGE_FAULT, NULL,
 			"storage: %s: the disk does not respond: this server starts without %s for "
-		        "now, and keeps loading in the background",
+			"now, and keeps loading in the background",
 			st->folder, st->checkpoint ? "some of the records" : "the list of members");
 		return true;
 	}

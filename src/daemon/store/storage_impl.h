@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* storage_impl: what storage.c (the thread), storage_open.c (reading back), storage_clock.c and
- * storage_members.c share. */
+/* storage_impl: what storage.c (the thread) shares with the other storage_*.c files. */
 #ifndef DHT_DAEMON_STORE_STORAGE_IMPL_H
 #define DHT_DAEMON_STORE_STORAGE_IMPL_H
 

@@ -6,16 +6,7 @@ check_PROGRAMS += tests/unit/daemon/all
 tests_unit_daemon_all_LDADD = $(daemon_test_ldadd)
 tests_unit_daemon_all_SOURCES = $(unit_main) tests/unit/daemon/folder.h tests/unit/daemon/lab.h \
 	tests/unit/daemon/notify_rig.h tests/unit/daemon/own_folder.h \
-	tests/unit/daemon/test_daemon.c \
-	tests/unit/daemon/test_daemon_methods.c \
-	tests/unit/daemon/test_key_watch.c \
-	tests/unit/daemon/test_keyring.c \
-	tests/unit/daemon/test_loop.c \
-	tests/unit/daemon/test_member_names.c \
-	tests/unit/daemon/test_member_news.c \
-	tests/unit/daemon/test_own_address.c \
-	tests/unit/daemon/test_restart.c \
-	tests/unit/daemon/test_watchdog.c
+	tests/unit/daemon/test_daemon.c
 
 include $(top_srcdir)/tests/unit/daemon/log/local.mk
 include $(top_srcdir)/tests/unit/daemon/conf/local.mk
@@ -23,3 +14,6 @@ include $(top_srcdir)/tests/unit/daemon/store/local.mk
 include $(top_srcdir)/tests/unit/daemon/net/local.mk
 include $(top_srcdir)/tests/unit/daemon/control/local.mk
 include $(top_srcdir)/tests/unit/daemon/web/local.mk
+include $(top_srcdir)/tests/unit/daemon/service/local.mk
+include $(top_srcdir)/tests/unit/daemon/cluster/local.mk
+include $(top_srcdir)/tests/unit/daemon/api/local.mk

@@ -8,6 +8,7 @@ tests_unit_daemon_control_all_SOURCES = $(unit_main) \
 	tests/unit/daemon/control/test_control_service.c \
 	tests/unit/daemon/control/test_control_socket.c \
 	tests/unit/daemon/control/test_health.c \
+	tests/unit/daemon/control/test_own_address.c \
 	tests/unit/daemon/control/test_placement.c \
 	tests/unit/daemon/control/test_replaced.c \
 	tests/unit/daemon/control/test_socket_acl.c \

@@ -1,0 +1,21 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/*
+ * key_watch: whether the file with the cluster's keys still has the keys in use.
+ *
+ * A restart reads the keys from the file. If they differ, the restart cuts the server off. So the
+ * file is read again every few seconds.
+ */
+#ifndef DHT_DAEMON_CLUSTER_KEY_WATCH_H
+#define DHT_DAEMON_CLUSTER_KEY_WATCH_H
+
+#include <stdbool.h>
+
+#include "core/seal/seal.h"
+#include "daemon/control/health.h"
+
+/* Says what is wrong; "": the next start would find the keys in use in the file. credential: the
+ * file is a systemd credential. */
+void key_watch_look(const char *file, const struct seal_keys *in_use, bool credential,
+	char told[static HEALTH_FAULT_MAX]);
+
+#endif

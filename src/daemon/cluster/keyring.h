@@ -1,0 +1,42 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/*
+ * keyring: changing a cluster's keys without cutting off any member.
+ *
+ *     add, on all servers ─▶ use, on all servers ─▶ remove the old one, on all servers
+ *
+ * A step is refused when it would cut off a live member. A key may encrypt only when all members
+ * have it, and may be removed only when no member encrypts with it. The members say themselves
+ * which keys they have (struct peer_profile), so a step is allowed once all of them have reported
+ * the one before.
+ *
+ * A key is named by its id. A server never holds two keys with the same id.
+ */
+#ifndef DHT_DAEMON_CLUSTER_KEYRING_H
+#define DHT_DAEMON_CLUSTER_KEYRING_H
+
+#include <jansson.h>
+#include <stdint.h>
+
+#include "core/seal/seal.h"
+#include "daemon/control/census.h"
+#include "daemon/control/control.h"
+
+/* These change keys; or they leave keys as they are, and say why in an answer with an `error`. */
+struct control_answer keyring_add(struct seal_keys *keys, const uint8_t key[static SEAL_KEY_LEN]);
+struct control_answer keyring_use(struct seal_keys *keys, uint8_t id, const struct census *c);
+struct control_answer keyring_remove(struct seal_keys *keys, uint8_t id, const struct census *c);
+
+#define KEYRING_WARNINGS    2
+#define KEYRING_WARNING_MAX 400
+
+/* A key file can change the keys without these checks. This says which live members the keys would
+ * cut off: those that cannot decrypt what this server would send, and those that encrypt with a key
+ * that it would not have. Returns the number of texts. */
+size_t keyring_warn(const struct seal_keys *keys, const struct census *c,
+	char out[static KEYRING_WARNINGS][KEYRING_WARNING_MAX]);
+
+/* An array of all keys that this server or a member has, this server's first. New; NULL when out of
+ * memory. */
+json_t *keyring_json(const struct seal_keys *keys, const struct census *c);
+
+#endif

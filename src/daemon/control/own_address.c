@@ -1,0 +1,117 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+#include "config.h"
+
+#include "daemon/control/own_address.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+/* The systemd unit forbids netlink, which lists addresses, so this tries to bind a socket. Where
+ * net.ipv4.ip_nonlocal_bind lets any address be bound, connecting from a foreign address fails
+ * instead. */
+bool own_address_is_here(const struct ip *ip)
+{
+	struct addr at = {.ip = *ip};
+	struct sockaddr_storage ss;
+	bool v4 = ip_is_v4(ip);
+	int fd = socket(v4 ? AF_INET : AF_INET6, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+
+	if (fd < 0)
+		return true;
+	socklen_t len = addr_to_sockaddr(&at, v4, &ss);
+	int err = bind(fd, (const struct sockaddr *)&ss, len) == 0 ? 0 : errno;
+	at.port = 9; /* any port */
+	len = addr_to_sockaddr(&at, v4, &ss);
+	/* To connect a UDP socket sends nothing. */
+	if (err == 0 && v4 && connect(fd, (const struct sockaddr *)&ss, len) != 0)
+		err = errno == EINVAL ? EADDRNOTAVAIL : 0;
+	close(fd);
+	return err != EADDRNOTAVAIL;
+}
+
+static const char advice[] =
+	": this machine has no such address yet; it is served as soon as it is there "
+	"('ip address' lists this machine's)";
+
+/* Leaves room for the advice, and for the number of addresses that do not fit. */
+#define ADDRESSES_MAX (HEALTH_FAULT_MAX - sizeof(advice) - sizeof(" and 63 more"))
+
+struct missing {
+	char *text;
+	size_t len;
+	const char *setting; /* the setting of the last address in text */
+	size_t untold;
+};
+
+static void note_if_missing(struct missing *m, const struct named_address *a, const char *setting)
+{
+	char one[NAMED_ADDRESS_MAX + 40], text[NAMED_ADDRESS_MAX];
+
+	if (own_address_is_here(&a->ip))
+		return;
+	named_address_format(a, text);
+	int len = snprintf(one, sizeof(one), "%s%s%s%s", m->len ? ", " : "",
+		setting == m->setting ? "" : setting, setting == m->setting ? "" : " ", text);
+	if (m->untold || m->len + (size_t)len > ADDRESSES_MAX) {
+		m->untold++;
+		return;
+	}
+	memcpy(m->text + m->len, one, (size_t)len + 1);
+	m->len += (size_t)len;
+	m->setting = setting;
+}
+
+/* Somebody who sets up a cluster may forget to change listen.address, and the system does not send
+ * from loopback to other machines. */
+static void look_at_loopback(const struct conf *conf, char told[static HEALTH_FAULT_MAX])
+{
+	const struct server_list *seeds = &conf->c.cluster.seeds;
+	const struct ip *own = &conf->c.listen.address.ip;
+	char text[IP_TEXT_MAX];
+	struct ip ip;
+
+	ip_format(own, text);
+	for (size_t i = 0; ip_is_loopback(own) && i < seeds->count; i++) {
+		if (ip_parse(seeds->v[i].host, &ip) != 0 || ip_is_loopback(&ip))
+			continue;
+		snprintf(told, HEALTH_FAULT_MAX,
+			"listen.address is %s, and nobody at %.64s can be reached from there: set "
+			"it to this machine's own address",
+			text, seeds->v[i].host);
+		return;
+	}
+}
+
+void own_address_trouble(const struct conf *conf, char told[static HEALTH_FAULT_MAX])
+{
+	const struct ip_list *more = &conf->c.listen.client_addresses;
+	const struct addr *web = &conf->c.metrics.listen;
+	struct missing m = {.text = told};
+	char untold[32] = "";
+
+	told[0] = '\0';
+	note_if_missing(&m, &conf->c.listen.address, "listen.address");
+	for (size_t i = 0; i < more->count; i++)
+		note_if_missing(
+			&m, &(struct named_address){.ip = more->v[i]}, "listen.client_addresses");
+	if (web->port)
+		note_if_missing(&m, &(struct named_address){.ip = web->ip}, "metrics.listen");
+	if (m.len == 0) {
+		look_at_loopback(conf, told);
+		return;
+	}
+	if (m.untold)
+		snprintf(untold, sizeof(untold), " and %zu more", m.untold);
+	snprintf(told + m.len, HEALTH_FAULT_MAX - m.len, "%s%s", untold, advice);
+}
+
+bool own_address_has_moved(const struct named_address *a)
+{
+	if (!a->name[0] || own_address_is_here(&a->ip))
+		return false;
+	struct ip now = named_address_find(a->name);
+	return own_address_is_here(&now);
+}

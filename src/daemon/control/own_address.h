@@ -1,0 +1,31 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/*
+ * own_address: which of the configured addresses this machine does not have now.
+ *
+ * An address may appear after dhtd has started, and may go and come back (a VPN, DHCP, a bridge,
+ * IPv6 while it is tentative). dhtd binds the address in any case (udp.h), and is degraded while it
+ * is missing.
+ */
+#ifndef DHT_DAEMON_CONTROL_OWN_ADDRESS_H
+#define DHT_DAEMON_CONTROL_OWN_ADDRESS_H
+
+#include <stdbool.h>
+
+#include "base/addr.h"
+#include "daemon/conf/conf.h"
+#include "daemon/control/health.h"
+
+/* Whether datagrams to this address reach this machine. True for wildcards, and when the system
+ * cannot say. */
+bool own_address_is_here(const struct ip *ip);
+
+/* Names the addresses in listen.address, listen.client_addresses and metrics.listen that are
+ * missing, as many as there is room for, and what to do. If none is missing, says whether the
+ * seeds can't be reached from listen.address. "": all is well. */
+void own_address_trouble(const struct conf *conf, char told[static HEALTH_FAULT_MAX]);
+
+/* Whether the name now stands for an address of this machine, while the address that was read
+ * earlier is not here. */
+bool own_address_has_moved(const struct named_address *a);
+
+#endif

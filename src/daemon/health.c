@@ -1,0 +1,216 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+#include "config.h"
+
+#include "daemon/health.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/epoll.h>
+#include <sys/eventfd.h>
+
+#include "daemon/cluster/keys.h"
+#include "daemon/cluster/member_names.h"
+#include "daemon/cluster/members.h"
+#include "daemon/control/own_address.h"
+#include "daemon/load.h"
+#include "daemon/log/log.h"
+#include "daemon/persistence.h"
+#include "daemon/sockets.h"
+#include "daemon/store/now.h"
+
+void daemon_read_counters(const struct daemon *d, uint64_t n[static STATS_COUNT])
+{
+	server_stats(d->server, n);
+	for (int i = 0; i < STATS_COUNT; i++)
+		n[i] += stats_get(warden_stats(d->warden), (enum stats_id)i);
+}
+
+static uint64_t requests_of(const uint64_t n[static STATS_COUNT])
+{
+	uint64_t sum = 0;
+
+	for (int i = 0; i < STATS_COUNT; i++)
+		if (stats_info((enum stats_id)i)->group == STATS_GROUP_REQUESTS)
+			sum += n[i];
+	return sum;
+}
+
+/* A rate measured over less time than this means nothing. */
+#define RATE_MIN_US UINT64_C(1000000)
+
+static void measure_rate(struct daemon *d, const uint64_t n[static STATS_COUNT], uint64_t now_us)
+{
+	uint64_t requests = requests_of(n);
+
+	if (now_us - d->rate_us < RATE_MIN_US)
+		return;
+	if (d->rate_us && now_us > d->rate_us)
+		d->rate = (requests - d->rate_requests) * 1000000 / (now_us - d->rate_us);
+	d->rate_requests = requests;
+	d->rate_us = now_us;
+}
+
+/* For what happens without news from the cluster, and cannot wait for the next tick. */
+#define SOON_US UINT64_C(50000)
+
+static int on_soon(sd_event_source *s, uint64_t now_us, void *owner)
+{
+	struct daemon *d = owner;
+
+	(void)now_us;
+	sd_event_source_set_floating(s, 0); /* nothing else refers to it, so this frees it */
+	d->checks_soon = false;
+	daemon_check_health(d);
+	return 0;
+}
+
+static void check_soon(struct daemon *d)
+{
+	if (!d->checks_soon)
+		d->checks_soon = sd_event_add_time_relative(loop_event(d->loop), NULL,
+					 CLOCK_MONOTONIC, SOON_US, 1, on_soon, d) >= 0;
+}
+
+/* Smaller differences of clocks are errors of measurement, and do no harm. */
+#define LEAD_MIN_MS 200
+
+static void check_clock(struct daemon *d, char told[static HEALTH_FAULT_MAX])
+{
+	struct now now = clock_now();
+	int64_t ahead_ms = census_clocks(&d->census).ahead_ms;
+
+	server_set_clock_lead(d->server, ahead_ms < -LEAD_MIN_MS ? 0 - (uint64_t)ahead_ms : 0);
+	if (d->census.status.known > 1 && server_is_ahead(d->server, &now))
+		snprintf(told, HEALTH_FAULT_MAX,
+			"the clock has gone back by more than a day, and the other servers may "
+			"refuse "
+			"all changes from this one: if the clock is right now, restart this "
+			"server");
+}
+
+void daemon_check_health(struct daemon *d)
+{
+	char reasons[HEALTH_TROUBLES][HEALTH_REASON_MAX];
+
+	daemon_read_counters(d, d->counted);
+	d->stored = daemon_storage_state(d);
+	struct health_facts facts = {
+		.now_us = clock_now().mono_us,
+		.refused = d->counted[STATS_RECORDS_REFUSED],
+		.overflows = d->counted[STATS_RECEIVE_OVERFLOWS],
+		/* Without the workers' errors: those are about clients' addresses. */
+		.unsent = stats_get(lane_stats(server_cluster_lane(d->server)), STATS_SEND_ERRORS),
+	};
+
+	own_address_trouble(&d->conf, facts.told[HEALTH_ADDRESS]);
+	daemon_storage_trouble(&d->stored, facts.told[HEALTH_STORAGE]);
+	daemon_web_trouble(d, facts.told[HEALTH_WEB]);
+	daemon_keys_trouble(d, facts.told[HEALTH_KEYS]);
+	daemon_secrets_trouble(d, facts.told[HEALTH_SECRET]);
+	daemon_names_trouble(d, facts.told[HEALTH_NAME]);
+	daemon_drop_replaced(d);
+	if (daemon_compare_clocks(d) || d->replaced.waits)
+		check_soon(d);
+	census_troubles(&d->census, facts.told);
+	check_clock(d, facts.told[HEALTH_VERSIONS]);
+	facts.starting = d->census.starting;
+	facts.changes = d->census.changes;
+	if (d->census.status.repair.owned < TABLE_PARTITIONS)
+		facts.round_us = d->conf.c.cluster.repair_interval_ms * 1000;
+	daemon_check_files(d);
+	memcpy(facts.told[HEALTH_CONFIG], d->rejected, sizeof(d->rejected));
+	memcpy(facts.told[HEALTH_EDITED], d->faulty, sizeof(d->faulty));
+	memcpy(facts.told[HEALTH_UNREAD], d->unread, sizeof(d->unread));
+	daemon_restart_trouble(d, facts.told[HEALTH_RESTART]);
+	health_observe(&d->health, &facts);
+	if (health_wants_look(&d->health))
+		check_soon(d);
+	bool healthy = health_lasting(&d->health, reasons) == 0;
+	if (healthy && !d->was_healthy)
+		log_event(LOG_EVENT_HEALTHY, NULL, "healthy again");
+	if (!healthy && d->was_healthy)
+		log_event(LOG_EVENT_DEGRADED, (struct log_field[]){{"DHT_REASON", reasons[0]}, {0}},
+			"degraded: %s", reasons[0]);
+	d->was_healthy = healthy;
+}
+
+static void write_status(struct daemon *d)
+{
+	char reasons[HEALTH_TROUBLES][HEALTH_REASON_MAX];
+	struct table_usage usage = table_usage(server_table(d->server));
+	size_t troubles = health_lasting(&d->health, reasons);
+	bool waits = json_array_size(d->restart_needed) > 0;
+	unsigned members = d->census.status.members;
+
+	snprintf(d->status, sizeof(d->status),
+		"%u member%s, %" PRIu64 " records of %" PRIu64 " hashes, %" PRIu64
+		" requests/s%s%s%s",
+		members, members == 1 ? "" : "s", usage.records, usage.hashes, d->rate,
+		waits && !troubles ? "; settings wait for a restart (dhtctl status)" : "",
+		troubles ? "; degraded: " : "", troubles ? reasons[0] : "");
+}
+
+/* When this server has just lost all other members, its seeds may have moved: look them up soon. */
+static void hurry_when_alone(struct daemon *d)
+{
+	bool alone = d->census.status.members <= 1;
+
+	if (alone && !d->was_alone)
+		seeds_hurry(d->seeds);
+	d->was_alone = alone;
+}
+
+const char *daemon_tick(void *daemon)
+{
+	struct daemon *d = daemon;
+
+	daemon_check_health(d);
+	measure_rate(d, d->counted, d->health.now_us);
+	daemon_ask_names(d, true);
+	hurry_when_alone(d);
+	daemon_retry_fdstore(d);
+	write_status(d);
+	return d->status;
+}
+
+/* ---- News from the cluster thread ---- */
+
+/* At most NEWS_LOOKS looks within this time. */
+#define NEWS_WINDOW_US UINT64_C(1000000)
+#define NEWS_LOOKS     10
+
+static int on_news(sd_event_source *s, int fd, uint32_t events, void *owner)
+{
+	struct daemon *d = owner;
+	eventfd_t n;
+
+	(void)s;
+	(void)events;
+	eventfd_read(fd, &n);
+	daemon_log_members(d);
+	daemon_ask_names(d, false);
+	daemon_check_health(d);
+	if (d->control)
+		control_wake(d->control);
+	return 0;
+}
+
+int daemon_watch_members(struct daemon *d)
+{
+	sd_event_source *source;
+	int err = sd_event_add_io(loop_event(d->loop), &source, d->news_fd, EPOLLIN, on_news, d);
+
+	if (err >= 0)
+		err = sd_event_source_set_floating(source, 1);
+	if (err >= 0)
+		sd_event_source_unref(source);
+#ifdef HAVE_SD_EVENT_RATELIMIT
+	if (err >= 0)
+		err = sd_event_source_set_ratelimit(source, NEWS_WINDOW_US, NEWS_LOOKS);
+#endif
+	d->member_names = member_names_new(&d->conf.c.listen.address.ip);
+	errno = err < 0 ? -err : 0;
+	return err < 0 ? -1 : 0;
+}

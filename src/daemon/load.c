@@ -1,0 +1,159 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+#include "config.h"
+
+#include "daemon/load.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+
+#include "base/err.h"
+#include "daemon/conf/conf_check.h"
+#include "daemon/conf/conf_diff.h"
+#include "daemon/log/log.h"
+
+/* The command line overrides the files, each time they are read. */
+static int lay_over(struct conf *conf, const struct cmdline *o, struct faults *f)
+{
+	if (o->log_level >= 0)
+		conf->c.log.level = (uint64_t)o->log_level;
+	if (!o->control)
+		return 0;
+	char *path = strdup(o->control);
+	if (!path) {
+		faults_add(f, (struct place){0}, NULL, "%s", err_text(DHT_ENOMEM));
+		return DHT_EINVAL;
+	}
+	free(conf->c.control.socket);
+	conf->c.control.socket = path;
+	return 0;
+}
+
+/* The folder of systemd's credentials, or NULL. Somebody who looks at the configuration of
+ * dht.service wants to see what that gets. */
+static const char *credentials(const struct cmdline *o, const char *file)
+{
+	const char *given = getenv("CREDENTIALS_DIRECTORY");
+
+	return given || file || o->action == CMDLINE_RUN ? given : CONF_SERVICE_CREDENTIALS;
+}
+
+int daemon_load(const struct cmdline *o, const char *file, struct conf *conf, struct faults *f)
+{
+	if (conf_load_with(conf, file, o->sets, credentials(o, file), f) != 0)
+		return DHT_EINVAL;
+	return lay_over(conf, o, f);
+}
+
+void daemon_say_notes(const struct faults *f)
+{
+	for (size_t i = 0; i < f->note_count; i++)
+		log_warning("%s", f->notes[i]);
+}
+
+int daemon_load_again(struct daemon *d, struct conf *next, struct faults *f)
+{
+	const char *file = d->cmdline->file ? d->conf.src.main_file : NULL;
+	int err = daemon_load(d->cmdline, file, next, f);
+
+	conf_take_names(&d->conf, next);
+	return err || !d->control_socket.path ? err : conf_check_groups(next, f);
+}
+
+void daemon_first_error(char to[HEALTH_FAULT_MAX], const struct faults *f)
+{
+	log_text_copy(to, HEALTH_FAULT_MAX, f->count ? faults_at(f, 0)->text : "");
+}
+
+/* ---- Changes on disk that no reload has read ---- */
+
+/* A setting needs no restart any longer when the files have its old value again. */
+static void forget_restart(struct daemon *d, const struct conf_diff *diff)
+{
+	for (size_t i = json_array_size(d->restart_needed); i > 0; i--)
+		if (!conf_diff_has(
+			    diff, json_string_value(json_array_get(d->restart_needed, i - 1))))
+			json_array_remove(d->restart_needed, i - 1);
+}
+
+/* Whether no reload has read this change yet. Those in restart_needed have been read, and keys
+ * that a reload can take have a watch of their own (key_watch.h). */
+static bool is_unread(const struct daemon *d, const struct conf_change *c)
+{
+	size_t i;
+	const json_t *path;
+
+	json_array_foreach(d->restart_needed, i, path)
+	{
+		if (strcmp(json_string_value(path), c->setting->path) == 0)
+			return false;
+	}
+	return !c->live || strcmp(c->setting->path, "cluster.key_file") != 0;
+}
+
+/* Adds a setting to a list that begins with these words, if there is room. */
+static void list_setting(char told[HEALTH_FAULT_MAX], const char *words, const char *path)
+{
+	size_t len = strlen(told);
+
+	if (len + strlen(path) + 2 < HEALTH_FAULT_MAX)
+		snprintf(told + len, HEALTH_FAULT_MAX - len, "%s%s", len ? ", " : words, path);
+}
+
+#define WAIT_RELOAD  "settings on disk wait for dhtctl reload: "
+#define WAIT_RESTART "settings on disk wait for a restart: "
+
+/* Advises a reload only if that takes all of the changes. */
+static void tell_unread(const struct daemon *d, const struct conf_diff *diff, char *told)
+{
+	const char *words = WAIT_RELOAD;
+
+	for (size_t i = 0; i < diff->count; i++)
+		if (!diff->changes[i].live && is_unread(d, &diff->changes[i]))
+			words = WAIT_RESTART;
+	for (size_t i = 0; i < diff->count; i++)
+		if (is_unread(d, &diff->changes[i]))
+			list_setting(told, words, diff->changes[i].setting->path);
+}
+
+void daemon_restart_trouble(const struct daemon *d, char told[HEALTH_FAULT_MAX])
+{
+	size_t i;
+	const json_t *path;
+
+	told[0] = '\0';
+	json_array_foreach(d->restart_needed, i, path)
+	{
+		list_setting(told, WAIT_RESTART, json_string_value(path));
+	}
+}
+
+static void read_files(struct daemon *d)
+{
+	struct faults f = {0};
+	struct conf_diff diff = {0};
+	struct conf next;
+
+	d->unread[0] = d->faulty[0] = '\0';
+	if (daemon_load_again(d, &next, &f) == 0) {
+		d->rejected[0] = '\0';
+		if (conf_diff(&d->conf, &next, &diff) == 0) {
+			forget_restart(d, &diff);
+			tell_unread(d, &diff, d->unread);
+		}
+	} else {
+		/* The files may have changed since the reload was rejected, and have another fault
+		 * now. */
+		daemon_first_error(d->rejected[0] ? d->rejected : d->faulty, &f);
+	}
+	conf_diff_fini(&diff);
+	conf_fini(&next);
+	faults_fini(&f);
+}
+
+void daemon_check_files(struct daemon *d)
+{
+	if (edited_look(&d->edited, &d->conf, time(NULL)))
+		read_files(d);
+}

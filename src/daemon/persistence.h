@@ -1,0 +1,37 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/* persistence: starts and stops the storage thread (store/storage.h) as the settings say, and
+ * reports on it. */
+#ifndef DHT_DAEMON_PERSISTENCE_H
+#define DHT_DAEMON_PERSISTENCE_H
+
+#include "daemon/state.h"
+
+/* Call this before the workers start, because they use the stored records. Returns an enum
+ * exit_code. */
+int daemon_start_storage(struct daemon *d);
+void daemon_stop_storage(struct daemon *d);
+
+/* Whether all stored records have been loaded. Only then does the server report that it is ready.
+ */
+bool daemon_has_records(struct daemon *d);
+
+/* Whether the next start is expected to find this server's current records on disk. */
+bool daemon_keeps_records(struct daemon *d);
+
+/* For dhtd --check: whether a start with this configuration could load the stored records. */
+bool daemon_check_storage(const struct conf *conf);
+
+/* After a boot, tells the storage thread how this machine's clock compares with those of the other
+ * members (d->census). Returns true if that is not known yet: call again soon. */
+bool daemon_compare_clocks(struct daemon *d);
+
+/* Applies the reloaded settings to the storage thread. */
+void daemon_configure_storage(struct daemon *d);
+
+/* Returns the storage's current state. All fields are 0 if records are not stored. */
+struct storage_state daemon_storage_state(const struct daemon *d);
+
+/* Writes what is wrong with the storage, or "" if nothing is. */
+void daemon_storage_trouble(const struct storage_state *state, char told[HEALTH_FAULT_MAX]);
+
+#endif
