@@ -90,10 +90,10 @@ enum stats_id change_may_announce(const struct request *rq, const struct ip *ip,
 	const struct ip *self = &rq->policy->self.ip;
 
 	if (rq->msg.type != MSG_ANNOUNCE)
-		return CLIMB_ON;
+		return DISPATCH_NEXT;
 	if (ip_is_reserved(ip))
 		return STATS_DROP_BAD_PROVIDER;
 	if (own && rq->server->seal && ip_reach(ip) < ip_reach(self))
 		return STATS_DROP_BAD_PROVIDER;
-	return CLIMB_ON;
+	return DISPATCH_NEXT;
 }

@@ -20,9 +20,9 @@ struct change {
  * on this machine it is the server's public address, as loopback is useless to other machines. */
 struct ip change_asker(const struct request *rq);
 
-/* Checks the provider's address in an ANNOUNCE. Returns CLIMB_ON, or the counter of the reason for
- * refusing it. `own`: the client named no address. A cluster then refuses a loopback or link-local
- * source address, which other machines could not reach. A WITHDRAW always passes. */
+/* Checks the provider's address in an ANNOUNCE. Returns DISPATCH_NEXT, or the counter of the reason
+ * for refusing it. `own`: the client named no address. A cluster then refuses a loopback or
+ * link-local source address, which other machines could not reach. A WITHDRAW always passes. */
 enum stats_id change_may_announce(const struct request *rq, const struct ip *ip, bool own);
 
 /* Sets the record's version and expiry time. For a MSG_WITHDRAW the record becomes a tombstone. */

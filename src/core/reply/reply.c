@@ -236,7 +236,7 @@ enum stats_id lookup_answer(struct request *rq, lookup_page_fn *page_of, void *f
 	for (unsigned i = 0; i < rq->msg.lookup.hashes.count; i++) {
 		if (!page_of(from, rq, (uint8_t)i, a.max, &page)) {
 			rq->out->count = rq->out_start;
-			return CLIMB_ON;
+			return DISPATCH_NEXT;
 		}
 		if (!answer_add(&a, (uint8_t)i, &page))
 			return request_challenge(rq);

@@ -62,7 +62,7 @@ typedef bool lookup_page_fn(
 	void *from, const struct request *rq, uint8_t index, size_t max, struct lookup_page *out);
 
 /* Replies to a LOOKUP, or sends a CHALLENGE if the source must prove its address first. Returns
- * CLIMB_ON, and sends nothing, if a page is not available. */
+ * DISPATCH_NEXT, and sends nothing, if a page is not available. */
 enum stats_id lookup_answer(struct request *rq, lookup_page_fn *page_of, void *from);
 
 /* done_start() begins a DONE in outbox_room(). The caller then writes count statuses to it, which

@@ -135,7 +135,7 @@ enum stats_id request_may_put(const struct request *rq, const struct ip *ip)
 		return STATS_DROP_BAD_PROVIDER;
 	if (!rq->policy->third_party_put && !ip_equal(ip, &rq->flow->remote.ip))
 		return STATS_DROP_POLICY;
-	return CLIMB_ON;
+	return DISPATCH_NEXT;
 }
 
 enum stats_id request_check_source(const struct request *rq)
@@ -148,7 +148,7 @@ enum stats_id request_check_source(const struct request *rq)
 	if (!rq->flow->own && (!prefixes_contain(p->allow, p->allow_count, &remote->ip) ||
 				      prefixes_contain(p->deny, p->deny_count, &remote->ip)))
 		return STATS_DROP_DENIED;
-	return CLIMB_ON;
+	return DISPATCH_NEXT;
 }
 
 bool request_within_rate(const struct request *rq, bool proven)

@@ -26,7 +26,7 @@ struct tracker_asker {
 	struct addr self; /* the address and port that it announces */
 };
 
-/* One datagram on its way up the ladder. */
+/* One datagram while it is checked and handled. */
 struct request {
 	struct lane *lane;
 	struct server *server;
@@ -68,7 +68,7 @@ struct request request_again(
 	struct lane *l, const struct client *client, const struct now *now, struct outbox *out);
 
 /* What a check returns when the request has passed it, and there is nothing to count yet. */
-#define CLIMB_ON STATS_COUNT
+#define DISPATCH_NEXT STATS_COUNT
 
 /* One message from another server, while a lane handles it. */
 struct peer_request {
@@ -86,8 +86,8 @@ struct peer_request {
 
 enum proof request_proof(struct request *rq);
 
-/* Checks the source address. Returns CLIMB_ON if it may send requests, or else the counter that
- * says why the request is dropped. */
+/* Checks the source address. Returns DISPATCH_NEXT if it may send requests, or else the counter
+ * that says why the request is dropped. */
 enum stats_id request_check_source(const struct request *rq);
 
 /* Applies the rate limit of the request's source; returns false if it is exceeded. A source that
@@ -119,7 +119,7 @@ enum stats_id request_answer(struct request *rq, int len, enum stats_id outcome)
 /* Refuses the request, with an ERROR if one may be sent. Returns outcome. */
 enum stats_id request_refuse(struct request *rq, enum msg_error_code code, enum stats_id outcome);
 
-/* Returns CLIMB_ON when this source may announce this provider, otherwise the counter of the
+/* Returns DISPATCH_NEXT when this source may announce this provider, otherwise the counter of the
  * reason. */
 enum stats_id request_may_put(const struct request *rq, const struct ip *ip);
 

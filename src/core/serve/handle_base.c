@@ -45,7 +45,7 @@ enum stats_id handle_put(struct request *rq)
 	if (!policy->base_put)
 		return STATS_DROP_POLICY;
 	enum stats_id refused = request_may_put(rq, &put->ip);
-	if (refused != CLIMB_ON)
+	if (refused != DISPATCH_NEXT)
 		return refused;
 
 	struct table_key key = table_key_of(put->hash);

@@ -68,9 +68,9 @@ static enum stats_id change_apply(
 	if (coordinator_again(rq, fingerprint))
 		return outcome;
 	enum stats_id refused = request_may_put(rq, own ? &rq->flow->remote.ip : &c->record.ip);
-	if (refused == CLIMB_ON)
+	if (refused == DISPATCH_NEXT)
 		refused = change_may_announce(rq, &c->record.ip, own);
-	if (refused != CLIMB_ON)
+	if (refused != DISPATCH_NEXT)
 		return done_all(rq, 0, c->hashes.count, STATUS_REFUSED, refused);
 	/* Somebody who reads a signed request on its way could send it again from another address,
 	 * and would be announced in place of the client that signed it. A cookie prevents that: it

@@ -40,7 +40,7 @@ enum stats_id handle_lookup(struct request *rq)
 		return request_challenge(rq);
 	lane_keys_of(rq->lane, m->hashes.items, keys);
 	enum stats_id outcome = lookup_answer(rq, own_page, &from);
-	if (outcome != CLIMB_ON)
+	if (outcome != DISPATCH_NEXT)
 		return outcome;
 	/* Other servers are needed. */
 	uint64_t fingerprint = request_fingerprint(rq, m->options);
@@ -51,6 +51,6 @@ enum stats_id handle_lookup(struct request *rq)
 	 * table was full and may lack some. */
 	from.enough = 1;
 	outcome = lookup_answer(rq, own_page, &from);
-	return outcome != CLIMB_ON ? outcome
-	                           : request_refuse(rq, ERROR_RATE_LIMITED, STATS_DROP_BUSY);
+	return outcome != DISPATCH_NEXT ? outcome
+	                                : request_refuse(rq, ERROR_RATE_LIMITED, STATS_DROP_BUSY);
 }

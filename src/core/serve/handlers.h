@@ -3,7 +3,7 @@
  * handlers: one function for each type of request. Only the files of this folder include this.
  *
  *     server.c       creates a server and its lanes; lane_tick()
- *     ladder.c       lane_input(): checks a client's datagram and calls its handler
+ *     dispatch.c       lane_input(): checks a client's datagram and calls its handler
  *     handle_*.c     the handlers for clients
  *     tracker.c      lane_tracker_input(): BitTorrent clients
  *     peer_input.c   lane_peer_input(): decrypts a server's datagram and calls its handlers

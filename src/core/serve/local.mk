@@ -4,7 +4,7 @@ libcore_la_SOURCES += \
 	src/core/serve/handle_ext.c \
 	src/core/serve/handle_lookup.c \
 	src/core/serve/handlers.h \
-	src/core/serve/ladder.c \
+	src/core/serve/dispatch.c \
 	src/core/serve/peer_fetch.c \
 	src/core/serve/peer_input.c \
 	src/core/serve/peer_pull.c \

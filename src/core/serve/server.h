@@ -12,7 +12,7 @@
  * The server is deterministic: the time comes in with each call, randomness from the seed. It makes
  * no system call. A GET takes one partition's lock and allocates no memory.
  *
- * A datagram climbs a ladder of checks: is its source allowed, is it a request, is the source
+ * A datagram passes a series of checks: is its source allowed, is it a request, is the source
  * within its rate, does it parse, are its options known, is it signed where it must be, has the
  * source proven its address where it must, may it do this. A datagram that fails a check is counted
  * under that check (stats.h). Only an extended request whose transaction id could be read is told

@@ -348,7 +348,7 @@ static enum stats_id announce(struct request *rq, const struct tracker_request *
 		return refuse(rq, "this tracker does not serve this torrent", STATS_DROP_BLOCKED);
 	rq->msg.type = stopped ? MSG_WITHDRAW : MSG_ANNOUNCE;
 	enum stats_id refused = find_provider(rq, m, trusted, &c.record);
-	if (refused != CLIMB_ON)
+	if (refused != DISPATCH_NEXT)
 		return refuse(rq, "no other client could reach this address and port", refused);
 	rq->tracker.self = (struct addr){c.record.ip, c.record.port};
 	rq->tracker.is_seeder = is_seeder(m);
@@ -497,12 +497,12 @@ static enum stats_id carry_out(struct request *rq, const struct tracker_request 
 	return announce(rq, m);
 }
 
-static enum stats_id climb(struct request *rq)
+static enum stats_id dispatch(struct request *rq)
 {
 	struct tracker_request m;
 	enum stats_id outcome = request_check_source(rq);
 
-	if (outcome != CLIMB_ON)
+	if (outcome != DISPATCH_NEXT)
 		return outcome;
 	enum tracker_fault fault = tracker_decode(rq->datagram, &m);
 	if (fault == TRACKER_FOREIGN)
@@ -528,6 +528,6 @@ void lane_tracker_input(struct lane *l, const struct now *now, const struct flow
 {
 	struct request rq = request_new(l, now, flow, (struct span){bytes, len}, out);
 
-	stats_inc(&l->stats, climb(&rq));
+	stats_inc(&l->stats, dispatch(&rq));
 	lane_count_answers(l, out, rq.out_start);
 }

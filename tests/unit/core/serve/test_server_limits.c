@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* The later checks of the ladder, and random input, which must never do harm. */
+/* The later checks of dispatch.c, and random input, which must never do harm. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

@@ -76,7 +76,7 @@ static enum stats_id check_message(struct request *rq)
 		return request_refuse(rq, ERROR_UNKNOWN_OPTION, STATS_DROP_UNKNOWN_OPTION);
 	if (reason == MSG_MALFORMED || rq->options_err)
 		return request_refuse(rq, ERROR_MALFORMED, STATS_DROP_MALFORMED);
-	return CLIMB_ON;
+	return DISPATCH_NEXT;
 }
 
 /*
@@ -97,21 +97,21 @@ static enum stats_id check_auth(struct request *rq, const struct handler *h)
 	} else if (policy->require_auth && h->needs_auth) {
 		return request_refuse(rq, ERROR_AUTH_NEEDED, STATS_DROP_AUTH_NEEDED);
 	}
-	return CLIMB_ON;
+	return DISPATCH_NEXT;
 }
 
-static enum stats_id climb(struct request *rq)
+static enum stats_id dispatch(struct request *rq)
 {
 	enum stats_id outcome = request_check_source(rq);
 
-	if (outcome == CLIMB_ON)
+	if (outcome == DISPATCH_NEXT)
 		outcome = check_message(rq);
-	if (outcome != CLIMB_ON)
+	if (outcome != DISPATCH_NEXT)
 		return outcome;
 
 	const struct handler *h = &handlers[rq->msg.type];
 	outcome = check_auth(rq, h);
-	if (outcome != CLIMB_ON)
+	if (outcome != DISPATCH_NEXT)
 		return outcome;
 	if (h->changes && atomic_load_explicit(&rq->server->shutting_down, memory_order_relaxed))
 		return request_refuse(rq, ERROR_SHUTTING_DOWN, STATS_DROP_SHUTTING_DOWN);
@@ -125,7 +125,7 @@ enum lane_verdict lane_input(struct lane *l, const struct now *now, const struct
 
 	assert(out->capacity - out->count >= LANE_OUT_MAX);
 	assert(out->datagram_max >= rq.policy->max_datagram);
-	enum stats_id outcome = climb(&rq);
+	enum stats_id outcome = dispatch(&rq);
 	if (outcome == STATS_REQUEST_EXIT) {
 		*password = rq.msg.exit.password;
 		return LANE_EXIT;
