@@ -24,7 +24,7 @@
 
 #include "core/cluster/cluster.h"
 #include "core/coordinate/coordinate.h"
-#include "core/subscribe/interest.h"
+#include "core/subscribe/subscriptions.h"
 #include "core/state/lane.h"
 #include "wire/list.h"
 
@@ -617,7 +617,7 @@ static void check(struct fuzz *f)
 	members_check(cluster_members(f->cluster));
 	repair_check(cluster_repair(f->cluster));
 	coordinator_check(f->lane->coordinator);
-	interest_check(f->lane->interest);
+	subscriptions_check(f->lane->subscriptions);
 	table_check(server_table(f->server));
 }
 

@@ -4,7 +4,7 @@
 #include "core/coordinate/coordinate.h"
 #include "core/reply/reply.h"
 #include "core/serve/handlers.h"
-#include "core/subscribe/interest.h"
+#include "core/subscribe/subscriptions.h"
 #include "core/state/authority.h"
 #include "wire/list.h"
 

@@ -8,7 +8,7 @@
 #include "core/reply/reply.h"
 #include "core/reply/save.h"
 #include "core/serve/handlers.h"
-#include "core/subscribe/interest.h"
+#include "core/subscribe/subscriptions.h"
 #include "wire/list.h"
 
 #define PONG_NAME_MAX 255
@@ -144,7 +144,7 @@ enum stats_id handle_watch(struct request *rq)
 	const struct msg_watch *m = &rq->msg.watch;
 	uint32_t max_s = rq->policy->max_ttl_s;
 	uint32_t granted_s = m->duration_s < max_s ? m->duration_s : max_s;
-	struct interest *others = granted_s != 0 ? rq->lane->interest : NULL;
+	struct subscriptions *others = granted_s != 0 ? rq->lane->subscriptions : NULL;
 	struct span rest = m->hashes.items, hash;
 	uint8_t statuses[UINT8_MAX];
 
@@ -154,12 +154,12 @@ enum stats_id handle_watch(struct request *rq)
 	if (!request_has_cookie(rq) &&
 		!(request_proven(rq) && ip_is_loopback(&rq->flow->remote.ip)))
 		return request_challenge(rq);
-	struct waiting *place = others ? interest_place(others) : NULL;
+	struct waiting *place = others ? subscriptions_place(others) : NULL;
 	if (others && !place)
 		return request_refuse(rq, ERROR_RATE_LIMITED, STATS_DROP_BUSY);
 	for (unsigned i = 0; hash_list_next(&rest, &hash); i++)
 		statuses[i] = (uint8_t)watch_one(rq, hash, rq->now_ms + UINT64_C(1000) * granted_s);
-	if (place && interest_wait(others, place, rq, granted_s, statuses))
+	if (place && subscriptions_wait(others, place, rq, granted_s, statuses))
 		return STATS_REQUEST_WATCH;
 	struct writer w = done_start(rq, granted_s, m->hashes.count);
 	write_copy(&w, statuses, m->hashes.count);

@@ -5,7 +5,7 @@
 #include "core/coordinate/coordinate.h"
 #include "core/seal/envelope.h"
 #include "core/serve/handlers.h"
-#include "core/subscribe/interest.h"
+#include "core/subscribe/subscriptions.h"
 
 static peer_handle_fn *const handlers[PEER_TYPE_END] = {
 	[PEER_STORE] = peer_handle_store,
@@ -41,7 +41,7 @@ static bool take_message(struct peer_request *rq, struct span message)
 		return false;
 	}
 	/* The coordinator counts answers that it has not asked for as strays. */
-	if (!interest_take(rq->lane->interest, rq->packet, rq->flow, message, rq->mail) &&
+	if (!subscriptions_take(rq->lane->subscriptions, rq->packet, rq->flow, message, rq->mail) &&
 		!coordinator_take(rq->lane->coordinator, rq->now, rq->packet, message))
 		stats_inc(&rq->lane->stats, STATS_PEER_MALFORMED);
 	return false;

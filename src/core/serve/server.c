@@ -12,7 +12,7 @@
 #include "core/reply/save.h"
 #include "core/serve/handlers.h"
 #include "core/state/apply.h"
-#include "core/subscribe/interest.h"
+#include "core/subscribe/subscriptions.h"
 #include "wire/list.h"
 
 /* How long repeats of a request are recognised. A client gives up long before that, and the network
@@ -68,7 +68,7 @@ static void lane_free(struct lane *l)
 	if (!l)
 		return;
 	coordinator_free(l->coordinator);
-	interest_free(l->interest);
+	subscriptions_free(l->subscriptions);
 	sodium_memzero(&l->tokens, sizeof(l->tokens));
 	sodium_memzero(&l->connections, sizeof(l->connections));
 	free(l);
@@ -85,7 +85,7 @@ static bool make_parts(struct server *s, const struct policy *policy,
 	s->limit = limit_new(derive(seed, "limit", secret));
 	s->carried_out = recent_new(derive(seed, "carried out", secret), REPEAT_WINDOW_MS);
 	s->told = recent_new(derive(seed, "told", secret), TOLD_WINDOW_MS);
-	derive(seed, "interest", s->interest_secret);
+	derive(seed, "interest", s->subscriptions_secret);
 	s->macs = recent_new(derive(seed, "macs", secret), AUTH_SEEN_MS);
 	derive(seed, "versions", secret);
 	memcpy(&salt, secret, sizeof(salt));
@@ -198,8 +198,8 @@ int server_join(struct server *s, struct seal *seal, const struct view *view, ui
 	for (uint32_t i = 0; i < s->lane_count; i++) {
 		struct lane *l = s->lanes[i];
 		l->coordinator = coordinator_new(l, random + 2 * i);
-		l->interest = interest_new(l, random + 2 * i + 1);
-		if (!l->coordinator || !l->interest)
+		l->subscriptions = subscriptions_new(l, random + 2 * i + 1);
+		if (!l->coordinator || !l->subscriptions)
 			return DHT_ENOMEM;
 	}
 	s->seal = seal;
@@ -332,7 +332,7 @@ static void tell_watchers(struct lane *l, const struct policy *policy, const str
 		else if (due->flow.socket < FLOW_PEER)
 			send_event(out, due, now_ms);
 		else if (l->coordinator)
-			interest_notify(l, due, now_ms, mail);
+			subscriptions_notify(l, due, now_ms, mail);
 	}
 }
 
@@ -343,8 +343,8 @@ static void ask_others(struct lane *l, const struct now *now, struct mail *mail,
 		return;
 	if (coordinator_deadline(l->coordinator) <= now->mono_us)
 		coordinator_tick(l->coordinator, now, mail, out);
-	if (interest_deadline(l->interest) <= now->mono_us)
-		interest_tick(l->interest, now, mail);
+	if (subscriptions_deadline(l->subscriptions) <= now->mono_us)
+		subscriptions_tick(l->subscriptions, now, mail);
 }
 
 void lane_tick(struct lane *l, const struct now *now, struct outbox *out)
@@ -375,8 +375,8 @@ bool lane_is_waited_for(const struct lane *l)
 {
 	if (lane_has_pending_acks(l))
 		return true;
-	return l->coordinator &&
-	       (coordinator_is_waited_for(l->coordinator) || interest_is_waited_for(l->interest));
+	return l->coordinator && (coordinator_is_waited_for(l->coordinator) ||
+					 subscriptions_is_waited_for(l->subscriptions));
 }
 
 void lane_finish(struct lane *l, const struct now *now)
@@ -386,7 +386,7 @@ void lane_finish(struct lane *l, const struct now *now)
 	if (!l->coordinator)
 		return;
 	coordinator_finish(l->coordinator, now);
-	interest_finish(l->interest);
+	subscriptions_finish(l->subscriptions);
 }
 
 uint64_t lane_deadline(const struct lane *l)
@@ -398,8 +398,8 @@ uint64_t lane_deadline(const struct lane *l)
 
 	if (!l->coordinator)
 		return us;
-	return earlier(
-		us, earlier(coordinator_deadline(l->coordinator), interest_deadline(l->interest)));
+	return earlier(us, earlier(coordinator_deadline(l->coordinator),
+				   subscriptions_deadline(l->subscriptions)));
 }
 
 void server_stats(const struct server *s, uint64_t n[static STATS_COUNT])

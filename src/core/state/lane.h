@@ -34,8 +34,9 @@ struct arrival {
 	uint64_t waited_us; /* it has waited at least this long */
 };
 
-#define ARRIVAL_LATE_US UINT64_C(50000) /* shorter waits are ignored: no client times out so soon  \
-	                                 */
+#define ARRIVAL_LATE_US                                                                            \
+	UINT64_C(50000) /* shorter waits are ignored: no client times out so soon                  \
+	                 */
 
 /* The most addresses in a HAVE, and the most extra records that lane_draw() samples to make up for
  * duplicate addresses. */
@@ -67,7 +68,7 @@ struct server {
 	struct recent *carried_out; /* fingerprints of recent writes, to detect retries */
 	struct recent *macs;        /* MACs of recent signed requests, against replay */
 	struct recent *told;        /* changes recently reported to watchers, in a cluster */
-	uint8_t interest_secret[16];
+	uint8_t subscriptions_secret[16];
 	struct journal **journals; /* one per lane, the cluster's last; NULL: storage is off */
 	struct marks missed;       /* partitions with a change that is in no journal */
 	struct marks uneven;       /* partitions with a write that an owner never confirmed */
@@ -91,13 +92,13 @@ struct lane {
 	struct rng rng;
 	struct proof_tokens tokens, connections; /* copies of the server's secrets */
 	struct seal_stream stream;
-	struct coordinator *coordinator;   /* NULL: in no cluster, or the cluster's lane */
-	struct interest *interest;         /* NULL: in no cluster, or the cluster's lane */
-	struct pending_acks *pending_acks; /* NULL: answers do not wait for the disk */
-	bool finishing;                    /* the server is ending: answers no longer wait */
-	bool others_first;                 /* lane_tick()'s order: other servers before watchers */
-	struct arrival arrival;            /* of the datagram being handled */
-	uint64_t ip_mix[2];                /* random odd factors of the hash for `distinct` */
+	struct coordinator *coordinator;     /* NULL: in no cluster, or the cluster's lane */
+	struct subscriptions *subscriptions; /* NULL: in no cluster, or the cluster's lane */
+	struct pending_acks *pending_acks;   /* NULL: answers do not wait for the disk */
+	bool finishing;                      /* the server is ending: answers no longer wait */
+	bool others_first;      /* lane_tick()'s order: other servers before watchers */
+	struct arrival arrival; /* of the datagram being handled */
+	uint64_t ip_mix[2];     /* random odd factors of the hash for `distinct` */
 
 	/* Scratch memory. Its contents mean nothing between two calls, and it is never cleared as a
 	 * whole. */

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: BSD-2-Clause
 libcore_la_SOURCES += \
-	src/core/subscribe/interest.c src/core/subscribe/interest.h \
-	src/core/subscribe/interest_ask.c \
-	src/core/subscribe/interest_impl.h \
-	src/core/subscribe/interest_wait.c \
+	src/core/subscribe/subscriptions.c src/core/subscribe/subscriptions.h \
+	src/core/subscribe/subscriptions_ask.c \
+	src/core/subscribe/subscriptions_impl.h \
+	src/core/subscribe/subscriptions_wait.c \
 	src/core/subscribe/peer_subscribe.c

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* The owner's side of interest.h: other servers watch hashes in this server's table. */
+/* The owner's side of subscriptions.h: other servers watch hashes in this server's table. */
 #include "core/state/apply.h"
-#include "core/subscribe/interest.h"
+#include "core/subscribe/subscriptions.h"
 #include "core/reply/request.h"
 #include "wire/list.h"
 
@@ -45,7 +45,7 @@ void peer_handle_noted(struct peer_request *rq)
 	watch_seen(rq->server->watch, &rq->packet->id, servers_txid, rq->msg.noted.seq);
 }
 
-void interest_notify(
+void subscriptions_notify(
 	struct lane *l, const struct watch_due *due, uint64_t now_ms, struct mail *mail)
 {
 	struct record r = {

@@ -36,8 +36,8 @@
  * with more providers, or beyond WATCH_KNOWN_MAX in all, it forwards the changes that other servers
  * report.
  *
- * Other servers subscribe too (interest.h): their flow.socket is FLOW_PEER or above. The limit per
- * address does not apply to them, and events from before their last SUBSCRIBE do not end their
+ * Other servers subscribe too (subscriptions.h): their flow.socket is FLOW_PEER or above. The limit
+ * per address does not apply to them, and events from before their last SUBSCRIBE do not end their
  * subscription. Changes that another server has reported are not forwarded to servers.
  *
  * One lock guards everything, because watches are rare compared with lookups. Nothing is allocated

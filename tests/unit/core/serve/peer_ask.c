@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "core/serve/handlers.h"
-#include "core/subscribe/interest.h"
+#include "core/subscribe/subscriptions.h"
 
 #include "rig.h"
 

@@ -2,8 +2,8 @@
 check_PROGRAMS += tests/unit/core/subscribe/all
 tests_unit_core_subscribe_all_LDADD = $(core_test_ldadd)
 tests_unit_core_subscribe_all_SOURCES = $(unit_main) $(server_rigs) \
-	tests/unit/core/subscribe/interest_rig.c \
-	tests/unit/core/subscribe/interest_rig.h \
-	tests/unit/core/subscribe/test_interest.c \
-	tests/unit/core/subscribe/test_interest_ask.c \
-	tests/unit/core/subscribe/test_interest_wait.c
+	tests/unit/core/subscribe/subscriptions_rig.c \
+	tests/unit/core/subscribe/subscriptions_rig.h \
+	tests/unit/core/subscribe/test_subscriptions.c \
+	tests/unit/core/subscribe/test_subscriptions_ask.c \
+	tests/unit/core/subscribe/test_subscriptions_wait.c

@@ -4,17 +4,17 @@
 
 #include "base/mutant.h"
 #include "core/reply/reply.h"
-#include "core/subscribe/interest_impl.h"
+#include "core/subscribe/subscriptions_impl.h"
 #include "wire/list.h"
 
-struct waiting *interest_place(const struct interest *i)
+struct waiting *subscriptions_place(const struct subscriptions *i)
 {
-	return i->waiting_count < INTEREST_WAITING ? malloc(sizeof(struct waiting)) : NULL;
+	return i->waiting_count < SUBSCRIPTION_WAITING ? malloc(sizeof(struct waiting)) : NULL;
 }
 
 /* Whether hash n need not be waited for: it is not watched, or enough owners notify this server. */
 static bool is_ready(
-	const struct interest *i, const struct view *v, const struct waiting *w, unsigned n)
+	const struct subscriptions *i, const struct view *v, const struct waiting *w, unsigned n)
 {
 	const struct entry *e = entry_find(i, w->entries[n]);
 
@@ -23,7 +23,7 @@ static bool is_ready(
 
 /* Whether all hashes are ready. A hash that was ready once is not checked again: if its owners
  * restart meanwhile, they are asked again anyway. */
-static bool all_ready(const struct interest *i, const struct view *v, struct waiting *w)
+static bool all_ready(const struct subscriptions *i, const struct view *v, struct waiting *w)
 {
 	while (w->ready < w->count && is_ready(i, v, w, w->ready))
 		w->ready++;
@@ -31,7 +31,7 @@ static bool all_ready(const struct interest *i, const struct view *v, struct wai
 }
 
 /* Records in the watch that the client is owed events from now on. */
-static void promise(const struct interest *i, const struct waiting *w, const struct now *now)
+static void promise(const struct subscriptions *i, const struct waiting *w, const struct now *now)
 {
 	for (unsigned n = 0; n < w->count; n++) {
 		const struct entry *e = entry_find(i, w->entries[n]);
@@ -42,8 +42,8 @@ static void promise(const struct interest *i, const struct waiting *w, const str
 	}
 }
 
-bool interest_wait(struct interest *i, struct waiting *w, struct request *rq, uint32_t ttl_s,
-	const uint8_t *statuses)
+bool subscriptions_wait(struct subscriptions *i, struct waiting *w, struct request *rq,
+	uint32_t ttl_s, const uint8_t *statuses)
 {
 	const struct hash_list *hashes = &rq->msg.watch.hashes;
 	struct span rest = hashes->items, hash;
@@ -55,12 +55,12 @@ bool interest_wait(struct interest *i, struct waiting *w, struct request *rq, ui
 		struct table_key key = table_key_of(hash);
 		w->entries[n] = entry_id_of(i, &key);
 	}
-	if (all_ready(i, interest_view(i), w) || MUTANT(50)) {
+	if (all_ready(i, subscriptions_view(i), w) || MUTANT(50)) {
 		promise(i, w, rq->now);
 		free(w);
 		return false;
 	}
-	w->end_ms = rq->now_ms + INTEREST_WAIT_MS;
+	w->end_ms = rq->now_ms + SUBSCRIPTION_WAIT_MS;
 	w->client = request_client(rq);
 	w->ttl_s = ttl_s;
 	link_append(&i->waiting, &w->link);
@@ -70,7 +70,7 @@ bool interest_wait(struct interest *i, struct waiting *w, struct request *rq, ui
 
 /* Replies to a WATCH. A hash for which too few owners have confirmed the subscription is still
  * watched, but gets STATUS_BELOW_QUORUM. */
-static void answer_watch(struct interest *i, const struct view *v, struct waiting *w,
+static void answer_watch(struct subscriptions *i, const struct view *v, struct waiting *w,
 	const struct now *now, struct outbox *out)
 {
 	struct request rq = request_again(i->lane, &w->client, now, out);
@@ -84,15 +84,15 @@ static void answer_watch(struct interest *i, const struct view *v, struct waitin
 	(void)done_push(&rq, &answer, STATS_REQUEST_WATCH);
 }
 
-static void end_wait(struct interest *i, struct waiting *w)
+static void end_wait(struct subscriptions *i, struct waiting *w)
 {
 	link_remove(&w->link);
 	i->waiting_count--;
 	free(w);
 }
 
-void interest_answer(
-	struct interest *i, const struct view *v, const struct now *now, struct mail *mail)
+void subscriptions_answer(
+	struct subscriptions *i, const struct view *v, const struct now *now, struct mail *mail)
 {
 	uint64_t now_ms = now_mono_ms(now);
 	struct link *next;
@@ -111,12 +111,12 @@ void interest_answer(
 	i->heard = false;
 }
 
-bool interest_is_waited_for(const struct interest *i)
+bool subscriptions_is_waited_for(const struct subscriptions *i)
 {
 	return !link_alone(&i->waiting);
 }
 
-void interest_finish(struct interest *i)
+void subscriptions_finish(struct subscriptions *i)
 {
 	while (!link_alone(&i->waiting))
 		end_wait(i, container_of(i->waiting.next, struct waiting, link));

@@ -1,26 +1,27 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * interest_impl: what the files behind interest.h share; no other part of the server includes it.
+ * subscriptions_impl: what the files behind subscriptions.h share; no other part of the server
+ * includes it.
  *
- *     interest.c        the watched hashes, who owns them now, and when owners are asked
- *     interest_ask.c    questions to owners, and their answers
- *     interest_wait.c   WATCHes whose DONE waits for the owners
+ *     subscriptions.c        the watched hashes, who owns them now, and when owners are asked
+ *     subscriptions_ask.c    questions to owners, and their answers
+ *     subscriptions_wait.c   WATCHes whose DONE waits for the owners
  *     peer_subscribe.c  the owner's side
  */
-#ifndef DHT_CORE_SUBSCRIBE_INTEREST_IMPL_H
-#define DHT_CORE_SUBSCRIBE_INTEREST_IMPL_H
+#ifndef DHT_CORE_SUBSCRIBE_SUBSCRIPTIONS_IMPL_H
+#define DHT_CORE_SUBSCRIBE_SUBSCRIPTIONS_IMPL_H
 
 #include "base/heap.h"
 #include "base/hmap.h"
 #include "base/link.h"
-#include "core/subscribe/interest.h"
+#include "core/subscribe/subscriptions.h"
 #include "core/reply/request.h"
 
-#define INTEREST_CHAINS 16384
-#define INTEREST_OWNERS RING_REPLICAS
+#define SUBSCRIPTION_CHAINS 16384
+#define SUBSCRIPTION_OWNERS RING_REPLICAS
 
 /* The most requests to owners that are queued for sending. */
-#define INTEREST_ASKS 512
+#define SUBSCRIPTION_ASKS 512
 
 /* A hash that a client of this lane wants or watches. */
 struct entry {
@@ -31,14 +32,14 @@ struct entry {
 	uint32_t partition;
 	uint8_t tries; /* attempts so far, for the backoff */
 	uint8_t owners;
-	uint16_t row[INTEREST_OWNERS];   /* slots of the owners that are to notify this server */
-	uint64_t start[INTEREST_OWNERS]; /* the id of each one's current run; 0: dead */
-	uint16_t to_ask;                 /* owners to subscribe at: a bit per entry of row */
-	uint16_t noted;                  /* owners that have confirmed the subscription */
-	uint16_t to_look;                /* owners to fetch from, as events may have been missed */
-	uint8_t turn;                    /* the next owner for the routine comparison */
-	bool watched;                    /* by a WATCH, and not only a WANT */
-	bool doubt; /* an owner differs from what clients know: compare with all */
+	uint16_t row[SUBSCRIPTION_OWNERS]; /* slots of the owners that are to notify this server */
+	uint64_t start[SUBSCRIPTION_OWNERS]; /* the id of each one's current run; 0: dead */
+	uint16_t to_ask;                     /* owners to subscribe at: a bit per entry of row */
+	uint16_t noted;                      /* owners that have confirmed the subscription */
+	uint16_t to_look; /* owners to fetch from, as events may have been missed */
+	uint8_t turn;     /* the next owner for the routine comparison */
+	bool watched;     /* by a WATCH, and not only a WANT */
+	bool doubt;       /* an owner differs from what clients know: compare with all */
 };
 
 /* A queued request to one owner about one entry. */
@@ -50,7 +51,7 @@ struct ask {
 
 /* A WATCH that has not been answered yet. */
 struct waiting {
-	struct link link; /* in interest.waiting */
+	struct link link; /* in subscriptions.waiting */
 	uint64_t end_ms;
 	struct client client;
 	uint32_t ttl_s;
@@ -59,7 +60,7 @@ struct waiting {
 	uint64_t entries[UINT8_MAX]; /* their ids */
 };
 
-struct interest {
+struct subscriptions {
 	struct lane *lane;
 	struct rng rng;
 	uint64_t epoch; /* of the view that the entries' rows were made from */
@@ -67,25 +68,25 @@ struct interest {
 	struct heap heap;
 
 	size_t ask_count;
-	struct ask asks[INTEREST_ASKS];
+	struct ask asks[SUBSCRIPTION_ASKS];
 
 	bool heard;          /* an owner has answered: a WATCH may be ready now */
 	struct link waiting; /* ordered by end_ms */
 	size_t waiting_count;
 
-	struct hmap_node *chains[INTEREST_CHAINS];
-	struct heap_node *slots[INTEREST_MAX];
+	struct hmap_node *chains[SUBSCRIPTION_CHAINS];
+	struct heap_node *slots[SUBSCRIPTION_MAX];
 };
 
-static inline const struct view *interest_view(const struct interest *i)
+static inline const struct view *subscriptions_view(const struct subscriptions *i)
 {
 	return atomic_load(&i->lane->server->view);
 }
 
 /* An entry's id is a keyed hash of its hash. Owners repeat it in their answers. NULL: there is no
  * such entry any more. */
-struct entry *entry_find(const struct interest *i, uint64_t id);
-uint64_t entry_id_of(const struct interest *i, const struct table_key *key);
+struct entry *entry_find(const struct subscriptions *i, uint64_t id);
+uint64_t entry_id_of(const struct subscriptions *i, const struct table_key *key);
 
 static inline struct table_key entry_key(const struct entry *e)
 {
@@ -98,28 +99,28 @@ bool entry_is_told(const struct entry *e, const struct view *v);
 
 /* Updates each entry's owners from this view, and schedules a subscription at owners that are new
  * or have restarted. */
-void interest_follow(struct interest *i, const struct view *v, uint64_t now_ms);
+void subscriptions_follow(struct subscriptions *i, const struct view *v, uint64_t now_ms);
 
 /* Sends the queued requests, as many as `mail` takes. */
-void interest_send(struct interest *i, const struct view *v, struct mail *mail);
+void subscriptions_send(struct subscriptions *i, const struct view *v, struct mail *mail);
 
 /* An owner has answered about this entry; a WATCH may be ready now. */
-void entry_answered(struct interest *i, struct entry *e);
+void entry_answered(struct subscriptions *i, struct entry *e);
 
 /* Queues a request to the entry's owner number `place`, unless the queue is full. */
-void entry_ask(struct interest *i, const struct entry *e, uint32_t place);
+void entry_ask(struct subscriptions *i, const struct entry *e, uint32_t place);
 
 /* Compares one owner's providers of a hash with those that the watching clients know, and sends
  * events for the differences. The `count` records are in lane->records; `next` is not 0 if the
  * owner has more. Returns false if this owner alone cannot decide: then compare with all owners. */
-bool entry_compare(struct interest *i, const struct entry *e, uint16_t owner, size_t count,
+bool entry_compare(struct subscriptions *i, const struct entry *e, uint16_t owner, size_t count,
 	uint32_t next, bool is_complete, uint64_t now_ms);
 
 /* How many owners it takes to have one in every write quorum. */
-uint32_t interest_enough(const struct view *v, uint32_t partition);
+uint32_t subscriptions_enough(const struct view *v, uint32_t partition);
 
 /* Answers the WATCHes that need not wait any longer. */
-void interest_answer(
-	struct interest *i, const struct view *v, const struct now *now, struct mail *mail);
+void subscriptions_answer(
+	struct subscriptions *i, const struct view *v, const struct now *now, struct mail *mail);
 
 #endif

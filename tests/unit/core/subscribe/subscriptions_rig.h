@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* interest_rig: clients watch hashes that other servers own, in a cluster of four with two owners,
- * 0 and 1. */
-#ifndef DHT_TESTS_UNIT_CORE_INTEREST_RIG_H
-#define DHT_TESTS_UNIT_CORE_INTEREST_RIG_H
+/* subscriptions_rig: clients watch hashes that other servers own, in a cluster of four with two
+ * owners, 0 and 1. */
+#ifndef DHT_TESTS_UNIT_CORE_SUBSCRIPTIONS_RIG_H
+#define DHT_TESTS_UNIT_CORE_SUBSCRIPTIONS_RIG_H
 
-#include "core/subscribe/interest.h"
+#include "core/subscribe/subscriptions.h"
 #include "../serve/net_rig.h"
 
 #define ASKED  2 /* a node that owns nothing */
@@ -23,9 +23,9 @@
 #define LIFE_MS  60000
 #define TRIP_MS  1 /* a little more than a datagram's way between two nodes */
 
-/* For cmocka. The teardown checks the interest of every lane. */
-int interest_setup(void **state);
-int interest_teardown(void **state);
+/* For cmocka. The teardown checks the subscriptions of every lane. */
+int subscriptions_setup(void **state);
+int subscriptions_teardown(void **state);
 
 /* How many SUBSCRIBEs ASKED has sent. */
 uint64_t subscribes(const struct net *net);

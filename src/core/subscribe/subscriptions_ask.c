@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 #include "core/state/apply.h"
-#include "core/subscribe/interest_impl.h"
+#include "core/subscribe/subscriptions_impl.h"
 #include "wire/list.h"
 
 /* The longest request to an owner: header, ID, SECONDS and one hash. */
@@ -15,7 +15,7 @@ static bool has_room(const struct mail *mail, const struct flow *flow)
 
 /* Sends an owner a SUBSCRIBE, or a FETCH for its current providers. The SUBSCRIBE comes first, so
  * that no change is missed in between. */
-static void ask_owner(struct interest *i, const struct entry *e, bool subscribe,
+static void ask_owner(struct subscriptions *i, const struct entry *e, bool subscribe,
 	const struct flow *flow, struct mail *mail)
 {
 	uint8_t item[1 + HASH_MAX];
@@ -24,7 +24,7 @@ static void ask_owner(struct interest *i, const struct entry *e, bool subscribe,
 
 	if (subscribe)
 		msg.subscribe = (struct peer_subscribe){.id = e->by_id.fingerprint,
-			.seconds = INTEREST_LIFE_S + !e->watched,
+			.seconds = SUBSCRIPTION_LIFE_S + !e->watched,
 			.hashes = hashes};
 	else
 		msg.fetch = (struct peer_fetch){.id = e->by_id.fingerprint,
@@ -37,7 +37,7 @@ static void ask_owner(struct interest *i, const struct entry *e, bool subscribe,
 }
 
 /* Returns the entry of a queued request, or NULL if the request is no longer needed. */
-static const struct entry *still_asked(const struct interest *i, const struct ask *a)
+static const struct entry *still_asked(const struct subscriptions *i, const struct ask *a)
 {
 	const struct entry *e = entry_find(i, a->entry);
 
@@ -48,7 +48,7 @@ static const struct entry *still_asked(const struct interest *i, const struct as
 
 /* Sends all queued requests for one member, that of the first request, in as few datagrams as
  * possible. */
-static void send_to_one(struct interest *i, const struct view *v, struct mail *mail)
+static void send_to_one(struct subscriptions *i, const struct view *v, struct mail *mail)
 {
 	uint16_t slot = i->asks[0].slot;
 	struct flow flow = {.remote = v->members[slot].id, .socket = FLOW_ASK};
@@ -68,7 +68,7 @@ static void send_to_one(struct interest *i, const struct view *v, struct mail *m
 	i->ask_count = kept;
 }
 
-void interest_send(struct interest *i, const struct view *v, struct mail *mail)
+void subscriptions_send(struct subscriptions *i, const struct view *v, struct mail *mail)
 {
 	while (i->ask_count > 0 && mail_room(mail) > 0)
 		send_to_one(i, v, mail);
@@ -79,9 +79,9 @@ void interest_send(struct interest *i, const struct view *v, struct mail *mail)
 /* Returns the entry that a reply is about, and sets *place to the sender's index among its owners.
  * NULL if there is no such entry or owner. */
 static struct entry *entry_asked_about(
-	struct interest *i, uint64_t id, const struct addr *from, uint32_t *place)
+	struct subscriptions *i, uint64_t id, const struct addr *from, uint32_t *place)
 {
-	const struct view *v = interest_view(i);
+	const struct view *v = subscriptions_view(i);
 	struct entry *e = entry_find(i, id);
 
 	if (!e || !v || v->epoch != i->epoch)
@@ -93,7 +93,7 @@ static struct entry *entry_asked_about(
 }
 
 static void take_subscribed(
-	struct interest *i, const struct packet *pkt, const struct peer_subscribed *m)
+	struct subscriptions *i, const struct packet *pkt, const struct peer_subscribed *m)
 {
 	uint32_t place;
 	struct entry *e = entry_asked_about(i, m->id, &pkt->id, &place);
@@ -119,18 +119,18 @@ static void take_subscribed(
 		watch_fire(watch, &key);
 }
 
-bool entry_compare(struct interest *i, const struct entry *e, uint16_t owner, size_t count,
+bool entry_compare(struct subscriptions *i, const struct entry *e, uint16_t owner, size_t count,
 	uint32_t next, bool is_complete, uint64_t now_ms)
 {
 	struct watch *watch = i->lane->server->watch;
-	const struct view *v = interest_view(i);
+	const struct view *v = subscriptions_view(i);
 	struct table_key key = entry_key(e);
 	const struct watch_page page = {
 		.records = i->lane->records,
 		.count = count,
 		.owner = UINT64_C(1) << owner % 64,
 		.is_complete = is_complete,
-		.enough = interest_enough(v, e->partition),
+		.enough = subscriptions_enough(v, e->partition),
 		.owners = view_owner_count(v, e->partition),
 		.now_ms = now_ms,
 	};
@@ -153,7 +153,7 @@ bool entry_compare(struct interest *i, const struct entry *e, uint16_t owner, si
 }
 
 static size_t read_records(
-	struct interest *i, const struct packet *pkt, struct span rest, const struct now *now)
+	struct subscriptions *i, const struct packet *pkt, struct span rest, const struct now *now)
 {
 	struct record *records = i->lane->records;
 	struct peer_record told;
@@ -168,8 +168,8 @@ static size_t read_records(
 
 /* Handles an owner's FETCHED. Returns false if it is not for this module, but for the
  * coordinator. */
-static bool take_fetched(struct interest *i, const struct packet *pkt, const struct peer_fetched *m,
-	const struct now *now)
+static bool take_fetched(struct subscriptions *i, const struct packet *pkt,
+	const struct peer_fetched *m, const struct now *now)
 {
 	uint32_t place;
 	struct entry *e = entry_asked_about(i, m->id, &pkt->id, &place);
@@ -178,7 +178,7 @@ static bool take_fetched(struct interest *i, const struct packet *pkt, const str
 		return false;
 	if (!(e->to_look >> place & 1))
 		return true;
-	uint64_t now_ms = now_mono_ms(now), soon_ms = now_ms + INTEREST_DOUBT_MS;
+	uint64_t now_ms = now_mono_ms(now), soon_ms = now_ms + SUBSCRIPTION_DOUBT_MS;
 	size_t count = read_records(i, pkt, m->records, now);
 	e->to_look &= (uint16_t) ~(1u << place);
 	if (!entry_compare(i, e, e->row[place], count, m->next, m->flags & PEER_FETCHED_COMPLETE,
@@ -191,7 +191,7 @@ static bool take_fetched(struct interest *i, const struct packet *pkt, const str
 	return true;
 }
 
-static void take_notify(struct interest *i, const struct packet *pkt, const struct flow *flow,
+static void take_notify(struct subscriptions *i, const struct packet *pkt, const struct flow *flow,
 	const struct peer_notify *m, struct mail *mail)
 {
 	struct peer_msg noted = {.type = PEER_NOTED, .noted = {.seq = m->seq}};
@@ -205,7 +205,7 @@ static void take_notify(struct interest *i, const struct packet *pkt, const stru
 	lane_tell(i->lane, &key, m->kind, &r, WATCH_OTHER_SERVER, now_mono_ms(mail->now));
 }
 
-bool interest_take(struct interest *i, const struct packet *pkt, const struct flow *flow,
+bool subscriptions_take(struct subscriptions *i, const struct packet *pkt, const struct flow *flow,
 	struct span message, struct mail *mail)
 {
 	struct peer_msg m;

@@ -3,8 +3,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "core/subscribe/interest_impl.h"
-#include "interest_rig.h"
+#include "core/subscribe/subscriptions_impl.h"
+#include "subscriptions_rig.h"
 #include "../serve/peer_ask.h"
 #include "../serve/rig.h"
 
@@ -65,7 +65,7 @@ static void at_once_under_another_view_too(void **state)
 	net_send(net, ASKED, NET_CLIENT, WATCH);
 	net_run(net, TRIP_MS);
 	net_send(net, ASKED, NET_CLIENT, STOP);
-	net_run(net, 2 * INTEREST_RENEW_MS);
+	net_run(net, 2 * SUBSCRIPTION_RENEW_MS);
 	uint64_t before = subscribes(net);
 	net_publish(net);
 	net_run(net, 5000);
@@ -136,12 +136,12 @@ static void it_is_renewed_while_somebody_watches(void **state)
 	struct net *net = *state;
 
 	net_send(net, ASKED, NET_CLIENT, WATCH);
-	net_run(net, 2 * INTEREST_RENEW_MS + 1000);
+	net_run(net, 2 * SUBSCRIPTION_RENEW_MS + 1000);
 	assert_int_equal(subscribes(net), 3 * OWNERS);
 	net_send(net, ASKED, NET_CLIENT, STOP);
-	net_run(net, INTEREST_LIFE_S * 1000 + 1000);
+	net_run(net, SUBSCRIPTION_LIFE_S * 1000 + 1000);
 	assert_int_equal(subscribes(net), 3 * OWNERS);
-	assert_true(interest_deadline(net->nodes[ASKED].lane->interest) == UINT64_MAX);
+	assert_true(subscriptions_deadline(net->nodes[ASKED].lane->subscriptions) == UINT64_MAX);
 	for (unsigned i = 0; i < OWNERS; i++)
 		assert_int_equal(watchers(net, i), 0);
 }
@@ -153,12 +153,12 @@ static void a_silent_owner(void **state)
 
 	cut(net, ASKED, 1, true);
 	net_send(net, ASKED, NET_CLIENT, WATCH);
-	net_run(net, INTEREST_RETRY_MS + TRIP_MS);
+	net_run(net, SUBSCRIPTION_RETRY_MS + TRIP_MS);
 	assert_int_equal(subscribes(net), OWNERS + 1);
-	net_run(net, INTEREST_RENEW_MS - 1000);
+	net_run(net, SUBSCRIPTION_RENEW_MS - 1000);
 	assert_in_range(subscribes(net), OWNERS + 7, OWNERS + 12);
 	cut(net, ASKED, 1, false);
-	net_run(net, INTEREST_PAUSE_MS + TRIP_MS);
+	net_run(net, SUBSCRIPTION_PAUSE_MS + TRIP_MS);
 	assert_int_equal(watchers(net, 1), 1);
 }
 
@@ -223,7 +223,7 @@ static void a_want_learns_late_of_what_is_there(void **state)
 		net_put(net, i, NET_HASH, 7, STORED_V, LIFE_MS);
 	for (unsigned i = 0; i < OWNERS; i++)
 		cut(net, ASKED, i, false);
-	net_run(net, INTEREST_RENEW_MS);
+	net_run(net, SUBSCRIPTION_RENEW_MS);
 	net_expect(net, HAVE_7);
 }
 
@@ -323,25 +323,26 @@ static void of_nobody_and_of_another_day(void **state)
 static void a_limit(void **state)
 {
 	struct net *net = *state;
-	struct interest *in = net->nodes[ASKED].lane->interest;
+	struct subscriptions *in = net->nodes[ASKED].lane->subscriptions;
 	struct now now = net_now(net, ASKED);
 
-	for (uint32_t i = 0; i < INTEREST_MAX + 3; i++) {
+	for (uint32_t i = 0; i < SUBSCRIPTION_MAX + 3; i++) {
 		uint8_t hash[4] = {(uint8_t)(i >> 16), (uint8_t)(i >> 8), (uint8_t)i, 1};
 		struct table_key key = table_key_of((struct span){hash, sizeof(hash)});
-		bool want = interest_add(in, &key, false, now_mono_ms(&now));
-		assert_int_equal(want, i < WANTS_MAX(INTEREST_MAX));
-		bool events = interest_add(in, &key, true, now_mono_ms(&now));
-		assert_int_equal(events, i < INTEREST_MAX);
+		bool want = subscriptions_add(in, &key, false, now_mono_ms(&now));
+		assert_int_equal(want, i < WANTS_MAX(SUBSCRIPTION_MAX));
+		bool events = subscriptions_add(in, &key, true, now_mono_ms(&now));
+		assert_int_equal(events, i < SUBSCRIPTION_MAX);
 	}
-	assert_int_equal(net_stat(net, ASKED, STATS_INTEREST_FULL), INTEREST_MAX / 4 + 3 + 3);
+	assert_int_equal(
+		net_stat(net, ASKED, STATS_SUBSCRIPTION_FULL), SUBSCRIPTION_MAX / 4 + 3 + 3);
 	/* The server does not promise events that might not come. */
 	net_send(net, ASKED, NET_CLIENT, WATCH);
 	expect_done(net, STATUS_FULL);
 	assert_int_equal(watchers(net, ASKED), 0);
-	interest_check(in);
+	subscriptions_check(in);
 	net_run(net, 1000);
-	assert_true(interest_deadline(in) == UINT64_MAX);
+	assert_true(subscriptions_deadline(in) == UINT64_MAX);
 	assert_int_equal(subscribes(net), 0);
 }
 
@@ -375,18 +376,18 @@ static void chosen_hashes_are_spread(void **state)
 {
 	enum { CHOSEN = 500 };
 	struct net *net = *state;
-	struct interest *in = net->nodes[ASKED].lane->interest;
+	struct subscriptions *in = net->nodes[ASKED].lane->subscriptions;
 	struct now now = net_now(net, ASKED);
 	size_t longest = 0;
 
 	for (uint32_t i = 0, chosen = 0; chosen < CHOSEN; i++) {
 		struct table_key key = table_key_of((struct span){(uint8_t *)&i, sizeof(i)});
-		if (key.h % INTEREST_CHAINS != 0)
+		if (key.h % SUBSCRIPTION_CHAINS != 0)
 			continue;
-		assert_true(interest_add(in, &key, false, now_mono_ms(&now)));
+		assert_true(subscriptions_add(in, &key, false, now_mono_ms(&now)));
 		chosen++;
 	}
-	for (size_t i = 0; i < INTEREST_CHAINS; i++) {
+	for (size_t i = 0; i < SUBSCRIPTION_CHAINS; i++) {
 		size_t length = 0;
 		for (const struct hmap_node *n = in->chains[i]; n; n = n->next)
 			length++;
@@ -395,7 +396,8 @@ static void chosen_hashes_are_spread(void **state)
 	assert_in_range(longest, 1, 5);
 }
 
-#define TEST(name) cmocka_unit_test_setup_teardown(name, interest_setup, interest_teardown)
+#define TEST(name)                                                                                 \
+	cmocka_unit_test_setup_teardown(name, subscriptions_setup, subscriptions_teardown)
 
 UNIT_MAIN()
 {

@@ -2,7 +2,7 @@
 /* When a server acknowledges a WATCH. */
 #include <stdio.h>
 
-#include "interest_rig.h"
+#include "subscriptions_rig.h"
 #include "../serve/rig.h"
 
 /* After the DONE the client hears of every change. */
@@ -44,7 +44,7 @@ static void done_does_not_wait_for_ever(void **state)
 	cut(net, ASKED, 0, true);
 	cut(net, ASKED, 1, true);
 	net_send(net, ASKED, NET_CLIENT, WATCH);
-	net_run(net, INTEREST_WAIT_MS - 1);
+	net_run(net, SUBSCRIPTION_WAIT_MS - 1);
 	assert_int_equal(net->answer_count, 0);
 	net_run(net, 2);
 	expect_done(net, STATUS_BELOW_QUORUM);
@@ -65,7 +65,7 @@ static void done_without_the_dead(void **state)
 	net->state[1] = PEER_DEAD;
 	net_publish(net);
 	net_send(net, ASKED, NET_CLIENT, WATCH);
-	net_run(net, INTEREST_WAIT_MS + 1);
+	net_run(net, SUBSCRIPTION_WAIT_MS + 1);
 	expect_done(net, STATUS_BELOW_QUORUM);
 }
 
@@ -77,7 +77,7 @@ static void done_before_anybody_was_met(void **state)
 	net->fresh[ASKED] = true;
 	net_publish(net);
 	net_send(net, ASKED, NET_CLIENT, WATCH);
-	net_run(net, INTEREST_WAIT_MS / 2);
+	net_run(net, SUBSCRIPTION_WAIT_MS / 2);
 	assert_int_equal(net->answer_count, 0);
 	net->fresh[ASKED] = false;
 	net_publish(net);
@@ -131,7 +131,7 @@ static void the_end_of_the_server(void **state)
 	struct now now = net_now(net, ASKED);
 	lane_finish(l, &now);
 	net_run(net, TRIP_MS);
-	assert_false(interest_is_waited_for(l->interest));
+	assert_false(subscriptions_is_waited_for(l->subscriptions));
 	assert_int_equal(watchers(net, ASKED), 0);
 	assert_int_equal(net->answer_count, 2);
 	expect_end(net, 0);
@@ -145,19 +145,20 @@ static void too_many_wait_for_done(void **state)
 
 	cut(net, ASKED, 0, true);
 	cut(net, ASKED, 1, true);
-	for (int i = 0; i < INTEREST_WAITING; i++)
+	for (int i = 0; i < SUBSCRIPTION_WAITING; i++)
 		net_send(net, ASKED, NET_CLIENT, WATCH);
 	assert_int_equal(net->answer_count, 0);
 	net_send(net, ASKED, NET_CLIENT, WATCH);
 	assert_int_equal(net->answer_count, 1);
 	assert_int_equal(net_answer(net, 0).type, MSG_ERROR);
 	assert_int_equal(net_answer(net, 0).error.code, ERROR_RATE_LIMITED);
-	net_run(net, INTEREST_WAIT_MS + 100);
-	assert_int_equal(net->answer_count, 1 + INTEREST_WAITING);
+	net_run(net, SUBSCRIPTION_WAIT_MS + 100);
+	assert_int_equal(net->answer_count, 1 + SUBSCRIPTION_WAITING);
 	net->answer_count = 0;
 }
 
-#define TEST(name) cmocka_unit_test_setup_teardown(name, interest_setup, interest_teardown)
+#define TEST(name)                                                                                 \
+	cmocka_unit_test_setup_teardown(name, subscriptions_setup, subscriptions_teardown)
 
 UNIT_MAIN()
 {

@@ -1,43 +1,43 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-#include "core/subscribe/interest.h"
+#include "core/subscribe/subscriptions.h"
 
 #include <assert.h>
 #include <stdlib.h>
 
 #include "base/keyed.h"
 #include "base/mutant.h"
-#include "core/subscribe/interest_impl.h"
+#include "core/subscribe/subscriptions_impl.h"
 #include "core/state/authority.h"
 
 /* When many entries are due at once, about this many are handled per millisecond. */
 #define SPREAD 16
 
-struct interest *interest_new(struct lane *l, uint64_t random)
+struct subscriptions *subscriptions_new(struct lane *l, uint64_t random)
 {
-	struct interest *i = calloc(1, sizeof(*i));
+	struct subscriptions *i = calloc(1, sizeof(*i));
 
 	if (!i)
 		return NULL;
 	i->lane = l;
 	rng_init(&i->rng, random);
-	hmap_init(&i->map, i->chains, INTEREST_CHAINS);
-	heap_init(&i->heap, i->slots, INTEREST_MAX);
+	hmap_init(&i->map, i->chains, SUBSCRIPTION_CHAINS);
+	heap_init(&i->heap, i->slots, SUBSCRIPTION_MAX);
 	link_init(&i->waiting);
 	return i;
 }
 
-static void entry_free(struct interest *i, struct entry *e)
+static void entry_free(struct subscriptions *i, struct entry *e)
 {
 	hmap_remove(&i->map, &e->by_id);
 	heap_remove(&i->heap, &e->due);
 	free(e);
 }
 
-void interest_free(struct interest *i)
+void subscriptions_free(struct subscriptions *i)
 {
 	if (!i)
 		return;
-	interest_finish(i);
+	subscriptions_finish(i);
 	while (i->heap.count > 0)
 		entry_free(i, container_of(heap_first(&i->heap), struct entry, due));
 	free(i);
@@ -45,12 +45,12 @@ void interest_free(struct interest *i)
 
 /* Use a keyed hash: clients choose the hashes and can compute key->h, so they could fill one chain
  * of the map. */
-uint64_t entry_id_of(const struct interest *i, const struct table_key *key)
+uint64_t entry_id_of(const struct subscriptions *i, const struct table_key *key)
 {
-	return keyed_hash64(i->lane->server->interest_secret, key->hash.p, key->hash.len);
+	return keyed_hash64(i->lane->server->subscriptions_secret, key->hash.p, key->hash.len);
 }
 
-struct entry *entry_find(const struct interest *i, uint64_t id)
+struct entry *entry_find(const struct subscriptions *i, uint64_t id)
 {
 	struct hmap_node *n = hmap_first(&i->map, id);
 
@@ -59,7 +59,7 @@ struct entry *entry_find(const struct interest *i, uint64_t id)
 
 /* ---- Owners that notify this server ---- */
 
-uint32_t interest_enough(const struct view *v, uint32_t partition)
+uint32_t subscriptions_enough(const struct view *v, uint32_t partition)
 {
 	uint32_t owners = view_owner_count(v, partition);
 
@@ -69,7 +69,7 @@ uint32_t interest_enough(const struct view *v, uint32_t partition)
 bool entry_is_told(const struct entry *e, const struct view *v)
 {
 	uint32_t own = view_owns(v, e->partition, v->self), there = own, told = own;
-	uint32_t need = interest_enough(v, e->partition);
+	uint32_t need = subscriptions_enough(v, e->partition);
 
 	/* A server that has just started and met nobody yet takes itself for the only owner. */
 	if (!v->bootstrapped && v->known < 2)
@@ -94,7 +94,7 @@ static uint32_t index_of_owner(const struct entry *e, uint16_t slot)
 /* Updates the entry's owners from the view. Returns true if one of them lacks our subscription: it
  * is new, has restarted, or was declared dead. A server that owns the partition and has a complete
  * copy sees all changes itself, and subscribes nowhere. */
-static bool follow(const struct interest *i, struct entry *e, const struct view *v)
+static bool follow(const struct subscriptions *i, struct entry *e, const struct view *v)
 {
 	const uint16_t *row = view_row(v, e->partition);
 	struct entry old = *e;
@@ -104,7 +104,8 @@ static bool follow(const struct interest *i, struct entry *e, const struct view 
 	e->noted = e->to_ask = e->to_look = 0;
 	if (authority_has_all(&i->lane->server->parts, v, e->partition))
 		return false;
-	for (uint32_t o = 0; o < v->replicas && o < INTEREST_OWNERS && row[o] != RING_NONE; o++) {
+	for (uint32_t o = 0; o < v->replicas && o < SUBSCRIPTION_OWNERS && row[o] != RING_NONE;
+		o++) {
 		if (row[o] == v->self)
 			continue;
 		const struct view_member *m = &v->members[row[o]];
@@ -122,7 +123,7 @@ static bool follow(const struct interest *i, struct entry *e, const struct view 
 }
 
 /* Makes the entry due soon, so that its owners are asked; with jitter if there are many entries. */
-static void hurry(struct interest *i, struct entry *e, uint64_t now_ms)
+static void hurry(struct subscriptions *i, struct entry *e, uint64_t now_ms)
 {
 	uint64_t at_ms = now_ms + rng_below(&i->rng, (uint32_t)(i->heap.count / SPREAD) + 1);
 
@@ -133,7 +134,7 @@ static void hurry(struct interest *i, struct entry *e, uint64_t now_ms)
 
 /* follow(), and if too few of the new owners notify this server yet, also tells the watch that
  * events may have been missed. */
-static bool entry_follow(struct interest *i, struct entry *e, const struct view *v)
+static bool entry_follow(struct subscriptions *i, struct entry *e, const struct view *v)
 {
 	if (!follow(i, e, v))
 		return false;
@@ -143,12 +144,12 @@ static bool entry_follow(struct interest *i, struct entry *e, const struct view 
 	return true;
 }
 
-void interest_follow(struct interest *i, const struct view *v, uint64_t now_ms)
+void subscriptions_follow(struct subscriptions *i, const struct view *v, uint64_t now_ms)
 {
 	if (v->epoch == i->epoch)
 		return;
 	i->epoch = v->epoch;
-	for (size_t n = 0; n < INTEREST_CHAINS; n++) {
+	for (size_t n = 0; n < SUBSCRIPTION_CHAINS; n++) {
 		for (struct hmap_node *node = i->chains[n]; node; node = node->next) {
 			struct entry *e = container_of(node, struct entry, by_id);
 			if (entry_follow(i, e, v))
@@ -161,9 +162,9 @@ void interest_follow(struct interest *i, const struct view *v, uint64_t now_ms)
 /* ---- Entries ---- */
 
 /* If this server owns the hash, compares what its own table has with what the clients know. */
-static void look_at_own(struct interest *i, const struct entry *e, uint64_t now_ms)
+static void look_at_own(struct subscriptions *i, const struct entry *e, uint64_t now_ms)
 {
-	const struct view *v = interest_view(i);
+	const struct view *v = subscriptions_view(i);
 	struct lane *l = i->lane;
 	struct table_key key = entry_key(e);
 	uint32_t next, total;
@@ -182,28 +183,29 @@ static uint16_t all_owners(const struct entry *e)
 }
 
 static struct entry *entry_new(
-	struct interest *i, const struct table_key *key, bool events, uint64_t now_ms)
+	struct subscriptions *i, const struct table_key *key, bool events, uint64_t now_ms)
 {
-	size_t places = events ? INTEREST_MAX : INTEREST_MAX / 4 * 3;
+	size_t places = events ? SUBSCRIPTION_MAX : SUBSCRIPTION_MAX / 4 * 3;
 	struct entry *e = i->heap.count < places ? calloc(1, sizeof(*e)) : NULL;
 
 	if (!e) {
-		stats_inc(&i->lane->stats, STATS_INTEREST_FULL);
+		stats_inc(&i->lane->stats, STATS_SUBSCRIPTION_FULL);
 		return NULL;
 	}
 	e->hash = hash_of(key->hash);
 	e->partition = key->partition;
-	e->renew_ms = now_ms + INTEREST_RENEW_MS;
+	e->renew_ms = now_ms + SUBSCRIPTION_RENEW_MS;
 	e->watched = events;
-	follow(i, e, interest_view(i));
+	follow(i, e, subscriptions_view(i));
 	hmap_add(&i->map, &e->by_id, entry_id_of(i, key));
 	heap_set(&i->heap, &e->due, e->to_ask ? now_ms : e->renew_ms);
 	return e;
 }
 
-bool interest_add(struct interest *i, const struct table_key *key, bool events, uint64_t now_ms)
+bool subscriptions_add(
+	struct subscriptions *i, const struct table_key *key, bool events, uint64_t now_ms)
 {
-	interest_follow(i, interest_view(i), now_ms);
+	subscriptions_follow(i, subscriptions_view(i), now_ms);
 	struct entry *e = entry_find(i, entry_id_of(i, key));
 	if (!e)
 		e = entry_new(i, key, events, now_ms);
@@ -229,19 +231,19 @@ bool interest_add(struct interest *i, const struct table_key *key, bool events, 
 
 bool lane_watches(struct lane *l, const struct table_key *key, bool events, uint64_t now_ms)
 {
-	return !l->interest || interest_add(l->interest, key, events, now_ms);
+	return !l->subscriptions || subscriptions_add(l->subscriptions, key, events, now_ms);
 }
 
-void entry_answered(struct interest *i, struct entry *e)
+void entry_answered(struct subscriptions *i, struct entry *e)
 {
 	i->heard = true;
 	if (!(e->to_ask | e->to_look))
 		heap_set(&i->heap, &e->due, e->renew_ms);
 }
 
-void entry_ask(struct interest *i, const struct entry *e, uint32_t place)
+void entry_ask(struct subscriptions *i, const struct entry *e, uint32_t place)
 {
-	if (i->ask_count < INTEREST_ASKS)
+	if (i->ask_count < SUBSCRIPTION_ASKS)
 		i->asks[i->ask_count++] = (struct ask){
 			.entry = e->by_id.fingerprint,
 			.slot = e->row[place],
@@ -251,16 +253,16 @@ void entry_ask(struct interest *i, const struct entry *e, uint32_t place)
 
 static uint64_t patience_ms(const struct entry *e)
 {
-	uint64_t ms = (uint64_t)INTEREST_RETRY_MS << (e->tries < 16 ? e->tries : 16);
+	uint64_t ms = (uint64_t)SUBSCRIPTION_RETRY_MS << (e->tries < 16 ? e->tries : 16);
 
-	return ms < INTEREST_PAUSE_MS ? ms : INTEREST_PAUSE_MS;
+	return ms < SUBSCRIPTION_PAUSE_MS ? ms : SUBSCRIPTION_PAUSE_MS;
 }
 
 /* Schedules the renewal of the subscription at all owners, and a comparison with one of them in
  * turn; with all if the last one found a difference. */
 static void renew(struct entry *e, uint64_t now_ms)
 {
-	e->renew_ms = now_ms + INTEREST_RENEW_MS;
+	e->renew_ms = now_ms + SUBSCRIPTION_RENEW_MS;
 	e->tries = 0;
 	e->to_ask = all_owners(e);
 	if (e->doubt)
@@ -271,7 +273,7 @@ static void renew(struct entry *e, uint64_t now_ms)
 }
 
 /* Handles one entry that is due. */
-static void attend(struct interest *i, struct entry *e, const struct view *v, uint64_t now_ms)
+static void attend(struct subscriptions *i, struct entry *e, const struct view *v, uint64_t now_ms)
 {
 	struct table_key key = entry_key(e);
 	struct watch_look look = watch_look(i->lane->server->watch, &key);
@@ -300,9 +302,9 @@ static void attend(struct interest *i, struct entry *e, const struct view *v, ui
 	heap_set(&i->heap, &e->due, again_ms < e->renew_ms ? again_ms : e->renew_ms);
 }
 
-static void attend_all(struct interest *i, const struct view *v, uint64_t now_ms)
+static void attend_all(struct subscriptions *i, const struct view *v, uint64_t now_ms)
 {
-	while (i->ask_count + INTEREST_OWNERS <= INTEREST_ASKS) {
+	while (i->ask_count + SUBSCRIPTION_OWNERS <= SUBSCRIPTION_ASKS) {
 		struct heap_node *first = heap_first(&i->heap);
 		if (!first || first->key > now_ms)
 			return;
@@ -310,24 +312,24 @@ static void attend_all(struct interest *i, const struct view *v, uint64_t now_ms
 	}
 }
 
-void interest_tick(struct interest *i, const struct now *now, struct mail *mail)
+void subscriptions_tick(struct subscriptions *i, const struct now *now, struct mail *mail)
 {
-	const struct view *v = interest_view(i);
+	const struct view *v = subscriptions_view(i);
 	uint64_t now_ms = now_mono_ms(now);
 
 	if (!v || (i->heap.count == 0 && link_alone(&i->waiting)))
 		return;
-	interest_follow(i, v, now_ms);
+	subscriptions_follow(i, v, now_ms);
 	attend_all(i, v, now_ms);
-	interest_send(i, v, mail);
-	interest_answer(i, v, now, mail);
+	subscriptions_send(i, v, mail);
+	subscriptions_answer(i, v, now, mail);
 }
 
-uint64_t interest_deadline(const struct interest *i)
+uint64_t subscriptions_deadline(const struct subscriptions *i)
 {
-	const struct view *v = interest_view(i);
+	const struct view *v = subscriptions_view(i);
 	const struct heap_node *first = heap_first(&i->heap);
-	bool anybody_waits = interest_is_waited_for(i);
+	bool anybody_waits = subscriptions_is_waited_for(i);
 
 	if (!first && !anybody_waits)
 		return UINT64_MAX;
@@ -341,12 +343,12 @@ uint64_t interest_deadline(const struct interest *i)
 	       1000;
 }
 
-void interest_check(const struct interest *i)
+void subscriptions_check(const struct subscriptions *i)
 {
 	size_t chained = 0, waiting = 0;
 
 	heap_check(&i->heap);
-	for (size_t n = 0; n < INTEREST_CHAINS; n++)
+	for (size_t n = 0; n < SUBSCRIPTION_CHAINS; n++)
 		for (struct hmap_node *node = i->chains[n]; node; node = node->next) {
 			const struct entry *e = container_of(node, struct entry, by_id);
 			assert((e->to_ask | e->to_look | e->noted) >> e->owners == 0);

@@ -1,22 +1,22 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-#include "interest_rig.h"
+#include "subscriptions_rig.h"
 
-#include "core/subscribe/interest_impl.h"
+#include "core/subscribe/subscriptions_impl.h"
 
 #include "../serve/rig.h"
 
-int interest_setup(void **state)
+int subscriptions_setup(void **state)
 {
 	*state = net_new(4, OWNERS, 2);
 	return 0;
 }
 
-int interest_teardown(void **state)
+int subscriptions_teardown(void **state)
 {
 	struct net *net = *state;
 
 	for (unsigned i = 0; i < net->count; i++)
-		interest_check(net->nodes[i].lane->interest);
+		subscriptions_check(net->nodes[i].lane->subscriptions);
 	net_free(net);
 	return 0;
 }
@@ -62,8 +62,8 @@ void hear(struct net *net, unsigned node, const struct peer_msg *m)
 	peer_encode(&w, m);
 	assert_false(w.failed);
 	struct mail mail = lane_mail(l, &now, &net->out, LANE_OUT_MAX);
-	assert_true(interest_take(
-		l->interest, &packet, &flow, (struct span){bytes, writer_used(&w)}, &mail));
+	assert_true(subscriptions_take(
+		l->subscriptions, &packet, &flow, (struct span){bytes, writer_used(&w)}, &mail));
 	mail_flush(&mail);
 	net->out.count = 0;
 }
@@ -74,7 +74,7 @@ uint64_t asked_id(const struct net *net)
 	static const uint8_t hash[] = {0xde, 0xad, 0xbe, 0xef};
 	struct table_key key = table_key_of((struct span){hash, sizeof(hash)});
 
-	return entry_id_of(net->nodes[ASKED].lane->interest, &key);
+	return entry_id_of(net->nodes[ASKED].lane->subscriptions, &key);
 }
 
 /* SUBSCRIBED, as the answer to a question about one hash. */

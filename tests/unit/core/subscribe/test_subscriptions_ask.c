@@ -4,7 +4,7 @@
 #include <stdio.h>
 
 #include "core/table/hashset.h"
-#include "interest_rig.h"
+#include "subscriptions_rig.h"
 #include "../serve/rig.h"
 
 static uint64_t version_now(const struct net *net)
@@ -54,10 +54,10 @@ static void a_change_between_a_start_and_the_next_word(void **state)
 	net_run(net, 1000);
 	assert_int_equal(net->answer_count, 0);
 	net_publish(net);
-	net_run(net,
-		2 * INTEREST_RETRY_MS); /* the first message only makes the sender prove itself */
+	net_run(net, 2 * SUBSCRIPTION_RETRY_MS); /* the first message only makes the sender prove
+	                                            itself */
 	expect_event(net, EVENT_APPEARED);
-	net_run(net, 2 * INTEREST_RENEW_MS);
+	net_run(net, 2 * SUBSCRIPTION_RENEW_MS);
 	assert_int_equal(net->answer_count, 0);
 }
 
@@ -70,12 +70,12 @@ static void a_change_that_was_lost(void **state)
 	net_publish(net);
 	watch_done(net);
 	put_silently(net, version_now(net));
-	net_run(net, INTEREST_RENEW_MS + 10);
+	net_run(net, SUBSCRIPTION_RENEW_MS + 10);
 	expect_event(net, EVENT_APPEARED);
 	put_silently(net, version_withdrawal(version_now(net)));
-	net_run(net, INTEREST_RENEW_MS);
+	net_run(net, SUBSCRIPTION_RENEW_MS);
 	expect_event(net, EVENT_WITHDRAWN);
-	net_run(net, INTEREST_RENEW_MS / 2);
+	net_run(net, SUBSCRIPTION_RENEW_MS / 2);
 	assert_int_equal(net->answer_count, 0);
 }
 
@@ -94,9 +94,9 @@ static void an_end_that_was_lost(void **state)
 		net_restart(net, i);
 		net_parts(net, i, PART_COMPLETE);
 	}
-	net_run(net, INTEREST_RENEW_MS + 100);
+	net_run(net, SUBSCRIPTION_RENEW_MS + 100);
 	assert_int_equal(net->answer_count, 0);
-	net_run(net, INTEREST_DOUBT_MS);
+	net_run(net, SUBSCRIPTION_DOUBT_MS);
 	expect_event(net, EVENT_EXPIRED);
 }
 
@@ -106,10 +106,10 @@ static void what_was_there_before_is_no_change(void **state)
 
 	put_silently(net, version_now(net));
 	watch_done(net);
-	net_run(net, INTEREST_RENEW_MS + 100);
+	net_run(net, SUBSCRIPTION_RENEW_MS + 100);
 	assert_int_equal(net->answer_count, 0);
 	put_silently(net, version_withdrawal(version_now(net)));
-	net_run(net, INTEREST_RENEW_MS);
+	net_run(net, SUBSCRIPTION_RENEW_MS);
 	expect_event(net, EVENT_WITHDRAWN);
 }
 
@@ -141,7 +141,7 @@ static void an_owner_that_is_full(void **state)
 	net_run(net, 10);
 	assert_int_equal(watchers(net, 0), 1);
 	put_silently(net, version_now(net));
-	net_run(net, INTEREST_RENEW_MS);
+	net_run(net, SUBSCRIPTION_RENEW_MS);
 	expect_event(net, EVENT_APPEARED);
 }
 
@@ -155,7 +155,7 @@ static void a_hash_that_many_have(void **state)
 		for (unsigned i = 0; i < OWNERS; i++)
 			net_put(net, i, NET_HASH, n, version_now(net), LIFE_MS);
 	watch_done(net);
-	net_run(net, 2 * INTEREST_RENEW_MS);
+	net_run(net, 2 * SUBSCRIPTION_RENEW_MS);
 	assert_int_equal(net->answer_count, 0);
 	net_send(net, 3, "10.0.0.9:9", PUT_9);
 	net_run(net, 100);
@@ -175,13 +175,14 @@ static void a_hash_that_is_blocked_here(void **state)
 	table_set_filter(table, &filter);
 	watch_done(net);
 	net_send(net, 3, "10.0.0.9:9", PUT_9);
-	net_run(net, 2 * INTEREST_RENEW_MS);
+	net_run(net, 2 * SUBSCRIPTION_RENEW_MS);
 	table_set_filter(table, NULL);
 	hashset_free(none);
 	assert_int_equal(net->answer_count, 0);
 }
 
-#define TEST(name) cmocka_unit_test_setup_teardown(name, interest_setup, interest_teardown)
+#define TEST(name)                                                                                 \
+	cmocka_unit_test_setup_teardown(name, subscriptions_setup, subscriptions_teardown)
 
 UNIT_MAIN()
 {
