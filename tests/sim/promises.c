@@ -122,7 +122,7 @@ static void note_pair(struct sim *s, uint32_t i, uint32_t j, bool see, bool one_
 
 uint64_t promises_clusters(const struct sim *s, const struct node *n)
 {
-	uint64_t met = s->promises->clusters[n->index];
+	uint64_t met = n->index < PROMISES_SERVERS ? s->promises->clusters[n->index] : 1;
 
 	if (plan_has_task(&s->plan, TASK_UNITE))
 		return met;
