@@ -21,6 +21,7 @@ EXTRA_DIST += $(lint_tests) \
 	tests/negative.md \
 	tests/lint/programs.py \
 	tests/lint/pure-symbols \
+	tests/lint/sample.py \
 	tests/lint/tidy-known \
 	tests/lint/tree.py \
 	tests/lint/untested

@@ -1,0 +1,60 @@
+# SPDX-License-Identifier: BSD-2-Clause
+"""Draws 25 comments, 25 messages and 10 paragraphs of the manual at random: sample.py SEED
+
+This is no test. Give the output to a reader who does not know the project. Nine of ten texts should
+be clear at the first reading; fix the others, and all that are unclear for the same reason.
+"""
+import random
+import re
+import subprocess
+import sys
+
+import tree
+
+STRING = r'"(?:\\.|[^"\\\n])*"'
+TOKEN = re.compile(rf"/\*.*?\*/|'(?:\\.|[^'\\\n])*'|{STRING}(?:[\s\\]*{STRING})*", re.S)
+WORD = re.compile(r"\b[a-z]{2,}\b")
+BEFORE, AFTER = 3, 5  # lines of code that the reader sees around a text
+
+
+def texts_in_code():
+    """Yields (is a comment, the text with its place and the code around it)."""
+    for path in tree.files(["src"], [".c", ".h"]):
+        code = path.read_text()
+        lines = code.split("\n")
+        for match in TOKEN.finditer(code):
+            text = match.group()
+            if "SPDX" in text or text.count(" ") < 3 or len(WORD.findall(text)) < 4:
+                continue
+            first = code.count("\n", 0, match.start())
+            around = lines[max(first - BEFORE, 0):first + text.count("\n") + 1 + AFTER]
+            yield text.startswith("/*"), "\n".join(
+                [f"{path.relative_to(tree.SRC)}:{first + 1}", text, "--- in this code:", *around])
+
+
+def paragraphs():
+    """Yields the manual's paragraphs of 25 words or more, with their page and section."""
+    for path in sorted((tree.SRC / "man").glob("*.[1-8]")):
+        page = subprocess.run(["mandoc", "-T", "ascii", path], capture_output=True, text=True,
+                              check=True).stdout
+        section = ""
+        for block in re.sub(".\b", "", page).split("\n\n"):
+            if block[:1].isupper():
+                section, _, block = block.partition("\n")
+            if len(WORD.findall(block)) >= 25:
+                yield f"{path.name}, {section}\n{block}"
+
+
+def main():
+    if len(sys.argv) != 2:
+        sys.exit(__doc__)
+    draw = random.Random(sys.argv[1])
+    code = list(texts_in_code())
+    for kind, count, texts in (("comment", 25, [text for comment, text in code if comment]),
+                               ("message", 25, [text for comment, text in code if not comment]),
+                               ("paragraph", 10, list(paragraphs()))):
+        for number, text in enumerate(draw.sample(texts, count), 1):
+            print(f"==== {kind} {number} (of {len(texts)}): {text}\n")
+
+
+main()
