@@ -1,17 +1,17 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * warden: checks the password of an EXIT, away from the workers.
+ * warden: verifies the password of an EXIT message, outside the worker threads.
  *
- *     worker ── warden_try() ──▶ a few places ──▶ the warden's thread: Argon2 ──▶ eventfd
+ *     worker ── warden_try() ──▶ a short queue ──▶ this module's thread: Argon2 ──▶ eventfd
  *
- * Argon2 takes a good part of a second and much memory on purpose, so it runs in a thread of its
- * own. Each source (an IPv4 address or an IPv6 /64) has one try a second and one place in the
- * queue, so that a source with wrong passwords keeps no other out. In all, WARDEN_PLACES tries a
- * second are accepted; the rest is refused unchecked. No try ever makes a worker wait. Passwords
- * are wiped once they have been checked.
+ * Argon2 deliberately takes much of a second and a lot of memory, so it runs in its own thread.
+ * Each source (an IPv4 address or an IPv6 /64) gets one attempt per second and one slot in the
+ * queue, so that a source with wrong passwords cannot lock others out. At most WARDEN_PLACES
+ * attempts per second are accepted in all; the rest are refused unchecked. A worker never waits for
+ * an attempt. Passwords are wiped once they have been checked.
  *
- * The thread also runs while no password is set, because one may be set at any time. It gives a
- * sign of life, and excuses itself for WARDEN_LOOK_MAX_S while it checks a password.
+ * The thread also runs while no password is set, because a reload may set one. It has a heartbeat
+ * for the watchdog, from which it is exempt for up to WARDEN_LOOK_MAX_S during a check.
  */
 #ifndef DHT_DAEMON_NET_WARDEN_H
 #define DHT_DAEMON_NET_WARDEN_H
