@@ -27,7 +27,7 @@ const char *clusterkey_line(const char *line, uint8_t key[static CLUSTERKEY_LEN]
 	if (len == 0)
 		return NULL;
 	if (*behind != '\0' && *behind != '#')
-		return "more than a key in a line";
+		return "the line has extra text after the key";
 	if (hex_decode(line, len, key, CLUSTERKEY_LEN) != CLUSTERKEY_LEN)
 		return "a key is 64 hexadecimal digits (dhtctl keygen makes one)";
 	*found = true;

@@ -7,7 +7,7 @@ const char *err_text(int err)
 	case DHT_OK: return "no error";
 	case DHT_EINVAL: return "invalid argument";
 	case DHT_EMALFORMED: return "malformed";
-	case DHT_ESPACE: return "not enough room";
+	case DHT_ESPACE: return "the buffer is too small";
 	case DHT_ENOMEM: return "out of memory";
 	case DHT_EFULL: return "limit reached";
 	case DHT_ENOENT: return "not found";

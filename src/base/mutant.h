@@ -66,7 +66,7 @@
 	X(42, "behind itself", "a start stamps below versions that were not read back yet")        \
 	X(43, "hands over", "a stop hands over what the server has, and deletes its own copy")     \
 	X(44, "alone has all", "a server that hears nobody takes its copy for complete")           \
-	X(45, "no memory", "a server forgets at its end who the others were")                      \
+	X(45, "out of memory", "a server forgets at its end who the others were")                  \
 	X(46, "goes on", "a server that meets another goes on as if it had all")                   \
 	X(47, "stopped is gone", "a stopped server is forgotten, as if it were drained")           \
 	X(48, "unmet seeds", "seeds that were never met do not count for a quorum")                \

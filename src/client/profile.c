@@ -58,7 +58,7 @@ __attribute__((format(printf, 3, 4))) static int fail(
 
 static void fail_memory(struct profile_error *e)
 {
-	fail(e, NULL, "no memory");
+	fail(e, NULL, "out of memory");
 	e->error = DHT_ERR_MEMORY;
 }
 
@@ -207,7 +207,7 @@ static void fail_value(struct parse *p, enum row row, const char *value, const c
 static void assign_text(struct parse *p, enum row row, const char *value, const char **text)
 {
 	if (!*value) {
-		fail_value(p, row, value, "not an empty one");
+		fail_value(p, row, value, "it must not be empty");
 		return;
 	}
 	free((char *)*text);
@@ -228,7 +228,7 @@ static uint32_t number_of(
 
 	if (!is_number && (!is_time || duration_parse(value, &number) != 0)) {
 		fail_value(p, row, value,
-			is_time ? "a time such as 500ms, 30s, 10m or 2h" : "a number");
+			is_time ? "give a time such as 500ms, 30s, 10m or 2h" : "give a number");
 		return 0;
 	}
 	if (is_time && is_number && number <= max)
@@ -281,7 +281,7 @@ static bool is_fit(struct parse *p, enum row row, const char *value)
 
 	if (*line > 0) {
 		fail(p->fault,
-			is_list ? "put both on one line, with a comma" : "take one of them out",
+			is_list ? "put both on one line, with a comma" : "remove one of them",
 			"%s:%d: '%s' is set twice (line %d)", p->path, p->line, row_names[row],
 			*line);
 		return false;
@@ -336,7 +336,7 @@ static int take_setting(void *user, const char *section, const char *name, const
 		return 0;
 	if (!p->into) {
 		fault_here(p, "put it below [default] or [profile NAME]",
-			"stands before the first section", name);
+			"comes before the first section", name);
 	} else if (row == ROWS) {
 		const char *near = suggest_nearest(name, row_names, ROWS);
 
@@ -389,7 +389,7 @@ static int load_file(struct parse *p)
 	}
 	bad_line = ini_parse_stream(read_line, p, take_setting, p);
 	if (bad_line > 0)
-		fail(p->fault, SYNTAX_HINT, "%s:%d: this line is no setting", p->path, bad_line);
+		fail(p->fault, SYNTAX_HINT, "%s:%d: this line is not a setting", p->path, bad_line);
 	if (bad_line < 0 || ferror(p->file))
 		fail(p->fault, NULL, "%s cannot be read: %s", p->path, strerror(errno));
 	fclose(p->file);

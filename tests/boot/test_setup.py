@@ -148,7 +148,7 @@ class Leftovers(Machines):
                         f"echo $$ >/run/group; exec dhtctl init {NETWORK}",
                         check=False, seconds=lab.PATIENCE)
         self.assertEqual(run.returncode, 1, run.stderr)
-        self.assertIn("all changes were taken back", run.stderr)
+        self.assertIn("all changes were rolled back", run.stderr)
         self.assertNotIn("not all", run.stderr)
         self.assertEqual(state(host), before)
 
@@ -178,14 +178,14 @@ class Setup(Machines):
         self.fails(host, 1, "dhtctl init", "token")
         host.type("install", "-d", "-m", "700", "/srv/private")
         for folder, said in (("/home/user", "does not see /home"), ("/srv/private", "may not read"),
-                             ("/srv/no/such", "No such file"), ("/etc/hosts", "is no folder")):
+                             ("/srv/no/such", "No such file"), ("/etc/hosts", "is not a folder")):
             self.fails(host, 1, said, "init", NETWORK, "--share", folder)
 
     def test_02_a_service_that_does_not_start(self):
         host, drop_in = self.first, "/etc/systemd/system/dht-share.service.d/fail.conf"
         host.machine.put(f"[Service]\nExecStartPre=/usr/bin/test ! -e {SHARE}\n", drop_in)
         host.type("systemctl", "daemon-reload")
-        self.fails(host, 1, "taken back\n.*journalctl -e -u dht-share", "init", NETWORK,
+        self.fails(host, 1, "rolled back\n.*journalctl -e -u dht-share", "init", NETWORK,
                    "--share", "/srv/new", same=state)
         host.type("rm", drop_in)
         host.type("systemctl", "daemon-reload")

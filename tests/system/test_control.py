@@ -480,7 +480,7 @@ class Permission(Control):
         self.assertEqual(self.as_member(server, admins, "log-level", "debug").returncode, 0)
         run = self.as_member(server, others, "status")
         self.assertEqual(run.returncode, 4)
-        self.assertIn("to look and change nothing, the group _dht-read is enough", run.stderr)
+        self.assertIn("for read-only access, the group _dht-read is enough", run.stderr)
 
 
 if __name__ == "__main__":

@@ -150,8 +150,8 @@ class Usage(Ctl):
         path = self.folder / "control"
         for call in CALLS:
             error = self.fails(3, "-s", path, *call,
-                               say=(f"cannot reach dhtd at {path}: no such socket: is it the right "
-                                    "socket, and does its dhtd run?",))
+                               say=(f"cannot reach dhtd at {path}: no such socket: is the path "
+                                    "right, and is dhtd running?",))
             self.assertEqual(error["code"], "noSocket")
         run = lab.dhtctl("-o", "json", "-s", path, "status")
         self.matches("error.json", run.stdout.replace(str(self.folder), "/nonexistent"))
@@ -471,7 +471,7 @@ class Shown(Ctl):
             self.assertIsInstance(json.loads(held[f"{name}.json"]), dict)
         self.assertIn(b"dhtctl ", held["version.txt"])
         self.fails(1, "-s", self.server.folder / "control", "report", "--file", archive,
-                   say=("is there already",))
+                   say=("already exists",))
         run = self.json("report", "--file", self.folder / "x")
         self.assertEqual(list(run), ["file", "contents", "missing"])
         self.assertEqual(run["missing"], [])
@@ -523,13 +523,13 @@ class Shown(Ctl):
         server = self.other_server(SETTINGS)
         run = self.as_nobody(server, "status")
         self.assertEqual(run.returncode, 4, run.stderr)
-        self.assertIn("root and the group _dht may: 'adduser YOU _dht'", run.stderr)
+        self.assertIn("use sudo, or run 'adduser YOU _dht'", run.stderr)
         with tempfile.TemporaryDirectory(prefix="dht-lab-") as folder:
             os.chmod(folder, 0o777)
             run = self.as_nobody(server, "report", "--file", f"{folder}/report")
         self.assertEqual(run.returncode, 7, run.stderr)
         self.assertTrue(run.stderr.endswith("run it as root or as a member of group _dht for a "
-                                            "whole report\n"), run.stderr)
+                                            "complete report\n"), run.stderr)
         self.assertEqual(self.as_nobody(server, "wait").returncode, 4)
         server.folder.chmod(0o755)
         run = self.as_nobody(server, "-o", "json", "status")
@@ -566,8 +566,8 @@ class Shown(Ctl):
         for answer, status, say in (
                 (b"", 3, "closed the connection"), (b'{"par', 3, "closed the connection"),
                 (b"SSH-2.0-OpenSSH_9\r\n\0", 1, "does not speak Varlink"),
-                (b'{"error":"org.varlink.service.MethodNotFound"}\0', 1, "versions differ"),
-                (b'{"error":"org.varlink.service.InterfaceNotFound"}\0', 1, "versions differ"),
+                (b'{"error":"org.varlink.service.MethodNotFound"}\0', 1, "compare the versions"),
+                (b'{"error":"org.varlink.service.InterfaceNotFound"}\0', 1, "compare the versions"),
                 (b'{"error":"org.varlink.service.PermissionDenied"}\0', 4, "sudo")):
             code, err = self.answered(answer)
             self.assertEqual(code, status, err)

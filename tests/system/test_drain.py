@@ -25,7 +25,7 @@ class Changed(fleet.FleetTest):
         f = self.fleet(2)
         a, b = f.servers
         run = self.works(a, "drop-peer", f"{b.address}:8471")
-        self.assertIn("it is not dead, and stays if it answers", run.stderr)
+        self.assertIn("that server is not dead yet", run.stderr)
         for _ in range(lab.size(3, 12)):
             fleet.wait_heard(f.servers)
 
@@ -55,7 +55,7 @@ class Changed(fleet.FleetTest):
         f = self.fleet(3)
         c = f.servers[2]
         self.works(c, "drain", "--timeout", "2m")
-        self.assertIn("the server gets its share again", self.works(c, "undrain").stderr)
+        self.assertIn("the server takes its partitions back", self.works(c, "undrain").stderr)
         self.assertIn("not being drained", self.works(c, "undrain").stderr)
         lab.wait_for(lambda: fleet.status(c)["partitions"] ==
                      {"owned": 16384, "partial": 0, "kept": 0}, "it has its share again")

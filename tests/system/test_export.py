@@ -165,7 +165,8 @@ class RoundTrip(Case):
         self.assertEqual((found["kept"], found["keptOut"]), (1, 1))
         self.assertEqual(self.ctl("lookup", key, server=other).returncode, 5)
         run = self.ctl("import", stdin=old, server=other)
-        self.assertIn("1 of the records were withdrawn later, and stay so: --force", run.stderr)
+        self.assertIn("1 of the records were withdrawn after the export, and stay withdrawn: "
+                      "--force", run.stderr)
         self.assertEqual(self.imported("--force", server=other, stdin=old)["new"], 1)
         self.assertEqual(self.ctl("lookup", key, server=other).returncode, 0)
 
@@ -256,18 +257,18 @@ class Broken(Case):
                 was = good[at]
                 data = good[:at] + bytes([was ^ 1 << rng.randrange(3)]) + good[at + 1:]
                 self.is_refused(data, "digest|page|malformed|records|hexadecimal|offset|:\\d+")
-            self.is_refused(good + good, "more data follows its end")
+            self.is_refused(good + good, "more data follows the end of the export")
 
     def test_what_is_something_else(self):
         self.is_refused(b"hello\n", r":1:\d+: .*expected")
         self.is_refused(self.good["ndjson"], "not a compact export", "--format", "compact")
         self.is_refused(self.good["compact"], "this is a compact export", "--format", "ndjson")
         self.is_refused(seeded.data(100000).lstrip(b"D \t\r\n"), ":1:")
-        self.is_refused(b'{"format": "dht", "version": 2}\n', ":1:19: its version")
+        self.is_refused(b'{"format": "dht", "version": 2}\n', ":1:19: the export's version")
         lines = self.good["ndjson"].splitlines(keepends=True)
-        self.is_refused(b"".join(lines[1:]), ":1:1: its first line")
+        self.is_refused(b"".join(lines[1:]), ":1:1: the first line")
         self.is_refused(b"".join(lines[:5] + [b"{}\n"] + lines[5:]), ":6:1: hash does not have")
-        self.is_refused(b"".join(lines[:5] + lines[6:]), "says that there are 3000 records")
+        self.is_refused(b"".join(lines[:5] + lines[6:]), "should have 3000 records")
 
     def test_what_may_be_a_part(self):
         lines = self.good["ndjson"].splitlines(keepends=True)

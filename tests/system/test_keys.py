@@ -167,12 +167,12 @@ class Keys(fleet.FleetTest):
         path, new = self.keygen()
         run = self.as_admin(a, "keys", "add", stdin=path.read_text())
         self.assertEqual(run.returncode, 0, run.stderr)
-        self.assertIn(f"NOT SAVED: dhtd may not write {self.files[0]}. Put the new key into it, "
-                      "behind the others, before the next restart, or this server is cut off",
+        self.assertIn(f"NOT SAVED: dhtd may not write {self.files[0]}. Add the new key at the end "
+                      "of the key file before the next restart, or this server is cut off",
                       run.stderr)
         self.assertIn(f": dhtctl -s {a.folder}/control keys save", run.stderr)
         run = self.as_admin(a, "keys", "use", new)
-        self.assertIn("Put the new key into it, as its first line, before the next restart, or "
+        self.assertIn("Make the new key the first line of the key file before the next restart, or "
                       "this server is cut off.", run.stderr)
         reason, = self.reasons(a)
         self.assertIn("the next restart takes other keys than those in use, from", reason)
@@ -221,8 +221,8 @@ class Keys(fleet.FleetTest):
         a = lab.Server(fleet.BRISK, env={"CREDENTIALS_DIRECTORY": str(path.parent)})
         self.addCleanup(a.end)
         run = self.works(a, "keys", "add", "--key-file", other)
-        advice = (": name the file that LoadCredential= has: dhtctl keys save FILE"
-                  if os.geteuid() == 0 else ". Put the new key into it")
+        advice = (": name the file that LoadCredential= reads: dhtctl keys save FILE"
+                  if os.geteuid() == 0 else ". Add the new key at the end")
         self.assertIn("NOT SAVED: the keys came from systemd's credential dht.cluster_key" + advice,
                       run.stderr)
         self.works(a, "keys", "use", new)

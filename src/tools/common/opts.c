@@ -82,12 +82,12 @@ static int assign_number(
 
 	if (o->kind == OPT_NUMBER) {
 		if (!text_parse_number(value, UINT64_MAX, &v))
-			return value_fault(name, value, "a number", f);
+			return value_fault(name, value, "give a number", f);
 	} else if (!text_parse_ms(value, &v)) {
-		return value_fault(name, value, "a time such as 500ms, 30s, 10m or 2h", f);
+		return value_fault(name, value, "give a time such as 500ms, 30s, 10m or 2h", f);
 	} else if (o->kind == OPT_SECONDS) {
 		if (v % 1000 != 0)
-			return value_fault(name, value, "whole seconds", f);
+			return value_fault(name, value, "give whole seconds", f);
 		v /= 1000;
 	}
 	if (v < o->min || v > o->max)
@@ -130,7 +130,7 @@ int opts_assign(
 	case OPT_FLAG: *(bool *)place = true; return 0;
 	case OPT_TEXT:
 		if (!*value)
-			return value_fault(name, value, "not an empty one", f);
+			return value_fault(name, value, "it must not be empty", f);
 		*(const char **)place = value;
 		return 0;
 	case OPT_TEXTS: return assign_texts(name, value, place, f);
@@ -174,14 +174,14 @@ static void unknown_fault(const struct flat *flat, const struct opt_set *sets, s
 		fault_set(f, EXIT_USAGE, "usage", NULL, "--%s takes no value",
 			flat->rows[known]->name);
 	} else if (optopt) {
-		fault_set(f, EXIT_USAGE, "usage", "--help lists them", "'-%c' is not an option",
-			optopt);
+		fault_set(f, EXIT_USAGE, "usage", "--help lists the options",
+			"'-%c' is not an option", optopt);
 	} else if (f->status == 0) {
 		char name[SUGGEST_WORD_MAX];
 
 		snprintf(name, sizeof(name), "%.*s", (int)strcspn(word + 2, "="), word + 2);
-		fault_set(f, EXIT_USAGE, "usage", "--help lists them", "'--%s' is not an option",
-			name);
+		fault_set(f, EXIT_USAGE, "usage", "--help lists the options",
+			"'--%s' is not an option", name);
 		opts_hint(sets, set_count, "--", name, f);
 	}
 }

@@ -11,7 +11,7 @@
 
 static int no_memory(struct console *c)
 {
-	return fault_set(&c->fault, EXIT_FAILED, "memory", NULL, "no memory");
+	return fault_set(&c->fault, EXIT_FAILED, "memory", NULL, "out of memory");
 }
 
 /* ---- JSON ---- */

@@ -61,7 +61,7 @@ static const char *read_fault(int error)
 	switch (error) {
 	case EILSEQ: return BOM_UTF16;
 	case EBADMSG: return BOM_CR;
-	case EPROTO: return "it has a zero byte: is it a text?";
+	case EPROTO: return "it has a zero byte: is it a text file?";
 	default: return strerror(error);
 	}
 }
@@ -96,9 +96,9 @@ struct form {
 };
 
 static const struct form first_line = {
-	read_line, "starts with an empty line", "its first line is the secret"};
-static const struct form first_entry = {
-	read_entry, "is empty, or has nothing but comments", "one of its lines is the secret"};
+	read_line, "starts with an empty line", "the secret must be on its first line"};
+static const struct form first_entry = {read_entry, "is empty, or has nothing but comments",
+	"the secret must be on one of its lines"};
 
 static bool is_read_only_mount(int fd)
 {
@@ -197,7 +197,8 @@ int secret_input(char *out, size_t size, struct fault *f)
 		return fault_set(
 			f, EXIT_FAILED, "system", NULL, "standard input: %s", read_fault(errno));
 	if (!out[0])
-		return fault_set(f, EXIT_FAILED, "emptySecret", "its first line is the secret",
+		return fault_set(f, EXIT_FAILED, "emptySecret",
+			"the secret must be on its first line",
 			"there is no password on standard input");
 	return 0;
 }
@@ -276,7 +277,7 @@ int secret_ask(const char *prompt, char *out, size_t size, struct fault *f)
 
 	if (fd < 0)
 		return fault_set(f, EXIT_USAGE, "noTerminal", "use --password-file FILE",
-			"there is no terminal to ask for the password on");
+			"cannot ask for the password without a terminal");
 	ok = ask_silently(fd, prompt, out, size);
 	close(fd);
 	if (!ok)

@@ -51,7 +51,7 @@ static void hint_command(const struct program *p, const char *name, struct fault
 	else if (strcmp(word, "version") == 0)
 		fault_hint(f, "did you mean --version?");
 	else
-		fault_hint(f, "%s --help lists them", p->name);
+		fault_hint(f, "%s --help lists the commands", p->name);
 }
 
 static void unknown_command(const struct program *p, const char *name, struct fault *f)
@@ -81,7 +81,7 @@ int subcommand_parse(const struct program *p, void *options_target, int argc, ch
 	if (out->command && out->command->args_size > 0) {
 		out->args = calloc(1, out->command->args_size);
 		if (!out->args)
-			return fault_set(f, EXIT_FAILED, "memory", NULL, "no memory");
+			return fault_set(f, EXIT_FAILED, "memory", NULL, "out of memory");
 		if (out->command->defaults)
 			memcpy(out->args, out->command->defaults, out->command->args_size);
 		for (size_t i = 0; i < SUBCOMMAND_TABLES; i++)
@@ -101,7 +101,7 @@ int subcommand_check(const struct invocation *v, int most, struct fault *f)
 		return 0;
 	return fault_set(f, EXIT_USAGE, "usage",
 		most ? "-h shows what this command takes" : "this command takes options only",
-		"'%.200s' is one too many", v->argv[most]);
+		"'%.200s' is one argument too many", v->argv[most]);
 }
 
 int subcommand_run(const struct invocation *v, struct fault *f)
@@ -214,6 +214,8 @@ void subcommand_help(const struct program *p, const struct subcommand *command, 
 		fprintf(file, "\n%s\n", command->notes);
 	if (command->example)
 		fprintf(file, "\nExample: %s\n", command->example);
-	fprintf(file, "\nOptions of %s itself are taken too; %s --help lists them.\n", p->name,
-		p->name);
+	fprintf(file,
+		"\n"
+		"The global options of %s also apply; %s --help lists them.\n",
+		p->name, p->name);
 }

@@ -67,7 +67,7 @@ json_t *admin_ask_all(
 	json_object_del(all, "next");
 	if (next > 0)
 		fault_set(&a->console.fault, EXIT_FAILED, "protocol", NULL,
-			"dhtd answers %s with pages without end", method);
+			"dhtd's reply to %s has too many pages", method);
 	if (a->console.fault.status == 0)
 		return all;
 	json_decref(all);
@@ -152,7 +152,7 @@ int admin_ask_about_peer(const struct invocation *v, const char *method, admin_s
 	int status = admin_ask_and_show(
 		v, method, json_pack("{s:o}", "address", text_json(address)), show);
 	return admin_value_status(v->context, status, address, "the address of a server",
-		"IP, IPV4:PORT or [IPV6]:PORT");
+		"give IP, IPV4:PORT or [IPV6]:PORT");
 }
 
 int admin_read_hash(const struct invocation *v, char text[static ADMIN_HASH_MAX])
@@ -164,7 +164,7 @@ int admin_read_hash(const struct invocation *v, char text[static ADMIN_HASH_MAX]
 		return EXIT_USAGE;
 	if (dht_hash_parse(v->argv[0], &hash) != 0)
 		return fault_set(&a->console.fault, EXIT_USAGE, "notAHash",
-			"hexadecimal of 1 to 64 bytes, sha256:..., or a magnet link",
+			"give 1 to 64 bytes in hexadecimal, sha256:..., or a magnet link",
 			"'%.200s' is not a hash", v->argv[0]);
 	dht_hash_format(&hash, text);
 	return 0;

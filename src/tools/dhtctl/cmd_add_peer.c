@@ -13,12 +13,12 @@ static int show_added_peer(const struct invocation *v, json_t *reply)
 
 	if (strcmp(member, "dead") == 0)
 		console_note(&a->console,
-			"it is a member already, but dead: the server tries again to reach it");
+			"that server is a member already, but dead: dhtd tries again to reach it");
 	else if (*member)
-		console_note(&a->console, "it is a member already (%s)", member);
+		console_note(&a->console, "that server is a member already (%s)", member);
 	else
 		console_note(&a->console,
-			"the server asks it to join: dhtctl peers shows it once it has");
+			"dhtd asks that server to join: dhtctl peers lists it once it has joined");
 	return render_document(&a->console, json_incref(reply), EXIT_DONE);
 }
 
@@ -31,11 +31,11 @@ const struct subcommand cmd_add_peer = {
 	.name = "add-peer",
 	.operands = "ADDRESS",
 	.operands_max = SUBCOMMAND_OPERANDS,
-	.summary = "ask another server to join",
+	.summary = "ask another server to join this cluster",
 	.brief = "ask a server to join",
-	.notes = "ADDRESS is an IP address. Add a port if its listen.ports.peer differs from this\n"
-		 "server's. The server asks it for a while; dhtctl peers shows it once it has\n"
-		 "joined. Put servers that it should always ask into cluster.seeds.",
+	.notes = "ADDRESS is the other server's IP address. Add a port if its listen.ports.peer\n"
+		 "differs from this server's. dhtd retries for a while; dhtctl peers lists the\n"
+		 "other server once it has joined. To make that permanent, use cluster.seeds.",
 	.example = "dhtctl add-peer 192.0.2.12",
 	.run = add_peer_run,
 };

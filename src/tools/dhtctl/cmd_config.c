@@ -15,7 +15,7 @@ struct config_args {
 };
 
 static const struct opt options[] = {
-	{"changed", 0, OPT_FLAG, NULL, "only those that are not at their default",
+	{"changed", 0, OPT_FLAG, NULL, "only settings that differ from their default",
 		offsetof(struct config_args, changed), 0, 0, NULL},
 	{0},
 };
@@ -86,7 +86,7 @@ static int unknown_setting(struct admin *a, const json_t *settings, const char *
 	for (size_t i = 0; i < groups.count; i++)
 		names[n + i] = groups.names[i];
 	near = suggest_nearest(name, names, n + groups.count);
-	fault_set(f, EXIT_USAGE, "unknownSetting", "dhtctl config lists them",
+	fault_set(f, EXIT_USAGE, "unknownSetting", "dhtctl config lists the settings",
 		"'%.200s' is not a setting", name);
 	if (near)
 		fault_hint(f, "did you mean %s?", near);
@@ -145,7 +145,7 @@ static int show_settings(const struct invocation *v, json_t *reply)
 		if (is_wanted(json_array_get(settings, i), given, v->argc, v->argv))
 			json_array_append(wanted, json_array_get(settings, i));
 	if (status == 0 && given->changed && json_array_size(wanted) == 0)
-		console_note(&a->console, "everything is at its default");
+		console_note(&a->console, "all settings have their default values");
 	json_object_set_new(reply, "settings", wanted);
 	return status ? status
 	              : render_rows(
@@ -161,7 +161,7 @@ const struct subcommand cmd_config = {
 	.name = "config",
 	.operands = "[SETTING...]",
 	.operands_max = SUBCOMMAND_OPERANDS,
-	.summary = "the settings it runs with, and where each was written",
+	.summary = "show the settings in use, and the file that sets each",
 	.brief = "the settings in use",
 	.notes = "SETTING is one setting, such as records.ttl, or a group, such as records.\n"
 		 "CHANGES BY says whether a change takes a reload or a restart. 'not used' means\n"

@@ -19,7 +19,7 @@ struct drain_args {
 };
 
 static const struct opt options[] = {
-	{"timeout", 't', OPT_MS, "T", "how long to wait (10m); it goes on after that",
+	{"timeout", 't', OPT_MS, "T", "stop waiting after T (10m); the drain continues",
 		offsetof(struct drain_args, timeout_ms), 1, TIMEOUT_MAX_MS, NULL},
 	{0},
 };
@@ -62,8 +62,8 @@ static int set_drain_fault(struct admin *a, uint32_t timeout_ms, const struct le
 
 	duration_format(timeout_ms, span);
 	return fault_set(&a->console.fault, EXIT_NO_ANSWER, "notInTime",
-		"the drain goes on: dhtctl status shows how far, and at the others whether a disk "
-		"is full; dhtctl undrain ends it",
+		"the drain continues. Follow it with dhtctl status, check the other servers for a "
+	        "full disk, or cancel it with dhtctl undrain",
 		"after %s, other servers still lack %" PRIu64 " partitions", span,
 		left->owned + left->kept);
 }
@@ -112,11 +112,11 @@ static int drain_run(const struct invocation *v)
 const struct subcommand cmd_drain = {
 	.name = "drain",
 	.operands = "",
-	.summary = "hand over all that the server has to others, and own nothing",
-	.brief = "hand over everything",
+	.summary = "move all records of this server to the other servers",
+	.brief = "move all records away",
 	.notes = "The server still answers, and stays a member until you stop it. To end the\n"
 		 "drain, run 'dhtctl undrain' or restart the server.\n"
-		 "Exit status: 0 others have everything, 6 not in time, 4 not permitted.",
+		 "Exit status: 0 all records are moved, 6 timeout, 4 not permitted.",
 	.options = {options},
 	.args_size = sizeof(struct drain_args),
 	.defaults = &defaults,

@@ -10,9 +10,9 @@ static int show_dropped_peer(const struct invocation *v, json_t *reply)
 
 	console_note(&a->console, "%s",
 		json_is_true(json_object_get(reply, "forgotten"))
-			? "this server forgets it, and tells the others"
-			: "it is not dead, and stays if it answers now; otherwise it is forgotten "
-			  "in a few seconds");
+			? "the dead server is removed, and the other members are told"
+			: "that server is not dead yet: it is removed in a few seconds, unless it "
+	                  "answers");
 	return render_document(&a->console, json_incref(reply), EXIT_DONE);
 }
 
@@ -25,11 +25,11 @@ const struct subcommand cmd_drop_peer = {
 	.name = "drop-peer",
 	.operands = "ADDRESS",
 	.operands_max = SUBCOMMAND_OPERANDS,
-	.summary = "forget a server that is dead",
-	.brief = "forget a dead server",
+	.summary = "remove a dead server from the cluster",
+	.brief = "remove a dead server",
 	.notes = "ADDRESS is as dhtctl peers shows it. A server that still answers stays a\n"
 		 "member: stop it first.\n"
-		 "Exit status: 0 done, 5 it is not a member.",
+		 "Exit status: 0 done, 5 ADDRESS is not a member.",
 	.example = "dhtctl drop-peer 192.0.2.13",
 	.run = drop_peer_run,
 };

@@ -87,12 +87,12 @@ const struct subcommand cmd_explain = {
 	.name = "explain",
 	.operands = "HASH",
 	.operands_max = SUBCOMMAND_OPERANDS,
-	.summary = "who owns a hash, and what each owner has of it",
-	.brief = "where a hash is kept",
-	.notes = "HASH is hexadecimal, sha256:..., or a magnet link. The server asks\n"
-		 "the owners and the next servers in line. VERSION and TIME LEFT are the highest\n"
-		 "among the providers.\n"
-		 "Exit status: 0 somebody has it, 5 nobody, 7 not all have answered.",
+	.summary = "show which servers own a hash, and what each has stored for it",
+	.brief = "where a hash is stored",
+	.notes = "HASH is hexadecimal, sha256:..., or a magnet link. This server queries the\n"
+		 "hash's owners, and the servers that would replace them. VERSION and TIME LEFT\n"
+		 "are the highest among the providers.\n"
+		 "Exit status: 0 found, 5 no provider, 7 some servers did not answer.",
 	.example = "dhtctl explain da39a3ee5e6b4b0d3255bfef95601890afd80709",
 	.run = explain_run,
 };

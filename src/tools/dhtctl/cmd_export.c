@@ -17,7 +17,7 @@ struct export_args {
 };
 
 static const struct opt options[] = {
-	{"format", 0, OPT_CHOICE, "FORMAT", "ndjson (usual) or compact",
+	{"format", 0, OPT_CHOICE, "FORMAT", "ndjson (default) or compact",
 		offsetof(struct export_args, format), 0, 0, dump_formats},
 	{0},
 };
@@ -34,7 +34,7 @@ struct exporting {
 static int protocol_fault(struct fault *f)
 {
 	return fault_set(f, EXIT_FAILED, "protocol", "are dhtctl and dhtd of the same version?",
-		"dhtd's export cannot be understood");
+		"cannot parse the export that dhtd sent");
 }
 
 static void begin(struct exporting *x, const json_t *item)
@@ -148,7 +148,7 @@ static int to_output(struct exporting *x)
 
 	if (x->format == DUMP_COMPACT && isatty(fileno(c->out)))
 		return fault_set(&c->fault, EXIT_USAGE, "usage", "give a FILE",
-			"a compact export is nothing for a terminal");
+			"will not write a binary export to a terminal");
 	x->file = c->out;
 	if (receive(x, &c->fault) != 0)
 		return c->fault.status;
@@ -163,7 +163,7 @@ static int export_run(const struct invocation *v)
 	int status;
 
 	if (!x)
-		return fault_set(&a->console.fault, EXIT_FAILED, "memory", NULL, "no memory");
+		return fault_set(&a->console.fault, EXIT_FAILED, "memory", NULL, "out of memory");
 	x->admin = a;
 	x->format = given->format ? (enum dump_format)given->format : DUMP_NDJSON;
 	if (v->argc == 0 || strcmp(v->argv[0], "-") == 0)
@@ -178,9 +178,10 @@ const struct subcommand cmd_export = {
 	.name = "export",
 	.operands = "[FILE]",
 	.operands_max = 1,
-	.summary = "all records of this server, into a file",
+	.summary = "write all records of this server to a file",
 	.brief = "write all records",
-	.notes = "FILE is replaced only once everything is written. None or - is standard output.\n"
+	.notes = "FILE is replaced only once everything is written. Without FILE, or with -, the\n"
+		 "export goes to standard output.\n"
 		 "ndjson has a JSON object on each line; compact takes a quarter of the space.",
 	.options = {options},
 	.args_size = sizeof(struct export_args),

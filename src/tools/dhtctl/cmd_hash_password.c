@@ -17,7 +17,7 @@ struct hash_args {
 };
 
 static const struct opt options[] = {
-	{"password-file", 0, OPT_TEXT, "F", "the password is its first line",
+	{"password-file", 0, OPT_TEXT, "F", "read the password from the first line of F",
 		offsetof(struct hash_args, password_file), 0, 0, NULL},
 	{0},
 };
@@ -58,7 +58,7 @@ static int hash(struct admin *a, const char *password)
 					 crypto_pwhash_OPSLIMIT_INTERACTIVE,
 					 crypto_pwhash_MEMLIMIT_INTERACTIVE) != 0)
 		return fault_set(&a->console.fault, EXIT_FAILED, "memory", NULL,
-			"there are not the 64 MiB of memory that hashing takes");
+			"out of memory: hashing a password needs 64 MiB");
 	return render_event(&a->console, columns, json_pack("{s:s}", "passwordHash", text));
 }
 
@@ -70,7 +70,7 @@ static int hash_password_run(const struct invocation *v)
 
 	if (v->argc > 0) /* never printed: it may be a password */
 		return fault_set(&a->console.fault, EXIT_USAGE, "usage",
-			"a password is never an argument: others see those",
+			"other users could see a password in an argument; use --password-file",
 			"hash-password takes options only");
 	status = obtain(v->args, password, &a->console.fault);
 	if (status == 0)
@@ -83,8 +83,8 @@ const struct subcommand cmd_hash_password = {
 	.name = "hash-password",
 	.operands = "",
 	.operands_max = SUBCOMMAND_OPERANDS,
-	.summary = "make a password's hash for dht.conf",
-	.brief = "make a password's hash",
+	.summary = "hash a password for use in dht.conf",
+	.brief = "hash a password",
 	.notes = "Asks twice on a terminal, else reads the first line of standard input. Prints\n"
 		 "the password's Argon2id hash, for `password` in dht.conf. Needs no server.",
 	.options = {options},

@@ -21,11 +21,11 @@ struct import_args {
 };
 
 static const struct opt options[] = {
-	{"format", 0, OPT_CHOICE, "FORMAT", "ndjson or compact (what the file is)",
+	{"format", 0, OPT_CHOICE, "FORMAT", "ndjson or compact (default: detect it)",
 		offsetof(struct import_args, format), 0, 0, dump_formats},
-	{"partial", 'p', OPT_FLAG, NULL, "part of an export, or written by hand",
+	{"partial", 'p', OPT_FLAG, NULL, "accept an incomplete or hand-written export",
 		offsetof(struct import_args, partial), 0, 0, NULL},
-	{"force", 0, OPT_FLAG, NULL, "bring back what was withdrawn later",
+	{"force", 0, OPT_FLAG, NULL, "also restore records withdrawn since the export",
 		offsetof(struct import_args, force), 0, 0, NULL},
 	{0},
 };
@@ -139,7 +139,7 @@ static int send_all(struct importing *m)
 	merged = sum_of(m->counts) - reply_number(m->counts, "keptOut") +
 	         sum_of(json_object_get(m->counts, "refused"));
 	if (f->status != 0 && merged > 0)
-		fault_hint(f, "%llu of %llu records are merged; once more does no harm",
+		fault_hint(f, "%llu of %llu records were merged; it is safe to repeat the import",
 			(unsigned long long)merged, (unsigned long long)m->spool.records);
 	return f->status;
 }
@@ -173,8 +173,8 @@ static int show_imported_records(struct importing *m)
 	status = render_sheet(c, columns, json_incref(m->counts), status);
 	if (kept_out > 0)
 		console_note(c,
-			"%llu of the records were withdrawn later, and stay so: --force "
-			"brings them back",
+			"%llu of the records were withdrawn after the export, and stay withdrawn: "
+		        "--force restores them",
 			(unsigned long long)kept_out);
 	return status;
 }
@@ -207,7 +207,7 @@ static int import_run(const struct invocation *v)
 	varlink_close(&a->varlink);
 	m = calloc(1, sizeof(*m));
 	if (!m)
-		return fault_set(&a->console.fault, EXIT_FAILED, "memory", NULL, "no memory");
+		return fault_set(&a->console.fault, EXIT_FAILED, "memory", NULL, "out of memory");
 	m->admin = a;
 	m->force = given->force;
 	m->counts = json_pack("{s:i, s:i, s:i, s:i, s:i, s:i, s:i, s:{s:i, s:i, s:i, s:i}}",
@@ -223,14 +223,14 @@ const struct subcommand cmd_import = {
 	.name = "import",
 	.operands = "[FILE]",
 	.operands_max = 1,
-	.summary = "merge the records of an export",
+	.summary = "merge the records of an export into this server",
 	.brief = "merge an export",
-	.notes = "Checks all of FILE first (none or -: standard input), and changes nothing if it\n"
-		 "has a fault. Of two copies of a record the newer one stays. What was withdrawn\n"
-		 "after the export stays withdrawn, unless you give --force.\n"
+	.notes = "Without FILE, or with -, reads standard input. Validates all input first, and\n"
+		 "changes nothing if it has an error. Of two copies of a record the newer wins.\n"
+		 "Records withdrawn after the export stay withdrawn, unless you give --force.\n"
 		 "With --partial the first or last line may be missing, and the last one may be\n"
 		 "cut off or not match the records.\n"
-		 "Exit status: 0, or 7 when the server refused some.",
+		 "Exit status: 0, or 7 if the server refused some records.",
 	.options = {options},
 	.args_size = sizeof(struct import_args),
 	.example = "dhtctl import records.dump",

@@ -18,8 +18,8 @@ const struct subcommand cmd_init = {
 	.operands = "NETWORK",
 	.operands_max = 1,
 	.summary = "make this machine the first server of a cluster",
-	.brief = "begin a cluster",
-	.notes = "NETWORK is the one that the cluster's machines are in. Writes a key and the\n"
+	.brief = "create a cluster",
+	.notes = "NETWORK is the subnet of the cluster's machines. Writes a key and the\n"
 		 "settings, restarts the services, and prints the command for the other machines.\n"
 		 "A second run changes nothing, and a failure leaves the machine as it was.",
 	.example = "dhtctl init 192.0.2.0/24 --share /srv/models",

@@ -19,7 +19,7 @@ static int parse_token(const char *text, struct token *out, struct fault *f)
 
 	if (err == DHT_EMALFORMED)
 		return fault_set(f, EXIT_USAGE, "badToken", HINT,
-			"that is not a token, which begins with '" TOKEN_PREFIX "'");
+			"that is not a token, because it does not begin with '" TOKEN_PREFIX "'");
 	if (err)
 		return fault_set(
 			f, EXIT_USAGE, "badToken", HINT, "the token is mistyped or cut short");

@@ -46,11 +46,11 @@ static int keygen_run(const struct invocation *v)
 const struct subcommand cmd_keygen = {
 	.name = "keygen",
 	.operands = "",
-	.summary = "make a key for a cluster",
-	.brief = "make a cluster's key",
-	.notes = "Prints the file that cluster.key_file names: a comment with the key's id, and\n"
-		 "the key. All servers of a cluster get the same. Needs no server. Others must\n"
-		 "not be able to read the file.",
+	.summary = "generate a key for a cluster",
+	.brief = "generate a cluster key",
+	.notes = "Prints the content for cluster.key_file: a comment with the key's id, and the\n"
+		 "key. Give all servers of a cluster the same key. Other users must not be able\n"
+		 "to read the file. Needs no server.",
 	.example = "(umask 077; dhtctl keygen > cluster.key)",
 	.run = keygen_run,
 };

@@ -22,7 +22,7 @@ struct keys_args {
 };
 
 static const struct opt options[] = {
-	{"key-file", 'f', OPT_TEXT, "F", "add: file with the new key (standard input)",
+	{"key-file", 'f', OPT_TEXT, "F", "for add: read the key from F, not standard input",
 		offsetof(struct keys_args, key_file), 0, 0, NULL},
 	{0},
 };
@@ -57,13 +57,14 @@ static const struct action {
 } actions[] = {
 	{"list", 0, 0, CONTROL "ListKeys", ""},
 	{"add", 0, 0, CONTROL "AddKey",
-		"Put the new key into it, behind the others, before the next restart, or this "
-		"server is cut off when the others use it"},
+		"Add the new key at the end of the key file before the next restart, or this "
+                "server is cut off when the others use the key"},
 	{"use", 1, 1, CONTROL "UseKey",
-		"Put the new key into it, as its first line, before the next restart, or this "
-		"server is cut off"},
+		"Make the new key the first line of the key file before the next restart, or this "
+                "server is cut off"},
 	{"remove", 1, 1, CONTROL "RemoveKey",
-		"Take the old key out of it before the next restart, or this server uses it again"},
+		"Remove the old key from the key file before the next restart, or this server uses "
+                "it again"},
 	{"save", 0, 1, NULL, NULL},
 };
 
@@ -85,7 +86,8 @@ static void warn(const struct invocation *v, const json_t *reply)
 	console_note(&a->console, "NOT SAVED: %s. %s.", reply_text(reply, "problem"),
 		find_action(v)->cure);
 	if (geteuid() != 0)
-		console_note(&a->console, "root can let dhtctl do that: dhtctl%s%s keys save",
+		console_note(&a->console,
+			"to update the key file, run as root: dhtctl%s%s keys save",
 			socket ? " -s " : "", socket ? socket : "");
 }
 
@@ -154,8 +156,8 @@ static json_t *read_id(const char *id, struct fault *f)
 
 	if (strlen(id) == 2 && hex_decode(id, 2, &byte, 1) == 1)
 		return json_pack("{s:s}", "id", id);
-	fault_set(
-		f, EXIT_USAGE, "usage", "dhtctl keys lists them", "'%.60s' is not a key's id", id);
+	fault_set(f, EXIT_USAGE, "usage", "dhtctl keys lists the ids", "'%.60s' is not a key's id",
+		id);
 	return NULL;
 }
 
@@ -181,16 +183,16 @@ static int keys_run(const struct invocation *v)
 	json_t *parameters = NULL;
 
 	if (!action)
-		return fault_set(f, EXIT_USAGE, "usage", "list, add, use ID, remove ID or save",
+		return fault_set(f, EXIT_USAGE, "usage",
+			"give list, add, use ID, remove ID or save",
 			"'%.20s' is not an action of keys", v->argv[0]);
 	if (adds && operand)
-		return fault_set(f, EXIT_USAGE, "usage",
-			"it comes from --key-file or standard input",
-			"a key cannot be an argument, because other users see those");
+		return fault_set(f, EXIT_USAGE, "usage", "use --key-file or standard input",
+			"a key cannot be an argument, because other users could see it");
 	if (subcommand_check(v, action->most + 1, f) != 0)
 		return f->status;
 	if (action->least > 0 && !operand)
-		return fault_set(f, EXIT_USAGE, "usage", "dhtctl keys lists them",
+		return fault_set(f, EXIT_USAGE, "usage", "dhtctl keys lists the ids",
 			"keys %s takes the id of a key", action->name);
 	if (given->key_file && !adds)
 		return fault_set(
@@ -208,14 +210,14 @@ const struct subcommand cmd_keys = {
 	.name = "keys",
 	.operands = "[list | add | use ID | remove ID | save [FILE]]",
 	.operands_max = SUBCOMMAND_OPERANDS,
-	.summary = "the cluster's keys: on how many members each is held; or change them",
+	.summary = "list or change the cluster's encryption keys",
 	.brief = "the cluster's keys",
 	.notes = "Each change affects this server only. To replace a key, add the new one on all\n"
 		 "servers, then use it on all, then remove the old one on all. A step that comes\n"
 		 "too early is refused.\n"
-		 "Changes are also written to the file of cluster.key_file. If the server may not\n"
-		 "write there, dhtctl does, when root runs it; save does only that.\n"
-		 "A key cannot be an argument, because other users see those.",
+		 "Changes are also written to the file of cluster.key_file. If dhtd may not write\n"
+		 "that file, dhtctl writes it when run as root. 'save' only writes the file.\n"
+		 "A key cannot be an argument, because other users could see it.",
 	.options = {options},
 	.args_size = sizeof(struct keys_args),
 	.example = "dhtctl keys add --key-file new.key",

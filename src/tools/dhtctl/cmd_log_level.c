@@ -41,8 +41,8 @@ const struct subcommand cmd_log_level = {
 	.name = "log-level",
 	.operands = "[LEVEL]",
 	.operands_max = 1,
-	.summary = "show or change how much it logs",
-	.brief = "how much is logged",
+	.summary = "show or change the server's log level",
+	.brief = "the log level",
 	.notes = "LEVEL is error, warning, notice, info or debug. It holds until the next start,\n"
 		 "or a reload that changes log.level.",
 	.example = "dhtctl log-level debug",

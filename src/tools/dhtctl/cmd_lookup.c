@@ -33,10 +33,10 @@ const struct subcommand cmd_lookup = {
 	.name = "lookup",
 	.operands = "HASH",
 	.operands_max = SUBCOMMAND_OPERANDS,
-	.summary = "who has a hash, as this server knows",
+	.summary = "show a hash's providers from this server's own records",
 	.brief = "who has a hash",
 	.notes = "HASH is hexadecimal, sha256:..., or a magnet link.\n"
-		 "Exit status: 0 somebody has it, 5 nobody.",
+		 "Exit status: 0 found, 5 no provider.",
 	.example = "dhtctl lookup da39a3ee5e6b4b0d3255bfef95601890afd80709",
 	.run = lookup_run,
 };

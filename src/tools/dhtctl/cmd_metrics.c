@@ -23,8 +23,8 @@ static int metrics_run(const struct invocation *v)
 const struct subcommand cmd_metrics = {
 	.name = "metrics",
 	.operands = "",
-	.summary = "counters and state as Prometheus reads them",
-	.brief = "for Prometheus",
+	.summary = "print the metrics in Prometheus's text format",
+	.brief = "Prometheus metrics",
 	.notes = "The text is that of http://ADDRESS/metrics, where ADDRESS is metrics.listen in\n"
 		 "dht.conf. The server need not listen there for this command.",
 	.example = "dhtctl metrics | grep records",

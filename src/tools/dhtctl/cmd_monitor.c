@@ -12,9 +12,9 @@ struct monitor_args {
 };
 
 static const struct opt options[] = {
-	{"level", 'l', OPT_TEXT, "L", "error, warning, notice, info (usual) or debug",
+	{"level", 'l', OPT_TEXT, "L", "error, warning, notice, info (default) or debug",
 		offsetof(struct monitor_args, level), 0, 0, NULL},
-	{"count", 'n', OPT_NUMBER, "N", "so many lines (until interrupted)",
+	{"count", 'n', OPT_NUMBER, "N", "stop after N lines (default: never)",
 		offsetof(struct monitor_args, count), 1, UINT32_MAX, NULL},
 	{0},
 };
@@ -28,7 +28,7 @@ static int show_entry(struct admin *a, const json_t *item)
 	uint64_t lost = reply_number(item, "lost");
 
 	if (lost > 0)
-		console_note(&a->console, "%lu lines are left out here", (unsigned long)lost);
+		console_note(&a->console, "%lu log lines were dropped here", (unsigned long)lost);
 	return render_event(&a->console, columns,
 		json_pack("{s:O?, s:O?, s:O?, s:O?, s:O?, s:O?, s:I}", "sequence",
 			json_object_get(entry, "sequence"), "time", json_object_get(entry, "time"),
@@ -77,7 +77,7 @@ static int monitor_run(const struct invocation *v)
 const struct subcommand cmd_monitor = {
 	.name = "monitor",
 	.operands = "",
-	.summary = "the log as it comes",
+	.summary = "follow the log",
 	.notes = "Shows lines of --level and above, also those that the server's own level\n"
 		 "leaves out of the journal. It ends with status 0 when interrupted.",
 	.options = {options},

@@ -15,7 +15,7 @@ struct partitions_args {
 };
 
 static const struct opt options[] = {
-	{"list", 'l', OPT_FLAG, NULL, "all partitions, a line each",
+	{"list", 'l', OPT_FLAG, NULL, "list every partition, one per line",
 		offsetof(struct partitions_args, list), 0, 0, NULL},
 	{0},
 };
@@ -108,7 +108,7 @@ static int partitions_run(const struct invocation *v)
 const struct subcommand cmd_partitions = {
 	.name = "partitions",
 	.operands = "",
-	.summary = "which server owns how many of the cluster's partitions",
+	.summary = "show how many of the cluster's partitions each server owns",
 	.brief = "which server owns what",
 	.notes = "HAS counts the partitions of the server that you ask: complete ones, partial\n"
 		 "ones that it is still copying from others, and ones that it does not own but\n"

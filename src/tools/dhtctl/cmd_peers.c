@@ -123,7 +123,7 @@ static void note_silent_seed(const struct console *c, const json_t *seed)
 	char span[TEXT_DURATION_MAX];
 
 	text_duration(reply_number(seed, "silentSeconds"), span);
-	console_note(c, "seed %s has not answered for %s (does it run, with the same key?)",
+	console_note(c, "seed %s has not answered for %s (is it running, with the same key?)",
 		json_string_value(at), span);
 	json_decref(at);
 }
@@ -158,7 +158,7 @@ static int peers_run(const struct invocation *v)
 const struct subcommand cmd_peers = {
 	.name = "peers",
 	.operands = "",
-	.summary = "the other servers of the cluster",
+	.summary = "list the other servers of the cluster",
 	.brief = "the other servers",
 	.notes = "The list leaves out the server that you ask. CLOCK says how far another's clock\n"
 		 "is ahead (+) or behind (-). Notes below the list name links on which a firewall\n"

@@ -11,9 +11,9 @@ struct reload_args {
 };
 
 static const struct opt options[] = {
-	{"dry-run", 0, OPT_FLAG, NULL, "only say what would come of it",
+	{"dry-run", 0, OPT_FLAG, NULL, "only show what would change",
 		offsetof(struct reload_args, dry_run), 0, 0, NULL},
-	{"quiet", 'q', OPT_FLAG, NULL, "print nothing: the exit status tells",
+	{"quiet", 'q', OPT_FLAG, NULL, "print nothing, only set the exit status",
 		offsetof(struct reload_args, quiet), 0, 0, NULL},
 	{0},
 };
@@ -46,7 +46,7 @@ static int reject(struct admin *a, const json_t *faults)
 	for (size_t i = 0; i < json_array_size(faults); i++)
 		show_fault(&a->console, json_array_get(faults, i));
 	return fault_set(&a->console.fault, EXIT_BAD_CONFIG, "rejected",
-		"fix it and reload again; dhtd --check looks without a server",
+		"fix it and reload again; dhtd --check validates it without a server",
 		"the configuration is rejected, nothing has changed");
 }
 
@@ -102,7 +102,7 @@ static int reload_run(const struct invocation *v)
 
 	/* Without its parameters, a dry run would become a real reload. */
 	if (!parameters)
-		return fault_set(&a->console.fault, EXIT_FAILED, "memory", NULL, "no memory");
+		return fault_set(&a->console.fault, EXIT_FAILED, "memory", NULL, "out of memory");
 	status = admin_ask_and_show(v, CONTROL "Reload", parameters, show_reload);
 	/* With --quiet only mistakes in the command line are printed, as the daemon's log does not
 	 * have those. */
@@ -114,10 +114,10 @@ static int reload_run(const struct invocation *v)
 const struct subcommand cmd_reload = {
 	.name = "reload",
 	.operands = "",
-	.summary = "read the configuration again",
-	.brief = "read settings again",
-	.notes = "If a file has a fault, nothing changes. If some members lack the cluster's new\n"
-		 "keys, the server uses them all the same, and a warning names these members.\n"
+	.summary = "make the server reload its configuration",
+	.brief = "reload the settings",
+	.notes = "If a file has an error, nothing changes. If some members lack the cluster's new\n"
+		 "keys, the server uses the keys anyway, and a warning names these members.\n"
 		 "Exit status: 0 done, even if some settings wait for a restart (they are named);\n"
 		 "78 rejected; 4 not permitted.",
 	.options = {options},

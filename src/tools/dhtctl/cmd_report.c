@@ -20,7 +20,7 @@ struct report_args {
 };
 
 static const struct opt options[] = {
-	{"file", 'f', OPT_TEXT, "FILE", "a new file (dht-report-DATE.tar.gz), or -",
+	{"file", 'f', OPT_TEXT, "FILE", "file to create (dht-report-DATE.tar.gz), or -",
 		offsetof(struct report_args, file), 0, 0, NULL},
 	{0},
 };
@@ -179,7 +179,8 @@ static void tell_contents(struct making *m)
 	console_line(&c, "It contains addresses, but no passwords or keys.");
 	tell_missing(&c, m->missing);
 	if (m->denied)
-		console_note(&c, "run it as root or as a member of group _dht for a whole report");
+		console_note(
+			&c, "run it as root or as a member of group _dht for a complete report");
 }
 
 static int show_report(struct making *m)
@@ -220,8 +221,8 @@ static int report_run(const struct invocation *v)
 	bool piped = given->file && strcmp(given->file, "-") == 0;
 
 	if (piped && isatty(STDOUT_FILENO))
-		return fault_set(&a->console.fault, EXIT_USAGE, "usage", "give --file a name",
-			"an archive is nothing for a terminal");
+		return fault_set(&a->console.fault, EXIT_USAGE, "usage",
+			"give a file name with --file", "will not write an archive to a terminal");
 	admin_catch_interrupt(a);
 	return make(a, given->file);
 }
@@ -229,11 +230,11 @@ static int report_run(const struct invocation *v)
 const struct subcommand cmd_report = {
 	.name = "report",
 	.operands = "",
-	.summary = "an archive for a bug report, without secrets",
-	.brief = "for a bug report",
+	.summary = "create an archive for a bug report, without secrets",
+	.brief = "data for a bug report",
 	.notes = "Holds the status, counters, peers, settings and newest log lines, versions, and\n"
 		 "what systemctl says. Nothing is overwritten; FILE - is standard output.\n"
-		 "Exit status: 0, or 7 when something is missing as the server does not answer.",
+		 "Exit status: 0, or 7 if parts are missing because the server did not answer.",
 	.options = {options},
 	.args_size = sizeof(struct report_args),
 	.example = "dhtctl report --file report.tar.gz",

@@ -31,7 +31,7 @@ static bool has_gone(struct admin *a, pid_t process)
 static int still_there(struct admin *a)
 {
 	return fault_set(&a->console.fault, EXIT_NO_ANSWER, "stillThere", "systemctl status dht",
-		"dhtd at %s is still there after 10s", a->varlink.path);
+		"dhtd at %s is still running after 10s", a->varlink.path);
 }
 
 /* Waits for the daemon to exit. It closes the connection shortly before its process ends. */
@@ -71,10 +71,10 @@ static int shutdown_run(const struct invocation *v)
 const struct subcommand cmd_shutdown = {
 	.name = "shutdown",
 	.operands = "",
-	.summary = "stop the server, and wait until it has gone",
+	.summary = "stop the server, and wait until it has exited",
 	.brief = "stop the server",
 	.notes = "The unit then stays stopped until 'systemctl start dht'.\n"
-		 "Exit status: 0 it has gone, 6 it is still there after 10 s, 4 not permitted.",
+		 "Exit status: 0 stopped, 6 still running after 10 s, 4 not permitted.",
 	.example = "dhtctl shutdown && systemctl start dht",
 	.run = shutdown_run,
 };

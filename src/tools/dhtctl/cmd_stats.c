@@ -21,13 +21,13 @@ struct stats_args {
 };
 
 static const struct opt options[] = {
-	{"all", 'a', OPT_FLAG, NULL, "also what is 0", offsetof(struct stats_args, all), 0, 0,
-		NULL},
-	{"watch", 'w', OPT_FLAG, NULL, "go on, a line of rates at a time",
+	{"all", 'a', OPT_FLAG, NULL, "also show counters that are 0",
+		offsetof(struct stats_args, all), 0, 0, NULL},
+	{"watch", 'w', OPT_FLAG, NULL, "print a line of rates at each interval",
 		offsetof(struct stats_args, watch), 0, 0, NULL},
-	{"interval", 'i', OPT_MS, "T", "of --watch (1s)", offsetof(struct stats_args, interval_ms),
-		INTERVAL_MIN_MS, INTERVAL_MAX_MS, NULL},
-	{"count", 'n', OPT_NUMBER, "N", "of --watch: so many lines (until interrupted)",
+	{"interval", 'i', OPT_MS, "T", "with --watch: time between lines (1s)",
+		offsetof(struct stats_args, interval_ms), INTERVAL_MIN_MS, INTERVAL_MAX_MS, NULL},
+	{"count", 'n', OPT_NUMBER, "N", "with --watch: stop after N lines",
 		offsetof(struct stats_args, count), 1, UINT32_MAX, NULL},
 	{0},
 };
@@ -145,10 +145,10 @@ static int stats_run(const struct invocation *v)
 const struct subcommand cmd_stats = {
 	.name = "stats",
 	.operands = "",
-	.summary = "what was counted since the start, or rates with --watch",
+	.summary = "show the counters since the server's start, or rates with --watch",
 	.brief = "counters, or rates",
 	.notes = "Counters are never reset. -o json shows those that are 0 too; with --watch it\n"
-		 "prints a document on a line each time. An interrupt ends --watch with status 0.",
+		 "prints one JSON object per interval. An interrupt ends --watch with status 0.",
 	.options = {options},
 	.args_size = sizeof(struct stats_args),
 	.example = "dhtctl stats --watch --interval 5s",

@@ -183,7 +183,7 @@ static int status_run(const struct invocation *v)
 const struct subcommand cmd_status = {
 	.name = "status",
 	.operands = "",
-	.summary = "how the server is",
+	.summary = "the server's health",
 	.notes = "Exit status: 0 healthy, 8 degraded (the reasons are shown), 3 not running,\n"
 		 "4 not permitted, 6 no answer.",
 	.example = "dhtctl status -o json",

@@ -38,8 +38,8 @@ const struct subcommand cmd_token = {
 	.operands_max = 1,
 	.summary = "print the token with which other machines join",
 	.brief = "the token for join",
-	.notes = "The token holds the cluster's key: keep it secret. NETWORK is the one that the\n"
-		 "new machine is in, if that is not this server's own.",
+	.notes = "The token holds the cluster's key: keep it secret. NETWORK is the subnet of\n"
+		 "the new machine, if that differs from this server's.",
 	.example = "dhtctl token | ssh root@192.0.2.12 dhtctl join",
 	.run = token_run,
 };

@@ -11,7 +11,7 @@ static int show_undrained(const struct invocation *v, json_t *reply)
 	console_note(&a->console, "%s",
 		json_is_false(json_object_get(reply, "changed"))
 			? "the server is not being drained: nothing has changed"
-			: "the server gets its share again: dhtctl status shows how far");
+			: "the server takes its partitions back: dhtctl status shows the progress");
 	return render_document(&a->console, json_incref(reply), EXIT_DONE);
 }
 
@@ -23,8 +23,8 @@ static int undrain_run(const struct invocation *v)
 const struct subcommand cmd_undrain = {
 	.name = "undrain",
 	.operands = "",
-	.summary = "let the server own its share again, after a drain",
-	.brief = "own a share again",
+	.summary = "cancel a drain, so that the server owns partitions again",
+	.brief = "cancel a drain",
 	.example = "dhtctl undrain && dhtctl wait --healthy",
 	.run = undrain_run,
 };

@@ -24,11 +24,11 @@ struct wait_args {
 };
 
 static const struct opt options[] = {
-	{"members", 'm', OPT_NUMBER, "N", "servers of the cluster, this one too (1)",
+	{"members", 'm', OPT_NUMBER, "N", "wait for N servers, including this one (1)",
 		offsetof(struct wait_args, members), 1, MEMBERS_MAX, NULL},
-	{"healthy", 0, OPT_FLAG, NULL, "until it is safe to stop the next server",
+	{"healthy", 0, OPT_FLAG, NULL, "wait until it is safe to stop the next server",
 		offsetof(struct wait_args, healthy), 0, 0, NULL},
-	{"timeout", 't', OPT_MS, "T", "give up after so long (30s, for a cluster 10m)",
+	{"timeout", 't', OPT_MS, "T", "give up after T (30s, for a cluster 10m)",
 		offsetof(struct wait_args, timeout_ms), 1, TIMEOUT_MAX_MS, NULL},
 	{0},
 };
@@ -65,7 +65,7 @@ static int check_server(
 	int result = 0;
 	if (*found < wanted->members)
 		result = fault_set(why, EXIT_NO_ANSWER, "tooFew",
-			"dhtctl status and peers say more", "%lu of %u members are there",
+			"see dhtctl status and dhtctl peers", "%lu of %u members are there",
 			(unsigned long)*found, wanted->members);
 	else if (wanted->healthy)
 		result = check_health(status, why);
@@ -169,9 +169,9 @@ static int wait_run(const struct invocation *v)
 const struct subcommand cmd_wait = {
 	.name = "wait",
 	.operands = "",
-	.summary = "wait until the server is there, with its cluster",
-	.brief = "until it is there",
-	.notes = "Exit status: 0 it is there, 6 not in time (the last reason is shown),\n"
+	.summary = "wait until the server answers, has enough members, or is healthy",
+	.brief = "wait until it is up",
+	.notes = "Exit status: 0 ready, 6 timeout (the last reason is shown),\n"
 		 "4 not permitted.",
 	.options = {options},
 	.args_size = sizeof(struct wait_args),

@@ -109,11 +109,12 @@ int dump_check(const struct dump_reader *r, const struct dump_sum *said, const c
 	if (r->partial)
 		return 0;
 	if (said->records != r->sum.records)
-		return fault_set(f, EXIT_FAILED, "count", "--partial takes it as it is",
-			"%s: it says that there are %llu records, and there are %llu", place,
+		return fault_set(f, EXIT_FAILED, "count", "use --partial to import it anyway",
+			"%s: the export should have %llu records, but has %llu", place,
 			(unsigned long long)said->records, (unsigned long long)r->sum.records);
 	if (said->digest != r->sum.digest)
-		return fault_set(f, EXIT_FAILED, "digest", "--partial takes it as it is",
-			"%s: its digest is not that of the records: something was changed", place);
+		return fault_set(f, EXIT_FAILED, "digest", "use --partial to import it anyway",
+			"%s: the digest does not match the records, so the export was changed",
+			place);
 	return 0;
 }

@@ -82,12 +82,12 @@ static int fault_at(const struct dump_reader *r, uint64_t offset, const char *co
 static int ends_here(struct dump_reader *r, struct fault *f)
 {
 	if (ferror(r->file))
-		return fault_at(r, r->offset, "system", "it cannot be read", f);
+		return fault_at(r, r->offset, "system", "the file cannot be read", f);
 	if (r->partial && r->page_at > 0) {
 		r->ended = true;
 		return -1;
 	}
-	return fault_at(r, r->offset, "cutShort", "it ends here: it was cut short", f);
+	return fault_at(r, r->offset, "cutShort", "the export is cut short here", f);
 }
 
 /* Reads exactly len bytes. Returns 0, or -1 through ends_here(). */
@@ -127,7 +127,7 @@ static int read_head(struct dump_reader *r, struct fault *f)
 		return -1;
 	r->head.time_ms = load_be64(start + MAGIC_LEN);
 	if (load_be64(check) != keyed_hash64(head_key, bytes, writer_used(&seen)))
-		return fault_at(r, 0, "malformed", "its head was changed", f);
+		return fault_at(r, 0, "malformed", "the header is corrupt", f);
 	return 0;
 }
 
@@ -149,7 +149,8 @@ static int read_tail(struct dump_reader *r, struct fault *f)
 	if (dump_check(r, &said, place, f) != 0)
 		return -1;
 	if (getc(r->file) != EOF)
-		return fault_at(r, r->offset, "malformed", "more data follows its end", f);
+		return fault_at(
+			r, r->offset, "malformed", "more data follows the end of the export", f);
 	r->ended = true;
 	return 0;
 }
@@ -162,14 +163,14 @@ static int read_page(struct dump_reader *r, struct fault *f)
 	r->page_at = r->offset;
 	int len = pages_next(r->file, page, &r->offset);
 	if (len == DHT_EMALFORMED)
-		return fault_at(r, r->page_at, "malformed", "no page is so long", f);
+		return fault_at(r, r->page_at, "malformed", "the page's length is invalid", f);
 	if (len < 0)
 		return ends_here(r, f);
 	if (len == 0)
 		return read_tail(r, f);
 	if (saved_open(&r->page, (struct span){page, (size_t)len}) != 0 ||
 		r->page.kind != SAVED_EXPORT)
-		return fault_at(r, r->page_at, "malformed", "this page was changed", f);
+		return fault_at(r, r->page_at, "malformed", "this page is corrupt", f);
 	return 1;
 }
 
@@ -186,7 +187,7 @@ int dump_compact_next(struct dump_reader *r, struct table_item *item, struct fau
 		}
 		if (owes || reader_left(&r->page.r) > 0 || r->page.r.failed)
 			return fault_at(
-				r, r->page_at, "malformed", "this page has no such records", f);
+				r, r->page_at, "malformed", "this page has invalid records", f);
 		int more = read_page(r, f);
 		if (more < 0 && !r->ended)
 			return -1;

@@ -176,7 +176,7 @@ static int read_mark(struct dump_reader *r, struct fault *f)
 	if (r->len > 0 && r->text[0] == '"')
 		return fault_at(r, 0, "malformed",
 			"import the file as it was exported, or edit it as text",
-			"a spreadsheet has put quotes around it", f);
+			"the line is in quotes, as a spreadsheet writes it", f);
 	return 0;
 }
 
@@ -193,7 +193,7 @@ static int read_line(struct dump_reader *r, struct fault *f)
 		r->text[r->len++] = (char)c;
 	}
 	if (ferror(r->file))
-		return fault_at(r, 0, "system", NULL, "it cannot be read", f);
+		return fault_at(r, 0, "system", NULL, "the file cannot be read", f);
 	if (r->line == 1 && read_mark(r, f) != 0)
 		return -1;
 	return r->len > 0 || c != EOF;
@@ -225,7 +225,7 @@ static int read_object(struct dump_reader *r, json_t **object, struct fault *f)
 	if (json_is_object(*object))
 		return 1;
 	json_decref(*object);
-	return fault_at(r, 1, "malformed", NULL, "it is not a JSON object", f);
+	return fault_at(r, 1, "malformed", NULL, "the line is not a JSON object", f);
 }
 
 /* ---- Head and tail ---- */
@@ -236,9 +236,9 @@ static int read_head(struct dump_reader *r, const json_t *line, struct fault *f)
 	const char *time = json_string_value(json_object_get(line, "time"));
 
 	if (!format || strcmp(format, "dht") != 0)
-		return fault_of(r, "format", "its format is not \"dht\"", f);
+		return fault_of(r, "format", "the export's format is not \"dht\"", f);
 	if (json_integer_value(json_object_get(line, "version")) != DUMP_VERSION)
-		return fault_of(r, "version", "its version is not 1", f);
+		return fault_of(r, "version", "the export's version is not 1", f);
 	if (!time || dump_time_parse(time, &r->head.time_ms) != 0)
 		return fault_of(r, "time", "time is not a date and time of RFC 3339", f);
 	return 0;
@@ -329,7 +329,9 @@ static int read_version(
 		return fault_of(r, "version", "version does not have 16 hexadecimal digits", f);
 	if ((record->version & 1) != json_is_true(withdrawn))
 		return fault_of(r, "version",
-			"version and withdrawn contradict each other: its last bit says so", f);
+			"version and withdrawn contradict each other: only a withdrawn record has "
+		        "an odd version",
+			f);
 	return 0;
 }
 
@@ -347,8 +349,8 @@ static int read_record(
 
 /* ---- The whole file ---- */
 
-#define CUT_SHORT "it ends here, without its last line: it was cut short"
-#define NO_HEAD   "its first line does not say what it is: {\"format\": \"dht\", \"version\": 1, …}"
+#define CUT_SHORT "the export is cut short: its last line is missing"
+#define NO_HEAD   "the first line is not the header {\"format\": \"dht\", \"version\": 1, …}"
 
 /* Reads the header. If the first line is not a header, it is parsed again as a record. */
 int dump_ndjson_open(struct dump_reader *r, struct fault *f)
@@ -362,9 +364,9 @@ int dump_ndjson_open(struct dump_reader *r, struct fault *f)
 	if (is_head)
 		err = read_head(r, line, f);
 	else
-		err = r->partial
-		              ? 0
-		              : fault_at(r, 1, "format", "--partial takes it as it is", NO_HEAD, f);
+		err = r->partial ? 0
+		                 : fault_at(r, 1, "format", "use --partial to import it anyway",
+					   NO_HEAD, f);
 	json_decref(line);
 	r->again = found == 1 && !is_head;
 	r->ended = found == 0;
@@ -377,7 +379,7 @@ static int read_again(struct dump_reader *r, json_t **line, struct fault *f)
 		return read_object(r, line, f);
 	r->again = false;
 	*line = json_loadb(r->text, r->len, 0, NULL);
-	return *line ? 1 : fault_at(r, 1, "memory", NULL, "no memory", f);
+	return *line ? 1 : fault_at(r, 1, "memory", NULL, "out of memory", f);
 }
 
 /* Parses a line after the header. Returns 1 for a record, 0 for the trailer, or -1 with f set. */
@@ -397,7 +399,7 @@ static int expect_end(struct dump_reader *r, struct fault *f)
 	if (found <= 0)
 		return found;
 	json_decref(line);
-	return fault_at(r, 1, "malformed", NULL, "more data follows its end", f);
+	return fault_at(r, 1, "malformed", NULL, "more data follows the end of the export", f);
 }
 
 int dump_ndjson_next(struct dump_reader *r, struct table_item *item, struct fault *f)
@@ -412,7 +414,7 @@ int dump_ndjson_next(struct dump_reader *r, struct table_item *item, struct faul
 	if (found == 0) {
 		r->ended = true;
 		return r->partial ? 0
-		                  : fault_at(r, 0, "cutShort", "--partial takes it as it is",
+		                  : fault_at(r, 0, "cutShort", "use --partial to import it anyway",
 					    CUT_SHORT, f);
 	}
 	found = take_line(r, line, item, f);

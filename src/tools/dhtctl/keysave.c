@@ -32,7 +32,7 @@ static int write_it(const char *file, const char *text, struct fault *f)
 	int status;
 
 	if (!out)
-		return fault_set(f, EXIT_FAILED, "memory", NULL, "no memory");
+		return fault_set(f, EXIT_FAILED, "memory", NULL, "out of memory");
 	status = outfile_open(out, file, f);
 	if (status == 0 && outfile_dress(out, f) == 0) {
 		fputs(text, out->file);
@@ -77,7 +77,7 @@ static int check_content(const char *file, struct fault *f)
 	fclose(in);
 	return fits ? 0
 	            : fault_set(f, EXIT_FAILED, "otherContent", "name another file, or remove it",
-			      "%s has more in it than keys", file);
+			      "%s contains something other than keys", file);
 }
 
 /* Chooses the key file to write, and checks it. Returns 0, or an exit status with f set. */
@@ -87,20 +87,20 @@ static int find_file(
 	const char *own = reply_text(reply, "file");
 
 	if (!*reply_text(reply, "text"))
-		return fault_set(f, EXIT_FAILED, "memory", NULL, "dhtd gives no keys");
+		return fault_set(f, EXIT_FAILED, "memory", NULL, "dhtd returned no keys");
 	if (given && !*given)
 		return fault_set(f, EXIT_USAGE, "usage", "dhtctl keys save FILE",
 			"the name of the file is empty");
 	snprintf(file, KEYSAVE_FILE_MAX, "%s", given ? given : own);
 	if (!*file)
 		return fault_set(f, EXIT_FAILED, "noFile",
-			"name the file that LoadCredential= has: dhtctl keys save FILE",
+			"name the file that LoadCredential= reads: dhtctl keys save FILE",
 			"the keys came from systemd's credential dht.cluster_key");
 	if (!given && !is_the_same(file, reply_text(reply, "fileId")))
 		return fault_set(f, EXIT_FAILED, "otherFile",
 			"is dhtd in a container? Run dhtctl there, or name the file: dhtctl keys "
 			"save FILE",
-			"%s is not the file here that dhtd has read", file);
+			"%s is a different file for dhtctl than for dhtd", file);
 	if (check_mode(file, f) != 0)
 		return f->status;
 	return given ? check_content(file, f) : 0;
@@ -113,7 +113,7 @@ int keysave(struct admin *a, const char *given, char file[static KEYSAVE_FILE_MA
 	int status;
 
 	if (!reply && f->status == EXIT_NOT_PERMITTED && strcmp(f->code, "notPermitted") == 0)
-		fault_hint(f, "only root may: sudo dhtctl keys save");
+		fault_hint(f, "only root may read the keys: sudo dhtctl keys save");
 	if (!reply)
 		return f->status;
 	status = find_file(reply, given, file, f);

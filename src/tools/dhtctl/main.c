@@ -13,9 +13,9 @@ static const struct opt options[] = {
 		offsetof(struct flags, socket), 0, 0, NULL},
 	{"output", 'o', OPT_CHOICE, "FORMAT", "table or json", offsetof(struct flags, output), 0, 0,
 		admin_outputs},
-	{"help", 'h', OPT_FLAG, NULL, "this, or a command's own help", offsetof(struct flags, help),
-		0, 0, NULL},
-	{"version", 'V', OPT_FLAG, NULL, "the program's", offsetof(struct flags, version), 0, 0,
+	{"help", 'h', OPT_FLAG, NULL, "show this help, or a command's help",
+		offsetof(struct flags, help), 0, 0, NULL},
+	{"version", 'V', OPT_FLAG, NULL, "show the version", offsetof(struct flags, version), 0, 0,
 		NULL},
 	{0},
 };
@@ -31,7 +31,7 @@ static const struct command_group groups[] = {{"State", &cmd_status}, {"This ser
 
 static const struct slip slips[] = {
 	{"get put drop want share fetch index hash ping servers exit bench",
-		"the client has it: dht ", ""},
+		"it belongs to the client: dht ", ""},
 	{"start restart", "systemd does that: systemctl ", " dht"},
 	{"stop", "did you mean 'shutdown'?", NULL},
 	{"members nodes", "did you mean 'peers'?", NULL},
@@ -41,7 +41,7 @@ static const struct slip slips[] = {
 
 static const struct program program = {
 	.name = "dhtctl",
-	.summary = "Sets up the dht server on this machine, shows how it is, and changes it.",
+	.summary = "Sets up, inspects and controls the dht server on this machine.",
 	.options = options,
 	.commands = commands,
 	.groups = groups,

@@ -48,7 +48,7 @@ static int open_archive(struct report *r, struct fault *f)
 		return 0;
 	if (errno == EEXIST)
 		return fault_set(f, EXIT_FAILED, "exists", "name another with --file",
-			"%s is there already", r->file);
+			"%s already exists", r->file);
 	return system_fault(f, r->file);
 }
 
@@ -115,7 +115,7 @@ int report_add_json(struct report *r, const char *name, const json_t *value, str
 	int status;
 
 	if (!text)
-		return fault_set(f, EXIT_FAILED, "memory", NULL, "no memory");
+		return fault_set(f, EXIT_FAILED, "memory", NULL, "out of memory");
 	status = report_add_text(r, name, text, f);
 	free(text);
 	return status;
@@ -158,9 +158,9 @@ int report_pack(struct report *r, struct fault *f)
 	case CHILD_INTERRUPTED: return interrupted(f);
 	case CHILD_MISSING:
 		return fault_set(f, EXIT_FAILED, "noTar", "install tar and gzip",
-			"there is no tar to pack the report with");
+			"cannot pack the report, because tar is missing");
 	default:
-		return fault_set(f, EXIT_FAILED, "tarFailed", "is there room for it?",
+		return fault_set(f, EXIT_FAILED, "tarFailed", "is the disk full?",
 			"tar could not write %s", r->file);
 	}
 }

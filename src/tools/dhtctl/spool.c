@@ -19,8 +19,8 @@ static const char *folder_of(void)
 
 static int set_spool_fault(struct fault *f)
 {
-	return fault_set(f, EXIT_FAILED, "file", "set TMPDIR to a folder with room for it",
-		"cannot keep what was read in %s: %s", folder_of(), strerror(errno));
+	return fault_set(f, EXIT_FAILED, "file", "set TMPDIR to a folder with enough free space",
+		"cannot use a temporary file in %s: %s", folder_of(), strerror(errno));
 }
 
 /* Creates a temporary file and unlinks it at once. Returns its descriptor, or -1 with errno set. */

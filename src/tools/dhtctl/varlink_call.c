@@ -34,12 +34,12 @@ struct meaning {
 
 static const struct meaning meanings[] = {
 	{ENOENT, EXIT_UNREACHABLE, "noSocket", CANNOT, ": no such socket",
-		"is it the right socket, and does its dhtd run?"},
+		"is the path right, and is dhtd running?"},
 	{ECONNREFUSED, EXIT_UNREACHABLE, "refused", CANNOT, ": nobody listens there any more",
 		"systemctl status dht"},
 	{EACCES, EXIT_NOT_PERMITTED, "notPermitted", CANNOT, ": you may not open it",
-		"root and the group _dht may: 'adduser YOU _dht' and log in again, or sudo; to "
-		"look and change nothing, the group _dht-read is enough"},
+		"use sudo, or run 'adduser YOU _dht' and log in again; for read-only access, the "
+                "group _dht-read is enough"},
 	{ENOTSOCK, EXIT_UNREACHABLE, "notASocket", CANNOT, ": it is not a stream socket",
 		"give dhtd's control socket with -s SOCKET"},
 	{ENAMETOOLONG, EXIT_USAGE, "usage", CANNOT, ": the path is too long for a socket",
@@ -50,14 +50,14 @@ static const struct meaning meanings[] = {
 		" closed the connection before it answered",
 		"is it stopping, are too many others connected, or was it restarted? systemctl "
 		"status dht"},
-	{EMSGSIZE, EXIT_FAILED, "tooLong", "dhtd at ", " answered more than 16 MiB", ""},
-	{EPROTO, EXIT_FAILED, "protocol", "what answers at ", " does not speak Varlink",
+	{EMSGSIZE, EXIT_FAILED, "tooLong", "dhtd at ", " sent a reply of more than 16 MiB", ""},
+	{EPROTO, EXIT_FAILED, "protocol", "the service at ", " does not speak Varlink",
 		"is it dhtd's control socket?"},
-	{EINTR, EXIT_FAILED, "interrupted", "asking dhtd at ", " was interrupted", ""},
+	{EINTR, EXIT_FAILED, "interrupted", "the request to dhtd at ", " was interrupted", ""},
 };
 
 /* The hint for the default socket only. The daemon of another socket is not dht.service. */
-#define ABSENT_UNIT "is it running? systemctl status dht says"
+#define ABSENT_UNIT "is it running? See systemctl status dht"
 
 /* Maps errno values that mean the same to a user onto one entry of meanings[]. */
 static int same_as(const char *path, int error)
@@ -225,7 +225,7 @@ static int send_call(
 	bool sent = false;
 
 	if (!text)
-		return fault_set(f, EXIT_FAILED, "memory", NULL, "no memory");
+		return fault_set(f, EXIT_FAILED, "memory", NULL, "out of memory");
 	if (varlink_open(v, f) == 0) {
 		v->method = method;
 		v->end_ms = clock_ms() + v->wait_ms;

@@ -102,7 +102,8 @@ static int refusal(const struct varlink_reply *r, int status, const char *code, 
 	const char *reason = json_string_value(json_object_get(r->parameters, "reason"));
 	const char *hint = json_string_value(json_object_get(r->parameters, "hint"));
 
-	return fault_set(f, status, code, hint, "%.500s", reason ? reason : "dhtd says no");
+	return fault_set(
+		f, status, code, hint, "%.500s", reason ? reason : "dhtd refused the request");
 }
 
 int varlink_reply_fault(const struct varlink_reply *r, const char *method, struct fault *f)
@@ -113,14 +114,14 @@ int varlink_reply_fault(const struct varlink_reply *r, const char *method, struc
 	method = short_name(method);
 	if (strcmp(r->error, SERVICE "PermissionDenied") == 0)
 		return fault_set(f, EXIT_NOT_PERMITTED, "notPermitted",
-			"root and the group of control.admin_group (_dht) may: 'adduser YOU _dht' "
-			"and log in again, or sudo",
+			"use sudo, or join the group of control.admin_group with 'adduser YOU "
+		        "_dht' and log in again",
 			"dhtd does not let you do this (%s)", method);
 	if (strcmp(r->error, SERVICE "MethodNotFound") == 0 ||
 		strcmp(r->error, SERVICE "MethodNotImplemented") == 0 ||
 		strcmp(r->error, SERVICE "InterfaceNotFound") == 0)
 		return fault_set(f, EXIT_FAILED, "unknownMethod",
-			"versions differ; dhtctl --version, dhtctl status",
+			"compare the versions in dhtctl --version and dhtctl status",
 			"this dhtd does not know %s", method);
 	if (strcmp(r->error, CONTROL "Refused") == 0)
 		return refusal(r, EXIT_FAILED, "refused", f);
@@ -129,6 +130,6 @@ int varlink_reply_fault(const struct varlink_reply *r, const char *method, struc
 	if (strcmp(r->error, SERVICE "InvalidParameter") == 0)
 		return fault_set(f, EXIT_USAGE, "invalidParameter", NULL,
 			"dhtd does not accept this %s (%s)", name ? name : "parameter", method);
-	return fault_set(
-		f, EXIT_FAILED, "error", NULL, "dhtd answers %s with %s", method, r->error);
+	return fault_set(f, EXIT_FAILED, "error", NULL, "the call %s failed: dhtd returned %s",
+		method, r->error);
 }

@@ -183,15 +183,16 @@ static void what_is_wrong_is_named(void **state)
 	assert_bad("[profil x]\n", 1, "'profil x' is not a section", "[default] or [profile NAME]");
 	assert_bad("[profile ]\n", 1, "'profile ' is not a section", "[default] or [profile NAME]");
 	assert_bad("[DEFAULT]\n", 1, "'DEFAULT' is not a section", "[default] or [profile NAME]");
-	assert_bad("server = a\n", 1, "'server' stands before the first section",
+	assert_bad("server = a\n", 1, "'server' comes before the first section",
 		"put it below [default] or [profile NAME]");
 	assert_bad("[default]\ntries = 0\n", 2, "'0' is out of range for tries", "1 to 100");
 	assert_bad("[default]\ntimeout = soon\n", 2, "'soon' is not a value for timeout",
-		"a time such as 500ms, 30s, 10m or 2h");
+		"give a time such as 500ms, 30s, 10m or 2h");
 	assert_bad("[default]\noutput = xml\n", 2, "'xml' is not a value for output",
 		"one of table, plain, json");
-	assert_bad("[default]\nserver =\n", 2, "'' is not a value for server", "not an empty one");
-	assert_bad("[default]\nserver a\n", 2, "this line is no setting",
+	assert_bad(
+		"[default]\nserver =\n", 2, "'' is not a value for server", "it must not be empty");
+	assert_bad("[default]\nserver a\n", 2, "this line is not a setting",
 		"[default] or [profile NAME], and NAME = VALUE below it");
 	assert_bad("[default\nserver = a\n", 1, "this section has no ]",
 		"[default] or [profile NAME]");
@@ -229,7 +230,7 @@ static void what_is_set_twice_is_told(void **state)
 	assert_bad("[default]\nserver = a\nserver = b\n", 3, "'server' is set twice (line 2)",
 		"put both on one line, with a comma");
 	assert_bad("[profile x]\ntries = 1\n\ntries = 2\n", 4, "'tries' is set twice (line 2)",
-		"take one of them out");
+		"remove one of them");
 	assert_int_equal(load("[default]\nserver = a\n[profile x]\nserver = b\n",
 				 "[default]\nserver = c\n", "x", &p, &f),
 		0);

@@ -125,7 +125,7 @@ static void all_pages_are_fetched(void **state)
 		"");
 	assert_table("lookup ABCD", &none, EXIT_NOT_FOUND, "", "dhtctl: nobody has abcd\n");
 	assert_table("lookup xyz", NULL, EXIT_USAGE, "",
-		"dhtctl: 'xyz' is not a hash: hexadecimal of 1 to 64 bytes, sha256:..., or a "
+		"dhtctl: 'xyz' is not a hash: give 1 to 64 bytes in hexadecimal, sha256:..., or a "
 		"magnet link\n");
 	assert_table("lookup 00 01", NULL, EXIT_USAGE, "",
 		"dhtctl: lookup takes one hash, not 2: dhtctl lookup HASH\n");
@@ -163,7 +163,7 @@ static void settings_have_a_place(void **state)
 	snprintf(table, sizeof(table), "%s%s", head, ttl);
 	assert_table("config --changed", &step, EXIT_DONE, table, "");
 	assert_table("config --changed listen", &step, EXIT_DONE, "",
-		"dhtctl: everything is at its default\n");
+		"dhtctl: all settings have their default values\n");
 	assert_table("config records", &step, EXIT_DONE, table, "");
 	assert_table("config records.ttl", &step, EXIT_DONE, table, "");
 	assert_table("config records.tl", &step, EXIT_USAGE, "",
@@ -173,7 +173,7 @@ static void settings_have_a_place(void **state)
 	assert_table("config recrods", &step, EXIT_USAGE, "",
 		"dhtctl: 'recrods' is not a setting: did you mean records?\n");
 	assert_table("config nothing", &step, EXIT_USAGE, "",
-		"dhtctl: 'nothing' is not a setting: dhtctl config lists them\n");
+		"dhtctl: 'nothing' is not a setting: dhtctl config lists the settings\n");
 	assert_json("config listen", &step, EXIT_DONE,
 		"{\n  \"file\": \"/etc/dht/dht.conf\",\n  \"settings\": [\n    {\n"
 		"      \"path\": \"listen.workers\",\n      \"value\": \"0\",\n"
@@ -221,13 +221,13 @@ static void reloads_tell_what_came_of_them(void **state)
 		"dhtctl: /x: worse\n"
 		"dhtctl: worst\n"
 		"dhtctl: the configuration is rejected, nothing has changed: fix it and reload "
-		"again; dhtd --check looks without a server\n");
+	        "again; dhtd --check validates it without a server\n");
 	assert_table("reload --quiet", &restart, EXIT_DONE, "", "");
 	assert_table("reload -q", &rejected, EXIT_BAD_CONFIG, "", "");
 	assert_json("reload -q", &rejected, EXIT_BAD_CONFIG, "");
 	assert_table("reload -q", &denied, EXIT_NOT_PERMITTED, "", "");
 	assert_table("reload -q now", NULL, EXIT_USAGE, "",
-		"dhtctl: 'now' is one too many: this command takes options only\n");
+		"dhtctl: 'now' is one argument too many: this command takes options only\n");
 	assert_json("reload", &unchanged, EXIT_DONE,
 		"{\n  \"outcome\": \"unchanged\",\n  \"applied\": [],\n"
 		"  \"needsRestart\": [],\n  \"rejected\": []\n}\n");
@@ -267,12 +267,13 @@ static void waiting_ends(void **state)
 
 	(void)state;
 	assert_table("wait", &denied, EXIT_NOT_PERMITTED, "",
-		"dhtctl: dhtd does not let you do this (GetStatus): root and the group of "
-		"control.admin_group (_dht) may: 'adduser YOU _dht' and log in again, or sudo\n");
+		"dhtctl: dhtd does not let you do this (GetStatus): use sudo, or join the group of "
+	        "control.admin_group with 'adduser YOU _dht' and log in again\n");
 	assert_run("wait", false, steps, 1, EXIT_DONE, "members  1\n", "");
 	assert_run("wait --members 3", true, steps, 3, EXIT_DONE, "{\n  \"members\": 3\n}\n", "");
 	assert_run("wait --members 3 --timeout 60ms", false, few, COUNT(few), EXIT_NO_ANSWER, "",
-		"dhtctl: after 60ms: 2 of 3 members are there: dhtctl status and peers say more\n");
+		"dhtctl: after 60ms: 2 of 3 members are there: see dhtctl status and dhtctl "
+	        "peers\n");
 	/* The other servers may still have to be set up, so the command says once what it waits
 	 * for. */
 	assert_run("wait --members 3 --timeout 5s", false, slow, COUNT(slow), EXIT_DONE,
@@ -332,7 +333,7 @@ static void lines_are_followed(void **state)
 	(void)state;
 	assert_run("monitor --count 2", false, steps, 2, EXIT_DONE,
 		"2026-01-31T00:00:00Z info a?b\n2026-01-31T00:00:00Z info a?b\n",
-		"dhtctl: 2 lines are left out here\n");
+		"dhtctl: 2 log lines were dropped here\n");
 	assert_run("monitor --level info --count 2", true, steps, 2, EXIT_DONE,
 		"{\"sequence\":0,\"time\":\"2026-01-31T00:00:00Z\",\"level\":\"info\","
 		"\"message\":\"a\\nb\",\"event\":\"ready\",\"fields\":{\"DHT_A\":\"1\"},"

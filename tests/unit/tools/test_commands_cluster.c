@@ -92,10 +92,10 @@ static void silent_seeds_are_named(void **state)
 	(void)state;
 	assert_table("peers", &step, EXIT_DONE, "",
 		"dhtctl: no other servers\n"
-		"dhtctl: seed 192.0.2.1:8471 has not answered for 5m (does it run, with the same "
-		"key?)\n"
-		"dhtctl: seed [2001:db8::1]:7 has not answered for 2h 1m (does it run, with the "
-		"same key?)\n"
+		"dhtctl: seed 192.0.2.1:8471 has not answered for 5m (is it running, with the same "
+	        "key?)\n"
+		"dhtctl: seed [2001:db8::1]:7 has not answered for 2h 1m (is it running, with the "
+	        "same key?)\n"
 		"dhtctl: cluster.seeds: dth1: Name or service not known\n");
 }
 
@@ -234,7 +234,7 @@ static void a_hash_is_explained(void **state)
 	assert_table("explain", NULL, EXIT_USAGE, "",
 		"dhtctl: explain takes one hash, not 0: dhtctl explain HASH\n");
 	assert_table("explain xyz", NULL, EXIT_USAGE, "",
-		"dhtctl: 'xyz' is not a hash: hexadecimal of 1 to 64 bytes, sha256:..., or a "
+		"dhtctl: 'xyz' is not a hash: give 1 to 64 bytes in hexadecimal, sha256:..., or a "
 		"magnet link\n");
 }
 
@@ -280,15 +280,15 @@ static void keys_are_changed(void **state)
 		"dhtctl: x does not have it: add it there\n");
 	assert_table("keys remove b2", &unknown, EXIT_NOT_FOUND, "", "dhtctl: no key b2\n");
 	assert_table("keys use", NULL, EXIT_USAGE, "",
-		"dhtctl: keys use takes the id of a key: dhtctl keys lists them\n");
+		"dhtctl: keys use takes the id of a key: dhtctl keys lists the ids\n");
 	assert_table("keys use 3fx", NULL, EXIT_USAGE, "",
-		"dhtctl: '3fx' is not a key's id: dhtctl keys lists them\n");
+		"dhtctl: '3fx' is not a key's id: dhtctl keys lists the ids\n");
 	assert_table("keys use zz", NULL, EXIT_USAGE, "",
-		"dhtctl: 'zz' is not a key's id: dhtctl keys lists them\n");
+		"dhtctl: 'zz' is not a key's id: dhtctl keys lists the ids\n");
 	assert_table("keys use 3f a1", NULL, EXIT_USAGE, "",
-		"dhtctl: 'a1' is one too many: -h shows what this command takes\n");
+		"dhtctl: 'a1' is one argument too many: -h shows what this command takes\n");
 	assert_table("keys change", NULL, EXIT_USAGE, "",
-		"dhtctl: 'change' is not an action of keys: list, add, use ID, remove ID or "
+		"dhtctl: 'change' is not an action of keys: give list, add, use ID, remove ID or "
 		"save\n");
 	assert_table("keys --key-file x", NULL, EXIT_USAGE, "",
 		"dhtctl: --key-file is for add only: dhtctl keys add\n");
@@ -307,7 +307,7 @@ static void assert_lost(const char *line, const char *says)
 	char want[600];
 
 	snprintf(want, sizeof(want), "dhtctl: NOT SAVED: dhtd may not write /k. %s.\n%s%s%s", says,
-		geteuid() == 0 ? "" : "dhtctl: root can let dhtctl do that: dhtctl -s ",
+		geteuid() == 0 ? "" : "dhtctl: to update the key file, run as root: dhtctl -s ",
 		geteuid() == 0 ? "" : service_path(), geteuid() == 0 ? "" : " keys save\n");
 	assert_run(line, false, steps, 2, EXIT_DONE, TABLE, want);
 }
@@ -315,10 +315,12 @@ static void assert_lost(const char *line, const char *says)
 static void what_is_not_saved_is_said(void **state)
 {
 	(void)state;
-	assert_lost("keys use a1", "Put the new key into it, as its first line, before the next "
-				   "restart, or this server is cut off");
-	assert_lost("keys remove a1", "Take the old key out of it before the next restart, or this "
-				      "server uses it again");
+	assert_lost("keys use a1",
+		"Make the new key the first line of the key file before the next "
+		"restart, or this server is cut off");
+	assert_lost("keys remove a1",
+		"Remove the old key from the key file before the next restart, or this "
+		"server uses it again");
 }
 
 /* Runs keys add with a file of this content; returns what the service was asked. */
@@ -355,8 +357,8 @@ static void a_key_comes_from_a_file(void **state)
 	free(r.out);
 	free(r.err);
 	assert_table("keys add " KEY, NULL, EXIT_USAGE, "",
-		"dhtctl: a key cannot be an argument, because other users see those: it comes "
-		"from --key-file or standard input\n");
+		"dhtctl: a key cannot be an argument, because other users could see it: use "
+	        "--key-file or standard input\n");
 }
 
 #define DRAINED(drained, owned, kept)                                                              \
@@ -382,12 +384,12 @@ static void draining_is_waited_for(void **state)
 		"{\n  \"drained\": true,\n  \"partitions\": {\n    \"owned\": 0,\n"
 		"    \"kept\": 0\n  }\n}\n");
 	assert_run("drain --timeout 50ms", false, never, 3, EXIT_NO_ANSWER, "",
-		"dhtctl: after 50ms, other servers still lack 9 partitions: the drain goes on: "
-		"dhtctl status shows how far, and at the others whether a disk is full; "
-		"dhtctl undrain ends it\n");
+		"dhtctl: after 50ms, other servers still lack 9 partitions: the drain continues. "
+	        "Follow it with dhtctl status, check the other servers for a full disk, or cancel "
+	        "it with dhtctl undrain\n");
 	assert_table("drain", &alone, EXIT_FAILED, "", "dhtctl: there is nobody\n");
 	assert_table("undrain", &steps[0], EXIT_DONE, "",
-		"dhtctl: the server gets its share again: dhtctl status shows how far\n");
+		"dhtctl: the server takes its partitions back: dhtctl status shows the progress\n");
 	assert_table("undrain", &not_drained, EXIT_DONE, "",
 		"dhtctl: the server is not being drained: nothing has changed\n");
 	assert_json("undrain", &at_once, EXIT_DONE,
@@ -412,21 +414,23 @@ static void peers_are_added_and_dropped(void **state)
 
 	(void)state;
 	assert_table("add-peer a", &added, EXIT_DONE, "",
-		"dhtctl: the server asks it to join: dhtctl peers shows it once it has\n");
-	assert_table(
-		"add-peer a", &alive, EXIT_DONE, "", "dhtctl: it is a member already (alive)\n");
+		"dhtctl: dhtd asks that server to join: dhtctl peers lists it once it has "
+	        "joined\n");
+	assert_table("add-peer a", &alive, EXIT_DONE, "",
+		"dhtctl: that server is a member already (alive)\n");
 	assert_table("add-peer a", &dead, EXIT_DONE, "",
-		"dhtctl: it is a member already, but dead: the server tries again to reach it\n");
+		"dhtctl: that server is a member already, but dead: dhtd tries again to reach "
+	        "it\n");
 	assert_json("add-peer a", &added, EXIT_DONE, "{\n  \"address\": \"a:1\"\n}\n");
 	assert_table("drop-peer a", &gone, EXIT_DONE, "",
-		"dhtctl: this server forgets it, and tells the others\n");
+		"dhtctl: the dead server is removed, and the other members are told\n");
 	assert_table("drop-peer a", &stays, EXIT_DONE, "",
-		"dhtctl: it is not dead, and stays if it answers now; otherwise it is forgotten in "
-		"a few seconds\n");
+		"dhtctl: that server is not dead yet: it is removed in a few seconds, unless it "
+	        "answers\n");
 	assert_table("add-peer b", &wrong, EXIT_USAGE, "",
-		"dhtctl: 'b' is not the address of a server: IP, IPV4:PORT or [IPV6]:PORT\n");
+		"dhtctl: 'b' is not the address of a server: give IP, IPV4:PORT or [IPV6]:PORT\n");
 	assert_table("drop-peer b", &wrong, EXIT_USAGE, "",
-		"dhtctl: 'b' is not the address of a server: IP, IPV4:PORT or [IPV6]:PORT\n");
+		"dhtctl: 'b' is not the address of a server: give IP, IPV4:PORT or [IPV6]:PORT\n");
 	assert_table("add-peer", NULL, EXIT_USAGE, "",
 		"dhtctl: add-peer takes one address, not 0: dhtctl add-peer ADDRESS\n");
 	assert_table("drop-peer a b", NULL, EXIT_USAGE, "",

@@ -194,7 +194,7 @@ static void more_behind_its_end_is_noticed(void **state)
 		memcpy(twice, b.p, b.len);
 		memcpy(twice + b.len, b.p, b.len);
 		assert_int_equal(read_bytes(twice, 2 * b.len, false, NULL), -1);
-		assert_non_null(strstr(fault.message, "more data follows its end"));
+		assert_non_null(strstr(fault.message, "more data follows the end of the export"));
 		free(twice);
 		free(b.p);
 	}
@@ -301,17 +301,17 @@ static void faults_name_their_place(void **state)
 {
 	(void)state;
 	expect_fault("", false,
-		"FILE:1:1: its first line does not say what it is: {\"format\": \"dht\", "
-		"\"version\": 1, …}");
-	expect_fault(HEAD RECORD, false,
-		"FILE:3: it ends here, without its last line: it was cut short");
+		"FILE:1:1: the first line is not the header {\"format\": \"dht\", \"version\": 1, "
+	        "…}");
+	expect_fault(
+		HEAD RECORD, false, "FILE:3: the export is cut short: its last line is missing");
 	expect_fault(HEAD RECORD "{\"records\":2,\"digest\":\"0000000000000000\"}", false,
-		"FILE:3: it says that there are 2 records, and there are 1");
+		"FILE:3: the export should have 2 records, but has 1");
 	expect_fault(HEAD RECORD "{\"records\":1,\"digest\":\"0000000000000000\"}", false,
-		"FILE:3: its digest is not that of the records: something was changed");
+		"FILE:3: the digest does not match the records, so the export was changed");
 	expect_fault(HEAD "{\"records\":-1,\"digest\":\"0000000000000000\"}", false,
 		"FILE:2:2: records is not a whole number");
-	expect_fault(HEAD "[1]\n", true, "FILE:2:1: it is not a JSON object");
+	expect_fault(HEAD "[1]\n", true, "FILE:2:1: the line is not a JSON object");
 	expect_fault(HEAD "{\"hash\":\"a\",\"ip\":\"192.0.2.7\",\"port\":80,\"ttl\":9}", true,
 		"FILE:2:2: hash does not have 2 to 128 hexadecimal digits");
 	expect_fault(HEAD "{\"hash\":\"aa\",\"ip\":\"x\",\"port\":80,\"ttl\":9}", true,
@@ -327,14 +327,15 @@ static void faults_name_their_place(void **state)
 	expect_fault(HEAD "{\"hash\":\"aa\",\"ip\":\"::2\",\"port\":1,\"ttl\":1,"
 			  "\"version\":\"0000000000000001\"}",
 		true,
-		"FILE:2:42: version and withdrawn contradict each other: its last bit says so");
-	expect_fault(
-		"{\"format\":\"dht\",\"version\":2}", false, "FILE:1:17: its version is not 1");
+		"FILE:2:42: version and withdrawn contradict each other: only a withdrawn record "
+	        "has an odd version");
+	expect_fault("{\"format\":\"dht\",\"version\":2}", false,
+		"FILE:1:17: the export's version is not 1");
 	expect_fault("{\"format\":\"dht\",\"version\":1,\"time\":\"today\"}", true,
 		"FILE:1:29: time is not a date and time of RFC 3339");
 	expect_fault("DHTDUMP2........", false,
 		"FILE: offset 0: it is not a compact export of this version");
-	expect_fault("DHTDUMP1", false, "FILE: offset 8: it ends here: it was cut short");
+	expect_fault("DHTDUMP1", false, "FILE: offset 8: the export is cut short here");
 }
 
 static void the_other_format_is_named(void **state)
@@ -385,7 +386,7 @@ static void as_editors_and_windows_save_it(void **state)
 	free(text);
 	free(b.p);
 	expect_fault("\"{\"\"format\"\": \"\"dht\"\"}\"\n", false,
-		"FILE:1: a spreadsheet has put quotes around it");
+		"FILE:1: the line is in quotes, as a spreadsheet writes it");
 }
 
 static void a_line_has_a_limit(void **state)

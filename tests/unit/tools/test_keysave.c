@@ -27,7 +27,8 @@ static void the_keys_in_use_are_saved(void **state)
 	snprintf(path, sizeof(path), "%s", scratch_write("cluster.key", "old", 0640));
 	assert_int_equal(stat(path, &st), 0);
 	snprintf(says, sizeof(says),
-		"dhtctl: %s is not the file here that dhtd has read: is dhtd in a container? Run "
+		"dhtctl: %s is a different file for dhtctl than for dhtd: is dhtd in a container? "
+	        "Run "
 		"dhtctl there, or name the file: dhtctl keys save FILE\n",
 		path);
 	save_to(path, "1:2", EXIT_FAILED, "", says);
@@ -62,7 +63,7 @@ static void a_credential_has_no_file(void **state)
 	(void)state;
 	assert_table("keys save", &none, EXIT_FAILED, "",
 		"dhtctl: the keys came from systemd's credential dht.cluster_key: name the file "
-		"that LoadCredential= has: dhtctl keys save FILE\n");
+	        "that LoadCredential= reads: dhtctl keys save FILE\n");
 }
 
 static void a_file_for_all_to_read_is_refused(void **state)
@@ -90,7 +91,7 @@ static void a_file_with_other_text_is_kept(void **state)
 	(void)state;
 	snprintf(line, sizeof(line), "keys save %s", scratch_write("dht.conf", "a = 1;", 0600));
 	snprintf(says, sizeof(says),
-		"dhtctl: %s has more in it than keys: name another file, or remove it\n",
+		"dhtctl: %s contains something other than keys: name another file, or remove it\n",
 		line + strlen("keys save "));
 	assert_table(line, &some, EXIT_FAILED, "", says);
 	FILE *file = fopen(line + strlen("keys save "), "r");

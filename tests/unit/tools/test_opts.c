@@ -87,21 +87,21 @@ static void what_is_wrong_is_named(void **state)
 		const char *line, *message, *hint;
 	} cases[] = {
 		{"--texxt", "'--texxt' is not an option", "did you mean --text?"},
-		{"--bogus=1", "'--bogus' is not an option", "--help lists them"},
-		{"-x", "'-x' is not an option", "--help lists them"},
+		{"--bogus=1", "'--bogus' is not an option", "--help lists the options"},
+		{"-x", "'-x' is not an option", "--help lists the options"},
 		{"--flag=1", "--flag takes no value", ""},
 		{"--number", "--number needs a value (N)", ""},
 		{"-n", "--number needs a value (N)", ""},
 		{"-n 1", "'1' is out of range for --number", "2 to 9"},
 		{"-n 1 --ttl 0", "'1' is out of range for --number", "2 to 9"},
-		{"-n x", "'x' is not a value for --number", "a number"},
+		{"-n x", "'x' is not a value for --number", "give a number"},
 		{"--wait 9ms", "'9ms' is out of range for --wait", "10 to 60000 ms"},
 		{"--wait 9x", "'9x' is not a value for --wait",
-			"a time such as 500ms, 30s, 10m or 2h"},
-		{"--ttl 1500ms", "'1500ms' is not a value for --ttl", "whole seconds"},
+			"give a time such as 500ms, 30s, 10m or 2h"},
+		{"--ttl 1500ms", "'1500ms' is not a value for --ttl", "give whole seconds"},
 		{"--ttl 0", "'0' is out of range for --ttl", "1 to 86400 s"},
 		{"--colour blue", "'blue' is not a value for --colour", "one of red, green"},
-		{"--text=", "'' is not a value for --text", "not an empty one"},
+		{"--text=", "'' is not a value for --text", "it must not be empty"},
 	};
 	struct values v;
 	struct fault f;

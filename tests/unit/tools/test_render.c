@@ -237,7 +237,7 @@ static void nothing_is_no_memory(void **state)
 		c.out = fmemopen(text, sizeof(text), "w");
 		c.output = outputs[i % COUNT(outputs)];
 		assert_int_equal(all[i / COUNT(outputs)](&c), EXIT_FAILED);
-		assert_string_equal(c.fault.message, "no memory");
+		assert_string_equal(c.fault.message, "out of memory");
 		fclose(c.out);
 		if (c.output == OUTPUT_JSON)
 			assert_string_equal(text, "");

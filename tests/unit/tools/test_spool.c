@@ -87,7 +87,7 @@ static void it_says_where_there_is_no_room(void **state)
 	setenv("TMPDIR", "/nowhere", 1);
 	assert_int_equal(spool_open(&spool, &f), EXIT_FAILED);
 	assert_string_equal(
-		f.message, "cannot keep what was read in /nowhere: No such file or directory");
+		f.message, "cannot use a temporary file in /nowhere: No such file or directory");
 	unsetenv("TMPDIR");
 }
 

@@ -115,7 +115,7 @@ static void operands_have_a_limit(void **state)
 	invocation_free(&v);
 	assert_int_equal(parse("get x y z", &g, &v, &f), 0);
 	assert_int_equal(subcommand_run(&v, &f), EXIT_USAGE);
-	assert_string_equal(f.message, "'z' is one too many");
+	assert_string_equal(f.message, "'z' is one argument too many");
 	invocation_free(&v);
 }
 
@@ -155,10 +155,10 @@ static void what_is_wrong_is_named(void **state)
 		const char *line, *message, *hint;
 	} cases[] = {
 		{"gte", "'gte' is not a command", "did you mean 'get'?"},
-		{"announce", "'announce' is not a command", "prog --help lists them"},
-		{"ping --second 3", "'--second' is not an option", "--help lists them"},
+		{"announce", "'announce' is not a command", "prog --help lists the commands"},
+		{"ping --second 3", "'--second' is not an option", "--help lists the options"},
 		{"get --frist 3", "'--frist' is not an option", "did you mean --first?"},
-		{"--frist get", "'--frist' is not an option", "--help lists them"},
+		{"--frist get", "'--frist' is not an option", "--help lists the options"},
 	};
 	struct invocation v;
 	struct globals g;
@@ -217,10 +217,10 @@ static void help_is_made_of_the_table(void **state)
 			  "      --first N               the first\n"
 			  "      --second N              the second\n\n"
 			  "A note.\n\n"
-			  "Options of prog itself are taken too; prog --help lists them.\n");
+			  "The global options of prog also apply; prog --help lists them.\n");
 	assert_help(&ping, "Usage: prog ping\n"
 			   "is it there\n\n"
-			   "Options of prog itself are taken too; prog --help lists them.\n");
+			   "The global options of prog also apply; prog --help lists them.\n");
 }
 
 static void groups_stand_side_by_side(void **state)

@@ -222,9 +222,9 @@ static void assert_absent(const char *path, const char *hint)
 static void the_cure_fits_the_socket(void **state)
 {
 	(void)state;
-	assert_absent(scratch_path("missing"), "is it the right socket, and does its dhtd run?");
+	assert_absent(scratch_path("missing"), "is the path right, and is dhtd running?");
 	if (access(ADMIN_SOCKET, F_OK) != 0 && errno == ENOENT)
-		assert_absent(ADMIN_SOCKET, "is it running? systemctl status dht says");
+		assert_absent(ADMIN_SOCKET, "is it running? See systemctl status dht");
 }
 
 static void a_datagram_socket_is_no_service(void **state)

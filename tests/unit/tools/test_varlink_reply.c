@@ -93,9 +93,10 @@ static void errors_become_faults(void **state)
 			EXIT_FAILED, "refused", "not ?now"},
 		{"{\"error\":\"org.dht.Control.NotFound\",\"parameters\":{\"reason\":\"gone\"}}",
 			EXIT_NOT_FOUND, "notFound", "gone"},
-		{"{\"error\":\"org.dht.Control.Refused\"}", EXIT_FAILED, "refused", "dhtd says no"},
+		{"{\"error\":\"org.dht.Control.Refused\"}", EXIT_FAILED, "refused",
+			"dhtd refused the request"},
 		{"{\"error\":\"a.b.\\u001b[31m\"}", EXIT_FAILED, "error",
-			"dhtd answers Reload with a.b.?[31m"},
+			"the call Reload failed: dhtd returned a.b.?[31m"},
 	};
 
 	(void)state;

@@ -58,7 +58,7 @@ static int set_owner(struct outfile *out, enum setup_file file, struct fault *f)
 		                             : file_fault(f, "write", out->name);
 	const struct group *group = getgrnam(SECRETFILE_SERVICE);
 	if (!group)
-		return fault_set(f, EXIT_FAILED, "noGroup", "systemd-sysusers makes it",
+		return fault_set(f, EXIT_FAILED, "noGroup", "run systemd-sysusers to create it",
 			"there is no group " SECRETFILE_SERVICE);
 	if (fchown(fd, 0, group->gr_gid) != 0 || fchmod(fd, 0640) != 0)
 		return file_fault(f, "write", out->name);
@@ -96,9 +96,9 @@ static int check_file(struct setup *s, enum setup_file file)
 	json_object_foreach(s->files[file].settings, path,
 		value) if (now && !printed_is_from(now, path, setup_paths[file]) &&
 			   strcmp(printed_value(now, path), json_string_value(value)) != 0)
-		fault_set(s->fault, EXIT_BAD_CONFIG, "conflict", "remove it there",
-			"%s has %s, which would override %s", printed_place(now, path), path,
-			setup_paths[file]);
+		fault_set(s->fault, EXIT_BAD_CONFIG, "conflict",
+			"remove the setting from that file", "%s has %s, which would override %s",
+			printed_place(now, path), path, setup_paths[file]);
 	json_decref(now);
 	return s->fault->status;
 }
@@ -239,10 +239,10 @@ static void take_back(struct changes *c)
 	s->admin->varlink.interrupt_fd = interrupt_fd;
 	if (!whole)
 		console_warn(&s->admin->console,
-			"not all changes could be taken back: look at " SETUP_FOLDER
-			", and at 'systemctl status dht dht-share'");
+			"not all changes could be rolled back: check " SETUP_FOLDER
+			" and 'systemctl status dht dht-share'");
 	else if (json_array_size(s->written) > 0)
-		console_note(&s->admin->console, "all changes were taken back");
+		console_note(&s->admin->console, "all changes were rolled back");
 }
 
 int apply_all(struct setup *s)

@@ -26,7 +26,7 @@ int setup_read_network(const char *text, struct prefix *out, struct fault *f)
 	struct ip ip;
 
 	if (text && strstr(text, TOKEN_PREFIX))
-		return fault_set(f, EXIT_USAGE, "usage", "'dhtctl join' takes it",
+		return fault_set(f, EXIT_USAGE, "usage", "pass it to 'dhtctl join'",
 			"that is a token, not a network");
 	if (!text)
 		fault_set(f, EXIT_USAGE, "usage", NULL, "no network is given");
@@ -39,7 +39,7 @@ int setup_read_network(const char *text, struct prefix *out, struct fault *f)
 		return 0;
 	if (machine_address(NULL, &ip, &subnet))
 		prefix_format(&subnet, own);
-	fault_hint(f, "name the one that the cluster's machines are in, such as %s", own);
+	fault_hint(f, "give the subnet of the cluster's machines, such as %s", own);
 	return f->status;
 }
 
@@ -69,7 +69,7 @@ static int find_network(const json_t *config, struct token *t, struct fault *f)
 	if (machine_has_address(&t->server.ip, &t->network))
 		return 0;
 	return fault_set(f, EXIT_USAGE, "usage", "dhtctl token NETWORK",
-		"this server's address does not tell which network the cluster is in");
+		"cannot derive the cluster's network from this server's address");
 }
 
 /* Copies the cluster's settings into the token. If listen.announce has a port, it shifts the client
@@ -101,9 +101,9 @@ static int ask_key(struct admin *a, struct token *t)
 	if (found)
 		return 0;
 	if (why.status == EXIT_NOT_PERMITTED && strcmp(why.code, "notPermitted") == 0)
-		fault_hint(&why, "only root may: sudo dhtctl token");
+		fault_hint(&why, "only root may read the keys: sudo dhtctl token");
 	else if (!why.status || strcmp(why.code, "refused") == 0)
-		return fault_set(f, EXIT_FAILED, "noCluster", "dhtctl init NETWORK begins one",
+		return fault_set(f, EXIT_FAILED, "noCluster", "dhtctl init NETWORK creates one",
 			"this server is in no cluster with a key");
 	*f = why;
 	return f->status;

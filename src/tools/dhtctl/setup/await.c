@@ -106,8 +106,8 @@ static bool has_met_cluster(struct setup *s, struct fault *why)
 		return met;
 	fault_set(why, EXIT_NO_ANSWER, "silent", NULL, "%s does not answer", server);
 	fault_hint(why,
-		"does dhtd run there, do the firewalls of both machines let %s in at %s, and was "
-		"the token made since the key last changed?",
+		"check that dhtd runs there, that the firewalls of both machines allow %s on %s, "
+	        "and that the token has the current key",
 		network, s->ports);
 	return met;
 }

@@ -145,7 +145,7 @@ static void set_run_fault(const char *name, int status, int errors_fd, struct fa
 	if (status == CHILD_INTERRUPTED)
 		fault_set(f, EXIT_FAILED, "interrupted", NULL, "interrupted");
 	else if (status == CHILD_TOO_SLOW)
-		fault_set(f, EXIT_NO_ANSWER, "notInTime", NULL, "%s does not end", name);
+		fault_set(f, EXIT_NO_ANSWER, "notInTime", NULL, "%s did not finish in time", name);
 	else if (errors && *errors)
 		fault_set(f, status == EXIT_BAD_CONFIG ? status : EXIT_FAILED, "program", NULL,
 			"%.*s", first_sentence(errors), errors);

@@ -23,7 +23,7 @@ const char *const setup_paths[SETUP_FILES] = {
 
 static int no_memory(struct fault *f)
 {
-	return fault_set(f, EXIT_FAILED, "memory", NULL, "no memory");
+	return fault_set(f, EXIT_FAILED, "memory", NULL, "out of memory");
 }
 
 json_t *plan_read_settings(const struct setup *s, enum setup_file file, struct fault *f)

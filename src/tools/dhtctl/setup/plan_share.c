@@ -53,11 +53,12 @@ static int add_folder(struct setup *s, const char *given)
 		return fault_set(
 			s->fault, EXIT_FAILED, "noFolder", NULL, "%s: %s", given, strerror(errno));
 	if (is_there && (stat(path, &st) != 0 || !S_ISDIR(st.st_mode)))
-		return fault_set(s->fault, EXIT_FAILED, "noFolder", NULL, "%s is no folder", given);
+		return fault_set(
+			s->fault, EXIT_FAILED, "noFolder", NULL, "%s is not a folder", given);
 	/* --force skips these checks, as an administrator may have changed the unit. */
 	if (!s->args->force && hidden_by(path))
 		return fault_set(s->fault, EXIT_FAILED, "hiddenFolder", HINT,
-			"dht-share.service does not see %s", hidden_by(path));
+			"the sandbox of dht-share.service hides %s", hidden_by(path));
 	if (!s->args->force && !machine_may_read(USER, is_there ? path : above))
 		return fault_set(s->fault, EXIT_FAILED, "hiddenFolder", HINT,
 			"the user " USER " may not read %s", is_there ? path : above);

@@ -20,9 +20,9 @@
 #define PLAIN          "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789/._-+@:,"
 
 const struct opt setup_options[] = {
-	{"share", 0, OPT_TEXTS, "FOLDER", "share its files with the cluster's network",
+	{"share", 0, OPT_TEXTS, "FOLDER", "share FOLDER with the cluster's network",
 		offsetof(struct setup_args, share), 0, 0, NULL},
-	{"force", 0, OPT_FLAG, NULL, "replace settings that stand in the way",
+	{"force", 0, OPT_FLAG, NULL, "replace conflicting settings",
 		offsetof(struct setup_args, force), 0, 0, NULL},
 	{"timeout", 't', OPT_MS, "T", "how long to wait for the cluster (30s)",
 		offsetof(struct setup_args, timeout_ms), 1, TIMEOUT_MAX_MS, NULL},
@@ -108,8 +108,7 @@ static int finish(struct setup *s)
 	struct token token;
 
 	if (await_health(s) != 0) {
-		fault_hint(
-			s->fault, "the machine is set up and stays so; 'dhtctl status' says more");
+		fault_hint(s->fault, "the setup is complete and is kept; see 'dhtctl status'");
 		return s->fault->status = EXIT_PARTIAL;
 	}
 	if (s->joins)
@@ -135,7 +134,7 @@ static int check_machine(bool joins, struct fault *f)
 	if (access(SYSTEMD_FOLDER, F_OK) != 0)
 		return fault_set(f, EXIT_FAILED, "noSystemd",
 			"see A CLUSTER BY HAND in dhtctl(8), or dht-container(7)",
-			"systemd does not run here");
+			"systemd is not running on this machine");
 	if (sodium_init() < 0)
 		return fault_set(f, EXIT_FAILED, "system", NULL,
 			"cannot get random numbers from the system");
@@ -150,7 +149,7 @@ static int take_lock(struct fault *f)
 	if (fd >= 0 && flock(fd, LOCK_EX | LOCK_NB) == 0)
 		return fd;
 	if (errno == EWOULDBLOCK)
-		fault_set(f, EXIT_FAILED, "busy", "wait until it has ended",
+		fault_set(f, EXIT_FAILED, "busy", "wait until it has finished",
 			"another dhtctl is setting up this machine");
 	else
 		fault_set(f, EXIT_FAILED, "file", NULL, LOCK_FILE ": %s", strerror(errno));

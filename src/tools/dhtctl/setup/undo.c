@@ -36,7 +36,7 @@ static int add(struct undo *u, const char *path, const char *old, bool stays, st
 		    u->files, json_pack("{s:o, s:o, s:b}", "path", json_string_nocheck(path), "old",
 				      json_string_nocheck(old), "stays", (int)stays)) == 0)
 		return 0;
-	return fault_set(f, EXIT_FAILED, "memory", NULL, "no memory");
+	return fault_set(f, EXIT_FAILED, "memory", NULL, "out of memory");
 }
 
 int undo_remember(struct undo *u, const char *path, bool stays, struct fault *f)

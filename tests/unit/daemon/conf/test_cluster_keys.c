@@ -60,7 +60,8 @@ static void faults_name_the_line(void **state)
 	expect_fault("", 0600, "the file has no key");
 	expect_fault("# nothing\n", 0600, "the file has no key");
 	expect_fault("\nsecret\n", 0600, "key:2: x: a key is 64 hexadecimal digits");
-	expect_fault(KEY_OF("61") " " KEY_OF("62"), 0600, "key:1: x: more than a key in a line");
+	expect_fault(KEY_OF("61") " " KEY_OF("62"), 0600,
+		"key:1: x: the line has extra text after the key");
 	expect_fault(KEY_OF("61") "\n" KEY_OF("61"), 0600, "key:2: x: the key is listed twice");
 	expect_fault(EIGHT KEY_OF("69"), 0600, "key:9: x: too many keys");
 	expect_fault(KEY_OF("61"), 0644, "others must not be able to read");
