@@ -366,7 +366,7 @@ class Life(Control):
         first.process.returncode = 0  # it was killed on purpose
 
     def test_nothing_else_is_removed(self):
-        for make, why in ((pathlib.Path.touch, "no socket"), (pathlib.Path.mkdir, "no socket"),
+        for make, why in ((pathlib.Path.touch, "not a socket"), (pathlib.Path.mkdir, "no socket"),
                           (self.listen, "another process listens")):
             server = self.other_server()
             path = server.folder / "other"
