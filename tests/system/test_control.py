@@ -366,7 +366,8 @@ class Life(Control):
         first.process.returncode = 0  # it was killed on purpose
 
     def test_nothing_else_is_removed(self):
-        for make, why in ((pathlib.Path.touch, "not a socket"), (pathlib.Path.mkdir, "no socket"),
+        for make, why in ((pathlib.Path.touch, "not a socket"),
+                          (pathlib.Path.mkdir, "not a socket"),
                           (self.listen, "another process listens")):
             server = self.other_server()
             path = server.folder / "other"
