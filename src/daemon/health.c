@@ -24,7 +24,7 @@ void daemon_read_counters(const struct daemon *d, uint64_t n[static STATS_COUNT]
 {
 	server_stats(d->server, n);
 	for (int i = 0; i < STATS_COUNT; i++)
-		n[i] += stats_get(warden_stats(d->warden), (enum stats_id)i);
+		n[i] += stats_get(exit_auth_stats(d->exit_auth), (enum stats_id)i);
 }
 
 static uint64_t requests_of(const uint64_t n[static STATS_COUNT])

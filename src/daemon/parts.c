@@ -166,18 +166,18 @@ static void stop_loop(struct daemon *d)
 		close(d->exit_fd);
 }
 
-static int start_warden(struct daemon *d)
+static int start_exit_auth(struct daemon *d)
 {
-	d->warden = warden_start(d->conf.password, d->exit_fd);
-	if (d->warden)
+	d->exit_auth = exit_auth_start(d->conf.password, d->exit_fd);
+	if (d->exit_auth)
 		return EXIT_DONE;
 	log_error("cannot start the password's thread: %s", strerror(errno));
 	return EXIT_FAILED;
 }
 
-static void stop_warden(struct daemon *d)
+static void stop_exit_auth(struct daemon *d)
 {
-	warden_stop(d->warden);
+	exit_auth_stop(d->exit_auth);
 }
 
 /* The watchdog's probes, which have to exist before the workers start. */
@@ -206,7 +206,7 @@ static int start_workers(struct daemon *d)
 		struct worker_parts parts = {
 			.index = (uint32_t)i,
 			.lane = server_lane(d->server, (uint32_t)i),
-			.warden = d->warden,
+			.exit_auth = d->exit_auth,
 			.probes = d->probes,
 			.in = d->listeners.in + i * d->listeners.count,
 			.out = d->listeners.out + i * d->listeners.count,
@@ -321,7 +321,7 @@ static int start_watchdog(struct daemon *d)
 		snprintf(names[i], sizeof(names[i]), "worker-%zu", i);
 		watched[i] = (struct watched){names[i], worker_heartbeat(d->workers[i]), (int)i};
 	}
-	watched[count++] = (struct watched){"warden", warden_heartbeat(d->warden), -1};
+	watched[count++] = (struct watched){"warden", exit_auth_heartbeat(d->exit_auth), -1};
 	if (d->cluster)
 		watched[count++] = (struct watched){
 			"cluster", cluster_thread_heartbeat(d->cluster), -1};
@@ -356,7 +356,7 @@ static const struct daemon_part {
 	{daemon_start_fdstore, daemon_stop_fdstore},
 	{start_loop, stop_loop},
 	{start_probes, stop_probes},
-	{start_warden, stop_warden},
+	{start_exit_auth, stop_exit_auth},
 	{start_workers, stop_workers},
 	{start_member, daemon_stop_member},
 	{daemon_start_figures, daemon_stop_figures},

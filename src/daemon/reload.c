@@ -48,7 +48,7 @@ static int apply(struct daemon *d, struct conf *next, struct faults *f)
 	conf_swap_live(&d->conf, next);
 	*policy = policy_of(&d->conf);
 	server_set_policy(d->server, policy);
-	warden_set_password(d->warden, d->conf.password);
+	exit_auth_set_password(d->exit_auth, d->conf.password);
 	daemon_configure_cluster(d);
 	daemon_configure_storage(d);
 	/* The cluster's thread is done with the old policy, as daemon_configure_cluster() has held

@@ -17,13 +17,13 @@
 #include "daemon/control/health.h"
 #include "daemon/control/replaced.h"
 #include "daemon/net/cluster_thread.h"
+#include "daemon/net/exit_auth.h"
 #include "daemon/net/given.h"
 #include "daemon/net/listeners.h"
 #include "daemon/net/packet_queue.h"
 #include "daemon/net/peer_sockets.h"
 #include "daemon/net/probe.h"
 #include "daemon/net/seeds.h"
-#include "daemon/net/warden.h"
 #include "daemon/net/worker.h"
 #include "daemon/service/loop.h"
 #include "daemon/service/watchdog.h"
@@ -66,7 +66,7 @@ struct daemon {
 	const struct heartbeat *worker_heartbeats[WORKERS_MAX];
 	int exit_fd;
 	struct loop *loop;
-	struct warden *warden;
+	struct exit_auth *exit_auth;
 	struct probes *probes; /* NULL: no watchdog */
 	struct worker *workers[WORKERS_MAX];
 	struct control *control;              /* NULL: no control socket */

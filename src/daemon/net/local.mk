@@ -3,6 +3,7 @@ libdaemon_la_SOURCES += \
 	src/daemon/net/address_file.c src/daemon/net/address_file.h \
 	src/daemon/net/bind_fault.c src/daemon/net/bind_fault.h \
 	src/daemon/net/cluster_thread.c src/daemon/net/cluster_thread.h \
+	src/daemon/net/exit_auth.c src/daemon/net/exit_auth.h \
 	src/daemon/net/fdstore.c src/daemon/net/fdstore.h \
 	src/daemon/net/given.c src/daemon/net/given.h \
 	src/daemon/net/latency.c src/daemon/net/latency.h \
@@ -14,5 +15,4 @@ libdaemon_la_SOURCES += \
 	src/daemon/net/probe.c src/daemon/net/probe.h \
 	src/daemon/net/seeds.c src/daemon/net/seeds.h \
 	src/daemon/net/udp.c src/daemon/net/udp.h \
-	src/daemon/net/warden.c src/daemon/net/warden.h \
 	src/daemon/net/worker.c src/daemon/net/worker.h

@@ -110,10 +110,10 @@ static void answer_client(struct worker *w, const struct udp_got *g, const struc
 		w->parts.lane, now, &g->flow, g->bytes, g->len, &w->udp.out, &password);
 
 	if (verdict == LANE_EXIT_UNPROVEN)
-		warden_tell_unproven(w->parts.warden, &g->flow.remote, now_mono_ms(now));
+		exit_auth_tell_unproven(w->parts.exit_auth, &g->flow.remote, now_mono_ms(now));
 	if (verdict != LANE_EXIT)
 		return;
-	if (!warden_try(w->parts.warden, password, &g->flow.remote, now_mono_ms(now)))
+	if (!exit_auth_try(w->parts.exit_auth, password, &g->flow.remote, now_mono_ms(now)))
 		stats_inc(w->stats, STATS_DROP_EXIT_REFUSED);
 }
 

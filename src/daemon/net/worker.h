@@ -27,11 +27,11 @@
 #include <stddef.h>
 
 #include "core/serve/server.h"
+#include "daemon/net/exit_auth.h"
 #include "daemon/net/latency.h"
 #include "daemon/net/packet_queue.h"
 #include "daemon/net/probe.h"
 #include "daemon/net/udp.h"
-#include "daemon/net/warden.h"
 #include "daemon/store/storage.h"
 #include "sys/heartbeat.h"
 
@@ -42,7 +42,7 @@ struct worker;
 struct worker_parts {
 	uint32_t index; /* its number: the thread's name is "worker-INDEX" */
 	struct lane *lane;
-	struct warden *warden;
+	struct exit_auth *exit_auth;
 	struct probes *probes;  /* NULL: the watchdog sends none */
 	struct udp_socket *in;  /* one for each listener; any may be missing (fd -1) */
 	struct udp_socket *out; /* out[i] sends the replies to requests from in[i] */

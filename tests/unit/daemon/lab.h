@@ -19,7 +19,7 @@ struct lab {
 	struct conf conf;
 	struct policy policy;
 	struct server *server;
-	struct warden *warden;
+	struct exit_auth *exit_auth;
 	struct probes *probes;
 	struct addr at; /* the address that all workers listen at */
 	size_t count;
@@ -61,8 +61,8 @@ static inline void lab_open(struct lab *lab, const char *address, size_t count)
 	lab->policy = policy_of(&lab->conf);
 	lab->server = server_new(&lab->policy, &seed, (uint32_t)count, &now);
 	assert_non_null(lab->server);
-	lab->warden = warden_start(NULL, -1);
-	assert_non_null(lab->warden);
+	lab->exit_auth = exit_auth_start(NULL, -1);
+	assert_non_null(lab->exit_auth);
 	lab_open_sockets(lab, address);
 }
 
@@ -77,7 +77,7 @@ static inline void lab_start(struct lab *lab, size_t i)
 	struct worker_parts parts = {
 		.index = (uint32_t)i,
 		.lane = server_lane(lab->server, (uint32_t)i),
-		.warden = lab->warden,
+		.exit_auth = lab->exit_auth,
 		.probes = lab->probes,
 		.in = &lab->sockets[i],
 		.out = &lab->out[i],
@@ -110,7 +110,7 @@ static inline void lab_stop(struct lab *lab)
 static inline void lab_close(struct lab *lab)
 {
 	lab_stop(lab);
-	warden_stop(lab->warden);
+	exit_auth_stop(lab->exit_auth);
 	server_free(lab->server);
 	probes_free(lab->probes);
 	for (size_t i = 0; i < lab->count; i++)

@@ -14,5 +14,5 @@ tests_unit_daemon_net_all_SOURCES = $(unit_main) \
 	tests/unit/daemon/net/test_probe.c \
 	tests/unit/daemon/net/test_seeds.c \
 	tests/unit/daemon/net/test_udp.c \
-	tests/unit/daemon/net/test_warden.c \
+	tests/unit/daemon/net/test_exit_auth.c \
 	tests/unit/daemon/net/test_worker.c

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 #include "config.h"
 
-#include "daemon/net/warden.h"
+#include "daemon/net/exit_auth.h"
 
 #include <errno.h>
 #include <pthread.h>
@@ -39,7 +39,7 @@ struct caller {
 	uint64_t open_ms; /* when its next try is accepted */
 };
 
-struct warden {
+struct exit_auth {
 	struct heartbeat heartbeat;
 	struct stats stats; /* written by the thread only */
 	int right_fd;
@@ -50,9 +50,9 @@ struct warden {
 	pthread_cond_t changed;
 	bool stopping;
 	struct right right;
-	struct attempt waiting[WARDEN_PLACES]; /* the oldest first */
+	struct attempt waiting[EXIT_AUTH_PLACES]; /* the oldest first */
 	size_t count;
-	struct caller callers[WARDEN_PLACES];
+	struct caller callers[EXIT_AUTH_PLACES];
 	uint64_t second_ms; /* start of the current one-second window */
 	unsigned taken;     /* attempts accepted in that window */
 };
@@ -85,7 +85,7 @@ static bool is_right(const struct right *r, const struct password *given)
 	return (differs | (right->len != given->len)) == 0;
 }
 
-static void tell_result(struct warden *w, bool right, const struct addr *from)
+static void tell_result(struct exit_auth *w, bool right, const struct addr *from)
 {
 	char text[ADDR_TEXT_MAX];
 	const struct log_field fields[] = {{"DHT_REMOTE", text}, {0}};
@@ -102,7 +102,7 @@ static void tell_result(struct warden *w, bool right, const struct addr *from)
 }
 
 /* Anybody on the network can trigger this line, so it is rate-limited. */
-static void tell_unset(struct warden *w, const struct addr *from, uint64_t mono_ms)
+static void tell_unset(struct exit_auth *w, const struct addr *from, uint64_t mono_ms)
 {
 	char text[ADDR_TEXT_MAX];
 	const struct log_field fields[] = {{"DHT_REMOTE", text}, {0}};
@@ -115,7 +115,7 @@ static void tell_unset(struct warden *w, const struct addr *from, uint64_t mono_
 		"EXIT from %s refused: no password is set (dht.conf: password_file)", text);
 }
 
-void warden_tell_unproven(struct warden *w, const struct addr *from, uint64_t mono_ms)
+void exit_auth_tell_unproven(struct exit_auth *w, const struct addr *from, uint64_t mono_ms)
 {
 	char text[ADDR_TEXT_MAX];
 	const struct log_field fields[] = {{"DHT_REMOTE", text}, {0}};
@@ -130,7 +130,7 @@ void warden_tell_unproven(struct warden *w, const struct addr *from, uint64_t mo
 
 /* Waits until there is something to do, but not so long that the thread looks stuck. Called with
  * the lock held. */
-static void wait_a_while(struct warden *w)
+static void wait_a_while(struct exit_auth *w)
 {
 	uint64_t until_us = clock_monotonic_us() + HEARTBEAT_IDLE_MAX_MS * 1000;
 	struct timespec until = {.tv_sec = (time_t)(until_us / 1000000),
@@ -140,7 +140,7 @@ static void wait_a_while(struct warden *w)
 }
 
 /* Removes and returns the oldest try. Called with the lock held. */
-static struct attempt take_first(struct warden *w)
+static struct attempt take_first(struct exit_auth *w)
 {
 	struct attempt first = w->waiting[0];
 
@@ -151,24 +151,25 @@ static struct attempt take_first(struct warden *w)
 }
 
 /* Checks the oldest try. Called with the lock held, which it releases during the check. */
-static void check_oldest_try(struct warden *w)
+static void check_oldest_try(struct exit_auth *w)
 {
 	struct right right = w->right;
 	struct attempt given = take_first(w);
 
 	pthread_mutex_unlock(&w->lock);
 	heartbeat_excuse(
-		&w->heartbeat, clock_monotonic_us() + WARDEN_LOOK_MAX_S * UINT64_C(1000000));
+		&w->heartbeat, clock_monotonic_us() + EXIT_AUTH_LOOK_MAX_S * UINT64_C(1000000));
 	tell_result(w, is_right(&right, &given.password), &given.from);
 	sodium_memzero(&right, sizeof(right));
 	sodium_memzero(&given, sizeof(given));
 	pthread_mutex_lock(&w->lock);
 }
 
-static void *run_warden(void *arg)
+static void *run_exit_auth(void *arg)
 {
-	struct warden *w = arg;
+	struct exit_auth *w = arg;
 
+	/* The name is public: it appears in the log as DHT_THREAD. */
 	thread_name("warden");
 	pthread_mutex_lock(&w->lock);
 	while (!w->stopping) {
@@ -182,7 +183,7 @@ static void *run_warden(void *arg)
 	return NULL;
 }
 
-static void release(struct warden *w)
+static void release(struct exit_auth *w)
 {
 	pthread_cond_destroy(&w->changed);
 	pthread_mutex_destroy(&w->lock);
@@ -190,9 +191,9 @@ static void release(struct warden *w)
 	free(w);
 }
 
-struct warden *warden_start(const char *password, int right)
+struct exit_auth *exit_auth_start(const char *password, int right)
 {
-	struct warden *w = aligned_alloc(_Alignof(struct warden), sizeof(*w));
+	struct exit_auth *w = aligned_alloc(_Alignof(struct exit_auth), sizeof(*w));
 
 	if (!w)
 		return NULL;
@@ -201,7 +202,7 @@ struct warden *warden_start(const char *password, int right)
 	right_set(&w->right, password);
 	pthread_mutex_init(&w->lock, NULL);
 	pthread_cond_init(&w->changed, NULL);
-	if (thread_start(&w->thread, run_warden, w) == 0)
+	if (thread_start(&w->thread, run_exit_auth, w) == 0)
 		return w;
 	int why = errno;
 	release(w);
@@ -209,7 +210,7 @@ struct warden *warden_start(const char *password, int right)
 	return NULL;
 }
 
-void warden_stop(struct warden *w)
+void exit_auth_stop(struct exit_auth *w)
 {
 	if (!w)
 		return;
@@ -221,7 +222,7 @@ void warden_stop(struct warden *w)
 	release(w);
 }
 
-void warden_set_password(struct warden *w, const char *password)
+void exit_auth_set_password(struct exit_auth *w, const char *password)
 {
 	pthread_mutex_lock(&w->lock);
 	right_set(&w->right, password);
@@ -230,11 +231,11 @@ void warden_set_password(struct warden *w, const char *password)
 
 /* Returns the source's entry among the recent callers. If it has none, returns the oldest entry, to
  * be replaced. */
-static struct caller *caller_of(struct warden *w, const struct ip *source)
+static struct caller *caller_of(struct exit_auth *w, const struct ip *source)
 {
 	struct caller *found = w->callers;
 
-	for (size_t i = 0; i < WARDEN_PLACES; i++) {
+	for (size_t i = 0; i < EXIT_AUTH_PLACES; i++) {
 		if (ip_equal(&w->callers[i].source, source))
 			return &w->callers[i];
 		if (w->callers[i].open_ms < found->open_ms)
@@ -243,7 +244,7 @@ static struct caller *caller_of(struct warden *w, const struct ip *source)
 	return found;
 }
 
-static bool has_place(const struct warden *w, const struct ip *source)
+static bool has_place(const struct exit_auth *w, const struct ip *source)
 {
 	for (size_t i = 0; i < w->count; i++) {
 		struct ip other = ip_source(&w->waiting[i].from.ip);
@@ -255,23 +256,24 @@ static bool has_place(const struct warden *w, const struct ip *source)
 
 /* Applies the rate limits: returns whether this source may make an attempt now, and if so counts
  * it. Called with the lock held. */
-static bool is_taken(struct warden *w, const struct ip *source, uint64_t mono_ms)
+static bool is_taken(struct exit_auth *w, const struct ip *source, uint64_t mono_ms)
 {
 	struct caller *caller = caller_of(w, source);
 
-	if (mono_ms - w->second_ms >= WARDEN_INTERVAL_MS) {
+	if (mono_ms - w->second_ms >= EXIT_AUTH_INTERVAL_MS) {
 		w->second_ms = mono_ms;
 		w->taken = 0;
 	}
-	if (w->count == WARDEN_PLACES || w->taken == WARDEN_PLACES || has_place(w, source) ||
+	if (w->count == EXIT_AUTH_PLACES || w->taken == EXIT_AUTH_PLACES || has_place(w, source) ||
 		(ip_equal(&caller->source, source) && mono_ms < caller->open_ms))
 		return false;
-	*caller = (struct caller){.source = *source, .open_ms = mono_ms + WARDEN_INTERVAL_MS};
+	*caller = (struct caller){.source = *source, .open_ms = mono_ms + EXIT_AUTH_INTERVAL_MS};
 	w->taken++;
 	return true;
 }
 
-bool warden_try(struct warden *w, struct span password, const struct addr *from, uint64_t mono_ms)
+bool exit_auth_try(
+	struct exit_auth *w, struct span password, const struct addr *from, uint64_t mono_ms)
 {
 	struct ip source = ip_source(&from->ip);
 
@@ -293,12 +295,12 @@ bool warden_try(struct warden *w, struct span password, const struct addr *from,
 	return taken;
 }
 
-const struct stats *warden_stats(const struct warden *w)
+const struct stats *exit_auth_stats(const struct exit_auth *w)
 {
 	return &w->stats;
 }
 
-const struct heartbeat *warden_heartbeat(const struct warden *w)
+const struct heartbeat *exit_auth_heartbeat(const struct exit_auth *w)
 {
 	return &w->heartbeat;
 }
