@@ -83,7 +83,7 @@ static bool widen(struct hashset *s, size_t len)
 	return true;
 }
 
-uint32_t hashset_add(struct hashset *s, const struct dht_hash *h)
+uint32_t hashset_insert(struct hashset *s, const struct dht_hash *h)
 {
 	if (!widen(s, h->len))
 		return 0;

@@ -47,11 +47,11 @@ void hashset_fini(struct hashset *s);
 uint32_t hashset_find(const struct hashset *s, const struct dht_hash *h);
 
 /* Adds the hash if it is missing, and returns its slot. Returns 0 when out of memory. */
-uint32_t hashset_add(struct hashset *s, const struct dht_hash *h);
+uint32_t hashset_insert(struct hashset *s, const struct dht_hash *h);
 
 void hashset_remove(struct hashset *s, uint32_t slot);
 
-/* The entry of a slot from 1 to end - 1; valid until the next hashset_add(). */
+/* The entry of a slot from 1 to end - 1; valid until the next hashset_insert(). */
 static inline struct hashset_entry *hashset_at(const struct hashset *s, uint32_t slot)
 {
 	return (void *)((uint8_t *)s->entries + slot * s->stride);

@@ -147,7 +147,7 @@ static int change_all(struct dht_keep *k, const struct dht_hash *hashes, size_t 
 	if (!handle_hashes_ok(hashes, n))
 		return DHT_ERR_ARGUMENT;
 	for (size_t i = 0; i < n; i++) {
-		uint32_t slot = hashset_add(&k->hashes, &hashes[i]);
+		uint32_t slot = hashset_insert(&k->hashes, &hashes[i]);
 		if (slot == 0)
 			return DHT_ERR_MEMORY;
 		change(k, slot, wanted);

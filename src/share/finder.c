@@ -153,7 +153,7 @@ bool finder_allows(struct finder *f, const struct ip *ip)
 void finder_forget(struct finder *f)
 {
 	pthread_mutex_lock(&f->lock);
-	known_forget(&f->known);
+	known_remove(&f->known);
 	pthread_mutex_unlock(&f->lock);
 }
 

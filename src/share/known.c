@@ -107,7 +107,7 @@ bool known_lies(const struct known *k, const struct addr *provider, uint64_t now
 	return h->fingerprint == fingerprint && h->until_ms > now_ms;
 }
 
-void known_forget(struct known *k)
+void known_remove(struct known *k)
 {
 	memset(k->answers, 0, sizeof(k->answers));
 	memset(k->failures, 0, sizeof(k->failures));

@@ -71,6 +71,6 @@ void known_lied(struct known *k, const struct addr *provider, uint64_t now_ms);
 bool known_lies(const struct known *k, const struct addr *provider, uint64_t now_ms);
 
 /* Forgets answers and failures. */
-void known_forget(struct known *k);
+void known_remove(struct known *k);
 
 #endif

@@ -196,7 +196,7 @@ static int sink_add(void *arg, uint64_t at, const void *data, size_t len)
 
 	assert(at == r->window.size); /* so the client gets exactly the bytes that are hashed */
 	*r->all->conf.loaded += len;
-	spool_add(&r->spool, at, data, len);
+	spool_append(&r->spool, at, data, len);
 	if (!r->answered) {
 		done = window_add(&r->window, data, len);
 		if (done == len)
@@ -415,7 +415,7 @@ static bool load(struct relay *r)
 	if (end == DOWNLOAD_NO_PROVIDER && d->joins_lines && !r->answered && await_first(r))
 		end = download_run(d);
 	download_fini(d);
-	spool_close(&r->spool);
+	spool_discard(&r->spool);
 	if (d->line.spoiled > 0)
 		note_spoiled(r);
 	/* Set the size again: a provider may have reported a larger size than the verified file

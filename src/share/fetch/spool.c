@@ -32,7 +32,7 @@ static bool spool_open(void *arg, uint64_t total, struct outlet_places *out)
 	if (!s->part)
 		close(s->fd);
 	else if (fallocate(s->fd, 0, 0, (off_t)total) != 0 && errno != EOPNOTSUPP)
-		spool_close(s);
+		spool_discard(s);
 	s->total = total;
 	*out = conf->places;
 	return s->part != NULL;
@@ -51,14 +51,14 @@ struct outlet spool_outlet(struct spool *s)
 	return (struct outlet){spool_open, spool_tell, s};
 }
 
-void spool_add(struct spool *s, uint64_t at, const void *data, size_t len)
+void spool_append(struct spool *s, uint64_t at, const void *data, size_t len)
 {
 	s->is_late = true;
 	if (s->part && (at + len > s->total || pwrite(s->fd, data, len, (off_t)at) != (ssize_t)len))
-		spool_close(s);
+		spool_discard(s);
 }
 
-void spool_close(struct spool *s)
+void spool_discard(struct spool *s)
 {
 	if (!s->part)
 		return;

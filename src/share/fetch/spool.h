@@ -33,8 +33,8 @@ struct spool {
 struct outlet spool_outlet(struct spool *s);
 
 /* Stores received bytes. It must be given every byte of the file. */
-void spool_add(struct spool *s, uint64_t at, const void *data, size_t len);
+void spool_append(struct spool *s, uint64_t at, const void *data, size_t len);
 
-void spool_close(struct spool *s);
+void spool_discard(struct spool *s);
 
 #endif

@@ -30,13 +30,13 @@ static void slots_stay_while_the_set_grows(void **state)
 	assert_int_equal(hashset_find(&s, &h), 0);
 	for (uint32_t i = 0; i < MANY; i++) {
 		h = hash_for(i);
-		assert_int_equal(hashset_add(&s, &h), i + 1);
+		assert_int_equal(hashset_insert(&s, &h), i + 1);
 		hashset_at(&s, i + 1)->next = i;
 	}
 	for (uint32_t i = 0; i < MANY; i++) {
 		h = hash_for(i);
 		assert_int_equal(hashset_find(&s, &h), i + 1);
-		assert_int_equal(hashset_add(&s, &h), i + 1);
+		assert_int_equal(hashset_insert(&s, &h), i + 1);
 		assert_int_equal(hashset_at(&s, i + 1)->next, i);
 	}
 	assert_int_equal(s.count, MANY);
@@ -54,7 +54,7 @@ static void free_slots_are_used_again(void **state)
 	hashset_init(&s, key);
 	for (uint32_t i = 0; i < MANY; i++) {
 		h = hash_for(i);
-		assert_int_not_equal(hashset_add(&s, &h), 0);
+		assert_int_not_equal(hashset_insert(&s, &h), 0);
 		h = hash_for(i < 100 ? 0 : i - 100);
 		if (i >= 100)
 			hashset_remove(&s, hashset_find(&s, &h));

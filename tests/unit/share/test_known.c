@@ -58,7 +58,7 @@ static void answers_last_for_seconds(void **state)
 	assert_false(known_find(k, one, NOW, &a));
 	assert_true(known_find(k, two, NOW, &a));
 	known_keep(k, one, NOW, &found);
-	known_forget(k);
+	known_remove(k);
 	assert_false(known_find(k, one, NOW, &a));
 }
 
@@ -74,7 +74,7 @@ static void failures_last_longer(void **state)
 	assert_false(fails(k, &other, one, NOW));
 	known_failed(k, &silent, NULL, 0, NOW);
 	assert_true(fails(k, &provider, two, NOW));
-	known_forget(k);
+	known_remove(k);
 	assert_false(fails(k, &provider, two, NOW));
 }
 
@@ -127,7 +127,7 @@ static void a_lie_is_not_forgotten_with_the_answers(void **state)
 	struct known *k = *state;
 
 	known_lied(k, &provider, NOW);
-	known_forget(k);
+	known_remove(k);
 	assert_true(known_lies(k, &provider, NOW + KNOWN_HABIT_MS - 1));
 	assert_false(known_lies(k, &provider, NOW + KNOWN_HABIT_MS));
 	assert_false(known_lies(k, &other, NOW));
