@@ -20,4 +20,4 @@ libfolder_la_SOURCES = \
 	src/folder/state.h \
 	src/folder/top.c src/folder/top.h \
 	src/folder/tree.c src/folder/tree.h
-libfolder_la_LIBADD = libdht.la $(NETTLE_LIBS) $(SODIUM_LIBS) -lpthread
+libfolder_la_LIBADD = libsys.la libdht.la $(NETTLE_LIBS) $(SODIUM_LIBS) -lpthread

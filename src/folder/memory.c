@@ -13,6 +13,7 @@
 #include <unistd.h>
 
 #include "base/checksum.h"
+#include "sys/replace.h"
 
 #define BLOCK     16 /* records that are read together */
 #define DAYS_KEPT 30
@@ -183,27 +184,20 @@ static void write_all(
 	}
 }
 
-static int replace(struct memory *m, const struct memory_item *items, size_t count)
+static int replace_cache(struct memory *m, const struct memory_item *items, size_t count)
 {
-	char path[PATH_MAX];
-	int fd, err = 0;
-	FILE *file;
+	char temp[PATH_MAX];
+	struct replace r = {.folder = AT_FDCWD, .name = m->path, .temp = temp};
 
-	if (snprintf(path, sizeof(path), "%s.new", m->path) >= (int)sizeof(path))
+	if (snprintf(temp, sizeof(temp), "%s.new", m->path) >= (int)sizeof(temp))
 		return ENAMETOOLONG;
-	fd = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC, 0600);
-	file = fd < 0 ? NULL : fdopen(fd, "w");
-	if (!file)
-		return errno;
-	load(m);
-	write_all(m, file, items, count);
-	if (ferror(file) | fclose(file))
-		err = errno ? errno : EIO;
-	if (err == 0 && rename(path, m->path) != 0)
-		err = errno;
-	if (err)
-		unlink(path);
-	else
+	replace_open(&r, 0600);
+	if (replace_stream(&r)) {
+		load(m);
+		write_all(m, r.file, items, count);
+	}
+	int err = replace_finish(&r);
+	if (err == 0)
 		load(m);
 	return err;
 }
@@ -221,7 +215,7 @@ int memory_save(struct memory *m, struct memory_item *items, size_t count)
 	lock = open(dirname(folder), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	if (lock < 0)
 		return errno;
-	err = flock(lock, LOCK_EX | LOCK_NB) != 0 ? errno : replace(m, items, count);
+	err = flock(lock, LOCK_EX | LOCK_NB) != 0 ? errno : replace_cache(m, items, count);
 	close(lock);
 	return err;
 }

@@ -11,6 +11,7 @@ libsys_la_SOURCES = \
 	src/sys/own_memory.c src/sys/own_memory.h \
 	src/sys/own_process.c src/sys/own_process.h \
 	src/sys/readable.c src/sys/readable.h \
+	src/sys/replace.c src/sys/replace.h \
 	src/sys/text_json.c src/sys/text_json.h \
 	src/sys/thread.c src/sys/thread.h
 libsys_la_LIBADD = libbase.la $(JANSSON_LIBS) -lpthread

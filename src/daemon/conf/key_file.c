@@ -11,13 +11,13 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <sys/xattr.h>
 #include <time.h>
 #include <unistd.h>
 
 #include "base/clusterkey.h"
 #include "base/hex.h"
 #include "conf/secret.h"
+#include "sys/replace.h"
 
 #define DAY_MAX 32
 
@@ -150,69 +150,21 @@ static int set_reason(char reason[static KEY_FILE_REASON], const char *what, con
 	return -1;
 }
 
-/* Gives the new file the owner, mode and access list (acl(5)) of the file that it replaces. The
- * system call filter of dht.service refuses fchown(), even where it would change nothing. */
-static bool dress(int fd, const char *path, const struct stat *like)
+/* Replaces the file, and keeps its owner, mode and ACL. Returns false with errno on failure. */
+static bool replace_key_file(const char *path, const struct stat *like, const char *text)
 {
-	static const char acl[] = "system.posix_acl_access";
-	char list[4096];
-	struct stat st;
-
-	if (fstat(fd, &st) != 0)
-		return false;
-	if ((st.st_uid != like->st_uid || st.st_gid != like->st_gid) &&
-		fchown(fd, like->st_uid, like->st_gid) != 0)
-		return false;
-	if (fchmod(fd, like->st_mode & 07777) != 0)
-		return false;
-	ssize_t n = getxattr(path, acl, list, sizeof(list));
-	if (n < 0)
-		return errno == ENODATA || errno == ENOTSUP;
-	return fsetxattr(fd, acl, list, (size_t)n, 0) == 0;
-}
-
-/* False with errno. */
-static bool replace(const char *path, const struct stat *like, const char *text)
-{
-	size_t len = strlen(text);
-	char fresh[PATH_MAX];
+	char temp[PATH_MAX];
+	struct replace r = {.folder = AT_FDCWD, .name = path, .temp = temp, .sync = true};
 
 	errno = ENAMETOOLONG;
-	if (snprintf(fresh, sizeof(fresh), "%s.new", path) >= (int)sizeof(fresh))
+	if (snprintf(temp, sizeof(temp), "%s.new", path) >= (int)sizeof(temp))
 		return false;
-	/* Remove what an earlier attempt may have left. */
-	unlink(fresh);
-	int fd = open(fresh, O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, 0600);
-	if (fd < 0)
-		return false;
-	bool good = dress(fd, path, like);
-	if (good) {
-		errno = ENOSPC; /* the error for a short write */
-		good = write(fd, text, len) == (ssize_t)len && fsync(fd) == 0 &&
-		       rename(fresh, path) == 0;
-	}
-	int error = errno;
-	close(fd);
-	if (!good)
-		unlink(fresh);
-	errno = error;
-	return good;
-}
-
-/* Syncs the folder, so that the file's new name is on the disk. If the folder cannot be opened, the
- * file still counts as written. */
-static void sync_folder(char *path)
-{
-	char *slash = strrchr(path, '/');
-
-	if (!slash)
-		return;
-	*slash = '\0';
-	int fd = open(path[0] ? path : "/", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-	if (fd < 0)
-		return;
-	fsync(fd);
-	close(fd);
+	replace_open(&r, 0600);
+	if (r.error == 0)
+		r.error = replace_copy_access(r.fd, path, like);
+	replace_write(&r, text, strlen(text));
+	errno = replace_finish(&r);
+	return errno == 0;
 }
 
 /* Reads the existing file. On failure it returns NULL, with a message in reason. */
@@ -252,10 +204,11 @@ int key_file_write(
 		return -1;
 	char *text = key_file_text(old, keys, time(NULL));
 	errno = ENOMEM;
-	int err = text && replace(real, &like, text) ? 0 : set_reason(reason, "write", real);
+	int err = text && replace_key_file(real, &like, text) ? 0
+	                                                      : set_reason(reason, "write", real);
 	secret_free(text);
 	secret_free(old);
 	if (err == 0)
-		sync_folder(real);
+		replace_sync_folder(real);
 	return err;
 }

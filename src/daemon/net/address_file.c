@@ -10,6 +10,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "sys/replace.h"
+
 #define NAME "address"
 
 static struct ip nearest_address(const struct config *c)
@@ -29,21 +31,16 @@ static struct ip nearest_address(const struct config *c)
 int address_file_write(const char *folder, const struct config *c)
 {
 	char path[PATH_MAX], temp[PATH_MAX], text[ADDR_TEXT_MAX];
+	struct replace r = {.folder = AT_FDCWD, .name = path, .temp = temp};
 
 	addr_format(&(struct addr){nearest_address(c), (uint16_t)c->listen.client_port}, text);
 	snprintf(path, sizeof(path), "%s/" NAME, folder);
 	snprintf(temp, sizeof(temp), "%s/" NAME ".new", folder);
-	int fd = open(temp, O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC, 0644);
-	if (fd < 0)
-		return -1;
-	bool done = fchmod(fd, 0644) == 0 && dprintf(fd, "%s\n", text) > 0 &&
-	            rename(temp, path) == 0;
-	int error = errno;
-	close(fd);
-	if (!done)
-		unlink(temp);
-	errno = error;
-	return done ? 0 : -1;
+	replace_open(&r, 0644);
+	if (r.error == 0 && (fchmod(r.fd, 0644) != 0 || dprintf(r.fd, "%s\n", text) <= 0))
+		r.error = errno;
+	errno = replace_finish(&r);
+	return errno == 0 ? 0 : -1;
 }
 
 void address_file_remove(const char *folder)

@@ -14,6 +14,7 @@
 #include <unistd.h>
 
 #include "base/checksum.h"
+#include "sys/replace.h"
 
 #define MEMBERS     "members"
 #define MEMBERS_NEW "members.new"
@@ -110,16 +111,6 @@ size_t membersfile_read(const char *folder, const char *cluster, uint8_t to[stat
 
 /* ---- Writing ---- */
 
-/* A short write means that the disk is full. */
-static int write_all(int fd, const void *bytes, size_t len)
-{
-	ssize_t n = write(fd, bytes, len);
-
-	if (n < 0)
-		return errno;
-	return (size_t)n == len ? 0 : ENOSPC;
-}
-
 /* Removes the temporary file of a failed write, and syncs the folder before the name is reused.
  * Otherwise, after a crash, the rename could turn out to have installed that old file. */
 static int remove_new(int at)
@@ -129,37 +120,23 @@ static int remove_new(int at)
 	return fsync(at) == 0 ? 0 : errno;
 }
 
-/* Always creates a new file: after a failed write or fsync, the old one may never reach the
- * disk. */
-static int write_new(int at, const struct head *h, const uint8_t *bytes, size_t len)
+/* Creates a new temporary file each time: after a failed write, the bytes of a file may never reach
+ * the disk. */
+static int replace_members(int at, const struct head *h, const uint8_t *bytes, size_t len)
 {
+	struct replace r = {.folder = at, .name = MEMBERS, .temp = MEMBERS_NEW, .sync = true};
 	int err = remove_new(at);
 
 	if (err)
 		return err;
-	int fd = openat(at, MEMBERS_NEW, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
-	if (fd < 0)
-		return errno;
-	err = write_all(fd, h->text, h->len);
-	if (!err)
-		err = write_all(fd, bytes, len);
-	if (!err && fsync(fd) != 0)
+	replace_open(&r, 0600);
+	replace_write(&r, h->text, h->len);
+	replace_write(&r, bytes, len);
+	err = replace_finish(&r);
+	/* The temporary file was renamed or removed, and either has to be on the disk. */
+	if (r.fd >= 0 && fsync(at) != 0 && err == 0)
 		err = errno;
-	close(fd);
 	return err;
-}
-
-static int replace(int at, const struct head *h, const uint8_t *bytes, size_t len)
-{
-	int err = write_new(at, h, bytes, len);
-
-	if (!err && renameat(at, MEMBERS_NEW, at, MEMBERS) != 0)
-		err = errno;
-	if (err) {
-		(void)remove_new(at);
-		return err;
-	}
-	return fsync(at) == 0 ? 0 : errno;
 }
 
 int membersfile_write(const char *folder, const char *cluster, const uint8_t *bytes, size_t len)
@@ -170,7 +147,7 @@ int membersfile_write(const char *folder, const char *cluster, const uint8_t *by
 	assert(len <= MEMBERSFILE_MAX);
 	if (at < 0)
 		return errno;
-	int err = replace(at, &h, bytes, len);
+	int err = replace_members(at, &h, bytes, len);
 	close(at);
 	return err;
 }

@@ -12,6 +12,7 @@
 #include "base/hex.h"
 #include "base/sha256.h"
 #include "folder/beneath.h"
+#include "sys/replace.h"
 
 #define STAGED     ".new.part"
 #define STAGED_MAX (64 + sizeof(STAGED))
@@ -197,15 +198,12 @@ static void dress(const struct spot *s, const struct sums_entry *e, int fd)
 /* Closes the temporary file. Renames it to its final name, or removes it after an error. */
 static int finish(const struct spot *s, const struct sums_entry *e, int fd, int error)
 {
+	struct replace r = {
+		.folder = s->folder, .name = s->name, .temp = s->staged, .fd = fd, .error = error};
+
 	if (error == 0)
 		dress(s, e, fd);
-	if (close(fd) != 0 && error == 0)
-		error = errno;
-	if (error == 0 && renameat(s->folder, s->staged, s->folder, s->name) != 0)
-		error = errno;
-	if (error != 0)
-		unlinkat(s->folder, s->staged, 0);
-	return error;
+	return replace_finish(&r);
 }
 
 static int create(struct target *t, const struct sums_entry *e, struct spot *s, int *fd)

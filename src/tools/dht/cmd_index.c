@@ -15,6 +15,7 @@
 #include "tools/dht/input.h"
 #include "tools/dht/session.h"
 #include "tools/dht/sums.h"
+#include "sys/replace.h"
 
 struct index {
 	struct console *console;
@@ -139,23 +140,14 @@ static int hash_all(struct index *x)
 static int replace_list(int folder, const char *text, size_t len, const struct dht_hash *hash)
 {
 	char part[HASH_TEXT_MAX + sizeof(".index.part")];
+	struct replace r = {.folder = folder, .name = SUMS_NAME, .temp = part, .sync = true};
 
 	dht_hash_format(hash, part);
 	strcat(part, ".index.part");
-	unlinkat(folder, part, 0);
-	int fd = openat(folder, part, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0666);
-	FILE *out = fd < 0 ? NULL : fdopen(fd, "w");
-	bool done = out && fwrite(text, 1, len, out) == len && fflush(out) == 0 && fsync(fd) == 0 &&
-	            renameat(folder, part, folder, SUMS_NAME) == 0;
-	int error = done ? 0 : errno;
-
-	if (out)
-		fclose(out);
-	else if (fd >= 0)
-		close(fd);
-	if (!done)
-		unlinkat(folder, part, 0);
-	return error;
+	replace_open(&r, 0666);
+	if (replace_stream(&r))
+		(void)fwrite(text, 1, len, r.file);
+	return replace_finish(&r);
 }
 
 static int save(const struct index *x, struct dht_hash *hash)

@@ -7,10 +7,10 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <sys/xattr.h>
 #include <unistd.h>
 
 #include "base/exitcode.h"
+#include "sys/replace.h"
 
 #define SUFFIX    ".new-XXXXXX"
 #define LINKS_MAX 40
@@ -106,31 +106,16 @@ int outfile_open(struct outfile *o, const char *name, struct fault *f)
 	return f->status;
 }
 
-/* Copies the access list (acl(5)), if the old file has one. */
-static int copy_acl(int fd, const char *path)
-{
-	static const char name[] = "system.posix_acl_access";
-	char list[4096];
-	ssize_t n = getxattr(path, name, list, sizeof(list));
-
-	if (n < 0)
-		return errno == ENODATA || errno == ENOTSUP ? 0 : -1;
-	return fsetxattr(fd, name, list, (size_t)n, 0);
-}
-
 int outfile_dress(struct outfile *o, struct fault *f)
 {
-	int fd = fileno(o->file);
 	struct stat st;
 
 	if (!o->temp[0])
 		return 0;
 	if (stat(o->path, &st) != 0)
 		return errno == ENOENT ? 0 : set_file_fault(o, "write", f);
-	if (fchown(fd, st.st_uid, st.st_gid) != 0 || fchmod(fd, st.st_mode & 07777) != 0 ||
-		copy_acl(fd, o->path) != 0)
-		return set_file_fault(o, "write", f);
-	return 0;
+	errno = replace_copy_access(fileno(o->file), o->path, &st);
+	return errno == 0 ? 0 : set_file_fault(o, "write", f);
 }
 
 void outfile_drop(struct outfile *o)
@@ -142,45 +127,30 @@ void outfile_drop(struct outfile *o)
 		unlink(o->temp);
 }
 
-/* Makes the new name outlive a power cut. Not every file system lets a folder be synced. */
-static void sync_folder(const struct outfile *o)
+/* Closes a terminal, pipe or device that was written directly. Returns 0 or an errno. */
+static int close_direct(FILE *file)
 {
-	char folder[PATH_MAX];
-	const char *slash = strrchr(o->path, '/');
-
-	snprintf(folder, sizeof(folder), "%.*s", slash ? (int)(slash - o->path) + 1 : 1,
-		slash ? o->path : ".");
-	int fd = open(folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-	if (fd < 0)
-		return;
-	fsync(fd);
-	close(fd);
-}
-
-/* Flushes, fsyncs and closes the file. Returns false with errno set. */
-static bool close_whole(struct outfile *o)
-{
-	bool good = !ferror(o->file) && fflush(o->file) == 0 &&
-	            (!o->temp[0] || fsync(fileno(o->file)) == 0);
-	int error = errno;
-
-	if (fclose(o->file) != 0 && good) {
-		good = false;
-		error = errno;
-	}
-	o->file = NULL;
-	errno = error;
-	return good;
+	if ((ferror(file) | fclose(file)) == 0)
+		return 0;
+	return errno != 0 ? errno : EIO;
 }
 
 int outfile_finish(struct outfile *o, struct fault *f)
 {
-	if (!close_whole(o) || (o->temp[0] && rename(o->temp, o->path) != 0)) {
-		set_file_fault(o, "write", f);
-		outfile_drop(o);
-		return f->status;
-	}
+	struct replace r = {
+		.folder = AT_FDCWD,
+		.name = o->path,
+		.temp = o->temp,
+		.sync = true,
+		.fd = fileno(o->file),
+		.file = o->file,
+	};
+
+	errno = o->temp[0] ? replace_finish(&r) : close_direct(o->file);
+	o->file = NULL;
+	if (errno != 0)
+		return set_file_fault(o, "write", f);
 	if (o->temp[0])
-		sync_folder(o);
+		replace_sync_folder(o->path);
 	return 0;
 }
