@@ -111,21 +111,6 @@ class Long(Server):
         super().answer(handler, data + b"x")
 
 
-class Dying(Server):
-    """Breaks off in the middle of a layer, and is gone then."""
-
-    def answer(self, handler, data):
-        if len(data) < LAYER:
-            super().answer(handler, data)
-            return
-        handler.head(200, len(data))
-        handler.wfile.write(data[:len(data) // 2])
-        time.sleep(PAUSE)  # the rest of the image is there meanwhile
-        self.died = self.failed = True
-        self.socket.close()
-        handler.close_connection = True
-
-
 class Stalling(Server):
     """Sends half of a layer, and then nothing."""
 
@@ -135,9 +120,21 @@ class Stalling(Server):
             return
         handler.head(200, len(data))
         handler.wfile.write(data[:len(data) // 2])
+        self.fail()
+        handler.close_connection = True
+
+    def fail(self):
         self.failed = True
         self.ended.wait()
-        handler.close_connection = True
+
+
+class Dying(Stalling):
+    """Breaks off in the middle of a layer, and is gone then."""
+
+    def fail(self):
+        time.sleep(PAUSE)  # the rest of the image is there meanwhile
+        self.died = self.failed = True
+        self.socket.close()
 
 
 class Curious(Server):

@@ -105,6 +105,7 @@ EXTRA_DIST += $(gate_tests) $(browser_tests) $(others_tests) \
 	tests/system/kept.py \
 	tests/system/lab.py \
 	tests/system/ledger.py \
+	tests/system/mounts.py \
 	tests/system/nemesis.py \
 	tests/system/provider.py \
 	tests/system/raw.py \

@@ -4,7 +4,6 @@
 The machine is this process's own network and mounts, which only root can make. tests/boot/
 test_setup.py has several machines, with systemd and the packages.
 """
-import ctypes
 import json
 import os
 import pathlib
@@ -13,9 +12,9 @@ import subprocess
 import unittest
 
 import lab
+import mounts
 import nemesis
 
-NEWNS = 0x20000
 NETWORK = "192.0.2.0/24"
 NO_MACHINE = None
 SYSTEMCTL = """#!/bin/sh
@@ -124,11 +123,10 @@ class Init(lab.FolderTest):
 
 def enter():
     """Returns None, or why this process can have no machine of its own."""
-    reason = nemesis.enter()
-    if reason or ctypes.CDLL(None).unshare(NEWNS) != 0:
-        return reason or "no mount namespaces here"
-    run("mount", "--make-rprivate", "/")
-    return None
+    try:
+        return nemesis.enter() or mounts.own_mounts()
+    except unittest.SkipTest as reason:
+        return str(reason)
 
 
 if __name__ == "__main__":

@@ -4,20 +4,17 @@ the names by which it may be asked.
 
 bindfs stands for NFS: inotify is silent behind it, and it stops answering when it is stopped.
 """
-import ctypes
 import hashlib
 import os
 import shutil
 import signal
 import socket
 import subprocess
-import unittest
 
 import lab
+import mounts
 import test_share
 from test_share import ADDRESS, NETWORK, PLACE
-
-CLONE_NEWNS, CLONE_NEWUTS = 0x20000, 0x4000000
 
 
 def run(*words, **more):
@@ -27,9 +24,7 @@ def run(*words, **more):
 
 def setUpModule():
     """The mounts and the host name of these tests end with this process."""
-    if ctypes.CDLL(None).unshare(CLONE_NEWNS | CLONE_NEWUTS) != 0:
-        raise unittest.SkipTest("a namespace for mounts is made by root")
-    run("mount", "--make-rprivate", "/")
+    mounts.own_mounts(also=mounts.NEWUTS)
 
 
 class Mounts(test_share.ShareTest):

@@ -1,41 +1,18 @@
 # SPDX-License-Identifier: BSD-2-Clause
 """The disk is full, or read-only. These tests mount file systems in a namespace of their own, which
 only root can."""
-import ctypes
-import os
 import subprocess
 import sys
 import time
-import unittest
 
 import kept
 import lab
 import seeded
 import troubles
+from mounts import BIND, READ_ONLY, REMOUNT, mount, own_mounts, unmount
 
 MIB = lab.size(1, 8)  # of a small disk
 WRITTEN = 60  # seconds from when there is room again until all is on the disk
-NEWNS, PRIVATE, RECURSIVE, REMOUNT, READ_ONLY, BIND = 0x20000, 1 << 18, 1 << 14, 32, 1, 4096
-
-libc = ctypes.CDLL(None, use_errno=True)
-
-
-def mount(what, where, kind, flags=0, options=""):
-    done = libc.mount(what.encode(), str(where).encode(), kind.encode(), flags, options.encode())
-    if done != 0:
-        raise OSError(ctypes.get_errno(), f"mount {where}")
-
-
-def unmount(where):
-    if libc.umount2(str(where).encode(), 2) != 0:
-        raise OSError(ctypes.get_errno(), f"umount {where}")
-
-
-def own_mounts():
-    """From now on only this process and its children see what it mounts."""
-    if os.geteuid() != 0 or libc.unshare(NEWNS) != 0:
-        raise unittest.SkipTest("cannot mount: no name space of its own")
-    mount("none", "/", "none", PRIVATE | RECURSIVE)
 
 
 class Full(troubles.Trouble):

@@ -3,7 +3,7 @@
  * rig: a struct folders with a directory of its own, and the files that test programs share.
  *
  * Its time is virtual (clock.c), and passes only while it has nothing to do. Real time counts only
- * for PATIENCE_MS, against hangs.
+ * for HANG_MS, against hangs.
  */
 #ifndef DHT_TESTS_UNIT_FOLDER_RIG_H
 #define DHT_TESTS_UNIT_FOLDER_RIG_H
@@ -17,8 +17,7 @@
 #include "directory.h"
 #include "folder/folders.h"
 
-#define PATIENCE_MS 60000
-#define STEP_MS     50
+#define STEP_MS 50
 /* inotify tells of a change at once; without it, it is found after ten minutes. */
 #define SOON_MS 20000
 
@@ -91,20 +90,12 @@ static inline void rig_process(struct rig *r)
 }
 
 /* Real time. */
-static inline uint64_t rig_now_ms(void)
-{
-	struct timespec t;
-
-	clock_gettime(CLOCK_MONOTONIC, &t);
-	return (uint64_t)t.tv_sec * 1000 + (uint64_t)t.tv_nsec / 1000000;
-}
-
 /* Processes for so much virtual time. */
 static inline void rig_run(struct rig *r, uint64_t ms)
 {
-	uint64_t end_ms = rig_skip(0) + ms, give_up_ms = rig_now_ms() + PATIENCE_MS;
+	uint64_t end_ms = rig_skip(0) + ms, give_up_ms = test_real_ms() + HANG_MS;
 
-	while (rig_skip(0) < end_ms && rig_now_ms() < give_up_ms)
+	while (rig_skip(0) < end_ms && test_real_ms() < give_up_ms)
 		rig_process(r);
 	assert_true(rig_skip(0) >= end_ms);
 }
@@ -116,12 +107,12 @@ struct rig_limit {
 
 static inline struct rig_limit rig_limit(void)
 {
-	return (struct rig_limit){rig_skip(0) + SOON_MS, rig_now_ms() + PATIENCE_MS};
+	return (struct rig_limit){rig_skip(0) + SOON_MS, test_real_ms() + HANG_MS};
 }
 
 static inline bool rig_within(struct rig_limit limit)
 {
-	return rig_skip(0) < limit.virtual_ms && rig_now_ms() < limit.real_ms;
+	return rig_skip(0) < limit.virtual_ms && test_real_ms() < limit.real_ms;
 }
 
 static inline void rig_complete(struct rig *r)
