@@ -169,7 +169,7 @@ void files_read(struct folders *f, struct entry *e, const struct hash_result *r)
 	if (is_misnamed(e, r->sha256))
 		tell_about(f, e,
 			(struct folders_event){.kind = FOLDERS_NOTE,
-				.text = "its contents are not those that it is named after"});
+				.text = "its SHA-256 is not the one in its name"});
 	pthread_mutex_lock(&f->lock);
 	i = contents_add(&f->contents, r->sha256);
 	first = i && !contents_is_offered(&f->contents.items[i]);

@@ -96,13 +96,14 @@ static void mark_all(struct folders *f)
 
 static void tell_hang(struct folders *f, const struct hang *h, bool is_over)
 {
-	files_event(f, &(struct folders_event){
-			       .kind = FOLDERS_NOTE,
-			       .reason = FOLDERS_HUNG,
-			       .path = h->root ? h->root->top.given : h->path,
-			       .text = is_over ? "it answers again"
-	                                       : "it does not answer: its files are left out",
-		       });
+	files_event(
+		f, &(struct folders_event){
+			   .kind = FOLDERS_NOTE,
+			   .reason = FOLDERS_HUNG,
+			   .path = h->root ? h->root->top.given : h->path,
+			   .text = is_over ? "the mount answers again"
+	                                   : "the mount does not answer: its files are left out",
+		   });
 }
 
 void hang_check(struct folders *f, uint64_t now_ms)

@@ -36,9 +36,10 @@ void watch_add(struct folders *f, struct entry *folder, int watch)
 	}
 	if (!f->told_blind)
 		files_trouble(f, folder, 0,
-			watch == -ENOSPC ? "the limit of watches is reached "
-					   "(fs.inotify.max_user_watches): changes are seen later"
-					 : "it cannot be watched: changes are seen later");
+			watch == -ENOSPC
+				? "the limit of inotify watches is reached "
+				  "(fs.inotify.max_user_watches): changes are seen later"
+				: "inotify cannot watch this folder: changes are seen later");
 	f->blind = f->told_blind = true;
 }
 

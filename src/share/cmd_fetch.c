@@ -237,7 +237,7 @@ static int fetch_run(const struct invocation *v)
 	struct session *s = v->context;
 	struct fetch *fe = calloc(1, sizeof(*fe));
 	struct neighbours near;
-	int status = session_no_base(s, "tells a provider's port");
+	int status = session_no_base(s, "dht fetch");
 
 	if (!fe)
 		status = fault_set(&s->console.fault, EXIT_FAILED, "memory", NULL, "out of memory");

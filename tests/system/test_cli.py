@@ -118,7 +118,7 @@ class Cli(lab.FolderTest):
         self.assertEqual(self.dht("put", key, "--ip", "::").stdout, f"{key} stored 127.0.0.1\n")
 
     def test_an_address_that_nobody_has(self):
-        for address, say in (("::50", "no host has the address ::50: --ip names the provider's"),
+        for address, say in (("::50", "no host has the address ::50: give the provider's address"),
                              (f"::{V4}", f": did you mean --ip {V4}?"),
                              ("::ffff:c000:207:50", "no host has the address ::ffff:c000:207:50:"),
                              ("224.0.0.1", "no host has the address 224.0.0.1:"),
@@ -192,7 +192,7 @@ class Cli(lab.FolderTest):
         key = self.new_hash()
         run = self.dht("put", key, "--ttl", "2d")
         self.assertEqual((run.returncode, run.stderr),
-                         (0, "dht: the server keeps it for 24h only (records.max_ttl)\n"))
+                         (0, "dht: the server limits the TTL to 24h (records.max_ttl)\n"))
         self.assertEqual(self.dht("put", key, "--ttl", "24h").stderr, "")
         run = self.dht("-o", "json", "put", key, "--ttl", "2d")
         self.assertEqual((json.loads(run.stdout)["ttlSeconds"], run.stderr), (86400, ""))

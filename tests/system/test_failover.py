@@ -145,7 +145,7 @@ class Failover(unittest.TestCase):
         process.terminate()
         self.assertEqual(process.communicate(timeout=lab.PATIENCE)[1],
                          "dht: not renewed: the server is full: trying again\n"
-                         "dht: renewed again\n")
+                         "dht: renewing works again\n")
 
     def test_several_servers_are_enough(self):
         one, other = self.server(), self.server()

@@ -206,8 +206,8 @@ class Kept(lab.FolderTest):
         (self.folder / ("sha256-" + "0" * 64)).write_text("not this")
         run = lab.dht("-S", self.server.address, "put", "--dir", self.folder)
         self.assertEqual((run.returncode, len(run.stdout.splitlines())), (0, 2), run.stderr)
-        self.assertEqual(run.stderr, f"dht: {self.folder}/sha256-{'0' * 64}: its contents are not "
-                                     "those that it is named after\n")
+        self.assertEqual(run.stderr, f"dht: {self.folder}/sha256-{'0' * 64}: its SHA-256 is not "
+                                     "the one in its name\n")
 
     def test_symbolic_links_are_named(self):
         (self.folder / "file").write_text("with many links")
@@ -216,7 +216,7 @@ class Kept(lab.FolderTest):
         run = lab.dht("-S", self.server.address, "put", "--dir", self.folder)
         self.assertEqual((run.returncode, len(run.stdout.splitlines())), (0, 1), run.stderr)
         self.assertEqual(run.stderr.count("left out: symbolic links are not followed"), 20)
-        self.assertIn("further symbolic links are not named", run.stderr)
+        self.assertIn("more symbolic links are left out", run.stderr)
         self.assertNotIn("\x1b", run.stderr)
 
 

@@ -71,7 +71,7 @@ class Stream(lab.FolderTest):
                          [True, False, False, False])
         keeper.terminate()
         self.assertEqual(self.end(keeper), (0, "", "dht: standard input, line 3: 'nonsense' is not "
-                                                   "a hash: it is left out\n"))
+                                                   "a hash: the line is left out\n"))
         self.assertFalse(self.has(stays))
 
     def test_it_renews_while_it_waits_for_lines_and_after_the_last(self):

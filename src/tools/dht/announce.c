@@ -14,10 +14,10 @@
 #define WHERE_MAX   512 /* the length of the provider addresses as text */
 
 const struct opt announce_options[] = {
-	{"ip", 0, OPT_TEXTS, "A", "the provider's address (the one this comes from)",
+	{"ip", 0, OPT_TEXTS, "A", "the provider's address (this machine's)",
 		offsetof(struct announce_args, ips), 0, 0, NULL},
-	{"port", 0, OPT_NUMBER, "P", "its port (none)", offsetof(struct announce_args, port), 1,
-		65535, NULL},
+	{"port", 0, OPT_NUMBER, "P", "the provider's port (none)",
+		offsetof(struct announce_args, port), 1, 65535, NULL},
 	{0},
 };
 
@@ -34,7 +34,7 @@ static const struct outcome outcomes[] = {
 	{DHT_BELOW_QUORUM, "belowQuorum", EXIT_NO_ANSWER, NULL, NULL},
 	{DHT_REFUSED, "refused", EXIT_NOT_PERMITTED, "refused by the server's policy",
 		"does its dht.conf say third_party_put = false or block the hash, or is the "
-		"address no host's?"},
+		"address reserved or multicast?"},
 	{DHT_FULL, "full", EXIT_FAILED, "the server is full", "one of " CONNECT_FULL " is reached"},
 	{DHT_NOT_IN_TIME, "notInTime", EXIT_NO_ANSWER, NULL, NULL},
 	{DHT_NO_ANSWER, "noAnswer", EXIT_NO_ANSWER, NULL, NULL},
@@ -276,11 +276,12 @@ static bool is_nobodys(const struct ip *ip, bool named, char *why, size_t size)
 	if (ip_is_reserved(ip) && memcmp(ip->b, zero, 12) == 0 && memcmp(ip->b, zero, 13) != 0)
 		snprintf(why, size, "no host has the address %s: did you mean --ip %s?", text, v4);
 	else if (ip_is_reserved(ip) || !ip_is_unicast(ip))
-		snprintf(why, size, "no host has the address %s: --ip names the provider's", text);
+		snprintf(why, size,
+			"no host has the address %s: give the provider's address with --ip", text);
 	else if (!named && ip_reach(ip) != IP_REACH_WIDE)
 		snprintf(why, size,
 			"others cannot reach this machine at %s, the address that it sends from: "
-			"name another one with --ip (--ip %s announces this one all the same)",
+			"name another one with --ip (--ip %s announces this one anyway)",
 			text, text);
 	else
 		return false;
@@ -462,7 +463,8 @@ static void note_missing(const struct announce *a, const struct session *s, size
  * before that may lose them. */
 static void note_below_quorum(const struct announce *a, const struct session *s, size_t below)
 {
-	static const char why[] = "on fewer servers than the quorum: are some down? dhtctl peers";
+	static const char why[] =
+		"on fewer servers than the quorum: dhtctl peers shows if some are down";
 
 	if (a->tally.count == 1)
 		console_note(&s->console, "the hash is %s %s", a->done, why);

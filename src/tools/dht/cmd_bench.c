@@ -27,15 +27,15 @@ struct bench_args {
 };
 
 static const struct opt options[] = {
-	{"seconds", 0, OPT_SECONDS, "T", "how long (5s)", offsetof(struct bench_args, seconds), 1,
-		86400, NULL},
-	{"hashes", 0, OPT_NUMBER, "N", "different ones (10000)",
+	{"seconds", 0, OPT_SECONDS, "T", "how long to run (5s)",
+		offsetof(struct bench_args, seconds), 1, 86400, NULL},
+	{"hashes", 0, OPT_NUMBER, "N", "number of distinct hashes (10000)",
 		offsetof(struct bench_args, hashes), 1, 10000000, NULL},
 	{"get-share", 0, OPT_NUMBER, "P", "per cent of requests that are gets (90)",
 		offsetof(struct bench_args, get_share), 0, 100, NULL},
 	{"connections", 0, OPT_NUMBER, "N", "sockets, each with a thread (4)",
 		offsetof(struct bench_args, connections), 1, CONNECTIONS_MAX, NULL},
-	{"depth", 0, OPT_NUMBER, "N", "requests under way on each (16)",
+	{"depth", 0, OPT_NUMBER, "N", "requests in flight on each socket (16)",
 		offsetof(struct bench_args, depth), 1, 1024, NULL},
 	{0},
 };
@@ -140,7 +140,8 @@ static void run_loads(struct bench *b)
 		pthread_create(&threads[started], NULL, load_run, &b->loads[started]) == 0)
 		started++;
 	if (started < b->args.connections)
-		console_note(&b->session->console, "only %u connections: no more threads", started);
+		console_note(&b->session->console,
+			"using only %u connections: cannot start more threads", started);
 	while (started > 0)
 		pthread_join(threads[--started], NULL);
 }
@@ -280,7 +281,7 @@ static int bench_run(const struct invocation *v)
 const struct subcommand cmd_bench = {
 	.name = "bench",
 	.operands = "",
-	.summary = "load a server, print rate and latency percentiles",
+	.summary = "measure a server's request rate and latency",
 	.notes = "Announces random hashes of this machine first, and withdraws them in the end.\n"
 		 "A request is one hash; the library may put several in a datagram.\n"
 		 "Plain output: operation, requests, per second, and p50 p90 p99 p99.9 max in\n"

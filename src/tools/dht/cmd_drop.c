@@ -40,7 +40,7 @@ static int drop_run(const struct invocation *v)
 	struct announce a;
 	int status;
 
-	if (session_no_base(s, "withdraws a hash") != 0)
+	if (session_no_base(s, "dht drop") != 0)
 		return s->console.fault.status;
 	status = announce_init(&a, v, "withdrawn");
 	if (status == 0)
@@ -53,8 +53,8 @@ const struct subcommand cmd_drop = {
 	.name = "drop",
 	.operands = "HASH...",
 	.operands_max = SUBCOMMAND_OPERANDS,
-	.summary = "withdraw it",
-	.notes = "Address and port must be those it was announced with.\n"
+	.summary = "withdraw an announced hash",
+	.notes = "Address and port must be those that the hash was announced with.\n"
 		 "Exit status: 0 all done, 4 refused, 6 no answer or too few servers, 7 in part.",
 	.options = {input_options, announce_options},
 	.args_size = sizeof(struct announce_args),

@@ -20,7 +20,7 @@ struct exit_args {
 };
 
 static const struct opt options[] = {
-	{"password-file", 0, OPT_TEXT, "F", "its first line is the password (else a prompt)",
+	{"password-file", 0, OPT_TEXT, "F", "read the password from this file, not a prompt",
 		offsetof(struct exit_args, password_file), 0, 0, NULL},
 	{"wait", 0, OPT_MS, "T", "how long the server may take to stop (10s)",
 		offsetof(struct exit_args, wait_ms), 1, WAIT_MAX_MS, NULL},
@@ -85,7 +85,7 @@ const struct subcommand cmd_exit = {
 	.name = "exit",
 	.operands = "",
 	.summary = "ask the server to stop; needs its password",
-	.notes = "Exit status: 0 it stopped, 4 it still answers, 3 nobody was there.",
+	.notes = "Exit status: 0 it stopped, 4 it still answers, 3 it is unreachable.",
 	.options = {options},
 	.args_size = sizeof(struct exit_args),
 	.example = "dht -S 192.0.2.11 exit --password-file ~/password",

@@ -83,7 +83,7 @@ static void note(const struct getting *g)
 		console_note(c, "nobody has %zu of these %zu hashes", g->nobody, asked(g));
 	}
 	if (g->failed > 0)
-		console_note(c, "%zu of these %zu hashes were not answered", g->failed, asked(g));
+		console_note(c, "%zu of these %zu hashes got no answer", g->failed, asked(g));
 }
 
 static int get_all(struct getting *g)
@@ -130,7 +130,7 @@ const struct subcommand cmd_get = {
 	.name = "get",
 	.operands = "HASH...",
 	.operands_max = SUBCOMMAND_OPERANDS,
-	.summary = "who has it",
+	.summary = "print who has a hash",
 	.notes = "Prints ADDRESS[:PORT] of each provider, after its HASH when there are several.\n"
 		 "Exit status: 0 all found, 5 none, 7 in part, 3 unreachable, 6 no answer.",
 	.options = {input_options},

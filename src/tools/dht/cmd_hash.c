@@ -19,7 +19,7 @@ struct hash_args {
 static const struct opt options[] = {
 	{"dir", 'd', OPT_TEXTS, "D", "all files below a folder", offsetof(struct hash_args, dirs),
 		0, 0, NULL},
-	{"stdin", 0, OPT_FLAG, NULL, "what standard input gives (also: -)",
+	{"stdin", 0, OPT_FLAG, NULL, "hash standard input (also: -)",
 		offsetof(struct hash_args, from_stdin), 0, 0, NULL},
 	{0},
 };
@@ -86,7 +86,7 @@ static int hash_run(const struct invocation *v)
 
 	if (v->argc == 0 && given->dirs.count == 0 && !given->from_stdin)
 		return fault_set(&s->console.fault, EXIT_USAGE, "usage",
-			"give one, or --dir or --stdin", "no file is given");
+			"give a file, --dir or --stdin", "no file is given");
 	if (collect_files(&files, given, v->argc, v->argv, &s->console.fault) != 0)
 		goto out;
 	bad = input_hash_files(&files, &s->console.fault);
@@ -102,7 +102,7 @@ const struct subcommand cmd_hash = {
 	.operands = "FILE...",
 	.operands_max = SUBCOMMAND_OPERANDS,
 	.summary = "print the SHA-256 of files",
-	.notes = "The output is sha256sum's, and fits dht put --stdin.",
+	.notes = "The output has the format of sha256sum, which dht put --stdin reads.",
 	.options = {options},
 	.args_size = sizeof(struct hash_args),
 	.example = "dht hash --dir /srv/mirror | dht get --stdin",

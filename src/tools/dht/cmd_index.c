@@ -90,7 +90,7 @@ static int take_found(struct index *x, FTSENT *e, char *name)
 	case FTS_DNR:
 	case FTS_ERR:
 	case FTS_NS: return unreadable(x, e->fts_path, e->fts_errno);
-	default: return leave_out(x, e, "it is no file, folder or link");
+	default: return leave_out(x, e, "it is not a file, folder or link");
 	}
 }
 
@@ -223,7 +223,7 @@ const struct subcommand cmd_index = {
 	.name = "index",
 	.operands = "FOLDER",
 	.operands_max = 1,
-	.summary = "list a folder, so that one hash names it",
+	.summary = "write a folder's checksum list, print its hash",
 	.notes = "It writes FOLDER/" SUMS_NAME
 		 ", and prints the hash that dht fetch --list takes.\n"
 		 "Exit status: 7 if a link to the outside or a special file is left out.",

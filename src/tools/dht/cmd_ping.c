@@ -56,7 +56,7 @@ static int ping_run(const struct invocation *v)
 const struct subcommand cmd_ping = {
 	.name = "ping",
 	.operands = "",
-	.summary = "is a server there",
+	.summary = "check that a server answers",
 	.notes = "Exit status: 0 it answers, 3 nobody listens there, 6 no answer in time.",
 	.example = "dht -S 192.0.2.11 ping",
 	.run = ping_run,

@@ -15,11 +15,11 @@
 #define TTL_MAX_S (365 * 86400)
 
 static const struct opt options[] = {
-	{"ttl", 0, OPT_SECONDS, "T", "how long it is remembered (the server's default)",
+	{"ttl", 0, OPT_SECONDS, "T", "time until it expires (the server's default)",
 		offsetof(struct announce_args, ttl_s), 1, TTL_MAX_S, NULL},
-	{"keep", 0, OPT_FLAG, NULL, "stay, and renew before it expires",
+	{"keep", 0, OPT_FLAG, NULL, "keep running, and renew the hashes",
 		offsetof(struct announce_args, keep), 0, 0, NULL},
-	{"withdraw", 0, OPT_FLAG, NULL, "with --keep: take it back when this is ended",
+	{"withdraw", 0, OPT_FLAG, NULL, "with --keep: withdraw the hashes on exit",
 		offsetof(struct announce_args, withdraw), 0, 0, NULL},
 	{0},
 };
@@ -71,14 +71,14 @@ static void tell_if_cut(const struct announce *a, const struct session *s)
 	if (granted == 0 || granted >= asked)
 		return;
 	duration_format((uint64_t)granted * 1000, text);
-	console_note(&s->console, "the server keeps it for %s only (records.max_ttl)", text);
+	console_note(&s->console, "the server limits the TTL to %s (records.max_ttl)", text);
 }
 
 /* Rejects options that conflict. Returns 0, or the exit status of the error. */
 static int check(const struct announce_args *given, struct session *s)
 {
-	if ((given->port && session_no_base(s, "carries a port") != 0) ||
-		(given->ttl_s && session_no_base(s, "carries a lifetime") != 0))
+	if ((given->port && session_no_base(s, "--port") != 0) ||
+		(given->ttl_s && session_no_base(s, "--ttl") != 0))
 		return s->console.fault.status;
 	if (given->withdraw && !given->keep)
 		return fault_set(&s->console.fault, EXIT_USAGE, "usage",
@@ -95,7 +95,8 @@ static int end_output(struct announce *a, struct session *s, const struct announ
 	if (!follows)
 		input_some(&a->input, &given->input, &s->console.fault);
 	else if (a->tally.count == 0 && s->console.fault.status == 0)
-		console_note(&s->console, "there is no file yet");
+		console_note(&s->console,
+			"there is no file yet: new files are announced as they appear");
 	tell_if_cut(a, s);
 	return announce_end(a, s, true);
 }
@@ -187,7 +188,7 @@ const struct subcommand cmd_put = {
 	.name = "put",
 	.operands = "HASH...",
 	.operands_max = SUBCOMMAND_OPERANDS,
-	.summary = "announce that this machine (or --ip) has it",
+	.summary = "announce that this machine (or --ip) has a hash",
 	.notes = "With --stdin --keep, a line -HASH withdraws that hash.\n"
 		 "Exit status: 0 all stored, 4 refused, 6 no answer or too few servers, 7 part.",
 	.options = {input_options, announce_options, options},

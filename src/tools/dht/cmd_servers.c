@@ -19,7 +19,7 @@ static int servers_run(const struct invocation *v)
 	size_t count = 0;
 	int status, err;
 
-	if (session_no_base(s, "asks for servers") != 0 || connect_open(s) != 0)
+	if (session_no_base(s, "dht servers") != 0 || connect_open(s) != 0)
 		return s->console.fault.status;
 	connect_waiting(s);
 	err = dht_servers(s->dht, &servers, &count);
@@ -42,8 +42,8 @@ static int servers_run(const struct invocation *v)
 const struct subcommand cmd_servers = {
 	.name = "servers",
 	.operands = "",
-	.summary = "who else is there",
-	.notes = "Prints ADDRESS:PORT of each server's client plane.",
+	.summary = "list the servers of the cluster",
+	.notes = "Prints the ADDRESS:PORT at which each server answers clients.",
 	.example = "dht -S 192.0.2.11 servers",
 	.run = servers_run,
 };

@@ -27,9 +27,9 @@ struct want_args {
 };
 
 static const struct opt options[] = {
-	{"wait", 0, OPT_MS, "T", "at most so long (for ever)", offsetof(struct want_args, wait_ms),
-		1, WAIT_MAX_MS, NULL},
-	{"follow", 0, OPT_FLAG, NULL, "tell every change, until interrupted",
+	{"wait", 0, OPT_MS, "T", "give up after this time (never)",
+		offsetof(struct want_args, wait_ms), 1, WAIT_MAX_MS, NULL},
+	{"follow", 0, OPT_FLAG, NULL, "print every change, until interrupted",
 		offsetof(struct want_args, follow), 0, 0, NULL},
 	{0},
 };
@@ -219,13 +219,13 @@ static int want_run(const struct invocation *v)
 	struct input in;
 	int status;
 
-	if (given->follow && session_no_base(s, "tells of changes") != 0)
+	if (given->follow && session_no_base(s, "--follow") != 0)
 		return s->console.fault.status;
 	status = input_collect(
 		&in, &given->input, v->argc, v->argv, STDIN_FILENO, &s->console.fault);
 	if (status == 0 && in.count == 0)
-		status = fault_set(
-			&s->console.fault, EXIT_USAGE, "usage", NULL, "there is no hash to want");
+		status = fault_set(&s->console.fault, EXIT_USAGE, "usage", NULL,
+			"there is no hash to wait for");
 	if (status == 0)
 		status = connect_open(s);
 	if (status == 0) {
@@ -242,7 +242,7 @@ const struct subcommand cmd_want = {
 	.name = "want",
 	.operands = "HASH...",
 	.operands_max = SUBCOMMAND_OPERANDS,
-	.summary = "wait until somebody has it, and print who",
+	.summary = "wait until somebody has a hash, and print who",
 	.notes = "--follow prints appeared, withdrawn or expired, HASH and provider, a line each.\n"
 		 "Exit status: 0 somebody has it, 6 nobody within --wait.",
 	.options = {input_options, options},

@@ -38,19 +38,20 @@ static const struct meaning meanings[] = {
 		"clients.allow let this machine in? --timeout and --tries wait longer"},
 	{DHT_ERR_REFUSED, EXIT_NOT_PERMITTED, "refused", "refuses this request",
 		"'clients' in its dht.conf does not allow it"},
-	{DHT_ERR_AUTH_NEEDED, EXIT_NOT_PERMITTED, "authNeeded", "wants a key",
-		"key = FILE in client.ini, or --key FILE"},
+	{DHT_ERR_AUTH_NEEDED, EXIT_NOT_PERMITTED, "authNeeded", "requires a key",
+		"set key = FILE in client.ini, or give --key FILE"},
 	{DHT_ERR_AUTH_FAILED, EXIT_NOT_PERMITTED, "authFailed", "does not accept this key",
 		"compare the key and its name with the server's, and the two clocks (60 s apart at "
 		"most)"},
-	{DHT_ERR_RATE_LIMITED, EXIT_NOT_PERMITTED, "rateLimited", "takes no more requests for now",
+	{DHT_ERR_RATE_LIMITED, EXIT_NOT_PERMITTED, "rateLimited", "is rate-limiting this client",
 		"wait a little, or raise clients.rate there"},
 	{DHT_ERR_FULL, EXIT_FAILED, "full", "is full",
 		"one of " CONNECT_FULL " is reached there, or it has too many watchers"},
 	{DHT_ERR_PROTOCOL, EXIT_FAILED, "protocol", "and this program do not understand each other",
 		"is it a dhtd? With an old one, try --base"},
-	{DHT_ERR_ARGUMENT, EXIT_USAGE, "argument", "cannot be asked that",
-		"HOST, HOST:PORT or [IPV6]:PORT, with commas between several"},
+	{DHT_ERR_ARGUMENT, EXIT_USAGE, "argument",
+		"is not a valid server, or the request is invalid",
+		"write HOST, HOST:PORT or [IPV6]:PORT, with commas between several"},
 };
 
 static const struct meaning *find_meaning(int error)

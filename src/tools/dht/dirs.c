@@ -55,7 +55,8 @@ static void note(struct dirs *d, const struct folders_event *e)
 
 	if (e->reason == FOLDERS_LINK && d->links++ >= LINKS_MAX) {
 		if (d->links == LINKS_MAX + 1)
-			console_warn(c, "further symbolic links are not named");
+			console_warn(
+				c, "more symbolic links are left out, without a warning for each");
 		return;
 	}
 	progress_end(&d->progress);
@@ -161,7 +162,7 @@ static void tell_failing(struct dirs *d)
 		console_note(&d->session->console, "not announced: %s: trying again",
 			dht_strerror(now.error));
 	if (d->started && !now.error && d->failing)
-		console_note(&d->session->console, "announced again");
+		console_note(&d->session->console, "announcing works again");
 	d->failing = now.error;
 }
 

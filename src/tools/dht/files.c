@@ -22,8 +22,9 @@ static struct file *append(struct files *f, const char *path, struct fault *faul
 	struct file *item;
 
 	if (f->count == FILES_MAX) {
-		fault_set(fault, EXIT_FAILED, "tooMany", "take a part of the folder at a time",
-			"more than %d files", FILES_MAX);
+		fault_set(fault, EXIT_FAILED, "tooMany",
+			"run the command on one subfolder at a time", "more than %d files",
+			FILES_MAX);
 		return NULL;
 	}
 	if (f->count == f->capacity) {

@@ -24,11 +24,11 @@
 #define PIPE_BYTES (1 << 20) /* the pipe is enlarged to hold a whole batch of lines */
 
 const struct opt input_options[] = {
-	{"file", 'f', OPT_TEXTS, "F", "a file's SHA-256", offsetof(struct input_args, files), 0, 0,
-		NULL},
-	{"dir", 'd', OPT_TEXTS, "D", "those of all files below a folder",
+	{"file", 'f', OPT_TEXTS, "F", "use the SHA-256 of this file",
+		offsetof(struct input_args, files), 0, 0, NULL},
+	{"dir", 'd', OPT_TEXTS, "D", "use the SHA-256 of each file below this folder",
 		offsetof(struct input_args, dirs), 0, 0, NULL},
-	{"stdin", 0, OPT_FLAG, NULL, "a hash on each line of standard input",
+	{"stdin", 0, OPT_FLAG, NULL, "read a hash from each line of standard input",
 		offsetof(struct input_args, from_stdin), 0, 0, NULL},
 	{0},
 };
@@ -53,7 +53,7 @@ int input_add(struct input *in, const struct dht_hash *hash, const char *name, s
 	char *copy = NULL;
 
 	if (in->count == INPUT_HASHES_MAX)
-		return fault_set(f, EXIT_FAILED, "tooMany", "take a part of them at a time",
+		return fault_set(f, EXIT_FAILED, "tooMany", "split them over several commands",
 			"more than %d hashes", INPUT_HASHES_MAX);
 	if ((in->count == in->capacity && !grow_batch(in)) || (name && !(copy = strdup(name))))
 		return fault_set(
@@ -88,7 +88,8 @@ static const char *operand_hint(const char *operand)
 		return S_ISDIR(st.st_mode) ? "it is a folder: --dir takes the hashes of its files"
 		                           : "it is a file: --file takes its hash";
 	if (addr_parse(operand, DHT_PORT, &a) == 0)
-		return "it is an address: put and drop take a provider's with --ip and --port, and "
+		return "it is an address: put and drop take a provider's address with --ip and "
+		       "--port, and "
 		       "-S names a server";
 	return strcmp(operand, "-") == 0 ? "--stdin reads hashes from standard input" : HASH_HINT;
 }
@@ -264,7 +265,7 @@ static void add_lines(struct input *in, size_t most, struct fault *f)
 		/* With --keep, skip a bad line with a warning: exiting would stop the renewal of
 		 * all earlier hashes. */
 		if (line.count < 0 && in->signs && in->before + in->count > 0) {
-			fprintf(stderr, "dht: %s: it is left out\n", f->message);
+			fprintf(stderr, "dht: %s: the line is left out\n", f->message);
 			*f = (struct fault){0};
 			in->unreadable++;
 		}
@@ -302,7 +303,7 @@ int input_open(struct input *in, const struct input_args *args, int argc, char *
 		.signs = args->signs,
 	};
 	if (argc == 0 && args->files.count == 0 && args->dirs.count == 0 && !args->from_stdin)
-		return fault_set(f, EXIT_USAGE, "usage", "give one, or --file, --dir or --stdin",
+		return fault_set(f, EXIT_USAGE, "usage", "give a hash, --file, --dir or --stdin",
 			"no hash is given");
 	if (add_operands(in, argc, argv, f) != 0 || add_files(in, args, f) != 0)
 		return f->status;

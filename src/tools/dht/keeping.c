@@ -38,7 +38,7 @@ static bool work(struct keeping *k, int lines, uint64_t ms, struct dht_keep_stat
 	if (k->started && now->error && !k->failing)
 		console_note(c, "not renewed: %s: trying again", dht_strerror(now->error));
 	if (k->started && !now->error && k->failing)
-		console_note(c, "renewed again");
+		console_note(c, "renewing works again");
 	k->failing = now->error;
 	if (k->failing)
 		(void)dht_look_up_again(k->session->dht, SILENT_MS);
@@ -133,6 +133,7 @@ int keeping_withdraw(struct keeping *k)
 	if (!dirs_withdraw(k->dirs) && status == EXIT_DONE)
 		status = EXIT_PARTIAL;
 	if (status != EXIT_DONE)
-		console_note(&k->session->console, "not all was withdrawn: it expires by itself");
+		console_note(&k->session->console,
+			"some hashes could not be withdrawn: they expire by themselves");
 	return status;
 }

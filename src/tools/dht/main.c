@@ -20,7 +20,7 @@ static const struct slip slips[] = {
 	{"status peers partitions stats metrics monitor report explain export import config reload "
 	 "log-level hash-password shutdown add-peer drop-peer drain undrain keys keygen "
 	 "init join token",
-		"dhtctl has it, on a server: dhtctl ", ""},
+		"that is a command of dhtctl, on a server: dhtctl ", ""},
 	{"lookup find", "did you mean 'get'? On a server there is also dhtctl lookup", NULL},
 	{"wait watch", "did you mean 'want'? On a server there is also dhtctl wait", NULL},
 	{"announce add", "did you mean 'put'?", NULL},

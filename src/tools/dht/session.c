@@ -20,17 +20,17 @@ const struct opt session_options[] = {
 		offsetof(struct flags, profile), 0, 0, NULL},
 	{"output", 'o', OPT_CHOICE, "FORMAT", "table, plain or json",
 		offsetof(struct flags, settings.output), 0, 0, output_names},
-	{"timeout", 0, OPT_MS, "T", "the first try's; later ones wait longer (500ms)",
+	{"timeout", 0, OPT_MS, "T", "for the first try; retries wait longer (500ms)",
 		offsetof(struct flags, settings.timeout_ms), TIMEOUT_MIN_MS, TIMEOUT_MAX_MS, NULL},
-	{"tries", 0, OPT_NUMBER, "N", "over all servers (6)",
+	{"tries", 0, OPT_NUMBER, "N", "tries in total, over all servers (6)",
 		offsetof(struct flags, settings.tries), 1, TRIES_MAX, NULL},
-	{"key", 0, OPT_TEXT, "FILE", "signs requests; \"NAME HEX64\"",
+	{"key", 0, OPT_TEXT, "FILE", "sign requests with this key, \"NAME HEX64\"",
 		offsetof(struct flags, settings.key_file), 0, 0, NULL},
-	{"base", 0, OPT_FLAG, NULL, "speak only the base messages", offsetof(struct flags, base), 0,
-		0, NULL},
-	{"help", 'h', OPT_FLAG, NULL, "this, or a command's own help", offsetof(struct flags, help),
-		0, 0, NULL},
-	{"version", 'V', OPT_FLAG, NULL, "the program's and the library's",
+	{"base", 0, OPT_FLAG, NULL, "use only the protocol's base messages",
+		offsetof(struct flags, base), 0, 0, NULL},
+	{"help", 'h', OPT_FLAG, NULL, "print this help, or that of a command",
+		offsetof(struct flags, help), 0, 0, NULL},
+	{"version", 'V', OPT_FLAG, NULL, "print the versions of dht and libdht",
 		offsetof(struct flags, version), 0, 0, NULL},
 	{0},
 };
@@ -105,7 +105,7 @@ int session_no_base(struct session *s, const char *what)
 	if (!s->flags.base)
 		return 0;
 	return fault_set(&s->console.fault, EXIT_USAGE, "usage", "leave out --base",
-		"no base message %s", what);
+		"the protocol's base messages do not support %s", what);
 }
 
 void session_trip(const struct session *s)

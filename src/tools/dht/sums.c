@@ -235,8 +235,8 @@ static int read_line(struct reader *r, char *line, size_t len)
 	struct dht_hash hash;
 
 	if (mark < 0)
-		return fault_set(
-			r->fault, EXIT_USAGE, "badList", BOM_UTF16, "%s is no list", r->source);
+		return fault_set(r->fault, EXIT_USAGE, "badList", BOM_UTF16,
+			"%s is not a checksum list", r->source);
 	snprintf(r->whole, sizeof(r->whole), "%s", line + mark);
 	if (strlen(line) != len)
 		return refuse_line(r, "has a zero byte", NULL);
@@ -248,7 +248,8 @@ static int read_line(struct reader *r, char *line, size_t len)
 	if (found == 0)
 		return 0;
 	if (found < 0 || hash.len != sizeof(e.sha256))
-		return refuse_line(r, "has no SHA-256", "dht index and sha256sum write lists");
+		return refuse_line(
+			r, "has no SHA-256", "make the list with dht index or sha256sum");
 	if (!*name)
 		dht_hash_format(&hash, name);
 	memcpy(e.sha256, hash.bytes, sizeof(e.sha256));
@@ -344,7 +345,7 @@ static int check_names(struct sums *s, const char *source, struct fault *f)
 	for (size_t i = 0; i < s->count; i++)
 		if (s->entries[i].kind != SUMS_FOLDER && has_names_below(s, i))
 			return fault_set(f, EXIT_USAGE, "badList", NULL,
-				"%s has names below '%.200s', which is no folder", source,
+				"%s has names below '%.200s', which is not a folder", source,
 				s->entries[i].name);
 	return 0;
 }

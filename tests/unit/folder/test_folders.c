@@ -263,7 +263,7 @@ static void a_file_is_shared_whatever_its_name_says(void **state)
 	assert_true(directory_has(&r.dht, "damaged"));
 	assert_int_equal(r.troubles, 0);
 	assert_int_equal(r.notes, 1);
-	assert_non_null(strstr(r.note, "named/sha256:" ABC ": its contents are not"));
+	assert_non_null(strstr(r.note, "named/sha256:" ABC ": its SHA-256 is not"));
 	rig_end(&r);
 }
 

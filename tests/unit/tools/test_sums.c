@@ -53,7 +53,7 @@ static void flaws_are_named(void **state)
 		{"\n" HEX "  a/" HEX ".part", "line 2"},
 		{"\xff\xfe"
 		 "a",
-			"is no list"},
+			"is not a checksum list"},
 		{HEX "  a\n" HEX "  a.b\n" HEX "  a/b\n" HEX "  a0", "below 'a'"},
 		{"# dht index 1\n# file -1", "no size"}, {"# dht index 1\n# link a", "no target"},
 		{"# dht index 1\n# link a -> b\n# link a -> c", "twice"}};
