@@ -11,7 +11,7 @@
 #include <sys/inotify.h>
 #include <unistd.h>
 
-#include "folder/clock.h"
+#include "sys/clock.h"
 #include "folder/state.h"
 
 #define SLEEP_MS 60000 /* the longest timeout, since poll() ignores suspended time */

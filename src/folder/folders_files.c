@@ -6,7 +6,7 @@
 #include <unistd.h>
 
 #include "base/hex.h"
-#include "folder/clock.h"
+#include "sys/clock.h"
 #include "folder/state.h"
 
 #define AGAIN_MS 1000

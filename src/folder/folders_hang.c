@@ -12,7 +12,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "folder/clock.h"
+#include "sys/clock.h"
 #include "folder/state.h"
 
 #define STEP_MS 50

@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "folder/clock.h"
+#include "sys/clock.h"
 #include "folder/state.h"
 
 #define SLICE_MS 20
@@ -77,7 +77,7 @@ static void plan_next(struct folders *f)
 	f->told_seldom = true;
 	snprintf(text, sizeof(text),
 		"some folders do not report changes, and a scan of all folders takes long: new "
-	        "files "
+		"files "
 		"there are seen after up to %u minutes",
 		(unsigned)((pause_ms + f->took_ms) / 60000 + 1));
 	files_event(f, &(struct folders_event){.kind = FOLDERS_NOTE, .text = text});

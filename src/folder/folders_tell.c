@@ -7,7 +7,7 @@
  */
 #include <string.h>
 
-#include "folder/clock.h"
+#include "sys/clock.h"
 #include "folder/state.h"
 
 #define TELL_MS 3000 /* an entry is reported at the second tick of this timer */

@@ -14,7 +14,7 @@
 #include <unistd.h>
 
 #include "base/link.h"
-#include "folder/clock.h"
+#include "sys/clock.h"
 #include "folder/state.h"
 
 #define SLICE_MS     20

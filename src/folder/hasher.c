@@ -14,13 +14,14 @@
 #include <unistd.h>
 
 #include "base/sha256.h"
+#include "sys/clock.h"
 
 #define THREADS_MAX 32
 #define READ_LEN    (128 * 1024)
 #define SPEED       (256 << 20) /* the assumed reading speed, in bytes a second */
 #define QUIET_S     60          /* a file unchanged for this long may be taken as complete */
 #define COARSE_S    3           /* timestamps in whole seconds may move in steps of two (FAT) */
-#define END_S       3           /* a thread that takes longer to exit counts as stuck */
+#define END_MS      3000        /* a thread that takes longer to exit counts as stuck */
 #define LOW_NICE    10          /* gets about a tenth of a CPU that others compete for */
 
 struct hasher {
@@ -274,10 +275,8 @@ static bool stop(struct hasher *h, const struct timespec *deadline)
 
 bool hasher_free(struct hasher *h)
 {
-	struct timespec end;
+	struct timespec end = clock_deadline(CLOCK_REALTIME, END_MS);
 
-	clock_gettime(CLOCK_REALTIME, &end);
-	end.tv_sec += END_S;
 	return stop(h, &end);
 }
 

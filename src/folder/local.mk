@@ -3,7 +3,6 @@ noinst_LTLIBRARIES += libfolder.la
 libfolder_la_SOURCES = \
 	src/folder/announcer.c src/folder/announcer.h \
 	src/folder/beneath.c src/folder/beneath.h \
-	src/folder/clock.h \
 	src/folder/contents.c src/folder/contents.h \
 	src/folder/folders_files.c \
 	src/folder/folders.c src/folder/folders.h \

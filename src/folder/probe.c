@@ -8,10 +8,9 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/inotify.h>
-#include <time.h>
 #include <unistd.h>
 
-#define SECOND_NS 1000000000
+#include "sys/clock.h"
 
 /* ---- The thread ---- */
 
@@ -126,13 +125,9 @@ void probe_start(struct probe *p, probe_call *call)
 
 bool probe_wait(struct probe *p, unsigned wait_ms)
 {
-	struct timespec end;
+	struct timespec end = clock_deadline(CLOCK_MONOTONIC, wait_ms);
 	bool returned;
 
-	clock_gettime(CLOCK_MONOTONIC, &end);
-	end.tv_nsec += (long)wait_ms * 1000000;
-	end.tv_sec += end.tv_nsec / SECOND_NS;
-	end.tv_nsec %= SECOND_NS;
 	pthread_mutex_lock(&p->lock);
 	while (p->call && pthread_cond_timedwait(&p->changed, &p->lock, &end) == 0)
 		continue;

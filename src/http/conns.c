@@ -9,6 +9,8 @@
 #include <sys/socket.h>
 #include <sys/stat.h>
 
+#include "sys/clock.h"
+
 #define SOURCES 4096
 
 void conns_init(struct conns *c, unsigned limit, uint64_t idle_ms, uint32_t slowest)
@@ -228,8 +230,5 @@ bool conns_has_left(const struct conn *one)
 
 uint64_t conns_now_ms(void)
 {
-	struct timespec t;
-
-	clock_gettime(CLOCK_MONOTONIC_COARSE, &t);
-	return (uint64_t)t.tv_sec * 1000 + (uint64_t)t.tv_nsec / 1000000;
+	return clock_read_us(CLOCK_MONOTONIC_COARSE) / 1000;
 }

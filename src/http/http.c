@@ -21,6 +21,7 @@
 #include "http/foreign.h"
 #include "http/part.h"
 #include "http/response.h"
+#include "sys/clock.h"
 
 #define BACKLOG   1024
 #define CHECK_S   1
@@ -497,8 +498,7 @@ static void *check(void *arg)
 			pthread_cond_wait(&s->wake, &s->lock);
 			continue;
 		}
-		clock_gettime(CLOCK_MONOTONIC, &next);
-		next.tv_sec += CHECK_S;
+		next = clock_deadline(CLOCK_MONOTONIC, CHECK_S * UINT64_C(1000));
 		pthread_cond_timedwait(&s->wake, &s->lock, &next);
 		pthread_mutex_unlock(&s->lock);
 		for (size_t i = 0; i < s->count; i++)

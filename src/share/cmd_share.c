@@ -20,7 +20,7 @@
 #include "share/status.h"
 #include "sys/notify.h"
 #include "tools/common/cells.h"
-#include "tools/common/clock.h"
+#include "sys/clock.h"
 #include "tools/common/interrupt.h"
 #include "tools/dht/connect.h"
 #include "tools/dht/session.h"

@@ -8,7 +8,7 @@
 
 #include "share/finder_parts.h"
 #include "sys/thread.h"
-#include "tools/common/clock.h"
+#include "sys/clock.h"
 
 #define SILENT_MS      60000 /* resolve the servers' names again after so long without a reply */
 #define CONNECTIONS    64    /* to providers, kept open for later queries */

@@ -6,7 +6,7 @@
 
 #include "share/finder_parts.h"
 #include "share/request.h"
-#include "tools/common/clock.h"
+#include "sys/clock.h"
 
 #define CHECKS     16  /* providers that a search checks in parallel at first */
 #define CHECKS_ALL 256 /* with so many checks running in all, no search exceeds CHECKS */

@@ -9,7 +9,7 @@
 #include "share/line/door.h"
 #include "share/metrics.h"
 #include "sys/file_limit.h"
-#include "tools/common/clock.h"
+#include "sys/clock.h"
 
 #define TOLD_MS 60000
 

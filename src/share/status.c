@@ -5,7 +5,7 @@
 #include <unistd.h>
 
 #include "sys/notify.h"
-#include "tools/common/clock.h"
+#include "sys/clock.h"
 #include "tools/common/render.h"
 #include "tools/common/terminal.h"
 #include "tools/common/text.h"

@@ -4,7 +4,6 @@ noinst_LTLIBRARIES += libtools.la libdhttool.la
 # What dht and dhtctl have in common.
 libtools_la_SOURCES = \
 	src/tools/common/cells.c src/tools/common/cells.h \
-	src/tools/common/clock.h \
 	src/tools/common/console.c src/tools/common/console.h \
 	src/tools/common/fault.c src/tools/common/fault.h \
 	src/tools/common/interrupt.c src/tools/common/interrupt.h \
@@ -16,7 +15,7 @@ libtools_la_SOURCES = \
 	src/tools/common/text.c src/tools/common/text.h \
 	src/tools/common/waiting.c src/tools/common/waiting.h \
 	src/tools/common/render.c src/tools/common/render.h
-libtools_la_LIBADD = libbase.la $(JANSSON_LIBS)
+libtools_la_LIBADD = libsys.la $(JANSSON_LIBS)
 
 # All of dht but main, so that the tests can link it.
 libdhttool_la_SOURCES = \

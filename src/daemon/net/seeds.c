@@ -15,6 +15,7 @@
 
 #include "daemon/log/log.h"
 #include "sys/thread.h"
+#include "sys/clock.h"
 
 /* The addresses of a round, and which name each belongs to. */
 struct round {
@@ -173,10 +174,8 @@ static void seeds_destroy(struct seeds *s)
  * while it waits. */
 static void await(struct seeds *s, const bool *one, const bool *other, unsigned wait_s)
 {
-	struct timespec until;
+	struct timespec until = clock_deadline(CLOCK_MONOTONIC, wait_s * UINT64_C(1000));
 
-	clock_gettime(CLOCK_MONOTONIC, &until);
-	until.tv_sec += wait_s;
 	while (!*one && !*other &&
 		pthread_cond_clockwait(&s->woken, &s->lock, CLOCK_MONOTONIC, &until) == 0)
 		;

@@ -4,7 +4,7 @@
 #include <poll.h>
 #include <string.h>
 
-#include "tools/common/clock.h"
+#include "sys/clock.h"
 #include "tools/common/waiting.h"
 #include "tools/dht/connect.h"
 

@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "share/fetch/download_parts.h"
-#include "tools/common/clock.h"
+#include "sys/clock.h"
 
 #define IDLE_ROUNDS   3      /* give up after so many rounds without progress */
 #define IDLE_MS       5000   /* or after one such round that took this long */

@@ -5,7 +5,7 @@
 
 #include "share/fetch/download_parts.h"
 #include "share/fetch/pace.h"
-#include "tools/common/clock.h"
+#include "sys/clock.h"
 
 #define LIAR_MS  600000 /* how long a provider that surely lied is barred for that file */
 #define WORTH_MS 2000   /* worth_ms of pace_choose() */

@@ -6,7 +6,7 @@
 #include <stdlib.h>
 
 #include "share/fetch/download_parts.h"
-#include "tools/common/clock.h"
+#include "sys/clock.h"
 
 /* stop joining chains after so many joins without LINE_FILE_MIN bytes of progress */
 #define JOINS_MAX   12

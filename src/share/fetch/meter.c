@@ -4,7 +4,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "tools/common/clock.h"
+#include "sys/clock.h"
 #include "tools/common/text.h"
 #include "tools/common/waiting.h"
 

@@ -13,10 +13,10 @@
 #include "share/fetch/window.h"
 #include "share/manifest.h"
 #include "sys/thread.h"
-#include "tools/common/clock.h"
+#include "sys/clock.h"
 
 /* how often a waiting thread checks that its client is still there */
-#define WAIT_NS 100000000L
+#define WAIT_MS 100L
 /* how long suspects are barred: longer than a client's retry delay */
 #define SUSPECT_MS 60000
 #define SPOILED    32 /* how many files to remember that a chain has corrupted */
@@ -60,11 +60,8 @@ struct relay {
 
 static void wait_a_moment(pthread_cond_t *changed, pthread_mutex_t *lock)
 {
-	struct timespec end;
+	struct timespec end = clock_deadline(CLOCK_MONOTONIC, WAIT_MS);
 
-	clock_gettime(CLOCK_MONOTONIC, &end);
-	end.tv_sec += (end.tv_nsec + WAIT_NS) / 1000000000;
-	end.tv_nsec = (end.tv_nsec + WAIT_NS) % 1000000000;
 	pthread_cond_timedwait(changed, lock, &end);
 }
 

@@ -7,7 +7,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "tools/common/clock.h"
+#include "sys/clock.h"
 #include "tools/common/text.h"
 
 #define CONNECT_MS   3000L

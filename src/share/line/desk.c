@@ -8,7 +8,7 @@
 #include <unistd.h>
 
 #include "base/link.h"
-#include "tools/common/clock.h"
+#include "sys/clock.h"
 
 #define WAIT_MS   100  /* how often a waiting stream checks that its client is still there */
 #define ACTIVE_MS 2000 /* a reader that is idle for so long no longer blocks others */

@@ -13,7 +13,7 @@
 #include "base/hex.h"
 #include "share/line/desk.h"
 #include "sys/thread.h"
-#include "tools/common/clock.h"
+#include "sys/clock.h"
 
 #define LOOK_MS  1000
 #define KNOCK_MS 5000 /* timeout for a new connection's first message */

@@ -5,7 +5,7 @@
 #include <semaphore.h>
 
 #include "base/sha256.h"
-#include "tools/common/clock.h"
+#include "sys/clock.h"
 
 #define POLL_MS  50
 #define DELAY_MS 1000 /* time for the lowest candidate to announce its win */

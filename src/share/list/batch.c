@@ -6,7 +6,7 @@
 
 #include "base/sha256.h"
 #include "share/request.h"
-#include "tools/common/clock.h"
+#include "sys/clock.h"
 
 #define PROVIDERS  256 /* most providers in one batch; further ones are not used */
 #define CANDIDATES 4   /* most providers to try for one file */

@@ -14,7 +14,7 @@
 #include "share/fetch/meter.h"
 #include "share/list/batch.h"
 #include "share/list/target.h"
-#include "tools/common/clock.h"
+#include "sys/clock.h"
 #include "tools/common/text.h"
 #include "tools/common/waiting.h"
 #include "tools/dht/connect.h"
@@ -451,8 +451,8 @@ static json_t *tell_missing(const struct release *r, size_t *count)
 		if (console_json(c))
 			json_array_append_new(
 				list, json_pack("{s:o, s:{s:s?, s:o}}", "file",
-					      text_json(it->entry->name), "error", "code", it->code,
-					      "message", text_json(why)));
+					      text_ascii_json(it->entry->name), "error", "code",
+					      it->code, "message", text_ascii_json(why)));
 	}
 	return list;
 }

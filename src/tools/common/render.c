@@ -87,7 +87,7 @@ static void end_document(struct renderer *r)
 
 json_t *render_text(const struct console *c, const char *text)
 {
-	return console_json(c) ? text_json(text) : json_string_nocheck(text);
+	return console_json(c) ? text_ascii_json(text) : json_string_nocheck(text);
 }
 
 int render_document(struct console *c, json_t *document, int status)

@@ -6,7 +6,7 @@
 #include <sys/ioctl.h>
 #include <unistd.h>
 
-#include "tools/common/clock.h"
+#include "sys/clock.h"
 #include "tools/common/text.h"
 #include "tools/common/waiting.h"
 

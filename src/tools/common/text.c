@@ -77,7 +77,7 @@ void text_fold(const char *text, size_t indent, size_t limit, FILE *out)
 	}
 }
 
-json_t *text_json(const char *s)
+json_t *text_ascii_json(const char *s)
 {
 	json_t *value = json_string(s);
 	char *ascii;

@@ -27,9 +27,9 @@ size_t text_width(const char *s);
  * line, with the same indent. */
 void text_fold(const char *text, size_t indent, size_t limit, FILE *out);
 
-/* A new JSON string. If s is not UTF-8, each byte that is not ASCII becomes a '?'. NULL when out of
- * memory. */
-json_t *text_json(const char *s);
+/* Returns a new JSON string, or NULL when out of memory. If s is not UTF-8, every byte that is not
+ * ASCII becomes a '?'; sys/text_json.h would keep the valid characters. */
+json_t *text_ascii_json(const char *s);
 
 /* In the two largest units: "2d 3h", "29m 58s", "12s". */
 void text_duration(uint64_t seconds, char out[static TEXT_DURATION_MAX]);

@@ -7,7 +7,7 @@
 #include <unistd.h>
 
 #include "base/exitcode.h"
-#include "folder/clock.h"
+#include "sys/clock.h"
 #include "tools/common/cells.h"
 #include "tools/common/interrupt.h"
 #include "tools/common/text.h"

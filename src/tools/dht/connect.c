@@ -7,7 +7,7 @@
 
 #include "base/addr.h"
 #include "base/exitcode.h"
-#include "tools/common/clock.h"
+#include "sys/clock.h"
 #include "tools/common/secret.h"
 #include "tools/common/text.h"
 #include "tools/common/waiting.h"

@@ -8,14 +8,14 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <time.h>
 #include <unistd.h>
 
 #include "base/exitcode.h"
 #include "folder/hasher.h"
+#include "sys/clock.h"
 
 #define FILES_PER_THREAD 8 /* for fewer files, another thread costs more than it saves */
-#define PROGRESS_NS      100000000
+#define PROGRESS_MS      100
 
 static struct file *append(struct files *f, const char *path, struct fault *fault)
 {
@@ -193,17 +193,6 @@ static uint64_t total_bytes(const struct files *f)
 	return total;
 }
 
-/* Waits until all files have a result, or for PROGRESS_NS. */
-static void wait_a_moment(struct batch *b)
-{
-	struct timespec until;
-
-	clock_gettime(CLOCK_REALTIME, &until);
-	until.tv_sec += (until.tv_nsec + PROGRESS_NS) / 1000000000;
-	until.tv_nsec = (until.tv_nsec + PROGRESS_NS) % 1000000000;
-	(void)sem_timedwait(&b->finished, &until);
-}
-
 void files_hash(struct files *f, files_progress *progress, void *arg)
 {
 	struct batch b = {.files = f};
@@ -229,7 +218,8 @@ void files_hash(struct files *f, files_progress *progress, void *arg)
 		uint64_t done = atomic_load(&b.bytes); /* first, so that no file counts twice */
 		if (progress)
 			progress(arg, done + hasher_bytes(h), total);
-		wait_a_moment(&b);
+		struct timespec until = clock_deadline(CLOCK_REALTIME, PROGRESS_MS);
+		(void)sem_timedwait(&b.finished, &until);
 	}
 	hasher_join(h);
 	sem_destroy(&b.finished);

@@ -4,7 +4,8 @@
 #include <errno.h>
 #include <poll.h>
 #include <stdlib.h>
-#include <time.h>
+
+#include "sys/clock.h"
 
 #define NS_PER_MS UINT64_C(1000000)
 #define GRACE_NS  (2000 * NS_PER_MS)
@@ -16,14 +17,6 @@ struct slot {
 	uint64_t started_ns;
 	enum load_operation operation;
 };
-
-static uint64_t now_ns(void)
-{
-	struct timespec t;
-
-	clock_gettime(CLOCK_MONOTONIC, &t);
-	return (uint64_t)t.tv_sec * 1000 * NS_PER_MS + (uint64_t)t.tv_nsec;
-}
 
 static void note_error(struct load *load, int error)
 {
@@ -38,7 +31,7 @@ static void on_done(void *arg, const struct dht_hash *hash, int error, uint8_t s
 {
 	struct slot *slot = arg;
 	struct load *load = slot->load;
-	uint64_t now = now_ns();
+	uint64_t now = clock_ns();
 
 	(void)hash;
 	(void)answer;
@@ -63,7 +56,7 @@ static void start_operation(struct slot *slot)
 	struct dht_request *r;
 
 	slot->operation = get ? LOAD_GET : LOAD_PUT;
-	slot->started_ns = now_ns();
+	slot->started_ns = clock_ns();
 	load->in_flight++;
 	if (get)
 		r = dht_start_get(load->dht, hash, on_done, slot);
@@ -79,7 +72,7 @@ static void loop(struct load *load)
 {
 	struct pollfd fd = {.fd = dht_fd(load->dht), .events = POLLIN};
 
-	while (load->in_flight > 0 && now_ns() < load->end_ns + GRACE_NS) {
+	while (load->in_flight > 0 && clock_ns() < load->end_ns + GRACE_NS) {
 		int pause = dht_timeout_ms(load->dht);
 
 		if (pause < 0 || pause > POLL_MS)
@@ -95,7 +88,7 @@ void *load_run(void *arg)
 {
 	struct load *load = arg;
 	struct slot *slots = calloc(load->plan->depth, sizeof(*slots));
-	uint64_t begin = now_ns();
+	uint64_t begin = clock_ns();
 
 	load->end_ns = begin + load->plan->duration_ms * NS_PER_MS;
 	for (uint32_t i = 0; slots && i < load->plan->depth; i++) {
@@ -106,7 +99,7 @@ void *load_run(void *arg)
 		loop(load);
 	else
 		note_error(load, DHT_ERR_MEMORY);
-	load->run_ns = now_ns() - begin;
+	load->run_ns = clock_ns() - begin;
 	load->end_ns = 0;
 	dht_close(load->dht);
 	load->dht = NULL;

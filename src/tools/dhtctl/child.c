@@ -8,7 +8,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "tools/common/clock.h"
+#include "sys/clock.h"
 
 #define LOOK_MS 10
 

@@ -6,7 +6,7 @@
 
 #include "tools/dhtctl/base64.h"
 #include "base/exitcode.h"
-#include "tools/common/clock.h"
+#include "sys/clock.h"
 #include "tools/dhtctl/admin.h"
 #include "tools/dhtctl/commands.h"
 #include "tools/dhtctl/dump.h"

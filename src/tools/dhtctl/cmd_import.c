@@ -5,7 +5,6 @@
 #include <sodium.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 
 #include "base/exitcode.h"
 #include "tools/common/waiting.h"
@@ -13,6 +12,7 @@
 #include "tools/dhtctl/commands.h"
 #include "tools/dhtctl/dump.h"
 #include "tools/dhtctl/spool.h"
+#include "sys/clock.h"
 
 struct import_args {
 	int format; /* index into dump_formats, from 1; 0: detect it */
@@ -41,14 +41,6 @@ struct importing {
 
 /* ---- Reading ---- */
 
-static uint64_t wall_ms(void)
-{
-	struct timespec t;
-
-	clock_gettime(CLOCK_REALTIME, &t);
-	return (uint64_t)t.tv_sec * 1000 + (uint64_t)t.tv_nsec / 1000000;
-}
-
 static int read_all(struct importing *m, FILE *file, const char *name,
 	const struct import_args *given, struct fault *f)
 {
@@ -56,7 +48,7 @@ static int read_all(struct importing *m, FILE *file, const char *name,
 	int found = 1;
 
 	if (dump_open(&m->reader, file, name, (enum dump_format)given->format, given->partial,
-		    wall_ms(), f) != 0)
+		    clock_wall_us() / 1000, f) != 0)
 		return f->status;
 	while ((found = dump_next(&m->reader, &item, f)) == 1)
 		if (spool_add(&m->spool, (struct span){item.hash, item.hash_len}, &item.record,

@@ -39,7 +39,7 @@ static int show_entry(struct admin *a, const json_t *item)
 
 static int follow(struct admin *a, const struct monitor_args *given)
 {
-	json_t *level = given->level ? text_json(given->level) : NULL;
+	json_t *level = given->level ? text_ascii_json(given->level) : NULL;
 	json_t *parameters = level ? json_pack("{s:o}", "level", level) : NULL, *item;
 	struct fault *f = &a->console.fault;
 	int status = varlink_start(&a->varlink, CONTROL "Monitor", parameters, f);

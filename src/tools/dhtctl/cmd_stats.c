@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "base/exitcode.h"
-#include "tools/common/clock.h"
+#include "sys/clock.h"
 #include "tools/common/text.h"
 #include "tools/dhtctl/admin.h"
 #include "tools/dhtctl/commands.h"

@@ -4,7 +4,7 @@
 
 #include "base/exitcode.h"
 #include "base/units.h"
-#include "tools/common/clock.h"
+#include "sys/clock.h"
 #include "tools/common/waiting.h"
 #include "tools/dhtctl/admin.h"
 #include "tools/dhtctl/commands.h"

@@ -6,7 +6,7 @@
 
 #include "base/exitcode.h"
 #include "service.h"
-#include "tools/common/clock.h"
+#include "sys/clock.h"
 #include "tools/dhtctl/admin.h"
 
 static void options_are_settled(void **state)

@@ -6,7 +6,7 @@
 #include <sys/eventfd.h>
 
 #include "scratch.h"
-#include "tools/common/clock.h"
+#include "sys/clock.h"
 #include "tools/dhtctl/child.h"
 
 static char *const nobody[] = {(char *)"dht-no-such-program", NULL};

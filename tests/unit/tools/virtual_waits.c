@@ -2,7 +2,7 @@
 /* For the commands of dhtctl, time passes only while they pause: every answer comes in time. */
 #include "../unit.h"
 
-#include "tools/common/clock.h"
+#include "sys/clock.h"
 #include "tools/dhtctl/admin.h"
 
 bool __real_admin_pause(const struct admin *a, uint64_t end_ms);

@@ -11,7 +11,7 @@
 
 #include "base/exitcode.h"
 #include "base/secretfile.h"
-#include "tools/common/clock.h"
+#include "sys/clock.h"
 #include "tools/dhtctl/outfile.h"
 #include "tools/dhtctl/setup/machine.h"
 #include "tools/dhtctl/setup/printed.h"

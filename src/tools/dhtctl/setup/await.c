@@ -4,7 +4,7 @@
 
 #include "base/exitcode.h"
 #include "base/units.h"
-#include "tools/common/clock.h"
+#include "sys/clock.h"
 
 #define LOOK_MS  100
 #define NOTE_MS  1000
