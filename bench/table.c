@@ -166,7 +166,7 @@ static uint64_t pass_digest(struct bench *b, uint64_t unused)
 /* What a server does to send another one all its records, in pieces of about a datagram. */
 static uint64_t pass_scan(struct bench *b, uint64_t max)
 {
-	struct table_item out[TABLE_SCAN_MIN];
+	struct record_item out[TABLE_SCAN_MIN];
 	uint64_t n = 0, cursor = 0;
 
 	for (uint32_t i = 0; i < TABLE_PARTITIONS; i++) {

@@ -17,7 +17,7 @@ struct record {
 };
 
 /* A record with its hash. */
-struct table_item {
+struct record_item {
 	uint8_t hash_len;
 	uint8_t hash[HASH_MAX];
 	struct record record;

@@ -141,7 +141,7 @@ static void read_pair(struct fuzz *f, struct reader *r)
 
 static void check_records(struct fuzz *f)
 {
-	struct table_item items[TABLE_SCAN_MIN];
+	struct record_item items[TABLE_SCAN_MIN];
 
 	for (uint32_t p = 0; p < TABLE_PARTITIONS; p++) {
 		uint64_t cursor = 0;

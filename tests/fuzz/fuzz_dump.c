@@ -18,13 +18,13 @@
 
 static struct dump_reader reader;
 static struct dump_writer writer;
-static struct table_item items[ITEMS_MAX];
+static struct record_item items[ITEMS_MAX];
 
 /* Returns the number of records, and puts the first ITEMS_MAX into items; -1 on a fault. */
 static long read_all(const uint8_t *data, size_t size, bool partial, struct dump_sum *sum)
 {
 	FILE *file = fmemopen((void *)(uintptr_t)data, size, "r");
-	struct table_item item;
+	struct record_item item;
 	struct fault fault = {0};
 	long count = 0;
 	int found = -1;

@@ -577,7 +577,7 @@ void keep_start(struct sim *s, struct node *n)
 /* ---- Checking what a restart would load ---- */
 
 static void compare_item(
-	struct sim *s, struct node *n, struct table *found, const struct table_item *item)
+	struct sim *s, struct node *n, struct table *found, const struct record_item *item)
 {
 	struct table_key key = table_key_of((struct span){.p = item->hash, .len = item->hash_len});
 	const struct record *r = &item->record;
@@ -610,7 +610,7 @@ static void compare_item(
 static void compare(struct sim *s, struct node *n, struct table *found)
 {
 	struct table *t = server_table(n->server);
-	struct table_item items[TABLE_SCAN_MIN];
+	struct record_item items[TABLE_SCAN_MIN];
 	struct now now = node_now(s, n);
 
 	for (uint32_t p = 0; p < TABLE_PARTITIONS; p++) {

@@ -55,7 +55,7 @@ static void add_records(const struct sim *s, struct text *t, const struct node *
 	const struct table_key *key, const struct addr *provider)
 {
 	uint64_t now_ms = clock_mono_us(&n->clock, s->now_us) / 1000, cursor = 0;
-	struct table_item items[BATCH];
+	struct record_item items[BATCH];
 
 	do {
 		size_t count = table_scan(

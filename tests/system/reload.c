@@ -38,7 +38,7 @@ static void print_hex(const uint8_t *p, size_t n)
 
 static void print_partition(struct table *t, uint32_t partition, uint64_t now_ms)
 {
-	struct table_item items[SCAN];
+	struct record_item items[SCAN];
 	uint64_t cursor = 0;
 
 	do {

@@ -143,7 +143,8 @@ static void end_journal_page(struct checkpoint *cp, struct saved_writer *w)
 	cp->next++;
 }
 
-static void add_change(struct checkpoint *cp, struct saved_writer *w, const struct table_item *item)
+static void add_change(
+	struct checkpoint *cp, struct saved_writer *w, const struct record_item *item)
 {
 	struct span hash = {.p = item->hash, .len = item->hash_len};
 	struct record r = to_file(cp, &item->record);
@@ -164,7 +165,7 @@ static bool plan_journal(struct checkpoint *cp)
 {
 	uint64_t first = cp->next;
 	struct saved_writer w;
-	struct table_item item;
+	struct record_item item;
 	bool more = false;
 
 	begin_page(cp, &w, SAVED_JOURNAL);
@@ -245,7 +246,7 @@ static void put_page(struct checkpoint *cp, struct saved_writer *w)
 }
 
 static void add_items(
-	struct checkpoint *cp, struct saved_writer *w, const struct table_item *items, size_t n)
+	struct checkpoint *cp, struct saved_writer *w, const struct record_item *items, size_t n)
 {
 	for (size_t i = 0; i < n; i++) {
 		struct span hash = {.p = items[i].hash, .len = items[i].hash_len};
@@ -265,7 +266,7 @@ static void add_items(
 static bool go_on_snapshotting(struct checkpoint *cp, uint64_t now_ms)
 {
 	struct snapshot *m = &cp->snapshot;
-	struct table_item items[SCAN];
+	struct record_item items[SCAN];
 	struct saved_writer w;
 
 	touch(cp, m->partition);

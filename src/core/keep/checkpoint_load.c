@@ -265,7 +265,7 @@ bool checkpoint_relies_on_wall(const struct checkpoint *cp)
 
 /* Moves a record's expiry ms earlier by merging a copy of the same version. A merge ignores copies
  * that have already expired (table.h), so the shortest TTL that it sets is 1 ms. */
-static bool shorten(struct checkpoint *cp, struct table_item *item, uint64_t ms, uint64_t now_ms)
+static bool shorten(struct checkpoint *cp, struct record_item *item, uint64_t ms, uint64_t now_ms)
 {
 	struct record *r = &item->record;
 
@@ -278,7 +278,7 @@ static bool shorten(struct checkpoint *cp, struct table_item *item, uint64_t ms,
 
 void checkpoint_skip(struct checkpoint *cp, uint64_t ms, uint64_t now_ms)
 {
-	struct table_item items[BATCH];
+	struct record_item items[BATCH];
 
 	for (uint32_t p = 0; p < TABLE_PARTITIONS; p++) {
 		uint64_t cursor = 0;

@@ -183,7 +183,7 @@ static void find_fingerprints(
 	const struct repair *r, struct repair_job *j, size_t max, uint64_t now_ms)
 {
 	struct writer w = writer_of(j->fingerprints, max * PEER_FINGERPRINT_LEN);
-	struct table_item items[SCAN_BATCH];
+	struct record_item items[SCAN_BATCH];
 	uint64_t cursor = 0;
 
 	do {

@@ -18,7 +18,7 @@ struct pull_reply {
 	const struct peer_request *rq;
 	uint64_t cursor;
 	uint32_t looked;
-	struct table_item items[TABLE_SCAN_MIN];
+	struct record_item items[TABLE_SCAN_MIN];
 	size_t pages;
 	struct page page[PEER_WINDOW_MAX];
 };
@@ -45,7 +45,7 @@ static bool is_wanted(
 static void write_items(struct pull_reply *a, struct writer *w, size_t n)
 {
 	for (size_t i = 0; i < n; i++) {
-		const struct table_item *x = &a->items[i];
+		const struct record_item *x = &a->items[i];
 		struct peer_item item = {.hash = {x->hash, x->hash_len}};
 		struct table_key key = table_key_of(item.hash);
 

@@ -17,7 +17,7 @@ void journal_free(struct journal *j)
 bool journal_push(struct journal *j, struct span hash, const struct record *r)
 {
 	uint64_t at = atomic_load_explicit(&j->pushed, memory_order_relaxed);
-	struct table_item *item = &j->ring[at % JOURNAL_SIZE];
+	struct record_item *item = &j->ring[at % JOURNAL_SIZE];
 
 	if (at - atomic_load_explicit(&j->taken, memory_order_acquire) == JOURNAL_SIZE)
 		return false;
@@ -28,7 +28,7 @@ bool journal_push(struct journal *j, struct span hash, const struct record *r)
 	return true;
 }
 
-bool journal_take(struct journal *j, struct table_item *out)
+bool journal_take(struct journal *j, struct record_item *out)
 {
 	uint64_t at = atomic_load_explicit(&j->taken, memory_order_relaxed);
 

@@ -27,7 +27,7 @@
 
 struct journal {
 	_Atomic(uint64_t) pushed, taken;
-	struct table_item ring[JOURNAL_SIZE];
+	struct record_item ring[JOURNAL_SIZE];
 };
 
 /* NULL when there is no memory. */
@@ -39,7 +39,7 @@ void journal_free(struct journal *j);
 bool journal_push(struct journal *j, struct span hash, const struct record *r);
 
 /* Takes the oldest change that was not taken yet; false: there is none. */
-bool journal_take(struct journal *j, struct table_item *out);
+bool journal_take(struct journal *j, struct record_item *out);
 
 /* How many changes were ever pushed, and taken. */
 static inline uint64_t journal_pushed(const struct journal *j)

@@ -135,7 +135,7 @@ struct table_digest {
 
 /* A record that was alive and has expired. */
 struct table_expired {
-	struct table_item item;
+	struct record_item item;
 	uint32_t partition;
 };
 
@@ -301,7 +301,7 @@ uint32_t table_cursor_of(const struct ip *ip, uint16_t port);
  * records, even none, before the end. When more than max providers of one hash have the same 31-bit
  * provider hash, one of them may be missed if another goes meanwhile.
  */
-size_t table_scan(struct table *t, uint32_t partition, uint64_t *cursor, struct table_item *out,
+size_t table_scan(struct table *t, uint32_t partition, uint64_t *cursor, struct record_item *out,
 	size_t max, uint64_t now_ms);
 
 /* The fingerprint of (hash, provider, version without S), the same on every server. Any of its bits

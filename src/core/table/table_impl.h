@@ -147,7 +147,7 @@ static inline void table_read_entry(
 
 /* Copies the entry's hash and its provider p to *out. */
 static inline void give_item(const struct table *t, const struct entry *e, const struct element *p,
-	struct table_item *out)
+	struct record_item *out)
 {
 	out->hash_len = e->key_len;
 	memcpy(out->hash, e->key, e->key_len);

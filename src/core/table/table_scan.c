@@ -49,7 +49,7 @@ static uint64_t cursor_of(const struct walk_at *at)
 
 struct scan {
 	struct table_walk walk;
-	struct table_item *out;
+	struct record_item *out;
 	size_t n;
 };
 
@@ -60,7 +60,7 @@ static void give(struct table_walk *walk, const struct element *p)
 	give_item(walk->table, walk->entry, p, &s->out[s->n++]);
 }
 
-size_t table_scan(struct table *t, uint32_t partition, uint64_t *cursor, struct table_item *out,
+size_t table_scan(struct table *t, uint32_t partition, uint64_t *cursor, struct record_item *out,
 	size_t max, uint64_t now_ms)
 {
 	struct scan s = {

@@ -23,7 +23,7 @@ struct export
 
 	uint32_t partition; /* TABLE_PARTITIONS: all have been read */
 	uint64_t cursor;
-	struct table_item items[ITEMS];
+	struct record_item items[ITEMS];
 	size_t at, count; /* items[at] to items[count - 1] are not in a page yet */
 
 	uint64_t records;
@@ -87,7 +87,7 @@ static void scan(struct export *e, uint64_t now_ms)
 static bool put_items(struct export *e, struct saved_writer *w)
 {
 	for (; e->at < e->count; e->at++) {
-		struct table_item *item = &e->items[e->at];
+		struct record_item *item = &e->items[e->at];
 		struct record r = item->record;
 		struct table_key key = table_key_of((struct span){item->hash, item->hash_len});
 

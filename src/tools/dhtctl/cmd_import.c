@@ -44,7 +44,7 @@ struct importing {
 static int read_all(struct importing *m, FILE *file, const char *name,
 	const struct import_args *given, struct fault *f)
 {
-	struct table_item item;
+	struct record_item item;
 	int found = 1;
 
 	if (dump_open(&m->reader, file, name, (enum dump_format)given->format, given->partial,
@@ -166,7 +166,7 @@ static int show_imported_records(struct importing *m)
 	if (kept_out > 0)
 		console_note(c,
 			"%llu of the records were withdrawn after the export, and stay withdrawn: "
-		        "--force restores them",
+			"--force restores them",
 			(unsigned long long)kept_out);
 	return status;
 }

@@ -93,7 +93,7 @@ int dump_open(struct dump_reader *r, FILE *file, const char *name, enum dump_for
 	return r->format == DUMP_COMPACT ? dump_compact_open(r, f) : dump_ndjson_open(r, f);
 }
 
-int dump_next(struct dump_reader *r, struct table_item *item, struct fault *f)
+int dump_next(struct dump_reader *r, struct record_item *item, struct fault *f)
 {
 	int found = r->format == DUMP_COMPACT ? dump_compact_next(r, item, f)
 	                                      : dump_ndjson_next(r, item, f);

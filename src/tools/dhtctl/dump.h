@@ -108,7 +108,7 @@ int dump_open(struct dump_reader *r, FILE *file, const char *name, enum dump_for
 	bool partial, uint64_t now_ms, struct fault *f);
 
 /* Reads the next record into item. Returns 1; 0 at the end of a complete file; or -1 with f set. */
-int dump_next(struct dump_reader *r, struct table_item *item, struct fault *f);
+int dump_next(struct dump_reader *r, struct record_item *item, struct fault *f);
 
 /* ---- Inside (dump_ndjson.c, dump_compact.c) ---- */
 
@@ -116,12 +116,12 @@ void dump_ndjson_begin(struct dump_writer *w, const struct dump_head *head);
 void dump_ndjson_add(struct dump_writer *w, struct span hash, const struct record *r);
 void dump_ndjson_end(struct dump_writer *w);
 int dump_ndjson_open(struct dump_reader *r, struct fault *f);
-int dump_ndjson_next(struct dump_reader *r, struct table_item *item, struct fault *f);
+int dump_ndjson_next(struct dump_reader *r, struct record_item *item, struct fault *f);
 
 void dump_compact_begin(struct dump_writer *w, const struct dump_head *head);
 void dump_compact_end(struct dump_writer *w);
 int dump_compact_open(struct dump_reader *r, struct fault *f);
-int dump_compact_next(struct dump_reader *r, struct table_item *item, struct fault *f);
+int dump_compact_next(struct dump_reader *r, struct record_item *item, struct fault *f);
 
 /* Compares the trailer's count and digest with the records that were read, unless r->partial is
  * set. Returns 0, or an exit status with an error at `place`. */

@@ -174,7 +174,7 @@ static int read_page(struct dump_reader *r, struct fault *f)
 	return 1;
 }
 
-int dump_compact_next(struct dump_reader *r, struct table_item *item, struct fault *f)
+int dump_compact_next(struct dump_reader *r, struct record_item *item, struct fault *f)
 {
 	struct span hash;
 

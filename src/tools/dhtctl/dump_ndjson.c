@@ -275,7 +275,7 @@ static int read_tail(struct dump_reader *r, const json_t *line, struct fault *f)
 /* ---- Records ---- */
 
 static int read_hash(
-	struct dump_reader *r, const json_t *v, struct table_item *item, struct fault *f)
+	struct dump_reader *r, const json_t *v, struct record_item *item, struct fault *f)
 {
 	int len = hex_decode(
 		json_string_value(v), json_string_length(v), item->hash, sizeof(item->hash));
@@ -330,13 +330,13 @@ static int read_version(
 	if ((record->version & 1) != json_is_true(withdrawn))
 		return fault_of(r, "version",
 			"version and withdrawn contradict each other: only a withdrawn record has "
-		        "an odd version",
+			"an odd version",
 			f);
 	return 0;
 }
 
 static int read_record(
-	struct dump_reader *r, const json_t *line, struct table_item *item, struct fault *f)
+	struct dump_reader *r, const json_t *line, struct record_item *item, struct fault *f)
 {
 	int err = read_hash(r, json_object_get(line, "hash"), item, f);
 
@@ -384,7 +384,7 @@ static int read_again(struct dump_reader *r, json_t **line, struct fault *f)
 
 /* Parses a line after the header. Returns 1 for a record, 0 for the trailer, or -1 with f set. */
 static int take_line(
-	struct dump_reader *r, const json_t *line, struct table_item *item, struct fault *f)
+	struct dump_reader *r, const json_t *line, struct record_item *item, struct fault *f)
 {
 	if (json_object_get(line, "hash") || !json_object_get(line, "records"))
 		return read_record(r, line, item, f) == 0 ? 1 : -1;
@@ -402,7 +402,7 @@ static int expect_end(struct dump_reader *r, struct fault *f)
 	return fault_at(r, 1, "malformed", NULL, "more data follows the end of the export", f);
 }
 
-int dump_ndjson_next(struct dump_reader *r, struct table_item *item, struct fault *f)
+int dump_ndjson_next(struct dump_reader *r, struct record_item *item, struct fault *f)
 {
 	json_t *line = NULL;
 

@@ -28,9 +28,9 @@ struct bytes {
 	size_t len;
 };
 
-static struct table_item random_item(void)
+static struct record_item random_item(void)
 {
-	struct table_item item = {.hash_len = (uint8_t)(1 + rng_below(&rng, 64))};
+	struct record_item item = {.hash_len = (uint8_t)(1 + rng_below(&rng, 64))};
 	uint8_t v4[4];
 
 	for (size_t i = 0; i < sizeof(item.hash); i++)
@@ -47,7 +47,7 @@ static struct table_item random_item(void)
 }
 
 static struct bytes write_items(
-	enum dump_format format, const struct table_item *items, size_t count)
+	enum dump_format format, const struct record_item *items, size_t count)
 {
 	struct bytes b = {0};
 	FILE *file = open_memstream(&b.p, &b.len);
@@ -62,7 +62,7 @@ static struct bytes write_items(
 	return b;
 }
 
-static struct bytes write_random(enum dump_format format, struct table_item *items, size_t count)
+static struct bytes write_random(enum dump_format format, struct record_item *items, size_t count)
 {
 	for (size_t i = 0; i < count; i++)
 		items[i] = random_item();
@@ -70,11 +70,11 @@ static struct bytes write_random(enum dump_format format, struct table_item *ite
 }
 
 /* Returns the number of records, or -1 with a fault. */
-static long read_bytes(const char *p, size_t len, bool partial, struct table_item *items)
+static long read_bytes(const char *p, size_t len, bool partial, struct record_item *items)
 {
 	/* fmemopen() cannot open an empty file. */
 	FILE *file = len ? fmemopen((void *)(uintptr_t)p, len, "r") : fopen("/dev/null", "r");
-	struct table_item item;
+	struct record_item item;
 	long count = 0;
 	int found = -1;
 
@@ -96,7 +96,7 @@ static long read_text(const char *text, bool partial)
 	return read_bytes(text, strlen(text), partial, NULL);
 }
 
-static void same(const struct table_item *a, const struct table_item *b)
+static void same(const struct record_item *a, const struct record_item *b)
 {
 	assert_int_equal(a->hash_len, b->hash_len);
 	assert_memory_equal(a->hash, b->hash, a->hash_len);
@@ -110,7 +110,7 @@ static void same(const struct table_item *a, const struct table_item *b)
 
 static void what_was_written_is_read(enum dump_format format, size_t count)
 {
-	static struct table_item items[ITEMS], again[ITEMS];
+	static struct record_item items[ITEMS], again[ITEMS];
 	struct bytes b = write_random(format, items, count);
 
 	assert_int_equal(read_bytes(b.p, b.len, false, again), count);
@@ -133,7 +133,7 @@ static void both_are_read_as_they_were_written(void **state)
 
 static void both_have_the_same_digest(void **state)
 {
-	static struct table_item items[100];
+	static struct record_item items[100];
 	struct bytes a = write_random(DUMP_NDJSON, items, 100);
 	uint64_t digest = writer.sum.digest;
 	struct bytes b = write_items(DUMP_COMPACT, items, 100);
@@ -146,7 +146,7 @@ static void both_have_the_same_digest(void **state)
 
 static void cut_short_is_noticed_at_every_byte(void **state)
 {
-	struct table_item items[5];
+	struct record_item items[5];
 
 	(void)state;
 	for (enum dump_format format = DUMP_NDJSON; format <= DUMP_COMPACT; format++) {
@@ -164,7 +164,7 @@ static void cut_short_is_noticed_at_every_byte(void **state)
  * its head may differ. */
 static void changes_are_noticed(void **state)
 {
-	struct table_item items[5], again[64];
+	struct record_item items[5], again[64];
 
 	(void)state;
 	for (enum dump_format format = DUMP_NDJSON; format <= DUMP_COMPACT; format++) {
@@ -184,7 +184,7 @@ static void changes_are_noticed(void **state)
 
 static void more_behind_its_end_is_noticed(void **state)
 {
-	struct table_item items[5];
+	struct record_item items[5];
 
 	(void)state;
 	for (enum dump_format format = DUMP_NDJSON; format <= DUMP_COMPACT; format++) {
@@ -202,7 +202,7 @@ static void more_behind_its_end_is_noticed(void **state)
 
 static void a_part_may_be_taken_for_what_it_is(void **state)
 {
-	static struct table_item items[ITEMS];
+	static struct record_item items[ITEMS];
 	struct bytes b = write_random(DUMP_COMPACT, items, ITEMS);
 	long found = read_bytes(b.p, b.len - 30, true, NULL);
 
@@ -226,7 +226,7 @@ static long lines_of(const char *p, size_t len)
 /* Reads a part of a file, which may end anywhere. */
 static void a_part_of_lines_may_end_anywhere(void **state)
 {
-	struct table_item items[5];
+	struct record_item items[5];
 	struct bytes b = write_random(DUMP_NDJSON, items, COUNT(items));
 
 	(void)state;
@@ -248,7 +248,7 @@ static void a_part_of_lines_may_end_anywhere(void **state)
 
 static void the_lines_are_these(void **state)
 {
-	struct table_item items[2] = {
+	struct record_item items[2] = {
 		{.hash_len = 2, .hash = {0xab, 0xcd}, .record = {.port = 80, .version = 0x10}},
 		{.hash_len = 1, .hash = {0xef}, .record = {.port = 0, .version = 0x11}},
 	};
@@ -272,7 +272,7 @@ static void the_lines_are_these(void **state)
 
 static void a_person_may_write_it(void **state)
 {
-	struct table_item item;
+	struct record_item item;
 	const char line[] = " {\"ttl\": 60, \"note\": [1], \"port\": 80, \"ip\": \"192.0.2.7\", "
 			    "\"hash\": \"AABB\"}\r\n\n  \n";
 
@@ -302,7 +302,7 @@ static void faults_name_their_place(void **state)
 	(void)state;
 	expect_fault("", false,
 		"FILE:1:1: the first line is not the header {\"format\": \"dht\", \"version\": 1, "
-	        "…}");
+		"…}");
 	expect_fault(
 		HEAD RECORD, false, "FILE:3: the export is cut short: its last line is missing");
 	expect_fault(HEAD RECORD "{\"records\":2,\"digest\":\"0000000000000000\"}", false,
@@ -328,7 +328,7 @@ static void faults_name_their_place(void **state)
 			  "\"version\":\"0000000000000001\"}",
 		true,
 		"FILE:2:42: version and withdrawn contradict each other: only a withdrawn record "
-	        "has an odd version");
+		"has an odd version");
 	expect_fault("{\"format\":\"dht\",\"version\":2}", false,
 		"FILE:1:17: the export's version is not 1");
 	expect_fault("{\"format\":\"dht\",\"version\":1,\"time\":\"today\"}", true,
@@ -356,7 +356,7 @@ static void the_other_format_is_named(void **state)
 /* A byte order mark at the start, CRLF, and blank lines at the end. */
 static void as_editors_and_windows_save_it(void **state)
 {
-	struct table_item items[3], again[3];
+	struct record_item items[3], again[3];
 	struct bytes b = write_random(DUMP_NDJSON, items, 3);
 	char *text = calloc(2, b.len + 16);
 	size_t len = 3;

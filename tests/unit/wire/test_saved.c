@@ -13,9 +13,9 @@
 #define PAGE  2000
 #define ITEMS 200
 
-static struct table_item random_item(struct rng *rng, const struct table_item *before)
+static struct record_item random_item(struct rng *rng, const struct record_item *before)
 {
-	struct table_item item = {.hash_len = (uint8_t)(1 + rng_below(rng, HASH_MAX))};
+	struct record_item item = {.hash_len = (uint8_t)(1 + rng_below(rng, HASH_MAX))};
 	uint8_t v4[4];
 
 	for (size_t i = 0; i < item.hash_len; i++)
@@ -35,13 +35,13 @@ static struct table_item random_item(struct rng *rng, const struct table_item *b
 	return item;
 }
 
-static struct span hash_in(const struct table_item *item)
+static struct span hash_in(const struct record_item *item)
 {
 	return (struct span){.p = item->hash, .len = item->hash_len};
 }
 
 static size_t fill(
-	struct rng *rng, struct table_item *items, uint8_t *page, size_t room, size_t *len)
+	struct rng *rng, struct record_item *items, uint8_t *page, size_t room, size_t *len)
 {
 	struct saved_writer w;
 	size_t n = 0;
@@ -59,7 +59,7 @@ static size_t fill(
 static void what_was_written_is_read(void **state)
 {
 	struct rng rng;
-	struct table_item items[ITEMS];
+	struct record_item items[ITEMS];
 	uint8_t page[PAGE];
 
 	(void)state;
@@ -101,7 +101,7 @@ static void nothing_makes_no_page(void **state)
 static void a_changed_page_is_none(void **state)
 {
 	struct rng rng;
-	struct table_item items[ITEMS];
+	struct record_item items[ITEMS];
 	struct saved_reader r;
 	uint8_t page[PAGE];
 	size_t len;
@@ -122,7 +122,7 @@ static void a_changed_page_is_none(void **state)
 /* An end that is too far away for the file becomes the last one that it can express. */
 static void an_end_far_away(void **state)
 {
-	struct table_item item = {.hash_len = 1};
+	struct record_item item = {.hash_len = 1};
 	struct saved_writer w;
 	struct saved_reader r;
 	struct record record;

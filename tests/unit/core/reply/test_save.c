@@ -135,7 +135,7 @@ static void what_lost_against_a_newer_one_is_not_written(void **state)
 	uint64_t now_ms = now_mono_ms(&s->rig->now);
 	uint64_t newer = version_next(&s->rig->server->clock, s->rig->now.wall_ms);
 	struct record r = {.ip = ip_from_v4((uint8_t[]){192, 0, 2, 7}), .port = 7};
-	struct table_item item;
+	struct record_item item;
 
 	for (int withdrawn = 0; withdrawn < 2; withdrawn++) {
 		r.version = newer | (uint64_t)withdrawn;
@@ -293,7 +293,7 @@ static void what_is_withdrawn_already_is_written_too(void **state)
 		.version = 1000,
 		.expiry_ms = now_ms + 3600000};
 	struct record tombstone = r;
-	struct table_item item;
+	struct record_item item;
 
 	assert_int_equal(lane_apply(l, &key, &r, now_ms), TABLE_APPEARED);
 	assert_true(journal_take(server->journals[l->index], &item));

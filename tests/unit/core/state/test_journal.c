@@ -31,7 +31,7 @@ static bool push(struct journal *j, uint64_t n)
 	return journal_push(j, hash_of_number(n, bytes), &r);
 }
 
-static void expect(const struct table_item *item, uint64_t n)
+static void expect(const struct record_item *item, uint64_t n)
 {
 	struct record r = record_of(n);
 	uint8_t bytes[64];
@@ -48,7 +48,7 @@ static void expect(const struct table_item *item, uint64_t n)
 static void first_in_first_out(void **state)
 {
 	struct journal *j = journal_new();
-	struct table_item item;
+	struct record_item item;
 	uint64_t in = 0, out = 0;
 
 	(void)state;
@@ -83,7 +83,7 @@ static void *push_many(void *arg)
 static void between_two_threads(void **state)
 {
 	struct journal *j = journal_new();
-	struct table_item item;
+	struct record_item item;
 	pthread_t thread;
 
 	(void)state;

@@ -185,7 +185,7 @@ static void each_is_scanned_once(void **state)
 
 	for (size_t max = 1; max <= 100; max += max < 30 ? 1 : 17) {
 		uint32_t seen[ALIKE] = {0}, others = 0;
-		struct table_item items[100];
+		struct record_item items[100];
 		uint64_t cursor = 0;
 		do {
 			size_t n = table_scan(c->table, c->key.partition, &cursor, items, max, NOW);

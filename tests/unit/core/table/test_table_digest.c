@@ -126,7 +126,7 @@ static void done(struct table *t)
 static struct table_digest sum_of_scan(struct table *t, uint64_t now_ms)
 {
 	struct table_digest want = {0};
-	struct table_item out[100];
+	struct record_item out[100];
 	uint64_t cursor = 0;
 
 	do {

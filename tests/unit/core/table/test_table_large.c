@@ -55,7 +55,7 @@ static void all_are_found_and_scanned_once(void **state)
 {
 	struct table *t = filled();
 	uint8_t *seen = calloc(N, 1);
-	struct table_item out[64];
+	struct record_item out[64];
 	uint64_t cursor = 0;
 
 	(void)state;

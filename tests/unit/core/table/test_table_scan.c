@@ -28,7 +28,7 @@ static struct table_key key_of(uint8_t (*hash)[64], uint32_t i)
 static void an_empty_partition_gives_nothing(void **state)
 {
 	struct table *t = rig_table(0, 0, 0);
-	struct table_item out[1];
+	struct record_item out[1];
 	uint64_t cursor = 0;
 
 	(void)state;
@@ -43,7 +43,7 @@ static void items_are_what_was_put(void **state)
 {
 	struct table *t = rig_table(0, 0, 0);
 	struct table_limits limits = {.grave_ms = 60000};
-	struct table_item out[8];
+	struct record_item out[8];
 	uint8_t hash[4][64];
 	uint64_t cursor = 0;
 
@@ -93,7 +93,7 @@ static void nobody_comes_twice_in_peace(void **state)
 		}
 	}
 	for (size_t max = 1; max <= 1000; max = max * 3 + 1) {
-		struct table_item out[1000];
+		struct record_item out[1000];
 		uint64_t cursor = 0, given = 0, calls = 0;
 		memset(seen, 0, sizeof(seen));
 		do {
@@ -128,7 +128,7 @@ static void any_cursor_is_harmless(void **state)
 		table_merge(t, &key, &r, true, NOW);
 	}
 	for (uint32_t i = 0; i < 20000; i++) {
-		struct table_item out[7];
+		struct record_item out[7];
 		uint64_t cursor = rng_u64(&rng);
 		if (i % 4) /* a place that exists */
 			cursor = 1ull << 63 | (cursor & 7) << 60 | (cursor >> 3 & 7) << 32 |
@@ -144,7 +144,7 @@ static void any_cursor_is_harmless(void **state)
 static void a_call_looks_at_a_bounded_number_of_places(void **state)
 {
 	struct table *t = rig_table(0, 0, 0);
-	static struct table_item out[5000];
+	static struct record_item out[5000];
 	static uint8_t hash[1][64];
 	uint64_t cursor = 0, calls = 0;
 
@@ -175,7 +175,7 @@ static void the_like_all_come(void **state)
 	static const uint32_t alike[] = {2583499, 8179267, 1565673, 3187232};
 	struct table *t = rig_table(0, 0, 0);
 	static uint8_t hash[1][64];
-	struct table_item out[5];
+	struct record_item out[5];
 
 	(void)state;
 	make_hashes(hash, 1);
@@ -247,7 +247,7 @@ static void go(struct storm *s)
 }
 
 /* A record that a scan returns must be in the table at that time. */
-static void check_item(struct storm *s, const struct table_item *item)
+static void check_item(struct storm *s, const struct record_item *item)
 {
 	const struct record *r = &item->record;
 	uint32_t provider = rig_ip_number(&r->ip), hash = 0;
@@ -272,7 +272,7 @@ static void check_item(struct storm *s, const struct table_item *item)
 static void scan_in_the_storm(struct storm *s)
 {
 	static const size_t steps[] = {1, 2, 5, TABLE_SCAN_MIN, 60, 300};
-	struct table_item out[300];
+	struct record_item out[300];
 	size_t max = steps[rng_below(&s->rng, COUNT(steps))];
 	uint64_t cursor = 0;
 	uint32_t calls = 0;

@@ -73,7 +73,7 @@ static void who_takes_stock(void **state)
 {
 	struct table_key key = rig_key(hash, 32);
 	struct table *t = *state;
-	struct table_item items[TABLE_SCAN_MIN];
+	struct record_item items[TABLE_SCAN_MIN];
 	uint64_t cursor = 0;
 	struct late l;
 

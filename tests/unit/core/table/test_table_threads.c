@@ -85,7 +85,7 @@ static void do_scan(struct actor *a, uint64_t now_ms)
 	struct stage *s = a->stage;
 	uint32_t partition = pick_key(a).partition;
 	uint64_t cursor = 0;
-	struct table_item out[40];
+	struct record_item out[40];
 
 	do {
 		size_t n = table_scan(s->table, partition, &cursor, out, COUNT(out), now_ms);
@@ -213,7 +213,7 @@ static void put_crowd(struct drama *d)
  * are. */
 static uint32_t collect(struct drama *d, uint32_t *numbers, uint64_t *digest)
 {
-	struct table_item out[100];
+	struct record_item out[100];
 	struct table_digest sum = {0};
 	uint64_t cursor = 0;
 

@@ -62,7 +62,7 @@ static void fill(struct server *s, unsigned n, const struct now *now)
  * left. */
 static uint64_t sum_of(struct server *s, const struct now *now, bool ends)
 {
-	struct table_item items[64];
+	struct record_item items[64];
 	uint64_t sum = 0;
 
 	for (uint32_t p = 0; p < TABLE_PARTITIONS; p++) {
