@@ -27,13 +27,13 @@
 static const struct {
 	const char *before, *word, *hint;
 } mistakes[] = {
-	{"", "\xc2\xe2", "outside of quotes and comments there is only ASCII, and \" for a quote"},
+	{"", "\xc2\xe2", "only ASCII is allowed outside strings and comments; a quote is \""},
 	{"=:", ";", "the value is missing"},
-	{"=:", "'", "text stands in \"double quotes\""},
+	{"=:", "'", "strings need \"double quotes\""},
 	{"=:", "", "a value is true or false, a number, or text in \"quotes\""},
-	{",", ")]", "the comma before it is one too many"},
-	{";,", ";,", "there is one too many"},
-	{"", "})]", "it closes nothing that is open"},
+	{",", ")]", "remove the comma before it"},
+	{";,", ";,", "it is repeated: remove one"},
+	{"", "})]", "it has no matching opening bracket"},
 	{"", "{[", "a group is written NAME: { … };"},
 	{"", "", "a setting is written NAME = VALUE; and a list ( VALUE, VALUE )"},
 };
@@ -214,9 +214,8 @@ static bool add_twice(const struct conf_text *t, unsigned line, const char *word
 				where, sizeof(where), "(first at %s:%u)", before.file, before.line);
 		add_name(path, name);
 		faults_add(f, at, path,
-			config_setting_is_group(first)
-				? "the group is there twice %s: put both into one"
-				: "is set twice %s",
+			config_setting_is_group(first) ? "the group appears twice %s: merge the two"
+						       : "is set twice %s",
 			where);
 	}
 	conf_syntax_destroy(&parsed);

@@ -65,8 +65,7 @@ static size_t take_string(struct assembly *a, const char *p, const char **more)
 		n += p[n] == '\\' && p[n + 1] != '\0' ? 2 : 1;
 	if (p[n] == '"')
 		return n + 1;
-	faults_add(a->f, a->here, NULL,
-		"a string goes on over the end of the line: a quote is missing");
+	faults_add(a->f, a->here, NULL, "a string is not closed on this line: a quote is missing");
 	a->t->broken = true;
 	*more = CONF_TEXT_CUT "\"";
 	return n;
@@ -223,7 +222,7 @@ int conf_text_read(struct conf_text *t, const char *file, struct faults *f)
 	int err = add_file(&a, name, (struct place){0}, 0);
 	/* libconfig would take this for the end of the file, and report nothing. */
 	if (err == 0 && a.in_comment) {
-		faults_add(f, a.comment, NULL, "a comment that begins here has no end");
+		faults_add(f, a.comment, NULL, "the comment that begins here is never closed");
 		t->broken = true;
 	}
 	return err;

@@ -111,7 +111,7 @@ void faults_each(const struct faults *f, void (*show)(const char *line))
 		show(f->v[i].text);
 	if (f->untold == 0)
 		return;
-	snprintf(rest, sizeof(rest), "%zu more faults are not shown", f->untold);
+	snprintf(rest, sizeof(rest), "%zu more errors are not shown", f->untold);
 	show(rest);
 }
 

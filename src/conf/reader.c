@@ -61,7 +61,7 @@ static void unknown(
 	size_t n = 0;
 
 	if (setting_table_is_other(src->table, path)) {
-		faults_add(f, at, path, "belongs into %s", src->table->other_file);
+		faults_add(f, at, path, "belongs in %s", src->table->other_file);
 		return;
 	}
 	/* All settings have lower-case names. */

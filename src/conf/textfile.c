@@ -42,12 +42,12 @@ static const char *read_text(int fd, size_t size, size_t max, char **text)
 	if (n < 0)
 		return strerror(errno);
 	if (used > size)
-		return "it grows while it is read";
+		return "it grew while it was being read";
 	int mark = bom_len(*text, used);
 	if (mark < 0)
 		return BOM_UTF16;
 	if (strlen(*text) != used)
-		return "it has a zero byte: is it a text?";
+		return "it contains a NUL byte, so it is not a text file";
 	memmove(*text, *text + mark, used + 1 - (size_t)mark);
 	for (char *cr = *text; (cr = strchr(cr, '\r')); cr++)
 		if (cr[1] != '\n')

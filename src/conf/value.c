@@ -136,10 +136,10 @@ static int read_scaled(const struct reading *r)
 										   : "is not known",
 			hint);
 	if (err == DHT_EUNITS && is_time)
-		return fault(r, "\"%s\" has no unit that is known (ms, s, m, h, d)", r->text);
+		return fault(r, "\"%s\" has an unknown unit (ms, s, m, h, d)", r->text);
 	if (err == DHT_EUNITS)
-		return fault(r, "\"%s\" has no unit that is known (K, M, G, T%s)", r->text,
-			r->s->or_share ? ", or % behind the digits" : "");
+		return fault(r, "\"%s\" has an unknown unit (K, M, G, T%s)", r->text,
+			r->s->or_share ? ", or a percentage" : "");
 	if (err == DHT_EMALFORMED)
 		return fault(r, "\"%s\" is not %s", r->text, r->kind->wanted);
 	if (err == 0 && ((n >= r->s->min && n <= r->s->max) || (n == 0 && r->s->or_zero) ||
@@ -233,7 +233,7 @@ static int read_host(const struct reading *r)
 			r, "\"%s\" is not an IP address%s", r->text, value_hint_address(r->text));
 	if (ip_is_unspecified(&ip))
 		return fault(r,
-			"\"%s\" is not the address of one host: it belongs into "
+			"\"%s\" is not the address of one host: it belongs in "
 			"listen.client_addresses",
 			r->text);
 	if (!ip_is_unicast(&ip))
@@ -255,7 +255,7 @@ static int read_endpoint(const struct reading *r)
 	if (is_given && ip_needs_interface(&addr.ip))
 		return fault(r,
 			"\"%s\" is a link-local address, which is not enough without an interface: "
-			"take another address of this machine",
+			"use another address of this machine",
 			r->text);
 	*(struct addr *)r->field = addr;
 	return 0;
@@ -312,7 +312,7 @@ static int read_prefix(const struct reading *r)
 	case 0: return 0;
 	case DHT_EINVAL:
 		value_hint_prefix(r->text, hint);
-		return fault(r, "\"%s\" has bits set behind its prefix%s", r->text, hint);
+		return fault(r, "\"%s\" has bits set beyond its prefix length%s", r->text, hint);
 	default:
 		return fault(r, "\"%s\" is not an IP address or prefix%s", r->text,
 			value_hint_address(r->text));

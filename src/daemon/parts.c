@@ -94,7 +94,7 @@ static int start_control_socket(struct daemon *d)
 		return EXIT_BAD_CONFIG;
 	}
 	log_event(LOG_EVENT_CONTROL_MISSING, NULL,
-		"dhtctl cannot be used: %s (--control or control.socket sets another place)",
+		"dhtctl cannot be used: %s (--control or control.socket sets another path)",
 		reason);
 	return EXIT_DONE;
 }
@@ -124,7 +124,7 @@ static int start_server(struct daemon *d)
 	}
 	if (d->server)
 		return EXIT_DONE;
-	log_error("cannot make the table: %s", err_text(DHT_ENOMEM));
+	log_error("cannot create the table of records: %s", err_text(DHT_ENOMEM));
 	return EXIT_FAILED;
 }
 
@@ -155,7 +155,7 @@ static int start_loop(struct daemon *d)
 		d->loop = loop_new(&calls, d->exit_fd);
 	if (d->loop)
 		return EXIT_DONE;
-	log_error("cannot make the event loop: %s", strerror(errno));
+	log_error("cannot create the event loop: %s", strerror(errno));
 	return EXIT_FAILED;
 }
 
@@ -171,7 +171,7 @@ static int start_exit_auth(struct daemon *d)
 	d->exit_auth = exit_auth_start(d->conf.password, d->exit_fd);
 	if (d->exit_auth)
 		return EXIT_DONE;
-	log_error("cannot start the password's thread: %s", strerror(errno));
+	log_error("cannot start the thread that checks the EXIT password: %s", strerror(errno));
 	return EXIT_FAILED;
 }
 

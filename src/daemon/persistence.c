@@ -155,8 +155,8 @@ void daemon_stop_storage(struct daemon *d)
 	d->disk_hangs = st && !storage_stop(st, stop_ms(d));
 	if (d->disk_hangs && d->storage)
 		log_event(LOG_EVENT_STORAGE_FAULT, NULL,
-			"storage: %s: a write is still under way: this stop does not wait for it "
-			"(after a restart records may be as they were when it began)",
+			"storage: %s: a write is still under way, and the server stops without "
+		        "waiting for it: changes since that write began may be lost",
 			storage_folder(st));
 	if (d->disk_hangs)
 		left_behind = st;

@@ -75,7 +75,7 @@ static void log_rejected(struct daemon *d, const struct faults *f)
 	d->reload_failed = true;
 	d->unread[0] = d->faulty[0] = '\0';
 	log_event(LOG_EVENT_RELOAD_REJECTED, NULL,
-		"reload rejected, nothing has changed: the configuration has %zu fault%s",
+		"reload rejected, nothing has changed: the configuration has %zu error%s",
 		faults_count(f), faults_count(f) == 1 ? "" : "s");
 }
 
@@ -177,7 +177,7 @@ static void warn_of_keys(struct daemon *d, const struct seal_keys *keys, struct 
 }
 
 #define KEEP                                                                                       \
-	"Records that other servers have too come back by themselves; for the rest, run "          \
+	"Records with a copy on another server return automatically. To keep the rest, run "       \
 	"'dhtctl export FILE' before the restart and 'dhtctl import FILE' after it"
 
 static void warn_of_memory(const struct daemon *d, const struct conf *conf, struct reading *r)
@@ -188,8 +188,8 @@ static void warn_of_memory(const struct daemon *d, const struct conf *conf, stru
 	uint64_t max = server_restored_max(&next);
 	if (max && table_usage(server_table(d->server)).memory > max)
 		warn(r, "records.max_memory",
-			"the records here take more memory: the next start reads back only what "
-			"fits into the new limit and an eighth. " KEEP);
+			"the current records exceed this limit: the next start loads only as many "
+			"as fit into the new limit plus one eighth. " KEEP);
 }
 
 /* These settings seem to be about something else, but changing them makes the next start lose
@@ -204,9 +204,8 @@ static void warn_of_records(const struct daemon *d, struct reading *r)
 		{"storage.path", "the next start finds only those records that are in the new "
 				 "folder. " KEEP},
 	};
-	static const char to_off[] =
-		"the next start sets aside the records that are stored here, because they get out "
-		"of date. " KEEP;
+	static const char to_off[] = "the next start sets aside the records that are stored here, "
+				     "because they would become stale. " KEEP;
 	static const char from_off[] = "the next start begins without the present records, "
 				       "because they are not stored. " KEEP;
 

@@ -79,8 +79,8 @@ int daemon_start_address_file(struct daemon *d)
 	const char *folder = run_folder(d);
 
 	if (folder && address_file_write(folder, &d->conf.c) != 0)
-		log_info("clients on this machine have to be told this server's address: cannot "
-			 "write to %s: %s",
+		log_info("local clients will not find this server unless you give them its "
+			 "address: cannot write to %s: %s",
 			folder, strerror(errno));
 	return EXIT_DONE;
 }
@@ -134,10 +134,12 @@ int daemon_start_fdstore(struct daemon *d)
 	size_t anew = p.now + p.left;
 
 	if (d->given.stored && anew)
-		log_info("%zu sockets taken over with what is queued there, %zu opened anew",
+		log_info("%zu sockets taken over from systemd with their queued datagrams, %zu "
+			 "newly opened",
 			d->given.stored, anew);
 	else if (d->given.stored)
-		log_info("%zu sockets taken over with what is queued there", d->given.stored);
+		log_info("%zu sockets taken over from systemd with their queued datagrams",
+			d->given.stored);
 	return EXIT_DONE;
 }
 
@@ -198,6 +200,7 @@ void daemon_web_trouble(struct daemon *d, char told[static HEALTH_FAULT_MAX])
 	told[0] = '\0';
 	if (err)
 		snprintf(told, HEALTH_FAULT_MAX,
-			"metrics.listen: no metrics and no page, until dhtd can listen at %.120s%s",
+			"metrics.listen: metrics and the status page are unavailable: cannot "
+			"listen at %.120s%s",
 			reason, cure(at, err));
 }

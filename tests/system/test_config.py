@@ -229,7 +229,7 @@ tracker: { interval = "1s"; };
         self.assertEqual(run.returncode, CONFIG)
         for line in run.stderr.splitlines():
             self.assertRegex(line, rf"^{re.escape(str(self.conf))}:\d+: ", run.stderr)
-        self.assertIn(f"{self.conf}:2: a string goes on", run.stderr)
+        self.assertIn(f"{self.conf}:2: a string is not closed", run.stderr)
         self.assertIn(f"{self.conf}:3: records.max_ttl: ", run.stderr)
 
     def test_what_another_programs_file_looks_like(self):

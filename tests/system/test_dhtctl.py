@@ -308,7 +308,7 @@ class Golden(Ctl):
         self.fails(1, *where, "keys", "add", stdin="00" * 32 + "\n", say=("unencrypted",))
         self.fails(5, *where, "keys", "use", "3f", say=("has no key 3f",))
         self.fails(5, *where, "drop-peer", "127.0.0.2", say=("127.0.0.2:8471 is no member",))
-        self.fails(1, *where, "drop-peer", self.server.address, say=("the server itself",))
+        self.fails(1, *where, "drop-peer", self.server.address, say=("the server that you",))
         self.fails(2, *where, "add-peer", "nonsense", say=("is not the address of a server",))
         self.fails(1, *where, "add-peer", "::1", say=("sends to no IPv6 address",))
 

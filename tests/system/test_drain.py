@@ -41,7 +41,7 @@ class Changed(fleet.FleetTest):
         self.assertEqual((found["leaving"], found["drained"], found["records"]), (True, True, 0))
         self.assertEqual(found["partitions"]["owned"], 0)
         lab.wait_for(lambda: fleet.peers(a)[d.address]["state"] == "leaving", "it is told of")
-        a.wait_line(f"{d.address}:8471 hands over what it has")
+        a.wait_line(f"{d.address}:8471 hands over its records to the other servers")
         # The drained server answers for the others, and nothing is missing when it is gone at once.
         self.finds(d, many)
         d.kill()
@@ -70,7 +70,7 @@ class Changed(fleet.FleetTest):
                          " ".join(fleet.status(s)["reasons"]), "the status says it")
         run = self.ctl(a, "drain")
         self.assertEqual(run.returncode, 1)
-        self.assertIn("no other member to hand over to", run.stderr)
+        self.assertIn("no other member can take over", run.stderr)
         self.assertFalse(fleet.status(a)["leaving"])
         b.stop()
         lab.wait_for(lambda: fleet.status(a)["reasons"] == [], "the other one is healthy")

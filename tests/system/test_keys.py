@@ -175,7 +175,7 @@ class Keys(fleet.FleetTest):
         self.assertIn("Make the new key the first line of the key file before the next restart, or "
                       "this server is cut off.", run.stderr)
         reason, = self.reasons(a)
-        self.assertIn("the next restart takes other keys than those in use, from", reason)
+        self.assertIn("the next restart would load different keys than those in use, from", reason)
         run = self.as_admin(a, "keys", "save")
         self.assertEqual(run.returncode, 4, run.stderr)
         self.assertNotIn(secret, run.stdout + run.stderr)
@@ -197,7 +197,7 @@ class Keys(fleet.FleetTest):
         edited.write_text(path.read_text() + before)
         edited.replace(f.key)  # at once: the log names only the first reason that the server sees
         self.assertIn(f"from {f.key}: if the file has the other servers' keys", self.reasons(a)[0])
-        a.wait_line("degraded: the next restart takes other keys")
+        a.wait_line("degraded: the next restart would load different keys")
         f.key.write_text(before)
         self.assertEqual(self.reasons(a), [])
         f.key.write_text(path.read_text() + before)

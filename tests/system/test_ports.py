@@ -98,7 +98,7 @@ class Ports(unittest.TestCase):
             yield s, "degraded: ", 1
             yield s, "healthy again", 1
         for other in others:
-            for text in ("is dead: nobody hears it", "is heard again"):
+            for text in ("is dead: no server can reach it", "is reachable again"):
                 yield other, f"{server.address}:{PEER} {text}", int(not case[0])
 
     def count(self, server, text):

@@ -57,7 +57,7 @@ class Restart(lab.LabTest):
                 self.assertEqual(client.receive(), raw.NOBODY)
                 client.close()
             self.assertEqual(inodes(self.systemd.store.values()), before)
-            server.wait_line("7 sockets taken over with what is queued there$")
+            server.wait_line("7 sockets taken over from systemd with their queued datagrams$")
         self.assertNotIn("closed", server.log())
 
     def test_what_was_taken_is_answered_too(self):
@@ -75,7 +75,8 @@ class Restart(lab.LabTest):
         server = self.start()
         self.systemd.stop(server, "restart")
         server = self.start(workers=5)
-        server.wait_line("7 sockets taken over with what is queued there, 4 opened anew")
+        server.wait_line("7 sockets taken over from systemd with their queued datagrams, "
+                         "4 newly opened")
         self.assertEqual(self.roles(), {"client": 5, "peer": 5, "keepalive": 1})
         self.systemd.stop(server, "restart")
         clients = [lab.Client(server.address) for _ in range(COUNT)]
@@ -160,7 +161,7 @@ class Restart(lab.LabTest):
         server = self.start()
         others.wait_members(3)
         for one, mark in marks.items():
-            one.wait_line(f"{server.address}.* (was restarted|is heard again)", mark)
+            one.wait_line(f"{server.address}.* (was restarted|is reachable again)", mark)
             told = "\n".join(line for line in one.lines[mark:] if line and server.address in line)
             if in_time or lab.TIMING:
                 self.assertIn("was restarted", told)

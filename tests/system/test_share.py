@@ -232,7 +232,7 @@ class Share(ShareTest):
         self.refuses(2, "no folder is given")
         self.refuses(1, "/nothing: No such file or directory", self.home / "nothing")
         self.refuses(1, "/dev/null: neither a folder nor a file", "/dev/null")
-        self.refuses(2, "--to: \"192.0.2.7/24\" has bits set behind its prefix", "--to",
+        self.refuses(2, "--to: \"192.0.2.7/24\" has bits set beyond its prefix length", "--to",
                      f"{ADDRESS}/24", self.folder)
         self.refuses(1, "no address in 198.51.100.0/24", "--to", "198.51.100.0/24", self.folder)
         self.refuses(78, "nothing.conf: cannot open", "--config", self.home / "nothing.conf")

@@ -245,7 +245,7 @@ class Listening(WebTest):
         """The server starts, says so, and listens there as soon as it can."""
         with socket.create_server((self.server.address, 9477)):
             server = self.other_server({"metrics": {"listen": f"{self.server.address}:9477"}})
-            want = ("metrics.listen: no metrics and no page, until dhtd can listen at "
+            want = ("metrics.listen: metrics and the status page are unavailable: cannot listen at "
                     f"{self.server.address}:9477: Address already in use (ss -tlpn shows by whom)")
             server.wait_line(re.escape(f"degraded: {want}"))
             status = json.loads(self.ctl("-o", "json", "status", server=server).stdout)

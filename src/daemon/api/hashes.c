@@ -104,8 +104,8 @@ static void look(struct hash_question *q, uint64_t now_ms)
 			leechers_of(q->explained));
 	else
 		web_text(q->request, 504,
-			"This server does not answer its own question. Does clients.allow have "
-			"its address?\n");
+			"This server did not reply to its own lookup. Check that clients.allow "
+		        "includes its address.\n");
 	end_question(q);
 }
 
@@ -150,7 +150,7 @@ static int start_timer(struct daemon *d, struct hash_questions *all)
 static const char *ask(struct daemon *d, struct http_request *r, const struct control_call *call,
 	struct span hash, uint32_t cursor)
 {
-	static const char busy[] = "Too many questions are being asked. Try again.\n";
+	static const char busy[] = "Too many lookups are in progress. Try again.\n";
 	uint64_t now_ms = clock_now_us() / 1000;
 
 	if (!d->hashes)
@@ -168,7 +168,8 @@ static const char *ask(struct daemon *d, struct http_request *r, const struct co
 	if (!own_address_is_here(&own->ip) ||
 		self_lookup_start(&q->lookup, own, hash, cursor, now_ms) != 0) {
 		q->explain.done(q->explain.state);
-		return "This server cannot ask itself. Does the machine have listen.address?\n";
+		return "This server cannot send a lookup to itself. Check that listen.address is "
+		       "an address of this machine.\n";
 	}
 	q->request = r;
 	q->end_ms = now_ms + PATIENCE_MS;
@@ -222,7 +223,7 @@ void daemon_forget_hashes(struct daemon *d)
 		struct hash_question *q = &d->hashes->all[i];
 		if (!q->request)
 			continue;
-		web_text(q->request, 503, "The server stops.\n");
+		web_text(q->request, 503, "The server is shutting down.\n");
 		end_question(q);
 	}
 	sd_event_source_disable_unref(d->hashes->timer);

@@ -94,8 +94,8 @@ struct control_answer daemon_explain(void *daemon, const struct control_call *ca
 		return (struct control_answer){
 			.stream = {.next = next_explained, .done = end_explain, .state = a}};
 	free(a);
-	return control_refuse(
-		CONTROL_REFUSED, "try again", "%d questions are being asked already", EXPLAIN_MAX);
+	return control_refuse(CONTROL_REFUSED, "try again",
+		"%d explain requests are already in progress", EXPLAIN_MAX);
 }
 
 /* ---- Changes ---- */
@@ -108,15 +108,16 @@ static struct control_answer set_leaving(
 	const struct census *c = daemon_census(d);
 	if (leaving && c->status.members <= 1 + census_leaving(c))
 		return control_refuse(CONTROL_REFUSED,
-			c->status.members > 1 ? "the others hand over their records, too" : NULL,
-			"there is no other member to hand over to");
+			c->status.members > 1 ? "all other members are being drained too" : NULL,
+			"no other member can take over this server's records");
 	struct cluster *cluster = cluster_thread_lock(d->cluster);
 	bool changed = cluster_status(cluster).leaving != leaving;
 	cluster_set_leaving(cluster, leaving);
 	cluster_thread_unlock(d->cluster);
 	if (changed)
 		log_event(LOG_EVENT_DRAIN, NULL, "%s, asked by %s",
-			leaving ? "handing over what this server has" : "owning its share again",
+			leaving ? "draining: handing this server's records to the others"
+				: "drain cancelled: this server owns partitions again",
 			call->asked_by);
 	c = daemon_census(d);
 	return control_reply(json_pack("{s:b, s:o, s:b}", "drained", (int)c->drained, "partitions",
@@ -146,7 +147,7 @@ static struct control_answer parse_peer(
 		return control_invalid("address");
 	if (addr_equal(id, &self))
 		return control_refuse(CONTROL_REFUSED, "dhtctl peers lists the others",
-			"this is the server itself that is asked");
+			"this is the address of the server that you are talking to");
 	return (struct control_answer){.error = NULL};
 }
 
@@ -180,7 +181,7 @@ struct control_answer daemon_add_peer(void *daemon, const struct control_call *c
 	cluster_thread_unlock(d->cluster);
 	if (err == DHT_EFULL)
 		return control_refuse(
-			CONTROL_REFUSED, NULL, "too many servers are being asked to join");
+			CONTROL_REFUSED, NULL, "too many invitations to join are pending");
 	if (err)
 		return control_invalid("address");
 	addr_format(&id, at);
@@ -211,7 +212,7 @@ struct control_answer daemon_drop_peer(void *daemon, const struct control_call *
 		return control_refuse(
 			CONTROL_NOT_FOUND, "dhtctl peers lists them", "%s is no member", at);
 	log_info("%s %s, asked by %s", at,
-		dead ? "is forgotten" : "is asked once more, and forgotten unless it answers",
+		dead ? "is forgotten" : "will be probed once more, and forgotten unless it replies",
 		call->asked_by);
 	return control_reply(json_pack("{s:s, s:b}", "address", at, "forgotten", (int)dead));
 }

@@ -37,7 +37,8 @@ void key_watch_look(const char *file, const struct seal_keys *in_use, bool crede
 			"the file of LoadCredential=, then restart");
 	else if (!same_keys(&keys, in_use))
 		snprintf(told, HEALTH_FAULT_MAX,
-			"the next restart takes other keys than those in use, from %.80s: if the "
+			"the next restart would load different keys than those in use, from %.80s: "
+		        "if the "
 			"file has the other servers' keys, run 'dhtctl reload'; if not, 'dhtctl "
 			"keys save' as root",
 			file);

@@ -86,7 +86,7 @@ struct control_answer keyring_add(struct seal_keys *keys, const uint8_t key[stat
 	if (keys->count == 0)
 		return control_refuse(CONTROL_REFUSED,
 			"set cluster.key_file on all servers and restart them",
-			"the cluster has no keys, and sends unencrypted");
+			"the cluster has no keys, so its traffic is not encrypted");
 	if (at < keys->count && sodium_memcmp(keys->key[at].key, key, SEAL_KEY_LEN) == 0)
 		return control_refuse(CONTROL_REFUSED, "dhtctl keys lists them",
 			"this server has the key %02x already", id);

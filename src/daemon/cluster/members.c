@@ -47,11 +47,12 @@ static const struct {
 } news[] = {
 	[MEMBER_EVENT_JOINED] = {LOG_EVENT_MEMBER_JOINED, "has joined the cluster"},
 	[MEMBER_EVENT_SUSPECTED] = {LOG_EVENT_MEMBER_SUSPECTED,
-		"does not answer, and nobody else has said that it hears it"},
-	[MEMBER_EVENT_DEAD] = {LOG_EVENT_MEMBER_DEAD, "is dead: nobody hears it"},
-	[MEMBER_EVENT_RETURNED] = {LOG_EVENT_MEMBER_RETURNED, "is heard again"},
+		"does not answer, and no other server reports hearing from it"},
+	[MEMBER_EVENT_DEAD] = {LOG_EVENT_MEMBER_DEAD, "is dead: no server can reach it"},
+	[MEMBER_EVENT_RETURNED] = {LOG_EVENT_MEMBER_RETURNED, "is reachable again"},
 	[MEMBER_EVENT_RESTARTED] = {LOG_EVENT_MEMBER_RESTARTED, "was restarted"},
-	[MEMBER_EVENT_LEAVING] = {LOG_EVENT_MEMBER_LEAVING, "hands over what it has"},
+	[MEMBER_EVENT_LEAVING] = {LOG_EVENT_MEMBER_LEAVING,
+		"hands over its records to the other servers"},
 	[MEMBER_EVENT_STAYS] = {LOG_EVENT_MEMBER_STAYS, "is not drained any more"},
 	[MEMBER_EVENT_LEFT] = {LOG_EVENT_MEMBER_LEFT, "has left the cluster"},
 	[MEMBER_EVENT_STOPPED] = {LOG_EVENT_MEMBER_STOPPED, "has stopped"},
@@ -76,7 +77,8 @@ void daemon_log_members(struct daemon *d)
 	d->news_lines = 0;
 	member_news_look(d->member_news, c->all, c->count);
 	if (d->news_lines > NEWS_LINES_MAX)
-		log_info("%zu more changes of members", d->news_lines - NEWS_LINES_MAX);
+		log_info("%zu more membership changes are not logged",
+			d->news_lines - NEWS_LINES_MAX);
 }
 
 void daemon_ask_names(struct daemon *d, bool again)
@@ -131,7 +133,7 @@ int daemon_start_census(struct daemon *d)
 	err |= d->member_news ? member_news_init(d->member_news, say_news, d) : DHT_ENOMEM;
 	if (d->news_fd >= 0 && err == 0)
 		return EXIT_DONE;
-	log_error("cannot keep a list of the members: %s",
+	log_error("cannot create the member list: %s",
 		d->news_fd < 0 ? strerror(errno) : err_text(DHT_ENOMEM));
 	return EXIT_FAILED;
 }

@@ -111,7 +111,7 @@ static json_t *fault_json(const struct one_fault *f)
 static json_t *untold_json(size_t untold)
 {
 	return json_pack("{s:n, s:n, s:n, s:o}", "file", "line", "setting", "message",
-		json_sprintf("%zu more faults are not shown", untold));
+		json_sprintf("%zu more errors are not shown", untold));
 }
 
 json_t *conf_json_faults(const struct faults *f)

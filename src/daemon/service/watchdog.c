@@ -40,7 +40,7 @@ static const char *trouble_of(const struct watchdog *w, const struct thread *t, 
 	if (heartbeat_excused_until(watched->heartbeat) > now_us)
 		return NULL;
 	if (heartbeat_count(watched->heartbeat) == t->count)
-		return "has not moved";
+		return "has made no progress";
 	if (watched->worker >= 0 && w->probes && probes_ignored(w->probes, (size_t)watched->worker))
 		return "has not answered a request";
 	return NULL;
@@ -55,7 +55,7 @@ static void tell_stuck(
 	t->is_told = true;
 	log_event(LOG_EVENT_THREAD_STUCK, fields,
 		"%s %s for %" PRIu64 ".%" PRIu64 " s: after WatchdogSec=, %" PRIu64 ".%" PRIu64
-		" s, systemd ends the daemon",
+		" s, systemd kills the daemon",
 		t->watched.name, trouble, silent_us / 1000000, silent_us / 100000 % 10,
 		w->period_us / 1000000, w->period_us / 100000 % 10);
 }
@@ -65,7 +65,7 @@ static void tell_back(struct thread *t)
 	const struct log_field fields[] = {{"DHT_THREAD", t->watched.name}, {0}};
 
 	t->is_told = false;
-	log_event(LOG_EVENT_THREAD_BACK, fields, "%s moves again", t->watched.name);
+	log_event(LOG_EVENT_THREAD_BACK, fields, "%s is making progress again", t->watched.name);
 }
 
 /* Whether all threads are alive. Once half of the period has passed, logs which ones are not. */

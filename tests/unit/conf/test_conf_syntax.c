@@ -34,8 +34,8 @@ static void names_that_are_there_twice(void **state)
 	expect("a = 1; b = 2; a = 3; c = 1;",
 		"@/main.conf:1: a: is set twice in this file (first on line 1)\n", 1);
 	expect("records: { };\nlog: { };\nrecords: { };",
-		"@/main.conf:3: records: the group is there twice in this file (first on line 1): "
-		"put both into one\n",
+		"@/main.conf:3: records: the group appears twice in this file (first on line 1): "
+		"merge the two\n",
 		3);
 	expect("listen: { ports: { a = 1;\n a = 2; }; };",
 		"@/main.conf:2: listen.ports.a: is set twice in this file (first on line 1)\n", 2);
@@ -47,7 +47,7 @@ static void names_that_are_there_twice(void **state)
 
 #define VALUE   "a value is true or false, a number, or text in \"quotes\"\n"
 #define SETTING "a setting is written NAME = VALUE; and a list ( VALUE, VALUE )\n"
-#define ASCII   "outside of quotes and comments there is only ASCII, and \" for a quote\n"
+#define ASCII   "only ASCII is allowed outside strings and comments; a quote is \"\n"
 
 static void what_other_programs_files_look_like(void **state)
 {
@@ -68,9 +68,7 @@ static void what_other_programs_files_look_like(void **state)
 	expect("a = 30s;", "@/main.conf:1: syntax error near '30s': " VALUE, 1);
 	expect("a = 30s\nb = 5;", "@/main.conf:1: syntax error near '30s': " VALUE, 2);
 	expect("a = 'x';",
-		"@/main.conf:1: syntax error near ''x'': text stands in \"double "
-		"quotes\"\n",
-		1);
+		"@/main.conf:1: syntax error near ''x'': strings need \"double quotes\"\n", 1);
 	expect("max 5;", "@/main.conf:1: syntax error near '5': " SETTING, 1);
 	expect("5 = 5;", "@/main.conf:1: syntax error near '5': " SETTING, 1);
 	expect("a = \xe2\x80\x9cx\xe2\x80\x9d;",
@@ -86,14 +84,14 @@ static void marks_that_are_missing_or_too_many(void **state)
 {
 	(void)state;
 	expect("a = ;", "@/main.conf:1: syntax error near ';': the value is missing\n", 1);
-	expect("a = 1;;", "@/main.conf:1: syntax error near ';': there is one too many\n", 1);
+	expect("a = 1;;", "@/main.conf:1: syntax error near ';': it is repeated: remove one\n", 1);
 	expect("a: { b = 1; };\n}; c = 1;",
-		"@/main.conf:2: syntax error near '}': it closes nothing that is open\n", 2);
+		"@/main.conf:2: syntax error near '}': it has no matching opening bracket\n", 2);
 	expect("a = ( 1\n 2 );", "@/main.conf:2: syntax error near '2': " SETTING, 2);
 	expect("a = ( 1, ( 2 ), { b = 1; }, 3\n;", "@/main.conf:2: syntax error near ';': " SETTING,
 		2);
 	expect("a = [ 1 ); ",
-		"@/main.conf:1: syntax error near ')': it closes nothing that is open\n", 1);
+		"@/main.conf:1: syntax error near ')': it has no matching opening bracket\n", 1);
 	expect("a = 1;\nb: {\n c = 1;\n\n",
 		"@/main.conf:2: b: syntax error: a '}' is missing, as this group has no end\n", 2);
 	expect("a: { b: {",

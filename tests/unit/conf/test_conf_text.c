@@ -68,21 +68,16 @@ static void what_is_not_closed_is_told(void **state)
 		const char *in, *out, *faults;
 	} cases[] = {
 		{"a = \"x;\nb = \"y\";", "a = \"x;\x01\"\nb = \"y\";\n",
-			"@/main.conf:1: a string goes on over the end of the line: a quote is "
-			"missing\n"},
+			"@/main.conf:1: a string is not closed on this line: a quote is missing\n"},
 		{"a = \"x\\", "a = \"x\\\x01\"\n",
-			"@/main.conf:1: a string goes on over the end of the line: a quote is "
-			"missing\n"},
+			"@/main.conf:1: a string is not closed on this line: a quote is missing\n"},
 		{"a = \"x\\\\", "a = \"x\\\\\x01\"\n",
-			"@/main.conf:1: a string goes on over the end of the line: a quote is "
-			"missing\n"},
+			"@/main.conf:1: a string is not closed on this line: a quote is missing\n"},
 		{"\"\n3000000000\n\"\n", "\"\x01\"\n3000000000L\n\"\x01\"\n",
-			"@/main.conf:1: a string goes on over the end of the line: a quote is "
-			"missing\n"
-			"@/main.conf:3: a string goes on over the end of the line: a quote is "
-			"missing\n"},
+			"@/main.conf:1: a string is not closed on this line: a quote is missing\n"
+			"@/main.conf:3: a string is not closed on this line: a quote is missing\n"},
 		{"/* x\n*/ /*\na = 1;\n", "/* x\n*/ /*\na = 1;\n",
-			"@/main.conf:2: a comment that begins here has no end\n"},
+			"@/main.conf:2: the comment that begins here is never closed\n"},
 	};
 
 	(void)state;

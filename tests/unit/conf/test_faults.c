@@ -106,7 +106,7 @@ static void the_list_has_an_end(void **state)
 	shown_count = 0;
 	faults_each(&f, show);
 	assert_int_equal(shown_count, FAULTS_MAX + 1);
-	assert_string_equal(shown[FAULTS_MAX], "3 more faults are not shown");
+	assert_string_equal(shown[FAULTS_MAX], "3 more errors are not shown");
 	faults_fini(&f);
 }
 

@@ -55,7 +55,7 @@ static void the_command_line_is_over_the_files(void **state)
 		"--set: password: other users can read a command line: use password_file, or the "
 		"hash that dhtctl hash-password prints\n"
 		"--set: listen.client_addresses: 127.0.0.1 is listed twice, or equals "
-	        "listen.address\n");
+		"listen.address\n");
 	faults_fini(&f);
 	conf_fini(&conf);
 }
@@ -75,7 +75,7 @@ static void each_file_has_its_own_settings(void **state)
 	(void)state;
 	assert_int_equal(reader_load(&src, &c, &share_settings, file, NULL, &f), DHT_EINVAL);
 	folder_faults(&folder, &f, got, sizeof(got));
-	assert_string_equal(got, "@/dht.conf:5: log: belongs into dht.conf, which dhtd reads\n");
+	assert_string_equal(got, "@/dht.conf:5: log: belongs in dht.conf, which dhtd reads\n");
 	assert_int_equal(c.folders.count, 2);
 	assert_string_equal(c.folders.v[0].path, folder_path(&folder, "models"));
 	assert_string_equal(c.folders.v[1].path, "/srv");
@@ -83,7 +83,7 @@ static void each_file_has_its_own_settings(void **state)
 	assert_int_equal(src.from[listen - share_settings.rows].line, 3);
 	reader_fini(&src, &c);
 	faults_fini(&f);
-	expect_faults("@/dht.conf:1: share: belongs into share.conf, which dht share reads\n");
+	expect_faults("@/dht.conf:1: share: belongs in share.conf, which dht share reads\n");
 }
 
 #define HASH                                                                                       \
@@ -156,7 +156,7 @@ static void each_fault_has_its_line(void **state)
 			"@/dht.conf:1: listen.address: \"127.0.0.300\" is not an IP address\n"},
 		{"listen: { address = \"0.0.0.0\"; };",
 			"@/dht.conf:1: listen.address: \"0.0.0.0\" is not the address of one "
-			"host: it belongs into listen.client_addresses\n"},
+			"host: it belongs in listen.client_addresses\n"},
 		{"listen: {\n address = 5;\n};",
 			"@/dht.conf:2: listen.address: must be an address in quotes, not a whole "
 			"number\n"},
@@ -182,8 +182,8 @@ static void each_fault_has_its_line(void **state)
 			"@/dht.conf:1: listen.ports.client: 4294975766 is out of range (1 to "
 			"65535)\n"},
 		{"clients: {\n allow = ( \"10.0.0.1/8\",\n  5,\n  \"x\" );\n};",
-			"@/dht.conf:2: clients.allow: \"10.0.0.1/8\" has bits set behind its "
-			"prefix: 10.0.0.0/8, or 10.0.0.1 alone?\n"
+			"@/dht.conf:2: clients.allow: \"10.0.0.1/8\" has bits set beyond its "
+	                "prefix length: 10.0.0.0/8, or 10.0.0.1 alone?\n"
 			"@/dht.conf:3: clients.allow: element 2 must be a string in quotes, not a "
 			"whole number\n"
 			"@/dht.conf:4: clients.allow: \"x\" is not an IP address or prefix: names "
@@ -220,16 +220,14 @@ static void a_syntax_error_hides_what_it_causes(void **state)
 			"@/dht.conf:2: syntax error near ';': the value is missing\n"},
 		/* After an unclosed quote the rest of the file is read as it was meant. */
 		{"records: {\n ttl = \"1m;\n max_ttl = 5;\n};",
-			"@/dht.conf:2: a string goes on over the end of the line: a quote is "
-			"missing\n"
+			"@/dht.conf:2: a string is not closed on this line: a quote is missing\n"
 			"@/dht.conf:3: records.max_ttl: must be a duration in quotes, such as "
 			"\"30s\" or \"24h\", not a whole number\n"},
 		{"records: { ttl = \"1m\";\n ttl = \"2m\"; };",
 			"@/dht.conf:2: records.ttl: is set twice in this file (first on line "
 			"1)\n"},
 		{"clients: { allow = (\n \"::1,\n \"::2\" ); rate = -1;",
-			"@/dht.conf:2: a string goes on over the end of the line: a quote is "
-			"missing\n"
+			"@/dht.conf:2: a string is not closed on this line: a quote is missing\n"
 			"@/dht.conf:3: clients.rate: -1 is out of range (0 to 1000000000)\n"},
 		{"clients: { rate = -1; };\na = ;",
 			"@/dht.conf:1: clients.rate: -1 is out of range (0 to 1000000000)\n"

@@ -48,7 +48,7 @@ static void what_is_no_text_is_refused(void **state)
 	assert_int_equal(mkfifo(folder_path(&folder, "fifo"), 0600), 0);
 	refuse(folder_path(&folder, "fifo"), "it is not a regular file");
 	refuse(folder_write_bytes(&folder, "file", "ab\0", 3, 0600),
-		"it has a zero byte: is it a text?");
+		"it contains a NUL byte, so it is not a text file");
 	refuse(folder_write_bytes(&folder, "file", "a\0b\0", 4, 0600),
 		"it is UTF-16 text: save it as UTF-8");
 	const char *big = folder_write(&folder, "file", "", 0600);

@@ -194,7 +194,7 @@ static void bad_values_leave_what_was_there(void **state)
 		{"listen.address", "\"127.0.0.1:8470\"",
 			"\"127.0.0.1:8470\" is not an IP address: the port is listen.ports.client"},
 		{"listen.address", "\"::\"",
-			"\"::\" is not the address of one host: it belongs into "
+			"\"::\" is not the address of one host: it belongs in "
 			"listen.client_addresses"},
 		{"listen.address", "\"224.0.0.1\"", "\"224.0.0.1\" is not the address of one host"},
 		{"listen.address", "( \"::1\" )", "must be an address in quotes, not a list"},
@@ -219,7 +219,7 @@ static void bad_values_leave_what_was_there(void **state)
 		{"records.ttl", "\"\"",
 			"\"\" is not a duration in quotes, such as \"30s\" or \"24h\""},
 		{"records.ttl", "\"30\"", "\"30\" has no unit: \"30s\"?"},
-		{"records.ttl", "\"30w\"", "\"30w\" has no unit that is known (ms, s, m, h, d)"},
+		{"records.ttl", "\"30w\"", "\"30w\" has an unknown unit (ms, s, m, h, d)"},
 		{"records.ttl", "\"0\"", "\"0\" is out of range (\"1s\" to \"365d\")"},
 		{"records.ttl", "\"999ms\"", "\"999ms\" is out of range (\"1s\" to \"365d\")"},
 		{"records.ttl", "\"366d\"", "\"366d\" is out of range (\"1s\" to \"365d\")"},
@@ -229,7 +229,7 @@ static void bad_values_leave_what_was_there(void **state)
 			"must be a size in quotes, such as \"64M\", not a whole number"},
 		{"records.max_memory", "\"64MB\"", "\"64MB\" is not known: write \"64M\""},
 		{"records.max_memory", "\"64X\"",
-			"\"64X\" has no unit that is known (K, M, G, T, or % behind the digits)"},
+			"\"64X\" has an unknown unit (K, M, G, T, or a percentage)"},
 		{"clients.rate", "99999999999999999999L",
 			"the number is too large (0 to 1000000000)"},
 		{"records.max_memory", "\"9999999T\"",
@@ -237,7 +237,8 @@ static void bad_values_leave_what_was_there(void **state)
 		{"records.max_memory", "\"1023K\"",
 			"\"1023K\" is out of range (\"0\", or \"1M\" to \"1048576T\")"},
 		{"clients.allow", "( \"10.0.0.1/8\" )",
-			"\"10.0.0.1/8\" has bits set behind its prefix: 10.0.0.0/8, or 10.0.0.1 "
+			"\"10.0.0.1/8\" has bits set beyond its prefix length: 10.0.0.0/8, or "
+	                "10.0.0.1 "
 			"alone?"},
 		{"clients.allow", "( \"10.0.0.0/33\" )",
 			"\"10.0.0.0/33\" is not an IP address or prefix"},
@@ -275,7 +276,7 @@ static void bad_places_of_servers(void **state)
 		{"metrics.listen", "\"[fe80::1]:9470\"",
 			"\"[fe80::1]:9470\" is a link-local address, which is not enough without "
 			"an "
-			"interface: take another address of this machine"},
+			"interface: use another address of this machine"},
 		{"metrics.listen", "9470",
 			"must be an address with a port in quotes, or \"\", not a whole number"},
 		{"cluster.seeds", "( \"a.example:0\" )",

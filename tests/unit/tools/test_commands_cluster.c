@@ -93,9 +93,9 @@ static void silent_seeds_are_named(void **state)
 	assert_table("peers", &step, EXIT_DONE, "",
 		"dhtctl: no other servers\n"
 		"dhtctl: seed 192.0.2.1:8471 has not answered for 5m (is it running, with the same "
-	        "key?)\n"
+		"key?)\n"
 		"dhtctl: seed [2001:db8::1]:7 has not answered for 2h 1m (is it running, with the "
-	        "same key?)\n"
+		"same key?)\n"
 		"dhtctl: cluster.seeds: dth1: Name or service not known\n");
 }
 
@@ -211,7 +211,8 @@ static void a_hash_is_explained(void **state)
 	static const struct step none = SAYS(EXPLAINED(NEXT));
 	static const struct step busy = SAYS(
 		"{\"error\":\"org.dht.Control.Refused\",\"parameters\":{"
-		"\"reason\":\"8 questions are being asked already\",\"hint\":\"try again\"}}");
+		"\"reason\":\"8 explain requests are already in progress\",\"hint\":\"try "
+	        "again\"}}");
 	static const char note[] = "dhtctl: abcd is in partition 5\n";
 
 	(void)state;
@@ -230,7 +231,7 @@ static void a_hash_is_explained(void **state)
 		"192.0.2.3:8471  next  alive  nothing          0  -                -\n",
 		note);
 	assert_table("explain abcd", &busy, EXIT_FAILED, "",
-		"dhtctl: 8 questions are being asked already: try again\n");
+		"dhtctl: 8 explain requests are already in progress: try again\n");
 	assert_table("explain", NULL, EXIT_USAGE, "",
 		"dhtctl: explain takes one hash, not 0: dhtctl explain HASH\n");
 	assert_table("explain xyz", NULL, EXIT_USAGE, "",
@@ -358,7 +359,7 @@ static void a_key_comes_from_a_file(void **state)
 	free(r.err);
 	assert_table("keys add " KEY, NULL, EXIT_USAGE, "",
 		"dhtctl: a key cannot be an argument, because other users could see it: use "
-	        "--key-file or standard input\n");
+		"--key-file or standard input\n");
 }
 
 #define DRAINED(drained, owned, kept)                                                              \
@@ -385,8 +386,8 @@ static void draining_is_waited_for(void **state)
 		"    \"kept\": 0\n  }\n}\n");
 	assert_run("drain --timeout 50ms", false, never, 3, EXIT_NO_ANSWER, "",
 		"dhtctl: after 50ms, other servers still lack 9 partitions: the drain continues. "
-	        "Follow it with dhtctl status, check the other servers for a full disk, or cancel "
-	        "it with dhtctl undrain\n");
+		"Follow it with dhtctl status, check the other servers for a full disk, or cancel "
+		"it with dhtctl undrain\n");
 	assert_table("drain", &alone, EXIT_FAILED, "", "dhtctl: there is nobody\n");
 	assert_table("undrain", &steps[0], EXIT_DONE, "",
 		"dhtctl: the server takes its partitions back: dhtctl status shows the progress\n");
@@ -415,18 +416,18 @@ static void peers_are_added_and_dropped(void **state)
 	(void)state;
 	assert_table("add-peer a", &added, EXIT_DONE, "",
 		"dhtctl: dhtd asks that server to join: dhtctl peers lists it once it has "
-	        "joined\n");
+		"joined\n");
 	assert_table("add-peer a", &alive, EXIT_DONE, "",
 		"dhtctl: that server is a member already (alive)\n");
 	assert_table("add-peer a", &dead, EXIT_DONE, "",
 		"dhtctl: that server is a member already, but dead: dhtd tries again to reach "
-	        "it\n");
+		"it\n");
 	assert_json("add-peer a", &added, EXIT_DONE, "{\n  \"address\": \"a:1\"\n}\n");
 	assert_table("drop-peer a", &gone, EXIT_DONE, "",
 		"dhtctl: the dead server is removed, and the other members are told\n");
 	assert_table("drop-peer a", &stays, EXIT_DONE, "",
 		"dhtctl: that server is not dead yet: it is removed in a few seconds, unless it "
-	        "answers\n");
+		"answers\n");
 	assert_table("add-peer b", &wrong, EXIT_USAGE, "",
 		"dhtctl: 'b' is not the address of a server: give IP, IPV4:PORT or [IPV6]:PORT\n");
 	assert_table("drop-peer b", &wrong, EXIT_USAGE, "",

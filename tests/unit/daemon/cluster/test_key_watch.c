@@ -40,7 +40,7 @@ static void expect(const char *letters, const char *part)
 		assert_string_equal(told, "");
 }
 
-#define OTHER "the next restart takes other keys than those in use, from "
+#define OTHER "the next restart would load different keys than those in use, from "
 
 static void an_edited_file_is_seen(void **state)
 {

@@ -103,7 +103,7 @@ static void a_key_is_added_behind_the_others(void **state)
 	expect_refusal(add('x'), CONTROL_REFUSED, "8 keys already");
 	expect_keys("abcdefgh");
 	hold("");
-	expect_refusal(add('x'), CONTROL_REFUSED, "sends unencrypted");
+	expect_refusal(add('x'), CONTROL_REFUSED, "is not encrypted");
 	expect_keys("");
 }
 
