@@ -104,7 +104,7 @@ static void print_initial_row(const struct setting *s, FILE *out)
 	putc('\n', out);
 }
 
-/* Writes how much a share of the memory is on this machine. */
+/* If the size is a percentage of memory, writes how many bytes that is on this machine. */
 static void print_share(const struct printing *p, const struct setting *s, FILE *out)
 {
 	uint64_t size = s->or_share ? value_number(s, p->values) : 0;
@@ -120,7 +120,7 @@ static void print_origin(const struct printing *p, const struct setting *s, FILE
 {
 	struct place from = p->sources->from[s - p->sources->table->rows];
 
-	if (from.file && from.line == 0) /* an option */
+	if (from.file && from.line == 0) /* set by a command line option */
 		fprintf(out, "  # %s", from.file);
 	else if (from.file)
 		fprintf(out, "  # %s:%u", from.file, from.line);

@@ -13,7 +13,7 @@
 #include "conf/secret.h"
 #include "conf/setting.h"
 
-#define WORDS_MAX     200 /* of a line: each takes a run of libconfig */
+#define WORDS_MAX     200 /* words tried in one line; each costs a run of the parser */
 #define NAME_TEXT_MAX 41
 #define PATH_TEXT_MAX 256
 #define HINT_MAX      200
@@ -22,8 +22,8 @@
 #define BLANKS " \t\r\n"
 #define MARKS  BLANKS ";,=:{}()[]\""
 
-/* The usual mistakes: one of the characters that stand before the word where libconfig stopped, and
- * one that the word begins with. "" stands for all. */
+/* Hints for common syntax errors. A row matches if `before` has the character in front of the
+ * offending word, and `word` has that word's first character. "" matches any character. */
 static const struct {
 	const char *before, *word, *hint;
 } mistakes[] = {
@@ -47,7 +47,8 @@ void conf_syntax_destroy(config_t *parsed)
 	config_destroy(parsed);
 }
 
-/* Lets libconfig read the text up to `end`, and closes so many groups there. */
+/* Parses the text up to `end`, followed by `groups` closing braces. Returns whether that is
+ * valid. */
 static bool read_part(const struct conf_text *t, const char *end, int groups, config_t *parsed)
 {
 	char *part;
@@ -60,7 +61,7 @@ static bool read_part(const struct conf_text *t, const char *end, int groups, co
 	return good;
 }
 
-/* The word of this line where libconfig stops; NULL: not found. */
+/* Returns the word in this line at which the parser fails, or NULL if it cannot be found. */
 static const char *find_stop(const struct conf_text *t, unsigned line)
 {
 	const char *word = t->text;
@@ -82,7 +83,7 @@ static const char *find_stop(const struct conf_text *t, unsigned line)
 	return NULL;
 }
 
-/* The end of what stands before the word. */
+/* Returns the end of the previous word, skipping white space backwards. */
 static const char *end_before(const struct conf_text *t, const char *word)
 {
 	while (word > t->text && strchr(BLANKS, word[-1]))
@@ -90,7 +91,8 @@ static const char *end_before(const struct conf_text *t, const char *word)
 	return word;
 }
 
-/* libconfig takes 30s for a number and a name, and stops only at what follows. */
+/* Returns the word to blame. libconfig reads an unquoted 30s as a number and a name, and so fails
+ * only at the word after it. */
 static const char *find_mistake(const struct conf_text *t, const char *stop)
 {
 	const char *end = end_before(t, stop), *word = end;
@@ -122,7 +124,8 @@ static void write_hint(char before, const char *word, char hint[static HINT_MAX]
 		snprintf(hint, HINT_MAX, "a group is written %s: { %s = …; };", group, name);
 }
 
-/* Whether a message may repeat a word of this line: not if there is a password. */
+/* Whether an error message may quote from this line. It must not if the line may contain a
+ * password. */
 static bool can_be_shown(const char *line)
 {
 	return !memmem(line, strcspn(line, "\n"), SETTING_PASSWORD, strlen(SETTING_PASSWORD));
@@ -154,9 +157,9 @@ static void add_name(char path[static PATH_TEXT_MAX], const char *name)
 	snprintf(path + used, PATH_TEXT_MAX - used, "%s%s", used ? "." : "", name);
 }
 
-/* Finds the group that is open at `end`, and its path. With as many brackets as are missing,
- * libconfig can read the text up to there, and the open groups are the last members. NULL: not
- * found. The caller destroys parsed. */
+/* Returns the innermost group that is still open at `end`, or NULL, and writes its path. It appends
+ * closing braces until the text parses; each open group is then the last member of its parent. The
+ * caller destroys parsed. */
 static const config_setting_t *find_open(const struct conf_text *t, const char *end,
 	config_t *parsed, char path[static PATH_TEXT_MAX])
 {
@@ -194,7 +197,7 @@ static unsigned add_end(const struct conf_text *t, struct faults *f)
 	return line;
 }
 
-/* Explains that the name is there already. False when that is not found. */
+/* Reports a setting or group that appears twice. Returns false if that is not the error. */
 static bool add_twice(const struct conf_text *t, unsigned line, const char *word, struct faults *f)
 {
 	char path[PATH_TEXT_MAX], name[NAME_TEXT_MAX], where[HINT_MAX];

@@ -1,16 +1,14 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * conf_syntax: explains why libconfig cannot read a text.
+ * conf_syntax: turns libconfig's syntax errors into messages that help to find the typo.
  *
- * It is for the administrator who has made a typing mistake in dht.conf, and has to find it.
+ * libconfig only reports a line and "syntax error". To find the offending word, this module parses
+ * the line again with one more word each time, until it fails. That word and the character before
+ * it identify the common mistakes:
  *
- * libconfig only reports a line and "syntax error". To find the word where it stopped, it is given
- * that line again, shorter and shorter, until it reads all of it. That word and what stands before
- * it tell the usual mistakes:
+ *   dht.conf:3: syntax error near '[': a group is written records: { … };
  *
- *     dht.conf:3: syntax error near '[': a group is written records: { … };
- *
- * A password is not repeated.
+ * A message never quotes a password.
  */
 #ifndef DHT_CONF_CONF_SYNTAX_H
 #define DHT_CONF_CONF_SYNTAX_H
@@ -20,11 +18,12 @@
 #include "conf/conf_text.h"
 #include "conf/faults.h"
 
-/* Adds a fault that says why config_read_string() of t's text failed; parsed has what was read
- * before that. Gives the line of the text from which on values may not be what was meant. */
+/* Adds an error to f that explains why config_read_string() failed on t's text. parsed holds what
+ * was read before the failure. Returns the first line of the text whose values cannot be
+ * trusted. */
 unsigned conf_syntax_fault(const struct conf_text *t, const config_t *parsed, struct faults *f);
 
-/* Destroys what libconfig has read, and wipes the passwords in it, which libconfig only frees. */
+/* Like config_destroy(), but wipes the password first, which libconfig would only free. */
 void conf_syntax_destroy(config_t *parsed);
 
 #endif

@@ -17,10 +17,10 @@ struct assembly {
 	struct conf_text *t;
 	struct faults *f;
 	struct place here;
-	struct place comment; /* where the last one began */
+	struct place comment; /* where the latest block comment began */
 	bool in_comment;
-	char last;    /* character that is neither blank nor in a comment */
-	char bracket; /* the last one */
+	char last;    /* the last character outside blanks and comments */
+	char bracket; /* the last bracket or brace seen */
 };
 
 static int append(struct conf_text *t, const char *p, size_t len)
@@ -33,19 +33,19 @@ static int append(struct conf_text *t, const char *p, size_t len)
 	return 0;
 }
 
-/* From here on the lines are those of this file, from this line on. */
+/* Records that the following lines of the text come from this file, starting at this line. */
 static void begin_run(struct conf_text *t, uint32_t file, uint32_t line)
 {
 	t->runs[t->run_count++] = (struct conf_run){t->line_count + 1, file, line};
 }
 
-/* The functions take_…() give the length of what p begins with, and in `more` what libconfig needs
- * after it. */
+/* Each take_…() function returns the length of the token at p. It sets *more to any text that must
+ * be inserted after the token for libconfig. */
 static size_t take_number(const char *p, const char **more)
 {
 	char *end;
 	int base = p[0] == '0' && (p[1] == 'x' || p[1] == 'X') ? 16 : 10;
-	unsigned long long v = strtoull(p, &end, base); /* a negative one counts as big */
+	unsigned long long v = strtoull(p, &end, base); /* a negative number wraps to a large one */
 
 	if (v > INT_MAX && (*end == '\0' || !strchr("LEe.", *end)))
 		*more = "L";
@@ -58,7 +58,7 @@ static size_t take_string(struct assembly *a, const char *p, const char **more)
 {
 	size_t n = 1;
 
-	/* libconfig takes ( "a" "b" ) for one string. */
+	/* libconfig would silently join ( "a" "b" ) into one string. */
 	if (a->last == '"' && strchr("([", a->bracket))
 		faults_add(a->f, a->here, NULL, "a comma is missing before this text");
 	while (p[n] != '\0' && p[n] != '"')
@@ -71,7 +71,8 @@ static size_t take_string(struct assembly *a, const char *p, const char **more)
 	return n;
 }
 
-/* Goes on over the end of the line when the comment does not end there. */
+/* Returns the length of the block comment on this line. If it does not end here, a->in_comment
+ * stays set for the next line. */
 static size_t take_comment(struct assembly *a, const char *p)
 {
 	const char *end = strstr(a->in_comment ? p : p + 2, "*/");
@@ -82,7 +83,7 @@ static size_t take_comment(struct assembly *a, const char *p)
 	return end ? (size_t)(end - p) + 2 : strlen(p);
 }
 
-/* Whether a number begins at p, and not the rest of a name. */
+/* Whether a number begins at p. Digits inside a name do not count. */
 static bool is_number(char before, const char *p)
 {
 	if (isalnum((unsigned char)before) || strchr("_-.*", before))
@@ -122,8 +123,8 @@ static int copy_line(struct assembly *a, const char *line)
 	return err;
 }
 
-/* Finds the file that a line '@include "NAME"' names, relative to the folder of the file that has
- * the line. *name is NULL for any other line; the caller frees it. */
+/* If the line is '@include "NAME"', sets *name to NAME's path, relative to the folder of the
+ * including file `in`. The caller frees it. For any other line *name is NULL. */
 static int include_name(const char *line, const char *in, char **name)
 {
 	char file[PATH_MAX];
@@ -145,8 +146,8 @@ static int include_name(const char *line, const char *in, char **name)
 
 static int add_file(struct assembly *a, char *name, struct place from, unsigned depth);
 
-/* One line of a file; line numbers count from 1. Of an @include an empty line is left, after what
- * it includes. */
+/* Appends one line of a file; line numbers start at 1. An @include is replaced by the included text
+ * and an empty line. */
 static int add_line(
 	struct assembly *a, uint32_t file, uint32_t number, const char *line, unsigned depth)
 {
@@ -177,7 +178,8 @@ static int add_line(
 	return err;
 }
 
-/* Takes ownership of name. A file that cannot be read is only a fault. */
+/* Appends a whole file, and takes ownership of name. If the file cannot be read, an error is added
+ * to the list. */
 static int add_file(struct assembly *a, char *name, struct place from, unsigned depth)
 {
 	struct conf_text *t = a->t;
@@ -220,7 +222,7 @@ int conf_text_read(struct conf_text *t, const char *file, struct faults *f)
 		return DHT_ENOMEM;
 	}
 	int err = add_file(&a, name, (struct place){0}, 0);
-	/* libconfig would take this for the end of the file, and report nothing. */
+	/* libconfig would silently ignore the rest of the file. */
 	if (err == 0 && a.in_comment) {
 		faults_add(f, a.comment, NULL, "the comment that begins here is never closed");
 		t->broken = true;
@@ -249,7 +251,7 @@ static const struct conf_run *run_of(const struct conf_text *t, unsigned n)
 
 struct place conf_text_place(const struct conf_text *t, unsigned n)
 {
-	/* A fault at the end of the text is on a line after the last. */
+	/* libconfig reports an error at the end of the text on the line after the last. */
 	unsigned within = n < t->line_count ? n : t->line_count;
 	const struct conf_run *r = run_of(t, within);
 

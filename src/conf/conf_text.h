@@ -1,21 +1,19 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * conf_text: a configuration file with everything that it includes, as one text.
+ * conf_text: joins a configuration file and everything that it includes into one text.
  *
- *     dht.conf:1   listen: {                     1   listen: {                    (dht.conf, 1)
- *     dht.conf:2   @include "ports.conf"   ──▶   2   ports = { client = 8470; };  (ports.conf, 1)
- *     dht.conf:3   };                            3                                (dht.conf, 2)
- *                                                4   };                           (dht.conf, 3)
+ *   dht.conf:1   listen: {                     1   listen: {                    (dht.conf, 1)
+ *   dht.conf:2   @include "ports.conf"   ──▶   2   ports = { client = 8470; };  (ports.conf, 1)
+ *   dht.conf:3   };                            3                                (dht.conf, 2)
+ *                                              4   };                           (dht.conf, 3)
  *
- * It is for the administrator whose files are to mean the same on Debian 12 and 13.
+ * libconfig could include files itself, but its releases (Debian 12 and 13) resolve relative names
+ * differently, and they silently misread numbers above 2^31. So this module does the including. A
+ * name is relative to the folder of the including file. Large numbers get the suffix "L", which
+ * makes libconfig read them correctly. A string must end on its line. If it does not, that is an
+ * error, and the string is closed there so that the following lines still parse.
  *
- * libconfig could include files itself, but its releases differ in what a relative name counts
- * from, and they silently misread a number above 2^31. So the text is put together here. An
- * included file's name counts from the folder of the file that includes it. Big numbers get the
- * mark ("L") that makes libconfig read them right. A string must end on its line: one that does not
- * is a fault, and is closed there, so that the lines after it are read as they were meant.
- *
- * Limits: CONF_FILES_MAX files, CONF_DEPTH_MAX deep, CONF_TEXT_MAX bytes in all.
+ * Limits: CONF_FILES_MAX files, CONF_DEPTH_MAX levels of nesting, CONF_TEXT_MAX bytes in all.
  */
 #ifndef DHT_CONF_CONF_TEXT_H
 #define DHT_CONF_CONF_TEXT_H
@@ -37,14 +35,14 @@ struct conf_file {
 	bool read_only_mount;
 };
 
-/* Lines of the text that follow each other in a file. */
+/* A range of lines in the joined text that are consecutive lines of one file. */
 struct conf_run {
-	unsigned first; /* line of the text, from 1 */
+	unsigned first; /* its first line in the joined text, from 1 */
 	uint32_t file;  /* index into files */
-	uint32_t line;  /* of the file, from 1 */
+	uint32_t line;  /* its first line in that file, from 1 */
 };
 
-/* Ends the value of a string that had no end on its line. */
+/* A marker that is appended to a string whose closing quote was missing. */
 #define CONF_TEXT_CUT "\x01"
 
 struct conf_text {
@@ -55,16 +53,17 @@ struct conf_text {
 	size_t run_count;
 	struct conf_file files[CONF_FILES_MAX];
 	uint32_t file_count;
-	bool broken; /* a string or comment has no end */
+	bool broken; /* a string or comment was not closed */
 };
 
-/* Reads file into t, which must be all zero. 0, or an error with a fault added. An include that
- * cannot be read only adds a fault, and is left out. The caller calls conf_text_fini() in any
- * case. */
+/* Reads file into t, which must be all zero. Returns 0, or an error code after adding a message to
+ * f. An unreadable include only adds a message, and is skipped. The caller calls conf_text_fini()
+ * in either case. */
 int conf_text_read(struct conf_text *t, const char *file, struct faults *f);
 void conf_text_fini(struct conf_text *t);
 
-/* Where line n (from 1) of the text came from. The file's name is t's. */
+/* Returns the file and line that line n (from 1) of the joined text came from. t owns the file's
+ * name. */
 struct place conf_text_place(const struct conf_text *t, unsigned n);
 
 /* The file that line n came from. */

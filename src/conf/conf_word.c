@@ -10,7 +10,7 @@
 
 static const char blank[] = " \t\r\n";
 
-/* Takes the blanks off both ends. Changes text. */
+/* Strips white space from both ends, in place. */
 static char *trim(char *text)
 {
 	text += strspn(text, blank);
@@ -21,7 +21,7 @@ static char *trim(char *text)
 	return text;
 }
 
-/* Takes off the two characters around text, if both are there. */
+/* Strips the enclosing characters first and last, if text has both. */
 static char *peel(char *text, char first, char last)
 {
 	size_t len = strlen(text);
@@ -70,7 +70,7 @@ static config_setting_t *add_bool(config_setting_t *root, const char *text)
 	return v && config_setting_set_bool(v, yes) ? v : NULL;
 }
 
-/* A number that is too large becomes the largest, as in a file. */
+/* A number that overflows is clamped, as libconfig does in a file. */
 static config_setting_t *add_int(config_setting_t *root, const char *text)
 {
 	char *end;

@@ -15,8 +15,8 @@
 
 #include "conf/setting.h"
 
-/* The value for setting s that text stands for. It is made in c, which the caller initialises and
- * destroys. NULL: no memory. */
+/* Converts text to a value for setting s. The value is created in c, which the caller initialises
+ * and destroys. Returns NULL if out of memory. */
 const config_setting_t *conf_word_read(config_t *c, const struct setting *s, const char *text);
 
 #endif

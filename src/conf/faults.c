@@ -8,7 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Keeps a fault on one line: a string in the file may contain newlines. */
+/* Replaces control characters with spaces, because a quoted value may contain newlines. */
 static void make_one_line(char *text)
 {
 	for (; *text; text++)

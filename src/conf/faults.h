@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * faults: the list of all that is wrong with a configuration.
+ * faults: the list of all errors in a configuration.
  *
- * A reader of a configuration does not stop at the first mistake. It adds a line here and goes on,
- * so that the person who corrects the file sees everything at once. A line reads
+ * The reader does not stop at the first error. It adds a line here and continues, so that the user
+ * sees all errors at once. A line reads
  *
- *     FILE:LINE: setting: what is wrong
+ *   FILE:LINE: setting: what is wrong
  *
- * Parts that are not known are left out, and "dhtd" stands for the file when there is none. At most
- * FAULTS_MAX lines are kept; the rest are only counted.
+ * Unknown parts are left out, and "dhtd" replaces the file if there is none. At most FAULTS_MAX
+ * lines are kept; the rest are only counted.
  */
 #ifndef DHT_CONF_FAULTS_H
 #define DHT_CONF_FAULTS_H
@@ -20,13 +20,14 @@
 
 #define FAULTS_NOTES_MAX 16
 
-/* Where a setting was written. file NULL: nowhere, it is a default. line 0: the file as a whole. */
+/* The file and line that set a value. file is NULL for a default. line is 0 if the whole file is
+ * meant. */
 struct place {
 	const char *file;
 	unsigned line;
 };
 
-/* One fault: the whole line, and its parts for programs. */
+/* One error: the line for people, and its parts for JSON. */
 struct one_fault {
 	char *text;    /* "FILE:LINE: setting: message" */
 	char *file;    /* NULL: not known */
@@ -39,32 +40,31 @@ struct one_fault {
 struct faults {
 	struct one_fault v[FAULTS_MAX];
 	size_t count;
-	size_t untold; /* beyond FAULTS_MAX, or no memory */
+	size_t untold; /* errors dropped: the list was full, or out of memory */
 	char *notes[FAULTS_NOTES_MAX];
 	size_t note_count;
 };
 
-/* Adds a fault. setting may be NULL. Copies all that it is given; texts longer than FAULT_TEXT_MAX
- * are cut. */
+/* Adds an error. setting may be NULL. All arguments are copied, and the text is truncated to
+ * FAULT_TEXT_MAX. */
 __attribute__((format(printf, 4, 5))) void faults_add(
 	struct faults *f, struct place at, const char *setting, const char *format, ...);
 
-/* Sorts the faults from index first on by file, and within a file by line. rank gives a file's
- * place in the order, also for NULL, a file that is not known. Faults of the same place keep their
- * order. */
+/* Sorts the errors from index first on by file, then by line. The callback rank returns a file's
+ * sort key; it is also called with NULL for an unknown file. The sort is stable. */
 void faults_sort(struct faults *f, size_t first,
 	unsigned (*rank)(const char *file, const void *user), const void *user);
 
-/* Keeps a note about something that is no fault, but not as it should be. Notes beyond
- * FAULTS_NOTES_MAX are dropped. */
+/* Adds a warning, which does not make the configuration invalid. Warnings beyond FAULTS_NOTES_MAX
+ * are dropped. */
 __attribute__((format(printf, 2, 3))) void faults_note(struct faults *f, const char *format, ...);
 
 size_t faults_count(const struct faults *f);
 
-/* The i-th that is kept, 0 to f->count - 1. */
+/* Returns error i, where i is below f->count. */
 const struct one_fault *faults_at(const struct faults *f, size_t i);
 
-/* Calls show for each line, and for a last one that says how many are not shown. */
+/* Calls show with each error's line. If errors were dropped, a last line says how many. */
 void faults_each(const struct faults *f, void (*show)(const char *line));
 
 void faults_fini(struct faults *f);

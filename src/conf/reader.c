@@ -23,13 +23,13 @@
 
 #define PATH_TEXT_MAX 256
 
-/* What walking through one file needs. */
+/* The state of a walk through one parsed file. */
 struct settings_walk {
 	const struct conf_text *text;
 	struct conf_sources *src;
 	void *values;
 	struct faults *f;
-	unsigned end; /* from this line on values may not be what was meant */
+	unsigned end; /* line of a syntax error; values from there on are ignored */
 };
 
 static struct place place_of_value(const struct settings_walk *w, const config_setting_t *v)
@@ -37,7 +37,7 @@ static struct place place_of_value(const struct settings_walk *w, const config_s
 	return conf_text_place(w->text, config_setting_source_line(v));
 }
 
-/* Gives src's own copy of the name, which lives as long as src; NULL when there is no memory. */
+/* Returns src's own copy of the name, which lives as long as src, or NULL if out of memory. */
 static const char *keep_name(struct conf_sources *src, const char *name)
 {
 	for (const struct conf_name *n = src->names; n; n = n->next)
@@ -53,7 +53,7 @@ static const char *keep_name(struct conf_sources *src, const char *name)
 	return n->name;
 }
 
-/* Adds a fault for a path that is no setting of this file. */
+/* Reports a path that is not in the table, with a suggestion if possible. */
 static void unknown(
 	const struct conf_sources *src, struct place at, const char *path, struct faults *f)
 {
@@ -75,8 +75,8 @@ static void unknown(
 		faults_add(f, at, path, "unknown setting");
 }
 
-/* Whether v is a plain password, which others must not be able to read. They may read a hash,
- * though it is better not. */
+/* Whether v is a password in plain text, which other users must not be able to read. A readable
+ * hash is tolerated. */
 static bool is_plain_secret(const struct setting *s, const config_setting_t *v)
 {
 	const char *text = config_setting_get_string(v);
@@ -113,7 +113,7 @@ static void take_value(struct settings_walk *w, const struct setting *s, const c
 		check_readers(w, s, v);
 }
 
-/* Whether a string in the value had no end, which is a fault already. */
+/* Whether the value has a string without a closing quote. conf_text has already reported that. */
 static bool is_cut(const config_setting_t *v)
 {
 	const char *text = config_setting_get_string(v);
@@ -125,7 +125,7 @@ static bool is_cut(const config_setting_t *v)
 	return text && strstr(text, CONF_TEXT_CUT);
 }
 
-/* Whether the value is what was meant, and not what a syntax error has left of it. */
+/* Whether the value was parsed completely, and not cut short by a syntax error. */
 static bool is_whole(const struct settings_walk *w, const config_setting_t *v)
 {
 	/* libconfig leaves a value without a type where the error was. */
@@ -133,9 +133,8 @@ static bool is_whole(const struct settings_walk *w, const config_setting_t *v)
 	       config_setting_source_line(v) < w->end && !(w->text->broken && is_cut(v));
 }
 
-/* Takes the members of one group; group is its path with a dot at the end, or "". The recursion has
- * a limit: libconfig's parser limits how deep groups are nested, and only groups in the table are
- * entered. */
+/* Stores the members of one group. group is its path with a trailing dot, or "" for the top level.
+ * The recursion is bounded, because it enters only groups that are in the table. */
 static void walk_group(struct settings_walk *w, const config_setting_t *g, const char *group)
 {
 	char path[PATH_TEXT_MAX];
@@ -160,8 +159,8 @@ static void walk_group(struct settings_walk *w, const config_setting_t *g, const
 	}
 }
 
-/* Reads one file, with what it includes, over the values that are there already. Keeps the names of
- * the files in the order of reading. */
+/* Reads one file with its includes, overriding earlier values. Records the files' names in the
+ * order in which they are read. */
 static void read_one(struct conf_sources *src, void *values, const char *file, struct faults *f)
 {
 	struct conf_text text = {0};
@@ -174,8 +173,8 @@ static void read_one(struct conf_sources *src, void *values, const char *file, s
 		keep_name(src, text.files[i].name);
 	if (err == 0) {
 		struct settings_walk w = {&text, src, values, f, UINT_MAX};
-		/* What was read before an error is still worth a look. An error that comes from a
-		 * string or comment without an end is reported already. */
+		/* Values before a syntax error are still validated. An error caused by an unclosed
+		 * string or comment has already been reported. */
 		if (!config_read_string(&parsed, text.text))
 			w.end = text.broken ? (unsigned)config_error_line(&parsed)
 			                    : conf_syntax_fault(&text, &parsed, f);
@@ -199,8 +198,8 @@ static int by_name(const struct dirent **a, const struct dirent **b)
 	return strcmp((*a)->d_name, (*b)->d_name);
 }
 
-/* Whether the error means that there is nothing of that name. A file in the place of a folder is
- * something, and so is a name that this process may not look at. */
+/* Whether the errno means that nothing of this name exists. It does exist if it is a file where a
+ * folder was expected, and may exist if access is denied. */
 static bool is_missing(const char *name, int error)
 {
 	struct stat st;
@@ -308,8 +307,8 @@ int reader_set_list(struct conf_sources *src, void *values, const char *path, co
 	return good ? 0 : DHT_EINVAL;
 }
 
-/* The main file's absolute name, which still holds when the working directory has changed; the
- * caller frees it. Links are not resolved: a reload follows them again. */
+/* Returns the file's absolute name, which stays valid if the working directory changes. The caller
+ * frees it. Symbolic links are not resolved, so that a reload follows them again. */
 static char *absolute(const char *file)
 {
 	char *folder = file[0] == '/' ? NULL : getcwd(NULL, 0), *name;
@@ -322,7 +321,8 @@ static char *absolute(const char *file)
 	return name;
 }
 
-/* Reads the main file and its drop-ins. The default file may be missing, but not another one. */
+/* Reads the main file and the files in its .d folder. A missing main file is an error only if the
+ * user named it. */
 static int read_all(struct conf_sources *src, void *values, const char *file, struct faults *f)
 {
 	char *name = absolute(file ? file : src->table->default_file);
@@ -339,8 +339,8 @@ static int read_all(struct conf_sources *src, void *values, const char *file, st
 	return 0;
 }
 
-/* The file's place in the order of reading. The names are kept with the last one first. A file that
- * was not read comes last. */
+/* Returns the file's position in the order of reading; src->names has the newest first. A file that
+ * was not read sorts last. */
 static unsigned rank_of(const char *file, const void *user)
 {
 	const struct conf_sources *src = user;

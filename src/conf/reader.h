@@ -19,7 +19,7 @@
 #include "conf/faults.h"
 #include "conf/setting.h"
 
-/* The name of a file, which places borrow. */
+/* A file's name, stored once. Each struct place points to one of these. */
 struct conf_name {
 	struct conf_name *next;
 	char name[];

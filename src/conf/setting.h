@@ -28,7 +28,7 @@
  * in a file that has no such setting. */
 #define SETTING_PASSWORD "password"
 
-/* For the limits of durations. */
+/* For the min and max of rows that are durations. */
 #define SETTING_MINUTE_MS UINT64_C(60000)
 #define SETTING_DAY_MS    (1440 * SETTING_MINUTE_MS)
 
@@ -84,10 +84,10 @@ struct setting {
 	const char *path;
 	enum setting_type type;
 	uint64_t min, max;
-	const char *const *words; /* SETTING_CHOICE; NULL at the end */
-	const char *initial;      /* the default, as it would stand in the file */
+	const char *const *words; /* the choices of a SETTING_CHOICE; NULL-terminated */
+	const char *initial;      /* the default, as written in the file */
 	bool or_zero;             /* 0 is allowed too, below min */
-	bool or_share;            /* so is a share of this machine's memory */
+	bool or_share;            /* a percentage of memory is allowed too */
 	bool live;                /* can change without a restart */
 	bool secret;              /* never printed */
 	size_t offset;            /* of its field in the program's struct of values */
@@ -114,7 +114,7 @@ const char *setting_table_nearest(const struct setting_table *t, const char *pat
 /* Whether the path belongs in the other program's file. */
 bool setting_table_is_other(const struct setting_table *t, const char *path);
 
-/* What a type is called; index: enum setting_type. */
+/* The names of the types, indexed by enum setting_type. */
 extern const struct setting_type_names {
 	const char *word; /* for programs: "integer" */
 	const char *name; /* for the manual: "a whole number" */

@@ -16,7 +16,7 @@
 
 #include "base/bom.h"
 
-/* Why a file of this kind cannot be read; NULL: it can. */
+/* Returns why a file of this type cannot be read, or NULL if it can. */
 static const char *wrong_kind(const struct stat *st)
 {
 	bool is_null = S_ISCHR(st->st_mode) && st->st_rdev == makedev(1, 3);
@@ -26,7 +26,8 @@ static const char *wrong_kind(const struct stat *st)
 	return S_ISDIR(st->st_mode) ? "it is a folder" : "it is not a regular file";
 }
 
-/* Reads a file of size bytes. NULL, or what is wrong; the caller frees *text in any case. */
+/* Reads a file of size bytes. Returns NULL, or an error message. The caller frees *text in either
+ * case. */
 static const char *read_text(int fd, size_t size, size_t max, char **text)
 {
 	size_t used = 0;

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * textfile: reads a whole text file, however an editor or Windows has saved it.
+ * textfile: reads a whole text file, tolerating what editors on other systems add.
  *
- * A byte order mark is dropped, and lines that end in CR alone end in LF. UTF-16 is refused.
+ * A byte order mark is dropped, and a lone CR becomes LF. UTF-16 is rejected.
  */
 #ifndef DHT_CONF_TEXTFILE_H
 #define DHT_CONF_TEXTFILE_H
@@ -17,13 +17,14 @@
 struct textfile {
 	char *text; /* the caller frees it, with secret_free() if it may have a secret */
 	mode_t mode;
-	bool read_only_mount; /* it can only change where it was mounted from */
+	bool read_only_mount; /* the file is on a read-only mount, so chmod fails */
 };
 
-/* Reads a regular file or /dev/null. False: why says what is wrong, and text is NULL. */
+/* Reads a regular file or /dev/null. On failure returns false, writes the reason to why, and sets
+ * t->text to NULL. */
 bool textfile_read(struct textfile *t, const char *file, char why[static READABLE_TEXT_MAX]);
 
-/* The same for a file of up to max bytes. */
+/* Like textfile_read(), but with a limit of max bytes instead of TEXTFILE_MAX. */
 bool textfile_read_up_to(
 	struct textfile *t, const char *file, size_t max, char why[static READABLE_TEXT_MAX]);
 

@@ -20,24 +20,24 @@ const char conf_command_line[] = "--set";
 
 struct reading;
 
-/* A type of setting. */
+/* How to parse and store one enum setting_type. */
 struct kind {
-	int written; /* the type that libconfig has to find, as type_of() gives it */
-	/* Reads a value that has this type. Of a list, it takes one element. */
+	int written; /* the libconfig type expected, as type_of() returns it */
+	/* Parses one value of this type, or one element if the type is a list. */
 	int (*read)(const struct reading *r);
-	size_t size;        /* of the field in the program's struct */
-	size_t element;     /* of an element, when the field is a list; otherwise 0 */
-	const char *wanted; /* what a person has to write */
+	size_t size;        /* size of the field in the program's struct */
+	size_t element;     /* size of an element if the field is a list, else 0 */
+	const char *wanted; /* the expected form, for error messages */
 };
 
-/* What the readers below share. */
+/* The arguments of the read_…() functions. */
 struct reading {
 	const struct kind *kind;
 	const struct setting *s;
 	const struct conf_text *from; /* NULL: the command line */
 	struct faults *f;
-	const config_setting_t *v; /* what is read */
-	const char *text;          /* v's, if it is a string */
+	const config_setting_t *v; /* the value to parse */
+	const char *text;          /* v as a string, or NULL */
 	void *field;
 };
 
@@ -76,7 +76,7 @@ static int out_of_memory(const struct reading *r)
 	return DHT_ENOMEM;
 }
 
-/* libconfig has two types of numbers and of lists. */
+/* Returns v's type. libconfig has two integer types and two list types; each pair counts as one. */
 static int type_of(const config_setting_t *v)
 {
 	int type = config_setting_type(v);
@@ -86,7 +86,7 @@ static int type_of(const config_setting_t *v)
 	return type == CONFIG_TYPE_ARRAY ? CONFIG_TYPE_LIST : type;
 }
 
-/* What a person has written. */
+/* Describes v's type, for error messages. */
 static const char *found(const config_setting_t *v)
 {
 	switch (type_of(v)) {
@@ -184,7 +184,8 @@ static int read_string(const struct reading *r)
 	return keep_text(r, strdup(r->text));
 }
 
-/* A relative name counts from the folder of the file that has it. The caller frees the result. */
+/* Returns the path, resolving a relative one against the folder of the configuration file that sets
+ * it. The caller frees the result. */
 static char *full_path(const struct reading *r)
 {
 	const char *file = place_of(r).file, *slash = strrchr(file, '/');
@@ -334,7 +335,7 @@ static int read_server(const struct reading *r)
 
 /* ---- Lists ---- */
 
-/* struct ip_list, struct prefix_list and the others. */
+/* The common layout of struct ip_list, struct prefix_list and the other lists. */
 struct list {
 	void *v;
 	size_t count;
@@ -354,7 +355,8 @@ static void replace_list(void *field, struct list list)
 	memcpy(field, &list, sizeof(list));
 }
 
-/* Reads all elements into a new array. Goes on after a fault, to find the others. */
+/* Parses all elements into a new array. Continues after an error, so that all errors are
+ * reported. */
 static int read_elements(const struct reading *r, struct list list)
 {
 	struct reading one = *r;
@@ -393,7 +395,7 @@ static int read_list(const struct reading *r)
 	return err;
 }
 
-/* Elements can be compared as bytes: they have no gaps, and are zero where nothing was written. */
+/* memcmp() is enough, because the elements have no padding and their unused bytes are zero. */
 static bool lists_equal(struct list a, struct list b, size_t element)
 {
 	return a.count == b.count && (a.count == 0 || memcmp(a.v, b.v, a.count * element) == 0);
@@ -430,7 +432,7 @@ static void print_one(const struct setting *s, const void *value, FILE *out)
 	switch (s->type) {
 	case SETTING_GROUP: return;
 	case SETTING_BOOL: fputs(*(const bool *)value ? "true" : "false", out); return;
-	/* libconfig takes a number above 2^31 - 1 only with this mark. */
+	/* libconfig needs the suffix L for a number above 2^31 - 1. */
 	case SETTING_INT: fprintf(out, "%" PRIu64 "%s", *n, *n > INT32_MAX ? "L" : ""); return;
 	case SETTING_CHOICE: print_quoted(s->words[*n], out); return;
 	case SETTING_STRING:
@@ -544,7 +546,8 @@ char *value_text(const struct setting *s, const void *values)
 	char *text = NULL;
 	size_t size = 0;
 
-	/* Without a stream, which would leave copies of the secret in memory that was freed. */
+	/* A secret never goes through the stream, which would leave copies of it in freed
+	 * memory. */
 	if (s->secret)
 		return strdup((*(char *const *)const_field_of(s, values))[0] ? "(secret)" : "\"\"");
 	FILE *out = open_memstream(&text, &size);

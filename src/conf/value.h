@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * value: reads one setting's value into the program's struct, and writes it as text.
+ * value: validates one setting's value, stores it in the program's struct, and formats it as text.
  *
- * libconfig has read the value. Here it is checked against its row (setting.h) and stored. If it
- * is wrong, a fault says why, for each element of a list, and the field stays as it was. Defaults
- * are read the same way, so that there is only one reader.
+ * The value comes from libconfig, and is checked against its row (setting.h). If it is invalid, an
+ * error is reported (one for each bad element of a list), and the field keeps its old value.
+ * Defaults go through the same code.
  */
 #ifndef DHT_CONF_VALUE_H
 #define DHT_CONF_VALUE_H
@@ -17,27 +17,30 @@
 #include "conf/faults.h"
 #include "conf/setting.h"
 
-/* What a place has instead of a file's name for a setting of the command line (--set). */
+/* The "file" of a struct place for a value that came from --set. */
 extern const char conf_command_line[];
 
-/* Checks v and stores it in values, freeing what was there. from: the text that v was read from, or
- * NULL for the command line. 0, or DHT_EINVAL or DHT_ENOMEM with a fault added. */
+/* Validates v and stores it in values, freeing the old value. from is the text that v was parsed
+ * from, or NULL for the command line. Returns 0, or DHT_EINVAL or DHT_ENOMEM after adding an error
+ * to f. */
 int value_store(const struct setting *s, const config_setting_t *v, const struct conf_text *from,
 	void *values, struct faults *f);
 
-/* Stores the row's default. 0 or DHT_ENOMEM; a default that does not fit its row is a bug. */
+/* Stores the row's default. Returns 0 or DHT_ENOMEM. An invalid default is a bug, and fails an
+ * assertion. */
 int value_store_default(const struct setting *s, void *values);
 
-/* Writes the value as it would stand in the file. */
+/* Writes the value in the syntax of the file. */
 void value_print(const struct setting *s, const void *values, FILE *out);
 
-/* The same as text that the caller frees; "(secret)" for a secret that is set. NULL: no memory. */
+/* Like value_print(), but returns a string that the caller frees, or NULL if out of memory. A
+ * secret that is set is shown as "(secret)". */
 char *value_text(const struct setting *s, const void *values);
 
 /* The value of a number, duration, size or choice. */
 uint64_t value_number(const struct setting *s, const void *values);
 
-/* Whether both are the same value. */
+/* Whether the setting has the same value in a and b. */
 bool value_equal(const struct setting *s, const void *a, const void *b);
 
 /* Exchanges the values of a and b. */

@@ -44,7 +44,8 @@ void value_hint_prefix(const char *text, char hint[static VALUE_HINT_MAX])
 	snprintf(hint, VALUE_HINT_MAX, ": %s, or %s alone?", right, host);
 }
 
-/* Units as they are written elsewhere, perhaps shorter. */
+/* Common spellings of units that we do not accept, with the unit to suggest. A prefix of a word
+ * matches too. */
 static const struct {
 	const char *word, *unit;
 	bool is_time;
@@ -68,7 +69,7 @@ static const struct {
 	{"tib", "T", false},
 };
 
-/* The unit that a word stands for; NULL: not known. */
+/* Returns the unit that the word probably means, or NULL. */
 static const char *unit_of(const char *word, bool is_time)
 {
 	for (size_t i = 0; i < sizeof(units) / sizeof(units[0]); i++)

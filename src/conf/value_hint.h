@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * value_hint: guesses what was meant by a value that cannot be used.
+ * value_hint: guesses what the user meant by an invalid address, duration or size.
  *
- * Each function writes what follows the error message, beginning with ": ", or "" when it has no
- * guess. It knows the frequent mistakes in addresses, durations and sizes.
+ * Each function produces a suffix for the error message that begins with ": ", or "" if it has no
+ * guess.
  */
 #ifndef DHT_CONF_VALUE_HINT_H
 #define DHT_CONF_VALUE_HINT_H
@@ -12,13 +12,13 @@
 
 #define VALUE_HINT_MAX 240
 
-/* For text that should be an address or a prefix and is not. */
+/* Returns a hint for text that is not a valid address or prefix. */
 const char *value_hint_address(const char *text);
 
-/* For a prefix that has bits set after its length. */
+/* Writes a hint for a prefix that has bits set beyond its length. */
 void value_hint_prefix(const char *text, char hint[static VALUE_HINT_MAX]);
 
-/* For a duration or size that cannot be read. */
+/* Writes a hint for a duration or size that cannot be parsed. */
 void value_hint_scaled(const char *text, bool is_time, char hint[static VALUE_HINT_MAX]);
 
 #endif

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* file_limit: lets the process open as many files as it may. The soft limit, which is low for the
- * sake of select(2), is soon reached. */
+/* file_limit: raises the soft limit on open files to the hard limit. The default is kept low for
+ * select(2), and a server soon reaches it. */
 #ifndef DHT_SYS_FILE_LIMIT_H
 #define DHT_SYS_FILE_LIMIT_H
 

@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * group: the number of a Unix group that a setting names.
+ * group: resolves a Unix group, given as a name or a number, to its gid.
  *
- * A group can be written as a name or as a number. Inside a user namespace (PrivateUsers=) the
- * kernel shows every user and group that it does not map as number 65534. So that group never
- * gets any rights here: anybody could seem to be in it.
+ * Inside a user namespace (PrivateUsers=) the kernel shows every unmapped user and group as 65534.
+ * Anybody could seem to be in that group, so it never gets any rights here.
  */
 #ifndef DHT_SYS_GROUP_H
 #define DHT_SYS_GROUP_H
@@ -12,9 +11,9 @@
 #include <sys/types.h>
 
 #define GROUP_NONE  ((gid_t)-1)
-#define OVERFLOW_ID 65534 /* the user and the group of everybody who is not mapped */
+#define OVERFLOW_ID 65534 /* the uid and gid of all unmapped users */
 
-/* The group's number. GROUP_NONE when there is no such group, when the text is empty or NULL, and
+/* Returns the gid. Returns GROUP_NONE if there is no such group, if the text is empty or NULL, and
  * for OVERFLOW_ID. */
 gid_t group_find(const char *group);
 

@@ -1,18 +1,16 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * guard: lets the process survive a call that reads a damaged file through a mapping.
+ * guard: lets the process survive a call that reads a damaged memory-mapped file. Without it, a
+ * corrupt state file would crash dhtd at each start until somebody deleted the file.
  *
- * It is for the administrator whose disk has spoilt the state file: without it, dhtd would crash at
- * each start until somebody deletes the file.
+ * Such a call may use corrupt bytes as an address (SIGSEGV), or touch a page that the disk cannot
+ * read (SIGBUS). The reading thread gets the signal in the middle of a library's code. guard_run()
+ * abandons the call there and returns false. Whatever the library held (memory, a descriptor, its
+ * own locks) is leaked, so the caller must reopen the file. Outside guard_run(), and between
+ * guard_pause() and guard_resume(), these signals kill the process as usual.
  *
- * Such a call may take damaged bytes for an address (SIGSEGV), or read a page that the disk cannot
- * give (SIGBUS). The signal comes to the thread that reads, in the middle of a library's code.
- * guard_run() ends the call there and says so. What the library had taken (memory, a descriptor,
- * its own locks) is lost, so the caller has to open the file anew. Faults outside of such calls do
- * what they always did, and so do faults between guard_pause() and guard_resume().
- *
- * The caller cannot tell a page that the disk could not give for a moment from damage. So in either
- * case it sets the whole file aside.
+ * The caller cannot tell a transient read error from corruption, so it sets the whole file aside in
+ * both cases.
  */
 #ifndef DHT_SYS_GUARD_H
 #define DHT_SYS_GUARD_H
@@ -22,11 +20,11 @@
 /* Call it once, before any other thread is started. */
 void guard_init(void);
 
-/* Calls run(arg). False when the call was ended by SIGSEGV, SIGBUS or guard_leave(). */
+/* Calls run(arg). Returns false if SIGSEGV, SIGBUS or guard_leave() interrupted it. */
 bool guard_run(void (*run)(void *arg), void *arg);
 
-/* Within a call of guard_run(), a fault between guard_pause() and guard_resume() ends the process.
- * This is for code of ours that is called there and does not read such a file. Costs nothing. */
+/* guard_pause() turns the protection off until guard_resume(), so that a crash kills the process.
+ * Use it around our own callbacks that do not read the mapped file. It makes no system call. */
 struct guard_pause {
 	void *out;
 };
@@ -34,8 +32,8 @@ struct guard_pause {
 struct guard_pause guard_pause(void);
 void guard_resume(struct guard_pause p);
 
-/* For code that would abort: ends the call of guard_run() that this thread is in, or the process
- * when there is none. */
+/* A replacement for abort(): makes this thread's guard_run() return false, or aborts if the thread
+ * is not inside one. */
 _Noreturn void guard_leave(void);
 
 #endif

@@ -15,13 +15,14 @@
 #include <sys/un.h>
 #include <unistd.h>
 
-/* Oldest first. */
+/* The queue of messages that systemd has not accepted yet, oldest first. */
 static struct {
 	char text[NOTIFY_KEPT][NOTIFY_MAX];
 	size_t count;
 } kept;
 
-/* Takes a path, or a name in the abstract space that begins with '@'. False for anything else. */
+/* Converts a path, or an abstract socket name that begins with '@'. Returns false for anything
+ * else. */
 static bool address_of(const char *name, struct sockaddr_un *to, socklen_t *len)
 {
 	size_t n = strlen(name);
@@ -50,7 +51,7 @@ static bool is_passing(int why)
 	}
 }
 
-/* Sends text, with the descriptor fd unless that is -1. Gives 0, or -1 with errno. */
+/* Sends text, with the descriptor fd attached unless that is -1. Returns 0, or -1 with errno. */
 static int send_to(int over, const struct sockaddr_un *to, socklen_t len, const char *text, int fd)
 {
 	union {
@@ -77,7 +78,8 @@ static int send_to(int over, const struct sockaddr_un *to, socklen_t len, const 
 	return sendmsg(over, &h, MSG_DONTWAIT | MSG_NOSIGNAL) < 0 ? -1 : 0;
 }
 
-/* False when the caller can try again later. True when the message was sent, or can never be. */
+/* Returns false if the caller should retry later. Returns true if the message was sent, or can
+ * never be sent. */
 static bool tell_systemd(const char *text, int with)
 {
 	const char *name = getenv("NOTIFY_SOCKET");
@@ -100,7 +102,7 @@ static void forget_oldest(void)
 	kept.count--;
 }
 
-/* Sends the messages that were kept. True when none is left. */
+/* Sends the queued messages. Returns true if none is left. */
 static bool tell_kept(void)
 {
 	while (kept.count > 0 && tell_systemd(kept.text[0], -1))

@@ -14,7 +14,7 @@
 
 #define LEAST (UINT64_C(1) << 20)
 
-/* Lowers *limit to the number in a file, if there is one ("max" is none). */
+/* Lowers *limit to the number in the file. A missing file, or "max", means no limit. */
 static void heed(const char *path, uint64_t *limit)
 {
 	FILE *in = fopen(path, "re");
@@ -27,14 +27,14 @@ static void heed(const char *path, uint64_t *limit)
 	fclose(in);
 }
 
-/* Applies the limits of a group and of all groups above it. */
+/* Applies the memory limits of a cgroup and of all its ancestors. */
 static void heed_groups(const char *mount, char *group, const char *file, uint64_t *limit)
 {
 	char path[4096];
 	char *end = group + strlen(group);
 
-	/* If the group is outside of what this process can see, only the root's limit can be
-	 * read. */
+	/* A path with ".." lies outside this process's cgroup namespace, so only the root's limit
+	 * can be read. */
 	if (strstr(group, "/.."))
 		end = group;
 	for (;;) {

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * own_memory: how much memory this process may have.
+ * own_memory: how much memory this process may use.
  *
- * That is the machine's memory, or less when the process is in a control group with a limit, as in
- * a container or a unit with MemoryMax=. A group's limit also holds for all groups inside of it, so
- * the lowest one counts: memory.max in version 2, memory.limit_in_bytes in version 1 (cgroups(7)).
- * A process in a container cannot see the groups above the container's, which is the root for it.
+ * That is the machine's memory, or less if the process is in a cgroup with a limit, as in a
+ * container or a unit with MemoryMax=. Limits of ancestors apply too, so the smallest one counts:
+ * memory.max in version 2, memory.limit_in_bytes in version 1 (cgroups(7)). A process in a
+ * container cannot see the cgroups above the container's own.
  */
 #ifndef DHT_SYS_OWN_MEMORY_H
 #define DHT_SYS_OWN_MEMORY_H
@@ -14,10 +14,12 @@
 
 uint64_t own_memory(void);
 
-/* The same for a machine with so many bytes, and with root in front of each file's name. */
+/* Like own_memory(), for tests: machine is the physical memory in bytes, and root is put in front
+ * of each path that is read. */
 uint64_t own_memory_in(const char *root, uint64_t machine);
 
-/* The bytes that a size (base/units.h) stands for. A share of the memory is at least 1 MB. */
+/* Converts a size (base/units.h) to bytes. A percentage is taken of `memory`, and gives at least 1
+ * MiB. */
 uint64_t own_memory_share(uint64_t size, uint64_t memory);
 
 #endif

@@ -24,7 +24,7 @@ static uint64_t resident(void)
 	return pages * (uint64_t)sysconf(_SC_PAGESIZE);
 }
 
-/* Without the one that is open only to count them. */
+/* Counts the open descriptors, except the one that opendir() itself uses. */
 static uint64_t open_files(void)
 {
 	DIR *d = opendir("/proc/self/fd");

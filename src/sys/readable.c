@@ -20,7 +20,7 @@
 #define NAME_TEXT_MAX  40
 #define SERVICE_FOLDER DHT_SYSCONFDIR "/dht/"
 
-/* Writes the number where there is no name. */
+/* Writes a user's or group's name, or its id if name is NULL. */
 static void write_name(char to[static NAME_TEXT_MAX], const char *name, unsigned id)
 {
 	if (name)
@@ -29,7 +29,8 @@ static void write_name(char to[static NAME_TEXT_MAX], const char *name, unsigned
 		snprintf(to, NAME_TEXT_MAX, "%u", id);
 }
 
-/* Cuts path at the first folder that this process may not enter. False when there is none. */
+/* Truncates path after the first folder that this process may not enter. Returns false if it may
+ * enter them all. */
 static bool cut_at_closed(char *path)
 {
 	for (char *p = path[0] ? strchr(path + 1, '/') : NULL; p; p = strchr(p + 1, '/')) {
@@ -46,7 +47,8 @@ bool readable_is_service(void)
 	return getenv("INVOCATION_ID") != NULL;
 }
 
-/* The group of dht.service, if a person checks a file that it may need; otherwise NULL. */
+/* Returns the group of dht.service if a person is checking, by hand, a file that the service may
+ * need. Otherwise returns NULL. */
 static const struct group *service_group(const char *file)
 {
 	bool its_file = strncmp(file, SERVICE_FOLDER, strlen(SERVICE_FOLDER)) == 0;
@@ -70,8 +72,8 @@ void readable_protect(char *text, size_t size, const char *file)
 	secretfile_fix(text, size, file, stays_readable ? NULL : group);
 }
 
-/* Whether the file is rightly closed to the person who runs this: a command that let the person in
- * would lock the service out. */
+/* Whether the file's permissions are right for the service, though not for the user who runs this
+ * program. A chown to that user's group would then lock the service out. */
 static bool is_for_service(const char *file)
 {
 	const struct group *g = service_group(file);
@@ -108,7 +110,7 @@ void readable_error(char text[static READABLE_TEXT_MAX], const char *file, int e
 	size_t room = READABLE_TEXT_MAX - used;
 	int n = snprintf(text + used, room, ": chown root:%s %s && chmod %s %s", group, word,
 		folder ? "750" : "640", word);
-	/* Half a command would be worse than none. */
+	/* A truncated command would be worse than none, so leave it out. */
 	if (n < 0 || (size_t)n >= room)
 		text[used] = '\0';
 }

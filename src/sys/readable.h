@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* readable: why a file of the server's cannot be read, and which commands let it read the file. */
+/* readable: explains why the server cannot read a file, and suggests the commands that fix its
+ * permissions. */
 #ifndef DHT_SYS_READABLE_H
 #define DHT_SYS_READABLE_H
 
@@ -8,13 +9,14 @@
 
 #define READABLE_TEXT_MAX 400
 
-/* Writes why a file, or a folder, could not be opened with this errno: the system's message and,
- * for EACCES, which user this process is and the commands that let it in. The server's files belong
- * to root, and their group may read them. */
+/* Writes strerror(error) for a file or folder that could not be opened. For EACCES it adds the user
+ * that this process runs as, and the chown and chmod that grant access. Those commands make root
+ * the owner, and let the server's group read. */
 void readable_error(char text[static READABLE_TEXT_MAX], const char *file, int error);
 
-/* Writes the command that hides a secret from other users, but not from the server. Unless systemd
- * has started this process, that may be dht.service: somebody is checking its files. */
+/* Writes the command that makes a secret file unreadable for other users, but leaves it readable
+ * for the server. If an administrator runs this program by hand to check the files of dht.service,
+ * the command is for that service's group. */
 void readable_protect(char *text, size_t size, const char *file);
 
 /* Whether systemd has started this process. */

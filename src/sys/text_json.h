@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* text_json: text from files, other servers and the system as JSON, which is UTF-8. */
+/* text_json: converts any C string to a JSON string, which must be valid UTF-8. */
 #ifndef DHT_SYS_TEXT_JSON_H
 #define DHT_SYS_TEXT_JSON_H
 
 #include <jansson.h>
 
-/* File names need not be UTF-8, and a message can be cut in the middle of a character. Each byte
- * that is not part of a valid character becomes a '?'. A NULL text gives JSON's null. Gives NULL
- * when there is no memory. */
+/* Replaces each byte that is not part of a valid character with '?'. File names need not be UTF-8,
+ * and a truncated message can end in the middle of a character. Returns JSON's null if text is
+ * NULL, and NULL if out of memory. */
 json_t *text_json(const char *text);
 
 #endif

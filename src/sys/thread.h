@@ -1,20 +1,20 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * thread: how the daemon starts its threads.
+ * thread: starts threads with the right signal mask, and names them.
  *
- * The main thread takes all signals except those that tell of a fault (SIGABRT, SIGSEGV, SIGBUS,
- * SIGFPE, SIGILL, SIGTRAP, SIGSYS): each thread takes its own. So the SIGABRT that systemd sends to
- * a daemon that hangs ends it whichever thread can still run.
+ * New threads block all signals, so that the main thread receives them. The exceptions are the
+ * signals of a crash (SIGABRT, SIGSEGV, SIGBUS, SIGFPE, SIGILL, SIGTRAP, SIGSYS). So the SIGABRT
+ * that systemd sends to a hung daemon kills it as long as any thread can still run.
  */
 #ifndef DHT_SYS_THREAD_H
 #define DHT_SYS_THREAD_H
 
 #include <pthread.h>
 
-/* The kernel's limit, with the NUL. */
+/* The kernel's limit for a thread's name, including the NUL. */
 #define THREAD_NAME_MAX 16
 
-/* 0, or -1 with errno. */
+/* Like pthread_create(), but returns 0, or -1 with errno. */
 int thread_start(pthread_t *thread, void *(*run)(void *arg), void *arg);
 
 /* Names the calling thread, for ps, top and gdb; cut to THREAD_NAME_MAX. */
