@@ -132,7 +132,7 @@ class Mounts(test_share.ShareTest):
         # Another one starts only now, and is given the mount itself.
         late = self.share("--listen", f"{ADDRESS}:8481", self.folder / "nas", self.folder / "one")
         lab.wait_for(lambda: "2 or more on 1 mount that does not answer" in status(), "the status")
-        sharer.says("/nas: it does not answer")
+        sharer.says("/nas: the mount does not answer")
         lab.wait_for(lambda: not self.is_announced("far away"), "its files are withdrawn")
         self.assertIsNone(self.served_as("far away"))
         (self.folder / "three").write_text("three")

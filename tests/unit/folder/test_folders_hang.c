@@ -121,7 +121,7 @@ static void the_rest_goes_on_while_a_mount_hangs(void **state)
 	rig_complete(&r);
 	hang();
 	rig_wait(&r, "there", false);
-	assert_non_null(strstr(r.note, "/d/nas: it does not answer"));
+	assert_non_null(strstr(r.note, "/d/nas: the mount does not answer"));
 	sha256_of("there", sha256);
 	assert_int_equal(folders_open(r.folders, sha256, NULL), -1);
 	close(rig_open(&r, "here"));
