@@ -74,7 +74,7 @@ static void prepare_stop(struct daemon *d)
 		log_info("this is a restart: asking the other servers to wait for this one");
 	else if (d->restarts)
 		log_info("this is a restart, but records are not stored: handing them to the other "
-		         "servers first");
+			 "servers first");
 	if (!daemon_keeps_records(d) || (!d->awaited && daemon_is_draining(d)))
 		daemon_leave(d);
 }

@@ -156,7 +156,7 @@ void daemon_stop_storage(struct daemon *d)
 	if (d->disk_hangs && d->storage)
 		log_event(LOG_EVENT_STORAGE_FAULT, NULL,
 			"storage: %s: a write is still under way, and the server stops without "
-		        "waiting for it: changes since that write began may be lost",
+			"waiting for it: changes since that write began may be lost",
 			storage_folder(st));
 	if (d->disk_hangs)
 		left_behind = st;

@@ -77,8 +77,7 @@ static void plan_next(struct folders *f)
 	f->told_seldom = true;
 	snprintf(text, sizeof(text),
 		"some folders do not report changes, and a scan of all folders takes long: new "
-		"files "
-		"there are seen after up to %u minutes",
+		"files there are seen after up to %u minutes",
 		(unsigned)((pause_ms + f->took_ms) / 60000 + 1));
 	files_event(f, &(struct folders_event){.kind = FOLDERS_NOTE, .text = text});
 }

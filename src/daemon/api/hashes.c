@@ -105,7 +105,7 @@ static void look(struct hash_question *q, uint64_t now_ms)
 	else
 		web_text(q->request, 504,
 			"This server did not reply to its own lookup. Check that clients.allow "
-		        "includes its address.\n");
+			"includes its address.\n");
 	end_question(q);
 }
 

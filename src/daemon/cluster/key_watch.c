@@ -38,7 +38,7 @@ void key_watch_look(const char *file, const struct seal_keys *in_use, bool crede
 	else if (!same_keys(&keys, in_use))
 		snprintf(told, HEALTH_FAULT_MAX,
 			"the next restart would load different keys than those in use, from %.80s: "
-		        "if the "
+			"if the "
 			"file has the other servers' keys, run 'dhtctl reload'; if not, 'dhtctl "
 			"keys save' as root",
 			file);

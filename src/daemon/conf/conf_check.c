@@ -215,7 +215,7 @@ static void check_password(
 	else if (secret_is_hash(conf->password) && hash_cost(conf->password) > HASH_COST_MAX)
 		faults_add(f, at, setting,
 			"the hash costs too much to check: Argon2's m times t is above %u (use "
-		        "dhtctl hash-password)",
+			"dhtctl hash-password)",
 			HASH_COST_MAX);
 }
 
@@ -327,7 +327,7 @@ static void check_announced(const struct conf *conf, struct faults *f)
 		if (moved < 1 || moved > UINT16_MAX)
 			faults_add(f, conf_place(conf, setting), setting,
 				"public port %u for port %u would shift port %u to %d, which is "
-			        "out of range",
+				"out of range",
 				a->port, (unsigned)conf->c.listen.peer_port, (unsigned)others[i],
 				(int)moved);
 	}

@@ -72,8 +72,7 @@ static const struct setting settings[] = {
 			"change it, the server renames its stored records file and starts empty."},
 	{"cluster.seeds", SETTING_SERVERS, 0, 64, AT(cluster.seeds), LIVE, .initial = "()",
 		.help = "The servers to contact in order to join the cluster, each as \"HOST\", "
-			"\"HOST:PORT\" or "
-			"\"[IPV6]:PORT\"."},
+			"\"HOST:PORT\" or \"[IPV6]:PORT\"."},
 	{"cluster.key_file", SETTING_PATH, AT(cluster.key_file), LIVE, .initial = "\"\"",
 		.help = "The file with the secret keys that encrypt the traffic between servers. "
 			"Turning encryption on or off needs a restart."},
@@ -141,8 +140,7 @@ static const struct setting settings[] = {
 			"nor returns records of these hashes, in any protocol."},
 	{"records.allowed_file", SETTING_PATH, AT(records.allowed_file), LIVE, .initial = "\"\"",
 		.help = "An allowlist: a file with one hash on each line. If it is set, all other "
-			"hashes are "
-			"blocked."},
+			"hashes are blocked."},
 
 	{"clients", SETTING_GROUP, .help = "Access control and rate limits for clients."},
 	{"clients.allow", SETTING_PREFIXES, 0, 1024, AT(clients.allow), LIVE,

@@ -86,8 +86,8 @@ static void tell_alone(const struct census *c, char *told)
 	if (c->count == 0 && c->expected > c->status.known)
 		snprintf(told, HEALTH_FAULT_MAX,
 			"alone: none of cluster.seeds answers, so no record has a replica on "
-		        "another server (are they running? 'dhtctl peers' on both sides shows key "
-		        "mismatches; a server behind NAT needs listen.announce)");
+			"another server (are they running? 'dhtctl peers' on both sides shows key "
+			"mismatches; a server behind NAT needs listen.announce)");
 }
 
 unsigned census_leaving(const struct census *c)
@@ -121,7 +121,7 @@ static void tell_quorum(const struct census *c, char *told)
 			s->members, s->known, c->write_quorum,
 			s->members == 1 && count_not_stopped(c) > 1
 				? ": this server hears no other member (check its network, its "
-		                  "firewall, and that it has the current key)"
+				  "firewall, and that it has the current key)"
 				: ": new announcements are stored on too few servers");
 	else if (leaving > 0 && s->members < c->write_quorum + leaving)
 		snprintf(told, HEALTH_FAULT_MAX,
@@ -289,7 +289,7 @@ static void tell_partial(const struct census *c, char *told)
 	if (r->partial > 0 && c->status.members > 1)
 		snprintf(told, HEALTH_FAULT_MAX,
 			"%u of the %u partitions that this server owns are not complete yet: it is "
-		        "copying the missing records from the other servers",
+			"copying the missing records from the other servers",
 			r->partial, r->owned);
 }
 
@@ -304,8 +304,8 @@ static void tell_backlog(const struct census *c, char *told)
 	addr_format(&c->backlog_with, at);
 	snprintf(told, HEALTH_FAULT_MAX,
 		"%u partitions are not in sync with %s yet, and may lack copies (if this lasts, "
-	        "check whether one of the two servers is full, or the network between them drops "
-	        "large datagrams)",
+		"check whether one of the two servers is full, or the network between them drops "
+		"large datagrams)",
 		c->backlog, at);
 }
 
@@ -352,7 +352,7 @@ static void tell_key(const struct census *c, const struct stranger *s, char *tol
 		ip_format(&s->says, says);
 		snprintf(told, HEALTH_FAULT_MAX,
 			"%s %s but reports the address %s: it is behind NAT, so set "
-		        "listen.announce = \"%s\" on it",
+			"listen.announce = \"%s\" on it",
 			ip, c->clear ? "is a server" : "has our key", says, ip);
 		break;
 	}
@@ -422,8 +422,7 @@ static void tell_link(const struct census *c, const struct member_info *m, char 
 	else if (is_up(m) && m->link == MEMBER_LINK_THROUGH)
 		snprintf(told, HEALTH_FAULT_MAX,
 			"half-open link: %s is heard by other servers only (does a firewall "
-			"between "
-			"close ports %u and %u/udp?)",
+			"between close ports %u and %u/udp?)",
 			at, peer, keepalive);
 	else if (m->closed == MEMBER_CLOSED_PEER)
 		snprintf(told, HEALTH_FAULT_MAX,

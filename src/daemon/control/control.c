@@ -174,7 +174,7 @@ static void rest(struct control *c, int why)
 	sd_event_source_set_enabled(c->listen, SD_EVENT_OFF);
 	if (log_gate_pass(&c->accept_gate, now_ms(), &held))
 		log_warning("control: cannot accept connections for now: %s (if file descriptors "
-		            "ran out, raise LimitNOFILE=)",
+			    "ran out, raise LimitNOFILE=)",
 			strerror(why));
 }
 

@@ -64,7 +64,7 @@ static int check_folder(const char *folder, bool is_asked_for, char *reason)
 	if (stat(folder, &st) != 0)
 		return refuse(reason,
 			"cannot use the folder %s of the control socket: %s: create it, or change "
-		        "control.socket",
+			"control.socket",
 			folder, strerror(errno));
 	if (!S_ISDIR(st.st_mode))
 		return refuse(reason, "%s is not a folder: change control.socket", folder);
@@ -146,7 +146,7 @@ static int refuse_lock(const char *path, int error, char *reason)
 			path, strerror(error));
 	return refuse(reason, "cannot create %s: %s: %s", path, strerror(error),
 		error == EACCES ? "run systemctl start dht, or put the socket into a folder of "
-	                          "your own with --control"
+				  "your own with --control"
 				: "change control.socket");
 }
 
@@ -291,8 +291,7 @@ int control_socket_open(struct control_socket *s, const char *path, const char *
 	if (len == 0 || len >= sizeof(at.sun_path))
 		return refuse(reason,
 			"the path of the control socket has %zu bytes, but must have 1 to %zu: "
-		        "change "
-			"control.socket",
+			"change control.socket",
 			len, sizeof(at.sun_path) - 1);
 	memcpy(at.sun_path, path, len);
 	s->path = strdup(path);

@@ -11,7 +11,7 @@ static const struct {
 } sentences[HEALTH_COUNTED] = {
 	[HEALTH_REFUSED] = {"records refused recently",
 		"a limit is reached: raise records.max_records, max_memory or "
-                "max_providers_per_hash"},
+		"max_providers_per_hash"},
 	[HEALTH_OVERFLOWS] = {"datagrams lost recently to receive buffer overflows",
 		"requests arrive faster than they are answered, or net.core.rmem_max is too small"},
 	[HEALTH_UNSENT] = {"datagrams for other servers that recently failed to send",

@@ -55,7 +55,7 @@ void given_collect(struct given *g)
 	free(names);
 	if (unusable)
 		log_warning("closed %zu of the %d file descriptors from systemd, as they cannot be "
-		            "used",
+			    "used",
 			unusable, n);
 }
 
@@ -219,7 +219,7 @@ static void drop(struct given_socket *s)
 	if (bound_to(s->fd, &at))
 		addr_format(&at, text);
 	log_warning("closed systemd's socket \"%s\" (%s), which is not needed: it must have "
-	            "FileDescriptorName=control, or a client address and port of dht.conf",
+		    "FileDescriptorName=control, or a client address and port of dht.conf",
 		s->name, text);
 	close(take_descriptor(s));
 }

@@ -59,8 +59,8 @@ static void say_few(const struct listeners *l, const struct addr *at, size_t wit
 
 	addr_format(at, text);
 	log_info("%s: systemd passed %zu socket%s, and dhtd's user cannot share the port: %zu of "
-	         "%zu workers have no socket there (give the socket unit ReusePort=yes and one "
-	         "ListenDatagram= for each worker)",
+		 "%zu workers have no socket there (give the socket unit ReusePort=yes and one "
+		 "ListenDatagram= for each worker)",
 		text, with, with == 1 ? "" : "s", l->workers - with, l->workers);
 }
 

@@ -67,7 +67,7 @@ void storage_check_clock(struct storage *st)
 		c->skipped_ms = ms;
 		log_warning("storage: the clock was %" PRIu64
 			    " s behind at the start: records from before the boot expire that much "
-		            "earlier",
+			    "earlier",
 			ms / 1000);
 	}
 	if (told_ms)

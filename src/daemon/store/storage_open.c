@@ -124,7 +124,7 @@ bool storage_open_file(struct storage *st, struct statefile_found *found)
 	if (st->owner[0])
 		snprintf(found->fault, sizeof(found->fault),
 			"%.150s: it is the folder of the server at %s: give each server its own "
-		        "storage.path",
+			"storage.path",
 			st->folder, st->owner);
 	if (found->aside)
 		storage_say_aside(st, found);
@@ -158,7 +158,7 @@ void storage_retire_file(struct storage *st)
 			st->folder, found.why, found.name);
 	if (found.fault[0])
 		log_warning("storage: %s/state is out of date from now on, and cannot be renamed: "
-		            "%s: delete it before storage.mode is changed back",
+			    "%s: delete it before storage.mode is changed back",
 			st->folder, found.fault);
 	if (st->file)
 		storage_read_members(st);

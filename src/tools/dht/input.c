@@ -89,8 +89,7 @@ static const char *operand_hint(const char *operand)
 		                           : "it is a file: --file takes its hash";
 	if (addr_parse(operand, DHT_PORT, &a) == 0)
 		return "it is an address: put and drop take a provider's address with --ip and "
-		       "--port, and "
-		       "-S names a server";
+		       "--port, and -S names a server";
 	return strcmp(operand, "-") == 0 ? "--stdin reads hashes from standard input" : HASH_HINT;
 }
 

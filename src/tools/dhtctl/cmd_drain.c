@@ -63,7 +63,7 @@ static int set_drain_fault(struct admin *a, uint32_t timeout_ms, const struct le
 	duration_format(timeout_ms, span);
 	return fault_set(&a->console.fault, EXIT_NO_ANSWER, "notInTime",
 		"the drain continues. Follow it with dhtctl status, check the other servers for a "
-	        "full disk, or cancel it with dhtctl undrain",
+		"full disk, or cancel it with dhtctl undrain",
 		"after %s, other servers still lack %" PRIu64 " partitions", span,
 		left->owned + left->kept);
 }

@@ -12,7 +12,7 @@ static int show_dropped_peer(const struct invocation *v, json_t *reply)
 		json_is_true(json_object_get(reply, "forgotten"))
 			? "the dead server is removed, and the other members are told"
 			: "that server is not dead yet: it is removed in a few seconds, unless it "
-	                  "answers");
+			  "answers");
 	return render_document(&a->console, json_incref(reply), EXIT_DONE);
 }
 

@@ -58,13 +58,13 @@ static const struct action {
 	{"list", 0, 0, CONTROL "ListKeys", ""},
 	{"add", 0, 0, CONTROL "AddKey",
 		"Add the new key at the end of the key file before the next restart, or this "
-                "server is cut off when the others use the key"},
+		"server is cut off when the others use the key"},
 	{"use", 1, 1, CONTROL "UseKey",
 		"Make the new key the first line of the key file before the next restart, or this "
-                "server is cut off"},
+		"server is cut off"},
 	{"remove", 1, 1, CONTROL "RemoveKey",
 		"Remove the old key from the key file before the next restart, or this server uses "
-                "it again"},
+		"it again"},
 	{"save", 0, 1, NULL, NULL},
 };
 

@@ -115,7 +115,7 @@ int varlink_reply_fault(const struct varlink_reply *r, const char *method, struc
 	if (strcmp(r->error, SERVICE "PermissionDenied") == 0)
 		return fault_set(f, EXIT_NOT_PERMITTED, "notPermitted",
 			"use sudo, or join the group of control.admin_group with 'adduser YOU "
-		        "_dht' and log in again",
+			"_dht' and log in again",
 			"dhtd does not let you do this (%s)", method);
 	if (strcmp(r->error, SERVICE "MethodNotFound") == 0 ||
 		strcmp(r->error, SERVICE "MethodNotImplemented") == 0 ||

@@ -183,7 +183,7 @@ static void each_fault_has_its_line(void **state)
 			"65535)\n"},
 		{"clients: {\n allow = ( \"10.0.0.1/8\",\n  5,\n  \"x\" );\n};",
 			"@/dht.conf:2: clients.allow: \"10.0.0.1/8\" has bits set beyond its "
-	                "prefix length: 10.0.0.0/8, or 10.0.0.1 alone?\n"
+			"prefix length: 10.0.0.0/8, or 10.0.0.1 alone?\n"
 			"@/dht.conf:3: clients.allow: element 2 must be a string in quotes, not a "
 			"whole number\n"
 			"@/dht.conf:4: clients.allow: \"x\" is not an IP address or prefix: names "

@@ -238,8 +238,7 @@ static void bad_values_leave_what_was_there(void **state)
 			"\"1023K\" is out of range (\"0\", or \"1M\" to \"1048576T\")"},
 		{"clients.allow", "( \"10.0.0.1/8\" )",
 			"\"10.0.0.1/8\" has bits set beyond its prefix length: 10.0.0.0/8, or "
-	                "10.0.0.1 "
-			"alone?"},
+			"10.0.0.1 alone?"},
 		{"clients.allow", "( \"10.0.0.0/33\" )",
 			"\"10.0.0.0/33\" is not an IP address or prefix"},
 		{"clients.base_put", "1", "must be true or false, not a whole number"},
@@ -275,8 +274,7 @@ static void bad_places_of_servers(void **state)
 			"\"224.0.0.1:9470\" is neither one host's address nor a wildcard"},
 		{"metrics.listen", "\"[fe80::1]:9470\"",
 			"\"[fe80::1]:9470\" is a link-local address, which is not enough without "
-			"an "
-			"interface: use another address of this machine"},
+			"an interface: use another address of this machine"},
 		{"metrics.listen", "9470",
 			"must be an address with a port in quotes, or \"\", not a whole number"},
 		{"cluster.seeds", "( \"a.example:0\" )",

@@ -77,7 +77,7 @@ static void each_mistake_is_told(void **state)
 		"dht: --to: \"x\" is not an IP address or prefix: names are not looked up here: "
 		"write the address\n"
 		"dht: --to: \"10.0.0.1/8\" has bits set beyond its prefix length: 10.0.0.0/8, or "
-	        "10.0.0.1 "
+		"10.0.0.1 "
 		"alone?\n");
 	assert_string_equal(console.fault.message,
 		"--listen: \"127.0.0.1\" is not an address with a port, such as "

@@ -221,7 +221,7 @@ static void reloads_tell_what_came_of_them(void **state)
 		"dhtctl: /x: worse\n"
 		"dhtctl: worst\n"
 		"dhtctl: the configuration is rejected, nothing has changed: fix it and reload "
-	        "again; dhtd --check validates it without a server\n");
+		"again; dhtd --check validates it without a server\n");
 	assert_table("reload --quiet", &restart, EXIT_DONE, "", "");
 	assert_table("reload -q", &rejected, EXIT_BAD_CONFIG, "", "");
 	assert_json("reload -q", &rejected, EXIT_BAD_CONFIG, "");
@@ -268,12 +268,12 @@ static void waiting_ends(void **state)
 	(void)state;
 	assert_table("wait", &denied, EXIT_NOT_PERMITTED, "",
 		"dhtctl: dhtd does not let you do this (GetStatus): use sudo, or join the group of "
-	        "control.admin_group with 'adduser YOU _dht' and log in again\n");
+		"control.admin_group with 'adduser YOU _dht' and log in again\n");
 	assert_run("wait", false, steps, 1, EXIT_DONE, "members  1\n", "");
 	assert_run("wait --members 3", true, steps, 3, EXIT_DONE, "{\n  \"members\": 3\n}\n", "");
 	assert_run("wait --members 3 --timeout 60ms", false, few, COUNT(few), EXIT_NO_ANSWER, "",
 		"dhtctl: after 60ms: 2 of 3 members are there: see dhtctl status and dhtctl "
-	        "peers\n");
+		"peers\n");
 	/* The other servers may still have to be set up, so the command says once what it waits
 	 * for. */
 	assert_run("wait --members 3 --timeout 5s", false, slow, COUNT(slow), EXIT_DONE,

@@ -212,7 +212,7 @@ static void a_hash_is_explained(void **state)
 	static const struct step busy = SAYS(
 		"{\"error\":\"org.dht.Control.Refused\",\"parameters\":{"
 		"\"reason\":\"8 explain requests are already in progress\",\"hint\":\"try "
-	        "again\"}}");
+		"again\"}}");
 	static const char note[] = "dhtctl: abcd is in partition 5\n";
 
 	(void)state;

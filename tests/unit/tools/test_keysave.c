@@ -28,7 +28,7 @@ static void the_keys_in_use_are_saved(void **state)
 	assert_int_equal(stat(path, &st), 0);
 	snprintf(says, sizeof(says),
 		"dhtctl: %s is a different file for dhtctl than for dhtd: is dhtd in a container? "
-	        "Run "
+		"Run "
 		"dhtctl there, or name the file: dhtctl keys save FILE\n",
 		path);
 	save_to(path, "1:2", EXIT_FAILED, "", says);
@@ -63,7 +63,7 @@ static void a_credential_has_no_file(void **state)
 	(void)state;
 	assert_table("keys save", &none, EXIT_FAILED, "",
 		"dhtctl: the keys came from systemd's credential dht.cluster_key: name the file "
-	        "that LoadCredential= reads: dhtctl keys save FILE\n");
+		"that LoadCredential= reads: dhtctl keys save FILE\n");
 }
 
 static void a_file_for_all_to_read_is_refused(void **state)

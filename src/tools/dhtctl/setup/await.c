@@ -107,7 +107,7 @@ static bool has_met_cluster(struct setup *s, struct fault *why)
 	fault_set(why, EXIT_NO_ANSWER, "silent", NULL, "%s does not answer", server);
 	fault_hint(why,
 		"check that dhtd runs there, that the firewalls of both machines allow %s on %s, "
-	        "and that the token has the current key",
+		"and that the token has the current key",
 		network, s->ports);
 	return met;
 }

@@ -73,17 +73,17 @@ static void ports_that_are_alike(void **state)
 		/* The fault is reported at the later of the two settings. */
 		{"listen: { ports: { client_reply = 5;\n client = 5; }; };",
 			"@/dht.conf:2: listen.ports.client: 5 is already used by "
-	                "listen.ports.client_reply\n"},
+			"listen.ports.client_reply\n"},
 		{"tracker: { port = 9;\n };\nlisten: { ports: { peer = 9;\n keepalive = 8470; }; "
 		 "};",
 			"@/dht.conf:3: listen.ports.peer: 9 is already used by tracker.port\n"
 			"@/dht.conf:4: listen.ports.keepalive: 8470 is already used by "
-	                "listen.ports.client\n"},
+			"listen.ports.client\n"},
 		/* Ports that are not set and not used are no conflict. */
 		{"listen: { ports: { client = 8471; client_reply = 6969; }; };", ""},
 		{"listen: { ports: { client = 8471; peer = 8471; }; };",
 			"@/dht.conf:1: listen.ports.peer: 8471 is already used by "
-	                "listen.ports.client\n"},
+			"listen.ports.client\n"},
 	};
 
 	(void)state;
@@ -136,14 +136,14 @@ static void settings_that_do_not_go_together(void **state)
 			"\"30s\" or \"24h\", not a whole number\n"},
 		{"listen: { ports: { client = 5; client_reply = 5; }; };",
 			"@/dht.conf:1: listen.ports.client_reply: 5 is already used by "
-	                "listen.ports.client; with 0, replies use the port that received the "
-	                "request\n"},
+			"listen.ports.client; with 0, replies use the port that received the "
+			"request\n"},
 		{"listen: { announce = \"192.0.2.7:65535\"; };",
 			"@/dht.conf:1: listen.announce: public port 65535 for port 8471 would "
-	                "shift port 8472 to 65536, which is out of range\n"},
+			"shift port 8472 to 65536, which is out of range\n"},
 		{"listen: { announce = \"192.0.2.7:1\"; };",
 			"@/dht.conf:1: listen.announce: public port 1 for port 8471 would shift "
-	                "port 8470 to 0, which is out of range\n"},
+			"port 8470 to 0, which is out of range\n"},
 		{"listen: { announce = \"::1\"; };",
 			"@/dht.conf:1: listen.announce: must be an IPv4 address, as listen.address "
 			"is one\n"},
@@ -156,23 +156,23 @@ static void settings_that_do_not_go_together(void **state)
 			"is there only while the unit runs\n"},
 		{"listen: { client_addresses = ( \"127.0.0.1\" ); };",
 			"@/dht.conf:1: listen.client_addresses: 127.0.0.1 is listed twice, or "
-	                "equals listen.address\n"},
+			"equals listen.address\n"},
 		{"listen: { client_addresses = ( \"::1\", \"127.0.0.2\", \"0::1\" ); };",
 			"@/dht.conf:1: listen.client_addresses: ::1 is listed twice, or equals "
-	                "listen.address\n"},
+			"listen.address\n"},
 		{"clients: { require_auth = true; };",
 			"@/dht.conf:1: clients.require_auth: there is no key in clients.keys_file, "
 			"so nobody could announce anything\n"},
 		{"password = \"a\";\npassword_file = \"b\";",
 			"@/dht.conf:2: password_file: must not be set together with password\n"},
 		{"password = \"$argon2id$v=19$broken\";", "@/dht.conf:1: password: starts like an "
-	                                                  "Argon2 hash, but is not a valid one\n"},
+							  "Argon2 hash, but is not a valid one\n"},
 		{HASHED("m=8,t=4294967295,p=1"),
 			"@/dht.conf:1: password: the hash costs too much to check: Argon2's m "
-	                "times t is above 4194304 (use dhtctl hash-password)\n"},
+			"times t is above 4194304 (use dhtctl hash-password)\n"},
 		{HASHED("m=1048577,t=4,p=1"),
 			"@/dht.conf:1: password: the hash costs too much to check: Argon2's m "
-	                "times t is above 4194304 (use dhtctl hash-password)\n"},
+			"times t is above 4194304 (use dhtctl hash-password)\n"},
 		{HASHED("m=1048576,t=4,p=1"), ""},
 		{"password_file = \"none\";",
 			"@/dht.conf:1: password_file: cannot open @/none: No such file or "

@@ -164,7 +164,7 @@ static void faults_have_parts(void **state)
 		"is wrong\"},"
 		"{\"file\":\"b?.conf\",\"line\":null,\"setting\":null,\"message\":\"is \xc3\xa9\"},"
 		"{\"file\":null,\"line\":null,\"setting\":null,\"message\":\"7 more errors are not "
-	        "shown\"}]");
+		"shown\"}]");
 	faults_fini(&f);
 }
 

@@ -109,9 +109,9 @@ static void too_few_are_a_trouble(void **state)
 	expect(HEALTH_QUORUM, NULL);
 	kill_member(m, 1000);
 	census_troubles(&census, told);
-	assert_string_equal(
-		told[HEALTH_QUORUM], "1 of 2 members are alive, fewer than cluster.write_quorum "
-	                             "(2): new announcements are stored on too few servers");
+	assert_string_equal(told[HEALTH_QUORUM],
+		"1 of 2 members are alive, fewer than cluster.write_quorum "
+		"(2): new announcements are stored on too few servers");
 	census.write_quorum = 1;
 	census_troubles(&census, told);
 	assert_string_equal(told[HEALTH_QUORUM], "");
@@ -166,7 +166,7 @@ static void a_missing_copy_has_a_name(void **state)
 	census.replicas = 1;
 	expect(HEALTH_COPIES,
 		"192.0.2.2:8471 has been dead since 14:02 (and 1 more): records that only the dead "
-	        "servers have are unavailable. If it never comes back: dhtctl drop-peer "
+		"servers have are unavailable. If it never comes back: dhtctl drop-peer "
 		"192.0.2.2");
 	census_note(&census, note);
 	assert_string_equal(note, "");
@@ -211,7 +211,7 @@ static void a_dead_one_that_nobody_misses_is_a_note(void **state)
 	expect(HEALTH_COPIES, NULL);
 	census_note(&census, note);
 	assert_string_equal(note, "192.0.2.4:8471 has been dead since 14:02: the other servers "
-	                          "have taken over its partitions. If "
+				  "have taken over its partitions. If "
 				  "it never comes back: dhtctl drop-peer 192.0.2.4");
 	kill_member(&census.all[1], 60000);
 	expect(HEALTH_COPIES, "192.0.2.3:8471 has been dead since 14:02 (and 1 more): each record");
@@ -265,7 +265,7 @@ static void who_is_translated_is_told_what_to_set(void **state)
 	add_stranger(9, STRANGER_ELSEWHERE, 0);
 	census.strangers[0].says = ip_of(77);
 	expect(HEALTH_WRONG_KEY, "192.0.2.9 has our key but reports the address 192.0.2.77: it is "
-	                         "behind NAT, so set listen.announce = \"192.0.2.9\" on it");
+				 "behind NAT, so set listen.announce = \"192.0.2.9\" on it");
 	census.clear = true;
 	expect(HEALTH_WRONG_KEY, NULL);
 	census.clear = false;
