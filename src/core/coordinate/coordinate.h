@@ -45,7 +45,7 @@
  *  - Answers of owners that are not complete are merged, withdrawals too; for each provider the
  *    newest version counts. If this server is an owner, it merges what it learns into its table.
  *  - When the time is over, the client gets what is known. But while this server is not
- * bootstrapped, the client gets no answer, and asks another server.
+ *    bootstrapped, the client gets no answer, and asks another server.
  *  - If the whole row was asked and nobody in it was complete, the partition may be moving from one
  *    server to another: then all are asked once more.
  *  - If the servers do not agree who owns the partition, the coordinator asks them again, and any

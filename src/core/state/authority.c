@@ -14,10 +14,11 @@
  *  4. Its table has no provider, and it has not yet compared the partition with some server in
  *     sight (the partition is unsynced). That server may have records that nobody else has.
  *  5. Its table was full lately, and refused a record of the partition (the partition has
- * overflowed). The other owners may have acknowledged that record. So the server answers alone only
- * if its providers fill the reply, or if it is too busy to ask.
+ *     overflowed). The other owners may have acknowledged that record. So the server answers alone
+ *     only if its providers fill the reply.
  *
- * A server that knows no other server never asks.
+ * A server that is the cluster's only member (view.alone) never asks. A server that is too busy to
+ * ask answers a GET with the providers that it has, and drops the GET if it has none.
  *
  * The state of a partition can change while a worker reads the table. So the worker checks before
  * the read, as a copy that is complete afterwards may have lacked the record during the read. After

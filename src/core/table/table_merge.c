@@ -11,7 +11,7 @@ struct merge {
 	struct shelf *s;
 	struct shelf_key key;
 	struct element new; /* the incoming record; resolve() turns it into what is written */
-	uint64_t h;         /* table_key.h */
+	uint64_t h;         /* the field h of struct table_key */
 	uint32_t now;       /* tick */
 	bool over;          /* new has expired */
 	enum table_origin origin;

@@ -24,7 +24,7 @@ struct sweep {
 	uint64_t records;          /* expired records that were not withdrawn */
 	uint64_t tombstones;       /* tombstones removed */
 	const struct entry *entry; /* the entry that is being swept */
-	uint64_t h;                /* table_key.h of that entry; 0: not computed yet */
+	uint64_t h;                /* the field h of that entry's table_key; 0: not computed yet */
 	uint32_t partition;
 };
 
