@@ -1,8 +1,7 @@
 # SPDX-License-Identifier: BSD-2-Clause
-"""Includes only go down the layers: base ← wire ← core ← daemon, wire ← client ← tools ← share.
-
-Within core and daemon they only go down the rooms, which are the folders there. No folder grows
-beyond what a reader can survey.
+"""Checks that a file includes only headers of the layers below its own, and within core and daemon
+only those of lower folders. It also limits the number of files in a folder. circles.py checks the
+calls.
 """
 import collections
 import re
@@ -30,12 +29,14 @@ MAY = {
     "share": ("base/", "sys/", "conf/", "client/dht.h", "folder/", "http/",
               "tools/common/", "tools/dht/", "share/"),
 }
-# The rooms of a layer, from the lowest up. A file may include headers of its own room and of lower
-# ones. A file outside the rooms may include all.
-ROOMS = {
+# The folders of a layer, and the modules beside them, lowest first. A file may include the headers
+# of its own entry and of earlier ones.
+ORDER = {
     "core": ("io", "table", "watch", "seal", "member", "gate", "state", "reply", "coordinate",
              "subscribe", "serve", "repair", "keep", "cluster"),
-    "daemon": ("log", "conf", "store", "net", "control", "web", "service", "cluster", "api"),
+    "daemon": ("log", "conf", "store", "net", "control", "web", "service", "state", "load",
+               "sockets", "persistence", "cluster", "health", "reload", "api", "parts", "daemon",
+               "main"),
 }
 # A main.c starts its program. It may include only its own layer and the library's header.
 MAY_MAIN = {
@@ -59,13 +60,16 @@ def may_include(path, layer, header):
     return any(header == one if "." in one else header.startswith(one) for one in allowed)
 
 
+def entry_of(path):
+    """The entry of ORDER for a file: its folder, or its module if it lies beside the folders."""
+    return path.relative_to(tree.SRC / "src").with_suffix("").parts[1]
+
+
 def goes_up(path, layer, header):
-    """Whether a file includes a header of a higher room."""
-    rooms = ROOMS.get(layer, ())
-    own, other = path.parent.name, header.split("/")[1]
-    if not header.startswith(f"{layer}/") or own not in rooms:
-        return False
-    return other in rooms and rooms.index(other) > rooms.index(own)
+    """Whether a file includes a header from higher up in its own layer."""
+    order = ORDER.get(layer, ())
+    own, other = entry_of(path), entry_of(tree.SRC / "src" / header)
+    return header.startswith(f"{layer}/") and own in order and other in order[order.index(own) + 1:]
 
 
 def check(path, layer, found):
@@ -85,7 +89,7 @@ def check(path, layer, found):
         elif not may_include(path, layer, header):
             found.add(path, number, f"{layer} must not include {header}")
         elif goes_up(path, layer, header):
-            found.add(path, number, f"{header} is in a room above this one")
+            found.add(path, number, f"{header} comes after this file in ORDER")
 
 
 def main():
@@ -96,8 +100,8 @@ def main():
         if layer not in MAY:
             found.add(path, 1, f"no such layer: {layer}")
             continue
-        if layer in ROOMS and path.parent.name not in (layer, *ROOMS[layer]):
-            found.add(path, 1, f"{path.parent.name} has no place in the order of the rooms")
+        if layer in ORDER and entry_of(path) not in ORDER[layer]:
+            found.add(path, 1, f"{entry_of(path)} is missing from ORDER in layers.py")
         check(path, layer, found)
     sizes = collections.Counter(path.parent for path in paths if not path.name.startswith("cmd_"))
     for folder, size in sizes.items():

@@ -3,6 +3,7 @@
 lint_tests += \
 	tests/lint/tidy.py \
 	tests/lint/catalog.py \
+	tests/lint/circles.py \
 	tests/lint/completions.py \
 	tests/lint/format.py \
 	tests/lint/functions.py \
@@ -22,6 +23,7 @@ EXTRA_DIST += $(lint_tests) \
 	tests/lint/programs.py \
 	tests/lint/pure-symbols \
 	tests/lint/sample.py \
+	tests/lint/symbols.py \
 	tests/lint/tidy-known \
 	tests/lint/tree.py \
 	tests/lint/untested

@@ -1,0 +1,65 @@
+# SPDX-License-Identifier: BSD-2-Clause
+"""Reads the symbols of the build's object files with nm, for purity.py and circles.py."""
+import fnmatch
+import subprocess
+
+import tree
+
+# Symbols that sanitizers and coverage add to an object.
+INSTRUMENT = ("__asan*", "__ubsan*", "__tsan*", "__sanitizer*", "__sancov*", "__gcov*", "__llvm*",
+              "__start_*", "__stop_*", "*.asan.*", "asan.*", "tsan.*", "_sub_[ID]_*", "__odr_asan*",
+              "__profc*", "__profd*", "__covrec*")
+
+
+def like(name, patterns):
+    return any(fnmatch.fnmatchcase(name, pattern) for pattern in patterns)
+
+
+class Object:
+    """The symbols of one object file, as nm lists them."""
+
+    def __init__(self, source, path):
+        self.source = source
+        self.undefined, self.defined, self.variables = set(), set(), set()
+        text = subprocess.run(["nm", "--format=sysv", str(path)], check=True, text=True,
+                              stdout=subprocess.PIPE).stdout
+        for line in text.splitlines():
+            fields = [field.strip() for field in line.split("|")]
+            if len(fields) == 7 and fields[0] and fields[0] != "Name":
+                self.take(fields[0], fields[2], fields[6])
+
+    def take(self, name, kind, section):
+        if like(name, INSTRUMENT):
+            return
+        if kind in "Uvw" and section == "*UND*":
+            self.undefined.add(name)
+        elif kind.isupper():
+            self.defined.add(name)
+        # Constant tables with addresses in them are in .data.rel.ro, which is read-only once
+        # loaded.
+        if kind in "BbDdCcSsGg" and not section.startswith(".data.rel.ro"):
+            self.variables.add(name)
+
+
+def object_of(source):
+    """The object that the build made from a source, or None."""
+    folder = tree.BUILD / source.relative_to(tree.SRC).parent
+    for place in (folder / ".libs", folder):
+        for path in sorted(place.glob(f"*{source.stem}.o")):
+            name = path.stem
+            if name == source.stem or name.endswith(f"_la-{source.stem}"):
+                return path
+    return None
+
+
+def load(folder, found):
+    """The objects of all sources below a folder. Reports sources that have none, and skips the test
+    if nothing is built."""
+    tree.need("nm")
+    paths = {source: object_of(source) for source in tree.files([folder], [".c"])}
+    if not any(paths.values()):
+        tree.skip(f"no objects in {tree.BUILD}: build first, or name the build folder")
+    for source, path in paths.items():
+        if not path:
+            found.add(source, 1, "has no object: is it in its folder's local.mk?")
+    return [Object(source, path) for source, path in paths.items() if path]
