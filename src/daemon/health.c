@@ -37,7 +37,7 @@ static uint64_t requests_of(const uint64_t n[static STATS_COUNT])
 	return sum;
 }
 
-/* A rate measured over less time than this means nothing. */
+/* The shortest interval over which the request rate is measured. */
 #define RATE_MIN_US UINT64_C(1000000)
 
 static void measure_rate(struct daemon *d, const uint64_t n[static STATS_COUNT], uint64_t now_us)
@@ -52,7 +52,8 @@ static void measure_rate(struct daemon *d, const uint64_t n[static STATS_COUNT],
 	d->rate_us = now_us;
 }
 
-/* For what happens without news from the cluster, and cannot wait for the next tick. */
+/* The delay of an extra health check, for conditions that change without a signal from the cluster
+ * thread and cannot wait for the next tick. */
 #define SOON_US UINT64_C(50000)
 
 static int on_soon(sd_event_source *s, uint64_t now_us, void *owner)
@@ -73,7 +74,7 @@ static void check_soon(struct daemon *d)
 					 CLOCK_MONOTONIC, SOON_US, 1, on_soon, d) >= 0;
 }
 
-/* Smaller differences of clocks are errors of measurement, and do no harm. */
+/* Clock skew below this is measurement noise, and harmless. */
 #define LEAD_MIN_MS 200
 
 static void check_clock(struct daemon *d, char told[static HEALTH_FAULT_MAX])
@@ -85,8 +86,7 @@ static void check_clock(struct daemon *d, char told[static HEALTH_FAULT_MAX])
 	if (d->census.status.known > 1 && server_is_ahead(d->server, &now))
 		snprintf(told, HEALTH_FAULT_MAX,
 			"the clock has gone back by more than a day, and the other servers may "
-			"refuse "
-			"all changes from this one: if the clock is right now, restart this "
+			"refuse all changes from this one: if the clock is right now, restart this "
 			"server");
 }
 
@@ -100,7 +100,8 @@ void daemon_check_health(struct daemon *d)
 		.now_us = clock_now().mono_us,
 		.refused = d->counted[STATS_RECORDS_REFUSED],
 		.overflows = d->counted[STATS_RECEIVE_OVERFLOWS],
-		/* Without the workers' errors: those are about clients' addresses. */
+		/* The cluster thread's send errors only: those of the workers usually mean a bad
+	         * client address. */
 		.unsent = stats_get(lane_stats(server_cluster_lane(d->server)), STATS_SEND_ERRORS),
 	};
 
@@ -152,7 +153,8 @@ static void write_status(struct daemon *d)
 		troubles ? "; degraded: " : "", troubles ? reasons[0] : "");
 }
 
-/* When this server has just lost all other members, its seeds may have moved: look them up soon. */
+/* When this server has just lost all other members, the seeds' addresses may have changed, so
+ * resolve them again soon. */
 static void hurry_when_alone(struct daemon *d)
 {
 	bool alone = d->census.status.members <= 1;
@@ -175,9 +177,9 @@ const char *daemon_tick(void *daemon)
 	return d->status;
 }
 
-/* ---- News from the cluster thread ---- */
+/* ---- Changes reported by the cluster thread ---- */
 
-/* At most NEWS_LOOKS looks within this time. */
+/* A rate limit: on_news() runs at most NEWS_LOOKS times in this window. */
 #define NEWS_WINDOW_US UINT64_C(1000000)
 #define NEWS_LOOKS     10
 

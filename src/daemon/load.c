@@ -30,8 +30,8 @@ static int lay_over(struct conf *conf, const struct cmdline *o, struct faults *f
 	return 0;
 }
 
-/* The folder of systemd's credentials, or NULL. Somebody who looks at the configuration of
- * dht.service wants to see what that gets. */
+/* Returns the folder of systemd's credentials, or NULL. --check and --print-config of the default
+ * file use the credentials of dht.service, so that they show what the service gets. */
 static const char *credentials(const struct cmdline *o, const char *file)
 {
 	const char *given = getenv("CREDENTIALS_DIRECTORY");
@@ -61,14 +61,14 @@ int daemon_load_again(struct daemon *d, struct conf *next, struct faults *f)
 	return err || !d->control_socket.path ? err : conf_check_groups(next, f);
 }
 
-void daemon_first_error(char to[HEALTH_FAULT_MAX], const struct faults *f)
+void daemon_first_error(char to[static HEALTH_FAULT_MAX], const struct faults *f)
 {
 	log_text_copy(to, HEALTH_FAULT_MAX, f->count ? faults_at(f, 0)->text : "");
 }
 
 /* ---- Changes on disk that no reload has read ---- */
 
-/* A setting needs no restart any longer when the files have its old value again. */
+/* Removes a setting from restart_needed when the files have its old value again. */
 static void forget_restart(struct daemon *d, const struct conf_diff *diff)
 {
 	for (size_t i = json_array_size(d->restart_needed); i > 0; i--)
@@ -77,8 +77,8 @@ static void forget_restart(struct daemon *d, const struct conf_diff *diff)
 			json_array_remove(d->restart_needed, i - 1);
 }
 
-/* Whether no reload has read this change yet. Those in restart_needed have been read, and keys
- * that a reload can take have a watch of their own (key_watch.h). */
+/* Whether this change on disk has not been seen by a reload. Settings in restart_needed have been.
+ * Changed keys that a reload could apply are reported by key_watch.h instead. */
 static bool is_unread(const struct daemon *d, const struct conf_change *c)
 {
 	size_t i;
@@ -92,7 +92,8 @@ static bool is_unread(const struct daemon *d, const struct conf_change *c)
 	return !c->live || strcmp(c->setting->path, "cluster.key_file") != 0;
 }
 
-/* Adds a setting to a list that begins with these words, if there is room. */
+/* Appends path to the comma-separated list in told, if it fits. An empty list first gets the prefix
+ * `words`. */
 static void list_setting(char told[HEALTH_FAULT_MAX], const char *words, const char *path)
 {
 	size_t len = strlen(told);
@@ -104,7 +105,8 @@ static void list_setting(char told[HEALTH_FAULT_MAX], const char *words, const c
 #define WAIT_RELOAD  "settings on disk wait for dhtctl reload: "
 #define WAIT_RESTART "settings on disk wait for a restart: "
 
-/* Advises a reload only if that takes all of the changes. */
+/* Writes the message about unread changes. It advises a reload only if a reload can apply all of
+ * them. */
 static void tell_unread(const struct daemon *d, const struct conf_diff *diff, char *told)
 {
 	const char *words = WAIT_RELOAD;
@@ -143,8 +145,8 @@ static void read_files(struct daemon *d)
 			tell_unread(d, &diff, d->unread);
 		}
 	} else {
-		/* The files may have changed since the reload was rejected, and have another fault
-		 * now. */
+		/* After a rejected reload the files may have been edited again, so update that
+		 * error. */
 		daemon_first_error(d->rejected[0] ? d->rejected : d->faulty, &f);
 	}
 	conf_diff_fini(&diff);

@@ -64,8 +64,8 @@ static void reload(void *owner)
 	json_decref(daemon_reload(owner, &(struct control_call){.asked_by = "SIGHUP"}).parameters);
 }
 
-/* When the configuration does not ask for a control socket, dhtd starts without one if it cannot be
- * made: somebody runs dhtd by hand, or a second one. */
+/* Failing to create the control socket is fatal only if the configuration explicitly asks for one.
+ * Otherwise this is probably a dhtd that was started by hand, or a second instance. */
 static int start_control_socket(struct daemon *d)
 {
 	const char *path = d->conf.c.control.socket, *group = d->conf.c.control.admin_group;
@@ -128,9 +128,9 @@ static int start_server(struct daemon *d)
 	return EXIT_FAILED;
 }
 
-/* Freeing a big table takes longer than the rest of a stop, and the kernel does it at once when the
- * process ends. So in a restart, where clients wait, the table is not freed. This pointer keeps
- * leak checkers quiet. */
+/* Freeing a large table takes longer than the rest of the shutdown, while the kernel reclaims it at
+ * once on exit. So during a restart, when clients are waiting, the table is not freed. This pointer
+ * keeps leak checkers quiet. */
 static struct server *volatile left_behind;
 
 static void stop_server(struct daemon *d)
@@ -139,8 +139,8 @@ static void stop_server(struct daemon *d)
 		left_behind = d->server;
 	else
 		server_free(d->server);
-	/* The storage thread hangs in a call to the disk. If the call returns, the thread still
-	 * uses its server. */
+	/* If the storage thread hangs in a disk call, it will still use the server and its policy
+	 * when the call returns. */
 	if (!d->disk_hangs)
 		free(d->policy);
 }
@@ -293,7 +293,8 @@ static int start_control(struct daemon *d)
 static void stop_control(struct daemon *d)
 {
 	log_set_wake(-1);
-	/* The last counters are logged after control has been freed. */
+	/* Save the control socket's counters, because the final statistics are logged after it is
+	 * freed. */
 	if (d->control)
 		d->control_counts = control_counts(d->control);
 	control_free(d->control);

@@ -64,7 +64,8 @@ void daemon_stop_listeners(struct daemon *d)
 
 /* ---- The address for this machine's clients ---- */
 
-/* NULL for a server that somebody has started beside the machine's own. */
+/* Returns the folder for the address file, or NULL if this is a second server beside the machine's
+ * main one. */
 static const char *run_folder(const struct daemon *d)
 {
 	const char *given = getenv("RUNTIME_DIRECTORY"), *socket = d->control_socket.path;
@@ -93,11 +94,11 @@ void daemon_stop_address_file(struct daemon *d)
 		address_file_remove(folder);
 }
 
-/* ---- systemd's store ---- */
+/* ---- systemd's file descriptor store ---- */
 
-/* How many receiving sockets put_all() has found outside the store. */
+/* Counts the receiving sockets that put_all() found not to be in the store yet. */
 struct put {
-	size_t now;  /* systemd has taken them now */
+	size_t now;  /* systemd has just accepted them */
 	size_t left; /* to be tried again */
 };
 
@@ -168,7 +169,7 @@ void daemon_say_buffers(const struct daemon *d)
 
 /* ---- The HTTP port ---- */
 
-/* Where to look next. */
+/* Returns a hint to append to the error message of a failed bind. */
 static const char *cure(const struct addr *at, int err)
 {
 	if (err == DHT_EBUSY)

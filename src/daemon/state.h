@@ -48,21 +48,21 @@ struct daemon {
 	struct census census; /* from the last daemon_census() */
 	struct replaced replaced;
 	struct member_news *member_news;
-	size_t news_lines;                 /* of the last look */
-	struct member_names *member_names; /* NULL: members are not asked for their names */
-	int news_fd;                       /* an eventfd: the cluster has news */
+	size_t news_lines;                 /* changes counted by the last daemon_log_members() */
+	struct member_names *member_names; /* NULL: members are not asked for cluster.name */
+	int news_fd;                       /* eventfd by which the cluster thread signals changes */
 	struct peer_sockets peer_sockets;
-	struct packet_queue *packet_queue; /* NULL without a cluster, as the next three are */
+	struct packet_queue *packet_queue; /* this and the next three are NULL without a cluster */
 	struct seal *seal;
 	struct cluster_thread *cluster;
 	struct seeds *seeds;
 	struct storage *storage;              /* NULL: records are not stored */
-	struct storage *members_storage;      /* the same, but in mode "off" too, if possible */
+	struct storage *members_storage;      /* the same thread, but set in mode "off" too */
 	struct storage_state stored;          /* from the last daemon_check_health() */
-	struct addr seed_addrs[CENSUS_SEEDS]; /* with seed_count under the cluster's lock */
+	struct addr seed_addrs[CENSUS_SEEDS]; /* the cluster lock protects this and seed_count */
 	size_t seed_count;
 	uint64_t clocks_ms; /* when another member's clock was first known; 0: not yet */
-	bool was_alone;     /* at the last tick */
+	bool was_alone;     /* there was no other member at the last tick */
 	const struct heartbeat *worker_heartbeats[WORKERS_MAX];
 	int exit_fd;
 	struct loop *loop;
@@ -70,38 +70,38 @@ struct daemon {
 	struct probes *probes; /* NULL: no watchdog */
 	struct worker *workers[WORKERS_MAX];
 	struct control *control;              /* NULL: no control socket */
-	struct control_counts control_counts; /* the last ones, once control has been freed */
+	struct control_counts control_counts; /* its final counters, saved when it is freed */
 	int log_fd;
 	struct watchdog *watchdog;
 	struct web *web;
 	struct daemon_figures *figures;
-	struct hash_questions *hashes; /* NULL: there were none yet */
-	bool moved;                    /* the name in listen.address has a new address */
+	struct hash_questions *hashes; /* HTTP lookups in progress; NULL before the first */
+	bool moved;                    /* listen.address now resolves to another IP address */
 	bool served;                   /* all parts were started */
 	bool restarts;                 /* systemd stops this process to start it again */
-	bool awaited;                  /* … and the other members are told to wait for it */
-	bool rests;       /* systemd's store has all receiving sockets, and no others */
-	bool disk_hangs;  /* the storage thread could not be stopped: what it uses is not freed */
-	uint64_t stop_us; /* when the stop began; 0: it has not */
+	bool awaited;                  /* the other members are told to wait for the restart */
+	bool rests;                    /* systemd's fd store holds exactly our receiving sockets */
+	bool disk_hangs;               /* the storage thread is stuck, so its memory is not freed */
+	uint64_t stop_us;              /* when the stop began; 0: it has not */
 
 	uint64_t start_us;
-	uint64_t started_ms; /* the same since 1970 … */
-	uint64_t loaded_ms;  /* … and when a configuration was last put to use */
+	uint64_t started_ms; /* start time, in Unix milliseconds */
+	uint64_t loaded_ms;  /* time of the last start or successful reload, likewise */
 	struct health health;
-	bool was_healthy;              /* as the log has said */
-	bool checks_soon;              /* a timer is set for the next look at the health */
-	uint64_t counted[STATS_COUNT]; /* the counters at the last look at the health */
-	struct seal_keys first_keys;   /* those at the start */
+	bool was_healthy;              /* the state that was last logged */
+	bool checks_soon;              /* a timer for an extra health check is set */
+	uint64_t counted[STATS_COUNT]; /* the counters at the last health check */
+	struct seal_keys first_keys;   /* the cluster's keys at the start */
 	uint64_t rate;                 /* requests a second, between the last two ticks */
 	uint64_t rate_requests, rate_us;
-	uint64_t import_said_us;         /* until then no further import is logged */
-	char rejected[HEALTH_FAULT_MAX]; /* the last reload's first fault; "": it was accepted */
-	bool reload_failed;              /* the last one was rejected */
-	json_t *restart_needed;          /* an array of the settings' paths */
+	uint64_t import_said_us;         /* no import is logged before this time */
+	char rejected[HEALTH_FAULT_MAX]; /* first error of the last reload; "" if it succeeded */
+	bool reload_failed;              /* the last reload was rejected */
+	json_t *restart_needed;          /* paths of the settings that wait for a restart */
 	struct edited edited;
-	char unread[HEALTH_FAULT_MAX]; /* names changed settings that no reload has read */
-	char faulty[HEALTH_FAULT_MAX]; /* the first fault in files that no reload has read */
-	char status[512];              /* the line for systemd */
+	char unread[HEALTH_FAULT_MAX]; /* message on settings edited but not reloaded */
+	char faulty[HEALTH_FAULT_MAX]; /* first error in files edited but not reloaded */
+	char status[512];              /* the STATUS= line for systemd */
 };
 
 #endif

@@ -27,7 +27,8 @@ struct control_answer daemon_list_keys(void *daemon, const struct control_call *
 		json_pack("{s:o}", "keys", keyring_json(&d->conf.cluster_keys, daemon_census(d))));
 }
 
-/* The file's device and inode: in another container the same name may be another file. */
+/* Identifies the file by device and inode, because dhtctl may run in another container, where the
+ * same path is another file. */
 static json_t *id_of(const char *file)
 {
 	struct stat st;
@@ -66,8 +67,8 @@ static bool save_keys(const struct daemon *d, char reason[static KEY_FILE_REASON
 
 /* ---- Changes ---- */
 
-/* Puts the changed keys to use, and answers the call that has changed the one with this id; or
- * passes on why it was refused. */
+/* Finishes a change of key `id`: applies, logs and saves the keys, and builds the reply. If the
+ * change was refused, just returns the refusal. */
 static struct control_answer change(struct daemon *d, const struct control_call *call, uint8_t id,
 	const char *what, struct control_answer refusal)
 {

@@ -15,13 +15,14 @@
 #include "sys/number_json.h"
 #include "wire/hash.h"
 
-/* All entries of a GetLog together; the oldest are left out. The rest is room for the reply around
- * them. */
+/* The most bytes of entries in one GetLog reply; older entries are left out. The 4096 bytes are for
+ * the rest of the reply. */
 #define LOG_BYTES_MAX (CONTROL_OUT_MAX - 4096)
 
 /* ---- The log ---- */
 
-/* The parameter "level", or a negative value. */
+/* Returns the parameter "level", `otherwise` if it is absent, or a negative value if it is
+ * invalid. */
 static int level_of(const struct control_call *call, enum log_level otherwise)
 {
 	const char *name = json_string_value(json_object_get(call->parameters, "level"));
@@ -62,7 +63,7 @@ static size_t size_of(const json_t *entry)
 	return json_dumpb(entry, NULL, 0, JSON_COMPACT) + 1;
 }
 
-/* Appends all entries that the log's ring has now. 0 or -1. */
+/* Appends the entries of the log's ring buffer to list, the newest that fit. Returns 0 or -1. */
 static int collect_log(json_t *list)
 {
 	uint64_t sequence = 0, lost, newest = log_newest();
@@ -95,7 +96,7 @@ static struct control_answer get_log(void *owner, const struct control_call *cal
 struct monitor {
 	uint64_t sequence;
 	enum log_level level;
-	uint64_t lost; /* entries that the client does not know to be lost yet */
+	uint64_t lost; /* lost entries that the client has not been told of yet */
 };
 
 static json_t *next_entry(void *state, bool *last)

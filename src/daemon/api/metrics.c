@@ -12,7 +12,7 @@ char *daemon_metrics(struct daemon *d, enum exposition_form form, size_t *length
 {
 	struct web_counts web = web_counts(d->web);
 
-	/* This also takes a census, and reads the counters and the state of the storage. */
+	/* This also refreshes d->census, d->counted and d->stored, which are used below. */
 	daemon_check_health(d);
 	struct metrics m = {
 		.latency = daemon_latency(d),
@@ -36,7 +36,8 @@ char *daemon_metrics(struct daemon *d, enum exposition_form form, size_t *length
 		.process = own_process(),
 		.started_ms = d->started_ms,
 	};
-	/* A server that is no tracker knows only its own share. */
+	/* A server without a tracker does not collect the cluster's torrent counts, so report
+	 * none. */
 	if (!d->conf.c.tracker.enabled)
 		m.swarms = (struct swarms){0};
 	memcpy(m.counters, d->counted, sizeof(m.counters));

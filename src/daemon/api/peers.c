@@ -12,7 +12,7 @@
 #include "daemon/log/log.h"
 #include "daemon/store/now.h"
 
-/* ---- Questions ---- */
+/* ---- Queries ---- */
 
 struct control_answer daemon_no_cluster(void)
 {
@@ -51,7 +51,7 @@ struct asked {
 	char hash[2 * HASH_MAX + 1];
 };
 
-/* NULL while answers are awaited. */
+/* Returns the result of the Explain, or NULL while replies are outstanding. */
 static json_t *next_explained(void *state, bool *last)
 {
 	const struct asked *a = state;
@@ -134,7 +134,8 @@ struct control_answer daemon_undrain(void *daemon, const struct control_call *ca
 	return set_leaving(daemon, call, false);
 }
 
-/* Reads the address of another member. Returns an answer with an `error` when it is none. */
+/* Parses the parameter "address", which must be another server's. The returned answer has `error`
+ * set on failure. */
 static struct control_answer parse_peer(
 	const struct daemon *d, const struct control_call *call, struct addr *id)
 {
@@ -151,7 +152,7 @@ static struct control_answer parse_peer(
 	return (struct control_answer){.error = NULL};
 }
 
-/* The member's enum peer_state; 0: it is no member. */
+/* Returns the member's enum peer_state, or 0 if it is not a member. */
 static uint8_t state_of(const struct census *c, const struct addr *id)
 {
 	for (size_t i = 0; i < c->count; i++)

@@ -60,7 +60,7 @@ struct control_answer daemon_lookup(void *daemon, const struct control_call *cal
 
 /* ---- Export and import of all records ---- */
 
-/* An import takes many calls, but is logged once a minute. */
+/* An import takes many calls, so log at most one of them per minute. */
 #define IMPORT_SAID_US UINT64_C(60000000)
 
 static json_t *next_item(void *state, bool *last)

@@ -35,7 +35,8 @@ static void answer_metrics(void *owner, struct http_request *r, const char *rest
 	free(text);
 }
 
-/* The last bucket has no bound, and `count` is its number. */
+/* Returns the latency histogram with cumulative buckets. The unbounded last bucket is left out,
+ * because it equals `count`. */
 static json_t *latency_json(const struct daemon *d)
 {
 	struct latency_sum sum = daemon_latency(d);
@@ -63,7 +64,8 @@ static void answer_overview(void *owner, struct http_request *r, const char *res
 	web_json(r, control_whole(overview, err));
 }
 
-/* The hashes in what somebody has typed into the page: none, one, or several of a magnet link. */
+/* Parses what the user typed into the status page's search field. Replies with the hashes in it; a
+ * magnet link may have several. */
 static void answer_parse(void *owner, struct http_request *r, const char *rest)
 {
 	struct dht_hash hashes[PARSED_MAX];
@@ -80,7 +82,7 @@ static void answer_parse(void *owner, struct http_request *r, const char *rest)
 	web_json(r, json_pack("{s:o}", "hashes", control_whole(list, err)));
 }
 
-/* The page itself has nothing of this server: it asks for the overview. */
+/* Serves the status page. It is static: its script fetches the data from /v1/overview. */
 static void answer_page(void *owner, struct http_request *r, const char *rest)
 {
 	const struct http_header headers[] = {
@@ -118,7 +120,7 @@ int daemon_start_web(struct daemon *d)
 		log_error("cannot prepare metrics.listen: %s", strerror(errno));
 		return EXIT_FAILED;
 	}
-	daemon_web_trouble(d, told); /* the first look at the health logs what is wrong */
+	daemon_web_trouble(d, told); /* binds the port; the first health check logs a failure */
 	return EXIT_DONE;
 }
 

@@ -27,7 +27,7 @@ static json_t *reasons_json(const struct daemon *d)
 	return control_whole(list, err);
 }
 
-/* What is worth knowing, but needs no action now. */
+/* Returns the status's notes: things worth knowing that do not make the server degraded. */
 static json_t *notes_json(const struct daemon *d)
 {
 	char missing[HEALTH_FAULT_MAX], unmet[HEALTH_FAULT_MAX], seeds[SEEDS_FAULT_MAX];
@@ -45,7 +45,7 @@ static json_t *notes_json(const struct daemon *d)
 	return control_whole(list, err);
 }
 
-/* This server's place in the cluster. */
+/* Returns the status fields about this server's membership and partitions. */
 static json_t *place_json(const struct census *c)
 {
 	return json_pack("{s:i, s:i, s:b, s:b, s:b, s:b, s:o}", "members", (int)c->status.members,
@@ -70,7 +70,7 @@ static json_t *storage_json(const struct daemon *d)
 		number_json(state->loaded));
 }
 
-/* What this server holds, and how it runs. */
+/* Returns the status fields about the records, the storage and the process. */
 static json_t *course_json(const struct daemon *d, uint64_t now_us)
 {
 	struct table_usage usage = table_usage(server_table(d->server));
@@ -102,7 +102,7 @@ static json_t *urls_json(const struct daemon *d)
 	struct addr tracker = {.ip = d->listeners.addrs[0].ip,
 		.port = c->tracker.enabled ? (uint16_t)c->tracker.port : 0};
 
-	/* A wildcard is no address that a browser could reach. */
+	/* A browser cannot connect to a wildcard, so show the server's own address. */
 	if (ip_is_unspecified(&page.ip) && ip_is_v4(&page.ip) == ip_is_v4(own))
 		page.ip = *own;
 	return json_pack("{s:o, s:o}", "tracker", url_json("udp", &tracker, "/announce"), "page",
@@ -116,7 +116,7 @@ struct control_answer daemon_status(void *daemon, const struct control_call *cal
 	char address[IP_TEXT_MAX];
 
 	(void)call;
-	/* So that the answer includes what has happened since the last tick. */
+	/* Check again, so that the reply includes what has happened since the last tick. */
 	daemon_check_health(d);
 	ip_format(&d->listeners.addrs[0].ip, address);
 	json_t *reasons = reasons_json(d);
@@ -174,7 +174,7 @@ struct control_answer daemon_list_peers(void *daemon, const struct control_call 
 
 json_t *daemon_overview(struct daemon *d, json_t *latency)
 {
-	/* This comes first: it takes the census and reads the counters. */
+	/* Call this first: it refreshes d->census and d->counted, which the rest uses. */
 	json_t *status = daemon_status(d, NULL).parameters;
 
 	return json_pack("{s:o, s:o, s:o, s:o}", "status", status, "peers", peers_json(d), "stats",

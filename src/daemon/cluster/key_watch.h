@@ -13,8 +13,8 @@
 #include "core/seal/seal.h"
 #include "daemon/control/health.h"
 
-/* Says what is wrong; "": the next start would find the keys in use in the file. credential: the
- * file is a systemd credential. */
+/* Writes what is wrong into told, or "" if the file has the keys in use. credential says whether
+ * the file is a systemd credential. */
 void key_watch_look(const char *file, const struct seal_keys *in_use, bool credential,
 	char told[static HEALTH_FAULT_MAX]);
 

@@ -21,7 +21,8 @@
 #include "daemon/control/census.h"
 #include "daemon/control/control.h"
 
-/* These change keys; or they leave keys as they are, and say why in an answer with an `error`. */
+/* Each of these changes keys, or leaves it unchanged and returns an answer whose `error` says
+ * why. */
 struct control_answer keyring_add(struct seal_keys *keys, const uint8_t key[static SEAL_KEY_LEN]);
 struct control_answer keyring_use(struct seal_keys *keys, uint8_t id, const struct census *c);
 struct control_answer keyring_remove(struct seal_keys *keys, uint8_t id, const struct census *c);
@@ -29,14 +30,14 @@ struct control_answer keyring_remove(struct seal_keys *keys, uint8_t id, const s
 #define KEYRING_WARNINGS    2
 #define KEYRING_WARNING_MAX 400
 
-/* A key file can change the keys without these checks. This says which live members the keys would
- * cut off: those that cannot decrypt what this server would send, and those that encrypt with a key
- * that it would not have. Returns the number of texts. */
+/* A reloaded key file bypasses those checks. This writes warnings about the live members that the
+ * new keys cut off: those that cannot decrypt what this server sends, and those that encrypt with a
+ * key that it lacks. Returns the number of warnings. */
 size_t keyring_warn(const struct seal_keys *keys, const struct census *c,
 	char out[static KEYRING_WARNINGS][KEYRING_WARNING_MAX]);
 
-/* An array of all keys that this server or a member has, this server's first. New; NULL when out of
- * memory. */
+/* Returns a new array of all keys that this server or any member has, this server's first, or NULL
+ * if out of memory. */
 json_t *keyring_json(const struct seal_keys *keys, const struct census *c);
 
 #endif

@@ -16,7 +16,8 @@
 #include "daemon/store/now.h"
 #include "sys/readable.h"
 
-/* what: for what the secret is; its NUL counts too. */
+/* Derives a 32-byte secret from key. The label `what`, including its NUL, keeps secrets for
+ * different purposes apart. */
 static void derive(const char *what, const uint8_t *key, size_t len, uint8_t out[static 32])
 {
 	crypto_generichash(out, 32, (const uint8_t *)what, strlen(what) + 1, key, len);
@@ -81,8 +82,9 @@ void daemon_keys_trouble(const struct daemon *d, char told[static HEALTH_FAULT_M
 			!daemon_keys_are_in_file(&d->conf), told);
 }
 
-/* A start accepts such a file on a read-only mount, for the sake of containers. The unit makes all
- * of /etc read-only, but only for the service: an administrator can change the mode. */
+/* At startup a world-readable secret on a read-only mount is accepted, for the sake of containers.
+ * But dht.service also sees /etc as read-only, although an administrator can change the mode there.
+ * So the status reports it. */
 void daemon_secrets_trouble(const struct daemon *d, char told[static HEALTH_FAULT_MAX])
 {
 	const struct config *c = &d->conf.c;

@@ -16,8 +16,8 @@
 #include "wire/msg.h"
 #include "wire/option.h"
 
-/* A server never sends more to an unproven address than came from there, so the question has to be
- * as long as the answer. */
+/* To prevent amplification, a server never sends an unverified address more bytes than it received.
+ * So the PING is padded to the size of the PONG. */
 #define PADDING 250
 
 struct one {
@@ -60,7 +60,7 @@ void member_names_free(struct member_names *n)
 	free(n);
 }
 
-/* ---- Answers ---- */
+/* ---- Replies ---- */
 
 static struct one *asked(
 	struct member_names *n, const struct ip *ip, const uint8_t txid[static MSG_TXID_LEN])
@@ -105,7 +105,7 @@ void member_names_take(struct member_names *n)
 	}
 }
 
-/* ---- Questions ---- */
+/* ---- Requests ---- */
 
 static void ask_name(const struct member_names *n, struct one *m, uint16_t client_port)
 {
@@ -124,8 +124,8 @@ static void ask_name(const struct member_names *n, struct one *m, uint16_t clien
 	(void)sent; /* if it fails, the next call asks again */
 }
 
-/* What is known of the member since its present start. Both lists are in the order of ids, and *at
- * moves along the old one. */
+/* Returns the member's old entry, or a fresh one if the member has restarted. Both lists are sorted
+ * by id, and *at is the position in the old list. */
 static struct one recall(const struct member_names *n, const struct member_info *m, size_t *at)
 {
 	while (*at < n->count && addr_cmp(&n->all[*at].id, &m->id) < 0)

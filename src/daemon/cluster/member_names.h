@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * member_names: asks the other members for the name of their cluster.
+ * member_names: asks the other members for their cluster.name, to detect a mismatch.
  *
- * Servers recognise each other by their key, and do not tell each other the cluster's name. So
- * after each start of a member this server asks it as any client may: it sends a PING to the
- * member's client port, and the PONG has the name. If a member does not answer (clients.allow, a
- * firewall), it is asked MEMBER_NAME_TRIES times, and then its name stays unknown.
+ * Servers authenticate each other by key, and the protocol between them does not carry the
+ * cluster's name. So whenever a member starts, this server asks it as a client would: it sends a
+ * PING to the member's client port, and the PONG has the name. If a member does not reply
+ * (clients.allow, a firewall), its name stays unknown after MEMBER_NAME_TRIES attempts.
  *
- * Bounded: a few datagrams for each start of each member, and at most MEMBER_NAMES_AT_ONCE at a
- * time. For the main thread only.
+ * At most MEMBER_NAMES_AT_ONCE requests are sent at a time. Only the main thread may use this
+ * module.
  */
 #ifndef DHT_DAEMON_CLUSTER_MEMBER_NAMES_H
 #define DHT_DAEMON_CLUSTER_MEMBER_NAMES_H
@@ -24,21 +24,22 @@
 
 struct member_names;
 
-/* self: the address to ask from. NULL when out of memory, or without a socket. */
+/* self is the source address for the requests. Returns NULL if out of memory, or if the socket
+ * cannot be opened. */
 struct member_names *member_names_new(const struct ip *self);
 void member_names_free(struct member_names *n);
 
-/* Reads the answers that have come. */
+/* Reads the replies that have arrived, without blocking. */
 void member_names_take(struct member_names *n);
 
-/* Asks the members whose names are not known. all is in the order of their ids. Without again, only
- * those that have not been asked since their start; with again, which the caller sets every few
- * seconds, the others too. */
+/* Sends a request to members whose name is unknown. `all` is sorted by id. If again is false, only
+ * members that have not been asked yet get one. The caller passes true every few seconds, to retry
+ * the others. */
 void member_names_ask(
 	struct member_names *n, const struct member_info *all, size_t count, bool again);
 
-/* The first member that has said another name than own. Copies that name into other; *more: how
- * many such members there are besides. NULL: none. */
+/* Returns the first member whose cluster name differs from own, or NULL. Copies that name into
+ * other, and sets *more to the number of further such members. */
 const struct addr *member_names_other(const struct member_names *n, const char *own,
 	char other[static MEMBER_NAME_MAX], size_t *more);
 

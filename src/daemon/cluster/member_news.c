@@ -55,8 +55,8 @@ static void tell_change(
 			&now->id);
 }
 
-/* Which entry comes next in the order of ids. Negative: seen[i]; positive: all[k]; 0: they are the
- * same member. */
+/* A merge step over two lists sorted by id. Returns a negative value if seen[i] comes first, a
+ * positive one if all[k] does, and 0 if they are the same member. */
 static int compare(const struct member_news *n, size_t i, const struct member_info *all,
 	size_t count, size_t k)
 {

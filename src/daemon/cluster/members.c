@@ -17,8 +17,8 @@
 #include "daemon/log/log.h"
 #include "daemon/store/now.h"
 
-/* Log lines about members for one look at them, at most. Without a limit, a cluster that is cut in
- * two could fill the disk. */
+/* The most lines that one daemon_log_members() logs. Without a limit, a network partition could
+ * fill the disk. */
 #define NEWS_LINES_MAX 32
 
 const struct census *daemon_census(struct daemon *d)
@@ -29,8 +29,8 @@ const struct census *daemon_census(struct daemon *d)
 		return c;
 	c->self = conf_self(&d->conf.c).peer;
 	struct cluster *cluster = cluster_thread_lock(d->cluster);
-	/* Read the clock only now. Otherwise events that the cluster's thread handled while we
-	 * waited for the lock would lie in the future, and look like long ago. */
+	/* Read the clock only after taking the lock. Otherwise events that the cluster thread
+	 * handled meanwhile would lie in the future, and their unsigned age would wrap around. */
 	struct now now = clock_now();
 	census_take(c, cluster, d->seal, &now);
 	memcpy(c->seeds, d->seed_addrs, sizeof(c->seeds));
@@ -39,7 +39,7 @@ const struct census *daemon_census(struct daemon *d)
 	return c;
 }
 
-/* ---- News of the members ---- */
+/* ---- Logging membership changes ---- */
 
 static const struct {
 	enum log_event event;

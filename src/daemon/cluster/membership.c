@@ -42,8 +42,8 @@ static struct cluster_conf cluster_conf_of(const struct conf *conf)
 
 /* ---- Sockets ---- */
 
-/* The configuration does not ask for a cluster, so this is no error: probably somebody runs a
- * second server at this address by hand. */
+/* The peer ports are taken, but the configuration does not ask for a cluster, so this is no error.
+ * Probably this is a second server at the same address. */
 static void say_without(const struct faults *f)
 {
 	log_info("in no cluster: %s", f->count ? faults_at(f, 0)->text : "no sockets");
@@ -147,7 +147,7 @@ static void set_seeds(void *owner, const struct addr *addrs, size_t n, bool awai
 	cluster_thread_unlock(d->cluster);
 }
 
-/* How long a reload looks up new seeds: its caller waits for that. */
+/* The timeout for resolving new seeds during a reload, for which dhtctl is waiting. */
 #define SEEDS_TRY_S 1
 
 static int seek_seeds(struct daemon *d)
@@ -199,7 +199,8 @@ void daemon_stop_member(struct daemon *d)
 		cluster_thread_part(d->cluster);
 }
 
-/* With the time that workers take to drain, this is less than the 5 s that a stop may take. */
+/* The limit for handing records over at shutdown. Together with the workers' drain it stays below
+ * the 5 s that a shutdown may take. */
 #define LEAVE_MAX_MS  3500
 #define LEAVE_LOOK_MS 20
 
@@ -246,7 +247,7 @@ void daemon_configure_cluster(struct daemon *d)
 	cluster_thread_unlock(d->cluster);
 	if (d->conf.cluster_keys.count)
 		daemon_seal_changed(d);
-	/* The same names keep the addresses that were found. */
+	/* If the list of seeds is unchanged, keep the resolved addresses and only refresh them. */
 	if (seeds_are(d->seeds, &d->conf.c.cluster.seeds))
 		seeds_hurry(d->seeds);
 	else if (seek_seeds(d) != 0)

@@ -9,18 +9,19 @@
 #include "daemon/log/log.h"
 #include "daemon/store/now.h"
 
-/* For counting torrents: 1% of a processor. A million torrents take several steps. */
+/* The time budget for counting torrents in one step: 1% of a CPU. A million torrents take several
+ * steps. */
 #define COUNT_US (FIGURES_STEP_US / 100)
 
-/* Each request gets a new count, unless the last one is younger than this many times what it
- * took. */
+/* A request triggers a recount, but only after this many times the duration of the last count has
+ * passed. */
 #define RECOUNT_AFTER 20
 
 struct daemon_figures {
 	sd_event_source *timer;
 	struct figures figures;
 	struct partset share;
-	uint64_t share_epoch; /* of the view that it was made from, plus 1; 0: none */
+	uint64_t share_epoch; /* 1 + the epoch of the view that share is from; 0: none */
 	uint64_t recount_us;
 };
 
@@ -34,7 +35,8 @@ struct latency_sum daemon_latency(const struct daemon *d)
 	return sum;
 }
 
-/* Copies what the cluster's thread knows. True when another member wants torrents to be counted. */
+/* Copies the other members' statistics from the cluster thread. Returns true if another member has
+ * asked for this server's torrent counts. */
 static bool copy_from_cluster(struct daemon *d)
 {
 	struct daemon_figures *f = d->figures;
@@ -70,7 +72,8 @@ const struct figures *daemon_figures(struct daemon *d)
 	return &f->figures;
 }
 
-/* Only a server that shows the cluster to somebody asks the others. */
+/* Publishes this server's statistics. It asks for those of the others only if it has a tracker or
+ * an HTTP port to show them on. */
 static void tell_cluster(struct daemon *d)
 {
 	const struct config *c = &d->conf.c;

@@ -23,7 +23,7 @@
 struct loop {
 	sd_event *event;
 	struct loop_calls calls;
-	uint64_t noticed_us; /* 0: never */
+	uint64_t noticed_us; /* time of the last SIGUSR2; 0: never */
 };
 
 void loop_stop(struct loop *l, const char *reason)
@@ -68,7 +68,7 @@ static int on_tick(sd_event_source *s, uint64_t usec, void *arg)
 	return err < 0 ? err : sd_event_source_set_enabled(s, SD_EVENT_ONESHOT);
 }
 
-/* Those that end the loop come last. */
+/* The two signals that end the loop must be last, for loop_expect(). */
 static const int signals[] = {SIGUSR1, SIGUSR2, SIGHUP, SIGTERM, SIGINT};
 
 #define SIGNALS (sizeof(signals) / sizeof(signals[0]))

@@ -14,9 +14,9 @@
 #include <systemd/sd-event.h>
 
 #define LOOP_TICK_S   5
-#define LOOP_NOTICE_S 10 /* how long a SIGUSR2 counts */
+#define LOOP_NOTICE_S 10 /* how long a SIGUSR2 stays valid */
 
-/* The functions of the owner that the loop calls. */
+/* The owner's callbacks. */
 struct loop_calls {
 	void (*show_stats)(void *owner);
 	void (*reload)(void *owner);
@@ -28,12 +28,13 @@ struct loop_calls {
 
 struct loop;
 
-/* To be called at the start of the program. Blocks the loop's signals, except those that end the
- * process, so that they wait for loop_new(). */
+/* Call this first in the program. It blocks SIGHUP, SIGUSR1 and SIGUSR2, so that they stay pending
+ * until loop_new() instead of killing the process. */
 void loop_expect(void);
 
-/* Blocks the loop's signals for this thread and all threads that it starts later, so it has to come
- * before those. exit_fd: an eventfd that ends the loop. calls is copied. NULL with errno. */
+/* Blocks the loop's signals in this thread, so call it before starting other threads, which inherit
+ * the mask. A write to the eventfd exit_fd ends the loop. calls is copied. Returns NULL with errno
+ * on failure. */
 struct loop *loop_new(const struct loop_calls *calls, int exit_fd);
 void loop_free(struct loop *l);
 

@@ -14,7 +14,8 @@
 
 #define ASK_US (RESTART_ASK_MS * UINT64_C(1000))
 
-/* The calls below would wait without a limit until the bus lets us in. */
+/* Waits up to ASK_US for the D-Bus handshake. The method calls below would wait for it without a
+ * timeout. */
 static bool is_let_in(sd_bus *bus)
 {
 	uint64_t now_us = clock_monotonic_us(), end_us = now_us + ASK_US;
@@ -22,7 +23,8 @@ static bool is_let_in(sd_bus *bus)
 	while (sd_bus_is_ready(bus) <= 0) {
 		int done = sd_bus_process(bus, NULL);
 
-		/* What has come is read first: this thread itself may wake too late. */
+		/* Process what has arrived before checking the deadline, because this thread may
+		 * itself have been scheduled late. */
 		if (done < 0 || (done == 0 && now_us >= end_us))
 			return false;
 		if (done == 0)

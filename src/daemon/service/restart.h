@@ -1,28 +1,28 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * restart: whether systemd stops this process in order to start it again.
+ * restart: finds out whether systemd is stopping this process in order to restart it.
  *
- *     GetUnitByPID(0) ─▶ unit: Job ─▶ job: JobType = "restart"
+ *   GetUnitByPID(0) ─▶ unit: Job ─▶ job: JobType = "restart"
  *
- * Neither SIGTERM nor the environment says so, but systemd's job for this unit does. dhtd asks for
- * it on the system bus (D-Bus, the package dbus). A service's own user has no other way, because
- * systemd's private socket is for root. The job is a "restart" until the process has stopped, for
- * 'systemctl restart', for try-restart, and for the upgrade of a package.
+ * Neither SIGTERM nor the environment shows that, but the type of systemd's job for this unit does.
+ * dhtd queries it on the system bus (D-Bus, the package dbus), because systemd's private socket is
+ * only for root. The type is "restart" until the process has exited, for 'systemctl restart',
+ * try-restart and package upgrades.
  *
- * Without a bus, without an answer in time, or under a user's own systemd, dhtd takes it for a
- * stop. SIGUSR2 can announce a restart instead: systemd/examples/without-dbus.conf sends it, as
- * root.
+ * Without a bus, after a timeout, or under a per-user systemd, dhtd assumes a plain stop. SIGUSR2
+ * can announce a restart instead: systemd/examples/without-dbus.conf sends it, as root.
  */
 #ifndef DHT_DAEMON_SERVICE_RESTART_H
 #define DHT_DAEMON_SERVICE_RESTART_H
 
 #include <stdbool.h>
 
-/* Limit for each of the three questions, and for getting onto the bus. */
+/* The timeout for connecting to the bus, and for each of the three calls. */
 #define RESTART_ASK_MS 100
 
-/* has_notice: a SIGUSR2 has announced a restart, so systemd need not be asked. False when there is
- * no systemd to keep the sockets. */
+/* Returns whether this stop is a restart. has_notice means that SIGUSR2 has announced one, so
+ * systemd need not be asked. Always returns false without systemd, as nothing would keep the
+ * sockets. */
 bool restart_is_meant(bool has_notice);
 
 #endif

@@ -17,14 +17,14 @@
 
 struct thread {
 	struct watched watched;
-	uint64_t count; /* its heartbeats when the round began */
-	bool is_told;   /* the log has said that it hangs */
+	uint64_t count; /* its heartbeat counter when the round began */
+	bool is_told;   /* its hang has been logged */
 };
 
 struct watchdog {
-	sd_event_source *timer; /* NULL: it does nothing */
+	sd_event_source *timer; /* NULL if the watchdog is disabled */
 	uint64_t period_us;
-	uint64_t fed_us; /* the last WATCHDOG=1, or the start */
+	uint64_t fed_us; /* time of the last WATCHDOG=1, or of the start */
 	struct probes *probes;
 	void (*feed)(void *owner);
 	void *owner;
@@ -32,7 +32,7 @@ struct watchdog {
 	struct thread threads[];
 };
 
-/* Why a thread does not count as alive in this round; NULL: it does. */
+/* Returns why the thread does not count as alive in this round, or NULL if it does. */
 static const char *trouble_of(const struct watchdog *w, const struct thread *t, uint64_t now_us)
 {
 	const struct watched *watched = &t->watched;

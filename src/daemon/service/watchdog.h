@@ -2,18 +2,17 @@
 /*
  * watchdog: tells systemd that the daemon is alive, as long as all its threads are.
  *
- *     every WatchdogSec / 10: has each thread's heartbeat moved, or is it excused?
- *                             has each worker answered what came to its real socket?
- *        yes ─▶ WATCHDOG=1, and a new round begins        no ─▶ look again soon, feed nothing
+ *   every WatchdogSec / 10: has each thread's heartbeat advanced, or has it announced a wait?
+ *                           has each worker answered a probe sent to its real socket?
+ *      yes ─▶ WATCHDOG=1, and a new round begins        no ─▶ send nothing, check again soon
  *
- * systemd notices a hang when WATCHDOG=1 does not come any more. The last one may have been sent
- * just after the hang began. A round takes a tenth of WatchdogSec, so the restart is late by that
- * much at most.
+ * systemd notices a hang when WATCHDOG=1 stops arriving. The last one may have been sent just after
+ * the hang began, so the restart is late by at most one round, a tenth of WatchdogSec.
  *
- * The watchdog runs in the main thread, so nothing is sent when that thread is stuck either. A
- * check that fails is repeated every WatchdogSec / 100. So a busy machine is late but not dead:
- * systemd restarts the daemon only when something has not moved for all of WatchdogSec. After half
- * of that time the log says which thread hangs, once until it moves again.
+ * The watchdog runs in the main thread, so a hang of that thread stops the messages too. A failed
+ * check is repeated every WatchdogSec / 100. So a busy machine only delays the message: systemd
+ * restarts the daemon only if a thread makes no progress for all of WatchdogSec. After half of that
+ * time the thread's name is logged, once per hang.
  *
  * Without WatchdogSec= (or outside systemd) the watchdog does nothing, and sends no probes.
  */
@@ -33,19 +32,18 @@
 struct watched {
 	const char *name; /* "worker-0", "warden" */
 	const struct heartbeat *heartbeat;
-	int worker; /* its number, for the probes; -1: it is no worker */
+	int worker; /* the worker's index, for the probes; -1 for other threads */
 };
 
 struct watchdog;
 
-/* period_us: WATCHDOG_USEC, or 0 for a watchdog that does nothing. probes: NULL to send none.
- * watched is copied. feed has to send WATCHDOG=1 (in the daemon, with notify_passing()). NULL with
- * errno. */
+/* period_us is WATCHDOG_USEC, or 0 to disable the watchdog. probes may be NULL. watched is copied.
+ * The callback feed must send WATCHDOG=1. Returns NULL with errno on failure. */
 struct watchdog *watchdog_new(sd_event *event, uint64_t period_us, const struct watched *watched,
 	size_t count, struct probes *probes, void (*feed)(void *owner), void *owner);
 void watchdog_free(struct watchdog *w);
 
-/* WATCHDOG_USEC for this process (sd_watchdog_enabled(3)); 0: there is no watchdog. */
+/* Returns WATCHDOG_USEC for this process (sd_watchdog_enabled(3)), or 0 if there is no watchdog. */
 uint64_t watchdog_period_us(void);
 
 #endif
