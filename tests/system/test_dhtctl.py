@@ -304,7 +304,7 @@ class Golden(Ctl):
     def test_alone(self):
         """Commands that need other servers are refused where there are none."""
         where = ("-s", self.server.folder / "control")
-        self.fails(1, *where, "drain", say=("there is no other member",))
+        self.fails(1, *where, "drain", say=("no other member can take over",))
         self.fails(1, *where, "keys", "add", stdin="00" * 32 + "\n", say=("unencrypted",))
         self.fails(5, *where, "keys", "use", "3f", say=("has no key 3f",))
         self.fails(5, *where, "drop-peer", "127.0.0.2", say=("127.0.0.2:8471 is no member",))
