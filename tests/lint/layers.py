@@ -45,7 +45,7 @@ MAY_MAIN = {
     "tools/dhtctl": ("base/exitcode.h", "tools/common/", "tools/dhtctl/"),
 }
 # Headers that only one folder may include.
-PRIVATE = {"wire/codec.h": "wire", "wire/peer_codec.h": "wire"}
+PRIVATE = {"wire/fields.h": "wire"}
 # Sources in one folder. Commands, which have a file each, do not count.
 FILES_MAX = 40
 
