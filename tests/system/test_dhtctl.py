@@ -305,7 +305,7 @@ class Golden(Ctl):
         """Commands that need other servers are refused where there are none."""
         where = ("-s", self.server.folder / "control")
         self.fails(1, *where, "drain", say=("no other member can take over",))
-        self.fails(1, *where, "keys", "add", stdin="00" * 32 + "\n", say=("unencrypted",))
+        self.fails(1, *where, "keys", "add", stdin="00" * 32 + "\n", say=("not encrypted",))
         self.fails(5, *where, "keys", "use", "3f", say=("has no key 3f",))
         self.fails(5, *where, "drop-peer", "127.0.0.2", say=("127.0.0.2:8471 is no member",))
         self.fails(1, *where, "drop-peer", self.server.address, say=("the server that you",))
