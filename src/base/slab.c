@@ -20,7 +20,8 @@ struct slab {
 	bool thinned;   /* a region was given back */
 };
 
-_Static_assert(sizeof(struct slab) <= STRIDE - SLAB_REGION, "the last region leaves room for it");
+_Static_assert(
+	sizeof(struct slab) <= STRIDE - SLAB_REGION, "struct slab must fit behind the last region");
 
 static uint8_t *start_of(const struct slab *slab)
 {

@@ -66,8 +66,8 @@ struct profile {
 	char local_server[ADDR_TEXT_MAX];
 };
 
-/* The path of the user's file, in $XDG_CONFIG_HOME or $HOME/.config, when that is absolute; ""
- * otherwise. */
+/* Writes the path of the user's own client.ini, below $XDG_CONFIG_HOME or $HOME/.config. Writes
+ * "" if neither is an absolute path. */
 void profile_user_file(char out[static PATH_MAX]);
 
 /* The file that remembers the hashes of shared files: ~/.cache/dht/hashes. Makes its folders. False

@@ -249,7 +249,7 @@ static void warn_of_folder(const struct conf *next, struct reading *r)
 		snprintf(text, sizeof(text), "%s cannot be used: %s", folder, strerror(why));
 	else if (access(text, F_OK) == 0)
 		snprintf(text, sizeof(text),
-			"%s/state is there already: records in it that were withdrawn since may "
+			"%s/state already exists: records in it that were withdrawn since may "
 			"come back. Delete it before the restart if you do not need it",
 			folder);
 	else

@@ -60,7 +60,7 @@ class Seen(fleet.FleetTest):
         f = self.fleet(1)
         waiting = lab.start_dhtctl("-s", f.servers[0].folder / "control", "wait", "-m", "3")
         self.addCleanup(waiting.kill)
-        self.assertIn("1 of 3 members are there", waiting.stderr.readline())
+        self.assertIn("1 of 3 members are up", waiting.stderr.readline())
         for _ in range(2):
             f.add()
         out, _ = waiting.communicate(timeout=lab.PATIENCE)

@@ -278,7 +278,7 @@ class Reload(lab.LabTest):
             if there:
                 (old / "state").touch()
             found = [w for w in self.reload(server, "--dry-run")[1]["warnings"]
-                     if w.startswith(f"storage.path: {old}/state is there already: ")]
+                     if w.startswith(f"storage.path: {old}/state already exists: ")]
             self.assertEqual(len(found), there)
 
     def test_a_group_that_is_not_there(self):

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * op: what a coordinator's own files share. Elsewhere only an op_answer_fn needs it.
+ * op: the coordinator's private types. Outside this folder only the tracker's callbacks use them.
  *
- *     coordinate.c   a coordinator's life, its tick, what comes in
- *     op.c           ops, legs and records found, and where their memory comes from
+ *     coordinate.c   creates a coordinator; its tick; replies from other servers
+ *     op.c           allocates and frees ops, legs and the records found
  *     op_write.c     PUT, ANNOUNCE, WITHDRAW: which owners have what
  *     op_read.c      GET, LOOKUP, WANT: which servers to ask, and what they said
- *     op_send.c      how much a leg may ask for; puts legs into the mail
+ *     op_send.c      limits the size of legs, and packs them into datagrams
  *     op_answer.c    answers the client
  *
  * An *op* is one client request. A *leg* is what one other server is asked for it: some of the op's
@@ -15,10 +15,11 @@
  *
  *     open ──▶ answering ──▶ lingering ──▶ free
  *                  ▲             │
- *                  └─────────────┘  its client repeats itself
+ *                  └─────────────┘  its client retries
  *
- * A read is freed as soon as it was answered. A PUT lingers from the start, because its client
- * waits for no answer. Legs may be added and answered in every state.
+ * A write *lingers* after its reply: it keeps sending to the owners that have not confirmed it. A
+ * PUT has no reply, and lingers from the start. A read is freed with its reply. Legs may be added
+ * and answered in every state.
  *
  * When there are too many ops, hashes or legs, the oldest lingering op is given up, and repair does
  * what was left of it.

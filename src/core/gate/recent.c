@@ -29,7 +29,7 @@ struct recent {
 	_Atomic(uint64_t) (*rows)[ROW]; /* points into `memory`; a row is a cache line */
 };
 
-_Static_assert(ROW * sizeof(uint64_t) == 64, "a row is a cache line");
+_Static_assert(ROW * sizeof(uint64_t) == 64, "a row must fill one cache line");
 
 struct recent *recent_new(const uint8_t secret[static 16], uint32_t window_ms)
 {

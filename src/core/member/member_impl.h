@@ -349,7 +349,8 @@ void member_hear_itself(struct members *m, struct member *x, uint64_t start, uin
 void member_news(struct members *m, struct member *x);
 struct peer_entry member_entry(const struct member *x, bool with_profile);
 size_t member_entry_size(const struct peer_entry *e);
-/* Adds a GOSSIP message for x to the mail on this flow, if any updates are pending. */
+/* Adds a GOSSIP message for x to the outgoing datagram for this flow, if any updates are pending.
+ */
 void members_tell(struct members *m, struct mail *mail, const struct flow *flow, struct member *x);
 
 /* member_join.c */
@@ -379,7 +380,7 @@ bool members_awaits_yes(const struct members *m);
 uint64_t member_memo(const struct member *x);
 /* The deadline at which this server counts as bootstrapped even if some members were not found. */
 uint64_t members_bootstrap_due(const struct members *m);
-/* Marks this server as bootstrapped when all expected members are there, or the time is over. */
+/* Marks this server as bootstrapped when all expected members are up, or the time is over. */
 void members_try_bootstrap(struct members *m);
 /* When it is time, gossips about the members restored from the disk that no other server has
  * mentioned. */

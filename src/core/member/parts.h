@@ -40,7 +40,7 @@
 #include "core/table/table.h"
 #include "wire/peer.h"
 
-_Static_assert(TABLE_PARTITIONS == PEER_PARTITIONS, "what is sent has other partitions");
+_Static_assert(TABLE_PARTITIONS == PEER_PARTITIONS, "table and protocol must agree on partitions");
 
 enum part_state {
 	PART_NONE,     /* this server does not claim to have anything of it */

@@ -6,7 +6,7 @@
  * leave. The owners are the first by (turn, cost): the best of each zone, then the second of each,
  * and so on. The *others* are the best by cost among the candidates that remain.
  *
- *  1. When a candidate that does not stand in a row goes, the row stays the same. The worse
+ *  1. When a candidate that is not in a partition's row leaves, the row stays the same. The worse
  *     candidates of its zone move up a turn, but at best to the turn that it had, and with a higher
  *     cost: that was not good enough for it, so it is not for them. Nor was it one of the best
  *     among the others.
@@ -39,7 +39,7 @@
 
 /* Higher than any cost, and small enough that its product with any weight fits 64 bits. */
 #define NO_LIMIT (UINT64_MAX / UINT8_MAX)
-_Static_assert(NO_LIMIT > RING_COST_MAX, "no cost reaches it");
+_Static_assert(NO_LIMIT > RING_COST_MAX, "NO_LIMIT must be above every cost");
 
 static const uint8_t zone_key[KEYED_KEY_LEN] = "dht ring, zone";
 
@@ -69,7 +69,7 @@ struct ring {
 	uint16_t rows[];
 };
 
-/* A candidate's place in a row. */
+/* A candidate's position among the servers of one partition. */
 struct place {
 	uint64_t cost;
 	uint16_t slot;

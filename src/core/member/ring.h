@@ -39,7 +39,7 @@
 
 #define RING_SLOTS    1024 /* the most candidates */
 #define RING_REPLICAS 16   /* the highest replica count */
-#define RING_NEXT     2    /* runners-up after the owners in a row */
+#define RING_NEXT     2    /* servers that a partition lists after its owners */
 #define RING_ROW_MAX  (RING_REPLICAS + RING_NEXT)
 #define RING_NONE     UINT16_MAX
 
@@ -64,8 +64,8 @@ bool ring_set(struct ring *r, uint16_t slot, const struct ring_member *m);
 /* Updates the rows for all changes since the last call; returns how many rows are different now. */
 uint32_t ring_settle(struct ring *r);
 
-/* The slots of a row: the owners (`replicas` places), then RING_NEXT others; ring_row_len() in
- * all. */
+/* A partition's row of servers, as slots: the owners (`replicas` places), then RING_NEXT others;
+ * ring_row_len() in all. */
 const uint16_t *ring_row(const struct ring *r, uint32_t partition);
 uint32_t ring_row_len(const struct ring *r);
 

@@ -20,11 +20,14 @@
 #define PLAIN_INSIDE  (MSG_HEADER_LEN + SEAL_NONCE_LEN) /* where TIME begins */
 #define SEALED_INSIDE (PLAIN_INSIDE + 1)
 
-_Static_assert(SEAL_KEY_LEN == crypto_aead_xchacha20poly1305_ietf_KEYBYTES, "a key of the cipher");
-_Static_assert(SEAL_KEY_LEN == CLUSTERKEY_LEN, "as it is read");
-_Static_assert(SEAL_NONCE_LEN == crypto_aead_xchacha20poly1305_ietf_NPUBBYTES, "its nonce");
-_Static_assert(SEAL_TAG_LEN == crypto_aead_xchacha20poly1305_ietf_ABYTES, "its tag");
-_Static_assert(PEER_COOKIE_LEN == TIME_LEN + COOKIE_TAG, "a cookie is a time and a tag");
+_Static_assert(SEAL_KEY_LEN == crypto_aead_xchacha20poly1305_ietf_KEYBYTES,
+	"must be the length of the cipher's key");
+_Static_assert(SEAL_KEY_LEN == CLUSTERKEY_LEN, "must be the length of a key in the key file");
+_Static_assert(SEAL_NONCE_LEN == crypto_aead_xchacha20poly1305_ietf_NPUBBYTES,
+	"must be the length of the cipher's nonce");
+_Static_assert(SEAL_TAG_LEN == crypto_aead_xchacha20poly1305_ietf_ABYTES,
+	"must be the length of the cipher's tag");
+_Static_assert(PEER_COOKIE_LEN == TIME_LEN + COOKIE_TAG, "a cookie must hold a time and a tag");
 
 struct seal {
 	struct addr self;

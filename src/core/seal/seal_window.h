@@ -20,7 +20,7 @@
 
 #define WINDOW_WORDS (SEAL_WINDOW / 64 + 1)
 
-_Static_assert(SEAL_WINDOW % 64 == 0, "a window is whole words");
+_Static_assert(SEAL_WINDOW % 64 == 0, "the window must be a whole number of words");
 
 /* A window that is all zero is empty. */
 struct window {

@@ -18,7 +18,7 @@
 #define SPREAD_LOOK  4096
 #define SPREAD_SLOTS 512
 
-_Static_assert(SPREAD_SLOTS >= 2 * TABLE_SWARM_MAX, "the set of sources is never full");
+_Static_assert(SPREAD_SLOTS >= 2 * TABLE_SWARM_MAX, "the set of sources must never be full");
 
 /* Counting a source's peers stops after this many times its limit of other providers. */
 #define CROWD_LOOK 16

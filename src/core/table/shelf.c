@@ -23,14 +23,15 @@ const struct shelf_type shelf_types[SHELF_TYPES] = {TYPE(20, 13), TYPE(32, 10), 
 _Static_assert(sizeof(struct entry) == 19 && 13 * (19 + 20) <= BLOCK_MAX &&
 		       10 * (19 + 32) <= BLOCK_MAX && 6 * (19 + 64) <= BLOCK_MAX,
 	"chunks are blocks");
-_Static_assert(SHELF_BITS + 4 < INVERSE_BITS, "the inverse is exact: 13 < 1 << 4");
+_Static_assert(SHELF_BITS + 4 < INVERSE_BITS, "too few bits for an exact inverse of 13");
 
 /* A position in a large index, and the upper half of its entry's hash. */
 struct wide {
 	uint32_t pos, high;
 };
 
-_Static_assert(sizeof(struct wide) == 1 << 3 && sizeof(uint16_t) == 1 << 1, "tags_offset()");
+_Static_assert(sizeof(struct wide) == 1 << 3 && sizeof(uint16_t) == 1 << 1,
+	"tags_offset() shifts by these sizes");
 
 /* Where the parts of a shelf's memory are. */
 struct parts {

@@ -17,7 +17,7 @@
 #define TOMBSTONES_MIN  (UINT64_C(1) << 20)
 #define TOMBSTONE_SHARE 512
 
-_Static_assert(TABLE_PARTITIONS == 1 << PARTITION_BITS, "a partition is the top bits of h");
+_Static_assert(TABLE_PARTITIONS == 1 << PARTITION_BITS, "a partition must be the top bits of h");
 
 /* Public and the same everywhere: servers must agree on what partition a hash is in. */
 static const uint8_t partition_key[KEYED_KEY_LEN] = "dht partition 1";

@@ -34,7 +34,7 @@
 #include "core/table/shelf.h"
 #include "core/table/table.h"
 
-_Static_assert(TICK_MS == TABLE_TICK_MS, "what is promised is kept");
+_Static_assert(TICK_MS == TABLE_TICK_MS, "the internal tick must be that of table.h");
 
 struct partition {
 	struct spin lock;

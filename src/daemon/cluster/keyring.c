@@ -76,7 +76,7 @@ static struct control_answer refuse_for(
 }
 
 static const char add_it[] =
-	"add it there first (dhtctl keys add), or wait a second if you just did";
+	"run dhtctl keys add on that server first, or wait a second if you just did";
 
 struct control_answer keyring_add(struct seal_keys *keys, const uint8_t key[static SEAL_KEY_LEN])
 {
@@ -91,7 +91,7 @@ struct control_answer keyring_add(struct seal_keys *keys, const uint8_t key[stat
 		return control_refuse(CONTROL_REFUSED, "dhtctl keys lists them",
 			"this server has the key %02x already", id);
 	if (at < keys->count)
-		return control_refuse(CONTROL_REFUSED, "make another one: dhtctl keygen",
+		return control_refuse(CONTROL_REFUSED, "make a new key: dhtctl keygen",
 			"another key has the id %02x already", id);
 	if (keys->count == SEAL_KEYS_MAX)
 		return control_refuse(CONTROL_REFUSED, "remove one that nobody uses: dhtctl keys",
@@ -124,13 +124,12 @@ struct control_answer keyring_remove(struct seal_keys *keys, uint8_t id, const s
 	if (at >= keys->count)
 		return not_found(id);
 	if (keys->count == 1)
-		return control_refuse(CONTROL_REFUSED, "add another one first: dhtctl keys add",
+		return control_refuse(CONTROL_REFUSED, "add another key first: dhtctl keys add",
 			"the key %02x is the only one", id);
 	const struct member_info *m = find_member(c, id, true, &more);
 	if (m)
-		return refuse_for(
-			"let it use another one first (dhtctl keys use), or wait a second if you "
-			"just did",
+		return refuse_for("switch that server to another key first (dhtctl keys use), or "
+				  "wait a second if you just did",
 			id, m, more, "encrypts with it");
 	uint8_t next = keys->key[1].id;
 	m = at == 0 ? find_member(c, next, false, &more) : NULL;

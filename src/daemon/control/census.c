@@ -333,8 +333,8 @@ static void tell_key(const struct census *c, const struct stranger *s, char *tol
 		break;
 	case STRANGER_FORGED:
 		snprintf(told, HEALTH_FAULT_MAX,
-			"%s encrypts with another key than this server's %02x (dhtctl keys)", ip,
-			s->key_id);
+			"%s encrypts with a different key than this server's %02x (dhtctl keys)",
+			ip, s->key_id);
 		break;
 	case STRANGER_IN_CLEAR:
 		snprintf(told, HEALTH_FAULT_MAX,

@@ -28,7 +28,8 @@
 #define TICKS_MAX       16
 
 #define TIMEOUT_MAX_MS 100
-_Static_assert(TIMEOUT_MAX_MS <= HEARTBEAT_IDLE_MAX_MS, "an idle thread looks stuck");
+_Static_assert(
+	TIMEOUT_MAX_MS <= HEARTBEAT_IDLE_MAX_MS, "so long a wait would trigger the watchdog");
 
 /* The source of an epoll event. */
 enum source {

@@ -43,8 +43,10 @@
 /* The longest sleep. Another worker can move this one's deadline earlier, by storing a record that
  * this one has to expire. Polling for that is cheaper than waking each other. */
 #define TIMEOUT_MAX_MS 200
-_Static_assert(TIMEOUT_MAX_MS <= HEARTBEAT_IDLE_MAX_MS, "an idle worker looks stuck");
-_Static_assert(2 * TIMEOUT_MAX_MS * 1000 <= PAUSE_MIN_US, "an idle server looks paused");
+_Static_assert(
+	TIMEOUT_MAX_MS <= HEARTBEAT_IDLE_MAX_MS, "so long a wait would trigger the watchdog");
+_Static_assert(
+	2 * TIMEOUT_MAX_MS * 1000 <= PAUSE_MIN_US, "so long a wait would be mistaken for a pause");
 
 #define OVERFLOWS_EVERY_US 500000
 #define NETSTAT_EVERY_US   10000000

@@ -115,7 +115,7 @@ static const struct page *enter(struct walk *w, size_t page)
 	if (page >= w->len / w->page_size)
 		fail(w, "the file is too short");
 	else if (page_at(w, page)->number != page)
-		fail(w, "a page has another one's number");
+		fail(w, "a page's header has the wrong page number");
 	else
 		return page_at(w, page);
 	return NULL;
@@ -168,7 +168,7 @@ static unsigned check_page(struct walk *w, const struct page *p, unsigned flags)
 	            p->lower <= p->upper && p->upper < w->page_size;
 
 	if (!good)
-		fail(w, "a page's head is damaged");
+		fail(w, "a page's header is damaged");
 	else if (!has_its_nodes(p, w->page_size, count))
 		fail(w, "a page's nodes are damaged");
 	else
@@ -213,7 +213,7 @@ static const uint8_t *enter_value(struct walk *w, size_t first, size_t len)
 	size_t left = w->len / w->page_size - first;
 	if (p->flags != OVERFLOW || p->pages > left ||
 		(len + sizeof(*p) - 1) / w->page_size >= p->pages) {
-		fail(w, "a long value's head is damaged");
+		fail(w, "a long value's header is damaged");
 		return NULL;
 	}
 	for (uint32_t i = 1; i < p->pages; i++)
@@ -304,7 +304,7 @@ static bool read_meta(struct walk *w, size_t number, struct meta *m)
 	memcpy(m, p + 1, sizeof(*m));
 	if (p->number != number || p->flags != META || m->magic != MAGIC || m->version != FORMAT ||
 		m->free.page_size != w->page_size)
-		return fail(w, "a meta page's head is damaged");
+		return fail(w, "a meta page's header is damaged");
 	if ((m->free.flags & ANY_ORDER) != INTEGER_KEY || m->main.flags & ANY_ORDER)
 		return fail(w, "a tree's flags are damaged");
 	if (m->transaction % METAS != number && m->transaction != 0)

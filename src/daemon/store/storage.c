@@ -25,7 +25,8 @@
  * changes at 40,000 per second. */
 #define PRESS_US (FLUSHER_LOOK_MS * UINT64_C(1000))
 
-_Static_assert(PRESS_US <= HEARTBEAT_IDLE_MAX_MS * 1000, "an idle thread looks stuck");
+_Static_assert(
+	PRESS_US <= HEARTBEAT_IDLE_MAX_MS * 1000, "so long a wait would trigger the watchdog");
 
 /* During a start: how long to wait for a stalled disk, how often to check its progress, and by how
  * much to extend systemd's start timeout. */

@@ -42,7 +42,7 @@ static const struct outcome outcomes[] = {
 
 #define OUTCOMES (sizeof(outcomes) / sizeof(outcomes[0]))
 
-_Static_assert(OUTCOMES == ANNOUNCE_OUTCOMES, "a tally has a count for each");
+_Static_assert(OUTCOMES == ANNOUNCE_OUTCOMES, "a tally needs a count for each outcome");
 
 static const struct outcome *outcome(uint8_t status)
 {
@@ -94,7 +94,7 @@ static int parse_where(struct announce *a, const struct announce_args *args, str
 		return 0;
 	a->ips = calloc(args->ips.count, sizeof(*a->ips));
 	if (!a->ips)
-		return fault_set(f, EXIT_FAILED, "memory", NULL, "no memory");
+		return fault_set(f, EXIT_FAILED, "memory", NULL, "out of memory");
 	for (; a->ip_count < args->ips.count; a->ip_count++)
 		if (dht_ip_parse(args->ips.items[a->ip_count], a->ips[a->ip_count]) != 0)
 			return fault_set(f, EXIT_USAGE, "usage", "such as 192.0.2.7 or 2001:db8::7",
@@ -130,7 +130,7 @@ bool announce_prepare(struct announce *a, struct fault *f)
 		return true;
 	uint8_t *statuses = realloc(a->statuses, room);
 	if (!statuses) {
-		fault_set(f, EXIT_FAILED, "memory", NULL, "no memory");
+		fault_set(f, EXIT_FAILED, "memory", NULL, "out of memory");
 		return false;
 	}
 	a->statuses = statuses;
@@ -175,7 +175,8 @@ void announce_send(struct announce *a, struct session *s, announce_call *call)
 
 	if (a->input.count == 0)
 		return;
-	_Static_assert(DHT_STORED == 0 && DHT_NO_ANSWER == UINT8_MAX, "the worst is the highest");
+	_Static_assert(DHT_STORED == 0 && DHT_NO_ANSWER == UINT8_MAX,
+		"a worse status must have a higher value");
 	memset(a->statuses, DHT_STORED, a->input.count);
 	a->error = 0;
 	session_progress(s, &progress, "sending");

@@ -43,7 +43,7 @@ static struct file *append(struct files *f, const char *path, struct fault *faul
 	f->count++;
 	return item;
 no_memory:
-	fault_set(fault, EXIT_FAILED, "memory", NULL, "no memory for %zu files", f->count);
+	fault_set(fault, EXIT_FAILED, "memory", NULL, "out of memory for %zu files", f->count);
 	return NULL;
 }
 

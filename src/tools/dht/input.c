@@ -57,7 +57,7 @@ int input_add(struct input *in, const struct dht_hash *hash, const char *name, s
 			"more than %d hashes", INPUT_HASHES_MAX);
 	if ((in->count == in->capacity && !grow_batch(in)) || (name && !(copy = strdup(name))))
 		return fault_set(
-			f, EXIT_FAILED, "memory", NULL, "no memory for %zu hashes", in->count);
+			f, EXIT_FAILED, "memory", NULL, "out of memory for %zu hashes", in->count);
 	in->hashes[in->count] = *hash;
 	in->minus[in->count] = false;
 	in->names[in->count++] = copy;
@@ -284,7 +284,7 @@ static int open_lines(struct input *in, int fd, struct fault *f)
 
 	in->lines = malloc(sizeof(*in->lines));
 	if (!in->lines)
-		return fault_set(f, EXIT_FAILED, "memory", NULL, "no memory");
+		return fault_set(f, EXIT_FAILED, "memory", NULL, "out of memory");
 	lines_init(in->lines, fd);
 	if (fstat(fd, &st) == 0 && S_ISREG(st.st_mode) && check_file(in, fd, f) != 0)
 		return f->status;

@@ -13,7 +13,8 @@ int keeping_start(struct keeping *k, const struct announce *a, struct dirs *d, s
 {
 	struct dht_put_options places[OPTS_TEXTS_MAX] = {a->options};
 
-	_Static_assert(OPTS_TEXTS_MAX <= DHT_KEEP_PLACES_MAX, "each --ip is a place");
+	_Static_assert(OPTS_TEXTS_MAX <= DHT_KEEP_PLACES_MAX,
+		"libdht must accept as many addresses as --ip does");
 	*k = (struct keeping){.session = s, .dirs = d, .signals = -1};
 	for (size_t i = 0; i < a->ip_count; i++) {
 		places[i] = a->options;

@@ -33,7 +33,8 @@ int sums_add(struct sums *s, const struct sums_entry *e, struct fault *f)
 		size_t capacity = s->capacity > 0 ? 2 * s->capacity : 64;
 		struct sums_entry *entries = reallocarray(s->entries, capacity, sizeof(*entries));
 		if (!entries)
-			return fault_set(f, EXIT_FAILED, "memory", NULL, "no memory for the list");
+			return fault_set(
+				f, EXIT_FAILED, "memory", NULL, "out of memory for the list");
 		s->entries = entries;
 		s->capacity = capacity;
 	}
@@ -42,7 +43,7 @@ int sums_add(struct sums *s, const struct sums_entry *e, struct fault *f)
 	kept->name = strdup(e->name);
 	kept->target = e->target ? strdup(e->target) : NULL;
 	if (!kept->name || (e->target && !kept->target))
-		return fault_set(f, EXIT_FAILED, "memory", NULL, "no memory for the list");
+		return fault_set(f, EXIT_FAILED, "memory", NULL, "out of memory for the list");
 	return 0;
 }
 

@@ -105,8 +105,8 @@ static void note_wrong_key(const struct console *c, const json_t *wrong)
 		snprintf(
 			what, sizeof(what), "encrypts with key %.8s, but this server has none", id);
 	else if (strcmp(fault, "otherKey") == 0)
-		snprintf(what, sizeof(what), "encrypts with another key than this server's %.8s",
-			id);
+		snprintf(what, sizeof(what),
+			"encrypts with a different key than this server's %.8s", id);
 	else
 		snprintf(what, sizeof(what),
 			"encrypts with key %.8s, which this server does not have", id);

@@ -65,7 +65,7 @@ static int check_server(
 	int result = 0;
 	if (*found < wanted->members)
 		result = fault_set(why, EXIT_NO_ANSWER, "tooFew",
-			"see dhtctl status and dhtctl peers", "%lu of %u members are there",
+			"see dhtctl status and dhtctl peers", "%lu of %u members are up",
 			(unsigned long)*found, wanted->members);
 	else if (wanted->healthy)
 		result = check_health(status, why);
@@ -89,7 +89,7 @@ static void tell_missing_members(
 	n->members = members;
 	duration_format(timeout_ms, span);
 	console_note(&a->console,
-		"%lu of %u members are there; dhtctl waits up to %s for the others, and the server "
+		"%lu of %u members are up; dhtctl waits up to %s for the others, and the server "
 		"works meanwhile",
 		(unsigned long)members, wanted, span);
 }

@@ -272,13 +272,13 @@ static void waiting_ends(void **state)
 	assert_run("wait", false, steps, 1, EXIT_DONE, "members  1\n", "");
 	assert_run("wait --members 3", true, steps, 3, EXIT_DONE, "{\n  \"members\": 3\n}\n", "");
 	assert_run("wait --members 3 --timeout 60ms", false, few, COUNT(few), EXIT_NO_ANSWER, "",
-		"dhtctl: after 60ms: 2 of 3 members are there: see dhtctl status and dhtctl "
+		"dhtctl: after 60ms: 2 of 3 members are up: see dhtctl status and dhtctl "
 		"peers\n");
 	/* The other servers may still have to be set up, so the command says once what it waits
 	 * for. */
 	assert_run("wait --members 3 --timeout 5s", false, slow, COUNT(slow), EXIT_DONE,
 		"members  3\n",
-		"dhtctl: 1 of 3 members are there; dhtctl waits up to 5s for the others, and the "
+		"dhtctl: 1 of 3 members are up; dhtctl waits up to 5s for the others, and the "
 		"server works meanwhile\n");
 	run_line(&r, "wait --timeout 60ms", false);
 	assert_int_equal(r.status, EXIT_NO_ANSWER);

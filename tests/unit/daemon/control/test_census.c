@@ -247,7 +247,7 @@ static void wrong_keys_have_a_name(void **state)
 	census.stranger_count = 0;
 	/* A worker saw it after the census took its time. */
 	add_stranger(2, STRANGER_FORGED, -1);
-	expect(HEALTH_WRONG_KEY, "192.0.2.2 encrypts with another key than this server's 3f");
+	expect(HEALTH_WRONG_KEY, "192.0.2.2 encrypts with a different key than this server's 3f");
 	census.stranger_count = 0;
 	add_stranger(2, STRANGER_IN_CLEAR, 0);
 	expect(HEALTH_WRONG_KEY, "192.0.2.2 sends unencrypted");
