@@ -15,6 +15,7 @@
 #include "share/list/batch.h"
 #include "share/list/target.h"
 #include "sys/clock.h"
+#include "sys/text_json.h"
 #include "tools/common/text.h"
 #include "tools/common/waiting.h"
 #include "tools/dht/connect.h"
@@ -451,8 +452,8 @@ static json_t *tell_missing(const struct release *r, size_t *count)
 		if (console_json(c))
 			json_array_append_new(
 				list, json_pack("{s:o, s:{s:s?, s:o}}", "file",
-					      text_ascii_json(it->entry->name), "error", "code",
-					      it->code, "message", text_ascii_json(why)));
+					      text_json(it->entry->name), "error", "code", it->code,
+					      "message", text_json(why)));
 	}
 	return list;
 }

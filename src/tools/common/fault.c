@@ -5,6 +5,7 @@
 #include <stdarg.h>
 
 #include "base/exitcode.h"
+#include "sys/text_json.h"
 #include "tools/common/text.h"
 
 int fault_set(
@@ -42,8 +43,8 @@ int fault_file_status(int error)
 
 json_t *fault_json(const struct fault *f)
 {
-	return json_pack("{s:s, s:o, s:o}", "code", f->code, "message", text_ascii_json(f->message),
-		"hint", text_ascii_json(f->hint));
+	return json_pack("{s:s, s:o, s:o}", "code", f->code, "message", text_json(f->message),
+		"hint", text_json(f->hint));
 }
 
 void fault_print(const struct fault *f, const char *program, bool json, FILE *out, FILE *err)

@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "base/exitcode.h"
+#include "sys/text_json.h"
 #include "tools/common/terminal.h"
 #include "tools/common/text.h"
 
@@ -87,7 +88,7 @@ static void end_document(struct renderer *r)
 
 json_t *render_text(const struct console *c, const char *text)
 {
-	return console_json(c) ? text_ascii_json(text) : json_string_nocheck(text);
+	return console_json(c) ? text_json(text) : json_string_nocheck(text);
 }
 
 int render_document(struct console *c, json_t *document, int status)

@@ -77,24 +77,6 @@ void text_fold(const char *text, size_t indent, size_t limit, FILE *out)
 	}
 }
 
-json_t *text_ascii_json(const char *s)
-{
-	json_t *value = json_string(s);
-	char *ascii;
-
-	if (value)
-		return value;
-	ascii = strdup(s);
-	if (!ascii)
-		return NULL;
-	for (char *p = ascii; *p; p++)
-		if ((unsigned char)*p >= 0x80)
-			*p = '?';
-	value = json_string(ascii);
-	free(ascii);
-	return value;
-}
-
 void text_duration(uint64_t seconds, char out[static TEXT_DURATION_MAX])
 {
 	static const struct {

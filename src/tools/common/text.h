@@ -9,7 +9,6 @@
 #ifndef DHT_TOOLS_TEXT_H
 #define DHT_TOOLS_TEXT_H
 
-#include <jansson.h>
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -26,10 +25,6 @@ size_t text_width(const char *s);
 /* Prints text from column indent on. Where a word would pass column limit, it goes on in a new
  * line, with the same indent. */
 void text_fold(const char *text, size_t indent, size_t limit, FILE *out);
-
-/* Returns a new JSON string, or NULL when out of memory. If s is not UTF-8, every byte that is not
- * ASCII becomes a '?'; sys/text_json.h would keep the valid characters. */
-json_t *text_ascii_json(const char *s);
 
 /* In the two largest units: "2d 3h", "29m 58s", "12s". */
 void text_duration(uint64_t seconds, char out[static TEXT_DURATION_MAX]);

@@ -7,8 +7,8 @@
 #include <sys/random.h>
 
 #include "base/exitcode.h"
+#include "sys/text_json.h"
 #include "tools/common/cells.h"
-#include "tools/common/text.h"
 #include "tools/dht/commands.h"
 #include "tools/dht/connect.h"
 #include "tools/dht/load.h"
@@ -225,7 +225,7 @@ static int show_bench(const struct bench *b, const struct load *all)
 		json_array_append_new(
 			results, operation_json("put", &all->latency_ns[LOAD_PUT], all->run_ns));
 	return render_rows(&s->console, columns, "results",
-		json_pack("{s:o, s:I, s:I, s:I, s:I, s:o}", "server", text_ascii_json(trip.server),
+		json_pack("{s:o, s:I, s:I, s:I, s:I, s:o}", "server", text_json(trip.server),
 			"connections", (json_int_t)b->args.connections, "depth",
 			(json_int_t)b->args.depth, "durationMilliseconds",
 			(json_int_t)(all->run_ns / 1000000), "errors", (json_int_t)all->errors,

@@ -3,8 +3,8 @@
 #include <string.h>
 
 #include "base/exitcode.h"
+#include "sys/text_json.h"
 #include "tools/common/secret.h"
-#include "tools/common/text.h"
 #include "tools/common/waiting.h"
 #include "tools/dht/commands.h"
 #include "tools/dht/connect.h"
@@ -56,7 +56,7 @@ static int stop(struct session *s, const char *password, uint32_t wait_ms)
 		return connect_fault(s, err);
 	dht_last_trip(s->dht, &trip);
 	return render_sheet(&s->console, columns,
-		json_pack("{s:o, s:b}", "server", text_ascii_json(trip.server), "stopped", true),
+		json_pack("{s:o, s:b}", "server", text_json(trip.server), "stopped", true),
 		EXIT_DONE);
 }
 

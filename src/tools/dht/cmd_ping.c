@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /* dht ping: checks whether a server answers. */
 #include "base/exitcode.h"
+#include "sys/text_json.h"
 #include "tools/common/cells.h"
-#include "tools/common/text.h"
 #include "tools/common/waiting.h"
 #include "tools/dht/commands.h"
 #include "tools/dht/connect.h"
@@ -40,16 +40,16 @@ static int ping_run(const struct invocation *v)
 	if (err)
 		return connect_fault(s, err);
 	dht_last_trip(s->dht, &trip);
-	answer = json_pack("{s:o, s:I, s:I}", "server", text_ascii_json(trip.server),
+	answer = json_pack("{s:o, s:I, s:I}", "server", text_json(trip.server),
 		"roundTripMicroseconds", (json_int_t)trip.round_trip_us, "tries",
 		(json_int_t)trip.tries);
 	/* With --base the reply has none of these fields: it only shows that a server is there. */
 	if (!s->flags.base)
-		json_object_update_new(answer,
-			json_pack("{s:o, s:I, s:I, s:I}", "name", text_ascii_json(info.name),
-				"members", (json_int_t)info.members, "uptimeSeconds",
-				(json_int_t)info.uptime_s, "protocolVersion",
-				(json_int_t)info.protocol_version));
+		json_object_update_new(
+			answer, json_pack("{s:o, s:I, s:I, s:I}", "name", text_json(info.name),
+					"members", (json_int_t)info.members, "uptimeSeconds",
+					(json_int_t)info.uptime_s, "protocolVersion",
+					(json_int_t)info.protocol_version));
 	return render_sheet(&s->console, columns, answer, EXIT_DONE);
 }
 

@@ -7,8 +7,8 @@
 
 #include "base/exitcode.h"
 #include "sys/clock.h"
+#include "sys/text_json.h"
 #include "tools/common/interrupt.h"
-#include "tools/common/text.h"
 
 const char *const admin_outputs[] = {"table", "json", NULL};
 
@@ -150,7 +150,7 @@ int admin_ask_about_peer(const struct invocation *v, const char *method, admin_s
 	if (take_one(v, "address") != 0)
 		return EXIT_USAGE;
 	int status = admin_ask_and_show(
-		v, method, json_pack("{s:o}", "address", text_ascii_json(address)), show);
+		v, method, json_pack("{s:o}", "address", text_json(address)), show);
 	return admin_value_status(v->context, status, address, "the address of a server",
 		"give IP, IPV4:PORT or [IPV6]:PORT");
 }

@@ -8,8 +8,8 @@
 #include "base/clusterkey.h"
 #include "base/exitcode.h"
 #include "base/hex.h"
+#include "sys/text_json.h"
 #include "tools/common/secret.h"
-#include "tools/common/text.h"
 #include "tools/common/waiting.h"
 #include "tools/dhtctl/admin.h"
 #include "tools/dhtctl/commands.h"
@@ -169,8 +169,7 @@ static int save_keys(struct admin *a, const char *name)
 		return a->console.fault.status;
 	if (!console_json(&a->console))
 		console_line(&a->console, "the keys in use are in %s", file);
-	return render_document(
-		&a->console, json_pack("{s:o}", "file", text_ascii_json(file)), EXIT_DONE);
+	return render_document(&a->console, json_pack("{s:o}", "file", text_json(file)), EXIT_DONE);
 }
 
 static int keys_run(const struct invocation *v)

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /* dhtctl monitor: shows the server's log as it is written, also lines that its level keeps out of
  * the journal. */
-#include "tools/common/text.h"
+#include "sys/text_json.h"
 #include "tools/common/waiting.h"
 #include "tools/dhtctl/admin.h"
 #include "tools/dhtctl/commands.h"
@@ -39,7 +39,7 @@ static int show_entry(struct admin *a, const json_t *item)
 
 static int follow(struct admin *a, const struct monitor_args *given)
 {
-	json_t *level = given->level ? text_ascii_json(given->level) : NULL;
+	json_t *level = given->level ? text_json(given->level) : NULL;
 	json_t *parameters = level ? json_pack("{s:o}", "level", level) : NULL, *item;
 	struct fault *f = &a->console.fault;
 	int status = varlink_start(&a->varlink, CONTROL "Monitor", parameters, f);

@@ -8,7 +8,7 @@
 
 #include "base/exitcode.h"
 #include "client/dht.h"
-#include "tools/common/text.h"
+#include "sys/text_json.h"
 #include "tools/dhtctl/admin.h"
 #include "tools/dhtctl/commands.h"
 #include "tools/dhtctl/report.h"
@@ -65,8 +65,8 @@ struct making {
 
 static void add_missing(struct making *m, const char *name, const char *reason)
 {
-	json_array_append_new(m->missing,
-		json_pack("{s:s, s:o}", "name", name, "reason", text_ascii_json(reason)));
+	json_array_append_new(
+		m->missing, json_pack("{s:s, s:o}", "name", name, "reason", text_json(reason)));
 }
 
 /* Calls a method and adds its reply to the report. A failed call is listed as missing, and is not
@@ -193,7 +193,7 @@ static int show_report(struct making *m)
 	if (strcmp(m->report.file, "-") == 0)
 		return status; /* standard output has the archive */
 	return render_document(c,
-		json_pack("{s:o, s:O, s:O}", "file", text_ascii_json(m->report.file), "contents",
+		json_pack("{s:o, s:O, s:O}", "file", text_json(m->report.file), "contents",
 			m->contents, "missing", m->missing),
 		status);
 }

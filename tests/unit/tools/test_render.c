@@ -193,7 +193,7 @@ static void names_may_have_any_bytes(void **state)
 {
 	(void)state;
 	assert_shown(OUTPUT_PLAIN, show_bytes, 0, "a\xff\xc3\xa9?\033\n");
-	assert_shown(OUTPUT_JSON, show_bytes, 0, "{\"name\":\"a???\\n\\u001B\"}\n");
+	assert_shown(OUTPUT_JSON, show_bytes, 0, "{\"name\":\"a?\xc3\xa9\\n\\u001B\"}\n");
 }
 
 static int show_no_document(struct console *c)
