@@ -74,7 +74,7 @@ static void wrong_keys_are_named(void **state)
 		"dhtctl: wrong key: 192.0.2.1 encrypts with key 3f, which this server does not "
 		"have (2 datagrams, the last 400 ms ago)\n"
 		"dhtctl: wrong key: 192.0.2.2 encrypts with a different key than this server's a1 "
-	        "(1 "
+		"(1 "
 		"datagram, the last 2.5 s ago)\n"
 		"dhtctl: wrong key: 192.0.2.3 sends unencrypted, but this server has a key (1 "
 		"datagram, the last 0 ms ago)\n"
