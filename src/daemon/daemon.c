@@ -30,13 +30,13 @@
 #include "sys/guard.h"
 #include "sys/notify.h"
 
-/* How often to check whether all records have been read back. */
+/* How often to poll whether all stored records have been loaded. */
 #define READING_US 5000
 
-/* How often to check whether the name in listen.address has a new address. */
+/* How often to check whether the interface or network in listen.address has a new IP address. */
 #define NAMED_US 500000
 
-/* Beside an enum exit_code: the program has to start again, to bind another address. */
+/* A result besides enum exit_code: the program must restart to bind another address. */
 #define START_AGAIN (-1)
 
 static void say_ready(const struct daemon *d)
@@ -60,10 +60,10 @@ static void say_ready(const struct daemon *d)
 	notify_state("READY=1");
 }
 
-/* When the records are on the disk, the next start finds them there, so this server hands nothing
- * over. When the disk does not have them, the other members get copies first, because some records
- * may exist nowhere else. They also get copies when a drain is not done yet. During a restart
- * systemd keeps the sockets, and the other members are told to wait. */
+/* If the records are on disk, the next start finds them, so this server hands nothing over. If they
+ * are not, it first copies them to the other members, because some may exist nowhere else. It does
+ * the same if a drain is unfinished. During a restart systemd keeps the sockets, and the other
+ * members are told to wait. */
 static void prepare_stop(struct daemon *d)
 {
 	d->stop_us = clock_now().mono_us;
@@ -79,8 +79,8 @@ static void prepare_stop(struct daemon *d)
 		daemon_leave(d);
 }
 
-/* Until all records are read back the server is not 'ready', but it answers requests and the
- * control socket. */
+/* A timer that reports 'ready' once all records are loaded. The server already answers requests and
+ * the control socket before that. */
 static int on_reading(sd_event_source *s, uint64_t now_us, void *owner)
 {
 	if (daemon_has_records(owner)) {
@@ -92,8 +92,8 @@ static int on_reading(sd_event_source *s, uint64_t now_us, void *owner)
 	return err < 0 ? err : sd_event_source_set_enabled(s, SD_EVENT_ONESHOT);
 }
 
-/* The server's identity and its sockets depend on its address, so a new address needs a new
- * start. */
+/* A timer that restarts the server when its IP address has changed, because its identity and its
+ * sockets depend on the address. */
 static int on_named(sd_event_source *s, uint64_t now_us, void *owner)
 {
 	struct daemon *d = owner;
@@ -161,8 +161,8 @@ static int run_daemon(const struct cmdline *o, const struct conf *conf)
 	return result;
 }
 
-/* If a standard stream is closed, the next file that is opened gets its number, and log lines would
- * be written to a socket or an eventfd. */
+/* Opens /dev/null on any standard stream that is closed. Otherwise the next descriptor would get
+ * its number, and log lines would go to a socket or an eventfd. */
 static void hold_standard_files(void)
 {
 	int fd;
@@ -182,7 +182,8 @@ static int print(const struct conf *conf)
 	return EXIT_FAILED;
 }
 
-/* This is only a warning, because the address may appear before the next start. */
+/* Warns about configured addresses that this machine lacks. That is no error, because they may
+ * appear before the next start. */
 static void say_missing(const struct conf *conf)
 {
 	char missing[HEALTH_FAULT_MAX];
@@ -211,8 +212,8 @@ static int act(const struct cmdline *o, struct conf *conf)
 	return result;
 }
 
-/* Root can read files that the user of dht.service cannot. For another file than the default one,
- * nobody knows which user will run the server. */
+/* When root runs --check, verifies that the user of dht.service can read the files too. This
+ * applies only to the default file: for any other, the server's user is unknown. */
 static int check_reader(const struct cmdline *o, const struct conf *conf, struct faults *f)
 {
 	if (o->file || geteuid() != 0)
@@ -220,7 +221,7 @@ static int check_reader(const struct cmdline *o, const struct conf *conf, struct
 	return conf_check_reader(conf, CONF_SERVICE_USER, f);
 }
 
-/* Checks what a start needs besides a valid configuration. */
+/* For --check: verifies that the groups exist and that the service can read the files. */
 static int check_around(const struct cmdline *o, const struct conf *conf, struct faults *f)
 {
 	if (o->action != CMDLINE_CHECK)
@@ -255,9 +256,9 @@ static int print_text(const char *text)
 	return fputs(text, stdout) < 0 || fflush(stdout) != 0 ? EXIT_FAILED : EXIT_DONE;
 }
 
-/* systemd keeps our sockets, and only systemd can hand them to the next start: exit, and it starts
- * us again. Other programs that set $NOTIFY_SOCKET, such as podman, keep no sockets and may not
- * restart a container that has ended. */
+/* Under systemd, exits so that systemd restarts us, because only it can pass the stored sockets to
+ * the next process. Otherwise re-executes the program. Other supervisors that set $NOTIFY_SOCKET,
+ * such as podman, store no sockets and may not restart a container that exits. */
 static int start_again(char **argv)
 {
 	if (getenv("NOTIFY_SOCKET") && getenv("SYSTEMD_EXEC_PID"))

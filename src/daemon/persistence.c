@@ -15,13 +15,13 @@
 #include "daemon/persistence.h"
 #include "daemon/store/now.h"
 
-/* A stop may take 5 s. The records have to be written within STOP_MS of its beginning; writing gets
- * at least STOP_LEAST_MS. */
+/* A shutdown may take 5 s. The last write must finish within STOP_MS of the shutdown's start, but
+ * always gets at least STOP_LEAST_MS. */
 #define STOP_MS       4700
 #define STOP_LEAST_MS 500
 
-/* The folder that systemd has made for this unit comes before the default one, which all dhtd
- * share. Returns a copy; NULL when out of memory. */
+/* Returns a copy of the storage folder's path, or NULL if out of memory. Unless storage.path is
+ * set, systemd's StateDirectory= overrides the default, which all instances would share. */
 static char *folder_of(const struct conf *conf)
 {
 	const char *given = getenv("STATE_DIRECTORY");
@@ -31,15 +31,15 @@ static char *folder_of(const struct conf *conf)
 	return strndup(given, strcspn(given, ":"));
 }
 
-/* Whether the configuration or systemd asks for storage. If not, a missing folder is only noted:
- * somebody runs dhtd by hand, or a second one. */
+/* Whether the configuration or systemd explicitly asks for storage. If not, a missing folder is
+ * only logged, as this is probably a dhtd that was started by hand, or a second instance. */
 static bool is_asked_for(const struct conf *conf)
 {
 	return conf_is_written(conf, "storage.path") || conf_is_written(conf, "storage.mode") ||
 	       getenv("STATE_DIRECTORY");
 }
 
-/* Whether this process may use the folder, were it not mounted read-only. */
+/* Whether this process has permission to use the folder, ignoring a read-only mount. */
 static bool is_ours(const char *folder)
 {
 	return access(folder, R_OK | W_OK | X_OK) == 0 || errno == EROFS;
@@ -56,9 +56,9 @@ static bool is_default(const char *folder)
 	return same;
 }
 
-/* Whether the records in the folder are this server's. Nobody knows that for another configuration
- * file without storage.path: it may be that of an instance, to which systemd gives another folder,
- * or somebody runs a second dhtd by hand. */
+/* Whether the folder is known to belong to this server. It is not known for a non-default
+ * configuration file without storage.path: that may be an instance to which systemd gives another
+ * folder, or a second dhtd started by hand. */
 static bool is_own(const struct conf *conf)
 {
 	const char *file = conf->src.main_file;
@@ -69,7 +69,8 @@ static bool is_own(const struct conf *conf)
 
 /* ---- Checks for the next start ---- */
 
-/* False when there are records that the next start would set aside, as storage is off. */
+/* For storage.mode "off": warns and returns false if there is a state file, which the next start
+ * would set aside. */
 static bool check_off(const char *folder)
 {
 	char path[PATH_MAX];
@@ -90,8 +91,8 @@ bool daemon_check_storage(const struct conf *conf)
 
 	if (folder && conf->c.storage.mode == STORAGE_OFF)
 		good = check_off(folder);
-	/* A missing folder is no fault when nobody asked for it, or when it is the default one,
-	 * which systemd makes. */
+	/* A missing folder is no error if storage was not explicitly configured, or if it is the
+	 * default folder, which systemd creates. */
 	if (folder && conf->c.storage.mode != STORAGE_OFF &&
 		(is_ours(folder) || (is_asked_for(conf) && !is_default(folder))))
 		good = storage_check(folder, conf->c.cluster.name);
@@ -135,11 +136,11 @@ bool daemon_has_records(struct daemon *d)
 	return !d->storage || storage_is_read(d->storage);
 }
 
-/* When the disk hangs, the storage thread is stuck in a call that nobody can end, and still uses
- * this. The pointer keeps leak checkers quiet. */
+/* If the disk hangs, the storage thread is stuck in an uninterruptible call and still uses its
+ * struct, which is therefore leaked. This pointer keeps leak checkers quiet. */
 static struct storage *volatile left_behind;
 
-/* The rest of the time that a stop may take. */
+/* Returns how long the storage thread may still take to stop. */
 static uint64_t stop_ms(const struct daemon *d)
 {
 	uint64_t gone_ms = d->stop_us ? (clock_now().mono_us - d->stop_us) / 1000 : 0;
@@ -165,11 +166,11 @@ void daemon_stop_storage(struct daemon *d)
 	d->storage = d->members_storage = NULL;
 }
 
-/* Members that are in the list may be out of reach. */
+/* How long to wait for more members' clocks, since some known members may be unreachable. */
 #define CLOCKS_WAIT_MS 2000
 
-/* The clock that is least ahead counts. So one that is wrongly ahead costs at most the copies of
- * one other server. */
+/* Uses the smallest lead among the other members' clocks. So a member whose clock is wrongly ahead
+ * can make at most one other server expire its copies too early. */
 bool daemon_compare_clocks(struct daemon *d)
 {
 	const struct census *c = &d->census;

@@ -28,8 +28,8 @@
 #include "daemon/store/now.h"
 #include "sys/notify.h"
 
-/* Puts the live settings of next to use, and frees those that they replace. Takes ownership of
- * next. */
+/* Applies those settings of next that can change without a restart, and frees the old values. Takes
+ * ownership of next. */
 static int apply(struct daemon *d, struct conf *next, struct faults *f)
 {
 	struct policy *policy = malloc(sizeof(*policy));
@@ -51,8 +51,8 @@ static int apply(struct daemon *d, struct conf *next, struct faults *f)
 	exit_auth_set_password(d->exit_auth, d->conf.password);
 	daemon_configure_cluster(d);
 	daemon_configure_storage(d);
-	/* The cluster's thread is done with the old policy, as daemon_configure_cluster() has held
-	 * its lock. */
+	/* Wait until no worker uses the old policy. The cluster thread no longer does, because
+	 * daemon_configure_cluster() has taken its lock. */
 	workers_await(d->worker_heartbeats, d->worker_count);
 	free(d->policy);
 	d->policy = policy;
@@ -153,7 +153,8 @@ static void warn(struct reading *r, const char *setting, const char *text)
 	add_warning(r, json_sprintf("%s: %s", setting, text));
 }
 
-/* A hash with a typing error blocks nothing, so a line in the log is not enough. */
+/* Puts warnings about bad lines in the hash lists into the reply too. A mistyped hash blocks
+ * nothing, so a line in the log is not enough. */
 static void warn_of_lists(struct reading *r)
 {
 	static const char *const settings[] = {"records.blocked_file:", "records.allowed_file:"};
@@ -164,7 +165,8 @@ static void warn_of_lists(struct reading *r)
 				add_warning(r, json_string(r->faults.notes[i]));
 }
 
-/* Look at once: members that the new keys cut off still count as alive for some seconds. */
+/* Warns about members that the new keys cut off. This must run at once, while those members still
+ * count as alive. */
 static void warn_of_keys(struct daemon *d, const struct seal_keys *keys, struct reading *r)
 {
 	char texts[KEYRING_WARNINGS][KEYRING_WARNING_MAX];
@@ -192,8 +194,8 @@ static void warn_of_memory(const struct daemon *d, const struct conf *conf, stru
 			"as fit into the new limit plus one eighth. " KEEP);
 }
 
-/* These settings seem to be about something else, but changing them makes the next start lose
- * stored records. */
+/* Warns about settings whose change makes the next start lose stored records, which their names do
+ * not suggest. */
 static void warn_of_records(const struct daemon *d, struct reading *r)
 {
 	static const struct {
@@ -277,7 +279,7 @@ static void warn_of_seeds(struct reading *r, const char *fault)
 		warn(r, setting, fault + prefix);
 }
 
-/* conf: the configuration that is read, whether or not it is in use already. */
+/* conf is the newly read configuration; it may or may not have been applied. */
 static void warn_of_all(struct daemon *d, const struct conf *conf, struct reading *r,
 	const char *missing, const char *unknown)
 {

@@ -11,18 +11,20 @@
 #include "sys/clock.h"
 #include "sys/number_json.h"
 
-/* At a time. The other places for questions are left to the control socket. */
+/* The most HTTP lookups at a time. The other explain slots are left for the control socket. */
 #define QUESTIONS (EXPLAIN_MAX / 2)
 
-/* How often to look whether answers have come. */
+/* How often to poll for replies. */
 #define LOOK_US UINT64_C(10000)
 
-/* Longer than a lookup that has to begin anew once (2.3 s), and than Explain (1 s). */
+/* The timeout of an HTTP lookup. It exceeds both a lookup that restarts once (2.3 s) and an Explain
+ * (1 s). */
 #define PATIENCE_MS 2500
 
-/* A request about a hash, in a cluster, that waits for answers of this server and of others. */
+/* An HTTP request for a hash that is waiting for replies from this server and from other
+ * members. */
 struct hash_question {
-	struct http_request *request; /* NULL: this place is free */
+	struct http_request *request; /* NULL: this slot is free */
 	uint64_t end_ms;
 	struct control_stream explain;
 	struct self_lookup lookup;
@@ -30,14 +32,14 @@ struct hash_question {
 };
 
 struct hash_questions {
-	sd_event_source *timer; /* runs while there are any */
+	sd_event_source *timer; /* runs while any slot is in use */
 	struct hash_question all[QUESTIONS];
 };
 
 /* ---- Answers ---- */
 
-/* Both are replies of the control socket's methods, which this takes ownership of. explained: NULL
- * in no cluster, or when it is not known. */
+/* Sends the response. found and explained are the results of the methods Lookup and Explain, and
+ * this takes ownership of both. explained is NULL without a cluster, or if it timed out. */
 static void answer_found(
 	struct http_request *r, json_t *found, json_t *explained, uint64_t leechers)
 {
@@ -53,7 +55,7 @@ static void answer_found(
 	web_json(r, control_whole(found, err));
 }
 
-/* The most leechers that an owner knows. */
+/* Returns the largest number of leechers that any owner of the hash reports. */
 static uint64_t leechers_of(const json_t *explained)
 {
 	const json_t *replicas = json_object_get(explained, "replicas");
@@ -78,7 +80,7 @@ static uint64_t own_leechers(const struct daemon *d, struct span hash)
 	return swarm.leechers;
 }
 
-/* Frees the place. Its request has an answer. */
+/* Frees the slot, after its request has been answered. */
 static void end_question(struct hash_question *q)
 {
 	q->explain.done(q->explain.state);
@@ -88,7 +90,7 @@ static void end_question(struct hash_question *q)
 	*q = (struct hash_question){.request = NULL};
 }
 
-/* Answers the request if everything is known, or its time is over. */
+/* Polls for replies, and answers the request once both have arrived or it has timed out. */
 static void look(struct hash_question *q, uint64_t now_ms)
 {
 	bool last;
@@ -127,7 +129,7 @@ static int on_look(sd_event_source *s, uint64_t usec, void *owner)
 	return err < 0 ? err : sd_event_source_set_enabled(s, SD_EVENT_ONESHOT);
 }
 
-/* ---- Questions ---- */
+/* ---- Requests ---- */
 
 static struct hash_question *free_place(struct hash_questions *all)
 {
@@ -146,7 +148,8 @@ static int start_timer(struct daemon *d, struct hash_questions *all)
 	return err < 0 ? err : sd_event_source_set_enabled(all->timer, SD_EVENT_ONESHOT);
 }
 
-/* Asks this server and the others. NULL, or what the client is told if that is not possible now. */
+/* Starts the lookup at this server and at the others. Returns NULL, or an error text for the
+ * client. */
 static const char *ask(struct daemon *d, struct http_request *r, const struct control_call *call,
 	struct span hash, uint32_t cursor)
 {

@@ -9,7 +9,8 @@
 #include "daemon/conf/cluster_keys.h"
 #include "daemon/conf/conf.h"
 
-/* The first key has to be the same, as it encrypts. The order of the others means nothing. */
+/* Compares two sets of keys. The first key must match, because it is the one that encrypts. The
+ * order of the others does not matter. */
 static bool same_keys(const struct seal_keys *a, const struct seal_keys *b)
 {
 	if (a->count != b->count || sodium_memcmp(a->key[0].key, b->key[0].key, SEAL_KEY_LEN) != 0)

@@ -26,7 +26,7 @@ static bool member_seals(const struct member_info *m, uint8_t id)
 	return m->profile.key_count > 0 && m->profile.key_ids[0] == id;
 }
 
-/* The key's index, or SEAL_KEYS_MAX. */
+/* Returns the key's index, or SEAL_KEYS_MAX if it is absent. */
 static size_t index_of_key(const struct seal_keys *keys, uint8_t id)
 {
 	for (size_t i = 0; i < keys->count; i++)
@@ -35,8 +35,8 @@ static size_t index_of_key(const struct seal_keys *keys, uint8_t id)
 	return SEAL_KEYS_MAX;
 }
 
-/* The first live member that does not have the key; with seals, the first that encrypts with it.
- * NULL: none. *more: how many others there are. */
+/* Returns the first live member that lacks the key or, if seals is true, that encrypts with it.
+ * Returns NULL if there is none. *more is set to the number of further such members. */
 static const struct member_info *find_member(
 	const struct census *c, uint8_t id, bool seals, size_t *more)
 {
@@ -64,7 +64,7 @@ static struct control_answer not_found(uint8_t id)
 		CONTROL_NOT_FOUND, "dhtctl keys lists them", "this server has no key %02x", id);
 }
 
-/* "the key 3f: 192.0.2.7:8471 does not have it (and 2 more)" */
+/* Builds a refusal such as "the key 3f: 192.0.2.7:8471 does not have it (and 2 more)". */
 static struct control_answer refuse_for(
 	const char *hint, uint8_t id, const struct member_info *m, size_t more, const char *what)
 {
@@ -142,7 +142,7 @@ struct control_answer keyring_remove(struct seal_keys *keys, uint8_t id, const s
 	return done;
 }
 
-/* ---- What a file changes ---- */
+/* ---- Warnings for a reloaded key file ---- */
 
 #define NAMED_MAX 3
 #define NAMES_MAX (NAMED_MAX * ADDR_TEXT_MAX + 40)
@@ -152,14 +152,16 @@ static bool cannot_hear(const struct seal_keys *keys, const struct member_info *
 	return m->profile.key_count > 0 && !member_has(m, keys->key[0].id);
 }
 
-/* Members without the first key are left out. cannot_hear() names them already. */
+/* Whether the member encrypts with a key that this server lacks. Members that cannot_hear() already
+ * reports are excluded. */
 static bool is_not_heard(const struct seal_keys *keys, const struct member_info *m)
 {
 	return m->profile.key_count > 0 && !cannot_hear(keys, m) &&
 	       index_of_key(keys, m->profile.key_ids[0]) >= keys->count;
 }
 
-/* "192.0.2.7:8471, 192.0.2.8:8471 (and 2 more)", of members that are alive; "": none. */
+/* Lists the live members that match is_one, as in "192.0.2.7:8471, 192.0.2.8:8471 (and 2 more)".
+ * Writes "" if none does. */
 static void name_members(const struct seal_keys *keys, const struct census *c,
 	bool (*is_one)(const struct seal_keys *keys, const struct member_info *m),
 	char out[static NAMES_MAX])
@@ -202,7 +204,7 @@ size_t keyring_warn(const struct seal_keys *keys, const struct census *c,
 
 /* ---- JSON ---- */
 
-/* Counts the live members, including this server. */
+/* Describes a key: how many live members, including this server, have it and encrypt with it. */
 static json_t *key_json(const struct seal_keys *keys, const struct census *c, uint8_t id)
 {
 	size_t at = index_of_key(keys, id);
