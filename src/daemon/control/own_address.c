@@ -9,8 +9,8 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-/* The systemd unit forbids netlink, which lists addresses, so this tries to bind a socket. Where
- * net.ipv4.ip_nonlocal_bind lets any address be bound, connecting from a foreign address fails
+/* Tests the address by binding a socket, because the systemd unit forbids netlink. If
+ * net.ipv4.ip_nonlocal_bind lets any address be bound, connect() from a foreign address fails
  * instead. */
 bool own_address_is_here(const struct ip *ip)
 {
@@ -25,7 +25,7 @@ bool own_address_is_here(const struct ip *ip)
 	int err = bind(fd, (const struct sockaddr *)&ss, len) == 0 ? 0 : errno;
 	at.port = 9; /* any port */
 	len = addr_to_sockaddr(&at, v4, &ss);
-	/* To connect a UDP socket sends nothing. */
+	/* connect() on a UDP socket sends nothing. */
 	if (err == 0 && v4 && connect(fd, (const struct sockaddr *)&ss, len) != 0)
 		err = errno == EINVAL ? EADDRNOTAVAIL : 0;
 	close(fd);
@@ -64,8 +64,8 @@ static void note_if_missing(struct missing *m, const struct named_address *a, co
 	m->setting = setting;
 }
 
-/* Somebody who sets up a cluster may forget to change listen.address, and the system does not send
- * from loopback to other machines. */
+/* Detects a common mistake when setting up a cluster: listen.address is still loopback, from which
+ * the seeds on other machines cannot be reached. */
 static void look_at_loopback(const struct conf *conf, char told[static HEALTH_FAULT_MAX])
 {
 	const struct server_list *seeds = &conf->c.cluster.seeds;

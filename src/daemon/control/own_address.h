@@ -19,13 +19,13 @@
  * cannot say. */
 bool own_address_is_here(const struct ip *ip);
 
-/* Names the addresses in listen.address, listen.client_addresses and metrics.listen that are
- * missing, as many as there is room for, and what to do. If none is missing, says whether the
- * seeds can't be reached from listen.address. "": all is well. */
+/* Writes which addresses of listen.address, listen.client_addresses and metrics.listen are missing
+ * (as many as fit), and what to do. If none is missing, writes whether the seeds are unreachable
+ * from listen.address. Writes "" if all is well. */
 void own_address_trouble(const struct conf *conf, char told[static HEALTH_FAULT_MAX]);
 
-/* Whether the name now stands for an address of this machine, while the address that was read
- * earlier is not here. */
+/* Whether the configured interface or network now has a different address, and the machine no
+ * longer has the old one. */
 bool own_address_has_moved(const struct named_address *a);
 
 #endif
