@@ -507,7 +507,7 @@ class Cli(lab.FolderTest):
         self.assertEqual(lab.dht(*where, "00").returncode, 0)
         self.assertIn(f"the hash is not stored: the server is full: {limits}",
                       lab.dht(*where, "01").stderr)
-        self.assertIn(f"2 of 2 hashes are not stored: 2 full: {limits}",
+        self.assertIn(f"2 of 2 hashes are not stored (2 full): {limits}",
                       lab.dht(*where, "01", "02").stderr)
 
     def test_answers_that_are_none(self):

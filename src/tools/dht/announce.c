@@ -454,7 +454,7 @@ static void note_missing(const struct announce *a, const struct session *s, size
 	else if (count == 1)
 		console_note(&s->console, "the hash is not %s: %s: %s", done, o->cause, o->cure);
 	else if (o)
-		console_note(&s->console, "%zu of %zu hashes are not %s: %zu %s: %s", missing,
+		console_note(&s->console, "%zu of %zu hashes are not %s (%zu %s): %s", missing,
 			count, done, count_of(&a->tally, o->status), o->name, o->cure);
 	else
 		console_note(&s->console, "%zu of %zu hashes are not %s", missing, count, done);

@@ -20,7 +20,7 @@
 #define PLAIN          "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789/._-+@:,"
 
 const struct opt setup_options[] = {
-	{"share", 0, OPT_TEXTS, "FOLDER", "share FOLDER with the cluster's network",
+	{"share", 0, OPT_TEXTS, "FOLDER", "let all machines in the cluster's subnet read FOLDER",
 		offsetof(struct setup_args, share), 0, 0, NULL},
 	{"force", 0, OPT_FLAG, NULL, "replace conflicting settings",
 		offsetof(struct setup_args, force), 0, 0, NULL},
