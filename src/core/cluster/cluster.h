@@ -38,8 +38,8 @@ struct cluster_conf {
 };
 
 struct cluster_status {
-	uint16_t members; /* alive, with this server */
-	uint16_t known;   /* members that have not left, with the dead ones */
+	uint16_t members; /* members that are alive, including this server */
+	uint16_t known;   /* members that have not left, including dead ones */
 	bool settled, leaving;
 	struct repair_progress repair;
 };
@@ -55,8 +55,9 @@ void cluster_free(struct cluster *c);
 
 void cluster_configure(struct cluster *c, const struct cluster_conf *conf);
 
-/* Handles a datagram from the keep-alive plane, or from this thread's own socket on the peer plane.
- * bytes are decrypted in place. out must have room for CLUSTER_OUT_MAX. */
+/* Handles a datagram that arrived at the keep-alive port, or at the socket from which this thread
+ * sends its requests. Decrypts `bytes` in place. out must have room for CLUSTER_OUT_MAX
+ * datagrams. */
 void cluster_input(struct cluster *c, const struct now *now, enum msg_plane plane,
 	const struct flow *flow, uint8_t *bytes, size_t len, struct outbox *out);
 
@@ -90,8 +91,8 @@ struct cluster_status cluster_status(struct cluster *c);
  * records. false cancels the drain. */
 void cluster_set_leaving(struct cluster *c, bool leaving);
 
-/* Hands over the records like a drain, for a server that stops and does not have them on its disk.
- * The server keeps its copies, and stays a member. */
+/* Hands this server's records over to others, as a drain does. It is for a server that stops and
+ * does not have them on its disk. The server keeps its copies, and stays a member. */
 void cluster_hand_over(struct cluster *c);
 
 /* Whether the drain is done: the other owners have all of this server's records. */

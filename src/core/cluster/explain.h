@@ -32,8 +32,8 @@
 #define EXPLAIN_AGAIN_US UINT64_C(200000)
 #define EXPLAIN_PAGE     16 /* providers that each server is asked for */
 
-/* The most servers in a result: the partition's row, plus this server if it is not in the row but
- * still has records of the partition. */
+/* The most servers in a result: the partition's owners and runners-up, plus this server if it is
+ * none of these but still has records of the partition. */
 #define EXPLAIN_REPLICAS (RING_ROW_MAX + 1)
 
 struct explain;

@@ -34,7 +34,8 @@
 struct report {
 	uint64_t records;
 	uint64_t requests, announces, scrapes; /* per 1000 seconds */
-	struct swarms swarms;                  /* counted over its share of the partitions */
+	/* counted only over the partitions of survey_share() */
+	struct swarms swarms;
 };
 
 struct survey;
@@ -52,8 +53,8 @@ void survey_ask(struct survey *s, bool swarms);
 /* Whether another member wants this server to count its torrents. */
 bool survey_wants_swarms(const struct survey *s, const struct now *now);
 
-/* The last report of the member at slot. NULL when there is none, or it no longer counts: the
- * member is down, has restarted, or does not answer. */
+/* Returns the last report of the member with the index `slot`. Returns NULL if there is none, or if
+ * the member is down, has restarted since, or does not answer. */
 const struct report *survey_of(const struct survey *s, const struct view *v, uint16_t slot);
 
 /* Computes the partitions whose torrents this server counts. */

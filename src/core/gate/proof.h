@@ -34,7 +34,7 @@
 /* A master key, with the secrets of two epochs. */
 struct token {
 	uint8_t master[TOKEN_KEY_LEN];
-	uint64_t epoch[2]; /* of secret[i]; UINT64_MAX: none yet */
+	uint64_t epoch[2]; /* the epoch of secret[i]; UINT64_MAX: none yet */
 	uint8_t secret[2][16];
 };
 
@@ -71,11 +71,11 @@ void proof_change(
 
 void proof_tokens_init(struct proof_tokens *t, struct proof_secrets *s);
 
-/* Copies the keys again if they have changed. */
+/* Updates a lane's copy t from the shared keys s, if these have changed. */
 void proof_renew(struct proof_tokens *t, struct proof_secrets *s);
 
-/* Whether the previous master key is still accepted. It is for life_s after a rotation, so a stolen
- * key is useless after that. */
+/* Whether the previous master key is still accepted. It stays valid for life_s seconds after a
+ * rotation, so a stolen key is useless after that. */
 bool proof_former_counts(const struct proof_tokens *t, const struct now *now, uint32_t life_s);
 
 void proof_make(struct proof_tokens *t, struct proof_secrets *s, const struct ip *ip,

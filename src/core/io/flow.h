@@ -29,11 +29,11 @@ enum flow_socket {
 
 struct flow {
 	struct addr remote;
-	struct ip local; /* the address it was sent to, when the socket is bound to any */
+	struct ip local; /* our address that it came to, if the socket is bound to a wildcard */
 	uint32_t scope;  /* interface of a link-local remote, otherwise 0 */
 	uint32_t socket; /* which of the daemon's listeners, or enum flow_socket */
-	/* When the request was read, for the latency. Only the first datagram of a reply has it; 0:
-	 * not measured. */
+	/* When the request was read, for measuring the latency. It is set only for the first
+	 * datagram of a reply; 0: not measured. */
 	uint32_t came_us;
 	/* The request is the daemon's own liveness probe: clients.allow and clients.rate do not
 	 * apply, and a GET is counted only as a probe. */

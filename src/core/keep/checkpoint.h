@@ -65,7 +65,7 @@
 
 #define CHECKPOINT_ROUND_MS (UINT64_C(10) * 60 * 1000)
 
-/* How much earlier than the file's last write the wall clock may be at a start. */
+/* At a start, the wall clock may be this much behind the time of the file's last write. */
 #define CHECKPOINT_BACK_MS 5000
 
 struct checkpoint_op {
@@ -79,7 +79,7 @@ struct checkpoint_batch {
 	struct checkpoint_op ops[CHECKPOINT_OPS];
 };
 
-/* A moment, by the boot's clock and by the wall clock. */
+/* A point in time, by the clock that counts from the machine's boot and by the wall clock. */
 struct checkpoint_moment {
 	uint64_t boot_ms, wall_ms;
 	uint8_t boot[16]; /* identifies the boot; all zero: not known */
@@ -87,9 +87,9 @@ struct checkpoint_moment {
 
 struct checkpoint;
 
-/* Makes the lanes of s journal their changes. first: a lane also delays its reply to a change until
- * checkpoint_settled() reports that the change is durable (pending_acks.h). Borrows s. Returns NULL
- * if memory runs out. */
+/* Creates the checkpointer, and makes the lanes of s journal their changes. If `first` is set, a
+ * lane also delays its reply to a change until checkpoint_settled() reports that the change is
+ * durable (pending_acks.h). Borrows s. Returns NULL if memory runs out. */
 struct checkpoint *checkpoint_new(struct server *s, bool first);
 /* Stops the journaling. Call this before s is freed, and while no lane runs. */
 void checkpoint_free(struct checkpoint *cp);
@@ -112,8 +112,8 @@ bool checkpoint_is_pressed(const struct checkpoint *cp);
 /* Ends the batch. written: it was committed; otherwise none of it is on the disk. */
 void checkpoint_done(struct checkpoint *cp, bool written);
 
-/* With hurries set, as at a shutdown, batches contain only what the disk lacks. The journal is not
- * compacted. */
+/* While `hurries` is true, as at a shutdown, batches contain only what the disk lacks, and the
+ * journal is not compacted. */
 void checkpoint_hurry(struct checkpoint *cp, bool hurries);
 
 /* Call this when the file is new or was lost. Schedules the whole table for writing. */
@@ -132,26 +132,26 @@ void checkpoint_settled(struct checkpoint *cp);
 void checkpoint_give_up(struct checkpoint *cp);
 
 struct checkpoint_usage {
-	uint64_t snapshots, journal; /* pages */
+	uint64_t snapshots, journal; /* their sizes on the disk, in pages */
 	uint64_t waiting;            /* partitions that need a new snapshot */
 };
 
 struct checkpoint_usage checkpoint_usage(const struct checkpoint *cp);
 
-/* ---- Loading. Lanes may run meanwhile. If they ran before it, call checkpoint_catch_up() after
- * it.
- * ---- */
+/* Loading. Lanes may run meanwhile. If they have run before the load began, call
+ * checkpoint_catch_up() after the load. */
 
 /* The page numbers of a snapshot or of the journal: first … next - 1. */
 struct checkpoint_place {
 	uint64_t first, next;
 };
 
-/* Where pages were found. */
+/* The page numbers of the snapshots and of the journal, as found while reading a file. */
 struct checkpoint_found {
-	uint64_t snapshots, journals; /* pages */
+	uint64_t snapshots, journals; /* how many pages of each kind were found */
 	struct checkpoint_place journal, places[TABLE_PARTITIONS];
-	uint64_t since[TABLE_PARTITIONS]; /* the first journal page with a change of it; 0: none */
+	/* Per partition: the first journal page with one of its changes; 0: none. */
+	uint64_t since[TABLE_PARTITIONS];
 };
 
 /* The state of one loading thread. Zero it first, except for `found`. */
@@ -166,9 +166,10 @@ struct checkpoint_load {
 	struct table_filling filling;
 };
 
-/* Computes the file's current time from the clock record, the value of 'c' (empty if there is
- * none). Versions that this server makes from then on are newer than all that it has written.
- * Returns 0, DHT_EMALFORMED, or DHT_EINVAL if the wall clock has gone back. */
+/* Reads the file's clock record (the value of the key 'c'; empty if there is none), and sets the
+ * time base for the expiry times in the file. Versions that this server makes from then on are
+ * newer than all that it has written. Returns 0, DHT_EMALFORMED, or DHT_EINVAL if the wall clock
+ * has gone back. */
 int checkpoint_clock(struct checkpoint *cp, struct span value, const struct checkpoint_moment *at,
 	uint64_t now_ms);
 

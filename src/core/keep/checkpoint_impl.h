@@ -33,38 +33,40 @@ struct checkpoint {
 	uint32_t lanes; /* number of journals */
 
 	/* The state of the disk once the planned batch is written. */
-	uint64_t least, next;             /* the journal's pages are least … next - 1 */
-	uint64_t since[TABLE_PARTITIONS]; /* first journal page that its snapshot lacks; 0: none */
+	/* the journal has the page numbers from least to next - 1 */
+	uint64_t least, next;
+	/* Per partition: the first journal page with a change that its snapshot lacks; 0: none. */
+	uint64_t since[TABLE_PARTITIONS];
 	struct checkpoint_place places[TABLE_PARTITIONS];
-	uint64_t snapshots; /* pages */
+	uint64_t snapshots; /* total pages of all snapshots */
 	uint32_t oldest;    /* the partition that last needed the journal's oldest page */
 
-	uint64_t gone; /* journal pages below this number have handed-over records */
+	uint64_t gone; /* journal pages below this number must go: their records are obsolete */
 
 	bool hurries; /* no snapshot is written just to shorten the journal */
 	bool planned;
 	bool fresh;             /* the next batch must write the clock record */
-	bool timed;             /* the file that is read back has a clock */
+	bool timed;             /* the file that is being loaded has a clock record */
 	uint64_t time_ms;       /* the file's time minus the caller's clock */
-	bool aged;              /* loaded records get their versions moved back */
+	bool aged;              /* loaded versions are moved back: see checkpoint_aged() */
 	uint64_t booted_after;  /* the newest version from before the reboot; 0: none */
 	uint32_t expected;      /* hashes to expect in each partition while reading back */
 	uint64_t clock_ms;      /* when the clock record was last written */
-	uint64_t clock_wall_ms; /* the same by the wall clock */
+	uint64_t clock_wall_ms; /* when it was last written, by the wall clock */
 	uint64_t credit;    /* pages of snapshots that may be written just to shorten the journal */
 	uint64_t earned_ms; /* the time up to which credit was computed */
 	uint32_t round;     /* round-robin cursor over the partitions, for compaction */
-	uint32_t missed_at; /* the same for partitions that are marked as missed */
-	uint32_t small_at;  /* the same for partitions with small refreshes */
+	uint32_t missed_at; /* round-robin cursor over the partitions marked for rewriting */
+	uint32_t small_at;  /* round-robin cursor over those with unwritten small refreshes */
 	uint64_t small_ms;  /* when small_at was reached */
 	struct snapshot snapshot; /* may go on over several batches */
 	struct undo undo;
 	uint64_t *pushed; /* how far each journal was filled when the batch began */
-	uint64_t sampled_ms, came, changes_s; /* measure the change rate of the busiest journal */
-	uint64_t number; /* number of the batch, as on the tickets that lanes hold (pending_acks.h)
-	                  */
+	/* for measuring the change rate of the busiest journal */
+	uint64_t sampled_ms, came, changes_s;
+	uint64_t number; /* the batch's sequence number, which lanes wait for (pending_acks.h) */
 	uint64_t whole;  /* the last written batch that had all changes from before it began */
-	bool is_whole;   /* the present batch has them all */
+	bool is_whole;   /* the present batch has all changes from before it began */
 
 	struct checkpoint_batch batch;
 	size_t used; /* how much of `bytes` the batch uses */
@@ -97,7 +99,7 @@ static inline uint64_t checkpoint_aged(uint64_t version)
 struct checkpoint_clock {
 	uint64_t time_ms; /* the file's time at the moment given to checkpoint_read_clock() */
 	uint64_t newest;  /* no version in the file is newer */
-	uint64_t hashes;  /* hashes that the table had */
+	uint64_t hashes;  /* how many hashes the table had at the last write */
 	bool by_wall;     /* the machine has rebooted, so time_ms relies on the wall clock */
 };
 
@@ -105,7 +107,8 @@ struct checkpoint_clock {
 /* The length in an older format, without `newest` and `hashes`. */
 #define CHECKPOINT_CLOCK_OLD 48
 
-/* Reads the value of 'c'. DHT_EMALFORMED; DHT_EINVAL as for checkpoint_clock(). */
+/* Parses the clock record (the value of the key 'c'). Returns 0, DHT_EMALFORMED, or DHT_EINVAL if
+ * the wall clock has gone back. */
 int checkpoint_read_clock(
 	struct span value, const struct checkpoint_moment *at, struct checkpoint_clock *out);
 

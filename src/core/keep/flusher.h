@@ -34,8 +34,8 @@
 #define FLUSHER_LOOK_MS  250 /* the caller's polling interval during FLUSH_REST */
 
 enum flusher_step {
-	FLUSH_REST,    /* wait until flusher_until_us(), or until there is news */
-	FLUSH_OPEN,    /* open the file if needed; if it was unlinked, it is spent */
+	FLUSH_REST,    /* wait until flusher_until_us(), or until an input changes */
+	FLUSH_OPEN,    /* open the file if needed; an unlinked one is unusable */
 	FLUSH_RENEW,   /* begin a new, empty file */
 	FLUSH_WRITE,   /* write all of `batch`, or nothing */
 	FLUSH_TELL,    /* wake the lanes whose replies wait for the disk */
@@ -67,23 +67,23 @@ struct flusher {
 	enum flusher_step step;
 	const struct checkpoint_batch *batch;
 	bool more;    /* another batch is to follow */
-	bool last;    /* the round is the last one of a stop */
-	bool has_all; /* the last round has written everything */
+	bool last;    /* this is the final flush of a shutdown */
+	bool has_all; /* the most recent flush has written everything */
 	uint64_t begun_us, next_us;
 	uint64_t retry_us, members_us; /* when to try again what has failed; 0: nothing has */
 };
 
-/* Borrows cp. first: as in checkpoint_new(). */
+/* Borrows cp. first: replies wait until their change is on the disk. */
 void flusher_init(struct flusher *f, struct checkpoint *cp, bool first);
 
-/* Returns the next step, once the previous one is done. After FLUSH_END another last round may
- * follow. */
+/* Returns the next step, once the previous one is done. If it is called again after FLUSH_END,
+ * another final flush begins. */
 enum flusher_step flusher_next(struct flusher *f, const struct flusher_news *n);
 
 /* The present step has failed. To be called before flusher_next(). */
 void flusher_fail(struct flusher *f, uint64_t us);
 
-/* Returns when the next round begins, unless something triggers it earlier. */
+/* Returns when the next flush begins, unless something triggers it earlier. */
 uint64_t flusher_until_us(const struct flusher *f);
 
 #endif

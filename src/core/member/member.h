@@ -132,7 +132,8 @@ enum member_closed {
 /* A seed address at which there is no member. */
 struct member_seed {
 	struct addr id;
-	uint64_t silent_ms; /* since a member was last there, or since it became a seed */
+	/* time since a member last was at this address, or since it became a seed */
+	uint64_t silent_ms;
 };
 
 struct member_info {
@@ -149,7 +150,7 @@ struct member_info {
 	bool has_clock;          /* a reply has told us its wall clock */
 	uint32_t incarnation;
 	uint64_t start;
-	struct peer_profile profile; /* all zero: it has not sent one */
+	struct peer_profile profile; /* its weight, zone, ports etc.; all zero: not received yet */
 };
 
 /* Borrows seal and stats (those of the calling thread). has_seeds: seeds are configured, and
@@ -158,9 +159,9 @@ struct members *members_new(const struct member_conf *conf, struct seal *seal, s
 	uint64_t random, bool has_seeds, const struct now *now);
 void members_free(struct members *m);
 
-/* Restores the member list that an earlier run saved with members_memory(). Call this first, or
- * later if the disk is slow; members that are known by then are not changed. Data in any other
- * format is ignored. */
+/* Restores the member list that an earlier run saved with members_memory(). Call this right after
+ * members_new(), or later if the disk is slow; members that are known by then are not changed. Data
+ * in any other format is ignored. */
 void members_recall(struct members *m, struct span memory);
 
 /* Serializes the member list for the next run of this server. Returns the length in bytes. */
@@ -182,38 +183,39 @@ const struct member_conf *members_conf(const struct members *m);
  * seeds, which may accept one of the new keys. */
 void members_keys_changed(struct members *m);
 
-/* Sets the seed addresses. Each gets a join request (NEW) until a member is there: at once, and
- * then with a backoff of up to 30 s. Copies at most MEMBER_HINTS addresses, which may include this
- * server's own. If members_new() got has_seeds, the missing addresses count as one unmet seed until
- * the first call that has any. */
+/* Sets the seed addresses. Each gets a join request (NEW) until a member is found at it: at once,
+ * and then with a backoff of up to 30 s. Copies at most MEMBER_HINTS addresses, which may include
+ * this server's own. If members_new() was told that seeds are configured, this server behaves as if
+ * one seed had not replied yet, until the first call with n > 0. */
 void members_set_seeds(struct members *m, const struct addr *seeds, size_t n);
 
-/* Like members_set_seeds(), while the names of other seeds are still being resolved. Those count as
- * one unmet seed until members_set_seeds() is called. */
+/* Like members_set_seeds(), while the names of other seeds are still being resolved. Until
+ * members_set_seeds() is called, those count as one seed that has not replied yet. */
 void members_set_first_seeds(struct members *m, const struct addr *seeds, size_t n);
 
 /* Call this when the configuration has no seeds any more: stops waiting for their addresses. */
 void members_without_seeds(struct members *m);
 
-/* Handles one message of a packet from a proven sender. Returns false if it is not a membership
- * message (BEAT, GOSSIP, ASK_FOR, HEARD, SYNC, ROSTER or a base message). flow: where replies
- * go. */
+/* Handles one message of a packet whose sender has completed the handshake. Returns false if it is
+ * not a membership message (BEAT, GOSSIP, ASK_FOR, HEARD, SYNC, ROSTER, or one of the base
+ * protocol). flow: where replies go. */
 bool members_take(struct members *m, struct mail *mail, const struct flow *flow,
 	const struct packet *pkt, struct span message);
 
-/* Handles a base message that came without an envelope, as in clusters without keys. The caller has
- * decoded it for the plane that it came from. */
+/* Handles a message of the base protocol that came as a plain datagram, not in an envelope
+ * (seal.h), as in clusters without keys. The caller has decoded it according to the port at which
+ * it arrived. */
 void members_take_bare(
 	struct members *m, struct mail *mail, const struct flow *flow, const struct msg *msg);
 
-/* Does all work that is due. mail must have room for MEMBER_OUT datagrams. */
+/* Does all work that is due. The send batch `mail` must have room for MEMBER_OUT datagrams. */
 void members_tick(struct members *m, struct mail *mail);
 
 /* When members_tick() is next due, in mono_us. */
 uint64_t members_deadline(const struct members *m);
 
-/* A counter that changes whenever members_view() would return a different view. Updates the ring
- * first. */
+/* Returns a counter that changes whenever members_view() would return a different view. First
+ * recomputes the partitions' owners if members have changed. */
 uint64_t members_epoch(struct members *m);
 
 /* Whether members_epoch() may have changed since its last call. Much cheaper than calling it. */
@@ -227,13 +229,13 @@ struct view *members_view(struct members *m);
 void members_settle(struct members *m, bool settled);
 bool members_settled(const struct members *m);
 
-/* leaving: this server gives up all its partitions; false takes them back. The change is gossiped
- * with a new incarnation. for_good: an administrator drains the server, so that it has left the
- * cluster once it stops. */
+/* With `leaving` true, this server gives up all its partitions; with false, it takes them back. The
+ * change is gossiped with a new incarnation. for_good: an administrator drains the server, so that
+ * it counts as having left the cluster once it stops. */
 void members_set_leaving(struct members *m, bool leaving, bool for_good);
 
-/* Announces this server's shutdown (DECO) to the members that are up, as many as fit into mail.
- * Call it again while it returns true. */
+/* Announces this server's shutdown (DECO) to the members that are up, as far as the send batch
+ * `mail` has room. Call it again while it returns true. */
 bool members_part(struct members *m, struct mail *mail);
 
 /* Tells all members that this server will be back in a moment, so that they wait longer before they
@@ -256,8 +258,9 @@ size_t members_list(
 /* How many restarts of other members this server has heard of. */
 uint64_t members_restarts(const struct members *m);
 
-/* Lists the seeds at which no member has been for MEMBER_SEED_MS: either no server runs there, or
- * it has another key. Seeds that are dead members are left out. Returns the count. */
+/* Lists the seed addresses at which no member has been found for MEMBER_SEED_MS: either no server
+ * runs there, or it has a different cluster key. Seeds that are dead members are left out. Returns
+ * the count. */
 size_t members_silent_seeds(const struct members *m, const struct now *now,
 	struct member_seed out[static MEMBER_HINTS]);
 

@@ -35,13 +35,14 @@
 #define MEMBER_DEAD_EVERY_US (5 * SECOND_US) /* how often a dead member is probed */
 
 #define MEMBER_HEALTH_MAX      8  /* worst local health score (Lifeguard); 0 is the best */
-#define MEMBER_ASKS            8  /* extra probes per interval, beside the regular round */
+#define MEMBER_ASKS            8  /* extra probes per interval, beyond the scheduled ones */
 #define MEMBER_HELPS_MAX       64 /* concurrent indirect probes on behalf of others */
-#define MEMBER_NEWS_MAX        40 /* above the most retransmissions of any update */
+#define MEMBER_NEWS_MAX        40 /* more than any gossip update is ever sent */
 #define MEMBER_ASK_ROOM        3  /* the most datagrams that one probe needs */
 #define MEMBER_DEATHS          8
 #define MEMBER_INCARNATION_MAX (UINT32_MAX - 1) /* higher incarnations are rejected */
-/* a member that ignores this many envelopes speaks only the base protocol */
+/* A member that has ignored this many envelopes (seal.h) is assumed to speak only the base
+ * protocol. */
 #define MEMBER_OPENINGS 4
 
 /* The ports at which a member is probed, as bits. */
@@ -52,9 +53,9 @@ enum member_port {
 
 /* Detects that one of a member's two ports is blocked (member_port.c). */
 struct member_ports {
-	uint8_t asked, answered; /* ports of the last probe; those that have replied */
+	uint8_t asked, answered; /* masks: ports last probed; ports that have replied */
 	uint8_t doubted;         /* the port that did not reply while the other did */
-	uint8_t times;           /* how many times in a row that happened */
+	uint8_t times;           /* consecutive probes in which only `doubted` was silent */
 	bool own_closed;         /* the member reports that our peer port does not reply */
 };
 
@@ -65,13 +66,15 @@ struct member {
 	bool has_profile;
 	uint32_t incarnation;         /* 0: not known */
 	uint32_t profile_incarnation; /* the incarnation that the profile came with */
-	uint64_t start;               /* id of its current run; 0: base protocol only, so far */
-	uint64_t last_start;          /* its previous start, if it rejoined without naming one */
+	uint64_t start;               /* id of its current run; 0: it has sent only base messages */
+	/* id of its previous run, if it rejoined without giving a new one */
+	uint64_t last_start;
 	uint32_t last_incarnation;
 	struct peer_profile profile;
 	uint64_t since_us; /* when it got into this state */
 
-	/* Cached by member_changed(), which compares them to detect changes. */
+	/* Values that member_changed() derives from the other fields. It keeps them to detect
+	 * changes. */
 	bool up, base_up;
 	uint64_t mix, look, memo;
 	uint16_t terms;
@@ -87,7 +90,7 @@ struct member {
 	bool waiting;     /* it has not replied to our last probe */
 	bool ask_now;     /* an extra probe is due at ask_us */
 	bool newcomer;    /* it must be announced to the members with only the base protocol */
-	bool behind;      /* it uses an older incarnation or start than the one we know */
+	bool behind;      /* it reports an older incarnation or run than we know of */
 	uint8_t openings; /* envelopes sent to it before we know that it supports them */
 	struct member_ports ports;
 	uint16_t loss_permille;
@@ -97,14 +100,14 @@ struct member {
 	bool has_clock; /* clock_offset_ms is valid */
 	uint64_t ask_us;
 	uint64_t asked_us;
-	uint64_t unanswered_us; /* first probe since it last replied to us or a helper */
-	uint64_t silent_us;     /* first probe since it last replied to us directly */
+	uint64_t unanswered_us; /* first probe with no reply, direct or through a helper */
+	uint64_t silent_us;     /* first probe with no direct reply */
 	uint64_t help_us;       /* when to request indirect probes */
 	uint64_t helped_us;     /* when they were last requested */
 	uint64_t heard_us;      /* when its last message arrived */
 	uint64_t answered_us;   /* when it was last known to hear us, too */
 	uint64_t through_us;
-	uint64_t excused_us; /* it may be silent until then */
+	uint64_t excused_us; /* grace period: it is not suspected before this time */
 	uint64_t opening_us;
 
 	/* Gossip. */
@@ -113,11 +116,12 @@ struct member {
 	uint8_t own_told; /* how often our own update was sent to it */
 	uint32_t own_incarnation;
 	uint64_t own_told_us;
-	uint64_t own_to;     /* the member's start when it got our update */
+	uint64_t own_to;     /* id of the member's run to which we sent our update */
 	uint64_t differs_us; /* since when its digest differs from ours; 0: it does not */
 };
 
-/* A seed or hint: an address to which we send join requests (NEW). */
+/* An address to which we send join requests (NEW): a configured seed, or a hint (an address that
+ * another server has named). */
 struct contact {
 	struct addr to;     /* port 0: free */
 	struct addr member; /* the member that answered; port 0: none yet */
@@ -163,13 +167,13 @@ struct members {
 	struct ring *ring;
 	uint8_t replicas;     /* the largest configured count among the servers that are up */
 	uint8_t least_quorum; /* the smallest write quorum among them */
-	bool terms_changed;   /* these two must be recomputed */
+	bool terms_changed;   /* replicas and least_quorum must be recomputed */
 	bool ring_changed, view_changed;
 	uint64_t epoch;
 	uint64_t restarts; /* restarts of others that we have heard of */
 
 	bool bootstrapped, settled, leaving, for_good, parted, restarting;
-	bool recalling;    /* some members are still marked as recalled */
+	bool recalling;    /* some members are known only from the list on the disk */
 	bool awaits_seeds; /* seeds are configured, but their addresses are not known yet */
 	bool lonely;       /* most others have been silent so long that they consider us dead */
 	uint16_t part_at;  /* index in sorted of the next member to tell of our stop or restart */
@@ -179,7 +183,7 @@ struct members {
 	uint64_t deaths_us[MEMBER_DEATHS]; /* when others declared us dead; a ring buffer */
 	uint32_t death_count;
 	uint64_t held_until_us;
-	uint64_t few_since_us; /* since when too few others can own anything; 0: enough can */
+	uint64_t few_since_us; /* since when too few others can own partitions; 0: enough can */
 
 	struct heap timers;
 	struct heap_node *timer_slots[RING_SLOTS];
@@ -189,7 +193,8 @@ struct members {
 	uint16_t order_count, order_at;
 	struct help helps[MEMBER_HELPS_MAX];
 	uint16_t help_count;
-	uint64_t question_start, question_us; /* start and TIME of the last probe's packet */
+	/* The sender's run id and the timestamp of the last packet that contained a probe. */
+	uint64_t question_start, question_us;
 
 	struct link news[MEMBER_NEWS_MAX]; /* updates to send, by how often each was sent */
 	bool newcomers;
@@ -235,7 +240,8 @@ static inline bool member_is_up(const struct member *x)
 	return x->slot != 0 && (x->state == PEER_ALIVE || x->state == PEER_SUSPECT);
 }
 
-/* Whether it understands internal messages, or may do so for all we know. */
+/* Whether the member supports the internal messages beyond the base protocol, or we have not ruled
+ * that out yet. */
 static inline bool member_may_speak(const struct member *x)
 {
 	return x->start != 0 || x->openings < MEMBER_OPENINGS;
@@ -257,7 +263,8 @@ uint16_t members_at_ip(const struct members *m, const struct ip *ip);
  * member_changed(). Returns NULL if the list is full. */
 struct member *member_add(struct members *m, const struct addr *id);
 void member_forget(struct members *m, struct member *x);
-/* To be called after each change of a state, incarnation, start or profile. */
+/* Call this after each change of a member's state, incarnation, run id (`start`) or settings
+ * (`profile`). */
 void member_changed(struct members *m, struct member *x);
 void member_set_state(struct members *m, struct member *x, enum peer_state state);
 /* Returns the state that x gets when it is reported to be in the state `said`. They differ in one
@@ -271,21 +278,23 @@ bool members_id_ok(const struct members *m, const struct addr *id);
 /* Like members_id_ok(), for an address that the server at `teller` has named. Only a server on
  * loopback may name a loopback address. */
 bool members_hint_ok(const struct members *m, const struct addr *id, const struct ip *teller);
-/* Publishes this server's profile with a new incarnation, if it has changed. */
+/* Gossips this server's settings (weight, zone, ports, flags) with a new incarnation, if they have
+ * changed. */
 void members_say(struct members *m);
-/* Publishes this server's profile even if it is unchanged, with an incarnation higher than
+/* Gossips this server's settings even if they are unchanged, with an incarnation higher than
  * `above`. */
 void members_raise(struct members *m, uint32_t above);
-/* Records that this server was unreachable for long enough to be declared dead. Repeated deaths
- * lead to a hold-down (member.h). */
+/* Records that this server was unreachable for long enough to be declared dead. If that happens
+ * repeatedly, it is held down: it owns no partitions for a while (member.h). */
 void members_count_death(struct members *m);
-/* Ends this server's hold-down if too few other servers can own its partitions. */
+/* A server that was declared dead repeatedly owns no partitions for a while (a hold-down). Ends
+ * that early if too few other servers can own them. */
 void members_end_hold(struct members *m);
-/* Call this when other servers hear this one. If it was cut off (`lonely`), that counts as one
- * death. */
+/* Call this when other servers can hear this one again. If it was cut off from them (`lonely`),
+ * counts that outage with members_count_death(). */
 void members_not_lonely(struct members *m);
-/* Picks up to n random members that are alive, except `but` (may be NULL). speaking: only those
- * that support internal messages. Returns the count. */
+/* Picks up to n random members that are alive, and returns the count. but: a member to leave out,
+ * or NULL. speaking: pick only members that support the internal messages. */
 size_t members_pick(
 	struct members *m, const struct member *but, bool speaking, struct member **out, size_t n);
 
@@ -302,20 +311,22 @@ void members_agree(struct members *m);
 
 /* member_beat.c */
 
-/* Returns the flow that leads to a member's keep-alive port. */
+/* Returns the destination (address and socket) for datagrams to a member's keep-alive port. */
 struct flow member_flow(const struct members *m, const struct member *x);
-/* Sends a probe to the member. own: the probe is our own, so a missing reply counts against the
- * member. Returns false if mail is full; the next tick tries again. */
+/* Sends a probe to the member. own: the probe is not on behalf of another server, so a missing
+ * reply counts against the member. Returns false if the send batch is full; the next tick tries
+ * again. */
 bool member_ask(struct members *m, struct mail *mail, struct member *x, bool own);
 void member_ask_others(struct members *m, struct mail *mail, struct member *x);
-/* To be called when something came from the member. */
+/* Call this when a message from the member has arrived. */
 void member_heard(struct members *m, struct member *x);
 
 /* member_port.c */
 
 /* Chooses the ports for the next probe. The caller then calls member_arm(). */
 uint8_t member_port_ask(struct members *m, struct member *x);
-/* Records which of the member's ports has replied, judging by the flow of the reply. */
+/* Records which of the member's two ports has replied, judging by the socket that received the
+ * reply. */
 void member_port_answered(struct member *x, const struct flow *flow);
 /* member_port_flags() returns the flags about blocked ports for a BEAT to the member.
  * member_port_heard() handles those in a BEAT from it. */
@@ -329,14 +340,15 @@ void member_arm(struct members *m, struct member *x);
 void member_ask_soon(struct members *m, struct member *x);
 void member_ask_at(struct members *m, struct member *x, uint64_t at_us);
 void member_suspect(struct members *m, struct member *x);
-/* When the next round or timer is due. A tick is late when it comes after this. */
+/* Returns when the next round of probes, or a member's timer, is due. A tick that comes well after
+ * this time means that this server has stalled. */
 uint64_t members_probe_due(const struct members *m);
 void members_check_late(struct members *m);
 void members_probe(struct members *m, struct mail *mail);
 
 /* member_gossip.c */
 
-/* Sends the update about this server. */
+/* Sends a GOSSIP message with this server's own state, incarnation and settings. */
 void members_send_own_update(struct members *m, struct mail *mail, const struct flow *flow);
 
 /* Handles an update about any member. teller: the id of the member that sent it. roster: the update
@@ -344,7 +356,8 @@ void members_send_own_update(struct members *m, struct mail *mail, const struct 
  * refuted. */
 bool members_hear(
 	struct members *m, const struct peer_entry *e, const struct addr *teller, bool roster);
-/* Handles the start and incarnation that x states in its own BEAT. */
+/* Handles the run id (`start`) and the incarnation that x reports about itself in a BEAT
+ * message. */
 void member_hear_itself(struct members *m, struct member *x, uint64_t start, uint32_t incarnation);
 void member_news(struct members *m, struct member *x);
 struct peer_entry member_entry(const struct member *x, bool with_profile);
@@ -358,14 +371,16 @@ void members_tell(struct members *m, struct mail *mail, const struct flow *flow,
 /* Tells the member `to` that x exists, with a NEW_SERV. */
 void member_tell_of(struct mail *mail, const struct member *x, const struct member *to);
 
-/* Another server has named this address: it gets a NEW if no member is there. */
+/* Handles a server address that the server at `teller` has named. Unless it is a known member, it
+ * gets a join request (NEW). */
 void members_hint(struct members *m, const struct addr *id, const struct ip *teller);
-/* Stops sending NEW to a hinted address, because its server has become a member. */
+/* Stops sending join requests (NEW) to an address that another server had named, because its server
+ * has become a member. */
 void members_drop_hint(struct members *m, const struct addr *id);
 void members_join(struct members *m, struct mail *mail);
-/* Sends NEW to a server that was a member. */
+/* Schedules join requests (NEW) to a server that was a member before our restart. */
 void members_seek(struct members *m, const struct addr *id);
-/* Whether this is a seed's address, or that of a member that answered there. */
+/* Whether id is a seed's address, or the id of a member that replied from a seed's address. */
 bool members_is_seed(const struct members *m, const struct addr *id);
 /* Returns the number of *unmet* seeds: those at which no member was ever found. */
 uint16_t members_unmet_seeds(const struct members *m);
@@ -378,9 +393,11 @@ bool members_awaits_yes(const struct members *m);
 
 /* A checksum of what members_memory() saves of x, to detect changes. */
 uint64_t member_memo(const struct member *x);
-/* The deadline at which this server counts as bootstrapped even if some members were not found. */
+/* Returns when this server stops waiting, after its start, for the members that it has not found
+ * yet. */
 uint64_t members_bootstrap_due(const struct members *m);
-/* Marks this server as bootstrapped when all expected members are up, or the time is over. */
+/* Marks this server's startup search for members as done (`bootstrapped`) when all expected members
+ * are up, or its deadline has passed. */
 void members_try_bootstrap(struct members *m);
 /* When it is time, gossips about the members restored from the disk that no other server has
  * mentioned. */
@@ -397,7 +414,8 @@ uint64_t member_look(const struct members *m, const struct member *x);
 void members_sync(struct members *m, struct mail *mail, const struct member *x);
 /* Retries a SYNC request that has timed out. */
 void members_sync_again(struct members *m, struct mail *mail);
-/* Compares x's digest with ours, and starts a sync when they have differed for too long. */
+/* Compares the digest of x's member list (`view`) with ours. Starts to fetch x's list when they
+ * have differed for too long. */
 void member_compare(struct members *m, struct mail *mail, struct member *x, uint64_t view);
 
 #endif

@@ -43,12 +43,13 @@
 _Static_assert(TABLE_PARTITIONS == PEER_PARTITIONS, "table and protocol must agree on partitions");
 
 enum part_state {
-	PART_NONE,     /* this server does not claim to have anything of it */
-	PART_PARTIAL,  /* may have some of it */
-	PART_COMPLETE, /* has all that there is, or had it when it still owned the partition */
+	PART_NONE,     /* this server claims to have no records of the partition */
+	PART_PARTIAL,  /* it may have only some of the partition's records */
+	PART_COMPLETE, /* it has all records, or had them while it owned the partition */
 };
 
-/* Repair pulls a refused record again within two intervals, which renews the mark. */
+/* For how many repair rounds a partition stays marked as overflowed after the full table refused a
+ * record. Repair pulls that record again within two rounds, which renews the mark. */
 #define PARTS_OVERFLOWED_ROUNDS 4
 
 struct parts {
@@ -63,7 +64,8 @@ static inline enum part_state parts_get(const struct parts *p, uint32_t partitio
 	return (enum part_state)atomic_load_explicit(&p->state[partition], memory_order_acquire);
 }
 
-/* While this is true, other servers' requests for records are dropped. They will retry. */
+/* Whether this server holds back its records after a reboot, because they may have expired. Other
+ * servers' requests for records are then dropped; they will retry. */
 static inline bool parts_withheld(const struct parts *p)
 {
 	return atomic_load_explicit(&p->withheld, memory_order_acquire);
@@ -75,7 +77,8 @@ static inline void parts_set_overflowed(struct parts *p, uint32_t partition)
 		&p->overflowed[partition], PARTS_OVERFLOWED_ROUNDS, memory_order_release);
 }
 
-/* Counts the mark down by one. Called once per steady round of repair. */
+/* Ages the partition's 'overflowed' mark by one. Repair calls this once in each of its periodic
+ * rounds over all partitions. */
 static inline void parts_age_overflow(struct parts *p, uint32_t partition)
 {
 	uint8_t left = atomic_load_explicit(&p->overflowed[partition], memory_order_relaxed);

@@ -39,7 +39,7 @@
 
 #define RING_SLOTS    1024 /* the most candidates */
 #define RING_REPLICAS 16   /* the highest replica count */
-#define RING_NEXT     2    /* servers that a partition lists after its owners */
+#define RING_NEXT     2    /* runners-up that a partition lists after its owners */
 #define RING_ROW_MAX  (RING_REPLICAS + RING_NEXT)
 #define RING_NONE     UINT16_MAX
 
@@ -56,20 +56,21 @@ struct ring_member {
 struct ring *ring_new(uint8_t replicas);
 void ring_free(struct ring *r);
 
-/* Puts a candidate into a slot or changes the one that is there; weight 0 removes it. Returns
- * whether anything may have changed. ring_settle() computes the rows; by then no two slots may have
- * the same id. */
+/* Sets the server that has the index `slot`, or removes it if the weight is 0. Returns whether
+ * anything may have changed. The owners are recomputed only by ring_settle(); by then no two slots
+ * may have the same id. */
 bool ring_set(struct ring *r, uint16_t slot, const struct ring_member *m);
 
-/* Updates the rows for all changes since the last call; returns how many rows are different now. */
+/* Recomputes the partitions' servers after all changes since the last call. Returns the number of
+ * partitions whose list of servers has changed. */
 uint32_t ring_settle(struct ring *r);
 
-/* A partition's row of servers, as slots: the owners (`replicas` places), then RING_NEXT others;
- * ring_row_len() in all. */
+/* Returns a partition's list of servers (its row), as member indexes: `replicas` owners, then
+ * RING_NEXT runners-up; ring_row_len() in all. */
 const uint16_t *ring_row(const struct ring *r, uint32_t partition);
 uint32_t ring_row_len(const struct ring *r);
 
-/* All rows one after the other: TABLE_PARTITIONS × ring_row_len(). */
+/* Returns the server lists of all partitions in one array: TABLE_PARTITIONS × ring_row_len(). */
 const uint16_t *ring_rows(const struct ring *r);
 
 /* Returns the cost of one candidate for one partition, for tests and `dhtctl explain`. Lower is

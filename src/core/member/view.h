@@ -22,7 +22,7 @@ struct view_member {
 	uint8_t state;  /* enum peer_state */
 	bool self;
 	bool speaks;     /* it supports the internal messages, not only the base protocol */
-	bool no_profile; /* its profile is not known yet, so it owns nothing */
+	bool no_profile; /* its weight and zone are not known yet, so it owns nothing */
 	bool swarms;     /* it supports SWARM requests (PEER_MEMBER_SWARMS) */
 	uint64_t start;  /* id of its current run; 0 without `speaks` */
 	uint16_t client_port, keepalive_port;
@@ -31,14 +31,14 @@ struct view_member {
 
 struct view {
 	uint64_t epoch; /* rises with each new view of this server */
-	uint16_t self;  /* this server's slot */
-	uint16_t slots; /* members[0 … slots) */
+	uint16_t self;  /* this server's index in members[] */
+	uint16_t slots; /* the length of members[] */
 	uint16_t alive; /* members that are alive, suspect or leaving, with this server */
 	/* Members that have not left, including dead ones and this server. Those that speak only
 	 * the base protocol own nothing, and are not counted. */
 	uint16_t known;
-	uint16_t lost;     /* of the known ones: dead or suspect */
-	uint16_t expected; /* known, plus the seeds at which no member was ever met */
+	uint16_t lost;     /* how many of the known members are dead or suspect */
+	uint16_t expected; /* `known`, plus the seeds at which no member was ever found */
 	uint8_t replicas, write_quorum;
 	uint8_t least_quorum; /* the smallest write quorum of all servers that are up */
 	uint8_t row_len;
@@ -47,11 +47,11 @@ struct view {
 	bool bootstrapped;
 	bool alone; /* this server owns all partitions, and no other server has records */
 	struct view_member *members;
-	uint16_t *rows; /* TABLE_PARTITIONS × row_len */
+	uint16_t *rows; /* each partition's servers: TABLE_PARTITIONS × row_len */
 };
 
-/* The row of a partition: `replicas` owners (RING_NONE where there are fewer), then the next
- * best. */
+/* Returns a partition's servers, as indexes into v->members: `replicas` owners (RING_NONE where
+ * there are fewer), then the runners-up. */
 static inline const uint16_t *view_row(const struct view *v, uint32_t partition)
 {
 	return v->rows + (size_t)partition * v->row_len;
@@ -64,7 +64,7 @@ static inline uint32_t view_unseen(const struct view *v)
 	return (uint32_t)(v->lost + v->expected - v->known);
 }
 
-/* Whether slot is among the owners of the partition. */
+/* Whether the member with the index `slot` is among the owners of the partition. */
 static inline bool view_owns(const struct view *v, uint32_t partition, uint16_t slot)
 {
 	const uint16_t *row = view_row(v, partition);
@@ -87,7 +87,7 @@ static inline uint32_t view_owner_count(const struct view *v, uint32_t partition
 	return n;
 }
 
-/* The slot of a member, or RING_NONE when it is not there. Searches all slots. */
+/* Returns the member's index in v->members, or RING_NONE if it is unknown. A linear search. */
 uint16_t view_find(const struct view *v, const struct addr *id);
 
 /* Whether requests can be sent to the member at slot: it is another server, is up, and supports
@@ -100,8 +100,8 @@ static inline bool view_can_ask(const struct view *v, uint16_t slot)
 	return m->id.port != 0 && !m->self && m->speaks && peer_state_is_up(m->state);
 }
 
-/* Allocates a view with room for slots (1 to RING_SLOTS) and rows; all else is zero. NULL when
- * there is no memory. */
+/* Allocates a zeroed view for `slots` members (1 to RING_SLOTS) and row_len servers per partition.
+ * Returns NULL if memory runs out. */
 struct view *view_new(uint16_t slots, uint8_t row_len);
 void view_free(struct view *v);
 

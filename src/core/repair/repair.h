@@ -75,11 +75,11 @@ struct repair_conf {
 };
 
 struct repair_progress {
-	uint32_t owned;         /* partitions */
+	uint32_t owned;         /* partitions that this server owns */
 	uint32_t partial;       /* owned, but not complete yet */
 	uint32_t unsynced;      /* owned, but still to be compared with some member */
 	uint32_t kept;          /* not owned, but this server still has a copy */
-	uint64_t last_round_us; /* when the last steady round ended; 0: none has ended yet */
+	uint64_t last_round_us; /* end of the last round over all partitions; 0: none yet */
 
 	/* From the lane's counters (stats.h). */
 	uint64_t pulled_records, pulled_bytes;
@@ -104,12 +104,13 @@ void repair_set_view(struct repair *r, const struct view *v, const struct now *n
  * stops, and should find its records on its disk when it comes back. */
 void repair_keep_copies(struct repair *r);
 
-/* Handles COMPARE, COMPARED, PULLED and CONFIRM in a packet from a proven sender. Also returns true
- * for PULL, which a lane has already answered. Returns false for any other message. */
+/* Handles COMPARE, COMPARED, PULLED and CONFIRM in a packet whose sender has completed the
+ * handshake. Also returns true for PULL, which a lane has already answered. Returns false for any
+ * other message. */
 bool repair_take(struct repair *r, struct mail *mail, const struct flow *flow,
 	const struct packet *pkt, struct span message);
 
-/* Does all work that is due. mail must have room for REPAIR_OUT datagrams. */
+/* Does all work that is due. The send batch `mail` must have room for REPAIR_OUT datagrams. */
 void repair_tick(struct repair *r, struct mail *mail);
 
 /* When repair_tick() is next due, in mono_us; may be past. UINT64_MAX: there is no view yet. */
@@ -117,10 +118,10 @@ uint64_t repair_deadline(const struct repair *r);
 
 struct repair_progress repair_progress(const struct repair *r);
 
-/* Returns how many partitions may lack copies, here or at another owner. Under load a few are
- * unsynced at any moment, for a round trip. So it counts only those that are overdue, or were part
- * of a large group of unsynced ones. *with gets a member that one of them waits for, if there is
- * any. */
+/* Returns how many partitions may lack records, here or at another owner. Under load, a few
+ * partitions await a comparison at any moment, for one round trip. So only those count whose
+ * comparison is overdue, or that needed one together with many others. If any count, *with gets a
+ * member that one of them waits for. */
 uint32_t repair_backlog(const struct repair *r, const struct now *now, struct addr *with);
 
 /* Whether all partitions that this server owns are complete. */

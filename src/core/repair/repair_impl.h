@@ -28,45 +28,48 @@
 #include "core/member/partset.h"
 #include "core/repair/repair.h"
 
-#define STEADY_STEPS      128 /* steps of a steady round */
+#define STEADY_STEPS      128 /* steps of the periodic round over all partitions */
 #define STEADY_PARTS      (TABLE_PARTITIONS / STEADY_STEPS)
 #define PASS_FIRST_US     500000
 #define PASS_SLOWEST_US   15000000
-#define LOST_MS           10000 /* after a pause this long, others may own what was ours */
+#define LOST_MS           10000 /* after a stall this long, others may own our partitions */
 #define BATCH_MAX         4096  /* the most COMPARE items that one tick sends */
-#define BATCH_PARTS       2048  /* the most partitions in these items */
+#define BATCH_PARTS       2048  /* the most partitions that one tick compares */
 #define BATCH_RECORDS     65536 /* the most records in these partitions; bounds the digest work */
 #define BATCH_GAP_US      20000
 #define CONFIRMS_MAX      TABLE_PARTITIONS
 #define PULL_TRIES        5
 #define PULL_WAIT_US      UINT64_C(300000) /* timeout of the first try; doubles with each try */
 #define PULL_EACH         8                /* PULLs to one server in a tick, at most */
-#define PULL_DATAGRAMS    LANE_OUT_MAX     /* the most datagrams in the replies to these PULLs */
+#define PULL_DATAGRAMS    LANE_OUT_MAX     /* the most datagrams in the replies to those PULLs */
 #define PULL_STEPS        (1u << 20)       /* a job gives up after this many PULLs */
-#define PULL_LATE         256              /* or after this many incomplete replies */
+#define PULL_LATE         256              /* a job gives up after this many incomplete replies */
 #define PULL_FINGERPRINTS 128              /* fingerprints in one PULL */
 #define PULL_REFUSED      512              /* a job gives up after so many refused records */
 #define BURST_BYTES       (REPAIR_BYTES_S / 16)
 
 struct repair_part {
-	uint32_t heard;     /* members that have reported on their copy; all these are masks */
-	uint32_t whole;     /* those of them whose copy is complete */
-	uint32_t have;      /* members all of whose records we had at the last compare or pull */
-	uint32_t want;      /* their digest differs: to be pulled from */
-	uint32_t ask;       /* to be compared with soon */
-	uint32_t unsynced;  /* members that we must compare with before a miss counts (parts.h) */
-	uint32_t again;     /* those of them for which only a COMPARE sent since again_us counts */
-	uint32_t confirmed; /* not owned: the owners that have confirmed `digest` */
+	/* Bit masks over the partition's list of servers. First: those that have reported on their
+	 * copy. */
+	uint32_t heard;
+	uint32_t whole;    /* servers that have reported a complete copy */
+	uint32_t have;     /* members all of whose records we had at the last compare or pull */
+	uint32_t want;     /* servers whose digest differs, to be pulled from */
+	uint32_t ask;      /* servers to be compared with soon */
+	uint32_t unsynced; /* members that we must compare with before a miss counts (parts.h) */
+	/* unsynced servers for which only a COMPARE sent since again_us counts */
+	uint32_t again;
+	uint32_t confirmed; /* if we are no owner: the owners that have confirmed `digest` */
 	uint64_t digest;
 	uint64_t since_us;    /* older messages about the partition do not count */
 	uint64_t unsynced_us; /* since when it has been unsynced */
 	uint64_t again_us;
 	uint64_t rest_us;  /* the table was full: no pulls until then */
-	uint16_t next_sub; /* the sub (see repair_job) at which the next job resumes */
-	uint16_t guest;    /* a member outside of the row to pull from; RING_NONE: none */
+	uint16_t next_sub; /* the slice of the partition at which the next pull resumes */
+	uint16_t guest;    /* a server to pull from that has no bit in the masks, or RING_NONE */
 	bool owned;
 	bool pulling;
-	bool authority; /* since it became partial, we got all records of some complete server */
+	bool authority; /* since our copy became partial, we have got all of a complete copy */
 };
 
 /*
@@ -84,10 +87,10 @@ struct repair_job {
 	bool sent; /* its PULL is sent, and waits for an answer */
 	uint8_t split, window, tries;
 	uint8_t of;    /* number of messages in the reply; 0: not known */
-	uint32_t got;  /* bit mask of those that have arrived */
+	uint32_t got;  /* bit mask of the reply's messages that have arrived */
 	uint16_t slot; /* the member that it pulls from */
 	uint32_t partition;
-	uint32_t first, subs; /* the sub that it began with, and how many are done */
+	uint32_t first, subs; /* the slice of the partition that it began with; slices done */
 	uint32_t id;          /* id of the last PULL */
 	uint32_t steps;       /* PULLs sent */
 	uint32_t late;        /* PULLs whose reply was incomplete */
@@ -96,13 +99,14 @@ struct repair_job {
 	uint64_t offered; /* digest of a COMPARE that the source sent meanwhile; 0: none */
 	uint64_t cursor, due_us;
 	uint64_t next[PEER_WINDOW_MAX]; /* the cursor after each message of the reply */
-	bool begun;                     /* the fields below are set */
+	bool begun;                     /* a reply has set the fields below */
 	bool whole;                     /* the source has always said that it is complete */
 	bool steady;                    /* the source's digest has always been `digest` */
 	uint64_t digest, start;
 	size_t fingerprints_len;
 	uint8_t fingerprints[PULL_FINGERPRINTS *
-			     PEER_FINGERPRINT_LEN]; /* of our records in the present sub */
+			     /* of our records in the slice that is being pulled */
+			     PEER_FINGERPRINT_LEN];
 };
 
 /* An item of a COMPARE or CONFIRM for a member. */
@@ -110,7 +114,7 @@ struct repair_item {
 	uint16_t slot, partition;
 	uint8_t flags;
 	uint64_t digest;
-	uint64_t ticket; /* of a CONFIRM: for server_is_saved() */
+	uint64_t ticket; /* for a CONFIRM: identifies the disk write that it waits for */
 };
 
 struct repair {
@@ -130,13 +134,15 @@ struct repair {
 	struct repair_part part[TABLE_PARTITIONS];
 	uint32_t owned, partial, unsynced, kept;
 	bool keeps;             /* set by repair_keep_copies() */
-	struct partset fast;    /* partial, unsynced or kept */
-	struct partset soon;    /* partitions whose mask `ask` is not empty */
-	struct partset want[2]; /* to be pulled, but no job yet; [0]: partial, [1]: others */
+	struct partset fast;    /* partitions that each pass visits: partial, unsynced or kept */
+	struct partset soon;    /* partitions that are to be compared soon */
+	struct partset want[2]; /* partitions waiting for a pull; [0]: partial ones, [1]: others */
 	uint32_t soon_at, want_at[2];
 
-	uint64_t steady_us, pass_us; /* when they are due; steady_us is 0 before the first round */
-	uint64_t passed_us;          /* when the last pass was made */
+	/* When the next step of the periodic round and the next pass over `fast` are due. steady_us
+	 * is 0 before the first round. */
+	uint64_t steady_us, pass_us;
+	uint64_t passed_us; /* when the last pass was made */
 	uint64_t pass_gap_us;
 	uint32_t steady_at;
 	uint64_t batch_us;
@@ -154,19 +160,21 @@ struct repair {
 	uint64_t budget_us; /* the time for which budget was computed */
 
 	uint64_t last_round_us;
-	uint64_t offered_us; /* when a server outside the row last offered records; 0: never */
+	/* When a server that is neither owner nor runner-up of a partition last offered records of
+	 * it; 0: never. */
+	uint64_t offered_us;
 };
 
 /* repair_part.c */
 
-/* Returns the bit that stands for the member `slot` in the partition's masks, or 0 if it is not in
- * the row. */
+/* Returns the bit that stands for the member `slot` in the partition's masks, or 0 if that member
+ * is neither an owner of the partition nor a runner-up. */
 uint32_t repair_bit(const struct repair *r, uint32_t p, uint16_t slot);
 
-/* A mask of the other owners. */
+/* Returns the bit mask of the partition's owners, without this server. */
 uint32_t repair_owners(const struct repair *r, uint32_t p);
 
-/* The members of the mask that are up and understand internal messages. */
+/* Returns the part of `mask` whose members are up and support the internal messages. */
 uint32_t repair_reach(const struct repair *r, uint32_t p, uint32_t mask);
 
 uint64_t repair_digest(const struct repair *r, uint32_t p, uint64_t now_ms);
@@ -180,16 +188,17 @@ void repair_mark(struct repair *r, uint32_t p, bool owned, enum part_state state
 /* Forgets what is known of the others' copies; only what they say from now on counts. */
 void repair_reset(struct repair *r, uint32_t p, uint64_t now_us);
 
-/* Sets the members with which the partition must be compared before a miss in our table may be
- * trusted. */
+/* Sets the members with which the partition must be compared before this server may tell a client
+ * that a hash has no provider. */
 void repair_set_unsynced(struct repair *r, uint32_t p, uint32_t mask);
 
-/* Call this when the partition has changed, here or at these members. They count as unsynced until
- * a comparison that begins after now has finished, because one in flight may have missed the
- * change. */
+/* Call this when the partition has changed, here or at the members in `mask`. They stay marked as
+ * unsynced until a comparison that begins after this call has finished, because one in flight may
+ * have missed the change. */
 void repair_compare_again(struct repair *r, uint32_t p, uint32_t mask);
 
-/* Must be called when want, guest, pulling, owned or the state has changed. */
+/* Adds the partition to the queue of pulls, or removes it. Call this when its state has changed, or
+ * one of its fields `want`, `guest`, `pulling` and `owned`. */
 void repair_queue(struct repair *r, uint32_t p);
 
 /* Schedules a comparison of the partition with these members. */
@@ -213,11 +222,13 @@ void repair_doubt(struct repair *r, uint64_t now_us);
 
 /* repair_compare.c */
 
-/* Do the due part of the steady round, and the due pass through the partitions in `fast`. */
+/* repair_steady() does the due part of the periodic round over all partitions. repair_pass() visits
+ * the partitions that need attention sooner (r->fast), if that is due. */
 void repair_steady(struct repair *r, const struct now *now);
 void repair_pass(struct repair *r, const struct now *now);
 
-/* Resets the backoff of the passes: the next one runs at once, or PASS_FIRST_US after the last. */
+/* Resets the backoff of repair_pass(): it next runs at once, or PASS_FIRST_US after its last
+ * run. */
 void repair_hurry(struct repair *r, uint64_t now_us);
 
 /* Call this when the table has records of a partition that we do not own. Starts offering them to
@@ -247,7 +258,8 @@ void repair_take_pulled(struct repair *r, const struct packet *pkt, const struct
 /* Notes the digest that a member has now, for the job that pulls the partition from it, if any. */
 void repair_note_offer(struct repair *r, uint32_t p, uint16_t slot, uint64_t digest);
 
-/* Ends the jobs whose partition is no longer ours, or whose source is gone; or all jobs. */
+/* Cancels the pulls whose partition is no longer ours or whose source server is gone. With `all`
+ * set, cancels every pull. */
 void repair_drop_jobs(struct repair *r, const struct view *old, bool all);
 
 /* When repair_pull() next has something to do. */
@@ -260,7 +272,7 @@ static inline void repair_count(struct repair *r, enum stats_id id, uint64_t n)
 	stats_add(&r->lane->stats, id, n);
 }
 
-/* Returns the flow that leads to a member's peer port. */
+/* Returns the destination (address and socket) for requests to a member's peer port. */
 struct flow repair_flow(const struct repair *r, uint16_t slot);
 
 #endif

@@ -34,8 +34,8 @@ struct mail {
 	struct outbox *out;
 	size_t datagram_max;
 	size_t left;     /* datagrams that may still be made */
-	size_t item;     /* index in the outbox of the open envelope */
-	struct writer w; /* writes into that envelope; w.start is NULL when none is open */
+	size_t item;     /* outbox index of the datagram that is being filled */
+	struct writer w; /* writes into that datagram; w.start is NULL if there is none */
 };
 
 /* Begins a batch of at most `left` datagrams. datagram_max must not exceed the outbox's. */
@@ -54,13 +54,15 @@ static inline size_t mail_room(const struct mail *m)
  * and counted. */
 bool mail_put(struct mail *m, const struct flow *flow, const struct peer_msg *msg);
 
-/* Appends a base message. Without keys it is sent in a datagram of its own with no envelope, unless
- * in_envelope is set. Returns false like mail_put(). */
+/* Appends a message of the base protocol. In a cluster without keys it is sent as a plain datagram
+ * of its own, unless in_envelope is set. Returns false if no datagram is left; the message is then
+ * dropped and counted. */
 bool mail_put_base(
 	struct mail *m, const struct flow *flow, const struct msg *msg, bool in_envelope);
 
-/* How many bytes of messages still fit: into the open envelope if it is for this flow, or else into
- * a new one. For callers that fill a datagram with a list. 0: no datagram is left. */
+/* Returns how many bytes of messages still fit into the datagram that is being filled, if it has
+ * this destination, or else into a new one. For callers that fill a datagram with a list. 0: no
+ * datagram is left. */
 size_t mail_fits(const struct mail *m, const struct flow *flow);
 
 /* The most bytes of messages that an envelope can hold. */
@@ -69,7 +71,7 @@ static inline size_t mail_inside(const struct mail *m)
 	return m->datagram_max - SEAL_OVERHEAD;
 }
 
-/* Closes the envelope that is open, if any. Must be the last call. */
+/* Finishes and encrypts the datagram that is being filled, if any. Must be the last call on m. */
 void mail_flush(struct mail *m);
 
 #endif

@@ -68,10 +68,11 @@
 #define SEAL_TAG_LEN   16
 #define SEAL_WINDOW    2048 /* size of the replay window, in envelopes (RFC 6479) */
 #define SEAL_SESSIONS  2048
-#define SEAL_STREAMS   257   /* one for each worker and one for the cluster's thread */
-#define SEAL_WINDOWS   65536 /* of all sessions, 20 MB when full: 1024 servers of 64 threads */
+#define SEAL_STREAMS   257 /* one for each worker and one for the cluster's thread */
+/* replay windows of all sessions (20 MB): 1024 servers of 64 threads */
+#define SEAL_WINDOWS   65536
 #define SEAL_PROOF_MS  10000 /* a challenge must be answered within this time */
-#define SEAL_DRIFT_PPM 1000  /* assumed worst drift between two clocks: half of it for each */
+#define SEAL_DRIFT_PPM 1000  /* assumed worst drift between two clocks; each errs by half of it */
 
 /* The most bytes that an envelope adds to its messages. */
 #define SEAL_OVERHEAD (MSG_HEADER_LEN + 1 + SEAL_NONCE_LEN + 8 + SEAL_TAG_LEN)
@@ -120,14 +121,15 @@ struct packet {
 enum seal_reason {
 	SEAL_OPENED = 0,
 	SEAL_NOT_ENVELOPE,  /* not of type 48 or 49 */
-	SEAL_BAD_LENGTH,    /* LENGTH is not the size of the rest, or too short to be one */
+	SEAL_BAD_LENGTH,    /* LENGTH does not match the datagram, or is too small */
 	SEAL_IN_CLEAR,      /* not encrypted while we have keys, or encrypted while we have none */
 	SEAL_UNKNOWN_KEY,   /* no key has the envelope's KEYID */
 	SEAL_FORGED,        /* the tag is wrong */
 	SEAL_REPLAYED,      /* seen before, older than the window, or sent before the PROOF */
 	SEAL_WRONG_ADDRESS, /* its session belongs to another IP */
 	SEAL_OWN,           /* we sent it ourselves, and it came back */
-	SEAL_FULL,          /* no memory for a window, or more than SEAL_WINDOWS or SEAL_STREAMS */
+	/* no replay window: out of memory, or over SEAL_WINDOWS or SEAL_STREAMS */
+	SEAL_FULL,
 };
 
 /* self: the address that other servers know this one by. NULL when there is no memory. */
@@ -141,14 +143,15 @@ void seal_set_keys(struct seal *s, const struct seal_keys *keys);
 
 bool seal_is_clear(const struct seal *s);
 
-/* Whether the datagram is a base message that is accepted without an envelope. Only servers without
- * keys send and accept those. */
+/* Whether the datagram is an unwrapped message of the base protocol that this server accepts. Only
+ * servers without keys send and accept those. */
 bool seal_is_bare(const struct seal *s, const uint8_t *bytes, size_t len);
 
 /* Copies the ids of the keys, in their order; returns their number. */
 uint8_t seal_key_ids(struct seal *s, uint8_t ids[static SEAL_KEYS_MAX]);
 
-/* Returns the id of this run of the server: the first 8 bytes of its START. */
+/* Returns the id of this run of the server: the first 8 of the random bytes that begin its
+ * nonces. */
 uint64_t seal_start(const struct seal *s);
 
 /* Verifies an envelope and decrypts it in place. On SEAL_OPENED it sets *out, whose messages point
@@ -172,10 +175,11 @@ void seal_prove(
 /* The answer to a challenge: always the same for the same cookie. */
 struct peer_proof seal_proof_of(const struct seal *s, const struct peer_prove *p);
 
-/* Verifies a PROOF that came in the packet. If it is valid, opens a session, sets the packet's id,
- * sent_us and known, and returns true. Returns false and changes nothing if the cookie is not ours,
- * too old, or for another socket or start; if the named address is not the sender's, or is our own;
- * or if memory runs out. If the packet is already known, just returns true. */
+/* Verifies the reply to a challenge (PROOF) that came in the packet. If it is valid, opens a
+ * session, sets pkt->id, pkt->sent_us and pkt->known, and returns true. Returns false and changes
+ * nothing if the cookie is not ours, too old, or for another socket or run of the sender; if the
+ * named address is not the sender's, or is our own; or if memory runs out. If the sender already
+ * has a session, just returns true. */
 bool seal_proven(
 	struct seal *s, const struct now *now, struct packet *pkt, const struct peer_proof *p);
 

@@ -30,17 +30,18 @@ struct sessions;
 struct sessions *sessions_new(const uint8_t secret[static 16]);
 void sessions_free(struct sessions *ss);
 
-/* Checks a decrypted packet against its sender's session, and sets its known, id and sent_us. The
- * other fields must be set already. known becomes false if the sender has no session. Returns
- * SEAL_OPENED, SEAL_WRONG_ADDRESS, SEAL_REPLAYED or SEAL_FULL. */
+/* Checks a decrypted packet against its sender's session, and sets pkt->known, pkt->id and
+ * pkt->sent_us. The other fields must be set already. pkt->known becomes false if the sender has no
+ * session. Returns SEAL_OPENED, SEAL_WRONG_ADDRESS, SEAL_REPLAYED or SEAL_FULL. */
 enum seal_reason sessions_admit(struct sessions *ss, const struct now *now, struct packet *pkt);
 
 /* To be called for each challenge that is given out. */
 void sessions_challenged(struct sessions *ss, uint64_t now_us);
 
 /* Opens a session for the packet's sender, which has proven to be the server `id` by answering a
- * challenge issued at asked_us. Ends that server's previous session. Sets the packet's known, id
- * and sent_us. Returns false if the challenge is void or memory runs out. */
+ * challenge issued at asked_us. Ends that server's previous session. Sets pkt->known, pkt->id and
+ * pkt->sent_us. Returns false if the challenge is older than the end of an earlier session, or
+ * memory runs out. */
 bool sessions_add(struct sessions *ss, const struct now *now, struct packet *pkt,
 	const struct addr *id, uint64_t asked_us);
 

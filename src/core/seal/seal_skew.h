@@ -32,7 +32,7 @@ struct skew_sample {
 };
 
 struct skew {
-	struct skew_sample best[2]; /* of this period, and of the one before */
+	struct skew_sample best[2]; /* the best sample of this period, and of the one before */
 	uint64_t period_us;         /* when this period began */
 };
 

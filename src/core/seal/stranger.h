@@ -52,12 +52,13 @@ struct strangers {
 	struct stranger all[STRANGERS];
 };
 
-/* Records a bad envelope from this address. `what` has the kind of error, and key_id or says. */
+/* Records a datagram with a key or address error from this sender. The caller sets what->fault, and
+ * what->key_id or what->says. */
 void stranger_note(
 	struct strangers *s, const struct addr *from, const struct stranger *what, uint64_t now_ms);
 
-/* Clears the entries that a good envelope from this address disproves. anew: the sender has just
- * completed the handshake. */
+/* Removes the error entries that a valid datagram from this address shows to be fixed. anew: the
+ * sender has just completed the handshake. */
 void stranger_is_right(struct strangers *s, const struct addr *from, bool anew);
 
 /* Clears the entries about a key id that this server has just added or removed. */

@@ -32,7 +32,8 @@ struct blocks {
 bool blocks_init(struct blocks *b, uint64_t max);
 void blocks_fini(struct blocks *b);
 
-/* Allocates a block of at least so many bytes (up to BLOCK_MAX). DHT_EFULL, DHT_ENOMEM. */
+/* Allocates a block of at least `bytes` bytes (up to BLOCK_MAX). Returns 0, DHT_EFULL if the budget
+ * is used up, or DHT_ENOMEM. */
 int blocks_alloc(struct blocks *b, size_t bytes, uint32_t *handle);
 
 /* Does nothing for handle 0. */

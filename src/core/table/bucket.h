@@ -40,9 +40,9 @@ struct bucket {
 	/* How many providers are not withdrawn, including expired ones. Readers skip a bucket that
 	 * has none, so they need not scan the tombstones of a large set. */
 	uint8_t live;
-	uint8_t leechers;  /* how many of these are still downloading (version.h) */
+	uint8_t leechers;  /* how many of the `live` ones are still downloading */
 	uint32_t earliest; /* a lower bound of all expiries */
-	uint8_t bytes[];   /* struct packed, count of them */
+	uint8_t bytes[];   /* the providers: `count` times struct packed */
 };
 
 enum family { FAMILY_V4, FAMILY_V6, FAMILIES };

@@ -20,7 +20,7 @@ struct ranked {
 
 uint64_t element_hash(const struct packed *e, enum family f);
 
-/* Whether providers with the hashes a and b are alike. */
+/* Whether two provider hashes have the same first PROVIDER_HASH_BITS bits. */
 static inline bool is_alike(uint64_t a, uint64_t b)
 {
 	return a >> PROVIDER_HASH_REST == b >> PROVIDER_HASH_REST;
@@ -43,7 +43,8 @@ struct hand {
 
 void hand_pick_up(struct hand *hand, const struct bucket *bucket, enum family f);
 
-/* Puts the providers whose hash is below from into low, and the others into high. */
+/* Refills two buckets from `hand`: providers whose hash is below `from` go into `low`, and the
+ * others into `high`. */
 void hand_deal(const struct hand *hand, struct bucket *low, struct bucket *high, enum family f,
 	uint64_t from);
 

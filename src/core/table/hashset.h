@@ -20,10 +20,10 @@ struct hashset;
 struct hashset *hashset_new(void);
 void hashset_free(struct hashset *s);
 
-/* hash: 1 to 64 bytes. 0 or DHT_ENOMEM. */
+/* Adds a hash of 1 to 64 bytes to the set. Returns 0 or DHT_ENOMEM. */
 int hashset_add(struct hashset *s, struct span hash);
 
-/* How many different hashes it has. s may be NULL, here and below. */
+/* Returns the number of distinct hashes in the set. s may be NULL, here and below. */
 size_t hashset_count(const struct hashset *s);
 
 /* Whether both have the same hashes, or both are NULL. */

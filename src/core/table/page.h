@@ -12,10 +12,11 @@
 
 #include "core/table/table.h"
 
-/* Merges records[0 … n) in place. Sorts them, and keeps each provider once, in its newest version;
- * drops it when that is a withdrawal. Then drops the providers from the cursor *next on (0: none),
- * and cuts as page_cut(). Returns how many are left. *next is then the cursor of the next page, 0
- * at the end. */
+/* Merges several servers' pages, given together in records[0 … n), in place. Sorts the records and
+ * keeps only the newest version of each provider, or none if that is a withdrawal. Then drops the
+ * providers at or after the cursor *next (0: no such limit), and shortens the result with
+ * page_cut(). Returns how many are left. *next is then the cursor of the next page, or 0 at the
+ * end. */
 size_t page_unite(struct record *records, size_t n, size_t max, uint32_t *next);
 
 /* Cuts a sorted page to max providers or fewer, but at least 1, and sets *next to the cursor of the

@@ -34,7 +34,7 @@ struct provread {
 	union {
 		struct bucket bucket;
 		uint8_t room[BLOCK_MIN];
-	} lone; /* for a single provider */
+	} lone; /* a stand-in bucket for a hash that has a single provider and no set */
 };
 
 void provread_set(struct provread *r, const struct blocks *b, const struct provset *s, uint32_t now,
@@ -59,12 +59,12 @@ static inline uint32_t provread_total(const struct provread *r)
 	return r->alive[FAMILY_V4] + r->alive[FAMILY_V6];
 }
 
-/* How many of alive[f] are leechers. */
+/* Returns how many live providers of the address family f are still downloading. */
 uint32_t provread_leechers(const struct provread *r, enum family f);
 
-/* Whether the source (ip_source()) of p already has max providers. Counters per source would take
- * memory, so this counts the source's providers near p's position. So in a large set a source can
- * exceed max, up to about one provider in 16. */
+/* Whether the source of p (its IPv4 address or IPv6 /64) already has max providers of this hash.
+ * Counters per source would take memory, so this only counts the source's providers that are stored
+ * near p. In a large set a source can therefore exceed max, up to about one provider in 16. */
 bool provread_is_crowded(const struct provread *r, const struct element *p, uint32_t max);
 
 /* The cursor of a page that begins at this provider hash. */

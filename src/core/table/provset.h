@@ -47,7 +47,7 @@
 /* A provider set, unpacked from its hash's entry. After a change the caller writes it back to the
  * entry. */
 struct provset {
-	uint32_t half[FAMILIES]; /* 0, the handle of a block, or of a head */
+	uint32_t half[FAMILIES]; /* per family: 0, or the handle of a bucket or directory head */
 	uint32_t live[FAMILIES]; /* providers not withdrawn, even if expired; below 2^24 */
 	uint32_t earliest;       /* a lower bound of all expiries */
 };
@@ -63,13 +63,13 @@ struct stretch {
 
 /* Where a provider is; valid until the next change of the set. */
 struct provpos {
-	struct stretch *stretch; /* the bucket's; NULL: there is no directory */
+	struct stretch *stretch; /* the bucket's directory entry; NULL: no directory */
 	struct bucket *bucket;
 	struct packed *element;
 	enum family family;
 };
 
-/* What a reaper decides about a provider that has expired. */
+/* What the callback in struct reaper decides about a provider that has expired. */
 enum reaped {
 	REAPED_STOP,    /* keep this one as it is, and all after it */
 	REAPED_GONE,    /* remove it */
@@ -78,11 +78,12 @@ enum reaped {
 
 /* A callback that decides what happens to each expired provider. */
 struct reaper {
-	uint32_t now; /* tick */
+	uint32_t now; /* the current time, in ticks */
 	enum reaped (*take)(struct reaper *r, struct element *p);
 };
 
-/* One half as readers see it: nothing, one block, or a directory. */
+/* A read-only view of a set's providers of one address family: none, one bucket (`block`), or a
+ * directory of buckets (`dir`). */
 struct half {
 	const struct stretch *dir;
 	const struct bucket *block;
@@ -108,7 +109,8 @@ bool provset_find(const struct blocks *b, const struct provset *s, const struct 
 
 enum provset_depth { PROVSET_HALVES, PROVSET_DIRECTORIES, PROVSET_DEPTHS };
 
-/* Prefetches one level of a set, and reads the levels above it. */
+/* Prefetches one level of a set: its top blocks, or the directories that they point to. The latter
+ * reads the top blocks, so prefetch those first. */
 void provset_prefetch(const struct blocks *b, const struct provset *s, enum provset_depth depth);
 
 /* Adds a provider that is not in the set. After DHT_EFULL or DHT_ENOMEM the set has the same
@@ -119,14 +121,14 @@ int provset_add(struct blocks *b, struct provset *s, const struct element *p);
 void provset_update(
 	struct blocks *b, struct provset *s, const struct provpos *pos, const struct element *p);
 
-/* Removes expired providers, or changes them, as the reaper decides. False when the reaper stopped
- * it. */
+/* Removes or changes each expired provider, as the callback r->take() decides. Returns false if the
+ * callback stopped the scan early. */
 bool provset_reap(struct blocks *b, struct provset *s, struct reaper *r);
 
 /* Moves the set's blocks to compact their pools, if these are fragmented (pool_move()). */
 void provset_tidy(struct blocks *b, struct provset *s);
 
-/* The one provider of a set of one. */
+/* Returns the provider of a set that has exactly one. */
 struct element provset_only(const struct blocks *b, const struct provset *s);
 
 /* Frees all memory, and leaves a set without providers. */
@@ -137,8 +139,8 @@ void provset_free_index(struct blocks *b, const struct provset *s);
 
 struct half provset_half(const struct blocks *b, const struct provset *s, enum family f);
 
-/* How many providers of this half are neither withdrawn nor expired. Costs little unless one has
- * expired since the last call. */
+/* Returns how many providers of the address family f are neither withdrawn nor expired. This is
+ * cheap unless a provider has expired since the last call. */
 uint32_t provset_alive(
 	const struct blocks *b, const struct provset *s, enum family f, uint32_t now);
 
@@ -148,31 +150,32 @@ static inline const struct bucket *half_bucket(
 	return h->dir ? blocks_at(b, h->dir[place].block) : h->block;
 }
 
-/* How many providers of the bucket at place are not withdrawn, expired or not. */
+/* How many providers in bucket number `place` are not withdrawn, expired or not. */
 static inline uint32_t half_live(const struct half *h, uint32_t place)
 {
 	return h->dir ? h->dir[place].live : h->block->live;
 }
 
-/* How many providers of the bucket at place are leechers and not withdrawn. */
+/* How many providers in bucket number `place` are still downloading and not withdrawn. */
 static inline uint32_t half_leechers(const struct half *h, uint32_t place)
 {
 	return h->dir ? h->dir[place].leechers : h->block->leechers;
 }
 
-/* The lowest hash that can be in the bucket at place. */
+/* The lowest provider hash that can be in bucket number `place`. */
 static inline uint64_t half_from(const struct half *h, uint32_t place)
 {
 	return h->dir ? h->dir[place].from : 0;
 }
 
-/* Whether a run of alike providers continues from the previous bucket into the one at place. */
+/* Whether providers with the same paging cursor (the same first PROVIDER_HASH_BITS of their hash)
+ * may be both in bucket number `place` and in the one before it. */
 static inline bool half_goes_on(const struct half *h, uint32_t place)
 {
 	return (half_from(h, place) & ((UINT64_C(1) << PROVIDER_HASH_REST) - 1)) != 0;
 }
 
-/* The place of the bucket for this provider hash. The half must not be empty. */
+/* Returns the index of the bucket for this provider hash. h must have at least one bucket. */
 uint32_t half_place(const struct half *h, uint64_t hash);
 
 #endif

@@ -39,7 +39,7 @@
 
 #define SHELF_TYPES 3
 #define SHELF_BITS  28
-/* the most entries; they would take at least 11 GB */
+/* the most entries in one shelf; that many would take at least 11 GB */
 #define SHELF_MAX  ((UINT32_C(1) << SHELF_BITS) - 1)
 #define SHELF_NONE UINT32_MAX
 
@@ -50,7 +50,9 @@
 struct __attribute__((packed)) entry {
 	uint8_t key_len : 7;
 	uint8_t is_set : 1;
-	uint32_t expiry; /* for a set, the earliest; else the first field of a struct packed */
+	/* The expiry of the single provider, which is stored from here on as a struct packed. For a
+	 * set: the earliest expiry in it. */
+	uint32_t expiry;
 	uint32_t half[FAMILIES];
 	uint64_t live_v4 : 24, live_v6 : 24;
 	uint8_t key[]; /* 20, 32 or 64 bytes, filled up with zeros */
@@ -90,7 +92,7 @@ struct shelf {
 	bool sets : 1; /* some entries may have sets */
 };
 
-/* A hash, prepared for looking it up. Points to the hash's bytes. */
+/* A hash that is prepared for a lookup in a shelf. It borrows the hash's bytes. */
 struct shelf_key {
 	const uint8_t *b;
 	uint64_t hash;
@@ -115,8 +117,9 @@ void shelf_prefetch_chunks(const struct shelf *s);
 /* The position of key's entry, or SHELF_NONE. */
 uint32_t shelf_find(const struct stock *st, const struct shelf *s, const struct shelf_key *key);
 
-/* Adds an entry that has only a key, which must not be there yet. expected: how many entries there
- * will be soon, so that room for them is made at once; 0: not known. DHT_EFULL, DHT_ENOMEM. */
+/* Adds an entry with this key and no providers, and sets *pos. The key must not be in the shelf
+ * yet. expected: how many entries the shelf will soon have, to preallocate for them; 0: not known.
+ * Returns 0, DHT_EFULL or DHT_ENOMEM. */
 int shelf_add(struct stock *st, struct shelf *s, const struct shelf_key *key, uint32_t expected,
 	uint32_t *pos);
 
@@ -125,7 +128,8 @@ void shelf_remove(struct stock *st, struct shelf *s, uint32_t pos);
 
 struct entry *shelf_entry(const struct stock *st, const struct shelf *s, uint32_t pos);
 
-/* Writes the expiry of e, the entry at pos, and keeps the lower bounds true. */
+/* Sets the expiry of e, the entry at pos. Also lowers the earliest expiry of its chunk and of the
+ * shelf if needed. */
 void shelf_set_expiry(struct shelf *s, uint32_t pos, struct entry *e, uint32_t expiry);
 
 struct chunk *shelf_chunks(const struct shelf *s);
@@ -145,10 +149,11 @@ bool shelf_tidy(struct stock *st, struct shelf *s, uint32_t from, uint32_t max);
 /* Moves all entries from `from` to `to`, which need not be initialized. `from` is empty then. */
 void shelf_take(struct shelf *to, struct shelf *from);
 
-/* Frees only what came from malloc, when the stock's blocks are about to be freed as a whole. */
+/* Frees only the shelf's index, which came from malloc. Use it when the pools that hold the entries
+ * are about to be freed as a whole. */
 void shelf_free_index(struct stock *st, struct shelf *s);
 
-/* Frees all memory but that of provider sets. */
+/* Frees the shelf's index and entries, but not the provider sets that the entries point to. */
 void shelf_fini(struct stock *st, struct shelf *s);
 
 static inline struct packed *entry_packed(const struct entry *e)

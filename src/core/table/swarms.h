@@ -35,10 +35,10 @@ struct swarms {
 void swarms_count(
 	struct swarms *s, struct table *t, uint32_t partition, uint32_t *pos, uint64_t now_ms);
 
-/* Puts a torrent among the largest if it belongs there, and is not there yet. */
+/* Inserts a torrent into s->largest if it has enough peers and is not listed yet. */
 void swarms_rank(struct swarms *s, const struct swarm_size *one);
 
-/* Adds the numbers of other partitions. */
+/* Adds the statistics in `more`, which are of other partitions, to s. */
 void swarms_add(struct swarms *s, const struct swarms *more);
 
 #endif

@@ -82,18 +82,19 @@ struct table_limits {
 	uint64_t grave_ms;
 };
 
-/* A hash with what the table computes from it, once for a request. Points to the hash's bytes. */
+/* A hash, with the values that the table derives from it, so that a request computes them only
+ * once. It borrows the hash's bytes. */
 struct table_key {
 	struct span hash;
-	uint64_t h;         /* the same on all servers */
+	uint64_t h;         /* a 64-bit hash of `hash`, the same on all servers */
 	uint32_t partition; /* 0 to TABLE_PARTITIONS - 1: the top bits of h */
 };
 
 /* Where a merged record comes from. This decides which limits apply. */
 enum table_origin {
 	TABLE_CLIENT,
-	/* Another server's table, or a file. The limit on tombstones does not apply, and that on
-	 * providers is four times as high. */
+	/* The record comes from another server's table or from a file. The limit on tombstones does
+	 * not apply, and the limit on providers per hash is four times as high. */
 	TABLE_COPY,
 	TABLE_PEER, /* a BitTorrent client that is not trusted: max_peers_per_source holds too */
 };
@@ -150,10 +151,10 @@ void table_set_limits(struct table *t, const struct table_limits *limits);
 
 struct hash_filter; /* hashset.h */
 
-/* Sets the filter, or none if f is NULL. table_sample(), _swarm(), _page() and _graves() then
- * return nothing for blocked hashes. Their records stay until they expire, and are merged, scanned
- * and summed like others, so that servers with different filters still get the same digests.
- * Borrows f. Another thread may still be reading the previous filter. */
+/* Sets the block and allow lists, or none if f is NULL. table_sample(), table_swarm(), table_page()
+ * and table_graves() then return nothing for blocked hashes. Their records stay until they expire,
+ * and are merged, scanned and summed like others, so that servers with different filters still get
+ * the same digests. Borrows f. Another thread may still be reading the previous filter. */
 void table_set_filter(struct table *t, const struct hash_filter *f);
 
 /* Whether the filter blocks this hash. */
@@ -166,11 +167,11 @@ struct table_key table_key_of(struct span hash);
  * it for a batch, in a table that is larger than the caches. */
 void table_prefetch(struct table *t, const struct table_key *keys, size_t n);
 
-/* Merges one record, or a tombstone when the version is a withdrawal's. Returns an enum
- * table_change; DHT_EFULL at a limit (nothing changed); or DHT_ENOMEM. A record that has expired
- * changes nothing. A withdrawal that has expired still withdraws an existing record, and lasts as
- * long as that would have. When the same version is merged again, the result is 'shortened' if
- * either copy is. */
+/* Merges one record into the table, or a tombstone if its version marks a withdrawal. Returns an
+ * enum table_change; DHT_EFULL at a limit (nothing changed); or DHT_ENOMEM. A record that has
+ * expired changes nothing. A withdrawal that has expired still withdraws an existing record, and
+ * its tombstone lasts as long as that record would have. When the same version is merged again, the
+ * result has the flag 'shortened' (version.h) if either copy has it. */
 int table_merge(struct table *t, const struct table_key *key, const struct record *r,
 	enum table_origin origin, uint64_t now_ms);
 
@@ -196,11 +197,12 @@ struct table_source {
 	void (*fetch)(struct table_source *s, uint32_t partition);
 };
 
-/* Whether all records are loaded, so that the table has no source. */
+/* Whether all records are loaded from the disk, so that none is loaded on demand. */
 bool table_is_whole(const struct table *t);
 
-/* Sets the source; NULL: all records are there. Borrows s. Another thread may still be calling the
- * former source, which must stay until that has returned. */
+/* Sets the callback that loads partitions on demand; NULL: all records are loaded. Borrows s.
+ * Another thread may still be inside the previous callback, whose struct must stay valid until that
+ * call has returned. */
 void table_set_source(struct table *t, struct table_source *s);
 
 /* What a merge wrote, for a caller that keeps a copy of the table on disk. */
@@ -211,9 +213,9 @@ struct table_wrote {
 	 * true for TTLs below TABLE_LITTLE_LIFE_MS, or when anything else in the record has
 	 * changed. */
 	bool little;
-	bool hash_full;       /* it was refused because its hash has too many providers */
-	bool source_full;     /* too many of them are from its source; implies hash_full */
-	struct record record; /* as it is in the table now; if it is not, as it was given */
+	bool hash_full;       /* refused: the hash has too many providers */
+	bool source_full;     /* refused: too many peers of one source; implies hash_full */
+	struct record record; /* the record as stored now, or as given if it was not stored */
 };
 
 #define TABLE_LITTLE_LIFE_MS (UINT64_C(16) * 60 * 1000)
@@ -239,7 +241,7 @@ uint64_t table_version(struct table *t, const struct table_key *key, const struc
 size_t table_sample(struct table *t, const struct table_key *key, struct rng *rng, size_t max,
 	struct record *out, uint32_t *total, uint64_t now_ms);
 
-/* The providers of a hash as a BitTorrent client sees them (version.h: P). */
+/* The input and output of table_swarm(), which selects peers for a BitTorrent client. */
 struct table_swarm {
 	/* Input: the requesting client, which is left out, and which providers it can use. */
 	struct ip ip;
@@ -247,8 +249,8 @@ struct table_swarm {
 	bool v4;            /* providers with IPv4 addresses, otherwise those with IPv6 */
 	bool leechers_only; /* only providers that are still downloading */
 	uint8_t scope;      /* only addresses with at least this enum ip_scope */
-	/* Sources that may have many peers in a selection. Any other source gets one, if there are
-	 * enough sources. */
+	/* Networks whose addresses may appear many times in one selection. Any other source (IPv4
+	 * address or IPv6 /64) appears only once, if there are enough different sources. */
 	const struct prefix *trusted;
 	size_t trusted_count;
 	/* Output: the counts of live providers and of leechers, in both families. */
@@ -304,8 +306,9 @@ uint32_t table_cursor_of(const struct ip *ip, uint16_t port);
 size_t table_scan(struct table *t, uint32_t partition, uint64_t *cursor, struct record_item *out,
 	size_t max, uint64_t now_ms);
 
-/* The fingerprint of (hash, provider, version without S), the same on every server. Any of its bits
- * can be used to divide records into groups. */
+/* Returns a 64-bit fingerprint of a record's hash, provider and version (without the flag
+ * 'shortened'). It is the same on every server. Any of its bits can be used to divide records into
+ * groups. */
 uint64_t table_fingerprint(
 	const struct table_key *key, const struct ip *ip, uint16_t port, uint64_t version);
 
@@ -322,12 +325,13 @@ uint64_t table_fingerprint(
  */
 struct table_digest table_digest(struct table *t, uint32_t partition, uint64_t now_ms);
 
-/* Sum and count as one number, which servers send each other; 0 when there is nothing. */
+/* Combines a digest's sum and count into the one number that servers send each other. Returns 0 for
+ * an empty partition. */
 uint64_t table_digest_of(struct table_digest d);
 
 /* Whether a partition has no records. Reads two numbers without a lock. Expired records count until
- * they are swept. False for every partition as long as there is a source, which may still bring
- * records. */
+ * they are swept. Returns false for every partition while the table is still loading from the
+ * disk. */
 bool table_is_empty(const struct table *t, uint32_t partition);
 
 /* Removes all records of a partition, if its digest (table_digest_of()) still equals this one and
@@ -351,8 +355,8 @@ size_t table_sweep(struct table *t, uint32_t first, uint32_t step, struct table_
 	size_t max, uint64_t now_ms);
 
 /* Returns when table_sweep(first, step) is next due, which is within half a second after a record
- * expires; UINT64_MAX: never. If the last sweep had another step, it is due at once. Reads only two
- * numbers. */
+ * expires; UINT64_MAX: never. If the last sweep was called with a different `step`, the next one is
+ * due at once. Reads only two numbers. */
 uint64_t table_deadline(const struct table *t, uint32_t first, uint32_t step);
 
 /* Whether a record from the disk is still alive. Its expiry is on a clock that now shows clock_ms;
@@ -361,10 +365,10 @@ uint64_t table_deadline(const struct table *t, uint32_t first, uint32_t step);
  * expired. *ago_ms gets how long ago it expired. */
 bool table_lives(struct record *r, uint64_t clock_ms, uint64_t now_ms, uint64_t *ago_ms);
 
-/* Handles a record from the disk that expired ago_ms ago. If it was shortened, turns r into a
- * tombstone for the older copies that it had replaced. Otherwise returns false: nothing is left.
- * The tombstone does not cover the record itself, because our clock may be wrong, and another
- * server that still has the record may be right. */
+/* Handles a record from the disk that expired ago_ms ago. If it had replaced older copies with a
+ * longer TTL (the flag 'shortened'), turns r into a tombstone for those copies. Otherwise returns
+ * false: nothing is left. The tombstone does not cover the record itself, because our clock may be
+ * wrong, and another server that still has the record may be right. */
 bool table_remains(const struct table *t, struct record *r, uint64_t ago_ms, uint64_t now_ms);
 
 struct table_usage table_usage(const struct table *t);

@@ -39,17 +39,17 @@ _Static_assert(TICK_MS == TABLE_TICK_MS, "the internal tick must be that of tabl
 struct partition {
 	struct spin lock;
 	uint32_t changes; /* counts all writes, so that a read in pieces notices them */
-	uint64_t sum;     /* of the fingerprints of all that is stored; count: how many these are */
+	uint64_t sum;     /* sum of the fingerprints of all stored records; count: their number */
 	uint32_t count;
-	bool summed; /* sum and count are kept */
+	bool summed; /* sum and count are being maintained */
 	struct shelf shelves[SHELF_TYPES];
 };
 
 struct share {
-	_Atomic(uint32_t) due;    /* tick */
-	_Atomic(uint32_t) cursor; /* the partition at which the pass goes on */
-	/* Where tidying goes on: after this partition or, if tidied_pos is not 0, in it, at this
-	 * position. */
+	_Atomic(uint32_t) due;    /* the tick at which this lane's next sweep is due */
+	_Atomic(uint32_t) cursor; /* the partition at which the sweep resumes */
+	/* Where the compaction of memory resumes: after the partition `tidied` or, if tidied_pos is
+	 * not 0, inside it at that position. */
 	_Atomic(uint32_t) tidied, tidied_pos;
 };
 
@@ -59,11 +59,11 @@ struct table {
 	 * read-only fields. */
 	_Alignas(64) struct budget records; /* stored records, including expired ones */
 	_Atomic(uint64_t) tombstones, hashes;
-	_Alignas(64) uint64_t epoch_ms;   /* of tick 0 */
-	_Atomic(uint64_t) max_tombstones; /* not for TABLE_COPY; 0: no limit */
+	_Alignas(64) uint64_t epoch_ms;   /* the time of tick 0 */
+	_Atomic(uint64_t) max_tombstones; /* does not limit TABLE_COPY; 0: no limit */
 	_Atomic(uint32_t) max_providers, max_peers;
-	_Atomic(uint32_t) grave; /* grave_ms, in ticks */
-	_Atomic(uint32_t) step;  /* the number of lanes that share[] is for */
+	_Atomic(uint32_t) grave; /* table_limits.grave_ms, in ticks */
+	_Atomic(uint32_t) step;  /* the number of lanes that sweep */
 	_Atomic(struct table_source *) source;
 	_Atomic(const struct hash_filter *) filter;
 	struct share share[TABLE_LANES_MAX];
@@ -71,8 +71,8 @@ struct table {
 	struct partition partitions[TABLE_PARTITIONS];
 };
 
-/* Loads a partition on demand while the table has a source. Call it without a lock before reading
- * or changing the partition, except from the source itself. */
+/* Loads a partition on demand if the table is still loading from the disk. Call it without a lock
+ * before reading or changing the partition, except from the loading callback itself. */
 static inline void table_need(const struct table *t, uint32_t partition)
 {
 	struct table_source *s = atomic_load_explicit(&t->source, memory_order_acquire);
@@ -103,8 +103,8 @@ static inline uint64_t tick_ms(const struct table *t, uint32_t tick)
 	return t->epoch_ms + (uint64_t)tick * TICK_MS;
 }
 
-/* The expiry of a tombstone that begins at a tick, and lasts for as long as older copies may come
- * back. */
+/* Returns the expiry of a tombstone that is created at `tick`. It lasts for as long as other
+ * servers may still send older copies of the record. */
 static inline uint32_t tick_after_grave(const struct table *t, uint32_t tick)
 {
 	uint32_t grave = atomic_load_explicit(&t->grave, memory_order_relaxed);
@@ -112,9 +112,9 @@ static inline uint32_t tick_after_grave(const struct table *t, uint32_t tick)
 	return grave < EXPIRY_NONE - tick ? tick + grave : EXPIRY_NONE - 1;
 }
 
-/* Updates p to its state at the tick now, even if no sweep has run yet: it stays as it is, or, if
- * it was shortened and has expired, becomes a tombstone. Returns false if it has expired and
- * nothing is left. */
+/* Updates the provider p to its state at the tick `now`, even if no sweep has run yet. If it has
+ * expired and has the flag 'shortened' (version.h), it becomes a tombstone. Returns false if it has
+ * expired and nothing is left. */
 static inline bool element_becomes(const struct table *t, struct element *p, uint32_t now)
 {
 	if (p->expiry > now)
@@ -154,8 +154,8 @@ static inline void give_item(const struct table *t, const struct entry *e, const
 	out->record = element_record(p, t->epoch_ms);
 }
 
-/* A record's fingerprint, in two steps. The root depends only on the hash and the provider, so it
- * can be reused for several versions. */
+/* Compute a record's fingerprint in two steps. The first result (root) depends only on the hash and
+ * the provider, so it can be reused for several versions of the record. */
 uint64_t table_fingerprint_root(uint64_t h, const struct ip *ip, uint16_t port);
 uint64_t table_fingerprint_at(uint64_t root, uint64_t version);
 
@@ -180,7 +180,8 @@ struct table_digest table_count_stored(struct table *t, uint32_t partition);
  * during the whole scan. */
 void table_begin_sum(struct table *t, uint32_t partition);
 
-/* When a shelf has this many entries, its partition's sum is kept from then on. */
+/* When a shelf reaches this many entries, the table starts to maintain its partition's sum of
+ * fingerprints, even if no digest was requested yet. */
 #define SUM_EARLY 16384
 
 /* Schedules a sweep for a record of this partition that expires at tick. The caller holds the

@@ -32,7 +32,7 @@
 
 /* The position of a walk. The first one is {.left = WALK_ALL}. */
 struct walk_at {
-	uint32_t type; /* of shelf; SHELF_TYPES: the end */
+	uint32_t type; /* which of the partition's shelves; SHELF_TYPES: the walk is over */
 	uint32_t left; /* entries still to come; the last of them is the current one */
 	/* Where to resume in the current entry's set. */
 	enum family family;
@@ -43,26 +43,27 @@ struct walk_at {
 struct table_walk {
 	struct table *table;
 	uint32_t partition;
-	uint32_t now;   /* tick: records are visited as they are then; 0: as they are stored */
+	uint32_t now;   /* the tick at which expiry is judged; 0: visit records as stored */
 	uint32_t until; /* records that expire after this tick may be skipped */
 	struct walk_at at;
-	size_t room; /* how many records visit() can take in this piece */
+	size_t room; /* how many more records visit() accepts before the walk pauses */
 	/* Called for each record, tombstones too, with the lock held. */
 	void (*visit)(struct table_walk *w, const struct element *p);
 
 	const struct entry
-		*entry;   /* the entry of the record that is visited; good for this piece */
-	uint32_t changes; /* the partition's count of changes, in this piece */
-	struct table_digest stored; /* the partition's sum, in this piece */
+		*entry;   /* the visited record's entry; valid until the lock is released */
+	uint32_t changes; /* the partition's change counter, when the piece began */
+	struct table_digest stored; /* the partition's sum, when the piece began */
 	uint32_t places;            /* elements that this piece has examined */
 	uint32_t places_max;
 	bool given; /* this piece has visited a record */
 };
 
-/* Visits the next piece. False when it came to the end. */
+/* Locks the partition and visits its next few records (one piece). Returns false when the walk has
+ * reached the end. */
 bool table_walk_piece(struct table_walk *w);
 
-/* Visits all at once. The caller has the lock. */
+/* Visits all records without a pause. The caller holds the partition's lock. */
 void table_walk_whole(struct table_walk *w);
 
 #endif

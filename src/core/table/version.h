@@ -48,14 +48,14 @@ struct version_clock {
 
 void version_clock_init(struct version_clock *c, uint64_t salt);
 
-/* Returns a new stamp: a version above every earlier one, with the flags P, S and W clear. */
+/* Returns a new version that is above every earlier one, with its three flag bits clear. */
 uint64_t version_next(struct version_clock *c, uint64_t wall_ms);
 
-/* Returns a stamp for a past moment, for a change that was delayed. Later microseconds give higher
- * stamps. */
+/* Returns a version for a past moment, for a change that was delayed. A later wall_us gives a
+ * higher version. */
 uint64_t version_past(struct version_clock *c, uint64_t wall_us);
 
-/* Advances the clock past another server's version, so that later stamps are above it. */
+/* Advances the clock past another server's version, so that our later versions are above it. */
 void version_observe(struct version_clock *c, uint64_t version);
 
 /* Returns the version without the 'shortened' flag S, which comparisons must ignore. */

@@ -68,7 +68,7 @@
 struct watch;
 
 enum watch_kind {
-	WATCH_HAVE,  /* send one HAVE; the want is over */
+	WATCH_HAVE,  /* send one HAVE, which ends the client's WANT */
 	WATCH_EVENT, /* send one EVENT */
 	WATCH_ENDED, /* say that the subscription has ended: only flow and txid are set */
 };
@@ -79,9 +79,11 @@ struct watch_due {
 	struct flow flow;
 	struct hash hash;
 	size_t room;                /* WATCH_HAVE: the HAVE's largest size, bytes */
-	uint64_t until_ms;          /* WATCH_HAVE: when the want would have ended */
+	uint64_t until_ms;          /* WATCH_HAVE: when the WANT would have expired */
 	uint8_t txid[MSG_TXID_LEN]; /* for WATCH_EVENT and WATCH_ENDED */
-	uint32_t seq;  /* from 1 in each subscription; this and the rest: WATCH_EVENT only */
+	/* This and the following fields are for WATCH_EVENT only. seq counts a subscription's
+	 * events from 1. */
+	uint32_t seq;
 	uint8_t event; /* enum msg_event_kind */
 	struct ip ip;
 	uint16_t port;
@@ -99,13 +101,14 @@ struct watch_usage {
 struct watch *watch_new(const uint8_t secret[static 16]);
 void watch_free(struct watch *w);
 
-/* Registers a WANT: until until_ms, flow.remote waits for the hash, and may be sent a HAVE of up to
- * room bytes. Repeating a want updates its expiry. Returns 0, DHT_EFULL or DHT_ENOMEM. */
+/* Registers a WANT: the client flow->remote waits for a provider of the hash until until_ms, and
+ * may be sent a HAVE of up to `room` bytes. Repeating a WANT updates its expiry. Returns 0,
+ * DHT_EFULL or DHT_ENOMEM. */
 int watch_want(struct watch *w, const struct table_key *key, const struct flow *flow, size_t room,
 	uint64_t until_ms);
 
-/* Cancels a want. Returns false if it is gone already: it has fired, and the polling thread sends
- * the HAVE. */
+/* Cancels a client's WANT. Returns false if the WANT is gone already: a provider has appeared, and
+ * the polling thread sends the HAVE. */
 bool watch_unwant(struct watch *w, const struct table_key *key, const struct addr *remote);
 
 /* Adds one hash to the subscription (flow.remote, txid) until until_ms, and creates the
@@ -114,13 +117,13 @@ bool watch_unwant(struct watch *w, const struct table_key *key, const struct add
 int watch_subscribe(struct watch *w, const struct table_key *key, const struct flow *flow,
 	const uint8_t txid[static MSG_TXID_LEN], uint64_t until_ms);
 
-/* Like watch_subscribe(), for another server whose clients have only sent WANTs for the hash. The
- * lower limits of wants apply. */
+/* Like watch_subscribe(), for another server whose clients have only sent WANTs for the hash. It is
+ * refused at the same lower limits as a WANT. */
 int watch_subscribe_for_wants(struct watch *w, const struct table_key *key, const struct flow *flow,
 	const uint8_t txid[static MSG_TXID_LEN], uint64_t until_ms);
 
-/* Takes one hash out of all subscriptions of remote, whatever their txid, because a WATCH with
- * DURATION 0 has a txid of its own. */
+/* Removes one hash from all subscriptions of the client `remote`, whatever their transaction id.
+ * The request that cancels (a WATCH with DURATION 0) has a transaction id of its own. */
 void watch_unsubscribe(struct watch *w, const struct table_key *key, const struct addr *remote);
 
 /* Handles SEEN, the acknowledgement of event seq, and stops its retransmission. Returns false if no
@@ -128,7 +131,7 @@ void watch_unsubscribe(struct watch *w, const struct table_key *key, const struc
 bool watch_seen(struct watch *w, const struct addr *remote, const uint8_t txid[static MSG_TXID_LEN],
 	uint32_t seq);
 
-/* Whether anybody watches anything in this partition. One relaxed load. */
+/* Whether any hash in this partition is watched. Costs one relaxed atomic load. */
 bool watch_any(const struct watch *w, uint32_t partition);
 
 /* Where this server has learned of a change. */
@@ -145,18 +148,19 @@ enum watch_origin {
 struct watch_change {
 	enum msg_event_kind kind;
 	enum watch_origin origin;
-	bool again; /* a duplicate: skip clients whose known providers are not tracked */
+	bool again; /* a duplicate: sent only if the clients' known providers are tracked */
 	const struct record *record;
 	uint64_t now_ms;
 };
 
-/* Queues a change for the hash's subscribers. EVENT_APPEARED also fires its wants. Does nothing if
- * the hash is not watched. */
+/* Queues a change for the hash's subscribers. With EVENT_APPEARED, the clients that sent a WANT for
+ * the hash get their HAVE, too. Does nothing if the hash is not watched. */
 void watch_post(struct watch *w, const struct table_key *key, const struct watch_change *c);
 
 /* Starts to track which providers the hash's subscribers know. The set begins empty: the caller
- * posts the existing providers as WATCH_COPY. Returns false if they are tracked already, if no
- * client subscribes, or after a watch_promise(). */
+ * passes the existing providers to watch_post() as WATCH_COPY. Returns false if they are tracked
+ * already, if no client subscribes, or if a client's WATCH was already confirmed
+ * (watch_promise()). */
 bool watch_know(struct watch *w, const struct table_key *key);
 
 /* Stops tracking which providers the hash's subscribers know, because there are too many. */
@@ -181,7 +185,8 @@ struct watch_page {
  * gone. */
 bool watch_compare(struct watch *w, const struct table_key *key, const struct watch_page *page);
 
-/* Fires the hash's wants, because other servers say that somebody has it. */
+/* Queues a HAVE for each client that sent a WANT for the hash, because other servers report a
+ * provider. */
 void watch_fire(struct watch *w, const struct table_key *key);
 
 /* How a hash is watched here. */
@@ -205,7 +210,8 @@ void watch_missed(struct watch *w, const struct table_key *key);
  * WATCH_ENDED for each client's subscription. */
 void watch_close(struct watch *w);
 
-/* When watch_poll() is next worth calling; 0: now; UINT64_MAX: never. One relaxed load. */
+/* Returns when watch_poll() next has work; 0: now; UINT64_MAX: never. Costs one relaxed atomic
+ * load. */
 uint64_t watch_deadline(const struct watch *w);
 
 struct watch_usage watch_usage(struct watch *w);

@@ -38,10 +38,12 @@ struct topic {
 	uint32_t users; /* reference count: watchers and posts */
 	struct link wants, members;
 	struct link in_broken;     /* in watch.broken, when its clients' subscriptions are to end */
-	uint32_t clients, servers; /* how many members are clients, and other servers */
+	uint32_t clients, servers; /* how many of its subscribers are clients, and other servers */
 	uint32_t known_count;      /* length of the list `known` */
 	struct link known;         /* struct known; the one that changed last comes last */
-	uint64_t since;            /* version_at() of the first watch_promise(); 0: none yet */
+	/* Records below this version count as older than the watch. The first watch_promise() sets
+	 * it; 0: not set. */
+	uint64_t since;
 	uint8_t knowledge;
 };
 
@@ -53,22 +55,22 @@ struct known {
 	bool there;
 	uint64_t version, expiry_ms, changed_ms;
 	uint64_t not_at;    /* bit mask of the owners that lack it */
-	uint64_t gone_for;  /* those of them whose copy is complete */
-	uint64_t missed_ms; /* when the first of them was found not to have it */
+	uint64_t gone_for;  /* bit mask of the owners that lack it and have a complete copy */
+	uint64_t missed_ms; /* when an owner was first found to lack it */
 };
 
-/* One address that waits for one hash: a want, or a member of a subscription. */
+/* One address that waits for one hash, because of a WANT or as part of a subscription. */
 struct watcher {
-	struct link in_topic; /* in the topic's wants or members, or in watch.fired */
+	struct link in_topic; /* in topic->wants, topic->members or watch.fired */
 	struct link in_sub;
 	struct hmap_node by_address;
 	struct heap_node end;
 	struct topic *topic;
-	struct subscription *sub; /* NULL: a want */
+	struct subscription *sub; /* NULL: the watcher is a WANT */
 	struct flow flow;
 	uint32_t room;
 	uint16_t source;
-	uint64_t joined; /* sequence number; a topic's members are sorted by it */
+	uint64_t joined; /* sequence number; a hash's subscribers are sorted by it */
 };
 
 struct subscription {
@@ -76,9 +78,9 @@ struct subscription {
 	struct hmap_node by_txid;
 	struct flow flow;
 	uint8_t txid[MSG_TXID_LEN];
-	uint32_t seq;         /* of the last event */
-	uint32_t renewed_seq; /* seq when another server last subscribed; 0 for a client */
-	unsigned given_up;    /* events since then that timed out in a row */
+	uint32_t seq;         /* sequence number of the last event */
+	uint32_t renewed_seq; /* `seq` at another server's last renewal; 0 for a client */
+	unsigned given_up;    /* consecutive events that timed out since the renewal */
 	struct link members, events;
 };
 
@@ -105,7 +107,7 @@ struct post {
 	uint8_t kind;
 	bool for_clients, for_servers;
 	uint64_t version, expiry_ms;
-	uint64_t joined; /* watcher.joined of the newest subscriber that gets it */
+	uint64_t joined; /* only subscribers with watcher.joined up to this get the change */
 };
 
 struct watch {
@@ -115,7 +117,7 @@ struct watch {
 	struct hmap topics, watchers, subs, events;
 	struct heap ends;
 	struct link fired, posts, broken, sent[WATCH_EVENT_TRIES];
-	struct link *walk; /* next subscriber to get the oldest post; NULL: the first one */
+	struct link *walk; /* next subscriber to get the oldest change; NULL: the first */
 	struct link to_free;
 	uint64_t joined;
 	size_t event_count, post_count, known_count;
@@ -124,7 +126,8 @@ struct watch {
 	bool closing;
 
 	_Atomic(uint32_t) any[TABLE_PARTITIONS]; /* watched hashes per partition */
-	uint16_t sources[WATCH_SOURCES];         /* clients' watchers per hash of the source */
+	/* number of watchers per client address, by a hash of it */
+	uint16_t sources[WATCH_SOURCES];
 	struct hmap_node *chains[4][WATCH_CHAINS];
 	struct heap_node *slots[WATCH_MAX];
 };
@@ -153,17 +156,18 @@ struct event *watch_first_sent(const struct watch *w, size_t try);
 
 struct topic *topic_find(const struct watch *w, struct span hash);
 
-/* Iterate over one client's watchers of a topic. */
+/* Iterate over the watchers that one client has for one hash. */
 struct watcher *watcher_first(
 	const struct watch *w, const struct topic *t, const struct addr *remote);
 struct watcher *watcher_next(const struct watcher *x);
 
-/* Creates a watcher, which the caller then links into one of its topic's lists. for_wants: it is a
- * want, or another server's subscription on behalf of wants. Returns DHT_EFULL at a limit. */
+/* Creates a watcher, which the caller then links into the list `wants` or `members` of its topic.
+ * for_wants: it stands for a WANT, sent here or to another server, so lower limits apply. Returns
+ * DHT_EFULL at a limit. */
 int watcher_make(struct watch *w, const struct table_key *key, const struct flow *flow,
 	uint64_t until_ms, bool for_wants, struct spares *spares, struct watcher **out);
 
-/* Ends a watcher, and its subscription too when that has no other. */
+/* Ends a watcher, and also its subscription if that has no other watcher. */
 void watcher_free(struct watch *w, struct watcher *x);
 
 struct subscription *sub_find(
@@ -171,7 +175,7 @@ struct subscription *sub_find(
 struct subscription *sub_get(
 	struct watch *w, const struct flow *flow, const uint8_t *txid, struct spares *spares);
 
-/* Ends a subscription with all its members and events. */
+/* Ends a subscription, with all its watchers and unacknowledged events. */
 void sub_end(struct watch *w, struct subscription *sub);
 
 uint64_t event_fingerprint(const struct watch *w, const struct subscription *sub, uint32_t seq);
@@ -179,7 +183,7 @@ void event_free(struct watch *w, struct event *e);
 
 void post_free(struct watch *w, struct post *p);
 
-/* Queues a change for the topic's subscribers: for its clients if for_clients is set, and for other
+/* Queues a change for the hash's subscribers: for clients if for_clients is set, and for other
  * servers if the change was made in our own table. */
 void post_add(struct watch *w, struct topic *t, const struct watch_change *c, bool for_clients,
 	struct spares *spares);
@@ -189,7 +193,7 @@ void post_add(struct watch *w, struct topic *t, const struct watch_change *c, bo
 bool known_change(
 	struct watch *w, struct topic *t, const struct watch_change *c, struct spares *spares);
 
-/* Stops tracking which providers the topic's clients know. */
+/* Stops tracking which providers the clients that watch this hash know. */
 void known_forget(struct watch *w, struct topic *t);
 
 void spares_free(struct spares *spares);
