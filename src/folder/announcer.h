@@ -19,7 +19,7 @@
 #include "client/dht.h"
 #include "folder/contents.h"
 
-#define ANNOUNCER_GROUP 1008 /* 28 datagrams of 36 hashes */
+#define ANNOUNCER_GROUP 1008 /* hashes in a group: 28 datagrams of 36 */
 
 struct announcer_group {
 	uint64_t due_ms; /* when to renew the group; 0: none of its hashes is announced */
@@ -48,14 +48,14 @@ struct announcer {
 	uint32_t queued;      /* the length of the queue */
 	uint64_t since_ms;    /* since when the queue's first hash waits; 0: not set yet */
 	struct announcer_flight *flights;
-	uint32_t flight_count, free; /* free: the index of the first free slot */
+	uint32_t flight_count, free; /* `free` is the index of the first unused entry of flights */
 	uint32_t asked;              /* requests in flight */
 	size_t there;                /* hashes that the directory has */
 	/* hashes whose files are all on hung mounts; set by the caller */
 	size_t withheld;
 	struct announcer_group *groups;
 	size_t group_count;
-	uint64_t now_ms;  /* of the last announcer_run() */
+	uint64_t now_ms;  /* the time of the last announcer_run() */
 	uint64_t hold_ms; /* after a timeout, nothing is sent before this time */
 	uint32_t ttl_s;   /* the shortest TTL that a server has granted; 0: none yet */
 	int error;        /* enum dht_error: why the last request failed; 0: it worked */

@@ -21,9 +21,9 @@ struct stamp {
 	uint32_t changed; /* a hash of the ctime, which a rename or chmod changes too */
 };
 
-/* FAT, sshfs and some other file systems have no stable inode numbers. There a hash of a file's
- * path, called its place, is used in place of the number. Returns the place of an open folder, or 0
- * if its file system has stable inode numbers. */
+/* FAT, sshfs and some other file systems have no stable inode numbers. On those, a hash of a file's
+ * path, called its place, is used instead. Returns the place of an open folder, or 0 if its file
+ * system has stable inode numbers. */
 uint64_t beneath_place(int folder);
 
 /* Returns the place (a hash of the path) of a file, given the place of its folder. Returns 0 if the

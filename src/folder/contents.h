@@ -25,7 +25,7 @@ struct content {
 	/* The fields below belong to announcer.c. */
 	uint32_t next;    /* the next index in the announcer's queue */
 	uint16_t asked;   /* requests for this hash that are in flight */
-	uint8_t status;   /* enum dht_status: the worst of the last requests */
+	uint8_t status;   /* enum dht_status: the worst reply to the last requests */
 	bool queued : 1;  /* is in the queue */
 	bool again : 1;   /* queue it again when the requests have completed */
 	bool renew : 1;   /* is announced, and its renewal is due */
@@ -39,7 +39,7 @@ struct contents {
 	uint32_t *chains;
 	uint32_t mask;
 	uint32_t end;      /* all indexes in use are below this */
-	uint32_t capacity; /* of items */
+	uint32_t capacity; /* the allocated length of `items` */
 	uint32_t free;     /* the head of the free list */
 	uint32_t count;
 	uint8_t key[KEYED_KEY_LEN];

@@ -62,7 +62,7 @@ struct folders_event {
 	const char *path;      /* begins with the folder as the caller has named it; or NULL */
 	const uint8_t *sha256; /* 32 bytes, or NULL */
 	const char *text;      /* the message of FOLDERS_TROUBLE or FOLDERS_NOTE; otherwise NULL */
-	int error;             /* of FOLDERS_TROUBLE: the errno that text explains, or 0 */
+	int error;             /* for FOLDERS_TROUBLE, the errno that text explains, or 0 */
 	enum folders_reason reason; /* set if the event is about something that is left out */
 };
 
@@ -86,7 +86,7 @@ struct folders_status {
 	uint64_t bytes, hashed_bytes; /* the size of all files, and how much of it is hashed */
 	size_t unreadable;            /* files that could not be hashed */
 	size_t left_out[FOLDERS_REASONS];
-	size_t hung_mounts;       /* left_out counts only the files known before the hang */
+	size_t hung_mounts;       /* of their files, left_out counts those known before the hang */
 	size_t hashes, announced; /* distinct hashes, and how many of them are announced */
 	uint32_t ttl_s;           /* the shortest TTL that a server has granted; 0: none yet */
 	int error;                /* enum dht_error of the last failed request; 0: none */
@@ -119,7 +119,7 @@ int folders_process(struct folders *f);
 /* Copies the status as of the last folders_process(). Any thread may call this. */
 void folders_status(struct folders *f, struct folders_status *out);
 
-/* Calls each for every file that was hashed, sorted by path. status is the directory's last reply
+/* Calls each() for every file that was hashed, sorted by path. status is the directory's last reply
  * for the hash (enum dht_status), or DHT_NO_ANSWER if there is none. Only the thread of
  * folders_process() may call this. Returns 0 or DHT_ERR_MEMORY. */
 int folders_list(struct folders *f,

@@ -27,7 +27,7 @@ struct memory_item {
 struct memory {
 	char *path;           /* NULL: there is no cache */
 	int fd;               /* -1: there is no file yet */
-	size_t count;         /* records in the file */
+	size_t count;         /* the number of records in the file */
 	struct stamp *starts; /* the stamp of the first record in each block */
 };
 

@@ -32,14 +32,14 @@ struct probe {
 	/* Arguments. */
 	int base; /* the folder that path is relative to; see probe_set_base() */
 	char path[PATH_MAX];
-	char only[NAME_MAX + 1]; /* the only name that is read; "": all */
+	char only[NAME_MAX + 1]; /* read only this name from the folder; "": all names */
 	uint32_t events;         /* the mask for inotify; 0: do not watch the folder */
 	struct top top;          /* the shared folder to open or check; the call updates it */
 
 	/* Results. */
 	int error;   /* an errno, or 0 */
-	bool is_new; /* top leads to another folder than the one that was open */
-	int fd;      /* of that new folder, or -1; the caller takes it and sets -1 */
+	bool is_new; /* `top` now leads to a different folder than before */
+	int fd;      /* that new folder, or -1; the caller takes it and sets -1 */
 	struct stat st;
 	enum beneath_kind kind;
 	uint64_t place; /* stands in for the inode number; see beneath_place() */
@@ -77,9 +77,9 @@ bool probe_wait(struct probe *p, unsigned wait_ms);
 /* ---- The calls, each with its arguments ─▶ results ---- */
 
 probe_call probe_open_top;    /* top ─▶ is_new, top, fd, error */
-probe_call probe_check_top;   /* the same, but reopens only if top has changed */
+probe_call probe_check_top;   /* like probe_open_top, but only if top has changed */
 probe_call probe_stat;        /* base, path ─▶ st, error */
 probe_call probe_open_folder; /* base, path, events ─▶ st, kind, place, watch, and as below */
-probe_call probe_read_folder; /* only ─▶ names, count, dir, error */
+probe_call probe_read_folder; /* p->only ─▶ names, count, dir, error */
 
 #endif

@@ -24,13 +24,13 @@
 #define SIZE_CLASSES 65 /* one queue for each power of two of the file size */
 #define RESULTS_MAX  256
 #define WATCH_CHAINS 4096
-#define HANGS_MAX    16 /* one more hung mount blocks everything but the renewals */
+#define HANGS_MAX    16 /* with more hung mounts, all work but the renewals blocks */
 
 /* A path that the user has named to be shared: a folder, or a single file. */
 struct root {
 	struct top top;
 	struct entry *folder; /* NULL: the path does not exist at the moment */
-	/* keeps its number when reopened: other threads may be using it */
+	/* the open folder; keeps its number when reopened, as other threads may be using it */
 	int fd;
 	bool told;                 /* the user was told that it cannot be opened */
 	struct folders_top shared; /* needs the lock; zeros for a single file, or if missing */
@@ -69,7 +69,7 @@ struct folders {
 	/* Scanning folders. */
 	struct entry *unread;  /* the folders that wait for a scan, linked by next */
 	struct entry *reading; /* the folder being scanned, which the probe has open */
-	uint64_t last_place;   /* that folder's place (beneath.h) at its previous scan */
+	uint64_t last_place;   /* that folder's path hash (beneath.h) at its previous scan */
 	bool reread;           /* that folder has to be scanned once more */
 	uint8_t round;
 	bool all;         /* a full scan is running: what it does not find has gone */
@@ -84,11 +84,11 @@ struct folders {
 	struct hmap watches;
 	struct hmap_node *watch_chains[WATCH_CHAINS];
 	bool blind;          /* some folders cannot be watched */
-	bool planned_blind;  /* blind, as it was when the next scan was scheduled */
+	bool planned_blind;  /* the value of `blind` when the next scan was scheduled */
 	bool told_blind;     /* the user was warned of unwatched folders */
 	bool told_seldom;    /* the user was warned of slow scans */
 	struct entry *moved; /* had IN_MOVED_FROM, and waits for its IN_MOVED_TO */
-	uint32_t cookie;     /* of the last event; pairs the two events of a rename */
+	uint32_t cookie;     /* the last inotify cookie, which pairs the events of a rename */
 	struct entry *later; /* files that may still be written, linked by next */
 	uint64_t later_ms;   /* when to check those files again; 0: there are none */
 	atomic_bool doubt;   /* folders_open() has found a changed file: scan again */
@@ -182,9 +182,9 @@ int folders_announce(struct folders *f, uint64_t now_ms);
 
 /* ---- folders_hang.c: mounts that hang ---- */
 
-/* Makes a file system call in the thread of f->probe, and waits for it. The call concerns folder,
- * or r if folder is NULL. Returns false if it has timed out or was interrupted; f->probe is then a
- * new probe, or NULL. No entry is added or freed meanwhile. */
+/* Makes a file system call in the thread of f->probe, and waits for it. The call accesses `folder`,
+ * or the shared path r if folder is NULL. Returns false if it has timed out or was interrupted;
+ * f->probe is then a new probe, or NULL. No entry is added or freed meanwhile. */
 bool hang_call(
 	struct folders *f, probe_call *call, const struct entry *folder, const struct root *r);
 
@@ -197,15 +197,15 @@ void hang_check(struct folders *f, uint64_t now_ms);
 
 /* ---- folders_roots.c: the paths that the user has named ---- */
 
-/* Opens the roots that have appeared, and drops those that have gone. No inotify event reports
- * either. */
+/* Opens the shared paths that have appeared, and drops those that have gone. No inotify event
+ * reports either. */
 void roots_check(struct folders *f);
 
 /* Returns the name of the only file in the folder that is shared, or "" if the whole folder is
  * shared. */
 const char *roots_only(const struct folders *f, const struct entry *folder);
 
-/* Whether this name in the folder is also a root of its own, because the user has named it too. */
+/* Whether the user has also named this entry of the folder as a shared path of its own. */
 bool roots_have(const struct folders *f, const struct entry *folder, const char *name);
 
 /* Writes the entry's absolute path, which has no symbolic links. Returns false if it is too
@@ -238,7 +238,7 @@ void look_at_all(struct folders *f);
 /* Continues scanning for some tens of milliseconds. */
 void look_run(struct folders *f, uint64_t now_ms);
 
-/* Calls stat() on one name in the folder, and updates its entry. complete is as for
+/* Calls stat() on one name in the folder, and updates its entry. `complete` is passed to
  * files_found(). */
 void look_at(struct folders *f, struct entry *folder, const char *name, bool complete);
 

@@ -18,11 +18,11 @@
 /* Owns no resources, and may be copied. Initialize it with zeros, and set `given`. */
 struct top {
 	char given[PATH_MAX];    /* the path as the user gave it: a folder or a single file */
-	char path[PATH_MAX];     /* of the folder, absolute and without links; "": not found yet */
-	char only[NAME_MAX + 1]; /* the name of the file; "": all that is in the folder is shared */
+	char path[PATH_MAX];     /* the folder, absolute and without links; "": not found yet */
+	char only[NAME_MAX + 1]; /* the name of a single shared file; "": the whole folder */
 	uint64_t links;          /* a bit for each component of `given` that was a link at first */
 	uint64_t targets;        /* a hash of the targets of those links */
-	dev_t device;            /* of the folder that was opened last */
+	dev_t device;            /* device and inode of the folder that was opened last */
 	ino_t inode;
 };
 

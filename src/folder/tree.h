@@ -46,8 +46,8 @@ struct entry {
 		struct {
 			struct hmap_node by_watch; /* keyed by the watch descriptor */
 			uint32_t inside;           /* how many entries are in the folder */
-			int fd;                    /* of a shared folder; otherwise -1 */
-			uint64_t place;            /* see beneath_place() */
+			int fd;                    /* open for a shared folder; otherwise -1 */
+			uint64_t place;            /* stands in for the inode number (beneath.h) */
 		};
 	};
 	union {
@@ -67,8 +67,8 @@ struct entry {
 	bool hung;       /* it is on a mount that does not respond */
 	bool restless;   /* a file: it was written while it was read */
 	bool open;       /* a file: somebody has written to it, and not closed it */
-	bool unsure;     /* a file: it may have changed and kept its stamp */
-	char name[];     /* of a shared folder: the path that the user gave */
+	bool unsure;     /* a file: it may have changed without a new timestamp */
+	char name[];     /* for a shared folder, the path that the user gave */
 };
 
 struct tree {
@@ -99,7 +99,8 @@ void tree_move(struct tree *t, struct entry *folder, struct entry *parent, const
 /* Removes an entry from the table without freeing it. Its fields stay valid, except for chain. */
 void tree_take(struct tree *t, struct entry *e);
 
-/* Calls each for every entry. The callback may remove the entry that it is given, and no other. */
+/* Calls each() for every entry. The callback may remove the entry that it is given, and no
+ * other. */
 void tree_each(struct tree *t, void (*each)(void *arg, struct entry *e), void *arg);
 
 /* Writes the entry's path relative to its shared folder, or "." for that folder itself. If the path

@@ -50,17 +50,17 @@ struct conns {
 	uint32_t slowest; /* the lowest speed allowed, in bytes per second */
 };
 
-/* limit: the most connections at a time. Above three quarters of it, each new connection evicts the
- * one that has been idle longest. Above the limit, if none is idle, it evicts a connection of the
- * client address that has the most. If no address has many more than its own, the new connection is
- * refused. */
+/* Sets up the tracking of at most `limit` connections. Above three quarters of the limit, each new
+ * connection evicts the one that has been idle longest. Above the limit, if none is idle, it evicts
+ * a connection of the client address that has the most. If no address has many more connections
+ * than the new client's, the new connection is refused. */
 void conns_init(struct conns *c, unsigned limit, uint64_t idle_ms, uint32_t slowest);
 void conns_fini(struct conns *c);
 
 enum conns_verdict { CONNS_TAKEN, CONNS_FULL, CONNS_CLIENT_FULL };
 
 /* Adds a new connection as idle. The caller keeps `one` valid until conns_remove(), even if the
- * connection is refused. If the client already has `each` connections, one of its idle keep-alive
+ * connection is refused. If the client is at its limit (c->each), one of its idle keep-alive
  * connections is ended. If it has none, the new one is refused. */
 enum conns_verdict conns_add(
 	struct conns *c, struct conn *one, int fd, const struct ip *client, uint64_t now_ms);

@@ -51,7 +51,7 @@ struct http_request;
 enum http_refusal {
 	HTTP_NOT_ALLOWED,
 	HTTP_FULL,        /* all `connections` are in use */
-	HTTP_CLIENT_FULL, /* the client already has `connections_each` */
+	HTTP_CLIENT_FULL, /* the client is at its limit, connections_each */
 };
 
 struct http_conf {
@@ -111,8 +111,8 @@ struct addr http_local(const struct http_request *r); /* the address in conf.lis
  * requests from loopback, and in requests other than GET and HEAD. */
 bool http_is_foreign(const struct http_request *r);
 
-/* The response to such a request. An administrator may see it too, for example behind a reverse
- * proxy that passes on the original Host header. */
+/* The body of the response to a request that http_is_foreign() flags. An administrator may see it
+ * too, for example behind a reverse proxy that passes on the original Host header. */
 #define HTTP_FOREIGN                                                                               \
 	"Requests from web pages of other sites are refused. A program on this machine must use "  \
 	"an IP address or localhost in the URL, not another host name.\n"

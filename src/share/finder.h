@@ -33,7 +33,7 @@
 #include "client/dht.h"
 #include "share/trouble.h"
 
-#define FINDER_PROVIDERS   6    /* most providers in an answer; no more are asked then */
+#define FINDER_PROVIDERS   6    /* a search stops when it has found this many providers */
 #define FINDER_SEARCHES    64   /* hashes at a time */
 #define FINDER_PATIENCE_MS 100  /* default wait for a provider's response */
 #define FINDER_PROOF_MS    2000 /* timeout of a HEAD request, unless patience_ms is longer */
@@ -65,7 +65,7 @@ struct finder_answer {
 	uint32_t named;                   /* number of providers that the directory returned */
 	uint32_t outside;                 /* how many of those are outside `neighbours` */
 	uint32_t unheard;       /* how many more may have it, but have not responded yet */
-	struct trouble trouble; /* the most informative failure among the others */
+	struct trouble trouble; /* the most informative failure of a provider */
 };
 
 /* Called once for each query: on a cache hit by the calling thread, before finder_ask() returns,
@@ -77,7 +77,7 @@ void finder_ask(struct finder *f, const uint8_t sha256[static 32], finder_done *
 /* A query that bypasses the cache: its answer is neither read from there nor stored. */
 struct finder_wish {
 	const uint8_t *sha256;
-	bool patient; /* until there is a proof, wait for each provider's full timeout */
+	bool patient;              /* wait each provider's full timeout, until one has the file */
 	const struct addr *except; /* providers to skip */
 	size_t except_count;
 };

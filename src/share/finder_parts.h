@@ -13,7 +13,7 @@
 struct finder {
 	struct dht *dht;
 	CURLM *multi;
-	bool by_default; /* `neighbours` is the default, and is refreshed */
+	bool by_default; /* `neighbours` has the default networks, which are refreshed */
 	uint32_t patience_ms, directory_ms;
 	pthread_t thread;
 
@@ -31,8 +31,8 @@ struct finder {
 	bool stopping;
 	struct neighbours neighbours;
 	struct known known;
-	int silence;              /* the enum dht_error with which queries fail at once */
-	uint64_t silent_until_ms; /* they do so until this time */
+	int silence;              /* nonzero: queries fail at once with this enum dht_error */
+	uint64_t silent_until_ms; /* when `silence` ends */
 };
 
 /* A piece of work that another thread queues for the finder's thread. */
@@ -58,7 +58,7 @@ void finder_hand_over(struct finder *f, struct call *c);
 /* Takes ownership of the query, which is answered and freed later. False if out of memory. */
 bool searches_add(struct finder *f, struct question *q);
 
-/* Whether another search can start. If all slots are used, it ends a search that no query waits
+/* Whether another search can start. At the limit of searches, it first ends one that no query waits
  * for. */
 bool searches_make_room(struct finder *f);
 

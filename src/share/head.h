@@ -12,7 +12,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* With this header a provider confirms that the machine in the request's for= may read the file. */
+/* With this header a provider confirms that the machine named in the request's query parameter
+ * "for" may read the file. */
 #define HEAD_ADMITS "Dht-Admits"
 
 /* Initialize it with zeros. */

@@ -17,7 +17,7 @@
  * not a manifest. */
 const char *manifest_type_of(const void *bytes, size_t size);
 
-/* The same for a file. */
+/* Like manifest_type_of(), for an open file. */
 const char *manifest_type(int fd, uint64_t size);
 
 #endif

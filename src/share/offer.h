@@ -2,9 +2,8 @@
 /*
  * offer: what `dht share` offers, to which networks, and at which addresses.
  *
- *     share.conf ◀── the command line, which overrides its lists
- *
- * Both go through the reader of src/conf, so the same mistake gets the same message.
+ * The settings come from share.conf, and the command line overrides that file's lists. Both are
+ * parsed by src/conf, so the same mistake gets the same message.
  */
 #ifndef DHT_SHARE_OFFER_H
 #define DHT_SHARE_OFFER_H
@@ -52,7 +51,8 @@ int offer_read(struct offer *o, const struct offer_args *args, char *const *fold
  * network of --to. */
 int offer_locate(struct offer *o, struct fault *f);
 
-/* Whether this machine currently has no address in share.to[network], and so does not serve it. */
+/* Whether this machine currently has no address in the allowed network with this index (the setting
+ * share.to). That network is then not served. */
 bool offer_is_away(const struct offer *o, size_t network);
 
 /* Whether this machine has a new address to announce, as after a new DHCP lease. Sharing must then

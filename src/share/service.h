@@ -32,10 +32,10 @@ struct service_conf {
 	/* The rest is borrowed until service_stop(). */
 	const struct prefix *to; /* these networks are served besides this machine */
 	size_t to_count;
-	/* service_start() fills in its desk, and with a finder its relays */
+	/* service_start() sets routes.desk, and routes.relays if there is a finder */
 	struct routes routes;
 	struct outlet_places places; /* the addresses that are announced */
-	uint64_t first_ms;           /* this and the next two: see struct relays_conf */
+	uint64_t first_ms;           /* for this field and the next two, see struct relays_conf */
 	const char *spool_folder;
 	uint64_t spool_limit;
 	/* Reports a refused client, from any thread. Rate-limited: each client at most once a
@@ -55,7 +55,7 @@ struct service_conf {
 int service_start(
 	struct service **out, const struct service_conf *conf, char reason[static HTTP_REASON]);
 
-/* Call it after folders_process(), because the shared folders may have changed. */
+/* Tells the service that the shared folders may have changed. Call it after folders_process(). */
 void service_look(struct service *s);
 
 /* Whether 127.0.0.1:8480 is served. */

@@ -1,80 +1,89 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * coordinate: a lane's requests that need other servers.
+ * coordinate: handles those requests of a lane that need other servers.
  *
- *     handler ─▶ op ─┬─ leg: owner A, hashes 0 3 7 ─▶ STORE or FETCH ─▶ answer ─┐
- *                    ├─ leg: owner B, hashes 0 3 7                              ▼
- *                    └─ leg: owner C, hashes 1 2                   op ─ all that it needs ─▶ client
+ *     handler ─▶ op ─┬─ leg: owner A, hashes 0 3 7 ─▶ STORE or FETCH ─▶ replies ─┐
+ *                    ├─ leg: owner B, hashes 0 3 7                               ▼
+ *                    └─ leg: owner C, hashes 1 2                 op has enough replies ─▶ client
  *
- * An op is one client request; a leg is what one other server is asked for it (op.h). lane_tick()
- * sends the legs that wait (legs of many ops for one server share datagrams), repeats those that
- * were not answered, asks the next candidate when one is slow, answers clients, and ends what is
- * over. If legs are still open when a write is answered, they go on for a while.
+ * An op is one client request; a leg is the part of it that is sent to one other server (op.h).
+ * lane_tick() sends the queued legs, and packs those for one server into shared datagrams. It also
+ * retries unanswered legs, asks the next server when one is slow, replies to clients, and ends ops
+ * that have timed out. After a write is acknowledged, its op *lingers*: it keeps sending to the
+ * owners that have not confirmed it, for OP_LINGER_MS. After that, repair copies the record.
  *
- * PUT, ANNOUNCE, WITHDRAW: the coordinator makes the version, stores the record at once if this
- * server is an owner itself, and sends STORE to the other owners. The client gets a status for each
- * hash:
+ * PUT, ANNOUNCE, WITHDRAW: the coordinator assigns the version, stores the record at once if this
+ * server is an owner, and sends STORE to the other owners. The client gets a status for each hash:
  *
- *  - 0 when write_quorum owners have it, or all known members when those are fewer
- *  - 1 when fewer than that are alive, as soon as all that are alive have it
- *  - 2 when the hash is blocked here
- *  - 3 when so many owners are full that the quorum cannot be had
- *  - 4 when the op's time is over (OP_WRITE_MS). This also happens when the quorum needs an owner
- *    that refuses its copy because its disk fails: that owner still counts as alive
+ * - 0 when write_quorum owners have the record, or all known members if there are fewer
+ * - 1 when too few owners are alive for that, as soon as all live owners have the record
+ * - 2 when the hash is blocked on this server
+ * - 3 when so many owners are full that the quorum cannot be reached
+ * - 4 when the op times out (OP_WRITE_MS). This also happens when the quorum needs an owner that
+ *   refuses the record because its disk fails, as such an owner still counts as alive
  *
- * An owner that has a newer version says so, and the coordinator observes that version. As long as
- * the client surely waits (OP_ASKS_MS after its request has come), it stores again with a version
- * above it, OP_COPIES times at most. Later the client may have made that newer change itself, at
- * another server: then the owner does not count, unless the client repeats its request. After the
- * answer the op has lost to a later one, and is as good as stored. A withdrawal
- * leaves a tombstone even where there is no record, for the longest lifetime there can be. The legs
- * that are left after the answer are tried for OP_LINGER_MS; then repair does it.
+ * An owner that has a newer version of the record reports it, and the coordinator advances its
+ * version clock past it. What follows depends on the time:
  *
- * GET, LOOKUP: if this server is a complete owner and has providers, it answers from its table at
- * once. Otherwise it sends a FETCH to the owner that has answered fastest lately. When that one
- * takes longer than usual (rtt.h; RTT_TIMEOUT_MAX_US at most), it asks the next one as well, and
- * so on through the partition's row.
+ * - Within OP_ASKS_MS of the request, the client is certainly still waiting. The coordinator sends
+ *   the write again with a higher version, at most OP_COPIES times.
+ * - Later the client may have failed over, and made the newer change itself at another server. So
+ *   that owner does not count towards the quorum, unless the client repeats its request.
+ * - After the reply to the client, the write counts as stored and then overwritten.
  *
- *  - One complete owner that has some providers is enough. Where it has overflowed (parts.h), this
- *    holds only for a sample that its providers fill, or when there is no room to ask others.
- *  - One complete owner that has none is not enough: a record counts as stored when write_quorum of
- *    the replicas have it, and this owner may be one of the others. So the client is told 'nobody'
- *    only when replicas - write_quorum + 1 complete owners have none. This server may be one of
- *    them. All of them must have met all servers in sight (parts.h). Asking the whole row will do
- *    too. With confirm_misses off one complete owner is enough.
- *  - Answers of owners that are not complete are merged, withdrawals too; for each provider the
- *    newest version counts. If this server is an owner, it merges what it learns into its table.
- *  - When the time is over, the client gets what is known. But while this server is not
- *    bootstrapped, the client gets no answer, and asks another server.
- *  - If the whole row was asked and nobody in it was complete, the partition may be moving from one
- *    server to another: then all are asked once more.
- *  - If the servers do not agree who owns the partition, the coordinator asks them again, and any
- *    owners that a new view names, as long as there is time and there are few reads (READS_WAITING)
- *    of few hashes.
+ * A withdrawal leaves a tombstone for the longest possible TTL, even where there is no record.
  *
- * A BitTorrent client's read is a LOOKUP, but owners get a SWARM: they count the peers and choose
- * some, as for a client of their own. Pages are merged only if no complete owner understands that.
+ * GET, LOOKUP: an owner is *complete* when it has a full copy of the partition. If this server is a
+ * complete owner and has providers, it replies from its table at once. Otherwise it sends a FETCH
+ * to the owner with the lowest recent latency. If that owner takes longer than usual (rtt.h; at
+ * most RTT_TIMEOUT_MAX_US), it also asks the next server, and so on through the partition's row:
+ * its owners, then the servers next in rank (ring.h).
  *
- * A server that is not bootstrapped (member.h) may not know yet who there is, or whether what it
- * has still holds. So it holds three answers back until it is bootstrapped: status 1, 'nobody',
- * and, if it knows other members, providers that it read from its disk.
+ * - One complete owner that has providers is enough. But an owner whose table was full lately
+ *   (parts.h) may lack some. Its reply is enough only if it fills the requested sample, or if a
+ *   limit prevents asking others.
+ * - One complete owner that has no provider is not enough: a write needs only write_quorum of the
+ *   replicas, and may have missed this owner. So the client is told 'nobody' only when replicas -
+ *   write_quorum + 1 complete owners report a miss, or the whole row was asked. This server may be
+ *   one of these owners. Each must have compared the partition with all reachable servers
+ *   (parts.h). If cluster.confirm_misses is off, one complete owner is enough.
+ * - Replies of incomplete owners are merged, including withdrawals; for each provider the newest
+ *   version wins. If this server is an owner, it also merges them into its table.
+ * - At the timeout the client gets the providers found so far. But while this server is not
+ *   bootstrapped (see below), the client gets no reply, and asks another server.
+ * - If no server in the row was complete, the partition may be moving from one server to another.
+ *   All are then asked once more.
+ * - If the servers disagree about who owns the partition, the coordinator asks them again, and also
+ *   any owners that a new view names. It does so until the timeout, but only while few reads
+ *   (READS_WAITING) with few hashes are open.
  *
- * WANT, WATCH: this server subscribes at the owners for its own watchers, and renews that. The
- * owners report changes of their tables by NOTIFY. If several report the same change, the client is
- * told once.
+ * A BitTorrent client's read is handled as a LOOKUP, but the owners get a SWARM instead of a FETCH:
+ * they count the peers and choose some, as for their own clients. Only if no complete owner
+ * supports SWARM does the coordinator fetch pages of records and merge them.
  *
- * A repeated request (same client, same txid) joins its op if that is still there. A server never
- * passes another server's question on to a third: peer_fetch.c answers from the table and nothing
- * else.
+ * A server is bootstrapped once it has found the servers that it expects (member.h). Until then its
+ * member list may be incomplete, and its records stale. So it delays three kinds of reply: status
+ * 1, 'nobody', and, if it knows other members, providers that it read from its disk.
  *
- * Limits of a lane, each counted when met: OPS_MAX ops, their hashes, LEGS_MAX legs and the records
- * found (op.h). When one is full, the oldest lingering op is given up. When none lingers, a LOOKUP,
- * ANNOUNCE or WITHDRAW is refused with ERROR 6; a PUT is dropped; a GET is answered if this server
- * itself knows a provider, and otherwise dropped; and a read that is under way makes do with the
- * servers it has asked. A leg is sent OP_TRIES times, and a call makes LANE_OUT_MAX datagrams; the
- * rest goes with the next tick.
+ * WANT, WATCH: this server subscribes at the owners on behalf of its clients, and renews the
+ * subscriptions. The owners report changes of their tables by NOTIFY. If several report the same
+ * change, the client is told once.
  *
- * Only for the files of the lane.
+ * A retried request (same client, same txid) joins its op if that still exists. A request from
+ * another server is never forwarded: peer_fetch.c answers it from the local table.
+ *
+ * Each lane limits its ops (OPS_MAX), their hashes, its legs (LEGS_MAX) and the records received
+ * (op.h), and counts each time that a limit is hit. At a limit the oldest lingering op is given up.
+ * If no op lingers:
+ *
+ * - a LOOKUP, ANNOUNCE or WITHDRAW is refused with ERROR_RATE_LIMITED, and a PUT is dropped
+ * - a GET is answered if this server's table has a provider, and is otherwise dropped
+ * - a read in progress asks no further servers
+ *
+ * A leg is sent at most OP_TRIES times. One call makes at most LANE_OUT_MAX datagrams; the rest are
+ * sent in the next tick.
+ *
+ * Only code that runs in a lane may use these functions.
  */
 #ifndef DHT_CORE_COORDINATE_COORDINATE_H
 #define DHT_CORE_COORDINATE_COORDINATE_H
@@ -99,11 +108,12 @@ void coordinator_free(struct coordinator *c);
 
 struct op; /* op.h */
 
-/* Builds the reply to an op's client, in place of the coordinator. It may start another op. */
+/* A callback that builds the reply to an op's client, instead of the coordinator's default reply.
+ * It may start another op. */
 typedef void op_answer_fn(struct request *rq, struct op *op);
 
-/* Start an op that asks other servers, and replies later. They return false if a limit is reached.
- * If `answer` is NULL, the coordinator builds the reply. */
+/* These start an op that asks other servers and replies later. They return false if a limit is
+ * reached. If `answer` is NULL, the coordinator builds the reply. */
 bool coordinator_get(struct request *rq, const struct view *v, size_t room);
 bool coordinator_lookup(struct request *rq, const struct view *v, size_t max, uint64_t fingerprint,
 	op_answer_fn *answer);
@@ -129,7 +139,7 @@ bool coordinator_take(struct coordinator *c, const struct now *now, const struct
 	struct span message);
 
 /* Does what is due: sends and retries legs, replies to clients, and ends ops that have timed out.
- * Replies to clients count against mail->left. */
+ * Replies to clients also use up the budget of datagrams, mail->left. */
 void coordinator_tick(
 	struct coordinator *c, const struct now *now, struct mail *mail, struct outbox *out);
 uint64_t coordinator_deadline(const struct coordinator *c);

@@ -52,8 +52,8 @@ enum op_hash_flags {
 	WRITE_FULL = 2,    /* our own table was full */
 	READ_OWNER = 4,    /* we own the partition, so replies are merged into our table */
 	READ_TOLD = 8,     /* owners with a complete copy have given the final result */
-	READ_DONE = 16,    /* nobody else has to be asked */
-	READ_HAS = 32,     /* providers exist, but only by a source that may be stale */
+	READ_DONE = 16,    /* no further server has to be asked */
+	READ_HAS = 32,     /* providers were found, but the report may be stale */
 	READ_OTHERS = 64,  /* a server that is not an owner has replied */
 	READ_TWICE = 128,  /* all servers have been asked a second time */
 	READ_DENIED = 256, /* a server that is an owner in our view says that it is not */
@@ -70,11 +70,11 @@ struct found {
 /* One hash of an op. */
 struct op_hash {
 	struct found *found;
-	uint64_t h; /* this and the partition: as in its struct table_key */
+	uint64_t h; /* h and partition are those of the hash's struct table_key */
 	uint16_t partition;
 	uint16_t flags;
 	uint8_t nobody;    /* misses reported by complete owners, this server included */
-	bool blocked;      /* writes: it is refused (change_is_blocked()) */
+	bool blocked;      /* a write of this hash is refused (change_is_blocked()) */
 	uint32_t total;    /* the highest number of providers that any server has */
 	uint32_t leechers; /* with READ_SWARM: how many of these are leechers */
 	uint32_t next;     /* cursor where the shortest page ends; 0: no page was cut */
@@ -92,7 +92,7 @@ struct op {
 	struct link place; /* in the coordinator's list for its state */
 	struct hmap_node by_fingerprint;
 	struct link legs;
-	uint64_t epoch; /* of the last view that the op has adapted to */
+	uint64_t epoch; /* the epoch of the last view that the op has adapted to */
 	uint8_t state;
 	bool has_fingerprint;
 	uint8_t count;
@@ -101,7 +101,7 @@ struct op {
 	struct client client;
 	op_answer_fn *answer; /* builds the reply; NULL: op_answer.c does */
 	uint64_t start_us;
-	uint64_t end_us; /* its deadline; while it lingers, the end of its retries */
+	uint64_t end_us; /* the deadline: for the reply, or after it for the retries */
 
 	/* Reads. */
 	uint8_t mode;       /* enum peer_fetch_mode */
@@ -112,13 +112,13 @@ struct op {
 	bool swarms; /* send SWARM, not FETCH, to the servers that support it */
 	uint16_t peer_count;
 	uint8_t *peers;    /* buffer for client.tracker.peers peers in BEP 15 format, or NULL */
-	size_t room;       /* the HAVE's largest size */
+	size_t room;       /* the most bytes of a HAVE reply */
 	bool unasked;      /* a server was not asked because of the limit on legs */
 	uint64_t again_us; /* when to ask servers with incomplete copies again, or NEVER */
 
 	/* Writes. */
 	struct record record;
-	bool tells_ip;  /* DONE ends with the record's address */
+	bool tells_ip;  /* the DONE reply includes the provider's address */
 	uint8_t origin; /* enum table_origin */
 	uint32_t ttl_s;
 	uint64_t asks_until_us;    /* the client will not fail over before this; 0: unknown */
@@ -142,7 +142,7 @@ struct leg {
 	struct op *op;
 	struct addr peer;
 	uint16_t slot;
-	uint8_t count;  /* hashes */
+	uint8_t count;  /* the number of hashes */
 	uint16_t bytes; /* length of the hashes in a message */
 	uint8_t tries;
 	bool heard;   /* some answer to it has come */
@@ -161,9 +161,9 @@ struct leg_queue {
 struct coordinator {
 	struct lane *lane;
 	struct rng rng;
-	uint64_t epoch;                    /* of the last view that all ops have adapted to */
+	uint64_t epoch;                    /* the last view epoch that all ops have adapted to */
 	uint32_t ops, hashes, legs, found; /* how many there are */
-	uint32_t reads, read_hashes;       /* the share of reads in ops and hashes */
+	uint32_t reads, read_hashes;       /* how many of `ops` and `hashes` belong to reads */
 	struct link open, answering, lingering;
 	struct link ready; /* queues with a leg */
 	struct leg_queue queues[RING_SLOTS];
@@ -186,7 +186,7 @@ static inline struct table_key op_key(const struct op_hash *h)
 	return (struct table_key){hash_span(&h->hash), h->h, h->partition};
 }
 
-/* Go through the legs of an op; NULL at the end. */
+/* These iterate over the legs of an op, and return NULL at the end. */
 static inline struct leg *leg_at(const struct op *op, const struct link *in_op)
 {
 	return in_op == &op->legs ? NULL : container_of(in_op, struct leg, in_op);
@@ -202,7 +202,8 @@ static inline struct leg *leg_after(const struct op *op, const struct leg *leg)
 	return leg_at(op, leg->in_op.next);
 }
 
-/* Whether the leg's slot still belongs to the same member. */
+/* Whether the leg's index in the view's member table (its slot) still belongs to the same
+ * server. */
 static inline bool leg_is_to(const struct leg *leg, const struct view *v)
 {
 	return leg->slot < v->slots && addr_equal(&v->members[leg->slot].id, &leg->peer);
@@ -224,8 +225,8 @@ void op_free(struct coordinator *c, struct op *op);
 /* Indexes the op by its request's fingerprint, so that a retry finds it. */
 void op_set_fingerprint(struct coordinator *c, struct op *op, uint64_t fingerprint);
 
-/* Queues the op for a reply in the next tick. After the reply a write lingers, and a read is
- * freed. */
+/* Queues the op for a reply in the next tick. After the reply a read is freed, while a write keeps
+ * sending to the owners that have not confirmed it. */
 void op_answer_soon(struct coordinator *c, struct op *op);
 void op_linger(struct coordinator *c, struct op *op, uint64_t now_us);
 
@@ -235,8 +236,8 @@ void op_schedule(struct coordinator *c, struct op *op);
 /* How many bytes of messages fit one encrypted datagram to another server. */
 size_t op_inside(const struct coordinator *c);
 
-/* Adds hash i to a leg for the member at `slot`: to one that is not sent yet, or to a new one.
- * Returns false at the limit of legs. */
+/* Adds the op's hash number i to a leg for the server v->members[slot]: to a leg that is not sent
+ * yet, or else to a new one. Returns false at the limit of legs. */
 bool op_ask(struct coordinator *c, const struct view *v, struct op *op, uint16_t slot, unsigned i);
 
 /* Whether a leg of op asks or has asked this member about hash i. */
@@ -251,7 +252,7 @@ bool leg_waits(const struct leg *leg);
 /* Ends a leg: it is not sent again. */
 void leg_end(struct leg *leg);
 void leg_end_if_done(struct leg *leg);
-/* Removes a leg, as if it had never been. */
+/* Frees a leg; the op then no longer knows that this server was asked. */
 void leg_free(struct coordinator *c, struct leg *leg);
 
 /* Handles the op's legs that have timed out: sends them again, or asks other servers. */
@@ -260,7 +261,8 @@ void legs_run(struct coordinator *c, const struct view *v, struct op *op, const 
 /* Notes that the leg's member has replied, and records the round-trip time. */
 void leg_heard(struct coordinator *c, struct leg *leg, uint64_t now_us);
 
-/* Keeps a record that another server has of hash h. False when there is no room. */
+/* Adds a record that another server has sent for hash h. Returns false at the limit, or if out of
+ * memory. */
 bool found_add(struct coordinator *c, struct op_hash *h, const struct record *r);
 void found_drop(struct coordinator *c, struct op_hash *h);
 
@@ -318,7 +320,8 @@ bool op_page(void *source, const struct request *rq, uint8_t index, size_t max,
 /* How many datagrams the op's answer may need. */
 size_t op_answer_room(const struct op *op);
 
-/* Builds the answer; out has room for that many datagrams. Frees the op if it is a read. */
+/* Builds the reply to the client; `out` must have space for op_answer_room() datagrams. Frees the
+ * op if it is a read. */
 void op_answer(struct coordinator *c, const struct view *v, struct op *op, const struct now *now,
 	struct outbox *out);
 

@@ -31,13 +31,13 @@ struct rtt {
 /* Records a round-trip time. Initialise a struct rtt with zeros. */
 void rtt_answered(struct rtt *l, uint16_t slot, const struct addr *id, uint64_t took_us);
 
-/* A member has not answered in time. */
+/* Records that a request to this member has timed out. */
 void rtt_missed(struct rtt *l, uint16_t slot, const struct addr *id, uint64_t now_us);
 
 /* How long to wait for a member's answer before asking another one. */
 uint64_t rtt_timeout_us(const struct rtt *l, uint16_t slot, const struct addr *id);
 
-/* Added to a rank, puts a member behind all others that are neither slow nor suspect. */
+/* Adding this to a member's rank puts it behind all others, except slow or suspected ones. */
 #define RTT_RANK_LESSER (UINT32_C(1) << 29)
 
 /* Ranks a member: the lowest rank is asked first. Members with similar round-trip times are ordered

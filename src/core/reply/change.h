@@ -45,8 +45,9 @@ static inline bool change_is_over(const struct request *rq, const struct change 
  * blocked, because the record would come back when the block is lifted. */
 bool change_is_blocked(struct lane *l, const struct record *r, const struct table_key *key);
 
-/* Applies the change for one hash on a server that is alone. Returns what lane_apply() does, or
- * DHT_EBUSY if the request waited and has expired or been overtaken meanwhile. */
+/* Applies the change for one hash on a server that has no other servers to write to. Returns what
+ * lane_apply() does. Returns DHT_EBUSY if the request was delayed in its socket, and its record has
+ * expired or a newer change has arrived meanwhile. */
 int change_here(struct request *rq, const struct change *c, const struct table_key *key);
 
 #endif

@@ -15,10 +15,10 @@ uint32_t ttl_left_s(uint64_t expiry_ms, uint64_t now_ms);
 /* Begins a reply with the request's transaction id, in outbox_room(). */
 struct writer reply_start(struct request *rq, enum msg_type type);
 
-/* Counts the answers to clients in the outbox, from item first on. */
+/* Updates the counters of replies to clients, for the outbox's items from index `first` on. */
 void lane_count_answers(struct lane *l, const struct outbox *out, size_t first);
 
-/* How many addresses fit a HAVE of room bytes. */
+/* How many addresses fit in a HAVE reply of `room` bytes. */
 size_t have_fit(size_t room);
 
 /* The longest HAVE that this request may get if its source has not proven its address. */
@@ -33,15 +33,15 @@ size_t have_room(struct request *rq);
 size_t lane_draw(
 	struct lane *l, const struct table_key *key, size_t max, uint64_t now_ms, uint32_t *total);
 
-/* Writes up to max different addresses of l->records[0 … n) to ips, in their order; gives their
- * number. */
+/* Copies up to max distinct addresses from l->records[0 … n) to ips, in order. Returns how many. */
 size_t lane_distinct(struct lane *l, size_t n, size_t max, struct ip *ips);
 
-/* Builds a HAVE of at most room bytes from l->records[0 … n) in outbox_room(); gives its size. */
+/* Builds a HAVE reply of at most `room` bytes from l->records[0 … n), in the outbox's free space.
+ * Returns its size. */
 size_t have_write(struct lane *l, struct outbox *out, size_t n, size_t room);
 
-/* Builds a HAVE of at most room bytes in outbox_room(). Gives its size, and in *total how many
- * providers there are. */
+/* Builds a HAVE reply of at most `room` bytes for the hash, in the outbox's free space. Returns its
+ * size, and sets *total to the number of providers. */
 size_t have_build(struct lane *l, struct outbox *out, const struct table_key *key, size_t room,
 	uint64_t now_ms, uint32_t *total);
 
@@ -65,9 +65,9 @@ typedef bool lookup_page_fn(
  * DISPATCH_NEXT, and sends nothing, if a page is not available. */
 enum stats_id lookup_answer(struct request *rq, lookup_page_fn *page_of, void *from);
 
-/* done_start() begins a DONE in outbox_room(). The caller then writes count statuses to it, which
- * stand behind DONE_HEAD_LEN bytes. done_finish() ends it and gives its size; done_push() ends it
- * and sends it. */
+/* done_start() begins a DONE reply in the outbox. The caller then appends `count` statuses, which
+ * start at offset DONE_HEAD_LEN. done_finish() completes the reply and returns its size;
+ * done_push() completes it and sends it. */
 #define DONE_HEAD_LEN (MSG_HEADER_LEN + MSG_TXID_LEN + 4 + 1)
 struct writer done_start(struct request *rq, uint32_t ttl_s, uint8_t count);
 size_t done_finish(const struct request *rq, struct writer *w);
@@ -77,8 +77,8 @@ enum stats_id done_push(struct request *rq, struct writer *w, enum stats_id outc
 enum stats_id done_all(struct request *rq, uint32_t ttl_s, uint8_t count, enum msg_status status,
 	enum stats_id outcome);
 
-/* done_push() for a change that was applied. Remembers the request's fingerprint, unless it is 0,
- * so that a retry is recognised. */
+/* Sends the DONE for a change that was applied, like done_push(). Also remembers the request's
+ * fingerprint, unless it is 0, so that a retry is recognised. */
 enum stats_id done_carried_out(
 	struct request *rq, struct writer *w, uint64_t fingerprint, enum stats_id outcome);
 

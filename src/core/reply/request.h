@@ -40,7 +40,7 @@ struct request {
 	bool has_txid;    /* the transaction id was read, so an ERROR reply is possible */
 	bool seen_auth;   /* the signature is valid, but was seen before */
 	enum proof proof;
-	int options_err; /* of options_parse() */
+	int options_err; /* the error from options_parse() */
 	struct options options;
 	struct msg msg;
 	struct save_point changed; /* when its changes were applied; turn 0: just now */
@@ -80,7 +80,7 @@ struct peer_request {
 	uint64_t now_ms;
 	const struct packet *packet; /* its sender is authenticated */
 	const struct flow *flow;     /* where the answer goes */
-	struct mail *mail;           /* answers */
+	struct mail *mail;           /* collects the replies */
 	struct peer_msg msg;
 };
 
@@ -108,8 +108,8 @@ bool request_may_send(struct request *rq, size_t bytes);
 
 #define CHALLENGE_LEN (MSG_HEADER_LEN + MSG_TXID_LEN + MSG_COOKIE_LEN)
 
-/* Drops the answers built so far, and sends a CHALLENGE instead, unless that would be longer than
- * such a source may get. */
+/* Drops the replies built so far, and sends a CHALLENGE instead. Sends nothing if the CHALLENGE
+ * would be longer than a source with an unproven address may get. */
 enum stats_id request_challenge(struct request *rq);
 
 /* Sends the one datagram of len bytes that was built in outbox_room(), and returns outcome. Sends a
@@ -119,16 +119,16 @@ enum stats_id request_answer(struct request *rq, int len, enum stats_id outcome)
 /* Refuses the request, with an ERROR if one may be sent. Returns outcome. */
 enum stats_id request_refuse(struct request *rq, enum msg_error_code code, enum stats_id outcome);
 
-/* Returns DISPATCH_NEXT when this source may announce this provider, otherwise the counter of the
- * reason. */
+/* Returns DISPATCH_NEXT if the request's source may announce this provider. Otherwise returns the
+ * counter of the reason for refusing it. */
 enum stats_id request_may_put(const struct request *rq, const struct ip *ip);
 
 /* A fingerprint of the request's body and source. It leaves out the options, so that a retry with a
  * cookie or a new signature has the same fingerprint. */
 uint64_t request_fingerprint(const struct request *rq, struct span options);
 
-/* lane_view() for a request. NULL for the watchdog's requests, which are always answered
- * locally. */
+/* Returns the view of the cluster for this request, as lane_view() does. Returns NULL for the
+ * watchdog's requests, which are always answered locally. */
 static inline const struct view *request_view(const struct request *rq)
 {
 	return rq->flow->own ? NULL : lane_view(rq->lane);

@@ -8,8 +8,8 @@
 
 #include "core/reply/request.h"
 
-/* done_carried_out() for changes that this lane applied. In the mode "sync" the DONE waits until
- * they are on the disk, and reports a failure if they cannot be saved. */
+/* Sends the DONE for changes that this lane applied, like done_carried_out(). In the mode "sync"
+ * the DONE waits until they are on the disk, and reports a failure if they cannot be saved. */
 enum stats_id done_when_saved(struct request *rq, struct writer *w, uint8_t count,
 	uint64_t fingerprint, enum stats_id outcome);
 
@@ -22,8 +22,8 @@ void stored_when_saved(struct peer_request *rq, uint64_t newer, uint8_t *statuse
  * is "sync". */
 struct save_point lane_save_point(struct lane *l, const struct now *now);
 
-/* Whether changes made up to `since` are on the disk or may still get there; since->turn 0: up to
- * now. */
+/* Whether the changes made up to `since` are on the disk or may still get there. If since->turn is
+ * 0, this is about all changes so far. */
 bool lane_may_save(const struct lane *l, const struct save_point *since);
 
 /* Sends the queued replies whose wait for the disk is over, in at most `room` datagrams. Returns
@@ -37,8 +37,8 @@ uint64_t lane_release_us(const struct lane *l);
 /* Whether replies are waiting for the disk. If so, call lane_tick() after each write to it. */
 bool lane_has_pending_acks(const struct lane *l);
 
-/* Whether a reply waits, or will wait, for a change that is in no batch yet. The checkpointer
- * (checkpoint.h) should then start one. */
+/* Whether a reply waits, or will wait, for a change that the checkpointer (checkpoint.h) has not
+ * begun to write. The checkpointer should then start a batch. */
 bool lane_hurries(const struct lane *l);
 
 #endif

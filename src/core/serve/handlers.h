@@ -3,7 +3,7 @@
  * handlers: one function for each type of request. Only the files of this folder include this.
  *
  *     server.c       creates a server and its lanes; lane_tick()
- *     dispatch.c       lane_input(): checks a client's datagram and calls its handler
+ *     dispatch.c     lane_input(): checks a client's datagram and calls its handler
  *     handle_*.c     the handlers for clients
  *     tracker.c      lane_tracker_input(): BitTorrent clients
  *     peer_input.c   lane_peer_input(): decrypts a server's datagram and calls its handlers
@@ -32,8 +32,8 @@ typedef void peer_handle_fn(struct peer_request *rq);
 
 peer_handle_fn peer_handle_store, peer_handle_fetch, peer_handle_swarm, peer_handle_pull;
 
-/* Sends a HAVE if somebody has the hash; otherwise makes sure that one comes later. DHT_EFULL or
- * DHT_ENOMEM when it can do neither. */
+/* Handles a WANT: sends a HAVE if the hash has a provider, and otherwise registers the client to
+ * get one later. Returns DHT_EFULL or DHT_ENOMEM if it can do neither. */
 int want_answer(struct lane *l, struct outbox *out, const struct table_key *key,
 	const struct flow *flow, size_t room, uint64_t until_ms, const struct now *now);
 

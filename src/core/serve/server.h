@@ -2,26 +2,28 @@
 /*
  * server: one dht server without its sockets.
  *
- *     datagram, flow, time ──▶ lane_input() ──▶ answers in an outbox
- *                    time ──▶ lane_tick()  ──▶ HAVEs and EVENTs that have become due
+ *     datagram, flow, time ──▶ lane_input() ──▶ replies in an outbox
+ *                     time ──▶ lane_tick()  ──▶ HAVEs and EVENTs that have become due
  *
- * A struct server is what all workers share: the table, the watchers, the limits' state. A struct
- * lane is what one worker has for itself: counters, a random generator, the cookies' secrets,
- * scratch memory. Two threads may be in the core at the same time, but never in the same lane.
+ * A struct server is what all worker threads share: the table, the watchers, and the state of the
+ * rate limits. A struct lane is one worker's private state: counters, a random generator, the
+ * cookies' secrets, and scratch memory. Several threads may run this code at the same time, but
+ * never on the same lane.
  *
- * The server is deterministic: the time comes in with each call, randomness from the seed. It makes
- * no system call. A GET takes one partition's lock and allocates no memory.
+ * The server is deterministic: each call is passed the time, and randomness comes from the seed. It
+ * makes no system call. A GET takes one partition's lock and allocates no memory.
  *
- * A datagram passes a series of checks: is its source allowed, is it a request, is the source
- * within its rate, does it parse, are its options known, is it signed where it must be, has the
- * source proven its address where it must, may it do this. A datagram that fails a check is counted
- * under that check (stats.h). Only an extended request whose transaction id could be read is told
- * why. The server never answers an answer.
+ * A datagram passes these checks in order: its source is allowed; it is a request; the source is
+ * within its rate limit; it can be parsed; its options are known; it is signed, if required; the
+ * source has proven its address, if required; the source may make this request. A datagram that
+ * fails a check is counted under that check (stats.h). Only a request of the extended protocol
+ * whose transaction id could be read gets an ERROR with the reason. The server never responds to a
+ * reply.
  *
- * A source proves its address by a cookie, or by being in clients.trusted. To a source that has
- * not, the server never sends more than it got. The exception is a HAVE: it may be three times as
- * long as its request, and always has room for one address. Without a cookie no source gets more
- * than one datagram for a request.
+ * A source proves its address by a cookie, or by being listed in the setting clients.trusted. An
+ * unproven source never gets more bytes than it sent. The exception is a HAVE reply: it may be
+ * three times as long as its request, and may always hold one address. Without a cookie no source
+ * gets more than one datagram for a request.
  */
 #ifndef DHT_CORE_SERVE_SERVER_H
 #define DHT_CORE_SERVE_SERVER_H
@@ -52,23 +54,23 @@ struct server_seed {
 	uint64_t random;         /* seeds the lanes' generators */
 };
 
-/* lanes: how many there will be, 1 to SERVER_LANES_MAX. policy is borrowed until the server is
- * freed, or until another policy is set and every lane has been through a call since. NULL when
- * there is no memory. */
+/* Creates a server with `lanes` lanes, 1 to SERVER_LANES_MAX. policy is borrowed until the server
+ * is freed, or until another policy is set and every lane has completed a call since. Returns NULL
+ * if out of memory. */
 struct server *server_new(const struct policy *policy, const struct server_seed *seed,
 	uint32_t lanes, const struct now *now);
 void server_free(struct server *s);
 
-/* Changes the master key of cookies. Cookies made with the last key stay good for 20 minutes. Any
- * thread. */
+/* Changes the master key of cookies. Cookies made with the previous key stay valid for 20 minutes.
+ * Any thread may call this. */
 void server_set_cookies(struct server *s, const uint8_t master[static 32], const struct now *now);
 
-/* The same for the connection ids of BitTorrent clients, except that those made with the last key
- * stay good for connection_life_s. */
+/* Changes the master key of BitTorrent clients' connection ids. Ids made with the previous key stay
+ * valid for policy.connection_life_s. Any thread may call this. */
 void server_set_connections(
 	struct server *s, const uint8_t master[static 32], const struct now *now);
 
-/* How much memory records may take while they are read back; 0: no limit. */
+/* The memory limit for records while they are loaded from disk; 0: no limit. */
 uint64_t server_restored_max(const struct policy *p);
 
 /* A thread that loads records from disk calls this with 1 before, and with -1 after. Those records
@@ -79,7 +81,7 @@ void server_restoring(struct server *s, int more);
 /* Each lane uses the new policy from its next call on. */
 void server_set_policy(struct server *s, const struct policy *policy);
 
-/* From now on ANNOUNCE, WITHDRAW and WATCH are refused with ERROR 7. */
+/* From now on ANNOUNCE, WITHDRAW and WATCH are refused with ERROR_SHUTTING_DOWN. */
 void server_shut_down(struct server *s);
 
 /* Lane i, 0 to lanes - 1; owned by the server. */
@@ -108,8 +110,8 @@ bool server_is_ahead(const struct server *s, const struct now *now);
 enum lane_verdict lane_input(struct lane *l, const struct now *now, const struct flow *flow,
 	const uint8_t *bytes, size_t len, struct outbox *out, struct span *password);
 
-/* The same for a datagram that came to the tracker's port (tracker.c). flow->socket has
- * FLOW_TRACKER. */
+/* Like lane_input(), for a datagram that came to the BitTorrent tracker's port (tracker.c).
+ * flow->socket has FLOW_TRACKER. */
 void lane_tracker_input(struct lane *l, const struct now *now, const struct flow *flow,
 	const uint8_t *bytes, size_t len, struct outbox *out);
 
@@ -123,9 +125,10 @@ struct queued_packet {
 	uint8_t bytes[PACKET_MAX];
 };
 
-/* Handles one datagram from another server: from the peer port (flow->socket FLOW_PEER) or from the
- * lane's own socket (FLOW_ASK). Decrypts bytes in place. out needs room for LANE_OUT_MAX datagrams.
- * True: *queued has something for the cluster. A server without a cluster drops every datagram. */
+/* Handles one datagram from another server, which came to the peer port (flow->socket is FLOW_PEER)
+ * or to the lane's own socket (FLOW_ASK). Decrypts bytes in place. `out` needs space for
+ * LANE_OUT_MAX datagrams. Returns true if it has filled in *queued, which the caller passes to the
+ * cluster's thread. A server without a cluster drops every datagram. */
 bool lane_peer_input(struct lane *l, const struct now *now, const struct flow *flow, uint8_t *bytes,
 	size_t len, struct outbox *out, struct queued_packet *queued);
 

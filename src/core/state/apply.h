@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * apply: applies a change to the table. With it go the counters, the entry in the lane's journal,
- * and the events for clients that watch the hash. Clients, other servers and repair all write
- * through these functions.
+ * apply: applies a change to the table. It also updates the counters, appends the change to the
+ * lane's journal, and queues events for clients that watch the hash. Clients, other servers and
+ * repair all write through these functions.
  */
 #ifndef DHT_CORE_STATE_APPLY_H
 #define DHT_CORE_STATE_APPLY_H
@@ -14,7 +14,8 @@
 int lane_apply(
 	struct lane *l, const struct table_key *key, const struct record *r, uint64_t now_ms);
 
-/* lane_apply() under the table's limits for `origin`, in place of those for TABLE_CLIENT. */
+/* Like lane_apply(), but enforces the table's limits for `origin` instead of those for a client's
+ * write (TABLE_CLIENT). */
 int lane_apply_from(struct lane *l, const struct table_key *key, const struct record *r,
 	enum table_origin origin, uint64_t now_ms);
 

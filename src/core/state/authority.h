@@ -9,21 +9,23 @@
 #include "core/member/parts.h"
 #include "core/member/view.h"
 
-/* Whether the providers that the table has of a hash are all of them: the copy of the partition is
- * complete, and not overflowed. */
+/* Whether the table has all providers of the partition's hashes: this server's copy of the
+ * partition is complete, and has not lately refused a record for lack of space. */
 bool authority_knows_hits(const struct parts *p, uint32_t partition);
 
-/* Whether a miss in the table means something: the copy of the partition is complete, and was
- * compared with every other server in sight. */
+/* Whether a miss in the table can be trusted: this server's copy of the partition is complete, and
+ * was compared with every other reachable server. */
 bool authority_knows_misses(const struct parts *p, uint32_t partition);
 
-/* authority_knows_hits(), and this server owns the partition. */
+/* Whether this server owns the partition and authority_knows_hits() is true. */
 bool authority_has_all(const struct parts *p, const struct view *v, uint32_t partition);
 
-/* How many complete owners must report a miss before a client is told that nobody has a hash. */
+/* How many owners with a complete copy of the partition must report a miss before a client is told
+ * that nobody has a hash. */
 uint32_t authority_misses_needed(const struct view *v, uint32_t partition);
 
-/* Whether a miss in this owner's table counts as one of authority_misses_needed(). */
+/* Whether a miss in this server's table counts towards the number that authority_misses_needed()
+ * returns. */
 bool authority_may_deny(const struct parts *p, const struct view *v, uint32_t partition);
 
 /* Whether a miss in this server's table is enough by itself to answer that nobody has the hash. */
@@ -37,7 +39,8 @@ enum sure {
 	SURE_OF_ALL,     /* also that a hash has no provider */
 };
 
-/* Call this before reading the table. v is NULL on a server that is alone (lane_view()). */
+/* Returns which answers this server may give without asking others. Call it before reading the
+ * table. v is NULL if no other server has records (lane_view()). */
 enum sure authority_sure(const struct parts *p, const struct view *v, uint32_t partition);
 
 /* Call this after reading the table: true if the result may go to the client. `before` is what

@@ -22,8 +22,8 @@ enum server_imported {
 	SERVER_IMPORT_COUNT,
 };
 
-/* An imported record is skipped if the table has the same version, and that expires at most this
- * much later. */
+/* An imported record is skipped if the table has the same version of it, unless the import would
+ * extend its life by more than this. */
 #define SERVER_IMPORT_SLACK_MS 1000
 
 /*

@@ -1,16 +1,16 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * journal: what a lane has changed in the table, on its way to the checkpointer, which writes it to
- * the disk.
+ * journal: a queue of the changes that a lane has made to the table. The checkpointer's thread
+ * takes them out and writes them to the disk.
  *
- *     lane, one thread ── journal_push() ──▶ ring ── journal_take() ──▶ checkpointer, another
- *                          │ no room left
- *                          └──────────────▶ marks: this partition has to be read anew
+ *     lane's thread ── journal_push() ──▶ ring ── journal_take() ──▶ checkpointer's thread
+ *                       │ the ring is full
+ *                       └──────────────▶ marks: the whole partition has to be saved again
  *
  * What always holds: when lane_apply() returns, the change is in a journal, or was taken from it,
- * or its partition is marked. So no lane waits for a disk, and no change is missed. A partition is
- * marked after the table was changed, and the checkpointer takes the mark off before it reads the
- * partition: so a change that the checkpointer did not see leaves its mark behind.
+ * or its partition is marked. So no lane waits for a disk, and no change is missed. A lane sets the
+ * mark after it has changed the table, and the checkpointer clears the mark before it reads the
+ * partition. So if the checkpointer has missed a change, the mark is still set.
  *
  * One thread pushes and one takes; there is no lock, and no memory is allocated after
  * journal_new().
@@ -61,7 +61,7 @@ void marks_set(struct marks *m, uint32_t partition);
 
 bool marks_has(const struct marks *m, uint32_t partition);
 
-/* Takes a mark off; false when there was none. */
+/* Clears the partition's mark. Returns false if it was not set. */
 bool marks_take(struct marks *m, uint32_t partition);
 
 /* The first marked partition from `from` on; TABLE_PARTITIONS: none. */

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
  * lane: the state of a server, which all threads share, and of a lane, which belongs to one worker
- * thread. Every folder above this one works on these two structs; serve/server.h creates them.
+ * thread. The code that handles requests works on these two structs; serve/server.h creates them.
  */
 #ifndef DHT_CORE_STATE_LANE_H
 #define DHT_CORE_STATE_LANE_H
@@ -34,12 +34,11 @@ struct arrival {
 	uint64_t waited_us; /* it has waited at least this long */
 };
 
-#define ARRIVAL_LATE_US                                                                            \
-	UINT64_C(50000) /* shorter waits are ignored: no client times out so soon                  \
-	                 */
+/* Shorter waits in the socket are ignored, as no client times out so soon. */
+#define ARRIVAL_LATE_US UINT64_C(50000)
 
-/* The most addresses in a HAVE, and the most extra records that lane_draw() samples to make up for
- * duplicate addresses. */
+/* The most addresses in a HAVE reply, and the most extra records that lane_draw() samples to make
+ * up for duplicate addresses. */
 #define HAVE_FIT_MAX ((MSG_DATAGRAM_MAX - MSG_HEADER_LEN) / sizeof(struct ip))
 #define HAVE_SPARE   52
 
@@ -57,7 +56,7 @@ struct server {
 	_Atomic(bool) shutting_down;
 	uint64_t start_us;
 	struct version_clock clock;
-	_Atomic(uint64_t) clock_lead_ms; /* server_set_clock_lead() */
+	_Atomic(uint64_t) clock_lead_ms; /* see server_set_clock_lead() */
 	struct table *table;
 	struct spin limiting;        /* guards the table's limits, and `restoring` */
 	int restoring;               /* threads that are loading records from disk */
@@ -95,9 +94,9 @@ struct lane {
 	struct coordinator *coordinator;     /* NULL: in no cluster, or the cluster's lane */
 	struct subscriptions *subscriptions; /* NULL: in no cluster, or the cluster's lane */
 	struct pending_acks *pending_acks;   /* NULL: answers do not wait for the disk */
-	bool finishing;                      /* the server is ending: answers no longer wait */
-	bool others_first;      /* lane_tick()'s order: other servers before watchers */
-	struct arrival arrival; /* of the datagram being handled */
+	bool finishing;                      /* shutting down: replies no longer wait */
+	bool others_first;      /* lane_tick() sends to other servers before watchers */
+	struct arrival arrival; /* when the datagram being handled arrived */
 	uint64_t ip_mix[2];     /* random odd factors of the hash for `distinct` */
 
 	/* Scratch memory. Its contents mean nothing between two calls, and it is never cleared as a
@@ -116,7 +115,8 @@ static inline const struct view *lane_view(const struct lane *l)
 	return v && !v->alone ? v : NULL;
 }
 
-/* Starts a batch of at most `left` datagrams to other servers. */
+/* Starts a batch of messages to other servers (a struct mail), which may fill at most `left`
+ * datagrams. */
 struct mail lane_mail(struct lane *l, const struct now *now, struct outbox *out, size_t left);
 
 /* Converts the remaining TTL in a packet to an expiry time on our monotonic clock. The result is

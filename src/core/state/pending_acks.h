@@ -1,21 +1,22 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * pending_acks: answers that wait until what they promise is on the disk.
+ * pending_acks: a queue of replies that wait until the changes that they acknowledge are on the
+ * disk.
  *
- *     lane:    changes the table, writes it to its journal ─▶ pending_acks_add()
- *     storage: a batch with all that the journals had ─▶ on the disk ─▶ saving: safe
- *     lane:    pending_acks_first() ─▶ is it safe? ─▶ the answer leaves
+ *     lane:          changes the table, appends to its journal ─▶ pending_acks_add()
+ *     checkpointer:  writes all journals to the disk as one batch ─▶ saving_done()
+ *     lane:          pending_acks_first() ─▶ is its change saved? ─▶ sends the reply
  *
  * Batches are numbered. After a lane has written a change to its journal, it takes a ticket: the
- * number of the last batch that has begun. The next batch that begins has the change, and when that
- * one is safe, so is the change. When a batch fails, all answers with a ticket up to then say that
+ * number of the last batch that has begun. The next batch to begin contains the change, so the
+ * change is saved when that batch is. When a batch fails, all replies that are waiting report that
  * their change was not saved, even if only a part of it was in the batch.
  *
- * Each lane has a queue of its own, with room for PENDING_ACKS_MAX answers. They leave in the order
- * in which their changes were made, not in the order in which they came here: a change may have
- * waited for other servers first. When the queue is full, or the disk has been silent for
- * PENDING_ACK_MS, an answer says that the change was not stored in time. Later answers then say so
- * at once, until the batch that was under way is over.
+ * Each lane has its own queue, for up to PENDING_ACKS_MAX replies. They are sent in the order in
+ * which their changes were made. They may be queued in another order, because a reply may have
+ * waited for other servers first. When the queue is full, or the disk has not responded for
+ * PENDING_ACK_MS, a reply says that the change was not stored in time. Later replies then say so at
+ * once, until the current batch has ended.
  */
 #ifndef DHT_CORE_STATE_PENDING_ACKS_H
 #define DHT_CORE_STATE_PENDING_ACKS_H
@@ -33,7 +34,8 @@
 #define PENDING_ACK_MS   3000
 #define PENDING_ACK_LEN  (MSG_HEADER_LEN + MSG_TXID_LEN + 4 + 1 + UINT8_MAX + 16) /* a DONE */
 
-/* How far saving has come. All lanes and the checkpointer share one of these. */
+/* The progress of writing batches of changes to the disk. All lanes and the checkpointer share one
+ * such struct. */
 struct saving {
 	_Atomic(uint64_t) begun; /* the last batch that has begun */
 	_Atomic(uint64_t) safe;  /* the last batch that is completely on the disk */
@@ -50,7 +52,7 @@ void saving_init(struct saving *s);
 uint64_t saving_ticket(struct saving *s);
 enum saving_state saving_state(const struct saving *s, uint64_t ticket);
 
-/* Whether the batch under way is the first that has the change. */
+/* Whether the batch being written is the first one that contains the change with this ticket. */
 bool saving_has_begun(const struct saving *s, uint64_t ticket);
 
 /* Whether the disk is failing or too slow, so that changes made now will not be saved in time. */
@@ -75,18 +77,19 @@ struct save_point {
 };
 
 enum pending_ack_kind {
-	PENDING_DONE,   /* bytes: the datagram */
-	PENDING_STORED, /* bytes: the statuses */
+	PENDING_DONE,   /* `bytes` is a client's whole DONE reply */
+	PENDING_STORED, /* `bytes` has the statuses for another server's STORE */
 };
 
 struct pending_ack {
-	struct heap_node node; /* in the heap, by turn */
+	struct heap_node node; /* ordered by since.turn */
 	struct save_point since;
 	struct flow flow;
-	uint64_t id, newer; /* STORED: its fields. DONE: id is the request's fingerprint, or 0 */
+	/* The fields of a STORED reply. For a DONE, id is the request's fingerprint, or 0. */
+	uint64_t id, newer;
 	uint8_t kind;
-	uint8_t statuses; /* their number; in a DONE they start at offset DONE_HEAD_LEN */
-	uint16_t len;     /* of a DONE */
+	uint8_t statuses; /* how many; in a DONE they start at offset DONE_HEAD_LEN */
+	uint16_t len;     /* the length of a DONE */
 	uint8_t bytes[PENDING_ACK_LEN];
 };
 

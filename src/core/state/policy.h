@@ -16,7 +16,8 @@
 #include "core/table/table.h"
 
 /* The smallest policy.max_datagram: the 576 bytes that every IPv4 host accepts, less the headers.
- * Smaller datagrams could not hold the reply to a LOOKUP of 255 hashes in LANE_OUT_MAX of them. */
+ * With a smaller size, the reply to a LOOKUP of 255 hashes would not fit in LANE_OUT_MAX
+ * datagrams. */
 #define LANE_DATAGRAM_MIN 548
 
 /* The settings for handling requests. A policy is immutable while a server uses it. The caller owns
@@ -27,7 +28,7 @@ struct policy {
 	uint32_t want_ttl_s;
 	const struct prefix *allow;
 	size_t allow_count;
-	const struct prefix *deny; /* goes before allow */
+	const struct prefix *deny; /* takes precedence over `allow` */
 	size_t deny_count;
 	const struct prefix *trusted;
 	size_t trusted_count;
@@ -39,7 +40,7 @@ struct policy {
 	uint32_t rate;       /* requests a second for each source; 0: no limit */
 	uint64_t burst;      /* requests at once, for a source that has proven its address */
 	size_t max_datagram; /* bytes; from LANE_DATAGRAM_MIN to the outbox's datagram_max */
-	const char *name;    /* PONG's NAME */
+	const char *name;    /* the server's name in a PONG reply */
 	struct addr self;    /* the address and client port by which others know this server */
 	struct ip bound;     /* the local address; differs from self behind a NAT */
 	/* For BitTorrent clients: the announce interval, the TTL of an announce, and the lifetime

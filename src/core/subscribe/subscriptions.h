@@ -1,38 +1,41 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * subscriptions: a lane's watchers of hashes that other servers own.
+ * subscriptions: lets a lane's clients watch hashes that other servers own.
  *
- *     WANT, WATCH ─▶ watch.h (local) ─▶ subscriptions_add() ── SUBSCRIBE ──▶ owners: watch.h, where
- *     DONE of WATCH ◀─────────────────────────────────── SUBSCRIBED ──   this server watches
+ *     client                this server                            each owner
+ *     WANT, WATCH ───────▶  subscriptions_add() ── SUBSCRIBE ──▶   adds this server as a watcher
+ *     DONE of a WATCH ◀───                      ◀─ SUBSCRIBED ──
+ *     HAVE, EVENT ◀───────  watch.h             ◀─ NOTIFY ──────   its table has changed
+ *                                               ── NOTED ──────▶   stops resending the NOTIFY
  *
- *     HAVE, EVENT ◀─ watch.h ◀─────────────────────────── NOTIFY ◀────── a change of their tables
- *                                                         NOTED ───────▶ it need not be told again
+ * As long as a local client watches a hash, this server subscribes at the hash's owners. A WATCH is
+ * acknowledged when owners - write_quorum + 1 owners have confirmed the subscription, so that every
+ * write acknowledged from then on reaches at least one of them. It is also acknowledged when all
+ * reachable owners have confirmed. If that takes longer than SUBSCRIPTION_WAIT_MS, the client gets
+ * STATUS_BELOW_QUORUM.
  *
- * As long as a client here watches a hash, this server subscribes at the hash's owners. A WATCH is
- * acknowledged when so many owners have noted it that every change which is acknowledged from then
- * on comes to at least one of them (owners - write_quorum + 1), or when all that can be reached
- * have. If that takes longer than SUBSCRIPTION_WAIT_MS, it is acknowledged with status 1.
+ * A server that owns the hash and has all its records does not subscribe: it sees the changes in
+ * its own table. But when another owner returns from an outage, some changes may reach only that
+ * owner, until this server learns of its return. Repair copies them here later. So local clients
+ * get those events late, and miss an announcement that was withdrawn meanwhile.
  *
- * A server that owns the hash and has all its records subscribes nowhere: it sees the changes in
- * its own table. But when another owner was away and is back, changes may come only to that one
- * until this server learns of its return. Repair brings them later. So clients here are told late,
- * and never of an announcement that was withdrawn meanwhile.
+ * Subscriptions are renewed every SUBSCRIPTION_RENEW_MS. Within a fraction of a second this server
+ * also subscribes at a new owner of the hash, and at an owner that has restarted and so lost the
+ * subscription. If an owner does not reply, the retries back off exponentially from
+ * SUBSCRIPTION_RETRY_MS to SUBSCRIPTION_PAUSE_MS.
  *
- * Subscriptions are renewed every SUBSCRIPTION_RENEW_MS. Owners that are new to the hash are
- * subscribed at within a fraction of a second, and so are those that have restarted and forgotten
- * the subscription. An owner that does not answer is asked again after SUBSCRIPTION_RETRY_MS, then
- * twice as long each time, up to SUBSCRIPTION_PAUSE_MS.
+ * This server remembers which providers of a hash its clients know (watch.h), and compares them
+ * with one page of an owner's providers (FETCH). It compares with each owner right after
+ * subscribing there, because a change may have come before that. At each renewal it compares with
+ * one owner, in rotation, because a NOTIFY may have been lost. Clients get events for the
+ * differences, so a lost event is only delayed. A WANT is also answered when an owner reports that
+ * there are providers already.
  *
- * This server remembers what its clients know of a hash (watch.h), and compares it with what the
- * owners have (by FETCH, one page). It compares with each owner at which it has just subscribed,
- * because a change may have come before that; and with one owner, in turn, at each renewal, because
- * a NOTIFY may have been given up. Clients are told what differs: late, but not never. Wants also
- * fire when an owner says that there are providers already.
- *
- * Limits: SUBSCRIPTION_MAX hashes a lane; more are refused (a WATCH: status 3), and counted. A WANT
- * is refused at three quarters of them, here and at the owners, because anybody can forge its
- * address. SUBSCRIPTION_WAITING WATCHes may wait for their DONE at a time; more are refused (ERROR
- * 6). One lane uses it.
+ * Limits: a lane subscribes to at most SUBSCRIPTION_MAX hashes. Further ones are counted and
+ * refused, a WATCH with STATUS_FULL. A WANT is already refused at three quarters of that limit,
+ * here and at the owners, because its source address may be forged. At most SUBSCRIPTION_WAITING
+ * WATCHes may wait for their DONE; further ones get ERROR_RATE_LIMITED. A struct subscriptions
+ * belongs to one lane.
  */
 #ifndef DHT_CORE_SUBSCRIBE_SUBSCRIPTIONS_H
 #define DHT_CORE_SUBSCRIBE_SUBSCRIPTIONS_H
@@ -60,7 +63,8 @@ void subscriptions_free(struct subscriptions *i);
 bool subscriptions_add(
 	struct subscriptions *i, const struct table_key *key, bool events, uint64_t now_ms);
 
-/* subscriptions_add() for the lane, if the server is in a cluster. Returns false at the limit. */
+/* Calls subscriptions_add() for this lane, if the server is in a cluster. Returns false at the
+ * limit. */
 bool lane_watches(struct lane *l, const struct table_key *key, bool events, uint64_t now_ms);
 
 /* Allocates the state for a WATCH that waits for its DONE. Returns NULL at the limit. */
@@ -83,8 +87,8 @@ void subscriptions_finish(struct subscriptions *i);
 bool subscriptions_take(struct subscriptions *i, const struct packet *pkt, const struct flow *flow,
 	struct span message, struct mail *mail);
 
-/* Sends the subscriptions and the replies to WATCHes that are due. Replies count against
- * mail->left. */
+/* Sends the subscriptions and the replies to WATCHes that are due. The replies also use up the
+ * budget of datagrams, mail->left. */
 void subscriptions_tick(struct subscriptions *i, const struct now *now, struct mail *mail);
 uint64_t subscriptions_deadline(const struct subscriptions *i);
 

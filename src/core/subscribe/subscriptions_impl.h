@@ -3,10 +3,10 @@
  * subscriptions_impl: what the files behind subscriptions.h share; no other part of the server
  * includes it.
  *
- *     subscriptions.c        the watched hashes, who owns them now, and when owners are asked
- *     subscriptions_ask.c    questions to owners, and their answers
+ *     subscriptions.c        the watched hashes, their current owners, and when to ask those
+ *     subscriptions_ask.c    requests to owners, and their replies
  *     subscriptions_wait.c   WATCHes whose DONE waits for the owners
- *     peer_subscribe.c  the owner's side
+ *     peer_subscribe.c       the owner's side
  */
 #ifndef DHT_CORE_SUBSCRIBE_SUBSCRIPTIONS_IMPL_H
 #define DHT_CORE_SUBSCRIBE_SUBSCRIPTIONS_IMPL_H
@@ -26,25 +26,25 @@
 /* A hash that a client of this lane wants or watches. */
 struct entry {
 	struct hmap_node by_id;
-	struct heap_node due; /* milliseconds */
+	struct heap_node due; /* when it is next due, in milliseconds */
 	uint64_t renew_ms;    /* when to subscribe anew at all owners */
 	struct hash hash;
 	uint32_t partition;
 	uint8_t tries; /* attempts so far, for the backoff */
 	uint8_t owners;
-	uint16_t row[SUBSCRIPTION_OWNERS]; /* slots of the owners that are to notify this server */
-	uint64_t start[SUBSCRIPTION_OWNERS]; /* the id of each one's current run; 0: dead */
+	uint16_t row[SUBSCRIPTION_OWNERS];   /* the owners to be notified by, as member indexes */
+	uint64_t start[SUBSCRIPTION_OWNERS]; /* each owner's id, new at each restart; 0: dead */
 	uint16_t to_ask;                     /* owners to subscribe at: a bit per entry of row */
 	uint16_t noted;                      /* owners that have confirmed the subscription */
 	uint16_t to_look; /* owners to fetch from, as events may have been missed */
 	uint8_t turn;     /* the next owner for the routine comparison */
-	bool watched;     /* by a WATCH, and not only a WANT */
+	bool watched;     /* a client has sent a WATCH, not only a WANT */
 	bool doubt;       /* an owner differs from what clients know: compare with all */
 };
 
 /* A queued request to one owner about one entry. */
 struct ask {
-	uint64_t entry; /* its id */
+	uint64_t entry; /* the entry's id */
 	uint16_t slot;
 	uint8_t place;
 };
@@ -55,15 +55,15 @@ struct waiting {
 	uint64_t end_ms;
 	struct client client;
 	uint32_t ttl_s;
-	uint8_t count, ready; /* its hashes; how many of the first ones are subscribed */
+	uint8_t count, ready; /* `count` hashes, of which the first `ready` are subscribed */
 	uint8_t statuses[UINT8_MAX];
-	uint64_t entries[UINT8_MAX]; /* their ids */
+	uint64_t entries[UINT8_MAX]; /* the id of each hash's entry */
 };
 
 struct subscriptions {
 	struct lane *lane;
 	struct rng rng;
-	uint64_t epoch; /* of the view that the entries' rows were made from */
+	uint64_t epoch; /* the epoch of the view from which the entries' owners were taken */
 	struct hmap map;
 	struct heap heap;
 
@@ -83,8 +83,8 @@ static inline const struct view *subscriptions_view(const struct subscriptions *
 	return atomic_load(&i->lane->server->view);
 }
 
-/* An entry's id is a keyed hash of its hash. Owners repeat it in their answers. NULL: there is no
- * such entry any more. */
+/* An entry's id is a keyed hash of the watched hash, and owners repeat it in their replies.
+ * entry_find() returns NULL if the entry no longer exists. */
 struct entry *entry_find(const struct subscriptions *i, uint64_t id);
 uint64_t entry_id_of(const struct subscriptions *i, const struct table_key *key);
 
@@ -93,15 +93,15 @@ static inline struct table_key entry_key(const struct entry *e)
 	return table_key_of(hash_span(&e->hash));
 }
 
-/* Whether enough owners notify this server: any change that is acknowledged then reaches at least
- * one of them. */
+/* Whether so many owners have confirmed the subscription that every acknowledged write reaches at
+ * least one of them. */
 bool entry_is_told(const struct entry *e, const struct view *v);
 
 /* Updates each entry's owners from this view, and schedules a subscription at owners that are new
  * or have restarted. */
 void subscriptions_follow(struct subscriptions *i, const struct view *v, uint64_t now_ms);
 
-/* Sends the queued requests, as many as `mail` takes. */
+/* Sends the queued requests, as many as fit in the batch of datagrams `mail`. */
 void subscriptions_send(struct subscriptions *i, const struct view *v, struct mail *mail);
 
 /* An owner has answered about this entry; a WATCH may be ready now. */
@@ -116,7 +116,7 @@ void entry_ask(struct subscriptions *i, const struct entry *e, uint32_t place);
 bool entry_compare(struct subscriptions *i, const struct entry *e, uint16_t owner, size_t count,
 	uint32_t next, bool is_complete, uint64_t now_ms);
 
-/* How many owners it takes to have one in every write quorum. */
+/* The smallest number of owners that is sure to overlap with every write quorum. */
 uint32_t subscriptions_enough(const struct view *v, uint32_t partition);
 
 /* Answers the WATCHes that need not wait any longer. */

@@ -17,10 +17,10 @@
 struct await {
 	struct fetcher *fetcher;
 	uint64_t left_ms;
-	bool was_told; /* a wait has ended, and no file has arrived since */
+	bool was_told; /* an earlier wait has ended, and no file has arrived since */
 };
 
-/* Whether this error of the fetcher may go away once another machine has the file. */
+/* Whether this error from fetcher_get() may go away once another machine has the file. */
 bool await_may_help(const struct fault *f);
 
 /* Waits after an attempt that has left `missing` files unfetched. hashes: the first AWAIT_HASHES of

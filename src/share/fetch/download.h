@@ -38,7 +38,7 @@ struct membership {
 	struct line_watch watch;
 	uint64_t asked_ms; /* when the last status request to the upstream machine began */
 	struct election election;
-	unsigned joins; /* joins since the file had joined_size bytes */
+	unsigned joins; /* chains joined since the file had joined_size bytes */
 	uint64_t joined_size;
 	uint64_t unproved_from; /* offset of the first byte from a chain; UINT64_MAX: none */
 	unsigned spoiled;       /* number of chains that have delivered wrong bytes */
@@ -54,11 +54,13 @@ struct download {
 	/* The caller sets these, and zeros the rest. */
 	struct finder *finder;
 	struct assembly assembly;
-	/* A client is waiting that has another source, so give up early: a round without progress
-	 * is the last one, the finder's short timeout applies until the first byte, and a provider
-	 * at its connection limit is awaited only for seconds. */
+	/* Give up early, because the waiting client has another source. A pass over the providers
+	 * without progress is then the last one, the finder's short timeout applies until the first
+	 * byte, and a provider at its connection limit is awaited only for seconds. */
 	bool hurried;
-	const struct ip *client; /* see struct transfer; only without joins_lines and url */
+	/* The machine on whose behalf the file is fetched, or NULL. Cannot be combined with
+	 * joins_lines or url. */
+	const struct ip *client;
 	bool joins_lines;
 	struct outlet outlet; /* passes the file on; zeros: to no other machine */
 	const char *url;      /* fallback if no provider delivers; NULL: none */
@@ -71,7 +73,7 @@ struct download {
 	struct addr source;              /* the machine being downloaded from; port 0: the URL */
 	struct finder_answer answer;     /* the finder's latest answer */
 	char trouble[TRANSFER_TEXT_MAX]; /* why the last provider failed */
-	int error;                       /* see enum download_end */
+	int error;                       /* the error code of a failure; see enum download_end */
 	CURLM *multi;
 	struct line_call call;
 	struct membership line;

@@ -7,12 +7,13 @@
 
 /* ---- download.c ---- */
 
-/* Runs a transfer. The caller has set t's step, arg, and either from or url. With DOWNLOAD_GOES_ON,
- * *how says how it ended; TRANSFER_WHOLE then means that the file's hash is wrong. */
+/* Runs a transfer. The caller has set t->step, t->arg, and either t->from or t->url. If it returns
+ * DOWNLOAD_GOES_ON, *how says how the transfer ended; TRANSFER_WHOLE then means that the file's
+ * hash is wrong. */
 enum download_end download_transfer(struct download *d, struct transfer *t, enum transfer_end *how);
 
-/* The common part of each transfer's step callback: reports progress to the outlet and to the
- * download's caller. Returns false if the download is cancelled. */
+/* The common part of each transfer's step callback: reports progress to this machine's dht share
+ * (outlet.h) and to the download's caller. Returns false if the download is cancelled. */
 bool download_step(struct download *d, const struct transfer *t);
 
 enum download_end download_pause(struct download *d, unsigned ms);
@@ -24,7 +25,7 @@ enum download_end download_pause(struct download *d, unsigned ms);
 /* One pass over the providers. */
 struct round {
 	uint64_t begun_ms, size; /* the time and the assembly's size at the start */
-	unsigned taken_back;     /* the assembly's taken_back at the start */
+	unsigned taken_back;     /* how many parts had been discarded at the start */
 	struct addr found[ROUND_MAX];
 	size_t found_count;
 	size_t asked;           /* how many of `found` were trusted, and so asked */
@@ -42,10 +43,11 @@ enum download_end holders_take(struct download *d, struct round *r);
 void member_begin(struct download *d);
 void member_end(struct download *d, bool is_right);
 
-/* Prepares to pass the file on, by opening the outlet once. total: the file's size, or 0. */
+/* Prepares to pass the file on to other machines, by calling outlet.open() once. total: the file's
+ * size, or 0. */
 void member_open(struct download *d, uint64_t total);
 
-/* Joins the chain that this machine heads. loads: the head downloads the file from a URL. */
+/* Joins the chain whose first machine is `head`. loads: the head downloads the file from a URL. */
 bool member_join(struct download *d, const struct addr *head, bool loads);
 
 /* Joins the chain of a provider in d->answer, if the file is large enough and this machine is in no
@@ -61,7 +63,8 @@ void member_check(struct download *d, uint64_t now_ms);
 /* Gives up this machine's position in the chain, as after another machine has overtaken it. */
 void member_passed(struct download *d);
 
-/* Report to the outlet: member_become() a new role, and member_tell() the progress, if any. */
+/* These report to this machine's dht share (outlet.h): member_become() a new role in the chain, and
+ * member_tell() any progress. */
 void member_become(struct download *d, enum line_role role);
 void member_tell(struct download *d, const struct transfer *t);
 

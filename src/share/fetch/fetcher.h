@@ -18,7 +18,7 @@
 struct session;
 
 struct fetcher_progress {
-	const char *name; /* of the file */
+	const char *name; /* the file's name */
 	uint64_t bytes;   /* downloaded so far */
 	uint64_t total;   /* 0: not known */
 	const char *from; /* an address, or a URL's scheme and host; NULL: no transfer now */

@@ -24,8 +24,8 @@ struct meter {
 	} older, newer;
 };
 
-/* A `progress` callback for struct fetcher; `meter` is a struct meter. p == NULL clears the
- * line. */
+/* The `progress` callback for struct fetcher: draws the progress line, or clears it if p is NULL.
+ * `meter` is a struct meter. */
 void meter_show(void *meter, const struct fetcher_progress *p);
 
 /* Formats the progress line, in fewer than `width` columns. rate: bytes per second. */

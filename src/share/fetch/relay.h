@@ -72,7 +72,7 @@ struct relay_job {
 	uint8_t sha256[32];
 	const char *etag; /* the response's ETag; borrowed until answer() is called */
 	bool is_manifest;
-	/* the client is another machine: use only providers that allow `client` */
+	/* the client is another machine: use only providers that allow its address */
 	bool is_for_another;
 	struct ip client;
 	/* Must answer the request with the file's stream. Called once, from any thread. file is

@@ -24,7 +24,7 @@ struct spool_conf {
 struct spool {
 	const struct spool_conf *conf;
 	const uint8_t *sha256;
-	struct desk_part *part; /* NULL: there is no spool */
+	struct desk_part *part; /* the file as offered to other machines; NULL: no spool */
 	int fd;
 	uint64_t total; /* the reserved size */
 	bool is_late;   /* bytes have arrived already, so it is too late to start a spool */

@@ -24,7 +24,7 @@ struct transfer {
 	CURLM *multi; /* keeps the connection for the next transfer */
 	struct assembly *assembly;
 	struct addr from;
-	/* on behalf of this machine, which the provider must allow; or NULL */
+	/* the machine that the file is fetched for, which the provider must allow; or NULL */
 	const struct ip *client;
 	const char *url; /* download from here instead, with url.h's timeouts; or NULL */
 	const struct talk_claim *claim; /* our position in a chain; or NULL */

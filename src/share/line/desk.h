@@ -31,7 +31,7 @@ struct desk_part;
 /* Returns NULL if out of memory. */
 struct desk *desk_new(void);
 
-/* All parts and streams must be closed first. d may be NULL. */
+/* Frees d, which may be NULL. Every desk_part and stream must be closed first. */
 void desk_free(struct desk *d);
 
 /* Frees the entries that are no longer in use. Call it about once a second. */
@@ -40,8 +40,9 @@ void desk_tidy(struct desk *d);
 /* ---- Parts: files that are still being downloaded ---- */
 
 /* Registers a file that is being downloaded, in the role LINE_JOINING. Takes ownership of fd, even
- * on failure. spooled: the bytes that it adds to the total of all spools, which is limited to
- * spool_max. Returns NULL if a limit is reached, or the file is already being downloaded. */
+ * on failure. spooled: the bytes that it adds to the total of all temporary copies (spool.h), which
+ * is limited to spool_max. Returns NULL if a limit is reached, or the file is already being
+ * downloaded. */
 struct desk_part *desk_open(struct desk *d, const uint8_t sha256[static 32], int fd,
 	uint64_t spooled, uint64_t spool_max);
 void desk_update(struct desk_part *p, const struct line_status *status);
@@ -65,9 +66,9 @@ unsigned desk_status(struct desk *d, const struct desk_request *r, struct line_s
 unsigned desk_join(struct desk *d, const struct desk_request *r, const struct talk_join *join,
 	struct line_ticket *out);
 
-/* Opens a stream of the file for a downstream machine. With 200 the stream owns r's fd, and the
- * caller must use or close the stream. Returns 0 if DESK_FILES is reached: the caller then sends
- * the verified file as to any client. */
+/* Opens a stream of the file for a downstream machine. If it returns 200, the stream owns r->fd,
+ * and the caller must use or close the stream. Returns 0 if DESK_FILES files are tracked already:
+ * the caller then sends the verified file as to any client. */
 unsigned desk_read(struct desk *d, const struct desk_request *r, const struct talk_claim *claim,
 	struct http_stream *stream, uint64_t *total);
 

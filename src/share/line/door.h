@@ -36,9 +36,10 @@
 struct desk;
 struct doors;
 
-/* Starts the thread that serves the sockets. Borrows desk and folders, and copies places. Without
- * places it opens no socket, and only calls desk_tidy(). *loaded counts the bytes that the
- * connected fetches download. Returns NULL if memory or a thread is lacking. */
+/* Starts the thread that serves the sockets. Borrows desk and folders, and copies `places`, this
+ * machine's addresses. If there are none, the thread opens no socket, and only calls desk_tidy().
+ * *loaded counts the bytes that the connected fetches download. Returns NULL if it cannot get
+ * memory or a thread. */
 struct doors *doors_start(struct desk *desk, struct folders *folders,
 	const struct outlet_places *places, _Atomic(uint64_t) *loaded);
 

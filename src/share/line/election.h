@@ -28,7 +28,8 @@ struct election {
 	const uint8_t *sha256;
 	const char *purpose; /* part of the keys, to keep different elections apart */
 	struct addr self;    /* port 0: this machine cannot serve the others, and is no candidate */
-	/* Returns whether to download from this winner. If not, it is ignored from then on. */
+	/* Returns whether to download from this winner. A rejected winner is ignored from then
+	 * on. */
 	bool (*accept)(void *arg, const struct addr *winner);
 	void *arg;
 
@@ -41,7 +42,8 @@ struct election {
  * the others. Returns false if it has accepted another winner. */
 bool election_run(struct election *e);
 
-/* Announces this machine as the winner. False: a lower address has won too, and was accepted. */
+/* Announces this machine as the winner. Returns false if a machine with a lower address has won
+ * too, and accept() has agreed to download from it. */
 bool election_proclaim(struct election *e);
 
 /* Renews the winner's announcement when due. Call it at least once a second. It does not block. */

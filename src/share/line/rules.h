@@ -27,7 +27,7 @@
 #include "base/addr.h"
 
 #define LINE_FILE_MIN ((uint64_t)1 << 20) /* smaller files are fetched without a chain */
-/* a ticket lists so many nearest members, then every 2^n-th */
+/* a ticket lists this many of the nearest upstream machines, then every 2^n-th */
 #define LINE_NEAREST  24
 #define LINE_BEFORE   32
 #define LINE_ROSTER   1024 /* a head remembers this many of the latest members */
@@ -35,7 +35,7 @@
 #define LINE_CHECK_MS 500 /* interval for polling the upstream machine's status */
 /* the upstream machine is dead after so long without a byte or a status */
 #define LINE_DEAD_MS  1500
-#define LINE_QUIET_MS 1000 /* a head without requests for so long starts a new chain */
+#define LINE_QUIET_MS 1000 /* a head that gets no request for this long starts a new chain */
 
 struct line_place {
 	uint64_t line;   /* the chain's id, random from the head; 0: in no chain */
@@ -77,7 +77,7 @@ struct line_ticket {
 struct line_roster {
 	uint64_t line;
 	uint32_t last;                    /* the last number assigned */
-	struct addr members[LINE_ROSTER]; /* by number; port 0: it has rejoined with another */
+	struct addr members[LINE_ROSTER]; /* by position; port 0: it has rejoined further down */
 };
 
 /* Appends a machine to the chain, and fills in its ticket except for `total`. member: the address
@@ -94,7 +94,8 @@ enum line_answer {
 };
 
 /* Decides whether to serve a downstream machine, at the start and again for each chunk. rival: the
- * highest number of the requester's chain that is being served, not counting leaves; 0: none. */
+ * highest position in the requester's chain that is being served, not counting machines that cannot
+ * pass the file on; 0: none. */
 enum line_answer line_admit(
 	const struct line_status *self, const struct line_place *asker, uint32_t rival);
 
@@ -105,10 +106,10 @@ enum line_answer line_admit(
 struct line_watch {
 	struct line_ticket ticket;
 	size_t at;          /* the source's index in the ticket */
-	bool has_tried;     /* with this ticket, it has overtaken a machine as a test */
-	unsigned doubts;    /* consecutive measurements that suggest such a test */
+	bool has_tried;     /* since it last joined, it has overtaken a machine as a test */
+	unsigned doubts;    /* consecutive measurements that suggest overtaking as a test */
 	unsigned futile;    /* consecutive moves up that have brought no speedup */
-	uint64_t left_rate; /* bytes per second from the slow source just left; 0: none */
+	uint64_t left_rate; /* bytes per second from the previous, slow source; 0: none */
 	uint64_t slow_until_ms;
 
 	uint64_t size; /* this machine's bytes at the last line_step() */
@@ -117,7 +118,7 @@ struct line_watch {
 		uint64_t ms, own, theirs;
 	} window, grown; /* at the start of the speed measurement; at the last progress */
 	struct line_status source;
-	uint32_t rtt_ms[2]; /* of the last two status polls; 0: none yet */
+	uint32_t rtt_ms[2]; /* round-trip times of the last two status polls; 0: none yet */
 	uint64_t source_ms; /* when `source` was received; 0: not yet */
 };
 
@@ -128,7 +129,8 @@ enum line_verdict {
 	LINE_LEAVE,   /* leave the chain, and download from a machine with the whole file */
 };
 
-/* Starts with a new ticket, which is copied. size: the bytes that this machine already has. */
+/* Starts to watch the upstream machines that a new ticket lists; the ticket is copied. size: the
+ * bytes that this machine already has. */
 void line_follow(struct line_watch *w, const struct line_ticket *t, uint64_t size, uint64_t now_ms);
 
 /* The upstream machine to download from. NULL if the ticket lists no more: this machine is then the

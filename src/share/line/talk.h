@@ -21,7 +21,7 @@
 #define TALK_TEXT_MAX  4096
 
 #define TALK_GONE   404
-#define TALK_PASSED 409 /* also the reply to if_idle from a busy machine */
+#define TALK_PASSED 409 /* also sent by a busy machine to a request with if_idle */
 #define TALK_LATER  425
 
 struct talk_claim {

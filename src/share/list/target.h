@@ -40,7 +40,8 @@ bool target_has(struct target *t, const struct sums_entry *e);
 /* Makes a file of these bytes, which the caller has checked. */
 int target_write(struct target *t, const struct sums_entry *e, const void *data, size_t len);
 
-/* Creates e as a copy of the file `from`. ESTALE: that file no longer has the right hash. */
+/* Creates the file of entry e as a copy of the file of entry `from`. Returns ESTALE if the source
+ * no longer has the right hash. */
 int target_copy(struct target *t, const struct sums_entry *e, const struct sums_entry *from);
 
 /* For a file that the caller writes itself: target_stage() returns a temporary path, and
