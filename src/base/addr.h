@@ -138,7 +138,7 @@ int prefix_parse(const char *text, struct prefix *out);
 void prefix_format(const struct prefix *p, char text[static PREFIX_TEXT_MAX]);
 bool prefix_contains(const struct prefix *p, const struct ip *ip);
 
-/* Whether any of count prefixes contains it. */
+/* Whether ip is in any of the `count` prefixes. */
 bool prefixes_contain(const struct prefix *prefixes, size_t count, const struct ip *ip);
 
 /* Writes a sockaddr_in for an IPv4 address when v4_socket, otherwise a sockaddr_in6. Returns its

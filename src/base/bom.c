@@ -5,7 +5,8 @@
 
 #include "base/err.h"
 
-/* UTF-16 without a mark shows by the zero byte beside each ASCII letter. */
+/* Whether text is UTF-16. Without a byte order mark, it is recognised by the zero byte beside each
+ * ASCII letter. */
 static bool is_utf16(const char *text, size_t len)
 {
 	if (len < 2)

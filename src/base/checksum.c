@@ -30,7 +30,7 @@ uint64_t checksum64(const void *data, size_t len)
 	if (len)
 		memcpy(rest, p, len);
 	mix_block(rest, &a, &b);
-	/* The length comes last. If it were mixed in with the bytes, a change of one could cancel
-	 * out a change of the other. */
+	/* Mix the length in last. If it were mixed in together with the data, a change of the
+	 * length could cancel out a change of the data. */
 	return fold64(a ^ PI_1 ^ total, b ^ PI_2) ^ fold64(a ^ PI_4, b ^ PI_3);
 }

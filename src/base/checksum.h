@@ -3,9 +3,9 @@
  * checksum: a fast 64-bit checksum, for megabytes at a time.
  *
  * It finds accidents (a flipped bit, a write that was cut off), not attacks: anybody who can change
- * the bytes can also change the sum. It is made of folded multiplies (Wang Yi's wyhash) with digits
- * of pi, in two rows that the processor computes in parallel. The result is the same on all
- * machines.
+ * the bytes can also change the sum. Like Wang Yi's wyhash, it multiplies words and XORs the halves
+ * of each product; its constants are digits of pi. It has two accumulators, which the CPU computes
+ * in parallel. The result is the same on all machines.
  */
 #ifndef DHT_BASE_CHECKSUM_H
 #define DHT_BASE_CHECKSUM_H

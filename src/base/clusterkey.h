@@ -16,8 +16,8 @@
 /* The first byte of BLAKE2b(key). */
 uint8_t clusterkey_id(const uint8_t key[static CLUSTERKEY_LEN]);
 
-/* Reads one line, in which '#' starts a comment. Returns NULL, and in *found whether the line has a
- * key; or a text that says what is wrong with the line. */
+/* Parses one line of a key file; '#' starts a comment. On success, returns NULL and sets *found to
+ * whether the line has a key. Otherwise returns a text that says what is wrong with the line. */
 const char *clusterkey_line(const char *line, uint8_t key[static CLUSTERKEY_LEN], bool *found);
 
 #endif

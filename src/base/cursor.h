@@ -32,7 +32,7 @@ struct writer {
 /* Borrows data for as long as the reader and the views taken from it are used. */
 static inline struct reader reader_of(const uint8_t *data, size_t len)
 {
-	/* When len is 0, data may be NULL, to which nothing may be added. */
+	/* When len is 0, data may be NULL, and C forbids arithmetic on a NULL pointer. */
 	return (struct reader){.p = data, .end = len ? data + len : data};
 }
 

@@ -15,7 +15,7 @@
 
 struct heap_node {
 	uint64_t key;
-	size_t at; /* 1 to heap.count; 0: in no heap */
+	size_t at; /* position in the heap, 1 to heap.count; 0: in no heap */
 };
 
 struct heap {
@@ -24,7 +24,7 @@ struct heap {
 	size_t count;
 };
 
-/* Borrows slots, capacity of them, until the heap is no longer used. */
+/* slots is an array of `capacity` pointers, which the heap borrows for as long as it is used. */
 void heap_init(struct heap *h, struct heap_node **slots, size_t capacity);
 
 /* Inserts n with this key, or updates its key if it is in the heap. The heap must have space. */

@@ -23,7 +23,7 @@ struct hmap {
 	size_t mask;
 };
 
-/* Borrows chains, which are count NULL pointers. count is a power of two. */
+/* Borrows chains, an array of `count` NULL pointers. count is a power of two. */
 static inline void hmap_init(struct hmap *m, struct hmap_node **chains, size_t count)
 {
 	assert(count != 0 && (count & (count - 1)) == 0);

@@ -175,8 +175,9 @@ int pool_alloc(struct pool *p, uint32_t *ref)
 	}
 }
 
-/* Called for a region that has just become empty. One empty region is kept; returns the memory of
- * the other one for the caller to free, or NULL. */
+/* Called for a region that has just become empty. The pool keeps only one empty region. If there
+ * are two now, removes one and returns its memory for the caller to free; otherwise returns
+ * NULL. */
 static uint8_t *retire_region(struct pool *p, uint32_t region)
 {
 	if (p->spare == NO_REGION) {

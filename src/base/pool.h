@@ -36,7 +36,7 @@
 #define POOL_REGION   SLAB_REGION
 
 struct pool_region {
-	uint8_t *base; /* NULL: there is none */
+	uint8_t *base; /* NULL: this region is not allocated */
 	uint32_t free; /* head of the free list of blocks */
 	uint16_t used;
 	uint16_t fresh; /* blocks from here on were never in use */
@@ -45,20 +45,21 @@ struct pool_region {
 struct pool {
 	/* These change whenever a block is taken or freed. */
 	_Alignas(64) struct spin lock;
-	uint32_t spare;                  /* the empty region that is kept, or UINT32_MAX */
-	uint32_t absent;                 /* no region below this index is missing */
-	uint32_t end;                    /* no region from here on ever existed */
+	uint32_t spare;                  /* the one empty region that is kept, or UINT32_MAX */
+	uint32_t absent;                 /* all regions below this index are allocated */
+	uint32_t end;                    /* no region from this index on was ever allocated */
 	_Atomic(uint32_t) used, regions; /* written with the lock, read without */
 	/* All threads read these to reach a block, so they are in cache lines of their own. */
 	_Alignas(64) uint32_t block_size;
 	uint16_t blocks;    /* blocks per region */
 	uint8_t block_bits; /* bits of a ref that number the block */
-	uint32_t limit;     /* the most regions */
+	uint32_t limit;     /* maximum number of regions */
 	struct budget *budget;
 	struct slabs *slabs;
-	uint64_t nonfull_words[POOL_REGIONS / 64 / 64]; /* the words of nonfull that are not 0 */
-	uint64_t *nonfull;                              /* regions with a free block */
-	struct pool_region *region;                     /* `limit` of them */
+	/* bitmap of the words of `nonfull` that are not 0 */
+	uint64_t nonfull_words[POOL_REGIONS / 64 / 64];
+	uint64_t *nonfull;          /* bitmap: regions with a free block */
+	struct pool_region *region; /* an array of `limit` regions */
 };
 
 /* block_size: a multiple of 8, 64 to 4096. Borrows the budget and the slabs. False when there is no

@@ -29,17 +29,18 @@ struct named_key {
 bool secretfile_mode_ok(mode_t mode);
 
 enum secretfile_care {
-	SECRETFILE_KEPT,  /* secretfile_mode_ok() */
+	SECRETFILE_KEPT,  /* its mode protects it: secretfile_mode_ok() */
 	SECRETFILE_SHOWN, /* others can read it, on a read-only mount: warn, and use it */
-	SECRETFILE_OPEN,  /* refuse it */
+	SECRETFILE_OPEN,  /* others have access to it: refuse it */
 };
 
-/* Docker and Kubernetes give a container its secrets as files of mode 0444 or 0644 on a mount that
- * is read-only, where chmod(1) fails. */
+/* Decides whether a secret file may be used. A read-only mount is an exception, because Docker and
+ * Kubernetes give a container its secrets as files of mode 0444 or 0644 on such a mount, where
+ * chmod(1) fails. */
 enum secretfile_care secretfile_care(mode_t mode, bool read_only_mount);
 
-/* For commands that a message suggests: writes the name as one word of sh(1), in quotes if it needs
- * them, that no command takes for an option. False when it does not fit. */
+/* Formats path as one word for sh(1), for a command that an error message suggests. The word is
+ * quoted if needed, and cannot be mistaken for an option. Returns false if it does not fit. */
 bool secretfile_shell_word(char *out, size_t size, const char *path);
 
 /* Writes a shell command that fixes a secret file's permissions, and lets `group` read it. group is

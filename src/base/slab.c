@@ -9,8 +9,8 @@
 #define STRIDE  (UINT32_C(256) * 1024)
 #define ALL     ((1u << REGIONS) - 1)
 
-/* The largest page size that we support. So much of the last region is never released, because its
- * page may hold struct slab. */
+/* The largest page size that we support. This many bytes at the end of a slab's last region are
+ * never released, because their page may hold struct slab. */
 #define PAGE_MAX (UINT32_C(64) * 1024)
 
 /* A slab's metadata, stored in its last bytes. */

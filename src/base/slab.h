@@ -1,17 +1,17 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * slab: memory for large tables, in regions of 256 KiB, eight of which are mapped at once.
+ * slab: memory for large tables, in regions of 256 KiB. A slab is eight regions, mapped at once.
  *
- *     | region | region | region | … | region |note|     2 MiB, aligned to 2 MiB
+ *     | region | region | region | … | region |metadata|     2 MiB, aligned to 2 MiB
  *
  * With this size and alignment, the system can back a slab with one "huge page". Then filling it
- * costs one page fault instead of 512, and scattered reads in a large table miss the processor's
- * TLB less often. But a huge page takes all its memory at the first touch. So the first SLAB_SMALL
- * slabs use normal pages, which keeps small tables small.
+ * costs one page fault instead of 512, and scattered reads in a large table miss the TLB less
+ * often. But a huge page takes all its memory at the first touch. So the first SLAB_SMALL slabs use
+ * normal pages, which keeps small tables small.
  *
- * What always holds: a region that was given back takes no memory, whatever happens to the others
- * of its slab. (The exception is the end of the last region, up to 64 KiB, which shares a page with
- * the note.) A slab without regions in use is unmapped.
+ * A region that was given back takes no memory, whatever happens to the others of its slab. (The
+ * exception is the end of the last region, up to 64 KiB, which shares a page with the metadata.) A
+ * slab without regions in use is unmapped.
  *
  * The lock is not held across a system call. All functions but slabs_fini() may be called from
  * several threads.
@@ -31,12 +31,12 @@
 
 struct slab;
 
-/* All zero: there are no slabs yet. */
+/* A set of slabs. Initialize it with zeros. */
 struct slabs {
 	struct spin lock;
 	uint32_t count;
 	struct slab *open; /* slabs with a free region */
-	struct slab *full; /* slabs without one */
+	struct slab *full; /* slabs without a free region */
 };
 
 /* Allocates a region, aligned to 64 bytes, its bytes undefined. NULL: there is no memory. */

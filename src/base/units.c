@@ -80,7 +80,7 @@ int duration_parse(const char *text, uint64_t *out_ms)
 
 void duration_format(uint64_t ms, char text[static UNITS_TEXT_MAX])
 {
-	/* Below a week in hours, as most people write it. */
+	/* Write less than a week in hours, not days ("48h"), as most people do. */
 	scaled_format(ms, durations, COUNT(durations) - (ms < UINT64_C(7) * DAY_MS), text);
 }
 

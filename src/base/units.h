@@ -21,7 +21,8 @@ int duration_parse(const char *text, uint64_t *out_ms);
 /* The shortest exact form: 90000 is "90s", 1800000 is "30m". */
 void duration_format(uint64_t ms, char text[static UNITS_TEXT_MAX]);
 
-/* A percentage is SIZE_SHARE | percent, which is more than any real size. */
+/* A size that is given as a percentage is stored as SIZE_SHARE | percent, which is larger than any
+ * real size. */
 #define SIZE_SHARE (UINT64_C(1) << 63)
 
 int size_parse(const char *text, uint64_t *out_bytes);

@@ -315,7 +315,7 @@ void batch_heard(struct requester *r, const struct batch *b, uint32_t server)
 
 	r->preferred = server;
 	grow_window(r);
-	/* dht_last_trip() reports only the caller's own requests. */
+	/* Skip our own server discovery: dht_last_trip() reports only the caller's requests. */
 	if (b->kind == REQUEST_LEARN)
 		return;
 	r->trip.server = server;

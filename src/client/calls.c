@@ -27,11 +27,12 @@ struct call {
 	size_t partly; /* requests that were done below quorum */
 	int error;     /* the first error */
 	void (*take)(struct call *c, size_t i, const struct outcome *o);
-	struct dht_answer *answers;   /* get, servers */
-	uint8_t *statuses;            /* put, drop; may be NULL */
+	struct dht_answer *answers;   /* results of dht_get() or dht_servers() */
+	uint8_t *statuses;            /* results of dht_put() or dht_drop(); may be NULL */
 	uint32_t ttl_s;               /* put: the shortest lifetime that was granted */
-	struct dht_server_info *info; /* ping; may be NULL */
-	/* want: providers seen; the fields below pick one at random */
+	struct dht_server_info *info; /* result of dht_ping(); may be NULL */
+	/* dht_want(): the number of providers seen. The fields below choose one of them at
+	 * random. */
 	uint32_t found;
 	struct rng rng;
 	size_t which;

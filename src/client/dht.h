@@ -92,7 +92,7 @@ struct dht_hash {
 struct dht_provider {
 	uint8_t ip[16]; /* network order; IPv4 as ::ffff:a.b.c.d */
 	uint16_t port;  /* 0: the provider gave none */
-	uint32_t ttl_s; /* seconds to live; 0: unknown, as with base_only */
+	uint32_t ttl_s; /* seconds to live; 0: unknown (the base protocol has none) */
 };
 
 /* Reads a hash from text, which may be:
@@ -148,9 +148,10 @@ struct dht_options {
 int dht_open(struct dht **out, const struct dht_options *options);
 
 /* Like dht_open(), but if options leave the servers, timeout, tries or key at zero, reads them from
- * client.ini and DHT_SERVER, as the program dht does. If profile is NULL, DHT_PROFILE names it, if
- * set. With a single server, discovery is on (dht_set_learning()). May also return DHT_ERR_CONFIG.
- * On an error, writes a message with file and line to `why`, unless that is NULL. */
+ * client.ini and DHT_SERVER, as the program dht does. `profile` selects a section [profile NAME] of
+ * client.ini; if it is NULL, the variable DHT_PROFILE does, if set. With a single server, discovery
+ * is on (dht_set_learning()). May also return DHT_ERR_CONFIG. On an error, writes a message with
+ * file and line to `why`, unless that is NULL. */
 int dht_open_configured(struct dht **out, const struct dht_options *options, const char *profile,
 	char *why, size_t why_size);
 
@@ -325,8 +326,9 @@ typedef void dht_done(void *arg, const struct dht_hash *hash, int error, uint8_t
 	const struct dht_answer *answer);
 
 /* These start a request. hash and options are copied, and the handle owns the request. On failure
- * they return NULL and set errno: ENOMEM; EINVAL for a wrong parameter, or a request that base_only
- * does not support; ECANCELED while the handle is being closed. */
+ * they return NULL and set errno: ENOMEM; EINVAL for a wrong parameter, or for a request that the
+ * base protocol lacks if the option base_only is set; ECANCELED while the handle is being
+ * closed. */
 struct dht_request *dht_start_get(
 	struct dht *d, const struct dht_hash *hash, dht_done *done, void *arg);
 struct dht_request *dht_start_put(struct dht *d, const struct dht_hash *hash,
@@ -412,7 +414,7 @@ void dht_keep_clear(struct dht_keep *k);
 bool dht_keep_has(const struct dht_keep *k, const struct dht_hash *hash, uint8_t *status);
 
 struct dht_keep_state {
-	size_t hashes;  /* in the set */
+	size_t hashes;  /* number of hashes in the set */
 	size_t leaving; /* removed, but not known to be withdrawn */
 	size_t pending; /* additions and removals whose first attempt has not ended */
 	size_t failed;  /* hashes whose last attempt failed; they will be tried again */

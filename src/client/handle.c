@@ -375,8 +375,8 @@ struct dht_request *dht_start_put(struct dht *d, const struct dht_hash *hash,
 	return start_request(d, &like, &spec);
 }
 
-/* Returns true and sets errno with base_only, as the base protocol can neither withdraw nor
- * watch. */
+/* If the handle is limited to the base protocol, which can neither withdraw nor watch, sets errno
+ * and returns true. */
 static bool needs_extended(const struct dht *d)
 {
 	if (d->base_only)

@@ -17,7 +17,7 @@ typedef void request_outcome(struct dht_request *q, const struct outcome *o);
 
 struct dht_request {
 	struct link link;        /* in dht.started, if dht_start_…() made it */
-	struct request *request; /* the requester's */
+	struct request *request; /* the same request inside d->requester */
 	request_outcome *outcome;
 	dht_done *done;
 	dht_event *event;
@@ -33,13 +33,13 @@ struct dht {
 	uint32_t changes;  /* requester_changes() when servers was last updated */
 	struct sockets sockets;
 	bool base_only;
-	bool finds_local; /* a base PUT needs our source address looked up */
+	bool finds_local; /* our source address must be looked up, for a PUT of the base protocol */
 	bool closing;
 	dht_progress *progress;
 	void *progress_arg;
 	struct link started;
-	struct link keeps;      /* of dht_keep_open() */
-	uint32_t granted_ttl_s; /* of the put that has just ended */
+	struct link keeps;      /* the sets from dht_keep_open() */
+	uint32_t granted_ttl_s; /* the TTL granted to the put that has just ended */
 };
 
 /* Starts q, which the caller owns; its results go to q->outcome. Sets spec->user. Returns 0 or

@@ -20,7 +20,7 @@
 
 struct hashset_entry {
 	uint32_t chain; /* the next slot in its bucket, or the next free one; 0: none */
-	uint32_t next;  /* next, status and flags are for the caller; 0 at first */
+	uint32_t next;  /* next, status and flags are the caller's to use; 0 at first */
 	uint8_t status;
 	uint8_t flags;
 	uint8_t len; /* 0: the slot is free */
@@ -32,7 +32,7 @@ struct hashset {
 	void *entries;
 	size_t stride; /* bytes of one entry */
 	uint32_t *buckets;
-	uint32_t capacity; /* of entries and of buckets; 0, or a power of two */
+	uint32_t capacity; /* number of entries, and of buckets; 0, or a power of two */
 	uint32_t end;      /* no slot from this one on was ever used */
 	uint32_t free;     /* the first free slot below end; 0: none */
 	uint32_t count;

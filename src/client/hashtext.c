@@ -176,7 +176,8 @@ static int parse_urn(const char *rest, struct dht_hash *out)
 	return parse_named(rest, ":", "", BASE32_RFC, out);
 }
 
-/* RFC 6920: "//" authority "/" name; digits; and a query. */
+/* Parses what follows "ni:" (RFC 6920): "//" authority "/" algorithm ";" digest, and an optional
+ * query. */
 static int parse_ni(const char *rest, struct dht_hash *out)
 {
 	const char *name = strncmp(rest, "//", 2) == 0 ? strchr(rest + 2, '/') : NULL;
@@ -200,7 +201,7 @@ static const struct form forms[] = {
 
 #define SWARMS 2
 
-/* Reads text by one of forms[from..to). */
+/* Parses text as one of the URI forms in forms[from..to). */
 static int parse_forms(size_t from, size_t to, const char *text, struct dht_hash *out)
 {
 	for (size_t i = from; i < to; i++) {
@@ -248,7 +249,8 @@ static void copy_topic(const char *from, size_t len, char to[static TOPIC_MAX])
 	to[used] = '\0';
 }
 
-/* Reads "?xt=…&dn=…&xt.1=…" and adds the topics that are hashes in forms[from..to). */
+/* Parses a magnet link's query, "?xt=…&dn=…&xt.1=…". Adds to f each xt value that is a hash in one
+ * of forms[from..to). */
 static void add_topics(const char *text, size_t from, size_t to, struct found *f)
 {
 	char topic[TOPIC_MAX];

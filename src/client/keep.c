@@ -16,7 +16,7 @@
 /* The flags of an entry. */
 enum {
 	WANTED = 1,  /* it was added, and not removed since */
-	CHANGED = 2, /* WANTED has changed since its last requests were started */
+	CHANGED = 2, /* the flag WANTED has changed since its last requests were started */
 	QUEUED = 4,
 	FLYING = 8,
 	FAILED = 16, /* its last requests failed, and will be tried again */
@@ -30,7 +30,7 @@ struct flight {
 	uint32_t slot;
 	uint16_t left;  /* requests that have not ended */
 	uint8_t status; /* the worst so far */
-	bool change;    /* it is counted in dht_keep.pending */
+	bool change;    /* an addition or removal, counted in dht_keep.pending */
 	struct dht_request requests[];
 };
 
@@ -47,7 +47,7 @@ struct dht_keep {
 	uint32_t first, last; /* the queue of changes */
 	uint32_t sweep;       /* the next slot to scan; 0: no scan is running */
 	bool sweep_all;
-	uint64_t now_us; /* of the last run */
+	uint64_t now_us; /* the time of the last keeps_run() */
 	uint64_t renew_us, retry_us;
 	struct link flights;
 	size_t flying; /* number of requests in flight */
@@ -244,7 +244,7 @@ static void end_request(struct flight *f, int error, uint8_t status)
 		f->status = status;
 }
 
-/* Frees the flight if all its requests have ended. */
+/* Frees f, the state of one hash's requests in flight, once all of them have ended. */
 static void land(struct flight *f)
 {
 	struct dht_keep *k = f->keep;
@@ -288,8 +288,8 @@ static void on_put(struct dht_request *q, const struct outcome *o)
 
 /* ---- Requests ---- */
 
-/* Whether the running sweep has to send requests for this slot. Frees the slot of a removed
- * hash. */
+/* Whether the running scan of the set has to send requests for the hash in this slot. Frees the
+ * slot if its hash was removed. */
 static bool sweeps(struct dht_keep *k, uint32_t slot)
 {
 	const struct hashset_entry *e = hashset_at(&k->hashes, slot);
@@ -302,7 +302,7 @@ static bool sweeps(struct dht_keep *k, uint32_t slot)
 	return false;
 }
 
-/* The next slot that needs requests; 0: none. */
+/* Returns the slot of the next hash that needs requests; 0: none. */
 static uint32_t take_due(struct dht_keep *k)
 {
 	uint32_t slot = k->first;
@@ -320,7 +320,7 @@ static uint32_t take_due(struct dht_keep *k)
 	return 0;
 }
 
-/* Records `status` as the result for a slot, without sending requests. */
+/* Records `status` as the result for the hash in this slot, without sending requests. */
 static void skip(struct dht_keep *k, uint32_t slot, uint8_t status)
 {
 	struct hashset_entry *e = hashset_at(&k->hashes, slot);
@@ -330,7 +330,7 @@ static void skip(struct dht_keep *k, uint32_t slot, uint8_t status)
 	settle(k, slot, status);
 }
 
-/* NULL when no requests can be made for the slot. */
+/* Allocates the requests for the hash in this slot. Returns NULL if none can be sent. */
 static struct flight *flight_new(struct dht_keep *k, uint32_t slot)
 {
 	struct hashset_entry *e = hashset_at(&k->hashes, slot);

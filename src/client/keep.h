@@ -22,8 +22,9 @@
 
 #define KEEP_REQUESTS 6144
 
-/* Creates a set and appends it to the list `sets`. Returns NULL when out of memory. Copies the 1 to
- * DHT_KEEP_PLACES_MAX places. In the outcomes of its requests, `user` is a struct dht_request. */
+/* Creates a set and appends it to the list `sets`. Returns NULL when out of memory. Copies
+ * `places`: the 1 to DHT_KEEP_PLACES_MAX addresses that each hash is announced for. In the outcomes
+ * of the set's requests, `user` is a struct dht_request. */
 struct dht_keep *keep_new(struct link *sets, struct requester *r, bool can_withdraw,
 	const struct dht_put_options *places, size_t place_count);
 

@@ -31,7 +31,7 @@
 #define PUTS_EACH         32
 #define WANT_SENDS        3
 #define WANT_TURN_S       30
-#define WANT_CHECK_TURN_S 10 /* where there are other servers */
+#define WANT_CHECK_TURN_S 10 /* used if there are other servers to fail over to */
 #define WANT_SHORT_TURN_S 2
 
 _Static_assert(GETS_MAX + BURSTS_MAX + WANTS_MAX < REQUESTER_SLOTS,

@@ -160,7 +160,8 @@ static bool is_server(const char *text, size_t len)
 	       (!digits || port_parse(digits, &port) == 0) && port != 0;
 }
 
-/* Finds the first entry of a list with commas that is no server. False when all are servers. */
+/* Finds the first entry of a comma-separated list that is not a valid server. Returns false if all
+ * are valid. */
 static bool find_bad_server(const char *list, const char **bad, size_t *len)
 {
 	for (;; list++) {

@@ -62,7 +62,7 @@ struct profile_error {
 struct profile {
 	struct settings defaults;
 	struct settings named;
-	struct settings others; /* checked, but not used */
+	struct settings others; /* other profiles: validated, but not used */
 	char local_server[ADDR_TEXT_MAX];
 };
 
@@ -70,12 +70,13 @@ struct profile {
  * "" if neither is an absolute path. */
 void profile_user_file(char out[static PATH_MAX]);
 
-/* The file that remembers the hashes of shared files: ~/.cache/dht/hashes. Makes its folders. False
- * when the user has no home. */
+/* Writes the path of the cache of shared files' hashes, ~/.cache/dht/hashes, and creates its
+ * folders. Returns false if the user has no home folder. */
 bool profile_cache_file(char out[static PATH_MAX]);
 
-/* Reads the files in this order; "" is skipped. name: the profile; NULL or "default" for [default]
- * only. Returns f->error. The caller has to call profile_free() in both cases. */
+/* Reads the files in `paths` in order; "" is skipped. name selects a section [profile NAME]; with
+ * NULL or "default", only [default] is used. Returns f->error. The caller has to call
+ * profile_free() even after an error. */
 int profile_load(struct profile *p, const char *const *paths, size_t path_count, const char *name,
 	struct profile_error *f);
 

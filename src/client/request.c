@@ -68,7 +68,7 @@ static struct request *request_new(struct requester *r, const struct request_spe
 		assert(spec->hash->len >= 1 && spec->hash->len <= DHT_HASH_MAX);
 		q->hash = *spec->hash;
 	} else if (spec->kind == REQUEST_PING) {
-		/* With base_only a ping is a GET for a hash that nobody has. */
+		/* The base protocol has no PING, so it sends a GET for a random hash instead. */
 		q->hash.len = 32;
 		requester_derive(r, q->hash.bytes, q->hash.len);
 	}
@@ -228,7 +228,7 @@ void request_fail_queued(struct requester *r, int error)
 		struct request *q = queue_first(r, kind), *next;
 		for (; q; q = next) {
 			next = queue_next(r, kind, &q->link);
-			/* Skip requests for one given server, and WANTs, which outlast an
+			/* Skip requests that are tied to one server, and WANTs, which survive an
 			 * outage. */
 			if (q->server >= 0 || q->kind == REQUEST_WANT)
 				continue;

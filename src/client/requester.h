@@ -46,7 +46,7 @@
 #include "client/dht.h"
 
 #define REQUESTER_SERVERS_MAX  64
-#define REQUESTER_SLOTS        65 /* slot 0 and 64 for base messages */
+#define REQUESTER_SLOTS        65 /* sockets: the shared one (0), and 64 for base messages */
 #define REQUESTER_WINDOW_MAX   1024
 #define REQUESTER_DATAGRAM_MIN 512
 #define REQUESTER_SECRET_LEN   16
@@ -63,7 +63,7 @@ struct requester_time {
 
 struct requester_server {
 	struct addr addr;
-	struct ip local; /* our source address for it, for PUT; may be :: */
+	struct ip local; /* our source address towards it, sent in a base PUT; may be :: */
 };
 
 /* Like struct dht_options, but without defaults: every value is set, and within the limits
@@ -80,7 +80,8 @@ struct requester_config {
 	const uint8_t *key;   /* REQUESTER_KEY_LEN bytes. Copied. */
 };
 
-/* secret: random bytes that nobody else knows. NULL when there is no memory. */
+/* Creates a requester. secret is random bytes that nobody else knows. Returns NULL when out of
+ * memory. */
 struct requester *requester_new(
 	const struct requester_config *config, const uint8_t secret[static REQUESTER_SECRET_LEN]);
 void requester_free(struct requester *r); /* NULL is fine; requests vanish without an outcome */
@@ -93,14 +94,15 @@ enum request_kind {
 	REQUEST_SERVERS,
 	REQUEST_WATCH,
 	REQUEST_UNWATCH, /* internal: ends a watch at its server */
-	REQUEST_WANT,    /* uses base messages, even without base_only */
+	REQUEST_WANT,    /* always sent in the base protocol */
 	REQUEST_EXIT,    /* ends as soon as it is sent */
 	REQUEST_LEARN,   /* internal: discovers other servers */
 	REQUEST_KINDS,
 };
 
 /* Turns discovery on or off: servers that answer are asked for other servers, which are used after
- * the configured ones. Off at first. Has no effect with base_only, which lacks that request. */
+ * the configured ones. Off at first. Has no effect if config.base_only is set, because the base
+ * protocol cannot list servers. */
 void requester_set_learning(struct requester *r, bool on);
 
 /* The list of servers: first the configured ones, then the discovered ones. requester_input() may
@@ -109,7 +111,7 @@ size_t requester_server_count(const struct requester *r);
 const struct addr *requester_server(const struct requester *r, size_t i);
 uint32_t requester_changes(const struct requester *r);
 
-/* Adds a server as if it had been learned, unless it is known already or there is no room. */
+/* Adds a server to the discovered ones, unless it is known already or the list is full. */
 void requester_add_server(struct requester *r, const struct requester_server *server);
 
 /* Sets our source address for server i. */
@@ -126,14 +128,15 @@ struct request_spec {
 	const struct dht_hash *hash;       /* GET, PUT, DROP, WATCH, WANT; copied */
 	const struct dht_put_options *put; /* PUT, DROP; copied; NULL: zeros */
 	struct span password;              /* EXIT; copied */
-	int server;                        /* ask only this one; -1: any */
+	int server;                        /* index of the only server to ask; -1: any */
 	uint32_t tries;                    /* 0: as configured */
 	void *user;                        /* comes back in the outcomes */
 };
 
 struct request;
 
-/* NULL when there is no memory, or when base_only has no message for this request. */
+/* Queues a request. Returns NULL when out of memory, or if the requester is limited to the base
+ * protocol (config.base_only) and that protocol lacks this kind of request. */
 struct request *requester_start(struct requester *r, const struct request_spec *spec);
 
 /* Ends a request without an outcome. If it is a watch, its server is told. Not for a request that
@@ -142,7 +145,7 @@ void requester_cancel(struct requester *r, struct request *q);
 
 enum outcome_kind {
 	OUTCOME_END,   /* the request is over and gone */
-	OUTCOME_EVENT, /* of a watch, which goes on */
+	OUTCOME_EVENT, /* an event of a watch, which continues */
 };
 
 struct outcome {
@@ -151,10 +154,11 @@ struct outcome {
 	const struct dht_hash *hash; /* valid until the next _take() or _cancel() */
 	int error;                   /* enum dht_error */
 	uint8_t status;              /* PUT, DROP: enum dht_status */
-	uint32_t ttl_s;              /* PUT: granted */
+	uint32_t ttl_s;              /* PUT: the TTL that was granted */
 	struct dht_answer answer;    /* GET, WANT, SERVERS. The caller frees answer.providers */
-	const struct dht_server_info *info; /* PING; valid like hash. NULL with base_only */
-	enum dht_event_kind event;          /* OUTCOME_EVENT, with provider */
+	/* PING: valid as long as `hash`; NULL in the base protocol */
+	const struct dht_server_info *info;
+	enum dht_event_kind event; /* for OUTCOME_EVENT: what happened to `provider` */
 	struct dht_provider provider;
 };
 
@@ -178,7 +182,7 @@ struct requester_path {
 
 struct requester_datagram {
 	size_t len;
-	size_t server; /* for requester_server() */
+	size_t server; /* the destination: an index for requester_server() */
 	struct requester_path path;
 };
 

@@ -14,7 +14,7 @@ struct resolved {
 	struct addr addr;
 	struct sockaddr_storage to;
 	socklen_t to_len;
-	bool first; /* it belongs to the first name in the list */
+	bool first; /* this address is from the first name in the list */
 };
 
 /* Turns "HOST[:PORT][,HOST[:PORT]…]" into at most max addresses, in order, without duplicates;

@@ -149,8 +149,8 @@ static void mark_not_asked(struct link *ring, uint32_t server)
 		batch_of(l)->asked &= ~(UINT64_C(1) << server);
 }
 
-/* Adds a server, unless it is known. If the list is full, it replaces a failed one whose bit in
- * *named is clear. Returns false if there is no space. */
+/* Adds a server, unless it is known. If the list is full, the new server replaces a failed one that
+ * is not in the bitmap *named. Returns false if there is no space. */
 static bool add_server(struct requester *r, const struct server *one, uint64_t *named)
 {
 	uint32_t i = r->own_count;

@@ -21,7 +21,7 @@
 #define EVENTS_MAX   SOCKETS_MAX
 #define BUFFER_IN    (4 << 20)
 #define BUFFER_OUT   (1 << 20)
-#define TAG_V6       REQUESTER_SLOTS /* slot 0's socket for IPv6 */
+#define TAG_V6       REQUESTER_SLOTS /* index in sockets.all of the shared IPv6 socket */
 
 static void sock_close(struct sock *sock)
 {
@@ -269,8 +269,8 @@ static bool is_shortage(int error)
 	return error == EMFILE || error == ENFILE || error == ENOMEM;
 }
 
-/* Sends the first run of waiting datagrams, or drops its first datagram. DHT_ERR_SYSTEM with
- * errno. */
+/* Sends the leading queued datagrams that share a socket. If that fails, drops the first one.
+ * Returns 0, or DHT_ERR_SYSTEM with errno set. */
 static int send_first(struct sockets *s, struct requester *r, const struct requester_time *now)
 {
 	const struct requester_datagram *d = &s->waiting[s->first];

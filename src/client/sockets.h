@@ -36,7 +36,8 @@ struct sockets {
 	const struct resolved *servers;
 	size_t server_count;
 	size_t max_datagram;
-	struct sock all[SOCKETS_MAX]; /* one for each slot, and slot 0's second one, for IPv6 */
+	/* one socket for each requester_path.slot, and a second one for slot 0 over IPv6 */
+	struct sock all[SOCKETS_MAX];
 
 	uint8_t *out; /* SOCKETS_SEND_MAX × max_datagram */
 	struct requester_datagram waiting[SOCKETS_SEND_MAX];

@@ -74,7 +74,7 @@ struct known {
 struct watching {
 	struct known *items;
 	size_t count, capacity;
-	size_t scan;        /* no unreported change is before this index */
+	size_t scan;        /* all changes before this index were reported */
 	uint64_t looked_us; /* when the lookup under way was started */
 };
 
@@ -87,16 +87,16 @@ struct request {
 	struct request *child;
 	void *user;
 	int error;
-	int server; /* the only one to ask, or -1 */
+	int server; /* the only server to ask, or -1 for any */
 	uint32_t tries;
 	uint8_t kind;
 	uint8_t place;
 	bool cancelled;
-	bool established; /* a want: a lookup has found that nobody has the hash */
+	bool established; /* WANT: its first lookup has found that nobody has the hash */
 	uint8_t status;   /* PUT, DROP: the best status from any server */
 	struct dht_hash hash;
 	union {
-		struct { /* GET; SERVERS and WANT have only found */
+		struct { /* GET; SERVERS and WANT use only `found` */
 			struct providers found;
 			uint32_t total, cursor, pages, restarts;
 			uint32_t page_server; /* the server that the cursor belongs to */
@@ -130,10 +130,11 @@ struct batch {
 	uint64_t first_sent_us; /* 0: not sent yet */
 	uint64_t sent_us;
 	uint64_t compared_us; /* a watch: when its hashes were last looked up */
-	uint64_t asked;       /* the servers that it was sent to, a bit for each */
-	uint32_t server;      /* the one that is asked now, or that answered */
+	uint64_t asked;       /* bitmap of the servers that the batch was sent to */
+	uint32_t server;      /* the server that is asked now, or that answered */
 	uint32_t granted_by;  /* an accepted watch: the server whose events count */
-	uint32_t tries;       /* number of this try, from 1; a watch starts anew each time */
+	/* number of this try, from 1; a watch restarts at 1 on each renewal */
+	uint32_t tries;
 	uint32_t tries_max;
 	uint32_t tries_here; /* tries at this server */
 	uint32_t sent_count; /* how often it was sent, over its whole life */
@@ -144,14 +145,15 @@ struct batch {
 	uint8_t txid[MSG_TXID_LEN];
 	uint8_t challenges;
 	uint8_t auth_failures;
-	uint8_t late;               /* how many answers said 'not in time' */
-	bool pinned;                /* may be sent to its server only */
-	bool plain;                 /* base messages */
-	bool granted;               /* a watch that a server has accepted */
-	bool missed;                /* events may be missing: its server was away or ended it */
-	uint16_t slot;              /* 0: the shared one */
-	uint16_t step;              /* plain: datagrams of this round that were sent already */
-	uint16_t count;             /* of requests, from 1 to 255 */
+	uint8_t late;  /* how many answers said 'not in time' */
+	bool pinned;   /* must not fail over to another server */
+	bool plain;    /* it is sent in the base protocol (plain.c) */
+	bool granted;  /* a watch that a server has accepted */
+	bool missed;   /* events may be missing: its server was away or ended it */
+	uint16_t slot; /* index of its socket; 0: the shared socket */
+	/* base protocol: datagrams of this try that were sent already */
+	uint16_t step;
+	uint16_t count;             /* number of requests, from 1 to 255 */
 	uint16_t live;              /* requests that are neither NULL nor cancelled */
 	struct request *requests[]; /* NULL: the request has ended or moved on */
 };
@@ -179,11 +181,11 @@ struct seen {
 struct requester {
 	struct server servers[REQUESTER_SERVERS_MAX];
 	uint32_t server_count;
-	uint32_t own_count; /* how many of them are in the caller's list; they come first */
-	uint32_t preferred; /* asked first */
+	uint32_t own_count; /* how many of `servers` the caller configured; they come first */
+	uint32_t preferred; /* the server that is asked first */
 	bool learning;
 	uint32_t learned_from; /* the server that was last asked for other servers */
-	uint64_t learned_us;   /* when that was; 0: never */
+	uint64_t learned_us;   /* when learned_from was asked; 0: never */
 	uint32_t changes;      /* counts changes of servers after the start */
 	uint32_t timeout_ms, tries, window;
 	bool base_only;
@@ -194,7 +196,7 @@ struct requester {
 
 	uint8_t secret[REQUESTER_SECRET_LEN];
 	uint64_t counter; /* number of values derived from the secret */
-	struct rng rng;   /* for pauses */
+	struct rng rng;   /* for the jitter of timeouts, and to shuffle providers */
 	struct requester_time now;
 
 	struct link queues[REQUEST_KINDS];
@@ -204,13 +206,14 @@ struct requester {
 	struct hmap by_txid;
 	struct hmap_node *chains[TXID_CHAINS];
 	struct slot slots[REQUESTER_SLOTS];
-	uint32_t slots_used[REQUEST_KINDS]; /* by batches of each kind */
-	uint32_t active;                    /* batches that take a place in the window */
-	uint32_t window_now;                /* in WINDOW_UNITs of a batch */
+	uint32_t slots_used[REQUEST_KINDS]; /* sockets in use by batches of each kind */
+	uint32_t active;                    /* batches that count against the send window */
+	uint32_t window_now;                /* the send window; WINDOW_UNIT is one batch */
 	uint64_t shrunk_us;                 /* when window_now was last halved */
-	uint64_t deadline_us;               /* never later than the first deadline in others */
-	uint64_t hold_us;                   /* no new batch starts before this; 0: no pause */
-	uint64_t heard_us;                  /* when any server was last heard */
+	/* not later than the earliest deadline in the list `others` */
+	uint64_t deadline_us;
+	uint64_t hold_us;  /* no new batch starts before this; 0: no pause */
+	uint64_t heard_us; /* when any server was last heard */
 
 	struct seen seens[SEENS_MAX];
 	uint32_t seen_first, seen_count;
@@ -245,7 +248,7 @@ void servers_heard(struct requester *r, uint32_t i);
 /* Called after a reply: asks that server for the list of servers, if discovery is due. */
 void servers_ask(struct requester *r, uint32_t server);
 
-/* Adds the servers of the SERVER_LIST that teller sent. */
+/* Adds the servers in `list`, a SERVER_LIST reply from the server with index `teller`. */
 void servers_learn(struct requester *r, uint32_t teller, struct span list);
 
 /* ---- request.c ---- */
@@ -269,14 +272,15 @@ void request_free(struct request *q);
 
 /* ---- batch.c ---- */
 
-/* Whether the window and the slots have room for one more batch of this kind. */
+/* Whether one more batch of this kind may start: the send window has space, and a socket is free if
+ * the batch needs its own. */
 bool batch_may_start(const struct requester *r, enum request_kind kind);
 
-/* Makes a batch, DUE, of the first requests in a queue that is not empty. NULL when there is no
- * memory: the first request has then ended with that error. */
+/* Packs the first requests of a non-empty queue into a new batch, in state BATCH_DUE. When out of
+ * memory, fails the first request and returns NULL. */
 struct batch *batch_start(struct requester *r, enum request_kind kind);
 
-/* Frees a batch and the cancelled requests in it. It must hold no others. */
+/* Frees a batch and the cancelled requests in it. It must hold no other requests. */
 void batch_free(struct requester *r, struct batch *b);
 
 /* Ends all requests of the batch with this error, and frees it. */
@@ -284,7 +288,8 @@ void batch_fail(struct requester *r, struct batch *b, int error);
 
 struct batch *batch_find(const struct requester *r, const uint8_t txid[static MSG_TXID_LEN]);
 
-/* Moves a batch to another state. If it becomes DUE and has gaps, it is compacted. */
+/* Moves a batch to another state. If the state is BATCH_DUE, finished requests are removed from
+ * it. */
 void batch_set(struct requester *r, struct batch *b, enum batch_state state, uint64_t deadline_us);
 
 /* Called when the server has accepted a watch. The batch is idle until its renewal at renew_us. */
@@ -293,7 +298,7 @@ void batch_grant(struct requester *r, struct batch *b, uint64_t renew_us);
 /* The server ended a watch that it had granted: asks again, at another server if there is one. */
 void batch_ended(struct requester *r, struct batch *b);
 
-/* The error that goes with a status of DONE. */
+/* Returns the DHT_ERR_… code for a status in a DONE reply. */
 int batch_error_of(uint8_t status);
 
 /* Ends each request of the batch with the status that servers gave it, and frees the batch. */
@@ -305,12 +310,12 @@ void batch_done(struct requester *r, struct batch *b);
 /* Handles a 'not in time' reply: retries after a backoff, or finishes with the statuses so far. */
 void batch_late(struct requester *r, struct batch *b);
 
-/* Moves watches and wants away from a server that fails. */
+/* Moves the WATCH and WANT batches that wait at a failing server to another server. */
 void batches_leave(struct requester *r, uint32_t server);
 
-/* Called after the UNWATCH batch `farewell` was written. It cancels all our watches of its hashes
- * at that server. So this resends the watches that are still wanted, and they look up what they
- * missed. */
+/* Called after the UNWATCH batch `farewell` was encoded. An UNWATCH cancels all our watches of its
+ * hashes at that server, even those that are still wanted. So this function resends those watches,
+ * and they then look up the changes that they missed. */
 void batches_watch_again(struct requester *r, const struct batch *farewell);
 
 /* Called when the batch's last datagram was sent. Starts the timeout. */
@@ -328,8 +333,9 @@ void batch_rate_limited(struct requester *r, struct batch *b);
 /* A server answered the batch: updates the window and requester_last_trip(). */
 void batch_heard(struct requester *r, const struct batch *b, uint32_t server);
 
-/* Which of the servers that b was sent to has answered from this address; -1: none. A server may
- * answer from another port. If several share the address, the one that is asked now counts. */
+/* Returns the index of the server that has answered from this address, among those that b was sent
+ * to; -1: none. A server may answer from another port. If several servers share the address, b's
+ * current server is preferred. */
 int batch_asked(const struct requester *r, const struct batch *b, const struct addr *from);
 
 /* Takes request i out of the batch. */
@@ -362,7 +368,7 @@ bool watching_take(struct request *q, struct outcome *out);
 
 /* ---- plain.c ---- */
 
-/* Whether there is a slot for a batch of this kind. */
+/* Whether a socket of its own (a slot) is available for a new batch of this kind. */
 bool plain_may_start(const struct requester *r, enum request_kind kind);
 
 /* How many requests go in one batch at most. */
@@ -376,14 +382,14 @@ void plain_give_slot(struct requester *r, struct batch *b);
  * Sets *more if further datagrams follow. */
 size_t plain_compose(const struct requester *r, const struct batch *b, uint8_t *bytes, bool *more);
 
-/* A want's deadline has come, or its server cannot be reached. */
+/* Called at the deadline of a WANT batch, and when its server cannot be reached. */
 void plain_want_due(struct requester *r, struct batch *b);
 void plain_want_refused(struct requester *r, struct batch *b);
 
-/* The lookup for a want has ended. */
+/* Called when the lookup that precedes a WANT has ended. */
 void plain_want_looked_up(struct requester *r, struct request *want, struct request *lookup);
 
-/* A HAVE came in on a slot. */
+/* Handles a HAVE reply that has arrived on the socket `path`. */
 void plain_have(struct requester *r, struct requester_path path, const struct addr *from,
 	const struct msg_have *have);
 
@@ -397,7 +403,8 @@ static inline struct dht_provider provider_of(const struct ip *ip, uint16_t port
 	return p;
 }
 
-/* The request after `at` in its queue; NULL at the end. For the queue itself: the first request. */
+/* Returns the request after `at` in its queue, or NULL at the end. If `at` is the queue's head,
+ * returns the first request. */
 static inline struct request *queue_next(
 	const struct requester *r, enum request_kind kind, const struct link *at)
 {

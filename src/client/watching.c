@@ -39,7 +39,7 @@ static size_t known_find(const struct watching *w, const struct dht_provider *p,
 /* Makes room for one more provider at index i; NULL when that fails. */
 static struct known *known_insert(struct watching *w, size_t i)
 {
-	/* Not ==, because a lookup may have gone beyond the limit. */
+	/* Compare with >=, because merging a lookup's result may have exceeded the limit. */
 	if (w->count >= PROVIDERS_MAX)
 		return NULL;
 	if (w->count == w->capacity) {

@@ -4,7 +4,7 @@
 #include "wire/hash.h"
 #include "wire/peer.h"
 
-#define ITEM_MAX 256 /* no struct of a list is larger */
+#define ITEM_MAX 256 /* no item of a list has a larger struct */
 
 _Static_assert(sizeof(struct peer_entry) <= ITEM_MAX, "ITEM_MAX must hold the largest list item");
 
@@ -136,7 +136,7 @@ void fields_read(struct reader *r, const struct field *f, void *to)
 		}
 		if (is_free(f))
 			continue;
-		/* read_hashes() has looked at the items already. */
+		/* Hash lists need no deep check: read_hashes() has validated their items. */
 		r->failed |= !field_ok(f, to, f->kind != FIELD_HASHES);
 		if (r->failed || is_last(f, to))
 			return;

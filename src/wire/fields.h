@@ -19,7 +19,7 @@ enum field_kind {
 	FIELD_U16 = 2,
 	FIELD_U32 = 4,
 	FIELD_U64 = 8,
-	FIELD_BYTES = 32, /* an array of `size` bytes, or a struct of one */
+	FIELD_BYTES = 32, /* `size` bytes: an array, or a struct that holds just an array */
 	FIELD_TEXT,       /* LEN u8 | LEN bytes: a u8, and the array of `size` bytes behind it */
 	FIELD_SHORT,      /* LEN u8 | LEN bytes: a struct span */
 	FIELD_LIST,       /* N u16 | N × `size` bytes: a struct span */
@@ -27,24 +27,26 @@ enum field_kind {
 	FIELD_ITEMS,      /* all that is left, structs with the fields `items`: a struct span */
 	FIELD_HASHES,     /* struct hash_list */
 	FIELD_RECORD,     /* struct peer_record */
-	FIELD_FLAG,       /* u8, 0 or 1: a bool. With 0 no field follows */
-	FIELD_MORE,       /* no bytes: a bool that says whether any field follows */
-	FIELD_RULE,       /* no bytes: rule() must hold for the fields before it */
+	FIELD_FLAG,       /* u8, 0 or 1: a bool. If it is 0, no further field follows */
+	FIELD_MORE,       /* not on the wire: a bool that says whether further fields follow */
+	FIELD_RULE,       /* not on the wire: rule() validates the fields before it */
 };
 
 struct field {
 	uint8_t kind;
 	uint8_t size;
 	uint16_t at;       /* offset in the struct */
-	uint16_t min, max; /* of a number; a max of 0 is none */
+	uint16_t min, max; /* range of a number; max 0: no upper limit */
 	union {
-		bool (*ok)(struct span s); /* SHORT, REST; NULL allows any bytes */
+		/* validates a SHORT or REST field; NULL allows any bytes */
+		bool (*ok)(struct span s);
 		const struct field *items;
 		bool (*rule)(const void *whole);
 	};
 };
 
-/* Each describes a member of FIELDS_OF, which the file defines. */
+/* Each of these macros describes one member of a struct. The file that uses them defines FIELDS_OF
+ * as that struct's type. */
 #define FIELD(kind_, size_, member, ...)                                                           \
 	((struct field){                                                                           \
 		.kind = kind_, .size = size_, .at = offsetof(FIELDS_OF, member), __VA_ARGS__})
@@ -65,7 +67,7 @@ struct field {
 #define MORE(member)              FIELD(FIELD_MORE, 0, member)
 #define RULE(holds)               ((struct field){.kind = FIELD_RULE, .rule = holds})
 
-/* For SHORT and REST: 1 to HASH_MAX bytes. */
+/* Validator for SHORT and REST fields: whether s has 1 to HASH_MAX bytes. */
 bool is_hash(struct span s);
 
 /* Reads the fields to a struct. Marks the reader as failed when something is missing or is not
@@ -82,7 +84,7 @@ void fields_write(struct writer *w, const struct field *f, const void *from);
  * does not start with such a struct. */
 bool fields_next(const struct field *f, struct span *rest, void *to);
 
-/* peer.c: for FIELD_RECORD. */
+/* Reads a FIELD_RECORD. Defined in peer.c. */
 struct peer_record peer_read_record(struct reader *r);
 
 #endif

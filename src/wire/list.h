@@ -24,15 +24,15 @@ bool hash_list_next(struct span *rest, struct span *hash);
 /* Appends one item of HASHES: its length, then 1 to HASH_MAX bytes. */
 void write_hash_item(struct writer *w, struct span hash);
 
-/* HASHES of one hash, which is copied to item. */
+/* Returns a list that has just this hash. Its bytes are stored in `item`. */
 struct hash_list hash_list_of(struct span hash, uint8_t item[static 1 + HASH_MAX]);
 
 void write_provider(struct writer *w, const struct provider *p);
 
-/* One section of PROVIDERS. */
+/* One section of a PROVIDERS reply: a page of the providers of one hash. */
 struct section {
 	uint8_t index;         /* which of the request's hashes */
-	uint32_t total;        /* all providers of the hash */
+	uint32_t total;        /* number of providers of the hash, over all pages */
 	uint32_t next;         /* cursor of the next page; 0: that was all */
 	struct span providers; /* a multiple of MSG_PROVIDER_LEN */
 };
@@ -40,7 +40,7 @@ struct section {
 /* The next section; *rest starts as msg_providers.sections. */
 bool section_next(struct span *rest, struct section *out);
 
-/* Whether these are one or more sections. */
+/* Whether the bytes are one or more well-formed sections. */
 bool sections_ok(struct span sections);
 
 /* The next provider; *rest starts as section.providers. */

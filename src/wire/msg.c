@@ -81,8 +81,8 @@ static const struct message {
 		{LIST(server_list.servers, MSG_SERVER_LEN)}},
 };
 
-/* The type's row when it may come in on one of planes, otherwise NULL. Unused numbers have no
- * planes, so the same test excludes them. */
+/* Returns the type's entry in messages[] if the type is allowed on one of `planes` (kinds of port),
+ * otherwise NULL. Unused type numbers have no planes, so the same test excludes them. */
 static inline const struct message *message_on(uint8_t type, unsigned planes)
 {
 	if (type >= MSG_TYPE_COUNT || !(messages[type].info.planes & planes))

@@ -123,7 +123,7 @@ struct msg_server { /* NEW, NEW_SERV */
 };
 
 struct msg_lookup {
-	uint16_t max; /* providers for each hash; 0: the server's choice */
+	uint16_t max; /* the most providers per hash; 0: the server's choice */
 	uint32_t cursor;
 	struct hash_list hashes;
 	struct span options;
@@ -146,7 +146,7 @@ struct msg_withdraw {
 
 struct msg_done {
 	uint32_t ttl_s;
-	struct span statuses; /* 1 to 255 */
+	struct span statuses; /* one status byte for each hash, 1 to 255 of them */
 	bool has_ip;          /* for a request with OPTION_ADDRESS */
 	struct ip ip;         /* the address that was announced or withdrawn */
 };
@@ -229,7 +229,7 @@ struct msg_type_info {
 	bool has_txid;    /* an extended message: DATA starts with TXID */
 };
 
-/* NULL for a number that no message has. */
+/* Describes a message type. Returns NULL for an unknown type. */
 const struct msg_type_info *msg_type_of(uint8_t type);
 
 /* Why a datagram is invalid, in the order of the checks, cheapest first. */
@@ -237,13 +237,13 @@ enum msg_reason {
 	MSG_GOOD = 0,
 	MSG_SHORT,        /* fewer bytes than a header */
 	MSG_LENGTH,       /* LENGTH is not the size of the rest */
-	MSG_UNKNOWN_TYPE, /* no such type, or not on this plane */
+	MSG_UNKNOWN_TYPE, /* no such type, or not allowed on this port */
 	MSG_MALFORMED,    /* DATA does not parse as its type */
 };
 
-/* Decodes one datagram that came in on plane. *out points into the bytes. When a message with a
- * transaction id is MSG_MALFORMED, out->type is set, and so is out->txid if *has_txid_out: the
- * server can then answer with an ERROR. */
+/* Decodes one datagram. `plane` is the kind of port that it came in on: client, peer or keep-alive.
+ * *out points into the bytes. When a message with a transaction id is MSG_MALFORMED, out->type is
+ * set, and so is out->txid if *has_txid_out: the server can then answer with an ERROR. */
 enum msg_reason msg_decode(const uint8_t *bytes, size_t len, enum msg_plane plane, struct msg *out,
 	bool *has_txid_out);
 

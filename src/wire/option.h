@@ -23,9 +23,10 @@ enum option_code {
 	OPTION_AUTH = 130,
 };
 
-#define OPTION_CRITICAL     128
-#define OPTION_MAC_LEN      16
-#define OPTION_KEY_NAME_MAX (255 - 1 - 8 - OPTION_MAC_LEN) /* what LEN leaves for the name */
+#define OPTION_CRITICAL 128
+#define OPTION_MAC_LEN  16
+/* the space left for the name in an option's 255 bytes */
+#define OPTION_KEY_NAME_MAX (255 - 1 - 8 - OPTION_MAC_LEN)
 
 struct options {
 	const uint8_t *cookie; /* MSG_COOKIE_LEN bytes, or NULL */

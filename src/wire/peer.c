@@ -9,7 +9,7 @@
 
 #define KIND_V4      4
 #define KIND_V6      6
-#define KIND_ADDRESS 128 /* or-ed: nothing follows the address */
+#define KIND_ADDRESS 128 /* flag in a record's KIND: nothing follows the address */
 
 /* ---- The items of lists ---- */
 
@@ -167,7 +167,8 @@ static bool are_records(struct span s)
 #undef FIELDS_OF
 #define FIELDS_OF struct peer_msg
 
-/* There is one status for each of HASHES, whose COUNT has one byte. */
+/* Whether s is a valid list of statuses, each at most max. There is one for each hash of the
+ * request, so 1 to 255. */
 static bool are_statuses(struct span s, uint8_t max)
 {
 	for (size_t i = 0; i < s.len; i++)

@@ -44,10 +44,10 @@
 #define PEER_FINGERPRINT_LEN 8
 
 /* Bytes of messages without their lists, but with the header. CONFIRM has fewer than COMPARE. */
-#define PEER_STORE_HEAD   (MSG_HEADER_LEN + 43) /* with the COUNT of HASHES */
-#define PEER_FETCH_HEAD   (MSG_HEADER_LEN + 16) /* the same */
+#define PEER_STORE_HEAD   (MSG_HEADER_LEN + 43) /* includes the count byte of the hash list */
+#define PEER_FETCH_HEAD   (MSG_HEADER_LEN + 16) /* includes the count byte of the hash list */
 #define PEER_FETCHED_HEAD (MSG_HEADER_LEN + 18)
-#define PEER_SWARM_HEAD   (MSG_HEADER_LEN + 32) /* with the COUNT of HASHES */
+#define PEER_SWARM_HEAD   (MSG_HEADER_LEN + 32) /* includes the count byte of the hash list */
 #define PEER_PEERS_HEAD   (MSG_HEADER_LEN + 18)
 #define PEER_COMPARE_HEAD (MSG_HEADER_LEN + 4)
 #define PEER_PULL_HEAD    (MSG_HEADER_LEN + 18)
@@ -74,7 +74,7 @@ enum peer_type {
 	PEER_FETCHED = 67,
 	PEER_SUBSCRIBE = 68, /* asks to be told when one of these hashes changes */
 	PEER_SUBSCRIBED = 69,
-	PEER_NOTIFY = 70, /* such a hash has changed */
+	PEER_NOTIFY = 70, /* a subscribed hash has changed */
 	PEER_NOTED = 71,
 	PEER_SWARM = 72, /* asks an owner to count a torrent's peers, and to choose some */
 	PEER_PEERS = 73,
@@ -84,7 +84,7 @@ enum peer_type {
 	PEER_COMPARED = 81,
 	PEER_PULL = 82, /* asks for the records of a partition that the sender lacks */
 	PEER_PULLED = 83,
-	PEER_CONFIRM = 84, /* the sender has all that the receiver had */
+	PEER_CONFIRM = 84, /* the sender has all the records that the receiver had of a partition */
 	PEER_TYPE_END = 85,
 };
 
@@ -98,11 +98,11 @@ struct peer_proof {
 };
 
 struct peer_beat {
-	uint32_t seq;         /* a reply repeats the request's */
+	uint32_t seq;         /* a reply repeats the request's number */
 	uint64_t echo_us;     /* a reply repeats the request's TIME; a request has 0 */
-	uint64_t wall_ms;     /* the sender's wall clock, to be shown only */
+	uint64_t wall_ms;     /* the sender's wall clock, used only for display */
 	uint64_t view;        /* digest of the members as the sender knows them */
-	uint32_t incarnation; /* the sender's */
+	uint32_t incarnation; /* the sender's incarnation number */
 	uint32_t unheard_ms;  /* since the sender last heard the receiver; UINT32_MAX: never */
 	uint8_t flags;        /* PEER_BEAT_… */
 };
@@ -124,9 +124,9 @@ static inline bool peer_state_is_up(uint8_t state)
 	return state == PEER_ALIVE || state == PEER_SUSPECT || state == PEER_LEAVING;
 }
 
-#define PEER_MEMBER_SETTLED 1  /* knows what its cluster knew when it joined (member.h) */
+#define PEER_MEMBER_SETTLED 1  /* has caught up: its partitions are complete (member.h) */
 #define PEER_MEMBER_LEAVING 2  /* owns nothing, and keeps its records until others have them */
-#define PEER_MEMBER_LONE    4  /* earlier releases send it; it has no meaning now */
+#define PEER_MEMBER_LONE    4  /* ignored; older releases send it */
 #define PEER_MEMBER_DRAINED 8  /* leaving for good: once it stops, it is no longer a member */
 #define PEER_MEMBER_SWARMS  16 /* understands SWARM, STORE_PEER and SURVEY */
 
@@ -140,23 +140,26 @@ struct peer_profile {
 	 * ROSTER malformed: if the limit grew, older servers would get no news of members. */
 	uint8_t replicas, quorum;
 	uint16_t client_port, keepalive_port;
-	/* Each array stands behind its length (wire/fields.h). */
+	/* In memory, each array must directly follow its length byte: TEXT() in wire/fields.h needs
+	 * that. */
 	uint8_t zone_len;
 	char zone[PEER_ZONE_MAX];
 	uint8_t version_len;
 	char version[PEER_VERSION_MAX];
 	uint8_t key_count;
-	uint8_t key_ids[PEER_KEYS_MAX]; /* of seal_key_id(): the first encrypts, all decrypt */
+	/* ids of the member's keys: it encrypts with the first, and decrypts with any */
+	uint8_t key_ids[PEER_KEYS_MAX];
 };
 
-/* After HAS_PROFILE, the profile's fields follow only if it is 1. */
+/* A member, in GOSSIP and ROSTER. On the wire, the profile is present only if has_profile is 1. */
 struct peer_entry {
 	struct addr id;
 	uint8_t state; /* enum peer_state */
 	uint32_t incarnation;
-	uint64_t start; /* first 8 bytes of the start's number (seal.h); 0: none known */
+	/* identifies this run of the member's process: 8 bytes of START (seal.h); 0: unknown */
+	uint64_t start;
 	bool has_profile;
-	struct peer_profile profile; /* all zero without one */
+	struct peer_profile profile; /* all zero unless has_profile */
 };
 /* Bytes of an entry without a profile, and of a profile without its texts and keys. */
 #define PEER_ENTRY_MIN   32
@@ -172,13 +175,14 @@ struct peer_heard {
 };
 
 struct peer_roster {
-	uint8_t last; /* 1: no more follow */
+	uint8_t last; /* 1: this is the last page of the list */
 	struct span entries;
 };
 
 #define PEER_SURVEY_SWARMS 1 /* the sender is a tracker: the receiver should count its torrents */
 
-/* Rates are per 1000 seconds. The torrents are those of the sender's share (survey.h). */
+/* A server's statistics. Rates are per 1000 seconds. The sender counts only the torrents in its own
+ * share of the partitions (survey.h). */
 struct peer_report {
 	uint64_t records;
 	uint64_t requests, announces, scrapes;
@@ -220,12 +224,13 @@ enum peer_fetch_mode {
 struct peer_fetch {
 	uint64_t id;
 	uint8_t mode;
-	uint16_t max;    /* for each hash */
-	uint32_t cursor; /* 0 unless there is one hash */
+	uint16_t max;    /* the most providers per hash */
+	uint32_t cursor; /* must be 0 unless there is exactly one hash */
 	struct hash_list hashes;
 };
 
-#define PEER_FETCHED_COMPLETE 1 /* the answer: the sender owns the hash and has all of it */
+/* authoritative: the sender owns the hash and has all its records */
+#define PEER_FETCHED_COMPLETE 1
 #define PEER_FETCHED_OWNER    2 /* the sender owns the hash, as far as it knows */
 
 /* A provider: KIND u8 (4, 6: IPv4, IPv6; + 128: only an address) | IP 4 or 16 bytes | PORT u16 |
@@ -258,7 +263,7 @@ struct peer_swarm {
 	uint16_t max;          /* peers for each hash; 0: only count */
 	uint8_t v4;            /* 1: peers with IPv4 addresses; 0: those with IPv6 */
 	uint8_t leechers_only; /* 0 or 1 */
-	uint8_t scope;         /* the least enum ip_scope */
+	uint8_t scope;         /* only peers whose address has at least this enum ip_scope */
 	struct addr asker;     /* the client, left out of the reply */
 	struct hash_list hashes;
 };
@@ -270,13 +275,14 @@ struct peer_peers {
 	uint8_t index;
 	uint8_t flags; /* PEER_FETCHED_…, PEER_PEERS_MORE */
 	uint32_t total;
-	uint32_t leechers; /* up to total */
-	struct span peers; /* as the client gets them (wire/tracker.h) */
+	uint32_t leechers; /* how many of `total` are leechers */
+	struct span peers; /* the peers, encoded as the client gets them (wire/tracker.h) */
 };
 
 struct peer_subscribe {
 	uint64_t id;
-	uint16_t seconds; /* odd: only WANTs wait for the hashes */
+	/* the duration; an odd number means that only WANT requests wait for the hashes */
+	uint16_t seconds;
 	struct hash_list hashes;
 };
 
@@ -298,10 +304,10 @@ struct peer_notify {
 	struct peer_record record;
 };
 
-#define PEER_PART_COMPLETE 1 /* the sender has all records of it */
-#define PEER_PART_OWNER    2 /* the sender owns it, as far as it knows */
+#define PEER_PART_COMPLETE 1 /* the sender has all records of the partition */
+#define PEER_PART_OWNER    2 /* the sender owns the partition, as far as it knows */
 #define PEER_PART_DIFFERS  4 /* COMPARED: the sender has another digest */
-#define PEER_PART_EMPTY    8 /* COMPARED: the sender has no records of it */
+#define PEER_PART_EMPTY    8 /* COMPARED: the sender has no records of the partition */
 
 /* An item of COMPARE. Those of COMPARED have no digest, and those of CONFIRM no flags. */
 struct peer_part {
@@ -323,8 +329,8 @@ struct peer_compared {
 	struct span items;
 };
 
-/* Asks for the records of the partition whose fingerprint (table.h) has `sub` as its `split` low
- * bits, except for those whose fingerprints are listed. */
+/* Asks for a slice of a partition: the records whose fingerprint (table.h) has the value `sub` in
+ * its lowest `split` bits. Records that are listed in `fingerprints` are left out. */
 struct peer_pull {
 	uint32_t id;
 	uint16_t partition;
@@ -336,15 +342,15 @@ struct peer_pull {
 };
 
 #define PEER_PULLED_COMPLETE 1 /* the sender has all records of this partition */
-#define PEER_PULLED_NOT_MINE 2 /* the sender does not own it, and did not before */
+#define PEER_PULLED_NOT_MINE 2 /* the sender neither owns nor used to own the partition */
 
 struct peer_pulled {
 	uint32_t id;
 	uint16_t partition;
 	uint8_t flags;
-	uint8_t index;   /* of this datagram in the answer, from 0 */
+	uint8_t index;   /* this datagram's number in the answer, from 0 */
 	uint8_t of;      /* how many datagrams answer, 1 to PEER_WINDOW_MAX */
-	uint64_t digest; /* of the sender's whole partition, now */
+	uint64_t digest; /* the current digest of the sender's whole partition */
 	uint64_t cursor; /* where the records after this datagram begin; 0: that was the end */
 	struct span items;
 };
@@ -420,7 +426,8 @@ void peer_encode(struct writer *w, const struct peer_msg *m);
 bool peer_entry_next(struct span *rest, struct peer_entry *out);
 bool peer_record_next(struct span *rest, struct peer_record *out);
 bool peer_item_next(struct span *rest, struct peer_item *out);
-/* list: PEER_COMPARE, PEER_COMPARED or PEER_CONFIRM. What its items lack is 0. */
+/* Iterates over partitions. `list` is the message's type: PEER_COMPARE, PEER_COMPARED or
+ * PEER_CONFIRM. Fields that this type lacks are set to 0. */
 bool peer_part_next(enum peer_type list, struct span *rest, struct peer_part *out);
 
 /* These write one item, which must be valid. The writer's error is sticky (cursor.h). */

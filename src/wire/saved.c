@@ -4,13 +4,13 @@
 #include "base/checksum.h"
 #include "wire/hash.h"
 
-#define SAME  1 /* the hash is that of the entry before */
+#define SAME  1 /* flag: the entry has the same hash as the one before */
 #define V4    2
 #define FLAGS (SAME | V4)
 
 #define CHECK_AT 4
 
-/* The checksum of all bytes of the page except its own. */
+/* Returns the checksum of all bytes of the page except the checksum field. */
 static uint64_t check_of(const uint8_t *page, size_t len)
 {
 	uint8_t all[CHECK_AT + 8];

@@ -25,13 +25,15 @@
 #define SAVED_ENTRY_MAX  (1 + 1 + 64 + 16 + 2 + 8 + 6)
 #define SAVED_EXPIRY_MAX ((UINT64_C(1) << 48) - 1)
 
-/* Bytes of a page of an export: in base64 it fits a message of the control socket. */
+/* The largest page of an export, in bytes. In base64 it still fits a message of the control
+ * socket. */
 #define SAVED_PAGE_MAX 48000
 
 enum saved_kind {
 	SAVED_SNAPSHOT, /* the records of one partition */
 	SAVED_JOURNAL,  /* changes of any partitions, in their order */
-	SAVED_EXPORT,   /* of any partitions, in any order; EXPIRY is in milliseconds since 1970 */
+	/* records of any partitions, in any order; EXPIRY is in milliseconds since 1970 */
+	SAVED_EXPORT,
 	SAVED_KINDS,
 };
 
@@ -39,13 +41,14 @@ struct saved_writer {
 	struct writer w;
 	uint8_t kind;
 	uint16_t count;
-	struct span last; /* the last hash that was written; views the page */
+	struct span last; /* the last hash that was written; points into the page */
 };
 
-/* room: at least SAVED_HEAD_LEN + SAVED_ENTRY_MAX bytes, borrowed until saved_end(). */
+/* Starts a page in the buffer `room`, which is borrowed until saved_end(). len is at least
+ * SAVED_HEAD_LEN + SAVED_ENTRY_MAX. */
 void saved_begin(struct saved_writer *s, enum saved_kind kind, uint8_t *room, size_t len);
 
-/* False when the page has no room for it: end this page and begin another. */
+/* Appends a record. Returns false if the page is full: end it, and begin another. */
 bool saved_add(struct saved_writer *s, struct span hash, const struct record *r);
 
 /* The page's length; 0 when nothing was added. */
@@ -58,10 +61,11 @@ struct saved_reader {
 	struct span last;
 };
 
-/* DHT_EMALFORMED when this is no page: another format, cut short, or changed. Borrows the page. */
+/* Starts to read a page, which is borrowed. Returns DHT_EMALFORMED if it has another format, or is
+ * truncated or corrupt. */
 int saved_open(struct saved_reader *s, struct span page);
 
-/* The next record and its hash, which views the page. False at the end. */
+/* Reads the next record. *hash points into the page. Returns false at the end. */
 bool saved_next(struct saved_reader *s, struct span *hash, struct record *r);
 
 #endif

@@ -11,7 +11,7 @@ enum option {
 	NO_OPERATION = 1,
 };
 
-/* Whether each option is whole. None of them changes what this tracker does. */
+/* Whether no BEP 41 option is truncated. None of them changes what this tracker does. */
 static bool options_are_whole(struct reader *r)
 {
 	while (reader_left(r) > 0) {

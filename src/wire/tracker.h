@@ -28,11 +28,11 @@
 #define TRACKER_CONNECTION_LEN 8
 #define TRACKER_CONNECT_LEN    16
 #define TRACKER_ANNOUNCE_LEN   98
-#define TRACKER_SCRAPE_LEN     16 /* and the hashes */
+#define TRACKER_SCRAPE_LEN     16 /* without the hashes that follow */
 #define TRACKER_COUNTS_LEN     12 /* for each hash in the answer to a scrape */
 #define TRACKER_PEER_MAX       18 /* a peer with an IPv6 address */
 
-/* transmission scrapes 100 hashes at once, in 2016 bytes. */
+/* The BitTorrent client Transmission scrapes 100 hashes at once, in 2016 bytes. */
 #define TRACKER_DATAGRAM_MAX 2048
 #define TRACKER_SCRAPE_MAX   100
 
@@ -58,18 +58,19 @@ struct tracker_request {
 	uint32_t transaction;      /* the answer repeats it */
 	const uint8_t *connection; /* TRACKER_CONNECTION_LEN bytes; not in a CONNECT */
 	struct span hashes;        /* an ANNOUNCE has one, a SCRAPE any number */
-	/* Of an ANNOUNCE: */
+	/* Only for an ANNOUNCE: */
 	uint64_t left;  /* bytes that the client still lacks; 0 also if it does not know the size */
 	bool moved;     /* it has downloaded or uploaded something since it started */
 	uint32_t event; /* enum tracker_event, or another number */
-	struct ip ip;   /* the address that the client claims; unspecified: its source */
-	int32_t want;   /* peers; negative: as many as the tracker likes */
+	/* the address that the client claims; unspecified: use the source address */
+	struct ip ip;
+	int32_t want; /* how many peers to return; negative: the tracker's choice */
 	uint16_t port;
 };
 
 enum tracker_fault {
 	TRACKER_GOOD,
-	TRACKER_FOREIGN, /* none of these messages: no answer */
+	TRACKER_FOREIGN, /* not a tracker message: do not answer */
 	TRACKER_BAD,     /* a known action, but a malformed body */
 };
 

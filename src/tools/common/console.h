@@ -29,7 +29,7 @@ enum output {
 extern const char *const output_names[];
 
 struct console {
-	const char *program; /* its name, in front of notes and faults */
+	const char *program; /* the program's name, printed before notes and errors */
 	FILE *out, *err;
 	enum output output;
 	struct fault fault;
@@ -38,14 +38,14 @@ struct console {
 /* Starts with standard output and error, and OUTPUT_AUTO. Borrows program. */
 void console_init(struct console *c, const char *program);
 
-/* Flushes the output and prints the fault. Returns the program's exit status, which is status
- * unless the output failed. */
+/* Flushes the output, and prints the error in c->fault, if any. Returns the program's exit status:
+ * `status`, unless the output failed. */
 int console_end(struct console *c, int status);
 
 bool console_json(const struct console *c);
 
-/* Flushes the output. Returns status, or EXIT_FAILED with a fault when writing has failed. There is
- * no message when the reader has closed the pipe, as it has seen enough. */
+/* Flushes the output. Returns `status`, or EXIT_FAILED with c->fault set if writing has failed. A
+ * pipe that its reader has closed gets no error message, because the reader wants no more. */
 int console_written(struct console *c, int status);
 
 /* Prints one line on standard output, with control characters replaced. */

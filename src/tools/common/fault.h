@@ -21,7 +21,7 @@
 struct fault {
 	int status;       /* exit status; 0: nothing went wrong */
 	const char *code; /* one word for programs, "unreachable"; static */
-	bool shown;       /* it is part of a JSON document that was printed */
+	bool shown;       /* the error was already printed, inside a JSON document */
 	char message[600];
 	char hint[300]; /* what to do about it; may be empty */
 };
@@ -37,7 +37,7 @@ int fault_file_status(int error);
 /* Replaces the hint. */
 void fault_hint(struct fault *f, const char *format, ...) __attribute__((format(printf, 2, 3)));
 
-/* {"code", "message", "hint"}, new, or NULL when out of memory. */
+/* Returns a new JSON object {"code", "message", "hint"}, or NULL when out of memory. */
 json_t *fault_json(const struct fault *f);
 
 /* Prints one line on err, or with json an object on out. */

@@ -7,12 +7,12 @@
 #include "tools/common/text.h"
 
 #define GAP        2  /* blanks between two columns */
-#define CUT_LEAST  15 /* twelve digits of a hash, and the dots */
+#define CUT_LEAST  15 /* least width of a truncated cell: twelve digits of a hash, and "..." */
 #define FOLD_LEAST 12
-#define OWN_INDENT 4 /* of a last cell that goes on a line of its own */
+#define OWN_INDENT 4 /* indent of a row's last cell when it gets a line of its own */
 #define DOTS       "..."
 
-/* How the rows of one call are printed. */
+/* The column widths and the gap that one call of layout_print() uses. */
 struct fit {
 	size_t widths[LAYOUT_COLUMNS_MAX];
 	size_t gap;

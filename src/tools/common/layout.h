@@ -24,22 +24,22 @@
 /* Which end of a cell may be truncated. CUT_END columns are truncated first. */
 enum cut {
 	CUT_NOTHING,
-	CUT_END,   /* of a hash */
-	CUT_START, /* of a path */
+	CUT_END,   /* cut off the end, as for a hash */
+	CUT_START, /* cut off the start, as for a path */
 };
 
 struct layout_column {
-	const char *title; /* NULL in the first column: no head line */
+	const char *title; /* if NULL in the first column, the table has no header */
 	bool right;
 	enum cut cut; /* only for cells without colours */
-	size_t width; /* of the widest cell so far */
+	size_t width; /* width of the widest cell so far */
 };
 
 struct layout {
 	struct layout_column columns[LAYOUT_COLUMNS_MAX];
 	size_t count;
 	size_t limit; /* the terminal's width; 0: none */
-	bool bold;    /* the titles */
+	bool bold;    /* print the titles in bold */
 	size_t rows;  /* rows printed so far */
 };
 

@@ -11,7 +11,7 @@
 
 #define LONG_BASE 256 /* getopt's values of long options start here; lower ones are letters */
 
-/* The tables as getopt_long() wants them. */
+/* All tables of options, merged into the form that getopt_long() takes. */
 struct flat {
 	const struct opt *rows[OPTS_MAX];
 	void *targets[OPTS_MAX];
@@ -48,7 +48,8 @@ static void flatten(struct flat *flat, const struct opt_set *sets, size_t n, boo
 			flat_add(flat, o, sets[i].target);
 }
 
-/* The index of the row for a value from getopt_long() or optopt; count when there is none. */
+/* Returns the index of the option for a value from getopt_long() or optopt; flat->count if there is
+ * none. */
 static size_t flat_index(const struct flat *flat, int value)
 {
 	if (value >= LONG_BASE)
@@ -69,7 +70,7 @@ static int range_fault(const struct opt *o, const char *name, const char *value,
 	const char *unit = o->kind == OPT_MS ? " ms" : o->kind == OPT_SECONDS ? " s" : "";
 
 	if (f->status != 0)
-		return f->status; /* an earlier fault keeps its own hint */
+		return f->status; /* an earlier error keeps its own hint */
 	fault_set(f, EXIT_USAGE, "usage", NULL, "'%s' is out of range for %s", value, name);
 	fault_hint(f, "%u to %u%s", o->min, o->max, unit);
 	return f->status;
@@ -205,7 +206,7 @@ int opts_parse(const struct opt_set *sets, size_t set_count, bool stop_at_operan
 
 	flatten(&flat, sets, set_count, stop_at_operand);
 	opterr = 0;
-	optind = 0; /* GNU: start anew */
+	optind = 0; /* makes GNU getopt start from the beginning */
 	while ((value = getopt_long(argc, argv, flat.shorts, flat.longs, NULL)) != -1) {
 		size_t i = flat_index(&flat, optopt);
 

@@ -17,7 +17,7 @@
 
 #include "tools/common/fault.h"
 
-#define OPTS_MAX       40 /* rows of all tables together */
+#define OPTS_MAX       40 /* the most options, over all tables together */
 #define OPTS_TEXTS_MAX 256
 
 enum opt_kind {
@@ -39,10 +39,10 @@ struct opt {
 	const char *name; /* NULL ends a table */
 	char letter;      /* 0: none */
 	enum opt_kind kind;
-	const char *value; /* its name in --help: "T"; NULL for a flag */
+	const char *value; /* the value's name in --help, such as "T"; NULL for a flag */
 	const char *help;
 	size_t offset;
-	uint32_t min, max; /* of numbers and times, in the unit of the target */
+	uint32_t min, max; /* range of a number or time, in the unit that it is stored in */
 	const char *const *choices;
 };
 
@@ -51,26 +51,27 @@ struct opt_set {
 	void *target;
 };
 
-/* Parses argv from argv[1] on. Returns the index of the first operand; operands between options are
- * moved behind them, unless stop_at_operand. Parsing goes on after a fault, so that later options,
- * such as the output format, are known when the fault is printed. A letter that several tables have
- * is the last one's. */
+/* Parses argv from argv[1] on, and returns the index of the first operand. Operands between options
+ * are moved behind them, unless stop_at_operand is set. Parsing continues after an error, so that
+ * later options, such as the output format, are known when the error is printed. If several tables
+ * define the same short option, the last table wins. */
 int opts_parse(const struct opt_set *sets, size_t set_count, bool stop_at_operand, int argc,
 	char **argv, struct fault *f);
 
-/* Parses one value into its place in target. name is what messages call the option. 0, or the
- * fault's status (EXIT_USAGE). */
+/* Parses the value of option o, and stores it in the struct `target`. name is what error messages
+ * call the option. Returns 0, or EXIT_USAGE with f set. */
 int opts_assign(
 	const struct opt *o, const char *name, const char *value, void *target, struct fault *f);
 
-/* The row with this name, or NULL. */
+/* Returns the option with this name, or NULL. */
 const struct opt *opts_find(const struct opt *options, const char *name);
 
-/* Sets the fault's hint to the most similar name in the tables, if there is a similar one. */
+/* Suggests, in f's hint, the option whose name is most similar to the misspelt `word`, if one is
+ * similar enough. */
 void opts_hint(const struct opt_set *sets, size_t set_count, const char *prefix, const char *word,
 	struct fault *f);
 
-/* Prints a line of help for each row. */
+/* Prints a line of help for each option. */
 void opts_help(const struct opt *options, FILE *file);
 
 #endif

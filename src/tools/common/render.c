@@ -106,7 +106,7 @@ static bool is_shown(const struct renderer *r, const struct column *c)
 	return c->only == OUTPUT_AUTO || c->only == r->output;
 }
 
-/* The value of a column, new; NULL when there is none. */
+/* Returns a new reference to the row's value for column c, or NULL if it has none. */
 static json_t *value_of(const struct column *c, const json_t *row)
 {
 	json_t *field = json_object_get(row, c->key);
@@ -281,7 +281,7 @@ int render_event(struct console *c, const struct column *columns, json_t *event)
 	return render_end(&r, EXIT_DONE);
 }
 
-/* ---- Sheets ---- */
+/* ---- Sheets: one line for each field ---- */
 
 static void add_line(struct renderer *r, const struct column *c, const json_t *value)
 {

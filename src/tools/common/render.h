@@ -30,10 +30,11 @@ enum tone {
 	TONE_BAD,
 };
 
-/* A field that is missing or null is a dash in a row, and has no line in a sheet. */
+/* A column of the output. If its field is missing or null, a table shows a dash, and render_sheet()
+ * omits the line. */
 struct column {
 	const char *key;   /* the field; NULL ends the columns */
-	const char *title; /* NULL in the first column: no head line */
+	const char *title; /* if NULL in the first column, the table has no header */
 	bool right;        /* aligned to the right */
 	enum cut cut;      /* what may be left out where a terminal is too narrow */
 	enum output only;  /* show only in OUTPUT_TABLE or only in OUTPUT_PLAIN */
@@ -41,7 +42,7 @@ struct column {
 	/* Formats the field for display (cells.h), and returns NULL to treat it as missing. If this
 	 * pointer is NULL, the field is shown as it is. */
 	json_t *(*value)(const json_t *row, const char *key);
-	enum tone (*tone)(const char *text); /* NULL: none */
+	enum tone (*tone)(const char *text); /* chooses a cell's colour; may be NULL */
 };
 
 /* Makes a JSON string of arbitrary bytes, such as a file name. They stay as they are for tables,
@@ -74,7 +75,7 @@ struct renderer {
 	json_t *rows;
 	size_t flushed; /* rows of the document that were printed */
 	struct layout table;
-	json_t *cells; /* for people: the texts of all rows, or in plain output of one */
+	json_t *cells; /* the cells' texts: of all rows for a table, of one row for plain output */
 };
 
 void render_start(
@@ -82,7 +83,8 @@ void render_start(
 void render_row(struct renderer *r, json_t *row);
 
 /* Prints the rows so far, and frees them. Returns EXIT_DONE, or EXIT_FAILED when the output has
- * failed. A JSON document stays one document; a later fault becomes its field "error". */
+ * failed. JSON output still forms a single document; an error after the flush goes into its field
+ * "error". */
 int render_flush(struct renderer *r);
 
 int render_end(struct renderer *r, int status);

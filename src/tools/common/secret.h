@@ -22,11 +22,12 @@ int secret_input(char *out, size_t size, struct fault *f);
  * input when path is NULL. */
 int secret_entry(const char *path, char *out, size_t size, struct fault *f);
 
-/* Asks on the controlling terminal, without echo. 0, or the fault's status. An interrupt restores
- * the terminal before it ends the program. */
+/* Prompts on the controlling terminal, and reads a line without echo. Returns 0, or an exit status
+ * with f set. An interrupt restores the terminal before it ends the program. */
 int secret_ask(const char *prompt, char *out, size_t size, struct fault *f);
 
-/* Sets the hint that says how to hide a file from other users. shared: dhtd reads it, too. */
+/* Sets f's hint to a command that hides the file from other users. shared: dhtd must still be able
+ * to read the file. */
 void secret_hint_protect(struct fault *f, const char *path, bool shared);
 
 #endif

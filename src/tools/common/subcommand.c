@@ -136,8 +136,8 @@ struct entry {
 	const struct subcommand *command;
 };
 
-/* Returns the number of entries. *split is the first of the second column: the title that is
- * nearest to the middle. */
+/* Fills `entries` with the titles and commands for --help, and returns their number. *split is the
+ * entry at which the second column starts: the title nearest to the middle. */
 static size_t list_entries(
 	const struct program *p, struct entry entries[static 2 * COMMANDS_MAX], size_t *split)
 {

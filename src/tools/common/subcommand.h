@@ -20,7 +20,7 @@
 #include "tools/common/opts.h"
 
 #define SUBCOMMAND_TABLES   3
-#define SUBCOMMAND_OPERANDS INT_MAX /* any number of them */
+#define SUBCOMMAND_OPERANDS INT_MAX /* for operands_max: no limit */
 
 struct invocation;
 
@@ -29,13 +29,14 @@ struct subcommand {
 	const char *operands; /* "HASH...", or "" */
 	int operands_max;
 	const char *summary; /* one line of the command's --help */
-	const char *brief;   /* a shorter one for the program's --help; NULL: the summary */
+	const char *brief;   /* a shorter summary for the program's --help; NULL: use `summary` */
 	const char *notes;   /* more lines for the command's --help, or NULL */
 	const char *example; /* a command line for the command's --help, or NULL */
-	/* Tables of options that all point into the same struct. A table that several commands
-	 * share points into the first members of their structs. */
+	/* The command's tables of options. The offsets in all of them refer to one struct of
+	 * arguments. If several commands share a table, their structs start with the same
+	 * members. */
 	const struct opt *options[SUBCOMMAND_TABLES];
-	size_t args_size;     /* of that struct; 0: no options */
+	size_t args_size;     /* size of the struct of arguments; 0: no options */
 	const void *defaults; /* the struct's values before the options are read; NULL: zeros */
 
 	int (*run)(const struct invocation *v); /* returns the exit status */
@@ -46,7 +47,7 @@ struct subcommand {
 	const char *program;
 };
 
-/* In the program's --help, a title stands above this command. */
+/* A group of commands in the program's --help: `title` is printed above the command `first`. */
 struct command_group {
 	const char *title; /* NULL ends a table */
 	const struct subcommand *first;
@@ -54,9 +55,9 @@ struct command_group {
 
 /* Words that users mistake for commands, and the hint to print for them. */
 struct slip {
-	const char *words; /* with blanks between them; NULL ends a table */
+	const char *words; /* separated by blanks; NULL ends a table */
 	const char *hint;
-	const char *after; /* if not NULL, the hint is followed by the word and this */
+	const char *after; /* if not NULL, the user's word and this text are appended to the hint */
 };
 
 struct program {
@@ -64,20 +65,22 @@ struct program {
 	const char *summary;
 	const struct opt *options;
 	const struct subcommand *const *commands; /* ends with NULL */
-	const struct command_group *groups; /* NULL: none; with groups there are two columns */
-	const struct slip *slips;           /* NULL: none */
-	const char *example;                /* a command line, or NULL */
-	const char *footer;                 /* last lines of --help, or NULL */
+	/* Titles for groups of commands, or NULL. With titles, --help lists the commands in two
+	 * columns. */
+	const struct command_group *groups;
+	const struct slip *slips; /* hints for wrong commands, or NULL */
+	const char *example;      /* a command line, or NULL */
+	const char *footer;       /* last lines of --help, or NULL */
 };
 
 /* A parsed command line. */
 struct invocation {
-	const struct subcommand *command; /* NULL: none was given, or a fault was set */
+	const struct subcommand *command; /* NULL if no command was given, or on an error */
 	void *context;                    /* what main shares with its commands */
 	void *args; /* the struct that the options have filled; freed by invocation_free() */
-	int argc;   /* of the operands alone */
+	int argc;   /* argc and argv have only the operands */
 	char **argv;
-	bool help; /* it was 'help', or 'help COMMAND' */
+	bool help; /* the command line was 'help' or 'help COMMAND' */
 };
 
 /* Parses the command line; the global options go to options_target. Returns 0, or an exit status

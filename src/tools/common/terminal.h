@@ -16,7 +16,7 @@
 /* Whether this is a terminal with colours, and nobody has set NO_COLOR (no-color.org). */
 bool terminal_colour(int fd);
 
-/* In columns; 80 when the terminal does not say. */
+/* Returns the terminal's width in columns; 80 if it is not known. */
 int terminal_width(int fd);
 
 struct progress {
@@ -25,7 +25,7 @@ struct progress {
 	uint64_t start_ms;
 	uint64_t drawn_ms;
 	bool visible;
-	bool waiting; /* the caller has started a wait (waiting.h): the bar ends it */
+	bool waiting; /* the caller has called waiting_start(); the bar ends that notice */
 };
 
 /* Borrows label. Shown on standard error. */
@@ -42,7 +42,7 @@ void progress_bytes(void *progress, uint64_t done, uint64_t total);
 bool progress_is_due(const struct progress *p);
 void progress_draw(struct progress *p, const char *line);
 
-/* One bar of at most width columns, with a NUL: "hashing  [####....]  12/24". */
+/* Formats a progress bar of at most `width` columns as a string: "hashing  [####....]  12/24". */
 void progress_format(
 	const char *label, size_t done, size_t total, int width, char *out, size_t size);
 

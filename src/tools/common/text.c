@@ -21,8 +21,8 @@ static size_t character_length(const unsigned char *s)
 }
 
 /* Whether this character of n bytes is a control character: U+0000 to U+001F, or U+007F to U+009F.
- * The latter count as single bytes too: names in other encodings have those, and some terminals
- * obey them. */
+ * The single bytes 0x80 to 0x9f count too, although they are not UTF-8: file names in other
+ * encodings have them, and some terminals obey them. */
 static bool is_control(const unsigned char *s, size_t n)
 {
 	if (n == 1)

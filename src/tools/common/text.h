@@ -35,8 +35,8 @@ void text_micros(uint64_t us, char out[static TEXT_DURATION_MAX]);
 /* "512 B", "1.5 KiB", "12.0 GiB". */
 void text_bytes(uint64_t bytes, char out[static TEXT_DURATION_MAX]);
 
-/* Parses a duration as base/units.h has it, or digits alone, which are seconds. False for anything
- * else, and for what does not fit. */
+/* Parses a duration such as "500ms" (base/units.h), or bare digits, which mean seconds. Returns
+ * false for any other text, and on overflow. */
 bool text_parse_ms(const char *text, uint64_t *out_ms);
 
 /* Parses a number that has only decimal digits and is at most max. */

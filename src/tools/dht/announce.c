@@ -264,8 +264,8 @@ static json_t *providers_json(const struct announce *a, const struct session *s)
 	return providers;
 }
 
-/* Writes to why the reason that a server refuses this provider address. named: it was given with
- * --ip. Returns false if nothing is wrong with the address. */
+/* Writes into `why` the reason why a server refuses this provider address. named: the address was
+ * given with --ip. Returns false if nothing is wrong with the address. */
 static bool is_nobodys(const struct ip *ip, bool named, char *why, size_t size)
 {
 	static const uint8_t zero[13];
@@ -460,8 +460,8 @@ static void note_missing(const struct announce *a, const struct session *s, size
 		console_note(&s->console, "%zu of %zu hashes are not %s", missing, count, done);
 }
 
-/* These hashes are stored, and repair adds the missing copies when the servers are back. A crash
- * before that may lose them. */
+/* Warns of hashes that are stored on fewer servers than the quorum. The servers add the missing
+ * copies when all are back, but a crash before that may lose the hashes. */
 static void note_below_quorum(const struct announce *a, const struct session *s, size_t below)
 {
 	static const char why[] =

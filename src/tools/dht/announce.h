@@ -31,12 +31,13 @@ struct announce_tally {
 /* The state of a put or drop command. The hashes come in batches (input.h). */
 struct announce {
 	struct input input;
-	uint8_t *statuses;  /* enum dht_status of each hash: the worst of all addresses */
-	size_t room;        /* the capacity of statuses: two for each hash */
-	uint8_t (*ips)[16]; /* ip_count of them; 0: the address that the server sees */
+	uint8_t *statuses; /* enum dht_status of each hash: the worst of all addresses */
+	size_t room;       /* the capacity of statuses: two for each hash */
+	/* the provider's addresses; if ip_count is 0, the one that the server sees */
+	uint8_t (*ips)[16];
 	size_t ip_count;
 	struct dht_answer *before;      /* drop: each hash's providers beforehand; or NULL */
-	struct dht_put_options options; /* its ip is the address that is being sent */
+	struct dht_put_options options; /* options.ip is the address that is being announced */
 	uint32_t granted_ttl_s;
 	int error;        /* the first error of libdht in this batch */
 	const char *done; /* what the output calls DHT_STORED */
@@ -48,9 +49,10 @@ struct announce {
 	struct column columns[ANNOUNCE_COLUMNS];
 	struct renderer renderer;
 	struct announce_tally tally;
-	size_t withdrawn;    /* hashes withdrawn by lines of the form -HASH */
-	size_t not_there;    /* withdrawn hashes that had not been announced */
-	uint16_t other_port; /* the port that the first of those had instead; 0: none */
+	size_t withdrawn; /* hashes withdrawn by lines of the form -HASH */
+	size_t not_there; /* withdrawn hashes that had not been announced */
+	/* the port that the first such hash was announced with instead; 0: none */
+	uint16_t other_port;
 };
 
 /* Calls libdht once, for all hashes of the batch and the address in options. */
@@ -65,8 +67,8 @@ int announce_init(struct announce *a, const struct invocation *v, const char *do
  * memory. */
 bool announce_prepare(struct announce *a, struct fault *f);
 
-/* Adds a row for a hash that dirs.h has announced, with its file and status. Returns 0, or the exit
- * status of the error in f. */
+/* Adds an output row for a file of --dir that was announced, with its hash and status. Returns 0,
+ * or the exit status of the error in f. */
 int announce_add(struct announce *a, const struct dht_hash *hash, const char *file, uint8_t status,
 	struct fault *f);
 
@@ -90,7 +92,8 @@ int announce_end(struct announce *a, struct session *s, bool with_ttl);
 
 void announce_count(struct announce_tally *t, const uint8_t *statuses, size_t count);
 
-/* The exit status for all hashes together: 6 when all are stored, but not all on a quorum. */
+/* Returns the exit status for all hashes together. It is EXIT_NO_ANSWER (6) if all are stored, but
+ * some on fewer servers than the quorum. */
 int announce_status(const struct announce_tally *t);
 
 void announce_fini(struct announce *a);

@@ -21,7 +21,7 @@
 struct bench_args {
 	uint32_t seconds;
 	uint32_t hashes;
-	uint32_t get_share; /* per cent */
+	uint32_t get_share; /* percentage of requests that are gets */
 	uint32_t connections;
 	uint32_t depth;
 };
@@ -95,7 +95,7 @@ static int populate(struct bench *b)
 	return err ? connect_fault(b->session, err) : 0;
 }
 
-/* Withdraws the hashes. With --base there is no message for that, and they just expire. */
+/* Withdraws the hashes. The base protocol (--base) cannot withdraw, so there they just expire. */
 static void tidy(struct bench *b)
 {
 	const struct dht_put_options put = {0};
@@ -146,7 +146,7 @@ static void run_loads(struct bench *b)
 		pthread_join(threads[--started], NULL);
 }
 
-/* Adds up all results in the first load. */
+/* Adds the results of all connections into b->loads[0], and returns it. */
 static const struct load *sum(const struct bench *b)
 {
 	struct load *first = &b->loads[0];

@@ -20,9 +20,9 @@
 struct index {
 	struct console *console;
 	const char *folder;
-	size_t folder_len; /* without trailing slashes */
+	size_t folder_len; /* length of `folder` without trailing slashes */
 	struct sums sums;
-	struct files files; /* the regular files of sums, in the same order */
+	struct files files; /* the regular files in `sums`, in the same order */
 	size_t left_out;
 	uint64_t bytes;
 };
@@ -136,7 +136,7 @@ static int hash_all(struct index *x)
 
 /* ---- Writing ---- */
 
-/* Replaces the list in one step. 0, or an errno. */
+/* Replaces the folder's SHA256SUMS atomically. Returns 0, or an errno. */
 static int replace_list(int folder, const char *text, size_t len, const struct dht_hash *hash)
 {
 	char part[HASH_TEXT_MAX + sizeof(".index.part")];

@@ -61,8 +61,8 @@ static bool worth_keeping(const struct announce *a, const struct session *s, int
 	       (status != EXIT_FAILED || a->tally.count == 0);
 }
 
-/* Warns if the server has granted a shorter TTL than was asked for. JSON output has ttlSeconds for
- * that. */
+/* Warns if the server has granted a shorter TTL than was asked for. JSON output shows the granted
+ * TTL in ttlSeconds instead. */
 static void tell_if_cut(const struct announce *a, const struct session *s)
 {
 	uint32_t asked = a->options.ttl_s, granted = a->granted_ttl_s;

@@ -84,7 +84,7 @@ static const struct column event_columns[] = {
 
 struct follow {
 	struct session *session;
-	size_t hashes, watched; /* all, and those that are still watched */
+	size_t hashes, watched; /* number of hashes, and how many are still watched */
 	size_t told;            /* the value of watched at the last warning */
 	int64_t tell_ms;        /* when to warn of failed watches; 0: no need */
 	int error;

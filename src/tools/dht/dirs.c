@@ -12,7 +12,7 @@
 #include "tools/common/text.h"
 #include "tools/dht/connect.h"
 
-#define SLEEP_MS    60000 /* the longest timeout, since poll() ignores suspended time */
+#define SLEEP_MS    60000 /* the longest poll() timeout, as poll() does not count time in suspend */
 #define FAULT_MS    1000  /* the pause after a failed system call */
 #define SHOW_MS     200   /* how often the progress bar is updated */
 #define LINKS_MAX   20    /* warn of at most this many symbolic links */

@@ -17,7 +17,7 @@ struct dirs {
 	struct folders *folders; /* NULL: --dir was not given */
 	struct progress progress;
 	size_t unreadable; /* paths that could not be read at the start */
-	char first[600];   /* the warning for the first one, while it is held back */
+	char first[600];   /* the warning for the first unreadable path, until it is printed */
 	size_t links;      /* symbolic links that were left out */
 	bool started;      /* the first scan is hashed and announced */
 	bool failing;      /* announcing fails, and the user was told */

@@ -134,7 +134,7 @@ struct batch {
 	struct files *files;
 	atomic_size_t next;      /* the index of the next file to hash */
 	atomic_size_t left;      /* files that have no result yet */
-	_Atomic(uint64_t) bytes; /* that were read from the files that have a result */
+	_Atomic(uint64_t) bytes; /* total bytes read from the finished files */
 	sem_t finished;          /* posted when left reaches 0 */
 };
 
@@ -155,7 +155,8 @@ static int open_file(const struct hash_job *job, struct stat *st)
 	return -1;
 }
 
-/* The caller waits for all files, so small ones need not overtake a big one. */
+/* Gives the hasher the next file. The hasher may ask for one smaller than `below`, to run ahead of
+ * a big file. It gets none then, because our caller waits for all files anyway. */
 static bool next_file(void *batch, uint64_t below, struct hash_job *job)
 {
 	struct batch *b = batch;
@@ -210,12 +211,13 @@ void files_hash(struct files *f, files_progress *progress, void *arg)
 	for (size_t i = 0; i < f->count; i++)
 		b.left += f->items[i].error == 0;
 	sem_init(&b.finished, 0, 0);
-	/* A single thread is started only to leave this one free for the progress. */
+	/* If one thread is enough, start it only so that this thread is free to report progress. */
 	struct hasher *h = progress || conf.threads > 1 ? hasher_new(&conf) : NULL;
 	if (!h)
 		hasher_run_here(&conf);
 	while (atomic_load(&b.left) > 0) {
-		uint64_t done = atomic_load(&b.bytes); /* first, so that no file counts twice */
+		/* read before hasher_bytes(), so that no file counts twice */
+		uint64_t done = atomic_load(&b.bytes);
 		if (progress)
 			progress(arg, done + hasher_bytes(h), total);
 		struct timespec until = clock_deadline(CLOCK_REALTIME, PROGRESS_MS);

@@ -89,7 +89,8 @@ int hashline_read(char *line, struct dht_hash *out, size_t n)
 	if (n > 0 && read_bare(line, out))
 		return 1;
 	start = line + strspn(line, BLANKS);
-	start += *start == '\\'; /* sha256sum begins a line with it if the name is escaped */
+	/* sha256sum begins a line with a backslash if the name is escaped */
+	start += *start == '\\';
 	memmove(line, start, strlen(start) + 1);
 	if (!*line || *line == '#')
 		return 0;
@@ -173,7 +174,7 @@ static size_t copy_after_hash(const char *line, char *name)
 	while (has_columns && name_len > 0 && at[name_len - 1] == ' ')
 		name_len--;
 	if (name_len > 0 && *line == '"' && at[name_len - 1] == '"')
-		name_len--; /* the whole line is one cell */
+		name_len--; /* the whole line is one quoted CSV cell */
 	sprintf(name, "%.*s", (int)name_len, at);
 	return (size_t)(at - line);
 }

@@ -46,8 +46,8 @@ struct input {
 	size_t before;       /* hashes in earlier batches */
 	size_t named;        /* hashes in the batch that have a file name */
 	size_t unreadable;   /* files that could not be read, and lines that were left out */
-	bool listed;         /* --stdin or --dir: each output row shows its hash */
-	bool signs;          /* as in input_args */
+	bool listed;         /* --stdin or --dir was given, so each output row shows its hash */
+	bool signs;          /* accept -HASH lines, and skip bad lines */
 	struct lines *lines; /* NULL: no more hashes will come */
 };
 
@@ -94,7 +94,7 @@ int input_some(const struct input *in, const struct input_args *args, struct fau
 
 void input_free(struct input *in);
 
-/* Returns status, or EXIT_PARTIAL when that is EXIT_DONE and files were left out. */
+/* Returns `status`, except that EXIT_DONE becomes EXIT_PARTIAL if files were left out. */
 int input_status(const struct input *in, int status);
 
 #endif

@@ -124,7 +124,8 @@ int keeping_withdraw(struct keeping *k)
 	int status = EXIT_DONE;
 
 	k->started = false;
-	k->signals = -1; /* the signal that has come would end every further wait */
+	/* stop polling for signals: the pending one would end every further wait */
+	k->signals = -1;
 	dht_keep_state(k->set, &before);
 	dht_keep_clear(k->set);
 	settle_changes(k, "withdrawing", &now);

@@ -16,8 +16,8 @@ struct keeping {
 	struct session *session;
 	struct dirs *dirs;
 	struct dht_keep *set;
-	int signals;  /* a descriptor of interrupt.h, or -1 */
-	bool started; /* the first hashes were shown */
+	int signals;  /* the signalfd from interrupt_open(), or -1 */
+	bool started; /* the results of the first batch were printed */
 	bool failing; /* some hashes are not announced, and the user knows it */
 };
 

@@ -17,7 +17,7 @@
 
 struct lines {
 	int fd;
-	size_t number; /* of the last line, from 1 */
+	size_t number; /* number of the last line, from 1 */
 	int ending;    /* the terminator, '\n' or '\0'; -1: not known yet */
 	bool after_cr; /* the last line ended in CR, so skip a LF that follows */
 	bool skipping; /* discarding the rest of a line that is too long */

@@ -28,7 +28,7 @@ struct load_plan {
 	uint32_t get_percent;
 	uint32_t depth;
 	uint32_t duration_ms;
-	uint32_t ttl_s; /* of the puts */
+	uint32_t ttl_s; /* the TTL that puts ask for */
 };
 
 struct load {

@@ -36,7 +36,8 @@ struct session {
 	struct console console; /* console.fault holds the error, if there is one */
 	struct dht *dht;        /* NULL until connect_open() */
 	bool first_only;        /* of several servers, ask only the first */
-	int silence;            /* see connect_heard() */
+	/* the error if the last batch was large and unanswered, else 0 (connect_heard()) */
+	int silence;
 	uint64_t silence_ms;
 };
 
@@ -68,7 +69,7 @@ void session_progress(struct session *s, struct progress *p, const char *label);
 json_t *hash_json(const struct dht_hash *hash);
 json_t *provider_json(const struct dht_provider *p);
 
-/* The output columns for hashes and for file names. Only tables have the latter. */
+/* The output columns for hashes and for file names. The file column appears only in tables. */
 extern const struct column hash_column, file_column;
 
 /* The columns of rows from show_found(). */

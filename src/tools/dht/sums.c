@@ -315,8 +315,8 @@ static const char *drop_doubles(struct sums *s)
 	return NULL;
 }
 
-/* Whether the sorted list has a name below entry index, that is, one that begins with its name and
- * a slash. */
+/* Whether the sorted list has a name inside entries[index], that is, one that begins with that
+ * entry's name and a slash. */
 static bool has_names_below(const struct sums *s, size_t index)
 {
 	const char *name = s->entries[index].name;

@@ -11,12 +11,14 @@
  *     5e2b77c0…  weights/v2
  *
  * sha256sum -c can read this format too. The comments have a meaning only in a list that begins
- * with "# dht index 1". Other lists may have any format of hashline.h. Names are escaped as
- * sha256sum does it; in comments ">" is escaped too.
+ * with "# dht index 1". Other lists may have any format that hashline_read() accepts. Names are
+ * escaped as sha256sum does it; in comments ">" is escaped too.
  *
- * A list is untrusted input. After sums_read() has accepted one: - Each name is relative, unique,
- * and has no component "." or "..". - No name is below a file or link of the list, or is that of a
- * partial download (sums_is_part()). - No link leads out of the folder (sums_stays_inside()).
+ * A list is untrusted input. After sums_read() has accepted one:
+ *
+ * - Each name is relative, unique, and has no component "." or "..".
+ * - No name is below a file or link of the list, or is that of a partial download (sums_is_part()).
+ * - No link leads out of the folder (sums_stays_inside()).
  */
 #ifndef DHT_TOOLS_DHT_SUMS_H
 #define DHT_TOOLS_DHT_SUMS_H
@@ -34,7 +36,7 @@ enum sums_kind { SUMS_FILE, SUMS_EXECUTABLE, SUMS_FOLDER, SUMS_LINK };
 
 struct sums_entry {
 	char *name;
-	char *target; /* of a link */
+	char *target; /* the target of a symbolic link */
 	uint8_t sha256[32];
 	uint64_t size; /* SUMS_NO_SIZE: the list has neither the size nor the mode */
 	enum sums_kind kind;

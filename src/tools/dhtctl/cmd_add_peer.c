@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* dhtctl add-peer: asks another server to join. */
+/* dhtctl add-peer: makes this server contact another one, so that they form one cluster. */
 #include <string.h>
 
 #include "base/exitcode.h"

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* dhtctl explain: where a hash is kept, by asking all servers that may have it. */
+/* dhtctl explain: shows where a hash is stored, by asking all servers that may have it. */
 #include <string.h>
 
 #include "base/exitcode.h"

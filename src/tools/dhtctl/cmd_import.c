@@ -97,7 +97,7 @@ static int send_page(struct importing *m, size_t len)
 	sodium_bin2base64(
 		m->text, sizeof(m->text), m->spool.page, len, sodium_base64_VARIANT_ORIGINAL);
 	json_t *page = json_pack("{s:s}", "page", m->text);
-	/* Only when it is needed: an older server does not know this parameter, and refuses it. */
+	/* Send "force" only if it is set, because an older server refuses this parameter. */
 	if (m->force)
 		json_object_set_new(page, "force", json_true());
 	json_t *reply = admin_ask(m->admin, CONTROL "Import", page);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* dhtctl monitor: shows the server's log as it is written, also lines that its level keeps out of
- * the journal. */
+/* dhtctl monitor: shows the server's log as it is written, including lines that are below the
+ * server's log level. */
 #include "sys/text_json.h"
 #include "tools/common/waiting.h"
 #include "tools/dhtctl/admin.h"

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* dhtctl partitions: shows which server owns what, and what this one has. */
+/* dhtctl partitions: shows which server owns which partitions, and which of them this server
+ * has. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>

@@ -25,7 +25,7 @@ static const struct opt options[] = {
 	{0},
 };
 
-/* The daemon's answers in the report. */
+/* The files in the report that hold a reply of the daemon, and the method to call for each. */
 static const struct {
 	const char *name, *method;
 } answers[] = {
@@ -37,8 +37,8 @@ static const struct {
 	{"log.json", CONTROL "GetLog"},
 };
 
-/* The properties of the unit in the report: its state and limits. Its environment is left out,
- * because an administrator may have put a secret there. */
+/* The properties of the systemd unit that go into the report: its state and limits. Its environment
+ * is left out, because an administrator may have put a secret there. */
 static const char shown[] =
 	"--property=LoadState,ActiveState,SubState,Result,StatusText,NRestarts,ExecMainStatus,"
 	"ExecMainCode,ActiveEnterTimestamp,WatchdogUSec,MemoryCurrent,CPUUsageNSec,TasksCurrent,"
@@ -58,7 +58,7 @@ struct making {
 	struct admin *admin;
 	struct report report;
 	json_t *contents; /* names of the files */
-	json_t *missing;  /* {"name", "reason"} */
+	json_t *missing;  /* a list of {"name", "reason"}: the files that could not be made */
 	char unreachable[600];
 	bool denied;
 };
@@ -148,7 +148,7 @@ static void add_name(char names[static NAMES_MAX], const char *name)
 	snprintf(names + n, NAMES_MAX - n, "%s%s", n > 0 ? ", " : "", name);
 }
 
-/* Lists in one line all that is missing for the same reason. */
+/* Prints the names of the files that are missing from the report, one line for each reason. */
 static void tell_missing(const struct console *c, const json_t *missing)
 {
 	size_t count = json_array_size(missing), i = 0;
@@ -165,7 +165,7 @@ static void tell_missing(const struct console *c, const json_t *missing)
 	}
 }
 
-/* Prints to standard error when the archive goes to standard output. */
+/* Lists the files in the report, on standard error if the archive goes to standard output. */
 static void tell_contents(struct making *m)
 {
 	struct console c = m->admin->console;

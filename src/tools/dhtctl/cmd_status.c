@@ -12,14 +12,14 @@
 #define START_MS 5000 /* the longest wait for a starting server to find its peers */
 #define PAUSE_MS 50
 
-#define SWARMS_SHOWN 3 /* the JSON has more */
+#define SWARMS_SHOWN 3 /* torrents in the table; JSON output has more */
 
 static enum tone health_tone(const char *text)
 {
 	return strcmp(text, "healthy") == 0 ? TONE_GOOD : TONE_WARN;
 }
 
-/* "3 of 4 alive, catching up" */
+/* Formats the members, such as "3 of 4 alive, catching up". */
 static json_t *members_of(const json_t *status, const char *key)
 {
 	bool catching_up = json_is_false(json_object_get(status, "settled"));
@@ -37,7 +37,7 @@ static json_t *members_of(const json_t *status, const char *key)
 		catching_up ? ", catching up" : "", end);
 }
 
-/* "8123 owned, 12 to get, 40 kept for others" */
+/* Formats the partitions, such as "8123 owned, 12 to get, 40 kept for others". */
 static json_t *partitions_of(const json_t *status, const char *key)
 {
 	const json_t *partitions = json_object_get(status, key);
@@ -47,7 +47,7 @@ static json_t *partitions_of(const json_t *status, const char *key)
 
 	if (partial)
 		snprintf(more[0], sizeof(more[0]), ", %" PRIu64 " to get", partial);
-	/* After a drain, the partitions that are kept are empty. */
+	/* After a drain the kept partitions are empty, so they are not shown. */
 	if (kept && !json_is_true(json_object_get(status, "drained")))
 		snprintf(more[1], sizeof(more[1]), ", %" PRIu64 " kept for others", kept);
 	return json_sprintf(
@@ -76,7 +76,7 @@ static json_t *storage_of(const json_t *status, const char *key)
 	return json_sprintf("%s, %s, %s%s", mode, folder, size, more);
 }
 
-/* "120 (100 IPv4, 20 IPv6)" */
+/* Formats a count of BitTorrent peers: "120 (100 IPv4, 20 IPv6)". */
 static json_t *peers_of(const json_t *status, const char *key)
 {
 	const json_t *peers = json_object_get(status, key);
@@ -92,7 +92,7 @@ static json_t *rate_of(const json_t *status, const char *key)
 	return json_sprintf("%.*f", rate > 0 && rate < 10, rate);
 }
 
-/* "HASH: 2 seeders, 5000 leechers", for each. */
+/* Formats a line for each of the first torrents: "HASH: 2 seeders, 5000 leechers". */
 static json_t *swarms_of(const json_t *status, const char *key)
 {
 	const json_t *swarms = json_object_get(status, key);

@@ -14,7 +14,7 @@
 #define LOOK_MIN_MS    1000 /* least timeout of a call, even near the deadline */
 #define NOTE_MS        1000
 #define TIMEOUT_MS     30000
-#define TIMEOUT_ALL_MS (10 * 60 * 1000) /* time to set up servers one by one */
+#define TIMEOUT_ALL_MS (10 * 60 * 1000) /* long enough to set up servers one by one */
 #define TIMEOUT_MAX_MS (24 * 3600 * 1000)
 #define MEMBERS_MAX    65536
 

@@ -38,7 +38,7 @@
 #define DUMP_LINE_MAX 65536
 #define DUMP_TEXT_MAX 256 /* buffer size for a name */
 
-/* The latest expiry that is accepted: a page has 48 bits for it. */
+/* The latest expiry that is accepted, because the compact format stores it in 48 bits. */
 #define DUMP_END_MAX SAVED_EXPIRY_MAX
 
 enum dump_format {
@@ -88,13 +88,13 @@ struct dump_reader {
 	FILE *file;
 	const char *name; /* for error messages */
 	enum dump_format format;
-	bool partial; /* head and tail may be missing, and the tail may be wrong */
+	bool partial; /* accept a missing header, and a missing or wrong trailer */
 	struct dump_head head;
 	struct dump_sum sum;
-	bool ended; /* the trailer was read, or may be missing and is */
+	bool ended; /* the trailer was read, or is missing and `partial` allows that */
 
-	bool again;      /* NDJSON: the line in text has to be read again */
-	uint64_t line;   /* NDJSON: the number of the line in text, from 1 */
+	bool again;      /* NDJSON: the line in `text` has to be parsed again */
+	uint64_t line;   /* NDJSON: the number of the line in `text`, from 1 */
 	uint64_t offset; /* compact: how much has been read */
 	uint64_t page_at;
 	struct saved_reader page;
@@ -128,7 +128,8 @@ int dump_compact_next(struct dump_reader *r, struct record_item *item, struct fa
 int dump_check(const struct dump_reader *r, const struct dump_sum *said, const char *place,
 	struct fault *f);
 
-/* "2026-01-31T23:59:59.000Z", up to the year 9999. _parse returns -1 when text is no such time. */
+/* Convert between milliseconds since 1970 and "2026-01-31T23:59:59.000Z", up to the year 9999.
+ * dump_time_parse() returns -1 if text is not such a time. */
 #define DUMP_TIME_TEXT 32
 void dump_time_format(uint64_t ms, char text[static DUMP_TIME_TEXT]);
 int dump_time_parse(const char *text, uint64_t *ms);

@@ -7,7 +7,7 @@
 
 #include "base/hex.h"
 
-#define LINE_LEN_MAX 256 /* longer lines are cut: the rest is a comment */
+#define LINE_LEN_MAX 256 /* longer lines are cut, as only a comment can be that long */
 
 void keytext_today(char out[static KEYTEXT_DAY_MAX])
 {

@@ -14,7 +14,7 @@ void keytext_today(char out[static KEYTEXT_DAY_MAX]);
 /* Formats a key file: a comment with the key's id and today's date, then the key. */
 void keytext_format(const uint8_t key[static CLUSTERKEY_LEN], char out[static KEYTEXT_MAX]);
 
-/* Finds the first key, with which a server encrypts. */
+/* Finds the first key in a key file's text. That is the key with which a server encrypts. */
 bool keytext_first(const char *text, uint8_t key[static CLUSTERKEY_LEN]);
 
 bool keytext_has(const char *text, const uint8_t key[static CLUSTERKEY_LEN]);

@@ -40,7 +40,8 @@ static int follow(char path[static PATH_MAX])
 	return 1;
 }
 
-/* Finds the path that name leads to, even if there is no file yet. 0, or -1 with errno. */
+/* Resolves o->name into o->path, even if the file does not exist yet. Returns 0, or -1 with errno
+ * set. */
 static int find_path(struct outfile *o)
 {
 	struct stat st;

@@ -17,9 +17,9 @@
 
 struct outfile {
 	FILE *file;
-	const char *name;    /* as it was given */
+	const char *name;    /* the file's name as the user gave it */
 	char path[PATH_MAX]; /* the file to replace */
-	char temp[PATH_MAX]; /* the new file; "": none is replaced */
+	char temp[PATH_MAX]; /* the temporary file; "" when writing directly */
 };
 
 /* Opens the temporary file. Borrows name. Returns 0, or an exit status with f set; then there is

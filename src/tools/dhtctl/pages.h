@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * pages: any number of records in a file, as a sequence of pages of wire/saved.h.
+ * pages: any number of records in a file, as a sequence of pages. wire/saved.h defines a page.
  *
  *     LEN u32 PAGE … 0 u32
  *
- * A compact export has this between its head and its tail (dump.h). A spool has nothing else.
+ * A compact export has this sequence between its header and its trailer (dump.h). The temporary
+ * file of an import (spool.h) has nothing else.
  */
 #ifndef DHT_TOOLS_DHTCTL_PAGES_H
 #define DHT_TOOLS_DHTCTL_PAGES_H

@@ -21,7 +21,7 @@ struct report {
 	char name[REPORT_NAME_MAX]; /* "dht-report-20260131-235959": the folder in the archive */
 	char file[PATH_MAX];        /* the archive; "-": standard output */
 	char folder[PATH_MAX];      /* the temporary folder; "": there is none */
-	int dir;                    /* descriptor of the folder `name` in it */
+	int dir;                    /* descriptor of the subfolder `name` of `folder` */
 	int out;                    /* descriptor of the archive */
 	bool made;                  /* we have made the archive's file */
 	int interrupt_fd;           /* ends the wait for a program when readable; -1: none */

@@ -20,7 +20,7 @@ struct spool {
 	FILE *file;
 	uint64_t records;
 	struct pages pages;
-	uint8_t page[SAVED_PAGE_MAX]; /* the one that was read last */
+	uint8_t page[SAVED_PAGE_MAX]; /* the page that was read last */
 };
 
 /* Returns 0, or an exit status with f set; then there is nothing to close. */

@@ -56,7 +56,8 @@ static const struct meaning meanings[] = {
 	{EINTR, EXIT_FAILED, "interrupted", "the request to dhtd at ", " was interrupted", ""},
 };
 
-/* The hint for the default socket only. The daemon of another socket is not dht.service. */
+/* This hint is given only for the default socket, as a daemon at another socket is not
+ * dht.service. */
 #define ABSENT_UNIT "is it running? See systemctl status dht"
 
 /* Maps errno values that mean the same to a user onto one entry of meanings[]. */

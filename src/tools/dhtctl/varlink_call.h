@@ -37,7 +37,7 @@ struct varlink {
 	uint32_t wait_ms;   /* how long a call may take */
 	uint64_t end_ms;    /* deadline of the call under way; UINT64_MAX: none */
 	bool streaming;     /* more replies of a stream are to come */
-	const char *method; /* of the call under way; borrowed */
+	const char *method; /* the method of the current call; borrowed */
 
 	/* Bytes that were received and not used yet: in[0..len); the first `scanned` have no
 	 * NUL. */

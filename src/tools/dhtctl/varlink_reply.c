@@ -15,7 +15,8 @@
 #define PAGE_MARK       "*"
 #define AROUND_PAGE_MAX 1024
 
-/* Finds the text of a field "page" that has only digits of base64, and so needs no parsing. */
+/* Locates the value of the reply's field "page", if it has only base64 digits and so needs no JSON
+ * parsing. */
 static bool find_page(const char *bytes, size_t len, size_t *start, size_t *end)
 {
 	const char *key = memmem(bytes, len, PAGE_KEY, strlen(PAGE_KEY));

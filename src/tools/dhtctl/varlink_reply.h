@@ -15,8 +15,9 @@ struct varlink_reply {
 	bool continues;     /* more replies follow */
 };
 
-/* Parses a message, without its NUL; more: whether several replies were asked for. 0, and then the
- * caller has to free r; DHT_EINVAL when it is no such reply; or DHT_ENOMEM. */
+/* Parses a message, without its NUL. `more` says whether the call asked for several replies.
+ * Returns 0, and then the caller has to free r; DHT_EINVAL if the message is not a valid reply; or
+ * DHT_ENOMEM. */
 int varlink_reply_parse(struct varlink_reply *r, const char *bytes, size_t len, bool more);
 void varlink_reply_fini(struct varlink_reply *r);
 

@@ -19,7 +19,7 @@
 
 struct unit {
 	const char *name;
-	bool was_active, restarted, enabled; /* restarted and enabled: by this run */
+	bool was_active, restarted, enabled; /* the last two: whether this run of dhtctl did it */
 };
 
 struct changes {
@@ -230,7 +230,8 @@ static void take_back(struct changes *c)
 	signal(SIGHUP, SIG_IGN);
 	if (c->server.restarted && !s->is_member) {
 		await_leaving(s);
-		/* first, as it writes its member list on exit */
+		/* Stop the server before the files are restored: it writes its member list on
+		 * exit. */
 		systemctl("stop", &c->server, NULL);
 	}
 	bool whole = undo_all(&c->undo);

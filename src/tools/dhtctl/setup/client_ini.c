@@ -34,7 +34,7 @@ char *client_ini_with(const char *text, const char *servers, unsigned *replaced)
 {
 	const char *from = NULL, *to = NULL; /* the new line replaces this range */
 	bool is_default = false;
-	bool is_other_example = false; /* below the name of a section that is commented out */
+	bool is_other_example = false; /* we are below a section header that is commented out */
 	unsigned number = 0;
 	char *result;
 

@@ -6,8 +6,8 @@
 #include "base/addr.h"
 #include "tools/common/fault.h"
 
-/* Finds an address of this machine in a network, and the network of its interface. within NULL:
- * the first address that is neither loopback nor link-local. */
+/* Finds an address of this machine in the network `within`, and the subnet of its interface. If
+ * within is NULL, takes the first address that is neither loopback nor link-local. */
 bool machine_address(const struct prefix *within, struct ip *ip, struct prefix *subnet);
 
 bool machine_has_address(const struct ip *ip, struct prefix *subnet);
@@ -19,9 +19,10 @@ char *machine_read(const char *path, struct fault *f);
 /* Whether this user may list a folder and open what is in it. Only root can find that out. */
 bool machine_may_read(const char *user, const char *folder);
 
-/* Runs a program. It is looked for beside this one first, and in ../sbin, which is not in
- * everybody's PATH. Returns its standard output, which the caller frees. NULL if it fails; the
- * fault then has the first line of its errors, and the code "missing" if it is not installed. */
+/* Runs a program, and returns its standard output, which the caller frees. The program is looked
+ * for first in dhtctl's own folder and in ../sbin, which is not in everybody's PATH. Returns NULL
+ * if it fails; f then has the first line of its standard error, and the code "missing" if it is not
+ * installed. */
 char *machine_run(const char *const *argv, int interrupt_fd, struct fault *f);
 
 #endif

@@ -87,7 +87,7 @@ static int plan_key(struct setup *s, bool *in_use)
 	return s->fault->status;
 }
 
-/* Whether listen.address is an address in the network, or a part of it. */
+/* Whether listen.address is an address in the cluster's network, or a subnet of that network. */
 static bool listens_in_network(struct setup *s)
 {
 	char text[PREFIX_TEXT_MAX];

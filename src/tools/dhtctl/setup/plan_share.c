@@ -16,7 +16,7 @@
 #define TO      "share.to"
 #define HINT    "choose another folder, or see THE SERVICE in dht-share(1)"
 
-/* The unit hides these (ProtectHome=, PrivateTmp=). */
+/* Folders that the sandbox of dht-share.service hides (ProtectHome=, PrivateTmp=). */
 static const char *const hidden[] = {"/home", "/root", "/run/user", "/tmp", "/var/tmp"};
 
 static const char *hidden_by(const char *path)
@@ -68,7 +68,7 @@ static int add_folder(struct setup *s, const char *given)
 	return 0;
 }
 
-/* Whether the share file is exactly as an earlier run for this network wrote it. */
+/* Whether dht-share's configuration file is exactly as an earlier run for this network wrote it. */
 static bool is_untouched(struct setup *s, const char *network)
 {
 	json_t *settings = json_pack("{s:s, s:s}", FOLDERS, printed_value(s->share, FOLDERS), TO,

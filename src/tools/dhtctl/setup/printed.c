@@ -24,7 +24,8 @@ static const char *value_end(const char *at)
 	return at;
 }
 
-/* A long list was wrapped: a line end with the tabs after it stands for a space. */
+/* Copies a value, and undoes the line wrapping of a long list: a line end and the tabs after it
+ * become one space. */
 static json_t *unwrapped(const char *at, const char *end)
 {
 	char *text = malloc((size_t)(end - at) + 1);

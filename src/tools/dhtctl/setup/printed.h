@@ -29,7 +29,7 @@ unsigned printed_number(const json_t *settings, const char *path, unsigned other
 /* Whether the setting comes from this file. */
 bool printed_is_from(const json_t *settings, const char *path, const char *file);
 
-/* Whether the value is this text, or a list with it. */
+/* Whether the setting's value is this text, or a list that contains it. */
 bool printed_has(const json_t *settings, const char *path, const char *text);
 
 /* Quotes and escapes a text for a configuration file. Returns a new string; NULL when out of

@@ -13,7 +13,8 @@
 #include "base/exitcode.h"
 #include "tools/dhtctl/setup/printed.h"
 
-#define LOCK_FILE      "/run/dhtctl.lock" /* not empty: a run was killed before its restarts */
+/* if it is not empty, an earlier run was killed before it restarted the services */
+#define LOCK_FILE      "/run/dhtctl.lock"
 #define SYSTEMD_FOLDER "/run/systemd/system"
 #define TIMEOUT_MS     30000
 #define TIMEOUT_MAX_MS (24 * 3600 * 1000)

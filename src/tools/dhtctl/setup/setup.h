@@ -36,8 +36,9 @@ int setup_join(struct admin *a, const struct setup_args *args, const struct toke
  * set. */
 int setup_read_network(const char *text, struct prefix *out, struct fault *f);
 
-/* Asks the running server for the token of its cluster. network NULL: the one in listen.address, or
- * that of the server's interface. 0, or the status of the console's fault. */
+/* Asks the running server for its cluster's join token. If network is NULL, the token gets the
+ * network in listen.address, or else that of the server's interface. Returns 0, or an exit status
+ * with a->console.fault set. */
 int setup_ask_token(struct admin *a, const struct prefix *network, struct token *out);
 
 #endif

@@ -15,7 +15,8 @@
 #define SETUP_SHARE_FILE  SETUP_FOLDER "/share.conf.d/20-cluster.conf"
 #define SETUP_PORTS_MAX   96
 
-/* In the order of writing. The server's file is last: with it the machine counts as a member. */
+/* The files that the setup writes, in that order. The server's configuration is last, because once
+ * it exists the machine counts as a member of the cluster. */
 enum setup_file {
 	SETUP_KEY,
 	SETUP_CLIENT,
@@ -40,17 +41,18 @@ struct setup {
 	/* The plan. */
 	struct ip own;          /* this machine's address in the network */
 	json_t *server, *share; /* the settings on the disk (printed.h); NULL: not read */
-	json_t *folders;        /* of --share, as absolute paths */
+	json_t *folders;        /* the folders of --share, as absolute paths */
 	struct planned files[SETUP_FILES];
 	bool has_seed;  /* the token names another server than this one */
 	bool is_member; /* the machine has this cluster's settings already */
-	bool leaves;    /* its stored records and members are those of another cluster */
+	bool leaves;    /* the machine's stored records and members belong to another cluster */
 	char ports[SETUP_PORTS_MAX]; /* for a firewall: "8470-8472/udp and 8480/tcp" */
 
-	bool resumes;           /* an earlier run was killed, perhaps before its restarts */
-	uint64_t met_ms;        /* when the seed was first heard; 0: not yet */
-	json_t *written, *kept; /* paths: of what was made or replaced, and of old files */
-	json_t *status;         /* the server's last answer to GetStatus */
+	bool resumes;    /* an earlier run was killed, perhaps before its restarts */
+	uint64_t met_ms; /* when the token's server first answered; 0: not yet */
+	/* paths of the files that were written, and of the backups that are kept */
+	json_t *written, *kept;
+	json_t *status; /* the server's last answer to GetStatus */
 };
 
 extern const char *const setup_paths[SETUP_FILES];

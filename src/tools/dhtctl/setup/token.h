@@ -22,9 +22,10 @@
 
 struct token {
 	uint8_t key[CLUSTERKEY_LEN];
-	struct prefix network; /* in which the cluster's machines are */
-	struct addr server;    /* a member, with its listen.ports.peer; of the network's family */
-	uint16_t client_port;  /* of that member */
+	struct prefix network; /* the network that the cluster's machines are in */
+	/* a member's address and peer port; same address family as `network` */
+	struct addr server;
+	uint16_t client_port; /* the client port of `server` */
 
 	/* The settings that are the same on all servers. */
 	char name[TOKEN_NAME_MAX + 1];

@@ -62,7 +62,7 @@ static bool restore(const char *path, const char *old)
 		return remove(path) == 0 || errno == ENOENT;
 	if (rename(old, path) != 0)
 		return false;
-	unlink(old); /* rename() does nothing if both are still the same file */
+	unlink(old); /* rename() leaves both names if they are links to the same file */
 	return true;
 }
 
