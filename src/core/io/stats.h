@@ -134,7 +134,7 @@
 	X(NOTIFIES_SENT, "notifiesSent",                                                           \
 		"change notifications sent to other servers, including retransmissions")           \
 	X(NOTIFIES_TAKEN, "notifiesTaken", "change notifications received from other servers")     \
-	X(SUBSCRIPTION_FULL, "interestFull",                                                       \
+	X(INTEREST_FULL, "interestFull",                                                           \
 		"watched hashes not subscribed to at their owners, as the table was full")         \
 	X(CLUSTER_FORWARDED, "forwarded", "client requests that were forwarded to other servers")  \
 	X(CLUSTER_STORES_SENT, "storesSent",                                                       \

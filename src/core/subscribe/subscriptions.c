@@ -189,7 +189,7 @@ static struct entry *entry_new(
 	struct entry *e = i->heap.count < places ? calloc(1, sizeof(*e)) : NULL;
 
 	if (!e) {
-		stats_inc(&i->lane->stats, STATS_SUBSCRIPTION_FULL);
+		stats_inc(&i->lane->stats, STATS_INTEREST_FULL);
 		return NULL;
 	}
 	e->hash = hash_of(key->hash);

@@ -334,8 +334,7 @@ static void a_limit(void **state)
 		bool events = subscriptions_add(in, &key, true, now_mono_ms(&now));
 		assert_int_equal(events, i < SUBSCRIPTION_MAX);
 	}
-	assert_int_equal(
-		net_stat(net, ASKED, STATS_SUBSCRIPTION_FULL), SUBSCRIPTION_MAX / 4 + 3 + 3);
+	assert_int_equal(net_stat(net, ASKED, STATS_INTEREST_FULL), SUBSCRIPTION_MAX / 4 + 3 + 3);
 	/* The server does not promise events that might not come. */
 	net_send(net, ASKED, NET_CLIENT, WATCH);
 	expect_done(net, STATUS_FULL);
