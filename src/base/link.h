@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * link: doubly linked rings of nodes that live inside the caller's structs.
+ * link: circular doubly linked lists (rings) of nodes that live inside the caller's structs.
  *
  *     ring ⇄ a ⇄ b ⇄ c ⇄ ring          a link that is alone points to itself
  *

@@ -3,15 +3,16 @@
  * keep: a set of hashes that stays announced (dht_keep_… in dht.h), on top of a requester.
  *
  *     dht_keep_add(), _remove() ─▶ the queue of changes ─┬─▶ requests ─▶ each hash's status
- *     a timer ─▶ a sweep over all slots ─────────────────┘                 └─▶ sets the timers
+ *     a timer ─▶ a sweep over all hashes ────────────────┘                 └─▶ sets the timers
  *
- * Changes go first. One timer sweeps all hashes, half a lifetime after the oldest announcement; the
- * other sweeps those that failed, sooner. A hash never has a put and a drop under way together, as
- * the second might arrive first. A removed hash keeps its slot until it is withdrawn.
+ * Additions and removals are sent first. One timer renews all hashes, half a TTL after the oldest
+ * announcement; a second, shorter one retries those that failed. A hash never has a put and a drop
+ * in flight together, as they might be reordered. A removed hash keeps its entry until it is
+ * withdrawn.
  *
- * At most KEEP_REQUESTS requests are under way, however large the set is. When one of them ends
- * without any server having been heard, all that wait behind it fail too, and are swept later.
- * Like the requester, a set is given the time and makes no system call.
+ * At most KEEP_REQUESTS requests are in flight, however large the set is. When one of them ends
+ * without a reply from any server, all that wait behind it fail too, and are retried later. Like
+ * the requester, a set is given the time and makes no system call.
  */
 #ifndef DHT_CLIENT_KEEP_H
 #define DHT_CLIENT_KEEP_H

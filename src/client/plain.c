@@ -1,24 +1,24 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * The base messages, which have no transaction id and no acknowledgement.
+ * The messages of the base protocol, which have no transaction id and no acknowledgement.
  *
- * A HAVE does not say which hash it is about. So every question that a HAVE answers gets a slot of
- * its own: a port from which nothing else was ever asked. Whatever arrives there is its answer,
- * even if it comes late or twice.
+ * A HAVE reply does not say which hash it is about. So every request that a HAVE answers gets a
+ * *slot*: a socket of its own, on a port from which nothing else was ever asked. Whatever arrives
+ * there is that request's answer, even if it comes late or twice.
  *
- *     GET     One hash on one slot, GETS_MAX at a time; tried again on the same slot.
+ *     GET     One hash on one slot, GETS_MAX at a time; retried on the same slot.
  *     PUT     Nothing answers it. So up to PUTS_EACH of them go out together, followed by a GET
  *             for the last hash. The HAVE for that GET shows that the server has read them all
  *             and that its buffer is empty again; without a HAVE all of them are sent again.
  *             BURSTS_MAX such bursts at a time.
  *     WANT    First a lookup, because the server sends its HAVE once, and it may be lost. Then
  *             the WANT, sent three times because it may be lost too. Then it waits. After
- *             WANT_TURN_S (WANT_CHECK_TURN_S where there are other servers) it starts again:
- *             that finds what was lost, and leaves a server that is gone. When more than
+ *             WANT_TURN_S (WANT_CHECK_TURN_S if there are other servers) it starts again, to
+ *             recover from a lost HAVE or fail over from a dead server. When more than
  *             WANTS_MAX wait, they take turns of WANT_SHORT_TURN_S, which amounts to polling.
- *     EXIT    Sent from slot 0; nothing answers it.
+ *     EXIT    Sent from the shared socket (slot 0); nothing answers it.
  *
- * A HAVE without an address answers a GET. To a WANT it says nothing new.
+ * A HAVE without an address is a valid answer to a GET. A WANT keeps waiting after it.
  */
 #include <assert.h>
 

@@ -4,12 +4,14 @@
  *
  * The sockets are not connected, because a server may answer from another port than it was asked
  * at, and a connected socket would not receive that. Each socket has IP_RECVERR set instead, and
- * its error queue says when nobody listens. Slot 0 has a socket for each address family. Every
- * other slot has one socket, for the family that it was last used with, opened when there is
- * something to send.
+ * its error queue says when nobody listens.
  *
- * Datagrams that a full buffer refuses stay here, and go first when there is room again; until then
- * the requester is asked for no more.
+ * The requester names a socket by a number, its slot (struct requester_path). Slot 0 has a socket
+ * for each address family. Every other slot has one socket, for the family that it was last used
+ * with, opened when there is something to send.
+ *
+ * Datagrams that do not fit a full send buffer stay queued here, and are sent first when it has
+ * space again. Until then no more are fetched from the requester.
  */
 #ifndef DHT_CLIENT_SOCKETS_H
 #define DHT_CLIENT_SOCKETS_H

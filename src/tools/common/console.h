@@ -3,11 +3,11 @@
  * console: what a program prints, and where.
  *
  * Results go to standard output through render.h. Notes for a person (which server was asked, what
- * is missing) go to standard error, never between the results, and are left out when a program
- * reads JSON, except for the names of files that cannot be read. An error stays in `fault` until
- * console_end() prints it, as the last thing.
+ * is missing) go to standard error, never between the results. With JSON output they are left out,
+ * except for the names of files that cannot be read. An error stays in `fault` until console_end()
+ * prints it, as the last thing.
  *
- * Tests put files of their own in place of the two streams.
+ * Tests replace the two streams by files of their own.
  */
 #ifndef DHT_TOOLS_CONSOLE_H
 #define DHT_TOOLS_CONSOLE_H

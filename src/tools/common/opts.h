@@ -1,11 +1,10 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * opts: options as a table, over getopt_long().
+ * opts: command-line options as a table, over getopt_long().
  *
- * Each row gives an option's name, kind, range, place in a struct and line of help. The parser, its
- * messages and --help all use the table, and the settings of a profile are rows of the same kind.
- * The target struct has to be zeroed first. Zero means 'not given', so that one source of settings
- * can override another.
+ * Each row gives an option's name, kind, range, offset in a struct and line of help. The parser,
+ * its messages and --help all use the table. The target struct has to be zeroed first. Zero means
+ * 'not given', so that one source of settings can override another.
  */
 #ifndef DHT_TOOLS_OPTS_H
 #define DHT_TOOLS_OPTS_H

@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * waiting: tells a person what the program waits for, when that has taken a second.
+ * waiting: tells the user what the program is waiting for, once a wait has lasted a second.
  *
  *     waiting_start("for %s to answer", server);    dht: waiting for 192.0.2.11:8470 to answer
  *     a call that blocks
  *     waiting_end();
  *
- * Only a terminal on standard error gets the line, and not the same one twice in a row. Waits may
- * be nested: the outermost one speaks. The line is written by a handler of SIGALRM, so a poll() in
- * between may end with EINTR. Only the main thread may call these functions.
+ * The notice is printed only if standard error is a terminal, and never twice in a row. Waits may
+ * be nested; only the outermost one prints. A SIGALRM handler writes the notice, so a poll() during
+ * the wait may fail with EINTR. Only the main thread may call these functions.
  */
 #ifndef DHT_TOOLS_WAITING_H
 #define DHT_TOOLS_WAITING_H

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * keysave: writes the cluster's keys that a daemon uses into the file that it reads at its start.
- * Root can do that where the daemon cannot, because of its sandbox or the rights of /etc.
+ * keysave: writes the cluster keys that a running daemon uses into its key file, which it reads at
+ * its start. Root can write that file even when the daemon cannot, because of its sandbox or the
+ * permissions of /etc.
  */
 #ifndef DHT_TOOLS_DHTCTL_KEYSAVE_H
 #define DHT_TOOLS_DHTCTL_KEYSAVE_H

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* rates: the changes between two answers of GetStats, as a line for people. */
+/* rates: formats the changes between two replies to GetStats as a line of a table. */
 #ifndef DHT_TOOLS_DHTCTL_RATES_H
 #define DHT_TOOLS_DHTCTL_RATES_H
 

@@ -2,10 +2,9 @@
 /*
  * spool: keeps the records of an import until all of them have been read and checked.
  *
- * It is a file without a name in $TMPDIR (/var/tmp), which nobody else can open, and which
- * disappears with this process. So the input is read only once, may be a pipe, and may change
- * afterwards. The file has pages of the size that a message takes (pages.h, org.dht.Control's
- * Import).
+ * It is an unlinked file in $TMPDIR (/var/tmp), which nobody else can open, and which disappears
+ * with this process. So the input is read only once, may be a pipe, and may change afterwards. The
+ * file consists of pages of records (pages.h); each fits one call of the daemon's Import method.
  */
 #ifndef DHT_TOOLS_DHTCTL_SPOOL_H
 #define DHT_TOOLS_DHTCTL_SPOOL_H

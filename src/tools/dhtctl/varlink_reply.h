@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* varlink_reply: parses a message from a Varlink service, without knowing its socket. */
+/* varlink_reply: parses a reply from a Varlink service. It does no I/O. */
 #ifndef DHT_TOOLS_DHTCTL_VARLINK_REPLY_H
 #define DHT_TOOLS_DHTCTL_VARLINK_REPLY_H
 

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* machine: what setting up needs to know of this machine: its networks, files and programs. */
+/* machine: what dhtctl init and join need to know about this machine: its networks, files and
+ * programs. */
 #ifndef DHT_TOOLS_DHTCTL_SETUP_MACHINE_H
 #define DHT_TOOLS_DHTCTL_SETUP_MACHINE_H
 
