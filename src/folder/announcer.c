@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define GROUPS_ASKED  2  /* the hashes of at most this many groups are in flight */
+#define GROUPS_ASKED  2  /* at most this many groups of hashes are in flight */
 #define GATHER_MS     50 /* a hash waits this long for others to share a datagram with */
 #define RETRY_MS      5000
 #define UNKNOWN_TTL_S 1800  /* assumed if the reply has no TTL: the server's usual default */

@@ -14,7 +14,7 @@
 
 #include "base/keyed.h"
 
-/* The headers of Linux have these since 5.17. */
+/* Linux's headers define these constants only since 5.17. */
 #ifndef FUSE_SUPER_MAGIC
 #define FUSE_SUPER_MAGIC 0x65735546
 #endif
@@ -25,7 +25,8 @@
 
 #define TRIES 8 /* openat2 fails with EAGAIN if it races with a rename */
 
-/* all zeros, and must never change: stamps are saved in a file */
+/* The key for hashing a file's metadata. It is all zeros, and must never change, because the
+ * results are saved in the hash cache. */
 static const uint8_t key[KEYED_KEY_LEN];
 
 /* The fallback for openat2: opens the path one name at a time, and follows no link. If beneath is

@@ -14,7 +14,7 @@
 #include "sys/clock.h"
 #include "folder/state.h"
 
-#define SLEEP_MS 60000 /* the longest timeout, since poll() ignores suspended time */
+#define SLEEP_MS 60000 /* the longest timeout: poll() does not count time in suspend */
 
 /* The pause between two saves of the hash cache is SAVE_MS, or SAVE_TIMES the duration of the last
  * save if that is longer. */

@@ -124,7 +124,7 @@ void files_refused(struct folders *f, struct entry *e, int error)
 	change(f, e, ENTRY_IDLE);
 	tell_left_out(f, e, e->hung ? FOLDERS_HUNG : FOLDERS_UNREADABLE, e->hung ? 0 : error);
 	if (e->hung)
-		e->untold = 0; /* the hung mount was reported, so its files are not */
+		e->untold = 0; /* the hung mount was reported, so do not report each file */
 	if (lasts)
 		e->errors = 0;
 	else if (e->errors < ERRORS_MAX)
@@ -240,8 +240,9 @@ void files_modified(struct folders *f, struct entry *e)
 void files_closed(struct folders *f, struct entry *e, bool moved)
 {
 	set_open(f, e, false);
-	/* Hash the file again if it may have changed and kept its stamp: through mmap, or because a
-	 * file of the same size and time has replaced it where inode numbers are not stable. */
+	/* Hash the file again if it may have changed with no visible change of its metadata. That
+	 * happens through mmap, or when a file of the same size and time replaces it on a file
+	 * system without stable inode numbers. */
 	if ((e->state == ENTRY_KNOWN && e->unsure) || (moved && e->parent->place))
 		change(f, e, ENTRY_WAITING);
 }
@@ -371,8 +372,8 @@ void files_found(struct folders *f, struct entry *folder, const char *name, cons
 
 /* ---- Files that have gone ---- */
 
-/* Removes the entry from the tree. A file is freed here unless it is held. A folder is freed later
- * by the caller, because its children still point to it. */
+/* Removes the entry from the tree. A file is freed here, unless a queue or the hasher still points
+ * to it. A folder is freed later by the caller, because its children still point to it. */
 static void take_out(struct folders *f, struct entry *e)
 {
 	bool folder = e->state == ENTRY_FOLDER;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Scans folders for the files in them. A "look" in the names is a scan. */
+/* Scans folders for the files in them. In function and field names, "look" means a scan. */
 #include <errno.h>
 #include <poll.h>
 #include <stdio.h>

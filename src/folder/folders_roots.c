@@ -56,8 +56,8 @@ bool roots_have(const struct folders *f, const struct entry *folder, const char 
 	return false;
 }
 
-/* Drops a root that has gone. Its files may also lie below another root, whose scan has skipped
- * them, so a full scan is scheduled. */
+/* Drops a shared path that has gone. Its files may also lie below another shared path, whose scan
+ * has skipped them, so a full scan is scheduled. */
 static void lose_top(struct folders *f, struct root *r)
 {
 	if (!r->folder)
@@ -70,7 +70,7 @@ static void lose_top(struct folders *f, struct root *r)
 	look_at_all(f);
 }
 
-/* Whether another root is the same folder or file, and is open already. */
+/* Whether the same folder or file is already open under another shared path. */
 static bool is_double(const struct folders *f, const struct root *r)
 {
 	for (size_t i = 0; i < f->root_count; i++) {
@@ -82,7 +82,7 @@ static bool is_double(const struct folders *f, const struct root *r)
 	return false;
 }
 
-/* Adds an opened root to the tree, under the name that the user gave. Takes ownership of fd.
+/* Adds an opened shared path to the tree, under the name that the user gave. Takes ownership of fd.
  * Returns 0 or an errno. */
 static int add_top(struct folders *f, struct root *r, int fd)
 {

@@ -28,7 +28,7 @@ struct hasher {
 	struct hasher_conf conf;
 	pthread_mutex_t lock;
 	pthread_cond_t woken;
-	unsigned wakes; /* counts hasher_wake() */
+	unsigned wakes; /* the number of hasher_wake() calls */
 	atomic_bool stopping;
 	atomic_uint_fast64_t bytes; /* read so far from the files that are being hashed */
 	unsigned count;
@@ -119,7 +119,7 @@ static int read_all(
 		return 0;
 	if (has_changed(fd, place, &out->stamp))
 		return EAGAIN;
-	return bytes == out->size ? 0 : EOPNOTSUPP; /* not of its stated size: cannot be served */
+	return bytes == out->size ? 0 : EOPNOTSUPP; /* its length differs from st_size */
 }
 
 static int hash_file(

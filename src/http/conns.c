@@ -33,7 +33,7 @@ static struct conn *conn_of(struct link *link)
 	return container_of(link, struct conn, link);
 }
 
-/* How many bytes the client's machine has acknowledged, and one more, so that it is never 0. */
+/* The number of bytes that the client's machine has acknowledged, plus 1 so that it is never 0. */
 static uint64_t taken(int fd)
 {
 	struct tcp_info info = {0};
@@ -57,9 +57,9 @@ static void end(struct conns *c, struct conn *one)
 	shutdown(one->fd, SHUT_RDWR);
 }
 
-/* Picks the connection to evict: one of the client address with the most connections that are
- * sending. Returns `new` if no address has many more than new's own. The margin allows for
- * different addresses with the same hash. */
+/* Picks the connection to evict: one from the client address that has the most responses in
+ * progress. Returns `new` if no address has many more than the address of `new`. The margin allows
+ * for different addresses with the same hash. */
 static struct conn *find_greedy(const struct conns *c, struct conn *new)
 {
 	uint16_t held[SOURCES] = {0}, most = 0;

@@ -131,7 +131,8 @@ static const char *header_of(struct MHD_Connection *connection, const char *name
 	return MHD_lookup_connection_value(connection, MHD_HEADER_KIND, name);
 }
 
-/* Which part of the file the request gets. If the connection is closed, returns 304: no body. */
+/* Returns which part of the file the request gets. If the connection is closed, the status is 304,
+ * so that no body is prepared. */
 static struct part part_of(struct http_request *r, const struct http_file *file)
 {
 	struct http_server *s = r->listener->server;

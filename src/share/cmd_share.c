@@ -140,7 +140,8 @@ static int start_finder(struct sharing *sh)
 		.patience_ms = patience_ms,
 		.directory_ms = patience_ms > DIRECTORY_MS ? patience_ms : DIRECTORY_MS,
 		.learns = !s->settings.server ||
-	                  /* the same rule as in connect_learn() */
+	                  /* learn other servers unless several are configured, as connect_learn()
+	                   * does */
 	                  !strchr(s->settings.server, ','),
 	};
 	struct dht_options servers;

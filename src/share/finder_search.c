@@ -8,11 +8,13 @@
 #include "share/request.h"
 #include "sys/clock.h"
 
-#define CHECKS     16  /* providers that a search checks in parallel at first */
-#define CHECKS_ALL 256 /* with so many checks running in all, no search exceeds CHECKS */
-#define WIDEN      8   /* without a proof, parallelism doubles every patience_ms / WIDEN */
-#define GRACE      10  /* after the first proof, wait patience_ms / GRACE for more */
-#define KEPT       2   /* connections kept open per provider: they count against its limit */
+#define CHECKS 16 /* providers that a search checks in parallel at first */
+/* With this many checks running in all searches together, no search exceeds CHECKS. */
+#define CHECKS_ALL 256
+/* Until a provider proves that it has the file, parallelism doubles every patience_ms / WIDEN. */
+#define WIDEN 8
+#define GRACE 10 /* after the first proof, wait patience_ms / GRACE for more */
+#define KEPT  2  /* connections kept open per provider: they count against its limit */
 
 /* The search for one hash. After its queries are answered it goes on until all checks have ended,
  * to learn which providers fail and which are only slow. */
@@ -21,13 +23,13 @@ struct search {
 	struct finder *finder;
 	uint8_t sha256[32];
 	struct link questions;
-	/* shared: cacheable, for finder_ask(); patient: see finder_wish */
+	/* `shared`: the result is cached, for finder_ask(). `patient`: see struct finder_wish. */
 	bool shared, patient;
 	struct dht_request *request; /* the running lookup; NULL once it is answered */
 	struct addr *candidates;     /* the providers that may be checked */
 	size_t candidate_count, next;
 	size_t running, width; /* running checks, and their current limit */
-	size_t surplus;        /* proofs beyond FINDER_PROVIDERS */
+	size_t surplus;        /* providers found beyond FINDER_PROVIDERS */
 	uint64_t begun_ms;     /* when the lookup started */
 	uint64_t widen_ms;     /* when `width` doubles next */
 	uint64_t due_ms;       /* after the lookup: the deadline for answering the queries */
@@ -238,8 +240,8 @@ static void free_search(struct search *s)
 	free(s);
 }
 
-/* Records a lookup's result. An error counts against the directory only if it has answered no other
- * lookup meanwhile. */
+/* Records a lookup's result. A failure marks the directory as unreachable only if no other lookup
+ * was answered meanwhile. */
 static void note_directory(const struct search *s, int error)
 {
 	struct finder *f = s->finder;
@@ -372,7 +374,7 @@ bool searches_make_room(struct finder *f)
 	return false;
 }
 
-/* Starts more checks, unless there are enough proofs. Returns when to try again. */
+/* Starts more HEAD requests, unless enough providers are confirmed. Returns when to try again. */
 static uint64_t start_checks(struct search *s, uint64_t now)
 {
 	const struct finder *f = s->finder;
@@ -425,7 +427,7 @@ static uint64_t advance(struct search *s, uint64_t now)
 		return next;
 	if (now < s->due_ms)
 		return sooner(next, s->due_ms);
-	/* The search's time is over, though perhaps no single check's. Report the last provider
+	/* The search has timed out, even if none of its HEAD requests has. Report the last provider
 	 * asked as silent. */
 	note_trouble(s, &(struct trouble){s->candidates[s->next - 1], TROUBLE_SILENT, 0});
 	tell(s, 0);

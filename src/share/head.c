@@ -65,7 +65,7 @@ void head_add(struct head *h, const uint8_t sha256[static 32], const char *line,
 		t.end--;
 	if (skip_word(&t, "HTTP/"))
 		*h = (struct head){0};
-	/* there may be several: nginx adds its own to a configured one */
+	/* There may be several ETag headers: nginx adds its own to a configured one. */
 	else if (skip_word(&t, "ETag:"))
 		h->proves = h->proves || is_proof(&t, sha256);
 	else if (skip_word(&t, "Content-Encoding:"))

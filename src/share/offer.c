@@ -85,8 +85,8 @@ static bool is_known(const struct offer *o, const struct addr *a)
 	return false;
 }
 
-/* Finds this machine's address number `index` in share.to[network]. False if it has no such
- * address. */
+/* Finds this machine's address number `index` in one of the allowed networks (the setting
+ * share.to). Returns false if it has no such address. */
 static bool find_own(const struct offer *o, size_t network, size_t index, struct ip *own)
 {
 	const struct ip none = ip_dummy();
@@ -133,8 +133,8 @@ static bool is_announced(const struct offer *o, const struct ip *ip, uint16_t po
 	return false;
 }
 
-/* Whether the address makes sense to one of the allowed networks. Another machine would take
- * 127.0.0.1 to mean itself. */
+/* Whether machines in one of the allowed networks can use this address. For example, another
+ * machine would take 127.0.0.1 to mean itself. */
 static bool is_reached(const struct offer *o, const struct ip *ip)
 {
 	const struct prefix_list *to = &o->conf.to;

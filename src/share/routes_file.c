@@ -35,7 +35,7 @@ struct wanted {
 	enum form { PLAIN, BLOB, MANIFEST } form;
 	struct metrics_counts *counts; /* NULL: the request is not counted */
 	bool is_container;             /* a container client: the path is under /v2/ */
-	/* the machine in the request's for= may read the file */
+	/* the machine named in the query parameter "for" may read the file */
 	bool is_admitted;
 };
 
@@ -201,9 +201,10 @@ static void ask_others(const struct routes *routes, struct wanted *w)
 		.arg = w};
 
 	memcpy(job.sha256, w->hash, sizeof(job.sha256));
-	/* A provider sees only this machine's address. So a request from another machine is marked,
-	 * lest it bypass the provider's share.to. Local containers are not: they would reach the
-	 * provider from this machine's address anyway. */
+	/* A provider sees only this machine's address. So a request from another machine is marked
+	 * as such; otherwise it would bypass the provider's allowed networks (share.to). Requests
+	 * from local containers are not marked: they would reach the provider from this machine's
+	 * address anyway. */
 	job.client = client.ip;
 	job.is_for_another = w->is_container && !routes_is_own(&client, &local) &&
 	                     !neighbours_is_guest(&client.ip);
@@ -298,9 +299,9 @@ static bool read_v2(const char *rest, struct wanted *w)
 	return false;
 }
 
-/* The registry API. Tags get 404, because only the registry knows what they point to. So do
- * requests without ns=: those clients expect a whole image from one source, which dht share cannot
- * promise. */
+/* Handles the container registry API. A request for a tag gets 404, because only the registry knows
+ * what the tag points to. So does a request without the query parameter "ns": such clients expect a
+ * whole image from one source, which dht share cannot promise. */
 void routes_v2(const struct routes *routes, struct http_request *r, const char *rest)
 {
 	struct wanted w = {.request = r, .form = MANIFEST, .is_container = true};

@@ -13,7 +13,7 @@
 #include "share/routes_parts.h"
 #include "tools/dht/session.h"
 
-#define PROVIDERS     20 /* default for max=, the most providers in a response */
+#define PROVIDERS     20 /* providers in a response, unless the query sets "max" */
 #define PROVIDERS_MAX 1000
 #define HASHES_MAX    1000
 #define FAULT_MAX     256
@@ -87,7 +87,7 @@ static void answer_providers(void *arg, int error, const struct dht_answer *answ
 	free(q);
 }
 
-/* Reads max=, a number from 1 to PROVIDERS_MAX. */
+/* Parses the query parameter "max", a number from 1 to PROVIDERS_MAX. */
 static bool read_max(const char *text, size_t *out)
 {
 	char *end;

@@ -18,7 +18,7 @@ void routes_line_refuse(struct http_request *r, unsigned status)
 			: "This machine cannot send you this file. Ask another machine.\n");
 }
 
-/* Responds with this JSON text, and frees it. NULL gives 503. */
+/* Responds with this JSON text, and frees it. If text is NULL, responds with 503. */
 static void answer_text(struct http_request *r, char *text)
 {
 	if (text)

@@ -118,7 +118,7 @@ static int start(struct service *s, const struct service_conf *conf, char reason
 	return err == DHT_EBUSY ? 0 : err;
 }
 
-/* Starts what the routes need. */
+/* Starts the components that the HTTP routes use. */
 static int start_parts(struct service *s, const struct service_conf *conf, char reason[HTTP_REASON])
 {
 	struct routes *routes = &s->routes;

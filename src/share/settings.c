@@ -63,8 +63,8 @@ static const char head[] =
 	"# the order of their names. 'dht share --check' reports what is wrong in them, and\n"
 	"# 'dht share --print-config' shows the resulting settings.\n\n";
 
-/* The top-level names of dht.conf. tests/unit/conf/test_setting.c compares them with dhtd's table.
- */
+/* The top-level settings of dhtd's dht.conf. tests/unit/conf/test_setting.c compares this list with
+ * dhtd's own table. */
 static const char *const dhtd_names[] = {"listen", "password", "password_file", "cluster",
 	"records", "clients", "storage", "control", "tracker", "metrics", "log", NULL};
 

@@ -52,8 +52,8 @@ bool coordinator_again(struct request *rq, uint64_t fingerprint)
 		op->client.proof = request_proof(rq);
 	if (op->state == OP_OPEN && !op_is_read(op))
 		write_asked_again(c, op, rq);
-	/* A lingering op has replied already, but not with full success, or the retry would not get
-	 * here. Reply again, with the current state. */
+	/* The op has replied already, but not with full success, or the retry would not get here.
+	 * Reply again, with the current status. */
 	if (op->state == OP_LINGERING) {
 		op->client.flow.came_us = rq->flow->came_us;
 		op_answer_soon(c, op);
@@ -125,7 +125,8 @@ static void run_due(struct coordinator *c, const struct view *v, const struct no
 	}
 }
 
-/* Replies for the ops that are ready, oldest first. Each datagram counts against mail->left. */
+/* Sends the replies of the ops that are ready, oldest first. Each datagram uses up one of the
+ * budget mail->left. */
 static void answer_ready(struct coordinator *c, const struct view *v, const struct now *now,
 	struct mail *mail, struct outbox *out)
 {

@@ -40,7 +40,8 @@ static bool is_among(const uint8_t *peers, size_t count, const uint8_t *peer, si
 	return false;
 }
 
-/* After a retry, the owner's second random choice may overlap the first, so skip duplicates. */
+/* An owner chooses peers at random, so its reply to a retry may repeat some. Duplicates are
+ * skipped. */
 void swarm_add(struct coordinator *c, struct op *op, struct span peers)
 {
 	size_t len = tracker_peer_len(ip_is_v4(&op->client.flow.remote.ip));
@@ -193,7 +194,8 @@ void op_schedule(struct coordinator *c, struct op *op)
 static struct leg *leg_new(
 	struct coordinator *c, struct op *op, const struct view *v, uint16_t slot)
 {
-	/* At the limit, evict lingering ops, but never the op that needs the leg. */
+	/* At the limit, give up writes that only wait for their last replicas, but never the op
+	 * that needs the leg. */
 	while (c->legs == LEGS_MAX && c->lingering.next != &op->place && evict(c))
 		;
 	struct leg *leg = c->legs < LEGS_MAX ? calloc(1, sizeof(*leg) + op->count) : NULL;
@@ -225,7 +227,7 @@ static bool leg_has_room(const struct coordinator *c, const struct leg *leg, siz
 {
 	const struct op *op = leg->op;
 
-	/* Reserve STORE's header, the longest of STORE, FETCH and SWARM. */
+	/* Leave space for a STORE's header, which is longer than that of FETCH or SWARM. */
 	if (leg->tries > 0 || leg->over || leg->bytes + len + PEER_STORE_HEAD > op_inside(c))
 		return false;
 	return !op_is_read(op) || leg->count < op->leg_hashes;
@@ -268,7 +270,8 @@ void leg_queue(struct coordinator *c, struct leg *leg)
 		link_append(&c->ready, &q->ready);
 }
 
-/* Answers come in the order of the hashes, so the search begins at the end. */
+/* Replies arrive in the order of the hashes, so an unanswered hash is most likely at the end:
+ * search from there. */
 bool leg_waits(const struct leg *leg)
 {
 	for (unsigned i = leg->op->count; i-- > 0;)

@@ -3,7 +3,8 @@
 #include "core/reply/save.h"
 #include "core/table/page.h"
 
-/* Appends the records of other servers to lane->records, which has n. Returns how many it has. */
+/* Appends the records from other servers to the n records in lane->records. Returns the new
+ * count. */
 static size_t add_found(struct lane *l, const struct op_hash *h, size_t n, uint64_t now_ms)
 {
 	for (const struct found *f = h->found; f && n < LANE_RECORDS; f = f->next)
@@ -12,7 +13,8 @@ static size_t add_found(struct lane *l, const struct op_hash *h, size_t n, uint6
 	return n;
 }
 
-/* Builds a HAVE in outbox_room(). Gives its size; *total is 0 when it has no provider. */
+/* Builds a HAVE reply in the outbox's free space, and returns its size. *total is 0 if there is no
+ * provider. */
 static size_t build_have(
 	const struct coordinator *c, const struct op *op, struct request *rq, uint32_t *total)
 {
@@ -46,7 +48,7 @@ static void answer_get(const struct coordinator *c, const struct op *op, struct 
 }
 
 /* Replies to a WANT with the providers that were found. If a new announcement has triggered the
- * WANT meanwhile, the lane that polled it from the watch replies instead. */
+ * WANT meanwhile, the lane that handles that event replies instead. */
 static void answer_want(const struct coordinator *c, const struct op *op, struct request *rq)
 {
 	const struct op_hash *h = &op->hashes[0];
@@ -76,8 +78,9 @@ bool op_page(
 		page->next = h->next;
 	size_t n = add_found(l, h, own, rq->now_ms);
 	page->n = page_unite(l->records, n, max, &page->next);
-	/* Without a complete owner, each server's total may include providers that were withdrawn
-	 * elsewhere. So if all providers fit this page, count them here. */
+	/* Unless an owner with a complete copy has replied, each server's total may include
+	 * providers that were withdrawn elsewhere. So if all providers fit this page, count them
+	 * here. */
 	if (!(h->flags & READ_TOLD) && op->cursor == 0 && page->next == 0)
 		page->total = (uint32_t)page->n;
 	else if (page->total < h->total)

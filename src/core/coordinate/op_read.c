@@ -8,10 +8,13 @@
 #include "wire/list.h"
 
 #define SAMPLE_LATE_MS 2000
-#define HASHES_WAITING (HASHES_MAX / 8) /* with more hashes in open reads, none waits */
+/* With more hashes in open reads, no read waits for new owners. */
+#define HASHES_WAITING (HASHES_MAX / 8)
 #define ASK_ANEW_US    UINT64_C(300000) /* delay before all servers are asked again */
-#define ASK_TWICE_US   UINT64_C(20000)  /* the same, the first time, if they agree on owners */
-#define OUTSIDERS      8                /* most servers outside the row asked at a time */
+/* The shorter delay before the first such retry, if the servers agree on the owners. */
+#define ASK_TWICE_US UINT64_C(20000)
+/* The most servers to ask at a time that are neither owners nor next in rank. */
+#define OUTSIDERS 8
 
 /* Returns the best server that has not been asked about hash i yet: owners first, then by
  * round-trip time. RING_NONE if none is left. */
@@ -178,7 +181,8 @@ static void ask_needed(struct coordinator *c, const struct view *v, struct op *o
 	struct asked a = asked_of(op, i);
 	bool some = h->total != 0 || h->flags & READ_HAS;
 
-	/* Providers were found, but not at a complete owner: ask all servers of the row. */
+	/* Providers were found, but not at an owner with a complete copy. Ask all owners, and the
+	 * servers next in rank. */
 	if (some)
 		wanted = v->row_len;
 	while (a.timely < wanted && ask_one(c, v, op, i, now)) {
@@ -199,7 +203,7 @@ static void ask_needed(struct coordinator *c, const struct view *v, struct op *o
 		               (h->flags & (READ_DENIED | READ_TWICE) ? ASK_ANEW_US : ASK_TWICE_US);
 }
 
-/* Lets the op be answered if all its hashes are done. */
+/* Queues the op for its reply if all its hashes are done. */
 static void settle_read(struct coordinator *c, struct op *op)
 {
 	bool done = true;
@@ -452,8 +456,8 @@ static void begin_anew(
 	}
 }
 
-/* settle_read(), except if a SWARM found peers only at servers without a complete copy. The read
- * then starts over with FETCH, to compare whole records. */
+/* Like settle_read(), except when a SWARM request found peers only at servers without a complete
+ * copy. The read then starts over with FETCH, to compare whole records. */
 static void settle_or_compare(
 	struct coordinator *c, const struct view *v, struct op *op, const struct now *now)
 {
@@ -493,7 +497,7 @@ static void note_owner(
 		h->flags |= READ_DENIED;
 }
 
-/* The index in the op of the leg's hash number n. */
+/* Converts the index n among a leg's hashes to the index among its op's hashes. */
 static unsigned hash_of_leg(const struct leg *leg, unsigned n)
 {
 	unsigned i = 0;
@@ -531,9 +535,9 @@ void read_fetched(struct coordinator *c, const struct view *v, struct leg *leg,
 	}
 	if (fetched->total == 0 && (fetched->flags & PEER_FETCHED_COMPLETE || MUTANT(28)) &&
 		leg_is_to(leg, v) && view_owns(v, h->partition, leg->slot)) {
-		/* Do not trust our records as a former owner if this reply may lack tombstones: it
-		 * is so long that some may not have fitted, or it is from version 0.1, which sends
-		 * none (and no PEER_FETCHED_OWNER). */
+		/* Do not trust the records that we kept as a former owner if this reply may lack
+		 * tombstones: if it is so long that some may not have fitted, or comes from dht
+		 * 0.1, which sends no tombstones and no PEER_FETCHED_OWNER. */
 		if (fetched->records.len > LANE_DATAGRAM_MIN / 2 ||
 			!(fetched->flags & PEER_FETCHED_OWNER))
 			h->flags &= (uint16_t)~READ_KEPT;
@@ -603,7 +607,8 @@ static bool may_ask_again(const struct op *op, const struct leg *leg)
 }
 
 /* When it is time to ask again, frees the finished legs, so that their servers are asked again:
- * their copies may be complete by now. Other servers outside the row are chosen than before. */
+ * their copies may be complete by now. ask_outsiders() then chooses different servers than
+ * before. */
 static void forget_answers(struct coordinator *c, struct op *op, uint64_t now_us)
 {
 	struct leg *next;

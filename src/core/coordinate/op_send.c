@@ -8,7 +8,7 @@
 /* The retry interval of reads. They time out soon, so there is no backoff. */
 #define READ_AGAIN_US 300000
 
-#define CONFIRM_PAGE_MIN 4 /* records; table_page() says why */
+#define CONFIRM_PAGE_MIN 4 /* records; fewer could make table_page() skip some */
 
 /* The state while legs are sent to one member. */
 struct sending {
@@ -50,7 +50,7 @@ void op_shorten_pages(const struct coordinator *c, struct op *op)
 		op->max = (uint16_t)max;
 }
 
-/* Writes the hashes of a leg, in their order, in the form of HASHES. */
+/* Writes the hashes of a leg, in order, in the wire format of a message's HASHES field. */
 static struct hash_list list_of(const struct leg *leg, uint8_t *to, size_t size)
 {
 	struct writer w = writer_of(to, size);
@@ -62,7 +62,7 @@ static struct hash_list list_of(const struct leg *leg, uint8_t *to, size_t size)
 	return (struct hash_list){.count = leg->count, .items = {.p = to, .len = writer_used(&w)}};
 }
 
-/* Servers of older versions get the messages that they know. */
+/* Chooses the leg's message type. A server of an older version gets only types that it supports. */
 static enum peer_type type_of(const struct view *v, const struct leg *leg)
 {
 	bool swarms = v->members[leg->slot].swarms;
@@ -72,7 +72,7 @@ static enum peer_type type_of(const struct view *v, const struct leg *leg)
 	return swarms && leg->op->origin == TABLE_PEER ? PEER_STORE_PEER : PEER_STORE;
 }
 
-/* The SWARM for a leg of op, without its id and hashes. */
+/* Builds the SWARM request for a leg of op, except for its id and hashes. */
 static struct peer_swarm swarm_question(const struct op *op)
 {
 	const struct tracker_asker *a = &op->client.tracker;
@@ -160,7 +160,7 @@ static bool is_lost(const struct sending *s, const struct leg *leg)
 	return !op_is_read(leg->op) && leg->op->record.expiry_ms <= now_mono_ms(s->now);
 }
 
-/* The most bytes that the answer to a leg takes. */
+/* The largest possible size of the reply to a leg, in bytes. */
 static size_t answer_of(const struct leg *leg)
 {
 	if (!op_is_read(leg->op))
@@ -194,7 +194,7 @@ static bool make_room_for_leg(struct sending *s, const struct leg *leg)
 	return true;
 }
 
-/* Sends the legs that wait for one member. False when there was no room for all. */
+/* Sends the legs that are queued for one member. Returns false if the datagrams ran out first. */
 static bool send_queue(struct sending *s, struct leg_queue *q)
 {
 	while (!link_alone(&q->legs)) {

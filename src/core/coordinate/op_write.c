@@ -57,7 +57,7 @@ static uint32_t needed(const struct view *v)
 	return quorum < v->expected ? quorum : v->expected;
 }
 
-/* An enum msg_status, or PENDING. */
+/* Returns the write's status for hash i: an enum msg_status, or PENDING while it is undecided. */
 static int status_of(const struct view *v, const struct op *op, unsigned i, bool own)
 {
 	if (op->hashes[i].blocked)
@@ -138,7 +138,7 @@ static bool is_outbid(const struct op *op, uint64_t newer, const struct now *now
 }
 
 /* Applies the write for one hash to our own table. Returns the table's version if that is newer,
- * else 0. If is_outbid(), our copy does not count. */
+ * else 0. Our copy then does not count towards the quorum if is_outbid() says so. */
 static uint64_t apply_own(
 	struct coordinator *c, const struct op *op, struct op_hash *h, const struct now *now)
 {
@@ -186,12 +186,13 @@ static uint64_t apply_all_own(
 }
 
 /*
- * Whether to retry the write with a version above `newer`. That version may be from an earlier
- * request, at a server whose clock is slightly ahead. If it won, the client would be told 'stored'
- * for a change that was lost.
+ * Whether to retry the write with a version above `newer`, which an owner already has. That version
+ * may be from an earlier request, at a server whose clock is slightly ahead. If it won, the client
+ * would be told 'stored' for a change that was lost.
  *
- * While the client waits here, the two requests overlap, so this one may win. Once the client has
- * its reply, or may have failed over, `newer` may be from its next request, and must stay.
+ * While the client still waits for this server, the two requests are concurrent, so this write may
+ * win. Once the client has its reply, or may have failed over, `newer` may be from its next
+ * request, and must stay.
  */
 static bool must_pass(const struct op *op, uint64_t newer, const struct now *now)
 {
@@ -299,8 +300,8 @@ bool coordinator_write(struct request *rq, const struct view *v, const struct ch
 	return true;
 }
 
-/* Records an owner's status for hash i. `outbid` is is_outbid() for the newer version that the
- * owner reported. */
+/* Records an owner's status for hash i. `outbid`: the owner has reported a newer version, and must
+ * not count towards the quorum (is_outbid()). */
 static void take_status(struct leg *leg, unsigned i, uint8_t status, bool outbid)
 {
 	/* The peer says that it does not own the partition, but our view says that it does. Keep
@@ -383,7 +384,7 @@ static void follow_view(
 	op->epoch = v->epoch;
 	for (struct leg *leg = leg_first(op); leg; leg = leg_after(op, leg))
 		follow_owners(c, v, leg);
-	/* If there is no leg for an owner, repair brings the change to it. */
+	/* If the limit of legs leaves an owner out, repair copies the change to it later. */
 	(void)plan(c, v, op);
 	doubt_own(c, op, now);
 	write_own(c, v, op, now);

@@ -12,14 +12,16 @@
 #define RANK_SLOW    (UINT32_C(1) << 30)
 #define SALT_BITS    16 /* a rank's lowest bits, which break ties */
 
-/* Returns a member's entry, or NULL if the entry is still that of the slot's previous member. */
+/* Returns the entry of the member `id` at index `slot`, or NULL if that entry still belongs to an
+ * earlier member with the same index. */
 static const struct rtt_peer *known(const struct rtt *l, uint16_t slot, const struct addr *id)
 {
 	assert(slot < RING_SLOTS);
 	return addr_equal(&l->peers[slot].id, id) ? &l->peers[slot] : NULL;
 }
 
-/* Returns a member's entry, and resets it first if it was that of the slot's previous member. */
+/* Returns the entry of the member `id` at index `slot`. Resets it first if it belonged to an
+ * earlier member with the same index. */
 static struct rtt_peer *place(struct rtt *l, uint16_t slot, const struct addr *id)
 {
 	struct rtt_peer *p = &l->peers[slot];

@@ -85,7 +85,8 @@ static size_t ip_slot(const struct lane *l, const struct ip *ip)
 	return (size_t)(h >> 32);
 }
 
-/* The addresses written so far; l->distinct has their positions (from 1), as a hash set. */
+/* The addresses written to a reply so far. lane->distinct is a hash set of their positions, counted
+ * from 1. */
 struct distinct {
 	struct lane *lane;
 	struct ip *ips;
@@ -212,7 +213,8 @@ static void write_section(struct lookup_reply *a, uint8_t index, const struct lo
 	}
 }
 
-/* Adds a section. False when the source must prove its address first. */
+/* Adds one hash's providers to the reply. Returns false if the source must prove its address
+ * first. */
 static bool answer_add(struct lookup_reply *a, uint8_t index, const struct lookup_page *page)
 {
 	if (writer_left(&a->w) < MSG_SECTION_LEN + page->n * MSG_PROVIDER_LEN) {
@@ -284,8 +286,8 @@ enum stats_id done_all(struct request *rq, uint32_t ttl_s, uint8_t count, enum m
 	return done_push(rq, &w, outcome);
 }
 
-/* Remembers only what was stored: a client may repeat a refused request with the same transaction
- * id. */
+/* The request's fingerprint is remembered only if its change was stored, because a client may
+ * repeat a refused request with the same transaction id. */
 enum stats_id done_carried_out(
 	struct request *rq, struct writer *w, uint64_t fingerprint, enum stats_id outcome)
 {

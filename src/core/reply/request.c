@@ -113,8 +113,8 @@ enum stats_id request_answer(struct request *rq, int len, enum stats_id outcome)
 
 enum stats_id request_refuse(struct request *rq, enum msg_error_code code, enum stats_id outcome)
 {
-	/* SEEN has a transaction id, but only confirms that an answer has come: it is not
-	 * answered. */
+	/* A SEEN message has a transaction id, but it only acknowledges a reply, and so gets no
+	 * reply itself. */
 	if (!rq->has_txid || rq->msg.type == MSG_SEEN)
 		return outcome;
 	struct writer w = build_start(

@@ -14,7 +14,8 @@ struct save_point lane_save_point(struct lane *l, const struct now *now)
 	return pending_acks_point(l->pending_acks, &l->server->saving, now->mono_us);
 }
 
-/* Whether changes made up to `since` are saved; since->turn 0: up to now. */
+/* Whether the changes made up to `since` are saved. If since->turn is 0, this is about all changes
+ * so far. */
 static enum saving_state state_since(const struct lane *l, const struct save_point *since)
 {
 	const struct saving *saving = &l->server->saving;
@@ -28,8 +29,8 @@ bool lane_may_save(const struct lane *l, const struct save_point *since)
 	return !l->pending_acks || state_since(l, since) != NOT_SAVED;
 }
 
-/* The first batch that began after the newest change normally has it. If that batch was too small
- * for all changes, another one is needed. */
+/* The checkpointer writes changes in batches. The first batch that began after the newest change
+ * normally contains it. If that batch was too small for all changes, another one is needed. */
 bool lane_hurries(const struct lane *l)
 {
 	if (!l->pending_acks)
@@ -53,7 +54,8 @@ static void refuse(struct lane *l, enum pending_ack_kind kind, uint8_t *statuses
 	}
 }
 
-/* Adds an answer that waits for the changes made up to `since`; NULL: it cannot wait. */
+/* Queues a reply until the changes made up to `since` are on the disk. Returns NULL if the reply
+ * cannot wait. */
 static struct pending_ack *begin(struct lane *l, enum pending_ack_kind kind,
 	const struct flow *flow, const struct save_point *since)
 {

@@ -10,7 +10,7 @@
 struct handler {
 	handle_fn *handle;
 	size_t options;  /* offset of the options in struct msg */
-	bool needs_auth; /* under policy.require_auth */
+	bool needs_auth; /* it must be signed if policy.require_auth is set */
 	bool changes;    /* refuse it with an ERROR while the server shuts down */
 };
 

@@ -68,9 +68,9 @@ enum stats_id handle_put(struct request *rq)
 
 /*
  * The table is read again after the WANT is registered, because a provider that arrives just before
- * that would be missed. A provider that arrives later triggers the WANT, and the lane that polls
- * the watch next sends the HAVE. If other servers are asked and have a provider, this lane's
- * coordinator sends it, unless the WANT was triggered first.
+ * that would be missed. A provider that arrives later triggers the WANT, and the next lane that
+ * polls for events sends the HAVE. If other servers are asked and have a provider, this lane's
+ * coordinator sends the HAVE, unless the WANT was triggered first.
  */
 int want_answer(struct lane *l, struct outbox *out, const struct table_key *key,
 	const struct flow *flow, size_t room, uint64_t until_ms, const struct now *now)
@@ -91,7 +91,8 @@ int want_answer(struct lane *l, struct outbox *out, const struct table_key *key,
 	int err = watch_want(watch, key, flow, room, until_ms);
 	if (err)
 		return err;
-	/* A failure is counted inside. Even then, a PUT to this server triggers the WANT. */
+	/* lane_watches() counts its own failure. Even without the subscription, a PUT to this
+	 * server triggers the WANT. */
 	(void)lane_watches(l, key, false, now_ms);
 	if (own)
 		len = have_build(l, out, key, room, now_ms, &total);

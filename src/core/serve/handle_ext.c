@@ -117,9 +117,9 @@ enum stats_id handle_withdraw(struct request *rq)
 }
 
 /*
- * A watcher is told what changes from its DONE on, and not what was there before. A client that
- * needs both looks the hash up after the DONE. Then it misses nothing, though it may see a change
- * in between twice.
+ * A watcher gets the changes after the DONE reply to its WATCH, but not the providers that existed
+ * before. A client that needs both looks the hash up after the DONE. Then it misses nothing, though
+ * it may see a change in between twice.
  */
 static enum msg_status watch_one(struct request *rq, struct span hash, uint64_t until_ms)
 {
@@ -138,7 +138,8 @@ static enum msg_status watch_one(struct request *rq, struct span hash, uint64_t 
 	return STATUS_FULL;
 }
 
-/* The DONE waits until the owners have agreed to notify this server of changes. */
+/* Handles a WATCH. Its DONE reply waits until the hashes' owners have agreed to notify this server
+ * of changes. */
 enum stats_id handle_watch(struct request *rq)
 {
 	const struct msg_watch *m = &rq->msg.watch;
@@ -200,15 +201,15 @@ static void write_server(struct writer *w, const struct ip *ip, uint16_t client_
 	write_u16(w, client_port);
 }
 
-/* Whether clients can ask this member. A member that speaks only base messages gives no client
- * port. */
+/* Whether clients can send requests to this member. A member that speaks only the base protocol
+ * does not report its client port. */
 static bool is_listed(const struct view_member *m)
 {
 	return m->id.port != 0 && !m->self && m->client_port != 0 &&
 	       (m->state == PEER_ALIVE || m->state == PEER_SUSPECT);
 }
 
-/* Writes as many members as fit, starting at slot `first` and wrapping around. Returns their
+/* Writes as many members as fit, starting at index `first` and wrapping around. Returns their
  * number. */
 static uint16_t write_members(struct writer *w, const struct view *v, uint16_t first)
 {

@@ -8,7 +8,7 @@
 struct own_source {
 	const struct view *view;
 	const struct table_key *keys;
-	size_t enough; /* for authority_still_sure() */
+	size_t enough; /* the number of providers that fills the reply */
 };
 
 static bool own_page(
@@ -34,7 +34,7 @@ enum stats_id handle_lookup(struct request *rq)
 	struct own_source from = {request_view(rq), keys, SIZE_MAX};
 	size_t least = PROVIDERS_HEAD_LEN + (size_t)m->hashes.count * MSG_SECTION_LEN;
 
-	/* Do not look at the table if even an empty answer would be too much for this source. */
+	/* Do not read the table if even an empty reply would be longer than this source may get. */
 	if (!request_may_send(rq, least) ||
 		(least > rq->policy->max_datagram && !request_has_cookie(rq)))
 		return request_challenge(rq);

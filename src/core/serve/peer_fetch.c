@@ -12,8 +12,8 @@
 /* What a reply holds. That decides when this server may flag it as complete (authority.h). */
 enum content {
 	NO_PROVIDER, /* complete if authority_may_deny() */
-	PROVIDERS,   /* if no record was refused and, for a page, the partition is synced */
-	FULL_SAMPLE, /* if the copy is complete: more providers would not fit anyway */
+	PROVIDERS,   /* complete if none was refused and, for a page, the copy is synced */
+	FULL_SAMPLE, /* complete if the copy is: more providers would not fit anyway */
 	CONTENTS,
 };
 
@@ -22,7 +22,7 @@ struct fetch_reply {
 	struct peer_request *rq;
 	struct table_key key;
 	struct peer_fetched fetched;
-	size_t room; /* for records */
+	size_t room; /* bytes available for records */
 	struct writer w;
 };
 
@@ -145,7 +145,8 @@ static struct knowledge knowledge_of(
 	return k;
 }
 
-/* The flags for a reply. A former owner has missed later writes, so it sets none. */
+/* The flags for a reply. A server that no longer owns the partition has missed later writes, so it
+ * sets no flag. */
 static uint8_t flags_of(struct knowledge k, enum content content)
 {
 	if (!k.owns)
@@ -193,7 +194,7 @@ static bool answer_one(
 	return mail_put(rq->mail, rq->flow, &answer);
 }
 
-/* Sends as many PEERS as it takes. */
+/* Sends the chosen peers, in as many PEERS messages as they need. */
 static bool send_peers(struct peer_request *rq, struct peer_peers all, size_t peer_len)
 {
 	size_t room = (mail_inside(rq->mail) - PEER_PEERS_HEAD) / peer_len * peer_len;

@@ -40,7 +40,8 @@ static bool take_message(struct peer_request *rq, struct span message)
 			stats_inc(&rq->lane->stats, STATS_PEER_MALFORMED);
 		return false;
 	}
-	/* The coordinator counts answers that it has not asked for as strays. */
+	/* The coordinator gets the remaining replies, and counts those that it has not asked
+	 * for. */
 	if (!subscriptions_take(rq->lane->subscriptions, rq->packet, rq->flow, message, rq->mail) &&
 		!coordinator_take(rq->lane->coordinator, rq->now, rq->packet, message))
 		stats_inc(&rq->lane->stats, STATS_PEER_MALFORMED);

@@ -4,7 +4,7 @@
 #include "core/state/apply.h"
 
 #define ITEM_MAX (1 + HASH_MAX + PEER_RECORD_MAX)
-#define LOOK_MAX 16384 /* how many records one answer looks at */
+#define LOOK_MAX 16384 /* the most records to scan for one reply */
 
 /* One message of the answer. */
 struct page {
@@ -41,7 +41,7 @@ static bool is_wanted(
 	return !is_listed(q->fingerprints, fingerprint);
 }
 
-/* Writes those of n items that are wanted. */
+/* Writes to the reply those of the n scanned records that the PULL asks for. */
 static void write_items(struct pull_reply *a, struct writer *w, size_t n)
 {
 	for (size_t i = 0; i < n; i++) {

@@ -6,8 +6,8 @@
 #include "core/serve/handlers.h"
 #include "core/state/apply.h"
 
-/* Whether the table has a newer version than the one that came; raises *newer to at least that
- * version. */
+/* Whether the table has a newer version than the record in the STORE. If so, raises *newer to at
+ * least that version. */
 static bool stood_in_the_way(struct peer_request *rq, const struct table_key *key, uint64_t *newer)
 {
 	const struct peer_store *m = &rq->msg.store;

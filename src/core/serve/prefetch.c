@@ -37,7 +37,7 @@ static bool first_hash(struct span d, struct span *hash)
 	return hash_len_ok(hash->len);
 }
 
-/* first_hash() for a BitTorrent client's datagram. */
+/* Like first_hash(), for a BitTorrent client's datagram. */
 static bool info_hash(struct span d, struct span *hash)
 {
 	if (d.len < TRACKER_SCRAPE_LEN + TRACKER_HASH_LEN)

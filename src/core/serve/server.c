@@ -42,7 +42,7 @@ static void assert_policy(const struct policy *p)
 	assert(p->name);
 }
 
-/* The lane with index == lanes is the cluster's. */
+/* Creates a lane. The one with index == lanes belongs to the cluster's thread. */
 static struct lane *lane_new(
 	struct server *s, const struct server_seed *seed, uint32_t index, uint32_t lanes)
 {

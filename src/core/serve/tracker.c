@@ -1,29 +1,29 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * tracker: a server as BitTorrent's UDP tracker (BEP 15).
+ * tracker: lets a server act as a BitTorrent UDP tracker (BEP 15).
  *
  *     lane_tracker_input() ─▶ checks ─▶ announce: store ─▶ all owners have it? ─▶ peers ─▶ answer
  *                                    └▶ scrape: count ───────────────────────────────────▶ answer
  *
  * A BitTorrent client that announces itself is a provider of the 20-byte hash, like any other: GET
  * and LOOKUP find it, and the client finds providers that were announced with ANNOUNCE or PUT.
- * Those count as seeders. A client that still downloads is marked in its record's version (P in
- * version.h), and so is known on all servers.
+ * Those count as seeders. A client that is still downloading has a flag in its record's version
+ * (bit P in version.h), so all servers know that it is a leecher.
  *
  * Each download that a client completes becomes a record of its own, under the hash with the byte
- * TRACKER_COMPLETED_TAG appended. It lasts for records.max_ttl, so scrapes tell how many downloads
- * were completed in this time, up to records.max_providers_per_hash.
+ * TRACKER_COMPLETED_TAG appended. Its TTL is the setting records.max_ttl. So a scrape reports the
+ * downloads completed within that time, up to the limit records.max_providers_per_hash.
  *
- * An owner of the hash counts the peers and chooses some, for other servers' clients too (SWARM).
- * It also keeps one source from filling a torrent (TABLE_PEER). A client gets no peers whose
- * addresses it cannot reach (enum ip_scope).
+ * An owner of the hash counts the peers and chooses some, also when another server asks for its
+ * client (SWARM). The owner keeps one source address from filling a torrent (TABLE_PEER). A client
+ * gets no peers whose addresses it cannot reach (enum ip_scope).
  *
- * A client first gets a connection id (connection.h). Without a good one nothing is changed or
- * looked up, and no answer is longer than its request.
+ * A client first gets a connection id (connection.h). Without a valid one nothing is changed or
+ * looked up, and no reply is longer than its request.
  *
- * An answer does not wait for this server's disk, in the mode "sync" neither: clients announce
- * themselves again and again, and BEP 15 has no words for 'not saved'. If the table is full, the
- * client still gets peers.
+ * A reply never waits for this server's disk, even in the storage mode "sync": clients announce
+ * periodically anyway, and BEP 15 has no status for 'not saved'. If the table is full, the client
+ * still gets peers.
  */
 #include <assert.h>
 #include <string.h>
@@ -129,7 +129,7 @@ static struct writer announce_start(struct request *rq, const struct table_swarm
 }
 
 /* Reads up to `max` peers and the counts from this server's table. Returns false if the table may
- * lack some peers. Here and below, v is request_view(). */
+ * lack some peers. In this function and those below, v is the result of request_view(). */
 static bool look_here(struct request *rq, const struct view *v, const struct table_key *key,
 	size_t max, uint8_t *peers, struct table_swarm *swarm, size_t *n)
 {
@@ -168,7 +168,8 @@ static bool look_up(
 	return coordinator_lookup(rq, v, OP_PAGE, rng_u64(&rq->lane->rng), answer_read);
 }
 
-/* The owners have stored the announce: replies with peers, which may take a read first. */
+/* Called when the owners have stored the announce. Replies with peers, after asking other servers
+ * for them if necessary. */
 static void answer_write(struct request *rq, struct op *op)
 {
 	struct table_key key = op_key(&op->hashes[0]);
@@ -228,7 +229,7 @@ static void finish_from_page(struct request *rq, struct op *op)
 	struct lookup_page page;
 
 	(void)op_page(op, rq, 0, OP_PAGE, &page);
-	/* The other servers may have left the cluster meanwhile. Then this page must do. */
+	/* Without a view, the other servers have left the cluster meanwhile: use this page. */
 	uint32_t cursor = v ? look_on_at(rq, op->cursor, page.next) : 0;
 	if (cursor != 0) {
 		uint8_t item[1 + HASH_MAX];
@@ -404,8 +405,8 @@ static bool scrape_here(struct request *rq, const struct view *v, struct span ha
 	return true;
 }
 
-/* Asks other servers for all hashes of a scrape, each followed by its tag() hash, which counts the
- * completed downloads. */
+/* Asks other servers for all hashes of a scrape. Each is followed by the hash under which its
+ * completed downloads are recorded (see tag()). */
 static bool scrape_elsewhere(struct request *rq, const struct view *v, struct span hashes)
 {
 	uint8_t items[TRACKER_SCRAPE_MAX * (2 * TRACKER_HASH_LEN + 3)];

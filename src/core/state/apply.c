@@ -38,9 +38,9 @@ void lane_tell(struct lane *l, const struct table_key *key, enum msg_event_kind 
 
 	if (!watch_any(s->watch, key->partition) || table_blocks(s->table, key))
 		return;
-	/* In a cluster, several owners report the same change. The repeats are posted too, marked
-	 * as repeats: a WANT that the first report triggered may have asked owners that did not
-	 * have the change yet. */
+	/* In a cluster, several owners report the same change. Repeated reports go to the watchers
+	 * too, marked as repeats. The reason: a WANT that the first report triggered may have asked
+	 * owners that did not have the change yet. */
 	bool again = s->seal &&
 	             !recent_add(s->told, change_fingerprint(s->told, key, kind, r), now_ms);
 	watch_post(s->watch, key,

@@ -54,8 +54,8 @@ static enum server_imported merge(
 	struct table_wrote wrote;
 	int change = table_merge_tell(s->table, key, r, TABLE_COPY, now_ms, &wrote);
 
-	/* The journals belong to the lanes, and have no room for so many records. Let the
-	 * checkpointer read the whole partition. */
+	/* An import bypasses the journals, which belong to the lanes and are too small for it. Mark
+	 * the partition instead, so that the checkpointer saves all of it. */
 	if (wrote.any && s->journals)
 		marks_set(&s->missed, key->partition);
 	if (wrote.any)

@@ -14,7 +14,8 @@ struct mail lane_mail(struct lane *l, const struct now *now, struct outbox *out,
 	return mail_begin(l->server->seal, &l->stream, &l->stats, now, out, max, left);
 }
 
-/* Caps the TTL in a packet, which may be any number. Far longer than any TTL that is granted. */
+/* The limit for a TTL from a packet, which may be any number. It is far longer than any TTL that is
+ * granted. */
 #define LIFE_MAX_MS (UINT64_C(100) * 365 * 24 * 3600 * 1000)
 
 uint64_t packet_expiry_ms(const struct packet *pkt, uint64_t life_ms)

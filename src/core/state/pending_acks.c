@@ -6,7 +6,7 @@
 
 #include "base/link.h"
 
-/* ---- How far saving has come ---- */
+/* ---- The progress of writing to the disk ---- */
 
 void saving_init(struct saving *s)
 {
@@ -32,9 +32,10 @@ uint64_t saving_begin(struct saving *s)
 
 enum saving_state saving_state(const struct saving *s, uint64_t ticket)
 {
-	/* Read safe before lost: a batch that failed comes before a later one that did not. Both
-	 * are sequentially consistent, because a lane asks to be woken and then looks here, while
-	 * the checkpointer writes here and then wakes lanes; they must not miss each other. */
+	/* Read `safe` before `lost`: if a later batch was saved, an earlier one's failure is then
+	 * visible. Both loads are sequentially consistent. A lane asks to be woken and then reads
+	 * these fields, while the checkpointer writes them and then wakes the lanes; no wakeup may
+	 * be lost. */
 	uint64_t safe = atomic_load(&s->safe);
 
 	if (atomic_load(&s->lost) >= ticket)
@@ -77,7 +78,7 @@ void saving_give_up(struct saving *s)
 	atomic_store(&s->lost, begun);
 }
 
-/* ---- Answers that wait ---- */
+/* ---- The queue of waiting replies ---- */
 
 struct pending_acks *pending_acks_new(void)
 {

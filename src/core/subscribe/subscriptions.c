@@ -43,8 +43,8 @@ void subscriptions_free(struct subscriptions *i)
 	free(i);
 }
 
-/* Use a keyed hash: clients choose the hashes and can compute key->h, so they could fill one chain
- * of the map. */
+/* Use a keyed hash. Clients choose the hashes and can compute key->h, so they could put all entries
+ * into one bucket of the map. */
 uint64_t entry_id_of(const struct subscriptions *i, const struct table_key *key)
 {
 	return keyed_hash64(i->lane->server->subscriptions_secret, key->hash.p, key->hash.len);
@@ -71,7 +71,8 @@ bool entry_is_told(const struct entry *e, const struct view *v)
 	uint32_t own = view_owns(v, e->partition, v->self), there = own, told = own;
 	uint32_t need = subscriptions_enough(v, e->partition);
 
-	/* A server that has just started and met nobody yet takes itself for the only owner. */
+	/* A server that has just started and has found no other server yet wrongly sees itself as
+	 * the only owner. */
 	if (!v->bootstrapped && v->known < 2)
 		return false;
 	for (uint32_t n = 0; n < e->owners; n++) {
@@ -132,8 +133,8 @@ static void hurry(struct subscriptions *i, struct entry *e, uint64_t now_ms)
 		heap_set(&i->heap, &e->due, at_ms);
 }
 
-/* follow(), and if too few of the new owners notify this server yet, also tells the watch that
- * events may have been missed. */
+/* Calls follow(). If too few of the new owners notify this server yet, also records in the table of
+ * watchers that events may have been missed. */
 static bool entry_follow(struct subscriptions *i, struct entry *e, const struct view *v)
 {
 	if (!follow(i, e, v))
@@ -258,8 +259,8 @@ static uint64_t patience_ms(const struct entry *e)
 	return ms < SUBSCRIPTION_PAUSE_MS ? ms : SUBSCRIPTION_PAUSE_MS;
 }
 
-/* Schedules the renewal of the subscription at all owners, and a comparison with one of them in
- * turn; with all if the last one found a difference. */
+/* Schedules the renewal of the subscription at all owners. Also schedules a comparison of providers
+ * with the next owner in rotation, or with all owners if the last comparison found a difference. */
 static void renew(struct entry *e, uint64_t now_ms)
 {
 	e->renew_ms = now_ms + SUBSCRIPTION_RENEW_MS;

@@ -46,7 +46,7 @@ static const struct entry *still_asked(const struct subscriptions *i, const stru
 	return (e->to_ask | e->to_look) >> a->place & 1 ? e : NULL;
 }
 
-/* Sends all queued requests for one member, that of the first request, in as few datagrams as
+/* Sends all queued requests that go to the same member as the first one, in as few datagrams as
  * possible. */
 static void send_to_one(struct subscriptions *i, const struct view *v, struct mail *mail)
 {
@@ -106,7 +106,8 @@ static void take_subscribed(
 	struct watch *watch = i->lane->server->watch;
 	struct watch_look look = watch_look(watch, &key);
 	e->to_ask &= (uint16_t)~bit;
-	/* Changes may have come while the owner did not notify us: compare with it. */
+	/* This owner may have got changes before we were subscribed there, so fetch its providers
+	 * and compare. */
 	if (status == PEER_SUBSCRIBED_FULL || !(e->noted & bit))
 		e->to_look |= bit;
 	e->noted = status == PEER_SUBSCRIBED_FULL ? e->noted & (uint16_t)~bit : e->noted | bit;

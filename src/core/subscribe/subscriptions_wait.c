@@ -12,7 +12,8 @@ struct waiting *subscriptions_place(const struct subscriptions *i)
 	return i->waiting_count < SUBSCRIPTION_WAITING ? malloc(sizeof(struct waiting)) : NULL;
 }
 
-/* Whether hash n need not be waited for: it is not watched, or enough owners notify this server. */
+/* Whether the reply to a WATCH need not wait for its hash number n: that hash is not watched, or
+ * enough owners have confirmed the subscription. */
 static bool is_ready(
 	const struct subscriptions *i, const struct view *v, const struct waiting *w, unsigned n)
 {
@@ -30,7 +31,7 @@ static bool all_ready(const struct subscriptions *i, const struct view *v, struc
 	return w->ready == w->count;
 }
 
-/* Records in the watch that the client is owed events from now on. */
+/* Records in the table of watchers that the client must get all events from now on. */
 static void promise(const struct subscriptions *i, const struct waiting *w, const struct now *now)
 {
 	for (unsigned n = 0; n < w->count; n++) {

@@ -43,7 +43,7 @@ bool await_more(struct await *a, const struct dht_hash *hashes, size_t missing, 
 					 (uint32_t)wait_ms, NULL, NULL);
 	waiting_end();
 	a->left_ms = end_ms - less(end_ms, clock_ms());
-	/* Also after an error from the directory: the next attempt will report it. */
+	/* Go on even after an error from the directory: the next attempt will report it. */
 	a->was_told = true;
 	finder_forget(a->fetcher->download.finder);
 	return err == 0 || a->left_ms > 0 || missing > AWAIT_HASHES;

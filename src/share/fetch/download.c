@@ -9,17 +9,18 @@
 #include "share/fetch/download_parts.h"
 #include "sys/clock.h"
 
-#define IDLE_ROUNDS   3      /* give up after so many rounds without progress */
+/* Give up after this many rounds (passes over all providers) without progress. */
+#define IDLE_ROUNDS   3
 #define IDLE_MS       5000   /* or after one such round that took this long */
 #define PAUSE_MS      500    /* pause after the first such round; later ones are longer */
 #define STEP_MIN      4096   /* fewer bytes in a round are no progress */
-#define FULL_MS       600000 /* wait for a provider that reports its connection limit */
-#define REFUSED_MS    5000   /* wait for one that refuses without saying why */
-#define HURRIED_MS    5000   /* limits a hurried download's waiting and its rounds */
+#define FULL_MS       600000 /* how long to wait for a provider at its connection limit */
+#define REFUSED_MS    5000   /* how long, if it refuses without saying why */
+#define HURRIED_MS    5000   /* time limit for waits and retries with download.hurried */
 #define FULL_PAUSE_MS 250    /* first retry delay; it grows to four times this */
 #define CONNECTIONS   8L     /* kept open for the next file */
 
-/* The state that lasts from round to round. */
+/* The state that is kept from one pass over the providers (a round) to the next. */
 struct run {
 	bool proved;      /* some provider has proved that it has the file */
 	unsigned idle;    /* consecutive rounds without progress */
@@ -53,7 +54,7 @@ enum download_end download_transfer(struct download *d, struct transfer *t, enum
 	return d->is_cancelled ? DOWNLOAD_CANCELLED : DOWNLOAD_GOES_ON;
 }
 
-/* ---- One round ---- */
+/* ---- One round: a pass over all providers ---- */
 
 /* Tries each provider once. The finder returns only the first few that answer. If those do not
  * deliver, it is asked for more. */
@@ -118,7 +119,7 @@ static bool shall_wait(struct download *d, struct run *run, const struct trouble
 	return clock_ms() - run->full_ms < most_ms;
 }
 
-/* Decides what to do after a round that has not completed the file. */
+/* Decides what to do after a pass over the providers has not completed the file. */
 static enum download_end judge(struct download *d, struct run *run, const struct round *r)
 {
 	struct assembly *a = &d->assembly;
@@ -146,7 +147,7 @@ static enum download_end judge(struct download *d, struct run *run, const struct
 	               : DOWNLOAD_UNDELIVERED;
 }
 
-/* Runs one round. If the providers are then given up, falls back to the URL. */
+/* Makes one pass over the providers. If they are then given up, falls back to the URL. */
 static enum download_end go_on(struct download *d, struct run *run)
 {
 	struct round r = {0};
@@ -178,9 +179,9 @@ enum download_end download_run(struct download *d)
 		end = member_follow(d);
 		if (end == DOWNLOAD_GOES_ON)
 			end = go_on(d, &run);
-		/* Clear the finder's cache, so that providers that failed are tried again. A
-		 * hurried download does not: it shares the finder with many others, and has no time
-		 * for retries. */
+		/* Clear the finder's cache, so that providers that failed are tried again. Skip
+		 * this if a client is waiting (d->hurried): the finder is then shared with many
+		 * other downloads, and there is no time for retries. */
 		if (end == DOWNLOAD_GOES_ON && !d->hurried)
 			finder_forget(d->finder);
 	}

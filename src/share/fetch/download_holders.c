@@ -7,9 +7,12 @@
 #include "share/fetch/pace.h"
 #include "sys/clock.h"
 
-#define LIAR_MS  600000 /* how long a provider that surely lied is barred for that file */
-#define WORTH_MS 2000   /* worth_ms of pace_choose() */
-/* higher: each further provider could corrupt bytes that were already relayed */
+#define LIAR_MS 600000 /* how long a provider that surely lied is barred for that file */
+/* Try another provider only if the rest of the download would take longer than this
+ * (pace_choose()). */
+#define WORTH_MS 2000
+/* Higher for a relay: each further provider could corrupt a file that is partly sent to the
+ * client. */
 #define WORTH_HURRIED_MS 10000
 
 struct holder {
@@ -19,7 +22,7 @@ struct holder {
 	bool was_cut; /* it has closed the connection once */
 };
 
-/* The holders from one answer of the finder. */
+/* The machines that have the whole file (holders), from one answer of the finder. */
 struct holders {
 	struct download *download;
 	struct holder others[FINDER_PROVIDERS], current;

@@ -19,7 +19,8 @@
 #define ADVANCE_MS  10
 #define LATER_MS    20
 
-/* The position to report while in no chain. No number is higher, so no machine is served. */
+/* The position to report while in no chain. Only machines at higher positions are served, so this
+ * one serves none. */
 static const struct line_place outside = {.number = UINT32_MAX};
 
 /* ---- Reporting to this machine's dht share, which passes the file on ---- */
@@ -105,8 +106,9 @@ static struct addr own_address(const struct membership *m, const struct ip *othe
 	return best;
 }
 
-/* Removes from the ticket our own address, addresses outside the allowed networks, and known liars.
- * The head of the chain is not trusted, and could name any address. */
+/* Filters the upstream machines that the chain's head has listed: removes our own address,
+ * addresses outside the allowed networks, and machines that have sent wrong bytes. The head is not
+ * trusted, and could name any address. */
 static void sift(struct download *d, struct line_ticket *t, const struct addr *self)
 {
 	size_t kept = 0;
@@ -241,8 +243,8 @@ void member_passed(struct download *d)
 	member_become(d, m->is_off ? LINE_MEMBER : LINE_JOINING);
 }
 
-/* No provider is blamed: the direct upstream machine has probably only passed the wrong bytes
- * on. */
+/* Discards wrong bytes that came through a chain. No provider is blamed: the direct upstream
+ * machine has probably only passed them on. */
 enum download_end member_spoiled(struct download *d)
 {
 	struct membership *m = &d->line;

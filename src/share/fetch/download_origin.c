@@ -34,8 +34,8 @@ static bool is_elected(struct download *d)
 	member_become(d, LINE_HEAD);
 	if (!election_proclaim(e))
 		return false;
-	/* again: election_proclaim() may have tried to join another winner, which changes the
-	 * role */
+	/* Set the role again: election_proclaim() may have changed it by trying to join another
+	 * winner. */
 	member_become(d, LINE_HEAD);
 	return true;
 }

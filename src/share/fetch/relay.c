@@ -17,7 +17,7 @@
 
 /* how often a waiting thread checks that its client is still there */
 #define WAIT_MS 100L
-/* how long suspects are barred: longer than a client's retry delay */
+/* how long to avoid providers that may have sent wrong bytes: longer than a client's retry delay */
 #define SUSPECT_MS 60000
 #define SPOILED    32 /* how many files to remember that a chain has corrupted */
 /* first polling interval for the elected machine; it grows twentyfold */
@@ -46,7 +46,7 @@ struct relay {
 	struct election election;
 	struct addr first;  /* the machine that has won the election */
 	bool is_first;      /* this machine has won it */
-	bool works;         /* it counts as one of the RELAY_AT_ONCE */
+	bool works;         /* it counts towards the limit RELAY_AT_ONCE */
 	bool answered;      /* the response has begun, so job.request is invalid */
 	uint64_t total;     /* the file's size, as a provider reports it */
 	uint64_t answer_ms; /* when to begin the response even if the file is not verified */
@@ -191,7 +191,7 @@ static int sink_add(void *arg, uint64_t at, const void *data, size_t len)
 	struct relay *r = arg;
 	size_t done = 0;
 
-	assert(at == r->window.size); /* so the client gets exactly the bytes that are hashed */
+	assert(at == r->window.size); /* the client gets exactly the bytes that are hashed */
 	*r->all->conf.loaded += len;
 	spool_append(&r->spool, at, data, len);
 	if (!r->answered) {

@@ -11,7 +11,7 @@
 #include "tools/common/text.h"
 
 #define CONNECT_MS   3000L
-#define LINE_STEP_MS 15 /* shorter steps in a chain, where step() measures round-trip times */
+#define LINE_STEP_MS 15 /* how often step() runs in a chain, as it measures round trips */
 #define BUFFER       (512L * 1024)
 
 /* Writes the error message into t->text, after the provider's name. Returns false. */

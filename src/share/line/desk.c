@@ -157,7 +157,7 @@ void desk_tidy(struct desk *d)
 	pthread_mutex_unlock(&d->lock);
 }
 
-/* ---- Parts ---- */
+/* ---- Files that are still being downloaded ---- */
 
 struct desk_part *desk_open(struct desk *d, const uint8_t sha256[static 32], int fd,
 	uint64_t spooled, uint64_t spool_max)
@@ -221,7 +221,8 @@ static uint32_t find_rival(const struct desk_part *p, uint64_t line, uint64_t no
 	return rival;
 }
 
-/* Whether the file is being sent to a machine outside the chain `line`; with 0, to any machine. */
+/* Whether the file is being sent to a machine outside the chain with the id `line`. If line is 0,
+ * any machine counts. */
 static bool is_busy(const struct desk_part *p, uint64_t line, uint64_t now)
 {
 	for (struct link *l = p->readers.next; l != &p->readers; l = l->next) {

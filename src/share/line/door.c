@@ -17,7 +17,7 @@
 
 #define LOOK_MS  1000
 #define KNOCK_MS 5000 /* timeout for a new connection's first message */
-#define BATCH    64   /* most messages to read from one connection in a row */
+#define BATCH    64   /* most messages to read from one connection at a time */
 
 struct door {
 	int fd; /* the listening socket; -1: its name is taken, or the folder is missing */
@@ -60,7 +60,9 @@ static void let_in(struct doors *d, size_t door)
 	int fd = accept4(d->doors[door].fd, NULL, NULL, SOCK_NONBLOCK | SOCK_CLOEXEC);
 
 	if (fd < 0) {
-		poll(NULL, 0, 10); /* out of descriptors the socket stays readable: do not spin */
+		/* Without free descriptors the socket stays readable: sleep, to avoid a busy
+		 * loop. */
+		poll(NULL, 0, 10);
 		return;
 	}
 	for (struct guest *g = d->guests; g < d->guests + DOOR_GUESTS; g++)

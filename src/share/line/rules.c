@@ -3,16 +3,18 @@
 
 #define WINDOW_MS 900 /* speeds are compared over two status polls */
 /* a longer gap between steps means that this machine stalled */
-#define PAUSE_MS    500
-#define LAG         ((uint64_t)512 << 10) /* more than is in flight to a machine that keeps up */
-#define QUEUE_MS    50                    /* extra round-trip time that jitter does not explain */
+#define PAUSE_MS 500
+/* A machine that is this many bytes behind its source is not keeping up. */
+#define LAG         ((uint64_t)512 << 10)
+#define QUEUE_MS    50 /* extra round-trip time that jitter does not explain */
 #define FUTILE_MAX  2
 #define SLOW_MS     20000 /* how long a machine considers its own link slow */
 #define TRIAL_S     10    /* with more download time left, overtaking as a test is worth its cost */
 #define LEAF_S      3
 #define STALL_BYTES 50000 /* fewer bytes in STALL_MS are no progress */
 #define STALL_MS    5000
-/* added per position: bytes reach later members later, and only one shall move up */
+/* Added to the timeout for each position in the chain: bytes reach later members later, and only
+ * one member should switch its source. */
 #define STAGGER_MS 100
 #define NO_BYTE_MS 1800000 /* move up after so long without a byte, whatever the source reports */
 
@@ -137,8 +139,9 @@ static bool has_own_queue(const struct line_watch *w)
 	return w->source.rtt_ms > 0 && w->rtt_ms[0] > most_ms && w->rtt_ms[1] > most_ms;
 }
 
-/* Whether this machine is the slow one. Without a queue, a slow sender and a slow receiver look the
- * same. But if FUTILE_MAX other sources in a row were not much faster, it is the receiver. */
+/* Whether this machine is the slow one. Without queueing delay, a slow sender and a slow receiver
+ * look the same. But if FUTILE_MAX consecutive other sources were not much faster, the receiver is
+ * slow. */
 static bool has_proved_slow(struct line_watch *w, uint64_t rate)
 {
 	if (w->left_rate == 0)
@@ -149,8 +152,8 @@ static bool has_proved_slow(struct line_watch *w, uint64_t rate)
 }
 
 /* Whether to overtake the upstream machine as a test. If it has the whole file, or downloads from a
- * machine that has, no lag shows how fast it could send. Only a test shows whether it is the
- * bottleneck. One test at the front of the chain is enough. */
+ * machine that has, our lag behind it does not show how fast it could send. Only a test shows
+ * whether it is the bottleneck. One test at the front of the chain is enough. */
 static bool is_worth_a_trial(const struct line_watch *w, uint64_t seconds_left)
 {
 	return !w->has_tried && seconds_left > TRIAL_S &&

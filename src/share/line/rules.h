@@ -27,7 +27,7 @@
 #include "base/addr.h"
 
 #define LINE_FILE_MIN ((uint64_t)1 << 20) /* smaller files are fetched without a chain */
-/* a ticket lists this many of the nearest upstream machines, then every 2^n-th */
+/* A ticket lists this many of the nearest upstream machines, then others at doubling intervals. */
 #define LINE_NEAREST  24
 #define LINE_BEFORE   32
 #define LINE_ROSTER   1024 /* a head remembers this many of the latest members */

@@ -40,7 +40,7 @@ bool talk_read_claim(const char *text, struct talk_claim *out)
 
 /* ---- JSON ---- */
 
-/* Serializes the value, and releases it. It may be NULL. */
+/* Serializes the value, which may be NULL, and releases it. */
 static char *dump(json_t *value)
 {
 	char *text = value ? json_dumps(value, JSON_COMPACT) : NULL;

@@ -18,7 +18,7 @@
 struct provider {
 	struct addr addr;
 	unsigned running, strikes;
-	unsigned width; /* limit of `running`: 1 until it has delivered a file */
+	unsigned width; /* most parallel requests: 1 until it has delivered a file */
 	bool was_full;
 };
 
@@ -71,8 +71,8 @@ static struct provider *provider_at(struct batch *b, const struct dht_provider *
 	return &b->providers[b->provider_count++];
 }
 
-/* Picks a job's candidates. The directory returns providers in random order, so the first ones are
- * taken. The last slot prefers a provider that has already delivered a file. */
+/* Picks the providers to try for a file. The directory returns them in random order, so the first
+ * ones are taken. For the last pick, a provider that has already delivered a file is preferred. */
 static void add_wish(struct batch *b, struct batch_job *job, const struct dht_answer *a)
 {
 	struct wish w = {.job = job};
@@ -225,7 +225,7 @@ static void note_failure(struct provider *p, const struct trouble *t)
 		p->width /= 2;
 	} else if (t->kind == TROUBLE_SILENT || t->kind == TROUBLE_UNREACHABLE) {
 		p->strikes = BATCH_STRIKES;
-		/* a 404 is no strike: the file may have been deleted */
+		/* a 404 does not count as a failure: the file may have been deleted */
 	} else if (t->kind != TROUBLE_STATUS || t->code != 404) {
 		p->strikes++;
 	}

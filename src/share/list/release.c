@@ -147,7 +147,8 @@ static void settle(struct release *r, struct item *it, int error)
 
 /* ---- Files ---- */
 
-/* For the first of a group of identical files, returns the one to download; otherwise NULL. */
+/* If `it` is the first of a group of identical files, returns the group's file to download.
+ * Otherwise returns NULL. */
 static struct item *first_wanted(struct item *it)
 {
 	struct item *first = it->is_first ? it : NULL;
