@@ -52,7 +52,8 @@ static void open_group(const struct setting *s, FILE *out)
 	fputs("{\n", out);
 }
 
-/* Closes the groups that s is in and next is not. */
+/* Prints the closing braces of the groups that contain the setting s, but not the setting
+ * `next`. */
 static void close_groups(const struct setting *s, const struct setting *next, FILE *out)
 {
 	unsigned depth = setting_depth(s);
@@ -67,8 +68,8 @@ static void close_groups(const struct setting *s, const struct setting *next, FI
 	}
 }
 
-/* Writes "name = value;". A long list is wrapped between its elements. Each line begins with
- * mark. */
+/* Writes "name = value;". A long list is wrapped between its elements. Each line begins with the
+ * prefix `mark`. */
 static void print_assignment(
 	const char *name, const char *value, const char *mark, unsigned depth, FILE *out)
 {

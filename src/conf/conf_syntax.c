@@ -22,8 +22,9 @@
 #define BLANKS " \t\r\n"
 #define MARKS  BLANKS ";,=:{}()[]\""
 
-/* Hints for common syntax errors. A row matches if `before` has the character in front of the
- * offending word, and `word` has that word's first character. "" matches any character. */
+/* Hints for common syntax errors. An entry matches if the string `before` contains the character in
+ * front of the offending word, and the string `word` contains that word's first character. ""
+ * matches any character. */
 static const struct {
 	const char *before, *word, *hint;
 } mistakes[] = {
@@ -179,7 +180,7 @@ static const config_setting_t *find_open(const struct conf_text *t, const char *
 	return open;
 }
 
-/* Explains an error at the end of the text. */
+/* Reports a syntax error that libconfig found at the end of the text. */
 static unsigned add_end(const struct conf_text *t, struct faults *f)
 {
 	char path[PATH_TEXT_MAX];

@@ -222,7 +222,7 @@ int conf_text_read(struct conf_text *t, const char *file, struct faults *f)
 		return DHT_ENOMEM;
 	}
 	int err = add_file(&a, name, (struct place){0}, 0);
-	/* libconfig would silently ignore the rest of the file. */
+	/* libconfig would silently ignore everything after the start of an unclosed comment. */
 	if (err == 0 && a.in_comment) {
 		faults_add(f, a.comment, NULL, "the comment that begins here is never closed");
 		t->broken = true;
@@ -251,7 +251,8 @@ static const struct conf_run *run_of(const struct conf_text *t, unsigned n)
 
 struct place conf_text_place(const struct conf_text *t, unsigned n)
 {
-	/* libconfig reports an error at the end of the text on the line after the last. */
+	/* libconfig places an error at the end of the text one line past the last line, so clamp
+	 * n. */
 	unsigned within = n < t->line_count ? n : t->line_count;
 	const struct conf_run *r = run_of(t, within);
 

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * conf_word: turns a value from the command line into what libconfig reads from a file.
+ * conf_word: converts a setting's value from the command line into the libconfig value that the
+ * same setting would have in a file.
  *
  *     listen.address=192.0.2.11            address = "192.0.2.11";
  *     cluster.seeds=192.0.2.11,dht2        seeds = ( "192.0.2.11", "dht2" );
  *
- * Quotes and the brackets of a list may be there, as in the file, or be left out. value.h checks
- * the value.
+ * Quotes and the brackets of a list are optional. The value is validated later (value.h).
  */
 #ifndef DHT_CONF_CONF_WORD_H
 #define DHT_CONF_CONF_WORD_H

@@ -31,7 +31,7 @@ struct wanted {
 /* Ranks interfaces by how likely other machines can reach them, the best first. */
 enum rank { ORDINARY, BRIDGE, INSIDE };
 
-/* One address of each interface, the best first. */
+/* The matching addresses: one per interface, the best first. */
 struct matches {
 	size_t count;
 	struct match {
@@ -78,7 +78,7 @@ bool named_address_is_for_guests(const char *name)
 	for (size_t i = 0; i < sizeof(starts) / sizeof(starts[0]); i++)
 		if (strncmp(name, starts[i], strlen(starts[i])) == 0)
 			return true;
-	/* Docker's other networks. */
+	/* The bridges of Docker's user-defined networks: "br-" and 12 hexadecimal digits. */
 	return strncmp(name, "br-", 3) == 0 && strspn(name + 3, "0123456789abcdef") == 12;
 }
 
@@ -88,7 +88,8 @@ static bool has_default_route(const char *name)
 	char line[256], device[IF_NAMESIZE], mask[9];
 	bool found = false;
 
-	/* interface, destination, gateway, flags, references, uses, metric, mask */
+	/* The columns are: interface, destination, gateway, flags, references, uses, metric,
+	 * mask. */
 	while (f && !found && fgets(line, sizeof(line), f))
 		found = sscanf(line, "%15s %*s %*s %*s %*s %*s %*s %8s", device, mask) == 2 &&
 		        strcmp(device, name) == 0 && strcmp(mask, "00000000") == 0;
@@ -114,8 +115,8 @@ static enum rank rank_of(const char *name)
 	return is_bridge && !has_default_route(name) ? BRIDGE : ORDINARY;
 }
 
-/* Orders matches by rank. Within a rank, IPv4 addresses keep the kernel's order. Its order of IPv6
- * addresses changes with each boot, so of those the lowest comes first. */
+/* Orders matches by rank. Within a rank, IPv4 addresses keep the kernel's order. IPv6 addresses are
+ * sorted numerically, because the kernel's order of them changes with each boot. */
 static bool is_before(const struct match *a, const struct match *b)
 {
 	if (a->rank != b->rank)
@@ -171,7 +172,8 @@ static void find_v6(const struct wanted *w, struct matches *m)
 	char hex[33], name[IF_NAMESIZE];
 	unsigned scope, flags;
 
-	/* address, interface's number, prefix's length, scope, flags, interface's name */
+	/* The columns are: address, interface index, prefix length, scope, flags, interface
+	 * name. */
 	while (f && fscanf(f, "%32s %*x %*x %x %x %15s", hex, &scope, &flags, name) == 4) {
 		struct ip ip;
 		if (hex_decode(hex, strlen(hex), ip.b, sizeof(ip.b)) == sizeof(ip.b) &&

@@ -23,8 +23,8 @@
 #define NAMED_ADDRESS_MAX 64 /* bytes of a name, with a NUL */
 
 struct named_address {
-	struct ip ip;                 /* ip_dummy() while there is none */
-	char name[NAMED_ADDRESS_MAX]; /* "": a literal address was configured */
+	struct ip ip;                 /* ip_dummy() while the name matches no address */
+	char name[NAMED_ADDRESS_MAX]; /* interface or network; "": ip was configured literally */
 };
 
 /* Parses an interface's name or a network, and looks up its address. An interface that does not
@@ -32,12 +32,13 @@ struct named_address {
  * Returns 0 or DHT_EMALFORMED. */
 int named_address_read(const char *text, struct named_address *out);
 
-/* The address that a name stands for now, or ip_dummy(). */
+/* Returns the current address of an interface or network name, or ip_dummy() if there is none. */
 struct ip named_address_find(const char *name);
 
-/* This machine's address in a network, or ip_dummy(). A loopback or link-local address is found
- * only in a network of that kind, so that 0.0.0.0/0 finds one that others can reach. index: 0 for
- * the best one, then 1, 2, … for one of each other interface that may lead to other machines. */
+/* Returns this machine's address in a network, or ip_dummy() if it has none. A loopback or
+ * link-local address is found only in a network of that kind, so that 0.0.0.0/0 finds an address
+ * that other machines can reach. Several interfaces may match: index 0 selects the best, and 1, 2,
+ * … select the others, except those that are down or lead only to containers. */
 struct ip named_address_in(const struct prefix *network, size_t index);
 
 /* Whether an interface leads to this machine's containers or virtual machines. It goes by the names

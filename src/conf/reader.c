@@ -53,7 +53,7 @@ static const char *keep_name(struct conf_sources *src, const char *name)
 	return n->name;
 }
 
-/* Reports a path that is not in the table, with a suggestion if possible. */
+/* Reports an unknown setting, and suggests a similar name if there is one. */
 static void unknown(
 	const struct conf_sources *src, struct place at, const char *path, struct faults *f)
 {
@@ -198,8 +198,8 @@ static int by_name(const struct dirent **a, const struct dirent **b)
 	return strcmp((*a)->d_name, (*b)->d_name);
 }
 
-/* Whether the errno means that nothing of this name exists. It does exist if it is a file where a
- * folder was expected, and may exist if access is denied. */
+/* Whether `error`, an errno value, means that nothing of this name exists. Something does exist if
+ * it is a file where a folder was expected, and may exist if access is denied. */
 static bool is_missing(const char *name, int error)
 {
 	struct stat st;

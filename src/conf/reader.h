@@ -8,7 +8,7 @@
  * Every setting of every file is validated, and all errors go into a list (faults.h), sorted by
  * file and line.
  *
- * In these functions, `values` is the program's struct to which the rows' offsets refer.
+ * In these functions, `values` is the program's struct that has a field for each setting.
  */
 #ifndef DHT_CONF_READER_H
 #define DHT_CONF_READER_H
@@ -25,16 +25,18 @@ struct conf_name {
 	char name[];
 };
 
-/* Where each value came from. The arrays have an entry for each row of the table. */
+/* Where each setting's value came from. The arrays have one entry per setting in `table`. */
 struct conf_sources {
 	const struct setting_table *table;
 	const char *main_file;           /* absolute, for reloads; NULL if there is none */
 	struct place from[SETTINGS_MAX]; /* file is NULL for a default */
-	unsigned nth[SETTINGS_MAX];      /* 1 for the value that was read first; 0 for a default */
-	unsigned value_count;            /* how many values were read */
-	bool bad[SETTINGS_MAX];          /* the value was invalid, and was not stored */
-	bool broken;                     /* reading stopped early, as after a syntax error */
-	struct conf_name *names;         /* main_file and from point into these; newest first */
+	/* order in which the values were read, from 1; 0: a default */
+	unsigned nth[SETTINGS_MAX];
+	unsigned value_count;   /* how many values were read */
+	bool bad[SETTINGS_MAX]; /* the value was invalid, and was not stored */
+	bool broken;            /* reading stopped early, as after a syntax error */
+	/* file names that main_file and from[] use; newest first */
+	struct conf_name *names;
 };
 
 /* Initialises src, and fills values, which must be all zero. If file is NULL, the table's default

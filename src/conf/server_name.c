@@ -10,9 +10,9 @@
 #include "base/err.h"
 
 #define LABEL_MAX    63
-#define NAME_MAX_LEN 254 /* with a dot at its end */
+#define NAME_MAX_LEN 254 /* including a trailing dot */
 
-/* Letters, digits and hyphens, but no hyphen at either end. */
+/* Whether text is a valid DNS label: letters, digits and hyphens, but no hyphen at either end. */
 static bool is_label(const char *text, size_t len)
 {
 	if (len == 0 || len > LABEL_MAX || text[0] == '-' || text[len - 1] == '-')
@@ -46,7 +46,7 @@ int server_name_parse(const char *text, struct server_name *out)
 	if (addr_split(text, s.host, NAME_MAX_LEN + 1, &port) ||
 		(text[0] == '[' && !strchr(s.host, ':')))
 		return DHT_EMALFORMED;
-	/* 1 to 65535, without a zero in front. */
+	/* A port is 1 to 65535, without a leading zero. */
 	if (port && (*port == '0' || port_parse(port, &s.port)))
 		return DHT_EMALFORMED;
 	if (ip_parse(s.host, &ip) == 0) {

@@ -30,8 +30,8 @@ static const char *last_part(const char *path)
 	return dot ? dot + 1 : path;
 }
 
-/* Returns the edit distance between path and the row's path. The right name in the wrong group
- * counts as one edit. */
+/* Returns the edit distance between `path` and the path of the setting s. The right name in the
+ * wrong group counts as one edit. */
 static size_t distance(const char *path, const struct setting *s)
 {
 	size_t whole = suggest_distance(path, s->path);

@@ -21,14 +21,14 @@
 #include "conf/named_address.h"
 #include "conf/server_name.h"
 
-/* The most rows that a table may have. */
+/* The most settings, including groups, that a table may have. */
 #define SETTINGS_MAX 96
 
-/* The only path that a secret row may have. A syntax error never quotes a line with this word, even
- * in a file that has no such setting. */
+/* The only name that a secret setting may have. A syntax error message never quotes a line that
+ * contains this word, even if the program has no such setting. */
 #define SETTING_PASSWORD "password"
 
-/* For the min and max of rows that are durations. */
+/* For the min and max of settings that are durations. */
 #define SETTING_MINUTE_MS UINT64_C(60000)
 #define SETTING_DAY_MS    (1440 * SETTING_MINUTE_MS)
 
@@ -62,22 +62,22 @@ struct folder_list {
 };
 
 enum setting_type {
-	SETTING_GROUP,     /* no value */
+	SETTING_GROUP,     /* has no value, only member settings */
 	SETTING_BOOL,      /* bool */
 	SETTING_INT,       /* uint64_t, min to max */
 	SETTING_DURATION,  /* uint64_t milliseconds, min to max */
-	SETTING_SIZE,      /* uint64_t bytes, min to max, or 0 when or_zero */
+	SETTING_SIZE,      /* uint64_t bytes, min to max, or 0 if or_zero is set */
 	SETTING_STRING,    /* char *, UTF-8 of min to max bytes without control characters */
-	SETTING_PATH,      /* char *, "" for none; in the file relative to the file's folder */
-	SETTING_HOST,      /* struct named_address of one host */
-	SETTING_ADDRESSES, /* struct ip_list of at most max, "0.0.0.0" and "::" too */
-	SETTING_PREFIXES,  /* struct prefix_list of at most max */
-	SETTING_ENDPOINT,  /* struct addr with a port, wildcards too; "" for none */
-	SETTING_ANNOUNCED, /* struct addr of one host, port 0 for none; "" for none at all */
-	SETTING_SERVERS,   /* struct server_list of at most max */
-	SETTING_ENDPOINTS, /* struct endpoint_list of at most max, each with a port */
-	SETTING_FOLDERS,   /* struct folder_list of at most max; relative ones as SETTING_PATH */
-	SETTING_CHOICE,    /* uint64_t, an index into words */
+	SETTING_PATH,      /* char *, "" for none; may be relative to the configuration file */
+	SETTING_HOST,      /* struct named_address: one address, interface or network */
+	SETTING_ADDRESSES, /* struct ip_list of up to max entries; wildcards are allowed */
+	SETTING_PREFIXES,  /* struct prefix_list of up to max entries */
+	SETTING_ENDPOINT,  /* struct addr with a port; may be a wildcard, or "" for none */
+	SETTING_ANNOUNCED, /* struct addr, no wildcard; the port is optional; "" for none */
+	SETTING_SERVERS,   /* struct server_list of up to max entries */
+	SETTING_ENDPOINTS, /* struct endpoint_list of up to max entries, each with a port */
+	SETTING_FOLDERS,   /* struct folder_list of up to max paths, each like SETTING_PATH */
+	SETTING_CHOICE,    /* uint64_t, an index into the setting's `words` */
 };
 
 struct setting {
@@ -99,19 +99,20 @@ struct setting_table {
 	size_t count;
 	const char *default_file; /* read when the user names no file; it may be missing */
 	const char *head;         /* the comment at the top of the file in etc/ */
-	/* The top-level names in the other program's file (NULL at the end), and how an error
-	 * message describes that file. */
+	/* For detecting a setting that was put into another program's configuration file: the
+	 * top-level names of that other file (NULL-terminated), and how an error message describes
+	 * it. */
 	const char *const *other_names;
 	const char *other_file;
 };
 
-/* Returns the row with this path, or NULL. */
+/* Returns the setting with this path, such as "listen.address", or NULL. */
 const struct setting *setting_table_find(const struct setting_table *t, const char *path);
 
 /* Returns the path that a misspelt path probably means, or NULL if none is similar. */
 const char *setting_table_nearest(const struct setting_table *t, const char *path);
 
-/* Whether the path belongs in the other program's file. */
+/* Whether this setting belongs in another program's configuration file (see t->other_names). */
 bool setting_table_is_other(const struct setting_table *t, const char *path);
 
 /* The names of the types, indexed by enum setting_type. */

@@ -451,7 +451,7 @@ static void print_one(const struct setting *s, const void *value, FILE *out)
 	print_quoted(text, out);
 }
 
-/* ---- The kinds ---- */
+/* ---- The table of setting types ---- */
 
 static const struct kind kinds[] = {
 	[SETTING_GROUP] = {CONFIG_TYPE_NONE, NULL, 0, 0, "a group"},

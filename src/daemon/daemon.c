@@ -36,7 +36,8 @@
 /* How often to check whether the interface or network in listen.address has a new IP address. */
 #define NAMED_US 500000
 
-/* A result besides enum exit_code: the program must restart to bind another address. */
+/* An extra result besides those of enum exit_code: the program must restart to bind another
+ * address. */
 #define START_AGAIN (-1)
 
 static void say_ready(const struct daemon *d)
@@ -60,10 +61,10 @@ static void say_ready(const struct daemon *d)
 	notify_state("READY=1");
 }
 
-/* If the records are on disk, the next start finds them, so this server hands nothing over. If they
- * are not, it first copies them to the other members, because some may exist nowhere else. It does
- * the same if a drain is unfinished. During a restart systemd keeps the sockets, and the other
- * members are told to wait. */
+/* Prepares the shutdown. If the records are on disk, the next start finds them, so this server
+ * hands nothing over. If they are not, it first copies them to the other members, because some may
+ * exist nowhere else. It also copies them if a drain is unfinished. During a restart systemd keeps
+ * the sockets, and the other members are told to wait. */
 static void prepare_stop(struct daemon *d)
 {
 	d->stop_us = clock_now().mono_us;
@@ -273,8 +274,8 @@ int daemon_main(int argc, char **argv)
 	char error[CMDLINE_ERROR_MAX];
 	struct cmdline o;
 
-	/* A fixed threshold: otherwise glibc raises it up to 32 MiB as big blocks are freed, and
-	 * memory that the table has freed would stay with the process. */
+	/* Fix malloc's mmap threshold. Otherwise glibc raises it up to 32 MiB as big blocks are
+	 * freed, and memory that the table has freed would stay with the process. */
 	mallopt(M_MMAP_THRESHOLD, 128 << 10);
 	hold_standard_files();
 	signal(SIGPIPE, SIG_IGN);
@@ -283,7 +284,7 @@ int daemon_main(int argc, char **argv)
 	signal(SIGCHLD, SIG_IGN);
 	loop_expect();
 	guard_init();
-	/* Each worker has one or two sockets for each address. */
+	/* Many descriptors are needed: each worker has one or two sockets for each address. */
 	file_limit_raise();
 	log_open();
 	if (cmdline_parse(&o, argc, argv, error) != 0) {

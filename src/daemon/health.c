@@ -61,7 +61,7 @@ static int on_soon(sd_event_source *s, uint64_t now_us, void *owner)
 	struct daemon *d = owner;
 
 	(void)now_us;
-	sd_event_source_set_floating(s, 0); /* nothing else refers to it, so this frees it */
+	sd_event_source_set_floating(s, 0); /* the loop held the only reference, so this frees s */
 	d->checks_soon = false;
 	daemon_check_health(d);
 	return 0;
@@ -100,8 +100,8 @@ void daemon_check_health(struct daemon *d)
 		.now_us = clock_now().mono_us,
 		.refused = d->counted[STATS_RECORDS_REFUSED],
 		.overflows = d->counted[STATS_RECEIVE_OVERFLOWS],
-		/* The cluster thread's send errors only: those of the workers usually mean a bad
-	         * client address. */
+		/* Count only the cluster thread's send errors. A worker's usually mean a bad client
+	         * address. */
 		.unsent = stats_get(lane_stats(server_cluster_lane(d->server)), STATS_SEND_ERRORS),
 	};
 

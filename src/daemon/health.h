@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * health: asks every part of the daemon what is wrong with it. control/health.h turns the answers
- * into 'healthy' or 'degraded'. This module logs each change between the two, and writes the status
- * line for systemd.
+ * health: collects the current problems of every part of the daemon. control/health.h decides from
+ * them whether the server is 'healthy' or 'degraded'. This module logs each change between the two,
+ * and writes the status line for systemd.
  */
 #ifndef DHT_DAEMON_HEALTH_H
 #define DHT_DAEMON_HEALTH_H

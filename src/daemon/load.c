@@ -66,7 +66,7 @@ void daemon_first_error(char to[static HEALTH_FAULT_MAX], const struct faults *f
 	log_text_copy(to, HEALTH_FAULT_MAX, f->count ? faults_at(f, 0)->text : "");
 }
 
-/* ---- Changes on disk that no reload has read ---- */
+/* ---- Edits of the configuration files that were not reloaded ---- */
 
 /* Removes a setting from restart_needed when the files have its old value again. */
 static void forget_restart(struct daemon *d, const struct conf_diff *diff)
@@ -77,8 +77,9 @@ static void forget_restart(struct daemon *d, const struct conf_diff *diff)
 			json_array_remove(d->restart_needed, i - 1);
 }
 
-/* Whether this change on disk has not been seen by a reload. Settings in restart_needed have been.
- * Changed keys that a reload could apply are reported by key_watch.h instead. */
+/* Whether this edit of the files is still waiting for a reload. That is false for settings in
+ * d->restart_needed, which a reload has already seen. It is also false for changed cluster keys
+ * that a reload could apply, because key_watch_look() reports those. */
 static bool is_unread(const struct daemon *d, const struct conf_change *c)
 {
 	size_t i;
@@ -105,8 +106,8 @@ static void list_setting(char told[HEALTH_FAULT_MAX], const char *words, const c
 #define WAIT_RELOAD  "settings on disk wait for dhtctl reload: "
 #define WAIT_RESTART "settings on disk wait for a restart: "
 
-/* Writes the message about unread changes. It advises a reload only if a reload can apply all of
- * them. */
+/* Writes the message about settings that were edited but not reloaded. It advises a reload only if
+ * a reload can apply all of them. */
 static void tell_unread(const struct daemon *d, const struct conf_diff *diff, char *told)
 {
 	const char *words = WAIT_RELOAD;
@@ -145,8 +146,8 @@ static void read_files(struct daemon *d)
 			tell_unread(d, &diff, d->unread);
 		}
 	} else {
-		/* After a rejected reload the files may have been edited again, so update that
-		 * error. */
+		/* If the last reload was rejected, update its error message, because the files may
+		 * have been edited again. */
 		daemon_first_error(d->rejected[0] ? d->rejected : d->faulty, &f);
 	}
 	conf_diff_fini(&diff);

@@ -14,17 +14,19 @@ int daemon_load(const struct cmdline *o, const char *file, struct conf *conf, st
 
 /* Like daemon_load(), but in a running server: loads what the next start would use. A file from the
  * command line is opened by its absolute name, because the working directory may have changed. The
- * groups are checked only if dhtd creates the control socket itself. */
+ * existence of the control socket's Unix groups is checked only if dhtd creates that socket
+ * itself. */
 int daemon_load_again(struct daemon *d, struct conf *next, struct faults *f);
 
 /* Logs the warnings that were collected while a configuration was read. */
 void daemon_say_notes(const struct faults *f);
 
-/* Copies the first error, as a reason for the status. The copy is sanitised, because it goes into
- * JSON and into systemd's STATUS=. */
+/* Copies the first error of f into `to`, for the status to report. The copy is sanitised, because
+ * it goes into JSON and into systemd's STATUS=. */
 void daemon_first_error(char to[static HEALTH_FAULT_MAX], const struct faults *f);
 
-/* If the configuration files have changed, reads them and sets d->unread and d->faulty. */
+/* If the configuration files have changed on disk, parses them without applying them. Sets
+ * d->unread to a message about the changed settings, or d->faulty to the first error. */
 void daemon_check_files(struct daemon *d);
 
 /* Writes a message that names the settings that need a restart, or "" if none does. */

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* dhtd(8). All the rest is in a library, where tests can reach it. */
+/* The entry point of dhtd(8). All other code is in a library, so that tests can link with it. */
 #include "daemon/daemon.h"
 
 int main(int argc, char **argv)

@@ -236,7 +236,7 @@ static int start_workers(struct daemon *d)
 /* Asks all workers to stop before it waits for the first, so that they drain at the same time. */
 static void stop_workers(struct daemon *d)
 {
-	/* In a restart nothing is refused: requests still queued wait for the next start, and
+	/* In a restart no request is refused: those still queued wait for the next process, and
 	 * workers finish those that they have read. */
 	if (!d->restarts)
 		server_shut_down(d->server);

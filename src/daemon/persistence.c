@@ -39,7 +39,8 @@ static bool is_asked_for(const struct conf *conf)
 	       getenv("STATE_DIRECTORY");
 }
 
-/* Whether this process has permission to use the folder, ignoring a read-only mount. */
+/* Whether this process has permission to use the folder. The result is also true if only a
+ * read-only mount prevents writing. */
 static bool is_ours(const char *folder)
 {
 	return access(folder, R_OK | W_OK | X_OK) == 0 || errno == EROFS;
@@ -56,9 +57,9 @@ static bool is_default(const char *folder)
 	return same;
 }
 
-/* Whether the folder is known to belong to this server. It is not known for a non-default
- * configuration file without storage.path: that may be an instance to which systemd gives another
- * folder, or a second dhtd started by hand. */
+/* Whether the storage folder is known to belong to this server. That is unknown if a non-default
+ * configuration file does not set storage.path. Such a file may be for an instance to which systemd
+ * gives another folder, or for a second dhtd started by hand. */
 static bool is_own(const struct conf *conf)
 {
 	const char *file = conf->src.main_file;
@@ -166,11 +167,12 @@ void daemon_stop_storage(struct daemon *d)
 	d->storage = d->members_storage = NULL;
 }
 
-/* How long to wait for more members' clocks, since some known members may be unreachable. */
+/* How long to wait for further members to report their clocks. Some known members may be
+ * unreachable. */
 #define CLOCKS_WAIT_MS 2000
 
-/* Uses the smallest lead among the other members' clocks. So a member whose clock is wrongly ahead
- * can make at most one other server expire its copies too early. */
+/* Of the other members' clocks, this uses the one that is least ahead of ours. So a member whose
+ * clock is wrongly ahead can make at most one other server expire its copies too early. */
 bool daemon_compare_clocks(struct daemon *d)
 {
 	const struct census *c = &d->census;

@@ -194,8 +194,8 @@ static void warn_of_memory(const struct daemon *d, const struct conf *conf, stru
 			"as fit into the new limit plus one eighth. " KEEP);
 }
 
-/* Warns about settings whose change makes the next start lose stored records, which their names do
- * not suggest. */
+/* Warns if a changed setting makes the next start lose the stored records. A user would not guess
+ * that from the names of these settings. */
 static void warn_of_records(const struct daemon *d, struct reading *r)
 {
 	static const struct {

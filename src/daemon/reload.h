@@ -8,7 +8,8 @@
 
 #include "daemon/state.h"
 
-/* The control method Reload, which SIGHUP calls too. Its owner is the struct daemon. */
+/* The handler of the control method Reload, which SIGHUP triggers too. Its argument `owner` is the
+ * struct daemon. */
 control_run daemon_reload;
 
 #endif

@@ -96,10 +96,11 @@ void daemon_stop_address_file(struct daemon *d)
 
 /* ---- systemd's file descriptor store ---- */
 
-/* Counts the receiving sockets that put_all() found not to be in the store yet. */
+/* The result of put_all(): counts of the receiving sockets that were not in systemd's store
+ * before. */
 struct put {
-	size_t now;  /* systemd has just accepted them */
-	size_t left; /* to be tried again */
+	size_t now;  /* those that systemd has just accepted */
+	size_t left; /* those that have to be offered again */
 };
 
 static void put_socket(struct put *p, enum fdstore_role role, struct udp_socket *s)
@@ -144,8 +145,8 @@ int daemon_start_fdstore(struct daemon *d)
 	return EXIT_DONE;
 }
 
-/* The sockets stay in the store. systemd knows whether this is a restart, and drops them if it is
- * not. */
+/* Leaves the sockets in systemd's store. systemd knows whether this is a restart, and closes them
+ * if it is not. */
 void daemon_stop_fdstore(struct daemon *d)
 {
 	d->rests = true;

@@ -27,12 +27,12 @@ void daemon_stop_address_file(struct daemon *d);
 /* Logs a message if the kernel granted socket buffers smaller than UDP_BUFFER_BYTES. */
 void daemon_say_buffers(const struct daemon *d);
 
-/* For a reload: moves the HTTP server to conf's metrics.listen. With try, only tests whether that
- * would work. On failure the old address stays in use, and an error is added to f. */
+/* For a reload: moves the HTTP server to conf's metrics.listen. If `try` is true, it only tests
+ * whether that would work. On failure the old address stays in use, and an error is added to f. */
 int daemon_listen_web(struct daemon *d, const struct conf *conf, bool try, struct faults *f);
 
-/* Binds the current metrics.listen, if that has not succeeded yet. Writes why it still fails, or ""
- * on success. */
+/* Tries to bind the HTTP server to metrics.listen, unless it is bound already. Writes why that
+ * still fails, or "" on success. */
 void daemon_web_trouble(struct daemon *d, char told[static HEALTH_FAULT_MAX]);
 
 #endif

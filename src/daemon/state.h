@@ -39,16 +39,17 @@ struct daemon {
 	struct conf conf;
 	struct policy *policy;
 
-	size_t started; /* how many parts have been started */
+	size_t started; /* how many entries of the table in parts.c have been started */
 	size_t worker_count;
 	struct given given;
 	struct listeners listeners;
 	struct control_socket control_socket;
 	struct server *server;
-	struct census census; /* from the last daemon_census() */
+	struct census census; /* the member list, from the last daemon_census() */
 	struct replaced replaced;
 	struct member_news *member_news;
-	size_t news_lines;                 /* changes counted by the last daemon_log_members() */
+	/* member changes found by the last daemon_log_members() */
+	size_t news_lines;
 	struct member_names *member_names; /* NULL: members are not asked for cluster.name */
 	int news_fd;                       /* eventfd by which the cluster thread signals changes */
 	struct peer_sockets peer_sockets;
@@ -56,10 +57,11 @@ struct daemon {
 	struct seal *seal;
 	struct cluster_thread *cluster;
 	struct seeds *seeds;
-	struct storage *storage;              /* NULL: records are not stored */
-	struct storage *members_storage;      /* the same thread, but set in mode "off" too */
-	struct storage_state stored;          /* from the last daemon_check_health() */
-	struct addr seed_addrs[CENSUS_SEEDS]; /* the cluster lock protects this and seed_count */
+	struct storage *storage; /* NULL: records are not stored */
+	/* like `storage`, but also set if storage.mode is "off" */
+	struct storage *members_storage;
+	struct storage_state stored;          /* the storage's state at the last health check */
+	struct addr seed_addrs[CENSUS_SEEDS]; /* seed addresses; the cluster's lock guards them */
 	size_t seed_count;
 	uint64_t clocks_ms; /* when another member's clock was first known; 0: not yet */
 	bool was_alone;     /* there was no other member at the last tick */
@@ -69,8 +71,9 @@ struct daemon {
 	struct exit_auth *exit_auth;
 	struct probes *probes; /* NULL: no watchdog */
 	struct worker *workers[WORKERS_MAX];
-	struct control *control;              /* NULL: no control socket */
-	struct control_counts control_counts; /* its final counters, saved when it is freed */
+	struct control *control; /* NULL: no control socket */
+	/* the control socket's last counters, once it is freed */
+	struct control_counts control_counts;
 	int log_fd;
 	struct watchdog *watchdog;
 	struct web *web;
@@ -86,7 +89,7 @@ struct daemon {
 
 	uint64_t start_us;
 	uint64_t started_ms; /* start time, in Unix milliseconds */
-	uint64_t loaded_ms;  /* time of the last start or successful reload, likewise */
+	uint64_t loaded_ms;  /* Unix milliseconds of the start or the last successful reload */
 	struct health health;
 	bool was_healthy;              /* the state that was last logged */
 	bool checks_soon;              /* a timer for an extra health check is set */

@@ -31,14 +31,15 @@ static inline uint64_t clock_monotonic_us(void)
 	return clock_read_us(CLOCK_MONOTONIC);
 }
 
-/* The time of day, for people to read. Somebody may set it. */
+/* The wall clock, for times that people read. It jumps when somebody sets it. */
 static inline uint64_t clock_wall_us(void)
 {
 	return clock_read_us(CLOCK_REALTIME);
 }
 
-/* The same as the kernel has it in the stamps of datagrams. The two differ under libfaketime and
- * the like. This call does enter the kernel. */
+/* Like clock_wall_us(), but asks the kernel by a system call, so that the result is comparable with
+ * the timestamps of datagrams. The C library's time differs from it under libfaketime and the
+ * like. */
 static inline uint64_t clock_kernel_wall_us(void)
 {
 	struct timespec t;
@@ -48,7 +49,8 @@ static inline uint64_t clock_kernel_wall_us(void)
 	return (uint64_t)t.tv_sec * 1000000 + (uint64_t)t.tv_nsec / 1000;
 }
 
-/* CLOCK_BOOTTIME in milliseconds, for renewals: records also expire while this machine sleeps. */
+/* CLOCK_BOOTTIME in milliseconds, for renewing records, which also expire while this machine
+ * sleeps. */
 static inline uint64_t clock_boot_ms(void)
 {
 	return clock_now_us() / 1000;

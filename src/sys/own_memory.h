@@ -18,8 +18,8 @@ uint64_t own_memory(void);
  * of each path that is read. */
 uint64_t own_memory_in(const char *root, uint64_t machine);
 
-/* Converts a size (base/units.h) to bytes. A percentage is taken of `memory`, and gives at least 1
- * MiB. */
+/* Converts a size, which may be a percentage (base/units.h), to bytes. A percentage is taken of
+ * `memory`, and the result is then at least 1 MiB. */
 uint64_t own_memory_share(uint64_t size, uint64_t memory);
 
 #endif

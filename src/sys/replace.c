@@ -10,7 +10,7 @@
 #include <sys/xattr.h>
 #include <unistd.h>
 
-/* Keeps errno if this is the first step that has failed. */
+/* Stores errno in r->error, if this is the first step that has failed. */
 static void check_step(struct replace *r, bool succeeded)
 {
 	if (!succeeded && r->error == 0)
@@ -69,7 +69,8 @@ int replace_copy_access(int fd, const char *path, const struct stat *like)
 
 	if (fstat(fd, &st) != 0)
 		return errno;
-	/* The system call filter of dht.service refuses fchown(), even if it changes nothing. */
+	/* Call fchown() only if needed: the system call filter of dht.service refuses it even if it
+	 * changes nothing. */
 	if ((st.st_uid != like->st_uid || st.st_gid != like->st_gid) &&
 		fchown(fd, like->st_uid, like->st_gid) != 0)
 		return errno;

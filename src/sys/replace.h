@@ -22,7 +22,7 @@ struct replace {
 	const char *temp; /* the temporary file, on the same file system; borrowed */
 	bool sync;        /* fsync() the contents before the rename */
 
-	int fd;     /* of the temporary file; -1: it could not be created */
+	int fd;     /* the temporary file; -1: it could not be created */
 	FILE *file; /* a stream over fd, or NULL */
 	int error;  /* the errno of the first step that has failed, or 0 */
 };
@@ -43,8 +43,8 @@ FILE *replace_stream(struct replace *r);
  * the old file is unchanged. Returns 0, or the first errno. */
 int replace_finish(struct replace *r);
 
-/* Gives the open file fd the owner, mode and ACL of the file at path, whose status is like. Returns
- * 0 or an errno. */
+/* Gives the open file fd the owner, mode and ACL of the file at `path`. `like` is the result of
+ * stat() for that path. Returns 0 or an errno. */
 int replace_copy_access(int fd, const char *path, const struct stat *like);
 
 /* Syncs the folder that path is in, so that a rename survives a power cut. Errors are ignored,

@@ -16,7 +16,8 @@
 
 #include "daemon/state.h"
 
-/* The methods of the control socket (org.dht.Control.varlink). Their owner is the struct daemon. */
+/* The handlers of the control socket's methods (org.dht.Control.varlink). Their argument `owner` is
+ * the struct daemon. */
 control_run daemon_status, daemon_stats, daemon_list_peers, daemon_list_partitions, daemon_lookup,
 	daemon_explain, daemon_get_config, daemon_shut_down, daemon_list_keys, daemon_get_key_file,
 	daemon_add_key, daemon_use_key, daemon_remove_key, daemon_drain, daemon_undrain,
@@ -29,17 +30,17 @@ struct control_answer daemon_no_cluster(void);
 int daemon_start_web(struct daemon *d);
 void daemon_stop_web(struct daemon *d);
 
-/* Handles a request for /v1/hashes/REST. */
+/* Handles an HTTP request for /v1/hashes/…; `rest` is the path after that prefix. */
 void daemon_answer_hash(void *owner, struct http_request *r, const char *rest);
 
-/* At the stop: ends the requests for /v1/hashes/ that are still waiting. */
+/* At shutdown: ends the HTTP requests for /v1/hashes/ that are still waiting. */
 void daemon_forget_hashes(struct daemon *d);
 
 /* Returns the metrics as text, which the caller frees, or NULL if out of memory. */
 char *daemon_metrics(struct daemon *d, enum exposition_form form, size_t *length);
 
 /* Returns the data for the status page: the status, the members and the counters, all from the same
- * moment. Takes ownership of latency. Returns NULL if out of memory. */
+ * moment. Takes ownership of `latency`, the histogram to include. Returns NULL if out of memory. */
 json_t *daemon_overview(struct daemon *d, json_t *latency);
 
 #endif

@@ -11,28 +11,29 @@
 #include "sys/clock.h"
 #include "sys/number_json.h"
 
-/* The most HTTP lookups at a time. The other explain slots are left for the control socket. */
+/* The most concurrent HTTP lookups. Each also runs an Explain query, of which at most EXPLAIN_MAX
+ * can run at once; the other half is left for the control socket. */
 #define QUESTIONS (EXPLAIN_MAX / 2)
 
 /* How often to poll for replies. */
 #define LOOK_US UINT64_C(10000)
 
-/* The timeout of an HTTP lookup. It exceeds both a lookup that restarts once (2.3 s) and an Explain
- * (1 s). */
+/* The timeout of an HTTP lookup. It is longer than the time limits of its two parts: a lookup that
+ * restarts once (2.3 s), and an Explain query (1 s). */
 #define PATIENCE_MS 2500
 
 /* An HTTP request for a hash that is waiting for replies from this server and from other
  * members. */
 struct hash_question {
-	struct http_request *request; /* NULL: this slot is free */
+	struct http_request *request; /* NULL: this entry is free */
 	uint64_t end_ms;
 	struct control_stream explain;
 	struct self_lookup lookup;
-	json_t *found, *explained; /* NULL: not known yet */
+	json_t *found, *explained; /* results of Lookup and Explain; NULL: not known yet */
 };
 
 struct hash_questions {
-	sd_event_source *timer; /* runs while any slot is in use */
+	sd_event_source *timer; /* runs while any request is waiting */
 	struct hash_question all[QUESTIONS];
 };
 
@@ -80,7 +81,7 @@ static uint64_t own_leechers(const struct daemon *d, struct span hash)
 	return swarm.leechers;
 }
 
-/* Frees the slot, after its request has been answered. */
+/* Frees the entry q, after its HTTP request has been answered. */
 static void end_question(struct hash_question *q)
 {
 	q->explain.done(q->explain.state);
@@ -90,7 +91,8 @@ static void end_question(struct hash_question *q)
 	*q = (struct hash_question){.request = NULL};
 }
 
-/* Polls for replies, and answers the request once both have arrived or it has timed out. */
+/* Polls for the results of the lookup and the Explain query. Answers the HTTP request once both
+ * have arrived, or it has timed out. */
 static void look(struct hash_question *q, uint64_t now_ms)
 {
 	bool last;

@@ -49,7 +49,7 @@ static struct control_answer set_log_level(void *owner, const struct control_cal
 	(void)owner;
 	if (level < 0)
 		return control_invalid("level");
-	/* Log the change at the more verbose of the two levels. */
+	/* Log the change while the more verbose of the old and new levels is in effect. */
 	if ((enum log_level)level > before)
 		log_set_level((enum log_level)level);
 	say_level((enum log_level)level, before, call);
@@ -130,7 +130,7 @@ static struct control_answer monitor(void *owner, const struct control_call *cal
 	return (struct control_answer){.stream = {.next = next_entry, .done = free, .state = m}};
 }
 
-/* ---- The table ---- */
+/* ---- The table of methods ---- */
 
 static const struct control_method methods[] = {
 	{"GetStatus", CONTROL_READ, .run = daemon_status},

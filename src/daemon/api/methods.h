@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* methods: the methods of org.dht.Control. Each is given the struct daemon as its owner. */
+/* methods: the table of the control socket's methods (the Varlink interface org.dht.Control). Each
+ * handler gets the struct daemon as its argument `owner`. */
 #ifndef DHT_DAEMON_API_METHODS_H
 #define DHT_DAEMON_API_METHODS_H
 

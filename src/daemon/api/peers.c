@@ -24,7 +24,7 @@ struct control_answer daemon_list_partitions(void *daemon, const struct control_
 {
 	struct daemon *d = daemon;
 	const json_t *wanted = json_object_get(call->parameters, "count");
-	/* 0 when there is no such parameter. */
+	/* json_integer_value() returns 0 if the parameter is missing. */
 	uint32_t first = (uint32_t)json_integer_value(json_object_get(call->parameters, "first"));
 	uint32_t count = json_is_integer(wanted) ? (uint32_t)json_integer_value(wanted)
 	                                         : PLACEMENT_ROWS;
@@ -51,7 +51,8 @@ struct asked {
 	char hash[2 * HASH_MAX + 1];
 };
 
-/* Returns the result of the Explain, or NULL while replies are outstanding. */
+/* Returns the result of the Explain query, or NULL while replies of other servers are
+ * outstanding. */
 static json_t *next_explained(void *state, bool *last)
 {
 	const struct asked *a = state;

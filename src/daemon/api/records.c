@@ -14,7 +14,7 @@
 #include "sys/number_json.h"
 #include "wire/hash.h"
 
-/* Providers in one page of Lookup. */
+/* The most providers in one reply to Lookup. */
 #define LOOKUP_PAGE 256
 
 static json_t *provider_json(const struct record *r, uint64_t now_ms)
@@ -43,7 +43,7 @@ struct control_answer daemon_lookup(void *daemon, const struct control_call *cal
 	uint8_t bytes[HASH_MAX];
 	struct span hash = {bytes, control_bytes(call, "hash", bytes, sizeof(bytes))};
 	struct table_key key = table_key_of(hash);
-	/* 0 when there is no such parameter. */
+	/* json_integer_value() returns 0 if the parameter is missing. */
 	json_int_t cursor = json_integer_value(json_object_get(call->parameters, "cursor"));
 	uint64_t now_ms = clock_now().mono_us / 1000;
 	struct record page[LOOKUP_PAGE];

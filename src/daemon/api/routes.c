@@ -17,7 +17,7 @@
 #include "sys/clock.h"
 #include "sys/number_json.h"
 
-#define PARSED_MAX 8 /* hashes of one magnet link */
+#define PARSED_MAX 8 /* the most hashes taken from one magnet link */
 
 /* ---- Metrics and the overview ---- */
 

@@ -93,7 +93,7 @@ static json_t *url_json(const char *scheme, const struct addr *at, const char *p
 	return at->port ? json_sprintf("%s://%s%s", scheme, text, path) : json_null();
 }
 
-/* Where BitTorrent clients and browsers find this server. */
+/* Returns the tracker's announce URL and the status page's URL. */
 static json_t *urls_json(const struct daemon *d)
 {
 	const struct config *c = &d->conf.c;
@@ -153,7 +153,7 @@ struct control_answer daemon_stats(void *daemon, const struct control_call *call
 	return control_reply(stats_json(daemon, n));
 }
 
-/* The members as of the last census. */
+/* Returns the member list as JSON, as of the last daemon_census(). */
 static json_t *peers_json(const struct daemon *d)
 {
 	json_t *reply = census_peers(&d->census);

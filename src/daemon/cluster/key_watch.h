@@ -13,8 +13,8 @@
 #include "core/seal/seal.h"
 #include "daemon/control/health.h"
 
-/* Writes what is wrong into told, or "" if the file has the keys in use. credential says whether
- * the file is a systemd credential. */
+/* Compares the file's keys with in_use. Writes a description of the problem into `told`, or "" if
+ * they match. `credential` says whether the file is a systemd credential. */
 void key_watch_look(const char *file, const struct seal_keys *in_use, bool credential,
 	char told[static HEALTH_FAULT_MAX]);
 

@@ -35,8 +35,9 @@ static size_t index_of_key(const struct seal_keys *keys, uint8_t id)
 	return SEAL_KEYS_MAX;
 }
 
-/* Returns the first live member that lacks the key or, if seals is true, that encrypts with it.
- * Returns NULL if there is none. *more is set to the number of further such members. */
+/* Returns the first live member that lacks the key `id`. If `seals` is true, it looks instead for
+ * one that encrypts with that key. Returns NULL if there is none. *more is set to the number of
+ * further such members. */
 static const struct member_info *find_member(
 	const struct census *c, uint8_t id, bool seals, size_t *more)
 {

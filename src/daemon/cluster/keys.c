@@ -82,9 +82,9 @@ void daemon_keys_trouble(const struct daemon *d, char told[static HEALTH_FAULT_M
 			!daemon_keys_are_in_file(&d->conf), told);
 }
 
-/* At startup a world-readable secret on a read-only mount is accepted, for the sake of containers.
- * But dht.service also sees /etc as read-only, although an administrator can change the mode there.
- * So the status reports it. */
+/* At startup a world-readable secret on a read-only mount is accepted, because containers get their
+ * secrets that way. But /etc is read-only for dht.service too, although an administrator can fix
+ * the mode there. So the status reports such a file. */
 void daemon_secrets_trouble(const struct daemon *d, char told[static HEALTH_FAULT_MAX])
 {
 	const struct config *c = &d->conf.c;

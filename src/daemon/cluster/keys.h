@@ -25,15 +25,16 @@ bool daemon_keys_are_in_file(const struct conf *conf);
 /* Returns cluster.key_file, or the credential's path, which it writes into path. */
 const char *daemon_keys_path(const struct daemon *d, char path[static PATH_MAX]);
 
-/* Writes why the next start would have other keys than those in use, or "" if it would not. */
+/* Writes a message if the next start would load cluster keys that differ from those in use, or else
+ * "". */
 void daemon_keys_trouble(const struct daemon *d, char told[static HEALTH_FAULT_MAX]);
 
 /* Writes which secret file other users can read and how to fix that, or "" if there is none. */
 void daemon_secrets_trouble(const struct daemon *d, char told[static HEALTH_FAULT_MAX]);
 
-/* Call this before a reload applies next. A systemd credential keeps its old contents until a
- * restart. So if the keys came from one, this carries the key changes since the start over into
- * next. */
+/* Call this before a reload applies the configuration `next`. A systemd credential keeps its old
+ * contents until a restart, so reloading it would undo all key changes since the start. If the keys
+ * come from a credential, this therefore copies the keys in use into `next`. */
 void daemon_keep_keys(const struct daemon *d, struct conf *next);
 
 #endif

@@ -31,7 +31,7 @@ struct one {
 struct member_names {
 	int fd;
 	size_t count;
-	struct one *all, *next; /* RING_SLOTS each; next is where the next list is built */
+	struct one *all, *next; /* RING_SLOTS entries each; the new list is built in `next` */
 };
 
 struct member_names *member_names_new(const struct ip *self)
@@ -131,7 +131,8 @@ static struct one recall(const struct member_names *n, const struct member_info 
 	while (*at < n->count && addr_cmp(&n->all[*at].id, &m->id) < 0)
 		++*at;
 	bool known = *at < n->count && addr_equal(&n->all[*at].id, &m->id);
-	/* A dead member may come back with another name. */
+	/* Forget the cluster name of a member that has died or left, as it may return with another
+	 * one. */
 	if (known && n->all[*at].start == m->start && m->state != PEER_DEAD &&
 		m->state != PEER_LEFT)
 		return n->all[*at];

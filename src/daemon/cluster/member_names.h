@@ -32,14 +32,14 @@ void member_names_free(struct member_names *n);
 /* Reads the replies that have arrived, without blocking. */
 void member_names_take(struct member_names *n);
 
-/* Sends a request to members whose name is unknown. `all` is sorted by id. If again is false, only
- * members that have not been asked yet get one. The caller passes true every few seconds, to retry
- * the others. */
+/* Sends a PING to each member whose cluster name is unknown. `all` is sorted by id. If `again` is
+ * false, members that have already been asked are skipped. The caller passes true every few
+ * seconds, to retry them. */
 void member_names_ask(
 	struct member_names *n, const struct member_info *all, size_t count, bool again);
 
-/* Returns the first member whose cluster name differs from own, or NULL. Copies that name into
- * other, and sets *more to the number of further such members. */
+/* Returns the first member whose cluster name differs from `own`, or NULL. Copies that member's
+ * cluster name into `other`, and sets *more to the number of further such members. */
 const struct addr *member_names_other(const struct member_names *n, const char *own,
 	char other[static MEMBER_NAME_MAX], size_t *more);
 

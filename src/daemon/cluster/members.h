@@ -20,10 +20,12 @@ void daemon_log_members(struct daemon *d);
  * servers (replaced.h). */
 void daemon_drop_replaced(struct daemon *d);
 
-/* Asks new members for their cluster.name. With again, also retries those that have not replied. */
+/* Asks new members for their cluster.name. If `again` is true, also retries those that have not
+ * replied. */
 void daemon_ask_names(struct daemon *d, bool again);
 
-/* Writes which member has a different cluster.name than this server, or "" if none has. */
+/* Writes a message that names a member whose cluster.name differs from this server's, or "" if
+ * there is none. */
 void daemon_names_trouble(struct daemon *d, char told[HEALTH_FAULT_MAX]);
 
 #endif

@@ -199,8 +199,8 @@ void daemon_stop_member(struct daemon *d)
 		cluster_thread_part(d->cluster);
 }
 
-/* The limit for handing records over at shutdown. Together with the workers' drain it stays below
- * the 5 s that a shutdown may take. */
+/* The time limit for handing records over at shutdown. Together with the time that workers get to
+ * finish their requests, it stays below the 5 s that a shutdown may take. */
 #define LEAVE_MAX_MS  3500
 #define LEAVE_LOOK_MS 20
 

@@ -16,16 +16,17 @@ void daemon_stop_cluster(struct daemon *d);
 int daemon_start_member(struct daemon *d);
 void daemon_stop_member(struct daemon *d);
 
-/* Before a stop: hands this server's records over to other members, within a time limit. The
- * workers still answer meanwhile. The others expect this server to return, unless a drain has found
- * new owners for all its records. */
+/* At shutdown: hands this server's records over to other members, within a time limit. The workers
+ * still answer requests meanwhile. The other members expect this server to return, unless an
+ * administrator has drained it and all its records have new owners. */
 void daemon_leave(struct daemon *d);
 
 /* Whether an administrator has asked for a drain, finished or not. */
 bool daemon_is_draining(struct daemon *d);
 
-/* Writes which names in cluster.seeds do not resolve, as seeds_fault() does. If changed is true,
- * next has different seeds, which are resolved now with a timeout of one second. */
+/* Writes a message about the names in cluster.seeds that do not resolve, as seeds_fault() does.
+ * `changed` means that the configuration `next` has different seeds; these are then resolved now,
+ * with a timeout of one second. */
 void daemon_try_seeds(const struct daemon *d, const struct conf *next, bool changed,
 	char text[static SEEDS_FAULT_MAX]);
 

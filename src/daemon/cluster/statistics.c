@@ -13,15 +13,16 @@
  * steps. */
 #define COUNT_US (FIGURES_STEP_US / 100)
 
-/* A request triggers a recount, but only after this many times the duration of the last count has
- * passed. */
+/* A request for the statistics triggers a recount of the torrents. To limit the CPU cost, the
+ * interval between recounts is at least this many times the duration of the last one. */
 #define RECOUNT_AFTER 20
 
 struct daemon_figures {
 	sd_event_source *timer;
 	struct figures figures;
 	struct partset share;
-	uint64_t share_epoch; /* 1 + the epoch of the view that share is from; 0: none */
+	/* 1 + the epoch of the view that `share` was computed from; 0: none */
+	uint64_t share_epoch;
 	uint64_t recount_us;
 };
 

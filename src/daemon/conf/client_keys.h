@@ -10,8 +10,8 @@
 
 #define CLIENT_KEYS_MAX 4096
 
-/* Reads the clients' keys: lines of NAME and 64 hexadecimal digits. Empty lines, and what follows
- * '#', do not count. The caller frees the array with client_keys_free(). */
+/* Reads the clients' keys: each line has a name and 64 hexadecimal digits. Empty lines and '#'
+ * comments are ignored. The caller frees the array with client_keys_free(). */
 int client_keys_read(const char *file, struct place at, const char *setting, struct auth_key **keys,
 	size_t *count, struct faults *f);
 void client_keys_free(struct auth_key *keys, size_t count);

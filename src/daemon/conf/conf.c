@@ -46,7 +46,8 @@ int conf_print(const struct conf *conf, FILE *out)
 {
 	bool unused[SETTINGS_MAX];
 
-	/* Unused ports are commented out. If they were set, they would conflict. */
+	/* Print unused port settings as comments. If the output were loaded with them set, they
+	 * would conflict with another port. */
 	for (size_t i = 0; i < dhtd_settings.count; i++)
 		unused[i] = conf_port_is_idle(conf, setting_at(i)->path);
 	return conf_print_values(&conf->src, &conf->c, unused, out);

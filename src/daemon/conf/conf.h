@@ -31,18 +31,25 @@ struct conf {
 	bool no_peers; /* runs without a cluster, because the peer ports were in use */
 
 	/* The contents of the files that the settings name. */
-	char *password; /* for EXIT, from a setting, file or credential; NULL: none */
+	char *password; /* for the EXIT message; from a setting, file or credential; NULL: none */
 	struct auth_key *keys;
 	size_t key_count;
 	struct seal_keys cluster_keys;     /* may be empty: then there is no encryption */
-	struct hashset *blocked, *allowed; /* NULL: the setting names no file */
+	struct hashset *blocked, *allowed; /* hashes from records.*_file; NULL: no such file */
 };
 
-/* Whether this server talks to other servers. */
+/* Whether the configuration lets this server be part of a cluster. */
 enum conf_cluster {
-	CONF_CLUSTER_NONE,   /* not configured, and it would be unencrypted on a network */
-	CONF_CLUSTER_READY,  /* not configured, but safe on loopback, so others may join */
-	CONF_CLUSTER_WANTED, /* configured by seeds, keys, `insecure`, or ports on loopback */
+	/* No cluster is configured, and the server listens on a network. It opens no peer ports,
+	 * because they would be unencrypted. */
+	CONF_CLUSTER_NONE,
+	/* No cluster is configured, but the server listens on loopback, where it needs no
+	 * encryption. It opens the peer ports if they are free, so that other servers can join
+	 * it. */
+	CONF_CLUSTER_READY,
+	/* A cluster is configured: by seeds, by a cluster key, by cluster.insecure, or by setting
+	 * the peer or keep-alive port of a server on loopback. */
+	CONF_CLUSTER_WANTED,
 };
 
 /* Loads `file` into conf, which need not be initialised. If file is NULL it loads the default file,
@@ -75,18 +82,18 @@ struct hashset *conf_read_hashes(
 void conf_fini(struct conf *conf);
 
 /* Returns the file and line where this setting was written. For a setting at its default, it
- * returns the main file. path must be in the table. */
+ * returns the main file. `path` must name a setting of dhtd_settings. */
 struct place conf_place(const struct conf *conf, const char *path);
 
-/* Whether this setting was set explicitly. If so, failing to apply it is an error. path must be in
- * the table. */
+/* Whether this setting was set explicitly, rather than left at its default. Only then is failing to
+ * apply it an error. `path` must name a setting of dhtd_settings. */
 bool conf_is_written(const struct conf *conf, const char *path);
 
 enum conf_cluster conf_cluster(const struct conf *conf);
 
-/* The addresses by which others know this server: listen.announce, or else where it listens. A port
- * in listen.announce is the public peer port, and the other two ports are shifted by the same
- * amount. */
+/* The addresses by which others know this server: listen.announce if it is set, or else the address
+ * that it listens on. A port in listen.announce is the public peer port. The client and keep-alive
+ * ports are then shifted from their configured values by the same offset as the peer port. */
 struct conf_self {
 	struct addr client, peer, keepalive;
 };

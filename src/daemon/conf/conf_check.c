@@ -49,7 +49,7 @@ static unsigned nth(const struct conf *conf, const char *path)
 static const struct order {
 	const char *low, *high;
 	bool alike;                   /* they may also be equal */
-	const char *low_is, *high_is; /* the wording of the error for either setting */
+	const char *low_is, *high_is; /* error wording, for blaming `low` or `high` */
 } orders[] = {
 	{"records.ttl", "records.max_ttl", true, "longer than", "shorter than"},
 	{"cluster.write_quorum", "cluster.replicas", true, "more than", "less than"},
@@ -59,7 +59,8 @@ static const struct order {
 		"not longer than"},
 };
 
-/* Adds "path: VALUE is (longer than) OTHER, OTHER'S VALUE". */
+/* Adds an error such as "records.ttl: VALUE is longer than records.max_ttl, VALUE". `is` supplies
+ * the words "longer than". */
 static void add_comparison(const struct conf *conf, const char *path, const char *is,
 	const char *other, struct faults *f)
 {
@@ -103,8 +104,8 @@ static bool wants_cluster(const struct conf *conf)
 	       conf->c.cluster.insecure;
 }
 
-/* Whether the port takes part in the check for conflicts. A port that is at its default and not
- * needed does not: the server then runs without it. */
+/* Whether this port setting is checked for conflicts with the others. A port that is at its default
+ * and not needed is exempt, because the server can run without it. */
 static bool port_counts(const struct conf *conf, const char *path)
 {
 	bool clients = strncmp(path, "listen.ports.client", strlen("listen.ports.client")) == 0;

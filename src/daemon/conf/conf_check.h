@@ -31,8 +31,8 @@ int conf_check_groups(const struct conf *conf, struct faults *f);
  * has one thread. */
 int conf_check_reader(const struct conf *conf, const char *user, struct faults *f);
 
-/* Whether this port is at its default and unused, because another setting has the same number.
- * Writing it into the file explicitly would be a conflict. */
+/* Whether this port setting is unused: it is at its default, and another setting has the same port
+ * number. Writing the default into the file would then be rejected as a conflict. */
 bool conf_port_is_idle(const struct conf *conf, const char *path);
 
 #endif

@@ -55,8 +55,8 @@ static const struct hashset *hashes_of(const struct setting *s, const struct con
 	return is_blocked_file(s) ? conf->blocked : conf->allowed;
 }
 
-/* Whether the keys, hashes or password that the setting stands for have changed, though its value
- * has not. */
+/* Whether the keys, hashes or password that the setting refers to have changed, though its value
+ * (such as a file name) has not. */
 static bool content_changed(const struct setting *s, const struct conf *from, const struct conf *to)
 {
 	if (has_hashes(s))

@@ -33,13 +33,14 @@ void conf_diff_fini(struct conf_diff *d);
 /* Whether the setting with this path is among the changes. */
 bool conf_diff_has(const struct conf_diff *diff, const char *path);
 
-/* Moves the names of the files that were read for `loaded` to `running`, so that edited_look()
- * checks those files too. `loaded` borrows them from then on, and must be freed first. */
+/* Moves the list of files that were read for `loaded` over to `running`, so that edited_look()
+ * watches those files too. `loaded` still points to the names, so it must be freed before
+ * `running`. */
 void conf_take_names(struct conf *running, struct conf *loaded);
 
 /* Swaps the values of all settings that can change without a restart between `running` and
- * `loaded`, with all that belongs to them (places, keys, password). So freeing `loaded` frees what
- * was replaced. The caller must keep `loaded` while anybody still uses the old values. */
+ * `loaded`, along with their source locations, the keys and the password. So freeing `loaded` frees
+ * the old values. The caller must keep `loaded` while any thread still uses them. */
 void conf_swap_live(struct conf *running, struct conf *loaded);
 
 #endif

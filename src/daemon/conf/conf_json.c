@@ -34,7 +34,8 @@ static char *default_text(const struct setting *s)
 	return text;
 }
 
-/* Whether this is the password and came as a credential: then the setting itself is empty. */
+/* Whether s is the setting `password`, and the password came from a systemd credential. The setting
+ * itself is then empty. */
 static bool is_credential(const struct conf *conf, const struct setting *s)
 {
 	return strcmp(s->path, "password") == 0 && conf->password && conf->c.password[0] == '\0' &&

@@ -16,10 +16,12 @@ json_t *conf_json_file(const struct conf *conf);
 /* The reply to GetConfig. */
 json_t *conf_json(const struct conf *conf);
 
-/* An array of Change: those that take effect at once (live), or those that need a restart. */
+/* Returns an array of Change objects: if `live`, the changes that take effect at once; otherwise
+ * those that need a restart. */
 json_t *conf_json_changes(const struct conf_diff *d, bool live);
 
-/* An array of Fault. If some errors were left out, a last entry says how many. */
+/* Returns the errors as an array of Fault objects. If some were left out, a last entry says how
+ * many. */
 json_t *conf_json_faults(const struct faults *f);
 
 #endif

@@ -98,8 +98,8 @@ static void write_key(FILE *to, const char *old, const struct seal_key *k, time_
 	sodium_memzero(hex, sizeof(hex));
 }
 
-/* Copies the old text, and writes all keys at the place of its first key. An invalid line is left
- * out, because it would make the next start fail. */
+/* Copies the old text, and writes all keys where its first key was. An invalid line is left out,
+ * because it would make the next start fail. */
 static void write_text(FILE *to, const char *old, const struct seal_keys *keys, time_t now)
 {
 	uint8_t key[CLUSTERKEY_LEN];

@@ -3,7 +3,7 @@
 
 #include "sys/own_memory.h"
 
-/* Lifetimes on the wire are whole seconds: this rounds up. */
+/* Converts milliseconds to seconds, rounding up, because TTLs on the wire are whole seconds. */
 static uint32_t seconds(uint64_t ms)
 {
 	return (uint32_t)((ms + 999) / 1000);
@@ -60,7 +60,8 @@ struct policy policy_of(const struct conf *conf)
 	                                                          c->records.max_providers_per_hash,
 				.grave_ms = c->records.max_ttl_ms,
 			},
-		/* Loading stored records may exceed the default limit, up to 3/4 of the memory. */
+		/* Unless records.max_memory is set, records loaded from disk may use 3/4 of the
+	         * memory, which is more than its default. */
 		.max_restored = conf_is_written(conf, "records.max_memory") ? 0 : memory / 4 * 3,
 	};
 	set_tracker(&p, c);

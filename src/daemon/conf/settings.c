@@ -11,8 +11,8 @@
 #define TRILLION UINT64_C(1000000000000)
 #define EXABYTE  (UINT64_C(1) << 60)
 
-/* With less than this, hardly anything fits: the table takes its memory in regions of 256 KiB, at
- * least one for each of four sizes of blocks (table.h). */
+/* The smallest memory limit allowed. The table allocates memory in regions of 256 KiB, and needs at
+ * least one region for each of its four block sizes (table.h). */
 #define MEMORY_LEAST (UINT64_C(1) << 20)
 
 #define AT(member) .offset = offsetof(struct config, member)

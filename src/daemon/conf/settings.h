@@ -6,11 +6,12 @@
 
 #include "conf/setting.h"
 
-/* The values, one C type for each type of setting. */
+/* The values of all settings. Each field's C type follows from its setting's enum setting_type. */
 struct config {
 	struct {
 		struct named_address address;
-		struct addr announce; /* ip unspecified: use address; port 0: use ports */
+		/* public address; no ip: `address`; port 0: the ports below */
+		struct addr announce;
 		struct ip_list client_addresses;
 		uint64_t client_port, peer_port, keepalive_port;
 		uint64_t client_reply_port, peer_reply_port;
@@ -45,7 +46,7 @@ struct config {
 	} clients;
 	struct {
 		char *path;
-		uint64_t mode; /* off, batch, sync */
+		uint64_t mode; /* enum storage_mode: off, batch or sync */
 		uint64_t interval_ms;
 	} storage;
 	struct {
@@ -65,19 +66,19 @@ struct config {
 	} metrics;
 	struct {
 		uint64_t level;  /* enum log_level */
-		uint64_t format; /* enum log_form, from LOG_FORM_TEXT on */
+		uint64_t format; /* enum log_form, minus LOG_FORM_TEXT */
 	} log;
 };
 
 extern const struct setting_table dhtd_settings;
 
-/* Returns row i of dhtd_settings, or NULL after the last row. */
+/* Returns setting number i of dhtd_settings, or NULL if i is past the end. */
 const struct setting *setting_at(size_t i);
 
-/* Returns the row's index in dhtd_settings. */
+/* Returns the setting's index in dhtd_settings. */
 size_t setting_index(const struct setting *s);
 
-/* Returns the row of dhtd_settings with this path, or NULL. */
+/* Returns the setting with this path, such as "listen.address", or NULL. */
 const struct setting *setting_find(const char *path);
 
 #endif

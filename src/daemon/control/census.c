@@ -71,7 +71,7 @@ bool census_expects(const struct census *c, const struct ip *ip)
 	return false;
 }
 
-/* ---- Troubles ---- */
+/* ---- Health messages ---- */
 
 static bool is_up(const struct member_info *m)
 {
@@ -99,8 +99,8 @@ unsigned census_leaving(const struct census *c)
 	return n;
 }
 
-/* Counts the other members that have not announced a stop. If they are silent, the cause is
- * unknown. */
+/* Counts the other members that have not announced a shutdown. If such a member is silent, the
+ * cause is unknown. */
 static unsigned count_not_stopped(const struct census *c)
 {
 	unsigned n = 0;
@@ -155,8 +155,8 @@ struct census_muster census_muster(const struct census *c)
 			continue;
 		all.up += is_up(m);
 		all.dead += !is_up(m);
-		/* Name a dead server before a stopped one, which is likely to come back without
-		 * help. */
+		/* Prefer to name a member that died over one that was stopped, which is likely to
+		 * come back without help. */
 		if (!is_up(m) && (!all.missing || (all.missing->stopped && !m->stopped)))
 			all.missing = m;
 	}
@@ -169,7 +169,7 @@ struct census_muster census_muster(const struct census *c)
 static void format_heard(
 	const struct census *c, const struct member_info *m, char text[static TIME_MAX])
 {
-	/* On a one-way link we still hear the member, so there is no such time. */
+	/* On a one-way link we still hear the member, so a time of last contact would mislead. */
 	bool heard = m->heard_ms < c->wall_ms && m->link != MEMBER_LINK_HALF_IN;
 	time_t then = heard ? (time_t)((c->wall_ms - m->heard_ms) / 1000) : 0;
 	struct tm day;
@@ -196,7 +196,8 @@ static void tell_missing(const struct census *c, const struct census_muster *all
 	log_text_more(told, HEALTH_FAULT_MAX, all->dead - 1);
 }
 
-/* The address as dhtctl drop-peer takes it, without the port when that is the same as here. */
+/* Formats a member's address as an argument for dhtctl drop-peer. The port is left out if it equals
+ * this server's. */
 static void format_peer(const struct census *c, const struct addr *id, char text[ADDR_TEXT_MAX])
 {
 	if (id->port == c->self.port)
@@ -211,8 +212,9 @@ static bool may_have_all(const struct census *c, const struct census_muster *all
 	return all->dead > 0 && all->dead >= c->replicas;
 }
 
-/* Names the dead members. With as_trouble it does so only if records lack replicas because of them,
- * and without it only if they do not. */
+/* Writes a message that names the dead members. The message is a health problem if records lack
+ * replicas because of them, and otherwise only a note. as_trouble says which of the two the caller
+ * wants; in the other case nothing is written. */
 static void tell_dead(const struct census *c, char *told, bool as_trouble)
 {
 	struct census_muster all = census_muster(c);
@@ -280,8 +282,8 @@ void census_note_unmet(const struct census *c, char note[static HEALTH_FAULT_MAX
 		"If there is no such server, take it out of cluster.seeds)");
 }
 
-/* Reports partitions that are still being copied. If no other member is up, there is nobody to copy
- * from, and another reason already says so. */
+/* Reports partitions that are still being copied. It is silent if no other member is up to copy
+ * from, because another health message already reports that. */
 static void tell_partial(const struct census *c, char *told)
 {
 	const struct repair_progress *r = &c->status.repair;
@@ -476,8 +478,8 @@ static void tell_clock(const struct census *c, const struct member_info *m, char
 		off_ms / 1000, m->clock_offset_ms > 0 ? "ahead of" : "behind");
 }
 
-/* Keeps the message of the first member for which tell() writes one, and appends how many more such
- * members there are. */
+/* Calls tell() for each member. Keeps the first message that it writes, and appends the number of
+ * further members that have a message. */
 static void tell_members(const struct census *c, char *told,
 	void (*tell)(const struct census *c, const struct member_info *m, char *told))
 {

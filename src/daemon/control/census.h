@@ -25,13 +25,13 @@ struct census {
 	struct addr self;
 	struct cluster_status status;
 	uint32_t backlog;         /* partitions that are out of sync (repair_backlog()) */
-	struct addr backlog_with; /* one of the members that they are out of sync with */
-	uint64_t changes;         /* grows when a member restarts, or the view changes */
+	struct addr backlog_with; /* one of the members whose copies differ from ours */
+	uint64_t changes;         /* grows when a member restarts, or the cluster view changes */
 	bool drained;
-	bool starting;                  /* it is still looking for the other members (member.h) */
+	bool starting;                  /* this server is still looking for the others (member.h) */
 	uint8_t replicas, write_quorum; /* the values that the cluster uses */
-	uint8_t own_replicas;           /* as configured here */
-	uint16_t keepalive_port;        /* as configured here */
+	uint8_t own_replicas;           /* cluster.replicas in this server's configuration */
+	uint16_t keepalive_port;        /* as in this server's configuration */
 	bool clear;                     /* there is no cluster key, so traffic is unencrypted */
 	uint16_t expected;              /* known servers, plus seeds that have never answered */
 	struct member_info *all;        /* the other members; has space for RING_SLOTS */
@@ -71,26 +71,28 @@ struct census_muster {
 
 struct census_muster census_muster(const struct census *c);
 
-/* Whether a member stores records, or would if it were up. A member stores none if it speaks only
- * the base messages, is drained, or has weight 0. A dead member counts even if only its address is
- * known. So does a member that handed over its records because it stopped: it owns its share again
- * when it is back. */
+/* Whether a member stores records, or would if it were up. A member stores none if it supports only
+ * the base protocol without the extensions, is drained, or has weight 0. The result is true for a
+ * dead member even if only its address is known. It is also true for a member that handed over its
+ * records when it stopped, because it owns its partitions again when it returns. */
 bool census_keeps_records(const struct member_info *m);
 
 /* Whether a member is up, but reports that it is still copying its records (not settled, see
  * member.h). */
 bool census_catches_up(const struct member_info *m);
 
-/* The wall clocks of the other members that are up. */
+/* How the wall clocks of the other live members compare with ours, and for how many that is
+ * known. */
 struct census_clocks {
 	unsigned known, unknown;
-	int64_t ahead_ms; /* the smallest lead of their clocks over ours; negative: behind */
+	/* the least that any of their clocks is ahead of ours; negative: behind */
+	int64_t ahead_ms;
 };
 
 struct census_clocks census_clocks(const struct census *c);
 
-/* Describes the cluster's problems in told[HEALTH_STARTING] and the entries after it. An empty
- * string means that there is no such problem. */
+/* Writes a message for each kind of cluster problem (enum health_trouble, from HEALTH_STARTING on)
+ * into told[kind]. An empty string means that there is no such problem. */
 void census_troubles(const struct census *c, char told[HEALTH_TROUBLES][HEALTH_FAULT_MAX]);
 
 /* Writes a note that names dead members whose records have enough replicas elsewhere, or "" if

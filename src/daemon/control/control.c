@@ -19,11 +19,12 @@
 #define QUIET_MS 1000 /* a client that has been idle this long may be evicted */
 
 struct connection {
-	struct control *control; /* NULL: this slot is free */
+	struct control *control; /* NULL: this entry is unused */
 	struct control_client client;
 	sd_event_source *io;
-	/* A timer that has always expired. It is enabled when the client's next step can run at
-	 * once. Unlike a source of sd_event_add_defer(), it lets other ready sources run first. */
+	/* A timer whose deadline is always in the past, so it fires as soon as it is enabled. It is
+	 * enabled when the client's next step can run at once. Unlike a source of
+	 * sd_event_add_defer(), it lets other ready sources run first. */
 	sd_event_source *turn;
 };
 
@@ -119,15 +120,15 @@ void control_wake(struct control *c)
 
 /* ---- Connecting ---- */
 
-/* Whether the connection may be evicted. A stream always may, because a busy one could otherwise
- * keep its slot for ever. */
+/* Whether the connection may be evicted for a new one. A connection that receives a stream always
+ * may, because a busy stream could otherwise stay for ever. */
 static bool may_go(const struct connection *n)
 {
 	return is_stream(n) || n->client.active_ms + QUIET_MS <= now_ms();
 }
 
-/* Returns a free slot, if necessary by evicting the client that has been idle longest. Returns NULL
- * if all clients are busy. */
+/* Returns an unused connection entry, if necessary by evicting the client that has been idle
+ * longest. Returns NULL if all clients are busy. */
 static struct connection *find_place(struct control *c)
 {
 	struct connection *quiet = NULL;
@@ -144,7 +145,7 @@ static struct connection *find_place(struct control *c)
 	return quiet;
 }
 
-/* Takes ownership of fd. Returns whether the client was given a slot. */
+/* Takes ownership of fd, a new connection. Returns whether the client was accepted. */
 static bool admit(struct control *c, int fd)
 {
 	struct connection *n = find_place(c);
@@ -166,7 +167,7 @@ static bool admit(struct control *c, int fd)
 }
 
 /* Pauses accepting after an error, which is usually a lack of file descriptors. The listening
- * socket would otherwise keep the loop spinning. The next sweep enables it again. */
+ * socket would otherwise keep the loop spinning. The timer on_sweep() enables it again. */
 static void rest(struct control *c, int why)
 {
 	uint32_t held;

@@ -45,8 +45,8 @@
 
 enum control_access {
 	CONTROL_READ,   /* for all who can open the socket */
-	CONTROL_CHANGE, /* needs control_peer's may_change */
-	CONTROL_OWN,    /* needs control_peer's is_owner: the reply has secrets */
+	CONTROL_CHANGE, /* only for callers with may_change (struct control_peer) */
+	CONTROL_OWN,    /* only for callers with is_owner, as the reply has secrets */
 };
 
 /* Describes a parameter of a method. The service refuses calls with unknown parameters, so that
@@ -65,7 +65,8 @@ struct control_param {
 
 #define CONTROL_PARAMS 2
 
-/* A call of a method. parameters is an object with what the method takes, borrowed for the call. */
+/* A call of a method. `parameters` is the JSON object with its arguments, valid only during the
+ * call. */
 struct control_call {
 	const json_t *parameters;
 	const struct control_peer *peer;
@@ -78,7 +79,8 @@ size_t control_bytes(const struct control_call *call, const char *name, uint8_t 
 
 /* A stream of replies, or a single deferred reply. next() returns a new item (the parameters of a
  * reply), or NULL if none is ready; it is called again after control_wake(). It sets *last with the
- * last item. A call without `more` gets only the first item. done() frees state. */
+ * last item. A call without Varlink's flag "more" gets only the first item. done() frees
+ * `state`. */
 struct control_stream {
 	json_t *(*next)(void *state, bool *last);
 	void (*done)(void *state);
@@ -92,7 +94,7 @@ struct control_stream {
 
 /* What a method returns. All zero is a reply without parameters. */
 struct control_answer {
-	json_t *parameters; /* of the reply or the error; a new reference, or NULL */
+	json_t *parameters; /* of the reply or of the error; a new reference, or NULL */
 	const char *error; /* "org.dht.Control.Name" or "org.varlink.service.Name"; NULL: a reply */
 	struct control_stream stream; /* if next is set, the answer is a stream, or comes later */
 	bool no_memory;               /* the connection will be closed */
@@ -104,14 +106,14 @@ typedef struct control_answer control_run(void *owner, const struct control_call
 struct control_method {
 	const char *name; /* "GetStatus" */
 	enum control_access access;
-	bool needs_more; /* a call without `more` gets ExpectedMore */
+	bool needs_more; /* refuse a call that lacks Varlink's flag "more" (ExpectedMore) */
 	control_run *run;
 	struct control_param params[CONTROL_PARAMS]; /* unused ones have no name */
 };
 
 struct control_interface {
 	const char *name;        /* "org.dht.Control" */
-	const char *description; /* its IDL */
+	const char *description; /* the interface's definition, in Varlink's IDL */
 	const struct control_method *methods;
 	size_t method_count;
 };
@@ -126,11 +128,11 @@ struct control_answer control_reply(json_t *parameters);
 /* An org.varlink.service.InvalidParameter error about this parameter. */
 struct control_answer control_invalid(const char *parameter);
 
-#define CONTROL_REFUSED   "org.dht.Control.Refused"  /* not possible now */
+#define CONTROL_REFUSED   "org.dht.Control.Refused"  /* the request is not possible now */
 #define CONTROL_NOT_FOUND "org.dht.Control.NotFound" /* the call names something unknown */
 
-/* Builds one of the two errors above. reason is a printf format for a message to the user. hint
- * says what to do first, and may be NULL. */
+/* Builds an error reply; `error` is CONTROL_REFUSED or CONTROL_NOT_FOUND. `reason` is a printf
+ * format for a message to the user. `hint` says what the user should do first, and may be NULL. */
 __attribute__((format(printf, 3, 4))) struct control_answer control_refuse(
 	const char *error, const char *hint, const char *reason, ...);
 

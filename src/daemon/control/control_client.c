@@ -18,7 +18,7 @@ void control_client_init(
 	*cl = (struct control_client){.peer = *peer, .fd = fd, .active_ms = now_ms};
 }
 
-/* ---- Out ---- */
+/* ---- Sending ---- */
 
 static bool would_block(void)
 {
@@ -41,7 +41,7 @@ static enum client_next flush(struct control_client *cl, uint64_t now_ms)
 	return CLIENT_AGAIN;
 }
 
-/* Starts sending a message that varlink.h has built, and takes ownership of it. */
+/* Starts sending a serialized Varlink message, and takes ownership of it. */
 static enum client_next say(struct control_client *cl, char *message, size_t len, uint64_t now_ms)
 {
 	if (!message || len > CONTROL_OUT_MAX) {
@@ -125,7 +125,7 @@ static enum client_next answer_call(
 	return next;
 }
 
-/* ---- In ---- */
+/* ---- Receiving ---- */
 
 /* Whether the input buffer holds a complete message. Sets *len to its length without the NUL. */
 static bool find_message(struct control_client *cl, size_t *len)

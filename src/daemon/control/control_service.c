@@ -265,7 +265,7 @@ struct control_answer control_service_answer(
 	char full[2 * VARLINK_NAME_MAX];
 
 	s->calls++;
-	/* There is no other protocol to switch to. */
+	/* Varlink's flag "upgrade" asks to switch to another protocol, and we have none. */
 	if (call->upgrade)
 		return control_invalid("upgrade");
 	if (strcmp(call->interface, interface->name) != 0)

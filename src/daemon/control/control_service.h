@@ -15,7 +15,7 @@
 #include "daemon/log/log.h"
 #include "daemon/control/varlink.h"
 
-/* interface and owner have to be set; the rest starts as zero. */
+/* The caller sets `interface` and `owner`, and zeroes the other fields. */
 struct control_service {
 	const struct control_interface *interface; /* borrowed */
 	void *owner;                               /* passed to its methods */
@@ -23,8 +23,8 @@ struct control_service {
 	uint64_t calls, denied;
 };
 
-/* Runs a call and returns its answer. The caller owns the answer: it either consumes all its parts,
- * or calls control_answer_release(). */
+/* Runs a call and returns its answer. The caller owns the answer's parameters and stream, and frees
+ * them itself or with control_answer_release(). */
 struct control_answer control_service_answer(struct control_service *s,
 	const struct varlink_call *call, const struct control_peer *peer);
 

@@ -28,17 +28,17 @@
 
 struct control_socket {
 	int fd;      /* listening, non-blocking, close-on-exec; -1: none */
-	int lock_fd; /* -1: systemd has made the socket */
+	int lock_fd; /* the lock file; -1 if systemd made the socket */
 	char *path;  /* NULL if systemd made the socket, which we must not remove */
-	dev_t dev;   /* of the socket that was bound, so that nothing else is removed */
+	dev_t dev;   /* dev and ino identify our socket file, so that no other is removed */
 	ino_t ino;
 	gid_t admin_gid; /* this group may change the server, like root; (gid_t)-1: none */
 };
 
 /* Creates the socket. Members of `group` (a name or a number) may connect (mode 0660). If the group
- * does not exist or cannot be given access, that is an error with group_needed; without it only the
- * owner may connect (0600). Set make_folder for the default path (see above). Returns 0, or
- * DHT_ESYSTEM with a one-line message in reason. */
+ * does not exist or cannot be given access, the call fails if group_needed is true; otherwise only
+ * the owner may connect (0600). Set make_folder for the default path, whose folder is created if it
+ * is missing. Returns 0, or DHT_ESYSTEM with a one-line message in `reason`. */
 int control_socket_open(struct control_socket *s, const char *path, const char *group,
 	bool group_needed, bool make_folder, char reason[static CONTROL_SOCKET_REASON]);
 
@@ -68,8 +68,8 @@ struct control_peer {
  * can block. */
 void control_peer_format(const struct control_peer *peer, char text[static CONTROL_PEER_TEXT]);
 
-/* Finds out who has connected, by SO_PEERCRED and SO_PEERGROUPS. Root, this process's own user and
- * members of admin_gid may change things. 0 or DHT_ESYSTEM. */
+/* Finds out who has connected, by SO_PEERCRED and SO_PEERGROUPS. Sets may_change for root, this
+ * process's own user and members of s->admin_gid. Returns 0 or DHT_ESYSTEM. */
 int control_peer_of(const struct control_socket *s, int fd, struct control_peer *peer);
 
 #endif

@@ -5,7 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
-/* The texts before and after the number. */
+/* The health message for each error counter: the texts before and after the number. */
 static const struct {
 	const char *what, *why;
 } sentences[HEALTH_COUNTED] = {
@@ -67,9 +67,9 @@ bool health_wants_look(const struct health *h)
 	return h->backlog_us && !is_stuck(h);
 }
 
-/* Whether partitions that this server does not own may lack replicas. Whatever caused a persistent
- * backlog in our own partitions has probably lost writes to the others, too. We cannot compare
- * those, and their owners do so only in the next periodic repair round. A backlog that comes with a
+/* Whether partitions that this server does not own may lack replicas. If our own partitions were
+ * out of sync for long, the cause has probably lost writes to other partitions too. We cannot
+ * compare those, and their owners do so only in the next periodic repair. Being out of sync after a
  * membership change is ignored, because repair compares with a returning member at once. */
 static bool awaits_round(struct health *h, const struct health_facts *facts, bool was_stuck)
 {
@@ -104,8 +104,8 @@ void health_observe(struct health *h, const struct health_facts *facts)
 	for (int i = HEALTH_COUNTED; i < HEALTH_TROUBLES; i++)
 		if (!h->told[i][0])
 			h->since_us[i] = facts->now_us;
-	/* If a reload finds that the edited settings need a restart, the grace period does not
-	 * start again. */
+	/* If a reload finds that the edited settings need a restart, the grace period before they
+	 * count as a problem does not start again. */
 	if (h->told[HEALTH_UNREAD][0] && !h->told[HEALTH_RESTART][0])
 		h->since_us[HEALTH_RESTART] = h->since_us[HEALTH_UNREAD];
 	memcpy(h->told, facts->told, sizeof(h->told));

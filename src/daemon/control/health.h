@@ -4,12 +4,12 @@
  *
  * The caller passes in the daemon's counters and current problems at intervals. This module
  * remembers when an error counter last grew. If that was within HEALTH_WINDOW_S, the server is
- * degraded: it works, but needs attention. Send errors that only result from a missing address are
- * not reported separately.
+ * degraded: it works, but needs attention. Send errors are not reported while the machine lacks a
+ * configured address, because that is their cause.
  *
  * Some problems are normal during a start or during maintenance. They make the server degraded at
- * once, because 'healthy' must be safe to act on, but they are logged only if they persist. This
- * module reads no clock and no counter itself.
+ * once, because an operator must be able to rely on 'healthy', but they are logged only if they
+ * persist. This module reads no clock and no counter itself.
  */
 #ifndef DHT_DAEMON_CONTROL_HEALTH_H
 #define DHT_DAEMON_CONTROL_HEALTH_H
@@ -19,11 +19,11 @@
 #include <stdint.h>
 
 #define HEALTH_WINDOW_S   60
-#define HEALTH_MOMENT_S   5 /* the time that a server normally needs to catch up */
+#define HEALTH_MOMENT_S   5 /* the time that a server normally needs to copy missed records */
 #define HEALTH_EDITING_S  15
 #define HEALTH_DIFFERS_S  60 /* grace period between editing the files and a reload or restart */
 #define HEALTH_REASON_MAX 320
-#define HEALTH_FAULT_MAX  250 /* short enough for HEALTH_REASON_MAX, with a prefix */
+#define HEALTH_FAULT_MAX  250 /* leaves space for a prefix within HEALTH_REASON_MAX */
 
 enum health_trouble {
 	/* Problems that show as a growing counter. */
@@ -38,22 +38,22 @@ enum health_trouble {
 	HEALTH_STORAGE,                 /* records cannot be stored as they should */
 	HEALTH_WEB,                     /* metrics.listen cannot be used */
 	HEALTH_NAME,                    /* a member has another cluster.name */
-	HEALTH_KEYS,                    /* the next start would load other cluster keys */
-	HEALTH_EDITED,                  /* the files were edited, and now have errors */
-	HEALTH_UNREAD,                  /* the files were edited, but not reloaded */
+	HEALTH_KEYS,                    /* the next start would load different cluster keys */
+	HEALTH_EDITED,                  /* the configuration files were edited, and have errors */
+	HEALTH_UNREAD,                  /* the configuration files were edited, but not reloaded */
 	HEALTH_RESTART,                 /* settings on disk wait for a restart */
 	HEALTH_SECRET,                  /* every user can read a key or a password */
-	HEALTH_VERSIONS,                /* its clock jumped back, so others refuse its writes */
+	HEALTH_VERSIONS,                /* our clock jumped back, so others refuse our writes */
 	HEALTH_STARTING,                /* the server does not know the members yet */
-	HEALTH_ALONE,                   /* there are seeds, but no other member */
+	HEALTH_ALONE,                   /* seeds are configured, but no other member is known */
 	HEALTH_QUORUM,                  /* too few members are alive */
 	HEALTH_COPIES,                  /* so many members are dead that records lack copies */
 	HEALTH_PARTIAL,                 /* this server does not have all the records that it owns */
 	HEALTH_BACKLOG,                 /* this server and another owner are out of sync */
-	HEALTH_UNCOMPARED,              /* other owners may be out of sync; health.c sets this */
+	HEALTH_UNCOMPARED,              /* partitions that we do not own may be out of sync too */
 	HEALTH_CATCHING_UP,             /* a member does not have all the records that it owns */
-	HEALTH_WRONG_KEY,               /* a member or a seed has another key */
-	HEALTH_REPLICAS,                /* a member has another cluster.replicas or write_quorum */
+	HEALTH_WRONG_KEY,               /* a member or a seed has a different cluster key */
+	HEALTH_REPLICAS,                /* a member's replicas or write_quorum differs from ours */
 	HEALTH_LINK,                    /* a link to a member is one-way, or only indirect */
 	HEALTH_CLOCK,                   /* a member's clock is far off */
 	HEALTH_TROUBLES,
@@ -66,7 +66,7 @@ struct health_facts {
 	uint64_t overflows;
 	uint64_t unsent;
 	bool starting;     /* the server is still looking for the other members (member.h) */
-	uint64_t changes;  /* grows when a member restarts, or the view changes */
+	uint64_t changes;  /* grows when a member restarts, or the cluster view changes */
 	uint64_t round_us; /* cluster.repair_interval; 0: this server owns all partitions */
 	/* For each problem from HEALTH_CONFIG on, its description in valid UTF-8, or "". */
 	char told[HEALTH_TROUBLES][HEALTH_FAULT_MAX];
@@ -79,24 +79,25 @@ struct health {
 		uint64_t grew_us;     /* when it last grew */
 		bool active;          /* it grew within the window */
 	} grows[HEALTH_COUNTED];
-	char told[HEALTH_TROUBLES][HEALTH_FAULT_MAX]; /* "": none */
+	char told[HEALTH_TROUBLES][HEALTH_FAULT_MAX]; /* each problem's message; "": none */
 	uint64_t since_us[HEALTH_TROUBLES];           /* when each current problem began */
 	uint64_t now_us;                              /* time of the last health_observe() */
 	bool starting;
-	uint64_t changes;    /* the last value of health_facts' changes */
-	uint64_t backlog_us; /* since when a backlog has been seen without a break; 0: none */
-	uint64_t stuck_us;   /* when a persistent backlog was last seen; 0: none recently */
+	uint64_t changes; /* the last value of health_facts' changes */
+	/* since when partitions have been continuously out of sync; 0: they are not */
+	uint64_t backlog_us;
+	uint64_t stuck_us; /* when they were last out of sync for long; 0: not recently */
 };
 
 /* Updates h with the current facts. h must be all zero before the first call. */
 void health_observe(struct health *h, const struct health_facts *facts);
 
-/* Whether the caller should call health_observe() again soon. Under load a backlog comes and goes,
- * and two samples far apart would mistake it for a persistent one. Returns true for at most
- * HEALTH_MOMENT_S in a row. */
+/* Whether the caller should call health_observe() again soon. Under load, partitions are often out
+ * of sync for a moment, and two samples far apart would mistake that for a persistent backlog.
+ * Returns true for at most HEALTH_MOMENT_S at a stretch. */
 bool health_wants_look(const struct health *h);
 
-/* Whether this problem, one of those described in a text, makes the server degraded now. */
+/* Whether this problem (HEALTH_CONFIG or a later one) makes the server degraded now. */
 bool health_counts(const struct health *h, enum health_trouble which);
 
 /* Writes into reasons why the server is degraded, and returns how many there are; 0: it is

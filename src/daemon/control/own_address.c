@@ -9,9 +9,9 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-/* Tests the address by binding a socket, because the systemd unit forbids netlink. If
- * net.ipv4.ip_nonlocal_bind lets any address be bound, connect() from a foreign address fails
- * instead. */
+/* Tests the address by binding a socket to it, because the systemd unit forbids netlink. With
+ * net.ipv4.ip_nonlocal_bind, bind() accepts any address; but connect() then fails if this machine
+ * lacks it. */
 bool own_address_is_here(const struct ip *ip)
 {
 	struct addr at = {.ip = *ip};
@@ -36,7 +36,8 @@ static const char advice[] =
 	": this machine has no such address yet; it is served as soon as it is there "
 	"('ip address' lists this machine's)";
 
-/* Leaves room for the advice, and for the number of addresses that do not fit. */
+/* The space for addresses in the message. The rest is for the advice, and for the number of
+ * addresses that do not fit. */
 #define ADDRESSES_MAX (HEALTH_FAULT_MAX - sizeof(advice) - sizeof(" and 63 more"))
 
 struct missing {

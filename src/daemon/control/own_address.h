@@ -19,9 +19,10 @@
  * cannot say. */
 bool own_address_is_here(const struct ip *ip);
 
-/* Writes which addresses of listen.address, listen.client_addresses and metrics.listen are missing
- * (as many as fit), and what to do. If none is missing, writes whether the seeds are unreachable
- * from listen.address. Writes "" if all is well. */
+/* Writes a message that names the addresses of listen.address, listen.client_addresses and
+ * metrics.listen that this machine lacks (as many as fit), and says what to do. If none is missing,
+ * but listen.address is loopback and so cannot reach the seeds, the message says that. Writes "" if
+ * all is well. */
 void own_address_trouble(const struct conf *conf, char told[static HEALTH_FAULT_MAX]);
 
 /* Whether the configured interface or network now has a different address, and the machine no

@@ -40,7 +40,8 @@ static enum part_state state_of(const struct parts *parts, uint32_t partition)
 	return parts ? parts_get(parts, partition) : PART_COMPLETE;
 }
 
-/* Counts the partitions that this server owns by their state, and those that it only keeps. */
+/* Counts this server's partitions by how complete its copy is. Those that it still has a copy of,
+ * but does not own, are counted as "kept". */
 static json_t *own_json(const struct view *v, const struct parts *parts)
 {
 	int states[PART_COMPLETE + 1] = {0}, kept = 0;

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* placement: builds the JSON that shows which servers own which partitions, which of them this
- * server has, and where a hash is stored. */
+/* placement: builds the JSON that shows which servers own which partitions, which partitions this
+ * server has a copy of, and where a hash is stored. */
 #ifndef DHT_DAEMON_CONTROL_PLACEMENT_H
 #define DHT_DAEMON_CONTROL_PLACEMENT_H
 
@@ -19,9 +19,9 @@
 struct view *placement_copy(const struct view *v);
 struct view *placement_alone(const struct addr *self);
 
-/* Builds the reply to ListPartitions, with up to `count` partitions from `first` on, and at most
- * PLACEMENT_ROWS. parts has this server's state of each partition; NULL means that all are
- * complete. Returns a new reference, or NULL when out of memory. */
+/* Builds the reply to ListPartitions, which lists `count` partitions (at most PLACEMENT_ROWS)
+ * starting at number `first`. `parts` says how complete this server's copy of each partition is;
+ * NULL means that all are complete. Returns a new reference, or NULL when out of memory. */
 json_t *placement_json(
 	const struct view *v, const struct parts *parts, uint32_t first, uint32_t count);
 

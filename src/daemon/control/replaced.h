@@ -4,12 +4,13 @@
  * administrator.
  *
  * A member that is down is *replaced* once the live servers have all replicas of all records
- * without it. That can be known only while fewer than `replicas` members are down, because that
- * many may have been all the owners of a record. So before that number is reached, the member that
- * was replaced first is dropped, as by dhtctl drop-peer. A member that was stopped and is no longer
- * a seed is dropped earlier, when write_quorum members are down: from then on every server that
- * joins would make repair check all partitions again (repair.h). A dropped server may rejoin at any
- * time.
+ * without it. That can be known only while the number of members that are down is below
+ * cluster.replicas; otherwise all owners of some record may be among them. So before that number is
+ * reached, the member that was replaced first is dropped, as by dhtctl drop-peer.
+ *
+ * A member that was stopped and is no longer a seed is dropped earlier, when the number that are
+ * down reaches cluster.write_quorum. From then on every server that joins would make repair check
+ * all partitions again (repair.h). A dropped server may rejoin at any time.
  *
  * The member that went down last is never dropped, and the status names it in a note. Nothing is
  * stored on the disk: after a restart the server works this out again. This module reads no clock.
@@ -21,7 +22,7 @@
 
 /* Initialize it to all zero. */
 struct replaced {
-	struct addr ids[RING_REPLICAS]; /* in the order in which they were replaced */
+	struct addr ids[RING_REPLICAS]; /* the replaced members, the earliest first */
 	size_t count;
 	unsigned up, away;   /* members that were up and down in the last census */
 	uint64_t changed_ms; /* when these numbers last changed */
@@ -29,8 +30,8 @@ struct replaced {
 	bool waits;          /* a member may soon be replaced, so call again soon */
 };
 
-/* Updates r from a census. Returns true if the member *drop has to be dropped; after dropping it,
- * call again with a new census. */
+/* Updates r from the current member list c. Returns true if the member *drop has to be dropped;
+ * after dropping it, call again with a fresh list. */
 bool replaced_look(struct replaced *r, const struct census *c, struct addr *drop);
 
 #endif

@@ -19,9 +19,9 @@ struct export
 {
 	struct table *table;
 	uint64_t wall_ms, mono_ms; /* the start of the export, by both clocks */
-	json_t *origin;            /* for the first item; NULL after that */
+	json_t *origin;            /* identifies this server in the first reply; NULL after that */
 
-	uint32_t partition; /* TABLE_PARTITIONS: all have been read */
+	uint32_t partition; /* being read; TABLE_PARTITIONS: all have been read */
 	uint64_t cursor;
 	struct record_item items[ITEMS];
 	size_t at, count; /* items[at] to items[count - 1] are not in a page yet */

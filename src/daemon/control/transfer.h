@@ -32,12 +32,13 @@ struct export *export_new(
 	struct server *s, const char *cluster, const char *address, const struct now *now);
 void export_free(void *export);
 
-/* Returns the next reply of Export, without its page, as a new reference. Sets *last with the last
- * one. Returns NULL when out of memory; the export cannot continue then. */
+/* Returns the next reply of the Export method as a new reference; export_page() has its records.
+ * Sets *last for the last reply. Returns NULL when out of memory; the export cannot continue
+ * then. */
 json_t *export_next(struct export *e, bool *last, const struct now *now);
 
-/* Returns the page of the current item in base64, or NULL if it has none. It is valid until the
- * next item. */
+/* Returns the block of records, in base64, that belongs to the last result of export_next(), or
+ * NULL if there is none. It is valid until the next export_next(). */
 const char *export_page(void *export);
 
 /* Merges the records of a page (in base64) into the table, or none if the page is damaged. force is

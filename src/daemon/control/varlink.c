@@ -60,7 +60,8 @@ static int take_object(struct varlink_call *call, json_t *object)
 	return call->parameters ? 0 : DHT_ENOMEM;
 }
 
-/* Turns the parameters that are whole numbers into integers again. */
+/* After all numbers were parsed as reals, converts the parameters that are whole numbers back to
+ * integers. */
 static int restore_integers(json_t *parameters)
 {
 	const char *key;
@@ -146,8 +147,8 @@ char *varlink_reply(json_t *parameters, bool continues, size_t *len)
 		len);
 }
 
-/* Inserts text into the serialized message as the value of `key`, which is "" so far. Takes
- * ownership of message. */
+/* Inserts `text` into the serialized message, replacing the empty string that is the value of
+ * `key`. Takes ownership of message. */
 static char *splice(char *message, const char *key, const char *text, size_t *len)
 {
 	char empty[VARLINK_NAME_MAX];

@@ -30,8 +30,9 @@ struct varlink_call {
 int varlink_parse(struct varlink_call *call, const char *bytes, size_t len);
 void varlink_call_fini(struct varlink_call *call);
 
-/* These make a message with its NUL, from malloc(); *len counts the NUL too. NULL when out of
- * memory. All take ownership of parameters, which may be NULL for none. */
+/* These three functions serialize a reply or an error. They return the message with its NUL in
+ * memory from malloc(), or NULL when out of memory; *len counts the NUL too. All take ownership of
+ * `parameters`, which may be NULL for none. */
 char *varlink_reply(json_t *parameters, bool continues, size_t *len);
 /* Like varlink_reply(), with one more parameter `key`, whose value is a long text that needs no
  * JSON escaping. The text is only copied; serializing it with Jansson would cost twenty times as

@@ -20,7 +20,8 @@
 
 #define GATE_MS 1000
 
-/* In JSON each character of the message and the fields may need a backslash before it. */
+/* The longest formatted log line. In JSON each character of the message and the fields may need a
+ * backslash before it. */
 #define LOG_FORMED_MAX (2 * (LOG_LINE_MAX + LOG_RING_FIELD_MAX) + 1024)
 
 #define NO_EVENT (-1)
@@ -41,13 +42,13 @@ static const struct {
 #undef X
 };
 
-/* A log line, and what belongs to it. */
+/* A log message with its level, event and journal fields. */
 struct line {
 	enum log_level level;
 	int event;
-	const char *prefix; /* for standard error */
+	const char *prefix; /* put before the message on standard error */
 	const char *message;
-	const char *fields; /* "NAME=value\n" of each */
+	const char *fields; /* the journal fields, each as "NAME=value\n" */
 };
 
 static _Atomic(int) max_level = LOG_LEVEL_INFO;
@@ -214,7 +215,7 @@ static void send_out(const struct line *l)
 	pthread_mutex_unlock(&out.lock);
 }
 
-/* ---- The newest lines ---- */
+/* ---- The ring buffer of recent lines ---- */
 
 /* Line n is in lines[n % LOG_RING]. */
 static struct {
@@ -296,7 +297,8 @@ static bool is_shown(enum log_level level)
 	return level <= log_get_level();
 }
 
-/* Keeps every line in the ring. shown: whether it is written out as well. */
+/* Stores the line in the ring buffer. If `shown` is true, also writes it to the journal or standard
+ * error. */
 static void emit(const struct line *l, bool shown)
 {
 	keep_line(l);
@@ -357,7 +359,8 @@ void log_fault(const char *line)
 	emit(&l, true);
 }
 
-/* Leaves out a field that does not fit, but still tries those after it. */
+/* Formats the fields as "NAME=value\n". A field that does not fit is left out, but later ones are
+ * still tried. */
 static void write_fields(char text[static LOG_RING_FIELD_MAX], const struct log_field *fields)
 {
 	size_t used = 0;

@@ -49,7 +49,7 @@ extern const char *const log_form_names[];
  * error. */
 void log_open(void);
 
-/* The form of lines on standard error; plain until this is called. */
+/* Sets the format of lines on standard error. The default is LOG_FORM_PLAIN. */
 void log_set_form(enum log_form form);
 void log_set_level(enum log_level level);
 enum log_level log_get_level(void);
@@ -92,10 +92,10 @@ void log_text_copy(char *to, size_t size, const char *from);
 void log_text_more(char *text, size_t size, size_t more);
 
 #define LOG_RING           256
-#define LOG_RING_LINE_MAX  512 /* longer ones are cut in the ring */
-#define LOG_RING_FIELD_MAX 512 /* "NAME=value\n" of all fields; what does not fit is left out */
+#define LOG_RING_LINE_MAX  512 /* the ring buffer truncates longer lines */
+#define LOG_RING_FIELD_MAX 512 /* for all fields of a line; those that do not fit are left out */
 
-/* One line of the ring. Its texts are valid UTF-8 without control characters. */
+/* One line in the log's ring buffer. Its texts are valid UTF-8 without control characters. */
 struct log_line {
 	uint64_t sequence; /* from 1, one more for each line */
 	uint64_t wall_us;  /* CLOCK_REALTIME */
@@ -113,7 +113,8 @@ bool log_read(uint64_t *sequence, enum log_level level, struct log_line *line, u
 /* The newest line's number; 0: none yet. */
 uint64_t log_newest(void);
 
-/* fd (an eventfd, -1: none) is written to after each line, to tell readers that there is one. */
+/* Sets an eventfd that is signalled after each log line, to wake readers of the ring buffer; -1 for
+ * none. */
 void log_set_wake(int fd);
 
 /* The event's name for programs, such as "ready". */

@@ -2,9 +2,9 @@
 /*
  * log_events: the events that the log has a name for.
  *
- * Each has a MESSAGE_ID that never changes. By it journalctl finds the event, and its entry in the
- * message catalog (systemd/dht.catalog), which says what to do about it. The name is the journal's
- * DHT_EVENT and the control protocol's `event`.
+ * Each has a MESSAGE_ID that never changes. journalctl uses that id to find the event, and its
+ * entry in the message catalog (systemd/dht.catalog), which says what to do about it. The name
+ * appears as DHT_EVENT in the journal, and as `event` in the control protocol.
  */
 #ifndef DHT_DAEMON_LOG_LOG_EVENTS_H
 #define DHT_DAEMON_LOG_LOG_EVENTS_H

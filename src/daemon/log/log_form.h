@@ -27,7 +27,7 @@ struct log_said {
 	const char *level; /* the name of that priority */
 	const char *prefix, *message;
 	const char *message_id, *event; /* NULL: no event */
-	const char *fields;             /* "NAME=value\n" of each */
+	const char *fields;             /* the journal fields, each as "NAME=value\n" */
 };
 
 /* Formats the line with its newline, and returns its length. A text line that does not fit is

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* log_json: a line of the log's ring as the control protocol's LogEntry. */
+/* log_json: converts a line from the log's ring buffer to JSON (the control protocol's
+ * LogEntry). */
 #ifndef DHT_DAEMON_LOG_LOG_JSON_H
 #define DHT_DAEMON_LOG_LOG_JSON_H
 

@@ -28,8 +28,8 @@ bool log_out_journal(int fd, const char *path, struct iovec *pieces, size_t coun
 	return sendmsg(fd, &h, MSG_DONTWAIT | MSG_NOSIGNAL) >= 0;
 }
 
-/* Whether a write to fd can block because nobody reads. A socket's cannot: write_some() uses
- * MSG_DONTWAIT. */
+/* Whether a write to fd can block because nobody reads. A write to a socket cannot, because
+ * write_some() uses MSG_DONTWAIT. */
 static bool can_stall(int fd)
 {
 	struct stat st;

@@ -15,8 +15,8 @@
 
 #define LOG_OUT_JOURNAL "/run/systemd/journal/socket"
 
-/* Sends the pieces as one entry over fd, a datagram socket, to the journal that listens at path.
- * False when the journal does not take it at once. */
+/* Concatenates the pieces into one entry, and sends it over the datagram socket fd to the journal
+ * that listens at `path`. Returns false if the journal does not accept it at once. */
 bool log_out_journal(int fd, const char *path, struct iovec *pieces, size_t count);
 
 /* Returns a non-blocking descriptor for the same pipe or terminal as fd. It reopens the file,

@@ -49,7 +49,7 @@ struct cluster_thread {
 	int epoll_fd, wake_fd;
 	uint64_t news;       /* cluster_news() when it was last reported */
 	uint64_t remembered; /* members_memory_epoch() when the members were last stored */
-	bool recalled;       /* the members that an earlier start stored have been read */
+	bool recalled;       /* the member list that the last run stored has been loaded */
 	_Atomic(bool) stopping;
 	struct udp_buffers udp;
 };
@@ -130,7 +130,7 @@ static void serve_queue(struct cluster_thread *t)
 
 	packet_queue_clear(t->parts.packet_queue);
 	for (int n = 0; (p = packet_queue_next(t->parts.packet_queue)) != NULL; n++) {
-		/* Leave the rest for the next round. */
+		/* Leave the remaining packets for the next iteration of the thread's loop. */
 		if (n == PACKETS_A_ROUND) {
 			eventfd_write(t->wake_fd, 1);
 			break;
@@ -199,9 +199,9 @@ static bool recall(struct cluster_thread *t)
 	return true;
 }
 
-/* Stores the member list for the next start, if it has changed. A server that has only the dummy
- * address stores nothing: it has met no member, and its next start would mistake the dummy for a
- * real address. */
+/* Stores the member list for the next start, if it has changed. Nothing is stored while this
+ * server's address is still the placeholder ip_dummy(): it has met no member, and its next start
+ * would mistake the placeholder for a real address. */
 static void remember(struct cluster_thread *t)
 {
 	const struct ip dummy = ip_dummy();

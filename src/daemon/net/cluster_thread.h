@@ -24,11 +24,11 @@
 
 struct cluster_thread;
 
-/* All borrowed until cluster_thread_free(). */
+/* The cluster thread's dependencies. All are borrowed until cluster_thread_free(). */
 struct cluster_parts {
 	struct server *server;
 	struct seal *seal;
-	struct cluster_conf conf; /* what it points to is borrowed, too */
+	struct cluster_conf conf; /* its pointers are borrowed, too */
 	uint64_t random;
 	bool has_seeds;
 	struct storage *storage; /* stores the list of members; NULL: it is not stored */
@@ -37,7 +37,7 @@ struct cluster_parts {
 	/* The workers' heartbeats, `workers` of them; each is NULL until its worker runs. */
 	const struct heartbeat *const *heartbeats;
 	size_t workers;
-	int news_fd; /* an eventfd, written to when cluster_news() has changed */
+	int news_fd; /* an eventfd, signalled when the cluster has changed (cluster_news()) */
 };
 
 /* Creates the cluster's state, with this server as a member. It does not start the thread, because
@@ -50,7 +50,7 @@ int cluster_thread_start(struct cluster_thread *t);
 /* Ends the thread while the workers still run. The cluster exists until cluster_thread_free(). */
 void cluster_thread_stop(struct cluster_thread *t);
 
-/* To be called when the workers have ended. NULL does nothing. */
+/* Frees t, which may be NULL. Call it only after the workers have ended. */
 void cluster_thread_free(struct cluster_thread *t);
 
 const struct heartbeat *cluster_thread_heartbeat(const struct cluster_thread *t);
@@ -60,8 +60,8 @@ const struct heartbeat *cluster_thread_heartbeat(const struct cluster_thread *t)
 struct cluster *cluster_thread_lock(struct cluster_thread *t);
 void cluster_thread_unlock(struct cluster_thread *t);
 
-/* Tells all members that this server leaves (DECO), without waiting for replies. The thread must
- * have been stopped. */
+/* Sends all members a DECO message, which says that this server is leaving, and does not wait for
+ * replies. The thread must have been stopped. */
 void cluster_thread_part(struct cluster_thread *t);
 
 /* Used instead of cluster_thread_part(): tells all members that this server will be back in a

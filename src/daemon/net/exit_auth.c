@@ -36,7 +36,7 @@ struct attempt {
 /* A source address that has made an attempt recently, for its rate limit. */
 struct caller {
 	struct ip source;
-	uint64_t open_ms; /* when its next try is accepted */
+	uint64_t open_ms; /* the earliest time for its next attempt */
 };
 
 struct exit_auth {
@@ -101,7 +101,8 @@ static void tell_result(struct exit_auth *w, bool right, const struct addr *from
 	log_event(LOG_EVENT_EXIT_WRONG, fields, "EXIT with a wrong password from %s", text);
 }
 
-/* Anybody on the network can trigger this line, so it is rate-limited. */
+/* Logs an EXIT that arrived while no password is set. Anybody on the network can trigger this, so
+ * it is rate-limited. */
 static void tell_unset(struct exit_auth *w, const struct addr *from, uint64_t mono_ms)
 {
 	char text[ADDR_TEXT_MAX];
@@ -139,7 +140,7 @@ static void wait_a_while(struct exit_auth *w)
 	pthread_cond_clockwait(&w->changed, &w->lock, CLOCK_MONOTONIC, &until);
 }
 
-/* Removes and returns the oldest try. Called with the lock held. */
+/* Removes and returns the oldest queued attempt. Called with the lock held. */
 static struct attempt take_first(struct exit_auth *w)
 {
 	struct attempt first = w->waiting[0];
@@ -150,7 +151,8 @@ static struct attempt take_first(struct exit_auth *w)
 	return first;
 }
 
-/* Checks the oldest try. Called with the lock held, which it releases during the check. */
+/* Checks the password of the oldest queued attempt. Called with the lock held, which it releases
+ * during the check. */
 static void check_oldest_try(struct exit_auth *w)
 {
 	struct right right = w->right;
@@ -169,7 +171,7 @@ static void *run_exit_auth(void *arg)
 {
 	struct exit_auth *w = arg;
 
-	/* The name is public: it appears in the log as DHT_THREAD. */
+	/* Keep this name: the watchdog logs the same one in the field DHT_THREAD (parts.c). */
 	thread_name("warden");
 	pthread_mutex_lock(&w->lock);
 	while (!w->stopping) {
@@ -277,8 +279,8 @@ bool exit_auth_try(
 {
 	struct ip source = ip_source(&from->ip);
 
-	/* Another thread is copying a password. A worker does not wait for that, but refuses the
-	 * try. */
+	/* If the lock is taken, another thread is copying a password. A worker must not wait, so it
+	 * refuses the attempt. */
 	if (pthread_mutex_trylock(&w->lock) != 0)
 		return false;
 	bool is_set = w->right.is_set;

@@ -46,7 +46,8 @@ void exit_auth_set_password(struct exit_auth *w, const char *password);
 bool exit_auth_try(
 	struct exit_auth *w, struct span password, const struct addr *from, uint64_t mono_ms);
 
-/* Counts the right passwords (as requests) and the wrong ones. */
+/* Returns the thread's counters: EXIT messages with the right password (counted as requests), and
+ * with a wrong one. */
 const struct stats *exit_auth_stats(const struct exit_auth *w);
 
 /* The thread's heartbeat, for the watchdog. */

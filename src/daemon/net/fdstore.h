@@ -37,7 +37,8 @@ enum fdstore_role {
 	FDSTORE_ROLES,
 };
 
-/* The role of the socket that has this name in the store. */
+/* Returns the role that is encoded in a socket's name in systemd's store, such as
+ * "dht-client-1f3". */
 enum fdstore_role fdstore_role_of(const char *name);
 
 /* Adds fd to the store, without blocking; the caller keeps fd. Returns false if systemd's queue is

@@ -107,7 +107,7 @@ static void retire(int fd)
 	struct sockaddr_storage own;
 	socklen_t len = sizeof(own);
 
-	/* A file that is no socket gets no datagrams. */
+	/* If fd is not a socket, there is nothing to do. */
 	if (getsockname(fd, (struct sockaddr *)&own, &len) == 0)
 		(void)connect(fd, (struct sockaddr *)&own, len);
 }

@@ -35,11 +35,11 @@ struct given {
 	struct given_socket {
 		int fd; /* -1: already taken */
 		char name[64];
-		enum fdstore_role role; /* FDSTORE_NONE: from a socket unit */
-		bool lingers;           /* systemd has yet to be told to remove it */
+		enum fdstore_role role; /* FDSTORE_NONE: from socket activation */
+		bool lingers;           /* its removal from systemd's store is still to be sent */
 	} sockets[GIVEN_MAX];
 	size_t count;
-	size_t stored, forgotten; /* sockets from the store that were reused, and removed */
+	size_t stored, forgotten; /* how many stored sockets were reused, and how many removed */
 };
 
 /* Takes over the sockets in LISTEN_FDS, makes them close-on-exec and non-blocking, and clears the
@@ -50,8 +50,9 @@ void given_collect(struct given *g);
  * there is none. */
 int given_take_stream(struct given *g, const char *name);
 
-/* Takes the next UDP socket that has this role (FDSTORE_NONE: from a socket unit) and is bound to
- * this address. The caller then owns it. Returns -1 if there is none. */
+/* Takes the next UDP socket that has this role and is bound to this address. The role FDSTORE_NONE
+ * selects sockets from socket activation. The caller then owns the socket. Returns -1 if there is
+ * none. */
 int given_take(struct given *g, enum fdstore_role role, const struct addr *local);
 
 /* Like given_take(), for a socket that is no longer needed and that the caller only drains. It
@@ -64,16 +65,16 @@ bool given_in_fdstore(const struct given *g, enum fdstore_role role, const struc
 /* Whether a socket with this role at this address is still wanted. */
 typedef bool given_is_wanted(const void *owner, enum fdstore_role role, const struct addr *local);
 
-/* Closes the sockets from the store that are not wanted, here and in systemd. Call it before
- * binding new sockets, whose ports the old ones could occupy. */
+/* Closes the sockets from systemd's store that is_wanted() rejects, and has systemd close its
+ * copies. Call it before binding new sockets, whose ports the old ones could occupy. */
 void given_drop_unwanted(struct given *g, given_is_wanted *is_wanted, const void *owner);
 
-/* Closes the sockets that nobody took, with a warning for each from a socket unit, and one log line
- * for all from the store. */
+/* Closes the sockets that nobody took. Logs a warning for each one from socket activation, and a
+ * single line for all from systemd's store. */
 void given_drop_rest(struct given *g);
 
-/* Retries the removals that systemd's queue did not accept. Returns false if some are still
- * pending. */
+/* Retries removing the sockets from systemd's store for which systemd's message queue was full.
+ * Returns false if some are still pending. */
 bool given_forget_again(struct given *g);
 
 #endif

@@ -11,7 +11,7 @@ uint64_t latency_bound_us(size_t bucket)
 	return bucket == LATENCY_BUCKETS - 1 ? UINT64_MAX : UINT64_C(1) << (FIRST_SHIFT + bucket);
 }
 
-/* The first bucket whose bound is not below us. */
+/* Returns the first bucket whose upper bound is at least `us` microseconds. */
 static size_t bucket_of(uint32_t us)
 {
 	if (us <= 1 << FIRST_SHIFT)

@@ -40,9 +40,10 @@ static enum udp_claim first_claim(const struct listeners *l, size_t listener)
 	return is_covered(l, listener) ? UDP_JOIN : UDP_FIRST;
 }
 
-/* Chooses how to bind a listener's first socket. A new wildcard socket has to share the port with
- * stored sockets at single addresses. That is safe: they were bound all the time, so no other
- * process can have the wildcard. */
+/* Chooses whether a listener's first socket binds exclusively or shares its port. A new wildcard
+ * socket has to share the port with sockets at specific addresses that systemd kept from the last
+ * run. That is safe: they stayed bound all the time, so no other process can have bound the
+ * wildcard. */
 static enum udp_claim first_claim_in(
 	const struct listeners *l, size_t listener, const struct given *given)
 {
@@ -64,8 +65,8 @@ static void say_few(const struct listeners *l, const struct addr *at, size_t wit
 		text, with, with == 1 ? "" : "s", l->workers - with, l->workers);
 }
 
-/* Prefers sockets from a socket unit. There may be fewer of them than workers, and those from the
- * store then fill the gap. */
+/* Takes a client socket that systemd has passed, preferring one from socket activation. There may
+ * be fewer of those than workers; sockets that systemd kept from the last run then fill the gap. */
 static int take_given(struct given *given, const struct addr *at)
 {
 	int fd = given_take(given, FDSTORE_NONE, at);
@@ -94,12 +95,13 @@ static int open_in(struct listeners *l, size_t listener, struct given *given)
 		s->rests = fd >= 0;
 		claim = UDP_JOIN;
 		if (is_tracker(l, listener))
-			udp_send_whole(s); /* replies are short: 200 peers, or 100 scrape results */
+			/* safe, as tracker replies are short: 200 peers or 100 scrapes */
+			udp_send_whole(s);
 	}
 	return 0;
 }
 
-/* Takes the sockets from the store that no worker needs. */
+/* Takes the sockets that systemd kept from the last run and that no worker needs, to drain them. */
 static int open_surplus(struct listeners *l, size_t listener, struct given *given)
 {
 	const struct addr *at = &l->addrs[listener];
@@ -115,7 +117,7 @@ static int open_surplus(struct listeners *l, size_t listener, struct given *give
 	return 0;
 }
 
-/* Sends a listener's answers through its receiving sockets. */
+/* Makes a listener use its receiving sockets for sending replies too. */
 static void share_in(struct listeners *l, size_t listener)
 {
 	for (size_t w = 0; w < l->workers; w++) {
@@ -186,7 +188,8 @@ int listeners_open(struct listeners *l, const struct conf *conf, size_t workers,
 	}
 	for (size_t i = 0; i < l->count; i++)
 		l->addrs[i] = address_of(l, i, &conf->c);
-	/* Wildcards first, so that sockets at single addresses can join them. */
+	/* Bind wildcard addresses first, so that sockets at specific addresses can share their
+	 * port. */
 	for (int wildcards = 1; wildcards >= 0; wildcards--)
 		for (size_t i = 0; i < l->count; i++) {
 			if (ip_is_unspecified(&l->addrs[i].ip) != (wildcards == 1))

@@ -36,13 +36,14 @@ struct surplus {
 };
 
 struct listeners {
-	struct addr *addrs; /* count of them */
+	struct addr *addrs; /* the address of each of the `count` listeners */
 	size_t count;
-	size_t clients; /* the first so many are for dht's clients, the rest for the tracker */
+	size_t clients; /* how many are for dht's clients; the tracker's listeners follow */
 	size_t workers;
-	bool separate;          /* whether out has sockets of its own, not those of in */
+	/* true if `out` has its own sockets, false if it shares those of `in` */
+	bool separate;
 	struct udp_socket *in;  /* in[worker * count + listener] */
-	struct udp_socket *out; /* likewise */
+	struct udp_socket *out; /* indexed like `in` */
 	struct surplus *surplus;
 	size_t surplus_count;
 };

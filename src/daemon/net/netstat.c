@@ -10,8 +10,8 @@
 
 #define TEXT_MAX 8192
 
-/* Reads a counter from snmp, where a line of names precedes a line of values. Returns 0 if the name
- * is missing. */
+/* Reads a UDP counter from the text of /proc/net/snmp, where a line of names precedes a line of
+ * values. Returns 0 if the name is missing. */
 static int64_t find_column(const char *text, const char *name)
 {
 	const char *names = strstr(text, "Udp: "),
@@ -31,8 +31,8 @@ static int64_t find_column(const char *text, const char *name)
 	return 0;
 }
 
-/* Reads a counter from snmp6, where each line has a name and a value. Returns 0 if the name is
- * missing. */
+/* Reads a UDP counter from the text of /proc/net/snmp6, where each line has a name and a value.
+ * Returns 0 if the name is missing. */
 static int64_t find_line(const char *text, const char *name)
 {
 	const char *line = strstr(text, "Udp6");

@@ -24,8 +24,9 @@ struct packet_queue;
 struct packet_queue *packet_queue_new(size_t workers);
 void packet_queue_free(struct packet_queue *p);
 
-/* packet_queue_room() returns the slot for this worker's next packet, or NULL if its ring is full.
- * packet_queue_send() publishes the filled slot. Only the worker itself may call them. */
+/* packet_queue_room() returns the buffer for this worker's next packet, or NULL if its ring is
+ * full. packet_queue_send() passes the filled buffer to the reader. Only the worker itself may call
+ * them. */
 struct queued_packet *packet_queue_room(struct packet_queue *p, size_t worker);
 void packet_queue_send(struct packet_queue *p, size_t worker);
 

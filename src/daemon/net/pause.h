@@ -24,7 +24,7 @@
 #define PAUSE_MIN_US    UINT64_C(400000)
 #define PAUSE_AROUND_US UINT64_C(250000)
 
-/* Times are those of now.mono_us. */
+/* All times are CLOCK_BOOTTIME, in microseconds. */
 struct pause {
 	_Atomic(uint64_t) awake_us;          /* when a worker last ran, roughly */
 	_Atomic(uint64_t) end_us, length_us; /* of the last pause; 0: there was none */
@@ -36,8 +36,9 @@ void pause_init(struct pause *p, uint64_t now_us);
 /* Workers call this whenever they run. A long gap since the last call is recorded as a pause. */
 void pause_note(struct pause *p, uint64_t now_us);
 
-/* Estimates the real arrival of a datagram whose kernel timestamp is wall_us, which was ago_us
- * before now_us. Returns all zero if it has waited no longer than ARRIVAL_LATE_US. */
+/* Estimates when a datagram really arrived. wall_us is its kernel timestamp, and ago_us how long
+ * before now_us that was. Returns all zero if the datagram has waited no longer than
+ * ARRIVAL_LATE_US. */
 struct arrival pause_arrival(
 	const struct pause *p, uint64_t now_us, uint64_t wall_us, uint64_t ago_us);
 

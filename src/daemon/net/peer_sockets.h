@@ -20,10 +20,10 @@
 #include "daemon/net/udp.h"
 
 struct peer_sockets {
-	size_t workers;              /* 0: they are not open */
-	bool separate;               /* out has sockets of its own */
-	struct udp_socket *in, *out; /* workers of them */
-	struct udp_socket *ask;      /* workers + 1 */
+	size_t workers;              /* 0: the sockets are not open */
+	bool separate;               /* `out` has its own sockets, not those of `in` */
+	struct udp_socket *in, *out; /* one of each per worker */
+	struct udp_socket *ask;      /* one per worker, and one for the cluster thread */
 	struct udp_socket keep_alive;
 };
 

@@ -34,7 +34,8 @@
 #define PROBES_EACH 4 /* probes per worker and round */
 #define PROBES_MAX  256
 
-/* Workers only read `ports`, and set their entry of `answers` when they have answered a request. */
+/* The state of the probes. Workers only read `ports`, and set their own entry of `answers` when
+ * they have answered a request. */
 struct probes {
 	struct addr to;
 	size_t count;                        /* probes per round */
@@ -58,18 +59,19 @@ static inline bool probe_is_own(const struct probes *p, const struct addr *from)
 	return (word >> (from->port % 64) & 1) && ip_equal(&from->ip, &p->to.ip);
 }
 
-/* For workers: records that this worker has answered a batch from its socket. It writes only once
- * per round, because all workers share the cache line. */
+/* For workers: records that this worker has answered a batch from its socket. It writes the flag
+ * only once per round of probes, because all workers share the cache line. */
 static inline void probe_note(struct probes *p, uint32_t worker)
 {
 	if (!atomic_load_explicit(&p->answers[worker], memory_order_relaxed))
 		atomic_store_explicit(&p->answers[worker], true, memory_order_relaxed);
 }
 
-/* Begins a round, in which no worker has answered yet, and sends its probes. */
+/* Begins a round of probes: clears the workers' `answers` flags, and sends the probes. */
 void probes_begin(struct probes *p);
 
-/* Whether the worker has datagrams queued in its socket, but has answered none in this round. */
+/* Whether the worker has datagrams queued in its socket, but has answered none since
+ * probes_begin(). */
 bool probes_ignored(const struct probes *p, size_t worker);
 
 #endif

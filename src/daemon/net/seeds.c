@@ -17,7 +17,8 @@
 #include "sys/thread.h"
 #include "sys/clock.h"
 
-/* The addresses of a round, and which name each belongs to. */
+/* The addresses found in one pass over all seeds, and the index of the seed that each belongs
+ * to. */
 struct round {
 	struct addr addrs[SEEDS_ADDRS_MAX];
 	size_t names[SEEDS_ADDRS_MAX];
@@ -38,9 +39,9 @@ struct seeds {
 	struct round now, last;
 	size_t left_out, said; /* addresses over the limit: now, and as last logged */
 	size_t awaited;        /* names that have never resolved */
-	size_t in_vain;        /* names that failed in this round */
+	size_t in_vain;        /* names that failed to resolve in this pass */
 	char why[SEEDS_FAULT_MAX];
-	char fault[SEEDS_FAULT_MAX]; /* the error of the last completed round */
+	char fault[SEEDS_FAULT_MAX]; /* the error of the last complete pass */
 	unsigned pause_s;
 	bool hurried;
 	bool looked_up;
@@ -71,14 +72,15 @@ static bool add_address(struct seeds *s, size_t at)
 	return true;
 }
 
-/* Debian gives a machine's own name the address 127.0.1.1, where no server listens. */
+/* Whether a seed's name has resolved to this server itself. Debian maps a machine's own name to
+ * 127.0.1.1, where no server listens. */
 static bool is_self(const struct seeds *s, const struct addr *a)
 {
 	return ip_is_loopback(&a->ip) && !ip_is_loopback(&s->self.ip) && a->port == s->self.port;
 }
 
-/* Docker forgets the name of a container that does not run. So a name that is not found keeps its
- * last addresses. */
+/* Keeps the last known addresses of a name that no longer resolves. For example, Docker removes a
+ * container's name from DNS while it is stopped. */
 static void keep_addresses(struct seeds *s, size_t at)
 {
 	bool any = false;
@@ -121,8 +123,8 @@ static void look_up(struct seeds *s, size_t at)
 	freeaddrinfo(list);
 }
 
-/* Logs that there are too many addresses, but only when their number changes, not in every
- * round. */
+/* Logs that there are too many addresses, but only when their number changes, not after every
+ * lookup. */
 static void say_left_out(struct seeds *s)
 {
 	if (s->found && s->left_out && s->left_out != s->said)
@@ -131,7 +133,8 @@ static void say_left_out(struct seeds *s)
 	s->said = s->left_out;
 }
 
-/* Publishes this round's error, and logs it if it has changed. */
+/* Makes the error of this pass over the seeds available to seeds_fault(), and logs it if it has
+ * changed. */
 static void tell_fault(struct seeds *s)
 {
 	log_text_more(s->why, sizeof(s->why), s->in_vain ? s->in_vain - 1 : 0);
@@ -140,8 +143,8 @@ static void tell_fault(struct seeds *s)
 	memcpy(s->fault, s->why, sizeof(s->fault));
 }
 
-/* Runs one round, without the lock. Host names are resolved only if `names` is true. Returns
- * whether any seed is a host name. */
+/* Makes one pass over all seeds to collect their addresses, without the lock. Host names are
+ * resolved only if `names` is true. Returns whether any seed is a host name. */
 static bool round_of(struct seeds *s, bool names)
 {
 	bool any = false;

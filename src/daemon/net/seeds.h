@@ -26,8 +26,8 @@
 #define SEEDS_ADDRS_MAX 64
 #define SEEDS_FAULT_MAX 320
 
-/* The callback, which may run in any thread, with all addresses known so far. awaits_more is true
- * while some name has never resolved. */
+/* A callback that receives all seed addresses known so far. It may run in any thread. awaits_more
+ * is true while some name has never resolved. */
 typedef void seeds_found(void *owner, const struct addr *addrs, size_t n, bool awaits_more);
 
 struct seeds;
@@ -40,20 +40,20 @@ struct seeds *seeds_new(
 /* Whether s resolves exactly these names. */
 bool seeds_are(const struct seeds *s, const struct server_list *names);
 
-/* Resolves the names again at once and resets the backoff; for when this server is alone. This and
- * the functions below accept NULL for s. */
+/* Resolves the names again at once and resets the backoff. Use it when this server has no contact
+ * with other members. This and the functions below accept NULL for s. */
 void seeds_hurry(struct seeds *s);
 
 /* Says which names could not be looked up, as in "cluster.seeds: dht1.example: Name or service not
  * known (and 1 more)"; "": none. */
 void seeds_fault(struct seeds *s, char text[static SEEDS_FAULT_MAX]);
 
-/* Resolves names that are not in use yet once, and writes the error as seeds_fault() does. Writes
- * "" if that takes longer than wait_s. It logs nothing. */
+/* Tests a new list of seeds before it is applied: resolves the names once, and writes any error as
+ * seeds_fault() does. Writes "" if that takes longer than wait_s. It logs nothing. */
 void seeds_try(const struct server_list *names, const struct addr *self, unsigned wait_s,
 	char text[static SEEDS_FAULT_MAX]);
 
-/* Once this returns, found is not called any more. */
+/* Stops resolving and frees s. Once this returns, the callback is not called any more. */
 void seeds_free(struct seeds *s);
 
 #endif

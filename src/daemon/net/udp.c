@@ -14,8 +14,8 @@
 
 #include "base/err.h"
 
-/* The most datagrams in one GSO send. More would gain little, and a full queue drops them all
- * together. */
+/* The most datagrams in one GSO send. More would gain little, and a full queue drops all datagrams
+ * of a send together. */
 #define RUN_MAX     16
 #define RUN_CONTROL CMSG_SPACE(sizeof(uint16_t))
 
@@ -79,7 +79,8 @@ static struct udp_socket socket_of(int fd, const struct addr *local)
 		.fd = fd,
 		.v4 = ip_is_v4(&local->ip),
 		.any = ip_is_unspecified(&local->ip),
-		/* Test for GSO: Linux before 4.18 would send a run as one datagram. */
+		/* Test for UDP GSO. Linux before 4.18 would send the buffer as one datagram,
+	         * without splitting it. */
 		.runs = fd >= 0 && set(fd, IPPROTO_UDP, UDP_SEGMENT, 0) == 0,
 	};
 }
@@ -111,7 +112,7 @@ int udp_open(struct udp_socket *s, const struct addr *local, enum udp_claim clai
 int udp_adopt(struct udp_socket *s, int fd, const struct addr *local)
 {
 	*s = socket_of(fd, local);
-	/* Do not count datagrams that were dropped before. */
+	/* Read the drop counter once, so that drops before we got the socket are not counted. */
 	udp_overflows(s);
 	enlarge_buffers(s->fd);
 	set(s->fd, SOL_SOCKET, SO_TIMESTAMP, 1);
@@ -332,7 +333,7 @@ static void write_control(const struct udp_socket *s, const struct flow *flow,
 	memcpy(CMSG_DATA(c), s->v4 ? (const void *)&v4 : (const void *)&v6, len);
 }
 
-/* Fills a slot with the datagram in *vector. */
+/* Fills entry `slot` of the sendmmsg() array with the datagram in *vector. */
 static void prepare(struct udp_slots *tx, size_t slot, const struct udp_socket *s,
 	const struct flow *flow, struct iovec *vector)
 {
@@ -356,7 +357,7 @@ static bool is_like(const struct outgoing *a, const struct outgoing *b)
 	       a->flow.scope == b->flow.scope && ip_equal(&a->flow.local, &b->flow.local);
 }
 
-/* Appends the next datagram to the slot's GSO run. Returns false if the run is full. */
+/* Appends the next datagram to the GSO send in entry `slot`. Returns false if that send is full. */
 static bool lengthen_run(struct udp_slots *tx, size_t slot)
 {
 	struct msghdr *h = &tx->headers[slot].msg_hdr;
@@ -390,9 +391,9 @@ static int send_some(int fd, struct mmsghdr *headers, size_t n)
 	return sendmmsg(fd, headers, (unsigned)n, MSG_DONTWAIT);
 }
 
-/* Handles a slot that the kernel has refused, and returns how many datagrams are lost. The kernel
- * refuses a GSO run if its datagrams need fragmentation or IPsec, or if the interface has no
- * checksum offload. So a run is retried datagram by datagram. */
+/* Handles a sendmmsg() entry that the kernel has refused, and returns how many datagrams are lost.
+ * The kernel refuses a GSO send if its datagrams need fragmentation or IPsec, or if the interface
+ * has no checksum offload. So a GSO send is retried datagram by datagram. */
 static size_t send_singly(int fd, const struct msghdr *slot)
 {
 	struct mmsghdr one = {.msg_hdr = *slot};
@@ -412,8 +413,9 @@ static size_t send_singly(int fd, const struct msghdr *slot)
 	return refused;
 }
 
-/* Sends slots 0 to n - 1, and returns how many datagrams were refused. If the queue is still full
- * after one wait, the rest is refused, so that a dead interface costs limited time. */
+/* Sends the first n entries of tx, and returns how many datagrams were refused. If the send buffer
+ * is still full after one wait, the rest is dropped, so that a dead interface costs limited
+ * time. */
 static size_t send_slots(struct udp_slots *tx, int fd, size_t n)
 {
 	size_t done = 0, refused = 0;

@@ -54,7 +54,7 @@ struct udp_socket {
 	bool v4;           /* AF_INET, otherwise AF_INET6 */
 	bool any;          /* bound to a wildcard */
 	bool runs;         /* the kernel supports UDP GSO */
-	uint32_t overflow; /* what udp_overflows() has counted so far */
+	uint32_t overflow; /* the drop count at the last udp_overflows() */
 	bool rests;        /* systemd holds it too, so its queue outlives this process */
 };
 
@@ -106,13 +106,14 @@ struct udp_slots {
 	union udp_control controls[UDP_BATCH];
 };
 
-/* A thread's buffers for datagrams in both directions. The thread sets the first fields. */
+/* A thread's buffers for datagrams in both directions. The thread sets the fields from `stats` to
+ * `owner` itself. */
 struct udp_buffers {
 	struct stats *stats; /* counts oversized datagrams and send errors */
 	const char *what;    /* what log lines call these datagrams */
 	struct log_gate *gate;
-	/* Callback that maps a flow's `socket` to the socket to send from. It never returns
-	 * NULL. */
+	/* A callback that returns the socket to send a datagram from, given the number in the
+	 * datagram's flow.socket. It never returns NULL. */
 	const struct udp_socket *(*socket_of)(const void *owner, uint32_t flow_socket);
 	const void *owner;
 
@@ -135,9 +136,9 @@ struct udp_buffers {
 int udp_buffers_init(struct udp_buffers *b, size_t in_max, size_t capacity, size_t out_max);
 void udp_buffers_fini(struct udp_buffers *b);
 
-/* Receives up to UDP_BATCH datagrams into b->got without blocking, and sets their flows' `socket`
- * to listener. Oversized ones are dropped. Returns how many it took off the queue, including
- * those. */
+/* Receives up to UDP_BATCH datagrams into b->got without blocking, and sets flow.socket of each to
+ * `listener`. Oversized datagrams are dropped. Returns how many it took off the socket's queue,
+ * including the dropped ones. */
 size_t udp_receive(struct udp_socket *s, uint32_t listener, struct udp_buffers *b);
 
 /* The kernel's receive timestamp of a client's datagram, in Unix microseconds; 0 if there is

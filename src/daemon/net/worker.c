@@ -23,14 +23,16 @@
 #include "sys/thread.h"
 #include "wire/tracker.h"
 
-/* How many full batches are read from one socket before the other sockets and the tick get their
- * turn: about 5 ms. */
+/* How many full batches are read from one socket before the other sockets and the timers get their
+ * turn: about 5 ms of work. */
 #define BATCHES_MAX 16
 
-/* Enough batches to drain a surplus socket, which receives no new datagrams. */
+/* Enough batches to drain a socket left over from an earlier run, which receives no new
+ * datagrams. */
 #define SURPLUS_BATCHES_MAX 1024
 
-/* Enough ticks to answer all requests that a lane can have pending. */
+/* At shutdown: enough calls of the lane's tick function to answer all requests that can be
+ * pending. */
 #define FINISH_TICKS 1024
 
 /* Space for the replies to a batch, plus the most that one more request can produce. */
@@ -54,11 +56,11 @@ _Static_assert(
 struct worker {
 	struct heartbeat heartbeat;
 	struct worker_parts parts;
-	struct stats *stats; /* the lane's, which this thread writes */
+	struct stats *stats; /* the counters in this worker's lane; only it writes them */
 	pthread_t thread;
 	int epoll_fd, stop_fd;
 	_Atomic(bool) stopping;
-	bool leaves; /* see `leave` of worker_ask_stop() */
+	bool leaves; /* the argument `leave` of worker_ask_stop() */
 	struct udp_buffers udp;
 	size_t request_max; /* bytes */
 	struct latency latency;
@@ -228,7 +230,8 @@ static size_t serve_batch(struct worker *w, struct udp_socket *in, uint32_t flow
 	else
 		for (size_t i = 0; i < w->udp.count; i++)
 			handle(w, &w->udp.got[i], &now);
-	/* Tick now, so that forwarded requests are sent in the same batch as the replies. */
+	/* Run the lane's timers now, so that requests forwarded to other servers are sent in the
+	 * same batch as the replies. */
 	tick_if_due(w, &now);
 	send_out(w, &now);
 	if (w->parts.probes && flow_socket == 0)
@@ -290,7 +293,8 @@ static void tick(struct worker *w, const struct now *now)
 	send_out(w, now);
 }
 
-/* Milliseconds until the lane's deadline, rounded up so that it has passed by then. */
+/* Returns the milliseconds until the worker's next timer is due, rounded up so that it does not
+ * wake too early. */
 static int timeout_ms(const struct worker *w, const struct now *now)
 {
 	uint64_t deadline = lane_deadline(w->parts.lane);
@@ -324,8 +328,8 @@ static bool is_left(const struct worker *w, const struct udp_socket *s)
 	return s->fd < 0 || (w->leaves && s->rests);
 }
 
-/* Serves all sockets once, and returns true if all are then empty. Sockets that are left to the
- * next dhtd are included only if with_left is set. */
+/* Serves all sockets once, and returns true if all are then empty. Sockets whose queues are kept
+ * for the next dhtd (a restart) are served only if with_left is true. */
 static bool serve_all(struct worker *w, bool with_left)
 {
 	bool empty = true;
@@ -342,7 +346,8 @@ static bool serve_all(struct worker *w, bool with_left)
 	return serve(w, FLOW_ASK) && empty;
 }
 
-/* Sockets that are left to the next dhtd must not wake this worker any more. */
+/* Removes the sockets whose queues are kept for the next dhtd from epoll, so that they no longer
+ * wake this worker. */
 static void forget_left(struct worker *w)
 {
 	for (uint32_t i = 0; i < w->parts.listeners; i++)
@@ -352,7 +357,7 @@ static void forget_left(struct worker *w)
 		epoll_ctl(w->epoll_fd, EPOLL_CTL_DEL, w->parts.peer->fd, NULL);
 }
 
-/* Sends the current status to clients whose writes are still pending. */
+/* Replies to clients whose writes are still pending, with the status reached so far. */
 static void finish(struct worker *w)
 {
 	struct now now = clock_now();
@@ -362,7 +367,8 @@ static void finish(struct worker *w)
 		tick(w, &now);
 }
 
-/* After a SAVED_EVENT the next tick sends the answers that have waited for the disk. */
+/* Handles one epoll event. SAVED_EVENT means that a disk write has ended; the next tick then sends
+ * the replies that were waiting for it. */
 static void take_event(struct worker *w, uint32_t what)
 {
 	eventfd_t times;
@@ -476,7 +482,7 @@ struct worker *worker_start(const struct worker_parts *parts)
 	w->epoll_fd = w->stop_fd = -1;
 	pause_init(&pauses, clock_now_us());
 	w->netstat = netstat_other_losses();
-	/* Probes go to the first address. */
+	/* The watchdog's probes go to the first listening address. */
 	if (parts->probes)
 		parts->probes->sockets[parts->index] = parts->in[0].fd;
 	/* Clients and other servers do not know our listen.max_datagram, so always accept the size
@@ -517,8 +523,8 @@ const struct latency *worker_latency(const struct worker *w)
 	return &w->latency;
 }
 
-/* A worker increments its heartbeat before it goes offline for RCU. Reading the heartbeats here
- * orders its earlier reads of the old data before our return. */
+/* A worker increments its heartbeat before it goes offline for RCU. So reading the heartbeats here
+ * ensures that the worker's reads of the old data happen before this function returns. */
 void workers_await(const struct heartbeat *const *heartbeats, size_t count)
 {
 	urcu_qsbr_synchronize_rcu();

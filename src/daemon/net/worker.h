@@ -49,11 +49,11 @@ struct worker_parts {
 	size_t listeners;
 	/* How many listeners are for dht's clients. They come first; the rest are the tracker's. */
 	size_t clients;
-	struct surplus *surplus; /* surplus_count of them: read until they are empty, then closed */
+	struct surplus *surplus; /* leftover sockets of an earlier run: drained, then closed */
 	size_t surplus_count;
 	/* For traffic with other servers; NULL without a cluster. */
 	struct udp_socket *peer;           /* the peer port */
-	const struct udp_socket *peer_out; /* sends the replies to its requests */
+	const struct udp_socket *peer_out; /* sends replies to requests on the peer port */
 	struct udp_socket *ask;            /* sends this worker's own requests */
 	struct packet_queue *packet_queue;
 	struct storage *storage; /* NULL: no answer waits for the disk */
@@ -65,9 +65,9 @@ struct worker_parts {
 struct worker *worker_start(const struct worker_parts *parts);
 
 /* Asks the worker to stop. For up to WORKER_DRAIN_MS it still answers queued requests, and those
- * that wait for other servers. Then it sends the current status to clients whose writes are still
- * pending, and exits. With `leave`, datagrams that arrive later on a socket in systemd's store stay
- * queued for the next dhtd. */
+ * that wait for other servers. Then it replies to clients whose writes are still pending with the
+ * status reached so far, and exits. If `leave` is true, datagrams that arrive later on a socket
+ * that systemd also holds stay queued for the next dhtd. */
 void worker_ask_stop(struct worker *w, bool leave);
 
 /* Waits for the worker's end, and frees it. NULL does nothing. */

@@ -68,7 +68,7 @@ static int on_tick(sd_event_source *s, uint64_t usec, void *arg)
 	return err < 0 ? err : sd_event_source_set_enabled(s, SD_EVENT_ONESHOT);
 }
 
-/* The two signals that end the loop must be last, for loop_expect(). */
+/* SIGTERM and SIGINT must be last, because loop_expect() blocks all but these two. */
 static const int signals[] = {SIGUSR1, SIGUSR2, SIGHUP, SIGTERM, SIGINT};
 
 #define SIGNALS (sizeof(signals) / sizeof(signals[0]))

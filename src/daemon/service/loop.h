@@ -14,7 +14,7 @@
 #include <systemd/sd-event.h>
 
 #define LOOP_TICK_S   5
-#define LOOP_NOTICE_S 10 /* how long a SIGUSR2 stays valid */
+#define LOOP_NOTICE_S 10 /* how long a SIGUSR2 (a restart announcement) stays valid */
 
 /* The owner's callbacks. */
 struct loop_calls {
@@ -45,7 +45,7 @@ sd_event *loop_event(const struct loop *l);
  * logged. */
 void loop_stop(struct loop *l, const char *reason);
 
-/* Whether a SIGUSR2 came within the last LOOP_NOTICE_S. */
+/* Whether a SIGUSR2 has announced a restart within the last LOOP_NOTICE_S. */
 bool loop_has_notice(const struct loop *l);
 
 /* Runs until something ends the loop. 0, or a negative errno value. */

@@ -60,7 +60,7 @@ bool restart_is_meant(bool has_notice)
 {
 	sd_bus *bus = NULL;
 
-	/* No service manager has started this process. */
+	/* Without a service manager, nothing restarts this process. */
 	if (!getenv("NOTIFY_SOCKET"))
 		return false;
 	if (has_notice)

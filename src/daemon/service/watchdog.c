@@ -17,7 +17,7 @@
 
 struct thread {
 	struct watched watched;
-	uint64_t count; /* its heartbeat counter when the round began */
+	uint64_t count; /* its heartbeat counter when the current round of checks began */
 	bool is_told;   /* its hang has been logged */
 };
 
@@ -32,7 +32,8 @@ struct watchdog {
 	struct thread threads[];
 };
 
-/* Returns why the thread does not count as alive in this round, or NULL if it does. */
+/* Returns why the thread does not count as alive in the current round of checks, or NULL if it
+ * does. */
 static const char *trouble_of(const struct watchdog *w, const struct thread *t, uint64_t now_us)
 {
 	const struct watched *watched = &t->watched;

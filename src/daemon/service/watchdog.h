@@ -30,7 +30,7 @@
 
 /* A thread to watch. Its name and heartbeat are borrowed. */
 struct watched {
-	const char *name; /* "worker-0", "warden" */
+	const char *name; /* the thread's name, such as "worker-0" */
 	const struct heartbeat *heartbeat;
 	int worker; /* the worker's index, for the probes; -1 for other threads */
 };

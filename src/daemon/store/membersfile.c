@@ -120,8 +120,8 @@ static int remove_new(int at)
 	return fsync(at) == 0 ? 0 : errno;
 }
 
-/* Creates a new temporary file each time: after a failed write, the bytes of a file may never reach
- * the disk. */
+/* Replaces the members file. It creates a new temporary file each time, because after a failed
+ * write the bytes of a file may never reach the disk. */
 static int replace_members(int at, const struct head *h, const uint8_t *bytes, size_t len)
 {
 	struct replace r = {.folder = at, .name = MEMBERS, .temp = MEMBERS_NEW, .sync = true};
@@ -133,7 +133,7 @@ static int replace_members(int at, const struct head *h, const uint8_t *bytes, s
 	replace_write(&r, h->text, h->len);
 	replace_write(&r, bytes, len);
 	err = replace_finish(&r);
-	/* The temporary file was renamed or removed, and either has to be on the disk. */
+	/* Sync the folder, so that the rename or removal of the temporary file is on the disk. */
 	if (r.fd >= 0 && fsync(at) != 0 && err == 0)
 		err = errno;
 	return err;

@@ -20,7 +20,7 @@
 #define MEMBERSFILE_MAX ((size_t)64 << 10)
 
 /* Reads this cluster's member list from folder/members, and returns its length; 0 if there is none.
- * An unusable file is set aside (renamed), which *found reports. If that fails too, found->fault
+ * An unusable file is renamed out of the way, which *found reports. If renaming fails, found->fault
  * says why. */
 size_t membersfile_read(const char *folder, const char *cluster, uint8_t to[static MEMBERSFILE_MAX],
 	struct statefile_found *found);

@@ -11,7 +11,7 @@
 #include "daemon/store/now.h"
 #include "sys/thread.h"
 
-/* Report progress after every so many pages. */
+/* Report progress each time this many pages have been read. */
 #define STEP 64
 
 /* The first key that a snapshot of this partition, or of a later one, can have. */
@@ -113,9 +113,9 @@ static void read_journal(struct reader_thread *r)
 		r->job->file, (struct span){&journal, 1}, (struct span){0}, take_dealt, r);
 }
 
-/* The first thread also reads the keys before all snapshots, and the last one those between the
- * snapshots and the journal, so that no key is left out. After damage it goes on with the next
- * partition. */
+/* Loads this thread's range of snapshots. So that no key is left out, the first thread also reads
+ * the keys before all snapshots, and the last thread reads those between the snapshots and the
+ * journal. After a damaged snapshot it continues with the next partition. */
 static void read_snapshots(struct reader_thread *r)
 {
 	static const uint8_t journal = CHECKPOINT_JOURNAL;
@@ -185,7 +185,7 @@ static int read_clock(const struct readback_job *job, const char **why)
 	return err && err != DHT_EINVAL ? DHT_EMALFORMED : err;
 }
 
-/* Reads the journal a second time if it did not fit into the table at the first, as
+/* Reads the journal a second time if its records did not all fit into the table the first time, as
  * checkpoint_load() requires. */
 static void read_journal_again(struct reader_thread *r)
 {

@@ -5,11 +5,12 @@
  *     journal     1, 2, 3 …     first: page N is merged by thread N % threads
  *     snapshots   0 … 16383     then: each thread reads a range of partitions
  *
- * The table can be used before loading is complete. Once the journal is read, a thread that needs a
- * partition loads its snapshot on demand (checkpoint_early); the loading threads read it again in
- * its turn. So requests wait only for the journal, which is at most a ninth of the file, except
- * after a burst of writes. Loading on demand is used only if the file is in the page cache, as
- * after a restart, because no request may wait for a disk. Otherwise everything is loaded first.
+ * The table can be used before loading is complete. Once the journal is read, any thread that needs
+ * a partition loads its snapshot on demand (struct checkpoint_early); a loading thread reads that
+ * snapshot again when it gets there. So requests wait only for the journal, which is at most a
+ * ninth of the file, except after a burst of writes. Loading on demand is used only if the file is
+ * in the page cache, as after a restart, because no request may wait for a disk. Otherwise
+ * everything is loaded first.
  *
  * What always holds: every key-value pair of the file is read by one of the threads, or the file
  * counts as damaged. The readable part of a damaged file is loaded all the same.
@@ -42,7 +43,7 @@ struct readback_job {
 	uint32_t threads;
 	struct checkpoint_moment at;
 	_Atomic(uint64_t) *progress;  /* incremented while reading makes progress */
-	struct readback_early *early; /* all zero; must outlive every user of the table */
+	struct readback_early *early; /* zeroed by the caller; must outlive the table's users */
 	void (*usable)(void *arg);    /* called once partitions can be loaded on demand */
 	void *arg;
 };

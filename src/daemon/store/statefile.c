@@ -19,8 +19,8 @@
 
 #define ASIDE_MAX 9
 
-/* Our own error codes, next to LMDB's. check_head() returns FOREIGN for another cluster's file and
- * NEWER for a newer format; look() returns EMPTY for a file of 0 bytes. */
+/* Our own error codes, in addition to LMDB's. check_head() returns FOREIGN for another cluster's
+ * file and NEWER for a newer format; look() returns EMPTY for a file of 0 bytes. */
 enum { FOREIGN = -1, NEWER = -2, EMPTY = -3 };
 
 const char *statefile_error(int error)
@@ -34,8 +34,9 @@ const char *statefile_error(int error)
 	}
 }
 
-/* Returns the reason to set aside a file that could not be opened, or NULL if the error is not the
- * file's fault and may be temporary. */
+/* Classifies an error from opening the file. If the file itself is unusable and has to be renamed
+ * (set aside), returns the reason. Returns NULL if the cause lies elsewhere and may be
+ * temporary. */
 static const char *verdict(int err)
 {
 	switch (err) {
@@ -213,10 +214,10 @@ void statefile_path_to(struct statefile *f, const char *name)
 }
 
 /* LMDB keeps its transaction buffers and the mapped pages as long as the file is open, so close and
- * reopen it. If the file was deleted, LMDB would create a new one, which could reuse the inode
- * number once the old one is closed. So check the name first, and hold a descriptor of the old file
- * until it is reopened. If another file has replaced it meanwhile, we must not write to that
- * one. */
+ * reopen it. If the file was deleted or replaced meanwhile, we must not write to what is there now.
+ * LMDB would recreate a deleted file, which could get the same inode number once the old one is
+ * closed. So check the name first, and hold a descriptor of the old file until the reopening is
+ * done. */
 int statefile_forget(struct statefile *f)
 {
 	struct statx before, now;
@@ -241,10 +242,10 @@ int statefile_forget(struct statefile *f)
 	return err;
 }
 
-/* ---- Setting aside ---- */
+/* ---- Renaming unusable files ---- */
 
-/* With `stays`, makes a hard link. It falls back to renaming, because some file systems have no
- * hard links, and a folder cannot have one. */
+/* Renames the file or, if `stays` is true, makes a hard link to it. A failed link falls back to
+ * renaming, because some file systems have no hard links, and a folder cannot have one. */
 static int rename_to(int folder, const char *name, const char *to, bool stays)
 {
 	if (stays && linkat(folder, name, folder, to, 0) == 0)
@@ -310,8 +311,8 @@ int statefile_settle(struct statefile *f, struct statefile_found *found)
 	own(f);
 	if (fsync(f->folder) == 0)
 		return 0;
-	/* It is unknown which of the two files a start would find, and retrying fsync would not
-	 * help. */
+	/* Syncing the folder failed, so it is unknown whether the next start would find the old
+	 * file or the new one. Retrying fsync would not help. */
 	f->spent = true;
 	return errno;
 }
@@ -385,8 +386,8 @@ static int look(const struct statefile *f)
 	return st.st_size ? 0 : EMPTY;
 }
 
-/* Creates the file as state.new, and renames it after its first commit. So a file named "state" was
- * always valid once. */
+/* Creates the file as state.new, and renames it after its first commit. So a file named "state" is
+ * never a half-created one. */
 static int make_file(struct statefile *f, struct statefile_found *found)
 {
 	statefile_path_to(f, STATE_NEW);
@@ -412,8 +413,9 @@ static int open_or_make(struct statefile *f, struct statefile_found *found)
 	return !err || err == ENOENT ? make_file(f, found) : err;
 }
 
-/* Returns the path to name in an error message. For a permission error that is the file: somebody
- * may have copied it, with the wrong owner, into a folder whose permissions are right. */
+/* Returns the path that an error message should name: the folder, or for a permission error the
+ * file. Somebody may have copied the file, with the wrong owner, into a folder whose permissions
+ * are right. */
 static const char *place_of(const struct statefile *f, const char *folder, int err)
 {
 	return f && (err == EACCES || err == EPERM) && f->path[0] ? f->path : folder;

@@ -37,11 +37,11 @@
 
 struct statefile;
 
-/* The outcome of opening a file. Both `aside` and `fault` may be set: the old file was set aside,
- * and a new one could not be created. */
+/* The outcome of opening a file. Both `aside` and `fault` may be set: an unusable old file was
+ * renamed (set aside), and a new one could not be created. */
 struct statefile_found {
 	bool aside;                    /* a file was set aside */
-	char why[STATEFILE_WHY_MAX];   /* the reason for that */
+	char why[STATEFILE_WHY_MAX];   /* why it was set aside */
 	char name[64];                 /* the file's new name */
 	char fault[STATEFILE_WHY_MAX]; /* why nothing could be opened */
 	/* The address of the other running server that has locked the folder, or "" if there is
@@ -56,22 +56,24 @@ struct statefile *statefile_open(
 void statefile_close(struct statefile *f);
 
 /* Renames an unusable file to NAME.aside-1 to -9, so that an administrator can still repair it.
- * Nothing is overwritten. With `stays` it makes a hard link instead, if the file system allows, so
- * that a start still finds the file until its replacement is in place. Stores why and the new name
- * in *found. Returns 0 or an errno value; EEXIST means that all nine names are taken. */
+ * Nothing is overwritten. If `stays` is true, it makes a hard link instead where the file system
+ * allows, so that a starting server still finds the file until its replacement is in place. Stores
+ * `why` and the new name in *found. Returns 0 or an errno value; EEXIST means that all nine names
+ * are taken. */
 int statefile_set_aside(
 	int folder, const char *name, const char *why, bool stays, struct statefile_found *found);
 
-/* For a server that stores no records. The stored ones would become stale, because later
- * withdrawals are not written. So this sets the file aside, and reports that, or why it failed, in
- * *found. Returns a statefile that holds the folder's lock but has no file, or NULL if the folder
- * is another server's or is not writable. */
+/* For a server whose storage is turned off. An existing state file would become stale, because
+ * records that are withdrawn later would stay in it. So this renames the file (sets it aside), and
+ * reports that, or why it failed, in *found. Returns a statefile that holds the folder's lock but
+ * has no file, or NULL if the folder is another server's or is not writable. */
 struct statefile *statefile_retire(
 	const char *folder, const char *self, struct statefile_found *found);
 
-/* Opens the file read-only, and changes nothing. If it returns NULL: found->fault is set if the
- * file cannot be used now, and found->why if a start would set it aside. With neither, there is no
- * file, or another dhtd uses it; then only its cluster name is checked. */
+/* Opens the file read-only, and changes nothing. If it returns NULL, *found says why. found->fault
+ * is set if the file cannot be used now, and found->why if a starting server would set it aside as
+ * unusable. If neither is set, there is no file, or another dhtd is using it. Of a file in use,
+ * only the cluster name is checked. */
 struct statefile *statefile_peek(
 	const char *folder, const char *cluster, struct statefile_found *found);
 
@@ -87,7 +89,8 @@ int statefile_write(struct statefile *f, const struct checkpoint_batch *b, uint3
 #define STATEFILE_BREATH 16
 
 /* Checks that the open file has not been deleted or replaced, because writes to such a file are
- * lost when the process exits. Returns 0, or an error, after which the file is spent. */
+ * lost when the process exits. Returns 0, or an error, after which the file must not be written
+ * (statefile_is_spent()). */
 int statefile_find(struct statefile *f);
 
 /* A file is *spent* after an error that makes further writes unsafe. statefile_renew() then starts
@@ -95,21 +98,23 @@ int statefile_find(struct statefile *f);
 bool statefile_is_spent(const struct statefile *f);
 int statefile_renew(struct statefile *f);
 
-/* Whether writes go to the file that a start would open: it is not spent, and not state.new. */
+/* Whether writes go to the file that the next start would open. That is false if the file is spent,
+ * or is still named state.new. */
 bool statefile_is_settled(const struct statefile *f);
 
-/* Renames the new file over the old one; call it once the new file is complete. If somebody else
- * has put a file there, that one is set aside and reported in *found (which is all zero, or as
- * statefile_open() left it). Does nothing if the new file is already in place. */
+/* Renames state.new over the old file; call it once the new file is complete. If somebody else has
+ * put a file named "state" there, that file is set aside and reported in *found. On entry *found
+ * must be all zero, or as statefile_open() left it. Does nothing if the new file is already in
+ * place. */
 int statefile_settle(struct statefile *f, struct statefile_found *found);
 
 /* No valid value is longer than CHECKPOINT_VALUE_MAX. A longer one in a damaged file is truncated
  * to this size. */
 #define STATEFILE_VALUE_MAX (CHECKPOINT_VALUE_MAX + 1)
 
-/* Calls pair for all pairs with first <= key < last, in order; an empty first or last sets no
- * bound. Key and value are copies, valid during the call. Several threads may do this while nobody
- * writes. 0 or an error. */
+/* Calls the callback `pair` for all pairs with first <= key < last, in order. If `first` or `last`
+ * is empty, that side has no bound. Key and value are copies, valid during the call. Several
+ * threads may do this while nobody writes. Returns 0 or an error. */
 typedef void statefile_pair(void *arg, struct span key, struct span value);
 int statefile_each(
 	struct statefile *f, struct span first, struct span last, statefile_pair *pair, void *arg);
@@ -130,14 +135,15 @@ bool statefile_is_in_memory(const struct statefile *f);
 void statefile_want(const struct statefile *f);
 
 /* Frees LMDB's buffers and unmaps the file's pages (they stay in the page cache), to lower the
- * resident memory. No thread may be reading. Returns 0, or an error, after which the file is
- * spent. */
+ * resident memory. No thread may be reading. Returns 0, or an error, after which the file must not
+ * be written (statefile_is_spent()). */
 int statefile_forget(struct statefile *f);
 
-/* Compacts the file, which never shrinks by itself. If it is larger than 64 MB, and less than a
- * quarter of it and at most 512 MB are in use, it is replaced by a copy without the free pages. The
- * file stays as it is if the disk has no space for both, or if *stop is set meanwhile. The file
- * must have passed statefile_is_whole(), and no thread may be reading. */
+/* Compacts the file, which never shrinks by itself, by replacing it with a copy without the free
+ * pages. That happens only if the file is larger than 64 MB, and its data is less than a quarter of
+ * that size and at most 512 MB. The file stays as it is if the disk has no space for the copy, or
+ * if *stop is set meanwhile. The file must have passed statefile_is_whole(), and no thread may be
+ * reading. */
 void statefile_shrink(struct statefile *f, const _Atomic(bool) *stop);
 
 /* The file's size in bytes. */

@@ -26,23 +26,23 @@ static const char head_key[] = "f";
 	}
 
 struct statefile {
-	char *cluster, *name, *self; /* name: of the folder */
+	char *cluster, *name, *self; /* `name` is the folder's path */
 	int folder, lock;
 	MDB_env *env;
 	MDB_dbi dbi;
-	MDB_stat stat; /* after the last transaction */
+	MDB_stat stat; /* LMDB's statistics after the last transaction */
 	char path[PATH_MAX];
 	bool spent, is_new;    /* is_new: writes go to state.new */
 	bool in_order;         /* keys arrive sorted, so MDB_APPEND can fill pages */
-	struct statx own;      /* identifies our file named state; all zero: there was none */
-	const char *condemned; /* why that file is to be set aside; NULL: it is not */
+	struct statx own;      /* identity of our file named "state"; all zero: there was none */
+	const char *condemned; /* why "state" has to be set aside; NULL: it need not be */
 };
 
 /* Sets f->path to the path of `name` in the folder. */
 void statefile_path_to(struct statefile *f, const char *name);
 
-/* Creates the file at f->path (is_new), or opens it if it is valid and belongs to this cluster.
- * flags are passed to mdb_env_open(). */
+/* If is_new is true, creates the file at f->path. Otherwise opens it, provided that it is valid and
+ * belongs to this cluster. `flags` are passed to mdb_env_open(). */
 int statefile_open_file(struct statefile *f, unsigned flags, bool is_new);
 void statefile_close_env(struct statefile *f);
 

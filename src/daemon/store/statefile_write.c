@@ -52,7 +52,8 @@ static int transact(const struct writing *w)
 		else if (w->pause_us && i % STATEFILE_BREATH == STATEFILE_BREATH - 1)
 			nanosleep(&pause, NULL);
 	}
-	/* A page is damaged, or an earlier commit failed half-way. Both are permanent. */
+	/* An LMDB error means that a page is damaged, or that an earlier commit failed half-way.
+	 * Both are permanent. */
 	if (err < 0 && err != MDB_MAP_FULL)
 		f->spent = true;
 	if (err)

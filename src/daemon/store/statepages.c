@@ -16,7 +16,7 @@
 #define DEPTH    32 /* LMDB's CURSOR_STACK */
 #define NO_PAGE  SIZE_MAX
 
-/* Flags of pages, of nodes, and of trees. */
+/* LMDB's flags for pages, for nodes and for trees, in that order. */
 enum { BRANCH = 1, LEAF = 2, OVERFLOW = 4, META = 8 };
 enum { BIG = 1 };
 enum { INTEGER_KEY = 0x08, ANY_ORDER = 0x7e };
@@ -29,19 +29,19 @@ struct page {
 		struct {
 			uint16_t lower, upper;
 		};
-		uint32_t pages; /* in a long value's first page: its number of pages */
+		uint32_t pages; /* in a long value's first overflow page: the page count */
 	};
-	uint16_t offsets[]; /* of the nodes, in the order of their keys */
+	uint16_t offsets[]; /* where the nodes are, in the order of their keys */
 };
 
 struct __attribute__((packed, aligned(2))) node {
-	uint32_t low; /* a value's length, or the lower part of a page's number */
+	uint32_t low; /* in a leaf, the value's length; in a branch, a page number's low bits */
 	uint16_t flags, key_len;
-	uint8_t key[]; /* then the value, or the number of the page where it begins */
+	uint8_t key[]; /* followed by the value, or by the number of its first overflow page */
 };
 
 struct tree {
-	uint32_t page_size; /* only in the free tree */
+	uint32_t page_size; /* set only in the tree of free pages */
 	uint16_t flags, depth;
 	size_t branches, leaves, overflows, entries, root;
 };
@@ -60,7 +60,7 @@ struct walk {
 	struct meta meta;
 	uint64_t *reached;         /* a bit for each page up to the last */
 	size_t count;              /* pages reached */
-	bool in_free;              /* the tree being checked is the free tree */
+	bool in_free;              /* the tree of free pages is being checked */
 	const struct node *before; /* the node with the previous key, or NULL */
 	bool before_in_leaf;
 	const char *why;
@@ -133,8 +133,8 @@ static uint64_t node_len(const struct node *n, bool is_leaf)
 	return len + len % 2;
 }
 
-/* Whether the nodes exactly fill the page from `upper` to its end, and each is named by exactly one
- * offset. */
+/* Whether the nodes exactly fill the page from p->upper to its end, and exactly one entry of
+ * p->offsets points to each. */
 static bool has_its_nodes(const struct page *p, size_t size, unsigned count)
 {
 	uint64_t starts[PAGE_MAX / 2 / 64];

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * statepages: checks whether the structure of an LMDB file is whole.
+ * statepages: validates the structure of an LMDB file.
  *
- * It is for the user whose disk or memory has flipped a bit of the file: LMDB trusts its file, so
- * the server would crash at each start, or write over records. When a page's head, a node's head or
- * a list of free pages is damaged, LMDB's reader does not notice, and its writer copies over the
- * heap's end, or takes a page that is in use.
+ * A disk or memory may flip a bit of the file. LMDB trusts its file, so the server would then crash
+ * at each start, or overwrite records. If a page header, a node header or a list of free pages is
+ * damaged, LMDB does not notice when it reads. When it writes, it overflows a heap buffer, or
+ * allocates a page that is in use.
  *
  *     page 0, 1     meta pages: transaction N writes page N % 2, the higher number counts
  *     page 2 …      each is in one of two trees, or free
@@ -19,8 +19,8 @@
  * order, and each page up to the last is reached exactly once. LMDB itself ensures this for a
  * finished transaction (mdb.c of 0.9.24: MDB_page, MDB_node, MDB_meta, mdb_audit(); format 1).
  *
- * Not checked: values, which have checksums of their own (wire/saved.h), and the older meta
- * page's trees. Counts that only mdb_stat() tells may be wrong.
+ * Not checked: values, which have checksums of their own (wire/saved.h), the older meta page's
+ * trees, and the counts that only mdb_stat() reports.
  */
 #ifndef DHT_DAEMON_STORE_STATEPAGES_H
 #define DHT_DAEMON_STORE_STATEPAGES_H
@@ -29,12 +29,13 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* The meta pages are in a file's first bytes. */
+/* The meta pages lie within this many bytes at the start of the file. */
 #define STATEPAGES_METAS 65536
 
-/* Returns what is wrong with the file, or NULL if it is valid or there is no memory to check it.
- * metas_only checks only the meta pages; if these are inconsistent, LMDB may use an older
- * transaction than the last. It never reads outside the len bytes, whatever they contain. */
+/* Returns what is wrong with the file, or NULL if it is valid or there is no memory to check it. If
+ * metas_only is true, only the two meta pages are checked; if these are inconsistent, LMDB may use
+ * an older transaction than the last. It never reads outside the len bytes, whatever they
+ * contain. */
 const char *statepages_fault(const uint8_t *bytes, size_t len, bool metas_only);
 
 #endif

@@ -21,8 +21,8 @@
  * for ten milliseconds at a stretch. */
 #define PAUSE_US 150
 
-/* How often the thread checks whether the journal is filling up. A journal holds half a second of
- * changes at 40,000 per second. */
+/* How often the thread checks whether the in-memory journal of changes is filling up. At 40,000
+ * changes per second it fills in half a second. */
 #define PRESS_US (FLUSHER_LOOK_MS * UINT64_C(1000))
 
 _Static_assert(
@@ -169,8 +169,8 @@ static void look_over(struct storage *st)
 	(void)statefile_forget(st->file);
 }
 
-/* Marks the whole table as unwritten. Called with the lock held, so that storage_state() cannot
- * report a working disk with nothing pending in between. */
+/* Marks the whole table as not yet written to disk. Called with the lock held. Otherwise
+ * storage_state() could briefly report a working disk with no changes pending. */
 static void catch_up(struct storage *st)
 {
 	checkpoint_catch_up(st->checkpoint);
@@ -235,7 +235,8 @@ static void tell(struct storage *st)
 	waiters_wake(&st->waiters);
 }
 
-/* The handler for each step of the flusher, and whether it may block on the disk. */
+/* For each step of the write state machine (flusher.h): its handler, and whether it may block on
+ * the disk. */
 static const struct {
 	void (*perform)(struct storage *st);
 	bool waits;
@@ -246,7 +247,7 @@ static const struct {
 	[FLUSH_TELL] = {tell, false},
 	[FLUSH_SETTLE] = {settle, true},
 	[FLUSH_WELL] = {works, false},
-	[FLUSH_MEMBERS] = {storage_write_members, false}, /* calls storage_begin_wait() */
+	[FLUSH_MEMBERS] = {storage_write_members, false}, /* calls storage_begin_wait() itself */
 	[FLUSH_END] = {say_lost, false},
 };
 
@@ -293,7 +294,8 @@ static struct timespec timespec_of(uint64_t us)
 		.tv_sec = (time_t)(us / 1000000), .tv_nsec = (long)(us % 1000000) * 1000};
 }
 
-/* Sleeps until the next round, but no longer than PRESS_US, and wakes when there is work. */
+/* Sleeps until the next write is due, but no longer than PRESS_US. Wakes early when there is
+ * work. */
 static void rest(struct storage *st)
 {
 	uint64_t latest_us = clock_monotonic_us() + PRESS_US;
@@ -315,7 +317,8 @@ static enum flusher_file file_of(const struct storage *st)
 	return statefile_is_settled(st->file) ? FLUSH_SETTLED : FLUSH_NEW;
 }
 
-/* The thread's main loop: runs the flusher's steps until a stop is complete. */
+/* The thread's main loop: runs the steps that the state machine (flusher.h) asks for, until the
+ * final write at shutdown is done. */
 static void flush(struct storage *st)
 {
 	enum flusher_step step = FLUSH_REST;
@@ -359,9 +362,9 @@ static bool end_opening(struct storage *st, bool is_kept)
 	return late;
 }
 
-/* Whether the folder exists, but this process may not use it. In a container that is a volume with
- * the wrong owner. It was mounted to store the records, so it is an error even if storage is
- * optional. */
+/* Whether the folder exists, but this process may not use it. In a container this usually means a
+ * volume with the wrong owner. Somebody mounted it to store the records, so it is an error even if
+ * storage is optional. */
 static bool is_closed(const char *folder)
 {
 	return access(folder, W_OK | X_OK) != 0 && errno != ENOENT;
@@ -448,7 +451,8 @@ static void *run(void *arg)
 
 void storage_set_interval(struct storage *st, uint64_t interval_ms)
 {
-	/* Otherwise the thread would notice only after the old interval, which may be an hour. */
+	/* Wake the thread, which would otherwise notice the change only after the old interval,
+	 * perhaps an hour. */
 	if (atomic_exchange(&st->interval_ms, interval_ms) != interval_ms)
 		storage_hurry(st);
 }
@@ -501,8 +505,9 @@ static struct storage *allocate(struct server *s, const struct storage_conf *con
 	return NULL;
 }
 
-/* Whether loading has left `state`. If it has made no progress for STALL_US, this gives up waiting,
- * sets OPENS_LATE and returns true. Only the main thread calls it, with the lock held. */
+/* Whether st->opening has advanced beyond `state`. If loading has made no progress for STALL_US,
+ * this gives up waiting, sets OPENS_LATE and returns true. Only the main thread calls it, with the
+ * lock held. */
 static bool is_past(struct storage *st, enum opening state)
 {
 	uint64_t now_us = clock_monotonic_us(), progress = atomic_load(&st->progress);

@@ -27,7 +27,7 @@
 #include "sys/heartbeat.h"
 
 #define STORAGE_WHY_MAX 240
-#define STORAGE_STOP_MS 2000 /* deadline of a stop; no write starts after 3/4 of it */
+#define STORAGE_STOP_MS 2000 /* time limit for stopping; no write starts after 3/4 of it */
 #define STORAGE_SLOW_US UINT64_C(10000000)
 #define STORAGE_STEP_MS (UINT64_C(15) * 60 * 1000)
 #define STORAGE_SKEW_MS 2000 /* a smaller clock error is ignored */
@@ -40,7 +40,7 @@ struct storage_conf {
 	const char *cluster; /* the cluster's name, which is stored in the files */
 	const char *self;    /* this server's address, for the lock file */
 	uint64_t interval_ms;
-	uint32_t threads; /* threads for loading; in mode "sync" also the number of lanes */
+	uint32_t threads; /* threads for loading; in mode "sync" also the number of workers */
 	bool first;       /* mode "sync": save a change before it is acknowledged */
 	/* Mode "off": an existing state file is set aside. Only the member list is stored, if the
 	 * folder can be used. */
@@ -61,30 +61,31 @@ struct storage_state {
 
 struct storage;
 
-/* Starts the thread, which loads the stored records into s. The lanes of s must not run before this
- * returns. Only the main thread may call it, because it asks systemd to extend the start timeout.
- * conf's strings are copied. Returns 0 or an errno value. *out is NULL if storage is off or
- * optional and the folder cannot be used. */
+/* Starts the thread, which loads the stored records into the server s. No worker may use s before
+ * this returns. Only the main thread may call it, because it asks systemd to extend the start
+ * timeout. conf's strings are copied. Returns 0 or an errno value. *out is NULL if the folder
+ * cannot be used and conf->off or conf->optional is set. */
 int storage_new(struct storage **out, struct server *s, const struct storage_conf *conf);
 
 /* Whether the server can report that it is ready: all records are loaded, or the disk has stalled.
  * The main thread polls this. */
 bool storage_is_read(struct storage *st);
 
-/* After a boot the records' expiry depends on the wall clock, which may have stood still while the
- * machine was off. storage_doubts_clock() is then true, and the records are withheld from other
- * servers (parts.h) until the main thread calls storage_clock_is_behind() with the lead of the
- * other servers' clocks. The records then expire that much earlier. They also do if the clock is
- * set forward within STORAGE_STEP_MS after they were loaded. */
+/* After a reboot, the expiry of the loaded records depends on the wall clock, which may have stood
+ * still while the machine was off. storage_doubts_clock() then returns true, and the records are
+ * withheld from other servers (parts.h). That ends when the main thread calls
+ * storage_clock_is_behind() with how far the other servers' clocks are ahead; the records then
+ * expire that much earlier. The same correction is made if our clock is set forward within
+ * STORAGE_STEP_MS after loading. */
 bool storage_doubts_clock(struct storage *st);
 void storage_clock_is_behind(struct storage *st, int64_t ms);
 
 /* Changes the write interval, with immediate effect. */
 void storage_set_interval(struct storage *st, uint64_t interval_ms);
 
-/* Flushes all changes and ends the thread, within `ms`. No lane may be running. If loading is still
- * in progress it waits for that first, unless the disk stalls. Returns false if a write is still
- * blocked, which cannot be cancelled. The thread then keeps using st and the server until the
+/* Flushes all changes and ends the thread, within `ms`. No worker may be running. If loading is
+ * still in progress it waits for that first, unless the disk stalls. Returns false if a write is
+ * still blocked, which cannot be cancelled. The thread then keeps using st and the server until the
  * process exits, so do not free them. */
 bool storage_stop(struct storage *st, uint64_t ms);
 /* st may be NULL. */
@@ -95,8 +96,8 @@ void storage_hurry(struct storage *st);
 
 /* For mode "sync". A worker whose replies wait for the disk calls storage_await(), then checks
  * again whether they still have to wait, and polls storage_wake_fd(). That eventfd becomes readable
- * when a write has completed or failed, and the worker must read it. It is -1 in the other
- * modes. */
+ * when a write has completed or failed, and the worker must read it. It is -1 in the other modes.
+ * `lane` is the worker's index. */
 void storage_await(struct storage *st, uint32_t lane);
 int storage_wake_fd(const struct storage *st, uint32_t lane);
 
@@ -115,8 +116,8 @@ bool storage_has_read_members(struct storage *st);
 size_t storage_members(struct storage *st, uint8_t *to, size_t size);
 
 /* For dhtd --check: whether the next start could load the records in the folder. If not, it logs
- * why. It reads the whole file and changes nothing. If another dhtd is using the file, that one has
- * already read it, so only the cluster name is checked. */
+ * why. It reads the whole file and changes nothing. If another dhtd is using the file, it has
+ * evidently loaded, so only the cluster name is checked. */
 bool storage_check(const char *folder, const char *cluster);
 
 const char *storage_folder(const struct storage *st);

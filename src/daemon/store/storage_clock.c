@@ -25,9 +25,9 @@ bool storage_doubts_clock(struct storage *st)
 	return atomic_load(&st->clock.doubted);
 }
 
-/* Returns how far the wall clock was set forward since the records were loaded. After
- * STORAGE_STEP_MS it returns 0: so late a step is no correction of the boot time, and may be a
- * mistake. */
+/* Returns how far the wall clock was set forward since the records were loaded. Returns 0 once
+ * STORAGE_STEP_MS have passed: a jump that late does not correct a clock that was wrong at boot,
+ * and may be a mistake. */
 static uint64_t step_ms(const struct checkpoint_moment *read, const struct checkpoint_moment *at)
 {
 	uint64_t passed_ms = at->boot_ms - read->boot_ms, due_ms = read->wall_ms + passed_ms;
@@ -35,8 +35,8 @@ static uint64_t step_ms(const struct checkpoint_moment *read, const struct check
 	return passed_ms < STORAGE_STEP_MS && at->wall_ms > due_ms ? at->wall_ms - due_ms : 0;
 }
 
-/* Also checks for a step of our own clock: one that was just corrected agrees with the other
- * servers', but the records were loaded with the wrong time. */
+/* Also checks whether our own clock was set forward. A clock that was just corrected agrees with
+ * the other servers' clocks, but the records were loaded with the wrong time. */
 void storage_clock_is_behind(struct storage *st, int64_t ms)
 {
 	struct checkpoint_moment at = storage_moment(st);
@@ -51,8 +51,8 @@ void storage_clock_is_behind(struct storage *st, int64_t ms)
 	storage_hurry(st);
 }
 
-/* The other servers' lead and the step of our clock measure the same error, so use the larger, not
- * the sum. */
+/* How far the other servers' clocks are ahead, and how far ours was set forward, measure the same
+ * error. So use the larger of the two, not their sum. */
 void storage_check_clock(struct storage *st)
 {
 	struct storage_clock *c = &st->clock;

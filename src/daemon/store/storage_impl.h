@@ -45,17 +45,17 @@ struct storage_members {
 /* What is known of the wall clock after a boot. */
 struct storage_clock {
 	struct checkpoint_moment read; /* when the records were read back */
-	uint64_t skipped_ms;           /* how much earlier they have been made to expire */
+	uint64_t skipped_ms;           /* by how much their expiry has been brought forward */
 	_Atomic(bool) doubted;         /* waiting for storage_clock_is_behind() */
-	_Atomic(uint64_t) behind_ms;   /* the error that it reported, until applied; 0: none */
+	_Atomic(uint64_t) behind_ms;   /* the clock error, until it is applied; 0: none */
 };
 
 struct storage {
-	struct waiters waiters; /* lanes that wait for a write, in mode "sync" */
+	struct waiters waiters; /* workers that wait for a write, in mode "sync" */
 	_Atomic(bool) poked;
 	_Atomic(bool) stopping; /* set under the lock, so that no wakeup is lost */
 	char *folder, *cluster, *self;
-	char owner[STATEFILE_OWNER_MAX]; /* another server that has the folder; "": none */
+	char owner[STATEFILE_OWNER_MAX]; /* another server that has locked the folder; "": none */
 	_Atomic(uint64_t) interval_ms;
 	uint32_t readers;
 	bool optional;
@@ -71,7 +71,7 @@ struct storage {
 	uint64_t forget_us, early_us;
 	uint64_t usable_us; /* when loading on demand began; 0: it was not used */
 	struct complaint complaint;
-	bool remembers; /* LMDB has memory from the last write */
+	bool remembers; /* LMDB still holds memory from the last write */
 	struct storage_members *members;
 	struct heartbeat heartbeat;
 	pthread_t thread;
@@ -86,7 +86,7 @@ struct storage {
 	uint64_t waiting_since_us; /* start of the current disk call; 0: none */
 	const char *waiting_for;
 	struct storage_state state;
-	char members_why[STORAGE_WHY_MAX]; /* why the members cannot be written; "": they can */
+	char members_why[STORAGE_WHY_MAX]; /* why the member list cannot be written; "": it can */
 };
 
 /* Call this before a disk operation that may block for any time. `what` names the operation in the
@@ -98,8 +98,8 @@ void storage_end_wait(struct storage *st);
 /* Returns the current time by the boot clock and the wall clock, with the boot id. */
 struct checkpoint_moment storage_moment(const struct storage *st);
 
-/* For the storage thread, once the records are usable: withholds them from other servers if their
- * expiry depends on the wall clock. */
+/* For the storage thread, once the loaded records are usable. If their expiry depends on the wall
+ * clock, which may be wrong after a reboot, it withholds them from other servers. */
 void storage_doubt_clock(struct storage *st);
 /* For the storage thread, between two batches: makes the records expire earlier if the wall clock
  * was behind. */
@@ -117,8 +117,8 @@ void storage_miss_members(struct storage *st);
 
 void storage_say_aside(struct storage *st, const struct statefile_found *found);
 
-/* Opens the file and reads it back; a file that cannot be used is set aside. False, with
- * found->fault, when there is no file to write to. */
+/* Opens the state file and loads its records; an unusable file is renamed (set aside). Returns
+ * false, with the reason in found->fault, if there is no file to write to. */
 bool storage_open_file(struct storage *st, struct statefile_found *found);
 
 /* For mode "off": sets aside an existing state file, and loads the member list. st->file stays NULL

@@ -88,8 +88,8 @@ static void say(struct storage *st, int err)
 	memcpy(st->members_why, why, sizeof(why));
 	bool records_too = st->state.why[0];
 	pthread_mutex_unlock(&st->lock);
-	/* Log a disk error only once. So say nothing at the first failure, or if writing the
-	 * records fails too, which is logged elsewhere. */
+	/* Avoid logging one disk error twice: a failure to write the records is logged elsewhere.
+	 * So say nothing if that fails too, or if this is only the first failure. */
 	m->failures = err ? m->failures + 1 : 0;
 	if (m->failures == 1 || (err && records_too))
 		return;
@@ -105,7 +105,7 @@ void storage_write_members(struct storage *st)
 {
 	struct storage_members *m = st->members;
 
-	/* Without a file the folder is another server's, or cannot be used. */
+	/* If no state file is open, the folder is another server's, or cannot be used. */
 	if (!st->file)
 		return;
 	pthread_mutex_lock(&st->lock);

@@ -25,8 +25,8 @@ struct checkpoint_moment storage_moment(const struct storage *st)
 	return m;
 }
 
-/* Logs how long loading took since since_us. Clients wait only for the part until the table was
- * usable. */
+/* Logs how long loading has taken since since_us, and how much of that passed before the table was
+ * usable. Clients wait only for that part. */
 static void say_read(struct storage *st, const struct checkpoint_load *r, uint64_t since_us)
 {
 	uint64_t end_us = clock_monotonic_us();
@@ -87,7 +87,8 @@ void storage_say_aside(struct storage *st, const struct statefile_found *found)
 	bool is_members = strncmp(found->name, "members", strlen("members")) == 0;
 
 	pthread_mutex_lock(&st->lock);
-	/* The status shows only one file, and the state file matters more than the member list. */
+	/* The status names only one file that was set aside as unusable, and the state file matters
+	 * more than the member list. */
 	if (!is_members || !st->state.aside[0])
 		snprintf(st->state.aside, sizeof(st->state.aside), "%s: %.160s", found->name,
 			found->why);
@@ -97,8 +98,8 @@ void storage_say_aside(struct storage *st, const struct statefile_found *found)
 		(int)strcspn(found->name, "."), found->name, found->why, found->name);
 }
 
-/* Whether loading failed because the wall clock is too early, and it is still worth waiting for its
- * correction. Sets early_us to when that began, or to 0. */
+/* Whether loading failed because the wall clock is behind the file's last write, and it is still
+ * worth waiting for its correction. Sets st->early_us to when the wait began, or to 0. */
 static bool is_early(struct storage *st, int err)
 {
 	uint64_t now_us = clock_now().mono_us;
@@ -187,7 +188,7 @@ static bool is_good(const char *folder, const char *cluster)
 	bool good = !err && checkpoint_looks_good(&survey) && survey.pages == statefile_count(f);
 	bool whole = statefile_is_whole(f), used = statefile_is_used(f);
 	statefile_close(f);
-	/* Another dhtd has started meanwhile. It has found the file good, or logged what is
+	/* Another dhtd has started meanwhile. It has either loaded the file, or logged what is
 	 * wrong. */
 	if (used)
 		return true;
@@ -208,7 +209,7 @@ bool storage_check(const char *folder, const char *cluster)
 {
 	bool good = is_good(folder, cluster);
 
-	/* A start does not use a folder that it cannot write to. */
+	/* A server cannot use a folder on a read-only file system. */
 	if (access(folder, W_OK) == 0 || errno != EROFS)
 		return good;
 	log_warning("storage: %s: %s", folder, strerror(EROFS));

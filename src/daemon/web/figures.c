@@ -150,8 +150,8 @@ void figures_keep(struct figures *f)
 
 /* ---- JSON ---- */
 
-/* Converts a rate to per second, rounded to eighths so that it prints with few digits. A rate above
- * 0 is never rounded to 0. */
+/* Converts a rate per 1000 seconds to one per second, rounded to eighths so that it prints with few
+ * digits. A rate above 0 is never rounded to 0. */
 static json_t *rate_json(uint64_t per_1000)
 {
 	uint64_t eighths = per_1000 / 125 + (per_1000 % 125 > 62 || (per_1000 && per_1000 < 125));

@@ -21,7 +21,7 @@
 
 #define FIGURES_STEP_US UINT64_C(2000000)
 #define FIGURES_SAMPLES 4   /* rates are averaged over this many samples: six seconds */
-#define FIGURES_POINTS  150 /* five minutes */
+#define FIGURES_POINTS  150 /* points in a chart: five minutes */
 
 struct figures_sample {
 	uint64_t at_us;
@@ -31,7 +31,7 @@ struct figures_sample {
 
 struct figures_point {
 	uint64_t at_us;
-	uint64_t requests;       /* of the cluster, per 1000 seconds */
+	uint64_t requests;       /* the whole cluster's request rate, per 1000 seconds */
 	uint64_t p50_us, p99_us; /* this server's latency; 0: there was no request */
 };
 
@@ -60,17 +60,18 @@ struct figures {
 void figures_sample(struct figures *f, const uint64_t counters[static STATS_COUNT],
 	const struct latency_sum *latency, uint64_t now_us);
 
-/* Continues counting the torrents in the partitions of `share` (NULL: all), for about budget_us.
- * After the last partition the result replaces f->own.swarms, and the next call starts a new
- * count. */
+/* Continues counting the torrents in the set of partitions `share` (NULL: all), for about
+ * budget_us. After the last partition the result replaces f->own.swarms, and the next call starts a
+ * new count. */
 void figures_count(
 	struct figures *f, struct table *t, const struct partset *share, uint64_t budget_us);
 
 /* Copies the reports of the other members. The caller holds the cluster's lock. */
 void figures_take(struct figures *f, const struct survey *s, const struct view *v);
 
-/* Removes the torrents that t blocks from the lists of largest swarms. They can be there because a
- * count may be older than t's block list, and other members may have other lists. */
+/* Removes the torrents on the table's block list from the lists of largest swarms. They can be in
+ * those lists because a count may be older than the block list, and other members may block other
+ * hashes. */
 void figures_hide_blocked(struct figures *f, const struct table *t);
 
 /* Adds a point to the charts, for the time of the last sample. */
@@ -79,7 +80,8 @@ void figures_keep(struct figures *f);
 /* Returns the sum of this server's report and those of the other members. */
 struct report figures_total(const struct figures *f);
 
-/* The tracker's fields of GetStatus, and `cluster` of the overview. NULL when out of memory. */
+/* These build the tracker's fields in the reply to GetStatus, and the field "cluster" of
+ * /v1/overview. Both return NULL when out of memory. */
 json_t *figures_tracker_json(const struct figures *f);
 json_t *figures_cluster_json(const struct figures *f, uint64_t now_us);
 

@@ -43,7 +43,7 @@ static void add_name(char to[static EXPOSITION_NAME_MAX], const char *prefix, co
 	to[len] = '\0';
 }
 
-/* A counter's help as a sentence. */
+/* Turns a counter's help text into a sentence, with a capital letter and a full stop. */
 static void make_sentence(char to[static HELP_MAX], const char *help)
 {
 	snprintf(to, HELP_MAX, "%s.", help);
@@ -179,7 +179,8 @@ static void write_tracker(struct exposition *e, const struct swarms *s)
 
 /* ---- The cluster ---- */
 
-/* States that exclude each other. A stopped member is expected back; a dead one is not. */
+/* The member states in the metrics; each member is in exactly one. A stopped member is expected
+ * back; a dead one is not. */
 enum { ALIVE, SUSPECT, LEAVING, STOPPED, DEAD, STATES };
 
 static const char *const state_names[] = {"alive", "suspect", "leaving", "stopped", "dead"};

@@ -36,9 +36,9 @@ struct metrics {
 	uint64_t max_records, max_memory; /* 0: no limit */
 	const struct census *census;
 	const struct health *health;
-	struct swarms swarms; /* of the whole cluster */
+	struct swarms swarms; /* torrent counts of the whole cluster */
 	struct hash_filter filter;
-	bool stores; /* records are stored */
+	bool stores; /* records are stored on disk */
 	struct storage_state storage;
 	bool reload_failed;    /* the last reload was rejected */
 	uint64_t loaded_ms;    /* Unix time of the last successful load of the configuration */

@@ -93,7 +93,7 @@ static void refuse_for_now(struct http_request *r)
 		"Too many requests are queued. Try again later.\n");
 }
 
-/* ---- The threads of connections ---- */
+/* ---- In each connection's thread ---- */
 
 /* Returns the part of the path after the route's prefix, or NULL if the route does not match. */
 static const char *rest_of(const struct web_route *route, const char *path)
@@ -203,7 +203,7 @@ static void drop_all(struct web *w)
 		refuse_for_now(next.request);
 }
 
-/* ---- Where it listens ---- */
+/* ---- The listening address ---- */
 
 static bool nobody(void *arg, const struct addr *client, const struct addr *local)
 {
@@ -213,8 +213,8 @@ static bool nobody(void *arg, const struct addr *client, const struct addr *loca
 	return false;
 }
 
-/* Starts an HTTP server. With `try` it refuses all clients, because their requests could still be
- * queued after that test server is stopped. */
+/* Starts an HTTP server. If `try` is true, the server only tests the address and refuses all
+ * clients, because their requests could still be queued after it is stopped. */
 static int start(struct web *w, const struct addr *at, bool try, struct http_server **out,
 	char reason[static HTTP_REASON])
 {

@@ -41,7 +41,8 @@ struct web;
 struct web *web_new(
 	sd_event *event, const struct web_route *routes, size_t route_count, void *owner);
 
-/* Closes all connections, and calls no answer() any more. NULL does nothing. */
+/* Closes all connections and frees w, which may be NULL. No route's answer() is called
+ * afterwards. */
 void web_free(struct web *w);
 
 /* Moves the listener to this address; port 0 stops listening. The machine need not have the address
@@ -54,17 +55,17 @@ struct addr web_address(const struct web *w);
 
 /* Counted since web_new(). */
 struct web_counts {
-	uint64_t requests; /* handed to the main thread */
-	uint64_t refused;  /* because the queue was full */
+	uint64_t requests; /* requests passed to the main thread */
+	uint64_t refused;  /* requests refused because the queue was full */
 };
 struct web_counts web_counts(const struct web *w);
 
-/* ---- For answer() ---- */
+/* ---- Helpers for a route's answer() ---- */
 
 /* Answers with a line of text. */
 void web_text(struct http_request *r, unsigned status, const char *line);
 
-/* Answers with any text. */
+/* Replies with a body of this content type. */
 void web_body(struct http_request *r, const char *type, const char *text, size_t length);
 
 /* Replies with a JSON document, and takes ownership of it. NULL stands for out of memory, and gives
