@@ -59,9 +59,9 @@ static void publish(struct cluster *c, const struct now *now)
 	c->epoch = epoch;
 }
 
-/* Updates this server's 'settled' flag. It stays unset while too few servers are up and this one
- * remembers a missing member that it has not gossiped about. Otherwise a server with a new disk
- * would think that the cluster is complete. */
+/* Updates this server's 'settled' flag, which tells the others that it has caught up. The flag
+ * stays unset while too few servers are up and this one remembers a missing member that it has not
+ * gossiped about. Otherwise a server with a new disk would think that the cluster is complete. */
 static void settle_members(struct cluster *c)
 {
 	bool knows_more = c->view->alive < c->view->replicas && members_has_untold(c->members);

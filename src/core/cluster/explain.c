@@ -231,7 +231,7 @@ bool explain_take(
 
 /* ---- Requests ---- */
 
-/* Sends the query's requests to one replica. Returns false if mail is full. */
+/* Sends the query's requests to one replica. Returns false if the send batch is full. */
 static bool ask_replica(
 	const struct question *q, const struct explain_replica *r, struct mail *mail)
 {

@@ -5,7 +5,7 @@
 
 #include "base/cursor.h"
 
-/* The last report of the member in one slot of the view. */
+/* The last report of one member. The array of these has the same indexes as the view's members. */
 struct surveyed {
 	uint64_t start; /* id of the member's run that sent the report; 0: no report */
 	uint8_t asked;  /* requests sent to it since that report */
@@ -17,7 +17,7 @@ struct survey {
 	struct report own;
 	bool asks;
 	uint8_t flags;            /* flags of the SURVEY requests */
-	uint16_t next;            /* the slot to poll next */
+	uint16_t next;            /* index of the member to poll next */
 	uint64_t wanted_until_us; /* until then, other servers want our torrent counts */
 	struct surveyed *members; /* RING_SLOTS entries, allocated by survey_ask() */
 };

@@ -54,8 +54,8 @@ static uint64_t tag_of(uint64_t slot)
 	return slot >> DUE_BITS;
 }
 
-/* Returns the source's slot in the row, or else the slot with the earliest due time, to be
- * evicted. */
+/* Searches a group of ROW slots. Returns the one with the source's tag, or else the one with the
+ * earliest due time, to be evicted. */
 static _Atomic(uint64_t) *find_slot(_Atomic(uint64_t) *row, uint64_t tag, uint64_t *value)
 {
 	_Atomic(uint64_t) *best = row;

@@ -58,7 +58,8 @@ void token_make(struct token *t, const struct ip *ip, uint64_t wall_s,
 bool token_check(struct token *t, const struct ip *ip, uint64_t wall_s,
 	const uint8_t cookie[static MSG_COOKIE_LEN])
 {
-	/* TIME has the low 32 bits. The full time is the one nearest to now. */
+	/* The cookie has only the low 32 bits of the time. The full time is the one nearest to
+	 * now. */
 	int64_t ahead_s = (int32_t)(load_be32(cookie) - (uint32_t)wall_s);
 	uint64_t time_s = wall_s + (uint64_t)ahead_s;
 	uint8_t tag[16];

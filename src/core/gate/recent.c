@@ -26,7 +26,7 @@ struct recent {
 	uint32_t window; /* how long entries are remembered, in ticks */
 	struct spin locks[LOCKS];
 	void *memory;
-	_Atomic(uint64_t) (*rows)[ROW]; /* points into `memory`; a row is a cache line */
+	_Atomic(uint64_t) (*rows)[ROW]; /* sets of slots, a cache line each; points into `memory` */
 };
 
 _Static_assert(ROW * sizeof(uint64_t) == 64, "a row must fill one cache line");
@@ -75,7 +75,8 @@ static uint32_t age_of(uint64_t slot, uint32_t now)
 	return age > TIME_MASK - MAX_AHEAD ? 0 : age;
 }
 
-/* The part of a fingerprint that a slot stores: the 40 bits that do not choose the row. Never 0. */
+/* The part of a fingerprint that a slot stores: its upper 40 bits, which do not choose the group of
+ * slots. Never 0. */
 static uint64_t mark_of(uint64_t fingerprint)
 {
 	uint64_t mark = fingerprint >> TIME_BITS;
@@ -101,7 +102,8 @@ bool recent_has(const struct recent *r, uint64_t fingerprint, uint64_t mono_ms)
 	return false;
 }
 
-/* Returns the fingerprint's own slot in its row, an empty slot, or else the oldest one. */
+/* Returns the slot for a fingerprint, within the group of slots that it hashes to: the one that
+ * already has it, an empty one, or else the oldest one. */
 static _Atomic(uint64_t) *slot_for(const struct recent *r, uint64_t fingerprint, uint32_t now)
 {
 	_Atomic(uint64_t) *row = row_of(r, fingerprint), *oldest = row;

@@ -9,12 +9,12 @@
 #include "core/state/lane.h"
 #include "core/state/apply.h"
 
-#define SCAN          64   /* records at a time */
-#define JOURNAL_MIN   1024 /* pages that the journal may always have */
+#define SCAN          64   /* records per call of table_scan() */
+#define JOURNAL_MIN   1024 /* a journal of up to this many pages is never too long */
 #define JOURNAL_OPS   1024 /* journal pages in a batch, at most */
 #define DELETE_OPS    1024
 #define REST_PAGES    1024  /* rate limit: snapshot pages a second, to compact the journal */
-#define ROUND_PAGES   4096  /* the same limit while the journal is too long */
+#define ROUND_PAGES   4096  /* snapshot pages a second while the journal is too long */
 #define CLOCK_MS      60000 /* the clock record is written at least this often */
 #define CLOCK_STEP_MS 1000
 #define REST_MIN_MS   10 /* shortest pause between batches, and window for the change rate */
@@ -106,7 +106,8 @@ static void begin_page(struct checkpoint *cp, struct saved_writer *w, enum saved
 	saved_begin(w, kind, cp->bytes + cp->used, CHECKPOINT_VALUE_MAX);
 }
 
-/* Saves the partition's `since` and `places` for undo. Call this before a batch changes them. */
+/* Saves the partition's entries in cp->since and cp->places, so that a failed batch can be undone.
+ * Call this before a batch changes them. */
 static void touch(struct checkpoint *cp, uint32_t partition)
 {
 	if (partset_has(&cp->undo.touched, partition))
@@ -296,9 +297,9 @@ static uint32_t next_missed(const struct checkpoint *cp)
 	return p < TABLE_PARTITIONS ? p : marks_next(&cp->server->missed, 0);
 }
 
-/* Begins the snapshot of a dirty partition: one with a change that did not fit into a lane's
- * journal, or else one with unwritten small refreshes whose turn has come. Returns false if there
- * is none. */
+/* Begins the snapshot of a dirty partition. First come those with a change that did not fit into a
+ * lane's journal. Then come those with TTL refreshes that were too small to be journaled, on a slow
+ * round-robin schedule. Returns false if none is due. */
 static bool begin_marked(struct checkpoint *cp, uint64_t now_ms)
 {
 	uint32_t p = next_missed(cp);
@@ -412,7 +413,8 @@ static void plan_clock(struct checkpoint *cp, const struct checkpoint_moment *at
 	write_u64(&w, at->boot_ms);
 	write_u64(&w, at->wall_ms);
 	write_copy(&w, at->boot, sizeof(at->boot));
-	/* The server's clock has seen every version in the table. */
+	/* The newest version in the file: the server's version clock is never behind a version in
+	 * the table. */
 	write_u64(&w, atomic_load_explicit(&cp->server->clock.last, memory_order_relaxed));
 	write_u64(&w, table_usage(cp->table).hashes);
 	write_u64(&w, keyed_hash64(clock_key, w.start, writer_used(&w)));
@@ -433,7 +435,7 @@ static bool clock_is_due(
 	       at->wall_ms + CLOCK_STEP_MS < wall_ms || at->wall_ms > wall_ms + CLOCK_STEP_MS;
 }
 
-/* All zero means that the boot is not known. */
+/* Compares two boot ids. An id of all zeros is unknown, and matches none. */
 static bool is_same_boot(const uint8_t a[static 16], const uint8_t b[static 16])
 {
 	static const uint8_t unknown[16];
@@ -486,9 +488,10 @@ int checkpoint_clock(struct checkpoint *cp, struct span value, const struct chec
 		return 0;
 	int err = checkpoint_read_clock(value, at, &clock);
 	struct now wall = {.wall_ms = at->wall_ms};
-	/* The file may be read later, when the wall clock is right. Changes made until then must
-	 * win against its records, so advance our version clock. But not if its versions are so far
-	 * ahead that other servers would refuse ours. */
+	/* The wall clock has gone back, so the file cannot be loaded now. It may be loaded later,
+	 * when the clock is right. Changes made until then must win against its records, so advance
+	 * our version clock. But not if the file's versions are so far ahead that other servers
+	 * would refuse ours. */
 	if (err == DHT_EINVAL && !lane_version_ahead(clock.newest, &wall))
 		server_observe_restored(cp->server, clock.newest);
 	if (err)
@@ -572,7 +575,7 @@ const struct checkpoint_batch *checkpoint_plan(
 	return &cp->batch;
 }
 
-/* Undoes the batch: its partitions are marked, to be read from the table again. */
+/* Undoes a batch that was not written, and marks its partitions to be rewritten from the table. */
 static void take_back(struct checkpoint *cp)
 {
 	struct partset *touched = &cp->undo.touched;

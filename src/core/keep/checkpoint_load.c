@@ -5,9 +5,9 @@
 #include "core/state/lane.h"
 #include "core/state/apply.h"
 
-/* How long a tombstone that has just expired is still applied at a start. Each restart shortens
- * TTLs by up to a tick. So a record that was written several restarts ago may expire slightly later
- * than the tombstone that deletes it. */
+/* A tombstone on the disk is still applied at a start if it expired less than this long ago. Each
+ * restart shortens TTLs by up to a tick. So a record that was written several restarts ago may
+ * expire slightly later than the tombstone that deletes it. */
 #define BURIED_MS UINT64_C(10000)
 
 /* Turns an expired record into the tombstone that it leaves. Returns false if it leaves none. The
@@ -40,8 +40,8 @@ static bool still_is(const struct checkpoint *cp, struct record *r, uint64_t now
 static void load_record(const struct checkpoint *cp, struct checkpoint_load *l,
 	const struct table_key *key, struct record *r, const struct now *now)
 {
-	/* The second condition catches records of an earlier run that stopped before it had
-	 * rewritten them (renew_snapshots()). */
+	/* The second condition catches versions from the future that an earlier run found, but did
+	 * not rewrite before it stopped (renew_snapshots()). */
 	if (cp->aged || lane_version_ahead(r->version, now)) {
 		r->version = checkpoint_aged(r->version);
 		l->aged++;
@@ -64,7 +64,7 @@ static bool is_clock(struct span key)
 
 struct page_key {
 	enum saved_kind kind;
-	uint32_t partition; /* of a snapshot */
+	uint32_t partition; /* only for a page of a snapshot */
 	uint64_t number;
 };
 
@@ -86,7 +86,7 @@ static bool read_key(struct span key, struct page_key *k)
 	       k->number < UINT64_MAX / 2;
 }
 
-/* Records whose hashes are prefetched together. */
+/* How many records are read, and their table entries prefetched, at a time. */
 #define BATCH 32
 
 struct batch {
@@ -95,7 +95,7 @@ struct batch {
 	struct record records[BATCH];
 };
 
-/* Reads the next records of a page; none at its end. */
+/* Reads the next records of a page into b. At the end of the page, b->count is 0. */
 static void read_batch(struct saved_reader *page, struct batch *b)
 {
 	struct span hash;
@@ -314,7 +314,7 @@ void checkpoint_look(void *survey, struct span key, struct span value)
 	s->malformed += !good || saved_open(&page, value) != 0 || page.kind != k.kind;
 }
 
-/* Adds what another thread has found of the same snapshot. */
+/* Extends the range of page numbers `to` by the range that another thread has found. */
 static void join_place(struct checkpoint_place *to, const struct checkpoint_place *place)
 {
 	if (place->next == 0)

@@ -15,8 +15,8 @@ uint64_t flusher_until_us(const struct flusher *f)
 	return f->retry_us ? f->retry_us : f->next_us;
 }
 
-/* Whether a flush is due. After a failed write no reply waits for the disk, so do not flush
- * early. */
+/* Whether a flush is due. After a failed write no reply waits for the disk, so nothing triggers a
+ * flush before the retry time. */
 static bool is_due(const struct flusher *f, const struct flusher_news *n)
 {
 	return n->stop_us || n->us >= flusher_until_us(f) ||
@@ -97,8 +97,8 @@ static enum flusher_step follow(struct flusher *f, const struct flusher_news *n)
 	case FLUSH_OPEN: return n->file == FLUSH_SPENT ? FLUSH_RENEW : write_on(f, n);
 	case FLUSH_RENEW: checkpoint_restart(f->checkpoint); break;
 	case FLUSH_WRITE: checkpoint_done(f->checkpoint, true); return tell(f, n);
-	/* New replies wait for the next batch. Write it now, or they would all be refused until the
-	 * next round. */
+	/* The new file is in place, so replies can wait for the next batch again. Write that batch
+	 * now, or they would all be refused until the next flush. */
 	case FLUSH_SETTLE: f->more = !f->last; break;
 	default: break;
 	}

@@ -271,7 +271,7 @@ static void recount(uint16_t *count, bool *was, bool is)
 }
 
 /* Packs a member's configured replica count and write quorum into one number, to detect changes.
- * Returns 0 for this server, and for a member that is down or has no profile. */
+ * Returns 0 for this server, and for a member that is down or has not sent its settings yet. */
 static uint16_t terms_of(const struct member *x)
 {
 	if (x->slot == 0 || !member_is_up(x) || !x->has_profile)
@@ -290,8 +290,8 @@ void member_changed(struct members *m, struct member *x)
 		m->hails = MEMBER_ASKS;
 		m->urgent = true;
 	}
-	/* The member is up again. Send it our own update again, and forget the probes that it
-	 * missed while it was down. */
+	/* The member is back up. Resend it the gossip about ourselves, and forget the probes that
+	 * it missed while it was down. */
 	if (up && !x->up) {
 		x->own_told = 0;
 		x->silent_us = x->unanswered_us = 0;
@@ -372,10 +372,11 @@ void members_count_death(struct members *m)
 	m->held_until_us = m->now.mono_us + (HOLD_FIRST_US << doublings);
 }
 
-/* Ends the hold-down early if fewer than `replicas` other servers can own partitions. Otherwise
- * records would have too few copies, or none if all servers were held down. The hold-down does not
- * resume before the next death, or the servers would take turns. The shortage must last for
- * HOLD_FEW_US, because a server that has just come back hears the others one by one. */
+/* Ends the hold-down (the time in which this flapping server owns nothing) early if fewer than
+ * `replicas` other servers can own partitions. Otherwise records would have too few copies, or none
+ * if all servers were held down. The hold-down does not resume until this server is declared dead
+ * again, or the servers would take turns. The shortage must last for HOLD_FEW_US, because a server
+ * that has just come back hears the others one by one. */
 void members_end_hold(struct members *m)
 {
 	uint32_t others = 0;

@@ -3,11 +3,13 @@
 
 #include "core/member/member_impl.h"
 
-#define ECHO_US    (10 * SECOND_US) /* an answer that took longer is ignored */
-#define HELP_US    (2 * SECOND_US)  /* how long a request for an indirect probe stays valid */
-#define HELP_SEQS  3                /* a HEARD is accepted for this many of the last probes */
-#define EXCUSE_US  (10 * SECOND_US) /* grace period for a member that announced a restart */
-#define OPENING_US (10 * SECOND_US) /* retry interval after MEMBER_OPENINGS ignored envelopes */
+#define ECHO_US (10 * SECOND_US) /* an answer that took longer is ignored */
+#define HELP_US (2 * SECOND_US)  /* how long a request for an indirect probe stays valid */
+/* a helper's report (HEARD) counts for this many recent probes */
+#define HELP_SEQS 3
+#define EXCUSE_US (10 * SECOND_US) /* grace period for a member that announced a restart */
+/* retry interval once a member has ignored MEMBER_OPENINGS tries */
+#define OPENING_US (10 * SECOND_US)
 #define AGAIN_US   (SECOND_US / 20) /* first retry interval for envelopes; doubles each time */
 #define RTT_SHARE  8
 #define LOSS_SHARE 16
@@ -91,8 +93,8 @@ static uint8_t note_question(struct members *m, struct member *x, bool own)
 	return ports;
 }
 
-/* Whether to try an envelope on a member that seems to speak only the base protocol. It may support
- * more, and just not know yet that we do. */
+/* Whether to send a probe in the internal format (an envelope) to a member that seems to speak only
+ * the base protocol. It may support that format, and just not know yet that we do. */
 static bool opening_due(struct members *m, struct member *x)
 {
 	uint64_t start;
@@ -181,7 +183,7 @@ void member_heard(struct members *m, struct member *x)
 		member_answered(m, x);
 }
 
-/* Reports x's reply (HEARD) to the members that asked us to probe it for them. */
+/* Reports to the members that asked us to probe x for them that x has replied (HEARD). */
 static void serve_helps(struct members *m, struct mail *mail, const struct member *x)
 {
 	uint16_t kept = 0;
@@ -297,8 +299,8 @@ void member_take_beat(struct members *m, const struct source *from, const struct
 	member_compare(m, from->mail, x, b->view);
 }
 
-/* Handles an answer without an envelope, from the keep-alive port of a member that speaks only base
- * messages. */
+/* Handles a plain KEEP_ALIVE reply, which comes from the keep-alive port of a member that speaks
+ * only the base protocol. */
 static void take_bare_answer(struct members *m, const struct source *from)
 {
 	const struct addr *remote = &from->flow->remote;

@@ -15,8 +15,8 @@
 
 #define INCARNATION_LEAP (UINT32_C(1) << 31) /* no incarnation can be so far ahead */
 
-#define TELL_MAX       600 /* bytes of updates in an envelope */
-#define TELL_MAX_LARGE 300 /* the same, when more than LARGE other members are up */
+#define TELL_MAX       600 /* the most bytes of gossip in one datagram */
+#define TELL_MAX_LARGE 300 /* that limit when more than LARGE other members are up */
 #define LARGE          32
 #define TELL_ENTRIES   (TELL_MAX / PEER_ENTRY_MIN)
 #define TELL_LOG_TIMES 3
@@ -101,8 +101,8 @@ static void apply(struct members *m, struct member *x, const struct peer_entry *
 		member_ask_soon(m, x);
 }
 
-/* An update that did not win may still carry the missing profile of the member's current
- * incarnation. */
+/* Even an update that is not newer than what we know may carry the member's settings (its profile)
+ * for the current incarnation. Takes them if we lack them. */
 static void take_profile(struct members *m, struct member *x, const struct peer_entry *e)
 {
 	if (!e->has_profile || member_has_current_profile(x) || e->start != x->start ||
@@ -204,7 +204,8 @@ bool members_hear(
 	struct member *x = member_find(m, &e->id);
 
 	if (update.state == PEER_LEAVING)
-		update.state = PEER_ALIVE; /* the profile has a flag for leaving */
+		/* leaving is a flag in the member's settings, not a state */
+		update.state = PEER_ALIVE;
 	if (addr_equal(&e->id, &m->conf.self))
 		return hear_of_self(m, &update);
 	if (x)
@@ -255,8 +256,8 @@ void member_take_gossip(struct members *m, const struct source *from, const stru
 		members_send_own_update(m, from->mail, from->flow);
 }
 
-/* Queues the update about x for gossip. Does nothing for this server (slot 0), whose update
- * write_own() sends. */
+/* Queues the update about x for gossip. Does nothing if x is this server: write_own() sends that
+ * update. */
 void member_news(struct members *m, struct member *x)
 {
 	if (x->slot == 0)
@@ -268,7 +269,7 @@ void member_news(struct members *m, struct member *x)
 	link_append(&m->news[0], &x->news);
 }
 
-/* How often to send an update until all are likely to have received it. */
+/* Returns how often to send an update so that all members are likely to receive it. */
 static uint8_t times_to_tell(const struct members *m)
 {
 	uint8_t log = 0;

@@ -20,8 +20,8 @@ static bool is_member(const struct members *m, const struct addr *id)
 	return x && x->state != PEER_LEFT && !x->recalled;
 }
 
-/* Whether a member was ever met at this address. A server that left before it named its start does
- * not count, unless it is known to speak only the base protocol. */
+/* Whether a member was ever met at this address. A server that left before it sent the id of its
+ * run does not count, unless it is known to speak only the base protocol. */
 static bool was_member(const struct members *m, const struct addr *id)
 {
 	const struct member *x = id->port ? member_find(m, id) : NULL;
@@ -42,8 +42,8 @@ static struct contact *contact_find(struct members *m, const struct addr *to)
 	return NULL;
 }
 
-/* Adds a contact: seeds use the first half of the array, hints the second. Returns NULL if that
- * half is full. */
+/* Adds an address to send join requests to. Seeds use the first half of the array, and addresses
+ * that other servers have named (hints) the second. Returns NULL if that half is full. */
 static struct contact *contact_add(
 	struct members *m, const struct addr *to, bool seed, uint8_t tries_max)
 {
@@ -77,7 +77,8 @@ void members_set_seeds(struct members *m, const struct addr *seeds, size_t n)
 		if (!members_id_ok(m, &seeds[i]) || (same && same->seed))
 			continue;
 		if (same)
-			*same = (struct contact){0}; /* the seed replaces a hint */
+			/* a seed replaces a hint with the same address */
+			*same = (struct contact){0};
 		struct contact *c = contact_add(m, &seeds[i], true, 0);
 		for (size_t k = 0; c && k < MEMBER_HINTS; k++)
 			if (old[k].to.port != 0 && addr_equal(&old[k].to, &seeds[i]))
@@ -191,7 +192,7 @@ void members_drop_hint(struct members *m, const struct addr *id)
 	struct contact *c = contact_find(m, id);
 
 	if (c && !c->seed)
-		c->tries = c->tries_max; /* no more NEWs, but a YES is still accepted */
+		c->tries = c->tries_max; /* send no more join requests, but accept a reply */
 }
 
 int members_add(struct members *m, const struct addr *id)
@@ -263,15 +264,15 @@ bool members_awaits_yes(const struct members *m)
 	return false;
 }
 
-/* Whether the last NEW only triggered the handshake (seal.h). It was not processed then, and must
- * be sent again. */
+/* Whether the last join request (NEW) only triggered the handshake (seal.h). The other server did
+ * not process the request then, so it must be sent again. */
 static bool has_just_met(const struct members *m, const struct contact *c)
 {
 	return c->waiting && !c->met && has_session(m, c);
 }
 
-/* Whether a hint can be deleted: it has no tries left, and no reply (YES) can still come. Seeds are
- * never deleted. */
+/* Whether to stop contacting this address: it has no tries left, and no reply (YES) can still come.
+ * Never true for a seed. */
 static bool contact_is_over(const struct members *m, const struct contact *c)
 {
 	if (c->seed || c->tries < c->tries_max)
@@ -279,8 +280,8 @@ static bool contact_is_over(const struct members *m, const struct contact *c)
 	return !c->waiting || m->now.mono_us - c->asked_us >= YES_US;
 }
 
-/* Does what is due for one contact. Returns false if the rate limit or a full outbox prevents a NEW
- * now. */
+/* Does what is due for one address that we try to join. Returns false if the rate limit or a full
+ * outbox prevents sending its join request (NEW) now. */
 static bool run_contact(struct members *m, struct mail *mail, struct contact *c)
 {
 	if (contact_is_over(m, c)) {
@@ -328,7 +329,7 @@ static void run_contacts(struct members *m, struct mail *mail)
 		uint16_t at = (uint16_t)((m->contact_at + i) % (2 * MEMBER_HINTS));
 		struct contact *c = &m->contacts[at];
 		if (c->to.port != 0 && c->next_us <= now && !run_contact(m, mail, c)) {
-			m->contact_at = at; /* the next call begins with it */
+			m->contact_at = at; /* the next call begins with this contact */
 			m->join_us = m->new_from_us + SECOND_US;
 			return;
 		}
@@ -406,8 +407,8 @@ static struct member *member_meet(
 		member_news(m, x);
 		return x;
 	}
-	/* Without encryption, a restarted server first sends a bare NEW or YES, which names no
-	 * start. Forget what we knew of its previous run. */
+	/* Without encryption, a restarted server first sends a plain NEW or YES, which has no id of
+	 * its run. Forget what we knew of its previous run. */
 	if (!packet && !x->up) {
 		if (x->start != 0) {
 			x->last_start = x->start;
@@ -537,9 +538,10 @@ void member_take_deco(struct members *m, const struct source *from, const struct
 	member_news(m, x);
 }
 
-/* Sends DECO (goodbye) to x. A bare DECO is accepted only from the peer port, but we may send from
- * another port. So a member that has a session with us gets it in an envelope. Our latest update
- * goes first: if it arrived later by gossip, it would mark this server as alive again. */
+/* Sends DECO (goodbye) to x. A plain DECO is accepted only from the peer port, but we may send from
+ * another port. So a member that has a session with us gets it in an envelope (seal.h). Our latest
+ * gossip about ourselves goes first: if that arrived later through other members, it would mark
+ * this server as alive again. */
 static void say_bye(struct members *m, struct mail *mail, const struct member *x)
 {
 	static const struct msg bye = {.type = MSG_DECO};
@@ -552,8 +554,8 @@ static void say_bye(struct members *m, struct mail *mail, const struct member *x
 	mail_put_base(mail, &flow, &bye, in_envelope);
 }
 
-/* Sends DECO to all members that are up, or, if deco is false, a probe with the 'restarting' flag.
- * Returns true if mail filled up before all were sent. */
+/* Sends DECO (goodbye) to all members that are up, or, if deco is false, a probe with the
+ * 'restarting' flag. Returns true if the send batch filled up before all were sent. */
 static bool say_to_all(struct members *m, struct mail *mail, bool deco)
 {
 	m->now = *mail->now;

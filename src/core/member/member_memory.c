@@ -14,7 +14,8 @@
 #define FORMAT           1
 #define STOPPED          PEER_LEAVING
 #define MEMBER_LEAP_SELF (UINT32_C(1) << 30) /* no incarnation can be so far ahead */
-#define TELL_AFTER       2 /* recalled members are gossiped after this × drop_after_us */
+/* members restored from the disk are gossiped about after TELL_AFTER × drop_after_us */
+#define TELL_AFTER 2
 
 static uint8_t stored_state(const struct member *x)
 {
@@ -25,13 +26,13 @@ uint64_t member_memo(const struct member *x)
 {
 	if (x->start == 0 || x->incarnation == 0)
 		return 0;
-	/* Changes with the start, the incarnation or the state, except for rare collisions. */
+	/* Changes with the member's run id, incarnation or state, except for rare collisions. */
 	return (x->start ^ x->incarnation * UINT64_C(0x9e3779b97f4a7c15)) + stored_state(x);
 }
 
 /* Fills in the entry to save for a member. Returns false if there is none: members that speak only
  * the base protocol announce themselves, so they are not saved. A member that has just rejoined
- * without encryption looks like one of those, so its last known start is saved. */
+ * without encryption looks like one of those, so the id of its last known run is saved. */
 static bool find_entry(const struct members *m, const struct member *x, struct peer_entry *e)
 {
 	*e = member_entry(x, false);
@@ -71,10 +72,10 @@ uint64_t members_memory_epoch(const struct members *m)
 	return m->memory_epoch;
 }
 
-/* Restores the entry about this server itself. If the server had another address then, the member
- * at that address is marked as left. If another server runs there by now, perhaps with a copy of
- * this disk, it will refute that. If the disk was read late, gossip may already have named that
- * address: the member is marked only if it has the saved start. */
+/* Restores the saved entry about this server itself. If this server had another address then, the
+ * member at that address is marked as left. If another server runs there by now, perhaps with a
+ * copy of this disk, it will refute that. If the disk was read late, gossip may already have named
+ * that address: the member is then marked only if its run id is the saved one. */
 static void recall_self(struct members *m, const struct peer_entry *e)
 {
 	uint32_t ahead = e->incarnation - members_self(m)->incarnation;
@@ -160,10 +161,10 @@ static bool has_heard_another(const struct members *m)
 	       m->now.mono_us - m->recalled_us >= m->count * (SECOND_US / MEMBER_HINTS_S);
 }
 
-/* Once gossiped, a restored state is an update like any other, and a server that knows better
- * corrects it. But a member that was up before our restart (`awaited`) may be alive and just not
- * reached yet. So those are gossiped only after a timeout, or when a new server has joined, which
- * has no other way to learn of them. */
+/* Once gossiped, a state restored from the disk is an update like any other, and a server that
+ * knows better corrects it. But a member that was up before our restart (`awaited`) may be alive
+ * and just not reached yet. So such members are gossiped about only after a timeout, or when a new
+ * server has joined, which has no other way to learn of them. */
 void members_tell_recalled(struct members *m)
 {
 	bool is_late = m->now.mono_us - m->recalled_us >= TELL_AFTER * m->conf.drop_after_us;

@@ -17,7 +17,7 @@
 #include "core/member/member_impl.h"
 
 #define BOTH  (MEMBER_PORT_KEEP_ALIVE | MEMBER_PORT_PEER)
-#define TIMES 8 /* missed replies in a row until a port counts as closed */
+#define TIMES 8 /* consecutive missed replies until a port counts as closed */
 
 #define UNANSWERED_INTERVALS 2
 
@@ -26,8 +26,8 @@ static bool is_closed(const struct member_ports *p)
 	return p->times == TIMES;
 }
 
-/* Evaluates the replies to the last probe: counts how often in a row only one of the two ports was
- * silent. */
+/* Evaluates the replies to the last probe: counts the consecutive probes in which the same one of
+ * the two ports was silent. */
 static void judge_ports(struct member_ports *p)
 {
 	uint8_t silent = BOTH & ~p->answered;

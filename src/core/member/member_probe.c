@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 #include "core/member/member_impl.h"
 
-#define ROUND_ALL  8 /* up to this many: each round probes all */
+#define ROUND_ALL  8 /* with up to this many members, each round probes all */
 #define ROUND_SOME 4 /* probes per round in larger clusters */
 /* a member that left is kept this long, so that stale gossip cannot revive it */
 #define LEFT_FOR_US    (30 * 86400 * SECOND_US)
@@ -98,14 +98,14 @@ static void judge_member(struct members *m, struct member *x)
 	member_news(m, x);
 }
 
-/* Handles a member's expired timer. Returns false if mail is full. */
+/* Handles a member's expired timer. Returns false if the send batch is full. */
 static bool run_timer(struct members *m, struct mail *mail, struct member *x)
 {
 	uint64_t now = m->now.mono_us;
 
 	if (x->state == PEER_LEFT) {
-		/* Never forget a seed: it would then count as unmet, and this server would wait for
-		 * it. */
+		/* Never forget a seed: it would then count as never found, and this server would
+		 * wait for it. */
 		x->since_us = now;
 		if (members_is_seed(m, &x->id))
 			member_arm(m, x);
@@ -142,7 +142,8 @@ static void run_timers(struct members *m, struct mail *mail)
 		n = heap_first(&m->timers);
 }
 
-/* Probes the member, unless this tick has already done so. Returns false if mail is full. */
+/* Probes the member, unless this tick has already done so. Returns false if the send batch is
+ * full. */
 static bool ask_in_round(struct members *m, struct mail *mail, struct member *x)
 {
 	return x->asked_us == m->now.mono_us || member_ask(m, mail, x, true);
@@ -205,8 +206,8 @@ static void ask_unanswered(struct members *m, struct mail *mail)
 	}
 }
 
-/* Whether a dead member has restarted: it has completed the handshake with a new start, but has
- * sent nothing else yet. */
+/* Whether a dead member has restarted: a new run of it has completed the handshake, but has sent
+ * nothing else yet. */
 static bool has_come_back(const struct members *m, const struct member *x)
 {
 	uint64_t start;
@@ -236,15 +237,15 @@ static void ask_dead(struct members *m, struct mail *mail)
 }
 
 /* Whether this server seems to be cut off from most others. In a network split both sides declare
- * each other dead, but only the servers of the smaller side count this as a death of their own, for
- * the hold-down. */
+ * each other dead, but only the servers of the smaller side count this as an outage of their own
+ * (members_count_death()). */
 static bool is_lonely(const struct members *m)
 {
 	uint32_t silent = 0, others = 0;
 
 	for (uint16_t i = 0; i < m->count; i++) {
 		const struct member *x = &m->all[m->sorted[i]];
-		/* never heard in this run */
+		/* Leave out dead members that this server has not heard since it started. */
 		bool was_away = x->state == PEER_DEAD && x->heard_us == 0;
 		if (x->slot == 0 || x->state == PEER_LEFT || was_away || x->recalled || x->stopped)
 			continue;

@@ -4,10 +4,11 @@
 
 #include "core/member/member_impl.h"
 
-#define THROUGH_INTERVALS 10 /* how long an indirect reply counts for the link's state */
+#define THROUGH_INTERVALS 10 /* for how many intervals an indirect reply shows in the link state   \
+	                      */
 
-/* The state that views and lists show. On the wire, a leaving member is alive and has a flag in its
- * profile. */
+/* Returns the member's state as views and lists show it. They have a state 'leaving', whereas on
+ * the wire a leaving member is alive and has a flag in its settings. */
 static uint8_t shown_state(const struct member *x)
 {
 	bool leaving = x->has_profile && (x->profile.flags & PEER_MEMBER_LEAVING);
@@ -90,8 +91,8 @@ struct view *members_view(struct members *m)
 	v->replicas = m->replicas;
 	if (MUTANT(6) && v->replicas > 1)
 		v->replicas--;
-	/* When there was no memory for a new ring the old one is still in use: the quorum cannot be
-	 * larger than its number of replicas. */
+	/* If there was no memory for a ring with the new replica count, the old count still
+	 * applies. The quorum must not exceed it. */
 	v->write_quorum = m->conf.write_quorum < m->replicas ? m->conf.write_quorum : m->replicas;
 	v->least_quorum = m->least_quorum < v->write_quorum ? m->least_quorum : v->write_quorum;
 	v->confirm_misses = m->conf.confirm_misses;

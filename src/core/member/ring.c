@@ -53,7 +53,7 @@ struct candidate {
 
 struct bound {
 	uint64_t limit; /* costs from here on are too high; at most NO_LIMIT */
-	uint32_t turn;  /* of the last owner */
+	uint32_t turn;  /* the last owner's rank within its zone, from 0 */
 };
 
 struct ring {
@@ -61,10 +61,11 @@ struct ring {
 	struct ring_member members[RING_SLOTS];
 	struct candidate candidates[RING_SLOTS];
 	uint16_t zone_users[RING_SLOTS]; /* how many candidates are in the zone with this number */
-	bool changed[RING_SLOTS];        /* since the last ring_settle() */
+	/* the candidate has changed since the last ring_settle() */
+	bool changed[RING_SLOTS];
 	uint32_t all_count, fresh_count;
 	struct candidate all[RING_SLOTS];   /* during ring_settle(): all candidates */
-	struct candidate fresh[RING_SLOTS]; /* and those that have changed */
+	struct candidate fresh[RING_SLOTS]; /* during ring_settle(): the changed candidates */
 	struct bound bounds[TABLE_PARTITIONS];
 	uint16_t rows[];
 };
@@ -77,7 +78,8 @@ struct place {
 	uint32_t turn;
 };
 
-/* A row while it is computed. Both lists are in the order of cost, with room for one too many. */
+/* A partition's list of servers while it is computed. Both arrays are sorted by cost, and have one
+ * spare element for an insertion. */
 struct row {
 	uint32_t partition;
 	uint32_t owner_count, other_count;
@@ -137,8 +139,8 @@ uint64_t ring_zone(const char *name, size_t len)
 	return h ? h : 1;
 }
 
-/* The number of a zone. A candidate without a zone gets a number of its own. There are as many
- * numbers as slots, so one is always free. */
+/* Returns the small number that stands for a zone. A candidate without a zone gets a number of its
+ * own. There are as many numbers as possible candidates, so one is always free. */
 static uint16_t zone_number(struct ring *r, uint64_t zone)
 {
 	uint16_t n = 0;
@@ -185,7 +187,7 @@ bool ring_set(struct ring *r, uint16_t slot, const struct ring_member *m)
 	return true;
 }
 
-/* Orders places by cost. Ties are broken by the servers' ids. */
+/* Orders a partition's candidates by cost. Ties are broken by the servers' ids. */
 static bool place_before(const struct ring *r, const struct place *a, const struct place *b)
 {
 	if (a->cost != b->cost)
@@ -193,7 +195,7 @@ static bool place_before(const struct ring *r, const struct place *a, const stru
 	return addr_cmp(&r->members[a->slot].id, &r->members[b->slot].id) < 0;
 }
 
-/* Inserts p into n places that are in order; returns its index. */
+/* Inserts p into the sorted array places[0 … n), and returns its index. */
 static uint32_t place_insert(
 	const struct ring *r, struct place *places, uint32_t n, const struct place *p)
 {
@@ -213,8 +215,8 @@ static void owner_add(const struct ring *r, struct row *row, const struct place 
 	}
 }
 
-/* Removes and returns the worst owner, by turn and then cost. It is the last of its zone, so the
- * turns of the others do not change. */
+/* Removes and returns the worst owner: the one with the highest rank within its zone (`turn`), and
+ * then the highest cost. It is the last of its zone, so the ranks of the others do not change. */
 static struct place owner_drop(struct row *row)
 {
 	uint32_t n = 0;
@@ -257,15 +259,15 @@ static void row_clear(struct row *row, uint32_t partition)
 	*row = (struct row){.partition = partition, .bound.limit = NO_LIMIT};
 }
 
-/* Whether the candidate's cost (log / weight) is below the row's limit, computed without a
- * division. */
+/* Whether the candidate's cost (log / weight) is low enough to enter the partition's list of
+ * servers. It needs no division. */
 static bool bound_lets_in(const struct bound *b, const struct candidate *c, uint64_t log)
 {
 	return log < b->limit * c->weight;
 }
 
-/* Whether the candidate's zone has fewer owners in the row than other zones, so that the candidate
- * enters at any cost. */
+/* Whether the candidate's zone has fewer owners of this partition than other zones, so that the
+ * candidate becomes an owner whatever its cost. */
 static bool row_lacks_zone(const struct row *row, const struct candidate *c)
 {
 	uint32_t n = 0;
@@ -277,7 +279,7 @@ static bool row_lacks_zone(const struct row *row, const struct candidate *c)
 	return n < row->bound.turn;
 }
 
-/* Adds a candidate to the row, if it is good enough for a place. */
+/* Adds a candidate to the partition's owners or runners-up, if it is good enough. */
 static void row_offer(const struct ring *r, struct row *row, const struct candidate *c)
 {
 	uint64_t log = ring_log(ring_hash(c->seed, row->partition));
@@ -297,7 +299,7 @@ static void row_offer(const struct ring *r, struct row *row, const struct candid
 	row_rebind(r, row);
 }
 
-/* Rebuilds a stored row from the candidates in it alone, which gives the same row. */
+/* Loads a partition's stored list of servers into *row, by ranking just those servers again. */
 static void row_load(const struct ring *r, struct row *row, uint32_t partition)
 {
 	const uint16_t *slots = ring_row(r, partition);
@@ -308,7 +310,8 @@ static void row_load(const struct ring *r, struct row *row, uint32_t partition)
 			row_offer(r, row, &r->candidates[slots[i]]);
 }
 
-/* Stores the owners by turn and cost, then the others. Returns whether the row has changed. */
+/* Stores the partition's list of servers: the owners, sorted by their rank within their zone and
+ * then by cost, and after them the runners-up. Returns whether the list has changed. */
 static bool row_store(struct ring *r, const struct row *row)
 {
 	uint16_t fresh[RING_ROW_MAX];
@@ -331,7 +334,7 @@ static bool row_store(struct ring *r, const struct row *row)
 	return true;
 }
 
-/* Whether the row contains a candidate that has changed. */
+/* Whether a partition's list of servers contains a candidate that has changed. */
 static bool is_left(const struct ring *r, const uint16_t *slots)
 {
 	for (uint32_t i = 0; i < ring_row_len(r); i++)
@@ -340,7 +343,7 @@ static bool is_left(const struct ring *r, const uint16_t *slots)
 	return false;
 }
 
-/* Like row_lacks_zone(), for a row that is not loaded. */
+/* Like row_lacks_zone(), but reads the partition's stored list of servers. */
 static bool slots_lack_zone(
 	const struct ring *r, uint32_t partition, const uint16_t *slots, const struct candidate *c)
 {
@@ -353,7 +356,7 @@ static bool slots_lack_zone(
 	return n < turn;
 }
 
-/* Whether a changed candidate may be good enough for the row. */
+/* Whether a changed candidate may be good enough to enter the partition's list of servers. */
 static bool is_entered(const struct ring *r, uint32_t partition, const uint16_t *slots)
 {
 	for (uint32_t i = 0; i < r->fresh_count; i++) {

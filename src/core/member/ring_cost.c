@@ -3,8 +3,8 @@
 
 #include "base/keyed.h"
 
-/* Part of the protocol: a server with another key would disagree with its cluster about every
- * row. */
+/* Part of the protocol: a server with another key would disagree with its cluster about the owners
+ * of every partition. */
 static const uint8_t id_key[KEYED_KEY_LEN] = "dht ring, id";
 
 /* clang-format off */

@@ -41,7 +41,7 @@ struct flow repair_flow(const struct repair *r, uint16_t slot)
 }
 
 /* Detects that this process was paused. It may have missed changes meanwhile, so it compares all
- * its partitions again. After a long pause it also treats them as partial. */
+ * its partitions again. After a long pause it also treats its copies as incomplete. */
 static void wake(struct repair *r, uint64_t now_us)
 {
 	uint64_t late_us = r->promised_us && now_us > r->promised_us ? now_us - r->promised_us : 0;
@@ -81,10 +81,10 @@ bool repair_take(struct repair *r, struct mail *mail, const struct flow *flow,
 	}
 }
 
-/* Schedules a comparison with all owners for each partition that is marked as having a change that
- * some owner may lack. anywhere: this server may also have such changes in partitions that it does
- * not own. A partial partition keeps its mark until it is complete, because the others do not pull
- * from a partial owner. */
+/* `uneven` marks the partitions with a change that some owner may lack. For each, schedules a
+ * comparison with all owners. anywhere: the marks may also be on partitions that this server does
+ * not own. A partition of which our copy is incomplete keeps its mark until it is complete, because
+ * the others do not pull from an incomplete owner. */
 static void take_uneven(struct repair *r, struct marks *uneven, bool anywhere, uint64_t now_us)
 {
 	bool any = false;

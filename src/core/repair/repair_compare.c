@@ -4,7 +4,7 @@
 #include <stdlib.h>
 
 #define ANSWER_ITEMS   (PACKET_MAX / PEER_COMPARE_LEN)
-#define ANSWER_LATE_US 60000000 /* ROUND counts microseconds, and wraps after 71 minutes */
+#define ANSWER_LATE_US 60000000 /* the timestamp in a COMPARE counts µs, and wraps after 71 min */
 
 void repair_hurry(struct repair *r, uint64_t now_us)
 {
@@ -29,9 +29,9 @@ static uint32_t not_whole(const struct repair *r, uint32_t p)
 	return repair_owners(r, p) & ~r->part[p].whole;
 }
 
-/* The steady round's step for a partition that this server does not own. Stray records are offered
- * to the owners. An empty copy that was complete is still reported to the owners, without hurry,
- * until they are complete: it tells them that there is nothing to pull. */
+/* The periodic check of a partition that this server does not own. If it has records of it, it
+ * offers them to the owners. If its copy is empty but was complete, it keeps reporting that until
+ * the owners are complete: they learn that there is nothing to pull. */
 static void steady_other(struct repair *r, uint32_t p, uint64_t now_us)
 {
 	if (!table_is_empty(r->table, p))
@@ -101,8 +101,8 @@ static void let_go(struct repair *r, uint32_t p, const struct now *now)
 	}
 }
 
-/* Stops keeping a partition that is empty, unless the owners still have to be told that our copy
- * was complete. */
+/* Forgets an empty partition that we do not own, unless the owners still have to be told that our
+ * copy was complete. */
 static void stop_keeping_empty(struct repair *r, uint32_t p)
 {
 	bool complete = parts_get(r->parts, p) == PART_COMPLETE;
@@ -159,7 +159,7 @@ static int by_slot(const void *a, const void *b)
 }
 
 /* Sends one message with as many of items[0 … n) as fit. All are for the same member. Returns how
- * many were sent, or 0 if mail is full. */
+ * many were sent, or 0 if the send batch is full. */
 static size_t send_message(struct repair *r, struct mail *mail, uint8_t type,
 	const struct repair_item *items, size_t n)
 {
@@ -190,7 +190,7 @@ static size_t send_message(struct repair *r, struct mail *mail, uint8_t type,
 	return mail_put(mail, &flow, &m) ? sent : 0;
 }
 
-/* Sends a batch that is in the order of by_slot(); returns how many of its items were sent. */
+/* Sends items that are sorted by member (by_slot()). Returns how many of them were sent. */
 static size_t send_batch(struct repair *r, struct mail *mail, uint8_t type,
 	const struct repair_item *items, size_t n)
 {
@@ -295,9 +295,9 @@ static void gather(struct repair *r, uint32_t p, struct batch_size *b, uint64_t 
 	partset_put(&r->soon, p, false);
 }
 
-/* Copies n gathered items to the batch, in the order of by_slot(). They are already sorted by
- * partition, except for one wrap-around. So a counting sort by slot is enough, and much faster than
- * qsort(). */
+/* Copies n items from r->gathered to r->batch, sorted by member and then by partition. They are
+ * already sorted by partition, except for one wrap-around. So a counting sort by member is enough,
+ * and much faster than qsort(). */
 static void sort_gathered(struct repair *r, size_t n)
 {
 	uint16_t place[RING_SLOTS + 1] = {0};
@@ -379,9 +379,9 @@ static void meet_as_owner(struct repair *r, uint16_t slot, const struct peer_par
 		r->offered_us = now->mono_us;
 	if (same && !owner)
 		repair_confirm(r, p, slot, digest, now);
-	/* Do not pull from a partial owner, which is only catching up itself. The exception is one
-	 * that we have not synced with since it came into sight: it may have records that no other
-	 * server has. */
+	/* Do not pull from an owner with an incomplete copy, which is only catching up itself. The
+	 * exception is one that we have not synced with since it became reachable: it may have
+	 * records that no other server has. */
 	if (lacks && (whole || !owner || unsynced))
 		repair_want(r, p, slot, now->mono_us);
 	repair_pursue(r, p, now->mono_us);

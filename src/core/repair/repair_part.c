@@ -4,8 +4,8 @@
 #define ALL_PLACES UINT32_MAX
 #define OFFERS_US  2000000 /* time for non-owners to offer the records that they have */
 
-/* More than MANY_LEAST + owned / MANY_SHARE unsynced partitions are a real backlog, and not just
- * the passing differences that the steady round finds. */
+/* More than MANY_LEAST + owned / MANY_SHARE partitions that await a comparison are a real backlog,
+ * and not just the passing differences that the periodic round finds. */
 #define MANY_LEAST 16
 #define MANY_SHARE 64
 
@@ -74,7 +74,8 @@ static void count(struct repair *r, uint32_t p, uint32_t by)
 	}
 }
 
-/* Adds the partition to the set `fast`, which each pass visits, or removes it. */
+/* Adds the partition to r->fast, the set that repair_pass() visits, if it needs repair work.
+ * Otherwise removes it. */
 static void hurry_up(struct repair *r, uint32_t p)
 {
 	const struct repair_part *x = &r->part[p];
@@ -94,8 +95,8 @@ void repair_mark(struct repair *r, uint32_t p, bool owned, enum part_state state
 	repair_queue(r, p);
 }
 
-/* Publishes to the lanes whether the partition is unsynced. It also is while a server outside the
- * row has offered records that we have not pulled. */
+/* Publishes to the lanes whether another server may have records of the partition that we lack.
+ * That includes a non-owner (`guest`) that has offered records which we have not pulled yet. */
 static void tell_unsynced(struct repair *r, uint32_t p)
 {
 	const struct repair_part *x = &r->part[p];
@@ -174,8 +175,8 @@ void repair_want(struct repair *r, uint32_t p, uint16_t slot, uint64_t now_us)
 }
 
 /* If a server has only now become complete, it may have received records since we last had all of
- * its records, so `have` is cleared. For a partition that we keep without owning it, only an owner
- * counts as complete. */
+ * its records, so its bit in x->have is cleared. For a partition that we store without owning it,
+ * only an owner counts as complete. */
 void repair_heard(struct repair *r, uint32_t p, uint16_t slot, uint8_t flags, bool have)
 {
 	struct repair_part *x = &r->part[p];
@@ -203,7 +204,7 @@ static int enough(const struct view *v)
 	return v->least_quorum < v->replicas ? v->replicas - v->least_quorum + 1 : 1;
 }
 
-/* Whether another server has something that was not pulled yet. */
+/* Whether another server has records of the partition that we still have to pull. */
 static bool has_offers(const struct repair *r, uint32_t p)
 {
 	const struct repair_part *x = &r->part[p];
@@ -220,14 +221,14 @@ static bool is_complete(const struct repair *r, uint32_t p, uint64_t now_us)
 		return true;
 	if (has_offers(r, p))
 		return false;
-	/* There are too few complete servers for a quorum, but we have all records of those that
-	 * are. */
+	/* Too few servers are complete to overlap with every write quorum, but we have all records
+	 * of those that are complete. */
 	if (x->authority && !(all & ~x->heard) && !(all & x->whole & ~x->have))
 		return true;
-	/* No server is complete, so the records of all members of the row must do. First wait for
-	 * servers outside the row, if there are any: they may still offer records that they do not
-	 * own. A server with millions of records takes longer to offer them all, but it begins at
-	 * once. */
+	/* No server is complete, so the records of all the partition's owners and runners-up must
+	 * do. First wait for the remaining servers, if there are any: they may still offer records
+	 * that they do not own. A server with millions of records takes longer to offer them all,
+	 * but it begins at once. */
 	if (all & ~x->have || !r->view->bootstrapped)
 		return false;
 	bool offering = r->offered_us != 0 && now_us < r->offered_us + OFFERS_US;
@@ -239,8 +240,8 @@ static bool is_complete(const struct repair *r, uint32_t p, uint64_t now_us)
 	return now_us >= x->since_us + wait_us;
 }
 
-/* Compares with the other owners first, and with all members of the row if the owners cannot be
- * enough to make the partition complete. */
+/* Compares with the other owners first. If their records cannot be enough to make our copy
+ * complete, compares with the partition's runners-up, too. */
 void repair_pursue(struct repair *r, uint32_t p, uint64_t now_us)
 {
 	struct repair_part *x = &r->part[p];

@@ -17,7 +17,7 @@ static void refill(struct repair *r, uint64_t now_us)
 	r->budget_us = now_us;
 }
 
-/* Returns the sub (part of the partition) that the job is pulling now. */
+/* Returns the number of the slice of the partition that the job is pulling now. */
 static uint16_t sub_of(const struct repair_job *j)
 {
 	return (uint16_t)((j->first + j->subs) & ((1u << j->split) - 1));
@@ -43,7 +43,7 @@ static void cancel(struct repair *r, struct repair_job *j)
 	repair_queue(r, j->partition);
 }
 
-/* Ends a job that has failed. A later pass or round tries again. */
+/* Ends a pull that has failed. A later comparison starts it again. */
 static void give_up_job(struct repair *r, struct repair_job *j)
 {
 	repair_count(r, STATS_PULLS_GIVEN_UP, 1);
@@ -109,8 +109,8 @@ static uint16_t choose_source(struct repair *r, uint32_t p)
 	return view_row(r->view, p)[__builtin_ctz(mask)];
 }
 
-/* Chooses the next partition of the set want[set] for which there is a server to pull from.
- * PARTSET_NONE: there is none. */
+/* Chooses the next partition in the queue r->want[set] for which there is a server to pull from,
+ * and sets *slot to that server. Returns PARTSET_NONE if there is none. */
 static uint32_t choose_partition(struct repair *r, uint32_t set, uint16_t *slot)
 {
 	for (uint32_t i = 0; i < CHOICES; i++) {
@@ -166,8 +166,8 @@ static void late_answer(struct repair *r, struct repair_job *j)
 		j->sent = false;
 }
 
-/* Returns log2 of the number of subs into which to split a partition of `count` records, so that
- * each sub nearly always has at most max records. */
+/* Returns log2 of the number of slices into which to split a partition of `count` records, so that
+ * each slice nearly always has at most max records. */
 static uint8_t split_of(uint32_t count, size_t max)
 {
 	uint8_t split = 0;
@@ -177,8 +177,8 @@ static uint8_t split_of(uint32_t count, size_t max)
 	return split;
 }
 
-/* Collects the fingerprints of up to max of our records in the job's current sub. The source will
- * send us any further records although we have them. */
+/* Collects the fingerprints of up to max of our records in the slice that is being pulled, so that
+ * the source can skip them. If we have more than max, the source sends the rest needlessly. */
 static void find_fingerprints(
 	const struct repair *r, struct repair_job *j, size_t max, uint64_t now_ms)
 {

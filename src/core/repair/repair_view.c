@@ -7,11 +7,11 @@
 struct change {
 	struct repair *r;
 	const struct view *old, *new;
-	bool same_slots; /* no slot has changed its member */
+	bool same_slots; /* each member index of the old view has the same member in the new */
 	bool first;      /* there was no view before */
 	bool behind;     /* returning members may have acknowledged writes that we lack */
 	uint64_t now_us;
-	bool stays[RING_SLOTS]; /* same_member() of each slot */
+	bool stays[RING_SLOTS]; /* per member index: the same member has it in both views */
 };
 
 static bool same_member(const struct view *a, const struct view *b, uint16_t slot)
@@ -28,7 +28,7 @@ static bool same_slots(const struct view *a, const struct view *b)
 	return true;
 }
 
-/* Whether the same member is at this slot in both views. */
+/* Whether the index `slot` belongs to the same member in both views. */
 static bool stays(const struct change *c, uint16_t slot)
 {
 	return slot < RING_SLOTS && c->stays[slot];
@@ -43,7 +43,8 @@ static bool same_row(const struct change *c, uint32_t p)
 	return memcmp(view_row(c->old, p), view_row(c->new, p), len * sizeof(uint16_t)) == 0;
 }
 
-/* Converts a mask for the old row into one for the new row. */
+/* Converts a bit mask over the partition's servers in the old view into the mask of the same
+ * servers in the new view. */
 static uint32_t moved(const struct change *c, uint32_t p, uint32_t mask)
 {
 	const uint16_t *row = view_row(c->old, p);
@@ -77,7 +78,8 @@ static bool in_sight(const struct view_member *m)
 	return m->speaks && (m->state == PEER_ALIVE || m->state == PEER_LEAVING);
 }
 
-/* Whether the member at this slot is alive in the new view, and was not before or has restarted. */
+/* Whether the member with the index `slot` is alive in the new view, and either was not alive in
+ * the old one or has restarted. */
 static bool has_come(const struct change *c, uint16_t slot)
 {
 	if (!in_sight(&c->new->members[slot]) || c->new->members[slot].self)
@@ -86,8 +88,8 @@ static bool has_come(const struct change *c, uint16_t slot)
 	       c->old->members[slot].start != c->new->members[slot].start;
 }
 
-/* Returns the mask of the row's members that have just become reachable or entered the row. We have
- * not compared the partition with them yet. */
+/* Returns the mask of the partition's servers that have just become reachable, or are new among its
+ * owners and runners-up. We have not compared the partition with them yet. */
 static uint32_t comers(const struct change *c, uint32_t p)
 {
 	const uint16_t *row = view_row(c->new, p);
@@ -147,7 +149,7 @@ static void keep_partition(const struct change *c, uint32_t p)
 }
 
 /* This server no longer owns the partition. If its copy was complete, the owners need to know that
- * even when it is empty: it tells them at once, and again from time to time. */
+ * even when the copy is empty. So this server tells them at once, and again from time to time. */
 static void lose_partition(const struct change *c, uint32_t p)
 {
 	struct repair *r = c->r;
@@ -181,8 +183,8 @@ static void change_part(const struct change *c, uint32_t p)
 		repair_mark(r, p, false, PART_PARTIAL);
 }
 
-/* Drops the queued CONFIRMs that the new view makes wrong: those whose slot has another member now,
- * and those for partitions that we no longer own and so may delete. */
+/* Drops the queued CONFIRMs that the new view makes wrong: those whose receiver's index belongs to
+ * another member now, and those for partitions that we no longer own and so may delete. */
 static void drop_confirms(const struct change *c)
 {
 	struct repair *r = c->r;

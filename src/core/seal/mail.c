@@ -18,7 +18,7 @@ struct mail mail_begin(struct seal *seal, struct seal_stream *stream, struct sta
 	};
 }
 
-/* Whether an envelope is open, and is for this flow. */
+/* Whether a datagram is being filled, and has this destination and socket. */
 static bool is_open_for(const struct mail *m, const struct flow *flow)
 {
 	if (m->w.start == NULL)

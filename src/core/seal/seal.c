@@ -17,7 +17,7 @@
 #define COOKIE_TAG    16
 #define COUNT_BITS    48
 #define COUNT_MAX     ((UINT64_C(1) << COUNT_BITS) - 1)
-#define PLAIN_INSIDE  (MSG_HEADER_LEN + SEAL_NONCE_LEN) /* where TIME begins */
+#define PLAIN_INSIDE  (MSG_HEADER_LEN + SEAL_NONCE_LEN) /* offset of an envelope's TIME field */
 #define SEALED_INSIDE (PLAIN_INSIDE + 1)
 
 _Static_assert(SEAL_KEY_LEN == crypto_aead_xchacha20poly1305_ietf_KEYBYTES,
@@ -154,8 +154,8 @@ static size_t keys_of(struct seal *s, uint8_t id, struct seal_key out[static SEA
 	return n;
 }
 
-/* Decrypts in place, or with only_look just verifies the tag. The latter is for trying several
- * keys: decrypting with a wrong one destroys the bytes. */
+/* Decrypts in place or, if only_look is set, just verifies the authentication tag. The latter is
+ * for trying several keys: decrypting with a wrong one destroys the bytes. */
 static bool unlock(uint8_t *bytes, size_t len, const struct seal_key *key, bool only_look)
 {
 	uint8_t *inside = bytes + SEALED_INSIDE, *tag = bytes + len - SEAL_TAG_LEN;
@@ -303,7 +303,8 @@ size_t seal_finish(
 	return len;
 }
 
-/* Computes the MAC of a challenge's cookie, over time_us and the sender's address and start. */
+/* Computes the MAC of a challenge's cookie, over time_us, the sender's address and the id of its
+ * run. */
 static void cookie_tag(const struct seal *s, uint64_t time_us, const struct packet *pkt,
 	uint8_t tag[static COOKIE_TAG])
 {

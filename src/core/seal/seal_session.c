@@ -15,7 +15,8 @@
 #include "core/seal/seal_window.h"
 
 #define CHAINS 4096u
-#define SHARDS 16u /* the low bits choose both chain and shard, so a chain has one lock */
+/* locks; a hash's low bits choose both chain and lock, so each chain has one lock */
+#define SHARDS 16u
 #define VOIDS  4096u
 
 /* A session's replay windows, in a small hash table by stream. Most sessions have few streams, so
@@ -31,7 +32,7 @@ struct session {
 	struct session *next_free;
 	uint8_t start[SEAL_START_LEN];
 	struct addr id;
-	uint64_t floor_us;          /* TIME of its proof; envelopes sent before it are refused */
+	uint64_t floor_us;          /* send time of its PROOF; anything sent earlier is refused */
 	_Atomic(uint64_t) heard_us; /* time of its last envelope; UINT64_MAX: ended */
 	struct skew skew;
 	struct windows windows;
@@ -48,7 +49,7 @@ struct sessions {
 	struct shard shards[SHARDS];
 	struct hmap by_start, by_id;
 	struct session *free;
-	size_t fresh; /* index of the first never-used entry in list; their pages are untouched */
+	size_t fresh; /* index of the first never-used entry in list[], whose memory is untouched */
 	uint64_t challenged_us;  /* when the last challenge was given out */
 	uint64_t void_us[VOIDS]; /* by hash of a server's id: older challenges are invalid */
 	struct budget budget;    /* limits the number of windows */
@@ -152,7 +153,8 @@ static struct session *find_id(
 	return NULL;
 }
 
-/* Returns the stream's replay window. If it has none, takes *spare for it, which may be NULL. */
+/* Returns the replay window of one of the sender's threads (`stream`). If it has none yet, uses
+ * *spare as its window. Returns NULL if that is NULL, too. */
 static struct window *window_of(struct session *x, uint16_t stream, struct window **spare)
 {
 	struct window **chain = &x->windows.chains[stream % WINDOW_CHAINS], *w = *chain;

@@ -38,8 +38,9 @@ void stranger_note(
 	spin_unlock(&s->lock);
 }
 
-/* Whether a good envelope from `from` clears the entry. A server that names a wrong address
- * (STRANGER_ELSEWHERE) sends good envelopes anyway, so only a new handshake (anew) clears that. */
+/* Whether a valid datagram from `from` shows that the entry's error is fixed. A server that names a
+ * wrong address (STRANGER_ELSEWHERE) sends valid datagrams anyway, so only a new handshake (anew)
+ * clears that error. */
 static bool stranger_is_over(const struct stranger *x, const struct addr *from, bool anew)
 {
 	return ip_equal(&x->ip, &from->ip) &&

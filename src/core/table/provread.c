@@ -7,8 +7,8 @@
 #include "core/table/deal.h"
 #include "core/table/page.h"
 
-/* Rejection sampling ('darts', provread.h) is used for samples of up to DRAW_MAX providers, out of
- * at least DRAW_RATIO times as many. */
+/* Rejection sampling is used for samples of up to DRAW_MAX providers, if the hash has at least
+ * DRAW_RATIO times as many providers as the sample needs. */
 #define DRAW_MAX   128
 #define DRAW_RATIO 4
 
@@ -95,7 +95,8 @@ static size_t select_walking(
 	return n;
 }
 
-/* The providers that a sample already has: a small hash set of (family, place, slot). */
+/* The providers that a sample already has: a small hash set of their positions (address family,
+ * bucket, index in the bucket). */
 struct drawn {
 	uint32_t ids[2 * DRAW_MAX];
 };
@@ -190,12 +191,12 @@ size_t provread_sample(const struct provread *r, struct rng *rng, size_t max, st
 struct page {
 	struct record *out;
 	size_t max, n;
-	uint32_t buckets; /* how many were read so far */
+	uint32_t buckets; /* buckets read so far */
 	uint32_t next;
-	/* The current run of providers that are alike (deal.h). */
+	/* The current group of providers that have the same paging cursor. */
 	uint64_t hash;  /* the provider hash of one of them */
 	size_t first;   /* where they begin in out */
-	uint32_t count; /* how many there were so far; 0: there is no group yet */
+	uint32_t count; /* the group's size so far; 0: there is no group yet */
 };
 
 /* Whether the page shows this provider. */
@@ -231,10 +232,9 @@ static uint32_t cursor_at(enum family f, uint64_t hash)
 	return provread_cursor(f, (uint32_t)(hash >> PROVIDER_HASH_REST));
 }
 
-/* Called when more providers are alike than fit into a page, so that no cursor can tell them apart.
- * The page then gets a fair sample of them (reservoir sampling, Vitter's algorithm R). The sample
- * depends only on their versions, so all servers choose the same one, and each refresh changes
- * it. */
+/* Called when more providers have the same paging cursor than fit into a page. The page then gets a
+ * fair sample of them (reservoir sampling, Vitter's algorithm R). The sample depends only on their
+ * versions, so all servers choose the same one, and each refresh changes it. */
 static void choose(struct page *page, const struct record *r)
 {
 	uint64_t at = rng_mix(version_order(r->version)) % page->count;
@@ -243,9 +243,9 @@ static void choose(struct page *page, const struct record *r)
 		page->out[at] = *r;
 }
 
-/* Adds a provider to the page. Providers that are alike (deal.h) stay on one page: if they do not
- * fit, it returns false and the next page begins with them. Among 50,000 providers there are pairs
- * that are alike by chance, but hardly ever larger groups. */
+/* Adds a provider to the page. Providers with the same paging cursor stay on one page: if they do
+ * not all fit, this returns false and the next page begins with them. Among 50,000 providers some
+ * pairs have the same cursor by chance, but hardly ever larger groups. */
 static bool page_add(
 	const struct provread *r, const struct ranked *ranked, enum family f, struct page *page)
 {

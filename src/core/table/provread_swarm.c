@@ -12,7 +12,7 @@
  * bucket. */
 #define START_DARTS 16
 
-#define BUCKETS_AHEAD 8 /* the most that are prefetched */
+#define BUCKETS_AHEAD 8 /* the most buckets that are prefetched */
 
 /* The most further providers that a selection examines to find peers of other sources. */
 #define SPREAD_LOOK  4096
@@ -20,7 +20,8 @@
 
 _Static_assert(SPREAD_SLOTS >= 2 * TABLE_SWARM_MAX, "the set of sources must never be full");
 
-/* Counting a source's peers stops after this many times its limit of other providers. */
+/* The count of one source's peers stops after CROWD_LOOK × max providers of other sources, where
+ * max is the limit per source. */
 #define CROWD_LOOK 16
 
 uint32_t provread_leechers(const struct provread *r, enum family f)
@@ -49,7 +50,7 @@ bool table_swarm_takes(const struct table_swarm *asker, const struct record *r)
 	       !(r->port == asker->port && ip_equal(&r->ip, &asker->ip));
 }
 
-/* ip_source() as a number, of an address of 4 or 16 bytes. */
+/* Returns the source of an address as a number: a whole IPv4 address, or the /64 of an IPv6 one. */
 static uint64_t source_of(const uint8_t *ip, enum family f)
 {
 	return f == FAMILY_V4 ? load_be32(ip) : load_be64(ip);
@@ -65,8 +66,8 @@ struct round {
 	uint32_t buckets_left; /* the first bucket is visited again at the end */
 };
 
-/* How many providers of the bucket at place are of the kind that the client wants, expired or
- * not. */
+/* How many providers in bucket number `place` are of the kind that the client wants (all, or only
+ * leechers), expired or not. */
 static uint32_t wanted_in(const struct round *w, uint32_t place)
 {
 	const struct half *h = &w->r->half[w->f];
@@ -92,7 +93,7 @@ static uint32_t draw_start(struct round *w, struct rng *rng, uint32_t wanted)
 	return nth;
 }
 
-/* The slot of the bucket's wanted provider number nth. */
+/* Returns the index in the bucket of its nth provider of the kind that the client wants. */
 static uint32_t slot_of_wanted(const struct round *w, const struct bucket *bucket, uint32_t nth)
 {
 	if (wanted_in(w, w->place) == bucket->count)
@@ -130,8 +131,8 @@ static bool round_begin(struct round *w, struct rng *rng, size_t max)
 		wanted = h->dir ? h->leechers : h->block->leechers;
 	if (wanted == 0)
 		return false;
-	/* Draw again if the start has expired, or the providers after it would be chosen too
-	 * often. */
+	/* Draw again if the starting provider has expired. Otherwise the providers after it would
+	 * be chosen too often. */
 	for (int i = 0; i < START_DARTS; i++) {
 		uint32_t nth = draw_start(w, rng, wanted);
 		prefetch_round(w, max);
@@ -192,8 +193,9 @@ static size_t round_take(struct round *w, size_t max, uint8_t *peers)
 	}
 }
 
-/* Whether one untrusted source has a large part of these peers. Their order is independent of their
- * addresses, so it is enough to count neighbours with the same source. */
+/* Whether one untrusted source (IPv4 address or IPv6 /64) has a large part of these peers. Their
+ * order is independent of their addresses, so it is enough to count neighbours with the same
+ * source. */
 static bool is_lopsided(const struct round *w, const uint8_t *peers, size_t n)
 {
 	size_t len = family_ip_len(w->f), size = len + 2, pairs = 0;

@@ -9,8 +9,8 @@
 #include "base/keyed.h"
 #include "core/table/deal.h"
 
-/* Marks a handle as that of a struct head, with a size code that no block has. The other bits are
- * the head's ref in the pool of 64-byte blocks. */
+/* Marks a block handle as pointing to a struct head, by a size code that no real block has. The
+ * other bits locate the struct in the pool of 64-byte blocks. */
 #define HEAD_MARK (UINT32_C(5) << POOL_REF_BITS)
 
 #define DIRECTORY_MIN 4 /* entries */
@@ -33,7 +33,7 @@ struct head {
 	uint32_t buckets;
 	uint32_t places; /* capacity of dir */
 	uint32_t count;
-	uint32_t leechers; /* sum over all buckets */
+	uint32_t leechers; /* sum of the leecher counts of all buckets */
 	struct dead dead;
 	uint32_t dead_from, dead_until;
 };
@@ -146,7 +146,8 @@ void provset_prefetch(const struct blocks *b, const struct provset *s, enum prov
 			blocks_prefetch(b, is_head(half) ? head_block(half) : half);
 		if (!is_head(half) || depth != PROVSET_DIRECTORIES)
 			continue;
-		/* All of a small directory, and where the search in a large one begins. */
+		/* This covers all of a small directory, and the start of the binary search in a
+		 * large one. */
 		const struct head *head = head_at(b, half);
 		__builtin_prefetch(head->dir);
 		__builtin_prefetch(head->dir + head->buckets / 2);
@@ -201,7 +202,7 @@ static int make_bucket(struct blocks *b, uint32_t bytes, uint32_t *block)
 	return err;
 }
 
-/* Gives a half that is one block another size. Its providers must fit. */
+/* Moves the single bucket *half to a block of another size. Its providers must fit. */
 static int resize_block(struct blocks *b, uint32_t *half, uint32_t bytes)
 {
 	uint32_t was = *half, used = bytes < blocks_size(was) ? bytes : blocks_size(was);
@@ -214,7 +215,8 @@ static int resize_block(struct blocks *b, uint32_t *half, uint32_t bytes)
 	return 0;
 }
 
-/* Turns a half that is one full block into a head with a directory of just that block. */
+/* Replaces the single full bucket *half with a directory (struct head) whose only entry is that
+ * bucket. */
 static int make_head(struct blocks *b, uint32_t *half)
 {
 	uint32_t handle;
@@ -253,8 +255,8 @@ static int resize_directory(struct blocks *b, struct head *head, uint32_t places
 	return 0;
 }
 
-/* Redistributes the providers in `hand` over the bucket at place and the next one, which gets the
- * hashes from `from` on. */
+/* Redistributes the providers in `hand` over the buckets number `place` and place + 1. The second
+ * one gets those whose hash is at least `from`. */
 static void deal(struct blocks *b, struct head *head, enum family f, uint32_t place, uint64_t from,
 	const struct hand *hand)
 {
@@ -266,8 +268,8 @@ static void deal(struct blocks *b, struct head *head, enum family f, uint32_t pl
 	note_bucket(high, bucket_in(b, high->block));
 }
 
-/* Rebalances the bucket at place and the next one, of which one is full. Returns false if the other
- * has too little free space to make that worthwhile. */
+/* Rebalances the buckets number `place` and place + 1, of which one is full. Returns false if the
+ * other has too little free space to make that worthwhile. */
 static bool share(struct blocks *b, struct head *head, enum family f, uint32_t place)
 {
 	const struct bucket *low = blocks_at(b, head->dir[place].block);
@@ -287,7 +289,7 @@ static bool share(struct blocks *b, struct head *head, enum family f, uint32_t p
 	return true;
 }
 
-/* Inserts an empty bucket after place, for hashes from this one on. */
+/* Inserts an empty bucket after bucket number `place`, for provider hashes from `from` on. */
 static int insert_bucket(struct blocks *b, struct head *head, uint32_t place, uint64_t from)
 {
 	uint32_t block, places = head->places + head->places / 2;
@@ -306,7 +308,7 @@ static int insert_bucket(struct blocks *b, struct head *head, uint32_t place, ui
 	return 0;
 }
 
-/* Splits the full bucket at place in two, so that there is room for a provider of this hash. */
+/* Splits the full bucket number `place` in two, to make space for a provider with this hash. */
 static int split(struct blocks *b, struct head *head, enum family f, uint32_t place, uint64_t hash)
 {
 	struct hand hand = {0};
@@ -343,8 +345,8 @@ static int room_in_directory(
 	return err;
 }
 
-/* Finds or makes space for p in one family's half of the set, and sets *at to the bucket. The half
- * may grow from nothing to one block, and from that to a directory. */
+/* Finds or makes space for p among the set's providers of its address family, and sets *at to the
+ * bucket. *half may grow from nothing to one bucket, and from that to a directory of buckets. */
 static int room_for(struct blocks *b, uint32_t *half, enum family f, const struct element *p,
 	struct provpos *at)
 {
@@ -395,8 +397,8 @@ int provset_add(struct blocks *b, struct provset *s, const struct element *p)
 	return 0;
 }
 
-/* Call this when a provider's expiry changes. Invalidates the cached count `dead`, or shortens its
- * validity. */
+/* Call this when a provider's expiry changes. Invalidates the cached count of expired providers
+ * (head->dead), or shortens its validity. */
 static void note_expiry(struct head *head, uint32_t was, uint32_t will_be)
 {
 	if (was < head->dead_until)
@@ -429,8 +431,8 @@ void provset_update(
 		s->earliest = p->expiry;
 }
 
-/* Removes the expired providers of one bucket, or changes them as the reaper decides. Returns false
- * if the reaper stopped early. */
+/* Removes or changes the expired providers of one bucket, as the callback r->take() decides.
+ * Returns false if the callback stopped early. */
 static bool reap_bucket(
 	struct bucket *bucket, enum family f, struct reaper *r, uint32_t *live, uint32_t *gone)
 {
@@ -508,8 +510,8 @@ static void free_head(struct blocks *b, uint32_t half)
 	blocks_free(b, head_block(half));
 }
 
-/* Call this after providers were removed. Shrinks a half to the smallest form that holds the
- * rest. */
+/* Call this after providers were removed. Shrinks the storage of one address family to the smallest
+ * form that holds the rest: a directory, one bucket, or nothing. */
 static void compact_half(struct blocks *b, uint32_t *half, enum family f)
 {
 	if (is_head(*half)) {
@@ -531,8 +533,8 @@ static void compact_half(struct blocks *b, uint32_t *half, enum family f)
 	}
 }
 
-/* Removes or changes the expired providers of one half. Lowers *earliest to the first expiry of
- * those that stay. */
+/* Removes or changes the expired providers of one address family. Lowers *earliest to the first
+ * expiry of those that stay. */
 static bool reap_half(
 	struct blocks *b, struct provset *s, enum family f, struct reaper *r, uint32_t *earliest)
 {

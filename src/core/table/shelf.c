@@ -25,7 +25,8 @@ _Static_assert(sizeof(struct entry) == 19 && 13 * (19 + 20) <= BLOCK_MAX &&
 	"chunks are blocks");
 _Static_assert(SHELF_BITS + 4 < INVERSE_BITS, "too few bits for an exact inverse of 13");
 
-/* A position in a large index, and the upper half of its entry's hash. */
+/* A slot of a large index: the position of its entry, and the upper 32 bits of that entry's
+ * hash. */
 struct wide {
 	uint32_t pos, high;
 };
@@ -251,8 +252,8 @@ void shelf_prefetch_slot(const struct shelf *s, uint64_t hash)
 	struct parts parts = shelf_parts(s);
 	uint32_t slot = home_slot(hash, parts.slots);
 
-	/* Without the lock, memory and slots may not belong together. That does no harm, because
-	 * nothing is read there. */
+	/* Without the lock, the pointer and the slot count may be from different versions of the
+	 * index. That does no harm, because the addresses are only prefetched. */
 	if (parts.memory) {
 		__builtin_prefetch(parts.tags + slot);
 		if (is_wide(parts.slots))
@@ -328,7 +329,8 @@ static void index_entries(const struct stock *st, const struct shelf *s, const s
 	}
 }
 
-/* Fills an empty wide index from another wide one, without reading the entries. */
+/* Fills an empty large index from another large one. Their slots hold enough bits of each hash, so
+ * the entries need not be read. */
 static void copy_index(const struct parts *to, const struct parts *from)
 {
 	for (uint32_t i = 0; i < from->slots; i++) {
@@ -384,8 +386,8 @@ static int grow_index(struct stock *st, struct shelf *s, uint32_t expected)
 	return reindex(st, s, slots_room(next) < expected ? expected + expected / 4 + 1 : next);
 }
 
-/* Makes room in the last chunk for a new entry at pos, which comes after all others. Gives the
- * chunk its full size at once when so many entries are expected. */
+/* Makes space in the last chunk for a new entry at pos, which comes after all others. Allocates the
+ * chunk at its full size at once if the `expected` number of entries would fill it. */
 static int grow_chunk(struct stock *st, struct shelf *s, uint32_t pos, uint32_t expected)
 {
 	const struct shelf_type *type = type_of(s);
@@ -465,9 +467,9 @@ static void clear_slot(struct shelf *s, const struct parts *parts, uint32_t slot
 	}
 }
 
-/* Called after the last entry was removed. Frees its chunk when that is empty, or moves it to a
- * smaller block when it fits half of this one. When there is no memory for that, the chunk stays
- * where it is. */
+/* Called after the shelf's last entry was removed. Frees the last chunk if it is empty, or moves it
+ * to a smaller block if it uses at most half of its block. If there is no memory for that, the
+ * chunk stays where it is. */
 static void shrink_chunk(struct stock *st, struct shelf *s)
 {
 	const struct shelf_type *type = type_of(s);

@@ -166,7 +166,7 @@ struct seeker {
 	struct partition *part;
 	struct shelf *shelf;
 	uint32_t pos; /* where the entry probably is */
-	bool sets;    /* it may have a set */
+	bool sets;    /* the entry may have a provider set */
 };
 
 static void prefetch_set(struct table *t, const struct seeker *s, enum provset_depth depth)
@@ -222,7 +222,7 @@ void table_prefetch(struct table *t, const struct table_key *keys, size_t n)
 		prefetch_batch(t, keys + i, n - i < PREFETCH_BATCH ? n - i : PREFETCH_BATCH);
 }
 
-/* The entry of key, or NULL. Called with the partition's lock. */
+/* Returns the entry for the key k, or NULL. The caller holds the partition's lock. */
 static const struct entry *find_entry(
 	const struct table *t, uint32_t partition, const struct shelf_key *k)
 {

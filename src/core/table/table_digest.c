@@ -37,7 +37,7 @@ bool table_is_empty(const struct table *t, uint32_t partition)
 struct summing {
 	struct table_walk walk;
 	struct table_digest digest;
-	uint32_t now;              /* tick */
+	uint32_t now;              /* the current time, in ticks */
 	const struct entry *entry; /* the last entry visited; h caches its hash */
 	uint64_t h;
 };
@@ -180,7 +180,7 @@ bool table_drop(struct table *t, uint32_t partition, uint64_t digest, uint64_t n
 		atomic_store(&t->earliest[partition], EXPIRY_NONE);
 	}
 	spin_unlock(&part->lock);
-	/* No other thread can reach what was taken, so it is freed without the lock. */
+	/* No other thread can reach the detached shelves, so they are freed without the lock. */
 	for (uint32_t type = 0; same && type < SHELF_TYPES; type++)
 		table_free_shelf(t, &taken[type]);
 	return same;

@@ -12,11 +12,11 @@ struct merge {
 	struct shelf_key key;
 	struct element new; /* the incoming record; resolve() turns it into what is written */
 	uint64_t h;         /* the field h of struct table_key */
-	uint32_t now;       /* tick */
-	bool over;          /* new has expired */
+	uint32_t now;       /* the current time, in ticks */
+	bool over;          /* the incoming record has expired */
 	enum table_origin origin;
 	bool wrote, little, hash_full, source_full;
-	struct table_filling *filling; /* or NULL */
+	struct table_filling *filling; /* NULL unless the record is being loaded from the disk */
 };
 
 /* How many records and hashes a loading thread reserves from the shared counters at once. */
@@ -38,8 +38,8 @@ static bool take_record(const struct merge *m)
 	if (MUTANT(51) && budget_is_limited(records) &&
 		budget_used(records) + atomic_load(&m->t->tombstones) >= atomic_load(&records->max))
 		return false;
-	/* Reserve in batches only without a limit. With one, a thread's unused reservation could
-	 * make another thread's record fail. */
+	/* Reserve in batches only if the number of records is not limited. Under a limit, one
+	 * thread's unused reservation could make another thread's record fail. */
 	if (f && f->records == 0 && !budget_is_limited(records) && budget_take(records, AHEAD))
 		f->records = AHEAD;
 	if (!f || f->records == 0)
@@ -66,7 +66,7 @@ static bool withdrawn(const struct element *p)
 	return version_is_withdrawal(p->version);
 }
 
-/* Merges with nothing: the provider is not there. */
+/* The result of a merge when the table has nothing for this provider. */
 static enum table_change resolve_unknown(const struct merge *m)
 {
 	if (m->over)
@@ -74,7 +74,8 @@ static enum table_change resolve_unknown(const struct merge *m)
 	return withdrawn(&m->new) ? TABLE_BURIED : TABLE_APPEARED;
 }
 
-/* Until when another server could still send this copy, or an older one that it replaced. */
+/* Returns the tick until which another server could still send the copy p, or an older copy that p
+ * replaced. */
 static uint32_t last_return(const struct merge *m, const struct element *p)
 {
 	uint32_t grave = version_is_shortened(p->version) ? tick_after_grave(m->t, m->now) : 0;
@@ -166,7 +167,7 @@ static uint32_t count_in(const struct merge *m, const struct entry *e, bool tomb
 	return tombstones ? provset_count(&m->t->stock.blocks, &set) - live : live;
 }
 
-/* Whether the entry e can have one more record. */
+/* Whether the limit on providers per hash allows one more in the entry e. */
 static bool may_come(const struct merge *m, const struct entry *e)
 {
 	uint64_t max = atomic_load_explicit(&m->t->max_providers, memory_order_relaxed);
@@ -230,7 +231,7 @@ static void uncount_new(const struct merge *m)
 		budget_give(&m->t->records, 1);
 }
 
-/* Updates the partition's sum: m->new replaces old (NULL: nothing). */
+/* Updates the partition's sum of fingerprints when m->new replaces old (NULL: nothing). */
 static void count_fingerprints(struct merge *m, const struct element *old)
 {
 	if (!m->part->summed)
@@ -302,8 +303,8 @@ static int add_to_set(struct merge *m, uint32_t pos, struct entry *e)
 	return err;
 }
 
-/* Adds m->new, whose provider is not there. pos and e are the hash's entry (e NULL: there is
- * none). */
+/* Adds m->new, whose provider is not in the table yet. e is the hash's entry and pos its position;
+ * e is NULL if the hash is new, too. */
 static int add_provider(struct merge *m, uint32_t pos, struct entry *e)
 {
 	int err;
@@ -374,7 +375,7 @@ static bool is_little(const struct merge *m, const struct element *old)
 	return m->new.expiry >> bits == old->expiry >> bits;
 }
 
-/* Called with the partition's lock. */
+/* Does the merge. The caller holds the partition's lock. */
 static int merge_locked(struct merge *m)
 {
 	uint32_t pos = shelf_find(&m->t->stock, m->s, &m->key);
@@ -419,7 +420,8 @@ static int merge(struct merge *m, struct table *t, const struct table_key *key,
 		.version = r->version,
 		.expiry = tick_of_expiry(t, r->expiry_ms),
 	};
-	if (withdrawn(&m->new)) /* a tombstone needs no flag S: its expiry covers older copies */
+	/* A tombstone needs no flag 'shortened': its expiry already covers older copies. */
+	if (withdrawn(&m->new))
 		m->new.version = version_order(m->new.version);
 	if (!m->filling)
 		table_need(t, key->partition);

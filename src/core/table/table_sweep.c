@@ -53,7 +53,8 @@ void table_note_expiry(struct table *t, uint32_t partition, uint32_t tick)
 	lower(&t->share[partition % atomic_load(&t->step)].due, pass_after(tick));
 }
 
-/* Updates the partition's sum: new replaces old (NULL: nothing does). */
+/* Updates the partition's sum of fingerprints when `new` replaces `old`. new is NULL if old is just
+ * removed. */
 static void count_fingerprints(
 	struct sweep *w, const struct element *old, const struct element *new)
 {
@@ -85,7 +86,8 @@ static enum reaped reap_element(struct reaper *reaper, struct element *p)
 	w->records += !withdrawn;
 	if (element_becomes(w->t, p, w->reaper.now)) {
 		count_fingerprints(w, &old, p);
-		/* Count it now: another thread may replace it as soon as the lock is released. */
+		/* Count the new tombstone now: another thread may replace it as soon as the lock is
+		 * released. */
 		atomic_fetch_add_explicit(&w->t->tombstones, 1, memory_order_relaxed);
 		return REAPED_CHANGED;
 	}

@@ -16,7 +16,7 @@ static void visit(struct table_walk *w, const struct element *p)
 struct cut {
 	const struct half *half;
 	uint32_t place;
-	const struct ranked *ranked; /* of the bucket at place */
+	const struct ranked *ranked; /* the sorted providers of bucket number `place` */
 	uint32_t i;
 };
 
@@ -29,7 +29,7 @@ static uint32_t count_before(const struct table_walk *w, const struct half *h, u
 	return n;
 }
 
-/* Pauses the walk: saves c as the position at which the next piece begins. */
+/* Pauses the walk: saves c as the position at which it resumes. */
 static void stop_at(struct table_walk *w, const struct cut *c)
 {
 	const struct ranked *next = &c->ranked[c->i];
@@ -39,8 +39,8 @@ static void stop_at(struct table_walk *w, const struct cut *c)
 	w->at.met = among ? count_before(w, c->half, c->place) + c->i : 0;
 }
 
-/* Counts the unexpired providers in the run of alike ones (provset.h) that begins at ranked[i].
- * *end gets the index after the run. */
+/* Counts the unexpired providers from ranked[i] on that have the same paging cursor as that one.
+ * *end gets the index after the last of them. */
 static uint32_t count_alike(const struct table_walk *w, const struct ranked *ranked, uint32_t i,
 	uint32_t n, uint32_t *end)
 {
@@ -53,8 +53,8 @@ static uint32_t count_alike(const struct table_walk *w, const struct ranked *ran
 	return count;
 }
 
-/* Visits a bucket's sorted providers from c->i on. A run of alike ones (provset.h) is kept in one
- * piece if possible. Returns false if the piece is full before the end. */
+/* Visits a bucket's sorted providers from c->i on. If possible, the walk does not pause between
+ * providers with the same paging cursor. Returns false if it has to pause before the end. */
 static bool walk_ranked(struct table_walk *w, struct cut *c, uint32_t n)
 {
 	uint32_t end;
@@ -87,8 +87,8 @@ static void walk_whole(struct table_walk *w, const struct bucket *bucket)
 	}
 }
 
-/* Visits the rest of the bucket at place: without the first `skip` providers and those whose hash
- * is below from. False when the piece ends inside. */
+/* Visits the rest of bucket number `place`, without its first `skip` providers and those whose hash
+ * is below `from`. Returns false if the walk has to pause inside the bucket. */
 static bool walk_bucket(
 	struct table_walk *w, const struct half *h, uint32_t place, uint32_t skip, uint64_t from)
 {
@@ -127,7 +127,8 @@ static uint32_t first_place(const struct table_walk *w, const struct half *h, ui
 	return place;
 }
 
-/* Visits one family's providers in a set. Returns false if the piece ends before the last one. */
+/* Visits one address family's providers in a set. Returns false if the walk has to pause before the
+ * last one. */
 static bool walk_half(struct table_walk *w, const struct half *h)
 {
 	uint64_t from = w->at.met ? 0 : (uint64_t)w->at.hash << PROVIDER_HASH_REST;

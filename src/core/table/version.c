@@ -3,13 +3,14 @@
 
 #include "base/rng.h"
 
-#define FLAGS      UINT64_C(7) /* P, S and W */
+#define FLAGS      UINT64_C(7) /* a version's three flag bits */
 #define FIRST_BITS 15          /* a millisecond's first count is random in this many bits */
-#define STEP_MIN   16          /* stamps stay apart when the count loses its lowest four bits */
-#define STEPS      224         /* a step is STEP_MIN plus a random number below this */
-#define LEAP_BITS  13
-#define STAMP_MAX  (UINT64_MAX - FLAGS)
-#define WALL_BITS  (64 - VERSION_WALL_SHIFT)
+/* the smallest step between versions: they stay distinct without their lowest four count bits */
+#define STEP_MIN  16
+#define STEPS     224 /* a step is STEP_MIN plus a random number below this */
+#define LEAP_BITS 13
+#define STAMP_MAX (UINT64_MAX - FLAGS)
+#define WALL_BITS (64 - VERSION_WALL_SHIFT)
 
 void version_clock_init(struct version_clock *c, uint64_t salt)
 {
@@ -17,8 +18,8 @@ void version_clock_init(struct version_clock *c, uint64_t salt)
 	c->salt = salt;
 }
 
-/* Returns the next stamp (a version with P, S and W clear) above `last`. It saturates at the
- * maximum, so callers must refuse versions that are that far ahead. */
+/* Returns the next version above `last`, with its flag bits clear. It saturates at the maximum, so
+ * callers must refuse versions that are that far ahead. */
 static uint64_t stamp_after(const struct version_clock *c, uint64_t last, uint64_t wall_ms)
 {
 	uint64_t wall = wall_ms < UINT64_C(1) << WALL_BITS ? version_at(wall_ms) : STAMP_MAX;
@@ -44,7 +45,7 @@ uint64_t version_next(struct version_clock *c, uint64_t wall_ms)
 	return next;
 }
 
-/* The count has room for 128 stamps in each microsecond. */
+/* A version's counter field has 128 values for each microsecond of its millisecond. */
 uint64_t version_past(struct version_clock *c, uint64_t wall_us)
 {
 	uint64_t count = wall_us % 1000 * 128 + rng_mix(c->salt + wall_us) % (128 - STEP_MIN);
@@ -54,8 +55,9 @@ uint64_t version_past(struct version_clock *c, uint64_t wall_us)
 	return stamp;
 }
 
-/* Returns where our stamps continue after another server's version. Other servers see the same
- * version, so each adds a different random leap to avoid equal stamps. */
+/* Returns the value from which our versions continue after we have seen another server's version.
+ * Other servers see that version too, so each adds a different random amount to avoid making equal
+ * versions. */
 static uint64_t leap_from(const struct version_clock *c, uint64_t order)
 {
 	uint64_t leap = (rng_mix(c->salt ^ order) >> (64 - LEAP_BITS)) * (FLAGS + 1);

@@ -159,8 +159,8 @@ bool watch_unwant(struct watch *w, const struct table_key *key, const struct add
 	return x != NULL;
 }
 
-/* Returns the watcher of this hash that belongs to sub, or NULL. *same gets the number of the
- * client's other subscriptions to the hash. */
+/* Returns the watcher of this hash that belongs to the subscription `sub`, or NULL. *same gets the
+ * number of the client's other subscriptions to the hash. */
 static struct watcher *member_find(const struct watch *w, struct span hash,
 	const struct addr *remote, const struct subscription *sub, size_t *same)
 {

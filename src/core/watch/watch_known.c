@@ -58,7 +58,7 @@ static void forget_gone_provider(struct watch *w, struct topic *t)
 	}
 }
 
-/* Adds an entry for a new provider. At a limit, stops tracking the topic's providers and returns
+/* Adds an entry for a new provider. At a limit, stops tracking this hash's providers and returns
  * NULL. */
 static struct known *known_add(struct watch *w, struct topic *t, struct spares *spares)
 {
@@ -97,8 +97,8 @@ static bool is_old(const struct known *k, const struct record *r, bool there)
 {
 	uint64_t known = version_order(k->version), said = version_order(r->version);
 
-	/* An expiry has the same version as the record, so for a removal an equal version is
-	 * news. */
+	/* When a record expires, the event has the record's own version. So a removal with an equal
+	 * version is not old. */
 	return there ? said <= known : said < known;
 }
 
@@ -205,8 +205,8 @@ static bool has_gone(struct known *k, const struct watch_page *page, struct reco
 	return is_sure || is_nowhere;
 }
 
-/* Notifies the clients of one provider that is gone. Returns false if there is none; *clear then
- * says whether no missing provider is still undecided. */
+/* Notifies the clients of one provider that is gone. Returns false if there is none. *clear is then
+ * false if the page lacks a provider that is not yet certainly gone. */
 static bool tell_one(struct watch *w, struct topic *t, const struct watch_page *page,
 	struct spares *spares, bool *clear)
 {

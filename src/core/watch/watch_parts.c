@@ -70,7 +70,7 @@ static struct topic *topic_get(struct watch *w, const struct table_key *key, str
 	return t;
 }
 
-/* Drops a reference to the topic, and frees it with the last one. */
+/* Drops a reference to the watched hash t, and frees it with the last one. */
 static void topic_release(struct watch *w, struct topic *t)
 {
 	assert(t->users > 0);
@@ -148,7 +148,7 @@ int watcher_make(struct watch *w, const struct table_key *key, const struct flow
 	return 0;
 }
 
-/* Updates the topic's counts when one subscriber leaves it. */
+/* Updates a watched hash's counts of subscribers when one of them leaves. */
 static void topic_leave(struct watch *w, struct topic *t, const struct flow *flow)
 {
 	if (is_server(flow)) {

@@ -4,8 +4,8 @@
 
 #include "core/watch/watch_parts.h"
 
-#define GIVEN_UP_LAST 3  /* a subscription ends after this many timeouts in a row */
-#define CHORES_MAX    64 /* bounds each kind of cleanup while the lock is held */
+#define GIVEN_UP_LAST 3  /* a subscription ends after this many consecutive timeouts */
+#define CHORES_MAX    64 /* the most items of each cleanup while the lock is held */
 
 void post_add(struct watch *w, struct topic *t, const struct watch_change *c, bool for_clients,
 	struct spares *spares)
@@ -131,7 +131,8 @@ static void event_make(
 	w->event_count++;
 }
 
-/* Returns the next subscriber that must get the oldest post p, or NULL when all have it. */
+/* Returns the next subscriber that must get p, the oldest queued change, or NULL when all have
+ * it. */
 static struct watcher *walk_on(struct watch *w, const struct post *p)
 {
 	struct link *at = w->walk ? w->walk : p->topic->members.next;
