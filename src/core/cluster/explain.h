@@ -2,18 +2,18 @@
 /*
  * explain: finds out where a hash is kept, by asking all servers that may have it.
  *
- *     explain_start() ─▶ FETCH (a page) to each server of the partition's row, again each
+ *     explain_start() ─▶ FETCH to the partition's owners and runners-up, repeated every
  *                        EXPLAIN_AGAIN_US until all have answered or EXPLAIN_US are over
  *     explain_look()  ◀─ FETCHED: what each has answered
  *
  * The result is for administrators to read: nothing of it is merged into the table, and nothing
- * depends on it. For itself, this server looks into its own table. The newest version and the
+ * depends on it. This server's own entry comes directly from its table. The newest version and the
  * longest lifetime come from the first page of a server's providers; the number of providers counts
  * all of them.
  *
- * At most EXPLAIN_MAX questions at a time, and EXPLAIN_OUT datagrams in a tick; the rest is sent
- * with the next tick. Only the cluster's thread calls it, with the cluster (cluster.h).
- * Deterministic.
+ * At most EXPLAIN_MAX queries run at a time. A tick sends at most EXPLAIN_OUT datagrams, and leaves
+ * the rest to the next tick. Only the cluster's thread (cluster.h) calls this module. It is
+ * deterministic.
  */
 #ifndef DHT_CORE_CLUSTER_EXPLAIN_H
 #define DHT_CORE_CLUSTER_EXPLAIN_H

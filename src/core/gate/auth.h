@@ -2,9 +2,9 @@
 /*
  * auth: option 130 (AUTH), which proves who made a request.
  *
- * The MAC is BLAKE2b-128 under a named 32-byte key over the whole datagram with the MAC's own 16
- * bytes zero. A request is refused when its time is off by more than 60 s or its MAC was seen
- * before, so a recorded request cannot be sent again.
+ * The MAC is a BLAKE2b-128 hash of the whole datagram, with the MAC's own 16 bytes taken as zero.
+ * The option names the 32-byte key. A request is refused when its time is off by more than 60 s or
+ * its MAC was seen before, so a recorded request cannot be sent again.
  */
 #ifndef DHT_CORE_GATE_AUTH_H
 #define DHT_CORE_GATE_AUTH_H

@@ -204,8 +204,7 @@ bool members_hear(
 	struct member *x = member_find(m, &e->id);
 
 	if (update.state == PEER_LEAVING)
-		/* leaving is a flag in the member's settings, not a state */
-		update.state = PEER_ALIVE;
+		update.state = PEER_ALIVE; /* leaving is only a flag in its settings */
 	if (addr_equal(&e->id, &m->conf.self))
 		return hear_of_self(m, &update);
 	if (x)

@@ -77,8 +77,7 @@ void members_set_seeds(struct members *m, const struct addr *seeds, size_t n)
 		if (!members_id_ok(m, &seeds[i]) || (same && same->seed))
 			continue;
 		if (same)
-			/* a seed replaces a hint with the same address */
-			*same = (struct contact){0};
+			*same = (struct contact){0}; /* a seed replaces an equal hint */
 		struct contact *c = contact_add(m, &seeds[i], true, 0);
 		for (size_t k = 0; c && k < MEMBER_HINTS; k++)
 			if (old[k].to.port != 0 && addr_equal(&old[k].to, &seeds[i]))

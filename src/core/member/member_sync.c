@@ -4,7 +4,7 @@
 #define SYNC_EVERY_US    (2 * SECOND_US)
 #define SYNC_TRIES       3
 #define DIFFER_INTERVALS 2  /* fetch a member's list if its digest differs for this long */
-#define AGREE_INTERVALS  10 /* or if no member's digest has matched ours for this long */
+#define AGREE_INTERVALS  10 /* fetch a member list if no digest matched ours for this long */
 
 static void ask_page(struct members *m, struct mail *mail)
 {

@@ -4,8 +4,8 @@
 
 #include "core/member/member_impl.h"
 
-#define THROUGH_INTERVALS 10 /* for how many intervals an indirect reply shows in the link state   \
-	                      */
+/* For this many probe intervals after an indirect reply, a link is shown as indirect. */
+#define THROUGH_INTERVALS 10
 
 /* Returns the member's state as views and lists show it. They have a state 'leaving', whereas on
  * the wire a leaving member is alive and has a flag in its settings. */

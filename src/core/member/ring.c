@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * How a row is updated, and why a change need not look at all candidates.
+ * How a row (a partition's owners and runners-up) is updated, and why a change need not look at all
+ * candidates.
  *
  * A candidate's *turn* is the number of better candidates in its zone, not counting those that
  * leave. The owners are the first by (turn, cost): the best of each zone, then the second of each,
@@ -24,9 +25,9 @@
  *     gone (1), and then to add them one after the other (2). When one of them stood in the row, it
  *     is computed from scratch: all candidates are added to an empty row, one after the other.
  *
- * Most newcomers are not good enough for most rows. So each row has a *bound*: a cost from its
- * limit on is too high for any place. There is one exception: when a zone has had to provide
- * several owners, a newcomer of a zone with fewer owners may enter at any cost.
+ * Most newcomers are not good enough for most rows. So each row has a *bound*: a candidate whose
+ * cost is at or above that limit cannot enter the row. There is one exception: when a zone has had
+ * to provide several owners, a newcomer of a zone with fewer owners may enter at any cost.
  */
 #include "core/member/ring.h"
 

@@ -10,20 +10,21 @@
  * computed in integers (ring_cost.h), so that every machine gets the same result; between equal
  * costs the order of the ids' bytes decides. A partition's *owners* are the best `replicas`
  * candidates: the best one of each zone first, then the second of each zone, and so on. A candidate
- * without a zone counts as a zone of its own. After the owners a row names the next best of all
- * other candidates, by cost alone. A candidate that *leaves* owns nothing, but counts among these
- * others, for it still has its records:
+ * without a zone counts as a zone of its own. A partition's *row* lists its owners and then the
+ * *runners-up*: the best of all other candidates, by cost alone. A candidate that is leaving the
+ * cluster owns nothing, but can be a runner-up, because it still has its records:
  *
- *     row of a partition:  owner, owner, owner │ next best, next best     slots; RING_NONE: nobody
+ *     row of a partition:  owner, owner, owner │ runner-up, runner-up
  *
- * Without zones, the next best are the server that was an owner before the newest one came, and the
- * one that becomes an owner when one goes. With zones these may be servers that the row does not
- * name.
+ * A row holds the servers' *slots* (their indexes, see ring_set()), or RING_NONE for nobody.
+ * Without zones, the runners-up include the server that was an owner before the newest one joined,
+ * and the server that becomes an owner when an owner goes. With zones these may be servers that the
+ * row does not name.
  *
  * What always holds: the rows depend on the set of candidates alone, not on their slots or the
- * order in which they came. When a candidate comes or goes, only the rows change that it enters or
- * stood in. So a change costs a look at each row, and a full computation only of the rows that the
- * candidate stood in: ring.c explains why that is enough.
+ * order in which they came. When a candidate comes or goes, only those rows change that it enters
+ * or was in. So a change costs a quick check of each row, and a full computation only of the rows
+ * that the candidate was in: ring.c explains why that is enough.
  *
  * No I/O; only ring_new() allocates. Not safe for several threads: the cluster's thread owns the
  * ring and publishes copies (view.h).

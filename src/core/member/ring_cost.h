@@ -8,12 +8,12 @@
  *     log  = -log2(h / 2^64), in 2^-48ths
  *     cost = log / weight, rounded down
  *
- * The turns spread the load: each candidate gets each height of h in exactly one partition, so all
- * are among the best about equally often. With 64 candidates and 3 replicas the standard deviation
- * of the loads is 2 % of their mean, where independent random numbers would give 3.5 %. The fullest
- * server has 1.05 times the mean, and almost never 1.1. The turns of two candidates are as good as
- * independent. To compute one takes four rounds of add, multiply and shift modulo 2^14, each of
- * which can be undone.
+ * The permutation (`turn`) spreads the load: for each candidate, the top 14 bits of h take each
+ * value in exactly one partition, so all candidates are among the best about equally often. With 64
+ * candidates and 3 replicas the standard deviation of the loads is 2 % of their mean, where
+ * independent random numbers would give 3.5 %. The fullest server has 1.05 times the mean, and
+ * almost never 1.1. The permutations of two candidates are practically independent. Computing one
+ * value takes four rounds of add, multiply and shift modulo 2^14, each of which can be undone.
  *
  * The logarithm is interpolated between 257 points. It is at most 2.8e-6 too high, and never too
  * low (except by 2e-10, the rounding of the points). Near 0, where the owners among many candidates

@@ -10,8 +10,8 @@
  *     confirm:  CONFIRM (partition, its digest) ──▶ a server that keeps it but does not own it:
  *                                                   it may drop its copy
  *
- * A partition's *row* is its owners and the next best servers (ring.h). A member is *in sight*
- * while this server considers it alive.
+ * A partition's *row* is its owners and the runners-up, the servers that rank next (ring.h). A
+ * member is *in sight* while this server considers it alive.
  *
  * - An owner whose digest of a partition differs from another server's pulls from that server.
  *   Records merge (table.h), so pulling anything from any server at any time is harmless.

@@ -9,7 +9,7 @@
  *     repair_pull.c     PULL, PULLED
  *
  * What is known of other servers is kept in bit masks: bit i stands for the member at index i of
- * the partition's row. A partition moves through these sets:
+ * the partition's row (its owners, then its runners-up). A partition moves through these sets:
  *
  *     fast ── each pass ──▶ soon ── COMPARE ──▶ differs ──▶ want ── PULL ──▶ a job
  *     (partial, unsynced,    ▲ ▲                                              │
@@ -48,10 +48,10 @@
 #define PULL_REFUSED      512              /* a job gives up after so many refused records */
 #define BURST_BYTES       (REPAIR_BYTES_S / 16)
 
+/* What repair knows of one partition. The uint32_t fields are bit masks over the partition's owners
+ * and runners-up. */
 struct repair_part {
-	/* Bit masks over the partition's list of servers. First: those that have reported on their
-	 * copy. */
-	uint32_t heard;
+	uint32_t heard;    /* servers that have reported on their copy */
 	uint32_t whole;    /* servers that have reported a complete copy */
 	uint32_t have;     /* members all of whose records we had at the last compare or pull */
 	uint32_t want;     /* servers whose digest differs, to be pulled from */
@@ -73,13 +73,13 @@ struct repair_part {
 };
 
 /*
- * A pull of one partition from one server. The partition is split into *subs* by the low bits of
- * the records' fingerprints. The subs are pulled one after the other, each with as many PULLs as it
- * takes. A sub is small enough that the fingerprints of our records in it fit into one PULL. To
- * find them, the job scans our whole partition for each sub, so the time to pull a partition grows
- * with the square of its size.
+ * A pull of one partition from one server. The partition is split into slices (`sub` in the code)
+ * by the low bits of the records' fingerprints. The slices are pulled one after the other, each
+ * with as many PULLs as it takes. A slice is small enough that the fingerprints of our records in
+ * it fit into one PULL. To find them, the job scans our whole partition for each slice, so the time
+ * to pull a partition grows with the square of its size.
  *
- * If a job gives up, the next one resumes with the missing subs. So all subs arrive in the end,
+ * If a job gives up, the next one resumes with the missing slices. So all slices arrive in the end,
  * however large the partition is.
  */
 struct repair_job {
@@ -104,9 +104,8 @@ struct repair_job {
 	bool steady;                    /* the source's digest has always been `digest` */
 	uint64_t digest, start;
 	size_t fingerprints_len;
-	uint8_t fingerprints[PULL_FINGERPRINTS *
-			     /* of our records in the slice that is being pulled */
-			     PEER_FINGERPRINT_LEN];
+	/* The fingerprints of our records in the slice that is being pulled. */
+	uint8_t fingerprints[PULL_FINGERPRINTS * PEER_FINGERPRINT_LEN];
 };
 
 /* An item of a COMPARE or CONFIRM for a member. */

@@ -4,8 +4,8 @@
  * processed. Lanes and the cluster's thread both use them.
  *
  *     seal_open ─▶ known? ─▶ its messages are processed
- *                    └ no ─▶ PROOF: the sender is known from here on, and all its messages are
- * processed anything else: answered by a challenge (PROVE), one for a datagram
+ *                    └ no ─▶ with a PROOF: the sender becomes known; its messages are processed
+ *                            without: the datagram is answered with one challenge (PROVE)
  *
  * The receiver replies to a PROVE in any packet with a PROOF. It adds a PROVE of its own if it does
  * not know the sender and the packet had no PROOF. So each side proves itself after at most one

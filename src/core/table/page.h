@@ -3,9 +3,9 @@
  * page: merges, cuts and shuffles pages of one hash's providers.
  *
  * The order is that of table_page(), the same on all servers, and a cursor says where a page ends.
- * So pages of several servers that begin at the same place can be merged into one: up to the
- * nearest of their ends, they have all that any of these servers has. Providers with the same
- * cursor stay together.
+ * So pages from several servers that begin at the same cursor can be merged into one. Up to the
+ * earliest of their ends, the merged page has every provider that any of these servers has.
+ * Providers with the same cursor stay together.
  */
 #ifndef DHT_CORE_TABLE_PAGE_H
 #define DHT_CORE_TABLE_PAGE_H

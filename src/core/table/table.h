@@ -279,8 +279,8 @@ size_t table_swarm(struct table *t, const struct table_key *key, struct rng *rng
  * least 4; it must be at least 1. If more than max have the same number, the page has a sample of
  * them. All servers take the same sample, and each refresh changes it.
  *
- * A page looks at a bounded number of places. Among many expired providers it may be short, even
- * empty, and yet not be the last.
+ * The work per call is bounded. So among many expired providers a page may be short, even empty,
+ * and yet not be the last.
  */
 size_t table_page(struct table *t, const struct table_key *key, uint32_t cursor, size_t max,
 	struct record *out, uint32_t *next, uint32_t *total, uint64_t now_ms);
@@ -299,9 +299,9 @@ uint32_t table_cursor_of(const struct ip *ip, uint16_t port);
  * the end. Any other number is harmless. max is at least 1.
  *
  * A record that is there all the time is given at least once, and perhaps twice when others come
- * and go meanwhile. A call looks at a bounded number of places, so it may give fewer than max
- * records, even none, before the end. When more than max providers of one hash have the same 31-bit
- * provider hash, one of them may be missed if another goes meanwhile.
+ * and go meanwhile. The work per call is bounded, so a call may return fewer than max records, even
+ * none, before the end. When more than max providers of one hash have the same 31-bit provider
+ * hash, one of them may be missed if another goes meanwhile.
  */
 size_t table_scan(struct table *t, uint32_t partition, uint64_t *cursor, struct record_item *out,
 	size_t max, uint64_t now_ms);

@@ -9,8 +9,8 @@
  *
  * earliest[] has a lower bound of the expiries in each partition. It is written under the
  * partition's lock and read without. A *share* is the partitions that one lane sweeps: first, first
- * + step, …. Its `due` is when the lane next has to sweep, so table_deadline() need not read the
- * partitions:
+ * + step, and so on. The share's field `due` says when the lane next has to sweep, so
+ * table_deadline() need not read the partitions:
  *
  *     merge: lower earliest[p], then lower due          sweep: due = never, then read earliest[],
  *                                                              then lower due to what was found

@@ -3,9 +3,9 @@
  * table_walk: iterates over all records of one partition, in *pieces*, while other threads change
  * it.
  *
- * A piece holds the lock for at most WALK_PLACES elements and a bucket. Between two pieces records
- * may be added, removed and moved. Still, a record that is there all the time is visited at least
- * once:
+ * A piece is the work done while the lock is held once: at most WALK_PLACES records, plus one
+ * bucket. Between two pieces records may be added, removed and moved. Still, a record that is there
+ * all the time is visited at least once:
  *
  *     entries of a shelf:  0 1 2 3 4 5 6 7     from the last down. When 1 is removed, 7 takes its
  *                          . . . . ◀ x x x     position and is visited again. Entries only ever

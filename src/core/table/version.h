@@ -10,14 +10,15 @@
  * The clock follows the wall clock (until the year 2527), never goes back when that does, and is
  * above every version that it was shown.
  *
- * When two servers change one record at the same moment, they must not make the same stamp, or each
- * would take the other's change for its own. So each server draws its own numbers: in each
- * millisecond its count begins somewhere in the first quarter, and goes on in steps of 16 to 239.
- * After a version of another server, all servers whose clocks are behind would go on from the same
- * number, so each first leaps ahead by up to a sixteenth of the count. On average that leaves more
- * than 750 stamps for a millisecond, before the clock borrows from the next one. But if servers
- * stamp in turn, each after the last one's version, every stamp costs a leap: with more than about
- * 30 of them in a millisecond, the versions run ahead of the servers' clocks.
+ * When two servers change one record at the same moment, they must not make the same *stamp* (a
+ * version without its flags), or each would take the other's change for its own. So each server
+ * draws its own numbers: in each millisecond its count begins somewhere in the first quarter, and
+ * goes on in steps of 16 to 239. After a version of another server, all servers whose clocks are
+ * behind would go on from the same number, so each first leaps ahead by up to a sixteenth of the
+ * count. On average that leaves more than 750 stamps for a millisecond, before the clock borrows
+ * from the next one. But if servers alternate, each making a stamp after the previous one's
+ * version, every stamp costs a leap: with more than about 30 of them in a millisecond, the versions
+ * run ahead of the servers' clocks.
  *
  * W says that the record was withdrawn. It is the lowest bit, so a withdrawal wins against an
  * announcement with the very same stamp, on every server alike.
