@@ -30,12 +30,12 @@ struct conf_sources {
 	const struct setting_table *table;
 	const char *main_file;           /* absolute, for reloads; NULL if there is none */
 	struct place from[SETTINGS_MAX]; /* file is NULL for a default */
-	/* order in which the values were read, from 1; 0: a default */
+	/* The order in which the values were read, from 1; 0 for a default. */
 	unsigned nth[SETTINGS_MAX];
 	unsigned value_count;   /* how many values were read */
 	bool bad[SETTINGS_MAX]; /* the value was invalid, and was not stored */
 	bool broken;            /* reading stopped early, as after a syntax error */
-	/* file names that main_file and from[] use; newest first */
+	/* The file names that main_file and from[] point to, the newest first. */
 	struct conf_name *names;
 };
 

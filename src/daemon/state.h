@@ -48,7 +48,7 @@ struct daemon {
 	struct census census; /* the member list, from the last daemon_census() */
 	struct replaced replaced;
 	struct member_news *member_news;
-	/* member changes found by the last daemon_log_members() */
+	/* The number of member changes that the last daemon_log_members() found. */
 	size_t news_lines;
 	struct member_names *member_names; /* NULL: members are not asked for cluster.name */
 	int news_fd;                       /* eventfd by which the cluster thread signals changes */
@@ -58,7 +58,7 @@ struct daemon {
 	struct cluster_thread *cluster;
 	struct seeds *seeds;
 	struct storage *storage; /* NULL: records are not stored */
-	/* like `storage`, but also set if storage.mode is "off" */
+	/* The same thread as `storage`, but also set if storage.mode is "off". */
 	struct storage *members_storage;
 	struct storage_state stored;          /* the storage's state at the last health check */
 	struct addr seed_addrs[CENSUS_SEEDS]; /* seed addresses; the cluster's lock guards them */
@@ -72,7 +72,7 @@ struct daemon {
 	struct probes *probes; /* NULL: no watchdog */
 	struct worker *workers[WORKERS_MAX];
 	struct control *control; /* NULL: no control socket */
-	/* the control socket's last counters, once it is freed */
+	/* The control socket's final counters, saved when `control` is freed. */
 	struct control_counts control_counts;
 	int log_fd;
 	struct watchdog *watchdog;

@@ -21,7 +21,7 @@ struct daemon_figures {
 	sd_event_source *timer;
 	struct figures figures;
 	struct partset share;
-	/* 1 + the epoch of the view that `share` was computed from; 0: none */
+	/* 1 + the epoch of the cluster view that `share` was computed from; 0: none yet. */
 	uint64_t share_epoch;
 	uint64_t recount_us;
 };

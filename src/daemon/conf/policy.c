@@ -60,8 +60,7 @@ struct policy policy_of(const struct conf *conf)
 	                                                          c->records.max_providers_per_hash,
 				.grave_ms = c->records.max_ttl_ms,
 			},
-		/* Unless records.max_memory is set, records loaded from disk may use 3/4 of the
-	         * memory, which is more than its default. */
+		/* With the default records.max_memory, loading from disk may use 3/4 of RAM. */
 		.max_restored = conf_is_written(conf, "records.max_memory") ? 0 : memory / 4 * 3,
 	};
 	set_tracker(&p, c);

@@ -10,7 +10,8 @@
 struct config {
 	struct {
 		struct named_address address;
-		/* public address; no ip: `address`; port 0: the ports below */
+		/* The public address. Without an IP, `address` is used; with port 0, the ports
+		 * below. */
 		struct addr announce;
 		struct ip_list client_addresses;
 		uint64_t client_port, peer_port, keepalive_port;

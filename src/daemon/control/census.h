@@ -85,7 +85,7 @@ bool census_catches_up(const struct member_info *m);
  * known. */
 struct census_clocks {
 	unsigned known, unknown;
-	/* the least that any of their clocks is ahead of ours; negative: behind */
+	/* The least by which any of their clocks is ahead of ours; negative if one is behind. */
 	int64_t ahead_ms;
 };
 

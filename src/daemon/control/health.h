@@ -84,7 +84,7 @@ struct health {
 	uint64_t now_us;                              /* time of the last health_observe() */
 	bool starting;
 	uint64_t changes; /* the last value of health_facts' changes */
-	/* since when partitions have been continuously out of sync; 0: they are not */
+	/* Since when partitions have been continuously out of sync; 0 if they are in sync. */
 	uint64_t backlog_us;
 	uint64_t stuck_us; /* when they were last out of sync for long; 0: not recently */
 };

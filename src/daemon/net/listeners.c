@@ -95,7 +95,8 @@ static int open_in(struct listeners *l, size_t listener, struct given *given)
 		s->rests = fd >= 0;
 		claim = UDP_JOIN;
 		if (is_tracker(l, listener))
-			/* safe, as tracker replies are short: 200 peers or 100 scrapes */
+			/* Tracker replies need no fragmentation: they have at most 200 peers, or
+			 * 100 scrape results. */
 			udp_send_whole(s);
 	}
 	return 0;

@@ -40,7 +40,7 @@ struct listeners {
 	size_t count;
 	size_t clients; /* how many are for dht's clients; the tracker's listeners follow */
 	size_t workers;
-	/* true if `out` has its own sockets, false if it shares those of `in` */
+	/* True if `out` has its own sockets, false if it shares those of `in`. */
 	bool separate;
 	struct udp_socket *in;  /* in[worker * count + listener] */
 	struct udp_socket *out; /* indexed like `in` */

@@ -116,8 +116,8 @@ bool storage_has_read_members(struct storage *st);
 size_t storage_members(struct storage *st, uint8_t *to, size_t size);
 
 /* For dhtd --check: whether the next start could load the records in the folder. If not, it logs
- * why. It reads the whole file and changes nothing. If another dhtd is using the file, it has
- * evidently loaded, so only the cluster name is checked. */
+ * why. It reads the whole file and changes nothing. A file that another dhtd is using has already
+ * been loaded successfully, so only its cluster name is checked. */
 bool storage_check(const char *folder, const char *cluster);
 
 const char *storage_folder(const struct storage *st);
