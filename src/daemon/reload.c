@@ -225,6 +225,8 @@ static void warn_of_records(const struct daemon *d, struct reading *r)
 	}
 }
 
+#define FOLDER_TEXT_MAX (PATH_MAX + 200)
+
 /* An errno value that says why the folder cannot be used, or 0. */
 static int folder_error(const char *folder)
 {
@@ -235,28 +237,29 @@ static int folder_error(const char *folder)
 	return access(folder, R_OK | W_OK | X_OK) == 0 ? 0 : errno;
 }
 
-/* Warns when the next start could not use the new folder of storage.path, or finds old records
- * there. */
-static void warn_of_folder(const struct conf *next, struct reading *r)
+/* Writes a warning if the next start could not use the new folder of storage.path, or would find
+ * old records there; otherwise "". Call this before apply(), which keeps the old path until a
+ * restart. */
+static void check_folder(
+	const struct conf *next, const struct reading *r, char text[static FOLDER_TEXT_MAX])
 {
 	const char *folder = next->c.storage.path;
-	char text[PATH_MAX + 200];
 
+	text[0] = '\0';
 	if (!conf_diff_has(&r->diff, "storage.path") || !folder[0] ||
 		next->c.storage.mode == STORAGE_OFF)
 		return;
 	int why = folder_error(folder);
-	snprintf(text, sizeof(text), "%s/state", folder);
+	snprintf(text, FOLDER_TEXT_MAX, "%s/state", folder);
 	if (why)
-		snprintf(text, sizeof(text), "%s cannot be used: %s", folder, strerror(why));
+		snprintf(text, FOLDER_TEXT_MAX, "%s cannot be used: %s", folder, strerror(why));
 	else if (access(text, F_OK) == 0)
-		snprintf(text, sizeof(text),
+		snprintf(text, FOLDER_TEXT_MAX,
 			"%s/state already exists: records in it that were withdrawn since may "
 			"come back. Delete it before the restart if you do not need it",
 			folder);
 	else
-		return;
-	warn(r, "storage.path", text);
+		text[0] = '\0';
 }
 
 /* Warns if a changed setting names an address that this machine lacks; `missing` is the text of the
@@ -281,13 +284,14 @@ static void warn_of_seeds(struct reading *r, const char *fault)
 
 /* conf is the newly read configuration; it may or may not have been applied. */
 static void warn_of_all(struct daemon *d, const struct conf *conf, struct reading *r,
-	const char *missing, const char *unknown)
+	const char *folder, const char *missing, const char *unknown)
 {
 	warn_of_keys(d, &conf->cluster_keys, r);
 	warn_of_lists(r);
 	warn_of_records(d, r);
 	warn_of_memory(d, conf, r);
-	warn_of_folder(conf, r);
+	if (folder[0])
+		warn(r, "storage.path", folder);
 	warn_of_addresses(r, missing);
 	warn_of_seeds(r, unknown);
 }
@@ -321,22 +325,23 @@ static void tell_systemd_begin(void)
 static void take_conf(struct daemon *d, struct conf *next, struct reading *r)
 {
 	struct faults *f = &r->faults;
-	char missing[HEALTH_FAULT_MAX], unknown[SEEDS_FAULT_MAX];
+	char missing[HEALTH_FAULT_MAX], unknown[SEEDS_FAULT_MAX], folder[FOLDER_TEXT_MAX];
 
 	own_address_trouble(next, missing);
 	daemon_keep_keys(d, next);
 	if (conf_diff(&d->conf, next, &r->diff) != 0)
 		faults_add(f, (struct place){0}, NULL, "%s", err_text(DHT_ENOMEM));
+	check_folder(next, r, folder);
 	daemon_try_seeds(d, next, conf_diff_has(&r->diff, "cluster.seeds"), unknown);
 	if (r->dry_run && !faults_count(f) && daemon_listen_web(d, next, true, f) == 0)
-		warn_of_all(d, next, r, missing, unknown);
+		warn_of_all(d, next, r, folder, missing, unknown);
 	if (r->dry_run || faults_count(f)) {
 		conf_fini(next);
 	} else if (apply(d, next, f) == 0) {
 		remember_restart(d, &r->diff);
 		d->rejected[0] = d->unread[0] = d->faulty[0] = '\0';
 		log_taken(&r->diff);
-		warn_of_all(d, &d->conf, r, missing, unknown);
+		warn_of_all(d, &d->conf, r, folder, missing, unknown);
 		daemon_say_notes(f);
 	}
 	/* A rejected configuration has changed nothing, so nothing needs a restart. */

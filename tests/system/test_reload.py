@@ -265,8 +265,9 @@ class Reload(lab.LabTest):
         for path, why in ((file, "Not a directory"), (file / "x", "Not a directory"),
                           (server.folder / "nothing", "No such file or directory")):
             self.write(server, storage={"path": str(path)})
-            answer = self.reload(server, "--dry-run")[1]
-            self.assertIn(f"storage.path: {path} cannot be used: {why}", answer["warnings"])
+            for arguments in (("--dry-run",), ()):
+                answer = self.reload(server, *arguments)[1]
+                self.assertIn(f"storage.path: {path} cannot be used: {why}", answer["warnings"])
 
     def test_a_folder_with_older_records(self):
         """What was withdrawn while another folder was in use is still there."""
@@ -277,9 +278,11 @@ class Reload(lab.LabTest):
         for there in (False, True):
             if there:
                 (old / "state").touch()
-            found = [w for w in self.reload(server, "--dry-run")[1]["warnings"]
-                     if w.startswith(f"storage.path: {old}/state already exists: ")]
-            self.assertEqual(len(found), there)
+            for arguments in (("--dry-run",), ()):
+                named = [w.partition(" already exists: ")[0]
+                         for w in self.reload(server, *arguments)[1]["warnings"]
+                         if " already exists: " in w]
+                self.assertEqual(named, [f"storage.path: {old}/state"] * there)
 
     def test_a_group_that_is_not_there(self):
         """The next start would fail because of it, and so a reload, its dry run and --check report
