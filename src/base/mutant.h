@@ -22,60 +22,60 @@
 
 /* X(number, name, what goes wrong) */
 #define MUTANTS(X)                                                                                 \
-	X(1, "longest life", "a newer version keeps an older one's life when that is longer")      \
-	X(2, "first version", "a newer version of a provider who is there is ignored")             \
-	X(3, "read the dead", "a client is told of records whose end has come")                    \
-	X(4, "their clock", "a life is counted from what the sender's clock said")                 \
-	X(5, "arrival", "a life is counted from when it arrived, not from when it was sent")       \
+	X(1, "longest life", "a newer version keeps the older one's TTL if that is longer")        \
+	X(2, "first version", "a newer version of an existing record is ignored")                  \
+	X(3, "read the dead", "expired records are returned to clients")                           \
+	X(4, "their clock", "a TTL is counted from the time on the sender's clock")                \
+	X(5, "arrival", "a TTL is counted from its arrival, not from when it was sent")            \
 	X(6, "owner short", "one server too few owns each partition")                              \
-	X(7, "dead owners", "half of the servers have members that are dead own partitions")       \
-	X(8, "leave at once", "a server that leaves goes before others have its records")          \
-	X(9, "complete at once", "a new owner says that it has all before it has anything")        \
+	X(7, "dead owners", "half of the servers let dead members own partitions")                 \
+	X(8, "leave at once", "a leaving server stops before others have its records")             \
+	X(9, "complete at once", "a new owner reports a complete copy before it has pulled any")   \
 	X(10, "drop at once", "a former owner drops a partition before the owners have it")        \
 	X(11, "own copy", "a coordinator that is an owner counts itself and stores nothing")       \
 	X(12, "early ack", "a write is acknowledged as soon as one server has it")                 \
-	X(13, "count digest", "digests are those of how many records there are, not of which")     \
+	X(13, "count digest", "a digest covers the number of records, not their contents")         \
 	X(14, "wrong partition", "a server that pulls gets another partition's records")           \
-	X(15, "no floor", "a proof lets in what was sent before it")                               \
-	X(16, "newest twice", "the newest envelope is not written down as seen")                   \
-	X(17, "any cookie", "a proof's cookie is not looked at")                                   \
-	X(18, "suspect for ever", "a server does not answer to being suspected")                   \
-	X(19, "dead for ever", "a server does not answer to being held dead or gone")              \
-	X(20, "no tombstone", "a tombstone goes as soon as it has come")                           \
-	X(21, "last wins", "what came last replaces what is newer")                                \
-	X(22, "rounded up", "what is left of a life is rounded up to ten seconds when told")       \
+	X(15, "no floor", "datagrams from before a handshake are accepted")                        \
+	X(16, "newest twice", "the newest datagram is not marked in the replay window")            \
+	X(17, "any cookie", "the cookie in a handshake is not checked")                            \
+	X(18, "suspect for ever", "a server does not refute a suspicion")                          \
+	X(19, "dead for ever", "a server does not refute that it is dead or has left")             \
+	X(20, "no tombstone", "a tombstone is deleted as soon as it arrives")                      \
+	X(21, "last wins", "the last record to arrive wins, not the newest version")               \
+	X(22, "rounded up", "a TTL sent to another server is rounded up to ten seconds")           \
 	X(23, "full is kept", "a server that is full says that it has kept a record")              \
-	X(24, "proofs for ever", "a proof is answered by asking for one")                          \
-	X(25, "any address", "a proven start is believed from whatever address it comes")          \
-	X(26, "quorum of some", "a quorum is one of those that are alive")                         \
-	X(27, "leak", "an operation whose time is over is not given back")                         \
-	X(28, "partial nobody", "an owner that has not all is believed when it knows nobody")      \
-	X(29, "late accuser", "a server that stood still does not forgive those it did not hear")  \
-	X(30, "not shortened", "what took a longer life's place does not remember it")             \
-	X(31, "told by each", "a change is told for each server that tells of it")                 \
-	X(32, "behind", "what a version from a clock ahead hides is acknowledged as stored")       \
-	X(33, "done unsaved", "a client is told that it is done before it is on the disk")         \
-	X(34, "stored unsaved", "another server is told so before it is on the disk")              \
-	X(35, "no clock", "ends that were read back are taken for ends of this clock")             \
-	X(36, "journal first", "the journal's pages go before images have what is in them")        \
-	X(37, "failed is done", "what was in a batch that failed is not written again")            \
-	X(38, "half a file", "a new file has only what is changed from then on")                   \
+	X(24, "proofs for ever", "the last message of a handshake starts a new handshake")         \
+	X(25, "any address", "an authenticated server is accepted from any address")               \
+	X(26, "quorum of some", "a write is 'stored' with fewer live owners than the quorum")      \
+	X(27, "leak", "an op that has timed out is never freed")                                   \
+	X(28, "partial nobody", "a miss counts even from an owner with an incomplete copy")        \
+	X(29, "late accuser", "a paused server suspects those it missed during the pause")         \
+	X(30, "not shortened", "a record forgets that it replaced one with a longer TTL")          \
+	X(31, "told by each", "a watcher gets an event from each server that reports it")          \
+	X(32, "behind", "a write that lost to a clock that is ahead is acknowledged")              \
+	X(33, "done unsaved", "a client gets its DONE before the change is on the disk")           \
+	X(34, "stored unsaved", "a server gets its STORED before the change is on the disk")       \
+	X(35, "no clock", "expiry times from the disk are not converted to this clock")            \
+	X(36, "journal first", "journal pages are deleted before snapshots cover them")            \
+	X(37, "failed is done", "the changes of a failed batch are not written again")             \
+	X(38, "half a file", "a new state file has only the changes made after it")                \
 	X(39, "time goes back", "a wall clock that has gone back is not noticed")                  \
-	X(40, "no graves", "tombstones are not written down")                                      \
+	X(40, "no graves", "tombstones are not written to the disk")                               \
 	X(41, "not yet there", "a partition is used before it was read back")                      \
-	X(42, "behind itself", "a start stamps below versions that were not read back yet")        \
-	X(43, "hands over", "a stop hands over what the server has, and deletes its own copy")     \
-	X(44, "alone has all", "a server that hears nobody takes its copy for complete")           \
-	X(45, "out of memory", "a server forgets at its end who the others were")                  \
-	X(46, "goes on", "a server that meets another goes on as if it had all")                   \
+	X(42, "behind itself", "new versions may be lower than those still on the disk")           \
+	X(43, "hands over", "a stopping server hands over its records, and deletes them")          \
+	X(44, "alone has all", "an isolated server takes its copy for complete")                   \
+	X(45, "out of memory", "a server forgets the other members when it stops")                 \
+	X(46, "goes on", "a server that meets another does not compare records first")             \
 	X(47, "stopped is gone", "a stopped server is forgotten, as if it were drained")           \
 	X(48, "unmet seeds", "seeds that were never met do not count for a quorum")                \
-	X(49, "old list", "what a server remembers of a member wins over what others say of it")   \
+	X(49, "old list", "a member's stored state wins over gossip about it")                     \
 	X(50, "early watch", "a WATCH is acknowledged before an owner has noted it")               \
 	X(51, "graves count", "tombstones count towards the limit of records")                     \
 	X(52, "slow nobody", "a new cluster waits a repair interval before it is complete")        \
-	X(53, "full", "an owner that has refused a record takes its providers for all")            \
-	X(54, "beyond", "a copy is called complete to a server whose group is not in sight")       \
+	X(53, "full", "an owner that refused a record still answers reads alone")                  \
+	X(54, "beyond", "a copy is reported as complete to a server from an unseen group")         \
 	X(55, "rewatch", "a server does not subscribe again at an owner that has restarted")       \
 	X(56, "late is new", "a change that has waited in a paused server is stamped as new")
 

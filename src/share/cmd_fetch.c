@@ -263,8 +263,8 @@ const struct subcommand cmd_fetch = {
 	.operands_max = SUBCOMMAND_OPERANDS,
 	.summary = "get a file or a folder by its hash",
 	.notes = "An existing FILE is replaced, as by cp, once the new one is whole and checked.\n"
-		 "With --list, -o names a folder. dht index writes the list of a folder.\n"
-		 "After fetch, -o means --save. For JSON use --output json, or dht -o json fetch.\n"
+		 "With --list, HASH is one that 'dht index' printed, and -o names a folder.\n"
+		 "For this command -o means --save. To get JSON, use --output json.\n"
 		 "Exit status: 0 all files fetched, 7 only some, 5 nobody has it, 1 no valid copy.",
 	.options = {options},
 	.args_size = sizeof(struct fetch_args),

@@ -82,8 +82,8 @@ static int set_fault(struct dirs *d, struct fault *f)
 
 /* ---- Starting ---- */
 
-/* Copies those of the given paths that are folders to paths, and returns their number. Warns of the
- * others. */
+/* Keeps the given paths that are folders: writes them to `paths`, and returns their number. Warns
+ * about the others. */
 static size_t choose(struct dirs *d, const struct opt_texts *given, const char **paths)
 {
 	struct stat st;
