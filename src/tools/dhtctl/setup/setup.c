@@ -21,7 +21,7 @@
 #define PLAIN          "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789/._-+@:,"
 
 const struct opt setup_options[] = {
-	{"share", 0, OPT_TEXTS, "FOLDER", "let all machines in the cluster's subnet read FOLDER",
+	{"share", 0, OPT_TEXTS, "FOLDER", "let the cluster's whole subnet read FOLDER",
 		offsetof(struct setup_args, share), 0, 0, NULL},
 	{"force", 0, OPT_FLAG, NULL, "replace conflicting settings",
 		offsetof(struct setup_args, force), 0, 0, NULL},
