@@ -177,7 +177,7 @@ class Setup(Machines):
         self.fails(host, 1, "no address in 198.51.100.0/24", "init", "198.51.100.0/24")
         self.fails(host, 1, "dhtctl init", "token")
         host.type("install", "-d", "-m", "700", "/srv/private")
-        for folder, said in (("/home/user", "does not see /home"), ("/srv/private", "may not read"),
+        for folder, said in (("/home/user", "hides /home"), ("/srv/private", "may not read"),
                              ("/srv/no/such", "No such file"), ("/etc/hosts", "is not a folder")):
             self.fails(host, 1, said, "init", NETWORK, "--share", folder)
 
