@@ -259,7 +259,8 @@ static void *run(void *arg)
 			(struct sockaddr *)&from, &from_len);
 		if (len >= 0) {
 			handle(r, &from, bytes, (size_t)len);
-			test_clock_advance(r->lag_ms * UINT64_C(1000));
+			if (!r->prompt_type || len == 0 || bytes[0] != r->prompt_type)
+				test_clock_advance(r->lag_ms * UINT64_C(1000));
 		}
 		fds[0].fd = r->fd;
 	}

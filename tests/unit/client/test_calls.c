@@ -333,6 +333,9 @@ static void a_want_that_nobody_fulfils(void **state)
 	responder_start(&responder, 0);
 	test_clock_stop();
 	responder.lag_ms = 250;
+	/* Time passes at the lookup that follows the WATCH's reply. A client that timed out before
+	 * it had read that reply would not end the watch. */
+	responder.prompt_type = 22;
 	for (int base = 0; base < 2; base++) {
 		struct dht *d = connect_to(responder.address, base);
 		double start = seconds();
