@@ -38,8 +38,7 @@ struct membership {
 	struct line_watch watch;
 	uint64_t asked_ms; /* when the last status request to the upstream machine began */
 	struct election election;
-	unsigned joins; /* chains joined since the file had joined_size bytes */
-	uint64_t joined_size;
+	struct line_joins joins;
 	uint64_t unproved_from; /* offset of the first byte from a chain; UINT64_MAX: none */
 	unsigned spoiled;       /* number of chains that have delivered wrong bytes */
 	uint64_t spoiled_line;  /* the id of the last such chain */

@@ -8,8 +8,6 @@
 #include "share/fetch/download_parts.h"
 #include "sys/clock.h"
 
-/* stop joining chains after so many joins without LINE_FILE_MIN bytes of progress */
-#define JOINS_MAX   12
 #define JOIN_MS     50 /* backoff per join, from the third on */
 #define SPOILED_MAX 2  /* stop joining after so many chains with wrong bytes */
 #define ASKED_MAX   3  /* most busy holders to ask before settling for the first */
@@ -71,7 +69,7 @@ void member_begin(struct download *d)
 {
 	d->line = (struct membership){.is_off = !d->joins_lines,
 		.unproved_from = UINT64_MAX,
-		.joined_size = d->assembly.size};
+		.joins.size = d->assembly.size};
 }
 
 void member_end(struct download *d, bool is_right)
@@ -154,19 +152,14 @@ static long ask_for_place(struct download *d, const struct addr *head, bool load
 	return m->is_placed || d->call.status != 200 ? d->call.status : 0;
 }
 
-/* Counts an attempt to join a chain, and backs off. Returns false after too many attempts without
- * progress, as when machines keep overtaking each other. */
+/* Counts an attempt to join a chain, and backs off. Returns false if no more are allowed. */
 static bool may_join(struct download *d)
 {
 	struct membership *m = &d->line;
 
-	if (d->assembly.size >= m->joined_size + LINE_FILE_MIN) {
-		m->joined_size = d->assembly.size;
-		m->joins = 0;
-	}
-	m->is_off = m->is_off || ++m->joins > JOINS_MAX;
-	if (!m->is_off && m->joins > 2)
-		(void)download_pause(d, JOIN_MS * m->joins);
+	m->is_off = m->is_off || !line_may_join(&m->joins, d->assembly.size);
+	if (!m->is_off && m->joins.count > 2)
+		(void)download_pause(d, JOIN_MS * m->joins.count);
 	return !m->is_off;
 }
 
@@ -264,7 +257,7 @@ enum download_end member_spoiled(struct download *d)
 		return DOWNLOAD_BROKEN;
 	}
 	m->unproved_from = UINT64_MAX;
-	m->joined_size = d->assembly.size;
+	m->joins.size = d->assembly.size;
 	return DOWNLOAD_GOES_ON;
 }
 

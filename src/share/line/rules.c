@@ -17,6 +17,7 @@
  * one member should switch its source. */
 #define STAGGER_MS 100
 #define NO_BYTE_MS 1800000 /* move up after so long without a byte, whatever the source reports */
+#define JOINS_MAX  12      /* most joins without LINE_FILE_MIN bytes of progress */
 
 /* ---- The head of the chain ---- */
 
@@ -37,6 +38,15 @@ void line_enrol(struct line_roster *r, const struct addr *member, struct line_ti
 	}
 	if (member)
 		r->members[++r->last % LINE_ROSTER] = *member;
+}
+
+/* ---- Joining ---- */
+
+bool line_may_join(struct line_joins *j, uint64_t size)
+{
+	if (size >= j->size + LINE_FILE_MIN)
+		*j = (struct line_joins){.size = size};
+	return ++j->count <= JOINS_MAX;
 }
 
 /* ---- The upstream side: serving a request for bytes ---- */

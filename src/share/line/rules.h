@@ -84,6 +84,19 @@ struct line_roster {
  * at which it passes the file on; NULL if it cannot. */
 void line_enrol(struct line_roster *r, const struct addr *member, struct line_ticket *out);
 
+/* ---- Joining ---- */
+
+/* How often a machine has joined a chain since it had `size` bytes of the file. */
+struct line_joins {
+	unsigned count;
+	uint64_t size;
+};
+
+/* Counts an attempt to join, by a machine that has `size` bytes. Returns false after too many
+ * attempts without progress: the machine must then download without a chain. Behind a stalled
+ * member, the others could otherwise overtake each other forever. */
+bool line_may_join(struct line_joins *j, uint64_t size);
+
 /* ---- The upstream side: serving a request for bytes ---- */
 
 enum line_answer {

@@ -107,6 +107,18 @@ static void an_own_pause_is_not_held_against_the_source(void **state)
 	assert_null(line_source(&w));
 }
 
+static void only_progress_allows_more_than_twelve_joins(void **state)
+{
+	struct line_joins j = {.size = 5};
+
+	(void)state;
+	for (int i = 0; i < 12; i++)
+		assert_true(line_may_join(&j, 5 + (uint64_t)i));
+	assert_false(line_may_join(&j, 4 + LINE_FILE_MIN));
+	assert_true(line_may_join(&j, 5 + LINE_FILE_MIN));
+	assert_int_equal(j.count, 1);
+}
+
 UNIT_MAIN()
 {
 	const struct CMUnitTest tests[] = {
@@ -115,6 +127,7 @@ UNIT_MAIN()
 		cmocka_unit_test(a_source_is_left_only_for_its_own_fault),
 		cmocka_unit_test(a_source_without_a_size_is_waited_for_only_if_nobody_knows_it),
 		cmocka_unit_test(an_own_pause_is_not_held_against_the_source),
+		cmocka_unit_test(only_progress_allows_more_than_twelve_joins),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

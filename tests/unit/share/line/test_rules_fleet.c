@@ -24,6 +24,7 @@ struct machine {
 
 	struct line_status status;
 	struct line_watch watch;
+	struct line_joins joins;
 	uint64_t size, done_ms, sent, check_ms;
 	int head;
 	int source;                    /* that serves it now */
@@ -77,12 +78,24 @@ static bool is_loading(const struct fleet *f, int i)
 	return i >= HEADS && f->now >= f->m[i].starts_ms && is_alive(f, i) && !f->m[i].done_ms;
 }
 
+/* The machine loads from machine 0 in no chain, and serves nobody until it has the file. */
+static void leave(struct machine *m)
+{
+	m->status.role = LINE_MEMBER;
+	m->status.place = (struct line_place){.number = UINT32_MAX};
+	m->watch.at = m->watch.ticket.count;
+}
+
 static void join(struct fleet *f, int i)
 {
 	struct machine *m = &f->m[i];
 	const struct addr self = address_of(i);
 	struct line_ticket ticket;
 
+	if (!line_may_join(&m->joins, m->size)) {
+		leave(m);
+		return;
+	}
 	m->head = is_alive(f, 1) ? (int)rng_below(&f->rng, (uint32_t)f->heads) : 0;
 	line_enrol(&f->rosters[m->head], m->is_leaf ? NULL : &self, &ticket);
 	ticket.total = TOTAL;
@@ -344,23 +357,28 @@ static void draw_machine(struct fleet *f, struct machine *m, uint32_t spread_ms)
 	m->stalls = rng_below(&f->rng, 100) == 0;
 }
 
+static void run_random_fleet(uint64_t seed, int round)
+{
+	int count = round % 20 == 0 ? 1000 : 2 + round % 20 * 5;
+	struct fleet *f = fleet_new(count, HEADS, rng_mix(seed) + (uint64_t)round);
+	uint32_t spread_ms = 1 + rng_below(&f->rng, 3 * LIMIT_MS);
+
+	if (round % 2)
+		f->m[1].dies_ms = BEGIN_MS + rng_below(&f->rng, LIMIT_MS);
+	for (int i = HEADS; i < f->count; i++)
+		draw_machine(f, &f->m[i], spread_ms);
+	list_readers(f);
+	run_fleet(f, 40 + (uint64_t)count / 10);
+	free(f);
+}
+
 static void each_live_machine_finishes(void **state)
 {
 	uint64_t seed = test_seed();
 
 	(void)state;
-	for (int round = 0; round < test_size(20, 400); round++) {
-		int count = round % 20 == 0 ? 1000 : 2 + round % 20 * 5;
-		struct fleet *f = fleet_new(count, HEADS, rng_mix(seed) + (uint64_t)round);
-		uint32_t spread_ms = 1 + rng_below(&f->rng, 3 * LIMIT_MS);
-		if (round % 2)
-			f->m[1].dies_ms = BEGIN_MS + rng_below(&f->rng, LIMIT_MS);
-		for (int i = HEADS; i < f->count; i++)
-			draw_machine(f, &f->m[i], spread_ms);
-		list_readers(f);
-		run_fleet(f, 40 + (uint64_t)count / 10);
-		free(f);
-	}
+	for (int round = 0; round < test_size(20, 400); round++)
+		run_random_fleet(seed, round);
 }
 
 UNIT_MAIN()
