@@ -45,14 +45,16 @@ bool authority_has_all(const struct parts *p, const struct view *v, uint32_t par
 	return authority_knows_hits(p, partition) && view_owns(v, partition, v->self);
 }
 
-/* Any set of this many owners includes at least one member of every write quorum. */
-uint32_t authority_misses_needed(const struct view *v, uint32_t partition)
+uint32_t authority_read_quorum(const struct view *v, uint32_t partition)
 {
 	uint32_t owners = view_owner_count(v, partition);
 
-	if (!v->confirm_misses || owners <= v->least_quorum)
-		return 1;
-	return owners - v->least_quorum + 1;
+	return owners > v->least_quorum ? owners - v->least_quorum + 1 : 1;
+}
+
+uint32_t authority_misses_needed(const struct view *v, uint32_t partition)
+{
+	return v->confirm_misses ? authority_read_quorum(v, partition) : 1;
 }
 
 /* An owner whose table was full may have refused the record. Its miss then counts only if other

@@ -20,6 +20,9 @@ bool authority_knows_misses(const struct parts *p, uint32_t partition);
 /* Whether this server owns the partition and authority_knows_hits() is true. */
 bool authority_has_all(const struct parts *p, const struct view *v, uint32_t partition);
 
+/* The smallest number of owners that is sure to overlap with every write quorum. */
+uint32_t authority_read_quorum(const struct view *v, uint32_t partition);
+
 /* How many owners with a complete copy of the partition must report a miss before a client is told
  * that nobody has a hash. */
 uint32_t authority_misses_needed(const struct view *v, uint32_t partition);

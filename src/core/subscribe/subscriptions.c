@@ -6,8 +6,8 @@
 
 #include "base/keyed.h"
 #include "base/mutant.h"
-#include "core/subscribe/subscriptions_impl.h"
 #include "core/state/authority.h"
+#include "core/subscribe/subscriptions_impl.h"
 
 /* When many entries are due at once, about this many are handled per millisecond. */
 #define SPREAD 16
@@ -59,17 +59,10 @@ struct entry *entry_find(const struct subscriptions *i, uint64_t id)
 
 /* ---- Owners that notify this server ---- */
 
-uint32_t subscriptions_enough(const struct view *v, uint32_t partition)
-{
-	uint32_t owners = view_owner_count(v, partition);
-
-	return owners > v->least_quorum ? owners - v->least_quorum + 1 : 1;
-}
-
 bool entry_is_told(const struct entry *e, const struct view *v)
 {
 	uint32_t own = view_owns(v, e->partition, v->self), there = own, told = own;
-	uint32_t need = subscriptions_enough(v, e->partition);
+	uint32_t need = authority_read_quorum(v, e->partition);
 
 	/* A server that has just started and has found no other server yet wrongly sees itself as
 	 * the only owner. */

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 #include "core/state/apply.h"
+#include "core/state/authority.h"
 #include "core/subscribe/subscriptions_impl.h"
 #include "wire/list.h"
 
@@ -131,7 +132,7 @@ bool entry_compare(struct subscriptions *i, const struct entry *e, uint16_t owne
 		.count = count,
 		.owner = UINT64_C(1) << owner % 64,
 		.is_complete = is_complete,
-		.enough = subscriptions_enough(v, e->partition),
+		.enough = authority_read_quorum(v, e->partition),
 		.owners = view_owner_count(v, e->partition),
 		.now_ms = now_ms,
 	};

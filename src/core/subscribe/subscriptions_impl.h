@@ -116,9 +116,6 @@ void entry_ask(struct subscriptions *i, const struct entry *e, uint32_t place);
 bool entry_compare(struct subscriptions *i, const struct entry *e, uint16_t owner, size_t count,
 	uint32_t next, bool is_complete, uint64_t now_ms);
 
-/* The smallest number of owners that is sure to overlap with every write quorum. */
-uint32_t subscriptions_enough(const struct view *v, uint32_t partition);
-
 /* Answers the WATCHes that need not wait any longer. */
 void subscriptions_answer(
 	struct subscriptions *i, const struct view *v, const struct now *now, struct mail *mail);
