@@ -11,12 +11,17 @@
 
 #define CLOCK_NEVER UINT64_MAX
 
+static inline uint64_t clock_us_of(struct timespec t)
+{
+	return (uint64_t)t.tv_sec * 1000000 + (uint64_t)t.tv_nsec / 1000;
+}
+
 static inline uint64_t clock_read_us(clockid_t clock)
 {
 	struct timespec t;
 
 	clock_gettime(clock, &t);
-	return (uint64_t)t.tv_sec * 1000000 + (uint64_t)t.tv_nsec / 1000;
+	return clock_us_of(t);
 }
 
 /* CLOCK_BOOTTIME, which goes on while the machine sleeps, so that records expire meanwhile. */
@@ -46,7 +51,7 @@ static inline uint64_t clock_kernel_wall_us(void)
 
 	if (syscall(SYS_clock_gettime, CLOCK_REALTIME, &t) != 0)
 		return clock_wall_us();
-	return (uint64_t)t.tv_sec * 1000000 + (uint64_t)t.tv_nsec / 1000;
+	return clock_us_of(t);
 }
 
 /* CLOCK_BOOTTIME in milliseconds, for renewing records, which also expire while this machine

@@ -10,7 +10,7 @@ static inline struct now clock_now(void)
 {
 	return (struct now){
 		.mono_us = clock_now_us(),
-		.wall_ms = clock_read_us(CLOCK_REALTIME) / 1000,
+		.wall_ms = clock_wall_us() / 1000,
 	};
 }
 
