@@ -244,22 +244,21 @@ static void check_folder(
 	const struct conf *next, const struct reading *r, char text[static FOLDER_TEXT_MAX])
 {
 	const char *folder = next->c.storage.path;
+	char state[PATH_MAX];
 
 	text[0] = '\0';
 	if (!conf_diff_has(&r->diff, "storage.path") || !folder[0] ||
 		next->c.storage.mode == STORAGE_OFF)
 		return;
 	int why = folder_error(folder);
-	snprintf(text, FOLDER_TEXT_MAX, "%s/state", folder);
+	snprintf(state, sizeof(state), "%s/state", folder);
 	if (why)
 		snprintf(text, FOLDER_TEXT_MAX, "%s cannot be used: %s", folder, strerror(why));
-	else if (access(text, F_OK) == 0)
+	else if (access(state, F_OK) == 0)
 		snprintf(text, FOLDER_TEXT_MAX,
 			"%s/state already exists: records in it that were withdrawn since may "
 			"come back. Delete it before the restart if you do not need it",
 			folder);
-	else
-		text[0] = '\0';
 }
 
 /* Warns if a changed setting names an address that this machine lacks; `missing` is the text of the
