@@ -3,7 +3,6 @@
 
 #include <fcntl.h>
 #include <limits.h>
-#include <pty.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
@@ -113,10 +112,12 @@ static void a_full_socket_is_not_waited_for(void **state)
 /* Part of a line has gone to the terminal, and the rest does not fit. The log must not wait. */
 static void a_terminal_that_nobody_reads_is_not_waited_for(void **state)
 {
-	int master, terminal;
+	int master = posix_openpt(O_RDWR | O_NOCTTY);
 
 	(void)state;
-	assert_int_equal(openpty(&master, &terminal, NULL, NULL, NULL), 0);
+	assert_int_equal(unlockpt(master), 0);
+	int terminal = open(ptsname(master), O_RDWR | O_NOCTTY);
+	assert_true(terminal >= 0);
 	int own = log_out_own(terminal);
 	assert_int_not_equal(own, terminal);
 	assert_false(fcntl(terminal, F_GETFL) & O_NONBLOCK);
