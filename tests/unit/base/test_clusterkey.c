@@ -41,7 +41,7 @@ static void a_line_can_have_none(void **state)
 static void what_is_no_key_is_told(void **state)
 {
 	static const char *const lines[] = {
-		"x", "00", KEY "0", KEY "00", KEY " " KEY, KEY " x # y", "g" KEY};
+		"x", "00", KEY "0", KEY "00", KEY " " KEY, KEY " x # y", ("g" KEY)};
 	uint8_t key[CLUSTERKEY_LEN];
 	bool found;
 

@@ -50,7 +50,7 @@ static void a_key_is_read(void **state)
 
 static void a_line_can_have_none(void **state)
 {
-	static const char *const lines[] = {"", " \t\r\n", "# lab " KEY};
+	static const char *const lines[] = {"", " \t\r\n", ("# lab " KEY)};
 	struct named_key k;
 
 	(void)state;

@@ -119,7 +119,7 @@ static void the_client_refuses(void **state)
 	static const char *const refusing[] = {OPEN ";q=0",
 		OPEN "; version=1.0.0 ; Q=0.000, */*;q=0.1", OPEN ";q=0,text/plain;q=1"};
 	static const char *const taking[] = {
-		OPEN ";q=0.001", OPEN " ; q=1", OPEN ",text/plain;q=0", "text/plain;q=0, " OPEN};
+		OPEN ";q=0.001", OPEN " ; q=1", OPEN ",text/plain;q=0", ("text/plain;q=0, " OPEN)};
 
 	(void)state;
 	for (size_t i = 0; i < COUNT(refusing); i++)

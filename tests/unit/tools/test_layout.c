@@ -24,7 +24,8 @@ static void assert_printed(struct layout *t, json_t *cells, bool last, const cha
 static void assert_files(size_t limit, size_t rows, const char *expected)
 {
 	struct layout t = {
-		.columns = {{"HASH", .cut = CUT_END}, {"N", true}, {"FILE", .cut = CUT_START}},
+		.columns = {{"HASH", .cut = CUT_END}, {"N", .right = true},
+			{"FILE", .cut = CUT_START}},
 		.count = 3,
 		.limit = limit,
 	};
@@ -65,7 +66,7 @@ static void sentences_are_folded_between_words(void **state)
 
 static void a_stream_has_one_head(void **state)
 {
-	struct layout t = {.columns = {{"A"}, {"B"}}, .count = 2};
+	struct layout t = {.columns = {{.title = "A"}, {.title = "B"}}, .count = 2};
 
 	(void)state;
 	assert_printed(&t, json_pack("[ss]", "long", "1"), false, "A     B\nlong  1\n");

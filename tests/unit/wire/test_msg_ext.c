@@ -135,7 +135,7 @@ static void done(void **state)
 	assert_int_equal(m.done.ttl_s, 1800);
 	assert_span(m.done.statuses, statuses, 3);
 	assert_false(m.done.has_ip);
-	m = (struct msg){.type = MSG_DONE, .done = {1800, {statuses, 3}}};
+	m = (struct msg){.type = MSG_DONE, .done = {.ttl_s = 1800, .statuses = {statuses, 3}}};
 	assert_encodes(m, hex);
 	m.done.has_ip = true;
 	m.done.ip = ip4;

@@ -32,7 +32,7 @@ static struct peer_fetched fetch(
 		.fetch =
 			{
 				.id = 5,
-				.mode = mode,
+				.mode = (uint8_t)mode,
 				.max = max,
 				.cursor = cursor,
 				.hashes = {.count = 1, .items = {.p = one_hash, .len = 5}},
