@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: BSD-2-Clause
 check_PROGRAMS += tests/unit/daemon/net/all
-tests_unit_daemon_net_all_LDADD = $(daemon_test_ldadd)
+# Before glibc 2.34, dlsym() is in libdl.
+tests_unit_daemon_net_all_LDADD = $(daemon_test_ldadd) -ldl
 tests_unit_daemon_net_all_SOURCES = $(unit_main) \
 	tests/unit/daemon/net/test_address_file.c \
 	tests/unit/daemon/net/test_fdstore.c \
