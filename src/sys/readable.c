@@ -4,7 +4,6 @@
 #include "sys/readable.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <grp.h>
 #include <limits.h>
 #include <pwd.h>
@@ -30,12 +29,16 @@ static void write_name(char to[static NAME_TEXT_MAX], const char *name, unsigned
 }
 
 /* Truncates path after the first folder that this process may not enter. Returns false if it may
- * enter them all. */
+ * enter them all. It uses stat(), because faccessat() ignores AT_EACCESS before glibc 2.33. */
 static bool cut_at_closed(char *path)
 {
+	char inside[PATH_MAX + 2];
+	struct stat st;
+
 	for (char *p = path[0] ? strchr(path + 1, '/') : NULL; p; p = strchr(p + 1, '/')) {
 		*p = '\0';
-		if (faccessat(AT_FDCWD, path, X_OK, AT_EACCESS) != 0 && errno == EACCES)
+		snprintf(inside, sizeof(inside), "%s/.", path);
+		if (stat(inside, &st) != 0 && errno == EACCES)
 			return true;
 		*p = '/';
 	}

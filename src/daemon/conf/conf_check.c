@@ -416,11 +416,15 @@ int conf_check_groups(const struct conf *conf, struct faults *f)
 	return faults_count(f) == before ? 0 : DHT_EINVAL;
 }
 
+/* Opens the file, because faccessat() ignores AT_EACCESS before glibc 2.33. */
 static void check_file(const char *file, struct faults *f)
 {
 	char why[READABLE_TEXT_MAX];
+	int fd = open(file, O_RDONLY | O_NONBLOCK | O_NOCTTY | O_CLOEXEC);
 
-	if (faccessat(AT_FDCWD, file, R_OK, AT_EACCESS) == 0 || errno != EACCES)
+	if (fd >= 0)
+		close(fd);
+	if (fd >= 0 || errno != EACCES)
 		return;
 	readable_error(why, file, errno);
 	faults_add(f, (struct place){.file = file}, NULL, "cannot open: %s", why);
