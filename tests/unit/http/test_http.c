@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 #include "http/http.h"
 
+#include <microhttpd.h>
 #include <pthread.h>
 #include <semaphore.h>
 #include <stdio.h>
@@ -13,6 +14,10 @@
 
 #define SIZE 300000
 #define TAG  "\"sha256:ab\""
+
+/* libmicrohttpd 0.9.72 (Debian 11) sends a 304 without the optional Content-Length, and does not
+ * report the size of a request's headers. */
+#define OLD_LIBRARY (MHD_VERSION < 0x00097300)
 
 static struct http_server *server;
 static struct http_request *held; /* a request to /later */
@@ -221,6 +226,14 @@ static void bodies(void **state)
 	}
 }
 
+static void has_length_of_304(const char *line)
+{
+	if (OLD_LIBRARY)
+		has_not("Content-Length");
+	else
+		has(line);
+}
+
 static void files(void **state)
 {
 	(void)state;
@@ -244,7 +257,7 @@ static void files(void **state)
 	has("Content-Range: bytes */300000\r\n");
 	assert_string_equal(ask("GET /file HTTP/1.1\r\nIf-None-Match: " TAG "\r\n"), "");
 	has("HTTP/1.1 304 ");
-	has("Content-Length: 300000\r\n");
+	has_length_of_304("Content-Length: 300000\r\n");
 	assert_string_equal(ask("HEAD /file HTTP/1.1\r\nRange: bytes=0-1\r\n"), "");
 	has("HTTP/1.1 200 OK\r\n");
 	has("Content-Length: 300000\r\n");
@@ -368,7 +381,7 @@ static void long_heads(void **state)
 	for (size_t len = HTTP_HEAD_MAX + 4000; len > 7000; len -= 100) {
 		memcpy(head + len, "\r\n\0", 3);
 		ask(head);
-		has(len >= HTTP_HEAD_MAX - 64 ? "HTTP/1.1 431 " : "HTTP/1.1 200 ");
+		has(len >= HTTP_HEAD_MAX - 64 && !OLD_LIBRARY ? "HTTP/1.1 431 " : "HTTP/1.1 200 ");
 	}
 }
 
@@ -405,7 +418,7 @@ static void streams(void **state)
 	has("HTTP/1.1 416 ");
 	assert_string_equal(ask("GET /stream HTTP/1.1\r\nIf-None-Match: " TAG "\r\n"), "");
 	has("HTTP/1.1 304 ");
-	has("Content-Length: 8\r\n");
+	has_length_of_304("Content-Length: 8\r\n");
 	for (int i = 0; i < 6; i++)
 		sem_wait(&letters.closed);
 
