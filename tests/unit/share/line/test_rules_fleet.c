@@ -22,6 +22,7 @@ struct machine {
 	bool queues; /* a full link delays its packets, also the acknowledgements */
 	bool stalls; /* it takes a place, and loads nothing */
 
+	bool gave_up; /* it has reached the limit of joins */
 	struct line_status status;
 	struct line_watch watch;
 	struct line_joins joins;
@@ -81,6 +82,7 @@ static bool is_loading(const struct fleet *f, int i)
 /* The machine loads from machine 0 in no chain, and serves nobody until it has the file. */
 static void leave(struct machine *m)
 {
+	m->gave_up = true;
 	m->status.role = LINE_MEMBER;
 	m->status.place = (struct line_place){.number = UINT32_MAX};
 	m->watch.at = m->watch.ticket.count;
@@ -357,7 +359,8 @@ static void draw_machine(struct fleet *f, struct machine *m, uint32_t spread_ms)
 	m->stalls = rng_below(&f->rng, 100) == 0;
 }
 
-static void run_random_fleet(uint64_t seed, int round)
+/* Returns the number of machines that gave up on chains. */
+static int run_random_fleet(uint64_t seed, int round)
 {
 	int count = round % 20 == 0 ? 1000 : 2 + round % 20 * 5;
 	struct fleet *f = fleet_new(count, HEADS, rng_mix(seed) + (uint64_t)round);
@@ -369,7 +372,11 @@ static void run_random_fleet(uint64_t seed, int round)
 		draw_machine(f, &f->m[i], spread_ms);
 	list_readers(f);
 	run_fleet(f, 40 + (uint64_t)count / 10);
+	int gave_up = 0;
+	for (int i = HEADS; i < f->count; i++)
+		gave_up += f->m[i].gave_up;
 	free(f);
+	return gave_up;
 }
 
 static void each_live_machine_finishes(void **state)
@@ -381,6 +388,18 @@ static void each_live_machine_finishes(void **state)
 		run_random_fleet(seed, round);
 }
 
+/* The limit of joins ends every download, but it must stay the exception. These fleets have 988
+ * machines together. */
+static void few_machines_give_up_on_chains(void **state)
+{
+	int gave_up = 0;
+
+	(void)state;
+	for (int round = 1; round < 20; round++)
+		gave_up += run_random_fleet(1, round);
+	assert_in_range(gave_up, 1, 50);
+}
+
 UNIT_MAIN()
 {
 	const struct CMUnitTest tests[] = {
@@ -389,6 +408,7 @@ UNIT_MAIN()
 		cmocka_unit_test(one_fault_at_any_place_costs_little),
 		cmocka_unit_test(a_long_line_is_left_in_peace),
 		cmocka_unit_test(each_live_machine_finishes),
+		cmocka_unit_test(few_machines_give_up_on_chains),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
