@@ -16,7 +16,8 @@
  * - A client must send its whole request within `idle_s` of the previous response. It must read a
  *   response at HTTP_SLOWEST bytes per second or more, averaged over `idle_s`. So neither slow
  *   senders nor slow readers keep a connection for long.
- * - A request's headers may have HTTP_HEAD_MAX bytes, and its body HTTP_BODY_MAX.
+ * - A request's headers may have HTTP_HEAD_MAX bytes (up to four times as many with libmicrohttpd
+ *   0.9.72), and its body HTTP_BODY_MAX.
  *
  * Each connection has its own thread, so the limit of connections also limits threads. A file on a
  * slow disk then delays no other client. libmicrohttpd also sends large files in chunks of 2 MB in

@@ -15,8 +15,8 @@
 #define SIZE 300000
 #define TAG  "\"sha256:ab\""
 
-/* libmicrohttpd 0.9.72 (Debian 11) sends a 304 without the optional Content-Length, and does not
- * report the size of a request's headers. */
+/* libmicrohttpd 0.9.72 (Debian 11) sends a 304 without the optional Content-Length, and reports
+ * an impossible size for a request's headers. */
 #define OLD_LIBRARY (MHD_VERSION < 0x00097300)
 
 static struct http_server *server;
