@@ -135,7 +135,7 @@ static void speakers_find_each_other(void **state)
 	assert_true(net_info(net, 1, 0).speaks);
 	net_free(net);
 	net = net_new(2, false, seed);
-	net->delay_us = 0; /* with reordered datagrams, they may find out even sooner */
+	net->delay_us = 0; /* if datagrams are reordered, the handshake may end before the stop */
 	net_start(net, 0, 0);
 	net_start(net, 1, 0);
 	net_run(net, SECOND / 50);
