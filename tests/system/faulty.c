@@ -143,7 +143,7 @@ static bool is_hit(enum kind kind, int *error, int64_t *cut)
 	if (first == 0 || n < first || n - first >= atomic_load(&r->count))
 		return false;
 	atomic_fetch_add(&r->hits, 1);
-	const struct timespec step = {.tv_nsec = 20 * 1000000};
+	const struct timespec step = {.tv_nsec = (delay_ms < 20 ? delay_ms : 20) * 1000000};
 	uint64_t end_ns = now_ns() + (uint64_t)delay_ms * 1000000;
 	while (delay_ms && now_ns() < end_ns && atomic_load(&r->first) == first)
 		syscall(SYS_nanosleep, &step, NULL);
