@@ -6,9 +6,9 @@
 
 #include "base/exitcode.h"
 #include "share/commands.h"
-#include "share/fetch/await.h"
-#include "share/fetch/meter.h"
-#include "share/list/release.h"
+#include "share/fetch/wait.h"
+#include "share/fetch/progress.h"
+#include "share/fetch/list.h"
 #include "tools/common/cells.h"
 #include "tools/dht/connect.h"
 
@@ -59,7 +59,7 @@ static int parse_hash(const char *text, struct dht_hash *out, struct fault *f)
 static int check_args(const struct invocation *v, struct neighbours *near, struct fault *f)
 {
 	const struct fetch_args *given = v->args;
-	char origin[URL_NAME_MAX];
+	char origin[ORIGIN_URL_NAME_MAX];
 	struct dht_hash hash;
 
 	if (given->list && v->argc > 0)
@@ -74,13 +74,13 @@ static int check_args(const struct invocation *v, struct neighbours *near, struc
 		return fault_set(f, EXIT_USAGE, "usage",
 			given->list ? "give -o a folder" : "give -o a file name",
 			"fetch cannot write to standard output, because it verifies a file first");
-	if (given->to && v->argc > 1 && !place_is_folder(given->to))
+	if (given->to && v->argc > 1 && !dest_is_folder(given->to))
 		return fault_set(f, EXIT_USAGE, "usage", "to fetch several files, give -o a folder",
 			"%s is not a folder", given->to);
 	if (given->from && v->argc > 1)
 		return fault_set(f, EXIT_USAGE, "usage", "give only one hash",
 			"--from is the URL of a single file");
-	if (given->from && !url_name(given->from, origin))
+	if (given->from && !origin_url_name(given->from, origin))
 		return fault_set(f, EXIT_USAGE, "usage", "it has to begin with http:// or https://",
 			"the value of --from is not a valid URL");
 	return neighbours_parse(near, &given->neighbours, f);
@@ -88,13 +88,13 @@ static int check_args(const struct invocation *v, struct neighbours *near, struc
 
 /* ---- Fetching ---- */
 
-struct fetch {
-	struct fetcher fetcher;
-	struct meter meter;
+struct command {
+	struct fetch fetch;
+	struct progress_bar bar;
 };
 
 /* Returns a JSON array with {"ip", "port"} of each provider that sent a part of the file. */
-static json_t *providers_json(const struct assembly *a)
+static json_t *providers_json(const struct verify *a)
 {
 	json_t *list = json_array();
 	char ip[IP_TEXT_MAX];
@@ -109,7 +109,7 @@ static json_t *providers_json(const struct assembly *a)
 	return list;
 }
 
-static bool has_url_part(const struct assembly *a)
+static bool has_url_part(const struct verify *a)
 {
 	const struct ip url = ip_dummy();
 
@@ -122,27 +122,27 @@ static bool has_url_part(const struct assembly *a)
 /* Fetches one file, and returns its row of the output. On an error, returns NULL and sets the
  * session's fault. */
 static json_t *fetch_one(
-	struct await *await, const struct fetch_args *given, const struct dht_hash *hash)
+	struct fetch_wait *await, const struct fetch_args *given, const struct dht_hash *hash)
 {
-	const struct fetcher *f = await->fetcher;
+	const struct fetch *f = await->fetch;
 	struct console *c = &f->session->console;
-	const struct assembly *a = &f->download.assembly;
-	char origin[URL_NAME_MAX];
+	const struct verify *a = &f->download.verify;
+	char origin[ORIGIN_URL_NAME_MAX];
 	struct stat st;
 
-	if (await_get(await, hash, given->to, given->from) != 0)
+	if (wait_fetch(await, hash, given->to, given->from) != 0)
 		return NULL;
-	bool from_url = given->from && has_url_part(a) && url_name(given->from, origin);
+	bool from_url = given->from && has_url_part(a) && origin_url_name(given->from, origin);
 	return json_pack("{s:o, s:o, s:I, s:o, s:o*}", "hash", hash_json(hash), "file",
-		render_text(c, f->place.name), "bytes",
-		(json_int_t)(stat(f->place.path, &st) == 0 ? st.st_size : 0), "providers",
+		render_text(c, f->dest.name), "bytes",
+		(json_int_t)(stat(f->dest.path, &st) == 0 ? st.st_size : 0), "providers",
 		providers_json(a), "origin", from_url ? render_text(c, origin) : NULL);
 }
 
 /* Formats where the file came from: "192.0.2.7:8480, 192.0.2.8:8480". */
 static json_t *cell_providers(const json_t *row, const char *key)
 {
-	char text[ASSEMBLY_PARTS * (ADDR_TEXT_MAX + 2) + URL_NAME_MAX] = "";
+	char text[VERIFY_PARTS * (ADDR_TEXT_MAX + 2) + ORIGIN_URL_NAME_MAX] = "";
 	const char *origin = json_string_value(json_object_get(row, "origin"));
 	const json_t *one;
 	size_t i;
@@ -155,7 +155,7 @@ static json_t *cell_providers(const json_t *row, const char *key)
 		json_decref(place);
 	}
 	strcat(text, origin && text[0] ? ", " : "");
-	strncat(text, origin ? origin : "", URL_NAME_MAX - 1);
+	strncat(text, origin ? origin : "", ORIGIN_URL_NAME_MAX - 1);
 	return text[0] ? json_string(text) : NULL;
 }
 
@@ -179,11 +179,11 @@ static void show_fault(struct session *s, struct renderer *r, const struct dht_h
 	*f = (struct fault){0};
 }
 
-static int fetch_all(struct fetcher *f, const struct invocation *v)
+static int fetch_all(struct fetch *f, const struct invocation *v)
 {
 	const struct fetch_args *given = v->args;
 	struct session *s = v->context;
-	struct await await = {.fetcher = f, .left_ms = given->wait_ms};
+	struct fetch_wait await = {.fetch = f, .left_ms = given->wait_ms};
 	int done = 0, status = EXIT_DONE;
 	struct renderer r;
 
@@ -211,7 +211,7 @@ static int fetch_list(const struct invocation *v, const struct neighbours *near)
 {
 	const struct fetch_args *given = v->args;
 	struct session *s = v->context;
-	struct release_conf conf = {.list = given->list,
+	struct list_conf conf = {.list = given->list,
 		.url = given->from,
 		.folder = given->to ? given->to : ".",
 		.near = near,
@@ -228,14 +228,14 @@ static int fetch_list(const struct invocation *v, const struct neighbours *near)
 		return fault_set(&s->console.fault, EXIT_USAGE, "usage",
 			"give --list the list's hash",
 			"with --list, --from is the URL of the list itself");
-	return release_fetch(s, &conf);
+	return list_fetch(s, &conf);
 }
 
 static int fetch_run(const struct invocation *v)
 {
 	const struct fetch_args *given = v->args;
 	struct session *s = v->context;
-	struct fetch *fe = calloc(1, sizeof(*fe));
+	struct command *fe = calloc(1, sizeof(*fe));
 	struct neighbours near;
 	int status = session_no_base(s, "dht fetch");
 
@@ -246,12 +246,12 @@ static int fetch_run(const struct invocation *v)
 	if (status == 0 && given->list) {
 		status = fetch_list(v, &near);
 	} else if (fe && status == 0) {
-		fe->fetcher = (struct fetcher){
-			.session = s, .progress = meter_show, .arg = &fe->meter};
-		status = fetcher_init(&fe->fetcher, &near);
+		fe->fetch = (struct fetch){
+			.session = s, .progress = progress_bar_show, .arg = &fe->bar};
+		status = fetch_init(&fe->fetch, &near);
 		if (status == 0)
-			status = fetch_all(&fe->fetcher, v);
-		fetcher_fini(&fe->fetcher);
+			status = fetch_all(&fe->fetch, v);
+		fetch_fini(&fe->fetch);
 	}
 	free(fe);
 	return status;

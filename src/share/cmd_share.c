@@ -14,9 +14,9 @@
 #include "folder/folders.h"
 #include "folder/probe.h"
 #include "share/commands.h"
-#include "share/finder.h"
-#include "share/offer.h"
-#include "share/service.h"
+#include "share/peers/lookup.h"
+#include "share/config.h"
+#include "share/serve/service.h"
 #include "share/status.h"
 #include "sys/notify.h"
 #include "tools/common/cells.h"
@@ -40,21 +40,21 @@
 
 static const struct opt options[] = {
 	{"to", 0, OPT_TEXTS, "NETWORK", "a network that may read the files: 192.0.2.0/24",
-		offsetof(struct offer_args, to), 0, 0, NULL},
+		offsetof(struct share_args, to), 0, 0, NULL},
 	{"listen", 0, OPT_TEXTS, "A:PORT", "where to listen (own address in --to, port 8480)",
-		offsetof(struct offer_args, listen), 0, 0, NULL},
+		offsetof(struct share_args, listen), 0, 0, NULL},
 	{"neighbours", 0, OPT_TEXTS, "NETWORK", "networks to fetch from for local programs",
-		offsetof(struct offer_args, neighbours), 0, 0, NULL},
+		offsetof(struct share_args, neighbours), 0, 0, NULL},
 	{"ttl", 0, OPT_SECONDS, "T", "lifetime of each announcement (30m)",
-		offsetof(struct offer_args, ttl_s), 1, TTL_MAX_S, NULL},
+		offsetof(struct share_args, ttl_s), 1, TTL_MAX_S, NULL},
 	{"wait-for-first", 0, OPT_TEXT, "T", "wait up to T while one machine pulls a layer",
-		offsetof(struct offer_args, wait_for_first), 0, 0, NULL},
+		offsetof(struct share_args, wait_for_first), 0, 0, NULL},
 	{"config", 0, OPT_TEXT, "FILE", "read the folders and options from FILE too",
-		offsetof(struct offer_args, config), 0, 0, NULL},
+		offsetof(struct share_args, config), 0, 0, NULL},
 	{"check", 0, OPT_FLAG, NULL, "check share.conf for errors, and exit",
-		offsetof(struct offer_args, check), 0, 0, NULL},
+		offsetof(struct share_args, check), 0, 0, NULL},
 	{"print-config", 0, OPT_FLAG, NULL, "print each setting and its source, and exit",
-		offsetof(struct offer_args, print_config), 0, 0, NULL},
+		offsetof(struct share_args, print_config), 0, 0, NULL},
 	{0},
 };
 
@@ -69,7 +69,7 @@ static bool memory_file(char out[static PATH_MAX])
 	return profile_cache_file(out);
 }
 
-static int print_config(const struct offer *o, struct console *c)
+static int print_config(const struct share_config *o, struct console *c)
 {
 	if (conf_print_values(&o->sources, &o->conf, NULL, c->out) == 0)
 		return EXIT_DONE;
@@ -87,11 +87,11 @@ enum uptake {
 
 struct sharing {
 	struct session *session;
-	const struct offer *offer;
+	const struct share_config *offer;
 	struct status status;
 	int signals;
 	struct folders *folders;
-	struct finder *finder;
+	struct lookup *lookup;
 	struct service *service;
 	enum uptake uptake;  /* as last reported to the user */
 	uint64_t changed_ms; /* when the real state last matched `uptake` */
@@ -127,14 +127,14 @@ static void on_event(void *arg, const struct folders_event *e)
 		"dht-share(1)");
 }
 
-/* Starts the finder, which locates files on other machines for this machine's programs. It has its
- * own thread and libdht handle. */
+/* Starts the lookup module, which locates files on other machines for this machine's programs. It
+ * has its own thread and libdht handle. */
 static int start_finder(struct sharing *sh)
 {
 	const struct prefix_list *neighbours = &sh->offer->conf.neighbours;
 	uint32_t patience_ms = (uint32_t)sh->offer->conf.patience_ms;
 	struct session *s = sh->session;
-	struct finder_conf conf = {
+	struct lookup_conf conf = {
 		.neighbours = neighbours->v,
 		.neighbour_count = neighbours->count,
 		.patience_ms = patience_ms,
@@ -150,7 +150,7 @@ static int start_finder(struct sharing *sh)
 
 	if (connect_options(s, &key, &servers) == 0) {
 		conf.servers = &servers;
-		err = finder_new(&sh->finder, &conf);
+		err = lookup_new(&sh->lookup, &conf);
 	}
 	explicit_bzero(&key, sizeof(key));
 	return err ? connect_fault(s, err) : s->console.fault.status;
@@ -158,7 +158,7 @@ static int start_finder(struct sharing *sh)
 
 static int start_folders(struct sharing *sh)
 {
-	const struct offer *o = sh->offer;
+	const struct share_config *o = sh->offer;
 	struct session *s = sh->session;
 	char memory[PATH_MAX];
 	struct folders_conf conf = {
@@ -206,11 +206,11 @@ static void tell_relay_trouble(void *arg, const uint8_t sha256[static 32], const
 	console_note(&sh->session->console, "relaying sha256:%s: %s", hash, line);
 }
 
-static struct outlet_places announced_places(const struct offer *o)
+static struct line_addresses announced_places(const struct share_config *o)
 {
-	struct outlet_places places = {0};
+	struct line_addresses places = {0};
 
-	for (; places.count < o->place_count && places.count < OUTLET_PLACES; places.count++)
+	for (; places.count < o->place_count && places.count < LINE_ADDRESSES; places.count++)
 		places.at[places.count] = (struct addr){
 			o->announced[places.count], o->places[places.count].port};
 	return places;
@@ -227,7 +227,7 @@ static const char *spool_folder(void)
 
 static int start_service(struct sharing *sh)
 {
-	const struct offer *o = sh->offer;
+	const struct share_config *o = sh->offer;
 	const struct service_conf conf = {
 		.listen = o->listen,
 		.listen_count = o->listen_count,
@@ -236,11 +236,11 @@ static int start_service(struct sharing *sh)
 		.to = o->conf.to.v,
 		.to_count = o->conf.to.count,
 		.routes = {.folders = sh->folders,
-			.finder = sh->finder,
+			.lookup = sh->lookup,
 			.names = &o->conf.names,
 			.announcers = o->conf.announcers.v,
 			.announcer_count = o->conf.announcers.count},
-		.places = announced_places(o),
+		.addresses = announced_places(o),
 		.first_ms = o->conf.wait_for_first_ms,
 		.spool_folder = spool_folder(),
 		.spool_limit = o->conf.spool,
@@ -280,7 +280,7 @@ static int start_service(struct sharing *sh)
  * announced. */
 static void tell_unannounced(const struct sharing *sh)
 {
-	const struct offer *o = sh->offer;
+	const struct share_config *o = sh->offer;
 
 	if (o->conf.to.count > 0 && o->listen_count > 0 && o->place_count == 0)
 		console_note(&sh->session->console,
@@ -303,7 +303,7 @@ static void tell_places(const struct sharing *sh)
 	for (size_t i = 0; i < sh->offer->conf.to.count; i++) {
 		char network[PREFIX_TEXT_MAX];
 		prefix_format(&sh->offer->conf.to.v[i], network);
-		if (offer_is_away(sh->offer, i))
+		if (share_config_is_away(sh->offer, i))
 			console_note(c,
 				"this machine has no address in %s now: dht share will listen "
 				"there as soon as it has one",
@@ -399,7 +399,7 @@ static bool serve(struct sharing *sh)
 			process(sh);
 		if (clock_left_ms(look_ms) != 0)
 			continue;
-		if (offer_has_moved(sh->offer))
+		if (share_config_has_moved(sh->offer))
 			return true;
 		look_ms = clock_ms() + ADDRESSES_MS;
 	}
@@ -424,7 +424,7 @@ static void stop(struct sharing *sh, bool for_good)
 		_exit(EXIT_DONE);
 	}
 	service_stop(sh->service);
-	finder_free(sh->finder);
+	lookup_free(sh->lookup);
 	folders_free(sh->folders);
 	alarm(0);
 	dht_close(sh->session->dht);
@@ -432,10 +432,10 @@ static void stop(struct sharing *sh, bool for_good)
 }
 
 /* Shares until a signal arrives, or until this machine gets a new address, which sets *moved. */
-static int share_once(struct session *s, struct offer *o, int signals, bool *moved)
+static int share_once(struct session *s, struct share_config *o, int signals, bool *moved)
 {
 	struct sharing sh = {.session = s, .offer = o, .signals = signals};
-	int status = offer_locate(o, &s->console.fault);
+	int status = share_config_locate(o, &s->console.fault);
 
 	*moved = false;
 	if (status != 0)
@@ -457,7 +457,7 @@ static int share_once(struct session *s, struct offer *o, int signals, bool *mov
 	return status;
 }
 
-static int share_folders(struct session *s, struct offer *o)
+static int share_folders(struct session *s, struct share_config *o)
 {
 	/* before any thread starts, so that all threads block the signals */
 	int signals = interrupt_open();
@@ -510,23 +510,23 @@ static int check_folders(const struct invocation *v, struct fault *f)
 
 static int share_run(const struct invocation *v)
 {
-	const struct offer_args *args = v->args;
+	const struct share_args *args = v->args;
 	struct session *s = v->context;
 	bool only_look = args->check || args->print_config;
-	struct offer o;
+	struct share_config o;
 	int status;
 
 	if (!args->config && v->argc == 0 && !only_look)
 		return fault_set(&s->console.fault, EXIT_USAGE, "usage",
 			"dht share FOLDER, or --config " CONF_SHARE_FILE, "no folder is given");
-	status = offer_read(&o, args, v->argv, (size_t)v->argc, &s->console);
+	status = share_config_read(&o, args, v->argv, (size_t)v->argc, &s->console);
 	if (status == 0 && args->print_config)
 		status = print_config(&o, &s->console);
 	else if (status == 0 && !args->check)
 		status = check_folders(v, &s->console.fault);
 	if (status == 0 && !only_look)
 		status = share_folders(s, &o);
-	offer_fini(&o);
+	share_config_fini(&o);
 	return status;
 }
 
@@ -539,7 +539,7 @@ const struct subcommand cmd_share = {
 		"Without --to, only this machine can get the files. With it, each machine in that\n"
 		"network can read every file whose hash it knows.",
 	.options = {options},
-	.args_size = sizeof(struct offer_args),
+	.args_size = sizeof(struct share_args),
 	.example = "dht share /srv/models --to 192.0.2.0/24",
 	.run = share_run,
 };

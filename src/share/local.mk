@@ -6,53 +6,53 @@ libshare_la_SOURCES = \
 	src/share/cmd_fetch.c \
 	src/share/cmd_share.c \
 	src/share/commands.h \
-	src/share/fetch/assembly.c src/share/fetch/assembly.h \
-	src/share/fetch/await.c src/share/fetch/await.h \
-	src/share/fetch/download.c src/share/fetch/download.h \
-	src/share/fetch/download_holders.c \
-	src/share/fetch/download_line.c \
-	src/share/fetch/download_origin.c \
-	src/share/fetch/download_parts.h \
-	src/share/fetch/fetcher.c src/share/fetch/fetcher.h \
-	src/share/fetch/pace.c src/share/fetch/pace.h \
-	src/share/fetch/meter.c src/share/fetch/meter.h \
-	src/share/fetch/place.c src/share/fetch/place.h \
-	src/share/fetch/relay.c src/share/fetch/relay.h \
-	src/share/fetch/spool.c src/share/fetch/spool.h \
-	src/share/fetch/transfer.c src/share/fetch/transfer.h \
-	src/share/fetch/url.c src/share/fetch/url.h \
-	src/share/fetch/window.c src/share/fetch/window.h \
-	src/share/finder.c src/share/finder.h \
-	src/share/finder_directory.c \
-	src/share/finder_parts.h \
-	src/share/finder_search.c \
-	src/share/head.c src/share/head.h \
-	src/share/known.c src/share/known.h \
-	src/share/line/call.c src/share/line/call.h \
-	src/share/line/desk.c src/share/line/desk.h \
-	src/share/line/door.c src/share/line/door.h \
-	src/share/line/door_guest.c \
-	src/share/line/election.c src/share/line/election.h \
-	src/share/line/outlet.h \
+	src/share/config.c src/share/config.h \
+	src/share/download/download.c src/share/download/download.h \
+	src/share/download/download_impl.h \
+	src/share/download/from_line.c \
+	src/share/download/from_provider.c \
+	src/share/download/from_url.c \
+	src/share/download/transfer.c src/share/download/transfer.h \
+	src/share/download/verify.c src/share/download/verify.h \
+	src/share/fetch/agent_client.c src/share/fetch/agent_client.h \
+	src/share/fetch/dest.c src/share/fetch/dest.h \
+	src/share/fetch/fetch_file.c src/share/fetch/fetch_file.h \
+	src/share/fetch/list.c src/share/fetch/list.h \
+	src/share/fetch/progress.c src/share/fetch/progress.h \
+	src/share/fetch/small_files.c src/share/fetch/small_files.h \
+	src/share/fetch/target.c src/share/fetch/target.h \
+	src/share/fetch/wait.c src/share/fetch/wait.h \
+	src/share/line/agent_protocol.c src/share/line/agent_protocol.h \
+	src/share/line/client.c src/share/line/client.h \
+	src/share/line/protocol.c src/share/line/protocol.h \
 	src/share/line/rules.c src/share/line/rules.h \
-	src/share/line/talk.c src/share/line/talk.h \
-	src/share/list/batch.c src/share/list/batch.h \
-	src/share/list/release.c src/share/list/release.h \
-	src/share/list/target.c src/share/list/target.h \
-	src/share/manifest.c src/share/manifest.h \
-	src/share/metrics.c src/share/metrics.h \
-	src/share/neighbours.c src/share/neighbours.h \
-	src/share/offer.c src/share/offer.h \
-	src/share/request.c src/share/request.h \
-	src/share/routes.c src/share/routes.h \
-	src/share/routes_file.c \
-	src/share/routes_json.c \
-	src/share/routes_line.c \
-	src/share/routes_parts.h \
-	src/share/service.c src/share/service.h \
+	src/share/peers/election.c src/share/peers/election.h \
+	src/share/peers/head.c src/share/peers/head.h \
+	src/share/peers/lookup.c src/share/peers/lookup.h \
+	src/share/peers/lookup_directory.c \
+	src/share/peers/lookup_impl.h \
+	src/share/peers/lookup_search.c \
+	src/share/peers/neighbours.c src/share/peers/neighbours.h \
+	src/share/peers/origin_url.c src/share/peers/origin_url.h \
+	src/share/peers/pace.c src/share/peers/pace.h \
+	src/share/peers/peer_error.c src/share/peers/peer_error.h \
+	src/share/peers/peer_request.c src/share/peers/peer_request.h \
+	src/share/peers/peer_table.c src/share/peers/peer_table.h \
+	src/share/serve/agent.c src/share/serve/agent.h \
+	src/share/serve/manifest.c src/share/serve/manifest.h \
+	src/share/serve/metrics.c src/share/serve/metrics.h \
+	src/share/serve/relay.c src/share/serve/relay.h \
+	src/share/serve/routes.c src/share/serve/routes.h \
+	src/share/serve/routes_file.c \
+	src/share/serve/routes_impl.h \
+	src/share/serve/routes_json.c \
+	src/share/serve/routes_line.c \
+	src/share/serve/service.c src/share/serve/service.h \
+	src/share/serve/spool.c src/share/serve/spool.h \
+	src/share/serve/upload.c src/share/serve/upload.h \
+	src/share/serve/window.c src/share/serve/window.h \
 	src/share/settings.c src/share/settings.h \
-	src/share/status.c src/share/status.h \
-	src/share/trouble.c src/share/trouble.h
+	src/share/status.c src/share/status.h
 
 # For the program and its tests.
 share_ldadd = libshare.la libhttp.la libfolder.la libdhttool.la libconf.la \

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 #include "share/settings.h"
 
-#define AT(member) .offset = offsetof(struct share_config, member)
+#define AT(member) .offset = offsetof(struct share_values, member)
 
 static const struct setting settings[] = {
 	{"share", SETTING_GROUP, .help = "Files that others can get from this machine."},

@@ -8,7 +8,7 @@
 
 #define CONF_SHARE_FILE DHT_SYSCONFDIR "/dht/share.conf"
 
-struct share_config {
+struct share_values {
 	struct folder_list folders;
 	struct prefix_list to;
 	struct endpoint_list listen;

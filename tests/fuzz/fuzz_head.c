@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "fuzz.h"
-#include "share/head.h"
+#include "share/peers/head.h"
 
 #define TAG "\"sha256:ab00000000000000000000000000000000000000000000000000000000000000\""
 

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: BSD-2-Clause
-"""Checks that a file includes only headers of the layers below its own, and within core and daemon
-only those of lower folders. It also limits the number of files in a folder. circles.py checks the
-calls.
+"""Checks that a file includes only headers of the layers below its own, and within core, daemon and
+share only those of lower folders. It also limits the number of files in a folder. circles.py checks
+the calls.
 """
 import collections
 import re
@@ -37,7 +37,11 @@ ORDER = {
     "daemon": ("log", "conf", "store", "net", "control", "web", "service", "state", "load",
                "sockets", "persistence", "cluster", "health", "reload", "api", "parts", "daemon",
                "main"),
+    "share": ("peers", "line", "download", "fetch", "serve", "commands", "settings", "config",
+              "status", "cmd_fetch", "cmd_share", "main"),
 }
+# Folders that must not include each other, whatever their order.
+APART = {"share/serve": "share/fetch/"}
 # A main.c starts its program. It may include only its own layer and the library's header.
 MAY_MAIN = {
     "daemon": ("daemon/",),
@@ -55,7 +59,8 @@ INCLUDE = re.compile(r'\s*#\s*include\s+([<"])([^>"]+)')
 def may_include(path, layer, header):
     allowed = MAY_MAIN.get(layer) if path.name == "main.c" else None
     allowed = allowed or MAY[layer]
-    if PRIVATE.get(header, layer) != layer:
+    apart = APART.get(str(path.parent.relative_to(tree.SRC / "src")))
+    if PRIVATE.get(header, layer) != layer or (apart and header.startswith(apart)):
         return False
     return any(header == one if "." in one else header.startswith(one) for one in allowed)
 

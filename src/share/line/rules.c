@@ -13,13 +13,13 @@
 #define LEAF_S      3
 #define STALL_BYTES 50000 /* fewer bytes in STALL_MS are no progress */
 #define STALL_MS    5000
-/* Added to the timeout for each position in the chain: bytes reach later members later, and only
+/* Added to the timeout for each position in the line: bytes reach later members later, and only
  * one member should switch its source. */
 #define STAGGER_MS 100
 #define NO_BYTE_MS 1800000 /* move up after so long without a byte, whatever the source reports */
 #define JOINS_MAX  12      /* most joins without LINE_FILE_MIN bytes of progress */
 
-/* ---- The head of the chain ---- */
+/* ---- The head of the line ---- */
 
 void line_enrol(struct line_roster *r, const struct addr *member, struct line_ticket *out)
 {
@@ -163,7 +163,7 @@ static bool has_proved_slow(struct line_watch *w, uint64_t rate)
 
 /* Whether to overtake the upstream machine as a test. If it has the whole file, or downloads from a
  * machine that has, our lag behind it does not show how fast it could send. Only a test shows
- * whether it is the bottleneck. One test at the front of the chain is enough. */
+ * whether it is the bottleneck. One test at the front of the line is enough. */
 static bool is_worth_a_trial(const struct line_watch *w, uint64_t seconds_left)
 {
 	return !w->has_tried && seconds_left > TRIAL_S &&

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * rules: how machines that fetch the same file at the same time form a chain, and repair it. The
- * code and the manual call such a chain a line. Pure.
+ * rules: how machines that fetch the same file at the same time form a line, and repair it.
+ * Pure.
  *
  *     head ─▶ 1 ─▶ 2 ─▶ 3 ─▶ 4        each passes the file on while it arrives
  *     head ─▶ 1 ─▶ 3 ─▶ 4 ─▶ 2'       3 has overtaken 2, which has rejoined with the number 5
@@ -12,12 +12,12 @@
  * the file on.
  *
  * What always holds:
- * - A member serves only higher numbers of its own chain, and no machine while it changes its
+ * - A member serves only higher numbers of its own line, and no machine while it changes its
  *   position. So no cycle can form, whatever the heads say.
- * - Of the machines of one chain that request the file, only the highest number is served. So each
+ * - Of the machines of one line that request the file, only the highest number is served. So each
  *   machine sends one copy, and an overtaken machine learns that from its source. It then rejoins.
  *
- * A chain has no length limit: a branch would halve the speed of both parts, while one more machine
+ * A line has no length limit: a branch would halve the speed of both parts, while one more machine
  * adds only milliseconds. A head with LINE_LONG members sends newcomers to other holders of the
  * file, if one is idle.
  */
@@ -26,7 +26,7 @@
 
 #include "base/addr.h"
 
-#define LINE_FILE_MIN ((uint64_t)1 << 20) /* smaller files are fetched without a chain */
+#define LINE_FILE_MIN ((uint64_t)1 << 20) /* smaller files are fetched without a line */
 /* A ticket lists this many of the nearest upstream machines, then others at doubling intervals. */
 #define LINE_NEAREST  24
 #define LINE_BEFORE   32
@@ -35,16 +35,16 @@
 #define LINE_CHECK_MS 500 /* interval for polling the upstream machine's status */
 /* the upstream machine is dead after so long without a byte or a status */
 #define LINE_DEAD_MS  1500
-#define LINE_QUIET_MS 1000 /* a head that gets no request for this long starts a new chain */
+#define LINE_QUIET_MS 1000 /* a head that gets no request for this long starts a new line */
 
 struct line_place {
-	uint64_t line;   /* the chain's id, random from the head; 0: in no chain */
-	uint32_t number; /* the position in the chain, from 1 */
+	uint64_t line;   /* the line's id, random from the head; 0: in no line */
+	uint32_t number; /* the position in the line, from 1 */
 	bool is_leaf;    /* it cannot pass the file on; the next member gets the same number */
 };
 
 enum line_role {
-	LINE_JOINING, /* it is about to get a position in a chain */
+	LINE_JOINING, /* it is about to get a position in a line */
 	LINE_MEMBER,  /* it downloads from another member, or from a head with a URL */
 	LINE_FIRST,   /* a member that downloads from a machine with the whole file */
 	LINE_HEAD,    /* it downloads from a URL */
@@ -52,7 +52,7 @@ enum line_role {
 	LINE_ROLES,
 };
 
-/* The status that a machine in a chain reports about itself. */
+/* The status that a machine in a line reports about itself. */
 struct line_status {
 	enum line_role role;
 	struct line_place place;
@@ -63,7 +63,7 @@ struct line_status {
 	uint32_t rtt_ms; /* round-trip time of its latest status polls; 0: none yet */
 };
 
-/* ---- The head of the chain ---- */
+/* ---- The head of the line ---- */
 
 struct line_ticket {
 	struct line_place place;
@@ -73,27 +73,27 @@ struct line_ticket {
 	struct addr before[LINE_BEFORE + 1];
 };
 
-/* The head's list of the chain's members. Initialize it with zeros, and set `line`. */
+/* The head's list of the line's members. Initialize it with zeros, and set `line`. */
 struct line_roster {
 	uint64_t line;
 	uint32_t last;                    /* the last number assigned */
 	struct addr members[LINE_ROSTER]; /* by position; port 0: it has rejoined further down */
 };
 
-/* Appends a machine to the chain, and fills in its ticket except for `total`. member: the address
+/* Appends a machine to the line, and fills in its ticket except for `total`. member: the address
  * at which it passes the file on; NULL if it cannot. */
 void line_enrol(struct line_roster *r, const struct addr *member, struct line_ticket *out);
 
 /* ---- Joining ---- */
 
-/* How often a machine has joined a chain since it had `size` bytes of the file. */
+/* How often a machine has joined a line since it had `size` bytes of the file. */
 struct line_joins {
 	unsigned count;
 	uint64_t size;
 };
 
 /* Counts an attempt to join, by a machine that has `size` bytes. Returns false after too many
- * attempts without progress: the machine must then download without a chain. Behind a stalled
+ * attempts without progress: the machine must then download without a line. Behind a stalled
  * member, the others could otherwise overtake each other forever. */
 bool line_may_join(struct line_joins *j, uint64_t size);
 
@@ -107,7 +107,7 @@ enum line_answer {
 };
 
 /* Decides whether to serve a downstream machine, at the start and again for each chunk. rival: the
- * highest position in the requester's chain that is being served, not counting machines that cannot
+ * highest position in the requester's line that is being served, not counting machines that cannot
  * pass the file on; 0: none. */
 enum line_answer line_admit(
 	const struct line_status *self, const struct line_place *asker, uint32_t rival);
@@ -138,8 +138,8 @@ struct line_watch {
 enum line_verdict {
 	LINE_STAY,
 	LINE_MOVE_UP, /* switch to the next upstream machine: call line_move_up() */
-	LINE_TO_END,  /* rejoin at the end of the chain */
-	LINE_LEAVE,   /* leave the chain, and download from a machine with the whole file */
+	LINE_TO_END,  /* rejoin at the end of the line */
+	LINE_LEAVE,   /* leave the line, and download from a machine with the whole file */
 };
 
 /* Starts to watch the upstream machines that a new ticket lists; the ticket is copied. size: the
@@ -147,7 +147,7 @@ enum line_verdict {
 void line_follow(struct line_watch *w, const struct line_ticket *t, uint64_t size, uint64_t now_ms);
 
 /* The upstream machine to download from. NULL if the ticket lists no more: this machine is then the
- * first of its chain. */
+ * first of its line. */
 const struct addr *line_source(const struct line_watch *w);
 
 void line_move_up(struct line_watch *w, uint64_t now_ms);

@@ -109,7 +109,7 @@ static char *read_values(const struct setting_table *t, const char *text, bool s
 {
 	union {
 		struct config dhtd;
-		struct share_config share;
+		struct share_values share;
 	} values;
 	const char *file = folder_write(&folder, "any.conf", text, 0600);
 	struct conf_sources src;

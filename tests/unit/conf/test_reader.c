@@ -69,7 +69,7 @@ static void each_file_has_its_own_settings(void **state)
 	const struct setting *listen = setting_table_find(&share_settings, "share.listen");
 	struct faults f = {0};
 	struct conf_sources src;
-	struct share_config c = {0};
+	struct share_values c = {0};
 	char got[1024];
 
 	(void)state;

@@ -65,7 +65,7 @@ static void both_tables_are_well_formed(void **state)
 {
 	(void)state;
 	check_table(&dhtd_settings, sizeof(struct config));
-	check_table(&share_settings, sizeof(struct share_config));
+	check_table(&share_settings, sizeof(struct share_values));
 }
 
 /* Each table lists the other's top-level names by hand, because no program links both. */

@@ -24,7 +24,7 @@ static const struct conf_text from = {
 /* Only both tables together have every type. */
 struct values {
 	struct config dhtd;
-	struct share_config share;
+	struct share_values share;
 };
 
 /* Row i of both tables, with its offset in struct values; NULL after the last. */

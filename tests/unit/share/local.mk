@@ -4,41 +4,41 @@ share_test_ldadd = $(share_ldadd) $(SODIUM_LIBS) $(CMOCKA_LIBS)
 check_PROGRAMS += tests/unit/share/all
 tests_unit_share_all_LDADD = $(share_test_ldadd)
 tests_unit_share_all_SOURCES = $(unit_main) \
-	tests/unit/share/fetch/test_assembly.c \
-	tests/unit/share/fetch/test_pace.c \
-	tests/unit/share/fetch/test_url.c \
-	tests/unit/share/line/test_desk.c \
+	tests/unit/share/download/test_verify.c \
+	tests/unit/share/peers/test_pace.c \
+	tests/unit/share/peers/test_origin_url.c \
+	tests/unit/share/serve/test_upload.c \
 	tests/unit/share/line/test_rules.c \
 	tests/unit/share/line/test_rules_fleet.c \
-	tests/unit/share/line/test_talk.c \
-	tests/unit/share/fetch/test_meter.c \
-	tests/unit/share/test_head.c \
-	tests/unit/share/test_known.c \
-	tests/unit/share/test_manifest.c \
-	tests/unit/share/test_neighbours.c \
-	tests/unit/share/test_service.c \
+	tests/unit/share/line/test_protocol.c \
+	tests/unit/share/fetch/test_progress.c \
+	tests/unit/share/peers/test_head.c \
+	tests/unit/share/peers/test_peer_table.c \
+	tests/unit/share/serve/test_manifest.c \
+	tests/unit/share/peers/test_neighbours.c \
+	tests/unit/share/serve/test_service.c \
 	tests/unit/share/test_status.c \
-	tests/unit/share/test_trouble.c \
-	tests/unit/share/fetch/test_window.c
+	tests/unit/share/peers/test_peer_error.c \
+	tests/unit/share/serve/test_window.c
 
 # A file that wraps or replaces functions is a program of its own.
 # Without -no-install libtool makes a script of it, which an emulator cannot run.
-check_PROGRAMS += tests/unit/share/test_finder
-tests_unit_share_test_finder_SOURCES = $(unit_main) tests/unit/share/test_finder.c \
+check_PROGRAMS += tests/unit/share/peers/test_lookup
+tests_unit_share_peers_test_lookup_SOURCES = $(unit_main) tests/unit/share/peers/test_lookup.c \
 	tests/unit/client/responder.c
-tests_unit_share_test_finder_LDADD = $(share_test_ldadd)
-tests_unit_share_test_finder_LDFLAGS = $(AM_LDFLAGS) -no-install -Wl,--wrap=dht_look_up_again
+tests_unit_share_peers_test_lookup_LDADD = $(share_test_ldadd)
+tests_unit_share_peers_test_lookup_LDFLAGS = $(AM_LDFLAGS) -no-install -Wl,--wrap=dht_look_up_again
 
-check_PROGRAMS += tests/unit/share/test_offer
-tests_unit_share_test_offer_SOURCES = $(unit_main) tests/unit/share/test_offer.c
-tests_unit_share_test_offer_LDADD = $(share_test_ldadd)
-tests_unit_share_test_offer_LDFLAGS = $(AM_LDFLAGS) -no-install -Wl,--wrap=named_address_in
+check_PROGRAMS += tests/unit/share/test_config
+tests_unit_share_test_config_SOURCES = $(unit_main) tests/unit/share/test_config.c
+tests_unit_share_test_config_LDADD = $(share_test_ldadd)
+tests_unit_share_test_config_LDFLAGS = $(AM_LDFLAGS) -no-install -Wl,--wrap=named_address_in
 
-check_PROGRAMS += tests/unit/share/fetch/test_place
-tests_unit_share_fetch_test_place_SOURCES = $(unit_main) tests/unit/share/fetch/test_place.c
-tests_unit_share_fetch_test_place_LDADD = $(share_test_ldadd)
-tests_unit_share_fetch_test_place_LDFLAGS = $(AM_LDFLAGS) -no-install -Wl,--wrap=geteuid
+check_PROGRAMS += tests/unit/share/fetch/test_dest
+tests_unit_share_fetch_test_dest_SOURCES = $(unit_main) tests/unit/share/fetch/test_dest.c
+tests_unit_share_fetch_test_dest_LDADD = $(share_test_ldadd)
+tests_unit_share_fetch_test_dest_LDFLAGS = $(AM_LDFLAGS) -no-install -Wl,--wrap=geteuid
 
-check_PROGRAMS += tests/unit/share/test_routes
-tests_unit_share_test_routes_SOURCES = $(unit_main) tests/unit/share/test_routes.c
-tests_unit_share_test_routes_LDADD = $(share_test_ldadd)
+check_PROGRAMS += tests/unit/share/serve/test_routes
+tests_unit_share_serve_test_routes_SOURCES = $(unit_main) tests/unit/share/serve/test_routes.c
+tests_unit_share_serve_test_routes_LDADD = $(share_test_ldadd)

@@ -79,7 +79,7 @@ static bool is_loading(const struct fleet *f, int i)
 	return i >= HEADS && f->now >= f->m[i].starts_ms && is_alive(f, i) && !f->m[i].done_ms;
 }
 
-/* The machine loads from machine 0 in no chain, and serves nobody until it has the file. */
+/* The machine loads from machine 0 in no line, and serves nobody until it has the file. */
 static void leave(struct machine *m)
 {
 	m->gave_up = true;
@@ -359,7 +359,7 @@ static void draw_machine(struct fleet *f, struct machine *m, uint32_t spread_ms)
 	m->stalls = rng_below(&f->rng, 100) == 0;
 }
 
-/* Returns the number of machines that gave up on chains. */
+/* Returns the number of machines that gave up on lines. */
 static int run_random_fleet(uint64_t seed, int round)
 {
 	int count = round % 20 == 0 ? 1000 : 2 + round % 20 * 5;

@@ -1,0 +1,212 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+#include "share/config.h"
+
+#include "base/exitcode.h"
+#include "conf/named_address.h"
+#include "share/serve/service.h"
+
+/* Prints all errors but the last, which becomes the command's error. Returns `status`, or 0 if
+ * there are none. */
+static int show_faults(const struct faults *found, int status, struct console *c)
+{
+	size_t last = found->count - 1;
+
+	if (found->count == 0)
+		return 0;
+	for (size_t i = 0; i < last; i++)
+		console_note(c, "%s", found->v[i].text);
+	return fault_set(&c->fault, status, status == EXIT_USAGE ? "usage" : "config", NULL, "%s",
+		found->v[last].text);
+}
+
+static void take_list(struct share_config *o, const char *path, const char *option,
+	const char *const *texts, size_t count, struct faults *f)
+{
+	if (count > 0)
+		(void)reader_set_list(&o->sources, &o->conf, path, option, texts, count, f);
+}
+
+static void take_options(struct share_config *o, const struct share_args *args,
+	char *const *folders, size_t count, struct faults *f)
+{
+	take_list(o, "share.folders", "FOLDER", (const char *const *)folders, count, f);
+	take_list(o, "share.to", "--to", args->to.items, args->to.count, f);
+	take_list(o, "share.listen", "--listen", args->listen.items, args->listen.count, f);
+	take_list(o, "share.neighbours", "--neighbours", args->neighbours.items,
+		args->neighbours.count, f);
+	if (args->ttl_s)
+		o->conf.ttl_ms = (uint64_t)args->ttl_s * 1000;
+}
+
+/* Parses --wait-for-first. It is passed as text, so that 0 can be told from "not given" and
+ * overrides the file. Returns 0, or the exit status of the error. */
+static int take_wait(struct share_config *o, const char *text, struct fault *f)
+{
+	static const struct opt time = {.kind = OPT_MS, .max = 86400000};
+	uint32_t ms = 0;
+	int status = opts_assign(&time, "--wait-for-first", text, &ms, f);
+
+	o->conf.wait_for_first_ms = ms;
+	return status;
+}
+
+int share_config_read(struct share_config *o, const struct share_args *args, char *const *folders,
+	size_t count, struct console *c)
+{
+	const char *file = args->config || count == 0 ? args->config : "/dev/null";
+	struct faults f = {0};
+	int status;
+
+	*o = (struct share_config){.from_file = args->config != NULL};
+	(void)reader_load(&o->sources, &o->conf, &share_settings, file, NULL, &f);
+	status = show_faults(&f, EXIT_BAD_CONFIG, c);
+	faults_fini(&f);
+	if (status != 0)
+		return status;
+	f = (struct faults){0};
+	take_options(o, args, folders, count, &f);
+	status = show_faults(&f, EXIT_USAGE, c);
+	faults_fini(&f);
+	if (status == 0 && args->wait_for_first)
+		status = take_wait(o, args->wait_for_first, &c->fault);
+	o->folder_count = o->conf.folders.count;
+	for (size_t i = 0; i < o->folder_count; i++)
+		o->folders[i] = o->conf.folders.v[i].path;
+	return status;
+}
+
+/* ---- Addresses ---- */
+
+static bool is_known(const struct share_config *o, const struct addr *a)
+{
+	for (size_t i = 0; i < o->listen_count; i++)
+		if (addr_equal(&o->listen[i], a))
+			return true;
+	return false;
+}
+
+/* Finds this machine's address number `index` in one of the allowed networks (the setting
+ * share.to). Returns false if it has no such address. */
+static bool find_own(const struct share_config *o, size_t network, size_t index, struct ip *own)
+{
+	const struct ip none = ip_dummy();
+
+	*own = named_address_in(&o->conf.to.v[network], index);
+	return !ip_equal(own, &none);
+}
+
+bool share_config_is_away(const struct share_config *o, size_t network)
+{
+	struct ip own;
+
+	return o->conf.listen.count == 0 && !find_own(o, network, 0, &own);
+}
+
+/* Listens at this machine's addresses in each allowed network. An address may appear later, such as
+ * that of a VPN. But if the networks are from the command line and none has an address, that is
+ * probably a typo, and an error. */
+static int listen_there(struct share_config *o, struct fault *f)
+{
+	const struct prefix_list *to = &o->conf.to;
+	char text[PREFIX_TEXT_MAX];
+
+	for (size_t i = 0; i < to->count; i++) {
+		struct addr own = {.port = SERVICE_PORT};
+		for (size_t n = 0; o->listen_count < SHARE_LISTEN_MAX && find_own(o, i, n, &own.ip);
+			n++)
+			if (!is_known(o, &own))
+				o->listen[o->listen_count++] = own;
+	}
+	if (o->listen_count > 0 || to->count == 0 || o->from_file)
+		return 0;
+	prefix_format(&to->v[0], text);
+	return fault_set(f, EXIT_FAILED, "noAddress",
+		"use --listen ADDRESS:PORT with an address which that network can reach",
+		"this machine has no address in %s", text);
+}
+
+static bool is_announced(const struct share_config *o, const struct ip *ip, uint16_t port)
+{
+	for (size_t i = 0; i < o->place_count; i++)
+		if (ip_equal(&o->announced[i], ip) && o->places[i].port == port)
+			return true;
+	return false;
+}
+
+/* Whether machines in one of the allowed networks can use this address. For example, another
+ * machine would take 127.0.0.1 to mean itself. */
+static bool is_reached(const struct share_config *o, const struct ip *ip)
+{
+	const struct prefix_list *to = &o->conf.to;
+
+	for (size_t i = 0; i < to->count; i++)
+		if (ip_reach(&to->v[i].ip) <= ip_reach(ip))
+			return true;
+	return false;
+}
+
+static void announce(struct share_config *o, const struct ip *ip, uint16_t port)
+{
+	size_t i = o->place_count;
+
+	if (i == SHARE_LISTEN_MAX || is_announced(o, ip, port) || !is_reached(o, ip))
+		return;
+	o->announced[i] = *ip;
+	o->places[i] = (struct dht_put_options){
+		.ip = o->announced[i].b,
+		.port = port,
+		.ttl_s = (uint32_t)(o->conf.ttl_ms / 1000),
+	};
+	o->place_count++;
+}
+
+/* For a wildcard address, announces this machine's addresses of the same family in each allowed
+ * network. "::" accepts no IPv4 connections. */
+static void announce_wildcard(struct share_config *o, const struct addr *any)
+{
+	struct ip own;
+
+	for (size_t i = 0; i < o->conf.to.count; i++)
+		for (size_t n = 0; find_own(o, i, n, &own); n++)
+			if (ip_is_v4(&own) == ip_is_v4(&any->ip))
+				announce(o, &own, any->port);
+}
+
+int share_config_locate(struct share_config *o, struct fault *f)
+{
+	const struct endpoint_list *given = &o->conf.listen;
+	int status = 0;
+
+	o->listen_count = o->place_count = 0;
+	for (size_t i = 0; i < given->count; i++)
+		if (!is_known(o, &given->v[i]))
+			o->listen[o->listen_count++] = given->v[i];
+	if (given->count == 0)
+		status = listen_there(o, f);
+	if (o->conf.to.count == 0)
+		return status;
+	for (size_t i = 0; i < o->listen_count; i++) {
+		if (ip_is_unspecified(&o->listen[i].ip))
+			announce_wildcard(o, &o->listen[i]);
+		else
+			announce(o, &o->listen[i].ip, o->listen[i].port);
+	}
+	return status;
+}
+
+bool share_config_has_moved(const struct share_config *o)
+{
+	struct share_config now = *o;
+	struct fault ignored = {0};
+
+	(void)share_config_locate(&now, &ignored);
+	for (size_t i = 0; i < now.place_count; i++)
+		if (!is_announced(o, &now.announced[i], now.places[i].port))
+			return true;
+	return false;
+}
+
+void share_config_fini(struct share_config *o)
+{
+	reader_fini(&o->sources, &o->conf);
+}

@@ -1,0 +1,65 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/*
+ * config: what `dht share` offers, to which networks, and at which addresses.
+ *
+ * The settings come from share.conf, and the command line overrides that file's lists. Both are
+ * parsed by src/conf, so the same mistake gets the same message.
+ */
+#ifndef DHT_SHARE_CONFIG_H
+#define DHT_SHARE_CONFIG_H
+
+#include "client/dht.h"
+#include "conf/reader.h"
+#include "http/http.h"
+#include "share/settings.h"
+#include "tools/common/console.h"
+#include "tools/common/opts.h"
+
+#define SHARE_FOLDERS_MAX 256
+#define SHARE_LISTEN_MAX  HTTP_LISTEN_MAX
+
+/* The options of `dht share`. */
+struct share_args {
+	struct opt_texts to, listen, neighbours;
+	uint32_t ttl_s;
+	const char *wait_for_first;
+	const char *config; /* NULL: no file if folders are given, otherwise the default file */
+	bool check, print_config;
+};
+
+struct share_config {
+	struct share_values conf;
+	struct conf_sources sources;
+	bool from_file; /* --config was given */
+	const char *folders[SHARE_FOLDERS_MAX];
+	size_t folder_count;
+	struct addr listen[SHARE_LISTEN_MAX];
+	size_t listen_count;
+	/* The addresses to announce. They point into `announced`. */
+	struct dht_put_options places[SHARE_LISTEN_MAX];
+	struct ip announced[SHARE_LISTEN_MAX];
+	size_t place_count;
+};
+
+/* Reads the configuration file and the options. folders: the `count` operands. Returns 0, or the
+ * exit status of the last error; earlier errors are printed. Call share_config_fini() either way.
+ */
+int share_config_read(struct share_config *o, const struct share_args *args, char *const *folders,
+	size_t count, struct console *c);
+
+/* Determines the addresses to listen at and to announce. Without allowed networks nothing is
+ * announced. Returns 0, or the exit status of an error, as when this machine has no address in any
+ * network of --to. */
+int share_config_locate(struct share_config *o, struct fault *f);
+
+/* Whether this machine currently has no address in the allowed network with this index (the setting
+ * share.to). That network is then not served. */
+bool share_config_is_away(const struct share_config *o, size_t network);
+
+/* Whether this machine has a new address to announce, as after a new DHCP lease. Sharing must then
+ * restart, beginning with share_config_locate(). */
+bool share_config_has_moved(const struct share_config *o);
+
+void share_config_fini(struct share_config *o);
+
+#endif

@@ -1,0 +1,101 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/*
+ * download: downloads one file into a download, from one provider at a time.
+ *
+ *     lookup ─▶ providers ─▶ transfer.h, one at a time ─▶ verify.h ─▶ a file, or the relay
+ *
+ * If a provider stops or is very slow, the next one resumes at the same offset. A round asks each
+ * provider once. More rounds follow as long as they make progress, or a provider is at its
+ * connection limit. The sizes that providers report are not trusted: if they differ, the smallest
+ * is tried first, because a lie then costs least. A provider that has sent wrong bytes is asked
+ * last for other files.
+ *
+ * Machines that fetch the same large file form a line (line/rules.h). Only its
+ * first machine downloads from a provider, and also tests whether another provider is faster
+ * (pace.h). After wrong bytes from a line, the download tries one new line, and then uses only
+ * providers. If none delivers and the caller has a URL, an election (peers/election.h) picks the
+ * machine that downloads from there.
+ *
+ * The calling thread does the work, and blocks meanwhile. Several downloads may share a lookup
+ * module.
+ */
+#ifndef DHT_SHARE_DOWNLOAD_DOWNLOAD_H
+#define DHT_SHARE_DOWNLOAD_DOWNLOAD_H
+
+#include "share/download/verify.h"
+#include "share/peers/lookup.h"
+#include "share/download/transfer.h"
+#include "share/line/client.h"
+#include "share/peers/election.h"
+#include "share/line/agent_protocol.h"
+
+/* A download's state in the line of machines that pass the file on (line/rules.h). */
+struct membership {
+	bool is_off;      /* the download joins no more lines */
+	bool has_no_head; /* no provider gave it a position in a line */
+	bool is_placed, was_passed;
+	struct addr head;
+	bool head_loads; /* the head of the line downloads from the URL */
+	struct line_watch watch;
+	uint64_t asked_ms; /* when the last status request to the upstream machine began */
+	struct election election;
+	struct line_joins joins;
+	uint64_t unproved_from; /* offset of the first byte from a line; UINT64_MAX: none */
+	unsigned spoiled;       /* number of lines that have delivered wrong bytes */
+	uint64_t spoiled_line;  /* the id of the last such line */
+
+	bool is_open;                    /* outlet.open() has been tried */
+	struct line_addresses addresses; /* empty: the file is not passed on */
+	struct line_status status;       /* as last reported through the outlet */
+	uint64_t told_ms;
+};
+
+struct download {
+	/* The caller sets these, and zeros the rest. */
+	struct lookup *lookup;
+	struct verify verify;
+	/* Give up early, because the waiting client has another source. A pass over the providers
+	 * without progress is then the last one, the lookup module's short timeout applies until
+	 * the first byte, and a provider at its connection limit is awaited only for seconds. */
+	bool hurried;
+	/* The machine on whose behalf the file is fetched, or NULL. Cannot be combined with
+	 * joins_lines or url. */
+	const struct ip *client;
+	bool joins_lines;
+	struct outlet outlet; /* passes the file on; zeros: to no other machine */
+	const char *url;      /* fallback if no provider delivers; NULL: none */
+	/* Progress callback. Called as bytes arrive, and at least every TRANSFER_STEP_MS except
+	 * during a lookup. t is NULL between transfers. Returns false to cancel the download. */
+	bool (*step)(void *arg, const struct transfer *t);
+	void (*note)(void *arg, const char *line); /* logs wrong bytes, or a wait */
+	void *arg;
+
+	struct addr source;              /* the machine being downloaded from; port 0: the URL */
+	struct lookup_answer answer;     /* the lookup module's latest answer */
+	char failure[TRANSFER_TEXT_MAX]; /* why the last provider failed */
+	int error;                       /* the error code of a failure; see enum download_end */
+	CURLM *multi;
+	struct line_client call;
+	struct membership line;
+	bool is_cancelled;
+};
+
+enum download_end {
+	DOWNLOAD_DONE,         /* the file is complete and verified */
+	DOWNLOAD_NO_DIRECTORY, /* the lookup failed; `error` is the enum dht_error */
+	DOWNLOAD_NO_PROVIDER,  /* no machine proved that it has the file; see `answer` */
+	DOWNLOAD_UNDELIVERED,  /* all providers failed; `trouble` says why */
+	DOWNLOAD_NO_ROOM,      /* the disk is too full; `trouble` has the size */
+	DOWNLOAD_BROKEN,       /* the sink failed; `error` is its errno */
+	DOWNLOAD_CANCELLED,    /* step() returned false */
+	DOWNLOAD_GOES_ON,      /* internal: never returned by download_run() */
+};
+
+/* Downloads the file. After a failure the download keeps the bytes that a retry can use. It may be
+ * called again with another verify, and then reuses its connections. */
+enum download_end download_run(struct download *d);
+
+/* Closes the connections. */
+void download_fini(struct download *d);
+
+#endif

@@ -1,0 +1,211 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/* Downloads from holders: machines that have proved that they have the whole file. */
+#include <errno.h>
+#include <stdio.h>
+
+#include "share/download/download_impl.h"
+#include "share/peers/pace.h"
+#include "sys/clock.h"
+
+#define LIAR_MS 600000 /* how long a provider that surely lied is barred for that file */
+/* Try another provider only if the rest of the download would take longer than this
+ * (pace_choose()). */
+#define WORTH_MS 2000
+/* Higher for a relay: each further provider could corrupt a file that is partly sent to the
+ * client. */
+#define WORTH_HURRIED_MS 10000
+
+struct holder {
+	struct addr at;
+	uint64_t size;
+	struct pace pace;
+	bool was_cut; /* it has closed the connection once */
+};
+
+/* The machines that have the whole file (holders), from one answer of the lookup module. */
+struct holders {
+	struct download *download;
+	struct holder others[LOOKUP_PROVIDERS], current;
+	size_t count;
+	size_t next; /* index in `others` of the next to use; NONE: the best */
+	/* time and file size at the start of the speed measurement */
+	uint64_t window_ms, window_size;
+};
+
+#define NONE LOOKUP_PROVIDERS
+
+/* Handles a complete file with the wrong hash: reports the provider, and discards its part. */
+static enum download_end blame(struct download *d)
+{
+	struct verify *a = &d->verify;
+	bool unknown = verify_begins_unknown(a), sure = !unknown && a->part_count == 1;
+	char at[ADDR_TEXT_MAX];
+
+	addr_format(&d->source, at);
+	snprintf(d->failure, sizeof(d->failure), "%s sent %s", at,
+		unknown ? "bytes that do not match the partial file on the disk"
+		: sure  ? "wrong bytes"
+			: "wrong bytes, or a provider before it did");
+	if (sure || (!unknown && !d->hurried))
+		lookup_lied(d->lookup, &d->source);
+	if (sure && d->hurried)
+		lookup_bar(d->lookup, &(struct peer_error){d->source, PEER_ERR_LIED, 0}, a->sha256,
+			LIAR_MS);
+	d->note(d->arg, d->failure);
+	d->line.is_off = true;
+	member_passed(d);
+	if (verify_blame(a) == 0)
+		return DOWNLOAD_GOES_ON;
+	d->error = errno;
+	return DOWNLOAD_BROKEN;
+}
+
+/* Records the current holder's speed, and sets h->next if another holder may be faster. */
+static void compare(struct holders *h, uint64_t now)
+{
+	const struct download *d = h->download;
+	uint64_t size = d->verify.size;
+	struct pace paces[LOOKUP_PROVIDERS];
+
+	pace_note(&h->current.pace, size - h->window_size, now - h->window_ms, now);
+	h->window_ms = now;
+	h->window_size = size;
+	/* Do not switch near the end, nor after wrong bytes: with fewer parts it is easier to find
+	 * the provider at fault. */
+	if (h->current.size == UINT64_MAX || h->current.size < size + LINE_FILE_MIN ||
+		d->verify.blamed_count > 0)
+		return;
+	for (size_t i = 0; i < h->count; i++) {
+		const struct holder *one = &h->others[i];
+		paces[i] = one->size == h->current.size && !lookup_lies(d->lookup, &one->at)
+		                   ? one->pace
+		                   : (struct pace){0, CLOCK_NEVER};
+	}
+	size_t next = pace_choose(&h->current.pace, paces, h->count, h->current.size - size,
+		d->hurried ? WORTH_HURRIED_MS : WORTH_MS, now);
+	h->next = next < h->count ? next : NONE;
+}
+
+static bool on_step(void *arg, const struct transfer *t)
+{
+	struct holders *h = arg;
+	uint64_t now = clock_ms();
+
+	/* Measure the round-trip time to the holder. The next machine in the line compares its own
+	 * with it, to tell whose link is congested. */
+	if (h->download->line.is_placed && h->download->line.addresses.count > 0)
+		member_check(h->download, now);
+	if (now >= h->window_ms + PACE_WINDOW_MS)
+		compare(h, now);
+	return download_step(h->download, t) && h->next == NONE;
+}
+
+static void note_failure(struct download *d, struct round *r, const struct transfer *t)
+{
+	memcpy(d->failure, t->text, sizeof(d->failure));
+	r->too_large += t->refusal == verify_no_room;
+	if (t->failure.kind > r->failure.kind)
+		r->failure = t->failure;
+	/* Bar a provider that timed out. Otherwise each of the next files would wait for it too. */
+	if (t->failure.kind == PEER_ERR_SILENT && d->hurried)
+		lookup_bar(d->lookup, &t->failure, NULL, 0);
+}
+
+/* Downloads the missing bytes from the current holder, and puts it back into `others` if it may be
+ * asked again. is_trial: the purpose is only to measure its speed, so the holder shall refuse if it
+ * is sending the file to another machine. */
+static enum download_end take_from(struct holders *h, struct round *r, bool is_trial)
+{
+	struct download *d = h->download;
+	struct holder *one = &h->current;
+	struct line_claim claim = {.if_idle = is_trial};
+	struct transfer t = {.from = one->at, .step = on_step, .arg = h};
+	enum transfer_end how;
+
+	if (d->line.is_placed)
+		claim.place = d->line.watch.ticket.place;
+	if (d->line.is_placed || is_trial)
+		t.claim = &claim;
+	member_become(d, LINE_FIRST);
+	h->window_ms = clock_ms();
+	h->window_size = d->verify.size;
+	enum download_end end = download_transfer(d, &t, &how);
+	line_client_cancel(&d->call);
+	bool refused = t.claim && t.failure.kind == PEER_ERR_STATUS &&
+	               t.failure.code == LINE_HTTP_PASSED;
+	if (end != DOWNLOAD_GOES_ON)
+		return end;
+	if (how == TRANSFER_WHOLE) {
+		r->is_void = d->line.unproved_from < d->verify.size;
+		return r->is_void ? member_spoiled(d) : blame(d);
+	}
+	if (refused && !is_trial) {
+		member_passed(d);
+		r->is_void = true;
+	} else if (refused || how == TRANSFER_LEFT) {
+		if (refused)
+			pace_note(&one->pace, 0, 1, clock_ms());
+		h->others[h->count++] = *one;
+	} else if (d->line.is_placed && t.was_cut && !one->was_cut) {
+		/* The holder may have closed the connection because another machine of the line
+		 * has overtaken this one. Ask once more: its response will say so. */
+		one->was_cut = true;
+		h->others[h->next = h->count++] = *one;
+	} else {
+		h->next = NONE;
+		note_failure(d, r, &t);
+	}
+	return end;
+}
+
+/* Ranks two holders. Those that have sent wrong bytes come last. Reported sizes are not trusted, so
+ * the smallest comes first: a lie then costs least. */
+static bool is_better(const struct download *d, const struct holder *a, const struct holder *b)
+{
+	bool lies = lookup_lies(d->lookup, &a->at);
+
+	if (lies != lookup_lies(d->lookup, &b->at))
+		return !lies;
+	if (a->size != b->size)
+		return a->size < b->size;
+	if (a->pace.rate != b->pace.rate)
+		return a->pace.rate > b->pace.rate;
+	return d->line.is_placed && addr_equal(&a->at, &d->line.head);
+}
+
+/* Makes the next holder the current one. */
+static void take_next(struct holders *h)
+{
+	size_t next = h->next == NONE ? 0 : h->next;
+
+	for (size_t i = 1; i < h->count && h->next == NONE; i++)
+		if (is_better(h->download, &h->others[i], &h->others[next]))
+			next = i;
+	h->current = h->others[next];
+	h->count--;
+	memmove(&h->others[next], &h->others[next + 1], (h->count - next) * sizeof(h->current));
+	h->next = NONE;
+}
+
+enum download_end from_provider(struct download *d, struct round *r)
+{
+	struct holders h = {.download = d, .count = d->answer.count, .next = NONE};
+	enum download_end end = DOWNLOAD_GOES_ON;
+
+	for (size_t i = 0; i < h.count; i++) {
+		h.others[i] = (struct holder){
+			d->answer.providers[i], d->answer.sizes[i], {0}, false};
+		r->found[r->found_count++] = h.others[i].at;
+	}
+	while (h.count > 0 && end == DOWNLOAD_GOES_ON && !r->is_void) {
+		bool was_chosen = h.next != NONE;
+		take_next(&h);
+		if (!verify_trusts(&d->verify, &h.current.at))
+			continue;
+		r->asked += h.current.pace.until_ms == 0 && !h.current.was_cut;
+		end = take_from(&h, r,
+			was_chosen && !h.current.was_cut &&
+				!pace_is_known(&h.current.pace, clock_ms()));
+	}
+	return end;
+}

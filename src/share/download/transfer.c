@@ -1,0 +1,207 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+#include "share/download/transfer.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "sys/clock.h"
+#include "tools/common/text.h"
+
+#define CONNECT_MS   3000L
+#define LINE_STEP_MS 15 /* how often step() runs in a line, as it measures round trips */
+#define BUFFER       (512L * 1024)
+
+/* Writes the error message into t->text, after the provider's name. Returns false. */
+__attribute__((format(printf, 2, 3))) static bool complain(
+	struct transfer *t, const char *format, ...)
+{
+	va_list args;
+
+	strcpy(t->text, t->name);
+	size_t at = strlen(t->text);
+	va_start(args, format);
+	vsnprintf(t->text + at, sizeof(t->text) - at, format, args);
+	va_end(args);
+	return false;
+}
+
+/* Like complain(), for a request that failed before any byte of the file arrived. */
+static bool complain_of(struct transfer *t, CURLcode result)
+{
+	long status = peer_request_status(&t->request);
+
+	t->failure = peer_request_error(&t->request, result);
+	if (t->url && result == CURLE_OK)
+		return complain(t, " answered %ld", status);
+	if (t->url)
+		return complain(t, ": %s", curl_easy_strerror(result));
+	peer_error_format(&t->failure, t->text);
+	return false;
+}
+
+/* Validates the response's status and headers: is the body the file, or its missing range? */
+static bool accept_answer(struct transfer *t)
+{
+	struct verify *a = t->verify;
+	const struct head *head = &t->request.head;
+	long status = peer_request_status(&t->request);
+	uint64_t length = peer_request_length(&t->request);
+	char size[TEXT_DURATION_MAX];
+
+	if (status != 200 && (status != 206 || a->size == 0))
+		return complain_of(t, CURLE_OK);
+	if (t->client && !head->admits)
+		return complain(
+			t, " did not confirm that the requesting machine may read the file");
+	if (status == 206 && (!head->has_range || head->first != a->size))
+		return complain(t, " sent a different byte range than requested");
+	/* Only providers must pass the next two checks. A web server may send a .gz file with
+	 * Content-Encoding, and may not know the length. */
+	if (head->encoded && !t->url)
+		return complain(t, " sent the file compressed, which is not supported");
+	if (length == UINT64_MAX && !t->url)
+		return complain(t, " sent no Content-Length");
+	t->skip = status == 200 ? a->size : 0;
+	t->total = length == UINT64_MAX ? 0 : length + (status == 206 ? a->size : 0);
+	if (t->expected != 0 && t->total != t->expected)
+		return complain(t, " reports a different file size than expected");
+	t->refusal = a->sink.expect(a->sink.arg, t->total);
+	text_bytes(t->total, size);
+	if (t->refusal)
+		return complain(t, " reports a file size of %s, but %s", size, t->refusal);
+	verify_begin(a, &t->from);
+	return t->accepted = true;
+}
+
+static size_t on_body(char *data, size_t one, size_t len, void *arg)
+{
+	struct transfer *t = arg;
+	uint64_t begun_ms = clock_ms();
+
+	(void)one;
+	if (!t->accepted && !accept_answer(t))
+		return 0;
+	size_t known = t->skip < len ? (size_t)t->skip : len;
+	t->skip -= known;
+	if (verify_add(t->verify, data + known, len - known) != 0) {
+		t->error = errno;
+		return 0;
+	}
+	t->came_bytes += len;
+	t->since_ms += clock_ms() - begun_ms;
+	return len;
+}
+
+static bool add_claim(struct transfer *t)
+{
+	char claim[LINE_CLAIM_MAX], line[sizeof(LINE_HEADER ": ") + LINE_CLAIM_MAX];
+
+	line_write_claim(t->claim, claim);
+	snprintf(line, sizeof(line), LINE_HEADER ": %s", claim);
+	t->headers = curl_slist_append(NULL, line);
+	return t->headers &&
+	       curl_easy_setopt(t->request.curl, CURLOPT_HTTPHEADER, t->headers) == CURLE_OK;
+}
+
+static bool start(struct transfer *t)
+{
+	uint64_t size = t->verify->size;
+	char range[32];
+
+	if (!peer_request_init(&t->request, &t->from, t->verify->sha256) ||
+		(t->client && !peer_request_for(&t->request, t->client)))
+		return false;
+	CURL *curl = t->request.curl;
+	snprintf(range, sizeof(range), "%" PRIu64 "-", size);
+	t->since_ms = clock_ms();
+	return curl_easy_setopt(curl, CURLOPT_RANGE, size > 0 ? range : NULL) == CURLE_OK &&
+	       curl_easy_setopt(curl, CURLOPT_WRITEFUNCTION, on_body) == CURLE_OK &&
+	       curl_easy_setopt(curl, CURLOPT_WRITEDATA, t) == CURLE_OK &&
+	       curl_easy_setopt(curl, CURLOPT_BUFFERSIZE, BUFFER) == CURLE_OK &&
+	       curl_easy_setopt(curl, CURLOPT_CONNECTTIMEOUT_MS, CONNECT_MS) == CURLE_OK &&
+	       (!t->claim || add_claim(t)) && (!t->url || origin_url_aim(curl, t->url)) &&
+	       curl_multi_add_handle(t->multi, curl) == CURLM_OK;
+}
+
+/* Whether TRANSFER_SLOW_MS have passed without the minimum of bytes. A new period begins as soon as
+ * the minimum is reached. */
+static bool is_slow(struct transfer *t)
+{
+	uint64_t now = clock_ms();
+
+	if (t->came_bytes >= (uint64_t)TRANSFER_SLOW_BYTES * TRANSFER_SLOW_MS / 1000) {
+		t->came_bytes = 0;
+		t->since_ms = now;
+	}
+	return now >= t->since_ms + TRANSFER_SLOW_MS;
+}
+
+/* Runs libcurl until the request ends, and returns its result. CURLE_ABORTED_BY_CALLBACK means that
+ * step() returned false. */
+static CURLcode perform(struct transfer *t)
+{
+	int count;
+
+	while (curl_multi_perform(t->multi, &count) == CURLM_OK) {
+		const struct CURLMsg *m = curl_multi_info_read(t->multi, &count);
+		if (m)
+			return m->data.result;
+		if (!t->step(t->arg, t))
+			return CURLE_ABORTED_BY_CALLBACK;
+		if (!t->url && !t->may_wait && is_slow(t))
+			return CURLE_OPERATION_TIMEDOUT;
+		curl_multi_poll(
+			t->multi, NULL, 0, t->claim ? LINE_STEP_MS : TRANSFER_STEP_MS, NULL);
+	}
+	t->error = ENOMEM;
+	return CURLE_OUT_OF_MEMORY;
+}
+
+/* Whether the provider has sent all that it has. */
+static bool is_whole(struct transfer *t, CURLcode result)
+{
+	long status = peer_request_status(&t->request);
+
+	/* 416: the provider's file is no longer than what we have, so there is nothing more to get.
+	 * on_body() rejects any error page that follows. */
+	if (status == 416 && t->verify->size > 0) {
+		verify_begin(t->verify, &t->from);
+		return true;
+	}
+	if (result == CURLE_OK)
+		return t->accepted || accept_answer(t);
+	if (result == CURLE_WRITE_ERROR)
+		return false;
+	if (result != CURLE_OPERATION_TIMEDOUT && status != 200 && status != 206)
+		return complain_of(t, result);
+	t->was_cut = result != CURLE_OPERATION_TIMEDOUT;
+	bool silent = result == CURLE_OPERATION_TIMEDOUT && !t->accepted;
+	t->failure = (struct peer_error){t->from, silent ? PEER_ERR_SILENT : PEER_ERR_STOPPED, 0};
+	return complain(t, " stopped: %s", curl_easy_strerror(result));
+}
+
+enum transfer_end transfer_run(struct transfer *t)
+{
+	enum transfer_end end = TRANSFER_BROKEN;
+
+	if (t->url)
+		origin_url_name(t->url, t->name);
+	else
+		addr_format(&t->from, t->name);
+	if (start(t)) {
+		CURLcode result = perform(t);
+		if (result == CURLE_ABORTED_BY_CALLBACK)
+			end = TRANSFER_LEFT;
+		else if (t->error == 0)
+			end = is_whole(t, result) ? TRANSFER_WHOLE : TRANSFER_FAILED;
+		curl_multi_remove_handle(t->multi, t->request.curl);
+	} else {
+		t->error = ENOMEM;
+	}
+	peer_request_fini(&t->request);
+	curl_slist_free_all(t->headers);
+	return end;
+}

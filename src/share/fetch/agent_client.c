@@ -1,0 +1,91 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+#include "share/fetch/agent_client.h"
+
+#include <poll.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "share/line/protocol.h"
+
+#define ANSWER_MS 2000 /* timeout for dht share to respond */
+
+static bool is_ready(int fd, short events)
+{
+	return poll(&(struct pollfd){.fd = fd, .events = events}, 1, ANSWER_MS) == 1;
+}
+
+/* Offers the partial file to the dht share that shares this folder, if there is one. below: the
+ * file's path relative to the folder. */
+static bool say_hello(
+	struct agent_client *g, const char *folder, const char *below, struct line_addresses *out)
+{
+	struct agent_hello k = {0};
+	struct sockaddr_un name;
+	struct stat st;
+
+	if (stat(folder, &st) != 0)
+		return false;
+	socklen_t len = agent_address(&(struct folders_top){st.st_dev, st.st_ino}, &name);
+	memcpy(k.sha256, g->sha256, sizeof(k.sha256));
+	snprintf(k.path, sizeof(k.path), "%s", below);
+	g->fd = socket(AF_UNIX, SOCK_SEQPACKET | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+	if (g->fd >= 0 && connect(g->fd, (struct sockaddr *)&name, len) == 0 &&
+		send(g->fd, &k, sizeof(k), MSG_NOSIGNAL) == sizeof(k) && is_ready(g->fd, POLLIN) &&
+		recv(g->fd, out, sizeof(*out), 0) == sizeof(*out) && out->count > 0 &&
+		out->count <= LINE_ADDRESSES)
+		return true;
+	agent_client_close(g);
+	return false;
+}
+
+static bool outlet_open(void *arg, uint64_t total, struct line_addresses *out)
+{
+	struct agent_client *g = arg;
+	char path[PATH_MAX];
+
+	(void)total;
+	if (!realpath(g->part, path))
+		return false;
+	for (size_t at = strlen(path); at-- > 0;) {
+		if (path[at] != '/')
+			continue;
+		path[at] = '\0';
+		if (say_hello(g, at > 0 ? path : "/", path + at + 1, out))
+			return true;
+		path[at] = '/';
+	}
+	return false;
+}
+
+/* Sends a status to dht share. If the socket is full, a mere progress update is dropped. A change
+ * of role or position must arrive: if it cannot be sent, the connection is closed, and the file is
+ * no longer passed on. */
+static void outlet_tell(void *arg, const struct line_status *status)
+{
+	struct agent_client *g = arg;
+	bool matters = status->role != g->told.role || status->size < g->told.size ||
+	               status->total != g->told.total || status->place.line != g->told.place.line ||
+	               status->place.number != g->told.place.number;
+	char *text = g->fd >= 0 ? line_write_status(status) : NULL;
+
+	if (text && (!matters || is_ready(g->fd, POLLOUT)) &&
+		send(g->fd, text, strlen(text), MSG_NOSIGNAL) > 0)
+		g->told = *status;
+	else if (matters)
+		agent_client_close(g);
+	free(text);
+}
+
+struct outlet agent_client_outlet(struct agent_client *g)
+{
+	return (struct outlet){outlet_open, outlet_tell, g};
+}
+
+void agent_client_close(struct agent_client *g)
+{
+	if (g->fd >= 0)
+		close(g->fd);
+	g->fd = -1;
+}

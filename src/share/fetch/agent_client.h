@@ -1,0 +1,20 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/* agent_client: the side of `dht fetch` of line/agent_protocol.h. */
+#ifndef DHT_SHARE_FETCH_AGENT_CLIENT_H
+#define DHT_SHARE_FETCH_AGENT_CLIENT_H
+
+#include "share/line/agent_protocol.h"
+
+struct agent_client {
+	/* The caller sets part and sha256, and fd to -1. */
+	const char *part; /* the path of the partial file */
+	const uint8_t *sha256;
+	int fd;
+	struct line_status told;
+};
+
+/* Returns the callbacks by which a download reports to dht share over this connection. */
+struct outlet agent_client_outlet(struct agent_client *g);
+void agent_client_close(struct agent_client *g);
+
+#endif

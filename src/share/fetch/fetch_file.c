@@ -1,0 +1,161 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+#include "share/fetch/fetch_file.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <unistd.h>
+
+#include "base/exitcode.h"
+#include "base/hex.h"
+#include "share/fetch/agent_client.h"
+#include "sys/file_limit.h"
+#include "tools/common/cells.h"
+#include "tools/dht/connect.h"
+
+static bool on_step(void *arg, const struct transfer *t)
+{
+	struct fetch *fe = arg;
+	struct fetch_progress p = {.name = fe->dest.name, .bytes = fe->download.verify.size};
+
+	if (t && t->accepted) {
+		p.total = t->total;
+		p.from = t->name;
+	}
+	fe->progress(fe->arg, &p);
+	return true;
+}
+
+static void on_note(void *arg, const char *line)
+{
+	struct fetch *fe = arg;
+
+	fe->progress(fe->arg, NULL);
+	console_note(&fe->session->console, "%s", line);
+}
+
+static int nobody_fault(const struct download *d, struct fault *f)
+{
+	const struct lookup_answer *a = &d->answer;
+	char hash[65], text[PEER_ERROR_TEXT_MAX];
+
+	hex_encode(d->verify.sha256, 32, hash);
+	if (a->named == 0)
+		return fault_set(f, EXIT_NOT_FOUND, "nobody", NULL, "nobody has %s", hash);
+	if (a->outside == a->named)
+		return fault_set(f, EXIT_NOT_FOUND, "notNear",
+			"list them with dht get, and allow their network with --neighbours",
+			"all machines that have %s are outside the allowed networks", hash);
+	return fault_set(f, EXIT_NO_ANSWER, "noProvider", peer_error_hint(&a->failure),
+		"none of the machines that announced %s serves it: %s", hash,
+		a->failure.kind == PEER_ERR_NONE ? "none has announced a port"
+						 : peer_error_format(&a->failure, text));
+}
+
+/* Downloads the bytes that the download lacks. Returns 0, or the exit status of the error. */
+static int complete(struct fetch *fe, const char *name)
+{
+	struct fault *f = &fe->session->console.fault;
+	struct download *d = &fe->download;
+
+	if (fe->unanswered && !d->url && !verify_is_right(&d->verify))
+		return connect_fault(fe->session, fe->unanswered);
+	switch (download_run(d)) {
+	case DOWNLOAD_DONE: return 0;
+	case DOWNLOAD_NO_DIRECTORY: return connect_fault(fe->session, fe->unanswered = d->error);
+	case DOWNLOAD_NO_PROVIDER: return nobody_fault(d, f);
+	case DOWNLOAD_NO_ROOM:
+		return fault_set(f, EXIT_FAILED, "file", NULL, "cannot write %s: %s: %s", name,
+			strerror(ENOSPC), d->failure);
+	case DOWNLOAD_BROKEN:
+		return fault_set(f, EXIT_FAILED, "file", NULL, "cannot write %s: %s", name,
+			strerror(d->error));
+	default:
+		return fault_set(f, EXIT_FAILED, "undelivered", NULL,
+			"no machine could deliver the file: %s", d->failure);
+	}
+}
+
+/* Whether the file already exists with the right hash. */
+static bool is_there(const char *path, const struct dht_hash *hash)
+{
+	int fd = open(path, O_RDONLY | O_CLOEXEC);
+	struct dht_hash found;
+	bool same;
+
+	if (fd < 0)
+		return false;
+	same = dht_hash_fd(fd, &found) == 0 && memcmp(found.bytes, hash->bytes, hash->len) == 0;
+	close(fd);
+	return same;
+}
+
+static int fetch_into(struct fetch *fe, struct dest *p, const struct dht_hash *hash)
+{
+	struct fault *f = &fe->session->console.fault;
+	struct agent_client agent = {.part = p->part, .sha256 = hash->bytes, .fd = -1};
+
+	if (verify_open(&fe->download.verify, p->fd, hash->bytes) != 0)
+		return fault_set(f, EXIT_FAILED, "file", NULL, "cannot read %s: %s", p->part,
+			strerror(errno));
+	fe->download.outlet = agent_client_outlet(&agent);
+	on_step(fe, NULL);
+	int status = complete(fe, p->name);
+	fe->progress(fe->arg, NULL);
+	agent_client_close(&agent);
+	return status ? status : dest_finish(p, f);
+}
+
+/* Fetches the file unless it is already there. Waits while another process is fetching it. Returns
+ * 0, or the exit status of the error. */
+static int provide(struct fetch *fe, struct dest *p, const char *to, const struct dht_hash *hash)
+{
+	struct console *c = &fe->session->console;
+	char text[HASH_TEXT_MAX];
+
+	dht_hash_format(hash, text);
+	for (bool told = false; dest_find(p, to, text, &c->fault) == 0; told = true) {
+		if (is_there(p->path, hash) || dest_open(p, &c->fault) != 0)
+			break;
+		if (!p->is_busy)
+			return fetch_into(fe, p, hash);
+		if (!told)
+			console_note(c, "%s is in use by another dht fetch: waiting", p->part);
+		dest_wait(p);
+	}
+	return c->fault.status;
+}
+
+int fetch_file(struct fetch *f, const struct dht_hash *hash, const char *to, const char *url)
+{
+	f->download.verify = (struct verify){0};
+	f->download.url = url;
+	int status = provide(f, &f->dest, to, hash);
+	if (status != 0)
+		dest_leave(&f->dest);
+	return status;
+}
+
+int fetch_init(struct fetch *f, const struct neighbours *near)
+{
+	struct dht_options servers;
+	struct named_key key = {0};
+	const struct lookup_conf conf = {.servers = &servers,
+		.neighbours = near->networks,
+		.neighbour_count = near->count,
+		.patience_ms = LOOKUP_PROOF_MS};
+	int status = connect_options(f->session, &key, &servers), err = 0;
+
+	f->download = (struct download){
+		.joins_lines = true, .step = on_step, .note = on_note, .arg = f};
+	file_limit_raise(); /* many providers may be asked at once, each over its own socket */
+	if (status == 0)
+		err = lookup_new(&f->download.lookup, &conf);
+	explicit_bzero(&key, sizeof(key));
+	return err ? connect_fault(f->session, err) : status;
+}
+
+void fetch_fini(struct fetch *f)
+{
+	download_fini(&f->download);
+	lookup_free(f->download.lookup);
+}

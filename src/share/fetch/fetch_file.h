@@ -1,0 +1,52 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/*
+ * fetch_file: puts the file with a given hash at a given path. `dht fetch` does this for each file.
+ *
+ *     dest.h opens HASH.part ─▶ download.h fills it ─▶ dest.h renames it
+ *                                └─▶ agent_client.h: this machine's dht share passes it on
+ * meanwhile
+ *
+ * One fetch handles any number of files, one after the other, and reuses its connections. Once
+ * the directory has failed to answer, it is not asked for further files. The calling thread blocks.
+ */
+#ifndef DHT_SHARE_FETCH_FETCH_FILE_H
+#define DHT_SHARE_FETCH_FETCH_FILE_H
+
+#include "share/download/download.h"
+#include "share/fetch/dest.h"
+#include "share/peers/neighbours.h"
+
+struct session;
+
+struct fetch_progress {
+	const char *name; /* the file's name */
+	uint64_t bytes;   /* downloaded so far */
+	uint64_t total;   /* 0: not known */
+	const char *from; /* an address, or a URL's scheme and host; NULL: no transfer now */
+};
+
+struct fetch {
+	/* The caller sets these, and zeros the rest. */
+	struct session *session; /* receives errors and messages */
+	/* Called when a download begins, as bytes arrive, and about ten times a second. Called with
+	 * NULL at the end and before a message is printed: it must then clear its line on the
+	 * terminal. */
+	void (*progress)(void *arg, const struct fetch_progress *p);
+	void *arg;
+
+	struct download download; /* its verify records where the last file came from */
+	struct dest dest;         /* the paths of the last file */
+	int unanswered;           /* the enum dht_error of a failed lookup, or 0 */
+};
+
+/* Starts the lookup module. Returns 0, or the exit status of the error. Call fetch_fini() either
+ * way. */
+int fetch_init(struct fetch *f, const struct neighbours *near);
+void fetch_fini(struct fetch *f);
+
+/* Fetches one file, unless it is already there with the right hash. hash: a SHA-256. to: as for
+ * dest_find(). url: the fallback if no neighbour has the file, or NULL. Returns 0, or the exit
+ * status of the error, which is stored in the session. */
+int fetch_file(struct fetch *f, const struct dht_hash *hash, const char *to, const char *url);
+
+#endif

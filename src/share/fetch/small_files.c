@@ -1,0 +1,337 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+#include "share/fetch/small_files.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/sha256.h"
+#include "share/peers/peer_request.h"
+#include "sys/clock.h"
+
+#define PROVIDERS  256 /* most providers in one batch; further ones are not used */
+#define CANDIDATES 4   /* most providers to try for one file */
+#define WIDTH      8   /* parallel requests to one provider */
+#define SILENT_MS  5000
+#define TOTAL_MS   60000L /* timeout for one file */
+#define POLL_MS    500
+
+struct provider {
+	struct addr addr;
+	unsigned running, strikes;
+	unsigned width; /* most parallel requests: 1 until it has delivered a file */
+	bool was_full;
+};
+
+/* A job that has been looked up, with the providers that were not tried yet. */
+struct wish {
+	struct small_file *job;
+	struct provider *candidates[CANDIDATES];
+};
+
+struct slot {
+	struct wish wish;          /* wish.job == NULL: the slot is free */
+	struct provider *provider; /* NULL: waiting until a provider can take a request */
+	struct peer_request request;
+	uint8_t *data; /* SMALL_FILE_MAX bytes */
+	size_t len;
+	uint64_t heard_ms;
+	bool is_large;
+};
+
+struct batch {
+	const struct small_files_conf *conf;
+	struct neighbours near;
+	CURLM *multi;
+	struct small_file *jobs; /* not looked up yet */
+	size_t job_count;
+	struct wish wishes[SMALL_LOOKUP];
+	size_t wish_count, next_wish;
+	struct provider providers[PROVIDERS];
+	size_t provider_count;
+	struct slot slots[SMALL_SLOTS];
+	bool is_ended;
+	int error;
+};
+
+/* ---- Looking up ---- */
+
+/* Finds or adds the provider's entry. Returns NULL if it must not be used. */
+static struct provider *provider_at(struct batch *b, const struct dht_provider *named)
+{
+	struct addr addr = {.port = named->port};
+
+	memcpy(addr.ip.b, named->ip, sizeof(addr.ip.b));
+	for (struct provider *p = b->providers; p < b->providers + b->provider_count; p++)
+		if (addr_equal(&p->addr, &addr))
+			return p->strikes < SMALL_STRIKES ? p : NULL;
+	if (b->provider_count == PROVIDERS || addr.port == 0 ||
+		!neighbours_allow(&b->near, &addr.ip))
+		return NULL;
+	b->providers[b->provider_count] = (struct provider){.addr = addr, .width = 1};
+	return &b->providers[b->provider_count++];
+}
+
+/* Picks the providers to try for a file. The directory returns them in random order, so the first
+ * ones are taken. For the last pick, a provider that has already delivered a file is preferred. */
+static void add_wish(struct batch *b, struct small_file *job, const struct dht_answer *a)
+{
+	struct wish w = {.job = job};
+	size_t count = 0;
+
+	if (a->error == 0 && a->provider_count == 0)
+		job->result = SMALL_NOBODY;
+	for (size_t i = 0; i < a->provider_count; i++) {
+		struct provider *p = provider_at(b, &a->providers[i]);
+		if (p && count < CANDIDATES)
+			w.candidates[count++] = p;
+		else if (p && p->width > 1)
+			w.candidates[CANDIDATES - 1] = p;
+		if (count == CANDIDATES && w.candidates[CANDIDATES - 1]->width > 1)
+			break;
+	}
+	if (count > 0)
+		b->wishes[b->wish_count++] = w;
+}
+
+static void look_up(struct batch *b)
+{
+	size_t count = b->job_count < SMALL_LOOKUP ? b->job_count : SMALL_LOOKUP;
+	struct dht_hash hashes[SMALL_LOOKUP];
+	struct dht_answer *answers = NULL;
+	uint64_t begun_ms = clock_ms();
+
+	for (size_t i = 0; i < count; i++) {
+		hashes[i].len = 32;
+		memcpy(hashes[i].bytes, b->jobs[i].sha256, 32);
+	}
+	int err = dht_get(b->conf->dht, hashes, count, &answers);
+	b->wish_count = b->next_wish = 0;
+	if (err != 0 && err != DHT_ERR_PARTIAL) {
+		b->error = err;
+		b->job_count = 0;
+	} else {
+		for (size_t i = 0; i < count; i++)
+			add_wish(b, &b->jobs[i], &answers[i]);
+		b->jobs += count;
+		b->job_count -= count;
+	}
+	dht_answers_free(answers, count);
+	for (size_t i = 0; i < SMALL_SLOTS; i++)
+		b->slots[i].heard_ms += clock_ms() - begun_ms;
+}
+
+/* ---- One file ---- */
+
+static size_t on_body(char *data, size_t one, size_t len, void *arg)
+{
+	struct slot *s = arg;
+
+	(void)one;
+	s->heard_ms = clock_ms();
+	if (s->len == 0 && peer_request_status(&s->request) == 200) {
+		uint64_t length = peer_request_length(&s->request);
+		s->is_large = length >= SMALL_FILE_MAX && length != UINT64_MAX;
+	}
+	if (s->is_large || len > SMALL_FILE_MAX - s->len)
+		return 0;
+	memcpy(s->data + s->len, data, len);
+	s->len += len;
+	return len;
+}
+
+static bool start_request(struct batch *b, struct slot *s, struct provider *p)
+{
+	CURL *curl = peer_request_init(&s->request, &p->addr, s->wish.job->sha256) ? s->request.curl
+	                                                                           : NULL;
+
+	if (!s->data)
+		s->data = malloc(SMALL_FILE_MAX);
+	if (!curl || !s->data || curl_easy_setopt(curl, CURLOPT_PRIVATE, s) != CURLE_OK ||
+		curl_easy_setopt(curl, CURLOPT_WRITEFUNCTION, on_body) != CURLE_OK ||
+		curl_easy_setopt(curl, CURLOPT_WRITEDATA, s) != CURLE_OK ||
+		curl_easy_setopt(curl, CURLOPT_TIMEOUT_MS, TOTAL_MS) != CURLE_OK ||
+		curl_multi_add_handle(b->multi, curl) != CURLM_OK) {
+		peer_request_fini(&s->request);
+		return false;
+	}
+	s->provider = p;
+	s->len = 0;
+	s->is_large = false;
+	s->heard_ms = clock_ms();
+	p->running++;
+	return true;
+}
+
+static void end_request(struct batch *b, struct slot *s)
+{
+	curl_multi_remove_handle(b->multi, s->request.curl);
+	peer_request_fini(&s->request);
+	s->provider->running--;
+	s->provider = NULL;
+}
+
+/* Requests the slot's file from its least busy candidate, if one is below its limit. Frees the slot
+ * if no candidate is left. */
+static void ask_next(struct batch *b, struct slot *s)
+{
+	struct provider **best = NULL;
+	bool is_any = false;
+
+	for (struct provider **p = s->wish.candidates; p < s->wish.candidates + CANDIDATES; p++) {
+		if (!*p || (*p)->strikes >= SMALL_STRIKES)
+			continue;
+		is_any = true;
+		if ((*p)->running < (*p)->width && (!best || (*p)->running < (*best)->running))
+			best = p;
+	}
+	if (!is_any)
+		s->wish.job = NULL;
+	if (!best)
+		return;
+	if (!start_request(b, s, *best)) {
+		b->error = DHT_ERR_MEMORY;
+		b->is_ended = true;
+	}
+	*best = NULL;
+}
+
+static bool is_right(const struct slot *s)
+{
+	struct sha256_ctx state;
+	uint8_t found[32];
+
+	sha256_init(&state);
+	sha256_update(&state, s->len, s->data);
+	sha256_result(&state, found);
+	return memcmp(found, s->wish.job->sha256, sizeof(found)) == 0;
+}
+
+static void blame(struct batch *b, struct provider *p)
+{
+	char at[ADDR_TEXT_MAX], line[ADDR_TEXT_MAX + 20];
+
+	addr_format(&p->addr, at);
+	snprintf(line, sizeof(line), "%s sent wrong bytes", at);
+	if (!lookup_lies(b->conf->lookup, &p->addr))
+		b->conf->note(b->conf->arg, line);
+	lookup_lied(b->conf->lookup, &p->addr);
+	p->strikes++;
+}
+
+static void note_failure(struct provider *p, const struct peer_error *t)
+{
+	if (t->kind == PEER_ERR_FULL && p->width > 1) {
+		p->was_full = true;
+		p->width /= 2;
+	} else if (t->kind == PEER_ERR_SILENT || t->kind == PEER_ERR_UNREACHABLE) {
+		p->strikes = SMALL_STRIKES;
+		/* a 404 does not count as a failure: the file may have been deleted */
+	} else if (t->kind != PEER_ERR_STATUS || t->code != 404) {
+		p->strikes++;
+	}
+}
+
+static void judge(struct batch *b, struct slot *s, CURLcode result)
+{
+	struct small_file *job = s->wish.job;
+	struct provider *p = s->provider;
+
+	if (s->is_large) {
+		job->result = SMALL_LARGE;
+	} else if (result != CURLE_OK || peer_request_status(&s->request) != 200) {
+		struct peer_error t = peer_request_error(&s->request, result);
+		note_failure(p, &t);
+	} else if (!is_right(s)) {
+		blame(b, p);
+	} else {
+		job->result = SMALL_DONE;
+		p->strikes = 0;
+		p->width = p->was_full ? p->width : WIDTH;
+		b->is_ended = b->is_ended ||
+		              !b->conf->take(b->conf->arg, job, s->data, s->len, &p->addr);
+	}
+	if (job->result != SMALL_LEFT)
+		s->wish.job = NULL;
+	end_request(b, s);
+}
+
+/* ---- All files ---- */
+
+static bool take_wish(struct batch *b, struct slot *s)
+{
+	while (b->next_wish == b->wish_count && b->job_count > 0)
+		look_up(b);
+	if (b->next_wish == b->wish_count)
+		return false;
+	s->wish = b->wishes[b->next_wish++];
+	return true;
+}
+
+/* Starts a request in each idle slot. Returns false when all work is done. */
+static bool fill_slots(struct batch *b)
+{
+	bool is_busy = false;
+
+	for (struct slot *s = b->slots; s < b->slots + SMALL_SLOTS && !b->is_ended; s++) {
+		if (s->wish.job && !s->provider)
+			ask_next(b, s);
+		while (!s->wish.job && take_wish(b, s))
+			ask_next(b, s);
+		is_busy = is_busy || s->wish.job;
+	}
+	return is_busy && !b->is_ended;
+}
+
+/* Runs libcurl, and handles finished and timed-out requests. Returns whether there were any. */
+static bool advance(struct batch *b)
+{
+	uint64_t now = clock_ms();
+	const struct CURLMsg *m;
+	bool has_ended = false;
+	int count;
+
+	if (curl_multi_perform(b->multi, &count) != CURLM_OK) {
+		b->error = DHT_ERR_MEMORY;
+		return b->is_ended = true;
+	}
+	for (; (m = curl_multi_info_read(b->multi, &count)); has_ended = true) {
+		struct slot *s = NULL;
+		curl_easy_getinfo(m->easy_handle, CURLINFO_PRIVATE, &s);
+		judge(b, s, m->data.result);
+	}
+	for (struct slot *s = b->slots; s < b->slots + SMALL_SLOTS; s++)
+		if (s->provider && now > s->heard_ms + SILENT_MS) {
+			judge(b, s, CURLE_OPERATION_TIMEDOUT);
+			has_ended = true;
+		}
+	return has_ended;
+}
+
+int small_files_fetch(const struct small_files_conf *conf, struct small_file *jobs, size_t count)
+{
+	struct batch *b = calloc(1, sizeof(*b));
+
+	if (!b || !(b->multi = curl_multi_init())) {
+		free(b);
+		return DHT_ERR_MEMORY;
+	}
+	b->conf = conf;
+	b->jobs = jobs;
+	b->job_count = count;
+	b->near = *conf->near;
+	if (b->near.count == 0)
+		neighbours_default(&b->near);
+	curl_multi_setopt(b->multi, CURLMOPT_MAXCONNECTS, 4L * SMALL_SLOTS);
+	while (fill_slots(b))
+		if (!advance(b))
+			curl_multi_poll(b->multi, NULL, 0, POLL_MS, NULL);
+	for (struct slot *s = b->slots; s < b->slots + SMALL_SLOTS; s++) {
+		if (s->provider)
+			end_request(b, s);
+		free(s->data);
+	}
+	int error = b->error;
+	curl_multi_cleanup(b->multi);
+	free(b);
+	return error;
+}

@@ -1,0 +1,53 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/*
+ * small_files: downloads many small files in parallel, into memory.
+ *
+ * It looks up SMALL_LOOKUP hashes at a time, and downloads up to SMALL_SLOTS files at once over
+ * kept-alive connections. Providers are not checked with HEAD first, which would double the
+ * requests: a wrong response costs less than SMALL_FILE_MAX bytes. Each file is requested from the
+ * provider with the fewest open requests, so a slow one gets few. A provider that fails
+ * SMALL_STRIKES times in a row is dropped.
+ *
+ * This is only the fast path. Files that it fails to get are left to download.h, which can wait and
+ * retry, and reports what is wrong. The calling thread does the work, and blocks meanwhile.
+ */
+#ifndef DHT_SHARE_FETCH_SMALL_FILES_H
+#define DHT_SHARE_FETCH_SMALL_FILES_H
+
+#include "share/peers/lookup.h"
+#include "share/line/rules.h"
+#include "share/peers/neighbours.h"
+
+#define SMALL_FILE_MAX LINE_FILE_MIN
+#define SMALL_LOOKUP   512
+#define SMALL_SLOTS    16
+#define SMALL_STRIKES  3
+
+enum small_files_result {
+	SMALL_LEFT,   /* no provider has delivered it */
+	SMALL_LARGE,  /* a provider reports a size of SMALL_FILE_MAX or more */
+	SMALL_NOBODY, /* no machine has announced it */
+	SMALL_DONE,
+};
+
+struct small_file {
+	const uint8_t *sha256;
+	void *arg;
+	enum small_files_result result; /* SMALL_LEFT at the start */
+};
+
+struct small_files_conf {
+	struct dht *dht;
+	const struct neighbours *near; /* the allowed networks; empty: the default */
+	struct lookup *lookup;         /* records which providers sent wrong bytes */
+	/* Receives each verified file. Returns false to stop the batch. */
+	bool (*take)(void *arg, const struct small_file *job, const void *data, size_t len,
+		const struct addr *from);
+	void (*note)(void *arg, const char *line); /* logs wrong bytes */
+	void *arg;
+};
+
+/* Returns 0, the enum dht_error of a failed lookup, or DHT_ERR_MEMORY. */
+int small_files_fetch(const struct small_files_conf *conf, struct small_file *jobs, size_t count);
+
+#endif

@@ -1,0 +1,36 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/*
+ * wait: `dht fetch --wait`. Between two attempts, waits until some machine announces the file.
+ *
+ * All files share one time budget, and attempts that bring a file are not charged to it. While a
+ * file is announced only by machines that do not deliver it, it is retried every WAIT_PAUSE_MS.
+ */
+#ifndef DHT_SHARE_FETCH_WAIT_H
+#define DHT_SHARE_FETCH_WAIT_H
+
+#include "share/fetch/fetch_file.h"
+
+#define WAIT_HASHES   1024 /* most hashes to watch; further ones are polled every few seconds */
+#define WAIT_PAUSE_MS 1000
+
+/* The caller sets fetch and left_ms, and zeros the rest. */
+struct fetch_wait {
+	struct fetch *fetch;
+	uint64_t left_ms;
+	bool was_told; /* an earlier wait has ended, and no file has arrived since */
+};
+
+/* Whether this error from fetch_file() may go away once another machine has the file. */
+bool wait_may_help(const struct fault *f);
+
+/* Waits after an attempt that has left `missing` files unfetched. hashes: the first WAIT_HASHES of
+ * them. idle_ms: how long the attempt took, or 0 if it brought a file. Returns true to try again,
+ * and false if the time is over or the session has an error. */
+bool wait_more(
+	struct fetch_wait *a, const struct dht_hash *hashes, size_t missing, uint64_t idle_ms);
+
+/* Retries fetch_file() while there is time left. The URL is used only when the time is over, or
+ * when the directory does not answer. */
+int wait_fetch(struct fetch_wait *a, const struct dht_hash *hash, const char *to, const char *url);
+
+#endif

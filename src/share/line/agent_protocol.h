@@ -1,0 +1,58 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/*
+ * agent_protocol: how a download offers its growing file to this machine's `dht share`, which
+ * passes it on to other machines. A relay calls an outlet directly, and `dht fetch` has a Unix
+ * socket in between:
+ *
+ *     dht fetch ── hello: the partial file's path below the shared folder ──▶ dht share
+ *               ◀── the addresses at which other machines reach dht share ──
+ *               ── its status, repeatedly ──▶
+ *
+ * dht share has an abstract socket for each shared folder, named after the folder's device and
+ * inode. A fetch tries each folder above its file. So the two need no setting to find each other,
+ * even if dht share sees the folder at another path. A file outside the shared folders is never
+ * passed on.
+ *
+ * Any local program can connect, or bind such a name. So no descriptor is passed: dht share opens
+ * the file with its own permissions, below its folder, and only if it is named like this hash's
+ * partial file. When the connection closes, it knows that the fetch has ended.
+ *
+ * Both sides are the same program, but their versions may differ. So the socket's name has a
+ * version number, which must change with struct agent_hello and struct line_addresses. A status is
+ * sent as the JSON of protocol.h.
+ */
+#ifndef DHT_SHARE_LINE_AGENT_PROTOCOL_H
+#define DHT_SHARE_LINE_AGENT_PROTOCOL_H
+
+#include <limits.h>
+#include <sys/un.h>
+
+#include "folder/folders.h"
+#include "share/line/rules.h"
+
+#define LINE_ADDRESSES 16
+
+/* The addresses at which other machines reach this machine's dht share. */
+struct line_addresses {
+	struct addr at[LINE_ADDRESSES];
+	size_t count;
+};
+
+struct outlet {
+	/* Called at most once per file, before the download joins a line of machines. total: the
+	 * file's size, or 0. Returns false if the file cannot be passed on. NULL: it never can. */
+	bool (*open)(void *arg, uint64_t total, struct line_addresses *out);
+	/* Called after open(), whenever the download's status changes. */
+	void (*tell)(void *arg, const struct line_status *status);
+	void *arg;
+};
+
+struct agent_hello {
+	uint8_t sha256[32];
+	char path[PATH_MAX];
+};
+
+/* Fills in the name of a shared folder's socket. Returns its length. */
+socklen_t agent_address(const struct folders_top *top, struct sockaddr_un *out);
+
+#endif

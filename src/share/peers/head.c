@@ -1,0 +1,79 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+#include "share/peers/head.h"
+
+#include <string.h>
+#include <strings.h>
+
+#include "base/hex.h"
+
+struct text {
+	const char *at, *end;
+};
+
+static size_t length_of(const struct text *t)
+{
+	return (size_t)(t->end - t->at);
+}
+
+static bool is_blank(char c)
+{
+	return c == ' ' || c == '\t' || c == '\r' || c == '\n';
+}
+
+/* Skips `word`, ignoring case, and the blanks after it. False if the text does not start with
+ * it. */
+static bool skip_word(struct text *t, const char *word)
+{
+	size_t len = strlen(word);
+
+	if (length_of(t) < len || strncasecmp(t->at, word, len) != 0)
+		return false;
+	for (t->at += len; t->at < t->end && is_blank(*t->at); t->at++)
+		;
+	return true;
+}
+
+static bool is_proof(const struct text *t, const uint8_t sha256[static 32])
+{
+	char right[80] = "\"sha256:";
+	size_t len = strlen(right);
+
+	hex_encode(sha256, 32, right + len);
+	len += 64;
+	right[len++] = '"';
+	return length_of(t) == len && memcmp(t->at, right, len) == 0;
+}
+
+/* Reads the 500 of "bytes 500-999/1000" (RFC 9110, 14.4). */
+static bool read_first(struct text *t, uint64_t *out)
+{
+	if (!skip_word(t, "bytes "))
+		return false;
+	const char *digits = t->at;
+	for (*out = 0; t->at < t->end && *t->at >= '0' && *t->at <= '9'; t->at++)
+		if (__builtin_mul_overflow(*out, 10, out) ||
+			__builtin_add_overflow(*out, (uint64_t)(*t->at - '0'), out))
+			return false;
+	return t->at > digits && skip_word(t, "-");
+}
+
+void head_add(struct head *h, const uint8_t sha256[static 32], const char *line, size_t len)
+{
+	struct text t = {line, line + len};
+
+	while (t.end > t.at && is_blank(t.end[-1]))
+		t.end--;
+	if (skip_word(&t, "HTTP/"))
+		*h = (struct head){0};
+	/* There may be several ETag headers: nginx adds its own to a configured one. */
+	else if (skip_word(&t, "ETag:"))
+		h->proves = h->proves || is_proof(&t, sha256);
+	else if (skip_word(&t, "Content-Encoding:"))
+		h->encoded = true;
+	else if (skip_word(&t, "Retry-After:"))
+		h->retry_after = true;
+	else if (skip_word(&t, HEAD_ADMITS ":"))
+		h->admits = true;
+	else if (skip_word(&t, "Content-Range:"))
+		h->has_range = read_first(&t, &h->first);
+}

@@ -1,0 +1,33 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/*
+ * head: parses the HTTP response headers of a provider. Pure.
+ *
+ * libcurl parses the status and the length, and passes on each header line as it arrived. A
+ * provider is not trusted, so a line may have any bytes and any length. None of its text is kept.
+ */
+#ifndef DHT_SHARE_PEERS_HEAD_H
+#define DHT_SHARE_PEERS_HEAD_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+/* With this header a provider confirms that the machine named in the request's query parameter
+ * "for" may read the file. */
+#define HEAD_ADMITS "Dht-Admits"
+
+/* Initialize it with zeros. */
+struct head {
+	bool proves;      /* an ETag header is "sha256:HASH" */
+	bool encoded;     /* it has a Content-Encoding */
+	bool retry_after; /* it has a Retry-After */
+	bool admits;      /* it has a HEAD_ADMITS */
+	bool has_range;   /* it has a Content-Range with bytes */
+	uint64_t first;   /* the offset of that range's first byte */
+};
+
+/* Parses one header line, with or without CRLF. A status line resets h, as after 100 Continue.
+ * sha256: the requested file. */
+void head_add(struct head *h, const uint8_t sha256[static 32], const char *line, size_t len);
+
+#endif

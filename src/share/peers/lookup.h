@@ -1,0 +1,118 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/*
+ * lookup: finds machines that have a file now, and checks that they really do.
+ *
+ * The directory returns the machines that have announced a hash. That may be out of date, or be
+ * about another protocol than HTTP. So the lookup module sends each provider a request
+ *
+ *     HEAD /sha256/HASH?hop=1        →  200, ETag: "sha256:HASH"
+ *
+ * and returns only those that respond like this. Such a response is called a proof. It asks a few
+ * providers at once, and more and more while none responds, until all were asked. It connects only
+ * to addresses in `neighbours`, because anybody may announce any address.
+ *
+ * A query waits patience_ms for a proof, but the HEAD requests go on for LOOKUP_PROOF_MS. So a late
+ * proof is cached for the next query, and later queries wait longer for a provider that was late.
+ *
+ * Results are cached for a few seconds, so that many requests for one file cost one lookup. A
+ * provider that failed is skipped for longer (peer_table.h). Both caches have a fixed size, and a
+ * new entry evicts an old one. Up to LOOKUP_SEARCHES hashes are searched at a time. Further queries
+ * are queued: the caller limits their number.
+ *
+ * A caller that has another source can set directory_ms, the deadline for a lookup. libdht's
+ * timeout is then shortened, so that a second server is asked in time. After a lookup has failed or
+ * missed that deadline, queries fail at once with the same error for LOOKUP_SILENCE_MS.
+ *
+ * The lookup module has its own thread. All functions except lookup_new() and lookup_free() are
+ * thread-safe.
+ */
+#ifndef DHT_SHARE_PEERS_LOOKUP_H
+#define DHT_SHARE_PEERS_LOOKUP_H
+
+#include "base/addr.h"
+#include "client/dht.h"
+#include "share/peers/peer_error.h"
+
+#define LOOKUP_PROVIDERS   6    /* a search stops when it has found this many providers */
+#define LOOKUP_SEARCHES    64   /* hashes at a time */
+#define LOOKUP_PATIENCE_MS 100  /* default wait for a provider's response */
+#define LOOKUP_PROOF_MS    2000 /* timeout of a HEAD request, unless patience_ms is longer */
+#define LOOKUP_SILENCE_MS  5000
+
+struct lookup;
+
+struct lookup_conf {
+	const struct dht_options *servers; /* the dht servers; only used during lookup_new() */
+	/* the networks in which providers may be contacted; copied */
+	const struct prefix *neighbours;
+	size_t neighbour_count; /* up to NEIGHBOURS_MAX; 0: the default of neighbours.h */
+	uint32_t patience_ms;   /* 0: LOOKUP_PATIENCE_MS */
+	uint32_t directory_ms;  /* deadline of a lookup; 0: only libdht's timeouts and retries */
+	bool learns;            /* learn the cluster's other servers (dht_set_learning()) */
+};
+
+/* Starts the thread. Returns 0 or an enum dht_error; DHT_ERR_SYSTEM sets errno. */
+int lookup_new(struct lookup **out, const struct lookup_conf *conf);
+
+/* Stops the thread. Pending queries get DHT_ERR_CANCELLED before it returns. No thread may start
+ * another query. f may be NULL. */
+void lookup_free(struct lookup *f);
+
+struct lookup_answer {
+	size_t count; /* number of providers that have proved to have the file */
+	struct addr providers[LOOKUP_PROVIDERS]; /* the fastest first */
+	uint64_t sizes[LOOKUP_PROVIDERS]; /* the file's size at each; UINT64_MAX: not reported */
+	uint32_t named;                   /* number of providers that the directory returned */
+	uint32_t outside;                 /* how many of those are outside `neighbours` */
+	uint32_t unheard;          /* how many more may have it, but have not responded yet */
+	struct peer_error failure; /* the most informative failure of a provider */
+};
+
+/* Called once for each query: on a cache hit by the calling thread, before lookup_ask() returns,
+ * and otherwise by the lookup thread. It must not block. error: 0, or the enum dht_error of the
+ * failed lookup; the answer is empty then. */
+typedef void lookup_done(void *arg, int error, const struct lookup_answer *answer);
+void lookup_ask(struct lookup *f, const uint8_t sha256[static 32], lookup_done *done, void *arg);
+
+/* A query that bypasses the cache: its answer is neither read from there nor stored. */
+struct lookup_wish {
+	const uint8_t *sha256;
+	bool patient;              /* wait each provider's full timeout, until one has the file */
+	const struct addr *except; /* providers to skip */
+	size_t except_count;
+};
+
+/* Runs a query, and blocks until it is answered. Returns 0, or the error as for lookup_done. */
+int lookup_wait(struct lookup *f, const struct lookup_wish *wish, struct lookup_answer *out);
+
+/* Excludes a provider from the answers. sha256: for this file only; NULL: for all files. span_ms:
+ * for how long; 0: the usual backoff after a failure. */
+void lookup_bar(
+	struct lookup *f, const struct peer_error *t, const uint8_t *sha256, uint32_t span_ms);
+
+/* lookup_lied() records that a provider has sent wrong bytes. lookup_lies() returns whether it has
+ * in the last ten minutes. */
+void lookup_lied(struct lookup *f, const struct addr *provider);
+bool lookup_lies(struct lookup *f, const struct addr *provider);
+
+/* Whether the address is in `neighbours`. */
+bool lookup_allows(struct lookup *f, const struct ip *ip);
+
+/* Clears the cached answers and failures, so that the next query does a new lookup. */
+void lookup_forget(struct lookup *f);
+
+/* ---- Plain requests to the directory, without checking providers ---- */
+
+/* Called by the lookup thread. `answer` has all announced providers, unchecked, and is valid only
+ * during the call. It is NULL on an error. */
+typedef void lookup_listed(void *arg, int error, const struct dht_answer *answer);
+void lookup_list(struct lookup *f, const struct dht_hash *hash, lookup_listed *done, void *arg);
+
+/* lookup_put() announces or withdraws hashes. The lookup thread calls `done` when all are
+ * finished. `statuses` has an enum dht_status for each hash, and is valid only during the call.
+ * `error` is the first error of any hash; that hash's status is DHT_NO_ANSWER. */
+typedef void lookup_put_done(void *arg, int error, const uint8_t *statuses, size_t count);
+void lookup_put(struct lookup *f, bool withdraw, const struct dht_hash *hashes, size_t count,
+	const struct dht_put_options *options, lookup_put_done *done, void *arg);
+
+#endif

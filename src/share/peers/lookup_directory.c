@@ -1,0 +1,118 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/* The lookup module's plain requests to the directory: looking a hash up, announcing and
+ * withdrawing. */
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "share/peers/lookup_impl.h"
+
+struct listing {
+	struct call call;
+	struct dht_hash hash;
+	lookup_listed *done;
+	void *arg;
+};
+
+static void on_listed(void *arg, const struct dht_hash *hash, int error, uint8_t status,
+	const struct dht_answer *answer)
+{
+	struct listing *l = arg;
+
+	(void)hash;
+	(void)status;
+	l->done(l->arg, error, answer);
+	free(l);
+}
+
+static void start_listing(struct lookup *f, struct call *c)
+{
+	struct listing *l = container_of(c, struct listing, call);
+
+	if (!dht_start_get(f->dht, &l->hash, on_listed, l))
+		on_listed(l, &l->hash, DHT_ERR_MEMORY, 0, NULL);
+}
+
+void lookup_list(struct lookup *f, const struct dht_hash *hash, lookup_listed *done, void *arg)
+{
+	struct listing *l = malloc(sizeof(*l));
+
+	if (!l) {
+		done(arg, DHT_ERR_MEMORY, NULL);
+		return;
+	}
+	*l = (struct listing){{.start = start_listing}, *hash, done, arg};
+	lookup_hand_over(f, &l->call);
+}
+
+struct put_item {
+	struct put *put;
+	struct dht_hash hash;
+};
+
+/* One request to announce or withdraw many hashes. */
+struct put {
+	struct call call;
+	bool withdraw;
+	struct dht_put_options options;
+	uint8_t ip[16];
+	lookup_put_done *done;
+	void *arg;
+	int error;
+	size_t count, left;
+	uint8_t *statuses;
+	struct put_item items[];
+};
+
+static void on_put(void *arg, const struct dht_hash *hash, int error, uint8_t status,
+	const struct dht_answer *answer)
+{
+	struct put_item *item = arg;
+	struct put *p = item->put;
+
+	(void)hash;
+	(void)answer;
+	p->statuses[item - p->items] = status;
+	if (p->error == 0)
+		p->error = error;
+	if (--p->left > 0)
+		return;
+	p->done(p->arg, p->error, p->statuses, p->count);
+	free(p);
+}
+
+static void start_put(struct lookup *f, struct call *c)
+{
+	struct put *p = container_of(c, struct put, call);
+	size_t count = p->count; /* the last on_put() frees p */
+
+	for (size_t i = 0; i < count; i++) {
+		struct put_item *item = &p->items[i];
+		if (!(p->withdraw ? dht_start_drop : dht_start_put)(
+			    f->dht, &item->hash, &p->options, on_put, item))
+			on_put(item, &item->hash,
+				errno == EINVAL ? DHT_ERR_ARGUMENT : DHT_ERR_MEMORY, DHT_NO_ANSWER,
+				NULL);
+	}
+}
+
+void lookup_put(struct lookup *f, bool withdraw, const struct dht_hash *hashes, size_t count,
+	const struct dht_put_options *options, lookup_put_done *done, void *arg)
+{
+	size_t size = sizeof(struct put) + count * sizeof(struct put_item);
+	struct put *p = count > 0 ? calloc(1, size + count) : NULL;
+
+	if (!p) {
+		done(arg, count > 0 ? DHT_ERR_MEMORY : 0, NULL, 0);
+		return;
+	}
+	*p = (struct put){{.start = start_put}, withdraw, *options, {0}, done, arg, 0, count, count,
+		(uint8_t *)p + size};
+	if (options->ip) {
+		memcpy(p->ip, options->ip, sizeof(p->ip));
+		p->options.ip = p->ip;
+	}
+	for (size_t i = 0; i < count; i++)
+		p->items[i] = (struct put_item){p, hashes[i]};
+	lookup_hand_over(f, &p->call);
+}

@@ -1,0 +1,72 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/* lookup_impl: internal declarations that the lookup module*.c files share. */
+#ifndef DHT_SHARE_PEERS_LOOKUP_IMPL_H
+#define DHT_SHARE_PEERS_LOOKUP_IMPL_H
+
+#include <curl/curl.h>
+#include <pthread.h>
+
+#include "base/link.h"
+#include "share/peers/peer_table.h"
+#include "share/peers/neighbours.h"
+
+struct lookup {
+	struct dht *dht;
+	CURLM *multi;
+	bool by_default; /* `neighbours` has the default networks, which are refreshed */
+	uint32_t patience_ms, directory_ms;
+	pthread_t thread;
+
+	/* Used only by the lookup thread. */
+	struct link searches; /* the oldest first */
+	size_t search_count;
+	struct link checks; /* running HEAD requests of all searches */
+	size_t check_count;
+	int unanswered;    /* the enum dht_error of a lookup that has just failed, or 0 */
+	uint64_t heard_ms; /* when the directory last answered */
+	uint64_t learn_ms; /* when to do the next dummy lookup, to learn servers */
+
+	pthread_mutex_t lock; /* guards what follows; never held during a callback */
+	struct link calls;    /* queued by other threads, not started yet */
+	bool stopping;
+	struct neighbours neighbours;
+	struct peer_table known;
+	int silence;              /* nonzero: queries fail at once with this enum dht_error */
+	uint64_t silent_until_ms; /* when `silence` ends */
+};
+
+/* A piece of work that another thread queues for the lookup thread. */
+struct call {
+	struct link link;
+	void (*start)(struct lookup *f, struct call *c);
+};
+
+/* A pending query for the providers of a hash. */
+struct question {
+	struct call call;
+	uint8_t sha256[32];
+	const struct lookup_wish *wish; /* NULL: from lookup_ask() */
+	lookup_done *done;
+	void *arg;
+};
+
+/* lookup.c: queues a call for the lookup thread, and wakes it. */
+void lookup_hand_over(struct lookup *f, struct call *c);
+
+/* ---- lookup_search.c, for the lookup thread ---- */
+
+/* Takes ownership of the query, which is answered and freed later. False if out of memory. */
+bool searches_add(struct lookup *f, struct question *q);
+
+/* Whether another search can start. At the limit of searches, it first ends one that no query waits
+ * for. */
+bool searches_make_room(struct lookup *f);
+
+/* Handles the providers' responses and timeouts. Returns the latest time for the next call, on
+ * clock_ms(). */
+uint64_t searches_process(struct lookup *f);
+
+/* Ends all searches with DHT_ERR_CANCELLED. The libdht handle must be closed first. */
+void searches_cancel(struct lookup *f);
+
+#endif

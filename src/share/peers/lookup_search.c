@@ -1,0 +1,470 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/* The lookup module's searches. Each looks one hash up in the directory, and then checks the
+ * providers with HEAD requests. A response with the right ETag is a proof that the provider has the
+ * file. */
+#include <stdlib.h>
+#include <string.h>
+
+#include "share/peers/lookup_impl.h"
+#include "share/peers/peer_request.h"
+#include "sys/clock.h"
+
+#define CHECKS 16 /* providers that a search checks in parallel at first */
+/* With this many checks running in all searches together, no search exceeds CHECKS. */
+#define CHECKS_ALL 256
+/* Until a provider proves that it has the file, parallelism doubles every patience_ms / WIDEN. */
+#define WIDEN 8
+#define GRACE 10 /* after the first proof, wait patience_ms / GRACE for more */
+#define KEPT  2  /* connections kept open per provider: they count against its limit */
+
+/* The search for one hash. After its queries are answered it goes on until all checks have ended,
+ * to learn which providers fail and which are only slow. */
+struct search {
+	struct link link;
+	struct lookup *lookup;
+	uint8_t sha256[32];
+	struct link questions;
+	/* `shared`: the result is cached, for lookup_ask(). `patient`: see struct lookup_wish. */
+	bool shared, patient;
+	struct dht_request *request; /* the running lookup; NULL once it is answered */
+	struct addr *candidates;     /* the providers that may be checked */
+	size_t candidate_count, next;
+	size_t running, width; /* running checks, and their current limit */
+	size_t surplus;        /* providers found beyond LOOKUP_PROVIDERS */
+	uint64_t begun_ms;     /* when the lookup started */
+	uint64_t widen_ms;     /* when `width` doubles next */
+	uint64_t due_ms;       /* after the lookup: the deadline for answering the queries */
+	struct lookup_answer answer;
+};
+
+/* A HEAD request to one provider. */
+struct check {
+	struct link link;
+	struct search *search;
+	struct peer_request request;
+	uint64_t begun_ms, due_ms;
+	bool overdue; /* due_ms has passed, and the provider counts as silent */
+};
+
+static uint64_t sooner(uint64_t a, uint64_t b)
+{
+	return a < b ? a : b;
+}
+
+static uint32_t proof_ms(const struct lookup *f)
+{
+	return f->patience_ms > LOOKUP_PROOF_MS ? f->patience_ms : LOOKUP_PROOF_MS;
+}
+
+static void note_trouble(struct search *s, const struct peer_error *t)
+{
+	if (t->kind > s->answer.failure.kind)
+		s->answer.failure = *t;
+}
+
+/* ---- Checks ---- */
+
+static size_t count_checks(const struct lookup *f, const struct addr *provider)
+{
+	size_t count = 0;
+
+	for (struct link *l = f->checks.next; l != &f->checks; l = l->next)
+		count += addr_equal(
+			&container_of(l, struct check, link)->request.provider, provider);
+	return count;
+}
+
+/* Sets a check's deadline. A provider that was recently late gets twice the time that it took then,
+ * and the search waits for it. */
+static void set_due(struct check *c)
+{
+	struct search *s = c->search;
+	struct lookup *f = s->lookup;
+
+	pthread_mutex_lock(&f->lock);
+	uint64_t late_ms = peer_table_lateness(&f->known, &c->request.provider, c->begun_ms);
+	pthread_mutex_unlock(&f->lock);
+	c->due_ms = c->begun_ms + f->patience_ms;
+	if (2 * late_ms <= f->patience_ms)
+		return;
+	c->due_ms = c->begun_ms + sooner(2 * late_ms, proof_ms(f));
+	if (s->answer.count == 0 && s->due_ms < c->due_ms)
+		s->due_ms = c->due_ms;
+}
+
+static bool start_check(struct search *s, const struct addr *provider)
+{
+	struct lookup *f = s->lookup;
+	struct check *c = calloc(1, sizeof(*c));
+	long closes = count_checks(f, provider) >= KEPT;
+
+	if (!c)
+		return false;
+	CURL *curl = peer_request_init(&c->request, provider, s->sha256) ? c->request.curl : NULL;
+	if (!curl || curl_easy_setopt(curl, CURLOPT_PRIVATE, c) != CURLE_OK ||
+		curl_easy_setopt(curl, CURLOPT_NOBODY, 1L) != CURLE_OK ||
+		curl_easy_setopt(curl, CURLOPT_FORBID_REUSE, closes) != CURLE_OK ||
+		curl_easy_setopt(curl, CURLOPT_TIMEOUT_MS, (long)proof_ms(f)) != CURLE_OK ||
+		curl_multi_add_handle(f->multi, curl) != CURLM_OK) {
+		peer_request_fini(&c->request);
+		free(c);
+		return false;
+	}
+	c->search = s;
+	c->begun_ms = clock_ms();
+	set_due(c);
+	link_init(&c->link);
+	link_append(&f->checks, &c->link);
+	f->check_count++;
+	s->running++;
+	return true;
+}
+
+static void free_check(struct check *c)
+{
+	struct lookup *f = c->search->lookup;
+
+	curl_multi_remove_handle(f->multi, c->request.curl);
+	peer_request_fini(&c->request);
+	link_remove(&c->link);
+	f->check_count--;
+	c->search->running--;
+	free(c);
+}
+
+/* Caches the answer. An empty answer due to an overloaded provider is not cached, because it would
+ * be stale at once. */
+static void remember(struct search *s)
+{
+	struct lookup *f = s->lookup;
+
+	s->answer.unheard = (uint32_t)(s->candidate_count - s->next + s->running + s->surplus);
+	if (!s->shared || (s->answer.count == 0 && s->answer.failure.kind == PEER_ERR_FULL))
+		return;
+	pthread_mutex_lock(&f->lock);
+	peer_table_keep(&f->known, s->sha256, clock_ms(), &s->answer);
+	pthread_mutex_unlock(&f->lock);
+}
+
+static void note_proof(const struct check *c)
+{
+	struct search *s = c->search;
+	struct lookup_answer *a = &s->answer;
+
+	if (a->count == LOOKUP_PROVIDERS) {
+		s->surplus++;
+		return;
+	}
+	if (a->count == 0)
+		s->due_ms = clock_ms() + s->lookup->patience_ms / GRACE;
+	a->providers[a->count] = c->request.provider;
+	a->sizes[a->count++] = peer_request_length(&c->request);
+	if (link_alone(&s->questions))
+		remember(s);
+}
+
+static void note_failure(const struct check *c, const struct peer_error *t)
+{
+	struct search *s = c->search;
+	bool is_there = t->kind != PEER_ERR_SILENT && t->kind != PEER_ERR_UNREACHABLE;
+
+	note_trouble(s, t);
+	if (t->kind != PEER_ERR_FULL)
+		lookup_bar(s->lookup, t, is_there ? s->sha256 : NULL, 0);
+}
+
+static void end_check(struct check *c, CURLcode result)
+{
+	struct lookup *f = c->search->lookup;
+	long status = peer_request_status(&c->request);
+	uint64_t now = clock_ms();
+
+	if (status != 0 && (c->overdue || now - c->begun_ms > f->patience_ms)) {
+		pthread_mutex_lock(&f->lock);
+		peer_table_late(
+			&f->known, &c->request.provider, (uint32_t)(now - c->begun_ms), now);
+		pthread_mutex_unlock(&f->lock);
+	}
+	if (result == CURLE_OK && status == 200 && c->request.head.proves) {
+		note_proof(c);
+	} else {
+		struct peer_error t = peer_request_error(&c->request, result);
+		note_failure(c, &t);
+	}
+	free_check(c);
+}
+
+/* Marks providers that missed their deadline as silent, so that other searches skip them until they
+ * respond after all. Returns the next deadline. */
+static uint64_t mark_overdue(struct lookup *f, uint64_t now)
+{
+	uint64_t next = CLOCK_NEVER;
+
+	for (struct link *l = f->checks.next; l != &f->checks; l = l->next) {
+		struct check *c = container_of(l, struct check, link);
+		if (!c->overdue && c->due_ms > now) {
+			next = sooner(next, c->due_ms);
+		} else if (!c->overdue) {
+			c->overdue = true;
+			note_failure(
+				c, &(struct peer_error){c->request.provider, PEER_ERR_SILENT, 0});
+		}
+	}
+	return next;
+}
+
+/* ---- Searches ---- */
+
+/* Answers all queries that wait for this search. */
+static void tell(struct search *s, int error)
+{
+	if (error == 0)
+		remember(s);
+	while (!link_alone(&s->questions)) {
+		struct question *q = container_of(s->questions.next, struct question, call.link);
+		link_remove(&q->call.link);
+		q->done(q->arg, error, &s->answer);
+		free(q);
+	}
+}
+
+static void free_search(struct search *s)
+{
+	struct lookup *f = s->lookup;
+
+	for (struct link *l = f->checks.next, *next; s->running > 0; l = next) {
+		next = l->next;
+		if (container_of(l, struct check, link)->search == s)
+			free_check(container_of(l, struct check, link));
+	}
+	link_remove(&s->link);
+	f->search_count--;
+	free(s->candidates);
+	free(s);
+}
+
+/* Records a lookup's result. A failure marks the directory as unreachable only if no other lookup
+ * was answered meanwhile. */
+static void note_directory(const struct search *s, int error)
+{
+	struct lookup *f = s->lookup;
+
+	if (error == 0)
+		f->heard_ms = clock_ms();
+	else if (f->heard_ms < s->begun_ms)
+		f->unanswered = error;
+}
+
+static bool is_excepted(const struct search *s, const struct addr *provider)
+{
+	if (s->shared)
+		return false;
+	const struct lookup_wish *wish =
+		container_of(s->questions.next, struct question, call.link)->wish;
+	for (size_t i = 0; i < wish->except_count; i++)
+		if (addr_equal(&wish->except[i], provider))
+			return true;
+	return false;
+}
+
+/* Selects the candidates: the providers in allowed networks that have not failed recently. */
+static int choose(struct search *s, const struct dht_answer *a)
+{
+	struct lookup *f = s->lookup;
+	uint64_t now = clock_ms();
+	struct peer_error before;
+
+	s->answer.named = (uint32_t)a->provider_count;
+	s->candidates = calloc(a->provider_count + 1, sizeof(*s->candidates));
+	if (!s->candidates)
+		return DHT_ERR_MEMORY;
+	pthread_mutex_lock(&f->lock);
+	if (f->by_default && a->provider_count > 0)
+		neighbours_default(&f->neighbours);
+	for (size_t i = 0; i < a->provider_count; i++) {
+		struct addr one = {.port = a->providers[i].port};
+		memcpy(one.ip.b, a->providers[i].ip, sizeof(one.ip.b));
+		if (!neighbours_allow(&f->neighbours, &one.ip))
+			s->answer.outside++;
+		else if (peer_table_fails(&f->known, &one, s->sha256, now, &before))
+			note_trouble(s, &before);
+		else if (one.port != 0 && !is_excepted(s, &one))
+			s->candidates[s->candidate_count++] = one;
+	}
+	pthread_mutex_unlock(&f->lock);
+	s->width = CHECKS;
+	s->widen_ms = now + f->patience_ms / WIDEN + 1;
+	s->due_ms = s->patient ? CLOCK_NEVER : now + f->patience_ms;
+	return 0;
+}
+
+static void on_named(void *arg, const struct dht_hash *hash, int error, uint8_t status,
+	const struct dht_answer *answer)
+{
+	struct search *s = arg;
+
+	(void)hash;
+	(void)status;
+	s->request = NULL;
+	note_directory(s, error);
+	if (error == 0)
+		error = choose(s, answer);
+	if (error == 0)
+		return;
+	tell(s, error);
+	free_search(s);
+}
+
+static struct search *find_search(const struct lookup *f, const uint8_t sha256[static 32])
+{
+	for (struct link *l = f->searches.next; l != &f->searches; l = l->next) {
+		struct search *s = container_of(l, struct search, link);
+		/* A search that has already answered its queries is stale, and is not joined. */
+		if (s->shared && !link_alone(&s->questions) &&
+			memcmp(s->sha256, sha256, sizeof(s->sha256)) == 0)
+			return s;
+	}
+	return NULL;
+}
+
+static struct search *new_search(struct lookup *f, const struct question *q)
+{
+	struct search *s = calloc(1, sizeof(*s));
+	struct dht_hash hash = {.len = 32};
+
+	if (!s)
+		return NULL;
+	s->lookup = f;
+	s->shared = !q->wish;
+	s->patient = q->wish && q->wish->patient;
+	memcpy(s->sha256, q->sha256, sizeof(s->sha256));
+	memcpy(hash.bytes, q->sha256, sizeof(s->sha256));
+	s->begun_ms = clock_ms();
+	s->request = dht_start_get(f->dht, &hash, on_named, s);
+	if (!s->request) {
+		free(s);
+		return NULL;
+	}
+	link_init(&s->questions);
+	link_init(&s->link);
+	link_append(&f->searches, &s->link);
+	f->search_count++;
+	return s;
+}
+
+bool searches_add(struct lookup *f, struct question *q)
+{
+	struct search *s = q->wish ? NULL : find_search(f, q->sha256);
+
+	if (!s)
+		s = new_search(f, q);
+	if (s)
+		link_append(&s->questions, &q->call.link);
+	return s != NULL;
+}
+
+bool searches_make_room(struct lookup *f)
+{
+	if (f->search_count < LOOKUP_SEARCHES)
+		return true;
+	for (struct link *l = f->searches.next; l != &f->searches; l = l->next) {
+		struct search *s = container_of(l, struct search, link);
+		if (link_alone(&s->questions)) {
+			free_search(s);
+			return true;
+		}
+	}
+	return false;
+}
+
+/* Starts more HEAD requests, unless enough providers are confirmed. Returns when to try again. */
+static uint64_t start_checks(struct search *s, uint64_t now)
+{
+	const struct lookup *f = s->lookup;
+
+	if (s->answer.count == LOOKUP_PROVIDERS || (s->answer.count > 0 && now >= s->due_ms))
+		return CLOCK_NEVER;
+	if (s->answer.count == 0 && now >= s->widen_ms) {
+		s->width = sooner(2 * s->width, CHECKS_ALL);
+		s->widen_ms = s->width < CHECKS_ALL ? now + f->patience_ms / WIDEN + 1
+		                                    : CLOCK_NEVER;
+	}
+	while (s->next < s->candidate_count && s->running < s->width &&
+		(s->running < CHECKS || f->check_count < CHECKS_ALL))
+		if (!start_check(s, &s->candidates[s->next++]))
+			break;
+	return s->answer.count == 0 && s->next < s->candidate_count ? s->widen_ms : CLOCK_NEVER;
+}
+
+/* Returns the deadline of the search's lookup. If that has passed, or another lookup has just
+ * failed, it fails the search instead. */
+static uint64_t await_directory(struct search *s, uint64_t now)
+{
+	struct lookup *f = s->lookup;
+	int error = f->unanswered ? f->unanswered : DHT_ERR_TIMEOUT;
+
+	if (f->directory_ms == 0)
+		return CLOCK_NEVER;
+	if (!f->unanswered && now < s->begun_ms + f->directory_ms)
+		return s->begun_ms + f->directory_ms;
+	dht_cancel(f->dht, s->request);
+	note_directory(s, error);
+	tell(s, error);
+	free_search(s);
+	return now;
+}
+
+/* Advances one search, and may free it. Returns when to call again: `now` if a slot for another
+ * search may have become free. */
+static uint64_t advance(struct search *s, uint64_t now)
+{
+	if (s->request)
+		return await_directory(s, now);
+	uint64_t next = start_checks(s, now);
+	if (s->running == 0) {
+		tell(s, 0);
+		free_search(s);
+		return now;
+	}
+	if (link_alone(&s->questions))
+		return next;
+	if (now < s->due_ms)
+		return sooner(next, s->due_ms);
+	/* The search has timed out, even if none of its HEAD requests has. Report the last provider
+	 * asked as silent. */
+	note_trouble(s, &(struct peer_error){s->candidates[s->next - 1], PEER_ERR_SILENT, 0});
+	tell(s, 0);
+	return now;
+}
+
+uint64_t searches_process(struct lookup *f)
+{
+	uint64_t due_ms = CLOCK_NEVER;
+	struct CURLMsg *m;
+	int count;
+
+	curl_multi_perform(f->multi, &count);
+	while ((m = curl_multi_info_read(f->multi, &count))) {
+		struct check *c = NULL;
+		curl_easy_getinfo(m->easy_handle, CURLINFO_PRIVATE, &c);
+		end_check(c, m->data.result);
+	}
+	uint64_t now = clock_ms();
+	(void)mark_overdue(f, now);
+	for (struct link *l = f->searches.next, *next; l != &f->searches; l = next) {
+		next = l->next;
+		due_ms = sooner(due_ms, advance(container_of(l, struct search, link), now));
+	}
+	return sooner(due_ms, mark_overdue(f, now));
+}
+
+void searches_cancel(struct lookup *f)
+{
+	for (struct link *l = f->searches.next, *next; l != &f->searches; l = next) {
+		struct search *s = container_of(l, struct search, link);
+		next = l->next;
+		s->answer = (struct lookup_answer){0};
+		tell(s, DHT_ERR_CANCELLED);
+		free_search(s);
+	}
+}

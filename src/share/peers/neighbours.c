@@ -1,0 +1,112 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+#include "share/peers/neighbours.h"
+
+#include <ifaddrs.h>
+#include <net/if.h>
+#include <netinet/in.h>
+#include <string.h>
+
+#include "base/err.h"
+#include "base/exitcode.h"
+#include "conf/named_address.h"
+
+static const char *const private_ranges[] = {
+	"10.0.0.0/8", "172.16.0.0/12", "192.168.0.0/16", "fc00::/7"};
+
+static void add(struct neighbours *n, const struct prefix *p)
+{
+	if (n->count < NEIGHBOURS_MAX)
+		n->networks[n->count++] = *p;
+}
+
+/* Converts a netmask to a prefix length. IPv4 is mapped into IPv6, so its lengths start at 96. */
+static uint8_t mask_len(const struct ip *mask, bool v4)
+{
+	uint8_t len = v4 ? 96 : 0;
+
+	while (len < 128 && mask->b[len / 8] & (0x80 >> len % 8))
+		len++;
+	return len;
+}
+
+/* Adds the network of an interface. Skips interfaces without an IP address, and loopback and
+ * link-local addresses, which are the same on every machine. */
+static void add_own(struct neighbours *n, const struct ifaddrs *interface)
+{
+	struct sockaddr_storage ss = {0};
+	struct addr own, mask;
+	size_t len;
+
+	if (!interface->ifa_addr || !interface->ifa_netmask)
+		return;
+	len = interface->ifa_addr->sa_family == AF_INET ? sizeof(struct sockaddr_in)
+	                                                : sizeof(struct sockaddr_in6);
+	ss.ss_family = interface->ifa_addr->sa_family;
+	if (ss.ss_family != AF_INET && ss.ss_family != AF_INET6)
+		return;
+	memcpy(&ss, interface->ifa_addr, len);
+	if (addr_from_sockaddr(&ss, &own) != 0 || ip_reach(&own.ip) != IP_REACH_WIDE)
+		return;
+	memcpy(&ss, interface->ifa_netmask, len);
+	ss.ss_family = interface->ifa_addr->sa_family;
+	if (addr_from_sockaddr(&ss, &mask) == 0)
+		add(n, &(struct prefix){own.ip, mask_len(&mask.ip, ip_is_v4(&own.ip))});
+}
+
+void neighbours_default(struct neighbours *n)
+{
+	struct ifaddrs *all = NULL;
+	struct prefix p;
+
+	n->count = 0;
+	for (size_t i = 0; i < sizeof(private_ranges) / sizeof(private_ranges[0]); i++)
+		if (prefix_parse(private_ranges[i], &p) == 0)
+			add(n, &p);
+	if (getifaddrs(&all) != 0)
+		return;
+	for (const struct ifaddrs *one = all; one; one = one->ifa_next)
+		add_own(n, one);
+	freeifaddrs(all);
+}
+
+bool neighbours_is_guest(const struct ip *ip)
+{
+	struct ifaddrs *all = NULL;
+	struct neighbours guests = {0};
+
+	if (getifaddrs(&all) != 0)
+		return false;
+	for (const struct ifaddrs *one = all; one; one = one->ifa_next)
+		if (named_address_is_for_guests(one->ifa_name) && (one->ifa_flags & IFF_RUNNING))
+			add_own(&guests, one);
+	freeifaddrs(all);
+	return neighbours_allow(&guests, ip);
+}
+
+bool neighbours_allow(const struct neighbours *n, const struct ip *ip)
+{
+	if (!ip_is_unicast(ip) || ip_is_reserved(ip) || ip_needs_interface(ip))
+		return false;
+	for (size_t i = 0; i < n->count; i++)
+		if (prefix_contains(&n->networks[i], ip) &&
+			ip_reach(&n->networks[i].ip) == ip_reach(ip))
+			return true;
+	return false;
+}
+
+int neighbours_parse(struct neighbours *n, const struct opt_texts *texts, struct fault *f)
+{
+	n->count = 0;
+	for (size_t i = 0; i < texts->count; i++) {
+		struct prefix p;
+		int err = prefix_parse(texts->items[i], &p);
+		if (err)
+			return fault_set(f, EXIT_USAGE, "usage",
+				err == DHT_EINVAL
+					? "the bits after the prefix length have to be zero"
+					: "give a network such as 192.0.2.0/24",
+				"'%.200s' is not a value for --neighbours", texts->items[i]);
+		add(n, &p);
+	}
+	return 0;
+}

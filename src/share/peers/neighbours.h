@@ -1,0 +1,39 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/*
+ * neighbours: the networks from which files may be fetched.
+ *
+ * Anybody may announce any address. So a connection is made only to an address in one of these
+ * networks. By default they are the private ranges (RFC 1918, RFC 4193) and the networks that this
+ * machine has an address in.
+ *
+ * A loopback or link-local address must be in a network of that kind: 127.0.0.0/8 allows 127.0.0.1,
+ * and 0.0.0.0/0 does not. Multicast addresses are never allowed.
+ */
+#ifndef DHT_SHARE_PEERS_NEIGHBOURS_H
+#define DHT_SHARE_PEERS_NEIGHBOURS_H
+
+#include "base/addr.h"
+#include "tools/common/fault.h"
+#include "tools/common/opts.h"
+
+#define NEIGHBOURS_MAX OPTS_TEXTS_MAX
+
+struct neighbours {
+	struct prefix networks[NEIGHBOURS_MAX]; /* any further networks are ignored */
+	size_t count;
+};
+
+/* Fills in the default networks. Call it again from time to time, as the machine's addresses may
+ * change. */
+void neighbours_default(struct neighbours *n);
+
+bool neighbours_allow(const struct neighbours *n, const struct ip *ip);
+
+/* Whether the address is in a network of this machine's containers or virtual machines, such as
+ * that of docker0. */
+bool neighbours_is_guest(const struct ip *ip);
+
+/* Parses the values of --neighbours. Returns 0, or EXIT_USAGE with the error in *f. */
+int neighbours_parse(struct neighbours *n, const struct opt_texts *texts, struct fault *f);
+
+#endif

@@ -1,0 +1,39 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/* peer_error: why a provider did not deliver a file, as a value and as a message. */
+#ifndef DHT_SHARE_PEERS_PEER_ERROR_H
+#define DHT_SHARE_PEERS_PEER_ERROR_H
+
+#include "base/addr.h"
+
+#define PEER_ERROR_TEXT_MAX (ADDR_TEXT_MAX + 160)
+
+/* Ordered from least to most informative: if several providers fail, the highest kind is
+ * reported. */
+enum peer_error_kind {
+	PEER_ERR_NONE,
+	PEER_ERR_SILENT,      /* no answer in time */
+	PEER_ERR_UNREACHABLE, /* code: the errno of the connection */
+	PEER_ERR_GARBLED,     /* its response is not HTTP */
+	PEER_ERR_STATUS,      /* code: the unexpected HTTP status */
+	PEER_ERR_UNPROVED,    /* 200, without the right ETag */
+	PEER_ERR_STOPPED,     /* it stopped in the middle of the file */
+	PEER_ERR_LIED,
+	/* It may be at its connection limit. code: 429 or 503 without Retry-After; 0: it closed the
+	 * connection without a response. */
+	PEER_ERR_REFUSED,
+	PEER_ERR_FULL, /* 429 or 503 with Retry-After */
+};
+
+struct peer_error {
+	struct addr provider;
+	enum peer_error_kind kind;
+	int code;
+};
+
+/* Formats a message such as "192.0.2.7:8480 answered 404". Returns out. */
+const char *peer_error_format(const struct peer_error *t, char out[static PEER_ERROR_TEXT_MAX]);
+
+/* Returns a static hint on what to do about it, or NULL. */
+const char *peer_error_hint(const struct peer_error *t);
+
+#endif

@@ -1,0 +1,115 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+#include "share/peers/peer_table.h"
+
+#include <string.h>
+
+static size_t place_of(const struct peer_table *k, const uint8_t sha256[static 32])
+{
+	return keyed_hash64(k->key, sha256, 32) % PEER_ANSWERS;
+}
+
+bool peer_table_find(const struct peer_table *k, const uint8_t sha256[static 32], uint64_t now_ms,
+	struct lookup_answer *out)
+{
+	size_t i = place_of(k, sha256);
+
+	if (k->answers[i].until_ms <= now_ms || memcmp(k->answers[i].sha256, sha256, 32) != 0)
+		return false;
+	*out = k->answers[i].answer;
+	return true;
+}
+
+void peer_table_keep(struct peer_table *k, const uint8_t sha256[static 32], uint64_t now_ms,
+	const struct lookup_answer *answer)
+{
+	size_t i = place_of(k, sha256);
+
+	memcpy(k->answers[i].sha256, sha256, 32);
+	k->answers[i].until_ms = now_ms + (answer->count > 0 ? PEER_FOUND_MS : PEER_NOBODY_MS);
+	k->answers[i].answer = *answer;
+}
+
+static uint64_t fingerprint_of(
+	const struct peer_table *k, const struct addr *provider, const uint8_t *sha256)
+{
+	uint64_t fingerprint = keyed_addr64(k->key, provider);
+
+	return sha256 ? fingerprint ^ keyed_hash64(k->key, sha256, 32) : fingerprint;
+}
+
+void peer_table_failed(struct peer_table *k, const struct peer_error *t, const uint8_t *sha256,
+	uint32_t span_ms, uint64_t now_ms)
+{
+	uint64_t fingerprint = fingerprint_of(k, &t->provider, sha256);
+	struct peer_table_failure *f = &k->failures[fingerprint % PEER_FAILURES];
+	bool again = f->fingerprint == fingerprint && now_ms < f->until_ms + f->span_ms;
+
+	if (span_ms == 0 && again && now_ms < f->until_ms)
+		span_ms = f->span_ms; /* concurrent requests fail together: back off only once */
+	else if (span_ms == 0 && again)
+		span_ms = f->span_ms < PEER_FAILED_MAX_MS / 2 ? 2 * f->span_ms : PEER_FAILED_MAX_MS;
+	else if (span_ms == 0)
+		span_ms = PEER_FAILED_MS;
+	*f = (struct peer_table_failure){fingerprint, now_ms + span_ms, span_ms, t->kind, t->code};
+	if (sha256)
+		k->answers[place_of(k, sha256)].until_ms = 0;
+}
+
+bool peer_table_fails(const struct peer_table *k, const struct addr *provider,
+	const uint8_t sha256[static 32], uint64_t now_ms, struct peer_error *out)
+{
+	const uint64_t fingerprints[] = {
+		fingerprint_of(k, provider, sha256), fingerprint_of(k, provider, NULL)};
+
+	for (size_t i = 0; i < 2; i++) {
+		const struct peer_table_failure *f = &k->failures[fingerprints[i] % PEER_FAILURES];
+		if (f->fingerprint == fingerprints[i] && f->until_ms > now_ms) {
+			*out = (struct peer_error){*provider, f->kind, f->code};
+			return true;
+		}
+	}
+	return false;
+}
+
+void peer_table_late(
+	struct peer_table *k, const struct addr *provider, uint32_t took_ms, uint64_t now_ms)
+{
+	uint64_t fingerprint = fingerprint_of(k, provider, NULL);
+	struct peer_table_failure *f = &k->failures[fingerprint % PEER_FAILURES];
+
+	if (f->fingerprint == fingerprint)
+		*f = (struct peer_table_failure){0};
+	k->late[fingerprint % PEER_HABITS] = (struct peer_table_habit){
+		fingerprint, now_ms + PEER_HABIT_MS, took_ms};
+}
+
+uint32_t peer_table_lateness(
+	const struct peer_table *k, const struct addr *provider, uint64_t now_ms)
+{
+	uint64_t fingerprint = fingerprint_of(k, provider, NULL);
+	const struct peer_table_habit *h = &k->late[fingerprint % PEER_HABITS];
+
+	return h->fingerprint == fingerprint && h->until_ms > now_ms ? h->took_ms : 0;
+}
+
+void peer_table_lied(struct peer_table *k, const struct addr *provider, uint64_t now_ms)
+{
+	uint64_t fingerprint = fingerprint_of(k, provider, NULL);
+
+	k->liars[fingerprint % PEER_HABITS] = (struct peer_table_habit){
+		fingerprint, now_ms + PEER_HABIT_MS, 0};
+}
+
+bool peer_table_lies(const struct peer_table *k, const struct addr *provider, uint64_t now_ms)
+{
+	uint64_t fingerprint = fingerprint_of(k, provider, NULL);
+	const struct peer_table_habit *h = &k->liars[fingerprint % PEER_HABITS];
+
+	return h->fingerprint == fingerprint && h->until_ms > now_ms;
+}
+
+void peer_table_remove(struct peer_table *k)
+{
+	memset(k->answers, 0, sizeof(k->answers));
+	memset(k->failures, 0, sizeof(k->failures));
+}

@@ -1,0 +1,246 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+#include "share/serve/agent.h"
+
+#include <errno.h>
+#include <poll.h>
+#include <stdatomic.h>
+#include <stdlib.h>
+#include <sys/eventfd.h>
+#include <unistd.h>
+
+#include "base/hex.h"
+#include "folder/folders.h"
+#include "share/serve/upload.h"
+#include "sys/thread.h"
+#include "sys/clock.h"
+
+#define LOOK_MS  1000
+#define HELLO_MS 5000 /* timeout for a new connection's first message */
+#define BATCH    64   /* most messages to read from one connection at a time */
+
+struct listener {
+	int fd; /* the listening socket; -1: its name is taken, or the folder is missing */
+	struct folders_top top;
+};
+
+struct client {
+	int fd; /* the connection of a dht fetch; -1: the slot is free */
+	size_t listener;
+	uint64_t came_ms;
+	struct upload *part; /* NULL: it has not named its file yet */
+	uint64_t size;       /* the file's size in its last status; UINT64_MAX: none yet */
+};
+
+struct agent {
+	struct uploads *uploads;
+	struct folders *folders;
+	struct line_addresses addresses;
+	_Atomic(uint64_t) *loaded;
+	pthread_t thread;
+	int wake_fd;
+	atomic_bool stopping;
+	size_t listener_count;
+	struct listener listeners[AGENT_FOLDERS];
+	struct client clients[AGENT_CLIENTS];
+};
+
+/* ---- Connections of dht fetch ---- */
+
+static void close_client(struct client *g)
+{
+	if (g->part)
+		upload_close(g->part);
+	close(g->fd);
+	*g = (struct client){.fd = -1};
+}
+
+static void accept_client(struct agent *d, size_t listener)
+{
+	int fd = accept4(d->listeners[listener].fd, NULL, NULL, SOCK_NONBLOCK | SOCK_CLOEXEC);
+
+	if (fd < 0) {
+		/* Without free descriptors the socket stays readable: sleep, to avoid a busy
+		 * loop. */
+		poll(NULL, 0, 10);
+		return;
+	}
+	for (struct client *g = d->clients; g < d->clients + AGENT_CLIENTS; g++)
+		if (g->fd < 0) {
+			*g = (struct client){fd, listener, clock_ms(), NULL, UINT64_MAX};
+			return;
+		}
+	close(fd);
+}
+
+/* Whether the path names the hash's partial file: HASH.part, HASH.1.part and so on (dest.h). */
+static bool names_a_part(const struct agent_hello *k)
+{
+	const char *slash = strrchr(k->path, '/'), *name = slash ? slash + 1 : k->path;
+	char hash[65];
+
+	hex_encode(k->sha256, sizeof(k->sha256), hash);
+	return strncmp(name, hash, 64) == 0 && name[64] == '.' &&
+	       strcmp(strrchr(name, '.'), ".part") == 0;
+}
+
+static bool take_hello(struct agent *d, struct client *g)
+{
+	struct agent_hello k;
+
+	if (recv(g->fd, &k, sizeof(k), 0) != sizeof(k) || !memchr(k.path, '\0', sizeof(k.path)) ||
+		!names_a_part(&k))
+		return false;
+	int fd = folders_open_below(d->folders, g->listener, k.path);
+	g->part = fd >= 0 ? upload_open(d->uploads, k.sha256, fd, 0, 0) : NULL;
+	return g->part && send(g->fd, &d->addresses, sizeof(d->addresses), MSG_NOSIGNAL) > 0;
+}
+
+/* Reads status messages from a dht fetch. Returns false if it has disconnected, or sent garbage. */
+static bool take_statuses(struct agent *d, struct client *g)
+{
+	struct line_status status;
+	char text[LINE_TEXT_MAX];
+
+	for (int i = 0; i < BATCH; i++) {
+		ssize_t n = recv(g->fd, text, sizeof(text), 0);
+		if (n <= 0)
+			return n < 0 && errno == EAGAIN;
+		if (!line_read_status(text, (size_t)n, &status))
+			return false;
+		*d->loaded += status.size > g->size ? status.size - g->size : 0;
+		g->size = status.size;
+		upload_update(g->part, &status);
+	}
+	return true;
+}
+
+/* ---- The listening sockets ---- */
+
+static void close_listener(struct listener *listener)
+{
+	if (listener->fd >= 0)
+		close(listener->fd);
+	listener->fd = -1;
+}
+
+static void open_listener(struct listener *listener)
+{
+	struct sockaddr_un name;
+	socklen_t len = agent_address(&listener->top, &name);
+
+	listener->fd = socket(AF_UNIX, SOCK_SEQPACKET | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+	if (listener->fd >= 0 && (bind(listener->fd, (struct sockaddr *)&name, len) != 0 ||
+					 listen(listener->fd, AGENT_CLIENTS) != 0))
+		close_listener(listener);
+}
+
+static void update_listeners(struct agent *d)
+{
+	struct folders_top tops[AGENT_FOLDERS] = {{0}};
+
+	if (d->folders && d->addresses.count > 0)
+		d->listener_count = folders_tops(d->folders, tops, AGENT_FOLDERS);
+	for (size_t i = 0; i < d->listener_count; i++) {
+		struct listener *listener = &d->listeners[i];
+		if (listener->top.device != tops[i].device || listener->top.inode != tops[i].inode)
+			close_listener(listener);
+		listener->top = tops[i];
+		if (listener->fd < 0 && listener->top.inode != 0)
+			open_listener(listener);
+	}
+	for (struct client *g = d->clients; g < d->clients + AGENT_CLIENTS; g++)
+		if (g->fd >= 0 && !g->part && clock_ms() > g->came_ms + HELLO_MS)
+			close_client(g);
+	uploads_tidy(d->uploads);
+}
+
+/* Polls all sockets once, and handles them. Returns true if agent_wake() was called. */
+static bool serve(struct agent *d, int wait_ms)
+{
+	struct pollfd fds[1 + AGENT_FOLDERS + AGENT_CLIENTS] = {
+		{.fd = d->wake_fd, .events = POLLIN}};
+	struct pollfd *listeners = fds + 1, *clients = listeners + d->listener_count;
+	size_t seats = AGENT_CLIENTS;
+
+	while (seats > 0 && d->clients[seats - 1].fd < 0)
+		seats--;
+	for (size_t i = 0; i < d->listener_count; i++)
+		listeners[i] = (struct pollfd){.fd = d->listeners[i].fd, .events = POLLIN};
+	for (size_t i = 0; i < seats; i++)
+		clients[i] = (struct pollfd){.fd = d->clients[i].fd, .events = POLLIN};
+	if (poll(fds, 1 + d->listener_count + seats, wait_ms) <= 0)
+		return false;
+	for (size_t i = 0; i < seats; i++) {
+		struct client *g = &d->clients[i];
+		if (clients[i].revents && !(g->part ? take_statuses(d, g) : take_hello(d, g)))
+			close_client(g);
+	}
+	for (size_t i = 0; i < d->listener_count; i++)
+		if (listeners[i].revents)
+			accept_client(d, i);
+	return fds[0].revents && eventfd_read(d->wake_fd, &(eventfd_t){0}) == 0;
+}
+
+static void *run_agent(void *arg)
+{
+	struct agent *d = arg;
+	uint64_t look_ms = clock_ms() + LOOK_MS;
+
+	thread_name("agent");
+	while (!d->stopping)
+		if (serve(d, clock_left_ms(look_ms)) || clock_left_ms(look_ms) == 0) {
+			update_listeners(d);
+			look_ms = clock_ms() + LOOK_MS;
+		}
+	return NULL;
+}
+
+static void free_agent(struct agent *d)
+{
+	for (size_t i = 0; i < d->listener_count; i++)
+		close_listener(&d->listeners[i]);
+	for (struct client *g = d->clients; g < d->clients + AGENT_CLIENTS; g++)
+		if (g->fd >= 0)
+			close_client(g);
+	if (d->wake_fd >= 0)
+		close(d->wake_fd);
+	free(d);
+}
+
+struct agent *agent_start(struct uploads *uploads, struct folders *folders,
+	const struct line_addresses *addresses, _Atomic(uint64_t) *loaded)
+{
+	struct agent *d = calloc(1, sizeof(*d));
+
+	if (!d)
+		return NULL;
+	d->uploads = uploads;
+	d->loaded = loaded;
+	d->folders = folders;
+	d->addresses = *addresses;
+	for (size_t i = 0; i < AGENT_FOLDERS; i++)
+		d->listeners[i].fd = -1;
+	for (size_t i = 0; i < AGENT_CLIENTS; i++)
+		d->clients[i].fd = -1;
+	update_listeners(d);
+	d->wake_fd = eventfd(0, EFD_CLOEXEC);
+	if (d->wake_fd >= 0 && thread_start(&d->thread, run_agent, d) == 0)
+		return d;
+	free_agent(d);
+	return NULL;
+}
+
+void agent_wake(struct agent *d)
+{
+	eventfd_write(d->wake_fd, 1);
+}
+
+void agent_stop(struct agent *d)
+{
+	if (!d)
+		return;
+	d->stopping = true;
+	agent_wake(d);
+	pthread_join(d->thread, NULL);
+	free_agent(d);
+}

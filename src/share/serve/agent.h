@@ -1,0 +1,33 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/*
+ * agent: the side of `dht share` of line/agent_protocol.h. It listens at a Unix socket for each
+ * shared folder, and gives the partial files of this machine's fetches to upload.h.
+ *
+ * One thread serves up to AGENT_CLIENTS fetches. Further fetches do not pass their files on.
+ */
+#ifndef DHT_SHARE_SERVE_AGENT_H
+#define DHT_SHARE_SERVE_AGENT_H
+
+#include "share/line/agent_protocol.h"
+
+#define AGENT_CLIENTS 128
+#define AGENT_FOLDERS 256
+
+struct agent;
+struct folders;
+struct uploads;
+
+/* Starts the thread that serves the sockets. Borrows uploads and folders, and copies `addresses`,
+ * this machine's addresses. If there are none, the thread opens no socket, and only calls
+ * uploads_tidy(). *loaded counts the bytes that the connected fetches download. Returns NULL if it
+ * cannot get memory or a thread. */
+struct agent *agent_start(struct uploads *uploads, struct folders *folders,
+	const struct line_addresses *addresses, _Atomic(uint64_t) *loaded);
+
+/* Makes the thread update its sockets, because the shared folders may have changed. */
+void agent_wake(struct agent *d);
+
+/* d may be NULL. */
+void agent_stop(struct agent *d);
+
+#endif

@@ -1,0 +1,118 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+#include "config.h"
+
+#include "share/serve/metrics.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "folder/folders.h"
+#include "http/exposition.h"
+
+#define CONNECTIONS 16
+
+static void write_gauge(struct exposition *e, const char *name, const char *help, uint64_t n)
+{
+	exposition_family(e, EXPOSITION_GAUGE, name, help);
+	exposition_number(e, NULL, NULL, n);
+}
+
+static void write_files(struct exposition *e, const struct folders_status *s)
+{
+	static const char *const reasons[FOLDERS_REASONS] = {[FOLDERS_UNREADABLE] = "unreadable",
+		[FOLDERS_WRITTEN] = "being_written",
+		[FOLDERS_LINK] = "symbolic_link",
+		[FOLDERS_SPECIAL] = "special_file",
+		[FOLDERS_HUNG] = "hung_mount"};
+
+	write_gauge(e, "dht_share_files", "Files in the shared folders.", s->files);
+	write_gauge(
+		e, "dht_share_files_bytes", "Size of the files in the shared folders.", s->bytes);
+	write_gauge(e, "dht_share_hashed_files", "Files that have been hashed and can be served.",
+		s->hashed);
+	write_gauge(e, "dht_share_hashes", "Distinct hashes among the shared files.", s->hashes);
+	write_gauge(e, "dht_share_announced_hashes",
+		"Hashes of shared files whose announcement the dht servers have stored.",
+		s->announced);
+	exposition_family(e, EXPOSITION_GAUGE, "dht_share_left_out_files",
+		"Files that are not shared, by reason.");
+	for (int i = FOLDERS_UNREADABLE; i < FOLDERS_REASONS; i++)
+		exposition_number(e, "reason", reasons[i], s->left_out[i]);
+	write_gauge(e, "dht_share_hung_mounts",
+		"Mounted file systems in the shared folders that do not respond.", s->hung_mounts);
+}
+
+static void write_traffic(struct exposition *e, struct metrics *m)
+{
+	static const char *const results[] = {"here", "redirected", "relayed", "missed"};
+
+	exposition_family(e, EXPOSITION_COUNTER, "dht_share_requests",
+		"GET requests for a file, by result. All but \"missed\" are hits.");
+	for (int i = 0; i < METRICS_RESULTS; i++)
+		exposition_number(e, "result", results[i], m->counts.requests[i]);
+	exposition_family(e, EXPOSITION_COUNTER, "dht_share_sent_bytes",
+		"Bytes sent to HTTP clients, including headers.");
+	exposition_number(e, NULL, NULL, http_sent(m->served[0]) + http_sent(m->served[1]));
+	exposition_family(e, EXPOSITION_COUNTER, "dht_share_received_bytes",
+		"Bytes downloaded for container clients (relay), and by dht fetch for large files "
+		"in a shared folder (fetch).");
+	exposition_number(e, "by", "relay", m->counts.relayed_bytes);
+	exposition_number(e, "by", "fetch", m->counts.fetched_bytes);
+}
+
+static void answer_text(struct http_request *r, unsigned status, const char *type, const char *text)
+{
+	http_answer(
+		r, &(struct http_answer){
+			   .status = status, .type = type, .body = text, .length = strlen(text)});
+}
+
+static void answer_metrics(struct metrics *m, struct http_request *r)
+{
+	enum exposition_form form = exposition_form_of(http_header(r, "Accept"));
+	struct folders_status status = {0};
+	struct exposition e;
+	char *text = NULL;
+	size_t length;
+
+	if (m->folders)
+		folders_status(m->folders, &status);
+	if (exposition_open(&e, form) == 0) {
+		exposition_family(&e, EXPOSITION_INFO, "dht_share_build", "Version of dht share.");
+		exposition_number(&e, "version", PACKAGE_VERSION, 1);
+		write_files(&e, &status);
+		write_traffic(&e, m);
+		text = exposition_close(&e, &length);
+	}
+	if (text)
+		answer_text(r, 200, exposition_types[form], text);
+	else
+		answer_text(r, 503, "text/plain", "Out of memory.\n");
+	free(text);
+}
+
+static void handle_scrape(void *arg, struct http_request *r)
+{
+	const char *method = http_method(r);
+
+	if (http_is_foreign(r))
+		answer_text(r, 403, "text/plain", HTTP_FOREIGN);
+	else if (strcmp(http_path(r), "/metrics") != 0 ||
+		 (strcmp(method, "GET") != 0 && strcmp(method, "HEAD") != 0))
+		answer_text(r, 404, "text/plain", "This address serves only GET /metrics.\n");
+	else
+		answer_metrics(arg, r);
+}
+
+int metrics_start(struct http_server **out, struct metrics *m, const struct addr *listen,
+	size_t count, char reason[static HTTP_REASON])
+{
+	return http_start(out,
+		&(struct http_conf){.listen = listen,
+			.listen_count = count,
+			.may_come_later = true,
+			.handle = handle_scrape,
+			.arg = m,
+			.connections = CONNECTIONS},
+		reason);
+}

@@ -1,0 +1,43 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/*
+ * metrics: GET /metrics of `dht share`, for Prometheus.
+ *
+ * The metrics have their own listening addresses, which serve nothing else. So a machine that
+ * scrapes them needs no access to the files. The metrics name no file and no machine.
+ */
+#ifndef DHT_SHARE_SERVE_METRICS_H
+#define DHT_SHARE_SERVE_METRICS_H
+
+#include <stdatomic.h>
+
+#include "http/http.h"
+
+struct folders;
+
+/* How a GET for a file has ended. */
+enum metrics_result {
+	METRICS_HERE,
+	METRICS_REDIRECTED,
+	METRICS_RELAYED,
+	METRICS_MISSED,
+	METRICS_RESULTS
+};
+
+/* Counters, which any thread may increment. */
+struct metrics_counts {
+	_Atomic(uint64_t) requests[METRICS_RESULTS];
+	_Atomic(uint64_t) relayed_bytes; /* downloaded by the relay */
+	_Atomic(uint64_t) fetched_bytes; /* downloaded by dht fetch as a member of a line */
+};
+
+struct metrics {
+	struct metrics_counts counts;
+	struct folders *folders;       /* NULL: nothing is shared */
+	struct http_server *served[2]; /* the servers whose sent bytes are counted; may be NULL */
+};
+
+/* Serves the metrics at these addresses, until http_stop(). Borrows m. Errors as http_start(). */
+int metrics_start(struct http_server **out, struct metrics *m, const struct addr *listen,
+	size_t count, char reason[static HTTP_REASON]);
+
+#endif

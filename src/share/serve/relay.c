@@ -1,0 +1,504 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+#include "share/serve/relay.h"
+
+#include <assert.h>
+#include <errno.h>
+#include <pthread.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "folder/folders.h"
+#include "share/download/download.h"
+#include "share/serve/window.h"
+#include "share/serve/manifest.h"
+#include "sys/thread.h"
+#include "sys/clock.h"
+
+/* how often a waiting thread checks that its client is still there */
+#define WAIT_MS 100L
+/* how long to avoid providers that may have sent wrong bytes: longer than a client's retry delay */
+#define SUSPECT_MS 60000
+#define SPOILED    32 /* how many files to remember that a line has corrupted */
+/* first polling interval for the elected machine; it grows twentyfold */
+#define FIRST_PAUSE_MS 50
+
+static_assert(MANIFEST_MAX <= WINDOW_SIZE, "a manifest is read in the window");
+
+struct relays {
+	struct relays_conf conf;
+	pthread_mutex_t lock; /* guards what follows */
+	pthread_cond_t changed;
+	unsigned count, working, firsts;
+	bool stopping;
+	uint8_t spoiled[SPOILED][32];
+	unsigned spoiled_count;
+};
+
+struct relay {
+	struct relays *all;
+	struct relay_job job;
+	bool is_head;
+
+	/* Used only by the relay's thread. */
+	struct download download;
+	struct spool spool;
+	struct election election;
+	struct addr first;  /* the machine that has won the election */
+	bool is_first;      /* this machine has won it */
+	bool works;         /* it counts towards the limit RELAY_AT_ONCE */
+	bool answered;      /* the response has begun, so job.request is invalid */
+	uint64_t total;     /* the file's size, as a provider reports it */
+	uint64_t answer_ms; /* when to begin the response even if the file is not verified */
+
+	pthread_mutex_t lock; /* guards what follows */
+	pthread_cond_t changed;
+	struct window window;
+	bool ended;  /* the download has ended */
+	bool closed; /* the client's stream is closed, or there will be none */
+};
+
+static void wait_a_moment(pthread_cond_t *changed, pthread_mutex_t *lock)
+{
+	struct timespec end = clock_deadline(CLOCK_MONOTONIC, WAIT_MS);
+
+	pthread_cond_timedwait(changed, lock, &end);
+}
+
+static void init_cond(pthread_cond_t *cond)
+{
+	pthread_condattr_t monotonic;
+
+	pthread_condattr_init(&monotonic);
+	pthread_condattr_setclock(&monotonic, CLOCK_MONOTONIC);
+	pthread_cond_init(cond, &monotonic);
+	pthread_condattr_destroy(&monotonic);
+}
+
+static void relay_free(struct relay *r)
+{
+	struct relays *all = r->all;
+	bool worked = r->works;
+
+	window_fini(&r->window);
+	pthread_cond_destroy(&r->changed);
+	pthread_mutex_destroy(&r->lock);
+	free(r);
+	pthread_mutex_lock(&all->lock);
+	all->count--;
+	all->working -= worked;
+	pthread_cond_broadcast(&all->changed);
+	pthread_mutex_unlock(&all->lock);
+}
+
+/* Sets `ended` or `closed`. The thread that sets the second one frees the relay. */
+static void let_go(struct relay *r, bool *flag)
+{
+	pthread_mutex_lock(&r->lock);
+	*flag = true;
+	bool is_last = r->ended && r->closed;
+	pthread_cond_signal(&r->changed);
+	pthread_mutex_unlock(&r->lock);
+	if (is_last)
+		relay_free(r);
+}
+
+/* ---- The client's side ---- */
+
+static ssize_t stream_read(void *arg, uint64_t at, void *buffer, size_t max)
+{
+	struct relay *r = arg;
+
+	pthread_mutex_lock(&r->lock);
+	if (window_ready(&r->window) <= at && !r->ended)
+		wait_a_moment(&r->changed, &r->lock);
+	size_t n = window_take(&r->window, at, buffer, max);
+	bool failed = n == 0 && r->ended;
+	pthread_mutex_unlock(&r->lock);
+	pthread_cond_signal(&r->changed);
+	return failed ? -1 : (ssize_t)n;
+}
+
+static void stream_close(void *arg)
+{
+	struct relay *r = arg;
+
+	let_go(r, &r->closed);
+}
+
+/* Begins the response. Until then only the relay's thread uses the window; afterwards each access
+ * needs the lock. */
+static void answer(struct relay *r)
+{
+	const struct relay_file file = {
+		.size = r->total,
+		.type = r->job.is_manifest ? manifest_type_of(r->window.ring, r->total)
+	                                   : "application/octet-stream",
+		.stream = {stream_read, stream_close, r},
+	};
+
+	r->answered = true;
+	r->job.answer(r->job.arg, &file);
+}
+
+/* Whether to begin the response although the file is not verified yet. A response with a body waits
+ * for its first byte: until then the client can still get a 404, and go elsewhere. */
+static bool is_due(const struct relay *r)
+{
+	const struct window *w = &r->window;
+
+	if (w->first == w->end)
+		return r->total > WINDOW_SIZE || clock_ms() >= r->answer_ms;
+	return window_ready(w) > w->first && clock_ms() >= r->answer_ms;
+}
+
+/* ---- The providers' side ---- */
+
+/* Sets the window to the range that the client wants of a file of `total` bytes. Returns false if
+ * the size cannot be changed any more. */
+static bool believe(struct relay *r, uint64_t total)
+{
+	struct part part = {.length = total};
+
+	if (r->answered)
+		return total == r->total;
+	if (!r->job.is_manifest)
+		part = r->is_head ? (struct part){0}
+		                  : http_part(r->job.request, r->job.etag, total);
+	if (!window_want(&r->window, part.first, part.first + part.length))
+		return false;
+	r->total = total;
+	return true;
+}
+
+static const char *sink_expect(void *arg, uint64_t total)
+{
+	struct relay *r = arg;
+	bool lies = lookup_lies(r->all->conf.lookup, &r->download.source);
+
+	if (r->job.is_manifest && total > MANIFEST_MAX)
+		return "that is too large for a container manifest";
+	if (lies && (r->answered || total > WINDOW_SIZE))
+		return "is not trusted because it has sent wrong bytes before";
+	if (!believe(r, total))
+		return "another provider has reported a different size";
+	r->answer_ms = lies || r->job.is_manifest ? CLOCK_NEVER : clock_ms() + RELAY_LEAD_MS;
+	return NULL;
+}
+
+static int sink_add(void *arg, uint64_t at, const void *data, size_t len)
+{
+	struct relay *r = arg;
+	size_t done = 0;
+
+	assert(at == r->window.size); /* the client gets exactly the bytes that are hashed */
+	*r->all->conf.loaded += len;
+	spool_append(&r->spool, at, data, len);
+	if (!r->answered) {
+		done = window_add(&r->window, data, len);
+		if (done == len)
+			return 0;
+		answer(r);
+	}
+	pthread_mutex_lock(&r->lock);
+	while (!r->closed &&
+		(done += window_add(&r->window, (const char *)data + done, len - done)) < len) {
+		pthread_cond_signal(&r->changed);
+		pthread_cond_wait(&r->changed, &r->lock);
+	}
+	pthread_mutex_unlock(&r->lock);
+	pthread_cond_signal(&r->changed);
+	errno = EPIPE;
+	return done == len ? 0 : -1;
+}
+
+static int sink_cut(void *arg, uint64_t at)
+{
+	struct relay *r = arg;
+
+	pthread_mutex_lock(&r->lock);
+	bool ok = window_cut(&r->window, at);
+	pthread_mutex_unlock(&r->lock);
+	errno = ESPIPE;
+	return ok ? 0 : -1;
+}
+
+static bool on_step(void *arg, const struct transfer *t)
+{
+	struct relay *r = arg;
+
+	if (!r->answered && t && t->accepted && is_due(r))
+		answer(r);
+	if (!r->answered)
+		return !http_client_has_left(r->job.request);
+	pthread_mutex_lock(&r->lock);
+	bool closed = r->closed;
+	pthread_mutex_unlock(&r->lock);
+	return !closed;
+}
+
+static void on_note(void *arg, const char *line)
+{
+	const struct relay *r = arg;
+
+	r->all->conf.note(r->all->conf.arg, r->job.sha256, line);
+}
+
+/* ---- One relay ---- */
+
+/* Waits until fewer than RELAY_AT_ONCE relays are working. Returns false if the client leaves
+ * first. */
+static bool await_turn(struct relay *r)
+{
+	struct relays *all = r->all;
+
+	pthread_mutex_lock(&all->lock);
+	while (all->working == RELAY_AT_ONCE && !http_client_has_left(r->job.request))
+		wait_a_moment(&all->changed, &all->lock);
+	r->works = all->working < RELAY_AT_ONCE;
+	all->working += r->works;
+	pthread_mutex_unlock(&all->lock);
+	return r->works;
+}
+
+/* Bars the providers of a download that failed after the client got unverified bytes. The client
+ * gets the rest elsewhere, and if its file is then wrong, it asks here again. These providers must
+ * not corrupt that retry too. The last provider of a complete file is skipped: if it was the only
+ * one it is barred already, and otherwise it may be innocent. */
+static void bar_senders(struct relay *r, bool is_whole)
+{
+	const struct verify *a = &r->download.verify;
+
+	for (size_t i = 0; i + is_whole < a->part_count; i++)
+		lookup_bar(r->all->conf.lookup,
+			&(struct peer_error){a->parts[i].from, PEER_ERR_STOPPED, 0}, a->sha256,
+			SUSPECT_MS);
+}
+
+static void end_turn(struct relay *r)
+{
+	struct relays *all = r->all;
+
+	pthread_mutex_lock(&all->lock);
+	all->working -= r->works;
+	r->works = false;
+	pthread_cond_broadcast(&all->changed);
+	pthread_mutex_unlock(&all->lock);
+}
+
+/* Whether the file may come through a line of other machines. After a line has sent wrong bytes,
+ * the client's retry must not use one. */
+static bool joins_lines(const struct relay *r)
+{
+	struct relays *all = r->all;
+	bool joins = all->conf.first_ms > 0 && !r->is_head && !r->job.is_manifest &&
+	             !r->job.is_for_another;
+
+	pthread_mutex_lock(&all->lock);
+	for (size_t i = 0; i < SPOILED; i++)
+		joins = joins && memcmp(all->spoiled[i], r->job.sha256, 32) != 0;
+	pthread_mutex_unlock(&all->lock);
+	return joins;
+}
+
+static void note_spoiled(const struct relay *r)
+{
+	struct relays *all = r->all;
+
+	pthread_mutex_lock(&all->lock);
+	memcpy(all->spoiled[all->spoiled_count++ % SPOILED], r->job.sha256, 32);
+	pthread_mutex_unlock(&all->lock);
+}
+
+/* ---- Waiting for the machine that is elected to pull from the registry ---- */
+
+static bool accept_first(void *arg, const struct addr *winner)
+{
+	struct relay *r = arg;
+
+	r->first = *winner;
+	return true;
+}
+
+/* Sleeps between two polls, longer as time goes on. Returns false if first_ms is over, or the
+ * service is stopping. */
+static bool pause_for_first(const struct relay *r, uint64_t begun_ms)
+{
+	struct relays *all = r->all;
+	uint64_t now = clock_ms(), seconds = (now - begun_ms) / 1000;
+	uint64_t end_ms = now + FIRST_PAUSE_MS * (seconds < 20 ? seconds + 1 : 20);
+
+	pthread_mutex_lock(&all->lock);
+	while (!all->stopping && clock_ms() < end_ms)
+		wait_a_moment(&all->changed, &all->lock);
+	bool stopping = all->stopping;
+	pthread_mutex_unlock(&all->lock);
+	return !stopping && clock_ms() - begun_ms < all->conf.first_ms;
+}
+
+/* Called when no machine has the file. Elects one machine to pull it, and waits for that machine.
+ * Returns true if the file is available now; false if this machine was elected, or the wait
+ * failed. */
+static bool await_first(struct relay *r)
+{
+	const struct relays_conf *conf = &r->all->conf;
+	const struct lookup_wish wish = {.sha256 = r->job.sha256};
+	struct lookup_answer found;
+	uint64_t begun_ms = clock_ms();
+	bool stands = true;
+
+	end_turn(r);
+	r->election = (struct election){.lookup = conf->lookup,
+		.sha256 = r->job.sha256,
+		.purpose = "pull",
+		.accept = accept_first,
+		.arg = r};
+	if (conf->folders)
+		r->election.self = conf->spool.addresses.at[0];
+	if (election_run(&r->election) && election_proclaim(&r->election)) {
+		r->is_first = r->election.self.port != 0;
+		return false;
+	}
+	while (stands && pause_for_first(r, begun_ms) && !http_client_has_left(r->job.request)) {
+		stands = election_stands(&r->election, &r->first);
+		if (lookup_wait(conf->lookup, &wish, &found) == 0 && found.count > 0)
+			return await_turn(r);
+	}
+	return false;
+}
+
+/* This machine was elected, and its client pulls from the registry. Renews the winner's
+ * announcement until the file appears in a shared folder, so that the other machines keep
+ * waiting. */
+static void stay_first(struct relay *r)
+{
+	struct relays *all = r->all;
+	uint64_t begun_ms = clock_ms();
+	int fd = -1;
+
+	pthread_mutex_lock(&all->lock);
+	bool has_room = ++all->firsts <= RELAY_FIRSTS;
+	pthread_mutex_unlock(&all->lock);
+	while (has_room && fd < 0 && pause_for_first(r, begun_ms)) {
+		election_renew(&r->election);
+		fd = folders_open(all->conf.folders, r->job.sha256, NULL);
+	}
+	if (fd >= 0)
+		close(fd);
+	pthread_mutex_lock(&all->lock);
+	all->firsts--;
+	pthread_mutex_unlock(&all->lock);
+}
+
+/* ---- Downloading ---- */
+
+/* Downloads the file. Returns whether it is complete and verified. */
+static bool load(struct relay *r)
+{
+	struct download *d = &r->download;
+
+	r->spool = (struct spool){.conf = &r->all->conf.spool, .sha256 = r->job.sha256};
+	*d = (struct download){.lookup = r->all->conf.lookup,
+		.hurried = true,
+		.client = r->job.is_for_another ? &r->job.client : NULL,
+		.joins_lines = joins_lines(r),
+		.outlet = spool_outlet(&r->spool),
+		.step = on_step,
+		.note = on_note,
+		.arg = r};
+	verify_init(&d->verify, &(struct verify_sink){sink_expect, sink_add, sink_cut, r},
+		r->job.sha256);
+	enum download_end end = download_run(d);
+	if (end == DOWNLOAD_NO_PROVIDER && d->joins_lines && !r->answered && await_first(r))
+		end = download_run(d);
+	download_fini(d);
+	spool_discard(&r->spool);
+	if (d->line.spoiled > 0)
+		note_spoiled(r);
+	/* Set the size again: a provider may have reported a larger size than the verified file
+	 * has. */
+	if (end == DOWNLOAD_DONE && believe(r, d->verify.size))
+		return true;
+	if (end == DOWNLOAD_CANCELLED || (end == DOWNLOAD_BROKEN && d->error == EPIPE))
+		return false;
+	if (r->answered)
+		bar_senders(r, end == DOWNLOAD_BROKEN);
+	/* Log the failure, unless it was wrong bytes, which the download has logged already. */
+	if (end == DOWNLOAD_UNDELIVERED && d->verify.taken_back == 0)
+		on_note(r, d->failure);
+	return false;
+}
+
+static void *run(void *arg)
+{
+	struct relay *r = arg;
+
+	thread_name("relay");
+	bool right = await_turn(r) && load(r);
+	pthread_mutex_lock(&r->lock);
+	r->window.right = right;
+	pthread_mutex_unlock(&r->lock);
+	if (!r->answered && right) {
+		answer(r);
+	} else if (!r->answered) {
+		r->job.answer(r->job.arg, NULL);
+		r->closed = true;
+	}
+	if (r->is_first)
+		stay_first(r);
+	let_go(r, &r->ended);
+	return NULL;
+}
+
+void relay_start(struct relays *all, const struct relay_job *job)
+{
+	struct relay *r = calloc(1, sizeof(*r));
+	pthread_t thread;
+
+	if (!r) {
+		job->answer(job->arg, NULL);
+		return;
+	}
+	r->all = all;
+	r->job = *job;
+	r->is_head = strcmp(http_method(job->request), "HEAD") == 0;
+	pthread_mutex_init(&r->lock, NULL);
+	init_cond(&r->changed);
+	pthread_mutex_lock(&all->lock);
+	all->count++;
+	pthread_mutex_unlock(&all->lock);
+	if (thread_start(&thread, run, r) == 0) {
+		pthread_detach(thread);
+		return;
+	}
+	job->answer(job->arg, NULL);
+	relay_free(r);
+}
+
+/* ---- The set of all relays ---- */
+
+struct relays *relays_new(const struct relays_conf *conf)
+{
+	struct relays *all = malloc(sizeof(*all));
+
+	if (!all)
+		return NULL;
+	*all = (struct relays){.conf = *conf};
+	pthread_mutex_init(&all->lock, NULL);
+	init_cond(&all->changed);
+	return all;
+}
+
+void relays_free(struct relays *all)
+{
+	if (!all)
+		return;
+	pthread_mutex_lock(&all->lock);
+	all->stopping = true;
+	while (all->count > 0)
+		pthread_cond_wait(&all->changed, &all->lock);
+	pthread_mutex_unlock(&all->lock);
+	pthread_cond_destroy(&all->changed);
+	pthread_mutex_destroy(&all->lock);
+	free(all);
+}

@@ -1,0 +1,87 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/*
+ * relay: downloads a file from other machines, and streams it to an HTTP client while it arrives.
+ *
+ *     providers ─▶ download.h ─▶ window.h ─▶ http_stream ─▶ the client
+ *                  the relay's thread        the connection's thread
+ *
+ * The client never talks to a provider, and none of its headers reaches one. The whole file is
+ * hashed, even if the client wants only a range. The client gets its last bytes only if the hash is
+ * right; otherwise its connection is closed.
+ *
+ * Until the response has begun, wrong bytes cost only time: the next provider is asked, or the
+ * client gets 404. So the response is delayed until the file is verified, the buffer (window.h) is
+ * full, or RELAY_LEAD_MS have passed. A manifest is always verified first. So is a file from a
+ * provider that recently sent wrong bytes; if it is larger than the buffer, that provider is not
+ * used.
+ *
+ * With first_ms, the relays of several machines form lines (line/rules.h), and each passes its
+ * file on from a temporary copy (spool.h). If no machine has a blob, they elect one machine. Its
+ * client gets 404 and pulls from the registry. The others delay their response until that machine
+ * has the blob or is gone, or first_ms is over. They do not count as working meanwhile.
+ *
+ * Each relay has a thread, and buffers up to WINDOW_SIZE bytes. RELAY_AT_ONCE relays work at a
+ * time. Further ones queue as long as their clients wait: the caller limits their number. Up to
+ * RELAY_FIRSTS elected relays outlive their clients, to keep the election's result announced. For
+ * further blobs the other machines see this one as gone.
+ */
+#ifndef DHT_SHARE_SERVE_RELAY_H
+#define DHT_SHARE_SERVE_RELAY_H
+
+#include "http/http.h"
+#include "share/serve/spool.h"
+
+#define RELAY_AT_ONCE 32
+#define RELAY_FIRSTS  256
+#define RELAY_LEAD_MS 500
+
+struct lookup;
+struct folders;
+struct relays;
+
+/* Logs what went wrong with a file. The relays' threads call it. */
+typedef void relays_note(void *arg, const uint8_t sha256[static 32], const char *line);
+
+struct relays_conf {
+	struct lookup *lookup;
+	/* the shared folders, where clients store what they pull; or NULL */
+	struct folders *folders;
+	/* how long to wait for the elected machine; 0: no election, and no lines */
+	uint64_t first_ms;
+	struct spool_conf spool;
+	_Atomic(uint64_t) *loaded; /* counter of downloaded bytes */
+	relays_note *note;
+	void *arg;
+};
+
+/* Copies conf, and borrows what it points to. Returns NULL if out of memory. */
+struct relays *relays_new(const struct relays_conf *conf);
+
+/* Waits until all relays have ended, which they do once the HTTP server is stopped. Accepts
+ * NULL. */
+void relays_free(struct relays *all);
+
+struct relay_file {
+	uint64_t size;
+	const char *type; /* the Content-Type, a static string */
+	struct http_stream stream;
+};
+
+struct relay_job {
+	struct http_request *request;
+	uint8_t sha256[32];
+	const char *etag; /* the response's ETag; borrowed until answer() is called */
+	bool is_manifest;
+	/* the client is another machine: use only providers that allow its address */
+	bool is_for_another;
+	struct ip client;
+	/* Must answer the request with the file's stream. Called once, from any thread. file is
+	 * NULL if no provider delivers. */
+	void (*answer)(void *arg, const struct relay_file *file);
+	void *arg;
+};
+
+/* Starts a relay, and copies the job. Call it from the HTTP server's handle() callback. */
+void relay_start(struct relays *all, const struct relay_job *job);
+
+#endif

@@ -1,0 +1,144 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+#include "share/serve/routes.h"
+
+#include <stdio.h>
+#include <string.h>
+#include <strings.h>
+
+#include "base/hex.h"
+#include "client/dht.h"
+#include "conf/setting.h"
+#include "http/foreign.h"
+#include "share/serve/routes_impl.h"
+
+#define BY_HASH "sha256/"
+#define FOREIGN_NAME                                                                               \
+	"The host name in this request may belong to another site. Use an IP address in the URL, " \
+	"or add the name to share.names.\n"
+
+static const struct route {
+	const char *path;  /* a prefix if it ends with a slash, otherwise the exact path */
+	const char *allow; /* the allowed methods */
+	routes_run *run;
+} table[] = {
+	{"/v2/", "GET, HEAD", routes_v2},
+	{"/v1/providers/", "GET, HEAD", routes_providers},
+	{"/v1/line/", "GET, HEAD, POST", routes_line},
+	{"/v1/announce", "POST", routes_announce},
+	{"/v1/withdraw", "POST", routes_withdraw},
+};
+
+void routes_text(struct http_request *r, unsigned status, const char *line)
+{
+	http_answer(r, &(struct http_answer){.status = status,
+			       .type = "text/plain; charset=utf-8",
+			       .body = line,
+			       .length = strlen(line)});
+}
+
+static void refuse_method(struct http_request *r, const char *allow)
+{
+	static const char line[] = "This method is not allowed for this path.\n";
+	struct http_header header = {"Allow", allow};
+
+	http_answer(r, &(struct http_answer){.status = 405,
+			       .type = "text/plain; charset=utf-8",
+			       .headers = &header,
+			       .header_count = 1,
+			       .body = line,
+			       .length = sizeof(line) - 1});
+}
+
+/* Whether a comma-separated list of methods has this one. */
+static bool has_method(const char *list, const char *method)
+{
+	size_t len = strlen(method);
+
+	for (; *list; list += strspn(list, ", ")) {
+		size_t name = strcspn(list, ",");
+		if (name == len && strncmp(list, method, len) == 0)
+			return true;
+		list += name;
+	}
+	return false;
+}
+
+bool routes_is_own(const struct addr *client, const struct addr *local)
+{
+	return ip_is_loopback(&client->ip) || ip_equal(&client->ip, &local->ip);
+}
+
+bool routes_admit(const struct routes *routes, const struct addr *client, const struct addr *local)
+{
+	return routes_is_own(client, local) ||
+	       prefixes_contain(routes->to, routes->to_count, &client->ip);
+}
+
+/* Whether Host is a public name that is not ours, which another site may have pointed at our
+ * address (DNS rebinding). */
+static bool is_foreign_name(const struct routes *routes, const struct http_request *r)
+{
+	char name[FOREIGN_NAME_MAX];
+	struct addr local = http_local(r);
+
+	if (!foreign_public_name(http_host(r), name))
+		return false;
+	for (size_t i = 0; routes->names && i < routes->names->count; i++)
+		if (strcasecmp(name, routes->names->v[i].host) == 0)
+			return false;
+	return !foreign_is_own(name, &local);
+}
+
+/* Handles /sha256/HASH and Nix's variants of it; returns false for other paths. Nix requests
+ * MIRROR/ALGORITHM/HASH with the hash as a package spells it: in hexadecimal, base32 or base64, and
+ * perhaps after "sha256-" or "sha256:". The algorithm may then be empty, and the mirror may end
+ * with a slash. */
+static bool answer_by_hash(const struct routes *routes, struct http_request *r, const char *path)
+{
+	const char *text = path + strspn(path, "/");
+	bool has_algorithm = strncmp(text, BY_HASH, strlen(BY_HASH)) == 0;
+	char named[80], hex[2 * 32 + 1] = "";
+	struct dht_hash hash;
+
+	text += has_algorithm ? strlen(BY_HASH) : 0;
+	bool is_named = strncmp(text, "sha256-", 7) == 0 || strncmp(text, "sha256:", 7) == 0;
+	snprintf(named, sizeof(named), "sha256:%s", is_named ? text + 7 : text);
+	if ((has_algorithm || is_named) && !strpbrk(text, "@?") &&
+		dht_hash_parse(named, &hash) == 0 && hash.len == 32)
+		hex_encode(hash.bytes, hash.len, hex);
+	else if (!has_algorithm)
+		return false;
+	if (has_method("GET, HEAD", http_method(r)))
+		routes_sha256(routes, r, hex); /* if hex is "", this answers 400 */
+	else
+		refuse_method(r, "GET, HEAD");
+	return true;
+}
+
+void routes_handle(void *arg, struct http_request *r)
+{
+	const char *path = http_path(r);
+
+	if (http_is_foreign(r)) {
+		routes_text(r, 403, HTTP_FOREIGN);
+		return;
+	}
+	if (is_foreign_name(arg, r)) {
+		routes_text(r, 403, FOREIGN_NAME);
+		return;
+	}
+	if (answer_by_hash(arg, r, path))
+		return;
+	for (size_t i = 0; i < sizeof(table) / sizeof(table[0]); i++) {
+		size_t len = strlen(table[i].path);
+		if (strncmp(path, table[i].path, len) != 0 ||
+			(table[i].path[len - 1] != '/' && path[len]))
+			continue;
+		if (has_method(table[i].allow, http_method(r)))
+			table[i].run(arg, r, path + len);
+		else
+			refuse_method(r, table[i].allow);
+		return;
+	}
+	routes_text(r, 404, ROUTES_NOTHING);
+}

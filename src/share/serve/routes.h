@@ -1,0 +1,57 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/*
+ * routes: the HTTP endpoints of `dht share`.
+ *
+ *     GET /sha256/HASH                      the file (200), a redirect to machines that have it
+ *                                           (307), or 404
+ *     GET /v2/NAME/blobs/sha256:HASH        for container clients: the file, from here or
+ *                                           relayed (relay.h), or 404; never a redirect
+ *     GET /v2/NAME/manifests/sha256:HASH    the same, with the manifest's type
+ *     GET /v1/providers/HASH                JSON: who has it
+ *     GET, POST /v1/line/HASH               JSON: for machines that pass a file on
+ * (line/protocol.h) POST /v1/announce, /v1/withdraw       JSON: tells the directory what this
+ * machine has
+ *
+ * A request's path is only matched against these, and parsed for a hash. It is never used as a file
+ * name, and never echoed in a response.
+ *
+ * Requests that a web page of another site may have made are refused (http_is_foreign()). Only this
+ * machine and those in `announcers` may announce and withdraw, each for its own address.
+ */
+#ifndef DHT_SHARE_SERVE_ROUTES_H
+#define DHT_SHARE_SERVE_ROUTES_H
+
+#include "http/http.h"
+
+struct uploads;
+struct lookup;
+struct folders;
+struct metrics_counts;
+struct relays;
+struct server_list;
+
+struct routes {
+	struct folders *folders;         /* NULL: nothing is shared */
+	struct lookup *lookup;           /* NULL: no other machine is asked */
+	const struct prefix *announcers; /* other clients that may announce and withdraw */
+	size_t announcer_count;
+	const struct prefix *to; /* the networks that may read, besides this machine */
+	size_t to_count;
+	const struct server_list *names; /* public host names that clients may use; or NULL */
+	struct metrics_counts *counts;   /* NULL: nothing is counted */
+	struct relays *relays;           /* NULL: container clients get only local files */
+	/* NULL: this machine takes no part in lines (line/rules.h) */
+	struct uploads *uploads;
+};
+
+/* Whether the client is this machine itself: it has the address that it connects to, or a loopback
+ * one. */
+bool routes_is_own(const struct addr *client, const struct addr *local);
+
+/* Whether the client may read this machine's files. */
+bool routes_admit(const struct routes *routes, const struct addr *client, const struct addr *local);
+
+/* The handle() callback for struct http_conf. arg is a struct routes. */
+void routes_handle(void *arg, struct http_request *r);
+
+#endif

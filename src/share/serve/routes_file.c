@@ -1,0 +1,318 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/* Serves files by their hash: from this machine's folders, relayed from other machines, or with a
+ * redirect to them. */
+#include <sodium.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "base/hex.h"
+#include "client/dht.h"
+#include "folder/folders.h"
+#include "share/peers/lookup.h"
+#include "share/peers/head.h"
+#include "share/serve/upload.h"
+#include "share/serve/manifest.h"
+#include "share/serve/metrics.h"
+#include "share/serve/relay.h"
+#include "share/peers/neighbours.h"
+#include "share/serve/routes_impl.h"
+
+#define HEX_LEN   64
+#define NIX_LEN   52 /* in Nix's base32 */
+#define ETAG_SIZE (sizeof("\"sha256:\"") + HEX_LEN)
+#define SUM_SIZE  (sizeof("SHA-256=") + 44)
+#define URL_SIZE  (sizeof("http:///sha256/?hop=1&as=manifest") + ADDR_TEXT_MAX + HEX_LEN)
+#define LINK_SIZE (sizeof("<>; rel=duplicate; pri=") + 20 + URL_SIZE)
+
+/* What a request asks for. */
+struct wanted {
+	struct http_request *request;
+	uint8_t hash[32];
+	char etag[ETAG_SIZE];
+	/* selects the format of a 404; a manifest also gets its type */
+	enum form { PLAIN, BLOB, MANIFEST } form;
+	struct metrics_counts *counts; /* NULL: the request is not counted */
+	bool is_container;             /* a container client: the path is under /v2/ */
+	/* the machine named in the query parameter "for" may read the file */
+	bool is_admitted;
+};
+
+bool routes_read_hash(const char *text, uint8_t out[static 32])
+{
+	char named[sizeof("sha256:") + HEX_LEN];
+	size_t len = strlen(text);
+	struct dht_hash hash;
+
+	if (len != HEX_LEN && len != NIX_LEN)
+		return false;
+	snprintf(named, sizeof(named), "sha256:%s", text);
+	if (dht_hash_parse(named, &hash) != 0 || hash.len != 32)
+		return false;
+	memcpy(out, hash.bytes, 32);
+	return true;
+}
+
+static void count_result(const struct wanted *w, enum metrics_result result)
+{
+	if (w->counts)
+		w->counts->requests[result]++;
+}
+
+/* Answers that the file is not available. All clients try their next source after a 404. After
+ * other errors Nix retries for long, and some container clients give up. */
+static void answer_nobody(const struct wanted *w, unsigned status, const char *line)
+{
+	static const char blob[] =
+		"{\"errors\":[{\"code\":\"BLOB_UNKNOWN\",\"message\":\"nobody has it\"}]}\n";
+	static const char manifest[] =
+		"{\"errors\":[{\"code\":\"MANIFEST_UNKNOWN\",\"message\":\"nobody has it\"}]}\n";
+	const char *json = w->form == BLOB ? blob : manifest;
+
+	count_result(w, METRICS_MISSED);
+	if (w->form == PLAIN)
+		routes_text(w->request, status, line);
+	else
+		http_answer(w->request, &(struct http_answer){.status = 404,
+						.type = "application/json",
+						.body = json,
+						.length = strlen(json)});
+}
+
+/* Formats the value of a Digest header (RFC 3230), with which aria2 verifies its download. */
+static void format_sum(const uint8_t hash[static 32], char text[static SUM_SIZE])
+{
+	size_t len = (size_t)snprintf(text, SUM_SIZE, "SHA-256=");
+
+	sodium_bin2base64(text + len, SUM_SIZE - len, hash, 32, sodium_base64_VARIANT_ORIGINAL);
+}
+
+/* Responds with a file, whose bytes come from `stream` if that is not NULL, otherwise from fd. */
+static void answer_file(const struct wanted *w, int fd, uint64_t size, const char *type,
+	const struct http_stream *stream)
+{
+	char sum[SUM_SIZE], digest[ETAG_SIZE];
+	struct http_file file = {fd, size, w->etag};
+	struct http_header headers[] = {{"Digest", sum}, {"Cache-Control", "no-transform"},
+		w->is_container ? (struct http_header){"Docker-Content-Digest", digest}
+				: (struct http_header){HEAD_ADMITS, "yes"}};
+
+	count_result(w, stream && w->is_container ? METRICS_RELAYED : METRICS_HERE);
+	snprintf(digest, sizeof(digest), "%.*s", (int)strlen(w->etag) - 2, w->etag + 1);
+	format_sum(w->hash, sum);
+	http_answer(w->request, &(struct http_answer){.status = 200,
+					.type = type,
+					.headers = headers,
+					.header_count = w->is_container || w->is_admitted ? 3 : 2,
+					.file = &file,
+					.stream = stream});
+}
+
+/* The answer() callback of a relay_job. */
+static void answer_relayed(void *arg, const struct relay_file *file)
+{
+	struct wanted *w = arg;
+
+	if (file)
+		answer_file(w, -1, file->size, file->type, &file->stream);
+	else
+		answer_nobody(w, 404, "");
+	free(w);
+}
+
+static void format_url(
+	const struct wanted *w, const struct addr *provider, char url[static URL_SIZE])
+{
+	char hex[HEX_LEN + 1], at[ADDR_TEXT_MAX];
+
+	hex_encode(w->hash, 32, hex);
+	addr_format(provider, at);
+	snprintf(url, URL_SIZE, "http://%s/sha256/%s?hop=1%s", at, hex,
+		w->form == MANIFEST ? "&as=manifest" : "");
+}
+
+/* Redirects to the first provider. The others go into Link headers, from which aria2 downloads in
+ * parallel. */
+static void redirect(const struct wanted *w, const struct lookup_answer *found)
+{
+	char url[URL_SIZE], sum[SUM_SIZE], links[LOOKUP_PROVIDERS][LINK_SIZE];
+	struct http_header headers[LOOKUP_PROVIDERS + 2] = {
+		{"Location", url}, {"Digest", sum}, {"Cache-Control", "no-store"}};
+	size_t count = 3;
+
+	count_result(w, METRICS_REDIRECTED);
+	for (size_t i = 1; i < found->count; i++) {
+		format_url(w, &found->providers[i], url);
+		snprintf(links[i], LINK_SIZE, "<%s>; rel=duplicate; pri=%zu", url, i + 1);
+		headers[count++] = (struct http_header){"Link", links[i]};
+	}
+	format_url(w, &found->providers[0], url);
+	format_sum(w->hash, sum);
+	http_answer(w->request,
+		&(struct http_answer){.status = 307, .headers = headers, .header_count = count});
+}
+
+/* The lookup module's callback: redirects to the providers, or explains why there are none. */
+static void answer_found(void *arg, int error, const struct lookup_answer *found)
+{
+	struct wanted *w = arg;
+	char line[160 + PEER_ERROR_TEXT_MAX] = "Nobody has announced this file.\n";
+	char failure[PEER_ERROR_TEXT_MAX] = "";
+
+	if (found->count > 0) {
+		redirect(w, found);
+	} else if (error != 0) {
+		snprintf(line, sizeof(line), "The lookup at the dht servers failed: %s.\n",
+			dht_strerror(error));
+		answer_nobody(w, 404, line);
+	} else {
+		if (found->failure.kind != PEER_ERR_NONE)
+			peer_error_format(&found->failure, failure);
+		if (found->named > 0)
+			snprintf(line, sizeof(line),
+				"Machines that announced this file: %u. None of them proved that "
+				"it has the file; %u are outside the networks of "
+				"share.neighbours.\n%s%s",
+				found->named, found->outside, failure, *failure ? ".\n" : "");
+		answer_nobody(w, 404, line);
+	}
+	free(w);
+}
+
+static bool may_ask_others(const struct routes *routes, const struct wanted *w)
+{
+	const char *hop = http_query(w->request, "hop");
+
+	if (hop && strcmp(hop, "1") == 0)
+		return false;
+	return w->is_container ? routes->relays != NULL : routes->lookup != NULL;
+}
+
+/* Gets the file from other machines, and takes ownership of w. A container client is never
+ * redirected: it would send the registry's password to any provider that asks for one. */
+static void ask_others(const struct routes *routes, struct wanted *w)
+{
+	struct addr client = http_client(w->request), local = http_local(w->request);
+	struct relay_job job = {.request = w->request,
+		.etag = w->etag,
+		.is_manifest = w->form == MANIFEST,
+		.answer = answer_relayed,
+		.arg = w};
+
+	memcpy(job.sha256, w->hash, sizeof(job.sha256));
+	/* A provider sees only this machine's address. So a request from another machine is marked
+	 * as such; otherwise it would bypass the provider's allowed networks (share.to). Requests
+	 * from local containers are not marked: they would reach the provider from this machine's
+	 * address anyway. */
+	job.client = client.ip;
+	job.is_for_another = w->is_container && !routes_is_own(&client, &local) &&
+	                     !neighbours_is_guest(&client.ip);
+	if (w->is_container)
+		relay_start(routes->relays, &job);
+	else
+		lookup_ask(routes->lookup, job.sha256, answer_found, w);
+}
+
+/* Serves a request with a Dht-Line header, from the next machine of a line, and takes ownership of
+ * fd. Returns false, and leaves fd open, if it is to be handled as an ordinary request. */
+static bool answer_member(const struct routes *routes, const struct wanted *w, int fd)
+{
+	const char *header = http_header(w->request, LINE_HEADER);
+	struct http_stream stream;
+	struct line_claim claim;
+	uint64_t total;
+
+	if (!routes->uploads || w->form != PLAIN || !header || !line_read_claim(header, &claim))
+		return false;
+	unsigned status = upload_read(
+		routes->uploads, &(struct upload_request){w->hash, fd, 0}, &claim, &stream, &total);
+	if (status == 200) {
+		answer_file(w, -1, total, "application/octet-stream", &stream);
+	} else if (status != 0) {
+		routes_line_refuse(w->request, status);
+		if (fd >= 0)
+			close(fd);
+	}
+	return status != 0;
+}
+
+static void answer_wanted(const struct routes *routes, struct wanted *w)
+{
+	char hex[HEX_LEN + 1];
+	struct wanted *kept;
+	uint64_t size;
+	int fd = routes->folders ? folders_open(routes->folders, w->hash, &size) : -1;
+
+	hex_encode(w->hash, 32, hex);
+	snprintf(w->etag, sizeof(w->etag), "\"sha256:%s\"", hex);
+	w->counts = strcmp(http_method(w->request), "GET") == 0 ? routes->counts : NULL;
+	if (answer_member(routes, w, fd))
+		return;
+	if (fd >= 0) {
+		answer_file(w, fd, size,
+			w->form == MANIFEST ? manifest_type(fd, size) : "application/octet-stream",
+			NULL);
+	} else if (!may_ask_others(routes, w)) {
+		answer_nobody(w, 404, "This machine does not share this file.\n");
+	} else if (!(kept = malloc(sizeof(*kept)))) {
+		answer_nobody(w, 503, "Out of memory.\n");
+	} else {
+		*kept = *w;
+		ask_others(routes, kept);
+	}
+}
+
+void routes_sha256(const struct routes *routes, struct http_request *r, const char *rest)
+{
+	struct wanted w = {.request = r};
+	const char *as = http_query(r, "as"), *behalf = http_query(r, "for");
+	struct addr client = {0}, local = http_local(r);
+
+	if (!routes_read_hash(rest, w.hash)) {
+		routes_text(r, 400, "This is not a SHA-256. Give 64 hexadecimal digits.\n");
+		return;
+	}
+	w.is_admitted = behalf && ip_parse(behalf, &client.ip) == 0 &&
+	                routes_admit(routes, &client, &local);
+	if (behalf && !w.is_admitted) {
+		routes_text(r, 403, "The address in for= is in no network of share.to.\n");
+		return;
+	}
+	if (as && strcmp(as, "manifest") == 0)
+		w.form = MANIFEST;
+	answer_wanted(routes, &w);
+}
+
+/* Splits NAME/blobs/sha256:HASH or NAME/manifests/sha256:HASH. */
+static bool read_v2(const char *rest, struct wanted *w)
+{
+	static const char *const kinds[] = {[BLOB] = "/blobs/sha256:", "/manifests/sha256:"};
+
+	for (int form = BLOB; form <= MANIFEST; form++) {
+		const char *at = strstr(rest, kinds[form]);
+		if (at && at > rest && routes_read_hash(at + strlen(kinds[form]), w->hash)) {
+			w->form = (enum form)form;
+			return true;
+		}
+	}
+	return false;
+}
+
+/* Handles the container registry API. A request for a tag gets 404, because only the registry knows
+ * what the tag points to. So does a request without the query parameter "ns": such clients expect a
+ * whole image from one source, which dht share cannot promise. */
+void routes_v2(const struct routes *routes, struct http_request *r, const char *rest)
+{
+	struct wanted w = {.request = r, .form = MANIFEST, .is_container = true};
+
+	if (!*rest)
+		http_answer(r, &(struct http_answer){.status = 200,
+				       .type = "application/json",
+				       .body = "{}",
+				       .length = 2});
+	else if (http_query(r, "ns") && read_v2(rest, &w))
+		answer_wanted(routes, &w);
+	else
+		answer_nobody(&w, 404, "");
+}

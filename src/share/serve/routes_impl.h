@@ -1,0 +1,32 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/* routes_impl: internal declarations that the routes*.c files share. */
+#ifndef DHT_SHARE_SERVE_ROUTES_IMPL_H
+#define DHT_SHARE_SERVE_ROUTES_IMPL_H
+
+#include "share/serve/routes.h"
+
+#define ROUTES_NOTHING "Not found. Files are at /sha256/HASH.\n"
+
+/* The handler of a route. rest: the part of the path after the route's prefix. */
+typedef void routes_run(const struct routes *routes, struct http_request *r, const char *rest);
+
+/* routes_file.c */
+routes_run routes_sha256;
+routes_run routes_v2;
+
+/* Parses a bare SHA-256, in hexadecimal or in Nix's base32. */
+bool routes_read_hash(const char *text, uint8_t out[static 32]);
+
+/* routes_line.c */
+routes_run routes_line;
+void routes_line_refuse(struct http_request *r, unsigned status);
+
+/* routes_json.c */
+routes_run routes_providers;
+routes_run routes_announce;
+routes_run routes_withdraw;
+
+/* Answers with one line of text. */
+void routes_text(struct http_request *r, unsigned status, const char *line);
+
+#endif

@@ -1,0 +1,70 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/*
+ * service: the HTTP servers of `dht share` with all that they need, started and stopped together.
+ *
+ * It listens at 127.0.0.1:8480 for this machine's programs, and at the addresses in `listen` for
+ * the networks in `to`. Connections from any other address are closed at once. It runs its own
+ * threads: the caller only starts and stops it.
+ */
+#ifndef DHT_SHARE_SERVE_SERVICE_H
+#define DHT_SHARE_SERVE_SERVICE_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "base/addr.h"
+#include "http/http.h"
+#include "share/serve/relay.h"
+#include "share/serve/routes.h"
+
+#define SERVICE_PORT 8480
+#define SERVICE_TOLD 32
+
+struct service;
+
+struct service_conf {
+	const struct addr *listen;  /* besides 127.0.0.1:8480; port 0: any free one */
+	size_t listen_count;        /* up to HTTP_LISTEN_MAX */
+	const struct addr *local;   /* replaces 127.0.0.1:8480 in tests; otherwise NULL */
+	const struct addr *metrics; /* addresses that serve the metrics, to any client */
+	size_t metrics_count;
+	/* The rest is borrowed until service_stop(). */
+	const struct prefix *to; /* these networks are served besides this machine */
+	size_t to_count;
+	/* service_start() sets routes.uploads, and routes.relays if there is a lookup module */
+	struct routes routes;
+	struct line_addresses addresses; /* the addresses that are announced */
+	uint64_t first_ms; /* for this field and the next two, see struct relays_conf */
+	const char *spool_folder;
+	uint64_t spool_limit;
+	/* Reports a refused client, from any thread. Rate-limited: each client at most once a
+	 * minute, and up to SERVICE_TOLD clients in a minute. May be NULL. */
+	void (*turned_away)(void *arg, const struct ip *client, enum http_refusal why);
+	relays_note *note; /* required if there is a lookup module */
+	void *arg;         /* passed to both callbacks */
+	/* Limits, as in http_conf; 0: the defaults. */
+	unsigned connections, connections_each;
+	uint32_t idle_s;
+};
+
+/* Starts the servers, and raises the process's limit of open files. If 127.0.0.1:8480 is in use,
+ * the service starts without it (see service_is_local()). Every address in `listen` is required.
+ * Returns 0, DHT_EBUSY if one of those is in use, DHT_ESYSTEM or DHT_ENOMEM; on an error `reason`
+ * gets a message. */
+int service_start(
+	struct service **out, const struct service_conf *conf, char reason[static HTTP_REASON]);
+
+/* Tells the service that the shared folders may have changed. Call it after folders_process(). */
+void service_look(struct service *s);
+
+/* Whether 127.0.0.1:8480 is served. */
+bool service_is_local(const struct service *s);
+
+/* Returns conf.listen[i], with the port that was actually bound. */
+struct addr service_address(const struct service *s, size_t i);
+
+/* Closes all connections. Call it before lookup_free() and folders_free(). s may be NULL. */
+void service_stop(struct service *s);
+
+#endif

@@ -1,0 +1,75 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/*
+ * upload: the server side of the lines of machines that pass a file on (rules.h). It runs in
+ * dht share, assigns positions in a line, and sends the file to downstream machines.
+ *
+ *     dht fetch ─▶ agent.h ─┐                      ┌─▶ the next machine
+ *                          ├─▶ a upload ─▶ uploads ◀── joins, and requests for the status
+ *     relay.h, its spool ──┘      folders.h ─────▶┘
+ *
+ * A part is a file that is still being downloaded. It is read from where it is being written. It is
+ * sent only to requests with the Dht-Line header (protocol.h), because those clients verify the
+ * hash themselves. Once complete, it is kept for UPLOAD_LINGER_MS after its last use, which bridges
+ * the time until the shared folders have hashed it.
+ *
+ * The uploads tracks up to UPLOAD_FILES files. For further files it assigns no positions and
+ * accepts no part; complete files are still sent. All functions are thread-safe.
+ */
+#ifndef DHT_SHARE_SERVE_UPLOAD_H
+#define DHT_SHARE_SERVE_UPLOAD_H
+
+#include "http/http.h"
+#include "share/line/protocol.h"
+
+#define UPLOAD_FILES     256
+#define UPLOAD_LINGER_MS 15000
+#define UPLOAD_HOLD_MS   500 /* a request waits this long before it gets LINE_HTTP_LATER */
+
+struct uploads;
+struct upload;
+
+/* Returns NULL if out of memory. */
+struct uploads *uploads_new(void);
+
+/* Frees d, which may be NULL. Every upload and stream must be closed first. */
+void uploads_free(struct uploads *d);
+
+/* Frees the entries that are no longer in use. Call it about once a second. */
+void uploads_tidy(struct uploads *d);
+
+/* ---- Parts: files that are still being downloaded ---- */
+
+/* Registers a file that is being downloaded, in the role LINE_JOINING. Takes ownership of fd, even
+ * on failure. spooled: the bytes that it adds to the total of all temporary copies (spool.h), which
+ * is limited to spool_max. Returns NULL if a limit is reached, or the file is already being
+ * downloaded. */
+struct upload *upload_open(struct uploads *d, const uint8_t sha256[static 32], int fd,
+	uint64_t spooled, uint64_t spool_max);
+void upload_update(struct upload *p, const struct line_status *status);
+
+/* Ends a download. Unless the file is complete, the machines that read it are disconnected. */
+void upload_close(struct upload *p);
+
+/*
+ * ---- Requests from other machines ----
+ *
+ * Each function returns the HTTP status: 200, or one of those in protocol.h.
+ */
+
+struct upload_request {
+	const uint8_t *sha256;
+	int fd; /* the verified file in a shared folder; -1: there is none */
+	uint64_t size;
+};
+
+unsigned upload_status(struct uploads *d, const struct upload_request *r, struct line_status *out);
+unsigned upload_join(struct uploads *d, const struct upload_request *r,
+	const struct line_join *join, struct line_ticket *out);
+
+/* Opens a stream of the file for a downstream machine. If it returns 200, the stream owns r->fd,
+ * and the caller must use or close the stream. Returns 0 if UPLOAD_FILES files are tracked already:
+ * the caller then sends the verified file as to any client. */
+unsigned upload_read(struct uploads *d, const struct upload_request *r,
+	const struct line_claim *claim, struct http_stream *stream, uint64_t *total);
+
+#endif

@@ -1,0 +1,216 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+#include "../../unit.h"
+
+#include <fcntl.h>
+#include <string.h>
+
+#include "../../tools/scratch.h"
+#include "base/exitcode.h"
+#include "share/fetch/dest.h"
+
+#define HASH "0123abcd"
+
+static uid_t user; /* that geteuid() tells; 0: the real one */
+
+uid_t __real_geteuid(void);
+uid_t __wrap_geteuid(void);
+
+uid_t __wrap_geteuid(void)
+{
+	return user ? user : __real_geteuid();
+}
+
+static void find(struct dest *p, const char *name, const char *at, const char *part)
+{
+	struct fault f = {0};
+
+	assert_int_equal(dest_find(p, name, HASH, &f), 0);
+	assert_string_equal(p->path, at);
+	assert_string_equal(p->part, part);
+}
+
+static void open_and_write(struct dest *p, const char *text)
+{
+	struct fault f = {0};
+
+	assert_int_equal(dest_open(p, &f), 0);
+	assert_int_equal(write(p->fd, text, strlen(text)), strlen(text));
+}
+
+static void assert_content(const char *path, const char *text)
+{
+	char found[32] = "";
+	FILE *file = fopen(path, "r");
+
+	assert_non_null(file);
+	assert_true(fread(found, 1, sizeof(found) - 1, file) > 0);
+	fclose(file);
+	assert_string_equal(found, text);
+}
+
+static void the_part_of_a_private_file_is_private(void **state)
+{
+	mode_t before = umask(0);
+	struct dest p;
+	struct stat st;
+
+	(void)state;
+	close(creat(scratch_path("old"), 0640));
+	find(&p, scratch_path("old"), scratch_path("old"), scratch_path(HASH ".part"));
+	open_and_write(&p, "");
+	umask(before);
+	assert_int_equal(fstat(p.fd, &st), 0);
+	assert_int_equal(st.st_mode & 0777, 0640);
+	dest_leave(&p);
+}
+
+static void names(void **state)
+{
+	struct dest p;
+
+	(void)state;
+	find(&p, NULL, HASH, HASH ".part");
+	find(&p, "new", "new", HASH ".part");
+	find(&p, scratch, scratch_path(HASH), scratch_path(HASH ".part"));
+	find(&p, scratch_path(""), scratch_path(HASH), scratch_path(HASH ".part"));
+	find(&p, scratch_path("new"), scratch_path("new"), scratch_path(HASH ".part"));
+}
+
+static void the_name_comes_last(void **state)
+{
+	const char *path = scratch_write("old", "old", 0640);
+	struct fault f = {0};
+	struct dest p;
+	struct stat st;
+
+	(void)state;
+	find(&p, path, path, scratch_path(HASH ".part"));
+	open_and_write(&p, "new");
+	assert_content(path, "old");
+	assert_int_equal(dest_finish(&p, &f), 0);
+	assert_content(path, "new");
+	assert_int_equal(stat(path, &st), 0);
+	assert_int_equal(st.st_mode & 07777, 0640);
+	assert_int_equal(access(p.part, F_OK), -1);
+}
+
+static void a_link_stays(void **state)
+{
+	const char *path = scratch_write("target", "old", 0600), *link = scratch_path("link");
+	struct fault f = {0};
+	struct dest p;
+	struct stat st;
+
+	(void)state;
+	assert_int_equal(symlink("target", link), 0);
+	find(&p, link, path, scratch_path(HASH ".part"));
+	open_and_write(&p, "new");
+	assert_int_equal(dest_finish(&p, &f), 0);
+	assert_content(path, "new");
+	assert_true(lstat(link, &st) == 0 && S_ISLNK(st.st_mode));
+}
+
+static void what_was_written_stays(void **state)
+{
+	struct fault f = {0};
+	struct dest p, other;
+
+	(void)state;
+	find(&p, scratch, scratch_path(HASH), scratch_path(HASH ".part"));
+	open_and_write(&p, "half");
+	other = p;
+	assert_int_equal(dest_open(&other, &f), 0);
+	assert_true(other.is_busy && !p.is_busy);
+	dest_leave(&p);
+	dest_wait(&other);
+	assert_content(p.part, "half");
+	open_and_write(&p, "");
+	assert_int_equal(ftruncate(p.fd, 0), 0);
+	dest_leave(&p);
+	assert_int_equal(access(p.part, F_OK), -1);
+}
+
+/* Somebody else could change it later. */
+static void the_parts_of_others_are_not_used(void **state)
+{
+	struct fault f = {0};
+	struct dest p;
+	char part[PATH_MAX];
+
+	(void)state;
+	strcpy(part, scratch_write(HASH ".part", "theirs", 0666));
+	if (chown(part, 65534, 65534) != 0) {
+		assert_int_equal(remove(part), 0);
+		skip();
+	}
+	find(&p, scratch, scratch_path(HASH), part);
+	assert_int_equal(dest_open(&p, &f), 0);
+	assert_string_equal(p.part, scratch_path(HASH ".1.part"));
+	dest_leave(&p);
+	assert_content(part, "theirs");
+	assert_int_equal(remove(part), 0);
+	assert_int_equal(symlink("/dev/null", part), 0);
+	find(&p, scratch, scratch_path(HASH), part);
+	assert_int_equal(dest_open(&p, &f), 0);
+	assert_string_equal(p.part, scratch_path(HASH ".1.part"));
+	dest_leave(&p);
+	assert_int_equal(remove(part), 0);
+}
+
+/* On some mounts, a new file belongs to somebody else at once. */
+static void the_mount_may_decide_who_owns_a_file(void **state)
+{
+	struct fault f = {0};
+	struct dest p;
+
+	(void)state;
+	user = __real_geteuid() + 1;
+	find(&p, scratch, scratch_path(HASH), scratch_path(HASH ".part"));
+	open_and_write(&p, "half");
+	dest_leave(&p);
+	open_and_write(&p, "whole"); /* into another part: anybody may have written that one */
+	assert_content(scratch_path(HASH ".part"), "half");
+	assert_int_equal(remove(scratch_path(HASH ".part")), 0);
+	assert_int_equal(dest_finish(&p, &f), 0);
+	assert_content(p.path, "whole");
+	assert_int_equal(remove(p.path), 0);
+	user = 0;
+}
+
+static void places_that_no_file_can_have(void **state)
+{
+	char long_name[300] = "";
+	const char *const wrong[] = {
+		"/dev/null", scratch_path("taken"), scratch_path("lost"), long_name};
+	struct fault f = {0};
+	struct dest p;
+
+	(void)state;
+	memset(long_name, 'x', sizeof(long_name) - 1);
+	assert_int_equal(symlink("nowhere", wrong[2]), 0);
+	assert_int_equal(mkdir(wrong[1], 0700), 0);
+	assert_int_equal(mkdir(scratch_path("taken/" HASH), 0700), 0);
+	for (size_t i = 0; i < COUNT(wrong); i++) {
+		f = (struct fault){0};
+		assert_int_equal(dest_find(&p, wrong[i], HASH, &f), EXIT_FAILED);
+	}
+	f = (struct fault){0};
+	assert_int_equal(dest_find(&p, scratch_path("none/file"), HASH, &f), 0);
+	assert_int_equal(dest_open(&p, &f), EXIT_FAILED);
+}
+
+UNIT_MAIN()
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(names),
+		cmocka_unit_test(the_part_of_a_private_file_is_private),
+		cmocka_unit_test(the_name_comes_last),
+		cmocka_unit_test(a_link_stays),
+		cmocka_unit_test(what_was_written_stays),
+		cmocka_unit_test(the_parts_of_others_are_not_used),
+		cmocka_unit_test(the_mount_may_decide_who_owns_a_file),
+		cmocka_unit_test(places_that_no_file_can_have),
+	};
+
+	return cmocka_run_group_tests(tests, scratch_make, scratch_remove);
+}

@@ -1,0 +1,70 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+#include "share/peers/head.h"
+
+#include <string.h>
+
+#include "../../unit.h"
+
+#define HEX "ab00000000000000000000000000000000000000000000000000000000000000"
+
+static struct head read_lines(const char *text)
+{
+	const uint8_t sha256[32] = {0xab};
+	struct head h = {0};
+
+	for (size_t len; *text; text += len) {
+		len = strcspn(text, "\n");
+		len += text[len] == '\n';
+		head_add(&h, sha256, text, len);
+	}
+	return h;
+}
+
+static void only_the_exact_tag_proves(void **state)
+{
+	static const char *const wrong[] = {"ETag: W/\"sha256:" HEX "\"", "ETag: sha256:" HEX,
+		"ETag: \"sha256:" HEX "0\"", "ETag: \"sha256:" HEX "\"x",
+		"X-ETag: \"sha256:" HEX "\"", " ETag: \"sha256:" HEX "\"",
+		"ETag:", "ETag: \"sha256:" HEX "\"\nHTTP/1.1 200 OK\n"};
+
+	(void)state;
+	assert_true(read_lines("etag:\t\"sha256:" HEX "\" \r\nETag: \"5f-1\"\r\n").proves);
+	for (size_t i = 0; i < COUNT(wrong); i++)
+		assert_false(read_lines(wrong[i]).proves);
+}
+
+static void ranges_are_read(void **state)
+{
+	static const char *const wrong[] = {"Content-Range: bytes */10",
+		"Content-Range: bytes -5/10", "Content-Range: bytes 5",
+		"Content-Range: lines 5-9/10",
+		"Content-Range:", "Content-Range: bytes 18446744073709551616-1/2"};
+	struct head h = read_lines("content-range: bytes 5000000000-5000000001/*\r\n");
+
+	(void)state;
+	assert_true(h.has_range && h.first == 5000000000);
+	for (size_t i = 0; i < COUNT(wrong); i++)
+		assert_false(read_lines(wrong[i]).has_range);
+}
+
+static void other_headers_are_noted(void **state)
+{
+	struct head h = read_lines("Content-Encoding: gzip\r\n");
+
+	(void)state;
+	assert_true(h.encoded && !h.retry_after);
+	h = read_lines("Retry-After: 1\r\n");
+	assert_true(!h.encoded && h.retry_after && !h.admits);
+	assert_true(read_lines("dht-admits: yes\r\n").admits);
+}
+
+UNIT_MAIN()
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(only_the_exact_tag_proves),
+		cmocka_unit_test(ranges_are_read),
+		cmocka_unit_test(other_headers_are_noted),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,42 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+#include "share/peers/pace.h"
+#include "../../unit.h"
+
+#define MB UINT64_C(1000000)
+
+static void others_are_tried_while_much_is_left(void **state)
+{
+	struct pace current, others[2] = {{0}};
+
+	(void)state;
+	pace_note(&current, MB, 1000, 5000);
+	assert_int_equal(pace_choose(&current, others, 2, MB, 2000, 5000), 2);
+	assert_int_equal(pace_choose(&current, others, 2, 3 * MB, 2000, 5000), 0);
+	others[0] = current;
+	assert_int_equal(pace_choose(&current, others, 2, 3 * MB, 2000, 5000), 2);
+	assert_int_equal(pace_choose(&current, others, 2, 5 * MB, 2000, 5000), 1);
+}
+
+static void it_goes_back_only_to_a_clearly_quicker_one(void **state)
+{
+	struct pace current, other;
+
+	(void)state;
+	pace_note(&current, MB, 1000, 5000);
+	pace_note(&other, 14 * MB / 10, 1000, 5000);
+	assert_int_equal(pace_choose(&current, &other, 1, 100 * MB, 2000, 5000), 1);
+	assert_int_equal(
+		pace_choose(&current, &other, 1, 100 * MB, 2000, 5000 + PACE_MEMORY_MS), 0);
+	pace_note(&other, MB, 500, 5000);
+	assert_int_equal(pace_choose(&current, &other, 1, MB, 2000, 5000), 0);
+}
+
+UNIT_MAIN()
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(others_are_tried_while_much_is_left),
+		cmocka_unit_test(it_goes_back_only_to_a_clearly_quicker_one),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}

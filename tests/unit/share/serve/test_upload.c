@@ -1,0 +1,159 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+#include <sys/mman.h>
+#include <unistd.h>
+
+#include "share/serve/upload.h"
+#include "../../unit.h"
+
+static const uint8_t hash[32] = {1}, other[32] = {2};
+static const struct upload_request arriving = {hash, -1, 0};
+static struct uploads *uploads;
+
+static int ten_bytes(void)
+{
+	int fd = memfd_create("part", MFD_CLOEXEC);
+
+	assert_int_equal(write(fd, "0123456789", 10), 10);
+	return fd;
+}
+
+static struct upload *member(enum line_role role, uint64_t size)
+{
+	struct upload *p = upload_open(uploads, hash, ten_bytes(), 0, 0);
+
+	upload_update(p, &(struct line_status){role, {7, 2, false}, size, 10, false, false, 0});
+	return p;
+}
+
+static unsigned ask(uint64_t line, uint32_t number, bool if_idle, struct http_stream *s)
+{
+	uint64_t total;
+
+	return upload_read(uploads, &arriving, &(struct line_claim){{line, number, false}, if_idle},
+		s, &total);
+}
+
+static ssize_t take(const struct http_stream *s, uint64_t at)
+{
+	char buffer[100];
+
+	return s->read(s->arg, at, buffer, sizeof(buffer));
+}
+
+static void a_part_is_sent_as_far_as_it_has_come(void **state)
+{
+	struct upload *p = member(LINE_MEMBER, 4);
+	struct http_stream s;
+
+	(void)state;
+	assert_int_equal(ask(7, 2, false, &s), LINE_HTTP_GONE);
+	assert_int_equal(ask(7, 3, false, &s), 200);
+	assert_int_equal(take(&s, 0), 4);
+	assert_int_equal(take(&s, 4), 0);
+	upload_close(p);
+	assert_int_equal(take(&s, 0), -1);
+	s.close(s.arg);
+	assert_int_equal(ask(7, 3, false, &s), LINE_HTTP_GONE);
+}
+
+static void readers_go_when_they_are_passed_or_the_place_changes(void **state)
+{
+	struct upload *p = member(LINE_MEMBER, 4);
+	struct http_stream passed, s;
+
+	(void)state;
+	assert_int_equal(ask(7, 3, false, &passed), 200);
+	assert_int_equal(ask(7, 4, false, &s), 200);
+	assert_int_equal(take(&passed, 0), -1);
+	passed.close(passed.arg);
+	assert_int_equal(ask(7, 3, false, &passed), LINE_HTTP_PASSED);
+	upload_update(p, &(struct line_status){.role = LINE_JOINING});
+	upload_update(p, &(struct line_status){LINE_HEAD, {0}, 4, 10, false, false, 0});
+	assert_int_equal(take(&s, 0), -1);
+	s.close(s.arg);
+	upload_close(p);
+}
+
+static void a_whole_part_lingers(void **state)
+{
+	struct line_status status;
+
+	(void)state;
+	upload_close(member(LINE_WHOLE, 10));
+	test_clock_advance(UINT64_C(1000) * (UPLOAD_LINGER_MS - 1));
+	uploads_tidy(uploads);
+	assert_int_equal(upload_status(uploads, &arriving, &status), 200);
+	test_clock_advance(1000);
+	uploads_tidy(uploads);
+	assert_int_equal(upload_status(uploads, &arriving, &status), LINE_HTTP_GONE);
+}
+
+static uint32_t join(uint16_t port, uint64_t spoiled, struct line_ticket *t)
+{
+	assert_int_equal(upload_join(uploads, &arriving,
+				 &(struct line_join){{.port = port}, false, spoiled}, t),
+		200);
+	return t->place.number;
+}
+
+static void a_quiet_or_spoiled_line_is_not_continued(void **state)
+{
+	struct upload *p = member(LINE_HEAD, 4);
+	struct line_ticket t;
+	struct http_stream s;
+
+	(void)state;
+	assert_int_equal(join(1, 0, &t), 1);
+	assert_int_equal(join(2, 0, &t), 2);
+	assert_int_equal(join(3, t.place.line, &t), 1);
+	test_clock_advance(UINT64_C(1000) * LINE_QUIET_MS);
+	assert_int_equal(join(4, 0, &t), 1);
+	assert_int_equal(ask(7, 1, true, &s), 200);
+	assert_int_equal(upload_join(uploads, &arriving, &(struct line_join){.if_idle = true}, &t),
+		LINE_HTTP_PASSED);
+	assert_int_equal(ask(0, 0, true, &(struct http_stream){0}), LINE_HTTP_PASSED);
+	s.close(s.arg);
+	upload_close(p);
+}
+
+static void parts_have_limits(void **state)
+{
+	struct upload *p = upload_open(uploads, hash, ten_bytes(), 10, 15);
+
+	(void)state;
+	assert_null(upload_open(uploads, hash, ten_bytes(), 0, 0));
+	assert_null(upload_open(uploads, other, ten_bytes(), 10, 15));
+	upload_close(p);
+	assert_non_null(p = upload_open(uploads, other, ten_bytes(), 10, 15));
+	upload_close(p);
+}
+
+static int set_up(void **state)
+{
+	(void)state;
+	test_clock_stop();
+	return (uploads = uploads_new()) ? 0 : -1;
+}
+
+static int tear_down(void **state)
+{
+	(void)state;
+	uploads_free(uploads);
+	test_clock_resume();
+	return 0;
+}
+
+#define CASE(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
+
+UNIT_MAIN()
+{
+	const struct CMUnitTest tests[] = {
+		CASE(a_part_is_sent_as_far_as_it_has_come),
+		CASE(readers_go_when_they_are_passed_or_the_place_changes),
+		CASE(a_whole_part_lingers),
+		CASE(a_quiet_or_spoiled_line_is_not_continued),
+		CASE(parts_have_limits),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
