@@ -101,16 +101,33 @@ static void check_readers(
 		(unsigned)(file->mode & 07777), fix);
 }
 
+/* Warns that the value `old` from the place `before` has no effect, unless it is the same. */
+static void note_override(
+	struct settings_walk *w, const struct setting *s, struct place before, const char *old)
+{
+	const struct place *at = &w->src->from[s - w->src->table->rows];
+	char *now = value_text(s, w->values);
+
+	if (now && (s->secret || strcmp(old, now) != 0))
+		faults_note(w->f, "%s:%u: %s" READER_OVERRIDDEN "%s:%u", before.file, before.line,
+			s->path, at->file ? at->file : "", at->line);
+	free(now);
+}
+
 static void take_value(struct settings_walk *w, const struct setting *s, const config_setting_t *v)
 {
 	ptrdiff_t i = s - w->src->table->rows;
-	struct place at = place_of_value(w, v);
+	struct place at = place_of_value(w, v), before = w->src->from[i];
+	char *old = before.file && !w->src->bad[i] ? value_text(s, w->values) : NULL;
 
 	w->src->bad[i] = value_store(s, v, w->text, w->values, w->f) != 0;
 	w->src->from[i] = (struct place){.file = keep_name(w->src, at.file), .line = at.line};
 	w->src->nth[i] = ++w->src->value_count;
 	if (!w->src->bad[i])
 		check_readers(w, s, v);
+	if (old && !w->src->bad[i])
+		note_override(w, s, before, old);
+	free(old);
 }
 
 /* Whether the value has a string without a closing quote. conf_text has already reported that. */

@@ -6,7 +6,7 @@
  *
  * Each source overrides only the settings that it names. Reading does not stop at the first error.
  * Every setting of every file is validated, and all errors go into a list (faults.h), sorted by
- * file and line.
+ * file and line. A value that a later file replaces by another gets a warning there.
  *
  * In these functions, `values` is the program's struct that has a field for each setting.
  */
@@ -18,6 +18,9 @@
 
 #include "conf/faults.h"
 #include "conf/setting.h"
+
+/* The words between a setting and the place that overrides it, in that warning. */
+#define READER_OVERRIDDEN " has no effect: it is overridden by "
 
 /* A file's name, stored once. Each struct place points to one of these. */
 struct conf_name {

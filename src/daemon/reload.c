@@ -165,6 +165,14 @@ static void warn_of_lists(struct reading *r)
 				add_warning(r, json_string(r->faults.notes[i]));
 }
 
+/* The same for a setting that a later file overrides, as an edit of it changes nothing. */
+static void warn_of_overrides(struct reading *r)
+{
+	for (size_t i = 0; i < r->faults.note_count; i++)
+		if (strstr(r->faults.notes[i], READER_OVERRIDDEN))
+			add_warning(r, json_string(r->faults.notes[i]));
+}
+
 /* Warns about members that the new keys cut off. This must run at once, while those members still
  * count as alive. */
 static void warn_of_keys(struct daemon *d, const struct seal_keys *keys, struct reading *r)
@@ -287,6 +295,7 @@ static void warn_of_all(struct daemon *d, const struct conf *conf, struct readin
 {
 	warn_of_keys(d, &conf->cluster_keys, r);
 	warn_of_lists(r);
+	warn_of_overrides(r);
 	warn_of_records(d, r);
 	warn_of_memory(d, conf, r);
 	if (folder[0])

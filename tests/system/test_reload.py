@@ -236,6 +236,21 @@ class Reload(lab.LabTest):
         self.assertEqual(self.reload(server)[1]["outcome"], "unchanged")
         self.notices(server, drop_in)
 
+    def test_an_edit_that_a_later_file_overrides_is_named(self):
+        server = self.other_server({"records": {"ttl": "10m"}})
+        drop_in = server.folder / "dht.conf.d" / "later.conf"
+        drop_in.parent.mkdir()
+        drop_in.write_text('records: { ttl = "600s"; };\n')
+        self.assertNotIn("warnings", self.reload(server)[1])
+        self.write(server, records={"ttl": "20m"})
+        said = rf"{server.conf}:\d+: records.ttl has no effect: it is overridden by {drop_in}:1"
+        status, answer = self.reload(server)
+        self.assertEqual((status, answer["outcome"]), (0, "unchanged"))
+        self.assertRegex(answer["warnings"][0], said)
+        check = subprocess.run([lab.DHTD, "--check", "-c", server.conf], text=True,
+                               capture_output=True, timeout=lab.PATIENCE)
+        self.assertRegex(check.stderr, said)
+
     def test_a_fault_that_is_mended_is_gone(self):
         """When the file is again as it was, nothing has to be reloaded."""
         server = self.other_server()
