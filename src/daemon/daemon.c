@@ -194,6 +194,21 @@ static void say_missing(const struct conf *conf)
 		log_warning("%s", missing);
 }
 
+/* Whether --check can look at things as the user of dht.service. That needs root, and applies only
+ * to the default file: for any other, the server's user is unknown. */
+static bool checks_service(const struct cmdline *o)
+{
+	return !o->file && geteuid() == 0;
+}
+
+static bool check_storage(const struct cmdline *o, const struct conf *conf)
+{
+	bool good = daemon_check_storage(conf);
+
+	return (!checks_service(o) || daemon_check_service_storage(conf, CONF_SERVICE_USER)) &&
+	       good;
+}
+
 /* Carries out what the command line asks for, with a valid configuration. Takes ownership of
  * conf. */
 static int act(const struct cmdline *o, struct conf *conf)
@@ -207,19 +222,10 @@ static int act(const struct cmdline *o, struct conf *conf)
 		say_missing(conf);
 	if (o->action == CMDLINE_PRINT_CONFIG)
 		result = print(conf);
-	else if (!daemon_check_storage(conf))
+	else if (!check_storage(o, conf))
 		result = EXIT_UNHEALTHY;
 	conf_fini(conf);
 	return result;
-}
-
-/* When root runs --check, verifies that the user of dht.service can read the files too. This
- * applies only to the default file: for any other, the server's user is unknown. */
-static int check_reader(const struct cmdline *o, const struct conf *conf, struct faults *f)
-{
-	if (o->file || geteuid() != 0)
-		return 0;
-	return conf_check_reader(conf, CONF_SERVICE_USER, f);
 }
 
 /* For --check: verifies that the groups exist and that the service can read the files. */
@@ -228,7 +234,7 @@ static int check_around(const struct cmdline *o, const struct conf *conf, struct
 	if (o->action != CMDLINE_CHECK)
 		return 0;
 	int err = conf_check_groups(conf, f);
-	int reader = check_reader(o, conf, f);
+	int reader = checks_service(o) ? conf_check_reader(conf, CONF_SERVICE_USER, f) : 0;
 	return err ? err : reader;
 }
 

@@ -2,7 +2,9 @@
 #include "config.h"
 
 #include <errno.h>
+#include <grp.h>
 #include <limits.h>
+#include <pwd.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -13,6 +15,7 @@
 #include "daemon/conf/cmdline.h"
 #include "daemon/log/log.h"
 #include "daemon/persistence.h"
+#include "daemon/service/sandbox.h"
 #include "daemon/store/now.h"
 
 /* A shutdown may take 5 s. The last write must finish within STOP_MS of the shutdown's start, but
@@ -82,6 +85,62 @@ static bool check_off(const char *folder)
 	log_warning("storage: the next start sets %s aside, for nothing is written while "
 		    "storage.mode is \"off\"",
 		path);
+	return false;
+}
+
+/* Returns 0, or the errno that keeps this process from using the folder or a file in it. */
+static int access_error(const char *folder, char path[static PATH_MAX])
+{
+	static const char *const files[] = {"state", "members"};
+
+	snprintf(path, PATH_MAX, "%s", folder);
+	if (access(path, R_OK | W_OK | X_OK) != 0)
+		return errno;
+	for (size_t i = 0; i < sizeof(files) / sizeof(files[0]); i++) {
+		snprintf(path, PATH_MAX, "%s/%s", folder, files[i]);
+		if (access(path, R_OK | W_OK) != 0 && errno != ENOENT)
+			return errno;
+	}
+	return 0;
+}
+
+/* Like access_error(), for another user. Only root may call this. Root's supplementary groups are
+ * not restored, as it does not need them. */
+static int access_error_of(const struct passwd *p, const char *folder, char path[static PATH_MAX])
+{
+	uid_t uid = getuid();
+	gid_t gid = getgid();
+	int error = 0;
+
+	/* access() goes by the real ids. */
+	if (initgroups(p->pw_name, p->pw_gid) == 0 && setresgid(p->pw_gid, gid, gid) == 0 &&
+		setresuid(p->pw_uid, 0, 0) == 0)
+		error = access_error(folder, path);
+	if (setresuid(uid, 0, 0) != 0 || setresgid(gid, gid, gid) != 0)
+		abort();
+	return error;
+}
+
+bool daemon_check_service_storage(const struct conf *conf, const char *user)
+{
+	const char *folder = conf->c.storage.path;
+	const struct passwd *p = getpwnam(user);
+	char path[PATH_MAX];
+
+	/* systemd gives the default folder to the service. A missing one has been reported. */
+	if (!p || conf->c.storage.mode == STORAGE_OFF || is_default(folder) ||
+		access(folder, F_OK) != 0)
+		return true;
+	int error = access_error_of(p, folder, path);
+	if (error)
+		log_warning("storage: the user %s cannot use %s: %s: give it the folder with chown "
+			    "-R, and let it enter the folders above",
+			user, path, strerror(error));
+	if (!sandbox_forbids_writing(folder))
+		return !error;
+	log_warning("storage: %s is read-only in the sandbox of dht.service: add it to "
+		    "ReadWritePaths= with 'systemctl edit dht'",
+		folder);
 	return false;
 }
 
