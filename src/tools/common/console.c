@@ -75,6 +75,8 @@ __attribute__((format(printf, 3, 0))) static void print(
 	char text[LINE_MAX_BYTES];
 
 	vsnprintf(text, sizeof(text), format, args);
+	if (*program) /* a note, not a result */
+		text_hide_tokens(text);
 	text_clean(text, true);
 	fprintf(file, "%s%s%s\n", program, *program ? ": " : "", text);
 }

@@ -21,6 +21,8 @@ int fault_set(
 	va_start(args, format);
 	vsnprintf(f->message, sizeof(f->message), format, args);
 	va_end(args);
+	text_hide_tokens(f->message);
+	text_hide_tokens(f->hint);
 	text_clean(f->message, true);
 	text_clean(f->hint, true);
 	return status;
@@ -33,6 +35,7 @@ void fault_hint(struct fault *f, const char *format, ...)
 	va_start(args, format);
 	vsnprintf(f->hint, sizeof(f->hint), format, args);
 	va_end(args);
+	text_hide_tokens(f->hint);
 	text_clean(f->hint, true);
 }
 

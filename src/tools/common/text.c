@@ -9,6 +9,9 @@
 
 #include "base/units.h"
 
+#define BASE64URL   "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_"
+#define TOKEN_LEAST 24 /* a shorter word is more likely a host, such as dht1.example.org */
+
 /* The length in bytes of the character at s; 1 when it is not UTF-8. */
 static size_t character_length(const unsigned char *s)
 {
@@ -39,6 +42,24 @@ void text_clean(char *s, bool for_terminal)
 			memset(s, '?', n);
 		s += n;
 	}
+}
+
+static void hide_after(char *s, const char *prefix)
+{
+	while ((s = strstr(s, prefix))) {
+		s += strlen(prefix);
+		size_t len = strspn(s, BASE64URL);
+		if (len < TOKEN_LEAST)
+			continue;
+		memset(s, '.', 2);
+		memmove(s + 2, s + len, strlen(s + len) + 1);
+	}
+}
+
+void text_hide_tokens(char *s)
+{
+	hide_after(s, TEXT_SERVER_TOKEN);
+	hide_after(s, TEXT_CLIENT_TOKEN);
 }
 
 static size_t width_until(const char *s, const char *end)

@@ -19,6 +19,14 @@
 /* Replaces line ends and, when for_terminal, all other control characters by '?'. */
 void text_clean(char *s, bool for_terminal);
 
+/* How the tokens of dhtctl join and dht join begin. */
+#define TEXT_SERVER_TOKEN "dht1."
+#define TEXT_CLIENT_TOKEN "dhtc1."
+
+/* Cuts each token in s down to its prefix and "...". A token holds keys, and a message may quote an
+ * argument that was given in the wrong place. */
+void text_hide_tokens(char *s);
+
 /* The width of UTF-8 text in columns, one for each character and none for colours ("\033[1m"). */
 size_t text_width(const char *s);
 

@@ -85,9 +85,22 @@ static void a_full_output_does_not_hide_it(void **state)
 	free(text);
 }
 
+static void a_token_is_never_quoted(void **state)
+{
+	static const char word[] = "AAECAwQFBgcICQoLDA0ODxAREhMUFRYX-_";
+	struct fault f = {0};
+
+	(void)state;
+	fault_set(&f, 2, "usage", NULL, "'dht1.%s', dhtc1.%s and dht1.example.org", word, word);
+	fault_hint(&f, "--x=dht1.%s", word);
+	assert_string_equal(f.message, "'dht1...', dhtc1... and dht1.example.org");
+	assert_string_equal(f.hint, "--x=dht1...");
+}
+
 UNIT_MAIN()
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(a_token_is_never_quoted),
 		cmocka_unit_test(a_fault_is_a_line),
 		cmocka_unit_test(a_fault_is_an_object),
 		cmocka_unit_test(the_first_fault_stays),
