@@ -52,6 +52,7 @@ static int load_key(const char *path, struct named_key *key, struct profile_erro
 static int open_with(
 	struct dht **out, struct dht_options o, const struct settings *s, struct profile_error *e)
 {
+	bool learns = settings_learn(o.servers ? &(struct settings){.server = o.servers} : s);
 	struct named_key key = {0};
 	int err = 0;
 
@@ -66,7 +67,7 @@ static int open_with(
 	if (err == 0)
 		err = dht_open(out, &o);
 	if (err == 0)
-		dht_set_learning(*out, !o.servers || !strchr(o.servers, ','));
+		dht_set_learning(*out, learns);
 	if (o.servers && (err == DHT_ERR_RESOLVE || err == DHT_ERR_ARGUMENT))
 		snprintf(e->message, sizeof(e->message), "%s (servers: %s)", dht_strerror(err),
 			o.servers);

@@ -2,7 +2,8 @@
 
 # The reader of client.ini, which the tools use too.
 noinst_LTLIBRARIES += libprofile.la
-libprofile_la_SOURCES = src/client/profile.c src/client/profile.h
+libprofile_la_SOURCES = src/client/profile.c src/client/profile.h \
+	src/client/server_names.c src/client/server_names.h
 libprofile_la_LIBADD = $(INIH_LIBS)
 
 # Hashes as text, which dhtd's page reads as the clients do.

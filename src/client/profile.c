@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 #include "client/profile.h"
 
+#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <ini.h>
@@ -15,6 +16,7 @@
 #include "base/suggest.h"
 #include "base/units.h"
 #include "client/dht.h"
+#include "client/server_names.h"
 
 #define FOLDER_MAX   (PATH_MAX - 15) /* leaves room for "/dht/client.ini" */
 #define SECTION_MAX  49              /* inih cuts a longer name */
@@ -23,10 +25,19 @@
 #define SERVER_HINT  "HOST, HOST:PORT or [IPV6]:PORT, with commas between several"
 #define SYNTAX_HINT  SECTION_HINT ", and NAME = VALUE below it"
 
-enum row { ROW_SERVER, ROW_KEY, ROW_TIMEOUT, ROW_TRIES, ROW_RETRIES, ROW_OUTPUT, ROWS };
+enum row {
+	ROW_SERVER,
+	ROW_DISCOVER,
+	ROW_KEY,
+	ROW_TIMEOUT,
+	ROW_TRIES,
+	ROW_RETRIES,
+	ROW_OUTPUT,
+	ROWS
+};
 
 static const char *const row_names[ROWS] = {
-	"server", "key", "timeout", "tries", "retries", "output"};
+	"server", "discover", "key", "timeout", "tries", "retries", "output"};
 
 /* A file while inih parses it. */
 struct parse {
@@ -253,13 +264,40 @@ static int output_of(struct parse *p, const char *value)
 	return 0;
 }
 
+static enum discover discover_of(struct parse *p, const char *value)
+{
+	if (strcmp(value, "yes") == 0)
+		return DISCOVER_YES;
+	if (strcmp(value, "no") != 0)
+		fail_value(p, ROW_DISCOVER, value, "yes or no");
+	return DISCOVER_NO;
+}
+
+static void assign_server(struct parse *p, const char *value)
+{
+	struct profile *all = p->profile;
+
+	assign_text(p, ROW_SERVER, value, &p->into->server);
+	if (!p->set_on[ROW_DISCOVER])
+		p->into->discover = DISCOVER_UNSET;
+	if (p->into != &all->defaults)
+		return;
+	free(all->overridden_place);
+	all->overridden_place = all->server_place;
+	if (asprintf(&all->server_place, "%s:%d", p->path, p->line) < 0) {
+		all->server_place = NULL;
+		fail_memory(p->fault);
+	}
+}
+
 /* Stores a value in the section's settings, with a copy of its text. */
 static void assign(struct parse *p, enum row row, const char *value)
 {
 	struct settings *s = p->into;
 
 	switch (row) {
-	case ROW_SERVER: assign_text(p, row, value, &s->server); break;
+	case ROW_SERVER: assign_server(p, value); break;
+	case ROW_DISCOVER: s->discover = discover_of(p, value); break;
 	case ROW_KEY: assign_text(p, row, value, &s->key_file); break;
 	case ROW_TIMEOUT:
 		s->timeout_ms = number_of(p, row, value, TIMEOUT_MIN_MS, TIMEOUT_MAX_MS);
@@ -397,6 +435,45 @@ static int load_file(struct parse *p)
 	return p->fault->error;
 }
 
+static int is_drop_in(const struct dirent *e)
+{
+	const char *dot = strrchr(e->d_name, '.');
+
+	return e->d_name[0] != '.' && dot && strcmp(dot, ".ini") == 0;
+}
+
+/* Sorts by bytes, whatever the locale. */
+static int by_name(const struct dirent **a, const struct dirent **b)
+{
+	return strcmp((*a)->d_name, (*b)->d_name);
+}
+
+/* Reads a file, and then the files in FILE.d that end in .ini, in the order of their names. */
+static int load_with_drop_ins(struct parse *p, const char *file)
+{
+	char folder[PATH_MAX + 2], path[sizeof(folder) + NAME_MAX + 1];
+	struct dirent **names;
+
+	p->path = file;
+	if (load_file(p) != 0)
+		return p->fault->error;
+	snprintf(folder, sizeof(folder), "%s.d", file);
+	int count = scandir(folder, &names, is_drop_in, by_name);
+	if (count < 0 && !is_absent(folder))
+		return fail(p->fault, NULL, "%s cannot be read: %s", folder, strerror(errno));
+	for (int i = 0; i < count; i++) {
+		snprintf(path, sizeof(path), "%s/%s", folder, names[i]->d_name);
+		p->path = path;
+		if (p->fault->error == 0)
+			load_file(p);
+		free(names[i]);
+	}
+	if (count >= 0)
+		free(names);
+	p->path = file;
+	return p->fault->error;
+}
+
 static int missing(const char *const *paths, size_t n, const char *name, struct profile_error *f)
 {
 	char looked[2 * PATH_MAX] = "";
@@ -421,11 +498,9 @@ int profile_load(struct profile *p, const char *const *paths, size_t path_count,
 	*p = (struct profile){0};
 	if (name && strcmp(name, "default") == 0)
 		parse.name = NULL;
-	for (size_t i = 0; i < path_count; i++) {
-		parse.path = paths[i];
-		if (paths[i][0] && load_file(&parse) != 0)
+	for (size_t i = 0; i < path_count; i++)
+		if (paths[i][0] && load_with_drop_ins(&parse, paths[i]) != 0)
 			return f->error;
-	}
 	return parse.name && !parse.found ? missing(paths, path_count, name, f) : 0;
 }
 
@@ -441,6 +516,10 @@ void profile_free(struct profile *p)
 	settings_free(&p->defaults);
 	settings_free(&p->named);
 	settings_free(&p->others);
+	free(p->server_place);
+	free(p->overridden_place);
+	free(p->discovered);
+	p->configured = p->discovered = p->server_place = p->overridden_place = NULL;
 }
 
 /* Finds an XDG base folder: the value of `variable`, or else `at_home` below $HOME. Returns false
@@ -481,6 +560,8 @@ void settings_merge(struct settings *base, const struct settings *over)
 {
 	if (over->server)
 		base->server = over->server;
+	if (over->server || over->discover)
+		base->discover = over->discover;
 	if (over->key_file)
 		base->key_file = over->key_file;
 	if (over->timeout_ms)
@@ -489,6 +570,26 @@ void settings_merge(struct settings *base, const struct settings *over)
 		base->tries = over->tries;
 	if (over->output)
 		base->output = over->output;
+}
+
+bool settings_learn(const struct settings *s)
+{
+	return s->discover ? s->discover == DISCOVER_YES : !s->server || !strchr(s->server, ',');
+}
+
+void profile_discover(struct profile *p, struct settings *s)
+{
+	char text[SERVER_NAMES_TEXT_MAX];
+	struct server_names all;
+
+	p->configured = s->server;
+	if (s->discover != DISCOVER_YES || !s->server)
+		return;
+	server_names_discovered(&all, s->server, SERVER_NAMES_DHTD_FILE, SERVER_NAMES_SHARE_FILE);
+	server_names_format(&all, text, sizeof(text));
+	p->discovered = strdup(text);
+	if (p->discovered)
+		s->server = p->discovered;
 }
 
 /* The variable's value; NULL when it is not set, or empty. */
@@ -528,5 +629,6 @@ int profile_find(struct profile *p, const char *name, struct settings *out, stru
 	settings_merge(out, &p->named);
 	if (!out->server)
 		out->server = find_local_server(p->local_server);
+	profile_discover(p, out);
 	return 0;
 }

@@ -4,6 +4,7 @@
  *
  *     [default]                       ; for every command
  *     server = 192.0.2.11, 192.0.2.12
+ *     discover = yes                  ; also ask the cluster's other servers (server_names.h)
  *     timeout = 500ms
  *     [profile lab]                   ; with -p lab or DHT_PROFILE=lab
  *     server = [2001:db8::7]:8470
@@ -11,7 +12,8 @@
  *     key = lab.key                   ; a file of one line, "NAME HEX64", beside this one
  *     output = json
  *
- * Two files are read: /etc/dht/client.ini, and then the user's own, which overrides it. Neither has
+ * Two files are read: /etc/dht/client.ini, and then the user's own, which overrides it. Each is
+ * followed by its drop-ins, the files in client.ini.d whose names end in .ini. None has
  * to exist. Anything that does not belong there, in any section, is an error that names file and
  * line. The sources of settings, from weak to strong: [default], DHT_SERVER, the named profile, the
  * command line.
@@ -41,9 +43,16 @@
 #define PROFILE_SYSTEM_FILE  DHT_SYSCONFDIR "/dht/client.ini"
 #define PROFILE_ADDRESS_FILE "/run/dht/address" /* dhtd writes its address there */
 
+enum discover {
+	DISCOVER_UNSET,
+	DISCOVER_YES,
+	DISCOVER_NO,
+};
+
 /* The settings from one source; zero or NULL means 'not set'. */
 struct settings {
 	const char *server;
+	enum discover discover; /* it belongs to `server`: a source that sets that resets it */
 	const char *key_file;
 	uint32_t timeout_ms;
 	uint32_t tries;
@@ -64,6 +73,11 @@ struct profile {
 	struct settings named;
 	struct settings others; /* other profiles: validated, but not used */
 	char local_server[ADDR_TEXT_MAX];
+	char *server_place;     /* "FILE:LINE" of defaults.server, or NULL */
+	char *overridden_place; /* the same for a `server` that this one has replaced */
+	/* After profile_discover(): the setting `server`, and what has taken its place. */
+	const char *configured;
+	char *discovered;
 };
 
 /* Writes the path of the user's own client.ini, below $XDG_CONFIG_HOME or $HOME/.config. Writes
@@ -86,7 +100,14 @@ int profile_load(struct profile *p, const char *const *paths, size_t path_count,
 int profile_find(
 	struct profile *p, const char *name, struct settings *out, struct profile_error *f);
 
+/* With "discover = yes", adds the servers that this machine's services have found to s->server,
+ * which then borrows from p. profile_find() does this itself. */
+void profile_discover(struct profile *p, struct settings *s);
+
 void profile_free(struct profile *p);
+
+/* Whether a program that runs for long should ask its servers for the others of their cluster. */
+bool settings_learn(const struct settings *s);
 
 /* Settings in over replace those in base. Strings are borrowed. */
 void settings_merge(struct settings *base, const struct settings *over);

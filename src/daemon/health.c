@@ -111,6 +111,7 @@ void daemon_check_health(struct daemon *d)
 	daemon_keys_trouble(d, facts.told[HEALTH_KEYS]);
 	daemon_secrets_trouble(d, facts.told[HEALTH_SECRET]);
 	daemon_names_trouble(d, facts.told[HEALTH_NAME]);
+	daemon_publish_servers(d);
 	daemon_drop_replaced(d);
 	if (daemon_compare_clocks(d) || d->replaced.waits)
 		check_soon(d);

@@ -83,7 +83,34 @@ int daemon_start_address_file(struct daemon *d)
 		log_info("local clients will not find this server unless you give them its "
 			 "address: cannot write to %s: %s",
 			folder, strerror(errno));
+	if (folder)
+		(void)address_file_write_servers(folder, &d->conf.c, &d->published);
 	return EXIT_DONE;
+}
+
+static void add_servers(const struct census *c, bool up, struct other_servers *out)
+{
+	for (size_t i = 0; i < c->count && out->count < ADDRESS_FILE_SERVERS; i++) {
+		const struct member_info *m = &c->all[i];
+
+		if (m->profile.client_port != 0 && m->state != PEER_LEFT &&
+			peer_state_is_up(m->state) == up)
+			out->at[out->count++] = (struct addr){m->id.ip, m->profile.client_port};
+	}
+}
+
+void daemon_publish_servers(struct daemon *d)
+{
+	const char *folder = run_folder(d);
+	struct other_servers now = {0};
+
+	add_servers(&d->census, true, &now);
+	add_servers(&d->census, false, &now);
+	bool same = now.count == d->published.count;
+	for (size_t i = 0; same && i < now.count; i++)
+		same = addr_equal(&now.at[i], &d->published.at[i]);
+	if (folder && !same && address_file_write_servers(folder, &d->conf.c, &now) == 0)
+		d->published = now;
 }
 
 void daemon_stop_address_file(struct daemon *d)

@@ -24,6 +24,9 @@ void daemon_retry_fdstore(struct daemon *d);
 int daemon_start_address_file(struct daemon *d);
 void daemon_stop_address_file(struct daemon *d);
 
+/* Tells this machine's clients of the other servers in the last census, if those have changed. */
+void daemon_publish_servers(struct daemon *d);
+
 /* Logs a message if the kernel granted socket buffers smaller than UDP_BUFFER_BYTES. */
 void daemon_say_buffers(const struct daemon *d);
 

@@ -16,6 +16,7 @@
 #include "daemon/control/control.h"
 #include "daemon/control/health.h"
 #include "daemon/control/replaced.h"
+#include "daemon/net/address_file.h"
 #include "daemon/net/cluster_thread.h"
 #include "daemon/net/exit_auth.h"
 #include "daemon/net/given.h"
@@ -45,7 +46,8 @@ struct daemon {
 	struct listeners listeners;
 	struct control_socket control_socket;
 	struct server *server;
-	struct census census; /* the member list, from the last daemon_census() */
+	struct census census;           /* the member list, from the last daemon_census() */
+	struct other_servers published; /* those that local clients were last told of */
 	struct replaced replaced;
 	struct member_news *member_news;
 	/* The number of member changes that the last daemon_log_members() found. */

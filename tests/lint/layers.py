@@ -21,8 +21,8 @@ MAY = {
     "http": ("base/", "sys/", "http/"),
     "folder": ("base/", "sys/", "client/dht.h", "folder/"),
     "tools/common": ("base/", "sys/", "client/dht.h", "tools/common/"),
-    "tools/dht": ("base/", "sys/", "client/dht.h", "client/profile.h", "folder/", "tools/common/",
-                  "tools/dht/"),
+    "tools/dht": ("base/", "sys/", "client/dht.h", "client/profile.h", "client/server_names.h",
+                  "folder/", "tools/common/", "tools/dht/"),
     # dhtctl writes records to files in the same form as dhtd.
     "tools/dhtctl": ("base/", "sys/", "client/dht.h", "wire/saved.h",
                      "tools/common/", "tools/dhtctl/"),

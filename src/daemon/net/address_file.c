@@ -28,19 +28,37 @@ static struct ip nearest_address(const struct config *c)
 	return ip;
 }
 
-int address_file_write(const char *folder, const struct config *c)
+/* Replaces a file by one with `before` and this server's address, and a line for each other. */
+static int write_file(const char *folder, const char *name, const char *before,
+	const struct config *c, const struct other_servers *others)
 {
 	char path[PATH_MAX], temp[PATH_MAX], text[ADDR_TEXT_MAX];
 	struct replace r = {.folder = AT_FDCWD, .name = path, .temp = temp};
 
 	addr_format(&(struct addr){nearest_address(c), (uint16_t)c->listen.client_port}, text);
-	snprintf(path, sizeof(path), "%s/" NAME, folder);
-	snprintf(temp, sizeof(temp), "%s/" NAME ".new", folder);
+	snprintf(path, sizeof(path), "%s/%s", folder, name);
+	snprintf(temp, sizeof(temp), "%s/%s.new", folder, name);
 	replace_open(&r, 0644);
-	if (r.error == 0 && (fchmod(r.fd, 0644) != 0 || dprintf(r.fd, "%s\n", text) <= 0))
+	if (r.error == 0 && (fchmod(r.fd, 0644) != 0 || dprintf(r.fd, "%s%s\n", before, text) <= 0))
 		r.error = errno;
+	for (size_t i = 0; r.error == 0 && i < others->count; i++) {
+		addr_format(&others->at[i], text);
+		if (dprintf(r.fd, "%s\n", text) <= 0)
+			r.error = errno;
+	}
 	errno = replace_finish(&r);
 	return errno == 0 ? 0 : -1;
+}
+
+int address_file_write(const char *folder, const struct config *c)
+{
+	return write_file(folder, NAME, "", c, &(struct other_servers){0});
+}
+
+int address_file_write_servers(
+	const char *folder, const struct config *c, const struct other_servers *others)
+{
+	return write_file(folder, "servers", "for ", c, others);
 }
 
 void address_file_remove(const char *folder)

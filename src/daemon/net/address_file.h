@@ -5,6 +5,9 @@
  * The file is FOLDER/address. It is world-readable and has one line, ADDRESS:PORT. A client reads
  * /run/dht/address if no server is configured, so it needs neither dht.conf nor the control socket,
  * which most users cannot open.
+ *
+ * FOLDER/servers has the cluster's other servers, in the format of client/server_names.h. It stays
+ * when the server stops, because that is when clients need it.
  */
 #ifndef DHT_DAEMON_NET_ADDRESS_FILE_H
 #define DHT_DAEMON_NET_ADDRESS_FILE_H
@@ -14,6 +17,18 @@
 /* Writes the file. It prefers a loopback address, which never changes. Returns 0, or -1 with
  * errno. */
 int address_file_write(const char *folder, const struct config *c);
+
+#define ADDRESS_FILE_SERVERS 8
+
+/* The client addresses of other members, the live ones first. */
+struct other_servers {
+	struct addr at[ADDRESS_FILE_SERVERS];
+	size_t count;
+};
+
+/* Writes FOLDER/servers. Returns like address_file_write(). */
+int address_file_write_servers(
+	const char *folder, const struct config *c, const struct other_servers *others);
 
 void address_file_remove(const char *folder);
 

@@ -4,9 +4,11 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "base/addr.h"
 #include "base/exitcode.h"
+#include "client/server_names.h"
 #include "sys/clock.h"
 #include "tools/common/secret.h"
 #include "tools/common/text.h"
@@ -14,7 +16,8 @@
 
 #define KEY_LINE_MAX 512
 #define SKIP_MS      1000
-#define SKIP_LEAST   1000 /* a smaller batch may time out by bad luck alone */
+#define SKIP_LEAST   1000       /* a smaller batch may time out by bad luck alone */
+#define RUN_FOLDER   "/run/dht" /* it exists once dht.service has run */
 #define HINT_HERE    "is dhtd running, and on this address? dhtctl status"
 
 /* How a libdht error is shown: the user sees the server's address, then message, then hint. */
@@ -126,6 +129,12 @@ static bool is_here(const char *server)
 	return addr_parse(server, DHT_PORT, &a) == 0 && ip_is_loopback(&a.ip);
 }
 
+/* Whether no server is configured, so that the default is used: this machine's own. */
+static bool is_unconfigured(const struct session *s)
+{
+	return !s->settings.server || s->settings.server == s->profile.local_server;
+}
+
 static int describe(const struct session *s, int error, struct fault *f)
 {
 	const struct meaning *m = find_meaning(error);
@@ -139,6 +148,8 @@ static int describe(const struct session *s, int error, struct fault *f)
 		return fault_set(f, m->status, m->code, m->hint, "none of %s %s", server, none);
 	connect_server(s, server);
 	hint = error == DHT_ERR_UNREACHABLE && is_here(server) ? HINT_HERE : m->hint;
+	if (error == DHT_ERR_UNREACHABLE && is_unconfigured(s) && access(RUN_FOLDER, F_OK) != 0)
+		hint = HINT_HERE ". To use a cluster's servers, run dht join";
 	return fault_set(f, m->status, m->code, hint, "%s %s", server, m->message);
 }
 
@@ -223,9 +234,16 @@ int connect_open(struct session *s)
 
 void connect_learn(struct session *s)
 {
-	const char *servers = s->settings.server;
+	dht_set_learning(s->dht, settings_learn(&s->settings));
+}
 
-	dht_set_learning(s->dht, !servers || !strchr(servers, ','));
+bool connect_is_unjoined(const struct session *s)
+{
+	struct server_names others = {0};
+
+	return is_unconfigured(s) && is_here(servers_of(s)) &&
+	       server_names_read(&others, SERVER_NAMES_DHTD_FILE, servers_of(s)) &&
+	       others.count == 0;
 }
 
 void connect_heard(struct session *s, int error, size_t count)

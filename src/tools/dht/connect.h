@@ -9,7 +9,9 @@
 
 #define CONNECT_DEFAULT_SERVER "127.0.0.1"
 #define CONNECT_SERVER_TEXT    (DHT_ADDRESS_TEXT + 256)
-#define CONNECT_FULL           "records.max_records, max_memory, max_providers_per_hash"
+#define CONNECT_UNJOINED                                                                           \
+	"only this machine's own server is asked, and it is in no cluster (see dht join)"
+#define CONNECT_FULL "records.max_records, max_memory, max_providers_per_hash"
 
 /* Fills in the options for dht_open() from the settings. They point into key, which the caller owns
  * and which stays empty if no key is set. Returns 0, or the exit status of the error. */
@@ -18,9 +20,13 @@ int connect_options(struct session *s, struct named_key *key, struct dht_options
 /* Opens s->dht. Returns 0, or the exit status of the error. */
 int connect_open(struct session *s);
 
-/* Enables failover for a long-running command. If only one server was named, libdht asks it for the
- * other servers of its cluster. */
+/* Enables failover for a long-running command. If only one server was named, or with
+ * "discover = yes", libdht asks for the other servers of the cluster. */
 void connect_learn(struct session *s);
+
+/* Whether no server is configured, and this machine's own has no other members. The packages start
+ * such a server, which knows nothing of what the fleet has. */
+bool connect_is_unjoined(const struct session *s);
 
 /* Shows that the command is waiting for the servers, if that takes long (waiting.h). */
 void connect_waiting(const struct session *s);

@@ -92,8 +92,21 @@ int session_main(const struct program *p, int argc, char **argv)
 	return status;
 }
 
+/* Adds the likely cause to "nobody has it" on a machine that has not joined a cluster. */
+static void explain_not_found(struct session *s)
+{
+	struct fault *f = &s->console.fault;
+
+	if (f->status == EXIT_NOT_FOUND && !f->hint[0])
+		fault_hint(f, CONNECT_UNJOINED);
+	else
+		console_note(&s->console, CONNECT_UNJOINED);
+}
+
 int session_end(struct session *s, int status)
 {
+	if (status == EXIT_NOT_FOUND && connect_is_unjoined(s))
+		explain_not_found(s);
 	status = console_end(&s->console, status);
 	dht_close(s->dht);
 	profile_free(&s->profile);

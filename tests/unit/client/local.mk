@@ -22,6 +22,7 @@ tests_unit_client_all_SOURCES = $(unit_main) tests/unit/client/model.c tests/uni
 	tests/unit/client/test_request.c \
 	tests/unit/client/test_requester.c \
 	tests/unit/client/test_resolve.c \
+	tests/unit/client/test_server_names.c \
 	tests/unit/client/test_servers.c \
 	tests/unit/client/test_text.c \
 	tests/unit/client/test_watching.c

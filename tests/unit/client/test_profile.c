@@ -347,6 +347,56 @@ static void layers_are_merged(void **state)
 	assert_int_equal(base.output, OUTPUT_JSON);
 }
 
+static void drop_ins_override_their_file_in_order(void **state)
+{
+	static const char *const names[] = {
+		"etc.ini.d/20-b.ini", "etc.ini.d/10-a.ini", "etc.ini.d/30-c.ini.old"};
+	struct profile p;
+	struct profile_error f;
+
+	(void)state;
+	assert_int_equal(mkdir(scratch_path("etc.ini.d"), 0755), 0);
+	scratch_write(names[0], "[default]\ndiscover = yes\nserver = b\n", 0644);
+	scratch_write(names[1], "[default]\nserver = a\ntries = 3\n", 0644);
+	scratch_write(names[2], "nonsense\n", 0644);
+	assert_int_equal(load("[default]\nserver = main\ntries = 2\n", NULL, NULL, &p, &f), 0);
+	assert_string_equal(p.defaults.server, "b");
+	assert_int_equal(p.defaults.tries, 3);
+	assert_int_equal(p.defaults.discover, DISCOVER_YES);
+	assert_non_null(strstr(p.server_place, "20-b.ini:3"));
+	assert_non_null(strstr(p.overridden_place, "10-a.ini:2"));
+	profile_free(&p);
+
+	assert_int_equal(load(NULL, "[default]\nserver = mine\n", NULL, &p, &f), 0);
+	assert_string_equal(p.defaults.server, "mine");
+	assert_int_equal(p.defaults.discover, DISCOVER_UNSET);
+	profile_free(&p);
+
+	scratch_write(names[1], "[default]\ndiscover = maybe\n", 0644);
+	assert_int_equal(load(NULL, NULL, NULL, &p, &f), DHT_ERR_CONFIG);
+	assert_non_null(strstr(f.message, "10-a.ini:2: 'maybe'"));
+	profile_free(&p);
+	for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++)
+		unlink(scratch_path(names[i]));
+	rmdir(scratch_path("etc.ini.d"));
+}
+
+static void discovery_belongs_to_its_servers(void **state)
+{
+	struct settings s = {.server = "a, b", .discover = DISCOVER_YES};
+
+	(void)state;
+	assert_true(settings_learn(&s));
+	settings_merge(&s, &(struct settings){.tries = 2});
+	assert_true(settings_learn(&s));
+	settings_merge(&s, &(struct settings){.server = "c, d"});
+	assert_false(settings_learn(&s));
+	settings_merge(&s, &(struct settings){.server = "c"});
+	assert_true(settings_learn(&s));
+	settings_merge(&s, &(struct settings){.discover = DISCOVER_NO});
+	assert_false(settings_learn(&s));
+}
+
 UNIT_MAIN()
 {
 	const struct CMUnitTest tests[] = {
@@ -369,6 +419,8 @@ UNIT_MAIN()
 		cmocka_unit_test(a_named_pipe_is_empty),
 		cmocka_unit_test(the_users_file_follows_xdg),
 		cmocka_unit_test(layers_are_merged),
+		cmocka_unit_test(drop_ins_override_their_file_in_order),
+		cmocka_unit_test(discovery_belongs_to_its_servers),
 	};
 
 	return cmocka_run_group_tests(tests, scratch_make, scratch_remove);

@@ -1,0 +1,85 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+#include "../unit.h"
+
+#include "../tools/scratch.h"
+#include "client/server_names.h"
+
+static void assert_discovers(
+	const char *setting, const char *dhtd, const char *share, const char *expected)
+{
+	char text[SERVER_NAMES_TEXT_MAX];
+	struct server_names all;
+
+	scratch_write("dhtd", dhtd, 0644);
+	scratch_write("share", share, 0644);
+	server_names_discovered(&all, setting, scratch_path("dhtd"), scratch_path("share"));
+	server_names_format(&all, text, sizeof(text));
+	assert_string_equal(text, expected);
+}
+
+static void one_server_has_one_name(void **state)
+{
+	struct server_names l = {0};
+	char text[64];
+
+	(void)state;
+	server_names_add(&l, "192.0.2.1:8470,192.0.2.1 , [2001:db8::7],2001:db8:0::7, a:9,a:9");
+	server_names_add(&l, NULL);
+	server_names_format(&l, text, sizeof(text));
+	assert_string_equal(text, "192.0.2.1, 2001:db8::7, a:9");
+	server_names_format(&l, text, strlen("192.0.2.1, 2001:db8::7"));
+	assert_string_equal(text, "192.0.2.1, a:9");
+}
+
+static void a_full_list_keeps_its_first_servers(void **state)
+{
+	struct server_names l = {0};
+	char name[32];
+
+	(void)state;
+	for (int i = 1; i < 2 * SERVER_NAMES_MAX; i++) {
+		snprintf(name, sizeof(name), "192.0.2.%d", i);
+		server_names_add(&l, name);
+	}
+	assert_int_equal(l.count, SERVER_NAMES_MAX);
+	assert_string_equal(l.names[0], "192.0.2.1");
+}
+
+static void what_was_found_comes_before_the_setting(void **state)
+{
+	(void)state;
+	assert_discovers("192.0.2.1, 192.0.2.2", "for 127.0.0.1:8470\n198.51.100.1:8470\n",
+		"for 192.0.2.1, 192.0.2.2\n192.0.2.2:8470\nno.address\n192.0.2.3:9000\n",
+		"192.0.2.2, 192.0.2.3:9000, 192.0.2.1");
+}
+
+static void the_own_server_stays_first(void **state)
+{
+	(void)state;
+	assert_discovers("127.0.0.1, 192.0.2.1", "for 127.0.0.1:8470\n192.0.2.4:8470\n",
+		"for 127.0.0.1, 192.0.2.1\n192.0.2.3\n",
+		"127.0.0.1, 192.0.2.4, 192.0.2.3, 192.0.2.1");
+	assert_discovers("127.0.0.1", "", "for 127.0.0.1\n192.0.2.3\n", "127.0.0.1, 192.0.2.3");
+	assert_discovers(
+		"192.0.2.9", "for 192.0.2.9:8470\n192.0.2.4:8470\n", "", "192.0.2.9, 192.0.2.4");
+}
+
+static void the_list_of_another_setting_is_ignored(void **state)
+{
+	(void)state;
+	assert_discovers(
+		"192.0.2.1", "192.0.2.4\n", "for 192.0.2.1, 192.0.2.2\n192.0.2.3\n", "192.0.2.1");
+}
+
+UNIT_MAIN()
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(one_server_has_one_name),
+		cmocka_unit_test(a_full_list_keeps_its_first_servers),
+		cmocka_unit_test(what_was_found_comes_before_the_setting),
+		cmocka_unit_test(the_own_server_stays_first),
+		cmocka_unit_test(the_list_of_another_setting_is_ignored),
+	};
+
+	return cmocka_run_group_tests(tests, scratch_make, scratch_remove);
+}
