@@ -47,6 +47,7 @@
  *   write_quorum + 1 complete owners report a miss, or the whole row was asked. This server may be
  *   one of these owners. Each must have compared the partition with all reachable servers
  *   (parts.h). If cluster.confirm_misses is off, one complete owner is enough.
+ * - A suspect is not asked, unless a write quorum of servers or more is out of sight.
  * - Replies of incomplete owners are merged, including withdrawals; for each provider the newest
  *   version wins. If this server is an owner, it also merges them into its table.
  * - At the timeout the client gets the providers found so far. But while this server is not

@@ -16,6 +16,14 @@
 /* The most servers to ask at a time that are neither owners nor next in rank. */
 #define OUTSIDERS 8
 
+/* A read treats a suspect as dead, unless enough servers are out of sight to have acknowledged a
+ * write by themselves. */
+static bool may_ask(const struct view *v, uint16_t slot)
+{
+	return view_can_ask(v, slot) &&
+	       (view_in_sight(&v->members[slot]) || view_unseen(v) >= v->least_quorum);
+}
+
 /* Returns the best server that has not been asked about hash i yet: owners first, then by
  * round-trip time. RING_NONE if none is left. */
 static uint16_t next_to_ask(const struct coordinator *c, const struct view *v, const struct op *op,
@@ -27,7 +35,7 @@ static uint16_t next_to_ask(const struct coordinator *c, const struct view *v, c
 
 	for (unsigned at = 0; at < v->row_len; at++) {
 		uint16_t slot = row[at];
-		if (!view_can_ask(v, slot) || op_has_asked(op, v, slot, i))
+		if (!may_ask(v, slot) || op_has_asked(op, v, slot, i))
 			continue;
 		uint64_t rank = rtt_rank(&c->rtt, v, slot, op->salt, now_us);
 		rank |= at < v->replicas ? 0 : UINT64_C(1) << 32;
@@ -151,7 +159,7 @@ static bool ask_outsiders(struct coordinator *c, const struct view *v, struct op
 		return false;
 	for (uint32_t k = 0, n = 0; k < v->slots && n < OUTSIDERS; k++) {
 		uint16_t slot = (uint16_t)((op->salt + k) % v->slots);
-		if (!view_can_ask(v, slot) || is_in_row(v, h->partition, slot))
+		if (!may_ask(v, slot) || is_in_row(v, h->partition, slot))
 			continue;
 		n++;
 		if (op_has_asked(op, v, slot, i))
@@ -661,7 +669,7 @@ static void follow_view(
 	if (has_lost_a_partition(v, op))
 		begin_anew(c, v, op, now);
 	for (struct leg *leg = leg_first(op); leg; leg = leg_after(op, leg))
-		if (!view_can_ask(v, leg->slot) || !leg_is_to(leg, v))
+		if (!may_ask(v, leg->slot) || !leg_is_to(leg, v))
 			leg_end(leg);
 }
 

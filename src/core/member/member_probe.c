@@ -85,6 +85,11 @@ void member_suspect(struct members *m, struct member *x)
 	stats_inc(m->stats, STATS_SUSPICIONS);
 	member_set_state(m, x, PEER_SUSPECT);
 	member_news(m, x);
+	/* In a small cluster, tell the others at once: their reads wait for x until they know. */
+	if (m->up <= MEMBER_ASKS) {
+		m->hails = MEMBER_ASKS;
+		m->urgent = true;
+	}
 }
 
 static void judge_member(struct members *m, struct member *x)

@@ -100,6 +100,12 @@ static inline bool view_can_ask(const struct view *v, uint16_t slot)
 	return m->id.port != 0 && !m->self && m->speaks && peer_state_is_up(m->state);
 }
 
+/* Whether the member is *in sight*: it supports internal messages, and is up and not suspect. */
+static inline bool view_in_sight(const struct view_member *m)
+{
+	return m->speaks && (m->state == PEER_ALIVE || m->state == PEER_LEAVING);
+}
+
 /* Allocates a zeroed view for `slots` members (1 to RING_SLOTS) and row_len servers per partition.
  * Returns NULL if memory runs out. */
 struct view *view_new(uint16_t slots, uint8_t row_len);

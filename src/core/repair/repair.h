@@ -29,7 +29,8 @@
  *   records that no other has. The partitions whose row contains it are *unsynced* at their owners
  *   until these have compared them with it (parts.h). If a write quorum of members or more was out
  *   of sight before, they may have acknowledged writes that are unknown here. Then the partitions
- *   also become partial again.
+ *   also become partial again. When an owner goes out of sight, the others compare with each
+ *   other, but no longer with it.
  * - A server that has records of a partition that it does not own *keeps* them. It offers them to
  *   each owner (in its COMPARE), and drops them when all owners have confirmed exactly its current
  *   digest. Only an owner confirms, and only messages sent after the server began to keep the

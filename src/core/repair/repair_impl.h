@@ -176,6 +176,10 @@ uint32_t repair_owners(const struct repair *r, uint32_t p);
 /* Returns the part of `mask` whose members are up and support the internal messages. */
 uint32_t repair_reach(const struct repair *r, uint32_t p, uint32_t mask);
 
+/* Like repair_reach(), but without suspects. No miss waits for a comparison with a suspect: it will
+ * probably never answer, and if it does, it comes into sight and is compared with then. */
+uint32_t repair_sighted(const struct repair *r, uint32_t p, uint32_t mask);
+
 uint64_t repair_digest(const struct repair *r, uint32_t p, uint64_t now_ms);
 
 /* The PEER_PART_… flags of this server's copy. */

@@ -45,6 +45,17 @@ uint32_t repair_reach(const struct repair *r, uint32_t p, uint32_t mask)
 	return found & mask;
 }
 
+uint32_t repair_sighted(const struct repair *r, uint32_t p, uint32_t mask)
+{
+	const uint16_t *row = view_row(r->view, p);
+
+	mask = repair_reach(r, p, mask);
+	for (uint32_t i = 0; mask >> i; i++)
+		if (mask >> i & 1 && !view_in_sight(&r->view->members[row[i]]))
+			mask &= ~(1u << i);
+	return mask;
+}
+
 uint64_t repair_digest(const struct repair *r, uint32_t p, uint64_t now_ms)
 {
 	return table_digest_of(table_digest(r->table, p, now_ms));
@@ -124,7 +135,7 @@ void repair_compare_again(struct repair *r, uint32_t p, uint32_t mask)
 {
 	struct repair_part *x = &r->part[p];
 
-	x->again |= repair_reach(r, p, mask);
+	x->again |= repair_sighted(r, p, mask);
 	x->again_us = r->now_us;
 	repair_set_unsynced(r, p, x->unsynced | x->again);
 }

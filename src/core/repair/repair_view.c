@@ -73,18 +73,13 @@ static void move_masks(const struct change *c, uint32_t p)
 	repair_queue(c->r, p);
 }
 
-static bool in_sight(const struct view_member *m)
-{
-	return m->speaks && (m->state == PEER_ALIVE || m->state == PEER_LEAVING);
-}
-
 /* Whether the member with the index `slot` is alive in the new view, and either was not alive in
  * the old one or has restarted. */
 static bool has_come(const struct change *c, uint16_t slot)
 {
-	if (!in_sight(&c->new->members[slot]) || c->new->members[slot].self)
+	if (!view_in_sight(&c->new->members[slot]) || c->new->members[slot].self)
 		return false;
-	return c->first || !stays(c, slot) || !in_sight(&c->old->members[slot]) ||
+	return c->first || !stays(c, slot) || !view_in_sight(&c->old->members[slot]) ||
 	       c->old->members[slot].start != c->new->members[slot].start;
 }
 
@@ -119,7 +114,7 @@ static void gain_partition(const struct change *c, uint32_t p)
 
 	repair_reset(c->r, p, c->now_us);
 	repair_mark(c->r, p, true, known ? PART_COMPLETE : PART_PARTIAL);
-	repair_set_unsynced(c->r, p, known ? 0 : repair_reach(c->r, p, UINT32_MAX));
+	repair_set_unsynced(c->r, p, known ? 0 : repair_sighted(c->r, p, UINT32_MAX));
 }
 
 /* Whether an owner of the partition has become unreachable. A write that it coordinated may have
@@ -129,8 +124,8 @@ static bool has_lost(const struct change *c, uint32_t p)
 	const uint16_t *row = view_row(c->old, p);
 
 	for (uint32_t i = 0; i < c->old->replicas && !c->first; i++)
-		if (row[i] != RING_NONE && in_sight(&c->old->members[row[i]]) &&
-			!(stays(c, row[i]) && in_sight(&c->new->members[row[i]])))
+		if (row[i] != RING_NONE && view_in_sight(&c->old->members[row[i]]) &&
+			!(stays(c, row[i]) && view_in_sight(&c->new->members[row[i]])))
 			return true;
 	return false;
 }
@@ -145,7 +140,7 @@ static void keep_partition(const struct change *c, uint32_t p)
 	if (c->new->alone ? parts_get(r->parts, p) != PART_COMPLETE : came && c->behind)
 		gain_partition(c, p);
 	else
-		repair_set_unsynced(r, p, repair_reach(r, p, unsynced));
+		repair_set_unsynced(r, p, repair_sighted(r, p, unsynced));
 }
 
 /* This server no longer owns the partition. If its copy was complete, the owners need to know that
@@ -231,7 +226,7 @@ void repair_doubt(struct repair *r, uint64_t now_us)
 			continue;
 		repair_reset(r, p, now_us);
 		repair_mark(r, p, owned, owned ? PART_PARTIAL : parts_get(r->parts, p));
-		repair_set_unsynced(r, p, owned ? repair_reach(r, p, UINT32_MAX) : 0);
+		repair_set_unsynced(r, p, owned ? repair_sighted(r, p, UINT32_MAX) : 0);
 	}
 	repair_drop_jobs(r, r->view, true);
 	repair_hurry(r, now_us);

@@ -316,10 +316,13 @@ static void tell_catching_up(const struct census *c, const struct member_info *m
 	char at[ADDR_TEXT_MAX];
 
 	(void)c;
-	if (!census_catches_up(m))
-		return;
 	addr_format(&m->id, at);
-	snprintf(told, HEALTH_FAULT_MAX, "member %s is still catching up with the cluster", at);
+	if (m->state == PEER_SUSPECT && census_keeps_records(m))
+		snprintf(told, HEALTH_FAULT_MAX,
+			"member %s does not answer, so new records may lack their copy there", at);
+	else if (census_catches_up(m))
+		snprintf(told, HEALTH_FAULT_MAX, "member %s is still catching up with the cluster",
+			at);
 }
 
 static void tell_key(const struct census *c, const struct stranger *s, char *told)

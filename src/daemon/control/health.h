@@ -51,7 +51,7 @@ enum health_trouble {
 	HEALTH_PARTIAL,                 /* this server does not have all the records that it owns */
 	HEALTH_BACKLOG,                 /* this server and another owner are out of sync */
 	HEALTH_UNCOMPARED,              /* partitions that we do not own may be out of sync too */
-	HEALTH_CATCHING_UP,             /* a member does not have all the records that it owns */
+	HEALTH_CATCHING_UP,             /* a member lacks records that it owns, or is suspect */
 	HEALTH_WRONG_KEY,               /* a member or a seed has a different cluster key */
 	HEALTH_REPLICAS,                /* a member's replicas or write_quorum differs from ours */
 	HEALTH_LINK,                    /* a link to a member is one-way, or only indirect */

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Changes that have had to wait, in a cluster of five with three owners and a quorum of two. */
+/* Requests that have had to wait, in a cluster of five with three owners and a quorum of two. */
 #include <stdio.h>
 #include <string.h>
 
@@ -104,6 +104,36 @@ static void a_slow_one_does_not_pass_what_came_since(void **state)
 	assert_int_equal(owners_with_it(net), 0);
 }
 
+/* No owner may deny, as they are comparing. Returns how long a miss takes then. */
+static uint64_t miss_us(struct net *net, unsigned suspects)
+{
+	uint64_t start_us = net->now_us;
+
+	for (unsigned i = 0; i < 3; i++)
+		parts_set_unsynced(server_parts(net->nodes[i].server),
+			table_key_of((struct span){(const uint8_t *)"\xde\xad\xbe\xef", 4})
+				.partition,
+			true);
+	for (unsigned i = 1; i <= suspects; i++) {
+		cut_off(net, i, true);
+		net->state[i] = PEER_SUSPECT;
+	}
+	net_publish(net);
+	net_ask(net, 0, "00 0004 deadbeef", "03 0000");
+	return net->now_us - start_us;
+}
+
+static void a_miss_does_not_wait_for_a_suspect(void **state)
+{
+	assert_in_range(miss_us(*state, 1), 0, 100000);
+}
+
+/* They may have acknowledged a write that no other server has. */
+static void a_miss_waits_for_a_quorum_of_suspects(void **state)
+{
+	assert_in_range(miss_us(*state, 2), 1000000, 2000000);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, net_setup, net_teardown)
 
 UNIT_MAIN()
@@ -114,6 +144,8 @@ UNIT_MAIN()
 		TEST(a_late_one_is_dated_by_the_slowest_clock),
 		TEST(a_late_one_wins_when_its_client_repeats_it),
 		TEST(a_slow_one_does_not_pass_what_came_since),
+		TEST(a_miss_does_not_wait_for_a_suspect),
+		TEST(a_miss_waits_for_a_quorum_of_suspects),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -136,9 +136,11 @@ static struct view *make_view(const struct rig *r, uint32_t self)
 		v->members[i].speaks = true;
 		v->members[i].self = i == self;
 		v->members[i].state = !alive ? PEER_DEAD : n->leaving ? PEER_LEAVING : PEER_ALIVE;
+		if (alive && n->suspect && i != self)
+			v->members[i].state = PEER_SUSPECT;
 		v->alive += alive;
 		v->known++;
-		v->lost += !alive;
+		v->lost = (uint16_t)(v->lost + !view_in_sight(&v->members[i]));
 		if (alive)
 			ring_set(ring, i,
 				&(struct ring_member){

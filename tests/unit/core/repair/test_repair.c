@@ -408,6 +408,29 @@ static void an_offer_is_no_miss(void **state)
 	rig_free(r);
 }
 
+static void no_miss_waits_for_a_suspect(void **state)
+{
+	struct rig *r = rig_new(3, 2, test_seed());
+
+	(void)state;
+	rig_cluster(r, 3);
+	r->node[2].paused_until_us = r->now.mono_us + HOUR_MS * 1000;
+	marks_set(&r->node[0].server->uneven, 7); /* it has missed a write */
+	rig_run(r, 1000);
+	assert_false(authority_knows_misses(server_parts(r->node[0].server), 7));
+	r->node[2].suspect = true;
+	rig_tell(r, 0);
+	marks_set(&r->node[0].server->uneven, 8);
+	rig_run(r, 1500);
+	assert_int_equal(rig_progress(r, 0).unsynced + rig_progress(r, 1).unsynced, 0);
+	/* It is compared with as soon as it is back. */
+	r->node[2].suspect = false;
+	rig_tell(r, 0);
+	rig_run(r, 100);
+	assert_int_equal(rig_progress(r, 0).unsynced, TABLE_PARTITIONS);
+	rig_free(r);
+}
+
 /* Gives node 0 alone one more provider of hash 0. Returns the partition. */
 static uint32_t put_one(struct rig *r, uint32_t provider)
 {
@@ -516,6 +539,7 @@ UNIT_MAIN()
 		cmocka_unit_test(configure),
 		cmocka_unit_test(long_offers),
 		cmocka_unit_test(an_offer_is_no_miss),
+		cmocka_unit_test(no_miss_waits_for_a_suspect),
 		cmocka_unit_test(an_import_during_a_comparison),
 		cmocka_unit_test(an_import_during_a_pull),
 		cmocka_unit_test(an_import_into_a_partial_partition),

@@ -65,7 +65,7 @@ static struct view *make_view(const struct net *net, unsigned self)
 		};
 		v->alive = (uint16_t)(v->alive + !dead);
 		v->known++;
-		v->lost = (uint16_t)(v->lost + dead);
+		v->lost = (uint16_t)(v->lost + (dead || net->state[i] == PEER_SUSPECT));
 	}
 	v->expected = v->known;
 	for (size_t p = 0; p < TABLE_PARTITIONS; p++) {

@@ -457,6 +457,14 @@ static void peers_as_json(void **state)
 	json_decref(object);
 }
 
+static void a_suspect_is_a_trouble(void **state)
+{
+	(void)state;
+	add_member(2);
+	add_member(3)->state = PEER_SUSPECT;
+	expect(HEALTH_CATCHING_UP, "member 192.0.2.3:8471 does not answer");
+}
+
 static void wrong_keys_as_json(void **state)
 {
 	(void)state;
@@ -513,6 +521,7 @@ UNIT_MAIN()
 		TEST(who_keeps_nothing_is_not_missed),
 		TEST(a_dead_one_that_nobody_misses_is_a_note),
 		TEST(what_is_not_here_yet_is_counted),
+		TEST(a_suspect_is_a_trouble),
 		TEST(wrong_keys_have_a_name),
 		TEST(who_is_translated_is_told_what_to_set),
 		TEST(other_replicas_have_a_name),
