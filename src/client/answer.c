@@ -228,9 +228,9 @@ static void on_learned(struct requester *r, struct batch *b, uint32_t server, co
 
 /* ---- Any request ---- */
 
-static void on_challenge(struct requester *r, struct batch *b, const struct msg *m)
+static void on_challenge(struct requester *r, struct batch *b, uint32_t from, const struct msg *m)
 {
-	struct server *server = &r->servers[b->server];
+	struct server *server = &r->servers[from];
 
 	server->has_cookie = true;
 	memcpy(server->cookie, m->challenge.cookie, sizeof(server->cookie));
@@ -239,7 +239,10 @@ static void on_challenge(struct requester *r, struct batch *b, const struct msg 
 		return;
 	}
 	b->challenges++;
-	batch_set(r, b, BATCH_DUE, 0);
+	if (from == b->server)
+		batch_set(r, b, BATCH_DUE, 0);
+	else
+		hedge_queue(r, b, from);
 }
 
 static void on_auth_failed(struct requester *r, struct batch *b)
@@ -281,10 +284,11 @@ static const struct {
 };
 
 /* Handles a reply, which may be late. A successful reply is accepted from any server that got the
- * batch; an error or challenge only from the batch's current server. */
+ * batch; an error only from the batch's current server, and a challenge from a hedge's too. */
 static void take_answer(struct requester *r, struct batch *b, uint32_t server, const struct msg *m)
 {
 	bool current = server == b->server;
+	bool hedge = b->state == BATCH_FLYING && (b->hedged >> server & 1);
 
 	if (current || m->type != MSG_ERROR)
 		servers_heard(r, server);
@@ -298,8 +302,8 @@ static void take_answer(struct requester *r, struct batch *b, uint32_t server, c
 		batch_heard(r, b, server);
 		servers_ask(r, server);
 		good[b->kind].take(r, b, server, m);
-	} else if (m->type == MSG_CHALLENGE && current) {
-		on_challenge(r, b, m);
+	} else if (m->type == MSG_CHALLENGE && (current || hedge)) {
+		on_challenge(r, b, server, m);
 	} else if (m->type == MSG_ERROR && current) {
 		on_error(r, b, m);
 	}

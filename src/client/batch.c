@@ -37,7 +37,7 @@ static bool is_active(const struct batch *b)
 	return !b->granted && b->kind != REQUEST_WANT;
 }
 
-static bool has_gaps(const struct batch *b)
+bool batch_has_gaps(const struct batch *b)
 {
 	for (size_t i = 0; i < b->count; i++)
 		if (!b->requests[i])
@@ -68,7 +68,7 @@ static void compact(struct requester *r, struct batch *b)
 
 void batch_close_gaps(struct requester *r, struct batch *b)
 {
-	if (has_gaps(b))
+	if (batch_has_gaps(b))
 		compact(r, b);
 }
 
@@ -77,6 +77,7 @@ void batch_set(struct requester *r, struct batch *b, enum batch_state state, uin
 	if (state == BATCH_DUE)
 		batch_close_gaps(r, b);
 	link_remove(&b->link);
+	link_remove(&b->hedge_link);
 	b->state = (uint8_t)state;
 	b->deadline_us = deadline_us;
 	link_append(state == BATCH_DUE ? &r->due : &r->others, &b->link);
@@ -206,6 +207,7 @@ struct batch *batch_start(struct requester *r, enum request_kind kind)
 	new_txid(r, b);
 	b->state = BATCH_DUE;
 	link_init(&b->link);
+	link_init(&b->hedge_link);
 	link_append(&r->due, &b->link);
 	r->active += is_active(b);
 	if (b->plain)
@@ -259,6 +261,7 @@ void batch_free(struct requester *r, struct batch *b)
 		plain_give_slot(r, b);
 	hmap_remove(&r->by_txid, &b->by_txid);
 	link_remove(&b->link);
+	link_remove(&b->hedge_link);
 	r->active -= is_active(b);
 	free(b);
 }
@@ -286,7 +289,8 @@ void batch_sent(struct requester *r, struct batch *b)
 	if (b->first_sent_us == 0)
 		b->first_sent_us = b->sent_us;
 	b->asked |= UINT64_C(1) << b->server;
-	batch_set(r, b, BATCH_FLYING, b->sent_us + timeout_us(r, b));
+	b->timeout_us = b->sent_us + timeout_us(r, b);
+	batch_set(r, b, BATCH_FLYING, hedge_deadline(r, b));
 }
 
 /* Halves the window, at most once for all datagrams that were in flight together. */
@@ -315,6 +319,8 @@ void batch_heard(struct requester *r, const struct batch *b, uint32_t server)
 
 	r->preferred = server;
 	grow_window(r);
+	if (b->kind == REQUEST_GET)
+		hedge_heard(r, b, server);
 	/* Skip our own server discovery: dht_last_trip() reports only the caller's requests. */
 	if (b->kind == REQUEST_LEARN)
 		return;
@@ -429,7 +435,7 @@ static void no_answer(struct requester *r, struct batch *b)
 {
 	shrink_window(r);
 	b->missed = true;
-	if (has_gaps(b))
+	if (batch_has_gaps(b))
 		b->tries = b->tries_here = 0;
 	bool last = b->tries >= b->tries_max;
 	if (last || b->tries_here >= tries_per_server(r, b)) {
@@ -501,6 +507,8 @@ void batch_due(struct requester *r, struct batch *b)
 	case BATCH_FLYING:
 		if (b->kind == REQUEST_WANT)
 			plain_want_due(r, b);
+		else if (r->now.mono_us < b->timeout_us)
+			hedge_due(r, b);
 		else
 			no_answer(r, b);
 		break;

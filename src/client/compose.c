@@ -91,10 +91,10 @@ static void write_nonce(struct writer *w, const struct batch *b)
 }
 
 /* Writes the options, AUTH last. Returns where its MAC goes, or NULL. */
-static uint8_t *write_options(
-	struct writer *w, const struct requester *r, const struct batch *b, size_t pad_to)
+static uint8_t *write_options(struct writer *w, const struct requester *r, const struct batch *b,
+	const struct server *server)
 {
-	const struct server *server = &r->servers[b->server];
+	size_t pad_to = server->has_cookie ? PAD_TO : forms[b->kind].pad_stranger_to;
 
 	if (server->has_cookie)
 		write_option(w, OPTION_COOKIE, (struct span){server->cookie, MSG_COOKIE_LEN});
@@ -119,11 +119,11 @@ static void sign(const struct requester *r, const uint8_t *bytes, size_t len, ui
 	memcpy(mac, made, sizeof(made));
 }
 
-size_t compose_batch(const struct requester *r, const struct batch *b, uint8_t *bytes)
+size_t compose_batch(
+	const struct requester *r, const struct batch *b, uint32_t server, uint8_t *bytes)
 {
 	const struct form *form = &forms[b->kind];
 	struct writer w = build_start(bytes, r->max_datagram, form->type, b->txid);
-	bool stranger = !r->servers[b->server].has_cookie;
 
 	if (form->head_len) {
 		write_head(&w, b->requests[0]);
@@ -131,7 +131,7 @@ size_t compose_batch(const struct requester *r, const struct batch *b, uint8_t *
 		for (size_t i = 0; i < b->count; i++)
 			write_hash_item(&w, request_hash(b->requests[i]));
 	}
-	uint8_t *mac = write_options(&w, r, b, stranger ? form->pad_stranger_to : PAD_TO);
+	uint8_t *mac = write_options(&w, r, b, &r->servers[server]);
 	int len = build_finish(&w);
 	assert(len > 0);
 	if (mac)

@@ -30,6 +30,9 @@
  * the requests queued behind it fail with the same error, instead of each waiting for its own
  * timeout.
  *
+ * A lookup that has no answer after a tenth of the timeout is hedged: it goes to another server
+ * too, and the first answer counts. Announcements and withdrawals are never hedged.
+ *
  * Only one thread may use a handle at a time. Different handles share nothing. The library writes
  * nothing to standard output or error, and installs no signal handler. Only dht_open_configured()
  * reads environment variables and files, apart from the system's resolver when it looks up a name.

@@ -16,6 +16,7 @@
 
 #define TIMEOUT_DEFAULT_MS 500
 #define TIMEOUT_MAX_MS     60000
+#define HEDGE_PARTS        10 /* a lookup is hedged after this part of the timeout */
 #define TRIES_DEFAULT      6
 #define TRIES_MAX          1000
 #define WINDOW_DEFAULT     64
@@ -84,6 +85,7 @@ static int open_handle(struct dht *d, const struct dht_options *o)
 	struct requester_config config = {
 		.servers = servers,
 		.timeout_ms = or_default(o->timeout_ms, TIMEOUT_DEFAULT_MS),
+		.hedge_ms = or_default(o->timeout_ms, TIMEOUT_DEFAULT_MS) / HEDGE_PARTS,
 		.tries = or_default(o->tries, TRIES_DEFAULT),
 		.window = or_default(o->window, WINDOW_DEFAULT),
 		.base_only = o->base_only,

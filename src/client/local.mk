@@ -22,6 +22,7 @@ libclient_la_SOURCES = \
 	src/client/handle.c src/client/handle.h \
 	src/client/hashfile.c \
 	src/client/hashset.c src/client/hashset.h \
+	src/client/hedge.c \
 	src/client/keep.c src/client/keep.h \
 	src/client/plain.c \
 	src/client/providers.c src/client/providers.h \

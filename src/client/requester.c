@@ -44,6 +44,7 @@ struct requester *requester_new(
 	set_servers(r, config);
 	set_key(r, config);
 	r->timeout_ms = config->timeout_ms;
+	r->hedge_ms = config->hedge_ms;
 	r->tries = config->tries;
 	r->window = config->window;
 	r->window_now = config->window * WINDOW_UNIT;
@@ -58,6 +59,7 @@ struct requester *requester_new(
 		link_init(&r->queues[kind]);
 	link_init(&r->due);
 	link_init(&r->others);
+	link_init(&r->hedges);
 	link_init(&r->news);
 	link_init(&r->all);
 	hmap_init(&r->by_txid, r->chains, TXID_CHAINS);
@@ -140,7 +142,7 @@ static struct batch *next_due(struct requester *r)
 
 bool requester_has_output(const struct requester *r)
 {
-	if (r->seen_count != 0 || !link_alone(&r->due))
+	if (r->seen_count != 0 || !link_alone(&r->due) || !link_alone(&r->hedges))
 		return true;
 	for (unsigned kind = 0; kind < REQUEST_KINDS; kind++)
 		if (batch_may_start(r, kind))
@@ -190,13 +192,15 @@ bool requester_output(struct requester *r, const struct requester_time *now, uin
 		output_seen(r, bytes, out);
 		return true;
 	}
+	if (hedge_output(r, bytes, out))
+		return true;
 	while ((b = next_due(r))) {
 		bool more = false;
 		/* Some hashes may have been answered while the batch waited for its retry. */
 		if (!b->plain)
 			batch_close_gaps(r, b);
 		size_t len = b->plain ? plain_compose(r, b, bytes, &more)
-		                      : compose_batch(r, b, bytes);
+		                      : compose_batch(r, b, b->server, bytes);
 		if (len == 0) {
 			batch_refused(r, b, DHT_ERR_UNREACHABLE);
 			continue;

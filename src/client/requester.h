@@ -24,7 +24,8 @@
  *
  * All requests avoid a server for a while that was silent or refused (servers.c). The window is
  * also halved when an answer does not come in time, and grows again answer by answer, so that a
- * full socket buffer does not lose the same datagrams again.
+ * full socket buffer does not lose the same datagrams again. Long before that, a lookup that is
+ * late goes to another server too (hedge.c).
  *
  * An answer counts when it carries the TXID of a batch, comes from the address (whatever the port)
  * of a server that this batch was sent to, and is of a type that answers it. Base messages have no
@@ -72,6 +73,7 @@ struct requester_config {
 	const struct requester_server *servers; /* copied; 1 to REQUESTER_SERVERS_MAX */
 	size_t server_count;
 	uint32_t timeout_ms;
+	uint32_t hedge_ms; /* the least delay before a lookup is hedged; 0: none is */
 	uint32_t tries;
 	uint32_t window;
 	bool base_only;

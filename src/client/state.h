@@ -5,6 +5,7 @@
  *     servers.c    which server is asked
  *     request.c    one request from its start to its end
  *     batch.c      one transaction: what is in it, when it is tried again, when it fails
+ *     hedge.c      a lookup that is late goes to another server too
  *     compose.c    writes a batch as a datagram
  *     answer.c     finds the batch that a datagram answers
  *     watching.c   what a watch knows of its hash
@@ -124,13 +125,17 @@ enum batch_state {
 };
 
 struct batch {
-	struct link link; /* in requester.due or requester.others */
+	struct link link;       /* in requester.due or requester.others */
+	struct link hedge_link; /* in requester.hedges, until the hedge is sent */
 	struct hmap_node by_txid;
 	uint64_t deadline_us;
+	uint64_t timeout_us;    /* when this try ends; an earlier deadline_us is for a hedge */
 	uint64_t first_sent_us; /* 0: not sent yet */
 	uint64_t sent_us;
 	uint64_t compared_us; /* a watch: when its hashes were last looked up */
 	uint64_t asked;       /* bitmap of the servers that the batch was sent to */
+	uint64_t hedged;      /* those of `asked` that got it as a hedge */
+	uint32_t hedge_to;    /* the server of the last hedge */
 	uint32_t server;      /* the server that is asked now, or that answered */
 	uint32_t granted_by;  /* an accepted watch: the server whose events count */
 	/* number of this try, from 1; a watch restarts at 1 on each renewal */
@@ -145,6 +150,7 @@ struct batch {
 	uint8_t txid[MSG_TXID_LEN];
 	uint8_t challenges;
 	uint8_t auth_failures;
+	uint8_t hedges;
 	uint8_t late;  /* how many answers said 'not in time' */
 	bool pinned;   /* must not fail over to another server */
 	bool plain;    /* it is sent in the base protocol (plain.c) */
@@ -187,7 +193,7 @@ struct requester {
 	uint32_t learned_from; /* the server that was last asked for other servers */
 	uint64_t learned_us;   /* when learned_from was asked; 0: never */
 	uint32_t changes;      /* counts changes of servers after the start */
-	uint32_t timeout_ms, tries, window;
+	uint32_t timeout_ms, hedge_ms, tries, window;
 	bool base_only;
 	size_t max_datagram;
 	uint8_t key_name_len; /* 0: no AUTH */
@@ -214,6 +220,10 @@ struct requester {
 	uint64_t deadline_us;
 	uint64_t hold_us;  /* no new batch starts before this; 0: no pause */
 	uint64_t heard_us; /* when any server was last heard */
+
+	struct link hedges;   /* batches with a hedge to be sent */
+	uint32_t hedge_spent; /* how much of the budget for hedges is used up */
+	uint64_t lookup_us;   /* the smoothed round-trip time of lookups; 0: not known yet */
 
 	struct seen seens[SEENS_MAX];
 	uint32_t seen_first, seen_count;
@@ -341,17 +351,38 @@ int batch_asked(const struct requester *r, const struct batch *b, const struct a
 /* Takes request i out of the batch. */
 struct request *batch_remove(struct batch *b, size_t i);
 
+/* Whether some requests of the batch were answered, and have left it. */
+bool batch_has_gaps(const struct batch *b);
+
 /* Removes answered requests from the batch, so that the retry of a lookup asks only for the
  * rest. */
 void batch_close_gaps(struct requester *r, struct batch *b);
+
+/* ---- hedge.c ---- */
+
+/* Returns when a batch in flight is to be hedged next, or its timeout_us if it is not. */
+uint64_t hedge_deadline(const struct requester *r, const struct batch *b);
+
+/* Called at that time: hedges the batch, if there is a server for it and the budget allows. */
+void hedge_due(struct requester *r, struct batch *b);
+
+/* Has the batch sent to this server, besides its own. */
+void hedge_queue(struct requester *r, struct batch *b, uint32_t server);
+
+/* Like requester_output(), for hedges. */
+bool hedge_output(struct requester *r, uint8_t *bytes, struct requester_datagram *out);
+
+/* A server has answered a lookup: updates the budget and the round-trip time. */
+void hedge_heard(struct requester *r, const struct batch *b, uint32_t server);
 
 /* ---- compose.c ---- */
 
 /* How many bytes of a datagram of this kind are left for its list of hashes, without the count. */
 size_t compose_room(const struct requester *r, enum request_kind kind);
 
-/* Encodes batch b as one datagram of at most max_datagram bytes. Returns its size. */
-size_t compose_batch(const struct requester *r, const struct batch *b, uint8_t *bytes);
+/* Encodes batch b for a server, as one datagram of at most max_datagram bytes. Returns its size. */
+size_t compose_batch(
+	const struct requester *r, const struct batch *b, uint32_t server, uint8_t *bytes);
 size_t compose_seen(const struct requester *r, const struct seen *s, uint8_t *bytes);
 
 /* ---- watching.c ---- */

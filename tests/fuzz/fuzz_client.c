@@ -67,6 +67,7 @@ static void start(struct fuzz *f, uint8_t flags)
 		.servers = f->servers,
 		.server_count = f->server_count,
 		.timeout_ms = 100,
+		.hedge_ms = 10,
 		.tries = 4,
 		.window = flags & 8 ? 2 : 16,
 		.base_only = f->base_only,

@@ -41,6 +41,7 @@ void model_connect(struct model *m, bool base_only)
 		.servers = m->servers,
 		.server_count = m->own,
 		.timeout_ms = 100,
+		.hedge_ms = 10,
 		.tries = 12,
 		.window = 16,
 		.base_only = base_only,

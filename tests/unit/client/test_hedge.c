@@ -1,0 +1,157 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+#include "client/state.h"
+
+#include "rig.h"
+
+#define HEDGE_MS 10
+
+static void start(struct rig *rig, size_t servers)
+{
+	rig_init(rig, servers);
+	rig->config.hedge_ms = HEDGE_MS;
+	rig_start(rig);
+}
+
+static void ask(struct rig *rig, enum request_kind kind, struct rig_sent *sent)
+{
+	rig_request(rig, kind, "x");
+	assert_int_equal(rig_send(rig), 1);
+	rig_keep(rig, 0, sent);
+}
+
+static void a_late_lookup_goes_to_two_more_servers(void **state)
+{
+	struct rig_sent first, second;
+	struct rig rig;
+
+	(void)state;
+	start(&rig, 5);
+	ask(&rig, REQUEST_GET, &first);
+	assert_int_equal(rig_wait(&rig, HEDGE_MS - 1), 0);
+	assert_int_equal(rig_wait(&rig, 1), 1);
+	rig_keep(&rig, 0, &second);
+	assert_int_equal(second.out.server, 1);
+	assert_memory_equal(second.bytes, first.bytes, first.out.len);
+	assert_int_equal(rig_wait(&rig, RIG_TIMEOUT_MS - HEDGE_MS - 1), 1);
+	assert_int_equal(rig.sent[0].out.server, 2);
+	assert_int_equal(rig.r->window_now, 64 * WINDOW_UNIT);
+	rig_providers(&rig, &second, 1, 0);
+	rig_providers(&rig, &first, 1, 0);
+	assert_int_equal(rig_end(&rig, "x", 0), 1);
+	rig_quiet(&rig);
+	ask(&rig, REQUEST_PUT, &first);
+	assert_int_equal(first.out.server, 1);
+	rig_stop(&rig);
+}
+
+static void writes_and_later_pages_are_not_hedged(void **state)
+{
+	static const enum request_kind kinds[] = {REQUEST_PUT, REQUEST_DROP, REQUEST_WATCH};
+	struct rig_sent sent;
+	struct rig rig;
+
+	(void)state;
+	start(&rig, 3);
+	ask(&rig, REQUEST_GET, &sent);
+	rig_providers(&rig, &sent, 1, 7);
+	assert_int_equal(rig_send(&rig), 1);
+	for (size_t i = 0; i < COUNT(kinds); i++)
+		ask(&rig, kinds[i], &sent);
+	assert_int_equal(rig_wait(&rig, RIG_TIMEOUT_MS - 1), 0);
+	rig_stop(&rig);
+}
+
+static void a_hedge_gets_its_cookie_and_its_errors_do_not_count(void **state)
+{
+	struct rig_sent first, second;
+	struct rig rig;
+
+	(void)state;
+	start(&rig, 2);
+	ask(&rig, REQUEST_GET, &first);
+	assert_int_equal(rig_wait(&rig, HEDGE_MS), 1);
+	rig_challenge(&rig, &rig.sent[0], 7);
+	assert_int_equal(rig_send(&rig), 1);
+	rig_keep(&rig, 0, &second);
+	assert_int_equal(second.out.server, 1);
+	assert_true(rig.r->servers[1].has_cookie && !rig.r->servers[0].has_cookie);
+	assert_true(second.out.len < first.out.len); /* a request with a cookie has less padding */
+	rig_error(&rig, &second, ERROR_REFUSED);
+	rig_unreachable(&rig, &second);
+	rig_quiet(&rig);
+	rig_providers(&rig, &first, 1, 0);
+	rig_end(&rig, "x", 0);
+	rig_stop(&rig);
+}
+
+/* Makes n lookups, one after the other. Each is answered after `ms`: by the server that was asked
+ * first, or by its hedge. Returns the number of hedges. */
+static size_t hedges_of(struct rig *rig, size_t n, uint32_t ms, bool hedge_wins)
+{
+	struct rig_sent sent;
+	size_t hedges = 0;
+
+	for (size_t i = 0; i < n; i++) {
+		ask(rig, REQUEST_GET, &sent);
+		hedges += rig_wait(rig, ms);
+		rig_providers(rig, hedge_wins && rig->count ? &rig->sent[0] : &sent, 1, 0);
+		rig_end(rig, "x", 0);
+	}
+	return hedges;
+}
+
+static void a_distant_server_is_not_late(void **state)
+{
+	struct rig rig;
+
+	(void)state;
+	start(&rig, 2);
+	assert_int_equal(hedges_of(&rig, 1000, 3 * HEDGE_MS, false), 1);
+	rig_stop(&rig);
+}
+
+static void useless_hedges_are_limited_and_useful_ones_are_not(void **state)
+{
+	size_t useless = 0;
+	struct rig rig;
+
+	(void)state;
+	start(&rig, 2);
+	assert_int_equal(hedges_of(&rig, 1000, HEDGE_MS, true), 1000);
+	for (int i = 0; i < 5000; i++)
+		useless += hedges_of(&rig, 9, 0, false) + hedges_of(&rig, 1, HEDGE_MS, false);
+	assert_in_range(useless, 50000 / 128, 50000 / 100);
+	rig_stop(&rig);
+}
+
+static void a_full_window_leaves_a_dead_server(void **state)
+{
+	struct rig rig;
+
+	(void)state;
+	start(&rig, 2);
+	rig_requests(&rig, REQUEST_GET, 10000);
+	assert_int_equal(rig_send(&rig), 64);
+	assert_int_equal(rig_wait(&rig, HEDGE_MS), 64);
+	do {
+		assert_int_equal(rig.sent[0].out.server, 1);
+		for (size_t i = 0; i < rig.count; i++)
+			rig_providers(&rig, &rig.sent[i], 1, 0);
+	} while (rig_send(&rig) > 0);
+	rig_ends(&rig, 10000, 0);
+	rig_stop(&rig);
+}
+
+UNIT_MAIN()
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(a_late_lookup_goes_to_two_more_servers),
+		cmocka_unit_test(writes_and_later_pages_are_not_hedged),
+		cmocka_unit_test(a_hedge_gets_its_cookie_and_its_errors_do_not_count),
+		cmocka_unit_test(a_distant_server_is_not_late),
+		cmocka_unit_test(useless_hedges_are_limited_and_useful_ones_are_not),
+		cmocka_unit_test(a_full_window_leaves_a_dead_server),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
