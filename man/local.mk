@@ -49,6 +49,8 @@ man_keep_links = \
 	man/links/dht_keep_close.3 \
 	man/links/dht_keep_has.3 \
 	man/links/dht_keep_remove.3 \
+	man/links/dht_keep_set_callback.3 \
+	man/links/dht_keep_spread.3 \
 	man/links/dht_keep_state.3
 man_open_links = \
 	man/links/dht_close.3 \

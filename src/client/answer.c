@@ -37,7 +37,9 @@ static void take_section(
 	if (err == 0 && section->next != 0 && !q->cancelled) {
 		q->cursor = section->next;
 		q->page_server = server;
-		if (++q->pages >= PAGES_MAX) {
+		if (q->one_page) {
+			err = DHT_ERR_PARTIAL;
+		} else if (++q->pages >= PAGES_MAX) {
 			err = DHT_ERR_PROTOCOL;
 		} else if (q->restarts > RESTARTS_MAX) {
 			err = DHT_ERR_TIMEOUT;

@@ -384,6 +384,8 @@ void dht_cancel(struct dht *d, struct dht_request *r);
  * is removed. A failed request is retried after 5 s, a refused one after a minute. The work is done
  * in dht_process() and during blocking calls, and dht_timeout_ms() says when it is due. A set takes
  * about 50 bytes per SHA-256 hash.
+ *
+ * Every 10 to 20 s a set looks up a few of its hashes. If the servers have lost one, it renews all.
  */
 
 struct dht_keep;
@@ -425,6 +427,26 @@ struct dht_keep_state {
 	int error;      /* the last error; 0 when `failed` is 0 */
 };
 void dht_keep_state(const struct dht_keep *k, struct dht_keep_state *out);
+
+/* For large sets: renews when a tenth of the TTL is left (at least 10 s) instead of half, and
+ * spreads the renewals evenly over that time. That takes little over half as many datagrams, but
+ * the announcements outlast a shorter outage. Call it before adding hashes. */
+void dht_keep_spread(struct dht_keep *k);
+
+enum dht_keep_event {
+	DHT_KEEP_PUT = 1,  /* an announcement or renewal of the hash has ended with this status */
+	DHT_KEEP_DROP = 2, /* a withdrawal has */
+	DHT_KEEP_LOST =
+		3, /* the servers have lost announcements, so all are renewed; hash is NULL */
+};
+
+/* Called from dht_process() with each result, unless the hash was added or removed again
+ * meanwhile. It may read the set, but not change or close it. */
+typedef void dht_keep_callback(
+	void *arg, const struct dht_hash *hash, enum dht_keep_event event, uint8_t status);
+
+/* Sets the set's callback; NULL: none. */
+void dht_keep_set_callback(struct dht_keep *k, dht_keep_callback *callback, void *arg);
 
 #ifdef __cplusplus
 }

@@ -4,23 +4,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "client/handle.h"
-#include "client/hashset.h"
+#include "client/keep_impl.h"
 
-#define GROUP_REQUESTS 1024 /* started together, so that they fill datagrams */
-#define UNKNOWN_TTL_S  600  /* assumed when the server reports no TTL */
-#define RETRY_US       UINT64_C(5000000)
-#define REFUSED_US     UINT64_C(60000000) /* backoff after a server has refused a hash */
-#define NEVER_US       UINT64_MAX
-
-/* The flags of an entry. */
-enum {
-	WANTED = 1,  /* it was added, and not removed since */
-	CHANGED = 2, /* the flag WANTED has changed since its last requests were started */
-	QUEUED = 4,
-	FLYING = 8,
-	FAILED = 16, /* its last requests failed, and will be tried again */
-};
+#define START_REQUESTS KEEP_GROUP /* started together, so that they fill datagrams */
+#define RETRY_US       (5 * SECOND_US)
+#define REFUSED_US     (60 * SECOND_US) /* backoff after a server has refused a hash */
 
 /* The requests in flight for one hash: one for each address that it is announced for. */
 struct flight {
@@ -34,42 +22,17 @@ struct flight {
 	struct dht_request requests[];
 };
 
-struct place {
-	struct dht_put_options options;
-	uint8_t ip[16];
-};
-
-struct dht_keep {
-	struct link link; /* in the handle's list of sets */
-	struct requester *requester;
-	bool can_withdraw;
-	struct hashset hashes;
-	uint32_t first, last; /* the queue of changes */
-	uint32_t sweep;       /* the next slot to scan; 0: no scan is running */
-	bool sweep_all;
-	uint64_t now_us; /* the time of the last keeps_run() */
-	uint64_t renew_us, retry_us;
-	struct link flights;
-	size_t flying; /* number of requests in flight */
-	bool outage;   /* a request has found that no server answers */
-	size_t wanted, pending, failed;
-	uint32_t ttl_s;
-	int error;
-	size_t place_count;
-	struct place places[];
-};
-
 struct dht_keep *keep_new(struct link *sets, struct requester *r, bool can_withdraw,
 	const struct dht_put_options *places, size_t place_count)
 {
 	struct dht_keep *k = calloc(1, sizeof(*k) + place_count * sizeof(k->places[0]));
-	uint8_t key[KEYED_KEY_LEN];
+	uint8_t key[KEYED_KEY_LEN], seed[8];
 
 	if (!k)
 		return NULL;
 	k->requester = r;
 	k->can_withdraw = can_withdraw;
-	k->renew_us = k->retry_us = NEVER_US;
+	k->renew_us = k->retry_us = k->check.due_us = NEVER_US;
 	k->place_count = place_count;
 	for (size_t i = 0; i < place_count; i++) {
 		k->places[i].options = places[i];
@@ -78,6 +41,8 @@ struct dht_keep *keep_new(struct link *sets, struct requester *r, bool can_withd
 	}
 	requester_derive(r, key, sizeof(key));
 	hashset_init(&k->hashes, key);
+	requester_derive(r, seed, sizeof(seed));
+	rng_init(&k->rng, load_be64(seed));
 	link_init(&k->flights);
 	link_append(sets, &k->link);
 	return k;
@@ -97,7 +62,9 @@ void dht_keep_close(struct dht_keep *k)
 				requester_cancel(k->requester, f->requests[i].request);
 		free(f);
 	}
+	keep_check_stop(k);
 	hashset_fini(&k->hashes);
+	free(k->groups);
 	link_remove(&k->link);
 	free(k);
 }
@@ -110,6 +77,17 @@ void keeps_close(struct link *sets)
 		next = l->next;
 		dht_keep_close(container_of(l, struct dht_keep, link));
 	}
+}
+
+void dht_keep_spread(struct dht_keep *k)
+{
+	k->spread = true;
+}
+
+void dht_keep_set_callback(struct dht_keep *k, dht_keep_callback *callback, void *arg)
+{
+	k->callback = callback;
+	k->callback_arg = arg;
 }
 
 /* ---- Changes ---- */
@@ -147,7 +125,7 @@ static int change_all(struct dht_keep *k, const struct dht_hash *hashes, size_t 
 	if (!handle_hashes_ok(hashes, n))
 		return DHT_ERR_ARGUMENT;
 	for (size_t i = 0; i < n; i++) {
-		uint32_t slot = hashset_insert(&k->hashes, &hashes[i]);
+		uint32_t slot = keep_reserve_group(k) ? hashset_insert(&k->hashes, &hashes[i]) : 0;
 		if (slot == 0)
 			return DHT_ERR_MEMORY;
 		change(k, slot, wanted);
@@ -196,19 +174,6 @@ void dht_keep_state(const struct dht_keep *k, struct dht_keep_state *out)
 
 /* ---- Outcomes ---- */
 
-static uint64_t half_life_us(const struct dht_keep *k, uint32_t granted_s)
-{
-	uint32_t ttl_s = granted_s ? granted_s : k->places[0].options.ttl_s;
-
-	return (ttl_s ? ttl_s : UNKNOWN_TTL_S) * UINT64_C(1000000) / 2;
-}
-
-static void not_after(uint64_t *timer_us, uint64_t us)
-{
-	if (us < *timer_us)
-		*timer_us = us;
-}
-
 static void set_failed(struct dht_keep *k, struct hashset_entry *e, bool failed)
 {
 	k->failed = k->failed + failed - ((e->flags & FAILED) != 0);
@@ -223,15 +188,18 @@ static void settle(struct dht_keep *k, uint32_t slot, uint8_t status)
 	struct hashset_entry *e = hashset_at(&k->hashes, slot);
 	bool wanted = e->flags & WANTED, silent = status >= DHT_NOT_IN_TIME;
 	bool done = wanted ? status <= DHT_BELOW_QUORUM : status == DHT_STORED;
+	struct dht_hash hash = entry_hash(e);
 
 	e->status = status;
 	set_failed(k, e, wanted ? !done : silent);
 	if (!done) {
 		not_after(&k->retry_us, k->now_us + (silent ? RETRY_US : REFUSED_US));
-		not_after(&k->retry_us, k->now_us + half_life_us(k, k->ttl_s));
+		not_after(&k->retry_us, k->now_us + keep_interval_us(k, k->ttl_s));
 	} else if (!wanted) {
 		hashset_remove(&k->hashes, slot);
 	}
+	if (k->callback)
+		k->callback(k->callback_arg, &hash, wanted ? DHT_KEEP_PUT : DHT_KEEP_DROP, status);
 }
 
 static void end_request(struct flight *f, int error, uint8_t status)
@@ -280,7 +248,8 @@ static void on_put(struct dht_request *q, const struct outcome *o)
 	struct dht_keep *k = f->keep;
 
 	if (o->error == 0) {
-		not_after(&k->renew_us, f->started_us + half_life_us(k, o->ttl_s));
+		keep_renew_in_time(k, f->slot, f->started_us, o->ttl_s);
+		keep_check_start(k, o->ttl_s);
 		k->ttl_s = o->ttl_s;
 	}
 	on_dropped(q, o);
@@ -297,7 +266,7 @@ static bool sweeps(struct dht_keep *k, uint32_t slot)
 	if (e->len == 0 || (e->flags & (QUEUED | FLYING)))
 		return false;
 	if (e->flags & (WANTED | FAILED))
-		return k->sweep_all || (e->flags & FAILED);
+		return k->groups[slot / KEEP_GROUP].renewing || (e->flags & FAILED);
 	hashset_remove(&k->hashes, slot);
 	return false;
 }
@@ -313,9 +282,13 @@ static uint32_t take_due(struct dht_keep *k)
 		e->flags &= (uint8_t)~QUEUED;
 		return slot;
 	}
-	while (k->sweep != 0 && k->sweep < k->hashes.end)
-		if (sweeps(k, slot = k->sweep++))
+	while (k->sweep != 0 && k->sweep < k->hashes.end) {
+		uint32_t group = k->sweep / KEEP_GROUP;
+		if (!k->retrying && !k->groups[group].renewing)
+			k->sweep = (group + 1) * KEEP_GROUP;
+		else if (sweeps(k, slot = k->sweep++))
 			return slot;
+	}
 	k->sweep = 0;
 	return 0;
 }
@@ -362,7 +335,7 @@ static void start_request(struct dht_keep *k, struct flight *f, size_t place)
 {
 	const struct hashset_entry *e = hashset_at(&k->hashes, f->slot);
 	struct dht_request *q = &f->requests[place];
-	struct dht_hash hash = {.len = e->len};
+	struct dht_hash hash = entry_hash(e);
 	struct request_spec spec = {
 		.kind = e->flags & WANTED ? REQUEST_PUT : REQUEST_DROP,
 		.hash = &hash,
@@ -371,35 +344,34 @@ static void start_request(struct dht_keep *k, struct flight *f, size_t place)
 		.user = q,
 	};
 
-	memcpy(hash.bytes, e->bytes, e->len);
 	*q = (struct dht_request){.outcome = e->flags & WANTED ? on_put : on_dropped, .arg = f};
 	q->request = requester_start(k->requester, &spec);
 	if (!q->request)
 		end_request(f, DHT_ERR_MEMORY, DHT_NO_ANSWER);
 }
 
-/* Starts the next group of requests, ordered by provider address, because only requests for the
+/* Starts the next requests, ordered by provider address, because only requests for the
  * same address can share a datagram. */
-static void start_group(struct dht_keep *k)
+static void start_some(struct dht_keep *k)
 {
-	struct flight *group[GROUP_REQUESTS];
+	struct flight *some[START_REQUESTS];
 	size_t count = 0;
 	uint32_t slot;
 
-	while (count < GROUP_REQUESTS / k->place_count && (slot = take_due(k)) != 0) {
-		group[count] = flight_new(k, slot);
-		count += group[count] != NULL;
+	while (count < START_REQUESTS / k->place_count && (slot = take_due(k)) != 0) {
+		some[count] = flight_new(k, slot);
+		count += some[count] != NULL;
 	}
 	for (size_t place = 0; place < k->place_count; place++)
 		for (size_t i = 0; i < count; i++)
-			start_request(k, group[i], place);
+			start_request(k, some[i], place);
 	for (size_t i = 0; i < count; i++)
-		land(group[i]); /* frees it if none of its requests could be started */
+		land(some[i]); /* frees it if none of its requests could be started */
 }
 
 static bool may_start(const struct dht_keep *k)
 {
-	return (k->first != 0 || k->sweep != 0) && k->flying + GROUP_REQUESTS <= KEEP_REQUESTS;
+	return (k->first != 0 || k->sweep != 0) && k->flying + START_REQUESTS <= KEEP_REQUESTS;
 }
 
 static uint64_t sweep_us(const struct dht_keep *k)
@@ -420,13 +392,14 @@ static bool keep_run(struct dht_keep *k, uint64_t now_us)
 	k->outage = false;
 	if (sweep_us(k) <= now_us) {
 		k->sweep = 1;
-		k->sweep_all = k->renew_us <= now_us;
-		k->retry_us = NEVER_US;
-		if (k->sweep_all)
-			k->renew_us = NEVER_US;
+		k->retrying = k->retry_us <= now_us;
+		if (k->retrying)
+			k->retry_us = NEVER_US;
+		keep_take_due_groups(k);
 	}
+	keep_check_run(k);
 	while (may_start(k))
-		start_group(k);
+		start_some(k);
 	return k->flying > flying;
 }
 
@@ -446,6 +419,7 @@ uint64_t keeps_deadline(const struct link *sets)
 	for (const struct link *l = sets->next; l != sets; l = l->next) {
 		const struct dht_keep *k = container_of(l, struct dht_keep, link);
 		not_after(&deadline_us, k->outage || may_start(k) ? 0 : sweep_us(k));
+		not_after(&deadline_us, k->check.due_us);
 	}
 	return deadline_us;
 }

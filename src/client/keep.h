@@ -5,10 +5,10 @@
  *     dht_keep_add(), _remove() ─▶ the queue of changes ─┬─▶ requests ─▶ each hash's status
  *     a timer ─▶ a sweep over all hashes ────────────────┘                 └─▶ sets the timers
  *
- * Additions and removals are sent first. One timer renews all hashes, half a TTL after the oldest
- * announcement; a second, shorter one retries those that failed. A hash never has a put and a drop
- * in flight together, as they might be reordered. A removed hash keeps its entry until it is
- * withdrawn.
+ * Additions and removals are sent first. One timer renews the hashes, a group at a time
+ * (keep_renew.c); a second one retries those that failed; a third one checks that the servers still
+ * have them (keep_check.c). A hash never has a put and a drop in flight together, as they might be
+ * reordered. A removed hash keeps its entry until it is withdrawn.
  *
  * At most KEEP_REQUESTS requests are in flight, however large the set is. When one of them ends
  * without a reply from any server, all that wait behind it fail too, and are retried later. Like
@@ -22,6 +22,8 @@
 #include "client/requester.h"
 
 #define KEEP_REQUESTS 6144
+#define KEEP_GROUP    1008 /* hashes that are renewed together: 28 datagrams of 36 SHA-256 */
+#define KEEP_SAMPLE   72   /* hashes that a check looks up: two datagrams */
 
 /* Creates a set and appends it to the list `sets`. Returns NULL when out of memory. Copies
  * `places`: the 1 to DHT_KEEP_PLACES_MAX addresses that each hash is announced for. In the outcomes

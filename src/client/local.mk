@@ -23,7 +23,9 @@ libclient_la_SOURCES = \
 	src/client/hashfile.c \
 	src/client/hashset.c src/client/hashset.h \
 	src/client/hedge.c \
-	src/client/keep.c src/client/keep.h \
+	src/client/keep.c src/client/keep.h src/client/keep_impl.h \
+	src/client/keep_check.c \
+	src/client/keep_renew.c \
 	src/client/plain.c \
 	src/client/providers.c src/client/providers.h \
 	src/client/request.c \
@@ -40,7 +42,7 @@ libclient_la_LIBADD = libhashtext.la libprofile.la libwire.la $(NETTLE_LIBS) $(S
 lib_LTLIBRARIES += libdht.la
 libdht_la_SOURCES =
 libdht_la_LIBADD = libclient.la
-libdht_la_LDFLAGS = -version-info 3:0:3 -no-undefined \
+libdht_la_LDFLAGS = -version-info 4:0:4 -no-undefined \
 	-Wl,--version-script=$(srcdir)/src/client/libdht.map
 EXTRA_libdht_la_DEPENDENCIES = $(srcdir)/src/client/libdht.map
 

@@ -62,6 +62,7 @@ static struct request *request_new(struct requester *r, const struct request_spe
 	q->kind = (uint8_t)spec->kind;
 	q->server = spec->server;
 	q->tries = spec->tries;
+	q->one_page = spec->one_page;
 	q->user = spec->user;
 	q->status = DHT_NO_ANSWER;
 	if (spec->hash) {

@@ -132,7 +132,8 @@ struct request_spec {
 	struct span password;              /* EXIT; copied */
 	int server;                        /* index of the only server to ask; -1: any */
 	uint32_t tries;                    /* 0: as configured */
-	void *user;                        /* comes back in the outcomes */
+	bool one_page; /* GET: if there is a second page, end with DHT_ERR_PARTIAL */
+	void *user;    /* comes back in the outcomes */
 };
 
 struct request;

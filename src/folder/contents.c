@@ -6,7 +6,6 @@
 #include <string.h>
 #include <sys/random.h>
 
-#include "client/dht.h"
 #include "folder/tree.h"
 
 #define CAPACITY_MIN 64
@@ -86,7 +85,7 @@ uint32_t contents_add(struct contents *c, const uint8_t sha256[static CONTENTS_H
 	} else {
 		return 0;
 	}
-	c->items[i] = (struct content){.status = DHT_NO_ANSWER};
+	c->items[i] = (struct content){0};
 	memcpy(c->items[i].sha256, sha256, CONTENTS_HASH_LEN);
 	put(c, i);
 	c->count++;

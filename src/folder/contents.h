@@ -23,15 +23,11 @@ struct content {
 	struct entry *files; /* linked by next; NULL: no file has it now */
 	uint32_t chain;      /* the next index in the hash bucket, or in the free list */
 	/* The fields below belong to announcer.c. */
-	uint32_t next;    /* the next index in the announcer's queue */
-	uint16_t asked;   /* requests for this hash that are in flight */
-	uint8_t status;   /* enum dht_status: the worst reply to the last requests */
-	bool queued : 1;  /* is in the queue */
-	bool again : 1;   /* queue it again when the requests have completed */
-	bool renew : 1;   /* is announced, and its renewal is due */
-	bool sent : 1;    /* was sent, so the directory may have it */
-	bool there : 1;   /* the directory has confirmed it */
-	bool dropped : 1; /* the last request was a withdrawal */
+	uint32_t next;   /* the next index in the announcer's queue */
+	bool queued : 1; /* is in the queue */
+	bool kept : 1;   /* is in libdht's set */
+	bool sent : 1;   /* was in the set, and is not known to be withdrawn */
+	bool there : 1;  /* the directory has confirmed it */
 };
 
 struct contents {

@@ -31,7 +31,11 @@ void files_told(void *folders, uint32_t content)
 	struct folders *f = folders;
 	const struct content *c = &f->contents.items[content];
 
-	if (!c->there)
+	if (content == 0)
+		files_event(f, &(struct folders_event){.kind = FOLDERS_NOTE,
+				       .text = "the servers have lost announcements: announcing "
+					       "all files again"});
+	else if (!c->there)
 		files_event(
 			f, &(struct folders_event){.kind = FOLDERS_WITHDRAWN, .sha256 = c->sha256});
 	for (const struct entry *e = c->files; e && c->there; e = e->next)

@@ -45,6 +45,7 @@ gate_tests = \
 	tests/system/test_lists.py \
 	tests/system/test_loss.py \
 	tests/system/test_losses.py \
+	tests/system/test_lost_records.py \
 	tests/system/test_failover.py \
 	tests/system/test_kill.py \
 	tests/system/test_addresses.py \

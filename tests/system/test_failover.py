@@ -113,6 +113,14 @@ class Failover(unittest.TestCase):
         self.assertEqual((run.returncode, run.stderr), (0, ""))
         self.assertEqual(set(silent.wait(raw.ANNOUNCE)), set(good.got[raw.ANNOUNCE]))
 
+    def test_a_lookup_does_not_wait_for_a_timeout(self):
+        first, second, good = self.server(), self.server(), self.server(has="192.0.2.1")
+        first.silent = second.silent = True
+        run = lab.dht("-S", f"{first.address},{second.address},{good.address}", "--timeout", "5s",
+                      "get", "00")
+        self.assertEqual((run.returncode, run.stdout), (0, "192.0.2.1:80\n"))
+        self.assertEqual([len(one.wait(raw.LOOKUP)) for one in (first, second)], [1, 1])
+
     def test_drop_waits_once_for_a_silent_server(self):
         server = self.server()
         server.silent = True

@@ -9,6 +9,18 @@
 
 #define SILENT_MS 2000 /* while renewals fail, resolve the servers' names this often */
 
+static void on_result(
+	void *keeping, const struct dht_hash *hash, enum dht_keep_event event, uint8_t status)
+{
+	const struct keeping *k = keeping;
+
+	(void)hash;
+	(void)status;
+	if (event == DHT_KEEP_LOST)
+		console_note(&k->session->console,
+			"the servers have lost announcements: announcing all hashes again");
+}
+
 int keeping_start(struct keeping *k, const struct announce *a, struct dirs *d, struct session *s)
 {
 	struct dht_put_options places[OPTS_TEXTS_MAX] = {a->options};
@@ -22,7 +34,10 @@ int keeping_start(struct keeping *k, const struct announce *a, struct dirs *d, s
 	}
 	connect_learn(s);
 	int err = dht_keep_open(s->dht, places, a->ip_count > 0 ? a->ip_count : 1, &k->set);
-	return err ? connect_fault(s, err) : 0;
+	if (err)
+		return connect_fault(s, err);
+	dht_keep_set_callback(k->set, on_result, k);
+	return 0;
 }
 
 /* Runs one round of the event loop, and waits ms at most. Reports when renewals begin to fail, and

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 #include "directory.h"
 
-#include <errno.h>
 #include <sodium.h>
 #include <stdlib.h>
 #include <string.h>
@@ -12,14 +11,14 @@
 
 void directory_open(struct dht *d)
 {
-	*d = (struct dht){.ttl_s = 1800, .event_fd = eventfd(0, EFD_CLOEXEC)};
-	d->last = &d->first;
+	*d = (struct dht){.event_fd = eventfd(0, EFD_CLOEXEC)};
 	assert_true(d->event_fd >= 0);
 }
 
 void directory_close(struct dht *d)
 {
-	assert_null(d->first);
+	assert_null(d->set.dht);
+	free(d->changes);
 	close(d->event_fd);
 	free(d->records);
 }
@@ -29,10 +28,10 @@ void sha256_of(const char *text, uint8_t sha256[static 32])
 	crypto_hash_sha256(sha256, (const unsigned char *)text, strlen(text));
 }
 
-static struct record *find(const struct dht *d, const uint8_t *sha256, uint16_t port)
+static struct dht_hash *find(const struct dht *d, const uint8_t *sha256)
 {
 	for (size_t i = 0; i < d->count; i++)
-		if (memcmp(d->records[i].sha256, sha256, 32) == 0 && d->records[i].port == port)
+		if (memcmp(d->records[i].bytes, sha256, 32) == 0)
 			return &d->records[i];
 	return NULL;
 }
@@ -42,96 +41,104 @@ bool directory_has(const struct dht *d, const char *text)
 	uint8_t sha256[32];
 
 	sha256_of(text, sha256);
-	for (size_t i = 0; i < d->count; i++)
-		if (memcmp(d->records[i].sha256, sha256, 32) == 0)
-			return true;
-	return false;
+	return find(d, sha256);
 }
 
 /* ---- What libdht does ---- */
 
-static struct dht_request *start(struct dht *d, const struct dht_hash *hash,
-	const struct dht_put_options *place, dht_done *done, void *arg)
+int dht_keep_open(
+	struct dht *d, const struct dht_put_options *places, size_t n, struct dht_keep **out)
 {
-	struct dht_request *r = calloc(1, sizeof(*r));
-
-	assert_non_null(r);
-	*r = (struct dht_request){
-		.dht = d, .hash = *hash, .place = *place, .done = done, .arg = arg};
-	*d->last = r;
-	d->last = &r->next;
-	return r;
+	(void)places;
+	(void)n;
+	d->set.dht = d;
+	*out = &d->set;
+	return 0;
 }
 
-struct dht_request *dht_start_put(struct dht *d, const struct dht_hash *hash,
-	const struct dht_put_options *options, dht_done *done, void *arg)
+void dht_keep_close(struct dht_keep *k)
 {
-	d->puts++;
-	return start(d, hash, options, done, arg);
-}
-
-struct dht_request *dht_start_drop(struct dht *d, const struct dht_hash *hash,
-	const struct dht_put_options *options, dht_done *done, void *arg)
-{
-	struct dht_request *r = start(d, hash, options, done, arg);
-
-	d->drops++;
-	r->drop = true;
-	return r;
-}
-
-void dht_cancel(struct dht *d, struct dht_request *r)
-{
-	struct dht_request **at = &d->first;
-
-	if (!r)
+	if (!k)
 		return;
-	while (*at != r)
-		at = &(*at)->next;
-	*at = r->next;
-	if (d->last == &r->next)
-		d->last = at;
-	free(r);
+	k->dht->pending = 0;
+	k->dht = NULL;
 }
 
-static void carry_out(struct dht *d, const struct dht_request *r)
+void dht_keep_spread(struct dht_keep *k)
 {
-	struct record *record = find(d, r->hash.bytes, r->place.port);
+	(void)k;
+}
 
-	if (r->drop) {
-		if (record)
-			*record = d->records[--d->count];
-		return;
-	}
-	if (!record) {
+void dht_keep_set_callback(struct dht_keep *k, dht_keep_callback *callback, void *arg)
+{
+	k->callback = callback;
+	k->arg = arg;
+}
+
+/* A change replaces an earlier one of the same hash. */
+static int add_change(struct dht *d, const struct dht_hash *hash, size_t n, bool drop)
+{
+	size_t i = 0;
+
+	assert_int_equal(n, 1);
+	while (i < d->pending && memcmp(d->changes[i].hash.bytes, hash->bytes, 32) != 0)
+		i++;
+	d->pending += i == d->pending;
+	d->changes = reallocarray(d->changes, d->pending, sizeof(*d->changes));
+	assert_non_null(d->changes);
+	d->changes[i] = (struct change){*hash, drop};
+	return 0;
+}
+
+int dht_keep_add(struct dht_keep *k, const struct dht_hash *hashes, size_t n)
+{
+	k->dht->puts++;
+	return add_change(k->dht, hashes, n, false);
+}
+
+int dht_keep_remove(struct dht_keep *k, const struct dht_hash *hashes, size_t n)
+{
+	k->dht->drops++;
+	return add_change(k->dht, hashes, n, true);
+}
+
+bool dht_keep_has(const struct dht_keep *k, const struct dht_hash *hash, uint8_t *status)
+{
+	bool has = find(k->dht, hash->bytes);
+
+	*status = has ? DHT_STORED : k->dht->pending ? DHT_NO_ANSWER : k->dht->status;
+	return has;
+}
+
+void dht_keep_state(const struct dht_keep *k, struct dht_keep_state *out)
+{
+	*out = (struct dht_keep_state){
+		.pending = k->dht->pending, .ttl_s = 1800, .error = k->dht->error};
+}
+
+static void carry_out(struct dht *d, const struct change *c)
+{
+	struct dht_hash *record = find(d, c->hash.bytes);
+
+	if (c->drop && record) {
+		*record = d->records[--d->count];
+	} else if (!c->drop && !record) {
 		d->records = reallocarray(d->records, d->count + 1, sizeof(*record));
 		assert_non_null(d->records);
-		record = &d->records[d->count++];
-		*record = (struct record){.port = r->place.port, .end_ms = UINT64_MAX};
-		memcpy(record->sha256, r->hash.bytes, 32);
+		d->records[d->count++] = c->hash;
 	}
-	d->expired += record->end_ms < d->now_ms;
-	record->end_ms = d->now_ms + d->ttl_s * UINT64_C(1000);
 }
 
 int dht_process(struct dht *d)
 {
-	struct dht_request *r = d->first, *next;
-	size_t in_datagram = 0;
-
-	d->first = NULL;
-	d->last = &d->first;
-	for (; r; r = next) {
-		next = r->next;
-		d->datagrams += in_datagram == 0;
-		in_datagram = (in_datagram + 1) % IN_DATAGRAM;
-		if (next && (next->place.port != r->place.port || next->drop != r->drop))
-			in_datagram = 0;
+	for (size_t i = 0; i < d->pending; i++) {
+		const struct change *c = &d->changes[i];
 		if (d->error == 0)
-			carry_out(d, r);
-		r->done(r->arg, &r->hash, d->error, d->status, NULL);
-		free(r);
+			carry_out(d, c);
+		d->set.callback(
+			d->set.arg, &c->hash, c->drop ? DHT_KEEP_DROP : DHT_KEEP_PUT, d->status);
 	}
+	d->pending = 0;
 	return 0;
 }
 
@@ -142,12 +149,7 @@ int dht_fd(const struct dht *d)
 
 int dht_timeout_ms(const struct dht *d)
 {
-	return d->first ? 0 : -1;
-}
-
-uint32_t dht_granted_ttl_s(const struct dht *d)
-{
-	return d->error ? 0 : d->ttl_s;
+	return d->pending ? 0 : -1;
 }
 
 int dht_look_up_again(struct dht *d, uint32_t silent_ms)

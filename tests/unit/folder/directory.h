@@ -12,35 +12,26 @@
 
 #include "client/dht.h"
 
-#define IN_DATAGRAM 36 /* hashes */
-
-struct dht_request {
-	struct dht *dht;
+struct change {
 	struct dht_hash hash;
-	struct dht_put_options place;
 	bool drop;
-	dht_done *done;
-	void *arg;
-	struct dht_request *next;
 };
 
-struct record {
-	uint8_t sha256[32];
-	uint16_t port;
-	uint64_t end_ms;
+struct dht_keep {
+	struct dht *dht;
+	dht_keep_callback *callback;
+	void *arg;
 };
 
 struct dht {
-	uint64_t now_ms; /* the test's */
-	uint32_t ttl_s;  /* that it grants */
-	uint8_t status;  /* that it gives to all requests */
+	uint8_t status; /* that it gives to all changes */
 	int error;
-	struct dht_request *first, **last;
-	struct record *records; /* in no order */
+	struct dht_keep set;    /* there is only one */
+	struct change *changes; /* not carried out yet */
+	size_t pending;
+	struct dht_hash *records; /* in no order */
 	size_t count;
 	size_t puts, drops;
-	size_t datagrams;
-	size_t expired; /* renewals that came too late */
 	int event_fd;
 };
 

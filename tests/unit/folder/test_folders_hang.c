@@ -132,7 +132,8 @@ static void the_rest_goes_on_while_a_mount_hangs(void **state)
 	size_t puts = r.dht.puts, hashed = r.hashed;
 	rig_skip(1800000);
 	rig_run(&r, 5000);
-	assert_int_equal(r.dht.puts, puts + 1);
+	assert_int_equal(r.dht.puts, puts);
+	assert_true(directory_has(&r.dht, "here"));
 	assert_true(r.status.complete);
 	assert_int_equal(r.status.hashed, 1);
 	assert_int_equal(r.status.left_out[FOLDERS_HUNG], 2);
