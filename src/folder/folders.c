@@ -78,6 +78,7 @@ static int start(struct folders *f, const struct folders_conf *conf)
 		.done = hash_done,
 		.arg = f,
 		.threads = conf->threads,
+		.tables = f->tables,
 		.as_is = conf->once,
 	};
 	int err;
@@ -116,6 +117,7 @@ int folders_new(struct folders **out, const struct folders_conf *conf)
 	f->event = conf->event;
 	f->arg = conf->arg;
 	f->once = conf->once;
+	f->tables = piece_store_path(conf->memory);
 	pthread_mutex_init(&f->lock, NULL);
 	pthread_cond_init(&f->room, NULL);
 	int err = start(f, conf), saved = errno;
@@ -145,6 +147,13 @@ static void list_one(void *list, struct entry *e)
 			&e->stamp, l->folders->contents.items[e->content].sha256};
 }
 
+static bool is_known(void *folders, const uint8_t sha256[32])
+{
+	const struct folders *f = folders;
+
+	return contents_find(&f->contents, sha256) != 0;
+}
+
 /* Writes the hashes of all known files to the hash cache. Returns 0 or an errno. */
 static int save(struct folders *f)
 {
@@ -159,6 +168,8 @@ static int save(struct folders *f)
 		err = memory_save(&f->memory, list.items, list.count);
 	}
 	free(list.items);
+	if (look_done(f))
+		piece_store_tidy(f->tables, is_known, f);
 	return err;
 }
 
@@ -257,6 +268,7 @@ void folders_free(struct folders *f)
 	free_entries(f);
 	close_all(f);
 	memory_fini(&f->memory);
+	free(f->tables);
 	pthread_cond_destroy(&f->room);
 	pthread_mutex_destroy(&f->lock);
 	free(f);
@@ -277,8 +289,8 @@ int folders_fd(const struct folders *f)
 /* Returns the earliest of the timers that are set. */
 static uint64_t next_due(const struct folders *f)
 {
-	const uint64_t times[] = {
-		f->later_ms, f->top_ms, f->look_ms, f->tell_ms, f->learned ? f->save_ms : 0};
+	const uint64_t times[] = {f->later_ms, f->muted_ms, f->top_ms, f->look_ms, f->tell_ms,
+		f->learned ? f->save_ms : 0};
 	uint64_t due_ms = announcer_due_ms(&f->announcer);
 
 	for (size_t i = 0; i < sizeof(times) / sizeof(times[0]) && !f->interrupted; i++)

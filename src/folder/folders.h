@@ -7,11 +7,12 @@
  *              ├─▶ probe.h      a thread that reads folders, so that only it blocks on a hung mount
  *              ├─▶ hasher.h     a thread that hashes files, small ones first
  *              ├─▶ memory.h     the hash cache, which keeps the hashes over a restart
+ *              ├─▶ piece_store.h  beside it, the tables of pieces of large files
  *              ├─▶ contents.h   the distinct hashes, and the files that have each
  *              └─▶ announcer.h  announces them to the directory, through libdht
  *
- * A hash is announced only after a file with these contents was read here. It is withdrawn when the
- * last such file has gone or changed.
+ * A hash is announced only after a file with these contents was read here, or by a download that
+ * vouches for it. It is withdrawn when the last such file has gone or changed.
  *
  * Changes that inotify reports are seen at once. On network file systems it does not report them,
  * so all folders are scanned every two seconds, or less often if scanning would take over 2% of the
@@ -19,8 +20,9 @@
  * scanned every ten minutes. A file whose ctime has changed is hashed again, and folders_open()
  * does not return it before that.
  *
- * Everything in a folder is either shared, or counted with the reason why it is left out. A hung
- * mount delays the work on other mounts by some seconds, and never delays their renewals.
+ * Everything in a folder but the partial files of downloads is either shared, or counted with the
+ * reason why it is left out. A hung mount delays the work on other mounts by some seconds, and
+ * never delays their renewals.
  *
  * One thread waits for folders_fd() and calls folders_process(). Other threads may call only the
  * functions that say so.
@@ -36,6 +38,8 @@
 #include "client/dht.h"
 
 struct folders;
+struct piece_table;
+struct stamp;
 
 enum folders_event_kind {
 	FOLDERS_HASHED,    /* a file's hash is known */
@@ -144,6 +148,23 @@ size_t folders_tops(struct folders *f, struct folders_top *out, size_t most);
 /* Opens a regular file below the shared folder with the index top, whether or not the file was
  * hashed. Follows no link. Returns a descriptor, or -1 with errno. Any thread may call this. */
 int folders_open_below(struct folders *f, size_t top, const char *path);
+
+/* Whether the name is that of a download's partial file: HASH.part, HASH.1.part and so on. Such
+ * files are never shared. */
+bool folders_is_partial(const char *name);
+
+/* Whether the open file is now below a shared folder, under any name, and could be opened there.
+ * Any thread may call this. */
+bool folders_hold(struct folders *f, int fd);
+
+/* Takes a download's word that the partial file with this stamp has this hash and table. When the
+ * file gets its name, it is announced without being read. Any thread may call this. */
+void folders_vouch(struct folders *f, const struct stamp *stamp, const uint8_t sha256[static 32],
+	const struct piece_table *table);
+
+/* The table of pieces for a hash, as piece_store.h has it. Any thread may call these. */
+bool folders_has_table(const struct folders *f, const uint8_t sha256[static 32]);
+uint8_t *folders_table(const struct folders *f, const uint8_t sha256[static 32], size_t *len);
 
 /* Withdraws all that is announced, and waits for the answers, for wait_ms at most. Nothing is
  * announced after this. */

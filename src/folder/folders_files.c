@@ -366,7 +366,8 @@ void files_found(struct folders *f, struct entry *folder, const char *name, cons
 	f->learned |= same || f->moved; /* the cache needs the hash under the new stamp */
 	if (same)
 		return;
-	if (!e->held && (has_moved(f, st, &r) || is_remembered(f, e, st, &r)))
+	if (!e->held && (has_moved(f, st, &r) || fetched_is_vouched(f, e, &r) ||
+				is_remembered(f, e, st, &r)))
 		files_read(f, e, &r);
 	else if (complete)
 		change(f, e, ENTRY_WAITING);

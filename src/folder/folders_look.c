@@ -100,7 +100,7 @@ bool look_is_shared(const struct folders *f, const struct entry *folder, const c
 {
 	const char *only = roots_only(f, folder);
 
-	return !only[0] || strcmp(only, name) == 0;
+	return only[0] ? strcmp(only, name) == 0 : !folders_is_partial(name);
 }
 
 static void found_folder(struct folders *f, struct entry *parent, const char *name)
@@ -136,7 +136,7 @@ static void found(struct folders *f, struct entry *folder, const char *name, con
 {
 	struct entry *e;
 
-	if (means_gone(error) || roots_have(f, folder, name)) {
+	if (means_gone(error) || !look_is_shared(f, folder, name) || roots_have(f, folder, name)) {
 		if ((e = tree_find(&f->tree, folder, name)))
 			files_lost(f, e);
 	} else if (error) {

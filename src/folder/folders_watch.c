@@ -11,6 +11,7 @@
 #include <poll.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/epoll.h>
 #include <unistd.h>
 
 #include "base/link.h"
@@ -18,6 +19,7 @@
 #include "folder/state.h"
 
 #define SLICE_MS     20
+#define MUTE_MS      50
 #define PAIR_WAIT_MS 2 /* how long IN_MOVED_TO may lag behind its IN_MOVED_FROM */
 
 void watch_add(struct folders *f, struct entry *folder, int watch)
@@ -163,8 +165,11 @@ static void take_event(struct folders *f, const struct inotify_event *ev)
 	}
 }
 
-static void take_events(struct folders *f, const char *bytes, size_t len)
+/* Returns whether a download has written to its partial file. */
+static bool take_events(struct folders *f, const char *bytes, size_t len)
 {
+	bool downloads = false;
+
 	while (len > 0) {
 		const struct inotify_event *ev = (const void *)bytes;
 		size_t size = sizeof(*ev) + ev->len;
@@ -175,9 +180,22 @@ static void take_events(struct folders *f, const char *bytes, size_t len)
 		if (second)
 			lose_moved(f);
 		f->cookie = ev->cookie;
+		downloads |= ev->mask & IN_MODIFY && ev->len > 0 && folders_is_partial(ev->name);
 		bytes += size;
 		len -= size;
 	}
+	return downloads;
+}
+
+/* inotify cannot leave out a name, and a fast download writes thousands of times a second. While
+ * nobody reads the events, the kernel merges equal ones. */
+static void mute(struct folders *f, uint64_t until_ms)
+{
+	struct epoll_event event = {.events = until_ms ? 0 : EPOLLIN};
+
+	if (!until_ms != !f->muted_ms)
+		(void)epoll_ctl(f->epoll_fd, EPOLL_CTL_MOD, f->inotify_fd, &event);
+	f->muted_ms = until_ms;
 }
 
 void watch_run(struct folders *f)
@@ -185,14 +203,17 @@ void watch_run(struct folders *f)
 	_Alignas(struct inotify_event) char bytes[16384];
 	struct pollfd fd = {.fd = f->inotify_fd, .events = POLLIN};
 	uint64_t end_ms = clock_boot_ms() + SLICE_MS;
+	bool downloads = false, is_drained = false;
 
 	while (f->moved || (!f->interrupted && clock_boot_ms() < end_ms)) {
 		if (f->moved)
 			(void)poll(&fd, 1, PAIR_WAIT_MS);
 		ssize_t len = read(f->inotify_fd, bytes, sizeof(bytes));
-		if (len <= 0)
+		is_drained = len <= 0;
+		if (is_drained)
 			break;
-		take_events(f, bytes, (size_t)len);
+		downloads |= take_events(f, bytes, (size_t)len);
 	}
 	lose_moved(f);
+	mute(f, downloads && is_drained ? clock_boot_ms() + MUTE_MS : 0);
 }

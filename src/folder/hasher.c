@@ -13,7 +13,7 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "base/sha256.h"
+#include "folder/piece_store.h"
 #include "sys/clock.h"
 
 #define THREADS_MAX 32
@@ -86,20 +86,26 @@ static bool is_busy(int fd, const struct stat *st, const struct hash_job *job, b
 	       (job->restless && was_written_within(st, st->st_size / SPEED));
 }
 
-static int read_all(
-	struct hasher *h, int fd, uint64_t place, struct hash_result *out, uint8_t *buffer)
+/* table: NULL if none is wanted. */
+static int read_all(struct hasher *h, int fd, uint64_t place, struct hash_result *out,
+	uint8_t *buffer, struct piece_table *table)
 {
 	struct sha256_ctx state;
 	uint64_t bytes = 0;
 	ssize_t n;
 
 	sha256_init(&state);
+	if (table)
+		piece_table_init(table);
 	while ((n = read(fd, buffer, READ_LEN)) != 0) {
 		if (n < 0 && errno == EINTR)
 			continue;
 		if (n < 0 || atomic_load(&h->stopping))
 			break;
-		sha256_update(&state, (size_t)n, buffer);
+		if (table)
+			piece_table_add(table, buffer, (size_t)n);
+		else
+			sha256_update(&state, (size_t)n, buffer);
 		bytes += (uint64_t)n;
 		atomic_fetch_add(&h->bytes, (uint64_t)n);
 		if (out->size <= READ_LEN)
@@ -110,7 +116,7 @@ static int read_all(
 	}
 	atomic_fetch_sub(&h->bytes, bytes);
 	out->bytes_read = bytes;
-	sha256_result(&state, out->sha256);
+	sha256_result(table ? &table->hash : &state, out->sha256);
 	if (n < 0)
 		return errno;
 	if (atomic_load(&h->stopping))
@@ -134,10 +140,16 @@ static int hash_file(
 		return errno;
 	out->size = (uint64_t)st.st_size;
 	out->stamp = stamp_of(&st, job->place);
+	struct piece_table *table = h->conf.tables && out->size >= PIECES_FILE_MIN
+	                                    ? malloc(sizeof(*table))
+	                                    : NULL;
 	if (!h->conf.as_is && is_busy(fd, &st, job, &out->unsure))
 		err = EAGAIN;
 	else
-		err = read_all(h, fd, job->place, out, buffer);
+		err = read_all(h, fd, job->place, out, buffer, table);
+	if (err == 0 && table)
+		piece_store_save(h->conf.tables, out->sha256, table);
+	free(table);
 	close(fd);
 	return err;
 }

@@ -49,9 +49,10 @@ struct hasher_conf {
 	/* Opens job->file and fills in st. Returns a descriptor, or -1 with errno. If this is NULL,
 	 * the regular file job->path is opened beneath job->folder. */
 	int (*open_file)(const struct hash_job *job, struct stat *st);
-	void *arg;        /* any of the threads may call the callbacks */
-	unsigned threads; /* 0: a single thread, at low priority */
-	bool as_is;       /* files that are being written are hashed too */
+	void *arg;          /* any of the threads may call the callbacks */
+	unsigned threads;   /* 0: a single thread, at low priority */
+	const char *tables; /* where to keep the tables of large files (piece_store.h); or NULL */
+	bool as_is;         /* files that are being written are hashed too */
 };
 
 struct hasher;

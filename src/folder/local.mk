@@ -4,6 +4,7 @@ libfolder_la_SOURCES = \
 	src/folder/announcer.c src/folder/announcer.h \
 	src/folder/beneath.c src/folder/beneath.h \
 	src/folder/contents.c src/folder/contents.h \
+	src/folder/folders_fetched.c \
 	src/folder/folders_files.c \
 	src/folder/folders.c src/folder/folders.h \
 	src/folder/hasher.c src/folder/hasher.h \
@@ -15,6 +16,8 @@ libfolder_la_SOURCES = \
 	src/folder/folders_tell.c \
 	src/folder/folders_watch.c \
 	src/folder/memory.c src/folder/memory.h \
+	src/folder/piece_store.c src/folder/piece_store.h \
+	src/folder/piece_table.c src/folder/piece_table.h \
 	src/folder/probe.c src/folder/probe.h \
 	src/folder/state.h \
 	src/folder/top.c src/folder/top.h \

@@ -18,11 +18,13 @@
 #include "folder/folders.h"
 #include "folder/hasher.h"
 #include "folder/memory.h"
+#include "folder/piece_store.h"
 #include "folder/probe.h"
 #include "folder/tree.h"
 
 #define SIZE_CLASSES 65 /* one queue for each power of two of the file size */
 #define RESULTS_MAX  256
+#define VOUCHES_MAX  128 /* a further one evicts the oldest, whose file is then hashed */
 #define WATCH_CHAINS 4096
 #define HANGS_MAX    16 /* with more hung mounts, all work but the renewals blocks */
 
@@ -43,12 +45,20 @@ struct hang {
 	const struct root *root; /* the root that the call was checking, or NULL */
 };
 
+/* What folders_vouch() was told. */
+struct vouch {
+	struct stamp stamp;
+	uint8_t sha256[32];
+	uint64_t until_ms;
+};
+
 struct folders {
 	pthread_mutex_t lock;
 	struct tree tree;
 	struct contents contents;
 	struct announcer announcer;
 	struct memory memory;
+	char *tables;                 /* the folder of piece_store.h; NULL: none */
 	struct folders_status counts; /* only the counters of files are used */
 	size_t pending;               /* files that are waiting or being hashed */
 	struct folders_status status; /* the copy that other threads read */
@@ -91,6 +101,7 @@ struct folders {
 	uint32_t cookie;     /* the last inotify cookie, which pairs the events of a rename */
 	struct entry *later; /* files that may still be written, linked by next */
 	uint64_t later_ms;   /* when to check those files again; 0: there are none */
+	uint64_t muted_ms;   /* until when inotify wakes nobody; 0: it does */
 	atomic_bool doubt;   /* folders_open() has found a changed file: scan again */
 
 	/* Hashing. */
@@ -99,6 +110,8 @@ struct folders {
 	struct hash_result results[RESULTS_MAX];
 	size_t result_count;
 	pthread_cond_t room; /* signalled when results has free slots again */
+	struct vouch vouches[VOUCHES_MAX];
+	size_t vouch_count; /* of all times */
 	bool closing;
 	bool more;        /* there are new files for the hasher */
 	bool learned;     /* there are hashes that the cache file lacks */
@@ -156,6 +169,11 @@ void files_found_closed(struct folders *f, struct entry *folder, const char *nam
 
 /* Records that the file's mount hangs, or responds again. */
 void files_set_hung(struct folders *f, struct entry *e, bool hung);
+
+/* ---- folders_fetched.c ---- */
+
+/* Whether a download has vouched for the file with r->stamp; if so, copies its hash to r. */
+bool fetched_is_vouched(struct folders *f, const struct entry *e, struct hash_result *r);
 
 /* ---- folders_tell.c: events for the user ---- */
 
@@ -243,7 +261,7 @@ void look_run(struct folders *f, uint64_t now_ms);
 void look_at(struct folders *f, struct entry *folder, const char *name, bool complete);
 
 /* Whether this name is shared. If the user has named a single file, the other names in its folder
- * are not. */
+ * are not. Nor is the partial file of a download. */
 bool look_is_shared(const struct folders *f, const struct entry *folder, const char *name);
 
 static inline bool look_done(const struct folders *f)

@@ -2,6 +2,7 @@
 #include "http/http.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <microhttpd.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
@@ -76,8 +77,9 @@ struct http_request {
 	bool answered;
 	struct MHD_Response *response; /* NULL: not answered yet, or out of memory */
 	unsigned status;
-	int file;     /* descriptor that the response sends; -1: none */
-	bool streams; /* the body is produced while it is sent */
+	int file;                    /* descriptor that the response sends; -1: none */
+	bool streams;                /* the body is produced while it is sent */
+	struct http_stream follower; /* close() is due when the file is sent; or zeros */
 	struct conn *conn;
 };
 
@@ -98,6 +100,8 @@ static void request_release(struct http_request *r)
 		return;
 	if (r->response)
 		MHD_destroy_response(r->response);
+	if (r->follower.close)
+		r->follower.close(r->follower.arg);
 	server_release(r->listener->server);
 	pthread_cond_destroy(&r->wake);
 	free(r->authority);
@@ -177,9 +181,16 @@ void http_answer(struct http_request *r, const struct http_answer *a)
 	r->status = part.status;
 	r->file = a->file && part.length ? a->file->fd : -1;
 	r->streams = a->stream != NULL;
+	if (a->stream && a->file && a->file->fd >= 0)
+		r->follower = *a->stream;
 	pthread_cond_signal(&r->wake);
 	pthread_mutex_unlock(&s->lock);
 	request_release(r);
+}
+
+int http_socket(const struct http_request *r)
+{
+	return fcntl(r->conn->fd, F_DUPFD_CLOEXEC, 0);
 }
 
 /* ---- libmicrohttpd's callbacks ---- */

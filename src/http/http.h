@@ -107,6 +107,10 @@ const char *http_body(const struct http_request *r, size_t *length);
 struct addr http_client(const struct http_request *r);
 struct addr http_local(const struct http_request *r); /* the address in conf.listen */
 
+/* Returns a duplicate of the connection's socket, which the caller closes; or -1. It is for
+ * TCP_INFO and shutdown() while the response is sent. Only handle() may call this. */
+int http_socket(const struct http_request *r);
+
 /* Whether a web page of another site may have made this request through a user's browser
  * (foreign.h). A host name in the Host header counts as foreign only where it could do harm: in
  * requests from loopback, and in requests other than GET and HEAD. */
@@ -161,8 +165,10 @@ struct http_answer {
 	size_t header_count;
 	const void *body; /* length bytes */
 	size_t length;
-	const struct http_file *file;     /* in place of a body; NULL: none */
-	const struct http_stream *stream; /* supplies the file's bytes (fd is -1); or NULL */
+	const struct http_file *file; /* in place of a body; NULL: none */
+	/* Supplies the file's bytes if its fd is -1. Otherwise the file is sent from fd, and only
+	 * close() is called, when that has ended. May be NULL. */
+	const struct http_stream *stream;
 };
 
 /* Answers the request. Call it exactly once, from any thread; r is invalid afterwards. Everything

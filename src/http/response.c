@@ -111,7 +111,7 @@ static struct MHD_Response *stream_response(const struct http_answer *a, const s
 static struct MHD_Response *body_response(const struct http_answer *a, const struct part *part,
 	struct conns *conns, struct conn *conn)
 {
-	if (a->file && a->stream)
+	if (a->file && a->file->fd < 0 && a->stream)
 		return stream_response(a, part, conns, conn);
 	if (a->file)
 		return file_response(a->file, part);

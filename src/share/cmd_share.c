@@ -206,6 +206,13 @@ static void tell_relay_trouble(void *arg, const uint8_t sha256[static 32], const
 	console_note(&sh->session->console, "relaying sha256:%s: %s", hash, line);
 }
 
+static void tell_limit(void *arg, const char *line)
+{
+	const struct sharing *sh = arg;
+
+	console_note(&sh->session->console, "%s", line);
+}
+
 static struct line_addresses announced_places(const struct share_config *o)
 {
 	struct line_addresses places = {0};
@@ -246,6 +253,7 @@ static int start_service(struct sharing *sh)
 		.spool_limit = o->conf.spool,
 		.turned_away = tell_turned_away,
 		.note = tell_relay_trouble,
+		.warn = tell_limit,
 		.arg = sh,
 		.connections = (unsigned)o->conf.connections,
 		.connections_each = (unsigned)o->conf.client_connections,

@@ -47,6 +47,7 @@ libshare_la_SOURCES = \
 	src/share/serve/routes_impl.h \
 	src/share/serve/routes_json.c \
 	src/share/serve/routes_line.c \
+	src/share/serve/routes_pieces.c \
 	src/share/serve/service.c src/share/serve/service.h \
 	src/share/serve/spool.c src/share/serve/spool.h \
 	src/share/serve/upload.c src/share/serve/upload.h \

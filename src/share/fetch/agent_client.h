@@ -15,6 +15,11 @@ struct agent_client {
 
 /* Returns the callbacks by which a download reports to dht share over this connection. */
 struct outlet agent_client_outlet(struct agent_client *g);
+
+/* Tells dht share that the partial file `fd` is verified and has this table, so that it need not
+ * read the file. Call it before the file is renamed. */
+void agent_client_vouch(struct agent_client *g, int fd, const struct piece_table *table);
+
 void agent_client_close(struct agent_client *g);
 
 #endif

@@ -7,6 +7,8 @@
  *     dht fetch ── hello: the partial file's path below the shared folder ──▶ dht share
  *               ◀── the addresses at which other machines reach dht share ──
  *               ── its status, repeatedly ──▶
+ *               ── a vouch: the file is verified, and this is its table of pieces ──▶
+ *               ◀── one byte; the file may be renamed now ──
  *
  * dht share has an abstract socket for each shared folder, named after the folder's device and
  * inode. A fetch tries each folder above its file. So the two need no setting to find each other,
@@ -15,7 +17,8 @@
  *
  * Any local program can connect, or bind such a name. So no descriptor is passed: dht share opens
  * the file with its own permissions, below its folder, and only if it is named like this hash's
- * partial file. When the connection closes, it knows that the fetch has ended.
+ * partial file. When the connection closes, it knows that the fetch has ended. It takes a vouch
+ * only from root and from its own user, and hashes the files of other users itself.
  *
  * Both sides are the same program, but their versions may differ. So the socket's name has a
  * version number, which must change with struct agent_hello and struct line_addresses. A status is
@@ -27,7 +30,9 @@
 #include <limits.h>
 #include <sys/un.h>
 
+#include "folder/beneath.h"
 #include "folder/folders.h"
+#include "folder/piece_table.h"
 #include "share/line/rules.h"
 
 #define LINE_ADDRESSES 16
@@ -50,6 +55,15 @@ struct outlet {
 struct agent_hello {
 	uint8_t sha256[32];
 	char path[PATH_MAX];
+};
+
+#define AGENT_VOUCH 'V' /* no status begins with it */
+
+/* It is sent only up to the end of the encoded table. */
+struct agent_vouch {
+	char kind[4]; /* AGENT_VOUCH, and zeros */
+	struct stamp stamp;
+	uint8_t table[PIECE_TABLE_MAX];
 };
 
 /* Fills in the name of a shared folder's socket. Returns its length. */

@@ -74,6 +74,8 @@ void head_add(struct head *h, const uint8_t sha256[static 32], const char *line,
 		h->retry_after = true;
 	else if (skip_word(&t, HEAD_ADMITS ":"))
 		h->admits = true;
+	else if (skip_word(&t, HEAD_PIECES ":"))
+		h->has_table = true;
 	else if (skip_word(&t, "Content-Range:"))
 		h->has_range = read_first(&t, &h->first);
 }

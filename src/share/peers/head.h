@@ -15,6 +15,8 @@
 /* With this header a provider confirms that the machine named in the request's query parameter
  * "for" may read the file. */
 #define HEAD_ADMITS "Dht-Admits"
+/* With this header in the response to HEAD, a provider offers the file's table of pieces. */
+#define HEAD_PIECES "Dht-Pieces"
 
 /* Initialize it with zeros. */
 struct head {
@@ -22,6 +24,7 @@ struct head {
 	bool encoded;     /* it has a Content-Encoding */
 	bool retry_after; /* it has a Retry-After */
 	bool admits;      /* it has a HEAD_ADMITS */
+	bool has_table;   /* it has a HEAD_PIECES */
 	bool has_range;   /* it has a Content-Range with bytes */
 	uint64_t first;   /* the offset of that range's first byte */
 };

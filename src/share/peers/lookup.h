@@ -62,6 +62,7 @@ struct lookup_answer {
 	size_t count; /* number of providers that have proved to have the file */
 	struct addr providers[LOOKUP_PROVIDERS]; /* the fastest first */
 	uint64_t sizes[LOOKUP_PROVIDERS]; /* the file's size at each; UINT64_MAX: not reported */
+	bool has_table[LOOKUP_PROVIDERS]; /* it offers the file's table of pieces */
 	uint32_t named;                   /* number of providers that the directory returned */
 	uint32_t outside;                 /* how many of those are outside `neighbours` */
 	uint32_t unheard;          /* how many more may have it, but have not responded yet */

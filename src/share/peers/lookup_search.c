@@ -158,6 +158,7 @@ static void note_proof(const struct check *c)
 	if (a->count == 0)
 		s->due_ms = clock_ms() + s->lookup->patience_ms / GRACE;
 	a->providers[a->count] = c->request.provider;
+	a->has_table[a->count] = c->request.head.has_table;
 	a->sizes[a->count++] = peer_request_length(&c->request);
 	if (link_alone(&s->questions))
 		remember(s);

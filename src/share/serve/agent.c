@@ -29,6 +29,7 @@ struct client {
 	uint64_t came_ms;
 	struct upload *part; /* NULL: it has not named its file yet */
 	uint64_t size;       /* the file's size in its last status; UINT64_MAX: none yet */
+	uint8_t sha256[32];
 };
 
 struct agent {
@@ -42,6 +43,11 @@ struct agent {
 	size_t listener_count;
 	struct listener listeners[AGENT_FOLDERS];
 	struct client clients[AGENT_CLIENTS];
+	union { /* the message that is being read */
+		char text[LINE_TEXT_MAX];
+		struct agent_vouch vouch;
+	};
+	struct piece_table table;
 };
 
 /* ---- Connections of dht fetch ---- */
@@ -66,9 +72,14 @@ static void accept_client(struct agent *d, size_t listener)
 	}
 	for (struct client *g = d->clients; g < d->clients + AGENT_CLIENTS; g++)
 		if (g->fd < 0) {
-			*g = (struct client){fd, listener, clock_ms(), NULL, UINT64_MAX};
+			*g = (struct client){.fd = fd,
+				.listener = listener,
+				.came_ms = clock_ms(),
+				.size = UINT64_MAX};
 			return;
 		}
+	uploads_full(d->uploads,
+		"too many dht fetch commands run at once: further ones pass nothing on");
 	close(fd);
 }
 
@@ -79,8 +90,7 @@ static bool names_a_part(const struct agent_hello *k)
 	char hash[65];
 
 	hex_encode(k->sha256, sizeof(k->sha256), hash);
-	return strncmp(name, hash, 64) == 0 && name[64] == '.' &&
-	       strcmp(strrchr(name, '.'), ".part") == 0;
+	return strncmp(name, hash, 64) == 0 && folders_is_partial(name);
 }
 
 static bool take_hello(struct agent *d, struct client *g)
@@ -90,22 +100,37 @@ static bool take_hello(struct agent *d, struct client *g)
 	if (recv(g->fd, &k, sizeof(k), 0) != sizeof(k) || !memchr(k.path, '\0', sizeof(k.path)) ||
 		!names_a_part(&k))
 		return false;
+	memcpy(g->sha256, k.sha256, sizeof(g->sha256));
 	int fd = folders_open_below(d->folders, g->listener, k.path);
 	g->part = fd >= 0 ? upload_open(d->uploads, k.sha256, fd, 0, 0) : NULL;
 	return g->part && send(g->fd, &d->addresses, sizeof(d->addresses), MSG_NOSIGNAL) > 0;
+}
+
+static bool take_vouch(struct agent *d, const struct client *g, size_t len)
+{
+	const size_t header = offsetof(struct agent_vouch, table);
+	struct ucred peer;
+
+	if (len < header || !piece_table_decode(&d->table, d->vouch.table, len - header) ||
+		getsockopt(g->fd, SOL_SOCKET, SO_PEERCRED, &peer, &(socklen_t){sizeof(peer)}) != 0)
+		return false;
+	if (peer.uid == 0 || peer.uid == geteuid())
+		folders_vouch(d->folders, &d->vouch.stamp, g->sha256, &d->table);
+	return send(g->fd, "", 1, MSG_NOSIGNAL) == 1;
 }
 
 /* Reads status messages from a dht fetch. Returns false if it has disconnected, or sent garbage. */
 static bool take_statuses(struct agent *d, struct client *g)
 {
 	struct line_status status;
-	char text[LINE_TEXT_MAX];
 
 	for (int i = 0; i < BATCH; i++) {
-		ssize_t n = recv(g->fd, text, sizeof(text), 0);
+		ssize_t n = recv(g->fd, &d->vouch, sizeof(d->vouch), 0);
 		if (n <= 0)
 			return n < 0 && errno == EAGAIN;
-		if (!line_read_status(text, (size_t)n, &status))
+		if (d->text[0] == AGENT_VOUCH)
+			return take_vouch(d, g, (size_t)n);
+		if ((size_t)n > sizeof(d->text) || !line_read_status(d->text, (size_t)n, &status))
 			return false;
 		*d->loaded += status.size > g->size ? status.size - g->size : 0;
 		g->size = status.size;

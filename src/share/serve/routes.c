@@ -24,6 +24,7 @@ static const struct route {
 	{"/v2/", "GET, HEAD", routes_v2},
 	{"/v1/providers/", "GET, HEAD", routes_providers},
 	{"/v1/line/", "GET, HEAD, POST", routes_line},
+	{"/v1/pieces/", "GET, HEAD", routes_pieces},
 	{"/v1/announce", "POST", routes_announce},
 	{"/v1/withdraw", "POST", routes_withdraw},
 };

@@ -8,9 +8,9 @@
  *                                           relayed (relay.h), or 404; never a redirect
  *     GET /v2/NAME/manifests/sha256:HASH    the same, with the manifest's type
  *     GET /v1/providers/HASH                JSON: who has it
- *     GET, POST /v1/line/HASH               JSON: for machines that pass a file on
- * (line/protocol.h) POST /v1/announce, /v1/withdraw       JSON: tells the directory what this
- * machine has
+ *     GET, POST /v1/line/HASH               JSON: for the machines of a line (line/protocol.h)
+ *     GET /v1/pieces/HASH                   the file's table of pieces (folder/piece_table.h)
+ *     POST /v1/announce, /v1/withdraw       JSON: tells the directory what this machine has
  *
  * A request's path is only matched against these, and parsed for a hash. It is never used as a file
  * name, and never echoed in a response.

@@ -10,6 +10,7 @@
 #include "base/hex.h"
 #include "client/dht.h"
 #include "folder/folders.h"
+#include "folder/piece_table.h"
 #include "share/peers/lookup.h"
 #include "share/peers/head.h"
 #include "share/serve/upload.h"
@@ -37,6 +38,7 @@ struct wanted {
 	bool is_container;             /* a container client: the path is under /v2/ */
 	/* the machine named in the query parameter "for" may read the file */
 	bool is_admitted;
+	bool has_table; /* the response says that /v1/pieces/ has the file's table */
 };
 
 bool routes_read_hash(const char *text, uint8_t out[static 32])
@@ -88,23 +90,28 @@ static void format_sum(const uint8_t hash[static 32], char text[static SUM_SIZE]
 	sodium_bin2base64(text + len, SUM_SIZE - len, hash, 32, sodium_base64_VARIANT_ORIGINAL);
 }
 
-/* Responds with a file, whose bytes come from `stream` if that is not NULL, otherwise from fd. */
+/* Responds with a file. Its bytes come from fd, or from `stream` if fd is -1. */
 static void answer_file(const struct wanted *w, int fd, uint64_t size, const char *type,
 	const struct http_stream *stream)
 {
 	char sum[SUM_SIZE], digest[ETAG_SIZE];
 	struct http_file file = {fd, size, w->etag};
-	struct http_header headers[] = {{"Digest", sum}, {"Cache-Control", "no-transform"},
-		w->is_container ? (struct http_header){"Docker-Content-Digest", digest}
-				: (struct http_header){HEAD_ADMITS, "yes"}};
+	struct http_header headers[4] = {{"Digest", sum}, {"Cache-Control", "no-transform"}};
+	size_t count = 2;
 
+	if (w->is_container)
+		headers[count++] = (struct http_header){"Docker-Content-Digest", digest};
+	else if (w->is_admitted)
+		headers[count++] = (struct http_header){HEAD_ADMITS, "yes"};
+	if (w->has_table)
+		headers[count++] = (struct http_header){HEAD_PIECES, "yes"};
 	count_result(w, stream && w->is_container ? METRICS_RELAYED : METRICS_HERE);
 	snprintf(digest, sizeof(digest), "%.*s", (int)strlen(w->etag) - 2, w->etag + 1);
 	format_sum(w->hash, sum);
 	http_answer(w->request, &(struct http_answer){.status = 200,
 					.type = type,
 					.headers = headers,
-					.header_count = w->is_container || w->is_admitted ? 3 : 2,
+					.header_count = count,
 					.file = &file,
 					.stream = stream});
 }
@@ -228,7 +235,8 @@ static bool answer_member(const struct routes *routes, const struct wanted *w, i
 	unsigned status = upload_read(
 		routes->uploads, &(struct upload_request){w->hash, fd, 0}, &claim, &stream, &total);
 	if (status == 200) {
-		answer_file(w, -1, total, "application/octet-stream", &stream);
+		answer_file(w, fd < 0 ? -1 : upload_by_sendfile(&stream, http_socket(w->request)),
+			total, "application/octet-stream", &stream);
 	} else if (status != 0) {
 		routes_line_refuse(w->request, status);
 		if (fd >= 0)
@@ -247,6 +255,9 @@ static void answer_wanted(const struct routes *routes, struct wanted *w)
 	hex_encode(w->hash, 32, hex);
 	snprintf(w->etag, sizeof(w->etag), "\"sha256:%s\"", hex);
 	w->counts = strcmp(http_method(w->request), "GET") == 0 ? routes->counts : NULL;
+	w->has_table = fd >= 0 && size >= PIECES_FILE_MIN && !w->is_container &&
+	               strcmp(http_method(w->request), "HEAD") == 0 &&
+	               folders_has_table(routes->folders, w->hash);
 	if (answer_member(routes, w, fd))
 		return;
 	if (fd >= 0) {

@@ -21,6 +21,9 @@ bool routes_read_hash(const char *text, uint8_t out[static 32]);
 routes_run routes_line;
 void routes_line_refuse(struct http_request *r, unsigned status);
 
+/* routes_pieces.c */
+routes_run routes_pieces;
+
 /* routes_json.c */
 routes_run routes_providers;
 routes_run routes_announce;

@@ -124,7 +124,7 @@ static int start_parts(struct service *s, const struct service_conf *conf, char 
 	struct routes *routes = &s->routes;
 
 	routes->counts = &s->metrics.counts;
-	routes->uploads = uploads_new();
+	routes->uploads = uploads_new(routes->folders, conf->warn, conf->arg);
 	if (routes->uploads)
 		s->agent = agent_start(routes->uploads, routes->folders, &conf->addresses,
 			&routes->counts->fetched_bytes);

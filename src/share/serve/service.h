@@ -41,8 +41,9 @@ struct service_conf {
 	/* Reports a refused client, from any thread. Rate-limited: each client at most once a
 	 * minute, and up to SERVICE_TOLD clients in a minute. May be NULL. */
 	void (*turned_away)(void *arg, const struct ip *client, enum http_refusal why);
-	relays_note *note; /* required if there is a lookup module */
-	void *arg;         /* passed to both callbacks */
+	uploads_warn *warn; /* reports that a limit is reached; may be NULL */
+	relays_note *note;  /* required if there is a lookup module */
+	void *arg;          /* passed to the callbacks */
 	/* Limits, as in http_conf; 0: the defaults. */
 	unsigned connections, connections_each;
 	uint32_t idle_s;

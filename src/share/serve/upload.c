@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 #include "share/serve/upload.h"
 
+#include <netinet/in.h>
+#include <netinet/tcp.h>
 #include <pthread.h>
 #include <stdlib.h>
 #include <sys/random.h>
@@ -8,13 +10,19 @@
 #include <unistd.h>
 
 #include "base/link.h"
+#include "folder/folders.h"
 #include "sys/clock.h"
 
-#define WAIT_MS   100  /* how often a waiting stream checks that its client is still there */
+#define WAIT_MS   100 /* how often a waiting stream checks that its client is still there */
+#define WARN_MS   60000
 #define ACTIVE_MS 2000 /* a reader that is idle for so long no longer blocks others */
 
 struct uploads {
-	pthread_mutex_t lock; /* guards everything; never held while a file is read */
+	struct folders *folders;
+	uploads_warn *warn;
+	void *arg;
+	_Atomic(uint64_t) quiet_ms; /* no warning is logged before this time */
+	pthread_mutex_t lock;       /* guards everything; never held while a file is read */
 	struct link files;
 	size_t count;
 	uint64_t spooled;
@@ -37,6 +45,7 @@ struct upload {
 	uint64_t closed_ms, spooled;
 	unsigned round; /* incremented to disconnect the current readers */
 	struct line_status status;
+	struct stat complete; /* the file's stat when the role became LINE_WHOLE */
 };
 
 struct reader {
@@ -44,6 +53,7 @@ struct reader {
 	struct upload *file;
 	struct line_place place;
 	int fd;
+	int socket;         /* the client's, if the kernel sends the file; otherwise -1 */
 	bool is_checked;    /* fd is a verified file in a shared folder, not a download */
 	struct stat opened; /* that file's stat when it was opened */
 	unsigned round;
@@ -103,6 +113,9 @@ static struct upload *find_or_add(struct uploads *d, const uint8_t sha256[static
 	struct upload *p = find_file(d, sha256);
 	pthread_condattr_t monotonic;
 
+	if (!p && d->count == UPLOAD_FILES)
+		uploads_full(d, "too many files are being passed on at once: further ones get no "
+		                "line, so their providers send more copies");
 	if (p || d->count == UPLOAD_FILES || !(p = calloc(1, sizeof(*p))))
 		return p;
 	p->uploads = d;
@@ -130,12 +143,15 @@ static bool await_change(struct upload *p, uint64_t end_ms)
 	return error == 0;
 }
 
-struct uploads *uploads_new(void)
+struct uploads *uploads_new(struct folders *folders, uploads_warn *warn, void *arg)
 {
 	struct uploads *d = calloc(1, sizeof(*d));
 
 	if (!d)
 		return NULL;
+	d->folders = folders;
+	d->warn = warn;
+	d->arg = arg;
 	pthread_mutex_init(&d->lock, NULL);
 	link_init(&d->files);
 	return d;
@@ -148,6 +164,16 @@ void uploads_free(struct uploads *d)
 	tidy(d, CLOCK_NEVER);
 	pthread_mutex_destroy(&d->lock);
 	free(d);
+}
+
+void uploads_full(struct uploads *d, const char *line)
+{
+	uint64_t now = clock_ms();
+
+	if (!d->warn || now < d->quiet_ms)
+		return;
+	d->quiet_ms = now + WARN_MS;
+	d->warn(d->arg, line);
 }
 
 void uploads_tidy(struct uploads *d)
@@ -183,6 +209,8 @@ struct upload *upload_open(struct uploads *d, const uint8_t sha256[static 32], i
 void upload_update(struct upload *p, const struct line_status *status)
 {
 	pthread_mutex_lock(&p->uploads->lock);
+	if (status->role == LINE_WHOLE && p->status.role != LINE_WHOLE)
+		(void)fstat(p->fd, &p->complete);
 	p->round += status->role == LINE_JOINING || status->size < p->status.size;
 	p->status = *status;
 	pthread_cond_broadcast(&p->changed);
@@ -202,6 +230,26 @@ void upload_close(struct upload *p)
 }
 
 /* ---- Which downstream machine may read ---- */
+
+/* Records when the readers that the kernel serves have last taken bytes. */
+static void note_progress(struct upload *p, uint64_t now)
+{
+	for (struct link *l = p->readers.next; l != &p->readers; l = l->next) {
+		struct reader *r = container_of(l, struct reader, link);
+		struct tcp_info info;
+		socklen_t len = sizeof(info);
+		if (r->socket < 0 || getsockopt(r->socket, IPPROTO_TCP, TCP_INFO, &info, &len) != 0)
+			continue;
+		/* A dead client acknowledges nothing, and a stopped one is sent nothing. */
+		uint32_t idle_ms = info.tcpi_last_data_sent > info.tcpi_last_ack_recv
+		                           ? info.tcpi_last_data_sent
+		                           : info.tcpi_last_ack_recv;
+		if (now > r->read_ms + idle_ms)
+			r->read_ms = now - idle_ms;
+		if (r->read_ms > p->used_ms)
+			p->used_ms = r->read_ms;
+	}
+}
 
 static bool is_active(const struct reader *r, uint64_t now)
 {
@@ -243,6 +291,17 @@ static enum line_answer admit(const struct reader *r, uint64_t now)
 		r->is_checked ? &whole : &p->status, &r->place, find_rival(p, r->place.line, now));
 }
 
+/* Disconnects the readers that the kernel serves, and that may no longer read. The others notice
+ * that at their next chunk. */
+static void cut_overtaken(const struct upload *p, uint64_t now)
+{
+	for (struct link *l = p->readers.next; l != &p->readers; l = l->next) {
+		const struct reader *r = container_of(l, struct reader, link);
+		if (r->socket >= 0 && admit(r, now) != LINE_SERVE)
+			shutdown(r->socket, SHUT_RDWR);
+	}
+}
+
 /* ---- Streams ---- */
 
 /* Waits briefly for data, and returns how many bytes from offset `at` may be sent. Returns -1 if
@@ -263,13 +322,35 @@ static ssize_t await_bytes(struct reader *r, uint64_t at, size_t max)
 	return 0;
 }
 
-static bool is_unchanged(const struct reader *r)
+static bool is_unchanged(int fd, const struct stat *before)
 {
 	struct stat now;
 
-	return fstat(r->fd, &now) == 0 && now.st_size == r->opened.st_size &&
-	       now.st_mtim.tv_sec == r->opened.st_mtim.tv_sec &&
-	       now.st_mtim.tv_nsec == r->opened.st_mtim.tv_nsec;
+	return fstat(fd, &now) == 0 && now.st_size == before->st_size &&
+	       now.st_mtim.tv_sec == before->st_mtim.tv_sec &&
+	       now.st_mtim.tv_nsec == before->st_mtim.tv_nsec;
+}
+
+/* Whether what was just read may be sent. If a download's file may not, it is dropped. */
+static bool is_still_shared(const struct reader *r)
+{
+	struct upload *p = r->file;
+	struct uploads *d = p->uploads;
+
+	if (r->is_checked)
+		return is_unchanged(r->fd, &r->opened);
+	pthread_mutex_lock(&d->lock);
+	bool is_own = p->spooled > 0 || !d->folders, is_whole = p->status.role == LINE_WHOLE;
+	struct stat complete = p->complete;
+	pthread_mutex_unlock(&d->lock);
+	if ((is_own || folders_hold(d->folders, r->fd)) &&
+		(!is_whole || is_unchanged(r->fd, &complete)))
+		return true;
+	pthread_mutex_lock(&d->lock);
+	if (r->round == p->round)
+		drop_part(p);
+	pthread_mutex_unlock(&d->lock);
+	return false;
 }
 
 static ssize_t reader_read(void *arg, uint64_t at, void *buffer, size_t max)
@@ -282,7 +363,22 @@ static ssize_t reader_read(void *arg, uint64_t at, void *buffer, size_t max)
 	if (n <= 0)
 		return n;
 	n = pread(r->fd, buffer, (size_t)n, (off_t)at);
-	return n > 0 && (!r->is_checked || is_unchanged(r)) ? n : -1;
+	return n > 0 && is_still_shared(r) ? n : -1;
+}
+
+int upload_by_sendfile(const struct http_stream *stream, int socket)
+{
+	struct reader *r = stream->arg;
+	int fd = r->fd;
+
+	if (socket < 0)
+		return -1;
+	pthread_mutex_lock(&r->file->uploads->lock);
+	r->socket = socket;
+	r->fd = -1;
+	cut_overtaken(r->file, clock_ms());
+	pthread_mutex_unlock(&r->file->uploads->lock);
+	return fd;
 }
 
 static void reader_close(void *arg)
@@ -292,9 +388,12 @@ static void reader_close(void *arg)
 	if (r->file) {
 		struct uploads *d = r->file->uploads;
 		pthread_mutex_lock(&d->lock);
+		note_progress(r->file, clock_ms());
 		link_remove(&r->link);
 		pthread_mutex_unlock(&d->lock);
 	}
+	if (r->socket >= 0)
+		close(r->socket);
 	if (r->fd >= 0)
 		close(r->fd);
 	free(r);
@@ -311,6 +410,7 @@ static unsigned seat(struct reader *r, bool if_idle, uint64_t *total)
 	uint64_t end_ms = clock_ms() + UPLOAD_HOLD_MS;
 	enum line_answer answer;
 
+	note_progress(p, clock_ms());
 	if (if_idle && is_busy(p, r->place.line, clock_ms()))
 		return LINE_HTTP_PASSED;
 	do
@@ -323,6 +423,7 @@ static unsigned seat(struct reader *r, bool if_idle, uint64_t *total)
 	*total = r->is_checked ? (uint64_t)r->opened.st_size : p->status.total;
 	r->round = p->round;
 	link_append(&p->readers, &r->link);
+	cut_overtaken(p, r->read_ms);
 	return 200;
 }
 
@@ -334,8 +435,10 @@ unsigned upload_read(struct uploads *d, const struct upload_request *request,
 
 	if (!r)
 		return status;
-	*r = (struct reader){
-		.place = claim->place, .fd = request->fd, .is_checked = request->fd >= 0};
+	*r = (struct reader){.place = claim->place,
+		.fd = request->fd,
+		.socket = -1,
+		.is_checked = request->fd >= 0};
 	link_init(&r->link);
 	if (!r->is_checked || fstat(r->fd, &r->opened) == 0) {
 		pthread_mutex_lock(&d->lock);
@@ -394,6 +497,7 @@ static unsigned enrol(struct upload *p, const struct upload_request *r,
 		(p->fd < 0 || (p->status.role != LINE_HEAD && p->status.role != LINE_WHOLE)))
 		return LINE_HTTP_GONE;
 	uint64_t now = clock_ms();
+	note_progress(p, now);
 	if ((!p->roster || p->roster->line == join->spoiled || now >= p->used_ms + LINE_QUIET_MS) &&
 		!begin_line(p))
 		return LINE_HTTP_GONE;

@@ -10,7 +10,8 @@
  * A part is a file that is still being downloaded. It is read from where it is being written. It is
  * sent only to requests with the Dht-Line header (protocol.h), because those clients verify the
  * hash themselves. Once complete, it is kept for UPLOAD_LINGER_MS after its last use, which bridges
- * the time until the shared folders have hashed it.
+ * the time until the shared folders have hashed it. No byte of it is sent once it has left the
+ * shared folders, can no longer be opened there, or was changed after it was complete.
  *
  * The uploads tracks up to UPLOAD_FILES files. For further files it assigns no positions and
  * accepts no part; complete files are still sent. All functions are thread-safe.
@@ -25,11 +26,19 @@
 #define UPLOAD_LINGER_MS 15000
 #define UPLOAD_HOLD_MS   500 /* a request waits this long before it gets LINE_HTTP_LATER */
 
+struct folders;
 struct uploads;
 struct upload;
 
-/* Returns NULL if out of memory. */
-struct uploads *uploads_new(void);
+/* Logs a line. Any thread may call it. */
+typedef void uploads_warn(void *arg, const char *line);
+
+/* Borrows folders, which may be NULL if nothing is shared. warn may be NULL. Returns NULL if out of
+ * memory. */
+struct uploads *uploads_new(struct folders *folders, uploads_warn *warn, void *arg);
+
+/* Logs that a limit is reached, at most once a minute. */
+void uploads_full(struct uploads *d, const char *line);
 
 /* Frees d, which may be NULL. Every upload and stream must be closed first. */
 void uploads_free(struct uploads *d);
@@ -71,5 +80,11 @@ unsigned upload_join(struct uploads *d, const struct upload_request *r,
  * the caller then sends the verified file as to any client. */
 unsigned upload_read(struct uploads *d, const struct upload_request *r,
 	const struct line_claim *claim, struct http_stream *stream, uint64_t *total);
+
+/* Lets the kernel send the verified file of a stream from upload_read(). Returns the file's
+ * descriptor, which the caller sends and closes; it also closes the stream afterwards. Takes the
+ * client's socket, which is shut down if the client is overtaken. Returns -1 if the stream has to
+ * be read as usual. */
+int upload_by_sendfile(const struct http_stream *stream, int socket);
 
 #endif

@@ -132,7 +132,7 @@ static int set_up(void **state)
 {
 	(void)state;
 	test_clock_stop();
-	return (uploads = uploads_new()) ? 0 : -1;
+	return (uploads = uploads_new(NULL, NULL, NULL)) ? 0 : -1;
 }
 
 static int tear_down(void **state)
