@@ -10,8 +10,12 @@ libshare_la_SOURCES = \
 	src/share/download/download.c src/share/download/download.h \
 	src/share/download/download_impl.h \
 	src/share/download/from_line.c \
+	src/share/download/from_pieces.c \
 	src/share/download/from_provider.c \
 	src/share/download/from_url.c \
+	src/share/download/partial.c src/share/download/partial.h \
+	src/share/download/pieces.c src/share/download/pieces.h \
+	src/share/download/sha256_lanes.c src/share/download/sha256_lanes.h \
 	src/share/download/transfer.c src/share/download/transfer.h \
 	src/share/download/verify.c src/share/download/verify.h \
 	src/share/fetch/agent_client.c src/share/fetch/agent_client.h \
@@ -51,14 +55,13 @@ libshare_la_SOURCES = \
 	src/share/serve/service.c src/share/serve/service.h \
 	src/share/serve/spool.c src/share/serve/spool.h \
 	src/share/serve/upload.c src/share/serve/upload.h \
-	src/share/serve/window.c src/share/serve/window.h \
 	src/share/settings.c src/share/settings.h \
 	src/share/status.c src/share/status.h
 
 # For the program and its tests.
 share_ldadd = libshare.la libhttp.la libfolder.la libdhttool.la libconf.la \
 	libtools.la libdht.la $(HTTPD_LIBS) $(CURL_LIBS) $(CONFIG_LIBS) $(INIH_LIBS) \
-	$(JANSSON_LIBS) $(SODIUM_LIBS) -lpthread
+	$(JANSSON_LIBS) $(SODIUM_LIBS) $(NETTLE_LIBS) -lpthread
 
 bin_PROGRAMS += dht-share
 dht_share_SOURCES = src/share/main.c

@@ -34,3 +34,13 @@ void thread_name(const char *format, ...)
 	va_end(args);
 	pthread_setname_np(pthread_self(), name);
 }
+
+void thread_cond_init(pthread_cond_t *cond)
+{
+	pthread_condattr_t monotonic;
+
+	pthread_condattr_init(&monotonic);
+	pthread_condattr_setclock(&monotonic, CLOCK_MONOTONIC);
+	pthread_cond_init(cond, &monotonic);
+	pthread_condattr_destroy(&monotonic);
+}

@@ -15,7 +15,7 @@ import raw
 import seeded
 
 PORT = 8480
-WINDOW, HELD = 4 << 20, 32 << 10  # as in share/serve/window.h
+WINDOW, HELD = 4 << 20, 32 << 10  # as in share/download/partial.h
 SMALL, LARGE = 20000, WINDOW + (1 << 20)
 HUGE = lab.size(96 << 20, 2 << 30)
 MANIFEST = "application/vnd.oci.image.manifest.v1+json"

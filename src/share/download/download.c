@@ -47,11 +47,23 @@ enum download_end download_transfer(struct download *d, struct transfer *t, enum
 	member_tell(d, t);
 	if (*how == TRANSFER_BROKEN) {
 		d->error = t->error;
-		return DOWNLOAD_BROKEN;
+		return d->is_cancelled ? DOWNLOAD_CANCELLED : DOWNLOAD_BROKEN;
 	}
 	if (*how == TRANSFER_WHOLE && verify_is_right(&d->verify))
 		return DOWNLOAD_DONE;
 	return d->is_cancelled ? DOWNLOAD_CANCELLED : DOWNLOAD_GOES_ON;
+}
+
+/* Finishes a file that may be complete already, from an earlier run. */
+static enum download_end settle(struct download *d)
+{
+	enum verify_result result = verify_settle(&d->verify);
+
+	if (result != VERIFY_BROKEN)
+		return result == VERIFY_OK && verify_is_right(&d->verify) ? DOWNLOAD_DONE
+		                                                          : DOWNLOAD_GOES_ON;
+	d->error = errno;
+	return d->is_cancelled ? DOWNLOAD_CANCELLED : DOWNLOAD_BROKEN;
 }
 
 /* ---- One round: a pass over all providers ---- */
@@ -75,8 +87,14 @@ static enum download_end run_round(struct download *d, struct round *r)
 		d->error = lookup_wait(d->lookup, &wish, &d->answer);
 		if (d->answer.failure.kind > r->failure.kind)
 			r->failure = d->answer.failure;
+		from_pieces_table(d);
 		if (!download_step(d, NULL))
 			return DOWNLOAD_CANCELLED;
+		/* Without a provider, only the hash can say whether the file is complete. */
+		if ((verify_is_complete(&d->verify) ||
+			    (d->answer.count == 0 && !d->verify.file->has_table)) &&
+			(end = settle(d)) != DOWNLOAD_GOES_ON)
+			return end;
 		r->is_void = member_join_holder(d);
 		end = r->is_void ? DOWNLOAD_GOES_ON : from_provider(d, r);
 	} while (end == DOWNLOAD_GOES_ON && !r->is_void && r->found_count > before &&
@@ -164,7 +182,10 @@ static enum download_end go_on(struct download *d, struct run *run)
 
 enum download_end download_run(struct download *d)
 {
-	enum download_end end = verify_is_right(&d->verify) ? DOWNLOAD_DONE : DOWNLOAD_GOES_ON;
+	/* What is there of a large file is verified later, when its table may be known. */
+	enum download_end end = d->verify.size < PIECES_FILE_MIN && verify_is_right(&d->verify)
+	                                ? DOWNLOAD_DONE
+	                                : DOWNLOAD_GOES_ON;
 	struct run run = {0};
 
 	if (!d->multi && (d->multi = curl_multi_init()))
@@ -173,6 +194,8 @@ enum download_end download_run(struct download *d)
 	if (!d->multi)
 		return DOWNLOAD_BROKEN;
 	d->is_cancelled = false;
+	d->verify.repair = from_pieces_repair;
+	d->verify.repair_arg = d;
 	member_begin(d);
 	while (end == DOWNLOAD_GOES_ON) {
 		end = from_line(d);
@@ -192,6 +215,8 @@ void download_fini(struct download *d)
 {
 	if (d->multi)
 		curl_multi_cleanup(d->multi);
-	d->multi = NULL;
+	if (d->repairs)
+		curl_multi_cleanup(d->repairs);
+	d->multi = d->repairs = NULL;
 	line_client_fini(&d->call);
 }

@@ -10,6 +10,9 @@
  * is tried first, because a lie then costs least. A provider that has sent wrong bytes is asked
  * last for other files.
  *
+ * If a provider offers the file's table of pieces, the file is verified on all CPUs while it
+ * arrives, and a bad piece alone is loaded again.
+ *
  * Machines that fetch the same large file form a line (line/rules.h). Only its
  * first machine downloads from a provider, and also tests whether another provider is faster
  * (pace.h). After wrong bytes from a line, the download tries one new line, and then uses only
@@ -74,7 +77,7 @@ struct download {
 	struct lookup_answer answer;     /* the lookup module's latest answer */
 	char failure[TRANSFER_TEXT_MAX]; /* why the last provider failed */
 	int error;                       /* the error code of a failure; see enum download_end */
-	CURLM *multi;
+	CURLM *multi, *repairs; /* keep the connections of transfers, and those for bad pieces */
 	struct line_client call;
 	struct membership line;
 	bool is_cancelled;
@@ -86,13 +89,13 @@ enum download_end {
 	DOWNLOAD_NO_PROVIDER,  /* no machine proved that it has the file; see `answer` */
 	DOWNLOAD_UNDELIVERED,  /* all providers failed; `trouble` says why */
 	DOWNLOAD_NO_ROOM,      /* the disk is too full; `trouble` has the size */
-	DOWNLOAD_BROKEN,       /* the sink failed; `error` is its errno */
+	DOWNLOAD_BROKEN,       /* the file cannot be written; `error` is its errno */
 	DOWNLOAD_CANCELLED,    /* step() returned false */
 	DOWNLOAD_GOES_ON,      /* internal: never returned by download_run() */
 };
 
-/* Downloads the file. After a failure the download keeps the bytes that a retry can use. It may be
- * called again with another verify, and then reuses its connections. */
+/* Downloads the file. After a failure its partial file keeps the bytes that a retry can use. It may
+ * be called again for another file, and then reuses its connections. */
 enum download_end download_run(struct download *d);
 
 /* Closes the connections. */

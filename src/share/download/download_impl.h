@@ -71,6 +71,13 @@ void member_tell(struct download *d, const struct transfer *t);
 /* Call it when the complete file is wrong and has bytes from a line. Discards those bytes. */
 enum download_end member_spoiled(struct download *d);
 
+/* ---- from_pieces.c ---- */
+
+/* Gets the file's table of pieces from a provider in d->answer, unless that was done already. */
+void from_pieces_table(struct download *d);
+
+verify_repair from_pieces_repair;
+
 /* ---- from_url.c ---- */
 
 /* Downloads the file from d->url. Returns DOWNLOAD_GOES_ON if another machine was elected to do

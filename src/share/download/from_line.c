@@ -13,9 +13,12 @@
 #define ASKED_MAX   3  /* most busy holders to ask before settling for the first */
 #define CUTS_MAX    2  /* leave an upstream machine after so many early disconnects */
 #define TELL_BYTES  32768
-#define TELL_MS     10
-#define ADVANCE_MS  10
-#define LATER_MS    20
+#define TELL_MOST                                                                                  \
+	((uint64_t)1 << 20) /* on a fast link, progress is told in steps of up to this             \
+	                     */
+#define TELL_MS    10
+#define ADVANCE_MS 10
+#define LATER_MS   20
 
 /* The position to report while in no line. Only machines at higher positions are served, so this
  * one serves none. */
@@ -49,7 +52,8 @@ void member_tell(struct download *d, const struct transfer *t)
 
 	if (is_news)
 		m->status.total = t->total;
-	if (is_news || size >= m->status.size + TELL_BYTES ||
+	if (is_news || size >= m->status.size + TELL_MOST ||
+		(size >= m->status.size + TELL_BYTES && now > m->told_ms) ||
 		(size != m->status.size && now >= m->told_ms + TELL_MS))
 		send_status(d, now);
 }

@@ -5,6 +5,7 @@
 #include <inttypes.h>
 #include <stdarg.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "sys/clock.h"
@@ -12,7 +13,7 @@
 
 #define CONNECT_MS   3000L
 #define LINE_STEP_MS 15 /* how often step() runs in a line, as it measures round trips */
-#define BUFFER       (512L * 1024)
+#define BUFFER       ((size_t)512 * 1024)
 
 /* Writes the error message into t->text, after the provider's name. Returns false. */
 __attribute__((format(printf, 2, 3))) static bool complain(
@@ -68,7 +69,7 @@ static bool accept_answer(struct transfer *t)
 	t->total = length == UINT64_MAX ? 0 : length + (status == 206 ? a->size : 0);
 	if (t->expected != 0 && t->total != t->expected)
 		return complain(t, " reports a different file size than expected");
-	t->refusal = a->sink.expect(a->sink.arg, t->total);
+	t->refusal = verify_expect(a, t->total);
 	text_bytes(t->total, size);
 	if (t->refusal)
 		return complain(t, " reports a file size of %s, but %s", size, t->refusal);
@@ -76,22 +77,55 @@ static bool accept_answer(struct transfer *t)
 	return t->accepted = true;
 }
 
+/* Returns false if the transfer has to end. */
+static bool goes_on(struct transfer *t, enum verify_result result)
+{
+	if (result == VERIFY_OK)
+		return true;
+	t->is_stopped = true;
+	if (result == VERIFY_BROKEN) {
+		t->error = errno;
+		return false;
+	}
+	t->was_cut = result == VERIFY_RESUME;
+	t->failure = (struct peer_error){t->from, t->was_cut ? PEER_ERR_STOPPED : PEER_ERR_LIED, 0};
+	return complain(t, t->was_cut ? " sent bytes that do not fit the table of pieces"
+				      : " sent damaged pieces");
+}
+
+/* Adds the collected bytes to the file. Returns false if the transfer has to end. */
+static bool flush(struct transfer *t)
+{
+	uint64_t begun_ms = clock_ms();
+	size_t len = t->block_len;
+
+	t->block_len = 0;
+	if (len > 0 && !goes_on(t, verify_add(t->verify, t->block, len)))
+		return false;
+	t->since_ms += clock_ms() - begun_ms;
+	return true;
+}
+
+/* libcurl hands over 16 KiB at a time, however much it has received. Those are collected, because
+ * each write to a file has a fixed cost. */
 static size_t on_body(char *data, size_t one, size_t len, void *arg)
 {
 	struct transfer *t = arg;
-	uint64_t begun_ms = clock_ms();
 
 	(void)one;
 	if (!t->accepted && !accept_answer(t))
 		return 0;
-	size_t known = t->skip < len ? (size_t)t->skip : len;
-	t->skip -= known;
-	if (verify_add(t->verify, data + known, len - known) != 0) {
-		t->error = errno;
-		return 0;
+	size_t done = t->skip < len ? (size_t)t->skip : len;
+	t->skip -= done;
+	while (done < len) {
+		if (t->block_len == BUFFER && !flush(t))
+			return 0;
+		size_t n = len - done < BUFFER - t->block_len ? len - done : BUFFER - t->block_len;
+		memcpy(t->block + t->block_len, data + done, n);
+		t->block_len += n;
+		done += n;
 	}
 	t->came_bytes += len;
-	t->since_ms += clock_ms() - begun_ms;
 	return len;
 }
 
@@ -111,7 +145,8 @@ static bool start(struct transfer *t)
 	uint64_t size = t->verify->size;
 	char range[32];
 
-	if (!peer_request_init(&t->request, &t->from, t->verify->sha256) ||
+	if (!(t->block = malloc(BUFFER)) ||
+		!peer_request_init(&t->request, &t->from, t->verify->sha256) ||
 		(t->client && !peer_request_for(&t->request, t->client)))
 		return false;
 	CURL *curl = t->request.curl;
@@ -120,7 +155,7 @@ static bool start(struct transfer *t)
 	return curl_easy_setopt(curl, CURLOPT_RANGE, size > 0 ? range : NULL) == CURLE_OK &&
 	       curl_easy_setopt(curl, CURLOPT_WRITEFUNCTION, on_body) == CURLE_OK &&
 	       curl_easy_setopt(curl, CURLOPT_WRITEDATA, t) == CURLE_OK &&
-	       curl_easy_setopt(curl, CURLOPT_BUFFERSIZE, BUFFER) == CURLE_OK &&
+	       curl_easy_setopt(curl, CURLOPT_BUFFERSIZE, (long)BUFFER) == CURLE_OK &&
 	       curl_easy_setopt(curl, CURLOPT_CONNECTTIMEOUT_MS, CONNECT_MS) == CURLE_OK &&
 	       (!t->claim || add_claim(t)) && (!t->url || origin_url_aim(curl, t->url)) &&
 	       curl_multi_add_handle(t->multi, curl) == CURLM_OK;
@@ -147,6 +182,8 @@ static CURLcode perform(struct transfer *t)
 
 	while (curl_multi_perform(t->multi, &count) == CURLM_OK) {
 		const struct CURLMsg *m = curl_multi_info_read(t->multi, &count);
+		if (!flush(t))
+			return CURLE_WRITE_ERROR;
 		if (m)
 			return m->data.result;
 		if (!t->step(t->arg, t))
@@ -195,13 +232,17 @@ enum transfer_end transfer_run(struct transfer *t)
 		CURLcode result = perform(t);
 		if (result == CURLE_ABORTED_BY_CALLBACK)
 			end = TRANSFER_LEFT;
+		else if (t->error == 0 && !t->is_stopped && is_whole(t, result) &&
+			 goes_on(t, verify_settle(t->verify)))
+			end = TRANSFER_WHOLE;
 		else if (t->error == 0)
-			end = is_whole(t, result) ? TRANSFER_WHOLE : TRANSFER_FAILED;
+			end = TRANSFER_FAILED;
 		curl_multi_remove_handle(t->multi, t->request.curl);
 	} else {
 		t->error = ENOMEM;
 	}
 	peer_request_fini(&t->request);
 	curl_slist_free_all(t->headers);
+	free(t->block);
 	return end;
 }

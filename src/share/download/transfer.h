@@ -4,7 +4,7 @@
  * (Range). It adds the response's body to the download.
  *
  * The transfer fails if a provider stays below TRANSFER_SLOW_BYTES per second for TRANSFER_SLOW_MS.
- * Time spent in the sink does not count. The calling thread does the work, and blocks meanwhile.
+ * Time spent on the file does not count. The calling thread does the work, and blocks meanwhile.
  */
 #ifndef DHT_SHARE_DOWNLOAD_TRANSFER_H
 #define DHT_SHARE_DOWNLOAD_TRANSFER_H
@@ -41,12 +41,15 @@ struct transfer {
 	bool was_cut;   /* the provider closed the connection in the middle of the file */
 	struct peer_error failure;    /* why it failed; the kind may be PEER_ERR_NONE */
 	char text[TRANSFER_TEXT_MAX]; /* why it failed, as a message; always set then */
-	const char *refusal;          /* why the sink refused the size, or NULL */
+	const char *refusal;          /* why the size was refused, or NULL */
 	int error;                    /* the errno for TRANSFER_BROKEN */
 
 	/* Private to transfer.c. */
 	struct peer_request request;
 	struct curl_slist *headers;
+	uint8_t *block; /* bytes that are not in the file yet */
+	size_t block_len;
+	bool is_stopped;               /* verify.h has ended the transfer */
 	uint64_t skip;                 /* bytes of the body to skip, as the download has them */
 	uint64_t since_ms, came_bytes; /* the current measurement of speed */
 };
@@ -55,7 +58,7 @@ enum transfer_end {
 	TRANSFER_WHOLE,  /* the provider has sent all that it has; the hash may be wrong */
 	TRANSFER_FAILED, /* try another provider; the received bytes are kept */
 	TRANSFER_LEFT,   /* step() returned false */
-	TRANSFER_BROKEN, /* the sink failed, or out of memory */
+	TRANSFER_BROKEN, /* the file cannot be written, or out of memory */
 };
 
 enum transfer_end transfer_run(struct transfer *t);

@@ -1,55 +1,63 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * verify: a file that is put together from the bytes of several providers, and verified as a
- * whole.
+ * verify: a file that is put together from the bytes of several providers. It decides what is
+ * loaded again when some of them are wrong.
  *
- *     |------ A ------|--- B ---|---------- C ----------|
- *                     ^ each part records its provider, and the hash state at its start
+ *     |------ A ------|--- B ---|---------- C ----------|     each part records its provider
  *
- * A SHA-256 shows whether the whole file is right, but not which part is wrong. So when the
- * complete file is wrong, only the last part is discarded, and its provider is distrusted from that
- * offset on. The next provider continues there. If that gives the same wrong file, or if no other
- * provider delivers, the part before is discarded too, although it may have been right.
+ * With a table of pieces (pieces.h), a bad piece alone is loaded again. For a file on the disk that
+ * waits until the end, so that the line behind this machine does not stall. If no provider has a
+ * piece that fits, the table is taken to be false. It is dropped, with all that was replaced on its
+ * word.
+ *
+ * Without a table, the hash shows whether the whole file is right, but not which part is wrong. So
+ * when the complete file is wrong, only the last part is discarded, and its provider is distrusted
+ * from that offset on. The next provider continues there. If that gives the same wrong file, or if
+ * no other provider delivers, the part before is discarded too, although it may have been right.
  *
  * Bytes that an earlier run has left in the file count as a part without a provider.
- *
- * The bytes go into a file, or to any other sink.
  */
 #ifndef DHT_SHARE_DOWNLOAD_VERIFY_H
 #define DHT_SHARE_DOWNLOAD_VERIFY_H
 
 #include "base/addr.h"
-#include "base/sha256.h"
+#include "share/download/pieces.h"
 
 #define VERIFY_PARTS 16 /* beyond this, all parts are merged into one without a provider */
 #define VERIFY_BLAME 64 /* after so many discarded parts, no provider is trusted any more */
+#define VERIFY_BAD   4  /* so many bad pieces are repaired at once, and their source is left */
 
-/* Where the bytes go. The sink gets them before they are verified. */
-struct verify_sink {
+/* What the owner of the file has a say in. Each callback may be NULL. */
+struct verify_owner {
 	/* Called when a provider reports that the file has `total` bytes. Returns NULL to accept,
-	 * or a static reason that continues "reports a file size of 3 MiB, but". */
+	 * or a static reason that continues "reports a file size of 3 MiB, but". Without it, a size
+	 * is accepted if the disk has room for it. */
 	const char *(*expect)(void *arg, uint64_t total);
-	/* Stores the next bytes, at offset `at`. May block. Returns 0, or -1 with errno. */
-	int (*add)(void *arg, uint64_t at, const void *data, size_t len);
-	/* Discards everything from offset `at` on. Returns 0, or -1 with errno if it cannot. */
-	int (*cut)(void *arg, uint64_t at);
+	/* Called when the file's ring is full, before waiting for room. */
+	void (*is_full)(void *arg);
+	/* Whether another program has written to the file since the last call. All of it is then
+	 * verified again. */
+	bool (*was_touched)(void *arg);
 	void *arg;
 };
 
-/* The reason that a file sink's expect() returns when the disk is too full. */
+/* Loads a bad piece again, with verify_rewrite(). source: who sent it. Returns 1 if the provider
+ * *by had one that fits, 0 if none had, or -1 with errno. */
+typedef int verify_repair(void *arg, size_t piece, const struct addr *source, struct addr *by);
+
+/* The reason that verify_expect() returns when the disk is too full. */
 extern const char verify_no_room[];
 
 struct verify {
-	struct verify_sink sink;
-	int fd; /* owned by the caller; -1: the sink is not a file */
+	struct verify_owner owner;
+	struct partial *file;
+	struct pieces *pieces;
 	uint8_t sha256[32];
 	uint64_t size; /* bytes of the file so far */
-	struct sha256_ctx hash;
 
 	struct verify_part {
 		struct addr from;
 		uint64_t start;
-		struct sha256_ctx hash; /* the hash state of all bytes before `start` */
 	} parts[VERIFY_PARTS];
 	size_t part_count;
 
@@ -61,43 +69,76 @@ struct verify {
 	size_t blamed_count;
 	unsigned taken_back; /* number of parts discarded */
 	uint8_t wrong[32];   /* the hash of the last complete but wrong file */
+
+	verify_repair *repair; /* the caller sets it before verify_use_table() */
+	void *repair_arg;
+	unsigned table_tries;   /* the caller's count of requests for a table */
+	struct addr author;     /* who gave the table */
+	uint64_t replaced_from; /* the first byte that was replaced on its word; UINT64_MAX: none */
+	unsigned repaired;      /* number of pieces */
+	unsigned damaged;       /* how many of them the last part's provider had sent */
 };
 
-/* Starts an empty verify. The sink is copied. */
-void verify_init(struct verify *a, const struct verify_sink *sink, const uint8_t sha256[static 32]);
+enum verify_result {
+	VERIFY_OK,
+	VERIFY_RESUME,  /* bytes were discarded: ask again, from v->size on */
+	VERIFY_DAMAGED, /* the provider sends bad pieces: ask another */
+	VERIFY_BROKEN,  /* errno says why */
+};
 
-/* Starts a download with a file as its sink, and hashes the bytes that the file already has. `a`
- * must not move afterwards. Returns 0, or -1 with errno. */
-int verify_open(struct verify *a, int fd, const uint8_t sha256[static 32]);
+/* Starts to verify a file, with the bytes that it has already. Borrows the file, and copies owner.
+ * Returns false if out of memory. Call verify_fini() either way; `parts` stays valid after it. */
+bool verify_init(struct verify *v, struct partial *file, const struct verify_owner *owner,
+	const uint8_t sha256[static 32]);
+void verify_fini(struct verify *v);
+
+/* Uses this table, which is copied. Returns false if it does not suit the file. */
+bool verify_use_table(struct verify *v, const struct piece_table *table, const struct addr *author);
+
+/* Whether there is a table, and the file has the size that it says. */
+bool verify_is_complete(const struct verify *v);
+
+/* Returns NULL, or why a file of this size is refused (verify_owner.expect). */
+const char *verify_expect(const struct verify *v, uint64_t total);
+
+/* Whether this is the address that stands for the provider of bytes from an earlier run. */
+bool verify_is_nobody(const struct addr *from);
 
 /* Whether the first part has no known provider: it is from an earlier run, or from merged parts. */
-bool verify_begins_unknown(const struct verify *a);
+bool verify_begins_unknown(const struct verify *v);
 
 /* Records that the following bytes come from this provider. */
-void verify_begin(struct verify *a, const struct addr *from);
+void verify_begin(struct verify *v, const struct addr *from);
 
-/* Adds bytes to the file. 0, or -1 with errno. */
-int verify_add(struct verify *a, const void *data, size_t len);
+/* Adds bytes to the file. Blocks while its ring is full, and while pieces are repaired. */
+enum verify_result verify_add(struct verify *v, const void *data, size_t len);
 
-/* Whether the bytes so far have the expected SHA-256. */
-bool verify_is_right(const struct verify *a);
+/* Replaces bytes of a bad piece. Returns 0, or -1 with errno. */
+int verify_rewrite(struct verify *v, uint64_t at, const void *data, size_t len);
+
+/* Call it when a provider has sent all that it has. Waits for the hashing, and repairs the bad
+ * pieces. After VERIFY_OK the file is right, or else has no table. */
+enum verify_result verify_settle(struct verify *v);
+
+/* Whether the bytes so far have the expected SHA-256. Waits for the hashing. */
+bool verify_is_right(struct verify *v);
 
 /* Call it when the file is complete but wrong. Discards the suspect part, and distrusts its
  * provider. Returns 0, or -1 with errno. */
-int verify_blame(struct verify *a);
+int verify_blame(struct verify *v);
 
 /* Discards the parts that reach beyond offset `at`, without distrusting any provider. Returns 0, or
  * -1 with errno. */
-int verify_rewind(struct verify *a, uint64_t at);
+int verify_rewind(struct verify *v, uint64_t at);
 
 /* Whether the provider may be asked for the bytes from the current size on. */
-bool verify_trusts(const struct verify *a, const struct addr *provider);
+bool verify_trusts(const struct verify *v, const struct addr *provider);
 
 /* Whether some distrusted provider may be innocent, because another's bytes may have been wrong. */
-bool verify_doubts_blame(const struct verify *a);
+bool verify_doubts_blame(const struct verify *v);
 
 /* Call it when no trusted provider delivers. Discards one more part, so that providers that were
  * distrusted at a later offset may be asked again. Returns false if that cannot help. */
-bool verify_step_back(struct verify *a);
+bool verify_step_back(struct verify *v);
 
 #endif

@@ -3,6 +3,8 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <sys/inotify.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/exitcode.h"
@@ -89,19 +91,47 @@ static bool is_there(const char *path, const struct dht_hash *hash)
 	return same;
 }
 
+/* Whether another process has written to the partial file, and closed it. */
+static bool was_touched(void *arg)
+{
+	const struct fetch *fe = arg;
+	struct inotify_event event;
+	bool was = false;
+
+	while (read(fe->watcher, &event, sizeof(event)) > 0)
+		was = was || (event.mask & IN_CLOSE_WRITE);
+	return was;
+}
+
 static int fetch_into(struct fetch *fe, struct dest *p, const struct dht_hash *hash)
 {
 	struct fault *f = &fe->session->console.fault;
 	struct agent_client agent = {.part = p->part, .sha256 = hash->bytes, .fd = -1};
+	const struct verify_owner owner = {.was_touched = was_touched, .arg = fe};
+	struct verify *v = &fe->download.verify;
+	struct partial file;
+	struct stat st;
 
-	if (verify_open(&fe->download.verify, p->fd, hash->bytes) != 0)
+	if (fstat(p->fd, &st) != 0)
 		return fault_set(f, EXIT_FAILED, "file", NULL, "cannot read %s: %s", p->part,
 			strerror(errno));
-	fe->download.outlet = agent_client_outlet(&agent);
-	on_step(fe, NULL);
-	int status = complete(fe, p->name);
-	fe->progress(fe->arg, NULL);
+	int watch = inotify_add_watch(fe->watcher, p->part, IN_CLOSE_WRITE), status;
+	partial_init(&file, p->fd, (uint64_t)st.st_size);
+	if (verify_init(v, &file, &owner, hash->bytes)) {
+		fe->download.outlet = agent_client_outlet(&agent);
+		on_step(fe, NULL);
+		status = complete(fe, p->name);
+		fe->progress(fe->arg, NULL);
+	} else {
+		status = fault_set(f, EXIT_FAILED, "memory", NULL, "out of memory");
+	}
+	/* Without the watch, a write of another process could have gone unnoticed. */
+	if (status == 0 && watch >= 0)
+		agent_client_vouch(&agent, p->fd, pieces_table(v->pieces));
+	(void)inotify_rm_watch(fe->watcher, watch);
 	agent_client_close(&agent);
+	verify_fini(v);
+	partial_fini(&file);
 	return status ? status : dest_finish(p, f);
 }
 
@@ -147,6 +177,7 @@ int fetch_init(struct fetch *f, const struct neighbours *near)
 
 	f->download = (struct download){
 		.joins_lines = true, .step = on_step, .note = on_note, .arg = f};
+	f->watcher = inotify_init1(IN_NONBLOCK | IN_CLOEXEC);
 	file_limit_raise(); /* many providers may be asked at once, each over its own socket */
 	if (status == 0)
 		err = lookup_new(&f->download.lookup, &conf);
@@ -156,6 +187,8 @@ int fetch_init(struct fetch *f, const struct neighbours *near)
 
 void fetch_fini(struct fetch *f)
 {
+	if (f->watcher > 0)
+		close(f->watcher);
 	download_fini(&f->download);
 	lookup_free(f->download.lookup);
 }

@@ -36,6 +36,7 @@ struct fetch {
 
 	struct download download; /* its verify records where the last file came from */
 	struct dest dest;         /* the paths of the last file */
+	int watcher;              /* inotify, for writes of others to the partial file; or -1 */
 	int unanswered;           /* the enum dht_error of a failed lookup, or 0 */
 };
 

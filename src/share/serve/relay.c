@@ -10,7 +10,6 @@
 
 #include "folder/folders.h"
 #include "share/download/download.h"
-#include "share/serve/window.h"
 #include "share/serve/manifest.h"
 #include "sys/thread.h"
 #include "sys/clock.h"
@@ -23,7 +22,7 @@
 /* first polling interval for the elected machine; it grows twentyfold */
 #define FIRST_PAUSE_MS 50
 
-static_assert(MANIFEST_MAX <= WINDOW_SIZE, "a manifest is read in the window");
+static_assert(MANIFEST_MAX <= PARTIAL_RING, "a manifest is read in the ring");
 
 struct relays {
 	struct relays_conf conf;
@@ -50,12 +49,9 @@ struct relay {
 	bool answered;      /* the response has begun, so job.request is invalid */
 	uint64_t total;     /* the file's size, as a provider reports it */
 	uint64_t answer_ms; /* when to begin the response even if the file is not verified */
+	uint64_t counted;   /* the download's size when conf.loaded was last updated */
 
-	pthread_mutex_t lock; /* guards what follows */
-	pthread_cond_t changed;
-	struct window window;
-	bool ended;  /* the download has ended */
-	bool closed; /* the client's stream is closed, or there will be none */
+	struct partial file;
 };
 
 static void wait_a_moment(pthread_cond_t *changed, pthread_mutex_t *lock)
@@ -65,24 +61,12 @@ static void wait_a_moment(pthread_cond_t *changed, pthread_mutex_t *lock)
 	pthread_cond_timedwait(changed, lock, &end);
 }
 
-static void init_cond(pthread_cond_t *cond)
-{
-	pthread_condattr_t monotonic;
-
-	pthread_condattr_init(&monotonic);
-	pthread_condattr_setclock(&monotonic, CLOCK_MONOTONIC);
-	pthread_cond_init(cond, &monotonic);
-	pthread_condattr_destroy(&monotonic);
-}
-
 static void relay_free(struct relay *r)
 {
 	struct relays *all = r->all;
 	bool worked = r->works;
 
-	window_fini(&r->window);
-	pthread_cond_destroy(&r->changed);
-	pthread_mutex_destroy(&r->lock);
+	partial_fini(&r->file);
 	free(r);
 	pthread_mutex_lock(&all->lock);
 	all->count--;
@@ -91,14 +75,14 @@ static void relay_free(struct relay *r)
 	pthread_mutex_unlock(&all->lock);
 }
 
-/* Sets `ended` or `closed`. The thread that sets the second one frees the relay. */
+/* Sets the file's is_ended or is_closed. The thread that sets the second one frees the relay. */
 static void let_go(struct relay *r, bool *flag)
 {
-	pthread_mutex_lock(&r->lock);
+	pthread_mutex_lock(&r->file.lock);
 	*flag = true;
-	bool is_last = r->ended && r->closed;
-	pthread_cond_signal(&r->changed);
-	pthread_mutex_unlock(&r->lock);
+	bool is_last = r->file.is_ended && r->file.is_closed;
+	pthread_cond_broadcast(&r->file.changed);
+	pthread_mutex_unlock(&r->file.lock);
 	if (is_last)
 		relay_free(r);
 }
@@ -109,52 +93,45 @@ static ssize_t stream_read(void *arg, uint64_t at, void *buffer, size_t max)
 {
 	struct relay *r = arg;
 
-	pthread_mutex_lock(&r->lock);
-	if (window_ready(&r->window) <= at && !r->ended)
-		wait_a_moment(&r->changed, &r->lock);
-	size_t n = window_take(&r->window, at, buffer, max);
-	bool failed = n == 0 && r->ended;
-	pthread_mutex_unlock(&r->lock);
-	pthread_cond_signal(&r->changed);
-	return failed ? -1 : (ssize_t)n;
+	return partial_take(&r->file, at, buffer, max, WAIT_MS);
 }
 
 static void stream_close(void *arg)
 {
 	struct relay *r = arg;
 
-	let_go(r, &r->closed);
+	let_go(r, &r->file.is_closed);
 }
 
-/* Begins the response. Until then only the relay's thread uses the window; afterwards each access
- * needs the lock. */
-static void answer(struct relay *r)
+/* Begins the response, unless it has begun. */
+static void answer(void *arg)
 {
+	struct relay *r = arg;
+
+	if (r->answered)
+		return;
 	const struct relay_file file = {
 		.size = r->total,
-		.type = r->job.is_manifest ? manifest_type_of(r->window.ring, r->total)
+		.type = r->job.is_manifest ? manifest_type_of(r->file.ring, r->total)
 	                                   : "application/octet-stream",
 		.stream = {stream_read, stream_close, r},
 	};
-
 	r->answered = true;
 	r->job.answer(r->job.arg, &file);
 }
 
 /* Whether to begin the response although the file is not verified yet. A response with a body waits
  * for its first byte: until then the client can still get a 404, and go elsewhere. */
-static bool is_due(const struct relay *r)
+static bool is_due(struct relay *r)
 {
-	const struct window *w = &r->window;
-
-	if (w->first == w->end)
-		return r->total > WINDOW_SIZE || clock_ms() >= r->answer_ms;
-	return window_ready(w) > w->first && clock_ms() >= r->answer_ms;
+	if (r->file.first == r->file.end)
+		return r->total > PARTIAL_RING || clock_ms() >= r->answer_ms;
+	return clock_ms() >= r->answer_ms && partial_is_ready(&r->file);
 }
 
 /* ---- The providers' side ---- */
 
-/* Sets the window to the range that the client wants of a file of `total` bytes. Returns false if
+/* Sets the range that the client wants of a file of `total` bytes. Returns false if
  * the size cannot be changed any more. */
 static bool believe(struct relay *r, uint64_t total)
 {
@@ -165,20 +142,20 @@ static bool believe(struct relay *r, uint64_t total)
 	if (!r->job.is_manifest)
 		part = r->is_head ? (struct part){0}
 		                  : http_part(r->job.request, r->job.etag, total);
-	if (!window_want(&r->window, part.first, part.first + part.length))
+	if (!partial_want(&r->file, part.first, part.first + part.length))
 		return false;
 	r->total = total;
 	return true;
 }
 
-static const char *sink_expect(void *arg, uint64_t total)
+static const char *expect(void *arg, uint64_t total)
 {
 	struct relay *r = arg;
 	bool lies = lookup_lies(r->all->conf.lookup, &r->download.source);
 
 	if (r->job.is_manifest && total > MANIFEST_MAX)
 		return "that is too large for a container manifest";
-	if (lies && (r->answered || total > WINDOW_SIZE))
+	if (lies && (r->answered || total > PARTIAL_RING))
 		return "is not trusted because it has sent wrong bytes before";
 	if (!believe(r, total))
 		return "another provider has reported a different size";
@@ -186,55 +163,27 @@ static const char *sink_expect(void *arg, uint64_t total)
 	return NULL;
 }
 
-static int sink_add(void *arg, uint64_t at, const void *data, size_t len)
+static void count_loaded(struct relay *r)
 {
-	struct relay *r = arg;
-	size_t done = 0;
+	uint64_t size = r->download.verify.size;
 
-	assert(at == r->window.size); /* the client gets exactly the bytes that are hashed */
-	*r->all->conf.loaded += len;
-	spool_append(&r->spool, at, data, len);
-	if (!r->answered) {
-		done = window_add(&r->window, data, len);
-		if (done == len)
-			return 0;
-		answer(r);
-	}
-	pthread_mutex_lock(&r->lock);
-	while (!r->closed &&
-		(done += window_add(&r->window, (const char *)data + done, len - done)) < len) {
-		pthread_cond_signal(&r->changed);
-		pthread_cond_wait(&r->changed, &r->lock);
-	}
-	pthread_mutex_unlock(&r->lock);
-	pthread_cond_signal(&r->changed);
-	errno = EPIPE;
-	return done == len ? 0 : -1;
-}
-
-static int sink_cut(void *arg, uint64_t at)
-{
-	struct relay *r = arg;
-
-	pthread_mutex_lock(&r->lock);
-	bool ok = window_cut(&r->window, at);
-	pthread_mutex_unlock(&r->lock);
-	errno = ESPIPE;
-	return ok ? 0 : -1;
+	*r->all->conf.loaded += size > r->counted ? size - r->counted : 0;
+	r->counted = size;
 }
 
 static bool on_step(void *arg, const struct transfer *t)
 {
 	struct relay *r = arg;
 
+	count_loaded(r);
 	if (!r->answered && t && t->accepted && is_due(r))
 		answer(r);
 	if (!r->answered)
 		return !http_client_has_left(r->job.request);
-	pthread_mutex_lock(&r->lock);
-	bool closed = r->closed;
-	pthread_mutex_unlock(&r->lock);
-	return !closed;
+	pthread_mutex_lock(&r->file.lock);
+	bool is_closed = r->file.is_closed;
+	pthread_mutex_unlock(&r->file.lock);
+	return !is_closed;
 }
 
 static void on_note(void *arg, const char *line)
@@ -269,6 +218,9 @@ static void bar_senders(struct relay *r, bool is_whole)
 {
 	const struct verify *a = &r->download.verify;
 
+	if (a->replaced_from != UINT64_MAX && is_whole) /* the table has turned out false */
+		lookup_bar(r->all->conf.lookup, &(struct peer_error){a->author, PEER_ERR_LIED, 0},
+			a->sha256, SUSPECT_MS);
 	for (size_t i = 0; i + is_whole < a->part_count; i++)
 		lookup_bar(r->all->conf.lookup,
 			&(struct peer_error){a->parts[i].from, PEER_ERR_STOPPED, 0}, a->sha256,
@@ -396,8 +348,10 @@ static void stay_first(struct relay *r)
 static bool load(struct relay *r)
 {
 	struct download *d = &r->download;
+	const struct verify_owner owner = {.expect = expect, .is_full = answer, .arg = r};
 
-	r->spool = (struct spool){.conf = &r->all->conf.spool, .sha256 = r->job.sha256};
+	r->spool = (struct spool){
+		.conf = &r->all->conf.spool, .file = &r->file, .sha256 = r->job.sha256};
 	*d = (struct download){.lookup = r->all->conf.lookup,
 		.hurried = true,
 		.client = r->job.is_for_another ? &r->job.client : NULL,
@@ -406,12 +360,14 @@ static bool load(struct relay *r)
 		.step = on_step,
 		.note = on_note,
 		.arg = r};
-	verify_init(&d->verify, &(struct verify_sink){sink_expect, sink_add, sink_cut, r},
-		r->job.sha256);
+	if (!verify_init(&d->verify, &r->file, &owner, r->job.sha256))
+		return false;
 	enum download_end end = download_run(d);
 	if (end == DOWNLOAD_NO_PROVIDER && d->joins_lines && !r->answered && await_first(r))
 		end = download_run(d);
 	download_fini(d);
+	verify_fini(&d->verify);
+	count_loaded(r);
 	spool_discard(&r->spool);
 	if (d->line.spoiled > 0)
 		note_spoiled(r);
@@ -435,18 +391,18 @@ static void *run(void *arg)
 
 	thread_name("relay");
 	bool right = await_turn(r) && load(r);
-	pthread_mutex_lock(&r->lock);
-	r->window.right = right;
-	pthread_mutex_unlock(&r->lock);
-	if (!r->answered && right) {
+	pthread_mutex_lock(&r->file.lock);
+	r->file.is_right = right;
+	pthread_mutex_unlock(&r->file.lock);
+	if (right) {
 		answer(r);
 	} else if (!r->answered) {
 		r->job.answer(r->job.arg, NULL);
-		r->closed = true;
+		r->file.is_closed = true;
 	}
 	if (r->is_first)
 		stay_first(r);
-	let_go(r, &r->ended);
+	let_go(r, &r->file.is_ended);
 	return NULL;
 }
 
@@ -462,8 +418,7 @@ void relay_start(struct relays *all, const struct relay_job *job)
 	r->all = all;
 	r->job = *job;
 	r->is_head = strcmp(http_method(job->request), "HEAD") == 0;
-	pthread_mutex_init(&r->lock, NULL);
-	init_cond(&r->changed);
+	partial_init(&r->file, -1, 0);
 	pthread_mutex_lock(&all->lock);
 	all->count++;
 	pthread_mutex_unlock(&all->lock);
@@ -485,7 +440,7 @@ struct relays *relays_new(const struct relays_conf *conf)
 		return NULL;
 	*all = (struct relays){.conf = *conf};
 	pthread_mutex_init(&all->lock, NULL);
-	init_cond(&all->changed);
+	thread_cond_init(&all->changed);
 	return all;
 }
 

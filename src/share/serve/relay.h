@@ -2,15 +2,16 @@
 /*
  * relay: downloads a file from other machines, and streams it to an HTTP client while it arrives.
  *
- *     providers ─▶ download.h ─▶ window.h ─▶ http_stream ─▶ the client
+ *     providers ─▶ download.h ─▶ partial.h ─▶ http_stream ─▶ the client
  *                  the relay's thread        the connection's thread
  *
  * The client never talks to a provider, and none of its headers reaches one. The whole file is
  * hashed, even if the client wants only a range. The client gets its last bytes only if the hash is
- * right; otherwise its connection is closed.
+ * right; otherwise its connection is closed. If a provider offers a table of pieces, the client
+ * gets only pieces that fit, and a bad one is loaded again.
  *
  * Until the response has begun, wrong bytes cost only time: the next provider is asked, or the
- * client gets 404. So the response is delayed until the file is verified, the buffer (window.h) is
+ * client gets 404. So the response is delayed until the file is verified, the buffer (partial.h) is
  * full, or RELAY_LEAD_MS have passed. A manifest is always verified first. So is a file from a
  * provider that recently sent wrong bytes; if it is larger than the buffer, that provider is not
  * used.
@@ -20,10 +21,10 @@
  * client gets 404 and pulls from the registry. The others delay their response until that machine
  * has the blob or is gone, or first_ms is over. They do not count as working meanwhile.
  *
- * Each relay has a thread, and buffers up to WINDOW_SIZE bytes. RELAY_AT_ONCE relays work at a
- * time. Further ones queue as long as their clients wait: the caller limits their number. Up to
- * RELAY_FIRSTS elected relays outlive their clients, to keep the election's result announced. For
- * further blobs the other machines see this one as gone.
+ * Each relay has a thread, and buffers PARTIAL_RING bytes or four pieces. RELAY_AT_ONCE relays work
+ * at a time. Further ones queue as long as their clients wait: the caller limits their number. Up
+ * to RELAY_FIRSTS elected relays outlive their clients, to keep the election's result announced.
+ * For further blobs the other machines see this one as gone.
  */
 #ifndef DHT_SHARE_SERVE_RELAY_H
 #define DHT_SHARE_SERVE_RELAY_H

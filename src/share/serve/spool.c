@@ -24,7 +24,8 @@ static bool spool_open(void *arg, uint64_t total, struct line_addresses *out)
 	struct spool *s = arg;
 	const struct spool_conf *conf = s->conf;
 
-	if (s->is_late || total == 0 || total > conf->limit || conf->addresses.count == 0 ||
+	/* Once bytes have arrived, it is too late. */
+	if (s->file->ring || total == 0 || total > conf->limit || conf->addresses.count == 0 ||
 		(s->fd = open_nameless(conf->folder)) < 0)
 		return false;
 	int copy = dup(s->fd);
@@ -34,15 +35,17 @@ static bool spool_open(void *arg, uint64_t total, struct line_addresses *out)
 		close(s->fd);
 	else if (fallocate(s->fd, 0, 0, (off_t)total) != 0 && errno != EOPNOTSUPP)
 		spool_discard(s);
-	s->total = total;
+	s->file->fd = s->part ? s->fd : -1;
 	*out = conf->addresses;
 	return s->part != NULL;
 }
 
 static void spool_tell(void *arg, const struct line_status *status)
 {
-	const struct spool *s = arg;
+	struct spool *s = arg;
 
+	if (s->file->fd < 0)
+		spool_discard(s);
 	if (s->part)
 		upload_update(s->part, status);
 }
@@ -52,13 +55,6 @@ struct outlet spool_outlet(struct spool *s)
 	return (struct outlet){spool_open, spool_tell, s};
 }
 
-void spool_append(struct spool *s, uint64_t at, const void *data, size_t len)
-{
-	s->is_late = true;
-	if (s->part && (at + len > s->total || pwrite(s->fd, data, len, (off_t)at) != (ssize_t)len))
-		spool_discard(s);
-}
-
 void spool_discard(struct spool *s)
 {
 	if (!s->part)
@@ -66,4 +62,5 @@ void spool_discard(struct spool *s)
 	upload_close(s->part);
 	close(s->fd);
 	s->part = NULL;
+	s->file->fd = -1;
 }

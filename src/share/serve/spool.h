@@ -5,11 +5,13 @@
  *
  * The file has no name, so a crash leaves nothing behind. Its space is reserved at the start. If
  * the disk or the limit does not allow that, there is no spool, and the relay passes the file to no
- * other machine. If a write fails later, the downstream machine switches to another source.
+ * other machine. The relay's partial file (download/partial.h) writes it. If that fails later, the
+ * downstream machine switches to another source.
  */
 #ifndef DHT_SHARE_SERVE_SPOOL_H
 #define DHT_SHARE_SERVE_SPOOL_H
 
+#include "share/download/partial.h"
 #include "share/serve/upload.h"
 #include "share/line/agent_protocol.h"
 
@@ -20,20 +22,16 @@ struct spool_conf {
 	struct line_addresses addresses;
 };
 
-/* The caller sets conf and sha256, and zeros the rest. */
+/* The caller sets conf, file and sha256, and zeros the rest. */
 struct spool {
 	const struct spool_conf *conf;
+	struct partial *file;
 	const uint8_t *sha256;
 	struct upload *part; /* the file as offered to other machines; NULL: no spool */
 	int fd;
-	uint64_t total; /* the reserved size */
-	bool is_late;   /* bytes have arrived already, so it is too late to start a spool */
 };
 
 struct outlet spool_outlet(struct spool *s);
-
-/* Stores received bytes. It must be given every byte of the file. */
-void spool_append(struct spool *s, uint64_t at, const void *data, size_t len);
 
 void spool_discard(struct spool *s);
 

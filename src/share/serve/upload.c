@@ -12,6 +12,7 @@
 #include "base/link.h"
 #include "folder/folders.h"
 #include "sys/clock.h"
+#include "sys/thread.h"
 
 #define WAIT_MS   100 /* how often a waiting stream checks that its client is still there */
 #define WARN_MS   60000
@@ -111,20 +112,16 @@ static struct upload *find_file(const struct uploads *d, const uint8_t sha256[st
 static struct upload *find_or_add(struct uploads *d, const uint8_t sha256[static 32])
 {
 	struct upload *p = find_file(d, sha256);
-	pthread_condattr_t monotonic;
 
 	if (!p && d->count == UPLOAD_FILES)
 		uploads_full(d, "too many files are being passed on at once: further ones get no "
-		                "line, so their providers send more copies");
+				"line, so their providers send more copies");
 	if (p || d->count == UPLOAD_FILES || !(p = calloc(1, sizeof(*p))))
 		return p;
 	p->uploads = d;
 	p->fd = -1;
 	memcpy(p->sha256, sha256, sizeof(p->sha256));
-	pthread_condattr_init(&monotonic);
-	pthread_condattr_setclock(&monotonic, CLOCK_MONOTONIC);
-	pthread_cond_init(&p->changed, &monotonic);
-	pthread_condattr_destroy(&monotonic);
+	thread_cond_init(&p->changed);
 	link_init(&p->readers);
 	link_init(&p->link);
 	link_append(&d->files, &p->link);

@@ -4,6 +4,8 @@ share_test_ldadd = $(share_ldadd) $(SODIUM_LIBS) $(CMOCKA_LIBS)
 check_PROGRAMS += tests/unit/share/all
 tests_unit_share_all_LDADD = $(share_test_ldadd)
 tests_unit_share_all_SOURCES = $(unit_main) \
+	tests/unit/share/download/test_pieces.c \
+	tests/unit/share/download/test_sha256_lanes.c \
 	tests/unit/share/download/test_verify.c \
 	tests/unit/share/peers/test_pace.c \
 	tests/unit/share/peers/test_origin_url.c \
@@ -19,7 +21,7 @@ tests_unit_share_all_SOURCES = $(unit_main) \
 	tests/unit/share/serve/test_service.c \
 	tests/unit/share/test_status.c \
 	tests/unit/share/peers/test_peer_error.c \
-	tests/unit/share/serve/test_window.c
+	tests/unit/share/download/test_partial.c
 
 # A file that wraps or replaces functions is a program of its own.
 # Without -no-install libtool makes a script of it, which an emulator cannot run.

@@ -17,6 +17,7 @@
 #define STEPS_MAX 400
 
 static uint8_t file[SIZE], digest[32];
+static struct partial partial;
 
 /* A file for the parts, with the first bytes of one that an earlier run left. */
 static void start(struct verify *a, const uint8_t *left, size_t len)
@@ -25,13 +26,16 @@ static void start(struct verify *a, const uint8_t *left, size_t len)
 
 	assert_true(fd >= 0);
 	assert_int_equal(write(fd, left, len), len);
-	assert_int_equal(verify_open(a, fd, digest), 0);
+	partial_init(&partial, fd, len);
+	assert_true(verify_init(a, &partial, &(struct verify_owner){0}, digest));
 	assert_int_equal(a->size, len);
 }
 
 static void stop(struct verify *a)
 {
-	close(a->fd);
+	verify_fini(a);
+	close(partial.fd);
+	partial_fini(&partial);
 }
 
 static struct addr provider(size_t i)
@@ -59,12 +63,12 @@ static bool trusts(const struct verify *a, size_t i)
 	return verify_trusts(a, &one);
 }
 
-static void assert_file(const struct verify *a)
+static void assert_file(struct verify *a)
 {
 	uint8_t found[SIZE + 1];
 
 	assert_true(verify_is_right(a));
-	assert_int_equal(pread(a->fd, found, sizeof(found), 0), SIZE);
+	assert_int_equal(pread(partial.fd, found, sizeof(found), 0), SIZE);
 	assert_memory_equal(found, file, SIZE);
 }
 
