@@ -77,7 +77,10 @@
 	X(53, "full", "an owner that refused a record still answers reads alone")                  \
 	X(54, "beyond", "a copy is reported as complete to a server from an unseen group")         \
 	X(55, "rewatch", "a server does not subscribe again at an owner that has restarted")       \
-	X(56, "late is new", "a change that has waited in a paused server is stamped as new")
+	X(56, "late is new", "a change that has waited in a paused server is stamped as new")      \
+	X(57, "passes its successor", "a retried write overwrites a change that arrived after it") \
+	X(58, "over is nothing", "a record that expires on its way leaves the older version")      \
+	X(59, "forgotten for ever", "a server never contacts the members that it has forgotten")
 
 #ifdef DHT_MUTANTS
 extern unsigned dht_mutant;

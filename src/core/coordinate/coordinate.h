@@ -31,6 +31,9 @@
  *   that owner does not count towards the quorum, unless the client repeats its request.
  * - After the reply to the client, the write counts as stored and then overwritten.
  *
+ * A write never gets a higher version once a later change of one of its records has arrived at this
+ * server (latest.h). An owner that has that later change counts towards the quorum.
+ *
  * A withdrawal leaves a tombstone for the longest possible TTL, even where there is no record.
  *
  * GET, LOOKUP: an owner is *complete* when it has a full copy of the partition. If this server is a

@@ -108,7 +108,7 @@ static struct peer_msg message_of(
 		m.store = (struct peer_store){
 			.id = leg->by_id.fingerprint,
 			.version = op->record.version,
-			.life_ms = op->record.expiry_ms - now_ms,
+			.life_ms = op->record.expiry_ms - earlier(now_ms, op->record.expiry_ms),
 			.ip = op->record.ip,
 			.port = op->record.port,
 			.hashes = list,
@@ -153,11 +153,10 @@ static void leg_lose(struct sending *s, struct leg *leg)
 	op_schedule(s->c, leg->op);
 }
 
+/* A record that has expired is still sent, because it ends its older versions. */
 static bool is_lost(const struct sending *s, const struct leg *leg)
 {
-	if (!view_can_ask(s->v, leg->slot) || !leg_is_to(leg, s->v))
-		return true;
-	return !op_is_read(leg->op) && leg->op->record.expiry_ms <= now_mono_ms(s->now);
+	return !view_can_ask(s->v, leg->slot) || !leg_is_to(leg, s->v);
 }
 
 /* The largest possible size of the reply to a leg, in bytes. */

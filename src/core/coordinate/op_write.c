@@ -2,6 +2,7 @@
 #include "core/coordinate/op.h"
 
 #include "base/err.h"
+#include "core/coordinate/latest.h"
 #include "core/reply/change.h"
 #include "core/reply/save.h"
 #include "core/state/apply.h"
@@ -129,6 +130,50 @@ static bool plan(struct coordinator *c, const struct view *v, struct op *op)
 	return true;
 }
 
+static uint64_t fingerprint_of(const struct op *op, const struct op_hash *h)
+{
+	const struct record *r = &op->record;
+	uint64_t provider = rng_mix(load_be64(r->ip.b) + r->port) ^ load_be64(r->ip.b + 8);
+
+	return rng_mix(h->h + rng_mix(provider));
+}
+
+/* The version of the change of this hash and the op's provider that arrived last at this server; 0
+ * if that is not known any more. */
+static uint64_t latest_of(const struct coordinator *c, const struct op *op, const struct op_hash *h)
+{
+	return latest_get(c->lane->server->latest, fingerprint_of(op, h));
+}
+
+static void set_latest(struct coordinator *c, const struct op *op, const struct op_hash *h)
+{
+	latest_set(c->lane->server->latest, fingerprint_of(op, h), op->record.version);
+}
+
+/* Whether another change of one of the op's records may have arrived at this server since. */
+static bool is_overtaken(const struct coordinator *c, const struct op *op)
+{
+	for (unsigned i = 0; i < op->count && !MUTANT(57); i++)
+		if (latest_of(c, op, &op->hashes[i]) != op->record.version)
+			return true;
+	return false;
+}
+
+/* Whether the version `newer` is from such a change. An owner that has it counts towards the quorum
+ * for the hashes that were changed again: the write was stored and then overwritten. */
+static bool is_successor(const struct coordinator *c, const struct op *op, uint64_t newer)
+{
+	for (unsigned i = 0; i < op->count; i++)
+		if (version_tombstone(latest_of(c, op, &op->hashes[i])) == version_tombstone(newer))
+			return true;
+	return false;
+}
+
+static bool has_successor(const struct coordinator *c, const struct op *op, const struct op_hash *h)
+{
+	return latest_of(c, op, h) > op->record.version;
+}
+
 /* Whether an owner that has the version `newer` must not count towards the quorum. That version may
  * come from a clock that is ahead, and the client would not learn that its change was lost. */
 static bool is_outbid(const struct op *op, uint64_t newer, const struct now *now)
@@ -157,7 +202,8 @@ static uint64_t apply_own(
 		table_version(c->lane->server->table, &key, &r->ip, r->port, now_ms));
 	if (there <= r->version)
 		return 0;
-	if (is_outbid(op, there, now))
+	bool overwritten = version_tombstone(there) == version_tombstone(latest_of(c, op, h));
+	if (!overwritten && (is_outbid(op, there, now) || is_overtaken(c, op)))
 		h->flags = (uint16_t)(h->flags & ~WRITE_KEPT);
 	return there;
 }
@@ -192,16 +238,17 @@ static uint64_t apply_all_own(
  *
  * While the client still waits for this server, the two requests are concurrent, so this write may
  * win. Once the client has its reply, or may have failed over, `newer` may be from its next
- * request, and must stay.
+ * request, and must stay. So must a change that has arrived at this server after this one.
  */
-static bool must_pass(const struct op *op, uint64_t newer, const struct now *now)
+static bool must_pass(
+	const struct coordinator *c, const struct op *op, uint64_t newer, const struct now *now)
 {
 	bool waited_for = now->mono_us < op->asks_until_us &&
 	                  (op->client.type == MSG_PUT || op->state == OP_OPEN);
 
 	return waited_for && !MUTANT(32) && op->stamps < OP_COPIES &&
 	       !lane_version_ahead(newer, now) &&
-	       version_order(newer) > version_order(op->record.version);
+	       version_order(newer) > version_order(op->record.version) && !is_overtaken(c, op);
 }
 
 /* Sends a leg again as if for the first time. Answers to the earlier message no longer count. */
@@ -226,8 +273,10 @@ static void stamp(struct coordinator *c, struct op *op, const struct now *now)
 	op->stamps++;
 	op->outbid = 0;
 	op_count(c, STATS_CLUSTER_RESTAMPED);
-	for (unsigned i = 0; i < op->count; i++)
+	for (unsigned i = 0; i < op->count; i++) {
 		op->hashes[i].flags = 0;
+		set_latest(c, op, &op->hashes[i]);
+	}
 	for (struct leg *leg = leg_first(op); leg; leg = leg_after(op, leg)) {
 		for (unsigned i = 0; i < op->count; i++)
 			leg->of[i] = leg->of[i] ? LEG_ASKS | LEG_WAITS : 0;
@@ -242,7 +291,7 @@ static void write_own(
 {
 	uint64_t newer = apply_all_own(c, v, op, now);
 
-	while (newer && must_pass(op, newer, now)) {
+	while (newer && must_pass(c, op, newer, now)) {
 		version_observe(&c->lane->server->clock, newer);
 		stamp(c, op, now);
 		newer = apply_all_own(c, v, op, now);
@@ -260,6 +309,9 @@ static void note_asked(struct op *op, const struct request *rq)
 void write_asked_again(struct coordinator *c, struct op *op, const struct request *rq)
 {
 	note_asked(op, rq);
+	for (unsigned i = 0; i < op->count; i++)
+		if (latest_of(c, op, &op->hashes[i]) == 0)
+			set_latest(c, op, &op->hashes[i]);
 	if (op->outbid)
 		heap_set(&c->due, &op->due, 0);
 }
@@ -291,6 +343,8 @@ bool coordinator_write(struct request *rq, const struct view *v, const struct ch
 		return false;
 	}
 	op_count(c, STATS_CLUSTER_FORWARDED);
+	for (unsigned i = 0; i < op->count; i++)
+		set_latest(c, op, &op->hashes[i]);
 	if (rq->msg.type == MSG_PUT)
 		op_linger(c, op, rq->now->mono_us);
 	else
@@ -324,7 +378,7 @@ void write_stored(struct coordinator *c, const struct view *v, struct leg *leg,
 	leg_heard(c, leg, now->mono_us);
 	if (stored->newer && !ahead) {
 		version_observe(&c->lane->server->clock, stored->newer);
-		if (must_pass(op, stored->newer, now)) {
+		if (must_pass(c, op, stored->newer, now)) {
 			stamp(c, op, now);
 			write_own(c, v, op, now);
 			settle_write(c, v, op);
@@ -334,9 +388,18 @@ void write_stored(struct coordinator *c, const struct view *v, struct leg *leg,
 			op->outbid = stored->newer;
 	}
 	bool outbid = is_outbid(op, stored->newer, now);
-	for (unsigned i = 0, n = 0; i < op->count; i++)
-		if (leg->of[i])
-			take_status(leg, i, stored->statuses.p[n++], outbid);
+	bool yields = stored->newer && op->state == OP_OPEN && is_overtaken(c, op);
+	bool successor = yields && is_successor(c, op, stored->newer);
+	for (unsigned i = 0, n = 0; i < op->count; i++) {
+		if (!leg->of[i])
+			continue;
+		uint8_t status = stored->statuses.p[n++];
+		/* If the write yields, but the owner lacks its successor, the leg asks again. */
+		if (!yields || status != PEER_STORE_NEWER)
+			take_status(leg, i, status, outbid);
+		else if (successor && has_successor(c, op, &op->hashes[i]))
+			take_status(leg, i, status, false);
+	}
 	leg_end_if_done(leg);
 	settle_write(c, v, op);
 }
@@ -394,7 +457,7 @@ void write_run(struct coordinator *c, const struct view *v, struct op *op, const
 {
 	if (op->epoch != v->epoch)
 		follow_view(c, v, op, now);
-	if (op->outbid && must_pass(op, op->outbid, now)) {
+	if (op->outbid && must_pass(c, op, op->outbid, now)) {
 		version_observe(&c->lane->server->clock, op->outbid);
 		stamp(c, op, now);
 		write_own(c, v, op, now);

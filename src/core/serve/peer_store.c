@@ -29,6 +29,18 @@ static bool record_is_over(const struct peer_request *rq, const struct record *r
 	return !version_is_withdrawal(r->version) && r->expiry_ms <= rq->now_ms;
 }
 
+/* An expired record still ends the older versions, which may have a longer TTL. Its own version is
+ * left alone, because other servers may rightly keep that a moment longer. The tombstone is stored
+ * only in place of an older version, and lasts as long as that would have. */
+static void end_older(struct peer_request *rq, const struct table_key *key, const struct record *r)
+{
+	struct record tombstone = *r;
+
+	tombstone.version = version_tombstone_before(r->version);
+	if (!MUTANT(58))
+		(void)lane_apply_foreign(rq->lane, key, &tombstone, TABLE_CLIENT, rq->now);
+}
+
 static enum peer_store_status apply_one(struct peer_request *rq, const struct table_key *key,
 	const struct record *r, uint64_t *newer)
 {
@@ -38,8 +50,12 @@ static enum peer_store_status apply_one(struct peer_request *rq, const struct ta
 	 * versions know, only that one lets the sender reply to its client at once. */
 	if (change_is_blocked(rq->lane, r, key))
 		return PEER_STORE_FULL;
+	if (record_is_over(rq, r)) {
+		end_older(rq, key, r);
+		return PEER_STORE_REFUSED;
+	}
 	int change = lane_apply_foreign(rq->lane, key, r, origin, rq->now);
-	if (change == DHT_EINVAL || change == DHT_EBUSY || record_is_over(rq, r))
+	if (change == DHT_EINVAL || change == DHT_EBUSY)
 		return PEER_STORE_REFUSED;
 	if (change < 0 && !MUTANT(23))
 		return PEER_STORE_FULL;

@@ -8,6 +8,7 @@
 #include "base/err.h"
 #include "base/mutant.h"
 #include "core/coordinate/coordinate.h"
+#include "core/coordinate/latest.h"
 #include "core/reply/reply.h"
 #include "core/reply/save.h"
 #include "core/serve/handlers.h"
@@ -141,6 +142,7 @@ void server_free(struct server *s)
 	lane_free(s->cluster_lane);
 	recent_free(s->macs);
 	recent_free(s->told);
+	latest_free(s->latest);
 	recent_free(s->carried_out);
 	limit_free(s->limit);
 	watch_free(s->watch);
@@ -195,6 +197,9 @@ void server_set_policy(struct server *s, const struct policy *policy)
 
 int server_join(struct server *s, struct seal *seal, const struct view *view, uint64_t random)
 {
+	s->latest = latest_new();
+	if (!s->latest)
+		return DHT_ENOMEM;
 	for (uint32_t i = 0; i < s->lane_count; i++) {
 		struct lane *l = s->lanes[i];
 		l->coordinator = coordinator_new(l, random + 2 * i);

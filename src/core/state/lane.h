@@ -67,6 +67,7 @@ struct server {
 	struct recent *carried_out; /* fingerprints of recent writes, to detect retries */
 	struct recent *macs;        /* MACs of recent signed requests, against replay */
 	struct recent *told;        /* changes recently reported to watchers, in a cluster */
+	struct latest *latest;      /* the last change of each record lately, in a cluster */
 	uint8_t subscriptions_secret[16];
 	struct journal **journals; /* one per lane, the cluster's last; NULL: storage is off */
 	struct marks missed;       /* partitions with a change that is in no journal */

@@ -9,4 +9,5 @@ tests_unit_core_coordinate_all_SOURCES = $(unit_main) $(server_rigs) \
 	tests/unit/core/coordinate/test_coordinate_limits.c \
 	tests/unit/core/coordinate/test_coordinate_read.c \
 	tests/unit/core/coordinate/test_coordinate_save.c \
+	tests/unit/core/coordinate/test_latest.c \
 	tests/unit/core/coordinate/test_rtt.c

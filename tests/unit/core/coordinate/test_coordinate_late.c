@@ -104,6 +104,109 @@ static void a_slow_one_does_not_pass_what_came_since(void **state)
 	assert_int_equal(owners_with_it(net), 0);
 }
 
+#define OTHER_TXID "1112131415161718"
+#define WITHDRAW   "13 0020" OTHER_TXID "0000" IP_7 "01" HASH_1
+
+/* The first request's STOREs are lost, so the second reaches the owners before it. Both must get
+ * status 0 for all hashes. */
+static void overtake(struct net *net, unsigned node, const char *first, const char *second)
+{
+	cut_off(net, node, true);
+	net_send(net, node, NET_CLIENT, first);
+	net_run(net, 5);
+	cut_off(net, node, false);
+	net_send(net, node, "10.0.0.1:1001", second);
+	net_run(net, 1000);
+	assert_int_equal(net->answer_count, 2);
+	for (size_t i = 0; i < 2; i++) {
+		struct span statuses = net_answer(net, i).done.statuses;
+		for (size_t k = 0; k < statuses.len; k++)
+			assert_int_equal(statuses.p[k], STATUS_STORED);
+	}
+}
+
+static void an_announce_does_not_undo_a_later_withdrawal(void **state)
+{
+	overtake(*state, ASKED, ANNOUNCE, WITHDRAW);
+	assert_int_equal(owners_with_it(*state), 0);
+}
+
+static void nor_at_an_owner(void **state)
+{
+	overtake(*state, 0, ANNOUNCE, WITHDRAW);
+	assert_int_equal(owners_with_it(*state), 0);
+}
+
+static void a_withdrawal_does_not_undo_a_later_announce(void **state)
+{
+	overtake(*state, ASKED, WITHDRAW, ANNOUNCE);
+	assert_int_equal(owners_with_it(*state), 3);
+}
+
+static void the_other_hashes_of_an_overtaken_write_are_stored(void **state)
+{
+	struct net *net = *state;
+
+	overtake(net, ASKED, "12 0027" TXID "0000003c 0000" IP_7 "02" HASH_1 "02 cafe", WITHDRAW);
+	assert_int_equal(owners_with_it(net), 0);
+	assert_true(net_has(net, 1, "cafe", 7));
+}
+
+/* Both have to pass a version from a clock that is ahead, and the later one does so first. */
+static void the_order_holds_beside_a_clock_that_is_ahead(void **state)
+{
+	struct net *net = *state;
+
+	for (unsigned i = 0; i < 3; i++)
+		net_put(net, i, NET_HASH, 7, version_at(net_now(net, ASKED).wall_ms + 5000),
+			600000);
+	overtake(net, ASKED, ANNOUNCE, WITHDRAW);
+	assert_int_equal(owners_with_it(net), 0);
+}
+
+static void a_retransmission_does_not_undo_a_later_withdrawal(void **state)
+{
+	struct net *net = *state;
+
+	cut_off(net, ASKED, true);
+	net_send(net, ASKED, NET_CLIENT, ANNOUNCE);
+	net_run(net, 500);
+	cut_off(net, ASKED, false);
+	net_ask(net, ASKED, WITHDRAW, "14 000e" OTHER_TXID "00000000 01 00");
+	net_ask(net, ASKED, ANNOUNCE, DONE("00"));
+	net_run(net, 1000);
+	assert_int_equal(owners_with_it(net), 0);
+}
+
+/* Cuts the TTL from a minute to a second, while *away is true for longer than that. */
+static void shorten(struct net *net, bool *away)
+{
+	net_ask(net, ASKED, ANNOUNCE, DONE("00"));
+	net_run(net, 100);
+	*away = true;
+	net_ask(net, ASKED, "12 0024" OTHER_TXID "00000001 0000" IP_7 "01" HASH_1,
+		"14 000e" OTHER_TXID "00000001 01 00");
+	net_run(net, 1600);
+	assert_true(net_has(net, 1, NET_HASH, 7));
+	*away = false;
+	net_run(net, 3000);
+	assert_int_equal(owners_with_it(net), 0);
+}
+
+static void a_record_that_expires_in_a_paused_owner_ends_the_older_one(void **state)
+{
+	struct net *net = *state;
+
+	shorten(net, &net->nodes[1].still);
+}
+
+static void a_record_that_has_expired_is_still_sent(void **state)
+{
+	struct net *net = *state;
+
+	shorten(net, &net->cut[ASKED][1]);
+}
+
 /* No owner may deny, as they are comparing. Returns how long a miss takes then. */
 static uint64_t miss_us(struct net *net, unsigned suspects)
 {
@@ -144,6 +247,14 @@ UNIT_MAIN()
 		TEST(a_late_one_is_dated_by_the_slowest_clock),
 		TEST(a_late_one_wins_when_its_client_repeats_it),
 		TEST(a_slow_one_does_not_pass_what_came_since),
+		TEST(an_announce_does_not_undo_a_later_withdrawal),
+		TEST(nor_at_an_owner),
+		TEST(a_withdrawal_does_not_undo_a_later_announce),
+		TEST(the_other_hashes_of_an_overtaken_write_are_stored),
+		TEST(the_order_holds_beside_a_clock_that_is_ahead),
+		TEST(a_retransmission_does_not_undo_a_later_withdrawal),
+		TEST(a_record_that_expires_in_a_paused_owner_ends_the_older_one),
+		TEST(a_record_that_has_expired_is_still_sent),
 		TEST(a_miss_does_not_wait_for_a_suspect),
 		TEST(a_miss_waits_for_a_quorum_of_suspects),
 	};
