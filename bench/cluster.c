@@ -21,8 +21,9 @@
 
 #define SIZES_MAX 8
 
-#define BYTES_MOST 4096 /* per server and second, up to 1000 servers */
-#define LOAD_MOST  1.1  /* the fullest server over the mean, up to LOAD_SIZE servers */
+#define BYTES_MOST 4096   /* per server and second, up to 1000 servers */
+#define PEAK_MOST  300000 /* the same in any one second, while servers crash and restart */
+#define LOAD_MOST  1.1    /* the fullest server over the mean, up to LOAD_SIZE servers */
 #define LOAD_SIZE  64
 #define MOVES_MOST 1.05
 #define HOPS_MOST  1
@@ -44,6 +45,7 @@ static int check(const struct scale *x)
 	return missed(x, x->hops_most > HOPS_MOST, "hops") +
 	       missed(x, x->lost || x->wrong || x->refused, "requests") +
 	       missed(x, x->member_bytes > BYTES_MOST, "bytes") +
+	       missed(x, x->change_peak > PEAK_MOST, "peak") +
 	       missed(x, x->false_deaths > 0, "false deaths") +
 	       missed(x, x->servers <= LOAD_SIZE && x->load > LOAD_MOST, "load") +
 	       missed(x, x->join_moved > MOVES_MOST, "moves") + missed(x, !x->alike, "owners");
@@ -103,8 +105,8 @@ static const char method[] =
 	"records are announced; requests are traced, one at a time; servers join and leave.\n"
 	"\n"
 	"The benchmark fails on more than 1 hop, a lost or wrong reply, a false death,\n"
-	"more than 4096 bytes/s of idle membership traffic, a load above 1.1 with up to\n"
-	"64 servers, or more than 1.05 times the minimum of data moved.\n"
+	"membership traffic above 4096 bytes/s when idle or 300,000 at its peak, a load\n"
+	"above 1.1 with up to 64 servers, or more than 1.05 times the minimum of data moved.\n"
 	"\n"
 	"- **Hops** are server-to-server requests in sequence, 0 if the server that the\n"
 	"  client asks is an owner. Half of the requests announce 16 hashes, and an eighth\n"
@@ -113,8 +115,7 @@ static const char method[] =
 	"  Digests are COMPARE, COMPARED and CONFIRM. Membership is everything else that\n"
 	"  neither carries records nor asks for them. A peak is the highest second of any\n"
 	"  server. After a restart, all others do their handshake with that server at\n"
-	"  once. With hundreds of servers the peak has another cause: member lists differ\n"
-	"  for a while, and one server may send its whole list to many others.\n"
+	"  once.\n"
 	"- **Idle** traffic is measured after a minute plus a second for each server, when\n"
 	"  the gossip about the joins has ended.\n"
 	"- **Crash detection** is the time until another server lists the crashed one as\n"

@@ -38,6 +38,8 @@ struct flow {
 	/* The request is the daemon's own liveness probe: clients.allow and clients.rate do not
 	 * apply, and a GET is counted only as a probe. */
 	bool own;
+	/* The datagram is for a server that is probably gone, so a send error is no fault. */
+	bool may_fail;
 };
 
 #endif

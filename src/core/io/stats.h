@@ -175,6 +175,8 @@
 	X(IMPLAUSIBLE_GOSSIP, "implausibleGossip",                                                 \
 		"gossip updates that were ignored for an implausible incarnation number")          \
 	X(SYNCS, "syncs", "requests to another server for its full member list")                   \
+	X(SYNCS_REFUSED, "syncsRefused",                                                           \
+		"requests for a page of the member list (SYNC) refused as too many")               \
 	X(NEW_REFUSED, "newRefused",                                                               \
 		"join requests (NEW) refused because they name this server, or not their sender")  \
 	X(YES_UNEXPECTED, "yesUnexpected",                                                         \

@@ -2,6 +2,7 @@
 libcore_la_SOURCES += \
 	src/core/member/member.c src/core/member/member.h \
 	src/core/member/member_beat.c \
+	src/core/member/member_dead.c \
 	src/core/member/member_gossip.c \
 	src/core/member/member_impl.h \
 	src/core/member/member_join.c \

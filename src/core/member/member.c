@@ -387,8 +387,7 @@ void members_end_hold(struct members *m)
 	}
 	for (uint16_t i = 0; i < m->count; i++) {
 		const struct member *x = &m->all[m->sorted[i]];
-		others += x->slot != 0 && is_candidate(m, x) && x->profile.weight > 0 &&
-		          !(x->profile.flags & PEER_MEMBER_LEAVING);
+		others += x->slot != 0 && is_candidate(m, x) && member_may_own(x);
 	}
 	if (others >= m->replicas)
 		m->few_since_us = 0;
@@ -561,9 +560,7 @@ int members_drop(struct members *m, const struct addr *id, const struct now *now
 	} else if (x->start == 0) {
 		member_forget(m, x);
 	} else {
-		x->recalled = false;
-		member_set_state(m, x, PEER_LEFT);
-		member_news(m, x);
+		member_drop(m, x);
 	}
 	return 0;
 }

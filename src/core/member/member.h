@@ -10,13 +10,17 @@
  *     (unknown) ─────────────────▶ alive ◀───────▶ suspect     directly and through others
  *                                    ▲    heard,      │ nobody hears it: drop_after
  *             its own message with a │    refuted     ▼
- *                 higher incarnation └───────────── dead ─ probed again from time to time, for ever
+ *                 higher incarnation └───────────── dead ─ probed again from time to time
  *
  *                                    DECO (it stops): dead at once, and marked as stopped
  *
- * Only an administrator gives a member the state *left*: by draining it before it stops, or with
- * members_drop() if it will never come back. A member that speaks only the base protocol has left
- * as soon as it sends DECO. No server waits for a member that has left.
+ * No server waits for a member in the state *left*. A member gets it when it stops after a drain,
+ * or when it is *forgotten*: by members_drop(), or after it was dead for forget_after, provided
+ * that `replicas` servers are alive. A member that speaks only the base protocol has left as soon
+ * as it sends DECO.
+ *
+ * A forgotten member may be running behind a network split, and may have forgotten this server too.
+ * So for a month this server tells it now and then that it has left, which it refutes if it can.
  *
  * - A member's id is its IP and peer port, whatever address its messages come from. Its *start* is
  *   a random number that identifies one run of its process. Its *profile* has its weight, zone,
@@ -78,8 +82,9 @@
  * most RING_SLOTS members. A new one replaces a member that has left, or else the one that has been
  * dead for the longest; if all are up, the new one is refused. There are at most MEMBER_HINTS
  * seeds, and as many *hints* (addresses of servers that this one has only heard of). Together they
- * cause at most MEMBER_HINTS_S NEWs a second. A reply never causes another reply. Only the
- * cluster's thread calls this module. It is deterministic.
+ * cause at most MEMBER_HINTS_S NEWs a second. A server sends at most MEMBER_PAGES_S pages of its
+ * list a second. A reply never causes another reply. Only the cluster's thread calls this module.
+ * It is deterministic.
  */
 #ifndef DHT_CORE_MEMBER_MEMBER_H
 #define DHT_CORE_MEMBER_MEMBER_H
@@ -96,6 +101,7 @@
 #define MEMBER_HELPERS 3
 #define MEMBER_HINTS   64
 #define MEMBER_HINTS_S 10
+#define MEMBER_PAGES_S 64
 #define MEMBER_LEAP    64
 #define MEMBER_FIND_MS 700
 #define MEMBER_TOLD_MS 3000
@@ -110,6 +116,7 @@ struct member_conf {
 	uint8_t weight;
 	const char *zone, *version; /* must stay valid until members_free() */
 	uint64_t interval_us, suspect_after_us, drop_after_us;
+	uint64_t forget_after_us;       /* 0: never */
 	uint8_t replicas, write_quorum; /* 1 <= write_quorum <= replicas <= RING_REPLICAS */
 	bool confirm_misses;
 };

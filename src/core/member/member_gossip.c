@@ -6,10 +6,11 @@
  * incarnation wins, then the one with the worse state, and then, as a tie-break, the one with the
  * larger start. So servers that have received the same updates agree, whatever the order was.
  *
- * An update that calls a member dead is doubted in two cases: if the member has replied to this
- * server recently, and if the update comes from a ROSTER, which may be the view of a cut-off part
- * of the cluster. The member then only becomes suspect, and can refute. Updates about the state of
- * a member that speaks only the base protocol are ignored: each server probes such a member itself.
+ * An update that calls a member dead or forgotten is doubted in two cases: if it has replied to
+ * this server recently, and if the update comes from a ROSTER, which may be the view of a cut-off
+ * part of the cluster. The member then only becomes suspect, and can refute. Updates about the
+ * state of a member that speaks only the base protocol are ignored: each server probes such a
+ * member itself.
  */
 #include "core/member/member_impl.h"
 
@@ -166,13 +167,15 @@ static bool hear_of_self(struct members *m, const struct peer_entry *e)
 	return true;
 }
 
-/* An update that calls a member dead is weakened to suspect when there is reason to doubt it. */
+/* An update that calls a member dead or forgotten is weakened to suspect when there is reason to
+ * doubt it. */
 static struct peer_entry doubted(
 	const struct members *m, const struct member *x, const struct peer_entry *e, bool roster)
 {
 	struct peer_entry update = *e;
+	bool is_down = e->state == PEER_DEAD || (e->state == PEER_LEFT && !member_is_drained(x));
 
-	if (e->state == PEER_DEAD && x->up && (roster || heard_lately(m, x)))
+	if (is_down && x->up && (roster || heard_lately(m, x)))
 		update.state = PEER_SUSPECT;
 	return update;
 }

@@ -7,6 +7,7 @@
  *     member_beat.c    probes and replies: KEEP_ALIVE and BEAT; indirect probes: ASK_FOR and HEARD
  *     member_port.c    which of a member's two ports is probed, and which one is blocked
  *     member_probe.c   the probe schedule, suspicion and death, late ticks
+ *     member_dead.c    forgetting dead members, and finding them again
  *     member_gossip.c  updates about members: which one wins, and how it spreads
  *     member_join.c    joining and leaving: seeds and hints, NEW, YES, NEW_SERV, DECO
  *     member_memory.c  saving and restoring the member list; bootstrapping
@@ -184,6 +185,7 @@ struct members {
 	uint32_t death_count;
 	uint64_t held_until_us;
 	uint64_t few_since_us; /* since when too few others can own partitions; 0: enough can */
+	uint64_t enough_us;    /* since when `replicas` servers are alive; 0: they are not */
 
 	struct heap timers;
 	struct heap_node *timer_slots[RING_SLOTS];
@@ -205,6 +207,9 @@ struct members {
 	uint64_t join_us;     /* when the next contact is due */
 	uint64_t new_from_us; /* start of the second in which new_count NEWs were sent */
 	uint8_t new_count;
+
+	uint64_t pages_from_us; /* start of the second in which `pages` ROSTERs were sent */
+	uint8_t pages;
 
 	struct sync sync;
 	bool synced;        /* we have had another server's whole member list */
@@ -250,6 +255,18 @@ static inline bool member_may_speak(const struct member *x)
 static inline bool member_has_current_profile(const struct member *x)
 {
 	return x->has_profile && x->profile_incarnation == x->incarnation;
+}
+
+/* Whether the member owns partitions while it is up. */
+static inline bool member_may_own(const struct member *x)
+{
+	return x->start && x->has_profile && x->profile.weight > 0 &&
+	       !(x->profile.flags & PEER_MEMBER_LEAVING);
+}
+
+static inline bool member_is_drained(const struct member *x)
+{
+	return x->profile.flags & PEER_MEMBER_DRAINED;
 }
 
 /* member.c */
@@ -345,6 +362,16 @@ void member_suspect(struct members *m, struct member *x);
 uint64_t members_probe_due(const struct members *m);
 void members_check_late(struct members *m);
 void members_probe(struct members *m, struct mail *mail);
+
+/* member_dead.c */
+
+/* Gives a dead member the state 'left', and gossips that. */
+void member_drop(struct members *m, struct member *x);
+/* Drops the members that have been dead for forget_after. Call it in each round of probes. */
+void members_forget_dead(struct members *m);
+/* Tells one dropped member that it counts as having left, so that it refutes this if it runs. Call
+ * it in each round of probes. */
+void members_call_forgotten(struct members *m, struct mail *mail);
 
 /* member_gossip.c */
 

@@ -240,7 +240,9 @@ static bool has_session(const struct members *m, const struct contact *c)
 
 static void send_new(struct members *m, struct mail *mail, struct contact *c)
 {
-	struct flow flow = {.remote = c->to, .socket = FLOW_ASK};
+	const struct member *x = member_find(m, &c->to);
+	struct flow flow = {
+		.remote = c->to, .socket = FLOW_ASK, .may_fail = x && x->state == PEER_LEFT};
 	struct msg msg = server_msg(MSG_NEW, &m->conf.self, &c->to);
 
 	mail_put_base(mail, &flow, &msg, false);
@@ -531,7 +533,7 @@ void member_take_deco(struct members *m, const struct source *from, const struct
 	/* A member that was not drained will come back with the records on its disk, so it only
 	 * counts as dead. One that speaks only the base protocol owns no records, so it has
 	 * left. */
-	bool for_good = x->start == 0 || x->profile.flags & PEER_MEMBER_DRAINED || MUTANT(47);
+	bool for_good = x->start == 0 || member_is_drained(x) || MUTANT(47);
 	x->stopped = !for_good;
 	member_set_state(m, x, for_good ? PEER_LEFT : PEER_DEAD);
 	member_news(m, x);

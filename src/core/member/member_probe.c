@@ -281,6 +281,8 @@ static void run_round(struct members *m, struct mail *mail)
 		ask_some(m, mail);
 	}
 	ask_dead(m, mail);
+	members_forget_dead(m);
+	members_call_forgotten(m, mail);
 	members_sync_again(m, mail);
 	members_say(m);
 }

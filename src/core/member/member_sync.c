@@ -5,6 +5,7 @@
 #define SYNC_TRIES       3
 #define DIFFER_INTERVALS 2  /* fetch a member's list if its digest differs for this long */
 #define AGREE_INTERVALS  10 /* fetch a member list if no digest matched ours for this long */
+#define PAGE_MEMBERS     16 /* a page usually has at least this many members */
 
 static void ask_page(struct members *m, struct mail *mail)
 {
@@ -62,13 +63,32 @@ static bool is_for_roster(const struct member *x)
 	return x->start ? x->incarnation != 0 && !x->recalled : x->state == PEER_ALIVE;
 }
 
+/* Counts a page against the limit for each second. A new list is begun only if all of it is likely
+ * to fit, because many half lists help nobody. The refused server retries, and then asks another
+ * member. */
+static bool take_page(struct members *m, const struct addr *after)
+{
+	if (m->now.mono_us - m->pages_from_us >= SECOND_US) {
+		m->pages_from_us = m->now.mono_us;
+		m->pages = 0;
+	}
+	unsigned more = after->port == 0 && m->pages > 0 ? m->count / PAGE_MEMBERS : 0;
+	if (m->pages + more >= MEMBER_PAGES_S) {
+		stats_inc(m->stats, STATS_SYNCS_REFUSED);
+		return false;
+	}
+	m->pages++;
+	return true;
+}
+
 void member_take_sync(struct members *m, const struct source *from, const struct peer_msg *msg)
 {
 	uint8_t bytes[MSG_DATAGRAM_DEFAULT];
 	size_t fits = mail_fits(from->mail, from->flow), at = 0;
 	struct peer_msg page = {.type = PEER_ROSTER, .roster = {.last = 1}};
 
-	if (!from->member || fits < MSG_HEADER_LEN + 1 + PEER_ENTRY_MAX)
+	if (!from->member || fits < MSG_HEADER_LEN + 1 + PEER_ENTRY_MAX ||
+		!take_page(m, &msg->sync.after))
 		return;
 	fits -= MSG_HEADER_LEN + 1;
 	struct writer w = writer_of(bytes, fits < sizeof(bytes) ? fits : sizeof(bytes));

@@ -130,7 +130,7 @@ static enum member_link link_of(
 	uint64_t silent_us = x->silent_us ? now->mono_us - x->silent_us : 0;
 
 	if (x->heard_us && silent_us < m->conf.suspect_after_us)
-		return MEMBER_LINK_GOOD;
+		return x->up ? MEMBER_LINK_GOOD : MEMBER_LINK_NONE;
 	if (only_sends(m, x, now))
 		return MEMBER_LINK_HALF_IN;
 	if (came_in_long_silence(m, x, x->through_us) &&

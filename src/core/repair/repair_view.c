@@ -98,12 +98,28 @@ static uint32_t comers(const struct change *c, uint32_t p)
 	return mask;
 }
 
+/* If a forgotten member is back, returns how many were forgotten: they may have been running
+ * together behind a network split. Otherwise 0. */
+static uint32_t count_forgotten(const struct change *c)
+{
+	uint32_t count = 0;
+	bool back = false;
+
+	for (uint16_t slot = 0; slot < c->old->slots; slot++) {
+		if (c->old->members[slot].state != PEER_LEFT)
+			continue;
+		count++;
+		back |= same_member(c->old, c->new, slot) && view_in_sight(&c->new->members[slot]);
+	}
+	return back ? count : 0;
+}
+
 /* Whether enough members were unreachable to form a write quorum among themselves. */
 static bool is_behind(const struct change *c)
 {
 	if (MUTANT(44))
 		return false;
-	return c->first || view_unseen(c->old) >= c->new->least_quorum;
+	return c->first || view_unseen(c->old) + count_forgotten(c) >= c->new->least_quorum;
 }
 
 /* This server owns the partition from now on, or must treat it as if it had just become an

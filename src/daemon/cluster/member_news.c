@@ -28,8 +28,9 @@ static void tell_new(const struct member_news *n, const struct member_info *now)
 
 static void tell_gone(const struct member_news *n, const struct member_seen *was)
 {
-	if (peer_state_is_up(was->state))
-		n->tell(n->owner, MEMBER_EVENT_LEFT, &was->id);
+	bool was_up = peer_state_is_up(was->state);
+
+	n->tell(n->owner, was_up ? MEMBER_EVENT_LEFT : MEMBER_EVENT_FORGOTTEN, &was->id);
 }
 
 static void tell_change(

@@ -23,7 +23,8 @@ enum member_event {
 	MEMBER_EVENT_LEAVING,   /* hands over its records */
 	MEMBER_EVENT_STAYS,     /* its drain was cancelled */
 	MEMBER_EVENT_LEFT,
-	MEMBER_EVENT_STOPPED, /* announced its shutdown, and may come back */
+	MEMBER_EVENT_STOPPED,   /* announced its shutdown, and may come back */
+	MEMBER_EVENT_FORGOTTEN, /* was dead, and is no member any more */
 };
 
 /* A member's state at the last comparison. */

@@ -56,6 +56,8 @@ static const struct {
 	[MEMBER_EVENT_STAYS] = {LOG_EVENT_MEMBER_STAYS, "is not drained any more"},
 	[MEMBER_EVENT_LEFT] = {LOG_EVENT_MEMBER_LEFT, "has left the cluster"},
 	[MEMBER_EVENT_STOPPED] = {LOG_EVENT_MEMBER_STOPPED, "has stopped"},
+	[MEMBER_EVENT_FORGOTTEN] = {LOG_EVENT_MEMBER_LEFT,
+		"is no longer waited for, but may rejoin at any time"},
 };
 
 static void say_news(void *owner, enum member_event event, const struct addr *id)

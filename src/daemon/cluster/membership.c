@@ -31,6 +31,7 @@ static struct cluster_conf cluster_conf_of(const struct conf *conf)
 				.interval_us = c->cluster.keepalive_interval_ms * 1000,
 				.suspect_after_us = c->cluster.suspect_after_ms * 1000,
 				.drop_after_us = c->cluster.drop_after_ms * 1000,
+				.forget_after_us = c->cluster.forget_after_ms * 1000,
 				.replicas = (uint8_t)c->cluster.replicas,
 				.write_quorum = (uint8_t)c->cluster.write_quorum,
 				.confirm_misses = c->cluster.confirm_misses,

@@ -106,6 +106,12 @@ static const struct setting settings[] = {
 		LIVE, .initial = "\"10s\"",
 		.help = "A server that has not answered for this long is declared dead, and the "
 			"others take over its records."},
+	{"cluster.forget_after", SETTING_DURATION, 0, 365 * SETTING_DAY_MS,
+		AT(cluster.forget_after_ms), LIVE, .initial = "\"1h\"",
+		.help = "A server that has been dead or stopped for this long is forgotten, "
+			"provided "
+			"that at least cluster.replicas servers are up. It may rejoin at any time. "
+			"With 0s, this never happens."},
 	{"cluster.repair_interval", SETTING_DURATION, 1000, SETTING_DAY_MS,
 		AT(cluster.repair_interval_ms), LIVE, .initial = "\"30s\"",
 		.help = "How often servers compare their records and repair differences "

@@ -30,7 +30,7 @@ struct config {
 		char *zone;
 		uint64_t weight;
 		uint64_t keepalive_interval_ms, suspect_after_ms, drop_after_ms;
-		uint64_t repair_interval_ms;
+		uint64_t forget_after_ms, repair_interval_ms;
 	} cluster;
 	struct {
 		uint64_t ttl_ms, max_ttl_ms, want_ttl_ms;

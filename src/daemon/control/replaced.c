@@ -35,13 +35,15 @@ static void keep_those_away(struct replaced *r, const struct census *c)
 
 /* Whether repair can restore the replicas of all members that are down. Members that did not
  * announce a stop may still be running behind a network partition, and a write quorum of them could
- * acknowledge writes there. */
+ * acknowledge writes there. Those that were replaced do not count, or the second machine that
+ * vanishes would never be replaced. If they do run, they are found again when the split ends. */
 static bool can_be_replaced(const struct replaced *r, const struct census *c)
 {
 	unsigned silent = 0;
 
 	for (size_t i = 0; i < c->count; i++)
-		silent += is_away(&c->all[i]) && !c->all[i].stopped;
+		silent += is_away(&c->all[i]) && !c->all[i].stopped &&
+		          !is_replaced(r, &c->all[i].id);
 	return c->status.repair.owned > 0 && r->up >= c->replicas && r->away < c->replicas &&
 	       silent < c->write_quorum;
 }
@@ -101,8 +103,8 @@ bool replaced_look(struct replaced *r, const struct census *c, struct addr *drop
 	keep_those_away(r, c);
 	note_replaced(r, c);
 	for (size_t i = 0; i < r->count && r->away > 1; i++) {
-		bool retired = find_away(c, &r->ids[i])->stopped && !is_seed(c, &r->ids[i]);
-		if (r->away >= (retired ? c->write_quorum : c->replicas)) {
+		bool expected = find_away(c, &r->ids[i])->stopped && is_seed(c, &r->ids[i]);
+		if (r->away >= (expected ? c->replicas : c->write_quorum)) {
 			*drop = r->ids[i];
 			return true;
 		}

@@ -8,12 +8,13 @@
  * cluster.replicas; otherwise all owners of some record may be among them. So before that number is
  * reached, the member that was replaced first is dropped, as by dhtctl drop-peer.
  *
- * A member that was stopped and is no longer a seed is dropped earlier, when the number that are
- * down reaches cluster.write_quorum. From then on every server that joins would make repair check
- * all partitions again (repair.h). A dropped server may rejoin at any time.
+ * Unless it is a seed that was stopped, and so is expected back, it is dropped earlier: when the
+ * number that are down reaches cluster.write_quorum. From then on every server that joins would
+ * make repair check all partitions again (repair.h). A dropped server may rejoin at any time.
  *
- * The member that went down last is never dropped, and the status names it in a note. Nothing is
- * stored on the disk: after a restart the server works this out again. This module reads no clock.
+ * The member that went down last stays until cluster.forget_after (member.h), and the status names
+ * it in a note. Nothing is stored on the disk: after a restart the server works this out again.
+ * This module reads no clock.
  */
 #ifndef DHT_DAEMON_CONTROL_REPLACED_H
 #define DHT_DAEMON_CONTROL_REPLACED_H

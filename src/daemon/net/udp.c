@@ -434,6 +434,14 @@ static size_t send_slots(struct udp_slots *tx, int fd, size_t n)
 	return refused;
 }
 
+/* Like send_slots(), for datagrams whose flows have the same may_fail as that of `last`. */
+static size_t send_until(struct udp_slots *tx, int fd, size_t n, const struct outgoing *last)
+{
+	size_t refused = send_slots(tx, fd, n);
+
+	return last->flow.may_fail ? 0 : refused;
+}
+
 static size_t send_all(struct udp_buffers *b)
 {
 	struct udp_slots *tx = &b->out_slots;
@@ -443,8 +451,10 @@ static size_t send_all(struct udp_buffers *b)
 	for (size_t i = 0; i < b->out.count; i++) {
 		const struct outgoing *item = &b->out.items[i];
 		const struct udp_socket *next = b->socket_of(b->owner, item->flow.socket);
-		if (vectors == UDP_BATCH || (slots > 0 && next != socket)) {
-			refused += send_slots(tx, socket->fd, slots);
+		bool differs = slots > 0 &&
+		               (next != socket || item->flow.may_fail != item[-1].flow.may_fail);
+		if (vectors == UDP_BATCH || differs) {
+			refused += send_until(tx, socket->fd, slots, item - 1);
 			slots = vectors = 0;
 		}
 		socket = next;
@@ -455,7 +465,7 @@ static size_t send_all(struct udp_buffers *b)
 			prepare(tx, slots++, socket, &item->flow, vector);
 	}
 	if (slots > 0)
-		refused += send_slots(tx, socket->fd, slots);
+		refused += send_until(tx, socket->fd, slots, &b->out.items[b->out.count - 1]);
 	b->out.count = 0;
 	return refused;
 }

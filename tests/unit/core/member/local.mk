@@ -6,6 +6,7 @@ tests_unit_core_member_all_SOURCES = $(unit_main) tests/unit/core/member/member_
 	tests/unit/core/member/ring_rig.h \
 	tests/unit/core/member/test_member.c \
 	tests/unit/core/member/test_member_base.c \
+	tests/unit/core/member/test_member_dead.c \
 	tests/unit/core/member/test_member_join.c \
 	tests/unit/core/member/test_member_loss.c \
 	tests/unit/core/member/test_member_memory.c \

@@ -269,6 +269,10 @@ static void a_goodbye(void **state)
 		struct net *net = started(5, keyed);
 		net_stop(net, 4);
 		net_until(net, last_is_dead, SECOND);
+		for (unsigned s = 0; s < 20; s++) {
+			assert_int_equal(net_info(net, 0, 4).link, MEMBER_LINK_NONE);
+			net_run(net, SECOND);
+		}
 		net_run(net, 20 * MINUTE);
 		assert_true(last_is_dead(net));
 		assert_int_equal(net_total(net, STATS_SUSPICIONS), 0);

@@ -386,6 +386,23 @@ static void a_roster(void **state)
 	net_free(s.net);
 }
 
+static void pages_are_limited(void **state)
+{
+	struct scene s = scene_of(1, seed);
+	struct peer_msg msg = {.type = PEER_SYNC}, page;
+
+	(void)state;
+	for (unsigned i = 0; i < 3 * MEMBER_PAGES_S; i++)
+		net_packet(s.net, 0, &x_id, X_START, &msg, 1);
+	assert_int_equal(net_total(s.net, STATS_SYNCS_REFUSED), 2 * MEMBER_PAGES_S);
+	net_run(s.net, SECOND);
+	net_forget_caught(s.net);
+	net_packet(s.net, 0, &x_id, X_START, &msg, 1);
+	net_run(s.net, SECOND / 100);
+	assert_true(net_said(s.net, X_ALIVE, PEER_ROSTER, &page));
+	net_free(s.net);
+}
+
 /* The pages have all members, in the order of their ids. */
 static void pages(void **state)
 {
@@ -642,6 +659,7 @@ UNIT_MAIN()
 		cmocka_unit_test(one_that_differs),
 		cmocka_unit_test(a_roster),
 		cmocka_unit_test(pages),
+		cmocka_unit_test(pages_are_limited),
 		cmocka_unit_test(asking_for_others),
 		cmocka_unit_test(asking_for_one_again_and_again),
 		cmocka_unit_test(too_many_to_ask_for),

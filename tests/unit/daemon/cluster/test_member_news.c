@@ -14,7 +14,7 @@ static char told[200];
 /* Notes an event as text: "J1 " means that server 1 has joined. */
 static void note(void *owner, enum member_event event, const struct addr *id)
 {
-	static const char letters[] = "JSDRTLUGP";
+	static const char letters[] = "JSDRTLUGPF";
 	size_t len = strlen(told);
 
 	assert_ptr_equal(owner, &news);
@@ -85,12 +85,13 @@ static void members_change(void **state)
 	look("1A2B", "T2 ");
 }
 
-/* Another server mentions dead ones. They have not died just now, so there is no news. */
+/* Another server mentions dead ones. They have not died just now, so that is no news. It is news
+ * when they are forgotten. */
 static void the_dead_are_no_news(void **state)
 {
 	(void)state;
 	look("1D2S", "J2 ");
-	look("2S", "");
+	look("2S", "F1 ");
 	look("1D2S", "");
 	look("1A2S", "R1 ");
 }

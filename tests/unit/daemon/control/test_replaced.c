@@ -102,11 +102,12 @@ static void nobody_is_replaced_while_copies_are_missing(void **state)
 	assert_int_equal(look(1), 0);
 }
 
-static void a_seed_and_a_dead_one_are_kept_as_long_as_possible(void **state)
+static void a_stopped_seed_is_kept_as_long_as_possible(void **state)
 {
 	(void)state;
+	census.seeds[census.seed_count++] = id_of(2);
 	census.seeds[census.seed_count++] = id_of(3);
-	goes(2, false);
+	goes(2, true);
 	comes(4);
 	assert_int_equal(look(1), 0);
 	goes(3, true);
@@ -115,8 +116,46 @@ static void a_seed_and_a_dead_one_are_kept_as_long_as_possible(void **state)
 	goes(4, true);
 	assert_int_equal(look(1), 2);
 	assert_int_equal(look(0), 0);
-	goes(5, true);
-	assert_int_equal(look(1), 3);
+}
+
+static void machines_may_vanish_one_at_a_time(void **state)
+{
+	(void)state;
+	census.seeds[census.seed_count++] = id_of(2);
+	for (uint8_t old = 2; old < 22; old++) {
+		goes(old, false);
+		comes(old + 2);
+		assert_int_equal(look(1), old == 2 ? 0 : old - 1);
+		assert_int_equal(look(1), 0);
+		assert_int_equal(replaced.count, 1);
+	}
+}
+
+/* One server's copies were made anew, so the next one is not half of a silent quorum. */
+static void one_that_was_replaced_is_not_silent(void **state)
+{
+	(void)state;
+	goes(2, false);
+	comes(4);
+	assert_int_equal(look(1), 0);
+	goes(3, false);
+	comes(5);
+	assert_int_equal(look(1), 2);
+	assert_int_equal(replaced.count, 2);
+}
+
+/* A split takes two more servers at once. They may acknowledge changes, and stay members. */
+static void a_split_after_a_replacement(void **state)
+{
+	(void)state;
+	goes(4, false);
+	assert_int_equal(look(1), 0);
+	goes(5, false);
+	goes(6, false);
+	assert_int_equal(look(1), 4);
+	assert_int_equal(look(1000), 0);
+	goes(7, false);
+	assert_int_equal(look(1000), 0);
 }
 
 static void those_that_may_have_the_only_copies_stay(void **state)
@@ -173,7 +212,10 @@ UNIT_MAIN()
 	const struct CMUnitTest tests[] = {
 		TEST(the_one_before_is_dropped_when_the_next_stops),
 		TEST(nobody_is_replaced_while_copies_are_missing),
-		TEST(a_seed_and_a_dead_one_are_kept_as_long_as_possible),
+		TEST(a_stopped_seed_is_kept_as_long_as_possible),
+		TEST(machines_may_vanish_one_at_a_time),
+		TEST(one_that_was_replaced_is_not_silent),
+		TEST(a_split_after_a_replacement),
 		TEST(those_that_may_have_the_only_copies_stay),
 		TEST(a_silent_quorum_stays),
 		TEST(one_that_was_back_has_to_be_replaced_again),
