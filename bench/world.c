@@ -34,6 +34,7 @@ static struct plan plan_of(uint64_t seed, uint32_t servers)
 		.interval_us = SIM_SECOND,
 		.suspect_us = 5 * SIM_SECOND,
 		.drop_us = 10 * SIM_SECOND,
+		.forget_us = 3600 * SIM_SECOND,
 		.repair_us = 30 * SIM_SECOND,
 		.leave_us = 3600 * SIM_SECOND,
 	};

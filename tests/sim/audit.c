@@ -10,6 +10,7 @@
 #include "oracle.h"
 #include "place.h"
 #include "selfcheck.h"
+#include "shorten.h"
 #include "spy.h"
 
 /* most datagrams per second from a server's cluster thread */
@@ -477,7 +478,6 @@ static uint64_t quiet_most(const struct sim *s, const struct node *of)
 
 static void quiet_ends(struct sim *s, struct event *e)
 {
-	(void)e;
 	for (uint32_t i = 0; i < s->fleet->count; i++) {
 		const struct node *n = &s->fleet->nodes[i];
 		uint64_t sent = n->sent - s->audit->sent[i];
@@ -485,7 +485,7 @@ static void quiet_ends(struct sim *s, struct event *e)
 			sim_fail(s, "restless", "server %u has sent %u datagrams, over %u", i,
 				(unsigned)sent, (unsigned)quiet_most(s, n));
 	}
-	s->over = true;
+	shorten_check(s, e);
 }
 
 void audit_quiet(struct sim *s)

@@ -36,7 +36,7 @@ void audit_watch(struct sim *s);
 /* Starts the checks of what must hold after the faults. Call it when they have just stopped. */
 void audit_healed(struct sim *s);
 
-/* Checks how much the servers send while there are no clients, and then ends the run. */
+/* Checks how much the servers send while there are no clients, and ends the run (shorten.h). */
 void audit_quiet(struct sim *s);
 
 #endif

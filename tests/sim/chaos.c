@@ -137,17 +137,17 @@ static void draw_groups(struct sim *s, struct cut *c, struct rng *rng)
 	}
 }
 
-static void cut(struct sim *s, struct habit *h)
+/* NULL if there are too many cuts. */
+static struct cut *free_cut(struct sim *s)
 {
-	struct cut *c = s->chaos->cuts;
-	uint64_t until_us = s->now_us + some_us(s, h);
+	for (struct cut *c = s->chaos->cuts; c < s->chaos->cuts + CUTS_MAX; c++)
+		if (!c->active)
+			return c;
+	return NULL;
+}
 
-	while (c < s->chaos->cuts + CUTS_MAX && c->active)
-		c++;
-	if (c == s->chaos->cuts + CUTS_MAX)
-		return;
-	*c = (struct cut){.active = true, .to = true, .from = rng_below(&h->rng, 3) != 0};
-	draw_groups(s, c, &h->rng);
+static void begin_cut(struct sim *s, struct cut *c, uint64_t until_us)
+{
 	change_cut(s, c, 1);
 	c->event.fire = end_cut;
 	sim_at(s, &c->event, until_us);
@@ -157,6 +157,38 @@ static void cut(struct sim *s, struct habit *h)
 		: c->pair ? "of a pair"
 			  : "of groups",
 		c->from ? "" : ", one way");
+}
+
+static void cut(struct sim *s, struct habit *h)
+{
+	struct cut *c = free_cut(s);
+	uint64_t until_us = s->now_us + some_us(s, h);
+
+	if (!c)
+		return;
+	*c = (struct cut){.active = true, .to = true, .from = rng_below(&h->rng, 3) != 0};
+	draw_groups(s, c, &h->rng);
+	begin_cut(s, c, until_us);
+}
+
+/* Splits the servers into halves. Those that have met their seeds lose them, as if the seeds had
+ * been replaced long ago. So only the member lists can bring the halves together again. */
+static void split(struct sim *s, struct habit *h, uint64_t until_us)
+{
+	struct cut *c = free_cut(s);
+	uint32_t count = s->fleet->count, first = rng_below(&h->rng, count);
+
+	if (!c)
+		return;
+	*c = (struct cut){.active = true, .to = true, .from = true};
+	for (uint32_t i = 0; i < count; i++) {
+		struct node *n = &s->fleet->nodes[i];
+		const struct view *v = node_is_up(n) ? cluster_view(n->cluster) : NULL;
+		c->group[i] = (first + i) % count < count / 2;
+		if (v && v->expected == v->known && v->known >= fleet_up(s->fleet))
+			members_set_seeds(cluster_members(n->cluster), NULL, 0);
+	}
+	begin_cut(s, c, until_us);
 }
 
 /* Some of the links to and from one server hold back their datagrams, each for a time of its
@@ -222,6 +254,20 @@ static void crash(struct sim *s, struct habit *h)
 	if (kind != FAULT_CRASH && !may_wipe(s, n))
 		kind = FAULT_CRASH;
 	die(s, n, kind, back_us);
+}
+
+/* A split, or the outage of one server, that lasts until the others may have forgotten it. */
+static void outlast(struct sim *s, struct habit *h)
+{
+	uint64_t until_us = s->now_us + 2 * s->plan.drop_us + s->plan.forget_us + some_us(s, h);
+	struct node *n = fleet_any(s->fleet, &h->rng);
+
+	if (!n || s->plan.calm)
+		return;
+	if (rng_below(&h->rng, 3) == 0)
+		die(s, n, FAULT_CRASH, until_us);
+	else
+		split(s, h, until_us);
 }
 
 /* Whether a power cut of all servers would lose no acknowledged change. */
@@ -369,6 +415,7 @@ static void (*const deeds[FAULT_COUNT])(struct sim *s, struct habit *h) = {
 	[FAULT_DISK] = trouble,
 	[FAULT_TORN] = crash,
 	[FAULT_POWER] = black_out,
+	[FAULT_FORGET] = outlast,
 };
 
 /* The mean time between two faults of a class. It is shortened for the key rotation, which needs

@@ -296,6 +296,21 @@ static void fill_in(struct sim *s, struct client *c, struct ask *r)
 		r->ttl_s = s->fleet->nodes[0].policy.ttl_s;
 }
 
+/* Changes some records of a request again at the same server, without waiting for the reply. */
+static void change_again(struct sim *s, struct client *c, const struct ask *first)
+{
+	bool withdraws = first->kind == ASK_ANNOUNCE && rng_below(&c->rng, 4) != 0;
+	struct ask *r = crowd_new_ask(s, c->index, withdraws ? ASK_WITHDRAW : ASK_ANNOUNCE);
+
+	if (!r)
+		return;
+	r->provider = first->provider;
+	r->ttl_s = draw_ttl_s(s, c);
+	r->hash_count = (uint8_t)(1 + rng_below(&c->rng, first->hash_count));
+	memcpy(r->hashes, first->hashes, sizeof(r->hashes));
+	crowd_send(s, r, first->server);
+}
+
 static void client_turn(struct sim *s, struct event *e)
 {
 	struct client *c = (struct client *)e;
@@ -308,6 +323,9 @@ static void client_turn(struct sim *s, struct event *e)
 		return;
 	fill_in(s, c, r);
 	crowd_send(s, r, server);
+	if (plan_has(&s->plan, FAULT_HASTY) && (kind == ASK_ANNOUNCE || kind == ASK_WITHDRAW) &&
+		rng_below(&c->rng, 4) == 0)
+		change_again(s, c, r);
 	sim_at(s, &c->event, s->now_us + chance_wait(&c->rng, mean_us));
 }
 

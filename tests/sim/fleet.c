@@ -141,6 +141,7 @@ static void make_conf(struct sim *s, struct node *n)
 				.interval_us = plan->interval_us,
 				.suspect_after_us = plan->suspect_us,
 				.drop_after_us = plan->drop_us,
+				.forget_after_us = plan->forget_us,
 				.replicas = (uint8_t)plan->replicas,
 				.write_quorum = (uint8_t)plan->quorum,
 				.confirm_misses = plan->confirm_misses,

@@ -16,7 +16,7 @@ libsim_la_SOURCES = \
 	tests/sim/keep.c tests/sim/keep.h \
 	tests/sim/net.c tests/sim/net.h \
 	tests/sim/admin.c tests/sim/admin.h \
-	tests/sim/oracle.c tests/sim/oracle.h \
+	tests/sim/oracle.c tests/sim/oracle.h tests/sim/oracle_provider.c \
 	tests/sim/place.c tests/sim/place.h \
 	tests/sim/plan.c tests/sim/plan.h \
 	tests/sim/post.c tests/sim/post.h \
@@ -26,6 +26,7 @@ libsim_la_SOURCES = \
 	tests/sim/selfcheck.c tests/sim/selfcheck.h \
 	tests/sim/service.c tests/sim/service.h \
 	tests/sim/shell.c tests/sim/shell.h \
+	tests/sim/shorten.c tests/sim/shorten.h \
 	tests/sim/sim.c tests/sim/sim.h \
 	tests/sim/spy.c tests/sim/spy.h \
 	tests/sim/witness.c tests/sim/witness.h \

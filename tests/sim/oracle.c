@@ -130,34 +130,6 @@ const struct hash *oracle_hash(const struct sim *s, uint32_t hash)
 	return &s->oracle->hashes[hash];
 }
 
-/* A third of the providers have no port, so that PUT can announce them too. */
-struct addr oracle_provider(const struct sim *s, uint32_t provider)
-{
-	uint32_t client = provider - PLAN_PROVIDERS_MAX;
-
-	if (provider >= PLAN_PROVIDERS_MAX)
-		return place_addr(PLACE_CLIENT, client, s->plan.proven, 7000);
-	return place_addr(PLACE_PROVIDER, provider, true,
-		provider % 3 == 0 ? 0 : (uint16_t)(6000 + provider));
-}
-
-uint32_t oracle_find(const struct sim *s, const struct ip *ip, const uint16_t *port)
-{
-	struct place p = place_of(ip);
-	uint32_t found = ORACLE_NONE;
-
-	if (p.kind == PLACE_PROVIDER && p.index < PLAN_PROVIDERS_MAX)
-		found = p.index;
-	else if (p.kind == PLACE_CLIENT && p.index < PLAN_CLIENTS_MAX)
-		found = PLAN_PROVIDERS_MAX + p.index;
-	if (found == ORACLE_NONE)
-		return found;
-	struct addr a = oracle_provider(s, found);
-	if (!ip_equal(&a.ip, ip) || (port && *port != a.port))
-		return ORACLE_NONE;
-	return found;
-}
-
 static struct act *act_new(struct oracle *o)
 {
 	struct act *a = o->free;
@@ -290,11 +262,25 @@ static bool overlap(const struct act *a, uint32_t quorum_a, const struct act *b,
 	       common(a, quorum_a, b, quorum_b) > 0 && held(a, b, quorum_b);
 }
 
+/* Whether one run of one server has handled all copies of a, and then the only copy of b as soon as
+ * that arrived. */
+static bool arrived_before(const struct sim *s, const struct act *a, const struct act *b)
+{
+	if (a->last_us >= b->first_us || b->first_us != b->last_us || group_size(&a->servers) != 1)
+		return false;
+	for (uint32_t i = 0; i < s->fleet->count; i++)
+		if (group_has(&a->servers, i) && group_has(&b->servers, i))
+			return s->fleet->nodes[i].start_us <= a->first_us;
+	return false;
+}
+
 static bool surely_before(const struct sim *s, const struct act *a, const struct act *b)
 {
 	uint64_t done = done_us(s, a);
 	uint64_t stamped = earlier(done, a->came_us + WRITE_US);
 
+	if (b->acked && arrived_before(s, a, b))
+		return true;
 	/* An act in one cluster has no effect on another cluster. */
 	if (!b->acked || stamped >= b->first_us || !(a->clusters & b->clusters))
 		return false;

@@ -20,6 +20,8 @@
  *   took a higher version. (Servers that are cut off from each other have separate quorums, and b
  *   does not see what went to other owners.)
  *
+ * It also holds if b was acknowledged, and both came to one server only, a before b.
+ *
  * An owner that has lost its disk since a counts as not having a, even if repair has restored it.
  * So the oracle excuses a little more than it must. Acts that are surely before an acknowledged one
  * are forgotten. The remaining acts decide about the record:

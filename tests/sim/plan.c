@@ -35,6 +35,7 @@ enum group {
 	GROUP_WIRE,
 	GROUP_DISK,
 	GROUP_ADMIN,
+	GROUP_FORGET,
 };
 
 static struct rng group_rng(const struct plan *p, uint32_t group)
@@ -78,6 +79,7 @@ static const struct {
 	[FAULT_DISK] = {30 * SECOND, 20 * SECOND},
 	[FAULT_TORN] = {240 * SECOND, 60 * SECOND},
 	[FAULT_POWER] = {180 * SECOND, 20 * SECOND},
+	[FAULT_FORGET] = {90 * SECOND, 60 * SECOND},
 };
 
 static void draw_kind(struct plan *p)
@@ -132,6 +134,7 @@ static void draw_times(struct plan *p)
 	p->interval_us = SECOND;
 	p->suspect_us = 5 * SECOND;
 	p->drop_us = 10 * SECOND;
+	p->forget_us = HOUR;
 	p->leave_us = 4 * SECOND;
 	p->repair_us = one_in(&rng, 2) ? 30 * SECOND : between_us(&rng, 5 * SECOND, 30 * SECOND);
 }
@@ -216,11 +219,25 @@ static void draw_faults(struct plan *p)
 	}
 }
 
+/* Makes the rounds long enough for servers to be forgotten. Half of the time it also makes the
+ * cluster so large that both sides of a split can forget each other. */
+static void draw_forgetting(struct plan *p)
+{
+	struct rng rng = group_rng(p, GROUP_FORGET);
+
+	p->forget_us = between_us(&rng, 2 * SECOND, 30 * SECOND);
+	for (uint32_t i = 0; i < PLAN_ROUNDS_MAX; i++)
+		p->chaos_us[i] += p->drop_us + p->forget_us;
+	if (one_in(&rng, 2) && p->servers < 2 * p->replicas)
+		p->servers = 2 * p->replicas;
+}
+
 /* Disables classes of faults that make no sense with the other parameters, or would be too much. */
 static void reconcile(struct plan *p)
 {
 	const uint32_t calm = 1u << FAULT_LEAVE | 1u << FAULT_JOIN | 1u << FAULT_DRIFT |
-	                      1u << FAULT_DISK | 1u << FAULT_ADMIN;
+	                      1u << FAULT_DISK | 1u << FAULT_ADMIN | 1u << FAULT_HASTY |
+	                      1u << FAULT_FORGET;
 	const uint32_t sealed = 1u << FAULT_HARM | 1u << FAULT_REPLAY | 1u << FAULT_GARBAGE |
 	                        1u << FAULT_ROTATE;
 	const uint32_t small = 1u << FAULT_JOIN | 1u << FAULT_LEAVE | 1u << FAULT_POWER |
@@ -274,6 +291,8 @@ void plan_draw(struct plan *p, const struct plan_options *options)
 	reconcile(p);
 	p->most = PLAN_SERVERS_MAX;
 	p->faults &= ~options->without;
+	if (plan_has(p, FAULT_FORGET))
+		draw_forgetting(p);
 	if (options->servers)
 		p->servers = options->servers;
 	if (!plan_has(p, FAULT_FULL))

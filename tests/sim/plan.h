@@ -4,9 +4,9 @@
  * strengths.
  *
  * All are drawn at the start, and each group of parameters has its own random generator. So leaving
- * out a class of faults, or asking for fewer servers, changes nothing else. The exception is the
- * class 'admin': most runs with an administrator have no other faults, and records with long
- * lifetimes.
+ * out a class of faults, or asking for fewer servers, changes nothing else. There are two
+ * exceptions: most runs with the class 'admin' have no other faults, and records with long
+ * lifetimes; and runs with the class 'forget' are longer, and may have more servers.
  */
 #ifndef DHT_TESTS_SIM_PLAN_H
 #define DHT_TESTS_SIM_PLAN_H
@@ -42,7 +42,9 @@
 	X(DISK, "disk", "disks are written late or not at all, are slow, full or broken")          \
 	X(TORN, "torn", "servers die, and come back with a damaged disk")                          \
 	X(POWER, "power", "all servers die at once, and come back with their disks")               \
-	X(ADMIN, "admin", "a person sets up, stops, starts, adds, drains and mends servers")
+	X(ADMIN, "admin", "a person sets up, stops, starts, adds, drains and mends servers")       \
+	X(HASTY, "hasty", "clients change a record again without waiting for the reply")           \
+	X(FORGET, "forget", "dead servers are soon forgotten; splits and outages outlast that")
 
 enum plan_fault {
 #define X(id, name, help) FAULT_##id,
@@ -134,7 +136,7 @@ struct plan {
 	uint64_t for_us[FAULT_COUNT];    /* how long one of them lasts, at most */
 	uint32_t max_records;            /* 0: no limit */
 	uint64_t interval_us, repair_us; /* keep-alive and repair intervals */
-	uint64_t suspect_us, drop_us;
+	uint64_t suspect_us, drop_us, forget_us;
 	enum plan_disks disks;  /* with FAULT_DISK; otherwise disks keep everything */
 	uint64_t disk_us;       /* mean time that a batch takes */
 	uint64_t disk_every_us; /* between two batches, when no request waits */

@@ -44,6 +44,9 @@
  * starts them again, seconds or hours later. Three quarters of these runs are calm, and there each
  * answer of each live server must be what the design promises (oracle.h).
  *
+ * With the class 'forget', servers forget the dead within half a minute. Splits and outages then
+ * last long enough for that, and the servers must find each other again without seeds.
+ *
  * sim_fail() reports what goes wrong, under the name of the rule that was broken. The first failure
  * ends the run:
  *
