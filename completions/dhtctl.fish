@@ -107,6 +107,7 @@ complete -c dhtctl -n '__dhtctl_at wait' -l healthy -d 'Until it is safe to stop
 complete -c dhtctl -n '__dhtctl_at wait' -s t -l timeout -x -d 'How long to wait (30s, for a cluster 10m)'
 complete -c dhtctl -n '__dhtctl_at drain' -s t -l timeout -x -d 'How long to wait (10m)'
 complete -c dhtctl -n '__dhtctl_at drop-peer' -a '(__dhtctl_peers)' -d Server
+complete -c dhtctl -n '__dhtctl_at drop-peer' -l dead -d 'Remove all dead or stopped servers'
 complete -c dhtctl -n '__dhtctl_at keys' -s f -l key-file -r -F -d 'File with the key to add'
 complete -c dhtctl -n '__dhtctl_at keys' -a '(__dhtctl_keys)'
 complete -c dhtctl -n '__dhtctl_at log-level' -a 'error warning notice info debug'

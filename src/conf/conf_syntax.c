@@ -119,6 +119,12 @@ static void write_hint(char before, const char *word, char hint[static HINT_MAX]
 	snprintf(hint, HINT_MAX, "%s", mistakes[i].hint);
 	if (fits("=:", before))
 		return;
+	if (fits("([,", before) && (isalnum((unsigned char)*word) || fits("':/.~*", *word))) {
+		snprintf(hint, HINT_MAX,
+			"each address, name or path in a list needs \"double quotes\", as in "
+			"( \"192.0.2.7\", \"host.example\" )");
+		return;
+	}
 	if (sscanf(word, "[%40[a-z_]", group) == 1)
 		snprintf(hint, HINT_MAX, "a group is written %s: { … };", group);
 	else if (sscanf(word, "%40[a-z_].%40[a-z_.]", group, name) == 2)

@@ -26,6 +26,12 @@ control_run daemon_status, daemon_stats, daemon_list_peers, daemon_list_partitio
 /* Returns the error with which cluster methods reply when this server is in no cluster. */
 struct control_answer daemon_no_cluster(void);
 
+/* Returns the name of the setting whose list blocks the hash at this server, or NULL. */
+const char *daemon_blocked_by(const struct daemon *d, struct span hash);
+
+/* Adds the field blockedBy to a reply, unless `setting` is NULL. Takes ownership of reply. */
+json_t *daemon_with_block(json_t *reply, const char *setting);
+
 /* Starts the HTTP server. Returns an enum exit_code. */
 int daemon_start_web(struct daemon *d);
 void daemon_stop_web(struct daemon *d);

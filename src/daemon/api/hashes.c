@@ -49,6 +49,7 @@ static void answer_found(
 	int err = json_object_set_new(
 		found, "replicas", replicas ? json_incref(replicas) : json_null());
 
+	json_object_del(found, "blockedBy"); /* the lists are not public */
 	if (leechers != 0)
 		err |= json_object_set_new(
 			found, "leechers", number_json(leechers < total ? leechers : total));

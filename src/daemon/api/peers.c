@@ -48,6 +48,7 @@ struct control_answer daemon_list_partitions(void *daemon, const struct control_
 struct asked {
 	struct daemon *daemon;
 	uint64_t question;
+	const char *blocked_by;
 	char hash[2 * HASH_MAX + 1];
 };
 
@@ -62,7 +63,7 @@ static json_t *next_explained(void *state, bool *last)
 	struct cluster *c = cluster_thread_lock(a->daemon->cluster);
 	bool over = explain_look(cluster_explain(c), a->question, &found);
 	cluster_thread_unlock(a->daemon->cluster);
-	return over ? placement_explained(a->hash, &found) : NULL;
+	return over ? daemon_with_block(placement_explained(a->hash, &found), a->blocked_by) : NULL;
 }
 
 static void end_explain(void *state)
@@ -79,13 +80,18 @@ struct control_answer daemon_explain(void *daemon, const struct control_call *ca
 	struct daemon *d = daemon;
 	uint8_t bytes[HASH_MAX];
 	struct span hash = {bytes, control_bytes(call, "hash", bytes, sizeof(bytes))};
+	const char *blocked_by = daemon_blocked_by(d, hash);
 
+	if (!d->cluster && blocked_by)
+		return control_refuse(CONTROL_REFUSED, "change the list, then run dhtctl reload",
+			"this server is in no cluster, and its %s blocks this hash", blocked_by);
 	if (!d->cluster)
 		return daemon_no_cluster();
 	struct asked *a = malloc(sizeof(*a));
 	if (!a)
 		return control_reply(NULL);
 	a->daemon = d;
+	a->blocked_by = blocked_by;
 	hex_encode(hash.p, hash.len, a->hash);
 	struct cluster *c = cluster_thread_lock(d->cluster);
 	struct now now = clock_now();

@@ -37,6 +37,24 @@ static json_t *providers_json(const struct record *records, size_t count, uint64
 	return control_whole(list, err);
 }
 
+const char *daemon_blocked_by(const struct daemon *d, struct span hash)
+{
+	struct table_key key = table_key_of(hash);
+
+	if (hash_filter_blocks(&(struct hash_filter){.blocked = d->conf.blocked}, &key))
+		return "records.blocked_file";
+	if (hash_filter_blocks(&(struct hash_filter){.allowed = d->conf.allowed}, &key))
+		return "records.allowed_file";
+	return NULL;
+}
+
+json_t *daemon_with_block(json_t *reply, const char *setting)
+{
+	if (!setting)
+		return reply;
+	return control_whole(reply, json_object_set_new(reply, "blockedBy", json_string(setting)));
+}
+
 struct control_answer daemon_lookup(void *daemon, const struct control_call *call)
 {
 	const struct daemon *d = daemon;
@@ -53,9 +71,9 @@ struct control_answer daemon_lookup(void *daemon, const struct control_call *cal
 	size_t n = table_page(server_table(d->server), &key, (uint32_t)cursor, LOOKUP_PAGE, page,
 		&next, &total, now_ms);
 	hex_encode(hash.p, hash.len, hex);
-	return control_reply(
-		json_pack("{s:s, s:o, s:o, s:o}", "hash", hex, "total", number_json(total),
-			"providers", providers_json(page, n, now_ms), "next", number_json(next)));
+	json_t *reply = json_pack("{s:s, s:o, s:o, s:o}", "hash", hex, "total", number_json(total),
+		"providers", providers_json(page, n, now_ms), "next", number_json(next));
+	return control_reply(daemon_with_block(reply, daemon_blocked_by(d, hash)));
 }
 
 /* ---- Export and import of all records ---- */

@@ -30,6 +30,9 @@ const char *statefile_error(int error)
 	case EEXIST:
 		return "cannot rename the unusable file, as state.aside-1 to -9 all exist: move "
 		       "some away";
+	case EROFS:
+		return "Read-only file system: remount it, or, if the service's sandbox protects "
+		       "it, add it to ReadWritePaths= with 'systemctl edit dht'";
 	default: return mdb_strerror(error);
 	}
 }

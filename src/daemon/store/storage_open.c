@@ -212,6 +212,6 @@ bool storage_check(const char *folder, const char *cluster)
 	/* A server cannot use a folder on a read-only file system. */
 	if (access(folder, W_OK) == 0 || errno != EROFS)
 		return good;
-	log_warning("storage: %s: %s", folder, strerror(EROFS));
+	log_warning("storage: %s: %s", folder, statefile_error(EROFS));
 	return false;
 }

@@ -169,3 +169,17 @@ int admin_read_hash(const struct invocation *v, char text[static ADMIN_HASH_MAX]
 	dht_hash_format(&hash, text);
 	return 0;
 }
+
+bool admin_note_block(const struct admin *a, const json_t *reply)
+{
+	const char *setting = reply_text(reply, "blockedBy");
+	bool is_listed = strcmp(setting, "records.allowed_file") != 0;
+
+	if (*setting)
+		console_note(&a->console,
+			"this server blocks the hash, because it is %sin %.40s: to allow it, %s, "
+			"and run dhtctl reload",
+			is_listed ? "" : "not ", setting,
+			is_listed ? "remove it there" : "add it there");
+	return *setting;
+}

@@ -94,4 +94,8 @@ int admin_ask_about_peer(const struct invocation *v, const char *method, admin_s
 /* Parses the only operand as a hash, and writes it in hexadecimal. Returns 0 or an exit status. */
 int admin_read_hash(const struct invocation *v, char text[static ADMIN_HASH_MAX]);
 
+/* Prints a note if the reply to Lookup or Explain says that the hash is blocked, and returns
+ * whether it does. */
+bool admin_note_block(const struct admin *a, const json_t *reply);
+
 #endif

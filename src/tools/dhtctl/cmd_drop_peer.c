@@ -1,8 +1,25 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* dhtctl drop-peer: forgets a server that is dead. */
+/* dhtctl drop-peer: forgets a server that is dead, or all of them. */
+#include <string.h>
+
 #include "base/exitcode.h"
 #include "tools/dhtctl/admin.h"
 #include "tools/dhtctl/commands.h"
+
+struct drop_args {
+	bool dead;
+};
+
+static const struct opt options[] = {
+	{"dead", 0, OPT_FLAG, NULL, "remove all servers that are dead or stopped",
+		offsetof(struct drop_args, dead), 0, 0, NULL},
+	{0},
+};
+
+static const struct column columns[] = {
+	{.key = "address", .title = "REMOVED"},
+	{0},
+};
 
 static int show_dropped_peer(const struct invocation *v, json_t *reply)
 {
@@ -16,9 +33,55 @@ static int show_dropped_peer(const struct invocation *v, json_t *reply)
 	return render_document(&a->console, json_incref(reply), EXIT_DONE);
 }
 
+/* Drops one member of the list from ListPeers, and appends the reply to `dropped`. Returns 0 or an
+ * exit status. */
+static int drop_listed(struct admin *a, const json_t *peer, json_t *dropped)
+{
+	json_t *reply = admin_ask(
+		a, CONTROL "DropPeer", json_pack("{s:o}", "address", cell_place(peer, "address")));
+
+	if (reply)
+		json_array_append_new(dropped, reply);
+	else if (a->console.fault.status == EXIT_NOT_FOUND) /* it was forgotten meanwhile */
+		a->console.fault = (struct fault){0};
+	return a->console.fault.status;
+}
+
+static int drop_dead(struct admin *a)
+{
+	json_t *reply = admin_ask(a, CONTROL "ListPeers", NULL), *dropped = json_array();
+	const json_t *peers = json_object_get(reply, "peers");
+	int status = a->console.fault.status;
+
+	for (size_t i = 0; i < json_array_size(peers) && status == 0; i++) {
+		const json_t *peer = json_array_get(peers, i);
+		if (strcmp(reply_text(peer, "state"), "dead") == 0)
+			status = drop_listed(a, peer, dropped);
+	}
+	json_decref(reply);
+	if (status != 0) {
+		json_decref(dropped);
+		return status;
+	}
+	size_t count = json_array_size(dropped);
+	reply = json_pack("{s:o}", "dropped", dropped);
+	if (count > 0)
+		return render_rows(&a->console, columns, "dropped", reply, EXIT_DONE);
+	console_note(&a->console, "no member is dead or stopped: nothing has changed");
+	return render_document(&a->console, reply, EXIT_DONE);
+}
+
 static int drop_peer_run(const struct invocation *v)
 {
-	return admin_ask_about_peer(v, CONTROL "DropPeer", show_dropped_peer);
+	const struct drop_args *given = v->args;
+	struct admin *a = v->context;
+
+	if (!given->dead)
+		return admin_ask_about_peer(v, CONTROL "DropPeer", show_dropped_peer);
+	if (v->argc > 0)
+		return fault_set(&a->console.fault, EXIT_USAGE, "usage", "leave out one of the two",
+			"drop-peer takes an address or --dead, not both");
+	return drop_dead(a);
 }
 
 const struct subcommand cmd_drop_peer = {
@@ -28,8 +91,11 @@ const struct subcommand cmd_drop_peer = {
 	.summary = "remove a dead server from the cluster",
 	.brief = "remove a dead server",
 	.notes = "ADDRESS is as dhtctl peers shows it. A server that still answers stays a\n"
-		 "member: stop it first.\n"
+		 "member: stop it first. --dead takes the place of ADDRESS. A removed server\n"
+		 "may rejoin at any time, with its records.\n"
 		 "Exit status: 0 done, 5 ADDRESS is not a member.",
+	.options = {options},
+	.args_size = sizeof(struct drop_args),
 	.example = "dhtctl drop-peer 192.0.2.13",
 	.run = drop_peer_run,
 };

@@ -79,6 +79,7 @@ static int explain_run(const struct invocation *v)
 		return a->console.fault.status;
 	console_note(&a->console, "%s is in partition %lu", hash,
 		(unsigned long)reply_number(reply, "partition"));
+	(void)admin_note_block(a, reply);
 	return render_rows(&a->console, columns, "replicas", reply,
 		outcome(json_object_get(reply, "replicas")));
 }

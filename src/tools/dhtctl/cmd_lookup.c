@@ -25,7 +25,8 @@ static int lookup_run(const struct invocation *v)
 		return a->console.fault.status;
 	if (json_array_size(json_object_get(reply, "providers")) > 0)
 		return render_rows(&a->console, columns, "providers", reply, EXIT_DONE);
-	console_note(&a->console, "nobody has %s", hash);
+	if (!admin_note_block(a, reply))
+		console_note(&a->console, "nobody has %s", hash);
 	return render_document(&a->console, reply, EXIT_NOT_FOUND);
 }
 

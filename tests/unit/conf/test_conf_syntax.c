@@ -80,6 +80,21 @@ static void what_other_programs_files_look_like(void **state)
 		1);
 }
 
+#define ITEM                                                                                       \
+	"each address, name or path in a list needs \"double quotes\", as in ( \"192.0.2.7\", "    \
+	"\"host.example\" )\n"
+
+static void list_items_without_quotes(void **state)
+{
+	(void)state;
+	expect("a = (10.0.0.1, 10.0.0.2);", "@/main.conf:1: syntax error near '10.0.0.1': " ITEM,
+		1);
+	expect("a = [ one.example ];", "@/main.conf:1: syntax error near 'one.example': " ITEM, 1);
+	expect("a = (\"x\", fd00::1);", "@/main.conf:1: syntax error near 'fd00': " ITEM, 1);
+	expect("a = (/srv/files);", "@/main.conf:1: syntax error near '/srv/files': " ITEM, 1);
+	expect("a = ('x');", "@/main.conf:1: syntax error near ''x'': " ITEM, 1);
+}
+
 static void marks_that_are_missing_or_too_many(void **state)
 {
 	(void)state;
@@ -122,6 +137,7 @@ UNIT_MAIN()
 	const struct CMUnitTest tests[] = {
 		TEST(names_that_are_there_twice),
 		TEST(what_other_programs_files_look_like),
+		TEST(list_items_without_quotes),
 		TEST(marks_that_are_missing_or_too_many),
 		TEST(libconfigs_other_words_are_told),
 		TEST(secrets_are_not_repeated),
