@@ -72,7 +72,7 @@ man_process_links = \
 	man/links/dht_start_put.3 \
 	man/links/dht_start_watch.3 \
 	man/links/dht_timeout_ms.3
-man_put_links = man/links/dht_drop.3 man/links/dht_own_ip.3
+man_put_links = man/links/dht_drop.3 man/links/dht_last_refusal.3 man/links/dht_own_ip.3
 
 nodist_man_MANS = $(man_get_links) $(man_hash_links) $(man_keep_links) $(man_open_links) \
 	$(man_ping_links) $(man_process_links) $(man_put_links) man/links/dht-client.1

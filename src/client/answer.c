@@ -96,6 +96,8 @@ static void on_done(struct requester *r, struct batch *b, uint32_t server, const
 	for (size_t i = 0; i < b->count; i++) {
 		struct request *q = b->requests[i];
 		take_status(q, m->done.statuses.p[i], m->done.ttl_s);
+		if (m->done.statuses.p[i] == DHT_REFUSED)
+			r->refusal = m->done.ttl_s ? DHT_REFUSAL_BLOCKED : DHT_REFUSAL_ADDRESS;
 		if (ip_is_unspecified(&q->ip))
 			r->own_ip = m->done.has_ip ? m->done.ip : (struct ip){0};
 		late |= q->status == DHT_NOT_IN_TIME && !q->cancelled;

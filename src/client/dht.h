@@ -258,6 +258,15 @@ int dht_drop(struct dht *d, const struct dht_hash *hashes, size_t n,
  * older servers do not. */
 bool dht_own_ip(const struct dht *d, uint8_t ip[16]);
 
+enum dht_refusal {
+	DHT_REFUSAL_NONE = 0,
+	DHT_REFUSAL_ADDRESS = 1, /* the server does not take this provider address from us */
+	DHT_REFUSAL_BLOCKED = 2, /* the server's lists block the hash */
+};
+
+/* Why a server gave the status DHT_REFUSED the last time that one did. */
+enum dht_refusal dht_last_refusal(const struct dht *d);
+
 /*
  * Waits until one of n hashes has a provider, for at most wait_ms (UINT32_MAX: for ever). Stores
  * the index of that hash in *which and one of its providers in *provider; either may be NULL.

@@ -459,3 +459,8 @@ bool dht_own_ip(const struct dht *d, uint8_t ip[16])
 	memcpy(ip, own.b, sizeof(own.b));
 	return !ip_is_unspecified(&own);
 }
+
+enum dht_refusal dht_last_refusal(const struct dht *d)
+{
+	return requester_last_refusal(d->requester);
+}

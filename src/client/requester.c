@@ -299,3 +299,8 @@ struct ip requester_own_ip(const struct requester *r)
 
 	return sent ? r->servers[r->trip.server].local : r->own_ip;
 }
+
+enum dht_refusal requester_last_refusal(const struct requester *r)
+{
+	return r->refusal;
+}

@@ -223,4 +223,6 @@ struct requester_trip requester_last_trip(const struct requester *r);
 /* Our address as the server reported it for the last PUT or DROP that named none; :: if unknown. */
 struct ip requester_own_ip(const struct requester *r);
 
+enum dht_refusal requester_last_refusal(const struct requester *r);
+
 #endif

@@ -232,6 +232,7 @@ struct requester {
 	struct link all;       /* every request, wherever it is */
 	struct request *taken; /* freed at the next call of requester_take() */
 	struct requester_trip trip;
+	enum dht_refusal refusal;
 	struct ip own_ip; /* our address as the last DONE reported it, or :: */
 };
 

@@ -9,6 +9,7 @@
 #include "share/fetch/wait.h"
 #include "share/fetch/progress.h"
 #include "share/fetch/list.h"
+#include "tools/common/bad_hash.h"
 #include "tools/common/cells.h"
 #include "tools/dht/connect.h"
 
@@ -47,8 +48,7 @@ static bool is_other_hash(const char *text)
 static int parse_hash(const char *text, struct dht_hash *out, struct fault *f)
 {
 	if (dht_hash_parse(text, out) != 0)
-		return fault_set(f, EXIT_USAGE, "notAHash",
-			"give sha256:... or 64 hexadecimal digits", "'%.200s' is not a hash", text);
+		return bad_hash_fault(text, "give sha256:... or 64 hexadecimal digits", f);
 	if (out->len != 32 || is_other_hash(text))
 		return fault_set(f, EXIT_USAGE, "notSha256",
 			"files can be fetched by their SHA-256 only", "'%.200s' is not a SHA-256",
@@ -219,7 +219,9 @@ static int fetch_list(const struct invocation *v, const struct neighbours *near)
 	struct dht_hash hash;
 	struct stat st;
 
-	if (stat(given->list, &st) != 0 && dht_hash_parse(given->list, &hash) == 0) {
+	if (stat(given->list, &st) != 0 &&
+		(dht_hash_parse(given->list, &hash) == 0 ||
+			bad_hash_explain(given->list, &(struct fault){0}))) {
 		if (parse_hash(given->list, &hash, &s->console.fault) != 0)
 			return s->console.fault.status;
 		conf.hash = &hash;

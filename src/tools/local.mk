@@ -3,6 +3,7 @@ noinst_LTLIBRARIES += libtools.la libdhttool.la
 
 # What dht and dhtctl have in common.
 libtools_la_SOURCES = \
+	src/tools/common/bad_hash.c src/tools/common/bad_hash.h \
 	src/tools/common/cells.c src/tools/common/cells.h \
 	src/tools/common/console.c src/tools/common/console.h \
 	src/tools/common/fault.c src/tools/common/fault.h \

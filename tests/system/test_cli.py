@@ -254,6 +254,19 @@ class Cli(lab.FolderTest):
         self.dht("put", key, "--port", "7")
         self.assertIn("127.0.0.1:7", self.dht("get", key).stdout)
 
+    def test_a_damaged_hash_is_explained(self):
+        whole = "0123456789abcdef" * 4
+        for text, say in ((whole[:-1], "it has 63 digits, and a SHA-256 has 64"),
+                          (f"sha256:{whole[:12]}", "it has 12 digits, and a SHA-256 has 64"),
+                          (f"{whole[:-1]}g", "character 64, 'g', is not a hexadecimal digit")):
+            runs = [lab.dht("get", text), lab.dht("put", "--stdin", stdin=text),
+                    lab.dhtctl("-s", self.server.folder / "control", "lookup", text)]
+            if (lab.BUILD / "dht-share").exists():
+                runs += [lab.dht("fetch", text), lab.dht("fetch", "--list", text)]
+            for run in runs:
+                self.assertEqual(run.returncode, 2, run.stderr)
+                self.assertIn(f"'{text}' is not a hash: {say}", run.stderr)
+
     def test_hashes_as_people_write_them(self):
         digest = hashlib.sha256(b"what").hexdigest()
         self.dht("put", digest, "--ip", V4)

@@ -78,6 +78,16 @@ class One(ListTest):
         for server in self.servers:
             self.assertEqual(self.client(server, Tracker).scrape(torrent), [(1, 1, 0)])
 
+    def test_the_client_blames_the_list_and_not_the_address(self):
+        blocked, server = lab.fresh_hash(), self.servers[0]
+        self.use("blocked_file", blocked)
+        for more, say in (((), "the hash is not stored: the server blocks it"),
+                          (("00",), "1 of 2 hashes are not stored (1 blocked)")):
+            self.assertIn(f"dht: {say}: see records.blocked_file",
+                          fleet.dht(server, "put", blocked.hex(), *more).stderr)
+        self.assertIn("no host has the address",
+                      fleet.dht(server, "put", blocked.hex(), "--ip", "224.0.0.1").stderr)
+
     def test_a_closed_tracker(self):
         ours, foreign = lab.fresh_hash(), lab.fresh_hash()
         self.use("allowed_file", ours)

@@ -33,12 +33,15 @@ static const struct outcome outcomes[] = {
 	{DHT_STORED, "stored", EXIT_DONE, NULL, NULL},
 	{DHT_BELOW_QUORUM, "belowQuorum", EXIT_NO_ANSWER, NULL, NULL},
 	{DHT_REFUSED, "refused", EXIT_NOT_PERMITTED, "refused by the server's policy",
-		"does its dht.conf say third_party_put = false or block the hash, or is the "
-		"address reserved or multicast?"},
+		"a client may announce only its own address if dht.conf says third_party_put = "
+		"false"},
 	{DHT_FULL, "full", EXIT_FAILED, "the server is full", "one of " CONNECT_FULL " is reached"},
 	{DHT_NOT_IN_TIME, "notInTime", EXIT_NO_ANSWER, NULL, NULL},
 	{DHT_NO_ANSWER, "noAnswer", EXIT_NO_ANSWER, NULL, NULL},
 };
+
+static const struct outcome blocked = {
+	DHT_REFUSED, "blocked", EXIT_NOT_PERMITTED, "the server blocks it", CONNECT_LISTS};
 
 #define OUTCOMES (sizeof(outcomes) / sizeof(outcomes[0]))
 
@@ -444,8 +447,11 @@ static void note_missing(const struct announce *a, const struct session *s, size
 	const char *done = a->done;
 	size_t count = a->tally.count;
 	char why[WHERE_MAX];
+	bool refused = o && o->status == DHT_REFUSED;
 
-	if (o && o->status == DHT_REFUSED && address_fault(a, s, why, sizeof(why)))
+	if (refused && dht_last_refusal(s->dht) == DHT_REFUSAL_BLOCKED)
+		o = &blocked;
+	if (refused && o != &blocked && address_fault(a, s, why, sizeof(why)))
 		console_note(&s->console, "%s %s: %s",
 			count == 1 ? "the hash is not" : "the hashes are not", done, why);
 	else if (count == 1 && !o)

@@ -11,7 +11,8 @@
 #define CONNECT_SERVER_TEXT    (DHT_ADDRESS_TEXT + 256)
 #define CONNECT_UNJOINED                                                                           \
 	"only this machine's own server is asked, and it is in no cluster (see dht join)"
-#define CONNECT_FULL "records.max_records, max_memory, max_providers_per_hash"
+#define CONNECT_LISTS "see records.blocked_file and records.allowed_file in its dht.conf"
+#define CONNECT_FULL  "records.max_records, max_memory, max_providers_per_hash"
 
 /* Fills in the options for dht_open() from the settings. They point into key, which the caller owns
  * and which stays empty if no key is set. Returns 0, or the exit status of the error. */

@@ -14,6 +14,7 @@
 #include "base/addr.h"
 #include "base/bom.h"
 #include "base/exitcode.h"
+#include "tools/common/bad_hash.h"
 #include "tools/common/terminal.h"
 #include "tools/common/text.h"
 #include "tools/common/waiting.h"
@@ -78,19 +79,24 @@ static int append_all(struct input *in, const struct dht_hash *hashes, int n, st
 	return 0;
 }
 
-/* Returns the hint for an operand that is not a hash, by guessing what the user meant. */
-static const char *operand_hint(const char *operand)
+/* Sets the error for an operand that is not a hash, with a guess at what the user meant. */
+static int operand_fault(const char *operand, struct fault *f)
 {
 	struct stat st;
 	struct addr a;
 
+	bad_hash_fault(operand, HASH_HINT, f);
 	if (stat(operand, &st) == 0)
-		return S_ISDIR(st.st_mode) ? "it is a folder: --dir takes the hashes of its files"
-		                           : "it is a file: --file takes its hash";
-	if (addr_parse(operand, DHT_PORT, &a) == 0)
-		return "it is an address: put and drop take a provider's address with --ip and "
-		       "--port, and -S names a server";
-	return strcmp(operand, "-") == 0 ? "--stdin reads hashes from standard input" : HASH_HINT;
+		fault_hint(f, "%s",
+			S_ISDIR(st.st_mode) ? "it is a folder: --dir takes the hashes of its files"
+					    : "it is a file: --file takes its hash");
+	else if (addr_parse(operand, DHT_PORT, &a) == 0)
+		fault_hint(f,
+			"it is an address: put and drop take a provider's address with --ip and "
+			"--port, and -S names a server");
+	else if (strcmp(operand, "-") == 0)
+		fault_hint(f, "--stdin reads hashes from standard input");
+	return f->status;
 }
 
 static int add_operands(struct input *in, int argc, char **argv, struct fault *f)
@@ -100,8 +106,7 @@ static int add_operands(struct input *in, int argc, char **argv, struct fault *f
 	for (int i = 0; i < argc; i++) {
 		int n = dht_hash_parse_all(argv[i], hashes, LINK_MAX);
 		if (n < 1)
-			return fault_set(f, EXIT_USAGE, "notAHash", operand_hint(argv[i]),
-				"'%.200s' is not a hash", argv[i]);
+			return operand_fault(argv[i], f);
 		if (append_all(in, hashes, n, f) != 0)
 			return f->status;
 	}
@@ -209,11 +214,14 @@ static void parse_line(
 	bool minus = text[0] == '-' && isalnum((unsigned char)text[1]);
 	out->minus = minus && in->signs;
 	out->count = hashline_read(text + out->minus, out->hashes, LINK_MAX);
-	if (out->count < 0)
-		fault_set(f, EXIT_USAGE, "notAHash",
-			minus && !in->signs ? "-HASH withdraws only in put --keep, without --base"
-					    : HASH_HINT,
-			"standard input, line %zu: '%.200s' is not a hash", number, text);
+	if (out->count >= 0)
+		return;
+	fault_set(f, EXIT_USAGE, "notAHash", HASH_HINT,
+		"standard input, line %zu: '%.200s' is not a hash", number, text);
+	if (minus && !in->signs)
+		fault_hint(f, "-HASH withdraws only in put --keep, without --base");
+	else
+		bad_hash_explain(text + out->minus, f);
 }
 
 /* Reads and parses one line. For a bad line it sets the error f, and returns LINES_LINE with

@@ -8,6 +8,7 @@
 #include "base/exitcode.h"
 #include "sys/clock.h"
 #include "sys/text_json.h"
+#include "tools/common/bad_hash.h"
 #include "tools/common/interrupt.h"
 
 const char *const admin_outputs[] = {"table", "json", NULL};
@@ -163,9 +164,9 @@ int admin_read_hash(const struct invocation *v, char text[static ADMIN_HASH_MAX]
 	if (take_one(v, "hash") != 0)
 		return EXIT_USAGE;
 	if (dht_hash_parse(v->argv[0], &hash) != 0)
-		return fault_set(&a->console.fault, EXIT_USAGE, "notAHash",
+		return bad_hash_fault(v->argv[0],
 			"give 1 to 64 bytes in hexadecimal, sha256:..., or a magnet link",
-			"'%.200s' is not a hash", v->argv[0]);
+			&a->console.fault);
 	dht_hash_format(&hash, text);
 	return 0;
 }
