@@ -57,6 +57,7 @@ complete -c dht -n '__dht_at put drop' -l ip -x -d "The provider's address"
 complete -c dht -n '__dht_at put drop' -l port -x -d 'Port of the provider'
 complete -c dht -n '__dht_at put' -l ttl -x -d 'Lifetime of the announcement'
 complete -c dht -n '__dht_at put' -l keep -d 'Keep running, and renew the announcement'
+complete -c dht -n '__dht_at get' -l one-line -d 'Print one line for each hash, also for a miss'
 complete -c dht -n '__dht_at put' -l withdraw -d 'With --keep: withdraw on exit'
 complete -c dht -n '__dht_at want' -l wait -x -d 'Maximum time to wait'
 complete -c dht -n '__dht_at want' -l follow -d 'Print every change, until interrupted'

@@ -21,6 +21,7 @@ libtools_la_LIBADD = libsys.la $(JANSSON_LIBS)
 # All of dht but main, so that the tests can link it.
 libdhttool_la_SOURCES = \
 	src/tools/dht/announce.c src/tools/dht/announce.h \
+	src/tools/dht/backlog.c src/tools/dht/backlog.h \
 	src/tools/dht/cmd_bench.c \
 	src/tools/dht/cmd_drop.c \
 	src/tools/dht/cmd_exit.c \

@@ -4,6 +4,7 @@ import json
 import pathlib
 import re
 import subprocess
+import threading
 
 import lab
 
@@ -79,9 +80,56 @@ class Stream(lab.FolderTest):
         keeper = self.start("put", "--keep", "--ttl", "1s", *WHERE, server=server)
         self.ask(keeper, "aa")
         for _ in range(2):
-            before = server.stats()["requests"]["announce"]
-            lab.wait_for(lambda n=before: server.stats()["requests"]["announce"] > n + 1, "renewed")
+            self.wait_renewed(server)
             keeper.stdin.close()
+
+    def wait_renewed(self, server):
+        before = server.stats()["requests"]["announce"]
+        lab.wait_for(lambda: server.stats()["requests"]["announce"] > before + 1, "renewed")
+
+    def test_it_renews_while_nobody_reads_and_loses_no_line(self):
+        server, keys = self.other_server(), hashes(3 * BATCH)
+        keeper = self.start("put", "--keep", "--ttl", "4s", *WHERE, server=server)
+        feeder = threading.Thread(target=self.say, args=(keeper, *keys), daemon=True)
+        feeder.start()
+        self.assertIn("standard output is not read: renewals go on", keeper.stderr.readline())
+        self.wait_renewed(server)
+        self.assertEqual([keeper.stdout.readline().split()[0] for _ in keys], keys)
+        feeder.join(lab.PATIENCE)
+
+    def test_a_signal_withdraws_while_neither_stream_is_read(self):
+        keys = hashes(3000)
+        keeper = self.start("put", "--keep", "--withdraw", *WHERE)
+        self.say(keeper, *keys[:-1], *["nonsense"] * 3000, keys[-1])
+        lab.wait_for(lambda: self.has(keys[-1]), "the last line is announced")
+        keeper.terminate()
+        self.assertEqual(keeper.wait(lab.PATIENCE), 0)
+        self.assertFalse(self.has(keys[0]))
+
+    def test_a_reader_that_leaves_does_not_prevent_the_withdrawal(self):
+        for form in ("plain", "json"):
+            first, second = hashes(2)
+            keeper = self.start("-o", form, "put", "--keep", "--withdraw", *WHERE)
+            self.ask(keeper, first)
+            keeper.stdout.close()
+            self.say(keeper, second)
+            self.assertEqual((keeper.wait(lab.PATIENCE), keeper.stderr.read()), (1, ""))
+            self.assertEqual([self.has(first), self.has(second)], [False, False])
+
+    def test_one_line_tells_of_a_miss_while_the_pipe_is_open(self):
+        server, (there, missing) = self.other_server(), hashes(2)
+        lab.dht("-S", server.address, "put", there, "--ip", "192.0.2.2", *WHERE)
+        plain = self.start("get", "--one-line", server=server)
+        objects = self.start("-o", "json", "get", "--one-line", server=server)
+        self.assertEqual(self.ask(plain, missing), [missing, "nobody"])
+        line = self.ask(plain, there)
+        self.assertEqual(line[:2] + sorted(line[2:]), [there, "found", PROVIDER, "192.0.2.2:80"])
+        self.assertEqual(json.loads(*self.ask(objects, missing)),
+                         {"hash": missing, "providers": []})
+        self.assertEqual(self.end(objects), (5, "", ""))
+        server.stop()
+        self.assertEqual(self.ask(plain, there), [there, "noAnswer"])
+        self.assertEqual(self.end(plain)[:2], (7, ""))
 
     def test_a_keeper_checks_its_server_before_the_first_line(self):
         server = self.other_server()

@@ -36,13 +36,17 @@ bool console_json(const struct console *c)
 	return c->output == OUTPUT_JSON;
 }
 
-/* To be called after an output error, with its errno. */
-static int output_fault(struct console *c)
+int console_fd(const struct console *c)
 {
-	if (errno == EPIPE)
+	return fileno(c->out) >= 0 ? fileno(c->out) : STDOUT_FILENO;
+}
+
+int console_output_fault(struct console *c, int error)
+{
+	if (error == EPIPE)
 		return EXIT_FAILED;
 	return fault_set(
-		&c->fault, EXIT_FAILED, "output", NULL, "standard output: %s", strerror(errno));
+		&c->fault, EXIT_FAILED, "output", NULL, "standard output: %s", strerror(error));
 }
 
 /* Flushes, and returns false with errno set on an error. Earlier errors count too: a non-blocking
@@ -66,7 +70,7 @@ int console_end(struct console *c, int status)
 
 int console_written(struct console *c, int status)
 {
-	return is_written(c->out) ? status : output_fault(c);
+	return is_written(c->out) ? status : console_output_fault(c, errno);
 }
 
 __attribute__((format(printf, 3, 0))) static void print(

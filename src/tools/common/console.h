@@ -48,6 +48,14 @@ bool console_json(const struct console *c);
  * pipe that its reader has closed gets no error message, because the reader wants no more. */
 int console_written(struct console *c, int status);
 
+/* Records that writing the output has failed with this errno, as console_written() does. Returns
+ * EXIT_FAILED. */
+int console_output_fault(struct console *c, int error);
+
+/* The descriptor that the output ends up at. A stream that has none of its own, because it only
+ * queues the text, leads to standard output. */
+int console_fd(const struct console *c);
+
 /* Prints one line on standard output, with control characters replaced. */
 void console_line(const struct console *c, const char *format, ...)
 	__attribute__((format(printf, 2, 3)));

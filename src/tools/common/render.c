@@ -21,7 +21,7 @@ static int no_memory(struct console *c)
  * them as control codes. */
 static size_t escapes_for(const struct console *c)
 {
-	return isatty(fileno(c->out)) ? JSON_ENSURE_ASCII : 0;
+	return isatty(console_fd(c)) ? JSON_ENSURE_ASCII : 0;
 }
 
 static int dump(struct console *c, json_t *document, size_t shape, int status)
@@ -183,7 +183,7 @@ static void start_table(struct renderer *r, int fd)
 void render_start(
 	struct renderer *r, struct console *c, const struct column *columns, const char *list)
 {
-	int fd = fileno(c->out);
+	int fd = console_fd(c);
 
 	*r = (struct renderer){
 		.console = c, .columns = columns, .output = OUTPUT_PLAIN, .list = list};

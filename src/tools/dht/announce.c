@@ -77,9 +77,14 @@ static size_t count_of(const struct announce_tally *t, uint8_t status)
 	return t->of[outcome(status) - outcomes];
 }
 
+size_t announce_kept(const struct announce_tally *t)
+{
+	return count_of(t, DHT_STORED) + count_of(t, DHT_BELOW_QUORUM);
+}
+
 int announce_status(const struct announce_tally *t)
 {
-	size_t kept = count_of(t, DHT_STORED) + count_of(t, DHT_BELOW_QUORUM);
+	size_t kept = announce_kept(t);
 
 	for (size_t i = 0; i < OUTCOMES; i++)
 		if (t->of[i] == t->count)

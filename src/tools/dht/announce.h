@@ -92,6 +92,9 @@ int announce_end(struct announce *a, struct session *s, bool with_ttl);
 
 void announce_count(struct announce_tally *t, const uint8_t *statuses, size_t count);
 
+/* How many hashes a server has stored, if only below the quorum. */
+size_t announce_kept(const struct announce_tally *t);
+
 /* Returns the exit status for all hashes together. It is EXIT_NO_ANSWER (6) if all are stored, but
  * some on fewer servers than the quorum. */
 int announce_status(const struct announce_tally *t);

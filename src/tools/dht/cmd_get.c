@@ -8,6 +8,17 @@
 #include "tools/dht/input.h"
 #include "tools/dht/session.h"
 
+struct get_args {
+	struct input_args input;
+	bool one_line;
+};
+
+static const struct opt options[] = {
+	{"one-line", 0, OPT_FLAG, NULL, "print one line for each hash, also for a miss",
+		offsetof(struct get_args, one_line), 0, 0, NULL},
+	{0},
+};
+
 /* The state of dht get, kept over all batches of hashes. */
 struct getting {
 	struct session *session;
@@ -16,6 +27,7 @@ struct getting {
 	struct renderer renderer;
 	size_t found, nobody, failed;
 	struct dht_hash first;
+	bool one_line; /* --one-line: the renderer is not used */
 };
 
 static size_t asked(const struct getting *g)
@@ -28,8 +40,37 @@ static void start_output(struct getting *g)
 	const struct input *in = &g->input;
 	bool with_hash = in->count != 1 || in->listed;
 
+	if (g->one_line)
+		return;
 	found_columns(g->columns, with_hash, with_hash && in->named > 0);
 	render_start(&g->renderer, &g->session->console, g->columns, "results");
+}
+
+/* Prints "HASH found PROVIDER...", "HASH nobody" or "HASH noAnswer", or a JSON object. */
+static void show_line(struct getting *g, size_t i, const struct dht_answer *a)
+{
+	struct console *c = &g->session->console;
+	const struct dht_hash *hash = &g->input.hashes[i];
+	char text[HASH_TEXT_MAX];
+
+	if (console_json(c)) {
+		json_t *error = a->error ? connect_error_json(g->session, a->error) : NULL;
+		render_event(c, NULL,
+			found_json(c, hash, input_name(&g->input, i), a->providers,
+				a->provider_count, error));
+		json_decref(error);
+		return;
+	}
+	dht_hash_format(hash, text);
+	fprintf(c->out, "%s %s", text,
+		a->error                ? "noAnswer"
+		: a->provider_count > 0 ? "found"
+					: "nobody");
+	for (size_t k = 0; k < a->provider_count; k++) {
+		dht_provider_format(&a->providers[k], text);
+		fprintf(c->out, " %s", text);
+	}
+	fputc('\n', c->out);
 }
 
 static void show_answer(struct getting *g, size_t i, const struct dht_answer *a)
@@ -39,6 +80,10 @@ static void show_answer(struct getting *g, size_t i, const struct dht_answer *a)
 	g->failed += a->error != 0;
 	g->found += a->error == 0 && a->provider_count > 0;
 	g->nobody += a->error == 0 && a->provider_count == 0;
+	if (g->one_line) {
+		show_line(g, i, a);
+		return;
+	}
 	show_found(&g->renderer, &in->hashes[i], input_name(in, i), a->providers, a->provider_count,
 		a->error && g->renderer.document ? connect_error_json(g->session, a->error) : NULL);
 }
@@ -88,13 +133,15 @@ static void note(const struct getting *g)
 
 static int get_all(struct getting *g)
 {
-	struct fault *f = &g->session->console.fault;
+	struct console *c = &g->session->console;
+	struct fault *f = &c->fault;
 	struct input *in = &g->input;
 	int status = EXIT_DONE;
 
 	while (status == EXIT_DONE && input_wait(in, f) && get_batch(g)) {
 		if (in->lines || f->status != 0)
-			status = render_flush(&g->renderer);
+			status = g->one_line ? console_written(c, EXIT_DONE)
+			                     : render_flush(&g->renderer);
 		if (connect_is_lossy(g->session))
 			input_widen(in);
 		input_next(in, f);
@@ -105,7 +152,11 @@ static int get_all(struct getting *g)
 		start_output(g);
 	if (status == EXIT_DONE && g->found != asked(g))
 		status = g->nobody == asked(g) ? EXIT_NOT_FOUND : EXIT_PARTIAL;
-	status = render_end(&g->renderer, input_status(in, status));
+	status = input_status(in, status);
+	if (g->one_line)
+		status = console_written(c, f->status ? f->status : status);
+	else
+		status = render_end(&g->renderer, status);
 	note(g);
 	session_trip(g->session);
 	return status;
@@ -114,9 +165,10 @@ static int get_all(struct getting *g)
 static int get_run(const struct invocation *v)
 {
 	struct session *s = v->context;
-	struct getting g = {.session = s};
+	const struct get_args *given = v->args;
+	struct getting g = {.session = s, .one_line = given->one_line};
 	int status = input_open(
-		&g.input, v->args, v->argc, v->argv, STDIN_FILENO, &s->console.fault);
+		&g.input, &given->input, v->argc, v->argv, STDIN_FILENO, &s->console.fault);
 
 	if (status == 0)
 		status = connect_open(s);
@@ -133,8 +185,8 @@ const struct subcommand cmd_get = {
 	.summary = "print who has a hash",
 	.notes = "Prints ADDRESS[:PORT] of each provider, after its HASH when there are several.\n"
 		 "Exit status: 0 all found, 5 none, 7 in part, 3 unreachable, 6 no answer.",
-	.options = {input_options},
-	.args_size = sizeof(struct input_args),
+	.options = {input_options, options},
+	.args_size = sizeof(struct get_args),
 	.example = "dht get --file debian.iso",
 	.run = get_run,
 };

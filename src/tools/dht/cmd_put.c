@@ -38,6 +38,7 @@ static void leave(int number)
 
 /* Sets up SIGINT and SIGTERM. If there is cleanup to do (withdrawing, saving the folders' hashes,
  * or closing a JSON document), returns a descriptor that reports the signals (interrupt.h).
+ * A reader that closes the output then ends the command in order too, instead of by SIGPIPE.
  * Otherwise a signal exits at once, the records expire by themselves, and -1 is returned. */
 static int end_on_signals(const struct announce_args *given, bool open_document)
 {
@@ -45,8 +46,10 @@ static int end_on_signals(const struct announce_args *given, bool open_document)
 	bool has_work = given->withdraw || given->input.dirs.count > 0 || open_document;
 	int signals = has_work ? interrupt_open() : -1;
 
-	if (signals >= 0)
+	if (signals >= 0) {
+		signal(SIGPIPE, SIG_IGN);
 		return signals;
+	}
 	sigemptyset(&action.sa_mask);
 	sigaction(SIGINT, &action, NULL);
 	sigaction(SIGTERM, &action, NULL);
@@ -138,6 +141,26 @@ static bool keep_input(struct keeping *k, struct announce *a, struct session *s)
 	return false;
 }
 
+/* Announces and renews until a signal or an error ends that. Returns the exit status. */
+static int keep_to_the_end(struct keeping *k, struct announce *a, const struct announce_args *given)
+{
+	struct session *s = k->session;
+
+	if (!keep_input(k, a, s)) {
+		int status = end_output(a, s, given);
+		if (!worth_keeping(a, s, status)) {
+			if (given->withdraw && announce_kept(&a->tally) > 0)
+				keeping_withdraw(k);
+			return status;
+		}
+		input_free(&a->input);
+		keeping_stay(k);
+	} else if (a->showing) {
+		announce_end(a, s, true);
+	}
+	return given->withdraw ? keeping_withdraw(k) : EXIT_DONE;
+}
+
 static int keep_all(
 	struct announce *a, struct dirs *d, struct session *s, const struct announce_args *given)
 {
@@ -150,17 +173,12 @@ static int keep_all(
 	a->heard = a->input.count == 0 && a->input.lines;
 	if (a->heard && announce_ping(s) != 0)
 		return s->console.fault.status;
-	k.signals = end_on_signals(given, console_json(&s->console) && a->input.lines);
-	if (!keep_input(&k, a, s)) {
-		int status = end_output(a, s, given);
-		if (!worth_keeping(a, s, status))
-			return status;
-		input_free(&a->input);
-		keeping_stay(&k);
-	} else if (a->showing) {
-		announce_end(a, s, true);
-	}
-	return given->withdraw ? keeping_withdraw(&k) : EXIT_DONE;
+	if (backlog_start(&d->backlog, &s->console) != 0)
+		return s->console.fault.status;
+	a->input.warnings = s->console.err;
+	int signals = end_on_signals(given, console_json(&s->console) && a->input.lines);
+	k.signals = signals;
+	return backlog_end(&d->backlog, signals, keep_to_the_end(&k, a, given));
 }
 
 static int put_run(const struct invocation *v)

@@ -169,19 +169,25 @@ static void tell_failing(struct dirs *d)
 bool dirs_work(struct dirs *d, int signals, int lines, uint64_t ms)
 {
 	struct dht *dht = d->session->dht;
-	struct pollfd fds[] = {
+	struct pollfd fds[3 + BACKLOG_FDS] = {
 		{.fd = signals, .events = POLLIN},
 		{.fd = d->folders ? folders_fd(d->folders) : dht_fd(dht), .events = POLLIN},
 		{.fd = lines, .events = POLLIN},
 	};
 	int wait = d->folders ? folders_timeout_ms(d->folders) : dht_timeout_ms(dht), err;
 
+	if (d->backlog.out.error && !d->told_broken) {
+		d->told_broken = true;
+		return true;
+	}
 	if (ms > SLEEP_MS)
 		ms = SLEEP_MS;
 	if (wait < 0 || (uint64_t)wait > ms)
 		wait = (int)ms;
-	if (poll(fds, 3, wait) > 0 && fds[0].revents)
+	backlog_fds(&d->backlog, fds + 3);
+	if (poll(fds, 3 + BACKLOG_FDS, wait) > 0 && fds[0].revents)
 		return true;
+	backlog_write(&d->backlog);
 	if (d->folders)
 		folders_interrupt_by(d->folders, signals);
 	err = d->folders ? folders_process(d->folders) : dht_process(dht);

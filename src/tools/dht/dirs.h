@@ -11,16 +11,19 @@
 #include "folder/folders.h"
 #include "tools/common/terminal.h"
 #include "tools/dht/announce.h"
+#include "tools/dht/backlog.h"
 
 struct dirs {
 	struct session *session;
 	struct folders *folders; /* NULL: --dir was not given */
 	struct progress progress;
-	size_t unreadable; /* paths that could not be read at the start */
-	char first[600];   /* the warning for the first unreadable path, until it is printed */
-	size_t links;      /* symbolic links that were left out */
-	bool started;      /* the first scan is hashed and announced */
-	bool failing;      /* announcing fails, and the user was told */
+	struct backlog backlog; /* the output, with --keep */
+	size_t unreadable;      /* paths that could not be read at the start */
+	char first[600];        /* the warning for the first unreadable path, until it is printed */
+	size_t links;           /* symbolic links that were left out */
+	bool started;           /* the first scan is hashed and announced */
+	bool told_broken;       /* dirs_work() has reported that the output has failed */
+	bool failing;           /* announcing fails, and the user was told */
 };
 
 /* Starts to announce the folders. The session must be connected, and a must have the provider's
@@ -35,7 +38,7 @@ bool dirs_settle(struct dirs *d, struct announce *a, int signals);
 
 /* Runs one round of the event loop for the folders and libdht, and waits ms at most. signals and
  * lines are descriptors that end the wait when they are readable, or -1. Returns true if a signal
- * has come. */
+ * has come, and once when the output has failed. */
 bool dirs_work(struct dirs *d, int signals, int lines, uint64_t ms);
 
 /* Withdraws all hashes. Returns false if some could not be withdrawn; those expire by

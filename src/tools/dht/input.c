@@ -272,7 +272,7 @@ static void add_lines(struct input *in, size_t most, struct fault *f)
 		/* With --keep, skip a bad line with a warning: exiting would stop the renewal of
 		 * all earlier hashes. */
 		if (line.count < 0 && in->signs && in->before + in->count > 0) {
-			fprintf(stderr, "dht: %s: the line is left out\n", f->message);
+			fprintf(in->warnings, "dht: %s: the line is left out\n", f->message);
 			*f = (struct fault){0};
 			in->unreadable++;
 		}
@@ -308,6 +308,7 @@ int input_open(struct input *in, const struct input_args *args, int argc, char *
 		.batch = INPUT_BATCH,
 		.listed = args->from_stdin || args->dirs.count > 0,
 		.signs = args->signs,
+		.warnings = stderr,
 	};
 	if (argc == 0 && args->files.count == 0 && args->dirs.count == 0 && !args->from_stdin)
 		return fault_set(f, EXIT_USAGE, "usage", "give a hash, --file, --dir or --stdin",

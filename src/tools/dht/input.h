@@ -48,6 +48,7 @@ struct input {
 	size_t unreadable;   /* files that could not be read, and lines that were left out */
 	bool listed;         /* --stdin or --dir was given, so each output row shows its hash */
 	bool signs;          /* accept -HASH lines, and skip bad lines */
+	FILE *warnings;      /* where skipped lines are reported: standard error at first */
 	struct lines *lines; /* NULL: no more hashes will come */
 };
 

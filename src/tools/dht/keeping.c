@@ -4,10 +4,12 @@
 #include <stdlib.h>
 
 #include "base/exitcode.h"
+#include "sys/clock.h"
 #include "tools/common/waiting.h"
 #include "tools/dht/connect.h"
 
-#define SILENT_MS 2000 /* while renewals fail, resolve the servers' names this often */
+#define SILENT_MS  2000 /* while renewals fail, resolve the servers' names this often */
+#define STALLED_MS 2000
 
 static void on_result(
 	void *keeping, const struct dht_hash *hash, enum dht_keep_event event, uint8_t status)
@@ -103,11 +105,32 @@ bool keeping_send(struct keeping *k, struct announce *a)
 	return false;
 }
 
+/* Waits while the output's reader is far behind. The user is told once, if that takes long. */
+static bool await_reader(struct keeping *k)
+{
+	uint64_t tell_ms = clock_ms() + STALLED_MS;
+	struct dht_keep_state now;
+
+	while (backlog_is_full(&k->dirs->backlog)) {
+		if (work(k, -1, STALLED_MS, &now))
+			return true;
+		if (k->told_stalled || clock_ms() < tell_ms || !backlog_is_full(&k->dirs->backlog))
+			continue;
+		k->told_stalled = true;
+		console_warn(&k->session->console,
+			"standard output is not read: renewals go on, but further input waits: "
+		        "read it, or send it to /dev/null");
+	}
+	return false;
+}
+
 bool keeping_next(struct keeping *k, struct input *in)
 {
 	struct dht_keep_state now;
 
 	k->started = true;
+	if (await_reader(k))
+		return true;
 	if (connect_is_lossy(k->session))
 		input_widen(in);
 	for (;;) {
@@ -141,6 +164,7 @@ int keeping_withdraw(struct keeping *k)
 	k->started = false;
 	/* stop polling for signals: the pending one would end every further wait */
 	k->signals = -1;
+	k->dirs->told_broken = true;
 	dht_keep_state(k->set, &before);
 	dht_keep_clear(k->set);
 	settle_changes(k, "withdrawing", &now);

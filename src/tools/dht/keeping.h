@@ -4,7 +4,7 @@
  * libdht, which renews them. Meanwhile this module waits for input lines, replies and signals, and
  * reports when the renewals fail and when they recover.
  *
- * Each function that waits returns true if a signal has interrupted it.
+ * Each function that waits returns true if a signal has interrupted it, or the output has failed.
  */
 #ifndef DHT_TOOLS_DHT_KEEPING_H
 #define DHT_TOOLS_DHT_KEEPING_H
@@ -16,9 +16,10 @@ struct keeping {
 	struct session *session;
 	struct dirs *dirs;
 	struct dht_keep *set;
-	int signals;  /* the signalfd from interrupt_open(), or -1 */
-	bool started; /* the results of the first batch were printed */
-	bool failing; /* some hashes are not announced, and the user knows it */
+	int signals;       /* the signalfd from interrupt_open(), or -1 */
+	bool started;      /* the results of the first batch were printed */
+	bool told_stalled; /* the user knows that input waits for the output's reader */
+	bool failing;      /* some hashes are not announced, and the user knows it */
 };
 
 /* Creates libdht's set of hashes for a's provider addresses. The set is freed with the session's

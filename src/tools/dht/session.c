@@ -201,10 +201,22 @@ static void print_found(const struct renderer *r, const struct dht_hash *hash,
 }
 
 /* A new row with the hash, and with the file if there is one. */
-static json_t *row_for(const struct renderer *r, const struct dht_hash *hash, const char *file)
+static json_t *row_for(const struct console *c, const struct dht_hash *hash, const char *file)
 {
-	return json_pack("{s:o, s:o*}", "hash", hash_json(hash), "file",
-		file ? render_text(r->console, file) : NULL);
+	return json_pack(
+		"{s:o, s:o*}", "hash", hash_json(hash), "file", file ? render_text(c, file) : NULL);
+}
+
+json_t *found_json(const struct console *c, const struct dht_hash *hash, const char *file,
+	const struct dht_provider *providers, size_t count, json_t *error)
+{
+	json_t *row = row_for(c, hash, file), *list = json_array();
+
+	for (size_t i = 0; i < count; i++)
+		json_array_append_new(list, provider_json(&providers[i]));
+	json_object_set_new(row, "providers", list);
+	json_object_set(row, "error", error);
+	return row;
 }
 
 void show_found(struct renderer *r, const struct dht_hash *hash, const char *file,
@@ -213,19 +225,13 @@ void show_found(struct renderer *r, const struct dht_hash *hash, const char *fil
 	if (render_is_plain(r)) {
 		print_found(r, hash, providers, count);
 	} else if (r->document) {
-		json_t *row = row_for(r, hash, file), *list = json_array();
-
-		for (size_t i = 0; i < count; i++)
-			json_array_append_new(list, provider_json(&providers[i]));
-		json_object_set_new(row, "providers", list);
-		json_object_set(row, "error", error);
-		render_row(r, row);
+		render_row(r, found_json(r->console, hash, file, providers, count, error));
 	} else {
 		/* People want to know which of their files nobody has. */
 		if (file && count == 0)
-			render_row(r, row_for(r, hash, file));
+			render_row(r, row_for(r->console, hash, file));
 		for (size_t i = 0; i < count; i++) {
-			json_t *row = row_for(r, hash, file);
+			json_t *row = row_for(r->console, hash, file);
 
 			json_object_update_new(row, provider_json(&providers[i]));
 			render_row(r, row);

@@ -1,0 +1,56 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/*
+ * backlog: standard output and error for a command that must never block on them, because it has to
+ * go on renewing while its reader hangs.
+ *
+ *     console ─▶ a queue in memory for each stream ─▶ the descriptor, as far as that takes it
+ *
+ * No result is lost: the command stops reading input while backlog_is_full(). Messages beyond
+ * BACKLOG_BYTES are dropped, and counted in a later message. The descriptors stay in blocking mode,
+ * as other processes share them.
+ */
+#ifndef DHT_TOOLS_DHT_BACKLOG_H
+#define DHT_TOOLS_DHT_BACKLOG_H
+
+#include <poll.h>
+#include <stddef.h>
+
+#include "tools/common/console.h"
+
+#define BACKLOG_BYTES (1 << 20)
+#define BACKLOG_FDS   2
+
+struct backlog_queue {
+	FILE *direct; /* the console's own stream */
+	char *bytes;
+	size_t start, end, capacity; /* bytes[start..end) wait */
+	size_t limit;
+	size_t dropped; /* writes that were over the limit */
+	int error;      /* the errno of a failed write; all that follows is discarded */
+};
+
+/* All zeros is a backlog that was not started, and with which all functions do nothing. */
+struct backlog {
+	struct console *console;
+	struct backlog_queue out, err;
+};
+
+/* Puts queues behind c's streams. b must not move until backlog_end(). Returns 0, or the exit
+ * status of the error. */
+int backlog_start(struct backlog *b, struct console *c);
+
+/* Fills in what poll() has to wait for before the next backlog_write(). */
+void backlog_fds(const struct backlog *b, struct pollfd fds[static BACKLOG_FDS]);
+
+/* Writes as much as is possible without blocking. */
+void backlog_write(struct backlog *b);
+
+/* Whether more than BACKLOG_BYTES wait for standard output. */
+bool backlog_is_full(const struct backlog *b);
+
+/* Waits until the rest is written, and gives the console its own streams back. Once the descriptor
+ * `signals` is readable, it gives up on a reader that stalls for a second. Returns `status`, or
+ * EXIT_FAILED if standard output has failed. */
+int backlog_end(struct backlog *b, int signals, int status);
+
+#endif
