@@ -5,13 +5,16 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import weakref
+from collections.abc import Iterable
+from typing import Any, Generic, overload
 
 from . import _tasks
 from ._engine import start_engine
-from ._values import Error, Event, Hash, Hashes, KeptState, Provider, Receipt, put_options
+from ._values import (Error, Event, H, H_co, Hash, Hashes, KeptState, Provider, Receipt,
+                      put_options)
 
 
-class AsyncWatch:
+class AsyncWatch(Generic[H_co]):
     """An asynchronous iterator over the changes of some hashes."""
 
     def __init__(self, client: AsyncClient, hashes: Hashes) -> None:
@@ -22,16 +25,19 @@ class AsyncWatch:
             with contextlib.suppress(RuntimeError):  # the loop is closed
                 loop.call_soon_threadsafe(news.put_nowait, one)
 
-        self._news = news
+        self._news, self._engine = news, client._engine
         self._end = weakref.finalize(self, _tasks.Watching(client._engine, hashes, tell).close)
 
     def close(self) -> None:
         self._end()
 
-    def __aiter__(self) -> AsyncWatch:
+    def __aiter__(self) -> AsyncWatch[H_co]:
         return self
 
-    async def __anext__(self) -> Event:
+    async def __anext__(self) -> Event[H_co]:
+        error = self._engine.gone()
+        if error:
+            raise error
         news = await self._news.get()
         if isinstance(news, Event):
             return news
@@ -40,7 +46,7 @@ class AsyncWatch:
             raise news
         raise StopAsyncIteration
 
-    async def __aenter__(self) -> AsyncWatch:
+    async def __aenter__(self) -> AsyncWatch[H_co]:
         return self
 
     async def __aexit__(self, *_: object) -> None:
@@ -85,19 +91,49 @@ class AsyncClient:
     async def get(self, one: Hash) -> list[Provider]:
         return (await self.get_many([one]))[one]
 
-    async def get_many(self, hashes: Hashes) -> dict[Hash, list[Provider]]:
+    @overload
+    async def get_many(self, hashes: bytes) -> dict[bytes, list[Provider]]: ...
+    @overload
+    async def get_many(self, hashes: Iterable[H]) -> dict[H, list[Provider]]: ...
+    @overload
+    async def get_many(self, hashes: Hashes) -> dict[Any, list[Provider]]: ...
+    async def get_many(self, hashes: Hashes) -> dict[Any, list[Provider]]:
         return await asyncio.wrap_future(_tasks.Get(self._engine, hashes).submit())
 
+    @overload
+    async def put(self, hashes: bytes, *, ip: str | None = None, port: int = 0,
+                  ttl: float = 0) -> Receipt[bytes]: ...
+    @overload
+    async def put(self, hashes: Iterable[H], *, ip: str | None = None, port: int = 0,
+                  ttl: float = 0) -> Receipt[H]: ...
+    @overload
     async def put(self, hashes: Hashes, *, ip: str | None = None, port: int = 0,
-                  ttl: float = 0) -> Receipt:
+                  ttl: float = 0) -> Receipt[Any]: ...
+    async def put(self, hashes: Hashes, *, ip: str | None = None, port: int = 0,
+                  ttl: float = 0) -> Receipt[Any]:
         change = _tasks.Change(self._engine, hashes, put_options(ip, port, ttl))
         return await asyncio.wrap_future(change.submit())
 
-    async def drop(self, hashes: Hashes, *, ip: str | None = None, port: int = 0) -> Receipt:
+    @overload
+    async def drop(self, hashes: bytes, *, ip: str | None = None,
+                   port: int = 0) -> Receipt[bytes]: ...
+    @overload
+    async def drop(self, hashes: Iterable[H], *, ip: str | None = None,
+                   port: int = 0) -> Receipt[H]: ...
+    @overload
+    async def drop(self, hashes: Hashes, *, ip: str | None = None,
+                   port: int = 0) -> Receipt[Any]: ...
+    async def drop(self, hashes: Hashes, *, ip: str | None = None, port: int = 0) -> Receipt[Any]:
         change = _tasks.Change(self._engine, hashes, put_options(ip, port), drop=True)
         return await asyncio.wrap_future(change.submit())
 
-    def watch(self, hashes: Hashes) -> AsyncWatch:
+    @overload
+    def watch(self, hashes: bytes) -> AsyncWatch[bytes]: ...
+    @overload
+    def watch(self, hashes: Iterable[H]) -> AsyncWatch[H]: ...
+    @overload
+    def watch(self, hashes: Hashes) -> AsyncWatch[Any]: ...
+    def watch(self, hashes: Hashes) -> AsyncWatch[Any]:
         return AsyncWatch(self, hashes)
 
     async def keep(self, hashes: Hashes = (), *, ip: str | None = None, port: int = 0,
@@ -114,6 +150,9 @@ class AsyncClient:
         await asyncio.wrap_future(self._engine.close())
 
     async def __aenter__(self) -> AsyncClient:
+        error = self._engine.gone()
+        if error:
+            raise error
         await asyncio.wrap_future(self._engine.opened)
         return self
 

@@ -4,33 +4,29 @@ from __future__ import annotations
 
 import queue
 import weakref
-from concurrent.futures import Future
-from typing import TypeVar
+from collections.abc import Iterable
+from typing import Any, Generic, overload
 
 from . import _tasks
 from ._engine import start_engine
-from ._values import Error, Event, Hash, Hashes, KeptState, Provider, Receipt, put_options
-
-T = TypeVar("T")
-
-
-def wait(future: Future[T]) -> T:
-    try:
-        return future.result()
-    finally:
-        future.cancel()  # after Ctrl-C
+from ._values import (Error, Event, H, H_co, Hash, Hashes, KeptState, Provider, Receipt,
+                      put_options)
 
 
-class Watch:
+class Watch(Generic[H_co]):
     """An iterator over the changes of some hashes. Unread events queue up without a limit."""
 
     def __init__(self, client: Client, hashes: Hashes) -> None:
         self._news: queue.SimpleQueue[_tasks.News] = queue.SimpleQueue()
+        self._engine = client._engine
         watching = _tasks.Watching(client._engine, hashes, self._news.put)
         self._end = weakref.finalize(self, watching.close)
 
-    def next(self, timeout: float | None = None) -> Event | None:
+    def next(self, timeout: float | None = None) -> Event[H_co] | None:
         """The next change; None after timeout seconds without one, or when the watch is closed."""
+        error = self._engine.cannot_answer()
+        if error:
+            raise error
         try:
             news = self._news.get(timeout=timeout)
         except queue.Empty:
@@ -44,16 +40,16 @@ class Watch:
     def close(self) -> None:
         self._end()
 
-    def __iter__(self) -> Watch:
+    def __iter__(self) -> Watch[H_co]:
         return self
 
-    def __next__(self) -> Event:
+    def __next__(self) -> Event[H_co]:
         event = self.next()
         if not event:
             raise StopIteration
         return event
 
-    def __enter__(self) -> Watch:
+    def __enter__(self) -> Watch[H_co]:
         return self
 
     def __exit__(self, *_: object) -> None:
@@ -64,25 +60,25 @@ class Kept:
     """Hashes that stay announced until the set or its client is closed."""
 
     def __init__(self, keeping: _tasks.Keeping) -> None:
-        self._keeping = keeping
+        self._keeping, self._engine = keeping, keeping.engine
 
     def add(self, hashes: Hashes) -> KeptState:
         """Adds hashes, and waits for the first attempt. Failed announcements are retried."""
-        return wait(self._keeping.change(hashes))
+        return self._engine.wait(self._keeping.change(hashes))
 
     def remove(self, hashes: Hashes) -> KeptState:
         """Removes and withdraws hashes, and waits for the first attempt."""
-        return wait(self._keeping.change(hashes, remove=True))
+        return self._engine.wait(self._keeping.change(hashes, remove=True))
 
     def state(self) -> KeptState:
-        return wait(self._keeping.state())
+        return self._engine.wait(self._keeping.state())
 
     def close(self, withdraw: bool = True) -> None:
         """Stops the renewals. With withdraw=False, the announcements stay until they expire."""
-        wait(self._keeping.close(withdraw))
+        self._engine.wait_closed(self._keeping.close(withdraw))
 
     def __contains__(self, one: Hash) -> bool:
-        return wait(self._keeping.has(one))
+        return self._engine.wait(self._keeping.has(one))
 
     def __enter__(self) -> Kept:
         return self
@@ -101,26 +97,55 @@ class Client:
     def __init__(self, servers: str | None = None, *, profile: str | None = None,
                  timeout: float = 0, tries: int = 0, key: tuple[str, bytes] | None = None) -> None:
         self._engine = start_engine(self, servers, profile, timeout, tries, key)
-        self._engine.opened.result()
+        self._engine.wait(self._engine.opened)
 
     def get(self, one: Hash) -> list[Provider]:
         """Returns the providers of the hash, in random order."""
         return self.get_many([one])[one]
 
-    def get_many(self, hashes: Hashes) -> dict[Hash, list[Provider]]:
+    @overload
+    def get_many(self, hashes: bytes) -> dict[bytes, list[Provider]]: ...
+    @overload
+    def get_many(self, hashes: Iterable[H]) -> dict[H, list[Provider]]: ...
+    @overload
+    def get_many(self, hashes: Hashes) -> dict[Any, list[Provider]]: ...
+    def get_many(self, hashes: Hashes) -> dict[Any, list[Provider]]:
         """Returns the providers of each hash. The keys are the hashes as they were given."""
-        return wait(_tasks.Get(self._engine, hashes).submit())
+        return self._engine.wait(_tasks.Get(self._engine, hashes).submit())
 
+    @overload
+    def put(self, hashes: bytes, *, ip: str | None = None, port: int = 0,
+            ttl: float = 0) -> Receipt[bytes]: ...
+    @overload
+    def put(self, hashes: Iterable[H], *, ip: str | None = None, port: int = 0,
+            ttl: float = 0) -> Receipt[H]: ...
+    @overload
     def put(self, hashes: Hashes, *, ip: str | None = None, port: int = 0,
-            ttl: float = 0) -> Receipt:
+            ttl: float = 0) -> Receipt[Any]: ...
+    def put(self, hashes: Hashes, *, ip: str | None = None, port: int = 0,
+            ttl: float = 0) -> Receipt[Any]:
         """Announces that this machine, or ip, has the hashes, for ttl seconds."""
-        return wait(_tasks.Change(self._engine, hashes, put_options(ip, port, ttl)).submit())
+        change = _tasks.Change(self._engine, hashes, put_options(ip, port, ttl))
+        return self._engine.wait(change.submit())
 
-    def drop(self, hashes: Hashes, *, ip: str | None = None, port: int = 0) -> Receipt:
+    @overload
+    def drop(self, hashes: bytes, *, ip: str | None = None, port: int = 0) -> Receipt[bytes]: ...
+    @overload
+    def drop(self, hashes: Iterable[H], *, ip: str | None = None, port: int = 0) -> Receipt[H]: ...
+    @overload
+    def drop(self, hashes: Hashes, *, ip: str | None = None, port: int = 0) -> Receipt[Any]: ...
+    def drop(self, hashes: Hashes, *, ip: str | None = None, port: int = 0) -> Receipt[Any]:
         """Withdraws what was announced with this ip and port."""
-        return wait(_tasks.Change(self._engine, hashes, put_options(ip, port), drop=True).submit())
+        change = _tasks.Change(self._engine, hashes, put_options(ip, port), drop=True)
+        return self._engine.wait(change.submit())
 
-    def watch(self, hashes: Hashes) -> Watch:
+    @overload
+    def watch(self, hashes: bytes) -> Watch[bytes]: ...
+    @overload
+    def watch(self, hashes: Iterable[H]) -> Watch[H]: ...
+    @overload
+    def watch(self, hashes: Hashes) -> Watch[Any]: ...
+    def watch(self, hashes: Hashes) -> Watch[Any]:
         """Returns an iterator over the hashes' current providers, and then over each change."""
         return Watch(self, hashes)
 
@@ -129,7 +154,7 @@ class Client:
         """Announces the hashes as put() does, and renews them in the background."""
         keeping = _tasks.Keeping(self._engine)
         try:
-            wait(keeping.open(hashes, put_options(ip, port, ttl)))
+            self._engine.wait(keeping.open(hashes, put_options(ip, port, ttl)))
         except BaseException:
             keeping.close(withdraw=False)  # the caller gets no object to close
             raise
@@ -137,7 +162,7 @@ class Client:
 
     def close(self) -> None:
         """Ends all calls, watches and renewals. It withdraws nothing."""
-        self._engine.close().result()
+        self._engine.wait_closed(self._engine.close())
 
     def __enter__(self) -> Client:
         return self

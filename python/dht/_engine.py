@@ -3,7 +3,12 @@
 
 A handle belongs to one thread. Other threads submit work to it and get a future, which the blocking
 interface waits for and the one for asyncio awaits. So renewals and watches go on whatever the
-program does. Only submit(), close() and release() may be called from other threads.
+program does. Only submit(), close(), release(), wait() and the checks beside it may be called from
+other threads.
+
+A finalizer may call the client at any time: in the engine's own thread, in the middle of another
+call, or while the interpreter shuts down and no other thread can run. So nobody waits for the
+engine without asking whether it can answer, or holds a lock meanwhile that it needs.
 """
 from __future__ import annotations
 
@@ -14,6 +19,7 @@ import os
 import queue
 import select
 import socket
+import sys
 import threading
 import time
 import weakref
@@ -31,6 +37,22 @@ SILENT_MS = 15000  # resolve the servers' names again after this long without a 
 FAILING_MS = 2000  # replaces SILENT_MS after a request has failed
 FAULT_S = 0.1  # pause when the process is out of descriptors
 FORKED = "a client does not survive fork(): make one in each process"
+EXITING = "the interpreter is shutting down: use atexit or 'with' instead of a finalizer"
+NESTED = "a finalizer that runs in the client's own thread cannot wait for a result"
+
+
+class Result(Future[T]):
+    """A future that can be waited for without taking its lock."""
+
+    def __init__(self) -> None:
+        super().__init__()
+        self._done: queue.SimpleQueue[object] = queue.SimpleQueue()
+        done = self._done
+        self.add_done_callback(lambda _: done.put(None))
+
+    def wait(self) -> T:
+        self._done.put(self._done.get())  # for the next thread that waits
+        return self.result()
 
 
 class Task(Protocol):
@@ -59,8 +81,8 @@ def closed() -> Error:
 class Engine:
     def __init__(self, options: _library.Options, profile: bytes | None) -> None:
         self.handle = ctypes.c_void_p()
-        self.opened: Future[None] = Future()
-        self.ended: Future[None] = Future()
+        self.opened: Result[None] = Result()
+        self.ended: Result[None] = Result()
         for future in (self.opened, self.ended):
             future.set_running_or_notify_cancel()  # so that nobody can cancel it
         self.tasks: set[Task] = set()
@@ -78,14 +100,43 @@ class Engine:
         self._bell_lock = threading.RLock()  # reentrant: a finalizer may call _ring() at any time
         self._closing = self._released = False
         self._refusal: BaseException | None = None  # set when the thread takes no more work
-        threading.Thread(target=self._run, args=(options, profile), name="dht",
-                         daemon=True).start()
+        self._thread = threading.Thread(target=self._run, args=(options, profile), name="dht",
+                                        daemon=True)
+        self._thread.start()
 
-    def submit(self, work: Callable[[Future[T]], None]) -> Future[T]:
-        """Runs work(future) in the engine's thread. work resolves the future, at once or later."""
-        future: Future[T] = Future()
+    def gone(self) -> Error | None:
+        """Returns an error if the thread will never run again, although it has not ended."""
         if os.getpid() != self._pid:
-            resolve(future, error_of(_library.ERR_CANCELLED, FORKED))
+            return error_of(_library.ERR_CANCELLED, FORKED)
+        return error_of(_library.ERR_CANCELLED, EXITING) if sys.is_finalizing() else None
+
+    def cannot_answer(self) -> Error | None:
+        """Returns an error if the calling thread would wait for the engine for ever."""
+        nested = threading.get_ident() == self._thread.ident and self._thread.is_alive()
+        return self.gone() or (error_of(_library.ERR_CANCELLED, NESTED) if nested else None)
+
+    def wait(self, future: Result[T]) -> T:
+        """Returns the result of submitted work. If that cannot be awaited, the work goes on."""
+        error = self.cannot_answer()
+        if error:
+            raise error
+        try:
+            return future.wait()
+        except BaseException:
+            future.cancel()  # after Ctrl-C
+            raise
+
+    def wait_closed(self, future: Result[None]) -> None:
+        """Like wait(), for closing something, which never fails."""
+        if not self.cannot_answer():
+            self.wait(future)
+
+    def submit(self, work: Callable[[Future[T]], None]) -> Result[T]:
+        """Runs work(future) in the engine's thread. work resolves the future, at once or later."""
+        future: Result[T] = Result()
+        error = self.gone()
+        if error:
+            resolve(future, error)
             return future
         self._work.put((work, future))
         self._ring()
@@ -93,12 +144,14 @@ class Engine:
             self._take_work()
         return future
 
-    def close(self) -> Future[None]:
+    def close(self) -> Result[None]:
         self._closing = True
         self._ring()
-        if os.getpid() != self._pid:
-            resolve(self.ended, None)
-        return self.ended
+        if not self.gone():
+            return self.ended
+        done: Result[None] = Result()
+        resolve(done, None)
+        return done
 
     def release(self) -> None:
         """Called when the client is garbage-collected. The thread exits after its last task."""
@@ -106,7 +159,7 @@ class Engine:
         self._ring()
 
     def _ring(self) -> None:
-        if os.getpid() != self._pid:
+        if self.gone():
             return
         # Wakes the thread. OSError means that a wakeup is pending, or that the thread has exited.
         with self._bell_lock, contextlib.suppress(OSError):
@@ -167,11 +220,11 @@ class Engine:
             lib.dht_process(self.handle)  # tells the servers which watches have ended
         lib.dht_close(self.handle)
         self._take_work()
-        with self._bell_lock:
-            self._bell.close()
         self._ear.close()
         resolve(self.opened, refusal)
         resolve(self.ended, None)
+        with self._bell_lock:  # last, because its holder may be waiting in a finalizer
+            self._bell.close()
 
 
 def _c_text(text: str | None) -> bytes | None:
@@ -189,6 +242,8 @@ def start_engine(client: object, servers: str | None, profile: str | None, timeo
         raise ValueError("a key has 32 bytes")
     if key:
         options.key_name, options.key = _c_text(key[0]), key[1]
+    if sys.is_finalizing():
+        raise error_of(_library.ERR_CANCELLED, EXITING)
     engine = Engine(options, _c_text(profile))
-    weakref.finalize(client, engine.release)
+    weakref.finalize(client, engine.release).atexit = False  # functions of atexit may need it
     return engine

@@ -69,6 +69,10 @@ _PROTOTYPES: "dict[str, tuple[type | None, list[type]]]" = {
 def _load() -> ctypes.CDLL:
     try:
         library = ctypes.CDLL("libdht.so.0")
+        # These call back into Python, and never block. They keep the GIL: without it they could
+        # still be running when the interpreter has shut down, and crash in a callback.
+        for name in ("dht_close", "dht_process"):
+            setattr(library, name, getattr(ctypes.PyDLL("libdht.so.0"), name))
         for name, (result, parameters) in _PROTOTYPES.items():
             function = getattr(library, name)
             function.restype, function.argtypes = result, parameters

@@ -13,13 +13,13 @@ from concurrent.futures import Future
 from typing import Any, Callable, Generic, Literal, TypeVar, Union
 
 from . import _library
-from ._engine import FAILING_MS, SILENT_MS, Engine, closed, resolve
+from ._engine import FAILING_MS, SILENT_MS, Engine, Result, closed, resolve
 from ._library import lib
 from ._values import (Error, Event, Hash, Hashes, KeptState, PartialError, Provider, Receipt,
                       error_of, pack_hash, pack_hashes, provider_of)
 
 T = TypeVar("T")
-News = Union[Event, Error, None]  # of a watch; None: it is closed
+News = Union[Event[Any], Error, None]  # of a watch; None: it is closed
 Waiter = Callable[[Union[KeptState, Error]], None]
 
 SLICE = 16384  # the most hashes of one call that are in flight together
@@ -50,7 +50,7 @@ class Bulk(Generic[T]):
     def result(self) -> T:
         raise NotImplementedError
 
-    def submit(self) -> Future[T]:
+    def submit(self) -> Result[T]:
         return self.engine.submit(self._begin)
 
     def _begin(self, future: Future[T]) -> None:
@@ -101,7 +101,7 @@ class Bulk(Generic[T]):
         resolve(self.future, closed())
 
 
-class Get(Bulk["dict[Hash, list[Provider]]"]):
+class Get(Bulk["dict[Any, list[Provider]]"]):
     def __init__(self, engine: Engine, hashes: Hashes) -> None:
         super().__init__(engine, hashes)
         self.found: dict[Hash, list[Provider]] = {}
@@ -119,7 +119,7 @@ class Get(Bulk["dict[Hash, list[Provider]]"]):
         return {one: self.found[one] for one in self.hashes if one in self.found}
 
 
-class Change(Bulk[Receipt]):
+class Change(Bulk[Receipt[Any]]):
     """A put or a drop."""
 
     def __init__(self, engine: Engine, hashes: Hashes, options: _library.PutOptions,
@@ -140,7 +140,7 @@ class Change(Bulk[Receipt]):
         if status == _library.BELOW_QUORUM:
             self.below_quorum.append(one)
 
-    def result(self) -> Receipt:
+    def result(self) -> Receipt[Hash]:
         return Receipt(min(self.ttls, default=0), self.below_quorum)
 
 
@@ -212,7 +212,7 @@ class Keeping:
         self.next_round: list[tuple[Callable[[], int | None], Waiter]] = []
         self.failing = False
 
-    def open(self, hashes: Hashes, options: _library.PutOptions) -> Future[KeptState]:
+    def open(self, hashes: Hashes, options: _library.PutOptions) -> Result[KeptState]:
         """Fails, and leaves no set, when not one of the hashes can be announced."""
         packed = pack_hashes(hashes)
 
@@ -232,22 +232,22 @@ class Keeping:
 
         return self.engine.submit(work)
 
-    def change(self, hashes: Hashes, remove: bool = False) -> Future[KeptState]:
+    def change(self, hashes: Hashes, remove: bool = False) -> Result[KeptState]:
         packed, call = pack_hashes(hashes), lib.dht_keep_remove if remove else lib.dht_keep_add
         return self.engine.submit(
             lambda future: self._change(call, packed, functools.partial(resolve, future)))
 
-    def has(self, one: Hash) -> Future[bool]:
+    def has(self, one: Hash) -> Result[bool]:
         packed = pack_hash(one)
         return self.engine.submit(
             lambda future: resolve(future, lib.dht_keep_has(self._open_set(), packed, None)))
 
-    def state(self) -> Future[KeptState]:
+    def state(self) -> Result[KeptState]:
         return self.engine.submit(lambda future: resolve(future, self._state()[0]))
 
-    def close(self, withdraw: bool) -> Future[None]:
+    def close(self, withdraw: bool) -> Result[None]:
         """Does nothing when the set or its client is closed already."""
-        done: Future[None] = Future()
+        done: Result[None] = Result()
 
         def end(_: object) -> None:
             self.abandon()

@@ -7,13 +7,15 @@ import ipaddress
 import math
 import socket
 from collections.abc import Iterable
-from typing import Any, Literal, NamedTuple, Union
+from typing import TYPE_CHECKING, Any, Generic, Literal, NamedTuple, TypeVar, Union
 
 from . import _library
 from ._library import lib
 
 Hash = Union[bytes, str]
 Hashes = Union[Hash, Iterable[Hash]]
+H = TypeVar("H", bound=Hash)  # results have their hashes in the type that the caller gave
+H_co = TypeVar("H_co", bound=Hash, covariant=True)
 
 _V4_MAPPED = bytes(10) + b"\xff\xff"
 
@@ -31,19 +33,29 @@ class Provider(NamedTuple):
         return f"[{self.ip}]:{self.port}" if ":" in self.ip else f"{self.ip}:{self.port}"
 
 
-class Event(NamedTuple):
-    """A change of a hash's providers."""
+# A NamedTuple can be generic only since Python 3.11, but any tuple accepts Event[bytes].
+if TYPE_CHECKING:
+    class Event(NamedTuple, Generic[H_co]):
+        kind: Literal["appeared", "withdrawn", "expired"]
+        hash: H_co
+        provider: Provider
 
-    kind: Literal["appeared", "withdrawn", "expired"]
-    hash: Hash  # as it was given
-    provider: Provider
+    class Receipt(NamedTuple, Generic[H]):
+        ttl: int
+        below_quorum: list[H]
+else:
+    class Event(NamedTuple):
+        """A change of a hash's providers."""
 
+        kind: Literal["appeared", "withdrawn", "expired"]
+        hash: Hash  # as it was given
+        provider: Provider
 
-class Receipt(NamedTuple):
-    """The result of a put or drop."""
+    class Receipt(NamedTuple):
+        """The result of a put or drop."""
 
-    ttl: int  # the shortest lifetime that was granted, in seconds; 0 for a drop
-    below_quorum: list[Hash]  # done, but on fewer servers than the cluster's quorum
+        ttl: int  # the shortest lifetime that was granted, in seconds; 0 for a drop
+        below_quorum: list[Hash]  # done, but on fewer servers than the cluster's quorum
 
 
 class KeptState(NamedTuple):
@@ -87,7 +99,8 @@ class PartialError(Error):
     def __init__(self, failed: dict[Hash, Error], result: Any) -> None:
         first = next(iter(failed.values()))
         super().__init__(f"{len(failed)} of the hashes have failed: {first}", -13)
-        self.failed, self.result = failed, result
+        self.failed: dict[Any, Error] = failed
+        self.result = result
 
     def __reduce__(self) -> tuple[Any, ...]:
         return PartialError, (self.failed, self.result)

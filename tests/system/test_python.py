@@ -13,6 +13,8 @@ import signal
 import socket
 import subprocess
 import sys
+import textwrap
+import threading
 import unittest
 import unittest.mock
 
@@ -168,6 +170,100 @@ class Module(lab.FolderTest):
             os._exit(1)
         self.assertEqual(os.waitpid(child, 0)[1], 0)
         self.assertEqual(self.client.get(b"nobody's"), [])
+
+    def test_a_child_process_does_not_wait_for_a_watch_or_withdraw(self):
+        watch, kept = self.client.watch(b"nobody's"), self.client.keep(b"parent's", **WHERE)
+        child = os.fork()
+        if child == 0:
+            signal.alarm(lab.PATIENCE)
+            try:
+                next(watch)
+            except dht.Error as error:
+                watch.close()
+                kept.close()
+                os._exit("fork" not in str(error))
+            os._exit(1)
+        self.assertEqual(os.waitpid(child, 0)[1], 0)
+        self.assertEqual(len(self.client.get(b"parent's")), 1)
+
+    def run_program(self, text):
+        run = subprocess.run(
+            [sys.executable, "-B", "-c", textwrap.dedent(text)], capture_output=True, text=True,
+            timeout=lab.PATIENCE, env={**os.environ, "PYTHONPATH": str(TOP / "python")})
+        self.assertEqual((run.returncode, run.stderr), (0, ""))
+        return run.stdout.splitlines()
+
+    def test_what_is_left_at_the_exit_does_not_hang(self):
+        self.assertEqual(self.run_program("""
+            import atexit
+            atexit.register(lambda: print(len(idle.get(b"at exit"))))
+            import dht
+            def events():
+                with dht.Client() as client, client.keep(b"at exit", port=1):
+                    yield from client.watch(b"at exit")
+            class Cache:
+                def __init__(self):
+                    self.client = dht.Client()
+                    self.kept, self.watch = self.client.keep(b"x"), self.client.watch(b"y")
+                def __del__(self):
+                    for call in (dht.Client, self.kept.state, self.watch.next,
+                                 lambda: self.client.drop(b"x")):
+                        try:
+                            call()
+                        except dht.Error as error:
+                            print(str(error).split(":")[0])
+                    self.kept.close()
+                    self.client.close()
+            suspended, cache, idle = events(), Cache(), dht.Client()
+            print(next(suspended).kind)
+            """), ["appeared", "1", *["the interpreter is shutting down"] * 4])
+
+    def test_a_finalizer_in_the_client_s_own_thread_does_not_wait_for_it(self):
+        one, other = hashes(2)
+        kept, errors = self.client.keep([one, other], **WHERE), []
+
+        class Entry:
+            def __del__(self):
+                try:
+                    kept.remove(one)
+                except dht.Error as error:
+                    errors.append((threading.current_thread().name, str(error)))
+
+        def in_its_thread(call):
+            self.client._engine.submit(lambda done: done.set_result(call())).result(lab.PATIENCE)
+
+        in_its_thread([Entry()].clear)
+        self.assertRegex(str(errors), "'dht', .a finalizer")
+        lab.wait_for(lambda: not self.client.get(one), "it is withdrawn all the same")
+        in_its_thread(kept.close)
+        lab.wait_for(lambda: not self.client.get(other), "the set is withdrawn")
+        in_its_thread(self.client.close)
+        self.assertRaisesRegex(dht.Error, "closed", lab.wait_for,
+                               lambda: self.client.get(one), "it is closed")
+
+    @lab.stress
+    @unittest.skipUnless(shutil.which("mypy"), "mypy is not installed")
+    def test_results_have_the_caller_s_type_of_hash(self):
+        (self.folder / "user.py").write_text(textwrap.dedent("""
+            import dht
+            def use(client: dht.Client, raw: list[bytes], text: str, any: dht.Hashes) -> None:
+                keys: list[bytes] = list(client.get_many(raw)) + list(client.get_many(raw[0]))
+                texts: list[str] = list(client.get_many(text)) + client.put([text]).below_quorum
+                for event in client.watch(raw):
+                    keys.append(event.hash)
+                    wide: dht.Event[dht.Hash] = event
+                print(client.get_many(any), client.get_many([text, raw[0].hex()]))
+                texts.append(next(client.watch(raw)).hash)  # type: ignore[arg-type]
+            async def later(client: dht.AsyncClient, raw: list[bytes]) -> list[bytes]:
+                async for event in client.watch(raw):
+                    return [event.hash, *await client.get_many(raw)]
+                return (await client.drop(raw)).below_quorum
+            """))
+        run = subprocess.run(["mypy", "--strict", "user.py"], cwd=self.folder, text=True,
+                             capture_output=True,
+                             env={**os.environ, "MYPYPATH": str(TOP / "python")})
+        self.assertEqual(run.returncode, 0, run.stdout)
+        self.assertIs(dht.Event[bytes].__origin__, dht.Event)
 
     def test_asyncio(self):
         async def use(one, other):
