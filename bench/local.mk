@@ -74,6 +74,13 @@ EXTRA_DIST += bench/rollout.py bench/testbed.py bench/torrent_peer.py
 bench-rollout: dhtd dht dht-share
 	$(record) python3 -B $(top_srcdir)/bench/rollout.py --build $(abs_top_builddir)
 
+# Lookups while one of three servers is unplugged, and what hedging costs: as root, two minutes.
+.PHONY: bench-failover
+EXTRA_DIST += bench/failover.py
+bench-failover: dhtd dht dhtctl libdht.la
+	other='$(AGAINST)'; $(record) python3 -B $(top_srcdir)/bench/failover.py \
+		--build $(abs_top_builddir) $${other:+--against "$$other"}
+
 # dht hash, beside openssl dgst.
 bench-hash: dht
 	$(record) $(top_srcdir)/bench/hash.py --build $(abs_top_builddir)

@@ -8,7 +8,7 @@ import tree
 TOP = ["bootstrap", "check", "demo", ".ci/run", ".ci/setup"]
 FOLDERS = ["src", "tests", "bench", "debian", "completions", "container", "examples", "man",
            "python"]
-TYPED = ["python/dht", "examples/keep.py", "bench/client.py",
+TYPED = ["python/dht", "examples/keep.py", "bench/client.py", "bench/failover.py",
          "bench/rollout.py", "bench/testbed.py", "bench/torrent_peer.py"]
 
 

@@ -119,7 +119,7 @@ static bool await_reader(struct keeping *k)
 		k->told_stalled = true;
 		console_warn(&k->session->console,
 			"standard output is not read: renewals go on, but further input waits: "
-		        "read it, or send it to /dev/null");
+			"read it, or send it to /dev/null");
 	}
 	return false;
 }
