@@ -18,14 +18,17 @@
 struct fetch_args {
 	const char *to, *from, *list;
 	uint32_t wait_ms;
-	struct opt_texts neighbours;
+	struct opt_texts neighbours, headers;
+	struct origin_url origin; /* made of from and headers */
 };
 
 static const struct opt options[] = {
 	{"save", 'o', OPT_TEXT, "FILE", "the file or folder to save to (./HASH)",
 		offsetof(struct fetch_args, to), 0, 0, NULL},
-	{"from", 0, OPT_TEXT, "URL", "download from URL if no machine has the file",
+	{"from", 0, OPT_TEXT, "URL", "the source if no machine has it; or @FILE",
 		offsetof(struct fetch_args, from), 0, 0, NULL},
+	{"header", 0, OPT_TEXTS, "@FILE", "send the headers in FILE to the host of URL",
+		offsetof(struct fetch_args, headers), 0, 0, NULL},
 	{"list", 0, OPT_TEXT, "LIST", "fetch all files of LIST: a path, -, or a hash",
 		offsetof(struct fetch_args, list), 0, 0, NULL},
 	{"wait", 0, OPT_MS, "T", "wait up to T for a machine to have the file",
@@ -58,8 +61,7 @@ static int parse_hash(const char *text, struct dht_hash *out, struct fault *f)
 
 static int check_args(const struct invocation *v, struct neighbours *near, struct fault *f)
 {
-	const struct fetch_args *given = v->args;
-	char origin[ORIGIN_URL_NAME_MAX];
+	struct fetch_args *given = v->args;
 	struct dht_hash hash;
 
 	if (given->list && v->argc > 0)
@@ -80,9 +82,11 @@ static int check_args(const struct invocation *v, struct neighbours *near, struc
 	if (given->from && v->argc > 1)
 		return fault_set(f, EXIT_USAGE, "usage", "give only one hash",
 			"--from is the URL of a single file");
-	if (given->from && !origin_url_name(given->from, origin))
-		return fault_set(f, EXIT_USAGE, "usage", "it has to begin with http:// or https://",
-			"the value of --from is not a valid URL");
+	if (!given->from && given->headers.count > 0)
+		return fault_set(f, EXIT_USAGE, "usage", "other machines never get the headers",
+			"--header needs --from");
+	if (given->from && origin_url_parse(&given->origin, given->from, &given->headers, f) != 0)
+		return f->status;
 	return neighbours_parse(near, &given->neighbours, f);
 }
 
@@ -127,16 +131,15 @@ static json_t *fetch_one(
 	const struct fetch *f = await->fetch;
 	struct console *c = &f->session->console;
 	const struct verify *a = &f->download.verify;
-	char origin[ORIGIN_URL_NAME_MAX];
 	struct stat st;
 
-	if (wait_fetch(await, hash, given->to, given->from) != 0)
+	if (wait_fetch(await, hash, given->to, given->from ? &given->origin : NULL) != 0)
 		return NULL;
-	bool from_url = given->from && has_url_part(a) && origin_url_name(given->from, origin);
+	bool from_url = given->from && has_url_part(a);
 	return json_pack("{s:o, s:o, s:I, s:o, s:o*}", "hash", hash_json(hash), "file",
 		render_text(c, f->dest.name), "bytes",
 		(json_int_t)(stat(f->dest.path, &st) == 0 ? st.st_size : 0), "providers",
-		providers_json(a), "origin", from_url ? render_text(c, origin) : NULL);
+		providers_json(a), "origin", from_url ? render_text(c, given->origin.name) : NULL);
 }
 
 /* Formats where the file came from: "192.0.2.7:8480, 192.0.2.8:8480". */
@@ -212,7 +215,7 @@ static int fetch_list(const struct invocation *v, const struct neighbours *near)
 	const struct fetch_args *given = v->args;
 	struct session *s = v->context;
 	struct list_conf conf = {.list = given->list,
-		.url = given->from,
+		.url = given->from ? &given->origin : NULL,
 		.folder = given->to ? given->to : ".",
 		.near = near,
 		.wait_ms = given->wait_ms};
@@ -235,7 +238,7 @@ static int fetch_list(const struct invocation *v, const struct neighbours *near)
 
 static int fetch_run(const struct invocation *v)
 {
-	const struct fetch_args *given = v->args;
+	struct fetch_args *given = v->args;
 	struct session *s = v->context;
 	struct command *fe = calloc(1, sizeof(*fe));
 	struct neighbours near;
@@ -255,6 +258,7 @@ static int fetch_run(const struct invocation *v)
 			status = fetch_all(&fe->fetch, v);
 		fetch_fini(&fe->fetch);
 	}
+	origin_url_fini(&given->origin);
 	free(fe);
 	return status;
 }

@@ -14,6 +14,7 @@ gate_tests = \
 	tests/system/test_dhtctl.py \
 	tests/system/test_fetch.py \
 	tests/system/test_line.py \
+	tests/system/test_origin.py \
 	tests/system/test_reload.py \
 	tests/system/test_ports.py \
 	tests/system/test_nemesis.py \
@@ -106,6 +107,7 @@ EXTRA_DIST += $(gate_tests) $(browser_tests) $(others_tests) \
 	tests/system/kept.py \
 	tests/system/lab.py \
 	tests/system/ledger.py \
+	tests/system/machines.py \
 	tests/system/mounts.py \
 	tests/system/nemesis.py \
 	tests/system/provider.py \

@@ -32,6 +32,10 @@ struct run {
 
 bool download_step(struct download *d, const struct transfer *t)
 {
+	if (d->verify.size != d->grown_size) {
+		d->grown_size = d->verify.size;
+		d->grown_ms = clock_ms();
+	}
 	member_tell(d, t);
 	d->is_cancelled = d->is_cancelled || !d->step(d->arg, t);
 	return !d->is_cancelled;
@@ -85,6 +89,7 @@ static enum download_end run_round(struct download *d, struct round *r)
 			.except_count = r->found_count};
 		before = r->found_count;
 		d->error = lookup_wait(d->lookup, &wish, &d->answer);
+		d->was_answered = d->was_answered || d->error == 0;
 		if (d->answer.failure.kind > r->failure.kind)
 			r->failure = d->answer.failure;
 		from_pieces_table(d);
@@ -150,7 +155,7 @@ static enum download_end judge(struct download *d, struct run *run, const struct
 	}
 	if (shall_wait(d, run, &r->failure))
 		return download_pause(d, FULL_PAUSE_MS * (run->waits < 4 ? run->waits : 4));
-	if (!run->proved)
+	if (!run->proved || (d->error && !d->hurried))
 		return d->error ? DOWNLOAD_NO_DIRECTORY : DOWNLOAD_NO_PROVIDER;
 	if (r->too_large > 0 && r->too_large == r->asked)
 		return DOWNLOAD_NO_ROOM;
@@ -196,7 +201,11 @@ enum download_end download_run(struct download *d)
 	d->is_cancelled = false;
 	d->verify.repair = from_pieces_repair;
 	d->verify.repair_arg = d;
+	d->url_ms = 0;
+	d->grown_size = d->verify.size;
 	member_begin(d);
+	if (end == DOWNLOAD_GOES_ON && !d->lookup)
+		end = from_url(d, true);
 	while (end == DOWNLOAD_GOES_ON) {
 		end = from_line(d);
 		if (end == DOWNLOAD_GOES_ON)

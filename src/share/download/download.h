@@ -55,7 +55,7 @@ struct membership {
 
 struct download {
 	/* The caller sets these, and zeros the rest. */
-	struct lookup *lookup;
+	struct lookup *lookup; /* may be NULL if there is a URL */
 	struct verify verify;
 	/* Give up early, because the waiting client has another source. A pass over the providers
 	 * without progress is then the last one, the lookup module's short timeout applies until
@@ -65,8 +65,8 @@ struct download {
 	 * joins_lines or url. */
 	const struct ip *client;
 	bool joins_lines;
-	struct outlet outlet; /* passes the file on; zeros: to no other machine */
-	const char *url;      /* fallback if no provider delivers; NULL: none */
+	struct outlet outlet;         /* passes the file on; zeros: to no other machine */
+	const struct origin_url *url; /* fallback if no provider delivers; NULL: none */
 	/* Progress callback. Called as bytes arrive, and at least every TRANSFER_STEP_MS except
 	 * during a lookup. t is NULL between transfers. Returns false to cancel the download. */
 	bool (*step)(void *arg, const struct transfer *t);
@@ -81,6 +81,9 @@ struct download {
 	struct line_client call;
 	struct membership line;
 	bool is_cancelled;
+	bool was_answered; /* a dht server has answered a lookup, for this file or an earlier one */
+	uint64_t grown_ms, grown_size; /* when the size last changed, and to what */
+	uint64_t url_ms; /* when the download first turned to the URL; 0: it has not */
 };
 
 enum download_end {

@@ -52,6 +52,8 @@ void member_tell(struct download *d, const struct transfer *t)
 
 	if (is_news)
 		m->status.total = t->total;
+	if (m->status.role == LINE_MEMBER && m->status.is_waiting != m->watch.source.is_waiting)
+		is_news = true;
 	if (is_news || size >= m->status.size + TELL_MOST ||
 		(size >= m->status.size + TELL_BYTES && now > m->told_ms) ||
 		(size != m->status.size && now >= m->told_ms + TELL_MS))

@@ -3,12 +3,31 @@
  * from it through a line (line/rules.h). */
 #include <errno.h>
 #include <stdio.h>
+#include <stdlib.h>
 
 #include "share/download/download_impl.h"
+#include "sys/clock.h"
+#include "tools/common/text.h"
 
-#define TRIES    3   /* give up after so many tries in a row with less than STEP_MIN bytes */
-#define PAUSE_MS 500 /* retry delay after the first such try; it then grows */
-#define STEP_MIN 4096
+#define PATIENCE_MS  40000  /* retry for so long without progress: a server may be restarting */
+#define BUSY_MS      600000 /* or for so long, if it answers with Retry-After */
+#define PAUSE_MS     500    /* the first retry delay; it then doubles */
+#define PAUSE_MAX_MS 4000
+#define STEP_MIN     4096 /* fewer bytes in a request that fails are no progress */
+/* Believe that the URL has the wrong file when so many machines say so. One could be faulty. */
+#define WITNESSES 2
+
+/* The state that is kept from one request to the next. */
+struct retries {
+	struct origin_hop hop;
+	uint64_t total;    /* the file's size, as the server has reported it; 0: not yet */
+	bool from_start;   /* the next request has no Range */
+	bool was_reset;    /* the partial file has been discarded once */
+	unsigned failures; /* since the last progress */
+	uint64_t idle_ms;  /* the time of the last progress */
+};
+
+/* ---- Among the machines ---- */
 
 static bool accept_head(void *arg, const struct addr *winner)
 {
@@ -40,72 +59,178 @@ static bool is_elected(struct download *d)
 	return true;
 }
 
+/* Returns the URL without user name and password, for the caller to free. NULL: out of memory. */
+static char *public_url(const struct origin_url *o)
+{
+	const char *path = strpbrk(strstr(o->text, "//") + 2, "/?");
+	char *text;
+
+	return asprintf(&text, "%s%s", o->name, path ? path : "") < 0 ? NULL : text;
+}
+
+static void testify(struct download *d)
+{
+	char *url = public_url(d->url);
+
+	/* A small file may be a sign-in page that only this machine gets. */
+	if (url && d->verify.size >= LINE_FILE_MIN)
+		election_testify(&d->line.election, url);
+	free(url);
+}
+
+/* Whether this machine has followed another one that downloaded from the URL, and enough machines
+ * have since found the wrong file there. */
+static bool is_refuted(struct download *d)
+{
+	char *url = d->line.head_loads ? public_url(d->url) : NULL;
+	bool refuted = url && election_witnesses(&d->line.election, url, d->url_ms) >= WITNESSES;
+
+	free(url);
+	return refuted;
+}
+
+static enum download_end discard(struct download *d, uint64_t from, enum download_end end)
+{
+	member_become(d, LINE_JOINING);
+	if (from >= d->verify.size || verify_rewind(&d->verify, from) == 0)
+		return end;
+	d->error = errno;
+	return DOWNLOAD_BROKEN;
+}
+
+static enum download_end give_up_with_others(struct download *d)
+{
+	snprintf(d->failure, sizeof(d->failure),
+		"%s sent a file with another hash to the machines that downloaded it for this one",
+		d->url->name);
+	return discard(d, d->line.unproved_from, DOWNLOAD_UNDELIVERED);
+}
+
+/* ---- Requests ---- */
+
 static bool on_step(void *arg, const struct transfer *t)
 {
 	struct download *d = arg;
 
 	election_renew(&d->line.election);
+	if (t && d->verify.size > t->url->had)
+		d->line.status.is_waiting = false;
 	return download_step(d, t);
 }
 
-/* Handles a complete file with the wrong hash: discards it. The URL is tried again, unless all the
- * bytes came from there. */
-static enum download_end start_over(struct download *d, const char *name)
+/* Waits before a retry. The machines behind this one stay, and wait too. */
+static enum download_end back_off(struct download *d, uint64_t pause_ms)
 {
-	struct verify *a = &d->verify;
-	bool sure = a->part_count == 1 && addr_equal(&a->parts[0].from, &d->source);
-	enum line_role role = d->line.status.role;
+	uint64_t end_ms = clock_ms() + pause_ms;
+	enum download_end end = DOWNLOAD_GOES_ON;
 
-	snprintf(d->failure, sizeof(d->failure), "%s sent %s", name,
-		sure ? "a file with another hash"
-		     : "bytes that do not match the partial file on the disk");
-	member_become(d, LINE_JOINING);
-	if (verify_rewind(a, 0) != 0) {
-		d->error = errno;
-		return DOWNLOAD_BROKEN;
+	d->line.status.is_waiting = true;
+	member_become(d, d->line.status.role);
+	for (int left; end == DOWNLOAD_GOES_ON && (left = clock_left_ms(end_ms)) > 0;) {
+		election_renew(&d->line.election);
+		end = download_pause(d, left < PAUSE_MS ? (unsigned)left : PAUSE_MS);
 	}
-	if (sure)
-		return DOWNLOAD_UNDELIVERED;
-	d->note(d->arg, d->failure);
-	member_become(d, role);
-	return DOWNLOAD_GOES_ON;
+	return end;
 }
 
-/* Whether the error is temporary, so that a retry may succeed. */
-static bool may_pass(const struct transfer *t)
+/* Handles a request that has failed without progress, or that the server has cut off. */
+static enum download_end retry(struct download *d, struct retries *r, uint64_t after_s)
 {
-	return t->failure.kind != PEER_ERR_NONE &&
-	       (t->failure.kind != PEER_ERR_STATUS || t->failure.code >= 500 ||
-		       t->failure.code == 408 || t->failure.code == 429);
+	uint64_t most_ms = after_s ? BUSY_MS : PATIENCE_MS, idle_ms = clock_ms() - r->idle_ms;
+	uint64_t pause_ms = r->failures < 3 ? (uint64_t)PAUSE_MS << r->failures : PAUSE_MAX_MS;
+	char span[TEXT_DURATION_MAX], line[TRANSFER_TEXT_MAX + 80];
+	size_t len = strlen(d->failure);
+
+	text_duration(after_s ? after_s : PATIENCE_MS / 1000, span);
+	if (after_s > BUSY_MS / 1000 || (r->failures > 0 && idle_ms >= most_ms)) {
+		if (after_s)
+			snprintf(d->failure + len, sizeof(d->failure) - len,
+				", and asks to try again in %s", span);
+		return DOWNLOAD_UNDELIVERED;
+	}
+	snprintf(line, sizeof(line), "%s: trying again %s %s", d->failure,
+		after_s ? "in" : "for up to", span);
+	if (r->failures++ == 0)
+		d->note(d->arg, line);
+	return back_off(d, after_s * 1000 > pause_ms ? after_s * 1000 : pause_ms);
+}
+
+/* Handles a file at the server that does not give the right hash together with the partial file:
+ * discards that. The URL is tried again, unless all the bytes came from there. */
+static enum download_end start_over(
+	struct download *d, struct retries *r, const struct url_request *u)
+{
+	const struct verify *a = &d->verify;
+	enum line_role role = d->line.status.role;
+	bool is_alone = u->had == 0 || u->is_compared || r->was_reset ||
+	                (a->part_count == 1 && addr_equal(&a->parts[0].from, &d->source));
+
+	if (u->result == URL_WHOLE && is_alone) {
+		testify(d);
+		return discard(d, 0, DOWNLOAD_UNDELIVERED);
+	}
+	snprintf(d->failure, sizeof(d->failure),
+		"%s sent bytes that do not match the partial file on the disk", d->url->name);
+	if (r->was_reset)
+		return DOWNLOAD_UNDELIVERED;
+	d->note(d->arg, d->failure);
+	enum download_end end = discard(d, 0, DOWNLOAD_GOES_ON);
+	d->line.unproved_from = UINT64_MAX;
+	r->was_reset = true;
+	r->total = 0;
+	member_become(d, role);
+	return end;
+}
+
+/* Sends one request, and prepares the next. */
+static enum download_end ask(struct download *d, struct retries *r)
+{
+	struct url_request u = {&r->hop, &d->verify, r->from_start, .total = r->total};
+	struct transfer t = {.url = &u, .from.ip = ip_dummy(), .step = on_step, .arg = d};
+	enum transfer_end how;
+	enum download_end end = download_transfer(d, &t, &how);
+
+	if (end != DOWNLOAD_GOES_ON || u.result == URL_REDIRECTED)
+		return end;
+	/* Each retry starts at the origin: a redirect often leads to a URL that expires. */
+	origin_hop_reset(&r->hop);
+	r->total = u.total;
+	r->from_start = u.result == URL_TOO_SHORT;
+	snprintf(d->failure, sizeof(d->failure), "%s", t.refusal || t.is_stopped ? t.text : u.text);
+	if (t.is_stopped)
+		u.result = URL_BUSY;
+	if (t.refusal)
+		return t.refusal == verify_no_room ? DOWNLOAD_NO_ROOM : DOWNLOAD_UNDELIVERED;
+	if (u.result == URL_WHOLE || u.result == URL_DIFFERS)
+		return start_over(d, r, &u);
+	if (u.result == URL_FAILED || u.result == URL_TOO_SHORT)
+		return r->from_start ? DOWNLOAD_GOES_ON : DOWNLOAD_UNDELIVERED;
+	if (d->verify.size < u.had + (u.result == URL_PARTLY ? 1 : STEP_MIN))
+		return retry(d, r, u.retry_after_s);
+	r->failures = 0;
+	r->idle_ms = clock_ms();
+	return DOWNLOAD_GOES_ON;
 }
 
 enum download_end from_url(struct download *d, bool alone)
 {
+	struct retries r = {.hop.origin = d->url};
 	enum download_end end = DOWNLOAD_GOES_ON;
-	enum transfer_end how;
 
+	if (d->url_ms == 0)
+		d->url_ms = clock_ms();
+	if (!alone && is_refuted(d))
+		return give_up_with_others(d);
 	if (!alone && !d->line.is_off && !is_elected(d))
 		return DOWNLOAD_GOES_ON;
-	for (unsigned idle = 0; end == DOWNLOAD_GOES_ON;) {
-		struct transfer t = {
-			.url = d->url, .from.ip = ip_dummy(), .step = on_step, .arg = d};
-		uint64_t size = d->verify.size;
-
-		end = download_transfer(d, &t, &how);
-		if (end != DOWNLOAD_GOES_ON)
-			break;
-		if (how == TRANSFER_WHOLE) {
-			end = start_over(d, t.name);
-			continue;
-		}
-		memcpy(d->failure, t.text, sizeof(d->failure));
-		idle = d->verify.size >= size + STEP_MIN ? 0 : idle + 1;
-		if (t.refusal == verify_no_room)
-			end = DOWNLOAD_NO_ROOM;
-		else if (idle == TRIES || !may_pass(&t))
-			end = DOWNLOAD_UNDELIVERED;
-		else
-			end = download_pause(d, PAUSE_MS * idle);
-	}
+	/* Ask again: the last witness may have been a moment late. */
+	if (!alone && is_refuted(d))
+		return give_up_with_others(d);
+	/* The time behind another machine that waited for the server counts too. Otherwise the
+	 * machines would wait for a dead server one after the other. */
+	r.idle_ms = d->grown_ms > d->url_ms ? d->grown_ms : d->url_ms;
+	while (end == DOWNLOAD_GOES_ON)
+		end = ask(d, &r);
+	origin_hop_reset(&r.hop);
 	return end;
 }

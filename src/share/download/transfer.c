@@ -32,15 +32,23 @@ __attribute__((format(printf, 2, 3))) static bool complain(
 /* Like complain(), for a request that failed before any byte of the file arrived. */
 static bool complain_of(struct transfer *t, CURLcode result)
 {
-	long status = peer_request_status(&t->request);
-
 	t->failure = peer_request_error(&t->request, result);
-	if (t->url && result == CURLE_OK)
-		return complain(t, " answered %ld", status);
-	if (t->url)
-		return complain(t, ": %s", curl_easy_strerror(result));
 	peer_error_format(&t->failure, t->text);
 	return false;
+}
+
+/* Checks the file size that the response reports. */
+static bool accept_size(struct transfer *t, uint64_t total)
+{
+	struct verify *a = t->verify;
+	char size[TEXT_DURATION_MAX];
+
+	t->refusal = verify_expect(a, total);
+	text_bytes(total, size);
+	if (t->refusal)
+		return complain(t, " reports a file size of %s, but %s", size, t->refusal);
+	verify_begin(a, &t->from);
+	return t->accepted = true;
 }
 
 /* Validates the response's status and headers: is the body the file, or its missing range? */
@@ -50,8 +58,9 @@ static bool accept_answer(struct transfer *t)
 	const struct head *head = &t->request.head;
 	long status = peer_request_status(&t->request);
 	uint64_t length = peer_request_length(&t->request);
-	char size[TEXT_DURATION_MAX];
 
+	if (t->url)
+		return url_request_accept(t->url, &t->request) && accept_size(t, t->url->reported);
 	if (status != 200 && (status != 206 || a->size == 0))
 		return complain_of(t, CURLE_OK);
 	if (t->client && !head->admits)
@@ -59,22 +68,15 @@ static bool accept_answer(struct transfer *t)
 			t, " did not confirm that the requesting machine may read the file");
 	if (status == 206 && (!head->has_range || head->first != a->size))
 		return complain(t, " sent a different byte range than requested");
-	/* Only providers must pass the next two checks. A web server may send a .gz file with
-	 * Content-Encoding, and may not know the length. */
-	if (head->encoded && !t->url)
+	if (head->encoded)
 		return complain(t, " sent the file compressed, which is not supported");
-	if (length == UINT64_MAX && !t->url)
+	if (length == UINT64_MAX)
 		return complain(t, " sent no Content-Length");
 	t->skip = status == 200 ? a->size : 0;
-	t->total = length == UINT64_MAX ? 0 : length + (status == 206 ? a->size : 0);
+	t->total = length + (status == 206 ? a->size : 0);
 	if (t->expected != 0 && t->total != t->expected)
 		return complain(t, " reports a different file size than expected");
-	t->refusal = verify_expect(a, t->total);
-	text_bytes(t->total, size);
-	if (t->refusal)
-		return complain(t, " reports a file size of %s, but %s", size, t->refusal);
-	verify_begin(a, &t->from);
-	return t->accepted = true;
+	return accept_size(t, t->total);
 }
 
 /* Returns false if the transfer has to end. */
@@ -113,10 +115,16 @@ static size_t on_body(char *data, size_t one, size_t len, void *arg)
 	struct transfer *t = arg;
 
 	(void)one;
+	if (t->url && url_request_drops(t->url, &t->request, len))
+		return len;
 	if (!t->accepted && !accept_answer(t))
 		return 0;
 	size_t done = t->skip < len ? (size_t)t->skip : len;
 	t->skip -= done;
+	if (t->url && (done = url_request_skip(t->url, data, len)) == SIZE_MAX)
+		return 0;
+	if (t->url)
+		t->total = t->url->total;
 	while (done < len) {
 		if (t->block_len == BUFFER && !flush(t))
 			return 0;
@@ -157,7 +165,7 @@ static bool start(struct transfer *t)
 	       curl_easy_setopt(curl, CURLOPT_WRITEDATA, t) == CURLE_OK &&
 	       curl_easy_setopt(curl, CURLOPT_BUFFERSIZE, (long)BUFFER) == CURLE_OK &&
 	       curl_easy_setopt(curl, CURLOPT_CONNECTTIMEOUT_MS, CONNECT_MS) == CURLE_OK &&
-	       (!t->claim || add_claim(t)) && (!t->url || origin_url_aim(curl, t->url)) &&
+	       (!t->claim || add_claim(t)) && (!t->url || url_request_aim(t->url, curl)) &&
 	       curl_multi_add_handle(t->multi, curl) == CURLM_OK;
 }
 
@@ -202,6 +210,10 @@ static bool is_whole(struct transfer *t, CURLcode result)
 {
 	long status = peer_request_status(&t->request);
 
+	if (t->url && result == CURLE_OK && !t->accepted)
+		(void)accept_answer(t);
+	if (t->url)
+		return !t->refusal && url_request_end(t->url, &t->request, result);
 	/* 416: the provider's file is no longer than what we have, so there is nothing more to get.
 	 * on_body() rejects any error page that follows. */
 	if (status == 416 && t->verify->size > 0) {
@@ -225,7 +237,7 @@ enum transfer_end transfer_run(struct transfer *t)
 	enum transfer_end end = TRANSFER_BROKEN;
 
 	if (t->url)
-		origin_url_name(t->url, t->name);
+		strcpy(t->name, t->url->hop->origin->name);
 	else
 		addr_format(&t->from, t->name);
 	if (start(t)) {

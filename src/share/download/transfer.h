@@ -9,8 +9,7 @@
 #ifndef DHT_SHARE_DOWNLOAD_TRANSFER_H
 #define DHT_SHARE_DOWNLOAD_TRANSFER_H
 
-#include "share/download/verify.h"
-#include "share/peers/origin_url.h"
+#include "share/download/url_request.h"
 #include "share/line/protocol.h"
 #include "share/peers/peer_request.h"
 
@@ -26,7 +25,7 @@ struct transfer {
 	struct addr from;
 	/* the machine that the file is fetched for, which the provider must allow; or NULL */
 	const struct ip *client;
-	const char *url; /* download from here instead, with origin_url.h's timeouts; or NULL */
+	struct url_request *url;        /* download from here instead, with its timeouts; or NULL */
 	const struct line_claim *claim; /* our position in a line; or NULL */
 	/* refuse a response with another file size; 0: accept any */
 	uint64_t expected;
@@ -40,7 +39,7 @@ struct transfer {
 	uint64_t total; /* the file's size as reported; 0: a URL gave none */
 	bool was_cut;   /* the provider closed the connection in the middle of the file */
 	struct peer_error failure;    /* why it failed; the kind may be PEER_ERR_NONE */
-	char text[TRANSFER_TEXT_MAX]; /* why it failed, as a message; always set then */
+	char text[TRANSFER_TEXT_MAX]; /* why it failed, as a message; but see url->text */
 	const char *refusal;          /* why the size was refused, or NULL */
 	int error;                    /* the errno for TRANSFER_BROKEN */
 

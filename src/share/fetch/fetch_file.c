@@ -155,7 +155,8 @@ static int provide(struct fetch *fe, struct dest *p, const char *to, const struc
 	return c->fault.status;
 }
 
-int fetch_file(struct fetch *f, const struct dht_hash *hash, const char *to, const char *url)
+int fetch_file(
+	struct fetch *f, const struct dht_hash *hash, const char *to, const struct origin_url *url)
 {
 	f->download.verify = (struct verify){0};
 	f->download.url = url;
@@ -165,24 +166,37 @@ int fetch_file(struct fetch *f, const struct dht_hash *hash, const char *to, con
 	return status;
 }
 
-int fetch_init(struct fetch *f, const struct neighbours *near)
+int fetch_connect(struct fetch *f)
 {
 	struct dht_options servers;
 	struct named_key key = {0};
 	const struct lookup_conf conf = {.servers = &servers,
-		.neighbours = near->networks,
-		.neighbour_count = near->count,
+		.neighbours = f->near->networks,
+		.neighbour_count = f->near->count,
 		.patience_ms = LOOKUP_PROOF_MS};
-	int status = connect_options(f->session, &key, &servers), err = 0;
 
+	if (f->download.lookup)
+		return 0;
+	int err = connect_options(f->session, &key, &servers) != 0
+	                  ? DHT_ERR_CONFIG
+	                  : lookup_new(&f->download.lookup, &conf);
+	explicit_bzero(&key, sizeof(key));
+	return err;
+}
+
+int fetch_init(struct fetch *f, const struct neighbours *near)
+{
+	f->near = near;
 	f->download = (struct download){
 		.joins_lines = true, .step = on_step, .note = on_note, .arg = f};
 	f->watcher = inotify_init1(IN_NONBLOCK | IN_CLOEXEC);
 	file_limit_raise(); /* many providers may be asked at once, each over its own socket */
-	if (status == 0)
-		err = lookup_new(&f->download.lookup, &conf);
-	explicit_bzero(&key, sizeof(key));
-	return err ? connect_fault(f->session, err) : status;
+	int err = fetch_connect(f);
+	if (err == DHT_ERR_RESOLVE || err == DHT_ERR_UNREACHABLE || err == DHT_ERR_SYSTEM)
+		f->unanswered = err;
+	else if (err != 0)
+		return connect_fault(f->session, err);
+	return 0;
 }
 
 void fetch_fini(struct fetch *f)

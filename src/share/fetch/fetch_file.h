@@ -7,7 +7,8 @@
  * meanwhile
  *
  * One fetch handles any number of files, one after the other, and reuses its connections. Once
- * the directory has failed to answer, it is not asked for further files. The calling thread blocks.
+ * the directory has failed to answer, it is not asked again until `unanswered` is cleared. The
+ * calling thread blocks.
  */
 #ifndef DHT_SHARE_FETCH_FETCH_FILE_H
 #define DHT_SHARE_FETCH_FETCH_FILE_H
@@ -35,19 +36,25 @@ struct fetch {
 	void *arg;
 
 	struct download download; /* its verify records where the last file came from */
-	struct dest dest;         /* the paths of the last file */
-	int watcher;              /* inotify, for writes of others to the partial file; or -1 */
-	int unanswered;           /* the enum dht_error of a failed lookup, or 0 */
+	const struct neighbours *near;
+	struct dest dest; /* the paths of the last file */
+	int watcher;      /* inotify, for writes of others to the partial file; or -1 */
+	int unanswered;   /* the enum dht_error of a failed lookup, or 0 */
 };
 
 /* Starts the lookup module. Returns 0, or the exit status of the error. Call fetch_fini() either
- * way. */
+ * way. near is borrowed. If the dht servers cannot be addressed, that is no error yet: it sets
+ * `unanswered`. */
 int fetch_init(struct fetch *f, const struct neighbours *near);
 void fetch_fini(struct fetch *f);
+
+/* Starts the lookup module if fetch_init() could not. Returns 0 or an enum dht_error. */
+int fetch_connect(struct fetch *f);
 
 /* Fetches one file, unless it is already there with the right hash. hash: a SHA-256. to: as for
  * dest_find(). url: the fallback if no neighbour has the file, or NULL. Returns 0, or the exit
  * status of the error, which is stored in the session. */
-int fetch_file(struct fetch *f, const struct dht_hash *hash, const char *to, const char *url);
+int fetch_file(
+	struct fetch *f, const struct dht_hash *hash, const char *to, const struct origin_url *url);
 
 #endif

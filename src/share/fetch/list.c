@@ -227,10 +227,13 @@ static void fetch_small(struct release *r)
 		if (first_wanted(it) && it->batched != SMALL_LARGE)
 			jobs[count++] = (struct small_file){it->entry->sha256, it, SMALL_LEFT};
 	}
-	if (count > 0 && (r->session->dht || connect_open(r->session) == 0)) {
+	if (count > 0 && !conf.lookup)
+		err = r->fetch.unanswered;
+	else if (count > 0 && (r->session->dht || connect_open(r->session) == 0)) {
 		conf.dht = r->session->dht;
 		progress_bar_show(&r->bar, &(struct fetch_progress){.name = ""});
 		err = small_files_fetch(&conf, jobs, count);
+		r->fetch.download.was_answered |= err == 0 || r->bytes > 0;
 	}
 	for (size_t i = 0; i < count; i++)
 		note_batched(jobs[i].arg, jobs[i].result);
@@ -308,8 +311,9 @@ static void fetch_files(struct release *r)
 			if (first_wanted(&r->items[i]) && missing++ < WAIT_HASHES)
 				hashes[missing - 1] = hash_of(r->items[i].entry);
 		idle_ms = r->fetched > before ? 0 : clock_ms() - begun_ms + 1;
-	} while (missing > 0 && r->fault->status == 0 &&
-		 wait_more(&r->await, hashes, missing, idle_ms));
+	} while (
+		missing > 0 && (r->fault->status ? wait_for_servers(&r->await)
+						 : wait_more(&r->await, hashes, missing, idle_ms)));
 }
 
 /* ---- Before the downloads ---- */

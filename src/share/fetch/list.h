@@ -15,12 +15,13 @@
 #include "share/peers/neighbours.h"
 
 struct dht_hash;
+struct origin_url;
 struct session;
 
 struct list_conf {
-	const char *list;            /* the list's path, or "-" for standard input */
-	const struct dht_hash *hash; /* fetch the list by this hash instead; or NULL */
-	const char *url;             /* fallback URL for the list with that hash; or NULL */
+	const char *list;             /* the list's path, or "-" for standard input */
+	const struct dht_hash *hash;  /* fetch the list by this hash instead; or NULL */
+	const struct origin_url *url; /* fallback URL for the list with that hash; or NULL */
 	const char *folder;
 	const struct neighbours *near;
 	uint64_t wait_ms; /* see wait.h */

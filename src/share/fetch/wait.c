@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "sys/clock.h"
+#include "tools/common/text.h"
 #include "tools/common/waiting.h"
 #include "tools/dht/connect.h"
 
@@ -15,14 +16,63 @@ static uint64_t less(uint64_t a, uint64_t b)
 	return a < b ? a : b;
 }
 
-bool wait_may_help(const struct fault *f)
+static bool has_code(const struct fault *f, const char *const *codes)
 {
-	static const char *const codes[] = {"nobody", "notNear", "noProvider", "undelivered"};
-
-	for (size_t i = 0; f->status != 0 && i < sizeof(codes) / sizeof(codes[0]); i++)
-		if (strcmp(f->code, codes[i]) == 0)
+	for (; f->status != 0 && *codes; codes++)
+		if (strcmp(f->code, *codes) == 0)
 			return true;
 	return false;
+}
+
+bool wait_may_help(const struct fault *f)
+{
+	return has_code(
+		f, (const char *const[]){"nobody", "notNear", "noProvider", "undelivered", NULL});
+}
+
+/* Whether a dht server answers a lookup now. */
+static bool is_answered(struct fetch *f)
+{
+	static const uint8_t nothing[32];
+	struct lookup_answer answer;
+
+	return fetch_connect(f) == 0 &&
+	       lookup_wait(f->download.lookup, &(struct lookup_wish){.sha256 = nothing}, &answer) ==
+	               0;
+}
+
+bool wait_for_servers(struct fetch_wait *a)
+{
+	static const char *const codes[] = {
+		"unresolved", "unreachable", "shuttingDown", "noAnswer", NULL};
+	struct console *c = &a->fetch->session->console;
+	uint64_t begun_ms = clock_ms(), end_ms = begun_ms + a->left_ms;
+	char span[TEXT_DURATION_MAX];
+	bool is_back = false;
+
+	/* Servers that answer this lookup, but soon fail another one again, were never back. */
+	if (a->outage_ms == 0 || begun_ms > a->back_ms + WAIT_OUTAGE_MS ||
+		a->fetch->download.grown_ms > a->back_ms)
+		a->outage_ms = begun_ms;
+	if (a->fetch->download.was_answered && end_ms < a->outage_ms + WAIT_OUTAGE_MS)
+		end_ms = a->outage_ms + WAIT_OUTAGE_MS;
+	if (!has_code(&c->fault, codes) || a->has_given_up || end_ms <= begun_ms)
+		return false;
+	text_duration((end_ms - begun_ms + 500) / 1000, span);
+	a->fetch->progress(a->fetch->arg, NULL);
+	console_note(c, "%s: waiting for up to %s", c->fault.message, span);
+	while (!is_back && clock_left_ms(end_ms) > 0) {
+		poll(NULL, 0, (int)less((uint64_t)clock_left_ms(end_ms), WAIT_PAUSE_MS / 2));
+		is_back = is_answered(a->fetch);
+	}
+	a->back_ms = clock_ms();
+	a->left_ms -= less(a->left_ms, a->back_ms - begun_ms);
+	a->has_given_up = !is_back;
+	if (!is_back)
+		return false;
+	c->fault = (struct fault){0};
+	a->fetch->unanswered = 0;
+	return true;
 }
 
 bool wait_more(
@@ -46,11 +96,13 @@ bool wait_more(
 	a->left_ms = end_ms - less(end_ms, clock_ms());
 	/* Go on even after an error from the directory: the next attempt will report it. */
 	a->was_told = true;
-	lookup_forget(a->fetch->download.lookup);
+	if (a->fetch->download.lookup)
+		lookup_forget(a->fetch->download.lookup);
 	return err == 0 || a->left_ms > 0 || missing > WAIT_HASHES;
 }
 
-int wait_fetch(struct fetch_wait *a, const struct dht_hash *hash, const char *to, const char *url)
+int wait_fetch(struct fetch_wait *a, const struct dht_hash *hash, const char *to,
+	const struct origin_url *url)
 {
 	struct fault *f = &a->fetch->session->console.fault;
 
@@ -59,7 +111,11 @@ int wait_fetch(struct fetch_wait *a, const struct dht_hash *hash, const char *to
 		uint64_t begun_ms = clock_ms();
 		bool is_last = a->left_ms == 0;
 
-		if (fetch_file(a->fetch, hash, to, is_last ? url : NULL) == 0 || is_last)
+		if (fetch_file(a->fetch, hash, to, is_last ? url : NULL) == 0)
+			return 0;
+		if (!url && wait_for_servers(a))
+			continue;
+		if (is_last)
 			return f->status;
 		if (url && a->fetch->unanswered)
 			a->left_ms = 0;

@@ -4,20 +4,26 @@
  *
  * All files share one time budget, and attempts that bring a file are not charged to it. While a
  * file is announced only by machines that do not deliver it, it is retried every WAIT_PAUSE_MS.
+ *
+ * It also waits for the dht servers: within that budget, and if they have answered this command
+ * before, for at least WAIT_OUTAGE_MS. So a restart of a server ends no fetch.
  */
 #ifndef DHT_SHARE_FETCH_WAIT_H
 #define DHT_SHARE_FETCH_WAIT_H
 
 #include "share/fetch/fetch_file.h"
 
-#define WAIT_HASHES   1024 /* most hashes to watch; further ones are polled every few seconds */
-#define WAIT_PAUSE_MS 1000
+#define WAIT_HASHES    1024 /* most hashes to watch; further ones are polled every few seconds */
+#define WAIT_PAUSE_MS  1000
+#define WAIT_OUTAGE_MS 30000
 
 /* The caller sets fetch and left_ms, and zeros the rest. */
 struct fetch_wait {
 	struct fetch *fetch;
 	uint64_t left_ms;
-	bool was_told; /* an earlier wait has ended, and no file has arrived since */
+	bool was_told;               /* an earlier wait has ended, and no file has arrived since */
+	bool has_given_up;           /* on the dht servers */
+	uint64_t outage_ms, back_ms; /* when their last outage began, and when it ended */
 };
 
 /* Whether this error from fetch_file() may go away once another machine has the file. */
@@ -29,8 +35,13 @@ bool wait_may_help(const struct fault *f);
 bool wait_more(
 	struct fetch_wait *a, const struct dht_hash *hashes, size_t missing, uint64_t idle_ms);
 
+/* Call it when the session has an error. If that says that no dht server answers, waits for one.
+ * Returns true, with the error cleared, when one has answered. */
+bool wait_for_servers(struct fetch_wait *a);
+
 /* Retries fetch_file() while there is time left. The URL is used only when the time is over, or
  * when the directory does not answer. */
-int wait_fetch(struct fetch_wait *a, const struct dht_hash *hash, const char *to, const char *url);
+int wait_fetch(struct fetch_wait *a, const struct dht_hash *hash, const char *to,
+	const struct origin_url *url);
 
 #endif

@@ -117,10 +117,11 @@ bool line_read_ticket(const char *text, size_t len, struct line_ticket *out)
 
 char *line_write_status(const struct line_status *s)
 {
-	return dump(json_pack("{s:s, s:I, s:I, s:I, s:I, s:b, s:b, s:I}", "role", roles[s->role],
-		"line", (json_int_t)s->place.line, "number", (json_int_t)s->place.number, "bytes",
-		(json_int_t)s->size, "totalBytes", (json_int_t)s->total, "slow", s->is_slow,
-		"tried", s->has_tried, "rttMs", (json_int_t)s->rtt_ms));
+	return dump(json_pack("{s:s, s:I, s:I, s:I, s:I, s:b, s:b, s:I, s:b}", "role",
+		roles[s->role], "line", (json_int_t)s->place.line, "number",
+		(json_int_t)s->place.number, "bytes", (json_int_t)s->size, "totalBytes",
+		(json_int_t)s->total, "slow", s->is_slow, "tried", s->has_tried, "rttMs",
+		(json_int_t)s->rtt_ms, "waiting", s->is_waiting));
 }
 
 bool line_read_status(const char *text, size_t len, struct line_status *out)
@@ -136,7 +137,8 @@ bool line_read_status(const char *text, size_t len, struct line_status *out)
 	          line >= 0 && number >= 0 && number <= UINT32_MAX && size >= 0 && total >= 0;
 
 	*out = (struct line_status){LINE_MEMBER, {(uint64_t)line, (uint32_t)number, false},
-		(uint64_t)size, (uint64_t)total, is_slow, has_tried, (uint32_t)rtt_ms};
+		(uint64_t)size, (uint64_t)total, is_slow, has_tried, (uint32_t)rtt_ms,
+		json_is_true(json_object_get(all, "waiting"))};
 	for (int i = 0; i < LINE_ROLES; i++)
 		if (strcmp(role, roles[i]) == 0)
 			out->role = (enum line_role)i;

@@ -113,6 +113,8 @@ void line_describe(const struct line_watch *w, struct line_status *out, uint64_t
 {
 	out->is_slow = now_ms < w->slow_until_ms;
 	out->has_tried = w->has_tried;
+	if (out->role != LINE_HEAD)
+		out->is_waiting = out->role == LINE_MEMBER && w->source.is_waiting;
 	out->rtt_ms = w->rtt_ms[0] > w->rtt_ms[1] ? w->rtt_ms[0] : w->rtt_ms[1];
 }
 
@@ -131,7 +133,7 @@ static bool is_stalled(struct line_watch *w, uint64_t now_ms)
 	                       STAGGER_MS * (uint64_t)(number < LINE_ROSTER ? number : LINE_ROSTER);
 	bool may_send = w->source.total != 0 || w->ticket.total == 0;
 
-	if (beyond(w->size, w->grown.own) >= STALL_BYTES ||
+	if (w->source.is_waiting || beyond(w->size, w->grown.own) >= STALL_BYTES ||
 		(may_send && beyond(w->source.size, w->grown.theirs) >= STALL_BYTES))
 		w->grown = (struct line_sample){now_ms, w->size,
 			w->source.size > w->grown.theirs ? w->source.size : w->grown.theirs};

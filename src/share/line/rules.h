@@ -61,6 +61,7 @@ struct line_status {
 	bool is_slow;    /* it has found that its own link is slow, from any source */
 	bool has_tried;  /* it has already overtaken a machine, to test for more speed */
 	uint32_t rtt_ms; /* round-trip time of its latest status polls; 0: none yet */
+	bool is_waiting; /* the head of its line waits for a busy web server */
 };
 
 /* ---- The head of the line ---- */

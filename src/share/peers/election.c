@@ -22,9 +22,11 @@ struct tally {
 	/* ascending; only other machines that are allowed and not ignored */
 	struct addr lowest[LOWEST];
 	size_t count;
+	uint64_t age_s; /* for witnesses: ignore older ones */
 };
 
-/* Derives the election's key: the SHA-256 of "dht PURPOSE KIND " and the file hash's 32 bytes. */
+/* Derives the election's key: the SHA-256 of "dht PURPOSE KIND " and the file hash's 32 bytes. For
+ * witnesses, KIND is the origin. */
 static struct dht_hash key_of(const struct election *e, const char *kind)
 {
 	const char *const words[] = {"dht", e->purpose, kind};
@@ -120,7 +122,8 @@ static void on_put(void *arg, int error, const uint8_t *statuses, size_t count)
 static void start_put(const struct election *e, const char *kind, bool withdraw, struct tally *t)
 {
 	const struct dht_hash key = key_of(e, kind);
-	const struct dht_put_options self = {e->self.ip.b, e->self.port, ELECTION_TTL_S};
+	const struct dht_put_options self = {e->self.ip.b, e->self.port,
+		kind == candidates || kind == winners ? ELECTION_TTL_S : ELECTION_WRONG_S};
 
 	lookup_put(e->lookup, withdraw, &key, 1, &self, on_put, t);
 }
@@ -220,4 +223,38 @@ bool election_stands(struct election *e, const struct addr *winner)
 		if (addr_equal(&t.lowest[i], winner))
 			return true;
 	return false;
+}
+
+/* ---- Witnesses ---- */
+
+void election_testify(struct election *e, const char *origin)
+{
+	if (e->self.port != 0)
+		(void)announce(e, origin);
+}
+
+static void on_witnesses(void *arg, int error, const struct dht_answer *answer)
+{
+	struct tally *t = arg;
+
+	(void)error;
+	for (size_t i = 0; answer && i < answer->provider_count; i++) {
+		struct addr one = {.port = answer->providers[i].port};
+		memcpy(one.ip.b, answer->providers[i].ip, sizeof(one.ip.b));
+		t->count += answer->providers[i].ttl_s + t->age_s >= ELECTION_WRONG_S &&
+		            !addr_equal(&one, &t->election->self) &&
+		            lookup_allows(t->election->lookup, &one.ip);
+	}
+	sem_post(&t->told);
+}
+
+size_t election_witnesses(struct election *e, const char *origin, uint64_t since_ms)
+{
+	const struct dht_hash key = key_of(e, origin);
+	struct tally t = {.election = e, .age_s = (clock_ms() - since_ms) / 1000 + 1};
+
+	sem_init(&t.told, 0, 0);
+	lookup_list(e->lookup, &key, on_witnesses, &t);
+	await(&t);
+	return t.count;
 }

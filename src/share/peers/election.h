@@ -11,6 +11,9 @@
  * Two winners are rare, and cost only a second download. If the directory is unreachable, every
  * machine wins. So does a machine that has found no winner within ELECTION_MS. The calling thread
  * blocks.
+ *
+ * A winner that finds the wrong file at the origin says so under a third key, as a witness. So the
+ * others need not each download that file to find out.
  */
 #ifndef DHT_SHARE_PEERS_ELECTION_H
 #define DHT_SHARE_PEERS_ELECTION_H
@@ -21,6 +24,7 @@
 #define ELECTION_MS      5000
 #define ELECTION_TTL_S   10
 #define ELECTION_SHUNNED 16
+#define ELECTION_WRONG_S 21600 /* a witness's TTL: it has to outlast another download */
 
 struct election {
 	/* The caller sets these, and zeros the rest. */
@@ -51,6 +55,13 @@ void election_renew(struct election *e);
 
 /* Whether the directory still lists this winner. */
 bool election_stands(struct election *e, const struct addr *winner);
+
+/* Announces that this machine has found the wrong file at the origin. origin: its name, without a
+ * password. */
+void election_testify(struct election *e, const char *origin);
+
+/* How many other machines have announced that since this time of clock_ms(). */
+size_t election_witnesses(struct election *e, const char *origin, uint64_t since_ms);
 
 /* Ignores this machine as a winner or a candidate from now on. */
 void election_shun(struct election *e, const struct addr *machine);

@@ -44,17 +44,26 @@ static bool is_proof(const struct text *t, const uint8_t sha256[static 32])
 	return length_of(t) == len && memcmp(t->at, right, len) == 0;
 }
 
-/* Reads the 500 of "bytes 500-999/1000" (RFC 9110, 14.4). */
-static bool read_first(struct text *t, uint64_t *out)
+static bool read_number(struct text *t, uint64_t *out)
 {
-	if (!skip_word(t, "bytes "))
-		return false;
 	const char *digits = t->at;
+
 	for (*out = 0; t->at < t->end && *t->at >= '0' && *t->at <= '9'; t->at++)
 		if (__builtin_mul_overflow(*out, 10, out) ||
 			__builtin_add_overflow(*out, (uint64_t)(*t->at - '0'), out))
 			return false;
-	return t->at > digits && skip_word(t, "-");
+	return t->at > digits;
+}
+
+/* Reads "bytes 500-999/1000" (RFC 9110, 14.4). The range or the size may be an asterisk. */
+static void read_range(struct head *h, struct text *t)
+{
+	const char *slash = memchr(t->at, '/', length_of(t));
+	struct text size = {slash ? slash + 1 : t->end, t->end};
+
+	h->has_range = skip_word(t, "bytes ") && read_number(t, &h->first) && skip_word(t, "-");
+	if (!read_number(&size, &h->total) || h->total > INT64_MAX)
+		h->total = 0;
 }
 
 void head_add(struct head *h, const uint8_t sha256[static 32], const char *line, size_t len)
@@ -77,5 +86,5 @@ void head_add(struct head *h, const uint8_t sha256[static 32], const char *line,
 	else if (skip_word(&t, HEAD_PIECES ":"))
 		h->has_table = true;
 	else if (skip_word(&t, "Content-Range:"))
-		h->has_range = read_first(&t, &h->first);
+		read_range(h, &t);
 }

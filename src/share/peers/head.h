@@ -27,6 +27,7 @@ struct head {
 	bool has_table;   /* it has a HEAD_PIECES */
 	bool has_range;   /* it has a Content-Range with bytes */
 	uint64_t first;   /* the offset of that range's first byte */
+	uint64_t total;   /* the file's size in the Content-Range; 0: it has none */
 };
 
 /* Parses one header line, with or without CRLF. A status line resets h, as after 100 Continue.

@@ -1,13 +1,20 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 #include "share/peers/origin_url.h"
 
+#include <ctype.h>
+#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 
-#define REDIRECTS  20L
+#include "base/exitcode.h"
+
 #define CONNECT_MS 30000L
 #define SILENT_S   60L
+#define BLANKS     " \t\r\n"
+
+/* ---- Names for messages ---- */
 
 bool origin_url_name(const char *url, char out[static ORIGIN_URL_NAME_MAX])
 {
@@ -31,6 +38,229 @@ bool origin_url_name(const char *url, char out[static ORIGIN_URL_NAME_MAX])
 	return ok;
 }
 
+static const char *first_set(const char *lower, const char *upper)
+{
+	const char *value = getenv(lower);
+
+	if ((!value || !*value) && upper)
+		value = getenv(upper);
+	return value && *value ? value : NULL;
+}
+
+bool origin_url_proxy(const char *url, char out[static ORIGIN_URL_NAME_MAX])
+{
+	const char *proxy = strncasecmp(url, "https", 5) == 0
+	                            ? first_set("https_proxy", "HTTPS_PROXY")
+	                            : first_set("http_proxy", NULL);
+
+	if (!proxy && !(proxy = first_set("all_proxy", "ALL_PROXY")))
+		return false;
+	const char *user_end = strrchr(proxy, '@'), *scheme_end = strstr(proxy, "://");
+	const char *host = user_end ? user_end + 1 : scheme_end ? scheme_end + 3 : proxy;
+	snprintf(out, ORIGIN_URL_NAME_MAX, "%.*s", (int)strcspn(host, "/"), host);
+	return true;
+}
+
+/* ---- The options ---- */
+
+static int memory_fault(struct fault *f)
+{
+	return fault_set(f, EXIT_FAILED, "memory", NULL, "out of memory");
+}
+
+/* Returns a copy of the value, or the text of the file if it is @FILE. NULL: f has the error. */
+static char *read_value(const char *value, struct fault *f)
+{
+	char *text = value[0] == '@' ? calloc(1, ORIGIN_URL_FILE_MAX + 2) : strdup(value);
+
+	if (!text)
+		memory_fault(f);
+	if (!text || value[0] != '@')
+		return text;
+	FILE *file = strcmp(value, "@-") == 0 ? stdin : fopen(value + 1, "re");
+	size_t len = file ? fread(text, 1, ORIGIN_URL_FILE_MAX + 1, file) : 0;
+	if (!file || ferror(file))
+		fault_set(f, fault_file_status(errno), "unreadable", NULL, "%s cannot be read: %s",
+			value + 1, strerror(errno));
+	else if (len > ORIGIN_URL_FILE_MAX || strlen(text) != len)
+		fault_set(f, EXIT_USAGE, "usage", NULL, "%s is not a text of up to %d bytes",
+			value + 1, ORIGIN_URL_FILE_MAX);
+	if (file && file != stdin)
+		fclose(file);
+	if (f->status == 0)
+		return text;
+	free(text);
+	return NULL;
+}
+
+/* Cuts the next line off *rest, and returns it without the blanks around it. Skips empty lines and
+ * comments. NULL: there is none. */
+static char *next_line(char **rest)
+{
+	for (char *line; (line = strsep(rest, "\n"));) {
+		line += strspn(line, BLANKS);
+		for (char *end = line + strlen(line); end > line && strchr(BLANKS, end[-1]);)
+			*--end = '\0';
+		if (*line && *line != '#')
+			return line;
+	}
+	return NULL;
+}
+
+/* Whether the line is "Name: value" (RFC 9110, 5). */
+static bool is_header(const char *line)
+{
+	const char *at = line;
+
+	while (*at && (isalnum((unsigned char)*at) || strchr("!#$%&'*+-.^_`|~", *at)))
+		at++;
+	if (at == line || *at != ':')
+		return false;
+	while (*at == '\t' || ((unsigned char)*at >= ' ' && *at != 0x7f))
+		at++;
+	return *at == '\0';
+}
+
+static int add_header(struct origin_url *o, const char *line, const char *source, struct fault *f)
+{
+	if (!is_header(line))
+		return fault_set(f, EXIT_USAGE, "usage", "write each as 'Name: value' on one line",
+			"%s has something that is not a header", source);
+	if (strncasecmp(line, "Range:", 6) == 0)
+		return fault_set(f, EXIT_USAGE, "usage", "dht fetch sets that one itself",
+			"%s has a Range header", source);
+	struct curl_slist *longer = curl_slist_append(o->headers, line);
+	if (!longer)
+		return memory_fault(f);
+	o->headers = longer;
+	return 0;
+}
+
+static int add_headers(struct origin_url *o, const char *value, struct fault *f)
+{
+	if (value[0] != '@')
+		return add_header(o, value, "--header", f);
+	char *text = read_value(value, f), *rest = text, *line = next_line(&rest);
+	if (text && !line)
+		fault_set(f, EXIT_USAGE, "usage", NULL, "%s has no header", value + 1);
+	while (line && add_header(o, line, value + 1, f) == 0)
+		line = next_line(&rest);
+	free(text);
+	return f->status;
+}
+
+static int set_url(struct origin_url *o, const char *url, const char *source, struct fault *f)
+{
+	bool is_web = strncasecmp(url, "http://", 7) == 0 || strncasecmp(url, "https://", 8) == 0;
+
+	if (strchr(url, ' ') || !origin_url_name(url, o->name))
+		return fault_set(f, EXIT_USAGE, "usage",
+			!is_web            ? "it has to begin with http:// or https://"
+			: strchr(url, ' ') ? "write each space as %20"
+					   : "check its host and port, and write special "
+					     "characters in a password as %XX",
+			"%s is not a valid URL", source);
+	return (o->text = strdup(url)) ? 0 : memory_fault(f);
+}
+
+int origin_url_parse(
+	struct origin_url *o, const char *from, const struct opt_texts *headers, struct fault *f)
+{
+	char *text = read_value(from, f), *rest = text;
+	const char *url = from[0] == '@' ? next_line(&rest) : text;
+
+	if (text && from[0] == '@' && (!url || next_line(&rest)))
+		fault_set(
+			f, EXIT_USAGE, "usage", NULL, "%s has to have one line, the URL", from + 1);
+	else if (text)
+		set_url(o, url,
+			from[0] == '@' ? "the line in the file of --from" : "the value of --from",
+			f);
+	free(text);
+	for (size_t i = 0; i < headers->count && f->status == 0; i++)
+		add_headers(o, headers->items[i], f);
+	return f->status;
+}
+
+void origin_url_fini(struct origin_url *o)
+{
+	free(o->text);
+	curl_slist_free_all(o->headers);
+	*o = (struct origin_url){0};
+}
+
+/* ---- Redirects ---- */
+
+/* Whether a part of two URLs is the same, ignoring case. Two missing parts are the same. */
+static bool has_same(CURLU *a, CURLU *b, CURLUPart part, unsigned flags)
+{
+	char *x = NULL, *y = NULL;
+
+	(void)curl_url_get(a, part, &x, flags);
+	(void)curl_url_get(b, part, &y, flags);
+	bool same = x && y ? strcasecmp(x, y) == 0 : x == y;
+	curl_free(x);
+	curl_free(y);
+	return same;
+}
+
+/* Whether `to` may get the secrets of `from`. */
+static bool is_same_server(CURLU *from, CURLU *to, bool is_to_https)
+{
+	if (!has_same(from, to, CURLUPART_HOST, 0))
+		return false;
+	if (has_same(from, to, CURLUPART_SCHEME, 0))
+		return has_same(from, to, CURLUPART_PORT, CURLU_DEFAULT_PORT);
+	return is_to_https && has_same(from, to, CURLUPART_PORT, CURLU_NO_DEFAULT_PORT);
+}
+
+static void copy_part(CURLU *from, CURLU *to, CURLUPart part)
+{
+	char *text = NULL;
+
+	if (curl_url_get(from, part, &text, 0) == CURLUE_OK)
+		(void)curl_url_set(to, part, text, 0);
+	curl_free(text);
+}
+
+const char *origin_hop_url(const struct origin_hop *h)
+{
+	return h->location ? h->location : h->origin->text;
+}
+
+bool origin_hop_follow(struct origin_hop *h, const char *location)
+{
+	CURLU *from = curl_url(), *to = curl_url();
+	char name[ORIGIN_URL_NAME_MAX], *next = NULL;
+
+	if (from && to && origin_url_name(location, name) &&
+		curl_url_set(from, CURLUPART_URL, origin_hop_url(h), 0) == CURLUE_OK &&
+		curl_url_set(to, CURLUPART_URL, location, 0) == CURLUE_OK) {
+		h->has_left = h->has_left || !is_same_server(from, to, name[4] == 's');
+		if (!h->has_left) {
+			copy_part(from, to, CURLUPART_USER);
+			copy_part(from, to, CURLUPART_PASSWORD);
+		}
+		(void)curl_url_get(to, CURLUPART_URL, &next, 0);
+	}
+	curl_url_cleanup(from);
+	curl_url_cleanup(to);
+	if (!next)
+		return false;
+	curl_free(h->location);
+	h->location = next;
+	h->redirects++;
+	return true;
+}
+
+void origin_hop_reset(struct origin_hop *h)
+{
+	curl_free(h->location);
+	*h = (struct origin_hop){.origin = h->origin};
+}
+
+/* ---- Requests ---- */
+
 static CURLcode allow_the_web(CURL *curl)
 {
 #if LIBCURL_VERSION_NUM >= 0x075500
@@ -51,13 +281,16 @@ static bool trust_as_curl_does(CURL *curl)
 	       (!folder || !*folder || curl_easy_setopt(curl, CURLOPT_CAPATH, folder) == CURLE_OK);
 }
 
-bool origin_url_aim(CURL *curl, const char *url)
+bool origin_hop_aim(const struct origin_hop *h, CURL *curl)
 {
-	return curl_easy_setopt(curl, CURLOPT_URL, url) == CURLE_OK &&
+	const struct curl_slist *headers = h->has_left ? NULL : h->origin->headers;
+
+	return curl_easy_setopt(curl, CURLOPT_URL, origin_hop_url(h)) == CURLE_OK &&
 	       allow_the_web(curl) == CURLE_OK && trust_as_curl_does(curl) &&
 	       curl_easy_setopt(curl, CURLOPT_PROXY, NULL) == CURLE_OK &&
-	       curl_easy_setopt(curl, CURLOPT_FOLLOWLOCATION, 1L) == CURLE_OK &&
-	       curl_easy_setopt(curl, CURLOPT_MAXREDIRS, REDIRECTS) == CURLE_OK &&
+	       curl_easy_setopt(curl, CURLOPT_HTTPHEADER, headers) == CURLE_OK &&
+	       curl_easy_setopt(curl, CURLOPT_NETRC, (long)CURL_NETRC_OPTIONAL) == CURLE_OK &&
+	       curl_easy_setopt(curl, CURLOPT_NETRC_FILE, first_set("NETRC", NULL)) == CURLE_OK &&
 	       curl_easy_setopt(curl, CURLOPT_CONNECTTIMEOUT_MS, CONNECT_MS) == CURLE_OK &&
 	       curl_easy_setopt(curl, CURLOPT_LOW_SPEED_LIMIT, 1L) == CURLE_OK &&
 	       curl_easy_setopt(curl, CURLOPT_LOW_SPEED_TIME, SILENT_S) == CURLE_OK;

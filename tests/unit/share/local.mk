@@ -6,6 +6,7 @@ tests_unit_share_all_LDADD = $(share_test_ldadd)
 tests_unit_share_all_SOURCES = $(unit_main) \
 	tests/unit/share/download/test_pieces.c \
 	tests/unit/share/download/test_sha256_lanes.c \
+	tests/unit/share/download/test_ratelimit.c \
 	tests/unit/share/download/test_verify.c \
 	tests/unit/share/peers/test_pace.c \
 	tests/unit/share/peers/test_origin_url.c \

@@ -58,7 +58,7 @@ static void wrong_tickets(void **state)
 static void joins_and_statuses(void **state)
 {
 	struct line_join j = {.if_idle = true, .spoiled = 9};
-	struct line_status s = {LINE_FIRST, {7, 2, false}, 10, 20, true, false, 0};
+	struct line_status s = {LINE_FIRST, {7, 2, false}, 10, 20, .is_slow = true};
 	char *text = line_write_join(&j);
 
 	(void)state;

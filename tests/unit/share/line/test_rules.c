@@ -31,7 +31,7 @@ static void a_ticket_names_those_before(void **state)
 
 static void only_the_highest_number_behind_is_served(void **state)
 {
-	struct line_status self = {LINE_MEMBER, {7, 5, false}, 0, 100, false, false, 0};
+	struct line_status self = {LINE_MEMBER, {7, 5, false}, .total = 100};
 
 	(void)state;
 	assert_int_equal(line_admit(&self, &(struct line_place){7, 6, false}, 6), LINE_SERVE);
@@ -43,7 +43,7 @@ static void only_the_highest_number_behind_is_served(void **state)
 	assert_int_equal(line_admit(&self, &(struct line_place){8, 1, false}, 0), LINE_SERVE);
 	self.total = 0;
 	assert_int_equal(line_admit(&self, &(struct line_place){8, 1, false}, 0), LINE_LATER);
-	self = (struct line_status){LINE_JOINING, {7, 5, false}, 0, 100, false, false, 0};
+	self = (struct line_status){LINE_JOINING, {7, 5, false}, .total = 100};
 	assert_int_equal(line_admit(&self, &(struct line_place){7, 6, false}, 0), LINE_LATER);
 }
 

@@ -104,8 +104,7 @@ static void join(struct fleet *f, int i)
 	if (m->head == 1)
 		ticket.before[ticket.count++] = address_of(1);
 	line_follow(&m->watch, &ticket, m->size, f->now);
-	m->status = (struct line_status){
-		LINE_MEMBER, ticket.place, m->size, TOTAL, false, false, 0};
+	m->status = (struct line_status){LINE_MEMBER, ticket.place, m->size, .total = TOTAL};
 	m->check_ms = 0;
 }
 

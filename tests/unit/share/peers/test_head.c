@@ -42,7 +42,10 @@ static void ranges_are_read(void **state)
 	struct head h = read_lines("content-range: bytes 5000000000-5000000001/*\r\n");
 
 	(void)state;
-	assert_true(h.has_range && h.first == 5000000000);
+	assert_true(h.has_range && h.first == 5000000000 && h.total == 0);
+	assert_int_equal(read_lines("Content-Range: bytes 5-6/5000000000\r\n").total, 5000000000);
+	assert_int_equal(read_lines("Content-Range: bytes */10").total, 10);
+	assert_int_equal(read_lines("Content-Range: bytes 5-6/18446744073709551616").total, 0);
 	for (size_t i = 0; i < COUNT(wrong); i++)
 		assert_false(read_lines(wrong[i]).has_range);
 }

@@ -24,11 +24,40 @@ static void only_the_web_is_taken(void **state)
 		assert_false(origin_url_name(wrong[i], name));
 }
 
+static void secrets_stay_at_their_server(void **state)
+{
+	static struct {
+		char from[40];
+		const char *to, *asked;
+	} cases[] = {
+		{"http://u:p@a.example/", "http://A.example:80/x", "http://u:p@A.example:80/x"},
+		{"http://u:p@a.example/", "https://a.example/x", "https://u:p@a.example/x"},
+		{"https://u:p@a.example/", "http://a.example/x", NULL},
+		{"http://u:p@a.example/", "https://a.example:8443/x", NULL},
+		{"http://u:p@a.example/", "http://a.example:81/x", NULL},
+		{"http://u:p@a.example/", "http://b.a.example/x", NULL},
+		{"http://u:p@a.example/", "http://a.example@b.example/x", NULL},
+	};
+
+	(void)state;
+	for (size_t i = 0; i < COUNT(cases); i++) {
+		struct origin_hop hop = {.origin = &(struct origin_url){.text = cases[i].from}};
+		assert_false(origin_hop_follow(&hop, "file:///x"));
+		assert_true(origin_hop_follow(&hop, cases[i].to));
+		assert_int_equal(hop.has_left, !cases[i].asked);
+		assert_string_equal(
+			origin_hop_url(&hop), cases[i].asked ? cases[i].asked : cases[i].to);
+		origin_hop_reset(&hop);
+		assert_string_equal(origin_hop_url(&hop), cases[i].from);
+	}
+}
+
 UNIT_MAIN()
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_name_has_no_secret),
 		cmocka_unit_test(only_the_web_is_taken),
+		cmocka_unit_test(secrets_stay_at_their_server),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -21,7 +21,7 @@ static struct upload *member(enum line_role role, uint64_t size)
 {
 	struct upload *p = upload_open(uploads, hash, ten_bytes(), 0, 0);
 
-	upload_update(p, &(struct line_status){role, {7, 2, false}, size, 10, false, false, 0});
+	upload_update(p, &(struct line_status){role, {7, 2, false}, .size = size, .total = 10});
 	return p;
 }
 
@@ -68,7 +68,7 @@ static void readers_go_when_they_are_passed_or_the_place_changes(void **state)
 	passed.close(passed.arg);
 	assert_int_equal(ask(7, 3, false, &passed), LINE_HTTP_PASSED);
 	upload_update(p, &(struct line_status){.role = LINE_JOINING});
-	upload_update(p, &(struct line_status){LINE_HEAD, {0}, 4, 10, false, false, 0});
+	upload_update(p, &(struct line_status){LINE_HEAD, {0}, .size = 4, .total = 10});
 	assert_int_equal(take(&s, 0), -1);
 	s.close(s.arg);
 	upload_close(p);

@@ -1,0 +1,146 @@
+# SPDX-License-Identifier: BSD-2-Clause
+"""Machines that run dht share and dht fetch on loopback addresses, and a web server whose replies a
+test decides."""
+import copy
+import hashlib
+import http.client
+import http.server
+import json
+import threading
+import time
+
+import lab
+import provider
+import seeded
+
+PORT, NEAR = 8480, "127.0.0.0/8"
+
+
+class Request(http.server.BaseHTTPRequestHandler):
+    protocol_version = "HTTP/1.1"
+
+    def log_message(self, *_):
+        pass
+
+    def do_GET(self):
+        self.start = int(self.headers.get("Range", "bytes=0-")[6:-1])
+        self.number = len(self.server.requests)
+        self.time = time.monotonic()
+        self.server.requests.append(copy.copy(self))  # it handles the connection's next one too
+        self.server.answer(self)
+
+    do_CONNECT = do_GET
+
+    def head(self, status, **headers):
+        self.send_response(status)
+        for name, value in headers.items():
+            self.send_header(name.replace("_", "-"), str(value))
+        self.end_headers()
+
+    def reply(self, status, body=b"", **headers):
+        self.head(status, Content_Length=len(body), **headers)
+        self.wfile.write(body)
+
+    def file(self, data, until=None, most=None, hold=None):
+        """Sends the requested range, or `most` bytes of it. At the offset `until` it breaks off, or
+        waits for the event `hold`."""
+        start, size = self.start, len(data)
+        if start >= size:
+            self.reply(416, Content_Range=f"bytes */{size}")
+            return
+        end = min(size, start + (most or size))
+        if start or most:
+            self.head(206, Content_Length=end - start,
+                      Content_Range=f"bytes {start}-{end - 1}/{size}")
+        else:
+            self.head(200, Content_Length=size)
+        self.wfile.write(data[start:until or end])
+        self.close_connection = True
+        if hold and hold.wait(lab.PATIENCE):
+            self.wfile.write(data[max(start, until):end])
+
+
+class Machine:
+    """Runs dht share on its folder. settings: for share.conf. more: for Popen."""
+
+    def __init__(self, test, *options, settings=None, files=None, **more):
+        self.test, self.ip, self.settings = test, lab.address(), settings
+        self.at = f"{self.ip}:{PORT}"
+        self.folder = test.folder / self.ip
+        self.folder.mkdir()
+        self.file = self.folder / "file"
+        for name, data in (files or {}).items():
+            (self.folder / name).write_bytes(data)
+        conf = test.folder / f"{self.ip}.conf"
+        conf.write_text(lab.config_text({"share": settings or {}}))
+        self.service = test.start("share", "--to", NEAR, "--neighbours", NEAR, "--listen", self.at,
+                                  "--config", conf, *options, self.folder, **more)
+        test.assertIn("sharing", self.service.stdout.readline())
+        self.process = None
+
+    def fetch(self, *options, to=None, **more):
+        self.process = self.test.fetch(self.test.hash, "-o", to or self.file, *options, **more)
+
+    def ask(self, path, method="GET", body=None):
+        """Returns the status, and the JSON if that is 200."""
+        connection = http.client.HTTPConnection(self.ip, PORT, timeout=lab.PATIENCE)
+        try:
+            connection.request(method, path, body)
+            answer = connection.getresponse()
+            return answer.status, json.load(answer) if answer.status == 200 else {}
+        finally:
+            connection.close()
+
+    def status(self):
+        return self.ask(f"/v1/line/{self.test.hash}")[1]
+
+    def has(self, size):
+        lab.wait_for(lambda: self.status().get("bytes") == size, f"{self.ip} has {size} bytes")
+
+    def finish(self, file=None):
+        """The fetch must bring the right file. Returns its messages."""
+        notes = self.test.ends(self.process)
+        self.test.assertTrue((file or self.file).read_bytes() == self.test.data)
+        return notes
+
+
+class MachinesTest(lab.FolderTest):
+    """Each case has a new file of SIZE bytes, which no machine has."""
+    SIZE = 2 << 20
+
+    def setUp(self):
+        super().setUp()
+        self.data = seeded.data(self.SIZE)
+        self.hash = hashlib.sha256(self.data).hexdigest()
+
+    def start(self, *arguments, **more):
+        process = lab.start_dht("-S", self.server.address, *arguments, **more)
+        self.addCleanup(process.communicate)
+        self.addCleanup(process.kill)
+        return process
+
+    def fetch(self, *arguments, **more):
+        return self.start("fetch", "--neighbours", NEAR, *arguments, **more)
+
+    def ends(self, process, status=0):
+        """Waits for the command's end, and returns its messages."""
+        notes = process.stderr.read()
+        self.assertEqual(process.wait(lab.PATIENCE), status, notes)
+        return notes
+
+    def web(self, answer, address=None):
+        """Starts a web server. answer(request) replies."""
+        web = provider.Server(address or (lab.address(), 0), Request)
+        web.answer, web.requests = answer, []
+        web.at = "%s:%d" % web.server_address
+        web.url = f"http://{web.at}/file"
+        threading.Thread(target=web.serve_forever, args=(0.02,), daemon=True).start()
+        self.addCleanup(web.server_close)
+        self.addCleanup(web.shutdown)
+        return web
+
+    def event(self):
+        """An event that is set at the end of the case, if not before."""
+        event = threading.Event()
+        self.addCleanup(event.set)
+        return event
