@@ -26,6 +26,7 @@ CLEANFILES =
 lint_tests =
 system_tests =
 corpus_tests =
+replay_tests =
 unit_main = tests/unit/main.c tests/unit/unit.h tests/unit/test_seed.h \
 	tests/unit/test_clock.c tests/unit/test_clock.h
 
@@ -81,7 +82,7 @@ include $(top_srcdir)/tests/unit/share/local.mk
 endif
 endif
 
-TESTS = $(check_PROGRAMS) $(corpus_tests) $(lint_tests) $(system_tests)
+TESTS = $(check_PROGRAMS) $(corpus_tests) $(replay_tests) $(lint_tests) $(system_tests)
 AM_TESTS_ENVIRONMENT = SRCDIR='$(abs_top_srcdir)'; BUILDDIR='$(abs_top_builddir)'; \
 	export SRCDIR BUILDDIR;
 TEST_EXTENSIONS = .sh .py

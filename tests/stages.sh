@@ -4,7 +4,7 @@
 # The stages of ./check, which reads this file: one function do_STAGE for each. A stage installs and
 # builds what it needs, and ends within 15 minutes on two cores.
 
-stages='asan smoke stress timing seeds sim mutants model browser others boot days deb tidy
+stages='lint asan smoke stress timing seeds sim mutants model browser others boot days deb tidy
 	compilers asan_system tsan fuzz coverage dist demo debian11 debian13 arm64 image parts
 	new_gcc upgrade'
 
@@ -28,6 +28,17 @@ build() {
 }
 
 # ---- More of the gate's tests ----
+
+# What takes much CPU time and seldom fails: the linters, and the simulator's fixed seeds.
+do_lint() {
+	say "the linters, and the simulator's fixed seeds"
+	packages && simulator || return
+	DHT_TIDY=quick run_scripts lint "$built" "$jobs" '$(replay_tests) $(lint_tests)'
+}
+
+simulator() {
+	step 'the simulator' make -s -C "$built" -j "$jobs" tests/sim/dhtsim bench/cluster
+}
 
 # The system tests in which a pattern is found.
 system_tests_with() {
@@ -62,24 +73,32 @@ do_timing() {
 do_seeds() {
 	seed=${DHT_TEST_SEED:-$(($(od -An -N3 -tu4 /dev/urandom) + 10000000))}
 	say "new seeds: DHT_TEST_SEED=$seed"
-	packages || return
-	DHT_TEST_SEED=$seed DHT_SIM_SEEDS=${DHT_SIM_SEEDS:-$seed..$((seed + 149))} \
-		gate_tests "$built" CFLAGS=-O1
+	packages && simulator || return
+	DHT_SIM_SEEDS=${DHT_SIM_SEEDS:-$seed..$((seed + 149))} \
+		run_scripts replay "$built" 1 '$(replay_tests)' &
+	DHT_TEST_SEED=$seed gate_tests "$built" CFLAGS=-O1
+	wait
 }
 
-# Clusters and fleets that are mixed with the last release, which is built from git's history.
+# Clusters and fleets that are mixed with earlier releases, which are built from git's history.
 do_upgrade() {
-	release=4da745b0 old=$out/old
-	say "beside the release $release"
-	if ! git cat-file -e "$release" 2>/dev/null; then
-		echo "SKIP: upgrade: git has no commit $release here"
+	beside_release 4da745b0
+	beside_release e9c0d571
+}
+
+beside_release() {
+	old=$out/$1
+	say "beside the release $1"
+	if ! git cat-file -e "$1" 2>/dev/null; then
+		echo "SKIP: upgrade: git has no commit $1 here"
 		return
 	fi
-	packages && mkdir -p "$old/build" && git archive "$release" | tar -x -C "$old" || return
-	step 'the release' sh -c "cd '$old' && ./bootstrap && cd build &&
+	packages && mkdir -p "$old/build" && git archive "$1" | tar -x -C "$old" || return
+	step "the release $1" sh -c "cd '$old' && ./bootstrap && cd build &&
 		../configure --prefix='$old/usr' && make -s -j '$jobs' install" || return
 	export DHT_OLD_BUILD="$old/build" DHT_RELEASED="$old/usr/bin"
-	run_scripts upgrade "$built" "$jobs" "$(system_tests_with 'DHT_OLD_BUILD|DHT_RELEASED"')"
+	run_scripts "upgrade-$1" "$built" "$jobs" \
+		"$(system_tests_with 'DHT_OLD_BUILD|DHT_RELEASED"')"
 	unset DHT_OLD_BUILD DHT_RELEASED
 }
 
@@ -92,6 +111,7 @@ do_coverage() {
 	find "$out/coverage/src" -name '*.gcno' | sed 's/gcno$/gcda/' |
 		xargs sh -c 'touch "$@" && chmod a+w "$@"' sh
 	gate_tests "$out/coverage"
+	run_scripts replay "$out/coverage" "$jobs" '$(replay_tests)'
 	find "$out/coverage/src" -name '*.gcda' -empty -delete
 	step 'gcovr' gcovr --root "$top" --filter "$top/src/" --gcov-ignore-parse-errors \
 		--print-summary -j "$jobs" -o "$out/coverage.txt" "$out/coverage/src" || return

@@ -40,12 +40,12 @@ tests_sim_dhtsim_LDADD = libsim.la
 
 # A few seeds, and those that once failed.
 EXTRA_DIST += tests/sim/mutants.py tests/sim/mutants.md tests/sim/seeds tests/sim/run-seeds.sh
-corpus_tests += tests/sim/run-seeds.sh
+replay_tests += tests/sim/run-seeds.sh
 tests/sim/run-seeds.log: tests/sim/dhtsim
 
 # What the simulator measures (bench/cluster), in short.
 EXTRA_DIST += tests/sim/run-cluster.sh
-corpus_tests += tests/sim/run-cluster.sh
+replay_tests += tests/sim/run-cluster.sh
 tests/sim/run-cluster.log: bench/cluster
 
 if HAVE_CMOCKA
