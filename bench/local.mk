@@ -81,6 +81,12 @@ bench-failover: dhtd dht dhtctl libdht.la
 	other='$(AGAINST)'; $(record) python3 -B $(top_srcdir)/bench/failover.py \
 		--build $(abs_top_builddir) $${other:+--against "$$other"}
 
+# dht fetch without a limit of the network, beside curl: as root, five minutes, 25 GB of disk.
+.PHONY: bench-wire
+EXTRA_DIST += bench/wire.py
+bench-wire: dhtd dht dht-share
+	$(record) python3 -B $(top_srcdir)/bench/wire.py --build $(abs_top_builddir)
+
 # dht hash, beside openssl dgst.
 bench-hash: dht
 	$(record) $(top_srcdir)/bench/hash.py --build $(abs_top_builddir)

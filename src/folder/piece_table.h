@@ -4,7 +4,7 @@
  *
  *     start ─ piece 0 ─▶ value 0 ─ piece 1 ─▶ value 1 ─ … ─ the rest, and padding ─▶ the hash
  *
- * SHA-256 is serial only for whoever computes it first. With its state after each piece, every
+ * SHA-256 is serial only the first time that it is computed. With its state after each piece, every
  * piece can be verified alone. If all pieces fit, the whole computation was done, and the file has
  * that hash. Until then a table proves nothing: its author may have made it up.
  *

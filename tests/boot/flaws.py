@@ -4,13 +4,18 @@
 import contextlib
 import http.server
 import itertools
+import pathlib
 import re
 import socket
+import sys
 import threading
 import time
 
 import images
 import lab
+
+sys.path.append(str(pathlib.Path(__file__).resolve().parent.parent / "system"))
+import piece_table  # noqa: E402
 
 PORT = 8480
 LAYER = 100000  # bytes, more than other parts of an image have
@@ -21,6 +26,7 @@ class Server(http.server.ThreadingHTTPServer):
     """files: {hash: its bytes}."""
     daemon_threads, block_on_close = True, False
     proof = True  # whether it says that its files are checked
+    has_tables = False  # whether it offers tables of pieces
     late = 0  # seconds before it says so
     died = False
     failed = False  # whether it has shown its flaw in a layer
@@ -57,7 +63,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
     def log_message(self, *_):
         pass
 
-    def head(self, status, length):
+    def head(self, status, length, part=None):
         self.send_response(status)
         self.send_header("Content-Length", str(length))
         if "as=manifest" in self.path:
@@ -65,6 +71,10 @@ class Handler(http.server.BaseHTTPRequestHandler):
             self.send_header("Content-Type", f"{images.OCI}.{kind}.v1+json")
         if self.server.proof and status == 200:
             self.send_header("ETag", f'"sha256:{self.name}"')
+        if self.server.has_tables:
+            self.send_header("Dht-Pieces", "yes")
+        if part:
+            self.send_header("Content-Range", part)
         self.end_headers()
 
     @property
@@ -154,6 +164,34 @@ class WrongLayer(Server):
     def answer(self, handler, data):
         self.failed = self.failed or len(data) >= LAYER
         super().answer(handler, data if len(data) < LAYER else bytes(len(data)))
+
+
+class Tabled(Late):
+    """Serves tables and single pieces, as dht share does."""
+    has_tables = True
+
+    def on_disk(self, data):
+        return data
+
+    def answer(self, handler, data):
+        piece = re.fullmatch(r"bytes=(\d+)-(\d+)", handler.headers.get("Range", ""))
+        if handler.path.startswith("/v1/pieces/"):
+            super().answer(handler, piece_table.table_of(data))
+        elif piece:
+            first, last = map(int, piece.groups())
+            handler.head(206, last + 1 - first, f"bytes {first}-{last}/{len(data)}")
+            handler.wfile.write(self.on_disk(data)[first:last + 1])
+        else:
+            super().answer(handler, self.on_disk(data))
+
+
+class Rotten(Tabled):
+    """Is asked first. Four bytes of a layer have changed on its disk since it made the table."""
+    late = 0
+
+    def on_disk(self, data):
+        self.failed = self.failed or len(data) >= LAYER
+        return data if len(data) < LAYER else piece_table.damaged(data, len(data) * 3 // 4)
 
 
 class Missing(Server):

@@ -157,6 +157,18 @@ class Containerd(unittest.TestCase):
             self.pull_at_last(self.nodes[0], image)
         self.assertTrue(liar.failed)
 
+    def test_a_bad_piece_in_a_large_layer(self):
+        """The first pull succeeds. There is no registry."""
+        self.site.stop_registry()
+        self.assertTrue(any(self.pull_beside_rot() for _ in range(TRIES)), "never asked")
+
+    def pull_beside_rot(self):
+        image = images.Image(size=LARGE)
+        with flaws.offered(self.site, flaws.Tabled, image), \
+                flaws.offered(self.site, flaws.Rotten, image) as rotten:
+            self.pull(self.nodes[0], image)
+        return rotten.failed
+
 
 if __name__ == "__main__":
     days.main("recipes")

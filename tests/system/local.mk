@@ -65,6 +65,7 @@ gate_tests = \
 	tests/system/test_extended.py \
 	tests/system/test_providers.py \
 	tests/system/test_relay.py \
+	tests/system/test_pieces.py \
 	tests/system/test_releases.py \
 	tests/system/test_folder.py \
 	tests/system/test_policy.py \
@@ -110,6 +111,7 @@ EXTRA_DIST += $(gate_tests) $(browser_tests) $(others_tests) \
 	tests/system/machines.py \
 	tests/system/mounts.py \
 	tests/system/nemesis.py \
+	tests/system/piece_table.py \
 	tests/system/provider.py \
 	tests/system/raw.py \
 	tests/system/released-state-0.2.0.xz \

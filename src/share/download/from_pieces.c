@@ -10,7 +10,7 @@
 #include "share/download/download_impl.h"
 #include "sys/clock.h"
 
-#define TABLE_MS    2000L
+#define TABLE_MS    5000L
 #define TABLE_TRIES 2 /* providers that are asked for a table */
 #define CONNECT_MS  3000L
 /* A whole line asks for the same piece at once, so a provider may be slower than usual. */

@@ -1,0 +1,197 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: BSD-2-Clause
+"""What a gigabyte costs when the network is no limit: dht beside curl, which verifies nothing.
+
+    bench/wire.py [--gigabytes N] [--rounds N] [CASE ...]
+
+It needs root, and Debian's iproute2, curl, nginx-light, openssl and time. The machines are those of
+testbed.py without their rate limits. The legend below the table has the method.
+"""
+import argparse
+import dataclasses
+import hashlib
+import os
+import pathlib
+import statistics
+import subprocess
+import sys
+import tempfile
+import time
+from collections.abc import Callable, Sequence
+
+import testbed
+from testbed import Bed, Machine
+
+HERE = pathlib.Path(__file__).resolve().parent
+BLOCK = 10**6
+AFTER_S = 1  # what the services do with a new file counts too
+FETCH = "dht-share fetch"
+LEGEND = """
+The machines are network namespaces on one host, so they share its CPUs. The file has {size:g} GB.
+Files are in memory (tmpfs), except in the row for the disk. dht fetches into a shared folder. The
+two commands of a row take turns, {rounds} times. Each figure is the median, and each ratio the
+median of the rounds' ratios. GB/s is the size over the longest wait. CPU is the time of all CPUs,
+with both ends and the kernel, until {after} s after the end, for each GB that arrives. The complete
+partial file is in the page cache, and its time includes the lookup and the table.
+"""
+
+
+@dataclasses.dataclass
+class Run:
+    bed: Bed
+    rounds: int
+    notes: list[str] = dataclasses.field(default_factory=list)
+
+    def machines(self, count: int, files: int = 1,
+                 size: int = 0) -> tuple[list[Machine], list[str]]:
+        """An origin with that many files and `count` others, all sharing; and the files' hashes."""
+        machines, names = self.bed.machines(count + 1), []
+        for one in machines:
+            testbed.batch(["tc", "-n", one.name], "qdisc del dev eth0 root")
+            testbed.batch(["tc"], f"qdisc del dev {one.name} root")
+        for i in range(files):
+            block, digest = os.urandom(BLOCK), hashlib.sha256()
+            with open(machines[0].files / f"f{i}", "wb") as file:
+                for k in range((size or self.bed.size) // files // BLOCK):
+                    data = k.to_bytes(8, "big") + block[8:]
+                    file.write(data)
+                    digest.update(data)
+            names.append(digest.hexdigest())
+        machines[0].start_nginx()
+        testbed.share(machines)
+        return machines, names
+
+    def once(self, machines: Sequence[Machine], line: str, before: str) -> tuple[float, float]:
+        """Runs a line of shell on each machine. Returns GB/s, and CPU seconds for each GB."""
+        for one in machines:
+            one.start("sh", "-ec", f"rm -rf files/* plain; mkdir plain; {before}; sync -f .").wait()
+        time.sleep(AFTER_S / 2)
+        busy, start = busy_seconds(), time.monotonic()
+        for one, process in [(one, one.start("sh", "-ec", line)) for one in machines]:
+            if process.wait() != 0:
+                raise SystemExit(f"{line} has failed: {one.log.read_text()[-999:]}")
+        seconds = time.monotonic() - start
+        time.sleep(AFTER_S)
+        gigabytes = self.bed.size / 1e9
+        return gigabytes / seconds, (busy_seconds() - busy) / len(machines) / gigabytes
+
+    def row(self, title: str, machines: Sequence[Machine], names: Sequence[str], ours: str,
+            other: tuple[str, str], before: str = ":") -> None:
+        """other: the name and the line of the command to compare with."""
+        rounds = []
+        for _ in range(self.rounds):
+            theirs, own = self.once(machines, other[1], before), self.once(machines, ours, before)
+            rounds.append((*own, *theirs, own[0] / theirs[0], own[1] / theirs[1]))
+        for one in machines:
+            if [testbed.hash_of(one.files / f"f{i}") for i in range(len(names))] != list(names):
+                raise SystemExit(f"{title}: {one.name} has wrong contents")
+        cells = [f"{statistics.median(column):.2f}" for column in zip(*rounds)]
+        print("| " + " | ".join([title, *cells[:2], other[0], *cells[2:]]) + " |", flush=True)
+
+
+def busy_seconds() -> float:
+    ticks = [int(word) for word in pathlib.Path("/proc/stat").read_text().split()[1:8]]
+    return (sum(ticks) - ticks[3] - ticks[4]) / os.sysconf("SC_CLK_TCK")
+
+
+def curl(origin: Machine, files: int = 1) -> str:
+    return f"curl -fsS -o 'plain/f#1' '{origin.ip}/f[0-{files - 1}]'"
+
+
+def one_file(run: Run) -> None:
+    (origin, machine), names = run.machines(1)
+    fetch = f"{FETCH} {names[0]} -o files/f0"
+    run.row("one file", [machine], names, fetch, ("curl", curl(origin)))
+    part = f"files/{names[0]}.part"
+    run.row("verifying a complete partial file", [machine], names, fetch,
+            ("openssl dgst", f"openssl dgst -sha256 {part}"), f"cp {origin.files}/f0 {part}")
+    for table in origin.home.glob(".cache/dht/hashes.pieces/*"):
+        table.unlink()
+    run.row("one file without a table", [machine], names, fetch, ("curl", curl(origin)))
+
+
+def shards(run: Run) -> None:
+    (origin, machine), names = run.machines(1, 8)
+    (machine.home / "list").write_text("".join(f"{one}  f{i}\n" for i, one in enumerate(names)))
+    run.row("a list of 8 files", [machine], names, f"{FETCH} --list list -o files",
+            ("curl", curl(origin, 8)))
+
+
+def three(run: Run) -> None:
+    (origin, *rest), names = run.machines(3)
+    run.row("three machines at once", rest, names, f"{FETCH} {names[0]} -o files/f0",
+            ("curl", curl(origin)))
+
+
+def disk(run: Run) -> None:
+    (origin, machine), names = run.machines(1)
+    run.row("one file, to a disk", [machine], names, f"{FETCH} {names[0]} -o files/f0",
+            ("curl, sync", f"{curl(origin)}; sync plain/f0"))
+
+
+def disk_memory(run: Run) -> None:
+    peaks = []
+    for size in (run.bed.size, 10 * run.bed.size):
+        (origin, machine), names = run.machines(1, size=size)
+        if machine.start("time", "-f", "%M", "-o", "peak", *FETCH.split(), names[0], "-o",
+                         "files/f0").wait() != 0:
+            raise SystemExit(machine.log.read_text()[-999:])
+        peaks.append(f"{int((machine.home / 'peak').read_text()) * 1024 / 1e6:.0f} MB for "
+                     f"{size / 1e9:g} GB")
+        for one in (origin, machine):
+            (one.files / "f0").unlink()
+    run.notes.append(f"Peak memory (RSS) of a fetch: {', '.join(peaks)}.")
+
+
+def bytes_read(machine: Machine, line: str) -> int:
+    """What the command has read, by the kernel's count."""
+    process = machine.start("sh", "-ec", f"{line} >/dev/null; cat /proc/$$/io",
+                            stdout=subprocess.PIPE)
+    return int(process.communicate()[0].split()[1])
+
+
+def disk_again(run: Run) -> None:
+    (origin, machine), _ = run.machines(1, 8, 2 * run.bed.size)
+    lines = {origin: "dht index files",
+             machine: f"{FETCH} --list {origin.files}/SHA256SUMS -o files"}
+    counts = [[bytes_read(one, line) for _ in range(2)][1] for one, line in lines.items()]
+    run.notes.append(f"Of a folder of {2 * run.bed.size / 1e9:g} GB, a second `dht index` reads "
+                     f"{counts[0] / 1e6:.1f} MB, and a second `dht fetch --list` "
+                     f"{counts[1] / 1e6:.1f} MB, their libraries included.")
+
+
+CASES: dict[str, Callable[[Run], None]] = {
+    case.__name__: case for case in (one_file, shards, three, disk, disk_memory, disk_again)}
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(description=(__doc__ or "").split("\n", maxsplit=1)[0])
+    parser.add_argument("cases", nargs="*", metavar="CASE", help=", ".join(CASES))
+    parser.add_argument("--gigabytes", type=float, default=1)
+    parser.add_argument("--rounds", type=int, default=5)
+    parser.add_argument("--build", type=pathlib.Path, default=HERE.parent / "build")
+    parser.add_argument("--notes", type=pathlib.Path, help=argparse.SUPPRESS)
+    args = parser.parse_args()
+    if set(args.cases) - set(CASES) or os.geteuid() != 0:
+        parser.error(f"it needs root, and the cases are: {', '.join(CASES)}")
+    if args.notes:  # in the namespaces of one case
+        run = Run(Bed(args.build, int(args.gigabytes * 1e9), 1000), args.rounds)
+        run.bed.start(in_memory=not args.cases[0].startswith("disk"))
+        CASES[args.cases[0]](run)
+        with open(args.notes, "a", encoding="utf-8") as file:
+            file.writelines(f"{note}\n" for note in run.notes)
+        return
+    print("| | GB/s | CPU s/GB | beside | GB/s | CPU s/GB | ratio of speed | ratio of CPU |\n"
+          "| --- | --- | --- | --- | --- | --- | --- | --- |", flush=True)
+    with tempfile.NamedTemporaryFile("r") as notes:
+        for name in args.cases or CASES:
+            with tempfile.TemporaryDirectory(prefix="dht-bench-", dir="/var/tmp") as folder:
+                subprocess.run(testbed.isolated([
+                    sys.executable, "-B", str(HERE / "wire.py"), name, f"--notes={notes.name}",
+                    f"--gigabytes={args.gigabytes}", f"--rounds={args.rounds}",
+                    f"--build={args.build.resolve()}"]), cwd=folder, check=True)
+        print(LEGEND.format(size=args.gigabytes, rounds=args.rounds, after=AFTER_S))
+        print(notes.read(), end="")
+
+
+main()
