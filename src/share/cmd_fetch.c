@@ -16,7 +16,8 @@
 #define WAIT_MAX_MS (30U * 86400 * 1000)
 
 struct fetch_args {
-	const char *to, *from, *list;
+	const char *to, *from, *list, *limit;
+	uint64_t rate; /* made of limit */
 	uint32_t wait_ms;
 	struct opt_texts neighbours, headers;
 	struct origin_url origin; /* made of from and headers */
@@ -33,6 +34,8 @@ static const struct opt options[] = {
 		offsetof(struct fetch_args, list), 0, 0, NULL},
 	{"wait", 0, OPT_MS, "T", "wait up to T for a machine to have the file",
 		offsetof(struct fetch_args, wait_ms), 0, WAIT_MAX_MS, NULL},
+	{"limit-rate", 0, OPT_TEXT, "RATE", "download at most RATE bytes a second (50M)",
+		offsetof(struct fetch_args, limit), 0, 0, NULL},
 	{"neighbours", 0, OPT_TEXTS, "NETWORK", "networks to fetch from (private and attached)",
 		offsetof(struct fetch_args, neighbours), 0, 0, NULL},
 	{0},
@@ -82,6 +85,10 @@ static int check_args(const struct invocation *v, struct neighbours *near, struc
 	if (given->from && v->argc > 1)
 		return fault_set(f, EXIT_USAGE, "usage", "give only one hash",
 			"--from is the URL of a single file");
+	if (given->limit && !ratelimit_parse(given->limit, &given->rate))
+		return fault_set(f, EXIT_USAGE, "usage",
+			"give bytes per second, such as 500K, 2.5M or 1G, and at least 1K",
+			"'%.200s' is not a valid value for --limit-rate", given->limit);
 	if (!given->from && given->headers.count > 0)
 		return fault_set(f, EXIT_USAGE, "usage", "other machines never get the headers",
 			"--header needs --from");
@@ -218,7 +225,8 @@ static int fetch_list(const struct invocation *v, const struct neighbours *near)
 		.url = given->from ? &given->origin : NULL,
 		.folder = given->to ? given->to : ".",
 		.near = near,
-		.wait_ms = given->wait_ms};
+		.wait_ms = given->wait_ms,
+		.rate = given->rate};
 	struct dht_hash hash;
 	struct stat st;
 
@@ -251,8 +259,10 @@ static int fetch_run(const struct invocation *v)
 	if (status == 0 && given->list) {
 		status = fetch_list(v, &near);
 	} else if (fe && status == 0) {
-		fe->fetch = (struct fetch){
-			.session = s, .progress = progress_bar_show, .arg = &fe->bar};
+		fe->fetch = (struct fetch){.session = s,
+			.progress = progress_bar_show,
+			.arg = &fe->bar,
+			.rate = given->rate};
 		status = fetch_init(&fe->fetch, &near);
 		if (status == 0)
 			status = fetch_all(&fe->fetch, v);

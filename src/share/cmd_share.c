@@ -251,6 +251,7 @@ static int start_service(struct sharing *sh)
 		.first_ms = o->conf.wait_for_first_ms,
 		.spool_folder = spool_folder(),
 		.spool_limit = o->conf.spool,
+		.upload_rate = o->conf.upload_rate,
 		.turned_away = tell_turned_away,
 		.note = tell_relay_trouble,
 		.warn = tell_limit,

@@ -41,6 +41,10 @@ static const struct setting settings[] = {
 	{"share.metrics", SETTING_ENDPOINTS, 0, 16, AT(metrics), .initial = "()",
 		.help = "Further addresses and ports that serve only /metrics, to anybody, such as "
 			"\"192.0.2.7:8481\"."},
+	{"share.upload_rate", SETTING_SIZE, 0, UINT64_C(1) << 50, AT(upload_rate),
+		.initial = "\"0\"",
+		.help = "The maximum number of bytes per second that this machine sends to all "
+			"others together, such as \"50M\". 0 means no limit."},
 	{"share.connections", SETTING_INT, 4, 16384, AT(connections), .initial = "512",
 		.help = "The maximum number of connections on each listening address. If most are "
 			"in use, new ones replace idle ones."},

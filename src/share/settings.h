@@ -21,6 +21,7 @@ struct share_values {
 	struct endpoint_list metrics;
 	uint64_t connections, client_connections;
 	uint64_t idle_ms;
+	uint64_t upload_rate;
 };
 
 extern const struct setting_table share_settings;

@@ -45,6 +45,7 @@ enum download_end download_transfer(struct download *d, struct transfer *t, enum
 {
 	t->multi = d->multi;
 	t->client = d->client;
+	t->limit = &d->limit;
 	t->verify = &d->verify;
 	d->source = t->from;
 	*how = transfer_run(t);

@@ -65,6 +65,7 @@ struct download {
 	 * joins_lines or url. */
 	const struct ip *client;
 	bool joins_lines;
+	struct ratelimit limit;       /* for all that it receives, over all files */
 	struct outlet outlet;         /* passes the file on; zeros: to no other machine */
 	const struct origin_url *url; /* fallback if no provider delivers; NULL: none */
 	/* Progress callback. Called as bytes arrive, and at least every TRANSFER_STEP_MS except

@@ -137,6 +137,8 @@ static size_t take_piece(char *data, size_t one, size_t len, void *arg)
 	}
 	sha256_update(&r->hash, len, (const uint8_t *)data);
 	r->at += len;
+	/* The transfers after it make up for these bytes. */
+	ratelimit_pay(&r->download->limit, len, clock_ms());
 	return len;
 }
 

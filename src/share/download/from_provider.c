@@ -70,6 +70,8 @@ static void compare(struct holders *h, uint64_t now)
 	pace_note(&h->current.pace, size - h->window_size, now - h->window_ms, now);
 	h->window_ms = now;
 	h->window_size = size;
+	if (d->limit.rate != 0 && h->current.pace.rate > d->limit.rate / 4 * 3)
+		return;
 	/* Do not switch near the end, nor after wrong bytes: with fewer parts it is easier to find
 	 * the provider at fault. */
 	if (h->current.size == UINT64_MAX || h->current.size < size + LINE_FILE_MIN ||

@@ -3,6 +3,7 @@
 
 #include <errno.h>
 #include <inttypes.h>
+#include <poll.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -11,9 +12,10 @@
 #include "sys/clock.h"
 #include "tools/common/text.h"
 
-#define CONNECT_MS   3000L
-#define LINE_STEP_MS 15 /* how often step() runs in a line, as it measures round trips */
-#define BUFFER       ((size_t)512 * 1024)
+#define CONNECT_MS    3000L
+#define LINE_STEP_MS  15  /* how often step() runs in a line, as it measures round trips */
+#define LIMITED_BYTES 200 /* per second, from a provider that shares a rate limit among many */
+#define BUFFER        ((size_t)512 * 1024)
 
 /* Writes the error message into t->text, after the provider's name. Returns false. */
 __attribute__((format(printf, 2, 3))) static bool complain(
@@ -108,6 +110,29 @@ static bool flush(struct transfer *t)
 	return true;
 }
 
+static int step_ms(const struct transfer *t)
+{
+	return t->claim ? LINE_STEP_MS : TRANSFER_STEP_MS;
+}
+
+/* Waits until the rate limit allows `len` more bytes. That has to happen within libcurl's callback,
+ * because libcurl reads on for as long as bytes come. Returns false if the transfer has to end. */
+static bool keep_to_limit(struct transfer *t, size_t len)
+{
+	for (int left; (left = clock_left_ms(ratelimit_due_ms(t->limit))) > 0;) {
+		int pause = left < step_ms(t) ? left : step_ms(t);
+		if (!flush(t))
+			return false;
+		t->is_left = !t->step(t->arg, t);
+		if (t->is_left)
+			return false;
+		poll(NULL, 0, pause);
+		t->since_ms += (unsigned)pause;
+	}
+	ratelimit_pay(t->limit, len, clock_ms());
+	return true;
+}
+
 /* libcurl hands over 16 KiB at a time, however much it has received. Those are collected, because
  * each write to a file has a fixed cost. */
 static size_t on_body(char *data, size_t one, size_t len, void *arg)
@@ -115,6 +140,8 @@ static size_t on_body(char *data, size_t one, size_t len, void *arg)
 	struct transfer *t = arg;
 
 	(void)one;
+	if (!keep_to_limit(t, len))
+		return 0;
 	if (t->url && url_request_drops(t->url, &t->request, len))
 		return len;
 	if (!t->accepted && !accept_answer(t))
@@ -163,7 +190,8 @@ static bool start(struct transfer *t)
 	return curl_easy_setopt(curl, CURLOPT_RANGE, size > 0 ? range : NULL) == CURLE_OK &&
 	       curl_easy_setopt(curl, CURLOPT_WRITEFUNCTION, on_body) == CURLE_OK &&
 	       curl_easy_setopt(curl, CURLOPT_WRITEDATA, t) == CURLE_OK &&
-	       curl_easy_setopt(curl, CURLOPT_BUFFERSIZE, (long)BUFFER) == CURLE_OK &&
+	       curl_easy_setopt(curl, CURLOPT_BUFFERSIZE,
+		       (long)ratelimit_chunk(t->limit, BUFFER)) == CURLE_OK &&
 	       curl_easy_setopt(curl, CURLOPT_CONNECTTIMEOUT_MS, CONNECT_MS) == CURLE_OK &&
 	       (!t->claim || add_claim(t)) && (!t->url || url_request_aim(t->url, curl)) &&
 	       curl_multi_add_handle(t->multi, curl) == CURLM_OK;
@@ -173,9 +201,10 @@ static bool start(struct transfer *t)
  * the minimum is reached. */
 static bool is_slow(struct transfer *t)
 {
-	uint64_t now = clock_ms();
+	uint64_t now = clock_ms(),
+		 rate = t->request.head.is_limited ? LIMITED_BYTES : TRANSFER_SLOW_BYTES;
 
-	if (t->came_bytes >= (uint64_t)TRANSFER_SLOW_BYTES * TRANSFER_SLOW_MS / 1000) {
+	if (t->came_bytes >= rate * TRANSFER_SLOW_MS / 1000) {
 		t->came_bytes = 0;
 		t->since_ms = now;
 	}
@@ -193,13 +222,12 @@ static CURLcode perform(struct transfer *t)
 		if (!flush(t))
 			return CURLE_WRITE_ERROR;
 		if (m)
-			return m->data.result;
+			return t->is_left ? CURLE_ABORTED_BY_CALLBACK : m->data.result;
 		if (!t->step(t->arg, t))
 			return CURLE_ABORTED_BY_CALLBACK;
 		if (!t->url && !t->may_wait && is_slow(t))
 			return CURLE_OPERATION_TIMEDOUT;
-		curl_multi_poll(
-			t->multi, NULL, 0, t->claim ? LINE_STEP_MS : TRANSFER_STEP_MS, NULL);
+		curl_multi_poll(t->multi, NULL, 0, step_ms(t), NULL);
 	}
 	t->error = ENOMEM;
 	return CURLE_OUT_OF_MEMORY;

@@ -4,11 +4,13 @@
  * (Range). It adds the response's body to the download.
  *
  * The transfer fails if a provider stays below TRANSFER_SLOW_BYTES per second for TRANSFER_SLOW_MS.
- * Time spent on the file does not count. The calling thread does the work, and blocks meanwhile.
+ * Time spent on the file, or waiting for our rate limit, does not count. A provider that has a rate
+ * limit only has to keep sending. The calling thread does the work, and blocks meanwhile.
  */
 #ifndef DHT_SHARE_DOWNLOAD_TRANSFER_H
 #define DHT_SHARE_DOWNLOAD_TRANSFER_H
 
+#include "share/download/ratelimit.h"
 #include "share/download/url_request.h"
 #include "share/line/protocol.h"
 #include "share/peers/peer_request.h"
@@ -22,6 +24,7 @@ struct transfer {
 	/* The caller sets these, and zeros the rest. */
 	CURLM *multi; /* keeps the connection for the next transfer */
 	struct verify *verify;
+	struct ratelimit *limit;
 	struct addr from;
 	/* the machine that the file is fetched for, which the provider must allow; or NULL */
 	const struct ip *client;
@@ -48,6 +51,7 @@ struct transfer {
 	struct curl_slist *headers;
 	uint8_t *block; /* bytes that are not in the file yet */
 	size_t block_len;
+	bool is_left;                  /* step() has returned false while it waited for the limit */
 	bool is_stopped;               /* verify.h has ended the transfer */
 	uint64_t skip;                 /* bytes of the body to skip, as the download has them */
 	uint64_t since_ms, came_bytes; /* the current measurement of speed */

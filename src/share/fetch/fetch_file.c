@@ -187,8 +187,11 @@ int fetch_connect(struct fetch *f)
 int fetch_init(struct fetch *f, const struct neighbours *near)
 {
 	f->near = near;
-	f->download = (struct download){
-		.joins_lines = true, .step = on_step, .note = on_note, .arg = f};
+	f->download = (struct download){.joins_lines = true,
+		.limit.rate = f->rate,
+		.step = on_step,
+		.note = on_note,
+		.arg = f};
 	f->watcher = inotify_init1(IN_NONBLOCK | IN_CLOEXEC);
 	file_limit_raise(); /* many providers may be asked at once, each over its own socket */
 	int err = fetch_connect(f);

@@ -34,6 +34,7 @@ struct fetch {
 	 * terminal. */
 	void (*progress)(void *arg, const struct fetch_progress *p);
 	void *arg;
+	uint64_t rate; /* the limit of --limit-rate, in bytes per second; 0: none */
 
 	struct download download; /* its verify records where the last file came from */
 	const struct neighbours *near;

@@ -216,8 +216,8 @@ static void note_batched(struct item *first, enum small_files_result result)
 
 static void fetch_small(struct release *r)
 {
-	struct small_files_conf conf = {
-		NULL, r->conf->near, r->fetch.download.lookup, on_small, on_note, r};
+	struct small_files_conf conf = {NULL, r->conf->near, r->fetch.download.lookup,
+		&r->fetch.download.limit, on_small, on_note, r};
 	struct small_file *jobs = calloc(r->count + 1, sizeof(*jobs));
 	size_t start = (size_t)(clock_ms() * 2654435761U + (uint64_t)getpid() * 40503U), count = 0;
 	int err = jobs ? 0 : DHT_ERR_MEMORY;
@@ -518,7 +518,8 @@ int list_fetch(struct session *s, const struct list_conf *conf)
 	r->conf = conf;
 	r->session = s;
 	r->fault = &s->console.fault;
-	r->fetch = (struct fetch){.session = s, .progress = on_progress, .arg = r};
+	r->fetch = (struct fetch){
+		.session = s, .progress = on_progress, .arg = r, .rate = conf->rate};
 	r->await = (struct fetch_wait){.fetch = &r->fetch, .left_ms = conf->wait_ms};
 	r->target.top = r->target.inner = -1;
 	progress_start(&r->reading, "");

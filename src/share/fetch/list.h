@@ -25,6 +25,7 @@ struct list_conf {
 	const char *folder;
 	const struct neighbours *near;
 	uint64_t wait_ms; /* see wait.h */
+	uint64_t rate;    /* bytes per second; 0: no limit */
 };
 
 /* Fetches the list's files, and prints the result. Returns the exit status. */

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 #include "share/fetch/small_files.h"
 
+#include <poll.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -35,6 +36,7 @@ struct slot {
 	uint8_t *data; /* SMALL_FILE_MAX bytes */
 	size_t len;
 	uint64_t heard_ms;
+	struct batch *batch;
 	bool is_large;
 };
 
@@ -122,11 +124,24 @@ static void look_up(struct batch *b)
 
 /* ---- One file ---- */
 
+/* Waits until the rate limit allows `len` more bytes. The time is not held against any provider. */
+static void keep_to_limit(struct batch *b, size_t len)
+{
+	int left_ms = clock_left_ms(ratelimit_due_ms(b->conf->limit));
+
+	if (left_ms > 0)
+		poll(NULL, 0, left_ms);
+	for (size_t i = 0; i < SMALL_SLOTS; i++)
+		b->slots[i].heard_ms += (unsigned)left_ms;
+	ratelimit_pay(b->conf->limit, len, clock_ms());
+}
+
 static size_t on_body(char *data, size_t one, size_t len, void *arg)
 {
 	struct slot *s = arg;
 
 	(void)one;
+	keep_to_limit(s->batch, len);
 	s->heard_ms = clock_ms();
 	if (s->len == 0 && peer_request_status(&s->request) == 200) {
 		uint64_t length = peer_request_length(&s->request);
@@ -149,12 +164,14 @@ static bool start_request(struct batch *b, struct slot *s, struct provider *p)
 	if (!curl || !s->data || curl_easy_setopt(curl, CURLOPT_PRIVATE, s) != CURLE_OK ||
 		curl_easy_setopt(curl, CURLOPT_WRITEFUNCTION, on_body) != CURLE_OK ||
 		curl_easy_setopt(curl, CURLOPT_WRITEDATA, s) != CURLE_OK ||
-		curl_easy_setopt(curl, CURLOPT_TIMEOUT_MS, TOTAL_MS) != CURLE_OK ||
+		curl_easy_setopt(curl, CURLOPT_TIMEOUT_MS, b->conf->limit->rate ? 0 : TOTAL_MS) !=
+			CURLE_OK ||
 		curl_multi_add_handle(b->multi, curl) != CURLM_OK) {
 		peer_request_fini(&s->request);
 		return false;
 	}
 	s->provider = p;
+	s->batch = b;
 	s->len = 0;
 	s->is_large = false;
 	s->heard_ms = clock_ms();

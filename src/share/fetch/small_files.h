@@ -14,6 +14,7 @@
 #ifndef DHT_SHARE_FETCH_SMALL_FILES_H
 #define DHT_SHARE_FETCH_SMALL_FILES_H
 
+#include "share/download/ratelimit.h"
 #include "share/peers/lookup.h"
 #include "share/line/rules.h"
 #include "share/peers/neighbours.h"
@@ -40,6 +41,7 @@ struct small_files_conf {
 	struct dht *dht;
 	const struct neighbours *near; /* the allowed networks; empty: the default */
 	struct lookup *lookup;         /* records which providers sent wrong bytes */
+	struct ratelimit *limit;
 	/* Receives each verified file. Returns false to stop the batch. */
 	bool (*take)(void *arg, const struct small_file *job, const void *data, size_t len,
 		const struct addr *from);

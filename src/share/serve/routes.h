@@ -29,6 +29,7 @@ struct folders;
 struct metrics_counts;
 struct relays;
 struct server_list;
+struct throttle;
 
 struct routes {
 	struct folders *folders;         /* NULL: nothing is shared */
@@ -42,6 +43,7 @@ struct routes {
 	struct relays *relays;           /* NULL: container clients get only local files */
 	/* NULL: this machine takes no part in lines (line/rules.h) */
 	struct uploads *uploads;
+	struct throttle *throttle; /* NULL: no rate limit */
 };
 
 /* Whether the client is this machine itself: it has the address that it connects to, or a loopback

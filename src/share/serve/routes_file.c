@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /* Serves files by their hash: from this machine's folders, relayed from other machines, or with a
  * redirect to them. */
+#include <inttypes.h>
 #include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -17,6 +18,7 @@
 #include "share/serve/manifest.h"
 #include "share/serve/metrics.h"
 #include "share/serve/relay.h"
+#include "share/serve/throttle.h"
 #include "share/peers/neighbours.h"
 #include "share/serve/routes_impl.h"
 
@@ -38,7 +40,8 @@ struct wanted {
 	bool is_container;             /* a container client: the path is under /v2/ */
 	/* the machine named in the query parameter "for" may read the file */
 	bool is_admitted;
-	bool has_table; /* the response says that /v1/pieces/ has the file's table */
+	struct throttle *throttle; /* NULL: the response has no rate limit */
+	bool has_table;            /* the response says that /v1/pieces/ has the file's table */
 };
 
 bool routes_read_hash(const char *text, uint8_t out[static 32])
@@ -94,9 +97,10 @@ static void format_sum(const uint8_t hash[static 32], char text[static SUM_SIZE]
 static void answer_file(const struct wanted *w, int fd, uint64_t size, const char *type,
 	const struct http_stream *stream)
 {
-	char sum[SUM_SIZE], digest[ETAG_SIZE];
+	char sum[SUM_SIZE], digest[ETAG_SIZE], rate[24];
 	struct http_file file = {fd, size, w->etag};
-	struct http_header headers[4] = {{"Digest", sum}, {"Cache-Control", "no-transform"}};
+	struct http_stream paced;
+	struct http_header headers[5] = {{"Digest", sum}, {"Cache-Control", "no-transform"}};
 	size_t count = 2;
 
 	if (w->is_container)
@@ -106,6 +110,12 @@ static void answer_file(const struct wanted *w, int fd, uint64_t size, const cha
 	if (w->has_table)
 		headers[count++] = (struct http_header){HEAD_PIECES, "yes"};
 	count_result(w, stream && w->is_container ? METRICS_RELAYED : METRICS_HERE);
+	if (w->throttle && throttle_wrap(w->throttle, fd, stream, &paced)) {
+		snprintf(rate, sizeof(rate), "%" PRIu64, throttle_rate(w->throttle));
+		headers[count++] = (struct http_header){HEAD_LIMIT, rate};
+		file.fd = -1;
+		stream = &paced;
+	}
 	snprintf(digest, sizeof(digest), "%.*s", (int)strlen(w->etag) - 2, w->etag + 1);
 	format_sum(w->hash, sum);
 	http_answer(w->request, &(struct http_answer){.status = 200,
@@ -235,7 +245,10 @@ static bool answer_member(const struct routes *routes, const struct wanted *w, i
 	unsigned status = upload_read(
 		routes->uploads, &(struct upload_request){w->hash, fd, 0}, &claim, &stream, &total);
 	if (status == 200) {
-		answer_file(w, fd < 0 ? -1 : upload_by_sendfile(&stream, http_socket(w->request)),
+		answer_file(w,
+			fd < 0 || w->throttle
+				? -1
+				: upload_by_sendfile(&stream, http_socket(w->request)),
 			total, "application/octet-stream", &stream);
 	} else if (status != 0) {
 		routes_line_refuse(w->request, status);
@@ -247,6 +260,7 @@ static bool answer_member(const struct routes *routes, const struct wanted *w, i
 
 static void answer_wanted(const struct routes *routes, struct wanted *w)
 {
+	const struct addr client = http_client(w->request), local = http_local(w->request);
 	char hex[HEX_LEN + 1];
 	struct wanted *kept;
 	uint64_t size;
@@ -255,6 +269,9 @@ static void answer_wanted(const struct routes *routes, struct wanted *w)
 	hex_encode(w->hash, 32, hex);
 	snprintf(w->etag, sizeof(w->etag), "\"sha256:%s\"", hex);
 	w->counts = strcmp(http_method(w->request), "GET") == 0 ? routes->counts : NULL;
+	/* What stays on this machine crosses no network. */
+	if (throttle_rate(routes->throttle) != 0 && !ip_equal(&client.ip, &local.ip))
+		w->throttle = routes->throttle;
 	w->has_table = fd >= 0 && size >= PIECES_FILE_MIN && !w->is_container &&
 	               strcmp(http_method(w->request), "HEAD") == 0 &&
 	               folders_has_table(routes->folders, w->hash);

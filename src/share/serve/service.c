@@ -8,6 +8,7 @@
 #include "base/err.h"
 #include "share/serve/agent.h"
 #include "share/serve/metrics.h"
+#include "share/serve/throttle.h"
 #include "sys/file_limit.h"
 #include "sys/clock.h"
 
@@ -17,6 +18,7 @@ struct service {
 	struct routes routes;
 	struct http_server *local, *others, *scraped; /* NULL: none */
 	struct metrics metrics;
+	struct throttle throttle;
 	struct agent *agent;
 	bool is_local;
 	void (*turned_away)(void *arg, const struct ip *client, enum http_refusal why);
@@ -168,6 +170,8 @@ int service_start(
 	s->turned_away = conf->turned_away;
 	s->arg = conf->arg;
 	pthread_mutex_init(&s->lock, NULL);
+	throttle_init(&s->throttle, conf->upload_rate);
+	s->routes.throttle = &s->throttle;
 	/* Each connection needs one descriptor for its socket, and one for the file that it
 	 * sends. */
 	file_limit_raise();
@@ -208,6 +212,7 @@ void service_stop(struct service *s)
 	relays_free(s->routes.relays);
 	agent_stop(s->agent);
 	uploads_free(s->routes.uploads);
+	throttle_fini(&s->throttle);
 	pthread_mutex_destroy(&s->lock);
 	free(s);
 }

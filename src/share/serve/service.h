@@ -38,6 +38,7 @@ struct service_conf {
 	uint64_t first_ms; /* for this field and the next two, see struct relays_conf */
 	const char *spool_folder;
 	uint64_t spool_limit;
+	uint64_t upload_rate; /* bytes per second; 0: no limit */
 	/* Reports a refused client, from any thread. Rate-limited: each client at most once a
 	 * minute, and up to SERVICE_TOLD clients in a minute. May be NULL. */
 	void (*turned_away)(void *arg, const struct ip *client, enum http_refusal why);

@@ -1,0 +1,109 @@
+# SPDX-License-Identifier: BSD-2-Clause
+"""dht fetch --limit-rate and share.upload_rate.
+
+A limit sets a least time, which a busy machine only makes longer. So that is what the cases check.
+bench/rollout.py measures how close a rollout comes to it."""
+import concurrent.futures
+import contextlib
+import hashlib
+import tempfile
+import time
+import urllib.request
+
+import lab
+import seeded
+from machines import Machine, MachinesTest
+
+SIZE = MachinesTest.SIZE
+SLACK = 0.8  # an idle limit has saved up a little, and the last chunk is not waited for
+
+
+class LimitTest(MachinesTest):
+    @contextlib.contextmanager
+    def takes(self, seconds):
+        began = time.monotonic()
+        yield
+        self.assertGreater(time.monotonic() - began, SLACK * seconds)
+        lab.timed("a limited transfer", time.monotonic() - began, 1.2 * seconds + 0.5)
+
+    def small_files(self, **more):
+        """Shares 32 files of 32 KiB. Returns the path of their list."""
+        files = {f"small{i}": seeded.data(32 << 10) for i in range(32)}
+        Machine(self, files=files, **more)
+        (self.folder / "list").write_text("".join(
+            f"{hashlib.sha256(data).hexdigest()}  {name}\n" for name, data in files.items()))
+        return self.folder / "list"
+
+
+class LimitRate(LimitTest):
+    def test_from_a_machine_and_from_a_url(self):
+        web, first, second = self.web(lambda r: r.file(self.data)), Machine(self), Machine(self)
+        with self.takes(1):
+            first.fetch("--limit-rate", "2M", "--from", web.url)
+            first.finish()
+        with self.takes(0.8):
+            second.fetch("--limit-rate", "2.5m", "--wait", "1m")
+            second.finish()
+
+    def test_all_files_of_a_list_share_it(self):
+        listed = self.small_files()
+        with self.takes(1):
+            self.ends(self.fetch("--list", listed, "-o", self.folder / "got", "--limit-rate", "1M"))
+        self.assertEqual(len(list((self.folder / "got").glob("small*"))), 32)
+
+    def test_a_wrong_rate(self):
+        for rate in ("fast", "10Mbit", "100", "-1"):
+            self.assertIn("--limit-rate", self.ends(self.fetch(self.hash, "--limit-rate", rate), 2))
+
+
+class UploadRate(LimitTest):
+    def test_all_clients_share_it(self):
+        origin = Machine(self, files={"file": self.data}, settings={"upload_rate": "4M"})
+        opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+
+        def get(start):
+            request = urllib.request.Request(f"http://{origin.at}/sha256/{self.hash}",
+                                             headers={"Range": f"bytes={start}-"})
+            with opener.open(request, timeout=lab.PATIENCE) as answer:
+                return answer.read() == self.data[start:]
+
+        with self.takes(1), concurrent.futures.ThreadPoolExecutor() as pool:
+            self.assertTrue(all(pool.map(get, (0, SIZE // 2, SIZE // 2))))
+
+    def test_small_files_are_limited_too(self):
+        listed = self.small_files(settings={"upload_rate": "1M"})
+        with self.takes(1):
+            self.ends(self.fetch("--list", listed, "-o", self.folder / "got"))
+
+    def test_it_paces_the_whole_line(self):
+        Machine(self, files={"file": self.data}, settings={"upload_rate": "1M"})
+        machines = [Machine(self) for _ in range(3)]
+        with self.takes(2):
+            for one in machines:
+                one.fetch()
+            for one in machines:
+                one.finish()
+
+
+class NotTooSlow(LimitTest):
+    """Without a limit, a provider is dropped after 5 s below 100 kB/s."""
+    SIZE = 200 << 10
+
+    def test_a_limited_transfer_needs_one_request(self):
+        for_both = {"file": self.data}
+        free = Machine(self, files=for_both, settings={"metrics": [f"{lab.address()}:8481"]})
+        limited = Machine(self, files=for_both,
+                          settings={"upload_rate": "32K", "metrics": [f"{lab.address()}:8481"]})
+        with self.takes(6):
+            fetches = [self.start("fetch", self.hash, "-o", tempfile.mkdtemp(dir=self.folder),
+                                  "--neighbours", one.ip, *more)
+                       for one, more in ((free, ["--limit-rate", "32K"]), (limited, []))]
+            for process in fetches:
+                self.assertEqual(self.ends(process), "")
+        for one in (free, limited):
+            opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+            with opener.open(f"http://{one.settings['metrics'][0]}/metrics") as answer:
+                self.assertIn('requests_total{result="here"} 1\n', answer.read().decode())
+
+
+lab.main()
