@@ -77,6 +77,13 @@ complete -c dht -n '__dht_at fetch' -l limit-rate -x -d 'Download at most this m
 complete -c dht -n '__dht_at fetch' -l neighbours -x -d 'Networks to get it from'
 complete -c dht -n '__dht_at fetch' -l list -r -F -d 'Fetch all files of a list: a path, -, or a hash'
 complete -c dht -n '__dht_at fetch' -l wait -x -d 'Wait for a machine to have the file'
+complete -c dht -n '__dht_at fetch' -l delete -d 'Remove what only the former list names'
+complete -c dht -n '__dht_at fetch' -l dry-run -d 'Only print the differences'
+complete -c dht -n '__dht_at fetch' -l verify -d 'Read every byte'
+complete -c dht -n '__dht_at index' -l exclude -x -d 'Leave out the names that match'
+complete -c dht -n '__dht_at index' -l follow -d 'List what links lead to'
+complete -c dht -n '__dht_at index' -l save -r -F -d 'Where to write the list'
+complete -c dht -n '__dht_at index' -l verify -d 'Read every byte'
 complete -c dht -n '__dht_at index' -a '(__fish_complete_directories)'
 complete -c dht -n '__dht_at hash' -F
 complete -c dht -n '__dht_at hash' -l stdin -d 'Hash standard input'

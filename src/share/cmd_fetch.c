@@ -19,6 +19,7 @@ struct fetch_args {
 	const char *to, *from, *list, *limit;
 	uint64_t rate; /* made of limit */
 	uint32_t wait_ms;
+	bool deletes, is_dry, verifies;
 	struct opt_texts neighbours, headers;
 	struct origin_url origin; /* made of from and headers */
 };
@@ -32,6 +33,12 @@ static const struct opt options[] = {
 		offsetof(struct fetch_args, headers), 0, 0, NULL},
 	{"list", 0, OPT_TEXT, "LIST", "fetch all files of LIST: a path, -, or a hash",
 		offsetof(struct fetch_args, list), 0, 0, NULL},
+	{"delete", 0, OPT_FLAG, NULL, "remove what only the folder's former list names",
+		offsetof(struct fetch_args, deletes), 0, 0, NULL},
+	{"dry-run", 0, OPT_FLAG, NULL, "only print how the folder differs from LIST",
+		offsetof(struct fetch_args, is_dry), 0, 0, NULL},
+	{"verify", 0, OPT_FLAG, NULL, "read every byte, whatever the hash cache says",
+		offsetof(struct fetch_args, verifies), 0, 0, NULL},
 	{"wait", 0, OPT_MS, "T", "wait up to T for a machine to have the file",
 		offsetof(struct fetch_args, wait_ms), 0, WAIT_MAX_MS, NULL},
 	{"limit-rate", 0, OPT_TEXT, "RATE", "download at most RATE bytes a second (50M)",
@@ -70,6 +77,9 @@ static int check_args(const struct invocation *v, struct neighbours *near, struc
 	if (given->list && v->argc > 0)
 		return fault_set(f, EXIT_USAGE, "usage", "use -o to name the folder",
 			"--list cannot be combined with hashes");
+	if (!given->list && (given->deletes || given->is_dry))
+		return fault_set(f, EXIT_USAGE, "usage", NULL, "%s works only with --list",
+			given->deletes ? "--delete" : "--dry-run");
 	if (!given->list && v->argc == 0)
 		return fault_set(f, EXIT_USAGE, "usage", NULL, "no hash is given");
 	for (int i = 0; i < v->argc; i++)
@@ -216,7 +226,8 @@ static int fetch_all(struct fetch *f, const struct invocation *v)
 	return render_end(&r, status != EXIT_DONE && done > 0 ? EXIT_PARTIAL : status);
 }
 
-/* The value of --list is a path or a hash. If it could be both, an existing file wins. */
+/* The value of --list is a path or a hash. If it could be both, an existing file wins, but
+ * not a folder: that may be the target, named after its list. */
 static int fetch_list(const struct invocation *v, const struct neighbours *near)
 {
 	const struct fetch_args *given = v->args;
@@ -225,12 +236,15 @@ static int fetch_list(const struct invocation *v, const struct neighbours *near)
 		.url = given->from ? &given->origin : NULL,
 		.folder = given->to ? given->to : ".",
 		.near = near,
+		.deletes = given->deletes,
+		.is_dry = given->is_dry,
+		.verifies = given->verifies,
 		.wait_ms = given->wait_ms,
 		.rate = given->rate};
 	struct dht_hash hash;
 	struct stat st;
 
-	if (stat(given->list, &st) != 0 &&
+	if ((stat(given->list, &st) != 0 || S_ISDIR(st.st_mode)) &&
 		(dht_hash_parse(given->list, &hash) == 0 ||
 			bad_hash_explain(given->list, &(struct fault){0}))) {
 		if (parse_hash(given->list, &hash, &s->console.fault) != 0)

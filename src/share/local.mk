@@ -22,14 +22,23 @@ libshare_la_SOURCES = \
 	src/share/download/verify.c src/share/download/verify.h \
 	src/share/fetch/agent_client.c src/share/fetch/agent_client.h \
 	src/share/fetch/dest.c src/share/fetch/dest.h \
+	src/share/fetch/dest_folder.c \
 	src/share/fetch/fetch_file.c src/share/fetch/fetch_file.h \
 	src/share/fetch/list.c src/share/fetch/list.h \
+	src/share/fetch/list_former.c \
+	src/share/fetch/list_impl.h \
+	src/share/fetch/list_load.c \
+	src/share/fetch/list_own.c \
+	src/share/fetch/list_plan.c \
+	src/share/fetch/list_reuse.c \
+	src/share/fetch/list_stage.c \
 	src/share/fetch/progress.c src/share/fetch/progress.h \
+	src/share/fetch/reuse.c src/share/fetch/reuse.h \
 	src/share/fetch/small_files.c src/share/fetch/small_files.h \
-	src/share/fetch/target.c src/share/fetch/target.h \
 	src/share/fetch/wait.c src/share/fetch/wait.h \
 	src/share/line/agent_protocol.c src/share/line/agent_protocol.h \
 	src/share/line/client.c src/share/line/client.h \
+	src/share/line/lend_protocol.c src/share/line/lend_protocol.h \
 	src/share/line/protocol.c src/share/line/protocol.h \
 	src/share/line/rules.c src/share/line/rules.h \
 	src/share/peers/election.c src/share/peers/election.h \
@@ -45,6 +54,7 @@ libshare_la_SOURCES = \
 	src/share/peers/peer_request.c src/share/peers/peer_request.h \
 	src/share/peers/peer_table.c src/share/peers/peer_table.h \
 	src/share/serve/agent.c src/share/serve/agent.h \
+	src/share/serve/lend.c src/share/serve/lend.h \
 	src/share/serve/manifest.c src/share/serve/manifest.h \
 	src/share/serve/metrics.c src/share/serve/metrics.h \
 	src/share/serve/relay.c src/share/serve/relay.h \

@@ -32,6 +32,7 @@ libdhttool_la_SOURCES = \
 	src/tools/dht/cmd_put.c \
 	src/tools/dht/cmd_servers.c \
 	src/tools/dht/cmd_want.c \
+	src/tools/dht/columns.c src/tools/dht/columns.h \
 	src/tools/dht/commands.h \
 	src/tools/dht/companion.c src/tools/dht/companion.h \
 	src/tools/dht/connect.c src/tools/dht/connect.h \
@@ -43,7 +44,9 @@ libdhttool_la_SOURCES = \
 	src/tools/dht/keeping.c src/tools/dht/keeping.h \
 	src/tools/dht/lines.c src/tools/dht/lines.h \
 	src/tools/dht/load.c src/tools/dht/load.h \
+	src/tools/dht/sharer.c src/tools/dht/sharer.h \
 	src/tools/dht/sums.c src/tools/dht/sums.h \
+	src/tools/dht/user_cache.c src/tools/dht/user_cache.h \
 	src/tools/dht/session.c src/tools/dht/session.h
 libdhttool_la_LIBADD = libfolder.la libprofile.la libtools.la libdht.la $(JANSSON_LIBS) \
 	$(NETTLE_LIBS) -lpthread

@@ -42,6 +42,7 @@ static void check_round_trip(const struct sums *s, FILE *file)
 		const struct sums_entry *a = &s->entries[i], *b = &again.entries[i];
 		assert(strcmp(a->name, b->name) == 0 && a->kind == b->kind && a->size == b->size);
 		assert(memcmp(a->sha256, b->sha256, sizeof(a->sha256)) == 0);
+		assert(a->access == b->access);
 		assert(!a->target || strcmp(a->target, b->target) == 0);
 	}
 	sums_free(&again);
@@ -60,6 +61,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 			check_entry(&s, &s.entries[i]);
 		check_round_trip(&s, file);
 	}
+	(void)sums_begins_well(data, size);
 	sums_free(&s);
 	fclose(file);
 	return 0;

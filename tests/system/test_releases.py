@@ -165,7 +165,8 @@ class Fetch(ReleaseTest):
         once = FILES + len(ODD) + 5  # the list too
         self.assertEqual(self.served(), once)
         self.assertEqual(json.loads(self.fetch(name, "--output", "json").stdout),
-                         {"files": FILES + len(ODD) + 7, "new": 0, "bytes": 0, "missing": []})
+                         {"files": FILES + len(ODD) + 7, "new": 0, "bytes": 0, "missing": [],
+                          "changed": False, "reusedBytes": 0, "deleted": 0, "leftOver": 0})
 
         # What is damaged comes again, from this folder where it can. What is not listed stays.
         fill(self.target, {"weights": bytes(LARGE), "many/0/0": b"x", "mine": b"stays"})
@@ -301,11 +302,14 @@ class Strangers(ReleaseTest):
             for name in ("link", f"{sha(data)}.new.part"):
                 (self.target / name).symlink_to(self.source / "precious")
             os.link(self.source / "precious", self.target / "hard")
-            text = "".join(f"{sha(data)}  {name}\n"
-                           for name in ("link", "hard", "out/precious", "out/a/b"))
+            good, bad = ("".join(f"{sha(data)}  {name}\n" for name in names)
+                         for names in (("link", "hard"), ("out/precious", "out/a/b")))
+            before = contents(self.target)
             run = self.fetch("-", status=7,
-                             stdin=f"# dht index 1\n{text}# folder out/c\n# link out/d -> e\n")
+                             stdin=f"# dht index 1\n{good}{bad}# folder out/c\n# link out/d -> e\n")
             self.assertEqual(run.stderr.count("a symbolic link is in the way"), 4)
+            self.assertEqual(contents(self.target), before)
+            self.fetch("-", stdin=good)
             self.assertEqual(contents(self.source), self.before)
             self.assertEqual(contents(self.target), {"out": ("link", str(self.source)),
                                                      "link": (sha(data), False),

@@ -3,19 +3,133 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <linux/fs.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/file.h>
+#include <sys/ioctl.h>
 #include <sys/sendfile.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/exitcode.h"
+#include "base/sha256.h"
+#include "sys/replace.h"
 
 #define NAMES    100 /* most names to try for the partial file */
 #define SUFFIX   ".part"
 #define COPY_MAX ((size_t)1 << 30)
+#define READ_LEN (128 * 1024)
+
+/* ---- Owners and modes ---- */
+
+mode_t dest_access_mode(const struct dest_access *a, mode_t own)
+{
+	mode_t mode = (a->is_like ? a->mode : own) & ALLPERMS;
+
+	if (a->kind == DEST_EXECUTABLE && !(mode & S_IXUSR))
+		mode |= (mode & 0444) >> 2;
+	if (a->kind == DEST_PLAIN && (mode & S_IXUSR))
+		mode &= 0666;
+	return mode & ~a->denied;
+}
+
+void dest_access_apply(const struct dest_access *a, int fd)
+{
+	struct stat own;
+
+	if (fstat(fd, &own) != 0)
+		return;
+	mode_t mode = dest_access_mode(a, own.st_mode);
+	/* Drop set-user-ID and the like if they were meant for another owner. */
+	if (a->is_like && (a->uid != own.st_uid || a->gid != own.st_gid) &&
+		fchown(fd, a->uid, a->gid) != 0)
+		mode = (mode & ACCESSPERMS) | S_IRUSR;
+	if (mode != (own.st_mode & ALLPERMS))
+		(void)fchmod(fd, mode);
+}
+
+mode_t dest_access_first(const struct dest_access *a)
+{
+	mode_t mode = 0666 & ~a->denied & (a->is_like ? a->mode | S_IRWXU : ACCESSPERMS);
+
+	/* The file begins in our own group, which may be another one. */
+	return a->is_like && a->gid != getegid() && !(mode & S_IROTH) ? mode & S_IRWXU : mode;
+}
+
+/* ---- Reading and copying ---- */
+
+int dest_write(int fd, const void *data, size_t len)
+{
+	for (size_t done = 0; done < len;) {
+		ssize_t n = write(fd, (const uint8_t *)data + done, len - done);
+		if (n < 0 && errno != EINTR)
+			return errno;
+		done += n > 0 ? (size_t)n : 0;
+	}
+	return 0;
+}
+
+/* Hashes a file, and writes it to `copy` unless that is -1. A read error is ESTALE then. */
+static int read_through(int fd, int copy, const struct dest_reading *reading, uint8_t *sha256)
+{
+	uint8_t buffer[READ_LEN];
+	struct sha256_ctx state;
+	struct stat st;
+	int error = fstat(fd, &st) == 0 ? 0 : errno;
+
+	sha256_init(&state);
+	for (off_t done = 0; error == 0 && done < st.st_size;) {
+		ssize_t n = pread(fd, buffer, sizeof(buffer), done);
+		if (n < 0 && errno == EINTR)
+			continue;
+		if (n <= 0)
+			return n == 0 || copy >= 0 ? ESTALE : errno;
+		sha256_update(&state, (size_t)n, buffer);
+		error = copy >= 0 ? dest_write(copy, buffer, (size_t)n) : 0;
+		done += n;
+		if (reading->show)
+			reading->show(reading->arg, (uint64_t)done, (uint64_t)st.st_size);
+	}
+	sha256_result(&state, sha256);
+	return error;
+}
+
+int dest_hash(int fd, const struct dest_reading *reading, uint8_t sha256[static 32])
+{
+	return read_through(fd, -1, reading, sha256);
+}
+
+int dest_copy(int from, int to, const uint8_t sha256[static 32], const struct dest_reading *reading)
+{
+	uint8_t found[32];
+
+	if (lseek(to, 0, SEEK_END) != 0 && (ftruncate(to, 0) != 0 || lseek(to, 0, SEEK_SET) != 0))
+		return errno;
+	/* A reflink is checked after it is made, because the source may change until then. */
+	int error = ioctl(to, FICLONE, from) == 0 ? read_through(to, -1, reading, found)
+	                                          : read_through(from, to, reading, found);
+	if (error == 0 && memcmp(found, sha256, sizeof(found)) != 0)
+		error = ESTALE;
+	if (error != 0 && (ftruncate(to, 0) != 0 || lseek(to, 0, SEEK_SET) != 0))
+		return errno;
+	return error;
+}
+
+/* ---- A single file ---- */
+
+static struct dest_access access_of(const struct dest *p)
+{
+	struct stat st;
+
+	if (p->access)
+		return *p->access;
+	if (stat(p->path, &st) != 0)
+		return (struct dest_access){0};
+	return (struct dest_access){
+		.is_like = true, .mode = st.st_mode, .uid = st.st_uid, .gid = st.st_gid};
+}
 
 static int write_fault(const struct dest *p, int error, struct fault *f)
 {
@@ -70,9 +184,11 @@ int dest_find(struct dest *p, const char *to, const char *hash, struct fault *f)
 static int open_own(struct dest *p)
 {
 	const int flags = O_RDWR | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC;
+	const struct dest_access access = access_of(p);
 	struct stat st;
 
-	p->fd = open(p->part, flags | O_CREAT | O_EXCL, p->is_apart ? 0600 : 0666);
+	p->fd = open(
+		p->part, flags | O_CREAT | O_EXCL, p->is_apart ? 0600 : dest_access_first(&access));
 	if (p->fd >= 0 || errno != EEXIST)
 		return p->fd >= 0 ? 0 : errno;
 	p->fd = open(p->part, flags);
@@ -119,14 +235,21 @@ static bool is_still_the_part(const struct dest *p)
 	       ours.st_ino == there.st_ino && ours.st_dev == there.st_dev;
 }
 
-/* Restricts the partial file to the mode of the file that it will replace. Otherwise dht share
- * could pass on a file that it may not read. */
+/* Lets those read the partial file who may read the complete one, and no others. Otherwise dht
+ * share could pass on a file that it may not read. */
 static void hide(const struct dest *p)
 {
-	struct stat file, part;
+	const struct dest_access access = access_of(p);
+	struct stat st;
 
-	if (stat(p->path, &file) == 0 && fstat(p->fd, &part) == 0)
-		(void)fchmod(p->fd, part.st_mode & (file.st_mode | S_IRWXU) & ACCESSPERMS);
+	if (p->is_apart || fstat(p->fd, &st) != 0)
+		return;
+	mode_t mode = st.st_mode & dest_access_first(&access);
+	if (access.is_like &&
+		(access.gid == st.st_gid || fchown(p->fd, (uid_t)-1, access.gid) == 0))
+		mode |= access.mode & ~access.denied & S_IRGRP;
+	if (mode != (st.st_mode & ALLPERMS))
+		(void)fchmod(p->fd, mode);
 }
 
 int dest_open(struct dest *p, struct fault *f)
@@ -145,7 +268,7 @@ int dest_open(struct dest *p, struct fault *f)
 		return write_fault(p, error, f);
 	p->is_busy = (flock(p->fd, LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK) ||
 	             !is_still_the_part(p);
-	if (exists && !p->is_busy)
+	if (!p->is_busy)
 		hide(p);
 	return 0;
 }
@@ -156,36 +279,6 @@ void dest_wait(struct dest *p)
 		;
 	close(p->fd);
 	p->fd = -1;
-}
-
-/* Gives the new file the owner and mode of the one that it replaces. */
-static void dress(const struct dest *p)
-{
-	struct stat st;
-
-	if (stat(p->path, &st) != 0)
-		return;
-	if (fchown(p->fd, st.st_uid, st.st_gid) != 0)
-		/* drop set-user-ID and the like: they were meant for another owner */
-		st.st_mode &= 0777;
-	(void)fchmod(p->fd, st.st_mode & 07777);
-}
-
-/* Syncs the folder, so that the rename survives a power cut. Errors are ignored, because not every
- * file system can sync a folder. */
-static void sync_folder(const struct dest *p)
-{
-	char folder[PATH_MAX];
-	const char *slash = strrchr(p->path, '/');
-	int fd;
-
-	snprintf(folder, sizeof(folder), "%.*s", slash ? (int)(slash - p->path) + 1 : 1,
-		slash ? p->path : ".");
-	fd = open(folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-	if (fd < 0)
-		return;
-	fsync(fd);
-	close(fd);
 }
 
 /* Copies the partial file into the existing destination. Returns 0, or -1 with errno. */
@@ -225,11 +318,12 @@ static int give_name(const struct dest *p)
 {
 	if (p->is_apart)
 		return overwrite(p);
-	dress(p);
+	const struct dest_access wanted = access_of(p);
+	dest_access_apply(&wanted, p->fd);
 	if (fsync(p->fd) != 0)
 		return errno;
 	if (rename(p->part, p->path) == 0) {
-		sync_folder(p);
+		replace_sync_folder(p->path);
 		return 0;
 	}
 	int error = errno;

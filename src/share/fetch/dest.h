@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * dest: the destination of a download. The file gets its final name only when it is complete.
+ * dest: the destination of a download, a single file or a list's folder. A file gets its final name
+ * only when it is complete.
  *
  * Until then it is the partial file HASH.part in the same folder. An interrupted fetch leaves that
  * behind, and the next fetch resumes it. One process at a time locks it, and others wait. If it
@@ -16,10 +17,57 @@
 
 #include <limits.h>
 #include <stdbool.h>
+#include <stdint.h>
+#include <sys/types.h>
 
 #include "tools/common/fault.h"
 
+/* The owner and mode that a new file is to get. Zeros: those that the kernel gives it. */
+struct dest_access {
+	bool is_like; /* start from mode, uid and gid, such as those of the file that it replaces */
+	mode_t mode;
+	uid_t uid;
+	gid_t gid;
+	enum { DEST_ANY, DEST_PLAIN, DEST_EXECUTABLE } kind;
+	mode_t denied; /* permission bits that it must not have */
+};
+
+/* Returns the mode for a file that has the mode `own` now. An executable file may be run by each
+ * user that may read it. */
+mode_t dest_access_mode(const struct dest_access *a, mode_t own);
+
+/* Gives the open file its owner and mode. Errors are tolerated: not every file system has owners
+ * and modes, and only root may change the owner. */
+void dest_access_apply(const struct dest_access *a, int fd);
+
+/* Returns the mode with which to create the file, so that no more users can read it while it is
+ * written than afterwards. */
+mode_t dest_access_first(const struct dest_access *a);
+
+/* Called while a file on this machine is read. */
+struct dest_reading {
+	void (*show)(void *arg, uint64_t done, uint64_t total); /* may be NULL */
+	void *arg;
+};
+
+/* Computes the SHA-256 of a whole file. Returns 0 or an errno. */
+int dest_hash(int fd, const struct dest_reading *reading, uint8_t sha256[static 32]);
+
+/* Makes the file `to` a copy of `from`: a reflink if the file system can do that. Returns 0 or an
+ * errno, which is ESTALE if `from` cannot be read or has not this hash. After an error, `to` is
+ * empty. `to` must be open for reading and writing. */
+int dest_copy(
+	int from, int to, const uint8_t sha256[static 32], const struct dest_reading *reading);
+
+/* Returns 0 or an errno. */
+int dest_write(int fd, const void *data, size_t len);
+
+/* ---- A single file ---- */
+
 struct dest {
+	/* The caller may set this. NULL: the file is like the one that it replaces. */
+	const struct dest_access *access;
+
 	char name[PATH_MAX]; /* the destination as the user gave it */
 	char path[PATH_MAX]; /* the same, with symbolic links resolved */
 	char part[PATH_MAX];
@@ -49,5 +97,40 @@ int dest_finish(struct dest *p, struct fault *f);
 
 /* Closes the partial file, and removes it if it is empty. */
 void dest_leave(struct dest *p);
+
+/* ---- A folder ---- */
+
+/* Nothing below the folder is read or written through a symbolic link (folder/beneath.h). The
+ * functions return 0 or an errno, unless they say otherwise. ELOOP: the path has a link. */
+struct dest_folder {
+	const char *path;
+	int top;   /* -1: the folder does not exist */
+	int inner; /* cached descriptor of the last subfolder used; -1: none */
+	char inner_name[PATH_MAX];
+};
+
+/* Opens the folder; if `creates` is set, as mkdir -p does. Borrows path. Call dest_folder_close()
+ * either way. */
+int dest_folder_open(struct dest_folder *d, const char *path, bool creates);
+void dest_folder_close(struct dest_folder *d);
+
+/* Locks the folder against other fetches of a list, until it is closed. Returns false if it is
+ * locked already and `waits` is false. */
+bool dest_folder_lock(const struct dest_folder *d, bool waits);
+
+/* Returns a descriptor of the folder that `path` is in, or -1 with errno. It belongs to d, and is
+ * valid until the next call. If `creates` is set, missing folders are made. *name is set to the
+ * last component of path. */
+int dest_folder_parent(struct dest_folder *d, const char *path, bool creates, const char **name);
+
+/* Creates an empty file, in place of any file or link with that name. Returns a descriptor, or -1
+ * with errno. */
+int dest_folder_create(struct dest_folder *d, const char *path, const struct dest_access *a);
+
+/* Renames a file or link, and makes the folders that `to` needs. */
+int dest_folder_rename(struct dest_folder *d, const char *from, const char *to);
+
+/* Removes a file, a link or an empty folder. */
+int dest_folder_remove(struct dest_folder *d, const char *path);
 
 #endif

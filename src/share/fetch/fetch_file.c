@@ -10,6 +10,7 @@
 #include "base/exitcode.h"
 #include "base/hex.h"
 #include "share/fetch/agent_client.h"
+#include "share/fetch/reuse.h"
 #include "sys/file_limit.h"
 #include "tools/common/cells.h"
 #include "tools/dht/connect.h"
@@ -24,7 +25,7 @@ static bool on_step(void *arg, const struct transfer *t)
 		p.from = t->name;
 	}
 	fe->progress(fe->arg, &p);
-	return true;
+	return !fe->wants || fe->wants(fe->arg, &p);
 }
 
 static void on_note(void *arg, const char *line)
@@ -68,6 +69,8 @@ static int complete(struct fetch *fe, const char *name)
 	case DOWNLOAD_NO_ROOM:
 		return fault_set(f, EXIT_FAILED, "file", NULL, "cannot write %s: %s: %s", name,
 			strerror(ENOSPC), d->failure);
+	case DOWNLOAD_CANCELLED:
+		return fault_set(f, EXIT_FAILED, "unwanted", NULL, "the download is cancelled");
 	case DOWNLOAD_BROKEN:
 		return fault_set(f, EXIT_FAILED, "file", NULL, "cannot write %s: %s", name,
 			strerror(d->error));
@@ -135,6 +138,44 @@ static int fetch_into(struct fetch *fe, struct dest *p, const struct dht_hash *h
 	return status ? status : dest_finish(p, f);
 }
 
+static void on_copying(void *arg, uint64_t done, uint64_t total)
+{
+	struct fetch *fe = arg;
+
+	fe->progress(fe->arg, &(struct fetch_progress){fe->dest.name, done, total, "this machine"});
+}
+
+/* Copies a file of this machine into the partial file, and closes it. source may be -1. Returns
+ * whether the partial file is complete. */
+static bool copy_from(struct fetch *fe, int source, const struct dht_hash *hash)
+{
+	const struct dest_reading reading = {on_copying, fe};
+
+	if (source < 0)
+		return false;
+	fe->is_reused = dest_copy(source, fe->dest.fd, hash->bytes, &reading) == 0;
+	fe->progress(fe->arg, NULL);
+	close(source);
+	return fe->is_reused;
+}
+
+/* Fills the partial file, from this machine if possible, and gives it its name. */
+static int fill(struct fetch *fe, struct dest *p, const struct dht_hash *hash)
+{
+	struct reuse reuse;
+
+	reuse_init(&reuse, fe->session, p->path);
+	/* A copy cannot be cancelled. */
+	bool is_here = (!fe->wants && copy_from(fe, reuse_borrow(&reuse, hash->bytes), hash)) ||
+	               copy_from(fe, reuse_claim(&reuse, hash->bytes, "the same file"), hash);
+	int status = is_here ? dest_finish(p, &fe->session->console.fault)
+	                     : fetch_into(fe, p, hash);
+	if (status == 0)
+		reuse_release(&reuse, p->path);
+	reuse_fini(&reuse);
+	return status;
+}
+
 /* Fetches the file unless it is already there. Waits while another process is fetching it. Returns
  * 0, or the exit status of the error. */
 static int provide(struct fetch *fe, struct dest *p, const char *to, const struct dht_hash *hash)
@@ -147,7 +188,7 @@ static int provide(struct fetch *fe, struct dest *p, const char *to, const struc
 		if (is_there(p->path, hash) || dest_open(p, &c->fault) != 0)
 			break;
 		if (!p->is_busy)
-			return fetch_into(fe, p, hash);
+			return fill(fe, p, hash);
 		if (!told)
 			console_note(c, "%s is in use by another dht fetch: waiting", p->part);
 		dest_wait(p);
@@ -159,6 +200,7 @@ int fetch_file(
 	struct fetch *f, const struct dht_hash *hash, const char *to, const struct origin_url *url)
 {
 	f->download.verify = (struct verify){0};
+	f->is_reused = false;
 	f->download.url = url;
 	int status = provide(f, &f->dest, to, hash);
 	if (status != 0)

@@ -3,8 +3,9 @@
  * fetch_file: puts the file with a given hash at a given path. `dht fetch` does this for each file.
  *
  *     dest.h opens HASH.part ─▶ download.h fills it ─▶ dest.h renames it
- *                                └─▶ agent_client.h: this machine's dht share passes it on
- * meanwhile
+ *                                └─▶ agent_client.h: dht share passes it on meanwhile
+ *
+ * A file that this machine has already, or is loading, is copied instead (reuse.h).
  *
  * One fetch handles any number of files, one after the other, and reuses its connections. Once
  * the directory has failed to answer, it is not asked again until `unanswered` is cleared. The
@@ -33,6 +34,9 @@ struct fetch {
 	 * NULL at the end and before a message is printed: it must then clear its line on the
 	 * terminal. */
 	void (*progress)(void *arg, const struct fetch_progress *p);
+	/* May be NULL. Called after progress(); returns false to cancel the download, with the
+	 * error code "unwanted". */
+	bool (*wants)(void *arg, const struct fetch_progress *p);
 	void *arg;
 	uint64_t rate; /* the limit of --limit-rate, in bytes per second; 0: none */
 
@@ -40,6 +44,7 @@ struct fetch {
 	const struct neighbours *near;
 	struct dest dest; /* the paths of the last file */
 	int watcher;      /* inotify, for writes of others to the partial file; or -1 */
+	bool is_reused;   /* the last file was copied from this machine (reuse.h) */
 	int unanswered;   /* the enum dht_error of a failed lookup, or 0 */
 };
 

@@ -1,91 +1,58 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-#include "share/fetch/list.h"
-
 #include <errno.h>
-#include <fcntl.h>
+#include <signal.h>
+#include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/exitcode.h"
-#include "base/sha256.h"
-#include "share/fetch/wait.h"
-#include "share/fetch/progress.h"
-#include "share/fetch/small_files.h"
-#include "share/fetch/target.h"
-#include "sys/clock.h"
+#include "share/fetch/list_impl.h"
 #include "sys/text_json.h"
 #include "tools/common/text.h"
-#include "tools/common/waiting.h"
-#include "tools/dht/connect.h"
-
-/* After so many small files in a row have each taken this long to fail, the remaining small files
- * are given up. */
-#define SLOW_FAILURES   5
-#define SLOW_FAILURE_MS 1000
-
-/* An entry of the list. */
-struct item {
-	const struct sums_entry *entry;
-	struct item *twin; /* the next file with the same hash */
-	bool is_first;     /* the first of the files with this hash */
-	bool is_there;
-	enum small_files_result batched;
-	const char *code; /* the error code if it could not be fetched, or NULL */
-	char *why;
-	bool may_come; /* --wait may still bring it */
-};
-
-struct release {
-	const struct list_conf *conf;
-	struct session *session;
-	struct fault *fault; /* the session's error; if it stays set, the whole fetch ends */
-	struct fetch fetch;
-	struct fetch_wait await;
-	struct progress_bar bar;
-	struct progress reading;
-	struct target target;
-	struct sums sums;
-	struct sums_entry own;   /* the entry for the list itself, if it was fetched by its hash */
-	char own_path[PATH_MAX]; /* its temporary path until the final rename; "": none */
-	struct item *items;
-	size_t count;
-	const struct item *current; /* the file that the fetch is downloading */
-	size_t files, fetched;
-	uint64_t bytes, total; /* bytes downloaded, and to download in all (0: not known) */
-};
+#include "tools/dht/session.h"
 
 /* ---- Progress and messages ---- */
 
-static void wipe(struct release *r)
+void list_wipe(struct release *r)
 {
 	progress_bar_show(&r->bar, NULL);
 	progress_end(&r->reading);
 }
 
-static void on_note(void *arg, const char *line)
+void list_note(struct release *r, const char *format, ...)
 {
-	struct release *r = arg;
+	char line[2 * PATH_MAX];
+	va_list arguments;
 
-	wipe(r);
+	va_start(arguments, format);
+	vsnprintf(line, sizeof(line), format, arguments);
+	va_end(arguments);
+	list_wipe(r);
 	console_note(&r->session->console, "%s", line);
 }
 
-static void on_reading(void *arg, const char *name, uint64_t done, uint64_t total)
+static void on_reading(void *arg, uint64_t done, uint64_t total)
 {
 	struct release *r = arg;
-	const char *slash = strrchr(name, '/');
 	char label[40];
 
 	if (!progress_is_due(&r->reading))
 		return;
+	const char *slash = strrchr(r->read_name, '/');
 	progress_bar_show(&r->bar, NULL);
-	snprintf(label, sizeof(label), "reading %s", slash ? slash + 1 : name);
+	snprintf(label, sizeof(label), "reading %s", slash ? slash + 1 : r->read_name);
 	text_clean(label, true);
 	r->reading.label = label;
 	progress_bytes(&r->reading, done, total);
 	r->reading.label = "";
+}
+
+struct dest_reading list_reading(struct release *r, const char *path)
+{
+	r->read_name = path;
+	return (struct dest_reading){on_reading, r};
 }
 
 /* Shows the progress of the whole list if the list has sizes, and otherwise of the current file. */
@@ -95,7 +62,7 @@ static void on_progress(void *arg, const struct fetch_progress *p)
 	struct fetch_progress all;
 
 	if (!p) {
-		wipe(r);
+		list_wipe(r);
 		return;
 	}
 	all = *p;
@@ -107,9 +74,41 @@ static void on_progress(void *arg, const struct fetch_progress *p)
 	progress_bar_show(&r->bar, &all);
 }
 
+/* ---- Items ---- */
+
+bool list_is_wanted(const struct item *it)
+{
+	return sums_is_file(it->entry) && it->state == ITEM_MISSING && (!it->code || it->may_come);
+}
+
+struct item *list_first_wanted(struct item *it)
+{
+	struct item *first = it->ordinal == 0 ? it : NULL;
+
+	while (first && !list_is_wanted(first))
+		first = first->twin;
+	return first;
+}
+
+struct item *list_find_hash(const struct release *r, const uint8_t sha256[static 32])
+{
+	size_t low = 0, high = r->files;
+
+	while (low < high) {
+		size_t middle = low + (high - low) / 2;
+		if (memcmp(r->by_hash[middle]->entry->sha256, sha256, 32) < 0)
+			low = middle + 1;
+		else
+			high = middle;
+	}
+	return low < r->files && memcmp(r->by_hash[low]->entry->sha256, sha256, 32) == 0
+	               ? r->by_hash[low]
+	               : NULL;
+}
+
 /* ---- Failures ---- */
 
-static void give_up(struct item *it, const struct fault *f)
+void list_give_up(struct item *it, const struct fault *f)
 {
 	free(it->why);
 	if (asprintf(&it->why, "%s%s%s", f->message, f->hint[0] ? ": " : "", f->hint) < 0)
@@ -118,341 +117,65 @@ static void give_up(struct item *it, const struct fault *f)
 	it->may_come = wait_may_help(f);
 }
 
-static bool is_wanted(const struct item *it)
-{
-	return sums_is_file(it->entry) && !it->is_there && (!it->code || it->may_come);
-}
-
-static void give_up_all(struct item *first, const struct fault *f)
-{
-	for (struct item *it = first; it; it = it->twin)
-		if (is_wanted(it))
-			give_up(it, f);
-}
-
-/* Records the result of writing an entry. A full disk ends the whole fetch. */
-static void settle(struct release *r, struct item *it, int error)
+void list_write_failed(struct release *r, struct item *it, int error)
 {
 	struct fault f = {0};
+	bool is_in_the_way = error == ELOOP || error == ENOTDIR || error == ENOTEMPTY;
 
-	it->is_there = error == 0;
-	r->fetched += it->is_there && sums_is_file(it->entry);
-	if (error == 0)
-		return;
-	fault_set(error == ENOSPC || error == EDQUOT ? r->fault : &f, EXIT_FAILED, "file", NULL,
+	fault_set(error == ENOSPC || error == EDQUOT ? r->fault : &f, EXIT_FAILED, "file",
+		is_in_the_way ? "move away what dht has not written, or what was changed since"
+			      : NULL,
 		"cannot write %s/%s: %s", r->target.path, it->entry->name,
-		error == ELOOP ? "a symbolic link is in the way" : strerror(error));
-	give_up(it, f.status ? &f : r->fault);
+		error == ELOOP       ? "a symbolic link is in the way"
+		: error == ENOTDIR   ? "a file is in the way"
+		: error == ENOTEMPTY ? "a folder is in the way"
+				     : strerror(error));
+	list_give_up(it, f.status ? &f : r->fault);
 }
 
-/* ---- Files ---- */
-
-/* If `it` is the first of a group of identical files, returns the group's file to download.
- * Otherwise returns NULL. */
-static struct item *first_wanted(struct item *it)
-{
-	struct item *first = it->is_first ? it : NULL;
-
-	while (first && !is_wanted(first))
-		first = first->twin;
-	return first;
-}
-
-/* If one of a group of identical files exists, copies it to the missing ones. */
-static void copy_twins(struct release *r, struct item *first)
-{
-	const struct item *source = first;
-
-	while (source && !source->is_there)
-		source = source->twin;
-	for (struct item *it = first; source && it && r->fault->status == 0; it = it->twin)
-		if (is_wanted(it))
-			settle(r, it, target_copy(&r->target, it->entry, source->entry));
-}
-
-static void write_twins(struct release *r, struct item *first, const void *data, size_t len)
-{
-	for (struct item *it = first; it && r->fault->status == 0; it = it->twin)
-		if (is_wanted(it))
-			settle(r, it, target_write(&r->target, it->entry, data, len));
-}
-
-static bool on_small(void *arg, const struct small_file *job, const void *data, size_t len,
-	const struct addr *from)
-{
-	struct release *r = arg;
-	struct item *first = job->arg;
-	char at[ADDR_TEXT_MAX];
-
-	write_twins(r, first, data, len);
-	r->bytes += len;
-	addr_format(from, at);
-	progress_bar_show(
-		&r->bar, &(struct fetch_progress){first->entry->name, r->bytes, r->total, at});
-	return r->fault->status == 0;
-}
-
-static struct dht_hash hash_of(const struct sums_entry *e)
-{
-	struct dht_hash hash = {.len = sizeof(e->sha256)};
-
-	memcpy(hash.bytes, e->sha256, sizeof(e->sha256));
-	return hash;
-}
-
-static void note_batched(struct item *first, enum small_files_result result)
-{
-	struct dht_hash hash = hash_of(first->entry);
-	char text[HASH_TEXT_MAX];
-	struct fault f = {0};
-
-	first->batched = result;
-	if (result != SMALL_NOBODY)
-		return;
-	dht_hash_format(&hash, text);
-	fault_set(&f, EXIT_NOT_FOUND, "nobody", NULL, "nobody has %s", text);
-	give_up_all(first, &f);
-}
-
-static void fetch_small(struct release *r)
-{
-	struct small_files_conf conf = {NULL, r->conf->near, r->fetch.download.lookup,
-		&r->fetch.download.limit, on_small, on_note, r};
-	struct small_file *jobs = calloc(r->count + 1, sizeof(*jobs));
-	size_t start = (size_t)(clock_ms() * 2654435761U + (uint64_t)getpid() * 40503U), count = 0;
-	int err = jobs ? 0 : DHT_ERR_MEMORY;
-
-	for (size_t i = 0; jobs && i < r->count; i++) {
-		struct item *it = &r->items[(start % r->count + i) % r->count];
-		if (first_wanted(it) && it->batched != SMALL_LARGE)
-			jobs[count++] = (struct small_file){it->entry->sha256, it, SMALL_LEFT};
-	}
-	if (count > 0 && !conf.lookup)
-		err = r->fetch.unanswered;
-	else if (count > 0 && (r->session->dht || connect_open(r->session) == 0)) {
-		conf.dht = r->session->dht;
-		progress_bar_show(&r->bar, &(struct fetch_progress){.name = ""});
-		err = small_files_fetch(&conf, jobs, count);
-		r->fetch.download.was_answered |= err == 0 || r->bytes > 0;
-	}
-	for (size_t i = 0; i < count; i++)
-		note_batched(jobs[i].arg, jobs[i].result);
-	free(jobs);
-	if (err != 0)
-		connect_fault(r->session, err);
-}
-
-/* Downloads one file with the fetch, which retries and fails over. On failure, *f has the
- * error. */
-static void fetch_one(struct release *r, struct item *first, struct fault *f)
-{
-	struct dht_hash hash = hash_of(first->entry);
-	char path[PATH_MAX];
-	struct stat st;
-	struct item *it;
-
-	while (r->fault->status == 0 && (it = first_wanted(first))) {
-		int error = target_stage(&r->target, it->entry, path);
-		r->current = it;
-		if (error == 0 && fetch_file(&r->fetch, &hash, path, NULL) != 0) {
-			if (!r->fetch.unanswered) {
-				*f = *r->fault;
-				*r->fault = (struct fault){0};
-				give_up_all(first, f);
-			}
-			return;
-		}
-		if (error == 0) {
-			r->bytes += stat(path, &st) == 0 ? (uint64_t)st.st_size : 0;
-			error = target_commit(&r->target, it->entry);
-		}
-		settle(r, it, error);
-		copy_twins(r, first);
-	}
-}
-
-static void fetch_rest(struct release *r, enum small_files_result which)
-{
-	unsigned failures = 0;
-	struct fault f = {0};
-
-	for (struct item *it = r->items; it < r->items + r->count && r->fault->status == 0; it++) {
-		if (!first_wanted(it) || it->batched != which)
-			continue;
-		if (which == SMALL_LEFT && failures >= SLOW_FAILURES) {
-			give_up_all(it, &(struct fault){EXIT_FAILED, "undelivered", false,
-						"its providers have failed too often", ""});
-			continue;
-		}
-		uint64_t begun_ms = clock_ms();
-		f.status = 0;
-		fetch_one(r, it, &f);
-		failures = f.status ? failures + (clock_ms() - begun_ms >= SLOW_FAILURE_MS) : 0;
-	}
-}
-
-/* Fetches all files, and retries the missing ones while --wait allows. */
-static void fetch_files(struct release *r)
-{
-	struct dht_hash hashes[WAIT_HASHES];
-	uint64_t idle_ms;
-	size_t missing;
-
-	do {
-		uint64_t begun_ms = clock_ms();
-		size_t before = r->fetched;
-
-		fetch_small(r);
-		fetch_rest(r, SMALL_LARGE);
-		fetch_rest(r, SMALL_LEFT);
-		wipe(r);
-		missing = 0;
-		for (size_t i = 0; i < r->count; i++)
-			if (first_wanted(&r->items[i]) && missing++ < WAIT_HASHES)
-				hashes[missing - 1] = hash_of(r->items[i].entry);
-		idle_ms = r->fetched > before ? 0 : clock_ms() - begun_ms + 1;
-	} while (
-		missing > 0 && (r->fault->status ? wait_for_servers(&r->await)
-						 : wait_more(&r->await, hashes, missing, idle_ms)));
-}
-
-/* ---- Before the downloads ---- */
-
-static int by_hash(const void *a, const void *b)
-{
-	const struct item *x = *(struct item *const *)a, *y = *(struct item *const *)b;
-	int order = memcmp(x->entry->sha256, y->entry->sha256, sizeof(x->entry->sha256));
-
-	return order ? order : (x > y) - (x < y);
-}
-
-/* Makes the items, and links those with equal hashes. */
-static int make_items(struct release *r)
-{
-	struct item **files = calloc(r->sums.count + 1, sizeof(struct item *));
-
-	r->items = calloc(r->sums.count + 1, sizeof(*r->items));
-	if (!files || !r->items) {
-		free(files);
-		fault_set(r->fault, EXIT_FAILED, "memory", NULL, "out of memory for the list");
-		return EXIT_FAILED;
-	}
-	for (size_t i = 0; i < r->sums.count; i++) {
-		const struct sums_entry *e = &r->sums.entries[i];
-		bool is_large = e->size >= SMALL_FILE_MAX && e->size != SUMS_NO_SIZE;
-		if (r->conf->hash && strcmp(e->name, SUMS_NAME) == 0)
-			continue; /* a list cannot contain its own hash */
-		r->items[r->count] = (struct item){
-			e, .batched = is_large ? SMALL_LARGE : SMALL_LEFT};
-		if (sums_is_file(e))
-			files[r->files++] = &r->items[r->count];
-		r->count++;
-	}
-	qsort(files, r->files, sizeof(struct item *), by_hash);
-	for (size_t i = 0; i < r->files; i++) {
-		files[i]->is_first = i == 0 || memcmp(files[i - 1]->entry->sha256,
-						       files[i]->entry->sha256, 32) != 0;
-		if (!files[i]->is_first)
-			files[i - 1]->twin = files[i];
-	}
-	free(files);
-	return 0;
-}
-
-/* Finds the files that need no download, and adds up the sizes of the others. */
-static void use_what_is_here(struct release *r)
-{
-	struct sha256_ctx state;
-	uint8_t empty[32];
-	bool has_sizes = true;
-
-	sha256_init(&state);
-	sha256_result(&state, empty);
-	for (struct item *it = r->items; it < r->items + r->count; it++)
-		it->is_there = sums_is_file(it->entry) && target_has(&r->target, it->entry);
-	for (struct item *it = r->items; it < r->items + r->count; it++) {
-		if (it->is_first && memcmp(it->entry->sha256, empty, sizeof(empty)) == 0)
-			write_twins(r, it, "", 0);
-		else if (it->is_first)
-			copy_twins(r, it);
-		if (first_wanted(it)) {
-			has_sizes = has_sizes && it->entry->size != SUMS_NO_SIZE;
-			r->total += it->entry->size;
-		}
-	}
-	r->total = has_sizes ? r->total : 0;
-	wipe(r);
-}
-
-static int read_list(struct release *r, const char *path, const char *source)
-{
-	int fd = strcmp(path, "-") == 0 ? dup(STDIN_FILENO) : open(path, O_RDONLY | O_CLOEXEC);
-
-	if (fd < 0)
-		return fault_set(r->fault, fault_file_status(errno), "unreadable", NULL,
-			"%s cannot be read: %s", source, strerror(errno));
-	waiting_for_input(fd, "a list");
-	int status = sums_read(&r->sums, fd, source, r->fault);
-	waiting_end();
-	close(fd);
-	return status;
-}
-
-static int folder_fault(struct release *r, int error)
+int list_folder_fault(struct release *r, int error)
 {
 	return fault_set(r->fault, fault_file_status(error), "file", NULL, "cannot write to %s: %s",
 		r->conf->folder, strerror(error));
 }
 
-static int fetch_list(struct release *r)
+int list_memory_fault(struct release *r)
 {
-	static char name[] = SUMS_NAME;
-	char path[PATH_MAX];
-
-	r->own = (struct sums_entry){.name = name, .size = SUMS_NO_SIZE};
-	memcpy(r->own.sha256, r->conf->hash->bytes, sizeof(r->own.sha256));
-	int error = target_stage(&r->target, &r->own, path);
-	if (error != 0)
-		return folder_fault(r, error);
-	if (target_has(&r->target, &r->own)) {
-		snprintf(path, sizeof(path), "%s/" SUMS_NAME, r->target.path);
-	} else {
-		if (wait_fetch(&r->await, r->conf->hash, path, r->conf->url) != 0)
-			return r->fault->status;
-		strcpy(r->own_path, path);
-	}
-	return read_list(r, path, "the list");
+	fault_set(r->fault, EXIT_FAILED, "memory", NULL, "out of memory for the list");
+	return EXIT_FAILED;
 }
 
-static int open_folder(struct release *r)
+static bool has_failed(const struct item *it)
 {
-	int error = target_open(&r->target, r->conf->folder);
-
-	if (error != 0)
-		return folder_fault(r, error);
-	r->target.reading = on_reading;
-	r->target.arg = r;
-	if (!target_lock(&r->target, false)) {
-		console_note(&r->session->console, "%s is in use by another dht fetch: waiting",
-			r->conf->folder);
-		target_lock(&r->target, true);
-	}
-	return 0;
+	return it->code && !it->may_come;
 }
 
-/* ---- After the downloads ---- */
+static bool is_missing(const struct item *it)
+{
+	return has_failed(it) || (it->code && it->state == ITEM_MISSING);
+}
+
+static size_t count_missing(const struct release *r)
+{
+	size_t count = 0;
+
+	for (const struct item *it = r->items; it < r->items + r->count; it++)
+		count += is_missing(it);
+	return count;
+}
+
+/* ---- The result ---- */
 
 /* Prints a message for each missing entry, and returns them as an array for the JSON output. */
-static json_t *tell_missing(const struct release *r, size_t *count)
+static json_t *tell_missing(const struct release *r)
 {
 	const struct console *c = &r->session->console;
 	json_t *list = json_array();
 
 	for (const struct item *it = r->items; it < r->items + r->count; it++) {
 		const char *why = it->why ? it->why : "out of memory";
-		if (it->is_there)
+		if (!is_missing(it))
 			continue;
-		++*count;
 		console_note(c, "%s is missing: %s", it->entry->name, why);
 		if (console_json(c))
 			json_array_append_new(
@@ -463,50 +186,217 @@ static json_t *tell_missing(const struct release *r, size_t *count)
 	return list;
 }
 
-static int finish(struct release *r)
+static int show_result(struct release *r)
 {
 	struct console *c = &r->session->console;
-	char bytes[TEXT_DURATION_MAX];
-	size_t missing = 0, there = 0;
+	char bytes[TEXT_DURATION_MAX], reused[TEXT_DURATION_MAX], more[100] = "";
+	size_t there = 0, fetched = 0, changed = r->deleted, missing = count_missing(r);
+
+	for (const struct item *it = r->items; it < r->items + r->count; it++) {
+		bool is_there = sums_is_file(it->entry) && it->state == ITEM_PLACED;
+		there += is_there;
+		fetched += is_there && it->is_changed && it->change != ITEM_MODE;
+		changed += it->is_changed;
+	}
+	json_t *list = tell_missing(r);
+	if (missing > 0 && r->is_staging && changed == 0)
+		console_note(c, "%s stays as it was: the next fetch goes on with what has arrived",
+			r->conf->folder);
+	size_t leftovers = missing == 0 && !r->conf->deletes ? list_tell_leftovers(r) : 0;
+	text_bytes(r->bytes, bytes);
+	text_bytes(r->reused, reused);
+	int len = r->reused > 0 ? snprintf(more, sizeof(more), ", %s from this machine", reused)
+	                        : 0;
+	if (r->deleted > 0)
+		snprintf(more + len, sizeof(more) - (size_t)len, ", %zu deleted", r->deleted);
+	if (!console_json(c))
+		console_line(c, "%s has %zu of %zu files: %zu new, %s downloaded%s",
+			r->conf->folder, there, r->files, fetched, bytes, more);
+	return render_document(c,
+		json_pack("{s:I, s:I, s:I, s:o, s:b, s:I, s:I, s:I}", "files", (json_int_t)r->files,
+			"new", (json_int_t)fetched, "bytes", (json_int_t)r->bytes, "missing", list,
+			"changed", changed > 0, "reusedBytes", (json_int_t)r->reused, "deleted",
+			(json_int_t)r->deleted, "leftOver", (json_int_t)leftovers),
+		missing > 0 ? EXIT_PARTIAL : EXIT_DONE);
+}
+
+/* ---- A dry run ---- */
+
+void list_differs(struct release *r, const char *change, const char *path)
+{
+	const struct console *c = &r->session->console;
+
+	list_wipe(r);
+	r->difference_count++;
+	if (console_json(c))
+		json_array_append_new(r->differences,
+			json_pack("{s:o, s:s}", "file", text_json(path), "change", change));
+	else
+		console_line(c, "%-7s %s", change, path);
+}
+
+static int show_differences(struct release *r)
+{
+	static const char *const words[] = {[ITEM_NEW] = "new",
+		[ITEM_KIND] = "replace",
+		[ITEM_REPLACED] = "replace",
+		[ITEM_MODE] = "mode"};
+	struct console *c = &r->session->console;
+	char bytes[TEXT_DURATION_MAX], space[TEXT_DURATION_MAX];
+	size_t files = 0, unknown = 0, leftovers = 0;
+	uint64_t total = 0;
 
 	for (struct item *it = r->items; it < r->items + r->count; it++) {
-		if (!sums_is_file(it->entry))
-			settle(r, it, target_make(&r->target, it->entry));
-		there += it->is_there && sums_is_file(it->entry);
+		if (it->change != ITEM_SAME)
+			list_differs(r, it->code ? "blocked" : words[it->change], it->entry->name);
+		files += sums_is_file(it->entry) && it->state != ITEM_PLACED;
+		if (list_first_wanted(it) && it->entry->size == SUMS_NO_SIZE)
+			unknown++;
+		else if (list_first_wanted(it))
+			total += it->entry->size;
 	}
-	int error = r->fetched > 0 || r->own_path[0] ? target_sync(&r->target) : 0;
-	json_t *list = tell_missing(r, &missing);
-	if (error == 0 && missing == 0 && r->own_path[0]) {
-		error = target_commit(&r->target, &r->own);
-		(void)fsync(r->target.top); /* not every file system can sync a folder */
+	if (r->conf->deletes) {
+		list_delete(r);
+		list_delete_partial(r, false);
+	} else {
+		leftovers = list_tell_leftovers(r);
 	}
-	if (error != 0 || r->fault->status != 0) {
-		json_decref(list);
-		return error ? folder_fault(r, error) : r->fault->status;
-	}
-	text_bytes(r->bytes, bytes);
-	if (!console_json(c))
-		console_line(c, "%s has %zu of %zu files: %zu new, %s downloaded", r->conf->folder,
-			there, r->files, r->fetched, bytes);
+	json_t *missing = tell_missing(r);
+	text_bytes(total, bytes);
+	text_bytes(r->space, space);
+	if (!console_json(c) && r->difference_count == 0)
+		console_line(c, "%s has all %zu files: no difference", r->conf->folder, r->files);
+	else if (!console_json(c))
+		console_line(c, "%s has %zu difference%s: %s to download, %s of space needed%s",
+			r->conf->folder, r->difference_count, r->difference_count > 1 ? "s" : "",
+			bytes, space, unknown > 0 ? ", and more for files without a size" : "");
 	return render_document(c,
-		json_pack("{s:I, s:I, s:I, s:o}", "files", (json_int_t)r->files, "new",
-			(json_int_t)r->fetched, "bytes", (json_int_t)r->bytes, "missing", list),
-		missing > 0 ? EXIT_PARTIAL : EXIT_DONE);
+		json_pack("{s:I, s:I, s:I, s:o, s:b, s:I, s:I, s:I, s:O}", "files",
+			(json_int_t)r->files, "new", (json_int_t)files, "bytes", (json_int_t)total,
+			"missing", missing, "changed", r->difference_count > 0, "leftOver",
+			(json_int_t)leftovers, "spaceBytes", (json_int_t)r->space, "withoutSize",
+			(json_int_t)unknown, "differences", r->differences),
+		r->difference_count > 0 ? EXIT_PARTIAL : EXIT_DONE);
+}
+
+/* ---- The steps ---- */
+
+static int open_folder(struct release *r)
+{
+	int error = dest_folder_open(&r->target, r->conf->folder, !r->conf->is_dry);
+
+	if (error != 0)
+		return error == ENOENT && r->conf->is_dry ? 0 : list_folder_fault(r, error);
+	if (!dest_folder_lock(&r->target, false)) {
+		list_note(r, "%s is in use by another dht fetch: waiting", r->conf->folder);
+		dest_folder_lock(&r->target, true);
+	}
+	return 0;
+}
+
+/* Stages or places every file that can be had. */
+static void gather(struct release *r)
+{
+	bool has_sizes = true;
+
+	if (!r->is_staging && list_own_begin(r) == 0)
+		list_make_way(r);
+	list_reuse_all(r);
+	for (struct item *it = r->items; it < r->items + r->count; it++)
+		if (list_first_wanted(it)) {
+			has_sizes = has_sizes && it->entry->size != SUMS_NO_SIZE;
+			r->total += it->entry->size;
+		}
+	r->total = has_sizes ? r->total : 0;
+	list_wipe(r);
+	if (r->fault->status == 0)
+		list_load(r);
+}
+
+static int sync_folder(struct release *r)
+{
+	return syncfs(r->target.top) == 0 ? 0 : list_folder_fault(r, errno);
+}
+
+/* Turns the folder into the release. A signal to stop has to wait: it would leave a mix of two. */
+static void switch_over(struct release *r)
+{
+	sigset_t stops, before;
+	bool is_changed = false;
+
+	if (r->is_staging && ((r->arrived > 0 && sync_folder(r) != 0) || list_own_begin(r) != 0))
+		return;
+	sigemptyset(&stops);
+	sigaddset(&stops, SIGINT);
+	sigaddset(&stops, SIGTERM);
+	sigaddset(&stops, SIGHUP);
+	pthread_sigmask(SIG_BLOCK, &stops, &before);
+	list_commit(r);
+	bool is_whole = r->fault->status == 0 && count_missing(r) == 0;
+	if (is_whole)
+		list_delete_partial(r, true);
+	if (is_whole && r->conf->deletes)
+		list_delete(r);
+	for (const struct item *it = r->items; it < r->items + r->count; it++)
+		is_changed = is_changed || it->is_changed;
+	if (is_changed || r->deleted > 0)
+		sync_folder(r);
+	if (is_whole && r->fault->status == 0)
+		list_own_finish(r);
+	pthread_sigmask(SIG_SETMASK, &before, NULL);
 }
 
 static int run_release(struct release *r)
 {
-	const char *list = r->conf->list;
-
-	if (!r->conf->hash && read_list(r, list, strcmp(list, "-") ? list : "standard input") != 0)
+	if ((!r->conf->hash && list_own_read(r) != 0) ||
+		fetch_init(&r->fetch, r->conf->near) != 0 || open_folder(r) != 0 ||
+		(r->conf->hash && list_own_fetch(r) != 0) || list_own_recall(r) != 0)
 		return r->fault->status;
-	if (fetch_init(&r->fetch, r->conf->near) != 0 || open_folder(r) != 0 ||
-		(r->conf->hash && fetch_list(r) != 0) || make_items(r) != 0)
+	reuse_init(&r->reuse, r->session, r->conf->folder);
+	if (list_plan(r) != 0)
 		return r->fault->status;
-	use_what_is_here(r);
+	list_survey(r);
+	if (r->conf->is_dry) {
+		list_plan_space(r);
+		list_reuse_all(r);
+		return r->fault->status ? r->fault->status : show_differences(r);
+	}
+	/* An update that cannot end is not begun. */
+	if (r->is_staging && count_missing(r) > 0)
+		return show_result(r);
+	if (r->conf->deletes)
+		list_delete_partial(r, false);
+	list_plan_space(r);
 	if (r->fault->status == 0)
-		fetch_files(r);
-	return r->fault->status ? r->fault->status : finish(r);
+		gather(r);
+	if (r->fault->status == 0 && (!r->is_staging || count_missing(r) == 0))
+		switch_over(r);
+	reuse_release(&r->reuse, r->target.path);
+	list_remember(r);
+	list_wipe(r);
+	return r->fault->status ? r->fault->status : show_result(r);
+}
+
+static void release_free(struct release *r)
+{
+	list_own_fini(r);
+	for (size_t i = 0; i < r->count; i++) {
+		free(r->items[i].why);
+		free(r->items[i].source);
+	}
+	free(r->items);
+	free(r->by_hash);
+	free(r->verdicts);
+	json_decref(r->differences);
+	sums_free(&r->sums);
+	sums_free(&r->former);
+	sums_free(&r->opened);
+	sums_free(&r->partial);
+	user_cache_fini(&r->cache);
+	reuse_fini(&r->reuse);
+	dest_folder_close(&r->target);
+	fetch_fini(&r->fetch);
+	free(r);
 }
 
 int list_fetch(struct session *s, const struct list_conf *conf)
@@ -521,18 +411,13 @@ int list_fetch(struct session *s, const struct list_conf *conf)
 	r->fetch = (struct fetch){
 		.session = s, .progress = on_progress, .arg = r, .rate = conf->rate};
 	r->await = (struct fetch_wait){.fetch = &r->fetch, .left_ms = conf->wait_ms};
-	r->target.top = r->target.inner = -1;
+	r->target.top = r->target.inner = r->reuse.share = r->reuse.claim = -1;
+	r->differences = json_array();
+	r->umask = umask(0077);
+	umask(r->umask);
 	progress_start(&r->reading, "");
 	int status = run_release(r);
-	wipe(r);
-	if (r->own_path[0])
-		unlink(r->own_path);
-	for (size_t i = 0; i < r->count; i++)
-		free(r->items[i].why);
-	free(r->items);
-	sums_free(&r->sums);
-	target_close(&r->target);
-	fetch_fini(&r->fetch);
-	free(r);
+	list_wipe(r);
+	release_free(r);
 	return status;
 }

@@ -1,9 +1,18 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * list: `dht fetch --list`. Fills a folder with everything that a list (tools/dht/sums.h) names.
+ * list: `dht fetch --list`. Makes a folder what a list (tools/dht/sums.h) says.
  *
- *     the list ─▶ skip what is already right ─▶ small files (small_files.h) ─▶ large ones
- * (fetch_file.h) ─▶ copies of identical files ─▶ folders and links ─▶ one sync ─▶ SHA256SUMS
+ *     list_own.c     gets the list, and reads the folder's former lists
+ *     list_plan.c    compares each entry with the folder, and the total with the free space
+ *     list_reuse.c   copies the missing files that this machine has
+ *     list_load.c    downloads the others
+ *     list_stage.c   keeps what has arrived, and then gives it its names
+ *     list_former.c  removes what only former releases had
+ *     list_own.c     saves the list
+ *
+ * An update is a fetch that replaces something, or goes into a folder with another list. It stages
+ * each file as HASH.new.part, and changes no name until all are there. Any other fetch names each
+ * file as it arrives, and so does an update for which the disk has no room otherwise.
  *
  * All machines fetch the large files in the same order, so that they form a line for each file
  * (line/rules.h). Each machine starts the small files at a different point of the list, so that
@@ -26,6 +35,9 @@ struct list_conf {
 	const struct neighbours *near;
 	uint64_t wait_ms; /* see wait.h */
 	uint64_t rate;    /* bytes per second; 0: no limit */
+	bool deletes;     /* remove what only the folder's former lists name */
+	bool is_dry;      /* change nothing, and print the differences */
+	bool verifies;    /* do not believe the hash cache */
 };
 
 /* Fetches the list's files, and prints the result. Returns the exit status. */

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 #include "share/fetch/small_files.h"
 
+#include <limits.h>
 #include <poll.h>
 #include <stdlib.h>
 #include <string.h>
@@ -9,29 +10,23 @@
 #include "share/peers/peer_request.h"
 #include "sys/clock.h"
 
-#define PROVIDERS  256 /* most providers in one batch; further ones are not used */
-#define CANDIDATES 4   /* most providers to try for one file */
-#define WIDTH      8   /* parallel requests to one provider */
+#define CANDIDATES 4 /* most providers to try for one file */
+#define WIDTH      8 /* parallel requests to one provider */
 #define SILENT_MS  5000
 #define TOTAL_MS   60000L /* timeout for one file */
 #define POLL_MS    500
 
-struct provider {
-	struct addr addr;
-	unsigned running, strikes;
-	unsigned width; /* most parallel requests: 1 until it has delivered a file */
-	bool was_full;
-};
-
 /* A job that has been looked up, with the providers that were not tried yet. */
 struct wish {
 	struct small_file *job;
-	struct provider *candidates[CANDIDATES];
+	struct addr candidates[CANDIDATES]; /* port 0: none */
 };
 
 struct slot {
-	struct wish wish;          /* wish.job == NULL: the slot is free */
-	struct provider *provider; /* NULL: waiting until a provider can take a request */
+	struct wish wish; /* wish.job == NULL: the slot is free */
+	bool is_asking;   /* false: waiting until a provider can take a request */
+	struct addr provider;
+	struct addr delivered; /* the provider that has sent this slot's last file */
 	struct peer_request request;
 	uint8_t *data; /* SMALL_FILE_MAX bytes */
 	size_t len;
@@ -42,14 +37,12 @@ struct slot {
 
 struct batch {
 	const struct small_files_conf *conf;
-	struct neighbours near;
 	CURLM *multi;
 	struct small_file *jobs; /* not looked up yet */
 	size_t job_count;
 	struct wish wishes[SMALL_LOOKUP];
 	size_t wish_count, next_wish;
-	struct provider providers[PROVIDERS];
-	size_t provider_count;
+	unsigned width; /* most parallel requests to a provider that has delivered a file */
 	struct slot slots[SMALL_SLOTS];
 	bool is_ended;
 	int error;
@@ -57,38 +50,36 @@ struct batch {
 
 /* ---- Looking up ---- */
 
-/* Finds or adds the provider's entry. Returns NULL if it must not be used. */
-static struct provider *provider_at(struct batch *b, const struct dht_provider *named)
+static bool has_delivered(const struct batch *b, const struct addr *provider)
 {
-	struct addr addr = {.port = named->port};
-
-	memcpy(addr.ip.b, named->ip, sizeof(addr.ip.b));
-	for (struct provider *p = b->providers; p < b->providers + b->provider_count; p++)
-		if (addr_equal(&p->addr, &addr))
-			return p->strikes < SMALL_STRIKES ? p : NULL;
-	if (b->provider_count == PROVIDERS || addr.port == 0 ||
-		!neighbours_allow(&b->near, &addr.ip))
-		return NULL;
-	b->providers[b->provider_count] = (struct provider){.addr = addr, .width = 1};
-	return &b->providers[b->provider_count++];
+	for (const struct slot *s = b->slots; s < b->slots + SMALL_SLOTS; s++)
+		if (addr_equal(&s->delivered, provider))
+			return true;
+	return false;
 }
 
 /* Picks the providers to try for a file. The directory returns them in random order, so the first
  * ones are taken. For the last pick, a provider that has already delivered a file is preferred. */
 static void add_wish(struct batch *b, struct small_file *job, const struct dht_answer *a)
 {
+	struct lookup *lookup = b->conf->lookup;
 	struct wish w = {.job = job};
 	size_t count = 0;
 
 	if (a->error == 0 && a->provider_count == 0)
 		job->result = SMALL_NOBODY;
 	for (size_t i = 0; i < a->provider_count; i++) {
-		struct provider *p = provider_at(b, &a->providers[i]);
-		if (p && count < CANDIDATES)
-			w.candidates[count++] = p;
-		else if (p && p->width > 1)
-			w.candidates[CANDIDATES - 1] = p;
-		if (count == CANDIDATES && w.candidates[CANDIDATES - 1]->width > 1)
+		struct addr one = {.port = a->providers[i].port};
+		memcpy(one.ip.b, a->providers[i].ip, sizeof(one.ip.b));
+		if (one.port == 0 || !lookup_allows(lookup, &one.ip) ||
+			lookup_is_barred(lookup, &one, job->sha256))
+			continue;
+		bool is_good = has_delivered(b, &one);
+		if (count < CANDIDATES)
+			w.candidates[count++] = one;
+		else if (is_good)
+			w.candidates[CANDIDATES - 1] = one;
+		if (count == CANDIDATES && is_good)
 			break;
 	}
 	if (count > 0)
@@ -154,10 +145,10 @@ static size_t on_body(char *data, size_t one, size_t len, void *arg)
 	return len;
 }
 
-static bool start_request(struct batch *b, struct slot *s, struct provider *p)
+static bool start_request(struct batch *b, struct slot *s, const struct addr *p)
 {
-	CURL *curl = peer_request_init(&s->request, &p->addr, s->wish.job->sha256) ? s->request.curl
-	                                                                           : NULL;
+	CURL *curl = peer_request_init(&s->request, p, s->wish.job->sha256) ? s->request.curl
+	                                                                    : NULL;
 
 	if (!s->data)
 		s->data = malloc(SMALL_FILE_MAX);
@@ -170,12 +161,12 @@ static bool start_request(struct batch *b, struct slot *s, struct provider *p)
 		peer_request_fini(&s->request);
 		return false;
 	}
-	s->provider = p;
+	s->provider = *p;
+	s->is_asking = true;
 	s->batch = b;
 	s->len = 0;
 	s->is_large = false;
 	s->heard_ms = clock_ms();
-	p->running++;
 	return true;
 }
 
@@ -183,33 +174,48 @@ static void end_request(struct batch *b, struct slot *s)
 {
 	curl_multi_remove_handle(b->multi, s->request.curl);
 	peer_request_fini(&s->request);
-	s->provider->running--;
-	s->provider = NULL;
+	s->is_asking = false;
 }
 
-/* Requests the slot's file from its least busy candidate, if one is below its limit. Frees the slot
- * if no candidate is left. */
+static unsigned count_requests(const struct batch *b, const struct addr *provider)
+{
+	unsigned count = 0;
+
+	for (const struct slot *s = b->slots; s < b->slots + SMALL_SLOTS; s++)
+		count += s->is_asking && addr_equal(&s->provider, provider);
+	return count;
+}
+
+/* Requests the slot's file from its least busy candidate, if one is below its limit. One that has
+ * sent wrong bytes is asked last. Frees the slot if no candidate is left. */
 static void ask_next(struct batch *b, struct slot *s)
 {
-	struct provider **best = NULL;
+	struct addr *best = NULL;
+	unsigned least = UINT_MAX;
 	bool is_any = false;
 
-	for (struct provider **p = s->wish.candidates; p < s->wish.candidates + CANDIDATES; p++) {
-		if (!*p || (*p)->strikes >= SMALL_STRIKES)
+	for (struct addr *p = s->wish.candidates; p < s->wish.candidates + CANDIDATES; p++) {
+		if (p->port == 0 || lookup_is_barred(b->conf->lookup, p, s->wish.job->sha256))
 			continue;
+		unsigned running = count_requests(b, p);
+		bool is_free = running < (has_delivered(b, p) ? b->width : 1);
+		unsigned cost = (is_free ? running : WIDTH) +
+		                (lookup_lies(b->conf->lookup, p) ? 2 * WIDTH : 0);
 		is_any = true;
-		if ((*p)->running < (*p)->width && (!best || (*p)->running < (*best)->running))
-			best = p;
+		if (cost < least) {
+			least = cost;
+			best = is_free ? p : NULL;
+		}
 	}
 	if (!is_any)
 		s->wish.job = NULL;
 	if (!best)
 		return;
-	if (!start_request(b, s, *best)) {
+	if (!start_request(b, s, best)) {
 		b->error = DHT_ERR_MEMORY;
 		b->is_ended = true;
 	}
-	*best = NULL;
+	best->port = 0;
 }
 
 static bool is_right(const struct slot *s)
@@ -223,49 +229,42 @@ static bool is_right(const struct slot *s)
 	return memcmp(found, s->wish.job->sha256, sizeof(found)) == 0;
 }
 
-static void blame(struct batch *b, struct provider *p)
+static void blame(struct batch *b, const struct addr *p)
 {
 	char at[ADDR_TEXT_MAX], line[ADDR_TEXT_MAX + 20];
 
-	addr_format(&p->addr, at);
+	addr_format(p, at);
 	snprintf(line, sizeof(line), "%s sent wrong bytes", at);
-	if (!lookup_lies(b->conf->lookup, &p->addr))
+	if (!lookup_lies(b->conf->lookup, p))
 		b->conf->note(b->conf->arg, line);
-	lookup_lied(b->conf->lookup, &p->addr);
-	p->strikes++;
+	lookup_lied(b->conf->lookup, p);
 }
 
-static void note_failure(struct provider *p, const struct peer_error *t)
+static void note_failure(struct batch *b, const struct peer_error *t)
 {
-	if (t->kind == PEER_ERR_FULL && p->width > 1) {
-		p->was_full = true;
-		p->width /= 2;
-	} else if (t->kind == PEER_ERR_SILENT || t->kind == PEER_ERR_UNREACHABLE) {
-		p->strikes = SMALL_STRIKES;
-		/* a 404 does not count as a failure: the file may have been deleted */
-	} else if (t->kind != PEER_ERR_STATUS || t->code != 404) {
-		p->strikes++;
-	}
+	if (t->kind == PEER_ERR_FULL && b->width > 1)
+		b->width /= 2;
+	else if (t->kind == PEER_ERR_SILENT || t->kind == PEER_ERR_UNREACHABLE)
+		lookup_bar(b->conf->lookup, t, NULL, 0);
 }
 
 static void judge(struct batch *b, struct slot *s, CURLcode result)
 {
 	struct small_file *job = s->wish.job;
-	struct provider *p = s->provider;
+	const struct addr *p = &s->provider;
 
 	if (s->is_large) {
 		job->result = SMALL_LARGE;
 	} else if (result != CURLE_OK || peer_request_status(&s->request) != 200) {
 		struct peer_error t = peer_request_error(&s->request, result);
-		note_failure(p, &t);
+		t.provider = *p;
+		note_failure(b, &t);
 	} else if (!is_right(s)) {
 		blame(b, p);
 	} else {
 		job->result = SMALL_DONE;
-		p->strikes = 0;
-		p->width = p->was_full ? p->width : WIDTH;
-		b->is_ended = b->is_ended ||
-		              !b->conf->take(b->conf->arg, job, s->data, s->len, &p->addr);
+		s->delivered = *p;
+		b->is_ended = b->is_ended || !b->conf->take(b->conf->arg, job, s->data, s->len, p);
 	}
 	if (job->result != SMALL_LEFT)
 		s->wish.job = NULL;
@@ -290,7 +289,7 @@ static bool fill_slots(struct batch *b)
 	bool is_busy = false;
 
 	for (struct slot *s = b->slots; s < b->slots + SMALL_SLOTS && !b->is_ended; s++) {
-		if (s->wish.job && !s->provider)
+		if (s->wish.job && !s->is_asking)
 			ask_next(b, s);
 		while (!s->wish.job && take_wish(b, s))
 			ask_next(b, s);
@@ -317,7 +316,7 @@ static bool advance(struct batch *b)
 		judge(b, s, m->data.result);
 	}
 	for (struct slot *s = b->slots; s < b->slots + SMALL_SLOTS; s++)
-		if (s->provider && now > s->heard_ms + SILENT_MS) {
+		if (s->is_asking && now > s->heard_ms + SILENT_MS) {
 			judge(b, s, CURLE_OPERATION_TIMEDOUT);
 			has_ended = true;
 		}
@@ -335,18 +334,18 @@ int small_files_fetch(const struct small_files_conf *conf, struct small_file *jo
 	b->conf = conf;
 	b->jobs = jobs;
 	b->job_count = count;
-	b->near = *conf->near;
-	if (b->near.count == 0)
-		neighbours_default(&b->near);
+	b->width = WIDTH;
 	curl_multi_setopt(b->multi, CURLMOPT_MAXCONNECTS, 4L * SMALL_SLOTS);
 	while (fill_slots(b))
 		if (!advance(b))
 			curl_multi_poll(b->multi, NULL, 0, POLL_MS, NULL);
 	for (struct slot *s = b->slots; s < b->slots + SMALL_SLOTS; s++) {
-		if (s->provider)
+		if (s->is_asking)
 			end_request(b, s);
 		free(s->data);
 	}
+	/* download.h gets the files that are left, and gives each provider another chance. */
+	lookup_forget(conf->lookup);
 	int error = b->error;
 	curl_multi_cleanup(b->multi);
 	free(b);

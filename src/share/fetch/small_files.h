@@ -5,8 +5,8 @@
  * It looks up SMALL_LOOKUP hashes at a time, and downloads up to SMALL_SLOTS files at once over
  * kept-alive connections. Providers are not checked with HEAD first, which would double the
  * requests: a wrong response costs less than SMALL_FILE_MAX bytes. Each file is requested from the
- * provider with the fewest open requests, so a slow one gets few. A provider that fails
- * SMALL_STRIKES times in a row is dropped.
+ * provider with the fewest open requests, so a slow one gets few. The peer table
+ * (peers/lookup.h) bars a provider that does not respond, and knows which have sent wrong bytes.
  *
  * This is only the fast path. Files that it fails to get are left to download.h, which can wait and
  * retry, and reports what is wrong. The calling thread does the work, and blocks meanwhile.
@@ -17,12 +17,10 @@
 #include "share/download/ratelimit.h"
 #include "share/peers/lookup.h"
 #include "share/line/rules.h"
-#include "share/peers/neighbours.h"
 
 #define SMALL_FILE_MAX LINE_FILE_MIN
 #define SMALL_LOOKUP   512
 #define SMALL_SLOTS    16
-#define SMALL_STRIKES  3
 
 enum small_files_result {
 	SMALL_LEFT,   /* no provider has delivered it */
@@ -39,8 +37,7 @@ struct small_file {
 
 struct small_files_conf {
 	struct dht *dht;
-	const struct neighbours *near; /* the allowed networks; empty: the default */
-	struct lookup *lookup;         /* records which providers sent wrong bytes */
+	struct lookup *lookup; /* knows which providers may be asked */
 	struct ratelimit *limit;
 	/* Receives each verified file. Returns false to stop the batch. */
 	bool (*take)(void *arg, const struct small_file *job, const void *data, size_t len,

@@ -15,10 +15,10 @@
  * even if dht share sees the folder at another path. A file outside the shared folders is never
  * passed on.
  *
- * Any local program can connect, or bind such a name. So no descriptor is passed: dht share opens
- * the file with its own permissions, below its folder, and only if it is named like this hash's
- * partial file. When the connection closes, it knows that the fetch has ended. It takes a vouch
- * only from root and from its own user, and hashes the files of other users itself.
+ * Any local program can connect, or bind such a name. So a fetch passes no descriptor: dht share
+ * opens the file with its own permissions, below its folder, and only if it is named like this
+ * hash's partial file. When the connection closes, it knows that the fetch has ended. It takes a
+ * vouch only from root and from its own user, and hashes the files of other users itself.
  *
  * Both sides are the same program, but their versions may differ. So the socket's name has a
  * version number, which must change with struct agent_hello and struct line_addresses. A status is

@@ -126,6 +126,17 @@ void lookup_bar(
 	pthread_mutex_unlock(&f->lock);
 }
 
+bool lookup_is_barred(
+	struct lookup *f, const struct addr *provider, const uint8_t sha256[static 32])
+{
+	struct peer_error why;
+
+	pthread_mutex_lock(&f->lock);
+	bool is_barred = peer_table_fails(&f->known, provider, sha256, clock_ms(), &why);
+	pthread_mutex_unlock(&f->lock);
+	return is_barred;
+}
+
 void lookup_lied(struct lookup *f, const struct addr *provider)
 {
 	pthread_mutex_lock(&f->lock);

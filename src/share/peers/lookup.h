@@ -91,6 +91,10 @@ int lookup_wait(struct lookup *f, const struct lookup_wish *wish, struct lookup_
 void lookup_bar(
 	struct lookup *f, const struct peer_error *t, const uint8_t *sha256, uint32_t span_ms);
 
+/* Whether the provider is excluded, for this file or for all. */
+bool lookup_is_barred(
+	struct lookup *f, const struct addr *provider, const uint8_t sha256[static 32]);
+
 /* lookup_lied() records that a provider has sent wrong bytes. lookup_lies() returns whether it has
  * in the last ten minutes. */
 void lookup_lied(struct lookup *f, const struct addr *provider);

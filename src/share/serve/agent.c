@@ -10,6 +10,8 @@
 
 #include "base/hex.h"
 #include "folder/folders.h"
+#include "share/line/lend_protocol.h"
+#include "share/serve/lend.h"
 #include "share/serve/upload.h"
 #include "sys/thread.h"
 #include "sys/clock.h"
@@ -96,9 +98,14 @@ static bool names_a_part(const struct agent_hello *k)
 static bool take_hello(struct agent *d, struct client *g)
 {
 	struct agent_hello k;
+	ssize_t len = recv(g->fd, &k, sizeof(k), 0);
 
-	if (recv(g->fd, &k, sizeof(k), 0) != sizeof(k) || !memchr(k.path, '\0', sizeof(k.path)) ||
-		!names_a_part(&k))
+	if (len == LEND_QUESTION_LEN) {
+		g->came_ms = clock_ms();
+		return lend_answer(g->fd, d->folders, k.sha256);
+	}
+	if (len != sizeof(k) || d->listeners[g->listener].top.inode == 0 ||
+		!memchr(k.path, '\0', sizeof(k.path)) || !names_a_part(&k))
 		return false;
 	memcpy(g->sha256, k.sha256, sizeof(g->sha256));
 	int fd = folders_open_below(d->folders, g->listener, k.path);
@@ -159,18 +166,29 @@ static void open_listener(struct listener *listener)
 		close_listener(listener);
 }
 
+/* A service that only loopback addresses reach does not stand for this machine. */
+static bool serves_machine(const struct agent *d)
+{
+	for (size_t i = 0; i < d->addresses.count; i++)
+		if (!ip_is_loopback(&d->addresses.at[i].ip))
+			return true;
+	return false;
+}
+
+/* The last listener has a top of zeros: it is the machine's own socket (tools/dht/sharer.h). */
 static void update_listeners(struct agent *d)
 {
 	struct folders_top tops[AGENT_FOLDERS] = {{0}};
 
 	if (d->folders && d->addresses.count > 0)
-		d->listener_count = folders_tops(d->folders, tops, AGENT_FOLDERS);
+		d->listener_count = folders_tops(d->folders, tops, AGENT_FOLDERS - 1) + 1;
 	for (size_t i = 0; i < d->listener_count; i++) {
 		struct listener *listener = &d->listeners[i];
 		if (listener->top.device != tops[i].device || listener->top.inode != tops[i].inode)
 			close_listener(listener);
 		listener->top = tops[i];
-		if (listener->fd < 0 && listener->top.inode != 0)
+		if (listener->fd < 0 && (listener->top.inode != 0 ||
+						(i == d->listener_count - 1 && serves_machine(d))))
 			open_listener(listener);
 	}
 	for (struct client *g = d->clients; g < d->clients + AGENT_CLIENTS; g++)

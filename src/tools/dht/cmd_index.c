@@ -3,6 +3,7 @@
  * folder. */
 #include <errno.h>
 #include <fcntl.h>
+#include <fnmatch.h>
 #include <limits.h>
 #include <stdlib.h>
 #include <string.h>
@@ -11,19 +12,43 @@
 
 #include "base/exitcode.h"
 #include "base/sha256.h"
+#include "sys/replace.h"
 #include "tools/dht/commands.h"
 #include "tools/dht/input.h"
 #include "tools/dht/session.h"
+#include "tools/dht/sharer.h"
 #include "tools/dht/sums.h"
-#include "sys/replace.h"
+#include "tools/dht/user_cache.h"
+
+#define ROUNDS 3 /* how often a file is read if it changes meanwhile */
+
+struct index_args {
+	struct opt_texts excludes;
+	const char *to;
+	bool follows, verifies;
+};
+
+static const struct opt options[] = {
+	{"exclude", 0, OPT_TEXTS, "GLOB", "leave out the names that match; repeatable",
+		offsetof(struct index_args, excludes), 0, 0, NULL},
+	{"follow", 0, OPT_FLAG, NULL, "list what symbolic links lead to, not the links",
+		offsetof(struct index_args, follows), 0, 0, NULL},
+	{"save", 0, OPT_TEXT, "FILE", "write the list there (FOLDER/" SUMS_NAME ")",
+		offsetof(struct index_args, to), 0, 0, NULL},
+	{"verify", 0, OPT_FLAG, NULL, "read every byte, whatever the hash cache says",
+		offsetof(struct index_args, verifies), 0, 0, NULL},
+	{0},
+};
 
 struct index {
 	struct console *console;
-	const char *folder;
-	size_t folder_len; /* length of `folder` without trailing slashes */
-	struct sums sums;
-	struct files files; /* the regular files in `sums`, in the same order */
-	size_t left_out;
+	const struct index_args *given;
+	char folder[PATH_MAX]; /* without trailing slashes */
+	char list[PATH_MAX];   /* where the list is written */
+	struct stat old_list;  /* of the file that is there now; zeros: none */
+	struct sums sums;      /* a file's size is SUMS_NO_SIZE until it is hashed */
+	struct user_cache cache;
+	size_t files, left_out;
 	uint64_t bytes;
 };
 
@@ -56,40 +81,99 @@ static int take_link(struct index *x, const FTSENT *e, struct sums_entry *entry)
 	return sums_add(&x->sums, &link, &x->console->fault);
 }
 
-static int take_file(struct index *x, const FTSENT *e, struct sums_entry *entry)
+static enum sums_access access_of(mode_t mode)
 {
-	struct fault *f = &x->console->fault;
+	mode_t others = S_ISDIR(mode) ? S_IROTH | S_IXOTH : S_IROTH;
 
-	entry->kind = e->fts_statp->st_mode & S_IXUSR ? SUMS_EXECUTABLE : SUMS_FILE;
-	entry->size = (uint64_t)e->fts_statp->st_size;
-	x->bytes += entry->size;
-	if (files_add(&x->files, e->fts_path, f) != 0)
-		return f->status;
-	x->files.items[x->files.count - 1].walked = true;
-	return sums_add(&x->sums, entry, f);
+	return mode & others ? SUMS_PUBLIC : mode & others << 3 ? SUMS_GROUP : SUMS_OWNER;
 }
 
-/* Adds one entry to the list. name is relative to the indexed folder. A folder is listed only if
- * nothing in it is. Returns 0, or the exit status of the error. */
+/* A pattern with a slash is for the whole name, and one without for its last component. A slash at
+ * the end restricts it to folders. */
+static bool matches(const char *glob, const FTSENT *e, const char *name, bool is_folder)
+{
+	char pattern[PATH_MAX];
+	size_t len = strlen(glob);
+	bool needs_folder = len > 0 && glob[len - 1] == '/';
+
+	snprintf(pattern, sizeof(pattern), "%.*s", (int)len - needs_folder, glob);
+	if (needs_folder && !is_folder)
+		return false;
+	if (!strchr(pattern, '/'))
+		return fnmatch(pattern, e->fts_name, 0) == 0;
+	const char *start = pattern + (pattern[0] == '/' ? 1 : strncmp(pattern, "./", 2) ? 0 : 2);
+	if (strncmp(start, "**/", 3) == 0 && fnmatch(start + 3, name, FNM_PATHNAME) == 0)
+		return true;
+	return fnmatch(start, name, strstr(start, "**") ? 0 : FNM_PATHNAME) == 0;
+}
+
+/* Whether dht may replace this file by a list: it is missing, or dht has written it. */
+static bool is_own_list(const char *path)
+{
+	int fd = open(path, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
+
+	if (fd < 0)
+		return errno == ENOENT;
+	bool is_own = sums_is_index_file(fd);
+	close(fd);
+	return is_own;
+}
+
+/* Whether the entry belongs to dht or to the file system, and not to the folder's contents. */
+static bool is_bookkeeping(const struct index *x, const FTSENT *e, const char *name, bool is_folder)
+{
+	const struct stat *st = e->fts_statp;
+
+	if (is_folder)
+		return strcmp(name, "lost+found") == 0 && st->st_uid == 0 &&
+		       access_of(st->st_mode) == SUMS_OWNER;
+	if (strcmp(name, SUMS_NAME) == 0 || strcmp(name, SUMS_OTHER_NAME) == 0)
+		return is_own_list(e->fts_path);
+	return sums_is_part(name) || strcmp(name, SUMS_FORMER_NAME) == 0 ||
+	       (e->fts_info == FTS_F && st->st_ino == x->old_list.st_ino &&
+		       st->st_dev == x->old_list.st_dev);
+}
+
+static bool is_skipped(const struct index *x, const FTSENT *e, const char *name)
+{
+	bool is_folder = e->fts_info == FTS_D || e->fts_info == FTS_DP || e->fts_info == FTS_DC;
+
+	for (size_t i = 0; i < x->given->excludes.count; i++)
+		if (matches(x->given->excludes.items[i], e, name, is_folder))
+			return true;
+	return is_bookkeeping(x, e, name, is_folder);
+}
+
+/* Adds one entry to the list. name is relative to the indexed folder. A folder is listed only if it
+ * is private, or nothing in it is listed. Returns 0, or the exit status of the error. */
 static int take_found(struct index *x, FTSENT *e, char *name)
 {
-	struct sums_entry entry = {.name = name, .kind = SUMS_FOLDER};
+	struct sums_entry entry = {.name = name, .size = SUMS_NO_SIZE, .kind = SUMS_FOLDER};
+	struct fault *f = &x->console->fault;
 
-	if (e->fts_info != FTS_D && e->fts_info != FTS_DP &&
-		(sums_is_part(name) || strcmp(name, SUMS_NAME) == 0))
-		return 0;
 	switch (e->fts_info) {
 	case FTS_D: e->fts_number = (long)x->sums.count; return 0;
 	case FTS_DP:
-		return (size_t)e->fts_number == x->sums.count
-		               ? sums_add(&x->sums, &entry, &x->console->fault)
+		entry.access = access_of(e->fts_statp->st_mode);
+		return (size_t)e->fts_number == x->sums.count || entry.access != SUMS_PUBLIC
+		               ? sums_add(&x->sums, &entry, f)
 		               : 0;
-	case FTS_F: return take_file(x, e, &entry);
-	case FTS_SL:
-	case FTS_SLNONE: return take_link(x, e, &entry);
+	case FTS_F:
+		entry.kind = e->fts_statp->st_mode & S_IXUSR ? SUMS_EXECUTABLE : SUMS_FILE;
+		entry.access = access_of(e->fts_statp->st_mode);
+		x->files++;
+		return sums_add(&x->sums, &entry, f);
+	case FTS_SL: return take_link(x, e, &entry);
+	case FTS_SLNONE:
+		return x->given->follows ? leave_out(x, e, "the link leads to nothing")
+		                         : take_link(x, e, &entry);
+	case FTS_DC: return leave_out(x, e, "it leads to a folder that it is in");
 	case FTS_DNR:
 	case FTS_ERR:
-	case FTS_NS: return unreadable(x, e->fts_path, e->fts_errno);
+	case FTS_NS:
+		unreadable(x, e->fts_path, e->fts_errno);
+		fault_hint(f, "to leave it out, use --exclude");
+		return f->status;
 	default: return leave_out(x, e, "it is not a file, folder or link");
 	}
 }
@@ -97,10 +181,14 @@ static int take_found(struct index *x, FTSENT *e, char *name)
 static int visit_entry(void *index, FTSENT *e)
 {
 	struct index *x = index;
-	char *name = e->fts_path + x->folder_len;
+	char *name = e->fts_path + strlen(x->folder);
 
-	if (e->fts_level > FTS_ROOTLEVEL)
-		return take_found(x, e, name + (*name == '/'));
+	if (e->fts_level > FTS_ROOTLEVEL) {
+		name += *name == '/';
+		if (is_skipped(x, e, name))
+			return e->fts_info == FTS_D ? FILES_SKIP : 0;
+		return take_found(x, e, name);
+	}
 	if (e->fts_info == FTS_D || e->fts_info == FTS_DP)
 		return 0;
 	return unreadable(x, x->folder, e->fts_errno ? e->fts_errno : ENOTDIR);
@@ -108,42 +196,144 @@ static int visit_entry(void *index, FTSENT *e)
 
 static int collect(struct index *x)
 {
-	char root[PATH_MAX];
-	size_t len = strlen(x->folder);
+	int error = files_visit(x->folder, x->given->follows, visit_entry, x);
 
-	while (len > 1 && x->folder[len - 1] == '/')
-		len--;
-	snprintf(root, sizeof(root), "%.*s", (int)len, x->folder);
-	x->folder_len = len;
-	int error = len < sizeof(root) ? files_visit(root, visit_entry, x) : ENAMETOOLONG;
 	return error != 0 ? unreadable(x, x->folder, error) : x->console->fault.status;
 }
 
-/* Hashes the files. One unreadable file fails the command, because a list without it would be taken
- * for the whole folder. */
+/* ---- Hashing ---- */
+
+/* A file that has to be read, as it was before that. */
+struct reading {
+	struct sums_entry *entry;
+	struct stamp stamp;
+	struct user_cache_key key;
+};
+
+/* Fills in *r. Returns true if the cache has the file's hash, so that the entry is complete. */
+static bool is_cached(struct index *x, const char *path, struct reading *r)
+{
+	struct stat st;
+
+	if (stat(path, &st) != 0)
+		return false;
+	int fd = st.st_size >= USER_CACHE_MIN ? open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC) : -1;
+	if (fd >= 0 && fstat(fd, &st) == 0)
+		r->key = user_cache_key(fd, &st);
+	if (fd >= 0)
+		close(fd);
+	r->stamp = stamp_of(&st, 1);
+	if (x->given->verifies || !user_cache_find(&x->cache, &r->key, r->entry->sha256))
+		return false;
+	r->entry->size = (uint64_t)st.st_size;
+	return true;
+}
+
+/* Completes the entry. Returns false if the file has changed while it was read. */
+static bool take_hash(struct index *x, const struct file *file, const struct reading *r)
+{
+	struct stat st;
+
+	if (stat(file->path, &st) != 0)
+		return false;
+	struct stamp now = stamp_of(&st, 1);
+	if (!stamp_equal(&now, &r->stamp))
+		return false;
+	memcpy(r->entry->sha256, file->hash.bytes, sizeof(r->entry->sha256));
+	r->entry->size = file->size;
+	user_cache_keep(&x->cache, &r->key, r->entry->sha256);
+	return true;
+}
+
+/* Hashes the files that have no hash yet. One unreadable file fails the command, because a list
+ * without it would be taken for the whole folder. readings has room for all files. */
+static int hash_round(struct index *x, struct reading *readings, bool is_last)
+{
+	struct fault *f = &x->console->fault;
+	struct files files = {0};
+	char path[2 * PATH_MAX];
+
+	for (size_t i = 0; i < x->sums.count && f->status == 0; i++) {
+		struct sums_entry *e = &x->sums.entries[i];
+		if (!sums_is_file(e) || e->size != SUMS_NO_SIZE)
+			continue;
+		snprintf(path, sizeof(path), "%s/%s", x->folder, e->name);
+		readings[files.count] = (struct reading){.entry = e};
+		if (is_cached(x, path, &readings[files.count]) || files_add(&files, path, f) != 0)
+			continue;
+		files.items[files.count - 1].walked = true;
+		files.items[files.count - 1].is_link = x->given->follows;
+	}
+	if (f->status == 0 && files.count > 0 && input_hash_files(&files, f) > 0)
+		fault_set(f, EXIT_FAILED, "unreadable", "to leave them out, use --exclude",
+			"no list is written, because files cannot be read");
+	for (size_t i = 0; i < files.count && f->status == 0; i++)
+		if (!take_hash(x, &files.items[i], &readings[i]) && is_last)
+			fault_set(f, EXIT_FAILED, "changing",
+				"wait until it is written, or leave it out with --exclude",
+				"no list is written, because %s keeps changing",
+				files.items[i].path);
+	files_free(&files);
+	return f->status;
+}
+
 static int hash_all(struct index *x)
 {
-	const struct file *file = x->files.items;
+	struct reading *readings = calloc(x->files + 1, sizeof(*readings));
+	int status = 0;
 
-	if (x->files.count > 0 && input_hash_files(&x->files, &x->console->fault) > 0)
-		return fault_set(&x->console->fault, EXIT_FAILED, "unreadable", NULL,
-			"no list is written, because files cannot be read");
-	for (size_t i = 0; i < x->sums.count; i++)
-		if (sums_is_file(&x->sums.entries[i]))
-			memcpy(x->sums.entries[i].sha256, (file++)->hash.bytes, 32);
-	return 0;
+	if (!readings)
+		return fault_set(&x->console->fault, EXIT_FAILED, "memory", NULL, "out of memory");
+	for (int round = 1; round <= ROUNDS && status == 0; round++)
+		status = hash_round(x, readings, round == ROUNDS);
+	free(readings);
+	for (size_t i = 0; i < x->sums.count && status == 0; i++)
+		x->bytes += sums_is_file(&x->sums.entries[i]) ? x->sums.entries[i].size : 0;
+	return status;
 }
 
 /* ---- Writing ---- */
 
-/* Replaces the folder's SHA256SUMS atomically. Returns 0, or an errno. */
-static int replace_list(int folder, const char *text, size_t len, const struct dht_hash *hash)
+/* Decides where the list goes. It never replaces a file that is not a list of dht. */
+static int choose_list(struct index *x)
 {
-	char part[HASH_TEXT_MAX + sizeof(".index.part")];
-	struct replace r = {.folder = folder, .name = SUMS_NAME, .temp = part, .sync = true};
+	const char *to = x->given->to;
+	struct stat st;
+	bool is_folder = !to || (stat(to, &st) == 0 && S_ISDIR(st.st_mode));
+	int len = snprintf(x->list, sizeof(x->list), "%s%s", to ? to : x->folder,
+		is_folder ? "/" SUMS_NAME : "");
 
-	dht_hash_format(hash, part);
-	strcat(part, ".index.part");
+	if ((size_t)len + sizeof(SUMS_OTHER_NAME) > sizeof(x->list))
+		return unreadable(x, to ? to : x->folder, ENAMETOOLONG);
+	if (to && strcmp(to, "-") == 0)
+		return fault_set(&x->console->fault, EXIT_USAGE, "usage", "give --save a file name",
+			"the list cannot go to standard output, because its hash is printed there");
+	if (is_folder && lstat(x->list, &st) == 0 && !is_own_list(x->list)) {
+		console_note(x->console, "%s is not from dht index, so it stays: the list is %s",
+			x->list, SUMS_OTHER_NAME);
+		strcpy(strrchr(x->list, '/') + 1, SUMS_OTHER_NAME);
+	}
+	if (lstat(x->list, &st) != 0)
+		return 0;
+	x->old_list = st;
+	return S_ISREG(st.st_mode) && is_own_list(x->list)
+	               ? 0
+	               : fault_set(&x->console->fault, EXIT_FAILED, "file",
+				 "remove it, or give --save another name",
+				 "%s is not from dht index, so it is not replaced", x->list);
+}
+
+/* Replaces the list atomically. Returns 0, or an errno. */
+static int replace_list(const char *path, const char *text, size_t len, const struct dht_hash *hash)
+{
+	const char *slash = strrchr(path, '/');
+	char hex[HASH_TEXT_MAX], part[PATH_MAX];
+	struct replace r = {.folder = AT_FDCWD, .name = path, .temp = part, .sync = true};
+
+	dht_hash_format(hash, hex);
+	if (snprintf(part, sizeof(part), "%.*s%s.index.part", slash ? (int)(slash - path) + 1 : 0,
+		    path, hex) >= (int)sizeof(part))
+		return ENAMETOOLONG;
 	replace_open(&r, 0666);
 	if (replace_stream(&r))
 		(void)fwrite(text, 1, len, r.file);
@@ -157,8 +347,7 @@ static int save(const struct index *x, struct dht_hash *hash)
 	char *text = NULL;
 	size_t len = 0;
 	FILE *out = open_memstream(&text, &len);
-	int folder = open(x->folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-	int error = folder < 0 ? errno : 0;
+	int error = 0;
 
 	if (out)
 		sums_write(&x->sums, out);
@@ -170,15 +359,29 @@ static int save(const struct index *x, struct dht_hash *hash)
 		sha256_init(&state);
 		sha256_update(&state, len, (const uint8_t *)text);
 		sha256_result(&state, hash->bytes);
-		error = replace_list(folder, text, len, hash);
+		error = replace_list(x->list, text, len, hash);
 	}
 	if (error != 0)
-		fault_set(f, fault_file_status(error), "file", NULL,
-			"cannot write %s/" SUMS_NAME ": %s", x->folder, strerror(error));
-	if (folder >= 0)
-		close(folder);
+		fault_set(f, fault_file_status(error), "file",
+			x->given->to ? NULL : "to write the list elsewhere, use --save",
+			"cannot write %s: %s", x->list, strerror(error));
 	free(text);
 	return f->status;
+}
+
+/* Returns whether the path is in a shared folder, and warns if it is not. */
+static bool check_shared(const struct index *x, const char *path)
+{
+	int fd = sharer_find(path, &(struct folders_top){0});
+
+	if (fd >= 0)
+		close(fd);
+	else
+		console_warn(x->console,
+			"%s is not shared by a running dht share, so other machines cannot fetch "
+			"it yet",
+			path);
+	return fd >= 0;
 }
 
 static int show_hash(const struct index *x, const struct dht_hash *hash)
@@ -190,7 +393,7 @@ static int show_hash(const struct index *x, const struct dht_hash *hash)
 	if (!console_json(x->console))
 		console_line(x->console, "%s", text);
 	return render_document(x->console,
-		json_pack("{s:s, s:I, s:I, s:I}", "hash", text, "files", (json_int_t)x->files.count,
+		json_pack("{s:s, s:I, s:I, s:I}", "hash", text, "files", (json_int_t)x->files,
 			"bytes", (json_int_t)x->bytes, "leftOut", (json_int_t)x->left_out),
 		status);
 }
@@ -198,23 +401,32 @@ static int show_hash(const struct index *x, const struct dht_hash *hash)
 static int index_run(const struct invocation *v)
 {
 	struct session *s = v->context;
-	struct index x = {.console = &s->console};
+	struct index x = {.console = &s->console, .given = v->args};
 	struct dht_hash hash = {.len = 32};
 
 	if (v->argc == 0)
 		return fault_set(
 			&s->console.fault, EXIT_USAGE, "usage", NULL, "no folder is given");
-	x.folder = v->argv[0];
-	int status = collect(&x);
+	size_t len = strlen(v->argv[0]);
+	while (len > 1 && v->argv[0][len - 1] == '/')
+		len--;
+	if (len == 0 || len >= sizeof(x.folder))
+		return unreadable(&x, v->argv[0], len ? ENAMETOOLONG : ENOENT);
+	memcpy(x.folder, v->argv[0], len);
+	int status = choose_list(&x);
+	if (status == 0)
+		status = collect(&x);
 	if (status == 0)
 		status = hash_all(&x);
 	if (status == 0) {
 		sums_sort(&x.sums);
 		status = save(&x, &hash);
 	}
+	if (status == 0 && check_shared(&x, x.folder) && x.given->to)
+		check_shared(&x, x.list);
 	if (status == 0)
 		status = show_hash(&x, &hash);
-	files_free(&x.files);
+	user_cache_fini(&x.cache);
 	sums_free(&x.sums);
 	return status;
 }
@@ -227,6 +439,8 @@ const struct subcommand cmd_index = {
 	.notes = "It writes FOLDER/" SUMS_NAME
 		 ", and prints the hash that dht fetch --list takes.\n"
 		 "Exit status: 7 if a link to the outside or a special file is left out.",
+	.options = {options},
+	.args_size = sizeof(struct index_args),
 	.example = "dht index /srv/models/llama",
 	.run = index_run,
 };

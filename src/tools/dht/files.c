@@ -67,15 +67,20 @@ static int by_name(const FTSENT **a, const FTSENT **b)
 	return strcmp((*a)->fts_name, (*b)->fts_name);
 }
 
-int files_visit(const char *dir, files_visitor *visit, void *arg)
+int files_visit(const char *dir, bool follows, files_visitor *visit, void *arg)
 {
 	char *const roots[] = {strdup(dir), NULL};
-	FTS *fts = roots[0] ? fts_open(roots, FTS_PHYSICAL | FTS_COMFOLLOW | FTS_NOCHDIR, by_name)
-	                    : NULL;
+	int options = (follows ? FTS_LOGICAL : FTS_PHYSICAL) | FTS_COMFOLLOW | FTS_NOCHDIR;
+	FTS *fts = roots[0] ? fts_open(roots, options, by_name) : NULL;
 	FTSENT *e = NULL;
 
-	while (fts && (e = fts_read(fts)) && visit(arg, e) == 0)
-		continue;
+	while (fts && (e = fts_read(fts))) {
+		int verdict = visit(arg, e);
+		if (verdict == FILES_SKIP)
+			fts_set(fts, e, FTS_SKIP);
+		else if (verdict != 0)
+			break;
+	}
 	int error = e ? 0 : errno;
 	if (fts)
 		fts_close(fts);
@@ -120,7 +125,7 @@ static int add_entry(void *walk, FTSENT *e)
 
 int files_walk(struct files *f, const char *dir, struct fault *fault)
 {
-	int error = files_visit(dir, add_entry, &(struct walk){f, fault});
+	int error = files_visit(dir, false, add_entry, &(struct walk){f, fault});
 
 	if (error != 0)
 		fault_set(fault, EXIT_FAILED, "system", NULL, "%s: %s", dir, strerror(error));
@@ -143,7 +148,7 @@ struct batch {
 static int open_file(const struct hash_job *job, struct stat *st)
 {
 	const struct file *item = job->file;
-	int guard = item->walked ? O_NOFOLLOW | O_NONBLOCK : 0;
+	int guard = item->walked ? (item->is_link ? 0 : O_NOFOLLOW) | O_NONBLOCK : 0;
 	int fd = !item->walked && strcmp(item->path, "-") == 0
 	                 ? fcntl(STDIN_FILENO, F_DUPFD_CLOEXEC, 0)
 	                 : open(item->path, O_RDONLY | O_CLOEXEC | O_NOCTTY | guard);
@@ -176,6 +181,7 @@ static void store_result(void *batch, const struct hash_result *result)
 	struct file *item = result->file;
 
 	item->error = result->error;
+	item->size = result->bytes_read;
 	item->hash.len = sizeof(result->sha256);
 	memcpy(item->hash.bytes, result->sha256, sizeof(result->sha256));
 	atomic_fetch_add(&b->bytes, result->bytes_read);

@@ -25,6 +25,8 @@ struct file {
 	char *path;
 	int error; /* 0, or the errno that kept it from being read */
 	bool walked;
+	bool is_link;         /* with walked: the path may be a symbolic link, which is followed */
+	uint64_t size;        /* the bytes that files_hash() has read */
 	struct dht_hash hash; /* valid after files_hash(), when error is 0 */
 };
 
@@ -37,12 +39,15 @@ struct files {
  * fault. */
 int files_add(struct files *f, const char *path, struct fault *fault);
 
-/* Returns 0 to continue the walk, anything else to stop it. */
+/* Returns 0 to continue the walk, FILES_SKIP to continue it without entering this folder, and
+ * anything else to stop it. */
 typedef int files_visitor(void *arg, FTSENT *e);
+#define FILES_SKIP (-1)
 
-/* Calls visit for dir and for each entry below it, as fts(3) returns them, sorted by name. It
- * follows no symbolic link except dir itself. Returns 0, or the errno of a walk that has failed. */
-int files_visit(const char *dir, files_visitor *visit, void *arg);
+/* Calls visit for dir and for each entry below it, as fts(3) returns them, sorted by name. Unless
+ * `follows` is set, it follows no symbolic link except dir itself. Returns 0, or the errno of a
+ * walk that has failed. */
+int files_visit(const char *dir, bool follows, files_visitor *visit, void *arg);
 
 /* Appends each regular file below dir, not following symbolic links. An entry that cannot be read
  * is appended with its error, and so is dir if it is not a folder. Returns 0, or the exit status of

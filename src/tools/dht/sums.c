@@ -7,22 +7,30 @@
 #include <poll.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
+#include <unistd.h>
 
 #include "base/bom.h"
 #include "base/exitcode.h"
 #include "base/hex.h"
 #include "tools/common/text.h"
+#include "tools/dht/columns.h"
 #include "tools/dht/hashline.h"
 #include "tools/dht/lines.h"
 
-#define HEADER  "# dht index 1"
+#define FORMAT  "# dht index "
+#define HEADER  FORMAT "1"
 #define ARROW   " -> "
+#define DIGITS  "0123456789"
 #define HEX_LEN 64
 
 static const char *const words[] = {[SUMS_FILE] = "# file ",
 	[SUMS_EXECUTABLE] = "# executable ",
 	[SUMS_FOLDER] = "# folder ",
 	[SUMS_LINK] = "# link "};
+
+static const char *const access_words[] = {
+	[SUMS_GROUP] = "# private to group", [SUMS_OWNER] = "# private"};
 
 int sums_add(struct sums *s, const struct sums_entry *e, struct fault *f)
 {
@@ -66,6 +74,52 @@ void sums_free(struct sums *s)
 	}
 	free(s->entries);
 	*s = (struct sums){0};
+}
+
+/* ---- Searching ---- */
+
+/* Returns the index of the first entry that does not sort before the name followed by `end`. */
+static size_t search(const struct sums *s, const char *name, char end)
+{
+	size_t len = strlen(name), low = 0, high = s->count;
+
+	while (low < high) {
+		size_t middle = low + (high - low) / 2;
+		const char *other = s->entries[middle].name;
+		int order = strncmp(other, name, len);
+		if (order < 0 || (order == 0 && (unsigned char)other[len] < (unsigned char)end))
+			low = middle + 1;
+		else
+			high = middle;
+	}
+	return low;
+}
+
+struct sums_entry *sums_find(const struct sums *s, const char *name)
+{
+	size_t at = search(s, name, '\0');
+
+	return at < s->count && strcmp(s->entries[at].name, name) == 0 ? &s->entries[at] : NULL;
+}
+
+bool sums_has_below(const struct sums *s, const char *name)
+{
+	size_t at = search(s, name, '/'), len = strlen(name);
+
+	return at < s->count && strncmp(s->entries[at].name, name, len) == 0 &&
+	       s->entries[at].name[len] == '/';
+}
+
+void sums_remove(struct sums *s, const char *name)
+{
+	struct sums_entry *e = sums_find(s, name);
+
+	if (!e)
+		return;
+	free(e->name);
+	free(e->target);
+	s->count--;
+	memmove(e, e + 1, (size_t)(s->entries + s->count - e) * sizeof(*e));
 }
 
 /* ---- Names ---- */
@@ -152,35 +206,46 @@ static void write_file(const struct sums_entry *e, FILE *out)
 	write_escaped(e->name, special, out);
 }
 
-void sums_write(const struct sums *s, FILE *out)
+void sums_write_entry(const struct sums_entry *e, FILE *out)
 {
 	static const char special[] = "\\\n\r>";
 
-	fputs(HEADER "\n", out);
-	for (size_t i = 0; i < s->count; i++) {
-		const struct sums_entry *e = &s->entries[i];
-		if (sums_is_file(e)) {
-			write_file(e, out);
-		} else {
-			fputs(words[e->kind], out);
-			write_escaped(e->name, special, out);
-		}
-		if (e->kind == SUMS_LINK) {
-			fputs(ARROW, out);
-			write_escaped(e->target, special, out);
-		}
-		putc('\n', out);
+	if (e->access != SUMS_PUBLIC)
+		fprintf(out, "%s\n", access_words[e->access]);
+	if (sums_is_file(e)) {
+		write_file(e, out);
+	} else {
+		fputs(words[e->kind], out);
+		write_escaped(e->name, special, out);
 	}
+	if (e->kind == SUMS_LINK) {
+		fputs(ARROW, out);
+		write_escaped(e->target, special, out);
+	}
+	putc('\n', out);
+}
+
+void sums_write(const struct sums *s, FILE *out)
+{
+	fputs(HEADER "\n", out);
+	for (size_t i = 0; i < s->count; i++)
+		sums_write_entry(&s->entries[i], out);
 }
 
 /* ---- Reading ---- */
+
+/* The parts of a list with a cleartext signature. */
+enum armor { ARMOR_NONE, ARMOR_HEADERS, ARMOR_TEXT, ARMOR_SIGNATURE, ARMOR_END };
 
 struct reader {
 	struct sums *sums;
 	const char *source;
 	struct fault *fault;
 	bool is_index;
-	struct sums_entry next;    /* the size and kind that a comment gave for the next file */
+	enum armor armor;
+	size_t first; /* the index of the first entry that this reader has added */
+	struct columns columns;
+	struct sums_entry next;    /* what comments have said about the next entry */
 	char whole[LINES_LEN_MAX]; /* the unparsed line, for error messages */
 	struct lines lines;
 };
@@ -195,6 +260,7 @@ static int take_entry(struct reader *r, struct sums_entry *e)
 {
 	const char *why = tidy_name(e->name);
 
+	r->next = (struct sums_entry){.size = SUMS_NO_SIZE};
 	if (!why && e->target && !sums_stays_inside(e->name, e->target))
 		why = "is a link that may lead out of the folder";
 	if (why)
@@ -204,8 +270,11 @@ static int take_entry(struct reader *r, struct sums_entry *e)
 
 static int read_comment(struct reader *r, char *line)
 {
-	struct sums_entry e = {.size = SUMS_NO_SIZE};
+	struct sums_entry e = {.size = SUMS_NO_SIZE, .access = r->next.access};
 
+	for (enum sums_access access = SUMS_GROUP; access <= SUMS_OWNER; access++)
+		if (strcmp(line, access_words[access]) == 0)
+			r->next.access = access;
 	while (strncmp(line, words[e.kind], strlen(words[e.kind])) != 0)
 		if (e.kind++ == SUMS_LINK)
 			return 0;
@@ -228,12 +297,76 @@ static int read_comment(struct reader *r, char *line)
 	return take_entry(r, &e);
 }
 
-static int read_line(struct reader *r, char *line, size_t len)
+static int read_header(struct reader *r, const char *line)
 {
-	int mark = r->lines.number == 1 ? bom_len(line, len) : 0;
+	if (r->sums->count > r->first && !r->is_index)
+		return refuse_line(
+			r, "is not at the start of the list", "fetch one list at a time");
+	if (strncmp(line, HEADER, strlen(HEADER)) != 0 ||
+		line[strlen(HEADER) + strspn(line + strlen(HEADER), " \t")] != '\0')
+		return refuse_line(r, "is a version that this dht cannot read", "upgrade dht");
+	r->is_index = true;
+	return 0;
+}
+
+/* Turns a path from Windows into ours. Programs of Unix escape a line whose name has a backslash,
+ * unless they end their lines with a zero byte. */
+static int read_windows_path(struct reader *r, char *name)
+{
+	if (name[0] && name[1] == ':' && (name[2] == '\\' || name[2] == '/'))
+		return refuse_line(r, "is an absolute path", "make the list with relative paths");
+	for (char *at = name; (at = strchr(at, '\\'));) {
+		*at = '/';
+		r->sums->remark = "has paths of Windows: each \\ is read as /";
+	}
+	return 0;
+}
+
+static int read_file_line(struct reader *r, char *line)
+{
+	bool is_exact = r->is_index || r->lines.ending == '\0';
+	bool is_escaped = line[strspn(line, " \t")] == '\\';
 	char name[LINES_LEN_MAX];
 	struct sums_entry e = r->next;
 	struct dht_hash hash;
+	struct columns columns = r->columns;
+
+	columns_note(&columns, is_exact ? "" : line);
+	int found = hashline_read_named(line, &hash, name);
+	if (found == 0)
+		return 0;
+	if (found < 0 || hash.len != sizeof(e.sha256))
+		return refuse_line(
+			r, "has no SHA-256", "make the list with dht index or sha256sum");
+	r->columns = columns;
+	if (!is_exact && !is_escaped && read_windows_path(r, name) != 0)
+		return r->fault->status;
+	if (!*name)
+		dht_hash_format(&hash, name);
+	memcpy(e.sha256, hash.bytes, sizeof(e.sha256));
+	e.name = name;
+	return take_entry(r, &e);
+}
+
+/* Follows the parts of a signed list. Returns whether the line belongs to the signature's frame. */
+static bool is_armor(struct reader *r, const char *line)
+{
+	static const char *const ends[] = {[ARMOR_NONE] = "-----BEGIN PGP SIGNED MESSAGE-----",
+		[ARMOR_HEADERS] = "",
+		[ARMOR_TEXT] = "-----BEGIN PGP SIGNATURE-----",
+		[ARMOR_SIGNATURE] = "-----END PGP SIGNATURE-----"};
+
+	if (r->armor == ARMOR_END || (r->armor == ARMOR_NONE && r->sums->count > r->first))
+		return false;
+	if (strcmp(line, ends[r->armor]) != 0)
+		return r->armor == ARMOR_HEADERS || r->armor == ARMOR_SIGNATURE;
+	r->armor++;
+	return true;
+}
+
+static int read_line(struct reader *r, char *line, size_t len)
+{
+	int mark = r->lines.number == 1 ? bom_len(line, len) : 0;
 
 	if (mark < 0)
 		return fault_set(r->fault, EXIT_USAGE, "badList", BOM_UTF16,
@@ -242,21 +375,16 @@ static int read_line(struct reader *r, char *line, size_t len)
 	if (strlen(line) != len)
 		return refuse_line(r, "has a zero byte", NULL);
 	line += mark;
-	r->is_index = r->is_index || (r->lines.number == 1 && strcmp(line, HEADER) == 0);
-	if (r->is_index && *line == '#')
-		return read_comment(r, line);
-	int found = hashline_read_named(line, &hash, name);
-	if (found == 0)
+	if (is_armor(r, line))
 		return 0;
-	if (found < 0 || hash.len != sizeof(e.sha256))
-		return refuse_line(
-			r, "has no SHA-256", "make the list with dht index or sha256sum");
-	if (!*name)
-		dht_hash_format(&hash, name);
-	memcpy(e.sha256, hash.bytes, sizeof(e.sha256));
-	e.name = name;
-	r->next = (struct sums_entry){.size = SUMS_NO_SIZE};
-	return take_entry(r, &e);
+	/* gpg would call the signature good, although it does not cover such a line. */
+	if (r->armor == ARMOR_END && line[strspn(line, " \t")] != '\0')
+		return refuse_line(r, "comes after the signature", NULL);
+	if (r->armor == ARMOR_TEXT && strncmp(line, "- ", 2) == 0)
+		line += 2;
+	if (strncmp(line, FORMAT, strlen(FORMAT)) == 0 && strspn(line + strlen(FORMAT), DIGITS) > 0)
+		return read_header(r, line);
+	return r->is_index && *line == '#' ? read_comment(r, line) : read_file_line(r, line);
 }
 
 static int read_lines(struct reader *r)
@@ -289,7 +417,8 @@ static int read_lines(struct reader *r)
 
 static bool are_equal(const struct sums_entry *a, const struct sums_entry *b)
 {
-	return a->kind == b->kind && memcmp(a->sha256, b->sha256, sizeof(a->sha256)) == 0 &&
+	return a->kind == b->kind && a->access == b->access &&
+	       memcmp(a->sha256, b->sha256, sizeof(a->sha256)) == 0 &&
 	       (!a->target || strcmp(a->target, b->target) == 0);
 }
 
@@ -315,27 +444,6 @@ static const char *drop_doubles(struct sums *s)
 	return NULL;
 }
 
-/* Whether the sorted list has a name inside entries[index], that is, one that begins with that
- * entry's name and a slash. */
-static bool has_names_below(const struct sums *s, size_t index)
-{
-	const char *name = s->entries[index].name;
-	size_t len = strlen(name), low = index + 1, high = s->count;
-
-	while (low < high) {
-		size_t middle = low + (high - low) / 2;
-		const char *other = s->entries[middle].name;
-		int order = strncmp(other, name, len) != 0 ? 1 : (unsigned char)other[len] - '/';
-		if (order == 0)
-			return true;
-		if (order < 0)
-			low = middle + 1;
-		else
-			high = middle;
-	}
-	return false;
-}
-
 static int check_names(struct sums *s, const char *source, struct fault *f)
 {
 	const char *twice = drop_doubles(s);
@@ -344,22 +452,97 @@ static int check_names(struct sums *s, const char *source, struct fault *f)
 		return fault_set(f, EXIT_USAGE, "badList", NULL,
 			"%s has '%.200s' twice, with different contents", source, twice);
 	for (size_t i = 0; i < s->count; i++)
-		if (s->entries[i].kind != SUMS_FOLDER && has_names_below(s, i))
+		if (s->entries[i].kind != SUMS_FOLDER && sums_has_below(s, s->entries[i].name))
 			return fault_set(f, EXIT_USAGE, "badList", NULL,
 				"%s has names below '%.200s', which is not a folder", source,
 				s->entries[i].name);
 	return 0;
 }
 
-int sums_read(struct sums *s, int fd, const char *source, struct fault *f)
+/* Takes the columns out of the names that all lines have turned out to have. */
+static int drop_columns(struct reader *r)
 {
-	struct reader r = {.sums = s, .source = source, .fault = f, .next.size = SUMS_NO_SIZE};
+	enum columns_form form = columns_form(&r->columns);
+
+	if (form == COLUMNS_UNCLEAR)
+		return fault_set(r->fault, EXIT_USAGE, "badList",
+			"put two spaces between each hash and its name, and nothing else",
+			"%s has a mode or a size before each name, or all its names begin alike",
+			r->source);
+	for (size_t i = r->first; form != COLUMNS_NONE && i < r->sums->count; i++) {
+		char *name = r->sums->entries[i].name;
+		columns_drop(form, name);
+		snprintf(r->whole, sizeof(r->whole), "%s", name);
+		const char *why = tidy_name(name);
+		if (why)
+			return fault_set(r->fault, EXIT_USAGE, "badList",
+				"a list may only name what is inside its folder", "%s: '%.200s' %s",
+				r->source, r->whole, why);
+		if (form == COLUMNS_PADDED)
+			r->sums->remark = "has blanks before each name: they are left out";
+	}
+	return 0;
+}
+
+int sums_read_more(struct sums *s, int fd, const char *source, struct fault *f)
+{
+	struct reader r = {.sums = s,
+		.source = source,
+		.fault = f,
+		.first = s->count,
+		.next.size = SUMS_NO_SIZE};
 
 	lines_init(&r.lines, fd);
-	if (read_lines(&r) != 0)
+	int status = read_lines(&r);
+	if (status == 0 && r.armor != ARMOR_NONE && r.armor != ARMOR_END)
+		status = fault_set(f, EXIT_USAGE, "badList", NULL,
+			"%s is cut off: it ends before its signature does", source);
+	if (status == 0)
+		status = drop_columns(&r);
+	s->is_index = r.is_index;
+	s->is_signed = r.armor != ARMOR_NONE;
+	if (status == 0)
+		sums_sort(s);
+	return status;
+}
+
+int sums_read(struct sums *s, int fd, const char *source, struct fault *f)
+{
+	if (sums_read_more(s, fd, source, f) != 0)
 		return f->status;
-	if (s->count == 0 && !r.is_index)
+	if (s->count == 0 && !s->is_index)
 		return fault_set(f, EXIT_USAGE, "badList", NULL, "%s names no file", source);
-	sums_sort(s);
 	return check_names(s, source, f);
+}
+
+bool sums_begins_well(const void *data, size_t len)
+{
+	const char *text = data;
+	struct sums s = {0};
+	struct fault f = {0};
+	struct reader r = {.sums = &s, .source = "", .fault = &f, .next.size = SUMS_NO_SIZE};
+	size_t whole = len;
+
+	while (whole > 0 && !memchr("\n\r", text[whole - 1], sizeof("\n\r")))
+		whole--;
+	if (len - whole >= LINES_LEN_MAX)
+		return false;
+	int fd = memfd_create("list", MFD_CLOEXEC);
+	if (fd < 0)
+		return true;
+	lines_init(&r.lines, fd);
+	bool is_good = pwrite(fd, text, whole, 0) != (ssize_t)whole || read_lines(&r) != EXIT_USAGE;
+	/* A file that begins with zero bytes, such as a disk image, reads as empty lines. */
+	is_good = is_good && (s.count > 0 || !memchr(text, '\0', whole));
+	sums_free(&s);
+	close(fd);
+	return is_good;
+}
+
+bool sums_is_index_file(int fd)
+{
+	char start[sizeof(FORMAT) - 1];
+	ssize_t len = pread(fd, start, sizeof(start), 0);
+
+	return len == 0 || (len == sizeof(start) && memcmp(start, FORMAT, sizeof(start)) == 0);
 }

@@ -5,6 +5,7 @@
  *     # dht index 1
  *     # link current -> weights/v2
  *     # folder logs
+ *     # private
  *     # executable 88
  *     9f86d081…  run.sh
  *     # file 4000000
@@ -12,7 +13,12 @@
  *
  * sha256sum -c can read this format too. The comments have a meaning only in a list that begins
  * with "# dht index 1". Other lists may have any format that hashline_read() accepts. Names are
- * escaped as sha256sum does it; in comments ">" is escaped too.
+ * escaped as sha256sum does it; in comments ">" is escaped too. "# private" and "# private to
+ * group" apply to the next file or folder. Unknown comments are skipped, so that new ones can be
+ * added; a list with another version number is refused.
+ *
+ * A list may be wrapped in an OpenPGP cleartext signature (RFC 4880, section 7), which is not
+ * checked.
  *
  * A list is untrusted input. After sums_read() has accepted one:
  *
@@ -27,12 +33,19 @@
 
 #include "tools/common/fault.h"
 
-#define SUMS_NAME        "SHA256SUMS"
+#define SUMS_NAME       "SHA256SUMS"
+#define SUMS_OTHER_NAME "SHA256SUMS.dht" /* where SUMS_NAME is somebody else's file */
+#define SUMS_FORMER_NAME                                                                           \
+	".dht-former" /* what fetches have written beside the saved list's names                   \
+	               */
 #define SUMS_ENTRIES_MAX 4000000
 #define SUMS_BYTES_MAX   ((size_t)1 << 30)
 #define SUMS_NO_SIZE     UINT64_MAX
 
 enum sums_kind { SUMS_FILE, SUMS_EXECUTABLE, SUMS_FOLDER, SUMS_LINK };
+
+/* Who may read a file or folder, from the most users to the fewest. */
+enum sums_access { SUMS_PUBLIC, SUMS_GROUP, SUMS_OWNER };
 
 struct sums_entry {
 	char *name;
@@ -40,12 +53,18 @@ struct sums_entry {
 	uint8_t sha256[32];
 	uint64_t size; /* SUMS_NO_SIZE: the list has neither the size nor the mode */
 	enum sums_kind kind;
+	enum sums_access access;
 };
 
 /* Initialize it with zeros. */
 struct sums {
 	struct sums_entry *entries;
 	size_t count, capacity;
+	bool is_index;  /* it has the format of dht index */
+	bool is_signed; /* it has a signature, which was not checked */
+	/* How the names were read, if that was a guess: static text that continues "the list".
+	 * Otherwise NULL. */
+	const char *remark;
 };
 
 static inline bool sums_is_file(const struct sums_entry *e)
@@ -63,6 +82,28 @@ void sums_sort(struct sums *s);
  * line rejects the whole list. Returns 0, or the exit status of the error in f. The caller calls
  * sums_free() in both cases. */
 int sums_read(struct sums *s, int fd, const char *source, struct fault *f);
+
+/* Like sums_read(), but appends to s, and allows entries that contradict each other. It is for the
+ * names of several releases. */
+int sums_read_more(struct sums *s, int fd, const char *source, struct fault *f);
+
+/* Whether these first bytes of a longer file may be the start of a list. */
+bool sums_begins_well(const void *data, size_t len);
+
+/* Whether the open file is empty, or begins as dht index writes it. */
+bool sums_is_index_file(int fd);
+
+/* Returns the first entry with this name in a sorted list, or NULL. */
+struct sums_entry *sums_find(const struct sums *s, const char *name);
+
+/* Whether a sorted list has a name that begins with this one and a slash. */
+bool sums_has_below(const struct sums *s, const char *name);
+
+/* Removes the entry with this name from a sorted list, if it has one. */
+void sums_remove(struct sums *s, const char *name);
+
+/* Writes one entry, to continue what sums_write() has begun. */
+void sums_write_entry(const struct sums_entry *e, FILE *out);
 
 /* Writes the list in the format of dht index. The caller checks ferror(). */
 void sums_write(const struct sums *s, FILE *out);

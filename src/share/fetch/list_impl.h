@@ -1,0 +1,279 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/* What the files of list.h share. Paths are relative to the target folder. Functions that return an
+ * int return 0 or an errno, unless they say otherwise. */
+#ifndef DHT_SHARE_FETCH_LIST_IMPL_H
+#define DHT_SHARE_FETCH_LIST_IMPL_H
+
+#include "share/fetch/list.h"
+#include "share/fetch/progress.h"
+#include "share/fetch/reuse.h"
+#include "share/fetch/small_files.h"
+#include "share/fetch/wait.h"
+#include "tools/dht/sums.h"
+#include "tools/dht/user_cache.h"
+
+#define LIST_PATH_MAX (PATH_MAX + 100) /* a folder of the list, and a staged file's name */
+
+/* How an entry differs from what the folder has. */
+enum item_change {
+	ITEM_SAME,
+	ITEM_NEW,
+	ITEM_KIND, /* a folder is in the way of a file or link, or the reverse */
+	ITEM_REPLACED,
+	ITEM_MODE,
+};
+
+enum item_state {
+	ITEM_MISSING,
+	ITEM_STAGED, /* a verified file under its staged name; in a dry run: it needs no download */
+	ITEM_PLACED, /* it has its name; its mode may be wrong still */
+};
+
+/* An entry of the list. */
+struct item {
+	const struct sums_entry *entry;
+	struct item *twin; /* the next file with the same hash */
+	unsigned ordinal;  /* the number of files with this hash before it */
+	enum item_change change;
+	enum item_state state;
+	bool is_changed; /* this fetch has made the change */
+	bool is_resumed; /* an earlier fetch has staged it */
+	bool was_read;   /* the plan has hashed the file that has its name */
+	bool may_come;   /* --wait may still bring it */
+
+	/* Prefixes of the name, each with its slash. */
+	uint16_t near_len;       /* the deepest folder that exists */
+	uint16_t stage_len;      /* the folder in which an update stages it */
+	uint8_t disk;            /* the index of its file system in `disks` */
+	enum sums_access hidden; /* that of the most private folder that it is in */
+	uint64_t old_size;       /* the bytes that replacing it frees */
+	char *source;       /* first of its hash only: an unlisted copy in the folder, or NULL */
+	struct stamp stamp; /* of a large file, when it was verified; zeros: not known */
+
+	enum small_files_result batched;
+	const char *code; /* the error code if it could not be fetched, or NULL */
+	char *why;
+};
+
+#define LIST_DISKS 16 /* the space on further file systems is not checked */
+
+struct list_disk {
+	dev_t device;
+	uint64_t free, block;
+};
+
+struct release {
+	const struct list_conf *conf;
+	struct session *session;
+	struct fault *fault; /* the session's error; if it stays set, the whole fetch ends */
+	struct fetch fetch;
+	struct fetch_wait await;
+	struct reuse reuse;
+	struct user_cache cache;
+	struct dest_folder target;
+	mode_t umask;
+
+	struct progress_bar bar;
+	struct progress reading;
+	const char *read_name;      /* the file that is being read */
+	const struct item *current; /* the file that the fetch is downloading */
+
+	struct sums sums;
+	struct sums former;  /* what dht has written into the folder; a name may repeat */
+	struct sums opened;  /* folders that were private in a former list, and are not now */
+	struct sums partial; /* the partial and staged files that earlier fetches have left */
+	uint8_t *verdicts;   /* list_former.c: for each former entry, whether it is unchanged */
+
+	/* The list itself. */
+	uint8_t own_sha256[32];
+	char own_path[PATH_MAX]; /* its temporary file, with the folder; "": none */
+	char own_temp[PATH_MAX]; /* a dry run's temporary folder; "": none */
+	const char *own_name;    /* its name, if the folder has it already */
+	bool is_saved;           /* it is to be saved in the folder */
+	bool own_begins_well;
+
+	struct item *items; /* those of `sums`, in its order, and then those of `opened` */
+	size_t count;
+	struct item **by_hash; /* the files, sorted by hash */
+	size_t files;
+	struct list_disk disks[LIST_DISKS];
+	size_t disk_count;
+
+	bool is_staging;       /* no name changes until all files are there */
+	size_t arrived;        /* files that this fetch has staged or placed */
+	size_t deleted;        /* names that it has removed */
+	uint64_t bytes, total; /* bytes downloaded, and to download in all (0: not known) */
+	uint64_t reused;       /* bytes copied from this machine */
+	uint64_t space;        /* bytes that the missing files need on the disk */
+	json_t *differences;   /* a dry run's, for the JSON output */
+	size_t difference_count;
+};
+
+/* ---- list.c ---- */
+
+/* Clears the progress line. */
+void list_wipe(struct release *r);
+void list_note(struct release *r, const char *format, ...) __attribute__((format(printf, 2, 3)));
+
+/* Returns the callback that shows the reading of this file. */
+struct dest_reading list_reading(struct release *r, const char *path);
+
+/* Whether the item is a file that is still to be got. */
+bool list_is_wanted(const struct item *it);
+
+/* If `it` is the first of a group of identical files, returns the group's file to get. Otherwise,
+ * or if none is wanted, returns NULL. */
+struct item *list_first_wanted(struct item *it);
+
+/* Returns the first of the files with this hash, or NULL. */
+struct item *list_find_hash(const struct release *r, const uint8_t sha256[static 32]);
+
+void list_give_up(struct item *it, const struct fault *f);
+
+/* Gives the item up because of an errno. A full disk ends the whole fetch. */
+void list_write_failed(struct release *r, struct item *it, int error);
+
+/* These set r->fault, and return its exit status. */
+int list_folder_fault(struct release *r, int error);
+int list_memory_fault(struct release *r);
+
+/* Reports a difference in a dry run. */
+void list_differs(struct release *r, const char *change, const char *path);
+
+/* ---- list_own.c; these return 0, or the exit status of the error in r->fault ---- */
+
+/* Reads a list that is given as a path. */
+int list_own_read(struct release *r);
+
+/* Fetches and reads a list that is given as a hash. */
+int list_own_fetch(struct release *r);
+
+/* Reads the folder's former lists. */
+int list_own_recall(struct release *r);
+
+/* Before names change: records them in SUMS_FORMER_NAME, in case the fetch does not end. */
+int list_own_begin(struct release *r);
+
+/* The last step: saves the list, and records only those names that it does not have. */
+int list_own_finish(struct release *r);
+
+void list_own_fini(struct release *r);
+
+/* ---- list_plan.c ---- */
+
+/* Hashes an open file, or takes its hash from the cache. stamp may be NULL. */
+int list_hash(struct release *r, const char *path, int fd, const struct stat *st,
+	uint8_t sha256[static 32], struct stamp *stamp);
+
+/* Makes the items, finds out what has to change, and sets is_staging. Returns 0, or the exit status
+ * of the error in r->fault. */
+int list_plan(struct release *r);
+
+/* Compares the missing files with the free space. May clear is_staging, or set r->fault. */
+void list_plan_space(struct release *r);
+
+/* ---- list_reuse.c ---- */
+
+/* Records that a file in the folder has this hash, if the list wants that. */
+void list_offer(struct release *r, const char *path, const uint8_t sha256[static 32]);
+
+/* Searches the folder for files that the list wants under another name, and for partial files. */
+void list_survey(struct release *r);
+
+/* Whether the group's file is on this machine, and a reflink of it would need no space. */
+bool list_can_reflink(struct release *r, struct item *first);
+
+/* Copies the missing files of one group, or of all, from where this machine has them. */
+void list_reuse_one(struct release *r, struct item *first);
+void list_reuse_all(struct release *r);
+
+/* Claims the list (reuse.h). If another fetch is loading it, waits, and copies that one's files. */
+void list_claim(struct release *r);
+
+/* ---- list_load.c ---- */
+
+/* Downloads the missing files, and retries them while --wait allows. */
+void list_load(struct release *r);
+
+/* ---- list_stage.c ---- */
+
+/* Writes the path of the item's staged file. */
+void list_staged_path(
+	const struct release *r, const struct item *it, char out[static LIST_PATH_MAX]);
+
+/* Returns the path that a staged or placed file has now. It may use the buffer. */
+const char *list_path(
+	const struct release *r, const struct item *it, char buffer[static LIST_PATH_MAX]);
+
+/* Returns the owner and mode for the item. old: what has its name now, or NULL. */
+struct dest_access list_access(
+	const struct release *r, const struct item *it, const struct stat *old);
+
+/* Takes over the item's staged file if an earlier fetch has left it. */
+void list_resume(struct release *r, struct item *it);
+
+/* For a file that the caller writes itself: clears its staged name, and returns that with the
+ * target folder in front, and the owner and mode that the file must get. */
+int list_prepare(
+	struct release *r, struct item *it, char path[static PATH_MAX], struct dest_access *a);
+
+/* Call it when the item's staged file is complete and verified. */
+void list_arrived(struct release *r, struct item *it);
+
+/* Makes the item's file of these bytes, which the caller has verified. */
+void list_write(struct release *r, struct item *it, const void *data, size_t len);
+
+/* Makes the item's file a copy of an open file. Returns false if that has other contents. */
+bool list_copy(struct release *r, struct item *it, int source);
+
+/* Makes the folders ready for files that get their names as they arrive. */
+void list_make_way(struct release *r);
+
+/* Makes all changes that can be made, in an order that keeps the old release usable longest. */
+void list_commit(struct release *r);
+
+/* Puts the large files that have arrived into the hash cache. */
+void list_remember(struct release *r);
+
+/* ---- list_former.c ---- */
+
+/* Returns false to skip a folder's contents. */
+typedef bool list_visitor(struct release *r, const char *path, unsigned char type, void *arg);
+
+/* Visits everything below a folder ("": the top) without following links. type is a d_type. `leave`
+ * is called after a folder's contents, and may be NULL. Returns false if a folder cannot be read.
+ */
+bool list_walk(
+	struct release *r, const char *folder, list_visitor *enter, list_visitor *leave, void *arg);
+
+/* Whether the path is named as dht names its partial and staged files. If so, sets sha256. */
+bool list_is_partial(const char *path, uint8_t sha256[static 32]);
+
+/* Returns the most private access that a former list gave the name. */
+enum sums_access list_former_access(const struct release *r, const char *name);
+
+/* Whether dht may remove this file, link or whole folder: a former list names all of it, and nobody
+ * has changed it. */
+bool list_may_clear(struct release *r, const char *path);
+
+/* Removes it. Returns ENOTEMPTY if it may not. */
+int list_clear(struct release *r, const char *path);
+
+/* Whether the former entry is not in the list, and something of its kind still has its name. */
+bool list_is_leftover(struct release *r, const struct sums_entry *e);
+
+/* Returns the bytes that list_delete() would free on this disk. */
+uint64_t list_leftover_bytes(struct release *r, const struct list_disk *disk);
+
+/* Removes the leftovers that are unchanged, and the folders that this empties. A dry run only
+ * reports them. */
+void list_delete(struct release *r);
+
+/* Removes the partial files of this list's hashes (`listed`), or those of other hashes, unless a
+ * running fetch has them. A dry run only reports them. */
+void list_delete_partial(struct release *r, bool listed);
+
+/* Prints one line with the leftovers, if there are any. Returns their number. */
+size_t list_tell_leftovers(struct release *r);
+
+#endif

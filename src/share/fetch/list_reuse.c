@@ -1,0 +1,248 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/* Finds the missing files of a list on this machine, and copies them. */
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <linux/fs.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/file.h>
+#include <sys/ioctl.h>
+#include <unistd.h>
+
+#include "base/sha256.h"
+#include "share/fetch/list_impl.h"
+
+/* The target may be a large folder of the user's. Without --delete, the search stops after so many
+ * names that no list has. */
+#define STRANGERS_MAX 100000
+
+/* ---- Searching the folder ---- */
+
+struct survey {
+	uint64_t *sizes; /* of the wanted files, sorted */
+	size_t size_count, strangers;
+	dev_t device;
+};
+
+void list_offer(struct release *r, const char *path, const uint8_t sha256[static 32])
+{
+	struct item *first = list_find_hash(r, sha256);
+
+	if (first && !first->source)
+		first->source = strdup(path);
+}
+
+static int by_size(const void *a, const void *b)
+{
+	uint64_t x = *(const uint64_t *)a, y = *(const uint64_t *)b;
+
+	return (x > y) - (x < y);
+}
+
+static bool wants_size(const struct survey *s, uint64_t size)
+{
+	return bsearch(&size, s->sizes, s->size_count, sizeof(size), by_size) != NULL;
+}
+
+static bool wants_hash(const struct release *r, const uint8_t sha256[static 32])
+{
+	struct item *first = list_find_hash(r, sha256);
+
+	return first && !first->source && list_first_wanted(first);
+}
+
+/* said: the hash that the file's name or a former list gives it, or NULL. The file is read only if
+ * that is wanted, or if nothing is said and it has a wanted size. */
+static void examine(
+	struct release *r, const struct survey *s, const char *path, const uint8_t *said)
+{
+	bool is_likely = said && wants_hash(r, said);
+	uint8_t sha256[32];
+	struct stat st;
+
+	int fd = beneath_open_file(r->target.top, path, &st);
+	if (fd < 0)
+		return;
+	if (is_likely || (!said && st.st_size > 0 && wants_size(s, (uint64_t)st.st_size))) {
+		if (list_hash(r, path, fd, &st, sha256, NULL) == 0)
+			list_offer(r, path, sha256);
+	} else if (st.st_size >= USER_CACHE_MIN) {
+		const struct user_cache_key key = user_cache_key(fd, &st);
+		if (user_cache_find(&r->cache, &key, sha256))
+			list_offer(r, path, sha256);
+	}
+	close(fd);
+}
+
+/* Keeps out of other file systems, which may hang, and out of the folders of other fetches. */
+static bool may_enter(struct release *r, struct survey *s, const char *path)
+{
+	struct stat st;
+
+	if (!sums_has_below(&r->sums, path) && !sums_has_below(&r->former, path) &&
+		((s->strangers++ >= STRANGERS_MAX && !r->conf->deletes) ||
+			beneath_stat(r->target.top, path, &st) != 0 || st.st_dev != s->device))
+		return false;
+	int fd = beneath_open_folder(r->target.top, path);
+	if (fd < 0)
+		return false;
+	bool is_free = flock(fd, LOCK_SH | LOCK_NB) == 0 || errno != EWOULDBLOCK;
+	close(fd);
+	return is_free;
+}
+
+static bool survey_one(struct release *r, const char *path, unsigned char type, void *arg)
+{
+	struct survey *s = arg;
+	struct sums_entry part = {.size = SUMS_NO_SIZE};
+	char name[PATH_MAX];
+
+	if (type == DT_DIR)
+		return may_enter(r, s, path);
+	if (list_is_partial(path, part.sha256)) {
+		part.name = strcpy(name, path);
+		if (memcmp(part.sha256, r->own_sha256, sizeof(part.sha256)) != 0)
+			sums_add(&r->partial, &part, r->fault);
+		if (type == DT_REG && wants_hash(r, part.sha256) &&
+			strstr(strrchr(path, '.') - 12, ".new"))
+			examine(r, s, path, part.sha256);
+		return true;
+	}
+	if (type != DT_REG || s->size_count == 0)
+		return true;
+	const struct sums_entry *e = sums_find(&r->sums, path), *old = sums_find(&r->former, path);
+	const struct item *it = e ? &r->items[e - r->sums.entries] : NULL;
+	if (it ? !it->was_read : old || s->strangers++ < STRANGERS_MAX)
+		examine(r, s, path, old && sums_is_file(old) ? old->sha256 : NULL);
+	return true;
+}
+
+void list_survey(struct release *r)
+{
+	struct survey s = {.sizes = calloc(r->files + 1, sizeof(*s.sizes))};
+	struct stat st;
+
+	if (!s.sizes) {
+		list_memory_fault(r);
+		return;
+	}
+	for (struct item *it = r->items; it < r->items + r->count; it++)
+		if (list_first_wanted(it))
+			s.sizes[s.size_count++] = it->entry->size;
+	qsort(s.sizes, s.size_count, sizeof(*s.sizes), by_size);
+	if ((s.size_count > 0 || r->conf->deletes || r->former.count > 0 || r->own_name) &&
+		r->target.top >= 0 && fstat(r->target.top, &st) == 0) {
+		s.device = st.st_dev;
+		(void)list_walk(r, "", survey_one, NULL, &s);
+	}
+	free(s.sizes);
+}
+
+/* ---- Copying ---- */
+
+enum source { SOURCE_TWIN, SOURCE_FOLDER, SOURCE_SHARE, SOURCES };
+
+/* Opens what may be the group's file. Returns a descriptor, or -1. */
+static int open_source(struct release *r, const struct item *first, enum source which)
+{
+	char buffer[LIST_PATH_MAX];
+	const char *path = which == SOURCE_FOLDER ? first->source : NULL;
+	struct stat st;
+
+	if (which == SOURCE_SHARE)
+		return reuse_borrow(&r->reuse, first->entry->sha256);
+	for (const struct item *it = first; which == SOURCE_TWIN && it && !path; it = it->twin)
+		if (it->state != ITEM_MISSING)
+			path = list_path(r, it, buffer);
+	return path ? beneath_open_file(r->target.top, path, &st) : -1;
+}
+
+bool list_can_reflink(struct release *r, struct item *it)
+{
+	const struct item *first = list_find_hash(r, it->entry->sha256);
+	char path[LIST_PATH_MAX];
+	const char *name;
+	bool can = false;
+
+	list_staged_path(r, it, path);
+	int folder = dest_folder_parent(&r->target, path, false, &name);
+	int probe = openat(
+		folder >= 0 ? folder : r->target.top, ".", O_TMPFILE | O_RDWR | O_CLOEXEC, 0600);
+	for (enum source which = 0; probe >= 0 && which < SOURCES && !can; which++) {
+		int fd = open_source(r, first, which);
+		can = fd >= 0 && ioctl(probe, FICLONE, fd) == 0;
+		if (fd >= 0)
+			close(fd);
+	}
+	if (probe >= 0)
+		close(probe);
+	return can;
+}
+
+/* Copies an open file to the group's missing files, and closes it. */
+static void copy_to_group(struct release *r, struct item *first, int fd)
+{
+	struct stat st;
+
+	if (fd < 0)
+		return;
+	uint64_t size = fstat(fd, &st) == 0 ? (uint64_t)st.st_size : 0;
+	for (struct item *it = first; it && r->fault->status == 0; it = it->twin) {
+		if (!list_is_wanted(it))
+			continue;
+		if (r->conf->is_dry)
+			it->state = ITEM_STAGED;
+		else if (!list_copy(r, it, fd))
+			break;
+		r->reused += it->state != ITEM_MISSING ? size : 0;
+	}
+	close(fd);
+}
+
+void list_reuse_one(struct release *r, struct item *first)
+{
+	for (enum source which = 0; which < SOURCES && list_first_wanted(first); which++)
+		copy_to_group(r, first, open_source(r, first, which));
+}
+
+void list_reuse_all(struct release *r)
+{
+	struct sha256_ctx state;
+	uint8_t empty[32];
+
+	sha256_init(&state);
+	sha256_result(&state, empty);
+	for (struct item *it = list_find_hash(r, empty); it && !r->conf->is_dry; it = it->twin)
+		if (list_is_wanted(it) && r->fault->status == 0)
+			list_write(r, it, "", 0);
+	for (struct item *it = r->items; it < r->items + r->count && r->fault->status == 0; it++)
+		list_reuse_one(r, it);
+}
+
+static bool wants_any(struct release *r)
+{
+	for (const struct item *it = r->items; it < r->items + r->count; it++)
+		if (list_is_wanted(it))
+			return r->fault->status == 0;
+	return false;
+}
+
+void list_claim(struct release *r)
+{
+	uint8_t key[32];
+	struct stat st;
+
+	/* The list's own hash is claimed by those that download the list. */
+	for (size_t i = 0; i < sizeof(key); i++)
+		key[i] = (uint8_t)~r->own_sha256[i];
+	for (int folder;
+		wants_any(r) && (folder = reuse_claim(&r->reuse, key, "the same list")) >= 0;) {
+		for (struct item *it = r->items; it < r->items + r->count; it++)
+			if (list_first_wanted(it))
+				copy_to_group(
+					r, it, beneath_open_file(folder, it->entry->name, &st));
+		close(folder);
+		list_wipe(r);
+	}
+}

@@ -1,0 +1,153 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+#include "share/fetch/reuse.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <poll.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/hex.h"
+#include "base/sha256.h"
+#include "share/line/lend_protocol.h"
+#include "tools/dht/session.h"
+#include "tools/dht/sharer.h"
+
+#define ANSWER_MS 2000 /* timeout for dht share to respond */
+#define TRIES     100  /* to connect to a socket that is bound, but does not listen yet */
+#define SOCKET    (SOCK_SEQPACKET | SOCK_NONBLOCK | SOCK_CLOEXEC)
+
+static struct ucred peer_of(int fd)
+{
+	struct ucred peer = {.pid = -1, .uid = (uid_t)-1};
+
+	(void)getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &peer, &(socklen_t){sizeof(peer)});
+	return peer;
+}
+
+static void close_socket(int *fd)
+{
+	if (*fd >= 0)
+		close(*fd);
+	*fd = -1;
+}
+
+void reuse_init(struct reuse *u, struct session *s, const char *path)
+{
+	struct folders_top top;
+	int near = sharer_find(path, &top);
+
+	*u = (struct reuse){.session = s, .claim = -1};
+	u->share = sharer_connect(&u->top);
+	if (near >= 0 && peer_of(near).pid != peer_of(u->share).pid) {
+		close_socket(&u->share);
+		u->share = near;
+		u->top = top;
+	} else {
+		close_socket(&near);
+	}
+}
+
+void reuse_fini(struct reuse *u)
+{
+	close_socket(&u->share);
+	close_socket(&u->claim);
+}
+
+/* ---- From dht share ---- */
+
+static bool ask(const struct reuse *u, const uint8_t *sha256, int *file)
+{
+	return send(u->share, sha256, LEND_QUESTION_LEN, MSG_NOSIGNAL) == LEND_QUESTION_LEN &&
+	       lend_receive(u->share, ANSWER_MS, file);
+}
+
+int reuse_borrow(struct reuse *u, const uint8_t sha256[static 32])
+{
+	struct stat st;
+	int file = -1;
+
+	/* dht share closes a connection that is idle. */
+	if (u->share >= 0 && poll(&(struct pollfd){.fd = u->share, .events = POLLIN}, 1, 0) == 1) {
+		close_socket(&u->share);
+		u->share = sharer_connect(&u->top);
+	}
+	if (u->share >= 0 && !ask(u, sha256, &file))
+		close_socket(&u->share);
+	if (file >= 0 && (fstat(file, &st) != 0 || !S_ISREG(st.st_mode)))
+		close_socket(&file);
+	return file;
+}
+
+/* ---- From another fetch ---- */
+
+/* Fetches wait for each other only if they have the same user, servers and dht share. With two
+ * services, each has to get its own copy to pass on. */
+static socklen_t claim_address(
+	const struct reuse *u, const uint8_t *sha256, struct sockaddr_un *out)
+{
+	const uint64_t numbers[] = {geteuid(), u->top.device, u->top.inode};
+	const char *servers = u->session->settings.server ? u->session->settings.server : "";
+	struct sha256_ctx state;
+	uint8_t key[32];
+	char hex[65];
+
+	sha256_init(&state);
+	sha256_update(&state, 32, sha256);
+	sha256_update(&state, sizeof(numbers), (const uint8_t *)numbers);
+	sha256_update(&state, strlen(servers), (const uint8_t *)servers);
+	sha256_result(&state, key);
+	hex_encode(key, sizeof(key), hex);
+	*out = (struct sockaddr_un){.sun_family = AF_UNIX};
+	int len = snprintf(out->sun_path + 1, sizeof(out->sun_path) - 1, "dht-fetch/1/%s", hex);
+	return (socklen_t)(offsetof(struct sockaddr_un, sun_path) + 1 + (size_t)len);
+}
+
+int reuse_claim(struct reuse *u, const uint8_t sha256[static 32], const char *name)
+{
+	struct sockaddr_un address;
+	socklen_t len = claim_address(u, sha256, &address);
+	bool was_told = false;
+	int file = -1;
+
+	for (int tries = 0; u->claim < 0 && file < 0 && tries < TRIES;) {
+		int fd = socket(AF_UNIX, SOCKET, 0);
+		if (fd < 0)
+			break;
+		if (bind(fd, (struct sockaddr *)&address, len) == 0 && listen(fd, SOMAXCONN) == 0) {
+			u->claim = fd;
+			break;
+		}
+		if (errno != EADDRINUSE || connect(fd, (struct sockaddr *)&address, len) != 0) {
+			tries += errno == ECONNREFUSED ? 1 : TRIES;
+			poll(NULL, 0, 1);
+		} else if (peer_of(fd).uid != geteuid()) {
+			tries = TRIES; /* another user must not be able to make us wait */
+		} else {
+			if (!was_told)
+				console_note(&u->session->console,
+					"another dht fetch on this machine is loading %s: waiting",
+					name);
+			was_told = true;
+			(void)lend_receive(fd, -1, &file);
+		}
+		close(fd);
+	}
+	return file;
+}
+
+void reuse_release(struct reuse *u, const char *path)
+{
+	int file = -1;
+
+	for (int fd; u->claim >= 0 && (fd = accept4(u->claim, NULL, NULL, SOCK_CLOEXEC)) >= 0;) {
+		if (file < 0)
+			file = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+		if (peer_of(fd).uid == geteuid())
+			(void)lend_send(fd, file);
+		close(fd);
+	}
+	close_socket(&file);
+	close_socket(&u->claim);
+}

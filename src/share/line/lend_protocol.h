@@ -1,0 +1,27 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/*
+ * lend_protocol: how one program of this machine lends an open file to another, over a Unix socket.
+ *
+ *     dht fetch ── a SHA-256: 32 bytes ──▶ dht share, at a socket of agent_protocol.h
+ *               ◀── one byte, with a descriptor for reading if it has the file ──
+ *
+ * The question may be repeated on one connection. An older dht share closes the connection.
+ *
+ * No path is sent: it would show names to the borrower, and an impostor could make the borrower
+ * open a secret. The borrower verifies what it gets, so an impostor costs only time.
+ */
+#ifndef DHT_SHARE_LINE_LEND_PROTOCOL_H
+#define DHT_SHARE_LINE_LEND_PROTOCOL_H
+
+#include <stdbool.h>
+
+#define LEND_QUESTION_LEN 32
+
+/* Sends the answer. file: -1 for none; the caller still owns it. Returns false on an error. */
+bool lend_send(int connection, int file);
+
+/* Waits for the answer, for wait_ms at most; -1: without a limit. Sets *file to a descriptor, or to
+ * -1 for none. Returns false if there was no answer. */
+bool lend_receive(int connection, int wait_ms, int *file);
+
+#endif

@@ -1,0 +1,67 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+#include "share/serve/lend.h"
+
+#include <errno.h>
+#include <libgen.h>
+#include <limits.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <sys/stat.h>
+#include <sys/xattr.h>
+#include <unistd.h>
+
+#include "share/line/lend_protocol.h"
+
+#define ACL_MAX       4096
+#define ACL_HEADER    4
+#define ACL_ENTRY_LEN 8 /* tag, permissions and id, little-endian: linux/posix_acl_xattr.h */
+
+/* Whether the user has this right, given as a bit for others, whatever groups he is in. */
+static bool allows(const char *path, uid_t uid, mode_t right)
+{
+	uint8_t acl[ACL_MAX];
+	struct stat st;
+
+	if (lstat(path, &st) != 0)
+		return false;
+	if (st.st_uid == uid)
+		return st.st_mode & right << 6;
+	ssize_t len = lgetxattr(path, "system.posix_acl_access", acl, sizeof(acl));
+	for (ssize_t at = ACL_HEADER; at + ACL_ENTRY_LEN <= len; at += ACL_ENTRY_LEN)
+		if (!(acl[at + 2] & right))
+			return false;
+	return (len >= 0 || errno != ERANGE) && (st.st_mode & right) && (st.st_mode & right << 3);
+}
+
+static bool may_read(uid_t uid, int file)
+{
+	char link[32], path[PATH_MAX];
+
+	if (uid == 0 || uid == geteuid())
+		return true;
+	snprintf(link, sizeof(link), "/proc/self/fd/%d", file);
+	ssize_t len = readlink(link, path, sizeof(path) - 1);
+	if (len <= 0 || path[0] != '/')
+		return false;
+	path[len] = '\0';
+	bool may = allows(path, uid, S_IROTH);
+	for (char *at = path; may && strcmp(at, "/") != 0;) {
+		at = dirname(at);
+		may = allows(at, uid, S_IXOTH);
+	}
+	return may;
+}
+
+bool lend_answer(int connection, struct folders *folders, const uint8_t sha256[static 32])
+{
+	struct ucred peer;
+
+	if (getsockopt(connection, SOL_SOCKET, SO_PEERCRED, &peer, &(socklen_t){sizeof(peer)}) != 0)
+		return false;
+	int file = folders_open(folders, sha256, NULL);
+	bool is_sent = lend_send(connection, file >= 0 && may_read(peer.uid, file) ? file : -1);
+	if (file >= 0)
+		close(file);
+	return is_sent;
+}

@@ -1,0 +1,107 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+#include "tools/dht/user_cache.h"
+
+#include <errno.h>
+#include <poll.h>
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+
+#include "client/profile.h"
+
+#define TICK_MAX_MS 50 /* a timestamp further ahead comes from another clock */
+#define QUIET_S     60 /* a write through a mapping has set a timestamp by then */
+#define SAVE_TRIES  50 /* while another process is saving */
+#define SAVE_GAP_MS 20
+
+bool user_cache_settle(const struct timespec *t)
+{
+	for (struct timespec now; clock_gettime(CLOCK_REALTIME_COARSE, &now) == 0;
+		poll(NULL, 0, 1)) {
+		if (t->tv_sec < now.tv_sec || (t->tv_sec == now.tv_sec && t->tv_nsec < now.tv_nsec))
+			return true;
+		if (t->tv_sec > now.tv_sec + 1 ||
+			(t->tv_sec - now.tv_sec) * 1000 + (t->tv_nsec - now.tv_nsec) / 1000000 >
+				TICK_MAX_MS)
+			break;
+	}
+	return false;
+}
+
+struct user_cache_key user_cache_key(int fd, const struct stat *st)
+{
+	struct user_cache_key key = {0};
+
+	if (st->st_size < USER_CACHE_MIN || !stamp_lasts(st))
+		return key;
+	enum beneath_kind kind = beneath_kind(fd);
+	enum beneath_writers writers = beneath_writers(fd);
+	key.stamp = stamp_of(st, beneath_place(fd));
+	key.may_find = (kind == BENEATH_LOCAL || kind == BENEATH_REMOTE) &&
+	               writers != BENEATH_WRITTEN;
+	key.may_keep = key.may_find && user_cache_settle(&st->st_ctim) &&
+	               (writers == BENEATH_COMPLETE || time(NULL) - st->st_ctim.tv_sec >= QUIET_S);
+	return key;
+}
+
+static void open_cache(struct user_cache *c)
+{
+	char path[PATH_MAX];
+
+	if (!c->is_open)
+		(void)memory_init(&c->memory, profile_cache_file(path) ? path : NULL);
+	c->is_open = true;
+}
+
+static void add_note(struct user_cache *c, const struct stamp *stamp, const uint8_t *sha256)
+{
+	if (c->count == c->capacity) {
+		size_t capacity = c->capacity > 0 ? 2 * c->capacity : 64;
+		struct user_cache_note *notes = reallocarray(c->notes, capacity, sizeof(*notes));
+		if (!notes)
+			return;
+		c->notes = notes;
+		c->capacity = capacity;
+	}
+	c->notes[c->count].stamp = *stamp;
+	memcpy(c->notes[c->count++].sha256, sha256, sizeof(c->notes->sha256));
+}
+
+bool user_cache_find(
+	struct user_cache *c, const struct user_cache_key *key, uint8_t sha256[static 32])
+{
+	if (!key->may_find)
+		return false;
+	open_cache(c);
+	if (!memory_find(&c->memory, &key->stamp, sha256))
+		return false;
+	add_note(c, &key->stamp, sha256); /* a record that is not saved again expires */
+	return true;
+}
+
+void user_cache_keep(
+	struct user_cache *c, const struct user_cache_key *key, const uint8_t sha256[static 32])
+{
+	if (!key->may_keep)
+		return;
+	open_cache(c);
+	add_note(c, &key->stamp, sha256);
+}
+
+void user_cache_fini(struct user_cache *c)
+{
+	struct memory_item *items = c->count > 0 ? calloc(c->count, sizeof(*items)) : NULL;
+
+	for (size_t i = 0; items && i < c->count; i++)
+		items[i] = (struct memory_item){&c->notes[i].stamp, c->notes[i].sha256};
+	for (int i = 0; items && i < SAVE_TRIES; i++) {
+		if (memory_save(&c->memory, items, c->count) != EWOULDBLOCK)
+			break;
+		poll(NULL, 0, SAVE_GAP_MS);
+	}
+	free(items);
+	free(c->notes);
+	if (c->is_open)
+		memory_fini(&c->memory);
+	*c = (struct user_cache){0};
+}
