@@ -68,9 +68,10 @@ bench-folder: dhtd dht dhtctl
 bench-fetch: dhtd dht-share
 	$(record) $(top_srcdir)/bench/fetch.py --build $(abs_top_builddir)
 
-# One file to many machines at once, beside curl and libtorrent: as root, a quarter of an hour.
+# One file to many machines at once, beside curl and libtorrent: as root, eleven minutes.
 .PHONY: bench-rollout
-EXTRA_DIST += bench/rollout.py bench/testbed.py bench/torrent_peer.py
+EXTRA_DIST += bench/rollout.py bench/rollout_case.py bench/rollout_racks.py bench/testbed.py \
+	bench/torrent_peer.py
 bench-rollout: dhtd dht dht-share
 	$(record) python3 -B $(top_srcdir)/bench/rollout.py --build $(abs_top_builddir)
 
@@ -86,6 +87,15 @@ bench-failover: dhtd dht dhtctl libdht.la
 EXTRA_DIST += bench/wire.py
 bench-wire: dhtd dht dht-share
 	$(record) python3 -B $(top_srcdir)/bench/wire.py --build $(abs_top_builddir)
+
+# Rollouts to 1,000 simulated machines: a minute or two.
+.PHONY: bench-fleet
+EXTRA_PROGRAMS += bench/fleet
+CLEANFILES += bench/fleet
+bench_fleet_SOURCES = bench/fleet.c tests/unit/share/line/fleet.c tests/unit/share/line/fleet.h
+bench_fleet_LDADD = $(share_ldadd)
+bench-fleet: bench/fleet
+	$(record) bench/fleet
 
 # dht hash, beside openssl dgst.
 bench-hash: dht

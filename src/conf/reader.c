@@ -314,7 +314,8 @@ int reader_set_list(struct conf_sources *src, void *values, const char *path, co
 	}
 	if (!good)
 		faults_add(&found, (struct place){0}, NULL, "%s", err_text(DHT_ENOMEM));
-	else if (value_store(s, list, NULL, values, &found) == 0)
+	else if (value_store(s, s->type == SETTING_STRING ? config_setting_get_elem(list, 0) : list,
+			 NULL, values, &found) == 0)
 		src->from[s - src->table->rows] = (struct place){.file = option};
 	for (size_t i = 0; i < found.count; i++)
 		faults_add(f, (struct place){.file = option}, NULL, "%s", found.v[i].message);

@@ -88,6 +88,7 @@ struct setting {
 	const char *initial;      /* the default, as written in the file */
 	bool or_zero;             /* 0 is allowed too, below min */
 	bool or_share;            /* a percentage of memory is allowed too */
+	bool is_label;            /* a string of only letters, digits and ".-_:/" */
 	bool live;                /* can change without a restart */
 	bool secret;              /* never printed */
 	size_t offset;            /* of its field in the program's struct of values */

@@ -181,6 +181,9 @@ static int read_string(const struct reading *r)
 			r->s->max);
 	if (!utf8_valid((const uint8_t *)r->text, len) || has_control(r->text))
 		return fault(r, "must be UTF-8 without control characters");
+	if (r->s->is_label && strspn(r->text, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
+					      "0123456789.-_:/") < len)
+		return fault(r, "may have only letters, digits and . - _ : /");
 	return keep_text(r, strdup(r->text));
 }
 

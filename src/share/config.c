@@ -34,6 +34,7 @@ static void take_options(struct share_config *o, const struct share_args *args,
 	take_list(o, "share.listen", "--listen", args->listen.items, args->listen.count, f);
 	take_list(o, "share.neighbours", "--neighbours", args->neighbours.items,
 		args->neighbours.count, f);
+	take_list(o, "share.zone", "--zone", &args->zone, args->zone != NULL, f);
 	if (args->ttl_s)
 		o->conf.ttl_ms = (uint64_t)args->ttl_s * 1000;
 }

@@ -22,7 +22,7 @@
 struct share_args {
 	struct opt_texts to, listen, neighbours;
 	uint32_t ttl_s;
-	const char *wait_for_first;
+	const char *zone, *wait_for_first;
 	const char *config; /* NULL: no file if folders are given, otherwise the default file */
 	bool check, print_config;
 };

@@ -40,6 +40,7 @@ libshare_la_SOURCES = \
 	src/share/line/client.c src/share/line/client.h \
 	src/share/line/lend_protocol.c src/share/line/lend_protocol.h \
 	src/share/line/protocol.c src/share/line/protocol.h \
+	src/share/line/roster.c src/share/line/roster.h \
 	src/share/line/rules.c src/share/line/rules.h \
 	src/share/peers/election.c src/share/peers/election.h \
 	src/share/peers/head.c src/share/peers/head.h \
@@ -53,7 +54,9 @@ libshare_la_SOURCES = \
 	src/share/peers/peer_error.c src/share/peers/peer_error.h \
 	src/share/peers/peer_request.c src/share/peers/peer_request.h \
 	src/share/peers/peer_table.c src/share/peers/peer_table.h \
+	src/share/peers/zone.c src/share/peers/zone.h \
 	src/share/serve/agent.c src/share/serve/agent.h \
+	src/share/serve/arrivals.c src/share/serve/arrivals.h \
 	src/share/serve/lend.c src/share/serve/lend.h \
 	src/share/serve/manifest.c src/share/serve/manifest.h \
 	src/share/serve/metrics.c src/share/serve/metrics.h \

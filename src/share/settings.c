@@ -17,6 +17,11 @@ static const struct setting settings[] = {
 	{"share.neighbours", SETTING_PREFIXES, 0, 256, AT(neighbours), .initial = "()",
 		.help = "The networks to download files from. If the list is empty, these are all "
 			"private networks and this machine's own."},
+	{"share.zone", SETTING_STRING, 0, 63, AT(zone), .initial = "\"\"", .is_label = true,
+		.help = "This machine's rack, site or availability zone. A rollout sends one copy "
+			"into each zone, and downloads prefer the own one. If it is empty, the "
+			"zone "
+			"is the machine's /24 or /64."},
 	{"share.patience", SETTING_DURATION, 10, SETTING_MINUTE_MS, AT(patience_ms),
 		.initial = "\"100ms\"",
 		.help = "How long a request for a file that is not here waits for another machine "

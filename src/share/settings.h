@@ -13,6 +13,7 @@ struct share_values {
 	struct prefix_list to;
 	struct endpoint_list listen;
 	struct prefix_list neighbours;
+	char *zone;
 	uint64_t patience_ms;
 	uint64_t wait_for_first_ms, spool;
 	uint64_t ttl_ms;

@@ -17,6 +17,7 @@ import json
 import os
 import pathlib
 import shutil
+import signal
 import ssl
 import subprocess
 import threading
@@ -78,9 +79,17 @@ class Machine:
             conf = test.folder / f"{self.ip}.conf"
             conf.write_text(lab.config_text({"share": {"patience": "1m", "spool": spool}}))
             options += ("--config", conf)
-        self.service = self.start("share", "--to", NEAR, "--neighbours", NEAR, "--listen",
-                                  f"{self.ip}:{PORT}", *options, self.folder)
-        self.process = None
+        self.sharing = ("share", "--to", NEAR, "--neighbours", NEAR, "--listen",
+                        f"{self.ip}:{PORT}", *options, self.folder)
+        self.service, self.process = self.start(*self.sharing), None
+
+    def stop_service(self):
+        self.service.terminate()
+        self.test.assertEqual(self.service.wait(lab.PATIENCE), 0)
+
+    def start_service(self):
+        self.service = self.start(*self.sharing)
+        self.test.assertIn("sharing", self.service.stdout.readline())
 
     def start(self, *arguments):
         process = lab.start_dht("-S", self.test.server.address, *arguments, program=self.program)
@@ -291,6 +300,87 @@ class Line(LineTest):
                 one.fetch()
             for one in machines:
                 one.finish()
+
+
+class Zones(LineTest):
+    def test_machines_of_several_zones_form_one_line(self):
+        web, (head,) = self.web(), self.machines(1, "--zone", "a")
+        others = [*self.machines(1, "--zone", "b"), *self.machines(1, "--zone", "a"),
+                  *self.machines(1)]
+        for one in (head, *others):
+            one.fetch("--from", web.url)
+            one.has_half()
+        zones = ["b", "a", others[2].ip.rpartition(".")[0] + ".0/24"]
+        self.assertEqual([one.status()["zone"] for one in others], zones)
+        with head.ask(f"/v1/line/{self.hash}?members=1") as answer:
+            listed = {(one["address"], one["zone"]) for one in json.load(answer)["members"]}
+        self.assertTrue(listed and listed <= {(f"{one.ip}:{PORT}", zone)
+                                              for one, zone in zip(others, zones)}, listed)
+        web.rest.set()
+        for one in (head, *others):
+            one.finish()
+
+    def test_a_holder_in_the_own_zone_is_preferred(self):
+        class Labelled(provider.Provider):
+            def prove(self, handler):
+                handler.head(200, SIZE, ETag=f'"sha256:{self.hash}"', Dht_Zone=self.zone)
+
+        holders, (asker,) = [Labelled(self.data) for _ in range(5)], self.machines(1, "--zone", "d")
+        together = provider.Together(len(holders))
+        for one, zone in zip(holders, "abcde"):
+            self.addCleanup(one.end)
+            one.zone, one.together = zone, together
+            with self.client() as client:
+                client.ask(raw.announce(raw.txid(), [bytes.fromhex(self.hash)], one.address,
+                                        one.port))
+        asker.fetch()
+        together.client = asker.process
+        asker.finish()
+        self.assertEqual([one.zone for one in holders if one.gets()], ["d"])
+
+    def test_a_label_is_checked_and_sent(self):
+        holder, = self.machines(1, "--zone", "eu-west-1a", data=self.data)
+        self.assertEqual(holder.ask(f"/sha256/{self.hash}", "HEAD").getheader("Dht-Zone"),
+                         "eu-west-1a")
+        for label in ("a b", "a\r\nb", "a" * 64):
+            run = lab.dht("share", "--check", "--zone", label, holder.folder)
+            self.assertEqual(run.returncode, 2)
+            self.assertIn("--zone", run.stderr)
+
+
+class Restarts(LineTest):
+    def test_a_new_service_passes_the_download_on(self):
+        web, machines = self.line(3)
+        for one in machines[1:]:
+            one.stop_service()
+        for one in machines[1:]:
+            one.start_service()
+            one.has_half()
+        web.rest.set()
+        for one in machines:
+            one.finish()
+
+    def test_a_fetch_waits_for_the_service_of_the_only_holder(self):
+        """A web server poses as a member, and keeps the fetch at half of the file."""
+        member, (head,), (asker,) = self.web(), self.machines(1, data=self.data), self.machines(1)
+
+        def is_behind_the_member():
+            """On a slow machine the head may have begun a new line in between."""
+            head.ask(f"/v1/line/{self.hash}", "POST", json.dumps({"member": member.at})).read()
+            asker.file.unlink(missing_ok=True)
+            asker.fetch(form="plain")
+            lab.wait_for(lambda: member.requests or asker.process.poll() is not None, "it loads")
+            return member.requests
+
+        lab.wait_for(is_behind_the_member, "the member is asked")
+        asker.process.send_signal(signal.SIGSTOP)
+        head.stop_service()
+        was_done = asker.file.exists() or asker.part.stat().st_size == SIZE
+        asker.process.send_signal(signal.SIGCONT)
+        if not was_done:
+            self.assertIn("waiting for it", asker.process.stderr.readline())
+        head.start_service()
+        asker.finish()
 
 
 class From(LineTest):

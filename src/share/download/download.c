@@ -90,6 +90,8 @@ static enum download_end run_round(struct download *d, struct round *r)
 			.except_count = r->found_count};
 		before = r->found_count;
 		d->error = lookup_wait(d->lookup, &wish, &d->answer);
+		if (member_learn_zone(d) && d->answer.named > 1)
+			d->error = lookup_wait(d->lookup, &wish, &d->answer);
 		d->was_answered = d->was_answered || d->error == 0;
 		if (d->answer.failure.kind > r->failure.kind)
 			r->failure = d->answer.failure;
@@ -152,10 +154,13 @@ static enum download_end judge(struct download *d, struct run *run, const struct
 		return DOWNLOAD_GOES_ON;
 	if (a->size >= r->size + STEP_MIN || a->taken_back > r->taken_back) {
 		run->idle = run->waits = 0;
+		d->head_gone_ms = 0;
 		return DOWNLOAD_GOES_ON;
 	}
 	if (shall_wait(d, run, &r->failure))
 		return download_pause(d, FULL_PAUSE_MS * (run->waits < 4 ? run->waits : 4));
+	if (r->found_count == 0 && !d->error && member_awaits_head(d))
+		return download_pause(d, FULL_PAUSE_MS);
 	if (!run->proved || (d->error && !d->hurried))
 		return d->error ? DOWNLOAD_NO_DIRECTORY : DOWNLOAD_NO_PROVIDER;
 	if (r->too_large > 0 && r->too_large == r->asked)
@@ -186,6 +191,19 @@ static enum download_end go_on(struct download *d, struct run *run)
 	return from_url(d, end == DOWNLOAD_NO_DIRECTORY);
 }
 
+/* A member of a release's line needs no provider, except for the table of a large file's pieces. */
+static enum download_end prepare_in_release(struct download *d)
+{
+	uint64_t size = d->release->file_size;
+
+	if (member_source(d) && (size == 0 || size >= PIECES_FILE_MIN)) {
+		(void)lookup_wait(
+			d->lookup, &(struct lookup_wish){.sha256 = d->verify.sha256}, &d->answer);
+		from_pieces_table(d);
+	}
+	return size > 0 && d->verify.size >= size ? settle(d) : DOWNLOAD_GOES_ON;
+}
+
 enum download_end download_run(struct download *d)
 {
 	/* What is there of a large file is verified later, when its table may be known. */
@@ -207,6 +225,8 @@ enum download_end download_run(struct download *d)
 	member_begin(d);
 	if (end == DOWNLOAD_GOES_ON && !d->lookup)
 		end = from_url(d, true);
+	if (d->release && end == DOWNLOAD_GOES_ON)
+		end = prepare_in_release(d);
 	while (end == DOWNLOAD_GOES_ON) {
 		end = from_line(d);
 		if (end == DOWNLOAD_GOES_ON)

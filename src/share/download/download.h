@@ -51,6 +51,27 @@ struct membership {
 	struct line_addresses addresses; /* empty: the file is not passed on */
 	struct line_status status;       /* as last reported through the outlet */
 	uint64_t told_ms;
+	bool has_served;  /* the upstream machine has answered before */
+	bool is_down;     /* and refuses connections now: its dht share may be restarting */
+	unsigned cuts;    /* how often in a row it has closed the connection early */
+	uint64_t away_ms; /* since when this machine's dht share is away; 0: it is not */
+
+	/* In a release, `status` is that of the release, and these are about the current file. */
+	bool has_file, is_part_open;
+	bool is_lacking; /* the upstream machine does not have it */
+	struct line_status part;
+};
+
+/* The files of a list, which go through one line (release.h). The caller sets all of it. */
+struct release_line {
+	uint8_t key[32];    /* from line_release_key() */
+	uint8_t anchor[32]; /* a file that the head must have: the list, if that is shared */
+	struct outlet outlet;
+	uint64_t total; /* bytes of all files; 0: not known */
+	/* Keep these up to date. */
+	uint64_t had;       /* bytes of the files that are complete here */
+	uint64_t step;      /* the current file's turn, from 1; the same on all machines */
+	uint64_t file_size; /* the current file's; 0: not known */
 };
 
 struct download {
@@ -81,6 +102,10 @@ struct download {
 	CURLM *multi, *repairs; /* keep the connections of transfers, and those for bad pieces */
 	struct line_client call;
 	struct membership line;
+	struct release_line *release; /* NULL: each file has a line of its own */
+	/* The head that last gave it a position, and since when that does not offer the file. */
+	struct addr last_head;
+	uint64_t head_gone_ms;
 	bool is_cancelled;
 	bool was_answered; /* a dht server has answered a lookup, for this file or an earlier one */
 	uint64_t grown_ms, grown_size; /* when the size last changed, and to what */

@@ -50,6 +50,10 @@ void member_open(struct download *d, uint64_t total);
 /* Joins the line whose first machine is `head`. loads: the head downloads the file from a URL. */
 bool member_join(struct download *d, const struct addr *head, bool loads);
 
+/* Tells the lookup module this machine's label. Returns true if it did not know it yet, so that
+ * d->answer may be wrong about who is near. */
+bool member_learn_zone(struct download *d);
+
 /* Joins the line of a provider in d->answer, if the file is large enough and this machine is in no
  * line yet. Returns true if there are upstream machines to download from. */
 bool member_join_holder(struct download *d);
@@ -57,8 +61,24 @@ bool member_join_holder(struct download *d);
 /* Downloads from the upstream machines of the line, as long as any are left. */
 enum download_end from_line(struct download *d);
 
-/* Polls d->source for its status when that is due, and passes the reply to line_heard(). */
-void member_check(struct download *d, uint64_t now_ms);
+/* Joins again if this machine has lost its position. Returns the machine to download from, or NULL
+ * if that is a holder. */
+const struct addr *member_source(struct download *d);
+
+/* What to send with a request; all zeros if the download is in no line. */
+struct line_claim member_claim(const struct download *d);
+
+/* Polls a machine for its status when that is due, and passes the reply to line_heard(). */
+void member_check(struct download *d, const struct addr *machine, uint64_t now_ms);
+
+/* Judges the upstream machine: member_watch() by its status and its speed, member_refused() by a
+ * request that has failed. member_follow() then does what the verdict says. */
+enum line_verdict member_watch(struct download *d);
+enum line_verdict member_refused(struct download *d, const struct peer_error *why);
+void member_follow(struct download *d, enum line_verdict verdict);
+
+/* Whether to try again later, as the dht share of the line's head may be restarting. */
+bool member_awaits_head(struct download *d);
 
 /* Gives up this machine's position in the line, as after another machine has overtaken it. */
 void member_passed(struct download *d);

@@ -18,6 +18,7 @@
 struct holder {
 	struct addr at;
 	uint64_t size;
+	bool is_near; /* it is in this machine's zone */
 	struct pace pace;
 	bool was_cut; /* it has closed the connection once */
 };
@@ -79,7 +80,8 @@ static void compare(struct holders *h, uint64_t now)
 		return;
 	for (size_t i = 0; i < h->count; i++) {
 		const struct holder *one = &h->others[i];
-		paces[i] = one->size == h->current.size && !lookup_lies(d->lookup, &one->at)
+		paces[i] = one->size == h->current.size && one->is_near >= h->current.is_near &&
+		                           !lookup_lies(d->lookup, &one->at)
 		                   ? one->pace
 		                   : (struct pace){0, CLOCK_NEVER};
 	}
@@ -88,18 +90,25 @@ static void compare(struct holders *h, uint64_t now)
 	h->next = next < h->count ? next : NONE;
 }
 
+/* A member may also ask a holder for one file of a release, which its source does not have. */
+static bool is_first(const struct download *d)
+{
+	return d->line.is_placed && !d->line.is_lacking;
+}
+
 static bool on_step(void *arg, const struct transfer *t)
 {
 	struct holders *h = arg;
+	struct download *d = h->download;
 	uint64_t now = clock_ms();
 
 	/* Measure the round-trip time to the holder. The next machine in the line compares its own
 	 * with it, to tell whose link is congested. */
-	if (h->download->line.is_placed && h->download->line.addresses.count > 0)
-		member_check(h->download, now);
+	if (is_first(d) && d->line.addresses.count > 0)
+		member_check(d, d->release ? &d->line.head : &d->source, now);
 	if (now >= h->window_ms + PACE_WINDOW_MS)
 		compare(h, now);
-	return download_step(h->download, t) && h->next == NONE;
+	return download_step(d, t) && h->next == NONE;
 }
 
 static void note_failure(struct download *d, struct round *r, const struct transfer *t)
@@ -122,19 +131,20 @@ static enum download_end take_from(struct holders *h, struct round *r, bool is_t
 {
 	struct download *d = h->download;
 	struct holder *one = &h->current;
-	struct line_claim claim = {.if_idle = is_trial};
+	struct line_claim claim = is_first(d) ? member_claim(d) : (struct line_claim){0};
 	struct transfer t = {.from = one->at, .step = on_step, .arg = h};
 	enum transfer_end how;
 
-	if (d->line.is_placed)
-		claim.place = d->line.watch.ticket.place;
-	if (d->line.is_placed || is_trial)
+	claim.if_idle = is_trial;
+	if (is_first(d) || is_trial)
 		t.claim = &claim;
-	member_become(d, LINE_FIRST);
+	if (!d->line.is_lacking)
+		member_become(d, LINE_FIRST);
 	h->window_ms = clock_ms();
 	h->window_size = d->verify.size;
 	enum download_end end = download_transfer(d, &t, &how);
-	line_client_cancel(&d->call);
+	if (!d->release)
+		line_client_cancel(&d->call);
 	bool refused = t.claim && t.failure.kind == PEER_ERR_STATUS &&
 	               t.failure.code == LINE_HTTP_PASSED;
 	if (end != DOWNLOAD_GOES_ON)
@@ -172,6 +182,8 @@ static bool is_better(const struct download *d, const struct holder *a, const st
 		return !lies;
 	if (a->size != b->size)
 		return a->size < b->size;
+	if (a->is_near != b->is_near)
+		return a->is_near;
 	if (a->pace.rate != b->pace.rate)
 		return a->pace.rate > b->pace.rate;
 	return d->line.is_placed && addr_equal(&a->at, &d->line.head);
@@ -197,8 +209,8 @@ enum download_end from_provider(struct download *d, struct round *r)
 	enum download_end end = DOWNLOAD_GOES_ON;
 
 	for (size_t i = 0; i < h.count; i++) {
-		h.others[i] = (struct holder){
-			d->answer.providers[i], d->answer.sizes[i], {0}, false};
+		h.others[i] = (struct holder){d->answer.providers[i], d->answer.sizes[i],
+			d->answer.is_near[i], {0}, false};
 		r->found[r->found_count++] = h.others[i].at;
 	}
 	while (h.count > 0 && end == DOWNLOAD_GOES_ON && !r->is_void) {

@@ -166,10 +166,9 @@ static size_t on_body(char *data, size_t one, size_t len, void *arg)
 
 static bool add_claim(struct transfer *t)
 {
-	char claim[LINE_CLAIM_MAX], line[sizeof(LINE_HEADER ": ") + LINE_CLAIM_MAX];
+	char line[LINE_HEADER_MAX];
 
-	line_write_claim(t->claim, claim);
-	snprintf(line, sizeof(line), LINE_HEADER ": %s", claim);
+	line_write_header(t->claim, line);
 	t->headers = curl_slist_append(NULL, line);
 	return t->headers &&
 	       curl_easy_setopt(t->request.curl, CURLOPT_HTTPHEADER, t->headers) == CURLE_OK;

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 #include "share/fetch/agent_client.h"
 
+#include <errno.h>
 #include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -8,8 +9,10 @@
 #include <unistd.h>
 
 #include "share/line/protocol.h"
+#include "sys/clock.h"
 
 #define ANSWER_MS 2000 /* timeout for dht share to respond */
+#define AGAIN_MS  50   /* between attempts to reach a dht share that has gone */
 
 static bool is_ready(int fd, short events)
 {
@@ -28,13 +31,16 @@ static bool say_hello(
 	if (stat(folder, &st) != 0)
 		return false;
 	socklen_t len = agent_address(&(struct folders_top){st.st_dev, st.st_ino}, &name);
+	*out = (struct line_addresses){0};
 	memcpy(k.sha256, g->sha256, sizeof(k.sha256));
 	snprintf(k.path, sizeof(k.path), "%s", below);
 	g->fd = socket(AF_UNIX, SOCK_SEQPACKET | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
 	if (g->fd >= 0 && connect(g->fd, (struct sockaddr *)&name, len) == 0 &&
 		send(g->fd, &k, sizeof(k), MSG_NOSIGNAL) == sizeof(k) && is_ready(g->fd, POLLIN) &&
-		recv(g->fd, out, sizeof(*out), 0) == sizeof(*out) && out->count > 0 &&
-		out->count <= LINE_ADDRESSES)
+		recv(g->fd, out, sizeof(*out), 0) >=
+			(ssize_t)offsetof(struct line_addresses, knows_zones) &&
+		out->count > 0 && out->count <= LINE_ADDRESSES &&
+		memchr(out->zone, '\0', sizeof(out->zone)))
 		return true;
 	agent_client_close(g);
 	return false;
@@ -59,28 +65,51 @@ static bool outlet_open(void *arg, uint64_t total, struct line_addresses *out)
 	return false;
 }
 
+/* Offers the file again after dht share was restarted. A service that hangs must not take much of
+ * the download's time. */
+static void reconnect(struct agent_client *g)
+{
+	uint64_t begun_ms = clock_ms();
+
+	if (begun_ms < g->again_ms)
+		return;
+	(void)outlet_open(g, 0, &(struct line_addresses){0});
+	g->told = (struct line_status){0};
+	g->again_ms = begun_ms + AGAIN_MS + 10 * (clock_ms() - begun_ms);
+}
+
 /* Sends a status to dht share. If the socket is full, a mere progress update is dropped. A change
- * of role or position must arrive: if it cannot be sent, the connection is closed, and the file is
- * no longer passed on. */
+ * of role or position must arrive: if it cannot be sent, the connection is closed. */
 static void outlet_tell(void *arg, const struct line_status *status)
 {
 	struct agent_client *g = arg;
-	bool matters = status->role != g->told.role || status->size < g->told.size ||
-	               status->total != g->told.total || status->place.line != g->told.place.line ||
-	               status->place.number != g->told.place.number;
-	char *text = g->fd >= 0 ? line_write_status(status) : NULL;
 
+	if (g->fd < 0)
+		reconnect(g);
+	if (g->fd < 0)
+		return;
+	bool matters = status->role != g->told.role || status->size < g->told.size ||
+	               status->total != g->told.total ||
+	               !line_is_same_place(&status->place, &g->told.place);
+	char *text = line_write_status(status);
 	if (text && (!matters || is_ready(g->fd, POLLOUT)) &&
 		send(g->fd, text, strlen(text), MSG_NOSIGNAL) > 0)
 		g->told = *status;
-	else if (matters)
+	else if (matters || errno != EAGAIN)
 		agent_client_close(g);
 	free(text);
 }
 
+static bool outlet_is_away(void *arg)
+{
+	const struct agent_client *g = arg;
+
+	return g->fd < 0;
+}
+
 struct outlet agent_client_outlet(struct agent_client *g)
 {
-	return (struct outlet){outlet_open, outlet_tell, g};
+	return (struct outlet){outlet_open, outlet_tell, g, outlet_is_away};
 }
 
 void agent_client_vouch(struct agent_client *g, int fd, const struct piece_table *table)

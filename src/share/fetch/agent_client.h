@@ -11,6 +11,7 @@ struct agent_client {
 	const uint8_t *sha256;
 	int fd;
 	struct line_status told;
+	uint64_t again_ms; /* when to try again after the connection was lost */
 };
 
 /* Returns the callbacks by which a download reports to dht share over this connection. */

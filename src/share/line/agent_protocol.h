@@ -21,8 +21,8 @@
  * vouch only from root and from its own user, and hashes the files of other users itself.
  *
  * Both sides are the same program, but their versions may differ. So the socket's name has a
- * version number, which must change with struct agent_hello and struct line_addresses. A status is
- * sent as the JSON of protocol.h.
+ * version number, which must change with struct agent_hello. struct line_addresses may grow at its
+ * end. A status is sent as the JSON of protocol.h.
  */
 #ifndef DHT_SHARE_LINE_AGENT_PROTOCOL_H
 #define DHT_SHARE_LINE_AGENT_PROTOCOL_H
@@ -41,15 +41,20 @@
 struct line_addresses {
 	struct addr at[LINE_ADDRESSES];
 	size_t count;
+	/* dht share 0.3.0 does not send the rest. */
+	bool knows_zones;
+	char zone[ZONE_MAX]; /* the label of share.zone, or "" */
 };
 
 struct outlet {
 	/* Called at most once per file, before the download joins a line of machines. total: the
 	 * file's size, or 0. Returns false if the file cannot be passed on. NULL: it never can. */
 	bool (*open)(void *arg, uint64_t total, struct line_addresses *out);
-	/* Called after open(), whenever the download's status changes. */
+	/* Called after open(), whenever the download's status changes, and every LINE_BEAT_MS. */
 	void (*tell)(void *arg, const struct line_status *status);
 	void *arg;
+	/* Whether dht share has gone since open(), and is not back yet. May be NULL. */
+	bool (*is_away)(void *arg);
 };
 
 struct agent_hello {
@@ -64,6 +69,15 @@ struct agent_vouch {
 	char kind[4]; /* AGENT_VOUCH, and zeros */
 	struct stamp stamp;
 	uint8_t table[PIECE_TABLE_MAX];
+};
+
+#define AGENT_ARRIVAL 'A'
+
+/* A small file of the release that the hello stands for. It is sent only up to the path's NUL. */
+struct agent_arrival {
+	char kind; /* AGENT_ARRIVAL */
+	uint8_t sha256[32];
+	char path[PATH_MAX]; /* below the shared folder */
 };
 
 /* Fills in the name of a shared folder's socket. Returns its length. */

@@ -19,8 +19,18 @@ static size_t on_text(char *data, size_t one, size_t len, void *arg)
 	return len;
 }
 
+static bool add_claim(struct line_client *c, const struct line_claim *claim)
+{
+	char header[LINE_HEADER_MAX];
+
+	line_write_header(claim, header);
+	c->headers = curl_slist_append(NULL, header);
+	return c->headers &&
+	       curl_easy_setopt(c->request.curl, CURLOPT_HTTPHEADER, c->headers) == CURLE_OK;
+}
+
 void line_client_start(struct line_client *c, const struct addr *to,
-	const uint8_t sha256[static 32], const char *body)
+	const uint8_t sha256[static 32], const char *body, const struct line_claim *claim)
 {
 	char at[ADDR_TEXT_MAX], hash[65], url[ADDR_TEXT_MAX + 100];
 
@@ -35,6 +45,7 @@ void line_client_start(struct line_client *c, const struct addr *to,
 	CURL *curl = c->multi && peer_request_init(&c->request, to, sha256) ? c->request.curl
 	                                                                    : NULL;
 	if (!curl || curl_easy_setopt(curl, CURLOPT_URL, url) != CURLE_OK ||
+		(claim && !add_claim(c, claim)) ||
 		(body && curl_easy_setopt(curl, CURLOPT_COPYPOSTFIELDS, body) != CURLE_OK) ||
 		curl_easy_setopt(curl, CURLOPT_WRITEFUNCTION, on_text) != CURLE_OK ||
 		curl_easy_setopt(curl, CURLOPT_WRITEDATA, c) != CURLE_OK ||
@@ -68,10 +79,11 @@ bool line_client_advance(struct line_client *c, int wait_ms)
 
 void line_client_cancel(struct line_client *c)
 {
-	if (!line_client_is_running(c))
-		return;
-	curl_multi_remove_handle(c->multi, c->request.curl);
+	if (line_client_is_running(c))
+		curl_multi_remove_handle(c->multi, c->request.curl);
 	peer_request_fini(&c->request);
+	curl_slist_free_all(c->headers);
+	c->headers = NULL;
 }
 
 void line_client_fini(struct line_client *c)

@@ -18,14 +18,16 @@
 struct line_client {
 	CURLM *multi; /* keeps the connection for the next call */
 	struct peer_request request;
+	struct curl_slist *headers;
 	long status; /* the HTTP status; 0: no response */
 	char text[LINE_TEXT_MAX];
 	size_t len;
 };
 
-/* Starts a request, and cancels the previous one. body: copied, for a POST; NULL: a GET. */
+/* Starts a request, and cancels the previous one. body: copied, for a POST; NULL: a GET.
+ * claim: the requester's position, or NULL. */
 void line_client_start(struct line_client *c, const struct addr *to,
-	const uint8_t sha256[static 32], const char *body);
+	const uint8_t sha256[static 32], const char *body, const struct line_claim *claim);
 
 bool line_client_is_running(const struct line_client *c);
 

@@ -14,35 +14,41 @@
 #ifndef DHT_SHARE_LINE_PROTOCOL_H
 #define DHT_SHARE_LINE_PROTOCOL_H
 
-#include "share/line/rules.h"
+#include "share/line/roster.h"
 
-#define LINE_HEADER    "Dht-Line"
-#define LINE_CLAIM_MAX 48
-#define LINE_TEXT_MAX  4096
+#define LINE_HEADER     "Dht-Line"
+#define LINE_CLAIM_MAX  224
+#define LINE_HEADER_MAX (sizeof(LINE_HEADER ": ") + LINE_CLAIM_MAX)
+#define LINE_TEXT_MAX   4096
 
 #define LINE_HTTP_GONE   404
 #define LINE_HTTP_PASSED 409 /* also sent by a busy machine to a request with if_idle */
+#define LINE_HTTP_LACKS  410 /* ask a holder for this file of the release, and stay in the line */
 #define LINE_HTTP_LATER  425
 
 struct line_claim {
 	struct line_place place;
-	bool if_idle; /* refuse if busy with this file: the requester has other providers */
+	bool if_idle;    /* refuse if busy with this file: the requester has other providers */
+	bool in_release; /* the position is in the line of this release: */
+	uint8_t release[32];
+	uint64_t step; /* the file's turn in the release */
+	uint64_t size; /* in a request for the status: the bytes that the requester has */
 };
+
+/* Computes what stands for HASH in /v1/line/HASH for the release with this list. */
+void line_release_key(const uint8_t list[static 32], uint8_t out[static 32]);
 
 void line_write_claim(const struct line_claim *c, char text[static LINE_CLAIM_MAX]);
+void line_write_header(const struct line_claim *c, char text[static LINE_HEADER_MAX]);
 bool line_read_claim(const char *text, struct line_claim *out);
-
-struct line_join {
-	struct addr member; /* where it passes the file on; port 0: it cannot */
-	bool if_idle;
-	uint64_t spoiled; /* id of a line that sent wrong bytes and must be replaced; 0: none */
-};
 
 char *line_write_join(const struct line_join *j);
 bool line_read_join(const char *text, size_t len, struct line_join *out);
 
 char *line_write_ticket(const struct line_ticket *t);
 bool line_read_ticket(const char *text, size_t len, struct line_ticket *out);
+
+char *line_write_members(const struct line_roster *r);
 
 char *line_write_status(const struct line_status *s);
 bool line_read_status(const char *text, size_t len, struct line_status *out);

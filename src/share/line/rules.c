@@ -1,10 +1,18 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 #include "share/line/rules.h"
 
-#define WINDOW_MS 900 /* speeds are compared over two status polls */
+/* In a long line the delays of all faults add up, and a needless move costs little. So from
+ * QUICK_NUMBER on, members with fast links poll more often, and decide sooner. */
+#define QUICK_NUMBER   32
+#define QUICK_RATE     25000000
+#define QUICK_CHECK_MS 125
+#define METER_MS       500
+#define SILENT_MS      3000 /* a download that has not reported for so long is stopped */
+#define FAR_FACTOR     3    /* a probe gets half a link, and has to be 1.5 times as fast */
 /* a longer gap between steps means that this machine stalled */
 #define PAUSE_MS 500
-/* A machine that is this many bytes behind its source is not keeping up. */
+/* A machine is not keeping up if it is LAG bytes behind its source, and one in LAG_SHARE of all. */
+#define LAG_SHARE   250
 #define LAG         ((uint64_t)512 << 10)
 #define QUEUE_MS    50 /* extra round-trip time that jitter does not explain */
 #define FUTILE_MAX  2
@@ -15,30 +23,10 @@
 #define STALL_MS    5000
 /* Added to the timeout for each position in the line: bytes reach later members later, and only
  * one member should switch its source. */
-#define STAGGER_MS 100
-#define NO_BYTE_MS 1800000 /* move up after so long without a byte, whatever the source reports */
-#define JOINS_MAX  12      /* most joins without LINE_FILE_MIN bytes of progress */
-
-/* ---- The head of the line ---- */
-
-void line_enrol(struct line_roster *r, const struct addr *member, struct line_ticket *out)
-{
-	uint32_t known = r->last < LINE_ROSTER ? r->last : LINE_ROSTER;
-	size_t distance = 0, next = 1;
-
-	*out = (struct line_ticket){.place = {r->line, r->last + 1, member == NULL}};
-	for (uint32_t i = 0; i < known; i++) {
-		struct addr *one = &r->members[(r->last - i) % LINE_ROSTER];
-		if (member && addr_equal(one, member))
-			one->port = 0;
-		if (one->port == 0 || ++distance < next || out->count == LINE_BEFORE)
-			continue;
-		out->before[out->count++] = *one;
-		next = distance < LINE_NEAREST ? distance + 1 : 2 * distance - LINE_NEAREST + 2;
-	}
-	if (member)
-		r->members[++r->last % LINE_ROSTER] = *member;
-}
+#define STAGGER_MS  100
+#define STAGGER_MAX 1024
+#define NO_BYTE_MS  1800000 /* move up after so long without a byte, whatever the source reports */
+#define JOINS_MAX   12      /* most joins without LINE_FILE_MIN bytes of progress */
 
 /* ---- Joining ---- */
 
@@ -49,18 +37,52 @@ bool line_may_join(struct line_joins *j, uint64_t size)
 	return ++j->count <= JOINS_MAX;
 }
 
+bool line_is_same_place(const struct line_place *a, const struct line_place *b)
+{
+	return a->line == b->line && a->number == b->number && a->is_leaf == b->is_leaf;
+}
+
+void line_joined(struct line_joins *j, const struct line_place *was, const struct line_place *is)
+{
+	if (j->count > 0 && line_is_same_place(was, is) && is->seen > was->seen)
+		j->count--;
+}
+
 /* ---- The upstream side: serving a request for bytes ---- */
 
+static bool is_behind(const struct line_place *a, const struct line_place *b)
+{
+	uint64_t group_a = a->group ? a->group : (uint64_t)a->number + 1;
+	uint64_t group_b = b->group ? b->group : (uint64_t)b->number + 1;
+
+	return group_a != group_b ? group_a > group_b : a->number > b->number;
+}
+
+static bool knows_of(const struct line_place *a, const struct line_place *b)
+{
+	return a->seen >= b->number || a->number >= b->number;
+}
+
+bool line_beats(const struct line_place *rival, const struct line_place *asker)
+{
+	if (asker->line == 0 || rival->line != asker->line || rival->is_leaf || rival->is_probe ||
+		asker->is_probe)
+		return false;
+	if (asker->is_leaf)
+		return true;
+	return is_behind(rival, asker) ? knows_of(rival, asker) : !knows_of(asker, rival);
+}
+
 enum line_answer line_admit(
-	const struct line_status *self, const struct line_place *asker, uint32_t rival)
+	const struct line_status *self, const struct line_place *asker, bool is_beaten)
 {
 	bool is_member = self->role == LINE_MEMBER || self->role == LINE_FIRST;
 
 	if (self->role == LINE_JOINING)
 		return LINE_LATER;
-	if (is_member && (asker->line != self->place.line || asker->number <= self->place.number))
+	if (is_member && (asker->line != self->place.line || !is_behind(asker, &self->place)))
 		return LINE_GONE;
-	if (asker->line != 0 && rival > (asker->is_leaf ? 0 : asker->number))
+	if (is_beaten)
 		return LINE_PASSED;
 	return self->total > 0 || self->role == LINE_WHOLE ? LINE_SERVE : LINE_LATER;
 }
@@ -77,24 +99,78 @@ static void begin_watch(struct line_watch *w, uint64_t now_ms)
 	w->grown = (struct line_sample){now_ms, w->size, 0};
 }
 
+static bool was_skipped(const struct line_watch *w, const struct addr *machine)
+{
+	for (size_t i = 0; i < w->skipped_count; i++)
+		if (addr_equal(&w->skipped[i], machine))
+			return true;
+	return false;
+}
+
+static void skip(struct line_watch *w, size_t at)
+{
+	if (at < w->ticket.count && w->skipped_count < LINE_BEFORE)
+		w->skipped[w->skipped_count++] = w->ticket.before[at];
+}
+
 void line_follow(struct line_watch *w, const struct line_ticket *t, uint64_t size, uint64_t now_ms)
 {
+	if (!line_is_same_place(&w->ticket.place, &t->place)) {
+		/* The first member may have been overtaken only as a test. */
+		w->was_passed = w->was_passed ||
+		                (w->reason == LINE_OVERTAKEN && w->at < w->ticket.count &&
+					w->ticket.place.line == t->place.line);
+		w->has_tried = false;
+		w->skipped_count = 0;
+		w->left_rate = 0;
+	}
 	w->ticket = *t;
+	w->ticket.count = 0;
+	for (size_t i = 0; i < t->count; i++)
+		if (!was_skipped(w, &t->before[i]))
+			w->ticket.before[w->ticket.count++] = t->before[i];
 	w->at = 0;
 	w->size = size;
-	w->has_tried = false;
-	w->left_rate = 0;
+	w->reason = LINE_OVERTAKEN;
+	w->depth = t->place.number;
 	begin_watch(w, now_ms);
 }
 
 const struct addr *line_source(const struct line_watch *w)
 {
-	return w->at < w->ticket.count ? &w->ticket.before[w->at] : NULL;
+	if (w->at < w->ticket.count)
+		return &w->ticket.before[w->at];
+	return w->ticket.place.is_probe ? &w->head : NULL;
+}
+
+/* Ends a probe that has found no faster source. */
+static void return_from_probe(struct line_watch *w)
+{
+	w->ticket.place.is_probe = false;
+	w->at = w->probe_from;
+	w->narrow_rate = w->probe_rate;
 }
 
 void line_move_up(struct line_watch *w, uint64_t now_ms)
 {
-	w->at++;
+	if (w->at++ == w->ticket.count && w->ticket.place.is_probe)
+		return_from_probe(w);
+	begin_watch(w, now_ms);
+}
+
+static bool is_quick(const struct line_watch *w)
+{
+	return w->ticket.place.number >= QUICK_NUMBER &&
+	       (w->top_rate >= QUICK_RATE || w->source.top_rate >= QUICK_RATE);
+}
+
+uint32_t line_check_ms(const struct line_watch *w)
+{
+	return is_quick(w) ? QUICK_CHECK_MS : LINE_CHECK_MS;
+}
+
+void line_excuse(struct line_watch *w, uint64_t now_ms)
+{
 	begin_watch(w, now_ms);
 }
 
@@ -105,17 +181,10 @@ void line_heard(
 	w->rtt_ms[0] = rtt_ms > 0 ? rtt_ms : 1;
 	w->source = *source;
 	w->source_ms = w->heard_ms = now_ms;
+	if (source->depth > 0 && source->depth < UINT32_MAX)
+		w->depth = source->depth + 1;
 	if (w->ticket.total == 0)
 		w->ticket.total = source->total;
-}
-
-void line_describe(const struct line_watch *w, struct line_status *out, uint64_t now_ms)
-{
-	out->is_slow = now_ms < w->slow_until_ms;
-	out->has_tried = w->has_tried;
-	if (out->role != LINE_HEAD)
-		out->is_waiting = out->role == LINE_MEMBER && w->source.is_waiting;
-	out->rtt_ms = w->rtt_ms[0] > w->rtt_ms[1] ? w->rtt_ms[0] : w->rtt_ms[1];
 }
 
 static uint64_t beyond(uint64_t a, uint64_t b)
@@ -123,14 +192,34 @@ static uint64_t beyond(uint64_t a, uint64_t b)
 	return a > b ? a - b : 0;
 }
 
+void line_describe(struct line_watch *w, struct line_status *out, uint64_t now_ms)
+{
+	if (w->metered.ms != 0 && now_ms >= w->metered.ms + METER_MS) {
+		w->rate = beyond(out->size, w->metered.own) * 1000 / (now_ms - w->metered.ms);
+		w->top_rate = w->rate > w->top_rate ? w->rate : w->top_rate;
+		w->metered.ms = 0;
+	}
+	if (w->metered.ms == 0)
+		w->metered = (struct line_sample){now_ms, out->size, 0};
+	out->rate = w->rate;
+	out->top_rate = w->top_rate;
+	out->was_passed = w->was_passed;
+	out->depth = out->role == LINE_FIRST ? 1 : w->depth;
+	out->is_slow = now_ms < w->slow_until_ms;
+	out->has_tried = w->has_tried;
+	if (out->role != LINE_HEAD && out->role != LINE_FIRST)
+		out->is_waiting = out->role == LINE_MEMBER && w->source.is_waiting;
+	out->rtt_ms = w->rtt_ms[0] > w->rtt_ms[1] ? w->rtt_ms[0] : w->rtt_ms[1];
+}
+
 /* Whether the upstream machine has stalled. It has not while it is itself receiving bytes, even if
  * it sends none. But if it does not know the file's size it cannot send, so its progress counts
  * only while no machine knows the size. */
 static bool is_stalled(struct line_watch *w, uint64_t now_ms)
 {
-	uint32_t number = w->ticket.place.number;
 	uint64_t patience_ms = STALL_MS +
-	                       STAGGER_MS * (uint64_t)(number < LINE_ROSTER ? number : LINE_ROSTER);
+	                       STAGGER_MS *
+	                               (uint64_t)(w->depth < STAGGER_MAX ? w->depth : STAGGER_MAX);
 	bool may_send = w->source.total != 0 || w->ticket.total == 0;
 
 	if (w->source.is_waiting || beyond(w->size, w->grown.own) >= STALL_BYTES ||
@@ -173,32 +262,92 @@ static bool is_worth_a_trial(const struct line_watch *w, uint64_t seconds_left)
 		       (w->source.role == LINE_FIRST && !w->source.has_tried));
 }
 
+static bool is_far(const struct line_watch *w)
+{
+	return w->source.zone[0] != '\0' && strcmp(w->source.zone, w->zone) != 0;
+}
+
+/* Whether the upstream machine gets bytes much faster than it passes them on. One that was
+ * overtaken may be waiting for its new source, so it is measured by what it could have sent. */
+static bool is_lagging(const struct line_watch *w, const struct line_sample *now, uint64_t rate)
+{
+	uint64_t ms = now->ms - w->window.ms, lag = beyond(now->theirs, now->own);
+	uint64_t theirs = beyond(now->theirs, w->window.theirs) * 1000 / ms;
+	uint64_t stock = beyond(now->theirs, w->window.own) * 1000 / ms;
+
+	if (w->source.was_passed && w->source.top_rate > theirs)
+		theirs = stock < w->source.top_rate ? stock : w->source.top_rate;
+	return theirs > (is_far(w) ? FAR_FACTOR : 2) * rate && lag > LAG &&
+	       lag > w->ticket.total / LAG_SHARE;
+}
+
+static enum line_verdict overtake(struct line_watch *w)
+{
+	skip(w, w->at);
+	return LINE_MOVE_UP;
+}
+
+static enum line_verdict call_self_slow(struct line_watch *w, uint64_t now_ms)
+{
+	w->futile = 0;
+	w->slow_until_ms = now_ms + SLOW_MS;
+	w->reason = LINE_SLOW;
+	return LINE_TO_END;
+}
+
+static enum line_verdict begin_probe(struct line_watch *w, uint64_t rate)
+{
+	if (w->narrow_rate > 0 && FAR_FACTOR * rate >= w->narrow_rate)
+		return LINE_STAY;
+	w->ticket.place.is_probe = true;
+	w->probe_from = w->at;
+	w->probe_rate = rate + 1;
+	return LINE_MOVE_UP;
+}
+
+static enum line_verdict end_probe(struct line_watch *w, uint64_t rate)
+{
+	if (2 * rate < 3 * w->probe_rate) {
+		return_from_probe(w);
+		w->reason = LINE_FAR;
+		return LINE_TO_END;
+	}
+	w->ticket.place.is_probe = false;
+	for (size_t i = w->probe_from; i < w->at; i++)
+		skip(w, i);
+	return LINE_AGAIN;
+}
+
 /* Compares the progress of the upstream machine with ours since the measurement began, and decides
  * whether to stay. */
 static enum line_verdict judge_speed(struct line_watch *w, const struct line_sample *now)
 {
-	uint64_t got = beyond(now->own, w->window.own),
-		 rate = got * 1000 / (now->ms - w->window.ms);
+	uint64_t rate = beyond(now->own, w->window.own) * 1000 / (now->ms - w->window.ms);
 	uint64_t seconds_left = beyond(w->ticket.total, now->own) / (rate + 1);
-	bool lags = beyond(now->theirs, w->window.theirs) > 2 * got &&
-	            beyond(now->theirs, now->own) > LAG;
+	bool lags = is_lagging(w, now, rate);
 
 	if (w->ticket.place.is_leaf)
 		return w->source.role == LINE_WHOLE && seconds_left > LEAF_S ? LINE_LEAVE
 		                                                             : LINE_STAY;
+	if (w->ticket.place.is_probe)
+		return end_probe(w, rate);
 	/* The upstream machine is not at fault if it does not know the size yet, or has fewer bytes
 	 * than we have. */
 	if (w->source.total == 0 || (now->theirs < w->window.own && !w->source.is_slow) ||
 		now->ms < w->slow_until_ms)
 		return LINE_STAY;
-	if (has_proved_slow(w, rate) || (lags && has_own_queue(w))) {
-		w->futile = 0;
-		w->slow_until_ms = now->ms + SLOW_MS;
-		return LINE_TO_END;
-	}
+	if (w->limit > 0 && 2 * rate > w->limit)
+		return lags ? call_self_slow(w, now->ms) : LINE_STAY;
+	/* If both may send only so fast, nobody gains when they change places. */
+	if (w->is_sender_limited && w->source.rate_limit > 0 && 2 * rate > w->source.rate_limit)
+		return LINE_STAY;
+	if (has_proved_slow(w, rate) || (lags && !is_far(w) && has_own_queue(w)))
+		return call_self_slow(w, now->ms);
+	if (lags && is_far(w) && !w->source.was_passed && !w->source.is_slow)
+		return begin_probe(w, rate);
 	if (lags || w->source.is_slow) {
 		w->left_rate = rate + 1;
-		return LINE_MOVE_UP;
+		return overtake(w);
 	}
 	/* Wait for a second such measurement: during the first, the upstream machine may have fixed
 	 * the bottleneck itself. */
@@ -206,11 +355,23 @@ static enum line_verdict judge_speed(struct line_watch *w, const struct line_sam
 	if (w->doubts < 2)
 		return LINE_STAY;
 	w->has_tried = true;
-	return LINE_MOVE_UP;
+	return is_far(w) ? begin_probe(w, rate) : overtake(w);
+}
+
+/* Whether the upstream machine does not answer, or its dht share answers for a download that has
+ * stopped. Only the machine right behind it sees that, so the line needs no stagger for it. */
+static bool is_dead(const struct line_watch *w, uint64_t now_ms)
+{
+	unsigned haste = is_quick(w) ? 2 : 1;
+
+	return now_ms - w->heard_ms >= LINE_DEAD_MS / haste ||
+	       (w->source.role != LINE_HEAD && w->source.silent_ms >= SILENT_MS / haste &&
+		       now_ms - w->byte_ms >= LINE_DEAD_MS / haste);
 }
 
 enum line_verdict line_step(struct line_watch *w, uint64_t size, uint64_t now_ms)
 {
+	uint64_t window_ms = line_check_ms(w) * 9 / 5; /* two polls, less their jitter */
 	enum line_verdict verdict = LINE_STAY;
 
 	if (size != w->size)
@@ -219,9 +380,9 @@ enum line_verdict line_step(struct line_watch *w, uint64_t size, uint64_t now_ms
 	if (now_ms - w->step_ms > PAUSE_MS)
 		begin_watch(w, now_ms);
 	w->step_ms = now_ms;
-	if (now_ms - w->heard_ms >= LINE_DEAD_MS || is_stalled(w, now_ms))
-		return LINE_MOVE_UP;
-	if (w->source_ms == 0 || (w->window.ms != 0 && w->source_ms < w->window.ms + WINDOW_MS))
+	if (is_dead(w, now_ms) || is_stalled(w, now_ms))
+		return overtake(w);
+	if (w->source_ms == 0 || (w->window.ms != 0 && w->source_ms < w->window.ms + window_ms))
 		return LINE_STAY;
 	const struct line_sample now = {w->source_ms, size, w->source.size};
 	if (w->window.ms != 0)

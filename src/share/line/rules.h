@@ -7,15 +7,18 @@
  *     head ─▶ 1 ─▶ 3 ─▶ 4 ─▶ 2'       3 has overtaken 2, which has rejoined with the number 5
  *
  * The head has the file, or downloads it from a URL. It gives each joining machine a ticket: a
- * number, and a list of upstream machines. The machine downloads from the nearest of these, its
- * source. When that is dead or slow, it moves up to the next. A leaf is a machine that cannot pass
- * the file on.
+ * position (roster.h), and a list of upstream machines. The machine downloads from the nearest of
+ * these, its source. When that is dead or slow, it moves up to the next. A leaf is a machine that
+ * cannot pass the file on. The files of a release go through one line, as if they were one file.
  *
  * What always holds:
- * - A member serves only higher numbers of its own line, and no machine while it changes its
+ * - A member serves only later positions of its own line, and no machine while it changes its
  *   position. So no cycle can form, whatever the heads say.
- * - Of the machines of one line that request the file, only the highest number is served. So each
- *   machine sends one copy, and an overtaken machine learns that from its source. It then rejoins.
+ * - Of two machines of one line that request the file, one is served: the later one if its ticket
+ *   knows of the other, which it has then overtaken; otherwise the newcomer. So each machine sends
+ *   one copy. The loser learns that from its source, and joins again.
+ * - A narrow link between zones is not a slow machine. So before a member overtakes a machine of
+ *   another zone, it probes: it measures the next one upstream, without displacing anybody.
  *
  * A line has no length limit: a branch would halve the speed of both parts, while one more machine
  * adds only milliseconds. A head with LINE_LONG members sends newcomers to other holders of the
@@ -24,23 +27,28 @@
 #ifndef DHT_SHARE_LINE_RULES_H
 #define DHT_SHARE_LINE_RULES_H
 
-#include "base/addr.h"
+#include "share/peers/zone.h"
 
-#define LINE_FILE_MIN ((uint64_t)1 << 20) /* smaller files are fetched without a line */
+#define LINE_FILE_MIN ((uint64_t)1 << 20) /* smaller downloads need no line */
 /* A ticket lists this many of the nearest upstream machines, then others at doubling intervals. */
 #define LINE_NEAREST  24
 #define LINE_BEFORE   32
-#define LINE_ROSTER   1024 /* a head remembers this many of the latest members */
 #define LINE_LONG     64
-#define LINE_CHECK_MS 500 /* interval for polling the upstream machine's status */
+#define LINE_CHECK_MS 500 /* usual interval for polling the upstream machine's status */
+#define LINE_BEAT_MS  250 /* a download reports to its dht share at least this often */
 /* the upstream machine is dead after so long without a byte or a status */
 #define LINE_DEAD_MS  1500
 #define LINE_QUIET_MS 1000 /* a head that gets no request for this long starts a new line */
 
+/* A position in a line. Positions are ordered by group, and then by number. dht 0.3.0 sends no
+ * group and no `seen`: 0 stands for a group of its own, and for its own number. */
 struct line_place {
 	uint64_t line;   /* the line's id, random from the head; 0: in no line */
-	uint32_t number; /* the position in the line, from 1 */
+	uint32_t number; /* counts the positions that the head has given out, from 1 */
+	uint32_t group;  /* members of one zone that follow each other have the same */
+	uint32_t seen;   /* the last number that was given out when the ticket was written */
 	bool is_leaf;    /* it cannot pass the file on; the next member gets the same number */
+	bool is_probe;   /* it only measures its speed, and competes with no other machine */
 };
 
 enum line_role {
@@ -60,11 +68,43 @@ struct line_status {
 	uint64_t total;  /* the file's size; 0: not known yet */
 	bool is_slow;    /* it has found that its own link is slow, from any source */
 	bool has_tried;  /* it has already overtaken a machine, to test for more speed */
+	bool was_passed; /* it has lost a position, as another machine found it slow or dead */
 	uint32_t rtt_ms; /* round-trip time of its latest status polls; 0: none yet */
-	bool is_waiting; /* the head of its line waits for a busy web server */
+	bool is_waiting; /* the head of its line waits for a busy web server, or restarts */
+	uint32_t depth;  /* 1 for the first member, 2 for the one behind it; 0: not known */
+	uint64_t rate, top_rate; /* bytes per second that it receives: now, and at best */
+	uint64_t rate_limit;     /* bytes per second that it was told not to exceed; 0: none */
+	uint64_t step;           /* in a release: it is done with all files before this one */
+	struct addr source;      /* the machine that it downloads from; port 0: none */
+	/* dht share adds these. */
+	char zone[ZONE_MAX]; /* "": not known */
+	uint32_t silent_ms;  /* how long the download has not reported */
 };
 
-/* ---- The head of the line ---- */
+/* ---- Joining ---- */
+
+enum line_reason {
+	LINE_NEW,
+	LINE_OVERTAKEN, /* its source serves another machine */
+	LINE_SLOW,      /* its own link is slow */
+	LINE_FAR,       /* its own link is slow, or the link into its zone */
+	LINE_REASONS,
+};
+
+/* A machine's request for a position. */
+struct line_join {
+	struct addr member; /* where it passes the file on; port 0: it cannot */
+	bool if_idle;
+	uint64_t spoiled; /* id of a line that sent wrong bytes and must be replaced; 0: none */
+	bool knows_zones; /* false: it has dht 0.3.0, and sends none of the following */
+	char label[ZONE_MAX];
+	enum line_reason reason;
+	uint64_t size; /* bytes that it has */
+	/* A release is no file. So the head must have the file `anchor` instead. */
+	bool is_release;
+	uint8_t anchor[32];
+	uint64_t total; /* the release's size */
+};
 
 struct line_ticket {
 	struct line_place place;
@@ -73,19 +113,6 @@ struct line_ticket {
 	/* upstream machines, nearest first; one slot is left for the head */
 	struct addr before[LINE_BEFORE + 1];
 };
-
-/* The head's list of the line's members. Initialize it with zeros, and set `line`. */
-struct line_roster {
-	uint64_t line;
-	uint32_t last;                    /* the last number assigned */
-	struct addr members[LINE_ROSTER]; /* by position; port 0: it has rejoined further down */
-};
-
-/* Appends a machine to the line, and fills in its ticket except for `total`. member: the address
- * at which it passes the file on; NULL if it cannot. */
-void line_enrol(struct line_roster *r, const struct addr *member, struct line_ticket *out);
-
-/* ---- Joining ---- */
 
 /* How often a machine has joined a line since it had `size` bytes of the file. */
 struct line_joins {
@@ -98,26 +125,39 @@ struct line_joins {
  * member, the others could otherwise overtake each other forever. */
 bool line_may_join(struct line_joins *j, uint64_t size);
 
+/* Takes the last attempt back if the machine was only displaced by a newcomer. */
+void line_joined(struct line_joins *j, const struct line_place *was, const struct line_place *is);
+
+bool line_is_same_place(const struct line_place *a, const struct line_place *b);
+
 /* ---- The upstream side: serving a request for bytes ---- */
 
 enum line_answer {
 	LINE_SERVE,
 	LINE_LATER,  /* this machine does not know its position or the file's size yet */
 	LINE_GONE,   /* this machine is not upstream of the requester, which must move up */
-	LINE_PASSED, /* a later member has overtaken the requester, which must rejoin */
+	LINE_PASSED, /* another member is served instead of the requester, which must rejoin */
 };
 
-/* Decides whether to serve a downstream machine, at the start and again for each chunk. rival: the
- * highest position in the requester's line that is being served, not counting machines that cannot
- * pass the file on; 0: none. */
+/* Whether the machine at `rival` is served rather than the one at `asker`. */
+bool line_beats(const struct line_place *rival, const struct line_place *asker);
+
+/* Decides whether to serve a downstream machine, at the start and again for each chunk. is_beaten:
+ * line_beats() holds for a machine that is being served. */
 enum line_answer line_admit(
-	const struct line_status *self, const struct line_place *asker, uint32_t rival);
+	const struct line_status *self, const struct line_place *asker, bool is_beaten);
 
 /* ---- The downstream side: watching the upstream machine ---- */
 
 /* A member's measurements of its source, the upstream machine that it downloads from. Initialize it
- * with zeros for each file. */
+ * with zeros for each file or release. */
 struct line_watch {
+	/* The caller sets these. */
+	char zone[ZONE_MAX];
+	struct addr head;
+	uint64_t limit;         /* bytes per second that this machine may receive; 0: any */
+	bool is_sender_limited; /* this machine has a limit for sending */
+
 	struct line_ticket ticket;
 	size_t at;          /* the source's index in the ticket */
 	bool has_tried;     /* since it last joined, it has overtaken a machine as a test */
@@ -125,12 +165,22 @@ struct line_watch {
 	unsigned futile;    /* consecutive moves up that have brought no speedup */
 	uint64_t left_rate; /* bytes per second from the previous, slow source; 0: none */
 	uint64_t slow_until_ms;
+	enum line_reason reason; /* for the next join */
+	bool was_passed;
+	uint32_t depth;
+	size_t probe_from;    /* during a probe: the index of the source to return to */
+	uint64_t probe_rate;  /* the speed from that source */
+	uint64_t narrow_rate; /* the speed that a probe could not improve on; 0: none */
+	/* the machines that it has overtaken, and skips in further tickets for this position */
+	struct addr skipped[LINE_BEFORE];
+	size_t skipped_count;
+	uint64_t rate, top_rate;
 
 	uint64_t size; /* this machine's bytes at the last line_step() */
 	uint64_t step_ms, heard_ms, byte_ms;
 	struct line_sample {
 		uint64_t ms, own, theirs;
-	} window, grown; /* at the start of the speed measurement; at the last progress */
+	} window, grown, metered; /* at the start of a comparison, the last progress, of `rate` */
 	struct line_status source;
 	uint32_t rtt_ms[2]; /* round-trip times of the last two status polls; 0: none yet */
 	uint64_t source_ms; /* when `source` was received; 0: not yet */
@@ -139,7 +189,8 @@ struct line_watch {
 enum line_verdict {
 	LINE_STAY,
 	LINE_MOVE_UP, /* switch to the next upstream machine: call line_move_up() */
-	LINE_TO_END,  /* rejoin at the end of the line */
+	LINE_AGAIN,   /* send a new request to line_source(), with the ticket's place */
+	LINE_TO_END,  /* join again, with the watch's reason */
 	LINE_LEAVE,   /* leave the line, and download from a machine with the whole file */
 };
 
@@ -153,6 +204,9 @@ const struct addr *line_source(const struct line_watch *w);
 
 void line_move_up(struct line_watch *w, uint64_t now_ms);
 
+/* Gives the upstream machine its full time again. */
+void line_excuse(struct line_watch *w, uint64_t now_ms);
+
 /* Records the status of the upstream machine, which took rtt_ms to arrive. */
 void line_heard(
 	struct line_watch *w, const struct line_status *source, uint32_t rtt_ms, uint64_t now_ms);
@@ -161,7 +215,10 @@ void line_heard(
  * taken as a stall of this machine, and is not held against the upstream one. */
 enum line_verdict line_step(struct line_watch *w, uint64_t size, uint64_t now_ms);
 
-/* Fills in is_slow, has_tried and rtt_ms of this machine's status. */
-void line_describe(const struct line_watch *w, struct line_status *out, uint64_t now_ms);
+/* How often to poll the upstream machine's status. */
+uint32_t line_check_ms(const struct line_watch *w);
+
+/* Measures this machine's speed by out->size, and fills in what the watch knows of its status. */
+void line_describe(struct line_watch *w, struct line_status *out, uint64_t now_ms);
 
 #endif

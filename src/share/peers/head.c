@@ -66,6 +66,14 @@ static void read_range(struct head *h, struct text *t)
 		h->total = 0;
 }
 
+static void read_zone(const struct text *t, char out[static ZONE_MAX])
+{
+	size_t len = zone_is_label(t->at, length_of(t)) ? length_of(t) : 0;
+
+	memcpy(out, t->at, len);
+	out[len] = '\0';
+}
+
 void head_add(struct head *h, const uint8_t sha256[static 32], const char *line, size_t len)
 {
 	struct text t = {line, line + len};
@@ -87,6 +95,8 @@ void head_add(struct head *h, const uint8_t sha256[static 32], const char *line,
 		h->has_table = true;
 	else if (skip_word(&t, HEAD_LIMIT ":"))
 		h->is_limited = true;
+	else if (skip_word(&t, ZONE_HEADER ":"))
+		read_zone(&t, h->zone);
 	else if (skip_word(&t, "Content-Range:"))
 		read_range(h, &t);
 }

@@ -3,7 +3,7 @@
  * head: parses the HTTP response headers of a provider. Pure.
  *
  * libcurl parses the status and the length, and passes on each header line as it arrived. A
- * provider is not trusted, so a line may have any bytes and any length. None of its text is kept.
+ * provider is not trusted, so a line may have any bytes and any length. Only a valid label is kept.
  */
 #ifndef DHT_SHARE_PEERS_HEAD_H
 #define DHT_SHARE_PEERS_HEAD_H
@@ -11,6 +11,8 @@
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
+
+#include "share/peers/zone.h"
 
 /* With this header a provider confirms that the machine named in the request's query parameter
  * "for" may read the file. */
@@ -22,15 +24,16 @@
 
 /* Initialize it with zeros. */
 struct head {
-	bool proves;      /* an ETag header is "sha256:HASH" */
-	bool encoded;     /* it has a Content-Encoding */
-	bool retry_after; /* it has a Retry-After */
-	bool admits;      /* it has a HEAD_ADMITS */
-	bool has_table;   /* it has a HEAD_PIECES */
-	bool is_limited;  /* it has a HEAD_LIMIT */
-	bool has_range;   /* it has a Content-Range with bytes */
-	uint64_t first;   /* the offset of that range's first byte */
-	uint64_t total;   /* the file's size in the Content-Range; 0: it has none */
+	bool proves;         /* an ETag header is "sha256:HASH" */
+	bool encoded;        /* it has a Content-Encoding */
+	bool retry_after;    /* it has a Retry-After */
+	bool admits;         /* it has a HEAD_ADMITS */
+	bool has_table;      /* it has a HEAD_PIECES */
+	bool is_limited;     /* it has a HEAD_LIMIT */
+	bool has_range;      /* it has a Content-Range with bytes */
+	uint64_t first;      /* the offset of that range's first byte */
+	uint64_t total;      /* the file's size in the Content-Range; 0: it has none */
+	char zone[ZONE_MAX]; /* the label in a ZONE_HEADER, or "" */
 };
 
 /* Parses one header line, with or without CRLF. A status line resets h, as after 100 Continue.

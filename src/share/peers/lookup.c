@@ -2,6 +2,7 @@
 #include "share/peers/lookup.h"
 
 #include <semaphore.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/random.h>
@@ -150,6 +151,15 @@ bool lookup_lies(struct lookup *f, const struct addr *provider)
 	bool lies = peer_table_lies(&f->known, provider, clock_ms());
 	pthread_mutex_unlock(&f->lock);
 	return lies;
+}
+
+bool lookup_set_zone(struct lookup *f, const char *label)
+{
+	pthread_mutex_lock(&f->lock);
+	bool is_new = strcmp(f->zone, label) != 0;
+	snprintf(f->zone, sizeof(f->zone), "%s", label);
+	pthread_mutex_unlock(&f->lock);
+	return is_new;
 }
 
 bool lookup_allows(struct lookup *f, const struct ip *ip)

@@ -60,9 +60,10 @@ void lookup_free(struct lookup *f);
 
 struct lookup_answer {
 	size_t count; /* number of providers that have proved to have the file */
-	struct addr providers[LOOKUP_PROVIDERS]; /* the fastest first */
+	struct addr providers[LOOKUP_PROVIDERS]; /* the near ones first, then the fastest */
 	uint64_t sizes[LOOKUP_PROVIDERS]; /* the file's size at each; UINT64_MAX: not reported */
 	bool has_table[LOOKUP_PROVIDERS]; /* it offers the file's table of pieces */
+	bool is_near[LOOKUP_PROVIDERS];   /* it is in this machine's zone (zone.h) */
 	uint32_t named;                   /* number of providers that the directory returned */
 	uint32_t outside;                 /* how many of those are outside `neighbours` */
 	uint32_t unheard;          /* how many more may have it, but have not responded yet */
@@ -99,6 +100,9 @@ bool lookup_is_barred(
  * in the last ten minutes. */
 void lookup_lied(struct lookup *f, const struct addr *provider);
 bool lookup_lies(struct lookup *f, const struct addr *provider);
+
+/* Sets this machine's label (zone.h) for later queries. Returns whether it has changed. */
+bool lookup_set_zone(struct lookup *f, const char *label);
 
 /* Whether the address is in `neighbours`. */
 bool lookup_allows(struct lookup *f, const struct ip *ip);

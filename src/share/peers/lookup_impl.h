@@ -9,6 +9,7 @@
 #include "base/link.h"
 #include "share/peers/peer_table.h"
 #include "share/peers/neighbours.h"
+#include "share/peers/zone.h"
 
 struct lookup {
 	struct dht *dht;
@@ -30,6 +31,7 @@ struct lookup {
 	struct link calls;    /* queued by other threads, not started yet */
 	bool stopping;
 	struct neighbours neighbours;
+	char zone[ZONE_MAX]; /* this machine's label, or "" */
 	struct peer_table known;
 	int silence;              /* nonzero: queries fail at once with this enum dht_error */
 	uint64_t silent_until_ms; /* when `silence` ends */

@@ -15,7 +15,9 @@
 /* Until a provider proves that it has the file, parallelism doubles every patience_ms / WIDEN. */
 #define WIDEN 8
 #define GRACE 10 /* after the first proof, wait patience_ms / GRACE for more */
-#define KEPT  2  /* connections kept open per provider: they count against its limit */
+/* Only a provider itself can tell its label. So many are asked for one in this machine's zone. */
+#define ZONE_CHECKS 128
+#define KEPT        2 /* connections kept open per provider: they count against its limit */
 
 /* The search for one hash. After its queries are answered it goes on until all checks have ended,
  * to learn which providers fail and which are only slow. */
@@ -29,6 +31,8 @@ struct search {
 	struct dht_request *request; /* the running lookup; NULL once it is answered */
 	struct addr *candidates;     /* the providers that may be checked */
 	size_t candidate_count, next;
+	size_t near_count;     /* so many of them, the first, are in a /24 or /64 of this machine */
+	char zone[ZONE_MAX];   /* this machine's label */
 	size_t running, width; /* running checks, and their current limit */
 	size_t surplus;        /* providers found beyond LOOKUP_PROVIDERS */
 	uint64_t begun_ms;     /* when the lookup started */
@@ -43,6 +47,7 @@ struct check {
 	struct search *search;
 	struct peer_request request;
 	uint64_t begun_ms, due_ms;
+	bool is_near; /* by its address */
 	bool overdue; /* due_ms has passed, and the provider counts as silent */
 };
 
@@ -111,6 +116,7 @@ static bool start_check(struct search *s, const struct addr *provider)
 		return false;
 	}
 	c->search = s;
+	c->is_near = provider < s->candidates + s->near_count;
 	c->begun_ms = clock_ms();
 	set_due(c);
 	link_init(&c->link);
@@ -150,16 +156,28 @@ static void note_proof(const struct check *c)
 {
 	struct search *s = c->search;
 	struct lookup_answer *a = &s->answer;
+	bool is_near = strcmp(c->request.head.zone, s->zone) == 0 && (s->zone[0] || c->is_near);
+	size_t at = a->count;
 
-	if (a->count == LOOKUP_PROVIDERS) {
-		s->surplus++;
-		return;
-	}
 	if (a->count == 0)
 		s->due_ms = clock_ms() + s->lookup->patience_ms / GRACE;
-	a->providers[a->count] = c->request.provider;
-	a->has_table[a->count] = c->request.head.has_table;
-	a->sizes[a->count++] = peer_request_length(&c->request);
+	if (a->count < LOOKUP_PROVIDERS) {
+		a->count++;
+	} else {
+		s->surplus++;
+		if (!is_near || a->is_near[--at])
+			return;
+	}
+	for (; at > 0 && is_near && !a->is_near[at - 1]; at--) {
+		a->providers[at] = a->providers[at - 1];
+		a->sizes[at] = a->sizes[at - 1];
+		a->has_table[at] = a->has_table[at - 1];
+		a->is_near[at] = false;
+	}
+	a->providers[at] = c->request.provider;
+	a->sizes[at] = peer_request_length(&c->request);
+	a->has_table[at] = c->request.head.has_table;
+	a->is_near[at] = is_near;
 	if (link_alone(&s->questions))
 		remember(s);
 }
@@ -280,6 +298,7 @@ static int choose(struct search *s, const struct dht_answer *a)
 	if (!s->candidates)
 		return DHT_ERR_MEMORY;
 	pthread_mutex_lock(&f->lock);
+	memcpy(s->zone, f->zone, sizeof(s->zone));
 	if (f->by_default && a->provider_count > 0)
 		neighbours_default(&f->neighbours);
 	for (size_t i = 0; i < a->provider_count; i++) {
@@ -293,6 +312,7 @@ static int choose(struct search *s, const struct dht_answer *a)
 			s->candidates[s->candidate_count++] = one;
 	}
 	pthread_mutex_unlock(&f->lock);
+	s->near_count = neighbours_near_first(s->candidates, s->candidate_count);
 	s->width = CHECKS;
 	s->widen_ms = now + f->patience_ms / WIDEN + 1;
 	s->due_ms = s->patient ? CLOCK_NEVER : now + f->patience_ms;
@@ -383,7 +403,9 @@ static uint64_t start_checks(struct search *s, uint64_t now)
 {
 	const struct lookup *f = s->lookup;
 
-	if (s->answer.count == LOOKUP_PROVIDERS || (s->answer.count > 0 && now >= s->due_ms))
+	bool seeks_zone = s->zone[0] && !s->answer.is_near[0] && s->next < ZONE_CHECKS;
+	if ((s->answer.count == LOOKUP_PROVIDERS && !seeks_zone) ||
+		(s->answer.count > 0 && now >= s->due_ms))
 		return CLOCK_NEVER;
 	if (s->answer.count == 0 && now >= s->widen_ms) {
 		s->width = sooner(2 * s->width, CHECKS_ALL);

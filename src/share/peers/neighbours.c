@@ -83,6 +83,38 @@ bool neighbours_is_guest(const struct ip *ip)
 	return neighbours_allow(&guests, ip);
 }
 
+static bool is_near(const struct ifaddrs *interfaces, const struct ip *ip)
+{
+	for (const struct ifaddrs *i = interfaces; i; i = i->ifa_next) {
+		const void *own = i->ifa_addr;
+		if (!own || i->ifa_addr->sa_family != (ip_is_v4(ip) ? AF_INET : AF_INET6))
+			continue;
+		if (ip_is_v4(ip) ? memcmp(&((const struct sockaddr_in *)own)->sin_addr, ip->b + 12,
+					   3) == 0
+				 : memcmp(&((const struct sockaddr_in6 *)own)->sin6_addr, ip->b,
+					   8) == 0)
+			return true;
+	}
+	return false;
+}
+
+size_t neighbours_near_first(struct addr *all, size_t count)
+{
+	struct ifaddrs *interfaces;
+	size_t near = 0;
+
+	if (count < 2 || getifaddrs(&interfaces) != 0)
+		return 0;
+	for (size_t i = 0; i < count; i++)
+		if (is_near(interfaces, &all[i].ip)) {
+			struct addr one = all[i];
+			all[i] = all[near];
+			all[near++] = one;
+		}
+	freeifaddrs(interfaces);
+	return near;
+}
+
 bool neighbours_allow(const struct neighbours *n, const struct ip *ip)
 {
 	if (!ip_is_unicast(ip) || ip_is_reserved(ip) || ip_needs_interface(ip))

@@ -29,6 +29,10 @@ void neighbours_default(struct neighbours *n);
 
 bool neighbours_allow(const struct neighbours *n, const struct ip *ip);
 
+/* Moves the addresses that share a /24 or /64 with one of this machine's to the front, and returns
+ * how many they are. */
+size_t neighbours_near_first(struct addr *all, size_t count);
+
 /* Whether the address is in a network of this machine's containers or virtual machines, such as
  * that of docker0. */
 bool neighbours_is_guest(const struct ip *ip);

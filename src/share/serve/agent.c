@@ -48,6 +48,7 @@ struct agent {
 	union { /* the message that is being read */
 		char text[LINE_TEXT_MAX];
 		struct agent_vouch vouch;
+		struct agent_arrival arrival;
 	};
 	struct piece_table table;
 };
@@ -126,6 +127,16 @@ static bool take_vouch(struct agent *d, const struct client *g, size_t len)
 	return send(g->fd, "", 1, MSG_NOSIGNAL) == 1;
 }
 
+static bool take_arrival(const struct agent *d, const struct client *g, size_t len)
+{
+	const size_t header = offsetof(struct agent_arrival, path);
+
+	if (len <= header || len > sizeof(d->arrival) || d->arrival.path[len - header - 1] != '\0')
+		return false;
+	upload_arrived(g->part, d->arrival.sha256, g->listener, d->arrival.path);
+	return true;
+}
+
 /* Reads status messages from a dht fetch. Returns false if it has disconnected, or sent garbage. */
 static bool take_statuses(struct agent *d, struct client *g)
 {
@@ -137,9 +148,13 @@ static bool take_statuses(struct agent *d, struct client *g)
 			return n < 0 && errno == EAGAIN;
 		if (d->text[0] == AGENT_VOUCH)
 			return take_vouch(d, g, (size_t)n);
+		if (d->text[0] == AGENT_ARRIVAL && take_arrival(d, g, (size_t)n))
+			continue;
 		if ((size_t)n > sizeof(d->text) || !line_read_status(d->text, (size_t)n, &status))
 			return false;
-		*d->loaded += status.size > g->size ? status.size - g->size : 0;
+		/* A release's bytes are counted with its files. */
+		if (status.step == 0 && status.size > g->size)
+			*d->loaded += status.size - g->size;
 		g->size = status.size;
 		upload_update(g->part, &status);
 	}

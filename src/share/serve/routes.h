@@ -44,6 +44,7 @@ struct routes {
 	/* NULL: this machine takes no part in lines (line/rules.h) */
 	struct uploads *uploads;
 	struct throttle *throttle; /* NULL: no rate limit */
+	const char *zone;          /* the label of share.zone; NULL or "": none */
 };
 
 /* Whether the client is this machine itself: it has the address that it connects to, or a loopback

@@ -42,6 +42,7 @@ struct wanted {
 	bool is_admitted;
 	struct throttle *throttle; /* NULL: the response has no rate limit */
 	bool has_table;            /* the response says that /v1/pieces/ has the file's table */
+	const char *zone;          /* the label to send, or NULL */
 };
 
 bool routes_read_hash(const char *text, uint8_t out[static 32])
@@ -100,7 +101,7 @@ static void answer_file(const struct wanted *w, int fd, uint64_t size, const cha
 	char sum[SUM_SIZE], digest[ETAG_SIZE], rate[24];
 	struct http_file file = {fd, size, w->etag};
 	struct http_stream paced;
-	struct http_header headers[5] = {{"Digest", sum}, {"Cache-Control", "no-transform"}};
+	struct http_header headers[6] = {{"Digest", sum}, {"Cache-Control", "no-transform"}};
 	size_t count = 2;
 
 	if (w->is_container)
@@ -109,6 +110,8 @@ static void answer_file(const struct wanted *w, int fd, uint64_t size, const cha
 		headers[count++] = (struct http_header){HEAD_ADMITS, "yes"};
 	if (w->has_table)
 		headers[count++] = (struct http_header){HEAD_PIECES, "yes"};
+	if (w->zone && *w->zone)
+		headers[count++] = (struct http_header){ZONE_HEADER, w->zone};
 	count_result(w, stream && w->is_container ? METRICS_RELAYED : METRICS_HERE);
 	if (w->throttle && throttle_wrap(w->throttle, fd, stream, &paced)) {
 		snprintf(rate, sizeof(rate), "%" PRIu64, throttle_rate(w->throttle));
@@ -275,6 +278,7 @@ static void answer_wanted(const struct routes *routes, struct wanted *w)
 	w->has_table = fd >= 0 && size >= PIECES_FILE_MIN && !w->is_container &&
 	               strcmp(http_method(w->request), "HEAD") == 0 &&
 	               folders_has_table(routes->folders, w->hash);
+	w->zone = strcmp(http_method(w->request), "HEAD") == 0 ? routes->zone : NULL;
 	if (answer_member(routes, w, fd))
 		return;
 	if (fd >= 0) {

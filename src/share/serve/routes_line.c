@@ -31,11 +31,27 @@ static void answer_text(struct http_request *r, char *text)
 	free(text);
 }
 
+/* This machine's zone, as seen at the address that the request came to. */
+static void own_zone(const struct routes *routes, struct http_request *r, char out[static ZONE_MAX])
+{
+	struct addr local = http_local(r);
+
+	zone_name(routes->zone, &local.ip, out);
+}
+
+static void open_file(
+	const struct routes *routes, const uint8_t sha256[static 32], struct upload_request *file)
+{
+	if (routes->folders)
+		file->fd = folders_open(routes->folders, sha256, &file->size);
+}
+
 static void answer_join(
-	struct uploads *d, struct http_request *r, const struct upload_request *file)
+	const struct routes *routes, struct http_request *r, struct upload_request *file)
 {
 	struct line_ticket ticket;
 	struct line_join join;
+	char zone[ZONE_MAX];
 	size_t length;
 	const char *body = http_body(r, &length);
 
@@ -43,31 +59,50 @@ static void answer_join(
 		routes_text(r, 400, "The body has to be like {\"member\": \"192.0.2.7:8480\"}.\n");
 		return;
 	}
-	unsigned status = upload_join(d, file, &join, &ticket);
+	own_zone(routes, r, zone);
+	open_file(routes, join.is_release ? join.anchor : file->sha256, file);
+	unsigned status = upload_join(routes->uploads, file, zone, &join, &ticket);
 	if (status == 200)
 		answer_text(r, line_write_ticket(&ticket));
 	else
 		routes_line_refuse(r, status);
 }
 
+static void answer_status(
+	const struct routes *routes, struct http_request *r, struct upload_request *file)
+{
+	const char *header = http_header(r, LINE_HEADER);
+	struct line_status status;
+	struct line_claim claim;
+
+	open_file(routes, file->sha256, file);
+	if (upload_status(routes->uploads, file,
+		    header && line_read_claim(header, &claim) ? &claim : NULL, &status) != 200) {
+		routes_line_refuse(r, LINE_HTTP_GONE);
+		return;
+	}
+	own_zone(routes, r, status.zone);
+	answer_text(r, line_write_status(&status));
+}
+
 void routes_line(const struct routes *routes, struct http_request *r, const char *rest)
 {
 	uint8_t sha256[32];
 	struct upload_request file = {.sha256 = sha256, .fd = -1};
-	struct line_status status;
+	char *members;
 
 	if (!routes->uploads || !routes_read_hash(rest, sha256)) {
 		routes_text(r, 404, ROUTES_NOTHING);
 		return;
 	}
-	if (routes->folders)
-		file.fd = folders_open(routes->folders, sha256, &file.size);
 	if (strcmp(http_method(r), "POST") == 0)
-		answer_join(routes->uploads, r, &file);
-	else if (upload_status(routes->uploads, &file, &status) == 200)
-		answer_text(r, line_write_status(&status));
+		answer_join(routes, r, &file);
+	else if (!http_query(r, "members"))
+		answer_status(routes, r, &file);
+	else if (upload_members(routes->uploads, sha256, &members) == 200)
+		answer_text(r, members);
 	else
-		routes_line_refuse(r, LINE_HTTP_GONE);
+		routes_text(r, 404, "This machine is not the head of a line for this file.\n");
 	if (file.fd >= 0)
 		close(file.fd);
 }

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 
 #include "base/err.h"
+#include "share/peers/lookup.h"
 #include "share/serve/agent.h"
 #include "share/serve/metrics.h"
 #include "share/serve/throttle.h"
@@ -124,18 +125,23 @@ static int start(struct service *s, const struct service_conf *conf, char reason
 static int start_parts(struct service *s, const struct service_conf *conf, char reason[HTTP_REASON])
 {
 	struct routes *routes = &s->routes;
+	struct line_addresses addresses = conf->addresses;
 
+	addresses.knows_zones = true;
+	snprintf(addresses.zone, sizeof(addresses.zone), "%s", routes->zone ? routes->zone : "");
+	if (routes->lookup)
+		(void)lookup_set_zone(routes->lookup, addresses.zone);
 	routes->counts = &s->metrics.counts;
 	routes->uploads = uploads_new(routes->folders, conf->warn, conf->arg);
 	if (routes->uploads)
-		s->agent = agent_start(routes->uploads, routes->folders, &conf->addresses,
+		s->agent = agent_start(routes->uploads, routes->folders, &addresses,
 			&routes->counts->fetched_bytes);
 	if (s->agent && routes->lookup)
 		routes->relays = relays_new(&(struct relays_conf){.lookup = routes->lookup,
 			.folders = routes->folders,
 			.first_ms = conf->first_ms,
 			.spool = {routes->uploads, conf->spool_folder, conf->spool_limit,
-				conf->addresses},
+				addresses},
 			.loaded = &routes->counts->relayed_bytes,
 			.note = conf->note,
 			.arg = conf->arg});

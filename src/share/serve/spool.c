@@ -52,7 +52,7 @@ static void spool_tell(void *arg, const struct line_status *status)
 
 struct outlet spool_outlet(struct spool *s)
 {
-	return (struct outlet){spool_open, spool_tell, s};
+	return (struct outlet){spool_open, spool_tell, s, NULL};
 }
 
 void spool_discard(struct spool *s)

@@ -4,6 +4,7 @@
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <pthread.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <sys/random.h>
 #include <sys/stat.h>
@@ -11,12 +12,16 @@
 
 #include "base/link.h"
 #include "folder/folders.h"
+#include "share/serve/arrivals.h"
 #include "sys/clock.h"
 #include "sys/thread.h"
 
 #define WAIT_MS   100 /* how often a waiting stream checks that its client is still there */
 #define WARN_MS   60000
 #define ACTIVE_MS 2000 /* a reader that is idle for so long no longer blocks others */
+/* The line of a release is quiet while its first member syncs a file. */
+#define RELEASE_QUIET_MS 5000
+#define RENAMED_MS       2000 /* for the shared folders to find a release's renamed files */
 
 struct uploads {
 	struct folders *folders;
@@ -24,13 +29,14 @@ struct uploads {
 	void *arg;
 	_Atomic(uint64_t) quiet_ms; /* no warning is logged before this time */
 	pthread_mutex_t lock;       /* guards everything; never held while a file is read */
+	pthread_cond_t changed;     /* any status */
 	struct link files;
 	size_t count;
 	uint64_t spooled;
 };
 
 /* The state of one file: its download, its readers, and the line that this machine heads for
- * it. */
+ * it. A release is such a file too, whose readers take their bytes from other files. */
 struct upload {
 	struct link link;
 	struct uploads *uploads;
@@ -46,12 +52,18 @@ struct upload {
 	uint64_t closed_ms, spooled;
 	unsigned round; /* incremented to disconnect the current readers */
 	struct line_status status;
+	uint64_t told_ms;          /* when the download last reported */
+	struct arrivals *arrivals; /* of a release: its latest files; or NULL */
+	bool is_release;
+	struct line_place last_reader; /* of a release: it is between two files now */
+	uint64_t last_read_ms;
 	struct stat complete; /* the file's stat when the role became LINE_WHOLE */
 };
 
 struct reader {
 	struct link link;
-	struct upload *file;
+	struct upload *line; /* whose status admits the reader, and whose list it is in */
+	struct upload *file; /* whose bytes it reads; only in a release another one */
 	struct line_place place;
 	int fd;
 	int socket;         /* the client's, if the kernel sends the file; otherwise -1 */
@@ -83,7 +95,13 @@ static void free_file(struct upload *p)
 	p->uploads->count--;
 	pthread_cond_destroy(&p->changed);
 	free(p->roster);
+	arrivals_free(p->arrivals);
 	free(p);
+}
+
+static uint64_t quiet_ms(const struct upload *p)
+{
+	return p->is_release ? RELEASE_QUIET_MS : LINE_QUIET_MS;
 }
 
 static void tidy(struct uploads *d, uint64_t now)
@@ -93,7 +111,7 @@ static void tidy(struct uploads *d, uint64_t now)
 		uint64_t since = p->used_ms > p->closed_ms ? p->used_ms : p->closed_ms;
 		next = l->next;
 		if (!p->is_open && p->users == 0 && link_alone(&p->readers) &&
-			now >= since + (p->fd >= 0 ? UPLOAD_LINGER_MS : LINE_QUIET_MS))
+			now >= since + (p->fd >= 0 ? UPLOAD_LINGER_MS : quiet_ms(p)))
 			free_file(p);
 	}
 }
@@ -108,11 +126,26 @@ static struct upload *find_file(const struct uploads *d, const uint8_t sha256[st
 	return NULL;
 }
 
+/* Makes room for the next file of a long release: frees the oldest download that only lingers. */
+static void evict(struct uploads *d)
+{
+	for (struct link *l = d->files.next; l != &d->files; l = l->next) {
+		struct upload *p = container_of(l, struct upload, link);
+		if (p->fd >= 0 && !p->is_open && !p->roster && p->users == 0 &&
+			link_alone(&p->readers)) {
+			free_file(p);
+			return;
+		}
+	}
+}
+
 /* Returns NULL if UPLOAD_FILES is reached, or if out of memory. */
 static struct upload *find_or_add(struct uploads *d, const uint8_t sha256[static 32])
 {
 	struct upload *p = find_file(d, sha256);
 
+	if (!p && d->count == UPLOAD_FILES)
+		evict(d);
 	if (!p && d->count == UPLOAD_FILES)
 		uploads_full(d, "too many files are being passed on at once: further ones get no "
 				"line, so their providers send more copies");
@@ -129,15 +162,20 @@ static struct upload *find_or_add(struct uploads *d, const uint8_t sha256[static
 	return p;
 }
 
-/* Waits until the file's state changes. Returns false on a timeout at end_ms. */
-static bool await_change(struct upload *p, uint64_t end_ms)
+/* Waits for a change, and keeps p meanwhile. Returns false on a timeout at end_ms. */
+static bool await(struct upload *p, pthread_cond_t *cond, uint64_t end_ms)
 {
 	const struct timespec end = {(time_t)(end_ms / 1000), (long)(end_ms % 1000) * 1000000};
 
 	p->users++;
-	int error = pthread_cond_timedwait(&p->changed, &p->uploads->lock, &end);
+	int error = pthread_cond_timedwait(cond, &p->uploads->lock, &end);
 	p->users--;
 	return error == 0;
+}
+
+static bool await_change(struct upload *p, uint64_t end_ms)
+{
+	return await(p, &p->changed, end_ms);
 }
 
 struct uploads *uploads_new(struct folders *folders, uploads_warn *warn, void *arg)
@@ -150,6 +188,7 @@ struct uploads *uploads_new(struct folders *folders, uploads_warn *warn, void *a
 	d->warn = warn;
 	d->arg = arg;
 	pthread_mutex_init(&d->lock, NULL);
+	thread_cond_init(&d->changed);
 	link_init(&d->files);
 	return d;
 }
@@ -159,6 +198,7 @@ void uploads_free(struct uploads *d)
 	if (!d)
 		return;
 	tidy(d, CLOCK_NEVER);
+	pthread_cond_destroy(&d->changed);
 	pthread_mutex_destroy(&d->lock);
 	free(d);
 }
@@ -193,6 +233,7 @@ struct upload *upload_open(struct uploads *d, const uint8_t sha256[static 32], i
 		p->fd = fd;
 		p->is_open = true;
 		p->status = (struct line_status){.role = LINE_JOINING};
+		p->told_ms = clock_ms();
 		p->spooled = spooled;
 		d->spooled += spooled;
 	} else {
@@ -203,6 +244,16 @@ struct upload *upload_open(struct uploads *d, const uint8_t sha256[static 32], i
 	return p;
 }
 
+void upload_arrived(struct upload *p, const uint8_t sha256[static 32], size_t top, const char *path)
+{
+	pthread_mutex_lock(&p->uploads->lock);
+	arrivals_add(&p->arrivals, sha256, top, path);
+	pthread_cond_broadcast(&p->uploads->changed);
+	pthread_mutex_unlock(&p->uploads->lock);
+}
+
+static void cut_overtaken(const struct upload *p, uint64_t now);
+
 void upload_update(struct upload *p, const struct line_status *status)
 {
 	pthread_mutex_lock(&p->uploads->lock);
@@ -210,7 +261,10 @@ void upload_update(struct upload *p, const struct line_status *status)
 		(void)fstat(p->fd, &p->complete);
 	p->round += status->role == LINE_JOINING || status->size < p->status.size;
 	p->status = *status;
+	p->told_ms = clock_ms();
+	cut_overtaken(p, p->told_ms);
 	pthread_cond_broadcast(&p->changed);
+	pthread_cond_broadcast(&p->uploads->changed);
 	pthread_mutex_unlock(&p->uploads->lock);
 }
 
@@ -253,23 +307,22 @@ static bool is_active(const struct reader *r, uint64_t now)
 	return now < r->read_ms + ACTIVE_MS;
 }
 
-static uint32_t find_rival(const struct upload *p, uint64_t line, uint64_t now)
+static bool is_beaten(const struct upload *p, const struct line_place *asker, uint64_t now)
 {
-	uint32_t rival = 0;
-
 	for (struct link *l = p->readers.next; l != &p->readers; l = l->next) {
 		const struct reader *r = container_of(l, struct reader, link);
-		if (r->place.line == line && !r->place.is_leaf && r->place.number > rival &&
-			is_active(r, now))
-			rival = r->place.number;
+		if (is_active(r, now) && line_beats(&r->place, asker))
+			return true;
 	}
-	return rival;
+	return now < p->last_read_ms + ACTIVE_MS && line_beats(&p->last_reader, asker);
 }
 
 /* Whether the file is being sent to a machine outside the line with the id `line`. If line is 0,
  * any machine counts. */
 static bool is_busy(const struct upload *p, uint64_t line, uint64_t now)
 {
+	if (p->is_release && p->last_reader.line != line && now < p->last_read_ms + ACTIVE_MS)
+		return true;
 	for (struct link *l = p->readers.next; l != &p->readers; l = l->next) {
 		const struct reader *r = container_of(l, struct reader, link);
 		if ((line == 0 || r->place.line != line) && is_active(r, now))
@@ -280,12 +333,12 @@ static bool is_busy(const struct upload *p, uint64_t line, uint64_t now)
 
 static enum line_answer admit(const struct reader *r, uint64_t now)
 {
-	const struct upload *p = r->file;
+	const struct upload *p = r->line;
+	bool is_whole = p->is_release ? p->fd < 0 : r->is_checked;
 
-	if (!r->is_checked && p->fd < 0)
+	if (!r->is_checked && (p->fd < 0 || r->file->fd < 0))
 		return LINE_GONE;
-	return line_admit(
-		r->is_checked ? &whole : &p->status, &r->place, find_rival(p, r->place.line, now));
+	return line_admit(is_whole ? &whole : &p->status, &r->place, is_beaten(p, &r->place, now));
 }
 
 /* Disconnects the readers that the kernel serves, and that may no longer read. The others notice
@@ -309,7 +362,7 @@ static ssize_t await_bytes(struct reader *r, uint64_t at, size_t max)
 	uint64_t end_ms = clock_ms() + WAIT_MS;
 
 	do {
-		p->used_ms = r->read_ms = clock_ms();
+		r->line->used_ms = p->used_ms = r->read_ms = clock_ms();
 		if ((!r->is_checked && r->round != p->round) || admit(r, r->read_ms) != LINE_SERVE)
 			return -1;
 		uint64_t size = r->is_checked ? (uint64_t)r->opened.st_size : p->status.size;
@@ -373,7 +426,7 @@ int upload_by_sendfile(const struct http_stream *stream, int socket)
 	pthread_mutex_lock(&r->file->uploads->lock);
 	r->socket = socket;
 	r->fd = -1;
-	cut_overtaken(r->file, clock_ms());
+	cut_overtaken(r->line, clock_ms());
 	pthread_mutex_unlock(&r->file->uploads->lock);
 	return fd;
 }
@@ -385,7 +438,10 @@ static void reader_close(void *arg)
 	if (r->file) {
 		struct uploads *d = r->file->uploads;
 		pthread_mutex_lock(&d->lock);
-		note_progress(r->file, clock_ms());
+		note_progress(r->line, clock_ms());
+		if (line_is_same_place(&r->line->last_reader, &r->place))
+			r->line->last_read_ms = r->read_ms;
+		r->file->users--;
 		link_remove(&r->link);
 		pthread_mutex_unlock(&d->lock);
 	}
@@ -396,32 +452,111 @@ static void reader_close(void *arg)
 	free(r);
 }
 
-/* Adds r to the file's readers, if the line's rules admit it. Returns the HTTP status. */
+static const unsigned codes[] = {[LINE_SERVE] = 200,
+	[LINE_LATER] = LINE_HTTP_LATER,
+	[LINE_GONE] = LINE_HTTP_GONE,
+	[LINE_PASSED] = LINE_HTTP_PASSED};
+
+/* Applies the line's rules to a new request. */
+static enum line_answer admit_new(struct reader *r)
+{
+	struct upload *p = r->line;
+
+	p->used_ms = r->read_ms = clock_ms();
+	enum line_answer answer = admit(r, r->read_ms);
+	if (answer == LINE_SERVE && p->is_release && !r->place.is_probe && !r->place.is_leaf) {
+		p->last_reader = r->place;
+		p->last_read_ms = r->read_ms;
+	}
+	return answer;
+}
+
+/* Adds r to the line's readers, if the rules admit it. Returns the HTTP status. */
 static unsigned seat(struct reader *r, bool if_idle, uint64_t *total)
 {
-	static const unsigned codes[] = {[LINE_SERVE] = 200,
-		[LINE_LATER] = LINE_HTTP_LATER,
-		[LINE_GONE] = LINE_HTTP_GONE,
-		[LINE_PASSED] = LINE_HTTP_PASSED};
-	struct upload *p = r->file;
+	struct upload *p = r->line;
 	uint64_t end_ms = clock_ms() + UPLOAD_HOLD_MS;
 	enum line_answer answer;
 
 	note_progress(p, clock_ms());
 	if (if_idle && is_busy(p, r->place.line, clock_ms()))
 		return LINE_HTTP_PASSED;
-	do
-		p->used_ms = r->read_ms = clock_ms();
-	while ((answer = admit(r, r->read_ms)) == LINE_LATER && await_change(p, end_ms));
+	while ((answer = admit_new(r)) == LINE_LATER && await_change(p, end_ms))
+		;
 	if (answer != LINE_SERVE)
 		return codes[answer];
-	if (!r->is_checked && (r->fd = dup(p->fd)) < 0)
+	if (!r->is_checked && (r->fd = dup(r->file->fd)) < 0)
 		return LINE_HTTP_LATER;
-	*total = r->is_checked ? (uint64_t)r->opened.st_size : p->status.total;
-	r->round = p->round;
+	*total = r->is_checked ? (uint64_t)r->opened.st_size : r->file->status.total;
+	r->round = r->file->round;
 	link_append(&p->readers, &r->link);
 	cut_overtaken(p, r->read_ms);
 	return 200;
+}
+
+/* Opens a small file that has just arrived. Releases the lock meanwhile. */
+static bool open_arrived(struct reader *r, const uint8_t sha256[static 32])
+{
+	struct upload *p = r->line;
+	struct uploads *d = p->uploads;
+	char path[PATH_MAX];
+	size_t top;
+
+	if (!arrivals_find(p->arrivals, sha256, &top, path))
+		return false;
+	p->users++;
+	pthread_mutex_unlock(&d->lock);
+	r->fd = arrivals_open(d->folders, top, path, sha256, &r->opened);
+	pthread_mutex_lock(&d->lock);
+	p->users--;
+	return r->is_checked = r->fd >= 0;
+}
+
+/* Waits until this machine's fetch of the release comes to the file, and finds its bytes. Returns
+ * the HTTP status. */
+static unsigned find_in_release(struct reader *r, const uint8_t sha256[static 32], uint64_t step)
+{
+	struct upload *p = r->line;
+	uint64_t end_ms = clock_ms() + UPLOAD_HOLD_MS;
+
+	do {
+		enum line_answer answer = admit_new(r);
+		struct upload *part = find_file(p->uploads, sha256);
+		if (answer == LINE_GONE || answer == LINE_PASSED)
+			return codes[answer];
+		cut_overtaken(p, r->read_ms);
+		if (part && part->fd >= 0 && part->status.total > 0) {
+			r->file = part;
+			return 200;
+		}
+		bool is_whole = p->status.role == LINE_WHOLE;
+		bool is_past = is_whole || p->status.step > step;
+		if (open_arrived(r, sha256))
+			return 200;
+		if (is_past)
+			return is_whole && clock_ms() < p->told_ms + RENAMED_MS ? LINE_HTTP_LATER
+			                                                        : LINE_HTTP_LACKS;
+	} while (await(p, &p->uploads->changed, end_ms));
+	return LINE_HTTP_LATER;
+}
+
+static unsigned find_and_seat(struct uploads *d, struct reader *r, const uint8_t sha256[static 32],
+	const struct line_claim *claim, uint64_t *total)
+{
+	const uint8_t *key = claim->in_release ? claim->release : sha256;
+	unsigned status = 200;
+
+	r->file = r->line = r->is_checked ? find_or_add(d, key) : find_file(d, key);
+	if (!r->line)
+		return r->is_checked ? 0 : LINE_HTTP_GONE;
+	r->line->is_release = claim->in_release;
+	if (claim->in_release && !r->is_checked)
+		status = find_in_release(r, sha256, claim->step);
+	r->file->users++;
+	if (status == 200)
+		status = seat(r, claim->if_idle, total);
+	r->file->users -= status != 200;
+	return status;
 }
 
 unsigned upload_read(struct uploads *d, const struct upload_request *request,
@@ -439,33 +574,50 @@ unsigned upload_read(struct uploads *d, const struct upload_request *request,
 	link_init(&r->link);
 	if (!r->is_checked || fstat(r->fd, &r->opened) == 0) {
 		pthread_mutex_lock(&d->lock);
-		r->file = r->is_checked ? find_or_add(d, request->sha256)
-		                        : find_file(d, request->sha256);
-		if (r->file)
-			status = seat(r, claim->if_idle, total);
+		status = find_and_seat(d, r, request->sha256, claim, total);
 		pthread_mutex_unlock(&d->lock);
 	}
-	if (status == 200)
+	if (status == 200) {
 		*stream = (struct http_stream){reader_read, reader_close, r};
-	else
-		free(r);
+		return status;
+	}
+	if (r->fd != request->fd)
+		close(r->fd);
+	free(r);
 	return status;
 }
 
 /* ---- Status and joins ---- */
 
-unsigned upload_status(struct uploads *d, const struct upload_request *r, struct line_status *out)
+unsigned upload_status(struct uploads *d, const struct upload_request *r,
+	const struct line_claim *claim, struct line_status *out)
 {
 	*out = (struct line_status){.role = LINE_WHOLE, .size = r->size, .total = r->size};
-	if (r->fd >= 0)
-		return 200;
 	pthread_mutex_lock(&d->lock);
-	const struct upload *p = find_file(d, r->sha256);
-	bool is_here = p && p->fd >= 0;
-	if (is_here)
+	struct upload *p = find_file(d, r->sha256);
+	bool is_member = p && p->roster && claim && claim->place.line == p->roster->line;
+	if (is_member) {
+		p->used_ms = clock_ms();
+		p->roster->front = claim->size > p->roster->front ? claim->size : p->roster->front;
+	}
+	bool is_part = r->fd < 0 && p && p->fd >= 0;
+	if (is_part) {
 		*out = p->status;
+		out->silent_ms = out->role == LINE_WHOLE ? 0 : (uint32_t)(clock_ms() - p->told_ms);
+	}
+	bool is_here = r->fd >= 0 || is_part || (is_member && p->is_release);
 	pthread_mutex_unlock(&d->lock);
 	return is_here ? 200 : LINE_HTTP_GONE;
+}
+
+unsigned upload_members(struct uploads *d, const uint8_t sha256[static 32], char **out)
+{
+	pthread_mutex_lock(&d->lock);
+	const struct upload *p = find_file(d, sha256);
+	bool is_head = p && p->roster;
+	*out = is_head ? line_write_members(p->roster) : NULL;
+	pthread_mutex_unlock(&d->lock);
+	return is_head ? 200 : LINE_HTTP_GONE;
 }
 
 static bool begin_line(struct upload *p)
@@ -482,7 +634,7 @@ static bool begin_line(struct upload *p)
 	return p->roster != NULL;
 }
 
-static unsigned enrol(struct upload *p, const struct upload_request *r,
+static unsigned enrol(struct upload *p, const struct upload_request *r, const char *zone,
 	const struct line_join *join, struct line_ticket *out)
 {
 	uint64_t end_ms = clock_ms() + UPLOAD_HOLD_MS;
@@ -494,24 +646,29 @@ static unsigned enrol(struct upload *p, const struct upload_request *r,
 		(p->fd < 0 || (p->status.role != LINE_HEAD && p->status.role != LINE_WHOLE)))
 		return LINE_HTTP_GONE;
 	uint64_t now = clock_ms();
+	p->is_release = join->is_release;
 	note_progress(p, now);
-	if ((!p->roster || p->roster->line == join->spoiled || now >= p->used_ms + LINE_QUIET_MS) &&
+	if ((!p->roster || p->roster->line == join->spoiled || now >= p->used_ms + quiet_ms(p)) &&
 		!begin_line(p))
 		return LINE_HTTP_GONE;
-	if (join->if_idle && (is_busy(p, p->roster->line, now) || p->roster->last >= LINE_LONG))
+	if (join->if_idle && (is_busy(p, p->roster->line, now) || p->roster->count >= LINE_LONG))
 		return LINE_HTTP_PASSED;
 	p->used_ms = now;
-	line_enrol(p->roster, join->member.port ? &join->member : NULL, out);
-	out->total = r->fd >= 0 ? r->size : p->status.total;
+	snprintf(p->roster->zone, sizeof(p->roster->zone), "%s", zone);
+	line_enrol(p->roster, join,
+		join->is_release ? join->total
+		: r->fd >= 0     ? r->size
+				 : p->status.total,
+		out);
 	return 200;
 }
 
-unsigned upload_join(struct uploads *d, const struct upload_request *r,
+unsigned upload_join(struct uploads *d, const struct upload_request *r, const char *zone,
 	const struct line_join *join, struct line_ticket *out)
 {
 	pthread_mutex_lock(&d->lock);
 	struct upload *p = r->fd >= 0 ? find_or_add(d, r->sha256) : find_file(d, r->sha256);
-	unsigned status = p ? enrol(p, r, join, out) : LINE_HTTP_GONE;
+	unsigned status = p ? enrol(p, r, zone, join, out) : LINE_HTTP_GONE;
 	pthread_mutex_unlock(&d->lock);
 	return status;
 }

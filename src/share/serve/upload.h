@@ -13,6 +13,9 @@
  * the time until the shared folders have hashed it. No byte of it is sent once it has left the
  * shared folders, can no longer be opened there, or was changed after it was complete.
  *
+ * A release has one line for all its files. Its fetch registers an empty part under the release's
+ * key, whose status admits the readers of each file.
+ *
  * The uploads tracks up to UPLOAD_FILES files. For further files it assigns no positions and
  * accepts no part; complete files are still sent. All functions are thread-safe.
  */
@@ -54,6 +57,10 @@ void uploads_tidy(struct uploads *d);
  * downloaded. */
 struct upload *upload_open(struct uploads *d, const uint8_t sha256[static 32], int fd,
 	uint64_t spooled, uint64_t spool_max);
+
+/* Says that a small file of the release p is at `path` below the shared folder `top`. */
+void upload_arrived(
+	struct upload *p, const uint8_t sha256[static 32], size_t top, const char *path);
 void upload_update(struct upload *p, const struct line_status *status);
 
 /* Ends a download. Unless the file is complete, the machines that read it are disconnected. */
@@ -71,9 +78,16 @@ struct upload_request {
 	uint64_t size;
 };
 
-unsigned upload_status(struct uploads *d, const struct upload_request *r, struct line_status *out);
-unsigned upload_join(struct uploads *d, const struct upload_request *r,
+/* claim: the requester's, or NULL. It tells a head how far its line has come. */
+unsigned upload_status(struct uploads *d, const struct upload_request *r,
+	const struct line_claim *claim, struct line_status *out);
+
+/* zone: this machine's. For a release, r->fd is the join's anchor. */
+unsigned upload_join(struct uploads *d, const struct upload_request *r, const char *zone,
 	const struct line_join *join, struct line_ticket *out);
+
+/* Lists the members of the line that this machine heads, as by line_write_members(). */
+unsigned upload_members(struct uploads *d, const uint8_t sha256[static 32], char **out);
 
 /* Opens a stream of the file for a downstream machine. If it returns 200, the stream owns r->fd,
  * and the caller must use or close the stream. Returns 0 if UPLOAD_FILES files are tracked already:

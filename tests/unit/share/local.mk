@@ -9,8 +9,11 @@ tests_unit_share_all_SOURCES = $(unit_main) \
 	tests/unit/share/download/test_ratelimit.c \
 	tests/unit/share/download/test_verify.c \
 	tests/unit/share/peers/test_pace.c \
+	tests/unit/share/peers/test_zone.c \
 	tests/unit/share/peers/test_origin_url.c \
 	tests/unit/share/serve/test_upload.c \
+	tests/unit/share/line/fleet.c tests/unit/share/line/fleet.h \
+	tests/unit/share/line/test_roster.c \
 	tests/unit/share/line/test_rules.c \
 	tests/unit/share/line/test_rules_fleet.c \
 	tests/unit/share/line/test_protocol.c \

@@ -6,13 +6,15 @@
 
 static void claims(void **state)
 {
-	static const char *const wrong[] = {
-		"", "7", "7 ", "-7 1", "7 x", "7 1x", "7 4294967296", "99999999999999999999 1"};
+	static const char *const wrong[] = {"", "7", "7 ", "-7 1", "7 x", "7 1x", "7 4294967296",
+		"99999999999999999999 1", "7 1 group=x", "7 1 seen=4294967296", "7 1 release=00"};
 	char text[LINE_CLAIM_MAX];
 	struct line_claim c;
 
 	(void)state;
-	line_write_claim(&(struct line_claim){{INT64_MAX, UINT32_MAX, true}, true}, text);
+	line_write_claim(&(struct line_claim){.place = {INT64_MAX, UINT32_MAX, .is_leaf = true},
+				 .if_idle = true},
+		text);
 	assert_string_equal(text, "9223372036854775807 4294967295 leaf idle");
 	assert_true(line_read_claim(text, &c));
 	assert_true(c.place.line == INT64_MAX && c.place.is_leaf && c.if_idle);
@@ -22,10 +24,25 @@ static void claims(void **state)
 		assert_false(line_read_claim(wrong[i], &c));
 }
 
+static void the_longest_claim_fits(void **state)
+{
+	const struct line_claim c = {{INT64_MAX, UINT32_MAX, UINT32_MAX, UINT32_MAX, true, true},
+		true, true, {[31] = 9}, INT64_MAX, INT64_MAX};
+	char text[LINE_CLAIM_MAX];
+	struct line_claim read;
+
+	(void)state;
+	line_write_claim(&c, text);
+	assert_true(line_read_claim(text, &read));
+	assert_true(read.place.group == UINT32_MAX && read.place.seen == UINT32_MAX);
+	assert_true(read.place.is_probe && read.in_release && read.release[31] == 9);
+	assert_true(read.step == INT64_MAX && read.size == INT64_MAX);
+}
+
 static void the_longest_ticket_fits(void **state)
 {
 	struct line_ticket t = {
-		{INT64_MAX, UINT32_MAX, false}, INT64_MAX, LINE_BEFORE, {{.port = 0}}};
+		{.line = INT64_MAX, .number = UINT32_MAX}, INT64_MAX, LINE_BEFORE, {{.port = 0}}};
 	struct line_ticket read;
 
 	(void)state;
@@ -58,18 +75,29 @@ static void wrong_tickets(void **state)
 static void joins_and_statuses(void **state)
 {
 	struct line_join j = {.if_idle = true, .spoiled = 9};
-	struct line_status s = {LINE_FIRST, {7, 2, false}, 10, 20, .is_slow = true};
+	struct line_status s = {.role = LINE_FIRST,
+		.place = {.line = 7, .number = 2},
+		.size = 10,
+		.total = 20,
+		.is_slow = true,
+		.zone = "b",
+		.step = 4};
 	char *text = line_write_join(&j);
 
 	(void)state;
-	assert_string_equal(text, "{\"ifIdle\":true,\"spoiled\":9}");
+	assert_string_equal(text, "{\"ifIdle\":true,\"spoiled\":9,\"reason\":\"new\",\"bytes\":0}");
 	free(text);
 	assert_true(READS(line_read_join, "{\"member\":\"192.0.2.7:80\",\"later\":1}", &j));
-	assert_true(j.member.port == 80 && !j.if_idle && j.spoiled == 0);
+	assert_true(j.member.port == 80 && !j.if_idle && j.spoiled == 0 && !j.knows_zones);
+	assert_true(READS(line_read_join, "{\"zone\":\"\",\"reason\":\"far\"}", &j));
+	assert_true(j.knows_zones && j.reason == LINE_FAR && !j.is_release);
+	assert_false(READS(line_read_join, "{\"zone\":\"a b\"}", &j));
+	assert_false(READS(line_read_join, "{\"file\":\"00\"}", &j));
 	assert_false(READS(line_read_join, "{\"member\":1}", &j));
 	text = line_write_status(&s);
 	assert_true(READS(line_read_status, text, &s));
 	assert_true(s.role == LINE_FIRST && s.place.number == 2 && s.size == 10 && s.is_slow);
+	assert_true(strcmp(s.zone, "b") == 0 && s.step == 4);
 	free(text);
 	assert_false(
 		READS(line_read_status, "{\"role\":\"head\",\"bytes\":-1,\"totalBytes\":1}", &s));
@@ -79,6 +107,7 @@ UNIT_MAIN()
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(claims),
+		cmocka_unit_test(the_longest_claim_fits),
 		cmocka_unit_test(the_longest_ticket_fits),
 		cmocka_unit_test(wrong_tickets),
 		cmocka_unit_test(joins_and_statuses),

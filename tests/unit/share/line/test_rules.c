@@ -2,52 +2,50 @@
 #include "share/line/rules.h"
 #include "../../unit.h"
 
-static struct line_ticket enrol(struct line_roster *r, uint16_t port)
-{
-	struct line_ticket t;
+#define PLACE(...) (&(struct line_place){.line = 7, __VA_ARGS__})
 
-	line_enrol(r, port ? &(struct addr){.port = port} : NULL, &t);
-	return t;
-}
-
-static void a_ticket_names_those_before(void **state)
+static void only_those_behind_are_served(void **state)
 {
-	static struct line_roster r;
+	struct line_status self = {.role = LINE_MEMBER, .place = *PLACE(.number = 5), .total = 100};
+	const struct line_place other = {.line = 8, .number = 6};
 
 	(void)state;
-	r = (struct line_roster){.line = 7};
-	assert_int_equal(enrol(&r, 1).count, 0);
-	enrol(&r, 2);
-	struct line_ticket leaf = enrol(&r, 0), again = enrol(&r, 1), next = enrol(&r, 3);
-	assert_true(leaf.place.is_leaf && leaf.place.number == 3 && leaf.count == 2);
-	assert_true(again.place.line == 7 && again.place.number == 3 && again.count == 1);
-	assert_true(next.count == 2 && next.before[0].port == 1 && next.before[1].port == 2);
-	for (uint16_t port = 4; port < 3 * LINE_ROSTER; port++)
-		next = enrol(&r, port);
-	assert_int_equal(next.count, LINE_BEFORE);
-	assert_int_equal(next.before[LINE_NEAREST - 1].port, 3 * LINE_ROSTER - 1 - LINE_NEAREST);
-	assert_true(next.before[LINE_BEFORE - 1].port < 3 * LINE_ROSTER - 256);
-}
-
-static void only_the_highest_number_behind_is_served(void **state)
-{
-	struct line_status self = {LINE_MEMBER, {7, 5, false}, .total = 100};
-
-	(void)state;
-	assert_int_equal(line_admit(&self, &(struct line_place){7, 6, false}, 6), LINE_SERVE);
-	assert_int_equal(line_admit(&self, &(struct line_place){7, 5, false}, 0), LINE_GONE);
-	assert_int_equal(line_admit(&self, &(struct line_place){8, 6, false}, 0), LINE_GONE);
-	assert_int_equal(line_admit(&self, &(struct line_place){7, 6, false}, 7), LINE_PASSED);
-	assert_int_equal(line_admit(&self, &(struct line_place){7, 9, true}, 6), LINE_PASSED);
+	assert_int_equal(line_admit(&self, PLACE(.number = 6), false), LINE_SERVE);
+	assert_int_equal(line_admit(&self, PLACE(.number = 5), false), LINE_GONE);
+	assert_int_equal(line_admit(&self, PLACE(.number = 6, .group = 2), false), LINE_GONE);
+	assert_int_equal(line_admit(&self, &other, false), LINE_GONE);
+	assert_int_equal(line_admit(&self, PLACE(.number = 6), true), LINE_PASSED);
 	self.role = LINE_HEAD;
-	assert_int_equal(line_admit(&self, &(struct line_place){8, 1, false}, 0), LINE_SERVE);
+	assert_int_equal(line_admit(&self, &other, false), LINE_SERVE);
 	self.total = 0;
-	assert_int_equal(line_admit(&self, &(struct line_place){8, 1, false}, 0), LINE_LATER);
-	self = (struct line_status){LINE_JOINING, {7, 5, false}, .total = 100};
-	assert_int_equal(line_admit(&self, &(struct line_place){7, 6, false}, 0), LINE_LATER);
+	assert_int_equal(line_admit(&self, &other, false), LINE_LATER);
+	self.total = 100;
+	self.role = LINE_JOINING;
+	assert_int_equal(line_admit(&self, PLACE(.number = 6), false), LINE_LATER);
 }
 
-static const struct line_ticket ticket = {{7, 5, false}, 1000000000, 1, {{.port = 1}}};
+static void assert_wins(const struct line_place *winner, const struct line_place *loser)
+{
+	assert_true(line_beats(winner, loser));
+	assert_false(line_beats(loser, winner));
+}
+
+static void of_two_machines_one_is_served(void **state)
+{
+	const struct line_place *newcomer = PLACE(.number = 9, .group = 1, .seen = 9);
+
+	(void)state;
+	assert_wins(PLACE(.number = 7), PLACE(.number = 6));
+	assert_wins(PLACE(.number = 6), PLACE(.number = 9, .is_leaf = true));
+	assert_wins(newcomer, PLACE(.number = 2, .group = 3, .seen = 8));
+	assert_wins(PLACE(.number = 2, .group = 3, .seen = 9), newcomer);
+	assert_false(line_beats(newcomer, newcomer));
+	assert_false(line_beats(PLACE(.number = 10, .is_probe = true), newcomer));
+	assert_false(line_beats(newcomer, PLACE(.number = 2, .is_probe = true)));
+	assert_false(line_beats(&(struct line_place){.line = 8, .number = 10}, newcomer));
+}
+
+static const struct line_ticket ticket = {{.line = 7, .number = 5}, 1000000000, 1, {{.port = 1}}};
 
 /* Runs a watch for up to a minute, with these bytes a second; theirs below 0: the source is silent.
  * Returns when it leaves the source; 0: it stays. */
@@ -122,8 +120,8 @@ static void only_progress_allows_more_than_twelve_joins(void **state)
 UNIT_MAIN()
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(a_ticket_names_those_before),
-		cmocka_unit_test(only_the_highest_number_behind_is_served),
+		cmocka_unit_test(only_those_behind_are_served),
+		cmocka_unit_test(of_two_machines_one_is_served),
 		cmocka_unit_test(a_source_is_left_only_for_its_own_fault),
 		cmocka_unit_test(a_source_without_a_size_is_waited_for_only_if_nobody_knows_it),
 		cmocka_unit_test(an_own_pause_is_not_held_against_the_source),

@@ -21,7 +21,10 @@ static struct upload *member(enum line_role role, uint64_t size)
 {
 	struct upload *p = upload_open(uploads, hash, ten_bytes(), 0, 0);
 
-	upload_update(p, &(struct line_status){role, {7, 2, false}, .size = size, .total = 10});
+	upload_update(p, &(struct line_status){.role = role,
+				 .place = {.line = 7, .number = 2},
+				 .size = size,
+				 .total = 10});
 	return p;
 }
 
@@ -29,7 +32,8 @@ static unsigned ask(uint64_t line, uint32_t number, bool if_idle, struct http_st
 {
 	uint64_t total;
 
-	return upload_read(uploads, &arriving, &(struct line_claim){{line, number, false}, if_idle},
+	return upload_read(uploads, &arriving,
+		&(struct line_claim){.place = {.line = line, .number = number}, .if_idle = if_idle},
 		s, &total);
 }
 
@@ -68,7 +72,7 @@ static void readers_go_when_they_are_passed_or_the_place_changes(void **state)
 	passed.close(passed.arg);
 	assert_int_equal(ask(7, 3, false, &passed), LINE_HTTP_PASSED);
 	upload_update(p, &(struct line_status){.role = LINE_JOINING});
-	upload_update(p, &(struct line_status){LINE_HEAD, {0}, .size = 4, .total = 10});
+	upload_update(p, &(struct line_status){.role = LINE_HEAD, .size = 4, .total = 10});
 	assert_int_equal(take(&s, 0), -1);
 	s.close(s.arg);
 	upload_close(p);
@@ -82,16 +86,16 @@ static void a_whole_part_lingers(void **state)
 	upload_close(member(LINE_WHOLE, 10));
 	test_clock_advance(UINT64_C(1000) * (UPLOAD_LINGER_MS - 1));
 	uploads_tidy(uploads);
-	assert_int_equal(upload_status(uploads, &arriving, &status), 200);
+	assert_int_equal(upload_status(uploads, &arriving, NULL, &status), 200);
 	test_clock_advance(1000);
 	uploads_tidy(uploads);
-	assert_int_equal(upload_status(uploads, &arriving, &status), LINE_HTTP_GONE);
+	assert_int_equal(upload_status(uploads, &arriving, NULL, &status), LINE_HTTP_GONE);
 }
 
 static uint32_t join(uint16_t port, uint64_t spoiled, struct line_ticket *t)
 {
-	assert_int_equal(upload_join(uploads, &arriving,
-				 &(struct line_join){{.port = port}, false, spoiled}, t),
+	assert_int_equal(upload_join(uploads, &arriving, "a",
+				 &(struct line_join){.member.port = port, .spoiled = spoiled}, t),
 		200);
 	return t->place.number;
 }
@@ -109,7 +113,8 @@ static void a_quiet_or_spoiled_line_is_not_continued(void **state)
 	test_clock_advance(UINT64_C(1000) * LINE_QUIET_MS);
 	assert_int_equal(join(4, 0, &t), 1);
 	assert_int_equal(ask(7, 1, true, &s), 200);
-	assert_int_equal(upload_join(uploads, &arriving, &(struct line_join){.if_idle = true}, &t),
+	assert_int_equal(
+		upload_join(uploads, &arriving, "a", &(struct line_join){.if_idle = true}, &t),
 		LINE_HTTP_PASSED);
 	assert_int_equal(ask(0, 0, true, &(struct http_stream){0}), LINE_HTTP_PASSED);
 	s.close(s.arg);

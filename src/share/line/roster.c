@@ -1,0 +1,132 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+#include "share/line/roster.h"
+
+#define HEADS_GROUP 1 /* that of the head's own zone; another is its first number plus one */
+
+static size_t find_member(const struct line_roster *r, const struct addr *at)
+{
+	size_t i = 0;
+
+	while (i < r->count && !addr_equal(&r->members[i].at, at))
+		i++;
+	return i;
+}
+
+static void remove_member(struct line_roster *r, size_t i)
+{
+	memmove(&r->members[i], &r->members[i + 1], (--r->count - i) * sizeof(r->members[0]));
+}
+
+static bool in_one_group(const struct line_roster *r, size_t i, size_t k)
+{
+	return k < r->count && r->members[i].place.group == r->members[k].place.group;
+}
+
+/* Whether a member that has joined again stays where it is. */
+static bool keeps_position(const struct line_roster *r, size_t at, enum line_reason reason)
+{
+	for (size_t i = 0; i < at && reason == LINE_OVERTAKEN; i++)
+		if (r->members[i].place.number > r->members[at].place.seen)
+			return true;
+	/* If the first of a group has yielded and the next is no faster, the link is narrow. */
+	for (size_t i = at; reason == LINE_FAR && in_one_group(r, at, i); i++)
+		if (r->members[i].has_yielded)
+			return true;
+	return reason == LINE_FAR && at + 1 == r->count;
+}
+
+/* Takes a member out of the line, and returns what the head remembers of it. */
+static struct line_member take_out(struct line_roster *r, size_t at, enum line_reason reason)
+{
+	struct line_member m = r->members[at];
+	bool is_last = !in_one_group(r, at, at + 1);
+
+	remove_member(r, at);
+	if (reason == LINE_NEW)
+		return (struct line_member){0};
+	m.has_yielded = m.has_yielded || reason == LINE_FAR;
+	m.passes += reason == LINE_SLOW ? 2 : reason != LINE_FAR;
+	m.is_exiled = m.is_exiled || m.passes > 1 || is_last;
+	return m;
+}
+
+/* Finds the end of the member's zone. Returns its group, or 0 if the member cannot go there. */
+static uint32_t find_group(
+	const struct line_roster *r, const struct line_member *m, uint64_t total, size_t *at)
+{
+	const struct line_member *all = r->members;
+	size_t i = r->count;
+
+	while (i > 0 && (all[i - 1].is_exiled || strcmp(all[i - 1].zone, m->zone) != 0))
+		i--;
+	uint32_t group = i > 0                           ? all[i - 1].place.group
+	                 : strcmp(r->zone, m->zone) == 0 ? HEADS_GROUP
+	                                                 : 0;
+	if (group <= r->closed ||
+		(i < r->count && total > 0 && m->lag > all[i].lag + total / LINE_LATE))
+		return 0;
+	*at = i;
+	return group;
+}
+
+/* Returns the member's index. */
+static size_t insert(
+	struct line_roster *r, struct line_member *m, const struct line_join *j, uint64_t total)
+{
+	if (r->count == LINE_ROSTER) {
+		uint32_t ahead = r->members[0].place.group;
+		remove_member(r, 0);
+		ahead -= ahead == r->members[0].place.group;
+		r->closed = ahead > r->closed ? ahead : r->closed;
+	}
+	size_t at = r->count;
+	m->at = j->member;
+	zone_name(j->label, &j->member.ip, m->zone);
+	m->lag = r->front > j->size ? r->front - j->size : 0;
+	uint32_t group = m->is_exiled || !j->knows_zones ? 0 : find_group(r, m, total, &at);
+	r->last++;
+	m->place = (struct line_place){
+		.line = r->line, .number = r->last, .group = group ? group : r->last + 1};
+	if (!j->knows_zones)
+		r->closed = m->place.group;
+	memmove(&r->members[at + 1], &r->members[at], (r->count++ - at) * sizeof(*m));
+	r->members[at] = *m;
+	return at;
+}
+
+/* Leaves out the members that are known to be worse than this one, so that it need not find that
+ * out again. It then overtakes them. */
+static void list_upstream(const struct line_roster *r, size_t at, struct line_ticket *out)
+{
+	unsigned passes = at < r->count && r->members[at].passes > 0 ? r->members[at].passes : 1;
+	size_t distance = 0, next = 1;
+
+	while (at-- > 0 && out->count < LINE_BEFORE) {
+		if ((r->members[at].passes > passes && !out->place.is_leaf) || ++distance < next)
+			continue;
+		out->before[out->count++] = r->members[at].at;
+		next = distance < LINE_NEAREST ? distance + 1 : 2 * distance - LINE_NEAREST + 2;
+	}
+}
+
+void line_enrol(
+	struct line_roster *r, const struct line_join *j, uint64_t total, struct line_ticket *out)
+{
+	size_t at = find_member(r, &j->member);
+	enum line_reason reason = j->knows_zones ? j->reason : LINE_NEW;
+
+	*out = (struct line_ticket){.total = total};
+	if (j->member.port == 0) {
+		out->place = (struct line_place){
+			.line = r->line, .number = r->last + 1, .is_leaf = true};
+	} else {
+		if (at == r->count || !keeps_position(r, at, reason)) {
+			struct line_member m = at < r->count ? take_out(r, at, reason)
+			                                     : (struct line_member){0};
+			at = insert(r, &m, j, total);
+		}
+		r->members[at].place.seen = r->last;
+		out->place = r->members[at].place;
+	}
+	list_upstream(r, at, out);
+}

@@ -1,0 +1,52 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/*
+ * roster: the head's list of a line's members, and the position that it gives to each (rules.h).
+ * Pure.
+ *
+ *     head ─▶ a2 ─▶ a4 ─▶ b1 ─▶ b5 ─▶ c3 ─▶ b6       a, b, c: zones; digits: the order of arrival
+ *             └─ group ┘  └─ group ┘        late
+ *
+ * A newcomer goes behind the last member of its zone, and the head's own zone comes first. So one
+ * copy enters each zone. The member behind the newcomer is displaced: it joins again, keeps its
+ * position, and gets a ticket that lists the newcomer. A machine starts a new group at the very end
+ *
+ * - if it is the first of its zone;
+ * - if it is late, as all behind it would wait until it has caught up;
+ * - if it is slow, or was overtaken a second time, or as the last of its group;
+ * - if it has dht 0.3.0, which orders members by their numbers alone. Nobody is put ahead of such a
+ *   member afterwards, so that both orders agree about it.
+ */
+#ifndef DHT_SHARE_LINE_ROSTER_H
+#define DHT_SHARE_LINE_ROSTER_H
+
+#include "share/line/rules.h"
+
+#define LINE_ROSTER 4096 /* beyond this many members, the head forgets the foremost */
+#define LINE_LATE   3    /* a newcomer delays others by at most the download divided by this */
+
+struct line_member {
+	struct addr at;
+	char zone[ZONE_MAX];
+	struct line_place place;
+	uint64_t lag;     /* how many bytes it was behind the front when it got its position */
+	unsigned passes;  /* how often it was overtaken; finding itself slow counts twice */
+	bool is_exiled;   /* it was sent to the very end, and its zone does not follow it there */
+	bool has_yielded; /* it has let another member be the first of its zone (LINE_FAR) */
+};
+
+/* Initialize it with zeros, and set `line` and `zone`. */
+struct line_roster {
+	uint64_t line;
+	char zone[ZONE_MAX]; /* the head's */
+	uint64_t front;      /* the caller keeps this up to date: the first member's bytes */
+	uint32_t last;       /* the last number assigned */
+	uint32_t closed;     /* groups up to this one take no more members */
+	size_t count;
+	struct line_member members[LINE_ROSTER]; /* in the order of the line */
+};
+
+/* Gives a machine its position and its ticket. total: the file's size, or 0. */
+void line_enrol(
+	struct line_roster *r, const struct line_join *j, uint64_t total, struct line_ticket *out);
+
+#endif

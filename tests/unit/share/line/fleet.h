@@ -1,0 +1,86 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/*
+ * fleet: whole fleets under the rules of the line, in virtual time. For the unit tests and
+ * bench/fleet.c.
+ *
+ * A machine's uplink, and each rack's link in each direction, is shared equally among the transfers
+ * that use it. Each machine delays the bytes by one tick. Every tick is searched for a cycle.
+ */
+#ifndef DHT_TESTS_FLEET_H
+#define DHT_TESTS_FLEET_H
+
+#include "base/rng.h"
+#include "share/line/roster.h"
+
+#define FLEET_BEGIN_MS 1000
+#define FLEET_HEADS    2 /* machine 0 has the file, and machine 1 loads it from a URL */
+#define FLEET_RACKS    25
+
+struct fleet_conf {
+	uint64_t tick_ms, total;
+	uint64_t speed;      /* of a machine's link, in bytes a tick */
+	uint64_t rack_speed; /* of the link between a rack and the others */
+	unsigned shards;     /* the file is a release of so many */
+	uint64_t shard_ms;   /* a machine's pause after each, to sync it and ask for the next */
+};
+
+struct machine {
+	/* A test may change these before the run. */
+	uint64_t starts_ms, dies_ms;
+	uint64_t up, down; /* bytes in a tick */
+	unsigned rack;
+	bool is_leaf;
+	bool queues;    /* a full link delays its packets, also the acknowledgements */
+	bool stalls;    /* it takes a position, and its download stops */
+	bool is_closed; /* it refuses connections */
+	bool is_old;    /* it joins and asks as dht 0.3.0 does */
+
+	bool gave_up; /* it has reached the limit of joins */
+	bool must_join;
+	struct line_status status;
+	struct line_watch watch;
+	struct line_joins joins;
+	uint64_t size, done_ms, sent, check_ms, pause_ms;
+	int head;
+	int source;                    /* that serves it now */
+	int first_reader, next_reader; /* lists by source, made in each tick */
+	unsigned readers;
+	uint64_t seen; /* by the search for cycles */
+};
+
+struct fleet {
+	struct fleet_conf conf;
+	struct rng rng;
+	int count, heads;
+	uint64_t limit_ms; /* size / link speed */
+	uint64_t now, walks;
+	unsigned cycles;
+	struct rack {
+		unsigned in, out; /* transfers */
+		uint64_t got;
+	} racks[FLEET_RACKS];
+	struct line_roster rosters[FLEET_HEADS];
+	struct machine m[];
+};
+
+/* Returns healthy machines in rack 0, which the caller frees. heads: how many of them are used. */
+struct fleet *fleet_new(const struct fleet_conf *conf, int askers, int heads, uint64_t seed);
+
+/* 1,000 machines in 25 racks fetch 10 GB at 10 Gbit/s, with 2 ms a hop and 40 Gbit/s for each rack.
+ * They start within half a second. `faulty` of them have, in turn: an uplink of a tenth, a downlink
+ * of a tenth, a sudden death, a stopped download, a closed port. */
+struct fleet *fleet_data_centre(unsigned shards, int faulty, uint64_t seed);
+
+bool fleet_is_healthy(const struct fleet *f, const struct machine *m);
+
+/* Runs until each live machine has the file, or each healthy one. Returns false if that takes more
+ * than so many times the limit, or if a cycle has formed. */
+bool fleet_run(struct fleet *f, uint64_t limits, bool only_healthy);
+
+/* The longest download of a healthy machine, in percent of the limit. */
+uint64_t fleet_slowest(const struct fleet *f);
+
+/* The most that one rack has received from others, in percent of the file. */
+uint64_t fleet_crossed(const struct fleet *f);
+
+#endif
