@@ -5,106 +5,40 @@
     bench/rollout.py [--megabytes N] [--mbit N] [CASE[:MACHINES] ...]
 
 It needs root, and Debian's iproute2, curl, nginx-light, rsync, python3-libtorrent, containerd and
-docker-registry. TIME is the wait of the slowest machine, and MEDIAN that of the middle one, as
-multiples of size / link speed; the packets' headers alone make 1.05. COPIES have left the origin.
-With BUSY near 100 % the processors may have been the limit, and not the links.
+docker-registry. --help names the cases; those with racks are in rollout_racks.py.
 """
 import argparse
-import concurrent.futures
 import gzip
 import hashlib
 import io
 import json
 import os
 import pathlib
-import statistics
 import subprocess
 import sys
 import tarfile
 import tempfile
 import time
-from collections.abc import Callable, Sequence
+from collections.abc import Sequence
 
+import rollout_racks
 import testbed
+from rollout_case import (CASES, LEGEND, case, fetching, has, has_folder, indexed, measure, release,
+                          running, sharing)
 from testbed import Bed, Machine
 
 HERE = pathlib.Path(__file__).resolve().parent
 TABLE = ("curl:4 torrent:4 dht:4 curl:16 torrent:16 dht:16 curl:32 torrent:32 dht:32 url:16 "
          "staggered:8 holders:16 cut_off:16 slow_uplink:16 slow_downlink:16 url_dies:16 "
          "slow_provider:8 containerd_plain:8 containerd:8 small_files model_folder "
-         "model_to_many:16").split()
+         "model_to_many:16 small_to_many:8 slow_and_shards:8 limited:8").split()
+TABLE += rollout_racks.TABLE
 SYSTEM_PYTHON = "/usr/bin/python3"  # Debian's libtorrent is for that one
 FAULT_AT = 0.4  # of the file
-
-Case = Callable[[Bed, int], None]
-Job = Callable[[Machine], bool]  # False: it has failed
-CASES: dict[str, Case] = {}
 ON_DISK = {"small_files", "model_folder"}  # cases whose machines write to a real disk
 
 
-def case(function: Case) -> Case:
-    CASES[function.__name__] = function
-    return function
-
-
-def processor_ticks() -> tuple[int, int]:
-    """All, and the idle ones."""
-    ticks = [int(word) for word in pathlib.Path("/proc/stat").read_text().split()[1:9]]
-    return sum(ticks), ticks[3] + ticks[4]
-
-
-def measure(title: str, origin: Machine, machines: Sequence[Machine], job: Job, is_right: Job, *,
-            size: int = 0, gap: float = 0, at_once: bool = True,
-            fault: Callable[[], Machine] | None = None) -> None:
-    """Prints a row. gap: seconds between the starts. fault: returns the machine that it ends."""
-    size = size or origin.bed.size
-
-    def timed(index: int) -> tuple[float, bool]:
-        time.sleep(index * gap)
-        start = time.monotonic()
-        worked = job(machines[index])
-        return time.monotonic() - start, worked
-
-    sent, ticks = origin.bytes_sent(), processor_ticks()
-    with concurrent.futures.ThreadPoolExecutor(len(machines) if at_once else 1) as pool:
-        futures = [pool.submit(timed, index) for index in range(len(machines))]
-        victim = fault() if fault else None
-        results = {machine: future.result() for machine, future in zip(machines, futures)
-                   if machine is not victim}
-    every, idle = (after - before for before, after in zip(ticks, processor_ticks()))
-    sent = origin.bytes_sent() - sent
-    for machine, (_, worked) in results.items():
-        if os.environ.get("DHT_BENCH_LOGS"):
-            print(machine.ip, f"{results[machine][0]:.1f} s", machine.log.read_text(),
-                  file=sys.stderr)
-        if not worked or not is_right(machine):
-            raise SystemExit(f"{title}: {machine.name} failed: {machine.log.read_text()[-999:]}")
-    times = [seconds / origin.bed.limit(size) for seconds, _ in results.values()]
-    print(f"{title:46} {len(machines):8} {max(times):6.2f} {statistics.median(times):6.2f} "
-          f"{sent / size:6.2f} {1 - idle / every:5.0%}", flush=True)
-
-
-def running(*command: object) -> Job:
-    return lambda machine: machine.start(*command).wait(testbed.PATIENCE) == 0
-
-
 # ---- One file ----
-
-def release(holders: Sequence[Machine], size: int = 0) -> str:
-    """Gives these machines a new file, and returns its hash."""
-    data = os.urandom(size or holders[0].bed.size)
-    for machine in holders:
-        (machine.files / "release").write_bytes(data)
-    return hashlib.sha256(data).hexdigest()
-
-
-def has(name: str) -> Job:
-    return lambda machine: testbed.hash_of(machine.files / "release") == name
-
-
-def fetching(name: str, *options: str) -> Job:
-    return running("dht-share", "--output", "table", "fetch", name, "-o", "files/release", *options)
-
 
 def unplugging(machines: Sequence[Machine], name: str, key: str, value: object) -> Machine:
     """Waits until FAULT_AT of the file has come to the machine with this status, and unplugs it."""
@@ -127,6 +61,8 @@ def unplugging(machines: Sequence[Machine], name: str, key: str, value: object) 
 
 @case
 def curl(bed: Bed, count: int) -> None:
+    """An eighth of the size, or this case would take longer than all others together."""
+    bed.size //= 8
     origin, *rest = bed.machines(count + 1)
     name = release([origin])
     origin.start_nginx()
@@ -157,15 +93,6 @@ def torrent(bed: Bed, count: int) -> None:
         raise SystemExit(origin.log.read_text())
     time.sleep(2)  # until the seed is at the tracker
     measure("libtorrent, with dhtd as its tracker", origin, rest, load, has(name))
-
-
-def sharing(bed: Bed, count: int, holders: int = 1,
-            slow: int | None = None) -> tuple[Machine, list[Machine], str]:
-    """The first holder, the machines that want its file, and the hash."""
-    machines = bed.machines(holders + count, slow)
-    name = release(machines[:holders])
-    testbed.share(machines)
-    return machines[0], machines[holders:], name
 
 
 @case
@@ -206,8 +133,7 @@ def slow_downlink(bed: Bed, count: int) -> None:
     """The slow one needs ten times as long, and is left out of the figures."""
     origin, rest, name = sharing(bed, count)
     slow = rest[count // 3]
-    testbed.batch(["tc"], f"qdisc change dev {slow.name} root tbf burst 96k latency 20ms "
-                          f"rate {bed.mbit / 10}mbit")
+    testbed.batch(["tc"], f"qdisc change dev {slow.name} {testbed.SHAPE} {bed.mbit / 10}mbit")
 
     def leave_out() -> Machine:
         testbed.wait_until(lambda: all((one.files / "release").exists() or one is slow
@@ -227,6 +153,13 @@ def slow_provider(bed: Bed, count: int) -> None:
     testbed.share(machines[:4])
     measure("dht fetch, one of 4 providers has a tenth", machines[0], machines[4:], fetching(name),
             has(name), size=bed.size // 4, at_once=False)
+
+
+@case
+def limited(bed: Bed, count: int) -> None:
+    origin, rest, name = sharing(bed, count)
+    measure("dht fetch --limit-rate, half of the link", origin, rest,
+            fetching(name, "--limit-rate", str(int(bed.mbit * 1e6 / 16))), has(name))
 
 
 def from_url(bed: Bed, count: int, title: str, dies: bool) -> None:
@@ -323,19 +256,6 @@ def containerd(bed: Bed, count: int) -> None:
 
 # ---- A folder ----
 
-def indexed(origin: Machine, sizes: dict[str, int]) -> Job:
-    """Gives the machine files of these sizes. Returns the job that fetches them."""
-    for name, size in sizes.items():
-        (origin.files / name).parent.mkdir(exist_ok=True)
-        (origin.files / name).write_bytes(os.urandom(size))
-    listed = origin.start("dht", "index", "files", stdout=subprocess.PIPE).communicate()[0]
-    return running("dht-share", "fetch", "--list", listed.decode().strip(), "-o", "files")
-
-
-def has_folder(machine: Machine) -> bool:
-    return machine.start("sha256sum", "--quiet", "-c", "SHA256SUMS", cwd=machine.files).wait() == 0
-
-
 def beside_rsync(bed: Bed, title: str, sizes: dict[str, int]) -> None:
     origin, *rest = bed.machines(4)
     fetch = indexed(origin, sizes)
@@ -379,6 +299,26 @@ def model_to_many(bed: Bed, count: int) -> None:
             size=sum(model_sizes(bed).values()))
 
 
+@case
+def small_to_many(bed: Bed, count: int) -> None:
+    origin, *rest = bed.machines(count + 1)
+    fetch = indexed(origin, {f"{i}.json": 300_000 for i in range(80)})
+    testbed.share([origin, *rest])
+    measure("80 files of 300 kB: dht fetch --list", origin, rest, fetch, has_folder,
+            size=80 * 300_000)
+
+
+@case
+def slow_and_shards(bed: Bed, count: int) -> None:
+    origin, *rest = bed.machines(count + 1)
+    fetch = indexed(origin, {f"shard-{i:02}": bed.size // 16 for i in range(16)})
+    testbed.share([origin, *rest])
+    slow = rest[count // 3]
+    slow.slow_down(8)
+    measure("16 shards, the others beside a slow uplink", origin, rest, fetch, has_folder,
+            gap=0.01, fault=lambda: slow)
+
+
 # ---- The table ----
 
 def main() -> None:
@@ -403,7 +343,7 @@ def main() -> None:
         CASES[name](bed, count)
         return
     print(f"{f'{args.megabytes:g} MB over {args.mbit:g} Mbit/s':46} MACHINES   TIME MEDIAN COPIES  "
-          "BUSY", flush=True)
+          "CROSS  BUSY", flush=True)
     failed = False
     for name, count in wanted:
         with tempfile.TemporaryDirectory(prefix="dht-bench-") as folder:
@@ -411,6 +351,7 @@ def main() -> None:
                 sys.executable, "-B", str(HERE / "rollout.py"), "--inside",
                 f"--build={args.build.resolve()}", f"--megabytes={args.megabytes}",
                 f"--mbit={args.mbit}", f"{name}:{count}"]), cwd=folder, check=False).returncode != 0
+    print(f"\n{LEGEND}\n{rollout_racks.LEGEND}")
     sys.exit(failed)
 
 

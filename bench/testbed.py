@@ -1,22 +1,28 @@
 # SPDX-License-Identifier: BSD-2-Clause
-"""Machines with limited links, for bench/rollout.py: network namespaces on one bridge.
+"""Machines with limited links, for bench/rollout.py: network namespaces on bridges.
 
 The process that uses this must have network, mount and process namespaces of its own (isolated()).
 So no packet leaves, and nothing is left when it ends. dhtd listens on the bridge itself.
 """
 import dataclasses
+import fcntl
 import hashlib
 import json
 import os
 import pathlib
+import queue
+import struct
 import subprocess
+import threading
 import time
 from collections.abc import Callable, Sequence
 from typing import Any
 
-NETWORK, DIRECTORY, LOCAL = "10.88.0.0/24", "10.88.0.254", "127.0.0.1:8480"
+NETWORK, DIRECTORY, LOCAL = "10.88.0.0/16", "10.88.0.254", "127.0.0.1:8480"
 MACHINES_MAX = 70
 PATIENCE = 900  # seconds for anything
+SHAPE = "root tbf burst 96k latency 20ms rate"
+TUNSETIFF, IFF_TAP, IFF_NO_PI = 0x400454ca, 0x2, 0x1000
 
 
 def isolated(command: Sequence[str]) -> list[str]:
@@ -45,28 +51,76 @@ def hardware_address(number: int) -> str:
     return f"02:88:00:00:00:{number:02x}"
 
 
+def counters(*arguments: str) -> Any:
+    """What `ip ARGUMENTS` has counted at one link."""
+    return json.loads(subprocess.check_output(["ip", "-json", "-stats", *arguments]))[0]["stats64"]
+
+
+def join_with_delay(bridges: Sequence[str], seconds: float) -> None:
+    """Links two bridges, and delays each packet. Not every kernel has netem."""
+    def take(tap: int, packets: "queue.SimpleQueue[tuple[float, bytes]]") -> None:
+        while packet := os.read(tap, 65536):
+            packets.put((time.monotonic() + seconds, packet))
+
+    def give(tap: int, packets: "queue.SimpleQueue[tuple[float, bytes]]") -> None:
+        while True:
+            due, packet = packets.get()
+            time.sleep(max(0, due - time.monotonic()))
+            os.write(tap, packet)
+
+    taps = [os.open("/dev/net/tun", os.O_RDWR) for _ in bridges]
+    for tap, bridge in zip(taps, bridges):
+        fcntl.ioctl(tap, TUNSETIFF, struct.pack("16sH22x", f"{bridge}-tap".encode(),
+                                                IFF_TAP | IFF_NO_PI))
+        batch(["ip"], f"link set {bridge}-tap up master {bridge}")
+    for here, there in (taps, taps[::-1]):
+        packets: "queue.SimpleQueue[tuple[float, bytes]]" = queue.SimpleQueue()
+        threading.Thread(target=take, args=(here, packets), daemon=True).start()
+        threading.Thread(target=give, args=(there, packets), daemon=True).start()
+
+
+class Rack:
+    """A bridge, and its link to the one that dhtd listens on."""
+
+    def __init__(self, number: int, mbit: float, rtt_ms: float = 0) -> None:
+        self.number, self.name, self.mbit, core = number, f"rack{number}", mbit, "lan"
+        if rtt_ms:
+            core = f"far{number}"
+            batch(["ip"], f"link add {core} up type bridge")
+            join_with_delay(["lan", core], rtt_ms / 2000)
+        batch(["ip"], f"link add {self.name} up type bridge",
+              f"link add up{number} up master {self.name} type veth peer name down{number}",
+              f"link set down{number} up master {core}")
+        batch(["tc"], *(f"qdisc add dev {end}{number} {SHAPE} {mbit}mbit"
+                        for end in ("up", "down")))
+
+    def bytes_received(self) -> int:
+        return int(counters("link", "show", f"up{self.number}")["rx"]["bytes"])
+
+
 class Machine:
     """It works in `home`, and shares or serves the folder `files` there."""
 
-    def __init__(self, bed: "Bed", number: int, uplink: float) -> None:
-        self.bed, self.name, self.ip = bed, f"m{number}", f"10.88.0.{number + 1}"
+    def __init__(self, bed: "Bed", number: int, uplink: float, rack: Rack | None = None,
+                 subnet: int = 0) -> None:
+        self.bed, self.name, self.ip = bed, f"m{number}", f"10.88.{subnet}.{number + 1}"
+        self.rack, bridge = rack, rack.name if rack else "lan"
         self.home = pathlib.Path(self.name).resolve()
         self.files, self.log = self.home / "files", self.home / "log"
         self.files.mkdir(parents=True)
         self.log.touch()
         self.processes: list[subprocess.Popen[bytes]] = []
         batch(["ip"], f"netns add {self.name}",
-              f"link add {self.name} up master lan type veth peer name eth0 netns {self.name} "
-              f"address {hardware_address(number)}")
+              f"link add {self.name} up master {bridge} type veth peer name eth0 "
+              f"netns {self.name} address {hardware_address(number)}")
         # The kernel has one table of 1024 learnt neighbours for all namespaces.
         batch(["ip", "-n", self.name], "link set lo up", "link set eth0 up",
               f"address add {self.ip}/24 dev eth0",
               f"route replace {NETWORK} dev eth0 congctl cubic",
               *(f"neighbour add 10.88.0.{other + 1} lladdr {hardware_address(other)} dev eth0"
                 for other in range(MACHINES_MAX) if other != number))
-        shape = "root tbf burst 96k latency 20ms rate"
-        batch(["tc", "-n", self.name], f"qdisc add dev eth0 {shape} {uplink}mbit")
-        batch(["tc"], f"qdisc add dev {self.name} {shape} {bed.mbit}mbit")
+        batch(["tc", "-n", self.name], f"qdisc add dev eth0 {SHAPE} {uplink}mbit")
+        batch(["tc"], f"qdisc add dev {self.name} {SHAPE} {bed.mbit}mbit")
 
     def start(self, *command: object, **options: Any) -> subprocess.Popen[bytes]:
         environment = {"PATH": f"{self.bed.programs}:{os.environ['PATH']}:/usr/sbin",
@@ -112,9 +166,12 @@ class Machine:
             process.kill()
 
     def bytes_sent(self) -> int:
-        text = subprocess.check_output(["ip", "-n", self.name, "-json", "-stats", "link", "show",
-                                        "eth0"])
-        return int(json.loads(text)[0]["stats64"]["tx"]["bytes"])
+        return int(counters("-n", self.name, "link", "show", "eth0")["tx"]["bytes"])
+
+    def slow_down(self, factor: float) -> None:
+        """Divides the speed of its uplink."""
+        batch(["tc", "-n", self.name],
+              f"qdisc change dev eth0 {SHAPE} {self.bed.mbit / factor}mbit")
 
 
 @dataclasses.dataclass
@@ -123,6 +180,7 @@ class Bed:
     size: int  # bytes of the file
     mbit: float  # of each link, in each direction
     count: int = 0
+    racks: list[Rack] = dataclasses.field(default_factory=list)  # the origin is in the first
 
     @property
     def programs(self) -> pathlib.Path:
@@ -141,7 +199,7 @@ class Bed:
             linked = self.build / ".libs" / path.name
             (self.programs / path.name).symlink_to(linked if linked.exists() else path)
         batch(["ip"], "link set lo up", "link add lan up type bridge",
-              f"address add {DIRECTORY}/24 dev lan")
+              f"address add {DIRECTORY}/16 dev lan")
         pathlib.Path("dht.conf").write_text(
             f'listen: {{ address = "{DIRECTORY}"; }}; storage: {{ mode = "off"; }};\n'
             f'tracker: {{ enabled = true; }}; control: {{ socket = "/run/control"; }};\n')
@@ -157,8 +215,8 @@ class Bed:
                 for i in range(count)]
 
     def limit(self, size: int) -> float:
-        """The seconds that so many bytes need on one link."""
-        return size * 8 / self.mbit / 1e6
+        """The seconds that so many bytes need on the narrowest link."""
+        return size * 8 / min([self.mbit, *(rack.mbit for rack in self.racks)]) / 1e6
 
 
 def share(machines: Sequence[Machine], folder: object = "files", *options: str) -> None:

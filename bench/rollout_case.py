@@ -1,0 +1,114 @@
+# SPDX-License-Identifier: BSD-2-Clause
+"""What the cases of bench/rollout.py have in common. A case is a function with @case."""
+import concurrent.futures
+import hashlib
+import os
+import pathlib
+import statistics
+import subprocess
+import sys
+import time
+from collections.abc import Callable, Sequence
+
+import testbed
+from testbed import Bed, Machine
+
+LEGEND = """\
+TIME: the wait of the slowest machine, as a multiple of size / speed of the narrowest link. The
+  packets' headers alone make 1.05. With racks it runs from the first start to the last end.
+MEDIAN: the wait of the middle machine.
+COPIES: what has left the origin. CROSS: the most that has entered a rack without the origin.
+BUSY: CPU time. Near 100 % the processors may have been the limit, and not the links."""
+
+Case = Callable[[Bed, int], None]
+Job = Callable[[Machine], bool]  # False: it has failed
+CASES: dict[str, Case] = {}
+
+
+def case(function: Case) -> Case:
+    CASES[function.__name__] = function
+    return function
+
+
+def processor_ticks() -> tuple[int, int]:
+    """All, and the idle ones."""
+    ticks = [int(word) for word in pathlib.Path("/proc/stat").read_text().split()[1:9]]
+    return sum(ticks), ticks[3] + ticks[4]
+
+
+def measure(title: str, origin: Machine, machines: Sequence[Machine], job: Job, is_right: Job, *,
+            size: int = 0, gap: float = 0, at_once: bool = True,
+            fault: Callable[[], Machine] | None = None) -> None:
+    """Prints a row. gap: seconds between the starts. fault: returns a machine that does not count.
+    """
+    size = size or origin.bed.size
+
+    def timed(index: int) -> tuple[float, bool]:
+        time.sleep(index * gap)
+        start = time.monotonic()
+        worked = job(machines[index])
+        return time.monotonic() - (begun if racks else start), worked
+
+    racks = origin.bed.racks[1:]
+    entered = [rack.bytes_received() for rack in racks]
+    sent, ticks, begun = origin.bytes_sent(), processor_ticks(), time.monotonic()
+    with concurrent.futures.ThreadPoolExecutor(len(machines) if at_once else 1) as pool:
+        futures = [pool.submit(timed, index) for index in range(len(machines))]
+        victim = fault() if fault else None
+        results = {machine: future.result() for machine, future in zip(machines, futures)
+                   if machine is not victim}
+    every, idle = (after - before for before, after in zip(ticks, processor_ticks()))
+    sent = origin.bytes_sent() - sent
+    for machine, (_, worked) in results.items():
+        if os.environ.get("DHT_BENCH_LOGS"):
+            print(machine.ip, f"{results[machine][0]:.1f} s", machine.log.read_text(),
+                  file=sys.stderr)
+        if not worked or not is_right(machine):
+            raise SystemExit(f"{title}: {machine.name} failed: {machine.log.read_text()[-999:]}")
+    times = [seconds / origin.bed.limit(size) for seconds, _ in results.values()]
+    crossed = [(rack.bytes_received() - before) / size for rack, before in zip(racks, entered)]
+    print(f"{title:46} {len(machines):8} {max(times):6.2f} {statistics.median(times):6.2f} "
+          f"{sent / size:6.2f} {f'{max(crossed):.2f}' if racks else '':>6} "
+          f"{1 - idle / every:5.0%}", flush=True)
+
+
+def running(*command: object) -> Job:
+    return lambda machine: machine.start(*command).wait(testbed.PATIENCE) == 0
+
+
+def release(holders: Sequence[Machine], size: int = 0) -> str:
+    """Gives these machines a new file, and returns its hash."""
+    data = os.urandom(size or holders[0].bed.size)
+    for machine in holders:
+        (machine.files / "release").write_bytes(data)
+    return hashlib.sha256(data).hexdigest()
+
+
+def has(name: str) -> Job:
+    return lambda machine: testbed.hash_of(machine.files / "release") == name
+
+
+def fetching(name: str, *options: str) -> Job:
+    return running("dht-share", "--output", "table", "fetch", name, "-o", "files/release", *options)
+
+
+def sharing(bed: Bed, count: int, holders: int = 1,
+            slow: int | None = None) -> tuple[Machine, list[Machine], str]:
+    """The first holder, the machines that want its file, and the hash."""
+    machines = bed.machines(holders + count, slow)
+    name = release(machines[:holders])
+    testbed.share(machines)
+    return machines[0], machines[holders:], name
+
+
+def indexed(origin: Machine, sizes: dict[str, int]) -> Job:
+    """Gives the machine files of these sizes. Returns the job that fetches them."""
+    for name, size in sizes.items():
+        (origin.files / name).parent.mkdir(exist_ok=True)
+        (origin.files / name).write_bytes(os.urandom(size))
+    listed = origin.start("dht", "index", "files", stdout=subprocess.PIPE).communicate()[0]
+    return running("dht-share", "fetch", "--list", listed.decode().strip(), "-o", "files")
+
+
+def has_folder(machine: Machine) -> bool:
+    return machine.start("sha256sum", "--quiet", "-c", "SHA256SUMS", cwd=machine.files).wait() == 0
