@@ -156,6 +156,7 @@ do_mutants() {
 	set -- python3 -B "$top/tests/sim/mutants.py" --quick --build "$out/mutants"
 	step 'mutants' "$@"
 	step "mutants of an administrator's days" "$@" --with admin 43 44 46 47 48 49
+	step 'mutants of order and forgetting' "$@" --with hasty,forget 57 58 59
 }
 
 do_model() {

@@ -34,6 +34,7 @@ gate_tests = \
 	tests/system/test_storage_owner.py \
 	tests/system/test_crash.py \
 	tests/system/test_crowd.py \
+	tests/system/test_forget.py \
 	tests/system/test_frozen.py \
 	tests/system/test_health.py \
 	tests/system/test_pause.py \

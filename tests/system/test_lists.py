@@ -126,6 +126,15 @@ class Five(One):
 
 
 class Operating(ListTest):
+    def test_dhtctl_names_the_list(self):
+        server, listed, other = self.servers[0], lab.fresh_hash(), lab.fresh_hash()
+        self.use("blocked_file", listed)
+        for command in "explain", "lookup":
+            self.fails(5, server, command, listed.hex(), say=("it is in records.blocked_file",))
+            self.assertNotIn("blocks", self.ctl(server, command, other.hex()).stderr)
+        self.configure({"records": {"blocked_file": "", "allowed_file": str(self.file)}})
+        self.fails(5, server, "explain", other.hex(), say=("it is not in records.allowed_file",))
+
     def test_a_changed_list_waits_for_a_reload(self):
         server, torrent = self.servers[0], lab.fresh_hash()
         self.use("blocked_file")

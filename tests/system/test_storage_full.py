@@ -109,11 +109,11 @@ class Full(troubles.Trouble):
         self.addCleanup(unmount, place.path)
         mount("none", place.path, "none", REMOUNT | BIND | READ_ONLY)
         place.start()
-        place.wait_fault("Read-only file system")
+        place.wait_fault("Read-only file system: remount it")
         check = subprocess.run([str(lab.DHTD), "--check", "-c", str(place.server.conf)], text=True,
                                stderr=subprocess.PIPE, timeout=lab.PATIENCE)
         self.assertEqual(check.returncode, 8)
-        self.assertIn("Read-only file system", check.stderr)
+        self.assertIn("add it to ReadWritePaths=", check.stderr)
         known, self.known = self.known, []
         self.serves(place)
         mount("none", place.path, "none", REMOUNT | BIND)
