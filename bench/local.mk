@@ -70,7 +70,8 @@ bench-fetch: dhtd dht-share
 
 # One file to many machines at once, beside curl and libtorrent: as root, eleven minutes.
 .PHONY: bench-rollout
-EXTRA_DIST += bench/rollout.py bench/rollout_case.py bench/rollout_racks.py bench/testbed.py \
+EXTRA_DIST += bench/rollout.py bench/rollout_case.py bench/rollout_damage.py \
+	bench/rollout_racks.py bench/testbed.py \
 	bench/torrent_peer.py
 bench-rollout: dhtd dht dht-share
 	$(record) python3 -B $(top_srcdir)/bench/rollout.py --build $(abs_top_builddir)

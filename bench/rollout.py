@@ -4,8 +4,8 @@
 
     bench/rollout.py [--megabytes N] [--mbit N] [CASE[:MACHINES] ...]
 
-It needs root, and Debian's iproute2, curl, nginx-light, rsync, python3-libtorrent, containerd and
-docker-registry. --help names the cases; those with racks are in rollout_racks.py.
+It needs root, and Debian's iproute2, nftables, curl, nginx-light, rsync, python3-libtorrent,
+containerd and docker-registry. --help names the cases; some are in the other rollout_*.py.
 """
 import argparse
 import gzip
@@ -21,6 +21,7 @@ import tempfile
 import time
 from collections.abc import Sequence
 
+import rollout_damage
 import rollout_racks
 import testbed
 from rollout_case import (CASES, LEGEND, case, fetching, has, has_folder, indexed, measure, release,
@@ -32,7 +33,7 @@ TABLE = ("curl:4 torrent:4 dht:4 curl:16 torrent:16 dht:16 curl:32 torrent:32 dh
          "staggered:8 holders:16 cut_off:16 slow_uplink:16 slow_downlink:16 url_dies:16 "
          "slow_provider:8 containerd_plain:8 containerd:8 small_files model_folder "
          "model_to_many:16 small_to_many:8 slow_and_shards:8 limited:8").split()
-TABLE += rollout_racks.TABLE
+TABLE += rollout_damage.TABLE + rollout_racks.TABLE
 SYSTEM_PYTHON = "/usr/bin/python3"  # Debian's libtorrent is for that one
 FAULT_AT = 0.4  # of the file
 ON_DISK = {"small_files", "model_folder"}  # cases whose machines write to a real disk

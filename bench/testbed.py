@@ -22,7 +22,8 @@ NETWORK, DIRECTORY, LOCAL = "10.88.0.0/16", "10.88.0.254", "127.0.0.1:8480"
 MACHINES_MAX = 70
 PATIENCE = 900  # seconds for anything
 SHAPE = "root tbf burst 96k latency 20ms rate"
-TUNSETIFF, IFF_TAP, IFF_NO_PI = 0x400454ca, 0x2, 0x1000
+TUNSETIFF, IFF_TAP, IFF_NO_PI, IFF_VNET_HDR = 0x400454ca, 0x2, 0x1000, 0x4000
+TUNSETOFFLOAD, TUN_F_CSUM, TUN_F_TSO4 = 0x400454d0, 0x1, 0x2
 
 
 def isolated(command: Sequence[str]) -> list[str]:
@@ -56,10 +57,11 @@ def counters(*arguments: str) -> Any:
     return json.loads(subprocess.check_output(["ip", "-json", "-stats", *arguments]))[0]["stats64"]
 
 
-def join_with_delay(bridges: Sequence[str], seconds: float) -> None:
-    """Links two bridges, and delays each packet. Not every kernel has netem."""
+def join_with_delay(bridges: Sequence[str], seconds: float, is_fast: bool = False) -> None:
+    """Links two bridges, and delays each packet. Not every kernel has netem. is_fast: packets of
+    up to 64 KiB pass whole."""
     def take(tap: int, packets: "queue.SimpleQueue[tuple[float, bytes]]") -> None:
-        while packet := os.read(tap, 65536):
+        while packet := os.read(tap, 70000):
             packets.put((time.monotonic() + seconds, packet))
 
     def give(tap: int, packets: "queue.SimpleQueue[tuple[float, bytes]]") -> None:
@@ -71,7 +73,8 @@ def join_with_delay(bridges: Sequence[str], seconds: float) -> None:
     taps = [os.open("/dev/net/tun", os.O_RDWR) for _ in bridges]
     for tap, bridge in zip(taps, bridges):
         fcntl.ioctl(tap, TUNSETIFF, struct.pack("16sH22x", f"{bridge}-tap".encode(),
-                                                IFF_TAP | IFF_NO_PI))
+                                                IFF_TAP | IFF_NO_PI | IFF_VNET_HDR * is_fast))
+        fcntl.ioctl(tap, TUNSETOFFLOAD, (TUN_F_CSUM | TUN_F_TSO4) * is_fast)
         batch(["ip"], f"link set {bridge}-tap up master {bridge}")
     for here, there in (taps, taps[::-1]):
         packets: "queue.SimpleQueue[tuple[float, bytes]]" = queue.SimpleQueue()

@@ -24,6 +24,7 @@ from testbed import Bed, Machine
 
 HERE = pathlib.Path(__file__).resolve().parent
 BLOCK = 10**6
+FAR_MS = 30
 AFTER_S = 1  # what the services do with a new file counts too
 FETCH = "dht-share fetch"
 LEGEND = """
@@ -32,7 +33,8 @@ Files are in memory (tmpfs), except in the row for the disk. dht fetches into a 
 two commands of a row take turns, {rounds} times. Each figure is the median, and each ratio the
 median of the rounds' ratios. GB/s is the size over the longest wait. CPU is the time of all CPUs,
 with both ends and the kernel, until {after} s after the end, for each GB that arrives. The complete
-partial file is in the page cache, and its time includes the lookup and the table.
+partial file is in the page cache, and its time includes the lookup and the table. The rows with a
+delay have one round, and curl loads four quarters; a Python thread delays the packets.
 """
 
 
@@ -76,16 +78,16 @@ class Run:
         return gigabytes / seconds, (busy_seconds() - busy) / len(machines) / gigabytes
 
     def row(self, title: str, machines: Sequence[Machine], names: Sequence[str], ours: str,
-            other: tuple[str, str], before: str = ":") -> None:
+            other: tuple[str, str], before: str = ":", rounds: int = 0) -> None:
         """other: the name and the line of the command to compare with."""
-        rounds = []
-        for _ in range(self.rounds):
+        results = []
+        for _ in range(rounds or self.rounds):
             theirs, own = self.once(machines, other[1], before), self.once(machines, ours, before)
-            rounds.append((*own, *theirs, own[0] / theirs[0], own[1] / theirs[1]))
+            results.append((*own, *theirs, own[0] / theirs[0], own[1] / theirs[1]))
         for one in machines:
             if [testbed.hash_of(one.files / f"f{i}") for i in range(len(names))] != list(names):
                 raise SystemExit(f"{title}: {one.name} has wrong contents")
-        cells = [f"{statistics.median(column):.2f}" for column in zip(*rounds)]
+        cells = [f"{statistics.median(column):.2f}" for column in zip(*results)]
         print("| " + " | ".join([title, *cells[:2], other[0], *cells[2:]]) + " |", flush=True)
 
 
@@ -121,6 +123,22 @@ def three(run: Run) -> None:
     (origin, *rest), names = run.machines(3)
     run.row("three machines at once", rest, names, f"{FETCH} {names[0]} -o files/f0",
             ("curl", curl(origin)))
+
+
+def far(run: Run) -> None:
+    """What limits one connection over a long round trip, and what more connections would bring."""
+    (origin, machine), names = run.machines(1)
+    testbed.batch(["ip"], "link add far up type bridge", f"link set {machine.name} master far")
+    testbed.join_with_delay(["lan", "far"], FAR_MS / 2000, is_fast=True)
+    step = run.bed.size // 4
+    four = "curl --parallel --parallel-immediate " + " --next ".join(
+        f"-fsS -r {i * step}-{(i + 1) * step - 1} -o plain/{i} {origin.ip}/f0" for i in range(4))
+    for name, most in (("4 MiB", 4 << 20), ("32 MiB", 32 << 20)):
+        for one in (origin, machine):
+            one.start("sysctl", "-q", f"net.ipv4.tcp_wmem=4096 16384 {most}",
+                      f"net.ipv4.tcp_rmem=4096 131072 {2 * most}").wait()
+        run.row(f"one file, {FAR_MS} ms away, tcp_wmem {name}", [machine], names,
+                f"{FETCH} {names[0]} -o files/f0", ("curl, 4 at once", four), rounds=1)
 
 
 def disk(run: Run) -> None:
@@ -161,7 +179,7 @@ def disk_again(run: Run) -> None:
 
 
 CASES: dict[str, Callable[[Run], None]] = {
-    case.__name__: case for case in (one_file, shards, three, disk, disk_memory, disk_again)}
+    case.__name__: case for case in (one_file, shards, three, far, disk, disk_memory, disk_again)}
 
 
 def main() -> None:
