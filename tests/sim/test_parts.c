@@ -193,12 +193,13 @@ static void until_a_time(void **state)
 	sim_free(s);
 }
 
-/* Leaving out a class of faults, or servers, changes nothing else, except for the administrator. */
+/* Leaving out a class of faults, or servers, changes nothing else. 'admin' and 'forget' do. */
 static void plans_are_alike(void **state)
 {
 	(void)state;
 	for (uint64_t seed = 1; seed < 500; seed++) {
-		struct plan_options options = {.seed = seed, .without = 1u << FAULT_ADMIN};
+		struct plan_options options = {
+			.seed = seed, .without = 1u << FAULT_ADMIN | 1u << FAULT_FORGET};
 		struct plan whole, less;
 		plan_draw(&whole, &options);
 		options.without = UINT32_MAX;
