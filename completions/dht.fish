@@ -71,6 +71,7 @@ complete -c dht -n '__dht_at share' -l wait-for-first -x -d 'Wait while one mach
 complete -c dht -n '__dht_at share' -l config -r -F -d 'More settings'
 complete -c dht -n '__dht_at share' -l check -d 'Check share.conf for errors'
 complete -c dht -n '__dht_at share' -l print-config -d 'Only print the settings'
+complete -c dht -n '__dht_at share' -l reload -x -d 'Reload the running dht share with this process id'
 complete -c dht -n '__dht_at fetch' -s o -l save -r -F -d 'The file or folder to save to'
 complete -c dht -n '__dht_at fetch' -l from -x -d 'Download from this URL if no machine has the file'
 complete -c dht -n '__dht_at fetch' -l header -x -d 'Send the headers in @FILE to the host of the URL'

@@ -100,24 +100,86 @@ static void on_result(
 
 /* ---- The caller's side ---- */
 
+static bool open_set(struct announcer *a, const struct dht_put_options *places, size_t count,
+	struct dht_keep **out)
+{
+	if (dht_keep_open(a->dht, places, count, out) != 0)
+		return false;
+	dht_keep_spread(*out);
+	dht_keep_set_callback(*out, on_result, a);
+	return true;
+}
+
 bool announcer_init(struct announcer *a, const struct dht_put_options *places, size_t count)
 {
-	if (!a->dht)
-		return true;
-	if (dht_keep_open(a->dht, places, count, &a->set) != 0)
-		return false;
-	dht_keep_spread(a->set);
-	dht_keep_set_callback(a->set, on_result, a);
-	return true;
+	return !a->dht || open_set(a, places, count, &a->set);
 }
 
 void announcer_fini(struct announcer *a)
 {
 	dht_keep_close(a->set);
+	dht_keep_close(a->leaving);
+}
+
+/* Repeats in new sets, which may be NULL, what the old one was doing. */
+static bool fill_sets(const struct announcer *a, struct dht_keep *set, struct dht_keep *leaving)
+{
+	for (uint32_t i = 1; i < a->contents->end; i++) {
+		const struct content *c = &a->contents->items[i];
+		struct dht_hash hash = hash_of(c);
+		if (c->sent && leaving && dht_keep_remove(leaving, &hash, 1) != 0)
+			return false;
+		if (c->sent && set &&
+			(c->kept ? dht_keep_add : dht_keep_remove)(set, &hash, 1) != 0)
+			return false;
+	}
+	return true;
+}
+
+bool announcer_move(struct announcer *a, const struct folders_move *move)
+{
+	struct dht_keep *set = NULL, *leaving = NULL;
+
+	if ((move->place_count > 0 && !open_set(a, move->places, move->place_count, &set)) ||
+		(move->gone_count > 0 &&
+			dht_keep_open(a->dht, move->gone, move->gone_count, &leaving) != 0) ||
+		!fill_sets(a, set, leaving)) {
+		dht_keep_close(set);
+		dht_keep_close(leaving);
+		return false;
+	}
+	announcer_fini(a);
+	a->set = set;
+	a->leaving = leaving;
+	a->ttl_s = 0;
+	a->error = 0;
+	for (uint32_t i = 1; i < a->contents->end; i++) {
+		struct content *c = &a->contents->items[i];
+		if (c->files || c->sent)
+			announcer_changed(a, i);
+		if (set)
+			continue;
+		set_there(a, i, false);
+		c->kept = c->sent = false;
+	}
+	return true;
+}
+
+static size_t pending_in(const struct dht_keep *set)
+{
+	struct dht_keep_state now = {0};
+
+	if (set)
+		dht_keep_state(set, &now);
+	return now.pending;
 }
 
 bool announcer_run(struct announcer *a, uint64_t now_ms)
 {
+	if (a->leaving && pending_in(a->leaving) == 0) {
+		dht_keep_close(a->leaving);
+		a->leaving = NULL;
+	}
 	if (a->error == DHT_ERR_TIMEOUT || a->error == DHT_ERR_UNREACHABLE)
 		(void)dht_look_up_again(a->dht, FAILING_MS);
 	else if (a->there > 0)
@@ -159,9 +221,5 @@ uint8_t announcer_status(const struct announcer *a, uint32_t content)
 
 bool announcer_idle(const struct announcer *a)
 {
-	struct dht_keep_state now = {0};
-
-	if (a->set)
-		dht_keep_state(a->set, &now);
-	return !a->first && now.pending == 0;
+	return !a->first && pending_in(a->set) + pending_in(a->leaving) == 0;
 }

@@ -14,6 +14,7 @@
 
 #include "client/dht.h"
 #include "folder/contents.h"
+#include "folder/folders.h"
 
 struct announcer {
 	struct dht *dht; /* NULL: nothing is announced */
@@ -23,11 +24,12 @@ struct announcer {
 	void (*told)(void *arg, uint32_t content);
 	void *arg;
 
-	struct dht_keep *set;
-	uint32_t first, last; /* the queue of contents that have changed */
-	uint32_t queued;      /* the length of the queue */
-	uint64_t since_ms;    /* since when the queue's first hash waits; 0: not set yet */
-	size_t there;         /* hashes that the directory has */
+	struct dht_keep *set;     /* NULL: there is no address to announce */
+	struct dht_keep *leaving; /* withdraws from addresses that have gone; or NULL */
+	uint32_t first, last;     /* the queue of contents that have changed */
+	uint32_t queued;          /* the length of the queue */
+	uint64_t since_ms;        /* since when the queue's first hash waits; 0: not set yet */
+	size_t there;             /* hashes that the directory has */
 	/* hashes whose files are all on hung mounts; set by the caller */
 	size_t withheld;
 	uint32_t ttl_s; /* the shortest TTL that a server has granted; 0: none yet */
@@ -41,6 +43,9 @@ bool announcer_init(struct announcer *a, const struct dht_put_options *places, s
 
 /* Cancels the requests in flight, and frees the set. libdht's handle must still be open. */
 void announcer_fini(struct announcer *a);
+
+/* Does folders_move(). Returns false when out of memory. */
+bool announcer_move(struct announcer *a, const struct folders_move *move);
 
 /* Call this when a hash has got its first usable file, or has lost its last one. The announcer
  * later announces or withdraws the hash, and may remove it from contents. */

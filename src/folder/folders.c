@@ -56,18 +56,15 @@ static int open_descriptors(struct folders *f)
 
 static int copy_roots(struct folders *f, const struct folders_conf *conf)
 {
-	f->roots = calloc(conf->path_count + 1, sizeof(*f->roots));
-	if (!f->roots)
-		return DHT_ERR_MEMORY;
-	for (; f->root_count < conf->path_count; f->root_count++) {
-		struct root *r = &f->roots[f->root_count];
-		r->fd = -1;
-		if (snprintf(r->top.given, PATH_MAX, "%s", conf->paths[f->root_count]) >=
-			PATH_MAX) {
+	for (size_t i = 0; i < conf->path_count; i++)
+		if (strlen(conf->paths[i]) >= PATH_MAX) {
 			errno = ENAMETOOLONG;
 			return DHT_ERR_SYSTEM;
 		}
-	}
+	f->roots = calloc(conf->path_count + FOLDERS_PATHS_MAX, sizeof(*f->roots));
+	if (!f->roots)
+		return DHT_ERR_MEMORY;
+	folders_set_paths(f, conf->paths, conf->path_count);
 	return 0;
 }
 
@@ -98,7 +95,6 @@ static int start(struct folders *f, const struct folders_conf *conf)
 		err = open_descriptors(f);
 	if (err)
 		return err;
-	f->top_ms = 1; /* the first check is due at once */
 	f->save_ms = clock_boot_ms() + SAVE_MS;
 	f->probe = probe_new(f->inotify_fd);
 	f->hasher = f->probe ? hasher_new(&hashing) : NULL;
@@ -276,6 +272,14 @@ void folders_free(struct folders *f)
 
 /* ---- The event loop's side ---- */
 
+int folders_move(struct folders *f, struct dht *dht, const struct folders_move *move)
+{
+	if (dht && !f->announcer.dht && poll_for(f, dht_fd(dht)) != 0)
+		return DHT_ERR_SYSTEM;
+	f->announcer.dht = dht;
+	return announcer_move(&f->announcer, move) ? 0 : DHT_ERR_MEMORY;
+}
+
 void folders_interrupt_by(struct folders *f, int fd)
 {
 	f->interrupt_fd = fd;
@@ -327,7 +331,7 @@ static void take_stock(struct folders *f)
 	s->asking = !announcer_idle(&f->announcer);
 	s->settled = look_done(f) && f->pending == 0 && !s->asking;
 	s->complete = look_done(f) && f->pending == 0 &&
-	              (!f->announcer.dht || s->announced == s->hashes);
+	              (!f->announcer.set || s->announced == s->hashes);
 	f->started |= s->settled;
 	pthread_mutex_unlock(&f->lock);
 }

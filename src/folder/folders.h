@@ -37,6 +37,8 @@
 
 #include "client/dht.h"
 
+#define FOLDERS_PATHS_MAX 256
+
 struct folders;
 struct piece_table;
 struct stamp;
@@ -103,6 +105,24 @@ struct folders_status {
  * reported as FOLDERS_TROUBLE and retried later. Returns 0, DHT_ERR_MEMORY, or DHT_ERR_SYSTEM with
  * errno. */
 int folders_new(struct folders **out, const struct folders_conf *conf);
+
+/* Replaces the shared paths by up to FOLDERS_PATHS_MAX others, each shorter than PATH_MAX. Those
+ * that stay are not read again. The files of the others are withdrawn; descriptors from
+ * folders_open() stay valid. Call it between two folders_process(). */
+void folders_set_paths(struct folders *f, const char *const *paths, size_t count);
+
+/* A change of the provider addresses, or of their TTL. */
+struct folders_move {
+	const struct dht_put_options *places; /* announce for these from now on */
+	size_t place_count;                   /* 0: announce nothing */
+	const struct dht_put_options *gone;   /* earlier ones, to be withdrawn in one attempt */
+	size_t gone_count;
+};
+
+/* Announces all files anew. dht is the handle of folders_conf, or a new one if that was NULL.
+ * Returns 0, DHT_ERR_MEMORY, or DHT_ERR_SYSTEM with errno; after an error the old addresses stay.
+ */
+int folders_move(struct folders *f, struct dht *dht, const struct folders_move *move);
 
 /* Returns a descriptor that is readable when folders_process() has work to do. */
 int folders_fd(const struct folders *f);

@@ -139,17 +139,68 @@ static void check_root(struct folders *f, struct root *r)
 void roots_check(struct folders *f)
 {
 	for (size_t i = 0; i < f->root_count && !f->interrupted; i++)
-		if (!hang_has_root(f, &f->roots[i]))
+		if (f->roots[i].top.given[0] && !hang_has_root(f, &f->roots[i]))
 			check_root(f, &f->roots[i]);
+}
+
+/* ---- Other paths ---- */
+
+static struct root *find_root(struct folders *f, const char *given)
+{
+	for (size_t i = 0; i < f->root_count; i++)
+		if (strcmp(f->roots[i].top.given, given) == 0)
+			return &f->roots[i];
+	return NULL;
+}
+
+static void remove_root(struct folders *f, struct root *r)
+{
+	lose_top(f, r);
+	/* Let go of the folder, so that its disk can be unmounted, but keep the number. */
+	if (r->fd >= 0)
+		(void)dup3(f->wake_fd, r->fd, O_CLOEXEC);
+	for (size_t i = 0; i < f->hang_count; i++)
+		if (f->hangs[i].root == r)
+			f->hangs[i].root = NULL;
+	f->counts.left_out[FOLDERS_UNREADABLE] -= r->told;
+	r->told = false;
+	r->top = (struct top){0};
+}
+
+static void add_root(struct folders *f, const char *given)
+{
+	struct root *r = find_root(f, "");
+
+	if (!r) {
+		pthread_mutex_lock(&f->lock);
+		r = &f->roots[f->root_count++];
+		r->fd = -1;
+		pthread_mutex_unlock(&f->lock);
+	}
+	snprintf(r->top.given, sizeof(r->top.given), "%s", given);
+}
+
+void folders_set_paths(struct folders *f, const char *const *paths, size_t count)
+{
+	for (struct root *r = f->roots; r < f->roots + f->root_count; r++) {
+		size_t i = 0;
+		while (i < count && strcmp(paths[i], r->top.given) != 0)
+			i++;
+		if (i == count && r->top.given[0])
+			remove_root(f, r);
+	}
+	for (size_t i = 0; i < count; i++)
+		if (!find_root(f, paths[i]))
+			add_root(f, paths[i]);
+	f->top_ms = 1; /* check them at once */
 }
 
 /* ---- From any thread ---- */
 
 size_t folders_tops(struct folders *f, struct folders_top *out, size_t most)
 {
-	size_t count = f->root_count < most ? f->root_count : most;
-
 	pthread_mutex_lock(&f->lock);
+	size_t count = f->root_count < most ? f->root_count : most;
 	for (size_t i = 0; i < count; i++)
 		out[i] = f->roots[i].shared;
 	pthread_mutex_unlock(&f->lock);

@@ -28,7 +28,8 @@
 #define WATCH_CHAINS 4096
 #define HANGS_MAX    16 /* with more hung mounts, all work but the renewals blocks */
 
-/* A path that the user has named to be shared: a folder, or a single file. */
+/* A path that the user has named to be shared: a folder, or a single file. A root never moves, as
+ * other threads know it by its index. It is unused if top.given is empty. */
 struct root {
 	struct top top;
 	struct entry *folder; /* NULL: the path does not exist at the moment */

@@ -205,11 +205,23 @@ void conns_check(struct conns *c, uint64_t now_ms)
 	pthread_mutex_lock(&c->lock);
 	while (!link_alone(&c->idle) && now_ms - conn_of(c->idle.next)->since_ms >= c->idle_ms)
 		end(c, conn_of(c->idle.next));
+	for (struct link *l = c->idle.next; c->retired && l != &c->idle; l = next) {
+		next = l->next;
+		if (conn_of(l)->served)
+			end(c, conn_of(l));
+	}
 	for (struct link *l = c->sending.next; l != &c->sending; l = next) {
 		next = l->next;
 		if (file_changed(conn_of(l)) || too_slow(c, conn_of(l), now_ms))
 			end(c, conn_of(l));
 	}
+	pthread_mutex_unlock(&c->lock);
+}
+
+void conns_retire(struct conns *c)
+{
+	pthread_mutex_lock(&c->lock);
+	c->retired = true;
 	pthread_mutex_unlock(&c->lock);
 }
 

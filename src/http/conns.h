@@ -41,6 +41,7 @@ struct conns {
 	struct link sending; /* in no order */
 	struct link open;    /* all connections that were not ended */
 	unsigned count, limit;
+	bool retired;  /* conns_retire() was called */
 	uint64_t sent; /* bytes sent on connections that have left `open` */
 	/* The caller may set these two after conns_init(). */
 	unsigned each;              /* most connections from one IP address; 0: no limit */
@@ -75,6 +76,9 @@ void conns_set_sending(struct conns *c, struct conn *one, int file, uint64_t now
 /* Ends each connection that has been idle for idle_ms, whose client has read less than `slowest`
  * bytes per second for idle_ms, or whose file has changed. Call it about once a second. */
 void conns_check(struct conns *c, uint64_t now_ms);
+
+/* From now on conns_check() also ends each connection that is idle after a response. */
+void conns_retire(struct conns *c);
 
 /* The bytes that all clients have acknowledged so far. */
 uint64_t conns_sent(struct conns *c);

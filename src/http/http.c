@@ -7,25 +7,19 @@
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <pthread.h>
-#include <signal.h>
 #include <stdatomic.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 #include <sys/socket.h>
-#include <time.h>
 #include <unistd.h>
 
-#include "base/err.h"
 #include "http/conns.h"
 #include "http/foreign.h"
+#include "http/http_impl.h"
 #include "http/part.h"
 #include "http/response.h"
-#include "sys/clock.h"
 
-#define BACKLOG   1024
-#define CHECK_S   1
 #define DRAIN_MAX (1 << 20) /* most bytes of an oversized body to read before refusing it */
 #define TOO_LONG  "The request is too long.\n"
 /* libmicrohttpd's buffer for one connection. It holds the request's headers, a copy of their
@@ -38,28 +32,6 @@
 #define REFUSAL                                                                                    \
 	"HTTP/1.1 503 Service Unavailable\r\nRetry-After: 1\r\nContent-Length: 0\r\n"              \
 	"Connection: close\r\n\r\n"
-
-/* One address that the server listens at. */
-struct listener {
-	struct http_server *server;
-	struct addr addr;
-	struct MHD_Daemon *daemon;
-	struct conns conns;
-};
-
-struct http_server {
-	struct http_conf conf;
-	atomic_uint owners;   /* reference count: the caller until http_stop(), and each request */
-	pthread_mutex_t lock; /* guards the fields below, and the marked fields of each request */
-	pthread_cond_t wake;  /* wakes the thread that checks the connections */
-	bool stopping;
-	unsigned connections;
-	struct link waiting; /* requests that have no answer yet */
-	pthread_t checker;
-	bool checks; /* the checker thread is running */
-	size_t count;
-	struct listener listeners[HTTP_LISTEN_MAX];
-};
 
 struct http_request {
 	struct listener *listener;
@@ -85,7 +57,7 @@ struct http_request {
 
 /* ---- Reference counting ---- */
 
-static void server_release(struct http_server *s)
+void http_server_release(struct http_server *s)
 {
 	if (atomic_fetch_sub(&s->owners, 1) != 1)
 		return;
@@ -102,7 +74,7 @@ static void request_release(struct http_request *r)
 		MHD_destroy_response(r->response);
 	if (r->follower.close)
 		r->follower.close(r->follower.arg);
-	server_release(r->listener->server);
+	http_server_release(r->listener->server);
 	pthread_cond_destroy(&r->wake);
 	free(r->authority);
 	free(r->body);
@@ -293,10 +265,12 @@ static enum MHD_Result send_response(struct http_request *r)
 	while (!r->answered && !s->stopping)
 		pthread_cond_wait(&r->wake, &s->lock);
 	link_remove(&r->link);
-	bool ok = r->answered && r->response;
+	bool ok = r->answered && r->response, is_last = s->retired;
 	pthread_mutex_unlock(&s->lock);
 	if (!ok)
 		return MHD_NO;
+	if (is_last)
+		MHD_add_response_header(r->response, "Connection", "close");
 	/* A stream may stall without any fault of the client, so turn libmicrohttpd's timeout off.
 	 * conns_check() still ends a client that does not read. */
 	if (r->streams) {
@@ -425,64 +399,28 @@ static void on_completed(void *arg, struct MHD_Connection *connection, void **st
 	*state = NULL;
 }
 
-/* ---- Start and stop ---- */
+/* ---- For http_listen.c ---- */
 
-/* Lets bind() succeed for an address that the machine does not have yet. On a kernel without this
- * option, bind() fails as usual. */
-static void let_come_later(int fd, bool v4)
+void http_wake_requests(struct http_server *s)
 {
-	int on = 1;
-
-	setsockopt(fd, v4 ? IPPROTO_IP : IPPROTO_IPV6, v4 ? IP_FREEBIND : IPV6_FREEBIND, &on,
-		sizeof(on));
+	for (struct link *l = s->waiting.next; l != &s->waiting; l = l->next)
+		pthread_cond_signal(&container_of(l, struct http_request, link)->wake);
 }
 
-static int listen_at(struct addr *a, bool may_come_later)
+int http_listener_start(struct listener *l)
 {
-	struct sockaddr_storage ss;
-	bool v4 = ip_is_v4(&a->ip);
-	socklen_t len = addr_to_sockaddr(a, v4, &ss);
-	int fd = socket(v4 ? AF_INET : AF_INET6, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
-	int on = 1;
-
-	if (fd < 0)
-		return -1;
-	if (may_come_later)
-		let_come_later(fd, v4);
-	if (setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof(on)) == 0 &&
-		(v4 || setsockopt(fd, IPPROTO_IPV6, IPV6_V6ONLY, &on, sizeof(on)) == 0) &&
-		bind(fd, (struct sockaddr *)&ss, len) == 0 && listen(fd, BACKLOG) == 0 &&
-		getsockname(fd, (struct sockaddr *)&ss, &len) == 0) {
-		addr_from_sockaddr(&ss, a);
-		return fd;
-	}
-	int saved = errno;
-	close(fd);
-	errno = saved;
-	return -1;
-}
-
-/* Starts listening at one more address. Returns 0, or -1 with errno. */
-static int listener_start(struct http_server *s, const struct addr *at)
-{
-	struct listener *l = &s->listeners[s->count];
-	const struct http_conf *conf = &s->conf;
+	const struct http_conf *conf = &l->server->conf;
 	/* libmicrohttpd's limit is higher than ours, because it counts a connection that
 	 * conns_add() has ended until its thread has closed it. */
 	unsigned most = conf->connections + conf->connections / 4 + SPARE;
-	unsigned each = ip_is_loopback(&at->ip) ? 0 : conf->connections_each;
+	unsigned each = ip_is_loopback(&l->addr.ip) ? 0 : conf->connections_each;
 
-	l->server = s;
-	l->addr = *at;
-	int fd = listen_at(&l->addr, conf->may_come_later);
-	if (fd < 0)
-		return -1;
 	conns_init(&l->conns, conf->connections, conf->idle_s * UINT64_C(1000), HTTP_SLOWEST);
 	l->conns.each = each;
 	l->conns.refusal = REFUSAL;
 	l->daemon = MHD_start_daemon(
 		MHD_USE_THREAD_PER_CONNECTION | MHD_USE_POLL_INTERNAL_THREAD | MHD_USE_ITC, 0,
-		on_accept, l, on_request, l, MHD_OPTION_LISTEN_SOCKET, fd,
+		on_accept, l, on_request, l, MHD_OPTION_LISTEN_SOCKET, l->fd,
 		MHD_OPTION_THREAD_STACK_SIZE, (size_t)STACK, MHD_OPTION_CONNECTION_LIMIT, most,
 		MHD_OPTION_PER_IP_CONNECTION_LIMIT, each ? 2 * each + SPARE : 0,
 		MHD_OPTION_CONNECTION_TIMEOUT, conf->idle_s, MHD_OPTION_CONNECTION_MEMORY_LIMIT,
@@ -491,130 +429,11 @@ static int listener_start(struct http_server *s, const struct addr *at)
 		MHD_OPTION_UNESCAPE_CALLBACK, unescape, NULL, MHD_OPTION_END);
 	if (!l->daemon) {
 		conns_fini(&l->conns);
+		l->fd = -1;     /* libmicrohttpd may have closed it */
 		errno = EAGAIN; /* out of threads or memory */
 		return -1;
 	}
-	s->count++;
 	return 0;
-}
-
-/* The thread that checks the connections, about once a second while there are any. */
-static void *check(void *arg)
-{
-	struct http_server *s = arg;
-	struct timespec next;
-
-	pthread_mutex_lock(&s->lock);
-	while (!s->stopping) {
-		if (s->connections == 0) {
-			pthread_cond_wait(&s->wake, &s->lock);
-			continue;
-		}
-		next = clock_deadline(CLOCK_MONOTONIC, CHECK_S * UINT64_C(1000));
-		pthread_cond_timedwait(&s->wake, &s->lock, &next);
-		pthread_mutex_unlock(&s->lock);
-		for (size_t i = 0; i < s->count; i++)
-			conns_check(&s->listeners[i].conns, conns_now_ms());
-		pthread_mutex_lock(&s->lock);
-	}
-	pthread_mutex_unlock(&s->lock);
-	return NULL;
-}
-
-static struct http_server *server_new(const struct http_conf *conf)
-{
-	struct http_server *s = calloc(1, sizeof(*s));
-	pthread_condattr_t monotonic;
-
-	if (!s)
-		return NULL;
-	s->conf = *conf;
-	s->conf.connections = conf->connections ? conf->connections : HTTP_CONNECTIONS;
-	s->conf.connections_each = conf->connections_each ? conf->connections_each
-	                                                  : HTTP_CONNECTIONS_EACH;
-	s->conf.idle_s = conf->idle_s ? conf->idle_s : HTTP_IDLE_S;
-	s->owners = 1;
-	pthread_mutex_init(&s->lock, NULL);
-	pthread_condattr_init(&monotonic);
-	pthread_condattr_setclock(&monotonic, CLOCK_MONOTONIC);
-	pthread_cond_init(&s->wake, &monotonic);
-	pthread_condattr_destroy(&monotonic);
-	link_init(&s->waiting);
-	return s;
-}
-
-/* Starts all threads. They inherit the calling thread's signal mask. */
-static int start_all(struct http_server *s, char reason[static HTTP_REASON])
-{
-	char at[ADDR_TEXT_MAX];
-
-	for (size_t i = 0; i < s->conf.listen_count; i++)
-		if (listener_start(s, &s->conf.listen[i]) != 0) {
-			int saved = errno;
-			addr_format(&s->conf.listen[i], at);
-			snprintf(reason, HTTP_REASON, "%s: %s", at, strerror(saved));
-			return saved == EADDRINUSE ? DHT_EBUSY : DHT_ESYSTEM;
-		}
-	s->checks = pthread_create(&s->checker, NULL, check, s) == 0;
-	if (s->checks)
-		return 0;
-	snprintf(reason, HTTP_REASON, "cannot start a thread for the HTTP server");
-	return DHT_ESYSTEM;
-}
-
-int http_start(
-	struct http_server **out, const struct http_conf *conf, char reason[static HTTP_REASON])
-{
-	struct http_server *s = server_new(conf);
-	sigset_t all, before;
-
-	if (!s) {
-		snprintf(reason, HTTP_REASON, "%s", err_text(DHT_ENOMEM));
-		return DHT_ENOMEM;
-	}
-	sigfillset(&all);
-	pthread_sigmask(SIG_SETMASK, &all, &before);
-	int err = start_all(s, reason);
-	pthread_sigmask(SIG_SETMASK, &before, NULL);
-	s->conf.listen = NULL;
-	if (err == 0)
-		*out = s;
-	else
-		http_stop(s);
-	return err;
-}
-
-struct addr http_address(const struct http_server *s, size_t i)
-{
-	return s->listeners[i].addr;
-}
-
-uint64_t http_sent(struct http_server *s)
-{
-	uint64_t sent = 0;
-
-	for (size_t i = 0; s && i < s->count; i++)
-		sent += conns_sent(&s->listeners[i].conns);
-	return sent;
-}
-
-void http_stop(struct http_server *s)
-{
-	if (!s)
-		return;
-	pthread_mutex_lock(&s->lock);
-	s->stopping = true;
-	pthread_cond_signal(&s->wake);
-	for (struct link *l = s->waiting.next; l != &s->waiting; l = l->next)
-		pthread_cond_signal(&container_of(l, struct http_request, link)->wake);
-	pthread_mutex_unlock(&s->lock);
-	if (s->checks)
-		pthread_join(s->checker, NULL);
-	for (size_t i = 0; i < s->count; i++) {
-		MHD_stop_daemon(s->listeners[i].daemon);
-		conns_fini(&s->listeners[i].conns);
-	}
-	server_release(s);
 }
 
 /* ---- The request ---- */

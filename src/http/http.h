@@ -58,6 +58,10 @@ enum http_refusal {
 struct http_conf {
 	const struct addr *listen; /* port 0: any free one */
 	size_t listen_count;       /* 1 to HTTP_LISTEN_MAX */
+	/* Running servers that this one is to replace; entries may be NULL. It takes over their
+	 * sockets where the address is the same, so no client is refused meanwhile. */
+	struct http_server *const *replaces;
+	size_t replaces_count;
 	bool may_come_later; /* also listen at addresses that this machine does not have yet */
 	/* Returns whether this client may connect; if not, its connection is closed. local: the
 	 * address from `listen` that it connected to. NULL: all clients may. */
@@ -83,6 +87,14 @@ struct addr http_address(const struct http_server *s, size_t i);
 
 /* The bytes that clients have received, including headers; 0 if s is NULL. Thread-safe. */
 uint64_t http_sent(struct http_server *s);
+
+/* Stops accepting connections, after the servers `heirs` have replaced this one. Responses in
+ * progress go on, and each connection is closed after its current or next response. s may be NULL.
+ */
+void http_retire(struct http_server *s, struct http_server *const *heirs, size_t count);
+
+/* Whether the server has open connections; false if s is NULL. */
+bool http_is_busy(struct http_server *s);
 
 /* Closes all connections, and returns when no thread is in handle() any more. Pending requests may
  * still be answered afterwards, with no effect. s may be NULL. */

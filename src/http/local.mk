@@ -4,7 +4,8 @@ libhttp_la_SOURCES = \
 	src/http/conns.c src/http/conns.h \
 	src/http/exposition.c src/http/exposition.h \
 	src/http/foreign.c src/http/foreign_own.c src/http/foreign.h \
-	src/http/http.c src/http/http.h \
+	src/http/http.c src/http/http.h src/http/http_impl.h \
+	src/http/http_listen.c \
 	src/http/part.c src/http/part.h \
 	src/http/response.c src/http/response.h
 libhttp_la_LIBADD = libbase.la $(HTTPD_LIBS) -lpthread

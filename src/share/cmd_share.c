@@ -4,7 +4,6 @@
 #include <poll.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/err.h"
@@ -12,10 +11,11 @@
 #include "base/hex.h"
 #include "conf/conf_print.h"
 #include "folder/folders.h"
-#include "folder/probe.h"
+#include "share/access.h"
 #include "share/commands.h"
 #include "share/peers/lookup.h"
 #include "share/config.h"
+#include "share/reload_signal.h"
 #include "share/serve/service.h"
 #include "share/status.h"
 #include "sys/notify.h"
@@ -26,7 +26,6 @@
 #include "tools/dht/session.h"
 
 #define TTL_MAX_S    (365 * 86400)
-#define STAT_MS      5000 /* timeout of stat() on a folder from the command line */
 #define STOP_S       15
 #define WITHDRAW_MS  5000
 #define PAUSE_MS     1000
@@ -36,7 +35,8 @@
 /* timeout of a lookup; local programs then get 404, and download elsewhere */
 #define DIRECTORY_MS 2000
 #define LOCAL        "127.0.0.1:8480"
-#define HINT_REFUSED "check its dht.conf for a blocked hash, or third_party_put = false"
+#define HINT_REFUSED "check its dht.conf for third_party_put = false"
+#define HINT_BLOCKED "check its dht.conf for a blocked hash: records.blocked_file and allowed_file"
 
 static const struct opt options[] = {
 	{"to", 0, OPT_TEXTS, "NETWORK", "a network that may read the files: 192.0.2.0/24",
@@ -53,10 +53,12 @@ static const struct opt options[] = {
 		offsetof(struct share_args, wait_for_first), 0, 0, NULL},
 	{"config", 0, OPT_TEXT, "FILE", "read the folders and options from FILE too",
 		offsetof(struct share_args, config), 0, 0, NULL},
-	{"check", 0, OPT_FLAG, NULL, "check share.conf for errors, and exit",
+	{"check", 0, OPT_FLAG, NULL, "check share.conf and its folders, and exit",
 		offsetof(struct share_args, check), 0, 0, NULL},
 	{"print-config", 0, OPT_FLAG, NULL, "print each setting and its source, and exit",
 		offsetof(struct share_args, print_config), 0, 0, NULL},
+	{"reload", 0, OPT_NUMBER, "PID", "make a running dht share read share.conf again",
+		offsetof(struct share_args, reload), 1, INT32_MAX, NULL},
 	{0},
 };
 
@@ -89,9 +91,12 @@ enum uptake {
 
 struct sharing {
 	struct session *session;
-	const struct share_config *offer;
+	const struct invocation *command;
+	struct share_config *offer; /* a reload replaces it, so other threads must not read it */
+	bool from_file;             /* the same as in `offer` */
 	struct status status;
-	int signals;
+	int signals, reloads; /* signalfds */
+	bool must_restart;
 	struct folders *folders;
 	struct lookup *lookup;
 	struct service *service;
@@ -129,14 +134,12 @@ static void on_event(void *arg, const struct folders_event *e)
 		"dht-share(1)");
 }
 
-/* Starts the lookup module, which locates files on other machines for this machine's programs. It
- * has its own thread and libdht handle. */
-static int start_finder(struct sharing *sh)
+static struct lookup_conf lookup_conf_of(const struct session *s, const struct share_config *o)
 {
-	const struct prefix_list *neighbours = &sh->offer->conf.neighbours;
-	uint32_t patience_ms = (uint32_t)sh->offer->conf.patience_ms;
-	struct session *s = sh->session;
-	struct lookup_conf conf = {
+	const struct prefix_list *neighbours = &o->conf.neighbours;
+	uint32_t patience_ms = (uint32_t)o->conf.patience_ms;
+
+	return (struct lookup_conf){
 		.neighbours = neighbours->v,
 		.neighbour_count = neighbours->count,
 		.patience_ms = patience_ms,
@@ -146,6 +149,14 @@ static int start_finder(struct sharing *sh)
 	                   * does */
 	                  !strchr(s->settings.server, ','),
 	};
+}
+
+/* Starts the lookup module, which locates files on other machines for this machine's programs. It
+ * has its own thread and libdht handle. */
+static int start_finder(struct sharing *sh)
+{
+	struct session *s = sh->session;
+	struct lookup_conf conf = lookup_conf_of(s, sh->offer);
 	struct dht_options servers;
 	struct named_key key;
 	int err = 0;
@@ -156,6 +167,17 @@ static int start_finder(struct sharing *sh)
 	}
 	explicit_bzero(&key, sizeof(key));
 	return err ? connect_fault(s, err) : s->console.fault.status;
+}
+
+/* Opens the handle for announcements, if there is an address to announce and none is open. */
+static int connect_for(struct session *s, const struct share_config *o)
+{
+	if (o->place_count == 0 || s->dht)
+		return 0;
+	int status = connect_open(s);
+	if (status == 0)
+		connect_learn(s);
+	return status;
 }
 
 static int start_folders(struct sharing *sh)
@@ -172,15 +194,11 @@ static int start_folders(struct sharing *sh)
 		.event = on_event,
 		.arg = sh,
 	};
-	int err;
 
-	if (o->place_count > 0) {
-		if (connect_open(s) != 0)
-			return s->console.fault.status;
-		connect_learn(s);
-		conf.dht = s->dht;
-	}
-	err = folders_new(&sh->folders, &conf);
+	if (connect_for(s, o) != 0)
+		return s->console.fault.status;
+	conf.dht = s->dht;
+	int err = folders_new(&sh->folders, &conf);
 	if (err == 0)
 		folders_interrupt_by(sh->folders, sh->signals);
 	return err ? connect_fault(s, err) : 0;
@@ -195,7 +213,7 @@ static void tell_turned_away(void *arg, const struct ip *client, enum http_refus
 	console_note(&sh->session->console, "refused a connection from %s: %s", text,
 		why == HTTP_FULL          ? "the limit share.connections is reached"
 		: why == HTTP_CLIENT_FULL ? "it has reached the limit share.client_connections"
-		: sh->offer->from_file    ? "it is in no network of share.to"
+		: sh->from_file           ? "it is in no network of share.to"
 					  : "it is in no network of --to");
 }
 
@@ -234,10 +252,10 @@ static const char *spool_folder(void)
 	return folder && *folder ? folder : "/var/tmp";
 }
 
-static int start_service(struct sharing *sh)
+/* The service's settings, for the start and for each reload. */
+static struct service_conf service_conf_of(struct sharing *sh, const struct share_config *o)
 {
-	const struct share_config *o = sh->offer;
-	const struct service_conf conf = {
+	return (struct service_conf){
 		.listen = o->listen,
 		.listen_count = o->listen_count,
 		.metrics = o->conf.metrics.v,
@@ -263,6 +281,12 @@ static int start_service(struct sharing *sh)
 		.connections_each = (unsigned)o->conf.client_connections,
 		.idle_s = (uint32_t)(o->conf.idle_ms / 1000),
 	};
+}
+
+static int start_service(struct sharing *sh)
+{
+	const struct share_config *o = sh->offer;
+	const struct service_conf conf = service_conf_of(sh, o);
 	struct console *c = &sh->session->console;
 	char reason[HTTP_REASON];
 	int err = service_start(&sh->service, &conf, reason);
@@ -358,11 +382,13 @@ static int tell_directory(struct sharing *sh, int error)
 		return -1;
 	}
 	json_t *why = connect_error_json(sh->session, error);
+	bool blocked = dht_last_refusal(sh->session->dht) == DHT_REFUSAL_BLOCKED;
+	const char *refusal = blocked ? HINT_BLOCKED : HINT_REFUSED;
 	console_note(&sh->session->console, "%s: %s: %s",
 		sh->uptake == UPTAKE_CUT_OFF ? "the files are not announced"
 					     : "not all files are announced",
 		reply_text(why, "message"),
-		error == DHT_ERR_REFUSED ? HINT_REFUSED : reply_text(why, "hint"));
+		error == DHT_ERR_REFUSED ? refusal : reply_text(why, "hint"));
 	json_decref(why);
 	return -1;
 }
@@ -384,6 +410,77 @@ static void process(struct sharing *sh)
 	poll(NULL, 0, PAUSE_MS);
 }
 
+/* ---- Reloading ---- */
+
+static int read_config(struct share_config *o, const struct invocation *v)
+{
+	struct session *s = v->context;
+
+	return share_config_read(o, v->args, v->argv, (size_t)v->argc, &s->console);
+}
+
+/* Announces for the addresses of `next`, and withdraws the others. */
+static void move_announcements(struct sharing *sh, const struct share_config *next)
+{
+	const struct share_config *o = sh->offer;
+	struct dht_put_options gone[SHARE_LISTEN_MAX];
+	const struct folders_move move = {
+		next->places, next->place_count, gone, share_config_gone(o, next, gone)};
+
+	if (move.gone_count > 0 || o->place_count != next->place_count ||
+		o->conf.ttl_ms != next->conf.ttl_ms)
+		sh->must_restart = folders_move(sh->folders, sh->session->dht, &move) != 0;
+}
+
+/* Applies `next`, and takes it over. What can fail comes first, so an error changes nothing. */
+static int apply(struct sharing *sh, struct share_config *next)
+{
+	struct session *s = sh->session;
+	char reason[HTTP_REASON];
+
+	if (share_config_locate(next, &s->console.fault) != 0 || connect_for(s, next) != 0)
+		return s->console.fault.status;
+	const struct service_conf service = service_conf_of(sh, next);
+	const struct lookup_conf lookup = lookup_conf_of(s, next);
+	int err = service_update(sh->service, &service, reason);
+	if (err)
+		return fault_set(&s->console.fault, EXIT_FAILED, "noService",
+			err == DHT_EBUSY ? "find the program that listens there with ss -tlpn"
+					 : NULL,
+			"%s", reason);
+	lookup_update(sh->lookup, &lookup);
+	folders_set_paths(sh->folders, next->folders, next->folder_count);
+	move_announcements(sh, next);
+	share_config_replace(sh->offer, next, &s->console);
+	tell_places(sh);
+	return 0;
+}
+
+/* Handles a request to reload. Returns false if the signal meant that our terminal has gone. */
+static bool reload(struct sharing *sh)
+{
+	struct console *c = &sh->session->console;
+	pid_t asker = reload_signal_take(sh->reloads);
+	struct share_config next;
+
+	if (sh->status.terminal && !isatty(STDERR_FILENO))
+		return false;
+	status_wipe(&sh->status);
+	int status = read_config(&next, sh->command);
+	if (status == 0)
+		status = apply(sh, &next);
+	if (status != 0) {
+		share_config_fini(&next);
+		fault_print(&c->fault, c->program, false, c->out, c->err);
+		console_warn(c, "the reload has failed: the settings stay as they were");
+		c->fault = (struct fault){0};
+	}
+	reload_signal_answer(asker, status);
+	return true;
+}
+
+/* ---- The main loop ---- */
+
 /* The shorter of two poll() timeouts, where -1 means none. */
 static int sooner(int a, int b)
 {
@@ -394,11 +491,11 @@ static int sooner(int a, int b)
  * that sharing must restart. */
 static bool serve(struct sharing *sh)
 {
-	bool serves_others = sh->offer->conf.to.count > 0;
-	uint64_t look_ms = serves_others ? clock_ms() + ADDRESSES_MS : CLOCK_NEVER;
+	uint64_t look_ms = clock_ms() + ADDRESSES_MS;
 	struct pollfd fds[] = {
 		{.fd = sh->signals, .events = POLLIN},
 		{.fd = folders_fd(sh->folders), .events = POLLIN},
+		{.fd = sh->reloads, .events = POLLIN},
 	};
 	struct folders_status now;
 
@@ -407,8 +504,13 @@ static bool serve(struct sharing *sh)
 		int wait = sooner(folders_timeout_ms(sh->folders), status_show(&sh->status, &now));
 		if (sh->session->dht)
 			wait = sooner(wait, tell_directory(sh, now.error));
-		if (poll(fds, 2, sooner(wait, clock_left_ms(look_ms))) >= 0 && !fds[0].revents)
-			process(sh);
+		if (poll(fds, 3, sooner(wait, clock_left_ms(look_ms))) < 0 || fds[0].revents)
+			continue;
+		if (fds[2].revents && !reload(sh))
+			return false;
+		if (sh->must_restart)
+			return true;
+		process(sh);
 		if (clock_left_ms(look_ms) != 0)
 			continue;
 		if (share_config_has_moved(sh->offer))
@@ -444,9 +546,11 @@ static void stop(struct sharing *sh, bool for_good)
 }
 
 /* Shares until a signal arrives, or until this machine gets a new address, which sets *moved. */
-static int share_once(struct session *s, struct share_config *o, int signals, bool *moved)
+static int share_once(const struct sharing *first, bool *moved)
 {
-	struct sharing sh = {.session = s, .offer = o, .signals = signals};
+	struct sharing sh = *first;
+	struct session *s = sh.session;
+	struct share_config *o = sh.offer;
 	int status = share_config_locate(o, &s->console.fault);
 
 	*moved = false;
@@ -469,50 +573,31 @@ static int share_once(struct session *s, struct share_config *o, int signals, bo
 	return status;
 }
 
-static int share_folders(struct session *s, struct share_config *o)
+static int share_folders(const struct invocation *v, struct share_config *o)
 {
-	/* before any thread starts, so that all threads block the signals */
-	int signals = interrupt_open();
+	struct sharing sh = {
+		.session = v->context, .command = v, .offer = o, .from_file = o->from_file};
 	int status;
 	bool moved;
 
+	/* before any thread starts, so that all threads block the signals */
+	sh.signals = interrupt_open();
+	sh.reloads = reload_signal_open(sh.signals, o->from_file);
 	do
-		status = share_once(s, o, signals, &moved);
+		status = share_once(&sh, &moved);
 	while (moved);
-	close(signals);
+	close(sh.signals);
+	close(sh.reloads);
 	return status;
 }
 
 /* ---- The command ---- */
 
-static void stat_path(struct probe *p)
-{
-	p->error = stat(p->path, &p->st) == 0 ? 0 : errno;
-}
-
-/* Returns why the path cannot be shared, or NULL. Also NULL if its mount does not respond in time:
- * that is reported later. */
-static const char *fault_of_folder(const char *path)
-{
-	struct probe *p = strlen(path) < PATH_MAX ? probe_new(-1) : NULL;
-	const char *fault = NULL;
-
-	if (!p)
-		return NULL;
-	strcpy(p->path, path);
-	probe_start(p, stat_path);
-	if (probe_wait(p, STAT_MS) &&
-		(p->error || !(S_ISDIR(p->st.st_mode) || S_ISREG(p->st.st_mode))))
-		fault = p->error ? strerror(p->error) : "neither a folder nor a file";
-	probe_free(p);
-	return fault;
-}
-
 /* A folder on the command line must exist now. A folder in share.conf may appear later. */
 static int check_folders(const struct invocation *v, struct fault *f)
 {
 	for (int i = 0; i < v->argc; i++) {
-		const char *fault = fault_of_folder(v->argv[i]);
+		const char *fault = access_fault_of(v->argv[i]);
 		if (fault)
 			return fault_set(
 				f, EXIT_FAILED, "noFolder", NULL, "%s: %s", v->argv[i], fault);
@@ -528,16 +613,20 @@ static int share_run(const struct invocation *v)
 	struct share_config o;
 	int status;
 
+	if (args->reload)
+		return reload_signal_ask((pid_t)args->reload, &s->console.fault);
 	if (!args->config && v->argc == 0 && !only_look)
 		return fault_set(&s->console.fault, EXIT_USAGE, "usage",
 			"dht share FOLDER, or --config " CONF_SHARE_FILE, "no folder is given");
-	status = share_config_read(&o, args, v->argv, (size_t)v->argc, &s->console);
+	status = read_config(&o, v);
 	if (status == 0 && args->print_config)
 		status = print_config(&o, &s->console);
-	else if (status == 0 && !args->check)
+	else if (status == 0 && args->check)
+		status = access_check(&o, &s->console);
+	else if (status == 0)
 		status = check_folders(v, &s->console.fault);
 	if (status == 0 && !only_look)
-		status = share_folders(s, &o);
+		status = share_folders(v, &o);
 	share_config_fini(&o);
 	return status;
 }

@@ -1,8 +1,11 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 #include "share/config.h"
 
+#include <stdlib.h>
+
 #include "base/exitcode.h"
 #include "conf/named_address.h"
+#include "conf/value.h"
 #include "share/serve/service.h"
 
 /* Prints all errors but the last, which becomes the command's error. Returns `status`, or 0 if
@@ -60,6 +63,8 @@ int share_config_read(struct share_config *o, const struct share_args *args, cha
 
 	*o = (struct share_config){.from_file = args->config != NULL};
 	(void)reader_load(&o->sources, &o->conf, &share_settings, file, NULL, &f);
+	for (size_t i = 0; i < f.note_count && !args->print_config; i++)
+		console_warn(c, "warning: %s", f.notes[i]);
 	status = show_faults(&f, EXIT_BAD_CONFIG, c);
 	faults_fini(&f);
 	if (status != 0)
@@ -205,6 +210,51 @@ bool share_config_has_moved(const struct share_config *o)
 		if (!is_announced(o, &now.announced[i], now.places[i].port))
 			return true;
 	return false;
+}
+
+/* ---- Reloading ---- */
+
+static bool differs(
+	const struct setting *s, const struct share_config *a, const struct share_config *b)
+{
+	return s->type != SETTING_GROUP && !value_equal(s, &a->conf, &b->conf);
+}
+
+void share_config_replace(
+	struct share_config *o, struct share_config *next, const struct console *c)
+{
+	size_t changes = 0;
+
+	for (const struct setting *s = share_settings.rows;
+		s < share_settings.rows + share_settings.count; s++) {
+		if (!differs(s, o, next))
+			continue;
+		if (!s->live) {
+			console_warn(c, "warning: the change of %s takes a restart", s->path);
+			value_swap(s, &o->conf, &next->conf);
+			continue;
+		}
+		char *text = value_text(s, &next->conf);
+		console_note(c, "%s becomes %s", s->path, text ? text : "another value");
+		free(text);
+		changes++;
+	}
+	console_note(c, "the settings are reloaded%s", changes > 0 ? "" : ": nothing has changed");
+	share_config_fini(o);
+	*o = *next;
+	for (size_t i = 0; i < o->place_count; i++)
+		o->places[i].ip = o->announced[i].b;
+}
+
+size_t share_config_gone(const struct share_config *o, const struct share_config *next,
+	struct dht_put_options gone[static SHARE_LISTEN_MAX])
+{
+	size_t count = 0;
+
+	for (size_t i = 0; i < o->place_count; i++)
+		if (!is_announced(next, &o->announced[i], o->places[i].port))
+			gone[count++] = o->places[i];
+	return count;
 }
 
 void share_config_fini(struct share_config *o)

@@ -25,6 +25,7 @@ struct share_args {
 	const char *zone, *wait_for_first;
 	const char *config; /* NULL: no file if folders are given, otherwise the default file */
 	bool check, print_config;
+	uint32_t reload; /* the process to reload; 0: none */
 };
 
 struct share_config {
@@ -59,6 +60,16 @@ bool share_config_is_away(const struct share_config *o, size_t network);
 /* Whether this machine has a new address to announce, as after a new DHCP lease. Sharing must then
  * restart, beginning with share_config_locate(). */
 bool share_config_has_moved(const struct share_config *o);
+
+/* Logs each setting whose value changes, and replaces o by next, which must not be used again. A
+ * setting that is not marked as live keeps its old value, and gets a warning. */
+void share_config_replace(
+	struct share_config *o, struct share_config *next, const struct console *c);
+
+/* Writes to gone the addresses that o announces and next does not, and returns their number. They
+ * point into o. */
+size_t share_config_gone(const struct share_config *o, const struct share_config *next,
+	struct dht_put_options gone[static SHARE_LISTEN_MAX]);
 
 void share_config_fini(struct share_config *o);
 

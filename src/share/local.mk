@@ -3,6 +3,7 @@ noinst_LTLIBRARIES += libshare.la
 
 # All of dht-share but main, so that the tests can link it.
 libshare_la_SOURCES = \
+	src/share/access.c src/share/access.h \
 	src/share/cmd_fetch.c \
 	src/share/cmd_share.c \
 	src/share/commands.h \
@@ -55,6 +56,7 @@ libshare_la_SOURCES = \
 	src/share/peers/peer_request.c src/share/peers/peer_request.h \
 	src/share/peers/peer_table.c src/share/peers/peer_table.h \
 	src/share/peers/zone.c src/share/peers/zone.h \
+	src/share/reload_signal.c src/share/reload_signal.h \
 	src/share/serve/agent.c src/share/serve/agent.h \
 	src/share/serve/arrivals.c src/share/serve/arrivals.h \
 	src/share/serve/lend.c src/share/serve/lend.h \
@@ -72,7 +74,8 @@ libshare_la_SOURCES = \
 	src/share/serve/throttle.c src/share/serve/throttle.h \
 	src/share/serve/upload.c src/share/serve/upload.h \
 	src/share/settings.c src/share/settings.h \
-	src/share/status.c src/share/status.h
+	src/share/status.c src/share/status.h \
+	src/share/unit.c src/share/unit.h
 
 # For the program and its tests.
 share_ldadd = libshare.la libhttp.la libfolder.la libdhttool.la libconf.la \

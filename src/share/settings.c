@@ -5,57 +5,63 @@
 
 static const struct setting settings[] = {
 	{"share", SETTING_GROUP, .help = "Files that others can get from this machine."},
-	{"share.folders", SETTING_FOLDERS, 0, 256, AT(folders), .initial = "()",
+	{"share.folders", SETTING_FOLDERS, 0, 256, AT(folders), .live = true, .initial = "()",
 		.help = "All files below these folders are shared."},
-	{"share.to", SETTING_PREFIXES, 0, 256, AT(to), .initial = "()",
+	{"share.to", SETTING_PREFIXES, 0, 256, AT(to), .live = true, .initial = "()",
 		.help = "The networks that may download the shared files, such as "
 			"\"192.0.2.0/24\". If the list is empty, only this machine may."},
-	{"share.listen", SETTING_ENDPOINTS, 0, 16, AT(listen), .initial = "()",
+	{"share.listen", SETTING_ENDPOINTS, 0, 16, AT(listen), .live = true, .initial = "()",
 		.help = "The addresses and ports to listen on, such as \"192.0.2.7:8480\". If the "
 			"list is empty, port 8480 of this machine's addresses in the networks of "
 			"share.to."},
-	{"share.neighbours", SETTING_PREFIXES, 0, 256, AT(neighbours), .initial = "()",
+	{"share.neighbours", SETTING_PREFIXES, 0, 256, AT(neighbours), .live = true,
+		.initial = "()",
 		.help = "The networks to download files from. If the list is empty, these are all "
 			"private networks and this machine's own."},
-	{"share.zone", SETTING_STRING, 0, 63, AT(zone), .initial = "\"\"", .is_label = true,
+	{"share.zone", SETTING_STRING, 0, 63, AT(zone), .live = true, .initial = "\"\"",
+		.is_label = true,
 		.help = "This machine's rack, site or availability zone. A rollout sends one copy "
 			"into each zone, and downloads prefer the own one. If it is empty, the "
 			"zone "
 			"is the machine's /24 or /64."},
-	{"share.patience", SETTING_DURATION, 10, SETTING_MINUTE_MS, AT(patience_ms),
+	{"share.patience", SETTING_DURATION, 10, SETTING_MINUTE_MS, AT(patience_ms), .live = true,
 		.initial = "\"100ms\"",
 		.help = "How long a request for a file that is not here waits for another machine "
 			"to prove that it has the file."},
 	{"share.wait_for_first", SETTING_DURATION, 0, SETTING_DAY_MS, AT(wait_for_first_ms),
-		.initial = "\"0s\"",
+		.live = true, .initial = "\"0s\"",
 		.help = "How long containerd waits for another machine that is already pulling the "
 			"same layer, before it pulls from the registry itself."},
-	{"share.spool", SETTING_SIZE, 0, UINT64_C(1) << 50, AT(spool), .initial = "\"8G\"",
+	{"share.spool", SETTING_SIZE, 0, UINT64_C(1) << 50, AT(spool), .live = true,
+		.initial = "\"8G\"",
 		.help = "With share.wait_for_first: the disk space for copies of layers that this "
 			"machine forwards to others while it downloads them."},
-	{"share.ttl", SETTING_DURATION, 1000, 365 * SETTING_DAY_MS, AT(ttl_ms),
+	{"share.ttl", SETTING_DURATION, 1000, 365 * SETTING_DAY_MS, AT(ttl_ms), .live = true,
 		.initial = "\"30m\"",
 		.help = "The lifetime (TTL) of the announcements. If this machine goes down, they "
 			"expire after this long."},
-	{"share.announcers", SETTING_PREFIXES, 0, 256, AT(announcers), .initial = "()",
+	{"share.announcers", SETTING_PREFIXES, 0, 256, AT(announcers), .live = true,
+		.initial = "()",
 		.help = "Machines in these networks may announce their own files through this one, "
 			"at /v1/announce."},
-	{"share.names", SETTING_SERVERS, 0, 64, AT(names), .initial = "()",
+	{"share.names", SETTING_SERVERS, 0, 64, AT(names), .live = true, .initial = "()",
 		.help = "Public DNS names of this machine, besides its host name, that are "
 			"accepted in the Host header of requests."},
-	{"share.metrics", SETTING_ENDPOINTS, 0, 16, AT(metrics), .initial = "()",
+	{"share.metrics", SETTING_ENDPOINTS, 0, 16, AT(metrics), .live = true, .initial = "()",
 		.help = "Further addresses and ports that serve only /metrics, to anybody, such as "
 			"\"192.0.2.7:8481\"."},
-	{"share.upload_rate", SETTING_SIZE, 0, UINT64_C(1) << 50, AT(upload_rate),
+	{"share.upload_rate", SETTING_SIZE, 0, UINT64_C(1) << 50, AT(upload_rate), .live = true,
 		.initial = "\"0\"",
 		.help = "The maximum number of bytes per second that this machine sends to all "
 			"others together, such as \"50M\". 0 means no limit."},
-	{"share.connections", SETTING_INT, 4, 16384, AT(connections), .initial = "512",
+	{"share.connections", SETTING_INT, 4, 16384, AT(connections), .live = true,
+		.initial = "512",
 		.help = "The maximum number of connections on each listening address. If most are "
 			"in use, new ones replace idle ones."},
-	{"share.client_connections", SETTING_INT, 1, 16384, AT(client_connections), .initial = "64",
+	{"share.client_connections", SETTING_INT, 1, 16384, AT(client_connections), .live = true,
+		.initial = "64",
 		.help = "The maximum number of connections from one client machine."},
-	{"share.idle", SETTING_DURATION, 1000, 60 * SETTING_MINUTE_MS, AT(idle_ms),
+	{"share.idle", SETTING_DURATION, 1000, 60 * SETTING_MINUTE_MS, AT(idle_ms), .live = true,
 		.initial = "\"30s\"",
 		.help = "The idle timeout: a client that sends or reads too slowly for this long "
 			"is disconnected."},
@@ -66,7 +72,7 @@ _Static_assert(COUNT <= SETTINGS_MAX, "SETTINGS_MAX is too small");
 
 static const char head[] =
 	"# share.conf: what dht-share.service shares. Every setting is commented out and\n"
-	"# shows its default. 'systemctl restart dht-share' applies a change.\n"
+	"# shows its default. 'systemctl reload dht-share' applies a change.\n"
 	"#\n"
 	"# The files in share.conf.d whose names end in .conf are read after this one, in\n"
 	"# the order of their names. 'dht share --check' reports what is wrong in them, and\n"

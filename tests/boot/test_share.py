@@ -109,7 +109,7 @@ class Share(unittest.TestCase):
 
     def test_04_the_service_shares_it(self):
         self.follow("models.conf")
-        self.follow("systemctl restart dht-share")
+        self.follow("systemctl reload dht-share")
         lab.wait_for(lambda: self.providers() == [f"{FIRST}:8480"], "the announcement")
         self.assertEqual(self.fetch(), 0)
         status = self.first.machine.show("dht-share", "StatusText")["StatusText"]
@@ -132,6 +132,9 @@ class Share(unittest.TestCase):
         run = self.first.type("dht", "share", "--check", check=False)
         self.assertEqual(run.returncode, 78)
         self.assertIn("/etc/dht/share.conf.d/wrong.conf:1: share.folder: unknown", run.stderr)
+        run = self.first.type("systemctl", "reload", "dht-share", check=False)
+        self.assertNotEqual(run.returncode, 0)
+        self.assertEqual(self.fetch(), 0)
         self.first.type("rm", "/etc/dht/share.conf.d/wrong.conf")
 
     def test_08_a_folder_that_the_unit_hides(self):
@@ -139,7 +142,10 @@ class Share(unittest.TestCase):
         first.machine.put(b"mine", "/var/tmp/models/mine")
         first.machine.put('share: { folders = ( "/var/tmp/models" ); };\n',
                           "/etc/dht/share.conf.d/zz.conf")
-        first.type("systemctl", "restart", "dht-share")
+        run = first.type("dht", "share", "--check", check=False)
+        self.assertEqual(run.returncode, 8)
+        self.assertIn("PrivateTmp= hides it from the service", run.stderr)
+        first.type("systemctl", "reload", "dht-share")
         lab.wait_for(lambda: "has its own /tmp and /var/tmp" in
                      first.type("journalctl", "-u", "dht-share").stdout, "the hint")
         lab.wait_for(lambda: first.machine.show("dht-share", "StatusText")["StatusText"].endswith(
@@ -159,6 +165,7 @@ class Share(unittest.TestCase):
         first.machine.put('share: { folders = ( "/run/models" ); };\n',
                           "/etc/dht/share.conf.d/zz.conf")
         first.type("systemctl", "daemon-reload")
+        self.assertEqual(first.type("dht", "share", "--check").stderr, "")
         first.type("systemctl", "restart", "dht-share")
         lab.wait_for(lambda: first.type("dht", "get", "-f", "/root/models/mine",
                                         check=False).returncode == 0, "root's folder")

@@ -77,6 +77,7 @@ gate_tests = \
 	tests/system/test_replay.py \
 	tests/system/test_share.py \
 	tests/system/test_share_folders.py \
+	tests/system/test_share_reload.py \
 	tests/system/test_tracker.py \
 	tests/system/test_tracker_limits.py \
 	tests/system/test_tracker_numbers.py \

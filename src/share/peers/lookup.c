@@ -275,6 +275,24 @@ static void discard(struct lookup *f)
 	free(f);
 }
 
+static void take_settings(struct lookup *f, const struct lookup_conf *conf)
+{
+	f->patience_ms = conf->patience_ms ? conf->patience_ms : LOOKUP_PATIENCE_MS;
+	f->directory_ms = conf->directory_ms;
+	f->by_default = conf->neighbour_count == 0;
+	f->neighbours.count = 0;
+	for (size_t i = 0; i < conf->neighbour_count && i < NEIGHBOURS_MAX; i++)
+		f->neighbours.networks[f->neighbours.count++] = conf->neighbours[i];
+}
+
+void lookup_update(struct lookup *f, const struct lookup_conf *conf)
+{
+	pthread_mutex_lock(&f->lock);
+	take_settings(f, conf);
+	pthread_mutex_unlock(&f->lock);
+	lookup_forget(f);
+}
+
 int lookup_new(struct lookup **out, const struct lookup_conf *conf)
 {
 	struct lookup *f = calloc(1, sizeof(*f));
@@ -288,11 +306,7 @@ int lookup_new(struct lookup **out, const struct lookup_conf *conf)
 	 * deadline, or every query would start at the same dead server. */
 	if (first_ms > 0 && (servers.timeout_ms == 0 || servers.timeout_ms > first_ms))
 		servers.timeout_ms = first_ms;
-	f->patience_ms = conf->patience_ms ? conf->patience_ms : LOOKUP_PATIENCE_MS;
-	f->directory_ms = conf->directory_ms;
-	f->by_default = conf->neighbour_count == 0;
-	for (size_t i = 0; i < conf->neighbour_count && i < NEIGHBOURS_MAX; i++)
-		f->neighbours.networks[f->neighbours.count++] = conf->neighbours[i];
+	take_settings(f, conf);
 	link_init(&f->searches);
 	link_init(&f->checks);
 	link_init(&f->calls);

@@ -54,6 +54,9 @@ struct lookup_conf {
 /* Starts the thread. Returns 0 or an enum dht_error; DHT_ERR_SYSTEM sets errno. */
 int lookup_new(struct lookup **out, const struct lookup_conf *conf);
 
+/* Applies the neighbours and the times of conf, and clears the cache. */
+void lookup_update(struct lookup *f, const struct lookup_conf *conf);
+
 /* Stops the thread. Pending queries get DHT_ERR_CANCELLED before it returns. No thread may start
  * another query. f may be NULL. */
 void lookup_free(struct lookup *f);

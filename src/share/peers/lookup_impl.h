@@ -14,8 +14,7 @@
 struct lookup {
 	struct dht *dht;
 	CURLM *multi;
-	bool by_default; /* `neighbours` has the default networks, which are refreshed */
-	uint32_t patience_ms, directory_ms;
+	_Atomic(uint32_t) patience_ms, directory_ms;
 	pthread_t thread;
 
 	/* Used only by the lookup thread. */
@@ -32,6 +31,7 @@ struct lookup {
 	bool stopping;
 	struct neighbours neighbours;
 	char zone[ZONE_MAX]; /* this machine's label, or "" */
+	bool by_default;     /* `neighbours` has the default networks, which are refreshed */
 	struct peer_table known;
 	int silence;              /* nonzero: queries fail at once with this enum dht_error */
 	uint64_t silent_until_ms; /* when `silence` ends */

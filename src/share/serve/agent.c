@@ -37,7 +37,9 @@ struct client {
 struct agent {
 	struct uploads *uploads;
 	struct folders *folders;
-	struct line_addresses addresses;
+	struct line_addresses addresses; /* the thread's copy of `given` */
+	pthread_mutex_t lock;            /* guards `given` */
+	struct line_addresses given;
 	_Atomic(uint64_t) *loaded;
 	pthread_t thread;
 	int wake_fd;
@@ -195,15 +197,20 @@ static void update_listeners(struct agent *d)
 {
 	struct folders_top tops[AGENT_FOLDERS] = {{0}};
 
+	pthread_mutex_lock(&d->lock);
+	d->addresses = d->given;
+	pthread_mutex_unlock(&d->lock);
 	if (d->folders && d->addresses.count > 0)
 		d->listener_count = folders_tops(d->folders, tops, AGENT_FOLDERS - 1) + 1;
 	for (size_t i = 0; i < d->listener_count; i++) {
 		struct listener *listener = &d->listeners[i];
-		if (listener->top.device != tops[i].device || listener->top.inode != tops[i].inode)
+		bool is_due = tops[i].inode != 0 ||
+		              (i == d->listener_count - 1 && serves_machine(d));
+		if (!is_due || listener->top.device != tops[i].device ||
+			listener->top.inode != tops[i].inode)
 			close_listener(listener);
 		listener->top = tops[i];
-		if (listener->fd < 0 && (listener->top.inode != 0 ||
-						(i == d->listener_count - 1 && serves_machine(d))))
+		if (listener->fd < 0 && is_due)
 			open_listener(listener);
 	}
 	for (struct client *g = d->clients; g < d->clients + AGENT_CLIENTS; g++)
@@ -262,6 +269,7 @@ static void free_agent(struct agent *d)
 			close_client(g);
 	if (d->wake_fd >= 0)
 		close(d->wake_fd);
+	pthread_mutex_destroy(&d->lock);
 	free(d);
 }
 
@@ -275,7 +283,8 @@ struct agent *agent_start(struct uploads *uploads, struct folders *folders,
 	d->uploads = uploads;
 	d->loaded = loaded;
 	d->folders = folders;
-	d->addresses = *addresses;
+	d->given = *addresses;
+	pthread_mutex_init(&d->lock, NULL);
 	for (size_t i = 0; i < AGENT_FOLDERS; i++)
 		d->listeners[i].fd = -1;
 	for (size_t i = 0; i < AGENT_CLIENTS; i++)
@@ -286,6 +295,14 @@ struct agent *agent_start(struct uploads *uploads, struct folders *folders,
 		return d;
 	free_agent(d);
 	return NULL;
+}
+
+void agent_set_addresses(struct agent *d, const struct line_addresses *addresses)
+{
+	pthread_mutex_lock(&d->lock);
+	d->given = *addresses;
+	pthread_mutex_unlock(&d->lock);
+	agent_wake(d);
 }
 
 void agent_wake(struct agent *d)

@@ -24,6 +24,9 @@ struct uploads;
 struct agent *agent_start(struct uploads *uploads, struct folders *folders,
 	const struct line_addresses *addresses, _Atomic(uint64_t) *loaded);
 
+/* Replaces the addresses. Fetches that are connected keep those that they were told. */
+void agent_set_addresses(struct agent *d, const struct line_addresses *addresses);
+
 /* Makes the thread update its sockets, because the shared folders may have changed. */
 void agent_wake(struct agent *d);
 

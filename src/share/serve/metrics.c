@@ -52,7 +52,7 @@ static void write_traffic(struct exposition *e, struct metrics *m)
 		exposition_number(e, "result", results[i], m->counts.requests[i]);
 	exposition_family(e, EXPOSITION_COUNTER, "dht_share_sent_bytes",
 		"Bytes sent to HTTP clients, including headers.");
-	exposition_number(e, NULL, NULL, http_sent(m->served[0]) + http_sent(m->served[1]));
+	exposition_number(e, NULL, NULL, m->sent(m->arg));
 	exposition_family(e, EXPOSITION_COUNTER, "dht_share_received_bytes",
 		"Bytes downloaded for container clients (relay), and by dht fetch for large files "
 		"in a shared folder (fetch).");
@@ -104,12 +104,14 @@ static void handle_scrape(void *arg, struct http_request *r)
 		answer_metrics(arg, r);
 }
 
-int metrics_start(struct http_server **out, struct metrics *m, const struct addr *listen,
-	size_t count, char reason[static HTTP_REASON])
+int metrics_start(struct http_server **out, struct metrics *m, const struct http_conf *where,
+	char reason[static HTTP_REASON])
 {
 	return http_start(out,
-		&(struct http_conf){.listen = listen,
-			.listen_count = count,
+		&(struct http_conf){.listen = where->listen,
+			.listen_count = where->listen_count,
+			.replaces = where->replaces,
+			.replaces_count = where->replaces_count,
 			.may_come_later = true,
 			.handle = handle_scrape,
 			.arg = m,

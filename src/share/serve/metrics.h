@@ -32,12 +32,14 @@ struct metrics_counts {
 
 struct metrics {
 	struct metrics_counts counts;
-	struct folders *folders;       /* NULL: nothing is shared */
-	struct http_server *served[2]; /* the servers whose sent bytes are counted; may be NULL */
+	struct folders *folders;     /* NULL: nothing is shared */
+	uint64_t (*sent)(void *arg); /* returns the bytes that clients have received */
+	void *arg;
 };
 
-/* Serves the metrics at these addresses, until http_stop(). Borrows m. Errors as http_start(). */
-int metrics_start(struct http_server **out, struct metrics *m, const struct addr *listen,
-	size_t count, char reason[static HTTP_REASON]);
+/* Serves the metrics until http_stop(). Of `where` only the addresses and the servers to replace
+ * count. Borrows m. Errors as http_start(). */
+int metrics_start(struct http_server **out, struct metrics *m, const struct http_conf *where,
+	char reason[static HTTP_REASON]);
 
 #endif

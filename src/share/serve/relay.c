@@ -25,8 +25,8 @@
 static_assert(MANIFEST_MAX <= PARTIAL_RING, "a manifest is read in the ring");
 
 struct relays {
-	struct relays_conf conf;
 	pthread_mutex_t lock; /* guards what follows */
+	struct relays_conf conf;
 	pthread_cond_t changed;
 	unsigned count, working, firsts;
 	bool stopping;
@@ -36,6 +36,7 @@ struct relays {
 
 struct relay {
 	struct relays *all;
+	struct relays_conf conf; /* as it was when the relay started */
 	struct relay_job job;
 	bool is_head;
 
@@ -151,7 +152,7 @@ static bool believe(struct relay *r, uint64_t total)
 static const char *expect(void *arg, uint64_t total)
 {
 	struct relay *r = arg;
-	bool lies = lookup_lies(r->all->conf.lookup, &r->download.source);
+	bool lies = lookup_lies(r->conf.lookup, &r->download.source);
 
 	if (r->job.is_manifest && total > MANIFEST_MAX)
 		return "that is too large for a container manifest";
@@ -167,7 +168,7 @@ static void count_loaded(struct relay *r)
 {
 	uint64_t size = r->download.verify.size;
 
-	*r->all->conf.loaded += size > r->counted ? size - r->counted : 0;
+	*r->conf.loaded += size > r->counted ? size - r->counted : 0;
 	r->counted = size;
 }
 
@@ -190,7 +191,7 @@ static void on_note(void *arg, const char *line)
 {
 	const struct relay *r = arg;
 
-	r->all->conf.note(r->all->conf.arg, r->job.sha256, line);
+	r->conf.note(r->conf.arg, r->job.sha256, line);
 }
 
 /* ---- One relay ---- */
@@ -219,10 +220,10 @@ static void bar_senders(struct relay *r, bool is_whole)
 	const struct verify *a = &r->download.verify;
 
 	if (a->replaced_from != UINT64_MAX && is_whole) /* the table has turned out false */
-		lookup_bar(r->all->conf.lookup, &(struct peer_error){a->author, PEER_ERR_LIED, 0},
+		lookup_bar(r->conf.lookup, &(struct peer_error){a->author, PEER_ERR_LIED, 0},
 			a->sha256, SUSPECT_MS);
 	for (size_t i = 0; i + is_whole < a->part_count; i++)
-		lookup_bar(r->all->conf.lookup,
+		lookup_bar(r->conf.lookup,
 			&(struct peer_error){a->parts[i].from, PEER_ERR_STOPPED, 0}, a->sha256,
 			SUSPECT_MS);
 }
@@ -243,7 +244,7 @@ static void end_turn(struct relay *r)
 static bool joins_lines(const struct relay *r)
 {
 	struct relays *all = r->all;
-	bool joins = all->conf.first_ms > 0 && !r->is_head && !r->job.is_manifest &&
+	bool joins = r->conf.first_ms > 0 && !r->is_head && !r->job.is_manifest &&
 	             !r->job.is_for_another;
 
 	pthread_mutex_lock(&all->lock);
@@ -285,7 +286,7 @@ static bool pause_for_first(const struct relay *r, uint64_t begun_ms)
 		wait_a_moment(&all->changed, &all->lock);
 	bool stopping = all->stopping;
 	pthread_mutex_unlock(&all->lock);
-	return !stopping && clock_ms() - begun_ms < all->conf.first_ms;
+	return !stopping && clock_ms() - begun_ms < r->conf.first_ms;
 }
 
 /* Called when no machine has the file. Elects one machine to pull it, and waits for that machine.
@@ -293,7 +294,7 @@ static bool pause_for_first(const struct relay *r, uint64_t begun_ms)
  * failed. */
 static bool await_first(struct relay *r)
 {
-	const struct relays_conf *conf = &r->all->conf;
+	const struct relays_conf *conf = &r->conf;
 	const struct lookup_wish wish = {.sha256 = r->job.sha256};
 	struct lookup_answer found;
 	uint64_t begun_ms = clock_ms();
@@ -333,7 +334,7 @@ static void stay_first(struct relay *r)
 	pthread_mutex_unlock(&all->lock);
 	while (has_room && fd < 0 && pause_for_first(r, begun_ms)) {
 		election_renew(&r->election);
-		fd = folders_open(all->conf.folders, r->job.sha256, NULL);
+		fd = folders_open(r->conf.folders, r->job.sha256, NULL);
 	}
 	if (fd >= 0)
 		close(fd);
@@ -351,8 +352,8 @@ static bool load(struct relay *r)
 	const struct verify_owner owner = {.expect = expect, .is_full = answer, .arg = r};
 
 	r->spool = (struct spool){
-		.conf = &r->all->conf.spool, .file = &r->file, .sha256 = r->job.sha256};
-	*d = (struct download){.lookup = r->all->conf.lookup,
+		.conf = &r->conf.spool, .file = &r->file, .sha256 = r->job.sha256};
+	*d = (struct download){.lookup = r->conf.lookup,
 		.hurried = true,
 		.client = r->job.is_for_another ? &r->job.client : NULL,
 		.joins_lines = joins_lines(r),
@@ -421,6 +422,7 @@ void relay_start(struct relays *all, const struct relay_job *job)
 	partial_init(&r->file, -1, 0);
 	pthread_mutex_lock(&all->lock);
 	all->count++;
+	r->conf = all->conf;
 	pthread_mutex_unlock(&all->lock);
 	if (thread_start(&thread, run, r) == 0) {
 		pthread_detach(thread);
@@ -442,6 +444,13 @@ struct relays *relays_new(const struct relays_conf *conf)
 	pthread_mutex_init(&all->lock, NULL);
 	thread_cond_init(&all->changed);
 	return all;
+}
+
+void relays_update(struct relays *all, const struct relays_conf *conf)
+{
+	pthread_mutex_lock(&all->lock);
+	all->conf = *conf;
+	pthread_mutex_unlock(&all->lock);
 }
 
 void relays_free(struct relays *all)

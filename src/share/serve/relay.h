@@ -58,6 +58,9 @@ struct relays_conf {
 /* Copies conf, and borrows what it points to. Returns NULL if out of memory. */
 struct relays *relays_new(const struct relays_conf *conf);
 
+/* Replaces conf for the relays that start from now on. */
+void relays_update(struct relays *all, const struct relays_conf *conf);
+
 /* Waits until all relays have ended, which they do once the HTTP server is stopped. Accepts
  * NULL. */
 void relays_free(struct relays *all);

@@ -4,8 +4,10 @@
 #include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "base/err.h"
+#include "conf/setting.h"
 #include "share/peers/lookup.h"
 #include "share/serve/agent.h"
 #include "share/serve/metrics.h"
@@ -13,18 +15,35 @@
 #include "sys/file_limit.h"
 #include "sys/clock.h"
 
-#define TOLD_MS 60000
+#define TOLD_MS   60000
+#define LINGER_MS 1000
+
+enum { SCRAPED, OTHERS, LOCAL, SERVERS };
+
+/* The HTTP servers for one version of the settings, with their own copy of it. */
+struct front {
+	struct service *service;
+	struct front *older;
+	struct routes routes;
+	struct server_list names;
+	struct prefix *to, *announcers;
+	char zone[ZONE_MAX];
+	struct http_server *servers[SERVERS]; /* NULL: none */
+	bool is_local;
+	uint64_t retired_ms;
+};
 
 struct service {
-	struct routes routes;
-	struct http_server *local, *others, *scraped; /* NULL: none */
+	struct routes routes; /* the parts that all fronts share */
+	struct front *front;  /* the current one; older ones finish their responses */
+	size_t front_count;
+	uint64_t sent; /* bytes sent by fronts that are gone */
 	struct metrics metrics;
 	struct throttle throttle;
 	struct agent *agent;
-	bool is_local;
 	void (*turned_away)(void *arg, const struct ip *client, enum http_refusal why);
 	void *arg;
-	pthread_mutex_t lock; /* guards `told` */
+	pthread_mutex_t lock; /* guards `told`, `sent` and changes of the list of fronts */
 	struct told {
 		struct ip client;
 		uint64_t until_ms;
@@ -34,9 +53,9 @@ struct service {
 /* The allow() callback for struct http_conf. */
 static bool allow(void *arg, const struct addr *client, const struct addr *local)
 {
-	const struct service *s = arg;
+	const struct front *f = arg;
 
-	return routes_admit(&s->routes, client, local);
+	return routes_admit(&f->routes, client, local);
 }
 
 /* The rate limit for logging refused clients: whether to log this one now. If so, it is
@@ -58,7 +77,7 @@ static bool is_news(struct service *s, const struct ip *client)
 
 static void turned_away(void *arg, const struct addr *client, enum http_refusal why)
 {
-	struct service *s = arg;
+	struct service *s = ((const struct front *)arg)->service;
 
 	pthread_mutex_lock(&s->lock);
 	bool news = is_news(s, &client->ip);
@@ -69,9 +88,9 @@ static void turned_away(void *arg, const struct addr *client, enum http_refusal 
 
 static void handle(void *arg, struct http_request *r)
 {
-	struct service *s = arg;
+	struct front *f = arg;
 
-	routes_handle(&s->routes, r);
+	routes_handle(&f->routes, r);
 }
 
 static struct addr default_local(void)
@@ -93,42 +112,203 @@ static bool has_local(const struct service_conf *conf, const struct addr *local)
 	return false;
 }
 
-/* Starts one HTTP server for `listen`, and one for the local address. It is no error if the local
- * address is in use. */
-static int start(struct service *s, const struct service_conf *conf, char reason[HTTP_REASON])
+static int no_memory(char reason[HTTP_REASON])
+{
+	snprintf(reason, HTTP_REASON, "%s", err_text(DHT_ENOMEM));
+	return DHT_ENOMEM;
+}
+
+/* ---- Fronts ---- */
+
+/* Starts one HTTP server for the metrics, one for `listen`, and one for the local address. They
+ * take the sockets over from the service's current front. It is no error if the local address is in
+ * use, so nothing is likely to fail once files are being served. */
+static int start_servers(struct front *f, const struct service_conf *conf, char reason[HTTP_REASON])
 {
 	const struct addr local = conf->local ? *conf->local : default_local();
+	struct service *s = f->service;
 	struct http_conf http = {
-		.listen = conf->listen,
-		.listen_count = conf->listen_count,
-		.allow = allow,
-		.handle = handle,
-		.turned_away = turned_away,
-		.arg = s,
-		.connections = conf->connections,
-		.connections_each = conf->connections_each,
-		.idle_s = conf->idle_s,
+		.listen = conf->metrics,
+		.listen_count = conf->metrics_count,
+		.replaces = s->front ? s->front->servers : NULL,
+		.replaces_count = s->front ? SERVERS : 0,
 	};
-	int err = conf->listen_count > 0 ? http_start(&s->others, &http, reason) : 0;
+	int err = http.listen_count > 0
+	                  ? metrics_start(&f->servers[SCRAPED], &s->metrics, &http, reason)
+	                  : 0;
 
-	s->is_local = has_local(conf, &local);
-	if (err != 0 || s->is_local)
+	http.listen = conf->listen;
+	http.listen_count = conf->listen_count;
+	http.allow = allow;
+	http.handle = handle;
+	http.turned_away = turned_away;
+	http.arg = f;
+	http.connections = conf->connections;
+	http.connections_each = conf->connections_each;
+	http.idle_s = conf->idle_s;
+	if (err == 0 && conf->listen_count > 0)
+		err = http_start(&f->servers[OTHERS], &http, reason);
+	f->is_local = has_local(conf, &local);
+	if (err != 0 || f->is_local)
 		return err;
 	http.listen = &local;
 	http.listen_count = 1;
-	err = http_start(&s->local, &http, reason);
-	s->is_local = err == 0;
+	err = http_start(&f->servers[LOCAL], &http, reason);
+	f->is_local = err == 0;
 	return err == DHT_EBUSY ? 0 : err;
+}
+
+/* Returns NULL if out of memory. */
+static void *copy_of(const void *items, size_t size)
+{
+	void *copy = malloc(size + 1);
+
+	return copy && size > 0 ? memcpy(copy, items, size) : copy;
+}
+
+static void front_free(struct front *f)
+{
+	if (!f)
+		return;
+	for (size_t i = 0; i < SERVERS; i++)
+		http_stop(f->servers[i]);
+	free(f->to);
+	free(f->announcers);
+	free(f->names.v);
+	free(f);
+}
+
+/* Copies the settings. Returns NULL if out of memory. */
+static struct front *front_new(struct service *s, const struct service_conf *conf)
+{
+	struct front *f = calloc(1, sizeof(*f));
+
+	if (!f)
+		return NULL;
+	f->service = s;
+	f->routes = conf->routes;
+	f->routes.counts = s->routes.counts;
+	f->routes.uploads = s->routes.uploads;
+	f->routes.relays = s->routes.relays;
+	f->routes.throttle = &s->throttle;
+	snprintf(f->zone, sizeof(f->zone), "%s", conf->routes.zone ? conf->routes.zone : "");
+	f->routes.zone = f->zone;
+	if (conf->routes.names)
+		f->names = *conf->routes.names;
+	f->names.v = copy_of(f->names.v, f->names.count * sizeof(*f->names.v));
+	f->routes.names = &f->names;
+	f->routes.to = f->to = copy_of(conf->to, conf->to_count * sizeof(*f->to));
+	f->routes.to_count = conf->to_count;
+	f->routes.announcers = f->announcers = copy_of(
+		conf->routes.announcers, conf->routes.announcer_count * sizeof(*f->announcers));
+	if (f->names.v && f->to && f->announcers)
+		return f;
+	front_free(f);
+	return NULL;
+}
+
+static uint64_t front_sent(const struct front *f)
+{
+	return http_sent(f->servers[OTHERS]) + http_sent(f->servers[LOCAL]);
+}
+
+/* The callback of struct metrics. */
+static uint64_t all_sent(void *service)
+{
+	struct service *s = service;
+
+	pthread_mutex_lock(&s->lock);
+	uint64_t sent = s->sent;
+	for (const struct front *f = s->front; f; f = f->older)
+		sent += front_sent(f);
+	pthread_mutex_unlock(&s->lock);
+	return sent;
+}
+
+/* Takes the front *at out of the list, and frees it. */
+static void drop_front(struct service *s, struct front **at)
+{
+	struct front *f = *at;
+
+	pthread_mutex_lock(&s->lock);
+	s->sent += front_sent(f);
+	*at = f->older;
+	s->front_count--;
+	pthread_mutex_unlock(&s->lock);
+	front_free(f);
+}
+
+/* Drops the older fronts whose last connection has ended. A connection that was accepted just
+ * before the reload may not be counted at once, so each front stays for a moment. */
+static void drop_finished(struct service *s)
+{
+	struct front **at = &s->front->older;
+
+	while (*at) {
+		bool busy = clock_ms() < (*at)->retired_ms + LINGER_MS;
+		for (size_t i = 0; i < SERVERS; i++)
+			busy |= http_is_busy((*at)->servers[i]);
+		if (busy)
+			at = &(*at)->older;
+		else
+			drop_front(s, at);
+	}
+}
+
+/* Starts a front with these settings, and retires the current one. */
+static int add_front(struct service *s, const struct service_conf *conf, char reason[HTTP_REASON])
+{
+	struct front *f = front_new(s, conf);
+	int err = f ? start_servers(f, conf, reason) : no_memory(reason);
+
+	if (!f || err) {
+		front_free(f);
+		return err;
+	}
+	pthread_mutex_lock(&s->lock);
+	f->older = s->front;
+	s->front = f;
+	s->front_count++;
+	pthread_mutex_unlock(&s->lock);
+	if (!f->older)
+		return 0;
+	f->older->retired_ms = clock_ms();
+	for (size_t i = 0; i < SERVERS; i++)
+		http_retire(f->older->servers[i], f->servers, SERVERS);
+	return 0;
+}
+
+/* ---- The service ---- */
+
+/* What this machine tells a line about itself. */
+static struct line_addresses addresses_of(const struct service_conf *conf)
+{
+	struct line_addresses addresses = conf->addresses;
+	const char *zone = conf->routes.zone;
+
+	addresses.knows_zones = true;
+	snprintf(addresses.zone, sizeof(addresses.zone), "%s", zone ? zone : "");
+	return addresses;
+}
+
+static struct relays_conf relays_conf_of(const struct service *s, const struct service_conf *conf)
+{
+	return (struct relays_conf){.lookup = s->routes.lookup,
+		.folders = s->routes.folders,
+		.first_ms = conf->first_ms,
+		.spool = {s->routes.uploads, conf->spool_folder, conf->spool_limit,
+			addresses_of(conf)},
+		.loaded = &s->routes.counts->relayed_bytes,
+		.note = conf->note,
+		.arg = conf->arg};
 }
 
 /* Starts the components that the HTTP routes use. */
 static int start_parts(struct service *s, const struct service_conf *conf, char reason[HTTP_REASON])
 {
 	struct routes *routes = &s->routes;
-	struct line_addresses addresses = conf->addresses;
+	const struct line_addresses addresses = addresses_of(conf);
 
-	addresses.knows_zones = true;
-	snprintf(addresses.zone, sizeof(addresses.zone), "%s", routes->zone ? routes->zone : "");
 	if (routes->lookup)
 		(void)lookup_set_zone(routes->lookup, addresses.zone);
 	routes->counts = &s->metrics.counts;
@@ -136,28 +316,10 @@ static int start_parts(struct service *s, const struct service_conf *conf, char 
 	if (routes->uploads)
 		s->agent = agent_start(routes->uploads, routes->folders, &addresses,
 			&routes->counts->fetched_bytes);
+	const struct relays_conf relays = relays_conf_of(s, conf);
 	if (s->agent && routes->lookup)
-		routes->relays = relays_new(&(struct relays_conf){.lookup = routes->lookup,
-			.folders = routes->folders,
-			.first_ms = conf->first_ms,
-			.spool = {routes->uploads, conf->spool_folder, conf->spool_limit,
-				addresses},
-			.loaded = &routes->counts->relayed_bytes,
-			.note = conf->note,
-			.arg = conf->arg});
-	if (s->agent && (routes->relays || !routes->lookup))
-		return 0;
-	snprintf(reason, HTTP_REASON, "%s", err_text(DHT_ENOMEM));
-	return DHT_ENOMEM;
-}
-
-static int start_metrics(
-	struct service *s, const struct service_conf *conf, char reason[HTTP_REASON])
-{
-	s->metrics.folders = s->routes.folders;
-	s->metrics.served[0] = s->local;
-	s->metrics.served[1] = s->others;
-	return metrics_start(&s->scraped, &s->metrics, conf->metrics, conf->metrics_count, reason);
+		routes->relays = relays_new(&relays);
+	return s->agent && (routes->relays || !routes->lookup) ? 0 : no_memory(reason);
 }
 
 int service_start(
@@ -165,27 +327,22 @@ int service_start(
 {
 	struct service *s = calloc(1, sizeof(*s));
 
-	if (!s) {
-		snprintf(reason, HTTP_REASON, "%s", err_text(DHT_ENOMEM));
-		return DHT_ENOMEM;
-	}
-	s->routes = conf->routes;
-	s->routes.relays = NULL;
-	s->routes.to = conf->to;
-	s->routes.to_count = conf->to_count;
+	if (!s)
+		return no_memory(reason);
+	s->routes = (struct routes){.folders = conf->routes.folders, .lookup = conf->routes.lookup};
+	s->metrics.folders = s->routes.folders;
+	s->metrics.sent = all_sent;
+	s->metrics.arg = s;
 	s->turned_away = conf->turned_away;
 	s->arg = conf->arg;
 	pthread_mutex_init(&s->lock, NULL);
 	throttle_init(&s->throttle, conf->upload_rate);
-	s->routes.throttle = &s->throttle;
 	/* Each connection needs one descriptor for its socket, and one for the file that it
 	 * sends. */
 	file_limit_raise();
 	int err = start_parts(s, conf, reason);
 	if (err == 0)
-		err = start(s, conf, reason);
-	if (err == 0 && conf->metrics_count > 0)
-		err = start_metrics(s, conf, reason);
+		err = add_front(s, conf, reason);
 	if (err == 0)
 		*out = s;
 	else
@@ -193,28 +350,53 @@ int service_start(
 	return err;
 }
 
+int service_update(
+	struct service *s, const struct service_conf *conf, char reason[static HTTP_REASON])
+{
+	const struct relays_conf relays = relays_conf_of(s, conf);
+
+	drop_finished(s);
+	if (s->front_count > SERVICE_RELOADS) {
+		snprintf(reason, HTTP_REASON,
+			"transfers from before the last %d reloads are still running: try again "
+			"later",
+			SERVICE_RELOADS);
+		return DHT_ESYSTEM;
+	}
+	int err = add_front(s, conf, reason);
+	if (err)
+		return err;
+	throttle_set_rate(&s->throttle, conf->upload_rate);
+	agent_set_addresses(s->agent, &relays.spool.addresses);
+	if (s->routes.lookup)
+		(void)lookup_set_zone(s->routes.lookup, s->front->zone);
+	if (s->routes.relays)
+		relays_update(s->routes.relays, &relays);
+	return 0;
+}
+
 void service_look(struct service *s)
 {
 	agent_wake(s->agent);
+	drop_finished(s);
 }
 
 bool service_is_local(const struct service *s)
 {
-	return s->is_local;
+	return s->front->is_local;
 }
 
 struct addr service_address(const struct service *s, size_t i)
 {
-	return http_address(s->others, i);
+	return http_address(s->front->servers[OTHERS], i);
 }
 
 void service_stop(struct service *s)
 {
 	if (!s)
 		return;
-	http_stop(s->scraped);
-	http_stop(s->local);
-	http_stop(s->others);
+	while (s->front)
+		drop_front(s, &s->front);
 	relays_free(s->routes.relays);
 	agent_stop(s->agent);
 	uploads_free(s->routes.uploads);

@@ -4,7 +4,10 @@
  *
  * It listens at 127.0.0.1:8480 for this machine's programs, and at the addresses in `listen` for
  * the networks in `to`. Connections from any other address are closed at once. It runs its own
- * threads: the caller only starts and stops it.
+ * threads: the caller only starts, updates and stops it.
+ *
+ * An update starts new HTTP servers on the same sockets. The old ones accept nothing more, and
+ * finish their responses under the old settings.
  */
 #ifndef DHT_SHARE_SERVE_SERVICE_H
 #define DHT_SHARE_SERVE_SERVICE_H
@@ -18,8 +21,9 @@
 #include "share/serve/relay.h"
 #include "share/serve/routes.h"
 
-#define SERVICE_PORT 8480
-#define SERVICE_TOLD 32
+#define SERVICE_PORT    8480
+#define SERVICE_TOLD    32
+#define SERVICE_RELOADS 64 /* earlier settings under which transfers may still be running */
 
 struct service;
 
@@ -29,7 +33,8 @@ struct service_conf {
 	const struct addr *local;   /* replaces 127.0.0.1:8480 in tests; otherwise NULL */
 	const struct addr *metrics; /* addresses that serve the metrics, to any client */
 	size_t metrics_count;
-	/* The rest is borrowed until service_stop(). */
+	/* The lists are copied. The folders, the lookup module and spool_folder are borrowed until
+	 * service_stop(). */
 	const struct prefix *to; /* these networks are served besides this machine */
 	size_t to_count;
 	/* service_start() sets routes.uploads, and routes.relays if there is a lookup module */
@@ -56,6 +61,11 @@ struct service_conf {
  * gets a message. */
 int service_start(
 	struct service **out, const struct service_conf *conf, char reason[static HTTP_REASON]);
+
+/* Applies other settings, with the same folders, lookup module and callbacks. No transfer is
+ * interrupted. Errors are those of service_start(), and change nothing. */
+int service_update(
+	struct service *s, const struct service_conf *conf, char reason[static HTTP_REASON]);
 
 /* Tells the service that the shared folders may have changed. Call it after folders_process(). */
 void service_look(struct service *s);

@@ -35,6 +35,14 @@ static struct ratelimit limit_of(struct throttle *t)
 	return limit;
 }
 
+void throttle_set_rate(struct throttle *t, uint64_t rate)
+{
+	pthread_mutex_lock(&t->lock);
+	if (rate != t->limit.rate)
+		t->limit = (struct ratelimit){.rate = rate};
+	pthread_mutex_unlock(&t->lock);
+}
+
 uint64_t throttle_rate(struct throttle *t)
 {
 	return t ? limit_of(t).rate : 0;

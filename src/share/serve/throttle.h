@@ -22,6 +22,9 @@ struct throttle {
 void throttle_init(struct throttle *t, uint64_t rate);
 void throttle_fini(struct throttle *t);
 
+/* Changes the rate, also for the responses that are being throttled. */
+void throttle_set_rate(struct throttle *t, uint64_t rate);
+
 /* 0 if there is no limit, or t is NULL. */
 uint64_t throttle_rate(struct throttle *t);
 

@@ -1,0 +1,143 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+#include "share/access.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <grp.h>
+#include <pwd.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/exitcode.h"
+#include "folder/probe.h"
+#include "share/unit.h"
+
+#define STAT_MS      5000
+#define GROUPS_MAX   256
+#define SERVICE_USER "_dht-share"
+#define HINT_SERVICE "see THE SERVICE in dht-share(1)"
+
+static void stat_path(struct probe *p)
+{
+	p->error = stat(p->path, &p->st) == 0 ? 0 : errno;
+}
+
+static void read_path(struct probe *p)
+{
+	stat_path(p);
+	if (p->error == 0 && access(p->path, S_ISDIR(p->st.st_mode) ? R_OK | X_OK : R_OK) != 0)
+		p->error = errno;
+}
+
+static const char *fault_of(const char *path, probe_call *call, const char *if_hung)
+{
+	struct probe *p = strlen(path) < PATH_MAX ? probe_new(-1) : NULL;
+	const char *fault = NULL;
+
+	if (!p)
+		return NULL;
+	strcpy(p->path, path);
+	probe_start(p, call);
+	if (!probe_wait(p, STAT_MS))
+		fault = if_hung;
+	else if (p->error)
+		fault = strerror(p->error);
+	else if (!S_ISDIR(p->st.st_mode) && !S_ISREG(p->st.st_mode))
+		fault = "neither a folder nor a file";
+	probe_free(p);
+	return fault;
+}
+
+const char *access_fault_of(const char *path)
+{
+	return fault_of(path, stat_path, NULL);
+}
+
+/* Takes on the identity that the unit gives the service. Returns false if there is no such user. */
+static bool become(const char *user, char *more_groups)
+{
+	const struct passwd *p = getpwnam(user);
+	gid_t groups[GROUPS_MAX];
+	int count = GROUPS_MAX;
+	char *rest = NULL;
+
+	if (!p || getgrouplist(user, p->pw_gid, groups, &count) < 0)
+		return false;
+	for (const char *name = strtok_r(more_groups, " ", &rest); name && count < GROUPS_MAX;
+		name = strtok_r(NULL, " ", &rest)) {
+		const struct group *g = getgrnam(name);
+		if (g)
+			groups[count++] = g->gr_gid;
+	}
+	return setgroups((size_t)count, groups) == 0 && setgid(p->pw_gid) == 0 &&
+	       setuid(p->pw_uid) == 0;
+}
+
+/* user is the service's, or NULL. Returns whether it has warned. */
+static bool warn_of(const char *path, const char *seen_as, const char *user, struct console *c)
+{
+	const char *fault = fault_of(seen_as, read_path, "its mount does not answer");
+
+	if (fault && user && strcmp(fault, strerror(EACCES)) == 0)
+		console_warn(
+			c, "%s: the service's user %s may not read it: " HINT_SERVICE, path, user);
+	else if (fault)
+		console_warn(c, "%s: %s", path, fault);
+	return fault;
+}
+
+static size_t check_folders(
+	const struct share_config *o, const struct unit *u, const char *user, struct console *c)
+{
+	char seen_as[PATH_MAX];
+	size_t bad = 0;
+
+	for (size_t i = 0; i < o->folder_count; i++) {
+		const char *hidden_by = unit_locate(u, o->folders[i], seen_as);
+		if (hidden_by)
+			console_warn(c, "%s: %s hides it from the service: " HINT_SERVICE,
+				o->folders[i], hidden_by);
+		bad += hidden_by || warn_of(o->folders[i], seen_as, user, c);
+	}
+	return bad;
+}
+
+static size_t check_settings(const struct share_config *o, const char *user, struct console *c)
+{
+	static const char folder[] = CONF_SHARE_FILE ".d";
+	size_t bad = 0;
+
+	if ((access(folder, F_OK) == 0 || errno != ENOENT) && warn_of(folder, folder, user, c))
+		return 1;
+	for (const struct conf_name *n = o->sources.names; n; n = n->next)
+		bad += warn_of(n->name, n->name, user, c);
+	return bad;
+}
+
+int access_check(const struct share_config *o, struct console *c)
+{
+	const char *file = o->sources.main_file, *user = NULL;
+	struct unit u = {0};
+	size_t settings = 0;
+
+	if (geteuid() == 0 && (!file || strcmp(file, CONF_SHARE_FILE) == 0)) {
+		unit_ask(&u);
+		user = u.user[0] ? u.user : SERVICE_USER;
+		if (become(user, u.groups))
+			settings = check_settings(o, user, c);
+		else
+			user = NULL;
+	}
+	size_t folders = check_folders(o, &u, user, c);
+	unit_fini(&u);
+	if (settings > 0)
+		return fault_set(&c->fault, EXIT_BAD_CONFIG, "config", "make them readable for all",
+			"the service cannot read its settings");
+	if (folders > 0)
+		return fault_set(&c->fault, EXIT_UNHEALTHY, "noFolder",
+			"the settings are valid, and a folder is shared as soon as it can be read",
+			"%zu of %zu folders cannot be shared", folders, o->folder_count);
+	return 0;
+}

@@ -1,0 +1,100 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+#include "share/unit.h"
+
+#include <fcntl.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#define SHOW                                                                                       \
+	"systemctl show -p User -p SupplementaryGroups -p ProtectHome -p PrivateTmp -p BindPaths " \
+	"-p BindReadOnlyPaths dht-share.service 2>/dev/null"
+
+/* Each word is SOURCE:DESTINATION:OPTIONS, with a - before it if the source may be missing. */
+static void read_binds(struct unit *u, char *words)
+{
+	char *word;
+
+	while ((word = strsep(&words, " ")) && u->bind_count < UNIT_BINDS) {
+		const char *from = strsep(&word, ":"), *to = strsep(&word, ":");
+		struct unit_bind *b = &u->binds[u->bind_count];
+		if (!to || !(b->to = strdup(to)))
+			continue;
+		b->from = open(from + (*from == '-'), O_PATH | O_CLOEXEC);
+		u->bind_count++;
+	}
+}
+
+void unit_read(struct unit *u, FILE *shown)
+{
+	char *line = NULL;
+	size_t size = 0;
+
+	while (getline(&line, &size, shown) > 0) {
+		char *value = line;
+		line[strcspn(line, "\n")] = '\0';
+		const char *name = strsep(&value, "=");
+		if (!value)
+			continue;
+		if (strcmp(name, "User") == 0)
+			snprintf(u->user, sizeof(u->user), "%s", value);
+		else if (strcmp(name, "SupplementaryGroups") == 0)
+			snprintf(u->groups, sizeof(u->groups), "%s", value);
+		else if (strcmp(name, "ProtectHome") == 0)
+			u->protects_home = strcmp(value, "yes") == 0 || strcmp(value, "tmpfs") == 0;
+		else if (strcmp(name, "PrivateTmp") == 0)
+			u->has_own_tmp = strcmp(value, "no") != 0;
+		else if (strcmp(name, "BindPaths") == 0 || strcmp(name, "BindReadOnlyPaths") == 0)
+			read_binds(u, value);
+	}
+	free(line);
+}
+
+void unit_ask(struct unit *u)
+{
+	FILE *shown = access("/run/systemd/system", F_OK) == 0 ? popen(SHOW, "re") : NULL;
+
+	if (!shown)
+		return;
+	unit_read(u, shown);
+	pclose(shown);
+}
+
+static bool is_below(const char *path, const char *folder)
+{
+	size_t len = strlen(folder);
+
+	return strncmp(path, folder, len) == 0 && (path[len] == '/' || path[len] == '\0');
+}
+
+const char *unit_locate(const struct unit *u, const char *path, char out[static PATH_MAX])
+{
+	const struct unit_bind *found = NULL;
+
+	for (const struct unit_bind *b = u->binds; b < u->binds + u->bind_count; b++)
+		if (is_below(path, b->to) && (!found || is_below(b->to, found->to)))
+			found = b;
+	/* The service does not pass through the folders above a mount's source, so neither may we.
+	 */
+	if (found) {
+		snprintf(
+			out, PATH_MAX, "/proc/self/fd/%d%s", found->from, path + strlen(found->to));
+		return NULL;
+	}
+	snprintf(out, PATH_MAX, "%s", path);
+	if (u->protects_home &&
+		(is_below(path, "/home") || is_below(path, "/root") || is_below(path, "/run/user")))
+		return "ProtectHome=";
+	if (u->has_own_tmp && (is_below(path, "/tmp") || is_below(path, "/var/tmp")))
+		return "PrivateTmp=";
+	return NULL;
+}
+
+void unit_fini(struct unit *u)
+{
+	for (struct unit_bind *b = u->binds; b < u->binds + u->bind_count; b++) {
+		free(b->to);
+		if (b->from >= 0)
+			close(b->from);
+	}
+}
