@@ -16,6 +16,7 @@ libshare_la_SOURCES = \
 	src/share/download/from_url.c \
 	src/share/download/partial.c src/share/download/partial.h \
 	src/share/download/pieces.c src/share/download/pieces.h \
+	src/share/download/release.c src/share/download/release.h \
 	src/share/download/sha256_lanes.c src/share/download/sha256_lanes.h \
 	src/share/download/ratelimit.c src/share/download/ratelimit.h \
 	src/share/download/transfer.c src/share/download/transfer.h \

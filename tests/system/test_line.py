@@ -18,6 +18,7 @@ import os
 import pathlib
 import shutil
 import signal
+import socket
 import ssl
 import subprocess
 import threading
@@ -346,6 +347,86 @@ class Zones(LineTest):
             run = lab.dht("share", "--check", "--zone", label, holder.folder)
             self.assertEqual(run.returncode, 2)
             self.assertIn("--zone", run.stderr)
+
+
+class Releases(LineTest):
+    def origin(self):
+        """Returns a machine that has a release of small and large files."""
+        self.files = {**{f"below/{i}": seeded.data(50_000 + i) for i in range(30)},
+                      "shard-1": self.data, "shard-2": self.data[::-1]}
+        source = self.folder / "source"
+        (source / "below").mkdir(parents=True)
+        for name, data in self.files.items():
+            (source / name).write_bytes(data)
+        self.list = lab.dht("-o", "plain", "index", source).stdout.strip()[-64:]
+        self.hash = hashlib.sha256(b"dht release " + bytes.fromhex(self.list)).hexdigest()
+        return self.machines(1, source)[0]
+
+    def fetch(self, machine, *options):
+        machine.process = machine.start("fetch", "--neighbours", NEAR, "--list", self.list, "-o",
+                                        machine.folder, *options)
+
+    def finish(self, machine, status=0):
+        out, err = machine.process.communicate(timeout=lab.PATIENCE)
+        self.assertEqual(machine.process.returncode, status, out + err)
+        found = {str(path.relative_to(machine.folder)): path.read_bytes()
+                 for path in machine.folder.rglob("*") if path.is_file() and "SUMS" not in path.name
+                 and not path.name.startswith(".")}
+        self.assertTrue(found == self.files, sorted(found))
+        return err
+
+    def test_a_release_has_one_status_and_outlasts_the_machine_ahead(self):
+        self.origin()
+        first, second, third = self.machines(3)
+        self.fetch(first, "--limit-rate", "1K")
+        for one in (first, second, third):
+            if one is not first:
+                self.fetch(one)
+            status = lab.wait_for(lambda one=one: one.status().get("totalBytes") and one.status(),
+                                  "it is in the line")
+            self.assertEqual(status["totalBytes"], sum(map(len, self.files.values())))
+        first.process.kill()
+        self.finish(second)
+        self.finish(third)
+
+    def test_a_file_that_nobody_has_holds_up_nobody(self):
+        self.origin()
+        for name in ("below/7", "shard-1"):
+            (self.folder / "source" / name).unlink()
+            gone = hashlib.sha256(self.files.pop(name)).hexdigest()
+            lab.wait_for(lambda gone=gone: lab.dht("-S", self.server.address, "get",
+                                                   gone).returncode, "it is withdrawn")
+        machines = self.machines(3)
+        for one in machines:
+            self.fetch(one)
+        for one in machines:
+            self.assertIn("shard-1 is missing: nobody has", self.finish(one, 7))
+
+    def test_a_small_file_is_passed_on_only_under_its_own_hash(self):
+        """The test plays a fetch. Its file is still open, so dht share does not hash it."""
+        one, = self.machines(1)
+        key, right, wrong = bytes.fromhex(self.hash), hashlib.sha256(b"small").digest(), bytes(32)
+        (one.folder / f"{self.hash}.part").touch()
+        top = one.folder.stat()
+
+        def ask(name, step):
+            with one.ask(f"/sha256/{name.hex()}?hop=1",
+                         Dht_Line=f"7 2 release={self.hash} step={step}") as answer:
+                return answer.status, answer.read()
+
+        with socket.socket(socket.AF_UNIX, socket.SOCK_SEQPACKET) as agent, \
+                open(one.folder / "below/small", "wb", buffering=0) as file:
+            file.write(b"small")
+            agent.connect(f"\0dht-share/1/{top.st_dev:x}/{top.st_ino:x}")
+            agent.send(key + f"{self.hash}.part".encode().ljust(4096, b"\0"))
+            agent.recv(4096)
+            for name in (right, wrong):
+                agent.send(b"A" + name + b"below/small\0")
+            agent.send(json.dumps({"role": "member", "line": 7, "number": 1, "bytes": 5,
+                                   "totalBytes": 99, "step": 3}).encode())
+            lab.wait_for(lambda: one.status().get("step"), "dht share has the status")
+            self.assertEqual(ask(right, 1), (200, b"small"))
+            self.assertEqual([ask(wrong, step)[0] for step in (2, 3)], [410, 425])
 
 
 class Restarts(LineTest):

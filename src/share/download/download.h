@@ -62,17 +62,7 @@ struct membership {
 	struct line_status part;
 };
 
-/* The files of a list, which go through one line (release.h). The caller sets all of it. */
-struct release_line {
-	uint8_t key[32];    /* from line_release_key() */
-	uint8_t anchor[32]; /* a file that the head must have: the list, if that is shared */
-	struct outlet outlet;
-	uint64_t total; /* bytes of all files; 0: not known */
-	/* Keep these up to date. */
-	uint64_t had;       /* bytes of the files that are complete here */
-	uint64_t step;      /* the current file's turn, from 1; the same on all machines */
-	uint64_t file_size; /* the current file's; 0: not known */
-};
+struct release_line;
 
 struct download {
 	/* The caller sets these, and zeros the rest. */

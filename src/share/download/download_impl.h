@@ -3,7 +3,7 @@
 #ifndef DHT_SHARE_DOWNLOAD_DOWNLOAD_IMPL_H
 #define DHT_SHARE_DOWNLOAD_DOWNLOAD_IMPL_H
 
-#include "share/download/download.h"
+#include "share/download/release.h"
 
 /* ---- download.c ---- */
 
@@ -75,6 +75,7 @@ void member_check(struct download *d, const struct addr *machine, uint64_t now_m
  * request that has failed. member_follow() then does what the verdict says. */
 enum line_verdict member_watch(struct download *d);
 enum line_verdict member_refused(struct download *d, const struct peer_error *why);
+void member_served(struct download *d); /* the upstream machine has sent bytes */
 void member_follow(struct download *d, enum line_verdict verdict);
 
 /* Whether to try again later, as the dht share of the line's head may be restarting. */

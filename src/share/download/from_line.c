@@ -148,7 +148,7 @@ void member_end(struct download *d, bool is_right)
 		d->head_gone_ms = 0;
 	if (d->release) {
 		send_part(d, is_right ? LINE_WHOLE : LINE_MEMBER, d->verify.size);
-		m->has_file = false;
+		m->has_file = m->is_lacking = false;
 		return;
 	}
 	line_client_cancel(&d->call);
@@ -217,7 +217,7 @@ static struct line_join make_join(const struct download *d, const struct addr *h
 		memcpy(join.label, m->addresses.zone, sizeof(join.label));
 	if (d->release) {
 		memcpy(join.anchor, d->release->anchor, sizeof(join.anchor));
-		join.total = d->release->total;
+		join.total = d->release->total > join.size ? d->release->total - join.size : 0;
 	}
 	return join;
 }
@@ -227,6 +227,8 @@ static void take_ticket(struct download *d, const struct line_join *join, struct
 	struct membership *m = &d->line;
 
 	t->place.is_leaf = join->member.port == 0;
+	if (d->release)
+		t->total = d->release->total;
 	sift(d, t, &join->member);
 	if (m->head_loads)
 		t->before[t->count++] = m->head;
@@ -495,6 +497,13 @@ enum line_verdict member_watch(struct download *d)
 	return line_step(&m->watch, line_size(d), now);
 }
 
+void member_served(struct download *d)
+{
+	d->line.cuts = 0;
+	d->line.has_served = true;
+	d->line.is_down = false;
+}
+
 enum line_verdict member_refused(struct download *d, const struct peer_error *why)
 {
 	struct membership *m = &d->line;
@@ -576,11 +585,8 @@ static enum download_end ask_source(struct visit *v, const struct addr *source)
 
 	if (d->verify.size > size && size < m->unproved_from)
 		m->unproved_from = size;
-	if (d->verify.size >= size + TELL_BYTES) {
-		m->cuts = 0;
-		m->has_served = true;
-		m->is_down = false;
-	}
+	if (d->verify.size >= size + TELL_BYTES)
+		member_served(d);
 	if (end != DOWNLOAD_GOES_ON || how == TRANSFER_LEFT || v->verdict != LINE_STAY)
 		return end;
 	if (how == TRANSFER_WHOLE && m->unproved_from < d->verify.size)

@@ -2,6 +2,7 @@
 #include "share/fetch/agent_client.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -34,6 +35,8 @@ static bool say_hello(
 	*out = (struct line_addresses){0};
 	memcpy(k.sha256, g->sha256, sizeof(k.sha256));
 	snprintf(k.path, sizeof(k.path), "%s", below);
+	const char *slash = strrchr(below, '/');
+	snprintf(g->folder, sizeof(g->folder), "%.*s", slash ? (int)(slash - below) + 1 : 0, below);
 	g->fd = socket(AF_UNIX, SOCK_SEQPACKET | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
 	if (g->fd >= 0 && connect(g->fd, (struct sockaddr *)&name, len) == 0 &&
 		send(g->fd, &k, sizeof(k), MSG_NOSIGNAL) == sizeof(k) && is_ready(g->fd, POLLIN) &&
@@ -46,12 +49,10 @@ static bool say_hello(
 	return false;
 }
 
-static bool outlet_open(void *arg, uint64_t total, struct line_addresses *out)
+static bool find_service(struct agent_client *g, struct line_addresses *out)
 {
-	struct agent_client *g = arg;
 	char path[PATH_MAX];
 
-	(void)total;
 	if (!realpath(g->part, path))
 		return false;
 	for (size_t at = strlen(path); at-- > 0;) {
@@ -63,6 +64,22 @@ static bool outlet_open(void *arg, uint64_t total, struct line_addresses *out)
 		path[at] = '/';
 	}
 	return false;
+}
+
+static bool outlet_open(void *arg, uint64_t total, struct line_addresses *out)
+{
+	struct agent_client *g = arg;
+
+	(void)total;
+	if (!g->is_release)
+		return find_service(g, out);
+	int fd = open(g->part, O_RDONLY | O_CREAT | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC, 0666);
+	if (fd < 0)
+		return false;
+	close(fd);
+	bool is_found = find_service(g, out);
+	unlink(g->part);
+	return is_found;
 }
 
 /* Offers the file again after dht share was restarted. A service that hangs must not take much of
@@ -130,6 +147,19 @@ void agent_client_vouch(struct agent_client *g, int fd, const struct piece_table
 	if (is_ready(g->fd, POLLOUT) && send(g->fd, v, len, MSG_NOSIGNAL) > 0)
 		(void)is_ready(g->fd, POLLIN);
 	free(v);
+}
+
+void agent_client_arrived(struct agent_client *g, const uint8_t sha256[static 32], const char *path)
+{
+	struct agent_arrival a;
+	int len = snprintf(a.path, sizeof(a.path), "%s%s", g->folder, path);
+
+	a.kind = AGENT_ARRIVAL;
+	memcpy(a.sha256, sha256, sizeof(a.sha256));
+	/* If this is lost, the next machine asks a provider. */
+	if (g->fd >= 0 && len < PATH_MAX)
+		(void)send(g->fd, &a, offsetof(struct agent_arrival, path) + (size_t)len + 1,
+			MSG_NOSIGNAL);
 }
 
 void agent_client_close(struct agent_client *g)

@@ -4,6 +4,7 @@
 #ifndef DHT_SHARE_FETCH_LIST_IMPL_H
 #define DHT_SHARE_FETCH_LIST_IMPL_H
 
+#include "share/fetch/agent_client.h"
 #include "share/fetch/list.h"
 #include "share/fetch/progress.h"
 #include "share/fetch/reuse.h"
@@ -68,6 +69,9 @@ struct release {
 	struct fault *fault; /* the session's error; if it stays set, the whole fetch ends */
 	struct fetch fetch;
 	struct fetch_wait await;
+	struct release_line line;
+	struct agent_client agent; /* reports the line's status */
+	char agent_part[PATH_MAX];
 	struct reuse reuse;
 	struct user_cache cache;
 	struct dest_folder target;

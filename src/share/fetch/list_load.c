@@ -1,12 +1,13 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /* Downloads the missing files of a list: the small ones side by side, then the large ones in order.
- */
+ * All go through one line. */
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/exitcode.h"
+#include "base/hex.h"
 #include "share/fetch/list_impl.h"
 #include "sys/clock.h"
 #include "tools/dht/connect.h"
@@ -28,16 +29,70 @@ static void give_up_all(struct item *first, const struct fault *f)
 			list_give_up(it, f);
 }
 
+/* ---- The line ---- */
+
+/* A file's turn in the line. The small files come first, then the large ones, and then those that
+ * have failed as small ones. */
+static uint64_t step_of(const struct release *r, const struct item *it, unsigned round)
+{
+	return 1 + round * r->sums.count + (size_t)(it - r->items);
+}
+
+static void join_line(struct release *r)
+{
+	struct release_line *line = &r->line;
+	struct download *d = &r->fetch.download;
+	const struct item *last = NULL;
+	bool has_sizes = true;
+	char key[65];
+
+	*line = (struct release_line){.outlet = agent_client_outlet(&r->agent), .step = 1};
+	r->agent = (struct agent_client){
+		.part = r->agent_part, .sha256 = line->key, .fd = -1, .is_release = true};
+	for (struct item *it = r->items; it < r->items + r->count; it++) {
+		uint64_t size = it->entry->size == SUMS_NO_SIZE ? 0 : it->entry->size;
+		if (!sums_is_file(it->entry) || it->ordinal > 0)
+			continue;
+		has_sizes = has_sizes && it->entry->size != SUMS_NO_SIZE;
+		line->total += size;
+		if (!list_first_wanted(it))
+			line->had += size;
+		else if (!last || it->batched == SMALL_LARGE || last->batched != SMALL_LARGE)
+			last = it;
+	}
+	line_release_key(r->own_sha256, line->key);
+	hex_encode(line->key, sizeof(line->key), key);
+	if (!last || !d->lookup || r->fetch.unanswered || r->fault->status != 0 ||
+		(has_sizes && line->total - line->had < LINE_FILE_MIN) ||
+		snprintf(r->agent_part, PATH_MAX, "%s/%s.part", r->target.path, key) >= PATH_MAX)
+		return;
+	line->total = has_sizes ? line->total : 0;
+	/* A machine that has the list, or the file that comes last, probably has all. */
+	release_begin(d, line, r->own_sha256);
+	if (!d->release && d->error == 0 && d->answer.count == 0) {
+		agent_client_close(&r->agent);
+		release_begin(d, line, last->entry->sha256);
+	}
+	r->fetch.unanswered = d->error;
+	d->was_answered = d->was_answered || d->error == 0;
+	if (!d->release)
+		agent_client_close(&r->agent);
+}
+
+/* ---- The files ---- */
+
 static bool on_small(void *arg, const struct small_file *job, const void *data, size_t len,
 	const struct addr *from)
 {
 	struct release *r = arg;
 	struct item *first = job->arg;
-	char at[ADDR_TEXT_MAX];
+	char at[ADDR_TEXT_MAX], path[LIST_PATH_MAX];
 
 	for (struct item *it = first; it && r->fault->status == 0; it = it->twin)
 		if (list_is_wanted(it))
 			list_write(r, it, data, len);
+	if (first->state != ITEM_MISSING)
+		agent_client_arrived(&r->agent, job->sha256, list_path(r, first, path));
 	r->bytes += len;
 	addr_format(from, at);
 	progress_bar_show(
@@ -69,18 +124,20 @@ static void note_batched(struct item *first, enum small_files_result result)
 
 static void fetch_small(struct release *r)
 {
-	struct small_files_conf conf = {
-		NULL, r->fetch.download.lookup, &r->fetch.download.limit, on_small, on_note, r};
+	struct small_files_conf conf = {NULL, &r->fetch.download, on_small, on_note, r};
 	struct small_file *jobs = calloc(r->count + 1, sizeof(*jobs));
 	size_t start = (size_t)(clock_ms() * 2654435761U + (uint64_t)getpid() * 40503U), count = 0;
 	int err = jobs ? 0 : DHT_ERR_MEMORY;
 
+	/* Outside a line, machines start at different files, and so can help each other. */
+	start = conf.download->release ? 0 : start;
 	for (size_t i = 0; jobs && i < r->count; i++) {
 		struct item *it = &r->items[(start % r->count + i) % r->count];
 		if (list_first_wanted(it) && it->batched != SMALL_LARGE)
-			jobs[count++] = (struct small_file){it->entry->sha256, it, SMALL_LEFT};
+			jobs[count++] = (struct small_file){it->entry->sha256, it, SMALL_LEFT,
+				it->entry->size, step_of(r, it, 0)};
 	}
-	if (count > 0 && !conf.lookup) {
+	if (count > 0 && (!conf.download->lookup || r->fetch.unanswered)) {
 		err = r->fetch.unanswered;
 	} else if (count > 0 && (r->session->dht || connect_open(r->session) == 0)) {
 		conf.dht = r->session->dht;
@@ -112,6 +169,7 @@ static void fetch_one(struct release *r, struct item *first, struct fault *f)
 			continue;
 		}
 		r->current = it;
+		r->line.file_size = it->entry->size == SUMS_NO_SIZE ? 0 : it->entry->size;
 		r->fetch.dest.access = &access;
 		int status = fetch_file(&r->fetch, &hash, path, NULL);
 		r->fetch.dest.access = NULL;
@@ -123,8 +181,9 @@ static void fetch_one(struct release *r, struct item *first, struct fault *f)
 			}
 			return;
 		}
-		if (stat(path, &st) == 0)
-			*(r->fetch.is_reused ? &r->reused : &r->bytes) += (uint64_t)st.st_size;
+		uint64_t size = stat(path, &st) == 0 ? (uint64_t)st.st_size : 0;
+		*(r->fetch.is_reused ? &r->reused : &r->bytes) += size;
+		r->line.had += size;
 		list_arrived(r, it);
 		list_reuse_one(r, first);
 	}
@@ -145,6 +204,7 @@ static void fetch_rest(struct release *r, enum small_files_result which)
 		}
 		uint64_t begun_ms = clock_ms();
 		f.status = 0;
+		r->line.step = step_of(r, it, which == SMALL_LARGE ? 1 : 2);
 		fetch_one(r, it, &f);
 		failures = f.status ? failures + (clock_ms() - begun_ms >= SLOW_FAILURE_MS) : 0;
 	}
@@ -161,6 +221,7 @@ void list_load(struct release *r)
 		uint64_t begun_ms = clock_ms();
 		size_t before = r->arrived;
 
+		join_line(r);
 		fetch_small(r);
 		fetch_rest(r, SMALL_LARGE);
 		fetch_rest(r, SMALL_LEFT);
@@ -169,6 +230,8 @@ void list_load(struct release *r)
 		for (size_t i = 0; i < r->count; i++)
 			if (list_first_wanted(&r->items[i]) && missing++ < WAIT_HASHES)
 				hashes[missing - 1] = hash_of(r->items[i].entry);
+		release_end(&r->fetch.download, missing == 0);
+		agent_client_close(&r->agent);
 		idle_ms = r->arrived > before ? 0 : clock_ms() - begun_ms + 1;
 		/* Other fetches of this list must not have to wait as long as this one may. */
 		if (missing > 0)

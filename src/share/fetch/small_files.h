@@ -8,15 +8,16 @@
  * provider with the fewest open requests, so a slow one gets few. The peer table
  * (peers/lookup.h) bars a provider that does not respond, and knows which have sent wrong bytes.
  *
+ * In the line of a release (download/release.h), files are requested from the upstream machine, and
+ * only as many at once as keep the link busy: each is passed on when it is complete.
+ *
  * This is only the fast path. Files that it fails to get are left to download.h, which can wait and
  * retry, and reports what is wrong. The calling thread does the work, and blocks meanwhile.
  */
 #ifndef DHT_SHARE_FETCH_SMALL_FILES_H
 #define DHT_SHARE_FETCH_SMALL_FILES_H
 
-#include "share/download/ratelimit.h"
-#include "share/peers/lookup.h"
-#include "share/line/rules.h"
+#include "share/download/release.h"
 
 #define SMALL_FILE_MAX LINE_FILE_MIN
 #define SMALL_LOOKUP   512
@@ -33,12 +34,13 @@ struct small_file {
 	const uint8_t *sha256;
 	void *arg;
 	enum small_files_result result; /* SMALL_LEFT at the start */
+	uint64_t size;                  /* UINT64_MAX: not known */
+	uint64_t step;                  /* its turn in the release; the jobs are in this order */
 };
 
 struct small_files_conf {
 	struct dht *dht;
-	struct lookup *lookup; /* knows which providers may be asked */
-	struct ratelimit *limit;
+	struct download *download; /* for its lookup module, its rate limit, and its line */
 	/* Receives each verified file. Returns false to stop the batch. */
 	bool (*take)(void *arg, const struct small_file *job, const void *data, size_t len,
 		const struct addr *from);

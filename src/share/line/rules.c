@@ -277,7 +277,7 @@ static bool is_lagging(const struct line_watch *w, const struct line_sample *now
 
 	if (w->source.was_passed && w->source.top_rate > theirs)
 		theirs = stock < w->source.top_rate ? stock : w->source.top_rate;
-	return theirs > (is_far(w) ? FAR_FACTOR : 2) * rate && lag > LAG &&
+	return theirs > (is_far(w) ? FAR_FACTOR : 2) * rate && lag > LAG + w->slack &&
 	       lag > w->ticket.total / LAG_SHARE;
 }
 

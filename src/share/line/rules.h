@@ -103,7 +103,7 @@ struct line_join {
 	/* A release is no file. So the head must have the file `anchor` instead. */
 	bool is_release;
 	uint8_t anchor[32];
-	uint64_t total; /* the release's size */
+	uint64_t total; /* the bytes of the release that it lacks */
 };
 
 struct line_ticket {
@@ -155,6 +155,7 @@ struct line_watch {
 	/* The caller sets these. */
 	char zone[ZONE_MAX];
 	struct addr head;
+	uint64_t slack;         /* bytes that the source may have, and cannot pass on yet */
 	uint64_t limit;         /* bytes per second that this machine may receive; 0: any */
 	bool is_sender_limited; /* this machine has a limit for sending */
 

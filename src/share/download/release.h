@@ -1,0 +1,52 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/*
+ * release: one line (line/rules.h) for all files of a list.
+ *
+ * All machines take the files in one order, and keep their positions from the first file to the
+ * last. So a slow or dead machine is found once. While a download is in such a line, download_run()
+ * uses it for each file. A caller that requests small files itself uses release_watch(),
+ * release_claim() and release_refused().
+ *
+ * A file that the upstream machine does not have comes from a provider. A download that loses its
+ * position goes on with a line for each large file.
+ */
+#ifndef DHT_SHARE_DOWNLOAD_RELEASE_H
+#define DHT_SHARE_DOWNLOAD_RELEASE_H
+
+#include "share/download/download.h"
+
+struct release_line {
+	uint8_t key[32]; /* from line_release_key() */
+	struct outlet outlet;
+	uint64_t total; /* bytes of all files; 0: not known */
+	/* The caller keeps these up to date. */
+	uint64_t had;       /* bytes that are here, without those of download_run()'s file */
+	uint64_t step;      /* the current file's turn, from 1; the same on all machines */
+	uint64_t file_size; /* the current file's; 0: not known */
+
+	uint8_t anchor[32]; /* release_begin()'s */
+	bool is_head_near;  /* the head is in this machine's zone */
+};
+
+/* Joins the line at a machine that has the file `anchor`. Sets d->release if that works, and
+ * d->error to the result of the lookup. Borrows r until release_end(). */
+void release_begin(struct download *d, struct release_line *r, const uint8_t anchor[static 32]);
+
+/* Leaves the line, if the download is in one. is_whole: this machine has all files. */
+void release_end(struct download *d, bool is_whole);
+
+/* Reports progress, and judges the upstream machine. Call it at least every TRANSFER_STEP_MS.
+ * Returns the machine to ask, or NULL for the providers. slack: how many bytes a machine may have
+ * received and not yet be able to pass on. *has_moved is set if requests in the line are void. */
+const struct addr *release_watch(struct download *d, uint64_t slack, bool *has_moved);
+
+/* Returns what to send with the request for the file whose turn is `step`. */
+struct line_claim release_claim(const struct download *d, uint64_t step);
+
+/* Handles a request with a claim that has failed. Returns whether the others are void too. */
+bool release_refused(struct download *d, const struct peer_error *why);
+
+/* Handles one that has succeeded. */
+void release_served(struct download *d);
+
+#endif
