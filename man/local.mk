@@ -53,6 +53,7 @@ man_keep_links = \
 	man/links/dht_keep_spread.3 \
 	man/links/dht_keep_state.3
 man_open_links = \
+	man/links/dht_add_servers.3 \
 	man/links/dht_close.3 \
 	man/links/dht_last_trip.3 \
 	man/links/dht_look_up_again.3 \

@@ -227,24 +227,31 @@ static void take_learned(struct dht *d)
 	d->server_count = d->sockets.server_count = requester_server_count(d->requester);
 }
 
-int dht_look_up_again(struct dht *d, uint32_t silent_ms)
+int dht_add_servers(struct dht *d, const char *servers)
 {
-	uint64_t heard_us = requester_heard_us(d->requester), now_us = handle_now_us();
-	uint64_t since_us = heard_us > d->named_us ? heard_us : d->named_us;
 	struct resolved found[REQUESTER_SERVERS_MAX];
+	int n = servers ? resolve_servers(servers, found, REQUESTER_SERVERS_MAX) : DHT_ERR_ARGUMENT;
 
-	if (now_us < since_us + silent_ms * UINT64_C(1000))
-		return 0;
-	int n = resolve_servers(d->names, found, REQUESTER_SERVERS_MAX);
 	for (int i = 0; i < n; i++) {
 		struct requester_server one = {.addr = found[i].addr};
 		if (d->base_only)
 			one.local = resolve_local(&found[i]);
 		requester_add_server(d->requester, &one);
 	}
-	d->named_us = handle_now_us();
 	take_learned(d);
 	return n < 0 ? n : 0;
+}
+
+int dht_look_up_again(struct dht *d, uint32_t silent_ms)
+{
+	uint64_t heard_us = requester_heard_us(d->requester), now_us = handle_now_us();
+	uint64_t since_us = heard_us > d->named_us ? heard_us : d->named_us;
+
+	if (now_us < since_us + silent_ms * UINT64_C(1000))
+		return 0;
+	int err = dht_add_servers(d, d->names);
+	d->named_us = handle_now_us();
+	return err;
 }
 
 /* Looks up our source address for each server again, as this machine may have changed networks. */
