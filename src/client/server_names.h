@@ -17,11 +17,12 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-#define SERVER_NAMES_DHTD_FILE  "/run/dht/servers"
-#define SERVER_NAMES_SHARE_FILE "/var/lib/dht-share/servers"
-#define SERVER_NAMES_MAX        32
-#define SERVER_NAMES_ONE_MAX    256 /* with the NUL */
-#define SERVER_NAMES_TEXT_MAX   (SERVER_NAMES_MAX * (SERVER_NAMES_ONE_MAX + 1))
+#define SERVER_NAMES_DHTD_FILE    "/run/dht/servers"
+#define SERVER_NAMES_SHARE_FOLDER "/var/lib/dht-share"
+#define SERVER_NAMES_SHARE_FILE   SERVER_NAMES_SHARE_FOLDER "/servers"
+#define SERVER_NAMES_MAX          32
+#define SERVER_NAMES_ONE_MAX      256 /* with the NUL */
+#define SERVER_NAMES_TEXT_MAX     (SERVER_NAMES_MAX * (SERVER_NAMES_ONE_MAX + 1))
 
 /* All zero is an empty list. An address with the default port is written without it, so equal
  * addresses have equal names. */

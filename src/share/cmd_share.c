@@ -16,6 +16,7 @@
 #include "share/peers/lookup.h"
 #include "share/config.h"
 #include "share/reload_signal.h"
+#include "share/serve/discovery.h"
 #include "share/serve/service.h"
 #include "share/status.h"
 #include "sys/notify.h"
@@ -100,10 +101,11 @@ struct sharing {
 	struct folders *folders;
 	struct lookup *lookup;
 	struct service *service;
-	enum uptake uptake;  /* as last reported to the user */
-	uint64_t changed_ms; /* when the real state last matched `uptake` */
-	int fault;           /* the errno last reported to the user */
-	bool is_closed;      /* the hint about EACCES has been printed */
+	struct discovery *discovery; /* NULL: client.ini does not ask for discovery */
+	enum uptake uptake;          /* as last reported to the user */
+	uint64_t changed_ms;         /* when the real state last matched `uptake` */
+	int fault;                   /* the errno last reported to the user */
+	bool is_closed;              /* the hint about EACCES has been printed */
 };
 
 /* Whether a folder may only seem to be missing: the systemd unit gives the service its own /tmp and
@@ -144,10 +146,7 @@ static struct lookup_conf lookup_conf_of(const struct session *s, const struct s
 		.neighbour_count = neighbours->count,
 		.patience_ms = patience_ms,
 		.directory_ms = patience_ms > DIRECTORY_MS ? patience_ms : DIRECTORY_MS,
-		.learns = !s->settings.server ||
-	                  /* learn other servers unless several are configured, as connect_learn()
-	                   * does */
-	                  !strchr(s->settings.server, ','),
+		.learns = settings_learn(&s->settings),
 	};
 }
 
@@ -513,6 +512,7 @@ static bool serve(struct sharing *sh)
 		process(sh);
 		if (clock_left_ms(look_ms) != 0)
 			continue;
+		discovery_tell(sh->discovery, sh->session->dht, sh->lookup);
 		if (share_config_has_moved(sh->offer))
 			return true;
 		look_ms = clock_ms() + ADDRESSES_MS;
@@ -537,6 +537,7 @@ static void stop(struct sharing *sh, bool for_good)
 		fflush(NULL);
 		_exit(EXIT_DONE);
 	}
+	discovery_stop(sh->discovery);
 	service_stop(sh->service);
 	lookup_free(sh->lookup);
 	folders_free(sh->folders);
@@ -562,6 +563,8 @@ static int share_once(const struct sharing *first, bool *moved)
 		status = start_folders(&sh);
 	if (status == 0)
 		status = start_service(&sh);
+	if (status == 0)
+		status = discovery_start(&sh.discovery, s, o->from_file);
 	if (status == 0) {
 		tell_places(&sh);
 		notify_state("READY=1");

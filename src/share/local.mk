@@ -64,6 +64,7 @@ libshare_la_SOURCES = \
 	src/share/serve/manifest.c src/share/serve/manifest.h \
 	src/share/serve/metrics.c src/share/serve/metrics.h \
 	src/share/serve/relay.c src/share/serve/relay.h \
+	src/share/serve/discovery.c src/share/serve/discovery.h \
 	src/share/serve/routes.c src/share/serve/routes.h \
 	src/share/serve/routes_file.c \
 	src/share/serve/routes_impl.h \

@@ -1,15 +1,17 @@
 # SPDX-License-Identifier: BSD-2-Clause
-noinst_LTLIBRARIES += libtools.la libdhttool.la
+noinst_LTLIBRARIES += libtools.la libsetup.la libdhttool.la
 
 # What dht and dhtctl have in common.
 libtools_la_SOURCES = \
 	src/tools/common/bad_hash.c src/tools/common/bad_hash.h \
 	src/tools/common/cells.c src/tools/common/cells.h \
+	src/tools/common/child.c src/tools/common/child.h \
 	src/tools/common/console.c src/tools/common/console.h \
 	src/tools/common/fault.c src/tools/common/fault.h \
 	src/tools/common/interrupt.c src/tools/common/interrupt.h \
 	src/tools/common/layout.c src/tools/common/layout.h \
 	src/tools/common/opts.c src/tools/common/opts.h \
+	src/tools/common/outfile.c src/tools/common/outfile.h \
 	src/tools/common/secret.c src/tools/common/secret.h \
 	src/tools/common/subcommand.c src/tools/common/subcommand.h \
 	src/tools/common/terminal.c src/tools/common/terminal.h \
@@ -17,6 +19,20 @@ libtools_la_SOURCES = \
 	src/tools/common/waiting.c src/tools/common/waiting.h \
 	src/tools/common/render.c src/tools/common/render.h
 libtools_la_LIBADD = libsys.la $(JANSSON_LIBS)
+
+# What dhtctl init, dhtctl join and dht join have in common.
+libsetup_la_SOURCES = \
+	src/tools/setup/changes.c \
+	src/tools/setup/machine.c src/tools/setup/machine.h \
+	src/tools/setup/plan.c \
+	src/tools/setup/plan_client.c \
+	src/tools/setup/plan_share.c \
+	src/tools/setup/printed.c src/tools/setup/printed.h \
+	src/tools/setup/setup.c src/tools/setup/setup.h \
+	src/tools/setup/token.c src/tools/setup/token.h \
+	src/tools/setup/undo.c src/tools/setup/undo.h \
+	src/tools/setup/verify.c
+libsetup_la_LIBADD = libprofile.la $(SODIUM_LIBS) $(JANSSON_LIBS)
 
 # All of dht but main, so that the tests can link it.
 libdhttool_la_SOURCES = \
@@ -28,6 +44,7 @@ libdhttool_la_SOURCES = \
 	src/tools/dht/cmd_get.c \
 	src/tools/dht/cmd_hash.c \
 	src/tools/dht/cmd_index.c \
+	src/tools/dht/cmd_join.c \
 	src/tools/dht/cmd_ping.c \
 	src/tools/dht/cmd_put.c \
 	src/tools/dht/cmd_servers.c \
@@ -47,8 +64,9 @@ libdhttool_la_SOURCES = \
 	src/tools/dht/sharer.c src/tools/dht/sharer.h \
 	src/tools/dht/sums.c src/tools/dht/sums.h \
 	src/tools/dht/user_cache.c src/tools/dht/user_cache.h \
+	src/tools/dht/survey.c src/tools/dht/survey.h \
 	src/tools/dht/session.c src/tools/dht/session.h
-libdhttool_la_LIBADD = libfolder.la libprofile.la libtools.la libdht.la $(JANSSON_LIBS) \
+libdhttool_la_LIBADD = libfolder.la libsetup.la libtools.la libdht.la $(JANSSON_LIBS) \
 	$(NETTLE_LIBS) -lpthread
 
 bin_PROGRAMS += dht
@@ -61,7 +79,6 @@ noinst_LTLIBRARIES += libdhtctltool.la
 libdhtctltool_la_SOURCES = \
 	src/tools/dhtctl/admin.c src/tools/dhtctl/admin.h \
 	src/tools/dhtctl/base64.c src/tools/dhtctl/base64.h \
-	src/tools/dhtctl/child.c src/tools/dhtctl/child.h \
 	src/tools/dhtctl/cmd_add_peer.c \
 	src/tools/dhtctl/cmd_config.c \
 	src/tools/dhtctl/cmd_drain.c \
@@ -94,27 +111,19 @@ libdhtctltool_la_SOURCES = \
 	src/tools/dhtctl/dump_ndjson.c \
 	src/tools/dhtctl/keysave.c src/tools/dhtctl/keysave.h \
 	src/tools/dhtctl/keytext.c src/tools/dhtctl/keytext.h \
-	src/tools/dhtctl/outfile.c src/tools/dhtctl/outfile.h \
 	src/tools/dhtctl/pages.c src/tools/dhtctl/pages.h \
 	src/tools/dhtctl/rates.c src/tools/dhtctl/rates.h \
 	src/tools/dhtctl/report.c src/tools/dhtctl/report.h \
 	src/tools/dhtctl/setup/apply.c \
 	src/tools/dhtctl/setup/ask_token.c \
 	src/tools/dhtctl/setup/await.c \
-	src/tools/dhtctl/setup/client_ini.c src/tools/dhtctl/setup/client_ini.h \
-	src/tools/dhtctl/setup/machine.c src/tools/dhtctl/setup/machine.h \
-	src/tools/dhtctl/setup/plan.c \
 	src/tools/dhtctl/setup/plan_server.c \
-	src/tools/dhtctl/setup/plan_share.c \
-	src/tools/dhtctl/setup/printed.c src/tools/dhtctl/setup/printed.h \
-	src/tools/dhtctl/setup/setup.c src/tools/dhtctl/setup/setup.h \
-	src/tools/dhtctl/setup/setup_impl.h \
-	src/tools/dhtctl/setup/token.c src/tools/dhtctl/setup/token.h \
-	src/tools/dhtctl/setup/undo.c src/tools/dhtctl/setup/undo.h \
+	src/tools/dhtctl/setup/server_setup.c src/tools/dhtctl/setup/server_setup.h \
+	src/tools/dhtctl/setup/server_setup_impl.h \
 	src/tools/dhtctl/spool.c src/tools/dhtctl/spool.h \
 	src/tools/dhtctl/varlink_call.c src/tools/dhtctl/varlink_call.h \
 	src/tools/dhtctl/varlink_reply.c src/tools/dhtctl/varlink_reply.h
-libdhtctltool_la_LIBADD = libtools.la libdht.la libwire.la $(SODIUM_LIBS) $(JANSSON_LIBS)
+libdhtctltool_la_LIBADD = libsetup.la libtools.la libdht.la libwire.la $(SODIUM_LIBS) $(JANSSON_LIBS)
 
 bin_PROGRAMS += dhtctl
 dhtctl_SOURCES = src/tools/dhtctl/main.c

@@ -40,6 +40,7 @@ ELSEWHERE = {
     "../configure": "the same",
     "make uninstall": "./check dist",
     "make bench": "nothing: these measure for minutes, and need a machine of their own",
+    "dht join": "test_fleet.py, on machines without a server",
     "dht index": "tests/system/test_rollout_recipes.py",
     "dht fetch --list": "the same",
     "man -l": "tests/lint/manual.py has each page read by mandoc",

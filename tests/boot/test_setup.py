@@ -19,7 +19,8 @@ import wire
 NETWORK = "192.0.2.0/24"
 MODEL = bytes(range(256)) * 20000
 SUM = hashlib.sha256(MODEL).hexdigest()
-KEY, CLIENT = "/etc/dht/cluster.key", "/etc/dht/client.ini"
+KEY, CLIENT = "/etc/dht/cluster.key", "/etc/dht/client.ini.d/20-cluster.ini"
+CLIENT_INI = "/etc/dht/client.ini"
 SERVER, SHARE = (f"/etc/dht/{name}.conf.d/20-cluster.conf" for name in ("dht", "share"))
 UNITS = ("dht", "dht-share")
 FIREWALL = """add table inet closed
@@ -32,7 +33,8 @@ WAITING = "waiting up to"
 def files(host):
     """All that dhtctl may change on the disk."""
     return host.type("sh", "-c", "find /etc/dht /srv -type d; find /etc/dht /srv ! -type d -printf "
-                     "'%p %u:%g %m %i %T@\\n'; ls /var/lib/dht | grep old; cat " + CLIENT).stdout
+                     "'%p %u:%g %m %i %T@\\n'; ls /var/lib/dht | grep old; "
+                     f"cat {CLIENT_INI}").stdout
 
 
 def units(host, *more):
@@ -64,10 +66,14 @@ class Machines(unittest.TestCase):
         cls.first, cls.second, cls.third = cls.hosts
 
     @staticmethod
-    def prepare(host):
+    def debs():
+        return test_boot.debs("dht-share")
+
+    @classmethod
+    def prepare(cls, host):
         host.boot()
         terminal.make_user(host.machine)
-        host.machine.install(*test_boot.debs("dht-share"))
+        host.machine.install(*cls.debs())
 
     def is_cluster(self, *hosts):
         for host in hosts:
@@ -203,7 +209,9 @@ class Setup(Machines):
         self.assertIn(f"{NETWORK} in at 8470-8472/udp and 8480/tcp", printed)
         self.assertIn("secret", printed)
         Setup.join = printed.splitlines()[-1]
-        Setup.token = self.join.split()[2]
+        Setup.token = self.join.split()[1]
+        self.assertNotIn("/etc/", self.first.type("dpkg", "--verify", "dht", "dht-client",
+                                                  "dht-share", check=False).stdout)
         self.assertEqual(self.first.type("stat", "-c", "%U:%G %a", KEY, SERVER, SHARE,
                                          CLIENT).stdout.splitlines(),
                          ["root:_dht 640"] + 3 * ["root:root 644"])
@@ -239,7 +247,7 @@ class Setup(Machines):
         self.second.type("systemctl", "disable", "--now", "dht")
         before = state(self.second)
         with terminal.Terminal(self.second.machine) as shell:
-            shell.press(f"{self.join} -t 1h\n")
+            shell.press(f"dhtctl join {self.token} --share /srv/models -t 1h\n")
             shell.wait_for(WAITING)
             self.fails(self.second, 1, "another dhtctl", "join", self.token)
             self.assertNotIn(self.token, self.second.type("ps", "-e", "-ww", "-o", "args").stdout)
@@ -274,22 +282,21 @@ class Setup(Machines):
                 (SERVER, 'cluster: { zone = "a"; };\n')):
             with self.subTest(text):
                 host.machine.put(text, path)
-                self.fails(host, 78, path, *self.join.split()[1:])
+                self.fails(host, 78, path, "join", self.token, "--share", "/srv/models")
                 host.type("rm", path)
         later = "/etc/dht/dht.conf.d/mine.conf"
         host.machine.put('listen: { address = "127.0.0.3"; };\n', later)
         self.fails(host, 78, f"{later}:1 .* override", "join", self.token, "--force")
         host.type("rm", later)
-        host.machine.put("[default]\nserver = dht.example.org\ntries = 4\n", CLIENT)
-        self.fails(host, 78, f"{CLIENT}:2", "join", self.token)
+        host.machine.put("[default]\nserver = dht.example.org\ntries = 4\n", CLIENT_INI)
+        self.fails(host, 78, f"{CLIENT_INI}:2", "join", self.token)
 
     def test_10_another_cluster(self):
         """The third machine begins a cluster of its own."""
         host = self.third
         said = json.loads(host.type("dhtctl", "-o", "json", "init", NETWORK, "--force").stdout)
-        self.assertEqual(said["kept"], [f"{CLIENT}.old"])
-        self.assertEqual(host.type("cat", CLIENT).stdout,
-                         "[default]\nserver = 127.0.0.1\ntries = 4\n")
+        self.assertEqual(said["warnings"],
+                         [f"{CLIENT_INI}:2: server has no effect: it is overridden by {CLIENT}:4"])
         host.type("dht", "put", "0b", "--ip", "192.0.2.7")
         self.fails(host, 78, "key of another cluster.*--force", "join", self.token)
         self.close(self.first, "udp dport 8471-8472")
@@ -335,6 +342,34 @@ class Setup(Machines):
         days.at_once(days.Host.boot, self.hosts)
         self.is_cluster(*self.hosts)
         self.fetches(self.third)
+
+    def test_14_the_first_machine_knows_the_others(self):
+        self.first.type("systemctl", "stop", "dht", "dht-share")
+        self.first.type("dht", "get", "0a", user="user")
+        self.first.type("systemctl", "start", "dht", "dht-share")
+
+    def test_15_check_sees_storage_as_the_service_does(self):
+        host, conf = self.second, "/etc/dht/dht.conf.d/30-storage.conf"
+        host.machine.put('storage: { path = "/srv/dht"; };\n', conf)
+        self.addCleanup(host.type, "rm", conf)
+        allow = ("mkdir /etc/systemd/system/dht.service.d && cd /etc/systemd/system/dht.service.d"
+                 " && printf '[Service]\\nReadWritePaths=-/srv' >a.conf && systemctl daemon-reload")
+        for step, status, said in (("mkdir /srv/dht", 8, "the user _dht cannot use /srv/dht"),
+                                   ("chown _dht /srv/dht", 8, "ReadWritePaths="), (allow, 0, "^$")):
+            host.type("sh", "-c", step)
+            run = host.type("dhtd", "--check", check=False)
+            self.assertEqual(run.returncode, status, run.stderr)
+            self.assertRegex(run.stderr, said)
+
+    def test_16_after_a_purge_a_new_cluster_has_a_new_key(self):
+        host = self.first
+        key = host.type("tail", "-n1", KEY).stdout
+        host.type("apt-get", "-qy", "purge", "dht", seconds=lab.PATIENCE)
+        self.assertFalse(host.machine.path(CLIENT).exists())
+        host.machine.install(*self.debs())
+        host.type("dhtctl", "init", NETWORK, seconds=lab.PATIENCE)
+        self.assertNotEqual(host.type("tail", "-n1", KEY).stdout, key)
+        self.assertEqual(host.found(["0a"]), set())
 
 
 if __name__ == "__main__":

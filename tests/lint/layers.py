@@ -21,11 +21,13 @@ MAY = {
     "http": ("base/", "sys/", "http/"),
     "folder": ("base/", "sys/", "client/dht.h", "folder/"),
     "tools/common": ("base/", "sys/", "client/dht.h", "tools/common/"),
+    "tools/setup": ("base/", "sys/", "client/dht.h", "client/profile.h", "client/server_names.h",
+                    "tools/common/", "tools/setup/"),
     "tools/dht": ("base/", "sys/", "client/dht.h", "client/profile.h", "client/server_names.h",
-                  "folder/", "tools/common/", "tools/dht/"),
+                  "folder/", "tools/common/", "tools/setup/", "tools/dht/"),
     # dhtctl writes records to files in the same form as dhtd.
     "tools/dhtctl": ("base/", "sys/", "client/dht.h", "wire/saved.h",
-                     "tools/common/", "tools/dhtctl/"),
+                     "tools/common/", "tools/setup/", "tools/dhtctl/"),
     "share": ("base/", "sys/", "conf/", "client/dht.h", "folder/", "http/",
               "tools/common/", "tools/dht/", "share/"),
 }

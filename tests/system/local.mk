@@ -61,6 +61,7 @@ gate_tests = \
 	tests/system/test_cluster_name.py \
 	tests/system/test_keys.py \
 	tests/system/test_init.py \
+	tests/system/test_join.py \
 	tests/system/test_config.py \
 	tests/system/test_container.py \
 	tests/system/test_drain.py \

@@ -47,12 +47,8 @@ def settings_folder():
     return pathlib.Path(re.search(r"(/\S*/dht)/dht\.conf", text)[1])
 
 
-class Init(lab.FolderTest):
-    @classmethod
-    def setUpClass(cls):
-        if NO_MACHINE:
-            raise unittest.SkipTest(NO_MACHINE)
-        run("ip", "address", "add", "192.0.2.11/24", "dev", "lo")
+class OwnEtc(lab.FolderTest):
+    """Each test has its own /run, /etc with the group _dht, and an empty folder for dht.conf."""
 
     def mount(self, where, *options):
         run("mount", *options, "none", where)
@@ -76,6 +72,17 @@ class Init(lab.FolderTest):
         self.etc.mkdir(parents=True, exist_ok=True)
         self.mount(self.etc, "-t", "tmpfs", "-o", "mode=755")
         run("groupadd", "--force", "--system", "_dht")
+
+
+class Init(OwnEtc):
+    @classmethod
+    def setUpClass(cls):
+        if NO_MACHINE:
+            raise unittest.SkipTest(NO_MACHINE)
+        run("ip", "address", "add", "192.0.2.11/24", "dev", "lo")
+
+    def setUp(self):
+        super().setUp()
         (self.etc / "dht.conf.d").mkdir()
         (self.etc / "dht.conf").write_text('storage: { path = "/run/state"; };\n')
         script = pathlib.Path("/run/bin/systemctl")

@@ -115,6 +115,9 @@ void lookup_forget(struct lookup *f);
 
 /* ---- Plain requests to the directory, without checking providers ---- */
 
+/* Calls dht_add_servers() for the module's own handle. `servers` is copied. */
+void lookup_add_servers(struct lookup *f, const char *servers);
+
 /* Called by the lookup thread. `answer` has all announced providers, unchecked, and is valid only
  * during the call. It is NULL on an error. */
 typedef void lookup_listed(void *arg, int error, const struct dht_answer *answer);

@@ -7,6 +7,31 @@
 
 #include "share/peers/lookup_impl.h"
 
+struct addition {
+	struct call call;
+	char servers[];
+};
+
+static void start_addition(struct lookup *f, struct call *c)
+{
+	struct addition *a = container_of(c, struct addition, call);
+
+	(void)dht_add_servers(f->dht, a->servers);
+	free(a);
+}
+
+void lookup_add_servers(struct lookup *f, const char *servers)
+{
+	size_t size = strlen(servers) + 1;
+	struct addition *a = malloc(sizeof(*a) + size);
+
+	if (!a)
+		return;
+	a->call = (struct call){.start = start_addition};
+	memcpy(a->servers, servers, size);
+	lookup_hand_over(f, &a->call);
+}
+
 struct listing {
 	struct call call;
 	struct dht_hash hash;

@@ -11,6 +11,7 @@ extern const struct subcommand cmd_exit;
 extern const struct subcommand cmd_get;
 extern const struct subcommand cmd_hash;
 extern const struct subcommand cmd_index;
+extern const struct subcommand cmd_join_client;
 extern const struct subcommand cmd_ping;
 extern const struct subcommand cmd_put;
 extern const struct subcommand cmd_servers;

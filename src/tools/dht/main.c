@@ -13,13 +13,13 @@ static const struct subcommand fetch = {
 	.name = "fetch", .summary = "get a file or a folder by its hash", .program = SHARE_PROGRAM};
 
 static const struct subcommand *const commands[] = {&cmd_get, &cmd_put, &cmd_drop, &cmd_want,
-	&share, &fetch, &cmd_hash, &cmd_index, &cmd_ping, &cmd_servers, &cmd_exit, &cmd_bench,
-	NULL};
+	&share, &fetch, &cmd_hash, &cmd_index, &cmd_join_client, &cmd_ping, &cmd_servers, &cmd_exit,
+	&cmd_bench, NULL};
 
 static const struct slip slips[] = {
 	{"status peers partitions stats metrics monitor report explain export import config reload "
 	 "log-level hash-password shutdown add-peer drop-peer drain undrain keys keygen "
-	 "init join token",
+	 "init token",
 		"that is a command of dhtctl, on a server: dhtctl ", ""},
 	{"lookup find", "did you mean 'get'? On a server there is also dhtctl lookup", NULL},
 	{"wait watch", "did you mean 'want'? On a server there is also dhtctl wait", NULL},

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /* dhtctl init: makes this machine the first server of a cluster. */
 #include "tools/dhtctl/commands.h"
-#include "tools/dhtctl/setup/setup.h"
+#include "tools/dhtctl/setup/server_setup.h"
 
 static int init_run(const struct invocation *v)
 {

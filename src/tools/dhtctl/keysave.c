@@ -12,7 +12,7 @@
 #include "base/exitcode.h"
 #include "base/secretfile.h"
 #include "tools/common/secret.h"
-#include "tools/dhtctl/outfile.h"
+#include "tools/common/outfile.h"
 
 /* Whether this path names the same inode for us as for the daemon, which may be in a container. */
 static bool is_the_same(const char *file, const char *id)

@@ -12,7 +12,7 @@
 #include <unistd.h>
 
 #include "base/exitcode.h"
-#include "tools/dhtctl/child.h"
+#include "tools/common/child.h"
 
 #define PROGRAM_MS 10000
 #define PACK_MS    60000

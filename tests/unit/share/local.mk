@@ -22,6 +22,7 @@ tests_unit_share_all_SOURCES = $(unit_main) \
 	tests/unit/share/peers/test_peer_table.c \
 	tests/unit/share/serve/test_manifest.c \
 	tests/unit/share/peers/test_neighbours.c \
+	tests/unit/share/serve/test_discovery.c \
 	tests/unit/share/serve/test_service.c \
 	tests/unit/share/test_status.c \
 	tests/unit/share/test_unit.c \

@@ -13,7 +13,6 @@ tests_unit_tools_all_SOURCES = $(unit_main) tests/unit/tools/command.h tests/uni
 	tests/unit/tools/test_base64.c \
 	tests/unit/tools/test_cells.c \
 	tests/unit/tools/test_child.c \
-	tests/unit/tools/test_client_ini.c \
 	tests/unit/tools/test_connect.c \
 	tests/unit/tools/test_console.c \
 	tests/unit/tools/test_dump.c \
@@ -40,6 +39,7 @@ tests_unit_tools_all_SOURCES = $(unit_main) tests/unit/tools/command.h tests/uni
 	tests/unit/tools/test_session.c \
 	tests/unit/tools/test_spool.c \
 	tests/unit/tools/test_subcommand.c \
+	tests/unit/tools/test_survey.c \
 	tests/unit/tools/test_terminal.c \
 	tests/unit/tools/test_text.c \
 	tests/unit/tools/test_token.c \

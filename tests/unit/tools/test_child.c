@@ -7,7 +7,7 @@
 
 #include "scratch.h"
 #include "sys/clock.h"
-#include "tools/dhtctl/child.h"
+#include "tools/common/child.h"
 
 static char *const nobody[] = {(char *)"dht-no-such-program", NULL};
 static char *const sleeps[] = {(char *)"sleep", (char *)"600", NULL};

@@ -6,7 +6,7 @@
 
 #include "base/exitcode.h"
 #include "scratch.h"
-#include "tools/dhtctl/outfile.h"
+#include "tools/common/outfile.h"
 
 static struct outfile out;
 

@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-#include "tools/dhtctl/setup/printed.h"
+#include "tools/setup/printed.h"
 
 static const char text[] = "# Addresses; and more.\n"
 			   "listen:\n{\n"

@@ -6,7 +6,7 @@
 
 #include "base/exitcode.h"
 #include "scratch.h"
-#include "tools/dhtctl/child.h"
+#include "tools/common/child.h"
 #include "tools/dhtctl/report.h"
 
 static char *const says[] = {(char *)"echo", (char *)"said", NULL};

@@ -2,7 +2,7 @@
 #include "../unit.h"
 
 #include "scratch.h"
-#include "tools/dhtctl/setup/undo.h"
+#include "tools/setup/undo.h"
 
 static ino_t inode_of(const char *name)
 {

@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /* Builds the join token from the running server's settings, and parses a cluster's network. */
-#include "tools/dhtctl/setup/setup.h"
+#include "tools/dhtctl/setup/server_setup.h"
 
 #include <stdlib.h>
 
 #include "base/exitcode.h"
 #include "tools/dhtctl/keytext.h"
-#include "tools/dhtctl/setup/machine.h"
-#include "tools/dhtctl/setup/printed.h"
+#include "tools/setup/machine.h"
+#include "tools/setup/printed.h"
 
 static bool has_loopback(const struct prefix *network)
 {
@@ -25,7 +25,7 @@ int setup_read_network(const char *text, struct prefix *out, struct fault *f)
 	struct prefix subnet;
 	struct ip ip;
 
-	if (text && strstr(text, TOKEN_PREFIX))
+	if (text && token_is_in(text))
 		return fault_set(f, EXIT_USAGE, "usage", "pass it to 'dhtctl join'",
 			"that is a token, not a network");
 	if (!text)
@@ -66,7 +66,7 @@ static int find_network(const json_t *config, struct token *t, struct fault *f)
 	printed_unquote(value_of(config, "listen.address"), text, sizeof(text));
 	if (strchr(text, '/') && prefix_parse(text, &t->network) == 0)
 		return 0;
-	if (machine_has_address(&t->server.ip, &t->network))
+	if (machine_has_address(&t->servers[0].peer.ip, &t->network))
 		return 0;
 	return fault_set(f, EXIT_USAGE, "usage", "dhtctl token NETWORK",
 		"cannot derive the cluster's network from this server's address");
@@ -81,11 +81,11 @@ static void take_settings(const json_t *config, struct token *t)
 	struct addr announced;
 
 	printed_unquote(value_of(config, "listen.announce"), text, sizeof(text));
-	t->server.port = (uint16_t)peer_port;
-	if (addr_parse(text, t->server.port, &announced) == 0)
-		t->server = announced;
-	t->client_port = (uint16_t)(number_of(config, "listen.ports.client") + t->server.port -
-				    peer_port);
+	t->servers[0].peer.port = (uint16_t)peer_port;
+	if (addr_parse(text, t->servers[0].peer.port, &announced) == 0)
+		t->servers[0].peer = announced;
+	t->servers[0].client_port = (uint16_t)(number_of(config, "listen.ports.client") +
+					       t->servers[0].peer.port - peer_port);
 	printed_unquote(value_of(config, "cluster.name"), t->name, sizeof(t->name));
 	t->replicas = (uint8_t)number_of(config, "cluster.replicas");
 	t->write_quorum = (uint8_t)number_of(config, "cluster.write_quorum");
@@ -109,27 +109,52 @@ static int ask_key(struct admin *a, struct token *t)
 	return f->status;
 }
 
+/* Adds the other members that are alive and will stay. If this server is being drained, they
+ * take its place. */
+static void add_members(struct admin *a, bool is_leaving, struct token *t)
+{
+	json_t *reply = admin_ask(a, CONTROL "ListPeers", NULL);
+	const json_t *peers = json_object_get(reply, "peers");
+	struct token_server self = t->servers[0];
+
+	t->server_count = is_leaving ? 0 : 1;
+	for (size_t i = 0; i < json_array_size(peers) && t->server_count < TOKEN_SERVERS_MAX; i++) {
+		const json_t *peer = json_array_get(peers, i);
+		struct token_server one = {.peer.port = (uint16_t)reply_number(peer, "port"),
+			.client_port = (uint16_t)reply_number(peer, "clientPort")};
+
+		if (strcmp(reply_text(peer, "state"), "alive") == 0 && one.client_port != 0 &&
+			ip_parse(reply_text(peer, "address"), &one.peer.ip) == 0)
+			t->servers[t->server_count++] = one;
+	}
+	if (t->server_count == 0)
+		t->servers[t->server_count++] = self;
+	json_decref(reply);
+}
+
 int setup_ask_token(struct admin *a, const struct prefix *network, struct token *out)
 {
 	struct fault *f = &a->console.fault;
 
-	*out = (struct token){0};
-	if (ask_key(a, out) != 0)
+	*out = (struct token){.for_client = out->for_client};
+	if (!out->for_client && ask_key(a, out) != 0)
 		return f->status;
 	json_t *status = admin_ask(a, CONTROL "GetStatus", NULL);
 	json_t *config = status ? admin_ask(a, CONTROL "GetConfig", NULL) : NULL;
-	ip_parse(reply_text(status, "address"), &out->server.ip);
+	ip_parse(reply_text(status, "address"), &out->servers[0].peer.ip);
 	take_settings(config, out);
 	if (network)
 		out->network = *network;
 	else if (config)
 		find_network(config, out, f);
-	if (ip_is_loopback(&out->server.ip))
+	if (ip_is_loopback(&out->servers[0].peer.ip))
 		fault_set(f, EXIT_FAILED, "noCluster", "dhtctl init NETWORK changes that",
 			"this server listens on loopback, where no other machine can join it");
-	if (ip_is_v4(&out->server.ip) != ip_is_v4(&out->network.ip))
+	if (ip_is_v4(&out->servers[0].peer.ip) != ip_is_v4(&out->network.ip))
 		fault_set(f, EXIT_USAGE, "usage", NULL, "this server needs an IPv%d network",
-			ip_is_v4(&out->server.ip) ? 4 : 6);
+			ip_is_v4(&out->servers[0].peer.ip) ? 4 : 6);
+	if (f->status == 0)
+		add_members(a, json_is_true(json_object_get(status, "leaving")), out);
 	json_decref(status);
 	json_decref(config);
 	return f->status;

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /* Waits until the running server has met its cluster, is healthy, or is drained. */
-#include "tools/dhtctl/setup/setup_impl.h"
+#include "tools/dhtctl/setup/server_setup_impl.h"
 
 #include "base/exitcode.h"
 #include "base/units.h"
@@ -16,7 +16,7 @@ static json_t *ask(struct setup *s, const char *method, json_t *parameters)
 {
 	struct fault ignored = {0};
 
-	return varlink_call(&s->admin->varlink, method, parameters, &ignored);
+	return varlink_call(&s->dhtd->admin->varlink, method, parameters, &ignored);
 }
 
 bool await_is_current(struct setup *s)
@@ -24,6 +24,8 @@ bool await_is_current(struct setup *s)
 	json_t *reply = ask(s, CONTROL "Reload", json_pack("{s:b}", "dryRun", 1));
 	bool is_current = reply && strcmp(reply_text(reply, "outcome"), "needsRestart") != 0;
 
+	if (is_current && json_array_size(json_object_get(reply, "applied")) > 0)
+		setup_warn(s, "edited settings are not in effect yet: run 'dhtctl reload'");
 	json_decref(reply);
 	return is_current;
 }
@@ -34,7 +36,7 @@ typedef bool await_check(struct setup *s, struct fault *why);
 
 static uint64_t partial_count(const struct setup *s)
 {
-	return reply_number(json_object_get(s->status, "partitions"), "partial");
+	return reply_number(json_object_get(s->dhtd->status, "partitions"), "partial");
 }
 
 static int await(struct setup *s, await_check *check, const char *what)
@@ -49,7 +51,7 @@ static int await(struct setup *s, await_check *check, const char *what)
 
 		if (check(s, &why))
 			return 0;
-		if (admin_pause(s->admin, clock_ms() + LOOK_MS))
+		if (admin_pause(s->dhtd->admin, clock_ms() + LOOK_MS))
 			return fault_set(s->fault, EXIT_FAILED, "interrupted", NULL, "interrupted");
 		if (partial_count(s) < partial)
 			end_ms = clock_ms() + s->args->timeout_ms;
@@ -57,59 +59,88 @@ static int await(struct setup *s, await_check *check, const char *what)
 			return fault_set(s->fault, EXIT_NO_ANSWER, "notInTime", why.hint,
 				"after %s: %s", span, why.message);
 		if (clock_left_ms(note_ms) == 0) {
-			console_note(&s->admin->console, "waiting up to %s %s", span, what);
+			console_note(s->console, "waiting up to %s %s", span, what);
 			note_ms = CLOCK_NEVER;
 		}
 	}
 }
 
-static bool is_seed(const struct setup *s, const json_t *peer)
+static bool is_at(const json_t *peer, const struct addr *at)
 {
 	struct ip ip;
 
-	return ip_parse(reply_text(peer, "address"), &ip) == 0 &&
-	       ip_equal(&ip, &s->token.server.ip);
+	return ip_parse(reply_text(peer, "address"), &ip) == 0 && ip_equal(&ip, &at->ip);
 }
 
-/* Whether the link to the seed has been up for long enough. Servers connect even if one of their
+bool await_is_alive(struct setup *s, const struct addr *server)
+{
+	json_t *reply = ask(s, CONTROL "ListPeers", NULL);
+	const json_t *peers = json_object_get(reply, "peers");
+	bool is_alive = false;
+
+	for (size_t i = 0; i < json_array_size(peers); i++)
+		is_alive |= is_at(json_array_get(peers, i), server) &&
+		            strcmp(reply_text(json_array_get(peers, i), "state"), "alive") == 0;
+	json_decref(reply);
+	return is_alive;
+}
+
+/* Whether a link to the cluster has been up for long enough. Servers connect even if one of their
  * two ports is blocked, and need some seconds to detect that. */
 static bool has_proved_link(struct setup *s)
 {
 	uint64_t half_ms = s->args->timeout_ms / 2;
 
-	if (s->met_ms == 0)
-		s->met_ms = clock_ms();
-	return clock_ms() - s->met_ms >= (PROOF_MS < half_ms ? PROOF_MS : half_ms);
+	if (s->dhtd->met_ms == 0)
+		s->dhtd->met_ms = clock_ms();
+	return clock_ms() - s->dhtd->met_ms >= (PROOF_MS < half_ms ? PROOF_MS : half_ms);
 }
 
+static void explain_silence(const struct setup *s, const json_t *wrong_keys, struct fault *why)
+{
+	char list[TOKEN_SERVERS_MAX * (ADDR_TEXT_MAX + 2)] = "", text[ADDR_TEXT_MAX];
+	const struct dhtd_setup *d = s->dhtd;
+	size_t len = 0;
+
+	for (size_t i = 0; i < d->seed_count; i++) {
+		addr_format(&d->seeds[i].peer, text);
+		len += (size_t)snprintf(
+			list + len, sizeof(list) - len, "%s%s", i ? ", " : "", text);
+		for (size_t k = 0; k < json_array_size(wrong_keys); k++)
+			if (is_at(json_array_get(wrong_keys, k), &d->seeds[i].peer))
+				fault_set(why, EXIT_NO_ANSWER, "otherKey", "get a new token",
+					"%s has another key than the token", text);
+	}
+	if (why->status != 0)
+		return;
+	fault_set(why, EXIT_NO_ANSWER, "silent", NULL,
+		d->seed_count > 1 ? "none of %s answers" : "%s does not answer", list);
+	prefix_format(&s->token.network, text);
+	fault_hint(why,
+		"check that dhtd runs there, that the firewalls of both machines allow %s on %s, "
+		"and that the token has the current key",
+		text, d->ports);
+}
+
+/* Any member will do, as only the token's cluster has its key. */
 static bool has_met_cluster(struct setup *s, struct fault *why)
 {
-	json_t *reply = varlink_call(&s->admin->varlink, CONTROL "ListPeers", NULL, why);
+	json_t *reply = varlink_call(&s->dhtd->admin->varlink, CONTROL "ListPeers", NULL, why);
 	const json_t *peers = json_object_get(reply, "peers");
-	char server[ADDR_TEXT_MAX], network[PREFIX_TEXT_MAX];
-	bool met = false;
+	bool is_linked = false;
 
-	addr_format(&s->token.server, server);
-	prefix_format(&s->token.network, network);
 	for (size_t i = 0; i < json_array_size(peers); i++) {
 		const json_t *peer = json_array_get(peers, i);
 		const char *trouble = reply_text(peer, "linkFault");
 
-		if (is_seed(s, peer) && *trouble)
+		if (*trouble)
 			fault_set(why, EXIT_NO_ANSWER, "link", NULL, "%s", trouble);
-		else if (!*trouble && strcmp(reply_text(peer, "link"), "good") == 0)
-			met |= (s->is_member && !s->resumes) ||
-			       (is_seed(s, peer) && has_proved_link(s));
+		else
+			is_linked |= strcmp(reply_text(peer, "link"), "good") == 0;
 	}
+	explain_silence(s, json_object_get(reply, "wrongKeys"), why);
 	json_decref(reply);
-	if (why->status != 0)
-		return met;
-	fault_set(why, EXIT_NO_ANSWER, "silent", NULL, "%s does not answer", server);
-	fault_hint(why,
-		"check that dhtd runs there, that the firewalls of both machines allow %s on %s, "
-		"and that the token has the current key",
-		network, s->ports);
-	return met;
+	return is_linked && ((s->dhtd->is_member && !s->resumes) || has_proved_link(s));
 }
 
 int await_cluster(struct setup *s)
@@ -117,17 +148,29 @@ int await_cluster(struct setup *s)
 	return await(s, has_met_cluster, "until the cluster has answered at both its ports");
 }
 
+/* Picks the reason to show. A wrong clock comes last in the status, but causes other reasons: the
+ * server refuses records that seem to be from the future. */
+static const char *main_reason(const json_t *reasons)
+{
+	for (size_t i = 0; i < json_array_size(reasons); i++) {
+		const char *reason = json_string_value(json_array_get(reasons, i));
+
+		if (reason && strstr(reason, "the clock "))
+			return reason;
+	}
+	return json_string_value(json_array_get(reasons, 0));
+}
+
 static bool is_healthy(struct setup *s, struct fault *why)
 {
-	json_decref(s->status);
-	s->status = varlink_call(&s->admin->varlink, CONTROL "GetStatus", NULL, why);
+	json_decref(s->dhtd->status);
+	s->dhtd->status = varlink_call(&s->dhtd->admin->varlink, CONTROL "GetStatus", NULL, why);
 
-	const char *reason = json_string_value(
-		json_array_get(json_object_get(s->status, "reasons"), 0));
+	const char *reason = main_reason(json_object_get(s->dhtd->status, "reasons"));
 	fault_set(why, EXIT_NO_ANSWER, "degraded", NULL, "degraded: %s",
 		reason ? reason : "it does not have all its records yet");
-	return strcmp(reply_text(s->status, "health"), "healthy") == 0 &&
-	       !json_is_true(json_object_get(s->status, "starting")) && partial_count(s) == 0;
+	return strcmp(reply_text(s->dhtd->status, "health"), "healthy") == 0 &&
+	       !json_is_true(json_object_get(s->dhtd->status, "starting")) && partial_count(s) == 0;
 }
 
 int await_health(struct setup *s)
@@ -142,12 +185,12 @@ void await_leaving(struct setup *s)
 
 	while (reply && !json_is_true(json_object_get(reply, "drained")) &&
 		clock_left_ms(end_ms) > 0) {
-		admin_pause(s->admin, clock_ms() + LOOK_MS);
+		admin_pause(s->dhtd->admin, clock_ms() + LOOK_MS);
 		json_decref(reply);
 		reply = ask(s, CONTROL "GetStatus", NULL);
 	}
 	if (reply && !json_is_true(json_object_get(reply, "drained")))
-		console_note(&s->admin->console,
+		console_note(s->console,
 			"the other servers may go on waiting for this one: join again, or run "
 			"'dhtctl drop-peer' there");
 	json_decref(reply);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Plans the key, the server's settings, and client.ini. */
-#include "tools/dhtctl/setup/setup_impl.h"
+/* Plans the key, the server's settings, and the servers for this machine's clients. */
+#include "tools/dhtctl/setup/server_setup_impl.h"
 
 #include <grp.h>
 #include <sodium.h>
@@ -10,9 +10,8 @@
 #include "base/exitcode.h"
 #include "base/secretfile.h"
 #include "tools/dhtctl/keytext.h"
-#include "tools/dhtctl/setup/client_ini.h"
-#include "tools/dhtctl/setup/machine.h"
-#include "tools/dhtctl/setup/printed.h"
+#include "tools/setup/machine.h"
+#include "tools/setup/printed.h"
 
 #define LOOPBACK "127.0.0.1"
 
@@ -54,7 +53,7 @@ static int adopt_key(struct setup *s)
 	struct stat st;
 
 	if (!s->joins)
-		console_note(&s->admin->console, "using the key in " SETUP_KEY_FILE);
+		console_note(s->console, "using the key in " SETUP_KEY_FILE);
 	if (!group || stat(SETUP_KEY_FILE, &st) != 0 || st.st_gid != group->gr_gid ||
 		!(st.st_mode & S_IRGRP) || !secretfile_mode_ok(st.st_mode))
 		s->files[SETUP_KEY].text = machine_read(SETUP_KEY_FILE, s->fault);
@@ -68,8 +67,8 @@ static int plan_key(struct setup *s, bool *in_use)
 
 	printed_unquote(printed_value(s->server, "cluster.key_file"), named, sizeof(named));
 	*in_use = *named && look_at_keys(s, named) == KEYS_OURS;
-	s->leaves = *named && !*in_use;
-	if (*in_use || (s->leaves && other_key(s, named) != 0))
+	s->dhtd->leaves = *named && !*in_use;
+	if (*in_use || (s->dhtd->leaves && other_key(s, named) != 0))
 		return s->fault->status;
 	enum keys keys = look_at_keys(s, SETUP_KEY_FILE);
 	if (keys == KEYS_OURS)
@@ -78,7 +77,7 @@ static int plan_key(struct setup *s, bool *in_use)
 		return s->fault->status;
 	/* Assume that the stored records belong to that other key's cluster. The server may have
 	 * used the key as a systemd credential, or through settings since removed. */
-	s->leaves |= keys == KEYS_OTHER && s->joins;
+	s->dhtd->leaves |= keys == KEYS_OTHER && s->joins;
 	if (!s->joins)
 		randombytes_buf(s->token.key, sizeof(s->token.key));
 	keytext_format(s->token.key, text);
@@ -126,15 +125,29 @@ static void plan_listen(struct setup *s, bool listens)
 	plan_setting(s, SETUP_SERVER, more, list_of(LOOPBACK), *printed_place(s->server, more));
 }
 
+/* Plans the token's servers as seeds, unless one of them is a seed already. */
+static void plan_seeds(struct setup *s)
+{
+	unsigned usual_port = printed_number(s->server, "listen.ports.peer", 0);
+	char seed[ADDR_TEXT_MAX], list[TOKEN_SERVERS_MAX * (ADDR_TEXT_MAX + 4)] = "";
+	bool has_one = false;
+	size_t len = 0;
+
+	for (size_t i = 0; i < s->dhtd->seed_count; i++) {
+		format_short(&s->dhtd->seeds[i].peer, usual_port, seed);
+		has_one |= printed_has(s->server, "cluster.seeds", seed);
+		len += (size_t)snprintf(
+			list + len, sizeof(list) - len, "%s\"%s\"", i ? ", " : "", seed);
+	}
+	plan_setting(s, SETUP_SERVER, "cluster.seeds", json_sprintf("( %s )", list), has_one);
+}
+
 static void plan_cluster(struct setup *s, bool key_in_use)
 {
 	const struct token *t = &s->token;
-	char seed[ADDR_TEXT_MAX];
 
-	format_short(&t->server, printed_number(s->server, "listen.ports.peer", 0), seed);
 	if (s->joins)
-		plan_setting(s, SETUP_SERVER, "cluster.seeds", list_of(seed),
-			printed_has(s->server, "cluster.seeds", seed));
+		plan_seeds(s);
 	else
 		plan_setting(s, SETUP_SERVER, "cluster.seeds", json_string("()"), key_in_use);
 	plan_setting(s, SETUP_SERVER, "cluster.key_file",
@@ -143,66 +156,101 @@ static void plan_cluster(struct setup *s, bool key_in_use)
 		false);
 	if (!s->joins)
 		return;
-	s->leaves |= !printed_has(s->server, "cluster.name", t->name);
+	s->dhtd->leaves |= !printed_has(s->server, "cluster.name", t->name);
 	plan_setting(s, SETUP_SERVER, "cluster.name", printed_quote(t->name), false);
 	plan_setting(s, SETUP_SERVER, "cluster.replicas", json_sprintf("%u", t->replicas), false);
 	plan_setting(s, SETUP_SERVER, "cluster.write_quorum", json_sprintf("%u", t->write_quorum),
 		false);
 }
 
-/* Formats the server list for client.ini: the local server, then the token's server as a
- * fallback. */
-static void name_servers(const struct setup *s, char *out, size_t size)
+/* Names the local server for clients, then the token's servers as a fallback. */
+static void name_servers(const struct setup *s, struct server_names *out)
 {
 	const char *more = "listen.client_addresses";
 	struct addr here = {s->own, (uint16_t)printed_number(s->server, "listen.ports.client", 0)};
-	char first[ADDR_TEXT_MAX], second[ADDR_TEXT_MAX] = "";
+	char text[ADDR_TEXT_MAX];
 
 	if (json_object_get(s->files[SETUP_SERVER].settings, more) ||
 		printed_has(s->server, more, LOOPBACK))
 		ip_parse(LOOPBACK, &here.ip);
-	format_short(&here, DHT_PORT, first);
-	if (s->has_seed)
-		format_short(
-			&(struct addr){s->token.server.ip, s->token.client_port}, DHT_PORT, second);
-	snprintf(out, size, "%s%s%s", first, *second ? ", " : "", second);
-}
+	addr_format(&here, text);
+	server_names_add(out, text);
+	for (size_t i = 0; i < s->dhtd->seed_count; i++) {
+		const struct token_server *seed = &s->dhtd->seeds[i];
 
-static int plan_client(struct setup *s)
-{
-	char servers[2 * ADDR_TEXT_MAX + 2], place[sizeof(SETUP_CLIENT_FILE) + 16];
-	char *old = machine_read(SETUP_CLIENT_FILE, s->fault);
-	unsigned line;
-
-	if (!old)
-		return s->fault->status;
-	name_servers(s, servers, sizeof(servers));
-	char *text = client_ini_with(old, servers, &line);
-	free(old);
-	if (line && s->is_member) {
-		free(text);
-		return 0;
+		addr_format(&(struct addr){seed->peer.ip, seed->client_port}, text);
+		server_names_add(out, text);
 	}
-	if (plan_file(s, SETUP_CLIENT, text, true) != 0 || !line || !s->files[SETUP_CLIENT].text)
-		return s->fault->status;
-	s->files[SETUP_CLIENT].replaces = true;
-	snprintf(place, sizeof(place), SETUP_CLIENT_FILE ":%u", line);
-	return plan_conflict(s, place, "another 'server ='");
 }
 
-int plan_server(struct setup *s)
+static int plan_clients(struct setup *s)
+{
+	struct server_names servers = {0}, known;
+	bool is_inside = false;
+
+	if (plan_read_client(s, &s->client) != 0 || (s->client.server_place && s->dhtd->is_member))
+		return s->fault->status;
+	name_servers(s, &servers);
+	/* A machine that has joined this cluster with dht join may become one of its servers. */
+	plan_known_servers(s, &known);
+	for (size_t i = 0; i < servers.count; i++)
+		is_inside |= server_names_has(&known, servers.names[i]);
+	return plan_client(s, &servers, is_inside && plan_client_is_ours(s));
+}
+
+static int plan_dhtd(struct setup *s)
 {
 	bool key_in_use, listens = listens_in_network(s);
+	char own[IP_TEXT_MAX];
 
 	if (plan_key(s, &key_in_use) != 0)
 		return s->fault->status;
 	/* Leave a member's settings alone, as the administrator may have edited them. */
-	s->is_member = key_in_use && listens;
-	if (!s->is_member) {
-		plan_listen(s, listens);
-		plan_cluster(s, key_in_use);
-		plan_file(s, SETUP_SERVER, plan_text(SETUP_SERVER, s->files[SETUP_SERVER].settings),
-			false);
-	}
-	return s->fault->status ? s->fault->status : plan_client(s);
+	s->dhtd->is_member = key_in_use && listens;
+	if (s->dhtd->is_member)
+		return 0;
+	ip_format(&s->token.servers[0].peer.ip, own);
+	if (s->joins && s->dhtd->seed_count == 0)
+		return fault_set(s->fault, EXIT_FAILED, "noSeed",
+			"get a new token from a running server with 'dhtctl token'",
+			"the token names no server but %s, which is this machine's address", own);
+	plan_listen(s, listens);
+	plan_cluster(s, key_in_use);
+	return plan_file(
+		s, SETUP_SERVER, plan_text(SETUP_SERVER, s->files[SETUP_SERVER].settings), false);
+}
+
+static void name_ports(struct setup *s)
+{
+	unsigned client = printed_number(s->server, "listen.ports.client", DHT_PORT);
+	unsigned peer = printed_number(s->server, "listen.ports.peer", DHT_PORT + 1);
+	unsigned keepalive = printed_number(s->server, "listen.ports.keepalive", DHT_PORT + 2);
+	char *ports = s->dhtd->ports;
+	int len = peer == client + 1 && keepalive == client + 2
+	                  ? snprintf(ports, SETUP_PORTS_MAX, "%u-%u/udp", client, keepalive)
+	                  : snprintf(ports, SETUP_PORTS_MAX, "%u/udp, %u/udp, %u/udp", client, peer,
+				    keepalive);
+
+	if (s->args->share.count > 0)
+		snprintf(
+			ports + len, SETUP_PORTS_MAX - (size_t)len, " and %s", plan_share_ports(s));
+}
+
+int plan_all(struct setup *s)
+{
+	struct dhtd_setup *d = s->dhtd;
+	struct prefix subnet;
+
+	if (plan_own_address(s, s->fault) != 0)
+		return s->fault->status;
+	for (size_t i = 0; i < s->token.server_count; i++)
+		if (!machine_has_address(&s->token.servers[i].peer.ip, &subnet))
+			d->seeds[d->seed_count++] = s->token.servers[i];
+	s->server = plan_read_settings(SETUP_SERVER, s->interrupt_fd, s->fault);
+	if (!s->server && s->fault->status == EXIT_BAD_CONFIG)
+		fault_hint(s->fault, "fix that first; 'dhtd --check' lists all errors");
+	if (!s->server || plan_dhtd(s) != 0 || plan_clients(s) != 0 || plan_share(s) != 0)
+		return s->fault->status;
+	name_ports(s);
+	return 0;
 }

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* machine: what dhtctl init and join need to know about this machine: its networks, files and
+/* machine: what a setup needs to know about this machine: its networks, files and
  * programs. */
-#ifndef DHT_TOOLS_DHTCTL_SETUP_MACHINE_H
-#define DHT_TOOLS_DHTCTL_SETUP_MACHINE_H
+#ifndef DHT_TOOLS_SETUP_MACHINE_H
+#define DHT_TOOLS_SETUP_MACHINE_H
 
 #include "base/addr.h"
 #include "tools/common/fault.h"
@@ -17,13 +17,22 @@ bool machine_has_address(const struct ip *ip, struct prefix *subnet);
  * with f set on an error. */
 char *machine_read(const char *path, struct fault *f);
 
+/* Returns the first line of a file's text that does not begin with '#'. */
+const char *machine_skip_comments(const char *text);
+
 /* Whether this user may list a folder and open what is in it. Only root can find that out. */
 bool machine_may_read(const char *user, const char *folder);
 
 /* Runs a program, and returns its standard output, which the caller frees. The program is looked
- * for first in dhtctl's own folder and in ../sbin, which is not in everybody's PATH. Returns NULL
- * if it fails; f then has the first line of its standard error, and the code "missing" if it is not
- * installed. */
+ * for first in this program's own folder and in ../sbin, which is not in everybody's PATH. Returns
+ * NULL if it fails; f then has the first line of its standard error, and the code "missing" if it
+ * is not installed. */
 char *machine_run(const char *const *argv, int interrupt_fd, struct fault *f);
+
+/* Like machine_run(), but returns the standard error, whatever the exit status is; or NULL. */
+char *machine_complaints(const char *const *argv, int interrupt_fd);
+
+/* Whether one of dht's programs is installed beside this one. */
+bool machine_has_program(const char *name);
 
 #endif

@@ -1,18 +1,18 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /* Decides which files to write, and detects conflicts with existing settings. */
-#include "tools/dhtctl/setup/setup_impl.h"
+#include "tools/setup/setup.h"
 
 #include <stdlib.h>
 
 #include "base/exitcode.h"
-#include "tools/dhtctl/setup/machine.h"
-#include "tools/dhtctl/setup/printed.h"
+#include "tools/setup/machine.h"
+#include "tools/setup/printed.h"
 
 static const char server_head[] =
 	"# This server's cluster. dhtctl wrote this file, and you may edit it: see dht.conf(5).\n";
 static const char share_head[] =
-	"# What this machine shares. dhtctl wrote this file, and you may edit it: see\n"
-	"# dht-share.conf(5).\n";
+	"# What this machine shares. dhtctl or dht join wrote this file, and you may edit it:\n"
+	"# see dht-share.conf(5).\n";
 
 const char *const setup_paths[SETUP_FILES] = {
 	[SETUP_KEY] = SETUP_KEY_FILE,
@@ -26,12 +26,11 @@ static int no_memory(struct fault *f)
 	return fault_set(f, EXIT_FAILED, "memory", NULL, "out of memory");
 }
 
-json_t *plan_read_settings(const struct setup *s, enum setup_file file, struct fault *f)
+json_t *plan_read_settings(enum setup_file file, int interrupt_fd, struct fault *f)
 {
 	static const char *const server[] = {"dhtd", "--print-config", NULL};
 	static const char *const share[] = {"dht-share", "share", "--print-config", NULL};
-	char *text = machine_run(
-		file == SETUP_SERVER ? server : share, s->admin->varlink.interrupt_fd, f);
+	char *text = machine_run(file == SETUP_SERVER ? server : share, interrupt_fd, f);
 
 	if (!text)
 		return NULL;
@@ -125,25 +124,7 @@ int plan_file(struct setup *s, enum setup_file file, char *text, bool ours)
 	return s->fault->status;
 }
 
-static void name_ports(struct setup *s)
-{
-	unsigned client = printed_number(s->server, "listen.ports.client", DHT_PORT);
-	unsigned peer = printed_number(s->server, "listen.ports.peer", DHT_PORT + 1);
-	unsigned keepalive = printed_number(s->server, "listen.ports.keepalive", DHT_PORT + 2);
-	const char *share = *printed_place(s->share, "share.listen")
-	                            ? " and the TCP ports of share.listen"
-	                            : " and 8480/tcp";
-
-	if (s->args->share.count == 0)
-		share = "";
-	if (peer == client + 1 && keepalive == client + 2)
-		snprintf(s->ports, sizeof(s->ports), "%u-%u/udp%s", client, keepalive, share);
-	else
-		snprintf(s->ports, sizeof(s->ports), "%u/udp, %u/udp, %u/udp%s", client, peer,
-			keepalive, share);
-}
-
-static int find_own_address(struct setup *s)
+int plan_own_address(struct setup *s, struct fault *f)
 {
 	char network[PREFIX_TEXT_MAX];
 	struct prefix subnet;
@@ -151,24 +132,8 @@ static int find_own_address(struct setup *s)
 	if (machine_address(&s->token.network, &s->own, &subnet))
 		return 0;
 	prefix_format(&s->token.network, network);
-	return fault_set(s->fault, EXIT_FAILED, "noAddress",
+	return fault_set(f, EXIT_FAILED, "noAddress",
 		s->joins ? "'dhtctl token NETWORK' on a server makes a token for a wider network"
 			 : "'ip address' lists its networks",
 		"this machine has no address in %s", network);
-}
-
-int plan_all(struct setup *s)
-{
-	struct prefix subnet;
-
-	if (find_own_address(s) != 0)
-		return s->fault->status;
-	s->has_seed = s->joins && !machine_has_address(&s->token.server.ip, &subnet);
-	s->server = plan_read_settings(s, SETUP_SERVER, s->fault);
-	if (!s->server && s->fault->status == EXIT_BAD_CONFIG)
-		fault_hint(s->fault, "fix that first; 'dhtd --check' lists all errors");
-	if (!s->server || plan_server(s) != 0 || plan_share(s) != 0)
-		return s->fault->status;
-	name_ports(s);
-	return 0;
 }

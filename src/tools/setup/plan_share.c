@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /* Plans the settings of dht-share.service for the folders of --share. */
-#include "tools/dhtctl/setup/setup_impl.h"
+#include "tools/setup/setup.h"
 
 #include <errno.h>
 #include <libgen.h>
@@ -8,8 +8,8 @@
 #include <sys/stat.h>
 
 #include "base/exitcode.h"
-#include "tools/dhtctl/setup/machine.h"
-#include "tools/dhtctl/setup/printed.h"
+#include "tools/setup/machine.h"
+#include "tools/setup/printed.h"
 
 #define USER    "_dht-share"
 #define FOLDERS "share.folders"
@@ -68,19 +68,40 @@ static int add_folder(struct setup *s, const char *given)
 	return 0;
 }
 
-/* Whether dht-share's configuration file is exactly as an earlier run for this network wrote it. */
-static bool is_untouched(struct setup *s, const char *network)
+/* Whether dht-share's drop-in is exactly as an earlier run wrote it. */
+static bool is_untouched(struct setup *s)
 {
-	json_t *settings = json_pack("{s:s, s:s}", FOLDERS, printed_value(s->share, FOLDERS), TO,
-		printed_value(s->share, TO));
+	static const char *const paths[] = {FOLDERS, TO};
+	json_t *settings = json_object();
+
+	for (size_t i = 0; i < sizeof(paths) / sizeof(paths[0]); i++)
+		if (printed_is_from(s->share, paths[i], SETUP_SHARE_FILE))
+			json_object_set_new(
+				settings, paths[i], json_string(printed_value(s->share, paths[i])));
 	char *then = plan_text(SETUP_SHARE, settings);
 	char *now = machine_read(SETUP_SHARE_FILE, s->fault);
-	bool same = then && now && strcmp(then, now) == 0 && printed_has(s->share, TO, network);
+	/* The rest of the comment differs between versions. */
+	bool same = then && now && strncmp(then, now, strcspn(then, ".")) == 0 &&
+	            strcmp(machine_skip_comments(then), machine_skip_comments(now)) == 0;
 
 	json_decref(settings);
 	free(then);
 	free(now);
 	return same;
+}
+
+/* Whether share.to lets all of a network in. */
+static bool is_open_to(const json_t *share, const struct prefix *network)
+{
+	const char *at = printed_value(share, TO);
+	char text[PREFIX_TEXT_MAX];
+	struct prefix one;
+
+	while (printed_next(&at, text, sizeof(text)))
+		if (prefix_parse(text, &one) == 0 && one.len <= network->len &&
+			prefix_contains(&one, &network->ip))
+			return true;
+	return false;
 }
 
 /* Returns the list `start`, in configuration syntax, extended by the missing folders of --share. */
@@ -116,29 +137,60 @@ static bool has_all_folders(const struct setup *s)
 	return true;
 }
 
-/* Plans share.folders and share.to. Folders that were listed by hand are never carried over, as
- * that would expose them to the network. */
+/* Plans share.folders and share.to. Folders that were listed by hand are carried over only if the
+ * network may read them already. */
 static int plan_settings(struct setup *s)
 {
+	const char *folders = printed_value(s->share, FOLDERS), *to = printed_value(s->share, TO);
+	bool is_open = is_open_to(s->share, &s->token.network);
 	char network[PREFIX_TEXT_MAX];
 
 	prefix_format(&s->token.network, network);
-	bool is_open = printed_has(s->share, TO, network);
 	if (is_open && has_all_folders(s))
 		return 0;
-	bool ours = is_untouched(s, network);
-	plan_setting(s, SETUP_SHARE, FOLDERS,
-		with_folders(s, ours ? printed_value(s->share, FOLDERS) : "()"), false);
-	plan_setting(s, SETUP_SHARE, TO, json_sprintf("( \"%s\" )", network), is_open);
+	bool ours = is_untouched(s);
+	if (ours && !is_open && !s->args->force) {
+		fault_set(s->fault, EXIT_BAD_CONFIG, "conflict", NULL,
+			SETUP_SHARE_FILE " shares %s with %s", folders, to);
+		fault_hint(s->fault, "add --force to share all of it with %s instead", network);
+		return s->fault->status;
+	}
+	bool carries = is_open || (ours && printed_is_from(s->share, FOLDERS, SETUP_SHARE_FILE));
+	plan_setting(s, SETUP_SHARE, FOLDERS, with_folders(s, carries ? folders : "()"), false);
+	plan_setting(s, SETUP_SHARE, TO,
+		is_open ? json_string(to) : json_sprintf("( \"%s\" )", network), is_open);
 	return plan_file(
 		s, SETUP_SHARE, plan_text(SETUP_SHARE, s->files[SETUP_SHARE].settings), ours);
+}
+
+const char *plan_share_ports(const struct setup *s)
+{
+	return *printed_place(s->share, "share.listen") ? "the TCP ports of share.listen"
+	                                                : "8480/tcp";
+}
+
+bool plan_share_excludes(const struct prefix *network, int interrupt_fd, char *out, size_t size)
+{
+	struct fault ignored = {0};
+	json_t *share = plan_read_settings(SETUP_SHARE, interrupt_fd, &ignored);
+	bool excludes = strchr(printed_value(share, FOLDERS), '"') &&
+	                strchr(printed_value(share, TO), '"') && !is_open_to(share, network);
+	char text[PREFIX_TEXT_MAX];
+
+	prefix_format(network, text);
+	snprintf(out, size,
+		"not all of %s can fetch from this machine: %s has share.to = %s; widen it on each "
+		"machine that shares",
+		text, printed_place(share, TO), printed_value(share, TO));
+	json_decref(share);
+	return excludes;
 }
 
 int plan_share(struct setup *s)
 {
 	if (s->args->share.count == 0)
 		return 0;
-	s->share = plan_read_settings(s, SETUP_SHARE, s->fault);
+	s->share = plan_read_settings(SETUP_SHARE, s->interrupt_fd, s->fault);
 	if (!s->share && strcmp(s->fault->code, "missing") == 0)
 		fault_hint(s->fault, "--share needs the package dht-share");
 	s->folders = json_array();

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-#include "tools/dhtctl/setup/printed.h"
+#include "tools/setup/printed.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -141,4 +141,17 @@ void printed_unquote(const char *value, char *out, size_t size)
 		out[n++] = *at++;
 	}
 	out[n] = '\0';
+}
+
+bool printed_next(const char **at, char *out, size_t size)
+{
+	const char *end = strchr(*at, '"');
+
+	if (!end)
+		return false;
+	printed_unquote(end, out, size);
+	for (end++; *end && *end != '"'; end++)
+		end += end[0] == '\\' && end[1];
+	*at = *end ? end + 1 : end;
+	return true;
 }

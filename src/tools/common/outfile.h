@@ -7,8 +7,8 @@
  * stays, and the file that it names is replaced, or made. If FILE exists and is no regular file (a
  * terminal, a pipe, /dev/null), the text is written to it directly.
  */
-#ifndef DHT_TOOLS_DHTCTL_OUTFILE_H
-#define DHT_TOOLS_DHTCTL_OUTFILE_H
+#ifndef DHT_TOOLS_OUTFILE_H
+#define DHT_TOOLS_OUTFILE_H
 
 #include <limits.h>
 #include <stdio.h>

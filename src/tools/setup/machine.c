@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-#include "tools/dhtctl/setup/machine.h"
+#include "tools/setup/machine.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -15,7 +15,7 @@
 #include <unistd.h>
 
 #include "base/exitcode.h"
-#include "tools/dhtctl/child.h"
+#include "tools/common/child.h"
 
 #define TEXT_MAX  (1 << 20)
 #define RUN_MS    90000 /* longer than systemd waits for a unit's stop and start */
@@ -103,6 +103,13 @@ char *machine_read(const char *path, struct fault *f)
 	return text;
 }
 
+const char *machine_skip_comments(const char *text)
+{
+	while (*text == '#' && strchr(text, '\n'))
+		text = strchr(text, '\n') + 1;
+	return text;
+}
+
 bool machine_may_read(const char *user, const char *folder)
 {
 	const struct passwd *p = getpwnam(user);
@@ -115,7 +122,7 @@ bool machine_may_read(const char *user, const char *folder)
 	return pid > 0 && waitpid(pid, &status, 0) == pid && status == 0;
 }
 
-/* Writes the path of a program that is installed beside dhtctl, or else its bare name. */
+/* Writes the path of a program that is installed beside this one, or else its bare name. */
 static void locate(const char *name, char path[static PATH_MAX])
 {
 	static const char *const folders[] = {"", "/../sbin"};
@@ -128,6 +135,39 @@ static void locate(const char *name, char path[static PATH_MAX])
 			access(path, X_OK) == 0)
 			return;
 	snprintf(path, PATH_MAX, "%s", name);
+}
+
+bool machine_has_program(const char *name)
+{
+	char path[PATH_MAX];
+
+	locate(name, path);
+	return path[0] == '/';
+}
+
+static int run_program(const char *const *argv, int out, int errors, int interrupt_fd)
+{
+	char path[PATH_MAX], *words[WORDS_MAX + 1] = {path};
+
+	locate(argv[0], path);
+	for (size_t i = 1; i < WORDS_MAX && argv[i]; i++)
+		words[i] = (char *)argv[i];
+	return child_run(words, out, errors, interrupt_fd, RUN_MS);
+}
+
+char *machine_complaints(const char *const *argv, int interrupt_fd)
+{
+	int out = open("/dev/null", O_WRONLY | O_CLOEXEC),
+	    errors = memfd_create("errors", MFD_CLOEXEC);
+	char *text = NULL;
+
+	if (out >= 0 && errors >= 0 && run_program(argv, out, errors, interrupt_fd) >= 0)
+		text = read_whole(errors);
+	if (out >= 0)
+		close(out);
+	if (errors >= 0)
+		close(errors);
+	return text;
 }
 
 /* The length of the first line, without a full stop: a hint follows it. */
@@ -159,13 +199,10 @@ static void set_run_fault(const char *name, int status, int errors_fd, struct fa
 char *machine_run(const char *const *argv, int interrupt_fd, struct fault *f)
 {
 	int out = memfd_create("out", MFD_CLOEXEC), errors = memfd_create("errors", MFD_CLOEXEC);
-	char path[PATH_MAX], *words[WORDS_MAX + 1] = {path}, *text = NULL;
+	char *text = NULL;
 
-	locate(argv[0], path);
-	for (size_t i = 1; i < WORDS_MAX && argv[i]; i++)
-		words[i] = (char *)argv[i];
 	if (out >= 0 && errors >= 0) {
-		int status = child_run(words, out, errors, interrupt_fd, RUN_MS);
+		int status = run_program(argv, out, errors, interrupt_fd);
 		if (status == 0)
 			text = read_whole(out);
 		else

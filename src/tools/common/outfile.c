@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-#include "tools/dhtctl/outfile.h"
+#include "tools/common/outfile.h"
 
 #include <errno.h>
 #include <fcntl.h>

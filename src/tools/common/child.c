@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-#include "tools/dhtctl/child.h"
+#include "tools/common/child.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -1,16 +1,20 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-#include "tools/dhtctl/setup/undo.h"
+#include "tools/setup/undo.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <limits.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/sendfile.h>
 #include <unistd.h>
 
 #include "base/exitcode.h"
+#include "sys/replace.h"
 #include "tools/common/cells.h"
 
-#define NAMES_MAX 100
+#define NAMES_MAX  100
+#define COPY_BYTES (64 << 20)
 
 /* Hard-links the file to the first free name of FILE.old, FILE.old-2, … Returns 0, or -1 with errno
  * set. */
@@ -49,6 +53,39 @@ int undo_remember(struct undo *u, const char *path, bool stays, struct fault *f)
 		return add(u, path, "", false, f);
 	return fault_set(f, fault_file_status(errno), "file", NULL, "cannot change %s: %s", path,
 		strerror(errno));
+}
+
+/* Puts a copy of a file in its place. Returns 0 or an errno. */
+static int replace_by_copy(const char *path)
+{
+	char temp[PATH_MAX + 8];
+	struct replace r = {.folder = AT_FDCWD, .name = path, .temp = temp, .sync = true};
+	int from = open(path, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
+	struct stat st;
+	ssize_t n = 1;
+
+	if (from < 0)
+		return errno == ENOENT ? 0 : errno;
+	snprintf(temp, sizeof(temp), "%s.copy", path);
+	replace_open(&r, 0600);
+	while (r.error == 0 && n > 0)
+		if ((n = sendfile(r.fd, from, NULL, COPY_BYTES)) < 0)
+			r.error = errno;
+	if (r.error == 0)
+		r.error = fstat(from, &st) == 0 ? replace_copy_access(r.fd, path, &st) : errno;
+	close(from);
+	return replace_finish(&r);
+}
+
+int undo_remember_copy(struct undo *u, const char *path, struct fault *f)
+{
+	if (undo_remember(u, path, false, f) != 0)
+		return f->status;
+	int error = replace_by_copy(path);
+	if (error == 0)
+		return 0;
+	return fault_set(f, fault_file_status(error), "file", NULL, "cannot back up %s: %s", path,
+		strerror(error));
 }
 
 int undo_made(struct undo *u, const char *path, struct fault *f)

@@ -6,8 +6,8 @@
  * and needs no room on a full disk. It must be changed by putting another file in its place, never
  * by writing to it. A symbolic link is remembered itself, and not followed.
  */
-#ifndef DHT_TOOLS_DHTCTL_SETUP_UNDO_H
-#define DHT_TOOLS_DHTCTL_SETUP_UNDO_H
+#ifndef DHT_TOOLS_SETUP_UNDO_H
+#define DHT_TOOLS_SETUP_UNDO_H
 
 #include <jansson.h>
 #include <stdbool.h>
@@ -22,6 +22,10 @@ struct undo {
 /* Backs up a file as FILE.old, or records that it does not exist. With `stays`, undo_forget() keeps
  * the backup. Returns 0, or an exit status with f set. */
 int undo_remember(struct undo *u, const char *path, bool stays, struct fault *f);
+
+/* Like undo_remember(), for a file that will be written to in place: a copy takes its name. Nobody
+ * may have the file open. */
+int undo_remember_copy(struct undo *u, const char *path, struct fault *f);
 
 /* Records that a folder was just created. Returns 0, or an exit status with f set. */
 int undo_made(struct undo *u, const char *path, struct fault *f);

@@ -5,8 +5,8 @@
  * The program is found by PATH and run without a shell. It gets no input, and is killed when it
  * takes too long.
  */
-#ifndef DHT_TOOLS_DHTCTL_CHILD_H
-#define DHT_TOOLS_DHTCTL_CHILD_H
+#ifndef DHT_TOOLS_CHILD_H
+#define DHT_TOOLS_CHILD_H
 
 #include <stdint.h>
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
  * printed: the settings that dhtd or dht-share would start with, from their --print-config. So
- * dhtctl needs no reader of its own for their files, and no server has to run.
+ * a setup needs no reader of its own for their files, and no server has to run.
  *
  * The result is an object of settings by their paths:
  *
@@ -10,8 +10,8 @@
  *
  * A value is spelt as in the file. A setting that is not there reads as "".
  */
-#ifndef DHT_TOOLS_DHTCTL_SETUP_PRINTED_H
-#define DHT_TOOLS_DHTCTL_SETUP_PRINTED_H
+#ifndef DHT_TOOLS_SETUP_PRINTED_H
+#define DHT_TOOLS_SETUP_PRINTED_H
 
 #include <jansson.h>
 #include <stdbool.h>
@@ -38,5 +38,9 @@ json_t *printed_quote(const char *text);
 
 /* Undoes printed_quote(), truncating to size. Writes "" if the value is not a quoted string. */
 void printed_unquote(const char *value, char *out, size_t size);
+
+/* Unquotes the next string in a value, such as an item of a list, and moves *at behind it. Returns
+ * false if there is none. */
+bool printed_next(const char **at, char *out, size_t size);
 
 #endif

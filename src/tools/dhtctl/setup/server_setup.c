@@ -1,0 +1,151 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+#include "tools/dhtctl/setup/server_setup_impl.h"
+
+#include <stdlib.h>
+
+#include "base/exitcode.h"
+#include "tools/setup/printed.h"
+
+#define PLAIN "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789/._-+@:,"
+
+const struct opt setup_options[] = {
+	{"share", 0, OPT_TEXTS, "FOLDER", "let the cluster's whole subnet read FOLDER",
+		offsetof(struct setup_args, share), 0, 0, NULL},
+	{"force", 0, OPT_FLAG, NULL, "replace conflicting settings",
+		offsetof(struct setup_args, force), 0, 0, NULL},
+	{"timeout", 't', OPT_MS, "T", "how long to wait for the cluster (30s)",
+		offsetof(struct setup_args, timeout_ms), 1, SETUP_TIMEOUT_MAX_MS, NULL},
+	{0},
+};
+
+/* ---- The result ---- */
+
+static void print_for_shell(const char *word, FILE *out)
+{
+	if (word[strspn(word, PLAIN)] == '\0') {
+		fputs(word, out);
+		return;
+	}
+	putc('\'', out);
+	for (; *word; word++) {
+		if (*word == '\'')
+			fputs("'\\'", out);
+		putc(*word, out);
+	}
+	putc('\'', out);
+}
+
+/* The shell's own echo keeps the token out of ps(1), and out of the log of sudo. */
+static void print_join_command(const struct setup *s, const char *token)
+{
+	const struct console *c = s->console;
+
+	console_line(c, "A cluster needs three to five servers that stay. All other machines then "
+			"join with");
+	console_line(c, "'dht join', and the token that 'dhtctl token --client' prints.");
+	console_line(c, "Run this on each other server. The token holds the key: keep it secret.");
+	fprintf(c->out, "echo %s | %sdhtctl join", token, getenv("SUDO_USER") ? "sudo " : "");
+	for (size_t i = 0; i < json_array_size(s->folders); i++) {
+		fputs(" --share ", c->out);
+		print_for_shell(json_string_value(json_array_get(s->folders, i)), c->out);
+	}
+	putc('\n', c->out);
+}
+
+/* Prints the summary. token is NULL after dhtctl join. */
+static int show_result(const struct setup *s, const char *token)
+{
+	uint64_t members = reply_number(s->dhtd->status, "members");
+	const char *address = reply_text(s->dhtd->status, "address");
+	struct console *c = s->console;
+	char network[PREFIX_TEXT_MAX];
+
+	prefix_format(&s->token.network, network);
+	if (!console_json(c)) {
+		console_line(
+			c, "%s is healthy, in a cluster of %lu.", address, (unsigned long)members);
+		console_line(c, "A firewall has to let %s in at %s.", network, s->dhtd->ports);
+		if (token)
+			print_join_command(s, token);
+	}
+	return render_document(c,
+		json_pack("{s:s, s:I, s:s, s:s, s:O, s:O, s:O, s:s*}", "address", address,
+			"members", (json_int_t)members, "network", network, "ports", s->dhtd->ports,
+			"written", s->written, "kept", s->kept, "warnings", s->warnings, "token",
+			token),
+		EXIT_DONE);
+}
+
+static void verify_server(struct setup *s)
+{
+	struct server_names others = {0};
+	char text[IP_TEXT_MAX];
+
+	verify_program(s, (const char *[]){"dhtd", "--check", NULL});
+	verify_settings(s);
+	for (size_t i = 0; i < s->dhtd->seed_count; i++) {
+		ip_format(&s->dhtd->seeds[i].peer.ip, text);
+		if (await_is_alive(s, &s->dhtd->seeds[i].peer))
+			server_names_add(&others, text);
+	}
+	verify_fetching(s, &others);
+}
+
+static int finish(struct setup *s)
+{
+	char text[TOKEN_TEXT_MAX];
+	struct token token = {0};
+
+	await_health(s);
+	verify_server(s);
+	setup_report(s);
+	if (s->fault->status != 0) {
+		fault_hint(s->fault, "the setup is complete and is kept; see 'dhtctl status'");
+		return s->fault->status = EXIT_PARTIAL;
+	}
+	if (s->joins)
+		return show_result(s, NULL);
+	if (setup_ask_token(s->dhtd->admin, &s->token.network, &token) == 0) {
+		token_format(&token, text);
+		show_result(s, text);
+	}
+	explicit_bzero(&token, sizeof(token));
+	explicit_bzero(text, sizeof(text));
+	return s->fault->status;
+}
+
+/* ---- A run ---- */
+
+static int set_up(struct admin *a, struct setup *s)
+{
+	struct dhtd_setup dhtd = {.admin = a, .unit.name = "dht"};
+	struct varlink *v = &a->varlink;
+	const char *given = v->path;
+	char socket[PATH_MAX];
+
+	s->console = &a->console;
+	s->dhtd = &dhtd;
+	if (setup_begin(s) == 0 && plan_all(s) == 0) {
+		printed_unquote(printed_value(s->server, "control.socket"), socket, sizeof(socket));
+		if (!a->flags.socket && *socket)
+			v->path = socket;
+		v->interrupt_fd = s->interrupt_fd;
+		if (setup_change(s, apply_all) == 0)
+			finish(s);
+		v->path = given;
+		v->interrupt_fd = -1;
+	}
+	json_decref(dhtd.status);
+	s->dhtd = NULL;
+	return setup_end(s);
+}
+
+int setup_init(struct admin *a, const struct setup_args *args, const struct prefix *network)
+{
+	return set_up(a, &(struct setup){.args = args, .token.network = *network});
+}
+
+int setup_join(struct admin *a, const struct setup_args *args, const struct token *token)
+{
+	return set_up(a, &(struct setup){.args = args, .token = *token, .joins = true});
+}

@@ -1,0 +1,169 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/* Looks for what does not work although the setup has succeeded, and warns of it. */
+#include "tools/setup/setup.h"
+
+#include <errno.h>
+#include <poll.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#include "client/dht.h"
+#include "sys/clock.h"
+#include "tools/setup/machine.h"
+#include "tools/setup/printed.h"
+
+#define SHARE_PORT 8480
+#define PROBE_MS   2000 /* enough for one lost SYN */
+#define REQUEST    "HEAD / HTTP/1.0\r\n\r\n"
+#define WARNING    "warning: "
+
+void verify_program(struct setup *s, const char *const *argv)
+{
+	char *said = machine_complaints(argv, s->interrupt_fd), *rest = NULL;
+
+	for (char *line = said ? strtok_r(said, "\n", &rest) : NULL; line;
+		line = strtok_r(NULL, "\n", &rest)) {
+		const char *after = strstr(line, WARNING);
+		setup_warn(s, "%s", after ? after + strlen(WARNING) : line);
+	}
+	free(said);
+}
+
+/* ---- Settings ---- */
+
+static void verify_client(struct setup *s)
+{
+	const char *variable = getenv("DHT_SERVER");
+	char user[PATH_MAX];
+	struct profile_error e = {0};
+	struct profile p;
+
+	if (profile_load(&p, (const char *[]){PROFILE_SYSTEM_FILE}, 1, NULL, &e) == 0 &&
+		p.overridden_place)
+		setup_warn(s, "%s: server has no effect: it is overridden by %s",
+			p.overridden_place, p.server_place);
+	profile_free(&p);
+	profile_user_file(user);
+	if (profile_load(&p, (const char *[]){user}, 1, NULL, &e) == 0 && p.server_place)
+		setup_warn(s, "%s names other servers for this user", p.server_place);
+	profile_free(&p);
+	if (variable && *variable)
+		setup_warn(s, "DHT_SERVER names other servers in this environment");
+}
+
+/* Whether share.listen is empty, or has a wildcard or an address in the network. */
+static bool listens_for_network(const struct setup *s)
+{
+	const char *at = printed_value(s->share, "share.listen");
+	char text[ADDR_TEXT_MAX];
+	bool is_empty = true;
+	struct addr a;
+
+	for (; printed_next(&at, text, sizeof(text)); is_empty = false)
+		if (addr_parse(text, SHARE_PORT, &a) == 0 &&
+			(ip_is_unspecified(&a.ip) || prefix_contains(&s->token.network, &a.ip)))
+			return true;
+	return is_empty;
+}
+
+/* Of public addresses, a fetch takes only those of the machine's own subnets by default. */
+static void verify_neighbours(struct setup *s)
+{
+	const struct prefix *network = &s->token.network;
+	char text[PREFIX_TEXT_MAX];
+	struct prefix subnet;
+	struct ip own;
+
+	prefix_format(network, text);
+	if (machine_address(network, &own, &subnet) && subnet.len > network->len &&
+		ip_scope(&own) == IP_SCOPE_PUBLIC)
+		setup_warn(s,
+			"the network is not private, so to fetch from its other subnets, give dht "
+			"fetch --neighbours %s, and set share.neighbours",
+			text);
+}
+
+void verify_settings(struct setup *s)
+{
+	char text[sizeof(s->fault->message)];
+
+	verify_client(s);
+	if (plan_share_excludes(&s->token.network, s->interrupt_fd, text, sizeof(text)))
+		setup_warn(s, "%s", text);
+	if (!listens_for_network(s))
+		setup_warn(s,
+			"%s: share.listen has no address in the cluster's network, so its machines "
+			"may not reach the shared files",
+			printed_place(s->share, "share.listen"));
+	if (!machine_has_program("dht-share"))
+		return;
+	verify_neighbours(s);
+	verify_program(s, (const char *[]){"dht-share", "share", "--check", NULL});
+}
+
+/* ---- Other machines' files ---- */
+
+/* Starts to connect to dht-share on a machine. Returns the socket, or -1. */
+static int start_probe(const char *machine)
+{
+	struct sockaddr_storage to;
+	struct prefix subnet;
+	struct addr a;
+
+	if (addr_parse(machine, DHT_PORT, &a) != 0 || machine_has_address(&a.ip, &subnet))
+		return -1;
+	a.port = SHARE_PORT;
+	socklen_t len = addr_to_sockaddr(&a, ip_is_v4(&a.ip), &to);
+	int fd = socket(to.ss_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+	if (fd < 0 || connect(fd, (struct sockaddr *)&to, len) == 0 || errno == EINPROGRESS)
+		return fd;
+	close(fd);
+	return -1;
+}
+
+static bool becomes_ready(int fd, short events, uint64_t end_ms)
+{
+	return poll(&(struct pollfd){.fd = fd, .events = events}, 1, clock_left_ms(end_ms)) > 0;
+}
+
+/* Returns why this machine cannot fetch from the other end, or NULL. A closed port only means that
+ * nothing is shared there. dht-share closes a connection from outside share.to without a word. */
+static const char *finish_probe(int fd, uint64_t end_ms)
+{
+	socklen_t len = sizeof(int);
+	int error = ETIMEDOUT;
+	char byte;
+
+	if (becomes_ready(fd, POLLOUT, end_ms))
+		(void)getsockopt(fd, SOL_SOCKET, SO_ERROR, &error, &len);
+	if (error == ECONNREFUSED)
+		return NULL;
+	if (error != 0 && error != ECONNRESET && error != EPIPE)
+		return "8480/tcp does not answer: if it shares files, open that port in its "
+		       "firewall";
+	(void)send(fd, REQUEST, strlen(REQUEST), MSG_NOSIGNAL);
+	if (!becomes_ready(fd, POLLIN, clock_ms() + PROBE_MS) || recv(fd, &byte, 1, 0) > 0)
+		return NULL;
+	return "it refuses this address: add this network to share.to on the machines that share";
+}
+
+void verify_fetching(struct setup *s, const struct server_names *machines)
+{
+	size_t count = machines->count < TOKEN_SERVERS_MAX ? machines->count : TOKEN_SERVERS_MAX;
+	uint64_t end_ms = clock_ms() + PROBE_MS;
+	int fds[TOKEN_SERVERS_MAX];
+
+	if (!machine_has_program("dht-share"))
+		return;
+	for (size_t i = 0; i < count; i++)
+		fds[i] = start_probe(machines->names[i]);
+	for (size_t i = 0; i < count; i++) {
+		const char *why = fds[i] >= 0 ? finish_probe(fds[i], end_ms) : NULL;
+
+		if (why)
+			setup_warn(s, "this machine cannot fetch from %s: %s", machines->names[i],
+				why);
+		if (fds[i] >= 0)
+			close(fds[i]);
+	}
+}

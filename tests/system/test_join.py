@@ -1,0 +1,323 @@
+# SPDX-License-Identifier: BSD-2-Clause
+"""dht join and dhtctl join on several machines, with the real programs, and a script in the place
+of systemctl.
+
+A machine is a network namespace on a bridge, with its own /etc/dht, /run and /var/lib. Only root
+can make one. The servers that it joins run beside the bridge. tests/boot/test_fleet.py has booted
+machines.
+"""
+import hashlib
+import json
+import os
+import pathlib
+import subprocess
+import unittest
+
+import fleet
+import lab
+import test_init
+from test_init import run
+
+NETWORK = "192.0.2.0/24"
+DROP_IN = "client.ini.d/20-cluster.ini"
+KNOWN = "/var/lib/dht-share/servers"
+WAIT = ("-t", f"{lab.PATIENCE}s")
+NO_MACHINE = None
+SYSTEMCTL = """#!/bin/sh
+pid=/run/$2.pid log=/run/$2.log
+runs() { [ -s "$pid" ] && grep -qs '^State:.[^Z]' "/proc/$(cat "$pid")/status"; }
+case $1 in
+is-active) runs ;;
+is-enabled) test -e "/var/lib/$2.enabled" ;;
+enable) touch "/var/lib/$2.enabled" ;;
+disable) rm "/var/lib/$2.enabled" ;;
+stop | restart)
+	! runs || kill "$(cat "$pid")"
+	while runs; do sleep 0.05; done
+	[ "$1" = restart ] || exit 0
+	! test -e "/run/$2.broken" || { echo "Job for $2.service failed." >&2; exit 1; }
+	: >"$log"
+	if [ "$2" = dht ]; then
+		dhtd </dev/null >"$log" 2>&1 &
+	else
+		dht-share share --config "$ETC/share.conf" </dev/null >"$log" 2>&1 &
+	fi
+	echo $! >"$pid"
+	until grep -qs 'ready on\\|serving at\\|no folder' "$log"; do
+		runs && sleep 0.05 || exit 1
+	done
+	;;
+esac
+"""
+PREPARE = """
+for folder in /run /var/lib /srv "$ETC"; do mount -t tmpfs -o mode=755 none "$folder"; done
+mkdir -p /run/systemd/system /run/dht /run/bin /var/lib/dht "$ETC/dht.conf.d" "$ETC/share.conf.d"
+echo 'listen: { workers = 1; };' >"$ETC/dht.conf"
+: >"$ETC/share.conf"
+ip link set lo up
+ip address add "$0/24" dev eth0
+ip link set eth0 up
+ip route add default via "${0%.*}.1"
+"""
+
+
+class Machine:
+    def __init__(self, address):
+        self.address, self.etc = address, test_init.settings_folder()
+        self.env = lab.clean_environment(PATH=f"/run/bin:{lab.BUILD}:{os.environ['PATH']}",
+                                         ETC=str(self.etc))
+        # All its processes end with the first one, and that one with this test.
+        self.holder = subprocess.Popen(
+            ["unshare", "-nmpf", "--mount-proc", "sh", "-c", "echo; exec cat"],
+            stdin=subprocess.PIPE, stdout=subprocess.PIPE)
+        self.holder.stdout.readline()
+        self.port = f"port{self.holder.pid}"
+        # An address keeps its MAC, which the other machines have cached.
+        mac = "02:00:" + ":".join(f"{int(part):02x}" for part in address.split("."))
+        run("ip", "link", "add", self.port, "type", "veth", "peer", "name", "eth0", "address", mac,
+            "netns", self.holder.pid)
+        run("ip", "link", "set", self.port, "master", "hub", "up")
+        self.type("sh", "-ec", PREPARE, address)
+        self.put("/run/bin/systemctl", SYSTEMCTL).chmod(0o755)
+
+    def end(self):
+        if self.holder.returncode is not None:
+            return
+        run("ip", "link", "delete", self.port)
+        self.holder.communicate(timeout=lab.PATIENCE)
+
+    def type(self, *words, status=0, stdin=""):
+        """Runs a command, which must end with this status, unless that is None."""
+        done = subprocess.run(["nsenter", "-t", str(self.holder.pid), "-n", "-m",
+                               f"--pid=/proc/{self.holder.pid}/ns/pid_for_children", "env",
+                               *map(str, words)], env=self.env, input=stdin, text=True,
+                              capture_output=True, timeout=2 * lab.PATIENCE)
+        assert status in (None, done.returncode), (words, done.returncode, done.stdout, done.stderr)
+        return done
+
+    def path(self, name):
+        """Where this process finds a file. A relative name is below /etc/dht."""
+        return pathlib.Path(f"/proc/{self.holder.pid}/root{self.etc / name}")
+
+    def put(self, name, text):
+        self.path(name).parent.mkdir(parents=True, exist_ok=True)
+        self.path(name).write_text(text)
+        return self.path(name)
+
+    def files(self):
+        return {path: path.is_file() and path.read_bytes()
+                for name in (".", "/srv") for path in self.path(name).rglob("*")}
+
+    def join(self, token, *more, **how):
+        return self.type("dht", "join", *WAIT, *more, stdin=token, **how)
+
+    def knows(self, *servers):
+        """Waits until dht-share has stored these servers as the first ones."""
+        def first():
+            lines = self.path(KNOWN).read_text().splitlines() if self.path(KNOWN).exists() else []
+            return set(lines[1:1 + len(servers)]) == {server.address for server in servers}
+        lab.wait_for(first, f"the list of servers at {self.address}")
+
+    def share(self, text):
+        """Puts a file into the shared folder, and returns its hash."""
+        self.put("/srv/files/new", text)
+        return hashlib.sha256(text.encode()).hexdigest()
+
+    def fetch(self, digest, *more):
+        self.type("dht", "fetch", digest, "-o", "/run/got", "--wait", f"{lab.PATIENCE}s", *more)
+        return self.path("/run/got").read_text()
+
+
+class Join(test_init.OwnEtc):
+    @classmethod
+    def setUpClass(cls):
+        if NO_MACHINE:
+            raise unittest.SkipTest(NO_MACHINE)
+        run("ip", "link", "add", "hub", "address", "02:00:00:00:00:01", "type", "bridge")
+        for address in ("198.51.100.1", *(f"192.0.2.{n}" for n in range(1, 10))):
+            run("ip", "address", "add", f"{address}/24", "dev", "hub")
+        run("ip", "link", "set", "hub", "up")
+
+    def setUp(self):
+        super().setUp()
+        subprocess.run(["useradd", "--system", "_dht-share"], capture_output=True)
+
+    def machine(self, address):
+        machine = Machine(address if "." in str(address) else f"192.0.2.{address}")
+        self.addCleanup(machine.end)
+        return machine
+
+    def cluster(self, *numbers, **settings):
+        servers = fleet.Fleet(0, lab.merged(fleet.BRISK, settings))
+        self.addCleanup(servers.end)
+        for number in numbers:
+            servers.add(address=f"192.0.2.{number}")
+        for server in servers.servers:
+            fleet.ctl(server, "wait", "--healthy", "--members", len(numbers), *WAIT)
+        return servers
+
+    def token(self, cluster, *more):
+        done = self.ctl("token", *more, server=cluster.alive()[0])
+        self.assertEqual(done.returncode, 0, done.stderr)
+        return done.stdout
+
+    def ctl(self, *words, server):
+        return lab.dhtctl("-s", server.folder / "control", *words)
+
+    def refuses(self, machine, status, said, *words, stdin=""):
+        before = machine.files()
+        self.assertRegex(machine.type(*words, status=status, stdin=stdin).stderr, said)
+        self.assertEqual(machine.files(), before)
+
+    # ---- dht join ----
+
+    def test_members_outlive_all_servers_of_their_token(self):
+        cluster, (giver, taker) = self.cluster(1, 2), map(self.machine, (21, 22))
+        token, old = self.token(cluster, "--client"), list(cluster.servers)
+        giver.join(token, "--share", "/srv/files")
+        taker.join(token)
+        self.assertEqual(taker.fetch(giver.share("one")), "one")
+        self.assertEqual(fleet.status(old[0])["known"], 2)
+        new = [cluster.add(address=f"192.0.2.{number}") for number in (3, 4)]
+        giver.knows(*old, *new)
+        taker.knows(*old, *new)
+        for server in old:
+            self.assertEqual(self.ctl("drain", server=server).returncode, 0)
+            server.stop()
+        self.assertEqual(taker.fetch(giver.share("two")), "two")
+        giver.type("systemctl", "restart", "dht-share")
+        self.assertEqual(taker.fetch(giver.share("three")), "three")
+        before = giver.files()
+        self.assertIn("set up already", giver.join(token, "--share", "/srv/files").stdout)
+        self.assertEqual(giver.files(), before)
+
+        late = self.machine(23)
+        self.refuses(late, 6, "none of 192.0.2.1, 192.0.2.2 answers.*new token", "dht", "join",
+                     "-t", "1ms", stdin=token)
+        late.join(token, "-S", "192.0.2.3")
+        self.assertEqual(late.fetch(giver.share("four")), "four")
+
+    def test_an_image_is_set_up_without_its_cluster(self):
+        cluster, machine = self.cluster(1), self.machine(21)
+        machine.path("/run/systemd/system").rmdir()
+        machine.type("ip", "link", "set", "eth0", "down")
+        token = self.token(cluster, "--client")
+        self.refuses(machine, 6, "--offline", "dht", "join", "-t", "1ms", stdin=token)
+        said = json.loads(machine.join(token, "--offline", "--share", "/srv/files", "-o",
+                                       "json").stdout)
+        self.assertEqual((said["contacted"], said["servers"]), (False, ["192.0.2.1"]))
+        self.assertIn("not started", said["warnings"][0])
+        machine.type("ip", "link", "set", "eth0", "up")
+        machine.type("systemctl", "is-enabled", "dht-share")
+        machine.type("systemctl", "restart", "dht-share")
+        machine.type("dht", "want", machine.share("one"), "--wait", f"{lab.PATIENCE}s")
+
+    def test_only_the_tokens_cluster_is_joined(self):
+        cluster, machine = self.cluster(1, 2, 3), self.machine(21)
+        token = self.token(cluster, "--client")
+        cluster.servers[0].stop()
+        stranger = self.cluster(1)
+        machine.join(token)
+        self.assertNotIn("192.0.2.1", machine.path(DROP_IN).read_text())
+        self.refuses(machine, 78, "another cluster.*--force", "dht", "join",
+                     stdin=self.token(stranger, "--client"))
+        machine.knows(*cluster.alive())
+        said = machine.join(self.token(stranger, "--client"), "--force").stderr
+        self.assertRegex(said, "had 'server = 192.0.2.[23]")
+        self.assertEqual(machine.type("dht", "servers").stdout, "192.0.2.1:8470\n")
+
+    def test_what_stands_in_the_way_is_named(self):
+        cluster, machine = self.cluster(1), self.machine(21)
+        token = self.token(cluster, "--client")
+        self.refuses(machine, 2, "pass it to 'dht join'", "dhtctl", "join", stdin=token)
+        self.refuses(machine, 2, r"'dhtc1\.\.\.' is one argument too many", "dht", "join", "-",
+                     token.strip())
+        machine.put("/run/dht-share.broken", "")
+        self.refuses(machine, 1, "rolled back\n.*Job for dht-share", "dht", "join", "--share",
+                     "/srv/files", stdin=token)
+        machine.path("/run/dht-share.broken").unlink()
+        machine.put("client.ini", "[default]\nserver = 192.0.2.9\n")
+        self.refuses(machine, 78, "client.ini:2 has another", "dht", "join", stdin=token)
+        later = machine.put("client.ini.d/mine.ini", "[default]\nserver = 192.0.2.9\n")
+        self.refuses(machine, 78, "mine.ini:2 .* override", "dht", "join", "--force", stdin=token)
+        later.unlink()
+        said = machine.join(self.token(cluster), "--force").stderr
+        self.assertIn("client.ini:2: server has no effect", said)
+        self.assertIn("holds the cluster's key", said)
+        self.assertFalse(machine.path("cluster.key").exists())
+
+    def test_sharing_needs_the_key_that_the_cluster_asks_for(self):
+        keys = self.folder / "keys"
+        keys.touch(0o600)
+        keys.write_text(f"lab {64 * '7'}\n")
+        cluster = self.cluster(1, clients={"keys_file": str(keys), "require_auth": True})
+        machine, token = self.machine(21), self.token(cluster, "--client")
+        self.refuses(machine, 4, "requires a key", "dht", "join", "--share", "/srv/files",
+                     stdin=token)
+        machine.put("lab.key", keys.read_text()).chmod(0o600)
+        machine.put("client.ini", "[default]\nkey = lab.key\n")
+        machine.join(token, "--share", "/srv/files")
+
+    # ---- dhtctl init and join ----
+
+    def test_another_subnet_is_told_that_it_cannot_fetch(self):
+        pathlib.Path("/proc/sys/net/ipv4/ip_forward").write_text("1")
+        first, far = self.machine(11), self.machine("198.51.100.21")
+        first.type("dhtctl", "init", NETWORK, *WAIT, "--share", "/srv/files", "--share", "/srv/b")
+        made = first.type("dhtctl", "token", "--client", "192.0.0.0/5")
+        self.assertIn(f'share.to = ( "{NETWORK}" )', made.stderr)
+        self.assertIn("cannot fetch from 192.0.2.11: it refuses", far.join(made.stdout).stderr)
+
+        wider = ("dhtctl", "init", "192.0.0.0/5", *WAIT, "--share", "/srv/files")
+        self.refuses(first, 78, "/srv/b.*--force", *wider)
+        self.assertIn(f"share.to no longer has {NETWORK}", first.type(*wider, "--force").stderr)
+        self.assertIn("/srv/b", first.type("dht", "share", "--print-config").stdout)
+        said = far.join(made.stdout).stderr
+        self.assertRegex(said, "^dht: warning: .* --neighbours 192.0.0.0/5.*\n$")
+        self.assertEqual(far.fetch(first.share("one"), "--neighbours", "192.0.0.0/5"), "one")
+
+    def test_what_force_takes_away_is_named(self):
+        machine = self.machine(11)
+        machine.put("share.conf", 'share: { folders = ( "/srv/private" ); };\n')
+        machine.put("dht.conf.d/20-cluster.conf", 'cluster: { zone = "a"; };\n')
+        said = machine.type("dhtctl", "init", NETWORK, *WAIT, "--share", "/srv/files",
+                            "--force").stderr
+        self.assertIn("share.folders no longer has /srv/private", said)
+        self.assertIn('cluster.zone is "" now, and was "a"', said)
+        machine.put("dht.conf", 'listen: { workers = 1; address = "127.0.0.2"; };\n')
+        self.assertIn("listen.address has no effect",
+                      machine.type("dhtctl", "init", NETWORK, *WAIT).stderr)
+
+    def test_a_server_joins_through_any_server_of_its_token(self):
+        first, second = self.machine(11), self.machine(12)
+        printed = first.type("dhtctl", "init", NETWORK, *WAIT).stdout.splitlines()[-1]
+        self.assertRegex(printed, r"^echo dht1\.\S+ \| dhtctl join$")
+        second.type("sh", "-c", f"{printed} {' '.join(WAIT)}")
+        first.type("dht", "put", "0a", "--ip", "192.0.2.7")
+        token = first.type("dhtctl", "token").stdout
+        first.type("dhtctl", "drain")
+        first.type("systemctl", "stop", "dht")
+        first.type("dht", "get", "0a")
+        first.end()
+
+        heir = self.machine(11)
+        self.refuses(heir, 1, "no server but 192.0.2.11", "sh", "-c", printed)
+        self.assertIn("cluster of 2", heir.type("dhtctl", "join", *WAIT, stdin=token).stdout)
+        heir.type("dht", "-S", "127.0.0.1", "get", "0a")
+
+    def test_a_join_that_fails_leaves_no_records(self):
+        cluster, machine = self.cluster(1), self.machine(12)
+        self.assertEqual(lab.dht("-S", "192.0.2.1", "put", "0a", "--port", "80").returncode, 0)
+        machine.type("systemctl", "restart", "dht")
+        machine.type("dht", "put", "0b", "--ip", "192.0.2.7")
+        machine.put("/run/dht-share.broken", "")
+        self.refuses(machine, 1, "all changes were rolled back", "dhtctl", "join", *WAIT, "--share",
+                     "/srv/files", stdin=self.token(cluster))
+        machine.type("dht", "get", "0b")
+        self.assertIn("in no cluster", machine.type("dht", "get", "0a", status=5).stderr)
+        self.assertIn("in no cluster", machine.type("dht", "fetch", 64 * "a", status=5).stderr)
+
+
+if __name__ == "__main__":
+    NO_MACHINE = test_init.enter()
+    lab.main()
