@@ -4,7 +4,7 @@
 # The stages of ./check, which reads this file: one function do_STAGE for each. A stage installs and
 # builds what it needs, and ends within 15 minutes on two cores.
 
-stages='lint asan smoke stress timing seeds sim mutants model browser others boot days deb tidy
+stages='lint asan smoke stress timing seeds sim mutants model browser others boot days fleet deb tidy
 	compilers asan_system tsan fuzz coverage dist demo debian11 debian13 arm64 image parts
 	new_gcc upgrade'
 
@@ -218,6 +218,22 @@ do_days() {
 	say "an administrator's days, in booted systems"
 	install boot && packages || return
 	boot_tests test_setup test_day_reboots test_day_changes test_day_losses
+}
+
+do_fleet() {
+	say 'machines that come and go, and an upgrade of the packages, in booted systems'
+	install boot && packages || return
+	# The last version whose dhtctl wrote to client.ini. The test is skipped without it.
+	export DHT_OLD_DEBS="$out/deb-0.3.0"
+	if git cat-file -e e9c0d571 2>/dev/null; then
+		mkdir -p "$DHT_OLD_DEBS/dht" &&
+			git archive e9c0d571 | tar -x -C "$DHT_OLD_DEBS/dht" &&
+			step 'the packages of 0.3.0' env -C "$DHT_OLD_DEBS/dht" \
+				DEB_BUILD_OPTIONS='nocheck noautodbgsym noopt' \
+				dpkg-buildpackage -b -us -uc -j"$jobs" || return
+	fi
+	boot_tests test_fleet test_upgrade
+	unset DHT_OLD_DEBS
 }
 
 # Its libraries, gcc and systemd are no newer than those of Ubuntu 22.04 and RHEL 9.

@@ -20,6 +20,7 @@ EXTRA_DIST += \
 	tests/boot/test_day_changes.py \
 	tests/boot/test_day_losses.py \
 	tests/boot/test_day_reboots.py \
+	tests/boot/test_fleet.py \
 	tests/boot/test_image.py \
 	tests/boot/test_manual.py \
 	tests/boot/test_podman.py \
@@ -29,6 +30,7 @@ EXTRA_DIST += \
 	tests/boot/test_share.py \
 	tests/boot/test_smoke.py \
 	tests/boot/test_swarm.py \
+	tests/boot/test_upgrade.py \
 	tests/boot/test_watchdog.py \
 	tests/boot/torrent_session.py \
 	tests/boot/wire.py

@@ -374,9 +374,12 @@ class Story(lab.BootTest):
         self.machine.run("find", "/var/lib/dht", "-mindepth", "1", "-delete")
         self.machine.run("mount", "-t", "tmpfs", "tmpfs", "/var/lib/dht")
         self.machine.run("systemctl", "start", "dht")
-        key = "/etc/dht/cluster.key"
-        self.machine.run("install", "-m", "640", "-g", "_dht", "/dev/null", key)
-        self.machine.run("apt-get", "-qy", "purge", "dht", seconds=120)
+        key, cluster_key = "/etc/dht/client.key", "/etc/dht/cluster.key"
+        for path in (key, cluster_key):
+            self.machine.run("install", "-m", "640", "-g", "_dht", "/dev/null", path)
+        said = self.machine.run("apt-get", "-qy", "purge", "dht", seconds=120).stdout
+        self.assertIn(cluster_key, said)
+        self.assertFalse(self.machine.path(cluster_key).exists())
         self.assertEqual(self.machine.run("stat", "-c", "%G", key).stdout, "root\n")
         rest = (name for name in PACKAGES if name != "dht")
         self.machine.run("apt-get", "-qy", "purge", *rest, seconds=120)
