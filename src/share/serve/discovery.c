@@ -33,7 +33,6 @@ struct discovery {
 
 	pthread_mutex_t lock;          /* guards what follows */
 	char live[DISCOVERY_TEXT_MAX]; /* the live servers of `list` */
-	bool is_news;
 };
 
 /* Adds a server, unless it is a host name, or an address that needs an interface. */
@@ -120,7 +119,6 @@ static void publish(struct discovery *dy, struct server_names *next, size_t live
 	next->count = live;
 	server_names_format(next, now, sizeof(now));
 	pthread_mutex_lock(&dy->lock);
-	dy->is_news |= live > 0 && strcmp(dy->live, now) != 0;
 	memcpy(dy->live, now, sizeof(now));
 	pthread_mutex_unlock(&dy->lock);
 }
@@ -216,13 +214,11 @@ void discovery_tell(struct discovery *dy, struct dht *d, struct lookup *lookup)
 	if (!dy)
 		return;
 	pthread_mutex_lock(&dy->lock);
-	bool is_news = dy->is_news;
-	dy->is_news = false;
 	memcpy(live, dy->live, sizeof(live));
 	pthread_mutex_unlock(&dy->lock);
-	if (is_news && d)
+	if (live[0] && d)
 		(void)dht_add_servers(d, live);
-	if (is_news)
+	if (live[0])
 		lookup_add_servers(lookup, live);
 }
 

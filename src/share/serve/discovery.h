@@ -27,8 +27,8 @@ struct discovery;
  * the usual one. Borrows the session. Returns 0, or an exit status with the session's fault set. */
 int discovery_start(struct discovery **out, struct session *s, bool is_service);
 
-/* Adds the live servers to the handles of the running service, if they have changed since the last
- * call. Those handles discover servers too, but only every few minutes. dy and d may be NULL. */
+/* Adds the live servers to the handles of the running service; call it every few seconds. Those
+ * handles discover servers too, but only every few minutes. dy and d may be NULL. */
 void discovery_tell(struct discovery *dy, struct dht *d, struct lookup *lookup);
 
 /* May wait for a survey to end. dy may be NULL. */
