@@ -58,7 +58,7 @@ static bool is_other_hash(const char *text)
 	       (strcasestr(text, "blake3") || strcasestr(text, "btmh"));
 }
 
-static int parse_hash(const char *text, struct dht_hash *out, struct fault *f)
+int fetch_parse_hash(const char *text, struct dht_hash *out, struct fault *f)
 {
 	if (dht_hash_parse(text, out) != 0)
 		return bad_hash_fault(text, "give sha256:... or 64 hexadecimal digits", f);
@@ -83,7 +83,7 @@ static int check_args(const struct invocation *v, struct neighbours *near, struc
 	if (!given->list && v->argc == 0)
 		return fault_set(f, EXIT_USAGE, "usage", NULL, "no hash is given");
 	for (int i = 0; i < v->argc; i++)
-		if (parse_hash(v->argv[i], &hash, f) != 0)
+		if (fetch_parse_hash(v->argv[i], &hash, f) != 0)
 			return f->status;
 	if (given->to && strcmp(given->to, "-") == 0)
 		return fault_set(f, EXIT_USAGE, "usage",
@@ -212,7 +212,7 @@ static int fetch_all(struct fetch *f, const struct invocation *v)
 		struct dht_hash hash;
 		json_t *row = NULL;
 
-		if (parse_hash(v->argv[i], &hash, &s->console.fault) == 0)
+		if (fetch_parse_hash(v->argv[i], &hash, &s->console.fault) == 0)
 			row = fetch_one(&await, given, &hash);
 		if (s->console.fault.status == 0) {
 			render_row(&r, row);
@@ -247,7 +247,7 @@ static int fetch_list(const struct invocation *v, const struct neighbours *near)
 	if ((stat(given->list, &st) != 0 || S_ISDIR(st.st_mode)) &&
 		(dht_hash_parse(given->list, &hash) == 0 ||
 			bad_hash_explain(given->list, &(struct fault){0}))) {
-		if (parse_hash(given->list, &hash, &s->console.fault) != 0)
+		if (fetch_parse_hash(given->list, &hash, &s->console.fault) != 0)
 			return s->console.fault.status;
 		conf.hash = &hash;
 	}

@@ -5,6 +5,7 @@ noinst_LTLIBRARIES += libshare.la
 libshare_la_SOURCES = \
 	src/share/access.c src/share/access.h \
 	src/share/cmd_fetch.c \
+	src/share/cmd_progress.c \
 	src/share/cmd_share.c \
 	src/share/commands.h \
 	src/share/config.c src/share/config.h \
@@ -34,7 +35,10 @@ libshare_la_SOURCES = \
 	src/share/fetch/list_plan.c \
 	src/share/fetch/list_reuse.c \
 	src/share/fetch/list_stage.c \
+	src/share/fetch/local_service.c src/share/fetch/local_service.h \
+	src/share/fetch/passing.c src/share/fetch/passing.h \
 	src/share/fetch/progress.c src/share/fetch/progress.h \
+	src/share/fetch/reporter.c src/share/fetch/reporter.h \
 	src/share/fetch/reuse.c src/share/fetch/reuse.h \
 	src/share/fetch/small_files.c src/share/fetch/small_files.h \
 	src/share/fetch/wait.c src/share/fetch/wait.h \
@@ -42,8 +46,10 @@ libshare_la_SOURCES = \
 	src/share/line/client.c src/share/line/client.h \
 	src/share/line/lend_protocol.c src/share/line/lend_protocol.h \
 	src/share/line/protocol.c src/share/line/protocol.h \
+	src/share/line/report.c src/share/line/report.h \
 	src/share/line/roster.c src/share/line/roster.h \
 	src/share/line/rules.c src/share/line/rules.h \
+	src/share/line/rollout.c src/share/line/rollout.h \
 	src/share/peers/election.c src/share/peers/election.h \
 	src/share/peers/head.c src/share/peers/head.h \
 	src/share/peers/lookup.c src/share/peers/lookup.h \
@@ -65,12 +71,14 @@ libshare_la_SOURCES = \
 	src/share/serve/metrics.c src/share/serve/metrics.h \
 	src/share/serve/relay.c src/share/serve/relay.h \
 	src/share/serve/discovery.c src/share/serve/discovery.h \
+	src/share/serve/reports.c src/share/serve/reports.h \
 	src/share/serve/routes.c src/share/serve/routes.h \
 	src/share/serve/routes_file.c \
 	src/share/serve/routes_impl.h \
 	src/share/serve/routes_json.c \
 	src/share/serve/routes_line.c \
 	src/share/serve/routes_pieces.c \
+	src/share/serve/routes_progress.c \
 	src/share/serve/service.c src/share/serve/service.h \
 	src/share/serve/spool.c src/share/serve/spool.h \
 	src/share/serve/throttle.c src/share/serve/throttle.h \

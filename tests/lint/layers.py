@@ -40,7 +40,8 @@ ORDER = {
                "sockets", "persistence", "cluster", "health", "reload", "api", "parts", "daemon",
                "main"),
     "share": ("peers", "line", "download", "fetch", "serve", "commands", "settings", "config",
-              "status", "unit", "access", "reload_signal", "cmd_fetch", "cmd_share", "main"),
+              "status", "unit", "access", "reload_signal", "cmd_fetch", "cmd_progress",
+              "cmd_share", "main"),
 }
 # Folders that must not include each other, whatever their order.
 APART = {"share/serve": "share/fetch/"}

@@ -15,6 +15,7 @@ gate_tests = \
 	tests/system/test_fetch.py \
 	tests/system/test_line.py \
 	tests/system/test_origin.py \
+	tests/system/test_progress.py \
 	tests/system/test_limit_rate.py \
 	tests/system/test_reload.py \
 	tests/system/test_ports.py \

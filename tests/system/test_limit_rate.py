@@ -84,6 +84,17 @@ class UploadRate(LimitTest):
             for one in machines:
                 one.finish()
 
+    def test_a_line_stays_as_it_is_at_a_crawl(self):
+        """In the long form, for longer than a member waits for a stalled machine."""
+        Machine(self, files={"file": self.data}, settings={"upload_rate": "4K"})
+        machines = [Machine(self) for _ in range(3)]
+        for one in machines:
+            one.fetch()
+            lab.wait_for(lambda one=one: one.status().get("rateLimit") == 4096, "it has the limit")
+        if lab.STRESS:
+            time.sleep(15)
+            self.assertEqual([one.status()["number"] for one in machines], [1, 2, 3])
+
 
 class NotTooSlow(LimitTest):
     """Without a limit, a provider is dropped after 5 s below 100 kB/s."""

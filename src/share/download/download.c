@@ -221,6 +221,7 @@ enum download_end download_run(struct download *d)
 	d->verify.repair = from_pieces_repair;
 	d->verify.repair_arg = d;
 	d->url_ms = 0;
+	d->failure[0] = '\0';
 	d->grown_size = d->verify.size;
 	member_begin(d);
 	if (end == DOWNLOAD_GOES_ON && !d->lookup)

@@ -117,6 +117,9 @@ enum download_end {
  * be called again for another file, and then reuses its connections. */
 enum download_end download_run(struct download *d);
 
+/* The address at which this machine passes the file on to `other`. Port 0: it has none. */
+struct addr download_own_address(const struct download *d, const struct ip *other);
+
 /* Closes the connections. */
 void download_fini(struct download *d);
 

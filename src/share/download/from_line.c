@@ -57,6 +57,8 @@ static void send_status(struct download *d, uint64_t now)
 		                          ? d->release->total
 		                          : m->status.size + (m->status.role != LINE_WHOLE);
 	}
+	m->watch.limit = d->limit.rate;
+	m->watch.is_sender_limited = m->addresses.is_limited;
 	line_describe(&m->watch, &m->status, now);
 	m->told_ms = now;
 	if (m->addresses.count > 0)
@@ -179,6 +181,11 @@ static struct addr own_address(const struct membership *m, const struct ip *othe
 			common_bits(&m->addresses.at[i].ip, other) > common_bits(&best.ip, other))
 			best = m->addresses.at[i];
 	return best;
+}
+
+struct addr download_own_address(const struct download *d, const struct ip *other)
+{
+	return own_address(&d->line, other);
 }
 
 /* Filters the upstream machines that the line's head has listed: removes our own address,

@@ -24,6 +24,12 @@ static bool on_step(void *arg, const struct transfer *t)
 		p.total = t->total;
 		p.from = t->name;
 	}
+	if (passing_step(&fe->passing, &fe->download, fe->dest.part)) {
+		fe->progress(fe->arg, NULL);
+		console_note(&fe->session->console, "this machine passes nothing on: %s",
+			fe->passing.why);
+	}
+	reporter_step(fe->reporter, &fe->download, t, fe->passing.why);
 	fe->progress(fe->arg, &p);
 	return !fe->wants || fe->wants(fe->arg, &p);
 }
@@ -223,12 +229,14 @@ int fetch_connect(struct fetch *f)
 	                  ? DHT_ERR_CONFIG
 	                  : lookup_new(&f->download.lookup, &conf);
 	explicit_bzero(&key, sizeof(key));
+	reporter_connect(f->reporter, f->download.lookup);
 	return err;
 }
 
 int fetch_init(struct fetch *f, const struct neighbours *near)
 {
 	f->near = near;
+	f->reporter = reporter_new();
 	f->download = (struct download){.joins_lines = true,
 		.limit.rate = f->rate,
 		.step = on_step,
@@ -248,6 +256,8 @@ void fetch_fini(struct fetch *f)
 {
 	if (f->watcher > 0)
 		close(f->watcher);
+	reporter_free(f->reporter);
+	passing_fini(&f->passing);
 	download_fini(&f->download);
 	lookup_free(f->download.lookup);
 }

@@ -16,6 +16,8 @@
 
 #include "share/download/download.h"
 #include "share/fetch/dest.h"
+#include "share/fetch/passing.h"
+#include "share/fetch/reporter.h"
 #include "share/peers/neighbours.h"
 
 struct session;
@@ -42,6 +44,8 @@ struct fetch {
 
 	struct download download; /* its verify records where the last file came from */
 	const struct neighbours *near;
+	struct reporter *reporter;
+	struct passing passing;
 	struct dest dest; /* the paths of the last file */
 	int watcher;      /* inotify, for writes of others to the partial file; or -1 */
 	bool is_reused;   /* the last file was copied from this machine (reuse.h) */

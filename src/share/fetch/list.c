@@ -55,6 +55,13 @@ struct dest_reading list_reading(struct release *r, const char *path)
 	return (struct dest_reading){on_reading, r};
 }
 
+void list_report(struct release *r, uint64_t more, const char *from)
+{
+	uint64_t had = r->size > r->total ? r->size - r->total : 0;
+
+	reporter_count(r->fetch.reporter, had + r->bytes + more, r->size, from);
+}
+
 /* Shows the progress of the whole list if the list has sizes, and otherwise of the current file. */
 static void on_progress(void *arg, const struct fetch_progress *p)
 {
@@ -65,6 +72,8 @@ static void on_progress(void *arg, const struct fetch_progress *p)
 		list_wipe(r);
 		return;
 	}
+	if (r->current)
+		list_report(r, p->bytes, p->from);
 	all = *p;
 	all.name = r->current ? r->current->entry->name : SUMS_NAME;
 	if (r->total > 0) {
@@ -303,11 +312,16 @@ static void gather(struct release *r)
 		list_make_way(r);
 	list_reuse_all(r);
 	for (struct item *it = r->items; it < r->items + r->count; it++)
+		if (sums_is_file(it->entry) && it->ordinal == 0 && it->entry->size != SUMS_NO_SIZE)
+			r->size += it->entry->size;
+	for (struct item *it = r->items; it < r->items + r->count; it++)
 		if (list_first_wanted(it)) {
 			has_sizes = has_sizes && it->entry->size != SUMS_NO_SIZE;
 			r->total += it->entry->size;
 		}
 	r->total = has_sizes ? r->total : 0;
+	r->size = has_sizes ? r->size : 0;
+	list_report(r, 0, NULL);
 	list_wipe(r);
 	if (r->fault->status == 0)
 		list_load(r);
@@ -348,9 +362,13 @@ static void switch_over(struct release *r)
 
 static int run_release(struct release *r)
 {
-	if ((!r->conf->hash && list_own_read(r) != 0) ||
-		fetch_init(&r->fetch, r->conf->near) != 0 || open_folder(r) != 0 ||
-		(r->conf->hash && list_own_fetch(r) != 0) || list_own_recall(r) != 0)
+	if ((!r->conf->hash && list_own_read(r) != 0) || fetch_init(&r->fetch, r->conf->near) != 0)
+		return r->fault->status;
+	if (!r->conf->is_dry)
+		reporter_begin(r->fetch.reporter, REPORTER_LIST,
+			r->conf->hash ? r->conf->hash->bytes : r->own_sha256, r->conf->folder);
+	if (open_folder(r) != 0 || (r->conf->hash && list_own_fetch(r) != 0) ||
+		list_own_recall(r) != 0)
 		return r->fault->status;
 	reuse_init(&r->reuse, r->session, r->conf->folder);
 	if (list_plan(r) != 0)
@@ -375,6 +393,21 @@ static int run_release(struct release *r)
 	list_remember(r);
 	list_wipe(r);
 	return r->fault->status ? r->fault->status : show_result(r);
+}
+
+/* Tells `dht progress` how the list has ended. */
+static void report_end(struct release *r)
+{
+	const struct item *first = r->items;
+	size_t missing = count_missing(r);
+	struct fault f = *r->fault;
+
+	while (missing > 0 && !is_missing(first))
+		first++;
+	if (missing > 0)
+		fault_set(&f, EXIT_PARTIAL, "missing", NULL, "%zu missing, such as %s: %s", missing,
+			first->entry->name, first->why ? first->why : "out of memory");
+	reporter_end(r->fetch.reporter, REPORTER_LIST, &f, !r->fetch.unanswered);
 }
 
 static void release_free(struct release *r)
@@ -418,6 +451,7 @@ int list_fetch(struct session *s, const struct list_conf *conf)
 	progress_start(&r->reading, "");
 	int status = run_release(r);
 	list_wipe(r);
+	report_end(r);
 	release_free(r);
 	return status;
 }

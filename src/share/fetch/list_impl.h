@@ -107,6 +107,7 @@ struct release {
 	size_t arrived;        /* files that this fetch has staged or placed */
 	size_t deleted;        /* names that it has removed */
 	uint64_t bytes, total; /* bytes downloaded, and to download in all (0: not known) */
+	uint64_t size;         /* the sum of all distinct files; 0: not known */
 	uint64_t reused;       /* bytes copied from this machine */
 	uint64_t space;        /* bytes that the missing files need on the disk */
 	json_t *differences;   /* a dry run's, for the JSON output */
@@ -118,6 +119,10 @@ struct release {
 /* Clears the progress line. */
 void list_wipe(struct release *r);
 void list_note(struct release *r, const char *format, ...) __attribute__((format(printf, 2, 3)));
+
+/* Tells `dht progress` how far the list is. more: bytes of the file that is being downloaded. from:
+ * where bytes come from now, or NULL. */
+void list_report(struct release *r, uint64_t more, const char *from);
 
 /* Returns the callback that shows the reading of this file. */
 struct dest_reading list_reading(struct release *r, const char *path);

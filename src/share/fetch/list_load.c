@@ -95,6 +95,7 @@ static bool on_small(void *arg, const struct small_file *job, const void *data, 
 		agent_client_arrived(&r->agent, job->sha256, list_path(r, first, path));
 	r->bytes += len;
 	addr_format(from, at);
+	list_report(r, 0, at);
 	progress_bar_show(
 		&r->bar, &(struct fetch_progress){first->entry->name, r->bytes, r->total, at});
 	return r->fault->status == 0;
@@ -171,7 +172,9 @@ static void fetch_one(struct release *r, struct item *first, struct fault *f)
 		r->current = it;
 		r->line.file_size = it->entry->size == SUMS_NO_SIZE ? 0 : it->entry->size;
 		r->fetch.dest.access = &access;
+		reporter_begin(r->fetch.reporter, REPORTER_FILE, hash.bytes, path);
 		int status = fetch_file(&r->fetch, &hash, path, NULL);
+		reporter_end(r->fetch.reporter, REPORTER_FILE, r->fault, !r->fetch.unanswered);
 		r->fetch.dest.access = NULL;
 		if (status != 0) {
 			if (!r->fetch.unanswered) {

@@ -60,6 +60,7 @@ bool wait_for_servers(struct fetch_wait *a)
 		return false;
 	text_duration((end_ms - begun_ms + 500) / 1000, span);
 	a->fetch->progress(a->fetch->arg, NULL);
+	reporter_wait(a->fetch->reporter, c->fault.message);
 	console_note(c, "%s: waiting for up to %s", c->fault.message, span);
 	while (!is_back && clock_left_ms(end_ms) > 0) {
 		poll(NULL, 0, (int)less((uint64_t)clock_left_ms(end_ms), WAIT_PAUSE_MS / 2));
@@ -84,6 +85,8 @@ bool wait_more(
 	if (a->left_ms == 0 || (!s->dht && connect_open(s) != 0))
 		return false;
 	uint64_t end_ms = clock_ms() + a->left_ms;
+	reporter_wait(a->fetch->reporter, missing > 1 ? "nobody has the files yet, or delivers them"
+						      : "nobody has the file yet, or delivers it");
 	waiting_start("until somebody has %s", missing > 1 ? "the files" : "the file");
 	if (a->was_told && idle_ms > 0)
 		poll(NULL, 0, (int)less(a->left_ms, WAIT_PAUSE_MS));
@@ -101,7 +104,7 @@ bool wait_more(
 	return err == 0 || a->left_ms > 0 || missing > WAIT_HASHES;
 }
 
-int wait_fetch(struct fetch_wait *a, const struct dht_hash *hash, const char *to,
+static int fetch_until_over(struct fetch_wait *a, const struct dht_hash *hash, const char *to,
 	const struct origin_url *url)
 {
 	struct fault *f = &a->fetch->session->console.fault;
@@ -125,4 +128,15 @@ int wait_fetch(struct fetch_wait *a, const struct dht_hash *hash, const char *to
 		if (!wait_more(a, hash, 1, clock_ms() - begun_ms + 1) && f->status != 0)
 			return f->status;
 	}
+}
+
+int wait_fetch(struct fetch_wait *a, const struct dht_hash *hash, const char *to,
+	const struct origin_url *url)
+{
+	struct fetch *f = a->fetch;
+
+	reporter_begin(f->reporter, REPORTER_FILE, hash->bytes, to ? to : ".");
+	int status = fetch_until_over(a, hash, to, url);
+	reporter_end(f->reporter, REPORTER_FILE, &f->session->console.fault, !f->unanswered);
+	return status;
 }

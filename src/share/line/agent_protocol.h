@@ -44,6 +44,7 @@ struct line_addresses {
 	/* dht share 0.3.0 does not send the rest. */
 	bool knows_zones;
 	char zone[ZONE_MAX]; /* the label of share.zone, or "" */
+	bool is_limited;     /* it has a share.upload_rate */
 };
 
 struct outlet {

@@ -41,7 +41,7 @@ void line_client_start(struct line_client *c, const struct addr *to,
 		curl_multi_setopt(c->multi, CURLMOPT_MAXCONNECTS, CONNECTIONS);
 	addr_format(to, at);
 	hex_encode(sha256, 32, hash);
-	snprintf(url, sizeof(url), "http://%s/v1/line/%s", at, hash);
+	snprintf(url, sizeof(url), "http://%s/v1/%s/%s", at, c->route ? c->route : "line", hash);
 	CURL *curl = c->multi && peer_request_init(&c->request, to, sha256) ? c->request.curl
 	                                                                    : NULL;
 	if (!curl || curl_easy_setopt(curl, CURLOPT_URL, url) != CURLE_OK ||
@@ -49,7 +49,8 @@ void line_client_start(struct line_client *c, const struct addr *to,
 		(body && curl_easy_setopt(curl, CURLOPT_COPYPOSTFIELDS, body) != CURLE_OK) ||
 		curl_easy_setopt(curl, CURLOPT_WRITEFUNCTION, on_text) != CURLE_OK ||
 		curl_easy_setopt(curl, CURLOPT_WRITEDATA, c) != CURLE_OK ||
-		curl_easy_setopt(curl, CURLOPT_TIMEOUT_MS, (long)LINE_CLIENT_MS) != CURLE_OK ||
+		curl_easy_setopt(curl, CURLOPT_TIMEOUT_MS,
+			c->timeout_ms ? c->timeout_ms : LINE_CLIENT_MS) != CURLE_OK ||
 		curl_multi_add_handle(c->multi, curl) != CURLM_OK)
 		peer_request_fini(&c->request);
 }

@@ -13,9 +13,13 @@
 #include "share/peers/peer_request.h"
 
 #define LINE_CLIENT_MS 1500
+#define LINE_REACH_MS  2500 /* for the test of /v1/reach/: enough for a lost SYN */
 
 /* Initialize it with zeros. It must not move. */
 struct line_client {
+	const char *route; /* replaces "line" in the path, if not NULL */
+	long timeout_ms;   /* replaces LINE_CLIENT_MS, if not 0 */
+
 	CURLM *multi; /* keeps the connection for the next call */
 	struct peer_request request;
 	struct curl_slist *headers;

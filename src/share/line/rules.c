@@ -192,6 +192,11 @@ static uint64_t beyond(uint64_t a, uint64_t b)
 	return a > b ? a - b : 0;
 }
 
+uint64_t line_lower_limit(uint64_t a, uint64_t b)
+{
+	return a != 0 && (b == 0 || a < b) ? a : b;
+}
+
 void line_describe(struct line_watch *w, struct line_status *out, uint64_t now_ms)
 {
 	if (w->metered.ms != 0 && now_ms >= w->metered.ms + METER_MS) {
@@ -203,6 +208,7 @@ void line_describe(struct line_watch *w, struct line_status *out, uint64_t now_m
 		w->metered = (struct line_sample){now_ms, out->size, 0};
 	out->rate = w->rate;
 	out->top_rate = w->top_rate;
+	out->rate_limit = line_lower_limit(w->limit, w->source.rate_limit);
 	out->was_passed = w->was_passed;
 	out->depth = out->role == LINE_FIRST ? 1 : w->depth;
 	out->is_slow = now_ms < w->slow_until_ms;
@@ -221,9 +227,11 @@ static bool is_stalled(struct line_watch *w, uint64_t now_ms)
 	                       STAGGER_MS *
 	                               (uint64_t)(w->depth < STAGGER_MAX ? w->depth : STAGGER_MAX);
 	bool may_send = w->source.total != 0 || w->ticket.total == 0;
+	uint64_t least = line_lower_limit(
+		STALL_BYTES, line_lower_limit(w->limit, w->source.rate_limit));
 
-	if (w->source.is_waiting || beyond(w->size, w->grown.own) >= STALL_BYTES ||
-		(may_send && beyond(w->source.size, w->grown.theirs) >= STALL_BYTES))
+	if (w->source.is_waiting || beyond(w->size, w->grown.own) >= least ||
+		(may_send && beyond(w->source.size, w->grown.theirs) >= least))
 		w->grown = (struct line_sample){now_ms, w->size,
 			w->source.size > w->grown.theirs ? w->source.size : w->grown.theirs};
 	return now_ms - w->grown.ms >= patience_ms || now_ms - w->byte_ms >= NO_BYTE_MS;
@@ -257,7 +265,10 @@ static bool has_proved_slow(struct line_watch *w, uint64_t rate)
  * whether it is the bottleneck. One test at the front of the line is enough. */
 static bool is_worth_a_trial(const struct line_watch *w, uint64_t seconds_left)
 {
-	return !w->has_tried && seconds_left > TRIAL_S &&
+	bool is_paced = w->source.role == LINE_FIRST && w->source.rate_limit > 0 &&
+	                2 * w->source.rate > w->source.rate_limit;
+
+	return !w->has_tried && !is_paced && seconds_left > TRIAL_S &&
 	       (w->source.role == LINE_WHOLE ||
 		       (w->source.role == LINE_FIRST && !w->source.has_tried));
 }

@@ -73,7 +73,7 @@ struct line_status {
 	bool is_waiting; /* the head of its line waits for a busy web server, or restarts */
 	uint32_t depth;  /* 1 for the first member, 2 for the one behind it; 0: not known */
 	uint64_t rate, top_rate; /* bytes per second that it receives: now, and at best */
-	uint64_t rate_limit;     /* bytes per second that it was told not to exceed; 0: none */
+	uint64_t rate_limit;     /* the lowest, in bytes per second, up to this machine; 0: none */
 	uint64_t step;           /* in a release: it is done with all files before this one */
 	struct addr source;      /* the machine that it downloads from; port 0: none */
 	/* dht share adds these. */
@@ -215,6 +215,9 @@ void line_heard(
 /* Judges the upstream machine. Call it at least every 100 ms while there is one. A longer gap is
  * taken as a stall of this machine, and is not held against the upstream one. */
 enum line_verdict line_step(struct line_watch *w, uint64_t size, uint64_t now_ms);
+
+/* The lower of two rate limits, of which 0 means none. */
+uint64_t line_lower_limit(uint64_t a, uint64_t b);
 
 /* How often to poll the upstream machine's status. */
 uint32_t line_check_ms(const struct line_watch *w);

@@ -7,6 +7,8 @@
  *     GET /v2/NAME/blobs/sha256:HASH        for container clients: the file, from here or
  *                                           relayed (relay.h), or 404; never a redirect
  *     GET /v2/NAME/manifests/sha256:HASH    the same, with the manifest's type
+ *     GET, POST /v1/progress/HASH           JSON: how far this machine is (line/report.h)
+ *     POST /v1/reach/HASH                   JSON: whether the client can be connected to
  *     GET /v1/providers/HASH                JSON: who has it
  *     GET, POST /v1/line/HASH               JSON: for the machines of a line (line/protocol.h)
  *     GET /v1/pieces/HASH                   the file's table of pieces (folder/piece_table.h)
@@ -28,6 +30,7 @@ struct lookup;
 struct folders;
 struct metrics_counts;
 struct relays;
+struct reports;
 struct server_list;
 struct throttle;
 
@@ -43,6 +46,7 @@ struct routes {
 	struct relays *relays;           /* NULL: container clients get only local files */
 	/* NULL: this machine takes no part in lines (line/rules.h) */
 	struct uploads *uploads;
+	struct reports *reports;   /* NULL: /v1/progress/ is not served */
 	struct throttle *throttle; /* NULL: no rate limit */
 	const char *zone;          /* the label of share.zone; NULL or "": none */
 };

@@ -24,6 +24,10 @@ void routes_line_refuse(struct http_request *r, unsigned status);
 /* routes_pieces.c */
 routes_run routes_pieces;
 
+/* routes_progress.c */
+routes_run routes_progress;
+routes_run routes_reach;
+
 /* routes_json.c */
 routes_run routes_providers;
 routes_run routes_announce;

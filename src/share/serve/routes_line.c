@@ -7,6 +7,7 @@
 #include "folder/folders.h"
 #include "share/serve/upload.h"
 #include "share/serve/routes_impl.h"
+#include "share/serve/throttle.h"
 
 void routes_line_refuse(struct http_request *r, unsigned status)
 {
@@ -82,6 +83,7 @@ static void answer_status(
 		return;
 	}
 	own_zone(routes, r, status.zone);
+	status.rate_limit = line_lower_limit(status.rate_limit, throttle_rate(routes->throttle));
 	answer_text(r, line_write_status(&status));
 }
 

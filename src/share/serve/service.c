@@ -11,6 +11,7 @@
 #include "share/peers/lookup.h"
 #include "share/serve/agent.h"
 #include "share/serve/metrics.h"
+#include "share/serve/reports.h"
 #include "share/serve/throttle.h"
 #include "sys/file_limit.h"
 #include "sys/clock.h"
@@ -191,6 +192,7 @@ static struct front *front_new(struct service *s, const struct service_conf *con
 	f->routes.uploads = s->routes.uploads;
 	f->routes.relays = s->routes.relays;
 	f->routes.throttle = &s->throttle;
+	f->routes.reports = s->routes.reports;
 	snprintf(f->zone, sizeof(f->zone), "%s", conf->routes.zone ? conf->routes.zone : "");
 	f->routes.zone = f->zone;
 	if (conf->routes.names)
@@ -287,6 +289,7 @@ static struct line_addresses addresses_of(const struct service_conf *conf)
 	const char *zone = conf->routes.zone;
 
 	addresses.knows_zones = true;
+	addresses.is_limited = conf->upload_rate != 0;
 	snprintf(addresses.zone, sizeof(addresses.zone), "%s", zone ? zone : "");
 	return addresses;
 }
@@ -312,6 +315,7 @@ static int start_parts(struct service *s, const struct service_conf *conf, char 
 	if (routes->lookup)
 		(void)lookup_set_zone(routes->lookup, addresses.zone);
 	routes->counts = &s->metrics.counts;
+	routes->reports = reports_new();
 	routes->uploads = uploads_new(routes->folders, conf->warn, conf->arg);
 	if (routes->uploads)
 		s->agent = agent_start(routes->uploads, routes->folders, &addresses,
@@ -400,6 +404,7 @@ void service_stop(struct service *s)
 	relays_free(s->routes.relays);
 	agent_stop(s->agent);
 	uploads_free(s->routes.uploads);
+	reports_free(s->routes.reports);
 	throttle_fini(&s->throttle);
 	pthread_mutex_destroy(&s->lock);
 	free(s);

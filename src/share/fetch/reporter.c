@@ -1,0 +1,376 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+#include "share/fetch/reporter.h"
+
+#include <semaphore.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "share/fetch/local_service.h"
+#include "share/line/report.h"
+#include "sys/clock.h"
+#include "sys/thread.h"
+#include "tools/common/text.h"
+
+#define STUCK_MS       3000  /* without a byte from a source */
+#define RENEW_MS       20000 /* of the record for dht share; a server may have lost it */
+#define UNSERVED_MS    3000  /* least time between two records of a fetch without dht share */
+#define UNSERVED_TTL_S 15    /* such a record cannot tell that the fetch was killed */
+#define POLL_MS        100
+
+/* What the fetch has said about a topic. */
+struct topic {
+	bool is_on;
+	uint8_t sha256[32];
+	uint64_t begun_ms, bytes, total;
+	uint64_t sample_ms, sample_bytes, rate; /* the last measurement of its speed */
+};
+
+/* What was sent about a topic. */
+struct sent {
+	char path[PATH_MAX];
+	struct addr service; /* port 0: none is known */
+	bool was_served;     /* a dht share has been found, although it may be restarting now */
+	bool is_any;
+	uint16_t port; /* of the record under REPORT_UNSERVED; 0: none */
+	uint64_t announced_ms;
+};
+
+struct reporter {
+	pthread_t thread;
+	pthread_mutex_t sending; /* held during a report; guards these three; taken before `lock` */
+	struct lookup *lookup;
+	struct line_client call;
+	struct sent sent[REPORTER_TOPICS];
+
+	pthread_mutex_t lock; /* guards the rest; never held during I/O */
+	pthread_cond_t stop;
+	bool is_stopping;
+	struct topic topics[REPORTER_TOPICS];
+	uint64_t grown_ms; /* when bytes last arrived, or the last download began */
+	char source[REPORT_SOURCE_MAX];
+	char waits[REPORT_REASON_MAX];   /* what it waits for; "": nothing */
+	char failure[TRANSFER_TEXT_MAX]; /* why the last source has failed, since `grown_ms` */
+	char why[REPORT_REASON_MAX];     /* why it passes nothing on, or was skipped */
+};
+
+/* ---- Making a report ---- */
+
+static void measure(struct topic *t, uint64_t now)
+{
+	uint64_t got = t->bytes > t->sample_bytes ? t->bytes - t->sample_bytes : 0;
+
+	if (now > t->sample_ms)
+		t->rate = (uint64_t)((double)got * 1000 / (double)(now - t->sample_ms));
+	t->sample_ms = now;
+	t->sample_bytes = t->bytes;
+}
+
+static struct report describe(struct reporter *r, enum reporter_topic which, uint64_t now)
+{
+	struct topic *t = &r->topics[which];
+	bool is_idle = now >= r->grown_ms + STUCK_MS;
+	char span[TEXT_DURATION_MAX];
+
+	measure(t, now);
+	struct report out = {
+		REPORT_FETCHING, which == REPORTER_LIST, t->bytes, t->total, .rate = t->rate};
+	strcpy(out.source, r->source);
+	strcpy(out.reason, r->waits[0] ? r->waits : r->why);
+	text_duration((now - r->grown_ms) / 1000, span);
+	if (r->waits[0]) {
+		out.state = REPORT_WAITING;
+	} else if (is_idle && (t->bytes < t->total || t->total == 0) &&
+		   (r->source[0] || r->failure[0])) {
+		out.state = REPORT_STUCK;
+		snprintf(out.reason, sizeof(out.reason), "no byte for %s%s%s", span,
+			r->failure[0] ? ": " : " from ", r->failure[0] ? r->failure : r->source);
+	}
+	return out;
+}
+
+/* ---- Sending it ---- */
+
+static void on_put(void *arg, int error, const uint8_t *statuses, size_t count)
+{
+	(void)error;
+	(void)statuses;
+	(void)count;
+	if (arg)
+		sem_post(arg);
+}
+
+static void put(struct lookup *lookup, const struct dht_hash *key,
+	const struct dht_put_options *options, bool withdraw, bool waits)
+{
+	sem_t told;
+
+	sem_init(&told, 0, 0);
+	lookup_put(lookup, withdraw, key, 1, options, on_put, waits ? &told : NULL);
+	while (waits && sem_wait(&told) != 0)
+		;
+	sem_destroy(&told);
+}
+
+static void announce(struct lookup *lookup, struct sent *s, const uint8_t sha256[static 32],
+	const struct report *report)
+{
+	const struct dht_hash key = report_key(
+		sha256, s->was_served ? REPORT_SERVED : REPORT_UNSERVED);
+	uint64_t now = clock_ms();
+	bool is_last = !report_is_running(report);
+	uint16_t port = report_to_port(report);
+
+	if (s->announced_ms != 0 && (s->was_served || !is_last) &&
+		now < s->announced_ms + (s->was_served ? RENEW_MS : UNSERVED_MS))
+		return;
+	s->announced_ms = now;
+	if (s->was_served) {
+		put(lookup, &key,
+			&(struct dht_put_options){s->service.ip.b, s->service.port, REPORT_TTL_S},
+			false, is_last);
+		return;
+	}
+	if (s->port != 0 && s->port != port)
+		put(lookup, &key, &(struct dht_put_options){.port = s->port}, true, false);
+	put(lookup, &key,
+		&(struct dht_put_options){NULL, port, is_last ? REPORT_TTL_S : UNSERVED_TTL_S},
+		false, is_last);
+	s->port = port;
+}
+
+static bool post(struct reporter *r, const struct addr *service, const uint8_t sha256[static 32],
+	const struct report *report)
+{
+	json_t *value = report_json(report);
+	char *text = value ? json_dumps(value, JSON_COMPACT) : NULL;
+
+	json_decref(value);
+	if (!text)
+		return false;
+	line_client_start(&r->call, service, sha256, text, NULL);
+	free(text);
+	while (line_client_is_running(&r->call))
+		line_client_advance(&r->call, POLL_MS);
+	return r->call.status == 200;
+}
+
+/* The caller holds r->sending. */
+static void send_report(struct reporter *r, struct sent *s, const uint8_t sha256[static 32],
+	const struct report *report, bool may_announce)
+{
+	struct local_service found;
+
+	if (s->service.port == 0 && local_service_find(s->path, &found))
+		s->service = found.at;
+	if (s->service.port != 0 && !s->was_served) {
+		s->was_served = true;
+		s->announced_ms = 0;
+	}
+	if (s->service.port != 0 && !post(r, &s->service, sha256, report))
+		s->service.port = 0;
+	s->is_any = true;
+	if (r->lookup && may_announce && (s->service.port != 0 || !s->was_served))
+		announce(r->lookup, s, sha256, report);
+}
+
+static void report_if_due(struct reporter *r, enum reporter_topic which)
+{
+	struct report report;
+
+	pthread_mutex_lock(&r->sending);
+	pthread_mutex_lock(&r->lock);
+	const struct topic t = r->topics[which];
+	bool is_due = t.is_on && clock_ms() >= t.begun_ms + REPORT_MS / 2;
+	if (is_due)
+		report = describe(r, which, clock_ms());
+	pthread_mutex_unlock(&r->lock);
+	if (is_due)
+		send_report(r, &r->sent[which], t.sha256, &report, true);
+	pthread_mutex_unlock(&r->sending);
+}
+
+static void *run_reporter(void *arg)
+{
+	struct reporter *r = arg;
+
+	thread_name("reporter");
+	for (;;) {
+		const struct timespec end = clock_deadline(CLOCK_MONOTONIC, REPORT_MS);
+		pthread_mutex_lock(&r->lock);
+		while (!r->is_stopping && pthread_cond_timedwait(&r->stop, &r->lock, &end) == 0)
+			;
+		bool is_stopping = r->is_stopping;
+		pthread_mutex_unlock(&r->lock);
+		if (is_stopping)
+			return NULL;
+		report_if_due(r, REPORTER_LIST);
+		report_if_due(r, REPORTER_FILE);
+	}
+}
+
+static void discard(struct reporter *r)
+{
+	line_client_fini(&r->call);
+	pthread_cond_destroy(&r->stop);
+	pthread_mutex_destroy(&r->lock);
+	pthread_mutex_destroy(&r->sending);
+	free(r);
+}
+
+struct reporter *reporter_new(void)
+{
+	struct reporter *r = calloc(1, sizeof(*r));
+	pthread_condattr_t monotonic;
+
+	if (!r)
+		return NULL;
+	r->call.route = REPORT_ROUTE;
+	pthread_mutex_init(&r->sending, NULL);
+	pthread_mutex_init(&r->lock, NULL);
+	pthread_condattr_init(&monotonic);
+	pthread_condattr_setclock(&monotonic, CLOCK_MONOTONIC);
+	pthread_cond_init(&r->stop, &monotonic);
+	pthread_condattr_destroy(&monotonic);
+	if (thread_start(&r->thread, run_reporter, r) == 0)
+		return r;
+	discard(r);
+	return NULL;
+}
+
+void reporter_free(struct reporter *r)
+{
+	if (!r)
+		return;
+	pthread_mutex_lock(&r->lock);
+	r->is_stopping = true;
+	pthread_cond_signal(&r->stop);
+	pthread_mutex_unlock(&r->lock);
+	pthread_join(r->thread, NULL);
+	discard(r);
+}
+
+/* ---- What the fetch says ---- */
+
+void reporter_connect(struct reporter *r, struct lookup *lookup)
+{
+	if (!r)
+		return;
+	pthread_mutex_lock(&r->sending);
+	r->lookup = lookup;
+	pthread_mutex_unlock(&r->sending);
+}
+
+void reporter_begin(struct reporter *r, enum reporter_topic topic, const uint8_t sha256[static 32],
+	const char *path)
+{
+	/* While the list itself is fetched, its hash stands for the whole release. */
+	if (!r || (r->topics[REPORTER_LIST].is_on &&
+			  memcmp(r->topics[REPORTER_LIST].sha256, sha256, 32) == 0))
+		return;
+	/* The thread does not use sent[topic] while the topic is off. */
+	r->sent[topic] = (struct sent){0};
+	snprintf(r->sent[topic].path, PATH_MAX, "%s", path);
+	pthread_mutex_lock(&r->lock);
+	r->grown_ms = clock_ms();
+	r->topics[topic] = (struct topic){true, .begun_ms = r->grown_ms, .sample_ms = r->grown_ms};
+	memcpy(r->topics[topic].sha256, sha256, 32);
+	pthread_mutex_unlock(&r->lock);
+}
+
+void reporter_end(
+	struct reporter *r, enum reporter_topic topic, const struct fault *f, bool may_announce)
+{
+	if (!r || !r->topics[topic].is_on)
+		return;
+	pthread_mutex_lock(&r->sending);
+	pthread_mutex_lock(&r->lock);
+	struct report report = describe(r, topic, clock_ms());
+	bool is_asked_for = topic == REPORTER_LIST || !r->topics[REPORTER_LIST].is_on;
+	r->topics[topic].is_on = false;
+	r->source[0] = r->failure[0] = r->waits[0] = '\0';
+	report.state = f->status != 0 ? REPORT_FAILED : REPORT_COMPLETE;
+	snprintf(report.reason, sizeof(report.reason), "%.*s", REPORT_REASON_MAX - 1,
+		f->status != 0 ? f->message : r->why);
+	pthread_mutex_unlock(&r->lock);
+	if (f->status == 0)
+		report.bytes = report.total = report.total ? report.total : report.bytes;
+	/* A list that is complete replaces the report of an earlier failure. A file does so by
+	 * being shared. */
+	bool is_news = r->sent[topic].is_any || (is_asked_for && f->status != 0);
+	if (is_news || topic == REPORTER_LIST)
+		send_report(r, &r->sent[topic], r->topics[topic].sha256, &report,
+			is_news && may_announce);
+	pthread_mutex_unlock(&r->sending);
+}
+
+/* The caller holds r->lock. is_loaded: the bytes have been downloaded, and not found on the disk.
+ */
+static void set_bytes(struct reporter *r, struct topic *t, uint64_t bytes, bool is_loaded)
+{
+	if (!is_loaded && bytes > t->bytes)
+		t->sample_bytes += bytes - t->bytes;
+	if (is_loaded && bytes > t->bytes) {
+		r->grown_ms = clock_ms();
+		r->waits[0] = r->failure[0] = '\0';
+	}
+	t->bytes = bytes;
+}
+
+void reporter_count(struct reporter *r, uint64_t bytes, uint64_t total, const char *from)
+{
+	if (!r)
+		return;
+	pthread_mutex_lock(&r->lock);
+	set_bytes(r, &r->topics[REPORTER_LIST], bytes, from != NULL);
+	r->topics[REPORTER_LIST].total = total;
+	if (from)
+		snprintf(r->source, sizeof(r->source), "%s", from);
+	pthread_mutex_unlock(&r->lock);
+}
+
+static const char *why_skipped(const struct line_status *status)
+{
+	if (status->is_slow)
+		return "moved to the end of the line: its own link or its rate limit is slower";
+	return status->was_passed ? "skipped: the machine behind it found it slow or unreachable"
+	                          : "";
+}
+
+void reporter_step(
+	struct reporter *r, const struct download *d, const struct transfer *t, const char *why)
+{
+	if (!r)
+		return;
+	struct topic *file = &r->topics[REPORTER_FILE];
+	bool is_loaded = t && t->accepted;
+	pthread_mutex_lock(&r->lock);
+	set_bytes(r, file, d->verify.size, is_loaded);
+	if (t && !d->line.status.is_waiting)
+		r->waits[0] = '\0';
+	if (is_loaded && t->total != 0)
+		file->total = t->total;
+	if (t)
+		snprintf(r->source, sizeof(r->source), "%s", t->name);
+	if (!t && d->failure[0])
+		strcpy(r->failure, d->failure);
+	if (d->line.status.is_waiting)
+		snprintf(r->waits, sizeof(r->waits), "%s",
+			d->line.status.role == LINE_HEAD
+				? d->failure
+				: "for the head of its line, or its web server");
+	if (*why)
+		snprintf(r->why, sizeof(r->why), "passes nothing on: %s", why);
+	else if (*why_skipped(&d->line.status))
+		strcpy(r->why, why_skipped(&d->line.status));
+	pthread_mutex_unlock(&r->lock);
+}
+
+void reporter_wait(struct reporter *r, const char *reason)
+{
+	if (!r)
+		return;
+	pthread_mutex_lock(&r->lock);
+	snprintf(r->waits, sizeof(r->waits), "%s", reason);
+	r->source[0] = '\0';
+	pthread_mutex_unlock(&r->lock);
+}

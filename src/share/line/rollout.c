@@ -1,0 +1,207 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+#include "share/line/rollout.h"
+
+#include <poll.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "share/line/client.h"
+
+#define POLL_MS 2
+
+enum { PROVIDERS, SERVED, UNSERVED, KEYS };
+
+/* ---- The directory ---- */
+
+static struct addr address_of(const struct dht_provider *p)
+{
+	struct addr at = {.port = p->port};
+
+	memcpy(at.ip.b, p->ip, sizeof(at.ip.b));
+	return at;
+}
+
+static int by_address(const void *a, const void *b)
+{
+	return addr_cmp(
+		&((const struct rollout_machine *)a)->at, &((const struct rollout_machine *)b)->at);
+}
+
+/* Adds each machine that can be asked, once. */
+static void add_served(struct rollout *s, const struct dht_answer answers[static KEYS])
+{
+	size_t count = 0;
+
+	for (int key = PROVIDERS; key <= SERVED; key++)
+		for (size_t i = 0; i < answers[key].provider_count; i++)
+			if (answers[key].providers[i].port != 0)
+				s->machines[count++] = (struct rollout_machine){
+					address_of(&answers[key].providers[i]), key == PROVIDERS,
+					.report.state = REPORT_UNREACHABLE};
+	qsort(s->machines, count, sizeof(*s->machines), by_address);
+	for (size_t i = 0; i < count; i++)
+		if (s->count > 0 && addr_equal(&s->machines[s->count - 1].at, &s->machines[i].at))
+			s->machines[s->count - 1].is_provider |= s->machines[i].is_provider;
+		else
+			s->machines[s->count++] = s->machines[i];
+}
+
+/* Running fetches come first. Of those that have ended, the latest has the longest TTL. */
+static int by_news(const void *a, const void *b)
+{
+	const struct dht_provider *both[] = {a, b};
+	uint32_t rank[2];
+
+	for (size_t i = 0; i < 2; i++) {
+		struct report r;
+		bool runs = report_from_port(both[i]->port, &r) && report_is_running(&r);
+		rank[i] = both[i]->ttl_s + (runs ? REPORT_TTL_S : 0);
+	}
+	int order = memcmp(both[0]->ip, both[1]->ip, sizeof(both[0]->ip));
+	return order ? order : (rank[0] < rank[1]) - (rank[0] > rank[1]);
+}
+
+static bool has_machine(const struct rollout *s, size_t count, const struct ip *ip)
+{
+	for (size_t i = 0; i < count; i++)
+		if (ip_equal(&s->machines[i].at.ip, ip) &&
+			s->machines[i].report.state != REPORT_NONE)
+			return true;
+	return false;
+}
+
+/* Adds the latest fetch of each address that has only the directory to report to. One that has
+ * ended is left out if the machine's dht share has something to say. */
+static void add_unserved(struct rollout *s, struct dht_answer *a)
+{
+	size_t served = s->count;
+
+	if (a->provider_count > 0)
+		qsort(a->providers, a->provider_count, sizeof(*a->providers), by_news);
+	for (size_t i = 0; i < a->provider_count; i++) {
+		struct rollout_machine m = {.at.ip = address_of(&a->providers[i]).ip};
+		if ((s->count > served && ip_equal(&s->machines[s->count - 1].at.ip, &m.at.ip)) ||
+			!report_from_port(a->providers[i].port, &m.report) ||
+			(!report_is_running(&m.report) && has_machine(s, served, &m.at.ip)))
+			continue;
+		m.percent = report_percent(&m.report);
+		m.report.bytes = m.report.total = 0;
+		strcpy(m.report.reason, "passes nothing on: its folder is not shared");
+		s->machines[s->count++] = m;
+	}
+}
+
+/* ---- The machines ---- */
+
+static void take_answer(struct rollout_machine *m, const struct line_client *call)
+{
+	if (call->status == 200 && report_read(call->text, call->len, &m->report))
+		return;
+	m->report = (struct report){.state = REPORT_UNREACHABLE};
+	/* A web server, or dht 0.3.0, has no reports. */
+	if (call->status == 404 || call->status == 200)
+		m->report.state = m->is_provider ? REPORT_COMPLETE : REPORT_NONE;
+	else if (call->status != 0)
+		snprintf(m->report.reason, REPORT_REASON_MAX, "it answered %ld", call->status);
+	else
+		strcpy(m->report.reason, "no answer: is its dht share up, its port open, and this "
+					 "machine in its share.to?");
+}
+
+/* Returns the next machine to ask, or NULL. */
+static struct rollout_machine *next_allowed(
+	struct rollout *s, size_t *next, const struct neighbours *near)
+{
+	while (*next < s->count) {
+		struct rollout_machine *m = &s->machines[(*next)++];
+		if (neighbours_allow(near, &m->at.ip))
+			return m;
+		strcpy(m->report.reason, "not asked: allow its network with --neighbours");
+	}
+	return NULL;
+}
+
+static int ask_all(struct rollout *s, const struct dht_hash *hash, const struct neighbours *near)
+{
+	struct line_client *calls = calloc(ROLLOUT_WIDTH, sizeof(*calls));
+	struct rollout_machine *asked[ROLLOUT_WIDTH] = {0};
+	bool is_busy = calls != NULL;
+
+	for (size_t next = 0; is_busy; poll(NULL, 0, POLL_MS)) {
+		is_busy = false;
+		for (size_t i = 0; i < ROLLOUT_WIDTH; i++) {
+			if (!asked[i] && (asked[i] = next_allowed(s, &next, near))) {
+				calls[i] = (struct line_client){
+					.route = REPORT_ROUTE, .timeout_ms = ROLLOUT_MS};
+				line_client_start(
+					&calls[i], &asked[i]->at, hash->bytes, NULL, NULL);
+			}
+			if (!asked[i])
+				continue;
+			is_busy = true;
+			line_client_advance(&calls[i], 0);
+			if (line_client_is_running(&calls[i]))
+				continue;
+			take_answer(asked[i], &calls[i]);
+			line_client_fini(&calls[i]);
+			asked[i] = NULL;
+		}
+	}
+	int err = calls ? 0 : DHT_ERR_MEMORY;
+	free(calls);
+	for (struct rollout_machine *m = s->machines; m < s->machines + s->count; m++)
+		m->percent = report_percent(&m->report);
+	return err;
+}
+
+static int by_state(const void *a, const void *b)
+{
+	const struct report *x = &((const struct rollout_machine *)a)->report,
+			    *y = &((const struct rollout_machine *)b)->report;
+	int order = x->state != y->state ? (int)x->state - (int)y->state : strcmp(x->zone, y->zone);
+
+	return order ? order : by_address(a, b);
+}
+
+static void sort_machines(struct rollout *s)
+{
+	for (struct rollout_machine *m = s->machines; m < s->machines + s->count; m++)
+		if (!m->report.zone[0] && m->report.state != REPORT_UNREACHABLE && m->at.port != 0)
+			zone_name(NULL, &m->at.ip, m->report.zone);
+	qsort(s->machines, s->count, sizeof(*s->machines), by_state);
+	while (s->count > 0 && s->machines[s->count - 1].report.state == REPORT_NONE)
+		s->count--;
+}
+
+int rollout_collect(struct rollout *s, struct dht *dht, const struct dht_hash *hash,
+	const struct neighbours *near)
+{
+	const struct dht_hash keys[KEYS] = {*hash, report_key(hash->bytes, REPORT_SERVED),
+		report_key(hash->bytes, REPORT_UNSERVED)};
+	struct dht_answer *answers = NULL;
+	int err = dht_get(dht, keys, KEYS, &answers);
+	size_t most = 1;
+
+	rollout_fini(s);
+	for (size_t key = 0; answers && key < KEYS; key++) {
+		most += answers[key].provider_count;
+		if (err == DHT_ERR_PARTIAL && answers[key].error != 0)
+			err = answers[key].error;
+	}
+	if (err == 0 && !(s->machines = calloc(most, sizeof(*s->machines))))
+		err = DHT_ERR_MEMORY;
+	if (err == 0) {
+		add_served(s, answers);
+		err = ask_all(s, hash, near);
+		add_unserved(s, &answers[UNSERVED]);
+		sort_machines(s);
+	}
+	dht_answers_free(answers, KEYS);
+	return err;
+}
+
+void rollout_fini(struct rollout *s)
+{
+	free(s->machines);
+	*s = (struct rollout){0};
+}

@@ -1,0 +1,246 @@
+# SPDX-License-Identifier: BSD-2-Clause
+"""dht progress, and what a fetch says when it passes nothing on."""
+import hashlib
+import json
+import os
+import pty
+import pwd
+import shutil
+import subprocess
+import unittest
+
+import lab
+import network
+import seeded
+from machines import NEAR, Machine, MachinesTest
+
+SIZE = MachinesTest.SIZE
+HALF = SIZE // 2
+
+
+class ProgressTest(MachinesTest):
+    def progress(self, *more, form="json", name=None):
+        return lab.dht("-S", self.server.address, "-o", form, "progress", "--neighbours", NEAR,
+                       name or self.hash, *more)
+
+    def row(self, ip, name=None, **wanted):
+        """Waits until a machine's row has these values, and returns it."""
+        seen = []
+
+        def found():
+            seen[:] = json.loads(self.progress(name=name).stdout).get("machines", [])
+            return next((row for row in seen if row["ip"] == ip and wanted.items() <= row.items()),
+                        None)
+
+        try:
+            return lab.wait_for(found, f"{ip} has {wanted}")
+        except AssertionError as error:
+            raise AssertionError(f"{error}: {seen}") from None
+
+    def held(self):
+        """A web server that sends the second half of the file once its `rest` is set."""
+        rest = self.event()
+        web = self.web(lambda r: r.file(self.data, HALF, hold=rest))
+        web.rest = rest
+        return web
+
+
+class Progress(ProgressTest):
+    def test_a_rollout_from_its_start_to_its_end(self):
+        self.assertEqual(self.progress().returncode, 5)
+        web, head, second = self.held(), Machine(self, "--zone", "a"), Machine(self, "--zone", "b")
+        idle = Machine(self)
+        head.fetch("--from", web.url)
+        head.has(HALF)
+        second.fetch("--from", web.url)
+        self.row(second.ip, zone="b", percent=50, bytes=HALF, totalBytes=SIZE, source=head.at)
+        row = self.row(head.ip, zone="a", state="stuck", bytesPerSecond=0, port=8480)
+        self.assertRegex(row["reason"], rf"no byte for \d+s from http://{web.at}$")
+        table = self.progress(form="table").stdout
+        self.assertRegex(table, r"MACHINE +ZONE +STATE +DONE +SPEED +FROM +WHY\n")
+        self.assertRegex(table, rf"{head.at} +a +stuck +50% +0 B/s +http://{web.at} +no byte")
+        self.assertIn("\n2 machines: ", table)
+        self.assertNotIn(idle.at, table)
+        web.rest.set()
+        for one in (head, second):
+            one.finish()
+            self.row(one.ip, state="complete", percent=100, totalBytes=SIZE)
+
+    def test_the_speed(self):
+        Machine(self, files={"file": self.data})
+        slow = Machine(self)
+        slow.fetch("--limit-rate", "16K")
+        lab.wait_for(lambda: 12000 < self.row(slow.ip, state="fetching")["bytesPerSecond"] < 20000,
+                     "the speed is that of the limit")
+
+    def test_waiting_failed_killed_and_dead_machines_differ(self):
+        waiting, failed, killed, dead = (Machine(self) for _ in range(4))
+        missing = self.web(lambda r: r.reply(404))
+        failed.fetch("--from", f"http://user:secret@{missing.at}/secret")
+        self.ends(failed.process, 1)
+        for one in (killed, dead, waiting):
+            one.fetch("--wait", "1h")
+        for one in (killed, dead, waiting):
+            self.assertIn("nobody has", self.row(one.ip, state="waiting")["reason"])
+        killed.process.kill()
+        dead.service.kill()
+        self.assertRegex(self.row(failed.ip, state="failed")["reason"],
+                         f": http://{missing.at} answered 404$")
+        self.assertIn("no answer", self.row(dead.ip, state="unreachable")["reason"])
+        self.assertIn("killed", self.row(killed.ip, state="interrupted")["reason"])
+        Machine(self, files={"file": self.data})
+        failed.fetch()
+        for one in (waiting, failed):
+            one.finish()
+            self.row(one.ip, state="complete")
+
+    def test_a_fetch_into_a_folder_that_is_not_shared(self):
+        web = self.held()
+        process = self.fetch(self.hash, "-o", self.folder / "got", "--from", web.url)
+        row = self.row("127.0.0.1", percent=50)
+        self.assertEqual(("port" in row, "not shared" in row["reason"]), (False, True))
+        web.rest.set()
+        self.ends(process)
+        self.row("127.0.0.1", state="complete")
+
+    def test_a_list(self):
+        origin, machine = Machine(self), Machine(self)
+        files = {"a": self.data, "b": seeded.data(SIZE), "c": seeded.data(2 * SIZE)}
+        release = self.folder / "release"
+        release.mkdir()
+        for name, data in files.items():
+            (release / name).write_bytes(data)
+        lab.dht("index", release)
+        name = hashlib.sha256((release / "SHA256SUMS").read_bytes()).hexdigest()
+        for one in ("SHA256SUMS", "a", "b"):
+            shutil.copy(release / one, origin.folder)
+        process = self.fetch("--list", name, "-o", machine.folder, "--wait", "1h")
+        self.row(machine.ip, name, state="waiting", percent=50, totalBytes=4 * SIZE)
+        process.kill()
+        self.ends(self.fetch("--list", name, "-o", machine.folder), 7)
+        self.assertIn("missing", self.row(machine.ip, name, state="failed", percent=50)["reason"])
+        shutil.copy(release / "c", origin.folder)
+        by_path = release / "SHA256SUMS"
+        self.ends(self.fetch("--list", by_path, "-o", machine.folder, "--wait", "1h"))
+        self.row(machine.ip, name, state="complete", totalBytes=4 * SIZE)
+
+    def test_it_is_live_on_a_terminal_until_all_are_done(self):
+        web, machine = self.held(), Machine(self)
+        machine.fetch("--from", web.url)
+        self.row(machine.ip, percent=50)
+        ours, theirs = pty.openpty()
+        self.addCleanup(os.close, ours)
+        process = subprocess.Popen(
+            [lab.DHT, "-S", self.server.address, "progress", "--neighbours", NEAR, self.hash],
+            stdout=theirs, env=lab.clean_environment())
+        self.addCleanup(process.wait)
+        self.addCleanup(process.kill)
+        os.close(theirs)
+        shown = b""
+        while shown.count(b"\033[H") < 2:
+            shown += os.read(ours, 4096)
+        self.assertIn(b"50%", shown)
+        web.rest.set()
+        while b"1 machine: 1 complete" not in shown:
+            shown += os.read(ours, 4096)
+        self.assertEqual(process.wait(lab.PATIENCE), 0)
+
+    def test_watch_prints_a_line_of_json_each_time(self):
+        process = self.start("-o", "json", "progress", "--watch", "--neighbours", NEAR, self.hash)
+        self.assertEqual(json.loads(process.stdout.readline()), {"hash": self.hash, "machines": []})
+        Machine(self, files={"file": self.data})
+        lab.wait_for(lambda: json.loads(process.stdout.readline())["machines"], "it shows up")
+
+    def test_other_providers_and_their_texts(self):
+        odd = {"state": "failed", "reason": "\033[2Jtwo\nlines", "zone": "z" * 900}
+        plain, liar = self.web(lambda r: r.reply(404)), self.web(
+            lambda r: r.reply(200, json.dumps(odd).encode()))
+        for ip, port in (plain.server_address, liar.server_address):
+            lab.dht("-S", self.server.address, "put", self.hash, "--ip", ip, "--port", port)
+        self.row(plain.server_address[0], state="complete")
+        self.assertEqual(len(self.progress(form="plain").stdout.splitlines()), 2)
+        asked = len(liar.requests)
+        run = lab.dht("-S", self.server.address, "progress", self.hash, "--neighbours",
+                      plain.server_address[0])
+        self.assertEqual(("not asked" in run.stdout, len(liar.requests)), (True, asked))
+
+    def test_bad_requests(self):
+        machine, other = Machine(self), self.web(lambda r: r.reply(404))
+        for body in ("", "[", '{"state": "happy"}', '{"state": "failed", "bytes": -1}'):
+            self.assertEqual(machine.ask(f"/v1/progress/{self.hash}", "POST", body)[0], 400)
+        self.assertEqual(machine.ask(f"/v1/progress/{self.hash}")[1]["state"], "none")
+        self.assertEqual(machine.ask("/v1/progress/x")[0], 404)
+        self.assertEqual(machine.ask(f"/v1/reach/{self.hash}", "POST", "{}")[0], 400)
+        status, _ = machine.ask(f"/v1/reach/{self.hash}", "POST", json.dumps({"member": other.at}))
+        self.assertEqual((status, other.requests), (403, []))
+        for arguments in ((), ("abcd",), (self.hash, "--once", "--watch")):
+            self.ends(self.start("progress", *arguments), 2)
+
+
+class PassesNothingOn(ProgressTest):
+    def test_a_folder_that_is_not_shared(self):
+        Machine(self, files={"file": self.data})
+        machine = Machine(self)
+        machine.fetch()
+        self.assertEqual(machine.finish(), "")
+        machine.file.unlink()
+        machine.fetch(to=self.folder / "got")
+        self.assertRegex(machine.finish(self.folder / "got"),
+                         f"^dht: this machine passes nothing on: {self.folder} is not shared.*$")
+
+    @unittest.skipUnless(os.geteuid() == 0, "it needs root")
+    def test_what_the_service_may_not_read(self):
+        nobody = pwd.getpwnam("nobody")
+        self.folder.chmod(0o755)
+        Machine(self, files={"file": self.data})
+        try:
+            machine = Machine(self, user=nobody.pw_uid, group=nobody.pw_gid, extra_groups=[])
+        except (PermissionError, AssertionError):
+            self.skipTest("nobody cannot run what was built")
+        machine.fetch("--limit-rate", "16K", umask=0o027)
+        self.assertIn("passes nothing on: the umask is 027", machine.process.stderr.readline())
+        self.assertIn("the umask is 027", self.row(machine.ip, state="fetching")["reason"])
+        machine.process.kill()
+        machine.process.wait()
+        machine.fetch(umask=0o022)
+        self.assertIn("its mode is 640", machine.finish())
+        machine.file.unlink()
+        closed = machine.folder / "closed"
+        closed.mkdir(0o700)
+        machine.fetch(to=closed / "file", umask=0o022)
+        self.assertIn(f"may not enter {closed}", machine.finish(closed / "file"))
+
+    def test_a_closed_port(self):
+        wire = network.Wire()
+        self.addCleanup(wire.end)
+        origin, closed, fine = (wire.place(f"192.0.2.{i}/24") for i in (1, 2, 3))
+        server = lab.Server({"listen": {"address": "192.0.2.1"}}, starter=origin.starter)
+        self.addCleanup(server.end)
+        closed.run("ip", "rule", "add", "ipproto", "tcp", "sport", "8480", "to", "192.0.2.1",
+                   "blackhole")
+
+        def start(space, *arguments):
+            process = lab.start_dht(*space.starter[1:], lab.DHT, "-S", "192.0.2.1", *arguments,
+                                    program=space.starter[0])
+            self.addCleanup(process.communicate)
+            self.addCleanup(process.kill)
+            return process
+
+        folders = {space: self.folder / str(i) for i, space in enumerate((origin, closed, fine))}
+        for space, folder in folders.items():
+            folder.mkdir()
+            if space is origin:
+                (folder / "file").write_bytes(self.data)
+            service = start(space, "share", "--to", "192.0.2.0/24", folder)
+            self.assertIn("sharing", service.stdout.readline())
+        quiet, loud = (start(space, "fetch", self.hash, "-o", folders[space], "--limit-rate", "4K")
+                       for space in (fine, closed))
+        self.assertIn("passes nothing on: 192.0.2.1 cannot connect to 192.0.2.2:8480",
+                      loud.stderr.readline())
+        lab.wait_for(lambda: "cannot connect" in start(fine, "progress", self.hash).stdout.read(),
+                     "dht progress says so")
+        quiet.kill()
+        self.assertEqual(quiet.stderr.read(), "")
+
+
+lab.main()
