@@ -86,6 +86,8 @@ uint8_t *piece_store_load(const char *store, const uint8_t sha256[static 32], si
 		if (load_be64(bytes + *len) == check_of(sha256, bytes, *len))
 			return bytes;
 	}
+	if (n >= 0)
+		unlink(path); /* so that it is no longer offered */
 	free(bytes);
 	return NULL;
 }

@@ -7,8 +7,6 @@
 
 #define MAGIC     "dhtpcs1"
 #define MAGIC_LEN 7
-#define BITS_MIN  20
-#define BITS_MAX  50
 
 void piece_table_init(struct piece_table *t)
 {
@@ -96,14 +94,17 @@ size_t piece_table_encode(const struct piece_table *t, uint8_t out[static PIECE_
 
 bool piece_table_decode(struct piece_table *t, const uint8_t *bytes, size_t len)
 {
-	if (len < PIECE_TABLE_HEADER || memcmp(bytes, MAGIC, MAGIC_LEN) != 0 ||
-		bytes[MAGIC_LEN] < BITS_MIN || bytes[MAGIC_LEN] > BITS_MAX)
+	if (len < PIECE_TABLE_HEADER || memcmp(bytes, MAGIC, MAGIC_LEN) != 0)
 		return false;
-	uint64_t size = load_be64(bytes + 8), count = size >> bytes[MAGIC_LEN];
-	if (count >= PIECES_MAX || len != PIECE_TABLE_HEADER + 32 * count)
+	uint64_t size = load_be64(bytes + 8), piece = PIECE_MIN;
+	/* Larger pieces than needed would take the threads' work away, and be passed on. */
+	while (size / piece >= PIECES_MAX)
+		piece *= 2;
+	uint64_t count = size / piece;
+	if (bytes[MAGIC_LEN] != __builtin_ctzll(piece) || len != PIECE_TABLE_HEADER + 32 * count)
 		return false;
 	t->size = size;
-	t->piece = UINT64_C(1) << bytes[MAGIC_LEN];
+	t->piece = piece;
 	for (size_t i = 0; i < 8 * count; i++)
 		t->values[i / 8][i % 8] = load_be32(bytes + PIECE_TABLE_HEADER + 4 * i);
 	return true;

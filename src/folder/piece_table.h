@@ -8,8 +8,8 @@
  * piece can be verified alone. If all pieces fit, the whole computation was done, and the file has
  * that hash. Until then a table proves nothing: its author may have made it up.
  *
- * A piece has 1 MiB, or a higher power of two so that a table has fewer than PIECES_MAX values. The
- * encoding of a table is in PROTOCOL.md.
+ * A piece has 1 MiB, or the next power of two that gives fewer than PIECES_MAX values. The
+ * encoding of a table is in dht-share(1).
  */
 #ifndef DHT_FOLDER_PIECE_TABLE_H
 #define DHT_FOLDER_PIECE_TABLE_H

@@ -30,6 +30,7 @@ class Handler(provider.Handler):
         one = self.server.provider
         piece = re.fullmatch(r"bytes=(\d+)-(\d+)", self.headers.get("Range", ""))
         if self.path == f"/v1/pieces/{one.hash}":
+            one.was_asked = True
             self.head(200, len(one.table))
             self.wfile.write(one.table)
         elif piece:
@@ -44,6 +45,7 @@ class Handler(provider.Handler):
 class Tabled(provider.Provider):
     """Offers `table`. A request for one piece is answered from `piece_data`, and is recorded in
     `pieces`."""
+    was_asked = False  # for the table
 
     def __init__(self, data, name, table, piece_data=None):
         self.table, self.piece_data, self.pieces = table, piece_data or data, []
@@ -76,6 +78,26 @@ class Second(Tabled):
             super().prove(handler)
         else:
             handler.head(503, 0, Retry_After="1")
+
+
+class Absent(Tabled):
+    """Sends tables and pieces, but never the file."""
+
+    def answer(self, handler, start):
+        handler.head(404, 0)
+
+
+class Once(provider.Together):
+    """Only the first HEAD requests are answered together."""
+
+    def __init__(self, *providers):
+        super().__init__(len(providers))
+        self.providers = providers
+
+    def _answer_all(self):
+        for one in self.providers:
+            one.together = None
+        super()._answer_all()
 
 
 class Service:
@@ -113,7 +135,8 @@ class Service:
             connection.request("GET", path, headers=headers)
             answer = connection.getresponse()
             return answer.read() if answer.status in (200, 206) else None
-        except http.client.IncompleteRead:
+        except http.client.IncompleteRead as cut:
+            self.partial = cut.partial
             return None
         finally:
             connection.close()
@@ -222,6 +245,25 @@ class Damage(PiecesTest):
         self.finish(process, machine.file)
         self.assertEqual((one.gets().count(0), one.pieces), (1, [0]))
 
+    def test_a_forwarder_is_not_blamed(self):
+        """The first machine has a damaged beginning from an earlier fetch."""
+        Service(self, self.data)
+        first, second = Service(self), Service(self)
+        first.part.write_bytes(damaged(self.data[:100], 0))
+        slow = self.start("fetch", self.hash, "-o", first.file, "--limit-rate", "3M")
+        lab.wait_for(lambda: json.loads(first.get(f"/v1/line/{self.hash}") or "{}").get("number"),
+                     "it is in the line")
+        said = self.fetch(second.file)
+        self.finish(slow, first.file)
+        self.assertNotIn(f"{first.ip}:{PORT} were damaged:", said)
+
+    def test_a_relay_stops_before_a_piece_that_nobody_has(self):
+        relay = Service(self)
+        self.offer(damaged(self.data, 5 * PIECE))
+        self.assertIsNone(relay.get(f"/v2/image/blobs/sha256:{self.hash}?ns=registry"))
+        self.assertTrue(relay.partial == self.data[:5 * PIECE])
+        self.assertIn("no other machine has them", relay.stop())
+
     def test_the_client_of_a_relay_never_sees_it(self):
         relay = Service(self)
         for part, expected in (({}, slice(None)), ({"Range": "bytes=5-99"}, slice(5, 100))):
@@ -251,12 +293,29 @@ class FalseTables(PiecesTest):
                 self.new_file()
                 one = self.offer(self.data, make())
                 self.fetch()
-                self.assertEqual(one.gets(), [0])
+                self.assertEqual((one.was_asked, one.gets()), (True, [0]))
 
     def test_a_liar_whose_bytes_fit_its_table(self):
         wrong = damaged(self.data, PIECE)
         self.second(self.offer(wrong, table_of(wrong)))
         self.fetch()
+
+    def test_a_liar_gives_the_table_and_another_the_bytes(self):
+        """The liar's pieces replace right ones, until its last one does not fit."""
+        wrong = damaged(self.data, 0)
+        honest = self.offer(self.data, kind=provider.Provider)
+        liar = self.offer(wrong, table_of(wrong), kind=Absent)
+        honest.together = liar.together = together = Once(honest, liar)
+        together.client = self.start("fetch", self.hash, "-o", self.file)
+        self.finish(together.client)
+        self.assertTrue(liar.was_asked and 0 in liar.pieces)
+
+    def test_two_providers_outvote_the_table_of_a_relay(self):
+        relay = Service(self)
+        first = self.offer(self.data, damaged(self.table, 16 + 32))
+        self.second(first)
+        self.assertTrue(relay.get(f"/v2/image/blobs/sha256:{self.hash}?ns=registry") == self.data)
+        self.assertIn(1, first.pieces)
 
 
 class Tables(PiecesTest):
@@ -280,6 +339,18 @@ class Tables(PiecesTest):
             self.fetch(machine.file)
             self.assertEqual(lab.wait_for(machine.table, "it is shared"), self.table)
             self.assertLess(machine.bytes_read() - before, PIECE)
+
+    def test_a_file_that_another_program_writes_is_read_again(self):
+        one, machine = self.offer(self.data, kind=Holding), Service(self)
+        process = self.start("fetch", self.hash, "-o", machine.file)
+        lab.wait_for(lambda: machine.part.exists(), "it has begun")
+        with open(machine.part, "r+b"):
+            before = machine.bytes_read()
+            one.rest.set()
+            self.finish(process, machine.file)
+            self.assertIsNone(machine.table())
+        lab.wait_for(machine.table, "it is shared")
+        self.assertGreaterEqual(machine.bytes_read() - before, SIZE)
 
     def test_the_word_of_another_user_does_not_count(self):
         user, machine = self.nobody(), Service(self)

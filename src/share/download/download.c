@@ -220,11 +220,12 @@ enum download_end download_run(struct download *d)
 	d->is_cancelled = false;
 	d->verify.repair = from_pieces_repair;
 	d->verify.repair_arg = d;
+	d->spoiler.port = 0;
 	d->url_ms = 0;
 	d->failure[0] = '\0';
 	d->grown_size = d->verify.size;
 	member_begin(d);
-	if (end == DOWNLOAD_GOES_ON && !d->lookup)
+	if (end == DOWNLOAD_GOES_ON && !d->lookup && (end = settle(d)) == DOWNLOAD_GOES_ON)
 		end = from_url(d, true);
 	if (d->release && end == DOWNLOAD_GOES_ON)
 		end = prepare_in_release(d);
@@ -238,6 +239,9 @@ enum download_end download_run(struct download *d)
 		if (end == DOWNLOAD_GOES_ON && !d->hurried)
 			lookup_forget(d->lookup);
 	}
+	/* Only now is the table proved that the pieces did not fit. */
+	if (end == DOWNLOAD_DONE && d->spoiler.port != 0 && d->verify.file->has_table)
+		lookup_lied(d->lookup, &d->spoiler);
 	member_end(d, end == DOWNLOAD_DONE);
 	return end;
 }

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * download: downloads one file into a download, from one provider at a time.
+ * download: downloads one file, from one provider at a time.
  *
  *     lookup ─▶ providers ─▶ transfer.h, one at a time ─▶ verify.h ─▶ a file, or the relay
  *
@@ -90,6 +90,7 @@ struct download {
 	char failure[TRANSFER_TEXT_MAX]; /* why the last provider failed */
 	int error;                       /* the error code of a failure; see enum download_end */
 	CURLM *multi, *repairs; /* keep the connections of transfers, and those for bad pieces */
+	struct addr spoiler;    /* a provider that was left for its bad pieces; port 0: none */
 	struct line_client call;
 	struct membership line;
 	struct release_line *release; /* NULL: each file has a line of its own */
@@ -106,8 +107,8 @@ enum download_end {
 	DOWNLOAD_DONE,         /* the file is complete and verified */
 	DOWNLOAD_NO_DIRECTORY, /* the lookup failed; `error` is the enum dht_error */
 	DOWNLOAD_NO_PROVIDER,  /* no machine proved that it has the file; see `answer` */
-	DOWNLOAD_UNDELIVERED,  /* all providers failed; `trouble` says why */
-	DOWNLOAD_NO_ROOM,      /* the disk is too full; `trouble` has the size */
+	DOWNLOAD_UNDELIVERED,  /* all providers failed; `failure` says why */
+	DOWNLOAD_NO_ROOM,      /* the disk is too full; `failure` has the size */
 	DOWNLOAD_BROKEN,       /* the file cannot be written; `error` is its errno */
 	DOWNLOAD_CANCELLED,    /* step() returned false */
 	DOWNLOAD_GOES_ON,      /* internal: never returned by download_run() */

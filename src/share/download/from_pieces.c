@@ -15,10 +15,12 @@
 #define CONNECT_MS  3000L
 /* A whole line asks for the same piece at once, so a provider may be slower than usual. */
 #define SLOW_BYTES ((long)TRANSFER_SLOW_BYTES / 10)
-#define FULL_TRIES 20 /* rounds, while a provider is at its connection limit */
-#define FULL_MS    250
-#define TRIED_MAX  24 /* providers that are asked for one piece */
-#define NAMED_MAX  3  /* bad pieces of one file that get a message each */
+#define ROUNDS                                                                                     \
+	20 /* for one piece, while no provider answers, or one is at its connection limit          \
+	    */
+#define PAUSE_MS  250
+#define TRIED_MAX 24 /* providers that are asked for one piece */
+#define NAMED_MAX 3  /* bad pieces of one file that get a message each */
 
 /* Runs the request, whose body goes to `take`. Returns its result. */
 static CURLcode perform(
@@ -112,8 +114,9 @@ struct repair {
 	uint64_t first, end;
 	struct addr tried[TRIED_MAX];
 	size_t tried_count;
-	bool is_full; /* a provider is at its connection limit */
-	int error;    /* the errno of a write */
+	bool is_full;   /* a provider is at its connection limit */
+	unsigned unfit; /* providers that have delivered a piece that does not fit */
+	int error;      /* the errno of a write */
 
 	/* The current request. */
 	struct peer_request request;
@@ -157,6 +160,7 @@ static bool load_piece(struct repair *r, const struct addr *from)
 	if (r->tried_count == TRIED_MAX || r->error || d->is_cancelled)
 		return false;
 	r->tried[r->tried_count++] = *from;
+	(void)download_pause(d, (unsigned)clock_left_ms(ratelimit_due_ms(&d->limit)));
 	r->at = r->first;
 	piece_table_start(table, r->piece, &r->hash);
 	snprintf(range, sizeof(range), "%" PRIu64 "-%" PRIu64, r->first, r->end - 1);
@@ -175,6 +179,7 @@ static bool load_piece(struct repair *r, const struct addr *from)
 		return false;
 	if (piece_table_fits(table, r->piece, &r->hash, v->sha256))
 		return true;
+	r->unfit++;
 	if (addr_equal(from, &v->author)) /* its table and its file contradict each other */
 		lookup_lied(d->lookup, from);
 	return false;
@@ -188,7 +193,7 @@ static bool ask_providers(struct repair *r, const struct addr *source)
 	struct lookup_answer found = d->answer;
 	size_t before;
 
-	r->tried_count = 0;
+	r->tried_count = r->unfit = 0;
 	r->is_full = false;
 	for (int last = 0; last < 2; last++)
 		for (size_t i = 0; i < found.count; i++) {
@@ -211,23 +216,33 @@ static bool ask_providers(struct repair *r, const struct addr *source)
 	return false;
 }
 
-/* A machine in a line passes bytes on before it has verified them, so it may be innocent. */
+/* A machine in a line passes bytes on before it has verified them, so it may be innocent. by:
+ * the provider of the good piece, or NULL. */
 static void name_source(const struct repair *r, const struct addr *source, const struct addr *by)
 {
 	struct download *d = r->download;
-	char from[ADDR_TEXT_MAX] = "the URL", again[ADDR_TEXT_MAX], line[TRANSFER_TEXT_MAX];
+	char from[ADDR_TEXT_MAX] = "the URL", again[ADDR_TEXT_MAX] = "", line[TRANSFER_TEXT_MAX];
+	bool is_member = source->port != 0;
 
+	for (size_t i = 0; i < d->answer.count; i++)
+		is_member = is_member && !addr_equal(source, &d->answer.providers[i]);
 	if (source->port != 0)
 		addr_format(source, from);
-	addr_format(by, again);
-	snprintf(line, sizeof(line),
-		"bytes %" PRIu64 "-%" PRIu64 " from %s were damaged%s: loaded them again from %s%s",
+	if (by)
+		addr_format(by, again);
+	snprintf(line, sizeof(line), "bytes %" PRIu64 "-%" PRIu64 " from %s were damaged%s: %s%s%s",
 		r->first, r->end - 1, verify_is_nobody(source) ? "the partial file" : from,
-		source->port != 0 && r->end > d->line.unproved_from
-			? " there or earlier in the line"
-			: "",
-		again, d->verify.repaired + 1 == NAMED_MAX ? "; further ones are not listed" : "");
+		is_member ? " there or earlier in the line" : "",
+		by ? "loaded them again from " : "no other machine has them", again,
+		by && d->verify.repaired + 1 == NAMED_MAX ? "; further ones are not listed" : "");
 	d->note(d->arg, line);
+}
+
+/* Whether to ask the providers again. A relay's client has the registry, and does not wait for a
+ * provider that may be restarting. */
+static bool is_worth_waiting(const struct repair *r)
+{
+	return r->error == 0 && (r->is_full || (r->unfit == 0 && !r->download->hurried));
 }
 
 int from_pieces_repair(void *download, size_t piece, const struct addr *source, struct addr *by)
@@ -238,17 +253,28 @@ int from_pieces_repair(void *download, size_t piece, const struct addr *source, 
 	bool fits = false;
 
 	r.end = r.first + piece_table_length(table, piece);
-	if (r.end == r.first || (!d->repairs && !(d->repairs = curl_multi_init())))
+	if (r.end == r.first || !d->lookup || (!d->repairs && !(d->repairs = curl_multi_init())))
 		return 0;
-	for (unsigned i = 1; !(fits = ask_providers(&r, source)) && r.is_full && i < FULL_TRIES;
-		i++)
-		if (download_pause(d, d->hurried ? FULL_MS : FULL_MS * i) != DOWNLOAD_GOES_ON)
+	for (unsigned i = 1;
+		!(fits = ask_providers(&r, source)) && is_worth_waiting(&r) && i < ROUNDS; i++) {
+		if (download_pause(d, d->hurried ? PAUSE_MS : PAUSE_MS * (i < 8 ? i : 8)) !=
+			DOWNLOAD_GOES_ON)
 			break;
+		if (!d->hurried)
+			lookup_forget(d->lookup);
+	}
+	if (fits) {
+		*by = r.tried[r.tried_count - 1];
+		if (d->verify.repaired < NAMED_MAX)
+			name_source(&r, source, by);
+		return 1;
+	}
 	errno = d->is_cancelled ? ECANCELED : r.error;
-	if (!fits)
-		return errno ? -1 : 0;
-	*by = r.tried[r.tried_count - 1];
-	if (d->verify.repaired < NAMED_MAX)
-		name_source(&r, source, by);
-	return 1;
+	/* It takes two providers to outvote the table. Until then a relay's client must not get the
+	 * piece: it could not take that back, but it can load the rest elsewhere. */
+	if (errno == 0 && d->hurried && r.unfit < 2) {
+		name_source(&r, source, NULL);
+		errno = EBADMSG;
+	}
+	return errno ? -1 : 0;
 }

@@ -118,7 +118,7 @@ static void note_failure(struct download *d, struct round *r, const struct trans
 	if (t->failure.kind > r->failure.kind)
 		r->failure = t->failure;
 	if (t->failure.kind == PEER_ERR_LIED)
-		lookup_lied(d->lookup, &t->from);
+		d->spoiler = t->from;
 	/* Bar a provider that timed out. Otherwise each of the next files would wait for it too. */
 	if (t->failure.kind == PEER_ERR_SILENT && d->hurried)
 		lookup_bar(d->lookup, &t->failure, NULL, 0);

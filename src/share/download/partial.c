@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "sys/clock.h"
@@ -106,6 +107,14 @@ static int store(struct partial *p, uint64_t at, const uint8_t *data, size_t len
 	return 0;
 }
 
+/* Whether somebody has truncated the file. Appending would leave zeros where checked bytes were. */
+static bool was_truncated(const struct partial *p)
+{
+	struct stat st;
+
+	return p->ring_size == 0 && fstat(p->fd, &st) == 0 && (uint64_t)st.st_size < p->size;
+}
+
 ssize_t partial_append(struct partial *p, const void *data, size_t len)
 {
 	/* Only the pages that are touched use memory. */
@@ -117,8 +126,8 @@ ssize_t partial_append(struct partial *p, const void *data, size_t len)
 	if (p->ring_size > 0 && p->size + len > p->lost + p->ring_size)
 		lose(p, p->size + len - p->ring_size);
 	pthread_mutex_unlock(&p->lock);
-	errno = EPIPE;
-	if (is_closed || store(p, p->size, data, len) != 0)
+	errno = is_closed ? EPIPE : ENODATA;
+	if (is_closed || was_truncated(p) || store(p, p->size, data, len) != 0)
 		return -1;
 	pthread_mutex_lock(&p->lock);
 	p->size += len;

@@ -170,6 +170,22 @@ static enum verify_result keep_up(struct verify *v)
 	return VERIFY_DAMAGED;
 }
 
+static void await_room(struct verify *v)
+{
+	size_t first;
+
+	if (v->owner.is_full && !v->was_full) {
+		(void)pieces_drain(v->pieces);
+		pthread_mutex_lock(&v->file->lock);
+		bool is_full = partial_room(v->file) == 0;
+		pthread_mutex_unlock(&v->file->lock);
+		v->was_full = is_full && pieces_bad(v->pieces, &first) == 0;
+		if (v->was_full)
+			v->owner.is_full(v->owner.arg);
+	}
+	pieces_await_room(v->pieces);
+}
+
 enum verify_result verify_add(struct verify *v, const void *data, size_t len)
 {
 	enum verify_result result = VERIFY_OK;
@@ -183,10 +199,8 @@ enum verify_result verify_add(struct verify *v, const void *data, size_t len)
 		done += (size_t)n;
 		v->size += (uint64_t)n;
 		pieces_wake(v->pieces);
-		if (done < len && v->owner.is_full)
-			v->owner.is_full(v->owner.arg);
 		if (done < len)
-			pieces_await_room(v->pieces);
+			await_room(v);
 		result = keep_up(v);
 	}
 	return result;

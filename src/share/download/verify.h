@@ -33,7 +33,7 @@ struct verify_owner {
 	 * or a static reason that continues "reports a file size of 3 MiB, but". Without it, a size
 	 * is accepted if the disk has room for it. */
 	const char *(*expect)(void *arg, uint64_t total);
-	/* Called when the file's ring is full, before waiting for room. */
+	/* Called once, when the file's ring is full and only its client can make room. */
 	void (*is_full)(void *arg);
 	/* Whether another program has written to the file since the last call. All of it is then
 	 * verified again. */
@@ -42,7 +42,7 @@ struct verify_owner {
 };
 
 /* Loads a bad piece again, with verify_rewrite(). source: who sent it. Returns 1 if the provider
- * *by had one that fits, 0 if none had, or -1 with errno. */
+ * *by had one that fits, 0 if none had and the table is to be dropped, or -1 with errno. */
 typedef int verify_repair(void *arg, size_t piece, const struct addr *source, struct addr *by);
 
 /* The reason that verify_expect() returns when the disk is too full. */
@@ -67,6 +67,7 @@ struct verify {
 		bool sure; /* it sent the whole file alone, so it is surely at fault */
 	} blamed[VERIFY_BLAME];
 	size_t blamed_count;
+	bool was_full;
 	unsigned taken_back; /* number of parts discarded */
 	uint8_t wrong[32];   /* the hash of the last complete but wrong file */
 

@@ -129,20 +129,20 @@ struct outlet agent_client_outlet(struct agent_client *g)
 	return (struct outlet){outlet_open, outlet_tell, g, outlet_is_away};
 }
 
-void agent_client_vouch(struct agent_client *g, int fd, const struct piece_table *table)
+void agent_client_vouch(
+	struct agent_client *g, const struct stat *st, const struct piece_table *table)
 {
 	const struct line_status whole = {
 		.role = LINE_WHOLE, .size = table->size, .total = table->size};
 	struct agent_vouch *v;
-	struct stat st;
 
 	if (g->fd < 0 && table->size >= LINE_FILE_MIN &&
 		outlet_open(g, table->size, &(struct line_addresses){0}))
 		outlet_tell(g, &whole);
-	if (g->fd < 0 || fstat(fd, &st) != 0 || !(v = calloc(1, sizeof(*v))))
+	if (g->fd < 0 || !(v = calloc(1, sizeof(*v))))
 		return;
 	v->kind[0] = AGENT_VOUCH;
-	v->stamp = stamp_of(&st, 0);
+	v->stamp = stamp_of(st, 0);
 	size_t len = offsetof(struct agent_vouch, table) + piece_table_encode(table, v->table);
 	if (is_ready(g->fd, POLLOUT) && send(g->fd, v, len, MSG_NOSIGNAL) > 0)
 		(void)is_ready(g->fd, POLLIN);

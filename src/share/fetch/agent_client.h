@@ -20,9 +20,10 @@ struct agent_client {
 /* Returns the callbacks by which a download reports to dht share over this connection. */
 struct outlet agent_client_outlet(struct agent_client *g);
 
-/* Tells dht share that the partial file `fd` is verified and has this table, so that it need not
- * read the file. Call it before the file is renamed. */
-void agent_client_vouch(struct agent_client *g, int fd, const struct piece_table *table);
+/* Tells dht share that the partial file with this stat is verified and has this table, so that it
+ * need not read the file. Call it before the file is renamed. */
+void agent_client_vouch(
+	struct agent_client *g, const struct stat *st, const struct piece_table *table);
 
 /* Says where a small file of the release is. path: relative to the folder of `part`. */
 void agent_client_arrived(

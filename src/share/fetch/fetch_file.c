@@ -3,6 +3,8 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <stdio.h>
+#include <sys/file.h>
 #include <sys/inotify.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -60,7 +62,7 @@ static int nobody_fault(const struct download *d, struct fault *f)
 						 : peer_error_format(&a->failure, text));
 }
 
-/* Downloads the bytes that the download lacks. Returns 0, or the exit status of the error. */
+/* Downloads the bytes that the partial file lacks. Returns 0, or the exit status of the error. */
 static int complete(struct fetch *fe, const char *name)
 {
 	struct fault *f = &fe->session->console.fault;
@@ -112,6 +114,24 @@ static bool was_touched(void *arg)
 	return was;
 }
 
+/* Whether the verified file is as this process has left it, with the stat *st. The kernel tells of
+ * writers that still have it open only if we are none, so `fd` becomes read-only. Its lock stays,
+ * as a shared one. */
+static bool is_untouched(struct fetch *fe, int fd, struct stat *st)
+{
+	char link[32];
+
+	snprintf(link, sizeof(link), "/proc/self/fd/%d", fd);
+	int reader = beneath_kind(fd) == BENEATH_LOCAL ? open(link, O_RDONLY | O_CLOEXEC) : -1;
+	if (reader < 0)
+		return false;
+	bool is = flock(fd, LOCK_SH) == 0 && flock(reader, LOCK_SH) == 0 && fstat(fd, st) == 0 &&
+	          (uint64_t)st->st_size == fe->download.verify.size && !was_touched(fe) &&
+	          dup3(reader, fd, O_CLOEXEC) == fd && beneath_writers(fd) == BENEATH_COMPLETE;
+	close(reader);
+	return is;
+}
+
 static int fetch_into(struct fetch *fe, struct dest *p, const struct dht_hash *hash)
 {
 	struct fault *f = &fe->session->console.fault;
@@ -135,9 +155,10 @@ static int fetch_into(struct fetch *fe, struct dest *p, const struct dht_hash *h
 		status = fault_set(f, EXIT_FAILED, "memory", NULL, "out of memory");
 	}
 	/* Without the watch, a write of another process could have gone unnoticed. */
-	if (status == 0 && watch >= 0)
-		agent_client_vouch(&agent, p->fd, pieces_table(v->pieces));
+	if (status == 0 && watch >= 0 && is_untouched(fe, p->fd, &st))
+		agent_client_vouch(&agent, &st, pieces_table(v->pieces));
 	(void)inotify_rm_watch(fe->watcher, watch);
+	(void)was_touched(fe); /* the events so far are not about the next file */
 	agent_client_close(&agent);
 	verify_fini(v);
 	partial_fini(&file);

@@ -42,7 +42,7 @@ struct fetch {
 	void *arg;
 	uint64_t rate; /* the limit of --limit-rate, in bytes per second; 0: none */
 
-	struct download download; /* its verify records where the last file came from */
+	struct download download; /* download.verify records where the last file came from */
 	const struct neighbours *near;
 	struct reporter *reporter;
 	struct passing passing;

@@ -153,7 +153,7 @@ static void fetch_small(struct release *r)
 		connect_fault(r->session, err);
 }
 
-/* Downloads one file with the fetch, which retries and fails over. On failure, *f has the
+/* Downloads one file with fetch_file(), which retries and fails over. On failure, *f has the
  * error. */
 static void fetch_one(struct release *r, struct item *first, struct fault *f)
 {

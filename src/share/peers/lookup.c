@@ -175,7 +175,7 @@ bool lookup_allows(struct lookup *f, const struct ip *ip)
 void lookup_forget(struct lookup *f)
 {
 	pthread_mutex_lock(&f->lock);
-	peer_table_remove(&f->known);
+	peer_table_clear(&f->known);
 	pthread_mutex_unlock(&f->lock);
 }
 

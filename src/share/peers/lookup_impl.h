@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* lookup_impl: internal declarations that the lookup module*.c files share. */
+/* lookup_impl: internal declarations that the lookup*.c files share. */
 #ifndef DHT_SHARE_PEERS_LOOKUP_IMPL_H
 #define DHT_SHARE_PEERS_LOOKUP_IMPL_H
 

@@ -108,7 +108,7 @@ bool peer_table_lies(const struct peer_table *k, const struct addr *provider, ui
 	return h->fingerprint == fingerprint && h->until_ms > now_ms;
 }
 
-void peer_table_remove(struct peer_table *k)
+void peer_table_clear(struct peer_table *k)
 {
 	memset(k->answers, 0, sizeof(k->answers));
 	memset(k->failures, 0, sizeof(k->failures));

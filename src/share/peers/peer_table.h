@@ -73,6 +73,6 @@ void peer_table_lied(struct peer_table *k, const struct addr *provider, uint64_t
 bool peer_table_lies(const struct peer_table *k, const struct addr *provider, uint64_t now_ms);
 
 /* Forgets answers and failures. */
-void peer_table_remove(struct peer_table *k);
+void peer_table_clear(struct peer_table *k);
 
 #endif

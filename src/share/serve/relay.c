@@ -219,9 +219,6 @@ static void bar_senders(struct relay *r, bool is_whole)
 {
 	const struct verify *a = &r->download.verify;
 
-	if (a->replaced_from != UINT64_MAX && is_whole) /* the table has turned out false */
-		lookup_bar(r->conf.lookup, &(struct peer_error){a->author, PEER_ERR_LIED, 0},
-			a->sha256, SUSPECT_MS);
 	for (size_t i = 0; i + is_whole < a->part_count; i++)
 		lookup_bar(r->conf.lookup,
 			&(struct peer_error){a->parts[i].from, PEER_ERR_STOPPED, 0}, a->sha256,
@@ -378,7 +375,11 @@ static bool load(struct relay *r)
 		return true;
 	if (end == DOWNLOAD_CANCELLED || (end == DOWNLOAD_BROKEN && d->error == EPIPE))
 		return false;
-	if (r->answered)
+	/* With a table, the client has only bytes that its author answers for. */
+	if (r->file.has_table && (r->answered || end == DOWNLOAD_BROKEN))
+		lookup_bar(d->lookup, &(struct peer_error){d->verify.author, PEER_ERR_STOPPED, 0},
+			r->job.sha256, SUSPECT_MS);
+	else if (r->answered)
 		bar_senders(r, end == DOWNLOAD_BROKEN);
 	/* Log the failure, unless it was wrong bytes, which the download has logged already. */
 	if (end == DOWNLOAD_UNDELIVERED && d->verify.taken_back == 0)

@@ -3,9 +3,9 @@
  * upload: the server side of the lines of machines that pass a file on (rules.h). It runs in
  * dht share, assigns positions in a line, and sends the file to downstream machines.
  *
- *     dht fetch ─▶ agent.h ─┐                      ┌─▶ the next machine
- *                          ├─▶ a upload ─▶ uploads ◀── joins, and requests for the status
- *     relay.h, its spool ──┘      folders.h ─────▶┘
+ *     dht fetch ─▶ agent.h ─┐                     ┌─▶ the next machine
+ *                           ├─▶ a part ─▶ uploads ◀── joins, and requests for the status
+ *     relay.h, its spool ───┘    folders.h ──────▶┘
  *
  * A part is a file that is still being downloaded. It is read from where it is being written. It is
  * sent only to requests with the Dht-Line header (protocol.h), because those clients verify the
@@ -16,7 +16,7 @@
  * A release has one line for all its files. Its fetch registers an empty part under the release's
  * key, whose status admits the readers of each file.
  *
- * The uploads tracks up to UPLOAD_FILES files. For further files it assigns no positions and
+ * It tracks up to UPLOAD_FILES files. For further files it assigns no positions and
  * accepts no part; complete files are still sent. All functions are thread-safe.
  */
 #ifndef DHT_SHARE_SERVE_UPLOAD_H

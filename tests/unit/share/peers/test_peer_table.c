@@ -59,7 +59,7 @@ static void answers_last_for_seconds(void **state)
 	assert_false(peer_table_find(k, one, NOW, &a));
 	assert_true(peer_table_find(k, two, NOW, &a));
 	peer_table_keep(k, one, NOW, &found);
-	peer_table_remove(k);
+	peer_table_clear(k);
 	assert_false(peer_table_find(k, one, NOW, &a));
 }
 
@@ -75,7 +75,7 @@ static void failures_last_longer(void **state)
 	assert_false(fails(k, &other, one, NOW));
 	peer_table_failed(k, &silent, NULL, 0, NOW);
 	assert_true(fails(k, &provider, two, NOW));
-	peer_table_remove(k);
+	peer_table_clear(k);
 	assert_false(fails(k, &provider, two, NOW));
 }
 
@@ -128,7 +128,7 @@ static void a_lie_is_not_forgotten_with_the_answers(void **state)
 	struct peer_table *k = *state;
 
 	peer_table_lied(k, &provider, NOW);
-	peer_table_remove(k);
+	peer_table_clear(k);
 	assert_true(peer_table_lies(k, &provider, NOW + PEER_HABIT_MS - 1));
 	assert_false(peer_table_lies(k, &provider, NOW + PEER_HABIT_MS));
 	assert_false(peer_table_lies(k, &other, NOW));
