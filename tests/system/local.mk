@@ -71,6 +71,8 @@ gate_tests = \
 	tests/system/test_relay.py \
 	tests/system/test_pieces.py \
 	tests/system/test_releases.py \
+	tests/system/test_updates.py \
+	tests/system/test_reuse.py \
 	tests/system/test_folder.py \
 	tests/system/test_policy.py \
 	tests/system/test_proof.py \
@@ -119,6 +121,7 @@ EXTRA_DIST += $(gate_tests) $(browser_tests) $(others_tests) \
 	tests/system/piece_table.py \
 	tests/system/provider.py \
 	tests/system/raw.py \
+	tests/system/renames.py \
 	tests/system/released-state-0.2.0.xz \
 	tests/system/released-state.xz \
 	tests/system/seeded.py \

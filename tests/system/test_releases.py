@@ -11,6 +11,7 @@ import re
 import socket
 import subprocess
 import termios
+import threading
 
 import lab
 import provider
@@ -52,7 +53,7 @@ class ReleaseTest(lab.FolderTest):
         super().setUp()
         self.source, self.target = self.folder / "source", self.folder / "target"
         self.source.mkdir()
-        self.scraped = None
+        self.scraped, self.asker = None, self.client()
 
     def index(self, status=0):
         run = lab.dht("index", self.source)
@@ -61,15 +62,15 @@ class ReleaseTest(lab.FolderTest):
                          run.stderr)
         return run.stdout.strip()
 
-    def share(self):
+    def share(self, folder=None):
         address, conf = lab.address(), self.folder / "share.conf"
         conf.write_text(f'share: {{ metrics = ( "{address}:8481" ); patience = "1m"; }};\n')
         process = lab.start_dht("-S", self.server.address, "share", "--config", conf, *NEAR, "--to",
-                                "127.0.0.0/8", "--listen", f"{address}:8480", self.source)
+                                "127.0.0.0/8", "--listen", f"{address}:8480", folder or self.source)
         self.addCleanup(process.communicate)
         self.addCleanup(process.terminate)
         self.assertIn("sharing", process.stdout.readline())
-        self.scraped = address
+        self.scraped = self.scraped if folder else address
         return address
 
     def get(self, path, port=8481):
@@ -105,6 +106,15 @@ class ReleaseTest(lab.FolderTest):
         self.addCleanup(process.kill)
         return process
 
+    def is_shared(self, folder, address=None):
+        """Waits until each file of the folder is announced by this dht share."""
+        address = address or self.scraped
+        for path in folder.rglob("*"):
+            if path.is_file() and not path.is_symlink() and path.stat().st_size > 0:
+                name = sha(path.read_bytes())
+                lab.wait_for(lambda name=name: raw.ip(address) in raw.have_ips(
+                    self.asker.ask(raw.get(bytes.fromhex(name)))), f"{path} is announced")
+
     def is_copied(self):
         self.assertEqual(contents(self.target), contents(self.source))
 
@@ -138,6 +148,78 @@ class Index(ReleaseTest):
         self.index(7)
         self.assertEqual((self.source / "SHA256SUMS").read_text(), "# dht index 1\n")
         self.assertEqual(lab.dht("index", self.source).stderr.count("is left out"), 2)
+
+    def listed(self, *options, status=0):
+        run = lab.dht("index", self.source, *options)
+        self.assertEqual(run.returncode, status, run.stderr)
+        text = (self.source / "SHA256SUMS").read_text()
+        return re.findall(r"^(?:\w{64}  |# folder |# link )(.*)", text, re.M)
+
+    def test_exclude(self):
+        names = ["a.log", "b/a.log", "b/tmp/x", "c/tmp", "tmp/y"]
+        fill(self.source, dict.fromkeys(names, b""))
+        for globs, left in ((["*.log"], names[2:]), (["tmp"], ["a.log", "b/a.log", "c"]),
+                            (["tmp/"], ["a.log", "b/a.log", "c/tmp"]), (["/tmp"], names[:4]),
+                            (["./b/", "c"], ["a.log", "tmp/y"]), (["*/x"], names),
+                            (["b/**"], ["a.log", "b", *names[3:]]), (["**/a.log"], names[2:])):
+            with self.subTest(globs=globs):
+                self.assertEqual(self.listed(*(f"--exclude={one}" for one in globs)), left)
+
+    def test_follow(self):
+        fill(self.folder, {"blobs/1": b"weights", "more/in/2": b"2"})
+        (self.source / "model").symlink_to("../blobs/1")
+        (self.source / "more").symlink_to(self.folder / "more")
+        self.assertEqual(self.listed("--follow"), ["model", "more/in/2"])
+        self.assertIn(f"# file 7\n{sha(b'weights')}", (self.source / "SHA256SUMS").read_text())
+        for name, target in ("dangling", "nothing"), ("circle", "."), ("self", "self"):
+            (self.source / name).symlink_to(target)
+        self.assertEqual(self.listed("--follow", status=7), ["model", "more/in/2"])
+
+    def test_the_list_goes_elsewhere(self):
+        fill(self.folder, {"source/a": b"1", "precious": b"mine"})
+        before = contents(self.source)
+        name = lab.dht("index", self.source, "--save", self.folder / "list").stdout.strip()
+        self.assertEqual((contents(self.source), sha((self.folder / "list").read_bytes())),
+                         (before, name))
+        for _ in range(2):
+            run = lab.dht("index", self.source, "--save", self.source / "inside")
+            self.assertEqual(run.stdout.strip(), name)
+        run = lab.dht("index", self.source, "--save", self.folder / "precious")
+        self.assertEqual((run.returncode, (self.folder / "precious").read_bytes()), (1, b"mine"))
+
+    def test_lost_and_found_is_left_out(self):
+        if os.geteuid() != 0:
+            self.skipTest("that folder is root's")
+        fill(self.source, {"lost+found/#12": b"", "a": b""})
+        (self.source / "lost+found").chmod(0o700)
+        self.assertEqual(self.listed(), ["a"])
+
+    def test_a_growing_file_never_gets_another_size_than_its_hash(self):
+        fill(self.source, {"log": bytes(LARGE)})
+        done = threading.Event()
+
+        def grow():
+            with open(self.source / "log", "ab", 0) as file:
+                while not done.wait(0.001):
+                    file.write(bytes(9))
+        writer = threading.Thread(target=grow)
+        writer.start()
+        run = lab.dht("index", self.source)
+        done.set()
+        writer.join()
+        if run.returncode == 0:
+            size, name = (self.source / "SHA256SUMS").read_text().split()[6:8]
+            self.assertEqual(name, sha(bytes(int(size))))
+        else:
+            self.assertIn("log keeps changing", run.stderr)
+
+    def test_a_folder_that_is_not_shared_gets_a_warning(self):
+        (self.source / "in").mkdir()
+        self.assertIn("is not shared", lab.dht("index", self.source / "in").stderr)
+        self.share()
+        self.assertEqual(lab.dht("index", self.source / "in").stderr, "")
+        self.assertIn("list is not shared",
+                      lab.dht("index", self.source, "--save", self.folder / "list").stderr)
 
     def test_no_folder(self):
         fill(self.source, {"file": b""})

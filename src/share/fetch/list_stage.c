@@ -145,7 +145,8 @@ static int set_mode(struct release *r, const struct item *it, const struct dest_
 	if (error == 0 && fchmod(fd, mode | (S_ISDIR(st.st_mode) ? st.st_mode & 07000 : 0)) != 0)
 		error = errno;
 	close(fd);
-	return error;
+	/* Not every file system has modes. That is an error only for what must be private. */
+	return it->entry->access == SUMS_PUBLIC && (error == EPERM || error == ENOTSUP) ? 0 : error;
 }
 
 static int place_file(struct release *r, struct item *it)

@@ -1,0 +1,40 @@
+# SPDX-License-Identifier: BSD-2-Clause
+"""Stops a program at one of its renames, or makes that fail, with faulty.c."""
+import contextlib
+import ctypes
+import mmap
+import subprocess
+import tempfile
+import unittest
+
+import faulty
+import lab
+
+
+@contextlib.contextmanager
+def hitting(folder, number, error=0):
+    """Yields the variables for a program, and the rule, whose `hits` is set once it has come to this
+    rename in the folder. That rename fails with `error`, or else hangs."""
+    if not faulty.LIBRARY.exists():
+        raise unittest.SkipTest("no faulty.so: make check builds it")
+    with tempfile.NamedTemporaryFile() as file:
+        file.truncate(ctypes.sizeof(faulty.Control))
+        rule = faulty.Control.from_buffer(mmap.mmap(file.fileno(), 0)).rules[faulty.RENAME]
+        rule.first, rule.count, rule.error = number, 1, error
+        rule.delay_ms = 0 if error else faulty.HANGS
+        yield {"LD_PRELOAD": str(faulty.LIBRARY), "ASAN_OPTIONS": "verify_asan_link_order=0",
+               "FAULTY_FOLDER": str(folder), "FAULTY_CONTROL": file.name}, rule
+
+
+def kill_at(number, folder, command, environment):
+    """Runs a command, and kills it just before this rename. Returns False if it has fewer."""
+    with hitting(folder, number) as (variables, rule):
+        with subprocess.Popen(list(map(str, command)), env={**environment, **variables}, text=True,
+                              stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL,
+                              stderr=subprocess.PIPE) as process:
+            try:
+                lab.wait_for(lambda: rule.hits or process.poll() is not None, f"rename {number}")
+            finally:
+                process.kill()
+            assert rule.hits or process.wait() == 0, process.stderr.read()
+        return rule.hits > 0
