@@ -68,6 +68,12 @@ bench-folder: dhtd dht dhtctl
 bench-fetch: dhtd dht-share
 	$(record) $(top_srcdir)/bench/fetch.py --build $(abs_top_builddir)
 
+# What the second release costs in reads, on the network, and for many files: as root.
+.PHONY: bench-releases
+EXTRA_DIST += bench/releases.py
+bench-releases: dhtd dht dht-share
+	$(record) python3 -B $(top_srcdir)/bench/releases.py --build $(abs_top_builddir)
+
 # One file to many machines at once, beside curl and libtorrent: as root, eleven minutes.
 .PHONY: bench-rollout
 EXTRA_DIST += bench/rollout.py bench/rollout_case.py bench/rollout_damage.py \

@@ -408,7 +408,7 @@ class Fetch(lab.FolderTest):
         self.assertEqual(one.gets()[-1], 0)
 
     def test_two_at_a_time(self):
-        """The others wait for the first. One with the same target then has nothing to do."""
+        """The others wait for the first. Then they have nothing to do, or copy its file."""
         slow, first, part = self.start_slowly()
         others = [self.start(self.hash, "-o", name) for name in ("a", "b")]
         for process in others:
@@ -419,7 +419,7 @@ class Fetch(lab.FolderTest):
             self.assertEqual(self.finish(process).returncode, 0)
         self.is_here("a")
         self.is_here("b")
-        self.assertEqual(slow.gets().count(0), 2)
+        self.assertEqual(slow.gets().count(0), 1)
 
     def test_the_first_of_two_is_killed(self):
         slow, first, part = self.start_slowly()

@@ -135,7 +135,8 @@ class Reuse(UpdateTest):
         """Starts four fetches. The last three wait for the first."""
         jobs = []
         for number in range(4):
-            self.target = self.folder / f"job-{number}"
+            self.target = self.folder / f"job-{number}/model"
+            self.target.parent.mkdir()
             jobs.append(self.start(*arguments))
             if number == 0:
                 lab.wait_for(steady.gets, "the first job downloads")
@@ -149,7 +150,7 @@ class Reuse(UpdateTest):
         steady.hurry.set()
         for number, job in enumerate(jobs):
             self.assertEqual(job.wait(lab.PATIENCE), 0)
-            self.assertEqual((self.folder / f"job-{number}").read_bytes(), steady.data)
+            self.assertEqual((self.folder / f"job-{number}/model").read_bytes(), steady.data)
         self.assertEqual(steady.gets(), [0])
 
     def test_four_jobs_load_a_list_once(self):
@@ -160,7 +161,7 @@ class Reuse(UpdateTest):
         jobs = self.jobs(steady, "--list", self.folder / "list")
         steady.hurry.set()
         self.assertEqual([job.wait(lab.PATIENCE) for job in jobs], [0] * 4)
-        self.assertEqual(contents(self.target), contents(self.folder / "job-0"))
+        self.assertEqual(contents(self.target), contents(self.folder / "job-0/model"))
         self.assertEqual([one.gets() for one in (steady, *others)], [[0]] * 3)
 
     def test_the_others_go_on_when_the_first_job_dies(self):

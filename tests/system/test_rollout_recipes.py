@@ -7,8 +7,10 @@ in PATH, as from conda-forge's packages huggingface_hub and ollama.
 """
 import hashlib
 import http.server
+import itertools
 import json
 import pathlib
+import re
 import shutil
 import socket
 import struct
@@ -17,6 +19,7 @@ import sys
 import threading
 
 import lab
+import renames
 import seeded
 import test_share
 from test_releases import contents, fill, sha
@@ -107,6 +110,31 @@ class Recipes(test_share.ShareTest):
         self.other.variables["list"] = self.first.run(index)
         self.other.run(fetch)
 
+    def survives_an_update(self, index, fetch, variable, version):
+        """Rolls out the first machine's next version: without its weights, and killed at each
+        rename. version() tells which one the program on the other machine uses."""
+        source, target = (pathlib.Path(one.variables[variable]) for one in (self.first, self.other))
+        saved = shutil.copytree(target, self.home / "saved", symlinks=True)
+        name = self.other.variables["list"] = self.first.run(index)
+        weights, = (path for path in source.rglob("*") if not path.is_symlink() and
+                    path.stat().st_size == LARGE and not (target / path.relative_to(source)).exists())
+        weights.rename(self.home / "weights")
+        self.first.run(f"dht want --wait 1h {name}")
+        self.other.run(f"{fetch.replace('10m', '0s')} --delete || test $? = 7")
+        seen = [version()]
+        (self.home / "weights").rename(weights)
+        for number in itertools.count(1):
+            shutil.rmtree(target)
+            shutil.copytree(saved, target, symlinks=True)
+            command = [*self.space.starter, "sh", "-c", f"exec {fetch} --delete"]
+            was_killed = renames.kill_at(number, target, command, self.other.environment())
+            seen.append(version())
+            if not was_killed:
+                break
+        self.assertEqual(seen, sorted(seen))
+        self.assertEqual((seen[:5], seen[-1]), ([1] * 5, 2))
+        self.assertEqual(contents(target), contents(source))
+
     def test_a_model_folder(self):
         index, fetch, update, check = self.begin("A MODEL FOLDER")
         model = self.first.root / "srv/models/llama"
@@ -179,9 +207,10 @@ class Recipes(test_share.ShareTest):
             for path in (machine.root / "var/cache/apt/archives").glob("*.deb"):
                 lab.wait_for(lambda path=path: self.providers(path), "the package is announced")
 
-    def test_hugging_face(self):
-        export, download, index, fetch, offline = self.begin("HUGGING FACE", "hf")
-        files, commit = {"config.json": b"{}", "in/model.safetensors": seeded.data(LARGE)}, "c" * 40
+    def add_revision(self, number):
+        """Makes it the hub's main revision. Returns its files."""
+        files = {"config.json": b'{"v": %d}' % number, "in/model.safetensors": seeded.data(LARGE)}
+        commit = str(number) * 40
         tree = [{"type": "file", "path": name, "size": len(data),
                  "oid": hashlib.sha1(data).hexdigest()}
                 for name, data in files.items()]
@@ -193,6 +222,20 @@ class Recipes(test_share.ShareTest):
         for name, data in files.items():
             self.origin.files[f"/org/model/resolve/{commit}/{name}"] = data, {
                 "ETag": f'"{sha(data)}"', "X-Repo-Commit": commit}
+        return files
+
+    def test_hugging_face(self):
+        export, download, index, fetch, offline = self.begin("HUGGING FACE", "hf")
+        revisions = {1: self.add_revision(1)}
+
+        def version():
+            said = self.other.run(offline)
+            snapshot = pathlib.Path(said[said.index(str(self.other.root)):].split()[0])
+            files = revisions[int(snapshot.name[0])]
+            self.assertEqual({name: sha((snapshot / name).read_bytes()) for name in files},
+                             {name: sha(data) for name, data in files.items()})
+            return int(snapshot.name[0])
+
         self.everywhere(repo="org/model", HF_ENDPOINT=f"http://{ORIGIN}",
                         HF_HUB_DISABLE_TELEMETRY="1",
                         HF_HUB_DISABLE_UPDATE_CHECK="1")
@@ -200,12 +243,13 @@ class Recipes(test_share.ShareTest):
         self.other.run(export)
         self.first.run(download)
         self.hand_over(index, fetch)
-        said = self.other.run(offline)
-        snapshot = pathlib.Path(said[said.index(str(self.other.root)):].split()[0])
-        self.assertEqual({name: (snapshot / name).read_bytes() for name in files}, files)
-        self.assertEqual(self.origin.asked, [])
+        self.assertEqual((version(), self.origin.asked), (1, []))
+        revisions[2] = self.add_revision(2)
+        self.first.run(download)
+        self.origin.files.clear()
+        self.survives_an_update(index, fetch, "HF_HUB_CACHE", version)
 
-    def add_ollama_model(self):
+    def add_ollama_model(self, number):
         """Its file is a GGUF without tensors."""
         def text(value):
             return struct.pack("<Q", len(value)) + value
@@ -216,13 +260,14 @@ class Recipes(test_share.ShareTest):
             return {"mediaType": kind, "digest": f"sha256:{sha(data)}", "size": len(data)}
 
         gguf = (b"GGUF" + struct.pack("<IQQ", 3, 0, 1) + text(b"general.architecture") +
-                struct.pack("<I", 8) + text(b"llama")).ljust(LARGE, b"\0")
+                struct.pack("<I", 8) + text(b"llama")).ljust(LARGE - 1, b"\0") + b"%d" % number
         self.origin.files["/v2/org/tiny/manifests/latest"] = json.dumps({
             "schemaVersion": 2, "mediaType": "application/vnd.docker.distribution.manifest.v2+json",
             "config": blob("application/vnd.docker.container.image.v1+json",
                            b'{"model_format": "gguf", "model_family": "llama"}'),
             "layers": [blob("application/vnd.ollama.image.model", gguf),
-                       blob("application/vnd.ollama.image.system", b"Be brief.")]}).encode(), {}
+                       blob("application/vnd.ollama.image.system",
+                            b"Be brief %d." % number)]}).encode(), {}
 
     def start_ollama(self, machine, port):
         machine.variables.update(OLLAMA_HOST=f"127.0.0.1:{port}", OLLAMA_NO_CLOUD="1")
@@ -235,15 +280,23 @@ class Recipes(test_share.ShareTest):
 
     def test_ollama(self):
         export, pull, index, fetch, show = self.begin("OLLAMA", "ollama")
-        self.add_ollama_model()
+        self.add_ollama_model(1)
         self.everywhere(model=f"{ORIGIN}/org/tiny")
         for port, machine in enumerate((self.first, self.other), 11434):
             machine.run(export)
             self.start_ollama(machine, port)
         self.first.run(f"{pull} --insecure")  # this registry has no TLS
         self.hand_over(index, fetch)
-        self.assertRegex(self.other.run(show), r"(?s)architecture +llama.*Be brief\.")
-        self.assertEqual(self.origin.asked, [])
+
+        def version():
+            said = re.search(r"(?s)architecture +llama.*Be brief (\d)\.", self.other.run(show))
+            return int(said[1])
+
+        self.assertEqual((version(), self.origin.asked), (1, []))
+        self.add_ollama_model(2)
+        self.first.run(f"{pull} --insecure")
+        self.origin.files.clear()
+        self.survives_an_update(index, fetch, "OLLAMA_MODELS", version)
 
 
 if __name__ == "__main__":

@@ -17,6 +17,8 @@
 #include "tools/common/cells.h"
 #include "tools/dht/connect.h"
 
+#define IN_USE " is in use by another dht fetch: waiting"
+
 static bool on_step(void *arg, const struct transfer *t)
 {
 	struct fetch *fe = arg;
@@ -172,55 +174,70 @@ static void on_copying(void *arg, uint64_t done, uint64_t total)
 	fe->progress(fe->arg, &(struct fetch_progress){fe->dest.name, done, total, "this machine"});
 }
 
-/* Copies a file of this machine into the partial file, and closes it. source may be -1. Returns
- * whether the partial file is complete. */
-static bool copy_from(struct fetch *fe, int source, const struct dht_hash *hash)
+/* Fills the partial file, from `source` unless that is -1 or wrong, and gives it its name. */
+static int fill(struct fetch *fe, struct dest *p, const struct dht_hash *hash, int source)
 {
 	const struct dest_reading reading = {on_copying, fe};
 
-	if (source < 0)
-		return false;
-	fe->is_reused = dest_copy(source, fe->dest.fd, hash->bytes, &reading) == 0;
-	fe->progress(fe->arg, NULL);
-	close(source);
-	return fe->is_reused;
-}
-
-/* Fills the partial file, from this machine if possible, and gives it its name. */
-static int fill(struct fetch *fe, struct dest *p, const struct dht_hash *hash)
-{
-	struct reuse reuse;
-
-	reuse_init(&reuse, fe->session, p->path);
-	/* A copy cannot be cancelled. */
-	bool is_here = (!fe->wants && copy_from(fe, reuse_borrow(&reuse, hash->bytes), hash)) ||
-	               copy_from(fe, reuse_claim(&reuse, hash->bytes, "the same file"), hash);
-	int status = is_here ? dest_finish(p, &fe->session->console.fault)
+	if (source >= 0) {
+		fe->is_reused = dest_copy(source, p->fd, hash->bytes, &reading) == 0;
+		fe->progress(fe->arg, NULL);
+	}
+	return fe->is_reused ? dest_finish(p, &fe->session->console.fault)
 	                     : fetch_into(fe, p, hash);
-	if (status == 0)
-		reuse_release(&reuse, p->path);
-	reuse_fini(&reuse);
-	return status;
 }
 
-/* Fetches the file unless it is already there. Waits while another process is fetching it. Returns
- * 0, or the exit status of the error. */
-static int provide(struct fetch *fe, struct dest *p, const char *to, const struct dht_hash *hash)
+/* Opens the partial file and fills it. Waits while another process has that file. */
+static void open_and_fill(struct fetch *fe, const char *to, const struct dht_hash *hash, int source)
 {
 	struct console *c = &fe->session->console;
+	struct dest *p = &fe->dest;
 	char text[HASH_TEXT_MAX];
 
 	dht_hash_format(hash, text);
-	for (bool told = false; dest_find(p, to, text, &c->fault) == 0; told = true) {
-		if (is_there(p->path, hash) || dest_open(p, &c->fault) != 0)
-			break;
-		if (!p->is_busy)
-			return fill(fe, p, hash);
+	for (bool told = source >= 0; dest_open(p, &c->fault) == 0; told = true) {
+		if (!p->is_busy) {
+			fill(fe, p, hash, source);
+			return;
+		}
 		if (!told)
-			console_note(c, "%s is in use by another dht fetch: waiting", p->part);
+			console_note(c, "%s" IN_USE, p->part);
 		dest_wait(p);
+		if (dest_find(p, to, text, &c->fault) != 0 || is_there(p->path, hash))
+			return;
 	}
-	return c->fault.status;
+}
+
+/* Fetches the file unless it is already there. Returns 0, or the exit status of the error. */
+static int provide(struct fetch *fe, struct dest *p, const char *to, const struct dht_hash *hash)
+{
+	struct fault *f = &fe->session->console.fault;
+	char text[HASH_TEXT_MAX], note[PATH_MAX + sizeof(IN_USE)];
+	struct reuse reuse;
+	bool has_waited = false;
+
+	dht_hash_format(hash, text);
+	if (dest_find(p, to, text, f) != 0 || is_there(p->path, hash))
+		return f->status;
+	reuse_init(&reuse, fe->session, p->path);
+	/* A copy cannot be cancelled. */
+	int source = fe->wants ? -1 : reuse_borrow(&reuse, hash->bytes);
+	if (source < 0) {
+		snprintf(note, sizeof(note), "%s" IN_USE, p->part);
+		source = reuse_claim(&reuse, hash->bytes,
+			access(p->part, F_OK) == 0 ? note
+						   : "another dht fetch on this machine is loading "
+						     "the same file: waiting");
+		has_waited = source >= 0;
+	}
+	if (!has_waited || !is_there(p->path, hash))
+		open_and_fill(fe, to, hash, source);
+	if (source >= 0)
+		close(source);
+	if (f->status == 0)
+		reuse_release(&reuse, p->path);
+	reuse_fini(&reuse);
+	return f->status;
 }
 
 int fetch_file(

@@ -189,7 +189,8 @@ static void copy_to_group(struct release *r, struct item *first, int fd)
 		return;
 	uint64_t size = fstat(fd, &st) == 0 ? (uint64_t)st.st_size : 0;
 	for (struct item *it = first; it && r->fault->status == 0; it = it->twin) {
-		if (!list_is_wanted(it))
+		if (!list_is_wanted(it) ||
+			(it->entry->size != size && it->entry->size != SUMS_NO_SIZE))
 			continue;
 		if (r->conf->is_dry)
 			it->state = ITEM_STAGED;
@@ -230,14 +231,15 @@ static bool wants_any(struct release *r)
 
 void list_claim(struct release *r)
 {
+	static const char note[] =
+		"another dht fetch on this machine is loading the same list: waiting";
 	uint8_t key[32];
 	struct stat st;
 
 	/* The list's own hash is claimed by those that download the list. */
 	for (size_t i = 0; i < sizeof(key); i++)
 		key[i] = (uint8_t)~r->own_sha256[i];
-	for (int folder;
-		wants_any(r) && (folder = reuse_claim(&r->reuse, key, "the same list")) >= 0;) {
+	for (int folder; wants_any(r) && (folder = reuse_claim(&r->reuse, key, note)) >= 0;) {
 		for (struct item *it = r->items; it < r->items + r->count; it++)
 			if (list_first_wanted(it))
 				copy_to_group(

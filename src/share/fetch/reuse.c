@@ -104,7 +104,7 @@ static socklen_t claim_address(
 	return (socklen_t)(offsetof(struct sockaddr_un, sun_path) + 1 + (size_t)len);
 }
 
-int reuse_claim(struct reuse *u, const uint8_t sha256[static 32], const char *name)
+int reuse_claim(struct reuse *u, const uint8_t sha256[static 32], const char *note)
 {
 	struct sockaddr_un address;
 	socklen_t len = claim_address(u, sha256, &address);
@@ -126,9 +126,7 @@ int reuse_claim(struct reuse *u, const uint8_t sha256[static 32], const char *na
 			tries = TRIES; /* another user must not be able to make us wait */
 		} else {
 			if (!was_told)
-				console_note(&u->session->console,
-					"another dht fetch on this machine is loading %s: waiting",
-					name);
+				console_note(&u->session->console, "%s", note);
 			was_told = true;
 			(void)lend_receive(fd, -1, &file);
 		}

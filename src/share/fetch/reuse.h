@@ -35,9 +35,9 @@ void reuse_fini(struct reuse *u);
 /* Returns a descriptor of the regular file that dht share has for this hash, or -1. */
 int reuse_borrow(struct reuse *u, const uint8_t sha256[static 32]);
 
-/* Claims the hash, and returns -1. If another fetch has claimed it, this prints a note with `name`,
+/* Claims the hash, and returns -1. If another fetch has claimed it, this prints the note,
  * waits, and returns a descriptor of that fetch's result instead. */
-int reuse_claim(struct reuse *u, const uint8_t sha256[static 32], const char *name);
+int reuse_claim(struct reuse *u, const uint8_t sha256[static 32], const char *note);
 
 /* Gives up the claim, if there is one, and lends the file or folder to those that wait. */
 void reuse_release(struct reuse *u, const char *path);

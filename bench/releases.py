@@ -1,0 +1,146 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: BSD-2-Clause
+"""What the second release costs with dht index and dht fetch --list.
+
+    bench/releases.py [--gigabytes N] [--files N] [CASE ...]
+
+It needs root. Two machines, each a network namespace, share their folders.
+
+again   the bytes that a second dht index, and a second fetch, read of a folder of 8 files
+shard   the bytes that cross the network for a new version in a new folder, with 1 of 8 shards changed
+many    CPU time and memory for many small files, beside a tenth as many
+"""
+import argparse
+import dataclasses
+import os
+import pathlib
+import re
+import subprocess
+import sys
+import tempfile
+
+import testbed
+from testbed import Bed, Machine
+
+HERE = pathlib.Path(__file__).resolve().parent
+SHARDS, ROUNDS = 8, 3
+
+
+@dataclasses.dataclass
+class Cost:
+    output: str
+    read: int  # bytes, from files and pipes
+    cpu: float  # seconds
+    memory: int  # KiB at most
+
+
+def run(machine: Machine, *command: object) -> Cost:
+    """GNU time measures the memory: a child of this process would inherit its peak."""
+    report = machine.home / "time"
+    process = machine.start("time", "-o", report, "-f", "%M", *command, stdout=subprocess.PIPE)
+    output = process.stdout.read().decode() if process.stdout else ""
+    os.waitid(os.P_PID, process.pid, os.WEXITED | os.WNOWAIT)
+    read = re.findall(r"rchar: (\d+)", pathlib.Path(f"/proc/{process.pid}/io").read_text())
+    _, status, usage = os.wait4(process.pid, 0)
+    if status != 0:
+        raise SystemExit(f"{command} has failed: {machine.log.read_text()[-999:]}")
+    return Cost(output.strip(), int(read[0]), usage.ru_utime + usage.ru_stime, int(report.read_text()))
+
+
+def fetch(machine: Machine, name: str, folder: str, *options: str) -> Cost:
+    return run(machine, "dht-share", "fetch", "--wait", "10m", "--list", name, "-o", folder, *options)
+
+
+def write_shard(path: pathlib.Path, size: int) -> None:
+    path.parent.mkdir(exist_ok=True)
+    with open(path, "wb") as file:
+        file.writelines([os.urandom(size // 100)] * 100)
+
+
+def model(bed: Bed) -> list[Machine]:
+    machines = bed.machines(2)
+    for number in range(SHARDS):
+        write_shard(machines[0].files / f"model/shard-{number}", bed.size // SHARDS)
+    testbed.share(machines)
+    return machines
+
+
+def again(bed: Bed, _: int) -> None:
+    origin, other = model(bed)
+    origin.files.joinpath("model/config.json").write_text("{}")
+    indexed = [run(origin, "dht", "index", "files/model", *more) for more in (["--verify"], [])]
+    fetch(other, indexed[0].output, "files/model")
+    fetched = [fetch(other, indexed[0].output, "files/model", *more) for more in (["--verify"], [])]
+    for title, (whole, cached) in ("dht index", indexed), ("dht fetch --list", fetched):
+        print(f"a second {title} of {bed.size / 1e9:g} GB reads {cached.read:,} bytes; "
+              f"with --verify {whole.read:,}")
+
+
+def shard(bed: Bed, _: int) -> None:
+    origin, other = model(bed)
+    fetch(other, run(origin, "dht", "index", "files/model").output, "files/v1")
+    write_shard(origin.files / "model/shard-3", bed.size // SHARDS)
+    name = run(origin, "dht", "index", "files/model").output
+    before = origin.bytes_sent()
+    fetch(other, name, "files/v2")
+    sent = origin.bytes_sent() - before
+    fetch(other, name, "files/v2", "--dry-run", "--verify")
+    print(f"a new version in a new folder, 1 of {SHARDS} shards changed: the origin sends "
+          f"{sent / (bed.size // SHARDS):.3f} times that shard, with all headers")
+
+
+def costs(origin: Machine, other: Machine, count: int) -> dict[str, list[Cost]]:
+    """A first fetch, an update of every file, and a fetch with nothing to do."""
+    names = []
+    for version in "ab":
+        folder = origin.files / f"{count}{version}"
+        for number in range(count):
+            (folder / str(number // 100)).mkdir(parents=True, exist_ok=True)
+            (folder / f"{number // 100}/{number}").write_bytes(os.urandom(500))
+        names.append(run(origin, "dht", "index", folder).output)
+        fetch(other, names[-1], f"warm-{folder.name}")  # it waits until all are announced
+    found: dict[str, list[Cost]] = {"first fetch": [], "update of all": [], "no change": []}
+    for number in range(ROUNDS):
+        for row, name in zip(found.values(), (*names, names[1])):
+            row.append(fetch(other, name, f"files/{count}-{number}", "--delete"))
+    return found
+
+
+def many(bed: Bed, count: int) -> None:
+    origin, other = bed.machines(2)
+    testbed.share([origin])
+    few, all_of_them = costs(origin, other, count // 10), costs(origin, other, count)
+    for title, rounds in all_of_them.items():
+        cpu = [min(one.cpu for one in row) for row in (rounds, few[title])]
+        memory = [max(one.memory for one in row) / 1024 for row in (rounds, few[title])]
+        print(f"{title + ',':14} {count:,} files: {cpu[0]:.2f} s of CPU, {memory[0]:.0f} MiB; "
+              f"{cpu[0] / cpu[1]:.1f} and {memory[0] / memory[1]:.1f} times those of {count // 10:,}")
+
+
+CASES = {"again": again, "shard": shard, "many": many}
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(description=(__doc__ or "").split("\n", maxsplit=1)[0])
+    parser.add_argument("cases", nargs="*", metavar="CASE", help=", ".join(CASES))
+    parser.add_argument("--gigabytes", type=float, default=2)
+    parser.add_argument("--files", type=int, default=100000)
+    parser.add_argument("--build", type=pathlib.Path, default=HERE.parent / "build")
+    parser.add_argument("--inside", action="store_true", help=argparse.SUPPRESS)
+    args = parser.parse_args()
+    if set(args.cases) - set(CASES) or os.geteuid() != 0:
+        parser.error(f"it needs root, and the cases are: {', '.join(CASES)}")
+    if args.inside:
+        bed = Bed(args.build, int(args.gigabytes * 1e9), 10000)
+        bed.start(in_memory=False)
+        CASES[args.cases[0]](bed, args.files)
+        return
+    for name in args.cases or CASES:
+        with tempfile.TemporaryDirectory(prefix="dht-bench-", dir="/var/tmp") as folder:
+            subprocess.run(testbed.isolated([
+                sys.executable, "-B", str(HERE / "releases.py"), name, "--inside",
+                f"--gigabytes={args.gigabytes}", f"--files={args.files}",
+                f"--build={args.build.resolve()}"]), cwd=folder, check=True)
+
+
+main()
