@@ -7,7 +7,7 @@
 It needs root. Two machines, each a network namespace, share their folders.
 
 again   the bytes that a second dht index, and a second fetch, read of a folder of 8 files
-shard   the bytes that cross the network for a new version in a new folder, with 1 of 8 shards changed
+shard   the bytes sent for a new version in a new folder, with 1 of 8 shards changed
 many    CPU time and memory for many small files, beside a tenth as many
 """
 import argparse
@@ -44,11 +44,13 @@ def run(machine: Machine, *command: object) -> Cost:
     _, status, usage = os.wait4(process.pid, 0)
     if status != 0:
         raise SystemExit(f"{command} has failed: {machine.log.read_text()[-999:]}")
-    return Cost(output.strip(), int(read[0]), usage.ru_utime + usage.ru_stime, int(report.read_text()))
+    return Cost(output.strip(), int(read[0]), usage.ru_utime + usage.ru_stime,
+                int(report.read_text()))
 
 
 def fetch(machine: Machine, name: str, folder: str, *options: str) -> Cost:
-    return run(machine, "dht-share", "fetch", "--wait", "10m", "--list", name, "-o", folder, *options)
+    return run(machine, "dht-share", "fetch", "--wait", "10m", "--list", name, "-o", folder,
+               *options)
 
 
 def write_shard(path: pathlib.Path, size: int) -> None:
@@ -114,7 +116,8 @@ def many(bed: Bed, count: int) -> None:
         cpu = [min(one.cpu for one in row) for row in (rounds, few[title])]
         memory = [max(one.memory for one in row) / 1024 for row in (rounds, few[title])]
         print(f"{title + ',':14} {count:,} files: {cpu[0]:.2f} s of CPU, {memory[0]:.0f} MiB; "
-              f"{cpu[0] / cpu[1]:.1f} and {memory[0] / memory[1]:.1f} times those of {count // 10:,}")
+              f"{cpu[0] / cpu[1]:.1f} and {memory[0] / memory[1]:.1f} times those of "
+              f"{count // 10:,}")
 
 
 CASES = {"again": again, "shard": shard, "many": many}

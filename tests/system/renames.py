@@ -13,8 +13,8 @@ import lab
 
 @contextlib.contextmanager
 def hitting(folder, number, error=0):
-    """Yields the variables for a program, and the rule, whose `hits` is set once it has come to this
-    rename in the folder. That rename fails with `error`, or else hangs."""
+    """Yields the variables for a program, and the rule, whose `hits` is set once it has come to
+    this rename in the folder. The rename fails with `error`, or else hangs."""
     if not faulty.LIBRARY.exists():
         raise unittest.SkipTest("no faulty.so: make check builds it")
     with tempfile.NamedTemporaryFile() as file:

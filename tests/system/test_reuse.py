@@ -157,7 +157,8 @@ class Reuse(UpdateTest):
         steady = self.offer(provider.Steady, seeded.data(LARGE))
         others = [self.offer(provider.Provider, seeded.data(size)) for size in (9, MB)]
         (self.folder / "list").write_text("# dht index 1\n" + "".join(
-            f"# file {len(one.data)}\n{one.hash}  in/{i}\n" for i, one in enumerate([steady, *others])))
+            f"# file {len(one.data)}\n{one.hash}  in/{i}\n"
+            for i, one in enumerate([steady, *others])))
         jobs = self.jobs(steady, "--list", self.folder / "list")
         steady.hurry.set()
         self.assertEqual([job.wait(lab.PATIENCE) for job in jobs], [0] * 4)
@@ -202,24 +203,27 @@ class Machine(test_share.ShareTest):
 
     def test_into_a_folder_that_is_not_shared(self):
         self.begin()
-        run = subprocess.run([*self.space.starter, lab.DHT, "-o", "json", "fetch", *NEAR, sha(b"one"),
-                              "-o", self.home / "copy"], env=lab.clean_environment(), check=True,
-                             stdout=subprocess.PIPE)
+        run = subprocess.run([*self.space.starter, lab.DHT, "-o", "json", "fetch", *NEAR,
+                              sha(b"one"), "-o", self.home / "copy"], check=True,
+                             env=lab.clean_environment(), stdout=subprocess.PIPE)
         self.assertEqual(json.loads(run.stdout)["results"][0]["providers"], [])
         self.assertEqual((self.home / "copy").read_bytes(), b"one")
 
     def test_a_user_gets_only_what_he_can_read(self):
         names = ("open", "own", "secret", "closed/file", "denied")
         fill(self.folder, {name: name.encode() for name in names})
-        for name, bits in (".", 0o755), ("open", 0o644), ("own", 0o600), ("secret", 0o640), ("closed", 0o700):
+        for name, bits in ((".", 0o755), ("open", 0o644), ("own", 0o600), ("secret", 0o640),
+                           ("closed", 0o700)):
             (self.folder / name).chmod(bits)
         os.chown(self.folder / "own", NOBODY, 0)
         entries = (1, 6, -1), (2, 0, NOBODY), (4, 4, -1), (16, 4, -1), (32, 4, -1)
         os.setxattr(self.folder / "denied", "system.posix_acl_access",
                     struct.pack("<I", 2) + b"".join(struct.pack("<HHi", *one) for one in entries))
         self.begin()
-        self.assertEqual([self.borrow(name.encode(), 0) for name in names], [name.encode() for name in names])
-        self.assertEqual([self.borrow(name.encode(), NOBODY) for name in names], [b"open", b"own", None, None, None])
+        self.assertEqual([self.borrow(name.encode(), 0) for name in names],
+                         [name.encode() for name in names])
+        self.assertEqual([self.borrow(name.encode(), NOBODY) for name in names],
+                         [b"open", b"own", None, None, None])
 
 
 if __name__ == "__main__":

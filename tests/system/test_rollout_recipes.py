@@ -116,8 +116,9 @@ class Recipes(test_share.ShareTest):
         source, target = (pathlib.Path(one.variables[variable]) for one in (self.first, self.other))
         saved = shutil.copytree(target, self.home / "saved", symlinks=True)
         name = self.other.variables["list"] = self.first.run(index)
-        weights, = (path for path in source.rglob("*") if not path.is_symlink() and
-                    path.stat().st_size == LARGE and not (target / path.relative_to(source)).exists())
+        weights, = (path for path in source.rglob("*")
+                    if path.lstat().st_size == LARGE and
+                    not (target / path.relative_to(source)).exists())
         weights.rename(self.home / "weights")
         self.first.run(f"dht want --wait 1h {name}")
         self.other.run(f"{fetch.replace('10m', '0s')} --delete || test $? = 7")

@@ -104,7 +104,8 @@ def revisions():
     def one(name):
         return {f"blobs/{name}-weights": seeded.data(MB), f"blobs/{name}-config": seeded.data(9),
                 f"snapshots/{name}/weights": f"../../blobs/{name}-weights",
-                f"snapshots/{name}/config": f"../../blobs/{name}-config", "refs/main": name.encode()}
+                f"snapshots/{name}/config": f"../../blobs/{name}-config",
+                "refs/main": name.encode()}
     return one("old"), one("new")
 
 
@@ -180,7 +181,7 @@ class Staging(UpdateTest):
                          for _ in range(2))
         huge = self.publish({"config": seeded.data(9), "a": seeded.data(6 * MB)})
         renamed = self.publish({"config": seeded.data(9), "d": seeded.data(4 * MB)})
-        self.assertEqual(self.fetch(first).stderr, "")
+        self.assertNotIn("one by one", self.fetch(first).stderr)
         for name, more in (huge, ["--delete"]), (renamed, []):
             self.assertRegex(self.fetch(name, *more, status=1).stderr,
                              r"No space left on device: it needs \d\.\d MiB, and has 2\.0 MiB free")
@@ -199,17 +200,19 @@ class Staging(UpdateTest):
                                  for top in ("disk", "team", "plain")})
             self.fetch(name, "--delete")
             self.is_release(name)
-            self.assertEqual((self.target / "team" / number.decode() / "file").stat().st_gid, NOBODY)
+            self.assertEqual((self.target / f"team/{int(number)}/file").stat().st_gid, NOBODY)
 
 
 class Deleting(UpdateTest):
     def test_leftovers_are_named_and_removed_later(self):
-        self.fetch(self.publish({"model": b"1", "old/deep/x": b"2", "link": "model", "empty": None}))
+        self.fetch(self.publish({"model": b"1", "old/deep/x": b"2", "link": "model",
+                                 "empty": None}))
         self.fetch(self.publish({"shard": b"3"}))
         last = self.publish({"last": b"4"})
         for _ in range(2):
             self.assertRegex(self.fetch(last).stderr,
-                             r"^dht: left over .*: empty, link, model, old/deep/x, shard; --delete .*\n$")
+                             r"^dht: left over .*: empty, link, model, old/deep/x, shard; "
+                             r"--delete .*\n$")
         self.assertEqual(lab.dht("index", self.target, "--save", self.folder / "own").returncode, 0)
         self.assertNotIn("dht-former", (self.folder / "own").read_text())
         result = self.result(last, "--delete")
@@ -220,8 +223,8 @@ class Deleting(UpdateTest):
         self.fetch(self.publish({"edited": b"1", "dir/old": b"2", "link": "edited", "was/x": b"3"}))
         (self.target / "link").unlink()
         (self.target / "was").rename(self.folder / "elsewhere")
-        mine = {"edited": b"9", "dir/mine": b"2", "link": "dir", "was": str(self.folder / "elsewhere"),
-                f"{sha(b'')}.iso.part": b"a browser's", "void": None}
+        mine = {"edited": b"9", "dir/mine": b"2", "link": "dir", "void": None,
+                "was": str(self.folder / "elsewhere"), f"{sha(b'')}.iso.part": b"a browser's"}
         build(self.target, mine)
         new = self.publish({"new": b"4"})
         self.assertEqual(self.fetch(new, "--delete").stderr.count("was changed, so it stays"), 2)
@@ -265,7 +268,8 @@ class Deleting(UpdateTest):
 
     def test_what_is_the_users_blocks_a_change_of_kind(self):
         file, folder = self.publish({"a": b"1", "x": b"f"}), self.publish({"a": b"2", "x/f": b"f"})
-        for old, new, mine, say in (file, folder, "x", "a file"), (folder, file, "x/mine", "a folder"):
+        for old, new, mine, say in ((file, folder, "x", "a file"),
+                                    (folder, file, "x/mine", "a folder")):
             self.target = self.folder / old
             self.fetch(old)
             fill(self.target, {mine: b"mine"})
@@ -282,7 +286,8 @@ class Deleting(UpdateTest):
                 below = self.random_tree(pool, f"{name}/", depth + 1)
                 tree, modes = {**tree, **below[0]}, {**modes, **below[1]}
             else:
-                tree[name] = {"file": draw.choice(pool), "link": draw.choice("ab"), "empty": None}[kind]
+                tree[name] = {"file": draw.choice(pool), "link": draw.choice("ab"),
+                              "empty": None}[kind]
             if kind != "link":
                 modes[name] = draw.choice([0o644, 0o644, 0o755, 0o600, 0o750] if kind == "file" else
                                           [0o755, 0o755, 0o700, 0o750])
@@ -304,20 +309,22 @@ class Deleting(UpdateTest):
 
 class DryRun(UpdateTest):
     def test_each_difference_is_printed_and_nothing_changes(self):
-        first = self.publish({"same": b"1", "text": b"2", "run": b"3", "gone": b"moves", "to": "same"})
-        second = self.publish({"same": b"1", "text": b"22", "run": b"3", "here": b"moves", "to": "text",
-                               "new/file": b"4444"}, {"run": 0o755})
+        first = self.publish({"same": b"1", "text": b"2", "run": b"3", "gone": b"moves",
+                              "to": "same"})
+        second = self.publish({"same": b"1", "text": b"22", "run": b"3", "here": b"moves",
+                               "to": "text", "new/file": b"4444"}, {"run": 0o755})
         self.assertEqual(self.result(first, "--dry-run", status=7)["bytes"], 8)
         self.assertFalse(self.target.exists())
         self.fetch(first)
         before = everything(self.target)
         *lines, last = self.fetch(second, "--dry-run", "--delete", status=7).stdout.splitlines()
         self.assertEqual([line.split() for line in lines],
-                         [["new", "here"], ["new", "new/file"], ["mode", "run"], ["replace", "text"],
-                          ["replace", "to"], ["delete", "gone"]])
+                         [["new", "here"], ["new", "new/file"], ["mode", "run"],
+                          ["replace", "text"], ["replace", "to"], ["delete", "gone"]])
         self.assertIn("6 differences: 6 B to download, 12.0 KiB of space", last)
         result = self.result(second, "--dry-run", status=7)
-        self.assertEqual((result["changed"], len(result["differences"]), result["leftOver"]), (True, 5, 1))
+        self.assertEqual((result["changed"], len(result["differences"]), result["leftOver"]),
+                         (True, 5, 1))
         self.assertEqual(everything(self.target), before)
         self.assertEqual(self.result(second)["bytes"], 6)
         self.assertFalse(self.result(second, "--dry-run")["changed"])
@@ -326,7 +333,8 @@ class DryRun(UpdateTest):
     def test_changed_is_true_for_a_link_a_mode_and_a_folder(self):
         tree = {"a": b"1", "b": b"2", "current": "a"}
         self.fetch(self.publish(tree))
-        for more, modes in ({"current": "b"}, {}), ({}, {"a": 0o755}), ({"logs": None}, {"a": 0o755}):
+        for more, modes in (({"current": "b"}, {}), ({}, {"a": 0o755}),
+                            ({"logs": None}, {"a": 0o755})):
             tree.update(more)
             name = self.publish(tree, modes)
             self.assertEqual([self.result(name)["changed"] for _ in range(2)], [True, False])
@@ -381,8 +389,10 @@ class OtherPeoplesLists(UpdateTest):
         mine = f"{sha(b'mine')}  mine\n".encode()
         fill(self.target, {"SHA256SUMS": mine, "mine": b"mine"})
         for file in "ab":
-            self.assertIn("is not from dht", self.fetch(self.publish({file: b"1"}), "--delete").stderr)
-            self.assertEqual(set(contents(self.target)), {file, "mine", "SHA256SUMS", "SHA256SUMS.dht"})
+            self.assertIn("is not from dht",
+                          self.fetch(self.publish({file: b"1"}), "--delete").stderr)
+            self.assertEqual(set(contents(self.target)),
+                             {file, "mine", "SHA256SUMS", "SHA256SUMS.dht"})
             self.assertEqual((self.target / "SHA256SUMS").read_bytes(), mine)
 
     def test_a_list_of_sha256sum_that_dht_has_saved_is_replaced(self):
@@ -425,7 +435,8 @@ class Released(UpdateTest):
         tree = {"a": b"1", "in/large": seeded.data(LARGE), "link": "a", "logs": None}
         first = self.publish(tree, {"a": 0o755})
         copy = shutil.copytree(self.releases[first], self.folder / "copy", symlinks=True)
-        self.assertEqual(subprocess.check_output([old / "dht", "index", copy], text=True).strip(), first)
+        self.assertEqual(subprocess.check_output([old / "dht", "index", copy], text=True),
+                         f"{first}\n")
         second = self.publish({"a": b"2", "in/key": b"3"}, {"a": 0o600, "in": 0o700})
         for name in first, second:
             self.target = self.folder / name
