@@ -48,7 +48,9 @@ class LimitRate(LimitTest):
     def test_all_files_of_a_list_share_it(self):
         listed = self.small_files()
         with self.takes(1):
-            self.ends(self.fetch("--list", listed, "-o", self.folder / "got", "--limit-rate", "1M"))
+            notes = self.ends(self.fetch("--list", listed, "-o", self.folder / "got",
+                                         "--limit-rate", "1M"))
+        self.assertNotIn("wrong bytes", notes)
         self.assertEqual(len(list((self.folder / "got").glob("small*"))), 32)
 
     def test_a_wrong_rate(self):

@@ -5,6 +5,7 @@ import json
 import os
 import pty
 import pwd
+import re
 import shutil
 import subprocess
 import unittest
@@ -94,11 +95,11 @@ class Progress(ProgressTest):
             one.finish()
             self.row(one.ip, state="complete")
 
-    def test_a_fetch_into_a_folder_that_is_not_shared(self):
+    def test_a_machine_without_dht_share(self):
         web = self.held()
         process = self.fetch(self.hash, "-o", self.folder / "got", "--from", web.url)
         row = self.row("127.0.0.1", percent=50)
-        self.assertEqual(("port" in row, "not shared" in row["reason"]), (False, True))
+        self.assertEqual(("port" in row, "no dht share" in row["reason"]), (False, True))
         web.rest.set()
         self.ends(process)
         self.row("127.0.0.1", state="complete")
@@ -188,6 +189,14 @@ class PassesNothingOn(ProgressTest):
         self.assertRegex(machine.finish(self.folder / "got"),
                          f"^dht: this machine passes nothing on: {self.folder} is not shared.*$")
 
+    def test_a_list_of_small_files(self):
+        files = {str(i): seeded.data(300000) for i in range(5)}
+        Machine(self, files=files)
+        (self.folder / "list").write_text("".join(
+            f"{hashlib.sha256(data).hexdigest()}  {name}\n" for name, data in files.items()))
+        notes = self.ends(self.fetch("--list", self.folder / "list", "-o", self.folder / "got"))
+        self.assertEqual(notes.count(f"passes nothing on: {self.folder}/got is not shared"), 1)
+
     @unittest.skipUnless(os.geteuid() == 0, "it needs root")
     def test_what_the_service_may_not_read(self):
         nobody = pwd.getpwnam("nobody")
@@ -241,6 +250,11 @@ class PassesNothingOn(ProgressTest):
                      "dht progress says so")
         quiet.kill()
         self.assertEqual(quiet.stderr.read(), "")
+        # The machine's dht share also reports for a folder that it does not share.
+        start(fine, "fetch", self.hash, "-o", self.folder / "elsewhere", "--limit-rate", "4K")
+        lab.wait_for(lambda: re.search(
+            "192.0.2.3:8480 .* is not shared", start(origin, "progress", self.hash).stdout.read()),
+            "it has a port and a reason")
 
 
 lab.main()

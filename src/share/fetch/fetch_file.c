@@ -19,6 +19,16 @@
 
 #define IN_USE " is in use by another dht fetch: waiting"
 
+void fetch_observe(struct fetch *f, const struct transfer *t, const char *file)
+{
+	if (passing_step(&f->passing, &f->download, file)) {
+		f->progress(f->arg, NULL);
+		console_note(
+			&f->session->console, "this machine passes nothing on: %s", f->passing.why);
+	}
+	reporter_step(f->reporter, &f->download, t, f->passing.why);
+}
+
 static bool on_step(void *arg, const struct transfer *t)
 {
 	struct fetch *fe = arg;
@@ -28,12 +38,7 @@ static bool on_step(void *arg, const struct transfer *t)
 		p.total = t->total;
 		p.from = t->name;
 	}
-	if (passing_step(&fe->passing, &fe->download, fe->dest.part)) {
-		fe->progress(fe->arg, NULL);
-		console_note(&fe->session->console, "this machine passes nothing on: %s",
-			fe->passing.why);
-	}
-	reporter_step(fe->reporter, &fe->download, t, fe->passing.why);
+	fetch_observe(fe, t, fe->dest.part);
 	fe->progress(fe->arg, &p);
 	return !fe->wants || fe->wants(fe->arg, &p);
 }

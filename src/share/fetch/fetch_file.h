@@ -61,6 +61,10 @@ void fetch_fini(struct fetch *f);
 /* Starts the lookup module if fetch_init() could not. Returns 0 or an enum dht_error. */
 int fetch_connect(struct fetch *f);
 
+/* Tells the user and `dht progress` how this machine does in its line. fetch_file() does so
+ * itself. t may be NULL. file: one that dht share should be passing on. */
+void fetch_observe(struct fetch *f, const struct transfer *t, const char *file);
+
 /* Fetches one file, unless it is already there with the right hash. hash: a SHA-256. to: as for
  * dest_find(). url: the fallback if no neighbour has the file, or NULL. Returns 0, or the exit
  * status of the error, which is stored in the session. */

@@ -86,13 +86,17 @@ static bool on_small(void *arg, const struct small_file *job, const void *data, 
 {
 	struct release *r = arg;
 	struct item *first = job->arg;
-	char at[ADDR_TEXT_MAX], path[LIST_PATH_MAX];
+	char at[ADDR_TEXT_MAX], path[LIST_PATH_MAX], whole[PATH_MAX];
 
 	for (struct item *it = first; it && r->fault->status == 0; it = it->twin)
 		if (list_is_wanted(it))
 			list_write(r, it, data, len);
-	if (first->state != ITEM_MISSING)
-		agent_client_arrived(&r->agent, job->sha256, list_path(r, first, path));
+	if (first->state != ITEM_MISSING) {
+		const char *name = list_path(r, first, path);
+		agent_client_arrived(&r->agent, job->sha256, name);
+		if (snprintf(whole, sizeof(whole), "%s/%s", r->target.path, name) < PATH_MAX)
+			fetch_observe(&r->fetch, NULL, whole);
+	}
 	r->bytes += len;
 	addr_format(from, at);
 	list_report(r, 0, at);

@@ -2,6 +2,7 @@
 #include "share/fetch/passing.h"
 
 #include <jansson.h>
+#include <libgen.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/stat.h>
@@ -25,40 +26,37 @@ static unsigned own_umask(void)
 	return mask;
 }
 
-/* Cuts s->path after the first folder or file that is closed to other users, from the shared folder
- * on. Returns its mode, or 0 if there is none. */
-static mode_t find_closed(struct local_service *s)
+/* Cuts the path down to its last folder or file that is closed to other users, below the shared
+ * folder. Returns its mode, or 0 if there is none. */
+static mode_t find_closed(const struct local_service *s, char *path)
 {
-	size_t len = strlen(s->path);
 	struct stat st;
 
-	for (size_t at = s->top_len + 1; at <= len && s->uid != 0; at++) {
-		char next = s->path[at];
-		if (next != '/' && next != '\0')
-			continue;
-		s->path[at] = '\0';
-		if (stat(s->path, &st) == 0 && st.st_uid != s->uid &&
+	for (char *slash; s->uid != 0 && (slash = strrchr(path, '/')); *slash = '\0') {
+		if (stat(path, &st) != 0 ||
+			(st.st_dev == s->top.device && st.st_ino == s->top.inode))
+			break;
+		if (st.st_uid != s->uid &&
 			!(st.st_mode & (S_ISDIR(st.st_mode) ? S_IXOTH : S_IROTH)))
 			return st.st_mode;
-		s->path[at] = next;
 	}
 	return 0;
 }
 
-/* Explains why dht share has not taken the partial file. */
-static void explain_refusal(struct passing *p, const char *part)
+/* Explains why dht share has not taken the file. */
+static void explain_refusal(struct passing *p, const char *file)
 {
-	struct local_service s;
-	bool is_shared = local_service_find(part, &s);
-	mode_t mode = is_shared ? find_closed(&s) : 0;
-	unsigned mask = own_umask();
-	const char *slash = strrchr(s.path, '/');
+	const struct local_service s = local_service_find(file);
+	char path[PATH_MAX];
 
-	if (!is_shared)
+	if (!realpath(file, path))
+		snprintf(path, sizeof(path), "%s", file);
+	mode_t mode = s.top.inode != 0 ? find_closed(&s, path) : 0;
+	unsigned mask = own_umask();
+	if (s.top.inode == 0)
 		snprintf(p->why, sizeof(p->why),
-			"%.*s is not shared: no dht share here offers that folder to other "
-			"machines",
-			slash && slash > s.path ? (int)(slash - s.path) : 1, s.path);
+			"%.300s is not shared: no dht share here offers it to other machines",
+			dirname(path));
 	else if (mode == 0)
 		snprintf(p->why, sizeof(p->why), "%s",
 			"dht share has not taken the file: another fetch may be downloading it "
@@ -71,7 +69,7 @@ static void explain_refusal(struct passing *p, const char *part)
 			mask);
 	else if (S_ISDIR(mode))
 		snprintf(p->why, sizeof(p->why),
-			"dht share may not enter %.300s, which has mode %03o", s.path,
+			"dht share may not enter %.300s, which has mode %03o", path,
 			mode & ACCESSPERMS);
 	else
 		snprintf(p->why, sizeof(p->why),
@@ -111,16 +109,18 @@ static void read_answer(struct passing *p)
 	line_client_fini(&p->call);
 }
 
-bool passing_step(struct passing *p, const struct download *d, const char *part)
+bool passing_step(struct passing *p, const struct download *d, const char *file)
 {
 	const struct membership *m = &d->line;
-	bool is_head = m->status.role == LINE_HEAD && m->status.total >= LINE_FILE_MIN;
+	/* Machines that fetch a small file from a URL form a line too, but little depends on it. */
+	bool matters = m->status.total >= LINE_FILE_MIN
+	                       ? m->is_placed || m->status.role == LINE_HEAD
+	                       : m->is_placed && !m->head_loads;
 
 	if (p->why[0])
 		return false;
-	if (m->addresses.count == 0 && ((m->is_placed && !m->head_loads) || is_head ||
-					       (m->is_placed && m->status.total >= LINE_FILE_MIN)))
-		explain_refusal(p, part);
+	if (matters && (m->addresses.count == 0 || (d->release && m->has_file && !m->is_part_open)))
+		explain_refusal(p, file);
 	else if (m->addresses.count > 0 && m->is_placed && !p->has_asked)
 		ask_head(p, d);
 	else if (line_client_advance(&p->call, 0))

@@ -21,9 +21,9 @@ struct passing {
 	struct addr head, self;
 };
 
-/* Call it at each step of a download. part: the path of its partial file. Returns true once, when
- * it has set p->why. */
-bool passing_step(struct passing *p, const struct download *d, const char *part);
+/* Call it at each step of a download. file: its partial file, or a small one that has arrived.
+ * Returns true once, when it has set p->why. */
+bool passing_step(struct passing *p, const struct download *d, const char *file);
 
 void passing_fini(struct passing *p);
 

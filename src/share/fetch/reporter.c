@@ -158,10 +158,8 @@ static bool post(struct reporter *r, const struct addr *service, const uint8_t s
 static void send_report(struct reporter *r, struct sent *s, const uint8_t sha256[static 32],
 	const struct report *report, bool may_announce)
 {
-	struct local_service found;
-
-	if (s->service.port == 0 && local_service_find(s->path, &found))
-		s->service = found.at;
+	if (s->service.port == 0)
+		s->service = local_service_find(s->path).at;
 	if (s->service.port != 0 && !s->was_served) {
 		s->was_served = true;
 		s->announced_ms = 0;

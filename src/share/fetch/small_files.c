@@ -2,7 +2,6 @@
 #include "share/fetch/small_files.h"
 
 #include <limits.h>
-#include <poll.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -40,6 +39,7 @@ struct slot {
 	uint64_t heard_ms;
 	struct batch *batch;
 	bool is_large;
+	bool is_paused;           /* by the rate limit */
 	struct curl_slist *claim; /* NULL: the request is not part of a line */
 	uint64_t again_ms;
 };
@@ -137,16 +137,9 @@ static void look_up(struct batch *b)
 
 /* ---- One file ---- */
 
-/* Waits until the rate limit allows `len` more bytes. The time is not held against any provider. */
-static void keep_to_limit(struct batch *b, size_t len)
+static int limit_left_ms(const struct batch *b)
 {
-	int left_ms = clock_left_ms(ratelimit_due_ms(&b->download->limit));
-
-	if (left_ms > 0)
-		poll(NULL, 0, left_ms);
-	for (size_t i = 0; i < SMALL_SLOTS; i++)
-		b->slots[i].heard_ms += (unsigned)left_ms;
-	ratelimit_pay(&b->download->limit, len, clock_ms());
+	return clock_left_ms(ratelimit_due_ms(&b->download->limit));
 }
 
 static size_t on_body(char *data, size_t one, size_t len, void *arg)
@@ -154,8 +147,11 @@ static size_t on_body(char *data, size_t one, size_t len, void *arg)
 	struct slot *s = arg;
 
 	(void)one;
-	keep_to_limit(s->batch, len);
+	s->is_paused = limit_left_ms(s->batch) > 0;
+	if (s->is_paused)
+		return CURL_WRITEFUNC_PAUSE;
 	s->heard_ms = clock_ms();
+	ratelimit_pay(&s->batch->download->limit, len, s->heard_ms);
 	if (s->len == 0 && peer_request_status(&s->request) == 200) {
 		uint64_t length = peer_request_length(&s->request);
 		s->is_large = length >= SMALL_FILE_MAX && length != UINT64_MAX;
@@ -181,6 +177,7 @@ static bool add_claim(const struct batch *b, struct slot *s)
 
 static void free_request(struct slot *s)
 {
+	s->is_paused = false;
 	peer_request_fini(&s->request);
 	curl_slist_free_all(s->claim);
 	s->claim = NULL;
@@ -463,6 +460,35 @@ static bool fill_slots(struct batch *b)
 	return is_busy && !b->is_ended;
 }
 
+/* Lets the requests that wait for the rate limit go on, in the order of the files. Their wait is
+ * not held against the providers. */
+static void resume(struct batch *b)
+{
+	for (size_t i = 0; i < SMALL_SLOTS; i++) {
+		struct slot *next = NULL;
+		for (struct slot *s = b->slots; s < b->slots + SMALL_SLOTS; s++)
+			if (s->is_paused) {
+				s->heard_ms = clock_ms();
+				next = !next || s->wish.job < next->wish.job ? s : next;
+			}
+		if (!next || limit_left_ms(b) > 0)
+			return;
+		next->is_paused = false;
+		if (curl_easy_pause(next->request.curl, CURLPAUSE_CONT) != CURLE_OK)
+			judge(b, next, CURLE_WRITE_ERROR);
+	}
+}
+
+static int poll_ms(const struct batch *b)
+{
+	int most = b->download->release ? LINE_POLL_MS : POLL_MS;
+
+	for (const struct slot *s = b->slots; s < b->slots + SMALL_SLOTS; s++)
+		if (s->is_paused && limit_left_ms(b) < most)
+			return limit_left_ms(b);
+	return most;
+}
+
 /* Runs libcurl, and handles finished and timed-out requests. Returns whether there were any. */
 static bool advance(struct batch *b)
 {
@@ -471,6 +497,7 @@ static bool advance(struct batch *b)
 	bool has_ended = false;
 	int count;
 
+	resume(b);
 	if (curl_multi_perform(b->multi, &count) != CURLM_OK) {
 		b->error = DHT_ERR_MEMORY;
 		return b->is_ended = true;
@@ -508,8 +535,7 @@ int small_files_fetch(const struct small_files_conf *conf, struct small_file *jo
 	curl_multi_setopt(b->multi, CURLMOPT_MAXCONNECTS, 4L * SMALL_SLOTS);
 	while (fill_slots(b))
 		if (!advance(b))
-			curl_multi_poll(b->multi, NULL, 0,
-				b->download->release ? LINE_POLL_MS : POLL_MS, NULL);
+			curl_multi_poll(b->multi, NULL, 0, poll_ms(b), NULL);
 	for (struct slot *s = b->slots; s < b->slots + SMALL_SLOTS; s++) {
 		if (s->is_asking)
 			end_request(b, s);

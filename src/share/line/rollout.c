@@ -86,7 +86,8 @@ static void add_unserved(struct rollout *s, struct dht_answer *a)
 			continue;
 		m.percent = report_percent(&m.report);
 		m.report.bytes = m.report.total = 0;
-		strcpy(m.report.reason, "passes nothing on: its folder is not shared");
+		strcpy(m.report.reason,
+			"passes nothing on: no dht share serves other machines there");
 		s->machines[s->count++] = m;
 	}
 }

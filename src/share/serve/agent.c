@@ -107,12 +107,11 @@ static bool take_hello(struct agent *d, struct client *g)
 		g->came_ms = clock_ms();
 		return lend_answer(g->fd, d->folders, k.sha256);
 	}
-	if (len != sizeof(k) || d->listeners[g->listener].top.inode == 0 ||
-		!memchr(k.path, '\0', sizeof(k.path)))
+	if (len != sizeof(k) || !memchr(k.path, '\0', sizeof(k.path)))
 		return false;
 	if (k.path[0] == '\0') /* it asks only for the addresses */
 		(void)send(g->fd, &d->addresses, sizeof(d->addresses), MSG_NOSIGNAL);
-	if (!names_a_part(&k))
+	if (d->listeners[g->listener].top.inode == 0 || !names_a_part(&k))
 		return false;
 	memcpy(g->sha256, k.sha256, sizeof(g->sha256));
 	int fd = folders_open_below(d->folders, g->listener, k.path);
