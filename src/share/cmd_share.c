@@ -97,6 +97,7 @@ struct sharing {
 	bool from_file;             /* the same as in `offer` */
 	struct status status;
 	int signals, reloads; /* signalfds */
+	bool had_terminal;    /* standard error was one at the start */
 	bool must_restart;
 	struct folders *folders;
 	struct lookup *lookup;
@@ -462,7 +463,7 @@ static bool reload(struct sharing *sh)
 	pid_t asker = reload_signal_take(sh->reloads);
 	struct share_config next;
 
-	if (sh->status.terminal && !isatty(STDERR_FILENO))
+	if (sh->had_terminal && !isatty(STDERR_FILENO))
 		return false;
 	status_wipe(&sh->status);
 	int status = read_config(&next, sh->command);
@@ -583,6 +584,7 @@ static int share_folders(const struct invocation *v, struct share_config *o)
 	int status;
 	bool moved;
 
+	sh.had_terminal = isatty(STDERR_FILENO);
 	/* before any thread starts, so that all threads block the signals */
 	sh.signals = interrupt_open();
 	sh.reloads = reload_signal_open(sh.signals, o->from_file);

@@ -2,13 +2,11 @@
 #include "share/unit.h"
 
 #include <fcntl.h>
+#include <spawn.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/wait.h>
 #include <unistd.h>
-
-#define SHOW                                                                                       \
-	"systemctl show -p User -p SupplementaryGroups -p ProtectHome -p PrivateTmp -p BindPaths " \
-	"-p BindReadOnlyPaths dht-share.service 2>/dev/null"
 
 /* Each word is SOURCE:DESTINATION:OPTIONS, with a - before it if the source may be missing. */
 static void read_binds(struct unit *u, char *words)
@@ -50,14 +48,44 @@ void unit_read(struct unit *u, FILE *shown)
 	free(line);
 }
 
+/* Starts systemctl show with `out` as its standard output. Returns its process id, or -1. */
+static pid_t start_show(int out)
+{
+	static char program[] = "systemctl", show[] = "show", unit[] = "dht-share.service";
+	static char properties[] = "--property=User,SupplementaryGroups,ProtectHome,PrivateTmp,"
+				   "BindPaths,BindReadOnlyPaths";
+	char *const argv[] = {program, show, properties, unit, NULL};
+	posix_spawn_file_actions_t actions;
+	pid_t pid = -1;
+
+	if (posix_spawn_file_actions_init(&actions) != 0)
+		return -1;
+	if (posix_spawn_file_actions_adddup2(&actions, out, STDOUT_FILENO) != 0 ||
+		posix_spawn_file_actions_addopen(
+			&actions, STDERR_FILENO, "/dev/null", O_WRONLY, 0) != 0 ||
+		posix_spawnp(&pid, program, &actions, NULL, argv, environ) != 0)
+		pid = -1;
+	posix_spawn_file_actions_destroy(&actions);
+	return pid;
+}
+
 void unit_ask(struct unit *u)
 {
-	FILE *shown = access("/run/systemd/system", F_OK) == 0 ? popen(SHOW, "re") : NULL;
+	int ends[2];
 
-	if (!shown)
+	if (access("/run/systemd/system", F_OK) != 0 || pipe2(ends, O_CLOEXEC) != 0)
 		return;
-	unit_read(u, shown);
-	pclose(shown);
+	pid_t pid = start_show(ends[1]);
+	close(ends[1]);
+	FILE *shown = fdopen(ends[0], "r");
+	if (shown) {
+		unit_read(u, shown);
+		fclose(shown);
+	} else {
+		close(ends[0]);
+	}
+	if (pid > 0)
+		waitpid(pid, NULL, 0);
 }
 
 static bool is_below(const char *path, const char *folder)

@@ -226,6 +226,21 @@ class Reload(test_share.ShareTest):
         sharer.says("sharing 2 files")
         self.assertEqual(sharer.stop(signal.SIGHUP)[0], 0)
 
+    def test_a_terminal_that_has_closed_ends_it(self):
+        self.write([self.folder])
+        keyboard, terminal = os.openpty()
+        with subprocess.Popen([*self.space.starter, lab.DHT, "share", "--config", self.file],
+                              stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=terminal,
+                              env=lab.clean_environment(HOME=str(self.home))) as process:
+            os.close(terminal)
+            process.stdout.readline()
+            os.close(keyboard)
+            process.send_signal(signal.SIGHUP)
+            try:
+                self.assertEqual(process.wait(lab.PATIENCE), 0)
+            finally:
+                process.kill()
+
 
 class Check(test_share.ShareTest):
     def test_folders_that_are_missing(self):
