@@ -87,6 +87,7 @@ bool wait_more(
 	uint64_t end_ms = clock_ms() + a->left_ms;
 	reporter_wait(a->fetch->reporter, missing > 1 ? "nobody has the files yet, or delivers them"
 						      : "nobody has the file yet, or delivers it");
+	connect_tell_unjoined(s);
 	waiting_start("until somebody has %s", missing > 1 ? "the files" : "the file");
 	if (a->was_told && idle_ms > 0)
 		poll(NULL, 0, (int)less(a->left_ms, WAIT_PAUSE_MS));

@@ -62,8 +62,9 @@ static int wait_first(struct session *s, const struct input *in, uint32_t wait_m
 		return connect_silence(s, wait_ms);
 	text_micros((uint64_t)wait_ms * 1000, span);
 	if (err == DHT_ERR_TIMEOUT && wait_ms)
-		return fault_set(&s->console.fault, EXIT_NO_ANSWER, "nobodyInTime", NULL,
-			"nobody had %s within %s", in->count == 1 ? "it" : "any of them", span);
+		return fault_set(&s->console.fault, EXIT_NO_ANSWER, "nobodyInTime",
+			connect_is_unjoined(s) ? CONNECT_UNJOINED : NULL, "nobody had %s within %s",
+			in->count == 1 ? "it" : "any of them", span);
 	if (err)
 		return connect_fault(s, err);
 	found_columns(columns, with_hash, input_name(in, which));

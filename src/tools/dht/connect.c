@@ -246,6 +246,13 @@ bool connect_is_unjoined(const struct session *s)
 	       others.count == 0;
 }
 
+void connect_tell_unjoined(struct session *s)
+{
+	if (!s->checked_joined && connect_is_unjoined(s))
+		console_note(&s->console, CONNECT_UNJOINED);
+	s->checked_joined = true;
+}
+
 void connect_heard(struct session *s, int error, size_t count)
 {
 	bool silent = error == DHT_ERR_TIMEOUT || error == DHT_ERR_UNREACHABLE;

@@ -29,6 +29,9 @@ void connect_learn(struct session *s);
  * such a server, which knows nothing of what the fleet has. */
 bool connect_is_unjoined(const struct session *s);
 
+/* Prints a note if that is so, once in a session. */
+void connect_tell_unjoined(struct session *s);
+
 /* Shows that the command is waiting for the servers, if that takes long (waiting.h). */
 void connect_waiting(const struct session *s);
 

@@ -100,7 +100,7 @@ static void explain_not_found(struct session *s)
 	if (f->status == EXIT_NOT_FOUND && !f->hint[0])
 		fault_hint(f, CONNECT_UNJOINED);
 	else
-		console_note(&s->console, CONNECT_UNJOINED);
+		connect_tell_unjoined(s);
 }
 
 int session_end(struct session *s, int status)
