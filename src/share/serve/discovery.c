@@ -123,16 +123,30 @@ static void publish(struct discovery *dy, struct server_names *next, size_t live
 	pthread_mutex_unlock(&dy->lock);
 }
 
+/* The answer of this machine's own server, if the setting begins with that, and it runs. */
+static const struct survey_answer *own_server(const struct discovery *dy)
+{
+	struct server_names set = {0};
+	struct addr first;
+
+	server_names_add(&set, dy->setting);
+	const struct survey_answer *a = survey_find(&dy->survey, set.names[0]);
+	bool is_own = addr_parse(set.names[0], DHT_PORT, &first) == 0 && ip_is_loopback(&first.ip);
+	return is_own && a && a->error == 0 ? a : NULL;
+}
+
 /* Returns whether the list is settled: each of its live servers has answered. */
 static bool ask_all(struct discovery *dy)
 {
-	const struct survey_answer *cluster, *rival;
+	const struct survey_answer *cluster, *rival = NULL;
 	struct server_names next;
 
 	dy->survey.asked = dy->list;
 	server_names_add(&dy->survey.asked, dy->setting);
 	survey_run(&dy->survey);
-	cluster = survey_choose(&dy->survey, &dy->survey.asked, NULL, &rival);
+	cluster = own_server(dy);
+	if (!cluster)
+		cluster = survey_choose(&dy->survey, &dy->survey.asked, NULL, &rival);
 	if (!cluster)
 		return false;
 	dy->members = cluster->members;

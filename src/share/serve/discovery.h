@@ -8,6 +8,8 @@
  * (tools/dht/survey.h). The list has that cluster's live servers, then servers that do not answer:
  * they may only be cut off, so nothing but a live server pushes them out. It has up to
  * DISCOVERY_SERVERS entries. While no server answers, it stays as it is.
+ *
+ * On a server's machine, that server is believed while it runs, whatever the others say.
  */
 #ifndef DHT_SHARE_SERVE_DISCOVERY_H
 #define DHT_SHARE_SERVE_DISCOVERY_H
