@@ -165,7 +165,8 @@ class Share(unittest.TestCase):
         first.machine.put('share: { folders = ( "/run/models" ); };\n',
                           "/etc/dht/share.conf.d/zz.conf")
         first.type("systemctl", "daemon-reload")
-        self.assertEqual(first.type("dht", "share", "--check").stderr, "")
+        self.assertRegex(first.type("dht", "share", "--check").stderr,
+                         r"^.*models.conf:1: share.folders has no effect: .*/zz.conf:1\n$")
         first.type("systemctl", "restart", "dht-share")
         lab.wait_for(lambda: first.type("dht", "get", "-f", "/root/models/mine",
                                         check=False).returncode == 0, "root's folder")

@@ -13,6 +13,7 @@ import pathlib
 import subprocess
 import unittest
 
+import faulty
 import fleet
 import lab
 import test_init
@@ -31,6 +32,7 @@ is-active) runs ;;
 is-enabled) test -e "/var/lib/$2.enabled" ;;
 enable) touch "/var/lib/$2.enabled" ;;
 disable) rm "/var/lib/$2.enabled" ;;
+reload) kill -HUP "$(cat "$pid")" ;;
 stop | restart)
 	! runs || kill "$(cat "$pid")"
 	while runs; do sleep 0.05; done
@@ -197,6 +199,15 @@ class Join(test_init.OwnEtc):
         late.join(token, "-S", "192.0.2.3")
         self.assertEqual(late.fetch(giver.share("four")), "four")
 
+    def test_another_folder_needs_no_restart(self):
+        cluster, machine = self.cluster(1), self.machine(21)
+        token = self.token(cluster, "--client")
+        machine.join(token)
+        before = machine.path("/run/dht-share.pid").read_text()
+        machine.join(token, "--share", "/srv/files")
+        machine.type("dht", "want", machine.share("one"), "--wait", f"{lab.PATIENCE}s")
+        self.assertEqual(machine.path("/run/dht-share.pid").read_text(), before)
+
     def test_an_image_is_set_up_without_its_cluster(self):
         cluster, machine = self.cluster(1), self.machine(21)
         machine.path("/run/systemd/system").rmdir()
@@ -305,6 +316,20 @@ class Join(test_init.OwnEtc):
         self.assertIn("cluster of 2", heir.type("dhtctl", "join", *WAIT, stdin=token).stdout)
         heir.type("dht", "-S", "127.0.0.1", "get", "0a")
 
+    def test_a_wrong_clock_is_named(self):
+        faulty.skip_unless_possible()
+        cluster, machine = self.cluster(), self.machine(12)
+        ahead = faulty.Faulty("batch", address="192.0.2.1", cluster={"key_file": str(cluster.key)})
+        self.addCleanup(ahead.end)
+        ahead.boot_anew(wall_ms=3 * 86400 * 1000)
+        token = self.ctl("token", server=ahead.start()).stdout
+        self.assertEqual(lab.dht("-S", "192.0.2.1", "put", "0a", "--port", "80").returncode, 0)
+
+        def named():
+            done = machine.type("dhtctl", "join", "-t", "3s", stdin=token, status=None)
+            return done.returncode == 7 and "the clock of 192.0.2.1" in done.stderr
+        lab.wait_for(named, "the join to name the clock")
+
     def test_a_join_that_fails_leaves_no_records(self):
         cluster, machine = self.cluster(1), self.machine(12)
         self.assertEqual(lab.dht("-S", "192.0.2.1", "put", "0a", "--port", "80").returncode, 0)
@@ -316,6 +341,19 @@ class Join(test_init.OwnEtc):
         machine.type("dht", "get", "0b")
         self.assertIn("in no cluster", machine.type("dht", "get", "0a", status=5).stderr)
         self.assertIn("in no cluster", machine.type("dht", "fetch", 64 * "a", status=5).stderr)
+        self.assertIn("in no cluster",
+                      machine.type("dht", "want", "0a", "--wait", "1s", status=6).stderr)
+        self.assertRegex(machine.type("dht", "fetch", 64 * "a", "--wait", "1s", status=5).stderr,
+                         "^dht: only this machine's own server")
+
+    def test_a_server_of_the_token_that_has_left_is_no_hindrance(self):
+        cluster, machine = self.cluster(1, 2), self.machine(12)
+        token = self.token(cluster)
+        machine.join(self.token(cluster, "--client"))
+        self.assertEqual(self.ctl("drain", server=cluster.servers[0]).returncode, 0)
+        cluster.servers[0].stop()
+        done = machine.type("dhtctl", "join", *WAIT, stdin=token)
+        self.assertIn("healthy, in a cluster of 2", done.stdout)
 
 
 if __name__ == "__main__":

@@ -243,7 +243,6 @@ static int plan_joining(struct joining *j)
 /* dht-share runs even if nothing is shared, as it keeps the list of servers current. */
 static int start_service(struct setup *s)
 {
-	bool is_stale = s->resumes || json_array_size(s->written) > 0;
 	struct unit *u = &s->share_unit;
 
 	if (!machine_has_program("dht-share")) {
@@ -261,7 +260,7 @@ static int start_service(struct setup *s)
 	u->was_active = changes_systemctl("is-active", u, NULL);
 	if (s->args->offline && !u->was_active)
 		return changes_enable(s, u);
-	return changes_start_share(s, true, is_stale);
+	return changes_start_share(s, true, false);
 }
 
 static int apply_joining(struct setup *s)

@@ -144,6 +144,24 @@ int changes_write(struct setup *s)
 	return 0;
 }
 
+int changes_rewrite(struct setup *s, enum setup_file file)
+{
+	char *text = plan_text(file, s->files[file].settings);
+	struct outfile out;
+
+	if (!text)
+		return fault_set(s->fault, EXIT_FAILED, "memory", NULL, "out of memory");
+	if (outfile_open(&out, setup_paths[file], s->fault) == 0) {
+		fputs(text, out.file);
+		if (set_owner(&out, file, s->fault) == 0)
+			outfile_finish(&out, s->fault);
+		else
+			outfile_drop(&out);
+	}
+	free(text);
+	return s->fault->status;
+}
+
 /* ---- Services ---- */
 
 bool changes_systemctl(const char *verb, const struct unit *u, struct fault *f)
@@ -175,11 +193,17 @@ int changes_enable(struct setup *s, struct unit *u)
 	return setup_pause(s, 0);
 }
 
-int changes_start_share(struct setup *s, bool is_wanted, bool is_stale)
+int changes_start_share(struct setup *s, bool is_wanted, bool has_new_server)
 {
 	struct unit *u = &s->share_unit;
+	bool restarts = is_wanted;
 
-	if ((u->was_active ? is_stale : is_wanted) && changes_restart(s, u) != 0)
+	if (u->was_active)
+		restarts = has_new_server || s->resumes || s->files[SETUP_CLIENT].text;
+	/* Even if nothing was written, as its files may have been edited since its start. */
+	if (!restarts && s->args->share.count > 0)
+		restarts = !changes_systemctl("reload", u, NULL);
+	if (restarts && changes_restart(s, u) != 0)
 		return s->fault->status;
 	return is_wanted ? changes_enable(s, u) : 0;
 }

@@ -172,6 +172,9 @@ bool plan_share_excludes(const struct prefix *network, int interrupt_fd, char *o
 /* Makes the folders and writes the files of the plan, and checks that they take effect. */
 int changes_write(struct setup *s);
 
+/* Writes a configuration that changes_write() has written once more, from its planned settings. */
+int changes_rewrite(struct setup *s, enum setup_file file);
+
 /* Sets f from errno: "cannot WHAT PATH". */
 int changes_file_fault(struct fault *f, const char *what, const char *path);
 
@@ -182,9 +185,10 @@ bool changes_systemctl(const char *verb, const struct unit *u, struct fault *f);
 int changes_restart(struct setup *s, struct unit *u);
 int changes_enable(struct setup *s, struct unit *u);
 
-/* Starts and enables dht-share if it is wanted. A running one is restarted if is_stale, because it
- * reads client.ini and must announce its files to the new cluster. */
-int changes_start_share(struct setup *s, bool is_wanted, bool is_stale);
+/* Starts and enables dht-share if it is wanted. A running one is restarted if the machine has
+ * other servers now, to which it must announce its files. Otherwise it is reloaded, which
+ * interrupts no transfer. */
+int changes_start_share(struct setup *s, bool is_wanted, bool has_new_server);
 
 /* Makes the rest of the run deaf to interrupts, for a rollback. */
 void changes_ignore_interrupts(struct setup *s);

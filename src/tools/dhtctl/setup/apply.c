@@ -45,6 +45,21 @@ static int start_server(struct setup *s)
 	return s->fault->status ? s->fault->status : changes_enable(s, &d->unit);
 }
 
+/* Waits for the cluster. A token may name servers that have left since, and as seeds they would
+ * count as missing members. So the live members take their place. */
+static int meet_cluster(struct setup *s)
+{
+	const struct planned *p = &s->files[SETUP_SERVER];
+
+	if (await_cluster(s) != 0 || !await_renew_seeds(s) || !p->text ||
+		!json_object_get(p->settings, "cluster.seeds"))
+		return s->fault->status;
+	json_object_set_new(p->settings, "cluster.seeds", plan_seed_list(s));
+	if (changes_rewrite(s, SETUP_SERVER) == 0)
+		json_decref(admin_ask(s->dhtd->admin, CONTROL "Reload", NULL));
+	return s->fault->status;
+}
+
 static void take_back(struct setup *s)
 {
 	struct dhtd_setup *d = s->dhtd;
@@ -66,9 +81,8 @@ int apply_all(struct setup *s)
 	d->unit.was_active = changes_systemctl("is-active", &d->unit, NULL);
 	s->share_unit.was_active = changes_systemctl("is-active", &s->share_unit, NULL);
 	if (setup_pause(s, 0) == 0 && changes_write(s) == 0 && start_server(s) == 0 &&
-		(d->seed_count == 0 || await_cluster(s) == 0) &&
-		changes_start_share(s, s->args->share.count > 0,
-			d->unit.restarted || json_array_size(s->written) > 0) == 0)
+		(d->seed_count == 0 || meet_cluster(s) == 0) &&
+		changes_start_share(s, s->args->share.count > 0, d->unit.restarted) == 0)
 		return 0;
 	setup_pause(s, 0);
 	take_back(s);

@@ -72,17 +72,31 @@ static bool is_at(const json_t *peer, const struct addr *at)
 	return ip_parse(reply_text(peer, "address"), &ip) == 0 && ip_equal(&ip, &at->ip);
 }
 
-bool await_is_alive(struct setup *s, const struct addr *server)
+bool await_renew_seeds(struct setup *s)
 {
 	json_t *reply = ask(s, CONTROL "ListPeers", NULL);
 	const json_t *peers = json_object_get(reply, "peers");
-	bool is_alive = false;
+	struct token_server live[TOKEN_SERVERS_MAX] = {0};
+	struct dhtd_setup *d = s->dhtd;
+	size_t count = 0, found = 0;
 
-	for (size_t i = 0; i < json_array_size(peers); i++)
-		is_alive |= is_at(json_array_get(peers, i), server) &&
-		            strcmp(reply_text(json_array_get(peers, i), "state"), "alive") == 0;
+	for (size_t i = 0; i < json_array_size(peers); i++) {
+		const json_t *peer = json_array_get(peers, i);
+
+		if (strcmp(reply_text(peer, "state"), "alive") != 0)
+			continue;
+		for (size_t k = 0; k < d->seed_count; k++)
+			found += is_at(peer, &d->seeds[k].peer);
+		if (count < TOKEN_SERVERS_MAX &&
+			ip_parse(reply_text(peer, "address"), &live[count].peer.ip) == 0)
+			live[count++].peer.port = (uint16_t)reply_number(peer, "port");
+	}
 	json_decref(reply);
-	return is_alive;
+	if (count == 0 || found >= d->seed_count)
+		return false;
+	memcpy(d->seeds, live, sizeof(live));
+	d->seed_count = count;
+	return true;
 }
 
 /* Whether a link to the cluster has been up for long enough. Servers connect even if one of their

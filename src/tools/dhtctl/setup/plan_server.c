@@ -125,21 +125,32 @@ static void plan_listen(struct setup *s, bool listens)
 	plan_setting(s, SETUP_SERVER, more, list_of(LOOPBACK), *printed_place(s->server, more));
 }
 
-/* Plans the token's servers as seeds, unless one of them is a seed already. */
-static void plan_seeds(struct setup *s)
+json_t *plan_seed_list(const struct setup *s)
 {
 	unsigned usual_port = printed_number(s->server, "listen.ports.peer", 0);
 	char seed[ADDR_TEXT_MAX], list[TOKEN_SERVERS_MAX * (ADDR_TEXT_MAX + 4)] = "";
-	bool has_one = false;
 	size_t len = 0;
 
 	for (size_t i = 0; i < s->dhtd->seed_count; i++) {
 		format_short(&s->dhtd->seeds[i].peer, usual_port, seed);
-		has_one |= printed_has(s->server, "cluster.seeds", seed);
 		len += (size_t)snprintf(
 			list + len, sizeof(list) - len, "%s\"%s\"", i ? ", " : "", seed);
 	}
-	plan_setting(s, SETUP_SERVER, "cluster.seeds", json_sprintf("( %s )", list), has_one);
+	return json_sprintf("( %s )", list);
+}
+
+/* Plans the token's servers as seeds, unless one of them is a seed already. */
+static void plan_seeds(struct setup *s)
+{
+	unsigned usual_port = printed_number(s->server, "listen.ports.peer", 0);
+	char seed[ADDR_TEXT_MAX];
+	bool has_one = false;
+
+	for (size_t i = 0; i < s->dhtd->seed_count; i++) {
+		format_short(&s->dhtd->seeds[i].peer, usual_port, seed);
+		has_one |= printed_has(s->server, "cluster.seeds", seed);
+	}
+	plan_setting(s, SETUP_SERVER, "cluster.seeds", plan_seed_list(s), has_one);
 }
 
 static void plan_cluster(struct setup *s, bool key_in_use)

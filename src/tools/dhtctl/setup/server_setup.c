@@ -85,8 +85,7 @@ static void verify_server(struct setup *s)
 	verify_settings(s);
 	for (size_t i = 0; i < s->dhtd->seed_count; i++) {
 		ip_format(&s->dhtd->seeds[i].peer.ip, text);
-		if (await_is_alive(s, &s->dhtd->seeds[i].peer))
-			server_names_add(&others, text);
+		server_names_add(&others, text);
 	}
 	verify_fetching(s, &others);
 }

@@ -27,6 +27,9 @@ struct dhtd_setup {
 
 int plan_all(struct setup *s);
 
+/* The seeds in s->dhtd as a value of cluster.seeds; NULL when out of memory. */
+json_t *plan_seed_list(const struct setup *s);
+
 /* ---- apply.c ---- */
 
 /* Writes the files, restarts the services and waits for the cluster. Rolls back on an error. */
@@ -40,8 +43,9 @@ bool await_is_current(struct setup *s);
 /* Waits until the server and a member of the cluster hear each other on both ports. */
 int await_cluster(struct setup *s);
 
-/* Whether the server has this member, and hears from it. */
-bool await_is_alive(struct setup *s, const struct addr *server);
+/* Replaces the seeds in s->dhtd by those members that the server has met and that are alive.
+ * Returns whether one of the old seeds is not among them. */
+bool await_renew_seeds(struct setup *s);
 
 /* Waits until the server is healthy; longer than --timeout as long as it is copying records. */
 int await_health(struct setup *s);
