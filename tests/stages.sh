@@ -4,8 +4,8 @@
 # The stages of ./check, which reads this file: one function do_STAGE for each. A stage installs and
 # builds what it needs, and ends within 15 minutes on two cores.
 
-stages='lint asan smoke stress timing seeds sim mutants model browser others boot days fleet deb tidy
-	compilers asan_system tsan fuzz coverage dist demo debian11 debian13 arm64 image parts
+stages='lint asan smoke stress timing seeds sim mutants model browser others boot days fleet deb
+	tidy compilers asan_system tsan fuzz coverage dist demo debian11 debian13 arm64 image parts
 	new_gcc upgrade'
 
 # Other names of stages.
