@@ -6,6 +6,7 @@ import os
 import pathlib
 import re
 import shutil
+import signal
 import socket
 import struct
 import subprocess
@@ -173,6 +174,13 @@ class Reuse(UpdateTest):
         steady.hurry.set()
         self.assertEqual([job.wait(lab.PATIENCE) for job in others], [0] * 3)
         self.assertEqual(self.target.read_bytes(), steady.data)
+
+    def test_the_others_go_on_when_the_first_job_is_stopped(self):
+        steady = self.offer(provider.Steady, seeded.data(LARGE))
+        first, *others = self.jobs(steady, steady.hash)
+        first.send_signal(signal.SIGSTOP)
+        steady.hurry.set()
+        self.assertEqual([job.wait(lab.PATIENCE) for job in others], [0] * 3)
 
 
 class Machine(test_share.ShareTest):

@@ -92,6 +92,12 @@ class UpdateTest(ReleaseTest):
     def is_release(self, name):
         self.assertEqual(contents(self.target), contents(self.releases[name]))
 
+    def needs_attributes(self):
+        try:
+            os.setxattr(self.folder, "user.test", b"")
+        except OSError:
+            self.skipTest("the file system has no extended attributes")
+
     def mount(self, folder, size):
         mounts.own_mounts()
         folder.mkdir(parents=True, exist_ok=True)
@@ -189,6 +195,20 @@ class Staging(UpdateTest):
         for name in second, renamed:
             self.assertIn("one by one", self.fetch(name, "--delete").stderr)
             self.is_release(name)
+        self.fetch(self.without(first, "c"), "--delete", status=7)
+        self.assertEqual(named(self.target), contents(self.releases[renamed]))
+        moved = self.publish({"e": (self.target / "d").read_bytes()})
+        self.assertEqual(self.result(moved, "--delete")["bytes"], 0)
+        self.is_release(moved)
+
+    def test_a_file_that_is_a_mount_point_is_seen_before(self):
+        first, second = (self.publish({name: seeded.data(9) for name in "ab"}) for _ in range(2))
+        self.fetch(first)
+        mounts.own_mounts()
+        mounts.mount(str(self.target / "b"), self.target / "b", "none", mounts.BIND)
+        self.addCleanup(mounts.unmount, self.target / "b")
+        self.assertIn("busy", self.fetch(second, status=7).stderr)
+        self.is_release(first)
 
     def test_a_mount_and_a_group_inside_the_folder(self):
         self.mount(self.target / "disk", "1M")
@@ -232,6 +252,20 @@ class Deleting(UpdateTest):
         self.is_release(new)
         self.assertEqual(os.listdir(self.folder / "elsewhere"), ["x"])
         self.assertEqual(self.fetch(new, "--delete").stderr, "")
+
+    def test_an_index_of_the_copy_does_not_give_the_users_files_away(self):
+        self.needs_attributes()
+        self.fetch(self.publish({"old": b"1"}))
+        fill(self.target, {"notes": b"mine"})
+        self.assertEqual(lab.dht("index", self.target).returncode, 0)
+        self.fetch(self.publish({"new": b"2"}), "--delete")
+        self.assertEqual(set(contents(self.target)), {"new", "notes", "SHA256SUMS"})
+
+    def test_a_first_fetch_that_has_failed(self):
+        self.fetch(self.without(self.publish({"a": b"1", "b": b"2"}), "b"), "--delete", status=7)
+        name = self.publish({"c": b"3"})
+        self.fetch(name, "--delete")
+        self.is_release(name)
 
     def test_partial_files_of_an_abandoned_release(self):
         first = self.publish({"a": b"1"})
@@ -396,10 +430,7 @@ class OtherPeoplesLists(UpdateTest):
             self.assertEqual((self.target / "SHA256SUMS").read_bytes(), mine)
 
     def test_a_list_of_sha256sum_that_dht_has_saved_is_replaced(self):
-        try:
-            os.setxattr(self.folder, "user.test", b"")
-        except OSError:
-            self.skipTest("the file system has no extended attributes")
+        self.needs_attributes()
         for file in "ab":
             text = f"{sha(b'1')}  {file}\n".encode()
             self.publish({"list": text, "file": b"1"})

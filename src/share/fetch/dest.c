@@ -44,8 +44,12 @@ void dest_access_apply(const struct dest_access *a, int fd)
 	mode_t mode = dest_access_mode(a, own.st_mode);
 	/* Drop set-user-ID and the like if they were meant for another owner. */
 	if (a->is_like && (a->uid != own.st_uid || a->gid != own.st_gid) &&
-		fchown(fd, a->uid, a->gid) != 0)
+		fchown(fd, a->uid, a->gid) != 0) {
 		mode = (mode & ACCESSPERMS) | S_IRUSR;
+		/* Our own group gets no more than all others. */
+		if (a->gid != own.st_gid && fchown(fd, (uid_t)-1, a->gid) != 0)
+			mode &= ~(mode_t)S_IRWXG | (mode & S_IRWXO) << 3;
+	}
 	if (mode != (own.st_mode & ALLPERMS))
 		(void)fchmod(fd, mode);
 }

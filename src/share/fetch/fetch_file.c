@@ -224,7 +224,7 @@ static int provide(struct fetch *fe, struct dest *p, const char *to, const struc
 	dht_hash_format(hash, text);
 	if (dest_find(p, to, text, f) != 0 || is_there(p->path, hash))
 		return f->status;
-	reuse_init(&reuse, fe->session, p->path);
+	reuse_init(&reuse, fe->session, p->path, fe->rate);
 	/* A copy cannot be cancelled. */
 	int source = fe->wants ? -1 : reuse_borrow(&reuse, hash->bytes);
 	if (source < 0) {

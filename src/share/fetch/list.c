@@ -370,7 +370,7 @@ static int run_release(struct release *r)
 	if (open_folder(r) != 0 || (r->conf->hash && list_own_fetch(r) != 0) ||
 		list_own_recall(r) != 0)
 		return r->fault->status;
-	reuse_init(&r->reuse, r->session, r->conf->folder);
+	reuse_init(&r->reuse, r->session, r->conf->folder, r->conf->rate);
 	if (list_plan(r) != 0)
 		return r->fault->status;
 	list_survey(r);

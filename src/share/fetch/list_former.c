@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /* What earlier fetches have left in the folder. Only this file removes anything but dht's own
  * temporary files, and only what a former list names and nobody has changed. */
+#include <ctype.h>
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -222,12 +223,34 @@ static bool count_entry(struct release *r, const char *path, unsigned char type,
 	return false;
 }
 
+/* Whether the list has this name in another case, on a file system that ignores case. */
+static bool is_listed_in_other_case(const struct release *r, const char *name, ino_t inode)
+{
+	char other[PATH_MAX];
+	struct stat st;
+	size_t len = 0;
+
+	for (; name[len]; len++) {
+		int c = (unsigned char)name[len];
+		other[len] = (char)(islower(c) ? toupper(c) : tolower(c));
+	}
+	other[len] = '\0';
+	if (strcmp(other, name) == 0 || beneath_stat(r->target.top, other, &st) != 0 ||
+		st.st_ino != inode)
+		return false;
+	for (size_t i = 0; i < r->sums.count; i++)
+		if (strcasecmp(r->sums.entries[i].name, name) == 0)
+			return true;
+	return false;
+}
+
 bool list_is_leftover(struct release *r, const struct sums_entry *e)
 {
 	size_t inside = 0;
 	struct stat st;
 
-	if (is_listed(r, e->name) || beneath_stat(r->target.top, e->name, &st) != 0)
+	if (is_listed(r, e->name) || beneath_stat(r->target.top, e->name, &st) != 0 ||
+		is_listed_in_other_case(r, e->name, st.st_ino))
 		return false;
 	if (e->kind != SUMS_FOLDER)
 		return e->kind == SUMS_LINK ? S_ISLNK(st.st_mode) : S_ISREG(st.st_mode);
@@ -309,6 +332,23 @@ void list_delete(struct release *r)
 		if (!is_listed(r, e->name))
 			prune(r, e->name);
 	}
+}
+
+void list_delete_early(struct release *r)
+{
+	char staged[LIST_PATH_MAX];
+
+	r->is_staging = true; /* list_resume() looks where an update stages */
+	for (struct item *first = r->items; first < r->items + r->count; first++) {
+		struct item *it = first->source ? list_first_wanted(first) : NULL;
+		if (!it || is_listed(r, first->source) || !is_unchanged(r, first->source, false))
+			continue;
+		list_staged_path(r, it, staged);
+		if (dest_folder_rename(&r->target, first->source, staged) == 0)
+			list_resume(r, it);
+	}
+	r->is_staging = false;
+	list_delete(r);
 }
 
 void list_delete_partial(struct release *r, bool listed)

@@ -278,6 +278,10 @@ uint64_t list_leftover_bytes(struct release *r, const struct list_disk *disk);
  * reports them. */
 void list_delete(struct release *r);
 
+/* Like list_delete(), to make room before the downloads. A leftover that the list wants under
+ * another name is staged instead. Clears is_staging. */
+void list_delete_early(struct release *r);
+
 /* Removes the partial files of this list's hashes (`listed`), or those of other hashes, unless a
  * running fetch has them. A dry run only reports them. */
 void list_delete_partial(struct release *r, bool listed);

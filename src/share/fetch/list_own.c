@@ -3,7 +3,7 @@
  * The list itself, and what a folder remembers of its lists.
  *
  * The list is saved as SUMS_NAME, or as SUMS_OTHER_NAME if the first is somebody else's. A file
- * there is dht's own if dht index has made it, or if it has the attribute MARK with its hash.
+ * there is dht's own if dht index has made it, or if it has the attribute SUMS_FETCHED.
  * SUMS_FORMER_NAME exists only while the folder has names from dht that this list lacks.
  */
 #include <errno.h>
@@ -21,7 +21,6 @@
 #include "tools/common/waiting.h"
 #include "tools/dht/session.h"
 
-#define MARK        "user.dht.list"
 #define STAGED      ".list.part"
 #define STAGED_MAX  (64 + sizeof(STAGED))
 #define SNIFF_AT    (1 << 20) /* a smaller file is verified before it is judged */
@@ -192,8 +191,18 @@ static bool is_ours(int fd, const uint8_t sha256[static 32])
 {
 	uint8_t mark[32];
 
-	return sums_is_index_file(fd) || (fgetxattr(fd, MARK, mark, sizeof(mark)) == sizeof(mark) &&
-						 memcmp(mark, sha256, sizeof(mark)) == 0);
+	return sums_is_index_file(fd) ||
+	       (fgetxattr(fd, SUMS_FETCHED, mark, sizeof(mark)) == sizeof(mark) &&
+		       memcmp(mark, sha256, sizeof(mark)) == 0);
+}
+
+static bool was_indexed_here(int fd)
+{
+	struct stat st;
+	ino_t inode;
+
+	return fgetxattr(fd, SUMS_INDEXED, &inode, sizeof(inode)) == sizeof(inode) &&
+	       fstat(fd, &st) == 0 && st.st_ino == inode;
 }
 
 static void recall(struct release *r, const char *name)
@@ -207,7 +216,9 @@ static void recall(struct release *r, const char *name)
 	if (r->is_saved && strcmp(name, SUMS_FORMER_NAME) != 0 &&
 		memcmp(sha256, r->own_sha256, sizeof(sha256)) == 0) {
 		r->own_name = r->own_name ? r->own_name : name;
-	} else if (is_ours(fd, sha256)) {
+		if (!r->conf->is_dry && was_indexed_here(fd))
+			(void)fremovexattr(fd, SUMS_INDEXED); /* it is a release now */
+	} else if (is_ours(fd, sha256) && !was_indexed_here(fd)) {
 		size_t before = r->former.count;
 		if (sums_read_more(&r->former, fd, name, &f) != 0)
 			list_note(r, "the folder's former list is ignored: %s", f.message);
@@ -303,7 +314,7 @@ static int saving_fault(struct release *r, const char *name, int error)
 
 int list_own_begin(struct release *r)
 {
-	if (r->former.count == 0 || !has_changes(r))
+	if ((r->former.count == 0 && !r->conf->deletes) || !has_changes(r))
 		return 0;
 	return saving_fault(r, SUMS_FORMER_NAME, write_record(r, false));
 }
@@ -333,11 +344,11 @@ static int save_as(struct release *r, const char *name)
 
 	staged_name(r, temp);
 	if (r->own_path[0]) {
-		if (!r->sums.is_index || r->sums.is_signed)
-			(void)lsetxattr(r->own_path, MARK, r->own_sha256, sizeof(r->own_sha256), 0);
+		(void)lsetxattr(r->own_path, SUMS_FETCHED, r->own_sha256, sizeof(r->own_sha256), 0);
 		return dest_folder_rename(&r->target, temp, name);
 	}
 	replace_open(&w, 0666);
+	(void)fsetxattr(w.fd, SUMS_FETCHED, r->own_sha256, sizeof(r->own_sha256), 0);
 	if (replace_stream(&w))
 		sums_write(&r->sums, w.file);
 	return replace_finish(&w);

@@ -268,6 +268,27 @@ static enum item_change compare(struct release *r, struct item *it, int *blocked
 	               : ITEM_REPLACED;
 }
 
+/* Returns the errno with which replacing the item, or making its folder private, would fail. */
+static int foresee(struct release *r, const struct item *it)
+{
+	const char *name;
+	struct statx file;
+	struct stat above;
+	int folder = dest_folder_parent(&r->target, it->entry->name, false, &name);
+
+	if (folder < 0 || fstat(folder, &above) != 0 ||
+		statx(folder, name, AT_SYMLINK_NOFOLLOW, STATX_UID, &file) != 0)
+		return 0;
+	bool is_foreign = geteuid() != 0 && file.stx_uid != geteuid();
+	if (it->change == ITEM_MODE)
+		return is_foreign && it->entry->access != SUMS_PUBLIC ? EPERM : 0;
+	if (file.stx_attributes & STATX_ATTR_MOUNT_ROOT)
+		return EBUSY;
+	bool is_sticky = (above.st_mode & S_ISVTX) && above.st_uid != geteuid();
+	return (is_foreign && is_sticky) || (file.stx_attributes & STATX_ATTR_IMMUTABLE) ? EPERM
+	                                                                                 : 0;
+}
+
 static void plan_item(struct release *r, struct item *it, const struct way *w)
 {
 	const char *name = it->entry->name;
@@ -280,7 +301,11 @@ static void plan_item(struct release *r, struct item *it, const struct way *w)
 	it->disk = w->disk;
 	it->hidden = w->hidden;
 	it->change = error ? ITEM_KIND : w->folder[w->near_len] ? ITEM_NEW : compare(r, it, &error);
-	if (it->change == ITEM_SAME || it->change == ITEM_MODE) {
+	if (it->change == ITEM_REPLACED || it->change == ITEM_MODE)
+		error = foresee(r, it);
+	if (it->change == ITEM_REPLACED || (it->change == ITEM_MODE && error != 0))
+		r->is_staging = true;
+	if (it->change == ITEM_SAME || (it->change == ITEM_MODE && error == 0)) {
 		it->state = ITEM_PLACED;
 		return;
 	}
@@ -291,7 +316,7 @@ static void plan_item(struct release *r, struct item *it, const struct way *w)
 	}
 	if (error != 0 || w->read_only != 0)
 		list_write_failed(r, it, error ? error : w->read_only);
-	else if (it->change != ITEM_NEW)
+	else if (it->change == ITEM_KIND)
 		r->is_staging = true;
 }
 
@@ -369,6 +394,21 @@ static struct demand demand_of(struct release *r, uint8_t disk, uint64_t block, 
 	return d;
 }
 
+/* Whether each large file that has to be downloaded has a provider now. */
+static bool are_available(struct release *r)
+{
+	struct lookup *lookup = r->fetch.download.lookup;
+	struct lookup_answer answer;
+
+	for (struct item *it = r->items; it < r->items + r->count; it++) {
+		const struct lookup_wish wish = {.sha256 = it->entry->sha256, .patient = true};
+		if (list_first_wanted(it) && it->batched == SMALL_LARGE && !it->source &&
+			(!lookup || lookup_wait(lookup, &wish, &answer) != 0 || answer.count == 0))
+			return false;
+	}
+	return true;
+}
+
 static void plan_disk(struct release *r, uint8_t index)
 {
 	struct list_disk *disk = &r->disks[index];
@@ -386,14 +426,19 @@ static void plan_disk(struct release *r, uint8_t index)
 	text_bytes(d.peak <= room ? d.all : d.peak, needed);
 	text_bytes(disk->free, free);
 	list_wipe(r);
-	if (d.peak <= room) {
+	if (d.peak <= room && deletes_first && !r->conf->is_dry && !are_available(r)) {
+		console_warn(c,
+			"%s has room only without its old files, which stay until all "
+			"new ones have a provider",
+			r->conf->folder);
+	} else if (d.peak <= room) {
 		console_warn(c,
 			"%s needs %s for the new files, and has %s free: they replace the old ones "
 			"one by one, so it has a mix of both until the fetch has ended",
 			r->conf->folder, needed, free);
 		r->is_staging = false;
 		if (deletes_first && !r->conf->is_dry)
-			list_delete(r);
+			list_delete_early(r);
 	} else if (r->conf->is_dry) {
 		console_warn(c, "%s needs %s, and has only %s free", r->conf->folder, needed, free);
 	} else if (d.sure > room) {

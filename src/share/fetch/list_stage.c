@@ -130,9 +130,9 @@ static int move_by_copy(struct release *r, struct item *it, const char *staged)
 	return error;
 }
 
-static int set_mode(struct release *r, const struct item *it, const struct dest_access *given)
+static int set_mode(
+	struct release *r, const struct item *it, const char *name, const struct dest_access *given)
 {
-	const char *name = it->entry->name;
 	struct stat st;
 	int fd = it->entry->kind == SUMS_FOLDER ? beneath_open_folder(r->target.top, name)
 	                                        : beneath_open_file(r->target.top, name, &st);
@@ -151,18 +151,19 @@ static int set_mode(struct release *r, const struct item *it, const struct dest_
 
 static int place_file(struct release *r, struct item *it)
 {
-	bool was_hidden = is_hidden(r, it);
-	const struct dest_access access = was_hidden ? file_access(r, it, false)
-	                                             : (struct dest_access){0};
-	char staged[LIST_PATH_MAX];
+	char staged[LIST_PATH_MAX], inside[LIST_PATH_MAX];
 
 	list_staged_path(r, it, staged);
+	staged_in(it, folder_len(it), inside);
+	/* A hidden file gets its mode inside its folder, but before its name: the next fetch would
+	 * take a stricter mode for the user's wish. */
+	if (is_hidden(r, it) && dest_folder_rename(&r->target, staged, inside) == 0) {
+		const struct dest_access access = file_access(r, it, false);
+		(void)set_mode(r, it, inside, &access);
+		strcpy(staged, inside);
+	}
 	int error = dest_folder_rename(&r->target, staged, it->entry->name);
-	if (error == EXDEV)
-		error = move_by_copy(r, it, staged);
-	if (error == 0 && was_hidden)
-		(void)set_mode(r, it, &access);
-	return error;
+	return error == EXDEV ? move_by_copy(r, it, staged) : error;
 }
 
 static int place_link(struct release *r, const struct item *it)
@@ -190,7 +191,7 @@ static int place_folder(struct release *r, const struct item *it)
 
 	if (folder >= 0 && mkdirat(folder, name, 0777 & ~denied_by[it->entry->access]) == 0)
 		return 0;
-	return folder >= 0 && errno == EEXIST ? set_mode(r, it, NULL) : errno;
+	return folder >= 0 && errno == EEXIST ? set_mode(r, it, it->entry->name, NULL) : errno;
 }
 
 /* Makes the item's change. Returns whether it has worked. */
@@ -199,7 +200,7 @@ static bool place(struct release *r, struct item *it)
 	int error = clear_way(r, it);
 
 	if (error == 0)
-		error = it->change == ITEM_MODE          ? set_mode(r, it, NULL)
+		error = it->change == ITEM_MODE          ? set_mode(r, it, it->entry->name, NULL)
 		        : it->entry->kind == SUMS_FOLDER ? place_folder(r, it)
 		        : it->entry->kind == SUMS_LINK   ? place_link(r, it)
 		                                         : place_file(r, it);

@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
+#include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -15,6 +16,7 @@
 #include "tools/dht/sharer.h"
 
 #define ANSWER_MS 2000 /* timeout for dht share to respond */
+#define LOOK_MS   1000 /* interval for checking that the fetch with the claim is running */
 #define TRIES     100  /* to connect to a socket that is bound, but does not listen yet */
 #define SOCKET    (SOCK_SEQPACKET | SOCK_NONBLOCK | SOCK_CLOEXEC)
 
@@ -33,12 +35,12 @@ static void close_socket(int *fd)
 	*fd = -1;
 }
 
-void reuse_init(struct reuse *u, struct session *s, const char *path)
+void reuse_init(struct reuse *u, struct session *s, const char *path, uint64_t rate)
 {
 	struct folders_top top;
 	int near = sharer_find(path, &top);
 
-	*u = (struct reuse){.session = s, .claim = -1};
+	*u = (struct reuse){.session = s, .rate = rate, .claim = -1};
 	u->share = sharer_connect(&u->top);
 	if (near >= 0 && peer_of(near).pid != peer_of(u->share).pid) {
 		close_socket(&u->share);
@@ -82,12 +84,12 @@ int reuse_borrow(struct reuse *u, const uint8_t sha256[static 32])
 
 /* ---- From another fetch ---- */
 
-/* Fetches wait for each other only if they have the same user, servers and dht share. With two
- * services, each has to get its own copy to pass on. */
+/* Fetches wait for each other only if they have the same user, servers, rate limit and dht share.
+ * With two services, each has to get its own copy to pass on. */
 static socklen_t claim_address(
 	const struct reuse *u, const uint8_t *sha256, struct sockaddr_un *out)
 {
-	const uint64_t numbers[] = {geteuid(), u->top.device, u->top.inode};
+	const uint64_t numbers[] = {geteuid(), u->top.device, u->top.inode, u->rate};
 	const char *servers = u->session->settings.server ? u->session->settings.server : "";
 	struct sha256_ctx state;
 	uint8_t key[32];
@@ -102,6 +104,28 @@ static socklen_t claim_address(
 	*out = (struct sockaddr_un){.sun_family = AF_UNIX};
 	int len = snprintf(out->sun_path + 1, sizeof(out->sun_path) - 1, "dht-fetch/1/%s", hex);
 	return (socklen_t)(offsetof(struct sockaddr_un, sun_path) + 1 + (size_t)len);
+}
+
+static bool is_stopped(pid_t pid)
+{
+	char path[32], text[128] = "";
+
+	snprintf(path, sizeof(path), "/proc/%d/stat", (int)pid);
+	int fd = open(path, O_RDONLY | O_CLOEXEC);
+	const char *end = fd >= 0 && read(fd, text, sizeof(text) - 1) > 0 ? strrchr(text, ')')
+	                                                                  : NULL;
+	close_socket(&fd);
+	return end && strncmp(end, ") T", 3) == 0;
+}
+
+/* Waits until the other fetch answers or ends. Returns false if it is stopped, as by Ctrl-Z. */
+static bool await_other(int fd, int *file)
+{
+	while (poll(&(struct pollfd){.fd = fd, .events = POLLIN}, 1, LOOK_MS) <= 0)
+		if (is_stopped(peer_of(fd).pid))
+			return false;
+	(void)lend_receive(fd, 0, file);
+	return true;
 }
 
 int reuse_claim(struct reuse *u, const uint8_t sha256[static 32], const char *note)
@@ -128,7 +152,7 @@ int reuse_claim(struct reuse *u, const uint8_t sha256[static 32], const char *no
 			if (!was_told)
 				console_note(&u->session->console, "%s", note);
 			was_told = true;
-			(void)lend_receive(fd, -1, &file);
+			tries = await_other(fd, &file) ? tries : TRIES;
 		}
 		close(fd);
 	}

@@ -8,7 +8,7 @@
  * The other is a dht fetch of the same user that is loading the same file or list. The first fetch
  * claims the hash, by binding an abstract Unix socket that is named after it. The others connect,
  * and wait. When the first is done, it lends them its file or folder. If it fails or dies, the next
- * one gets the claim.
+ * one gets the claim. If it is stopped, the others go on alone.
  *
  * Nothing that comes from here is trusted: the caller verifies its copy.
  */
@@ -22,12 +22,13 @@ struct session;
 struct reuse {
 	struct session *session;
 	struct folders_top top; /* names the socket of dht share; zeros: the machine's own */
+	uint64_t rate;          /* the fetch's rate limit, or 0 */
 	int share;              /* the connection to it, or -1 */
 	int claim;              /* the listening socket, or -1 */
 };
 
 /* Finds the dht share for a fetch to this path, which need not exist. */
-void reuse_init(struct reuse *u, struct session *s, const char *path);
+void reuse_init(struct reuse *u, struct session *s, const char *path, uint64_t rate);
 
 /* Gives up a claim too. */
 void reuse_fini(struct reuse *u);

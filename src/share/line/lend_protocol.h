@@ -20,7 +20,7 @@
 /* Sends the answer. file: -1 for none; the caller still owns it. Returns false on an error. */
 bool lend_send(int connection, int file);
 
-/* Waits for the answer, for wait_ms at most; -1: without a limit. Sets *file to a descriptor, or to
+/* Waits for the answer, for wait_ms at most. Sets *file to a descriptor, or to
  * -1 for none. Returns false if there was no answer. */
 bool lend_receive(int connection, int wait_ms, int *file);
 

@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <sys/xattr.h>
 #include <unistd.h>
 
 #include "base/exitcode.h"
@@ -323,18 +324,60 @@ static int choose_list(struct index *x)
 				 "%s is not from dht index, so it is not replaced", x->list);
 }
 
+/* Adds the names of a list that a fetch has saved to the folder's record of such names. */
+static void keep_fetched(const char *path, int list)
+{
+	const char *slash = strrchr(path, '/');
+	char record[PATH_MAX + sizeof(SUMS_FORMER_NAME)], block[BUFSIZ];
+
+	if (fgetxattr(list, SUMS_FETCHED, NULL, 0) < 0)
+		return;
+	snprintf(record, sizeof(record), "%.*s" SUMS_FORMER_NAME,
+		slash ? (int)(slash - path) + 1 : 0, path);
+	int fd = open(
+		record, O_WRONLY | O_APPEND | O_CREAT | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC, 0666);
+	if (fd < 0)
+		return;
+	lseek(list, 0, SEEK_SET);
+	for (ssize_t n;
+		(n = read(list, block, sizeof(block))) > 0 && write(fd, block, (size_t)n) == n;)
+		continue;
+	close(fd);
+}
+
+/* Looks at the list that is there. Returns true if it has this hash already. */
+static bool check_old_list(const char *path, const struct dht_hash *hash)
+{
+	int fd = open(path, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
+	struct dht_hash old;
+
+	if (fd < 0)
+		return false;
+	bool is_same = dht_hash_fd(fd, &old) == 0 && memcmp(old.bytes, hash->bytes, hash->len) == 0;
+	if (!is_same)
+		keep_fetched(path, fd);
+	close(fd);
+	return is_same;
+}
+
 /* Replaces the list atomically. Returns 0, or an errno. */
 static int replace_list(const char *path, const char *text, size_t len, const struct dht_hash *hash)
 {
 	const char *slash = strrchr(path, '/');
 	char hex[HASH_TEXT_MAX], part[PATH_MAX];
 	struct replace r = {.folder = AT_FDCWD, .name = path, .temp = part, .sync = true};
+	struct stat st;
 
+	if (check_old_list(path, hash))
+		return 0;
 	dht_hash_format(hash, hex);
 	if (snprintf(part, sizeof(part), "%.*s%s.index.part", slash ? (int)(slash - path) + 1 : 0,
 		    path, hex) >= (int)sizeof(part))
 		return ENAMETOOLONG;
 	replace_open(&r, 0666);
+	/* This list names the user's own files, so dht fetch --delete must not go by it. */
+	if (r.fd >= 0 && fstat(r.fd, &st) == 0)
+		(void)fsetxattr(r.fd, SUMS_INDEXED, &st.st_ino, sizeof(st.st_ino), 0);
 	if (replace_stream(&r))
 		(void)fwrite(text, 1, len, r.file);
 	return replace_finish(&r);

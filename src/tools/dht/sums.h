@@ -38,6 +38,10 @@
 #define SUMS_FORMER_NAME                                                                           \
 	".dht-former" /* what fetches have written beside the saved list's names                   \
 	               */
+/* Extended attributes of a saved list. The first has its hash, and says that a fetch has saved it.
+ * The second has its inode number, and says that dht index has made it in this very folder. */
+#define SUMS_FETCHED     "user.dht.list"
+#define SUMS_INDEXED     "user.dht.indexed"
 #define SUMS_ENTRIES_MAX 4000000
 #define SUMS_BYTES_MAX   ((size_t)1 << 30)
 #define SUMS_NO_SIZE     UINT64_MAX
