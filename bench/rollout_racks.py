@@ -13,8 +13,8 @@ GAP = 0.05   # seconds between the starts
 WIDE = 50    # times a machine's link
 LEGEND = f"""\
 Racks, zones, sites: size and speeds are {SCALE} of the above. Machines are dealt out at random,
-  and start {GAP * 1000:g} ms apart. A rack's link is as fast as a machine's, and a zone's {WIDE} times.
-  The link between the sites has half that speed, and a round trip of 30 ms."""
+  and start {GAP * 1000:g} ms apart. A rack's link has the speed of a machine's, and a zone's
+  {WIDE} times that. The link between the sites has half of it, and a round trip of 30 ms."""
 
 
 def lay_out(bed: Bed, count: int, links: list[tuple[float, float]],

@@ -4,7 +4,6 @@
 #include <stdio.h>
 
 #include "share/download/download_impl.h"
-#include "share/peers/pace.h"
 #include "sys/clock.h"
 
 #define LIAR_MS 600000 /* how long a provider that surely lied is barred for that file */
@@ -19,7 +18,8 @@ struct holder {
 	struct addr at;
 	uint64_t size;
 	bool is_near; /* it is in this machine's zone */
-	struct pace pace;
+	bool was_asked;
+	bool is_busy; /* it has refused a trial, as it sends the file to another machine */
 	bool was_cut; /* it has closed the connection once */
 };
 
@@ -61,6 +61,19 @@ static enum download_end blame(struct download *d)
 	return DOWNLOAD_BROKEN;
 }
 
+/* In a release, a faster holder pays for all its files. Returns 0 if the size is not known. */
+static uint64_t bytes_left(const struct holders *h)
+{
+	const struct download *d = h->download;
+	uint64_t size = d->verify.size;
+
+	if (h->current.size == UINT64_MAX || h->current.size <= size)
+		return 0;
+	if (d->release && d->release->total > d->release->had + h->current.size)
+		return d->release->total - d->release->had - size;
+	return h->current.size - size;
+}
+
 /* Records the current holder's speed, and sets h->next if another holder may be faster. */
 static void compare(struct holders *h, uint64_t now)
 {
@@ -68,25 +81,26 @@ static void compare(struct holders *h, uint64_t now)
 	uint64_t size = d->verify.size;
 	struct pace paces[LOOKUP_PROVIDERS];
 
-	pace_note(&h->current.pace, size - h->window_size, now - h->window_ms, now);
+	lookup_measured(d->lookup, &h->current.at, size - h->window_size, now - h->window_ms);
+	const struct pace current = lookup_pace(d->lookup, &h->current.at);
 	h->window_ms = now;
 	h->window_size = size;
-	if (d->limit.rate != 0 && h->current.pace.rate > d->limit.rate / 4 * 3)
+	if (d->limit.rate != 0 && current.rate > d->limit.rate / 4 * 3)
 		return;
 	/* Do not switch near the end, nor after wrong bytes: with fewer parts it is easier to find
 	 * the provider at fault. */
-	if (h->current.size == UINT64_MAX || h->current.size < size + LINE_FILE_MIN ||
-		d->verify.blamed_count > 0)
+	uint64_t left = bytes_left(h);
+	if (left < LINE_FILE_MIN || d->verify.blamed_count > 0)
 		return;
 	for (size_t i = 0; i < h->count; i++) {
 		const struct holder *one = &h->others[i];
 		paces[i] = one->size == h->current.size && one->is_near >= h->current.is_near &&
-		                           !lookup_lies(d->lookup, &one->at)
-		                   ? one->pace
+		                           !one->is_busy && !lookup_lies(d->lookup, &one->at)
+		                   ? lookup_pace(d->lookup, &one->at)
 		                   : (struct pace){0, CLOCK_NEVER};
 	}
-	size_t next = pace_choose(&h->current.pace, paces, h->count, h->current.size - size,
-		d->hurried ? WORTH_HURRIED_MS : WORTH_MS, now);
+	size_t next = pace_choose(
+		&current, paces, h->count, left, d->hurried ? WORTH_HURRIED_MS : WORTH_MS, now);
 	h->next = next < h->count ? next : NONE;
 }
 
@@ -147,6 +161,9 @@ static enum download_end take_from(struct holders *h, struct round *r, bool is_t
 		line_client_cancel(&d->call);
 	bool refused = t.claim && t.failure.kind == PEER_ERR_STATUS &&
 	               t.failure.code == LINE_HTTP_PASSED;
+	if (end == DOWNLOAD_DONE && d->release && d->verify.size >= h->window_size + LINE_FILE_MIN)
+		lookup_measured(d->lookup, &one->at, d->verify.size - h->window_size,
+			clock_ms() - h->window_ms);
 	if (end != DOWNLOAD_GOES_ON)
 		return end;
 	if (how == TRANSFER_WHOLE) {
@@ -157,8 +174,7 @@ static enum download_end take_from(struct holders *h, struct round *r, bool is_t
 		member_passed(d);
 		r->is_void = true;
 	} else if (refused || how == TRANSFER_LEFT) {
-		if (refused)
-			pace_note(&one->pace, 0, 1, clock_ms());
+		one->is_busy = refused;
 		h->others[h->count++] = *one;
 	} else if (d->line.is_placed && t.was_cut && !one->was_cut) {
 		/* The holder may have closed the connection because another machine of the line
@@ -184,8 +200,12 @@ static bool is_better(const struct download *d, const struct holder *a, const st
 		return a->size < b->size;
 	if (a->is_near != b->is_near)
 		return a->is_near;
-	if (a->pace.rate != b->pace.rate)
-		return a->pace.rate > b->pace.rate;
+	if (a->is_busy != b->is_busy)
+		return b->is_busy;
+	uint64_t rate_a = lookup_pace(d->lookup, &a->at).rate,
+		 rate_b = lookup_pace(d->lookup, &b->at).rate;
+	if (rate_a != rate_b)
+		return rate_a > rate_b;
 	return d->line.is_placed && addr_equal(&a->at, &d->line.head);
 }
 
@@ -209,8 +229,9 @@ enum download_end from_provider(struct download *d, struct round *r)
 	enum download_end end = DOWNLOAD_GOES_ON;
 
 	for (size_t i = 0; i < h.count; i++) {
-		h.others[i] = (struct holder){d->answer.providers[i], d->answer.sizes[i],
-			d->answer.is_near[i], {0}, false};
+		h.others[i] = (struct holder){.at = d->answer.providers[i],
+			.size = d->answer.sizes[i],
+			.is_near = d->answer.is_near[i]};
 		r->found[r->found_count++] = h.others[i].at;
 	}
 	while (h.count > 0 && end == DOWNLOAD_GOES_ON && !r->is_void) {
@@ -218,10 +239,10 @@ enum download_end from_provider(struct download *d, struct round *r)
 		take_next(&h);
 		if (!verify_trusts(&d->verify, &h.current.at))
 			continue;
-		r->asked += h.current.pace.until_ms == 0 && !h.current.was_cut;
-		end = take_from(&h, r,
-			was_chosen && !h.current.was_cut &&
-				!pace_is_known(&h.current.pace, clock_ms()));
+		bool is_new = !h.current.was_asked;
+		r->asked += is_new;
+		h.current.was_asked = true;
+		end = take_from(&h, r, was_chosen && is_new);
 	}
 	return end;
 }

@@ -153,6 +153,25 @@ bool lookup_lies(struct lookup *f, const struct addr *provider)
 	return lies;
 }
 
+void lookup_measured(
+	struct lookup *f, const struct addr *provider, uint64_t bytes, uint64_t took_ms)
+{
+	struct pace pace;
+
+	pace_note(&pace, bytes, took_ms, clock_ms());
+	pthread_mutex_lock(&f->lock);
+	peer_table_paced(&f->known, provider, &pace);
+	pthread_mutex_unlock(&f->lock);
+}
+
+struct pace lookup_pace(struct lookup *f, const struct addr *provider)
+{
+	pthread_mutex_lock(&f->lock);
+	struct pace pace = peer_table_pace(&f->known, provider, clock_ms());
+	pthread_mutex_unlock(&f->lock);
+	return pace;
+}
+
 bool lookup_set_zone(struct lookup *f, const char *label)
 {
 	pthread_mutex_lock(&f->lock);

@@ -31,6 +31,7 @@
 
 #include "base/addr.h"
 #include "client/dht.h"
+#include "share/peers/pace.h"
 #include "share/peers/peer_error.h"
 
 #define LOOKUP_PROVIDERS   6    /* a search stops when it has found this many providers */
@@ -103,6 +104,12 @@ bool lookup_is_barred(
  * in the last ten minutes. */
 void lookup_lied(struct lookup *f, const struct addr *provider);
 bool lookup_lies(struct lookup *f, const struct addr *provider);
+
+/* lookup_measured() records that a provider has sent so many bytes in took_ms. lookup_pace()
+ * returns its speed, if that was measured lately. */
+void lookup_measured(
+	struct lookup *f, const struct addr *provider, uint64_t bytes, uint64_t took_ms);
+struct pace lookup_pace(struct lookup *f, const struct addr *provider);
 
 /* Sets this machine's label (zone.h) for later queries. Returns whether it has changed. */
 bool lookup_set_zone(struct lookup *f, const char *label);

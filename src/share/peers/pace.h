@@ -5,8 +5,8 @@
  * Only trying another provider shows whether the current one is slow, or this machine's own link. A
  * switch loses no bytes, because the next provider resumes the download. So while much of the file
  * is left, each provider is measured for PACE_WINDOW_MS, and the fastest then sends the rest. The
- * more providers were tried, the more must be left to try another. A measurement expires after
- * PACE_MEMORY_MS.
+ * more providers were tried, the more must be left to try another. The table of peers keeps a
+ * measurement for PACE_MEMORY_MS, so it also holds for the next file.
  */
 #ifndef DHT_SHARE_PEERS_PACE_H
 #define DHT_SHARE_PEERS_PACE_H

@@ -89,7 +89,7 @@ uint32_t peer_table_lateness(
 	uint64_t fingerprint = fingerprint_of(k, provider, NULL);
 	const struct peer_table_habit *h = &k->late[fingerprint % PEER_HABITS];
 
-	return h->fingerprint == fingerprint && h->until_ms > now_ms ? h->took_ms : 0;
+	return h->fingerprint == fingerprint && h->until_ms > now_ms ? (uint32_t)h->value : 0;
 }
 
 void peer_table_lied(struct peer_table *k, const struct addr *provider, uint64_t now_ms)
@@ -106,6 +106,25 @@ bool peer_table_lies(const struct peer_table *k, const struct addr *provider, ui
 	const struct peer_table_habit *h = &k->liars[fingerprint % PEER_HABITS];
 
 	return h->fingerprint == fingerprint && h->until_ms > now_ms;
+}
+
+void peer_table_paced(struct peer_table *k, const struct addr *provider, const struct pace *pace)
+{
+	uint64_t fingerprint = fingerprint_of(k, provider, NULL);
+
+	k->speeds[fingerprint % PEER_HABITS] = (struct peer_table_habit){
+		fingerprint, pace->until_ms, pace->rate};
+}
+
+struct pace peer_table_pace(
+	const struct peer_table *k, const struct addr *provider, uint64_t now_ms)
+{
+	uint64_t fingerprint = fingerprint_of(k, provider, NULL);
+	const struct peer_table_habit *h = &k->speeds[fingerprint % PEER_HABITS];
+
+	return h->fingerprint == fingerprint && h->until_ms > now_ms
+	               ? (struct pace){h->value, h->until_ms}
+	               : (struct pace){0};
 }
 
 void peer_table_clear(struct peer_table *k)

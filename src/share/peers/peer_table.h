@@ -6,7 +6,7 @@
  * provider that does not respond, or lacks a file, is skipped for PEER_FAILED_MS. That time
  * doubles with each further failure, up to PEER_FAILED_MAX_MS. So a good provider that was late
  * once is soon asked again, and a dead one costs little. That a provider has responded late, or has
- * sent wrong bytes, is kept for PEER_HABIT_MS.
+ * sent wrong bytes, is kept for PEER_HABIT_MS, and its speed for PACE_MEMORY_MS.
  *
  * All tables have a fixed size, and a new entry overwrites the one in its slot. The caller does the
  * locking, and passes the time in.
@@ -41,8 +41,8 @@ struct peer_table {
 	} failures[PEER_FAILURES];
 	struct peer_table_habit {
 		uint64_t fingerprint, until_ms;
-		uint32_t took_ms; /* latency of the late response */
-	} late[PEER_HABITS], liars[PEER_HABITS];
+		uint64_t value; /* the latency of the late response in ms, or bytes per second */
+	} late[PEER_HABITS], liars[PEER_HABITS], speeds[PEER_HABITS];
 };
 
 /* Looks up a cached answer. Returns false if there is none, or it has expired. */
@@ -71,6 +71,11 @@ uint32_t peer_table_lateness(
 
 void peer_table_lied(struct peer_table *k, const struct addr *provider, uint64_t now_ms);
 bool peer_table_lies(const struct peer_table *k, const struct addr *provider, uint64_t now_ms);
+
+/* The provider's measured speed; all zeros if there is none, or it has expired. */
+void peer_table_paced(struct peer_table *k, const struct addr *provider, const struct pace *pace);
+struct pace peer_table_pace(
+	const struct peer_table *k, const struct addr *provider, uint64_t now_ms);
 
 /* Forgets answers and failures. */
 void peer_table_clear(struct peer_table *k);

@@ -134,10 +134,24 @@ static void a_lie_is_not_forgotten_with_the_answers(void **state)
 	assert_false(peer_table_lies(k, &other, NOW));
 }
 
+static void a_speed_holds_for_the_next_file(void **state)
+{
+	struct peer_table *k = *state;
+	struct pace pace;
+
+	pace_note(&pace, 500, 250, NOW);
+	peer_table_paced(k, &provider, &pace);
+	peer_table_clear(k);
+	assert_int_equal(peer_table_pace(k, &provider, NOW + PACE_MEMORY_MS - 1).rate, 2000);
+	assert_int_equal(peer_table_pace(k, &provider, NOW + PACE_MEMORY_MS).rate, 0);
+	assert_int_equal(peer_table_pace(k, &other, NOW).rate, 0);
+}
+
 UNIT_MAIN()
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test_setup_teardown(answers_last_for_seconds, make, drop),
+		cmocka_unit_test_setup_teardown(a_speed_holds_for_the_next_file, make, drop),
 		cmocka_unit_test_setup_teardown(failures_last_longer, make, drop),
 		cmocka_unit_test_setup_teardown(the_next_failure_lasts_twice_as_long, make, drop),
 		cmocka_unit_test_setup_teardown(failures_at_one_time_count_as_one, make, drop),
