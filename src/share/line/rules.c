@@ -268,7 +268,7 @@ static bool is_worth_a_trial(const struct line_watch *w, uint64_t seconds_left)
 	bool is_paced = w->source.role == LINE_FIRST && w->source.rate_limit > 0 &&
 	                2 * w->source.rate > w->source.rate_limit;
 
-	return !w->has_tried && !is_paced && seconds_left > TRIAL_S &&
+	return !w->has_tried && !is_paced && !w->source.is_waiting && seconds_left > TRIAL_S &&
 	       (w->source.role == LINE_WHOLE ||
 		       (w->source.role == LINE_FIRST && !w->source.has_tried));
 }
