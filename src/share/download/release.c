@@ -73,7 +73,14 @@ bool release_refused(struct download *d, const struct peer_error *why)
 	return verdict != LINE_STAY;
 }
 
+bool release_awaits_head(struct download *d)
+{
+	return member_awaits_head(d);
+}
+
 void release_served(struct download *d)
 {
+	d->head_gone_ms = 0;
+	d->line.status.is_waiting = false;
 	member_served(d);
 }

@@ -46,6 +46,9 @@ struct line_claim release_claim(const struct download *d, uint64_t step);
 /* Handles a request with a claim that has failed. Returns whether the others are void too. */
 bool release_refused(struct download *d, const struct peer_error *why);
 
+/* Whether to ask the head again later, as its dht share may be restarting. */
+bool release_awaits_head(struct download *d);
+
 /* Handles one that has succeeded. */
 void release_served(struct download *d);
 

@@ -282,9 +282,11 @@ static void ask_provider(struct batch *b, struct slot *s)
 
 static void ask_next(struct batch *b, struct slot *s)
 {
+	if (clock_ms() < s->again_ms)
+		return;
 	if (b->source.port == 0 || s->wish.is_lacking)
 		ask_provider(b, s);
-	else if (clock_ms() >= s->again_ms && has_room(b, &b->source))
+	else if (has_room(b, &b->source))
 		start_request(b, s, &b->source, true);
 }
 
@@ -345,13 +347,30 @@ static void drop_provider(struct slot *s)
 			s->wish.candidates[i].port = 0;
 }
 
-/* Whether the line's rules deal with this failure. */
-static bool is_for_line(const struct batch *b, const struct slot *s, const struct peer_error *t)
+static bool has_other_provider(const struct slot *s)
+{
+	for (const struct addr *p = s->wish.candidates; p < s->wish.candidates + CANDIDATES; p++)
+		if (p->port != 0 && !addr_equal(p, &s->provider))
+			return true;
+	return false;
+}
+
+/* Lets the line's rules deal with a failed request, after which the file is asked for again.
+ * Returns false if they do not apply. */
+static bool fail_in_line(struct batch *b, struct slot *s, const struct peer_error *t)
 {
 	int status = t->kind == PEER_ERR_STATUS ? t->code : 0;
 
-	return s->claim &&
-	       (b->source.port ? status != LINE_HTTP_LACKS : status == LINE_HTTP_PASSED);
+	if (!s->claim || status == LINE_HTTP_LACKS)
+		return false;
+	bool is_ruled = b->source.port != 0 || status == LINE_HTTP_PASSED;
+	if (!is_ruled && (has_other_provider(s) || !release_awaits_head(b->download)))
+		return false;
+	s->again_ms = clock_ms() + (is_ruled ? AGAIN_MS : POLL_MS);
+	end_request(b, s);
+	if (is_ruled && release_refused(b->download, t))
+		void_claims(b);
+	return true;
 }
 
 static void judge(struct batch *b, struct slot *s, CURLcode result)
@@ -366,13 +385,8 @@ static void judge(struct batch *b, struct slot *s, CURLcode result)
 		t.provider = *p;
 		if (result == CURLE_PARTIAL_FILE || (result == CURLE_RECV_ERROR && s->len > 0))
 			t.kind = PEER_ERR_STOPPED;
-		if (is_for_line(b, s, &t)) {
-			s->again_ms = clock_ms() + AGAIN_MS;
-			end_request(b, s);
-			if (release_refused(b->download, &t))
-				void_claims(b);
+		if (fail_in_line(b, s, &t))
 			return;
-		}
 		note_failure(b, &t);
 	} else if (!is_right(s)) {
 		blame(b, p);

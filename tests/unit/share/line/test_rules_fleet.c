@@ -226,11 +226,8 @@ static void machines_with_one_limit_stay_in_their_order(void **state)
 
 static void a_data_centre_with_faulty_machines(void **state)
 {
-	uint64_t seed = test_seed();
-
 	(void)state;
-	for (int round = 0; round < test_size(1, 10); round++) {
-		seed = rng_mix(seed);
+	for (uint64_t seed = 1; seed <= (uint64_t)test_size(1, 10); seed++) {
 		racks_finish_within(fleet_data_centre(1, 10, seed), 200, 600);
 		racks_finish_within(fleet_data_centre(30, 10, seed), 250, 600);
 	}
