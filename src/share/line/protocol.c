@@ -241,6 +241,7 @@ static const struct status_field {
 	{"bytes", U64, AT(size)},
 	{"totalBytes", U64, AT(total)},
 	{"slow", FLAG, AT(is_slow)},
+	{"narrow", FLAG, AT(is_narrow)},
 	{"tried", FLAG, AT(has_tried)},
 	{"skipped", FLAG, AT(was_passed)},
 	{"waiting", FLAG, AT(is_waiting)},

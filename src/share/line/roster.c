@@ -94,15 +94,15 @@ static size_t insert(
 	return at;
 }
 
-/* Leaves out the members that are known to be worse than this one, so that it need not find that
- * out again. It then overtakes them. */
+/* Leaves out the members that have proved faulty, so that a sound one need not find that out again.
+ * It then overtakes them. */
 static void list_upstream(const struct line_roster *r, size_t at, struct line_ticket *out)
 {
-	unsigned passes = at < r->count && r->members[at].passes > 0 ? r->members[at].passes : 1;
+	bool is_sound = at < r->count && r->members[at].passes < 2;
 	size_t distance = 0, next = 1;
 
 	while (at-- > 0 && out->count < LINE_BEFORE) {
-		if ((r->members[at].passes > passes && !out->place.is_leaf) || ++distance < next)
+		if ((is_sound && r->members[at].passes >= 2) || ++distance < next)
 			continue;
 		out->before[out->count++] = r->members[at].at;
 		next = distance < LINE_NEAREST ? distance + 1 : 2 * distance - LINE_NEAREST + 2;

@@ -7,8 +7,9 @@
 #define QUICK_RATE     25000000
 #define QUICK_CHECK_MS 125
 #define METER_MS       500
-#define SILENT_MS      3000 /* a download that has not reported for so long is stopped */
-#define FAR_FACTOR     3    /* a probe gets half a link, and has to be 1.5 times as fast */
+#define SILENT_MS      3000  /* a download that has not reported for so long is stopped */
+#define BUSY_MS        30000 /* the same, if it has said that it may be busy */
+#define FAR_FACTOR     3     /* a probe gets half a link, and has to be 1.5 times as fast */
 /* a longer gap between steps means that this machine stalled */
 #define PAUSE_MS 500
 /* A machine is not keeping up if it is LAG bytes behind its source, and one in LAG_SHARE of all. */
@@ -197,6 +198,11 @@ uint64_t line_lower_limit(uint64_t a, uint64_t b)
 	return a != 0 && (b == 0 || a < b) ? a : b;
 }
 
+static bool is_far(const struct line_watch *w)
+{
+	return w->source.zone[0] != '\0' && strcmp(w->source.zone, w->zone) != 0;
+}
+
 void line_describe(struct line_watch *w, struct line_status *out, uint64_t now_ms)
 {
 	if (w->metered.ms != 0 && now_ms >= w->metered.ms + METER_MS) {
@@ -210,6 +216,7 @@ void line_describe(struct line_watch *w, struct line_status *out, uint64_t now_m
 	out->top_rate = w->top_rate;
 	out->rate_limit = line_lower_limit(w->limit, w->source.rate_limit);
 	out->was_passed = w->was_passed;
+	out->is_narrow = is_far(w) && w->rate < 2 * w->narrow_rate;
 	out->depth = out->role == LINE_FIRST ? 1 : w->depth;
 	out->is_slow = now_ms < w->slow_until_ms;
 	out->has_tried = w->has_tried;
@@ -273,11 +280,6 @@ static bool is_worth_a_trial(const struct line_watch *w, uint64_t seconds_left)
 		       (w->source.role == LINE_FIRST && !w->source.has_tried));
 }
 
-static bool is_far(const struct line_watch *w)
-{
-	return w->source.zone[0] != '\0' && strcmp(w->source.zone, w->zone) != 0;
-}
-
 /* Whether the upstream machine gets bytes much faster than it passes them on. One that was
  * overtaken may be waiting for its new source, so it is measured by what it could have sent. */
 static bool is_lagging(const struct line_watch *w, const struct line_sample *now, uint64_t rate)
@@ -304,6 +306,21 @@ static enum line_verdict call_self_slow(struct line_watch *w, uint64_t now_ms)
 	w->slow_until_ms = now_ms + SLOW_MS;
 	w->reason = LINE_SLOW;
 	return LINE_TO_END;
+}
+
+/* For a lag behind a machine of its own zone. If it was no faster behind a link that seemed narrow,
+ * that link is its own. */
+static bool is_own_fault(const struct line_watch *w, uint64_t rate)
+{
+	return has_own_queue(w) || (w->narrow_rate > 0 && FAR_FACTOR * rate >= w->narrow_rate);
+}
+
+/* Whether the fault may well be a narrow link, or this machine's own. */
+static bool needs_probe(const struct line_watch *w)
+{
+	if (w->source.is_slow)
+		return false;
+	return w->narrow_rate > 0 || w->slow_until_ms > 0 || (is_far(w) && !w->source.was_passed);
 }
 
 static enum line_verdict begin_probe(struct line_watch *w, uint64_t rate)
@@ -352,14 +369,19 @@ static enum line_verdict judge_speed(struct line_watch *w, const struct line_sam
 	/* If both may send only so fast, nobody gains when they change places. */
 	if (w->is_sender_limited && w->source.rate_limit > 0 && 2 * rate > w->source.rate_limit)
 		return LINE_STAY;
-	if (has_proved_slow(w, rate) || (lags && !is_far(w) && has_own_queue(w)))
+	if (has_proved_slow(w, rate) || (lags && !is_far(w) && is_own_fault(w, rate)))
 		return call_self_slow(w, now->ms);
-	if (lags && is_far(w) && !w->source.was_passed && !w->source.is_slow)
-		return begin_probe(w, rate);
+	/* A probe is compared with a whole measurement in which there was something to send. */
+	if (lags && needs_probe(w))
+		return beyond(w->window.theirs, w->window.own) > LAG ? begin_probe(w, rate)
+		                                                     : LINE_STAY;
 	if (lags || w->source.is_slow) {
 		w->left_rate = rate + 1;
 		return overtake(w);
 	}
+	/* Only its own group has to share a narrow link with it. */
+	if (w->source.is_narrow && w->source.place.group != w->ticket.place.group)
+		return begin_probe(w, rate);
 	/* Wait for a second such measurement: during the first, the upstream machine may have fixed
 	 * the bottleneck itself. */
 	w->doubts = is_worth_a_trial(w, seconds_left) ? w->doubts + 1 : 0;
@@ -374,9 +396,10 @@ static enum line_verdict judge_speed(struct line_watch *w, const struct line_sam
 static bool is_dead(const struct line_watch *w, uint64_t now_ms)
 {
 	unsigned haste = is_quick(w) ? 2 : 1;
+	unsigned silent_ms = w->source.is_waiting ? BUSY_MS : SILENT_MS / haste;
 
 	return now_ms - w->heard_ms >= LINE_DEAD_MS / haste ||
-	       (w->source.role != LINE_HEAD && w->source.silent_ms >= SILENT_MS / haste &&
+	       (w->source.role != LINE_HEAD && w->source.silent_ms >= silent_ms &&
 		       now_ms - w->byte_ms >= LINE_DEAD_MS / haste);
 }
 

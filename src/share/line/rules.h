@@ -68,9 +68,10 @@ struct line_status {
 	uint64_t total;  /* the file's size; 0: not known yet */
 	bool is_slow;    /* it has found that its own link is slow, from any source */
 	bool has_tried;  /* it has already overtaken a machine, to test for more speed */
+	bool is_narrow;  /* it is behind a narrow link, which may be its own */
 	bool was_passed; /* it has lost a position, as another machine found it slow or dead */
 	uint32_t rtt_ms; /* round-trip time of its latest status polls; 0: none yet */
-	bool is_waiting; /* the head of its line waits for a busy web server, or restarts */
+	bool is_waiting; /* it, or one ahead, waits: for a web server, the head or its disk */
 	uint32_t depth;  /* 1 for the first member, 2 for the one behind it; 0: not known */
 	uint64_t rate, top_rate; /* bytes per second that it receives: now, and at best */
 	uint64_t rate_limit;     /* the lowest, in bytes per second, up to this machine; 0: none */

@@ -280,6 +280,7 @@ static void move_bytes(struct fleet *f)
 	for (struct machine *m = f->m; m < f->m + f->count; m++) {
 		m->status.size = m->size;
 		line_describe(&m->watch, &m->status, f->now);
+		m->status.rate_limit = line_lower_limit(m->status.rate_limit, m->upload_limit);
 		if (m->size == f->conf.total && !m->done_ms) {
 			m->status.role = LINE_WHOLE;
 			m->done_ms = f->now;

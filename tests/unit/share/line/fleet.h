@@ -27,7 +27,8 @@ struct fleet_conf {
 struct machine {
 	/* A test may change these before the run. */
 	uint64_t starts_ms, dies_ms;
-	uint64_t up, down; /* bytes in a tick */
+	uint64_t up, down;     /* bytes in a tick */
+	uint64_t upload_limit; /* bytes per second that its dht share says it keeps to */
 	unsigned rack;
 	bool is_leaf;
 	bool queues;    /* a full link delays its packets, also the acknowledgements */

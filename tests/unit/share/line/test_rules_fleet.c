@@ -209,6 +209,20 @@ static void a_slow_machine_is_found_at_either_end_of_its_rack(void **state)
 	}
 }
 
+/* The slow one is alone in its rack, so it cannot tell its own link from the rack's. */
+static void nobody_stays_behind_a_machine_with_a_narrow_link(void **state)
+{
+	struct fleet *f = four_racks();
+	struct machine *slow = &f->m[f->count - 2], *last = &f->m[f->count - 1];
+
+	(void)state;
+	slow->rack = 4;
+	slow->down = SPEED / 10;
+	last->rack = 5;
+	last->starts_ms += LIMIT_MS / 2;
+	racks_finish_within(f, 180, 100);
+}
+
 static void machines_with_one_limit_stay_in_their_order(void **state)
 {
 	struct fleet *f = sixteen();
@@ -216,7 +230,7 @@ static void machines_with_one_limit_stay_in_their_order(void **state)
 	(void)state;
 	for (int i = HEADS; i < f->count; i++) {
 		f->m[i].up = SPEED / 4;
-		f->m[i].status.rate_limit = SPEED / 4 * 1000 / TICK_MS;
+		f->m[i].upload_limit = SPEED / 4 * 1000 / TICK_MS;
 		f->m[i].watch.is_sender_limited = true;
 	}
 	run_fleet(f, 5);
@@ -246,6 +260,7 @@ UNIT_MAIN()
 		cmocka_unit_test(a_narrow_link_is_not_a_slow_machine),
 		cmocka_unit_test(a_late_machine_does_not_hold_up_later_racks),
 		cmocka_unit_test(a_slow_machine_is_found_at_either_end_of_its_rack),
+		cmocka_unit_test(nobody_stays_behind_a_machine_with_a_narrow_link),
 		cmocka_unit_test(machines_with_one_limit_stay_in_their_order),
 		cmocka_unit_test(a_data_centre_with_faulty_machines),
 	};
