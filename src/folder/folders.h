@@ -169,8 +169,8 @@ size_t folders_tops(struct folders *f, struct folders_top *out, size_t most);
  * hashed. Follows no link. Returns a descriptor, or -1 with errno. Any thread may call this. */
 int folders_open_below(struct folders *f, size_t top, const char *path);
 
-/* Whether the name is that of a download's partial file: HASH.part, HASH.1.part and so on. Such
- * files are never shared. */
+/* Whether the name is that of a download's partial file: HASH.part, HASH.1.part and so on, or
+ * HASH.list.part. Such files are never shared. */
 bool folders_is_partial(const char *name);
 
 /* Whether the open file is now below a shared folder, under any name, and could be opened there.

@@ -14,6 +14,8 @@ bool folders_is_partial(const char *name)
 {
 	if (strspn(name, "0123456789abcdef") != 64 || name[64] != '.')
 		return false;
+	if (strcmp(name + 64, ".list.part") == 0)
+		return true;
 	size_t digits = strspn(name + 65, "0123456789");
 	return strcmp(name + (digits > 0 ? 65 + digits : 64), ".part") == 0;
 }

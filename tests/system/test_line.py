@@ -385,6 +385,7 @@ class Releases(LineTest):
             status = lab.wait_for(lambda one=one: one.status().get("totalBytes") and one.status(),
                                   "it is in the line")
             self.assertEqual(status["totalBytes"], sum(map(len, self.files.values())))
+        self.assertEqual(first.ask(f"/sha256/{self.list}?hop=1").status, 404)
         first.process.kill()
         self.finish(second)
         self.finish(third)
@@ -417,7 +418,8 @@ class Releases(LineTest):
         with socket.socket(socket.AF_UNIX, socket.SOCK_SEQPACKET) as agent, \
                 open(one.folder / "below/small", "wb", buffering=0) as file:
             file.write(b"small")
-            agent.connect(f"\0dht-share/1/{top.st_dev:x}/{top.st_ino:x}")
+            name = f"\0dht-share/1/{top.st_dev:x}/{top.st_ino:x}"
+            lab.wait_for(lambda: agent.connect_ex(name) == 0, "dht share listens")
             agent.send(key + f"{self.hash}.part".encode().ljust(4096, b"\0"))
             agent.recv(4096)
             for name in (right, wrong):

@@ -57,7 +57,9 @@ struct membership {
 	uint64_t away_ms; /* since when this machine's dht share is away; 0: it is not */
 
 	/* In a release, `status` is that of the release, and these are about the current file. */
-	bool has_file, is_part_open;
+	bool has_file;
+	bool is_withheld; /* dht share may not read it, so the next machine must not wait for it */
+	bool is_busy;    /* it is complete; syncing it, and getting to the next, may take a while */
 	bool is_lacking; /* the upstream machine does not have it */
 	struct line_status part;
 };

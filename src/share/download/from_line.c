@@ -52,7 +52,7 @@ static void send_status(struct download *d, uint64_t now)
 	m->status.place = m->is_placed ? m->watch.ticket.place : outside;
 	m->status.source = source ? *source : d->source;
 	if (d->release) {
-		m->status.step = d->release->step;
+		m->status.step = d->release->step + m->is_withheld;
 		m->status.total = d->release->total > m->status.size
 		                          ? d->release->total
 		                          : m->status.size + (m->status.role != LINE_WHOLE);
@@ -60,6 +60,7 @@ static void send_status(struct download *d, uint64_t now)
 	m->watch.limit = d->limit.rate;
 	m->watch.is_sender_limited = m->addresses.is_limited;
 	line_describe(&m->watch, &m->status, now);
+	m->status.is_waiting = m->status.is_waiting || m->is_busy;
 	m->told_ms = now;
 	if (m->addresses.count > 0)
 		line_outlet(d)->tell(line_outlet(d)->arg, &m->status);
@@ -72,7 +73,7 @@ static void send_part(struct download *d, enum line_role role, uint64_t total)
 
 	m->part = (struct line_status){
 		.role = role, .place = outside, .size = d->verify.size, .total = total};
-	if (m->is_part_open)
+	if (m->addresses.count > 0 && !m->is_withheld)
 		d->outlet.tell(d->outlet.arg, &m->part);
 }
 
@@ -90,7 +91,7 @@ static bool is_worth_telling(const struct download *d, uint64_t now)
 	return size >= m->status.size + TELL_MOST ||
 	       (size >= m->status.size + TELL_BYTES && now > m->told_ms) ||
 	       (size != m->status.size && now >= m->told_ms + TELL_MS) ||
-	       (d->release && d->release->step != m->status.step) ||
+	       (d->release && d->release->step + m->is_withheld != m->status.step) ||
 	       now >= m->told_ms + LINE_BEAT_MS;
 }
 
@@ -102,6 +103,7 @@ void member_tell(struct download *d, const struct transfer *t)
 
 	if (t && t->accepted && m->status.role == LINE_FIRST)
 		m->status.is_waiting = false;
+	m->is_busy = m->is_busy && !t;
 	if (is_news)
 		*total = t->total;
 	if (!is_news && !is_worth_telling(d, now))
@@ -124,6 +126,19 @@ void member_open(struct download *d, uint64_t total)
 		m->addresses = (struct line_addresses){0};
 }
 
+/* If dht share is being restarted, the outlet offers the file again by itself. */
+static void open_part(struct download *d)
+{
+	const struct outlet *release = &d->release->outlet;
+	struct line_addresses addresses;
+
+	if (d->outlet.open(d->outlet.arg, 0, &addresses))
+		return;
+	send_status(d, clock_ms());
+	d->line.is_withheld = !release->is_away(release->arg) &&
+	                      !d->outlet.open(d->outlet.arg, 0, &addresses);
+}
+
 void member_begin(struct download *d)
 {
 	struct membership *m = &d->line;
@@ -138,8 +153,8 @@ void member_begin(struct download *d)
 	m->is_lacking = false;
 	m->unproved_from = UINT64_MAX;
 	m->part.total = 0;
-	m->is_part_open = d->release && m->addresses.count > 0 &&
-	                  d->outlet.open(d->outlet.arg, 0, &(struct line_addresses){0});
+	if (d->release && m->addresses.count > 0)
+		open_part(d);
 }
 
 void member_end(struct download *d, bool is_right)
@@ -150,7 +165,9 @@ void member_end(struct download *d, bool is_right)
 		d->head_gone_ms = 0;
 	if (d->release) {
 		send_part(d, is_right ? LINE_WHOLE : LINE_MEMBER, d->verify.size);
-		m->has_file = m->is_lacking = false;
+		m->is_busy = true;
+		send_status(d, clock_ms());
+		m->has_file = m->is_lacking = m->is_withheld = false;
 		return;
 	}
 	line_client_cancel(&d->call);
@@ -383,6 +400,13 @@ void member_passed(struct download *d)
 	}
 }
 
+static bool head_has(struct download *d, const uint8_t sha256[static 32])
+{
+	line_client_start(&d->call, &d->last_head, sha256, NULL, NULL);
+	await_reply(d);
+	return d->call.status == 200;
+}
+
 bool member_awaits_head(struct download *d)
 {
 	uint64_t now = clock_ms();
@@ -390,18 +414,21 @@ bool member_awaits_head(struct download *d)
 	if (d->last_head.port == 0 || d->hurried || d->url)
 		return false;
 	if (d->head_gone_ms == 0) {
-		line_client_start(&d->call, &d->last_head,
-			d->release ? d->release->anchor : d->verify.sha256, NULL, NULL);
-		await_reply(d);
-		if (d->call.status == 200)
+		/* A head that has the file is back, and will announce it. One that lacks only this
+		 * file of a release has not been away. */
+		if (d->release && !(d->line.has_file && head_has(d, d->verify.sha256)) &&
+			head_has(d, d->release->anchor))
 			return false;
 		d->head_gone_ms = now;
 		d->note(d->arg,
 			"the machine that had the file does not offer it now: waiting for it");
 	}
-	d->line.status.is_waiting = now < d->head_gone_ms + RESTART_MS;
-	member_become(d, LINE_FIRST);
-	return d->line.status.is_waiting;
+	bool waits = now < d->head_gone_ms + RESTART_MS;
+	if (!d->line.is_placed || !line_source(&d->line.watch)) {
+		d->line.status.is_waiting = waits;
+		member_become(d, LINE_FIRST);
+	}
+	return waits;
 }
 
 /* Discards wrong bytes that came through a line. No provider is blamed: the direct upstream
@@ -480,11 +507,12 @@ static bool is_restarting(struct download *d, uint64_t now)
 {
 	const struct outlet *outlet = line_outlet(d);
 	struct membership *m = &d->line;
+	bool is_away = m->addresses.count > 0 && outlet->is_away && outlet->is_away(outlet->arg);
 
-	if (m->addresses.count == 0 || !outlet->is_away || !outlet->is_away(outlet->arg))
-		m->away_ms = 0;
-	else if (m->away_ms == 0)
+	if (is_away && m->away_ms == 0)
 		m->away_ms = now;
+	if (!is_away && !m->is_down)
+		m->away_ms = 0;
 	return m->is_down && m->away_ms != 0 && now < m->away_ms + RESTART_MS;
 }
 

@@ -145,12 +145,14 @@ static enum download_end take_from(struct holders *h, struct round *r, bool is_t
 {
 	struct download *d = h->download;
 	struct holder *one = &h->current;
-	struct line_claim claim = is_first(d) ? member_claim(d) : (struct line_claim){0};
+	/* Another holder of a release's file may be in its line, and would refuse our position. */
+	bool claims = is_first(d) && (!d->release || addr_equal(&one->at, &d->line.head));
+	struct line_claim claim = claims ? member_claim(d) : (struct line_claim){0};
 	struct transfer t = {.from = one->at, .step = on_step, .arg = h};
 	enum transfer_end how;
 
 	claim.if_idle = is_trial;
-	if (is_first(d) || is_trial)
+	if (claims || is_trial)
 		t.claim = &claim;
 	if (!d->line.is_lacking)
 		member_become(d, LINE_FIRST);

@@ -119,7 +119,7 @@ bool passing_step(struct passing *p, const struct download *d, const char *file)
 
 	if (p->why[0])
 		return false;
-	if (matters && (m->addresses.count == 0 || (d->release && m->has_file && !m->is_part_open)))
+	if (matters && (m->addresses.count == 0 || m->is_withheld))
 		explain_refusal(p, file);
 	else if (m->addresses.count > 0 && m->is_placed && !p->has_asked)
 		ask_head(p, d);

@@ -324,7 +324,8 @@ static void note_failure(struct batch *b, const struct peer_error *t)
 {
 	if (t->kind == PEER_ERR_FULL && b->width > 1)
 		b->width /= 2;
-	else if (t->kind == PEER_ERR_SILENT || t->kind == PEER_ERR_UNREACHABLE)
+	else if (t->kind == PEER_ERR_SILENT ||
+		 (t->kind == PEER_ERR_UNREACHABLE && !is_head(b, &t->provider)))
 		lookup_bar(b->lookup, t, NULL, 0);
 }
 
@@ -360,11 +361,11 @@ static bool has_other_provider(const struct slot *s)
 static bool fail_in_line(struct batch *b, struct slot *s, const struct peer_error *t)
 {
 	int status = t->kind == PEER_ERR_STATUS ? t->code : 0;
+	bool is_ruled = s->claim && (b->source.port != 0 ? status != LINE_HTTP_LACKS
+							 : status == LINE_HTTP_PASSED);
 
-	if (!s->claim || status == LINE_HTTP_LACKS)
-		return false;
-	bool is_ruled = b->source.port != 0 || status == LINE_HTTP_PASSED;
-	if (!is_ruled && (has_other_provider(s) || !release_awaits_head(b->download)))
+	if (!is_ruled && (!is_head(b, &s->provider) || has_other_provider(s) ||
+				 !release_awaits_head(b->download)))
 		return false;
 	s->again_ms = clock_ms() + (is_ruled ? AGAIN_MS : POLL_MS);
 	end_request(b, s);

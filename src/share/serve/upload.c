@@ -261,6 +261,7 @@ void upload_update(struct upload *p, const struct line_status *status)
 		(void)fstat(p->fd, &p->complete);
 	p->round += status->role == LINE_JOINING || status->size < p->status.size;
 	p->status = *status;
+	p->is_release = status->step > 0;
 	p->told_ms = clock_ms();
 	cut_overtaken(p, p->told_ms);
 	pthread_cond_broadcast(&p->changed);
@@ -540,6 +541,14 @@ static unsigned find_in_release(struct reader *r, const uint8_t sha256[static 32
 	return LINE_HTTP_LATER;
 }
 
+/* Whether p is a release, or a file, as a request says. The first request decides that. */
+static bool is_kind(struct upload *p, bool is_release)
+{
+	if (p->fd < 0 && !p->roster && link_alone(&p->readers))
+		p->is_release = is_release;
+	return p->is_release == is_release;
+}
+
 static unsigned find_and_seat(struct uploads *d, struct reader *r, const uint8_t sha256[static 32],
 	const struct line_claim *claim, uint64_t *total)
 {
@@ -549,7 +558,8 @@ static unsigned find_and_seat(struct uploads *d, struct reader *r, const uint8_t
 	r->file = r->line = r->is_checked ? find_or_add(d, key) : find_file(d, key);
 	if (!r->line)
 		return r->is_checked ? 0 : LINE_HTTP_GONE;
-	r->line->is_release = claim->in_release;
+	if (!is_kind(r->line, claim->in_release))
+		return LINE_HTTP_GONE;
 	if (claim->in_release && !r->is_checked)
 		status = find_in_release(r, sha256, claim->step);
 	r->file->users++;
@@ -646,7 +656,10 @@ static unsigned enrol(struct upload *p, const struct upload_request *r, const ch
 		(p->fd < 0 || (p->status.role != LINE_HEAD && p->status.role != LINE_WHOLE)))
 		return LINE_HTTP_GONE;
 	uint64_t now = clock_ms();
-	p->is_release = join->is_release;
+	/* A member of a release may have some of its files, and is no head for it. */
+	if (!is_kind(p, join->is_release) ||
+		(p->is_release && p->is_open && p->status.role != LINE_WHOLE))
+		return LINE_HTTP_GONE;
 	note_progress(p, now);
 	if ((!p->roster || p->roster->line == join->spoiled || now >= p->used_ms + quiet_ms(p)) &&
 		!begin_line(p))
