@@ -170,6 +170,8 @@ static uint32_t server_of(const struct requester *r, const struct request *first
 		return (uint32_t)first->server;
 	if (first->kind == REQUEST_GET && first->cursor != 0)
 		return first->page_server;
+	if (first->kind == REQUEST_GET && r->now.mono_us < r->detour_until_us)
+		return r->detour;
 	return servers_first(r);
 }
 
@@ -201,6 +203,7 @@ struct batch *batch_start(struct requester *r, enum request_kind kind)
 	b->plain = is_plain(r, kind);
 	b->pinned = first->server >= 0;
 	b->server = server_of(r, first);
+	b->aside = !b->pinned && b->server != servers_first(r);
 	b->tries = b->tries_here = 1;
 	b->tries_max = first->tries ? first->tries : r->tries;
 	take_requests(r, b, count);
@@ -317,7 +320,9 @@ void batch_heard(struct requester *r, const struct batch *b, uint32_t server)
 	uint64_t sent_us = server == b->server ? b->sent_us : b->first_sent_us;
 	uint64_t round_trip_us = r->now.mono_us - sent_us;
 
-	r->preferred = server;
+	/* A hedge must not move the writes, nor must the requests that follow it to its server. */
+	if (!hedge_went_to(b, server) && !b->aside && b->kind != REQUEST_LEARN)
+		r->preferred = server;
 	grow_window(r);
 	if (b->kind == REQUEST_GET)
 		hedge_heard(r, b, server);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
  * Which server is asked: the one that answered last (requester.preferred); when that fails, the
- * next one in order.
+ * next one in order. Lookups may make a detour; see hedge.c.
  *
  *     the caller's list, in a circle ──▶ the learned servers ──▶ all failing: simply the next one
  *
@@ -11,7 +11,8 @@
  *
  * Learning: now and then a server that answers is asked for the others of its cluster. They are put
  * behind the caller's list. When there is no room left, a new server takes the place of a learned
- * one that has failed, is no longer on the server's list, and is not being asked anything.
+ * one that has failed or is silent, is no longer on the server's list, and is not being asked
+ * anything.
  */
 #include "client/state.h"
 #include "wire/list.h"
@@ -76,6 +77,8 @@ void servers_avoid(struct requester *r, uint32_t i)
 		if (servers_better(r, i) != i)
 			batches_leave(r, i);
 	}
+	if (r->detour == i)
+		r->detour_until_us = 0;
 	if (r->preferred == i)
 		r->preferred = servers_next(r, i);
 }
@@ -84,7 +87,10 @@ void servers_heard(struct requester *r, uint32_t i)
 {
 	r->heard_us = r->now.mono_us;
 	r->servers[i].failures = 0;
+	r->servers[i].silent = 0;
 	r->servers[i].avoid_until_us = 0;
+	if (i == r->preferred)
+		r->detour_until_us = r->detour_us = 0;
 }
 
 /* ---- Learning ---- */
@@ -149,6 +155,11 @@ static void mark_not_asked(struct link *ring, uint32_t server)
 		batch_of(l)->asked &= ~(UINT64_C(1) << server);
 }
 
+static bool seems_gone(const struct server *s)
+{
+	return s->failures > 0 || s->silent > 0;
+}
+
 /* Adds a server, unless it is known. If the list is full, the new server replaces a failed one that
  * is not in the bitmap *named. Returns false if there is no space. */
 static bool add_server(struct requester *r, const struct server *one, uint64_t *named)
@@ -161,7 +172,7 @@ static bool add_server(struct requester *r, const struct server *one, uint64_t *
 		i = r->server_count++;
 	} else {
 		while (i < REQUESTER_SERVERS_MAX &&
-			(*named >> i & 1 || r->servers[i].failures == 0 || is_used(r, i)))
+			(*named >> i & 1 || !seems_gone(&r->servers[i]) || is_used(r, i)))
 			i++;
 		if (i == REQUESTER_SERVERS_MAX)
 			return false;

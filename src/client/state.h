@@ -154,6 +154,7 @@ struct batch {
 	uint8_t hedges;
 	uint8_t late;  /* how many answers said 'not in time' */
 	bool pinned;   /* must not fail over to another server */
+	bool aside;    /* a lookup that did not start at the preferred server */
 	bool plain;    /* it is sent in the base protocol (plain.c) */
 	bool granted;  /* a watch that a server has accepted */
 	bool missed;   /* events may be missing: its server was away or ended it */
@@ -170,6 +171,7 @@ struct server {
 	struct ip local;
 	uint64_t avoid_until_us;
 	uint8_t failures; /* times that it failed since it was last heard; stops at AVOID_DOUBLED */
+	uint8_t silent;   /* hedged lookups that others answered since it was last heard */
 	bool has_cookie;
 	uint8_t cookie[MSG_COOKIE_LEN];
 };
@@ -225,6 +227,10 @@ struct requester {
 	struct link hedges;   /* batches with a hedge to be sent */
 	uint32_t hedge_spent; /* how much of the budget for hedges is used up */
 	uint64_t lookup_us;   /* the smoothed round-trip time of lookups; 0: not known yet */
+
+	uint32_t detour;          /* the winner of a hedge, which gets the lookups for a while */
+	uint64_t detour_until_us; /* when they return to the preferred server */
+	uint64_t detour_us;       /* the last detour's length; 0: that server was heard since */
 
 	struct seen seens[SEENS_MAX];
 	uint32_t seen_first, seen_count;
@@ -374,7 +380,10 @@ void hedge_queue(struct requester *r, struct batch *b, uint32_t server);
 /* Like requester_output(), for hedges. */
 bool hedge_output(struct requester *r, uint8_t *bytes, struct requester_datagram *out);
 
-/* A server has answered a lookup: updates the budget and the round-trip time. */
+/* Whether the server got the batch only as a hedge. */
+bool hedge_went_to(const struct batch *b, uint32_t server);
+
+/* A server has answered a lookup: updates the budget, the round-trip time and the detour. */
 void hedge_heard(struct requester *r, const struct batch *b, uint32_t server);
 
 /* ---- compose.c ---- */

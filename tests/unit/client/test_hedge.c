@@ -39,8 +39,88 @@ static void a_late_lookup_goes_to_two_more_servers(void **state)
 	rig_providers(&rig, &first, 1, 0);
 	assert_int_equal(rig_end(&rig, "x", 0), 1);
 	rig_quiet(&rig);
-	ask(&rig, REQUEST_PUT, &first);
-	assert_int_equal(first.out.server, 1);
+	rig_stop(&rig);
+}
+
+/* Makes a lookup that only the server with the letter `alive` answers. Checks whom it is sent to.
+ */
+static void goes_to(struct rig *rig, char alive, const char *want)
+{
+	char got[8] = "";
+	size_t n = 0;
+
+	rig_request(rig, REQUEST_GET, "x");
+	assert_int_equal(rig_send(rig), 1);
+	while ((got[n++] = (char)('a' + rig->sent[0].out.server)) != alive)
+		assert_true(n < sizeof(got) - 1 && rig_wait_sent(rig) == 1);
+	rig_providers(rig, &rig->sent[0], 1, 0);
+	rig_end(rig, "x", 0);
+	assert_string_equal(got, want);
+}
+
+static void a_hedge_does_not_move_writes(void **state)
+{
+	struct rig_sent sent;
+	struct rig rig;
+
+	(void)state;
+	start(&rig, 2);
+	requester_set_learning(rig.r, true);
+	goes_to(&rig, 'b', "ab");
+	assert_int_equal(rig_send(&rig), 1);
+	rig_server_list(&rig, &rig.sent[0], &rig.servers[1].addr, 1);
+	ask(&rig, REQUEST_GET, &sent);
+	assert_int_equal(sent.out.server, 1);
+	rig_providers(&rig, &sent, 1, 7);
+	assert_int_equal(rig_send(&rig), 1);
+	rig_providers(&rig, &rig.sent[0], 2, 0);
+	rig_end(&rig, "x", 0);
+	ask(&rig, REQUEST_DROP, &sent);
+	assert_int_equal(sent.out.server, 0);
+	rig_done(&rig, &sent, DHT_STORED);
+	rig_end(&rig, "x", 0);
+	goes_to(&rig, 'a', "a");
+	rig_stop(&rig);
+}
+
+static void lookups_return_to_the_first_server(void **state)
+{
+	struct rig rig;
+
+	(void)state;
+	start(&rig, 2);
+	for (int round = 0; round < 2; round++) {
+		for (uint32_t ms = RIG_TIMEOUT_MS; ms < 50000; ms *= 2) {
+			goes_to(&rig, 'b', "ab");
+			rig_wait(&rig, (ms < 10000 ? ms : 10000) - 1);
+			goes_to(&rig, 'b', "b");
+			rig_wait(&rig, 1);
+		}
+		goes_to(&rig, 'a', "a");
+	}
+	rig_stop(&rig);
+}
+
+static void add_server(struct rig *rig, uint16_t port)
+{
+	struct requester_server one = rig->servers[0];
+
+	one.addr.port = port;
+	requester_add_server(rig->r, &one);
+}
+
+static void hedges_avoid_servers_that_were_replaced(void **state)
+{
+	struct rig rig;
+
+	(void)state;
+	start(&rig, 3);
+	for (uint16_t port = 1; port <= 3; port++)
+		add_server(&rig, port);
+	rig.r->preferred = 3;
+	goes_to(&rig, 'f', "daf");
+	goes_to(&rig, 'e', "fbe");
+	goes_to(&rig, 'c', "ec");
 	rig_stop(&rig);
 }
 
@@ -142,15 +222,33 @@ static void a_full_window_leaves_a_dead_server(void **state)
 	rig_stop(&rig);
 }
 
+static void a_silent_server_makes_room(void **state)
+{
+	struct rig rig;
+
+	(void)state;
+	start(&rig, 1);
+	for (uint16_t port = 1; port < REQUESTER_SERVERS_MAX; port++)
+		add_server(&rig, port);
+	assert_int_equal(hedges_of(&rig, 1, HEDGE_MS, false), 1);
+	add_server(&rig, 99);
+	assert_int_equal(requester_server(rig.r, 1)->port, 99);
+	rig_stop(&rig);
+}
+
 UNIT_MAIN()
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_late_lookup_goes_to_two_more_servers),
+		cmocka_unit_test(a_hedge_does_not_move_writes),
+		cmocka_unit_test(lookups_return_to_the_first_server),
+		cmocka_unit_test(hedges_avoid_servers_that_were_replaced),
 		cmocka_unit_test(writes_and_later_pages_are_not_hedged),
 		cmocka_unit_test(a_hedge_gets_its_cookie_and_its_errors_do_not_count),
 		cmocka_unit_test(a_distant_server_is_not_late),
 		cmocka_unit_test(useless_hedges_are_limited_and_useful_ones_are_not),
 		cmocka_unit_test(a_full_window_leaves_a_dead_server),
+		cmocka_unit_test(a_silent_server_makes_room),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
