@@ -2,6 +2,7 @@
 #include "tools/dht/backlog.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <limits.h>
 #include <stdint.h>
 #include <stdlib.h>
@@ -19,11 +20,35 @@ static size_t waiting(const struct backlog_queue *q)
 
 static struct pollfd poll_of(const struct backlog_queue *q)
 {
-	return (struct pollfd){.fd = waiting(q) > 0 ? fileno(q->direct) : -1, .events = POLLOUT};
+	return (struct pollfd){.fd = waiting(q) > 0 ? q->fd : -1, .events = POLLOUT};
 }
 
-/* A descriptor that poll() calls writable takes PIPE_BUF bytes without blocking. A piece ends with
- * a line, because the other stream may go to the same reader. */
+/* Returns the descriptor to write to. poll() calls a terminal writable if it has any room, and a
+ * longer write would block. After su, only /dev/tty may be open to us. The master side of a
+ * pseudo-terminal cannot be opened again. */
+static int open_output(FILE *stream)
+{
+	const int flags = O_WRONLY | O_NONBLOCK | O_NOCTTY | O_CLOEXEC, fd = fileno(stream);
+	char path[64];
+
+	if (!isatty(fd) || ptsname_r(fd, path, sizeof(path)) == 0)
+		return fd;
+	snprintf(path, sizeof(path), "/proc/self/fd/%d", fd);
+	int own = open(path, flags);
+	if (own < 0 && tcgetpgrp(fd) >= 0)
+		own = open("/dev/tty", flags);
+	return own < 0 ? fd : own;
+}
+
+static void close_queue(struct backlog_queue *q)
+{
+	if (q->fd != fileno(q->direct))
+		close(q->fd);
+	free(q->bytes);
+}
+
+/* A pipe that poll() calls writable takes PIPE_BUF bytes without blocking. A piece ends with a
+ * line, because the other stream may go to the same reader. */
 static void write_queue(struct backlog_queue *q)
 {
 	struct pollfd p = poll_of(q);
@@ -93,8 +118,8 @@ int backlog_start(struct backlog *b, struct console *c)
 	}
 	*b = (struct backlog){
 		.console = c,
-		.out = {.direct = c->out, .limit = SIZE_MAX},
-		.err = {.direct = c->err, .limit = BACKLOG_BYTES},
+		.out = {.direct = c->out, .fd = open_output(c->out), .limit = SIZE_MAX},
+		.err = {.direct = c->err, .fd = open_output(c->err), .limit = BACKLOG_BYTES},
 	};
 	setvbuf(err, NULL, _IOLBF, BUFSIZ);
 	c->out = out;
@@ -155,8 +180,8 @@ int backlog_end(struct backlog *b, int signals, int status)
 	fclose(c->err);
 	c->out = b->out.direct;
 	c->err = b->err.direct;
-	free(b->out.bytes);
-	free(b->err.bytes);
+	close_queue(&b->out);
+	close_queue(&b->err);
 	if (b->out.error)
 		status = console_output_fault(c, b->out.error);
 	*b = (struct backlog){0};

@@ -7,7 +7,7 @@
  *
  * No result is lost: the command stops reading input while backlog_is_full(). Messages beyond
  * BACKLOG_BYTES are dropped, and counted in a later message. The descriptors stay in blocking mode,
- * as other processes share them.
+ * as other processes share them; a terminal is opened a second time, in non-blocking mode.
  */
 #ifndef DHT_TOOLS_DHT_BACKLOG_H
 #define DHT_TOOLS_DHT_BACKLOG_H
@@ -22,6 +22,7 @@
 
 struct backlog_queue {
 	FILE *direct; /* the console's own stream */
+	int fd;       /* its descriptor, or a second one for its terminal */
 	char *bytes;
 	size_t start, end, capacity; /* bytes[start..end) wait */
 	size_t limit;

@@ -45,10 +45,43 @@ static void messages_that_nobody_reads_are_limited_and_counted(void **state)
 	close(ends[0]);
 }
 
+static void a_terminal_that_is_not_read_blocks_nothing(void **state)
+{
+	static char text[BACKLOG_BYTES / 4];
+	int master = posix_openpt(O_RDWR | O_NOCTTY);
+	struct console c = {.program = "dht", .err = stderr};
+	struct backlog b = {0};
+	size_t len = 0;
+
+	(void)state;
+	assert_int_equal(unlockpt(master), 0);
+	c.out = fdopen(open(ptsname(master), O_WRONLY | O_NOCTTY), "w");
+	assert_int_equal(backlog_start(&b, &c), 0);
+	/* Each newline becomes two bytes, so no piece fills the terminal exactly. */
+	memset(text, '\n', sizeof(text));
+	fwrite(text, 1, sizeof(text), c.out);
+	fflush(c.out);
+	assert_true(b.out.start < b.out.end);
+	assert_false(fcntl(fileno(b.out.direct), F_GETFL) & O_NONBLOCK);
+	while (len < 2 * sizeof(text)) {
+		struct pollfd fds[BACKLOG_FDS + 1] = {[BACKLOG_FDS] = {master, POLLIN, 0}};
+		backlog_fds(&b, fds);
+		assert_true(poll(fds, COUNT(fds), -1) > 0);
+		if (fds[BACKLOG_FDS].revents)
+			len += (size_t)read(master, text, sizeof(text));
+		backlog_write(&b);
+	}
+	assert_int_equal(len, 2 * sizeof(text));
+	assert_int_equal(backlog_end(&b, -1, EXIT_DONE), EXIT_DONE);
+	fclose(c.out);
+	close(master);
+}
+
 UNIT_MAIN()
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(messages_that_nobody_reads_are_limited_and_counted),
+		cmocka_unit_test(a_terminal_that_is_not_read_blocks_nothing),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
