@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 #include "folder/announcer.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 #define GATHER_MS  50   /* a hash waits this long for others to share a datagram with */
@@ -10,6 +11,14 @@
  * out, and while there are only libdht's checks, which get a reply every 20 s. */
 #define FAILING_MS 5000
 #define SILENT_MS  45000
+
+/* An address that has gone, and the set that withdraws the hashes from it. */
+struct leaving {
+	struct leaving *next;
+	struct dht_keep *set;
+	uint8_t ip[16];
+	uint16_t port;
+};
 
 /* ---- The queue ---- */
 
@@ -115,42 +124,78 @@ bool announcer_init(struct announcer *a, const struct dht_put_options *places, s
 	return !a->dht || open_set(a, places, count, &a->set);
 }
 
+/* Takes *at out of its list, and frees it. */
+static void drop_leaving(struct leaving **at)
+{
+	struct leaving *l = *at;
+
+	*at = l->next;
+	dht_keep_close(l->set);
+	free(l);
+}
+
 void announcer_fini(struct announcer *a)
 {
 	dht_keep_close(a->set);
-	dht_keep_close(a->leaving);
+	while (a->leaving)
+		drop_leaving(&a->leaving);
 }
 
-/* Repeats in new sets, which may be NULL, what the old one was doing. */
-static bool fill_sets(const struct announcer *a, struct dht_keep *set, struct dht_keep *leaving)
+/* Repeats in a new set what the old one was doing, or has it withdraw all of that. */
+static bool fill_set(const struct announcer *a, struct dht_keep *set, bool withdraw)
 {
 	for (uint32_t i = 1; i < a->contents->end; i++) {
 		const struct content *c = &a->contents->items[i];
 		struct dht_hash hash = hash_of(c);
-		if (c->sent && leaving && dht_keep_remove(leaving, &hash, 1) != 0)
-			return false;
-		if (c->sent && set &&
-			(c->kept ? dht_keep_add : dht_keep_remove)(set, &hash, 1) != 0)
+		if (c->sent &&
+			(c->kept && !withdraw ? dht_keep_add : dht_keep_remove)(set, &hash, 1) != 0)
 			return false;
 	}
 	return true;
 }
 
+static bool add_leaving(struct announcer *a, const struct dht_put_options *gone)
+{
+	struct leaving *l = malloc(sizeof(*l));
+
+	if (!l)
+		return false;
+	*l = (struct leaving){.next = a->leaving, .port = gone->port};
+	memcpy(l->ip, gone->ip, sizeof(l->ip));
+	a->leaving = l;
+	return dht_keep_open(a->dht, gone, 1, &l->set) == 0 && fill_set(a, l->set, true);
+}
+
+/* Stops withdrawing an address that has come back: a retry would undo its announcements. */
+static void cancel_leaving(struct announcer *a, const struct dht_put_options *place)
+{
+	for (struct leaving **at = &a->leaving; *at; at = &(*at)->next) {
+		if ((*at)->port == place->port && memcmp((*at)->ip, place->ip, 16) == 0) {
+			drop_leaving(at);
+			return;
+		}
+	}
+}
+
 bool announcer_move(struct announcer *a, const struct folders_move *move)
 {
-	struct dht_keep *set = NULL, *leaving = NULL;
+	const struct leaving *earlier = a->leaving;
+	struct dht_keep *set = NULL;
+	bool ok = move->place_count == 0 ||
+	          (open_set(a, move->places, move->place_count, &set) && fill_set(a, set, false));
 
-	if ((move->place_count > 0 && !open_set(a, move->places, move->place_count, &set)) ||
-		(move->gone_count > 0 &&
-			dht_keep_open(a->dht, move->gone, move->gone_count, &leaving) != 0) ||
-		!fill_sets(a, set, leaving)) {
+	for (size_t i = 0; ok && i < move->gone_count; i++)
+		ok = add_leaving(a, &move->gone[i]);
+	if (!ok) {
 		dht_keep_close(set);
-		dht_keep_close(leaving);
+		while (a->leaving != earlier)
+			drop_leaving(&a->leaving);
 		return false;
 	}
-	announcer_fini(a);
+	for (size_t i = 0; i < move->place_count; i++)
+		cancel_leaving(a, &move->places[i]);
+	dht_keep_close(a->set);
 	a->set = set;
-	a->leaving = leaving;
 	a->ttl_s = 0;
 	a->error = 0;
 	for (uint32_t i = 1; i < a->contents->end; i++) {
@@ -176,9 +221,13 @@ static size_t pending_in(const struct dht_keep *set)
 
 bool announcer_run(struct announcer *a, uint64_t now_ms)
 {
-	if (a->leaving && pending_in(a->leaving) == 0) {
-		dht_keep_close(a->leaving);
-		a->leaving = NULL;
+	for (struct leaving **at = &a->leaving; *at;) {
+		struct dht_keep_state now;
+		dht_keep_state((*at)->set, &now);
+		if (now.pending + now.failed == 0)
+			drop_leaving(at);
+		else
+			at = &(*at)->next;
 	}
 	if (a->error == DHT_ERR_TIMEOUT || a->error == DHT_ERR_UNREACHABLE)
 		(void)dht_look_up_again(a->dht, FAILING_MS);
@@ -221,5 +270,8 @@ uint8_t announcer_status(const struct announcer *a, uint32_t content)
 
 bool announcer_idle(const struct announcer *a)
 {
-	return !a->first && pending_in(a->set) + pending_in(a->leaving) == 0;
+	for (const struct leaving *l = a->leaving; l; l = l->next)
+		if (pending_in(l->set) > 0)
+			return false;
+	return !a->first && pending_in(a->set) == 0;
 }

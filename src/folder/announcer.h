@@ -24,12 +24,13 @@ struct announcer {
 	void (*told)(void *arg, uint32_t content);
 	void *arg;
 
-	struct dht_keep *set;     /* NULL: there is no address to announce */
-	struct dht_keep *leaving; /* withdraws from addresses that have gone; or NULL */
-	uint32_t first, last;     /* the queue of contents that have changed */
-	uint32_t queued;          /* the length of the queue */
-	uint64_t since_ms;        /* since when the queue's first hash waits; 0: not set yet */
-	size_t there;             /* hashes that the directory has */
+	struct dht_keep *set; /* NULL: there is no address to announce */
+	struct leaving
+		*leaving;     /* the list of addresses that have gone, until they are withdrawn */
+	uint32_t first, last; /* the queue of contents that have changed */
+	uint32_t queued;      /* the length of the queue */
+	uint64_t since_ms;    /* since when the queue's first hash waits; 0: not set yet */
+	size_t there;         /* hashes that the directory has */
 	/* hashes whose files are all on hung mounts; set by the caller */
 	size_t withheld;
 	uint32_t ttl_s; /* the shortest TTL that a server has granted; 0: none yet */

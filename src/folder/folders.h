@@ -111,11 +111,11 @@ int folders_new(struct folders **out, const struct folders_conf *conf);
  * folders_open() stay valid. Call it between two folders_process(). */
 void folders_set_paths(struct folders *f, const char *const *paths, size_t count);
 
-/* A change of the provider addresses, or of their TTL. */
+/* A change of the provider addresses, or of their TTL. No ip in it is NULL. */
 struct folders_move {
 	const struct dht_put_options *places; /* announce for these from now on */
 	size_t place_count;                   /* 0: announce nothing */
-	const struct dht_put_options *gone;   /* earlier ones, to be withdrawn in one attempt */
+	const struct dht_put_options *gone;   /* earlier ones, to be withdrawn */
 	size_t gone_count;
 };
 

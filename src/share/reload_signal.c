@@ -3,6 +3,8 @@
 
 #include <errno.h>
 #include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/signalfd.h>
 #include <unistd.h>
@@ -46,11 +48,37 @@ void reload_signal_answer(pid_t asker, int status)
 		(void)sigqueue(asker, SIGURG, (union sigval){.sival_int = status});
 }
 
+/* Whether /proc shows that the process is not ours, or does not wait for SIGRTMIN. The signal would
+ * end it, or mean something else. */
+static bool is_unprepared(pid_t pid)
+{
+	char line[256];
+	bool unprepared = false;
+
+	snprintf(line, sizeof(line), "/proc/%d/status", (int)pid);
+	FILE *status = fopen(line, "re");
+	if (!status)
+		return false;
+	while (fgets(line, sizeof(line), status)) {
+		if (strncmp(line, "Name:", strlen("Name:")) == 0)
+			unprepared |= !strstr(line, "dht");
+		if (strncmp(line, "SigBlk:", strlen("SigBlk:")) == 0)
+			unprepared |= !(
+				strtoull(line + strlen("SigBlk:"), NULL, 16) >> (SIGRTMIN - 1) & 1);
+	}
+	fclose(status);
+	return unprepared;
+}
+
 int reload_signal_ask(pid_t pid, struct fault *f)
 {
 	siginfo_t answer = {0};
 	sigset_t set;
 
+	if (is_unprepared(pid))
+		return fault_set(f, EXIT_UNREACHABLE, "noService",
+			"check the process id; a dht share from before an upgrade needs a restart",
+			"process %d is no dht share that can reload", (int)pid);
 	sigemptyset(&set);
 	sigaddset(&set, SIGURG);
 	sigprocmask(SIG_BLOCK, &set, NULL);
@@ -67,6 +95,9 @@ int reload_signal_ask(pid_t pid, struct fault *f)
 		                   : fault_set(f, status, "notReloaded", HINT_LOG,
 					     "the settings were not applied");
 	}
+	if (kill(pid, 0) != 0)
+		return fault_set(f, EXIT_UNREACHABLE, "noService", HINT_LOG,
+			"process %d has exited", (int)pid);
 	return fault_set(f, EXIT_NO_ANSWER, "noAnswer",
 		"a dht share of another user cannot answer: run this as its user, or use systemctl "
 		"reload dht-share",

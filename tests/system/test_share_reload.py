@@ -214,6 +214,42 @@ class Reload(test_share.ShareTest):
         self.sharer.says("nothing has changed")
         self.assertEqual(self.sharer.stop()[0], 0)
 
+    def test_a_reload_that_would_listen_nowhere_fails(self):
+        taken = self.space.socket(socket.AF_INET, socket.SOCK_STREAM)
+        self.addCleanup(taken.close)
+        taken.bind(("127.0.0.1", 8480))
+        taken.listen()
+        self.start(folders=[self.folder], to=[NETWORK])
+        self.write([self.folder])
+        self.assertEqual(self.ask_to_reload().returncode, 1)
+        self.sharer.says("127.0.0.1:8480: Address already in use")
+        self.assertEqual(self.status(b"one"), 200)
+
+    def test_addresses_that_go_during_an_outage_are_withdrawn_after_it(self):
+        if not shutil.which("nft"):
+            self.skipTest("needs nftables")
+        settings = {"folders": [self.folder], "to": [NETWORK]}
+        first, second, third = (f"{ADDRESS}:{port}" for port in (81, 82, 83))
+        self.start(listen=[first, second], **settings)
+        self.wait_providers(self.folder / "one", first, second)
+        self.space.run("nft", "add table ip cut; add chain ip cut in { type filter hook input "
+                       "priority 0; }; add rule ip cut in udp dport 8470 reject")
+        self.reload(listen=[third], **settings)
+        self.sharer.says("the files are not announced")
+        self.reload(listen=[second], **settings)
+        self.space.run("nft", "delete table ip cut")
+        self.wait_providers(self.folder / "one", second)
+
+    def test_another_process_gets_no_signal(self):
+        older = self.home / "dht-share"
+        older.symlink_to(shutil.which("sh"))
+        for program in ("sh", older):
+            with subprocess.Popen([program, "-c", "read line"], stdin=subprocess.PIPE) as other:
+                run = lab.dht("share", "--reload", other.pid)
+                other.communicate(b"\n")
+            self.assertEqual(other.returncode, 0)
+            self.assertIn("is no dht share that can reload", run.stderr)
+
     def test_a_folder_that_is_no_longer_shared_can_be_unmounted(self):
         subprocess.run(["mount", "-t", "tmpfs", "tmpfs", self.second], check=True)
         self.start(folders=[self.second, self.home / "missing"])

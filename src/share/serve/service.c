@@ -123,7 +123,8 @@ static int no_memory(char reason[HTTP_REASON])
 
 /* Starts one HTTP server for the metrics, one for `listen`, and one for the local address. They
  * take the sockets over from the service's current front. It is no error if the local address is in
- * use, so nothing is likely to fail once files are being served. */
+ * use, so nothing is likely to fail once files are being served; but a reload must leave some
+ * address. */
 static int start_servers(struct front *f, const struct service_conf *conf, char reason[HTTP_REASON])
 {
 	const struct addr local = conf->local ? *conf->local : default_local();
@@ -156,7 +157,7 @@ static int start_servers(struct front *f, const struct service_conf *conf, char 
 	http.listen_count = 1;
 	err = http_start(&f->servers[LOCAL], &http, reason);
 	f->is_local = err == 0;
-	return err == DHT_EBUSY ? 0 : err;
+	return err == DHT_EBUSY && (!s->front || conf->listen_count > 0) ? 0 : err;
 }
 
 /* Returns NULL if out of memory. */
