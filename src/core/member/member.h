@@ -21,6 +21,7 @@
  *
  * A forgotten member may be running behind a network split, and may have forgotten this server too.
  * So for a month this server tells it now and then that it has left, which it refutes if it can.
+ * Apart from seeds, only the last MEMBER_LEFT_MAX members that have left stay in the list.
  *
  * - A member's id is its IP and peer port, whatever address its messages come from. Its *start* is
  *   a random number that identifies one run of its process. Its *profile* has its weight, zone,
@@ -97,16 +98,17 @@
 #include "core/seal/seal.h"
 #include "core/member/view.h"
 
-#define MEMBER_OUT     64
-#define MEMBER_HELPERS 3
-#define MEMBER_HINTS   64
-#define MEMBER_HINTS_S 10
-#define MEMBER_PAGES_S 64
-#define MEMBER_LEAP    64
-#define MEMBER_FIND_MS 700
-#define MEMBER_TOLD_MS 3000
-#define MEMBER_MEMORY  (4 + RING_SLOTS * PEER_ENTRY_MIN) /* bytes, at most */
-#define MEMBER_SEED_MS 300000 /* a seed that has been silent for so long is reported */
+#define MEMBER_OUT      64
+#define MEMBER_HELPERS  3
+#define MEMBER_HINTS    64
+#define MEMBER_HINTS_S  10
+#define MEMBER_PAGES_S  64
+#define MEMBER_LEFT_MAX 64
+#define MEMBER_LEAP     64
+#define MEMBER_FIND_MS  700
+#define MEMBER_TOLD_MS  3000
+#define MEMBER_MEMORY   (4 + RING_SLOTS * PEER_ENTRY_MIN) /* bytes, at most */
+#define MEMBER_SEED_MS  300000 /* a seed that has been silent for so long is reported */
 
 struct members;
 

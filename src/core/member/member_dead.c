@@ -30,8 +30,29 @@ static bool has_enough(struct members *m)
 	return m->enough_us != 0 && now - m->enough_us >= wait_us;
 }
 
+/* Removes the member that left first, if more than MEMBER_LEFT_MAX have left. Seeds stay. */
+static void trim_left(struct members *m)
+{
+	struct member *first = NULL;
+	uint32_t count = 0;
+
+	for (uint16_t i = 0; i < m->count; i++) {
+		struct member *x = &m->all[m->sorted[i]];
+		if (x->state != PEER_LEFT || members_is_seed(m, &x->id))
+			continue;
+		count++;
+		if (!first || x->since_us < first->since_us)
+			first = x;
+	}
+	if (count <= MEMBER_LEFT_MAX)
+		return;
+	stats_inc(m->stats, STATS_MEMBERS_FORGOTTEN);
+	member_forget(m, first);
+}
+
 void members_forget_dead(struct members *m)
 {
+	trim_left(m);
 	if (!has_enough(m) || m->conf.forget_after_us == 0)
 		return;
 	for (uint16_t i = 0; i < m->count; i++) {
@@ -42,9 +63,10 @@ void members_forget_dead(struct members *m)
 	}
 }
 
-/* The message is a GOSSIP and no probe, because only a server that knows this one acts on it. A new
+/* Calls the forgotten member whose last call is the oldest. Returns false if none is due. The
+ * message is a GOSSIP and no probe, because only a server that knows this one acts on it. A new
  * server at the same address is not drawn into the cluster. */
-void members_call_forgotten(struct members *m, struct mail *mail)
+static bool call_next(struct members *m, struct mail *mail)
 {
 	struct member *first = NULL;
 
@@ -55,9 +77,16 @@ void members_call_forgotten(struct members *m, struct mail *mail)
 			first = x;
 	}
 	if (!first || m->now.mono_us - first->asked_us < MEMBER_DEAD_EVERY_US || MUTANT(59))
-		return;
+		return false;
 	struct flow flow = {.remote = first->id, .socket = FLOW_ASK, .may_fail = true};
 	first->asked_us = m->now.mono_us;
 	first->own_told = 0;
 	members_tell(m, mail, &flow, first);
+	return true;
+}
+
+void members_call_forgotten(struct members *m, struct mail *mail)
+{
+	for (unsigned i = 0; i < MEMBER_ASKS && call_next(m, mail); i++)
+		;
 }

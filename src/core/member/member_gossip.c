@@ -117,7 +117,9 @@ static void take_profile(struct members *m, struct member *x, const struct peer_
 static void hear_of_stranger(
 	struct members *m, const struct peer_entry *e, const struct addr *teller)
 {
-	if (!members_hint_ok(m, &e->id, &teller->ip) || e->state == PEER_LEFT)
+	/* A seed that has left is noted, or this server would wait for it for ever. */
+	if (!members_hint_ok(m, &e->id, &teller->ip) ||
+		(e->state == PEER_LEFT && !members_is_seed(m, &e->id)))
 		return;
 	if (e->start == 0) {
 		if (e->state == PEER_ALIVE)

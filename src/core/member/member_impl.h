@@ -369,8 +369,8 @@ void members_probe(struct members *m, struct mail *mail);
 void member_drop(struct members *m, struct member *x);
 /* Drops the members that have been dead for forget_after. Call it in each round of probes. */
 void members_forget_dead(struct members *m);
-/* Tells one dropped member that it counts as having left, so that it refutes this if it runs. Call
- * it in each round of probes. */
+/* Tells some dropped members that they count as having left, so that they refute this if they run.
+ * Call it in each round of probes. */
 void members_call_forgotten(struct members *m, struct mail *mail);
 
 /* member_gossip.c */

@@ -98,18 +98,20 @@ static uint32_t comers(const struct change *c, uint32_t p)
 	return mask;
 }
 
-/* If a forgotten member is back, returns how many were forgotten: they may have been running
- * together behind a network split. Otherwise 0. */
+/* If a forgotten member is back, or a dead one that has run all the time, returns how many were
+ * forgotten: they may have been running together behind a network split. Otherwise 0. */
 static uint32_t count_forgotten(const struct change *c)
 {
 	uint32_t count = 0;
 	bool back = false;
 
 	for (uint16_t slot = 0; slot < c->old->slots; slot++) {
-		if (c->old->members[slot].state != PEER_LEFT)
-			continue;
-		count++;
-		back |= same_member(c->old, c->new, slot) && view_in_sight(&c->new->members[slot]);
+		const struct view_member *was = &c->old->members[slot];
+		count += was->state == PEER_LEFT;
+		if (same_member(c->old, c->new, slot) && view_in_sight(&c->new->members[slot]))
+			back |= was->state == PEER_LEFT ||
+			        (was->state == PEER_DEAD &&
+					was->start == c->new->members[slot].start);
 	}
 	return back ? count : 0;
 }

@@ -108,10 +108,10 @@ static const struct setting settings[] = {
 			"others take over its records."},
 	{"cluster.forget_after", SETTING_DURATION, 0, 365 * SETTING_DAY_MS,
 		AT(cluster.forget_after_ms), LIVE, .initial = "\"1h\"",
-		.help = "A server that has been dead or stopped for this long is forgotten, "
-			"provided "
-			"that at least cluster.replicas servers are up. It may rejoin at any time. "
-			"With 0s, this never happens."},
+		.help = "A server that has been dead or stopped for this long is forgotten, if at "
+			"least cluster.replicas servers are up. It may rejoin at any time. With "
+			"0s, a server is forgotten only when others have replaced it, or by "
+			"dhtctl drop-peer."},
 	{"cluster.repair_interval", SETTING_DURATION, 1000, SETTING_DAY_MS,
 		AT(cluster.repair_interval_ms), LIVE, .initial = "\"30s\"",
 		.help = "How often servers compare their records and repair differences "

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /* Dead members are forgotten after two minutes, and found again. */
-#include "member_rig.h"
+#include "member_scene.h"
 
 #include "../../test_seed.h"
 
@@ -132,6 +132,41 @@ static void a_new_server_at_a_forgotten_address_is_left_alone(void **state)
 	net_free(net);
 }
 
+static void a_new_server_does_not_wait_for_a_forgotten_seed(void **state)
+{
+	struct net *net = started(5, true);
+	struct addr unmet[MEMBER_HINTS];
+
+	(void)state;
+	net_kill(net, 3);
+	net_kill(net, 4);
+	net_run(net, 2 * FORGET);
+	net_start(net, 4, 0);
+	members_set_seeds(net->nodes[4].m, (struct addr[]){net->nodes[0].id, net->nodes[3].id}, 2);
+	net_run(net, 10 * SECOND);
+	assert_int_equal(members_list_unmet(net->nodes[4].m, unmet), 0);
+	assert_int_equal(net_known(net, 4), 3);
+	net_free(net);
+}
+
+static void only_the_last_that_left_are_kept(void **state)
+{
+	struct scene s = scene_of(1, test_seed());
+	static uint8_t memory[MEMBER_MEMORY];
+
+	(void)state;
+	for (unsigned i = 1; i <= MEMBER_LEFT_MAX + 10; i++) {
+		struct addr id = net_addr("10.0.200.0:8471");
+		id.ip.b[15] = (uint8_t)i;
+		tell(s.net, update(&id, PEER_DEAD, INC, 1));
+		assert_int_equal(net_drop(s.net, 0, &id), 0);
+	}
+	net_run(s.net, 15 * SECOND);
+	members_memory(s.m, memory);
+	assert_int_equal(load_be16(memory + 2), MEMBER_LEFT_MAX + 2); /* with the server, and X */
+	net_free(s.net);
+}
+
 UNIT_MAIN()
 {
 	const struct CMUnitTest tests[] = {
@@ -141,6 +176,8 @@ UNIT_MAIN()
 		cmocka_unit_test(a_forgotten_server_returns),
 		cmocka_unit_test(a_long_split),
 		cmocka_unit_test(a_new_server_at_a_forgotten_address_is_left_alone),
+		cmocka_unit_test(a_new_server_does_not_wait_for_a_forgotten_seed),
+		cmocka_unit_test(only_the_last_that_left_are_kept),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

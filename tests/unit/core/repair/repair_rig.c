@@ -136,6 +136,10 @@ static struct view *make_view(const struct rig *r, uint32_t self)
 		v->members[i].speaks = true;
 		v->members[i].self = i == self;
 		v->members[i].state = !alive ? PEER_DEAD : n->leaving ? PEER_LEAVING : PEER_ALIVE;
+		if (!alive && n->forgotten) {
+			v->members[i].state = PEER_LEFT;
+			continue;
+		}
 		if (alive && n->suspect && i != self)
 			v->members[i].state = PEER_SUSPECT;
 		v->alive += alive;

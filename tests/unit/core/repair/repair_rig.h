@@ -41,6 +41,7 @@ struct node {
 	bool up;
 	bool member; /* false: gone for good. A member that is not up is dead */
 	bool leaving;
+	bool forgotten; /* those that do not hear it have forgotten it */
 	bool suspect;   /* the others suspect it */
 	bool light;     /* its weight is 0, so it is in no row */
 	bool founder;   /* it has no seeds */

@@ -431,6 +431,24 @@ static void no_miss_waits_for_a_suspect(void **state)
 	rig_free(r);
 }
 
+/* Behind a split, a dead and a forgotten server are a write quorum, whichever returns first. */
+static void a_forgotten_server_counts_when_a_split_ends(void **state)
+{
+	(void)state;
+	for (uint32_t first = 3; first <= 4; first++) {
+		struct rig *r = rig_new(3, 2, test_seed());
+		rig_cluster(r, 5);
+		r->node[3].side = r->node[4].side = 1;
+		r->node[4].forgotten = true;
+		rig_tell(r, 0);
+		assert_true(rig_until(r, all_complete, LONG_MS));
+		r->node[first].side = 0;
+		rig_tell(r, 0);
+		assert_true(rig_progress(r, 0).partial > 0);
+		rig_free(r);
+	}
+}
+
 /* Gives node 0 alone one more provider of hash 0. Returns the partition. */
 static uint32_t put_one(struct rig *r, uint32_t provider)
 {
@@ -540,6 +558,7 @@ UNIT_MAIN()
 		cmocka_unit_test(long_offers),
 		cmocka_unit_test(an_offer_is_no_miss),
 		cmocka_unit_test(no_miss_waits_for_a_suspect),
+		cmocka_unit_test(a_forgotten_server_counts_when_a_split_ends),
 		cmocka_unit_test(an_import_during_a_comparison),
 		cmocka_unit_test(an_import_during_a_pull),
 		cmocka_unit_test(an_import_into_a_partial_partition),
