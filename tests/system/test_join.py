@@ -237,6 +237,13 @@ class Join(test_init.OwnEtc):
         self.assertRegex(said, "had 'server = 192.0.2.[23]")
         self.assertEqual(machine.type("dht", "servers").stdout, "192.0.2.1:8470\n")
 
+    def test_a_server_that_begins_a_new_cluster_can_be_followed(self):
+        cluster, machine = self.cluster(1, 2, 3), self.machine(21)
+        machine.join(self.token(cluster, "--client"))
+        cluster.servers[0].stop()
+        machine.join(self.token(self.cluster(1), "--client"), "--force")
+        self.assertIn("server = 192.0.2.1\n", machine.path(DROP_IN).read_text())
+
     def test_what_stands_in_the_way_is_named(self):
         cluster, machine = self.cluster(1), self.machine(21)
         token = self.token(cluster, "--client")

@@ -135,27 +135,41 @@ static const struct survey_answer *own_server(const struct discovery *dy)
 	return is_own && a && a->error == 0 ? a : NULL;
 }
 
+/* Finds the cluster in a survey. *is_sure: servers that answer for another one are strangers. */
+static const struct survey_answer *find_cluster(const struct discovery *dy, bool *is_sure)
+{
+	const struct survey_answer *rival, *cluster = own_server(dy);
+
+	/* A server that is alone may only be cut off, like the halves of a split cluster. */
+	*is_sure = cluster && cluster->members.count > 1;
+	if (cluster)
+		return cluster;
+	cluster = survey_choose(&dy->survey, &dy->members, NULL, &rival);
+	*is_sure = cluster && !rival;
+	return cluster ? cluster : survey_choose(&dy->survey, &dy->survey.asked, NULL, &rival);
+}
+
 /* Returns whether the list is settled: each of its live servers has answered. */
 static bool ask_all(struct discovery *dy)
 {
-	const struct survey_answer *cluster, *rival = NULL;
 	struct server_names next;
+	bool is_sure;
 
 	dy->survey.asked = dy->list;
 	server_names_add(&dy->survey.asked, dy->setting);
+	if (dy->members.count == 0)
+		dy->members = dy->survey.asked;
 	survey_run(&dy->survey);
-	cluster = own_server(dy);
-	if (!cluster)
-		cluster = survey_choose(&dy->survey, &dy->survey.asked, NULL, &rival);
+	const struct survey_answer *cluster = find_cluster(dy, &is_sure);
 	if (!cluster)
 		return false;
-	dy->members = cluster->members;
+	if (is_sure)
+		dy->members = cluster->members;
 	size_t live = discovery_merge(&dy->survey, cluster, &next);
-	/* The halves of a split cluster look like rivals, so drop neither. */
-	for (size_t i = 0; rival && i < dy->survey.asked.count; i++)
+	for (size_t i = 0; !is_sure && i < dy->survey.asked.count; i++)
 		add_address(&next, dy->survey.asked.names[i]);
 	publish(dy, &next, live);
-	return live > 0 && !rival && has_all(&dy->survey.asked, &next) && dy->save_error == 0;
+	return live > 0 && is_sure && has_all(&dy->survey.asked, &next) && dy->save_error == 0;
 }
 
 static void *follow(void *arg)

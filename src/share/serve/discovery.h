@@ -9,6 +9,8 @@
  * they may only be cut off, so nothing but a live server pushes them out. It has up to
  * DISCOVERY_SERVERS entries. While no server answers, it stays as it is.
  *
+ * The servers that were members last are believed first. If only others answer, they are used, but
+ * nothing is dropped for their sake: another cluster may have taken an old address.
  * On a server's machine, that server is believed while it runs, whatever the others say.
  */
 #ifndef DHT_SHARE_SERVE_DISCOVERY_H

@@ -89,9 +89,10 @@ static void look_for_cluster(struct joining *j, struct fault *why)
 	if (s->args->share.count > 0 && plan_own_address(s, why) != 0)
 		return;
 	survey_run(&j->survey);
-	/* The token's servers may all be gone since then, but dht-share has found the new ones. */
-	j->cluster = survey_choose(&j->survey, has_joined_before(j) ? &j->survey.asked : &j->given,
-		s->token.name, &rival);
+	j->cluster = survey_choose(&j->survey, &j->given, s->token.name, &rival);
+	/* The token's servers may all be gone by now, but dht-share has found the new ones. */
+	if (!j->cluster && !s->args->force && has_joined_before(j))
+		j->cluster = survey_choose(&j->survey, &j->known, s->token.name, &rival);
 	if (rival) {
 		fault_set(why, EXIT_NO_ANSWER, "otherCluster", "get a new token",
 			"%s and %s are in different clusters", j->cluster->server, rival->server);
@@ -141,9 +142,12 @@ static int check_announcing(struct joining *j)
 	if (connect_open(session) != 0)
 		return j->setup.fault->status;
 	int err = dht_drop(session->dht, &hash, 1, NULL, &status);
-	return err == DHT_ERR_AUTH_NEEDED || err == DHT_ERR_AUTH_FAILED
-	               ? connect_fault(session, err)
-	               : 0;
+	if (err == DHT_ERR_AUTH_NEEDED || err == DHT_ERR_AUTH_FAILED)
+		return connect_fault(session, err);
+	if (err)
+		setup_warn(&j->setup, "the files may not get announced: a test at %s failed: %s",
+			j->cluster->server, dht_strerror(err));
+	return 0;
 }
 
 /* ---- The plan ---- */

@@ -201,8 +201,10 @@ int changes_start_share(struct setup *s, bool is_wanted, bool has_new_server)
 	if (u->was_active)
 		restarts = has_new_server || s->resumes || s->files[SETUP_CLIENT].text;
 	/* Even if nothing was written, as its files may have been edited since its start. */
-	if (!restarts && s->args->share.count > 0)
+	if (!restarts && s->args->share.count > 0) {
+		u->restarted = true; /* for a rollback */
 		restarts = !changes_systemctl("reload", u, NULL);
+	}
 	if (restarts && changes_restart(s, u) != 0)
 		return s->fault->status;
 	return is_wanted ? changes_enable(s, u) : 0;

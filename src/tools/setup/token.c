@@ -12,6 +12,7 @@
 #define CHECKSUM_LEN 4
 #define V4_WIDTH     4
 #define V6_WIDTH     16
+#define OLD_REST_MAX 64  /* the bytes of name and fields that version 0.3.0 accepts */
 #define BYTES_MAX    720 /* leaves room for the fields of later versions */
 
 enum field {
@@ -51,12 +52,21 @@ static void put_server(struct writer *w, const struct token_server *s)
 	put_ip(w, &s->peer.ip, width_of(&s->peer.ip));
 }
 
+/* How many servers to name: fewer if version 0.3.0 can then read the token, but at least two. */
+static size_t servers_to_put(const struct token *t)
+{
+	size_t used = strlen(t->name) + 3, each = 5 + width_of(&t->servers[0].peer.ip);
+	size_t fit = used < OLD_REST_MAX ? 1 + (OLD_REST_MAX - used) / each : 1;
+
+	return t->for_client || fit < 2 || fit > t->server_count ? t->server_count : fit;
+}
+
 static void put_fields(struct writer *w, const struct token *t)
 {
 	write_u8(w, 0);
 	write_u8(w, FIELD_SERVERS);
 	uint8_t *length = write_room(w, 1);
-	for (size_t i = 1; i < t->server_count; i++)
+	for (size_t i = 1; i < servers_to_put(t); i++)
 		put_server(w, &t->servers[i]);
 	*length = (uint8_t)(w->p - length - 1);
 }

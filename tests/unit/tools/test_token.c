@@ -167,6 +167,11 @@ static void version_0_3_0_can_read_five_servers(void **state)
 	assert_in_range(bytes_of(&t, five), head, head + 64);
 	assert_memory_equal(one, five, head);
 	assert_string_equal((char *)five + head, "default");
+
+	t = example("2001:db8::/64", "[2001:db8::7]:8471", "default");
+	head = bytes_of(&t, one);
+	add_servers(&t);
+	assert_in_range(bytes_of(&t, five), head + 2 * 21, head + 64);
 }
 
 static void later_fields_are_skipped_or_refused(void **state)

@@ -60,6 +60,21 @@ static int meet_cluster(struct setup *s)
 	return s->fault->status;
 }
 
+/* Removes the servers that dht-share has found so far. They may be another cluster's, and would
+ * still be used if the setting `server` is the same as then. */
+static int forget_discovered(struct setup *s)
+{
+	static const char path[] = SERVER_NAMES_SHARE_FILE;
+
+	if (s->dhtd->is_member || access(path, F_OK) != 0)
+		return 0;
+	s->share_unit.restarted |= s->share_unit.was_active;
+	if ((s->share_unit.was_active && !changes_systemctl("stop", &s->share_unit, s->fault)) ||
+		undo_remember(&s->undo, path, false, s->fault) != 0)
+		return s->fault->status;
+	return unlink(path) == 0 ? 0 : changes_file_fault(s->fault, "remove", path);
+}
+
 static void take_back(struct setup *s)
 {
 	struct dhtd_setup *d = s->dhtd;
@@ -81,7 +96,7 @@ int apply_all(struct setup *s)
 	d->unit.was_active = changes_systemctl("is-active", &d->unit, NULL);
 	s->share_unit.was_active = changes_systemctl("is-active", &s->share_unit, NULL);
 	if (setup_pause(s, 0) == 0 && changes_write(s) == 0 && start_server(s) == 0 &&
-		(d->seed_count == 0 || meet_cluster(s) == 0) &&
+		(d->seed_count == 0 || meet_cluster(s) == 0) && forget_discovered(s) == 0 &&
 		changes_start_share(s, s->args->share.count > 0, d->unit.restarted) == 0)
 		return 0;
 	setup_pause(s, 0);
