@@ -164,13 +164,20 @@ static const struct survey_answer *present_server(const struct joining *j)
 	return NULL;
 }
 
-/* Whether the present settings lead to enough of the cluster's servers, and will follow them. */
+/* Whether the present settings lead to enough of the cluster's servers and to no other, and will
+ * follow them. */
 static bool knows_enough(const struct joining *j)
 {
 	size_t n = 0;
 
-	for (size_t i = 0; i < j->known.count; i++)
-		n += survey_agree(j->cluster, survey_find(&j->survey, j->known.names[i]));
+	for (size_t i = 0; i < j->known.count; i++) {
+		const struct survey_answer *a = survey_find(&j->survey, j->known.names[i]);
+
+		if (survey_agree(j->cluster, a))
+			n++;
+		else if (a && a->error == 0)
+			return false;
+	}
 	return j->setup.client.defaults.discover == DISCOVER_YES &&
 	       (n >= ENOUGH_KNOWN || n >= j->cluster->members.count);
 }
