@@ -5,6 +5,7 @@
 
 #include "fuzz.h"
 #include "share/line/protocol.h"
+#include "share/line/report.h"
 
 static void assert_fits(char *text)
 {
@@ -20,6 +21,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	struct line_ticket ticket;
 	struct line_status status;
 	struct line_join join;
+	struct report report;
 
 	assert(header);
 	if (line_read_claim(header, &claim)) {
@@ -35,6 +37,13 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	if (line_read_ticket(text, size, &ticket)) {
 		assert(ticket.count <= LINE_BEFORE && ticket.place.line != 0);
 		assert_fits(line_write_ticket(&ticket));
+	}
+	if (report_read(text, size, &report)) {
+		json_t *value = report_json(&report);
+		assert_fits(json_dumps(value, JSON_COMPACT));
+		assert(report_from_port(report_to_port(&report), &(struct report){0}) ||
+			report.state == REPORT_NONE);
+		json_decref(value);
 	}
 	return 0;
 }

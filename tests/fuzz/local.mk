@@ -57,7 +57,7 @@ tests_fuzz_replay_sums_SOURCES = tests/fuzz/fuzz_sums.c tests/fuzz/fuzz.h tests/
 tests_fuzz_replay_sums_LDADD = $(fuzz_sums_ldadd)
 
 tests_fuzz_replay_line_SOURCES = tests/fuzz/fuzz_line.c tests/fuzz/fuzz.h tests/fuzz/replay.c
-tests_fuzz_replay_line_LDADD = libshare.la libbase.la $(JANSSON_LIBS)
+tests_fuzz_replay_line_LDADD = libshare.la libsys.la libbase.la $(JANSSON_LIBS) $(NETTLE_LIBS)
 
 tests_fuzz_replay_tracker_SOURCES = tests/fuzz/fuzz_tracker.c tests/fuzz/fuzz.h tests/fuzz/replay.c
 tests_fuzz_replay_tracker_LDADD = libcore.la
@@ -112,7 +112,7 @@ tests_fuzz_fuzz_sums_SOURCES = tests/fuzz/fuzz_sums.c tests/fuzz/fuzz.h
 tests_fuzz_fuzz_sums_LDADD = $(fuzz_sums_ldadd)
 tests_fuzz_fuzz_sums_LDFLAGS = $(fuzz_ldflags)
 tests_fuzz_fuzz_line_SOURCES = tests/fuzz/fuzz_line.c tests/fuzz/fuzz.h
-tests_fuzz_fuzz_line_LDADD = libshare.la libbase.la $(JANSSON_LIBS)
+tests_fuzz_fuzz_line_LDADD = libshare.la libsys.la libbase.la $(JANSSON_LIBS) $(NETTLE_LIBS)
 tests_fuzz_fuzz_line_LDFLAGS = $(fuzz_ldflags)
 tests_fuzz_fuzz_tracker_SOURCES = tests/fuzz/fuzz_tracker.c tests/fuzz/fuzz.h
 tests_fuzz_fuzz_tracker_LDADD = libcore.la

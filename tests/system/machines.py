@@ -6,6 +6,7 @@ import hashlib
 import http.client
 import http.server
 import json
+import pathlib
 import threading
 import time
 
@@ -76,7 +77,13 @@ class Machine:
         self.service = test.start("share", "--to", NEAR, "--neighbours", NEAR, "--listen", self.at,
                                   "--config", conf, *options, self.folder, **more)
         test.assertIn("sharing", self.service.stdout.readline())
+        lab.wait_for(self.has_socket, "a fetch can find dht share")
         self.process = None
+
+    def has_socket(self):
+        top = self.folder.stat()
+        name = f"@dht-share/1/{top.st_dev:x}/{top.st_ino:x}\n"
+        return name in pathlib.Path("/proc/net/unix").read_text(errors="replace")
 
     def fetch(self, *options, to=None, **more):
         self.process = self.test.fetch(self.test.hash, "-o", to or self.file, *options, **more)

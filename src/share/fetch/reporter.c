@@ -285,7 +285,9 @@ void reporter_end(
 	struct report report = describe(r, topic, clock_ms());
 	bool is_asked_for = topic == REPORTER_LIST || !r->topics[REPORTER_LIST].is_on;
 	r->topics[topic].is_on = false;
-	r->source[0] = r->failure[0] = r->waits[0] = '\0';
+	r->failure[0] = r->waits[0] = '\0';
+	if (is_asked_for)
+		r->source[0] = '\0';
 	report.state = f->status != 0 ? REPORT_FAILED : REPORT_COMPLETE;
 	snprintf(report.reason, sizeof(report.reason), "%.*s", REPORT_REASON_MAX - 1,
 		f->status != 0 ? f->message : r->why);

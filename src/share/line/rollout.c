@@ -189,7 +189,7 @@ int rollout_collect(struct rollout *s, struct dht *dht, const struct dht_hash *h
 		if (err == DHT_ERR_PARTIAL && answers[key].error != 0)
 			err = answers[key].error;
 	}
-	if (err == 0 && !(s->machines = calloc(most, sizeof(*s->machines))))
+	if (err == 0 && (!answers || !(s->machines = calloc(most, sizeof(*s->machines)))))
 		err = DHT_ERR_MEMORY;
 	if (err == 0) {
 		add_served(s, answers);

@@ -94,6 +94,36 @@ static void a_source_without_a_size_is_waited_for_only_if_nobody_knows_it(void *
 	}
 }
 
+/* Whether a member stays for a minute behind a source that has this status, and gets `rate` bytes a
+ * second. */
+static bool stays_behind(struct line_status source, uint64_t rate)
+{
+	struct line_watch w = {0};
+	struct line_status own = {.role = LINE_MEMBER};
+
+	line_follow(&w, &ticket, 0, 1000);
+	source.total = ticket.total;
+	source.rate = rate;
+	for (uint64_t ms = 1000; ms < 60000; ms += 100) {
+		source.size = rate * (ms - 1000) / 1000;
+		line_heard(&w, &source, 1, ms);
+		if (line_step(&w, source.size, ms) != LINE_STAY)
+			return false;
+	}
+	line_describe(&w, &own, 60000);
+	assert_true(own.is_waiting == source.is_waiting && own.rate_limit == source.rate_limit);
+	return true;
+}
+
+static void a_wait_or_a_limit_is_no_stall_and_is_handed_down(void **state)
+{
+	(void)state;
+	assert_true(stays_behind((struct line_status){LINE_HEAD, .is_waiting = true}, 0));
+	assert_true(stays_behind((struct line_status){LINE_FIRST, .rate_limit = 2000}, 2000));
+	assert_false(stays_behind((struct line_status){LINE_MEMBER, .rate_limit = 2000}, 0));
+	assert_false(stays_behind((struct line_status){.role = LINE_MEMBER}, 2000));
+}
+
 static void an_own_pause_is_not_held_against_the_source(void **state)
 {
 	struct line_watch w = {0};
@@ -124,6 +154,7 @@ UNIT_MAIN()
 		cmocka_unit_test(of_two_machines_one_is_served),
 		cmocka_unit_test(a_source_is_left_only_for_its_own_fault),
 		cmocka_unit_test(a_source_without_a_size_is_waited_for_only_if_nobody_knows_it),
+		cmocka_unit_test(a_wait_or_a_limit_is_no_stall_and_is_handed_down),
 		cmocka_unit_test(an_own_pause_is_not_held_against_the_source),
 		cmocka_unit_test(only_progress_allows_more_than_twelve_joins),
 	};
