@@ -6,7 +6,6 @@ bench/rollout.py measures how close a rollout comes to it."""
 import concurrent.futures
 import contextlib
 import hashlib
-import tempfile
 import time
 import urllib.request
 
@@ -103,14 +102,14 @@ class NotTooSlow(LimitTest):
     SIZE = 200 << 10
 
     def test_a_limited_transfer_needs_one_request(self):
-        for_both = {"file": self.data}
-        free = Machine(self, files=for_both, settings={"metrics": [f"{lab.address()}:8481"]})
-        limited = Machine(self, files=for_both,
+        other = seeded.data(self.SIZE)
+        free = Machine(self, files={"file": self.data},
+                       settings={"metrics": [f"{lab.address()}:8481"]})
+        limited = Machine(self, files={"file": other},
                           settings={"upload_rate": "32K", "metrics": [f"{lab.address()}:8481"]})
         with self.takes(6):
-            fetches = [self.start("fetch", self.hash, "-o", tempfile.mkdtemp(dir=self.folder),
-                                  "--neighbours", one.ip, *more)
-                       for one, more in ((free, ["--limit-rate", "32K"]), (limited, []))]
+            fetches = [self.fetch(self.hash, "-o", self.folder, "--limit-rate", "32K"),
+                       self.fetch(hashlib.sha256(other).hexdigest(), "-o", self.folder)]
             for process in fetches:
                 self.assertEqual(self.ends(process), "")
         for one in (free, limited):

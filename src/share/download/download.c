@@ -48,6 +48,7 @@ enum download_end download_transfer(struct download *d, struct transfer *t, enum
 	t->limit = &d->limit;
 	t->verify = &d->verify;
 	d->source = t->from;
+	(void)download_step(d, NULL); /* a short transfer may end before its first step */
 	*how = transfer_run(t);
 	member_tell(d, t);
 	if (*how == TRANSFER_BROKEN) {
