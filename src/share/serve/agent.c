@@ -44,6 +44,8 @@ struct agent {
 	pthread_t thread;
 	int wake_fd;
 	atomic_bool stopping;
+	atomic_bool was_woken,
+		has_looked; /* agent_wake() was called; the sockets were updated since */
 	size_t listener_count;
 	struct listener listeners[AGENT_FOLDERS];
 	struct client clients[AGENT_CLIENTS];
@@ -257,7 +259,9 @@ static void *run_agent(void *arg)
 	thread_name("agent");
 	while (!d->stopping)
 		if (serve(d, clock_left_ms(look_ms)) || clock_left_ms(look_ms) == 0) {
+			bool was_woken = d->was_woken;
 			update_listeners(d);
+			d->has_looked = was_woken;
 			look_ms = clock_ms() + LOOK_MS;
 		}
 	return NULL;
@@ -310,7 +314,10 @@ void agent_set_addresses(struct agent *d, const struct line_addresses *addresses
 
 void agent_wake(struct agent *d)
 {
+	d->was_woken = true;
 	eventfd_write(d->wake_fd, 1);
+	while (!d->has_looked && !d->stopping)
+		poll(NULL, 0, 1);
 }
 
 void agent_stop(struct agent *d)

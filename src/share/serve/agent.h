@@ -27,7 +27,8 @@ struct agent *agent_start(struct uploads *uploads, struct folders *folders,
 /* Replaces the addresses. Fetches that are connected keep those that they were told. */
 void agent_set_addresses(struct agent *d, const struct line_addresses *addresses);
 
-/* Makes the thread update its sockets, because the shared folders may have changed. */
+/* Makes the thread update its sockets, because the shared folders may have changed. The first call
+ * waits for that, so that a fetch finds the sockets once dht share says that it is sharing. */
 void agent_wake(struct agent *d);
 
 /* d may be NULL. */
