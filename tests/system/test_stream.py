@@ -131,6 +131,17 @@ class Stream(lab.FolderTest):
         self.assertEqual(self.ask(plain, there), [there, "noAnswer"])
         self.assertEqual(self.end(plain)[:2], (7, ""))
 
+    def test_one_line_has_errors_on_one_line(self):
+        server = self.other_server()
+        status, out, _ = self.end(self.start("-o", "json", "get", "--one-line", server=server),
+                                  "aa02\nxx\n")
+        self.assertEqual((status, list(json.loads(out.splitlines()[-1]))), (2, ["error"]))
+        server.stop()
+        status, out, _ = self.end(self.start("-o", "json", "get", "--one-line", server=server),
+                                  "aa02\n")
+        self.assertEqual((status, [list(json.loads(one)) for one in out.splitlines()]),
+                         (3, [["error"]]))
+
     def test_a_keeper_checks_its_server_before_the_first_line(self):
         server = self.other_server()
         server.stop()

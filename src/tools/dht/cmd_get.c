@@ -162,6 +162,15 @@ static int get_all(struct getting *g)
 	return status;
 }
 
+/* Prints the command's error as one more line of JSON. */
+static void show_fault_line(struct console *c)
+{
+	if (!console_json(c) || c->fault.status == 0 || c->fault.shown || ferror(c->out))
+		return;
+	render_event(c, NULL, json_pack("{s:o}", "error", fault_json(&c->fault)));
+	c->fault.shown = true;
+}
+
 static int get_run(const struct invocation *v)
 {
 	struct session *s = v->context;
@@ -174,6 +183,8 @@ static int get_run(const struct invocation *v)
 		status = connect_open(s);
 	if (status == 0)
 		status = get_all(&g);
+	if (g.one_line)
+		show_fault_line(&s->console);
 	input_free(&g.input);
 	return status;
 }
