@@ -52,7 +52,7 @@ struct membership {
 	struct line_status status;       /* as last reported through the outlet */
 	uint64_t told_ms;
 	bool has_served;  /* the upstream machine has answered before */
-	bool is_down;     /* and refuses connections now: its dht share may be restarting */
+	bool is_down;     /* it has refused a connection, and sent no byte since: a restart? */
 	unsigned cuts;    /* how often in a row it has closed the connection early */
 	uint64_t away_ms; /* since when this machine's dht share is away; 0: it is not */
 

@@ -498,7 +498,6 @@ void member_check(struct download *d, const struct addr *machine, uint64_t now)
 		line_read_status(d->call.text, d->call.len, &status)) {
 		line_heard(&m->watch, &status, (uint32_t)(now - m->asked_ms), now);
 		m->has_served = true;
-		m->is_down = false;
 	}
 }
 
