@@ -165,6 +165,13 @@ class Index(ReleaseTest):
             with self.subTest(globs=globs):
                 self.assertEqual(self.listed(*(f"--exclude={one}" for one in globs)), left)
 
+    def test_mistakes_get_a_warning(self):
+        fill(self.source, {"logs/a": b"1"})
+        for glob, text in ((self.source / "logs", "matches nothing"), ("*", "names no file")):
+            run = lab.dht("index", self.source, "--exclude", glob)
+            self.assertEqual(run.returncode, 0)
+            self.assertIn(text, run.stderr)
+
     def test_follow(self):
         fill(self.folder, {"blobs/1": b"weights", "more/in/2": b"2"})
         (self.source / "model").symlink_to("../blobs/1")

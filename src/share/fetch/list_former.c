@@ -385,7 +385,9 @@ size_t list_tell_leftovers(struct release *r)
 	if (count > NAMES_TOLD)
 		snprintf(names + len, sizeof(names) - len, " and %zu more", count - NAMES_TOLD);
 	if (count > 0)
-		list_note(r, "left over from earlier releases in %s: %s; --delete removes %s",
+		list_note(r,
+			"left over from earlier releases in %s: %s; --delete removes %s if "
+		        "unchanged",
 			r->conf->folder, names, count > 1 ? "them" : "it");
 	return count;
 }

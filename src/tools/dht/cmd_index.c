@@ -49,6 +49,7 @@ struct index {
 	struct stat old_list;  /* of the file that is there now; zeros: none */
 	struct sums sums;      /* a file's size is SUMS_NO_SIZE until it is hashed */
 	struct user_cache cache;
+	bool has_matched[OPTS_TEXTS_MAX]; /* for each --exclude */
 	size_t files, left_out;
 	uint64_t bytes;
 };
@@ -135,14 +136,15 @@ static bool is_bookkeeping(const struct index *x, const FTSENT *e, const char *n
 		       st->st_dev == x->old_list.st_dev);
 }
 
-static bool is_skipped(const struct index *x, const FTSENT *e, const char *name)
+static bool is_skipped(struct index *x, const FTSENT *e, const char *name)
 {
 	bool is_folder = e->fts_info == FTS_D || e->fts_info == FTS_DP || e->fts_info == FTS_DC;
+	bool is_excluded = false;
 
 	for (size_t i = 0; i < x->given->excludes.count; i++)
 		if (matches(x->given->excludes.items[i], e, name, is_folder))
-			return true;
-	return is_bookkeeping(x, e, name, is_folder);
+			is_excluded = x->has_matched[i] = true;
+	return is_excluded || is_bookkeeping(x, e, name, is_folder);
 }
 
 /* Adds one entry to the list. name is relative to the indexed folder. A folder is listed only if it
@@ -199,7 +201,18 @@ static int collect(struct index *x)
 {
 	int error = files_visit(x->folder, x->given->follows, visit_entry, x);
 
-	return error != 0 ? unreadable(x, x->folder, error) : x->console->fault.status;
+	if (error != 0 || x->console->fault.status != 0)
+		return error != 0 ? unreadable(x, x->folder, error) : x->console->fault.status;
+	for (size_t i = 0; i < x->given->excludes.count; i++)
+		if (!x->has_matched[i])
+			console_warn(x->console,
+				"--exclude %s matches nothing: patterns are relative to %s",
+				x->given->excludes.items[i], x->folder);
+	if (x->files == 0)
+		console_warn(x->console,
+			"the list of %s names no file: dht fetch --delete would empty its copies",
+			x->folder);
+	return 0;
 }
 
 /* ---- Hashing ---- */
