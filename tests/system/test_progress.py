@@ -95,6 +95,16 @@ class Progress(ProgressTest):
             one.finish()
             self.row(one.ip, state="complete")
 
+    def test_a_quick_success_replaces_a_failure(self):
+        one, web = Machine(self), self.web(lambda r: r.reply(200, self.data))
+        one.fetch()
+        self.ends(one.process, 5)
+        self.row(one.ip, state="failed")
+        one.fetch("--from", f"http://{web.at}/file")
+        one.finish()
+        one.file.unlink()
+        self.assertNotIn("failed", self.progress().stdout)
+
     def test_a_machine_without_dht_share(self):
         web = self.held()
         process = self.fetch(self.hash, "-o", self.folder / "got", "--from", web.url)

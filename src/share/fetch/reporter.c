@@ -218,17 +218,13 @@ static void discard(struct reporter *r)
 struct reporter *reporter_new(void)
 {
 	struct reporter *r = calloc(1, sizeof(*r));
-	pthread_condattr_t monotonic;
 
 	if (!r)
 		return NULL;
 	r->call.route = REPORT_ROUTE;
 	pthread_mutex_init(&r->sending, NULL);
 	pthread_mutex_init(&r->lock, NULL);
-	pthread_condattr_init(&monotonic);
-	pthread_condattr_setclock(&monotonic, CLOCK_MONOTONIC);
-	pthread_cond_init(&r->stop, &monotonic);
-	pthread_condattr_destroy(&monotonic);
+	thread_cond_init(&r->stop);
 	if (thread_start(&r->thread, run_reporter, r) == 0)
 		return r;
 	discard(r);
@@ -294,10 +290,9 @@ void reporter_end(
 	pthread_mutex_unlock(&r->lock);
 	if (f->status == 0)
 		report.bytes = report.total = report.total ? report.total : report.bytes;
-	/* A list that is complete replaces the report of an earlier failure. A file does so by
-	 * being shared. */
+	/* Even a quick success replaces the service's report of an earlier failure. */
 	bool is_news = r->sent[topic].is_any || (is_asked_for && f->status != 0);
-	if (is_news || topic == REPORTER_LIST)
+	if (is_news || is_asked_for)
 		send_report(r, &r->sent[topic], r->topics[topic].sha256, &report,
 			is_news && may_announce);
 	pthread_mutex_unlock(&r->sending);
