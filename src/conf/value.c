@@ -135,6 +135,9 @@ static int read_scaled(const struct reading *r)
 			is_time && r->text[strspn(r->text, " 0123456789")] == '\0' ? "has no unit"
 										   : "is not known",
 			hint);
+	if (err == DHT_EUNITS && strchr(r->text, '.'))
+		return fault(
+			r, "\"%s\" has a fraction: use a whole number of a smaller unit", r->text);
 	if (err == DHT_EUNITS && is_time)
 		return fault(r, "\"%s\" has an unknown unit (ms, s, m, h, d)", r->text);
 	if (err == DHT_EUNITS)

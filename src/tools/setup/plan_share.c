@@ -4,6 +4,7 @@
 
 #include <errno.h>
 #include <libgen.h>
+#include <pwd.h>
 #include <stdlib.h>
 #include <sys/stat.h>
 
@@ -55,6 +56,9 @@ static int add_folder(struct setup *s, const char *given)
 	if (is_there && (stat(path, &st) != 0 || !S_ISDIR(st.st_mode)))
 		return fault_set(
 			s->fault, EXIT_FAILED, "noFolder", NULL, "%s is not a folder", given);
+	if (!s->args->force && !getpwnam(USER))
+		return fault_set(s->fault, EXIT_FAILED, "noUser", "install the package dht-share",
+			"there is no user " USER " for dht-share.service");
 	/* --force skips these checks, as an administrator may have changed the unit. */
 	if (!s->args->force && hidden_by(path))
 		return fault_set(s->fault, EXIT_FAILED, "hiddenFolder", HINT,
