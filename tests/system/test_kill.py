@@ -45,7 +45,7 @@ class Bytes(threading.Thread):
         self.clients = {a: lab.Client(a) for a in test.addresses}
 
     def ask(self, what, make, good):
-        """Makes one request. good: whether an answer is right."""
+        """Makes one request. good: whether an answer is right. Returns the server that gave it."""
         transaction, start, said = raw.txid(), time.monotonic(), []
         order = self.rng.sample(self.test.addresses, SERVERS)
         for n, address in zip(range(1, TRIES + 1), itertools.cycle(order)):
@@ -53,7 +53,7 @@ class Bytes(threading.Thread):
             if answer and good(answer, transaction):
                 self.tries[n] += 1
                 self.slowest = max(self.slowest, time.monotonic() - start)
-                return
+                return address
             said.append((address, answer and answer[11:].hex()))
             self.silent += answer is None
             # A server gives up on owners that stall, and then answers with what it has.
@@ -61,6 +61,7 @@ class Bytes(threading.Thread):
                 self.wrong.append(f"{what}: {said}, {time.monotonic() - start:.2f} s, "
                                   f"{self.test.dead} is dead")
         self.faults.append(f"{what}: {said}, {self.test.dead} is dead")
+        return None
 
     @staticmethod
     def once(client, request, transaction):
@@ -85,10 +86,12 @@ class Bytes(threading.Thread):
             self.look_up(self.rng.choice(self.test.known))
             if self.rng.random() < 0.3:
                 key = self.rng.randbytes(32)
-                self.ask(f"announce {key.hex()}",
-                         lambda t, key=key: raw.announce(t, [key], "192.0.2.7", 80),
-                         lambda a, t: a[0] == raw.DONE and raw.done_of(a, t)[1] == [0])
-                self.look_up(key)
+                by = self.ask(f"announce {key.hex()}",
+                              lambda t, key=key: raw.announce(t, [key], "192.0.2.7", 80),
+                              lambda a, t: a[0] == raw.DONE and raw.done_of(a, t)[1] == [0])
+                # A starting server whose seeds get no CPU for MEMBER_FIND_MS stores by itself.
+                if lab.TIMING or by != self.test.dead:
+                    self.look_up(key)
         for client in self.clients.values():
             client.close()
 

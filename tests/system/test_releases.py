@@ -221,7 +221,7 @@ class Index(ReleaseTest):
             self.assertIn("log keeps changing", run.stderr)
 
     def test_a_folder_that_is_not_shared_gets_a_warning(self):
-        (self.source / "in").mkdir()
+        fill(self.source, {"in/a": b"1"})
         self.assertIn("is not shared", lab.dht("index", self.source / "in").stderr)
         self.share()
         self.assertEqual(lab.dht("index", self.source / "in").stderr, "")

@@ -31,6 +31,15 @@ static bool is(const uint8_t hash[32], const char *hex)
 	return dht_hash_parse(hex, &h) == 0 && memcmp(h.bytes, hash, 32) == 0;
 }
 
+int folders_open_below(struct folders *f, size_t top, const char *path)
+{
+	(void)f;
+	(void)top;
+	(void)path;
+	errno = ENOENT;
+	return -1;
+}
+
 int folders_open(struct folders *f, const uint8_t sha256[static 32], uint64_t *size)
 {
 	const char *text = is(sha256, HERE)       ? "here\n"
