@@ -22,10 +22,10 @@ bool folders_is_partial(const char *name)
 
 static bool path_of(int fd, char path[static PATH_MAX])
 {
-	char link[32];
+	char proc[32];
 
-	snprintf(link, sizeof(link), "/proc/self/fd/%d", fd);
-	ssize_t len = readlink(link, path, PATH_MAX - 1);
+	snprintf(proc, sizeof(proc), "/proc/self/fd/%d", fd);
+	ssize_t len = readlink(proc, path, PATH_MAX - 1);
 	path[len > 0 ? len : 0] = '\0';
 	return len > 0;
 }

@@ -387,7 +387,7 @@ size_t list_tell_leftovers(struct release *r)
 	if (count > 0)
 		list_note(r,
 			"left over from earlier releases in %s: %s; --delete removes %s if "
-		        "unchanged",
+			"unchanged",
 			r->conf->folder, names, count > 1 ? "them" : "it");
 	return count;
 }

@@ -260,10 +260,9 @@ void list_make_way(struct release *r)
 		int error = it->code ? 0 : clear_way(r, it);
 		if (error != 0)
 			list_write_failed(r, it, error);
-		else if (step_of(it) != STEP_NONE && it->entry->kind == SUMS_FOLDER &&
-			 it->entry->access != SUMS_PUBLIC)
-			place(r, it);
-		else if (it->state == ITEM_STAGED && !it->code)
+		else if ((step_of(it) != STEP_NONE && it->entry->kind == SUMS_FOLDER &&
+				 it->entry->access != SUMS_PUBLIC) ||
+			 (it->state == ITEM_STAGED && !it->code))
 			place(r, it);
 	}
 }

@@ -36,12 +36,12 @@ static bool allows(const char *path, uid_t uid, mode_t right)
 
 static bool may_read(uid_t uid, int file)
 {
-	char link[32], path[PATH_MAX];
+	char proc[32], path[PATH_MAX];
 
 	if (uid == 0 || uid == geteuid())
 		return true;
-	snprintf(link, sizeof(link), "/proc/self/fd/%d", file);
-	ssize_t len = readlink(link, path, sizeof(path) - 1);
+	snprintf(proc, sizeof(proc), "/proc/self/fd/%d", file);
+	ssize_t len = readlink(proc, path, sizeof(path) - 1);
 	if (len <= 0 || path[0] != '/')
 		return false;
 	path[len] = '\0';
