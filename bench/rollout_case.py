@@ -31,9 +31,9 @@ def case(function: Case) -> Case:
 
 
 def processor_ticks() -> tuple[int, int]:
-    """All, and the idle ones."""
+    """All, and the idle ones. Programs with a lowered priority give way, so they count as idle."""
     ticks = [int(word) for word in pathlib.Path("/proc/stat").read_text().split()[1:9]]
-    return sum(ticks), ticks[3] + ticks[4]
+    return sum(ticks), ticks[1] + ticks[3] + ticks[4]
 
 
 def measure(title: str, origin: Machine, machines: Sequence[Machine], job: Job, is_right: Job, *,

@@ -161,25 +161,8 @@ def disk_memory(run: Run) -> None:
     run.notes.append(f"Peak memory (RSS) of a fetch: {', '.join(peaks)}.")
 
 
-def bytes_read(machine: Machine, line: str) -> int:
-    """What the command has read, by the kernel's count."""
-    process = machine.start("sh", "-ec", f"{line} >/dev/null; cat /proc/$$/io",
-                            stdout=subprocess.PIPE)
-    return int(process.communicate()[0].split()[1])
-
-
-def disk_again(run: Run) -> None:
-    (origin, machine), _ = run.machines(1, 8, 2 * run.bed.size)
-    lines = {origin: "dht index files",
-             machine: f"{FETCH} --list {origin.files}/SHA256SUMS -o files"}
-    counts = [[bytes_read(one, line) for _ in range(2)][1] for one, line in lines.items()]
-    run.notes.append(f"Of a folder of {2 * run.bed.size / 1e9:g} GB, a second `dht index` reads "
-                     f"{counts[0] / 1e6:.1f} MB, and a second `dht fetch --list` "
-                     f"{counts[1] / 1e6:.1f} MB, their libraries included.")
-
-
 CASES: dict[str, Callable[[Run], None]] = {
-    case.__name__: case for case in (one_file, shards, three, far, disk, disk_memory, disk_again)}
+    case.__name__: case for case in (one_file, shards, three, far, disk, disk_memory)}
 
 
 def main() -> None:
