@@ -51,7 +51,7 @@ static void assert_content(const char *path, const char *text)
 static void the_part_of_a_private_file_is_private(void **state)
 {
 	mode_t before = umask(0);
-	struct dest p;
+	struct dest p = {0};
 	struct stat st;
 
 	(void)state;
@@ -66,7 +66,7 @@ static void the_part_of_a_private_file_is_private(void **state)
 
 static void names(void **state)
 {
-	struct dest p;
+	struct dest p = {0};
 
 	(void)state;
 	find(&p, NULL, HASH, HASH ".part");
@@ -80,7 +80,7 @@ static void the_name_comes_last(void **state)
 {
 	const char *path = scratch_write("old", "old", 0640);
 	struct fault f = {0};
-	struct dest p;
+	struct dest p = {0};
 	struct stat st;
 
 	(void)state;
@@ -98,7 +98,7 @@ static void a_link_stays(void **state)
 {
 	const char *path = scratch_write("target", "old", 0600), *link = scratch_path("link");
 	struct fault f = {0};
-	struct dest p;
+	struct dest p = {0};
 	struct stat st;
 
 	(void)state;
@@ -113,7 +113,7 @@ static void a_link_stays(void **state)
 static void what_was_written_stays(void **state)
 {
 	struct fault f = {0};
-	struct dest p, other;
+	struct dest p = {0}, other = {0};
 
 	(void)state;
 	find(&p, scratch, scratch_path(HASH), scratch_path(HASH ".part"));
@@ -134,7 +134,7 @@ static void what_was_written_stays(void **state)
 static void the_parts_of_others_are_not_used(void **state)
 {
 	struct fault f = {0};
-	struct dest p;
+	struct dest p = {0};
 	char part[PATH_MAX];
 
 	(void)state;
@@ -161,7 +161,7 @@ static void the_parts_of_others_are_not_used(void **state)
 static void the_mount_may_decide_who_owns_a_file(void **state)
 {
 	struct fault f = {0};
-	struct dest p;
+	struct dest p = {0};
 
 	(void)state;
 	user = __real_geteuid() + 1;
@@ -183,7 +183,7 @@ static void places_that_no_file_can_have(void **state)
 	const char *const wrong[] = {
 		"/dev/null", scratch_path("taken"), scratch_path("lost"), long_name};
 	struct fault f = {0};
-	struct dest p;
+	struct dest p = {0};
 
 	(void)state;
 	memset(long_name, 'x', sizeof(long_name) - 1);
