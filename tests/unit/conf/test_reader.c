@@ -337,6 +337,7 @@ static void fragments_are_read_in_order(void **state)
 	assert_string_equal(conf_place(&conf, "records.ttl").file,
 		folder_path(&folder, "dht.conf.d/20-c.conf"));
 	conf_fini(&conf);
+	faults_fini(&f);
 
 	/* A wrong value is a fault even if a later file replaces it. */
 	folder_write(&folder, "dht.conf.d/10-b.conf", "records: { ttl = 2; };", 0644);
