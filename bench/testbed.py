@@ -201,7 +201,9 @@ class Bed:
                      *(self.build / ".libs").glob("libdht.so*")]:
             linked = self.build / ".libs" / path.name
             (self.programs / path.name).symlink_to(linked if linked.exists() else path)
-        batch(["ip"], "link set lo up", "link add lan up type bridge",
+        # Without an address of its own, a bridge changes it when a certain machine is unplugged.
+        batch(["ip"], "link set lo up",
+              f"link add lan up address {hardware_address(255)} type bridge",
               f"address add {DIRECTORY}/16 dev lan")
         pathlib.Path("dht.conf").write_text(
             f'listen: {{ address = "{DIRECTORY}"; }}; storage: {{ mode = "off"; }};\n'
