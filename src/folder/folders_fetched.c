@@ -20,13 +20,13 @@ bool folders_is_partial(const char *name)
 	return strcmp(name + (digits > 0 ? 65 + digits : 64), ".part") == 0;
 }
 
-static bool path_of(int fd, char path[static PATH_MAX])
+static bool path_of(int fd, char target[static PATH_MAX])
 {
 	char proc[32];
 
 	snprintf(proc, sizeof(proc), "/proc/self/fd/%d", fd);
-	ssize_t len = readlink(proc, path, PATH_MAX - 1);
-	path[len > 0 ? len : 0] = '\0';
+	ssize_t len = readlink(proc, target, PATH_MAX - 1);
+	target[len > 0 ? len : 0] = '\0';
 	return len > 0;
 }
 

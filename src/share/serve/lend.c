@@ -36,17 +36,17 @@ static bool allows(const char *path, uid_t uid, mode_t right)
 
 static bool may_read(uid_t uid, int file)
 {
-	char proc[32], path[PATH_MAX];
+	char proc[32], target[PATH_MAX];
 
 	if (uid == 0 || uid == geteuid())
 		return true;
 	snprintf(proc, sizeof(proc), "/proc/self/fd/%d", file);
-	ssize_t len = readlink(proc, path, sizeof(path) - 1);
-	if (len <= 0 || path[0] != '/')
+	ssize_t len = readlink(proc, target, sizeof(target) - 1);
+	if (len <= 0 || target[0] != '/')
 		return false;
-	path[len] = '\0';
-	bool may = allows(path, uid, S_IROTH);
-	for (char *at = path; may && strcmp(at, "/") != 0;) {
+	target[len] = '\0';
+	bool may = allows(target, uid, S_IROTH);
+	for (char *at = target; may && strcmp(at, "/") != 0;) {
 		at = dirname(at);
 		may = allows(at, uid, S_IXOTH);
 	}
