@@ -8,7 +8,7 @@ It needs root. Two machines, each a network namespace, share their folders.
 
 again   the bytes that a second dht index, and a second fetch, read of a folder of 8 files
 shard   the bytes sent for a new version in a new folder, with 1 of 8 shards changed
-many    CPU time and memory for many small files, beside a tenth as many
+many    CPU time and memory for many small files, beside a tenth as many; they are in tmpfs
 """
 import argparse
 import dataclasses
@@ -135,7 +135,7 @@ def main() -> None:
         parser.error(f"it needs root, and the cases are: {', '.join(CASES)}")
     if args.inside:
         bed = Bed(args.build, int(args.gigabytes * 1e9), 10000)
-        bed.start(in_memory=False)
+        bed.start(in_memory=args.cases[0] == "many")
         CASES[args.cases[0]](bed, args.files)
         return
     for name in args.cases or CASES:
