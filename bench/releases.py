@@ -23,7 +23,7 @@ import testbed
 from testbed import Bed, Machine
 
 HERE = pathlib.Path(__file__).resolve().parent
-SHARDS, ROUNDS = 8, 3
+SHARDS, ROUNDS = 8, 1
 
 
 @dataclasses.dataclass
