@@ -49,6 +49,8 @@ struct routes {
 	struct reports *reports;   /* NULL: /v1/progress/ is not served */
 	struct throttle *throttle; /* NULL: no rate limit */
 	const char *zone;          /* the label of share.zone; NULL or "": none */
+	/* Other machines are asked by TLS, so a client could not follow a redirect to them. */
+	bool must_relay;
 };
 
 /* Whether the client is this machine itself: it has the address that it connects to, or a loopback
