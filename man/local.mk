@@ -20,6 +20,7 @@ if SERVER
 dist_man_MANS += \
 	man/dht-cluster.7 \
 	man/dht-container.7 \
+	man/dht-control.7 \
 	man/dht-metrics.7 \
 	man/dht-storage.7 \
 	man/dht-tracker.7 \
@@ -30,6 +31,7 @@ dist_man_MANS += \
 endif
 if SHARE
 dist_man_MANS += \
+	man/dht-share-http.7 \
 	man/dht-share-recipes.7 \
 	man/dht-share-rollouts.7 \
 	man/dht-share.1 \

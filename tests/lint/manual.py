@@ -193,7 +193,7 @@ def check_all_names(found):
     check_names("dht-client.ini.5", re.findall(r'"(\w+)"', rows), profile, found)
     varlink = "src/daemon/api/org.dht.Control.varlink"
     methods = re.findall(r"^method (\w+)", (tree.SRC / varlink).read_text(), re.M)
-    check_names("dhtctl.8", methods, varlink, found)
+    check_names("dht-control.7", methods, varlink, found)
 
 
 def check_messages_quoted(found):
