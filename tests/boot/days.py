@@ -71,7 +71,7 @@ class Host:
         return [row["id"] for row in rows]
 
     def join(self, key):
-        """Does on this machine what dhtctl(8) says under A CLUSTER BY HAND."""
+        """Makes this machine a server by writing the files, without dhtctl join."""
         self.machine.put(key, "/etc/dht/cluster.key", mode=0o640, group="_dht")
         seeds = ", ".join(f'"{address}"' for address in ADDRESSES)
         self.machine.put(CONF.format(address=self.address, seeds=seeds),

@@ -16,7 +16,7 @@ PAGES = "man/*.[1578]"  # tests/lint/manual.py compiles what section 3 shows
 # test_manual.py types the commands of all sections but these: (document, section) → the test that
 # types them, and fails if one is left over.
 OTHER_TESTS = {
-    ("dht-cluster.7", "ONE FILE FOR ALL SERVERS"): "tests/boot/test_setup.py",
+    ("dht-cluster.7", "SETTING UP BY HAND"): "tests/boot/test_setup.py",
     ("dht-container.7", "EXAMPLES"): "tests/boot/test_podman.py",
     ("dht-share.1", "EXAMPLES"): "tests/boot/test_share.py",
     **{("dht-share-recipes.7", section): "tests/boot/test_recipes.py"

@@ -61,12 +61,12 @@ PLACES = {
     "dhtctl token": "at_first",
     "dhtctl join": "at_others",
     "dhtctl keygen": "at_first",
-    "install -o root -g _dht -m 640 cluster.key": "at_servers_with_key",
+    "s|, \"/srv/data": "at_others",
+    "/etc/dht/share.conf.d/20-cluster.conf": "at_servers",
     "/etc/dht/dht.conf.d/20-cluster.conf": "at_servers",
     "/etc/dht/dht.conf.d/30-tracker.conf": "at_servers",
     "/etc/dht/dht.conf.d/40-metrics.conf": "at_first",
     "dhtd --check && systemctl restart dht": "at_servers",
-    "--members 3": "at_last",
     "dht -S 192.0.2.1": "at_last",
     "dhtctl drain": "at_old",
     "dhtctl drop-peer": "without_old",
@@ -152,17 +152,14 @@ class Manual(unittest.TestCase):
     def at_servers(self):
         return self.servers
 
-    def at_servers_with_key(self, name="cluster.key"):
-        """At the servers. They have the key that was made at the first one."""
-        key = self.hosts[FIRST].type("cat", f"/root/{name}").stdout
-        for address in self.servers:
-            self.hosts[address].machine.put(key, f"/root/{name}", mode=0o600)
-        return self.servers
-
     def at_servers_with_new_key(self):
+        """At the servers. They have the key that was made at the first one."""
         while self.new_id() in self.hosts[FIRST].keys():  # of 256
             self.hosts[FIRST].type("sh", "-c", "dhtctl keygen > /root/new.key")
-        return self.at_servers_with_key("new.key")
+        key = self.hosts[FIRST].type("cat", "/root/new.key").stdout
+        for address in self.servers:
+            self.hosts[address].machine.put(key, "/root/new.key", mode=0o600)
+        return self.servers
 
     def at_old(self):
         """At the old server, which is back if it was gone. The new one has joined."""
@@ -207,10 +204,9 @@ class Manual(unittest.TestCase):
         return self.hosts[FIRST].type("dhtctl", "token").stdout.strip()
 
     def typed(self, text, address):
-        """A command with this server's own address, the token, and the ids that the keys have."""
+        """A command with the token, and the ids that the keys have."""
         if "dhtctl join" in text:
             text = text.replace("TOKEN", self.token())
-        text = text.replace(f'address = "{FIRST}"', f'address = "{address}"')
         if "dhtctl keys use" in text:
             text = re.sub(r"(?<=keys use )\w+", self.new_id(), text)
         if "dhtctl keys remove" in text:

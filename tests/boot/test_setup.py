@@ -91,8 +91,8 @@ class Machines(unittest.TestCase):
 
 class ByTheFile(Machines):
     def test_manual(self):
-        conf, script = (block for block in manual.blocks("dht-cluster.7")
-                        if block.section == "ONE FILE FOR ALL SERVERS")
+        conf, script, wait, others = (block for block in manual.blocks("dht-cluster.7")
+                                      if block.section == "SETTING UP BY HAND")
         once, *each = script.commands()
         self.first.type("sh", "-c", once.text)
         key = self.first.type("cat", KEY).stdout
@@ -101,7 +101,12 @@ class ByTheFile(Machines):
             host.machine.put(conf.text, "/etc/dht/dht.conf")
             for command in each:
                 host.type("sh", "-c", command.text)
+        self.third.type("sh", "-c", wait.text[2:], seconds=lab.PATIENCE)
         self.is_cluster(*self.hosts)
+        self.second.machine.put(MODEL, "/srv/models/model.bin")
+        for command in others.commands():
+            self.second.type("sh", "-c", command.text)
+        self.fetches(self.first)
         self.first.type("dht", "put", "0a", "--port", "80", user="user")
         self.assertIn("192.0.2.11:80", self.third.type("dht", "get", "0a", user="user").stdout)
         self.third.machine.put("a secret\n", "/root/password", mode=0o600)

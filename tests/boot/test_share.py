@@ -19,6 +19,8 @@ FIRST, SECOND = "192.0.2.11", "192.0.2.12"
 EXPOSURE_MAX = 1.5
 MODEL = bytes(range(256)) * 20000
 SUM = hashlib.sha256(MODEL).hexdigest()
+LISTEN = 'listen: { address = "192.0.2.0/24"; client_addresses = ( "127.0.0.1" ); };\n'
+SHARE = 'share: { folders = ( "/srv/models" ); to = ( "192.0.2.0/24" ); };\n'
 # What is in a command → the machine where it is typed; elsewhere it is the first one.
 AT_SECOND = ("fetch",)
 
@@ -92,8 +94,8 @@ class Share(unittest.TestCase):
         self.assertLessEqual(score, EXPOSURE_MAX)
 
     def test_03_a_person_shares_a_folder(self):
-        self.follow("10-network.conf")
-        self.follow("systemctl restart dht")
+        self.first.machine.put(LISTEN, "/etc/dht/dht.conf.d/10-network.conf")
+        self.first.type("systemctl", "restart", "dht")
         command = self.commands.pop(0)
         self.assertIn("dht share", command.text)
         with terminal.Terminal(self.first.machine, command.root) as shell:
@@ -108,8 +110,8 @@ class Share(unittest.TestCase):
         self.assertEqual(self.providers(), [])
 
     def test_04_the_service_shares_it(self):
-        self.follow("models.conf")
-        self.follow("systemctl reload dht-share")
+        self.first.machine.put(SHARE, "/etc/dht/share.conf.d/models.conf")
+        self.first.type("systemctl", "reload", "dht-share")
         lab.wait_for(lambda: self.providers() == [f"{FIRST}:8480"], "the announcement")
         self.assertEqual(self.fetch(), 0)
         status = self.first.machine.show("dht-share", "StatusText")["StatusText"]

@@ -58,7 +58,7 @@ int setup_begin(struct setup *s)
 			"only root may set up a %s", s->dhtd ? "server" : "machine");
 	if (s->dhtd && !setup_has_systemd())
 		return fault_set(s->fault, EXIT_FAILED, "noSystemd",
-			"see A CLUSTER BY HAND in dhtctl(8), or dht-container(7)",
+			"see SETTING UP BY HAND in dht-cluster(7), or dht-container(7)",
 			"systemd is not running on this machine");
 	if (sodium_init() < 0)
 		return fault_set(s->fault, EXIT_FAILED, "system", NULL,
