@@ -1,27 +1,22 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-2-Clause
-"""What the command-line programs cost in bulk, beside those of another build.
-
-    bench/client.py --build BUILD [--against OTHER-BUILD] [--hashes N] [--rounds N]
-
-dht reads N hashes of 20 bytes from a file and prints its rows into /dev/null; dhtctl exports as
-many records. Each build's programs talk to that build's dhtd, which has one worker and no storage.
-The builds take turns, and of each the cheapest round counts. Time is CPU time, user and system.
-Memory is by how much the peak of resident memory grows from N / 4 to N hashes.
+"""What the command-line programs cost in bulk, beside those of another build. These are the rows
+stdin and export of run.py, whose CLIENT_METHOD says how they are measured.
 """
 from __future__ import annotations
 
-import argparse
 import contextlib
 import dataclasses
+import functools
 import os
 import pathlib
 import random
 import subprocess
 import tempfile
 from collections.abc import Callable, Iterator, Sequence
+from typing import TypeVar
 
 HASH_BYTES = 20
+T = TypeVar("T")
 
 
 @dataclasses.dataclass(frozen=True)
@@ -29,10 +24,8 @@ class Figure:
     """One row of results. Less is better."""
 
     what: str
-    unit: str
-    value: float
-    baseline: float | None  # of the other build
-    wanted: str  # against version 0.2.0; empty: nothing
+    micros: list[list[float]]  # for each build, and each of its rounds: µs for each hash
+    grown: list[float]  # for each build: bytes of memory for each hash; empty: not measured
 
 
 @dataclasses.dataclass(frozen=True)
@@ -138,61 +131,38 @@ def benches(build: pathlib.Path, baseline: pathlib.Path | None,
                for i, one in enumerate([build, baseline] if baseline else [build])]
 
 
-def figure(what: str, unit: str, values: Sequence[float], wanted: str) -> Figure:
-    return Figure(what, unit, values[0], values[1] if len(values) > 1 else None, wanted)
+def take_turns(both: Sequence[Bench], rounds: int, run: Callable[[Bench], T]) -> list[list[T]]:
+    """The results of each build. They go first in turns."""
+    found: list[list[T]] = [[] for _ in both]
+    for number in range(rounds):
+        for one, own in list(zip(both, found))[::-1 if number % 2 else 1]:
+            own.append(run(one))
+    return found
 
 
-def stdin_figures(build: pathlib.Path, baseline: pathlib.Path | None = None,
-                  hashes: int = 1_000_000, rounds: int = 3) -> list[Figure]:
+def stdin_figures(build: pathlib.Path, baseline: pathlib.Path | None, hashes: int,
+                  rounds: int) -> Iterator[Figure]:
     """Time and memory for each hash of dht put --stdin, get --stdin and put --stdin --keep."""
-    commands: list[tuple[str, Callable[[Bench, pathlib.Path], Cost], str, str]] = [
-        ("dht put --stdin", Bench.put, "3.2 times as cheap", "no growth"),
-        ("dht get --stdin", Bench.get, "4.1 times as cheap", "no growth"),
-        ("dht put --stdin --keep", Bench.keep, "", "80 bytes")]
-    figures = []
+    commands: dict[str, Callable[..., Cost]] = {
+        "`dht put --stdin`": Bench.put, "`dht get --stdin`": Bench.get,
+        "`dht put --stdin --keep`": Bench.keep}
     with benches(build, baseline, hashes) as both:
         many = write_hashes(both[0].folder / "many", hashes)
         few = write_hashes(both[0].folder / "few", hashes // 4)
-        for what, command, wanted_time, wanted_bytes in commands:
-            costs = list(zip(*([command(one, many) for one in both] for _ in range(rounds))))
-            micros = [min(cost.cpu_s for cost in own) * 1e6 / hashes for own in costs]
-            grown = [max(own[0].peak_bytes - command(one, few).peak_bytes, 0) /
-                     (hashes - hashes // 4) for one, own in zip(both, costs)]
-            figures += [figure(what, "µs a hash", micros, wanted_time),
-                        figure(what, "bytes a hash", grown, wanted_bytes)]
-    return figures
+        for what, command in commands.items():
+            costs = take_turns(both, rounds, functools.partial(command, lines=many))
+            yield Figure(what, [[cost.cpu_s * 1e6 / hashes for cost in own] for own in costs],
+                         [max(own[0].peak_bytes - command(one, few).peak_bytes, 0) /
+                          (hashes - hashes // 4) for one, own in zip(both, costs)])
 
 
-def export_figures(build: pathlib.Path, baseline: pathlib.Path | None = None,
-                   hashes: int = 1_000_000, rounds: int = 3) -> list[Figure]:
+def export_figures(build: pathlib.Path, baseline: pathlib.Path | None, hashes: int,
+                   rounds: int) -> Iterator[Figure]:
     """Time for each record of dhtctl export as NDJSON: in dhtctl, and in dhtd."""
     with benches(build, baseline, hashes) as both:
         lines = write_hashes(both[0].folder / "many", hashes)
         for one in both:
             one.put(lines)
-        costs = list(zip(*([one.export() for one in both] for _ in range(rounds))))
-    return [figure(what, "µs a record",
-                   [min(cost[part] for cost in own) * 1e6 / hashes for own in costs], wanted)
-            for part, (what, wanted) in enumerate([("dhtctl export", "3.7 times as cheap"),
-                                                   ("dhtd during an export", "")])]
-
-
-def main() -> None:
-    groups = {"stdin": stdin_figures, "export": export_figures}
-    parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
-    parser.add_argument("--build", type=pathlib.Path, required=True)
-    parser.add_argument("--against", type=pathlib.Path)
-    parser.add_argument("--hashes", type=int, default=1_000_000)
-    parser.add_argument("--rounds", type=int, default=3)
-    parser.add_argument("--only", choices=groups)
-    args = parser.parse_args()
-    print(f"{'':24}{'':14}{'this':>8}{'other':>8}  wanted")
-    for name in [args.only] if args.only else groups:
-        for one in groups[name](args.build, args.against, args.hashes, args.rounds):
-            cells = ("-" if n is None else f"{n:.2f}" for n in (one.value, one.baseline))
-            print(f"{one.what:24}{one.unit:14}" + "".join(f"{cell:>8}" for cell in cells),
-                  "", one.wanted)
-
-
-if __name__ == "__main__":
-    main()
+        costs = take_turns(both, rounds, Bench.export)
+    for part, what in enumerate(["`dhtctl export`", "dhtd during an export"]):
+        yield Figure(what, [[cost[part] * 1e6 / hashes for cost in own] for own in costs], [])

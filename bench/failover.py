@@ -41,15 +41,15 @@ The last rows count LOOKUP datagrams while all servers are up: how many more the
 hedging. That is one for each lookup, or for `--stdin` as many as with one server named."""
 
 ROWS = {
-    "miss suspect": ("a miss at a live server, while the other is suspect: p99, ms", "100"),
-    "hit suspect": ("a hit through libdht then: p99, ms", "100"),
-    "get": ("`dht get` whose first server is the dead one: the slowest, ms", "150"),
-    "miss before": ("a miss at a live server, before that: p99, ms", ""),
-    "hit before": ("a hit through libdht, before that: p99, ms", ""),
-    "hit slowest": ("a hit through libdht, in the whole time: the slowest, ms", ""),
-    "single": ("healthy, 20,000 lookups through libdht one by one: more datagrams, %", "under 1"),
-    "runs": ("healthy, 200 runs of `dht get`: more datagrams, %", "under 1"),
-    "bulk": ("healthy, 500,000 hashes to `dht get --stdin`: more datagrams, %", "under 1"),
+    "miss suspect": "a miss at a live server, while the other is suspect: p99, ms",
+    "hit suspect": "a hit through libdht then: p99, ms",
+    "get": "`dht get` whose first server is the dead one: the slowest, ms",
+    "miss before": "a miss at a live server, before that: p99, ms",
+    "hit before": "a hit through libdht, before that: p99, ms",
+    "hit slowest": "a hit through libdht, in the whole time: the slowest, ms",
+    "single": "healthy, 20,000 lookups through libdht one by one: more datagrams, %",
+    "runs": "healthy, 200 runs of `dht get`: more datagrams, %",
+    "bulk": "healthy, 500,000 hashes to `dht get --stdin`: more datagrams, %",
 }
 GET_RUNS = 10
 STEP_S = 0.01
@@ -185,12 +185,10 @@ def main() -> None:
         [sys.executable, "-B", __file__, "--measure", "--build", build], stdout=subprocess.PIPE,
         env={**os.environ, "LD_LIBRARY_PATH": str(build / ".libs"),
              "PYTHONPATH": str(results.TOP / "python")}, check=True).stdout) for build in builds]
-    titles = ["", "this build", *(f"commit {results.commit_of(one)}" for one in builds[1:]), "goal"]
-    rows = [[title, *(f"{one[name]:,.{2 if title.endswith('%') else 1}f}" for one in figures), goal]
-            for name, (title, goal) in ROWS.items()]
-    for cells in (titles, ["---"] * len(titles), *rows):
-        print(f"| {' | '.join(cells)} |")
-    print(LEGEND.format(runs=GET_RUNS))
+    titles = ["", "this build", *(f"commit {results.commit_of(one)}" for one in builds[1:])]
+    rows = [[title, *(f"{one[name]:,.{2 if title.endswith('%') else 1}f}" for one in figures)]
+            for name, title in ROWS.items()]
+    results.show(titles, rows, LEGEND.format(runs=GET_RUNS))
 
 
 if __name__ == "__main__":

@@ -3,10 +3,6 @@
 """The time of `dht fetch`, beside that of curl followed by `openssl dgst -sha256`.
 
     bench/fetch.py [--megabytes N] [--pairs N] [--memory FOLDER]
-
-All load the same file from `dht share` over loopback, in turns, into a folder in memory. The third
-way is curl through the relay under /v2/ of another `dht share`, which checks the file itself.
-Prints the medians of the times and of the ratios, and the most memory that the relay has had.
 """
 import argparse
 import contextlib
@@ -19,9 +15,15 @@ import tempfile
 import time
 from collections.abc import Iterator
 
+import results
+
 HERE = pathlib.Path(__file__).resolve().parent
 IP = f"127.79.{os.getpid() >> 8 & 255}.{os.getpid() & 255 or 1}"
 PROVIDER, RELAY, NEAR = f"{IP}:8482", f"{IP}:8483", "127.0.0.0/8"
+METHOD = """All three load the same file of {megabytes:,} MB from `dht share` over loopback, into a
+folder in memory, and its hash is computed. They take turns, {pairs} times. The figures are the
+medians of the elapsed times, and of their ratios to the first row. The relay is another
+`dht share`, asked under /v2/; its peak of resident memory was {peak:.0f} MiB."""
 
 
 @contextlib.contextmanager
@@ -59,8 +61,8 @@ def prepare(folder: pathlib.Path, megabytes: int) -> str:
         return hashlib.file_digest(file, "sha256").hexdigest()
 
 
-def compare(folder: pathlib.Path, build: pathlib.Path, name: str, pairs: int) -> None:
-    got = folder / "got"
+def compare(folder: pathlib.Path, name: str, args: argparse.Namespace) -> None:
+    got, build = folder / "got", args.build
     dht: list[object] = [build / "dht-share", "-S", IP]
     curl: list[object] = ["curl", "-fsS", "--noproxy", "*", "-o", got]
     rows = []
@@ -69,7 +71,7 @@ def compare(folder: pathlib.Path, build: pathlib.Path, name: str, pairs: int) ->
                     folder / "file"), \
             running(folder, "sharing", *dht, "share", "--listen", RELAY, "--neighbours", NEAR,
                     folder / "empty") as relay:
-        for _ in range(pairs):
+        for _ in range(args.pairs):
             theirs = seconds(got, [*curl, f"http://{PROVIDER}/sha256/{name}"],
                              ["openssl", "dgst", "-sha256", got])
             ours = seconds(got, [*dht, "fetch", "--neighbours", NEAR, name, "-o", got])
@@ -77,10 +79,12 @@ def compare(folder: pathlib.Path, build: pathlib.Path, name: str, pairs: int) ->
             rows.append((theirs, ours, ours / theirs, relayed, relayed / theirs))
         status = pathlib.Path(f"/proc/{relay}/status").read_text(encoding="ascii")
     theirs, ours, ratio, relayed, relayed_ratio = (statistics.median(one) for one in zip(*rows))
-    print(f"curl, openssl dgst  {theirs:.2f} s\n"
-          f"dht fetch           {ours:.2f} s, ratio {ratio:.2f}\n"
-          f"curl by the relay   {relayed:.2f} s, ratio {relayed_ratio:.2f}, "
-          f"{int(status.split('VmHWM:')[1].split()[0]) / 1024:.0f} MiB of memory")
+    peak = int(status.split("VmHWM:")[1].split()[0]) / 1024
+    results.show(["", "s", "ratio"],
+                 [("curl, then `openssl dgst -sha256`", f"{theirs:.2f}", ""),
+                  ("`dht fetch`", f"{ours:.2f}", f"{ratio:.2f}"),
+                  ("curl through the relay", f"{relayed:.2f}", f"{relayed_ratio:.2f}")],
+                 METHOD.format(peak=peak, **vars(args)))
 
 
 def main() -> None:
@@ -92,7 +96,7 @@ def main() -> None:
     args = parser.parse_args()
     with tempfile.TemporaryDirectory(prefix="dht-bench-", dir=args.memory) as name:
         folder = pathlib.Path(name)
-        compare(folder, args.build, prepare(folder, args.megabytes), args.pairs)
+        compare(folder, prepare(folder, args.megabytes), args)
 
 
 main()

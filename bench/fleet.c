@@ -8,6 +8,15 @@
 #include "../tests/unit/share/line/fleet.h"
 
 #define SEEDS 20
+#define METHOD                                                                                     \
+	"\nThis is a model, which runs the real rules of the line in virtual time. 1,000\n"        \
+	"machines in 25 racks fetch 10 GB at 10 Gbit/s. A hop takes 2 ms, a rack's link has\n"     \
+	"40 Gbit/s, and a machine pauses for 20 ms after each shard. *Faulty* machines send or\n"  \
+	"receive at a tenth, die, stop, or have a closed port.\n\n"                                \
+	"*Best*, *median* and *worst* are of %d seeds: the time of the slowest healthy\n"          \
+	"machine, as a multiple of size / link speed. On average *copies* left the origin, and\n"  \
+	"*cross* entered each other rack. *Cycles* counts how often machines read from each\n"     \
+	"other in a circle.\n"
 
 static int by_value(const void *a, const void *b)
 {
@@ -34,7 +43,7 @@ static bool print_row(const char *title, unsigned shards, int faulty)
 	}
 	qsort(times, SEEDS, sizeof(times[0]), by_value);
 	uint64_t median = times[SEEDS / 2];
-	printf("%-10s %6d %6.2f %6.2f %6.2f %6.2f %6.2f %6u\n", title, faulty,
+	printf("| %s | %d | %.2f | %.2f | %.2f | %.2f | %.2f | %u |\n", title, faulty,
 		(double)times[0] / 100, (double)median / 100, (double)times[SEEDS - 1] / 100,
 		(double)sent / SEEDS / 100, (double)crossed / SEEDS / (FLEET_RACKS - 1) / 100,
 		cycles);
@@ -44,16 +53,10 @@ static bool print_row(const char *title, unsigned shards, int faulty)
 
 int main(void)
 {
-	printf("A model: 1,000 machines in 25 racks fetch 10 GB at 10 Gbit/s. A hop takes 2 ms, a\n"
-	       "rack's link has 40 Gbit/s, and a machine pauses for 20 ms after each shard. "
-	       "FAULTY\n"
-	       "machines send or receive at a tenth, die, stop, or have a closed port.\n"
-	       "BEST, MEDIAN, WORST: of %d seeds, the time of the slowest healthy machine, as a\n"
-	       "multiple of size / link speed. COPIES left the origin, and CROSS entered each\n"
-	       "other rack, on average.\n\n"
-	       "           FAULTY   BEST MEDIAN  WORST COPIES  CROSS CYCLES\n",
-		SEEDS);
+	puts("| | faulty | best | median | worst | copies | cross | cycles |\n"
+	     "| --- | --- | --- | --- | --- | --- | --- | --- |");
 	bool finished = print_row("one file", 1, 0) && print_row("one file", 1, 10) &&
 	                print_row("30 shards", 30, 0) && print_row("30 shards", 30, 10);
+	printf(METHOD, SEEDS);
 	return finished ? EXIT_SUCCESS : EXIT_FAILURE;
 }

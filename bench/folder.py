@@ -3,11 +3,6 @@
 """What it costs to keep a large folder announced.
 
     bench/folder.py [--files N] [--ttl T] [--lifetimes N]
-
-Makes a folder of N small files, and lets `dht put --dir FOLDER --keep` announce them at a dhtd of
-its own. Prints how long the first start takes, beside what hashing alone costs, and a restart; how
-much memory each file takes; how soon changes are known; and how many datagrams renewals take over
-some lifetimes, compared with the least that is needed: full datagrams, once a lifetime.
 """
 import argparse
 import contextlib
@@ -21,9 +16,16 @@ import sys
 import tempfile
 import time
 
+import results
+
 HERE = pathlib.Path(__file__).resolve().parent
 IP = f"127.79.{os.getpid() >> 8 & 255}.{os.getpid() & 255 or 1}"
 IN_DATAGRAM = 36  # SHA-256 hashes in an ANNOUNCE of 1232 bytes
+METHOD = """`dht put --dir FOLDER --keep` announces {files:,} files of a few bytes at one dhtd on
+loopback; `dht share` uses the same code. Each figure is from one run. At the restart the hashes are
+in the cache. Memory is resident memory, less that with one file. A change is timed until `dht get`
+shows it, including the starts of that program. Renewals are counted over {lifetimes} lifetimes of
+{ttl} s; the least is one full datagram for every {each} files in each lifetime."""
 
 
 class Lab:
@@ -100,15 +102,17 @@ class Keeper:
         self.process.communicate(timeout=60)
 
 
-def report(name, keeper, count, small):
+def start_rows(name, keeper, count, small):
     """small: the memory that the program takes without files."""
     cpu, read = keeper.cpu(), keeper.proc("io", r"^rchar: (\d+)")
     keeper.read_rows(count)
+    if keeper.rows != count:
+        sys.exit(f"{keeper.rows} of {count} files were announced")
     time.sleep(1)
-    print(f"{name}: {keeper.seconds:.2f} s until all of {keeper.rows} files are announced, "
-          f"{cpu:.2f} s of processor time, {read >> 10} KB read; "
-          f"{(keeper.memory() - small) / count:.0f} bytes of memory a file, "
-          f"{(keeper.peak() - small) / count:.0f} at most")
+    yield (f"{name}: s until all are announced / s of CPU time / KiB read",
+           f"{keeper.seconds:.2f} / {cpu:.2f} / {read >> 10:,}")
+    yield ("… bytes of memory a file: afterwards / peak",
+           f"{(keeper.memory() - small) / count:.0f} / {(keeper.peak() - small) / count:.0f}")
 
 
 def make_files(folder, count):
@@ -126,7 +130,7 @@ def hash_all(lab, files):
                    stdout=subprocess.DEVNULL)
     after = os.times()
     used = sum(after[2:4]) - sum(before[2:4])
-    print(f"dht hash: {used:.2f} s of processor time")
+    return "only hashing them with `dht hash`: s of CPU time", f"{used:.2f}"
 
 
 def wait(lab, text, there):
@@ -138,30 +142,47 @@ def wait(lab, text, there):
 
 
 def changes(lab, files):
-    """The longest of the times until a change is known."""
+    """The times until a change is known. A renamed file must stay announced."""
     path = files / "0/added"
     path.write_bytes(b"added")
-    print(f"added: {wait(lab, b'added', True):.2f} s", end="")
+    added = wait(lab, b"added", True)
     path.write_bytes(b"changed")
-    took = max(wait(lab, b"changed", True), wait(lab, b"added", False))
-    print(f", changed: {took:.2f} s", end="")
-    path.rename(files / "1/renamed")
+    changed = wait(lab, b"changed", True) + wait(lab, b"added", False)
+    path.rename(files / "renamed")
     time.sleep(0.5)
-    print(f", renamed: {wait(lab, b'changed', True):.2f} s", end="")
-    (files / "1/renamed").unlink()
-    print(f", deleted: {wait(lab, b'changed', False):.2f} s")
+    wait(lab, b"changed", True)
+    (files / "renamed").unlink()
+    deleted = wait(lab, b"changed", False)
+    return ("s until a file is known to be added / changed / deleted",
+            f"{added:.2f} / {changed:.2f} / {deleted:.2f}")
 
 
-def lifetimes(lab, args, seconds):
+def lifetimes(lab, args):
     before = lab.stats()["requests"]["announce"]
-    time.sleep(seconds * args.lifetimes)
+    time.sleep(args.ttl * args.lifetimes)
     stats = lab.stats()
     count = stats["requests"]["announce"] - before
-    if not args.lifetimes:
-        return
     least = args.lifetimes * -(-args.files // IN_DATAGRAM)
-    print(f"{args.lifetimes} lifetimes: {count} datagrams, {count / least:.2f} of the least; "
-          f"{stats['records']} records")
+    return ("renewals: datagrams / times the least / records at the end",
+            f"{count:,} / {count / least:.2f} / {stats['records']:,}")
+
+
+def rows_of(args, folder):
+    lab, files, none = Lab(args, folder), folder / "files", folder / "none"
+    none.mkdir()
+    (none / "one").write_text("one")
+    make_files(files, args.files)
+    yield hash_all(lab, files)
+    with lab.dhtd():
+        with Keeper(lab, none, str(args.ttl)) as keeper:
+            small = keeper.memory()
+        with Keeper(lab, files, str(args.ttl)) as keeper:
+            yield from start_rows("first start", keeper, args.files, small)
+        with Keeper(lab, files, str(args.ttl)) as keeper:
+            yield from start_rows("restart", keeper, args.files, small)
+            yield changes(lab, files)
+            if args.lifetimes:
+                yield lifetimes(lab, args)
 
 
 def main():
@@ -172,21 +193,8 @@ def main():
     parser.add_argument("--build", type=pathlib.Path, default=HERE.parent / "build")
     args = parser.parse_args()
     with tempfile.TemporaryDirectory(prefix="dht-bench-") as name:
-        folder = pathlib.Path(name)
-        lab, files, none = Lab(args, folder), folder / "files", folder / "none"
-        none.mkdir()
-        (none / "one").write_text("one")
-        make_files(files, args.files)
-        hash_all(lab, files)
-        with lab.dhtd():
-            with Keeper(lab, none, "1h") as keeper:
-                small = keeper.memory()
-            with Keeper(lab, files, str(args.ttl)) as keeper:
-                report("first start", keeper, args.files, small)
-            with Keeper(lab, files, str(args.ttl)) as keeper:
-                report("restart", keeper, args.files, small)
-                changes(lab, files)
-                lifetimes(lab, args, args.ttl)
+        results.show(["what", "figures"], rows_of(args, pathlib.Path(name)),
+                     METHOD.format(each=IN_DATAGRAM, **vars(args)))
 
 
 main()

@@ -3,9 +3,6 @@
 """The CPU time of `dht hash`, beside that of `openssl dgst -sha256`.
 
     bench/hash.py [--megabytes N] [--pairs N]
-
-Both hash the same file, which is in the page cache, in turns. Prints the medians of their CPU times
-and of the ratios.
 """
 import argparse
 import os
@@ -15,7 +12,11 @@ import subprocess
 import sys
 import tempfile
 
+import results
+
 HERE = pathlib.Path(__file__).resolve().parent
+METHOD = """Both hash the same file of {megabytes:,} MB, which is in the page cache, in turns,
+{pairs} times. The figures are the medians of their CPU times, and of the ratios."""
 
 
 def measure(*command: object) -> tuple[float, str]:
@@ -45,8 +46,9 @@ def main() -> None:
                 sys.exit(f"dht says {our_hash}, and openssl {their_hash}")
             pairs.append((ours, theirs, ours / theirs))
     ours, theirs, ratio = map(statistics.median, zip(*pairs))
-    print(f"{args.megabytes} MB: dht hash {ours:.2f} s, openssl dgst {theirs:.2f} s of CPU time; "
-          f"ratio {ratio:.2f}")
+    results.show(["`dht hash`, s", "`openssl dgst -sha256`, s", "ratio"],
+                 [[f"{figure:.2f}" for figure in (ours, theirs, ratio)]],
+                 METHOD.format(**vars(args)))
 
 
 main()

@@ -4,25 +4,32 @@
 
     bench/http.py [--build DIR] [--pairs N] [--seconds S] [--megabytes N]
 
-A pair is a run of nginx (one worker, sendfile, a fixed 307) and then one of `dht share`, with the
-same load. The result is the median of the pairs' ratios, because the machine's speed drifts. The
-cost is the server's processor time, and a ratio of 1 means: as good as nginx. Needs nginx, curl and
-wrk.
+Needs nginx, curl and wrk.
 """
 import argparse
 import hashlib
 import os
 import re
+import shutil
 import statistics
 import subprocess
 import sys
 import tempfile
 import time
 
+import results
+
 HERE = os.path.dirname(os.path.abspath(__file__))
 IP = "127.78.%d.%d" % (os.getpid() >> 8 & 255, os.getpid() & 255 or 1)
 # `dht share` serves the file at SHARE, and redirects to there at ASKED.
 NGINX, SHARE, ASKED = f"{IP}:8481", f"{IP}:8482", f"{IP}:8483"
+METHOD = """A figure is the server's CPU time. curl loads a file of {megabytes} MiB again and again,
+and wrk asks for redirects over 16 connections, both over loopback and from another CPU. nginx has
+one worker and sendfile, and its redirect is a fixed one; `dht share` redirects to a provider that
+it has found through dhtd.
+
+The two take turns, {pairs} times for {seconds:g} s each. A ratio is nginx's cost divided by ours,
+so more is better. The figures are medians, and the range is that of all ratios."""
 CONF = """
 daemon off; worker_processes 1; pid %(folder)s/pid; error_log stderr; user %(user)s;
 events { worker_connections 512; }
@@ -75,13 +82,13 @@ def cost(load, server, url, seconds):
     return (processor_s(server) - before) / amount
 
 
-def report(name, unit, load, servers, args):
+def row(name, unit, load, servers, args):
     pairs = [[cost(load, server, url, args.seconds) for server, url in servers]
              for _ in range(args.pairs)]
     ratios = [theirs / ours for theirs, ours in pairs]
     theirs, ours = (statistics.median(column) * unit for column in zip(*pairs))
-    print("%-16s %9.2f %9.2f %9.3f %8.3f-%.3f" % (
-        name, theirs, ours, statistics.median(ratios), min(ratios), max(ratios)))
+    return [name, f"{ours:.2f}", f"{theirs:.2f}",
+            f"**{statistics.median(ratios):.2f}** ({min(ratios):.2f} to {max(ratios):.2f})"]
 
 
 def make_file(folder, megabytes):
@@ -150,6 +157,9 @@ def main():
     ap.add_argument("--seconds", type=float, default=2)
     ap.add_argument("--megabytes", type=int, default=512)
     args = ap.parse_args()
+    for program in ("nginx", "curl", "wrk"):
+        if not shutil.which(program):
+            sys.exit(f"{program} is not installed: run .ci/setup bench")
     with tempfile.TemporaryDirectory() as folder:
         os.chmod(folder, 0o755)
         servers = Servers(args, folder)
@@ -158,13 +168,13 @@ def main():
             nginx = servers.nginx()
             share = servers.share(SHARE, "shared", "200", "--to", "127.0.0.0/8")
             asked = servers.share(ASKED, "empty", "307", "--neighbours", "127.0.0.0/8")
-            print("processor time       nginx dht share     ratio      (min-max)")
-            report("s/TB of a file", 1e12, get_file,
-                   [(nginx, f"http://{NGINX}/file"),
-                    (share, f"http://{SHARE}/sha256/{servers.sha256}")], args)
-            report("us/redirect", 1e6, get_redirects,
-                   [(nginx, f"http://{NGINX}/other"),
-                    (asked, f"http://{ASKED}/sha256/{servers.sha256}")], args)
+            path = f"/sha256/{servers.sha256}"
+            rows = [row("a large file, s for each TB", 1e12, get_file,
+                        [(nginx, f"http://{NGINX}/file"), (share, f"http://{SHARE}{path}")], args),
+                    row("a redirect, µs", 1e6, get_redirects,
+                        [(nginx, f"http://{NGINX}/other"), (asked, f"http://{ASKED}{path}")], args)]
+            results.show(["", "`dht share`", "nginx", "ratio (range)"], rows,
+                         METHOD.format(**vars(args)))
         finally:
             servers.end()
 

@@ -36,37 +36,37 @@ bench: bench/echo bench/load bench/tracker dhtd dht dhtctl
 # The table and the ring alone: bytes and nanoseconds.
 .PHONY: bench-table
 bench-table: bench/ring bench/table
-	$(record) sh -ec 'bench/table 1000000 20; bench/table 1000000 32; bench/ring 64; bench/ring 1000'
+	$(record) sh -ec 'bench/table; bench/ring 64,1000'
 
 # Files and redirects, beside nginx.
 bench-http: dhtd dht dht-share
-	$(record) $(top_srcdir)/bench/http.py --build $(abs_top_builddir)
+	$(record) python3 -B $(top_srcdir)/bench/http.py --build $(abs_top_builddir)
 
 # Simulated clusters of 3 to 1000 servers: half an hour, and 10 GB of memory.
 bench-cluster: bench/cluster
 	$(record) bench/cluster
 
 # Reading back, beside redis-server, and refreshes with and without a disk: a quarter of an hour.
+# BENCH has further options of storage.py.
 bench-storage: bench/pace dhtd dhtctl tests/system/faulty.la
 	$(record) sh -ec 'for part in reload refresh sync; do \
-		$(top_srcdir)/bench/storage.py $$part --build $(abs_top_builddir); done'
+		python3 -B $(top_srcdir)/bench/storage.py $$part --build $(abs_top_builddir) $(BENCH); done'
 
 # Restarts under load in a booted Debian: as root, with the packages that ./check has built.
 .PHONY: bench-restart
+EXTRA_DIST += bench/restart.py
 bench-restart:
-	DHT_DEBS=$${DHT_DEBS:-$(abs_top_srcdir)/build-check/deb} DHT_RESTARTS=40 DHT_RECORDS=1000000 \
-	DHT_TEST_LIMIT=1200 $(record) sh -c 'out=$$(python3 -B $(top_srcdir)/tests/boot/test_restart.py \
-		Restart.test_1_restarts_under_load 2>&1) || { echo "$$out"; exit 1; }; \
-		echo "$$out" | grep -o "[0-9]* restarts with .*"'
+	DHT_DEBS=$${DHT_DEBS:-$(abs_top_srcdir)/build-check/deb} \
+		$(record) python3 -B $(top_srcdir)/bench/restart.py
 
-# 100,000 files over five lifetimes: ten minutes.
+# 100,000 files over five lifetimes: ten minutes, or three with BENCH='--ttl 30'.
 bench-folder: dhtd dht dhtctl
-	$(record) $(top_srcdir)/bench/folder.py --build $(abs_top_builddir)
+	$(record) python3 -B $(top_srcdir)/bench/folder.py --build $(abs_top_builddir) $(BENCH)
 
 # dht fetch and the relay, beside curl followed by openssl dgst.
 .PHONY: bench-fetch
 bench-fetch: dhtd dht-share
-	$(record) $(top_srcdir)/bench/fetch.py --build $(abs_top_builddir)
+	$(record) python3 -B $(top_srcdir)/bench/fetch.py --build $(abs_top_builddir)
 
 # What the second release costs in reads, on the network, and for many files: as root.
 .PHONY: bench-releases
@@ -106,8 +106,8 @@ bench-fleet: bench/fleet
 
 # dht hash, beside openssl dgst.
 bench-hash: dht
-	$(record) $(top_srcdir)/bench/hash.py --build $(abs_top_builddir)
+	$(record) python3 -B $(top_srcdir)/bench/hash.py --build $(abs_top_builddir)
 
 # How long other clients wait beside BitTorrent clients.
 bench-tracker: bench/pace bench/tracker dhtd
-	$(record) $(top_srcdir)/bench/tracker.py --build $(abs_top_builddir)
+	$(record) python3 -B $(top_srcdir)/bench/tracker.py --build $(abs_top_builddir)

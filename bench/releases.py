@@ -19,11 +19,18 @@ import subprocess
 import sys
 import tempfile
 
+import results
 import testbed
 from testbed import Bed, Machine
 
 HERE = pathlib.Path(__file__).resolve().parent
 SHARDS, ROUNDS = 8, 1
+AGAIN = """Two machines, each a network namespace, share a folder of {size:g} GB in {shards} files.
+The command has run before, and nothing has changed since."""
+SHARD = """The second machine has the first version in another shared folder. Sent bytes include
+all headers."""
+MANY = """`dht fetch --list --delete` of {count:,} files of 500 bytes, in tmpfs. The figures are
+those of the fetch alone, from one run. The ratios are to the same with {few:,} files."""
 
 
 @dataclasses.dataclass
@@ -73,9 +80,10 @@ def again(bed: Bed, _: int) -> None:
     indexed = [run(origin, "dht", "index", "files/model", *more) for more in (["--verify"], [])]
     fetch(other, indexed[0].output, "files/model")
     fetched = [fetch(other, indexed[0].output, "files/model", *more) for more in (["--verify"], [])]
-    for title, (whole, cached) in ("dht index", indexed), ("dht fetch --list", fetched):
-        print(f"a second {title} of {bed.size / 1e9:g} GB reads {cached.read:,} bytes; "
-              f"with --verify {whole.read:,}")
+    results.show(["a second run of", "bytes read", "with `--verify`"],
+                 [(f"`{title}`", f"{cached.read:,}", f"{whole.read:,}") for title, (whole, cached)
+                  in (("dht index", indexed), ("dht fetch --list", fetched))],
+                 AGAIN.format(size=bed.size / 1e9, shards=SHARDS))
 
 
 def shard(bed: Bed, _: int) -> None:
@@ -87,8 +95,9 @@ def shard(bed: Bed, _: int) -> None:
     fetch(other, name, "files/v2")
     sent = origin.bytes_sent() - before
     fetch(other, name, "files/v2", "--dry-run", "--verify")
-    print(f"a new version in a new folder, 1 of {SHARDS} shards changed: the origin sends "
-          f"{sent / (bed.size // SHARDS):.3f} times that shard, with all headers")
+    results.show(["a new version in a new folder", "the origin sends, in times of one shard"],
+                 [(f"1 of {SHARDS} shards has changed", f"{sent / (bed.size // SHARDS):.3f}")],
+                 SHARD)
 
 
 def costs(origin: Machine, other: Machine, count: int) -> dict[str, list[Cost]]:
@@ -112,12 +121,14 @@ def many(bed: Bed, count: int) -> None:
     origin, other = bed.machines(2)
     testbed.share([origin])
     few, all_of_them = costs(origin, other, count // 10), costs(origin, other, count)
+    rows = []
     for title, rounds in all_of_them.items():
         cpu = [min(one.cpu for one in row) for row in (rounds, few[title])]
         memory = [max(one.memory for one in row) / 1024 for row in (rounds, few[title])]
-        print(f"{title + ',':14} {count:,} files: {cpu[0]:.2f} s of CPU, {memory[0]:.0f} MiB; "
-              f"{cpu[0] / cpu[1]:.1f} and {memory[0] / memory[1]:.1f} times those of "
-              f"{count // 10:,}")
+        rows.append((title, f"{cpu[0]:.2f}", f"{cpu[0] / cpu[1]:.1f}", f"{memory[0]:.0f}",
+                     f"{memory[0] / memory[1]:.1f}"))
+    results.show(["many small files", "CPU time, s", "ratio", "peak memory, MiB", "ratio"], rows,
+                 MANY.format(count=count, few=count // 10))
 
 
 CASES = {"again": again, "shard": shard, "many": many}

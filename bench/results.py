@@ -7,24 +7,45 @@
 Runs the command, and puts what it prints into the section of `make TARGET`, with the machine and
 the commit. The other sections stay as they are. So does this one if the command fails.
 Output that begins with a Markdown table is taken as Markdown; other output becomes a code block.
+A benchmark prints each of its tables with show(), and its progress to standard error.
 """
 from __future__ import annotations
 
+import itertools
 import os
 import pathlib
 import platform
 import re
 import subprocess
 import sys
+import textwrap
 import time
+from collections.abc import Iterable, Sequence
 
 TOP = pathlib.Path(__file__).resolve().parent.parent
 RESULTS = TOP / "bench/RESULTS.md"
 HEAD = """# Measured figures
 
 Each section is written by the command in its heading, which is run in the build folder. Only
-ratios carry over to another machine. The programs in this folder begin with what they measure.
+ratios carry over to another machine. Below each table are its legend and method.
 """
+
+
+def show(titles: Sequence[object], rows: Iterable[Sequence[object]], method: str) -> str:
+    """Prints a Markdown table, each row as it comes, and then the paragraphs of its legend and
+    method. Returns all that."""
+    lines = []
+
+    def say(line: str) -> None:
+        print(line, flush=True)
+        lines.append(line)
+
+    for cells in itertools.chain((titles, ["---"] * len(titles)), rows):
+        say(f"| {' | '.join(map(str, cells))} |")
+    for paragraph in method.split("\n\n"):
+        say("\n" + textwrap.fill(" ".join(paragraph.split()), 100, break_on_hyphens=False))
+    say("")
+    return "\n".join(lines)
 
 
 def commit_of(folder: pathlib.Path) -> str:

@@ -2,11 +2,9 @@
 /*
  * bench/ring: measures how long it takes to place all partitions, and how evenly they are placed.
  *
- *     ring [servers [replicas [zones [clusters]]]]           64 3 0 100
+ *     ring [servers[,servers...] [replicas [zones [clusters]]]]           64 3 0 100
  *
- * Prints the time to place everything, and to adapt when one server joins or leaves; how evenly the
- * servers are loaded, in this cluster and in others of its size; and how many partitions move when
- * a server joins or leaves, beside the fewest possible.
+ * It prints a row for each number of servers, which LEGEND explains.
  */
 #include <inttypes.h>
 #include <stdbool.h>
@@ -19,6 +17,13 @@
 
 #define ROUNDS 50
 #define TENTH  1.1 /* times the mean: no server should own more */
+
+#define LEGEND                                                                                     \
+	"\nThe ring places 16384 partitions with %" PRIu32 " replicas in %" PRIu32 " zones.\n"     \
+	"Times are CPU time: to place all, and to adapt when one server joins or leaves (the\n"    \
+	"mean of %d). *Moved* is the copies that a join moves, over an equal share. *Load* is\n"   \
+	"a server's partitions over the mean. The last column has the fullest server of each\n"    \
+	"of %" PRIu32 " other clusters, and in how many it is above %.1f.\n"
 
 struct bench {
 	struct ring *ring;
@@ -81,13 +86,13 @@ static void build(struct bench *b)
 
 	for (uint32_t i = 0; i < b->servers; i++)
 		set(b, i, i, 1);
-	uint32_t rows = ring_settle(b->ring);
-	printf("%-12s %8.3f ms   (%" PRIu32 " rows)\n", "all", (seconds() - start) * 1e3, rows);
+	ring_settle(b->ring);
+	printf("| %" PRIu32 " | %.1f ", b->servers, (seconds() - start) * 1e3);
 }
 
-/* In partitions; max and min are divided by the mean. */
+/* The partitions of the fullest and the emptiest server, divided by the mean. */
 struct load {
-	double mean, max, min;
+	double max, min;
 };
 
 static struct load load_of(const struct bench *b)
@@ -106,15 +111,14 @@ static struct load load_of(const struct bench *b)
 		min = load[i] < min ? load[i] : min;
 	}
 	double mean = (double)sum / b->servers;
-	return (struct load){.mean = mean, .max = max / mean, .min = min / mean};
+	return (struct load){.max = max / mean, .min = min / mean};
 }
 
 static void report_load(const struct bench *b)
 {
 	struct load l = load_of(b);
 
-	printf("%-12s %8.1f partitions on each, the fullest %.3f times that, the emptiest %.3f\n",
-		"load", l.mean, l.max, l.min);
+	printf("| %.3f / %.3f ", l.max, l.min);
 }
 
 /* Places the partitions of other clusters of the same size, and prints how evenly they are
@@ -133,17 +137,14 @@ static void report_clusters(struct bench *b, uint32_t clusters)
 		most = max > most ? max : most;
 		above += max > TENTH;
 	}
-	printf("%-12s %8" PRIu32
-	       " others: the fullest of each %.3f times the mean on average, %.3f "
-	       "at most, above %.1f in %" PRIu32 "\n",
-		"clusters", clusters, sum / clusters, most, TENTH, above);
+	printf("| %.3f / %.3f / %" PRIu32 " |\n", sum / clusters, most, above);
 }
 
 /* One more server joins and leaves, with another address each time. */
 static void come_and_go(struct bench *b)
 {
 	double came = 0, went = 0;
-	uint64_t moved_in = 0, moved_out = 0;
+	uint64_t moved_in = 0;
 
 	for (uint32_t i = 0; i < ROUNDS; i++) {
 		remember(b);
@@ -152,46 +153,53 @@ static void come_and_go(struct bench *b)
 		ring_settle(b->ring);
 		double middle = seconds();
 		moved_in += moved(b);
-		remember(b);
 		double again = seconds();
 		set(b, b->servers, 0, 0);
 		ring_settle(b->ring);
 		went += seconds() - again;
 		came += middle - start;
-		moved_out += moved(b);
 	}
 	uint32_t owners = b->servers + 1 < b->replicas ? b->servers + 1 : b->replicas;
 	double least = (double)TABLE_PARTITIONS * owners / (b->servers + 1);
-	printf("%-12s %8.3f ms   moves %.1f, %.3f times the least\n", "one comes",
-		came * 1e3 / ROUNDS, (double)moved_in / ROUNDS, (double)moved_in / ROUNDS / least);
-	printf("%-12s %8.3f ms   moves %.1f\n", "one goes", went * 1e3 / ROUNDS,
-		(double)moved_out / ROUNDS);
+	printf("| %.2f / %.2f | %.3f ", came * 1e3 / ROUNDS, went * 1e3 / ROUNDS,
+		(double)moved_in / ROUNDS / least);
+}
+
+static void report(struct bench *b, uint32_t clusters)
+{
+	b->ring = ring_new((uint8_t)b->replicas);
+	b->before = malloc(sizeof(uint16_t) * TABLE_PARTITIONS * RING_ROW_MAX);
+	if (!b->ring || !b->before)
+		abort();
+	build(b);
+	report_load(b);
+	come_and_go(b);
+	report_clusters(b, clusters);
+	free(b->before);
+	ring_free(b->ring);
 }
 
 int main(int argc, char **argv)
 {
 	struct bench b = {
-		.servers = argc > 1 ? (uint32_t)strtoul(argv[1], NULL, 10) : 64,
 		.replicas = argc > 2 ? (uint32_t)strtoul(argv[2], NULL, 10) : 3,
 		.zones = argc > 3 ? (uint32_t)strtoul(argv[3], NULL, 10) : 0,
 	};
-
 	uint32_t clusters = argc > 4 ? (uint32_t)strtoul(argv[4], NULL, 10) : 100;
+	const char *sizes = argc > 1 ? argv[1] : "64";
 
-	if (clusters < 1 || b.servers < 1 || b.servers >= RING_SLOTS || b.replicas < 1 ||
-		b.replicas > RING_REPLICAS)
+	if (clusters < 1 || b.replicas < 1 || b.replicas > RING_REPLICAS)
 		return 1;
-	b.ring = ring_new((uint8_t)b.replicas);
-	b.before = malloc(sizeof(uint16_t) * TABLE_PARTITIONS * RING_ROW_MAX);
-	if (!b.ring || !b.before)
-		abort();
-	printf("%" PRIu32 " servers, %" PRIu32 " replicas, %" PRIu32 " zones\n", b.servers,
-		b.replicas, b.zones);
-	build(&b);
-	report_load(&b);
-	come_and_go(&b);
-	report_clusters(&b, clusters);
-	free(b.before);
-	ring_free(b.ring);
+	puts("| servers | all, ms | load: max / min | a join / a leave, ms | moved "
+	     "| other clusters: mean / max / above |\n| --- | --- | --- | --- | --- | --- |");
+	while (*sizes) {
+		char *end;
+		b.servers = (uint32_t)strtoul(sizes, &end, 10);
+		if (b.servers < 1 || b.servers >= RING_SLOTS)
+			return 1;
+		report(&b, clusters);
+		sizes = end + (*end == ',');
+	}
+	printf(LEGEND, b.replicas, b.zones, ROUNDS, clusters, TENTH);
 	return 0;
 }

@@ -7,10 +7,12 @@
 
 The baselines are Redis, opentracker, a bare echo server, and the build in --against. METHOD below
 says how they are measured. RESULTS.md has a section for each kind of storage and one for the
-programs, which is written when all its rows have run. A row that misses its goal gets a profile, if
-perf is there; with --profile each row does.
+programs, which is written when all its rows have run. With --against, the last line names the rows
+in which this build is worse beyond their range. --profile prints where dhtd spends its time in each
+row, to standard error.
 
-Needs redis-server, opentracker, iproute2, GNU time, and root for a network of its own.
+Needs redis-server, opentracker, iproute2, GNU time, and root for a network of its own; --profile
+needs perf.
 """
 from __future__ import annotations
 
@@ -26,8 +28,7 @@ import statistics
 import subprocess
 import sys
 import tempfile
-import textwrap
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterator, Sequence
 
 import client
 import results
@@ -40,17 +41,26 @@ servers share one CPU with the load, which comes over loopback and checks the an
 bulk come from one address, single ones from many. Three servers have a key, and each has all
 records.
 
-dhtd and its baselines take turns, {rounds} rounds of {seconds:g} s each. What a server does between
-its turns counts too. The ratio is the baseline's cost divided by dhtd's, so more is better. It is
-the median of the rounds' ratios, and lies in the range beside it with 95 % confidence.
-Redis gets pipelines of 40 `SET … EX` or 16 GET."""
-STORED = """
+dhtd and its baseline take turns, {rounds} rounds of {seconds:g} s each. What a server does between
+its turns counts too. Redis gets pipelines of 40 `SET … EX` or 16 GET, and echo is a bare UDP echo
+server."""
+STORED = """ Redis appends to a file that it syncs each second. A run is too short for the snapshots
+that dhtd writes every few minutes."""
+CLIENT_METHOD = """\
+A figure is the program's CPU time, user and system, in µs for each hash: the median of {rounds}
+rounds. dht reads {records:,} hashes of 20 bytes from a file, and prints its rows into /dev/null;
+dhtctl exports as many records. They talk to a dhtd with one worker and no storage. Bytes are the
+growth of the peak of resident memory, from a quarter of these hashes to all."""
+RATIOS = """
 
-Redis appends to a file that it syncs each second. A run is too short for the snapshots that dhtd
-writes every few minutes."""
+A ratio is the other's cost divided by ours, so more is better. It is the median of the rounds'
+ratios, and lies in the range beside it with at least 95 % confidence."""
+AGAINST = """ The other build is commit {commit}. This build is *worse* if the whole range is below
+1, *better* if it is above, and else the *same*."""
 
-OTHER, REDIS, ECHO, OPENTRACKER, SMALLER = ("other build", "Redis", "echo", "opentracker",
-                                            "a tenth of the records")
+REDIS, ECHO, OPENTRACKER, SMALLER = "Redis", "echo", "opentracker", "a tenth of the records"
+AGAINST_TITLES = ["other build, µs", "ratio (range)", "this build is"]
+ROUNDS_MIN = 6  # for median_range()
 
 
 @dataclasses.dataclass(frozen=True)
@@ -60,30 +70,28 @@ class Row:
     mode: str  # of bench/load, or of bench/tracker
     each: int = 1  # hashes in a request; 0: BitTorrent clients
     servers: int = 1
-    # The baselines, each with the least ratio that is wanted. Those for OTHER are for 0.2.0.
-    goals: dict[str, float] = dataclasses.field(default_factory=dict)
+    baseline: str = ""
     times_records: int = 1
     swarms: str = "1"
 
 
-NOT_WORSE = 0.98
 ROWS = [
-    Row("refresh", "refresh, 40 in a datagram", "refresh", 40, goals={OTHER: 2.5, REDIS: 10}),
-    Row("lookup", "LOOKUP of 30, all found", "lookup", 30, goals={OTHER: 2, REDIS: 0}),
-    Row("refresh3", "refresh of 30, three servers", "refresh", 30, 3, {OTHER: 2.5}),
-    Row("miss3", "LOOKUP of 30 that nobody has, three servers", "lookup-miss", 30, 3, {OTHER: 2.5}),
+    Row("refresh", "refresh, 40 in a datagram", "refresh", 40, baseline=REDIS),
+    Row("lookup", "LOOKUP of 30, all found", "lookup", 30, baseline=REDIS),
+    Row("miss", "LOOKUP of 30 that nobody has", "lookup-miss", 30),
+    Row("refresh-large", "refresh of 40, ten times the records", "refresh", 40, baseline=SMALLER,
+        times_records=10),
+    Row("lookup-large", "LOOKUP of 30, ten times the records", "lookup", 30, baseline=SMALLER,
+        times_records=10),
+    Row("refresh3", "refresh of 30, three servers", "refresh", 30, 3),
+    Row("miss3", "LOOKUP of 30 that nobody has, three servers", "lookup-miss", 30, 3),
+    Row("get", "GET that finds one provider", "get", baseline=ECHO),
+    Row("get-miss", "GET that finds nobody", "get-miss"),
+    Row("lookup-one", "LOOKUP of one", "lookup"),
+    Row("refresh-one", "refresh of one", "refresh"),
     Row("tracker", "BEP 15 announce, 10,000 torrents of 100 peers", "load", 0,
-        goals={OTHER: NOT_WORSE, OPENTRACKER: 1.9}, swarms="10000x100"),
-    Row("get", "GET that finds one provider", "get", goals={OTHER: NOT_WORSE, ECHO: 0.9}),
-    Row("refresh-large", "refresh of 40, ten times the records", "refresh", 40,
-        goals={SMALLER: 1 / 1.3}, times_records=10),
-    Row("lookup-large", "LOOKUP of 30, ten times the records", "lookup", 30,
-        goals={SMALLER: 1 / 1.3}, times_records=10),
-    Row("miss", "LOOKUP of 30 that nobody has", "lookup-miss", 30, goals={OTHER: NOT_WORSE}),
-    Row("get-miss", "GET that finds nobody", "get-miss", goals={OTHER: NOT_WORSE}),
-    Row("lookup-one", "LOOKUP of one", "lookup", goals={OTHER: NOT_WORSE}),
-    Row("refresh-one", "refresh of one", "refresh", goals={OTHER: NOT_WORSE}),
-    Row("connect", "BEP 15 connect", "connect", 0, goals={OTHER: NOT_WORSE, OPENTRACKER: 0}),
+        baseline=OPENTRACKER, swarms="10000x100"),
+    Row("connect", "BEP 15 connect", "connect", 0, baseline=OPENTRACKER),
 ]
 CLIENT_ROWS = {"stdin": client.stdin_figures, "export": client.export_figures}
 NAMES = [row.name for row in ROWS] + list(CLIENT_ROWS)
@@ -120,8 +128,8 @@ class Contest(contextlib.ExitStack):
 
     def baseline(self, name: str) -> Turn:
         args = self.args
-        if name in (OTHER, SMALLER):
-            return self.dhtd(args.against if name == OTHER else args.build, 1)
+        if name == SMALLER:
+            return self.dhtd(args.build, 1)
         if name == OPENTRACKER:
             self.add(opentracker := servers.Opentracker(args.build, self.folder))
             opentracker.serve(self.row.swarms)
@@ -170,63 +178,60 @@ def median_range(values: Sequence[float]) -> tuple[float, float]:
     return ordered[outside], ordered[-1 - outside]
 
 
-class Report:
-    """Markdown, which is printed as it grows."""
-
-    def __init__(self) -> None:
-        self.lines: list[str] = []
-        self.profiles: list[str] = []
-
-    def say(self, text: str) -> None:
-        print(text, flush=True)
-        self.lines.append(text)
-
-    def prose(self, text: str, args: argparse.Namespace) -> None:
-        if args.against:
-            text += (f"\n\nThe other build is commit {results.commit_of(args.against)}. The goals "
-                     "beside it are meant for version 0.2.0.")
-        self.say("\n\n".join(textwrap.fill(part, 100) for part in text.split("\n\n")))
-
-    def cells(self, *cells: str) -> None:
-        self.say(f"| {' | '.join(cells)} |")
-
-    def table(self, *titles: str) -> None:
-        self.say("")
-        self.cells(*titles)
-        self.cells(*["---"] * len(titles))
+def beside(own: Sequence[float], theirs: Sequence[float]) -> list[str]:
+    """Three cells: the other's cost, the ratio with its range, and what that says of ours."""
+    ratios = [their / our for their, our in zip(theirs, own)]
+    low, high = median_range(ratios)
+    return [f"{statistics.median(theirs):.3f}",
+            f"**{statistics.median(ratios):.2f}** ({low:.2f} to {high:.2f})",
+            "worse" if high < 1 else "better" if low > 1 else "the same"]
 
 
-def measure_row(args: argparse.Namespace, row: Row, storage: str, report: Report) -> None:
-    names = [name for name in row.goals if name != OTHER or args.against]
+def measure_row(args: argparse.Namespace, row: Row, storage: str) -> list[str]:
     with Contest(args, row, storage != "off") as contest:
-        turns = [contest.dhtd(args.build, row.times_records), *map(contest.baseline, names)]
-        own, *others = contest.take_turns(turns)
-        first, missed = (row.title, f"{statistics.median(own):.3f}"), False
-        for name, costs in zip(names, others):
-            ratios = [theirs / ours for theirs, ours in zip(costs, own)]
-            ratio, goal = statistics.median(ratios), row.goals[name]
-            missed |= ratio < goal
-            report.cells(*first, name, f"{statistics.median(costs):.3f}", f"**{ratio:.2f}**",
-                         "{:.2f} to {:.2f}".format(*median_range(ratios)),
-                         f"{goal:.2g}{', missed' * (ratio < goal)}" if goal else "")
-            first = ("", "")
-        if not names:
-            report.cells(*first, *[""] * 5)
-        if (args.profile or missed) and shutil.which("perf"):
-            report.profiles.append(f"\n### Profile: {row.title}\n\n"
-                                   f"```\n{contest.profile(turns[0])}\n```")
+        turns = [contest.dhtd(build, row.times_records)
+                 for build in (args.build, args.against) if build]
+        if row.baseline:
+            turns.append(contest.baseline(row.baseline))
+        costs = contest.take_turns(turns)
+        if args.profile:
+            print(f"\n{row.title}:\n\n{contest.profile(turns[0])}\n", file=sys.stderr)
+    return [row.title, f"{statistics.median(costs[0]):.3f}", row.baseline,
+            *(beside(costs[0], costs[-1])[:2] if row.baseline else ("", "")),
+            *(beside(costs[0], costs[1]) if args.against else ())]
 
 
-def measure_clients(args: argparse.Namespace, report: Report) -> None:
-    report.prose(f"The programs' own CPU time with {args.records:,} hashes. Of three rounds the "
-                 "cheapest counts. Bytes are the growth of the peak of resident memory.", args)
-    report.table("program", "unit", "this build", OTHER, "ratio", "goal")
+def measure_clients(args: argparse.Namespace) -> Iterator[list[str]]:
     for name in filter(CLIENT_ROWS.__contains__, args.rows):
-        for one in CLIENT_ROWS[name](args.build, args.against, args.records):
-            timed = one.baseline is not None and one.unit.startswith("µs")
-            report.cells(f"`{one.what}`" if one.what.split()[0] != "dhtd" else one.what, one.unit,
-                         f"{one.value:.2f}", "" if one.baseline is None else f"{one.baseline:.2f}",
-                         f"**{(one.baseline or 0) / one.value:.2f}**" if timed else "", one.wanted)
+        for one in CLIENT_ROWS[name](args.build, args.against, args.records, args.rounds):
+            grown = [f"{size:.0f}" for size in one.grown] or ["", ""]
+            yield [one.what, f"{statistics.median(one.micros[0]):.3f}", grown[0],
+                   *((grown[1], *beside(*one.micros)) if args.against else ())]
+
+
+class Report:
+    """Prints the sections, and remembers in which rows this build is worse."""
+
+    def __init__(self, args: argparse.Namespace) -> None:
+        self.args = args
+        self.worse: list[str] = []
+
+    def section(self, name: str, titles: list[str], rows: Iterator[list[str]], method: str,
+                whole: bool) -> None:
+        def watched() -> Iterator[list[str]]:
+            for cells in rows:
+                if cells[-1] == "worse":
+                    self.worse.append(f"{cells[0]} ({name})")
+                yield cells
+
+        method = method.format(**vars(self.args))
+        if self.args.against:
+            method += AGAINST.format(commit=results.commit_of(self.args.against))
+            titles = titles + AGAINST_TITLES
+        print(f"{name}:\n")
+        text = results.show(titles, watched(), method)
+        if whole:
+            results.write_section(f"bench: {name}", text)
 
 
 def list_of(choices: Sequence[str]) -> Callable[[str], list[str]]:
@@ -254,30 +259,35 @@ def parse_arguments() -> argparse.Namespace:
     parser.add_argument("--records", type=int, default=1_000_000)
     parser.add_argument("--profile", action="store_true")
     parser.add_argument("--functions", type=int, default=14, help="in a profile")
-    return parser.parse_args()
+    args = parser.parse_args()
+    if args.rounds < ROUNDS_MIN:
+        parser.error(f"a range takes at least {ROUNDS_MIN} rounds")
+    return args
 
 
 def main() -> None:
     args = parse_arguments()
     rows = [row for row in ROWS if row.name in args.rows]
     for name, program in ((REDIS, "redis-server"), (OPENTRACKER, "opentracker")):
-        if any(name in row.goals for row in rows) and not shutil.which(program):
+        if any(row.baseline == name for row in rows) and not shutil.which(program):
             sys.exit(f"{program} is not installed: run .ci/setup bench")
+    if args.profile and not shutil.which("perf"):
+        sys.exit("--profile needs perf")
     servers.own_network()
+    report = Report(args)
     for storage in args.storage if rows else ():
-        report = Report()
-        report.prose(METHOD.format(**vars(args)) + STORED * (storage != "off"), args)
-        report.table("request", "dhtd, µs", "baseline", "µs", "ratio", "range", "goal")
-        for row in rows:
-            measure_row(args, row, storage, report)
-        for profile in report.profiles:
-            report.say(profile)
-        if rows == ROWS:
-            results.write_section(f"bench: dhtd, storage {storage}", "\n".join(report.lines))
+        report.section(f"dhtd, storage {storage}",
+                       ["request", "dhtd, µs", "baseline", "µs", "ratio (range)"],
+                       (measure_row(args, row, storage) for row in rows),
+                       METHOD + STORED * (storage != "off") + RATIOS, rows == ROWS)
     if set(args.rows) & set(CLIENT_ROWS):
-        measure_clients(args, report := Report())
-        if set(args.rows) >= set(CLIENT_ROWS):
-            results.write_section("bench: dht and dhtctl", "\n".join(report.lines))
+        other = bool(args.against)
+        report.section("dht and dhtctl",
+                       ["program", "µs", "bytes a hash"] + ["other build, bytes"] * other,
+                       measure_clients(args), CLIENT_METHOD + RATIOS * other,
+                       set(args.rows) >= set(CLIENT_ROWS))
+    if args.against:
+        print(f"Worse than the other build beyond the range: {'; '.join(report.worse) or 'no row'}")
 
 
 if __name__ == "__main__":

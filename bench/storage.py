@@ -6,19 +6,9 @@
     bench/storage.py refresh [--records N] [--ttl T] [--rate N] [--seconds S] [--rounds N]
     bench/storage.py sync [--seconds S] [--rounds N]
 
-reload: how long dhtd takes to read N records back, and beside it how long redis-server (the package
-of that name) takes to load an RDB of them: a key with a string and an end for each, which is less
-than dhtd has. The files are in the system's memory, so that the disk is not compared; root also
-gets one run without them there.
-
-refresh: percentiles of ANNOUNCEs that refresh N records at a steady rate, with storage.mode "off"
-and "batch" in turns. With a --ttl of less than 16 minutes dhtd writes each refresh, with a longer
-one only those that move an end far enough.
-
-sync: how long an ANNOUNCE takes with storage.mode "sync", one after the other: at one server and,
-in turns with it, at a cluster of three that share its disk. Then the same writes without dhtd, by
-one writer and by three, as what the disk alone takes. Then the servers again, each with a simulated
-disk of its own: its files are in memory, and each fdatasync() waits 1 ms (tests/system/faulty.c).
+RELOAD, REFRESH and SYNC below say what each measures. reload needs redis-server, and root for its
+cold start. With a --ttl of less than 16 minutes dhtd writes each refresh, with a longer one only
+those that move an end far enough.
 """
 import argparse
 import contextlib
@@ -36,9 +26,23 @@ import sys
 import tempfile
 import time
 
+import results
+
 HERE = pathlib.Path(__file__).resolve().parent
 IP = f"127.78.{os.getpid() >> 8 & 255}.{os.getpid() & 255 or 1}"
 PORT = 8470
+RELOAD = """dhtd reads {records:,} records back at its start, and Redis loads an RDB file with as
+many keys. Each key has a string and an expiry time, which is less than a record has. The times are
+those that the servers log. *Warm* has the files in the page cache, and is the median of {rounds}
+starts; *cold* is one start without them. The ratio is Redis's time divided by dhtd's."""
+REFRESH = """ANNOUNCEs refresh {records:,} records, {rate:,} a second, with a lifetime of {ttl}.
+Three servers take turns, {rounds} rounds of {seconds:g} s each, while the other two are stopped.
+Two of them have no storage: their difference shows this machine's noise. A latency counts from when
+its request was due, and is the median of the rounds."""
+SYNC = """With `storage.mode` "sync", one ANNOUNCE after the other goes to a single server, and in
+turns to a cluster of three, {rounds} rounds of {seconds:g} s each. A figure is the median latency.
+*The disk alone* makes the same writes without dhtd: by one writer, and by three until two have
+ended. A simulated disk has its files in memory, and each fdatasync() waits 1 ms."""
 
 
 class Dhtd:
@@ -165,6 +169,22 @@ def forget_files():
     pathlib.Path("/proc/sys/vm/drop_caches").write_text("1")
 
 
+def start_both(dhtd, redis, cold):
+    """Seconds until dhtd has its records, until it is ready, and until Redis has; their ratio."""
+    if cold:
+        forget_files()
+    own, ready = dhtd.start()
+    records = dhtd.status()["records"]
+    dhtd.stop()
+    if records != dhtd.args.records:
+        sys.exit(f"dhtd has {records} of {dhtd.args.records} records back")
+    if cold:
+        forget_files()
+    other = redis.start()
+    redis.stop()
+    return own, ready, other, other / own
+
+
 def reload(args, folder):
     if not shutil.which("redis-server"):
         sys.exit("there is no redis-server: install the package")
@@ -176,32 +196,17 @@ def reload(args, folder):
     redis.start()
     redis.fill()
     redis.stop()
-    ratios = []
-    for kind in ["warm"] * args.rounds + (["cold"] if os.geteuid() == 0 else []):
-        if kind == "cold":
-            forget_files()
-        own, ready = dhtd.start()
-        records = dhtd.status()["records"]
-        dhtd.stop()
-        if kind == "cold":
-            forget_files()
-        other = redis.start()
-        redis.stop()
-        if kind == "warm":
-            ratios.append(other / own)
-        print(f"{kind}: dhtd has {records} records back after {own:.2f} s (ready after "
-              f"{ready:.2f} s), redis-server after {other:.2f} s: {other / own:.1f} times as fast",
-              flush=True)
-    print(f"median: {statistics.median(ratios):.1f} times as fast")
+    rows = []
+    for kind, rounds in (("warm", args.rounds), ("cold", int(os.geteuid() == 0))):
+        runs = [start_both(dhtd, redis, kind == "cold") for _ in range(rounds)]
+        if runs:
+            own, ready, other, ratio = map(statistics.median, zip(*runs))
+            rows.append([kind, f"{own:.2f}", f"{ready:.2f}", f"{other:.2f}", f"**{ratio:.1f}**"])
+    results.show(["a start", "dhtd has its records, s", "dhtd is ready, s", "Redis, s", "ratio"],
+                 rows, RELOAD.format(**vars(args)))
 
 
 # ---- Refreshes ----
-
-def show(mode, run):
-    print(f"{mode:7} p50 {run['p50']:8.1f}  p90 {run['p90']:8.1f}  p99 {run['p99']:8.1f}  "
-          f"p99.9 {run['p999']:9.1f}  max {run['max']:9.1f} us, {run['lost']} of {run['sent']} "
-          f"lost", flush=True)
-
 
 @contextlib.contextmanager
 def alone(server, others):
@@ -220,30 +225,28 @@ def alone(server, others):
 
 def refresh(args, folder):
     """Two of the servers have no storage: they differ by what this machine cannot measure."""
-    modes = {"off": "off", "off too": "off", "batch": "batch"}
-    p99 = {name: [] for name in modes}
+    modes = {"off": "off", "off, another server": "off", "batch": "batch"}
+    runs = {name: [] for name in modes}
     with contextlib.ExitStack() as stack:
         servers = {}
         for i, (name, mode) in enumerate(modes.items()):
-            (pathlib.Path(folder) / name).mkdir()
             servers[name] = stack.enter_context(
-                Dhtd(args, f"{folder}/{name}", mode, IP.replace("127.78", f"127.{79 + i}")))
+                Dhtd(args, f"{folder}/{i}", mode, IP.replace("127.78", f"127.{79 + i}")))
             servers[name].pace(0, 0)
         servers["batch"].wait_written()
-        written = 0
         for i in range(args.rounds):
             for name in sorted(modes, reverse=i % 2):
                 with alone(servers[name], [s for s in servers.values() if s != servers[name]]) as s:
                     before = disk_writes(s.process.pid)
                     run = s.pace(args.rate, args.seconds)
-                    written += disk_writes(s.process.pid) - before
-                p99[name].append(run["p99"])
-                show(name, run)
-    print(f"batch: {written / args.rounds / args.seconds:.1f} MiB written a second")
-    off = statistics.median(p99["off"] + p99["off too"])
-    for name, runs in p99.items():
-        print(f"p99 with {name} over p99 of both without storage: "
-              f"{statistics.median(runs) / off:.2f}")
+                    runs[name].append({**run, "written": disk_writes(s.process.pid) - before})
+    rows = [[name, *(f"{statistics.median(run[key] for run in own):,.0f}"
+                     for key in ("p50", "p90", "p99", "p999")),
+             sum(run["lost"] for run in own),
+             f"{statistics.mean(run['written'] for run in own) / args.seconds:.1f}"]
+            for name, own in runs.items()]
+    results.show(["`storage.mode`", "p50, µs", "p90", "p99", "p99.9", "lost", "MiB/s written"],
+                 rows, REFRESH.format(**vars(args)))
 
 
 # ---- Waiting for the disk ----
@@ -337,22 +340,20 @@ def one_and_three(args, folder, own_disks):
                 if own_disks and statistics.median(times) < 1:
                     sys.exit("the simulated disks do not wait")
                 medians[name].append(statistics.median(times))
-                print(f"{name:10} median {medians[name][-1]:.3f} ms, "
-                      f"p99 {statistics.quantiles(times, n=100)[-1]:.3f} ms", flush=True)
-    one, three = (statistics.median(runs) for runs in medians.values())
-    return f"one server {one:.3f} ms, three {three:.3f} ms: {three / one:.2f} times as long"
+    return [statistics.median(runs) for runs in medians.values()]
 
 
 def sync(args, folder):
     if not (args.build / "tests/system/.libs/faulty.so").exists():
         sys.exit("sync needs 'make tests/system/faulty.la'")
-    print("on one disk:", one_and_three(args, folder, False))
-    alone, three = (statistics.median(disk_alone(folder, writers, args.seconds) for _ in range(3))
-                    for writers in (1, 3))
-    print(f"the disk alone: one writer {alone:.3f} ms, two of three at once {three:.3f} ms: "
-          f"{three / alone:.2f} times as long")
+    found = {"all on one disk": one_and_three(args, folder, False),
+             "the disk alone": [statistics.median(disk_alone(folder, writers, args.seconds)
+                                                  for _ in range(3)) for writers in (1, 3)]}
     with tempfile.TemporaryDirectory(prefix="dht-bench-", dir="/dev/shm") as memory:
-        print("each on a simulated disk:", one_and_three(args, memory, True))
+        found["each on a simulated disk"] = one_and_three(args, memory, True)
+    results.show(["a synchronous write", "one server, ms", "three, ms", "ratio"],
+                 [[name, f"{one:.3f}", f"{three:.3f}", f"{three / one:.2f}"]
+                  for name, (one, three) in found.items()], SYNC.format(**vars(args)))
 
 
 def main():

@@ -2,11 +2,9 @@
 /*
  * bench/table: what a record costs in the table, in bytes and in nanoseconds.
  *
- *     table [records [key bytes [rounds]]]        1000000 32 1
+ *     table [records [key bytes]]        1000000 32
  *
- * In one thread and one process, no datagrams: what the table adds to the cost of a request. Each
- * hash is SHA-256-like random, has one IPv4 provider and lives half an hour, as announcements
- * spread over that time do. Each figure is of the whole pass over all records, in random order.
+ * PASSES and CROWDS below say how they are measured.
  */
 #include <inttypes.h>
 #include <malloc.h>
@@ -21,6 +19,18 @@
 
 #define LIFE_MS 1800000
 #define BATCH   32
+
+#define PASSES                                                                                     \
+	"\nThe table alone, in one thread and without datagrams, has %" PRIu32 " records.\n"       \
+	"Each has a random hash of %" PRIu32 " bytes and one IPv4 provider. A figure is the\n"     \
+	"CPU time of one pass over all records, for each record. Passes that name hashes do so\n"  \
+	"in random order, and include making the key. A batch is %d hashes, which are\n"           \
+	"prefetched as a worker does it.\n\n"                                                      \
+	"A record takes **%.1f bytes** by the table's own count, and %.1f of resident memory.\n"   \
+	"When all have expired, %.1f MiB more are resident than at the start.\n\n"
+#define CROWDS                                                                                     \
+	"\nOne hash has all these providers. *In order* is as another server sends them. The\n"    \
+	"table counts memory too coarsely for the smaller rows.\n\n"
 
 struct bench {
 	struct table *table;
@@ -244,37 +254,54 @@ static void crowd(struct bench *b, uint32_t providers, bool ordered)
 	for (uint32_t i = 0; i < rounds; i++)
 		table_page(b->table, &key, cursor, 60, out, &cursor, &total, b->now_ms);
 	double paged = seconds();
-	printf("%" PRIu32 " providers of one hash%s: %.1f ns for each, %.0f ns to sample 76, "
-	       "%.0f ns for a page of 60",
-		total, ordered ? ", in their order" : "", (merged - start) * 1e9 / providers,
-		(sampled - merged) * 1e9 / rounds, (paged - sampled) * 1e9 / rounds);
+	printf("| %" PRIu32 "%s | %.0f | %.0f | %.0f | ", total, ordered ? ", in order" : "",
+		(merged - start) * 1e9 / providers, (sampled - merged) * 1e9 / rounds,
+		(paged - sampled) * 1e9 / rounds);
 	/* The table counts memory in regions, which is too coarse for a few hundred providers. */
 	if (providers >= 10000)
-		printf(", %.1f bytes each",
-			(double)(table_usage(b->table).memory - memory) / providers);
-	printf("\n");
+		printf("%.1f", (double)(table_usage(b->table).memory - memory) / providers);
+	puts(" |");
 	free(all);
 	pass_sweep(b, 0);
 }
 
-static void report(
-	struct bench *b, const char *what, uint64_t (*pass)(struct bench *, uint64_t), uint64_t arg)
+/* Prints a row. The pass has to count so many records. */
+static void report(struct bench *b, const char *what, uint64_t (*pass)(struct bench *, uint64_t),
+	uint64_t arg, uint64_t expected)
 {
 	double start = seconds();
 	uint64_t n = pass(b, arg);
 	double took = seconds() - start;
 
-	printf("%-16s %8.1f ns each   (%" PRIu64 ")\n", what, took * 1e9 / b->records, n);
+	if (pass != pass_nothing && n != expected) {
+		fprintf(stderr, "%s: %" PRIu64 " records, not %" PRIu64 "\n", what, n, expected);
+		exit(1);
+	}
+	printf("| %s | %.1f |\n", what, took * 1e9 / b->records);
 }
 
-static void report_memory(const struct bench *b, uint64_t resident_before, uint64_t memory_before)
+static void report_passes(struct bench *b)
 {
-	struct table_usage u = table_usage(b->table);
-	double n = b->records;
+	double resident = (double)resident_bytes();
+	uint64_t memory = table_usage(b->table).memory, all = b->records;
 
-	printf("%-16s %8.1f bytes counted, %.1f resident, for each record\n", "memory",
-		(double)(u.memory - memory_before) / n,
-		((double)resident_bytes() - (double)resident_before) / n);
+	puts("| the table | ns |\n| --- | --- |");
+	report(b, "only making the key", pass_nothing, 0, 0);
+	report(b, "a new record", pass_merge, 1, all);
+	double counted = (double)(table_usage(b->table).memory - memory);
+	double grown = (double)resident_bytes() - resident;
+	report(b, "a refresh", pass_merge, 2, all);
+	report(b, "a hit", pass_sample, 0, all);
+	report(b, "a miss", pass_sample, all, 0);
+	report(b, "a hit in a batch", pass_sample_batched, 0, all);
+	report(b, "a miss in a batch", pass_sample_batched, all, 0);
+	report(b, "the digests for repair, the first time", pass_digest, 0, all);
+	report(b, "… again", pass_digest, 0, all);
+	report(b, "a refresh that updates a digest", pass_merge, 3, all);
+	report(b, "a scan, to send all to another server", pass_scan, TABLE_SCAN_MIN, all);
+	report(b, "expiry", pass_sweep, 0, all);
+	printf(PASSES, b->records, b->key_len, BATCH, counted / b->records, grown / b->records,
+		((double)resident_bytes() - resident) / 1048576);
 }
 
 int main(int argc, char **argv)
@@ -286,36 +313,19 @@ int main(int argc, char **argv)
 		.key_len = argc > 2 ? (uint32_t)strtoul(argv[2], NULL, 10) : 32,
 		.now_ms = 1000000,
 	};
-	int rounds = argc > 3 ? atoi(argv[3]) : 1;
 
 	mallopt(M_MMAP_THRESHOLD, 128 << 10); /* as in dhtd: freed memory goes back at once */
 	b.table = table_new(&limits, secret, b.now_ms);
 	if (!b.table || b.records == 0 || b.key_len == 0 || b.key_len > 64)
 		return 1;
-	uint64_t resident = resident_bytes(), memory = table_usage(b.table).memory;
-	printf("%" PRIu32 " records, hashes of %" PRIu32 " bytes\n", b.records, b.key_len);
-	report(&b, "(make a key)", pass_nothing, 0);
-	for (uint64_t i = 0; i < (uint64_t)rounds; i++) {
-		report(&b, "merge, new", pass_merge, 1);
-		report_memory(&b, resident, memory);
-		report(&b, "merge, refresh", pass_merge, 2);
-		report(&b, "hit", pass_sample, 0);
-		report(&b, "miss", pass_sample, b.records);
-		report(&b, "hit, batched", pass_sample_batched, 0);
-		report(&b, "miss, batched", pass_sample_batched, b.records);
-		report(&b, "digest, first", pass_digest, 0);
-		report(&b, "digest, again", pass_digest, 0);
-		report(&b, "merge, summed", pass_merge, 3);
-		report(&b, "scan", pass_scan, TABLE_SCAN_MIN);
-		report(&b, "sweep", pass_sweep, 0);
-		printf("%-16s %8.1f MiB counted, %.1f MiB resident more than at the start\n",
-			"after it", (double)(table_usage(b.table).memory - memory) / 1048576,
-			((double)resident_bytes() - (double)resident) / 1048576);
-	}
+	report_passes(&b);
+	puts("| providers | adding one, ns | a sample of 76, ns | a page of 60, ns | bytes each |\n"
+	     "| --- | --- | --- | --- | --- |");
 	crowd(&b, 100, false);
 	crowd(&b, 1000, false);
 	crowd(&b, 50000, false);
 	crowd(&b, 50000, true);
+	fputs(CROWDS, stdout);
 	table_free(b.table);
 	return 0;
 }

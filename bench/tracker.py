@@ -4,10 +4,6 @@
 
     bench/tracker.py [--build DIR] [--pairs N] [--seconds S] [--swarms N]
 
-dhtd has one worker, and gets LOOKUPs at a steady rate: half of the time alone, and half of the time
-beside 10,000 announces (tracker.c) and a look at its metrics each second. All of these come from
-another CPU. What an announce costs is a row of run.py.
-
 Needs curl, and root for a network of its own.
 """
 import argparse
@@ -20,6 +16,8 @@ import sys
 import tempfile
 import threading
 import time
+
+import results
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 IP = "127.0.0.1"
@@ -34,6 +32,10 @@ metrics: { listen = "%s"; };
 METRICS = f"{IP}:9470"
 LOOKUPS, ANNOUNCES = 5000, 10000  # a second
 HASHES = 10000
+METHOD = """dhtd has one worker, and gets {lookups:,} LOOKUPs a second. In turns they come alone,
+and beside {rate:,.0f} BitTorrent announces for {swarms:,} torrents and one scrape of the metrics
+each second. All load comes over loopback from another CPU. The figures are the medians of {pairs}
+pairs of {seconds:g} s, and of their ratios. What an announce costs is a row of `make bench`."""
 
 
 def pinned(cpu):
@@ -104,21 +106,22 @@ class Bench:
             server.wait(20)
 
 
-def report_delay(pairs):
-    rate = statistics.median(busy["rate"] for _, busy in pairs)
-    print("a LOOKUP takes us            alone  beside announces     ratio  (%.0f a second)" % rate)
+def rows_of(pairs):
     for name in ("p50", "p99"):
         alone, beside = (statistics.median(column) for column in zip(*(
             [run[name] for run in pair] for pair in pairs)))
         ratio = statistics.median(busy[name] / quiet[name] for quiet, busy in pairs)
-        print("%-20s %13.1f %17.1f %9.3f" % (name, alone, beside, ratio))
+        yield name, f"{alone:.0f}", f"{beside:.0f}", f"{ratio:.2f}"
 
 
 def measure(bench, args):
     ours = bench.dhtd()
     bench.pace(0, 0)
-    report_delay([(bench.pace(LOOKUPS, args.seconds, "lookup"), bench.busy(ours, args.seconds))
-                  for _ in range(args.pairs)])
+    pairs = [(bench.pace(LOOKUPS, args.seconds, "lookup"), bench.busy(ours, args.seconds))
+             for _ in range(args.pairs)]
+    rate = statistics.median(busy["rate"] for _, busy in pairs)
+    results.show(["latency of a LOOKUP", "alone, µs", "beside announces, µs", "ratio"],
+                 rows_of(pairs), METHOD.format(lookups=LOOKUPS, rate=rate, **vars(args)))
 
 
 def main():
