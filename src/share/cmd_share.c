@@ -44,6 +44,8 @@ static const struct opt options[] = {
 		offsetof(struct share_args, to), 0, 0, NULL},
 	{"listen", 0, OPT_TEXTS, "A:PORT", "where to listen (own address in --to, port 8480)",
 		offsetof(struct share_args, listen), 0, 0, NULL},
+	{"metrics", 0, OPT_TEXTS, "A:PORT", "also serve the metrics there, to anybody",
+		offsetof(struct share_args, metrics), 0, 0, NULL},
 	{"neighbours", 0, OPT_TEXTS, "NETWORK", "networks to fetch from for local programs",
 		offsetof(struct share_args, neighbours), 0, 0, NULL},
 	{"zone", 0, OPT_TEXT, "NAME", "this machine's rack or site (its /24 or /64)",
@@ -52,6 +54,8 @@ static const struct opt options[] = {
 		offsetof(struct share_args, ttl_s), 1, TTL_MAX_S, NULL},
 	{"wait-for-first", 0, OPT_TEXT, "T", "wait up to T while one machine pulls a layer",
 		offsetof(struct share_args, wait_for_first), 0, 0, NULL},
+	{"wait-for-servers", 0, OPT_FLAG, NULL, "wait until a server's name has an address",
+		offsetof(struct share_args, wait_for_servers), 0, 0, NULL},
 	{"config", 0, OPT_TEXT, "FILE", "read the folders and options from FILE too",
 		offsetof(struct share_args, config), 0, 0, NULL},
 	{"check", 0, OPT_FLAG, NULL, "check share.conf and its folders, and exit",
@@ -98,6 +102,7 @@ struct sharing {
 	struct status status;
 	int signals, reloads; /* signalfds */
 	bool had_terminal;    /* standard error was one at the start */
+	bool has_awaited;     /* the wait for the servers' names has been logged */
 	bool must_restart;
 	struct folders *folders;
 	struct lookup *lookup;
@@ -577,6 +582,24 @@ static int share_once(const struct sharing *first, bool *moved)
 	return status;
 }
 
+/* For --wait-for-servers: if the start has failed because no server's name resolves, clears that
+ * error, and pauses. Returns whether to start again; after a signal, *status is 0. */
+static bool awaits_servers(struct sharing *sh, int *status)
+{
+	const struct share_args *args = sh->command->args;
+	struct console *c = &sh->session->console;
+	struct pollfd signals = {.fd = sh->signals, .events = POLLIN};
+
+	if (!args->wait_for_servers || *status == 0 || strcmp(c->fault.code, "unresolved") != 0)
+		return false;
+	if (!sh->has_awaited)
+		console_note(c, "%s: waiting until that changes", c->fault.message);
+	sh->has_awaited = true;
+	c->fault = (struct fault){0};
+	*status = 0;
+	return poll(&signals, 1, PAUSE_MS) <= 0;
+}
+
 static int share_folders(const struct invocation *v, struct share_config *o)
 {
 	struct sharing sh = {
@@ -590,7 +613,7 @@ static int share_folders(const struct invocation *v, struct share_config *o)
 	sh.reloads = reload_signal_open(sh.signals, o->from_file);
 	do
 		status = share_once(&sh, &moved);
-	while (moved);
+	while (moved || awaits_servers(&sh, &status));
 	close(sh.signals);
 	close(sh.reloads);
 	return status;

@@ -35,6 +35,7 @@ static void take_options(struct share_config *o, const struct share_args *args,
 	take_list(o, "share.folders", "FOLDER", (const char *const *)folders, count, f);
 	take_list(o, "share.to", "--to", args->to.items, args->to.count, f);
 	take_list(o, "share.listen", "--listen", args->listen.items, args->listen.count, f);
+	take_list(o, "share.metrics", "--metrics", args->metrics.items, args->metrics.count, f);
 	take_list(o, "share.neighbours", "--neighbours", args->neighbours.items,
 		args->neighbours.count, f);
 	take_list(o, "share.zone", "--zone", &args->zone, args->zone != NULL, f);

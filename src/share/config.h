@@ -20,11 +20,11 @@
 
 /* The options of `dht share`. */
 struct share_args {
-	struct opt_texts to, listen, neighbours;
+	struct opt_texts to, listen, metrics, neighbours;
 	uint32_t ttl_s;
 	const char *zone, *wait_for_first;
 	const char *config; /* NULL: no file if folders are given, otherwise the default file */
-	bool check, print_config;
+	bool check, print_config, wait_for_servers;
 	uint32_t reload; /* the process to reload; 0: none */
 };
 

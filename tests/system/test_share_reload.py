@@ -87,6 +87,25 @@ class Reload(test_share.ShareTest):
         except ConnectionError:
             return None
 
+    def test_it_waits_until_the_name_of_its_server_resolves(self):
+        hosts = self.home / "hosts"
+        hosts.touch()
+        (self.home / "nsswitch.conf").write_text("hosts: files\n")
+        for name in ("hosts", "nsswitch.conf"):
+            mounts.mount(str(self.home / name), f"/etc/{name}", "none", mounts.BIND)
+            self.addCleanup(mounts.unmount, f"/etc/{name}")
+        words = ("-S", "late.example", "--to", NETWORK, self.folder)
+        self.refuses(3, "late.example:8470 has no address", *words)
+        for is_stopped in (True, False):
+            sharer = self.share("--wait-for-servers", f"--metrics=[{ADDRESS}]:8481", *words)
+            sharer.says("late.example:8470 has no address: waiting")
+            if is_stopped:
+                self.assertEqual(sharer.stop()[0], 0)
+        hosts.write_text(f"{ADDRESS} late.example\n")
+        self.assertEqual(sharer.says("sharing 2 files").count("waiting until"), 1)
+        self.assertEqual(self.providers(self.folder / "one"), [PLACE])
+        self.assertEqual(self.request("/metrics", OTHER_CLIENT, ADDRESS, 8481).status, 200)
+
     def begin_large(self):
         """Starts a download that stands still until the response is read."""
         data = bytes(LARGE)
