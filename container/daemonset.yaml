@@ -5,6 +5,9 @@ kind: DaemonSet
 metadata: { name: dht }
 spec:
   selector: { matchLabels: { app: dht } }
+  # An update gives each restarted server this time to catch up. It does not wait for a healthy
+  # cluster, because one that has lost many nodes may never be healthy by itself.
+  minReadySeconds: 15
   template:
     metadata: { labels: { app: dht } }
     spec:
@@ -16,18 +19,14 @@ spec:
         args:
         - --set=listen.address=$(POD_IP)
         - --set=cluster.seeds=dht
+        - --set=cluster.forget_after=5m
         - --set=cluster.key_file=/run/secrets/dht/cluster.key
         env:
         - { name: POD_IP, valueFrom: { fieldRef: { fieldPath: status.podIP } } }
         securityContext: { runAsUser: 0, capabilities: { drop: [ALL] }, readOnlyRootFilesystem: true }
         startupProbe: { exec: { command: [dhtctl, wait, -t, 1s] }, failureThreshold: 60 }
         livenessProbe: { exec: { command: [dhtctl, wait, -t, 1s] }, timeoutSeconds: 3 }
-        # A rolling update goes on when the new pod is healthy. A pod then stays ready: Kubernetes
-        # would replace all pods at once that are not, and one stopped server degrades the others.
-        readinessProbe:
-          exec: { command: [dhtctl, wait, --healthy, -t, 1s] }
-          timeoutSeconds: 3
-          failureThreshold: 1000000
+        readinessProbe: { exec: { command: [dhtctl, wait, -t, 1s] }, timeoutSeconds: 3 }
         volumeMounts:
         - { name: run, mountPath: /run/dht }
         - { name: state, mountPath: /var/lib/dht }

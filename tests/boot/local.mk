@@ -3,6 +3,7 @@
 # tests/stages.sh says which stage of ./check runs each.
 EXTRA_DIST += \
 	tests/boot/bench_control.py \
+	tests/boot/containerfile.py \
 	tests/boot/days.py \
 	tests/boot/debian.py \
 	tests/boot/flaws.py \

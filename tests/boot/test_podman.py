@@ -26,7 +26,7 @@ mount -t tmpfs tmpfs /var/lib/containers
 touch /etc/containers/nodocker
 printf '[containers]\\ncgroups="disabled"\\nkeyring=false\\n' >/etc/containers/containers.conf
 export PODMAN_IGNORE_CGROUPSV1_WARNING=1 DISABLE_HC_SYSTEMD=true
-cp /source/container/* /root/container
+cp /source/container/*.yaml /root/container
 cd /root/container
 podman load --quiet --input /image/{IMAGE.name}
 podman images

@@ -18,7 +18,7 @@ SOURCE = pathlib.Path(os.environ.get("SRCDIR") or pathlib.Path(__file__).resolve
 USER = 8470
 ADDRESS = 'listen: { address = "192.0.2.11"; };\n'
 MIB = 1 << 20
-MAXIMUM = 16 * MIB  # of the image
+MAXIMUM = 48 * MIB  # of the image
 NAMESPACES = ("unshare", "--mount", "--pid", "--net", "--ipc", "--uts", "--fork", "--kill-child")
 
 # Starts dhtd as a container's runtime does. $1 the image's root, $2 a folder of the host, $3
@@ -34,6 +34,7 @@ ip link set others up
 ip address add 192.0.2.11/24 dev eth0
 ip link set eth0 up
 mount -t proc proc "$image/proc"
+mount --bind /dev "$image/dev"
 mount --bind "$host/state" "$image/var/lib/dht"
 mount --bind "$host/run" "$image/run/dht"
 mount --bind "$host/conf.d" "$image/etc/dht/dht.conf.d"
@@ -81,11 +82,14 @@ class Container:
     def children(pid):
         return pathlib.Path(f"/proc/{pid}/task/{pid}/children").read_text().split()
 
+    def command(self, *words):
+        """The command line that runs one of the image's programs, as 'docker exec' does."""
+        return ["nsenter", "-t", str(self.pid), "-m", "-p", "-n", "-i", "--root", "--wd", "-S",
+                str(USER), "-G", str(USER), *words]
+
     def run(self, *words):
-        """Runs one of the image's programs in the container, as 'docker exec' does."""
         return subprocess.run(
-            ["nsenter", "-t", str(self.pid), "-m", "-p", "-n", "-i", "--root", "--wd", "-S",
-             str(USER), "-G", str(USER), *words],
+            self.command(*words),
             stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True,
             timeout=lab.PATIENCE, env={"HOME": "/root", "USER": "root"})
 
@@ -116,7 +120,8 @@ class ContainerTest(unittest.TestCase):
         cls.image.chmod(0o755)
         # The folder is that of Containerfile, where the libraries have a relative path.
         subprocess.run([SOURCE.resolve() / "container/root", cls.image, lab.DHTD, lab.DHTCTL,
-                        lab.DHT], check=True, timeout=lab.PATIENCE, cwd=lab.BUILD,
+                        lab.DHT, lab.DHT.with_name("dht-share")],
+                       check=True, timeout=lab.PATIENCE, cwd=lab.BUILD,
                        env={**os.environ, "LD_LIBRARY_PATH": ".libs"})
 
     def start(self, *arguments, **more):
@@ -128,7 +133,7 @@ class ContainerTest(unittest.TestCase):
         files = [path for path in self.image.rglob("*") if path.is_file()]
         self.assertLess(sum(path.stat().st_size for path in files), MAXIMUM)
         self.assertEqual({path.name for path in files if path.parent.name in ("bin", "sbin")},
-                         {"dht", "dhtctl", "dhtd"})
+                         {"dht", "dht-share", "dhtctl", "dhtd"})
 
     def test_it_serves_as_process_1(self):
         container = self.start()
@@ -145,6 +150,15 @@ class ContainerTest(unittest.TestCase):
             self.assertEqual(len(container.children(container.pid)), 1)
         lab.wait_for(lambda: not container.children(container.pid), "the orphan's end")
         self.assertEqual(container.stop(), 0)
+
+    def test_it_shares(self):
+        container = self.start(prepare=lambda host: (host / "conf.d/file").write_text("shared"))
+        with subprocess.Popen(container.command("/usr/bin/dht", "share", "/etc/dht/dht.conf.d"),
+                              stdout=subprocess.PIPE, text=True, env={}) as sharer:
+            try:
+                self.assertEqual(sharer.stdout.readline(), "sharing 2 files\n")
+            finally:
+                container.stop()  # which ends all its processes
 
     def test_secrets_as_they_are_mounted(self):
         key = "01" * 32
@@ -197,7 +211,7 @@ class ContainerTest(unittest.TestCase):
         text = (SOURCE / "container/daemonset.yaml").read_text()
         arguments = [word.replace("$(POD_IP)", "192.0.2.11")
                      for word in re.findall(r"- (--set=\S+)", text)]
-        self.assertEqual(len(arguments), 3)
+        self.assertEqual(len(arguments), 4)
         check = re.search(r"livenessProbe: .*command: \[(.*?)\]", text).group(1).split(", ")
 
         def prepare(host):
