@@ -2,7 +2,7 @@
 /* Handles incoming datagrams: matches each reply to its request, and applies it. */
 #include <stdlib.h>
 
-#include "client/state.h"
+#include "client/requester_impl.h"
 #include "wire/list.h"
 
 #define CHALLENGES_MAX         4 /* per batch: cookies do not expire that fast */

@@ -5,7 +5,7 @@
 #include <stdlib.h>
 
 #include "base/bytes.h"
-#include "client/state.h"
+#include "client/requester_impl.h"
 #include "wire/option.h"
 
 #define TIMEOUT_MAX_US   (60 * US_PER_S)

@@ -4,7 +4,7 @@
 #include <sodium.h>
 
 #include "base/cursor.h"
-#include "client/state.h"
+#include "client/requester_impl.h"
 #include "wire/list.h"
 #include "wire/option.h"
 

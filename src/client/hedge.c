@@ -17,7 +17,7 @@
  * costs HEDGE_COST, each answered lookup earns 1, and a hedge that wins is refunded. The budget
  * starts full, with enough for one window of lookups.
  */
-#include "client/state.h"
+#include "client/requester_impl.h"
 
 #define HEDGE_COST    128
 #define HEDGES_MAX    2 /* for one batch */

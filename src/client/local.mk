@@ -30,10 +30,10 @@ libclient_la_SOURCES = \
 	src/client/providers.c src/client/providers.h \
 	src/client/request.c \
 	src/client/requester.c src/client/requester.h \
+	src/client/requester_impl.h \
 	src/client/resolve.c src/client/resolve.h \
 	src/client/servers.c \
 	src/client/sockets.c src/client/sockets.h \
-	src/client/state.h \
 	src/client/text.c \
 	src/client/watching.c
 libclient_la_LIBADD = libhashtext.la libprofile.la libwire.la $(NETTLE_LIBS) $(SODIUM_LIBS)

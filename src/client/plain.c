@@ -22,7 +22,7 @@
  */
 #include <assert.h>
 
-#include "client/state.h"
+#include "client/requester_impl.h"
 #include "wire/list.h"
 
 #define GETS_MAX          32

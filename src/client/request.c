@@ -5,7 +5,7 @@
 #include <stdlib.h>
 
 #include "base/keyed.h"
-#include "client/state.h"
+#include "client/requester_impl.h"
 
 void requester_derive(struct requester *r, uint8_t *to, size_t len)
 {

@@ -5,7 +5,7 @@
 #include <sodium.h>
 #include <stdlib.h>
 
-#include "client/state.h"
+#include "client/requester_impl.h"
 
 static void set_servers(struct requester *r, const struct requester_config *config)
 {

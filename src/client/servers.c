@@ -14,7 +14,7 @@
  * one that has failed or is silent, is no longer on the server's list, and is not being asked
  * anything.
  */
-#include "client/state.h"
+#include "client/requester_impl.h"
 #include "wire/list.h"
 
 #define AVOID_FIRST_US (10 * US_PER_S)

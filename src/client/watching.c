@@ -11,7 +11,7 @@
  */
 #include <stdlib.h>
 
-#include "client/state.h"
+#include "client/requester_impl.h"
 
 /* How long a server repeats an event, and how long a provider that has gone is remembered. */
 #define EVENT_REPEATS_US (10 * US_PER_S)

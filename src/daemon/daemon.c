@@ -21,7 +21,7 @@
 #include "daemon/control/own_address.h"
 #include "daemon/load.h"
 #include "daemon/log/log.h"
-#include "daemon/parts.h"
+#include "daemon/startup.h"
 #include "daemon/persistence.h"
 #include "daemon/service/restart.h"
 #include "daemon/sockets.h"

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* daemon: dhtd as a whole, from its arguments to its exit status. parts.c lists what it starts. */
+/* daemon: dhtd as a whole, from its arguments to its exit status. startup.c has the order. */
 #ifndef DHT_DAEMON_DAEMON_H
 #define DHT_DAEMON_DAEMON_H
 

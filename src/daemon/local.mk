@@ -5,10 +5,10 @@ libdaemon_la_SOURCES = \
 	src/daemon/daemon.c src/daemon/daemon.h \
 	src/daemon/health.c src/daemon/health.h \
 	src/daemon/load.c src/daemon/load.h \
-	src/daemon/parts.c src/daemon/parts.h \
 	src/daemon/persistence.c src/daemon/persistence.h \
 	src/daemon/reload.c src/daemon/reload.h \
 	src/daemon/sockets.c src/daemon/sockets.h \
+	src/daemon/startup.c src/daemon/startup.h \
 	src/daemon/state.h
 nodist_libdaemon_la_SOURCES =
 

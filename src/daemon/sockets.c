@@ -42,9 +42,9 @@ int daemon_start_listeners(struct daemon *d)
 {
 	struct faults f = {0};
 
-	given_collect(&d->given);
-	given_drop_unwanted(&d->given, is_wanted, &d->conf);
-	int err = listeners_open(&d->listeners, &d->conf, d->worker_count, &d->given, &f);
+	inherited_collect(&d->inherited);
+	inherited_drop_unwanted(&d->inherited, is_wanted, &d->conf);
+	int err = listeners_open(&d->listeners, &d->conf, d->worker_count, &d->inherited, &f);
 
 	if (err == DHT_ESYSTEM)
 		log_error("cannot open %zu sockets: %s",
@@ -152,23 +152,23 @@ static struct put put_all(struct daemon *d)
 		put_socket(&p, FDSTORE_PEER, &peers->in[i]);
 	if (peers->workers)
 		put_socket(&p, FDSTORE_KEEP_ALIVE, &peers->keep_alive);
-	d->rests = given_forget_again(&d->given) && p.left == 0;
+	d->rests = inherited_forget_again(&d->inherited) && p.left == 0;
 	return p;
 }
 
 int daemon_start_fdstore(struct daemon *d)
 {
-	given_drop_rest(&d->given);
+	inherited_drop_rest(&d->inherited);
 	struct put p = put_all(d);
 	size_t anew = p.now + p.left;
 
-	if (d->given.stored && anew)
+	if (d->inherited.stored && anew)
 		log_info("%zu sockets taken over from systemd with their queued datagrams, %zu "
 			 "newly opened",
-			d->given.stored, anew);
-	else if (d->given.stored)
+			d->inherited.stored, anew);
+	else if (d->inherited.stored)
 		log_info("%zu sockets taken over from systemd with their queued datagrams",
-			d->given.stored);
+			d->inherited.stored);
 	return EXIT_DONE;
 }
 

@@ -19,7 +19,7 @@
 #include "daemon/net/address_file.h"
 #include "daemon/net/cluster_thread.h"
 #include "daemon/net/exit_auth.h"
-#include "daemon/net/given.h"
+#include "daemon/net/inherited.h"
 #include "daemon/net/listeners.h"
 #include "daemon/net/packet_queue.h"
 #include "daemon/net/peer_sockets.h"
@@ -40,9 +40,9 @@ struct daemon {
 	struct conf conf;
 	struct policy *policy;
 
-	size_t started; /* how many entries of the table in parts.c have been started */
+	size_t started; /* how many entries of the table in startup.c have been started */
 	size_t worker_count;
-	struct given given;
+	struct inherited inherited;
 	struct listeners listeners;
 	struct control_socket control_socket;
 	struct server *server;

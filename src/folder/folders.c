@@ -12,7 +12,7 @@
 #include <unistd.h>
 
 #include "sys/clock.h"
-#include "folder/state.h"
+#include "folder/folders_impl.h"
 
 #define SLEEP_MS 60000 /* the longest timeout: poll() does not count time in suspend */
 
@@ -88,7 +88,7 @@ static int start(struct folders *f, const struct folders_conf *conf)
 	hmap_init(&f->watches, f->watch_chains, WATCH_CHAINS);
 	if (!tree_init(&f->tree) || !contents_init(&f->contents) ||
 		!announcer_init(&f->announcer, conf->places, conf->place_count) ||
-		!memory_init(&f->memory, conf->memory))
+		!hash_cache_init(&f->cache, conf->memory))
 		return DHT_ERR_MEMORY;
 	err = copy_roots(f, conf);
 	if (err == 0)
@@ -96,8 +96,8 @@ static int start(struct folders *f, const struct folders_conf *conf)
 	if (err)
 		return err;
 	f->save_ms = clock_boot_ms() + SAVE_MS;
-	f->probe = probe_new(f->inotify_fd);
-	f->hasher = f->probe ? hasher_new(&hashing) : NULL;
+	f->fs = fs_thread_new(f->inotify_fd);
+	f->hasher = f->fs ? hasher_new(&hashing) : NULL;
 	return f->hasher ? 0 : DHT_ERR_SYSTEM;
 }
 
@@ -108,7 +108,7 @@ int folders_new(struct folders **out, const struct folders_conf *conf)
 	*out = NULL;
 	if (!f)
 		return DHT_ERR_MEMORY;
-	f->epoll_fd = f->wake_fd = f->inotify_fd = f->mounts_fd = f->interrupt_fd = f->memory.fd =
+	f->epoll_fd = f->wake_fd = f->inotify_fd = f->mounts_fd = f->interrupt_fd = f->cache.fd =
 		-1;
 	f->event = conf->event;
 	f->arg = conf->arg;
@@ -130,7 +130,7 @@ int folders_new(struct folders **out, const struct folders_conf *conf)
 
 struct list {
 	struct folders *folders;
-	struct memory_item *items;
+	struct hash_cache_item *items;
 	size_t count;
 };
 
@@ -139,7 +139,7 @@ static void list_one(void *list, struct entry *e)
 	struct list *l = list;
 
 	if (e->state == ENTRY_KNOWN)
-		l->items[l->count++] = (struct memory_item){
+		l->items[l->count++] = (struct hash_cache_item){
 			&e->stamp, l->folders->contents.items[e->content].sha256};
 }
 
@@ -156,15 +156,15 @@ static int save(struct folders *f)
 	struct list list = {.folders = f};
 	int err = ENOMEM;
 
-	if (!f->memory.path)
+	if (!f->cache.path)
 		return 0;
 	list.items = calloc(f->tree.count + 1, sizeof(*list.items));
 	if (list.items) {
 		tree_each(&f->tree, list_one, &list);
-		err = memory_save(&f->memory, list.items, list.count);
+		err = hash_cache_save(&f->cache, list.items, list.count);
 	}
 	free(list.items);
-	if (look_done(f))
+	if (scan_done(f))
 		piece_store_tidy(f->tables, is_known, f);
 	return err;
 }
@@ -173,7 +173,7 @@ static int save(struct folders *f)
  * fully hashed. */
 static void save_if_due(struct folders *f, uint64_t now_ms)
 {
-	bool all = look_done(f) && f->pending == 0 && !f->saved_all;
+	bool all = scan_done(f) && f->pending == 0 && !f->saved_all;
 
 	if (!f->learned || (now_ms < f->save_ms && !all))
 		return;
@@ -251,9 +251,9 @@ void folders_free(struct folders *f)
 	pthread_cond_broadcast(&f->room);
 	pthread_mutex_unlock(&f->lock);
 	bool ended = hasher_free(f->hasher);
-	probe_free(f->probe);
+	fs_thread_free(f->fs);
 	for (size_t i = 0; i < f->hang_count; i++)
-		probe_free(f->hangs[i].probe);
+		fs_thread_free(f->hangs[i].fs);
 	/* Retry while the hash cache is locked: other processes may be shutting down and saving
 	 * too. */
 	for (int i = 0; f->learned && save(f) == EWOULDBLOCK && i < SAVE_TRIES; i++)
@@ -263,7 +263,7 @@ void folders_free(struct folders *f)
 		return;
 	free_entries(f);
 	close_all(f);
-	memory_fini(&f->memory);
+	hash_cache_fini(&f->cache);
 	free(f->tables);
 	pthread_cond_destroy(&f->room);
 	pthread_mutex_destroy(&f->lock);
@@ -293,7 +293,7 @@ int folders_fd(const struct folders *f)
 /* Returns the earliest of the timers that are set. */
 static uint64_t next_due(const struct folders *f)
 {
-	const uint64_t times[] = {f->later_ms, f->muted_ms, f->top_ms, f->look_ms, f->tell_ms,
+	const uint64_t times[] = {f->later_ms, f->muted_ms, f->roots_ms, f->scan_ms, f->tell_ms,
 		f->learned ? f->save_ms : 0};
 	uint64_t due_ms = announcer_due_ms(&f->announcer);
 
@@ -308,7 +308,7 @@ int folders_timeout_ms(const struct folders *f)
 	int dht_ms = f->announcer.dht ? dht_timeout_ms(f->announcer.dht) : -1;
 	uint64_t now_ms = clock_boot_ms(), due_ms = next_due(f), left_ms;
 
-	if ((!look_done(f) && !f->interrupted) || due_ms <= now_ms)
+	if ((!scan_done(f) && !f->interrupted) || due_ms <= now_ms)
 		return 0;
 	if (due_ms == UINT64_MAX)
 		return dht_ms;
@@ -329,8 +329,8 @@ static void take_stock(struct folders *f)
 	s->ttl_s = f->announcer.ttl_s;
 	s->error = f->announcer.error;
 	s->asking = !announcer_idle(&f->announcer);
-	s->settled = look_done(f) && f->pending == 0 && !s->asking;
-	s->complete = look_done(f) && f->pending == 0 &&
+	s->settled = scan_done(f) && f->pending == 0 && !s->asking;
+	s->complete = scan_done(f) && f->pending == 0 &&
 	              (!f->announcer.set || s->announced == s->hashes);
 	f->started |= s->settled;
 	pthread_mutex_unlock(&f->lock);
@@ -346,12 +346,12 @@ int folders_announce(struct folders *f, uint64_t now_ms)
 static void follow_files(struct folders *f, uint64_t now_ms)
 {
 	if (atomic_exchange(&f->doubt, false))
-		look_at_all(f);
+		scan_all(f);
 	hash_results(f);
 	watch_run(f);
-	look_run(f, now_ms);
+	scan_run(f, now_ms);
 	files_try_again(f, now_ms);
-	tell_run(f, now_ms);
+	events_run(f, now_ms);
 	if (f->more)
 		hasher_wake(f->hasher);
 	f->more = false;

@@ -4,9 +4,9 @@
  * files come, change and go.
  *
  *     folders ─┬─▶ tree.h       every file and folder below the shared ones
- *              ├─▶ probe.h      a thread that reads folders, so that only it blocks on a hung mount
+ *              ├─▶ fs_thread.h  a thread that reads folders, so that only it blocks on a hung mount
  *              ├─▶ hasher.h     a thread that hashes files, small ones first
- *              ├─▶ memory.h     the hash cache, which keeps the hashes over a restart
+ *              ├─▶ hash_cache.h keeps the hashes over a restart
  *              ├─▶ piece_store.h  beside it, the tables of pieces of large files
  *              ├─▶ contents.h   the distinct hashes, and the files that have each
  *              └─▶ announcer.h  announces them to the directory, through libdht

@@ -4,7 +4,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "folder/state.h"
+#include "folder/folders_impl.h"
 #include "sys/clock.h"
 
 #define VOUCH_MS    300000 /* the rename follows a sync, which may take long */

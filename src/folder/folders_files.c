@@ -7,7 +7,7 @@
 
 #include "base/hex.h"
 #include "sys/clock.h"
-#include "folder/state.h"
+#include "folder/folders_impl.h"
 
 #define AGAIN_MS 1000
 
@@ -23,7 +23,7 @@ static void tell_hash(struct folders *f, const struct entry *e, enum folders_eve
 {
 	const uint8_t *sha256 = f->contents.items[e->content].sha256;
 
-	tell_about(f, e, (struct folders_event){.kind = kind, .sha256 = sha256});
+	events_about(f, e, (struct folders_event){.kind = kind, .sha256 = sha256});
 }
 
 void files_told(void *folders, uint32_t content)
@@ -32,11 +32,11 @@ void files_told(void *folders, uint32_t content)
 	const struct content *c = &f->contents.items[content];
 
 	if (content == 0)
-		files_event(f, &(struct folders_event){.kind = FOLDERS_NOTE,
+		events_send(f, &(struct folders_event){.kind = FOLDERS_NOTE,
 				       .text = "the servers have lost announcements: announcing "
 					       "all files again"});
 	else if (!c->there)
-		files_event(
+		events_send(
 			f, &(struct folders_event){.kind = FOLDERS_WITHDRAWN, .sha256 = c->sha256});
 	for (const struct entry *e = c->files; e && c->there; e = e->next)
 		tell_hash(f, e, FOLDERS_ANNOUNCED);
@@ -126,7 +126,7 @@ void files_refused(struct folders *f, struct entry *e, int error)
 	bool lasts = error == EACCES || error == EPERM || error == EOPNOTSUPP;
 
 	change(f, e, ENTRY_IDLE);
-	tell_left_out(f, e, e->hung ? FOLDERS_HUNG : FOLDERS_UNREADABLE, e->hung ? 0 : error);
+	events_left_out(f, e, e->hung ? FOLDERS_HUNG : FOLDERS_UNREADABLE, e->hung ? 0 : error);
 	if (e->hung)
 		e->untold = 0; /* the hung mount was reported, so do not report each file */
 	if (lasts)
@@ -171,7 +171,7 @@ void files_read(struct folders *f, struct entry *e, const struct hash_result *r)
 	e->unsure = r->unsure;
 	set_stamp(f, e, r);
 	if (is_misnamed(e, r->sha256))
-		tell_about(f, e,
+		events_about(f, e,
 			(struct folders_event){.kind = FOLDERS_NOTE,
 				.text = "its SHA-256 is not the one in its name"});
 	pthread_mutex_lock(&f->lock);
@@ -188,7 +188,7 @@ void files_read(struct folders *f, struct entry *e, const struct hash_result *r)
 		files_refused(f, e, ENOMEM);
 		return;
 	}
-	tell_left_out(f, e, FOLDERS_NO_REASON, 0);
+	events_left_out(f, e, FOLDERS_NO_REASON, 0);
 	tell_hash(f, e, FOLDERS_HASHED);
 	if (first)
 		announcer_changed(&f->announcer, i);
@@ -283,7 +283,7 @@ static struct entry *find_file(
 	if (e)
 		e->round = f->round;
 	else
-		files_trouble(f, folder, ENOMEM, NULL);
+		events_trouble(f, folder, ENOMEM, NULL);
 	return e;
 }
 
@@ -292,7 +292,7 @@ void files_found_other(struct folders *f, struct entry *folder, const char *name
 	struct entry *e = find_file(f, folder, name, true);
 
 	if (e)
-		tell_left_out(f, e, is_link ? FOLDERS_LINK : FOLDERS_SPECIAL, 0);
+		events_left_out(f, e, is_link ? FOLDERS_LINK : FOLDERS_SPECIAL, 0);
 }
 
 void files_found_closed(struct folders *f, struct entry *folder, const char *name, int error)
@@ -332,9 +332,9 @@ static bool is_remembered(
 
 	if (!stamp_lasts(st) || e->parent->kind == BENEATH_IMAGE)
 		return false;
-	if (memory_find(&f->memory, &r->stamp, r->sha256))
+	if (hash_cache_find(&f->cache, &r->stamp, r->sha256))
 		return true;
-	if (e->parent->place || !memory_find(&f->memory, &before, r->sha256))
+	if (e->parent->place || !hash_cache_find(&f->cache, &before, r->sha256))
 		return false;
 	f->learned = true;
 	return true;
@@ -357,7 +357,7 @@ void files_found(struct folders *f, struct entry *folder, const char *name, cons
 	/* The file's other hard links have changed too, and inotify does not report those. */
 	if (!same && st->st_nlink > 1 &&
 		(e->state == ENTRY_KNOWN || e->state == ENTRY_WRITTEN || !complete))
-		look_at_all(f);
+		scan_all(f);
 	/* Forget the old hash before setting the new stamp. Otherwise folders_open() could return
 	 * the changed file for the old hash. */
 	if (!same && e->state == ENTRY_KNOWN)
@@ -387,7 +387,7 @@ static void take_out(struct folders *f, struct entry *e)
 		watch_remove(f, e);
 	else
 		change(f, e, ENTRY_IDLE);
-	tell_left_out(f, e, FOLDERS_NO_REASON, 0);
+	events_left_out(f, e, FOLDERS_NO_REASON, 0);
 	pthread_mutex_lock(&f->lock);
 	tree_take(&f->tree, e);
 	if (!folder)

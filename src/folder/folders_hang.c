@@ -2,7 +2,7 @@
 /*
  * Handles mounts that hang.
  *
- * Renewals continue while a file system call is slow. After some seconds the probe thread that
+ * Renewals continue while a file system call is slow. After some seconds the helper thread that
  * makes the call is abandoned, and the mount counts as hung. Its files are then neither scanned,
  * read nor announced, but their hashes are kept. The mount is used again when the call returns.
  */
@@ -13,7 +13,7 @@
 #include <string.h>
 
 #include "sys/clock.h"
-#include "folder/state.h"
+#include "folder/folders_impl.h"
 
 #define STEP_MS 50
 
@@ -69,7 +69,7 @@ bool hang_has_root(const struct folders *f, const struct root *r)
 	for (size_t i = 0; i < f->hang_count; i++)
 		if (f->hangs[i].root == r)
 			return true;
-	return hang_has_path(f, r->top.path);
+	return hang_has_path(f, r->where.path);
 }
 
 /* ---- Files on hung mounts ---- */
@@ -96,11 +96,11 @@ static void mark_all(struct folders *f)
 
 static void tell_hang(struct folders *f, const struct hang *h, bool is_over)
 {
-	files_event(
+	events_send(
 		f, &(struct folders_event){
 			   .kind = FOLDERS_NOTE,
 			   .reason = FOLDERS_HUNG,
-			   .path = h->root ? h->root->top.given : h->path,
+			   .path = h->root ? h->root->where.given : h->path,
 			   .text = is_over ? "the mount answers again"
 	                                   : "the mount does not answer: its files are left out",
 		   });
@@ -110,14 +110,14 @@ void hang_check(struct folders *f, uint64_t now_ms)
 {
 	for (size_t i = f->hang_count; i-- > 0;) {
 		struct hang *h = &f->hangs[i];
-		if (!probe_wait(h->probe, 0))
+		if (!fs_thread_wait(h->fs, 0))
 			continue;
-		probe_free(h->probe);
+		fs_thread_free(h->fs);
 		tell_hang(f, h, true);
 		*h = f->hangs[--f->hang_count];
 		f->slow_until_ms = now_ms + SLOW_FOR_MS;
 		mark_all(f);
-		look_at_all(f);
+		scan_all(f);
 	}
 	if (f->hang_count > 0)
 		f->announcer.withheld = contents_count_withheld(&f->contents);
@@ -125,24 +125,24 @@ void hang_check(struct folders *f, uint64_t now_ms)
 
 /* ---- Calls ---- */
 
-/* Abandons the blocked probe thread, marks its mount as hung, and starts a new probe. Returns false
- * if no new probe can be started. */
+/* Abandons the blocked helper thread, marks its mount as hung, and starts a new helper thread.
+ * Returns false if no new helper thread can be started. */
 static bool give_up(struct folders *f, const struct entry *folder, const struct root *r)
 {
-	struct probe *next = f->hang_count < HANGS_MAX ? probe_new(f->inotify_fd) : NULL;
+	struct fs_thread *next = f->hang_count < HANGS_MAX ? fs_thread_new(f->inotify_fd) : NULL;
 	char path[PATH_MAX];
 
 	if (!next)
 		return false;
 	struct hang *h = &f->hangs[f->hang_count++];
-	*h = (struct hang){.probe = f->probe, .root = r};
-	f->probe = next;
+	*h = (struct hang){.fs = f->fs, .root = r};
+	f->fs = next;
 	if (folder && roots_path(f, folder, path))
 		find_mount(path, h->path);
-	else if (r && r->top.path[0] && r->top.links == 0)
-		find_mount(r->top.path, h->path);
+	else if (r && r->where.path[0] && r->where.links == 0)
+		find_mount(r->where.path, h->path);
 	else if (r) /* the path has a link, so the hang may be on another mount */
-		strcpy(h->path, r->top.path);
+		strcpy(h->path, r->where.path);
 	mark_all(f);
 	tell_hang(f, h, false);
 	/* The hasher's thread may be stuck there, too. */
@@ -151,24 +151,24 @@ static bool give_up(struct folders *f, const struct entry *folder, const struct 
 }
 
 bool hang_call(
-	struct folders *f, probe_call *call, const struct entry *folder, const struct root *r)
+	struct folders *f, fs_thread_call *call, const struct entry *folder, const struct root *r)
 {
 	uint64_t began_ms = clock_boot_ms(), now_ms = began_ms;
 	uint64_t patience_ms = began_ms < f->slow_until_ms ? LONG_PATIENCE_MS : PATIENCE_MS;
 	struct pollfd interrupt = {.fd = f->interrupt_fd, .events = POLLIN};
 
 	if (f->once) {
-		call(f->probe);
+		call(f->fs);
 		return true;
 	}
-	probe_start(f->probe, call);
-	while (!probe_wait(f->probe, STEP_MS)) {
+	fs_thread_start(f->fs, call);
+	while (!fs_thread_wait(f->fs, STEP_MS)) {
 		now_ms = clock_boot_ms();
 		(void)folders_announce(f, now_ms);
 		f->interrupted = poll(&interrupt, 1, 0) > 0;
 		if (f->interrupted) {
-			probe_free(f->probe);
-			f->probe = NULL;
+			fs_thread_free(f->fs);
+			f->fs = NULL;
 			return false;
 		}
 		if (now_ms - began_ms >= patience_ms && give_up(f, folder, r)) {

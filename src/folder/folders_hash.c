@@ -6,7 +6,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "folder/state.h"
+#include "folder/folders_impl.h"
 
 /* The hasher wakes the thread of folders_process() after this many results. A wakeup for each
  * result would cost more than hashing a small file. */
@@ -121,7 +121,7 @@ static void take_result(struct folders *f, const struct hash_result *r)
 		free(e);
 	} else if (e->state == ENTRY_WRITTEN || r->error == EAGAIN) {
 		if (r->error == EAGAIN)
-			tell_left_out(f, e, FOLDERS_WRITTEN, 0);
+			events_left_out(f, e, FOLDERS_WRITTEN, 0);
 		files_written(f, e);
 	} else if (r->error == 0) {
 		f->learned = true;
@@ -132,7 +132,7 @@ static void take_result(struct folders *f, const struct hash_result *r)
 		char name[NAME_MAX + 1];
 		snprintf(name, sizeof(name), "%s", e->name); /* e may be freed */
 		files_written(f, e);
-		look_at(f, e->parent, name, true);
+		scan_name(f, e->parent, name, true);
 	} else {
 		files_refused(f, e, r->error);
 	}

@@ -3,7 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "folder/state.h"
+#include "folder/folders_impl.h"
 
 struct list {
 	const struct entry **items;

@@ -7,7 +7,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "folder/state.h"
+#include "folder/folders_impl.h"
 
 static const struct root *root_of(const struct folders *f, const struct entry *top)
 {
@@ -21,7 +21,7 @@ const char *roots_only(const struct folders *f, const struct entry *folder)
 {
 	const struct root *r = folder->parent ? NULL : root_of(f, folder);
 
-	return r ? r->top.only : "";
+	return r ? r->where.only : "";
 }
 
 static bool join(const char *folder, const char *name, char path[static PATH_MAX])
@@ -36,7 +36,7 @@ bool roots_path(const struct folders *f, const struct entry *e, char path[static
 	const struct root *r = root_of(f, tree_root(e));
 	char below[PATH_MAX];
 
-	return r && tree_path(e, below) && join(r->top.path, e->parent ? below : "", path);
+	return r && tree_path(e, below) && join(r->where.path, e->parent ? below : "", path);
 }
 
 bool roots_have(const struct folders *f, const struct entry *folder, const char *name)
@@ -46,7 +46,7 @@ bool roots_have(const struct folders *f, const struct entry *folder, const char 
 	if (roots_only(f, folder)[0])
 		return false; /* this is the file that the user has named */
 	for (size_t i = 0; i < f->root_count; i++) {
-		const struct top *t = &f->roots[i].top;
+		const struct root_path *t = &f->roots[i].where;
 		if (f->roots[i].folder &&
 			strcmp(t->only[0] ? t->only : strrchr(t->path, '/') + 1, name) == 0 &&
 			roots_path(f, folder, in) && join(in, name, path) &&
@@ -67,7 +67,7 @@ static void lose_top(struct folders *f, struct root *r)
 	pthread_mutex_unlock(&f->lock);
 	files_lost(f, r->folder);
 	r->folder = NULL;
-	look_at_all(f);
+	scan_all(f);
 }
 
 /* Whether the same folder or file is already open under another shared path. */
@@ -75,8 +75,8 @@ static bool is_double(const struct folders *f, const struct root *r)
 {
 	for (size_t i = 0; i < f->root_count; i++) {
 		const struct root *other = &f->roots[i];
-		if (other != r && other->folder && strcmp(other->top.path, r->top.path) == 0 &&
-			strcmp(other->top.only, r->top.only) == 0)
+		if (other != r && other->folder && strcmp(other->where.path, r->where.path) == 0 &&
+			strcmp(other->where.only, r->where.only) == 0)
 			return true;
 	}
 	return false;
@@ -98,37 +98,38 @@ static int add_top(struct folders *f, struct root *r, int fd)
 		(void)dup3(fd, r->fd, O_CLOEXEC);
 		close(fd);
 	}
-	strcpy(name, r->top.given);
+	strcpy(name, r->where.given);
 	pthread_mutex_lock(&f->lock);
-	r->folder = tree_add(&f->tree, NULL, r->top.only[0] ? dirname(name) : name, ENTRY_FOLDER);
+	r->folder = tree_add(&f->tree, NULL, r->where.only[0] ? dirname(name) : name, ENTRY_FOLDER);
 	if (r->folder)
 		r->folder->fd = r->fd;
-	if (r->folder && !r->top.only[0])
-		r->shared = (struct folders_top){r->top.device, r->top.inode};
+	if (r->folder && !r->where.only[0])
+		r->shared = (struct folders_top){r->where.device, r->where.inode};
 	pthread_mutex_unlock(&f->lock);
 	if (!r->folder)
 		return ENOMEM;
 	r->folder->round = f->round;
-	look_add(f, r->folder);
+	scan_add(f, r->folder);
 	return 0;
 }
 
 static void check_root(struct folders *f, struct root *r)
 {
-	struct probe *p = f->probe;
+	struct fs_thread *p = f->fs;
 
-	p->top = r->top;
-	if (!hang_call(f, r->folder ? probe_check_top : probe_open_top, NULL, r) || !p->is_new)
+	p->where = r->where;
+	if (!hang_call(f, r->folder ? fs_thread_check_root : fs_thread_open_root, NULL, r) ||
+		!p->is_new)
 		return;
 	lose_top(f, r);
-	r->top = p->top;
+	r->where = p->where;
 	int err = p->error ? p->error : add_top(f, r, p->fd);
 	p->fd = -1;
 	if (err && !r->told)
-		files_event(f, &(struct folders_event){
+		events_send(f, &(struct folders_event){
 				       .kind = FOLDERS_TROUBLE,
 				       .reason = FOLDERS_UNREADABLE,
-				       .path = r->top.given,
+				       .path = r->where.given,
 				       .text = strerror(err),
 				       .error = err,
 			       });
@@ -139,7 +140,7 @@ static void check_root(struct folders *f, struct root *r)
 void roots_check(struct folders *f)
 {
 	for (size_t i = 0; i < f->root_count && !f->interrupted; i++)
-		if (f->roots[i].top.given[0] && !hang_has_root(f, &f->roots[i]))
+		if (f->roots[i].where.given[0] && !hang_has_root(f, &f->roots[i]))
 			check_root(f, &f->roots[i]);
 }
 
@@ -148,7 +149,7 @@ void roots_check(struct folders *f)
 static struct root *find_root(struct folders *f, const char *given)
 {
 	for (size_t i = 0; i < f->root_count; i++)
-		if (strcmp(f->roots[i].top.given, given) == 0)
+		if (strcmp(f->roots[i].where.given, given) == 0)
 			return &f->roots[i];
 	return NULL;
 }
@@ -164,7 +165,7 @@ static void remove_root(struct folders *f, struct root *r)
 			f->hangs[i].root = NULL;
 	f->counts.left_out[FOLDERS_UNREADABLE] -= r->told;
 	r->told = false;
-	r->top = (struct top){0};
+	r->where = (struct root_path){0};
 }
 
 static void add_root(struct folders *f, const char *given)
@@ -177,22 +178,22 @@ static void add_root(struct folders *f, const char *given)
 		r->fd = -1;
 		pthread_mutex_unlock(&f->lock);
 	}
-	snprintf(r->top.given, sizeof(r->top.given), "%s", given);
+	snprintf(r->where.given, sizeof(r->where.given), "%s", given);
 }
 
 void folders_set_paths(struct folders *f, const char *const *paths, size_t count)
 {
 	for (struct root *r = f->roots; r < f->roots + f->root_count; r++) {
 		size_t i = 0;
-		while (i < count && strcmp(paths[i], r->top.given) != 0)
+		while (i < count && strcmp(paths[i], r->where.given) != 0)
 			i++;
-		if (i == count && r->top.given[0])
+		if (i == count && r->where.given[0])
 			remove_root(f, r);
 	}
 	for (size_t i = 0; i < count; i++)
 		if (!find_root(f, paths[i]))
 			add_root(f, paths[i]);
-	f->top_ms = 1; /* check them at once */
+	f->roots_ms = 1; /* check them at once */
 }
 
 /* ---- From any thread ---- */

@@ -16,7 +16,7 @@
 
 #include "base/link.h"
 #include "sys/clock.h"
-#include "folder/state.h"
+#include "folder/folders_impl.h"
 
 #define SLICE_MS     20
 #define MUTE_MS      50
@@ -30,14 +30,14 @@ void watch_add(struct folders *f, struct entry *folder, int watch)
 	/* A new watch descriptor means that the folder was replaced. A full scan drops the files of
 	 * the old one. */
 	if (folder->by_watch.fingerprint != 0)
-		look_at_all(f);
+		scan_all(f);
 	watch_remove(f, folder);
 	if (watch > 0) {
 		hmap_add(&f->watches, &folder->by_watch, (uint64_t)watch);
 		return;
 	}
 	if (!f->told_blind)
-		files_trouble(f, folder, 0,
+		events_trouble(f, folder, 0,
 			watch == -ENOSPC
 				? "the limit of inotify watches is reached "
 				  "(fs.inotify.max_user_watches): changes are seen later"
@@ -69,7 +69,7 @@ static void moved_away(struct folders *f, struct entry *e)
 
 	snprintf(name, sizeof(name), "%s", e->name);
 	files_lost(f, e);
-	look_at(f, folder, name, true);
+	scan_name(f, folder, name, true);
 }
 
 static void lose_moved(struct folders *f)
@@ -92,7 +92,7 @@ static void move_folder(struct folders *f, struct entry *to, const char *name)
 	tree_move(&f->tree, f->moved, to, name);
 	pthread_mutex_unlock(&f->lock);
 	f->moved->round = f->round;
-	look_add(f, f->moved); /* a full scan in progress could otherwise miss it */
+	scan_add(f, f->moved); /* a full scan in progress could otherwise miss it */
 	f->moved = NULL;
 }
 
@@ -116,7 +116,7 @@ static void changed_name(struct folders *f, struct entry *folder, const struct i
 	} else if (!(ev->mask & IN_MODIFY)) {
 		if (e && !is_folder && ev->mask & (IN_CLOSE_WRITE | IN_MOVED_TO))
 			files_closed(f, e, ev->mask & IN_MOVED_TO);
-		look_at(f, folder, ev->name, !(ev->mask & IN_CREATE));
+		scan_name(f, folder, ev->name, !(ev->mask & IN_CREATE));
 	} else if (e && !is_folder) {
 		files_modified(f, e);
 	}
@@ -137,10 +137,10 @@ static void changed(struct folders *f, struct entry *folder, const struct inotif
 	 * with the same stamps. */
 	if (ev->mask & IN_UNMOUNT && folder->parent)
 		lose_mount(f, folder);
-	else if (ev->len > 0 && look_is_shared(f, folder, ev->name))
+	else if (ev->len > 0 && scan_is_shared(f, folder, ev->name))
 		changed_name(f, folder, ev);
 	else if (ev->len == 0 && ev->mask & IN_ATTRIB)
-		look_add(f, folder); /* it may be readable now */
+		scan_add(f, folder); /* it may be readable now */
 }
 
 /* ---- All events ---- */
@@ -151,7 +151,7 @@ static void take_event(struct folders *f, const struct inotify_event *ev)
 	unsigned count = 0;
 
 	if (ev->mask & (IN_Q_OVERFLOW | IN_UNMOUNT))
-		look_at_all(f);
+		scan_all(f);
 	for (n = hmap_first(&f->watches, (uint64_t)ev->wd); n; n = hmap_next(n))
 		count++;
 	/* Handling the event may remove an entry from the list, so walk the list from its start for

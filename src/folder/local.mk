@@ -4,22 +4,22 @@ libfolder_la_SOURCES = \
 	src/folder/announcer.c src/folder/announcer.h \
 	src/folder/beneath.c src/folder/beneath.h \
 	src/folder/contents.c src/folder/contents.h \
+	src/folder/folders_events.c \
 	src/folder/folders_fetched.c \
 	src/folder/folders_files.c \
 	src/folder/folders.c src/folder/folders.h \
+	src/folder/folders_impl.h \
+	src/folder/folders_scan.c \
+	src/folder/fs_thread.c src/folder/fs_thread.h \
+	src/folder/hash_cache.c src/folder/hash_cache.h \
 	src/folder/hasher.c src/folder/hasher.h \
 	src/folder/folders_hang.c \
 	src/folder/folders_hash.c \
 	src/folder/folders_list.c \
-	src/folder/folders_look.c \
 	src/folder/folders_roots.c \
-	src/folder/folders_tell.c \
 	src/folder/folders_watch.c \
-	src/folder/memory.c src/folder/memory.h \
 	src/folder/piece_store.c src/folder/piece_store.h \
 	src/folder/piece_table.c src/folder/piece_table.h \
-	src/folder/probe.c src/folder/probe.h \
-	src/folder/state.h \
-	src/folder/top.c src/folder/top.h \
+	src/folder/root_path.c src/folder/root_path.h \
 	src/folder/tree.c src/folder/tree.h
 libfolder_la_LIBADD = libsys.la libdht.la $(NETTLE_LIBS) $(SODIUM_LIBS) -lpthread

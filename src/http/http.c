@@ -15,9 +15,9 @@
 #include <unistd.h>
 
 #include "http/conns.h"
-#include "http/foreign.h"
+#include "http/csrf.h"
 #include "http/http_impl.h"
-#include "http/part.h"
+#include "http/range.h"
 #include "http/response.h"
 
 #define DRAIN_MAX (1 << 20) /* most bytes of an oversized body to read before refusing it */
@@ -109,29 +109,29 @@ static const char *header_of(struct MHD_Connection *connection, const char *name
 
 /* Returns which part of the file the request gets. If the connection is closed, the status is 304,
  * so that no body is prepared. */
-static struct part part_of(struct http_request *r, const struct http_file *file)
+static struct range part_of(struct http_request *r, const struct http_file *file)
 {
 	struct http_server *s = r->listener->server;
-	struct part part = {.status = 304};
+	struct range part = {.status = 304};
 
 	pthread_mutex_lock(&s->lock);
 	if (r->connection) {
-		struct part_asked asked = {
+		struct range_asked asked = {
 			.range = strcmp(r->method, "GET") == 0 ? header_of(r->connection, "Range")
 		                                               : NULL,
 			.if_range = header_of(r->connection, "If-Range"),
 			.if_match = header_of(r->connection, "If-Match"),
 			.if_none_match = header_of(r->connection, "If-None-Match"),
 		};
-		part = part_find(&asked, file->etag, file->size);
+		part = range_find(&asked, file->etag, file->size);
 	}
 	pthread_mutex_unlock(&s->lock);
 	return part;
 }
 
-struct part http_part(struct http_request *r, const char *etag, uint64_t size)
+struct range http_part(struct http_request *r, const char *etag, uint64_t size)
 {
-	struct part part = part_of(r, &(struct http_file){-1, size, etag});
+	struct range part = part_of(r, &(struct http_file){-1, size, etag});
 
 	if (part.status == 206 && part.length == size)
 		part.status = 200;
@@ -141,7 +141,7 @@ struct part http_part(struct http_request *r, const char *etag, uint64_t size)
 void http_answer(struct http_request *r, const struct http_answer *a)
 {
 	struct http_server *s = r->listener->server;
-	struct part part = {.status = a->status};
+	struct range part = {.status = a->status};
 
 	if (a->file)
 		part = a->stream ? http_part(r, a->file->etag, a->file->size) : part_of(r, a->file);
@@ -495,6 +495,6 @@ bool http_is_foreign(const struct http_request *r)
 	struct addr client = http_client(r);
 	bool reads = strcmp(r->method, "GET") == 0 || strcmp(r->method, "HEAD") == 0;
 
-	return foreign_origin(http_header(r, "Origin"), host) ||
-	       ((!reads || ip_is_loopback(&client.ip)) && foreign_host(host));
+	return csrf_foreign_origin(http_header(r, "Origin"), host) ||
+	       ((!reads || ip_is_loopback(&client.ip)) && csrf_foreign_host(host));
 }

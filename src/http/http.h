@@ -35,7 +35,7 @@
 #include <sys/types.h>
 
 #include "base/addr.h"
-#include "http/part.h"
+#include "http/range.h"
 
 #define HTTP_CONNECTIONS      512
 #define HTTP_CONNECTIONS_EACH 64
@@ -124,7 +124,7 @@ struct addr http_local(const struct http_request *r); /* the address in conf.lis
 int http_socket(const struct http_request *r);
 
 /* Whether a web page of another site may have made this request through a user's browser
- * (foreign.h). A host name in the Host header counts as foreign only where it could do harm: in
+ * (csrf.h). A host name in the Host header counts as foreign only where it could do harm: in
  * requests from loopback, and in requests other than GET and HEAD. */
 bool http_is_foreign(const struct http_request *r);
 
@@ -168,7 +168,7 @@ struct http_stream {
 
 /* Returns which part of a streamed file the request gets. A range that covers the whole file is
  * treated as no range. May be called until the request is answered, even after http_stop(). */
-struct part http_part(struct http_request *r, const char *etag, uint64_t size);
+struct range http_part(struct http_request *r, const char *etag, uint64_t size);
 
 struct http_answer {
 	unsigned status;

@@ -2,10 +2,10 @@
 noinst_LTLIBRARIES += libhttp.la
 libhttp_la_SOURCES = \
 	src/http/conns.c src/http/conns.h \
+	src/http/csrf.c src/http/csrf_own.c src/http/csrf.h \
 	src/http/exposition.c src/http/exposition.h \
-	src/http/foreign.c src/http/foreign_own.c src/http/foreign.h \
 	src/http/http.c src/http/http.h src/http/http_impl.h \
 	src/http/http_listen.c \
-	src/http/part.c src/http/part.h \
+	src/http/range.c src/http/range.h \
 	src/http/response.c src/http/response.h
 libhttp_la_LIBADD = libbase.la $(HTTPD_LIBS) -lpthread

@@ -24,7 +24,7 @@ static bool add_type(struct MHD_Response *response, const char *type)
 
 /* Adds ETag, Accept-Ranges and, for a range, Content-Range. */
 static bool add_file_headers(
-	struct MHD_Response *response, const struct http_file *file, const struct part *part)
+	struct MHD_Response *response, const struct http_file *file, const struct range *part)
 {
 	char range[80];
 
@@ -40,12 +40,12 @@ static bool add_file_headers(
 }
 
 /* A 304 has no body, but its Content-Length must be that of the file (RFC 9110, 8.6). */
-static uint64_t length_of(const struct http_file *file, const struct part *part)
+static uint64_t length_of(const struct http_file *file, const struct range *part)
 {
 	return part->status == 304 ? file->size : part->length;
 }
 
-static struct MHD_Response *file_response(const struct http_file *file, const struct part *part)
+static struct MHD_Response *file_response(const struct http_file *file, const struct range *part)
 {
 	struct MHD_Response *response = NULL;
 
@@ -89,7 +89,7 @@ static void close_stream(void *arg)
 	free(s);
 }
 
-static struct MHD_Response *stream_response(const struct http_answer *a, const struct part *part,
+static struct MHD_Response *stream_response(const struct http_answer *a, const struct range *part,
 	struct conns *conns, struct conn *conn)
 {
 	const struct http_stream *stream = a->stream;
@@ -108,7 +108,7 @@ static struct MHD_Response *stream_response(const struct http_answer *a, const s
 	return NULL;
 }
 
-static struct MHD_Response *body_response(const struct http_answer *a, const struct part *part,
+static struct MHD_Response *body_response(const struct http_answer *a, const struct range *part,
 	struct conns *conns, struct conn *conn)
 {
 	if (a->file && a->file->fd < 0 && a->stream)
@@ -119,7 +119,7 @@ static struct MHD_Response *body_response(const struct http_answer *a, const str
 		a->length, (void *)(uintptr_t)a->body, MHD_RESPMEM_MUST_COPY);
 }
 
-struct MHD_Response *response_new(const struct http_answer *a, const struct part *part,
+struct MHD_Response *response_new(const struct http_answer *a, const struct range *part,
 	struct conns *conns, struct conn *conn)
 {
 	struct MHD_Response *response = body_response(a, part, conns, conn);

@@ -12,7 +12,7 @@
 /* Returns the response, which the caller owns, or NULL if out of memory. part: the part of the file
  * to send, if there is a file. conns and conn: the connection, which is used only while a stream is
  * being sent. */
-struct MHD_Response *response_new(const struct http_answer *a, const struct part *part,
+struct MHD_Response *response_new(const struct http_answer *a, const struct range *part,
 	struct conns *conns, struct conn *conn);
 
 #endif

@@ -11,7 +11,7 @@
 #include <unistd.h>
 
 #include "base/exitcode.h"
-#include "folder/probe.h"
+#include "folder/fs_thread.h"
 #include "share/unit.h"
 
 #define STAT_MS      5000
@@ -19,34 +19,34 @@
 #define SERVICE_USER "_dht-share"
 #define HINT_SERVICE "see THE SERVICE in dht-share(1)"
 
-static void stat_path(struct probe *p)
+static void stat_path(struct fs_thread *p)
 {
 	p->error = stat(p->path, &p->st) == 0 ? 0 : errno;
 }
 
-static void read_path(struct probe *p)
+static void read_path(struct fs_thread *p)
 {
 	stat_path(p);
 	if (p->error == 0 && access(p->path, S_ISDIR(p->st.st_mode) ? R_OK | X_OK : R_OK) != 0)
 		p->error = errno;
 }
 
-static const char *fault_of(const char *path, probe_call *call, const char *if_hung)
+static const char *fault_of(const char *path, fs_thread_call *call, const char *if_hung)
 {
-	struct probe *p = strlen(path) < PATH_MAX ? probe_new(-1) : NULL;
+	struct fs_thread *p = strlen(path) < PATH_MAX ? fs_thread_new(-1) : NULL;
 	const char *fault = NULL;
 
 	if (!p)
 		return NULL;
 	strcpy(p->path, path);
-	probe_start(p, call);
-	if (!probe_wait(p, STAT_MS))
+	fs_thread_start(p, call);
+	if (!fs_thread_wait(p, STAT_MS))
 		fault = if_hung;
 	else if (p->error)
 		fault = strerror(p->error);
 	else if (!S_ISDIR(p->st.st_mode) && !S_ISREG(p->st.st_mode))
 		fault = "neither a folder nor a file";
-	probe_free(p);
+	fs_thread_free(p);
 	return fault;
 }
 

@@ -23,11 +23,11 @@ libtools_la_LIBADD = libsys.la $(JANSSON_LIBS)
 # What dhtctl init, dhtctl join and dht join have in common.
 libsetup_la_SOURCES = \
 	src/tools/setup/changes.c \
+	src/tools/setup/effective_config.c src/tools/setup/effective_config.h \
 	src/tools/setup/machine.c src/tools/setup/machine.h \
 	src/tools/setup/plan.c \
 	src/tools/setup/plan_client.c \
 	src/tools/setup/plan_share.c \
-	src/tools/setup/printed.c src/tools/setup/printed.h \
 	src/tools/setup/setup.c src/tools/setup/setup.h \
 	src/tools/setup/token.c src/tools/setup/token.h \
 	src/tools/setup/undo.c src/tools/setup/undo.h \
@@ -51,16 +51,16 @@ libdhttool_la_SOURCES = \
 	src/tools/dht/cmd_want.c \
 	src/tools/dht/columns.c src/tools/dht/columns.h \
 	src/tools/dht/commands.h \
-	src/tools/dht/companion.c src/tools/dht/companion.h \
 	src/tools/dht/connect.c src/tools/dht/connect.h \
-	src/tools/dht/dirs.c src/tools/dht/dirs.h \
+	src/tools/dht/exec_share.c src/tools/dht/exec_share.h \
 	src/tools/dht/files.c src/tools/dht/files.h \
 	src/tools/dht/hashline.c src/tools/dht/hashline.h \
 	src/tools/dht/histogram.c src/tools/dht/histogram.h \
 	src/tools/dht/input.c src/tools/dht/input.h \
-	src/tools/dht/keeping.c src/tools/dht/keeping.h \
 	src/tools/dht/lines.c src/tools/dht/lines.h \
 	src/tools/dht/load.c src/tools/dht/load.h \
+	src/tools/dht/put_dirs.c src/tools/dht/put_dirs.h \
+	src/tools/dht/put_keep.c src/tools/dht/put_keep.h \
 	src/tools/dht/sharer.c src/tools/dht/sharer.h \
 	src/tools/dht/sums.c src/tools/dht/sums.h \
 	src/tools/dht/user_cache.c src/tools/dht/user_cache.h \

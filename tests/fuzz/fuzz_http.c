@@ -10,17 +10,17 @@
 #include <string.h>
 
 #include "http/exposition.h"
-#include "http/foreign.h"
-#include "http/part.h"
+#include "http/csrf.h"
+#include "http/range.h"
 
 #include "fuzz.h"
 
 #define ETAG    "\"abc\""
 #define HEADERS 7
 
-static void check_part(const struct part_asked *asked, uint64_t size)
+static void check_part(const struct range_asked *asked, uint64_t size)
 {
-	struct part p = part_find(asked, ETAG, size);
+	struct range p = range_find(asked, ETAG, size);
 
 	switch (p.status) {
 	case 200: assert(p.first == 0 && p.length == size); break;
@@ -41,10 +41,10 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 		const char *line = strsep(&rest, "\n");
 		headers[i] = strcmp(line, "-") == 0 ? NULL : line;
 	}
-	struct part_asked asked = {headers[0], headers[1], headers[2], headers[3]};
+	struct range_asked asked = {headers[0], headers[1], headers[2], headers[3]};
 	check_part(&asked, (uint64_t)data[0] * data[0]);
-	(void)foreign_host(headers[4]);
-	(void)foreign_origin(headers[5], headers[4]);
+	(void)csrf_foreign_host(headers[4]);
+	(void)csrf_foreign_origin(headers[5], headers[4]);
 	(void)exposition_form_of(headers[6]);
 	free(text);
 	return 0;

@@ -37,7 +37,7 @@ ORDER = {
     "core": ("io", "table", "watch", "seal", "member", "gate", "state", "reply", "coordinate",
              "subscribe", "serve", "repair", "keep", "cluster"),
     "daemon": ("log", "conf", "store", "net", "control", "web", "service", "state", "load",
-               "sockets", "persistence", "cluster", "health", "reload", "api", "parts", "daemon",
+               "sockets", "persistence", "cluster", "health", "reload", "api", "startup", "daemon",
                "main"),
     "share": ("peers", "line", "download", "fetch", "serve", "commands", "settings", "config",
               "status", "unit", "access", "reload_signal", "cmd_fetch", "cmd_progress",

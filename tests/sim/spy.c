@@ -76,7 +76,7 @@ static void add_node(const struct sim *s, struct text *t, const struct node *n,
 
 	if (!node_is_up(n))
 		return;
-	enum part_state state = parts_get(server_parts(n->server), key->partition);
+	enum partition_state state = partition_state_get(server_parts(n->server), key->partition);
 	add(t, "  %u:%c%s", n->index, states[state], cluster_status(n->cluster).settled ? "" : "u");
 	add_row(t, atomic_load(&n->server->view), key->partition);
 	add_records(s, t, n, key, provider);

@@ -21,13 +21,14 @@ struct question {
 
 struct explain {
 	struct table *table;
-	const struct parts *parts;
+	const struct partition_states *parts;
 	uint64_t last_id;
 	uint64_t done;
 	struct question questions[EXPLAIN_MAX];
 };
 
-struct explain *explain_new(struct table *table, const struct parts *parts, uint64_t random)
+struct explain *explain_new(
+	struct table *table, const struct partition_states *parts, uint64_t random)
 {
 	struct explain *e = calloc(1, sizeof(*e));
 	struct rng rng;
@@ -75,7 +76,8 @@ static void add_replica(struct explanation *x, const struct view *v, uint16_t sl
 		.swarms = m->swarms};
 }
 
-static void add_row(struct explanation *x, const struct view *v, const struct parts *parts)
+static void add_row(
+	struct explanation *x, const struct view *v, const struct partition_states *parts)
 {
 	const uint16_t *row = view_row(v, x->partition);
 	bool has_self = false;
@@ -85,7 +87,7 @@ static void add_row(struct explanation *x, const struct view *v, const struct pa
 			add_replica(x, v, row[i], i < v->replicas);
 		has_self |= row[i] == v->self;
 	}
-	if (!has_self && parts_get(parts, x->partition) != PART_NONE)
+	if (!has_self && partition_state_get(parts, x->partition) != PARTITION_NONE)
 		add_replica(x, v, v->self, false);
 }
 
@@ -114,9 +116,9 @@ static void look_at_own(const struct explain *e, const struct question *q,
 	struct table_swarm swarm = {0};
 	(void)table_swarm(e->table, &key, NULL, 0, NULL, &swarm, now_ms);
 	r->leechers = swarm.leechers;
-	r->complete = r->owner &&
-	              (r->providers ? authority_knows_hits(e->parts, key.partition)
-				    : parts_get(e->parts, key.partition) == PART_COMPLETE);
+	r->complete = r->owner && (r->providers ? authority_knows_hits(e->parts, key.partition)
+						: partition_state_get(e->parts, key.partition) ==
+							  PARTITION_COMPLETE);
 	r->answered = true;
 }
 

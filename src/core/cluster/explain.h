@@ -23,7 +23,7 @@
 #include <stdint.h>
 
 #include "core/seal/mail.h"
-#include "core/member/parts.h"
+#include "core/member/partition_state.h"
 #include "core/member/view.h"
 
 #define EXPLAIN_MAX      8
@@ -58,7 +58,8 @@ struct explanation {
 };
 
 /* Borrows table and parts. NULL when there is no memory. */
-struct explain *explain_new(struct table *table, const struct parts *parts, uint64_t random);
+struct explain *explain_new(
+	struct table *table, const struct partition_states *parts, uint64_t random);
 void explain_free(struct explain *e);
 
 /* Starts a query for a hash of 1 to HASH_MAX bytes, which is copied. Sets *question to the query's

@@ -43,13 +43,13 @@
  * its owners, then the servers next in rank (ring.h).
  *
  * - One complete owner that has providers is enough. But an owner whose table was full lately
- *   (parts.h) may lack some. Its reply is enough only if it fills the requested sample, or if a
- *   limit prevents asking others.
+ *   (partition_state.h) may lack some. Its reply is enough only if it fills the requested sample,
+ *   or if a limit prevents asking others.
  * - One complete owner that has no provider is not enough: a write needs only write_quorum of the
  *   replicas, and may have missed this owner. So the client is told 'nobody' only when replicas -
  *   write_quorum + 1 complete owners report a miss, or the whole row was asked. This server may be
  *   one of these owners. Each must have compared the partition with all reachable servers
- *   (parts.h). If cluster.confirm_misses is off, one complete owner is enough.
+ *   (partition_state.h). If cluster.confirm_misses is off, one complete owner is enough.
  * - A suspect is not asked, unless a write quorum of servers or more is out of sight.
  * - Replies of incomplete owners are merged, including withdrawals; for each provider the newest
  *   version wins. If this server is an owner, it also merges them into its table.

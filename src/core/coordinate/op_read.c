@@ -262,7 +262,7 @@ static void look_at_own(struct coordinator *c, const struct view *v, const struc
 	struct op_hash *h, uint64_t now_ms)
 {
 	struct lane *l = c->lane;
-	const struct parts *parts = &l->server->parts;
+	const struct partition_states *parts = &l->server->parts;
 	struct table_key key = op_key(h);
 	uint32_t total;
 
@@ -271,7 +271,7 @@ static void look_at_own(struct coordinator *c, const struct view *v, const struc
 		return;
 	}
 	if (!view_owns(v, h->partition, v->self)) {
-		if (parts_get(parts, h->partition) != PART_NONE)
+		if (partition_state_get(parts, h->partition) != PARTITION_NONE)
 			look_at_kept(c, op, h, now_ms);
 		return;
 	}
@@ -324,7 +324,7 @@ static bool read_have(struct lane *l, const struct view *v, const struct client 
 		return false;
 	uint32_t partition = op->hashes[0].partition;
 	bool whole = view_owns(v, partition, v->self) ||
-	             parts_get(&l->server->parts, partition) != PART_NONE;
+	             partition_state_get(&l->server->parts, partition) != PARTITION_NONE;
 	op->room = room;
 	op->mode = whole ? PEER_FETCH_PAGE : PEER_FETCH_SAMPLE;
 	op->max = (uint16_t)(whole ? OP_PAGE : have_fit(room));
@@ -374,7 +374,8 @@ static bool is_buried_here(const struct coordinator *c, const struct op_hash *h,
 {
 	struct table_key key = op_key(h);
 
-	if (r->version == 0 || parts_get(&c->lane->server->parts, h->partition) == PART_NONE)
+	if (r->version == 0 ||
+		partition_state_get(&c->lane->server->parts, h->partition) == PARTITION_NONE)
 		return false;
 	uint64_t here = table_version(
 		c->lane->server->table, &key, &r->ip, r->port, now_mono_ms(now));

@@ -12,7 +12,7 @@ libcore_la_SOURCES += \
 	src/core/member/member_sync.c \
 	src/core/member/member_take.c \
 	src/core/member/member_view.c \
-	src/core/member/parts.h \
+	src/core/member/partition_state.h \
 	src/core/member/partset.h \
 	src/core/member/ring.c src/core/member/ring.h \
 	src/core/member/ring_cost.c src/core/member/ring_cost.h \

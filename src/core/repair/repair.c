@@ -4,8 +4,8 @@
 #include <assert.h>
 #include <stdlib.h>
 
-struct repair *repair_new(
-	const struct repair_conf *conf, struct parts *parts, struct lane *lane, uint64_t random)
+struct repair *repair_new(const struct repair_conf *conf, struct partition_states *parts,
+	struct lane *lane, uint64_t random)
 {
 	struct repair *r = calloc(1, sizeof(*r));
 
@@ -91,7 +91,8 @@ static void take_uneven(struct repair *r, struct marks *uneven, bool anywhere, u
 
 	for (uint32_t p = marks_next(uneven, 0); p < TABLE_PARTITIONS;
 		p = marks_next(uneven, p + 1)) {
-		bool partial = r->part[p].owned && parts_get(r->parts, p) == PART_PARTIAL;
+		bool partial = r->part[p].owned &&
+		               partition_state_get(r->parts, p) == PARTITION_PARTIAL;
 		if (partial || !marks_take(uneven, p))
 			continue;
 		if (!r->part[p].owned && anywhere)
@@ -198,13 +199,13 @@ void repair_keep_copies(struct repair *r)
 static void check_part(const struct repair *r, uint32_t p)
 {
 	const struct repair_part *x = &r->part[p];
-	enum part_state state = parts_get(r->parts, p);
-	bool partial = state == PART_PARTIAL, any = x->want || x->guest != RING_NONE;
+	enum partition_state state = partition_state_get(r->parts, p);
+	bool partial = state == PARTITION_PARTIAL, any = x->want || x->guest != RING_NONE;
 
-	assert(!x->owned || state != PART_NONE);
+	assert(!x->owned || state != PARTITION_NONE);
 	assert(x->owned == view_owns(r->view, p, r->view->self));
 	assert(partset_has(&r->fast, p) ==
-		(x->owned ? partial || x->unsynced : state != PART_NONE));
+		(x->owned ? partial || x->unsynced : state != PARTITION_NONE));
 	assert((x->owned || !x->unsynced) && !(x->again & ~x->unsynced));
 	assert(partset_has(&r->soon, p) == (x->ask != 0));
 	assert(partset_has(&r->want[0], p) == (x->owned && any && !x->pulling && partial));
@@ -238,12 +239,12 @@ void repair_check(const struct repair *r)
 	if (!r->view)
 		return;
 	for (uint32_t p = 0; p < TABLE_PARTITIONS; p++) {
-		enum part_state state = parts_get(r->parts, p);
+		enum partition_state state = partition_state_get(r->parts, p);
 		check_part(r, p);
 		owned += r->part[p].owned;
-		partial += r->part[p].owned && state == PART_PARTIAL;
+		partial += r->part[p].owned && state == PARTITION_PARTIAL;
 		unsynced += r->part[p].unsynced != 0;
-		kept += !r->part[p].owned && state != PART_NONE;
+		kept += !r->part[p].owned && state != PARTITION_NONE;
 	}
 	assert(owned == r->owned && partial == r->partial && kept == r->kept);
 	assert(unsynced == r->unsynced);

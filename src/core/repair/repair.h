@@ -27,10 +27,10 @@
  *   It has all records of a server when it has pulled from it, or their digests were equal.
  * - A member that comes into sight (it has started, was dead or suspect, or is new) may have
  *   records that no other has. The partitions whose row contains it are *unsynced* at their owners
- *   until these have compared them with it (parts.h). If a write quorum of members or more was out
- *   of sight before, they may have acknowledged writes that are unknown here. Then the partitions
- *   also become partial again. When an owner goes out of sight, the others compare with each
- *   other, but no longer with it.
+ *   until these have compared them with it (partition_state.h). If a write quorum of members or
+ *   more was out of sight before, they may have acknowledged writes that are unknown here. Then the
+ *   partitions also become partial again. When an owner goes out of sight, the others compare with
+ *   each other, but no longer with it.
  * - A server that has records of a partition that it does not own *keeps* them. It offers them to
  *   each owner (in its COMPARE), and drops them when all owners have confirmed exactly its current
  *   digest. Only an owner confirms, and only messages sent after the server began to keep the
@@ -59,7 +59,7 @@
 #include <stdint.h>
 
 #include "core/seal/mail.h"
-#include "core/member/parts.h"
+#include "core/member/partition_state.h"
 #include "core/member/view.h"
 
 #define REPAIR_OUT     64 /* datagrams for one tick or one message */
@@ -92,8 +92,8 @@ struct repair_progress {
 
 /* Borrows parts and lane. Merges go through the lane, so that watchers are told; it must be the
  * cluster thread's own lane, never a worker's. NULL when there is no memory. */
-struct repair *repair_new(
-	const struct repair_conf *conf, struct parts *parts, struct lane *lane, uint64_t random);
+struct repair *repair_new(const struct repair_conf *conf, struct partition_states *parts,
+	struct lane *lane, uint64_t random);
 void repair_free(struct repair *r);
 void repair_configure(struct repair *r, const struct repair_conf *conf);
 

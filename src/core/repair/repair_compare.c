@@ -16,10 +16,10 @@ void repair_hurry(struct repair *r, uint64_t now_us)
 
 void repair_find_stray(struct repair *r, uint32_t p, uint64_t now_us)
 {
-	if (parts_get(r->parts, p) != PART_NONE || r->keeps)
+	if (partition_state_get(r->parts, p) != PARTITION_NONE || r->keeps)
 		return;
 	repair_reset(r, p, now_us);
-	repair_mark(r, p, false, PART_PARTIAL);
+	repair_mark(r, p, false, PARTITION_PARTIAL);
 	repair_hurry(r, now_us);
 }
 
@@ -36,7 +36,7 @@ static void steady_other(struct repair *r, uint32_t p, uint64_t now_us)
 {
 	if (!table_is_empty(r->table, p))
 		repair_find_stray(r, p, now_us);
-	else if (parts_get(r->parts, p) == PART_COMPLETE)
+	else if (partition_state_get(r->parts, p) == PARTITION_COMPLETE)
 		repair_ask(r, p, not_whole(r, p));
 }
 
@@ -44,10 +44,11 @@ static void steady_step(struct repair *r, uint64_t now_us)
 {
 	for (uint32_t i = 0; i < STEADY_PARTS; i++, r->steady_at++) {
 		uint32_t p = r->steady_at;
-		parts_age_overflow(r->parts, p);
+		partition_state_age_overflow(r->parts, p);
 		if (!r->part[p].owned)
 			steady_other(r, p, now_us);
-		else if (parts_get(r->parts, p) == PART_COMPLETE && !table_is_empty(r->table, p))
+		else if (partition_state_get(r->parts, p) == PARTITION_COMPLETE &&
+			 !table_is_empty(r->table, p))
 			repair_ask(r, p, repair_owners(r, p));
 	}
 	if (r->steady_at == TABLE_PARTITIONS) {
@@ -79,19 +80,19 @@ static void let_go(struct repair *r, uint32_t p, const struct now *now)
 {
 	struct repair_part *x = &r->part[p];
 	uint32_t owners = repair_owners(r, p);
-	enum part_state state = parts_get(r->parts, p);
+	enum partition_state state = partition_state_get(r->parts, p);
 
 	if (x->owned || owners == 0 || (owners & ~x->confirmed && !MUTANT(10)))
 		return;
 	if (r->keeps) {
-		repair_mark(r, p, false, PART_NONE);
+		repair_mark(r, p, false, PARTITION_NONE);
 		return;
 	}
 	if (MUTANT(10))
 		x->digest = repair_digest(r, p, now_mono_ms(now));
-	repair_mark(r, p, false, PART_PARTIAL);
+	repair_mark(r, p, false, PARTITION_PARTIAL);
 	if (table_drop(r->table, p, x->digest, now_mono_ms(now))) {
-		repair_mark(r, p, false, PART_NONE);
+		repair_mark(r, p, false, PARTITION_NONE);
 		marks_set(&r->lane->server->missed, p);
 		repair_count(r, STATS_PARTITIONS_DROPPED, 1);
 	} else {
@@ -105,12 +106,12 @@ static void let_go(struct repair *r, uint32_t p, const struct now *now)
  * copy was complete. */
 static void stop_keeping_empty(struct repair *r, uint32_t p)
 {
-	bool complete = parts_get(r->parts, p) == PART_COMPLETE;
+	bool complete = partition_state_get(r->parts, p) == PARTITION_COMPLETE;
 
 	if (r->part[p].owned || !table_is_empty(r->table, p))
 		return;
 	if (!complete || (repair_owners(r, p) && !not_whole(r, p)))
-		repair_mark(r, p, false, PART_NONE);
+		repair_mark(r, p, false, PARTITION_NONE);
 }
 
 static void pass_kept(struct repair *r, uint32_t p, const struct now *now)
@@ -445,7 +446,7 @@ static void compared(struct repair *r, uint16_t slot, const struct peer_part *it
 	stop_keeping_empty(r, p);
 	if (!r->part[p].owned)
 		return;
-	if (!same && (whole || parts_get(r->parts, p) == PART_COMPLETE))
+	if (!same && (whole || partition_state_get(r->parts, p) == PARTITION_COMPLETE))
 		repair_want(r, p, slot, now->mono_us);
 	repair_pursue(r, p, now->mono_us);
 }

@@ -56,7 +56,7 @@ struct repair_part {
 	uint32_t have;     /* members all of whose records we had at the last compare or pull */
 	uint32_t want;     /* servers whose digest differs, to be pulled from */
 	uint32_t ask;      /* servers to be compared with soon */
-	uint32_t unsynced; /* members that we must compare with before a miss counts (parts.h) */
+	uint32_t unsynced; /* members that we must compare with before a miss counts */
 	/* unsynced servers for which only a COMPARE sent since again_us counts */
 	uint32_t again;
 	uint32_t confirmed; /* if we are no owner: the owners that have confirmed `digest` */
@@ -118,7 +118,7 @@ struct repair_item {
 
 struct repair {
 	struct repair_conf conf;
-	struct parts *parts;
+	struct partition_states *parts;
 	struct lane *lane;
 	struct table *table;
 	struct rng rng;
@@ -186,7 +186,7 @@ uint64_t repair_digest(const struct repair *r, uint32_t p, uint64_t now_ms);
 uint8_t repair_flags(const struct repair *r, uint32_t p);
 
 /* Sets whether this server owns the partition, and how much it has of it. */
-void repair_mark(struct repair *r, uint32_t p, bool owned, enum part_state state);
+void repair_mark(struct repair *r, uint32_t p, bool owned, enum partition_state state);
 
 /* Forgets what is known of the others' copies; only what they say from now on counts. */
 void repair_reset(struct repair *r, uint32_t p, uint64_t now_us);

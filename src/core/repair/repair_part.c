@@ -65,7 +65,7 @@ uint8_t repair_flags(const struct repair *r, uint32_t p)
 {
 	uint8_t flags = 0;
 
-	if (parts_get(r->parts, p) == PART_COMPLETE)
+	if (partition_state_get(r->parts, p) == PARTITION_COMPLETE)
 		flags |= PEER_PART_COMPLETE;
 	if (r->part[p].owned)
 		flags |= PEER_PART_OWNER;
@@ -74,14 +74,14 @@ uint8_t repair_flags(const struct repair *r, uint32_t p)
 
 static void count(struct repair *r, uint32_t p, uint32_t by)
 {
-	enum part_state state = parts_get(r->parts, p);
+	enum partition_state state = partition_state_get(r->parts, p);
 
 	if (r->part[p].owned) {
 		r->owned += by;
-		r->partial += state == PART_PARTIAL ? by : 0;
+		r->partial += state == PARTITION_PARTIAL ? by : 0;
 		r->unsynced += r->part[p].unsynced ? by : 0;
 	} else {
-		r->kept += state != PART_NONE ? by : 0;
+		r->kept += state != PARTITION_NONE ? by : 0;
 	}
 }
 
@@ -90,17 +90,17 @@ static void count(struct repair *r, uint32_t p, uint32_t by)
 static void hurry_up(struct repair *r, uint32_t p)
 {
 	const struct repair_part *x = &r->part[p];
-	enum part_state state = parts_get(r->parts, p);
+	enum partition_state state = partition_state_get(r->parts, p);
 
-	partset_put(
-		&r->fast, p, x->owned ? state == PART_PARTIAL || x->unsynced : state != PART_NONE);
+	partset_put(&r->fast, p,
+		x->owned ? state == PARTITION_PARTIAL || x->unsynced : state != PARTITION_NONE);
 }
 
-void repair_mark(struct repair *r, uint32_t p, bool owned, enum part_state state)
+void repair_mark(struct repair *r, uint32_t p, bool owned, enum partition_state state)
 {
 	count(r, p, UINT32_MAX);
 	r->part[p].owned = owned;
-	parts_set(r->parts, p, state);
+	partition_state_set(r->parts, p, state);
 	count(r, p, 1);
 	hurry_up(r, p);
 	repair_queue(r, p);
@@ -112,7 +112,7 @@ static void tell_unsynced(struct repair *r, uint32_t p)
 {
 	const struct repair_part *x = &r->part[p];
 
-	parts_set_unsynced(r->parts, p, x->unsynced != 0 || x->guest != RING_NONE);
+	partition_state_set_unsynced(r->parts, p, x->unsynced != 0 || x->guest != RING_NONE);
 }
 
 void repair_set_unsynced(struct repair *r, uint32_t p, uint32_t mask)
@@ -156,7 +156,7 @@ void repair_queue(struct repair *r, uint32_t p)
 {
 	const struct repair_part *x = &r->part[p];
 	bool in = x->owned && !x->pulling && (x->want || x->guest != RING_NONE);
-	bool partial = parts_get(r->parts, p) == PART_PARTIAL;
+	bool partial = partition_state_get(r->parts, p) == PARTITION_PARTIAL;
 
 	partset_put(&r->want[0], p, in && partial);
 	partset_put(&r->want[1], p, in && !partial);
@@ -206,7 +206,7 @@ void repair_heard(struct repair *r, uint32_t p, uint16_t slot, uint8_t flags, bo
 
 static bool is_partial(const struct repair *r, uint32_t p)
 {
-	return r->part[p].owned && parts_get(r->parts, p) == PART_PARTIAL;
+	return r->part[p].owned && partition_state_get(r->parts, p) == PARTITION_PARTIAL;
 }
 
 /* How many complete owners it takes to overlap with any write quorum. */
@@ -258,7 +258,7 @@ void repair_pursue(struct repair *r, uint32_t p, uint64_t now_us)
 	struct repair_part *x = &r->part[p];
 
 	if (is_partial(r, p) && is_complete(r, p, now_us))
-		repair_mark(r, p, true, PART_COMPLETE);
+		repair_mark(r, p, true, PARTITION_COMPLETE);
 	if (x->rest_us > now_us)
 		return;
 	repair_ask(r, p, x->unsynced & ~x->want);

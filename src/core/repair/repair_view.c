@@ -131,7 +131,7 @@ static void gain_partition(const struct change *c, uint32_t p)
 	bool known = MUTANT(9) || c->new->alone;
 
 	repair_reset(c->r, p, c->now_us);
-	repair_mark(c->r, p, true, known ? PART_COMPLETE : PART_PARTIAL);
+	repair_mark(c->r, p, true, known ? PARTITION_COMPLETE : PARTITION_PARTIAL);
 	repair_set_unsynced(c->r, p, known ? 0 : repair_sighted(c->r, p, UINT32_MAX));
 }
 
@@ -155,7 +155,8 @@ static void keep_partition(const struct change *c, uint32_t p)
 	uint32_t came = comers(c, p) & repair_reach(r, p, UINT32_MAX);
 	uint32_t unsynced = r->part[p].unsynced | came | (has_lost(c, p) ? repair_owners(r, p) : 0);
 
-	if (c->new->alone ? parts_get(r->parts, p) != PART_COMPLETE : came && c->behind)
+	if (c->new->alone ? partition_state_get(r->parts, p) != PARTITION_COMPLETE
+			  : came && c->behind)
 		gain_partition(c, p);
 	else
 		repair_set_unsynced(r, p, repair_sighted(r, p, unsynced));
@@ -166,14 +167,14 @@ static void keep_partition(const struct change *c, uint32_t p)
 static void lose_partition(const struct change *c, uint32_t p)
 {
 	struct repair *r = c->r;
-	enum part_state state = parts_get(r->parts, p);
+	enum partition_state state = partition_state_get(r->parts, p);
 
-	if (state == PART_PARTIAL && table_is_empty(r->table, p))
-		state = PART_NONE;
+	if (state == PARTITION_PARTIAL && table_is_empty(r->table, p))
+		state = PARTITION_NONE;
 	repair_reset(r, p, c->now_us);
 	repair_set_unsynced(r, p, 0);
 	repair_mark(r, p, false, state);
-	if (state == PART_COMPLETE)
+	if (state == PARTITION_COMPLETE)
 		repair_ask(r, p, repair_owners(r, p));
 }
 
@@ -191,9 +192,9 @@ static void change_part(const struct change *c, uint32_t p)
 		keep_partition(c, p);
 	else if (x->owned)
 		lose_partition(c, p);
-	else if (parts_get(r->parts, p) == PART_NONE && table_is_whole(r->table) &&
+	else if (partition_state_get(r->parts, p) == PARTITION_NONE && table_is_whole(r->table) &&
 		 !table_is_empty(r->table, p))
-		repair_mark(r, p, false, PART_PARTIAL);
+		repair_mark(r, p, false, PARTITION_PARTIAL);
 }
 
 /* Drops the queued CONFIRMs that the new view makes wrong: those whose receiver's index belongs to
@@ -240,10 +241,11 @@ void repair_doubt(struct repair *r, uint64_t now_us)
 {
 	for (uint32_t p = 0; p < TABLE_PARTITIONS; p++) {
 		bool owned = r->part[p].owned;
-		if (!owned && parts_get(r->parts, p) == PART_NONE)
+		if (!owned && partition_state_get(r->parts, p) == PARTITION_NONE)
 			continue;
 		repair_reset(r, p, now_us);
-		repair_mark(r, p, owned, owned ? PART_PARTIAL : parts_get(r->parts, p));
+		repair_mark(
+			r, p, owned, owned ? PARTITION_PARTIAL : partition_state_get(r->parts, p));
 		repair_set_unsynced(r, p, owned ? repair_sighted(r, p, UINT32_MAX) : 0);
 	}
 	repair_drop_jobs(r, r->view, true);

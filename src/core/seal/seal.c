@@ -11,7 +11,7 @@
 #include "base/mutant.h"
 #include "base/spin.h"
 #include "core/seal/seal_session.h"
-#include "core/seal/stranger.h"
+#include "core/seal/rejected.h"
 
 #define TIME_LEN      8
 #define COOKIE_TAG    16
@@ -37,7 +37,7 @@ struct seal {
 	struct spin lock; /* guards keys */
 	struct seal_keys keys;
 	struct sessions *sessions;
-	struct strangers strangers;
+	struct rejected rejected;
 };
 
 struct seal *seal_new(
@@ -83,12 +83,12 @@ bool seal_keys_have(const struct seal_keys *keys, const struct seal_key *k)
 }
 
 /* For each key that is in a but not in b, removes the entries about it from the list of senders
- * with wrong keys (stranger.h). They are out of date when that key is added or removed. */
+ * with wrong keys (rejected.h). They are out of date when that key is added or removed. */
 static void note_changes(struct seal *s, const struct seal_keys *a, const struct seal_keys *b)
 {
 	for (size_t i = 0; i < a->count; i++)
 		if (!seal_keys_have(b, &a->key[i]))
-			stranger_key_changed(&s->strangers, a->key[i].id);
+			rejected_key_changed(&s->rejected, a->key[i].id);
 }
 
 void seal_set_keys(struct seal *s, const struct seal_keys *keys)
@@ -236,20 +236,20 @@ static enum seal_reason open_envelope(struct seal *s, const struct now *now,
 }
 
 /* Notes a sender whose keys differ from ours, so that an administrator can find it. */
-static void note_stranger(struct seal *s, const struct now *now, const struct addr *from,
+static void note_rejected(struct seal *s, const struct now *now, const struct addr *from,
 	enum seal_reason reason, const uint8_t *bytes)
 {
-	struct stranger what = {0};
+	struct rejected_sender what = {0};
 
 	switch (reason) {
-	case SEAL_UNKNOWN_KEY: what.fault = STRANGER_UNKNOWN_KEY; break;
-	case SEAL_FORGED: what.fault = STRANGER_FORGED; break;
-	case SEAL_IN_CLEAR: what.fault = s->clear ? STRANGER_SEALED : STRANGER_IN_CLEAR; break;
+	case SEAL_UNKNOWN_KEY: what.fault = REJECTED_UNKNOWN_KEY; break;
+	case SEAL_FORGED: what.fault = REJECTED_FORGED; break;
+	case SEAL_IN_CLEAR: what.fault = s->clear ? REJECTED_SEALED : REJECTED_IN_CLEAR; break;
 	default: return;
 	}
-	if (what.fault != STRANGER_IN_CLEAR)
+	if (what.fault != REJECTED_IN_CLEAR)
 		what.key_id = bytes[MSG_HEADER_LEN];
-	stranger_note(&s->strangers, from, &what, now_mono_ms(now));
+	rejected_note(&s->rejected, from, &what, now_mono_ms(now));
 }
 
 enum seal_reason seal_open(struct seal *s, const struct now *now, const struct addr *from,
@@ -258,15 +258,15 @@ enum seal_reason seal_open(struct seal *s, const struct now *now, const struct a
 	enum seal_reason reason = open_envelope(s, now, from, bytes, len, out);
 
 	if (reason == SEAL_OPENED)
-		stranger_is_right(&s->strangers, from, false);
+		rejected_is_right(&s->rejected, from, false);
 	else
-		note_stranger(s, now, from, reason, bytes);
+		note_rejected(s, now, from, reason, bytes);
 	return reason;
 }
 
-struct strangers *seal_strangers(struct seal *s)
+struct rejected *seal_rejected(struct seal *s)
 {
-	return &s->strangers;
+	return &s->rejected;
 }
 
 struct writer seal_begin(const struct seal *s, uint8_t *to, size_t size)
@@ -358,13 +358,13 @@ bool seal_proven(
 	if (p->id.port == 0 || addr_equal(&p->id, &s->self) || !cookie_good(s, now, pkt, p->cookie))
 		return false;
 	if (!ip_equal(&p->id.ip, &pkt->from.ip)) {
-		struct stranger what = {.fault = STRANGER_ELSEWHERE, .says = p->id.ip};
-		stranger_note(&s->strangers, &pkt->from, &what, now_mono_ms(now));
+		struct rejected_sender what = {.fault = REJECTED_ELSEWHERE, .says = p->id.ip};
+		rejected_note(&s->rejected, &pkt->from, &what, now_mono_ms(now));
 		return false;
 	}
 	if (!sessions_add(s->sessions, now, pkt, &p->id, load_be64(p->cookie)))
 		return false;
-	stranger_is_right(&s->strangers, &pkt->from, true);
+	rejected_is_right(&s->rejected, &pkt->from, true);
 	return true;
 }
 

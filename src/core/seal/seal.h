@@ -38,7 +38,7 @@
  * newer ones replace them after a minute or two.
  *
  * What always holds: before the tag is verified, nothing is changed, allocated or sent. The one
- * exception is a short list of senders whose envelopes could not be opened (stranger.h); no
+ * exception is a short list of senders whose envelopes could not be opened (rejected.h); no
  * decision depends on it. An envelope is accepted only once, and a nonce is used only once.
  *
  * Limits: SEAL_SESSIONS sessions and SEAL_WINDOWS windows. A window is allocated for the first
@@ -78,7 +78,7 @@
 #define SEAL_OVERHEAD (MSG_HEADER_LEN + 1 + SEAL_NONCE_LEN + 8 + SEAL_TAG_LEN)
 
 struct seal;
-struct strangers;
+struct rejected;
 
 struct seal_key {
 	uint8_t id; /* seal_key_id(); not secret, and two keys may have the same */
@@ -193,7 +193,7 @@ void seal_clock_sample(
 bool seal_session(struct seal *s, const struct addr *id, uint64_t *start);
 
 /* The senders of envelopes that could not be opened, for administrators to look at. */
-struct strangers *seal_strangers(struct seal *s);
+struct rejected *seal_rejected(struct seal *s);
 
 /* The key's id: the first byte of BLAKE2b(key). */
 uint8_t seal_key_id(const uint8_t key[static SEAL_KEY_LEN]);

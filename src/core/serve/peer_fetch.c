@@ -132,16 +132,16 @@ struct knowledge {
 static struct knowledge knowledge_of(
 	const struct peer_request *rq, uint32_t partition, bool is_sample)
 {
-	const struct parts *parts = &rq->server->parts;
+	const struct partition_states *parts = &rq->server->parts;
 	bool met = authority_knows_misses(parts, partition);
-	enum part_state state = parts_get(parts, partition);
+	enum partition_state state = partition_state_get(parts, partition);
 	struct knowledge k = {0};
 
 	/* This server may have dropped the partition before this lane's view shows that. */
-	k.owns = state != PART_NONE && view_owns(rq->view, partition, rq->view->self);
+	k.owns = state != PARTITION_NONE && view_owns(rq->view, partition, rq->view->self);
 	k.is_complete[NO_PROVIDER] = authority_may_deny(&rq->server->parts, rq->view, partition);
 	k.is_complete[PROVIDERS] = authority_knows_hits(parts, partition) && (met || is_sample);
-	k.is_complete[FULL_SAMPLE] = state == PART_COMPLETE;
+	k.is_complete[FULL_SAMPLE] = state == PARTITION_COMPLETE;
 	return k;
 }
 
@@ -252,7 +252,7 @@ static void answer_each(struct peer_request *rq, struct span hashes,
 	uint8_t claims = PEER_FETCHED_OWNER | (may_know_more(rq) ? 0 : PEER_FETCHED_COMPLETE);
 	struct table_key keys[UINT8_MAX];
 
-	if (parts_withheld(&rq->server->parts))
+	if (partition_state_withheld(&rq->server->parts))
 		return;
 	stats_inc(&rq->lane->stats, STATS_CLUSTER_FETCHES_TAKEN);
 	size_t n = lane_keys_of(rq->lane, hashes, keys);

@@ -85,11 +85,11 @@ static void add_page(struct pull_reply *a, size_t size)
 static uint8_t flags_of(const struct peer_request *rq)
 {
 	uint32_t p = rq->msg.pull.partition;
-	enum part_state state = parts_get(&rq->server->parts, p);
+	enum partition_state state = partition_state_get(&rq->server->parts, p);
 
-	if (state == PART_COMPLETE)
+	if (state == PARTITION_COMPLETE)
 		return PEER_PULLED_COMPLETE;
-	if (state == PART_NONE && !view_owns(rq->view, p, rq->view->self))
+	if (state == PARTITION_NONE && !view_owns(rq->view, p, rq->view->self))
 		return PEER_PULLED_NOT_MINE;
 	return 0;
 }
@@ -123,7 +123,7 @@ void peer_handle_pull(struct peer_request *rq)
 	size_t size = mail_inside(rq->mail) - PEER_PULLED_HEAD, room = mail_room(rq->mail);
 	struct pull_reply a;
 
-	if (parts_withheld(&rq->server->parts))
+	if (partition_state_withheld(&rq->server->parts))
 		return;
 	a.rq = rq;
 	a.cursor = q->cursor;

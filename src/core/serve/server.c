@@ -212,7 +212,7 @@ int server_join(struct server *s, struct seal *seal, const struct view *view, ui
 	return 0;
 }
 
-struct parts *server_parts(struct server *s)
+struct partition_states *server_parts(struct server *s)
 {
 	return &s->parts;
 }

@@ -138,7 +138,7 @@ bool lane_peer_input(struct lane *l, const struct now *now, const struct flow *f
 int server_join(struct server *s, struct seal *seal, const struct view *view, uint64_t random);
 
 /* The state of this server's copy of each partition. */
-struct parts *server_parts(struct server *s);
+struct partition_states *server_parts(struct server *s);
 
 /* The lane of the cluster's thread; no worker uses it. */
 struct lane *server_cluster_lane(struct server *s);

@@ -85,7 +85,7 @@ static int store(struct lane *l, const struct table_key *key, const struct recor
 		stats_inc(
 			&l->stats, wrote.source_full ? STATS_PEERS_REFUSED : STATS_RECORDS_REFUSED);
 	if (change < 0 && !wrote.hash_full && !version_is_withdrawal(r->version) && !MUTANT(53))
-		parts_set_overflowed(&l->server->parts, key->partition);
+		partition_state_set_overflowed(&l->server->parts, key->partition);
 	if (change == TABLE_REFRESHED)
 		stats_inc(&l->stats, STATS_RECORDS_REFRESHED);
 	if (change == TABLE_APPEARED) {
@@ -141,7 +141,7 @@ int lane_apply_foreign(struct lane *l, const struct table_key *key, const struct
 	enum table_origin origin, const struct now *now)
 {
 	bool news = origin != TABLE_COPY ||
-	            parts_get(&l->server->parts, key->partition) != PART_PARTIAL;
+	            partition_state_get(&l->server->parts, key->partition) != PARTITION_PARTIAL;
 	struct record r = *told;
 
 	if (!lane_believe(l, &r, now))

@@ -24,23 +24,24 @@
  * the read, as a copy that is complete afterwards may have lacked the record during the read. After
  * a miss it checks again, as the server may have dropped the partition meanwhile.
  *
- * member/parts.h holds the state that these rules read; coordinate/coordinate.h does the asking.
+ * member/partition_state.h holds the state that these rules read; coordinate/coordinate.h does the
+ * asking.
  */
 #include "core/state/authority.h"
 
-bool authority_knows_hits(const struct parts *p, uint32_t partition)
+bool authority_knows_hits(const struct partition_states *p, uint32_t partition)
 {
-	return parts_get(p, partition) == PART_COMPLETE &&
+	return partition_state_get(p, partition) == PARTITION_COMPLETE &&
 	       !atomic_load_explicit(&p->overflowed[partition], memory_order_acquire);
 }
 
-bool authority_knows_misses(const struct parts *p, uint32_t partition)
+bool authority_knows_misses(const struct partition_states *p, uint32_t partition)
 {
-	return parts_get(p, partition) == PART_COMPLETE &&
+	return partition_state_get(p, partition) == PARTITION_COMPLETE &&
 	       !atomic_load_explicit(&p->unsynced[partition], memory_order_acquire);
 }
 
-bool authority_has_all(const struct parts *p, const struct view *v, uint32_t partition)
+bool authority_has_all(const struct partition_states *p, const struct view *v, uint32_t partition)
 {
 	return authority_knows_hits(p, partition) && view_owns(v, partition, v->self);
 }
@@ -59,30 +60,31 @@ uint32_t authority_misses_needed(const struct view *v, uint32_t partition)
 
 /* An owner whose table was full may have refused the record. Its miss then counts only if other
  * owners have to confirm it. */
-bool authority_may_deny(const struct parts *p, const struct view *v, uint32_t partition)
+bool authority_may_deny(const struct partition_states *p, const struct view *v, uint32_t partition)
 {
 	return authority_knows_misses(p, partition) &&
 	       (v->confirm_misses || authority_knows_hits(p, partition));
 }
 
-bool authority_denies_alone(const struct parts *p, const struct view *v, uint32_t partition)
+bool authority_denies_alone(
+	const struct partition_states *p, const struct view *v, uint32_t partition)
 {
 	return authority_misses_needed(v, partition) <= 1 && authority_has_all(p, v, partition) &&
 	       authority_knows_misses(p, partition);
 }
 
-enum sure authority_sure(const struct parts *p, const struct view *v, uint32_t partition)
+enum sure authority_sure(const struct partition_states *p, const struct view *v, uint32_t partition)
 {
 	if (!v)
 		return SURE_OF_ALL;
 	if (authority_has_all(p, v, partition))
 		return authority_denies_alone(p, v, partition) ? SURE_OF_ALL : SURE_OF_HITS;
-	bool complete = parts_get(p, partition) == PART_COMPLETE;
+	bool complete = partition_state_get(p, partition) == PARTITION_COMPLETE;
 	return complete && view_owns(v, partition, v->self) ? SURE_OF_SOME : SURE_OF_NOTHING;
 }
 
-bool authority_still_sure(const struct parts *p, const struct view *v, uint32_t partition,
-	enum sure before, uint32_t total, size_t enough)
+bool authority_still_sure(const struct partition_states *p, const struct view *v,
+	uint32_t partition, enum sure before, uint32_t total, size_t enough)
 {
 	if (total != 0)
 		return before >= (total >= enough ? SURE_OF_SOME : SURE_OF_HITS);

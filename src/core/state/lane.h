@@ -12,7 +12,7 @@
 #include "core/gate/proof.h"
 #include "core/gate/recent.h"
 #include "core/io/stats.h"
-#include "core/member/parts.h"
+#include "core/member/partition_state.h"
 #include "core/member/view.h"
 #include "core/seal/mail.h"
 #include "core/state/pending_acks.h"
@@ -52,7 +52,7 @@ struct server {
 	_Atomic(const struct policy *) policy;
 	_Atomic(const struct view *) view; /* the current members; NULL: not in a cluster */
 	struct seal *seal;                 /* NULL: in no cluster */
-	struct parts parts;
+	struct partition_states parts;
 	_Atomic(bool) shutting_down;
 	uint64_t start_us;
 	struct version_clock clock;

@@ -2,7 +2,7 @@
 libcore_la_SOURCES += \
 	src/core/table/blocks.c src/core/table/blocks.h \
 	src/core/table/bucket.h \
-	src/core/table/deal.c src/core/table/deal.h \
+	src/core/table/bucket_split.c src/core/table/bucket_split.h \
 	src/core/table/hashset.c src/core/table/hashset.h \
 	src/core/table/page.c src/core/table/page.h \
 	src/core/table/provread.c src/core/table/provread.h \

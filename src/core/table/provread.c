@@ -4,7 +4,7 @@
 #include <assert.h>
 #include <string.h>
 
-#include "core/table/deal.h"
+#include "core/table/bucket_split.h"
 #include "core/table/page.h"
 
 /* Rejection sampling is used for samples of up to DRAW_MAX providers, if the hash has at least

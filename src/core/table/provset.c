@@ -7,7 +7,7 @@
 #include "base/bytes.h"
 #include "base/err.h"
 #include "base/keyed.h"
-#include "core/table/deal.h"
+#include "core/table/bucket_split.h"
 
 /* Marks a block handle as pointing to a struct head, by a size code that no real block has. The
  * other bits locate the struct in the pool of 64-byte blocks. */

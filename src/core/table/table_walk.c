@@ -3,7 +3,7 @@
 
 #include <assert.h>
 
-#include "core/table/deal.h"
+#include "core/table/bucket_split.h"
 
 static void visit(struct table_walk *w, const struct element *p)
 {

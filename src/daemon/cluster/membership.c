@@ -53,7 +53,7 @@ static void say_without(const struct faults *f)
 static int open_sockets(struct daemon *d, enum conf_cluster wanted)
 {
 	struct faults f = {0};
-	int err = peer_sockets_open(&d->peer_sockets, &d->conf, d->worker_count, &d->given, &f);
+	int err = peer_sockets_open(&d->peer_sockets, &d->conf, d->worker_count, &d->inherited, &f);
 	int result = EXIT_DONE;
 
 	if (err)

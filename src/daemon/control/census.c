@@ -57,7 +57,7 @@ void census_take(
 	c->silent_count = members_silent_seeds(cluster_members(cluster), now, c->silent);
 	c->unmet_count = members_list_unmet(cluster_members(cluster), c->unmet);
 	c->clear = seal_is_clear(seal);
-	c->stranger_count = stranger_list(seal_strangers(seal), c->strangers);
+	c->rejected_count = rejected_list(seal_rejected(seal), c->rejected);
 }
 
 bool census_expects(const struct census *c, const struct ip *ip)
@@ -325,35 +325,35 @@ static void tell_catching_up(const struct census *c, const struct member_info *m
 			at);
 }
 
-static void tell_key(const struct census *c, const struct stranger *s, char *told)
+static void tell_key(const struct census *c, const struct rejected_sender *s, char *told)
 {
 	char ip[IP_TEXT_MAX], says[IP_TEXT_MAX];
 
 	ip_format(&s->ip, ip);
-	switch ((enum stranger_fault)s->fault) {
-	case STRANGER_UNKNOWN_KEY:
+	switch ((enum rejected_fault)s->fault) {
+	case REJECTED_UNKNOWN_KEY:
 		snprintf(told, HEALTH_FAULT_MAX,
 			"%s encrypts with key %02x, which this server does not have (dhtctl keys)",
 			ip, s->key_id);
 		break;
-	case STRANGER_FORGED:
+	case REJECTED_FORGED:
 		snprintf(told, HEALTH_FAULT_MAX,
 			"%s encrypts with a different key than this server's %02x (dhtctl keys)",
 			ip, s->key_id);
 		break;
-	case STRANGER_IN_CLEAR:
+	case REJECTED_IN_CLEAR:
 		snprintf(told, HEALTH_FAULT_MAX,
 			"%s sends unencrypted, but this server has a key: set cluster.key_file "
 			"there",
 			ip);
 		break;
-	case STRANGER_SEALED:
+	case REJECTED_SEALED:
 		snprintf(told, HEALTH_FAULT_MAX,
 			"%s encrypts with key %02x, but this server has none: set cluster.key_file "
 			"here",
 			ip, s->key_id);
 		break;
-	case STRANGER_ELSEWHERE:
+	case REJECTED_ELSEWHERE:
 		ip_format(&s->says, says);
 		snprintf(told, HEALTH_FAULT_MAX,
 			"%s %s but reports the address %s: it is behind NAT, so set "
@@ -364,7 +364,7 @@ static void tell_key(const struct census *c, const struct stranger *s, char *tol
 }
 
 /* Time since the sender was last seen. A worker may have seen it after now_ms was read. */
-static uint64_t ago_ms(const struct census *c, const struct stranger *s)
+static uint64_t ago_ms(const struct census *c, const struct rejected_sender *s)
 {
 	return s->last_ms < c->now_ms ? c->now_ms - s->last_ms : 0;
 }
@@ -372,18 +372,18 @@ static uint64_t ago_ms(const struct census *c, const struct stranger *s)
 /* Whether a sender with a wrong key or address affects health. It must have been seen recently, and
  * at the address of a member or seed, because anybody can send us datagrams. A server behind NAT
  * that has proven that it has our key counts at any address. */
-static bool counts(const struct census *c, const struct stranger *s)
+static bool counts(const struct census *c, const struct rejected_sender *s)
 {
 	return ago_ms(c, s) <= RECENT_MS &&
-	       (census_expects(c, &s->ip) || (s->fault == STRANGER_ELSEWHERE && !c->clear));
+	       (census_expects(c, &s->ip) || (s->fault == REJECTED_ELSEWHERE && !c->clear));
 }
 
 static void tell_wrong_keys(const struct census *c, char *told)
 {
 	size_t n = 0;
 
-	for (size_t i = 0; i < c->stranger_count; i++) {
-		const struct stranger *s = &c->strangers[i];
+	for (size_t i = 0; i < c->rejected_count; i++) {
+		const struct rejected_sender *s = &c->rejected[i];
 		if (!counts(c, s))
 			continue;
 		if (n++ == 0)
@@ -539,10 +539,10 @@ static const char *const link_names[] = {
 };
 
 static const char *const fault_names[] = {
-	[STRANGER_UNKNOWN_KEY] = "unknownKey",
-	[STRANGER_FORGED] = "otherKey",
-	[STRANGER_IN_CLEAR] = "inClear",
-	[STRANGER_SEALED] = "sealed",
+	[REJECTED_UNKNOWN_KEY] = "unknownKey",
+	[REJECTED_FORGED] = "otherKey",
+	[REJECTED_IN_CLEAR] = "inClear",
+	[REJECTED_SEALED] = "sealed",
 };
 
 static json_t *key_id(uint8_t id)
@@ -596,10 +596,10 @@ static json_t *peer_json(const struct member_info *m)
 		(int)p->replicas, "writeQuorum", (int)p->quorum);
 }
 
-static json_t *stranger_json(const struct census *c, const struct stranger *s)
+static json_t *rejected_json(const struct census *c, const struct rejected_sender *s)
 {
 	char ip[IP_TEXT_MAX];
-	bool clear = s->fault == STRANGER_IN_CLEAR;
+	bool clear = s->fault == REJECTED_IN_CLEAR;
 
 	ip_format(&s->ip, ip);
 	return json_pack("{s:s, s:s, s:o, s:o, s:o, s:b}", "address", ip, "fault",
@@ -646,9 +646,9 @@ json_t *census_peers(const struct census *c)
 
 	for (size_t i = 0; i < c->count; i++)
 		err |= json_array_append_new(peers, linked_peer_json(c, &c->all[i]));
-	for (size_t i = 0; i < c->stranger_count; i++)
-		if (c->strangers[i].fault != STRANGER_ELSEWHERE)
-			err |= json_array_append_new(wrong, stranger_json(c, &c->strangers[i]));
+	for (size_t i = 0; i < c->rejected_count; i++)
+		if (c->rejected[i].fault != REJECTED_ELSEWHERE)
+			err |= json_array_append_new(wrong, rejected_json(c, &c->rejected[i]));
 	for (size_t i = 0; i < c->silent_count; i++)
 		err |= json_array_append_new(silent, seed_json(&c->silent[i]));
 	err |= json_object_set_new(object, "peers", peers);

@@ -14,7 +14,7 @@
 #include <stdint.h>
 
 #include "core/cluster/cluster.h"
-#include "core/seal/stranger.h"
+#include "core/seal/rejected.h"
 #include "daemon/control/health.h"
 
 #define CENSUS_CLOCK_MS UINT64_C(30000) /* a larger clock skew makes the server degraded */
@@ -36,8 +36,8 @@ struct census {
 	uint16_t expected;              /* known servers, plus seeds that have never answered */
 	struct member_info *all;        /* the other members; has space for RING_SLOTS */
 	size_t count;
-	struct stranger strangers[STRANGERS];
-	size_t stranger_count;
+	struct rejected_sender rejected[REJECTED_MAX];
+	size_t rejected_count;
 	struct addr seeds[CENSUS_SEEDS]; /* seeds with a known address */
 	size_t seed_count;
 	struct member_seed silent[MEMBER_HINTS]; /* seeds that have not answered for a long time */

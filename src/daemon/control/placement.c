@@ -35,26 +35,26 @@ struct view *placement_alone(const struct addr *self)
 	return v;
 }
 
-static enum part_state state_of(const struct parts *parts, uint32_t partition)
+static enum partition_state state_of(const struct partition_states *parts, uint32_t partition)
 {
-	return parts ? parts_get(parts, partition) : PART_COMPLETE;
+	return parts ? partition_state_get(parts, partition) : PARTITION_COMPLETE;
 }
 
 /* Counts this server's partitions by how complete its copy is. Those that it still has a copy of,
  * but does not own, are counted as "kept". */
-static json_t *own_json(const struct view *v, const struct parts *parts)
+static json_t *own_json(const struct view *v, const struct partition_states *parts)
 {
-	int states[PART_COMPLETE + 1] = {0}, kept = 0;
+	int states[PARTITION_COMPLETE + 1] = {0}, kept = 0;
 
 	for (uint32_t i = 0; i < TABLE_PARTITIONS; i++) {
-		enum part_state state = state_of(parts, i);
-		if (state == PART_NONE || view_owns(v, i, v->self))
+		enum partition_state state = state_of(parts, i);
+		if (state == PARTITION_NONE || view_owns(v, i, v->self))
 			states[state]++;
 		else
 			kept++;
 	}
-	return json_pack("{s:i, s:i, s:i, s:i}", "none", states[PART_NONE], "partial",
-		states[PART_PARTIAL], "complete", states[PART_COMPLETE], "kept", kept);
+	return json_pack("{s:i, s:i, s:i, s:i}", "none", states[PARTITION_NONE], "partial",
+		states[PARTITION_PARTIAL], "complete", states[PARTITION_COMPLETE], "kept", kept);
 }
 
 static json_t *servers_json(const struct view *v)
@@ -78,10 +78,12 @@ static json_t *servers_json(const struct view *v)
 	return control_whole(list, err);
 }
 
-static json_t *row_json(const struct view *v, const struct parts *parts, uint32_t partition)
+static json_t *row_json(
+	const struct view *v, const struct partition_states *parts, uint32_t partition)
 {
-	static const char *const names[] = {
-		[PART_NONE] = "none", [PART_PARTIAL] = "partial", [PART_COMPLETE] = "complete"};
+	static const char *const names[] = {[PARTITION_NONE] = "none",
+		[PARTITION_PARTIAL] = "partial",
+		[PARTITION_COMPLETE] = "complete"};
 	json_t *owners = json_array();
 	char at[ADDR_TEXT_MAX];
 	int err = 0;
@@ -95,7 +97,7 @@ static json_t *row_json(const struct view *v, const struct parts *parts, uint32_
 }
 
 json_t *placement_json(
-	const struct view *v, const struct parts *parts, uint32_t first, uint32_t count)
+	const struct view *v, const struct partition_states *parts, uint32_t first, uint32_t count)
 {
 	uint32_t rest = TABLE_PARTITIONS - first,
 		 max = rest < PLACEMENT_ROWS ? rest : PLACEMENT_ROWS;

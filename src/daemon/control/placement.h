@@ -8,7 +8,7 @@
 #include <stdint.h>
 
 #include "core/cluster/explain.h"
-#include "core/member/parts.h"
+#include "core/member/partition_state.h"
 #include "core/member/view.h"
 
 #define PLACEMENT_ROWS 512
@@ -23,7 +23,7 @@ struct view *placement_alone(const struct addr *self);
  * starting at number `first`. `parts` says how complete this server's copy of each partition is;
  * NULL means that all are complete. Returns a new reference, or NULL when out of memory. */
 json_t *placement_json(
-	const struct view *v, const struct parts *parts, uint32_t first, uint32_t count);
+	const struct view *v, const struct partition_states *parts, uint32_t first, uint32_t count);
 
 /* Builds the reply to Explain from the servers' replies about a hash, given in hexadecimal. Returns
  * a new reference, or NULL when out of memory. */

@@ -171,7 +171,7 @@ static void *run_exit_auth(void *arg)
 {
 	struct exit_auth *w = arg;
 
-	/* Keep this name: the watchdog logs the same one in the field DHT_THREAD (parts.c). */
+	/* Keep this name: the watchdog logs the same one in the field DHT_THREAD (startup.c). */
 	thread_name("warden");
 	pthread_mutex_lock(&w->lock);
 	while (!w->stopping) {

@@ -3,7 +3,7 @@
  * fdstore: systemd's file-descriptor store (FDSTORE=1, sd_pid_notify_with_fds(3)), which keeps the
  * receiving sockets open while no dhtd runs.
  *
- *     bound ──fdstore_put()──▶ systemd ──LISTEN_FDS──▶ the next dhtd: given_take()
+ *     bound ──fdstore_put()──▶ systemd ──LISTEN_FDS──▶ the next dhtd: inherited_take()
  *                                 │
  *                                 └─ fdstore_forget(): no longer needed
  *

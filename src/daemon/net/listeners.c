@@ -45,11 +45,11 @@ static enum udp_claim first_claim(const struct listeners *l, size_t listener)
  * run. That is safe: they stayed bound all the time, so no other process can have bound the
  * wildcard. */
 static enum udp_claim first_claim_in(
-	const struct listeners *l, size_t listener, const struct given *given)
+	const struct listeners *l, size_t listener, const struct inherited *inherited)
 {
 	const struct addr *at = &l->addrs[listener];
 
-	if (ip_is_unspecified(&at->ip) && given_in_fdstore(given, FDSTORE_CLIENT, at))
+	if (ip_is_unspecified(&at->ip) && inherited_in_fdstore(inherited, FDSTORE_CLIENT, at))
 		return UDP_JOIN;
 	return first_claim(l, listener);
 }
@@ -67,23 +67,23 @@ static void say_few(const struct listeners *l, const struct addr *at, size_t wit
 
 /* Takes a client socket that systemd has passed, preferring one from socket activation. There may
  * be fewer of those than workers; sockets that systemd kept from the last run then fill the gap. */
-static int take_given(struct given *given, const struct addr *at)
+static int take_inherited(struct inherited *inherited, const struct addr *at)
 {
-	int fd = given_take(given, FDSTORE_NONE, at);
+	int fd = inherited_take(inherited, FDSTORE_NONE, at);
 
-	return fd < 0 ? given_take(given, FDSTORE_CLIENT, at) : fd;
+	return fd < 0 ? inherited_take(inherited, FDSTORE_CLIENT, at) : fd;
 }
 
 /* Opens a listener's receiving sockets for all workers, in l->in. */
-static int open_in(struct listeners *l, size_t listener, struct given *given)
+static int open_in(struct listeners *l, size_t listener, struct inherited *inherited)
 {
-	enum udp_claim claim = first_claim_in(l, listener, given);
+	enum udp_claim claim = first_claim_in(l, listener, inherited);
 	const struct addr *at = &l->addrs[listener];
 	bool are_given = false;
 
 	for (size_t w = 0; w < l->workers; w++) {
 		struct udp_socket *s = &l->in[w * l->count + listener];
-		int fd = take_given(given, at);
+		int fd = take_inherited(inherited, at);
 		are_given |= fd >= 0;
 		int err = fd >= 0 ? udp_adopt(s, fd, at) : udp_open(s, at, claim);
 		if (err && fd < 0 && are_given && errno == EADDRINUSE) {
@@ -103,12 +103,12 @@ static int open_in(struct listeners *l, size_t listener, struct given *given)
 }
 
 /* Takes the sockets that systemd kept from the last run and that no worker needs, to drain them. */
-static int open_surplus(struct listeners *l, size_t listener, struct given *given)
+static int open_surplus(struct listeners *l, size_t listener, struct inherited *inherited)
 {
 	const struct addr *at = &l->addrs[listener];
 	int fd;
 
-	while ((fd = given_take_surplus(given, FDSTORE_CLIENT, at)) >= 0) {
+	while ((fd = inherited_take_surplus(inherited, FDSTORE_CLIENT, at)) >= 0) {
 		struct surplus *s = &l->surplus[l->surplus_count++];
 		s->listener = (uint32_t)listener;
 		int err = udp_adopt(&s->socket, fd, at);
@@ -129,11 +129,11 @@ static void share_in(struct listeners *l, size_t listener)
 
 /* Opens all sockets of one listener, and reports in f what cannot be bound. */
 static int open_listener(struct listeners *l, size_t listener, const struct conf *conf,
-	struct given *given, struct faults *f)
+	struct inherited *inherited, struct faults *f)
 {
 	struct addr at = l->addrs[listener];
 
-	if (open_in(l, listener, given) != 0 || open_surplus(l, listener, given) != 0)
+	if (open_in(l, listener, inherited) != 0 || open_surplus(l, listener, inherited) != 0)
 		return bind_fault(conf, &at, setting_of(l, listener), f);
 	if (!l->separate || is_tracker(l, listener)) {
 		share_in(l, listener);
@@ -171,7 +171,7 @@ static struct addr address_of(const struct listeners *l, size_t listener, const 
 }
 
 int listeners_open(struct listeners *l, const struct conf *conf, size_t workers,
-	struct given *given, struct faults *f)
+	struct inherited *inherited, struct faults *f)
 {
 	const struct ip_list *more = &conf->c.listen.client_addresses;
 	size_t clients = 1 + more->count;
@@ -183,7 +183,7 @@ int listeners_open(struct listeners *l, const struct conf *conf, size_t workers,
 		.workers = workers,
 		.separate = conf->c.listen.client_reply_port != 0,
 	};
-	if (allocate_listeners(l, given->count) != 0) {
+	if (allocate_listeners(l, inherited->count) != 0) {
 		errno = ENOMEM;
 		return DHT_ESYSTEM;
 	}
@@ -195,7 +195,7 @@ int listeners_open(struct listeners *l, const struct conf *conf, size_t workers,
 		for (size_t i = 0; i < l->count; i++) {
 			if (ip_is_unspecified(&l->addrs[i].ip) != (wildcards == 1))
 				continue;
-			int err = open_listener(l, i, conf, given, f);
+			int err = open_listener(l, i, conf, inherited, f);
 			if (err == DHT_ESYSTEM)
 				return err;
 			result = err ? err : result;

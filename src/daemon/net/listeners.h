@@ -12,10 +12,10 @@
  * listen.ports.client_reply, a second, send-only one at the same address. The tracker always uses
  * the same socket, because BitTorrent clients accept replies only from the port that they sent to.
  *
- * Sockets from systemd (given.h) are used first, one for each worker. The remaining workers open
- * their own with SO_REUSEPORT. The kernel refuses that if systemd's sockets belong to another user.
- * Such a worker has no `in` at that address (fd -1), and sends its events to watchers through the
- * first worker's socket.
+ * Sockets from systemd (inherited.h) are used first, one for each worker. The remaining workers
+ * open their own with SO_REUSEPORT. The kernel refuses that if systemd's sockets belong to another
+ * user. Such a worker has no `in` at that address (fd -1), and sends its events to watchers through
+ * the first worker's socket.
  *
  * An earlier run with more workers may have left surplus sockets in systemd's store. One worker
  * answers the requests that are queued in them, and closes them.
@@ -27,7 +27,7 @@
 
 #include "conf/faults.h"
 #include "daemon/conf/conf.h"
-#include "daemon/net/given.h"
+#include "daemon/net/inherited.h"
 #include "daemon/net/udp.h"
 
 struct surplus {
@@ -52,7 +52,7 @@ struct listeners {
  * bound; or DHT_ESYSTEM with errno when out of memory or descriptors. The caller must close l in
  * any case. */
 int listeners_open(struct listeners *l, const struct conf *conf, size_t workers,
-	struct given *given, struct faults *f);
+	struct inherited *inherited, struct faults *f);
 void listeners_close(struct listeners *l);
 
 #endif

@@ -5,7 +5,7 @@ libdaemon_la_SOURCES += \
 	src/daemon/net/cluster_thread.c src/daemon/net/cluster_thread.h \
 	src/daemon/net/exit_auth.c src/daemon/net/exit_auth.h \
 	src/daemon/net/fdstore.c src/daemon/net/fdstore.h \
-	src/daemon/net/given.c src/daemon/net/given.h \
+	src/daemon/net/inherited.c src/daemon/net/inherited.h \
 	src/daemon/net/latency.c src/daemon/net/latency.h \
 	src/daemon/net/listeners.c src/daemon/net/listeners.h \
 	src/daemon/net/netstat.c src/daemon/net/netstat.h \

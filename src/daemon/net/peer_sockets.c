@@ -28,21 +28,21 @@ static int allocate_peer_sockets(struct peer_sockets *s, size_t workers)
 
 /* Takes the socket from systemd's store, or opens a new one. */
 static int open_in(struct udp_socket *s, const struct addr *at, enum udp_claim claim,
-	struct given *given, enum fdstore_role role)
+	struct inherited *inherited, enum fdstore_role role)
 {
-	int fd = given_take(given, role, at);
+	int fd = inherited_take(inherited, role, at);
 	int err = fd >= 0 ? udp_adopt(s, fd, at) : udp_open(s, at, claim);
 
 	s->rests = err == 0 && fd >= 0;
 	return err;
 }
 
-static int open_asked(struct peer_sockets *s, const struct addr *at, struct given *given)
+static int open_asked(struct peer_sockets *s, const struct addr *at, struct inherited *inherited)
 {
 	enum udp_claim claim = UDP_FIRST;
 
 	for (size_t i = 0; i < s->workers; i++) {
-		int err = open_in(&s->in[i], at, claim, given, FDSTORE_PEER);
+		int err = open_in(&s->in[i], at, claim, inherited, FDSTORE_PEER);
 		if (err)
 			return err;
 		claim = UDP_JOIN;
@@ -77,7 +77,7 @@ static int open_answering(struct peer_sockets *s, const struct conf *conf)
 }
 
 int peer_sockets_open(struct peer_sockets *s, const struct conf *conf, size_t workers,
-	struct given *given, struct faults *f)
+	struct inherited *inherited, struct faults *f)
 {
 	struct addr at = {
 		.ip = conf->c.listen.address.ip, .port = (uint16_t)conf->c.listen.peer_port};
@@ -85,7 +85,7 @@ int peer_sockets_open(struct peer_sockets *s, const struct conf *conf, size_t wo
 	*s = (struct peer_sockets){.keep_alive = {.fd = -1}};
 	if (allocate_peer_sockets(s, workers) != 0)
 		return DHT_ESYSTEM;
-	if (open_asked(s, &at, given) != 0)
+	if (open_asked(s, &at, inherited) != 0)
 		return bind_fault(conf, &at, "listen.ports.peer", f);
 	at.port = (uint16_t)conf->c.listen.peer_reply_port;
 	if (open_answering(s, conf) != 0)
@@ -94,7 +94,7 @@ int peer_sockets_open(struct peer_sockets *s, const struct conf *conf, size_t wo
 	if (open_asking(s, &at.ip) != 0)
 		return bind_fault(conf, &at, "listen.address", f);
 	at.port = (uint16_t)conf->c.listen.keepalive_port;
-	if (open_in(&s->keep_alive, &at, UDP_FIRST, given, FDSTORE_KEEP_ALIVE) != 0)
+	if (open_in(&s->keep_alive, &at, UDP_FIRST, inherited, FDSTORE_KEEP_ALIVE) != 0)
 		return bind_fault(conf, &at, "listen.ports.keepalive", f);
 	return 0;
 }

@@ -16,7 +16,7 @@
 
 #include "conf/faults.h"
 #include "daemon/conf/conf.h"
-#include "daemon/net/given.h"
+#include "daemon/net/inherited.h"
 #include "daemon/net/udp.h"
 
 struct peer_sockets {
@@ -27,11 +27,11 @@ struct peer_sockets {
 	struct udp_socket keep_alive;
 };
 
-/* Opens all sockets, reusing receiving ones from systemd's store (given). Returns 0; DHT_EINVAL
- * with an error in f if one cannot be bound; or DHT_ESYSTEM with errno when out of memory or
- * descriptors. The caller must close s in any case. */
+/* Opens all sockets, reusing receiving ones from systemd's store (inherited.h). Returns 0;
+ * DHT_EINVAL with an error in f if one cannot be bound; or DHT_ESYSTEM with errno when out of
+ * memory or descriptors. The caller must close s in any case. */
 int peer_sockets_open(struct peer_sockets *s, const struct conf *conf, size_t workers,
-	struct given *given, struct faults *f);
+	struct inherited *inherited, struct faults *f);
 void peer_sockets_close(struct peer_sockets *s);
 
 #endif

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: BSD-2-Clause
 libdaemon_la_SOURCES += \
 	src/daemon/store/boot_id.c src/daemon/store/boot_id.h \
-	src/daemon/store/complaint.c src/daemon/store/complaint.h \
+	src/daemon/store/error_log.c src/daemon/store/error_log.h \
 	src/daemon/store/folder_owner.c src/daemon/store/folder_owner.h \
 	src/daemon/store/membersfile.c src/daemon/store/membersfile.h \
 	src/daemon/store/now.h \

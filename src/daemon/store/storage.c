@@ -57,7 +57,7 @@ static void set_why(struct storage *st, const char *why)
 
 static void say_failed(struct storage *st, const char *text, const char *why, uint64_t now_us)
 {
-	if (complaint_is_due(&st->complaint, why, now_us))
+	if (error_log_is_due(&st->error_log, why, now_us))
 		log_event(LOG_EVENT_STORAGE_FAULT, NULL,
 			"storage: %s (requests are still answered; retrying every %d s)", text,
 			FLUSHER_RETRY_MS / 1000);
@@ -85,7 +85,7 @@ static void fail_to(struct storage *st, const char *what, int err)
 
 static void works(struct storage *st)
 {
-	if (complaint_is_over(&st->complaint))
+	if (error_log_is_over(&st->error_log))
 		log_event(LOG_EVENT_STORAGE_BACK, NULL, "storage: all is written again");
 	set_why(st, "");
 }

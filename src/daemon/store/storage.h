@@ -73,7 +73,7 @@ bool storage_is_read(struct storage *st);
 
 /* After a reboot, the expiry of the loaded records depends on the wall clock, which may have stood
  * still while the machine was off. storage_doubts_clock() then returns true, and the records are
- * withheld from other servers (parts.h). That ends when the main thread calls
+ * withheld from other servers (partition_state.h). That ends when the main thread calls
  * storage_clock_is_behind() with how far the other servers' clocks are ahead; the records then
  * expire that much earlier. The same correction is made if our clock is set forward within
  * STORAGE_STEP_MS after loading. */

@@ -8,7 +8,7 @@
 
 #include "core/keep/flusher.h"
 #include "daemon/store/boot_id.h"
-#include "daemon/store/complaint.h"
+#include "daemon/store/error_log.h"
 #include "daemon/store/membersfile.h"
 #include "daemon/store/readback.h"
 #include "daemon/store/statefile.h"
@@ -38,7 +38,7 @@ struct storage_members {
 	uint8_t bytes[MEMBERSFILE_MAX];
 	/* Only the storage thread uses these. Its errors go to members_why in struct storage. */
 	uint8_t copy[MEMBERSFILE_MAX];
-	struct complaint complaint;
+	struct error_log error_log;
 	uint32_t failures; /* consecutive failed writes */
 };
 
@@ -70,7 +70,7 @@ struct storage {
 	struct storage_clock clock;
 	uint64_t forget_us, early_us;
 	uint64_t usable_us; /* when loading on demand began; 0: it was not used */
-	struct complaint complaint;
+	struct error_log error_log;
 	bool remembers; /* LMDB still holds memory from the last write */
 	struct storage_members *members;
 	struct heartbeat heartbeat;

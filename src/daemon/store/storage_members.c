@@ -93,11 +93,11 @@ static void say(struct storage *st, int err)
 	m->failures = err ? m->failures + 1 : 0;
 	if (m->failures == 1 || (err && records_too))
 		return;
-	if (err && complaint_is_due(&m->complaint, why, clock_monotonic_us()))
+	if (err && error_log_is_due(&m->error_log, why, clock_monotonic_us()))
 		log_event(LOG_EVENT_STORAGE_FAULT, NULL,
 			"storage: %s (requests are still answered; retrying every %d s)", why,
 			FLUSHER_RETRY_MS / 1000);
-	else if (!err && complaint_is_over(&m->complaint))
+	else if (!err && error_log_is_over(&m->error_log))
 		log_event(LOG_EVENT_STORAGE_BACK, NULL, "storage: the members are written again");
 }
 

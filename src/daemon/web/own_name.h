@@ -4,7 +4,7 @@
  *
  * Debian maps the machine's host name to a loopback address. So a Prometheus that scrapes its own
  * machine by name connects over loopback, just like the victim of a DNS rebinding attack
- * (http/foreign.h). The Host header tells them apart: an attacker controls neither the host name
+ * (http/csrf.h). The Host header tells them apart: an attacker controls neither the host name
  * nor /etc/hosts. DNS is not consulted, because an attacker can control that.
  */
 #ifndef DHT_DAEMON_WEB_OWN_NAME_H

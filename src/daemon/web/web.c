@@ -14,7 +14,7 @@
 
 #include "base/err.h"
 #include "daemon/web/own_name.h"
-#include "http/foreign.h"
+#include "http/csrf.h"
 
 #define TEXT_TYPE "text/plain; charset=utf-8"
 
@@ -130,7 +130,7 @@ static bool is_foreign(const struct http_request *r)
 {
 	const char *host = http_host(r);
 
-	return http_is_foreign(r) && (foreign_origin(http_header(r, "Origin"), host) ||
+	return http_is_foreign(r) && (csrf_foreign_origin(http_header(r, "Origin"), host) ||
 					     !own_name_is(host, OWN_NAME_HOSTS));
 }
 

@@ -136,12 +136,12 @@ static bool is_due(struct relay *r)
  * the size cannot be changed any more. */
 static bool believe(struct relay *r, uint64_t total)
 {
-	struct part part = {.length = total};
+	struct range part = {.length = total};
 
 	if (r->answered)
 		return total == r->total;
 	if (!r->job.is_manifest)
-		part = r->is_head ? (struct part){0}
+		part = r->is_head ? (struct range){0}
 		                  : http_part(r->job.request, r->job.etag, total);
 	if (!partial_want(&r->file, part.first, part.first + part.length))
 		return false;

@@ -8,7 +8,7 @@
 #include "base/hex.h"
 #include "client/dht.h"
 #include "conf/setting.h"
-#include "http/foreign.h"
+#include "http/csrf.h"
 #include "share/serve/routes_impl.h"
 
 #define BY_HASH "sha256/"
@@ -81,15 +81,15 @@ bool routes_admit(const struct routes *routes, const struct addr *client, const 
  * address (DNS rebinding). */
 static bool is_foreign_name(const struct routes *routes, const struct http_request *r)
 {
-	char name[FOREIGN_NAME_MAX];
+	char name[CSRF_NAME_MAX];
 	struct addr local = http_local(r);
 
-	if (!foreign_public_name(http_host(r), name))
+	if (!csrf_public_name(http_host(r), name))
 		return false;
 	for (size_t i = 0; routes->names && i < routes->names->count; i++)
 		if (strcasecmp(name, routes->names->v[i].host) == 0)
 			return false;
-	return !foreign_is_own(name, &local);
+	return !csrf_is_own_name(name, &local);
 }
 
 /* Handles /sha256/HASH and Nix's variants of it; returns false for other paths. Nix requests

@@ -9,8 +9,8 @@
 #include "tools/dht/announce.h"
 #include "tools/dht/commands.h"
 #include "tools/dht/connect.h"
-#include "tools/dht/dirs.h"
-#include "tools/dht/keeping.h"
+#include "tools/dht/put_dirs.h"
+#include "tools/dht/put_keep.h"
 
 #define TTL_MAX_S (365 * 86400)
 
@@ -105,15 +105,15 @@ static int end_output(struct announce *a, struct session *s, const struct announ
 }
 
 /* Runs put without --keep, batch by batch. The files of --dir are printed with the first batch. */
-static int put_all(
-	struct announce *a, struct dirs *d, struct session *s, const struct announce_args *given)
+static int put_all(struct announce *a, struct put_dirs *d, struct session *s,
+	const struct announce_args *given)
 {
 	struct fault *f = &s->console.fault;
 
 	while (announce_prepare(a, f)) {
 		announce_send(a, s, put_hashes);
 		if (!d->started)
-			dirs_settle(d, a, -1);
+			put_dirs_settle(d, a, -1);
 		if (!announce_show(a, s))
 			break;
 		if (connect_is_lossy(s))
@@ -127,22 +127,23 @@ static int put_all(
 
 /* Hands each batch to libdht for renewal, until the input ends. Returns true if a signal has come
  * first. */
-static bool keep_input(struct keeping *k, struct announce *a, struct session *s)
+static bool keep_input(struct put_keep *k, struct announce *a, struct session *s)
 {
 	while (announce_prepare(a, &s->console.fault)) {
-		if (keeping_send(k, a) ||
-			(!k->dirs->started && dirs_settle(k->dirs, a, k->signals)))
+		if (put_keep_send(k, a) ||
+			(!k->dirs->started && put_dirs_settle(k->dirs, a, k->signals)))
 			return true;
 		if (s->console.fault.status != 0 || !announce_show(a, s) || !a->input.lines)
 			break;
-		if (keeping_next(k, &a->input))
+		if (put_keep_next(k, &a->input))
 			return true;
 	}
 	return false;
 }
 
 /* Announces and renews until a signal or an error ends that. Returns the exit status. */
-static int keep_to_the_end(struct keeping *k, struct announce *a, const struct announce_args *given)
+static int keep_to_the_end(
+	struct put_keep *k, struct announce *a, const struct announce_args *given)
 {
 	struct session *s = k->session;
 
@@ -150,23 +151,23 @@ static int keep_to_the_end(struct keeping *k, struct announce *a, const struct a
 		int status = end_output(a, s, given);
 		if (!worth_keeping(a, s, status)) {
 			if (given->withdraw && announce_kept(&a->tally) > 0)
-				keeping_withdraw(k);
+				put_keep_withdraw(k);
 			return status;
 		}
 		input_free(&a->input);
-		keeping_stay(k);
+		put_keep_stay(k);
 	} else if (a->showing) {
 		announce_end(a, s, true);
 	}
-	return given->withdraw ? keeping_withdraw(k) : EXIT_DONE;
+	return given->withdraw ? put_keep_withdraw(k) : EXIT_DONE;
 }
 
-static int keep_all(
-	struct announce *a, struct dirs *d, struct session *s, const struct announce_args *given)
+static int keep_all(struct announce *a, struct put_dirs *d, struct session *s,
+	const struct announce_args *given)
 {
-	struct keeping k;
+	struct put_keep k;
 
-	if (keeping_start(&k, a, d, s) != 0)
+	if (put_keep_start(&k, a, d, s) != 0)
 		return s->console.fault.status;
 	/* The first line of input may come much later. Ping now, so that a wrong server is noticed
 	 * at once, and a later outage does not end the command. */
@@ -186,7 +187,7 @@ static int put_run(const struct invocation *v)
 	struct announce_args *given = v->args;
 	struct session *s = v->context;
 	struct announce a = {0};
-	struct dirs d = {0};
+	struct put_dirs d = {0};
 	int status = check(given, s);
 
 	given->input.dirs_apart = given->input.dirs.count > 0;
@@ -194,10 +195,10 @@ static int put_run(const struct invocation *v)
 	if (status == 0)
 		status = announce_init(&a, v, s->flags.base ? "sent" : "stored");
 	if (status == 0)
-		status = dirs_start(&d, &a, given, s);
+		status = put_dirs_start(&d, &a, given, s);
 	if (status == 0)
 		status = given->keep ? keep_all(&a, &d, s, given) : put_all(&a, &d, s, given);
-	dirs_free(&d);
+	put_dirs_free(&d);
 	announce_fini(&a);
 	return status;
 }

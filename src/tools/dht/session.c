@@ -10,7 +10,7 @@
 #include "base/exitcode.h"
 #include "tools/common/cells.h"
 #include "tools/common/text.h"
-#include "tools/dht/companion.h"
+#include "tools/dht/exec_share.h"
 #include "tools/dht/connect.h"
 
 const struct opt session_options[] = {
@@ -58,7 +58,7 @@ static int run(struct session *s, const struct program *p, const struct invocati
 	if (f->status != 0)
 		return f->status;
 	if (v->command && v->command->program)
-		return companion_start(v->command, argv, f);
+		return exec_share(v->command, argv, f);
 	if (s->flags.version) {
 		printf("%s %s (libdht %s)\n", p->name, PACKAGE_VERSION, dht_version());
 		return EXIT_DONE;

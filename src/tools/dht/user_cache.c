@@ -49,7 +49,7 @@ static void open_cache(struct user_cache *c)
 	char path[PATH_MAX];
 
 	if (!c->is_open)
-		(void)memory_init(&c->memory, profile_cache_file(path) ? path : NULL);
+		(void)hash_cache_init(&c->cache, profile_cache_file(path) ? path : NULL);
 	c->is_open = true;
 }
 
@@ -73,7 +73,7 @@ bool user_cache_find(
 	if (!key->may_find)
 		return false;
 	open_cache(c);
-	if (!memory_find(&c->memory, &key->stamp, sha256))
+	if (!hash_cache_find(&c->cache, &key->stamp, sha256))
 		return false;
 	add_note(c, &key->stamp, sha256); /* a record that is not saved again expires */
 	return true;
@@ -90,18 +90,18 @@ void user_cache_keep(
 
 void user_cache_fini(struct user_cache *c)
 {
-	struct memory_item *items = c->count > 0 ? calloc(c->count, sizeof(*items)) : NULL;
+	struct hash_cache_item *items = c->count > 0 ? calloc(c->count, sizeof(*items)) : NULL;
 
 	for (size_t i = 0; items && i < c->count; i++)
-		items[i] = (struct memory_item){&c->notes[i].stamp, c->notes[i].sha256};
+		items[i] = (struct hash_cache_item){&c->notes[i].stamp, c->notes[i].sha256};
 	for (int i = 0; items && i < SAVE_TRIES; i++) {
-		if (memory_save(&c->memory, items, c->count) != EWOULDBLOCK)
+		if (hash_cache_save(&c->cache, items, c->count) != EWOULDBLOCK)
 			break;
 		poll(NULL, 0, SAVE_GAP_MS);
 	}
 	free(items);
 	free(c->notes);
 	if (c->is_open)
-		memory_fini(&c->memory);
+		hash_cache_fini(&c->cache);
 	*c = (struct user_cache){0};
 }

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * user_cache: the user's hash cache (folder/memory.h), for a command that runs once.
+ * user_cache: the user's hash cache (folder/hash_cache.h), for a command that runs once.
  *
  * It has only files of USER_CACHE_MIN bytes or more: smaller ones are quick to read. A file is
  * known by its stamp. A stamp proves nothing if a write may leave it as it is: within one tick of
@@ -12,14 +12,14 @@
 #ifndef DHT_TOOLS_DHT_USER_CACHE_H
 #define DHT_TOOLS_DHT_USER_CACHE_H
 
-#include "folder/memory.h"
+#include "folder/hash_cache.h"
 
 #define USER_CACHE_MIN (1 << 20)
 
 /* Initialize it with zeros. The cache file is opened on demand. */
 struct user_cache {
 	bool is_open;
-	struct memory memory;
+	struct hash_cache cache;
 	struct user_cache_note {
 		struct stamp stamp;
 		uint8_t sha256[32];

@@ -13,7 +13,7 @@
 #include "base/secretfile.h"
 #include "tools/common/outfile.h"
 #include "tools/setup/machine.h"
-#include "tools/setup/printed.h"
+#include "tools/setup/effective_config.h"
 
 int changes_file_fault(struct fault *f, const char *what, const char *path)
 {
@@ -76,18 +76,20 @@ static int write_file(struct setup *s, enum setup_file file)
 /* Warns of what a file had set for `path`, and what is no longer in effect. */
 static void warn_of_loss(struct setup *s, const json_t *before, const json_t *now, const char *path)
 {
-	const char *old = printed_value(before, path), *place = printed_place(before, path);
+	const char *old = effective_config_value(before, path),
+		   *place = effective_config_origin(before, path);
 	char item[PATH_MAX];
 
-	if (!*place || strcmp(old, printed_value(now, path)) == 0 || strcmp(old, "\"\"") == 0)
+	if (!*place || strcmp(old, effective_config_value(now, path)) == 0 ||
+		strcmp(old, "\"\"") == 0)
 		return;
 	if (*old != '(') {
-		setup_warn(s, "%s is %s now, and was %s in %s", path, printed_value(now, path), old,
-			place);
+		setup_warn(s, "%s is %s now, and was %s in %s", path,
+			effective_config_value(now, path), old, place);
 		return;
 	}
-	while (printed_next(&old, item, sizeof(item)))
-		if (!printed_has(now, path, item))
+	while (effective_config_next(&old, item, sizeof(item)))
+		if (!effective_config_has(now, path, item))
 			setup_warn(s, "%s no longer has %s, which was in %s", path, item, place);
 }
 
@@ -103,12 +105,12 @@ static int check_settings(struct setup *s, enum setup_file file)
 		return s->fault->status;
 	json_object_foreach(s->files[file].settings, path, value)
 	{
-		if (!printed_is_from(now, path, setup_paths[file]) &&
-			strcmp(printed_value(now, path), json_string_value(value)) != 0)
+		if (!effective_config_is_from(now, path, setup_paths[file]) &&
+			strcmp(effective_config_value(now, path), json_string_value(value)) != 0)
 			fault_set(s->fault, EXIT_BAD_CONFIG, "conflict",
 				"remove the setting from that file",
-				"%s has %s, which would override %s", printed_place(now, path),
-				path, setup_paths[file]);
+				"%s has %s, which would override %s",
+				effective_config_origin(now, path), path, setup_paths[file]);
 	}
 	json_object_foreach(before, path, value)
 	{

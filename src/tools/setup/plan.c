@@ -6,7 +6,7 @@
 
 #include "base/exitcode.h"
 #include "tools/setup/machine.h"
-#include "tools/setup/printed.h"
+#include "tools/setup/effective_config.h"
 
 static const char server_head[] =
 	"# This server's cluster. dhtctl wrote this file, and you may edit it: see dht.conf(5).\n";
@@ -34,7 +34,7 @@ json_t *plan_read_settings(enum setup_file file, int interrupt_fd, struct fault 
 
 	if (!text)
 		return NULL;
-	json_t *settings = printed_parse(text);
+	json_t *settings = effective_config_parse(text);
 	free(text);
 	if (!settings)
 		no_memory(f);
@@ -57,8 +57,9 @@ static bool is_empty(const char *value)
 int plan_setting(struct setup *s, enum setup_file file, const char *path, json_t *value, bool fits)
 {
 	const json_t *now = file == SETUP_SERVER ? s->server : s->share;
-	const char *place = printed_place(now, path), *old = printed_value(now, path);
-	bool is_elsewhere = *place && !printed_is_from(now, path, setup_paths[file]);
+	const char *place = effective_config_origin(now, path),
+		   *old = effective_config_value(now, path);
+	bool is_elsewhere = *place && !effective_config_is_from(now, path, setup_paths[file]);
 	json_t **settings = &s->files[file].settings;
 	char what[sizeof(s->fault->message)];
 

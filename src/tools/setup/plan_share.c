@@ -10,7 +10,7 @@
 
 #include "base/exitcode.h"
 #include "tools/setup/machine.h"
-#include "tools/setup/printed.h"
+#include "tools/setup/effective_config.h"
 
 #define USER    "_dht-share"
 #define FOLDERS "share.folders"
@@ -79,9 +79,9 @@ static bool is_untouched(struct setup *s)
 	json_t *settings = json_object();
 
 	for (size_t i = 0; i < sizeof(paths) / sizeof(paths[0]); i++)
-		if (printed_is_from(s->share, paths[i], SETUP_SHARE_FILE))
-			json_object_set_new(
-				settings, paths[i], json_string(printed_value(s->share, paths[i])));
+		if (effective_config_is_from(s->share, paths[i], SETUP_SHARE_FILE))
+			json_object_set_new(settings, paths[i],
+				json_string(effective_config_value(s->share, paths[i])));
 	char *then = plan_text(SETUP_SHARE, settings);
 	char *now = machine_read(SETUP_SHARE_FILE, s->fault);
 	/* The rest of the comment differs between versions. */
@@ -97,11 +97,11 @@ static bool is_untouched(struct setup *s)
 /* Whether share.to lets all of a network in. */
 static bool is_open_to(const json_t *share, const struct prefix *network)
 {
-	const char *at = printed_value(share, TO);
+	const char *at = effective_config_value(share, TO);
 	char text[PREFIX_TEXT_MAX];
 	struct prefix one;
 
-	while (printed_next(&at, text, sizeof(text)))
+	while (effective_config_next(&at, text, sizeof(text)))
 		if (prefix_parse(text, &one) == 0 && one.len <= network->len &&
 			prefix_contains(&one, &network->ip))
 			return true;
@@ -114,7 +114,8 @@ static json_t *with_folders(const struct setup *s, const char *start)
 	json_t *list = json_string(start);
 
 	for (size_t i = 0; list && i < json_array_size(s->folders); i++) {
-		json_t *quoted = printed_quote(json_string_value(json_array_get(s->folders, i)));
+		json_t *quoted = effective_config_quote(
+			json_string_value(json_array_get(s->folders, i)));
 		const char *old = json_string_value(list), *item = json_string_value(quoted);
 		json_t *longer = NULL;
 
@@ -135,7 +136,7 @@ static json_t *with_folders(const struct setup *s, const char *start)
 static bool has_all_folders(const struct setup *s)
 {
 	for (size_t i = 0; i < json_array_size(s->folders); i++)
-		if (!printed_has(
+		if (!effective_config_has(
 			    s->share, FOLDERS, json_string_value(json_array_get(s->folders, i))))
 			return false;
 	return true;
@@ -145,7 +146,8 @@ static bool has_all_folders(const struct setup *s)
  * network may read them already. */
 static int plan_settings(struct setup *s)
 {
-	const char *folders = printed_value(s->share, FOLDERS), *to = printed_value(s->share, TO);
+	const char *folders = effective_config_value(s->share, FOLDERS),
+		   *to = effective_config_value(s->share, TO);
 	bool is_open = is_open_to(s->share, &s->token.network);
 	char network[PREFIX_TEXT_MAX];
 
@@ -159,7 +161,8 @@ static int plan_settings(struct setup *s)
 		fault_hint(s->fault, "add --force to share all of it with %s instead", network);
 		return s->fault->status;
 	}
-	bool carries = is_open || (ours && printed_is_from(s->share, FOLDERS, SETUP_SHARE_FILE));
+	bool carries = is_open ||
+	               (ours && effective_config_is_from(s->share, FOLDERS, SETUP_SHARE_FILE));
 	plan_setting(s, SETUP_SHARE, FOLDERS, with_folders(s, carries ? folders : "()"), false);
 	plan_setting(s, SETUP_SHARE, TO,
 		is_open ? json_string(to) : json_sprintf("( \"%s\" )", network), is_open);
@@ -169,23 +172,24 @@ static int plan_settings(struct setup *s)
 
 const char *plan_share_ports(const struct setup *s)
 {
-	return *printed_place(s->share, "share.listen") ? "the TCP ports of share.listen"
-	                                                : "8480/tcp";
+	return *effective_config_origin(s->share, "share.listen") ? "the TCP ports of share.listen"
+	                                                          : "8480/tcp";
 }
 
 bool plan_share_excludes(const struct prefix *network, int interrupt_fd, char *out, size_t size)
 {
 	struct fault ignored = {0};
 	json_t *share = plan_read_settings(SETUP_SHARE, interrupt_fd, &ignored);
-	bool excludes = strchr(printed_value(share, FOLDERS), '"') &&
-	                strchr(printed_value(share, TO), '"') && !is_open_to(share, network);
+	bool excludes = strchr(effective_config_value(share, FOLDERS), '"') &&
+	                strchr(effective_config_value(share, TO), '"') &&
+	                !is_open_to(share, network);
 	char text[PREFIX_TEXT_MAX];
 
 	prefix_format(network, text);
 	snprintf(out, size,
 		"not all of %s can fetch from this machine: %s has share.to = %s; widen it on each "
 		"machine that shares",
-		text, printed_place(share, TO), printed_value(share, TO));
+		text, effective_config_origin(share, TO), effective_config_value(share, TO));
 	json_decref(share);
 	return excludes;
 }

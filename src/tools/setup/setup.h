@@ -76,7 +76,7 @@ struct setup {
 
 	/* The plan. */
 	struct ip own;          /* this machine's address in the network */
-	json_t *server, *share; /* the settings on the disk (printed.h); NULL: not read */
+	json_t *server, *share; /* the settings on the disk (effective_config.h); NULL: not read */
 	struct profile client;  /* the same for /etc/dht/client.ini */
 	json_t *folders;        /* the folders of --share, as absolute paths */
 	struct planned files[SETUP_FILES];

@@ -10,7 +10,7 @@
 #include "client/dht.h"
 #include "sys/clock.h"
 #include "tools/setup/machine.h"
-#include "tools/setup/printed.h"
+#include "tools/setup/effective_config.h"
 
 #define SHARE_PORT 8480
 #define PROBE_MS   2000 /* enough for one lost SYN */
@@ -54,12 +54,12 @@ static void verify_client(struct setup *s)
 /* Whether share.listen is empty, or has a wildcard or an address in the network. */
 static bool listens_for_network(const struct setup *s)
 {
-	const char *at = printed_value(s->share, "share.listen");
+	const char *at = effective_config_value(s->share, "share.listen");
 	char text[ADDR_TEXT_MAX];
 	bool is_empty = true;
 	struct addr a;
 
-	for (; printed_next(&at, text, sizeof(text)); is_empty = false)
+	for (; effective_config_next(&at, text, sizeof(text)); is_empty = false)
 		if (addr_parse(text, SHARE_PORT, &a) == 0 &&
 			(ip_is_unspecified(&a.ip) || prefix_contains(&s->token.network, &a.ip)))
 			return true;
@@ -94,7 +94,7 @@ void verify_settings(struct setup *s)
 		setup_warn(s,
 			"%s: share.listen has no address in the cluster's network, so its machines "
 			"may not reach the shared files",
-			printed_place(s->share, "share.listen"));
+			effective_config_origin(s->share, "share.listen"));
 	if (!machine_has_program("dht-share"))
 		return;
 	verify_neighbours(s);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-#include "client/state.h"
+#include "client/requester_impl.h"
 
 #include "rig.h"
 

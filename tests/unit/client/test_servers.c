@@ -2,7 +2,7 @@
 /* Which server the requester asks, and how it learns of others. */
 #include <string.h>
 
-#include "client/state.h"
+#include "client/requester_impl.h"
 
 #include "rig.h"
 

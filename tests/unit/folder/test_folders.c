@@ -5,7 +5,7 @@
 #include <fcntl.h>
 #include <stdatomic.h>
 
-#include "folder/memory.h"
+#include "folder/hash_cache.h"
 
 #define BIG (INT64_C(16) << 20)
 
@@ -202,8 +202,8 @@ static void what_an_earlier_version_has_read_is_not_read_again(void **state)
 {
 	struct stamp before, now;
 	uint8_t sha256[32], saved[32];
-	struct memory_item item = {&before, sha256};
-	struct memory m;
+	struct hash_cache_item item = {&before, sha256};
+	struct hash_cache m;
 	struct stat st;
 	struct rig r;
 
@@ -212,19 +212,19 @@ static void what_an_earlier_version_has_read_is_not_read_again(void **state)
 	before = stamp_before(&st);
 	now = stamp_of(&st, 0);
 	sha256_of("remembered", sha256);
-	assert_true(memory_init(&m, scratch_path("hashes")));
-	assert_int_equal(memory_save(&m, &item, 1), 0);
-	memory_fini(&m);
+	assert_true(hash_cache_init(&m, scratch_path("hashes")));
+	assert_int_equal(hash_cache_save(&m, &item, 1), 0);
+	hash_cache_fini(&m);
 	rig_begin(&r, scratch_path("d/a"), scratch_path("hashes"));
 	rig_complete(&r);
 	assert_true(directory_has(&r.dht, "remembered"));
 	assert_false(directory_has(&r.dht, "first"));
 	rig_end(&r);
 	/* From now on it is remembered with the stamp of this version. */
-	assert_true(memory_init(&m, scratch_path("hashes")));
-	assert_true(memory_find(&m, &now, saved));
+	assert_true(hash_cache_init(&m, scratch_path("hashes")));
+	assert_true(hash_cache_find(&m, &now, saved));
 	assert_memory_equal(saved, sha256, sizeof(saved));
-	memory_fini(&m);
+	hash_cache_fini(&m);
 }
 
 static void it_tells_how_far_a_big_file_is(void **state)

@@ -16,14 +16,15 @@ tests_unit_tools_all_SOURCES = $(unit_main) tests/unit/tools/command.h tests/uni
 	tests/unit/tools/test_connect.c \
 	tests/unit/tools/test_console.c \
 	tests/unit/tools/test_dump.c \
+	tests/unit/tools/test_effective_config.c \
 	tests/unit/tools/test_fault.c \
 	tests/unit/tools/test_files.c \
 	tests/unit/tools/test_hashline.c \
+	tests/unit/tools/test_put_keep.c \
 	tests/unit/tools/test_sums.c \
 	tests/unit/tools/test_histogram.c \
 	tests/unit/tools/test_input.c \
 	tests/unit/tools/test_interrupt.c \
-	tests/unit/tools/test_keeping.c \
 	tests/unit/tools/test_keytext.c \
 	tests/unit/tools/test_layout.c \
 	tests/unit/tools/test_lines.c \
@@ -31,7 +32,6 @@ tests_unit_tools_all_SOURCES = $(unit_main) tests/unit/tools/command.h tests/uni
 	tests/unit/tools/test_opts.c \
 	tests/unit/tools/test_outfile.c \
 	tests/unit/tools/test_pages.c \
-	tests/unit/tools/test_printed.c \
 	tests/unit/tools/test_rates.c \
 	tests/unit/tools/test_render.c \
 	tests/unit/tools/test_report.c \
@@ -57,6 +57,6 @@ tests_unit_tools_commands_SOURCES = $(unit_main) tests/unit/tools/virtual_waits.
 	tests/unit/tools/test_keysave.c
 
 # It starts itself, and so has a main() of its own.
-check_PROGRAMS += tests/unit/tools/test_companion
-tests_unit_tools_test_companion_SOURCES = tests/unit/tools/test_companion.c
+check_PROGRAMS += tests/unit/tools/test_exec_share
+tests_unit_tools_test_exec_share_SOURCES = tests/unit/tools/test_exec_share.c
 tests_unit_tools_test_companion_LDADD = $(tools_test_ldadd)

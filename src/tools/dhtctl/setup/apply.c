@@ -5,7 +5,7 @@
 #include <errno.h>
 #include <unistd.h>
 
-#include "tools/setup/printed.h"
+#include "tools/setup/effective_config.h"
 
 /* Backs up a file in the server's storage.path for a rollback. If the server leaves another
  * cluster, the file is set aside for good: its records and members must not get into this one. */
@@ -14,7 +14,8 @@ static int remember_stored(struct setup *s, const char *name)
 	char folder[PATH_MAX / 2], path[PATH_MAX];
 	struct fault *f = s->fault;
 
-	printed_unquote(printed_value(s->server, "storage.path"), folder, sizeof(folder));
+	effective_config_unquote(
+		effective_config_value(s->server, "storage.path"), folder, sizeof(folder));
 	snprintf(path, sizeof(path), "%s/%s", folder, name);
 	if (!*folder)
 		return 0;

@@ -7,7 +7,7 @@
 #include "base/exitcode.h"
 #include "tools/dhtctl/keytext.h"
 #include "tools/setup/machine.h"
-#include "tools/setup/printed.h"
+#include "tools/setup/effective_config.h"
 
 static bool has_loopback(const struct prefix *network)
 {
@@ -63,7 +63,7 @@ static int find_network(const json_t *config, struct token *t, struct fault *f)
 {
 	char text[PREFIX_TEXT_MAX];
 
-	printed_unquote(value_of(config, "listen.address"), text, sizeof(text));
+	effective_config_unquote(value_of(config, "listen.address"), text, sizeof(text));
 	if (strchr(text, '/') && prefix_parse(text, &t->network) == 0)
 		return 0;
 	if (machine_has_address(&t->servers[0].peer.ip, &t->network))
@@ -80,13 +80,13 @@ static void take_settings(const json_t *config, struct token *t)
 	unsigned long peer_port = number_of(config, "listen.ports.peer");
 	struct addr announced;
 
-	printed_unquote(value_of(config, "listen.announce"), text, sizeof(text));
+	effective_config_unquote(value_of(config, "listen.announce"), text, sizeof(text));
 	t->servers[0].peer.port = (uint16_t)peer_port;
 	if (addr_parse(text, t->servers[0].peer.port, &announced) == 0)
 		t->servers[0].peer = announced;
 	t->servers[0].client_port = (uint16_t)(number_of(config, "listen.ports.client") +
 					       t->servers[0].peer.port - peer_port);
-	printed_unquote(value_of(config, "cluster.name"), t->name, sizeof(t->name));
+	effective_config_unquote(value_of(config, "cluster.name"), t->name, sizeof(t->name));
 	t->replicas = (uint8_t)number_of(config, "cluster.replicas");
 	t->write_quorum = (uint8_t)number_of(config, "cluster.write_quorum");
 }

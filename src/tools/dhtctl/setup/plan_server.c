@@ -11,7 +11,7 @@
 #include "base/secretfile.h"
 #include "tools/dhtctl/keytext.h"
 #include "tools/setup/machine.h"
-#include "tools/setup/printed.h"
+#include "tools/setup/effective_config.h"
 
 #define LOOPBACK "127.0.0.1"
 
@@ -65,7 +65,8 @@ static int plan_key(struct setup *s, bool *in_use)
 {
 	char named[PATH_MAX], text[KEYTEXT_MAX];
 
-	printed_unquote(printed_value(s->server, "cluster.key_file"), named, sizeof(named));
+	effective_config_unquote(
+		effective_config_value(s->server, "cluster.key_file"), named, sizeof(named));
 	*in_use = *named && look_at_keys(s, named) == KEYS_OURS;
 	s->dhtd->leaves = *named && !*in_use;
 	if (*in_use || (s->dhtd->leaves && other_key(s, named) != 0))
@@ -93,7 +94,8 @@ static bool listens_in_network(struct setup *s)
 	struct prefix named, subnet;
 	struct ip own;
 
-	printed_unquote(printed_value(s->server, "listen.address"), text, sizeof(text));
+	effective_config_unquote(
+		effective_config_value(s->server, "listen.address"), text, sizeof(text));
 	if (prefix_parse(text, &named) != 0 || !machine_address(&named, &own, &subnet) ||
 		!prefix_contains(&s->token.network, &own))
 		return false;
@@ -121,13 +123,14 @@ static void plan_listen(struct setup *s, bool listens)
 	char network[PREFIX_TEXT_MAX];
 
 	prefix_format(&s->token.network, network);
-	plan_setting(s, SETUP_SERVER, "listen.address", printed_quote(network), listens);
-	plan_setting(s, SETUP_SERVER, more, list_of(LOOPBACK), *printed_place(s->server, more));
+	plan_setting(s, SETUP_SERVER, "listen.address", effective_config_quote(network), listens);
+	plan_setting(s, SETUP_SERVER, more, list_of(LOOPBACK),
+		*effective_config_origin(s->server, more));
 }
 
 json_t *plan_seed_list(const struct setup *s)
 {
-	unsigned usual_port = printed_number(s->server, "listen.ports.peer", 0);
+	unsigned usual_port = effective_config_number(s->server, "listen.ports.peer", 0);
 	char seed[ADDR_TEXT_MAX], list[TOKEN_SERVERS_MAX * (ADDR_TEXT_MAX + 4)] = "";
 	size_t len = 0;
 
@@ -142,13 +145,13 @@ json_t *plan_seed_list(const struct setup *s)
 /* Plans the token's servers as seeds, unless one of them is a seed already. */
 static void plan_seeds(struct setup *s)
 {
-	unsigned usual_port = printed_number(s->server, "listen.ports.peer", 0);
+	unsigned usual_port = effective_config_number(s->server, "listen.ports.peer", 0);
 	char seed[ADDR_TEXT_MAX];
 	bool has_one = false;
 
 	for (size_t i = 0; i < s->dhtd->seed_count; i++) {
 		format_short(&s->dhtd->seeds[i].peer, usual_port, seed);
-		has_one |= printed_has(s->server, "cluster.seeds", seed);
+		has_one |= effective_config_has(s->server, "cluster.seeds", seed);
 	}
 	plan_setting(s, SETUP_SERVER, "cluster.seeds", plan_seed_list(s), has_one);
 }
@@ -162,13 +165,13 @@ static void plan_cluster(struct setup *s, bool key_in_use)
 	else
 		plan_setting(s, SETUP_SERVER, "cluster.seeds", json_string("()"), key_in_use);
 	plan_setting(s, SETUP_SERVER, "cluster.key_file",
-		key_in_use ? json_string(printed_value(s->server, "cluster.key_file"))
-			   : printed_quote(SETUP_KEY_FILE),
+		key_in_use ? json_string(effective_config_value(s->server, "cluster.key_file"))
+			   : effective_config_quote(SETUP_KEY_FILE),
 		false);
 	if (!s->joins)
 		return;
-	s->dhtd->leaves |= !printed_has(s->server, "cluster.name", t->name);
-	plan_setting(s, SETUP_SERVER, "cluster.name", printed_quote(t->name), false);
+	s->dhtd->leaves |= !effective_config_has(s->server, "cluster.name", t->name);
+	plan_setting(s, SETUP_SERVER, "cluster.name", effective_config_quote(t->name), false);
 	plan_setting(s, SETUP_SERVER, "cluster.replicas", json_sprintf("%u", t->replicas), false);
 	plan_setting(s, SETUP_SERVER, "cluster.write_quorum", json_sprintf("%u", t->write_quorum),
 		false);
@@ -178,11 +181,12 @@ static void plan_cluster(struct setup *s, bool key_in_use)
 static void name_servers(const struct setup *s, struct server_names *out)
 {
 	const char *more = "listen.client_addresses";
-	struct addr here = {s->own, (uint16_t)printed_number(s->server, "listen.ports.client", 0)};
+	struct addr here = {
+		s->own, (uint16_t)effective_config_number(s->server, "listen.ports.client", 0)};
 	char text[ADDR_TEXT_MAX];
 
 	if (json_object_get(s->files[SETUP_SERVER].settings, more) ||
-		printed_has(s->server, more, LOOPBACK))
+		effective_config_has(s->server, more, LOOPBACK))
 		ip_parse(LOOPBACK, &here.ip);
 	addr_format(&here, text);
 	server_names_add(out, text);
@@ -233,9 +237,10 @@ static int plan_dhtd(struct setup *s)
 
 static void name_ports(struct setup *s)
 {
-	unsigned client = printed_number(s->server, "listen.ports.client", DHT_PORT);
-	unsigned peer = printed_number(s->server, "listen.ports.peer", DHT_PORT + 1);
-	unsigned keepalive = printed_number(s->server, "listen.ports.keepalive", DHT_PORT + 2);
+	unsigned client = effective_config_number(s->server, "listen.ports.client", DHT_PORT);
+	unsigned peer = effective_config_number(s->server, "listen.ports.peer", DHT_PORT + 1);
+	unsigned keepalive = effective_config_number(
+		s->server, "listen.ports.keepalive", DHT_PORT + 2);
 	char *ports = s->dhtd->ports;
 	int len = peer == client + 1 && keepalive == client + 2
 	                  ? snprintf(ports, SETUP_PORTS_MAX, "%u-%u/udp", client, keepalive)

@@ -4,7 +4,7 @@
 #include <stdlib.h>
 
 #include "base/exitcode.h"
-#include "tools/setup/printed.h"
+#include "tools/setup/effective_config.h"
 
 #define PLAIN "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789/._-+@:,"
 
@@ -125,7 +125,8 @@ static int set_up(struct admin *a, struct setup *s)
 	s->console = &a->console;
 	s->dhtd = &dhtd;
 	if (setup_begin(s) == 0 && plan_all(s) == 0) {
-		printed_unquote(printed_value(s->server, "control.socket"), socket, sizeof(socket));
+		effective_config_unquote(effective_config_value(s->server, "control.socket"),
+			socket, sizeof(socket));
 		if (!a->flags.socket && *socket)
 			v->path = socket;
 		v->interrupt_fd = s->interrupt_fd;

@@ -24,7 +24,7 @@ struct lab {
 	struct side side;
 	struct stats stats;
 	struct table *table;
-	struct parts parts;
+	struct partition_states parts;
 	struct view *view;
 	struct explain *explain;
 	struct outgoing items[EXPLAIN_OUT];
@@ -281,7 +281,7 @@ static void this_server_looks_into_its_own_table(void **state)
 {
 	(void)state;
 	store_own();
-	parts_set(&lab.parts, table_key_of(HASH).partition, PART_COMPLETE);
+	partition_state_set(&lab.parts, table_key_of(HASH).partition, PARTITION_COMPLETE);
 	uint64_t question = ask();
 	explain_look(lab.explain, question, &found);
 	assert_true(replica(0)->complete);
@@ -303,7 +303,7 @@ static void who_keeps_it_is_told_of(void **state)
 	assert_int_equal(found.count, ROW);
 	explain_end(lab.explain, question);
 	store_own();
-	parts_set(&lab.parts, table_key_of(HASH).partition, PART_COMPLETE);
+	partition_state_set(&lab.parts, table_key_of(HASH).partition, PARTITION_COMPLETE);
 	question = ask();
 	assert_false(explain_look(lab.explain, question, &found));
 	assert_int_equal(found.count, ROW + 1);

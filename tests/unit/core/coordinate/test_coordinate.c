@@ -78,7 +78,7 @@ static void an_address_that_others_cannot_reach(void **state)
 static void waits_for_others(struct net *net, uint8_t quorum)
 {
 	net->quorum = quorum;
-	net_parts(net, 0, PART_PARTIAL);
+	net_parts(net, 0, PARTITION_PARTIAL);
 	net->fresh[0] = true;
 	net_publish(net);
 	net_send(net, 0, NET_CLIENT, ANNOUNCE);

@@ -31,7 +31,7 @@ static int setup(void **state)
 static void hand_over(struct net *net)
 {
 	for (unsigned i = 0; i < 3; i++)
-		net_parts(net, i, PART_NONE);
+		net_parts(net, i, PARTITION_NONE);
 	net_put(net, 3, NET_HASH, 7, STORED_V, LIFE);
 	net->state[3] = PEER_DEAD;
 	net_publish(net);
@@ -48,7 +48,7 @@ static void the_new_owner_is_asked(void **state)
 	assert_int_equal(net->answer_count, 0);
 	net->state[3] = PEER_ALIVE;
 	net_own(net, owners, 3);
-	net_parts(net, 3, PART_COMPLETE);
+	net_parts(net, 3, PARTITION_COMPLETE);
 	net_publish(net);
 	net_run(net, 20);
 	net_expect(net, HAVE_7);
@@ -60,11 +60,11 @@ static void a_new_owner_is_asked_again(void **state)
 	struct net *net = *state;
 
 	for (unsigned i = 0; i < 3; i++)
-		net_parts(net, i, PART_PARTIAL);
+		net_parts(net, i, PARTITION_PARTIAL);
 	net_send(net, ASKED, NET_CLIENT, GET);
 	net_run(net, 100);
 	net_put(net, 1, NET_HASH, 7, STORED_V, LIFE);
-	net_parts(net, 1, PART_COMPLETE);
+	net_parts(net, 1, PARTITION_COMPLETE);
 	net_run(net, 500);
 	net_expect(net, HAVE_7);
 	assert_true(net_stat(net, ASKED, STATS_CLUSTER_FETCHES_SENT) <= 15);
@@ -87,7 +87,7 @@ static void complete_copy(struct table_source *source, uint32_t partition)
 		table_set_source(server_table(m->net->nodes[0].server), NULL);
 		net_put(m->net, 0, NET_HASH, 7, STORED_V, LIFE);
 	}
-	net_parts(m->net, 0, PART_COMPLETE);
+	net_parts(m->net, 0, PARTITION_COMPLETE);
 	m->complete = true;
 }
 
@@ -99,7 +99,7 @@ static void ask_meanwhile(struct net *net, unsigned node)
 
 	net->confirm = false;
 	net_publish(net);
-	net_parts(net, 0, PART_PARTIAL);
+	net_parts(net, 0, PARTITION_PARTIAL);
 	table_set_source(server_table(net->nodes[0].server), &m.source);
 	net_ask(net, node, GET, HAVE_7);
 }
@@ -113,8 +113,8 @@ static void a_copy_becomes_complete_while_it_is_read_for_another(void **state)
 {
 	struct net *net = *state;
 
-	net_parts(net, 1, PART_PARTIAL);
-	net_parts(net, 2, PART_PARTIAL);
+	net_parts(net, 1, PARTITION_PARTIAL);
+	net_parts(net, 2, PARTITION_PARTIAL);
 	ask_meanwhile(net, ASKED);
 }
 
@@ -140,7 +140,7 @@ static void a_read_that_begins_anew_has_time_to_ask(void **state)
 	for (unsigned left_ms = 1; left_ms < 500; left_ms += 70) {
 		struct net *net = net_new(6, 3, 2);
 		hand_over(net);
-		net_parts(net, 0, PART_PARTIAL);
+		net_parts(net, 0, PARTITION_PARTIAL);
 		net_send(net, 0, NET_CLIENT, GET);
 		net_run(net, OP_READ_MS - left_ms);
 		assert_int_equal(net->answer_count, 0);
@@ -148,7 +148,7 @@ static void a_read_that_begins_anew_has_time_to_ask(void **state)
 		net->nodes[4].paused = net->nodes[5].paused = true;
 		net->delay_us[3][0] = 5000;
 		net_own(net, owners, 3);
-		net_parts(net, 3, PART_COMPLETE);
+		net_parts(net, 3, PARTITION_COMPLETE);
 		net_publish(net);
 		net_run(net, OP_ANEW_MS);
 		net_expect(net, HAVE_7);
@@ -164,7 +164,7 @@ static void few_reads_wait(void **state)
 	char hex[32];
 
 	for (unsigned i = 0; i < 3; i++)
-		net_parts(net, i, PART_PARTIAL);
+		net_parts(net, i, PARTITION_PARTIAL);
 	for (unsigned i = 0; i < 2 * OPS_MAX; i++) {
 		snprintf(hex, sizeof(hex), "00 0004 %08x", i);
 		net_send(net, ASKED, NET_CLIENT, hex);
@@ -188,7 +188,7 @@ static void few_large_reads_wait(void **state)
 	char hex[64 + 10 * LARGE];
 
 	for (unsigned i = 0; i < 3; i++)
-		net_parts(net, i, PART_PARTIAL);
+		net_parts(net, i, PARTITION_PARTIAL);
 	for (unsigned i = 0; i < 320; i++) {
 		int len = snprintf(hex, sizeof(hex), "10 %04x %016x 0000 00000000 %02x",
 			15 + 5 * LARGE, i, LARGE);
@@ -234,7 +234,7 @@ static void where_all_were_asked_nobody_waits(void **state)
 
 	(void)state;
 	for (unsigned i = 0; i < 3; i++)
-		net_parts(net, i, PART_PARTIAL);
+		net_parts(net, i, PARTITION_PARTIAL);
 	for (unsigned i = 0; i < 3; i++) {
 		net_send(net, i, NET_CLIENT, GET);
 		net_run(net, 20);
@@ -249,8 +249,8 @@ static void who_has_all_need_not_wait(void **state)
 	struct net *net = *state;
 
 	hand_over(net);
-	net_parts(net, 1, PART_COMPLETE);
-	net_parts(net, 2, PART_COMPLETE);
+	net_parts(net, 1, PARTITION_COMPLETE);
+	net_parts(net, 2, PARTITION_COMPLETE);
 	net_send(net, ASKED, NET_CLIENT, GET);
 	net_run(net, 20);
 	net_expect(net, NOBODY);
@@ -262,11 +262,11 @@ static void what_is_buried_here_is_not_told(void **state)
 	struct net *net = *state;
 
 	for (unsigned i = 0; i < 3; i++)
-		net_parts(net, i, PART_PARTIAL);
+		net_parts(net, i, PARTITION_PARTIAL);
 	net_put(net, 0, NET_HASH, 7, STORED_V, LIFE);
 	net_put(net, 4, NET_HASH, 7, version_tombstone(STORED_V + 4), LIFE);
 	net_ask(net, 4, GET, HAVE_7);
-	net_parts(net, 4, PART_PARTIAL);
+	net_parts(net, 4, PARTITION_PARTIAL);
 	net_ask(net, 4, GET, NOBODY);
 }
 
@@ -277,14 +277,14 @@ static void who_stands_in_no_row_is_asked(void **state)
 	struct net *net = *state;
 
 	net_put(net, ASKED, NET_HASH, 7, STORED_V, LIFE);
-	net_parts(net, ASKED, PART_PARTIAL);
+	net_parts(net, ASKED, PARTITION_PARTIAL);
 	net_ask(net, 4, GET, NOBODY); /* complete owners know better */
 	for (unsigned i = 0; i < 3; i++)
 		net->nodes[i].paused = true;
 	net_ask(net, 4, GET, HAVE_7);
 	for (unsigned i = 0; i < 3; i++) {
 		net->nodes[i].paused = false;
-		net_parts(net, i, PART_PARTIAL);
+		net_parts(net, i, PARTITION_PARTIAL);
 	}
 	net_ask(net, 3, GET, HAVE_7);
 }
@@ -341,7 +341,7 @@ static void all_outsiders_are_asked_in_turn(void **state)
 	struct net *net = net_new(24, 1, 1);
 
 	(void)state;
-	net_parts(net, 0, PART_PARTIAL);
+	net_parts(net, 0, PARTITION_PARTIAL);
 	for (unsigned i = 4; i < 24; i++) {
 		char hash[9], get[32];
 		snprintf(hash, sizeof(hash), "%08x", i);
@@ -359,7 +359,7 @@ static void who_keeps_it_has_a_say(void **state)
 	struct net *net = *state;
 
 	net_put(net, 4, NET_HASH, 7, STORED_V, LIFE);
-	net_parts(net, 4, PART_COMPLETE);
+	net_parts(net, 4, PARTITION_COMPLETE);
 	net_ask(net, 4, GET, HAVE_7);
 	net_ask(net, 4, LOOKUP, FOUND_7("3c"));
 	net_ask(net, ASKED, GET, NOBODY);
@@ -368,7 +368,7 @@ static void who_keeps_it_has_a_say(void **state)
 		net_put(net, i, NET_HASH, 8, version_withdrawal(STORED_V), LIFE);
 	net_ask(net, 4, GET, HAVE_7);
 	for (unsigned i = 0; i < 3; i++)
-		net_parts(net, i, PART_PARTIAL);
+		net_parts(net, i, PARTITION_PARTIAL);
 	net_ask(net, 4, GET, HAVE_7);
 	net_ask(net, ASKED, GET, HAVE_7);
 }
@@ -382,7 +382,7 @@ static void an_outsider_of_a_small_cluster_is_asked(void **state)
 	net->row[4] = RING_NONE;
 	net_publish(net);
 	for (unsigned i = 0; i < 3; i++)
-		net_parts(net, i, PART_PARTIAL);
+		net_parts(net, i, PARTITION_PARTIAL);
 	net_put(net, 4, NET_HASH, 7, STORED_V, LIFE);
 	net_ask(net, 3, GET, HAVE_7);
 	net_free(net);
@@ -393,7 +393,7 @@ static void many_withdrawals_end_what_is_kept(void **state)
 {
 	struct net *net = *state;
 
-	net_parts(net, 4, PART_COMPLETE);
+	net_parts(net, 4, PARTITION_COMPLETE);
 	for (unsigned n = 0; n < 200; n++) {
 		net_put(net, 4, NET_HASH, n, STORED_V, LIFE);
 		for (unsigned i = 0; i < 3; i++)

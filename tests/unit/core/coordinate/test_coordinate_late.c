@@ -213,7 +213,7 @@ static uint64_t miss_us(struct net *net, unsigned suspects)
 	uint64_t start_us = net->now_us;
 
 	for (unsigned i = 0; i < 3; i++)
-		parts_set_unsynced(server_parts(net->nodes[i].server),
+		partition_state_set_unsynced(server_parts(net->nodes[i].server),
 			table_key_of((struct span){(const uint8_t *)"\xde\xad\xbe\xef", 4})
 				.partition,
 			true);

@@ -362,7 +362,7 @@ static void a_full_owner_does_not_deny_alone(void **state)
 		for (unsigned i = 1; i < 3; i++)
 			net_put(net, (full + i) % 3, NET_HASH, 7, 1 << 20, 60000);
 		for (uint32_t p = 0; p < TABLE_PARTITIONS; p++)
-			parts_set_overflowed(server_parts(net->nodes[full].server), p);
+			partition_state_set_overflowed(server_parts(net->nodes[full].server), p);
 		/* The full owner comes last, as it keeps what it is told then. */
 		for (unsigned i = 0; i < 2; i++) {
 			get_at(net, i ? full : ASKED, 0xdeadbeef);
@@ -383,7 +383,7 @@ static void a_full_owner_gives_a_full_sample(void **state)
 		for (unsigned n = 1; n <= 200; n++)
 			net_put(net, i, NET_HASH, n, 1 << 20, 60000);
 		for (uint32_t p = 0; p < TABLE_PARTITIONS; p++)
-			parts_set_overflowed(server_parts(net->nodes[i].server), p);
+			partition_state_set_overflowed(server_parts(net->nodes[i].server), p);
 	}
 	get_at(net, 0, 0xdeadbeef);
 	assert_int_equal(net->answer_count, 1);
@@ -400,7 +400,7 @@ static void a_full_and_busy_owner_tells_what_it_has(void **state)
 
 	net_put(net, 0, NET_HASH, 7, 1 << 20, 60000);
 	for (uint32_t p = 0; p < TABLE_PARTITIONS; p++)
-		parts_set_overflowed(server_parts(net->nodes[0].server), p);
+		partition_state_set_overflowed(server_parts(net->nodes[0].server), p);
 	cut_off(net, 0, true);
 	for (unsigned i = 0; i < OPS_MAX; i++)
 		get_at(net, 0, i);

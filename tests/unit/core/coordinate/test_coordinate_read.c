@@ -93,7 +93,7 @@ static void an_owner_without_it_confirms(void **state)
 
 /* A client of node 0 watches a hash whose provider only the other owners have, and then asks for
  * it. Returns how many messages the client gets; one is the HAVE. */
-static size_t told_of_what_others_have(struct net *net, enum part_state state)
+static size_t told_of_what_others_have(struct net *net, enum partition_state state)
 {
 	net_parts(net, 0, state);
 	net_ask(net, 0, "16 0012" TXID "0000003c 01" HASH_1, "14 000e" TXID "0000003c 01 00");
@@ -109,14 +109,14 @@ static void what_an_owner_hears_late_is_news(void **state)
 {
 	struct net *net = *state;
 
-	assert_int_equal(told_of_what_others_have(net, PART_COMPLETE), 2);
+	assert_int_equal(told_of_what_others_have(net, PARTITION_COMPLETE), 2);
 	assert_true(net_answer(net, 0).type == MSG_EVENT || net_answer(net, 1).type == MSG_EVENT);
 }
 
 /* The other owners have reported it long ago, so it is no event. */
 static void what_is_caught_up_with_is_no_news(void **state)
 {
-	assert_int_equal(told_of_what_others_have(*state, PART_PARTIAL), 1);
+	assert_int_equal(told_of_what_others_have(*state, PARTITION_PARTIAL), 1);
 }
 
 static void who_has_met_nobody_yet_waits(void **state)
@@ -125,7 +125,7 @@ static void who_has_met_nobody_yet_waits(void **state)
 
 	put_at(net, 1, 7);
 	put_at(net, 2, 7);
-	net_parts(net, 0, PART_PARTIAL);
+	net_parts(net, 0, PARTITION_PARTIAL);
 	net->fresh[0] = true;
 	net_publish(net);
 	net_send(net, 0, NET_CLIENT, LOOKUP);
@@ -334,7 +334,7 @@ static void what_partial_owners_have_is_put_together(void **state)
 	struct net *net = *state;
 
 	for (unsigned i = 0; i < 3; i++)
-		net_parts(net, i, PART_PARTIAL);
+		net_parts(net, i, PARTITION_PARTIAL);
 	put_at(net, 0, 1);
 	put_at(net, 1, 2);
 	put_at(net, 3, 3); /* a former owner that kept its copy */
@@ -361,7 +361,7 @@ static void a_partial_owner_learns(void **state)
 {
 	struct net *net = *state;
 
-	net_parts(net, 0, PART_PARTIAL);
+	net_parts(net, 0, PARTITION_PARTIAL);
 	put_at(net, 0, 8);
 	put_at(net, 1, 7);
 	put_at(net, 2, 7);
@@ -398,8 +398,8 @@ static void a_stale_copy_is_not_told(void **state)
 {
 	struct net *net = *state;
 
-	net_parts(net, 0, PART_PARTIAL);
-	net_parts(net, 1, PART_PARTIAL);
+	net_parts(net, 0, PARTITION_PARTIAL);
+	net_parts(net, 1, PARTITION_PARTIAL);
 	net->confirm = false;
 	net_publish(net);
 	put_at(net, 0, 7);
@@ -474,7 +474,7 @@ static void united_pages_go_on(void **state)
 	unsigned n = 0, pages = 0;
 
 	for (unsigned i = 0; i < 3; i++)
-		net_parts(net, i, PART_PARTIAL);
+		net_parts(net, i, PARTITION_PARTIAL);
 	for (unsigned i = 0; i < 200; i++)
 		put_at(net, i % 3, i);
 	do {

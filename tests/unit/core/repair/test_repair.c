@@ -380,10 +380,12 @@ static void long_offers(void **state)
 	for (uint32_t p = 0; p < 6; p++) {
 		rig_say(r, 1, 0, PEER_COMPARE, r->now.mono_us, p, 0, 1);
 		rig_run(r, 1000);
-		assert_int_equal(parts_get(server_parts(r->node[1].server), 7), PART_PARTIAL);
+		assert_int_equal(
+			partition_state_get(server_parts(r->node[1].server), 7), PARTITION_PARTIAL);
 	}
 	rig_run(r, 10000);
-	assert_int_equal(parts_get(server_parts(r->node[1].server), 7), PART_COMPLETE);
+	assert_int_equal(
+		partition_state_get(server_parts(r->node[1].server), 7), PARTITION_COMPLETE);
 	rig_free(r);
 }
 
@@ -391,7 +393,7 @@ static void long_offers(void **state)
 static void an_offer_is_no_miss(void **state)
 {
 	struct rig *r = rig_new(3, 2, test_seed());
-	struct parts *parts;
+	struct partition_states *parts;
 
 	(void)state;
 	rig_cluster(r, 3);
@@ -401,7 +403,7 @@ static void an_offer_is_no_miss(void **state)
 	parts = server_parts(r->node[1].server);
 	assert_true(authority_knows_misses(parts, 7));
 	rig_say(r, 1, 0, PEER_COMPARE, r->now.mono_us, 7, 0, 1);
-	assert_int_equal(parts_get(parts, 7), PART_COMPLETE);
+	assert_int_equal(partition_state_get(parts, 7), PARTITION_COMPLETE);
 	assert_false(authority_knows_misses(parts, 7));
 	rig_run(r, 100);
 	assert_true(authority_knows_misses(parts, 7));

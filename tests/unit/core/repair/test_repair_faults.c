@@ -232,9 +232,9 @@ static void out_and_in_again(void **state)
 #define COMPLETE PEER_PART_COMPLETE
 #define DIFFERS  PEER_PART_DIFFERS
 
-static enum part_state state_of(struct rig *r, uint32_t n, uint32_t p)
+static enum partition_state state_of(struct rig *r, uint32_t n, uint32_t p)
 {
-	return parts_get(server_parts(r->node[n].server), p);
+	return partition_state_get(server_parts(r->node[n].server), p);
 }
 
 /* Late messages are about an earlier state, and must not count. */
@@ -249,14 +249,14 @@ static void old_news(void **state)
 	leave_and_return(r, 0);
 	assert_int_equal(rig_progress(r, 0).partial, TABLE_PARTITIONS);
 	rig_say(r, 0, 1, PEER_COMPARE, before_us, 7, OWNER | COMPLETE, 0);
-	assert_int_equal(state_of(r, 0, 7), PART_PARTIAL);
+	assert_int_equal(state_of(r, 0, 7), PARTITION_PARTIAL);
 	rig_say(r, 0, 1, PEER_COMPARE, before_us + 1, 7, OWNER | COMPLETE, 0);
-	assert_int_equal(state_of(r, 0, 7), PART_COMPLETE);
+	assert_int_equal(state_of(r, 0, 7), PARTITION_COMPLETE);
 	/* An answer to an earlier question. */
 	rig_say(r, 0, 1, PEER_COMPARED, before_us, 8, OWNER | COMPLETE, 0);
-	assert_int_equal(state_of(r, 0, 8), PART_PARTIAL);
+	assert_int_equal(state_of(r, 0, 8), PARTITION_PARTIAL);
 	rig_say(r, 0, 1, PEER_COMPARED, before_us + 1, 8, OWNER | COMPLETE, 0);
-	assert_int_equal(state_of(r, 0, 8), PART_COMPLETE);
+	assert_int_equal(state_of(r, 0, 8), PARTITION_COMPLETE);
 	rig_free(r);
 }
 
@@ -277,7 +277,7 @@ static void it_was_not_complete_then(void **state)
 	now_us = r->now.mono_us;
 	rig_say(r, 0, 1, PEER_COMPARE, now_us, 7, OWNER, 0);
 	rig_say(r, 0, 1, PEER_COMPARED, now_us, 7, OWNER | COMPLETE | DIFFERS, 0);
-	assert_int_equal(state_of(r, 0, 7), PART_PARTIAL);
+	assert_int_equal(state_of(r, 0, 7), PARTITION_PARTIAL);
 	/* Node 0 then pulls from it. */
 	assert_true(rig_until(r, all_complete, 3 * INTERVAL_MS));
 	assert_true(r->sent_of[PEER_PULL] > 0);

@@ -120,7 +120,7 @@ static void overflowed_until_there_is_room(void **state)
 	}
 	limits.max_records = 0;
 	table_set_limits(server_table(r->node[1].server), &limits);
-	rig_run(r, (PARTS_OVERFLOWED_ROUNDS + 1) * INTERVAL_MS);
+	rig_run(r, (PARTITION_OVERFLOWED_ROUNDS + 1) * INTERVAL_MS);
 	assert_int_equal(rig_count(r, 1), 2);
 	assert_int_equal(unsure_of_hits(r, 1), 0);
 	rig_free(r);

@@ -106,10 +106,10 @@ void net_own(struct net *net, const uint8_t *owners, size_t n)
 			net->row[at++] = i;
 }
 
-void net_parts(struct net *net, unsigned node, enum part_state state)
+void net_parts(struct net *net, unsigned node, enum partition_state state)
 {
 	for (uint32_t p = 0; p < TABLE_PARTITIONS; p++)
-		parts_set(server_parts(net->nodes[node].server), p, state);
+		partition_state_set(server_parts(net->nodes[node].server), p, state);
 }
 
 static void node_new(struct net *net, unsigned i)
@@ -422,7 +422,7 @@ struct net *net_new(unsigned nodes, uint8_t replicas, uint8_t quorum)
 	net_publish(net);
 	for (unsigned i = 0; i < nodes; i++) {
 		node_new(net, i);
-		net_parts(net, i, i < replicas ? PART_COMPLETE : PART_NONE);
+		net_parts(net, i, i < replicas ? PARTITION_COMPLETE : PARTITION_NONE);
 	}
 	meet(net);
 	net->carried = 0;

@@ -102,7 +102,7 @@ void net_publish(struct net *net);
 void net_restart(struct net *net, unsigned node);
 
 /* Sets the state of all partitions at a node. */
-void net_parts(struct net *net, unsigned node, enum part_state state);
+void net_parts(struct net *net, unsigned node, enum partition_state state);
 
 /* Sends a client's datagram, in hexadecimal text, to a node. */
 void net_send(struct net *net, unsigned node, const char *from, const char *hex);

@@ -83,9 +83,9 @@ static void who_has_all_says_so(void **state)
 	struct peer_fetched f = fetch(net, OWNER, PEER_FETCH_PAGE, 10, 0);
 	assert_int_equal(f.flags, PEER_FETCHED_COMPLETE | PEER_FETCHED_OWNER);
 	assert_int_equal(f.total, 0);
-	net_parts(net, OWNER, PART_PARTIAL);
+	net_parts(net, OWNER, PARTITION_PARTIAL);
 	assert_int_equal(fetch(net, OWNER, PEER_FETCH_PAGE, 10, 0).flags, PEER_FETCHED_OWNER);
-	net_parts(net, OWNER, PART_COMPLETE);
+	net_parts(net, OWNER, PARTITION_COMPLETE);
 	net_own(net, others, 3);
 	net_publish(net);
 	assert_int_equal(fetch(net, OWNER, PEER_FETCH_SAMPLE, 10, 0).flags, 0);

@@ -85,9 +85,9 @@ static void nothing(void **state)
 	assert_int_equal(a.page[0].cursor, 0);
 	assert_int_equal(a.page[0].digest, 0);
 	assert_int_equal(a.page[0].flags, PEER_PULLED_COMPLETE);
-	parts_set(server_parts(r->node[0].server), 5, PART_PARTIAL);
+	partition_state_set(server_parts(r->node[0].server), 5, PARTITION_PARTIAL);
 	assert_int_equal(ask(r, &q, DATAGRAM).page[0].flags, 0);
-	parts_set(server_parts(r->node[0].server), 5, PART_COMPLETE);
+	partition_state_set(server_parts(r->node[0].server), 5, PARTITION_COMPLETE);
 	rig_free(r);
 	r = rig_new(1, 1, 1);
 	rig_cluster(r, 2);

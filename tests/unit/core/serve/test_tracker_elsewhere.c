@@ -188,7 +188,7 @@ static void owners_that_are_not_complete_are_merged(void **state)
 	struct net *net = *state;
 
 	for (unsigned i = 0; i < net->replicas; i++)
-		net_parts(net, i, PART_PARTIAL);
+		net_parts(net, i, PARTITION_PARTIAL);
 	fill(net, false, 10);
 	net_put(net, 0, HASH, 100, 16, 3600000);
 	net_put(net, 1, HASH, 101, 16, 3600000);
@@ -200,8 +200,8 @@ static void one_complete_owner_is_enough(void **state)
 {
 	struct net *net = *state;
 
-	net_parts(net, 0, PART_PARTIAL);
-	net_parts(net, 2, PART_PARTIAL);
+	net_parts(net, 0, PARTITION_PARTIAL);
+	net_parts(net, 2, PARTITION_PARTIAL);
 	fill(net, false, 300);
 	for (int i = 0; i < 20; i++) {
 		assert_int_equal(
@@ -215,8 +215,8 @@ static void the_only_complete_owner_is_silent(void **state)
 {
 	struct net *net = *state;
 
-	net_parts(net, 0, PART_PARTIAL);
-	net_parts(net, 2, PART_PARTIAL);
+	net_parts(net, 0, PARTITION_PARTIAL);
+	net_parts(net, 2, PARTITION_PARTIAL);
 	fill(net, false, 10);
 	net->nodes[1].paused = true;
 	for (int i = 0; i < 5; i++)

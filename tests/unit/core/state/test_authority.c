@@ -7,7 +7,7 @@
 
 #define PART 7
 
-static struct parts parts;
+static struct partition_states parts;
 static struct view *view;
 
 /* This server is one of three owners, with a complete copy; the write quorum is two. */
@@ -15,7 +15,7 @@ static int setup(void **state)
 {
 	(void)state;
 	memset(&parts, 0, sizeof(parts));
-	parts_set(&parts, PART, PART_COMPLETE);
+	partition_state_set(&parts, PART, PARTITION_COMPLETE);
 	view = view_new(4, 3);
 	assert_non_null(view);
 	view->self = 0;
@@ -46,7 +46,7 @@ static void only_a_complete_owner_answers_alone(void **state)
 	view->self = 3;
 	assert_int_equal(sure(), SURE_OF_NOTHING);
 	view->self = 0;
-	parts_set(&parts, PART, PART_PARTIAL);
+	partition_state_set(&parts, PART, PARTITION_PARTIAL);
 	assert_int_equal(sure(), SURE_OF_NOTHING);
 	assert_int_equal(authority_sure(&parts, NULL, PART), SURE_OF_ALL);
 }
@@ -69,7 +69,7 @@ static void a_miss_does_not_count_before_all_were_compared(void **state)
 {
 	(void)state;
 	view->confirm_misses = false;
-	parts_set_unsynced(&parts, PART, true);
+	partition_state_set_unsynced(&parts, PART, true);
 	assert_int_equal(sure(), SURE_OF_HITS);
 	assert_false(authority_may_deny(&parts, view, PART));
 }
@@ -77,7 +77,7 @@ static void a_miss_does_not_count_before_all_were_compared(void **state)
 static void a_full_table_answers_only_full_replies(void **state)
 {
 	(void)state;
-	parts_set_overflowed(&parts, PART);
+	partition_state_set_overflowed(&parts, PART);
 	assert_true(authority_still_sure(&parts, view, PART, sure(), 5, 5));
 	assert_false(authority_still_sure(&parts, view, PART, sure(), 4, 5));
 	assert_true(authority_may_deny(&parts, view, PART));
@@ -91,7 +91,7 @@ static void a_miss_is_checked_again_after_the_read(void **state)
 	view->confirm_misses = false;
 	enum sure before = sure();
 	assert_true(authority_still_sure(&parts, view, PART, before, 0, 1));
-	parts_set(&parts, PART, PART_NONE);
+	partition_state_set(&parts, PART, PARTITION_NONE);
 	assert_false(authority_still_sure(&parts, view, PART, before, 0, 1));
 }
 

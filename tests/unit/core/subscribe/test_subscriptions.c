@@ -176,11 +176,11 @@ static void the_dead_and_ourselves_are_not_asked(void **state)
 	 * owner. */
 	net->state[1] = PEER_ALIVE;
 	net_own(net, owners, 2);
-	net_parts(net, ASKED, PART_COMPLETE);
+	net_parts(net, ASKED, PARTITION_COMPLETE);
 	net_publish(net);
 	net_run(net, 1000);
 	assert_int_equal(subscribes(net), 1);
-	net_parts(net, ASKED, PART_PARTIAL);
+	net_parts(net, ASKED, PARTITION_PARTIAL);
 	net_publish(net);
 	net_run(net, 1000);
 	assert_int_equal(subscribes(net), 2);

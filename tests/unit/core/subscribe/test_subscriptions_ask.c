@@ -48,7 +48,7 @@ static void a_change_between_a_start_and_the_next_word(void **state)
 	net_run(net, 1000);
 	for (unsigned i = 0; i < OWNERS; i++) {
 		net_restart(net, i);
-		net_parts(net, i, PART_COMPLETE);
+		net_parts(net, i, PARTITION_COMPLETE);
 	}
 	net_send(net, 3, "10.0.0.9:9", PUT);
 	net_run(net, 1000);
@@ -92,7 +92,7 @@ static void an_end_that_was_lost(void **state)
 	watch_done(net);
 	for (unsigned i = 0; i < OWNERS; i++) {
 		net_restart(net, i);
-		net_parts(net, i, PART_COMPLETE);
+		net_parts(net, i, PARTITION_COMPLETE);
 	}
 	net_run(net, SUBSCRIPTION_RENEW_MS + 100);
 	assert_int_equal(net->answer_count, 0);
@@ -123,7 +123,7 @@ static void what_an_owner_has_is_no_change(void **state)
 	expect_done(net, STATUS_STORED);
 	/* It also knows this when it has to get the record from others again. */
 	net_put(net, 0, NET_HASH, 7, version_withdrawal(version_now(net)), LIFE_MS);
-	net_parts(net, 0, PART_PARTIAL);
+	net_parts(net, 0, PARTITION_PARTIAL);
 	net_put(net, 1, NET_HASH, 7, version_now(net) + 4, LIFE_MS);
 	net_ask(net, 0, "00 0004 deadbeef", HAVE_7);
 	net_run(net, 100);

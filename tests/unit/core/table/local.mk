@@ -5,7 +5,7 @@ tests_unit_core_table_all_SOURCES = $(unit_main) tests/unit/core/table/table_che
 	tests/unit/core/table/table_crowd.h tests/unit/core/table/table_one.h \
 	tests/unit/core/table/table_rig.h \
 	tests/unit/core/table/test_blocks.c \
-	tests/unit/core/table/test_deal.c \
+	tests/unit/core/table/test_bucket_split.c \
 	tests/unit/core/table/test_hashset.c \
 	tests/unit/core/table/test_page.c \
 	tests/unit/core/table/test_provread.c \

@@ -6,7 +6,7 @@
 
 #include <assert.h>
 
-#include "core/table/deal.h"
+#include "core/table/bucket_split.h"
 #include "core/table/table_impl.h"
 
 /* What was found in use, to be compared with what is allocated. */

@@ -54,9 +54,9 @@ static struct member_info *add_member(uint8_t number)
 	return m;
 }
 
-static void add_stranger(uint8_t number, enum stranger_fault fault, int64_t ago_ms)
+static void add_stranger(uint8_t number, enum rejected_fault fault, int64_t ago_ms)
 {
-	census.strangers[census.stranger_count++] = (struct stranger){
+	census.rejected[census.rejected_count++] = (struct rejected_sender){
 		.ip = ip_of(number),
 		.fault = (uint8_t)fault,
 		.key_id = 0x3f,
@@ -234,25 +234,25 @@ static void wrong_keys_have_a_name(void **state)
 	add_member(2);
 	census.seeds[0] = (struct addr){ip_of(3), 8471};
 	census.seed_count = 1;
-	add_stranger(9, STRANGER_UNKNOWN_KEY, 0);
+	add_stranger(9, REJECTED_UNKNOWN_KEY, 0);
 	expect(HEALTH_WRONG_KEY, NULL);
-	add_stranger(2, STRANGER_UNKNOWN_KEY, 61000);
+	add_stranger(2, REJECTED_UNKNOWN_KEY, 61000);
 	expect(HEALTH_WRONG_KEY, NULL);
-	add_stranger(3, STRANGER_UNKNOWN_KEY, 1000);
+	add_stranger(3, REJECTED_UNKNOWN_KEY, 1000);
 	expect(HEALTH_WRONG_KEY, "192.0.2.3 encrypts with key 3f, which this server does not have");
 	assert_null(strstr(told[HEALTH_WRONG_KEY], "more"));
-	add_stranger(2, STRANGER_FORGED, 1000);
+	add_stranger(2, REJECTED_FORGED, 1000);
 	expect(HEALTH_WRONG_KEY, "192.0.2.3 encrypts with key 3f");
 	assert_non_null(strstr(told[HEALTH_WRONG_KEY], " (and 1 more)"));
-	census.stranger_count = 0;
+	census.rejected_count = 0;
 	/* A worker saw it after the census took its time. */
-	add_stranger(2, STRANGER_FORGED, -1);
+	add_stranger(2, REJECTED_FORGED, -1);
 	expect(HEALTH_WRONG_KEY, "192.0.2.2 encrypts with a different key than this server's 3f");
-	census.stranger_count = 0;
-	add_stranger(2, STRANGER_IN_CLEAR, 0);
+	census.rejected_count = 0;
+	add_stranger(2, REJECTED_IN_CLEAR, 0);
 	expect(HEALTH_WRONG_KEY, "192.0.2.2 sends unencrypted");
-	census.stranger_count = 0;
-	add_stranger(2, STRANGER_SEALED, 0);
+	census.rejected_count = 0;
+	add_stranger(2, REJECTED_SEALED, 0);
 	expect(HEALTH_WRONG_KEY, "192.0.2.2 encrypts with key 3f, but this server has none");
 }
 
@@ -262,8 +262,8 @@ static void who_is_translated_is_told_what_to_set(void **state)
 {
 	(void)state;
 	add_member(2);
-	add_stranger(9, STRANGER_ELSEWHERE, 0);
-	census.strangers[0].says = ip_of(77);
+	add_stranger(9, REJECTED_ELSEWHERE, 0);
+	census.rejected[0].says = ip_of(77);
 	expect(HEALTH_WRONG_KEY, "192.0.2.9 has our key but reports the address 192.0.2.77: it is "
 				 "behind NAT, so set listen.announce = \"192.0.2.9\" on it");
 	census.clear = true;
@@ -386,9 +386,9 @@ static void the_longest_texts_fit(void **state)
 		m->clock_offset_ms = INT64_MIN;
 		m->profile = (struct peer_profile){.weight = 1, .replicas = 16, .quorum = 16};
 	}
-	for (int i = 0; i < STRANGERS; i++) {
-		add_stranger(0, STRANGER_SEALED, 0);
-		census.strangers[i].ip = census.all[0].id.ip;
+	for (int i = 0; i < REJECTED_MAX; i++) {
+		add_stranger(0, REJECTED_SEALED, 0);
+		census.rejected[i].ip = census.all[0].id.ip;
 	}
 	census_troubles(&census, told);
 	for (int i = HEALTH_WRONG_KEY; i < HEALTH_TROUBLES; i++)
@@ -468,15 +468,15 @@ static void a_suspect_is_a_trouble(void **state)
 static void wrong_keys_as_json(void **state)
 {
 	(void)state;
-	add_stranger(9, STRANGER_UNKNOWN_KEY, 400);
+	add_stranger(9, REJECTED_UNKNOWN_KEY, 400);
 	json_t *object = census_peers(&census);
 	assert_json(only(object, "wrongKeys"),
 		"{\"address\":\"192.0.2.9\",\"fault\":\"unknownKey\",\"keyId\":\"3f\","
 		"\"lastMilliseconds\":400,\"count\":5,\"expected\":false}");
 	json_decref(object);
 	add_member(9);
-	census.stranger_count = 0;
-	add_stranger(9, STRANGER_IN_CLEAR, -1);
+	census.rejected_count = 0;
+	add_stranger(9, REJECTED_IN_CLEAR, -1);
 	object = census_peers(&census);
 	assert_json(only(object, "wrongKeys"),
 		"{\"address\":\"192.0.2.9\",\"fault\":\"inClear\",\"keyId\":null,"

@@ -8,7 +8,7 @@
 
 #include "../../unit.h"
 
-static struct parts parts;
+static struct partition_states parts;
 static struct view *view;
 
 static struct addr server(uint8_t i)
@@ -68,12 +68,12 @@ static json_t *take(uint32_t first, uint32_t count)
 static void all_are_counted(void **state)
 {
 	(void)state;
-	parts_set(&parts, 0, PART_PARTIAL);
-	parts_set(&parts, 2, PART_COMPLETE);
-	parts_set(&parts, 4, PART_COMPLETE);
+	partition_state_set(&parts, 0, PARTITION_PARTIAL);
+	partition_state_set(&parts, 2, PARTITION_COMPLETE);
+	partition_state_set(&parts, 4, PARTITION_COMPLETE);
 	/* Other servers own these partitions. This one counts as keeping them, whatever it has. */
-	parts_set(&parts, 7, PART_COMPLETE);
-	parts_set(&parts, 9, PART_PARTIAL);
+	partition_state_set(&parts, 7, PARTITION_COMPLETE);
+	partition_state_set(&parts, 9, PARTITION_PARTIAL);
 	json_t *object = take(0, 0);
 	assert_json(object,
 		"{\"total\":16384,\"replicas\":2,\"own\":{\"none\":16379,\"partial\":1,"
@@ -88,7 +88,7 @@ static void all_are_counted(void **state)
 static void rows_come_in_pages(void **state)
 {
 	(void)state;
-	parts_set(&parts, 7, PART_PARTIAL);
+	partition_state_set(&parts, 7, PARTITION_PARTIAL);
 	json_t *object = take(6, 2);
 	assert_json(json_object_get(object, "partitions"),
 		"[{\"partition\":6,\"state\":\"none\",\"owners\":[\"192.0.2.0:8471\","

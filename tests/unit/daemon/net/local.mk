@@ -5,7 +5,7 @@ tests_unit_daemon_net_all_LDADD = $(daemon_test_ldadd) -ldl
 tests_unit_daemon_net_all_SOURCES = $(unit_main) \
 	tests/unit/daemon/net/test_address_file.c \
 	tests/unit/daemon/net/test_fdstore.c \
-	tests/unit/daemon/net/test_given.c \
+	tests/unit/daemon/net/test_inherited.c \
 	tests/unit/daemon/net/test_latency.c \
 	tests/unit/daemon/net/test_listeners.c \
 	tests/unit/daemon/net/test_netstat.c \

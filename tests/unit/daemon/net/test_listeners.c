@@ -13,7 +13,7 @@
  * opens a port owns it. */
 #define HEAD "ports: { client = 18470;"
 
-static struct given none;
+static struct inherited none;
 
 static void load(struct conf *conf, const char *text)
 {
@@ -141,7 +141,7 @@ static void a_reply_port_that_is_taken_is_told(void **state)
 
 /* Opens a socket as systemd would. With ReusePort= other sockets of the same user can share its
  * address. */
-static int open_given(struct given *g, const char *address, bool reuse)
+static int open_given(struct inherited *g, const char *address, bool reuse)
 {
 	struct sockaddr_storage ss;
 	struct addr at;
@@ -158,16 +158,16 @@ static int open_given(struct given *g, const char *address, bool reuse)
 }
 
 static void open_with(
-	struct listeners *l, const struct conf *conf, size_t workers, struct given *given)
+	struct listeners *l, const struct conf *conf, size_t workers, struct inherited *inherited)
 {
 	struct faults f = {0};
 
-	assert_int_equal(listeners_open(l, conf, workers, given, &f), 0);
+	assert_int_equal(listeners_open(l, conf, workers, inherited, &f), 0);
 }
 
 static void a_given_socket_is_taken_and_joined(void **state)
 {
-	static struct given given;
+	static struct inherited inherited;
 	struct listeners l;
 	struct conf conf;
 
@@ -175,14 +175,14 @@ static void a_given_socket_is_taken_and_joined(void **state)
 	load(&conf,
 		"listen: { address = \"127.0.0.31\"; client_addresses = ( \"127.0.0.32\" ); " HEAD
 		" }; };");
-	int other = open_given(&given, "127.0.0.31:18471", false);
-	int fd = open_given(&given, "127.0.0.32:18470", false);
-	open_with(&l, &conf, 2, &given);
+	int other = open_given(&inherited, "127.0.0.31:18471", false);
+	int fd = open_given(&inherited, "127.0.0.32:18470", false);
+	open_with(&l, &conf, 2, &inherited);
 	assert_int_equal(l.in[1].fd, fd);
 	assert_int_equal(l.out[1].fd, fd);
 	assert_true(l.in[0].fd >= 0 && l.in[2].fd >= 0 && l.in[3].fd >= 0);
-	assert_int_equal(given.sockets[0].fd, other);
-	assert_int_equal(given.sockets[1].fd, -1);
+	assert_int_equal(inherited.sockets[0].fd, other);
+	assert_int_equal(inherited.sockets[1].fd, -1);
 	listeners_close(&l);
 	close(other);
 	conf_fini(&conf);
@@ -190,7 +190,7 @@ static void a_given_socket_is_taken_and_joined(void **state)
 
 static void several_given_sockets_are_one_workers_each(void **state)
 {
-	static struct given given;
+	static struct inherited inherited;
 	struct listeners l;
 	struct conf conf;
 	int fds[3];
@@ -198,11 +198,11 @@ static void several_given_sockets_are_one_workers_each(void **state)
 	(void)state;
 	load(&conf, "listen: { address = \"127.0.0.31\"; " HEAD " }; };");
 	for (size_t i = 0; i < 3; i++)
-		fds[i] = open_given(&given, "127.0.0.31:18470", true);
-	open_with(&l, &conf, 2, &given);
+		fds[i] = open_given(&inherited, "127.0.0.31:18470", true);
+	open_with(&l, &conf, 2, &inherited);
 	assert_int_equal(l.in[0].fd, fds[0]);
 	assert_int_equal(l.in[1].fd, fds[1]);
-	assert_int_equal(given.sockets[2].fd, fds[2]);
+	assert_int_equal(inherited.sockets[2].fd, fds[2]);
 	listeners_close(&l);
 	close(fds[2]);
 	conf_fini(&conf);
@@ -210,7 +210,7 @@ static void several_given_sockets_are_one_workers_each(void **state)
 
 static void what_the_workers_leave_in_the_store_is_surplus(void **state)
 {
-	static struct given given;
+	static struct inherited inherited;
 	struct listeners l;
 	struct conf conf;
 	int fds[4];
@@ -220,17 +220,17 @@ static void what_the_workers_leave_in_the_store_is_surplus(void **state)
 		"listen: { address = \"127.0.0.31\"; client_addresses = ( \"127.0.0.32\" ); " HEAD
 		" }; };");
 	for (size_t i = 0; i < 4; i++) {
-		fds[i] = open_given(&given, "127.0.0.32:18470", true);
-		given.sockets[i].role = i < 3 ? FDSTORE_CLIENT : FDSTORE_PEER;
+		fds[i] = open_given(&inherited, "127.0.0.32:18470", true);
+		inherited.sockets[i].role = i < 3 ? FDSTORE_CLIENT : FDSTORE_PEER;
 	}
-	open_with(&l, &conf, 1, &given);
+	open_with(&l, &conf, 1, &inherited);
 	assert_int_equal(l.in[1].fd, fds[0]);
 	assert_int_equal(l.surplus_count, 2);
 	for (size_t i = 0; i < 2; i++) {
 		assert_int_equal(l.surplus[i].socket.fd, fds[1 + i]);
 		assert_int_equal(l.surplus[i].listener, 1);
 	}
-	assert_int_equal(given.sockets[3].fd, fds[3]);
+	assert_int_equal(inherited.sockets[3].fd, fds[3]);
 	listeners_close(&l);
 	close(fds[3]);
 	conf_fini(&conf);
@@ -240,7 +240,7 @@ static void what_the_workers_leave_in_the_store_is_surplus(void **state)
  * user. */
 static void a_given_socket_of_another_user_is_one_workers(void **state)
 {
-	static struct given given;
+	static struct inherited inherited;
 	uint64_t since = log_newest(), lost;
 	struct listeners l;
 	struct log_line line;
@@ -251,9 +251,9 @@ static void a_given_socket_of_another_user_is_one_workers(void **state)
 		skip();
 	load(&conf, "listen: { address = \"127.0.0.31\"; " HEAD " }; };");
 	assert_int_equal(seteuid(65534), 0);
-	int fd = open_given(&given, "127.0.0.31:18470", false);
+	int fd = open_given(&inherited, "127.0.0.31:18470", false);
 	assert_int_equal(seteuid(0), 0);
-	open_with(&l, &conf, 3, &given);
+	open_with(&l, &conf, 3, &inherited);
 	assert_int_equal(l.in[0].fd, fd);
 	for (size_t i = 1; i < 3; i++) {
 		assert_int_equal(l.in[i].fd, -1);

@@ -15,7 +15,7 @@
 #define PORTS   "client = 18480; peer = 18481; keepalive = 18482;"
 #define WORKERS 3
 
-static struct given none;
+static struct inherited none;
 
 static void load(struct conf *conf, const char *text)
 {

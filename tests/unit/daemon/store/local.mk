@@ -3,7 +3,7 @@ check_PROGRAMS += tests/unit/daemon/store/all
 tests_unit_daemon_store_all_LDADD = $(daemon_test_ldadd)
 tests_unit_daemon_store_all_SOURCES = $(unit_main) tests/unit/daemon/store/statefile_rig.h \
 	tests/unit/daemon/store/test_boot_id.c \
-	tests/unit/daemon/store/test_complaint.c \
+	tests/unit/daemon/store/test_error_log.c \
 	tests/unit/daemon/store/test_waiters.c \
 	tests/unit/daemon/store/test_membersfile.c \
 	tests/unit/daemon/store/test_readback.c \

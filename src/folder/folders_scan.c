@@ -1,0 +1,304 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/* Scans folders for the files in them. */
+#include <errno.h>
+#include <poll.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "sys/clock.h"
+#include "folder/folders_impl.h"
+
+#define SLICE_MS 20
+
+#define ROOTS_MS 2000 /* how often to check that the shared folders still exist */
+
+/* The pause between full scans. It is BLIND_MS if some folders cannot be watched. Otherwise it is
+ * SELDOM_MS, to catch what inotify misses, such as writes through a hard link outside the folders.
+ * It is always at least AGAIN_TIMES the duration of the last scan. */
+#define BLIND_MS    2000
+#define SELDOM_MS   600000
+#define AGAIN_TIMES 50
+#define LATE_MS     60000 /* warn the user if the pause is longer than this */
+
+void scan_add(struct folders *f, struct entry *folder)
+{
+	if (folder == f->reading)
+		f->reread = true;
+	if (folder->held)
+		return;
+	folder->held = true;
+	folder->next = f->unread;
+	f->unread = folder;
+}
+
+/* ---- Full scans ---- */
+
+void scan_all(struct folders *f)
+{
+	f->scan_ms = f->rest_ms + 1;
+}
+
+static void begin(struct folders *f, uint64_t now_ms)
+{
+	f->scan_ms = 0;
+	f->all = true;
+	f->round++;
+	f->blind = false;
+	f->began_ms = now_ms;
+	for (size_t i = 0; i < f->root_count; i++)
+		if (f->roots[i].folder) {
+			f->roots[i].folder->round = f->round;
+			scan_add(f, f->roots[i].folder);
+		}
+}
+
+static void end(struct folders *f)
+{
+	uint64_t now_ms = clock_boot_ms();
+
+	f->all = false;
+	f->took_ms = now_ms - f->began_ms;
+	f->rest_ms = now_ms + f->took_ms;
+	files_sweep(f);
+}
+
+static void plan_next(struct folders *f)
+{
+	uint64_t least_ms = f->blind ? BLIND_MS : SELDOM_MS, pause_ms = f->took_ms * AGAIN_TIMES;
+	char text[160];
+	uint64_t due_ms = clock_boot_ms() + (pause_ms > least_ms ? pause_ms : least_ms);
+
+	if (f->scan_ms == 0 || due_ms < f->scan_ms)
+		f->scan_ms = due_ms;
+	f->planned_blind = f->blind;
+	if (!f->blind || pause_ms < LATE_MS || f->told_seldom)
+		return;
+	f->told_seldom = true;
+	snprintf(text, sizeof(text),
+		"some folders do not report changes, and a scan of all folders takes long: new "
+		"files there are seen after up to %u minutes",
+		(unsigned)((pause_ms + f->took_ms) / 60000 + 1));
+	events_send(f, &(struct folders_event){.kind = FOLDERS_NOTE, .text = text});
+}
+
+/* Schedules a full scan if the mount table has changed, which inotify does not report. On a machine
+ * with containers mounts may change all the time, so these scans too are limited to 2% of the
+ * time. */
+static void check_mounts(struct folders *f)
+{
+	struct pollfd mounts = {.fd = f->mounts_fd, .events = POLLPRI};
+	uint64_t due_ms = f->rest_ms + f->took_ms * AGAIN_TIMES + 1;
+
+	if (poll(&mounts, 1, 0) > 0 && (f->scan_ms == 0 || due_ms < f->scan_ms))
+		f->scan_ms = due_ms;
+}
+
+/* ---- What is in a folder ---- */
+
+bool scan_is_shared(const struct folders *f, const struct entry *folder, const char *name)
+{
+	const char *only = roots_only(f, folder);
+
+	return only[0] ? strcmp(only, name) == 0 : !folders_is_partial(name);
+}
+
+static void found_folder(struct folders *f, struct entry *parent, const char *name)
+{
+	struct entry *e = tree_find(&f->tree, parent, name);
+
+	if (e && e->state != ENTRY_FOLDER) {
+		files_lost(f, e);
+		e = NULL;
+	}
+	if (!e) {
+		pthread_mutex_lock(&f->lock);
+		e = tree_add(&f->tree, parent, name, ENTRY_FOLDER);
+		pthread_mutex_unlock(&f->lock);
+	}
+	if (!e) {
+		events_trouble(f, parent, ENOMEM, NULL);
+		return;
+	}
+	e->round = f->round;
+	scan_add(f, e);
+}
+
+static bool means_gone(int error)
+{
+	return error == ENOENT || error == ENOTDIR || error == ELOOP;
+}
+
+/* Handles one name in a folder. st is valid only if error is 0. A path that the user has also named
+ * directly is skipped here, so that it counts only once. */
+static void found(struct folders *f, struct entry *folder, const char *name, const struct stat *st,
+	int error, bool complete)
+{
+	struct entry *e;
+
+	if (means_gone(error) || !scan_is_shared(f, folder, name) || roots_have(f, folder, name)) {
+		if ((e = tree_find(&f->tree, folder, name)))
+			files_lost(f, e);
+	} else if (error) {
+		files_found_closed(f, folder, name, error);
+	} else if (S_ISDIR(st->st_mode)) {
+		found_folder(f, folder, name);
+	} else if (S_ISREG(st->st_mode)) {
+		files_found(f, folder, name, st, complete);
+	} else {
+		files_found_other(f, folder, name, S_ISLNK(st->st_mode));
+	}
+}
+
+static bool is_remote(const struct entry *folder)
+{
+	while (folder && folder->kind != BENEATH_REMOTE)
+		folder = folder->parent;
+	return folder;
+}
+
+void scan_name(struct folders *f, struct entry *folder, const char *name, bool complete)
+{
+	struct fs_thread *p = f->fs;
+
+	if (f->interrupted || folder->hung || !tree_path(folder, p->path))
+		return;
+	size_t len = strlen(p->path), room = sizeof(p->path) - len;
+	if ((size_t)snprintf(p->path + len, room, "/%s", name) >= room)
+		p->error = ENAMETOOLONG;
+	else if (!fs_thread_set_base(p, tree_root(folder)->fd))
+		p->error = errno;
+	/* a local inode that was just used is cached, and cannot block */
+	else if (!is_remote(folder))
+		fs_thread_stat(p);
+	else if (!hang_call(f, fs_thread_stat, folder, NULL))
+		return;
+	found(f, folder, name, &p->st, p->error, complete);
+}
+
+static void cannot_read(struct folders *f, struct entry *e, int err)
+{
+	if (means_gone(err)) {
+		if (e->parent) /* a shared folder is handled by roots_check() */
+			files_lost(f, e);
+		return;
+	}
+	f->blind |= e->kind == BENEATH_REMOTE; /* no event comes when the error ends, so poll */
+	if (e->inside > 0 && e->reason == FOLDERS_NO_REASON)
+		scan_all(f); /* the full scan drops the files that were in it */
+	events_left_out(f, e, FOLDERS_UNREADABLE, err);
+}
+
+static void close_this(struct folders *f)
+{
+	struct entry *e = f->reading;
+
+	f->reading = NULL;
+	e->held = false;
+	if (e->gone)
+		free(e);
+	else if (f->reread)
+		scan_add(f, e);
+	f->reread = false;
+}
+
+/* Processes the batch of names that the helper thread has read. */
+static void take_names(struct folders *f)
+{
+	const struct fs_thread *p = f->fs;
+	struct entry *folder = f->reading;
+
+	for (size_t i = 0; i < p->count; i++)
+		found(f, folder, p->names[i].name, &p->names[i].st, p->names[i].error, true);
+	if (p->error)
+		cannot_read(f, folder, p->error);
+	else if (!p->dir)
+		events_left_out(f, folder, FOLDERS_NO_REASON, 0);
+	if (p->error || !p->dir)
+		close_this(f);
+}
+
+static void take_folder(struct folders *f, struct entry *e)
+{
+	const struct fs_thread *p = f->fs;
+
+	pthread_mutex_lock(&f->lock);
+	f->last_place = e->place;
+	e->place = p->place;
+	e->kind = (uint8_t)p->kind;
+	pthread_mutex_unlock(&f->lock);
+	e->device = (uint32_t)p->st.st_dev;
+	if (!f->once)
+		watch_add(f, e, p->watch);
+}
+
+/* Opens the next folder, and reads its first names. */
+static void open_next(struct folders *f)
+{
+	struct entry *e = f->unread;
+	struct fs_thread *p = f->fs;
+
+	f->unread = e->next;
+	e->next = NULL;
+	f->reading = e;
+	e->hung = !e->gone && hang_has_folder(f, e);
+	if (e->gone || e->hung) {
+		close_this(f);
+		return;
+	}
+	p->events = f->once ? 0 : WATCH_EVENTS;
+	strcpy(p->only, roots_only(f, e));
+	errno = ENAMETOOLONG;
+	if (!tree_path(e, p->path) || !fs_thread_set_base(p, tree_root(e)->fd)) {
+		cannot_read(f, e, errno);
+		close_this(f);
+	} else if (!hang_call(f, fs_thread_open_folder, e, NULL)) {
+		close_this(f);
+	} else {
+		if (p->count > 0 || !p->error)
+			take_folder(f, e);
+		take_names(f);
+	}
+}
+
+static void read_on(struct folders *f)
+{
+	struct entry *e = f->reading;
+
+	/* If the helper thread that had the folder open was abandoned in another call, read the
+	 * folder again from its start. */
+	f->reread |= !f->fs->dir;
+	if (!e->gone && !e->hung && f->fs->dir && hang_call(f, fs_thread_read_folder, e, NULL))
+		take_names(f);
+	else
+		close_this(f);
+}
+
+void scan_run(struct folders *f, uint64_t now_ms)
+{
+	uint64_t end_ms;
+
+	if (f->roots_ms != 0 && f->roots_ms <= now_ms) {
+		hang_check(f, now_ms);
+		roots_check(f);
+		check_mounts(f);
+		f->roots_ms = f->once ? 0 : clock_boot_ms() + ROOTS_MS;
+	}
+	now_ms = clock_boot_ms();
+	end_ms = now_ms + SLICE_MS;
+	if (scan_done(f) && f->scan_ms != 0 && f->scan_ms <= now_ms)
+		begin(f, now_ms);
+	while (!scan_done(f) && !f->interrupted && clock_boot_ms() < end_ms)
+		if (f->reading)
+			read_on(f);
+		else
+			open_next(f);
+	if (!scan_done(f) || f->interrupted)
+		return;
+	if (f->all)
+		end(f);
+	/* Schedule the next full scan. Schedule it sooner if a folder that cannot be watched has
+	 * appeared meanwhile. */
+	if (!f->once && (f->scan_ms == 0 || (f->blind && !f->planned_blind)))
+		plan_next(f);
+}

@@ -1,0 +1,86 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/*
+ * fs_thread: makes file system calls in a thread that can be abandoned.
+ *
+ * A call on a mount whose server is gone may never return, and cannot be interrupted. So the
+ * thread owns everything that its call reads and writes, including the descriptors. The caller
+ * fills in the arguments, starts the call, and touches no field until the call has returned. The
+ * caller may free the struct at any time.
+ */
+#ifndef DHT_FOLDER_FS_THREAD_H
+#define DHT_FOLDER_FS_THREAD_H
+
+#include <dirent.h>
+#include <pthread.h>
+
+#include "folder/beneath.h"
+#include "folder/root_path.h"
+
+#define FS_THREAD_NAMES 64 /* the most names that one call reads from a folder */
+
+struct fs_thread;
+
+typedef void fs_thread_call(struct fs_thread *p);
+
+struct fs_thread_name {
+	char name[NAME_MAX + 1];
+	struct stat st; /* for a folder only st_mode is set: stat() could hang on a mount point */
+	int error;      /* why st is not known, or 0 */
+};
+
+struct fs_thread {
+	/* Arguments. */
+	int base; /* the folder that path is relative to; see fs_thread_set_base() */
+	char path[PATH_MAX];
+	char only[NAME_MAX + 1]; /* read only this name from the folder; "": all names */
+	uint32_t events;         /* the mask for inotify; 0: do not watch the folder */
+	struct root_path where;  /* the shared folder to open or check; the call updates it */
+
+	/* Results. */
+	int error;   /* an errno, or 0 */
+	bool is_new; /* `where` now leads to a different folder than before */
+	int fd;      /* that new folder, or -1; the caller takes it and sets -1 */
+	struct stat st;
+	enum beneath_kind kind;
+	uint64_t place; /* stands in for the inode number; see beneath_place() */
+	int watch;      /* the inotify watch descriptor, or a negative errno */
+	struct fs_thread_name names[FS_THREAD_NAMES];
+	size_t count;
+	DIR *dir; /* NULL: there are no more names */
+
+	/* Private. */
+	int inotify_fd;
+	pthread_t thread;
+	pthread_mutex_t lock;
+	pthread_cond_t changed;
+	fs_thread_call *call; /* NULL: no call is in progress */
+	bool freed;
+	bool is_left; /* it was freed during a call, so its thread has to clean up */
+};
+
+/* Starts the thread. inotify_fd is duplicated, and may be -1. Returns NULL with errno on failure.
+ */
+struct fs_thread *fs_thread_new(int inotify_fd);
+
+/* Frees p without waiting for a call in progress. p may be NULL. */
+void fs_thread_free(struct fs_thread *p);
+
+/* Sets p->base to a duplicate of folder. Returns false with errno on failure. */
+bool fs_thread_set_base(struct fs_thread *p, int folder);
+
+/* Starts a call in the thread. A call that cannot hang may be made directly instead. */
+void fs_thread_start(struct fs_thread *p, fs_thread_call *call);
+
+/* Waits up to wait_ms for the call, and returns whether it has finished. */
+bool fs_thread_wait(struct fs_thread *p, unsigned wait_ms);
+
+/* ---- The calls, each with its arguments ─▶ results ---- */
+
+fs_thread_call fs_thread_open_root;  /* where ─▶ is_new, where, fd, error */
+fs_thread_call fs_thread_check_root; /* like fs_thread_open_root, but only if `where` has changed */
+fs_thread_call fs_thread_stat;       /* base, path ─▶ st, error */
+/* base, path, events ─▶ st, kind, place, watch, and as below */
+fs_thread_call fs_thread_open_folder;
+fs_thread_call fs_thread_read_folder; /* p->only ─▶ names, count, dir, error */
+
+#endif

@@ -1,0 +1,222 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+#include "folder/hash_cache.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <libgen.h>
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/file.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "base/checksum.h"
+#include "sys/replace.h"
+
+#define BLOCK     16 /* records that are read together */
+#define DAYS_KEPT 30
+/* mixed into the checksums; change it with the format */
+#define FORMAT UINT64_C(0x6468742073686101)
+
+struct record {
+	struct stamp stamp;
+	uint32_t day; /* when it was last used, in days since 1970 */
+	uint8_t sha256[32];
+	uint64_t check;
+};
+
+static uint64_t check_of(const struct record *r)
+{
+	return checksum64(r, offsetof(struct record, check)) ^ FORMAT;
+}
+
+static int compare(const struct stamp *a, const struct stamp *b)
+{
+	return memcmp(a, b, sizeof(*a));
+}
+
+/* ---- Reading ---- */
+
+/* Reads a block, and returns the number of records in it. It does not validate them. */
+static size_t read_block(int fd, size_t number, struct record block[static BLOCK])
+{
+	const size_t size = BLOCK * sizeof(*block);
+	ssize_t len = pread(fd, block, size, (off_t)(number * size));
+
+	return len > 0 ? (size_t)len / sizeof(*block) : 0;
+}
+
+/* Like read_block(), but returns 0 if a checksum is wrong or the records are not sorted. */
+static size_t read_checked(int fd, size_t number, struct record block[static BLOCK])
+{
+	size_t count = read_block(fd, number, block);
+
+	for (size_t i = 0; i < count; i++)
+		if (block[i].check != check_of(&block[i]) ||
+			(i > 0 && compare(&block[i - 1].stamp, &block[i].stamp) >= 0))
+			return 0;
+	return count;
+}
+
+static void forget(struct hash_cache *m)
+{
+	free(m->starts);
+	m->starts = NULL;
+	m->count = 0;
+	if (m->fd >= 0)
+		close(m->fd);
+	m->fd = -1;
+}
+
+/* Validates the whole file, and builds the index of each block's first stamp. */
+static bool read_starts(struct hash_cache *m, size_t size)
+{
+	struct record block[BLOCK];
+	struct stamp last = {0};
+
+	m->count = size / sizeof(*block);
+	m->starts = calloc(m->count / BLOCK + 1, sizeof(*m->starts));
+	if (!m->starts || size % sizeof(*block) != 0)
+		return false;
+	for (size_t i = 0; i * BLOCK < m->count; i++) {
+		size_t left = m->count - i * BLOCK;
+		if (read_checked(m->fd, i, block) != (left < BLOCK ? left : BLOCK))
+			return false;
+		if (i > 0 && compare(&last, &block[0].stamp) >= 0)
+			return false;
+		m->starts[i] = block[0].stamp;
+		last = block[BLOCK - 1].stamp;
+	}
+	return true;
+}
+
+static void load(struct hash_cache *m)
+{
+	struct stat st;
+
+	forget(m);
+	m->fd = open(m->path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
+	if (m->fd >= 0 && (fstat(m->fd, &st) != 0 || !S_ISREG(st.st_mode) ||
+				  st.st_uid != geteuid() || !read_starts(m, (size_t)st.st_size)))
+		forget(m);
+}
+
+bool hash_cache_init(struct hash_cache *m, const char *path)
+{
+	*m = (struct hash_cache){.fd = -1, .path = path ? strdup(path) : NULL};
+	if (m->path)
+		load(m);
+	return m->path || !path;
+}
+
+void hash_cache_fini(struct hash_cache *m)
+{
+	forget(m);
+	free(m->path);
+}
+
+bool hash_cache_find(
+	const struct hash_cache *m, const struct stamp *stamp, uint8_t sha256[static 32])
+{
+	size_t low = 0, high = (m->count + BLOCK - 1) / BLOCK, count;
+	struct record block[BLOCK];
+
+	/* Binary search for the last block whose first stamp is not above stamp. */
+	while (high - low > 1) {
+		size_t middle = low + (high - low) / 2;
+		if (compare(&m->starts[middle], stamp) <= 0)
+			low = middle;
+		else
+			high = middle;
+	}
+	count = high > 0 ? read_block(m->fd, low, block) : 0;
+	for (size_t i = 0; i < count; i++)
+		if (compare(&block[i].stamp, stamp) == 0 && block[i].check == check_of(&block[i])) {
+			memcpy(sha256, block[i].sha256, sizeof(block[i].sha256));
+			return true;
+		}
+	return false;
+}
+
+/* ---- Writing ---- */
+
+static int compare_items(const void *a, const void *b)
+{
+	const struct hash_cache_item *one = a, *other = b;
+
+	return compare(one->stamp, other->stamp);
+}
+
+static void write_record(FILE *file, struct record *r)
+{
+	r->check = check_of(r);
+	(void)fwrite(r, sizeof(*r), 1, file);
+}
+
+/* Writes the new file: a sorted merge of the items and the unexpired records of the old file. */
+static void write_all(
+	const struct hash_cache *old, FILE *file, const struct hash_cache_item *items, size_t count)
+{
+	uint32_t today = (uint32_t)(time(NULL) / 86400);
+	struct record block[BLOCK];
+	size_t at = 0;
+
+	for (size_t i = 0; i <= old->count; i++) {
+		struct record *r = &block[i % BLOCK];
+		if (i < old->count && i % BLOCK == 0 &&
+			read_checked(old->fd, i / BLOCK, block) == 0)
+			i = old->count;
+		for (; at < count; at++) {
+			struct record own = {.stamp = *items[at].stamp, .day = today};
+			int order = i < old->count ? compare(&own.stamp, &r->stamp) : -1;
+			if (order > 0)
+				break;
+			if (order == 0)
+				r->day = 0; /* expire the old record: the new one replaces it */
+			if (at > 0 && compare(items[at - 1].stamp, items[at].stamp) == 0)
+				continue; /* a hard link to the file before */
+			memcpy(own.sha256, items[at].sha256, sizeof(own.sha256));
+			write_record(file, &own);
+		}
+		if (i < old->count && r->day + DAYS_KEPT > today)
+			write_record(file, r);
+	}
+}
+
+static int replace_cache(struct hash_cache *m, const struct hash_cache_item *items, size_t count)
+{
+	char temp[PATH_MAX];
+	struct replace r = {.folder = AT_FDCWD, .name = m->path, .temp = temp};
+
+	if (snprintf(temp, sizeof(temp), "%s.new", m->path) >= (int)sizeof(temp))
+		return ENAMETOOLONG;
+	replace_open(&r, 0600);
+	if (replace_stream(&r)) {
+		load(m);
+		write_all(m, r.file, items, count);
+	}
+	int err = replace_finish(&r);
+	if (err == 0)
+		load(m);
+	return err;
+}
+
+int hash_cache_save(struct hash_cache *m, struct hash_cache_item *items, size_t count)
+{
+	char folder[PATH_MAX];
+	int lock, err;
+
+	if (!m->path)
+		return 0;
+	if (count > 0)
+		qsort(items, count, sizeof(*items), compare_items);
+	snprintf(folder, sizeof(folder), "%s", m->path);
+	lock = open(dirname(folder), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	if (lock < 0)
+		return errno;
+	err = flock(lock, LOCK_EX | LOCK_NB) != 0 ? errno : replace_cache(m, items, count);
+	close(lock);
+	return err;
+}
