@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: BSD-2-Clause
 """dht put, get and drop --stdin handle each line as it comes, in memory that does not grow."""
+import fcntl
 import json
+import os
 import pathlib
 import re
 import subprocess
@@ -99,8 +101,13 @@ class Stream(lab.FolderTest):
 
     def test_a_signal_withdraws_while_neither_stream_is_read(self):
         keys = hashes(3000)
-        keeper = self.start("put", "--keep", "--withdraw", *WHERE)
-        self.say(keeper, *keys[:-1], *["nonsense"] * 3000, keys[-1])
+        # All lines wait when it starts, so the bad ones are among the first that it reads.
+        reading, writing = os.pipe()
+        self.addCleanup(os.close, reading)
+        self.addCleanup(os.close, writing)
+        fcntl.fcntl(writing, fcntl.F_SETPIPE_SZ, 1 << 20)
+        os.write(writing, "\n".join([*keys[:-1], *["nonsense"] * 3000, keys[-1], ""]).encode())
+        keeper = self.start("put", "--keep", "--withdraw", *WHERE, stdin=reading)
         lab.wait_for(lambda: self.has(keys[-1]), "the last line is announced")
         keeper.terminate()
         self.assertEqual(keeper.wait(lab.PATIENCE), 0)

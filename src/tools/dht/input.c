@@ -275,6 +275,10 @@ static void add_lines(struct input *in, size_t most, struct fault *f)
 			fprintf(in->warnings, "dht: %s: the line is left out\n", f->message);
 			*f = (struct fault){0};
 			in->unreadable++;
+			/* Standard error may block, so leave the rest until the caller has given
+			 * us a stream that does not. */
+			if (in->warnings == stderr)
+				break;
 		}
 		append_all(in, line.hashes, line.count, f);
 		for (size_t i = first; i < in->count; i++)
