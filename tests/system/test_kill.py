@@ -8,6 +8,7 @@ second each, and the servers quick timeouts. Otherwise all are patient.
 """
 import collections
 import itertools
+import math
 import random
 import sys
 import threading
@@ -26,6 +27,7 @@ TRIES = SERVERS if lab.TIMING else lab.PATIENCE
 RUNS, AGAIN = 3, 0.2  # how often dht is run, and the seconds between that
 PAUSE = lab.size(0.01, 0.002)  # seconds between requests
 KNOWN = 200
+FIND_S = 0.7  # MEMBER_FIND_MS: after this a starting server works without the seeds that are silent
 
 
 def told(tries):
@@ -57,7 +59,8 @@ class Bytes(threading.Thread):
             said.append((address, answer and answer[11:].hex()))
             self.silent += answer is None
             # A server gives up on owners that stall, and then answers with what it has.
-            if answer and (lab.TIMING or time.monotonic() - start < 0.9 * fleet.READ_S):
+            hasty = lab.TIMING or time.monotonic() - start < 0.9 * fleet.READ_S
+            if answer and hasty and not self.test.may_have_given_up([address], start):
                 self.wrong.append(f"{what}: {said}, {time.monotonic() - start:.2f} s, "
                                   f"{self.test.dead} is dead")
         self.faults.append(f"{what}: {said}, {self.test.dead} is dead")
@@ -85,12 +88,11 @@ class Bytes(threading.Thread):
         while not self.test.stopping.wait(PAUSE):
             self.look_up(self.rng.choice(self.test.known))
             if self.rng.random() < 0.3:
-                key = self.rng.randbytes(32)
+                key, start = self.rng.randbytes(32), time.monotonic()
                 by = self.ask(f"announce {key.hex()}",
                               lambda t, key=key: raw.announce(t, [key], "192.0.2.7", 80),
                               lambda a, t: a[0] == raw.DONE and raw.done_of(a, t)[1] == [0])
-                # A starting server whose seeds get no CPU for MEMBER_FIND_MS stores by itself.
-                if lab.TIMING or by != self.test.dead:
+                if not self.test.may_have_given_up([by], start):
                     self.look_up(key)
         for client in self.clients.values():
             client.close()
@@ -105,26 +107,32 @@ class Program(threading.Thread):
         self.tries, self.faults, self.slowest = collections.Counter(), [], 0
 
     def dht(self, *arguments):
+        """Returns the servers that it was given, if it has succeeded."""
         start, said = time.monotonic(), []
         patience = () if lab.TIMING else ("--tries", "30")
         for n in range(1, RUNS + 1):
-            servers = ",".join(self.rng.sample(self.test.addresses, SERVERS))
-            run = fleet.read(lambda servers=servers: lab.dht("-S", servers, *patience, *arguments),
+            servers = self.rng.sample(self.test.addresses, SERVERS)
+            command = ("-S", ",".join(servers), *patience, *arguments)
+            run = fleet.read(lambda command=command: lab.dht(*command),
                              lambda run: run.returncode == 0)
             if run.returncode == 0:
                 self.tries[n] += 1
                 self.slowest = max(self.slowest, time.monotonic() - start)
-                return
+            if run.returncode == 0 or self.test.may_have_given_up(servers, start):
+                return servers if run.returncode == 0 else None
             said.append((servers, run.returncode, run.stderr))
             time.sleep(AGAIN)
         self.faults.append(f"dht {arguments}: {said}, {self.test.dead} is dead")
+        return None
 
     def run(self):
         while not self.test.stopping.wait(20 * PAUSE):
             one = self.rng.randbytes(32).hex()
             self.dht("get", self.rng.choice(self.test.known).hex())
-            self.dht("put", "--ip", "192.0.2.7", one)
-            self.dht("get", one)
+            start = time.monotonic()
+            servers = self.dht("put", "--ip", "192.0.2.7", one)
+            if servers and not self.test.may_have_given_up(servers, start):
+                self.dht("get", one)
 
 
 class Killed(unittest.TestCase):
@@ -138,7 +146,15 @@ class Killed(unittest.TestCase):
                         *[key.hex() for key in self.known])
         self.assertEqual(run.returncode, 0, run.stderr)
         self.dead = None
+        self.starts = []  # of servers that came back: [address, started, has met all]
         self.stopping = threading.Event()
+
+    def may_have_given_up(self, addresses, since):
+        """Whether one of these servers may have been working without its seeds at some time after
+        `since`. On a busy machine they may get no CPU for FIND_S."""
+        return not lab.TIMING and any(
+            address in addresses and met > max(since, started + 0.9 * FIND_S) and
+            time.monotonic() > started + 0.9 * FIND_S for address, started, met in self.starts)
 
     def let_work(self, seconds):
         """Waits for so long, and until each client has made some requests."""
@@ -159,8 +175,10 @@ class Killed(unittest.TestCase):
         self.let_work(self.rng.uniform(0, 4 if KILLS > 1 else 1))
         self.fleet.servers.remove(victim)
         victim.end()
+        self.starts.append([victim.address, time.monotonic(), math.inf])
         self.fleet.add(address=victim.address)
         self.fleet.wait_members(5)
+        self.starts[-1][2] = time.monotonic()
         self.let_work(0)
         self.dead = None
 
