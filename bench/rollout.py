@@ -224,9 +224,7 @@ def pulling(bed: Bed, count: int, title: str, *options: str) -> None:
         "version": "0.1", "http": {"addr": ":5000"},
         "storage": {"filesystem": {"rootdirectory": "files"}}}))
     registry.start("docker-registry", "serve", "registry.json")
-    (hosts / "_default").mkdir(parents=True)
-    (hosts / "_default/hosts.toml").write_text(
-        f'[host."http://{testbed.LOCAL}"]\ncapabilities = ["pull"]\n')
+    assert running("dht", "mirror", "add", "--dir", str(hosts))(registry)
     for machine in rest:
         (machine.home / blobs).mkdir(parents=True)
         (machine.home / "containerd.toml").write_text(

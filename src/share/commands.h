@@ -6,6 +6,7 @@
 #include "tools/common/subcommand.h"
 
 extern const struct subcommand cmd_fetch;
+extern const struct subcommand cmd_mirror;
 extern const struct subcommand cmd_progress;
 extern const struct subcommand cmd_share;
 

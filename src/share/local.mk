@@ -5,10 +5,15 @@ noinst_LTLIBRARIES += libshare.la
 libshare_la_SOURCES = \
 	src/share/access.c src/share/access.h \
 	src/share/cmd_fetch.c \
+	src/share/cmd_mirror.c \
 	src/share/cmd_progress.c \
 	src/share/cmd_share.c \
 	src/share/commands.h \
 	src/share/config.c src/share/config.h \
+	src/share/containerd/config_check.c src/share/containerd/config_check.h \
+	src/share/containerd/hosts.c src/share/containerd/hosts.h \
+	src/share/containerd/hosts_text.c src/share/containerd/hosts_text.h \
+	src/share/containerd/toml.c src/share/containerd/toml.h \
 	src/share/download/download.c src/share/download/download.h \
 	src/share/download/download_impl.h \
 	src/share/download/from_line.c \

@@ -1,12 +1,13 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* dht-share: the program that dht runs for its commands `share`, `fetch` and `progress`. Users type
- * 'dht share' and so on, so it calls itself dht in messages. */
+/* dht-share: the program that dht runs for its commands `share`, `fetch`, `progress` and `mirror`.
+ * Users type 'dht share' and so on, so it calls itself dht in messages. */
 #include <stddef.h>
 
 #include "share/commands.h"
 #include "tools/dht/session.h"
 
-static const struct subcommand *const commands[] = {&cmd_share, &cmd_fetch, &cmd_progress, NULL};
+static const struct subcommand *const commands[] = {
+	&cmd_share, &cmd_fetch, &cmd_progress, &cmd_mirror, NULL};
 
 static const struct program program = {
 	.name = "dht",

@@ -13,7 +13,6 @@ import re
 import tarfile
 
 import lab
-import manual
 import namespaces
 
 NETWORK, REGISTRY = "192.0.2.0/24", "192.0.2.1"
@@ -36,13 +35,6 @@ http: { addr: ":5000" }
 
 def digest(data):
     return hashlib.sha256(data).hexdigest()
-
-
-def hosts_toml():
-    """The file by which containerd asks other machines, as the manual shows it."""
-    text, = (command.text for block in manual.blocks("dht-share-recipes.7")
-             for command in block.commands() if "/_default/hosts.toml <<" in command.text)
-    return text.partition("<<'END'\n")[2].removesuffix("END")
 
 
 class Image:
@@ -109,11 +101,11 @@ class Site(namespaces.Site):
 
     def __init__(self):
         super().__init__("recipes", "dht-share")
-        self.put(hosts_toml(), f"{CERTS}/_default/hosts.toml")
         self.put(REGISTRY_CONF, "/srv/registry.yml")
         self.put(f'listen: {{ address = "{REGISTRY}"; }};\nstorage: {{ mode = "off"; }};\n',
                  "/srv/dht.conf")
         self.network = self.wire.plug(REGISTRY)
+        self.run(self.network, "dht", "mirror", "add")
         self.start(self.network, "directory", "dhtd", "-c", "/srv/dht.conf")
         self.registry = None
         self.log = self.path("/srv/registry.log")

@@ -92,12 +92,11 @@ class Recipes(unittest.TestCase):
 
     def test_02_containerd(self):
         """The second machine gets the image though the registry has stopped."""
-        self.follow("mkdir", *self.hosts)
-        self.follow("hosts.toml", *self.hosts)
-        pull = self.commands[0]
         for host in self.hosts:  # this registry has no TLS, which needs a folder of its own
-            host.machine.put(f'server = "http://{FIRST}:5000"\n' + images.hosts_toml(),
+            host.machine.put(f'server = "http://{FIRST}:5000"\n',
                              f"{images.CERTS}/{FIRST}:5000/hosts.toml")
+        self.follow("dht mirror add", *self.hosts)
+        pull = self.commands[0]
         self.kubernetes_uses_them()
         images.push(self.first.network, FIRST, self.image)
         self.follow("ctr images pull", self.first)

@@ -19,6 +19,7 @@ gate_tests = \
 	tests/system/test_limit_rate.py \
 	tests/system/test_reload.py \
 	tests/system/test_ports.py \
+	tests/system/test_mirror.py \
 	tests/system/test_nemesis.py \
 	tests/system/test_restart.py \
 	tests/system/test_members.py \

@@ -13,10 +13,13 @@ static const struct subcommand fetch = {
 	.name = "fetch", .summary = "get a file or a folder by its hash", .program = SHARE_PROGRAM};
 static const struct subcommand progress = {
 	.name = "progress", .summary = "show each machine of a rollout", .program = SHARE_PROGRAM};
+static const struct subcommand mirror = {.name = "mirror",
+	.summary = "let containerd get images from machines nearby",
+	.program = SHARE_PROGRAM};
 
 static const struct subcommand *const commands[] = {&cmd_get, &cmd_put, &cmd_drop, &cmd_want,
-	&share, &fetch, &progress, &cmd_hash, &cmd_index, &cmd_join_client, &cmd_ping, &cmd_servers,
-	&cmd_exit, &cmd_bench, NULL};
+	&share, &fetch, &progress, &mirror, &cmd_hash, &cmd_index, &cmd_join_client, &cmd_ping,
+	&cmd_servers, &cmd_exit, &cmd_bench, NULL};
 
 static const struct slip slips[] = {
 	{"status peers partitions stats metrics monitor report explain export import config reload "

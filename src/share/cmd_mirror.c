@@ -1,0 +1,254 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/* dht mirror: makes dht share containerd's mirror, and undoes that. */
+#include <errno.h>
+#include <limits.h>
+#include <poll.h>
+#include <signal.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/exitcode.h"
+#include "share/commands.h"
+#include "share/containerd/config_check.h"
+#include "share/containerd/hosts.h"
+#include "tools/common/interrupt.h"
+#include "tools/common/render.h"
+#include "tools/dht/session.h"
+
+#define DEFAULT_DIR "/etc/containerd/certs.d"
+#define DEFAULT_URL "http://127.0.0.1:8480"
+#define URL_CHARS   "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789.-_:[]"
+#define URL_MAX     300
+#define KEEP_MS     5000
+
+struct mirror_args {
+	const char *dir, *url, *config;
+	bool keep;
+};
+
+static const struct opt options[] = {
+	{"dir", 0, OPT_TEXT, "FOLDER", "containerd's config_path (" DEFAULT_DIR ")",
+		offsetof(struct mirror_args, dir), 0, 0, NULL},
+	{"url", 0, OPT_TEXT, "URL", "where dht share listens (" DEFAULT_URL ")",
+		offsetof(struct mirror_args, url), 0, 0, NULL},
+	{"containerd-config", 0, OPT_TEXT, "FILE", "the file to check (config.toml beside FOLDER)",
+		offsetof(struct mirror_args, config), 0, 0, NULL},
+	{"keep", 0, OPT_FLAG, NULL, "keep adding it until interrupted, then remove it",
+		offsetof(struct mirror_args, keep), 0, 0, NULL},
+	{0},
+};
+
+static const struct column columns[] = {
+	{.key = "result", .title = "RESULT"},
+	{.key = "file", .title = "FILE", .cut = CUT_START},
+	{0},
+};
+
+struct mirror {
+	struct console *console;
+	const struct mirror_args *given;
+	struct hosts_job job;
+	char url[URL_MAX];
+	/* The results of one pass over the folder. */
+	json_t *files, *warnings;
+	size_t failed;
+	json_t *told; /* the warnings of the pass before, which --keep does not repeat */
+};
+
+static void add_warning(void *arg, const char *line)
+{
+	struct mirror *m = arg;
+	json_t *text = render_text(m->console, line), *old;
+	size_t i;
+
+	json_array_append_new(m->warnings, text);
+	json_array_foreach(m->told, i, old) if (json_equal(old, text)) return;
+	console_warn(m->console, "%s", line);
+}
+
+static void add_file(void *arg, const char *path, enum hosts_change change, const char *why)
+{
+	static const char *const results[] = {[HOSTS_FILE_ADDED] = "added",
+		[HOSTS_FILE_REMOVED] = "removed",
+		[HOSTS_FILE_UNCHANGED] = "unchanged",
+		[HOSTS_FILE_FOREIGN] = "present",
+		[HOSTS_FILE_FAILED] = "failed"};
+	struct mirror *m = arg;
+	json_t *row = json_pack(
+		"{s:s, s:o}", "result", results[change], "file", render_text(m->console, path));
+
+	m->failed += change == HOSTS_FILE_FAILED;
+	if (change == HOSTS_FILE_FAILED)
+		add_warning(m, why);
+	else if (why && change == HOSTS_FILE_ADDED)
+		console_note(m->console, "%s: %s", path, why);
+	if (m->given->keep && (change == HOSTS_FILE_ADDED || change == HOSTS_FILE_REMOVED))
+		(void)render_event(m->console, columns, json_incref(row));
+	json_array_append_new(m->files, row);
+}
+
+static void begin_pass(struct mirror *m)
+{
+	json_decref(m->files);
+	json_decref(m->told);
+	m->told = m->warnings;
+	m->files = json_array();
+	m->warnings = json_array();
+	m->failed = 0;
+}
+
+/* Without the usual file, containerd runs on its defaults, and version 1 then has no
+ * config_path. */
+static void check_config(struct mirror *m)
+{
+	const char *file = m->given->config, *dir = m->job.dir;
+	char beside[PATH_MAX], line[PATH_MAX + 200];
+	size_t len = strlen(dir);
+
+	while (len > 1 && dir[len - 1] == '/')
+		len--;
+	while (len > 0 && dir[len - 1] != '/')
+		len--;
+	snprintf(beside, sizeof(beside), "%.*sconfig.toml", (int)len, dir);
+	int error = config_check(file ? file : beside, dir, add_warning, m);
+	if (error == 0 || (error == ENOENT && !file && strcmp(dir, DEFAULT_DIR) != 0))
+		return;
+	snprintf(line, sizeof(line),
+		"cannot read %s: %s: Kubernetes asks the mirror only if containerd's config_path "
+		"names this folder",
+		file ? file : beside, strerror(error));
+	add_warning(m, line);
+}
+
+static int add(struct mirror *m, struct fault *f)
+{
+	begin_pass(m);
+	if (hosts_add(&m->job, f) == 0)
+		check_config(m);
+	return f->status;
+}
+
+static int show_files(struct mirror *m)
+{
+	int status = m->failed == 0                          ? EXIT_DONE
+	             : m->failed < json_array_size(m->files) ? EXIT_PARTIAL
+	                                                     : EXIT_FAILED;
+
+	if (m->given->keep)
+		return status;
+	return render_rows(m->console, columns, "files",
+		json_pack("{s:O, s:O}", "files", m->files, "warnings", m->warnings), status);
+}
+
+static int run_remove(struct mirror *m)
+{
+	begin_pass(m);
+	if (hosts_remove(&m->job, &m->console->fault) != 0)
+		return m->console->fault.status;
+	if (json_array_size(m->files) == 0)
+		console_note(m->console, "no file in %s has lines of dht mirror", m->job.dir);
+	return show_files(m);
+}
+
+/* Adds the mirror again and again, because registries get folders and certificates later, and k3s
+ * writes the files anew at each start. */
+static int run_keep(struct mirror *m)
+{
+	struct pollfd signals = {.fd = interrupt_open(), .events = POLLIN};
+
+	if (signals.fd < 0)
+		return fault_set(&m->console->fault, EXIT_FAILED, "system", NULL,
+			"cannot wait for signals: %s", strerror(errno));
+	/* A closed log must not end the program before it has removed the mirror. */
+	signal(SIGPIPE, SIG_IGN);
+	int status = add(m, &m->console->fault);
+	while (status == 0 && poll(&signals, 1, KEEP_MS) <= 0) {
+		struct fault f = {0};
+		if (add(m, &f) != 0)
+			add_warning(m, f.message);
+	}
+	close(signals.fd);
+	return status ? status : run_remove(m);
+}
+
+static int run_add(struct mirror *m)
+{
+	for (size_t i = 0; i < m->job.count; i++)
+		if (!hosts_is_registry(m->job.registries[i]))
+			return fault_set(&m->console->fault, EXIT_USAGE, "usage",
+				"write it as in an image's name, such as docker.io or "
+				"registry.example:5000",
+				"'%s' is not the name of a registry", m->job.registries[i]);
+	umask(022);
+	if (m->given->keep)
+		return run_keep(m);
+	return add(m, &m->console->fault) != 0 ? m->console->fault.status : show_files(m);
+}
+
+/* Copies the URL without a final slash. */
+static int read_url(struct mirror *m, const char *url)
+{
+	size_t scheme = strncmp(url, "http://", 7) == 0 ? 7 : 0;
+	size_t len = scheme + strspn(url + scheme, URL_CHARS);
+
+	if (scheme == 0 || len == scheme || len >= URL_MAX || url[len + (url[len] == '/')])
+		return fault_set(&m->console->fault, EXIT_USAGE, "usage",
+			"write it as " DEFAULT_URL, "--url: '%s' is not the URL of a dht share",
+			url);
+	memcpy(m->url, url, len);
+	return 0;
+}
+
+static int run_action(struct mirror *m, const char *action)
+{
+	struct fault *f = &m->console->fault;
+
+	if (strcmp(action, "add") == 0)
+		return run_add(m);
+	if (strcmp(action, "remove") != 0)
+		return fault_set(f, EXIT_USAGE, "usage", "dht mirror add, or dht mirror remove",
+			*action ? "'%s' is no action" : "no action is given%s", action);
+	if (m->job.count > 0 || m->given->keep)
+		return fault_set(f, EXIT_USAGE, "usage", NULL,
+			"only dht mirror add takes registries and --keep");
+	return run_remove(m);
+}
+
+static int mirror_run(const struct invocation *v)
+{
+	const struct mirror_args *given = v->args;
+	struct session *s = v->context;
+	struct mirror m = {.console = &s->console, .given = given};
+
+	m.job = (struct hosts_job){.dir = given->dir ? given->dir : DEFAULT_DIR,
+		.url = m.url,
+		.registries = v->argv + (v->argc > 0),
+		.count = v->argc > 0 ? (size_t)v->argc - 1 : 0,
+		.report = add_file,
+		.arg = &m};
+	if (!*m.job.dir)
+		return fault_set(&s->console.fault, EXIT_USAGE, "usage", NULL, "--dir is empty");
+	int status = read_url(&m, given->url ? given->url : DEFAULT_URL);
+	if (status == 0)
+		status = run_action(&m, v->argc > 0 ? v->argv[0] : "");
+	json_decref(m.files);
+	json_decref(m.warnings);
+	json_decref(m.told);
+	return status;
+}
+
+const struct subcommand cmd_mirror = {
+	.name = "mirror",
+	.operands = "add|remove [REGISTRY]...",
+	.operands_max = SUBCOMMAND_OPERANDS,
+	.summary = "let containerd get images from machines nearby",
+	.notes = "add makes dht share the first mirror of these registries, or of all. remove\n"
+		 "undoes that. Other mirrors and certificates keep working.\n"
+		 "Exit status: 7 if some files could not be changed.",
+	.options = {options},
+	.args_size = sizeof(struct mirror_args),
+	.example = "dht mirror add docker.io registry.example:5000",
+	.run = mirror_run,
+};
