@@ -74,6 +74,7 @@ libshare_la_SOURCES = \
 	src/share/serve/lend.c src/share/serve/lend.h \
 	src/share/serve/manifest.c src/share/serve/manifest.h \
 	src/share/serve/metrics.c src/share/serve/metrics.h \
+	src/share/serve/proxy.c src/share/serve/proxy.h \
 	src/share/serve/relay.c src/share/serve/relay.h \
 	src/share/serve/discovery.c src/share/serve/discovery.h \
 	src/share/serve/reports.c src/share/serve/reports.h \

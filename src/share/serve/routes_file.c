@@ -17,6 +17,7 @@
 #include "share/serve/upload.h"
 #include "share/serve/manifest.h"
 #include "share/serve/metrics.h"
+#include "share/serve/proxy.h"
 #include "share/serve/relay.h"
 #include "share/serve/throttle.h"
 #include "share/peers/neighbours.h"
@@ -43,6 +44,9 @@ struct wanted {
 	struct throttle *throttle; /* NULL: the response has no rate limit */
 	bool has_table;            /* the response says that /v1/pieces/ has the file's table */
 	const char *zone;          /* the label to send, or NULL */
+	/* Set for a local program that could not follow a redirect (proxy.h). */
+	struct lookup *proxy_lookup;
+	_Atomic(uint64_t) *proxy_bytes;
 };
 
 bool routes_read_hash(const char *text, uint8_t out[static 32])
@@ -112,7 +116,8 @@ static void answer_file(const struct wanted *w, int fd, uint64_t size, const cha
 		headers[count++] = (struct http_header){HEAD_PIECES, "yes"};
 	if (w->zone && *w->zone)
 		headers[count++] = (struct http_header){ZONE_HEADER, w->zone};
-	count_result(w, stream && w->is_container ? METRICS_RELAYED : METRICS_HERE);
+	count_result(
+		w, stream && (w->is_container || w->proxy_lookup) ? METRICS_RELAYED : METRICS_HERE);
 	if (w->throttle && throttle_wrap(w->throttle, fd, stream, &paced)) {
 		snprintf(rate, sizeof(rate), "%" PRIu64, throttle_rate(w->throttle));
 		headers[count++] = (struct http_header){HEAD_LIMIT, rate};
@@ -173,14 +178,30 @@ static void redirect(const struct wanted *w, const struct lookup_answer *found)
 		&(struct http_answer){.status = 307, .headers = headers, .header_count = count});
 }
 
-/* The lookup module's callback: redirects to the providers, or explains why there are none. */
+static void answer_by_proxy(const struct wanted *w, const struct lookup_answer *found)
+{
+	const struct proxy_job job = {
+		w->request, w->hash, w->etag, found, w->proxy_lookup, w->proxy_bytes};
+	struct http_stream stream;
+	uint64_t size;
+
+	if (proxy_open(&job, &stream, &size))
+		answer_file(w, -1, size, "application/octet-stream", &stream);
+	else
+		answer_nobody(w, 404, "No machine that has this file reports its size.\n");
+}
+
+/* The lookup module's callback: leads the client to the providers, or explains why there are none.
+ */
 static void answer_found(void *arg, int error, const struct lookup_answer *found)
 {
 	struct wanted *w = arg;
 	char line[160 + PEER_ERROR_TEXT_MAX] = "Nobody has announced this file.\n";
 	char failure[PEER_ERROR_TEXT_MAX] = "";
 
-	if (found->count > 0) {
+	if (found->count > 0 && w->proxy_lookup) {
+		answer_by_proxy(w, found);
+	} else if (found->count > 0) {
 		redirect(w, found);
 	} else if (error != 0) {
 		snprintf(line, sizeof(line), "The lookup at the dht servers failed: %s.\n",
@@ -228,6 +249,14 @@ static void ask_others(const struct routes *routes, struct wanted *w)
 	job.client = client.ip;
 	job.is_for_another = w->is_container && !routes_is_own(&client, &local) &&
 	                     !neighbours_is_guest(&client.ip);
+	/* Another machine is still redirected: it must prove to the provider that it has the key.
+	 */
+	if (!w->is_container && routes->must_relay && routes_is_own(&client, &local)) {
+		w->throttle = NULL;
+		w->zone = NULL;
+		w->proxy_lookup = routes->lookup;
+		w->proxy_bytes = &routes->counts->relayed_bytes;
+	}
 	if (w->is_container)
 		relay_start(routes->relays, &job);
 	else

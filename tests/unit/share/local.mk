@@ -49,6 +49,10 @@ tests_unit_share_fetch_test_dest_SOURCES = $(unit_main) tests/unit/share/fetch/t
 tests_unit_share_fetch_test_dest_LDADD = $(share_test_ldadd)
 tests_unit_share_fetch_test_dest_LDFLAGS = $(AM_LDFLAGS) -no-install -Wl,--wrap=geteuid
 
+check_PROGRAMS += tests/unit/share/serve/test_proxy
+tests_unit_share_serve_test_proxy_SOURCES = $(unit_main) tests/unit/share/serve/test_proxy.c
+tests_unit_share_serve_test_proxy_LDADD = $(share_test_ldadd)
+
 check_PROGRAMS += tests/unit/share/serve/test_routes
 tests_unit_share_serve_test_routes_SOURCES = $(unit_main) tests/unit/share/serve/test_routes.c
 tests_unit_share_serve_test_routes_LDADD = $(share_test_ldadd)

@@ -9,6 +9,8 @@
 
 #include "folder/folders.h"
 #include "share/peers/lookup.h"
+#include "share/serve/metrics.h"
+#include "share/serve/proxy.h"
 #include "share/serve/relay.h"
 
 #include "../../http/ask.h"
@@ -113,6 +115,14 @@ void relay_start(struct relays *all, const struct relay_job *job)
 	job->answer(job->arg, is(job->sha256, AWAY) ? &file : NULL);
 }
 
+bool proxy_open(const struct proxy_job *job, struct http_stream *stream, uint64_t *size)
+{
+	(void)job;
+	*stream = (struct http_stream){read_away, close_away, NULL};
+	*size = 5;
+	return true;
+}
+
 void lookup_list(struct lookup *f, const struct dht_hash *hash, lookup_listed *done, void *arg)
 {
 	struct dht_provider providers[30] = {{.port = 8000, .ttl_s = 1790}};
@@ -151,16 +161,18 @@ void lookup_put(struct lookup *f, bool withdraw, const struct dht_hash *hashes, 
 
 static struct http_server *server;
 static struct addr at;
+static struct routes routes;
 
 static int start(void **state)
 {
 	static int something;
-	static struct routes routes;
+	static struct metrics_counts counts;
 	struct http_conf conf = {
 		.listen = &at, .listen_count = 1, .handle = routes_handle, .arg = &routes};
 	char reason[HTTP_REASON];
 
 	(void)state;
+	routes.counts = &counts;
 	routes.folders = (struct folders *)(void *)&something;
 	routes.lookup = (struct lookup *)(void *)&something;
 	routes.relays = (struct relays *)(void *)&something;
@@ -240,6 +252,18 @@ static void a_file_from_elsewhere(void **state)
 	has("HTTP/1.1 404 ");
 	assert_int_equal(asked, 0);
 	assert_string_equal(get("/sha256/" HERE "?hop=1"), "here\n");
+}
+
+static void with_a_share_key_local_programs_are_not_redirected(void **state)
+{
+	(void)state;
+	routes.must_relay = true;
+	assert_string_equal(get("/sha256/" AWAY), "away\n");
+	has("Digest: SHA-256=u7u7u7u7u7u7u7u7u7u7u7u7u7u7u7u7u7u7u7u7u7s=\r\n");
+	has_not("192.0.2.");
+	assert_int_equal(routes.counts->requests[METRICS_RELAYED], 1);
+	assert_non_null(strstr(get("/sha256/" NOWHERE), "announced this file: 2."));
+	routes.must_relay = false;
 }
 
 static void a_file_from_nowhere(void **state)
@@ -504,6 +528,7 @@ UNIT_MAIN()
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_file_from_here),
 		cmocka_unit_test(a_file_from_elsewhere),
+		cmocka_unit_test(with_a_share_key_local_programs_are_not_redirected),
 		cmocka_unit_test(a_file_from_nowhere),
 		cmocka_unit_test(odd_paths),
 		cmocka_unit_test(methods),

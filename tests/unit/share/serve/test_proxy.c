@@ -1,0 +1,199 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/* Asks a server that answers by proxy, from providers with faults. The lookup module is a
+ * stand-in. */
+#include "share/serve/proxy.h"
+
+#include <curl/curl.h>
+#include <stdatomic.h>
+
+#include "base/hex.h"
+#include "base/sha256.h"
+
+#include "../../http/ask.h"
+
+#define SIZE 900000 /* several times the proxy's buffer */
+
+enum kind { GOOD, LIAR, QUITTER, REFUSER, KINDS };
+
+static char data[SIZE + 1], etag[80];
+static uint8_t hash[32];
+static struct http_server *front, *providers[KINDS];
+static struct lookup_answer found;
+static _Atomic(uint64_t) loaded;
+static atomic_uint barred_port;
+
+void lookup_bar(
+	struct lookup *f, const struct peer_error *t, const uint8_t *sha256, uint32_t span_ms)
+{
+	(void)f;
+	(void)sha256;
+	(void)span_ms;
+	barred_port = t->provider.port;
+}
+
+bool lookup_is_barred(
+	struct lookup *f, const struct addr *provider, const uint8_t sha256[static 32])
+{
+	(void)f;
+	(void)sha256;
+	return provider->port == barred_port;
+}
+
+static ssize_t provide(void *arg, uint64_t at, void *buffer, size_t max)
+{
+	enum kind kind = *(enum kind *)arg;
+	size_t n = max < 1000 ? max : 1000;
+
+	if (kind == QUITTER && at > SIZE / 2)
+		return -1;
+	memcpy(buffer, data + at, n);
+	if (kind == LIAR && at == 0)
+		*(char *)buffer = '!';
+	return (ssize_t)n;
+}
+
+static void ignore(void *arg)
+{
+	(void)arg;
+}
+
+static void answer_with(struct http_request *r, uint64_t size, const struct http_stream *stream)
+{
+	const struct http_file file = {-1, size, etag};
+
+	http_answer(r, &(struct http_answer){.status = 200, .file = &file, .stream = stream});
+}
+
+static void as_provider(void *arg, struct http_request *r)
+{
+	if (*(enum kind *)arg == REFUSER || http_header(r, "Authorization"))
+		http_answer(r, &(struct http_answer){.status = 404, .body = "no", .length = 2});
+	else
+		answer_with(r, SIZE, &(struct http_stream){provide, ignore, arg});
+}
+
+static void as_front(void *arg, struct http_request *r)
+{
+	const struct proxy_job job = {r, hash, etag, &found, NULL, &loaded};
+	struct http_stream stream;
+	uint64_t size;
+
+	(void)arg;
+	if (proxy_open(&job, &stream, &size))
+		answer_with(r, size, &stream);
+	else
+		http_answer(r, &(struct http_answer){.status = 404});
+}
+
+static struct http_server *serve(void (*handle)(void *, struct http_request *), void *arg)
+{
+	struct addr at;
+	struct http_conf conf = {.listen = &at, .listen_count = 1, .handle = handle, .arg = arg};
+	struct http_server *server;
+	char reason[HTTP_REASON];
+
+	assert_int_equal(addr_parse("127.88.3.2:0", 0, &at), 0);
+	assert_int_equal(http_start(&server, &conf, reason), 0);
+	return server;
+}
+
+static int start(void **state)
+{
+	static enum kind kinds[] = {GOOD, LIAR, QUITTER, REFUSER};
+	struct sha256_ctx sum;
+	char hex[65];
+
+	(void)state;
+	curl_global_init(CURL_GLOBAL_DEFAULT);
+	for (size_t i = 0; i < SIZE; i++)
+		data[i] = (char)('a' + (i + i / 101) % 26);
+	sha256_init(&sum);
+	sha256_update(&sum, SIZE, (const uint8_t *)data);
+	sha256_result(&sum, hash);
+	hex_encode(hash, sizeof(hash), hex);
+	snprintf(etag, sizeof(etag), "\"sha256:%s\"", hex);
+	for (size_t i = 0; i < KINDS; i++)
+		providers[i] = serve(as_provider, &kinds[i]);
+	front = serve(as_front, NULL);
+	return 0;
+}
+
+static int stop(void **state)
+{
+	(void)state;
+	http_stop(front);
+	for (size_t i = 0; i < KINDS; i++)
+		http_stop(providers[i]);
+	curl_global_cleanup();
+	return 0;
+}
+
+static void offer(enum kind first, enum kind second)
+{
+	found = (struct lookup_answer){.count = 2,
+		.providers = {http_address(providers[first], 0),
+			http_address(providers[second], 0)},
+		.sizes = {SIZE, SIZE}};
+	loaded = barred_port = 0;
+}
+
+static const char *ask(const char *lines)
+{
+	const struct addr at = http_address(front, 0);
+
+	return ask_from(&at, NULL, lines, "");
+}
+
+#define GET "GET / HTTP/1.1\r\nAuthorization: secret\r\n"
+
+static void only_what_is_wanted_is_loaded(void **state)
+{
+	(void)state;
+	offer(GOOD, GOOD);
+	assert_string_equal(ask("HEAD / HTTP/1.1\r\n"), "");
+	has("Content-Length: 900000\r\n");
+	ask(GET "Range: bytes=900000-\r\n");
+	has("HTTP/1.1 416 ");
+	assert_int_equal(loaded, 0);
+	assert_string_equal(ask(GET "Range: bytes=-10\r\n"), data + SIZE - 10);
+	assert_memory_equal(ask(GET "Range: bytes=0-4\r\n"), "abcde", 6);
+	assert_int_equal(loaded, 15);
+	assert_string_equal(ask(GET), data);
+	assert_int_equal(loaded, 15 + SIZE);
+}
+
+static void the_next_provider_resumes(void **state)
+{
+	(void)state;
+	offer(QUITTER, GOOD);
+	assert_string_equal(ask(GET), data);
+	assert_int_equal(loaded, SIZE);
+	offer(REFUSER, GOOD);
+	assert_string_equal(ask(GET "Range: bytes=7-\r\n"), data + 7);
+	offer(QUITTER, REFUSER);
+	assert_in_range(strlen(ask(GET)), 0, SIZE - 1);
+}
+
+static void wrong_bytes_never_make_a_whole_file(void **state)
+{
+	(void)state;
+	offer(LIAR, GOOD);
+	assert_in_range(strlen(ask(GET "Range: bytes=0-\r\n")), 0, SIZE - 1);
+	assert_string_equal(ask(GET), data);
+	found.sizes[0] = 0;
+	assert_string_equal(ask(GET), data);
+	found.sizes[1] = UINT64_MAX;
+	ask(GET);
+	has("HTTP/1.1 404 ");
+}
+
+UNIT_MAIN()
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(only_what_is_wanted_is_loaded),
+		cmocka_unit_test(the_next_provider_resumes),
+		cmocka_unit_test(wrong_bytes_never_make_a_whole_file),
+	};
+
+	return cmocka_run_group_tests(tests, start, stop);
+}
