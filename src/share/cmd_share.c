@@ -48,7 +48,7 @@ static const struct opt options[] = {
 		offsetof(struct share_args, metrics), 0, 0, NULL},
 	{"neighbours", 0, OPT_TEXTS, "NETWORK", "networks to fetch from for local programs",
 		offsetof(struct share_args, neighbours), 0, 0, NULL},
-	{"zone", 0, OPT_TEXT, "NAME", "this machine's rack or site (its /24 or /64)",
+	{"zone", 0, OPT_ANY_TEXT, "NAME", "this machine's rack or site (its /24 or /64)",
 		offsetof(struct share_args, zone), 0, 0, NULL},
 	{"ttl", 0, OPT_SECONDS, "T", "lifetime of each announcement (30m)",
 		offsetof(struct share_args, ttl_s), 1, TTL_MAX_S, NULL},

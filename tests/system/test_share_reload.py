@@ -94,7 +94,7 @@ class Reload(test_share.ShareTest):
         for name in ("hosts", "nsswitch.conf"):
             mounts.mount(str(self.home / name), f"/etc/{name}", "none", mounts.BIND)
             self.addCleanup(mounts.unmount, f"/etc/{name}")
-        words = ("-S", "late.example", "--to", NETWORK, self.folder)
+        words = ("-S", "late.example", "--zone=", "--to", NETWORK, self.folder)
         self.refuses(3, "late.example:8470 has no address", *words)
         for is_stopped in (True, False):
             sharer = self.share("--wait-for-servers", f"--metrics=[{ADDRESS}]:8481", *words)

@@ -130,7 +130,8 @@ int opts_assign(
 	switch (o->kind) {
 	case OPT_FLAG: *(bool *)place = true; return 0;
 	case OPT_TEXT:
-		if (!*value)
+	case OPT_ANY_TEXT:
+		if (!*value && o->kind == OPT_TEXT)
 			return value_fault(name, value, "it must not be empty", f);
 		*(const char **)place = value;
 		return 0;

@@ -20,13 +20,14 @@
 #define OPTS_TEXTS_MAX 256
 
 enum opt_kind {
-	OPT_FLAG,    /* bool */
-	OPT_TEXT,    /* const char *, borrowed from argv */
-	OPT_TEXTS,   /* struct opt_texts */
-	OPT_NUMBER,  /* uint32_t */
-	OPT_MS,      /* uint32_t: a time in milliseconds */
-	OPT_SECONDS, /* uint32_t: a time in whole seconds */
-	OPT_CHOICE,  /* int: 1 for the first of choices */
+	OPT_FLAG,     /* bool */
+	OPT_TEXT,     /* const char *, borrowed from argv */
+	OPT_ANY_TEXT, /* the same, but it may be empty, as a variable that is not set */
+	OPT_TEXTS,    /* struct opt_texts */
+	OPT_NUMBER,   /* uint32_t */
+	OPT_MS,       /* uint32_t: a time in milliseconds */
+	OPT_SECONDS,  /* uint32_t: a time in whole seconds */
+	OPT_CHOICE,   /* int: 1 for the first of choices */
 };
 
 struct opt_texts {
