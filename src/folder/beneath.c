@@ -152,18 +152,26 @@ int beneath_stat(int folder, const char *path, struct stat *st)
 	return err;
 }
 
+bool beneath_path_of(int fd, char path[static PATH_MAX])
+{
+	char link[32];
+
+	snprintf(link, sizeof(link), "/proc/self/fd/%d", fd);
+	ssize_t len = readlink(link, path, PATH_MAX - 1);
+	path[len > 0 ? len : 0] = '\0';
+	return path[0] == '/';
+}
+
 uint64_t beneath_place(int folder)
 {
 	static const unsigned long without_numbers[] = {MSDOS_SUPER_MAGIC, 0x2011bab0 /* exFAT */,
 		FUSE_SUPER_MAGIC, 0x786f4256 /* VirtualBox */};
-	char link[32], target[PATH_MAX];
-	ssize_t len;
+	char path[PATH_MAX];
 
 	if (!is_on(folder, without_numbers, sizeof(without_numbers) / sizeof(without_numbers[0])))
 		return 0;
-	snprintf(link, sizeof(link), "/proc/self/fd/%d", folder);
-	len = readlink(link, target, sizeof(target));
-	return keyed_hash64(key, target, len > 0 ? (size_t)len : 0);
+	(void)beneath_path_of(folder, path);
+	return keyed_hash64(key, path, strlen(path));
 }
 
 uint64_t beneath_place_of(uint64_t folder, const char *name)

@@ -428,7 +428,7 @@ int folders_open(struct folders *f, const uint8_t sha256[static 32], uint64_t *s
 		/* If only the ctime differs, the file has usually just gained or lost a hard link,
 		 * which inotify does not report. Hash it again to be sure. */
 		if (!stamp_same_contents(&known, &now) || st.st_size > CONFIRM_MAX ||
-			!hasher_confirms(fd, sha256)) {
+			!hasher_confirms(fd, st.st_size, sha256)) {
 			close(fd);
 			fd = -1;
 		}

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /* The files that this machine's downloads write: partial files, and hashes that are verified. */
-#include <stdio.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -20,23 +19,13 @@ bool folders_is_partial(const char *name)
 	return strcmp(name + (digits > 0 ? 65 + digits : 64), ".part") == 0;
 }
 
-static bool path_of(int fd, char target[static PATH_MAX])
-{
-	char proc[32];
-
-	snprintf(proc, sizeof(proc), "/proc/self/fd/%d", fd);
-	ssize_t len = readlink(proc, target, PATH_MAX - 1);
-	target[len > 0 ? len : 0] = '\0';
-	return len > 0;
-}
-
 /* Whether `path` is below the open folder, can be opened, and is the file `own`. */
 static bool leads_to(int folder, const char *path, const struct stat *own)
 {
 	char top[PATH_MAX];
 	struct stat st;
 
-	if (!path_of(folder, top))
+	if (!beneath_path_of(folder, top))
 		return false;
 	size_t len = strcmp(top, "/") == 0 ? 0 : strlen(top);
 	if (strncmp(path, top, len) != 0 || path[len] != '/')
@@ -65,7 +54,8 @@ bool folders_hold(struct folders *f, int fd)
 	struct stat own;
 	int top;
 
-	for (int n = 0; n < RENAMES_MAX && path_of(fd, path) && strcmp(path, before) != 0; n++) {
+	for (int n = 0; n < RENAMES_MAX && beneath_path_of(fd, path) && strcmp(path, before) != 0;
+		n++) {
 		for (size_t i = 0; top_of(f, i, &top); i++)
 			if (top >= 0 && fstat(fd, &own) == 0 && leads_to(top, path, &own))
 				return true;

@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "sys/clock.h"
+#include "sys/thread.h"
 
 /* ---- The thread ---- */
 
@@ -66,7 +67,6 @@ static void *make_calls(void *fs)
 struct fs_thread *fs_thread_new(int inotify_fd)
 {
 	struct fs_thread *p = calloc(1, sizeof(*p));
-	pthread_condattr_t monotonic;
 	sigset_t all, before;
 	int err;
 
@@ -75,10 +75,7 @@ struct fs_thread *fs_thread_new(int inotify_fd)
 	p->base = p->fd = -1;
 	p->inotify_fd = fcntl(inotify_fd, F_DUPFD_CLOEXEC, 0);
 	pthread_mutex_init(&p->lock, NULL);
-	pthread_condattr_init(&monotonic);
-	pthread_condattr_setclock(&monotonic, CLOCK_MONOTONIC);
-	pthread_cond_init(&p->changed, &monotonic);
-	pthread_condattr_destroy(&monotonic);
+	thread_cond_init(&p->changed);
 	sigfillset(&all); /* the new thread must not receive signals */
 	pthread_sigmask(SIG_SETMASK, &all, &before);
 	err = pthread_create(&p->thread, NULL, make_calls, p);

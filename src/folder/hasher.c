@@ -297,15 +297,16 @@ void hasher_join(struct hasher *h)
 	(void)stop(h, NULL);
 }
 
-bool hasher_confirms(int fd, const uint8_t sha256[static 32])
+bool hasher_confirms(int fd, off_t size, const uint8_t sha256[static 32])
 {
 	uint8_t buffer[READ_LEN / 4], found[SHA256_DIGEST_SIZE];
 	struct sha256_ctx state;
+	off_t at = 0;
 	ssize_t n;
 
 	sha256_init(&state);
-	for (off_t at = 0; (n = pread(fd, buffer, sizeof(buffer), at)) > 0; at += n)
+	for (; at <= size && (n = pread(fd, buffer, sizeof(buffer), at)) > 0; at += n)
 		sha256_update(&state, (size_t)n, buffer);
 	sha256_result(&state, found);
-	return n == 0 && memcmp(found, sha256, sizeof(found)) == 0;
+	return at == size && memcmp(found, sha256, sizeof(found)) == 0;
 }

@@ -84,7 +84,7 @@ bool hasher_free(struct hasher *h);
 /* Like hasher_free(), but waits for the threads however long they take. */
 void hasher_join(struct hasher *h);
 
-/* Whether the open file has this hash. Reads all of it, in the caller's thread. */
-bool hasher_confirms(int fd, const uint8_t sha256[static 32]);
+/* Whether the open file has this size and hash. Reads it in the caller's thread. */
+bool hasher_confirms(int fd, off_t size, const uint8_t sha256[static 32]);
 
 #endif

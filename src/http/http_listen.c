@@ -13,6 +13,7 @@
 #include "base/err.h"
 #include "http/http_impl.h"
 #include "sys/clock.h"
+#include "sys/thread.h"
 
 #define BACKLOG 1024
 #define CHECK_S 1
@@ -131,7 +132,6 @@ static void *check(void *arg)
 static struct http_server *server_new(const struct http_conf *conf)
 {
 	struct http_server *s = calloc(1, sizeof(*s));
-	pthread_condattr_t monotonic;
 
 	if (!s)
 		return NULL;
@@ -142,10 +142,7 @@ static struct http_server *server_new(const struct http_conf *conf)
 	s->conf.idle_s = conf->idle_s ? conf->idle_s : HTTP_IDLE_S;
 	s->owners = 1;
 	pthread_mutex_init(&s->lock, NULL);
-	pthread_condattr_init(&monotonic);
-	pthread_condattr_setclock(&monotonic, CLOCK_MONOTONIC);
-	pthread_cond_init(&s->wake, &monotonic);
-	pthread_condattr_destroy(&monotonic);
+	thread_cond_init(&s->wake);
 	link_init(&s->waiting);
 	return s;
 }

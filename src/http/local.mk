@@ -8,4 +8,4 @@ libhttp_la_SOURCES = \
 	src/http/http_listen.c \
 	src/http/range.c src/http/range.h \
 	src/http/response.c src/http/response.h
-libhttp_la_LIBADD = libbase.la $(HTTPD_LIBS) -lpthread
+libhttp_la_LIBADD = libsys.la $(HTTPD_LIBS) -lpthread

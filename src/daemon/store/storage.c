@@ -477,7 +477,6 @@ static bool end_thread(struct storage *st, uint64_t last_us, uint64_t until_us)
 static struct storage *allocate(struct server *s, const struct storage_conf *conf)
 {
 	struct storage *st = aligned_alloc(_Alignof(struct storage), sizeof(*st));
-	pthread_condattr_t attr;
 
 	if (!st)
 		return NULL;
@@ -494,10 +493,7 @@ static struct storage *allocate(struct server *s, const struct storage_conf *con
 	flusher_init(&st->flusher, st->checkpoint, conf->first);
 	st->members = calloc(1, sizeof(*st->members));
 	pthread_mutex_init(&st->lock, NULL);
-	pthread_condattr_init(&attr);
-	pthread_condattr_setclock(&attr, CLOCK_MONOTONIC);
-	pthread_cond_init(&st->woken, &attr);
-	pthread_condattr_destroy(&attr);
+	thread_cond_init(&st->woken);
 	if (st->folder && st->cluster && st->self && (st->checkpoint || conf->off) && st->members &&
 		(!conf->first || waiters_init(&st->waiters, conf->threads)))
 		return st;

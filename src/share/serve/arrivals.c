@@ -3,10 +3,11 @@
 
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <unistd.h>
 
-#include "base/sha256.h"
 #include "folder/folders.h"
+#include "folder/hasher.h"
 
 struct arrivals {
 	size_t count; /* of all that were added */
@@ -48,28 +49,13 @@ void arrivals_free(struct arrivals *a)
 	free(a);
 }
 
-static bool has_hash(int fd, off_t size, const uint8_t sha256[static 32])
-{
-	struct sha256_ctx state;
-	uint8_t buffer[16384];
-
-	sha256_init(&state);
-	for (off_t at = 0, n; at < size; at += n) {
-		if ((n = pread(fd, buffer, sizeof(buffer), at)) <= 0 || n > size - at)
-			return false;
-		sha256_update(&state, (size_t)n, buffer);
-	}
-	sha256_result(&state, buffer);
-	return memcmp(buffer, sha256, 32) == 0;
-}
-
 int arrivals_open(struct folders *folders, size_t top, const char *path,
 	const uint8_t sha256[static 32], struct stat *st)
 {
 	int fd = folders_open_below(folders, top, path);
 
 	if (fd < 0 || (fstat(fd, st) == 0 && (uint64_t)st->st_size < LINE_FILE_MIN &&
-			      has_hash(fd, st->st_size, sha256)))
+			      hasher_confirms(fd, st->st_size, sha256)))
 		return fd;
 	close(fd);
 	return -1;

@@ -4,13 +4,13 @@
 #include <errno.h>
 #include <libgen.h>
 #include <limits.h>
-#include <stdio.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/xattr.h>
 #include <unistd.h>
 
+#include "folder/beneath.h"
 #include "share/line/lend_protocol.h"
 
 #define ACL_MAX       4096
@@ -36,15 +36,12 @@ static bool allows(const char *path, uid_t uid, mode_t right)
 
 static bool may_read(uid_t uid, int file)
 {
-	char proc[32], target[PATH_MAX];
+	char target[PATH_MAX];
 
 	if (uid == 0 || uid == geteuid())
 		return true;
-	snprintf(proc, sizeof(proc), "/proc/self/fd/%d", file);
-	ssize_t len = readlink(proc, target, sizeof(target) - 1);
-	if (len <= 0 || target[0] != '/')
+	if (!beneath_path_of(file, target))
 		return false;
-	target[len] = '\0';
 	bool may = allows(target, uid, S_IROTH);
 	for (char *at = target; may && strcmp(at, "/") != 0;) {
 		at = dirname(at);

@@ -6,6 +6,7 @@
 #include <pthread.h>
 
 #include "../tools/scratch.h"
+#include "base/sha256.h"
 #include "directory.h"
 #include "folder/hasher.h"
 
@@ -129,11 +130,30 @@ static void a_big_file_does_not_hold_up_the_end(void **state)
 	close(o.folder);
 }
 
+static void only_the_whole_file_is_confirmed(void **state)
+{
+	uint8_t sha256[32];
+	struct sha256_ctx hash;
+
+	(void)state;
+	sha256_init(&hash);
+	sha256_update(&hash, 5, (const uint8_t *)"small");
+	sha256_result(&hash, sha256);
+	int fd = open(scratch_path("small"), O_RDONLY | O_CLOEXEC);
+	assert_true(hasher_confirms(fd, 5, sha256));
+	assert_false(hasher_confirms(fd, 4, sha256));
+	assert_false(hasher_confirms(fd, 6, sha256));
+	sha256[31] ^= 1;
+	assert_false(hasher_confirms(fd, 5, sha256));
+	close(fd);
+}
+
 UNIT_MAIN()
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(small_files_go_before_the_rest_of_a_big_one),
 		cmocka_unit_test(a_file_that_changes_is_not_read_to_the_end),
+		cmocka_unit_test(only_the_whole_file_is_confirmed),
 		cmocka_unit_test(a_big_file_does_not_hold_up_the_end),
 	};
 
