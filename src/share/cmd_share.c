@@ -156,8 +156,8 @@ static struct lookup_conf lookup_conf_of(const struct session *s, const struct s
 	};
 }
 
-/* Starts the lookup module, which locates files on other machines for this machine's programs. It
- * has its own thread and libdht handle. */
+/* Starts the lookup thread, which locates files on other machines for this machine's programs. It
+ * has its own libdht handle. */
 static int start_finder(struct sharing *sh)
 {
 	struct session *s = sh->session;

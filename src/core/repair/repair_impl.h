@@ -73,7 +73,7 @@ struct repair_part {
 };
 
 /*
- * A pull of one partition from one server. The partition is split into slices (`sub` in the code)
+ * A pull of one partition from one server. The partition is split into slices (`sub` in a PULL)
  * by the low bits of the records' fingerprints. The slices are pulled one after the other, each
  * with as many PULLs as it takes. A slice is small enough that the fingerprints of our records in
  * it fit into one PULL. To find them, the job scans our whole partition for each slice, so the time

@@ -74,8 +74,8 @@ static enum download_end settle(struct download *d)
 
 /* ---- One round: a pass over all providers ---- */
 
-/* Tries each provider once. The lookup module returns only the first few that answer. If those do
- * not deliver, it is asked for more. */
+/* Tries each provider once. A lookup returns only the first few that answer. If those do not
+ * deliver, another one asks for more. */
 static enum download_end run_round(struct download *d, struct round *r)
 {
 	enum download_end end;
@@ -235,7 +235,7 @@ enum download_end download_run(struct download *d)
 		if (end == DOWNLOAD_GOES_ON)
 			end = go_on(d, &run);
 		/* Clear the table of peers, so that providers that failed are tried again. Skip
-		 * this if a client is waiting (d->hurried): the lookup module is then shared with
+		 * this if a client is waiting (d->hurried): d->lookup is then shared with
 		 * many other downloads, and there is no time for retries. */
 		if (end == DOWNLOAD_GOES_ON && !d->hurried)
 			lookup_forget(d->lookup);

@@ -71,7 +71,7 @@ struct download {
 	struct lookup *lookup; /* may be NULL if there is a URL */
 	struct verify verify;
 	/* Give up early, because the waiting client has another source. A pass over the providers
-	 * without progress is then the last one, the lookup module's short timeout applies until
+	 * without progress is then the last one, the lookup's short timeout applies until
 	 * the first byte, and a provider at its connection limit is awaited only for seconds. */
 	bool hurried;
 	/* The machine on whose behalf the file is fetched, or NULL. Cannot be combined with
@@ -88,7 +88,7 @@ struct download {
 	void *arg;
 
 	struct addr source;              /* the machine being downloaded from; port 0: the URL */
-	struct lookup_answer answer;     /* the lookup module's latest answer */
+	struct lookup_answer answer;     /* the answer of the latest lookup */
 	char failure[TRANSFER_TEXT_MAX]; /* why the last provider failed */
 	int error;                       /* the error code of a failure; see enum download_end */
 	CURLM *multi, *repairs; /* keep the connections of transfers, and those for bad pieces */

@@ -50,7 +50,7 @@ void member_open(struct download *d, uint64_t total);
 /* Joins the line whose first machine is `head`. loads: the head downloads the file from a URL. */
 bool member_join(struct download *d, const struct addr *head, bool loads);
 
-/* Tells the lookup module this machine's label. Returns true if it did not know it yet, so that
+/* Tells the lookup thread this machine's label. Returns true if it did not know it yet, so that
  * d->answer may be wrong about who is near. */
 bool member_learn_zone(struct download *d);
 

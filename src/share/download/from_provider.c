@@ -23,7 +23,7 @@ struct holder {
 	bool was_cut; /* it has closed the connection once */
 };
 
-/* The machines that have the whole file (holders), from one answer of the lookup module. */
+/* The machines that have the whole file (holders), from one lookup. */
 struct holders {
 	struct download *download;
 	struct holder others[LOOKUP_PROVIDERS], current;

@@ -52,13 +52,13 @@ struct fetch {
 	int unanswered;   /* the enum dht_error of a failed lookup, or 0 */
 };
 
-/* Starts the lookup module. Returns 0, or the exit status of the error. Call fetch_fini() either
+/* Starts the lookup thread. Returns 0, or the exit status of the error. Call fetch_fini() either
  * way. near is borrowed. If the dht servers cannot be addressed, that is no error yet: it sets
  * `unanswered`. */
 int fetch_init(struct fetch *f, const struct neighbours *near);
 void fetch_fini(struct fetch *f);
 
-/* Starts the lookup module if fetch_init() could not. Returns 0 or an enum dht_error. */
+/* Starts the lookup thread if fetch_init() could not. Returns 0 or an enum dht_error. */
 int fetch_connect(struct fetch *f);
 
 /* Tells the user and `dht progress` how this machine does in its line. fetch_file() does so

@@ -26,7 +26,7 @@ struct reporter;
 struct reporter *reporter_new(void);
 void reporter_free(struct reporter *r);
 
-/* Gives it the lookup module to announce with, which must outlive the reporter. */
+/* Lets the reporter announce through `lookup`, which must outlive it. */
 void reporter_connect(struct reporter *r, struct lookup *lookup);
 
 /* Begins a topic. path: where it is saved, which decides the dht share to report to. */

@@ -40,7 +40,7 @@ struct small_file {
 
 struct small_files_conf {
 	struct dht *dht;
-	struct download *download; /* for its lookup module, its rate limit, and its line */
+	struct download *download; /* for its lookups, its rate limit, and its line */
 	/* Receives each verified file. Returns false to stop the batch. */
 	bool (*take)(void *arg, const struct small_file *job, const void *data, size_t len,
 		const struct addr *from);

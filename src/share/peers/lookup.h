@@ -3,7 +3,7 @@
  * lookup: finds machines that have a file now, and checks that they really do.
  *
  * The directory returns the machines that have announced a hash. That may be out of date, or be
- * about another protocol than HTTP. So the lookup module sends each provider a request
+ * about another protocol than HTTP. So a lookup sends each provider a request
  *
  *     HEAD /sha256/HASH?hop=1        →  200, ETag: "sha256:HASH"
  *
@@ -23,7 +23,7 @@
  * timeout is then shortened, so that a second server is asked in time. After a lookup has failed or
  * missed that deadline, queries fail at once with the same error for LOOKUP_SILENCE_MS.
  *
- * The lookup module has its own thread. All functions except lookup_new() and lookup_free() are
+ * One thread makes all lookups. All functions except lookup_new() and lookup_free() are
  * thread-safe.
  */
 #ifndef DHT_SHARE_PEERS_LOOKUP_H

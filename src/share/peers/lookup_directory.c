@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* The lookup module's plain requests to the directory: looking a hash up, announcing and
- * withdrawing. */
+/* Plain requests to the directory: looking a hash up, announcing and withdrawing. */
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* The lookup module's searches. Each looks one hash up in the directory, and then checks the
+/* The lookup thread's searches. Each looks one hash up in the directory, and then checks the
  * providers with HEAD requests. A response with the right ETag is a proof that the provider has the
  * file. */
 #include <stdlib.h>

@@ -191,7 +191,7 @@ static void answer_by_proxy(const struct wanted *w, const struct lookup_answer *
 		answer_nobody(w, 404, "No machine that has this file reports its size.\n");
 }
 
-/* The lookup module's callback: leads the client to the providers, or explains why there are none.
+/* The lookup's callback: leads the client to the providers, or explains why there are none.
  */
 static void answer_found(void *arg, int error, const struct lookup_answer *found)
 {

@@ -33,11 +33,11 @@ struct service_conf {
 	const struct addr *local;   /* replaces 127.0.0.1:8480 in tests; otherwise NULL */
 	const struct addr *metrics; /* addresses that serve the metrics, to any client */
 	size_t metrics_count;
-	/* The lists are copied. The folders, the lookup module and spool_folder are borrowed until
+	/* The lists are copied. The folders, routes.lookup and spool_folder are borrowed until
 	 * service_stop(). */
 	const struct prefix *to; /* these networks are served besides this machine */
 	size_t to_count;
-	/* service_start() sets routes.uploads, and routes.relays if there is a lookup module */
+	/* service_start() sets routes.uploads, and routes.relays if routes.lookup is set */
 	struct routes routes;
 	struct line_addresses addresses; /* the addresses that are announced */
 	uint64_t first_ms; /* for this field and the next two, see struct relays_conf */
@@ -48,7 +48,7 @@ struct service_conf {
 	 * minute, and up to SERVICE_TOLD clients in a minute. May be NULL. */
 	void (*turned_away)(void *arg, const struct ip *client, enum http_refusal why);
 	uploads_warn *warn; /* reports that a limit is reached; may be NULL */
-	relays_note *note;  /* required if there is a lookup module */
+	relays_note *note;  /* required if routes.lookup is set */
 	void *arg;          /* passed to the callbacks */
 	/* Limits, as in http_conf; 0: the defaults. */
 	unsigned connections, connections_each;
@@ -62,7 +62,7 @@ struct service_conf {
 int service_start(
 	struct service **out, const struct service_conf *conf, char reason[static HTTP_REASON]);
 
-/* Applies other settings, with the same folders, lookup module and callbacks. No transfer is
+/* Applies other settings, with the same folders, lookup thread and callbacks. No transfer is
  * interrupted. Errors are those of service_start(), and change nothing. */
 int service_update(
 	struct service *s, const struct service_conf *conf, char reason[static HTTP_REASON]);

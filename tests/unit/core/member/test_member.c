@@ -75,7 +75,7 @@ static void joining(void **state)
 }
 
 /* Servers start one after the other, and each knows only the one before. */
-static void joining_in_a_chain(void **state)
+static void joining_through_each_other(void **state)
 {
 	struct net *net = net_new(12, true, seed);
 
@@ -629,7 +629,7 @@ UNIT_MAIN()
 {
 	static const struct CMUnitTest tests[] = {
 		cmocka_unit_test(joining),
-		cmocka_unit_test(joining_in_a_chain),
+		cmocka_unit_test(joining_through_each_other),
 		cmocka_unit_test(alone_at_first),
 		cmocka_unit_test(a_slow_start),
 		cmocka_unit_test(seeds_that_are_still_to_come),

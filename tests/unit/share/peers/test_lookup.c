@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* The lookup module, between a directory and providers that the test plays. */
+/* Lookups, between a directory and providers that the test plays. */
 #include "../../unit.h"
 
 #include <arpa/inet.h>
@@ -86,7 +86,7 @@ static void open_place(struct place *p, unsigned i, struct sockaddr_in *at)
 	assert_int_equal(pthread_create(&p->thread, NULL, accept_all, p), 0);
 }
 
-/* ---- A directory that names them, and a lookup module ---- */
+/* ---- A directory that names them, and a lookup thread ---- */
 
 struct scene {
 	struct responder directory;
@@ -302,7 +302,7 @@ int __wrap_dht_look_up_again(struct dht *d, uint32_t silent_ms)
 	return __real_dht_look_up_again(d, silent_ms);
 }
 
-/* There are more questions than the lookup module looks for at a time. */
+/* There are more questions than the lookup thread looks for at a time. */
 static void nobody_waits_for_a_silent_directory(void **state)
 {
 	static const char *const answers[] = {"HTTP/1.1 200 OK\r\n" ETAG_RIGHT "\r\n"};

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Asks a server with these routes. The folders and the lookup module are stand-ins. */
+/* Asks a server with these routes. The folders and the lookups are stand-ins. */
 #include "share/serve/routes.h"
 
 #include <errno.h>
@@ -507,7 +507,7 @@ static void other_sites(void **state)
 	has_not("Access-Control-");
 }
 
-/* The lookup module answers when the server has stopped, and all of the request has gone. */
+/* A lookup ends when the server has stopped, and all of the request has gone. */
 static void an_answer_after_the_end(void **state)
 {
 	int fd = ask_connect(&at, NULL);
