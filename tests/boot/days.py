@@ -109,7 +109,7 @@ class Day(unittest.TestCase):
     def new_host(cls, address):
         """A machine that was never on, at an address where no machine is."""
         spaces = cls.wire.spaces
-        network = spaces[address][0].path if address in spaces else cls.wire.plug(address)
+        network = spaces[address].path if address in spaces else cls.wire.plug(address)
         host = Host(address, network)
         cls.addClassCleanup(host.machine.end)
         return host

@@ -97,9 +97,9 @@ class Site(namespaces.Site):
     def give_shared(self, address):
         """The shared addresses are at this server from now on. As a program that moves addresses
         does, it tells the network (RFC 5227, 1.1)."""
-        space = self.wire.spaces[address][0]
-        space.add(SHARED)
-        space.add(SHARED_V6)
+        space = self.wire.spaces[address]
+        self.wire.add(address, SHARED)
+        self.wire.add(address, SHARED_V6)
         with lab.socket_in(space.path, socket.AF_PACKET, socket.SOCK_DGRAM) as one:
             arp, everybody, own = 0x0806, b"\xff" * 6, socket.inet_aton(SHARED)
             one.bind(("eth0", arp))

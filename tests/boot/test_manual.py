@@ -117,7 +117,7 @@ class Manual(unittest.TestCase):
         for address in (CLIENT, *cls.servers):
             cls.hosts[address] = days.Host(address, cls.wire.plug(address))
             cls.addClassCleanup(cls.hosts[address].machine.end)
-        cls.wire.spaces[CLIENT][0].ip("address", "add", f"{NEW}/{wire.PREFIX}", "dev", "eth0")
+        cls.wire.add(CLIENT, NEW)
         days.at_once(cls.prepare, list(cls.hosts.values()))
         client = cls.hosts[NEW] = cls.hosts[CLIENT]
         client.machine.put("Debian\n", f"{terminal.HOME}/debian-12.iso")

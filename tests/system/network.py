@@ -32,9 +32,13 @@ class Space:
         self.run("ip", "link", "set", "lo", "up")
 
     @property
+    def path(self):
+        return f"/proc/{self.holder.pid}/ns/net"
+
+    @property
     def starter(self):
         """The command prefix that runs a program in this namespace."""
-        return ["nsenter", f"--net=/proc/{self.holder.pid}/ns/net"]
+        return ["nsenter", f"--net={self.path}"]
 
     def run(self, *words, stdin=""):
         run = subprocess.run([*self.starter, *map(str, words)], text=True, input=stdin,
@@ -49,7 +53,7 @@ class Space:
     def socket(self, *arguments):
         """A socket in this namespace, for a process that is outside."""
         with open("/proc/thread-self/ns/net", "rb") as home:
-            with open(f"/proc/{self.holder.pid}/ns/net", "rb") as there:
+            with open(self.path, "rb") as there:
                 setns(there)
             try:
                 return socket.socket(*arguments)
@@ -80,6 +84,10 @@ class Wire:
         self.hub.run("ip", "link", "set", port, "master", HUB, "up")
         space.run("ip", "link", "set", device, "up")
         self.spaces.append(space)
+
+    def set_link(self, space, state):
+        """Pulls a machine's cable ("down"), or puts it back ("up")."""
+        self.hub.run("ip", "link", "set", f"port{self.spaces.index(space)}", state)
 
     def place(self, *addresses):
         """Adds a machine with these addresses."""
