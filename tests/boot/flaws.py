@@ -2,11 +2,9 @@
 """Web servers that say they have a file, and have a flaw. Each is in a network of wire.py, on port
 8480 of an address there."""
 import contextlib
-import http.server
 import itertools
 import pathlib
 import re
-import socket
 import sys
 import threading
 import time
@@ -16,15 +14,15 @@ import lab
 
 sys.path.append(str(pathlib.Path(__file__).resolve().parent.parent / "system"))
 import piece_table  # noqa: E402
+import webserver  # noqa: E402
 
 PORT = 8480
 LAYER = 100000  # bytes, more than other parts of an image have
 PAUSE = 0.5
 
 
-class Server(http.server.ThreadingHTTPServer):
+class Server(webserver.Server):
     """files: {hash: its bytes}."""
-    daemon_threads, block_on_close = True, False
     proof = True  # whether it says that its files are checked
     has_tables = False  # whether it offers tables of pieces
     late = 0  # seconds before it says so
@@ -32,50 +30,31 @@ class Server(http.server.ThreadingHTTPServer):
     failed = False  # whether it has shown its flaw in a layer
 
     def __init__(self, network, address, files):
-        super().__init__((address, PORT), Handler, bind_and_activate=False)
+        super().__init__((address, PORT), Handler, lab.socket_in(network))
         self.files = files
         self.passwords = []  # that it was sent
         self.ended = threading.Event()
-        self.socket.close()
-        self.socket = lab.socket_in(network)
-        self.socket.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
-        self.socket.bind(self.server_address)
-        self.server_activate()
-        threading.Thread(target=self.serve_forever, args=(0.02,), daemon=True).start()
+        self.start()
 
     def end(self):
         self.ended.set()
-        self.shutdown()
-        self.server_close()
-
-    def handle_error(self, request, client_address):
-        """A client may go away at any time."""
+        super().end()
 
     def answer(self, handler, data):
         """What a GET gets."""
-        handler.head(200, len(data))
-        handler.wfile.write(data)
+        handler.reply(200, data)
 
 
-class Handler(http.server.BaseHTTPRequestHandler):
-    protocol_version = "HTTP/1.1"
-
-    def log_message(self, *_):
-        pass
-
-    def head(self, status, length, part=None):
-        self.send_response(status)
-        self.send_header("Content-Length", str(length))
+class Handler(webserver.Handler):
+    def head(self, status, length=None, **headers):
         if "as=manifest" in self.path:
             kind = "index" if b'"manifests"' in self.server.files[self.name] else "manifest"
-            self.send_header("Content-Type", f"{images.OCI}.{kind}.v1+json")
+            headers["Content-Type"] = f"{images.OCI}.{kind}.v1+json"
         if self.server.proof and status == 200:
-            self.send_header("ETag", f'"sha256:{self.name}"')
+            headers["ETag"] = f'"sha256:{self.name}"'
         if self.server.has_tables:
-            self.send_header("Dht-Pieces", "yes")
-        if part:
-            self.send_header("Content-Range", part)
-        self.end_headers()
+            headers["Dht-Pieces"] = "yes"
+        super().head(status, length, **headers)
 
     @property
     def name(self):
@@ -93,14 +72,6 @@ class Handler(http.server.BaseHTTPRequestHandler):
         self.server.answer(self, self.server.files[self.name])
 
 
-class Unproved(Server):
-    """Has other bytes, and does not say that they are right."""
-    proof = False
-
-    def answer(self, handler, data):
-        super().answer(handler, bytes(len(data)))
-
-
 class Late(Server):
     """Has all, but others are asked first."""
     late = 0.03
@@ -109,6 +80,11 @@ class Late(Server):
 class Wrong(Server):
     def answer(self, handler, data):
         super().answer(handler, bytes(len(data)))
+
+
+class Unproved(Wrong):
+    """Does not say that its bytes are right."""
+    proof = False
 
 
 class Short(Server):
@@ -152,10 +128,7 @@ class Curious(Server):
 
     def answer(self, handler, data):
         self.failed = True
-        handler.send_response(401)
-        handler.send_header("WWW-Authenticate", 'Basic realm="mirror"')
-        handler.send_header("Content-Length", "0")
-        handler.end_headers()
+        handler.reply(401, WWW_Authenticate='Basic realm="mirror"')
 
 
 class WrongLayer(Server):
@@ -179,8 +152,8 @@ class Tabled(Late):
             super().answer(handler, piece_table.table_of(data))
         elif piece:
             first, last = map(int, piece.groups())
-            handler.head(206, last + 1 - first, f"bytes {first}-{last}/{len(data)}")
-            handler.wfile.write(self.on_disk(data)[first:last + 1])
+            handler.reply(206, self.on_disk(data)[first:last + 1],
+                          Content_Range=f"bytes {first}-{last}/{len(data)}")
         else:
             super().answer(handler, self.on_disk(data))
 

@@ -130,7 +130,8 @@ EXTRA_DIST += $(gate_tests) $(browser_tests) $(others_tests) \
 	tests/system/tracker.py \
 	tests/system/troubles.py \
 	tests/system/tsan-suppressions \
-	tests/system/varlink.py
+	tests/system/varlink.py \
+	tests/system/webserver.py
 
 # What the tests of the storage need beside the programs: built by make check, run by them.
 check_LTLIBRARIES += tests/system/faulty.la

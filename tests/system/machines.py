@@ -4,25 +4,19 @@ test decides."""
 import copy
 import hashlib
 import http.client
-import http.server
 import json
 import pathlib
 import threading
 import time
 
 import lab
-import provider
 import seeded
+import webserver
 
 PORT, NEAR = 8480, "127.0.0.0/8"
 
 
-class Request(http.server.BaseHTTPRequestHandler):
-    protocol_version = "HTTP/1.1"
-
-    def log_message(self, *_):
-        pass
-
+class Request(webserver.Handler):
     def do_GET(self):
         self.start = int(self.headers.get("Range", "bytes=0-")[6:-1])
         self.number = len(self.server.requests)
@@ -31,16 +25,6 @@ class Request(http.server.BaseHTTPRequestHandler):
         self.server.answer(self)
 
     do_CONNECT = do_GET
-
-    def head(self, status, **headers):
-        self.send_response(status)
-        for name, value in headers.items():
-            self.send_header(name.replace("_", "-"), str(value))
-        self.end_headers()
-
-    def reply(self, status, body=b"", **headers):
-        self.head(status, Content_Length=len(body), **headers)
-        self.wfile.write(body)
 
     def file(self, data, until=None, most=None, hold=None):
         """Sends the requested range, or `most` bytes of it. At the offset `until` it breaks off, or
@@ -137,14 +121,9 @@ class MachinesTest(lab.FolderTest):
 
     def web(self, answer, address=None):
         """Starts a web server. answer(request) replies."""
-        web = provider.Server(address or (lab.address(), 0), Request)
-        web.answer, web.requests = answer, []
-        web.at = "%s:%d" % web.server_address
-        web.url = f"http://{web.at}/file"
-        threading.Thread(target=web.serve_forever, args=(0.02,), daemon=True).start()
-        self.addCleanup(web.server_close)
-        self.addCleanup(web.shutdown)
-        return web
+        web = webserver.Server(address or (lab.address(), 0), Request)
+        web.answer, web.requests, web.url = answer, [], f"http://{web.at}/file"
+        return web.start(self)
 
     def event(self):
         """An event that is set at the end of the case, if not before."""

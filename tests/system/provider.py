@@ -5,36 +5,22 @@ import contextlib
 import fcntl
 import gzip
 import hashlib
-import http.server
 import re
 import signal
 import socket
-import socketserver
 import struct
-import sys
 import termios
 import threading
 import time
 
 import lab
+import webserver
+from webserver import Server
 
 CHUNK = 1 << 20
 
 
-class Handler(http.server.BaseHTTPRequestHandler):
-    protocol_version = "HTTP/1.1"
-
-    def log_message(self, *_):
-        pass
-
-    def head(self, status, length, **headers):
-        self.send_response(status)
-        if length is not None:
-            self.send_header("Content-Length", str(length))
-        for name, value in headers.items():
-            self.send_header(name.replace("_", "-"), value)
-        self.end_headers()
-
+class Handler(webserver.Handler):
     def do_HEAD(self):
         provider = self.server.provider
         provider.headers.append(self.headers)
@@ -74,8 +60,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
         """Responds with 416, because the range starts beyond the file, and with a body like
         nginx's."""
         text = b"<html>416 Requested Range Not Satisfiable</html>"
-        self.head(416, len(text), Content_Range=f"bytes */{length}")
-        self.wfile.write(text)
+        self.reply(416, text, Content_Range=f"bytes */{length}")
 
     def cut(self):
         """Resets the connection as a crash would, once all that was sent has arrived."""
@@ -108,19 +93,6 @@ class Together:
             client.send_signal(signal.SIGCONT)
 
 
-class Server(http.server.ThreadingHTTPServer):
-    daemon_threads = True
-    block_on_close = False
-    # The listen backlog. With Python's default of 5 the kernel drops connections, and the provider
-    # seems dead.
-    request_queue_size = 256
-
-    def handle_error(self, request, client_address):
-        """A client may go away at any time."""
-        if not isinstance(sys.exc_info()[1], ConnectionError):
-            super().handle_error(request, client_address)
-
-
 class Provider:
     """A correct provider. name: the hash that it claims to have; data: what it sends. listener: a
     socket from another network namespace, which has the address."""
@@ -132,17 +104,9 @@ class Provider:
         self.length = len(data)
         self.requests, self.headers, self.sent = [], [], 0
         self.together = None  # a Together, to answer HEAD at the same moment as others
-        self.server = Server((address or lab.address(), 0), Handler, bind_and_activate=False)
-        if listener:
-            self.server.socket.close()
-            self.server.socket = listener
-        # HTTPServer's own server_bind() would query the DNS.
-        socketserver.TCPServer.server_bind(self.server)
-        self.server.server_activate()
+        self.server = Server((address or lab.address(), 0), Handler, listener)
         self.server.provider = self
-        self.address, self.port = self.server.server_address
-        self.thread = threading.Thread(target=self.server.serve_forever, args=(0.02,), daemon=True)
-        self.thread.start()
+        self.address, self.port = self.server.start().server_address
 
     def gets(self):
         """The start offset of each GET so far."""
@@ -166,8 +130,7 @@ class Provider:
             handler.head(200, length)
 
     def end(self):
-        self.server.shutdown()
-        self.server.server_close()
+        self.server.end()
 
 
 class Dying(Provider):
@@ -274,9 +237,7 @@ class Packed(Provider):
     """Sends the file compressed, although the client did not ask for that."""
 
     def answer(self, handler, start):
-        data = gzip.compress(self.data, 1)
-        handler.head(200, len(data), Content_Encoding="gzip")
-        handler.wfile.write(data)
+        handler.reply(200, gzip.compress(self.data, 1), Content_Encoding="gzip")
 
 
 class Endless(Provider):

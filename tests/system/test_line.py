@@ -12,7 +12,6 @@ import concurrent.futures
 import contextlib
 import hashlib
 import http.client
-import http.server
 import json
 import os
 import pathlib
@@ -28,18 +27,15 @@ import lab
 import provider
 import raw
 import seeded
+import webserver
 
 PORT, SIZE = 8480, 3 << 20
 HALF = SIZE // 2
 NEAR = "127.0.0.0/8"
 
 
-class Origin(http.server.BaseHTTPRequestHandler):
+class Origin(webserver.Handler):
     """A web server. It sends the second half of the file only once `rest` is set."""
-    protocol_version = "HTTP/1.1"
-
-    def log_message(self, *_):
-        pass
 
     def do_GET(self):
         web = self.server
@@ -136,15 +132,13 @@ class LineTest(lab.FolderTest):
         return started
 
     def web(self, holds=True, context=None):
-        web = provider.Server((lab.address(), 0), Origin)
+        web = webserver.Server((lab.address(), 0), Origin)
         web.data, web.requests, web.rest, web.moved_to = self.data, [], threading.Event(), "/"
         if context:
             web.socket = context.wrap_socket(web.socket, server_side=True)
-        web.at = "%s:%d" % web.server_address
         web.url = f"http://{web.at}/file"
-        threading.Thread(target=web.serve_forever, args=(0.02,), daemon=True).start()
-        for step in (web.server_close, web.shutdown, web.rest.set):
-            self.addCleanup(step)
+        web.start(self)
+        self.addCleanup(web.rest.set)
         if not holds:
             web.rest.set()
         return web

@@ -2,10 +2,8 @@
 """The page that dhtd serves at metrics.listen, in a real browser."""
 import base64
 import contextlib
-import http.server
 import json
 import re
-import threading
 import time
 import unittest
 import urllib.request
@@ -15,6 +13,7 @@ import fleet
 import lab
 import raw
 import tracker
+import webserver
 
 PORT = 9470
 SOON = 12  # seconds after which a killed server is dead on the page
@@ -348,7 +347,7 @@ class Alone(PageTest):
         self.assertEqual(others, [])
 
 
-class Crowd(http.server.BaseHTTPRequestHandler):
+class Crowd(webserver.Handler):
     """Serves what a real server does, but with 999 other members in its overview."""
     real, dead = "", 700
 
@@ -363,16 +362,8 @@ class Crowd(http.server.BaseHTTPRequestHandler):
                 dict(peer, address=f"10.0.{n // 250}.{n % 250}", zone=f"rack {n % 40}",
                      state="dead" if n == self.dead else "alive") for n in range(999)]
             body = json.dumps(overview).encode()
-        self.send_response(200)
-        for name in "Content-Type", "Content-Security-Policy":
-            if headers[name]:
-                self.send_header(name, headers[name])
-        self.send_header("Content-Length", str(len(body)))
-        self.end_headers()
-        self.wfile.write(body)
-
-    def log_message(self, *_):
-        pass
+        kept = "Content-Type", "Content-Security-Policy"
+        self.reply(200, body, **{name: headers[name] for name in kept if headers[name]})
 
 
 class Large(PageTest):
@@ -382,25 +373,23 @@ class Large(PageTest):
         server = lab.Server(settings_at(address))
         self.addCleanup(server.end)
         Crowd.real = url_of(server)
-        with http.server.ThreadingHTTPServer((address, 0), Crowd) as site:
-            threading.Thread(target=site.serve_forever, daemon=True).start()
-            self.addCleanup(site.shutdown)
-            self.visit("http://%s:%d/" % site.server_address, 360)
-            self.wait_text("#servers-count", "999 alive, 1 dead")
-            self.assertEqual(self.wait_rows(20)[0][:2], ["10.0.2.200\nrack 20", "dead"])
-            self.browser.click("#filter")
-            self.browser.press("rack 17")
-            self.wait_text("#all", "Show all 25")
-            self.assertEqual(self.wait_rows(20)[0][0], "10.0.0.17\nrack 17")
-            self.browser.press("\ue003" * 7)  # Backspace
-            self.wait_text("#all", "Show all 1,000")
-            self.browser.click("#all")
-            self.wait_rows(1000)
-            self.fits()
-            slowest = self.browser.run(
-                "const began = performance.now(); show(last); return performance.now() - began")
-            lab.timed("the page shows 1000 members anew", slowest / 1000, 1)
-            self.browser.open("about:blank")
+        site = webserver.Server((address, 0), Crowd).start(self)
+        self.visit(f"http://{site.at}/", 360)
+        self.wait_text("#servers-count", "999 alive, 1 dead")
+        self.assertEqual(self.wait_rows(20)[0][:2], ["10.0.2.200\nrack 20", "dead"])
+        self.browser.click("#filter")
+        self.browser.press("rack 17")
+        self.wait_text("#all", "Show all 25")
+        self.assertEqual(self.wait_rows(20)[0][0], "10.0.0.17\nrack 17")
+        self.browser.press("\ue003" * 7)  # Backspace
+        self.wait_text("#all", "Show all 1,000")
+        self.browser.click("#all")
+        self.wait_rows(1000)
+        self.fits()
+        slowest = self.browser.run(
+            "const began = performance.now(); show(last); return performance.now() - began")
+        lab.timed("the page shows 1000 members anew", slowest / 1000, 1)
+        self.browser.open("about:blank")
 
     @lab.stress
     def test_forty_servers(self):

@@ -31,8 +31,7 @@ class Handler(provider.Handler):
         piece = re.fullmatch(r"bytes=(\d+)-(\d+)", self.headers.get("Range", ""))
         if self.path == f"/v1/pieces/{one.hash}":
             one.was_asked = True
-            self.head(200, len(one.table))
-            self.wfile.write(one.table)
+            self.reply(200, one.table)
         elif piece:
             first, last = map(int, piece.groups())
             one.pieces.append(first // PIECE)

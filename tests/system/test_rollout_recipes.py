@@ -6,22 +6,20 @@ are a web server in there. Debian has neither hf nor ollama: their cases are ski
 in PATH, as from conda-forge's packages huggingface_hub and ollama.
 """
 import hashlib
-import http.server
 import itertools
 import json
 import pathlib
 import re
 import shutil
-import socket
 import struct
 import subprocess
 import sys
-import threading
 
 import lab
 import renames
 import seeded
 import test_share
+import webserver
 from test_releases import contents, fill, sha
 
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "boot"))
@@ -31,18 +29,13 @@ ORIGIN = "127.0.0.1:8000"
 LARGE = 3 << 20
 
 
-class Origin(http.server.BaseHTTPRequestHandler):
+class Origin(webserver.Handler):
     """Serves server.files: path → (bytes, headers)."""
-
-    def log_message(self, *_):
-        pass
 
     def do_HEAD(self):
         data, headers = self.server.files.get(self.path.partition("?")[0], (b"", None))
-        self.send_response(404 if headers is None else 200)
-        for name, value in {"Content-Length": len(data), **(headers or {})}.items():
-            self.send_header(name, value)
-        self.end_headers()
+        self.head(404 if headers is None else 200,
+                  **{"Content-Length": len(data), **(headers or {})})
         return data
 
     def do_GET(self):
@@ -87,15 +80,8 @@ class Recipes(test_share.ShareTest):
         self.serve()
         self.space.add("192.0.2.8/24", "lo")
         self.first, self.other = Machine(self, test_share.ADDRESS), Machine(self, "192.0.2.8")
-        self.origin = http.server.ThreadingHTTPServer(None, Origin, bind_and_activate=False)
-        self.origin.socket.close()
-        self.origin.socket = self.space.socket(socket.AF_INET, socket.SOCK_STREAM)
-        self.origin.socket.bind(("127.0.0.1", 8000))
-        self.origin.socket.listen(64)
+        self.origin = webserver.Server(("127.0.0.1", 8000), Origin, self.space.socket()).start(self)
         self.origin.files, self.origin.asked = {}, []
-        threading.Thread(target=self.origin.serve_forever, args=(0.02,), daemon=True).start()
-        self.addCleanup(self.origin.server_close)
-        self.addCleanup(self.origin.shutdown)
         return [command.text for block in manual.blocks("dht-share-rollouts.7")
                 if block.section == section for command in block.commands()]
 

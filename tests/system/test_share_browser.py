@@ -2,16 +2,15 @@
 """What a web page of another site can do with `dht share` from somebody's browser: nothing. Needs
 Chromium."""
 import hashlib
-import http.server
 import json
 import os
 import shutil
 import subprocess
-import threading
 import unittest
 import urllib.request
 
 import lab
+import webserver
 
 SHARE = (lab.LINKED if (lab.LINKED / "dht-share").exists() else lab.BUILD) / "dht-share"
 CHROMIUM = shutil.which("chromium")
@@ -42,18 +41,12 @@ async function attempt(name, path, more) {
 </script>"""
 
 
-class Site(http.server.BaseHTTPRequestHandler):
+class Site(webserver.Handler):
     """The other site."""
     page = b""
 
     def do_GET(self):
-        self.send_response(200)
-        self.send_header("Content-Type", "text/html")
-        self.end_headers()
-        self.wfile.write(self.page)
-
-    def log_message(self, *_):
-        pass
+        self.reply(200, self.page, Content_Type="text/html")
 
 
 @unittest.skipUnless(CHROMIUM, "there is no chromium")
@@ -94,10 +87,8 @@ class Browser(lab.FolderTest):
     def test_a_page_of_another_site(self):
         Site.page = (PAGE % {"share": self.share, "name": NAME, "sha256": SHA256,
                              "invented": INVENTED}).encode()
-        with http.server.ThreadingHTTPServer((lab.address(), 0), Site) as site:
-            threading.Thread(target=site.serve_forever, daemon=True).start()
-            text = self.browse("http://%s:%d/" % site.server_address)
-            site.shutdown()
+        site = webserver.Server((lab.address(), 0), Site).start(self)
+        text = self.browse(f"http://{site.at}/")
         told = json.loads(text.partition("<pre id=\"told\">")[2].partition("</pre>")[0])
         self.assertEqual(told.pop(0), ["own", True])
         self.assertEqual([name for name, read in told if read], [], told)
