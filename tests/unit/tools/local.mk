@@ -59,4 +59,4 @@ tests_unit_tools_commands_SOURCES = $(unit_main) tests/unit/tools/virtual_waits.
 # It starts itself, and so has a main() of its own.
 check_PROGRAMS += tests/unit/tools/test_exec_share
 tests_unit_tools_test_exec_share_SOURCES = tests/unit/tools/test_exec_share.c
-tests_unit_tools_test_companion_LDADD = $(tools_test_ldadd)
+tests_unit_tools_test_exec_share_LDADD = $(tools_test_ldadd)
