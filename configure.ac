@@ -75,6 +75,14 @@ AM_CONDITIONAL([WHOLE], [test "x$enable_server" != xno && test "x$enable_share" 
 AC_DEFUN([DHT_NEEDS], [PKG_CHECK_MODULES([$1], [$2], [],
 	[AC_MSG_ERROR([$2 is needed, except with $3: $$1_PKG_ERRORS])])])
 
+# glibc has fts(3); with musl it is a library of its own.
+dht_saved_LIBS="$LIBS"
+AC_CHECK_HEADER([fts.h], [AC_SEARCH_LIBS([fts_open], [fts], [have_fts=yes])])
+AS_IF([test "x$have_fts" != xyes],
+	[AC_MSG_ERROR([fts(3) is needed: on Alpine, install musl-fts-dev])])
+AC_SUBST([FTS_LIBS], [$LIBS])
+LIBS="$dht_saved_LIBS"
+
 # No version here is newer than in Debian 11, Ubuntu 22.04 or RHEL 9 (./check debian11).
 PKG_CHECK_MODULES([SODIUM], [libsodium >= 1.0.18])
 PKG_CHECK_MODULES([NETTLE], [nettle >= 3.7])

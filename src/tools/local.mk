@@ -67,7 +67,7 @@ libdhttool_la_SOURCES = \
 	src/tools/dht/survey.c src/tools/dht/survey.h \
 	src/tools/dht/session.c src/tools/dht/session.h
 libdhttool_la_LIBADD = libfolder.la libsetup.la libtools.la libdht.la $(JANSSON_LIBS) \
-	$(NETTLE_LIBS) -lpthread
+	$(NETTLE_LIBS) $(FTS_LIBS) -lpthread
 
 bin_PROGRAMS += dht
 dht_SOURCES = src/tools/dht/main.c
