@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* dht mirror: makes dht share containerd's mirror, and undoes that. */
+/* dht mirror: makes dht share containerd's mirror, undoes that, and says whether it works. */
+#include <curl/curl.h>
 #include <errno.h>
 #include <limits.h>
 #include <poll.h>
@@ -13,6 +14,7 @@
 #include "share/commands.h"
 #include "share/containerd/config_check.h"
 #include "share/containerd/hosts.h"
+#include "tools/common/cells.h"
 #include "tools/common/interrupt.h"
 #include "tools/common/render.h"
 #include "tools/dht/session.h"
@@ -21,6 +23,8 @@
 #define DEFAULT_URL "http://127.0.0.1:8480"
 #define URL_CHARS   "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789.-_:[]"
 #define URL_MAX     300
+#define REPLY_MAX   4096
+#define STATUS_MS   5000L
 #define KEEP_MS     5000
 
 struct mirror_args {
@@ -56,6 +60,8 @@ struct mirror {
 	size_t failed;
 	json_t *told; /* the warnings of the pass before, which --keep does not repeat */
 };
+
+/* ---- Adding and removing ---- */
 
 static void add_warning(void *arg, const char *line)
 {
@@ -187,6 +193,75 @@ static int run_add(struct mirror *m)
 	return add(m, &m->console->fault) != 0 ? m->console->fault.status : show_files(m);
 }
 
+/* ---- The status ---- */
+
+static json_t *cell_verdict(const json_t *row, const char *key)
+{
+	json_t *messages = json_array(), *problem;
+	size_t i;
+
+	json_array_foreach(json_object_get(row, key), i, problem)
+		json_array_append(messages, json_object_get(problem, "message"));
+	if (json_array_size(messages) == 0)
+		json_array_append_new(messages,
+			json_string(json_integer_value(json_object_get(row, "requests")) > 0
+					    ? "none"
+					    : "none so far: pull an image, and look again"));
+	return messages;
+}
+
+static const struct column sheet[] = {
+	{.key = "requests", .title = "Requests from containerd"},
+	{.key = "hits", .title = "Served by the mirror"},
+	{.key = "misses", .title = "Sent to the registry"},
+	{.key = "receivedBytes", .title = "From neighbours", .value = cell_bytes},
+	{.key = "problems", .title = "Problems", .value = cell_verdict},
+	{0},
+};
+
+/* Writes the response's body to `out`. */
+static CURLcode ask_service(const char *base, FILE *out)
+{
+	char url[URL_MAX + 20];
+	CURL *curl = curl_easy_init();
+
+	if (!curl)
+		return CURLE_OUT_OF_MEMORY;
+	snprintf(url, sizeof(url), "%s/v1/mirror", base);
+	curl_easy_setopt(curl, CURLOPT_URL, url);
+	curl_easy_setopt(curl, CURLOPT_PROXY, "");
+	curl_easy_setopt(curl, CURLOPT_TIMEOUT_MS, STATUS_MS);
+	curl_easy_setopt(curl, CURLOPT_WRITEDATA, out);
+	CURLcode result = curl_easy_perform(curl);
+	curl_easy_cleanup(curl);
+	return result;
+}
+
+static int run_status(struct mirror *m)
+{
+	char text[REPLY_MAX] = "";
+	FILE *out = fmemopen(text, sizeof(text) - 1, "w");
+
+	curl_global_init(CURL_GLOBAL_NOTHING);
+	CURLcode result = out ? ask_service(m->url, out) : CURLE_OUT_OF_MEMORY;
+	curl_global_cleanup();
+	if (out)
+		fclose(out);
+	if (result != CURLE_OK)
+		return fault_set(&m->console->fault, EXIT_UNREACHABLE, "unreachable",
+			"is dht share running?", "%s: %s", m->url, curl_easy_strerror(result));
+	json_t *status = json_loads(text, 0, NULL), *problems = json_object_get(status, "problems");
+	if (json_is_array(problems))
+		return render_sheet(m->console, sheet, status,
+			json_array_size(problems) > 0 ? EXIT_UNHEALTHY : EXIT_DONE);
+	json_decref(status);
+	return fault_set(&m->console->fault, EXIT_FAILED, "noService",
+		"is that dht share 0.4.0 or later, on this machine?", "%s has sent no status",
+		m->url);
+}
+
+/* ---- The command ---- */
+
 /* Copies the URL without a final slash. */
 static int read_url(struct mirror *m, const char *url)
 {
@@ -207,13 +282,13 @@ static int run_action(struct mirror *m, const char *action)
 
 	if (strcmp(action, "add") == 0)
 		return run_add(m);
-	if (strcmp(action, "remove") != 0)
-		return fault_set(f, EXIT_USAGE, "usage", "dht mirror add, or dht mirror remove",
+	if (strcmp(action, "remove") != 0 && strcmp(action, "status") != 0)
+		return fault_set(f, EXIT_USAGE, "usage", "choose add, remove or status",
 			*action ? "'%s' is no action" : "no action is given%s", action);
 	if (m->job.count > 0 || m->given->keep)
 		return fault_set(f, EXIT_USAGE, "usage", NULL,
 			"only dht mirror add takes registries and --keep");
-	return run_remove(m);
+	return strcmp(action, "status") == 0 ? run_status(m) : run_remove(m);
 }
 
 static int mirror_run(const struct invocation *v)
@@ -241,12 +316,13 @@ static int mirror_run(const struct invocation *v)
 
 const struct subcommand cmd_mirror = {
 	.name = "mirror",
-	.operands = "add|remove [REGISTRY]...",
+	.operands = "add|remove|status [REGISTRY]...",
 	.operands_max = SUBCOMMAND_OPERANDS,
 	.summary = "let containerd get images from machines nearby",
 	.notes = "add makes dht share the first mirror of these registries, or of all. remove\n"
-		 "undoes that. Other mirrors and certificates keep working.\n"
-		 "Exit status: 7 if some files could not be changed.",
+		 "undoes that. Other mirrors and certificates keep working. status says whether\n"
+		 "containerd uses the mirror.\n"
+		 "Exit status: 7 if some files could not be changed, 8 if status finds a problem.",
 	.options = {options},
 	.args_size = sizeof(struct mirror_args),
 	.example = "dht mirror add docker.io registry.example:5000",

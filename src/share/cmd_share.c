@@ -105,6 +105,7 @@ struct sharing {
 	bool has_awaited;     /* the wait for the servers' names has been logged */
 	bool must_restart;
 	struct folders *folders;
+	struct audit *audit;
 	struct lookup *lookup;
 	struct service *service;
 	struct discovery *discovery; /* NULL: client.ini does not ask for discovery */
@@ -127,6 +128,8 @@ static void on_event(void *arg, const struct folders_event *e)
 {
 	struct sharing *sh = arg;
 
+	if (e->kind == FOLDERS_HASHED)
+		audit_arrived(sh->audit, e->path, clock_ms());
 	if (e->kind != FOLDERS_TROUBLE && e->kind != FOLDERS_NOTE)
 		return;
 	status_trouble(&sh->status, e, clock_ms());
@@ -260,6 +263,9 @@ static const char *spool_folder(void)
 /* The service's settings, for the start and for each reload. */
 static struct service_conf service_conf_of(struct sharing *sh, const struct share_config *o)
 {
+	struct ingest_stores stores;
+
+	ingest_find_stores(&stores, o->folders, o->folder_count);
 	return (struct service_conf){
 		.listen = o->listen,
 		.listen_count = o->listen_count,
@@ -274,6 +280,8 @@ static struct service_conf service_conf_of(struct sharing *sh, const struct shar
 			.announcers = o->conf.announcers.v,
 			.announcer_count = o->conf.announcers.count},
 		.addresses = announced_places(o),
+		.stores = stores,
+		.audit = sh->audit,
 		.first_ms = o->conf.wait_for_first_ms,
 		.spool_folder = spool_folder(),
 		.spool_limit = o->conf.spool,
@@ -505,6 +513,9 @@ static bool serve(struct sharing *sh)
 	struct folders_status now;
 
 	while (!fds[0].revents) {
+		service_beat(sh->service);
+		audit_look(sh->audit, clock_ms());
+		status_containerd(&sh->status, sh->audit);
 		folders_status(sh->folders, &now);
 		int wait = sooner(folders_timeout_ms(sh->folders), status_show(&sh->status, &now));
 		if (sh->session->dht)
@@ -607,6 +618,8 @@ static int share_folders(const struct invocation *v, struct share_config *o)
 	int status;
 	bool moved;
 
+	if (!(sh.audit = audit_new()))
+		return connect_fault(sh.session, DHT_ERR_MEMORY);
 	sh.had_terminal = isatty(STDERR_FILENO);
 	/* before any thread starts, so that all threads block the signals */
 	sh.signals = interrupt_open();
@@ -616,6 +629,7 @@ static int share_folders(const struct invocation *v, struct share_config *o)
 	while (moved || awaits_servers(&sh, &status));
 	close(sh.signals);
 	close(sh.reloads);
+	audit_free(sh.audit);
 	return status;
 }
 

@@ -10,12 +10,15 @@ libshare_la_SOURCES = \
 	src/share/cmd_share.c \
 	src/share/commands.h \
 	src/share/config.c src/share/config.h \
+	src/share/containerd/audit.c src/share/containerd/audit.h \
 	src/share/containerd/config_check.c src/share/containerd/config_check.h \
 	src/share/containerd/hosts.c src/share/containerd/hosts.h \
 	src/share/containerd/hosts_text.c src/share/containerd/hosts_text.h \
+	src/share/containerd/ingest.c src/share/containerd/ingest.h \
 	src/share/containerd/toml.c src/share/containerd/toml.h \
 	src/share/download/download.c src/share/download/download.h \
 	src/share/download/download_impl.h \
+	src/share/download/from_elected.c \
 	src/share/download/from_line.c \
 	src/share/download/from_pieces.c \
 	src/share/download/from_provider.c \
@@ -71,6 +74,8 @@ libshare_la_SOURCES = \
 	src/share/reload_signal.c src/share/reload_signal.h \
 	src/share/serve/agent.c src/share/serve/agent.h \
 	src/share/serve/arrivals.c src/share/serve/arrivals.h \
+	src/share/serve/checkup.c src/share/serve/checkup.h \
+	src/share/serve/elected.c src/share/serve/elected.h \
 	src/share/serve/lend.c src/share/serve/lend.h \
 	src/share/serve/manifest.c src/share/serve/manifest.h \
 	src/share/serve/metrics.c src/share/serve/metrics.h \

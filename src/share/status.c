@@ -99,6 +99,30 @@ static void tell(struct status *s, const struct folders_status *f)
 	(void)console_written(s->console, 0);
 }
 
+void status_containerd(struct status *s, const struct audit *audit)
+{
+	for (int i = 0; i < AUDIT_PROBLEMS; i++) {
+		bool has = audit_has(audit, (enum audit_problem)i);
+		if (has == s->problems[i])
+			continue;
+		s->problems[i] = has;
+		status_wipe(s);
+		if (has)
+			console_warn(s->console, "%s", audit_texts[i].message);
+		else
+			console_note(s->console, "no longer true: %s", audit_texts[i].brief);
+	}
+}
+
+static void add_problems(const struct status *s, char text[static STATUS_TEXT_MAX])
+{
+	for (int i = 0; i < AUDIT_PROBLEMS; i++) {
+		size_t len = strlen(text);
+		if (s->problems[i])
+			snprintf(text + len, STATUS_TEXT_MAX - len, "; %s", audit_texts[i].brief);
+	}
+}
+
 int status_show(struct status *s, const struct folders_status *f)
 {
 	char text[STATUS_TEXT_MAX];
@@ -112,6 +136,7 @@ int status_show(struct status *s, const struct folders_status *f)
 	}
 	s->next_ms = now + EVERY_MS;
 	status_format(f, text);
+	add_problems(s, text);
 	if (strcmp(s->last, text) != 0)
 		notify_passing("STATUS=%s", text);
 	memcpy(s->last, text, sizeof(text));

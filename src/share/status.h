@@ -12,9 +12,10 @@
 #define DHT_SHARE_STATUS_H
 
 #include "folder/folders.h"
+#include "share/containerd/audit.h"
 #include "tools/common/console.h"
 
-#define STATUS_TEXT_MAX 320
+#define STATUS_TEXT_MAX 440
 
 struct status {
 	struct console *console;
@@ -25,9 +26,10 @@ struct status {
 		unsigned used;   /* warnings printed in this period */
 		uint64_t end_ms; /* when the period ends */
 	} budgets[FOLDERS_REASONS];
-	uint64_t next_ms;            /* the earliest time for the next redraw */
-	char shown[STATUS_TEXT_MAX]; /* the text now on the terminal; "": none */
-	char last[STATUS_TEXT_MAX];  /* the last status sent to systemd */
+	bool problems[AUDIT_PROBLEMS]; /* containerd's, as last logged */
+	uint64_t next_ms;              /* the earliest time for the next redraw */
+	char shown[STATUS_TEXT_MAX];   /* the text now on the terminal; "": none */
+	char last[STATUS_TEXT_MAX];    /* the last status sent to systemd */
 };
 
 /* Borrows the console. */
@@ -40,6 +42,9 @@ int status_show(struct status *s, const struct folders_status *f);
 /* Prints a warning about a file or folder, in every output format. There may be thousands, so each
  * reason is limited to a few lines a minute. */
 void status_trouble(struct status *s, const struct folders_event *e, uint64_t now_ms);
+
+/* Logs each problem of containerd when it begins and ends. The status line names it meanwhile. */
+void status_containerd(struct status *s, const struct audit *audit);
 
 /* Clears the status line. Call it before printing anything else. */
 void status_wipe(struct status *s);

@@ -9,6 +9,7 @@ gate_tests = \
 	tests/system/test_cli.py \
 	tests/system/test_stream.py \
 	tests/system/test_terminal.py \
+	tests/system/test_pulls.py \
 	tests/system/test_python.py \
 	tests/system/test_released_library.py \
 	tests/system/test_dhtctl.py \

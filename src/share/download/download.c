@@ -185,6 +185,8 @@ static enum download_end go_on(struct download *d, struct run *run)
 	if (end != DOWNLOAD_GOES_ON || r.is_void)
 		return end;
 	end = judge(d, run, &r);
+	if (end == DOWNLOAD_NO_PROVIDER && d->await && d->await(d->arg))
+		return DOWNLOAD_GOES_ON;
 	if (!d->url || (end != DOWNLOAD_NO_DIRECTORY && end != DOWNLOAD_NO_PROVIDER &&
 			       end != DOWNLOAD_UNDELIVERED))
 		return end;

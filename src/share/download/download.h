@@ -81,6 +81,9 @@ struct download {
 	struct ratelimit limit;       /* for all that it receives, over all files */
 	struct outlet outlet;         /* passes the file on; zeros: to no other machine */
 	const struct origin_url *url; /* fallback if no provider delivers; NULL: none */
+	/* Called if no machine has the file and there is no URL; may be NULL. It may wait, and use
+	 * line.election and download_follow(). Returns whether to try again. */
+	bool (*await)(void *arg);
 	/* Progress callback. Called as bytes arrive, and at least every TRANSFER_STEP_MS except
 	 * during a lookup. t is NULL between transfers. Returns false to cancel the download. */
 	bool (*step)(void *arg, const struct transfer *t);
@@ -119,6 +122,16 @@ enum download_end {
 /* Downloads the file. After a failure its partial file keeps the bytes that a retry can use. It may
  * be called again for another file, and then reuses its connections. */
 enum download_end download_run(struct download *d);
+
+enum download_follow {
+	DOWNLOAD_HEAD_JOINED,
+	DOWNLOAD_HEAD_NOT_READY, /* it has no line for the file, or none yet */
+	DOWNLOAD_HEAD_SILENT,
+};
+
+/* For await(): joins the line of an elected machine that is still getting the file. If the line
+ * then loses its head, line.election ignores that machine. */
+enum download_follow download_follow(struct download *d, const struct addr *head);
 
 /* The address at which this machine passes the file on to `other`. Port 0: it has none. */
 struct addr download_own_address(const struct download *d, const struct ip *other);

@@ -214,6 +214,12 @@ void election_renew(struct election *e)
 	start_put(e, winners, false, NULL);
 }
 
+void election_resign(struct election *e)
+{
+	if (e->self.port != 0)
+		start_put(e, winners, true, NULL);
+}
+
 bool election_stands(struct election *e, const struct addr *winner)
 {
 	struct tally t;

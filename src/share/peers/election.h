@@ -53,6 +53,9 @@ bool election_proclaim(struct election *e);
 /* Renews the winner's announcement when due. Call it at least once a second. It does not block. */
 void election_renew(struct election *e);
 
+/* Withdraws the winner's announcement, so that the others elect anew. It does not block. */
+void election_resign(struct election *e);
+
 /* Whether the directory still lists this winner. */
 bool election_stands(struct election *e, const struct addr *winner);
 

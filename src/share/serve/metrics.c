@@ -8,6 +8,8 @@
 
 #include "folder/folders.h"
 #include "http/exposition.h"
+#include "share/containerd/audit.h"
+#include "share/serve/checkup.h"
 
 #define CONNECTIONS 16
 
@@ -60,6 +62,16 @@ static void write_traffic(struct exposition *e, struct metrics *m)
 	exposition_number(e, "by", "fetch", m->counts.fetched_bytes);
 }
 
+static void write_containerd(struct exposition *e, const struct audit *audit)
+{
+	exposition_family(e, EXPOSITION_GAUGE, "dht_share_containerd_problem",
+		"1 if containerd never asks the mirror (not_asked), or deletes its layers after "
+		"unpacking them (discards_layers).");
+	for (int i = 0; i < AUDIT_PROBLEMS; i++)
+		exposition_number(e, "problem", audit_texts[i].code,
+			audit && audit_has(audit, (enum audit_problem)i));
+}
+
 static void answer_text(struct http_request *r, unsigned status, const char *type, const char *text)
 {
 	http_answer(
@@ -82,6 +94,7 @@ static void answer_metrics(struct metrics *m, struct http_request *r)
 		exposition_number(&e, "version", PACKAGE_VERSION, 1);
 		write_files(&e, &status);
 		write_traffic(&e, m);
+		write_containerd(&e, m->checkup->audit);
 		text = exposition_close(&e, &length);
 	}
 	if (text)
@@ -94,14 +107,17 @@ static void answer_metrics(struct metrics *m, struct http_request *r)
 static void handle_scrape(void *arg, struct http_request *r)
 {
 	const char *method = http_method(r);
+	struct metrics *m = arg;
 
 	if (http_is_foreign(r))
 		answer_text(r, 403, "text/plain", HTTP_FOREIGN);
+	else if (checkup_answer(m->checkup, r))
+		return;
 	else if (strcmp(http_path(r), "/metrics") != 0 ||
 		 (strcmp(method, "GET") != 0 && strcmp(method, "HEAD") != 0))
 		answer_text(r, 404, "text/plain", "This address serves only GET /metrics.\n");
 	else
-		answer_metrics(arg, r);
+		answer_metrics(m, r);
 }
 
 int metrics_start(struct http_server **out, struct metrics *m, const struct http_conf *where,

@@ -2,8 +2,8 @@
 /*
  * metrics: GET /metrics of `dht share`, for Prometheus.
  *
- * The metrics have their own listening addresses, which serve nothing else. So a machine that
- * scrapes them needs no access to the files. The metrics name no file and no machine.
+ * The metrics have their own listening addresses, which serve only checkup.h besides. So a
+ * machine that scrapes them needs no access to the files. The metrics name no file and no machine.
  */
 #ifndef DHT_SHARE_SERVE_METRICS_H
 #define DHT_SHARE_SERVE_METRICS_H
@@ -12,6 +12,7 @@
 
 #include "http/http.h"
 
+struct checkup;
 struct folders;
 
 /* How a GET for a file has ended. */
@@ -32,6 +33,7 @@ struct metrics_counts {
 
 struct metrics {
 	struct metrics_counts counts;
+	struct checkup *checkup;
 	struct folders *folders;     /* NULL: nothing is shared */
 	uint64_t (*sent)(void *arg); /* returns the bytes that clients have received */
 	void *arg;

@@ -6,10 +6,10 @@
 #include <pthread.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
-#include "folder/folders.h"
+#include "base/link.h"
 #include "share/download/download.h"
+#include "share/serve/elected.h"
 #include "share/serve/manifest.h"
 #include "sys/thread.h"
 #include "sys/clock.h"
@@ -21,6 +21,7 @@
 #define SPOILED    32 /* how many files to remember that a line has corrupted */
 /* first polling interval for the elected machine; it grows twentyfold */
 #define FIRST_PAUSE_MS 50
+#define FIRST_SILENCES 2 /* so many requests without a response: the elected machine is gone */
 
 static_assert(MANIFEST_MAX <= PARTIAL_RING, "a manifest is read in the ring");
 
@@ -28,29 +29,43 @@ struct relays {
 	pthread_mutex_t lock; /* guards what follows */
 	struct relays_conf conf;
 	pthread_cond_t changed;
-	unsigned count, working, firsts;
+	struct link relays, firsts;
+	unsigned count; /* of the entries in both lists */
+	unsigned working, first_count;
 	bool stopping;
 	uint8_t spoiled[SPOILED][32];
 	unsigned spoiled_count;
 };
 
+/* A blob that this machine was elected to pull. */
+struct first {
+	struct link link;
+	struct relays *all;
+	relays_note *note;
+	void *arg;
+	struct elected elected;
+};
+
 struct relay {
+	struct link link;
 	struct relays *all;
 	struct relays_conf conf; /* as it was when the relay started */
 	struct relay_job job;
 	bool is_head;
+	uint64_t begun_ms;
+	bool is_patient;           /* the client has no time limit for the response to begin */
+	_Atomic(uint64_t) beat_ms; /* the last sign of life */
 
 	/* Used only by the relay's thread. */
 	struct download download;
 	struct spool spool;
-	struct election election;
-	struct addr first;  /* the machine that has won the election */
-	bool is_first;      /* this machine has won it */
-	bool works;         /* it counts towards the limit RELAY_AT_ONCE */
-	bool answered;      /* the response has begun, so job.request is invalid */
-	uint64_t total;     /* the file's size, as a provider reports it */
-	uint64_t answer_ms; /* when to begin the response even if the file is not verified */
-	uint64_t counted;   /* the download's size when conf.loaded was last updated */
+	struct addr winner;  /* the machine that has won the election */
+	struct first *first; /* if this machine has won it; otherwise NULL */
+	bool works;          /* it counts towards the limit RELAY_AT_ONCE */
+	bool answered;       /* the response has begun, so job.request is invalid */
+	uint64_t total;      /* the file's size, as a provider reports it */
+	uint64_t answer_ms;  /* when to begin the response even if the file is not verified */
+	uint64_t counted;    /* the download's size when conf.loaded was last updated */
 
 	struct partial file;
 };
@@ -67,9 +82,10 @@ static void relay_free(struct relay *r)
 	struct relays *all = r->all;
 	bool worked = r->works;
 
+	pthread_mutex_lock(&all->lock);
+	link_remove(&r->link);
 	partial_fini(&r->file);
 	free(r);
-	pthread_mutex_lock(&all->lock);
 	all->count--;
 	all->working -= worked;
 	pthread_cond_broadcast(&all->changed);
@@ -93,8 +109,11 @@ static void let_go(struct relay *r, bool *flag)
 static ssize_t stream_read(void *arg, uint64_t at, void *buffer, size_t max)
 {
 	struct relay *r = arg;
+	ssize_t n = partial_take(&r->file, at, buffer, max, WAIT_MS);
 
-	return partial_take(&r->file, at, buffer, max, WAIT_MS);
+	if (n > 0)
+		r->beat_ms = clock_ms();
+	return n;
 }
 
 static void stream_close(void *arg)
@@ -128,6 +147,37 @@ static bool is_due(struct relay *r)
 	if (r->file.first == r->file.end)
 		return r->total > PARTIAL_RING || clock_ms() >= r->answer_ms;
 	return clock_ms() >= r->answer_ms && partial_is_ready(&r->file);
+}
+
+/* containerd before 2.3 waits for a response as long as it takes. */
+static bool is_patient(const char *agent)
+{
+	static const char name[] = "containerd/";
+	char *end;
+
+	if (!agent || strncmp(agent, name, strlen(name)) != 0)
+		return false;
+	agent += strlen(name);
+	unsigned long major = strtoul(agent + (*agent == 'v'), &end, 10);
+	return *end == '.' && (major == 1 || (major == 2 && strtoul(end + 1, NULL, 10) < 3));
+}
+
+/* Whether the client is about to give up on a response that has not begun. */
+static bool is_late(const struct relay *r)
+{
+	return !r->answered && !r->is_patient && clock_ms() >= r->begun_ms + RELAY_SILENCE_MS;
+}
+
+/* Whether to go on. Each wait calls this, so it is also the relay's sign of life. */
+static bool is_wanted(struct relay *r)
+{
+	r->beat_ms = clock_ms();
+	if (!r->answered)
+		return !is_late(r) && !http_client_has_left(r->job.request);
+	pthread_mutex_lock(&r->file.lock);
+	bool is_closed = r->file.is_closed;
+	pthread_mutex_unlock(&r->file.lock);
+	return !is_closed;
 }
 
 /* ---- The providers' side ---- */
@@ -177,14 +227,11 @@ static bool on_step(void *arg, const struct transfer *t)
 	struct relay *r = arg;
 
 	count_loaded(r);
-	if (!r->answered && t && t->accepted && is_due(r))
+	/* A client that resumes far into the file gets its first byte late. */
+	if (!r->answered && t && t->accepted &&
+		(is_due(r) || (is_late(r) && r->answer_ms != CLOCK_NEVER && r->counted > 0)))
 		answer(r);
-	if (!r->answered)
-		return !http_client_has_left(r->job.request);
-	pthread_mutex_lock(&r->file.lock);
-	bool is_closed = r->file.is_closed;
-	pthread_mutex_unlock(&r->file.lock);
-	return !is_closed;
+	return is_wanted(r);
 }
 
 static void on_note(void *arg, const char *line)
@@ -196,14 +243,14 @@ static void on_note(void *arg, const char *line)
 
 /* ---- One relay ---- */
 
-/* Waits until fewer than RELAY_AT_ONCE relays are working. Returns false if the client leaves
- * first. */
+/* Waits until fewer than RELAY_AT_ONCE relays are working. Returns false if the client cannot
+ * wait that long. */
 static bool await_turn(struct relay *r)
 {
 	struct relays *all = r->all;
 
 	pthread_mutex_lock(&all->lock);
-	while (all->working == RELAY_AT_ONCE && !http_client_has_left(r->job.request))
+	while (all->working == RELAY_AT_ONCE && is_wanted(r))
 		wait_a_moment(&all->changed, &all->lock);
 	r->works = all->working < RELAY_AT_ONCE;
 	all->working += r->works;
@@ -262,17 +309,25 @@ static void note_spoiled(const struct relay *r)
 
 /* ---- Waiting for the machine that is elected to pull from the registry ---- */
 
-static bool accept_first(void *arg, const struct addr *winner)
+static bool accept_winner(void *arg, const struct addr *winner)
 {
 	struct relay *r = arg;
 
-	r->first = *winner;
+	r->winner = *winner;
 	return true;
 }
 
-/* Sleeps between two polls, longer as time goes on. Returns false if first_ms is over, or the
- * service is stopping. */
-static bool pause_for_first(const struct relay *r, uint64_t begun_ms)
+/* Whether the wait for the elected machine may go on. It counts from the last byte. */
+static bool may_wait(struct relay *r)
+{
+	uint64_t since_ms = r->counted > 0 ? r->download.grown_ms : r->begun_ms;
+
+	return is_wanted(r) && clock_ms() - since_ms < r->conf.first_ms &&
+	       (r->is_patient || clock_ms() - since_ms < RELAY_SILENCE_MS);
+}
+
+/* Sleeps between two polls, longer as time goes on. */
+static bool pause_for_first(struct relay *r, uint64_t begun_ms)
 {
 	struct relays *all = r->all;
 	uint64_t now = clock_ms(), seconds = (now - begun_ms) / 1000;
@@ -283,61 +338,128 @@ static bool pause_for_first(const struct relay *r, uint64_t begun_ms)
 		wait_a_moment(&all->changed, &all->lock);
 	bool stopping = all->stopping;
 	pthread_mutex_unlock(&all->lock);
-	return !stopping && clock_ms() - begun_ms < r->conf.first_ms;
+	return !stopping && may_wait(r);
+}
+
+static bool is_first_already(const struct relay *r)
+{
+	struct relays *all = r->all;
+	bool is_first = false;
+
+	pthread_mutex_lock(&all->lock);
+	for (struct link *l = all->firsts.next; l != &all->firsts; l = l->next)
+		is_first |= memcmp(container_of(l, struct first, link)->elected.sha256,
+				    r->job.sha256, 32) == 0;
+	pthread_mutex_unlock(&all->lock);
+	return is_first;
+}
+
+/* Sets r->first, or gives the win up if there is no room. */
+static void become_first(struct relay *r)
+{
+	struct relays *all = r->all;
+	struct first *f = malloc(sizeof(*f));
+
+	pthread_mutex_lock(&all->lock);
+	if (f && all->first_count < RELAY_FIRSTS) {
+		*f = (struct first){.all = all,
+			.note = r->conf.note,
+			.arg = r->conf.arg,
+			.elected = {.election = r->download.line.election,
+				.folders = r->conf.folders,
+				.uploads = r->conf.spool.uploads,
+				.stores = r->conf.stores,
+				.first_ms = r->conf.first_ms}};
+		memcpy(f->elected.sha256, r->job.sha256, 32);
+		link_init(&f->link);
+		link_append(&all->firsts, &f->link);
+		all->first_count++;
+		all->count++;
+		r->first = f;
+	}
+	pthread_mutex_unlock(&all->lock);
+	if (r->first)
+		return;
+	free(f);
+	election_resign(&r->download.line.election);
+}
+
+enum wait_end { WAIT_FOUND, WAIT_WINNER_GONE, WAIT_OVER };
+
+/* Waits until the elected machine has a line, or any machine has the file. */
+static enum wait_end await_winner(struct relay *r)
+{
+	const struct lookup_wish wish = {.sha256 = r->job.sha256};
+	struct download *d = &r->download;
+	struct lookup_answer found;
+	uint64_t begun_ms = clock_ms();
+
+	for (unsigned silences = 0; silences < FIRST_SILENCES;) {
+		enum download_follow head = download_follow(d, &r->winner);
+		if (head == DOWNLOAD_HEAD_JOINED)
+			return WAIT_FOUND;
+		silences = head == DOWNLOAD_HEAD_SILENT ? silences + 1 : 0;
+		if (!pause_for_first(r, begun_ms))
+			return WAIT_OVER;
+		bool stands = election_stands(&d->line.election, &r->winner);
+		if (lookup_wait(d->lookup, &wish, &found) == 0 && found.count > 0)
+			return WAIT_FOUND;
+		if (!stands)
+			break;
+	}
+	election_shun(&d->line.election, &r->winner);
+	return WAIT_WINNER_GONE;
 }
 
 /* Called when no machine has the file. Elects one machine to pull it, and waits for that machine.
- * Returns true if the file is available now; false if this machine was elected, or the wait
- * failed. */
-static bool await_first(struct relay *r)
+ * Returns false if the client has to pull it: this machine was elected, or the wait is over. */
+static bool await_first(void *arg)
 {
-	const struct relays_conf *conf = &r->conf;
-	const struct lookup_wish wish = {.sha256 = r->job.sha256};
-	struct lookup_answer found;
-	uint64_t begun_ms = clock_ms();
-	bool stands = true;
+	struct relay *r = arg;
+	struct election *e = &r->download.line.election;
+	enum wait_end end = WAIT_WINNER_GONE;
 
 	end_turn(r);
-	r->election = (struct election){.lookup = conf->lookup,
-		.sha256 = r->job.sha256,
-		.purpose = "pull",
-		.accept = accept_first,
-		.arg = r};
-	if (conf->folders)
-		r->election.self = conf->spool.addresses.at[0];
-	if (election_run(&r->election) && election_proclaim(&r->election)) {
-		r->is_first = r->election.self.port != 0;
+	e->lookup = r->conf.lookup;
+	e->sha256 = r->job.sha256;
+	e->purpose = "pull";
+	e->accept = accept_winner;
+	e->arg = r;
+	if (r->conf.folders)
+		e->self = r->conf.spool.addresses.at[0];
+	while (end == WAIT_WINNER_GONE && may_wait(r) && !is_first_already(r)) {
+		if (!election_run(e) || !election_proclaim(e)) {
+			end = await_winner(r);
+			continue;
+		}
+		if (e->self.port != 0)
+			become_first(r);
 		return false;
 	}
-	while (stands && pause_for_first(r, begun_ms) && !http_client_has_left(r->job.request)) {
-		stands = election_stands(&r->election, &r->first);
-		if (lookup_wait(conf->lookup, &wish, &found) == 0 && found.count > 0)
-			return await_turn(r);
-	}
-	return false;
+	return end == WAIT_FOUND && await_turn(r);
 }
 
-/* This machine was elected, and its client pulls from the registry. Renews the winner's
- * announcement until the file appears in a shared folder, so that the other machines keep
- * waiting. */
-static void stay_first(struct relay *r)
+/* Stays the elected machine while the client pulls from the registry. Frees f. */
+static void stay_first(struct first *f)
 {
-	struct relays *all = r->all;
-	uint64_t begun_ms = clock_ms();
-	int fd = -1;
+	struct relays *all = f->all;
+	bool stopping = false;
 
-	pthread_mutex_lock(&all->lock);
-	bool has_room = ++all->firsts <= RELAY_FIRSTS;
-	pthread_mutex_unlock(&all->lock);
-	while (has_room && fd < 0 && pause_for_first(r, begun_ms)) {
-		election_renew(&r->election);
-		fd = folders_open(r->conf.folders, r->job.sha256, NULL);
+	while (!stopping && elected_step(&f->elected)) {
+		pthread_mutex_lock(&all->lock);
+		stopping = all->stopping;
+		pthread_mutex_unlock(&all->lock);
 	}
-	if (fd >= 0)
-		close(fd);
+	if (elected_end(&f->elected))
+		f->note(f->arg, f->elected.sha256,
+			"containerd's download has stopped: another machine may take over");
 	pthread_mutex_lock(&all->lock);
-	all->firsts--;
+	link_remove(&f->link);
+	all->first_count--;
+	all->count--;
+	pthread_cond_broadcast(&all->changed);
 	pthread_mutex_unlock(&all->lock);
+	free(f);
 }
 
 /* ---- Downloading ---- */
@@ -358,11 +480,10 @@ static bool load(struct relay *r)
 		.step = on_step,
 		.note = on_note,
 		.arg = r};
+	d->await = d->joins_lines ? await_first : NULL;
 	if (!verify_init(&d->verify, &r->file, &owner, r->job.sha256))
 		return false;
 	enum download_end end = download_run(d);
-	if (end == DOWNLOAD_NO_PROVIDER && d->joins_lines && !r->answered && await_first(r))
-		end = download_run(d);
 	download_fini(d);
 	verify_fini(&d->verify);
 	count_loaded(r);
@@ -373,6 +494,9 @@ static bool load(struct relay *r)
 	 * has. */
 	if (end == DOWNLOAD_DONE && believe(r, d->verify.size))
 		return true;
+	/* An elected machine that has stopped has sent nothing wrong. */
+	if (end == DOWNLOAD_NO_PROVIDER && d->line.head_loads && d->line.spoiled == 0)
+		return false;
 	if (end == DOWNLOAD_CANCELLED || (end == DOWNLOAD_BROKEN && d->error == EPIPE))
 		return false;
 	/* With a table, the client has only bytes that its author answers for. */
@@ -393,6 +517,9 @@ static void *run(void *arg)
 
 	thread_name("relay");
 	bool right = await_turn(r) && load(r);
+	struct first *first = r->first;
+	if (first)
+		elected_begin(&first->elected);
 	pthread_mutex_lock(&r->file.lock);
 	r->file.is_right = right;
 	pthread_mutex_unlock(&r->file.lock);
@@ -402,9 +529,9 @@ static void *run(void *arg)
 		r->job.answer(r->job.arg, NULL);
 		r->file.is_closed = true;
 	}
-	if (r->is_first)
-		stay_first(r);
 	let_go(r, &r->file.is_ended);
+	if (first)
+		stay_first(first);
 	return NULL;
 }
 
@@ -420,8 +547,12 @@ void relay_start(struct relays *all, const struct relay_job *job)
 	r->all = all;
 	r->job = *job;
 	r->is_head = strcmp(http_method(job->request), "HEAD") == 0;
+	r->is_patient = is_patient(http_header(job->request, "User-Agent"));
+	r->beat_ms = r->begun_ms = clock_ms();
 	partial_init(&r->file, -1, 0);
+	link_init(&r->link);
 	pthread_mutex_lock(&all->lock);
+	link_append(&all->relays, &r->link);
 	all->count++;
 	r->conf = all->conf;
 	pthread_mutex_unlock(&all->lock);
@@ -442,6 +573,8 @@ struct relays *relays_new(const struct relays_conf *conf)
 	if (!all)
 		return NULL;
 	*all = (struct relays){.conf = *conf};
+	link_init(&all->relays);
+	link_init(&all->firsts);
 	pthread_mutex_init(&all->lock, NULL);
 	thread_cond_init(&all->changed);
 	return all;
@@ -452,6 +585,21 @@ void relays_update(struct relays *all, const struct relays_conf *conf)
 	pthread_mutex_lock(&all->lock);
 	all->conf = *conf;
 	pthread_mutex_unlock(&all->lock);
+}
+
+uint64_t relays_stuck_ms(struct relays *all)
+{
+	uint64_t most_ms = 0;
+
+	pthread_mutex_lock(&all->lock);
+	for (struct link *l = all->relays.next; l != &all->relays; l = l->next) {
+		struct relay *r = container_of(l, struct relay, link);
+		uint64_t beat_ms = r->beat_ms, silent_ms = clock_ms() - beat_ms;
+		if (silent_ms > most_ms && !partial_is_ready(&r->file))
+			most_ms = silent_ms;
+	}
+	pthread_mutex_unlock(&all->lock);
+	return most_ms;
 }
 
 void relays_free(struct relays *all)

@@ -18,23 +18,30 @@
  *
  * With first_ms, the relays of several machines form lines (line/rules.h), and each passes its
  * file on from a temporary copy (spool.h). If no machine has a blob, they elect one machine. Its
- * client gets 404 and pulls from the registry. The others delay their response until that machine
- * has the blob or is gone, or first_ms is over. They do not count as working meanwhile.
+ * client gets 404 and pulls from the registry, and the others follow that download (elected.h). If
+ * it stops they elect again: the winner cuts its response short, so that its client turns to the
+ * registry, and the other responses go on. A relay waits up to first_ms for a byte, and does not
+ * count as working meanwhile.
+ *
+ * containerd 2.3 gives a mirror 30 s to begin its response. So that begins after RELAY_SILENCE_MS
+ * at the latest, if need be with 404, unless the client names itself as an older containerd.
  *
  * Each relay has a thread, and buffers PARTIAL_RING bytes or four pieces. RELAY_AT_ONCE relays work
  * at a time. Further ones queue as long as their clients wait: the caller limits their number. Up
- * to RELAY_FIRSTS elected relays outlive their clients, to keep the election's result announced.
+ * to RELAY_FIRSTS threads of elected relays outlive their clients, to follow their pulls.
  * For further blobs the other machines see this one as gone.
  */
 #ifndef DHT_SHARE_SERVE_RELAY_H
 #define DHT_SHARE_SERVE_RELAY_H
 
 #include "http/http.h"
+#include "share/containerd/ingest.h"
 #include "share/serve/spool.h"
 
-#define RELAY_AT_ONCE 32
-#define RELAY_FIRSTS  256
-#define RELAY_LEAD_MS 500
+#define RELAY_AT_ONCE    32
+#define RELAY_FIRSTS     256
+#define RELAY_LEAD_MS    500
+#define RELAY_SILENCE_MS 20000
 
 struct lookup;
 struct folders;
@@ -49,6 +56,7 @@ struct relays_conf {
 	struct folders *folders;
 	/* how long to wait for the elected machine; 0: no election, and no lines */
 	uint64_t first_ms;
+	struct ingest_stores stores;
 	struct spool_conf spool;
 	_Atomic(uint64_t) *loaded; /* counter of downloaded bytes */
 	relays_note *note;
@@ -60,6 +68,10 @@ struct relays *relays_new(const struct relays_conf *conf);
 
 /* Replaces conf for the relays that start from now on. */
 void relays_update(struct relays *all, const struct relays_conf *conf);
+
+/* The longest time for which a relay has given no sign of life, although it does not wait for its
+ * client. */
+uint64_t relays_stuck_ms(struct relays *all);
 
 /* Waits until all relays have ended, which they do once the HTTP server is stopped. Accepts
  * NULL. */

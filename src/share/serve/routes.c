@@ -9,6 +9,7 @@
 #include "client/dht.h"
 #include "conf/setting.h"
 #include "http/csrf.h"
+#include "share/serve/checkup.h"
 #include "share/serve/routes_impl.h"
 
 #define BY_HASH "sha256/"
@@ -120,6 +121,7 @@ static bool answer_by_hash(const struct routes *routes, struct http_request *r, 
 
 void routes_handle(void *arg, struct http_request *r)
 {
+	const struct routes *routes = arg;
 	const char *path = http_path(r);
 
 	if (http_is_foreign(r)) {
@@ -130,7 +132,7 @@ void routes_handle(void *arg, struct http_request *r)
 		routes_text(r, 403, FOREIGN_NAME);
 		return;
 	}
-	if (answer_by_hash(arg, r, path))
+	if (answer_by_hash(arg, r, path) || (routes->checkup && checkup_answer(routes->checkup, r)))
 		return;
 	for (size_t i = 0; i < sizeof(table) / sizeof(table[0]); i++) {
 		size_t len = strlen(table[i].path);

@@ -12,6 +12,7 @@
  *     GET /v1/providers/HASH                JSON: who has it
  *     GET, POST /v1/line/HASH               JSON: for the machines of a line (line/protocol.h)
  *     GET /v1/pieces/HASH                   the file's table of pieces (folder/piece_table.h)
+ *     GET /v1/health, /v1/mirror            whether it works (checkup.h)
  *     POST /v1/announce, /v1/withdraw       JSON: tells the directory what this machine has
  *
  * A request's path is only matched against these, and parsed for a hash. It is never used as a file
@@ -25,6 +26,7 @@
 
 #include "http/http.h"
 
+struct checkup;
 struct uploads;
 struct lookup;
 struct folders;
@@ -47,6 +49,7 @@ struct routes {
 	/* NULL: this machine takes no part in lines (line/rules.h) */
 	struct uploads *uploads;
 	struct reports *reports;   /* NULL: /v1/progress/ is not served */
+	struct checkup *checkup;   /* NULL: its routes are not served */
 	struct throttle *throttle; /* NULL: no rate limit */
 	const char *zone;          /* the label of share.zone; NULL or "": none */
 	/* Other machines are asked by TLS, so a client could not follow a redirect to them. */

@@ -12,8 +12,10 @@
 #include "client/dht.h"
 #include "folder/folders.h"
 #include "folder/piece_table.h"
+#include "share/containerd/audit.h"
 #include "share/peers/lookup.h"
 #include "share/peers/head.h"
+#include "share/serve/checkup.h"
 #include "share/serve/upload.h"
 #include "share/serve/manifest.h"
 #include "share/serve/metrics.h"
@@ -38,6 +40,7 @@ struct wanted {
 	/* selects the format of a 404; a manifest also gets its type */
 	enum form { PLAIN, BLOB, MANIFEST } form;
 	struct metrics_counts *counts; /* NULL: the request is not counted */
+	struct checkup *checkup;       /* counts it too; NULL: it is not from containerd */
 	bool is_container;             /* a container client: the path is under /v2/ */
 	/* the machine named in the query parameter "for" may read the file */
 	bool is_admitted;
@@ -68,6 +71,10 @@ static void count_result(const struct wanted *w, enum metrics_result result)
 {
 	if (w->counts)
 		w->counts->requests[result]++;
+	if (w->counts && w->checkup) {
+		w->checkup->requests++;
+		w->checkup->hits += result != METRICS_MISSED;
+	}
 }
 
 /* Answers that the file is not available. All clients try their next source after a 404. After
@@ -367,6 +374,9 @@ void routes_v2(const struct routes *routes, struct http_request *r, const char *
 {
 	struct wanted w = {.request = r, .form = MANIFEST, .is_container = true};
 
+	w.checkup = http_query(r, "ns") ? routes->checkup : NULL;
+	if (w.checkup && w.checkup->audit)
+		audit_asked(w.checkup->audit);
 	if (!*rest)
 		http_answer(r, &(struct http_answer){.status = 200,
 				       .type = "application/json",

@@ -10,6 +10,7 @@
 #include "conf/setting.h"
 #include "share/peers/lookup.h"
 #include "share/serve/agent.h"
+#include "share/serve/checkup.h"
 #include "share/serve/metrics.h"
 #include "share/serve/reports.h"
 #include "share/serve/throttle.h"
@@ -40,6 +41,7 @@ struct service {
 	size_t front_count;
 	uint64_t sent; /* bytes sent by fronts that are gone */
 	struct metrics metrics;
+	struct checkup checkup;
 	struct throttle throttle;
 	struct agent *agent;
 	void (*turned_away)(void *arg, const struct ip *client, enum http_refusal why);
@@ -192,6 +194,7 @@ static struct front *front_new(struct service *s, const struct service_conf *con
 	f->routes.counts = s->routes.counts;
 	f->routes.uploads = s->routes.uploads;
 	f->routes.relays = s->routes.relays;
+	f->routes.checkup = &s->checkup;
 	f->routes.throttle = &s->throttle;
 	f->routes.reports = s->routes.reports;
 	snprintf(f->zone, sizeof(f->zone), "%s", conf->routes.zone ? conf->routes.zone : "");
@@ -300,6 +303,7 @@ static struct relays_conf relays_conf_of(const struct service *s, const struct s
 	return (struct relays_conf){.lookup = s->routes.lookup,
 		.folders = s->routes.folders,
 		.first_ms = conf->first_ms,
+		.stores = conf->stores,
 		.spool = {s->routes.uploads, conf->spool_folder, conf->spool_limit,
 			addresses_of(conf)},
 		.loaded = &s->routes.counts->relayed_bytes,
@@ -324,6 +328,9 @@ static int start_parts(struct service *s, const struct service_conf *conf, char 
 	const struct relays_conf relays = relays_conf_of(s, conf);
 	if (s->agent && routes->lookup)
 		routes->relays = relays_new(&relays);
+	s->checkup = (struct checkup){
+		clock_ms(), routes->relays, conf->audit, routes->counts, 0, 0};
+	s->metrics.checkup = &s->checkup;
 	return s->agent && (routes->relays || !routes->lookup) ? 0 : no_memory(reason);
 }
 
@@ -378,6 +385,11 @@ int service_update(
 	if (s->routes.relays)
 		relays_update(s->routes.relays, &relays);
 	return 0;
+}
+
+void service_beat(struct service *s)
+{
+	s->checkup.beat_ms = clock_ms();
 }
 
 void service_look(struct service *s)

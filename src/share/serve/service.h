@@ -25,6 +25,7 @@
 #define SERVICE_TOLD    32
 #define SERVICE_RELOADS 64 /* earlier settings under which transfers may still be running */
 
+struct audit;
 struct service;
 
 struct service_conf {
@@ -40,7 +41,9 @@ struct service_conf {
 	/* service_start() sets routes.uploads, and routes.relays if routes.lookup is set */
 	struct routes routes;
 	struct line_addresses addresses; /* the addresses that are announced */
-	uint64_t first_ms; /* for this field and the next two, see struct relays_conf */
+	struct ingest_stores stores;
+	struct audit *audit; /* borrowed; may be NULL */
+	uint64_t first_ms;   /* for this field and the next two, see struct relays_conf */
 	const char *spool_folder;
 	uint64_t spool_limit;
 	uint64_t upload_rate; /* bytes per second; 0: no limit */
@@ -66,6 +69,9 @@ int service_start(
  * interrupted. Errors are those of service_start(), and change nothing. */
 int service_update(
 	struct service *s, const struct service_conf *conf, char reason[static HTTP_REASON]);
+
+/* Tells the service that the main thread is alive. Call it every few seconds. */
+void service_beat(struct service *s);
 
 /* Tells the service that the shared folders may have changed. Call it after folders_process(). */
 void service_look(struct service *s);

@@ -49,6 +49,7 @@ struct upload {
 
 	int fd;       /* the file being downloaded; -1: there is none */
 	bool is_open; /* a download is writing it */
+	bool is_trusted;
 	uint64_t closed_ms, spooled;
 	unsigned round; /* incremented to disconnect the current readers */
 	struct line_status status;
@@ -232,6 +233,7 @@ struct upload *upload_open(struct uploads *d, const uint8_t sha256[static 32], i
 		drop_part(p);
 		p->fd = fd;
 		p->is_open = true;
+		p->is_trusted = false;
 		p->status = (struct line_status){.role = LINE_JOINING};
 		p->told_ms = clock_ms();
 		p->spooled = spooled;
@@ -242,6 +244,13 @@ struct upload *upload_open(struct uploads *d, const uint8_t sha256[static 32], i
 	}
 	pthread_mutex_unlock(&d->lock);
 	return p;
+}
+
+void upload_trust(struct upload *p)
+{
+	pthread_mutex_lock(&p->uploads->lock);
+	p->is_trusted = true;
+	pthread_mutex_unlock(&p->uploads->lock);
 }
 
 void upload_arrived(struct upload *p, const uint8_t sha256[static 32], size_t top, const char *path)
@@ -391,7 +400,8 @@ static bool is_still_shared(const struct reader *r)
 	if (r->is_checked)
 		return is_unchanged(r->fd, &r->opened);
 	pthread_mutex_lock(&d->lock);
-	bool is_own = p->spooled > 0 || !d->folders, is_whole = p->status.role == LINE_WHOLE;
+	bool is_own = p->spooled > 0 || p->is_trusted || !d->folders;
+	bool is_whole = p->status.role == LINE_WHOLE && !p->is_trusted;
 	struct stat complete = p->complete;
 	pthread_mutex_unlock(&d->lock);
 	if ((is_own || folders_hold(d->folders, r->fd)) &&

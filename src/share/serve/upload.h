@@ -5,7 +5,7 @@
  *
  *     dht fetch ─▶ agent.h ─┐                     ┌─▶ the next machine
  *                           ├─▶ a part ─▶ uploads ◀── joins, and requests for the status
- *     relay.h, its spool ───┘    folders.h ──────▶┘
+ *     spool.h, elected.h ───┘    folders.h ──────▶┘
  *
  * A part is a file that is still being downloaded. It is read from where it is being written. It is
  * sent only to requests with the Dht-Line header (protocol.h), because those clients verify the
@@ -57,6 +57,10 @@ void uploads_tidy(struct uploads *d);
  * downloaded. */
 struct upload *upload_open(struct uploads *d, const uint8_t sha256[static 32], int fd,
 	uint64_t spooled, uint64_t spool_max);
+
+/* Says that the part is sent although it is outside the shared folders, and that its owner may
+ * still change its times. */
+void upload_trust(struct upload *p);
 
 /* Says that a small file of the release p is at `path` below the shared folder `top`. */
 void upload_arrived(

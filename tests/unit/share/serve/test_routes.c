@@ -11,7 +11,9 @@
 #include "share/peers/lookup.h"
 #include "share/serve/metrics.h"
 #include "share/serve/proxy.h"
+#include "share/serve/checkup.h"
 #include "share/serve/relay.h"
+#include "sys/clock.h"
 
 #include "../../http/ask.h"
 
@@ -123,6 +125,14 @@ bool proxy_open(const struct proxy_job *job, struct http_stream *stream, uint64_
 	return true;
 }
 
+static _Atomic(uint64_t) stuck_ms;
+
+uint64_t relays_stuck_ms(struct relays *all)
+{
+	(void)all;
+	return stuck_ms;
+}
+
 void lookup_list(struct lookup *f, const struct dht_hash *hash, lookup_listed *done, void *arg)
 {
 	struct dht_provider providers[30] = {{.port = 8000, .ttl_s = 1790}};
@@ -161,6 +171,7 @@ void lookup_put(struct lookup *f, bool withdraw, const struct dht_hash *hashes, 
 
 static struct http_server *server;
 static struct addr at;
+static struct checkup checkup;
 static struct routes routes;
 
 static int start(void **state)
@@ -176,6 +187,8 @@ static int start(void **state)
 	routes.folders = (struct folders *)(void *)&something;
 	routes.lookup = (struct lookup *)(void *)&something;
 	routes.relays = (struct relays *)(void *)&something;
+	checkup.relays = routes.relays;
+	routes.checkup = &checkup;
 	assert_int_equal(addr_parse("127.88.3.1:0", 0, &at), 0);
 	assert_int_equal(http_start(&server, &conf, reason), 0);
 	at = http_address(server, 0);
@@ -523,6 +536,19 @@ static void an_answer_after_the_end(void **state)
 	sem_destroy(&held.there);
 }
 
+static void health(void **state)
+{
+	(void)state;
+	checkup.beat_ms = clock_ms();
+	assert_string_equal(get("/v1/health"), "ok\n");
+	stuck_ms = CHECKUP_STUCK_MS;
+	assert_string_equal(get("/v1/health"), "A relay is stuck.\n");
+	has("HTTP/1.1 503 ");
+	checkup.beat_ms -= CHECKUP_STUCK_MS;
+	assert_string_equal(get("/v1/health"), "The main thread is stuck.\n");
+	has("HTTP/1.1 503 ");
+}
+
 UNIT_MAIN()
 {
 	const struct CMUnitTest tests[] = {
@@ -532,6 +558,7 @@ UNIT_MAIN()
 		cmocka_unit_test(a_file_from_nowhere),
 		cmocka_unit_test(odd_paths),
 		cmocka_unit_test(methods),
+		cmocka_unit_test(health),
 		cmocka_unit_test(containers),
 		cmocka_unit_test(containers_get_404),
 		cmocka_unit_test(containers_are_never_redirected),

@@ -1,0 +1,171 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+#include "share/containerd/audit.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <jansson.h>
+#include <limits.h>
+#include <stdatomic.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <time.h>
+#include <unistd.h>
+
+#define BLOBS        "blobs/sha256/"
+#define HEX_LEN      64
+#define MANIFEST_MAX (1 << 20)
+#define LOOK_MS      200
+
+const struct audit_text audit_texts[AUDIT_PROBLEMS] = {
+	[AUDIT_NOT_ASKED] = {"not_asked", "containerd never asks the mirror (config_path)",
+		"containerd has got images, and has never asked the mirror: run dht mirror add, "
+		"set config_path in containerd's config.toml to that folder, and restart "
+		"containerd"},
+	[AUDIT_DISCARDS] = {"discards_layers",
+		"containerd discards its layers (discard_unpacked_layers)",
+		"containerd discards its layers, so other machines cannot get them from here: set "
+		"discard_unpacked_layers = false in its config.toml, and restart it"},
+};
+
+struct blob {
+	char *path;    /* NULL: the slot is free */
+	bool is_small; /* it may be a manifest */
+	uint64_t arrived_ms;
+	uint64_t gone_ms; /* 0: it is there */
+};
+
+struct audit {
+	struct timespec begun;
+	atomic_bool was_asked, discards;
+	atomic_size_t count; /* of all arrivals */
+	uint64_t look_ms, discarded_ms;
+	struct blob blobs[AUDIT_BLOBS];
+};
+
+struct audit *audit_new(void)
+{
+	struct audit *a = calloc(1, sizeof(*a));
+
+	/* File systems take their times from this clock. */
+	if (a)
+		clock_gettime(CLOCK_REALTIME_COARSE, &a->begun);
+	return a;
+}
+
+static void forget(struct blob *b)
+{
+	free(b->path);
+	b->path = NULL;
+}
+
+void audit_free(struct audit *a)
+{
+	for (size_t i = 0; a && i < AUDIT_BLOBS; i++)
+		forget(&a->blobs[i]);
+	free(a);
+}
+
+void audit_asked(struct audit *a)
+{
+	a->was_asked = true;
+}
+
+bool audit_has(const struct audit *a, enum audit_problem problem)
+{
+	return problem == AUDIT_DISCARDS ? a->discards : !a->was_asked && a->count >= AUDIT_IMAGE;
+}
+
+static const char *hex_of(const struct blob *b)
+{
+	return b->path + strlen(b->path) - HEX_LEN;
+}
+
+static bool is_in_store(const char *path)
+{
+	size_t len = strlen(path), tail = strlen(BLOBS) + HEX_LEN;
+	char ingest[PATH_MAX];
+
+	if (len < tail || strncmp(path + len - tail, BLOBS, strlen(BLOBS)) != 0)
+		return false;
+	snprintf(ingest, sizeof(ingest), "%.*s../../ingest", (int)(len - HEX_LEN), path);
+	return access(ingest, F_OK) == 0;
+}
+
+static bool is_new(const struct audit *a, const struct statx *st)
+{
+	struct statx_timestamp born = st->stx_mask & STATX_BTIME ? st->stx_btime : st->stx_mtime;
+
+	return born.tv_sec != a->begun.tv_sec ? born.tv_sec > a->begun.tv_sec
+	                                      : born.tv_nsec >= a->begun.tv_nsec;
+}
+
+void audit_arrived(struct audit *a, const char *path, uint64_t now_ms)
+{
+	struct statx st;
+
+	if (!is_in_store(path) ||
+		statx(AT_FDCWD, path, 0, STATX_BTIME | STATX_MTIME | STATX_SIZE, &st) != 0 ||
+		!is_new(a, &st))
+		return;
+	/* containerd sets a blob's mode and times after the rename, so it may be hashed again. */
+	for (size_t i = 0; i < AUDIT_BLOBS; i++)
+		if (a->blobs[i].path && strcmp(a->blobs[i].path, path) == 0)
+			return;
+	struct blob *b = &a->blobs[a->count++ % AUDIT_BLOBS];
+	forget(b);
+	*b = (struct blob){strdup(path), st.stx_size <= MANIFEST_MAX, now_ms, 0};
+}
+
+static bool lists_layer(const struct blob *manifest, const struct blob *layer)
+{
+	json_t *document = json_load_file(manifest->path, 0, NULL), *one;
+	bool lists = false;
+	size_t i;
+
+	json_array_foreach(json_object_get(document, "layers"), i, one)
+	{
+		const char *digest = json_string_value(json_object_get(one, "digest"));
+		lists |= digest && strstr(digest, hex_of(layer));
+	}
+	json_decref(document);
+	return lists;
+}
+
+/* Whether the blob is a layer of a manifest that has arrived, and is still there. */
+static bool is_layer(const struct audit *a, const struct blob *b)
+{
+	for (const struct blob *m = a->blobs; m < a->blobs + AUDIT_BLOBS; m++)
+		if (m->path && m->is_small && m->gone_ms == 0 && lists_layer(m, b))
+			return true;
+	return false;
+}
+
+void audit_look(struct audit *a, uint64_t now_ms)
+{
+	if (now_ms < a->look_ms)
+		return;
+	a->look_ms = now_ms + LOOK_MS;
+	for (struct blob *b = a->blobs; b < a->blobs + AUDIT_BLOBS; b++) {
+		if (!b->path)
+			continue;
+		if (access(b->path, F_OK) == 0 || errno != ENOENT)
+			b->gone_ms = 0;
+		else if (b->gone_ms == 0)
+			b->gone_ms = now_ms;
+		if (b->gone_ms != 0 && now_ms >= b->gone_ms + AUDIT_GONE_MS) {
+			if (is_layer(a, b)) {
+				a->discards = true;
+				a->discarded_ms = now_ms;
+			}
+			forget(b);
+		} else if (b->gone_ms == 0 && now_ms >= b->arrived_ms + AUDIT_KEPT_MS) {
+			if (a->discards && b->arrived_ms > a->discarded_ms && is_layer(a, b))
+				a->discards = false;
+			/* A manifest arrives before its layers, and is needed to judge them. */
+			if (!b->is_small || now_ms >= b->arrived_ms + (uint64_t)2 * AUDIT_KEPT_MS)
+				forget(b);
+		}
+	}
+}

@@ -1,0 +1,65 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/*
+ * ingest: follows a download that containerd is writing into its content store.
+ *
+ *     STORE/ingest/ANY/ref     ends with sha256:HASH
+ *     STORE/ingest/ANY/total   the blob's size
+ *     STORE/ingest/ANY/data    grows in steps of 1 MiB; at the end it is renamed to
+ *     STORE/blobs/sha256/HASH
+ *
+ * containerd does not promise this layout, so the caller has to do without it if it is not found.
+ * An aborted download stays behind. It is recognized at once if inotify reports that containerd has
+ * closed the file, and otherwise when that has not grown for INGEST_STALL_MS.
+ */
+#ifndef DHT_SHARE_CONTAINERD_INGEST_H
+#define DHT_SHARE_CONTAINERD_INGEST_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#define INGEST_STORES    4
+#define INGEST_PATH_MAX  1024
+#define INGEST_STALL_MS  8000
+#define INGEST_COMMIT_MS 60000 /* for containerd to sync a complete file */
+
+/* The paths that may be content stores. */
+struct ingest_stores {
+	char paths[INGEST_STORES][INGEST_PATH_MAX];
+	size_t count;
+};
+
+/* Judges shared folders by their names: a store, its blobs, or blobs/sha256. Does no I/O. */
+void ingest_find_stores(struct ingest_stores *out, const char *const *folders, size_t count);
+
+enum ingest_state {
+	INGEST_HIDDEN,  /* there is no store whose downloads can be read */
+	INGEST_AWAITED, /* the download has not begun */
+	INGEST_RUNNING,
+	INGEST_DONE,    /* the blob is in the store */
+	INGEST_STOPPED, /* it was aborted, has stalled or never began; or the blob has gone again */
+};
+
+struct ingest {
+	enum ingest_state state;
+	int fd; /* the file `data`; -1: it has not been found */
+	uint64_t size, total;
+	uint64_t grown_ms;
+
+	/* Private. */
+	const struct ingest_stores *stores;
+	char digest[sizeof("sha256:") + 64];
+	int events; /* inotify; or -1 */
+	bool is_closed;
+};
+
+/* Borrows stores, and takes the first look. */
+void ingest_init(
+	struct ingest *i, const struct ingest_stores *stores, const uint8_t sha256[static 32]);
+
+/* Waits for a change, for up to 100 ms, and updates the public fields. */
+void ingest_advance(struct ingest *i);
+
+void ingest_fini(struct ingest *i);
+
+#endif

@@ -1,0 +1,68 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+#include "share/serve/elected.h"
+
+#include <fcntl.h>
+#include <unistd.h>
+
+#include "folder/folders.h"
+#include "sys/clock.h"
+
+/* After so long without a byte the line is told to wait: only this machine judges the registry. */
+#define WAITING_MS 500
+
+/* A small blob gets no line: the others take it when it is complete. */
+static void offer(struct elected *e)
+{
+	const struct ingest *i = &e->ingest;
+	bool is_complete = i->size == i->total;
+
+	if (!e->part && i->state == INGEST_RUNNING && i->total >= LINE_FILE_MIN) {
+		int fd = fcntl(i->fd, F_DUPFD_CLOEXEC, 0);
+		e->part = fd >= 0 ? upload_open(e->uploads, e->sha256, fd, 0, 0) : NULL;
+		if (e->part)
+			upload_trust(e->part);
+	}
+	if (e->part && i->state != INGEST_STOPPED)
+		upload_update(e->part,
+			&(struct line_status){.role = i->state == INGEST_DONE && is_complete
+		                                              ? LINE_WHOLE
+		                                              : LINE_HEAD,
+				.size = i->size,
+				.total = i->total,
+				.is_waiting = !is_complete &&
+		                              clock_ms() >= i->grown_ms + WAITING_MS});
+}
+
+void elected_begin(struct elected *e)
+{
+	e->election.sha256 = e->sha256;
+	ingest_init(&e->ingest, &e->stores, e->sha256);
+	offer(e);
+}
+
+bool elected_step(struct elected *e)
+{
+	const struct ingest *i = &e->ingest;
+
+	election_renew(&e->election);
+	ingest_advance(&e->ingest);
+	offer(e);
+	if (i->state == INGEST_RUNNING || i->state == INGEST_STOPPED)
+		return i->state == INGEST_RUNNING;
+	int fd = folders_open(e->folders, e->sha256, NULL);
+	if (fd >= 0)
+		close(fd);
+	return fd < 0 && clock_ms() - i->grown_ms < e->first_ms;
+}
+
+bool elected_end(struct elected *e)
+{
+	const struct ingest *i = &e->ingest;
+
+	if (i->state == INGEST_STOPPED)
+		election_resign(&e->election);
+	if (e->part)
+		upload_close(e->part);
+	ingest_fini(&e->ingest);
+	return i->state == INGEST_STOPPED && i->size < i->total;
+}

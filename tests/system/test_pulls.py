@@ -1,0 +1,271 @@
+# SPDX-License-Identifier: BSD-2-Clause
+"""Machines that pull one layer together, and what dht share finds out about containerd.
+
+Pull acts as containerd does: it asks the mirror, then the registry, resumes after a cut, and keeps
+the layout of the content store. The registry holds the second half back. A starved machine may
+take the elected one for dead, so no case counts on exactly one copy: bench/rollout.py measures
+that.
+"""
+import hashlib
+import http.client
+import json
+import os
+import pathlib
+import re
+import shutil
+import signal
+import threading
+import time
+import unittest
+
+import lab
+import seeded
+
+PORT, SIZE = 8480, 6 << 20
+HALF = SIZE // 2
+NEAR = "127.0.0.0/8"
+PATIENT, HASTY = "containerd/v1.7.27", "containerd/v2.3.0"
+SLOW = unittest.skipUnless(lab.STRESS or lab.TIMING, "it runs in ./check stress and timing")
+
+
+class Node:
+    """dht share on a content store."""
+
+    def __init__(self, test, ingest=True):
+        self.test, self.ip = test, lab.address()
+        self.store = test.folder / self.ip
+        self.blobs = self.store / "blobs/sha256"
+        self.blobs.mkdir(parents=True)
+        if ingest:
+            (self.store / "ingest").mkdir()
+        conf = self.store / "share.conf"
+        conf.write_text(lab.config_text({"share": {"patience": "10s", "wait_for_first": "1h",
+                                                   "metrics": [f"{self.ip}:{PORT + 1}"]}}))
+        self.service = lab.start_dht(
+            "-S", test.server.address, "share", "--config", conf, "--to", NEAR, "--neighbours",
+            NEAR, "--listen", f"{self.ip}:{PORT}", self.store / "blobs")
+        test.addCleanup(self.service.communicate)
+        test.addCleanup(self.service.kill)
+        test.assertIn("sharing", self.service.stdout.readline())
+
+    def ask(self, path, port=PORT, **headers):
+        connection = http.client.HTTPConnection(self.ip, port, timeout=lab.PATIENCE)
+        self.test.addCleanup(connection.close)
+        connection.request("GET", path, headers=headers)
+        return connection.getresponse()
+
+    def ask_mirror(self, name, agent=PATIENT, start=0):
+        return self.ask(f"/v2/app/blobs/sha256:{name}?ns=registry.example",
+                        **{"User-Agent": agent, "Range": f"bytes={start}-"})
+
+    def ingest(self, name, number, total=SIZE):
+        """Makes the folder of a download, and returns the path for its bytes."""
+        folder = self.store / "ingest" / str(number)
+        folder.mkdir()
+        (folder / "ref").write_text(f"k8s.io/{number}/layer-sha256:{name}")
+        (folder / "total").write_text(str(total))
+        return folder / "data"
+
+    def put(self, data):
+        """Stores a blob, and returns its path once it is shared."""
+        name = hashlib.sha256(data).hexdigest()
+        (self.store / "new").write_bytes(data)
+        (self.store / "new").rename(self.blobs / name)
+        lab.wait_for(lambda: self.ask(f"/sha256/{name}?hop=1").status == 200, "the blob's hash")
+        return self.blobs / name
+
+    def problems(self):
+        return [one["code"] for one in json.load(self.ask("/v1/mirror"))["problems"]]
+
+    def status(self, *options):
+        return lab.dht(*options, "mirror", "status", "--url", f"http://{self.ip}:{PORT}")
+
+    def wait_log(self, text):
+        self.test.assertTrue(any(text in line for line in self.service.stderr), text)
+
+
+class Pull(threading.Thread):
+    def __init__(self, node):
+        super().__init__(daemon=True)
+        self.node, self.test = node, node.test
+        self.path = node.ingest(self.test.hash, 1)
+        self.file = open(self.path, "wb", buffering=0)
+        self.test.addCleanup(self.file.close)
+        self.size = self.from_registry = self.requests = 0
+        self.fate = None  # "aborted" or "stalled" ends the pull; only the first closes its file
+        self.start()
+
+    def add(self, data):
+        self.size += self.file.write(data)
+
+    def run(self):
+        while self.size < SIZE and not self.fate:
+            self.requests += 1
+            with self.node.ask_mirror(self.test.hash, start=self.size) as answer:
+                while answer.status != 404 and (data := answer.read1(1 << 16)):
+                    self.add(data)
+            if answer.status == 404:
+                self.ask_registry()
+        if self.fate != "stalled":
+            self.file.close()
+        if self.size == SIZE:
+            self.path.rename(self.node.blobs / self.test.hash)
+            os.utime(self.node.blobs / self.test.hash)
+            shutil.rmtree(self.path.parent)
+
+    def ask_registry(self):
+        """While it holds back, single bytes show that the download is alive."""
+        while self.size < SIZE and not self.fate:
+            is_free = self.size < HALF or (self.test.rest.wait(0.05) and not self.fate)
+            data = self.test.data[self.size:self.size + (1 << 20 if is_free else 1)]
+            self.from_registry += len(data)
+            self.add(data)
+
+    def has_begun(self):
+        lab.wait_for(lambda: self.size >= HALF, f"half of the layer at {self.node.ip}")
+        return self
+
+    def finish(self):
+        self.join(lab.PATIENCE)
+        self.test.assertTrue((self.node.blobs / self.test.hash).read_bytes() == self.test.data)
+
+
+class PullTest(lab.FolderTest):
+    def setUp(self):
+        super().setUp()
+        self.data = seeded.data(SIZE)
+        self.hash = hashlib.sha256(self.data).hexdigest()
+        self.rest = threading.Event()
+        self.addCleanup(self.rest.set)
+
+    def winners(self):
+        key = hashlib.sha256(b"dht pull winners " + bytes.fromhex(self.hash)).hexdigest()
+        return lab.dht("-S", self.server.address, "get", key).stdout
+
+
+class Together(PullTest):
+    def begin(self, first=None):
+        """The first machine's pull, and three that have got half of the layer during it."""
+        nodes = [Node(self) for _ in range(3)]
+        first = Pull(first or Node(self)).has_begun()
+        return first, [pull.has_begun() for pull in [Pull(node) for node in nodes]]
+
+    def finish(self, pulls):
+        self.rest.set()
+        for pull in pulls:
+            pull.finish()
+        self.assertTrue(any(pull.from_registry == 0 for pull in pulls))
+
+    def test_the_others_follow_the_running_download(self):
+        node = Node(self)
+        stale = node.ingest(self.hash, 7)
+        stale.write_bytes(b"x" * HALF)
+        os.utime(stale, (1, 1))
+        first, others = self.begin(node)
+        self.assertEqual(node.ask(f"/sha256/{self.hash}?hop=1").status, 404)
+        self.finish([first, *others])
+        status = json.loads(min(others, key=lambda pull: pull.from_registry).node.status(
+            "-o", "json").stdout)
+        self.assertEqual((status["misses"], status["problems"]), (0, []))
+        self.assertGreaterEqual(status["receivedBytes"], SIZE)
+
+    def take_over(self, stop, seconds):
+        first, others = self.begin()
+        with lab.within("another machine takes over", seconds):
+            stop(first)
+            lab.wait_for(lambda: any(pull.from_registry for pull in others), "a second election")
+        self.finish(others)
+        first.join(lab.PATIENCE)
+        for pull in others:
+            self.assertTrue(pull.requests == 1 or pull.from_registry <= SIZE - HALF, "no resume")
+        return first
+
+    def test_the_elected_pull_is_aborted(self):
+        first = self.take_over(lambda first: setattr(first, "fate", "aborted"), 3)
+        first.node.wait_log("containerd's download has stopped")
+
+    @SLOW
+    def test_the_elected_pull_stalls(self):
+        self.take_over(lambda first: setattr(first, "fate", "stalled"), 12)
+
+    def test_the_elected_service_is_frozen(self):
+        self.take_over(lambda first: first.node.service.send_signal(signal.SIGSTOP), 12)
+
+    def test_a_link_in_place_of_the_download_is_not_sent(self):
+        node = Node(self)
+        (self.folder / "secret").write_bytes(self.data)
+        node.ingest(self.hash, 1).symlink_to(self.folder / "secret")
+        self.assertEqual(node.ask_mirror(self.hash).status, 404)
+        self.assertIn(node.ip, self.winners())
+        self.assertNotEqual(node.ask(f"/v1/line/{self.hash}").status, 200)
+
+    @SLOW
+    def test_a_pull_that_never_begins(self):
+        first, second = Node(self), Node(self)
+        self.assertEqual(first.ask_mirror(self.hash).status, 404)
+        with lab.within("the second machine's turn", 12):
+            self.assertEqual(second.ask_mirror(self.hash).status, 404)
+
+    @SLOW
+    def test_only_an_older_containerd_waits_long_for_an_unseen_download(self):
+        first, old, new = Node(self, ingest=False), Node(self), Node(self)
+        self.assertEqual(first.ask_mirror(self.hash).status, 404)
+        patient = Pull(old)
+        time.sleep(1)
+        with lab.within("the answer to containerd 2.3", 25):
+            self.assertEqual(new.ask_mirror(self.hash, HASTY).status, 404)
+        first.put(self.data)
+        self.finish([patient])
+
+
+class DoesItWork(PullTest):
+    def image(self, node):
+        """Stores an image. Returns the paths of its layer, its config and its manifest."""
+        layer, config = seeded.data(2000), seeded.data(100)
+        manifest = json.dumps({
+            "config": {"digest": f"sha256:{hashlib.sha256(config).hexdigest()}"},
+            "layers": [{"digest": f"sha256:{hashlib.sha256(layer).hexdigest()}"}]})
+        return [node.put(data) for data in (manifest.encode(), config, layer)][::-1]
+
+    def test_containerd_never_asks(self):
+        node = Node(self)
+        self.assertEqual((node.status().returncode, node.problems()), (0, []))
+        self.image(node)
+        node.wait_log("set config_path")
+        status = node.status()
+        self.assertEqual(status.returncode, 8)
+        self.assertIn("config_path", status.stdout)
+        self.assertIn(b'dht_share_containerd_problem{problem="not_asked"} 1',
+                      node.ask("/metrics", PORT + 1).read())
+        self.assertEqual(node.ask_mirror(self.hash).status, 404)
+        self.assertEqual((node.status().returncode, node.problems()), (0, []))
+
+    def test_containerd_discards_its_layers(self):
+        node = Node(self)
+        node.ask_mirror(self.hash).read()
+        self.image(node)[0].unlink()
+        while not node.problems():  # an idle service looks only every few seconds
+            node.put(seeded.data(10)).unlink()
+            time.sleep(0.3)
+        node.wait_log("set discard_unpacked_layers = false")
+        self.assertEqual(node.problems(), ["discards_layers"])
+
+    def test_the_dashboard_names_only_metrics_that_exist(self):
+        text = (pathlib.Path(__file__).parents[2] / "monitoring/grafana-dashboard.json").read_text()
+        shown = set(re.findall(r"dht_share_\w+", text))
+        metrics = Node(self).ask("/metrics", PORT + 1).read().decode()
+        self.assertIn("dht_share_received_bytes_total", shown)
+        self.assertLessEqual(shown, set(re.findall(r"(?m)^\w+", metrics)))
+
+    def test_health_needs_no_directory(self):
+        self.server = self.other_server()
+        node = Node(self)
+        self.server.stop()
+        for port in (PORT, PORT + 1):
+            self.assertEqual(node.ask("/v1/health", port).read(), b"ok\n")
+        node.service.kill()
+        node.service.wait(lab.PATIENCE)
+        self.assertEqual(node.status().returncode, 3)
+
+
+lab.main()
