@@ -91,7 +91,7 @@ PKG_CHECK_MODULES([INIH], [inih])
 PKG_CHECK_MODULES([JANSSON], [jansson >= 2.13])
 AM_COND_IF([SERVICES], [
 	DHT_NEEDS([CONFIG], [libconfig >= 1.5], [--disable-server --disable-share])
-	DHT_NEEDS([HTTPD], [libmicrohttpd >= 0.9.72], [--disable-server --disable-share])
+	DHT_NEEDS([HTTPD], [libmicrohttpd >= 0.9.72 gnutls >= 3.7], [--disable-server --disable-share])
 ])
 AM_COND_IF([SERVER], [
 	DHT_NEEDS([URCU], [liburcu-qsbr >= 0.12], [--disable-server])
@@ -100,7 +100,8 @@ AM_COND_IF([SERVER], [
 	PKG_CHECK_EXISTS([libsystemd >= 248],
 		[AC_DEFINE([HAVE_SD_EVENT_RATELIMIT], [1], [Event sources can have a rate limit.])])
 ])
-AM_COND_IF([SHARE], [DHT_NEEDS([CURL], [libcurl >= 7.74], [--disable-share])])
+AM_COND_IF([SHARE], [DHT_NEEDS([CURL], [libcurl >= 7.74 libssl >= 1.1.1 libcrypto],
+	[--disable-share])])
 PKG_CHECK_MODULES([CMOCKA], [cmocka >= 1.1.5], [have_cmocka=yes], [have_cmocka=no])
 AM_CONDITIONAL([HAVE_CMOCKA], [test "x$have_cmocka" = xyes])
 

@@ -301,6 +301,8 @@ int reader_set_list(struct conf_sources *src, void *values, const char *path, co
 	const char *const *texts, size_t count, struct faults *f)
 {
 	const struct setting *s = setting_table_find(src->table, path);
+	bool is_one = s->type == SETTING_STRING || s->type == SETTING_PATH ||
+	              s->type == SETTING_CHOICE;
 	struct faults found = {0};
 	config_t parsed;
 
@@ -314,8 +316,8 @@ int reader_set_list(struct conf_sources *src, void *values, const char *path, co
 	}
 	if (!good)
 		faults_add(&found, (struct place){0}, NULL, "%s", err_text(DHT_ENOMEM));
-	else if (value_store(s, s->type == SETTING_STRING ? config_setting_get_elem(list, 0) : list,
-			 NULL, values, &found) == 0)
+	else if (value_store(s, is_one ? config_setting_get_elem(list, 0) : list, NULL, values,
+			 &found) == 0)
 		src->from[s - src->table->rows] = (struct place){.file = option};
 	for (size_t i = 0; i < found.count; i++)
 		faults_add(f, (struct place){.file = option}, NULL, "%s", found.v[i].message);

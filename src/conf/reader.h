@@ -51,7 +51,8 @@ int reader_load(struct conf_sources *src, void *values, const struct setting_tab
 
 /* Replaces the list setting `path` with the count texts that a command line option gives. They are
  * written as in the file, without quotes. option is the option's name, for messages; src keeps the
- * pointer. A string setting takes one text. Returns 0, or DHT_EINVAL after adding errors to f. */
+ * pointer. A string, path or choice takes one text. Returns 0, or DHT_EINVAL after adding errors to
+ * f. */
 int reader_set_list(struct conf_sources *src, void *values, const char *path, const char *option,
 	const char *const *texts, size_t count, struct faults *f);
 

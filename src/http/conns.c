@@ -108,7 +108,7 @@ static bool fits_all(struct conns *c, struct conn *new)
 	return loser != new;
 }
 
-enum conns_verdict conns_add(
+enum conns_verdict conns_offer(
 	struct conns *c, struct conn *one, int fd, const struct ip *client, uint64_t now_ms)
 {
 	struct ip source = ip_source(client);
@@ -126,11 +126,21 @@ enum conns_verdict conns_add(
 		verdict = CONNS_CLIENT_FULL;
 	else if (!fits_all(c, one))
 		verdict = CONNS_FULL;
+	if (verdict != CONNS_TAKEN)
+		forget(c, one);
+	pthread_mutex_unlock(&c->lock);
+	return verdict;
+}
+
+enum conns_verdict conns_add(
+	struct conns *c, struct conn *one, int fd, const struct ip *client, uint64_t now_ms)
+{
+	enum conns_verdict verdict = conns_offer(c, one, fd, client, now_ms);
+
 	if (verdict != CONNS_TAKEN && c->refusal)
 		(void)send(fd, c->refusal, strlen(c->refusal), MSG_DONTWAIT | MSG_NOSIGNAL);
 	if (verdict != CONNS_TAKEN)
-		end(c, one);
-	pthread_mutex_unlock(&c->lock);
+		shutdown(fd, SHUT_RDWR);
 	return verdict;
 }
 

@@ -65,6 +65,9 @@ enum conns_verdict { CONNS_TAKEN, CONNS_FULL, CONNS_CLIENT_FULL };
  * connections is ended. If it has none, the new one is refused. */
 enum conns_verdict conns_add(
 	struct conns *c, struct conn *one, int fd, const struct ip *client, uint64_t now_ms);
+/* The same, but a refused connection is left open, so that the caller can say why. */
+enum conns_verdict conns_offer(
+	struct conns *c, struct conn *one, int fd, const struct ip *client, uint64_t now_ms);
 void conns_remove(struct conns *c, struct conn *one);
 
 void conns_set_idle(struct conns *c, struct conn *one, uint64_t now_ms);

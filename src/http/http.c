@@ -27,8 +27,9 @@
 #define CONNECTION_MEMORY ((size_t)4 * HTTP_HEAD_MAX)
 #define STACK             (1 << 20) /* per thread; parsing nested JSON needs the most */
 /* most unsent bytes of a stream in the kernel, so that a client sees an abort quickly */
-#define UNSENT_MAX 131072
-#define SPARE      8 /* connections beyond a limit, while they are being refused */
+#define UNSENT_MAX   131072
+#define SPARE        8    /* connections beyond a limit, while they are being refused */
+#define UNPROVED_MIN 256U /* the limit of unproved connections, if `connections` is lower */
 #define REFUSAL                                                                                    \
 	"HTTP/1.1 503 Service Unavailable\r\nRetry-After: 1\r\nContent-Length: 0\r\n"              \
 	"Connection: close\r\n\r\n"
@@ -53,6 +54,7 @@ struct http_request {
 	bool streams;                /* the body is produced while it is sent */
 	struct http_stream follower; /* close() is due when the file is sent; or zeros */
 	struct conn *conn;
+	bool is_tls;
 };
 
 /* ---- Reference counting ---- */
@@ -145,7 +147,8 @@ void http_answer(struct http_request *r, const struct http_answer *a)
 
 	if (a->file)
 		part = a->stream ? http_part(r, a->file->etag, a->file->size) : part_of(r, a->file);
-	struct MHD_Response *response = response_new(a, &part, &r->listener->conns, r->conn);
+	struct MHD_Response *response = response_new(
+		a, &part, &(struct response_way){&r->listener->conns, r->conn, r->is_tls});
 
 	pthread_mutex_lock(&s->lock);
 	r->answered = true;
@@ -160,6 +163,17 @@ void http_answer(struct http_request *r, const struct http_answer *a)
 	request_release(r);
 }
 
+void http_drop(struct http_request *r)
+{
+	struct http_server *s = r->listener->server;
+
+	pthread_mutex_lock(&s->lock);
+	r->answered = true;
+	pthread_cond_signal(&r->wake);
+	pthread_mutex_unlock(&s->lock);
+	request_release(r);
+}
+
 int http_socket(const struct http_request *r)
 {
 	return fcntl(r->conn->fd, F_DUPFD_CLOEXEC, 0);
@@ -167,7 +181,7 @@ int http_socket(const struct http_request *r)
 
 /* ---- libmicrohttpd's callbacks ---- */
 
-static struct conn *conn_of(struct MHD_Connection *connection)
+struct connection *http_connection_of(struct MHD_Connection *connection)
 {
 	return MHD_get_connection_info(connection, MHD_CONNECTION_INFO_SOCKET_CONTEXT)
 	        ->socket_context;
@@ -183,17 +197,38 @@ static struct addr address_of(const struct sockaddr *sa, socklen_t len)
 	return a;
 }
 
-static enum MHD_Result on_accept(void *arg, const struct sockaddr *sa, socklen_t len)
+static void turn_away(const struct listener *l, const struct addr *client, enum http_refusal why)
+{
+	const struct http_conf *conf = &l->server->conf;
+
+	if (conf->turned_away)
+		conf->turned_away(conf->arg, client, why);
+}
+
+static bool is_taken(
+	const struct listener *l, const struct addr *client, enum conns_verdict verdict)
+{
+	if (verdict != CONNS_TAKEN)
+		turn_away(l, client, verdict == CONNS_FULL ? HTTP_FULL : HTTP_CLIENT_FULL);
+	return verdict == CONNS_TAKEN;
+}
+
+static bool is_allowed(void *arg, const struct addr *client)
 {
 	struct listener *l = arg;
 	const struct http_conf *conf = &l->server->conf;
+
+	if (!conf->allow || conf->allow(conf->arg, client, &l->addr))
+		return true;
+	turn_away(l, client, HTTP_NOT_ALLOWED);
+	return false;
+}
+
+static enum MHD_Result on_accept(void *arg, const struct sockaddr *sa, socklen_t len)
+{
 	struct addr client = address_of(sa, len);
 
-	if (!conf->allow || conf->allow(conf->arg, &client, &l->addr))
-		return MHD_YES;
-	if (conf->turned_away)
-		conf->turned_away(conf->arg, &client, HTTP_NOT_ALLOWED);
-	return MHD_NO;
+	return is_allowed(arg, &client) ? MHD_YES : MHD_NO;
 }
 
 /* Counts open connections. The first one wakes the thread that checks them. */
@@ -216,27 +251,39 @@ static struct addr client_of(struct MHD_Connection *connection)
 						       : sizeof(struct sockaddr_in6));
 }
 
-/* If the struct conn cannot be allocated, the context stays NULL, and on_request() closes the
- * connection. */
+/* Returns NULL if out of memory. on_request() then closes the connection. */
+static struct connection *connection_new(struct listener *l, struct MHD_Connection *connection)
+{
+	int fd = MHD_get_connection_info(connection, MHD_CONNECTION_INFO_CONNECTION_FD)->connect_fd;
+	struct addr client = client_of(connection);
+	struct connection *c = calloc(1, sizeof(*c));
+
+	if (!c)
+		return NULL;
+	c->is_tls = MHD_get_connection_info(connection, MHD_CONNECTION_INFO_DAEMON)->daemon ==
+	            l->tls_daemon;
+	c->conns = c->is_tls ? &l->unproved : &l->conns;
+	c->failure = HTTP_NO_IDENTITY;
+	if (c->is_tls)
+		http_tls_watch(connection, c);
+	(void)is_taken(l, &client, conns_add(c->conns, &c->conn, fd, &client.ip, conns_now_ms()));
+	return c;
+}
+
 static void on_connection(void *arg, struct MHD_Connection *connection, void **context,
 	enum MHD_ConnectionNotificationCode what)
 {
 	struct listener *l = arg;
-	int fd = MHD_get_connection_info(connection, MHD_CONNECTION_INFO_CONNECTION_FD)->connect_fd;
+	struct connection *c = *context;
 
 	if (what == MHD_CONNECTION_NOTIFY_STARTED) {
+		*context = connection_new(l, connection);
+	} else if (c) {
 		struct addr client = client_of(connection);
-		const struct http_conf *conf = &l->server->conf;
-		enum conns_verdict verdict = CONNS_TAKEN;
-		*context = malloc(sizeof(struct conn));
-		if (*context)
-			verdict = conns_add(&l->conns, *context, fd, &client.ip, conns_now_ms());
-		if (verdict != CONNS_TAKEN && conf->turned_away)
-			conf->turned_away(conf->arg, &client,
-				verdict == CONNS_FULL ? HTTP_FULL : HTTP_CLIENT_FULL);
-	} else if (*context) {
-		conns_remove(&l->conns, *context);
-		free(*context);
+		if (c->is_refused)
+			turn_away(l, &client, c->failure);
+		conns_remove(c->conns, &c->conn);
+		free(c);
 	}
 	count_connection(l->server, what == MHD_CONNECTION_NOTIFY_STARTED);
 }
@@ -282,18 +329,46 @@ static enum MHD_Result send_response(struct http_request *r)
 	return MHD_queue_response(r->connection, r->status, r->response);
 }
 
+static enum MHD_Result queue(struct MHD_Connection *connection, const struct http_answer *a)
+{
+	struct MHD_Response *response = response_new(a, NULL, NULL);
+	enum MHD_Result result = MHD_NO;
+
+	if (response) {
+		result = MHD_queue_response(connection, a->status, response);
+		MHD_destroy_response(response);
+	}
+	return result;
+}
+
 static enum MHD_Result refuse(struct MHD_Connection *connection, unsigned status, const char *text)
 {
 	const struct http_answer a = {
 		.status = status, .type = "text/plain", .body = text, .length = strlen(text)};
-	struct MHD_Response *response = response_new(&a, NULL, NULL, NULL);
-	enum MHD_Result result = MHD_NO;
 
-	if (response) {
-		result = MHD_queue_response(connection, a.status, response);
-		MHD_destroy_response(response);
-	}
-	return result;
+	return queue(connection, &a);
+}
+
+/* Moves a TLS connection to the listener's `conns` at its first request, which shows that the
+ * handshake has succeeded. Returns false if there is no room. */
+static bool promote(struct listener *l, struct MHD_Connection *connection)
+{
+	struct connection *c = http_connection_of(connection);
+	struct addr client = client_of(connection);
+
+	conns_remove(c->conns, &c->conn);
+	c->conns = &l->conns;
+	return is_taken(l, &client,
+		conns_offer(c->conns, &c->conn, c->conn.fd, &client.ip, conns_now_ms()));
+}
+
+/* Sends REFUSAL through TLS. */
+static enum MHD_Result refuse_for_now(struct MHD_Connection *connection)
+{
+	static const struct http_header headers[] = {{"Retry-After", "1"}, {"Connection", "close"}};
+
+	return queue(connection,
+		&(struct http_answer){.status = 503, .headers = headers, .header_count = 2});
 }
 
 /* Decodes %XX. A text with %00 is left encoded, because the NUL would truncate it. */
@@ -358,11 +433,16 @@ static enum MHD_Result on_request(void *arg, struct MHD_Connection *connection, 
 {
 	struct listener *l = arg;
 	const struct http_conf *conf = &l->server->conf;
+	struct connection *c = http_connection_of(connection);
 	struct http_request *r = *state;
 
 	(void)version;
+	if (!c || (c->conns == &l->unproved && !http_tls_is_proved(connection, c)))
+		return MHD_NO;
+	if (c->conns == &l->unproved && !promote(l, connection))
+		return refuse_for_now(connection);
 	if (!r) {
-		*state = conn_of(connection) ? request_new(l, connection, method, path) : NULL;
+		*state = request_new(l, connection, method, path);
 		return *state && split_target(*state) ? check_head(connection) : MHD_NO;
 	}
 	if (*size) {
@@ -373,7 +453,8 @@ static enum MHD_Result on_request(void *arg, struct MHD_Connection *connection, 
 	if (r->length > HTTP_BODY_MAX)
 		return refuse(connection, 413, TOO_LONG);
 	r->owners++;
-	r->conn = conn_of(connection);
+	r->conn = &c->conn;
+	r->is_tls = c->is_tls;
 	conns_set_busy(&l->conns, r->conn);
 	conf->handle(conf->arg, r);
 	return send_response(r);
@@ -388,7 +469,7 @@ static void on_completed(void *arg, struct MHD_Connection *connection, void **st
 	(void)why;
 	if (!r)
 		return;
-	conns_set_idle(&l->conns, conn_of(connection), conns_now_ms());
+	conns_set_idle(&l->conns, &http_connection_of(connection)->conn, conns_now_ms());
 	pthread_mutex_lock(&l->server->lock);
 	r->connection = NULL;
 	if (r->streams)
@@ -407,33 +488,71 @@ void http_wake_requests(struct http_server *s)
 		pthread_cond_signal(&container_of(l, struct http_request, link)->wake);
 }
 
+/* flags and `more` are added to what all daemons have. most: its limit of connections. */
+static struct MHD_Daemon *start_daemon(
+	struct listener *l, unsigned flags, unsigned most, const struct MHD_OptionItem *more)
+{
+	/* libmicrohttpd's limit is higher than ours, because it counts a connection that
+	 * conns_add() has ended until its thread has closed it. */
+	return MHD_start_daemon(
+		MHD_USE_THREAD_PER_CONNECTION | MHD_USE_POLL_INTERNAL_THREAD | MHD_USE_ITC | flags,
+		0, flags & MHD_USE_NO_LISTEN_SOCKET ? NULL : on_accept, l, on_request, l,
+		MHD_OPTION_ARRAY, more, MHD_OPTION_THREAD_STACK_SIZE, (size_t)STACK,
+		MHD_OPTION_CONNECTION_LIMIT, most + most / 4 + SPARE, MHD_OPTION_CONNECTION_TIMEOUT,
+		l->server->conf.idle_s, MHD_OPTION_CONNECTION_MEMORY_LIMIT, CONNECTION_MEMORY,
+		MHD_OPTION_STRICT_FOR_CLIENT, 1, MHD_OPTION_NOTIFY_CONNECTION, on_connection, l,
+		MHD_OPTION_NOTIFY_COMPLETED, on_completed, l, MHD_OPTION_UNESCAPE_CALLBACK,
+		unescape, NULL, MHD_OPTION_END);
+}
+
+static bool start_plain(struct listener *l, bool listens)
+{
+	unsigned each = l->conns.each;
+	const struct MHD_OptionItem options[] = {
+		{MHD_OPTION_PER_IP_CONNECTION_LIMIT, each ? 2 * each + SPARE : 0, NULL},
+		{listens ? MHD_OPTION_LISTEN_SOCKET : MHD_OPTION_END, l->fd, NULL},
+		{MHD_OPTION_END, 0, NULL},
+	};
+
+	l->daemon = start_daemon(
+		l, listens ? 0 : MHD_USE_NO_LISTEN_SOCKET, l->conns.limit, options);
+	if (!l->daemon && listens)
+		l->fd = -1; /* libmicrohttpd may have closed it */
+	return l->daemon;
+}
+
+/* This daemon has no limit for each address, which a stranger at a member's address could use up.
+ */
+static bool start_tls(struct listener *l)
+{
+	struct MHD_OptionItem options[HTTP_TLS_OPTIONS];
+
+	http_tls_options(l, options);
+	l->tls_daemon = start_daemon(l, MHD_USE_NO_LISTEN_SOCKET | MHD_USE_TLS,
+		l->conns.limit + 2 * l->unproved.limit, options);
+	if (l->tls_daemon && start_plain(l, false))
+		l->demux = demux_start(&(struct demux_conf){
+			l->fd, l->conns.idle_ms, is_allowed, http_tls_take, l});
+	return l->demux;
+}
+
 int http_listener_start(struct listener *l)
 {
 	const struct http_conf *conf = &l->server->conf;
-	/* libmicrohttpd's limit is higher than ours, because it counts a connection that
-	 * conns_add() has ended until its thread has closed it. */
-	unsigned most = conf->connections + conf->connections / 4 + SPARE;
-	unsigned each = ip_is_loopback(&l->addr.ip) ? 0 : conf->connections_each;
+	uint64_t idle_ms = conf->idle_s * UINT64_C(1000);
 
-	conns_init(&l->conns, conf->connections, conf->idle_s * UINT64_C(1000), HTTP_SLOWEST);
-	l->conns.each = each;
+	conns_init(&l->conns, conf->connections, idle_ms, HTTP_SLOWEST);
+	l->conns.each = ip_is_loopback(&l->addr.ip) ? 0 : conf->connections_each;
 	l->conns.refusal = REFUSAL;
-	l->daemon = MHD_start_daemon(
-		MHD_USE_THREAD_PER_CONNECTION | MHD_USE_POLL_INTERNAL_THREAD | MHD_USE_ITC, 0,
-		on_accept, l, on_request, l, MHD_OPTION_LISTEN_SOCKET, l->fd,
-		MHD_OPTION_THREAD_STACK_SIZE, (size_t)STACK, MHD_OPTION_CONNECTION_LIMIT, most,
-		MHD_OPTION_PER_IP_CONNECTION_LIMIT, each ? 2 * each + SPARE : 0,
-		MHD_OPTION_CONNECTION_TIMEOUT, conf->idle_s, MHD_OPTION_CONNECTION_MEMORY_LIMIT,
-		CONNECTION_MEMORY, MHD_OPTION_STRICT_FOR_CLIENT, 1, MHD_OPTION_NOTIFY_CONNECTION,
-		on_connection, l, MHD_OPTION_NOTIFY_COMPLETED, on_completed, l,
-		MHD_OPTION_UNESCAPE_CALLBACK, unescape, NULL, MHD_OPTION_END);
-	if (!l->daemon) {
-		conns_fini(&l->conns);
-		l->fd = -1;     /* libmicrohttpd may have closed it */
-		errno = EAGAIN; /* out of threads or memory */
-		return -1;
-	}
-	return 0;
+	conns_init(&l->unproved,
+		conf->connections > UNPROVED_MIN ? conf->connections : UNPROVED_MIN, idle_ms, 0);
+	l->is_started = true;
+	if (conf->tls.find_secret ? start_tls(l) : start_plain(l, true))
+		return 0;
+	/* Otherwise it is out of threads or memory. */
+	errno = conf->tls.find_secret && !MHD_is_feature_supported(MHD_FEATURE_TLS) ? ENOTSUP
+	                                                                            : EAGAIN;
+	return -1;
 }
 
 /* ---- The request ---- */
@@ -472,6 +591,11 @@ struct addr http_client(const struct http_request *r)
 struct addr http_local(const struct http_request *r)
 {
 	return r->listener->addr;
+}
+
+const char *http_identity(const struct http_request *r)
+{
+	return r->is_tls ? http_connection_of(r->connection)->identity : NULL;
 }
 
 bool http_client_has_left(struct http_request *r)

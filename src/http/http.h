@@ -25,6 +25,11 @@
  *
  * Files are sent with sendfile(). If a file shrinks meanwhile, the connection is closed, so that
  * the client sees that the response is incomplete.
+ *
+ * With `tls`, each port also serves TLS 1.3 with a pre-shared key, and no certificate. A connection
+ * counts against the limits above only from its first request on. Until then it waits with others
+ * that have proved nothing, where newer ones evict the oldest. So those who lack a key cannot use
+ * up the limits, even from the address of one who has it.
  */
 #ifndef DHT_HTTP_HTTP_H
 #define DHT_HTTP_HTTP_H
@@ -45,6 +50,8 @@
 #define HTTP_BODY_MAX         65536
 #define HTTP_LISTEN_MAX       16
 #define HTTP_REASON           200
+#define HTTP_SECRET_LEN       32
+#define HTTP_IDENTITY_MAX     64 /* with the NUL */
 
 struct http_server;
 struct http_request;
@@ -53,6 +60,22 @@ enum http_refusal {
 	HTTP_NOT_ALLOWED,
 	HTTP_FULL,        /* all `connections` are in use */
 	HTTP_CLIENT_FULL, /* the client is at its limit, connections_each */
+	HTTP_PLAIN,       /* it does not use TLS */
+	HTTP_NO_IDENTITY, /* its handshake offers no pre-shared key that could be ours */
+	HTTP_UNKNOWN_KEY, /* this and the next are for find_secret() */
+	HTTP_EXPIRED,
+	HTTP_WRONG_SECRET, /* it does not have the secret of its identity */
+	HTTP_REFUSALS
+};
+
+struct http_tls {
+	/* Finds the pre-shared key for an identity, which may be any text. If there is none, it
+	 * sets *why and returns false. Several threads call it. NULL: there is no TLS. */
+	bool (*find_secret)(void *arg, const char *identity, uint8_t secret[static HTTP_SECRET_LEN],
+		enum http_refusal *why);
+	/* The whole response to a plain connection that is not from a loopback address; borrowed.
+	 * NULL: such connections are served. */
+	const char *plain_refusal;
 };
 
 struct http_conf {
@@ -71,7 +94,8 @@ struct http_conf {
 	void (*handle)(void *arg, struct http_request *r);
 	/* Reports a refused connection. It may be called very often. May be NULL. */
 	void (*turned_away)(void *arg, const struct addr *client, enum http_refusal why);
-	void *arg;                 /* passed to the three callbacks */
+	struct http_tls tls;
+	void *arg;                 /* passed to the callbacks */
 	unsigned connections;      /* 0: HTTP_CONNECTIONS */
 	unsigned connections_each; /* 0: HTTP_CONNECTIONS_EACH */
 	uint32_t idle_s;           /* 0: HTTP_IDLE_S */
@@ -118,6 +142,9 @@ const char *http_host(const struct http_request *r); /* the Host, with any port;
 const char *http_body(const struct http_request *r, size_t *length);
 struct addr http_client(const struct http_request *r);
 struct addr http_local(const struct http_request *r); /* the address in conf.listen */
+
+/* The identity whose secret the client has proved; NULL if the connection is plain. */
+const char *http_identity(const struct http_request *r);
 
 /* Returns a duplicate of the connection's socket, which the caller closes; or -1. It is for
  * TCP_INFO and shutdown() while the response is sent. Only handle() may call this. */
@@ -186,5 +213,9 @@ struct http_answer {
 /* Answers the request. Call it exactly once, from any thread; r is invalid afterwards. Everything
  * in `a` is copied. If memory runs out, the connection is closed. */
 void http_answer(struct http_request *r, const struct http_answer *a);
+
+/* In place of http_answer(): closes the connection without a response. A client that has used the
+ * connection before then repeats its request on a new one. */
+void http_drop(struct http_request *r);
 
 #endif

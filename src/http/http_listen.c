@@ -121,8 +121,10 @@ static void *check(void *arg)
 		next = clock_deadline(CLOCK_MONOTONIC, CHECK_S * UINT64_C(1000));
 		pthread_cond_timedwait(&s->wake, &s->lock, &next);
 		pthread_mutex_unlock(&s->lock);
-		for (size_t i = 0; i < s->count; i++)
+		for (size_t i = 0; i < s->count; i++) {
 			conns_check(&s->listeners[i].conns, conns_now_ms());
+			conns_check(&s->listeners[i].unproved, conns_now_ms());
+		}
 		pthread_mutex_lock(&s->lock);
 	}
 	pthread_mutex_unlock(&s->lock);
@@ -220,7 +222,10 @@ void http_retire(struct http_server *s, struct http_server *const *heirs, size_t
 	s->retired = true;
 	pthread_mutex_unlock(&s->lock);
 	for (struct listener *l = s->listeners; l < s->listeners + s->count; l++) {
-		MHD_quiesce_daemon(l->daemon);
+		if (l->demux)
+			demux_retire(l->demux);
+		else
+			MHD_quiesce_daemon(l->daemon);
 		/* The descriptor has to stay open until the daemon stops. */
 		if (!listener_at(heirs, count, &l->addr))
 			shutdown(l->fd, SHUT_RDWR);
@@ -235,7 +240,26 @@ bool http_is_busy(struct http_server *s)
 	pthread_mutex_lock(&s->lock);
 	bool busy = s->connections > 0;
 	pthread_mutex_unlock(&s->lock);
+	for (size_t i = 0; i < s->count; i++)
+		busy |= demux_is_busy(s->listeners[i].demux);
 	return busy;
+}
+
+static void listener_stop(struct listener *l)
+{
+	const struct http_server *s = l->server;
+
+	demux_stop(l->demux);
+	if (l->tls_daemon)
+		MHD_stop_daemon(l->tls_daemon);
+	if (l->daemon)
+		MHD_stop_daemon(l->daemon);
+	if (l->is_started) {
+		conns_fini(&l->conns);
+		conns_fini(&l->unproved);
+	}
+	if (l->fd >= 0 && (!l->daemon || s->retired || s->conf.tls.find_secret))
+		close(l->fd);
 }
 
 void http_stop(struct http_server *s)
@@ -249,14 +273,7 @@ void http_stop(struct http_server *s)
 	pthread_mutex_unlock(&s->lock);
 	if (s->checks)
 		pthread_join(s->checker, NULL);
-	for (size_t i = 0; i < s->count; i++) {
-		struct listener *l = &s->listeners[i];
-		if (l->daemon) {
-			MHD_stop_daemon(l->daemon);
-			conns_fini(&l->conns);
-		}
-		if (l->fd >= 0 && (!l->daemon || s->retired))
-			close(l->fd);
-	}
+	for (size_t i = 0; i < s->count; i++)
+		listener_stop(&s->listeners[i]);
 	http_server_release(s);
 }

@@ -45,11 +45,53 @@ static uint64_t length_of(const struct http_file *file, const struct range *part
 	return part->status == 304 ? file->size : part->length;
 }
 
-static struct MHD_Response *file_response(const struct http_file *file, const struct range *part)
+/* A file that is read in large blocks. Under TLS there is no sendfile(), and libmicrohttpd's own
+ * blocks have 4 KiB, which takes three times the CPU time. */
+struct reading {
+	int fd;
+	uint64_t first; /* the file offset at which the body begins */
+};
+
+static ssize_t read_file(void *arg, uint64_t at, char *buffer, size_t max)
+{
+	const struct reading *r = arg;
+	ssize_t n = pread(r->fd, buffer, max, (off_t)(r->first + at));
+
+	return n > 0 ? n : MHD_CONTENT_READER_END_WITH_ERROR;
+}
+
+static void close_file(void *arg)
+{
+	struct reading *r = arg;
+
+	close(r->fd);
+	free(r);
+}
+
+static struct MHD_Response *reading_response(int fd, const struct range *part)
+{
+	struct reading *r = malloc(sizeof(*r));
+	size_t block = part->length < STREAM_BLOCK ? (size_t)part->length : STREAM_BLOCK;
+	struct MHD_Response *response = NULL;
+
+	if (r) {
+		*r = (struct reading){fd, part->first};
+		response = MHD_create_response_from_callback(
+			part->length, block, read_file, r, close_file);
+	}
+	if (!response)
+		free(r);
+	return response;
+}
+
+static struct MHD_Response *file_response(
+	const struct http_file *file, const struct range *part, bool is_tls)
 {
 	struct MHD_Response *response = NULL;
 
-	if (part->status == 200 || part->status == 206 || part->status == 304)
+	if (is_tls && part->status < 300 && part->length > 0)
+		response = reading_response(file->fd, part);
+	else if (part->status == 200 || part->status == 206 || part->status == 304)
 		response = MHD_create_response_from_fd_at_offset64(
 			length_of(file, part), file->fd, part->first);
 	if (response)
@@ -89,15 +131,15 @@ static void close_stream(void *arg)
 	free(s);
 }
 
-static struct MHD_Response *stream_response(const struct http_answer *a, const struct range *part,
-	struct conns *conns, struct conn *conn)
+static struct MHD_Response *stream_response(
+	const struct http_answer *a, const struct range *part, const struct response_way *way)
 {
 	const struct http_stream *stream = a->stream;
 	struct streaming *s = malloc(sizeof(*s));
 	struct MHD_Response *response = NULL;
 
 	if (s) {
-		*s = (struct streaming){*stream, part->first, conns, conn};
+		*s = (struct streaming){*stream, part->first, way->conns, way->conn};
 		response = MHD_create_response_from_callback(
 			length_of(a->file, part), STREAM_BLOCK, read_stream, s, close_stream);
 	}
@@ -108,21 +150,21 @@ static struct MHD_Response *stream_response(const struct http_answer *a, const s
 	return NULL;
 }
 
-static struct MHD_Response *body_response(const struct http_answer *a, const struct range *part,
-	struct conns *conns, struct conn *conn)
+static struct MHD_Response *body_response(
+	const struct http_answer *a, const struct range *part, const struct response_way *way)
 {
 	if (a->file && a->file->fd < 0 && a->stream)
-		return stream_response(a, part, conns, conn);
+		return stream_response(a, part, way);
 	if (a->file)
-		return file_response(a->file, part);
+		return file_response(a->file, part, way->is_tls);
 	return MHD_create_response_from_buffer(
 		a->length, (void *)(uintptr_t)a->body, MHD_RESPMEM_MUST_COPY);
 }
 
-struct MHD_Response *response_new(const struct http_answer *a, const struct range *part,
-	struct conns *conns, struct conn *conn)
+struct MHD_Response *response_new(
+	const struct http_answer *a, const struct range *part, const struct response_way *way)
 {
-	struct MHD_Response *response = body_response(a, part, conns, conn);
+	struct MHD_Response *response = body_response(a, part, way);
 	bool ok = response && (!a->type || add_type(response, a->type)) &&
 	          (!a->file || add_file_headers(response, a->file, part));
 

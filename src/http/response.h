@@ -9,10 +9,16 @@
 #include "http/conns.h"
 #include "http/http.h"
 
+/* The connection that a response goes out by. It is used only while a stream is being sent. */
+struct response_way {
+	struct conns *conns;
+	struct conn *conn;
+	bool is_tls;
+};
+
 /* Returns the response, which the caller owns, or NULL if out of memory. part: the part of the file
- * to send, if there is a file. conns and conn: the connection, which is used only while a stream is
- * being sent. */
-struct MHD_Response *response_new(const struct http_answer *a, const struct range *part,
-	struct conns *conns, struct conn *conn);
+ * to send. part and way may be NULL if there is no file. */
+struct MHD_Response *response_new(
+	const struct http_answer *a, const struct range *part, const struct response_way *way);
 
 #endif

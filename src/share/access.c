@@ -111,6 +111,8 @@ static size_t check_settings(const struct share_config *o, const char *user, str
 
 	if ((access(folder, F_OK) == 0 || errno != ENOENT) && warn_of(folder, folder, user, c))
 		return 1;
+	if (*o->conf.key_file)
+		bad += warn_of(o->conf.key_file, o->conf.key_file, user, c);
 	for (const struct conf_name *n = o->sources.names; n; n = n->next)
 		bad += warn_of(n->name, n->name, user, c);
 	return bad;
@@ -133,7 +135,8 @@ int access_check(const struct share_config *o, struct console *c)
 	size_t folders = check_folders(o, &u, user, c);
 	unit_fini(&u);
 	if (settings > 0)
-		return fault_set(&c->fault, EXIT_BAD_CONFIG, "config", "make them readable for all",
+		return fault_set(&c->fault, EXIT_BAD_CONFIG, "config",
+			"make them readable for all, and a key for the service's group",
 			"the service cannot read its settings");
 	if (folders > 0)
 		return fault_set(&c->fault, EXIT_UNHEALTHY, "noFolder",

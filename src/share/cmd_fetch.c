@@ -6,6 +6,7 @@
 
 #include "base/exitcode.h"
 #include "share/commands.h"
+#include "share/key_choice.h"
 #include "share/fetch/wait.h"
 #include "share/fetch/progress.h"
 #include "share/fetch/list.h"
@@ -16,7 +17,7 @@
 #define WAIT_MAX_MS (30U * 86400 * 1000)
 
 struct fetch_args {
-	const char *to, *from, *list, *limit;
+	const char *to, *from, *list, *limit, *key_file;
 	uint64_t rate; /* made of limit */
 	uint32_t wait_ms;
 	bool deletes, is_dry, verifies;
@@ -45,6 +46,8 @@ static const struct opt options[] = {
 		offsetof(struct fetch_args, limit), 0, 0, NULL},
 	{"neighbours", 0, OPT_TEXTS, "NETWORK", "networks to fetch from (private and attached)",
 		offsetof(struct fetch_args, neighbours), 0, 0, NULL},
+	{"key-file", 0, OPT_TEXT, "FILE", "the share key, if dht share does not run here",
+		offsetof(struct fetch_args, key_file), 0, 0, NULL},
 	{0},
 };
 
@@ -270,6 +273,8 @@ static int fetch_run(const struct invocation *v)
 		status = fault_set(&s->console.fault, EXIT_FAILED, "memory", NULL, "out of memory");
 	if (status == 0)
 		status = check_args(v, &near, &s->console.fault);
+	if (status == 0)
+		status = key_choice_make(given->key_file, &s->console);
 	if (status == 0 && given->list) {
 		status = fetch_list(v, &near);
 	} else if (fe && status == 0) {

@@ -7,6 +7,7 @@
 
 #include "base/exitcode.h"
 #include "share/commands.h"
+#include "share/key_choice.h"
 #include "share/line/rollout.h"
 #include "sys/clock.h"
 #include "tools/common/cells.h"
@@ -18,6 +19,7 @@
 
 struct progress_args {
 	bool once, watch;
+	const char *key_file;
 	struct opt_texts neighbours;
 };
 
@@ -28,6 +30,8 @@ static const struct opt options[] = {
 		offsetof(struct progress_args, watch), 0, 0, NULL},
 	{"neighbours", 0, OPT_TEXTS, "NETWORK", "networks to ask (private and attached)",
 		offsetof(struct progress_args, neighbours), 0, 0, NULL},
+	{"key-file", 0, OPT_TEXT, "FILE", "the share key, if dht share does not run here",
+		offsetof(struct progress_args, key_file), 0, 0, NULL},
 	{0},
 };
 
@@ -202,7 +206,8 @@ static int progress_run(const struct invocation *v)
 			f, EXIT_USAGE, "usage", NULL, "--once cannot be combined with --watch");
 	if (session_no_base(s, "dht progress") != 0 ||
 		fetch_parse_hash(v->argv[0], &hash, f) != 0 ||
-		neighbours_parse(&near, &given->neighbours, f) != 0 || connect_open(s) != 0)
+		neighbours_parse(&near, &given->neighbours, f) != 0 ||
+		key_choice_make(given->key_file, &s->console) != 0 || connect_open(s) != 0)
 		return f->status;
 	if (near.count == 0)
 		neighbours_default(&near);

@@ -14,6 +14,7 @@
 #include "share/access.h"
 #include "share/commands.h"
 #include "share/peers/lookup.h"
+#include "share/peers/peer_tls.h"
 #include "share/config.h"
 #include "share/reload_signal.h"
 #include "share/serve/discovery.h"
@@ -42,6 +43,10 @@
 static const struct opt options[] = {
 	{"to", 0, OPT_TEXTS, "NETWORK", "a network that may read the files: 192.0.2.0/24",
 		offsetof(struct share_args, to), 0, 0, NULL},
+	{"key-file", 0, OPT_TEXT, "FILE", "use TLS, and serve only machines with this key",
+		offsetof(struct share_args, key_file), 0, 0, NULL},
+	{"encryption", 0, OPT_TEXT, "MODE", "with a key: accept, use or require (require)",
+		offsetof(struct share_args, encryption), 0, 0, NULL},
 	{"listen", 0, OPT_TEXTS, "A:PORT", "where to listen (own address in --to, port 8480)",
 		offsetof(struct share_args, listen), 0, 0, NULL},
 	{"metrics", 0, OPT_TEXTS, "A:PORT", "also serve the metrics there, to anybody",
@@ -219,10 +224,7 @@ static void tell_turned_away(void *arg, const struct ip *client, enum http_refus
 
 	ip_format(client, text);
 	console_note(&sh->session->console, "refused a connection from %s: %s", text,
-		why == HTTP_FULL          ? "the limit share.connections is reached"
-		: why == HTTP_CLIENT_FULL ? "it has reached the limit share.client_connections"
-		: sh->from_file           ? "it is in no network of share.to"
-					  : "it is in no network of --to");
+		status_refusal(why, sh->from_file));
 }
 
 static void tell_relay_trouble(void *arg, const uint8_t sha256[static 32], const char *line)
@@ -286,6 +288,7 @@ static struct service_conf service_conf_of(struct sharing *sh, const struct shar
 		.spool_folder = spool_folder(),
 		.spool_limit = o->conf.spool,
 		.upload_rate = o->conf.upload_rate,
+		.encryption = &o->encryption,
 		.turned_away = tell_turned_away,
 		.note = tell_relay_trouble,
 		.warn = tell_limit,
@@ -343,11 +346,16 @@ static void tell_places(const struct sharing *sh)
 {
 	const struct console *c = &sh->session->console;
 	bool is_service = sh->offer->from_file;
-	char text[ADDR_TEXT_MAX];
+	const struct encryption_status encryption = service_encryption(sh->service);
+	char text[ADDR_TEXT_MAX], keys[STATUS_KEYS_MAX];
 
+	status_format_keys(&encryption, keys);
+	if (*keys)
+		console_note(c, "%s", keys);
 	for (size_t i = 0; i < sh->offer->listen_count; i++) {
 		addr_format(&sh->offer->listen[i], text);
-		console_note(c, "serving at http://%s", text);
+		console_note(c, "serving at %s://%s",
+			encryption_sends(&sh->offer->encryption) ? "https" : "http", text);
 	}
 	for (size_t i = 0; i < sh->offer->conf.to.count; i++) {
 		char network[PREFIX_TEXT_MAX];
@@ -461,6 +469,7 @@ static int apply(struct sharing *sh, struct share_config *next)
 			err == DHT_EBUSY ? "find the program that listens there with ss -tlpn"
 					 : NULL,
 			"%s", reason);
+	peer_tls_use_keys(encryption_sends(&next->encryption), NULL);
 	lookup_update(sh->lookup, &lookup);
 	folders_set_paths(sh->folders, next->folders, next->folder_count);
 	move_announcements(sh, next);
@@ -517,6 +526,7 @@ static bool serve(struct sharing *sh)
 		audit_look(sh->audit, clock_ms());
 		status_containerd(&sh->status, sh->audit);
 		folders_status(sh->folders, &now);
+		sh->status.encryption = service_encryption(sh->service);
 		int wait = sooner(folders_timeout_ms(sh->folders), status_show(&sh->status, &now));
 		if (sh->session->dht)
 			wait = sooner(wait, tell_directory(sh, now.error));
@@ -575,6 +585,7 @@ static int share_once(const struct sharing *first, bool *moved)
 	if (status != 0)
 		return status;
 	status_init(&sh.status, &s->console);
+	peer_tls_use_keys(encryption_sends(&o->encryption), NULL);
 	status = start_finder(&sh);
 	if (status == 0)
 		status = start_folders(&sh);
@@ -680,7 +691,7 @@ const struct subcommand cmd_share = {
 	.summary = "offer files to other machines",
 	.notes =
 		"Without --to, only this machine can get the files. With it, each machine in that\n"
-		"network can read every file whose hash it knows.",
+		"network can read every file whose hash it knows, unless you give --key-file.",
 	.options = {options},
 	.args_size = sizeof(struct share_args),
 	.example = "dht share /srv/models --to 192.0.2.0/24",

@@ -2,11 +2,18 @@
 #include "share/config.h"
 
 #include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
 
 #include "base/exitcode.h"
 #include "conf/named_address.h"
 #include "conf/value.h"
+#include "share/peers/peer_tls.h"
+#include "share/peers/share_keys.h"
 #include "share/serve/service.h"
+
+#define KEY_SETTING    "share.key_file"
+#define KEY_CREDENTIAL "dht.share_key"
 
 /* Prints all errors but the last, which becomes the command's error. Returns `status`, or 0 if
  * there are none. */
@@ -39,6 +46,9 @@ static void take_options(struct share_config *o, const struct share_args *args,
 	take_list(o, "share.neighbours", "--neighbours", args->neighbours.items,
 		args->neighbours.count, f);
 	take_list(o, "share.zone", "--zone", &args->zone, args->zone != NULL, f);
+	take_list(o, KEY_SETTING, "--key-file", &args->key_file, args->key_file != NULL, f);
+	take_list(o, "share.encryption", "--encryption", &args->encryption,
+		args->encryption != NULL, f);
 	if (args->ttl_s)
 		o->conf.ttl_ms = (uint64_t)args->ttl_s * 1000;
 }
@@ -53,6 +63,44 @@ static int take_wait(struct share_config *o, const char *text, struct fault *f)
 
 	o->conf.wait_for_first_ms = ms;
 	return status;
+}
+
+int share_config_read_keys(const char *file, struct place at, const char *setting,
+	struct share_keys *keys, struct console *c)
+{
+	struct faults f = {0};
+
+	if (share_keys_read(file, at, setting, keys, &f) == 0 && !peer_tls_is_supported())
+		faults_add(
+			&f, at, setting, "a share key needs a libcurl that is built with OpenSSL");
+	for (size_t i = 0; i < f.note_count; i++)
+		console_warn(c, "warning: %s", f.notes[i]);
+	int status = show_faults(&f, EXIT_BAD_CONFIG, c);
+	faults_fini(&f);
+	return status;
+}
+
+/* Reads the keys from share.key_file or, if that is not set, from a systemd credential. */
+static int take_keys(struct share_config *o, const struct share_args *args, struct console *c)
+{
+	const char *file = o->conf.key_file, *folder = getenv("CREDENTIALS_DIRECTORY");
+	struct place at = o->sources.from[setting_table_find(&share_settings, KEY_SETTING) -
+					  share_settings.rows];
+	char credential[PATH_MAX];
+
+	o->encryption.mode = (enum encryption_mode)o->conf.encryption;
+	if (!*file && folder) {
+		snprintf(credential, sizeof(credential), "%s/" KEY_CREDENTIAL, folder);
+		file = access(credential, F_OK) == 0 ? credential : "";
+	}
+	if (*file)
+		return share_config_read_keys(
+			file, at, args->key_file ? NULL : KEY_SETTING, &o->encryption.keys, c);
+	if (args->key_file || args->encryption)
+		return fault_set(&c->fault, EXIT_USAGE, "usage", "give --key-file FILE", "%s",
+			args->key_file ? "the name of the key's file is empty"
+				       : "--encryption needs a key");
+	return 0;
 }
 
 int share_config_read(struct share_config *o, const struct share_args *args, char *const *folders,
@@ -76,6 +124,8 @@ int share_config_read(struct share_config *o, const struct share_args *args, cha
 	faults_fini(&f);
 	if (status == 0 && args->wait_for_first)
 		status = take_wait(o, args->wait_for_first, &c->fault);
+	if (status == 0 && !args->print_config)
+		status = take_keys(o, args, c);
 	o->folder_count = o->conf.folders.count;
 	for (size_t i = 0; i < o->folder_count; i++)
 		o->folders[i] = o->conf.folders.v[i].path;
@@ -224,7 +274,8 @@ static bool differs(
 void share_config_replace(
 	struct share_config *o, struct share_config *next, const struct console *c)
 {
-	size_t changes = 0;
+	size_t changes = memcmp(&o->encryption.keys, &next->encryption.keys,
+				 sizeof(o->encryption.keys)) != 0;
 
 	for (const struct setting *s = share_settings.rows;
 		s < share_settings.rows + share_settings.count; s++) {
@@ -243,6 +294,7 @@ void share_config_replace(
 	console_note(c, "the settings are reloaded%s", changes > 0 ? "" : ": nothing has changed");
 	share_config_fini(o);
 	*o = *next;
+	explicit_bzero(&next->encryption.keys, sizeof(next->encryption.keys));
 	for (size_t i = 0; i < o->place_count; i++)
 		o->places[i].ip = o->announced[i].b;
 }
@@ -261,4 +313,5 @@ size_t share_config_gone(const struct share_config *o, const struct share_config
 void share_config_fini(struct share_config *o)
 {
 	reader_fini(&o->sources, &o->conf);
+	explicit_bzero(&o->encryption.keys, sizeof(o->encryption.keys));
 }

@@ -11,6 +11,7 @@
 #include "client/dht.h"
 #include "conf/reader.h"
 #include "http/http.h"
+#include "share/serve/encryption.h"
 #include "share/settings.h"
 #include "tools/common/console.h"
 #include "tools/common/opts.h"
@@ -22,7 +23,7 @@
 struct share_args {
 	struct opt_texts to, listen, metrics, neighbours;
 	uint32_t ttl_s;
-	const char *zone, *wait_for_first;
+	const char *zone, *wait_for_first, *key_file, *encryption;
 	const char *config; /* NULL: no file if folders are given, otherwise the default file */
 	bool check, print_config, wait_for_servers;
 	uint32_t reload; /* the process to reload; 0: none */
@@ -31,7 +32,8 @@ struct share_args {
 struct share_config {
 	struct share_values conf;
 	struct conf_sources sources;
-	bool from_file; /* --config was given */
+	struct encryption_conf encryption; /* with --print-config it has no keys */
+	bool from_file;                    /* --config was given */
 	const char *folders[SHARE_FOLDERS_MAX];
 	size_t folder_count;
 	struct addr listen[SHARE_LISTEN_MAX];
@@ -47,6 +49,11 @@ struct share_config {
  */
 int share_config_read(struct share_config *o, const struct share_args *args, char *const *folders,
 	size_t count, struct console *c);
+
+/* Reads a file with share keys, and prints its warnings. `at` and `setting` are as for
+ * share_keys_read(). Returns 0, or the exit status of the last error. */
+int share_config_read_keys(const char *file, struct place at, const char *setting,
+	struct share_keys *keys, struct console *c);
 
 /* Determines the addresses to listen at and to announce. Without allowed networks nothing is
  * announced. Returns 0, or the exit status of an error, as when this machine has no address in any

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 #include "share/settings.h"
 
+#include "share/serve/encryption.h"
+
 #define AT(member) .offset = offsetof(struct share_values, member)
 
 static const struct setting settings[] = {
@@ -10,6 +12,17 @@ static const struct setting settings[] = {
 	{"share.to", SETTING_PREFIXES, 0, 256, AT(to), .live = true, .initial = "()",
 		.help = "The networks that may download the shared files, such as "
 			"\"192.0.2.0/24\". If the list is empty, only this machine may."},
+	{"share.key_file", SETTING_PATH, AT(key_file), .live = true, .initial = "\"\"",
+		.help = "The file with the share keys, one a line, as dhtctl keygen prints them. "
+			"With it, machines talk by TLS, and only those with a key get the files. "
+			"The first key is used, and all are accepted. If this is not set, the "
+			"systemd credential dht.share_key is used, if there is one."},
+	{"share.encryption", SETTING_CHOICE, AT(encryption), .words = encryption_mode_names,
+		.live = true, .initial = "\"require\"",
+		.help = "With a share key: the steps by which a running fleet switches over. "
+			"\"accept\" serves both plain HTTP and TLS, \"use\" also asks others by "
+			"TLS, "
+			"and \"require\" serves plain HTTP only to loopback addresses."},
 	{"share.listen", SETTING_ENDPOINTS, 0, 16, AT(listen), .live = true, .initial = "()",
 		.help = "The addresses and ports to listen on, such as \"192.0.2.7:8480\". If the "
 			"list is empty, port 8480 of this machine's addresses in the networks of "

@@ -23,6 +23,8 @@ struct share_values {
 	uint64_t connections, client_connections;
 	uint64_t idle_ms;
 	uint64_t upload_rate;
+	char *key_file;
+	uint64_t encryption; /* an enum encryption_mode */
 };
 
 extern const struct setting_table share_settings;

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 #include "share/status.h"
 
+#include <inttypes.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -64,6 +65,54 @@ void status_format(const struct folders_status *f, char out[static STATUS_TEXT_M
 		snprintf(out, STATUS_TEXT_MAX, "announced %zu of %zu files", f->announced,
 			f->hashes);
 	add_left_out(f, out);
+}
+
+void status_format_keys(const struct encryption_status *e, char out[static STATUS_KEYS_MAX])
+{
+	uint64_t plain = e->requests[ENCRYPTION_PLAIN];
+	size_t len = 0;
+
+	out[0] = '\0';
+	if (e->key_count == 0)
+		return;
+	for (size_t i = 0; i < e->key_count; i++)
+		len += (size_t)snprintf(out + len, STATUS_KEYS_MAX - len, "%s %s%s",
+			i == 0   ? "key"
+			: i == 1 ? " (also"
+				 : "",
+			e->ids[i], i > 0 && i + 1 == e->key_count ? ")" : "");
+	len += (size_t)snprintf(out + len, STATUS_KEYS_MAX - len, ", encryption \"%s\"",
+		encryption_mode_names[e->mode]);
+	if (e->mode != ENCRYPTION_REQUIRE)
+		snprintf(out + len, STATUS_KEYS_MAX - len, ", %" PRIu64 " plain request%s", plain,
+			plain == 1 ? "" : "s");
+}
+
+const char *status_refusal(enum http_refusal why, bool from_file)
+{
+	static const char *const reasons[HTTP_REFUSALS] = {
+		[HTTP_NOT_ALLOWED] = "it is in no network of share.to",
+		[HTTP_FULL] = "the limit share.connections is reached",
+		[HTTP_CLIENT_FULL] = "it has reached the limit share.client_connections",
+		[HTTP_PLAIN] = "it uses plain HTTP, and a share key is required",
+		[HTTP_NO_IDENTITY] = "it uses TLS without a share key",
+		[HTTP_UNKNOWN_KEY] = "it uses a share key that this machine does not have",
+		[HTTP_EXPIRED] = "its pass has expired, or one of the two clocks is wrong",
+		[HTTP_WRONG_SECRET] = "its pass is forged or damaged",
+	};
+
+	return why == HTTP_NOT_ALLOWED && !from_file ? "it is in no network of --to" : reasons[why];
+}
+
+static void tell_systemd(struct status *s, const char *text)
+{
+	char keys[STATUS_KEYS_MAX], all[sizeof(s->last)];
+
+	status_format_keys(&s->encryption, keys);
+	snprintf(all, sizeof(all), "%s%s%s", text, *keys ? "; " : "", keys);
+	if (strcmp(s->last, all) != 0)
+		notify_passing("STATUS=%s", all);
+	memcpy(s->last, all, sizeof(all));
 }
 
 void status_wipe(struct status *s)
@@ -137,9 +186,7 @@ int status_show(struct status *s, const struct folders_status *f)
 	s->next_ms = now + EVERY_MS;
 	status_format(f, text);
 	add_problems(s, text);
-	if (strcmp(s->last, text) != 0)
-		notify_passing("STATUS=%s", text);
-	memcpy(s->last, text, sizeof(text));
+	tell_systemd(s, text);
 	if (s->terminal && f->complete && f->hashed == s->files && !strchr(text, ';'))
 		status_wipe(s);
 	else if (s->terminal)

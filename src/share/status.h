@@ -7,18 +7,22 @@
  *
  * systemctl status shows the first line too. On a terminal it reappears when files change. It ends
  * with the files that are not shared, if any: "; left out: 2 unreadable, 1 symbolic link".
+ * systemctl status also shows the share key: "; key 1a2b3c4d, encryption "use", 3 plain requests".
  */
 #ifndef DHT_SHARE_STATUS_H
 #define DHT_SHARE_STATUS_H
 
 #include "folder/folders.h"
 #include "share/containerd/audit.h"
+#include "share/serve/encryption.h"
 #include "tools/common/console.h"
 
 #define STATUS_TEXT_MAX 440
+#define STATUS_KEYS_MAX 200
 
 struct status {
 	struct console *console;
+	struct encryption_status encryption; /* the caller keeps it current */
 	bool terminal; /* standard error is a terminal, so the line is redrawn */
 	bool told;     /* "sharing N files" has been printed */
 	size_t files;  /* the N of that message */
@@ -29,7 +33,7 @@ struct status {
 	bool problems[AUDIT_PROBLEMS]; /* containerd's, as last logged */
 	uint64_t next_ms;              /* the earliest time for the next redraw */
 	char shown[STATUS_TEXT_MAX];   /* the text now on the terminal; "": none */
-	char last[STATUS_TEXT_MAX];    /* the last status sent to systemd */
+	char last[STATUS_TEXT_MAX + STATUS_KEYS_MAX + 2]; /* the last status sent to systemd */
 };
 
 /* Borrows the console. */
@@ -48,6 +52,12 @@ void status_containerd(struct status *s, const struct audit *audit);
 
 /* Clears the status line. Call it before printing anything else. */
 void status_wipe(struct status *s);
+
+/* Says why a connection was refused. from_file: the settings are from share.conf. */
+const char *status_refusal(enum http_refusal why, bool from_file);
+
+/* Formats the share keys and the mode, or "" if there is no key. */
+void status_format_keys(const struct encryption_status *e, char out[static STATUS_KEYS_MAX]);
 
 /* Formats the status line. */
 void status_format(const struct folders_status *f, char out[static STATUS_TEXT_MAX]);

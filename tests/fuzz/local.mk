@@ -5,7 +5,7 @@ fuzz_replays = tests/fuzz/replay_client tests/fuzz/replay_conf tests/fuzz/replay
 	tests/fuzz/replay_head tests/fuzz/replay_http tests/fuzz/replay_inside \
 	tests/fuzz/replay_checkpoint tests/fuzz/replay_msg tests/fuzz/replay_pages tests/fuzz/replay_peer \
 	tests/fuzz/replay_server tests/fuzz/replay_sums tests/fuzz/replay_line \
-	tests/fuzz/replay_pieces tests/fuzz/replay_tracker tests/fuzz/replay_varlink
+	tests/fuzz/replay_pass tests/fuzz/replay_pieces tests/fuzz/replay_tracker tests/fuzz/replay_varlink
 
 EXTRA_PROGRAMS += $(fuzz_replays)
 CLEANFILES += $(fuzz_replays)
@@ -25,6 +25,8 @@ tests_fuzz_replay_dump_LDADD = $(fuzz_dump_ldadd)
 
 tests_fuzz_replay_pieces_SOURCES = tests/fuzz/fuzz_pieces.c tests/fuzz/fuzz.h tests/fuzz/replay.c
 tests_fuzz_replay_pieces_LDADD = libfolder.la
+tests_fuzz_replay_pass_SOURCES = tests/fuzz/fuzz_pass.c tests/fuzz/fuzz.h tests/fuzz/replay.c
+tests_fuzz_replay_pass_LDADD = libshare.la libbase.la $(SODIUM_LIBS)
 tests_fuzz_replay_head_SOURCES = tests/fuzz/fuzz_head.c tests/fuzz/fuzz.h tests/fuzz/replay.c
 tests_fuzz_replay_head_LDADD = libshare.la libbase.la
 
@@ -70,7 +72,7 @@ fuzz_ldflags = $(AM_LDFLAGS) -fsanitize=fuzzer
 noinst_PROGRAMS += tests/fuzz/fuzz_client tests/fuzz/fuzz_conf tests/fuzz/fuzz_dump \
 	tests/fuzz/fuzz_head tests/fuzz/fuzz_http tests/fuzz/fuzz_inside tests/fuzz/fuzz_checkpoint \
 	tests/fuzz/fuzz_msg tests/fuzz/fuzz_pages tests/fuzz/fuzz_peer tests/fuzz/fuzz_server \
-	tests/fuzz/fuzz_pieces \
+	tests/fuzz/fuzz_pass tests/fuzz/fuzz_pieces \
 	tests/fuzz/fuzz_sums tests/fuzz/fuzz_line tests/fuzz/fuzz_tracker tests/fuzz/fuzz_varlink
 tests_fuzz_fuzz_client_SOURCES = tests/fuzz/fuzz_client.c tests/fuzz/fuzz.h
 tests_fuzz_fuzz_client_LDADD = libclient.la
@@ -84,6 +86,9 @@ tests_fuzz_fuzz_dump_LDFLAGS = $(fuzz_ldflags)
 tests_fuzz_fuzz_pieces_SOURCES = tests/fuzz/fuzz_pieces.c tests/fuzz/fuzz.h
 tests_fuzz_fuzz_pieces_LDADD = libfolder.la
 tests_fuzz_fuzz_pieces_LDFLAGS = $(fuzz_ldflags)
+tests_fuzz_fuzz_pass_SOURCES = tests/fuzz/fuzz_pass.c tests/fuzz/fuzz.h
+tests_fuzz_fuzz_pass_LDADD = libshare.la libbase.la $(SODIUM_LIBS)
+tests_fuzz_fuzz_pass_LDFLAGS = $(fuzz_ldflags)
 tests_fuzz_fuzz_head_SOURCES = tests/fuzz/fuzz_head.c tests/fuzz/fuzz.h
 tests_fuzz_fuzz_head_LDADD = libshare.la libbase.la
 tests_fuzz_fuzz_head_LDFLAGS = $(fuzz_ldflags)

@@ -40,8 +40,8 @@ ORDER = {
                "sockets", "persistence", "cluster", "health", "reload", "api", "startup", "daemon",
                "main"),
     "share": ("peers", "line", "download", "fetch", "containerd", "serve", "commands", "settings",
-              "config", "status", "unit", "access", "reload_signal", "cmd_fetch", "cmd_progress",
-              "cmd_mirror", "cmd_share", "main"),
+              "config", "key_choice", "status", "unit", "access", "reload_signal", "cmd_fetch",
+              "cmd_progress", "cmd_mirror", "cmd_share", "main"),
 }
 # Folders that must not include each other, whatever their order.
 APART = {"share/serve": "share/fetch/"}

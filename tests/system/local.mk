@@ -16,6 +16,7 @@ gate_tests = \
 	tests/system/test_fetch.py \
 	tests/system/test_line.py \
 	tests/system/test_origin.py \
+	tests/system/test_encrypt.py \
 	tests/system/test_progress.py \
 	tests/system/test_limit_rate.py \
 	tests/system/test_reload.py \

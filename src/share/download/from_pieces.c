@@ -67,15 +67,13 @@ static size_t take_table(char *data, size_t one, size_t len, void *arg)
 
 static bool load_table(struct download *d, const struct addr *from, struct table_reply *reply)
 {
-	char at[ADDR_TEXT_MAX], hash[65], url[ADDR_TEXT_MAX + 100];
+	char hash[65], path[100];
 	struct peer_request r;
 
-	addr_format(from, at);
 	hex_encode(d->verify.sha256, 32, hash);
-	snprintf(url, sizeof(url), "http://%s/v1/pieces/%s", at, hash);
+	snprintf(path, sizeof(path), "/v1/pieces/%s", hash);
 	reply->len = 0;
-	bool ok = peer_request_init(&r, from, d->verify.sha256) &&
-	          curl_easy_setopt(r.curl, CURLOPT_URL, url) == CURLE_OK &&
+	bool ok = peer_request_init(&r, from, d->verify.sha256) && peer_request_aim(&r, path) &&
 	          curl_easy_setopt(r.curl, CURLOPT_TIMEOUT_MS, TABLE_MS) == CURLE_OK &&
 	          perform(d, d->multi, r.curl, take_table, reply) == CURLE_OK &&
 	          peer_request_status(&r) == 200;

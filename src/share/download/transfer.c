@@ -180,7 +180,8 @@ static bool start(struct transfer *t)
 	char range[32];
 
 	if (!(t->block = malloc(BUFFER)) ||
-		!peer_request_init(&t->request, &t->from, t->verify->sha256) ||
+		!(t->url ? peer_request_init_web(&t->request, t->verify->sha256)
+			 : peer_request_init(&t->request, &t->from, t->verify->sha256)) ||
 		(t->client && !peer_request_for(&t->request, t->client)))
 		return false;
 	CURL *curl = t->request.curl;

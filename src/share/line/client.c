@@ -32,20 +32,18 @@ static bool add_claim(struct line_client *c, const struct line_claim *claim)
 void line_client_start(struct line_client *c, const struct addr *to,
 	const uint8_t sha256[static 32], const char *body, const struct line_claim *claim)
 {
-	char at[ADDR_TEXT_MAX], hash[65], url[ADDR_TEXT_MAX + 100];
+	char hash[65], path[100];
 
 	line_client_cancel(c);
 	c->status = 0;
 	c->len = 0;
 	if (!c->multi && (c->multi = curl_multi_init()))
 		curl_multi_setopt(c->multi, CURLMOPT_MAXCONNECTS, CONNECTIONS);
-	addr_format(to, at);
 	hex_encode(sha256, 32, hash);
-	snprintf(url, sizeof(url), "http://%s/v1/%s/%s", at, c->route ? c->route : "line", hash);
+	snprintf(path, sizeof(path), "/v1/%s/%s", c->route ? c->route : "line", hash);
 	CURL *curl = c->multi && peer_request_init(&c->request, to, sha256) ? c->request.curl
 	                                                                    : NULL;
-	if (!curl || curl_easy_setopt(curl, CURLOPT_URL, url) != CURLE_OK ||
-		(claim && !add_claim(c, claim)) ||
+	if (!curl || !peer_request_aim(&c->request, path) || (claim && !add_claim(c, claim)) ||
 		(body && curl_easy_setopt(curl, CURLOPT_COPYPOSTFIELDS, body) != CURLE_OK) ||
 		curl_easy_setopt(curl, CURLOPT_WRITEFUNCTION, on_text) != CURLE_OK ||
 		curl_easy_setopt(curl, CURLOPT_WRITEDATA, c) != CURLE_OK ||

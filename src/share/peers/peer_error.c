@@ -5,6 +5,10 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "share/peers/pass_client.h"
+
+#define UPGRADE_REQUIRED 426
+
 static const char *const words[] = {
 	[PEER_ERR_NONE] = "was not asked",
 	[PEER_ERR_SILENT] = "did not answer in time",
@@ -18,6 +22,19 @@ static const char *const words[] = {
 	[PEER_ERR_FULL] = "has too many connections",
 };
 
+static const struct {
+	const char *words, *hint;
+} lacks[] = {
+	[PASS_NO_SERVICE] =
+		{"was not asked: this machine has a share key, but dht share is not running",
+			"start dht-share.service, or give the key with --key-file"},
+	[PASS_NO_ANSWER] = {"was not asked: this machine's dht share gives no pass",
+		"restart dht-share.service, or give the key with --key-file"},
+	[PASS_FALSE_SERVICE] = {"was not asked: another user's program poses as this machine's dht "
+				"share",
+		"find it with ss -xlp | grep dht-share/1/pass, or give the key with --key-file"},
+};
+
 const char *peer_error_format(const struct peer_error *t, char out[static PEER_ERROR_TEXT_MAX])
 {
 	char at[ADDR_TEXT_MAX], error[80];
@@ -25,6 +42,13 @@ const char *peer_error_format(const struct peer_error *t, char out[static PEER_E
 	addr_format(&t->provider, at);
 	if (t->code == 0)
 		snprintf(out, PEER_ERROR_TEXT_MAX, "%s %s", at, words[t->kind]);
+	else if (t->kind == PEER_ERR_NO_PASS)
+		snprintf(out, PEER_ERROR_TEXT_MAX, "%s %s", at, lacks[t->code].words);
+	else if (t->code == PEER_NO_HANDSHAKE)
+		snprintf(out, PEER_ERROR_TEXT_MAX, "%s failed the TLS handshake", at);
+	else if (t->code == UPGRADE_REQUIRED && t->kind == PEER_ERR_STATUS)
+		snprintf(out, PEER_ERROR_TEXT_MAX, "%s answered %d: it requires a share key", at,
+			t->code);
 	else if (t->kind == PEER_ERR_UNREACHABLE)
 		snprintf(out, PEER_ERROR_TEXT_MAX, "%s %s (%s)", at, words[t->kind],
 			strerror_r(t->code, error, sizeof(error)));
@@ -40,7 +64,16 @@ const char *peer_error_hint(const struct peer_error *t)
 	case PEER_ERR_UNREACHABLE:
 		return t->code == ECONNREFUSED ? "is dht share running there?"
 		                               : "is that machine up?";
+	case PEER_ERR_STATUS:
+		return t->code == UPGRADE_REQUIRED ? "set share.key_file for this machine's dht "
+		                                     "share, or give the key with --key-file"
+		                                   : NULL;
+	case PEER_ERR_NO_PASS: return lacks[t->code].hint;
 	case PEER_ERR_REFUSED:
+		if (t->code == PEER_NO_HANDSHAKE)
+			return "check that both machines have the same share key and the right "
+			       "time, and that its share.to includes this machine. Its log has the "
+			       "reason";
 		return t->code ? NULL
 		               : "check that its --to or share.to includes this machine. Its log "
 		                 "has the reason";

@@ -6,6 +6,7 @@
 #include "base/addr.h"
 
 #define PEER_ERROR_TEXT_MAX (ADDR_TEXT_MAX + 160)
+#define PEER_NO_HANDSHAKE   (-1)
 
 /* Ordered from least to most informative: if several providers fail, the highest kind is
  * reported. */
@@ -18,8 +19,9 @@ enum peer_error_kind {
 	PEER_ERR_UNPROVED,    /* 200, without the right ETag */
 	PEER_ERR_STOPPED,     /* it stopped in the middle of the file */
 	PEER_ERR_LIED,
+	PEER_ERR_NO_PASS, /* it was not asked; code: the enum pass_state */
 	/* It may be at its connection limit. code: 429 or 503 without Retry-After; 0: it closed the
-	 * connection without a response. */
+	 * connection without a response; or PEER_NO_HANDSHAKE. */
 	PEER_ERR_REFUSED,
 	PEER_ERR_FULL, /* 429 or 503 with Retry-After */
 };

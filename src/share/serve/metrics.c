@@ -10,6 +10,7 @@
 #include "http/exposition.h"
 #include "share/containerd/audit.h"
 #include "share/serve/checkup.h"
+#include "share/serve/encryption.h"
 
 #define CONNECTIONS 16
 
@@ -72,6 +73,40 @@ static void write_containerd(struct exposition *e, const struct audit *audit)
 			audit && audit_has(audit, (enum audit_problem)i));
 }
 
+static void write_access(struct exposition *e, struct metrics *m)
+{
+	static const char *const bys[ENCRYPTION_BYS] = {"plain", "first_key", "other_key"};
+	static const char *const reasons[HTTP_REFUSALS] = {[HTTP_NOT_ALLOWED] = "network",
+		[HTTP_FULL] = "full",
+		[HTTP_CLIENT_FULL] = "client_full",
+		[HTTP_PLAIN] = "plain",
+		[HTTP_NO_IDENTITY] = "no_pass",
+		[HTTP_UNKNOWN_KEY] = "unknown_key",
+		[HTTP_EXPIRED] = "expired",
+		[HTTP_WRONG_SECRET] = "wrong_secret"};
+	const struct encryption_status s = encryption_status(m->encryption);
+
+	exposition_family(e, EXPOSITION_GAUGE, "dht_share_encryption",
+		"1 for the mode of share.encryption that is in use, or for \"off\" without a key.");
+	exposition_number(e, "mode", "off", s.key_count == 0);
+	for (unsigned i = 0; i < ENCRYPTION_MODES; i++)
+		exposition_number(
+			e, "mode", encryption_mode_names[i], s.key_count > 0 && s.mode == i);
+	exposition_family(e, EXPOSITION_GAUGE, "dht_share_key",
+		"The share keys: 1 for the one that is used, 0 for those that are only accepted.");
+	for (size_t i = 0; i < s.key_count; i++)
+		exposition_number(e, "id", s.ids[i], i == 0);
+	exposition_family(e, EXPOSITION_COUNTER, "dht_share_peer_requests",
+		"Requests in plain HTTP that are not from loopback, and those by TLS with the "
+		"first or another share key.");
+	for (int i = 0; i < ENCRYPTION_BYS; i++)
+		exposition_number(e, "by", bys[i], s.requests[i]);
+	exposition_family(e, EXPOSITION_COUNTER, "dht_share_refused_connections",
+		"Connections that were refused, by reason.");
+	for (int i = 0; i < HTTP_REFUSALS; i++)
+		exposition_number(e, "reason", reasons[i], m->counts.refusals[i]);
+}
+
 static void answer_text(struct http_request *r, unsigned status, const char *type, const char *text)
 {
 	http_answer(
@@ -95,6 +130,7 @@ static void answer_metrics(struct metrics *m, struct http_request *r)
 		write_files(&e, &status);
 		write_traffic(&e, m);
 		write_containerd(&e, m->checkup->audit);
+		write_access(&e, m);
 		text = exposition_close(&e, &length);
 	}
 	if (text)

@@ -13,6 +13,7 @@
 #include "http/http.h"
 
 struct checkup;
+struct encryption;
 struct folders;
 
 /* How a GET for a file has ended. */
@@ -27,6 +28,7 @@ enum metrics_result {
 /* Counters, which any thread may increment. */
 struct metrics_counts {
 	_Atomic(uint64_t) requests[METRICS_RESULTS];
+	_Atomic(uint64_t) refusals[HTTP_REFUSALS];
 	_Atomic(uint64_t) relayed_bytes; /* downloaded by the relay */
 	_Atomic(uint64_t) fetched_bytes; /* downloaded by dht fetch as a member of a line */
 };
@@ -34,7 +36,8 @@ struct metrics_counts {
 struct metrics {
 	struct metrics_counts counts;
 	struct checkup *checkup;
-	struct folders *folders;     /* NULL: nothing is shared */
+	struct folders *folders; /* NULL: nothing is shared */
+	struct encryption *encryption;
 	uint64_t (*sent)(void *arg); /* returns the bytes that clients have received */
 	void *arg;
 };

@@ -12,6 +12,7 @@
 #include "share/serve/agent.h"
 #include "share/serve/checkup.h"
 #include "share/serve/metrics.h"
+#include "share/serve/pass_server.h"
 #include "share/serve/reports.h"
 #include "share/serve/throttle.h"
 #include "sys/file_limit.h"
@@ -30,6 +31,7 @@ struct front {
 	struct server_list names;
 	struct prefix *to, *announcers;
 	char zone[ZONE_MAX];
+	char refusal[ENCRYPTION_REFUSAL_MAX];
 	struct http_server *servers[SERVERS]; /* NULL: none */
 	bool is_local;
 	uint64_t retired_ms;
@@ -44,11 +46,14 @@ struct service {
 	struct checkup checkup;
 	struct throttle throttle;
 	struct agent *agent;
+	struct encryption encryption;
+	struct pass_server *passes; /* NULL: none are given */
 	void (*turned_away)(void *arg, const struct ip *client, enum http_refusal why);
 	void *arg;
 	pthread_mutex_t lock; /* guards `told`, `sent` and changes of the list of fronts */
 	struct told {
 		struct ip client;
+		enum http_refusal why;
 		uint64_t until_ms;
 	} told[SERVICE_TOLD];
 };
@@ -63,7 +68,7 @@ static bool allow(void *arg, const struct addr *client, const struct addr *local
 
 /* The rate limit for logging refused clients: whether to log this one now. If so, it is
  * recorded. */
-static bool is_news(struct service *s, const struct ip *client)
+static bool is_news(struct service *s, const struct ip *client, enum http_refusal why)
 {
 	uint64_t now = clock_ms();
 	struct told *unused = NULL;
@@ -71,10 +76,10 @@ static bool is_news(struct service *s, const struct ip *client)
 	for (struct told *t = s->told; t < s->told + SERVICE_TOLD; t++)
 		if (t->until_ms <= now)
 			unused = t;
-		else if (ip_equal(&t->client, client))
+		else if (ip_equal(&t->client, client) && t->why == why)
 			return false;
 	if (unused)
-		*unused = (struct told){*client, now + TOLD_MS};
+		*unused = (struct told){*client, why, now + TOLD_MS};
 	return unused != NULL;
 }
 
@@ -82,8 +87,9 @@ static void turned_away(void *arg, const struct addr *client, enum http_refusal 
 {
 	struct service *s = ((const struct front *)arg)->service;
 
+	s->metrics.counts.refusals[why]++;
 	pthread_mutex_lock(&s->lock);
-	bool news = is_news(s, &client->ip);
+	bool news = is_news(s, &client->ip, why);
 	pthread_mutex_unlock(&s->lock);
 	if (news && s->turned_away)
 		s->turned_away(s->arg, &client->ip, why);
@@ -92,8 +98,27 @@ static void turned_away(void *arg, const struct addr *client, enum http_refusal 
 static void handle(void *arg, struct http_request *r)
 {
 	struct front *f = arg;
+	const struct addr client = http_client(r);
 
-	routes_handle(&f->routes, r);
+	if (encryption_admit(&f->service->encryption, &client.ip, http_identity(r)))
+		routes_handle(&f->routes, r);
+	else
+		http_drop(r);
+}
+
+static bool find_secret(void *arg, const char *identity, uint8_t secret[static HTTP_SECRET_LEN],
+	enum http_refusal *why)
+{
+	const struct front *f = arg;
+
+	return encryption_find_secret(&f->service->encryption, identity, secret, why);
+}
+
+static const struct encryption_conf *encryption_of(const struct service_conf *conf)
+{
+	static const struct encryption_conf none;
+
+	return conf->encryption ? conf->encryption : &none;
 }
 
 static struct addr default_local(void)
@@ -150,6 +175,9 @@ static int start_servers(struct front *f, const struct service_conf *conf, char 
 	http.connections = conf->connections;
 	http.connections_each = conf->connections_each;
 	http.idle_s = conf->idle_s;
+	if (encryption_of(conf)->keys.count > 0)
+		http.tls = (struct http_tls){
+			find_secret, encryption_refusal(conf->encryption, f->refusal)};
 	if (err == 0 && conf->listen_count > 0)
 		err = http_start(&f->servers[OTHERS], &http, reason);
 	f->is_local = has_local(conf, &local);
@@ -157,6 +185,7 @@ static int start_servers(struct front *f, const struct service_conf *conf, char 
 		return err;
 	http.listen = &local;
 	http.listen_count = 1;
+	http.tls = (struct http_tls){0};
 	err = http_start(&f->servers[LOCAL], &http, reason);
 	f->is_local = err == 0;
 	return err == DHT_EBUSY && (!s->front || conf->listen_count > 0) ? 0 : err;
@@ -195,6 +224,7 @@ static struct front *front_new(struct service *s, const struct service_conf *con
 	f->routes.uploads = s->routes.uploads;
 	f->routes.relays = s->routes.relays;
 	f->routes.checkup = &s->checkup;
+	f->routes.must_relay = encryption_sends(encryption_of(conf)) != NULL;
 	f->routes.throttle = &s->throttle;
 	f->routes.reports = s->routes.reports;
 	snprintf(f->zone, sizeof(f->zone), "%s", conf->routes.zone ? conf->routes.zone : "");
@@ -311,6 +341,40 @@ static struct relays_conf relays_conf_of(const struct service *s, const struct s
 		.arg = conf->arg};
 }
 
+/* A service that listens only at addresses like 127.0.0.2 is one of several on this machine. */
+static bool stands_for_machine(const struct service_conf *conf)
+{
+	const struct addr local = default_local();
+
+	for (size_t i = 0; i < conf->listen_count; i++)
+		if (!ip_is_loopback(&conf->listen[i].ip) ||
+			ip_equal(&conf->listen[i].ip, &local.ip))
+			return true;
+	return conf->listen_count == 0;
+}
+
+/* Starts, updates or stops the pass server. */
+static void offer_passes(struct service *s, const struct service_conf *conf)
+{
+	const struct encryption_conf *e = encryption_of(conf);
+	bool is_taken = false;
+
+	if (e->keys.count == 0 || !stands_for_machine(conf)) {
+		pass_server_stop(s->passes);
+		s->passes = NULL;
+	} else if (s->passes) {
+		pass_server_update(s->passes, encryption_sends(e));
+	} else {
+		s->passes = pass_server_start(encryption_sends(e), &is_taken);
+		if (conf->warn && (!s->passes || is_taken))
+			conf->warn(conf->arg, is_taken ? "dht fetch gets no passes from here while "
+							 "another program has their socket: find "
+							 "it with ss -xlp | grep dht-share/1/pass"
+						       : "dht fetch gets no passes from here: "
+							 "cannot start a thread");
+	}
+}
+
 /* Starts the components that the HTTP routes use. */
 static int start_parts(struct service *s, const struct service_conf *conf, char reason[HTTP_REASON])
 {
@@ -345,6 +409,8 @@ int service_start(
 	s->metrics.folders = s->routes.folders;
 	s->metrics.sent = all_sent;
 	s->metrics.arg = s;
+	s->metrics.encryption = &s->encryption;
+	encryption_init(&s->encryption, encryption_of(conf));
 	s->turned_away = conf->turned_away;
 	s->arg = conf->arg;
 	pthread_mutex_init(&s->lock, NULL);
@@ -355,11 +421,13 @@ int service_start(
 	int err = start_parts(s, conf, reason);
 	if (err == 0)
 		err = add_front(s, conf, reason);
-	if (err == 0)
-		*out = s;
-	else
+	if (err) {
 		service_stop(s);
-	return err;
+		return err;
+	}
+	offer_passes(s, conf);
+	*out = s;
+	return 0;
 }
 
 int service_update(
@@ -378,6 +446,8 @@ int service_update(
 	int err = add_front(s, conf, reason);
 	if (err)
 		return err;
+	encryption_update(&s->encryption, encryption_of(conf));
+	offer_passes(s, conf);
 	throttle_set_rate(&s->throttle, conf->upload_rate);
 	agent_set_addresses(s->agent, &relays.spool.addresses);
 	if (s->routes.lookup)
@@ -396,6 +466,11 @@ void service_look(struct service *s)
 {
 	agent_wake(s->agent);
 	drop_finished(s);
+}
+
+struct encryption_status service_encryption(struct service *s)
+{
+	return encryption_status(&s->encryption);
 }
 
 bool service_is_local(const struct service *s)
@@ -418,6 +493,8 @@ void service_stop(struct service *s)
 	agent_stop(s->agent);
 	uploads_free(s->routes.uploads);
 	reports_free(s->routes.reports);
+	pass_server_stop(s->passes);
+	encryption_fini(&s->encryption);
 	throttle_fini(&s->throttle);
 	pthread_mutex_destroy(&s->lock);
 	free(s);

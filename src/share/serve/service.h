@@ -6,6 +6,9 @@
  * the networks in `to`. Connections from any other address are closed at once. It runs its own
  * threads: the caller only starts, updates and stops it.
  *
+ * With a share key, the addresses in `listen` serve TLS too (encryption.h), and this machine's
+ * fetches get passes (pass_server.h).
+ *
  * An update starts new HTTP servers on the same sockets. The old ones accept nothing more, and
  * finish their responses under the old settings.
  */
@@ -18,6 +21,7 @@
 
 #include "base/addr.h"
 #include "http/http.h"
+#include "share/serve/encryption.h"
 #include "share/serve/relay.h"
 #include "share/serve/routes.h"
 
@@ -46,11 +50,12 @@ struct service_conf {
 	uint64_t first_ms;   /* for this field and the next two, see struct relays_conf */
 	const char *spool_folder;
 	uint64_t spool_limit;
-	uint64_t upload_rate; /* bytes per second; 0: no limit */
-	/* Reports a refused client, from any thread. Rate-limited: each client at most once a
-	 * minute, and up to SERVICE_TOLD clients in a minute. May be NULL. */
+	uint64_t upload_rate;                     /* bytes per second; 0: no limit */
+	const struct encryption_conf *encryption; /* copied; NULL: there is no key */
+	/* Reports a refused client, from any thread. Rate-limited: each client and reason at most
+	 * once a minute, and up to SERVICE_TOLD in a minute. May be NULL. */
 	void (*turned_away)(void *arg, const struct ip *client, enum http_refusal why);
-	uploads_warn *warn; /* reports that a limit is reached; may be NULL */
+	uploads_warn *warn; /* reports a limit or a taken socket; may be NULL */
 	relays_note *note;  /* required if routes.lookup is set */
 	void *arg;          /* passed to the callbacks */
 	/* Limits, as in http_conf; 0: the defaults. */
@@ -75,6 +80,8 @@ void service_beat(struct service *s);
 
 /* Tells the service that the shared folders may have changed. Call it after folders_process(). */
 void service_look(struct service *s);
+
+struct encryption_status service_encryption(struct service *s);
 
 /* Whether 127.0.0.1:8480 is served. */
 bool service_is_local(const struct service *s);

@@ -4,6 +4,7 @@ tests_unit_http_all_LDADD = libhttp.la $(CMOCKA_LIBS) -lpthread
 tests_unit_http_all_SOURCES = $(unit_main) tests/unit/http/ask.h \
 	tests/unit/http/test_conns.c \
 	tests/unit/http/test_csrf.c \
+	tests/unit/http/test_demux.c \
 	tests/unit/http/test_exposition.c \
 	tests/unit/http/test_http.c \
 	tests/unit/http/test_range.c

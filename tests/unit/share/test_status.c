@@ -119,9 +119,28 @@ static void only_the_first_troubles_are_printed(void **state)
 	free(text);
 }
 
+static void the_keys_and_the_mode_are_shown(void **state)
+{
+	struct encryption_status e = {
+		0, {"aa", "bb", "cc"}, ENCRYPTION_USE, {[ENCRYPTION_PLAIN] = 3}};
+	char text[STATUS_KEYS_MAX];
+
+	(void)state;
+	status_format_keys(&e, text);
+	assert_string_equal(text, "");
+	e.key_count = 1;
+	status_format_keys(&e, text);
+	assert_string_equal(text, "key aa, encryption \"use\", 3 plain requests");
+	e.key_count = 3;
+	e.mode = ENCRYPTION_REQUIRE;
+	status_format_keys(&e, text);
+	assert_string_equal(text, "key aa (also bb cc), encryption \"require\"");
+}
+
 UNIT_MAIN()
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(the_keys_and_the_mode_are_shown),
 		cmocka_unit_test(a_line_for_each_state),
 		cmocka_unit_test(the_line_says_what_is_left_out),
 		cmocka_unit_test(it_tells_once_that_all_is_shared),

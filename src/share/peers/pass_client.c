@@ -1,0 +1,123 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+#include "share/peers/pass_client.h"
+
+#include <errno.h>
+#include <poll.h>
+#include <pwd.h>
+#include <sodium.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "sys/clock.h"
+
+#define NAME         "\0dht-share/1/pass"
+#define SERVICE_USER "_dht-share"
+#define STATE_FOLDER "/var/lib/dht-share" /* systemd gives it to the unit's User= */
+#define UNMAPPED     65534                /* any user that a user namespace does not map */
+#define ANSWER_MS    5000
+#define CONNECT_S    1
+#define AGAIN_MS     5000
+/* A pass is renewed this early in its life, which leaves the rest for clocks that differ. */
+#define RENEWALS 15
+
+socklen_t pass_address(struct sockaddr_un *out)
+{
+	*out = (struct sockaddr_un){.sun_family = AF_UNIX, .sun_path = NAME};
+	return offsetof(struct sockaddr_un, sun_path) + sizeof(NAME) - 1;
+}
+
+void pass_client_init(struct pass_client *c, bool expects_service)
+{
+	*c = (struct pass_client){.fd = -1, .lack = expects_service ? PASS_NO_SERVICE : PASS_PLAIN};
+}
+
+static bool is_believed(int fd)
+{
+	struct passwd entry, *user = NULL;
+	char texts[1024];
+	struct ucred peer;
+	struct stat st;
+
+	if (getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &peer, &(socklen_t){sizeof(peer)}) != 0)
+		return false;
+	if (peer.uid == 0 || peer.uid == geteuid())
+		return true;
+	(void)getpwnam_r(SERVICE_USER, &entry, texts, sizeof(texts), &user);
+	return peer.uid != UNMAPPED &&
+	       ((user && peer.uid == user->pw_uid) ||
+		       (stat(STATE_FOLDER, &st) == 0 && peer.uid == st.st_uid));
+}
+
+static void hang_up(struct pass_client *c)
+{
+	if (c->fd >= 0)
+		close(c->fd);
+	c->fd = -1;
+	c->is_waiting = false;
+}
+
+/* Only a refused connection shows that there is no socket. Others may have filled its backlog. */
+static void call_service(struct pass_client *c)
+{
+	const struct timeval patience = {.tv_sec = CONNECT_S};
+	struct sockaddr_un name;
+	socklen_t len = pass_address(&name);
+
+	c->fd = socket(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0);
+	if (c->fd >= 0 &&
+		setsockopt(c->fd, SOL_SOCKET, SO_SNDTIMEO, &patience, sizeof(patience)) == 0 &&
+		connect(c->fd, (struct sockaddr *)&name, len) == 0) {
+		c->is_waiting = is_believed(c->fd);
+		c->lack = c->is_waiting ? PASS_NO_ANSWER : PASS_FALSE_SERVICE;
+	} else if (errno == EAGAIN) {
+		c->lack = PASS_NO_ANSWER;
+		c->again_ms = clock_ms() + AGAIN_MS;
+	} else if (c->lack != PASS_PLAIN) {
+		c->lack = PASS_NO_SERVICE;
+	}
+	if (!c->is_waiting)
+		hang_up(c);
+}
+
+static bool is_readable(int fd, int wait_ms)
+{
+	return poll(&(struct pollfd){.fd = fd, .events = POLLIN}, 1, wait_ms) == 1;
+}
+
+static void take_grant(struct pass_client *c)
+{
+	struct pass_grant g;
+
+	c->is_waiting = false;
+	if (recv(c->fd, &g, sizeof(g), MSG_DONTWAIT | MSG_TRUNC) == sizeof(g) &&
+		g.pass.name[PASS_NAME_LEN] == '\0') {
+		c->grant = g;
+		c->granted_ms = clock_boot_ms();
+	} else {
+		hang_up(c);
+	}
+	sodium_memzero(&g, sizeof(g));
+}
+
+static bool has_lasted(const struct pass_client *c, unsigned share)
+{
+	return c->grant.lifetime_s > 0 &&
+	       clock_boot_ms() - c->granted_ms >= c->grant.lifetime_s * UINT64_C(1000) / share;
+}
+
+enum pass_state pass_client_renew(struct pass_client *c)
+{
+	if (c->is_waiting && is_readable(c->fd, 0))
+		take_grant(c);
+	if (c->fd >= 0 && !c->is_waiting && (is_readable(c->fd, 0) || has_lasted(c, RENEWALS)))
+		hang_up(c);
+	if (c->fd < 0 && clock_ms() >= c->again_ms) {
+		call_service(c);
+		if (c->is_waiting && is_readable(c->fd, ANSWER_MS))
+			take_grant(c);
+	}
+	if (c->granted_ms == 0 || has_lasted(c, 1))
+		return c->lack;
+	return c->grant.lifetime_s > 0 ? PASS_READY : PASS_PLAIN;
+}

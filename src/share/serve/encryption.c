@@ -1,0 +1,105 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+#include "share/serve/encryption.h"
+
+#include <sodium.h>
+#include <stdio.h>
+#include <string.h>
+#include <time.h>
+
+_Static_assert(PASS_SECRET_LEN == HTTP_SECRET_LEN && PASS_NAME_LEN < HTTP_IDENTITY_MAX,
+	"a pass is the pre-shared key");
+
+const char *const encryption_mode_names[ENCRYPTION_MODES + 1] = {"accept", "use", "require", NULL};
+
+const struct share_keys *encryption_sends(const struct encryption_conf *conf)
+{
+	return conf->keys.count > 0 && conf->mode != ENCRYPTION_ACCEPT ? &conf->keys : NULL;
+}
+
+static bool is_required(const struct encryption_conf *conf)
+{
+	return conf->keys.count > 0 && conf->mode == ENCRYPTION_REQUIRE;
+}
+
+/* It has no body, because the request is not read, and may be a HEAD. */
+const char *encryption_refusal(
+	const struct encryption_conf *conf, char out[static ENCRYPTION_REFUSAL_MAX])
+{
+	char ids[SHARE_KEYS_MAX * (SHARE_KEY_ID + 1) + 1] = "";
+
+	if (!is_required(conf))
+		return NULL;
+	for (size_t i = 0, at = 0; i < conf->keys.count; i++)
+		at += (size_t)snprintf(ids + at, sizeof(ids) - at, " %s", conf->keys.key[i].id);
+	snprintf(out, ENCRYPTION_REFUSAL_MAX,
+		"HTTP/1.1 426 Upgrade Required\r\nUpgrade: TLS/1.3\r\nConnection: Upgrade, "
+		"close\r\n"
+		"Dht-Keys:%s\r\nContent-Length: 0\r\n\r\n",
+		ids);
+	return out;
+}
+
+void encryption_init(struct encryption *e, const struct encryption_conf *conf)
+{
+	*e = (struct encryption){.conf = *conf};
+	pthread_mutex_init(&e->lock, NULL);
+}
+
+void encryption_update(struct encryption *e, const struct encryption_conf *conf)
+{
+	pthread_mutex_lock(&e->lock);
+	e->conf = *conf;
+	pthread_mutex_unlock(&e->lock);
+}
+
+void encryption_fini(struct encryption *e)
+{
+	sodium_memzero(&e->conf, sizeof(e->conf));
+	pthread_mutex_destroy(&e->lock);
+}
+
+bool encryption_find_secret(struct encryption *e, const char *identity,
+	uint8_t secret[static HTTP_SECRET_LEN], enum http_refusal *why)
+{
+	const struct share_key *key = NULL;
+
+	pthread_mutex_lock(&e->lock);
+	enum pass_verdict verdict = pass_check(&e->conf.keys, identity, (uint64_t)time(NULL), &key);
+	if (verdict == PASS_GOOD)
+		pass_secret(secret, key, identity);
+	else
+		*why = verdict == PASS_EXPIRED       ? HTTP_EXPIRED
+		       : verdict == PASS_UNKNOWN_KEY ? HTTP_UNKNOWN_KEY
+		                                     : HTTP_NO_IDENTITY;
+	pthread_mutex_unlock(&e->lock);
+	return verdict == PASS_GOOD;
+}
+
+bool encryption_admit(struct encryption *e, const struct ip *client, const char *identity)
+{
+	const struct share_keys *keys = &e->conf.keys;
+	const struct share_key *key = NULL;
+
+	if (!identity && ip_is_loopback(client))
+		return true;
+	pthread_mutex_lock(&e->lock);
+	bool admits = identity ? pass_check(keys, identity, (uint64_t)time(NULL), &key) == PASS_GOOD
+	                       : !is_required(&e->conf);
+	if (admits)
+		e->requests[!key               ? ENCRYPTION_PLAIN
+			    : key == keys->key ? ENCRYPTION_FIRST_KEY
+					       : ENCRYPTION_OTHER_KEY]++;
+	pthread_mutex_unlock(&e->lock);
+	return admits;
+}
+
+struct encryption_status encryption_status(struct encryption *e)
+{
+	pthread_mutex_lock(&e->lock);
+	struct encryption_status s = {.key_count = e->conf.keys.count, .mode = e->conf.mode};
+	for (size_t i = 0; i < s.key_count; i++)
+		memcpy(s.ids[i], e->conf.keys.key[i].id, sizeof(s.ids[i]));
+	memcpy(s.requests, e->requests, sizeof(s.requests));
+	pthread_mutex_unlock(&e->lock);
+	return s;
+}

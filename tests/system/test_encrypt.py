@@ -1,0 +1,495 @@
+# SPDX-License-Identifier: BSD-2-Clause
+"""With a share key only its holders get a byte, and a fetch never falls back to plain HTTP.
+
+Each machine has a network namespace, because loopback stays plain. Passes are made here a second
+time, from their description, and OpenSSL's s_client is a second client."""
+import contextlib
+import hashlib
+import os
+import pathlib
+import pwd
+import re
+import select
+import signal
+import socket
+import ssl
+import struct
+import subprocess
+import tempfile
+import threading
+import time
+import unittest
+
+import lab
+import machines
+import network
+import seeded
+import test_init
+
+NET, PORT, METRICS = "10.47.0.0/24", 8480, 8481
+PASS_SOCKET, LIFETIME_S = "\0dht-share/1/pass", 900
+HANDSHAKE = "failed the TLS handshake: check that both machines have the same share key"
+
+
+def new_key():
+    return seeded.data(32)
+
+
+def key_id(key):
+    return hashlib.blake2b(key, digest_size=32).hexdigest()[:8]
+
+
+def make_pass(key, left_s=LIFETIME_S):
+    """Returns a name and its secret."""
+    name = f"1.{key_id(key)}.{int(time.time()) + left_s:016x}.{seeded.data(16).hex()}"
+    text = f"dht share pass {name}".encode()
+    return name, hashlib.blake2b(text, digest_size=32, key=key).digest()
+
+
+def client_hello():
+    """The first message of a TLS client that has no pre-shared key."""
+    sent = ssl.MemoryBIO()
+    with contextlib.suppress(ssl.SSLWantReadError):
+        ssl.create_default_context().wrap_bio(ssl.MemoryBIO(), sent,
+                                              server_hostname="a").do_handshake()
+    return sent.read()
+
+
+def read_all(connection):
+    parts = []
+    with contextlib.suppress(ConnectionResetError):
+        while part := connection.recv(65536):
+            parts.append(part)
+    return b"".join(parts)
+
+
+class Host:
+    """A machine, on which dht share may be started."""
+
+    def __init__(self, test):
+        self.test, self.ip = test, f"10.47.0.{len(test.wire.spaces) + 1}"
+        self.space = test.wire.place(f"{self.ip}/24")
+        self.folder = test.folder / self.ip
+        self.shared = self.folder / "shared"
+        self.shared.mkdir(parents=True)
+        self.conf, self.key_file = self.folder / "share.conf", self.folder / "key"
+        self.service, self.log = None, ""
+
+    def start(self, *arguments, before=()):
+        starter = [*self.space.starter, *before]
+        process = lab.start_dht(*starter[1:], lab.DHT, "-S", self.test.server.address, *arguments,
+                                program=starter[0])
+        self.test.addCleanup(process.communicate)
+        self.test.addCleanup(process.kill)
+        return process
+
+    def write_keys(self, *keys):
+        fresh = self.folder / "key.new"
+        fresh.touch(0o600)
+        fresh.write_text("# a comment\n" + "".join(f"{key.hex()}\n" for key in keys))
+        return fresh.replace(self.key_file)
+
+    def configure(self, keys, settings):
+        if keys:
+            settings["key_file"] = self.write_keys(*keys).name
+        self.conf.write_text(lab.config_text({"share": {
+            "folders": [str(self.shared)], "to": [NET], "metrics": [f"{self.ip}:{METRICS}"],
+            "patience": "1m", **settings}}))
+
+    def share(self, *keys, before=(), **settings):
+        self.configure(keys, settings)
+        self.service = self.start("share", "--config", self.conf, before=before)
+        self.test.assertIn("sharing", self.service.stdout.readline())
+        return self
+
+    def reload(self, *keys, status=0, **settings):
+        self.configure(keys, settings)
+        self.test.assertEqual(lab.dht("share", "--reload", self.service.pid).returncode, status)
+
+    def logs(self, text):
+        """Waits for a line of the log."""
+        def has_it():
+            if select.select([self.service.stderr], [], [], 0)[0]:
+                self.log += os.read(self.service.stderr.fileno(), 65536).decode()
+            return text in self.log
+        lab.wait_for(has_it, f"the log says {text}")
+
+    def connect(self, ip, port=PORT):
+        connection = self.space.socket()
+        self.test.addCleanup(connection.close)
+        connection.settimeout(lab.PATIENCE)
+        connection.connect((ip, port))
+        return connection
+
+    def get(self, ip, path, port=PORT):
+        """Returns the whole response to a plain request."""
+        connection = self.connect(ip, port)
+        connection.sendall(f"GET {path} HTTP/1.0\r\n\r\n".encode())
+        return read_all(connection)
+
+    def metric(self, name):
+        text = self.get(self.ip, "/metrics", METRICS).decode()
+        return int(re.search(rf"^dht_share_{re.escape(name)} (\d+)$", text, re.M)[1])
+
+    def refusals(self, reason):
+        return self.metric(f'refused_connections_total{{reason="{reason}"}}')
+
+    def requests(self, by):
+        return self.metric(f'peer_requests_total{{by="{by}"}}')
+
+    def fetch(self, *options, status=0, **more):
+        """Fetches the test's file, and returns the messages."""
+        file = self.folder / "file"
+        file.unlink(missing_ok=True)
+        notes = self.test.ends(self.start("fetch", self.test.hash, "-o", file, *options, **more),
+                               status)
+        if status == 0:
+            self.test.assertTrue(file.read_bytes() == self.test.data)
+        else:
+            self.test.assertEqual(list(self.folder.glob("*.part")) + list(self.folder.glob("file")),
+                                  [])
+        return notes
+
+    def tls(self, ip, name, secret, *options):
+        """Starts s_client. Its input goes to the server."""
+        process = subprocess.Popen(
+            [*self.space.starter, "openssl", "s_client", "-quiet", "-connect", f"{ip}:{PORT}",
+             "-psk_identity", name, "-psk", secret.hex(), *options],
+            stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL)
+        self.test.addCleanup(process.__exit__, None, None, None)
+        self.test.addCleanup(process.kill)
+        return process
+
+    def get_by_tls(self, ip, name, secret, *options, headers=""):
+        request = f"GET /sha256/{self.test.hash} HTTP/1.0\r\n{headers}\r\n".encode()
+        return self.tls(ip, name, secret, *options).communicate(request, lab.PATIENCE)[0]
+
+    def serve(self, listener, handle):
+        """Calls handle(connection) in a thread for each connection."""
+        def one(connection):
+            with connection, contextlib.suppress(OSError):
+                handle(connection)
+
+        def accept():
+            with listener, contextlib.suppress(OSError):
+                while True:
+                    threading.Thread(target=one, args=listener.accept()[:1], daemon=True).start()
+
+        threading.Thread(target=accept, daemon=True).start()
+        self.test.addCleanup(listener.shutdown, socket.SHUT_RDWR)
+
+    def pose_as_service(self, grant, uid=0):
+        """Answers at the socket for passes with grant(), a lifetime and a pass. Returns a list
+        of what each client has sent."""
+        listener, heard = self.space.socket(socket.AF_UNIX, socket.SOCK_SEQPACKET), []
+        listener.bind(PASS_SOCKET)
+        os.seteuid(uid)
+        try:
+            listener.listen()
+        finally:
+            os.seteuid(0)
+
+        def handle(connection):
+            lifetime_s, (name, secret) = grant()
+            with contextlib.suppress(OSError):
+                connection.send(struct.pack("=I61s32s3x", lifetime_s, name.encode(), secret))
+            heard.append(read_all(connection))
+
+        self.serve(listener, handle)
+        return heard
+
+    def pose_as_provider(self, handle):
+        listener = self.space.socket()
+        listener.bind((self.ip, PORT))
+        listener.listen()
+        self.serve(listener, handle)
+        self.test.ends(self.start("put", self.test.hash, "--port", PORT))
+
+
+class Encrypt(machines.MachinesTest):
+    SIZE = 600_000
+
+    @classmethod
+    def setUpClass(cls):
+        if os.geteuid() != 0:
+            raise unittest.SkipTest("it needs root")
+        cls.wire = network.Wire()
+        cls.addClassCleanup(cls.wire.end)
+        cls.server = lab.Server({"listen": {"address": "10.47.0.1", "workers": 1}},
+                                starter=cls.wire.place("10.47.0.1/24").starter)
+        cls.addClassCleanup(cls.server.end)
+
+    def setUp(self):
+        super().setUp()
+        self.key, self.client = new_key(), Host(self)
+
+    def provider(self, *keys, **settings):
+        host = Host(self)
+        (host.shared / "file").write_bytes(self.data)
+        return host.share(*keys, **settings)
+
+    def certificate(self, ip):
+        """Returns a file with a key and its certificate for this address."""
+        file = self.folder / "certificate"
+        subprocess.run(["openssl", "req", "-x509", "-newkey", "ed25519", "-nodes", "-subj", "/CN=a",
+                        "-addext", f"subjectAltName=IP:{ip}", "-keyout", file, "-out", file],
+                       check=True, capture_output=True)
+        return file
+
+    def web_handler(self, certificate, requests):
+        """Serves the file over HTTPS, and notes the requests."""
+        context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+        context.load_cert_chain(certificate)
+
+        def handle(connection):
+            with context.wrap_socket(connection, server_side=True) as secured:
+                requests.append(secured.recv(4096))
+                secured.sendall(f'HTTP/1.0 200 OK\r\nETag: "sha256:{self.hash}"\r\n'
+                                f'Content-Length: {self.SIZE}\r\n\r\n'.encode() + self.data)
+        return handle
+
+    # ---- Who gets the file ----
+
+    def test_members_get_it(self):
+        provider = self.provider(self.key)
+        provider.logs(f'key {key_id(self.key)}, encryption "require"')
+        self.client.fetch("--key-file", self.client.write_keys(self.key))
+        member = Host(self).share(self.key)
+        member.key_file.unlink()
+        member.fetch()
+        progress = member.start("progress", self.hash, "--output", "plain")
+        self.assertRegex(progress.stdout.read(), rf"{provider.ip}:{PORT}\s.*complete")
+        self.assertTrue(provider.get("127.0.0.1", f"/sha256/{self.hash}").endswith(self.data))
+        self.assertEqual(provider.requests("plain"), 0)
+        self.assertGreater(provider.requests("first_key"), 0)
+        self.assertEqual(provider.metric('encryption{mode="require"}'), 1)
+        self.assertEqual(provider.metric(f'key{{id="{key_id(self.key)}"}}'), 1)
+
+    def test_another_client_with_a_pass(self):
+        ip, good = self.provider(self.key).ip, make_pass(self.key)
+        self.assertTrue(self.client.get_by_tls(ip, *good).endswith(self.data))
+        part = self.client.get_by_tls(ip, *good, headers="Range: bytes=7-300000\r\n")
+        self.assertTrue(part.partition(b"\r\n\r\n")[2] == self.data[7:300001])
+        self.assertEqual(self.client.get_by_tls(ip, *good, "-tls1_2"), b"")
+
+    def test_key_from_a_credential(self):
+        provider = Host(self)
+        provider.write_keys(self.key).rename(provider.folder / "dht.share_key")
+        provider.share(before=["env", f"CREDENTIALS_DIRECTORY={provider.folder}"])
+        provider.logs(f"key {key_id(self.key)}")
+
+    def test_bad_key_files(self):
+        file = self.client.key_file
+        for text, mode, message in ((self.key.hex(), 0o644, "others must not be able to read"),
+                                    ("# none\n", 0o600, "has no key"),
+                                    (f"{self.key.hex()}\nabc\n", 0o600, "key:2: "),
+                                    (f"{self.key.hex()}\n" * 2, 0o600, "listed twice")):
+            file.write_text(text)
+            file.chmod(mode)
+            for command in (["share", self.client.shared], ["fetch", self.hash],
+                            ["progress", self.hash]):
+                notes = self.ends(self.client.start(*command, "--key-file", file), 78)
+                self.assertIn(message, notes)
+                self.assertNotIn(self.key.hex(), notes)
+
+    # ---- Who gets no byte ----
+
+    def test_plain_http(self):
+        provider = self.provider(self.key)
+        for host in (self.client, provider):  # a pod may have the address of its node
+            for path in (f"/sha256/{self.hash}", f"/v1/pieces/{self.hash}", "/v2/"):
+                head, _, body = host.get(provider.ip, path).partition(b"\r\n\r\n")
+                self.assertRegex(head.decode(), rf"(?s)^HTTP/1.1 426 .*Keys: {key_id(self.key)}")
+                self.assertEqual(body, b"")
+        self.assertIn("it requires a share key: set share.key_file", self.client.fetch(status=6))
+        provider.logs(f"refused a connection from {self.client.ip}: it uses plain HTTP")
+        provider.service.kill()
+        log = provider.log + provider.service.stderr.read()
+        self.assertEqual(log.count(f"from {self.client.ip}:"), 1)
+
+    def test_tls_without_a_key(self):
+        provider = self.provider(self.key)
+        trusting = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+        trusting.check_hostname, trusting.verify_mode = False, ssl.CERT_NONE
+        with self.assertRaises((ssl.SSLError, ConnectionResetError)):
+            trusting.wrap_socket(self.client.connect(provider.ip))
+        provider.logs("it uses TLS without a share key")
+
+    def test_key_of_another_fleet(self):
+        provider = self.provider(self.key)
+        self.assertIn(HANDSHAKE, self.client.share(new_key()).fetch(status=6))
+        provider.logs("it uses a share key that this machine does not have")
+        self.assertEqual(provider.refusals("plain") + provider.requests("first_key"), 0)
+
+    def test_expired_and_edited_passes(self):
+        provider = self.provider(self.key)
+        name, secret = make_pass(self.key, -60)
+        later = make_pass(self.key)[0][:28] + name[28:]
+        for bad, reason in (((name, secret), "expired"), (make_pass(self.key, 86400), "expired"),
+                            ((later, secret), "wrong_secret"), ((later, bytes(32)), "wrong_secret"),
+                            ((later + "0", secret), "no_pass"), (("x" * 200, secret), "no_pass")):
+            before = provider.refusals(reason)
+            self.assertEqual(self.client.get_by_tls(provider.ip, *bad), b"")
+            lab.wait_for(lambda r=reason, n=before: provider.refusals(r) == n + 1, reason)
+        provider.logs("its pass has expired")
+        provider.logs("its pass is forged")
+
+    def test_removed_key(self):
+        old = new_key()
+        provider = self.provider(self.key, old)
+        self.client.fetch("--key-file", self.client.write_keys(old))
+        self.assertEqual(provider.requests("first_key"), 0)
+        kept = self.client.tls(provider.ip, *make_pass(old))
+        kept.stdin.write(f"HEAD /v2/ HTTP/1.1\r\nHost: {provider.ip}\r\n\r\n".encode())
+        kept.stdin.flush()
+        while kept.stdout.readline().strip():
+            pass
+        provider.reload(self.key)
+        with contextlib.suppress(BrokenPipeError):
+            os.write(kept.stdin.fileno(), f"GET /sha256/{self.hash} HTTP/1.0\r\n\r\n".encode())
+        self.assertEqual(kept.stdout.read(), b"")
+        self.assertEqual(self.client.get_by_tls(provider.ip, *make_pass(old)), b"")
+        provider.logs("a share key that this machine does not have")
+
+    def test_plain_connection_from_before_the_last_step(self):
+        provider = self.provider(self.key, encryption="use", idle="1h")
+        early = self.client.connect(provider.ip)
+        early.sendall(b"GET ")
+        self.client.fetch()
+        self.assertGreater(provider.requests("plain"), 0)
+        provider.reload(self.key)
+        early.sendall(f"/sha256/{self.hash} HTTP/1.0\r\n\r\n".encode())
+        self.assertEqual(read_all(early), b"")
+
+    def test_failed_reload_keeps_the_key(self):
+        provider = self.provider(self.key)
+        provider.key_file.write_text("")
+        provider.reload(key_file="key", status=78)
+        self.assertIn(b" 426 ", self.client.get(provider.ip, f"/sha256/{self.hash}"))
+        self.client.fetch("--key-file", self.client.write_keys(self.key))
+
+    # ---- Whom a fetch believes ----
+
+    def test_false_provider_with_a_certificate(self):
+        false, requests = Host(self), []
+        certificate = self.certificate(false.ip)
+        false.pose_as_provider(self.web_handler(certificate, requests))
+        trust = ["env", f"CURL_CA_BUNDLE={certificate}"]
+        options = ["--key-file", self.client.write_keys(self.key)]
+        self.assertIn(HANDSHAKE, self.client.fetch(*options, status=6, before=trust))
+        self.assertEqual(requests, [])
+
+    def test_url_keeps_its_certificate_checks(self):
+        web, requests = Host(self), []
+        certificate, listener = self.certificate(web.ip), web.space.socket()
+        listener.bind((web.ip, 443))
+        listener.listen()
+        web.serve(listener, self.web_handler(certificate, requests))
+        options = ["--key-file", self.client.write_keys(self.key), "--from", f"https://{web.ip}/"]
+        self.assertIn("certificate", self.client.fetch(*options, status=1))
+        self.assertEqual(requests, [])
+        self.client.fetch(*options, before=["env", f"CURL_CA_BUNDLE={certificate}"])
+
+    def test_provider_without_a_key(self):
+        provider = self.provider()
+        self.assertIn(HANDSHAKE, self.client.share(self.key).fetch(status=6))
+        self.assertEqual(provider.requests("plain"), 0)
+
+    def test_false_local_service(self):
+        provider = self.provider(self.key, encryption="accept")
+        heard = self.client.pose_as_service(lambda: (0, ("", b"")), pwd.getpwnam("nobody").pw_uid)
+        self.assertIn("another user's program poses as", self.client.fetch(status=6))
+        self.assertEqual(set(lab.wait_for(lambda: heard, "the fetch has come")), {b""})
+        self.client.share(self.key).logs("another program has their socket")
+        self.assertEqual(provider.requests("plain") + provider.requests("first_key"), 0)
+
+    @lab.stress
+    def test_service_that_hangs(self):
+        provider = self.provider(self.key, encryption="use")
+        self.client.share(self.key).service.send_signal(signal.SIGSTOP)
+        self.assertIn("gives no pass", self.client.fetch(status=6))
+        self.assertEqual(provider.requests("plain"), 0)
+
+    def test_service_that_should_run(self):
+        provider = self.provider(self.key, encryption="use")
+        etc, upper, work = test_init.settings_folder(), self.folder / "upper", self.folder / "work"
+        above = next(folder for folder in etc.parents if folder.exists())
+        (upper / etc.relative_to(above)).mkdir(parents=True)
+        (upper / etc.relative_to(above) / "share.conf").write_text('share: { key_file = "k"; };')
+        work.mkdir()
+        before = ["unshare", "--mount", "sh", "-c",
+                  'mount -t overlay -o "$0" none "$1" && shift && exec "$@"',
+                  f"lowerdir={above},upperdir={upper},workdir={work}", above]
+        if subprocess.run([*before, "true"], capture_output=True, check=False).returncode != 0:
+            self.skipTest("there is no overlay file system here")
+        self.assertIn("dht share is not running", self.client.fetch(status=6, before=before))
+        self.assertEqual(provider.requests("plain"), 0)
+
+    # ---- A fetch that is running ----
+
+    @contextlib.contextmanager
+    def between_two_files(self, provider, *options):
+        """One fetch gets a file before the block, and another after it."""
+        second, to = seeded.data(1000), pathlib.Path(tempfile.mkdtemp(dir=self.folder))
+        fetch = self.client.start("fetch", self.hash, hashlib.sha256(second).hexdigest(), "-o", to,
+                                  "--wait", "1h", *options)
+        lab.wait_for((to / self.hash).exists, "the first file is there")
+        yield
+        (to / "second").write_bytes(second)
+        (to / "second").rename(provider.shared / to.name)
+        self.ends(fetch)
+
+    def test_fetch_follows_the_service(self):
+        provider, new = self.provider(), new_key()
+        self.client.share()
+        with self.between_two_files(provider):
+            provider.reload(self.key)
+            self.client.reload(self.key, encryption="use")
+        with self.between_two_files(provider):
+            provider.reload(new)
+            self.client.reload(new, self.key)
+        with self.between_two_files(provider):
+            self.client.service.kill()
+            self.client.service.wait()
+        self.assertEqual(provider.refusals("plain") + provider.refusals("unknown_key"), 0)
+
+    def test_fetch_follows_its_key_file(self):
+        provider, new = self.provider(self.key), new_key()
+        with self.between_two_files(provider, "--key-file", self.client.write_keys(self.key)):
+            provider.reload(new)
+            self.client.write_keys(new)
+        self.assertEqual(provider.refusals("unknown_key"), 0)
+
+    def test_fetch_renews_its_pass(self):
+        provider = self.provider(self.key)
+        self.client.pose_as_service(lambda: (15, make_pass(self.key)))
+        with self.between_two_files(provider):
+            self.key = new_key()
+            provider.reload(self.key)
+            time.sleep(1.1)  # a fifteenth of the lifetime
+        self.assertEqual(provider.refusals("unknown_key"), 0)
+
+    # ---- Limits ----
+
+    def test_strangers_do_not_keep_members_out(self):
+        provider = self.provider(self.key, connections=8, client_connections=4, idle="1h")
+        # From the member's own address: silent ones, and ones that stop within the handshake.
+        for start in (b"", client_hello()[:20]):
+            crowd = [self.client.connect(provider.ip) for _ in range(300)]
+            for connection in crowd:
+                connection.sendall(start)
+            self.assertEqual(read_all(crowd[0]), b"")
+        self.client.fetch("--key-file", self.client.write_keys(self.key))
+
+    def test_member_at_its_limit_is_told_so(self):
+        provider = self.provider(self.key, client_connections=1, idle="1h", upload_rate="1K")
+        busy = self.client.tls(provider.ip, *make_pass(self.key))
+        busy.stdin.write(f"GET /sha256/{self.hash} HTTP/1.0\r\n\r\n".encode())
+        busy.stdin.flush()
+        self.assertIn(b" 200 ", busy.stdout.readline())
+        self.assertRegex(self.client.get_by_tls(provider.ip, *make_pass(self.key)),
+                         rb"(?s)^HTTP/1.. 503 .*Retry-After")
+
+
+if __name__ == "__main__":
+    lab.main()
