@@ -20,7 +20,7 @@ check_LTLIBRARIES =
 check_DATA =
 EXTRA_PROGRAMS =
 EXTRA_DIST = bootstrap demo README.md HACKING.md PROTOCOL.md NEWS COPYING .clang-format .clang-tidy .ci/run .ci/setup \
-	tests/driver tests/link tests/stages.sh tests/musl/build.sh tests/musl/fts.c tests/musl/glibc.c \
+	tests/driver tests/link tests/stages.sh tests/musl/build.sh tests/musl/glibc.c \
 	tests/model/README.md tests/model/complete.pml tests/model/run.sh
 CLEANFILES =
 lint_tests =

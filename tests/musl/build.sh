@@ -1,7 +1,7 @@
 #!/bin/sh
 # SPDX-License-Identifier: BSD-2-Clause
 # Builds dht and libdht with musl, on Debian: build.sh FOLDER
-# They see no header but musl's, the kernel's and those of their five libraries.
+# They see no header but musl's, the kernel's and those of their four libraries.
 set -eu
 
 top=$(cd "$(dirname "$0")/../.." && pwd)
@@ -17,12 +17,6 @@ for name in sodium nettle inih jansson; do
 	cp "/usr/lib/$arch/lib$name.a" lib/
 	ar r "lib/lib$name.a" lib/glibc.o
 done
-# fts.c says why libfts is made like this.
-sed 's/__BEGIN_DECLS\|__END_DECLS\|__THROW//' /usr/include/fts.h >include/fts.h
-ar x --output lib "/usr/lib/$arch/libc.a" fts.o
-objcopy --redefine-sym fts_open=glibc_fts_open --redefine-sym fts_read=glibc_fts_read lib/fts.o
-musl-gcc -fPIC -idirafter include -c -o lib/forward.o "$top/tests/musl/fts.c"
-ar rcs lib/libfts.a lib/fts.o lib/forward.o
 # Those libraries are not made to be part of a shared one. The warnings are about musl's macros.
 "$top/configure" --disable-server --disable-share --disable-shared --enable-static \
 	--enable-werror CC=musl-gcc CFLAGS='-O1 -Wno-sign-conversion -Wno-sign-compare' \
