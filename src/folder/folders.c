@@ -88,7 +88,7 @@ static int start(struct folders *f, const struct folders_conf *conf)
 	hmap_init(&f->watches, f->watch_chains, WATCH_CHAINS);
 	if (!tree_init(&f->tree) || !contents_init(&f->contents) ||
 		!announcer_init(&f->announcer, conf->places, conf->place_count) ||
-		!hash_cache_init(&f->cache, conf->memory))
+		!hash_cache_init(&f->cache, conf->cache_file))
 		return DHT_ERR_MEMORY;
 	err = copy_roots(f, conf);
 	if (err == 0)
@@ -113,7 +113,7 @@ int folders_new(struct folders **out, const struct folders_conf *conf)
 	f->event = conf->event;
 	f->arg = conf->arg;
 	f->once = conf->once;
-	f->tables = piece_store_path(conf->memory);
+	f->tables = piece_store_path(conf->cache_file);
 	pthread_mutex_init(&f->lock, NULL);
 	pthread_cond_init(&f->room, NULL);
 	int err = start(f, conf), saved = errno;

@@ -75,8 +75,8 @@ struct folders_event {
 struct folders_conf {
 	const char *const *paths; /* files and folders; copied */
 	size_t path_count;
-	const char *memory; /* the path of the hash cache; NULL: no cache */
-	struct dht *dht;    /* borrowed; folders_process() drives it. NULL: nothing is announced */
+	const char *cache_file; /* hash_cache.h; NULL: no cache */
+	struct dht *dht; /* borrowed; folders_process() drives it. NULL: nothing is announced */
 	const struct dht_put_options *places; /* the provider addresses to announce; copied */
 	size_t place_count;
 	void (*event)(void *arg, const struct folders_event *e); /* may be NULL */

@@ -74,7 +74,7 @@ static const struct opt options[] = {
 
 /* Writes the path of the cache of file hashes: in systemd's state folder for the service, otherwise
  * in the user's cache. Returns false if there is no such place. */
-static bool memory_file(char out[static PATH_MAX])
+static bool find_cache(char out[static PATH_MAX])
 {
 	const char *state = getenv("STATE_DIRECTORY");
 
@@ -197,11 +197,11 @@ static int start_folders(struct sharing *sh)
 {
 	const struct share_config *o = sh->offer;
 	struct session *s = sh->session;
-	char memory[PATH_MAX];
+	char cache[PATH_MAX];
 	struct folders_conf conf = {
 		.paths = o->folders,
 		.path_count = o->folder_count,
-		.memory = memory_file(memory) ? memory : NULL,
+		.cache_file = find_cache(cache) ? cache : NULL,
 		.places = o->places,
 		.place_count = o->place_count,
 		.event = on_event,

@@ -15,7 +15,6 @@ import time
 
 import lab
 import webserver
-from webserver import Server
 
 CHUNK = 1 << 20
 
@@ -104,7 +103,7 @@ class Provider:
         self.length = len(data)
         self.requests, self.headers, self.sent = [], [], 0
         self.together = None  # a Together, to answer HEAD at the same moment as others
-        self.server = Server((address or lab.address(), 0), Handler, listener)
+        self.server = webserver.Server((address or lab.address(), 0), Handler, listener)
         self.server.provider = self
         self.address, self.port = self.server.start().server_address
 

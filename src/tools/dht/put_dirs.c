@@ -116,7 +116,7 @@ int put_dirs_start(struct put_dirs *d, const struct announce *a, const struct an
 	struct session *s)
 {
 	const char *paths[OPTS_TEXTS_MAX];
-	char memory[PATH_MAX];
+	char cache[PATH_MAX];
 	struct folders_conf conf = {
 		.paths = paths,
 		.dht = s->dht,
@@ -125,7 +125,7 @@ int put_dirs_start(struct put_dirs *d, const struct announce *a, const struct an
 		.arg = d,
 		.once = !args->keep,
 		.threads = args->keep ? 0 : hasher_cpus(),
-		.memory = args->keep && profile_cache_file(memory) ? memory : NULL,
+		.cache_file = args->keep && profile_cache_file(cache) ? cache : NULL,
 	};
 	struct dht_put_options *places;
 	int err = DHT_ERR_MEMORY;

@@ -48,12 +48,12 @@ static inline void rig_event(void *rig, const struct folders_event *e)
 }
 
 static inline void rig_begin_all(
-	struct rig *r, const char *const *paths, size_t count, const char *memory)
+	struct rig *r, const char *const *paths, size_t count, const char *cache_file)
 {
 	const struct folders_conf conf = {
 		.paths = paths,
 		.path_count = count,
-		.memory = memory,
+		.cache_file = cache_file,
 		.dht = &r->dht,
 		.event = rig_event,
 		.arg = r,
@@ -65,9 +65,9 @@ static inline void rig_begin_all(
 	assert_int_equal(folders_new(&r->folders, &conf), 0);
 }
 
-static inline void rig_begin(struct rig *r, const char *path, const char *memory)
+static inline void rig_begin(struct rig *r, const char *path, const char *cache_file)
 {
-	rig_begin_all(r, &path, 1, memory);
+	rig_begin_all(r, &path, 1, cache_file);
 }
 
 static inline void rig_end(struct rig *r)

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Asks a server that answers by proxy, from providers with faults. The lookup module is a
- * stand-in. */
+/* Asks a server that answers by proxy, from providers with faults. Lookups are a stand-in. */
 #include "share/serve/proxy.h"
 
 #include <curl/curl.h>
