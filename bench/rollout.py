@@ -29,14 +29,15 @@ from rollout_case import (CASES, LEGEND, case, fetching, has, has_folder, indexe
 from testbed import Bed, Machine
 
 HERE = pathlib.Path(__file__).resolve().parent
-TABLE = ("curl:4 torrent:4 dht:4 curl:16 torrent:16 dht:16 curl:32 torrent:32 dht:32 url:16 "
+TABLE = ("curl:4 torrent:4 dht:4 curl:16 torrent:16 dht:16 curl:32 torrent:32 dht:32 "
+         "dht_key:32 url:16 "
          "staggered:8 holders:16 cut_off:16 slow_uplink:16 slow_downlink:16 url_dies:16 "
-         "slow_provider:8 containerd_plain:8 containerd:8 small_files model_folder "
-         "model_to_many:16 small_to_many:8 slow_and_shards:8 limited:8").split()
+         "slow_provider:8 containerd_plain:8 containerd:8 small_files small_files_key "
+         "model_folder model_to_many:16 small_to_many:8 slow_and_shards:8 limited:8").split()
 TABLE += rollout_damage.TABLE + rollout_racks.TABLE
 SYSTEM_PYTHON = "/usr/bin/python3"  # Debian's libtorrent is for that one
 FAULT_AT = 0.4  # of the file
-ON_DISK = {"small_files", "model_folder"}  # cases whose machines write to a real disk
+ON_DISK = {"small_files", "small_files_key", "model_folder"}  # their machines have a real disk
 
 
 # ---- One file ----
@@ -100,6 +101,12 @@ def torrent(bed: Bed, count: int) -> None:
 def dht(bed: Bed, count: int) -> None:
     origin, rest, name = sharing(bed, count)
     measure("dht fetch", origin, rest, fetching(name), has(name))
+
+
+@case
+def dht_key(bed: Bed, count: int) -> None:
+    bed.make_key()
+    dht(bed, count)
 
 
 @case
@@ -268,6 +275,8 @@ def beside_rsync(bed: Bed, title: str, sizes: dict[str, int]) -> None:
             "rsync -a --fsync": running("rsync", "-a", "--fsync", module, "files"),
             "dht fetch --list": fetch}
     for machine, (way, job) in zip(rest, jobs.items()):
+        if bed.key and job is not fetch:
+            continue
         os.sync()  # or it would wait for what was written before
         measure(f"{title}: {way}", origin, [machine], job, has_folder, size=sum(sizes.values()))
 
@@ -282,6 +291,12 @@ def model_sizes(bed: Bed) -> dict[str, int]:
 def small_files(bed: Bed, _: int) -> None:
     beside_rsync(bed, "5,000 files of 4 kB",
                  {f"{i % 50}/{i}": 500 + i * 7 // 5 for i in range(5000)})
+
+
+@case
+def small_files_key(bed: Bed, count: int) -> None:
+    bed.make_key()
+    small_files(bed, count)
 
 
 @case

@@ -18,6 +18,7 @@ TIME: the wait of the slowest machine, as a multiple of size / speed of the narr
   packets' headers alone make 1.05. With racks it runs from the first start to the last end.
 MEDIAN: the wait of the middle machine.
 COPIES: what has left the origin. CROSS: the most that has entered a rack without the origin.
+key: the machines have a share key, so all that they send each other is TLS.
 BUSY: CPU time. Near 100 % the processors may have been the limit, and not the links."""
 
 Case = Callable[[Bed, int], None]
@@ -42,6 +43,7 @@ def measure(title: str, origin: Machine, machines: Sequence[Machine], job: Job, 
     """Prints a row. gap: seconds between the starts. fault: returns a machine that does not count.
     """
     size = size or origin.bed.size
+    title += ", key" * bool(origin.bed.key)
 
     def timed(index: int) -> tuple[float, bool]:
         time.sleep(index * gap)

@@ -7,7 +7,7 @@ import testbed
 from rollout_case import case, fetching, has, measure, release
 from testbed import Bed, Machine, Rack
 
-TABLE = "racks:15 labels:15 zones:14 sites:11 racks_faults:15".split()
+TABLE = "racks:15 racks_key:15 labels:15 zones:14 sites:11 racks_faults:15".split()
 SCALE = 0.3  # of the size and the speeds, so that the sites' delay keeps up with the packets
 GAP = 0.05   # seconds between the starts
 WIDE = 50    # times a machine's link
@@ -42,6 +42,12 @@ def roll_out(title: str, machines: list[Machine], has_labels: bool = False) -> N
 @case
 def racks(bed: Bed, count: int) -> None:
     roll_out("4 racks, each its own /24", lay_out(bed, count, [(1, 0)] * 4))
+
+
+@case
+def racks_key(bed: Bed, count: int) -> None:
+    bed.make_key()
+    racks(bed, count)
 
 
 @case

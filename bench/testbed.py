@@ -138,7 +138,8 @@ class Machine:
         return process
 
     def start_share(self, folder: object = "files", *options: str) -> None:
-        self.start("dht-share", "share", "--to", NETWORK, *options, folder)
+        key = ("--key-file", self.bed.key) if self.bed.key else ()
+        self.start("dht-share", "share", "--to", NETWORK, *key, *options, folder)
 
     def says(self, text: str) -> None:
         wait_until(lambda: text in self.log.read_text(), f"{self.name} says '{text}'")
@@ -184,6 +185,7 @@ class Bed:
     mbit: float  # of each link, in each direction
     count: int = 0
     racks: list[Rack] = dataclasses.field(default_factory=list)  # the origin is in the first
+    key: pathlib.Path | None = None  # the share key's file
 
     @property
     def programs(self) -> pathlib.Path:
@@ -212,6 +214,12 @@ class Bed:
         with open(log, "wb") as file:
             subprocess.Popen([self.programs / "dhtd", "-c", "dht.conf"], stdout=file, stderr=file)
         wait_until(lambda: "ready" in log.read_text(), "dhtd is ready")
+
+    def make_key(self) -> None:
+        """For the machines that begin to share from now on."""
+        self.key = pathlib.Path("share.key").resolve()
+        self.key.touch(0o600)
+        self.key.write_text(os.urandom(32).hex() + "\n")
 
     def machines(self, count: int, slow: int | None = None) -> list[Machine]:
         """Adds some. slow: the index of one whose uplink has a tenth of the speed."""

@@ -87,8 +87,12 @@ class Run:
         for one in machines:
             if [testbed.hash_of(one.files / f"f{i}") for i in range(len(names))] != list(names):
                 raise SystemExit(f"{title}: {one.name} has wrong contents")
-        cells = [f"{statistics.median(column):.2f}" for column in zip(*results)]
-        print("| " + " | ".join([title, *cells[:2], other[0], *cells[2:]]) + " |", flush=True)
+        print_row(title, other[0], results)
+
+
+def print_row(title: str, other: str, results: Sequence[Sequence[float]]) -> None:
+    cells = [f"{statistics.median(column):.2f}" for column in zip(*results)]
+    print("| " + " | ".join([title, *cells[:2], other, *cells[2:]]) + " |", flush=True)
 
 
 def busy_seconds() -> float:
@@ -110,6 +114,23 @@ def one_file(run: Run) -> None:
     for table in origin.home.glob(".cache/dht/hashes.pieces/*"):
         table.unlink()
     run.row("one file without a table", [machine], names, fetch, ("curl", curl(origin)))
+
+
+def key(run: Run) -> None:
+    """Two pairs of machines take turns, one without a share key and one with it."""
+    (_, plain), (plain_name,) = run.machines(1)
+    run.bed.make_key()
+    (_, keyed), (keyed_name,) = run.machines(1)
+    results: list[tuple[float, ...]] = []
+    while len(results) < run.rounds:
+        theirs = run.once([plain], f"{FETCH} {plain_name} -o files/f0", ":")
+        own = run.once([keyed], f"{FETCH} {keyed_name} -o files/f0", ":")
+        results.append((*own, *theirs, own[0] / theirs[0], own[1] / theirs[1]))
+    if testbed.hash_of(keyed.files / "f0") != keyed_name:
+        raise SystemExit(f"{keyed.name} has wrong contents")
+    print_row("one file, with a share key", "dht without it", results)
+    more = statistics.median(one[1] - one[3] for one in results)
+    run.notes.append(f"A share key costs {more:.2f} s of CPU more for each GB, both ends together.")
 
 
 def shards(run: Run) -> None:
@@ -162,7 +183,7 @@ def disk_memory(run: Run) -> None:
 
 
 CASES: dict[str, Callable[[Run], None]] = {
-    case.__name__: case for case in (one_file, shards, three, far, disk, disk_memory)}
+    case.__name__: case for case in (one_file, key, shards, three, far, disk, disk_memory)}
 
 
 def main() -> None:
