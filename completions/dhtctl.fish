@@ -87,7 +87,8 @@ complete -c dhtctl -n '__dhtctl_at none' -a report -d 'An archive for a bug repo
 
 complete -c dhtctl -n '__dhtctl_at init join' -l share -x -a '(__fish_complete_directories)' \
     -d 'Share this folder'
-complete -c dhtctl -n '__dhtctl_at token' -l client -d 'For dht join, without the key'
+complete -c dhtctl -n '__dhtctl_at init' -l encrypt -d 'Make a share key: only its holders get files'
+complete -c dhtctl -n '__dhtctl_at token' -l client -d 'For dht join, without the cluster key'
 complete -c dhtctl -n '__dhtctl_at init join' -l force -d 'Replace conflicting settings'
 complete -c dhtctl -n '__dhtctl_at init join' -s t -l timeout -x -d 'How long to wait (30s)'
 complete -c dhtctl -n '__dhtctl_at partitions' -s l -l list -d 'List every partition'

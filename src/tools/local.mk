@@ -24,10 +24,12 @@ libtools_la_LIBADD = libsys.la $(JANSSON_LIBS)
 libsetup_la_SOURCES = \
 	src/tools/setup/changes.c \
 	src/tools/setup/effective_config.c src/tools/setup/effective_config.h \
+	src/tools/setup/keytext.c src/tools/setup/keytext.h \
 	src/tools/setup/machine.c src/tools/setup/machine.h \
 	src/tools/setup/plan.c \
 	src/tools/setup/plan_client.c \
 	src/tools/setup/plan_share.c \
+	src/tools/setup/plan_share_key.c \
 	src/tools/setup/setup.c src/tools/setup/setup.h \
 	src/tools/setup/token.c src/tools/setup/token.h \
 	src/tools/setup/undo.c src/tools/setup/undo.h \
@@ -110,7 +112,6 @@ libdhtctltool_la_SOURCES = \
 	src/tools/dhtctl/dump_compact.c \
 	src/tools/dhtctl/dump_ndjson.c \
 	src/tools/dhtctl/keysave.c src/tools/dhtctl/keysave.h \
-	src/tools/dhtctl/keytext.c src/tools/dhtctl/keytext.h \
 	src/tools/dhtctl/pages.c src/tools/dhtctl/pages.h \
 	src/tools/dhtctl/rates.c src/tools/dhtctl/rates.h \
 	src/tools/dhtctl/report.c src/tools/dhtctl/report.h \

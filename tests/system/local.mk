@@ -66,6 +66,7 @@ gate_tests = \
 	tests/system/test_keys.py \
 	tests/system/test_init.py \
 	tests/system/test_join.py \
+	tests/system/test_join_key.py \
 	tests/system/test_config.py \
 	tests/system/test_container.py \
 	tests/system/test_drain.py \

@@ -6,7 +6,9 @@ A machine is a network namespace on a bridge, with its own /etc/dht, /run and /v
 can make one. The servers that it joins run beside the bridge. tests/boot/test_fleet.py has booted
 machines.
 """
+import contextlib
 import hashlib
+import http.client
 import json
 import os
 import pathlib
@@ -32,7 +34,7 @@ is-active) runs ;;
 is-enabled) test -e "/var/lib/$2.enabled" ;;
 enable) touch "/var/lib/$2.enabled" ;;
 disable) rm "/var/lib/$2.enabled" ;;
-reload) kill -HUP "$(cat "$pid")" ;;
+reload) dht-share share --reload "$(cat "$pid")" ;;
 stop | restart)
 	! runs || kill "$(cat "$pid")"
 	while runs; do sleep 0.05; done
@@ -88,11 +90,13 @@ class Machine:
         run("ip", "link", "delete", self.port)
         self.holder.communicate(timeout=lab.PATIENCE)
 
+    def command(self, *words):
+        return ["nsenter", "-t", str(self.holder.pid), "-n", "-m",
+                f"--pid=/proc/{self.holder.pid}/ns/pid_for_children", "env", *map(str, words)]
+
     def type(self, *words, status=0, stdin=""):
         """Runs a command, which must end with this status, unless that is None."""
-        done = subprocess.run(["nsenter", "-t", str(self.holder.pid), "-n", "-m",
-                               f"--pid=/proc/{self.holder.pid}/ns/pid_for_children", "env",
-                               *map(str, words)], env=self.env, input=stdin, text=True,
+        done = subprocess.run(self.command(*words), env=self.env, input=stdin, text=True,
                               capture_output=True, timeout=2 * lab.PATIENCE)
         assert status in (None, done.returncode), (words, done.returncode, done.stdout, done.stderr)
         return done
@@ -109,6 +113,13 @@ class Machine:
     def files(self):
         return {path: path.is_file() and path.read_bytes()
                 for name in (".", "/srv") for path in self.path(name).rglob("*")}
+
+    def sizes(self, folder):
+        """Of the files below a folder, which may be renamed meanwhile."""
+        for above, _, names in os.walk(self.path(folder)):
+            for name in names:
+                with contextlib.suppress(FileNotFoundError):
+                    yield os.stat(f"{above}/{name}").st_size
 
     def join(self, token, *more, **how):
         return self.type("dht", "join", *WAIT, *more, stdin=token, **how)
@@ -130,7 +141,7 @@ class Machine:
         return self.path("/run/got").read_text()
 
 
-class Join(test_init.OwnEtc):
+class Machines(test_init.OwnEtc):
     @classmethod
     def setUpClass(cls):
         if NO_MACHINE:
@@ -163,6 +174,27 @@ class Join(test_init.OwnEtc):
         self.assertEqual(done.returncode, 0, done.stderr)
         return done.stdout
 
+    def keyed_token(self, cluster, *keys):
+        """A client's token from a server that has these share keys."""
+        (self.etc / "share.key").write_text("\n".join(keys or [64 * "7"]) + "\n")
+        return self.token(cluster, "--client")
+
+    def start(self, machine, *words):
+        """Starts a command, which ends with the machine at the latest."""
+        process = subprocess.Popen(machine.command(*words), env=machine.env, text=True,
+                                   stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
+                                   stderr=subprocess.PIPE)
+        self.addCleanup(process.wait)
+        self.addCleanup(machine.end)
+        return process
+
+    def plain_status(self, machine, digest):
+        """What a machine answers to a request for a file without TLS."""
+        with contextlib.closing(http.client.HTTPConnection(machine.address, 8480,
+                                                           timeout=lab.PATIENCE)) as connection:
+            connection.request("GET", f"/sha256/{digest}?hop=1")
+            return connection.getresponse().status
+
     def ctl(self, *words, server):
         return lab.dhtctl("-s", server.folder / "control", *words)
 
@@ -171,6 +203,8 @@ class Join(test_init.OwnEtc):
         self.assertRegex(machine.type(*words, status=status, stdin=stdin).stderr, said)
         self.assertEqual(machine.files(), before)
 
+
+class Join(Machines):
     # ---- dht join ----
 
     def test_members_outlive_all_servers_of_their_token(self):

@@ -239,7 +239,7 @@ static int plan_joining(struct joining *j)
 		token_client_address(&s->token, i, text);
 		server_names_add(&j->given, text);
 	}
-	if (plan_read_client(s, &s->client) != 0 || plan_share(s) != 0)
+	if (plan_read_client(s, &s->client) != 0 || plan_share(s) != 0 || plan_share_key(s) != 0)
 		return s->fault->status;
 	plan_known_servers(s, &j->known);
 	if (!s->args->offline && meet_cluster(j) != 0)
@@ -263,8 +263,10 @@ static int start_service(struct setup *s)
 	}
 	if (!setup_has_systemd()) {
 		(void)changes_systemctl("enable", u, NULL);
-		setup_warn(s, "systemd is not running, so dht-share was not started: until it is, "
-			      "nothing is shared");
+		setup_warn(s,
+			"systemd is not running, so dht-share was not started: until it is, "
+			"nothing is shared%s",
+			setup_encrypts(s) ? ", and dht fetch needs --key-file" : "");
 		return 0;
 	}
 	/* Early in a boot, a start would wait for the network, and that for this command. */
@@ -357,6 +359,7 @@ const struct subcommand cmd_join_client = {
 	.notes = "TOKEN is from 'dhtctl token --client' on a server. Without it, or with -, it is\n"
 		 "read from standard input. The machine runs no server, and may vanish at any "
 		 "time.\n"
+		 "If it holds a share key, that is stored, and files travel only encrypted.\n"
 		 "-S adds servers to those of the token, such as a DNS name that stays.\n"
 		 "A second run changes nothing, and a failure leaves the machine as it was.",
 	.example = "ssh root@192.0.2.11 dhtctl token --client | dht join --share /srv/models",

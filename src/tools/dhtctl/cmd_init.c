@@ -3,6 +3,12 @@
 #include "tools/dhtctl/commands.h"
 #include "tools/dhtctl/setup/server_setup.h"
 
+static const struct opt options[] = {
+	{"encrypt", 0, OPT_FLAG, NULL, "make a share key: only its holders get files",
+		offsetof(struct setup_args, encrypt), 0, 0, NULL},
+	{0},
+};
+
 static int init_run(const struct invocation *v)
 {
 	struct admin *a = v->context;
@@ -22,8 +28,8 @@ const struct subcommand cmd_init = {
 	.notes = "NETWORK is the subnet of the cluster's machines. Writes a key and the\n"
 		 "settings, restarts the services, and prints the command for the other machines.\n"
 		 "A second run changes nothing, and a failure leaves the machine as it was.",
-	.example = "dhtctl init 192.0.2.0/24 --share /srv/models",
-	.options = {setup_options},
+	.example = "dhtctl init 192.0.2.0/24 --encrypt --share /srv/models",
+	.options = {options, setup_options},
 	.args_size = sizeof(struct setup_args),
 	.defaults = &setup_defaults,
 	.run = init_run,

@@ -8,7 +8,7 @@
 #include "base/hex.h"
 #include "tools/dhtctl/admin.h"
 #include "tools/dhtctl/commands.h"
-#include "tools/dhtctl/keytext.h"
+#include "tools/setup/keytext.h"
 
 static int show_new_key(struct admin *a, const uint8_t key[static CLUSTERKEY_LEN])
 {
@@ -18,7 +18,7 @@ static int show_new_key(struct admin *a, const uint8_t key[static CLUSTERKEY_LEN
 	hex_encode(key, CLUSTERKEY_LEN, hex);
 	snprintf(id, sizeof(id), "%02x", clusterkey_id(key));
 	keytext_today(day);
-	keytext_format(key, text);
+	keytext_format(key, "cluster", text);
 	if (!console_json(&a->console))
 		fputs(text, a->console.out);
 	status = render_document(&a->console,
@@ -50,7 +50,7 @@ const struct subcommand cmd_keygen = {
 	.brief = "generate a cluster key",
 	.notes = "Prints the content for cluster.key_file: a comment with the key's id, and the\n"
 		 "key. Give all servers of a cluster the same key. Other users must not be able\n"
-		 "to read the file. Needs no server.",
+		 "to read the file. Needs no server. For share.key_file, generate another one.",
 	.example = "(umask 077; dhtctl keygen > cluster.key)",
 	.run = keygen_run,
 };

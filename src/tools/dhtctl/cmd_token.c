@@ -9,7 +9,7 @@ struct token_args {
 };
 
 static const struct opt options[] = {
-	{"client", 0, OPT_FLAG, NULL, "a token for 'dht join', without the key",
+	{"client", 0, OPT_FLAG, NULL, "a token for 'dht join', without the cluster's key",
 		offsetof(struct token_args, client), 0, 0, NULL},
 	{0},
 };
@@ -21,8 +21,11 @@ static void warn_of_token(const struct console *c, const struct token *token, bo
 	if (has_network && plan_share_excludes(&token->network, -1, text, sizeof(text)))
 		console_warn(c, "warning: %s", text);
 	if (!token->for_client)
-		console_note(c, "the token holds the cluster's key: keep it secret");
-	else if (token->server_count == 1)
+		console_note(c, "the token holds the cluster's key%s: keep it secret",
+			token->share_key_count > 0 ? " and the share key" : "");
+	else if (token->share_key_count > 0)
+		console_note(c, "the token holds the share key: keep it secret");
+	if (token->for_client && token->server_count == 1)
 		console_note(
 			c, "the token names only one server, and works only while that one does");
 }
@@ -62,8 +65,10 @@ const struct subcommand cmd_token = {
 	.operands_max = 1,
 	.summary = "print the token with which other machines join",
 	.brief = "the token for join",
-	.notes = "The token for 'dhtctl join' holds the cluster's key: keep it secret. NETWORK\n"
-		 "is a network of all the cluster's machines, if that is wider than this server's.",
+	.notes =
+		"The token for 'dhtctl join' holds the cluster's key: keep it secret. NETWORK\n"
+		"is a network of all the cluster's machines, if that is wider than this server's.\n"
+		"If this machine has a share key, both kinds of token hold it, and are secret.",
 	.example = "dhtctl token | ssh root@192.0.2.12 dhtctl join",
 	.options = {options},
 	.args_size = sizeof(struct token_args),

@@ -3,7 +3,6 @@
 #include "tools/setup/setup.h"
 
 #include <errno.h>
-#include <grp.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <sys/stat.h>
@@ -35,15 +34,17 @@ static int make_folder(struct setup *s, const char *path)
 	return undo_made(&s->undo, path, f);
 }
 
-/* Sets owner and mode: root and the service's group, 0640, for the key. Other files keep theirs. */
+/* Sets owner and mode: root and the service's group, 0640, for a key. Other files keep theirs. */
 static int set_owner(struct outfile *out, enum setup_file file, struct fault *f)
 {
 	int fd = fileno(out->file);
 
-	if (file != SETUP_KEY)
+	if (file != SETUP_KEY && file != SETUP_SHARE_KEY)
 		return fchmod(fd, 0644) == 0 ? outfile_dress(out, f)
 		                             : changes_file_fault(f, "write", out->name);
-	const struct group *group = getgrnam(SECRETFILE_SERVICE);
+	const struct group *group = plan_key_group(file);
+	if (!group && file == SETUP_SHARE_KEY)
+		return 0; /* the package dht-share is not installed */
 	if (!group)
 		return fault_set(f, EXIT_FAILED, "noGroup", "run systemd-sysusers to create it",
 			"there is no group " SECRETFILE_SERVICE);
@@ -116,6 +117,8 @@ static int check_settings(struct setup *s, enum setup_file file)
 	{
 		warn_of_loss(s, before, now, path);
 	}
+	if (file == SETUP_SHARE_TLS) /* the next file's losses are only its own */
+		json_object_update(s->share, now);
 	json_decref(now);
 	return s->fault->status;
 }
@@ -203,7 +206,7 @@ int changes_start_share(struct setup *s, bool is_wanted, bool has_new_server)
 	if (u->was_active)
 		restarts = has_new_server || s->resumes || s->files[SETUP_CLIENT].text;
 	/* Even if nothing was written, as its files may have been edited since its start. */
-	if (!restarts && s->args->share.count > 0) {
+	if (!restarts && (s->args->share.count > 0 || (is_wanted && setup_encrypts(s)))) {
 		u->restarted = true; /* for a rollback */
 		restarts = !changes_systemctl("reload", u, NULL);
 	}

@@ -3,8 +3,10 @@
 #include "tools/setup/setup.h"
 
 #include <stdlib.h>
+#include <sys/stat.h>
 
 #include "base/exitcode.h"
+#include "base/secretfile.h"
 #include "tools/setup/machine.h"
 #include "tools/setup/effective_config.h"
 
@@ -13,10 +15,15 @@ static const char server_head[] =
 static const char share_head[] =
 	"# What this machine shares. dhtctl or dht join wrote this file, and you may edit it:\n"
 	"# see dht-share.conf(5).\n";
+static const char tls_head[] = "# Only machines with this key get files from here. dhtctl or dht "
+			       "join wrote this file, and\n"
+			       "# you may edit it: see dht-security(7).\n";
 
 const char *const setup_paths[SETUP_FILES] = {
 	[SETUP_KEY] = SETUP_KEY_FILE,
 	[SETUP_CLIENT] = SETUP_CLIENT_FILE,
+	[SETUP_SHARE_KEY] = SETUP_SHARE_KEY_FILE,
+	[SETUP_SHARE_TLS] = SETUP_SHARE_TLS_FILE,
 	[SETUP_SHARE] = SETUP_SHARE_FILE,
 	[SETUP_SERVER] = SETUP_SERVER_FILE,
 };
@@ -90,7 +97,10 @@ char *plan_text(enum setup_file file, json_t *settings)
 
 	if (!out)
 		return NULL;
-	fputs(file == SETUP_SERVER ? server_head : share_head, out);
+	fputs(file == SETUP_SERVER    ? server_head
+		: file == SETUP_SHARE ? share_head
+				      : tls_head,
+		out);
 	json_object_foreach(settings, path, value)
 	{
 		size_t group = strcspn(path, ".");
@@ -122,6 +132,24 @@ int plan_file(struct setup *s, enum setup_file file, char *text, bool ours)
 	if (p->replaces)
 		plan_conflict(s, setup_paths[file], "other settings");
 	free(old);
+	return s->fault->status;
+}
+
+const struct group *plan_key_group(enum setup_file file)
+{
+	return getgrnam(file == SETUP_KEY ? SECRETFILE_SERVICE : SETUP_SHARE_USER);
+}
+
+int plan_key_access(struct setup *s, enum setup_file file)
+{
+	const struct group *group = plan_key_group(file);
+	struct stat st;
+	bool is_right = stat(setup_paths[file], &st) == 0 && secretfile_mode_ok(st.st_mode);
+
+	if (group)
+		is_right = is_right && st.st_gid == group->gr_gid && (st.st_mode & S_IRGRP);
+	if (!is_right || (!group && file == SETUP_KEY))
+		s->files[file].text = machine_read(setup_paths[file], s->fault);
 	return s->fault->status;
 }
 

@@ -12,7 +12,7 @@
 #include "tools/setup/machine.h"
 #include "tools/setup/effective_config.h"
 
-#define USER    "_dht-share"
+#define USER    SETUP_SHARE_USER
 #define FOLDERS "share.folders"
 #define TO      "share.to"
 #define HINT    "choose another folder, or see THE SERVICE in dht-share(1)"

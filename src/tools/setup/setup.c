@@ -96,10 +96,10 @@ int setup_end(struct setup *s)
 		close(s->lock);
 	if (s->interrupt_fd >= 0)
 		close(s->interrupt_fd);
-	if (s->files[SETUP_KEY].text)
-		explicit_bzero(s->files[SETUP_KEY].text, strlen(s->files[SETUP_KEY].text));
 	explicit_bzero(&s->token, sizeof(s->token));
 	for (size_t i = 0; i < SETUP_FILES; i++) {
+		if (s->files[i].text) /* it may have a key */
+			explicit_bzero(s->files[i].text, strlen(s->files[i].text));
 		free(s->files[i].text);
 		json_decref(s->files[i].settings);
 	}

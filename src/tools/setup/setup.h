@@ -16,6 +16,8 @@
 #ifndef DHT_TOOLS_SETUP_SETUP_H
 #define DHT_TOOLS_SETUP_SETUP_H
 
+#include <grp.h>
+
 #include "client/profile.h"
 #include "client/server_names.h"
 #include "tools/common/console.h"
@@ -28,6 +30,9 @@
 #define SETUP_CLIENT_FILE    SETUP_FOLDER "/client.ini.d/20-cluster.ini"
 #define SETUP_SERVER_FILE    SETUP_FOLDER "/dht.conf.d/20-cluster.conf"
 #define SETUP_SHARE_FILE     SETUP_FOLDER "/share.conf.d/20-cluster.conf"
+#define SETUP_SHARE_KEY_FILE SETUP_FOLDER "/share.key"
+#define SETUP_SHARE_TLS_FILE SETUP_FOLDER "/share.conf.d/20-key.conf"
+#define SETUP_SHARE_USER     "_dht-share" /* and group */
 #define SETUP_TIMEOUT_MS     30000
 #define SETUP_TIMEOUT_MAX_MS (24 * 3600 * 1000)
 
@@ -36,15 +41,19 @@ struct setup_args {
 	uint32_t timeout_ms;
 	bool force;
 	bool offline; /* only dht join has this option */
+	bool encrypt; /* only dhtctl init has this one */
 };
 
 extern const struct setup_args setup_defaults;
 
 /* The files that the setup writes, in that order. The server's configuration is last, because once
- * it exists the machine counts as a member of the cluster. */
+ * it exists the machine counts as a member of the cluster. The share key comes before the folders,
+ * so that a run that is killed shares nothing in the clear. */
 enum setup_file {
 	SETUP_KEY,
 	SETUP_CLIENT,
+	SETUP_SHARE_KEY,
+	SETUP_SHARE_TLS, /* the setting that names the share key */
 	SETUP_SHARE,
 	SETUP_SERVER,
 	SETUP_FILES,
@@ -67,7 +76,7 @@ struct unit {
 struct setup {
 	struct console *console;
 	const struct setup_args *args;
-	struct token token;      /* for init: only the network, and after planning the key */
+	struct token token;      /* for init: only the network, and after planning the keys */
 	bool joins;              /* the token is another machine's */
 	struct dhtd_setup *dhtd; /* the rest of a server's setup; NULL for dht join */
 
@@ -141,6 +150,12 @@ char *plan_text(enum setup_file file, json_t *settings);
  * may be replaced without --force. */
 int plan_file(struct setup *s, enum setup_file file, char *text, bool ours);
 
+/* The group that may read a key's file. NULL: it does not exist. */
+const struct group *plan_key_group(enum setup_file file);
+
+/* Plans to write an existing key's file again if its service cannot read it, or others can. */
+int plan_key_access(struct setup *s, enum setup_file file);
+
 /* ---- plan_client.c ---- */
 
 /* Reads /etc/dht/client.ini and its drop-ins into p, which the caller frees in any case. */
@@ -166,6 +181,22 @@ const char *plan_share_ports(const struct setup *s);
 /* Whether this machine shares folders, but not with all of the network. If so, writes a warning.
  * interrupt_fd may be -1. */
 bool plan_share_excludes(const struct prefix *network, int interrupt_fd, char *out, size_t size);
+
+/* ---- plan_share_key.c ---- */
+
+/* Whether the token or --encrypt asks for a share key. */
+bool setup_encrypts(const struct setup *s);
+
+/* Call it after plan_share(). */
+int plan_share_key(struct setup *s);
+
+/* Puts the keys of share.key_file into a token; without that setting, those of
+ * SETUP_SHARE_KEY_FILE if it exists. share: the settings, or NULL. Returns 0, or an exit status
+ * with f set. */
+int setup_read_share_keys(const json_t *share, struct token *t, struct fault *f);
+
+/* Whether share.encryption lets files travel in the clear even with a key. */
+bool setup_allows_plain(const json_t *share);
 
 /* ---- changes.c ---- */
 

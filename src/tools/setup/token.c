@@ -17,12 +17,16 @@
 
 enum field {
 	FIELD_SERVERS = 1,
+	FIELD_PADDING = 2,
 	FIELD_CRITICAL = 128, /* the first that a reader must understand */
+	FIELD_SHARE_KEYS = FIELD_CRITICAL,
 };
 
 _Static_assert(
 	sizeof(TEXT_CLIENT_TOKEN) + sodium_base64_ENCODED_LEN(BYTES_MAX, VARIANT) <= TOKEN_TEXT_MAX,
 	"the longest token fits");
+
+_Static_assert(TOKEN_SHARE_KEYS_MAX == UINT8_MAX / CLUSTERKEY_LEN, "a field has no more keys");
 
 static void checksum(const uint8_t *bytes, size_t len, uint8_t out[static CHECKSUM_LEN])
 {
@@ -58,7 +62,26 @@ static size_t servers_to_put(const struct token *t)
 	size_t used = strlen(t->name) + 3, each = 5 + width_of(&t->servers[0].peer.ip);
 	size_t fit = used < OLD_REST_MAX ? 1 + (OLD_REST_MAX - used) / each : 1;
 
-	return t->for_client || fit < 2 || fit > t->server_count ? t->server_count : fit;
+	if (t->for_client || t->share_key_count > 0)
+		return t->server_count;
+	return fit < 2 || fit > t->server_count ? t->server_count : fit;
+}
+
+/* Version 0.3.0 would skip the keys, and share in the clear. The padding makes it refuse the
+ * token. */
+static void put_share_keys(struct writer *w, const struct token *t)
+{
+	static const uint8_t zeros[OLD_REST_MAX - CLUSTERKEY_LEN];
+	size_t len = t->share_key_count * CLUSTERKEY_LEN;
+
+	write_u8(w, FIELD_SHARE_KEYS);
+	write_u8(w, (uint8_t)len);
+	write_span(w, (struct span){(const uint8_t *)t->share_keys, len});
+	if (t->for_client || len >= OLD_REST_MAX)
+		return;
+	write_u8(w, FIELD_PADDING);
+	write_u8(w, sizeof(zeros));
+	write_span(w, (struct span){zeros, sizeof(zeros)});
 }
 
 static void put_fields(struct writer *w, const struct token *t)
@@ -69,12 +92,14 @@ static void put_fields(struct writer *w, const struct token *t)
 	for (size_t i = 1; i < servers_to_put(t); i++)
 		put_server(w, &t->servers[i]);
 	*length = (uint8_t)(w->p - length - 1);
+	if (t->share_key_count > 0)
+		put_share_keys(w, t);
 }
 
 void token_format(const struct token *t, char text[static TOKEN_TEXT_MAX])
 {
 	const char *prefix = t->for_client ? TEXT_CLIENT_TOKEN : TEXT_SERVER_TOKEN;
-	bool has_fields = t->server_count > 1;
+	bool has_fields = t->server_count > 1 || t->share_key_count > 0;
 	uint8_t b[BYTES_MAX];
 	struct writer w = writer_of(b, sizeof(b));
 
@@ -132,8 +157,14 @@ static int take_fields(struct reader *r, struct token *t)
 
 		if (!bytes)
 			return DHT_EINVAL;
-		if (type >= FIELD_CRITICAL)
+		if (type == FIELD_SHARE_KEYS) {
+			if (len == 0 || len % CLUSTERKEY_LEN != 0)
+				return DHT_EINVAL;
+			memcpy(t->share_keys, bytes, len);
+			t->share_key_count = len / CLUSTERKEY_LEN;
+		} else if (type >= FIELD_CRITICAL) {
 			return DHT_ERANGE;
+		}
 		struct reader value = reader_of(bytes, len);
 		while (type == FIELD_SERVERS && reader_left(&value) > 0)
 			take_server(&value, t);

@@ -13,7 +13,10 @@
  * follows. The checksum is the start of BLAKE2b over all before it: it finds a token that was
  * mistyped or cut short. The key is not encrypted, so a server's token is as secret as the key.
  *
- * Field 1 has more servers, each a SERVER. A reader skips an unknown field below 128, and refuses
+ * Field 1 has more servers, each a SERVER. Field 2 is padding. Field 128 has the share keys, of 32
+ * bytes each, in the order of their file; with it a client's token is a secret too.
+ *
+ * A reader skips an unknown field below 128, and refuses
  * a token with an unknown one from 128 on. Version 0.3.0 reads a server's token if the name and the
  * fields have at most 64 bytes, and skips all fields. So a token with a field from 128 on must be
  * longer than that.
@@ -25,10 +28,11 @@
 #include "base/clusterkey.h"
 #include "tools/common/text.h"
 
-#define TOKEN_TEXT_MAX     1024 /* with the NUL */
-#define TOKEN_NAME_MAX     64
-#define TOKEN_SERVERS_MAX  5
-#define TOKEN_DEFAULT_NAME "default"
+#define TOKEN_TEXT_MAX       1024 /* with the NUL */
+#define TOKEN_NAME_MAX       64
+#define TOKEN_SERVERS_MAX    5
+#define TOKEN_SHARE_KEYS_MAX 7
+#define TOKEN_DEFAULT_NAME   "default"
 
 struct token_server {
 	struct addr peer; /* same address family as the token's network */
@@ -36,7 +40,7 @@ struct token_server {
 };
 
 struct token {
-	bool for_client; /* it has no key, replicas and write_quorum */
+	bool for_client; /* it has no cluster key, replicas and write_quorum */
 	uint8_t key[CLUSTERKEY_LEN];
 	struct prefix network; /* the network that the cluster's machines are in */
 	struct token_server servers[TOKEN_SERVERS_MAX];
@@ -45,6 +49,9 @@ struct token {
 	/* The settings that are the same on all servers. */
 	char name[TOKEN_NAME_MAX + 1];
 	uint8_t replicas, write_quorum;
+
+	uint8_t share_keys[TOKEN_SHARE_KEYS_MAX][CLUSTERKEY_LEN];
+	size_t share_key_count; /* 0: files are shared in the clear */
 };
 
 void token_format(const struct token *t, char text[static TOKEN_TEXT_MAX]);

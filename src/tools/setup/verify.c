@@ -4,18 +4,24 @@
 
 #include <errno.h>
 #include <poll.h>
+#include <sodium.h>
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "base/hex.h"
 #include "client/dht.h"
 #include "sys/clock.h"
 #include "tools/setup/machine.h"
 #include "tools/setup/effective_config.h"
 
-#define SHARE_PORT 8480
-#define PROBE_MS   2000 /* enough for one lost SYN */
-#define REQUEST    "HEAD / HTTP/1.0\r\n\r\n"
-#define WARNING    "warning: "
+#define SHARE_PORT  8480
+#define PROBE_MS    2000 /* enough for one lost SYN */
+#define REQUEST     "HEAD / HTTP/1.0\r\n\r\n"
+#define WANTS_TLS   "HTTP/1.1 426"
+#define KEYS_HEADER "\r\nDht-Keys:"
+#define KEY_ID_LEN  4
+#define ANSWER_MAX  1024
+#define WARNING     "warning: "
 
 void verify_program(struct setup *s, const char *const *argv)
 {
@@ -83,6 +89,37 @@ static void verify_neighbours(struct setup *s)
 			text);
 }
 
+/* Writes the id of the share key that this machine uses, as dht-share names it; "" if it has
+ * none. */
+static void own_key_id(const struct setup *s, char id[static 2 * KEY_ID_LEN + 1])
+{
+	struct fault ignored = {0};
+	struct token own = {0};
+	uint8_t hash[crypto_generichash_BYTES];
+	json_t *share = plan_read_settings(SETUP_SHARE, s->interrupt_fd, &ignored);
+
+	setup_read_share_keys(share, &own, &ignored);
+	crypto_generichash(hash, sizeof(hash), own.share_keys[0], CLUSTERKEY_LEN, NULL, 0);
+	hex_encode(hash, own.share_key_count > 0 ? KEY_ID_LEN : 0, id);
+	explicit_bzero(&own, sizeof(own));
+	json_decref(share);
+}
+
+static void verify_share_key(struct setup *s)
+{
+	char id[2 * KEY_ID_LEN + 1];
+
+	own_key_id(s, id);
+	if (setup_encrypts(s) && setup_allows_plain(s->share))
+		setup_warn(s,
+			"%s: with this share.encryption, machines without the key still get files",
+			effective_config_origin(s->share, "share.encryption"));
+	if (s->joins && !setup_encrypts(s) && *id)
+		setup_warn(s, "the token has no share key, and this machine keeps its own: remove "
+			      "share.key_file if the "
+			      "cluster's machines share in the clear");
+}
+
 void verify_settings(struct setup *s)
 {
 	char text[sizeof(s->fault->message)];
@@ -98,6 +135,7 @@ void verify_settings(struct setup *s)
 	if (!machine_has_program("dht-share"))
 		return;
 	verify_neighbours(s);
+	verify_share_key(s);
 	verify_program(s, (const char *[]){"dht-share", "share", "--check", NULL});
 }
 
@@ -126,13 +164,30 @@ static bool becomes_ready(int fd, short events, uint64_t end_ms)
 	return poll(&(struct pollfd){.fd = fd, .events = events}, 1, clock_left_ms(end_ms)) > 0;
 }
 
+/* Returns why a machine that has answered this to a plain request will refuse this one, or NULL.
+ * If it requires a share key, it names those that it accepts. */
+static const char *judge_keys(const struct setup *s, const char *answer)
+{
+	const char *accepted = strstr(answer, KEYS_HEADER);
+	char id[2 * KEY_ID_LEN + 1];
+
+	if (strncmp(answer, WANTS_TLS, strlen(WANTS_TLS)) != 0 || !accepted)
+		return NULL;
+	own_key_id(s, id);
+	if (!*id)
+		return "it requires a share key: join again with a new token";
+	return strstr(accepted, id)
+	               ? NULL
+	               : "it has another share key: join again with a new token, and --force";
+}
+
 /* Returns why this machine cannot fetch from the other end, or NULL. A closed port only means that
  * nothing is shared there. dht-share closes a connection from outside share.to without a word. */
-static const char *finish_probe(int fd, uint64_t end_ms)
+static const char *finish_probe(const struct setup *s, int fd, uint64_t end_ms)
 {
 	socklen_t len = sizeof(int);
 	int error = ETIMEDOUT;
-	char byte;
+	char answer[ANSWER_MAX] = "";
 
 	if (becomes_ready(fd, POLLOUT, end_ms))
 		(void)getsockopt(fd, SOL_SOCKET, SO_ERROR, &error, &len);
@@ -142,9 +197,12 @@ static const char *finish_probe(int fd, uint64_t end_ms)
 		return "8480/tcp does not answer: if it shares files, open that port in its "
 		       "firewall";
 	(void)send(fd, REQUEST, strlen(REQUEST), MSG_NOSIGNAL);
-	if (!becomes_ready(fd, POLLIN, clock_ms() + PROBE_MS) || recv(fd, &byte, 1, 0) > 0)
+	if (!becomes_ready(fd, POLLIN, clock_ms() + PROBE_MS))
 		return NULL;
-	return "it refuses this address: add this network to share.to on the machines that share";
+	if (recv(fd, answer, sizeof(answer) - 1, 0) <= 0)
+		return "it refuses this address: add this network to share.to on the machines that "
+		       "share";
+	return judge_keys(s, answer);
 }
 
 void verify_fetching(struct setup *s, const struct server_names *machines)
@@ -158,7 +216,7 @@ void verify_fetching(struct setup *s, const struct server_names *machines)
 	for (size_t i = 0; i < count; i++)
 		fds[i] = start_probe(machines->names[i]);
 	for (size_t i = 0; i < count; i++) {
-		const char *why = fds[i] >= 0 ? finish_probe(fds[i], end_ms) : NULL;
+		const char *why = fds[i] >= 0 ? finish_probe(s, fds[i], end_ms) : NULL;
 
 		if (why)
 			setup_warn(s, "this machine cannot fetch from %s: %s", machines->names[i],

@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "tools/dhtctl/keytext.h"
+#include "tools/setup/keytext.h"
 
 static void keys_are_found_between_comments(void **state)
 {
@@ -13,8 +13,8 @@ static void keys_are_found_between_comments(void **state)
 	uint8_t found[CLUSTERKEY_LEN];
 
 	(void)state;
-	keytext_format(a, first);
-	keytext_format(b, second);
+	keytext_format(a, "cluster", first);
+	keytext_format(b, "cluster", second);
 	second[strlen(second) - 1] = '\0';
 	snprintf(both, sizeof(both), "no key\n\n%s%s", first, second);
 	assert_true(keytext_first(both, found));

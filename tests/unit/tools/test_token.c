@@ -187,8 +187,64 @@ static void later_fields_are_skipped_or_refused(void **state)
 	assert_int_equal(back.server_count, TOKEN_SERVERS_MAX);
 	assert_int_equal(parse_bytes(b, len + 3, &back), DHT_EINVAL);
 	assert_int_equal(parse_bytes(b, len - 1, &back), DHT_EINVAL);
-	b[len] = 128;
+	b[len] = 129;
 	assert_int_equal(parse_bytes(b, len + 4, &back), DHT_ERANGE);
+}
+
+static void add_share_keys(struct token *t, size_t count)
+{
+	for (t->share_key_count = 0; t->share_key_count < count; t->share_key_count++)
+		memset(t->share_keys[t->share_key_count], (int)t->share_key_count + 1,
+			CLUSTERKEY_LEN);
+}
+
+static void both_kinds_carry_the_share_keys_in_order(void **state)
+{
+	char name[TOKEN_NAME_MAX + 1] = "", text[TOKEN_TEXT_MAX];
+
+	(void)state;
+	memset(name, 'n', TOKEN_NAME_MAX);
+	struct token t = example("2001:db8::/64", "[2001:db8::7]:65535", name), back;
+	add_servers(&t);
+	for (size_t i = 0; i < 2 * (size_t)TOKEN_SHARE_KEYS_MAX; i++) {
+		t.for_client = i % 2;
+		add_share_keys(&t, i / 2 + 1);
+		token_format(&t, text);
+		assert_int_equal(token_parse(text, &back), 0);
+		assert_int_equal(back.server_count, TOKEN_SERVERS_MAX);
+		assert_int_equal(back.share_key_count, t.share_key_count);
+		assert_memory_equal(back.share_keys, t.share_keys, sizeof(t.share_keys));
+	}
+}
+
+static void version_0_3_0_cannot_read_a_token_with_a_share_key(void **state)
+{
+	struct token t = example("192.0.2.0/24", "192.0.2.11:8471", "default");
+	uint8_t b[TOKEN_TEXT_MAX];
+	size_t head = bytes_of(&t, b);
+
+	(void)state;
+	strcpy(t.name, "n");
+	for (size_t count = 1; count <= TOKEN_SHARE_KEYS_MAX; count++) {
+		add_share_keys(&t, count);
+		assert_true(bytes_of(&t, b) > head + 64);
+	}
+}
+
+static void part_of_a_share_key_is_refused(void **state)
+{
+	struct token t = example("192.0.2.0/24", "192.0.2.11:8471", "default"), back;
+	uint8_t b[TOKEN_TEXT_MAX] = {0};
+
+	(void)state;
+	add_servers(&t);
+	size_t len = bytes_of(&t, b);
+	b[len] = 128;
+	for (size_t n = 0; n <= UINT8_MAX; n++) {
+		b[len + 1] = (uint8_t)n;
+		assert_int_equal(
+			parse_bytes(b, len + 2 + n, &back), n && n % 32 == 0 ? 0 : DHT_EINVAL);
+	}
 }
 
 static void any_bytes_with_a_right_checksum_are_safe(void **state)
@@ -215,6 +271,9 @@ UNIT_MAIN()
 		cmocka_unit_test(a_clients_token_has_no_key),
 		cmocka_unit_test(version_0_3_0_can_read_five_servers),
 		cmocka_unit_test(later_fields_are_skipped_or_refused),
+		cmocka_unit_test(both_kinds_carry_the_share_keys_in_order),
+		cmocka_unit_test(version_0_3_0_cannot_read_a_token_with_a_share_key),
+		cmocka_unit_test(part_of_a_share_key_is_refused),
 		cmocka_unit_test(any_bytes_with_a_right_checksum_are_safe),
 		cmocka_unit_test(a_right_checksum_does_not_excuse_a_wrong_network),
 	};

@@ -90,6 +90,12 @@ static void take_back(struct setup *s)
 	changes_take_back(s, &d->unit);
 }
 
+/* With a share key, dht fetch needs the service even if nothing is shared. */
+static bool wants_share(const struct setup *s)
+{
+	return s->args->share.count > 0 || (setup_encrypts(s) && s->share);
+}
+
 int apply_all(struct setup *s)
 {
 	struct dhtd_setup *d = s->dhtd;
@@ -98,7 +104,7 @@ int apply_all(struct setup *s)
 	s->share_unit.was_active = changes_systemctl("is-active", &s->share_unit, NULL);
 	if (setup_pause(s, 0) == 0 && changes_write(s) == 0 && start_server(s) == 0 &&
 		(d->seed_count == 0 || meet_cluster(s) == 0) && forget_discovered(s) == 0 &&
-		changes_start_share(s, s->args->share.count > 0, d->unit.restarted) == 0)
+		changes_start_share(s, wants_share(s), d->unit.restarted) == 0)
 		return 0;
 	setup_pause(s, 0);
 	take_back(s);

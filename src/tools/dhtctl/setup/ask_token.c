@@ -5,7 +5,7 @@
 #include <stdlib.h>
 
 #include "base/exitcode.h"
-#include "tools/dhtctl/keytext.h"
+#include "tools/setup/keytext.h"
 #include "tools/setup/machine.h"
 #include "tools/setup/effective_config.h"
 
@@ -109,6 +109,24 @@ static int ask_key(struct admin *a, struct token *t)
 	return f->status;
 }
 
+static int add_share_keys(struct admin *a, struct token *t)
+{
+	struct fault why = {0};
+	json_t *share = plan_read_settings(SETUP_SHARE, -1, &why);
+
+	if (setup_read_share_keys(share, t, &a->console.fault) == 0 && t->share_key_count == 0 &&
+		!share && machine_has_program("dht-share"))
+		console_warn(&a->console,
+			"warning: the token has no share key, even if share.key_file is set: %s",
+			why.message);
+	if (t->share_key_count > 0 && setup_allows_plain(share))
+		console_warn(&a->console, "warning: the switch to the share key is not finished: a "
+					  "machine that joins with this token exchanges files only "
+					  "with those that use it");
+	json_decref(share);
+	return a->console.fault.status;
+}
+
 /* Adds the other members that are alive and will stay. If this server is being drained, they
  * take its place. */
 static void add_members(struct admin *a, bool is_leaving, struct token *t)
@@ -137,7 +155,7 @@ int setup_ask_token(struct admin *a, const struct prefix *network, struct token 
 	struct fault *f = &a->console.fault;
 
 	*out = (struct token){.for_client = out->for_client};
-	if (!out->for_client && ask_key(a, out) != 0)
+	if ((!out->for_client && ask_key(a, out) != 0) || add_share_keys(a, out) != 0)
 		return f->status;
 	json_t *status = admin_ask(a, CONTROL "GetStatus", NULL);
 	json_t *config = status ? admin_ask(a, CONTROL "GetConfig", NULL) : NULL;

@@ -2,14 +2,11 @@
 /* Plans the key, the server's settings, and the servers for this machine's clients. */
 #include "tools/dhtctl/setup/server_setup_impl.h"
 
-#include <grp.h>
 #include <sodium.h>
 #include <stdlib.h>
-#include <sys/stat.h>
 
 #include "base/exitcode.h"
-#include "base/secretfile.h"
-#include "tools/dhtctl/keytext.h"
+#include "tools/setup/keytext.h"
 #include "tools/setup/machine.h"
 #include "tools/setup/effective_config.h"
 
@@ -46,18 +43,11 @@ static int other_key(struct setup *s, const char *path)
 		"%s has the key of another cluster", path);
 }
 
-/* Uses the existing key file. It is rewritten if the server cannot read it, or other users can. */
 static int adopt_key(struct setup *s)
 {
-	const struct group *group = getgrnam(SECRETFILE_SERVICE);
-	struct stat st;
-
 	if (!s->joins)
 		console_note(s->console, "using the key in " SETUP_KEY_FILE);
-	if (!group || stat(SETUP_KEY_FILE, &st) != 0 || st.st_gid != group->gr_gid ||
-		!(st.st_mode & S_IRGRP) || !secretfile_mode_ok(st.st_mode))
-		s->files[SETUP_KEY].text = machine_read(SETUP_KEY_FILE, s->fault);
-	return s->fault->status;
+	return plan_key_access(s, SETUP_KEY);
 }
 
 /* Plans the key file. Sets *in_use if cluster.key_file has the cluster's key already. */
@@ -81,7 +71,7 @@ static int plan_key(struct setup *s, bool *in_use)
 	s->dhtd->leaves |= keys == KEYS_OTHER && s->joins;
 	if (!s->joins)
 		randombytes_buf(s->token.key, sizeof(s->token.key));
-	keytext_format(s->token.key, text);
+	keytext_format(s->token.key, "cluster", text);
 	plan_file(s, SETUP_KEY, strdup(text), false);
 	explicit_bzero(text, sizeof(text));
 	return s->fault->status;
@@ -265,8 +255,13 @@ int plan_all(struct setup *s)
 	s->server = plan_read_settings(SETUP_SERVER, s->interrupt_fd, s->fault);
 	if (!s->server && s->fault->status == EXIT_BAD_CONFIG)
 		fault_hint(s->fault, "fix that first; 'dhtd --check' lists all errors");
-	if (!s->server || plan_dhtd(s) != 0 || plan_clients(s) != 0 || plan_share(s) != 0)
+	if (!s->server || plan_dhtd(s) != 0 || plan_clients(s) != 0 || plan_share(s) != 0 ||
+		plan_share_key(s) != 0)
 		return s->fault->status;
+	if (!s->joins && d->is_member && s->files[SETUP_SHARE_TLS].text)
+		setup_warn(s,
+			"machines that joined earlier exchange no files with this one until "
+			"they join again, with a new token; see THE SHARE KEY in dht-security(7)");
 	name_ports(s);
 	return 0;
 }

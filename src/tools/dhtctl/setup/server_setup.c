@@ -39,10 +39,13 @@ static void print_for_shell(const char *word, FILE *out)
 static void print_join_command(const struct setup *s, const char *token)
 {
 	const struct console *c = s->console;
+	bool has_share_key = s->token.share_key_count > 0;
 
 	console_line(c, "A cluster needs three to five servers that stay. All other machines then "
 			"join with");
 	console_line(c, "'dht join', and the token that 'dhtctl token --client' prints.");
+	if (has_share_key)
+		console_line(c, "Both tokens hold the share key, so that one is a secret too.");
 	console_line(c, "Run this on each other server. The token holds the key: keep it secret.");
 	fprintf(c->out, "echo %s | %sdhtctl join", token, getenv("SUDO_USER") ? "sudo " : "");
 	for (size_t i = 0; i < json_array_size(s->folders); i++) {
@@ -106,6 +109,7 @@ static int finish(struct setup *s)
 		return show_result(s, NULL);
 	if (setup_ask_token(s->dhtd->admin, &s->token.network, &token) == 0) {
 		token_format(&token, text);
+		s->token = token;
 		show_result(s, text);
 	}
 	explicit_bzero(&token, sizeof(token));

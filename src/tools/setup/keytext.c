@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-#include "tools/dhtctl/keytext.h"
+#include "tools/setup/keytext.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -18,14 +18,15 @@ void keytext_today(char out[static KEYTEXT_DAY_MAX])
 		out[0] = '\0';
 }
 
-void keytext_format(const uint8_t key[static CLUSTERKEY_LEN], char out[static KEYTEXT_MAX])
+void keytext_format(
+	const uint8_t key[static CLUSTERKEY_LEN], const char *kind, char out[static KEYTEXT_MAX])
 {
 	char hex[2 * CLUSTERKEY_LEN + 1], day[KEYTEXT_DAY_MAX];
 
 	hex_encode(key, CLUSTERKEY_LEN, hex);
 	keytext_today(day);
-	snprintf(out, KEYTEXT_MAX, "# dht cluster key %02x, made %s\n%s\n", clusterkey_id(key), day,
-		hex);
+	snprintf(out, KEYTEXT_MAX, "# dht %s key %02x, made %s\n%s\n", kind, clusterkey_id(key),
+		day, hex);
 	explicit_bzero(hex, sizeof(hex));
 }
 
@@ -49,6 +50,15 @@ static bool next_key(const char **text, uint8_t key[static CLUSTERKEY_LEN])
 bool keytext_first(const char *text, uint8_t key[static CLUSTERKEY_LEN])
 {
 	return next_key(&text, key);
+}
+
+size_t keytext_all(const char *text, uint8_t (*keys)[CLUSTERKEY_LEN], size_t max)
+{
+	size_t count = 0;
+
+	while (count < max && next_key(&text, keys[count]))
+		count++;
+	return count;
 }
 
 bool keytext_has(const char *text, const uint8_t key[static CLUSTERKEY_LEN])

@@ -1,0 +1,114 @@
+# SPDX-License-Identifier: BSD-2-Clause
+"""dhtctl init --encrypt, and how the share key gets to other machines with the tokens. The machines
+are those of test_join.py."""
+import grp
+import json
+
+import lab
+import test_init
+import test_join
+from test_join import NETWORK, WAIT
+
+KEY, DROP_IN = "share.key", "share.conf.d/20-key.conf"
+
+
+def keys(machine):
+    return [line for line in machine.path(KEY).read_text().splitlines() if line[0] != "#"]
+
+
+class JoinKey(test_join.Machines):
+    def test_both_tokens_carry_the_key(self):
+        first, second, member = map(self.machine, (11, 12, 21))
+        init = ("dhtctl", "init", NETWORK, *WAIT, "--encrypt", "--share", "/srv/files")
+        said = first.type(*init).stdout
+        self.assertIn("Both tokens hold the share key", said)
+        self.assertNotIn(keys(first)[0], first.path("cluster.key").read_text())
+        second.type("dhtctl", "join", *WAIT, stdin=said.split()[-6])
+        made = second.type("dhtctl", "token", "--client")
+        self.assertIn("holds the share key: keep it secret", made.stderr)
+        self.assertEqual(member.join(made.stdout).stderr, "")
+
+        digest = first.share("one")
+        for machine in (second, member):
+            self.assertEqual(keys(machine), keys(first))
+            found = machine.path(KEY).stat()
+            self.assertEqual((found.st_mode & 0o777, found.st_uid, found.st_gid),
+                             (0o640, 0, grp.getgrnam("_dht-share").gr_gid))
+            self.assertEqual(machine.fetch(digest), "one")
+        self.assertEqual(self.plain_status(first, digest), 426)
+
+        for machine, words, token in ((first, init, ""), (first, init[:-3], ""),
+                                      (member, ("dht", "join", *WAIT), made.stdout)):
+            before = machine.files()
+            self.assertIn("set up already", machine.type(*words, stdin=token).stdout)
+            self.assertEqual(machine.files(), before)
+
+    def test_a_fleet_gets_the_key_later(self):
+        first, member = self.machine(11), self.machine(21)
+        init = ("dhtctl", "init", NETWORK, *WAIT, "--share", "/srv/files")
+        first.type(*init)
+        old = first.type("dhtctl", "token", "--client")
+        self.assertNotIn("secret", old.stderr)
+        member.join(old.stdout)
+        self.assertFalse(first.path(KEY).exists() or member.path(KEY).exists())
+
+        running = first.path("/run/dht-share.pid").read_text()
+        self.assertIn("until they join again", first.type(*init, "--encrypt").stderr)
+        self.assertEqual(first.path("/run/dht-share.pid").read_text(), running)
+        self.assertIn("requires a share key: join again", member.join(old.stdout).stderr)
+        member.join(first.type("dhtctl", "token", "--client").stdout)
+        self.assertEqual(member.fetch(first.share("one")), "one")
+        self.assertIn("keeps its own", member.join(old.stdout).stderr)
+        self.assertEqual(member.fetch(first.share("two")), "two")
+
+        stale = first.type("dhtctl", "token", "--client").stdout
+        first.path(KEY).write_text(first.type("dhtctl", "keygen").stdout)
+        first.type("systemctl", "reload", "dht-share")
+        self.assertIn("it has another share key", member.join(stale).stderr)
+        new = first.type("dhtctl", "token", "--client").stdout
+        self.assertEqual(member.join(new, "--force").stderr, "")
+        self.assertEqual(member.fetch(first.share("three")), "three")
+
+    def test_the_token_follows_a_change_of_the_key(self):
+        cluster, (early, late) = self.cluster(1), map(self.machine, (21, 22))
+        old, new = 64 * "1", 64 * "2"
+        tokens = [self.keyed_token(cluster, *some) for some in ([old], [new, old], [new])]
+        early.join(tokens[0])
+        late.join(tokens[1])
+        self.assertEqual(keys(late), [new, old])
+        for token in tokens:
+            self.assertIn("set up already", late.join(token).stdout)
+        self.refuses(early, 78, "another share key.*--force", "dht", "join", stdin=tokens[2])
+        self.assertIn("share.key.old", early.join(tokens[2], "--force").stdout)
+        self.assertEqual(keys(early), [new])
+        self.assertEqual(early.path("share.key.old").stat().st_mode & 0o007, 0)
+
+    def test_a_failure_leaves_no_key(self):
+        cluster, machine = self.cluster(1), self.machine(21)
+        machine.put("/run/dht-share.broken", "")
+        self.refuses(machine, 1, "rolled back", "dht", "join", stdin=self.keyed_token(cluster))
+        self.refuses(machine, 1, "rolled back", "dhtctl", "init", NETWORK, *WAIT, "--encrypt")
+
+    def test_what_was_set_by_hand_is_respected(self):
+        cluster, machine = self.cluster(1), self.machine(21)
+        mine = machine.put("mine.key", 64 * "1" + "\n")
+        mine.chmod(0o600)
+        machine.put("share.conf", f'share: {{ key_file = "{machine.etc}/mine.key"; '
+                                  'encryption = "use"; };\n')
+        said = machine.join(self.keyed_token(cluster, 64 * "1"), "-o", "json").stdout
+        self.assertIn("without the key still get files", json.loads(said)["warnings"][0])
+        self.assertFalse(machine.path(KEY).exists() or machine.path(DROP_IN).exists())
+        self.refuses(machine, 78, "mine.key has another share key", "dht", "join",
+                     stdin=self.keyed_token(cluster, 64 * "2"))
+
+    def test_no_token_is_made_without_a_key_that_is_set(self):
+        cluster = self.cluster(1)
+        (self.etc / "share.conf").write_text(f'share: {{ key_file = "{self.etc}/gone"; }};\n')
+        done = self.ctl("token", "--client", server=cluster.servers[0])
+        self.assertEqual((done.returncode, done.stdout), (78, ""))
+        self.assertIn("there is no key in", done.stderr)
+
+
+if __name__ == "__main__":
+    test_join.NO_MACHINE = test_init.enter()
+    lab.main()
