@@ -29,6 +29,7 @@ EXTRA_DIST += \
 	tests/boot/test_restart.py \
 	tests/boot/test_setup.py \
 	tests/boot/test_share.py \
+	tests/boot/test_share_key.py \
 	tests/boot/test_smoke.py \
 	tests/boot/test_swarm.py \
 	tests/boot/test_upgrade.py \

@@ -18,6 +18,8 @@ PAGES = "man/*.[1578]"  # tests/lint/manual.py compiles what section 3 shows
 OTHER_TESTS = {
     ("dht-cluster.7", "SETTING UP BY HAND"): "tests/boot/test_setup.py",
     ("dht-container.7", "EXAMPLES"): "tests/boot/test_podman.py",
+    **{("dht-security.7", section): "tests/system/test_key_changes.py"
+       for section in ("SWITCHING TO A SHARE KEY", "CHANGING THE SHARE KEY")},
     ("dht-share.1", "EXAMPLES"): "tests/boot/test_share.py",
     **{("dht-share-recipes.7", section): "tests/boot/test_recipes.py"
        for section in ("DESCRIPTION", "CONTAINERD", "NIX", "ARIA2", "CURL AND WGET", "NGINX")},

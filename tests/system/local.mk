@@ -67,6 +67,8 @@ gate_tests = \
 	tests/system/test_init.py \
 	tests/system/test_join.py \
 	tests/system/test_join_key.py \
+	tests/system/test_key_changes.py \
+	tests/system/test_key_clients.py \
 	tests/system/test_config.py \
 	tests/system/test_container.py \
 	tests/system/test_drain.py \

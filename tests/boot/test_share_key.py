@@ -1,0 +1,119 @@
+# SPDX-License-Identifier: BSD-2-Clause
+"""The share key with the packages: the sandboxed service reads it, users fetch without it, and a
+purge removes it. One server shares files, one has no dht-share, and a third machine only fetches.
+
+DHT_DEBS is the folder of the .deb files. The tests tell one story, in the order of their names.
+"""
+import hashlib
+import unittest
+
+import days
+import lab
+import manual
+import terminal
+import test_boot
+import test_fleet
+import wire
+
+KEY, PAGE = "/etc/dht/share.key", "dht-security.7"
+MODEL = lab.random_bytes(3 << 20)
+SUM = hashlib.sha256(MODEL).hexdigest()
+
+
+class ShareKey(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        cls.wire = wire.Wire()
+        cls.addClassCleanup(cls.wire.end)
+        debs = {"192.0.2.11": test_boot.debs("dht-share"), "192.0.2.12": test_boot.debs(),
+                "192.0.2.21": test_fleet.member_debs()}
+        cls.first, cls.bare, cls.member = hosts = [
+            days.Host(address, cls.wire.plug(address)) for address in debs]
+        for host in hosts:
+            cls.addClassCleanup(host.machine.end)
+
+        def prepare(host):
+            host.boot()
+            terminal.make_user(host.machine)
+            host.machine.install(*debs[host.address])
+        days.at_once(prepare, hosts)
+
+    def fetches(self, host):
+        for command in (("dht", "fetch", SUM, "--wait", f"{lab.PATIENCE}s"),
+                        ("curl", "-fsS", "--retry", 5, "--retry-all-errors",
+                         f"http://127.0.0.1:8480/sha256/{SUM}")):
+            host.type("rm", "-f", "/var/tmp/got")
+            host.type(*command, "-o", "/var/tmp/got", user=terminal.USER, seconds=2 * lab.PATIENCE)
+            self.assertEqual(host.type("sha256sum", "/var/tmp/got").stdout.split()[0], SUM)
+
+    def access(self, host):
+        return host.type("stat", "-c", "%U:%G %a", KEY, check=False).stdout.strip()
+
+    def join(self, host, program, token):
+        return host.type(program, "join", stdin=token, seconds=lab.PATIENCE)
+
+    def test_1_a_server_without_dht_share_hands_the_key_on(self):
+        self.first.machine.put(MODEL, "/srv/models/model.bin")
+        self.first.type("dhtctl", "init", "192.0.2.0/24", "--encrypt", "--share", "/srv/models",
+                        seconds=lab.PATIENCE)
+        said = self.join(self.bare, "dhtctl", self.first.type("dhtctl", "token").stdout).stderr
+        self.assertIn("stored for root alone", said)
+        token = self.bare.type("dhtctl", "token", "--client").stdout
+        self.assertEqual(self.join(self.member, "dht", token).stderr, "")
+        self.assertEqual([self.access(host) for host in (self.first, self.bare, self.member)],
+                         ["root:_dht-share 640", "root:root 600", "root:_dht-share 640"])
+        self.fetches(self.member)
+        self.assertEqual(self.member.type("curl", "-so", "/dev/null", "-w", "%{http_code}",
+                                          f"http://192.0.2.11:8480/sha256/{SUM}").stdout, "426")
+
+    def test_2_a_reader_gets_no_token(self):
+        self.first.type("usermod", "-aG", "_dht-read", terminal.USER)
+        run = self.first.type("runuser", "-u", terminal.USER, "--", "dhtctl", "token", "--client",
+                              check=False)
+        self.assertEqual((run.returncode, run.stdout), (4, ""))
+        self.assertIn("only root may read", run.stderr)
+
+    def test_3_dht_share_comes_later(self):
+        self.bare.machine.install(*test_boot.debs("dht-share"))
+        self.assertNotEqual(self.bare.machine.show("dht-share", "ActiveState")["ActiveState"],
+                            "active")
+        self.join(self.bare, "dhtctl", self.first.type("dhtctl", "token").stdout)
+        self.fetches(self.bare)
+
+    def test_4_reloads_change_the_key(self):
+        hosts = self.first, self.bare, self.member
+        new = self.first.type("dhtctl", "keygen").stdout
+        pid = self.first.machine.pid_of("dht-share")
+        for host in hosts:
+            host.machine.put(new, "/root/new.key", 0o600)
+        for block in manual.blocks(PAGE):
+            for host in hosts if block.section == "CHANGING THE SHARE KEY" else ():
+                for command in block.commands():
+                    host.type("sh", "-ec", f"cd /root; {command.text}")
+        self.assertEqual(self.first.type("cat", KEY).stdout, new)
+        self.assertEqual(self.first.machine.pid_of("dht-share"), pid)
+        self.fetches(self.member)
+        self.bare.type("systemctl", "stop", "dht-share")
+        self.bare.type("dht", "fetch", SUM, "--key-file", KEY, "-o", "/root/got")
+
+    def test_5_a_credential(self):
+        unit, = (block.text for block in manual.blocks(PAGE) if f":{KEY}" in block.text)
+        self.member.machine.put(unit, "/etc/systemd/system/dht-share.service.d/key.conf")
+        self.member.type("sh", "-ec", f"""chgrp root {KEY}; chmod 600 {KEY}
+            rm /etc/dht/share.conf.d/20-key.conf
+            systemctl daemon-reload; systemctl restart dht-share; systemctl reload dht-share""")
+        self.fetches(self.member)
+
+    def test_6_the_last_package_that_needs_the_key_removes_it(self):
+        def purge(host, package):
+            host.type("apt-get", "-qy", "purge", package, seconds=lab.PATIENCE)
+            return self.access(host)
+        self.assertEqual(purge(self.member, "dht-share"), "")
+        self.assertEqual(purge(self.first, "dht-share"), "root:root 640")
+        self.assertIn("share key", self.first.type("dhtctl", "token", "--client").stderr)
+        self.assertEqual(purge(self.first, "dht"), "")
+        self.assertEqual(purge(self.bare, "dht"), "root:_dht-share 640")
+
+
+if __name__ == "__main__":
+    days.main()
