@@ -14,7 +14,7 @@
 #include "share/access.h"
 #include "share/commands.h"
 #include "share/peers/lookup.h"
-#include "share/peers/peer_tls.h"
+#include "share/tls/peer_tls.h"
 #include "share/config.h"
 #include "share/reload_signal.h"
 #include "share/serve/discovery.h"
@@ -565,8 +565,9 @@ static void stop(struct sharing *sh, bool for_good)
 		_exit(EXIT_DONE);
 	}
 	discovery_stop(sh->discovery);
-	service_stop(sh->service);
+	service_halt(sh->service);
 	lookup_free(sh->lookup);
+	service_stop(sh->service);
 	folders_free(sh->folders);
 	alarm(0);
 	dht_close(sh->session->dht);

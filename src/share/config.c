@@ -8,8 +8,8 @@
 #include "base/exitcode.h"
 #include "conf/named_address.h"
 #include "conf/value.h"
-#include "share/peers/peer_tls.h"
-#include "share/peers/share_keys.h"
+#include "share/tls/peer_tls.h"
+#include "share/tls/share_keys.h"
 #include "share/serve/service.h"
 
 #define KEY_SETTING    "share.key_file"

@@ -11,7 +11,7 @@
 #include "client/dht.h"
 #include "conf/reader.h"
 #include "http/http.h"
-#include "share/serve/encryption.h"
+#include "share/tls/encryption.h"
 #include "share/settings.h"
 #include "tools/common/console.h"
 #include "tools/common/opts.h"

@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "share/config.h"
-#include "share/peers/peer_tls.h"
+#include "share/tls/peer_tls.h"
 
 /* Whether dht-share.service would ask others by TLS, if it were running. */
 static bool is_service_expected(void)

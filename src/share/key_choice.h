@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* key_choice: decides where `dht fetch` and `dht progress` get their passes (peers/peer_tls.h). */
+/* key_choice: decides where `dht fetch` and `dht progress` get their passes (tls/peer_tls.h). */
 #ifndef DHT_SHARE_KEY_CHOICE_H
 #define DHT_SHARE_KEY_CHOICE_H
 

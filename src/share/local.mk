@@ -68,25 +68,19 @@ libshare_la_SOURCES = \
 	src/share/peers/neighbours.c src/share/peers/neighbours.h \
 	src/share/peers/origin_url.c src/share/peers/origin_url.h \
 	src/share/peers/pace.c src/share/peers/pace.h \
-	src/share/peers/pass.c src/share/peers/pass.h \
-	src/share/peers/pass_client.c src/share/peers/pass_client.h \
 	src/share/peers/peer_error.c src/share/peers/peer_error.h \
 	src/share/peers/peer_request.c src/share/peers/peer_request.h \
 	src/share/peers/peer_table.c src/share/peers/peer_table.h \
-	src/share/peers/peer_tls.c src/share/peers/peer_tls.h \
-	src/share/peers/share_keys.c src/share/peers/share_keys.h \
 	src/share/peers/zone.c src/share/peers/zone.h \
 	src/share/reload_signal.c src/share/reload_signal.h \
 	src/share/serve/agent.c src/share/serve/agent.h \
 	src/share/serve/arrivals.c src/share/serve/arrivals.h \
 	src/share/serve/checkup.c src/share/serve/checkup.h \
 	src/share/serve/elected.c src/share/serve/elected.h \
-	src/share/serve/encryption.c src/share/serve/encryption.h \
 	src/share/serve/lend.c src/share/serve/lend.h \
 	src/share/serve/manifest.c src/share/serve/manifest.h \
 	src/share/serve/metrics.c src/share/serve/metrics.h \
 	src/share/serve/proxy.c src/share/serve/proxy.h \
-	src/share/serve/pass_server.c src/share/serve/pass_server.h \
 	src/share/serve/relay.c src/share/serve/relay.h \
 	src/share/serve/discovery.c src/share/serve/discovery.h \
 	src/share/serve/reports.c src/share/serve/reports.h \
@@ -103,6 +97,12 @@ libshare_la_SOURCES = \
 	src/share/serve/upload.c src/share/serve/upload.h \
 	src/share/settings.c src/share/settings.h \
 	src/share/status.c src/share/status.h \
+	src/share/tls/encryption.c src/share/tls/encryption.h \
+	src/share/tls/pass.c src/share/tls/pass.h \
+	src/share/tls/pass_client.c src/share/tls/pass_client.h \
+	src/share/tls/pass_server.c src/share/tls/pass_server.h \
+	src/share/tls/peer_tls.c src/share/tls/peer_tls.h \
+	src/share/tls/share_keys.c src/share/tls/share_keys.h \
 	src/share/unit.c src/share/unit.h
 
 # For the program and its tests.

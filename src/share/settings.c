@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 #include "share/settings.h"
 
-#include "share/serve/encryption.h"
+#include "share/tls/encryption.h"
 
 #define AT(member) .offset = offsetof(struct share_values, member)
 

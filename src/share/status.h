@@ -14,7 +14,7 @@
 
 #include "folder/folders.h"
 #include "share/containerd/audit.h"
-#include "share/serve/encryption.h"
+#include "share/tls/encryption.h"
 #include "tools/common/console.h"
 
 #define STATUS_TEXT_MAX 440

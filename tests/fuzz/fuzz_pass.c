@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "fuzz.h"
-#include "share/peers/pass.h"
+#include "share/tls/pass.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {

@@ -39,9 +39,9 @@ ORDER = {
     "daemon": ("log", "conf", "store", "net", "control", "web", "service", "state", "load",
                "sockets", "persistence", "cluster", "health", "reload", "api", "startup", "daemon",
                "main"),
-    "share": ("peers", "line", "download", "fetch", "containerd", "serve", "commands", "settings",
-              "config", "key_choice", "status", "unit", "access", "reload_signal", "cmd_fetch",
-              "cmd_progress", "cmd_mirror", "cmd_share", "main"),
+    "share": ("tls", "peers", "line", "download", "fetch", "containerd", "serve", "commands",
+              "settings", "config", "key_choice", "status", "unit", "access", "reload_signal",
+              "cmd_fetch", "cmd_progress", "cmd_mirror", "cmd_share", "main"),
 }
 # Folders that must not include each other, whatever their order.
 APART = {"share/serve": "share/fetch/"}

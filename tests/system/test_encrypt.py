@@ -48,10 +48,9 @@ def make_pass(key, left_s=LIFETIME_S):
 
 def client_hello():
     """The first message of a TLS client that has no pre-shared key."""
-    sent = ssl.MemoryBIO()
+    context, sent = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT), ssl.MemoryBIO()
     with contextlib.suppress(ssl.SSLWantReadError):
-        ssl.create_default_context().wrap_bio(ssl.MemoryBIO(), sent,
-                                              server_hostname="a").do_handshake()
+        context.wrap_bio(ssl.MemoryBIO(), sent, server_hostname="a").do_handshake()
     return sent.read()
 
 
@@ -149,6 +148,9 @@ class Host:
             self.test.assertEqual(list(self.folder.glob("*.part")) + list(self.folder.glob("file")),
                                   [])
         return notes
+
+    def progress(self):
+        return self.start("progress", self.test.hash, "--output", "plain").stdout.read()
 
     def tls(self, ip, name, secret, *options):
         """Starts s_client. Its input goes to the server."""
@@ -257,8 +259,7 @@ class Encrypt(machines.MachinesTest):
         member = Host(self).share(self.key)
         member.key_file.unlink()
         member.fetch()
-        progress = member.start("progress", self.hash, "--output", "plain")
-        self.assertRegex(progress.stdout.read(), rf"{provider.ip}:{PORT}\s.*complete")
+        self.assertRegex(member.progress(), rf"{provider.ip}:{PORT}\s.*complete")
         self.assertTrue(provider.get("127.0.0.1", f"/sha256/{self.hash}").endswith(self.data))
         self.assertEqual(provider.requests("plain"), 0)
         self.assertGreater(provider.requests("first_key"), 0)
@@ -302,6 +303,7 @@ class Encrypt(machines.MachinesTest):
                 self.assertRegex(head.decode(), rf"(?s)^HTTP/1.1 426 .*Keys: {key_id(self.key)}")
                 self.assertEqual(body, b"")
         self.assertIn("it requires a share key: set share.key_file", self.client.fetch(status=6))
+        self.assertIn("it requires a share key", self.client.progress())
         provider.logs(f"refused a connection from {self.client.ip}: it uses plain HTTP")
         provider.service.kill()
         log = provider.log + provider.service.stderr.read()
@@ -314,12 +316,6 @@ class Encrypt(machines.MachinesTest):
         with self.assertRaises((ssl.SSLError, ConnectionResetError)):
             trusting.wrap_socket(self.client.connect(provider.ip))
         provider.logs("it uses TLS without a share key")
-
-    def test_key_of_another_fleet(self):
-        provider = self.provider(self.key)
-        self.assertIn(HANDSHAKE, self.client.share(new_key()).fetch(status=6))
-        provider.logs("it uses a share key that this machine does not have")
-        self.assertEqual(provider.refusals("plain") + provider.requests("first_key"), 0)
 
     def test_expired_and_edited_passes(self):
         provider = self.provider(self.key)
@@ -370,14 +366,18 @@ class Encrypt(machines.MachinesTest):
 
     # ---- Whom a fetch believes ----
 
-    def test_false_provider_with_a_certificate(self):
-        false, requests = Host(self), []
+    def test_providers_without_the_key(self):
+        """One has another fleet's key, one none, and one a certificate that is trusted."""
+        foreign, plain, false, requests = self.provider(new_key()), self.provider(), Host(self), []
         certificate = self.certificate(false.ip)
         false.pose_as_provider(self.web_handler(certificate, requests))
-        trust = ["env", f"CURL_CA_BUNDLE={certificate}"]
-        options = ["--key-file", self.client.write_keys(self.key)]
-        self.assertIn(HANDSHAKE, self.client.fetch(*options, status=6, before=trust))
+        trust = ["env", f"CURL_CA_BUNDLE={certificate}", f"SSL_CERT_FILE={certificate}"]
+        self.assertIn(HANDSHAKE, self.client.share(self.key).fetch(status=6, before=trust))
         self.assertEqual(requests, [])
+        foreign.logs("it uses a share key that this machine does not have")
+        self.assertEqual(foreign.refusals("plain") + foreign.requests("first_key"), 0)
+        self.assertEqual(plain.requests("plain"), 0)
+        self.assertIn("with the same share key", self.client.progress())
 
     def test_url_keeps_its_certificate_checks(self):
         web, requests = Host(self), []
@@ -389,11 +389,6 @@ class Encrypt(machines.MachinesTest):
         self.assertIn("certificate", self.client.fetch(*options, status=1))
         self.assertEqual(requests, [])
         self.client.fetch(*options, before=["env", f"CURL_CA_BUNDLE={certificate}"])
-
-    def test_provider_without_a_key(self):
-        provider = self.provider()
-        self.assertIn(HANDSHAKE, self.client.share(self.key).fetch(status=6))
-        self.assertEqual(provider.requests("plain"), 0)
 
     def test_false_local_service(self):
         provider = self.provider(self.key, encryption="accept")

@@ -102,8 +102,16 @@ static void take_answer(struct rollout_machine *m, const struct line_client *cal
 	/* A web server, or dht 0.3.0, has no reports. */
 	if (call->status == 404 || call->status == 200)
 		m->report.state = m->is_provider ? REPORT_COMPLETE : REPORT_NONE;
+	else if (call->status == PEER_UPGRADE_REQUIRED)
+		strcpy(m->report.reason, "it requires a share key: give it with --key-file");
 	else if (call->status != 0)
 		snprintf(m->report.reason, REPORT_REASON_MAX, "it answered %ld", call->status);
+	else if (call->request.pass > PASS_READY)
+		strcpy(m->report.reason,
+			"not asked: dht share gives no pass here; give the key with --key-file");
+	else if (call->request.pass == PASS_READY)
+		strcpy(m->report.reason, "no answer: is its dht share up, with the same share key, "
+		                         "and this machine in its share.to?");
 	else
 		strcpy(m->report.reason, "no answer: is its dht share up, its port open, and this "
 					 "machine in its share.to?");

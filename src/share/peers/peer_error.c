@@ -5,9 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "share/peers/pass_client.h"
-
-#define UPGRADE_REQUIRED 426
+#include "share/tls/pass_client.h"
 
 static const char *const words[] = {
 	[PEER_ERR_NONE] = "was not asked",
@@ -18,6 +16,7 @@ static const char *const words[] = {
 	[PEER_ERR_UNPROVED] = "answered without an ETag with the file's hash",
 	[PEER_ERR_STOPPED] = "stopped in the middle of the file",
 	[PEER_ERR_LIED] = "sent wrong bytes",
+	[PEER_ERR_NO_PASS] = "was not asked, for lack of a pass",
 	[PEER_ERR_REFUSED] = "closed the connection without an answer",
 	[PEER_ERR_FULL] = "has too many connections",
 };
@@ -46,7 +45,7 @@ const char *peer_error_format(const struct peer_error *t, char out[static PEER_E
 		snprintf(out, PEER_ERROR_TEXT_MAX, "%s %s", at, lacks[t->code].words);
 	else if (t->code == PEER_NO_HANDSHAKE)
 		snprintf(out, PEER_ERROR_TEXT_MAX, "%s failed the TLS handshake", at);
-	else if (t->code == UPGRADE_REQUIRED && t->kind == PEER_ERR_STATUS)
+	else if (t->code == PEER_UPGRADE_REQUIRED && t->kind == PEER_ERR_STATUS)
 		snprintf(out, PEER_ERROR_TEXT_MAX, "%s answered %d: it requires a share key", at,
 			t->code);
 	else if (t->kind == PEER_ERR_UNREACHABLE)
@@ -65,9 +64,10 @@ const char *peer_error_hint(const struct peer_error *t)
 		return t->code == ECONNREFUSED ? "is dht share running there?"
 		                               : "is that machine up?";
 	case PEER_ERR_STATUS:
-		return t->code == UPGRADE_REQUIRED ? "set share.key_file for this machine's dht "
-		                                     "share, or give the key with --key-file"
-		                                   : NULL;
+		return t->code == PEER_UPGRADE_REQUIRED
+		               ? "set share.key_file for this machine's dht "
+		                 "share, or give the key with --key-file"
+		               : NULL;
 	case PEER_ERR_NO_PASS: return lacks[t->code].hint;
 	case PEER_ERR_REFUSED:
 		if (t->code == PEER_NO_HANDSHAKE)

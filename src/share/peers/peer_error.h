@@ -5,8 +5,9 @@
 
 #include "base/addr.h"
 
-#define PEER_ERROR_TEXT_MAX (ADDR_TEXT_MAX + 160)
-#define PEER_NO_HANDSHAKE   (-1)
+#define PEER_ERROR_TEXT_MAX   (ADDR_TEXT_MAX + 160)
+#define PEER_NO_HANDSHAKE     (-1)
+#define PEER_UPGRADE_REQUIRED 426 /* the HTTP status for a plain request where TLS is required */
 
 /* Ordered from least to most informative: if several providers fail, the highest kind is
  * reported. */

@@ -8,7 +8,7 @@
 #include <string.h>
 
 #include "base/hex.h"
-#include "share/peers/peer_tls.h"
+#include "share/tls/peer_tls.h"
 
 static size_t on_header(char *line, size_t one, size_t len, void *arg)
 {

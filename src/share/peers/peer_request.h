@@ -14,7 +14,7 @@
 #include "base/addr.h"
 #include "share/peers/head.h"
 #include "share/peers/peer_error.h"
-#include "share/peers/pass_client.h"
+#include "share/tls/pass_client.h"
 
 /* It must not move between peer_request_init() and peer_request_fini(). */
 struct peer_request {

@@ -10,7 +10,7 @@
 #include "http/exposition.h"
 #include "share/containerd/audit.h"
 #include "share/serve/checkup.h"
-#include "share/serve/encryption.h"
+#include "share/tls/encryption.h"
 
 #define CONNECTIONS 16
 

@@ -12,7 +12,7 @@
 #include "share/serve/agent.h"
 #include "share/serve/checkup.h"
 #include "share/serve/metrics.h"
-#include "share/serve/pass_server.h"
+#include "share/tls/pass_server.h"
 #include "share/serve/reports.h"
 #include "share/serve/throttle.h"
 #include "sys/file_limit.h"
@@ -483,13 +483,21 @@ struct addr service_address(const struct service *s, size_t i)
 	return http_address(s->front->servers[OTHERS], i);
 }
 
-void service_stop(struct service *s)
+void service_halt(struct service *s)
 {
 	if (!s)
 		return;
 	while (s->front)
 		drop_front(s, &s->front);
 	relays_free(s->routes.relays);
+	s->routes.relays = NULL;
+}
+
+void service_stop(struct service *s)
+{
+	if (!s)
+		return;
+	service_halt(s);
 	agent_stop(s->agent);
 	uploads_free(s->routes.uploads);
 	reports_free(s->routes.reports);

@@ -21,7 +21,7 @@
 
 #include "base/addr.h"
 #include "http/http.h"
-#include "share/serve/encryption.h"
+#include "share/tls/encryption.h"
 #include "share/serve/relay.h"
 #include "share/serve/routes.h"
 
@@ -89,7 +89,11 @@ bool service_is_local(const struct service *s);
 /* Returns conf.listen[i], with the port that was actually bound. */
 struct addr service_address(const struct service *s, size_t i);
 
-/* Closes all connections. Call it before lookup_free() and folders_free(). s may be NULL. */
+/* Closes all connections, and starts no more lookups. Call it before lookup_free(), whose cancelled
+ * queries still use the service. s may be NULL. */
+void service_halt(struct service *s);
+
+/* Halts the service, and frees it. Call it before folders_free(). s may be NULL. */
 void service_stop(struct service *s);
 
 #endif

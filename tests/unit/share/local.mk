@@ -10,8 +10,8 @@ tests_unit_share_all_SOURCES = $(unit_main) \
 	tests/unit/share/download/test_ratelimit.c \
 	tests/unit/share/download/test_verify.c \
 	tests/unit/share/peers/test_pace.c \
-	tests/unit/share/peers/test_pass.c \
-	tests/unit/share/serve/test_encryption.c \
+	tests/unit/share/tls/test_pass.c \
+	tests/unit/share/tls/test_encryption.c \
 	tests/unit/share/peers/test_zone.c \
 	tests/unit/share/peers/test_origin_url.c \
 	tests/unit/share/serve/test_upload.c \

@@ -1,18 +1,18 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * pass_server: the side of `dht share` of peers/pass_client.h. It gives a pass to each program that
+ * pass_server: the side of `dht share` of tls/pass_client.h. It gives a pass to each program that
  * connects, and reads nothing. Those are the programs in this network namespace, which can get
  * every file from 127.0.0.1 anyway.
  *
  * It keeps the latest PASS_SERVER_CLIENTS connections. A fetch whose connection is closed asks
  * again.
  */
-#ifndef DHT_SHARE_SERVE_PASS_SERVER_H
-#define DHT_SHARE_SERVE_PASS_SERVER_H
+#ifndef DHT_SHARE_TLS_PASS_SERVER_H
+#define DHT_SHARE_TLS_PASS_SERVER_H
 
 #include <stdbool.h>
 
-#include "share/peers/pass.h"
+#include "share/tls/pass.h"
 
 #define PASS_SERVER_CLIENTS 128
 

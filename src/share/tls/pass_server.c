@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-#include "share/serve/pass_server.h"
+#include "share/tls/pass_server.h"
 
 #include <poll.h>
 #include <sodium.h>
@@ -7,8 +7,8 @@
 #include <sys/eventfd.h>
 #include <unistd.h>
 
-#include "share/peers/pass_client.h"
-#include "share/peers/share_keys.h"
+#include "share/tls/pass_client.h"
+#include "share/tls/share_keys.h"
 #include "sys/thread.h"
 
 #define BIND_MS  1000

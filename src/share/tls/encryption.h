@@ -6,13 +6,13 @@
  * mode "require" also count for connections that were opened earlier. A response that has begun is
  * finished. All functions are thread-safe.
  */
-#ifndef DHT_SHARE_SERVE_ENCRYPTION_H
-#define DHT_SHARE_SERVE_ENCRYPTION_H
+#ifndef DHT_SHARE_TLS_ENCRYPTION_H
+#define DHT_SHARE_TLS_ENCRYPTION_H
 
 #include <pthread.h>
 
 #include "http/http.h"
-#include "share/peers/pass.h"
+#include "share/tls/pass.h"
 
 #define ENCRYPTION_REFUSAL_MAX 400
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-#include "share/peers/share_keys.h"
+#include "share/tls/share_keys.h"
 
 #include <sodium.h>
 #include <string.h>

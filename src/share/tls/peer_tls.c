@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-#include "share/peers/peer_tls.h"
+#include "share/tls/peer_tls.h"
 
 #include <openssl/ssl.h>
 #include <pthread.h>
@@ -8,7 +8,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#include "share/peers/share_keys.h"
+#include "share/tls/share_keys.h"
 
 /* The server follows this order. With AES instructions the first is much the faster. */
 #define CIPHERS "TLS_AES_128_GCM_SHA256:TLS_CHACHA20_POLY1305_SHA256"

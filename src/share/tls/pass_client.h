@@ -2,7 +2,7 @@
 /*
  * pass_client: gets passes from this machine's dht share, so that a fetch needs no key.
  *
- *     dht fetch ── connects, and checks whose socket it is ──▶ dht share (serve/pass_server.h)
+ *     dht fetch ── connects, and checks whose socket it is ──▶ dht share (tls/pass_server.h)
  *               ◀── struct pass_grant ──
  *               ◀── closes the connection when its settings change: the fetch asks again ──
  *
@@ -11,14 +11,14 @@
  * its own user and the service's. Once it has met the socket, only a grant that it believes can
  * make it use plain HTTP.
  */
-#ifndef DHT_SHARE_PEERS_PASS_CLIENT_H
-#define DHT_SHARE_PEERS_PASS_CLIENT_H
+#ifndef DHT_SHARE_TLS_PASS_CLIENT_H
+#define DHT_SHARE_TLS_PASS_CLIENT_H
 
 #include <stdbool.h>
 #include <sys/socket.h>
 #include <sys/un.h>
 
-#include "share/peers/pass.h"
+#include "share/tls/pass.h"
 
 /* The socket's name has a version number, which must change with this struct. */
 struct pass_grant {

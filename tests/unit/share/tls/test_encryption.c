@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-#include "share/serve/encryption.h"
+#include "share/tls/encryption.h"
 #include "../../unit.h"
-#include "share/peers/share_keys.h"
+#include "share/tls/share_keys.h"
 
 static struct encryption_conf conf_of(enum encryption_mode mode, uint8_t first, uint8_t second)
 {

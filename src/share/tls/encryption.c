@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-#include "share/serve/encryption.h"
+#include "share/tls/encryption.h"
 
 #include <sodium.h>
 #include <stdio.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-#include "share/peers/pass.h"
+#include "share/tls/pass.h"
 
 #include <inttypes.h>
 #include <sodium.h>

@@ -8,8 +8,8 @@
  * UNTIL is in Unix seconds. The name crosses the network in the clear. A provider computes the
  * secret from it, and so keeps no state. Who has one pass learns neither the key nor another pass.
  */
-#ifndef DHT_SHARE_PEERS_PASS_H
-#define DHT_SHARE_PEERS_PASS_H
+#ifndef DHT_SHARE_TLS_PASS_H
+#define DHT_SHARE_TLS_PASS_H
 
 #include <stddef.h>
 #include <stdint.h>

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /* share_keys: reads the file with the share keys. It has the form of the cluster's key file
  * (base/clusterkey.h), and the same rules for its permissions (conf/secret.h). */
-#ifndef DHT_SHARE_PEERS_SHARE_KEYS_H
-#define DHT_SHARE_PEERS_SHARE_KEYS_H
+#ifndef DHT_SHARE_TLS_SHARE_KEYS_H
+#define DHT_SHARE_TLS_SHARE_KEYS_H
 
 #include "conf/faults.h"
-#include "share/peers/pass.h"
+#include "share/tls/pass.h"
 
 /* Reads 1 to SHARE_KEYS_MAX keys, which the caller must wipe. Returns 0, or a negative error with
  * messages added to f. `setting` names the file, and may be NULL; `at` is where it was written. */
