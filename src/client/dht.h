@@ -174,9 +174,9 @@ void dht_set_learning(struct dht *d, bool learning);
  * Returns DHT_ERR_RESOLVE when no name resolves. dht_want() calls this by itself. */
 int dht_look_up_again(struct dht *d, uint32_t silent_ms);
 
-/* Adds servers after the known ones, as discovery does. `servers` is spelt as in struct
- * dht_options, and the call blocks while it resolves names. Returns DHT_ERR_ARGUMENT or
- * DHT_ERR_RESOLVE as dht_open() does. */
+/* Adds servers after the known ones, as discovery does. From now on, a request that fails over goes
+ * to these before any other. `servers` is spelt as in struct dht_options, and the call blocks while
+ * it resolves names. Returns DHT_ERR_ARGUMENT or DHT_ERR_RESOLVE as dht_open() does. */
 int dht_add_servers(struct dht *d, const char *servers);
 
 /* Server, round-trip time and tries of the last finished transaction, for diagnostics. */

@@ -230,16 +230,19 @@ static void take_learned(struct dht *d)
 int dht_add_servers(struct dht *d, const char *servers)
 {
 	struct resolved found[REQUESTER_SERVERS_MAX];
+	struct requester_server named[REQUESTER_SERVERS_MAX];
 	int n = servers ? resolve_servers(servers, found, REQUESTER_SERVERS_MAX) : DHT_ERR_ARGUMENT;
 
+	if (n < 0)
+		return n;
 	for (int i = 0; i < n; i++) {
-		struct requester_server one = {.addr = found[i].addr};
+		named[i] = (struct requester_server){.addr = found[i].addr};
 		if (d->base_only)
-			one.local = resolve_local(&found[i]);
-		requester_add_server(d->requester, &one);
+			named[i].local = resolve_local(&found[i]);
 	}
+	requester_set_current(d->requester, requester_add_servers(d->requester, named, (size_t)n));
 	take_learned(d);
-	return n < 0 ? n : 0;
+	return 0;
 }
 
 int dht_look_up_again(struct dht *d, uint32_t silent_ms)

@@ -37,9 +37,15 @@ static bool may_hedge(const struct requester *r, const struct batch *b)
 	       b->requests[0]->cursor == 0;
 }
 
+static uint32_t doubt_of(const struct requester *r, uint32_t i)
+{
+	return r->servers[i].silent + (servers_outdated(r, i) ? UINT8_MAX + 1U : 0);
+}
+
 /* Returns a server that has not got the batch and has not failed recently, or b's own server if
- * there is none. It takes the least silent one. Among equals the caller's servers come first, but
- * a second hedge goes to the last that was learned: the older ones may all have been replaced. */
+ * there is none. It takes the least silent one, and a current one before any other. Among equals
+ * the caller's servers come first, but a second hedge goes to the last that was learned: the older
+ * ones may all have been replaced. */
 static uint32_t hedge_server(const struct requester *r, const struct batch *b)
 {
 	uint32_t start = b->server < r->own_count ? b->server : 0, best = b->server;
@@ -49,7 +55,7 @@ static uint32_t hedge_server(const struct requester *r, const struct batch *b)
 		bool wins_tie = b->hedges > 0 && i >= r->own_count;
 		if (b->asked >> i & 1 || servers_avoided(r, i))
 			continue;
-		if (best == b->server || r->servers[i].silent < r->servers[best].silent + wins_tie)
+		if (best == b->server || doubt_of(r, i) < doubt_of(r, best) + wins_tie)
 			best = i;
 	}
 	return best;

@@ -113,8 +113,14 @@ size_t requester_server_count(const struct requester *r);
 const struct addr *requester_server(const struct requester *r, size_t i);
 uint32_t requester_changes(const struct requester *r);
 
-/* Adds a server to the discovered ones, unless it is known already or the list is full. */
-void requester_add_server(struct requester *r, const struct requester_server *server);
+/* Adds servers to the discovered ones, unless they are known already or the list is full. Returns a
+ * bitmap of their positions in the list. */
+uint64_t requester_add_servers(
+	struct requester *r, const struct requester_server *servers, size_t count);
+
+/* Says which servers were last known to exist, as such a bitmap. When a server fails or is late,
+ * these are asked before the others. */
+void requester_set_current(struct requester *r, uint64_t servers);
 
 /* Sets our source address for server i. */
 void requester_set_local(struct requester *r, size_t i, const struct ip *local);

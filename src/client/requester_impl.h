@@ -192,6 +192,7 @@ struct requester {
 	uint32_t server_count;
 	uint32_t own_count; /* how many of `servers` the caller configured; they come first */
 	uint32_t preferred; /* the server that is asked first */
+	uint64_t current;   /* bitmap from requester_set_current(); 0: none */
 	bool learning;
 	uint32_t learned_from; /* the server that was last asked for other servers */
 	uint64_t learned_us;   /* when learned_from was asked; 0: never */
@@ -246,6 +247,9 @@ struct requester {
 
 /* Whether the server is avoided because it failed lately. */
 bool servers_avoided(const struct requester *r, uint32_t i);
+
+/* Whether the caller has said which servers are current, and this is none of them. */
+bool servers_outdated(const struct requester *r, uint32_t i);
 
 /* Returns a server to fail over to from `from`, one that has not failed recently. Returns `from` if
  * there is none. */

@@ -11,8 +11,11 @@
  *
  * Learning: now and then a server that answers is asked for the others of its cluster. They are put
  * behind the caller's list. When there is no room left, a new server takes the place of a learned
- * one that has failed or is silent, is no longer on the server's list, and is not being asked
- * anything.
+ * one that has failed, is silent or is not current, is no longer on the server's list, and is not
+ * being asked anything.
+ *
+ * The caller may say which servers are current. After a failure these come before all others, so
+ * that no request spends its tries on the many addresses that replaced servers leave behind.
  */
 #include "client/requester_impl.h"
 #include "wire/list.h"
@@ -29,16 +32,17 @@ bool servers_avoided(const struct requester *r, uint32_t i)
 	return r->servers[i].avoid_until_us > r->now.mono_us;
 }
 
-/* Returns the next server after `from` in [first, end), wrapping around, that has not failed
- * recently. Returns `from` if there is none. */
-static uint32_t next_of(const struct requester *r, uint32_t from, uint32_t first, uint32_t end)
+/* Returns the next server after `from` in [first, end), wrapping around, that is in the bitmap
+ * `among` and has not failed recently. Returns `from` if there is none. */
+static uint32_t next_of(
+	const struct requester *r, uint32_t from, uint32_t first, uint32_t end, uint64_t among)
 {
 	uint32_t n = end - first;
 	uint32_t start = from >= first && from < end ? from - first + 1 : 0;
 
 	for (uint32_t k = 0; k < n; k++) {
 		uint32_t i = first + (start + k) % n;
-		if (i != from && !servers_avoided(r, i))
+		if (i != from && among >> i & 1 && !servers_avoided(r, i))
 			return i;
 	}
 	return from;
@@ -46,9 +50,11 @@ static uint32_t next_of(const struct requester *r, uint32_t from, uint32_t first
 
 uint32_t servers_better(const struct requester *r, uint32_t from)
 {
-	uint32_t i = next_of(r, from, 0, r->own_count);
+	uint32_t i = next_of(r, from, 0, r->server_count, r->current);
 
-	return i != from ? i : next_of(r, from, r->own_count, r->server_count);
+	if (i == from)
+		i = next_of(r, from, 0, r->own_count, UINT64_MAX);
+	return i != from ? i : next_of(r, from, r->own_count, r->server_count, UINT64_MAX);
 }
 
 uint32_t servers_next(const struct requester *r, uint32_t from)
@@ -155,9 +161,14 @@ static void mark_not_asked(struct link *ring, uint32_t server)
 		batch_of(l)->asked &= ~(UINT64_C(1) << server);
 }
 
-static bool seems_gone(const struct server *s)
+bool servers_outdated(const struct requester *r, uint32_t i)
 {
-	return s->failures > 0 || s->silent > 0;
+	return r->current != 0 && !(r->current >> i & 1);
+}
+
+static bool seems_gone(const struct requester *r, uint32_t i)
+{
+	return r->servers[i].failures > 0 || r->servers[i].silent > 0 || servers_outdated(r, i);
 }
 
 /* Adds a server, unless it is known. If the list is full, the new server replaces a failed one that
@@ -172,7 +183,7 @@ static bool add_server(struct requester *r, const struct server *one, uint64_t *
 		i = r->server_count++;
 	} else {
 		while (i < REQUESTER_SERVERS_MAX &&
-			(*named >> i & 1 || !seems_gone(&r->servers[i]) || is_used(r, i)))
+			(*named >> i & 1 || !seems_gone(r, i) || is_used(r, i)))
 			i++;
 		if (i == REQUESTER_SERVERS_MAX)
 			return false;
@@ -180,6 +191,7 @@ static bool add_server(struct requester *r, const struct server *one, uint64_t *
 		mark_not_asked(&r->others, i);
 	}
 	r->servers[i] = *one;
+	r->current &= ~(UINT64_C(1) << i);
 	*named |= UINT64_C(1) << i;
 	r->changes++;
 	return true;
@@ -201,10 +213,24 @@ void servers_learn(struct requester *r, uint32_t teller, struct span list)
 			return;
 }
 
-void requester_add_server(struct requester *r, const struct requester_server *server)
+uint64_t requester_add_servers(
+	struct requester *r, const struct requester_server *servers, size_t count)
 {
-	struct server one = {.addr = server->addr, .local = server->local};
 	uint64_t named = 0;
 
-	(void)add_server(r, &one, &named);
+	for (size_t k = 0; k < count; k++) {
+		uint32_t i = find_server(r, &servers[k].addr);
+		if (i < r->server_count)
+			named |= UINT64_C(1) << i;
+	}
+	for (size_t k = 0; k < count; k++) {
+		struct server one = {.addr = servers[k].addr, .local = servers[k].local};
+		(void)add_server(r, &one, &named);
+	}
+	return named;
+}
+
+void requester_set_current(struct requester *r, uint64_t servers)
+{
+	r->current = servers;
 }

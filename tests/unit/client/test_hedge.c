@@ -106,7 +106,7 @@ static void add_server(struct rig *rig, uint16_t port)
 	struct requester_server one = rig->servers[0];
 
 	one.addr.port = port;
-	requester_add_server(rig->r, &one);
+	requester_add_servers(rig->r, &one, 1);
 }
 
 static void hedges_avoid_servers_that_were_replaced(void **state)
@@ -121,6 +121,19 @@ static void hedges_avoid_servers_that_were_replaced(void **state)
 	goes_to(&rig, 'f', "daf");
 	goes_to(&rig, 'e', "fbe");
 	goes_to(&rig, 'c', "ec");
+	rig_stop(&rig);
+}
+
+static void hedges_go_to_current_servers(void **state)
+{
+	struct rig rig;
+
+	(void)state;
+	start(&rig, 3);
+	for (uint16_t port = 1; port <= 3; port++)
+		add_server(&rig, port);
+	requester_set_current(rig.r, 1 << 4);
+	goes_to(&rig, 'e', "ae");
 	rig_stop(&rig);
 }
 
@@ -243,6 +256,7 @@ UNIT_MAIN()
 		cmocka_unit_test(a_hedge_does_not_move_writes),
 		cmocka_unit_test(lookups_return_to_the_first_server),
 		cmocka_unit_test(hedges_avoid_servers_that_were_replaced),
+		cmocka_unit_test(hedges_go_to_current_servers),
 		cmocka_unit_test(writes_and_later_pages_are_not_hedged),
 		cmocka_unit_test(a_hedge_gets_its_cookie_and_its_errors_do_not_count),
 		cmocka_unit_test(a_distant_server_is_not_late),

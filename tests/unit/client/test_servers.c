@@ -68,14 +68,39 @@ static void a_server_that_has_moved(void **state)
 	(void)state;
 	start(&rig, 1, false);
 	asks(&rig, '-', "aaaaaa");
-	requester_add_server(rig.r, &rig.servers[0]);
+	requester_add_servers(rig.r, &rig.servers[0], 1);
 	assert_int_equal(requester_server_count(rig.r), 1);
 	moved.addr.ip = rig.servers[0].addr.ip;
 	moved.addr.ip.b[15] = 77;
-	requester_add_server(rig.r, &moved);
+	requester_add_servers(rig.r, &moved, 1);
 	assert_int_equal(requester_server_count(rig.r), 2);
 	asks(&rig, 'b', "aab");
 	asks(&rig, 'b', "b");
+	rig_stop(&rig);
+}
+
+/* Each upgrade of servers in Kubernetes leaves three dead addresses behind. */
+static void current_servers_come_before_replaced_ones(void **state)
+{
+	struct requester_server three[3];
+	struct rig rig;
+
+	(void)state;
+	start(&rig, 3, false);
+	for (uint16_t upgrade = 0; upgrade < 30; upgrade++) {
+		for (uint16_t i = 0; i < 3; i++) {
+			three[i] = rig.servers[0];
+			three[i].addr.port = (uint16_t)(1 + 3 * upgrade + i);
+		}
+		uint64_t added = requester_add_servers(rig.r, three, 3);
+		assert_int_equal(__builtin_popcountll(added), 3);
+		requester_set_current(rig.r, added);
+		uint32_t next = servers_next(rig.r, 0);
+		assert_in_range(
+			requester_server(rig.r, next)->port, 1 + 3 * upgrade, 3 + 3 * upgrade);
+		if (upgrade == 1)
+			asks(&rig, 'g', "aag");
+	}
 	rig_stop(&rig);
 }
 
@@ -413,6 +438,7 @@ UNIT_MAIN()
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_silent_server_is_waited_for_once),
 		cmocka_unit_test(a_server_that_has_moved),
+		cmocka_unit_test(current_servers_come_before_replaced_ones),
 		cmocka_unit_test(what_is_under_way_leaves_it_too),
 		cmocka_unit_test(longer_each_time_and_at_most_two_minutes),
 		cmocka_unit_test(when_all_fail_all_are_tried),
