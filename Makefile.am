@@ -60,6 +60,7 @@ endif
 if WHOLE
 include $(top_srcdir)/bench/local.mk
 include $(top_srcdir)/tests/boot/local.mk
+include $(top_srcdir)/tests/kubernetes/local.mk
 include $(top_srcdir)/tests/fuzz/local.mk
 include $(top_srcdir)/tests/lint/local.mk
 include $(top_srcdir)/tests/system/local.mk
@@ -120,7 +121,7 @@ if SHARE
 etc_files += share.conf
 endif
 EXTRA_DIST += doc etc/dht.conf etc/share.conf Containerfile .dockerignore container/compose.yaml \
-	container/daemonset.yaml container/dht.conf container/root
+	container/daemonset.yaml container/dht.conf container/root container/chart
 etcdht = $(DESTDIR)$(sysconfdir)/dht
 install-data-local:
 	@set -- $(etc_files); for file; do \

@@ -6,7 +6,7 @@
 
 stages='lint asan smoke stress timing seeds sim mutants model browser others boot days fleet deb
 	tidy compilers asan_system tsan fuzz coverage dist demo debian11 debian13 arm64 image parts
-	new_gcc upgrade'
+	new_gcc upgrade kubernetes'
 
 # Other names of stages.
 do_quick() { do_gate; }
@@ -280,6 +280,23 @@ do_image() {
 		return
 	step 'podman: the system to run it in' python3 -B tests/boot/debian.py trixie:podman &&
 		step 'boot/test_podman' python3 -B tests/boot/test_podman.py
+}
+
+# The Helm chart on real kubelets. Debian has no Kubernetes; without micromamba, PATH must have it.
+do_kubernetes() {
+	say 'the chart on Kubernetes'
+	install image kubernetes || return
+	if command -v micromamba >/dev/null; then
+		step 'Kubernetes and Helm' micromamba create -y -p "$out/kube" --override-channels \
+			-c conda-forge kubernetes-server=1.34 kubernetes-node=1.34 \
+			kubernetes-client=1.34 kubernetes-helm=4 etcd coredns || return
+	fi
+	set -- env PATH="$out/kube/bin:$PATH" DHT_BED= DHT_IMAGE="$out/image.tar" python3 -B
+	step 'kubernetes/test_chart' "$@" tests/kubernetes/test_chart.py
+	step 'a cluster can run here' "$@" tests/kubernetes/bed.py possible &&
+		step 'the image' "$@" tests/boot/containerfile.py "$out/image.tar" || return
+	step 'kubernetes/test_cluster' "$@" tests/kubernetes/test_cluster.py
+	grep -a '^FIGURE: ' "$out/kubernetes-test-cluster.log"
 }
 
 # Another architecture, on this machine: the packages, and the tests of each module in an emulator.

@@ -20,6 +20,7 @@ OTHER_TESTS = {
     ("dht-container.7", "EXAMPLES"): "tests/boot/test_podman.py",
     **{("dht-security.7", section): "tests/system/test_key_changes.py"
        for section in ("SWITCHING TO A SHARE KEY", "CHANGING THE SHARE KEY")},
+    ("dht-container.7", "KUBERNETES"): "tests/kubernetes/test_cluster.py",
     ("dht-share.1", "EXAMPLES"): "tests/boot/test_share.py",
     **{("dht-share-recipes.7", section): "tests/boot/test_recipes.py"
        for section in ("DESCRIPTION", "CONTAINERD", "NIX", "ARIA2", "CURL AND WGET", "NGINX")},

@@ -1,0 +1,118 @@
+{{/* The beginning of every object's name. A Service's name must begin with a letter, and has no dot. */}}
+{{- define "dht.name" -}}
+{{- $name := .Release.Name | replace "." "-" -}}
+{{- ternary $name (printf "dht-%s" $name) (hasPrefix "dht" $name) | trunc 50 | trimAll "-" -}}
+{{- end }}
+
+{{/* The DNS name that resolves to all servers. */}}
+{{- define "dht.servers" -}}
+{{ include "dht.name" . }}-servers.{{ .Release.Namespace }}.svc
+{{- end }}
+
+{{- define "dht.selector" -}}
+app.kubernetes.io/name: dht
+app.kubernetes.io/instance: {{ .Release.Name | quote }}
+{{- end }}
+
+{{- define "dht.labels" -}}
+{{ include "dht.selector" . }}
+app.kubernetes.io/version: {{ .Chart.AppVersion | quote }}
+app.kubernetes.io/managed-by: {{ .Release.Service }}
+{{- end }}
+
+{{/* Not empty if the metrics are on. */}}
+{{- define "dht.metrics" -}}
+{{ if or .Values.metrics.enabled .Values.serviceMonitor.enabled }}yes{{ end }}
+{{- end }}
+
+{{/* One of containerd's paths, or nothing. The argument is (list $ NAME). */}}
+{{- define "dht.path" -}}
+{{- $values := (first .).Values -}}
+{{- $platform := get $values.platforms $values.platform -}}
+{{- if not $platform -}}
+{{- fail (printf "platform must be one of: %s" (keys $values.platforms | sortAlpha | join ", ")) -}}
+{{- end -}}
+{{- with get $values.containerd (last .) | default (get $platform (last .)) }}{{ clean . }}{{ end -}}
+{{- end }}
+
+{{/* ---- Keys ---- */}}
+
+{{- define "dht.secret" -}}
+{{ .Values.existingSecret | default (printf "%s-keys" (include "dht.name" .)) }}
+{{- end }}
+
+{{/*
+The Secret's data: the keys that are installed, or new ones. They are kept in .Release, so that all
+templates see the same new keys.
+*/}}
+{{- define "dht.keys" -}}
+{{- if not (hasKey .Release "dhtKeys") -}}
+{{- $old := (lookup "v1" "Secret" .Release.Namespace (include "dht.secret" .)).data | default dict -}}
+{{- $keys := dict -}}
+{{- range $file, $name := dict "cluster.key" "" "share.key" "" "client.key" "nodes " -}}
+{{- $new := printf "%s%s\n" $name (randBytes 32 | sha256sum) | b64enc -}}
+{{- $_ := set $keys $file (get $old $file | default $new) -}}
+{{- end -}}
+{{- $_ := set .Release "dhtKeys" $keys -}}
+{{- end -}}
+{{- toYaml .Release.dhtKeys -}}
+{{- end }}
+
+{{/* An annotation that replaces the pods when the keys change. */}}
+{{- define "dht.keysChecksum" -}}
+checksum/keys: {{ .Values.existingSecret | default (include "dht.keys" .) | sha256sum | quote }}
+{{- end }}
+
+{{/* The volume with some of the keys. The argument is (list $ FILE...). */}}
+{{- define "dht.keysVolume" -}}
+name: keys
+secret:
+  secretName: {{ include "dht.secret" (first .) | quote }}
+  defaultMode: 288 # 0440
+  items:
+  {{- range rest . }}
+  - { key: {{ . }}, path: {{ . }} }
+  {{- end }}
+{{- end }}
+
+{{/* ---- What all pods and containers have ---- */}}
+
+{{- define "dht.pod" -}}
+automountServiceAccountToken: false
+enableServiceLinks: false
+{{- with .Values.imagePullSecrets }}
+imagePullSecrets: {{ toJson . }}
+{{- end }}
+{{- end }}
+
+{{- define "dht.user" -}}
+runAsUser: 8470
+runAsGroup: 8470
+runAsNonRoot: true
+fsGroup: 8470
+seccompProfile: { type: RuntimeDefault }
+{{- end }}
+
+{{- define "dht.image" -}}
+image: {{ required "name dht's image: --set image=REGISTRY/dht:TAG" .Values.image | quote }}
+imagePullPolicy: {{ .Values.imagePullPolicy }}
+terminationMessagePolicy: FallbackToLogsOnError
+{{- end }}
+
+{{- define "dht.unprivileged" -}}
+allowPrivilegeEscalation: false
+capabilities: { drop: [ALL] }
+readOnlyRootFilesystem: true
+{{- end }}
+
+{{/* containerd's settings belong to root. */}}
+{{- define "dht.root" -}}
+runAsUser: 0
+runAsGroup: 0
+runAsNonRoot: false
+{{- end }}
+
+{{/* Every node shares this small file, and helm test fetches it. */}}
+{{- define "dht.testFile" -}}
+This file is shared for helm test.
+{{- end }}

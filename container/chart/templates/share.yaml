@@ -1,0 +1,112 @@
+{{- $configPath := include "dht.path" (list . "configPath") -}}
+{{- $dockerCerts := include "dht.path" (list . "dockerCerts") -}}
+{{- $share := .Values.share -}}
+apiVersion: apps/v1
+kind: DaemonSet
+metadata:
+  name: {{ include "dht.name" . }}-share
+  namespace: {{ .Release.Namespace | quote }}
+  labels: {{- include "dht.labels" . | nindent 4 }}
+    app.kubernetes.io/component: share
+spec:
+  selector:
+    matchLabels: {{- include "dht.selector" . | nindent 6 }}
+      app.kubernetes.io/component: share
+  updateStrategy:
+    type: RollingUpdate
+    rollingUpdate: { maxUnavailable: {{ toJson $share.maxUnavailable }} }
+  template:
+    metadata:
+      labels: {{- include "dht.labels" . | nindent 8 }}
+        app.kubernetes.io/component: share
+      annotations:
+        kubectl.kubernetes.io/default-container: share
+        checksum/config: {{ include (print .Template.BasePath "/configmap.yaml") . | sha256sum | quote }}
+        {{- include "dht.keysChecksum" . | nindent 8 }}
+        {{- with $share.podAnnotations }}{{ toYaml . | nindent 8 }}{{ end }}
+    spec:
+      {{- include "dht.pod" . | nindent 6 }}
+      # containerd asks 127.0.0.1:8480, which no ordinary pod can reach.
+      hostNetwork: true
+      dnsPolicy: ClusterFirstWithHostNet
+      priorityClassName: {{ $share.priorityClassName | quote }}
+      nodeSelector: {{ toJson $share.nodeSelector }}
+      affinity: {{ toJson $share.affinity }}
+      tolerations: {{ toJson $share.tolerations }}
+      securityContext: {{ mergeOverwrite (include "dht.user" . | fromYaml) $share.podSecurityContext | toJson }}
+      containers:
+      - name: share
+        {{- include "dht.image" . | nindent 8 }}
+        command: [/usr/bin/dht, share]
+        args:
+        - --config=/etc/dht/share.conf
+        - --wait-for-servers
+        - --listen=[$(NODE_IP)]:8480
+        {{- if include "dht.metrics" . }}
+        - --metrics=[$(NODE_IP)]:{{ .Values.metrics.sharePort }}
+        {{- end }}
+        {{- if not $share.settings.zone }}
+        - --zone=$(ZONE)
+        {{- end }}
+        env:
+        - { name: NODE_IP, valueFrom: { fieldRef: { fieldPath: status.hostIP } } }
+        # Kubernetes copies this label from the node since 1.35. Before that, it is empty.
+        - name: ZONE
+          valueFrom: { fieldRef: { fieldPath: "metadata.labels['topology.kubernetes.io/zone']" } }
+        - { name: STATE_DIRECTORY, value: /var/lib/dht-share }
+        ports:
+        - { name: share, containerPort: 8480 }
+        {{- if include "dht.metrics" . }}
+        - { name: metrics, containerPort: {{ .Values.metrics.sharePort }} }
+        {{- end }}
+        # The probes use the socket that containerd uses. A pull waits for a frozen relay until the
+        # kubelet kills it, and then goes on from the registry.
+        startupProbe:
+          httpGet: { host: 127.0.0.1, port: 8480, path: /v1/health }
+          periodSeconds: 2
+          timeoutSeconds: 3
+          failureThreshold: 150
+          terminationGracePeriodSeconds: 1
+        livenessProbe:
+          httpGet: { host: 127.0.0.1, port: 8480, path: /v1/health }
+          periodSeconds: 5
+          timeoutSeconds: 4
+          failureThreshold: 3
+          terminationGracePeriodSeconds: 1
+        resources: {{ toJson $share.resources }}
+        securityContext: {{- include "dht.unprivileged" . | nindent 10 }}
+        volumeMounts:
+        - { name: config, mountPath: /etc/dht, readOnly: true }
+        - { name: config, mountPath: /run/test/file, subPath: test-file, readOnly: true }
+        - { name: keys, mountPath: /run/secrets/dht, readOnly: true }
+        - { name: images, mountPath: /run/images, readOnly: true }
+        - { name: state, mountPath: /var/lib/dht-share }
+      # Only this container can write to the node. It listens at no port, and has no key.
+      - name: mirror
+        {{- include "dht.image" . | nindent 8 }}
+        command: [/usr/bin/dht, mirror, add]
+        args: {{ concat (list "--keep" (print "--dir=" $configPath)) .Values.registries | toJson }}
+        resources: {{ toJson .Values.mirror.resources }}
+        securityContext: {{- include "dht.unprivileged" . | nindent 10 }}
+          {{- include "dht.root" . | nindent 10 }}
+        volumeMounts:
+        - { name: containerd, mountPath: {{ dir $configPath | quote }} }
+        {{- with $dockerCerts }}
+        - { name: docker-certs, mountPath: {{ quote . }}, readOnly: true }
+        {{- end }}
+      volumes:
+      - { name: config, configMap: { name: {{ include "dht.name" . }} } }
+      - {{ include "dht.keysVolume" (list . "share.key" "client.key") | indent 8 | trim }}
+      - { name: state, emptyDir: {} }
+      # If this folder is missing, the pod does not start: the value `platform` is wrong.
+      - name: images
+        hostPath:
+          path: {{ include "dht.path" (list . "root") }}/io.containerd.content.v1.content
+          type: Directory
+      # The folder above config_path: dht checks config.toml there, and removes a config_path that
+      # it has created.
+      - name: containerd
+        hostPath: { path: {{ dir $configPath | quote }}, type: DirectoryOrCreate }
+      {{- with $dockerCerts }}
+      - { name: docker-certs, hostPath: { path: {{ quote . }}, type: DirectoryOrCreate } }
+      {{- end }}

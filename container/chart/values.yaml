@@ -1,0 +1,103 @@
+# The values of dht's chart, with their defaults. Only `image` is required. See dht-container(7).
+
+# The image that the Containerfile builds, such as registry.example/dht:0.4.0.
+image: ""
+imagePullPolicy: IfNotPresent
+# Secrets for pulling that image, such as [{ name: my-registry }].
+imagePullSecrets: []
+
+# Where containerd keeps its files: one of the names under `platforms`, at the end of this file.
+platform: standard
+containerd:
+  # If set, these two override the platform's paths: containerd's settings root and config_path.
+  root: ""
+  configPath: ""
+  # Set this to /etc/docker/certs.d if containerd also reads certificates there. dht then checks that
+  # its mirror hides none of them. Kubernetes creates the folder if it is missing, and leaves it.
+  dockerCerts: ""
+
+# The registries for whose images containerd asks dht, such as [docker.io, "registry.example:5000"].
+# An empty list means all. Whatever is listed, each node offers all its layers to the others.
+registries: []
+
+# Helm generates the keys, and keeps them over an upgrade. Tools that run `helm template`, such as
+# Argo CD, would generate new ones each time. For these, name a Secret of your own with cluster.key,
+# share.key and client.key. After changing it, restart the DaemonSet and the Deployment.
+existingSecret: ""
+
+# One pod on each node shares the node's images, and is containerd's mirror.
+share:
+  # Settings of dht-share.conf(5), without "share.", such as upload_rate: 200M.
+  settings:
+    wait_for_first: 2m
+  # There is no CPU limit, because it would slow down every pull that passes through the node.
+  resources:
+    requests: { cpu: 100m, memory: 64Mi }
+    limits: { memory: 512Mi }
+  priorityClassName: system-node-critical
+  nodeSelector: { kubernetes.io/os: linux }
+  affinity: {}
+  tolerations: [{ operator: Exists }]
+  # How many pods an upgrade replaces at once. Pods on dead nodes count towards this, so a smaller
+  # value can stall the upgrade. A node whose pod is being replaced pulls from the registry.
+  maxUnavailable: 100%
+  podAnnotations: {}
+  # Added to the pod's securityContext, such as seLinuxOptions.
+  podSecurityContext: {}
+
+# The second container of that pod writes containerd's hosts.toml files, and restores them when the
+# pod ends.
+mirror:
+  resources:
+    requests: { cpu: 1m, memory: 8Mi }
+    limits: { memory: 64Mi }
+
+# The servers hold the directory in memory: which node has which layer.
+servers:
+  replicas: 3
+  # Settings of dht.conf(5), such as log.format: json.
+  settings: {}
+  # Records may take half of the memory limit.
+  resources:
+    requests: { cpu: 50m, memory: 64Mi }
+    limits: { memory: 512Mi }
+  priorityClassName: system-cluster-critical
+  nodeSelector: { kubernetes.io/os: linux }
+  # If this is empty, the servers prefer different nodes and zones.
+  affinity: {}
+  # A server on a dead node is replaced after 20 s, instead of Kubernetes' five minutes.
+  tolerations:
+  - { key: node.kubernetes.io/unreachable, operator: Exists, effect: NoExecute, tolerationSeconds: 20 }
+  - { key: node.kubernetes.io/not-ready, operator: Exists, effect: NoExecute, tolerationSeconds: 20 }
+  - { key: CriticalAddonsOnly, operator: Exists }
+  podAnnotations: {}
+
+# Metrics for Prometheus. Anybody who can reach these ports can read them.
+metrics:
+  enabled: false
+  sharePort: 8481 # on each node's address
+  serverPort: 9470
+# A ServiceMonitor for the Prometheus Operator. It also enables the metrics.
+serviceMonitor:
+  enabled: false
+  interval: 30s
+  labels: {}
+
+platforms:
+  standard: &standard
+    root: /var/lib/containerd
+    configPath: /etc/containerd/certs.d
+  aks: *standard
+  eks:
+    root: /var/lib/containerd
+    configPath: /etc/containerd/certs.d
+    dockerCerts: /etc/docker/certs.d
+  gke:
+    root: /var/lib/containerd
+    configPath: /etc/containerd/hosts.d
+  k3s:
+    root: /var/lib/rancher/k3s/agent/containerd
+    configPath: /var/lib/rancher/k3s/agent/etc/containerd/certs.d
+  rke2:
+    root: /var/lib/rancher/rke2/agent/containerd
+    configPath: /var/lib/rancher/rke2/agent/etc/containerd/certs.d

@@ -1,0 +1,151 @@
+# SPDX-License-Identifier: BSD-2-Clause
+"""What Helm makes of the chart and its values, without a cluster."""
+import base64
+import os
+import pathlib
+import re
+import shutil
+import subprocess
+import sys
+import tempfile
+import unittest
+
+import yaml
+
+SOURCE = pathlib.Path(__file__).resolve().parents[2]
+CHART = SOURCE / "container/chart"
+IMAGE = "image=registry.example/dht:1"
+CONTENT = "/io.containerd.content.v1.content"
+
+
+def helm(*words):
+    return subprocess.run(["helm", *map(str, words)], capture_output=True, text=True, timeout=120)
+
+
+def render(*values, release="dht"):
+    """{"KIND/NAME": object}"""
+    done = helm("template", release, CHART, "--set", IMAGE, *(f"--set={one}" for one in values))
+    assert done.returncode == 0, done.stderr
+    return {f"{one['kind']}/{one['metadata']['name']}": one
+            for one in yaml.safe_load_all(done.stdout) if one}
+
+
+def pod_of(item):
+    return item["spec"] if item["kind"] == "Pod" else item["spec"]["template"]["spec"]
+
+
+class ChartTest(unittest.TestCase):
+    def test_lint(self):
+        for values in ((), ("--set", f"{IMAGE},serviceMonitor.enabled=true,existingSecret=ours")):
+            done = helm("lint", "--strict", CHART, *values)
+            self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+
+    def test_its_version_is_dhts(self):
+        version = re.search(r"AC_INIT\(\[dht\], \[(.*?)\]", (SOURCE / "configure.ac").read_text())
+        chart = yaml.safe_load((CHART / "Chart.yaml").read_text())
+        self.assertEqual((chart["version"], chart["appVersion"]), (version[1], version[1]))
+
+    def test_wrong_values_are_named(self):
+        for value, named in (("image=", "--set image="), ("platform=k4s", "k3s, rke2"),
+                             ("servers.replica=5", "replica"), ("servers.replicas=0", "replicas"),
+                             ("registries={https://docker.io}", "registries"),
+                             ("registries={--dir=/etc}", "registries"),
+                             ("containerd.configPath=/etc/certs.d", "configPath"),
+                             ("containerd.root=relative", "root"),
+                             ("share.maxUnavailable=0", "maxUnavailable"),
+                             ("metrics.sharePort=8480", "sharePort")):
+            done = helm("template", CHART, "--set", IMAGE, "--set", value)
+            self.assertNotEqual(done.returncode, 0, value)
+            self.assertIn(named, done.stderr)
+
+    def test_nothing_is_privileged_and_all_has_a_limit(self):
+        pods = [pod_of(one) for one in render().values()
+                if one["kind"] in ("Pod", "DaemonSet", "Deployment")]
+        self.assertEqual(len(pods), 4)
+        for pod in pods:
+            self.assertFalse(pod["automountServiceAccountToken"])
+            self.assertTrue(pod["securityContext"]["runAsNonRoot"])
+            on_node = {volume["name"] for volume in pod.get("volumes", []) if "hostPath" in volume}
+            for container in pod["containers"]:
+                rights = dict(container["securityContext"])
+                is_mirror = container["name"] == "mirror"
+                if container["name"] in ("mirror", "status"):
+                    for name in ("runAsUser", "runAsGroup", "runAsNonRoot"):
+                        del rights[name]
+                self.assertEqual(rights, {"allowPrivilegeEscalation": False,
+                                          "capabilities": {"drop": ["ALL"]},
+                                          "readOnlyRootFilesystem": True})
+                self.assertIn("memory", container["resources"]["limits"])
+                self.assertEqual(is_mirror, any(mount["name"] in on_node and "readOnly" not in mount
+                                                for mount in container.get("volumeMounts", [])))
+
+    def test_keys_are_new_each_time_and_the_pods_follow_them(self):
+        keys, checksums = set(), set()
+        for objects in (render(), render()):
+            keys |= {base64.b64decode(key).split()[-1]
+                     for key in objects["Secret/dht-keys"]["data"].values()}
+            checksums |= {objects[name]["spec"]["template"]["metadata"]["annotations"]
+                          ["checksum/keys"]
+                          for name in ("DaemonSet/dht-share", "Deployment/dht-servers")}
+        self.assertEqual((len(keys), len(checksums)), (6, 2))
+        objects = render("existingSecret=ours")
+        self.assertEqual(objects, render("existingSecret=ours"))
+        self.assertNotIn("dht-keys", str(objects))
+
+    def test_the_paths_of_platforms(self):
+        k3s, rke2 = "/var/lib/rancher/k3s/agent", "/var/lib/rancher/rke2/agent"
+        for values, root, settings in (
+                ("platform=aks", "/var/lib/containerd", "/etc/containerd/certs.d"),
+                ("platform=gke", "/var/lib/containerd", "/etc/containerd/hosts.d"),
+                ("platform=k3s", f"{k3s}/containerd", f"{k3s}/etc/containerd/certs.d"),
+                ("platform=rke2,containerd.root=/data/", "/data", f"{rke2}/etc/containerd/certs.d"),
+                ("containerd.configPath=/etc/cri/hosts/", "/var/lib/containerd", "/etc/cri/hosts")):
+            pod = pod_of(render(values)["DaemonSet/dht-share"])
+            self.assertEqual([one["hostPath"]["path"] for one in pod["volumes"]
+                              if "hostPath" in one], [root + CONTENT, os.path.dirname(settings)])
+            self.assertIn(f"--dir={settings}", pod["containers"][1]["args"])
+
+    def test_dockers_certificates_are_mounted_only_where_they_count(self):
+        self.assertNotIn("/etc/docker", str(render()))
+        for value in ("platform=eks", "containerd.dockerCerts=/etc/docker/certs.d"):
+            mirror = pod_of(render(value)["DaemonSet/dht-share"])["containers"][1]
+            self.assertIn({"name": "docker-certs", "mountPath": "/etc/docker/certs.d",
+                           "readOnly": True}, mirror["volumeMounts"])
+
+    def test_settings_of_each_type(self):
+        objects = render("share.settings.connections=2000", "share.settings.to={10.0.0.0/8}",
+                         r'share.settings.zone=a"b', r"servers.settings.log\.format=json",
+                         r"servers.settings.clients\.allow={10.0.0.0/8,::1}",
+                         r"servers.settings.cluster\.confirm_misses=false")
+        for line in ("connections = 2000;", 'to = ["10.0.0.0/8"];', r'zone = "a\"b";',
+                     'wait_for_first = "2m";'):
+            self.assertIn(line, objects["ConfigMap/dht"]["data"]["share.conf"])
+        self.assertLess({"--set=log.format=json", "--set=clients.allow=10.0.0.0/8,::1",
+                         "--set=cluster.confirm_misses=false"},
+                        set(pod_of(objects["Deployment/dht-servers"])["containers"][0]["args"]))
+        with tempfile.NamedTemporaryFile("w") as file:  # numbers in a file are floats to Helm
+            print("servers: { settings: { records.max_records: 5000000 } }", file=file, flush=True)
+            self.assertIn("=records.max_records=5000000",
+                          helm("template", CHART, "--set", IMAGE, "-f", file.name).stdout)
+
+    def test_the_service_monitor_finds_both_kinds_of_pod(self):
+        self.assertNotIn("metrics", str(render()))
+        objects = render("serviceMonitor.enabled=true")
+        monitor = objects["ServiceMonitor/dht"]["spec"]
+        for name in ("Service/dht-share", "Service/dht-servers"):
+            self.assertLessEqual(monitor["selector"]["matchLabels"].items(),
+                                 objects[name]["metadata"]["labels"].items())
+            self.assertIn(monitor["endpoints"][0]["port"],
+                          [port["name"] for port in objects[name]["spec"]["ports"]])
+
+    def test_any_release_name_gives_valid_names(self):
+        for release in ("1", "images.prod", "x" * 53):
+            for name in render("metrics.enabled=true", release=release):
+                self.assertRegex(name, r"^\w+/[a-z][a-z0-9-]{0,61}[a-z0-9]$")
+
+
+if __name__ == "__main__":
+    if not shutil.which("helm"):
+        print("SKIP: helm is not in PATH")
+        sys.exit(77)
+    unittest.main(verbosity=2)
