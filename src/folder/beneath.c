@@ -152,14 +152,14 @@ int beneath_stat(int folder, const char *path, struct stat *st)
 	return err;
 }
 
-bool beneath_path_of(int fd, char path[static PATH_MAX])
+bool beneath_path_of(int fd, char target[static PATH_MAX])
 {
-	char link[32];
+	char proc[32];
 
-	snprintf(link, sizeof(link), "/proc/self/fd/%d", fd);
-	ssize_t len = readlink(link, path, PATH_MAX - 1);
-	path[len > 0 ? len : 0] = '\0';
-	return path[0] == '/';
+	snprintf(proc, sizeof(proc), "/proc/self/fd/%d", fd);
+	ssize_t len = readlink(proc, target, PATH_MAX - 1);
+	target[len > 0 ? len : 0] = '\0';
+	return target[0] == '/';
 }
 
 uint64_t beneath_place(int folder)

@@ -72,8 +72,8 @@ enum beneath_writers { BENEATH_COMPLETE, BENEATH_WRITTEN, BENEATH_UNKNOWN };
 enum beneath_writers beneath_writers(int fd);
 
 /* Writes the absolute path that an open file has now. Returns false if it has none, like a pipe,
- * or if /proc is not mounted; `path` is a string even then. */
-bool beneath_path_of(int fd, char path[static PATH_MAX]);
+ * or if /proc is not mounted; `target` is a string even then. */
+bool beneath_path_of(int fd, char target[static PATH_MAX]);
 
 /* Like lstat(), for a path below folder. Returns 0, or -1 with errno. */
 int beneath_stat(int folder, const char *path, struct stat *st);
