@@ -44,6 +44,7 @@ def figure(text):
 class ClusterTest(unittest.TestCase):
     """Each test starts with five nodes, on which the chart is installed as `dht` in the namespace
     dht. The test's own pods are in the namespace default."""
+    without_chart = ()  # the tests that start without it
 
     @classmethod
     def setUpClass(cls):
@@ -64,9 +65,14 @@ class ClusterTest(unittest.TestCase):
                 self.remove_node(name_of(node))
         self.add_nodes(*(node for node in NODES if not self.bed.pid(node)))
         installed = self.helm("get", "values", "dht", "-o", "json", check=False)
-        if installed.returncode or json.loads(installed.stdout) != {"image": self.image.name}:
+        is_wanted = self._testMethodName not in self.without_chart
+        is_right = is_wanted and json.loads(installed.stdout or "{}") == {"image": self.image.name}
+        if installed.returncode == 0 and not is_right:
+            self.uninstall()
+        if is_wanted and not is_right:
             self.install()
-        self.await_dht()
+        if is_wanted:
+            self.await_dht()
 
     def tearDown(self):
         print(f"{time.monotonic() - self.began:.0f} s ", end="", file=sys.stderr)

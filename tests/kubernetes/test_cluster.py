@@ -38,6 +38,7 @@ def commands_in(document, section=None):
 
 class KubernetesTest(cluster.ClusterTest):
     """The tests run in the order of their numbers, which saves starts of nodes."""
+    without_chart = ("test_12_the_plain_daemon_set_is_updated_after_a_scale_in",)
 
     def keys(self):
         return json.loads(self.kubectl("get", "secret", "-n", "dht", "dht-keys", "-o",
@@ -154,10 +155,12 @@ class KubernetesTest(cluster.ClusterTest):
     def test_07_pulls_succeed_while_dht_is_killed(self):
         image = self.registry.new_image(2 * MB)
         self.run_on(image.name, ["node1"])
-        # Without DNS, the next dht share that the kubelet starts waits, and does not listen.
-        no_dns = ["OUTPUT", "-p", "udp", "--dport", "53", "-j", "DROP"]
-        self.bed.run("node3", "iptables", "-A", *no_dns)
+        # The kubelet starts another at once. With neither DNS nor a list of servers, that one
+        # waits, and its port stays closed.
+        self.bed.run("node3", "iptables", "-A", "OUTPUT", "-p", "udp", "-j", "DROP")
         self.addCleanup(self.bed.run, "node3", "iptables", "-F", "OUTPUT")
+        for path in (self.bed.folder / "node3/var/lib/kubelet").glob("pods/*/*/*/state/servers"):
+            path.unlink()
         self.bed.run("node3", "kill", "-KILL", self.share_pid("node3"))
         pod, = self.run_on(image.name, ["node3"])
         self.assertEqual(self.pull_errors(pod), [])
@@ -308,7 +311,6 @@ class KubernetesTest(cluster.ClusterTest):
         self.helm("test", "dht")
 
     def test_12_the_plain_daemon_set_is_updated_after_a_scale_in(self):
-        self.uninstall()
         self.kubectl("create", "secret", "generic", "dht", "--from-literal",
                      f"cluster.key={os.urandom(32).hex()}")
         manifest = (bed.SOURCE / "container/daemonset.yaml").read_text()
