@@ -27,7 +27,8 @@ existingSecret: ""
 
 # One pod on each node shares the node's images, and is containerd's mirror.
 share:
-  # Settings of dht-share.conf(5), without "share.", such as upload_rate: 200M.
+  # Settings of dht-share.conf(5), without "share.", such as upload_rate: 200M. The chart decides
+  # on folders, listen, metrics, key_file and encryption.
   settings:
     wait_for_first: 2m
   # There is no CPU limit, because it would slow down every pull that passes through the node.
@@ -55,7 +56,7 @@ mirror:
 # The servers hold the directory in memory: which node has which layer.
 servers:
   replicas: 3
-  # Settings of dht.conf(5), such as log.format: json.
+  # Settings of dht.conf(5), such as log: { format: json }.
   settings: {}
   # Records may take half of the memory limit.
   resources:

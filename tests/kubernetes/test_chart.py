@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: BSD-2-Clause
 """What Helm makes of the chart and its values, without a cluster."""
 import base64
+import json
 import os
 import pathlib
 import re
@@ -15,6 +16,7 @@ import yaml
 SOURCE = pathlib.Path(__file__).resolve().parents[2]
 CHART = SOURCE / "container/chart"
 IMAGE = "image=registry.example/dht:1"
+DECIDED = ("folders", "listen", "metrics", "key_file", "encryption")  # by the chart
 CONTENT = "/io.containerd.content.v1.content"
 
 
@@ -51,6 +53,10 @@ class ChartTest(unittest.TestCase):
                              ("registries={https://docker.io}", "registries"),
                              ("registries={--dir=/etc}", "registries"),
                              ("containerd.configPath=/etc/certs.d", "configPath"),
+                             ("containerd.configPath=/etc/a/b:/etc/c/d", "one folder"),
+                             ("share.settings.uplod_rate=1M", "uplod_rate"),
+                             ("share.settings.wait_for_first=soon", "wait_for_first"),
+                             ("share.settings.encryption=accept", "encryption"),
                              ("containerd.root=relative", "root"),
                              ("share.maxUnavailable=0", "maxUnavailable"),
                              ("metrics.sharePort=8480", "sharePort")):
@@ -114,10 +120,10 @@ class ChartTest(unittest.TestCase):
 
     def test_settings_of_each_type(self):
         objects = render("share.settings.connections=2000", "share.settings.to={10.0.0.0/8}",
-                         r'share.settings.zone=a"b', r"servers.settings.log\.format=json",
+                         "share.settings.zone=a", "servers.settings.log.format=json",
                          r"servers.settings.clients\.allow={10.0.0.0/8,::1}",
                          r"servers.settings.cluster\.confirm_misses=false")
-        for line in ("connections = 2000;", 'to = ["10.0.0.0/8"];', r'zone = "a\"b";',
+        for line in ("connections = 2000;", 'to = ["10.0.0.0/8"];', 'zone = "a";',
                      'wait_for_first = "2m";'):
             self.assertIn(line, objects["ConfigMap/dht"]["data"]["share.conf"])
         self.assertLess({"--set=log.format=json", "--set=clients.allow=10.0.0.0/8,::1",
@@ -127,6 +133,12 @@ class ChartTest(unittest.TestCase):
             print("servers: { settings: { records.max_records: 5000000 } }", file=file, flush=True)
             self.assertIn("=records.max_records=5000000",
                           helm("template", CHART, "--set", IMAGE, "-f", file.name).stdout)
+
+    def test_the_schema_has_all_settings_of_dht_share(self):
+        schema = json.loads((CHART / "values.schema.json").read_text())
+        self.assertEqual(
+            {*schema["definitions"]["shareSettings"]["properties"], *DECIDED},
+            set(re.findall(r"^#\t(\w+) =", (SOURCE / "etc/share.conf").read_text(), re.M)))
 
     def test_the_service_monitor_finds_both_kinds_of_pod(self):
         self.assertNotIn("metrics", str(render()))

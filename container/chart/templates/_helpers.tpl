@@ -35,6 +35,18 @@ app.kubernetes.io/managed-by: {{ .Release.Service }}
 {{- with get $values.containerd (last .) | default (get $platform (last .)) }}{{ clean . }}{{ end -}}
 {{- end }}
 
+{{/* Copies nested settings into a dict, under names with dots. The argument is (list DICT PREFIX MAP). */}}
+{{- define "dht.flatten" -}}
+{{- range $name, $value := last . -}}
+{{- $path := print (index $ 1) $name -}}
+{{- if kindIs "map" $value -}}
+{{- include "dht.flatten" (list (first $) (print $path ".") $value) -}}
+{{- else -}}
+{{- $_ := set (first $) $path $value -}}
+{{- end -}}
+{{- end -}}
+{{- end }}
+
 {{/* ---- Keys ---- */}}
 
 {{- define "dht.secret" -}}

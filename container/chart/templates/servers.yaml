@@ -1,6 +1,6 @@
 {{- $servers := .Values.servers -}}
 {{- $settings := dict "listen.workers" 2 "storage.mode" "off" "cluster.forget_after" "30s" -}}
-{{- range $name, $value := $servers.settings }}{{ $_ := set $settings $name $value }}{{ end -}}
+{{- include "dht.flatten" (list $settings "" $servers.settings) -}}
 # The servers have no identity and no disk. A new one copies the records from the others, and if all
 # are lost, the nodes announce their layers again.
 apiVersion: apps/v1

@@ -1,6 +1,17 @@
 {{- $configPath := include "dht.path" (list . "configPath") -}}
 {{- $dockerCerts := include "dht.path" (list . "dockerCerts") -}}
 {{- $share := .Values.share -}}
+{{- if not (regexMatch "^(/[A-Za-z0-9_.@+-]+){3,}$" $configPath) }}
+{{- fail "containerd.configPath must be one folder, at least three levels deep, because the folder above it is mounted. For /etc/docker/certs.d, see containerd.dockerCerts" }}
+{{- end }}
+{{- range .Values.registries }}
+{{- if not (regexMatch `^([A-Za-z0-9][A-Za-z0-9.-]*|\[[0-9a-fA-F:]+\])(:[0-9]+)?$` .) }}
+{{- fail (printf "registries: write %q as in an image's name, such as ghcr.io or registry.example:5000" .) }}
+{{- end }}
+{{- end }}
+{{- if eq (int .Values.metrics.sharePort) 8480 }}
+{{- fail "metrics.sharePort: port 8480 is taken by the shared layers" }}
+{{- end -}}
 apiVersion: apps/v1
 kind: DaemonSet
 metadata:
