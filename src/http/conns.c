@@ -103,6 +103,8 @@ static bool fits_all(struct conns *c, struct conn *new)
 		loser = conn_of(c->idle.next);
 	else if (c->count > c->limit)
 		loser = find_greedy(c, new);
+	if (loser && loser != new && c->evicted)
+		c->evicted(c->arg, &loser->client);
 	if (loser && loser != new)
 		end(c, loser);
 	return loser != new;

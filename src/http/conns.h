@@ -43,9 +43,12 @@ struct conns {
 	unsigned count, limit;
 	bool retired;  /* conns_retire() was called */
 	uint64_t sent; /* bytes sent on connections that have left `open` */
-	/* The caller may set these two after conns_init(). */
-	unsigned each;              /* most connections from one IP address; 0: no limit */
-	const char *refusal;        /* text sent to a refused connection; NULL: none */
+	/* The caller may set these four after conns_init(). */
+	unsigned each;       /* most connections from one IP address; 0: no limit */
+	const char *refusal; /* text sent to a refused connection; NULL: none */
+	/* Reports an eviction by the total limit, with the lock held. May be NULL. */
+	void (*evicted)(void *arg, const struct ip *client);
+	void *arg;
 	uint8_t key[KEYED_KEY_LEN]; /* random key for conn.source */
 	uint64_t idle_ms;
 	uint32_t slowest; /* the lowest speed allowed, in bytes per second */

@@ -47,10 +47,13 @@ static bool settle(const struct demux *d, const struct waiting *w)
 	return true;
 }
 
-static void drop_oldest(struct demux *d)
+static void drop_oldest(struct demux *d, bool for_room)
 {
-	if (!settle(d, &d->waiting[0]))
+	if (!settle(d, &d->waiting[0])) {
+		if (for_room && d->conf.evicted)
+			d->conf.evicted(d->conf.arg, &d->waiting[0].client.ip);
 		close(d->waiting[0].fd);
+	}
 	memmove(d->waiting, d->waiting + 1, --d->count * sizeof(*d->waiting));
 }
 
@@ -73,7 +76,7 @@ static bool accept_one(struct demux *d)
 		close(w.fd);
 	} else if (!settle(d, &w)) {
 		if (d->count == DEMUX_WAITING)
-			drop_oldest(d);
+			drop_oldest(d, true);
 		d->waiting[d->count++] = w;
 	}
 	return true;
@@ -96,7 +99,7 @@ static void poll_once(struct demux *d)
 			d->waiting[kept++] = d->waiting[i];
 	d->count = kept;
 	while (d->count > 0 && clock_left_ms(d->waiting[0].end_ms) == 0)
-		drop_oldest(d);
+		drop_oldest(d, false);
 	for (int i = 0; i < BATCH && fds[1].revents && !d->retired && accept_one(d); i++)
 		;
 }

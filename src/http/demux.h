@@ -25,6 +25,8 @@ struct demux_conf {
 	bool (*allow)(void *arg, const struct addr *client); /* false: close it at once */
 	/* Takes ownership of a connection, which does not block. */
 	void (*take)(void *arg, int fd, const struct addr *client, bool is_tls);
+	/* Reports a connection that is closed to make room. May be NULL. */
+	void (*evicted)(void *arg, const struct ip *client);
 	void *arg;
 };
 

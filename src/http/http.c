@@ -213,6 +213,11 @@ static bool is_taken(
 	return verdict == CONNS_TAKEN;
 }
 
+static void on_evicted(void *listener, const struct ip *client)
+{
+	turn_away(listener, &(struct addr){.ip = *client}, HTTP_UNPROVED);
+}
+
 static bool is_allowed(void *arg, const struct addr *client)
 {
 	struct listener *l = arg;
@@ -532,7 +537,7 @@ static bool start_tls(struct listener *l)
 		l->conns.limit + 2 * l->unproved.limit, options);
 	if (l->tls_daemon && start_plain(l, false))
 		l->demux = demux_start(&(struct demux_conf){
-			l->fd, l->conns.idle_ms, is_allowed, http_tls_take, l});
+			l->fd, l->conns.idle_ms, is_allowed, http_tls_take, on_evicted, l});
 	return l->demux;
 }
 
@@ -546,6 +551,8 @@ int http_listener_start(struct listener *l)
 	l->conns.refusal = REFUSAL;
 	conns_init(&l->unproved,
 		conf->connections > UNPROVED_MIN ? conf->connections : UNPROVED_MIN, idle_ms, 0);
+	l->unproved.evicted = on_evicted;
+	l->unproved.arg = l;
 	l->is_started = true;
 	if (conf->tls.find_secret ? start_tls(l) : start_plain(l, true))
 		return 0;

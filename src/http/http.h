@@ -65,6 +65,7 @@ enum http_refusal {
 	HTTP_UNKNOWN_KEY, /* this and the next are for find_secret() */
 	HTTP_EXPIRED,
 	HTTP_WRONG_SECRET, /* it does not have the secret of its identity */
+	HTTP_UNPROVED,     /* newer connections have evicted it before it had proved anything */
 	HTTP_REFUSALS
 };
 

@@ -15,8 +15,8 @@
 	"NORMAL:-VERS-ALL:+VERS-TLS1.3:-KX-ALL:+ECDHE-PSK:-CIPHER-ALL:+AES-128-GCM:"               \
 	"+CHACHA20-POLY1305"
 
-/* GnuTLS calls this for each identity that the client offers, until one has a secret. It then
- * checks that identity's binder, and ends the handshake if it is wrong. */
+/* GnuTLS calls this for the client's first identity whose ticket age is 0, and ends the handshake
+ * if that has no secret or a wrong binder. The age follows the identity, and so terminates it. */
 static int on_identity(void *arg, const struct MHD_Connection *connection, const char *identity,
 	void **secret, size_t *size)
 {

@@ -96,10 +96,19 @@ static int take_keys(struct share_config *o, const struct share_args *args, stru
 	if (*file)
 		return share_config_read_keys(
 			file, at, args->key_file ? NULL : KEY_SETTING, &o->encryption.keys, c);
-	if (args->key_file || args->encryption)
+	if (args->key_file || (args->encryption && !o->from_file))
 		return fault_set(&c->fault, EXIT_USAGE, "usage", "give --key-file FILE", "%s",
 			args->key_file ? "the name of the key's file is empty"
 				       : "--encryption needs a key");
+	/* Outside the unit, --check cannot see its credentials. */
+	if (share_settings_demand_key(&o->sources, &o->conf) && !args->check)
+		return fault_set(&c->fault, EXIT_BAD_CONFIG, "config",
+			"set " KEY_SETTING ", or give the service the credential " KEY_CREDENTIAL,
+			"share.encryption is \"%s\", but there is no key",
+			encryption_mode_names[o->encryption.mode]);
+	if (share_settings_demand_key(&o->sources, &o->conf))
+		console_warn(c, "warning: " KEY_SETTING " is not set, so the service starts only "
+		                                        "with the credential " KEY_CREDENTIAL);
 	return 0;
 }
 

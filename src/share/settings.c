@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 #include "share/settings.h"
 
+#include <string.h>
+
 #include "share/tls/encryption.h"
 
 #define AT(member) .offset = offsetof(struct share_values, member)
@@ -22,7 +24,8 @@ static const struct setting settings[] = {
 		.help = "With a share key: the steps by which a running fleet switches over. "
 			"\"accept\" serves both plain HTTP and TLS, \"use\" also asks others by "
 			"TLS, "
-			"and \"require\" serves plain HTTP only to loopback addresses."},
+			"and \"require\" serves plain HTTP only to loopback addresses. "
+			"If it is set to one of these two, a missing key is an error."},
 	{"share.listen", SETTING_ENDPOINTS, 0, 16, AT(listen), .live = true, .initial = "()",
 		.help = "The addresses and ports to listen on, such as \"192.0.2.7:8480\". If the "
 			"list is empty, port 8480 of this machine's addresses in the networks of "
@@ -104,3 +107,12 @@ const struct setting_table share_settings = {
 	.other_names = dhtd_names,
 	.other_file = "dht.conf, which dhtd reads",
 };
+
+bool share_settings_demand_key(const struct conf_sources *sources, const struct share_values *v)
+{
+	size_t row = 0;
+
+	while (strcmp(settings[row].path, "share.encryption") != 0)
+		row++;
+	return sources->from[row].file && v->encryption != ENCRYPTION_ACCEPT;
+}

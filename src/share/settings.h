@@ -4,7 +4,7 @@
 #ifndef DHT_SHARE_SETTINGS_H
 #define DHT_SHARE_SETTINGS_H
 
-#include "conf/setting.h"
+#include "conf/reader.h"
 
 #define CONF_SHARE_FILE DHT_SYSCONFDIR "/dht/share.conf"
 
@@ -28,5 +28,8 @@ struct share_values {
 };
 
 extern const struct setting_table share_settings;
+
+/* Whether share.encryption is set to a mode that sends by TLS, and is not just its default. */
+bool share_settings_demand_key(const struct conf_sources *sources, const struct share_values *v);
 
 #endif

@@ -99,6 +99,7 @@ const char *status_refusal(enum http_refusal why, bool from_file)
 		[HTTP_UNKNOWN_KEY] = "it uses a share key that this machine does not have",
 		[HTTP_EXPIRED] = "its pass has expired, or one of the two clocks is wrong",
 		[HTTP_WRONG_SECRET] = "its pass is forged or damaged",
+		[HTTP_UNPROVED] = "it had not finished its handshake, and too many others wait",
 	};
 
 	return why == HTTP_NOT_ALLOWED && !from_file ? "it is in no network of --to" : reasons[why];

@@ -361,6 +361,7 @@ class Encrypt(machines.MachinesTest):
         provider = self.provider(self.key)
         provider.key_file.write_text("")
         provider.reload(key_file="key", status=78)
+        provider.reload(encryption="require", status=78)
         self.assertIn(b" 426 ", self.client.get(provider.ip, f"/sha256/{self.hash}"))
         self.client.fetch("--key-file", self.client.write_keys(self.key))
 
@@ -390,13 +391,35 @@ class Encrypt(machines.MachinesTest):
         self.assertEqual(requests, [])
         self.client.fetch(*options, before=["env", f"CURL_CA_BUNDLE={certificate}"])
 
+    def with_settings(self, text):
+        """Returns a command prefix that gives the machine this share.conf."""
+        etc, top = test_init.settings_folder(), pathlib.Path(tempfile.mkdtemp(dir=self.folder))
+        above = next(folder for folder in etc.parents if folder.exists())
+        file = top / "upper" / etc.relative_to(above) / "share.conf"
+        file.parent.mkdir(parents=True)
+        file.write_text(f"share: {{ {text} }};")
+        (top / "work").mkdir()
+        before = ["unshare", "--mount", "sh", "-c",
+                  'mount -t overlay -o "$0" none "$1" && shift && exec "$@"',
+                  f"lowerdir={above},upperdir={top}/upper,workdir={top}/work", above]
+        if subprocess.run([*before, "true"], capture_output=True, check=False).returncode != 0:
+            self.skipTest("there is no overlay file system here")
+        return before
+
     def test_false_local_service(self):
-        provider = self.provider(self.key, encryption="accept")
-        heard = self.client.pose_as_service(lambda: (0, ("", b"")), pwd.getpwnam("nobody").pw_uid)
-        self.assertIn("another user's program poses as", self.client.fetch(status=6))
-        self.assertEqual(set(lab.wait_for(lambda: heard, "the fetch has come")), {b""})
-        self.client.share(self.key).logs("another program has their socket")
-        self.assertEqual(provider.requests("plain") + provider.requests("first_key"), 0)
+        provider, keyed = self.provider(self.key, encryption="accept"), 'key_file = "k";'
+        grants = [(0, ("", b"")), (LIFETIME_S, make_pass(self.key))]
+        heard = self.client.pose_as_service(lambda: grants[0], pwd.getpwnam("nobody").pw_uid)
+        self.client.configure([self.key], {})
+        self.assertIn("another user's program has the socket",
+                      self.ends(self.client.start("share", "--config", self.client.conf), 1))
+        self.assertIn("an untrusted user has the socket",
+                      self.client.fetch(status=6, before=self.with_settings(keyed)))
+        self.assertEqual(provider.requests("plain"), 0)
+        del grants[0]
+        self.client.fetch()  # on a machine without a key it changes nothing
+        self.assertEqual(provider.requests("first_key"), 0)
+        self.assertEqual(set(lab.wait_for(lambda: heard, "a fetch has come")), {b""})
 
     @lab.stress
     def test_service_that_hangs(self):
@@ -407,17 +430,9 @@ class Encrypt(machines.MachinesTest):
 
     def test_service_that_should_run(self):
         provider = self.provider(self.key, encryption="use")
-        etc, upper, work = test_init.settings_folder(), self.folder / "upper", self.folder / "work"
-        above = next(folder for folder in etc.parents if folder.exists())
-        (upper / etc.relative_to(above)).mkdir(parents=True)
-        (upper / etc.relative_to(above) / "share.conf").write_text('share: { key_file = "k"; };')
-        work.mkdir()
-        before = ["unshare", "--mount", "sh", "-c",
-                  'mount -t overlay -o "$0" none "$1" && shift && exec "$@"',
-                  f"lowerdir={above},upperdir={upper},workdir={work}", above]
-        if subprocess.run([*before, "true"], capture_output=True, check=False).returncode != 0:
-            self.skipTest("there is no overlay file system here")
-        self.assertIn("dht share is not running", self.client.fetch(status=6, before=before))
+        for text in ('key_file = "k";', 'encryption = "use";'):
+            self.assertIn("dht share is not running",
+                          self.client.fetch(status=6, before=self.with_settings(text)))
         self.assertEqual(provider.requests("plain"), 0)
 
     # ---- A fetch that is running ----
@@ -470,10 +485,12 @@ class Encrypt(machines.MachinesTest):
         provider = self.provider(self.key, connections=8, client_connections=4, idle="1h")
         # From the member's own address: silent ones, and ones that stop within the handshake.
         for start in (b"", client_hello()[:20]):
-            crowd = [self.client.connect(provider.ip) for _ in range(300)]
-            for connection in crowd:
-                connection.sendall(start)
-            self.assertEqual(read_all(crowd[0]), b"")
+            crowd = []
+            for _ in range(300):
+                crowd.append(self.client.connect(provider.ip))
+                crowd[-1].sendall(start)
+            self.assertTrue(select.select(crowd, [], [], lab.PATIENCE)[0])
+        provider.logs("it had not finished its handshake")
         self.client.fetch("--key-file", self.client.write_keys(self.key))
 
     def test_member_at_its_limit_is_told_so(self):

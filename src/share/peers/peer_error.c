@@ -29,9 +29,10 @@ static const struct {
 			"start dht-share.service, or give the key with --key-file"},
 	[PASS_NO_ANSWER] = {"was not asked: this machine's dht share gives no pass",
 		"restart dht-share.service, or give the key with --key-file"},
-	[PASS_FALSE_SERVICE] = {"was not asked: another user's program poses as this machine's dht "
-				"share",
-		"find it with ss -xlp | grep dht-share/1/pass, or give the key with --key-file"},
+	[PASS_FALSE_SERVICE] = {"was not asked: an untrusted user has the socket of this machine's "
+                                "dht share",
+		"find the program with ss -xlp | grep dht-share/1/pass. In a user namespace the "
+                "real service looks so too: give the key with --key-file there"},
 };
 
 const char *peer_error_format(const struct peer_error *t, char out[static PEER_ERROR_TEXT_MAX])

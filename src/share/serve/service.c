@@ -12,6 +12,7 @@
 #include "share/serve/agent.h"
 #include "share/serve/checkup.h"
 #include "share/serve/metrics.h"
+#include "share/tls/pass_client.h"
 #include "share/tls/pass_server.h"
 #include "share/serve/reports.h"
 #include "share/serve/throttle.h"
@@ -353,26 +354,38 @@ static bool stands_for_machine(const struct service_conf *conf)
 	return conf->listen_count == 0;
 }
 
-/* Starts, updates or stops the pass server. */
-static void offer_passes(struct service *s, const struct service_conf *conf)
+static bool gives_passes(const struct service_conf *conf)
 {
-	const struct encryption_conf *e = encryption_of(conf);
+	return encryption_of(conf)->keys.count > 0 && stands_for_machine(conf);
+}
+
+/* Starts the pass server if `conf` needs one, with the keys that are in use so far. Without its
+ * socket fetches might use plain HTTP, unless another service that they believe has it. */
+static int start_passes(
+	struct service *s, const struct service_conf *conf, char reason[HTTP_REASON])
+{
 	bool is_taken = false;
 
-	if (e->keys.count == 0 || !stands_for_machine(conf)) {
-		pass_server_stop(s->passes);
-		s->passes = NULL;
-	} else if (s->passes) {
-		pass_server_update(s->passes, encryption_sends(e));
-	} else {
-		s->passes = pass_server_start(encryption_sends(e), &is_taken);
-		if (conf->warn && (!s->passes || is_taken))
-			conf->warn(conf->arg, is_taken ? "dht fetch gets no passes from here while "
-							 "another program has their socket: find "
-							 "it with ss -xlp | grep dht-share/1/pass"
-						       : "dht fetch gets no passes from here: "
-							 "cannot start a thread");
+	if (s->passes || !gives_passes(conf))
+		return 0;
+	s->passes = pass_server_start(encryption_sends(&s->encryption.conf), &is_taken);
+	if (!s->passes)
+		return no_memory(reason);
+	if (is_taken && !pass_client_would_believe()) {
+		snprintf(reason, HTTP_REASON,
+			"another user's program has the socket for passes: find it with ss -xlp | "
+		        "grep dht-share/1/pass");
+		return DHT_ESYSTEM;
 	}
+	if (is_taken && conf->warn)
+		conf->warn(conf->arg, "another dht share with a key runs: dht fetch uses its key");
+	return 0;
+}
+
+static void stop_passes(struct service *s)
+{
+	pass_server_stop(s->passes);
+	s->passes = NULL;
 }
 
 /* Starts the components that the HTTP routes use. */
@@ -418,16 +431,16 @@ int service_start(
 	/* Each connection needs one descriptor for its socket, and one for the file that it
 	 * sends. */
 	file_limit_raise();
-	int err = start_parts(s, conf, reason);
+	int err = start_passes(s, conf, reason);
+	if (err == 0)
+		err = start_parts(s, conf, reason);
 	if (err == 0)
 		err = add_front(s, conf, reason);
-	if (err) {
+	if (err == 0)
+		*out = s;
+	else
 		service_stop(s);
-		return err;
-	}
-	offer_passes(s, conf);
-	*out = s;
-	return 0;
+	return err;
 }
 
 int service_update(
@@ -443,11 +456,17 @@ int service_update(
 			SERVICE_RELOADS);
 		return DHT_ESYSTEM;
 	}
-	int err = add_front(s, conf, reason);
+	bool gave_passes = s->passes != NULL;
+	int err = start_passes(s, conf, reason);
+	if (err == 0)
+		err = add_front(s, conf, reason);
+	if (err ? !gave_passes : !gives_passes(conf))
+		stop_passes(s);
 	if (err)
 		return err;
 	encryption_update(&s->encryption, encryption_of(conf));
-	offer_passes(s, conf);
+	if (s->passes)
+		pass_server_update(s->passes, encryption_sends(encryption_of(conf)));
 	throttle_set_rate(&s->throttle, conf->upload_rate);
 	agent_set_addresses(s->agent, &relays.spool.addresses);
 	if (s->routes.lookup)

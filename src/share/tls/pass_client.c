@@ -29,7 +29,7 @@ socklen_t pass_address(struct sockaddr_un *out)
 
 void pass_client_init(struct pass_client *c, bool expects_service)
 {
-	*c = (struct pass_client){.fd = -1, .lack = expects_service ? PASS_NO_SERVICE : PASS_PLAIN};
+	*c = (struct pass_client){.fd = -1, .expects_service = expects_service};
 }
 
 static bool is_believed(int fd)
@@ -40,6 +40,9 @@ static bool is_believed(int fd)
 	struct stat st;
 
 	if (getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &peer, &(socklen_t){sizeof(peer)}) != 0)
+		return false;
+	/* Where not even root is mapped, all users may look like our own. */
+	if (peer.uid == UNMAPPED && (stat("/", &st) != 0 || st.st_uid == UNMAPPED))
 		return false;
 	if (peer.uid == 0 || peer.uid == geteuid())
 		return true;
@@ -69,15 +72,27 @@ static void call_service(struct pass_client *c)
 		setsockopt(c->fd, SOL_SOCKET, SO_SNDTIMEO, &patience, sizeof(patience)) == 0 &&
 		connect(c->fd, (struct sockaddr *)&name, len) == 0) {
 		c->is_waiting = is_believed(c->fd);
-		c->lack = c->is_waiting ? PASS_NO_ANSWER : PASS_FALSE_SERVICE;
+		c->expects_service |= c->is_waiting;
+		c->lack = c->is_waiting        ? PASS_NO_ANSWER
+		          : c->expects_service ? PASS_FALSE_SERVICE
+		                               : PASS_PLAIN;
 	} else if (errno == EAGAIN) {
 		c->lack = PASS_NO_ANSWER;
 		c->again_ms = clock_ms() + AGAIN_MS;
-	} else if (c->lack != PASS_PLAIN) {
-		c->lack = PASS_NO_SERVICE;
+	} else {
+		c->lack = c->expects_service ? PASS_NO_SERVICE : PASS_PLAIN;
 	}
 	if (!c->is_waiting)
 		hang_up(c);
+}
+
+bool pass_client_would_believe(void)
+{
+	struct pass_client c = {.fd = -1};
+
+	call_service(&c);
+	hang_up(&c);
+	return c.expects_service;
 }
 
 static bool is_readable(int fd, int wait_ms)
@@ -112,12 +127,19 @@ enum pass_state pass_client_renew(struct pass_client *c)
 		take_grant(c);
 	if (c->fd >= 0 && !c->is_waiting && (is_readable(c->fd, 0) || has_lasted(c, RENEWALS)))
 		hang_up(c);
-	if (c->fd < 0 && clock_ms() >= c->again_ms) {
+	/* A service that stops just now closes the first connection without a grant. */
+	for (int i = 0; i < 2 && c->fd < 0 && clock_ms() >= c->again_ms; i++) {
 		call_service(c);
-		if (c->is_waiting && is_readable(c->fd, ANSWER_MS))
+		if (!c->is_waiting)
+			break;
+		if (is_readable(c->fd, ANSWER_MS))
 			take_grant(c);
 	}
 	if (c->granted_ms == 0 || has_lasted(c, 1))
 		return c->lack;
-	return c->grant.lifetime_s > 0 ? PASS_READY : PASS_PLAIN;
+	if (c->grant.lifetime_s > 0)
+		return PASS_READY;
+	/* Leave to use plain HTTP lasts while the service stands by it, or has no socket any more.
+	 */
+	return (c->fd >= 0 && !c->is_waiting) || c->lack == PASS_NO_SERVICE ? PASS_PLAIN : c->lack;
 }

@@ -8,8 +8,9 @@
  *
  * The socket is abstract, so each network namespace has its own. It exists only while a dht share
  * with a key runs. Any user can bind its name, so the client sends nothing, and believes only root,
- * its own user and the service's. Once it has met the socket, only a grant that it believes can
- * make it use plain HTTP.
+ * its own user and the service's. Another user's socket counts as none, which gains him nothing:
+ * dht share does not start with a key while he has it. Once the client has met the service, only a
+ * grant can make it use plain HTTP.
  */
 #ifndef DHT_SHARE_TLS_PASS_CLIENT_H
 #define DHT_SHARE_TLS_PASS_CLIENT_H
@@ -31,8 +32,9 @@ struct pass_grant {
 enum pass_state { PASS_PLAIN, PASS_READY, PASS_NO_SERVICE, PASS_NO_ANSWER, PASS_FALSE_SERVICE };
 
 struct pass_client {
-	int fd;          /* the connection; -1: none */
-	bool is_waiting; /* for its grant */
+	bool expects_service; /* or has met it */
+	int fd;               /* the connection; -1: none */
+	bool is_waiting;      /* for its grant */
 	struct pass_grant grant;
 	uint64_t granted_ms;  /* by CLOCK_BOOTTIME; 0: there is no grant */
 	enum pass_state lack; /* the state while there is no grant, or it has expired */
@@ -46,6 +48,9 @@ void pass_client_init(struct pass_client *c, bool expects_service);
 /* Renews the grant if that is due. It may block for some seconds if the service hangs, but not
  * again and again. With PASS_READY, c->grant has a pass. */
 enum pass_state pass_client_renew(struct pass_client *c);
+
+/* Whether the socket exists, and its user is one that is believed. */
+bool pass_client_would_believe(void);
 
 /* Fills in the socket's name, and returns its length. */
 socklen_t pass_address(struct sockaddr_un *out);

@@ -36,7 +36,7 @@ static void start(uint64_t idle_ms)
 	assert_int_equal(bind(listener, (struct sockaddr *)&at, sizeof(at)), 0);
 	assert_int_equal(listen(listener, 2 * DEMUX_WAITING), 0);
 	getsockname(listener, (struct sockaddr *)&at, &(socklen_t){sizeof(at)});
-	demux = demux_start(&(struct demux_conf){listener, idle_ms, allow_all, echo, NULL});
+	demux = demux_start(&(struct demux_conf){listener, idle_ms, allow_all, echo, NULL, NULL});
 	assert_non_null(demux);
 }
 
