@@ -2,6 +2,7 @@
 #include "share/serve/proxy.h"
 
 #include <inttypes.h>
+#include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -14,6 +15,8 @@
 #define WAIT_MS    100
 #define CONNECT_MS 3000L
 #define SILENT_MS  10000 /* a provider that sends nothing for so long has failed */
+#define BUSY_MS    30000 /* how long to wait for providers at their connection limit */
+#define RETRY_MS   250
 #define SUSPECT_MS 60000
 
 struct proxy {
@@ -28,7 +31,9 @@ struct proxy {
 	struct addr providers[LOOKUP_PROVIDERS];
 	bool has_sent[LOOKUP_PROVIDERS];
 	size_t count, current;
-	size_t failures; /* of requests, since the last byte arrived */
+	size_t failures;   /* of requests, since the last byte arrived */
+	size_t waits;      /* for busy providers, since then */
+	uint64_t retry_ms; /* no request starts before this */
 
 	CURLM *multi;
 	struct peer_request request; /* its handle is NULL between two requests */
@@ -89,7 +94,7 @@ static size_t on_body(char *data, size_t one, size_t len, void *arg)
 	p->next += n;
 	*p->loaded += n;
 	p->has_sent[p->current] = true;
-	p->failures = 0;
+	p->failures = p->waits = 0;
 	if (p->is_whole)
 		sha256_update(&p->hash, n, (const uint8_t *)data);
 	if (p->is_whole && p->next == p->end)
@@ -155,10 +160,21 @@ static bool refill(struct proxy *p)
 	p->filled = p->taken = 0;
 	if (p->next == p->end || p->failures > p->count)
 		return false;
+	if (clock_ms() < p->retry_ms) {
+		poll(NULL, 0, WAIT_MS);
+		return true;
+	}
 	if ((p->request.curl || start_request(p)) && receive(p))
 		return true;
+	/* The client has its status already, so it cannot be told to retry. */
+	if (p->request.curl && peer_request_error(&p->request, CURLE_OK).kind == PEER_ERR_FULL &&
+		p->waits++ < BUSY_MS / RETRY_MS) {
+		p->retry_ms = clock_ms() + RETRY_MS;
+		p->failures = 0;
+	} else {
+		p->failures++;
+	}
 	end_request(p);
-	p->failures++;
 	p->current = (p->current + 1) % p->count;
 	return true;
 }

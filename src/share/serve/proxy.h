@@ -10,8 +10,9 @@
  * cannot be verified. A whole file is: the client gets its last bytes only if the hash is right,
  * and otherwise its providers are avoided for a minute.
  *
- * If a provider fails, the next one resumes. None of the client's headers reaches a provider. The
- * connection's thread does all the work, so the limit of connections is the only one.
+ * If a provider fails, the next one resumes. One at its connection limit is asked again for half a
+ * minute. None of the client's headers reaches a provider. The connection's thread does all the
+ * work, so the limit of connections is the only one.
  */
 #ifndef DHT_SHARE_SERVE_PROXY_H
 #define DHT_SHARE_SERVE_PROXY_H

@@ -12,7 +12,7 @@
 
 #define SIZE 900000 /* several times the proxy's buffer */
 
-enum kind { GOOD, LIAR, QUITTER, REFUSER, KINDS };
+enum kind { GOOD, LIAR, QUITTER, REFUSER, BUSY, KINDS };
 
 static char data[SIZE + 1], etag[80];
 static uint8_t hash[32];
@@ -20,6 +20,7 @@ static struct http_server *front, *providers[KINDS];
 static struct lookup_answer found;
 static _Atomic(uint64_t) loaded;
 static atomic_uint barred_port;
+static atomic_int busy_answers;
 
 void lookup_bar(
 	struct lookup *f, const struct peer_error *t, const uint8_t *sha256, uint32_t span_ms)
@@ -65,7 +66,12 @@ static void answer_with(struct http_request *r, uint64_t size, const struct http
 
 static void as_provider(void *arg, struct http_request *r)
 {
-	if (*(enum kind *)arg == REFUSER || http_header(r, "Authorization"))
+	const struct http_header later = {"Retry-After", "1"};
+
+	if (*(enum kind *)arg == BUSY && busy_answers-- > 0)
+		http_answer(r,
+			&(struct http_answer){.status = 503, .headers = &later, .header_count = 1});
+	else if (*(enum kind *)arg == REFUSER || http_header(r, "Authorization"))
 		http_answer(r, &(struct http_answer){.status = 404, .body = "no", .length = 2});
 	else
 		answer_with(r, SIZE, &(struct http_stream){provide, ignore, arg});
@@ -98,7 +104,7 @@ static struct http_server *serve(void (*handle)(void *, struct http_request *), 
 
 static int start(void **state)
 {
-	static enum kind kinds[] = {GOOD, LIAR, QUITTER, REFUSER};
+	static enum kind kinds[] = {GOOD, LIAR, QUITTER, REFUSER, BUSY};
 	struct sha256_ctx sum;
 	char hex[65];
 
@@ -173,6 +179,14 @@ static void the_next_provider_resumes(void **state)
 	assert_in_range(strlen(ask(GET)), 0, SIZE - 1);
 }
 
+static void a_busy_provider_is_awaited(void **state)
+{
+	(void)state;
+	offer(BUSY, REFUSER);
+	busy_answers = 3;
+	assert_string_equal(ask(GET), data);
+}
+
 static void wrong_bytes_never_make_a_whole_file(void **state)
 {
 	(void)state;
@@ -191,6 +205,7 @@ UNIT_MAIN()
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(only_what_is_wanted_is_loaded),
 		cmocka_unit_test(the_next_provider_resumes),
+		cmocka_unit_test(a_busy_provider_is_awaited),
 		cmocka_unit_test(wrong_bytes_never_make_a_whole_file),
 	};
 
