@@ -78,6 +78,9 @@ class JoinKey(test_join.Machines):
         self.assertEqual(keys(late), [new, old])
         for token in tokens:
             self.assertIn("set up already", late.join(token).stdout)
+        self.assertIn("a key that the token lacks", late.join(tokens[2]).stderr)
+        late.join(tokens[2], "--force")
+        self.assertEqual(keys(late), [new])
         self.refuses(early, 78, "another share key.*--force", "dht", "join", stdin=tokens[2])
         self.assertIn("share.key.old", early.join(tokens[2], "--force").stdout)
         self.assertEqual(keys(early), [new])
@@ -100,6 +103,14 @@ class JoinKey(test_join.Machines):
         self.assertFalse(machine.path(KEY).exists() or machine.path(DROP_IN).exists())
         self.refuses(machine, 78, "mine.key has another share key", "dht", "join",
                      stdin=self.keyed_token(cluster, 64 * "2"))
+
+    def test_a_key_that_is_not_in_use_is_named(self):
+        machine = self.machine(11)
+        machine.put(KEY, 64 * "1" + "\n").chmod(0o600)
+        self.assertIn("shares in the clear", machine.type("dhtctl", "init", NETWORK, *WAIT).stderr)
+        machine.type("dhtctl", "init", NETWORK, *WAIT, "--encrypt")
+        self.assertEqual(keys(machine), [64 * "1"])
+        self.assertEqual(machine.path(KEY).stat().st_mode & 0o777, 0o640)
 
     def test_no_token_is_made_without_a_key_that_is_set(self):
         cluster = self.cluster(1)

@@ -49,13 +49,45 @@ bool setup_allows_plain(const json_t *share)
 	       effective_config_has(share, ENCRYPTION, "use");
 }
 
-/* Whether the file has the key that the token's machines use. Any key suits dhtctl init. */
+static bool token_has(const struct token *t, const uint8_t key[static CLUSTERKEY_LEN])
+{
+	for (size_t i = 0; i < t->share_key_count; i++)
+		if (memcmp(t->share_keys[i], key, CLUSTERKEY_LEN) == 0)
+			return true;
+	return false;
+}
+
+/* Whether a file with this text suits the token. It may be at another step of a change of the key,
+ * so it only needs the token's first key. With --force it needs the same keys in the same order. */
+static bool suits_token(struct setup *s, const char *path, const char *text)
+{
+	uint8_t keys[TOKEN_SHARE_KEYS_MAX + 1][CLUSTERKEY_LEN];
+	const struct token *t = &s->token;
+	size_t count = keytext_all(text, keys, TOKEN_SHARE_KEYS_MAX + 1);
+	bool suits = keytext_has(text, t->share_keys[0]), has_more = false;
+
+	if (s->args->force)
+		suits = count == t->share_key_count &&
+		        memcmp(keys, t->share_keys, count * CLUSTERKEY_LEN) == 0;
+	for (size_t i = 0; i < count; i++)
+		has_more |= !token_has(t, keys[i]);
+	if (suits && has_more)
+		setup_warn(s,
+			"%s also has a key that the token lacks: if the fleet has given that one "
+		        "up, "
+			"--force removes it",
+			path);
+	explicit_bzero(keys, sizeof(keys));
+	return suits;
+}
+
+/* Whether the file can stay as it is. Any key suits dhtctl init. */
 static bool has_our_key(struct setup *s, const char *path, bool *has_other)
 {
 	char *text = machine_read(path, s->fault);
 	uint8_t key[CLUSTERKEY_LEN];
 	bool has_any = text && keytext_first(text, key);
-	bool has_ours = has_any && (!s->joins || keytext_has(text, s->token.share_keys[0]));
+	bool has_ours = has_any && (!s->joins || suits_token(s, path, text));
 
 	*has_other = has_any && !has_ours;
 	explicit_bzero(key, sizeof(key));

@@ -107,17 +107,27 @@ static void own_key_id(const struct setup *s, char id[static 2 * KEY_ID_LEN + 1]
 
 static void verify_share_key(struct setup *s)
 {
+	struct fault ignored = {0};
 	char id[2 * KEY_ID_LEN + 1];
 
 	own_key_id(s, id);
-	if (setup_encrypts(s) && setup_allows_plain(s->share))
+	if (!*id)
+		return;
+	json_t *now = plan_read_settings(SETUP_SHARE, s->interrupt_fd, &ignored);
+	const char *mode_origin = effective_config_origin(now, "share.encryption");
+	if (now && !*effective_config_origin(now, "share.key_file") && !*mode_origin)
+		setup_warn(s,
+			"no setting names " SETUP_SHARE_KEY_FILE ", so this machine shares in the "
+			"clear: %s, or remove the file",
+			s->joins ? "join with a token that has the key" : "add --encrypt");
+	else if (setup_allows_plain(now))
 		setup_warn(s,
 			"%s: with this share.encryption, machines without the key still get files",
-			effective_config_origin(s->share, "share.encryption"));
-	if (s->joins && !setup_encrypts(s) && *id)
-		setup_warn(s, "the token has no share key, and this machine keeps its own: remove "
-			      "share.key_file if the "
-			      "cluster's machines share in the clear");
+			mode_origin);
+	else if (s->joins && !setup_encrypts(s))
+		setup_warn(s, "the token has no share key, and this machine keeps its own: see "
+			      "dht-security(7) if the cluster's machines share in the clear");
+	json_decref(now);
 }
 
 void verify_settings(struct setup *s)
