@@ -100,7 +100,7 @@ class ShareKey(unittest.TestCase):
         unit, = (block.text for block in manual.blocks(PAGE) if f":{KEY}" in block.text)
         self.member.machine.put(unit, "/etc/systemd/system/dht-share.service.d/key.conf")
         self.member.type("sh", "-ec", f"""chgrp root {KEY}; chmod 600 {KEY}
-            rm /etc/dht/share.conf.d/20-key.conf
+            echo 'share: {{ encryption = "require"; }};' >/etc/dht/share.conf.d/20-key.conf
             systemctl daemon-reload; systemctl restart dht-share; systemctl reload dht-share""")
         self.fetches(self.member)
 

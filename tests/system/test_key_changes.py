@@ -23,8 +23,8 @@ ETH_P_ALL, SO_RCVBUFFORCE = 3, 33
 
 
 def steps(section):
-    """The blocks of commands in a section of the manual, each as one script."""
-    return ["\n".join(command.text for command in block.commands())
+    """The commands in a section of the manual, as one list for each block."""
+    return [[command.text for command in block.commands()]
             for block in manual.blocks("dht-security.7") if block.section == section]
 
 
@@ -62,13 +62,12 @@ class KeyChanges(test_join.Machines):
         for machine, size in before.items():
             lab.wait_for(lambda m=machine, s=size: received(m) > s, f"bytes at {machine.address}")
 
-    def exchange(self, one, other):
-        """Each gets the other's file at the first try, by dht fetch and by curl."""
-        for taker, giver in ((one, other), (other, one)):
-            digest = hashlib.sha256(giver.address.encode()).hexdigest()
-            self.assertEqual(taker.type("sh", "-ec", f"""rm -f /run/got
-                dht fetch {digest} -o /run/got >&2; cat /run/got
-                curl -fsSL http://127.0.0.1:8480/sha256/{digest}""").stdout, 2 * giver.address)
+    def gets(self, taker, giver):
+        """It gets the other's file at the first try, by dht fetch and by curl."""
+        digest = hashlib.sha256(giver.address.encode()).hexdigest()
+        self.assertEqual(taker.type("sh", "-ec", f"""rm -f /run/got
+            dht fetch {digest} -o /run/got >&2; cat /run/got
+            curl -fsSL http://127.0.0.1:8480/sha256/{digest}""").stdout, 2 * giver.address)
 
     def follow(self, section, machines):
         """Takes the three steps, one machine after the other, while a rollout runs."""
@@ -81,16 +80,19 @@ class KeyChanges(test_join.Machines):
                          f"{lab.PATIENCE}s")
         origin.put(BRAKE, RATE)
         origin.type("systemctl", "reload", "dht-share")
-        self.begin_rollout(origin, takers, [seeded.data(SHARD) for _ in range(6)])
+        self.begin_rollout(origin, takers, [seeded.data(SHARD) for _ in range(12)])
         self.rollout_goes_on()
         self.assertEqual(len(steps(section)), 3)
         for number, step in enumerate(steps(section)):
-            # Each step begins at another machine, and the last two differ until its end.
+            # Each step ends at another machine, which also fetches between its commands.
             *first, last = machines[2 * number:] + machines[:2 * number]
-            for machine in (*first, last):
-                if machine is last:
-                    self.exchange(first[-1], last)
-                machine.type("sh", "-ec", "cd /run; " + step.replace("/etc/dht", str(self.etc)))
+            lines = [f"cd /run; {line}".replace("/etc/dht", str(self.etc)) for line in step]
+            for machine in first:
+                machine.type("sh", "-ec", "\n".join(lines))
+            self.gets(first[-1], last)
+            for line in lines:
+                self.gets(last, first[-1])
+                last.type("sh", "-ec", line)
             self.rollout_goes_on()
         origin.path(BRAKE).unlink()
         origin.type("systemctl", "reload", "dht-share")
