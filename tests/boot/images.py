@@ -27,6 +27,11 @@ disabled_plugins = ["io.containerd.grpc.v1.cri", "io.containerd.internal.v1.opt"
 [grpc]
 address = "{folder}/socket"
 """
+KUBERNETES = """[plugins."io.containerd.grpc.v1.cri"]
+registry.config_path = "{config_path}"
+containerd.snapshotter = "native"
+containerd.discard_unpacked_layers = {discard}
+"""
 REGISTRY_CONF = """version: 0.1
 storage: { filesystem: { rootdirectory: /var/lib/docker-registry } }
 http: { addr: ":5000" }
@@ -132,14 +137,20 @@ class Site(namespaces.Site):
 class Node:
     """A machine with containerd and dht share."""
 
-    def __init__(self, site, number, *options):
+    def __init__(self, site, number, *options, kubernetes=None):
+        """kubernetes: the values for KUBERNETES, which switch that interface on."""
         self.site, self.address = site, f"192.0.2.{number}"
         self.folder = f"/srv/{number}"
         self.network = site.wire.plug(self.address)
         self.env = {"HOME": self.folder, "DHT_SERVER": REGISTRY}
         self.blobs = f"{self.folder}/root/{BLOBS}"
         site.path(self.blobs).mkdir(parents=True)
-        site.put(CONTAINERD.format(folder=self.folder), f"{self.folder}/config.toml")
+        self.log = site.path(f"/srv/{number}-share.log")
+        config = CONTAINERD.format(folder=self.folder)
+        if kubernetes:
+            config = config.replace('"io.containerd.grpc.v1.cri", ', "")
+            config += KUBERNETES.format(**kubernetes)
+        site.put(config, f"{self.folder}/config.toml")
         site.start(self.network, f"{number}-containerd", "containerd", "-c",
                    f"{self.folder}/config.toml")
         site.start(self.network, f"{number}-share", "dht", "share", "--to", NETWORK, *options,
@@ -155,9 +166,32 @@ class Node:
 
     def pull(self, image, check=True, seconds=lab.PATIENCE):
         """Gets an image by its digest."""
-        return self.run("ctr", "--address", f"{self.folder}/socket", "content", "fetch",
-                        "--plain-http", "--user", "user:secret", "--hosts-dir", CERTS, image.name,
-                        check=check, seconds=seconds)
+        return self.run(*self._fetch(image), check=check, seconds=seconds)
+
+    def start_pull(self, image):
+        return self.site.start(self.network, f"{self.address}-pull", *self._fetch(image))
+
+    def _fetch(self, image):
+        return ("ctr", "--address", f"{self.folder}/socket", "content", "fetch", "--plain-http",
+                "--user", "user:secret", "--hosts-dir", CERTS, image.name)
+
+    def pull_as_kubelet(self, image):
+        """Calls PullImage by gRPC. Returns whether that has succeeded."""
+        name = image.name.encode()
+        request = bytes([10, len(name) + 2, 10, len(name)]) + name
+        self.site.path(f"{self.folder}/call").write_bytes(len(request).to_bytes(5, "big") + request)
+        return "grpc-status: 0" in self.run(
+            "curl", "-sv", "-o", "/dev/null", "--http2-prior-knowledge", "--unix-socket",
+            f"{self.folder}/socket", "-H", "Content-Type: application/grpc", "-H", "TE: trailers",
+            "--data-binary", f"@{self.folder}/call",
+            "http://localhost/runtime.v1.ImageService/PullImage", check=False).stdout
+
+    def ingested(self):
+        """The bytes of containerd's unfinished downloads."""
+        store = self.site.path(self.blobs).parents[1]
+        with contextlib.suppress(FileNotFoundError):
+            return sum(path.stat().st_size for path in store.glob("ingest/*/data"))
+        return 0
 
     def delete(self, image):
         """Deletes an image, and waits until its parts are gone."""

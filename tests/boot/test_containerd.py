@@ -1,9 +1,10 @@
 # SPDX-License-Identifier: BSD-2-Clause
-"""containerd gets images from other machines, with the file that dht-share-recipes(7) shows.
+"""containerd gets images from other machines, after dht mirror add.
 
 DHT_DEBS is the folder of the .deb files.
 """
 import concurrent.futures
+import contextlib
 import sys
 import time
 import unittest
@@ -51,6 +52,21 @@ class Containerd(unittest.TestCase):
         lab.wait_for(lambda: node.pull(image, check=False).returncode == 0, "the image")
         self.assertTrue(node.has(image))
 
+    def waiting_nodes(self, numbers):
+        nodes = [images.Node(self.site, number, "--wait-for-first", "2m") for number in numbers]
+        for node in nodes:
+            node.wait()
+        return nodes
+
+    @contextlib.contextmanager
+    def slow_registry(self):
+        self.site.run(self.site.network, "tc", "qdisc", "add", "dev", "eth0", "root", "tbf", "rate",
+                      "4mbit", "burst", "64k", "latency", "20ms")
+        try:
+            yield
+        finally:
+            self.site.run(self.site.network, "tc", "qdisc", "del", "dev", "eth0", "root")
+
     def test_the_registry_stops(self):
         first, *others = self.nodes[:3]
         image = self.image()
@@ -74,14 +90,68 @@ class Containerd(unittest.TestCase):
         self.fail(f"the registry has served {served} copies")
 
     def test_all_at_once_wait_for_the_first(self):
-        nodes = [images.Node(self.site, number, "--wait-for-first", "2m")
-                 for number in range(41, 45)]
-        for node in nodes:
-            node.wait()
+        nodes = self.waiting_nodes(range(41, 45))
         image = self.image(LARGE)
         with concurrent.futures.ThreadPoolExecutor(len(nodes)) as pool:
             list(pool.map(lambda node: self.pull(node, image), nodes))
         self.assertEqual(self.site.served(image)[-1], 1)
+
+    def test_the_elected_pull_is_aborted(self):
+        """The others have got bytes from its running download, and their pulls go on."""
+        first, *others = self.waiting_nodes(range(45, 49))
+        image = self.image(LARGE)
+        with self.slow_registry():
+            aborted = first.start_pull(image)
+            lab.wait_for(lambda: first.ingested() >= 1 << 20, "the first pull")
+            pulls = [node.start_pull(image) for node in others]
+            for node in others:
+                lab.wait_for(lambda node=node: node.ingested() >= 1 << 20, "bytes from the first")
+            aborted.kill()
+            began = time.monotonic()
+            lab.wait_for(lambda: "download has stopped" in first.log.read_text(), "the withdrawal")
+            print(f"noticed after {time.monotonic() - began:.1f} s", file=sys.stderr)
+        self.assertEqual([pull.wait(lab.PATIENCE) for pull in pulls], [0, 0, 0])
+        self.assertEqual([node.has(image) for node in (first, *others)], [False, True, True, True])
+        self.assertEqual(self.site.served(image)[-1], 1)  # the rest was asked for by a Range
+
+    def test_a_private_ca_and_a_client_certificate(self):
+        node, place = self.nodes[0], f"{images.REGISTRY}:5443"
+        own = f"/srv/certs.d/{place}"
+        self.site.path(own).mkdir(parents=True)
+        node.run("openssl", "req", "-x509", "-newkey", "rsa:2048", "-nodes", "-subj", "/CN=r",
+                 "-addext", f"subjectAltName=IP:{images.REGISTRY}", "-keyout", f"{own}/me.key",
+                 "-out", f"{own}/ca.crt")
+        node.run("cp", f"{own}/ca.crt", f"{own}/me.cert")
+        self.site.put(images.REGISTRY_CONF.replace('":5000"', (
+            f'":5443", tls: {{ certificate: "{own}/ca.crt", key: "{own}/me.key", '
+            f'clientcas: ["{own}/ca.crt"] }}')), "/srv/private.yml")
+        self.site.start(self.site.network, "private", "docker-registry", "serve",
+                        "/srv/private.yml")
+        self.site.wait_for_port(self.site.network, images.REGISTRY, 5443)
+        for action, is_asked in (("add", True), ("remove", False)):
+            node.run("dht", "mirror", action, "--dir", "/srv/certs.d")
+            image, before = self.image(), node.run("dht", "mirror", "status").stdout
+            node.run("ctr", "--address", f"{node.folder}/socket", "content", "fetch", "--hosts-dir",
+                     "/srv/certs.d", image.name.replace(":5000", ":5443"))
+            self.assertTrue(node.has(image))
+            self.assertEqual(node.run("dht", "mirror", "status").stdout != before, is_asked)
+
+    def test_the_status_names_the_settings_for_kubernetes(self):
+        """Both folders say that the registry has no TLS."""
+        for folder in ("/srv/with", "/srv/without"):
+            self.site.put(f'server = "http://{images.REGISTRY}:5000"\n[host]\n',
+                          f"{folder}/{images.REGISTRY}:5000/hosts.toml")
+        self.site.run(self.site.network, "dht", "mirror", "add", "--dir", "/srv/with")
+        for number, folder, discard, named in ((51, "/srv/without", "false", "config_path"),
+                                               (52, "/srv/with", "true", "discard_unpacked_layers")):
+            node = images.Node(self.site, number,
+                               kubernetes={"config_path": folder, "discard": discard})
+            node.wait()
+            image = self.image(LARGE)
+            lab.wait_for(lambda: node.pull_as_kubelet(image), "the pull")
+            lab.wait_for(lambda: named in node.log.read_text(), named)
+            status = node.run("dht", "mirror", "status", check=False)
+            self.assertEqual((status.returncode, named in status.stdout), (8, True))
 
     def test_an_image_is_deleted_and_pulled_again(self):
         """Both times it comes from the other machine."""
