@@ -142,12 +142,17 @@ class Containerd(unittest.TestCase):
             self.site.put(f'server = "http://{images.REGISTRY}:5000"\n[host]\n',
                           f"{folder}/{images.REGISTRY}:5000/hosts.toml")
         self.site.run(self.site.network, "dht", "mirror", "add", "--dir", "/srv/with")
-        for number, folder, discard, named in ((51, "/srv/without", "false", "config_path"),
-                                               (52, "/srv/with", "true", "discard_unpacked_layers")):
+        for number, folder, discard, named in (
+                (51, "/srv/without", "false", "config_path"),
+                (52, "/srv/with", "true", "discard_unpacked_layers")):
             node = images.Node(self.site, number,
                                kubernetes={"config_path": folder, "discard": discard})
             node.wait()
-            image = self.image(LARGE)
+            pause, image = self.image(), self.image()
+            lab.wait_for(lambda: node.pull_as_kubelet(pause), "the first pull")
+            name = images.digest(pause.config)
+            lab.wait_for(lambda: node.run("dht", "get", name, check=False).returncode == 0,
+                         "the service has found the store")
             lab.wait_for(lambda: node.pull_as_kubelet(image), "the pull")
             lab.wait_for(lambda: named in node.log.read_text(), named)
             status = node.run("dht", "mirror", "status", check=False)

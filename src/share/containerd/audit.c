@@ -9,6 +9,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/inotify.h>
 #include <sys/stat.h>
 #include <time.h>
 #include <unistd.h>
@@ -42,15 +43,19 @@ struct audit {
 	atomic_size_t count; /* of all arrivals */
 	uint64_t look_ms, discarded_ms;
 	struct blob blobs[AUDIT_BLOBS];
+	int events;                      /* inotify, for the folder of the blobs; or -1 */
+	char folder[PATH_MAX - HEX_LEN]; /* with its final slash */
 };
 
 struct audit *audit_new(void)
 {
 	struct audit *a = calloc(1, sizeof(*a));
 
+	if (!a)
+		return NULL;
 	/* File systems take their times from this clock. */
-	if (a)
-		clock_gettime(CLOCK_REALTIME_COARSE, &a->begun);
+	clock_gettime(CLOCK_REALTIME_COARSE, &a->begun);
+	a->events = -1;
 	return a;
 }
 
@@ -64,6 +69,8 @@ void audit_free(struct audit *a)
 {
 	for (size_t i = 0; a && i < AUDIT_BLOBS; i++)
 		forget(&a->blobs[i]);
+	if (a && a->events >= 0)
+		close(a->events);
 	free(a);
 }
 
@@ -101,21 +108,51 @@ static bool is_new(const struct audit *a, const struct statx *st)
 	                                      : born.tv_nsec >= a->begun.tv_nsec;
 }
 
-void audit_arrived(struct audit *a, const char *path, uint64_t now_ms)
+/* A blob that has gone again counts as new. */
+static void remember(struct audit *a, const char *path, uint64_t now_ms)
 {
 	struct statx st;
+	bool is_there = statx(AT_FDCWD, path, 0, STATX_BTIME | STATX_MTIME | STATX_SIZE, &st) == 0;
 
-	if (!is_in_store(path) ||
-		statx(AT_FDCWD, path, 0, STATX_BTIME | STATX_MTIME | STATX_SIZE, &st) != 0 ||
-		!is_new(a, &st))
+	if (is_there && !is_new(a, &st))
 		return;
-	/* containerd sets a blob's mode and times after the rename, so it may be hashed again. */
 	for (size_t i = 0; i < AUDIT_BLOBS; i++)
 		if (a->blobs[i].path && strcmp(a->blobs[i].path, path) == 0)
 			return;
 	struct blob *b = &a->blobs[a->count++ % AUDIT_BLOBS];
 	forget(b);
-	*b = (struct blob){strdup(path), st.stx_size <= MANIFEST_MAX, now_ms, 0};
+	*b = (struct blob){strdup(path), is_there && st.stx_size <= MANIFEST_MAX, now_ms, 0};
+}
+
+/* On a busy machine containerd discards a layer before that is hashed. So the folder is watched as
+ * well, as soon as it is known. */
+void audit_arrived(struct audit *a, const char *path, uint64_t now_ms)
+{
+	if (!is_in_store(path))
+		return;
+	if (a->events < 0 && (a->events = inotify_init1(IN_NONBLOCK | IN_CLOEXEC)) >= 0) {
+		snprintf(a->folder, sizeof(a->folder), "%.*s", (int)(strlen(path) - HEX_LEN), path);
+		(void)inotify_add_watch(a->events, a->folder, IN_MOVED_TO);
+	}
+	if (access(path, F_OK) == 0)
+		remember(a, path, now_ms);
+}
+
+static void read_events(struct audit *a, uint64_t now_ms)
+{
+	_Alignas(struct inotify_event) char events[4096];
+	char path[PATH_MAX];
+	ssize_t n;
+
+	while (a->events >= 0 && (n = read(a->events, events, sizeof(events))) > 0)
+		for (const char *at = events; at < events + n;) {
+			const struct inotify_event *e = (const void *)at;
+			at += sizeof(*e) + e->len;
+			if (e->len == 0 || strlen(e->name) != HEX_LEN)
+				continue;
+			snprintf(path, sizeof(path), "%s%.*s", a->folder, HEX_LEN, e->name);
+			remember(a, path, now_ms);
+		}
 }
 
 static bool lists_layer(const struct blob *manifest, const struct blob *layer)
@@ -144,6 +181,7 @@ static bool is_layer(const struct audit *a, const struct blob *b)
 
 void audit_look(struct audit *a, uint64_t now_ms)
 {
+	read_events(a, now_ms);
 	if (now_ms < a->look_ms)
 		return;
 	a->look_ms = now_ms + LOOK_MS;

@@ -31,9 +31,9 @@ static const char *blob(int number)
 }
 
 /* Blob `number` is the manifest, the next one its config, and the one after that its layer. */
-static void image_arrives(int number)
+static void blobs_arrive(int number, int count)
 {
-	for (int i = number; i < number + 3; i++) {
+	for (int i = number; i < number + count; i++) {
 		FILE *f = fopen(blob(i), "w");
 		assert_non_null(f);
 		if (i == number)
@@ -44,6 +44,11 @@ static void image_arrives(int number)
 		fclose(f);
 		audit_arrived(audit, blob(i), now_ms);
 	}
+}
+
+static void image_arrives(int number)
+{
+	blobs_arrive(number, 3);
 }
 
 static void pass(uint64_t ms)
@@ -138,6 +143,20 @@ static void layers_are_discarded_until_one_is_kept(void **state)
 	assert_false(audit_has(audit, AUDIT_DISCARDS));
 }
 
+static void a_layer_goes_before_it_is_hashed(void **state)
+{
+	char data[PATH_MAX];
+
+	(void)state;
+	snprintf(data, sizeof(data), "%s", in_store("ingest/data"));
+	blobs_arrive(1, 2);
+	assert_int_equal(mknod(data, S_IFREG | 0600, 0), 0);
+	assert_int_equal(rename(data, blob(3)), 0);
+	unlink(blob(3));
+	pass(AUDIT_GONE_MS);
+	assert_true(audit_has(audit, AUDIT_DISCARDS));
+}
+
 UNIT_MAIN()
 {
 	const struct CMUnitTest tests[] = {
@@ -148,6 +167,7 @@ UNIT_MAIN()
 		cmocka_unit_test_setup_teardown(a_deleted_image_is_not_discarded, start, stop),
 		cmocka_unit_test_setup_teardown(
 			layers_are_discarded_until_one_is_kept, start, stop),
+		cmocka_unit_test_setup_teardown(a_layer_goes_before_it_is_hashed, start, stop),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
