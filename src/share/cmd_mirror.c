@@ -105,35 +105,43 @@ static void begin_pass(struct mirror *m)
 	m->failed = 0;
 }
 
-/* Without the usual file, containerd runs on its defaults, and version 1 then has no
- * config_path. */
-static void check_config(struct mirror *m)
+/* Writes the path of the config.toml beside the folder. */
+static void config_beside(const char *dir, char out[static PATH_MAX])
 {
-	const char *file = m->given->config, *dir = m->job.dir;
-	char beside[PATH_MAX], line[PATH_MAX + 200];
 	size_t len = strlen(dir);
 
 	while (len > 1 && dir[len - 1] == '/')
 		len--;
 	while (len > 0 && dir[len - 1] != '/')
 		len--;
-	snprintf(beside, sizeof(beside), "%.*sconfig.toml", (int)len, dir);
-	int error = config_check(file ? file : beside, dir, add_warning, m);
-	if (error == 0 || (error == ENOENT && !file && strcmp(dir, DEFAULT_DIR) != 0))
-		return;
-	snprintf(line, sizeof(line),
-		"cannot read %s: %s: Kubernetes asks the mirror only if containerd's config_path "
-		"names this folder",
-		file ? file : beside, strerror(error));
-	add_warning(m, line);
+	snprintf(out, PATH_MAX, "%.*sconfig.toml", (int)len, dir);
 }
 
+/* Without its usual file containerd runs on its defaults, which may have no config_path. */
 static int add(struct mirror *m, struct fault *f)
 {
+	const char *file = m->given->config, *dir = m->job.dir;
+	char beside[PATH_MAX], line[PATH_MAX + 200];
+	struct config_check config = {
+		.file = file ? file : beside, .dir = dir, .warn = add_warning, .arg = m};
+	struct hosts_job job = m->job;
+
 	begin_pass(m);
-	if (hosts_add(&m->job, f) == 0)
-		check_config(m);
-	return f->status;
+	config_beside(dir, beside);
+	int error = config_check_read(&config);
+	job.config = &config;
+	if (hosts_add(&job, f) != 0)
+		return f->status;
+	if (error == 0) {
+		config_check_warn(&config);
+	} else if (error != ENOENT || file || strcmp(dir, DEFAULT_DIR) == 0) {
+		snprintf(line, sizeof(line),
+			"cannot read %s: %s: Kubernetes asks the mirror only if containerd's "
+			"config_path names this folder",
+			config.file, strerror(error));
+		add_warning(m, line);
+	}
+	return 0;
 }
 
 static int show_files(struct mirror *m)
@@ -169,14 +177,17 @@ static int run_keep(struct mirror *m)
 			"cannot wait for signals: %s", strerror(errno));
 	/* A closed log must not end the program before it has removed the mirror. */
 	signal(SIGPIPE, SIG_IGN);
-	int status = add(m, &m->console->fault);
-	while (status == 0 && poll(&signals, 1, KEEP_MS) <= 0) {
+	begin_pass(m);
+	/* One that was killed may have had a longer list. */
+	if (m->job.count > 0)
+		(void)hosts_remove(&m->job, &(struct fault){0});
+	do {
 		struct fault f = {0};
 		if (add(m, &f) != 0)
 			add_warning(m, f.message);
-	}
+	} while (poll(&signals, 1, KEEP_MS) <= 0);
 	close(signals.fd);
-	return status ? status : run_remove(m);
+	return run_remove(m);
 }
 
 static int run_add(struct mirror *m)

@@ -203,8 +203,40 @@ class Mirror(unittest.TestCase):
                  "discard_unpacked_layers = true # saves space\n")
         self.assertRegex(warnings('imports = ["conf.d/*.toml"]\n'),
                          r"\A.*discard_unpacked_layers = true.*\n\Z")
-        docker = self.put("../docker/private.example/ca.crt").parents[1]
-        self.assertRegex(warnings(CONFIG.format(f"{self.dir}:{docker}")), "hides.*private.example")
+        old = '[plugins."io.containerd.grpc.v1.cri".registry.mirrors'
+        self.assertIn("FIRST move", warnings(f'{old}."docker.io"]\nendpoint = []\n'))
+        self.assertNotIn("FIRST move", warnings(f"{old}]\n"))
+
+    def test_it_hides_no_folder_of_a_later_root(self):
+        docker = self.dir.with_name("docker")
+        self.put("../config.toml", CONFIG.format(f"{self.dir}:{docker}"))
+        self.put("other.example/ca.crt")
+        self.mirror("add")
+        self.put("../docker/private.example_5000_/ca.crt")
+        for arguments, status in (((), 7), ((), 7), (("private.example:5000",), 1)):
+            self.assertRegex(self.mirror("add", *arguments, status=status).stderr,
+                             "would hide .*private.example")
+            self.assertEqual([path.name for path in self.dir.iterdir()], ["other.example"])
+        self.mirror("add", "docker.io")
+        shutil.copytree(docker, self.dir, dirs_exist_ok=True)
+        self.assertIn("_default", self.mirror("add").stdout)
+
+    def test_links_to_what_only_containerd_can_see(self):
+        self.put("private/me.cert").with_name("me.key").symlink_to("/nowhere/me.key")
+        (self.dir / "away").symlink_to("/nowhere")
+        self.assertIn("away is a link to a folder", self.mirror("add", status=7).stderr)
+        self.assertEqual(self.settings("private")["client"], [["me.cert", "me.key"]])
+        self.dir = self.dir / "away"
+        self.assertIn("away is a link to a folder", self.mirror("add", status=1).stderr)
+
+    def test_keep_with_a_shorter_list(self):
+        self.mirror("add", "a.example", "b.example")
+        keeper = lab.start_dht("mirror", "add", "--keep", "--dir", self.dir, "b.example")
+        self.addCleanup(keeper.communicate)
+        self.addCleanup(keeper.kill)
+        self.assertEqual([keeper.stdout.readline().split()[0] for _ in range(3)],
+                         ["removed", "removed", "added"])
+        self.assertEqual([path.name for path in self.dir.iterdir()], ["b.example"])
 
     def test_keep_adds_it_again_and_removes_it_at_the_end(self):
         self.put("private/ca.crt")

@@ -6,6 +6,7 @@ the layout of the content store. The registry holds the second half back. A star
 take the elected one for dead, so no case counts on exactly one copy: bench/rollout.py measures
 that.
 """
+import contextlib
 import hashlib
 import http.client
 import json
@@ -32,7 +33,7 @@ class Node:
     """dht share on a content store."""
 
     def __init__(self, test, ingest=True):
-        self.test, self.ip = test, lab.address()
+        self.test, self.ip, self.log = test, lab.address(), b""
         self.store = test.folder / self.ip
         self.blobs = self.store / "blobs/sha256"
         self.blobs.mkdir(parents=True)
@@ -81,7 +82,15 @@ class Node:
         return lab.dht(*options, "mirror", "status", "--url", f"http://{self.ip}:{PORT}")
 
     def wait_log(self, text):
-        self.test.assertTrue(any(text in line for line in self.service.stderr), text)
+        log = self.service.stderr.fileno()
+        os.set_blocking(log, False)
+
+        def has_come():
+            with contextlib.suppress(BlockingIOError):
+                self.log += os.read(log, 1 << 16)
+            return text.encode() in self.log
+
+        lab.wait_for(has_come, text)
 
 
 class Pull(threading.Thread):
@@ -214,6 +223,7 @@ class Together(PullTest):
         time.sleep(1)
         with lab.within("the answer to containerd 2.3", 25):
             self.assertEqual(new.ask_mirror(self.hash, HASTY).status, 404)
+        new.wait_log("no byte has come in time")
         first.put(self.data)
         self.finish([patient])
 
@@ -244,9 +254,8 @@ class DoesItWork(PullTest):
         node = Node(self)
         node.ask_mirror(self.hash).read()
         self.image(node)[0].unlink()
-        while not node.problems():  # an idle service looks only every few seconds
-            node.put(seeded.data(10)).unlink()
-            time.sleep(0.3)
+        # An idle service looks only every few seconds.
+        lab.wait_for(lambda: os.utime(node.blobs) or node.problems(), "the problem")
         node.wait_log("set discard_unpacked_layers = false")
         self.assertEqual(node.problems(), ["discards_layers"])
 

@@ -22,8 +22,8 @@
 const struct audit_text audit_texts[AUDIT_PROBLEMS] = {
 	[AUDIT_NOT_ASKED] = {"not_asked", "containerd never asks the mirror (config_path)",
 		"containerd has got images, and has never asked the mirror: run dht mirror add, "
-		"set config_path in containerd's config.toml to that folder, and restart "
-		"containerd"},
+		"which also says how to set config_path in containerd's config.toml; that should "
+		"name one folder alone"},
 	[AUDIT_DISCARDS] = {"discards_layers",
 		"containerd discards its layers (discard_unpacked_layers)",
 		"containerd discards its layers, so other machines cannot get them from here: set "

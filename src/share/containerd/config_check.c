@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 #include "share/containerd/config_check.h"
 
+#include <dirent.h>
 #include <errno.h>
 #include <glob.h>
-#include <limits.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -13,17 +13,11 @@
 #include "share/containerd/hosts.h"
 #include "share/containerd/toml.h"
 
-struct check {
-	const char *file, *dir;
-	config_check_warn *warn;
-	void *arg;
-	bool is_version_3; /* or later: containerd 2 */
-	bool discards;
-	char config_path[PATH_MAX];
-};
+/* What containerd 2.2 takes if config.toml has no config_path. */
+#define DEFAULT_ROOTS "/etc/containerd/certs.d:/etc/docker/certs.d"
 
 __attribute__((format(printf, 2, 3))) static void complain(
-	const struct check *c, const char *format, ...)
+	const struct config_check *c, const char *format, ...)
 {
 	char line[1024];
 	va_list args;
@@ -34,26 +28,30 @@ __attribute__((format(printf, 2, 3))) static void complain(
 	c->warn(c->arg, line);
 }
 
-static void read_settings(struct check *c, const char *text)
+static void read_settings(struct config_check *c, const char *text)
 {
 	struct toml t = {.text = text, .at = text};
 	struct toml_span string;
 
 	while (toml_next(&t)) {
 		struct toml_span key = t.path[t.depth - 1];
+		bool is_registry = t.depth > 3 && toml_is(t.path[2], "registry");
+		c->has_mirrors |= is_registry &&
+		                  ((t.depth > 4 && toml_is(t.path[3], "mirrors")) ||
+					  (t.depth > 5 && toml_is(t.path[5], "tls")));
 		if (t.is_table)
 			continue;
 		if (t.depth == 1 && toml_is(key, "version"))
 			c->is_version_3 |= strtol(t.value.at, NULL, 10) >= 3;
 		if (toml_is(key, "discard_unpacked_layers"))
 			c->discards = toml_is(t.value, "true");
-		if (t.depth == 4 && toml_is(t.path[2], "registry") && toml_is(key, "config_path") &&
+		if (is_registry && t.depth == 4 && toml_is(key, "config_path") &&
 			toml_next_string(&t.value, &string))
 			snprintf(c->config_path, PATH_MAX, "%.*s", (int)string.len, string.at);
 	}
 }
 
-static void read_import(struct check *c, struct toml_span name)
+static void read_import(struct config_check *c, struct toml_span name)
 {
 	const char *slash = strrchr(c->file, '/');
 	char pattern[PATH_MAX];
@@ -73,7 +71,7 @@ static void read_import(struct check *c, struct toml_span name)
 	globfree(&found);
 }
 
-static void read_imports(struct check *c, const char *text)
+static void read_imports(struct config_check *c, const char *text)
 {
 	struct toml t = {.text = text, .at = text};
 	struct toml_span name;
@@ -92,68 +90,97 @@ static bool is_same_folder(const char *a, const char *b)
 	       one.st_ino == other.st_ino;
 }
 
-/* containerd takes the first root in config_path that has a folder for the registry, or _default.
- * So our _default hides the registries of later roots. */
-static void check_hidden(const struct check *c, const char *root)
+int config_check_read(struct config_check *c)
 {
-	char path[PATH_MAX + sizeof(HOSTS_DEFAULT)];
-	struct stat st;
-	glob_t found;
-
-	snprintf(path, sizeof(path), "%s/" HOSTS_DEFAULT, c->dir);
-	if (stat(path, &st) != 0)
-		return;
-	snprintf(path, sizeof(path), "%s/*/", root);
-	if (glob(path, 0, NULL, &found) != 0)
-		return;
-	for (size_t i = 0; i < found.gl_pathc; i++) {
-		snprintf(path, sizeof(path), "%s%s", c->dir, found.gl_pathv[i] + strlen(root));
-		if (stat(path, &st) != 0)
-			complain(c,
-				"%s/" HOSTS_DEFAULT " hides the settings and certificates in %s: "
-				"copy that folder to %s, and run dht mirror add again",
-				c->dir, found.gl_pathv[i], c->dir);
-	}
-	globfree(&found);
-}
-
-static void check_path(const struct check *c)
-{
-	char roots[PATH_MAX], *rest = roots;
-	bool is_named = false;
-
-	memcpy(roots, c->config_path, sizeof(roots));
-	for (const char *root; (root = strsep(&rest, ":"));) {
-		if (is_named && *root)
-			check_hidden(c, root);
-		is_named |= is_same_folder(root, c->dir);
-	}
-	if (is_named)
-		return;
-	complain(c,
-		"%s has %s%s, so Kubernetes may never ask the mirror: set config_path = \"%s\" "
-		"under [plugins.\"%s\".registry], and restart containerd",
-		c->file, *c->config_path ? "the config_path " : "no config_path", c->config_path,
-		c->dir,
-		c->is_version_3 ? "io.containerd.cri.v1.images" : "io.containerd.grpc.v1.cri");
-}
-
-int config_check(const char *file, const char *dir, config_check_warn *warn, void *arg)
-{
-	struct check c = {.file = file, .dir = dir, .warn = warn, .arg = arg};
-	char *text = toml_read(file);
+	char *text = toml_read(c->file);
 
 	if (!text)
 		return errno;
-	read_settings(&c, text);
-	read_imports(&c, text);
+	read_settings(c, text);
+	read_imports(c, text);
 	free(text);
-	check_path(&c);
-	if (c.discards)
-		complain(&c,
-			"%s has discard_unpacked_layers = true, so this machine keeps no layers "
-			"for "
-			"others: set it to false, and restart containerd",
-			file);
 	return 0;
+}
+
+/* Whether a folder of this name is the one for the registry, in either spelling of a port. */
+static bool is_for(const char *folder, const char *registry)
+{
+	const char *colon = strrchr(registry, ':');
+	char other[NAME_MAX + 2];
+
+	snprintf(other, sizeof(other), "%.*s_%s_", colon ? (int)(colon - registry) : 0, registry,
+		colon ? colon + 1 : "");
+	return strcmp(folder, registry) == 0 || (colon && strcmp(folder, other) == 0);
+}
+
+static bool hides_in(
+	const struct config_check *c, const char *root, const char *name, char out[static PATH_MAX])
+{
+	DIR *dir = opendir(root);
+	const struct dirent *e;
+	char own[PATH_MAX];
+	bool hides = false;
+	struct stat st;
+
+	while (dir && !hides && (e = readdir(dir))) {
+		snprintf(out, PATH_MAX, "%s/%s", root, e->d_name);
+		snprintf(own, sizeof(own), "%s/%s", c->dir, e->d_name);
+		if (e->d_name[0] == '.' || stat(out, &st) != 0 || !S_ISDIR(st.st_mode))
+			continue;
+		hides = is_for(e->d_name, name) ||
+		        ((strcmp(name, HOSTS_DEFAULT) == 0 ||
+				 strcmp(e->d_name, HOSTS_DEFAULT) == 0) &&
+				stat(own, &st) != 0);
+	}
+	if (dir)
+		closedir(dir);
+	return hides;
+}
+
+bool config_check_hides(const struct config_check *c, const char *name, char out[static PATH_MAX])
+{
+	char roots[PATH_MAX], *rest = roots;
+	bool is_later = false;
+
+	snprintf(roots, sizeof(roots), "%s", *c->config_path ? c->config_path : DEFAULT_ROOTS);
+	for (const char *root; (root = strsep(&rest, ":"));)
+		if (is_same_folder(root, c->dir))
+			is_later = true;
+		else if (is_later && hides_in(c, root, name, out))
+			return true;
+	return false;
+}
+
+static bool names_dir(const struct config_check *c)
+{
+	char roots[PATH_MAX], *rest = roots;
+
+	memcpy(roots, c->config_path, sizeof(roots));
+	for (const char *root; (root = strsep(&rest, ":"));)
+		if (is_same_folder(root, c->dir))
+			return true;
+	return false;
+}
+
+void config_check_warn(const struct config_check *c)
+{
+	const char *plugin = c->is_version_3 ? "io.containerd.cri.v1.images"
+	                                     : "io.containerd.grpc.v1.cri";
+
+	if (!names_dir(c))
+		complain(c,
+			"%s has %s%s, so Kubernetes may never ask the mirror: %sset config_path = "
+			"\"%s\" under [plugins.\"%s\".registry], and restart containerd",
+			c->file, *c->config_path ? "the config_path " : "no config_path",
+			c->config_path,
+			c->has_mirrors ? "FIRST move its registry.mirrors and tls tables into "
+					 "hosts.toml files, as containerd refuses them beside a "
+					 "config_path; then "
+				       : "",
+			c->dir, plugin);
+	if (c->discards)
+		complain(c,
+			"%s has discard_unpacked_layers = true, so this machine keeps no layers "
+			"for others: set it to false, and restart containerd",
+			c->file);
 }

@@ -1,16 +1,36 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * config_check: finds the settings in containerd's config.toml that keep the mirror from working.
+ * config_check: finds the settings in containerd's config.toml that matter to the mirror.
  *
  * It reads the files that config.toml imports too, but not their imports. It changes nothing.
  */
 #ifndef DHT_SHARE_CONTAINERD_CONFIG_CHECK_H
 #define DHT_SHARE_CONTAINERD_CONFIG_CHECK_H
 
-typedef void config_check_warn(void *arg, const char *line);
+#include <limits.h>
+#include <stdbool.h>
 
-/* dir: the folder of registries that has the mirror. Returns 0, or an errno if the file cannot be
- * read. */
-int config_check(const char *file, const char *dir, config_check_warn *warn, void *arg);
+struct config_check {
+	/* The caller sets these, and zeros the rest. */
+	const char *file;
+	const char *dir; /* the folder of registries that is to have the mirror */
+	void (*warn)(void *arg, const char *line);
+	void *arg;
+
+	bool is_version_3; /* or later: containerd 2 */
+	bool discards;
+	bool has_mirrors; /* in the old form, which rules out config_path */
+	char config_path[PATH_MAX];
+};
+
+/* Returns 0, or an errno if the file cannot be read. */
+int config_check_read(struct config_check *c);
+
+/* Warns of each setting that keeps the mirror from working. Call it when c->dir exists. */
+void config_check_warn(const struct config_check *c);
+
+/* containerd takes the first root in config_path that has a folder for the registry, or _default.
+ * Returns whether a folder `name` in c->dir hides one in a later root, and writes that to `out`. */
+bool config_check_hides(const struct config_check *c, const char *name, char out[static PATH_MAX]);
 
 #endif

@@ -18,6 +18,7 @@
 
 #define FILE_NAME  "hosts.toml"
 #define NAME_CHARS "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789.-_:[]"
+#define UNSEEN     "is a link to a folder that is not visible here"
 #define DIR_MAX    (PATH_MAX - 2 * NAME_MAX) /* leaves room for a folder and a file in it */
 
 /* One registry's hosts.toml. */
@@ -85,17 +86,19 @@ static void write_string(FILE *f, const char *text)
 	fputc('"', f);
 }
 
-/* NAME.cert goes with NAME.key, or else has the key in it. */
+/* NAME.cert goes with NAME.key, or else has the key in it. A link may lead to a file that only
+ * containerd can see. */
 static void write_pair(FILE *f, const char *folder, const char *cert)
 {
 	char key[PATH_MAX];
+	struct stat st;
 	int len = snprintf(
 		key, sizeof(key), "%s/%.*s.key", folder, (int)(strrchr(cert, '.') - cert), cert);
 
 	fputc('[', f);
 	write_string(f, cert);
 	fputs(", ", f);
-	write_string(f, len < PATH_MAX && access(key, F_OK) == 0 ? strrchr(key, '/') + 1 : cert);
+	write_string(f, len < PATH_MAX && lstat(key, &st) == 0 ? strrchr(key, '/') + 1 : cert);
 	fputc(']', f);
 }
 
@@ -237,27 +240,6 @@ static enum hosts_change add_with_certificates(struct hosts_file *h, const char 
 	return change;
 }
 
-/* made: how many folders have just been made, from job->dir upwards. */
-static void add_to(const struct hosts_job *job, const char *name, unsigned made, const char *remark)
-{
-	enum hosts_change change = HOSTS_FILE_FAILED;
-	struct hosts_file h = {0};
-
-	if (load(&h, job->dir, name, false)) {
-		bool is_new = mkdir(h.folder, 0755) == 0;
-		if (is_new)
-			h.past.no_folders = made + 1;
-		if (is_new || errno == EEXIST)
-			change = add_with_certificates(&h, job->url);
-		else
-			cannot(&h.fault, "make", h.folder);
-		/* An empty folder would hide _default. */
-		if (is_new && h.fault.status != 0)
-			rmdir(h.folder);
-	}
-	finish(job, &h, change, remark);
-}
-
 /* Returns how many folders above the file were made for it. */
 static unsigned remove_from(const struct hosts_job *job, const char *name)
 {
@@ -277,6 +259,51 @@ static unsigned remove_from(const struct hosts_job *job, const char *name)
 		rmdir(dirname(real));
 	finish(job, &h, HOSTS_FILE_REMOVED, NULL);
 	return h.past.no_folders;
+}
+
+/* made: how many folders have just been made, from job->dir upwards. */
+static enum hosts_change add_in_folder(
+	const struct hosts_job *job, struct hosts_file *h, unsigned made)
+{
+	bool is_new = mkdir(h->folder, 0755) == 0;
+
+	if (!is_new && errno != EEXIST) {
+		cannot(&h->fault, "make", h->folder);
+		return HOSTS_FILE_FAILED;
+	}
+	if (is_new)
+		h->past.no_folders = made + 1;
+	enum hosts_change change = add_with_certificates(h, job->url);
+	/* An empty folder would hide _default. */
+	if (is_new && h->fault.status != 0)
+		rmdir(h->folder);
+	return change;
+}
+
+static void add_to(const struct hosts_job *job, const char *name, unsigned made, const char *remark)
+{
+	enum hosts_change change = HOSTS_FILE_FAILED;
+	struct hosts_file h = {0};
+	char hidden[PATH_MAX];
+
+	if (!load(&h, job->dir, name, false)) {
+		finish(job, &h, change, NULL);
+		return;
+	}
+	bool is_missing = !is_folder(job->dir, name), is_ours = h.past.no_folders > 0 && !*h.plain;
+	if (is_missing && is_link(h.folder))
+		fault_set(&h.fault, EXIT_FAILED, "file", NULL, "%s " UNSEEN, h.folder);
+	else if ((is_missing || is_ours) && config_check_hides(job->config, name, hidden))
+		fault_set(&h.fault, EXIT_FAILED, "file", NULL,
+			"%s would hide the settings and certificates in %s: copy that folder to "
+			"%s, "
+			"or name other registries",
+			h.folder, hidden, job->dir);
+	else
+		change = add_in_folder(job, &h, made);
+	if (is_ours && h.fault.status != 0 && change == HOSTS_FILE_FAILED)
+		(void)remove_from(job, name);
+	finish(job, &h, change, remark);
 }
 
 /* ---- The folder ---- */
@@ -310,9 +337,14 @@ static int lock_folder(const char *dir)
 	return fd;
 }
 
+/* A link that leads nowhere may lead to a folder for containerd. */
 static bool is_registry_folder(const char *dir, const char *name)
 {
-	return name[0] != '.' && is_folder(dir, name);
+	char path[PATH_MAX];
+
+	snprintf(path, sizeof(path), "%s/%s", dir, name);
+	return name[0] != '.' &&
+	       (is_folder(dir, name) || (is_link(path) && access(path, F_OK) != 0));
 }
 
 /* Whether _default has settings other than ours. */
@@ -341,9 +373,9 @@ static void add_registry(const struct hosts_job *job, const char *registry, unsi
 		colon ? colon + 1 : "");
 	snprintf(remark, sizeof(remark),
 		"for all registries: a folder for %s would hide the settings here", registry);
-	if (colon && is_folder(job->dir, other))
+	if (colon && is_registry_folder(job->dir, other))
 		add_to(job, other, made, NULL);
-	else if (is_folder(job->dir, registry) || !default_is_in_use(job->dir))
+	else if (is_registry_folder(job->dir, registry) || !default_is_in_use(job->dir))
 		add_to(job, registry, made, NULL);
 	else
 		add_to(job, HOSTS_DEFAULT, made, remark);
@@ -356,7 +388,9 @@ int hosts_add(const struct hosts_job *job, struct fault *f)
 	int error = errno, lock = lock_folder(job->dir);
 	int count = lock >= 0 ? scandir(job->dir, &names, NULL, alphasort) : -1;
 
-	if (count < 0) {
+	if (count < 0 && errno == ENOENT && is_link(job->dir)) {
+		fault_set(f, EXIT_FAILED, "file", NULL, "%s " UNSEEN, job->dir);
+	} else if (count < 0) {
 		errno = errno == ENOENT ? error : errno;
 		cannot(f, "use", job->dir);
 	} else if (job->count == 0) {

@@ -4,6 +4,7 @@
  *
  * containerd reads one folder for each registry: its own if there is one, otherwise _default. Each
  * hosts.toml is replaced whole, and only if its text changes (hosts_text.h). Links stay links. A
+ * folder that would hide one of a later root in config_path is not made. A
  * file that cannot be changed does not stop the work on the others. Two processes take turns.
  */
 #ifndef DHT_SHARE_CONTAINERD_HOSTS_H
@@ -12,6 +13,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 
+#include "share/containerd/config_check.h"
 #include "tools/common/fault.h"
 
 #define HOSTS_DEFAULT "_default"
@@ -27,7 +29,8 @@ enum hosts_change {
 struct hosts_job {
 	const char *dir;
 	const char *url;
-	char *const *registries; /* none: all */
+	const struct config_check *config; /* for adding */
+	char *const *registries;           /* none: all */
 	size_t count;
 	/* Reports on one hosts.toml. why: a remark, or the error of HOSTS_FILE_FAILED; or NULL. */
 	void (*report)(void *arg, const char *path, enum hosts_change change, const char *why);

@@ -382,6 +382,7 @@ static void become_first(struct relay *r)
 		return;
 	free(f);
 	election_resign(&r->download.line.election);
+	on_note(r, "this machine is elected for too many blobs at once: another one pulls it too");
 }
 
 enum wait_end { WAIT_FOUND, WAIT_WINNER_GONE, WAIT_OVER };
@@ -526,6 +527,8 @@ static void *run(void *arg)
 	if (right) {
 		answer(r);
 	} else if (!r->answered) {
+		if (is_late(r))
+			on_note(r, "no byte has come in time: the client is sent to the registry");
 		r->job.answer(r->job.arg, NULL);
 		r->file.is_closed = true;
 	}
