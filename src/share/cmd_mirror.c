@@ -14,6 +14,7 @@
 #include "share/commands.h"
 #include "share/containerd/config_check.h"
 #include "share/containerd/hosts.h"
+#include "sys/text_json.h"
 #include "tools/common/cells.h"
 #include "tools/common/interrupt.h"
 #include "tools/common/render.h"
@@ -248,6 +249,30 @@ static CURLcode ask_service(const char *base, FILE *out)
 	return result;
 }
 
+static void add_problem(void *problems, const char *line)
+{
+	json_array_append_new(
+		problems, json_pack("{s:s, s:o}", "code", "config", "message", text_json(line)));
+}
+
+/* The configuration shows a problem before any pull does. */
+static void add_config_problems(const struct mirror *m, json_t *status)
+{
+	char beside[PATH_MAX];
+	struct config_check config = {.file = m->given->config ? m->given->config : beside,
+		.dir = m->job.dir,
+		.is_asked = json_integer_value(json_object_get(status, "requests")) > 0,
+		.warn = add_problem,
+		.arg = json_object_get(status, "problems")};
+
+	config_beside(m->job.dir, beside);
+	int error = config_check_read(&config);
+	if (error == 0)
+		config_check_warn(&config);
+	else
+		console_warn(m->console, "cannot read %s: %s", config.file, strerror(error));
+}
+
 static int run_status(struct mirror *m)
 {
 	char text[REPLY_MAX] = "";
@@ -262,6 +287,8 @@ static int run_status(struct mirror *m)
 		return fault_set(&m->console->fault, EXIT_UNREACHABLE, "unreachable",
 			"is dht share running?", "%s: %s", m->url, curl_easy_strerror(result));
 	json_t *status = json_loads(text, 0, NULL), *problems = json_object_get(status, "problems");
+	if (json_is_array(problems) && (m->given->dir || m->given->config))
+		add_config_problems(m, status);
 	if (json_is_array(problems))
 		return render_sheet(m->console, sheet, status,
 			json_array_size(problems) > 0 ? EXIT_UNHEALTHY : EXIT_DONE);

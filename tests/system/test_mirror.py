@@ -229,6 +229,14 @@ class Mirror(unittest.TestCase):
         self.dir = self.dir / "away"
         self.assertIn("away is a link to a folder", self.mirror("add", status=1).stderr)
 
+    def test_what_a_killed_one_has_left(self):
+        self.put("private/ca.crt")
+        before = self.snapshot()
+        for name in ("private", "new.example"):
+            self.put(f"{name}/hosts.toml.new-5B9UfO", "half")
+        self.mirror("remove")
+        self.assertEqual(self.snapshot(), before)
+
     def test_keep_with_a_shorter_list(self):
         self.mirror("add", "a.example", "b.example")
         keeper = lab.start_dht("mirror", "add", "--keep", "--dir", self.dir, "b.example")

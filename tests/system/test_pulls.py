@@ -79,7 +79,7 @@ class Node:
         return [one["code"] for one in json.load(self.ask("/v1/mirror"))["problems"]]
 
     def status(self, *options):
-        return lab.dht(*options, "mirror", "status", "--url", f"http://{self.ip}:{PORT}")
+        return lab.dht("mirror", "status", *options, "--url", f"http://{self.ip}:{PORT}")
 
     def wait_log(self, text):
         log = self.service.stderr.fileno()
@@ -258,6 +258,14 @@ class DoesItWork(PullTest):
         lab.wait_for(lambda: os.utime(node.blobs) or node.problems(), "the problem")
         node.wait_log("set discard_unpacked_layers = false")
         self.assertEqual(node.problems(), ["discards_layers"])
+
+    def test_the_configuration_shows_it_before_a_pull(self):
+        node, option = Node(self), ("--dir", self.folder / "certs.d")
+        (self.folder / "config.toml").write_text("version = 2\n")
+        status = node.status(*option)
+        self.assertEqual((status.returncode, "has no config_path" in status.stdout), (8, True))
+        node.ask_mirror(self.hash).read()
+        self.assertEqual(node.status(*option).returncode, 0)
 
     def test_the_dashboard_names_only_metrics_that_exist(self):
         text = (pathlib.Path(__file__).parents[2] / "monitoring/grafana-dashboard.json").read_text()

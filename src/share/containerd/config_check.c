@@ -167,7 +167,7 @@ void config_check_warn(const struct config_check *c)
 	const char *plugin = c->is_version_3 ? "io.containerd.cri.v1.images"
 	                                     : "io.containerd.grpc.v1.cri";
 
-	if (!names_dir(c))
+	if (!c->is_asked && !names_dir(c))
 		complain(c,
 			"%s has %s%s, so Kubernetes may never ask the mirror: %sset config_path = "
 			"\"%s\" under [plugins.\"%s\".registry], and restart containerd",

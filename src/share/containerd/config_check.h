@@ -14,6 +14,7 @@ struct config_check {
 	/* The caller sets these, and zeros the rest. */
 	const char *file;
 	const char *dir; /* the folder of registries that is to have the mirror */
+	bool is_asked;   /* containerd does ask the mirror, so config_path cannot be wrong */
 	void (*warn)(void *arg, const char *line);
 	void *arg;
 

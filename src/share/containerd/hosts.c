@@ -4,6 +4,7 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <fnmatch.h>
 #include <libgen.h>
 #include <stdlib.h>
 #include <string.h>
@@ -133,10 +134,27 @@ static bool list_certificates(const char *folder, const char *suffix, char **out
 
 /* ---- One file ---- */
 
+/* Deletes what a process has left that was killed while it wrote (outfile.h). If that was all in
+ * the folder, the process had made the folder too. */
+static void clear_leftovers(const char *folder)
+{
+	DIR *dir = opendir(folder);
+	bool has_cleared = false;
+
+	for (const struct dirent *e; dir && (e = readdir(dir));)
+		if (fnmatch(FILE_NAME ".new-??????", e->d_name, 0) == 0)
+			has_cleared |= unlinkat(dirfd(dir), e->d_name, 0) == 0;
+	if (dir)
+		closedir(dir);
+	if (has_cleared)
+		rmdir(folder);
+}
+
 static bool load(struct hosts_file *h, const char *dir, const char *name, bool for_good)
 {
 	snprintf(h->folder, sizeof(h->folder), "%s/%s", dir, name);
 	snprintf(h->path, sizeof(h->path), "%s/" FILE_NAME, h->folder);
+	clear_leftovers(h->folder);
 	h->text = toml_read(h->path);
 	bool is_missing = !h->text && errno == ENOENT && (for_good || !is_link(h->path));
 	if (is_missing)
