@@ -57,7 +57,7 @@ static ssize_t read_file(void *arg, uint64_t at, char *buffer, size_t max)
 	const struct reading *r = arg;
 	ssize_t n = pread(r->fd, buffer, max, (off_t)(r->first + at));
 
-	return n > 0 ? n : MHD_CONTENT_READER_END_WITH_ERROR;
+	return n > 0 ? n : (ssize_t)MHD_CONTENT_READER_END_WITH_ERROR;
 }
 
 static void close_file(void *arg)
@@ -120,7 +120,7 @@ static ssize_t read_stream(void *arg, uint64_t at, char *buffer, size_t max)
 		n = s->stream.read(s->stream.arg, s->first + at, buffer, max);
 	while (n == 0 && !conns_has_left(s->conn));
 	conns_set_sending(s->conns, s->conn, -1, conns_now_ms());
-	return n > 0 ? n : MHD_CONTENT_READER_END_WITH_ERROR;
+	return n > 0 ? n : (ssize_t)MHD_CONTENT_READER_END_WITH_ERROR;
 }
 
 static void close_stream(void *arg)
