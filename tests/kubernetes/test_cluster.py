@@ -64,13 +64,16 @@ class KubernetesTest(cluster.ClusterTest):
         versions = self.get("nodes")[0]["status"]["nodeInfo"]
         figure(f"Kubernetes {versions['kubeletVersion']}, {versions['containerRuntimeVersion']}, "
                f"Helm {self.helm('version', '--short').stdout.strip()}")
-        image = self.registry.new_image(20 * MB, 8 * MB, MB)
         self.registry.limit(LINK)
-        pods = self.run_on(image.name, NODES)
-        copies = self.registry.copies(image)
-        figure(f"a Deployment on five nodes: the registry sent {copies:.2f} copies")
-        self.assertTrue(1 <= copies <= MOST_COPIES, copies)
-        self.assertEqual([error for pod in pods for error in self.pull_errors(pod)], [])
+        copies = []
+        for _ in range(4):  # in some of them a busy node falls behind the elected one
+            image = self.registry.new_image(20 * MB, 8 * MB, MB)
+            pods = self.run_on(image.name, NODES)
+            copies.append(self.registry.copies(image))
+            self.assertEqual([error for pod in pods for error in self.pull_errors(pod)], [])
+        figure("Deployments on five nodes: the registry sent "
+               f"{', '.join(f'{one:.2f}' for one in copies)} copies")
+        self.assertTrue(all(1 <= one <= MOST_COPIES for one in copies), copies)
         # The check that the notes describe.
         loop = self.helm("get", "notes", "dht").stdout.partition("  for pod")[2].partition("done")
         said = self.bed.run("control", "sh", "-ec", f"for pod{loop[0]}done").stdout

@@ -555,9 +555,20 @@ enum line_verdict member_refused(struct download *d, const struct peer_error *wh
 	return why->kind == PEER_ERR_STOPPED && ++m->cuts < CUTS_MAX ? LINE_STAY : LINE_MOVE_UP;
 }
 
+/* Whether a relay has only fallen behind a machine that works. Its client sets its pace, so the
+ * origin would be no faster. */
+static bool only_lags(const struct download *d)
+{
+	const struct line_watch *w = &d->line.watch;
+
+	return d->hurried && w->source.size > line_size(d) &&
+	       clock_ms() - w->heard_ms < LINE_DEAD_MS / 2;
+}
+
 void member_follow(struct download *d, enum line_verdict verdict)
 {
 	struct membership *m = &d->line;
+	bool blames = !only_lags(d);
 
 	if (verdict == LINE_STAY)
 		return;
@@ -566,7 +577,7 @@ void member_follow(struct download *d, enum line_verdict verdict)
 	m->has_served = m->is_down = false;
 	if (verdict == LINE_MOVE_UP)
 		line_move_up(&m->watch, clock_ms());
-	if (verdict == LINE_MOVE_UP && m->head_loads && !line_source(&m->watch))
+	if (verdict == LINE_MOVE_UP && m->head_loads && !line_source(&m->watch) && blames)
 		election_shun(&m->election, &m->head);
 	m->is_off = m->is_off || verdict == LINE_LEAVE;
 	if (verdict == LINE_TO_END || verdict == LINE_LEAVE)
