@@ -80,6 +80,22 @@ int share_config_read_keys(const char *file, struct place at, const char *settin
 	return status;
 }
 
+/* Only relative names of folders are resolved, because a mount may hang. */
+static bool is_shared(const struct share_config *o, const char *file)
+{
+	char real[PATH_MAX], resolved[PATH_MAX];
+
+	for (size_t i = 0; i < o->conf.folders.count && realpath(file, real); i++) {
+		const char *folder = o->conf.folders.v[i].path;
+		if (folder[0] != '/' && realpath(folder, resolved))
+			folder = resolved;
+		size_t len = strlen(folder);
+		if (strncmp(real, folder, len) == 0 && (real[len] == '/' || folder[len - 1] == '/'))
+			return true;
+	}
+	return false;
+}
+
 /* Reads the keys from share.key_file or, if that is not set, from a systemd credential. */
 static int take_keys(struct share_config *o, const struct share_args *args, struct console *c)
 {
@@ -93,6 +109,9 @@ static int take_keys(struct share_config *o, const struct share_args *args, stru
 		snprintf(credential, sizeof(credential), "%s/" KEY_CREDENTIAL, folder);
 		file = access(credential, F_OK) == 0 ? credential : "";
 	}
+	if (*file && is_shared(o, file))
+		return fault_set(&c->fault, EXIT_BAD_CONFIG, "config", "move it out of there",
+			"the key's file %s is in a shared folder", file);
 	if (*file)
 		return share_config_read_keys(
 			file, at, args->key_file ? NULL : KEY_SETTING, &o->encryption.keys, c);
@@ -108,7 +127,7 @@ static int take_keys(struct share_config *o, const struct share_args *args, stru
 			encryption_mode_names[o->encryption.mode]);
 	if (share_settings_demand_key(&o->sources, &o->conf))
 		console_warn(c, "warning: " KEY_SETTING " is not set, so the service starts only "
-		                                        "with the credential " KEY_CREDENTIAL);
+				"with the credential " KEY_CREDENTIAL);
 	return 0;
 }
 
@@ -300,6 +319,8 @@ void share_config_replace(
 		free(text);
 		changes++;
 	}
+	if (o->encryption.keys.count > 0 && next->encryption.keys.count == 0)
+		console_warn(c, "warning: there is no share key now: files are sent unencrypted");
 	console_note(c, "the settings are reloaded%s", changes > 0 ? "" : ": nothing has changed");
 	share_config_fini(o);
 	*o = *next;

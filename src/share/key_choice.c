@@ -29,7 +29,8 @@ int key_choice_make(const char *key_file, struct console *c)
 		peer_tls_use_service(is_service_expected());
 		return 0;
 	}
-	int status = share_config_read_keys(key_file, (struct place){0}, NULL, &keys, c);
+	int status = share_config_read_keys(
+		key_file, (struct place){.file = "--key-file"}, NULL, &keys, c);
 	if (status == 0)
 		peer_tls_use_keys(&keys, key_file);
 	explicit_bzero(&keys, sizeof(keys));

@@ -292,6 +292,8 @@ class Encrypt(machines.MachinesTest):
                 notes = self.ends(self.client.start(*command, "--key-file", file), 78)
                 self.assertIn(message, notes)
                 self.assertNotIn(self.key.hex(), notes)
+        share = self.client.start("share", self.folder, "--key-file", file)
+        self.assertIn("is in a shared folder", self.ends(share, 78))
 
     # ---- Who gets no byte ----
 
@@ -377,7 +379,7 @@ class Encrypt(machines.MachinesTest):
         self.assertEqual(requests, [])
         foreign.logs("it uses a share key that this machine does not have")
         self.assertEqual(foreign.refusals("plain") + foreign.requests("first_key"), 0)
-        self.assertEqual(plain.requests("plain"), 0)
+        self.assertEqual(plain.metric('requests_total{result="here"}'), 0)
         self.assertIn("with the same share key", self.client.progress())
 
     def test_url_keeps_its_certificate_checks(self):

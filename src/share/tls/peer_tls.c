@@ -5,6 +5,7 @@
 #include <pthread.h>
 #include <signal.h>
 #include <sodium.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 
@@ -153,7 +154,8 @@ bool peer_tls_is_supported(void)
 {
 	const char *library = curl_version_info(CURLVERSION_NOW)->ssl_version;
 
-	return library && strncmp(library, "OpenSSL/", strlen("OpenSSL/")) == 0;
+	return library && strncmp(library, "OpenSSL/", strlen("OpenSSL/")) == 0 &&
+	       strtoul(library + strlen("OpenSSL/"), NULL, 10) == OpenSSL_version_num() >> 28;
 }
 
 bool peer_tls_prepare(CURL *curl)

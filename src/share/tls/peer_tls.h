@@ -15,7 +15,8 @@
 
 #include "share/tls/pass_client.h"
 
-/* Whether libcurl was built with OpenSSL. Otherwise no request by TLS can be made. */
+/* Whether libcurl was built with our major version of OpenSSL. Otherwise no request by TLS can be
+ * made. */
 bool peer_tls_is_supported(void);
 
 /* Makes passes with these keys, which are copied; NULL: requests are plain. file: borrowed, and
