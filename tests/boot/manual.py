@@ -2,7 +2,7 @@
 """The commands that README.md and the manual pages show, with the output that they show for them.
 
 In a page they are in what .Dl and .Bd -literal display. There each has a prompt before it: "$ " for
-anybody, "# " for root. In README.md they are in the blocks of code, which have such prompts too or
+anybody, "# " for root. In README.md they are in the blocks of code, which have the prompt "$ " or
 are scripts for root, and in the sentences: code there that has a space is a command for root.
 """
 import dataclasses
@@ -13,9 +13,10 @@ SOURCE = pathlib.Path(__file__).resolve().parents[2]
 PROMPTS = ("# ", "$ ")
 PAGES = "man/*.[1578]"  # tests/lint/manual.py compiles what section 3 shows
 
-# test_manual.py types the commands of all sections but these: (document, section) → the test that
-# types them, and fails if one is left over.
+# test_readme.py and test_manual.py type the commands of all sections but these: (document, section)
+# → the test that types them, and fails if one is left over.
 OTHER_TESTS = {
+    ("README.md", "In Kubernetes"): "tests/kubernetes/test_cluster.py",
     ("dht-cluster.7", "SETTING UP BY HAND"): "tests/boot/test_setup.py",
     ("dht-container.7", "EXAMPLES"): "tests/boot/test_podman.py",
     **{("dht-security.7", section): "tests/system/test_key_changes.py"
@@ -28,6 +29,15 @@ OTHER_TESTS = {
        for section in ("A MODEL FOLDER", "A FOLDER FOR EACH VERSION", "APT", "HUGGING FACE",
                        "OLLAMA")},
 }
+
+# Hashes of files, shortened or not, times, numbers of tries, and the width of columns.
+VARIES = re.compile(r"\b[0-9a-f]{64}\b|\b[0-9a-f]{8}\.{3}|\b[\d.]+ [um]?s\b|\b\d+m( \d+s)?\b"
+                    r"|\b\d+ (try|tries)\b| +")
+
+
+def masked(text):
+    """Output without what varies. A command that takes more than a second says that it waits."""
+    return VARIES.sub("*", re.sub(r"(?m)^\w+: waiting .*\n", "", text).strip())
 
 
 @dataclasses.dataclass
@@ -81,7 +91,7 @@ def _readme():
         before = text[:match.start()]
         block = match[1] or match[3] or re.sub(r"^ {4}", "", match[2], flags=re.M)
         yield Block("README.md", before.count("\n") + 1, re.findall(r"^#+ (.*)", before, re.M)[-1],
-                    block, not block.startswith(PROMPTS))
+                    block, not block.startswith("$ "))
 
 
 def _page(path):
@@ -95,8 +105,8 @@ def _page(path):
 
 
 def blocks(document=None):
-    """The blocks of all documents, or those of one. dht-cluster(7) comes right after README.md,
-    because it goes on with README's cluster."""
+    """The blocks of all documents, or those of one. dht-cluster(7) is the first page, because
+    it sets up the cluster that the others use."""
     found = list(_readme())
     for path in sorted(SOURCE.glob(PAGES), key=lambda page: (page.stem != "dht-cluster", page)):
         found += _page(path)

@@ -1,10 +1,10 @@
 # SPDX-License-Identifier: BSD-2-Clause
-"""Types every command that README.md and the manual pages show (manual.py), and compares what it
-prints with what they show.
+"""Types every command that the manual pages show (manual.py), and compares what it prints with what
+they show.
 
 The commands are typed in the order of the documents, at the client's machine or where PLACES says.
 Each must succeed. Where a block shows some output, each of its commands must print what stands
-there; only what VARIES matches may differ.
+there; only what manual.VARIES matches may differ.
 
 DHT_DEBS is the folder of the .deb files.
 """
@@ -25,25 +25,9 @@ import wire
 # The client's machine later becomes the new server, and has both addresses.
 CLIENT, FIRST, OLD, LAST, NEW = (f"192.0.2.{number}" for number in (7, 11, 12, 13, 14))
 
-# Hashes of files, shortened or not, times, numbers of tries, and the width of columns.
-VARIES = re.compile(r"\b[0-9a-f]{64}\b|\b[0-9a-f]{8}\.{3}|\b[\d.]+ [um]?s\b|\b\d+m( \d+s)?\b"
-                    r"|\b\d+ (try|tries)\b| +")
-
 # What is in commands that are not typed here → what runs them instead.
 ELSEWHERE = {
-    "apt-get build-dep": "./check builds the packages, which are installed here",
-    "dpkg-buildpackage": "the same",
-    "./check": "it runs this test",
-    "./demo": "./check demo, as it builds dht",
-    ".ci/setup build": "./check compilers and ./check dist build from source",
-    "./bootstrap": "the same",
-    "../configure": "the same",
-    "make uninstall": "./check dist",
-    "make bench": "nothing: these measure for minutes, and need a machine of their own",
     "dht join": "test_fleet.py, on machines without a server",
-    "dht index": "tests/system/test_rollout_recipes.py",
-    "dht fetch --list": "the same",
-    "man -l": "tests/lint/manual.py has each page read by mandoc",
     "transmission-create": "test_swarm.py",
     "podman build": "test_image.py builds the image",
     "docker build": "the same, with podman",
@@ -55,7 +39,6 @@ if debian.SUITE == "bookworm":
 
 # What is in a command → the method that says where it is typed, and does what comes before.
 PLACES = {
-    "apt install": "everywhere",
     "nft insert": "everywhere",
     "dhtctl init": "at_first",
     "dhtctl token": "at_first",
@@ -67,7 +50,6 @@ PLACES = {
     "/etc/dht/dht.conf.d/30-tracker.conf": "at_servers",
     "/etc/dht/dht.conf.d/40-metrics.conf": "at_first",
     "dhtd --check && systemctl restart dht": "at_servers",
-    "dht -S 192.0.2.1": "at_last",
     "dhtctl drain": "at_old",
     "dhtctl drop-peer": "without_old",
     "dhtctl keys add": "at_servers_with_new_key",
@@ -102,11 +84,6 @@ def entry(table, text):
     return next((part for part in table if part in text), None)
 
 
-def masked(text):
-    """A command that takes more than a second says that it waits."""
-    return VARIES.sub("*", re.sub(r"(?m)^\w+: waiting .*\n", "", text).strip())
-
-
 class Manual(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
@@ -127,11 +104,10 @@ class Manual(unittest.TestCase):
 
     @staticmethod
     def prepare(host):
-        """A Debian with a firewall. The packages are in the folder above root's."""
+        """A Debian with the packages, and a firewall."""
         host.boot()
         terminal.make_user(host.machine)
-        for path in test_boot.debs("dht-share"):
-            host.machine.put(path, f"/{path.name}")
+        host.machine.install(*test_boot.debs("dht-share"))
         host.type("nft", "-f", "/etc/nftables.conf")
         host.type("nft", "-f", "-", stdin=FIREWALL)
 
@@ -142,9 +118,6 @@ class Manual(unittest.TestCase):
 
     def at_first(self):
         return [FIRST]
-
-    def at_last(self):
-        return [LAST]
 
     def at_others(self):
         return self.servers[1:]
@@ -164,6 +137,7 @@ class Manual(unittest.TestCase):
     def at_old(self):
         """At the old server, which is back if it was gone. The new one has joined."""
         if NEW not in self.servers:
+            self.hosts[FIRST].type("dht", "put", "deadbeef", "--ip", CLIENT)  # for later pages
             new = self.hosts[NEW]
             new.machine.put(f'listen: {{ address = "{NEW}"; }};\n', "/etc/dht/dht.conf.d/10.conf")
             new.type("dhtctl", "join", self.token(), seconds=lab.PATIENCE)
@@ -244,7 +218,8 @@ class Manual(unittest.TestCase):
                         shells[address, command.root], self.typed(text, address)), addresses):
                     self.assertEqual(status, 0, f"{text}\n{printed}")
                     if shows:
-                        self.assertEqual(masked(printed), masked("\n".join(command.shown)), text)
+                        self.assertEqual(manual.masked(printed),
+                                         manual.masked("\n".join(command.shown)), text)
 
     def use(self, block):
         """Uses an example of a file, or of a program."""
@@ -263,10 +238,9 @@ class Manual(unittest.TestCase):
 
     def test_commands(self):
         for block in manual.blocks():
-            if (block.document, block.section) in manual.OTHER_TESTS:
+            if block.document == "README.md" or \
+                    (block.document, block.section) in manual.OTHER_TESTS:
                 continue
-            if block.text == "dht put":
-                continue  # a sentence only names it
             with self.subTest(str(block)):
                 if not block.commands():
                     self.use(block)

@@ -202,11 +202,11 @@ class Setup(Machines):
         host.type("systemctl", "daemon-reload")
 
     def test_03_init(self):
-        """The command is README's."""
+        """The command is that of dht-cluster(7)."""
         self.first.machine.put(MODEL, "/srv/models/model.bin")
         self.first.type("dht", "put", "0a", "--ip", "192.0.2.7")
-        command, = (command for block in manual.blocks("README.md") for command in block.commands()
-                    if command.text.startswith("dhtctl init"))
+        command, = (command for block in manual.blocks("dht-cluster.7")
+                    for command in block.commands() if command.text.startswith("dhtctl init"))
         with terminal.Terminal(self.first.machine) as shell:
             shell.type("umask 077")
             status, printed = shell.type(command.text)

@@ -1,0 +1,124 @@
+# SPDX-License-Identifier: BSD-2-Clause
+"""A new user follows README.md, from three fresh Debians and a fourth that is no server to an
+encrypted rollout. The commands are typed as they stand there, and none may print a warning.
+
+DHT_DEBS is the folder of the .deb files. The tests tell one story, in the order of their names.
+"""
+import hashlib
+import re
+import unittest
+
+import days
+import lab
+import manual
+import terminal
+import test_boot
+import wire
+
+FOLDER = "/srv/models/llama"
+FILES = {"weights": bytes(range(256)) * 20000, "config.json": b"{}\n", "tokens/words": b"a b c\n"}
+SUM = hashlib.sha256(FILES["weights"]).hexdigest()
+
+# The start of commands that are not typed here → what runs them instead.
+ELSEWHERE = {
+    "apt-get update": "nothing: these machines reach no mirror, and have the libraries",
+    "dpkg-buildpackage": "./check builds the packages, which are installed here",
+    "./check": "it runs this test",
+    "./demo": "./check demo",
+    "make bench": "nothing: these measure for minutes, and need a machine of their own",
+    "man -l": "tests/lint/manual.py has each page read by mandoc",
+}
+
+
+class Readme(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        cls.wire = wire.Wire()
+        cls.addClassCleanup(cls.wire.end)
+        cls.hosts = [days.Host(address, cls.wire.plug(address))
+                     for address in (*days.ADDRESSES, "192.0.2.21")]
+        for host in cls.hosts:
+            cls.addClassCleanup(host.machine.end)
+        days.at_once(days.Host.boot, cls.hosts)
+        *cls.servers, cls.member = cls.hosts
+        cls.first = cls.servers[0]
+        cls.left = [command for block in manual.blocks("README.md") for command in block.commands()
+                    if ("README.md", block.section) not in manual.OTHER_TESTS]
+
+    def take(self, part):
+        """README's one command with this part."""
+        command, = (command for command in self.left if part in command.text)
+        self.left.remove(command)
+        return command
+
+    def type(self, host, text, root=True):
+        with terminal.Terminal(host.machine, root) as shell:
+            status, printed = shell.type(text, seconds=2 * lab.PATIENCE)
+        self.assertEqual(status, 0, f"{host.address}: {text}\n{printed}")
+        self.assertNotRegex(printed, "(?i)warning|passes nothing on", text)
+        return printed
+
+    def test_1_install(self):
+        """The copies are made as scp would, from the folder above the tree."""
+        *patterns, target = self.take("scp ").text.split()[1:]
+        paths = [path for pattern in patterns for path in test_boot.debs("dht-share")
+                 if path.match(pattern.removeprefix("../"))]
+        self.assertEqual(len(paths), len(patterns))
+        text = self.take("/tmp/dht_").text
+
+        def install(host):
+            terminal.make_user(host.machine)
+            for path in paths:
+                host.machine.put(path, f"{target.split(':')[1]}/{path.name}")
+            self.type(host, text if host in self.servers else re.sub(r"\S+/dht_\S+", "", text))
+        days.at_once(install, self.hosts)
+
+    def test_2_init_and_join(self):
+        printed = self.type(self.first, self.take("dhtctl init").text).splitlines()[-1].strip()
+        self.assertEqual(re.sub(r"echo \S+", "echo TOKEN", printed), self.take("dhtctl join").text)
+        for host in self.servers[1:]:
+            self.type(host, printed)
+        token = self.first.type("dhtctl", "token", "--client").stdout.strip()
+        self.type(self.member, self.take("dht join").text.replace("TOKEN", token))
+        status = self.take("dhtctl status").text
+        for host in self.servers:
+            host.type("dhtctl", "wait", "--healthy", "--members", 3, seconds=lab.PATIENCE)
+            self.type(host, status)
+
+    def test_3_rollout(self):
+        for name, data in FILES.items():
+            self.first.machine.put(data, f"{FOLDER}/{name}")
+        digest, = set(re.findall(r"\b[0-9a-f]{64}\b",
+                                 self.type(self.first, self.take("dht index").text)))
+        fetch = self.take("dht fetch").text.replace("HASH", digest)
+        days.at_once(lambda host: self.type(host, fetch), self.hosts[1:])
+        for host in self.hosts:
+            self.assertEqual({name: host.machine.path(f"{FOLDER}/{name}").read_bytes()
+                              for name in FILES}, FILES)
+        progress = self.take("dht progress").text.replace("HASH", digest)
+        lab.wait_for(lambda: "4 machines: 4 complete" in self.type(self.member, progress, False),
+                     "all machines to be complete")
+
+    def test_4_it_is_encrypted(self):
+        """Plain HTTP gets the file from a machine's own service, and not from another's."""
+        def get(address):
+            run = self.member.type("sh", "-c", f"curl -sf --noproxy '*' "
+                                   f"http://{address}:8480/sha256/{SUM} | sha256sum", user="user")
+            return run.stdout.split()[0]
+        self.assertEqual(get("127.0.0.1"), SUM)
+        for host in self.servers:
+            self.assertEqual(get(host.address), hashlib.sha256().hexdigest())
+
+    def test_5_the_directory(self):
+        for host, part in zip(self.servers[1:], ("dht put", "dht get")):
+            command = self.take(part)
+            self.assertEqual(manual.masked(self.type(host, command.text, command.root)),
+                             manual.masked("\n".join(command.shown)))
+
+    def test_6_all_was_typed(self):
+        self.assertEqual({next(filter(command.text.startswith, ELSEWHERE), command.text)
+                          for command in self.left}, set(ELSEWHERE))
+
+
+if __name__ == "__main__":
+    days.main()
