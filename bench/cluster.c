@@ -6,8 +6,8 @@
  *     bench/cluster --loss 86400 1000       a day of lost datagrams at 1000 servers
  *     bench/cluster --quick 10              a few seconds, for make check
  *
- * Progress goes to standard error. The column for 1000 servers needs about 10 GB and a quarter of
- * an hour of CPU time, the others together about six minutes.
+ * Progress goes to standard error. The column for 1000 servers needs about 10 GB and half an hour
+ * of CPU time, the others together a quarter of an hour.
  *
  * The exit status is 1 if a limit below is missed, a request is lost, refused or answered wrongly,
  * a running server is declared dead, or the servers disagree about the owners of a partition.

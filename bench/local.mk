@@ -42,7 +42,7 @@ bench-table: bench/ring bench/table
 bench-http: dhtd dht dht-share
 	$(record) python3 -B $(top_srcdir)/bench/http.py --build $(abs_top_builddir)
 
-# Simulated clusters of 3 to 1000 servers: half an hour, and 10 GB of memory.
+# Simulated clusters of 3 to 1000 servers: up to an hour, and 10 GB of memory.
 bench-cluster: bench/cluster
 	$(record) bench/cluster
 
