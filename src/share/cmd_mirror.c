@@ -341,8 +341,9 @@ static int mirror_run(const struct invocation *v)
 		.count = v->argc > 0 ? (size_t)v->argc - 1 : 0,
 		.report = add_file,
 		.arg = &m};
-	if (!*m.job.dir)
-		return fault_set(&s->console.fault, EXIT_USAGE, "usage", NULL, "--dir is empty");
+	if (!*m.job.dir || strstr(m.job.dir, ":/"))
+		return fault_set(&s->console.fault, EXIT_USAGE, "usage",
+			"of a list in config_path, give the first", "--dir takes one folder");
 	int status = read_url(&m, given->url ? given->url : DEFAULT_URL);
 	if (status == 0)
 		status = run_action(&m, v->argc > 0 ? v->argv[0] : "");

@@ -185,7 +185,8 @@ class Mirror(unittest.TestCase):
     def test_wrong_arguments_change_nothing(self):
         for arguments in ((), ("put",), ("add", ".."), ("add", "a/b"), ("add", "https://a"),
                           ("add", "docker.io", ""), ("add", "--url", 'http://a"]'),
-                          ("add", "--url", "127.0.0.1"), ("remove", "docker.io")):
+                          ("add", "--url", "127.0.0.1"), ("remove", "docker.io"),
+                          ("add", "nginx:latest"), ("add", "--dir", f"{self.dir}:/b")):
             self.mirror(*arguments, status=2)
         self.assertEqual(self.snapshot(), {})
 

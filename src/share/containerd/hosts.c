@@ -33,8 +33,11 @@ struct hosts_file {
 
 bool hosts_is_registry(const char *text)
 {
+	const char *port = strrchr(text, ':');
 	size_t len = strlen(text);
 
+	if (port && !strchr(port, ']') && (!port[1] || port[1 + strspn(port + 1, "0123456789")]))
+		return false;
 	return len > 0 && len < NAME_MAX && strspn(text, NAME_CHARS) == len && text[0] != '.';
 }
 
