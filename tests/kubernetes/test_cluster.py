@@ -123,7 +123,8 @@ class KubernetesTest(cluster.ClusterTest):
             said = self.execute(pod, *curl, url, check=False).stdout
             self.assertEqual(set(said.split()), {status}, url)
 
-        client, = self.run_on(self.image.name, ["node2"])  # dht's programs, without any key
+        client, = self.run_on(self.image.name, ["node2"], containers=[  # it has no key
+            {"name": "app", "image": self.image.name, "args": ["--set=listen.address=eth0"]}])
         other = os.urandom(32).hex()
         for server in self.pods("server"):
             dht = ["dht", "-S", server["status"]["podIP"]]
@@ -201,8 +202,7 @@ class KubernetesTest(cluster.ClusterTest):
         wait_for(lambda: all(self.has(node, unrelated) for node in others), "the unrelated image")
         seconds = time.monotonic() - began
         pods = self.await_pods(app, others) + self.await_pods(waiting, others)
-        figure(f"the elected pull aborted: an unrelated image waited {seconds:.1f} s, and the "
-               f"registry sent {self.registry.copies(image):.2f} copies")
+        figure(f"the elected pull aborted: an unrelated image waited {seconds:.1f} s")
         self.assertLessEqual(seconds, MOST_WAIT)
         self.assertEqual([error for pod in pods if pod["spec"]["nodeName"] != elected
                           for error in self.pull_errors(pod)], [])
@@ -218,6 +218,10 @@ class KubernetesTest(cluster.ClusterTest):
             self.add_nodes(node, prepare=spoil)
             self.await_dht([node])
             pod = self.share_pod(node)
+            # The command of helm test knows it before any pull.
+            done = self.kubectl("exec", "-n", "dht", name_of(pod), "-c", "mirror", "--", "dht",
+                                "mirror", "status", "--dir=/etc/containerd/certs.d", check=False)
+            self.assertEqual((done.returncode, setting in done.stdout), (8, True), done.stdout)
             self.run_on(self.registry.new_image(MB, MB).name, [node])
 
             def is_told(pod=pod, setting=setting):
