@@ -109,11 +109,11 @@ spec:
       - { name: config, configMap: { name: {{ include "dht.name" . }} } }
       - {{ include "dht.keysVolume" (list . "share.key" "client.key") | indent 8 | trim }}
       - { name: state, emptyDir: {} }
-      # If this folder is missing, the pod does not start: the value `platform` is wrong.
+      # containerd 2 creates this folder only at its first pull, which on a new node may be dht's own.
       - name: images
         hostPath:
           path: {{ include "dht.path" (list . "root") }}/io.containerd.content.v1.content
-          type: Directory
+          type: DirectoryOrCreate
       # The folder above config_path: dht checks config.toml there, and removes a config_path that
       # it has created.
       - name: containerd
