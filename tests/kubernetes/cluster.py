@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: BSD-2-Clause
 """What the tests on the cluster have in common: the user's commands, and the state that each test
 starts from, so that each also runs alone."""
+import atexit
 import contextlib
 import json
 import shutil
@@ -50,7 +51,7 @@ class ClusterTest(unittest.TestCase):
     def setUpClass(cls):
         cls.bed = bed.Bed()
         if not cls.bed.is_kept:
-            cls.addClassCleanup(cls.bed.down)
+            atexit.register(cls.bed.down)  # unittest's cleanups do not run after a signal
         cls.bed.up()
         cls.registry = registry.Registry(cls.bed)
         config, layers = registry.dht_image()
