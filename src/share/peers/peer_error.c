@@ -30,9 +30,11 @@ static const struct {
 	[PASS_NO_ANSWER] = {"was not asked: this machine's dht share gives no pass",
 		"restart dht-share.service, or give the key with --key-file"},
 	[PASS_FALSE_SERVICE] = {"was not asked: an untrusted user has the socket of this machine's "
-                                "dht share",
+				"dht share",
 		"find the program with ss -xlp | grep dht-share/1/pass. In a user namespace the "
-                "real service looks so too: give the key with --key-file there"},
+		"real service looks so too: give the key with --key-file there"},
+	[PASS_NO_TLS] = {"was not asked: this libcurl cannot use a share key",
+		"install a libcurl that was built with the same OpenSSL as dht-share"},
 };
 
 const char *peer_error_format(const struct peer_error *t, char out[static PEER_ERROR_TEXT_MAX])

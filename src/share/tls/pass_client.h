@@ -29,7 +29,14 @@ struct pass_grant {
 };
 
 /* How other machines can be asked. After the first two: not at all, and why. */
-enum pass_state { PASS_PLAIN, PASS_READY, PASS_NO_SERVICE, PASS_NO_ANSWER, PASS_FALSE_SERVICE };
+enum pass_state {
+	PASS_PLAIN,
+	PASS_READY,
+	PASS_NO_SERVICE,
+	PASS_NO_ANSWER,
+	PASS_FALSE_SERVICE,
+	PASS_NO_TLS, /* there is a pass, but this libcurl cannot use it (peer_tls.h) */
+};
 
 struct pass_client {
 	bool expects_service; /* or has met it */

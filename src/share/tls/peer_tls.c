@@ -62,18 +62,6 @@ static void follow_file(void)
 	sodium_memzero(&keys, sizeof(keys));
 }
 
-enum pass_state peer_tls_state(void)
-{
-	pthread_mutex_lock(&own.lock);
-	if (own.file)
-		follow_file();
-	enum pass_state state = own.keys.count > 0 ? PASS_READY
-	                        : own.asks_service ? pass_client_renew(&own.service)
-	                                           : PASS_PLAIN;
-	pthread_mutex_unlock(&own.lock);
-	return state;
-}
-
 /* ---- OpenSSL ---- */
 
 /* What a connection offers. libcurl makes an SSL_CTX for each connection, which owns this. A second
@@ -158,14 +146,33 @@ bool peer_tls_is_supported(void)
 	       strtoul(library + strlen("OpenSSL/"), NULL, 10) == OpenSSL_version_num() >> 28;
 }
 
-bool peer_tls_prepare(CURL *curl)
+static bool is_usable(void)
 {
 	static pthread_once_t once = PTHREAD_ONCE_INIT;
 
 	pthread_once(&once, set_up);
+	return is_supported;
+}
+
+/* ---- Requests ---- */
+
+enum pass_state peer_tls_state(void)
+{
+	pthread_mutex_lock(&own.lock);
+	if (own.file)
+		follow_file();
+	enum pass_state state = own.keys.count > 0 ? PASS_READY
+	                        : own.asks_service ? pass_client_renew(&own.service)
+	                                           : PASS_PLAIN;
+	pthread_mutex_unlock(&own.lock);
+	return state == PASS_READY && !is_usable() ? PASS_NO_TLS : state;
+}
+
+bool peer_tls_prepare(CURL *curl)
+{
 	/* libcurl's own checks are off, because they demand a certificate. on_context() takes their
 	 * place, so it is set first. */
-	return is_supported &&
+	return is_usable() &&
 	       curl_easy_setopt(curl, CURLOPT_SSL_CTX_FUNCTION, on_context) == CURLE_OK &&
 	       curl_easy_setopt(curl, CURLOPT_SSL_VERIFYPEER, 0L) == CURLE_OK &&
 	       curl_easy_setopt(curl, CURLOPT_SSL_VERIFYHOST, 0L) == CURLE_OK &&
