@@ -300,13 +300,23 @@ static int run_status(struct mirror *m)
 
 /* ---- The command ---- */
 
+static bool is_url(const char *url)
+{
+	CURLU *parts = curl_url();
+	bool valid = parts && curl_url_set(parts, CURLUPART_URL, url, 0) == CURLUE_OK;
+
+	curl_url_cleanup(parts);
+	return valid;
+}
+
 /* Copies the URL without a final slash. */
 static int read_url(struct mirror *m, const char *url)
 {
 	size_t scheme = strncmp(url, "http://", 7) == 0 ? 7 : 0;
 	size_t len = scheme + strspn(url + scheme, URL_CHARS);
 
-	if (scheme == 0 || len == scheme || len >= URL_MAX || url[len + (url[len] == '/')])
+	if (scheme == 0 || len == scheme || len >= URL_MAX || url[len + (url[len] == '/')] ||
+		!is_url(url))
 		return fault_set(&m->console->fault, EXIT_USAGE, "usage",
 			"write it as " DEFAULT_URL, "--url: '%s' is not the URL of a dht share",
 			url);

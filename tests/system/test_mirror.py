@@ -186,7 +186,8 @@ class Mirror(unittest.TestCase):
         for arguments in ((), ("put",), ("add", ".."), ("add", "a/b"), ("add", "https://a"),
                           ("add", "docker.io", ""), ("add", "--url", 'http://a"]'),
                           ("add", "--url", "127.0.0.1"), ("remove", "docker.io"),
-                          ("add", "nginx:latest"), ("add", "--dir", f"{self.dir}:/b")):
+                          ("add", "nginx:latest"), ("add", "--dir", f"{self.dir}:/b"),
+                          ("add", "--url", "http://a:99999")):
             self.mirror(*arguments, status=2)
         self.assertEqual(self.snapshot(), {})
 
