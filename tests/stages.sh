@@ -180,7 +180,7 @@ do_others() {
 			-c conda-forge huggingface_hub 'ollama=*=cpu*'
 	fi
 	PATH=$PATH:$out/conda/bin
-	run_scripts others "$built" "$jobs" '$(others_tests)'
+	run_scripts others "$built" "$jobs" '$(others_tests) tests/system/test_key_clients.py'
 	boot_tests test_swarm &
 	boot_tests test_recipes test_containerd
 	wait
