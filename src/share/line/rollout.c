@@ -111,7 +111,7 @@ static void take_answer(struct rollout_machine *m, const struct line_client *cal
 			"not asked: dht share gives no pass here; give the key with --key-file");
 	else if (call->request.pass == PASS_READY)
 		strcpy(m->report.reason, "no answer: is its dht share up, with the same share key, "
-		                         "and this machine in its share.to?");
+					 "and this machine in its share.to?");
 	else
 		strcpy(m->report.reason, "no answer: is its dht share up, its port open, and this "
 					 "machine in its share.to?");

@@ -374,7 +374,7 @@ static int start_passes(
 	if (is_taken && !pass_client_would_believe()) {
 		snprintf(reason, HTTP_REASON,
 			"another user's program has the socket for passes: find it with ss -xlp | "
-		        "grep dht-share/1/pass");
+			"grep dht-share/1/pass");
 		return DHT_ESYSTEM;
 	}
 	if (is_taken && conf->warn)

@@ -74,8 +74,7 @@ static bool suits_token(struct setup *s, const char *path, const char *text)
 	if (suits && has_more)
 		setup_warn(s,
 			"%s also has a key that the token lacks: if the fleet has given that one "
-		        "up, "
-			"--force removes it",
+			"up, --force removes it",
 			path);
 	explicit_bzero(keys, sizeof(keys));
 	return suits;
