@@ -104,7 +104,7 @@ static int take_keys(struct share_config *o, const struct share_args *args, stru
 					  share_settings.rows];
 	char credential[PATH_MAX];
 
-	o->encryption.mode = (enum encryption_mode)o->conf.encryption;
+	o->encryption.mode = share_settings_mode(&o->conf);
 	if (!*file && folder) {
 		snprintf(credential, sizeof(credential), "%s/" KEY_CREDENTIAL, folder);
 		file = access(credential, F_OK) == 0 ? credential : "";
@@ -120,12 +120,12 @@ static int take_keys(struct share_config *o, const struct share_args *args, stru
 			args->key_file ? "the name of the key's file is empty"
 				       : "--encryption needs a key");
 	/* Outside the unit, --check cannot see its credentials. */
-	if (share_settings_demand_key(&o->sources, &o->conf) && !args->check)
+	if (share_settings_demand_key(&o->conf) && !args->check)
 		return fault_set(&c->fault, EXIT_BAD_CONFIG, "config",
 			"set " KEY_SETTING ", or give the service the credential " KEY_CREDENTIAL,
 			"share.encryption is \"%s\", but there is no key",
 			encryption_mode_names[o->encryption.mode]);
-	if (share_settings_demand_key(&o->sources, &o->conf))
+	if (share_settings_demand_key(&o->conf))
 		console_warn(c, "warning: " KEY_SETTING " is not set, so the service starts only "
 				"with the credential " KEY_CREDENTIAL);
 	return 0;

@@ -14,7 +14,7 @@ static bool is_service_expected(void)
 	struct faults ignored = {0};
 
 	(void)reader_load(&sources, &values, &share_settings, NULL, NULL, &ignored);
-	bool is = share_settings_demand_key(&sources, &values) ||
+	bool is = share_settings_demand_key(&values) ||
 	          (values.key_file && *values.key_file && values.encryption != ENCRYPTION_ACCEPT);
 	reader_fini(&sources, &values);
 	faults_fini(&ignored);

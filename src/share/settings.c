@@ -1,11 +1,14 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 #include "share/settings.h"
 
-#include <string.h>
-
-#include "share/tls/encryption.h"
-
 #define AT(member) .offset = offsetof(struct share_values, member)
+#define AUTO       ENCRYPTION_MODES
+
+static const char *const modes[] = {[ENCRYPTION_ACCEPT] = "accept",
+	[ENCRYPTION_USE] = "use",
+	[ENCRYPTION_REQUIRE] = "require",
+	[AUTO] = "auto",
+	NULL};
 
 static const struct setting settings[] = {
 	{"share", SETTING_GROUP, .help = "Files that others can get from this machine."},
@@ -19,13 +22,13 @@ static const struct setting settings[] = {
 			"With it, machines talk by TLS, and only those with a key get the files. "
 			"The first key is used, and all are accepted. If this is not set, the "
 			"systemd credential dht.share_key is used, if there is one."},
-	{"share.encryption", SETTING_CHOICE, AT(encryption), .words = encryption_mode_names,
-		.live = true, .initial = "\"require\"",
-		.help = "With a share key: the steps by which a running fleet switches over. "
+	{"share.encryption", SETTING_CHOICE, AT(encryption), .words = modes, .live = true,
+		.initial = "\"auto\"",
+		.help = "The steps by which a running fleet switches over to a share key. "
 			"\"accept\" serves both plain HTTP and TLS, \"use\" also asks others by "
-			"TLS, "
-			"and \"require\" serves plain HTTP only to loopback addresses. "
-			"If it is set to one of these two, a missing key is an error."},
+			"TLS, and \"require\" serves plain HTTP only to loopback addresses. "
+			"With the last two, a missing key is an error. "
+			"\"auto\" is \"require\" if there is a key."},
 	{"share.listen", SETTING_ENDPOINTS, 0, 16, AT(listen), .live = true, .initial = "()",
 		.help = "The addresses and ports to listen on, such as \"192.0.2.7:8480\". If the "
 			"list is empty, port 8480 of this machine's addresses in the networks of "
@@ -108,11 +111,12 @@ const struct setting_table share_settings = {
 	.other_file = "dht.conf, which dhtd reads",
 };
 
-bool share_settings_demand_key(const struct conf_sources *sources, const struct share_values *v)
+bool share_settings_demand_key(const struct share_values *v)
 {
-	size_t row = 0;
+	return v->encryption == ENCRYPTION_USE || v->encryption == ENCRYPTION_REQUIRE;
+}
 
-	while (strcmp(settings[row].path, "share.encryption") != 0)
-		row++;
-	return sources->from[row].file && v->encryption != ENCRYPTION_ACCEPT;
+enum encryption_mode share_settings_mode(const struct share_values *v)
+{
+	return v->encryption == AUTO ? ENCRYPTION_REQUIRE : (enum encryption_mode)v->encryption;
 }

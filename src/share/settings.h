@@ -5,6 +5,7 @@
 #define DHT_SHARE_SETTINGS_H
 
 #include "conf/reader.h"
+#include "share/tls/encryption.h"
 
 #define CONF_SHARE_FILE DHT_SYSCONFDIR "/dht/share.conf"
 
@@ -29,7 +30,10 @@ struct share_values {
 
 extern const struct setting_table share_settings;
 
-/* Whether share.encryption is set to a mode that sends by TLS, and is not just its default. */
-bool share_settings_demand_key(const struct conf_sources *sources, const struct share_values *v);
+/* Whether share.encryption names a mode that sends by TLS. */
+bool share_settings_demand_key(const struct share_values *v);
+
+/* The mode that holds if there is a key. */
+enum encryption_mode share_settings_mode(const struct share_values *v);
 
 #endif

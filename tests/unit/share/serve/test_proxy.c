@@ -139,7 +139,8 @@ static void offer(enum kind first, enum kind second)
 		.providers = {http_address(providers[first], 0),
 			http_address(providers[second], 0)},
 		.sizes = {SIZE, SIZE}};
-	loaded = barred_port = 0;
+	loaded = 0;
+	barred_port = 0;
 }
 
 static const char *ask(const char *lines)
