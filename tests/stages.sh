@@ -4,9 +4,9 @@
 # The stages of ./check, which reads this file: one function do_STAGE for each. A stage installs and
 # builds what it needs, and ends within 15 minutes on two cores.
 
-stages='lint asan smoke stress timing seeds sim mutants model browser others boot days fleet deb
-	tidy compilers asan_system tsan fuzz coverage dist demo debian11 debian13 arm64 image parts
-	new_gcc upgrade kubernetes'
+stages='scenarios lint asan smoke stress timing seeds sim mutants model browser others boot days
+	fleet deb tidy compilers asan_system tsan fuzz coverage dist demo debian11 debian13 arm64
+	image parts new_gcc upgrade kubernetes'
 
 # Other names of stages.
 do_quick() { do_gate; }
@@ -28,6 +28,11 @@ build() {
 }
 
 # ---- More of the gate's tests ----
+
+do_scenarios() {
+	say 'sequences of changes and faults'
+	packages && run_scripts scenarios "$built" 16 '$(scenario_tests)'
+}
 
 # What takes much CPU time and seldom fails: the linters, and the simulator's fixed seeds.
 do_lint() {
@@ -76,7 +81,7 @@ do_seeds() {
 	packages && simulator || return
 	DHT_SIM_SEEDS=${DHT_SIM_SEEDS:-$seed..$((seed + 149))} \
 		run_scripts replay "$built" 1 '$(replay_tests)' &
-	DHT_TEST_SEED=$seed gate_tests "$built" CFLAGS=-O1
+	DHT_TEST_SEED=$seed short_tests '$(gate_tests) $(scenario_tests)' "$built" CFLAGS=-O1
 	wait
 }
 
@@ -102,7 +107,7 @@ beside_release() {
 	unset DHT_OLD_BUILD DHT_RELEASED
 }
 
-# How many lines of src the gate's tests run.
+# How many lines of src the gate and the scenarios run.
 do_coverage() {
 	say 'line coverage'
 	install coverage || return
@@ -110,7 +115,7 @@ do_coverage() {
 	# Some tests run the programs as another user, who has to write the counts too.
 	find "$out/coverage/src" -name '*.gcno' | sed 's/gcno$/gcda/' |
 		xargs sh -c 'touch "$@" && chmod a+w "$@"' sh
-	gate_tests "$out/coverage"
+	short_tests '$(gate_tests) $(scenario_tests)' "$out/coverage"
 	run_scripts replay "$out/coverage" "$jobs" '$(replay_tests)'
 	find "$out/coverage/src" -name '*.gcda' -empty -delete
 	step 'gcovr' gcovr --root "$top" --filter "$top/src/" --gcov-ignore-parse-errors \

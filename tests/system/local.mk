@@ -1,100 +1,103 @@
 # SPDX-License-Identifier: BSD-2-Clause
 # The long ones first: make check -j then ends sooner.
 gate_tests = \
-	tests/system/test_storage_full.py \
-	tests/system/test_disk_start_stop.py \
-	tests/system/test_disk_stalls.py \
-	tests/system/test_storage_damage.py \
-	tests/system/test_export.py \
+	tests/system/test_line.py \
+	tests/system/test_encrypt.py \
+	tests/system/test_dhtctl.py \
+	tests/system/test_pieces.py \
+	tests/system/test_fetch.py \
+	tests/system/test_relay.py \
+	tests/system/test_releases.py \
+	tests/system/test_storage.py \
 	tests/system/test_cli.py \
 	tests/system/test_stream.py \
 	tests/system/test_terminal.py \
 	tests/system/test_pulls.py \
 	tests/system/test_python.py \
 	tests/system/test_released_library.py \
-	tests/system/test_dhtctl.py \
-	tests/system/test_fetch.py \
-	tests/system/test_line.py \
-	tests/system/test_origin.py \
-	tests/system/test_encrypt.py \
-	tests/system/test_progress.py \
 	tests/system/test_limit_rate.py \
 	tests/system/test_reload.py \
-	tests/system/test_ports.py \
 	tests/system/test_mirror.py \
-	tests/system/test_nemesis.py \
-	tests/system/test_restart.py \
-	tests/system/test_members.py \
-	tests/system/test_storage_troubles.py \
-	tests/system/test_disk_faults.py \
-	tests/system/test_storage.py \
-	tests/system/test_day_machines.py \
-	tests/system/test_day_away.py \
-	tests/system/test_day_restarts.py \
-	tests/system/test_flood.py \
 	tests/system/test_share_http.py \
-	tests/system/test_growth.py \
-	tests/system/test_abuse.py \
-	tests/system/test_storage_owner.py \
-	tests/system/test_crash.py \
-	tests/system/test_crowd.py \
-	tests/system/test_forget.py \
-	tests/system/test_frozen.py \
-	tests/system/test_health.py \
-	tests/system/test_pause.py \
-	tests/system/test_clocks.py \
-	tests/system/test_hints.py \
-	tests/system/test_day_settings.py \
 	tests/system/test_control.py \
 	tests/system/test_watch.py \
-	tests/system/test_watch_cluster.py \
 	tests/system/test_lifetime.py \
 	tests/system/test_lists.py \
 	tests/system/test_loss.py \
 	tests/system/test_losses.py \
-	tests/system/test_lost_records.py \
 	tests/system/test_failover.py \
-	tests/system/test_kill.py \
 	tests/system/test_addresses.py \
-	tests/system/test_own_address.py \
-	tests/system/test_translated.py \
 	tests/system/test_base_messages.py \
 	tests/system/test_base_peers.py \
 	tests/system/test_saved_forms.py \
 	tests/system/test_cluster.py \
 	tests/system/test_cluster_name.py \
-	tests/system/test_keys.py \
 	tests/system/test_init.py \
-	tests/system/test_join.py \
-	tests/system/test_join_key.py \
-	tests/system/test_key_changes.py \
-	tests/system/test_key_clients.py \
 	tests/system/test_config.py \
 	tests/system/test_container.py \
-	tests/system/test_drain.py \
 	tests/system/test_extended.py \
 	tests/system/test_providers.py \
-	tests/system/test_relay.py \
-	tests/system/test_pieces.py \
-	tests/system/test_releases.py \
-	tests/system/test_updates.py \
-	tests/system/test_reuse.py \
 	tests/system/test_folder.py \
 	tests/system/test_policy.py \
 	tests/system/test_proof.py \
 	tests/system/test_protocol.py \
 	tests/system/test_rates.py \
-	tests/system/test_replay.py \
 	tests/system/test_share.py \
 	tests/system/test_share_folders.py \
-	tests/system/test_share_reload.py \
 	tests/system/test_tracker.py \
 	tests/system/test_tracker_limits.py \
-	tests/system/test_tracker_numbers.py \
 	tests/system/test_stop.py \
-	tests/system/test_upgrade.py \
-	tests/system/test_storage_off.py \
 	tests/system/test_web.py
+
+# Sequences of changes and faults, most of them on several machines: ./check scenarios.
+scenario_tests = \
+	tests/system/test_key_changes.py \
+	tests/system/test_join.py \
+	tests/system/test_forget.py \
+	tests/system/test_health.py \
+	tests/system/test_updates.py \
+	tests/system/test_join_key.py \
+	tests/system/test_crash.py \
+	tests/system/test_day_machines.py \
+	tests/system/test_day_settings.py \
+	tests/system/test_day_away.py \
+	tests/system/test_day_restarts.py \
+	tests/system/test_members.py \
+	tests/system/test_restart.py \
+	tests/system/test_nemesis.py \
+	tests/system/test_watch_cluster.py \
+	tests/system/test_ports.py \
+	tests/system/test_disk_faults.py \
+	tests/system/test_storage_damage.py \
+	tests/system/test_storage_full.py \
+	tests/system/test_disk_stalls.py \
+	tests/system/test_disk_start_stop.py \
+	tests/system/test_storage_troubles.py \
+	tests/system/test_storage_owner.py \
+	tests/system/test_storage_off.py \
+	tests/system/test_growth.py \
+	tests/system/test_frozen.py \
+	tests/system/test_drain.py \
+	tests/system/test_keys.py \
+	tests/system/test_tracker_numbers.py \
+	tests/system/test_kill.py \
+	tests/system/test_pause.py \
+	tests/system/test_replay.py \
+	tests/system/test_lost_records.py \
+	tests/system/test_clocks.py \
+	tests/system/test_progress.py \
+	tests/system/test_share_reload.py \
+	tests/system/test_key_clients.py \
+	tests/system/test_origin.py \
+	tests/system/test_reuse.py \
+	tests/system/test_hints.py \
+	tests/system/test_translated.py \
+	tests/system/test_own_address.py \
+	tests/system/test_flood.py \
+	tests/system/test_abuse.py \
+	tests/system/test_crowd.py \
+	tests/system/test_export.py \
+	tests/system/test_upgrade.py
 
 # What these find depends on programs of other people: ./check browser, ./check others.
 browser_tests = \
@@ -105,10 +108,10 @@ others_tests = \
 	tests/system/test_prometheus.py \
 	tests/system/test_rollout_recipes.py
 
-system_tests += $(gate_tests)
+system_tests += $(gate_tests) $(scenario_tests)
 
 EXTRA_DIST += tests/system/released
-EXTRA_DIST += $(gate_tests) $(browser_tests) $(others_tests) \
+EXTRA_DIST += $(gate_tests) $(scenario_tests) $(browser_tests) $(others_tests) \
 	tests/system/browser.py \
 	tests/system/crash.py \
 	tests/system/day.py \
