@@ -93,7 +93,7 @@ static void look_for_cluster(struct joining *j, struct fault *why)
 	/* The token's servers may all be gone by now, but dht-share has found the new ones. */
 	if (!j->cluster && !s->args->force && has_joined_before(j))
 		j->cluster = survey_choose(&j->survey, &j->known, s->token.name, &rival);
-	if (rival) {
+	if (j->cluster && rival) {
 		fault_set(why, EXIT_NO_ANSWER, "otherCluster", "get a new token",
 			"%s and %s are in different clusters", j->cluster->server, rival->server);
 		j->cluster = NULL;

@@ -99,7 +99,7 @@ const struct survey_answer *survey_choose(const struct survey *s,
 			most = n;
 			best = a;
 			*rival = NULL;
-		} else if (n == most && !survey_agree(a, best)) {
+		} else if (best && n == most && !survey_agree(a, best)) {
 			*rival = a;
 		}
 	}

@@ -58,6 +58,13 @@ static void a_tie_is_reported(void **state)
 	assert_chooses("x", "a", "b");
 }
 
+static void a_server_that_lists_nobody_is_no_rival(void **state)
+{
+	(void)state;
+	answers("a", "x", "");
+	assert_chooses("x", "", "");
+}
+
 static void a_name_and_an_address_are_one_cluster(void **state)
 {
 	(void)state;
@@ -72,6 +79,7 @@ UNIT_MAIN()
 		cmocka_unit_test(dead_servers_are_passed_over),
 		cmocka_unit_test(a_stranger_at_an_old_address_is_outvoted),
 		cmocka_unit_test(a_tie_is_reported),
+		cmocka_unit_test(a_server_that_lists_nobody_is_no_rival),
 		cmocka_unit_test(a_name_and_an_address_are_one_cluster),
 	};
 
