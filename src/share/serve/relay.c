@@ -361,7 +361,8 @@ static void become_first(struct relay *r)
 	struct first *f = malloc(sizeof(*f));
 
 	pthread_mutex_lock(&all->lock);
-	if (f && all->first_count < RELAY_FIRSTS) {
+	bool has_room = f && all->first_count < RELAY_FIRSTS;
+	if (has_room) {
 		*f = (struct first){.all = all,
 			.note = r->conf.note,
 			.arg = r->conf.arg,
@@ -378,7 +379,7 @@ static void become_first(struct relay *r)
 		r->first = f;
 	}
 	pthread_mutex_unlock(&all->lock);
-	if (r->first)
+	if (has_room)
 		return;
 	free(f);
 	election_resign(&r->download.line.election);
