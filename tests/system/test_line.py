@@ -13,8 +13,6 @@ import contextlib
 import hashlib
 import http.client
 import json
-import os
-import pathlib
 import shutil
 import signal
 import socket
@@ -284,9 +282,7 @@ class Line(LineTest):
         self.assertEqual(sorted(one.gets()[0] > 0 for one in both), [False, True])
 
     def test_with_an_earlier_version(self):
-        if "DHT_RELEASED" not in os.environ:
-            self.skipTest("DHT_RELEASED names no earlier version")
-        old = pathlib.Path(os.environ["DHT_RELEASED"]) / "dht-share"
+        old = lab.released((0, 2)) / "dht-share"
         for holders, askers in ((lab.DHT, (old, lab.DHT) * 2), (old, (lab.DHT,) * 2)):
             self.setUp()
             self.machines(1, data=self.data, program=holders)

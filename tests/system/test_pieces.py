@@ -6,7 +6,6 @@ DHT_RELEASED: a folder with the programs of an earlier version, for a fleet with
 import hashlib
 import http.client
 import json
-import os
 import pathlib
 import re
 import shutil
@@ -362,9 +361,7 @@ class Tables(PiecesTest):
 
     def test_with_an_earlier_version(self):
         """Old and new machines take turns as the origin, and in the line."""
-        if "DHT_RELEASED" not in os.environ:
-            self.skipTest("DHT_RELEASED names no earlier version")
-        programs = [lab.DHT, pathlib.Path(os.environ["DHT_RELEASED"]) / "dht"]
+        programs = [lab.DHT, lab.released((0, 3)) / "dht"]
         for origin in programs:
             self.new_file()
             Service(self, self.data, origin)

@@ -7,7 +7,6 @@ import errno
 import itertools
 import json
 import os
-import pathlib
 import shutil
 import signal
 import subprocess
@@ -460,9 +459,7 @@ class OtherPeoplesLists(UpdateTest):
 
 class Released(UpdateTest):
     def test_lists_between_the_versions(self):
-        if "DHT_RELEASED" not in os.environ:
-            self.skipTest("DHT_RELEASED names no earlier version")
-        old = pathlib.Path(os.environ["DHT_RELEASED"])
+        old = lab.released((0, 3))
         tree = {"a": b"1", "in/large": seeded.data(LARGE), "link": "a", "logs": None}
         first = self.publish(tree, {"a": 0o755})
         copy = shutil.copytree(self.releases[first], self.folder / "copy", symlinks=True)
