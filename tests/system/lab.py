@@ -602,6 +602,11 @@ def main(timed_cases=None):
         print(f"SKIP: no dhtd, dht and dhtctl in {BUILD}: build first, or set BUILDDIR")
         sys.exit(77)
     faulthandler.dump_traceback_later(LIMIT, exit=True)
+    # nohup and a shell's & leave signals ignored, and the programs would inherit that. They do not
+    # inherit a handler.
+    for number in (signal.SIGHUP, signal.SIGINT, signal.SIGQUIT):
+        if signal.getsignal(number) == signal.SIG_IGN:
+            signal.signal(number, lambda *_: None)
     print(f"DHT_TEST_SEED={seeded.SEED}", file=sys.stderr, flush=True)
     seeded.begin("setUpClass")
     unittest.main(verbosity=2, testRunner=_SeededRunner,

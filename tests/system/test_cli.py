@@ -153,8 +153,7 @@ class Cli(lab.FolderTest):
 
     def test_it_is_taken_back_when_the_terminal_is_closed(self):
         key = self.new_hash()
-        keeper = lab.start_dht("--default-signal=HUP", lab.DHT, "-S", self.server.address, "put",
-                               key, "--keep", "--withdraw", program="env")
+        keeper = lab.start_dht("-S", self.server.address, "put", key, "--keep", "--withdraw")
         self.addCleanup(keeper.communicate)
         self.addCleanup(keeper.kill)
         lab.wait_for(lambda: lab.catches(keeper.pid, "dht", signal.SIGTERM), "it keeps")

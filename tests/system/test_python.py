@@ -366,8 +366,7 @@ class Death(fleet.FleetTest):
         keeper = subprocess.Popen(
             [sys.executable, "-B", example, "8000", "10"], text=True, stdin=subprocess.PIPE,
             stdout=subprocess.PIPE, stderr=subprocess.DEVNULL,
-            env=lab.clean_environment(DHT_SERVER=named.address, PYTHONPATH=str(TOP / "python")),
-            preexec_fn=lambda: signal.signal(signal.SIGINT, signal.SIG_DFL))
+            env=lab.clean_environment(DHT_SERVER=named.address, PYTHONPATH=str(TOP / "python")))
         self.addCleanup(keeper.__exit__, None, None, None)
         self.addCleanup(keeper.kill)
         keeper.stdin.write("\n".join(one.hex() for one in many))
