@@ -47,6 +47,11 @@ class Trouble(unittest.TestCase):
     def is_well(self, place):
         """Checks that the storage works, and that acknowledged records outlive a kill."""
         place.wait_mended()
+        if place.status()["storage"]["setAside"]:
+            # A file is set aside a moment before the first write to the new one, and until that
+            # write announcements are refused.
+            with lab.Client(place.address) as client:
+                lab.wait_for(lambda: kept.announce(client, [bytes(20)]) == 0, "the first write")
         self.announce(place)
         place.kill()
         place.start()
