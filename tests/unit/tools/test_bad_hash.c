@@ -35,7 +35,7 @@ static void the_flaw_is_named(void **state)
 static void other_texts_keep_their_hint(void **state)
 {
 	static const char *const texts[] = {"", "...", "abc", "SHA256SUMS", "sha256-sums",
-		"models/SHA256SUMS.release", DIGITS_32 ".db", "./" DIGITS_32};
+		"models/SHA256SUMS.release", (DIGITS_32 ".db"), ("./" DIGITS_32)};
 
 	(void)state;
 	for (size_t i = 0; i < COUNT(texts); i++) {
