@@ -160,7 +160,9 @@ do_mutants() {
 	step 'mutants build' build_sim mutants --enable-mutants || return
 	set -- python3 -B "$top/tests/sim/mutants.py" --quick --build "$out/mutants"
 	step 'mutants' "$@"
-	step "mutants of an administrator's days" "$@" --with admin 43 44 46 47 48 49
+	step "mutants of an administrator's days" "$@" --with admin 43 44 46 47 48
+	# Few seeds find this one. After a change to the core, look for the first without --quick.
+	step 'mutant of a stored member list' "$@" --with admin --start 108 49
 	step 'mutants of order and forgetting' "$@" --with hasty,forget 57 58 59
 }
 

@@ -2,14 +2,14 @@
 # SPDX-License-Identifier: BSD-2-Clause
 """Plants the bugs of src/base/mutant.h one by one, and looks whether the simulator finds them.
 
-    tests/sim/mutants.py [--build DIR] [--seeds N] [--first K] [-j JOBS] [--quick]
-                         [--with CLASS,…] [--without CLASS,…] [NUMBER…]
+    tests/sim/mutants.py [--build DIR] [--seeds N] [--start SEED] [--first K] [-j JOBS]
+                         [--quick] [--with CLASS,…] [--without CLASS,…] [NUMBER…]
 
 Builds what is missing in DIR (build-mutants), with --enable-mutants. The simulator must find each
-mutant within N seeds (500). The table has the first seed that finds it, and by which check; with
---first K also how many of the first K seeds find it. A seed does not count when it fails without
-the mutant too. --quick takes a few mutants that are found soon, and 60 seeds. --with and --without
-are dhtsim's. The exit status is 0 when all were found.
+mutant within N seeds (500), which begin at SEED (1). The table has the first seed that finds it,
+and by which check; with --first K also how many of the first K seeds find it. A seed does not count
+when it fails without the mutant too. --quick takes a few mutants that are found soon, and 60 seeds.
+--with and --without are dhtsim's. The exit status is 0 when all were found.
 """
 import argparse
 import os
@@ -67,16 +67,15 @@ class Simulator:
         match = re.search(r"src/(\S+?): .*Assertion (.*) failed", done.stderr)
         return "assert: " + " ".join(match.groups()) if match else "died"
 
-    def first(self, mutant, seeds):
+    def first(self, mutant, start, last):
         """The first seed that finds a mutant, and by what; None when none does."""
-        start = 1
-        while start <= seeds:
-            failed = self.run(mutant, start, seeds, "--stop-at-first")
+        while start <= last:
+            failed = self.run(mutant, start, last, "--stop-at-first")
             for seed in sorted(failed):
                 if self.is_sound(seed):
                     died = failed[seed].startswith("died")
                     return seed, self.last_words(mutant, seed) if died else failed[seed]
-            start = max(failed, default=seeds) + 1
+            start = max(failed, default=last) + 1
         return None
 
     def count(self, mutant, seeds):
@@ -87,6 +86,7 @@ def parse():
     parser = argparse.ArgumentParser(description=__doc__.split("\n")[0])
     parser.add_argument("--build", type=pathlib.Path, default=SRC / "build-mutants")
     parser.add_argument("--seeds", type=int, default=500)
+    parser.add_argument("--start", type=int, default=1)
     parser.add_argument("--first", type=int, default=0)
     parser.add_argument("-j", dest="jobs", type=int, default=os.cpu_count())
     parser.add_argument("--quick", action="store_true")
@@ -108,7 +108,7 @@ def main():
     simulator = Simulator(build(args.build.resolve(), args.jobs), args.jobs, classes)
     missed = 0
     for number in args.numbers or names:
-        found = simulator.first(number, args.seeds)
+        found = simulator.first(number, args.start, args.start + args.seeds - 1)
         seed, what = found or ("-", f"not found in {args.seeds} seeds")
         share = f"{simulator.count(number, args.first):3}/{args.first} " if args.first else ""
         print(f"{number:3} {names[number]:18} {seed:>4} {share} {what[:80]}", flush=True)
