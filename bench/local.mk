@@ -89,7 +89,7 @@ bench-failover: dhtd dht dhtctl libdht.la
 	other='$(AGAINST)'; $(record) python3 -B $(top_srcdir)/bench/failover.py \
 		--build $(abs_top_builddir) $${other:+--against "$$other"}
 
-# dht fetch without a limit of the network, beside curl: as root, five minutes, 25 GB of disk.
+# dht fetch without a limit of the network, beside curl: as root, ten minutes, 25 GB of disk.
 .PHONY: bench-wire
 EXTRA_DIST += bench/wire.py
 bench-wire: dhtd dht dht-share
