@@ -14,6 +14,7 @@ import testbed
 from testbed import Bed, Machine
 
 LEGEND = """\
+Each row is one run. With a dead or slow machine, TIME and CROSS can double from run to run.
 TIME: the wait of the slowest machine, as a multiple of size / speed of the narrowest link. The
   packets' headers alone make 1.05. With racks it runs from the first start to the last end.
 MEDIAN: the wait of the middle machine.
