@@ -103,7 +103,7 @@ beside_release() {
 		../configure --prefix='$old/usr' && make -s -j '$jobs' install" || return
 	export DHT_OLD_BUILD="$old/build" DHT_RELEASED="$old/usr/bin"
 	run_scripts "upgrade-$1" "$built" "$jobs" \
-		"$(system_tests_with 'DHT_OLD_BUILD|lab\.released')"
+		"$(system_tests_with 'lab\.(with_older|released)')"
 	unset DHT_OLD_BUILD DHT_RELEASED
 }
 

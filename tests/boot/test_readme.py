@@ -23,7 +23,7 @@ SUM = hashlib.sha256(FILES["weights"]).hexdigest()
 ELSEWHERE = {
     "apt-get update": "nothing: these machines reach no mirror, and have the libraries",
     "dpkg-buildpackage": "./check builds the packages, which are installed here",
-    "./check": "it runs this test",
+    "./check": "CI, and ./check boot runs this test",
     "./demo": "./check demo",
     "make bench": "nothing: these measure for minutes, and need a machine of their own",
     "man -l": "tests/lint/manual.py has each page read by mandoc",
