@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: BSD-2-Clause
 libcore_la_SOURCES += \
 	src/core/watch/watch.c src/core/watch/watch.h \
+	src/core/watch/watch_impl.c src/core/watch/watch_impl.h \
 	src/core/watch/watch_known.c \
-	src/core/watch/watch_parts.c src/core/watch/watch_parts.h \
 	src/core/watch/watch_poll.c

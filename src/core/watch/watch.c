@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "base/err.h"
-#include "core/watch/watch_parts.h"
+#include "core/watch/watch_impl.h"
 
 struct watch *watch_new(const uint8_t secret[static 16])
 {

@@ -8,7 +8,7 @@
 
 #include "base/mutant.h"
 #include "core/table/version.h"
-#include "core/watch/watch_parts.h"
+#include "core/watch/watch_impl.h"
 
 /* How long owners may disagree about a provider that has just changed. */
 #define UNSETTLED_MS 5000

@@ -2,7 +2,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "core/watch/watch_parts.h"
+#include "core/watch/watch_impl.h"
 
 #define GIVEN_UP_LAST 3  /* a subscription ends after this many consecutive timeouts */
 #define CHORES_MAX    64 /* the most items of each cleanup while the lock is held */

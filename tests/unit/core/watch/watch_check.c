@@ -3,7 +3,7 @@
 
 #include <assert.h>
 
-#include "core/watch/watch_parts.h"
+#include "core/watch/watch_impl.h"
 
 static size_t ring_count(const struct link *ring)
 {

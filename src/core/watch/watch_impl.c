@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-#include "core/watch/watch_parts.h"
+#include "core/watch/watch_impl.h"
 
 #include <assert.h>
 #include <stdlib.h>

@@ -1,16 +1,16 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * watch_parts: what the files behind watch.h share. No other code includes it.
+ * watch_impl: what the files behind watch.h share. No other code includes it.
  *
- *     watch_parts.c   topics, watchers, subscriptions: making, finding, ending them
+ *     watch_impl.c    topics, watchers, subscriptions: making, finding, ending them
  *     watch.c         wants and subscriptions that come and go
  *     watch_known.c   what clients know already, so that they are told only what differs from it
  *     watch_poll.c    what is to be sent: posts become HAVEs and EVENTs
  *
  * Everything here is called with the lock held.
  */
-#ifndef DHT_CORE_WATCH_WATCH_PARTS_H
-#define DHT_CORE_WATCH_WATCH_PARTS_H
+#ifndef DHT_CORE_WATCH_WATCH_IMPL_H
+#define DHT_CORE_WATCH_WATCH_IMPL_H
 
 #include <stdatomic.h>
 
