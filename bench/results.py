@@ -28,6 +28,7 @@ HEAD = """# Measured figures
 
 Each section is written by the command in its heading, which is run in the build folder. Only
 ratios carry over to another machine. Below each table are its legend and method.
+Commit e9c0d571, with which some sections compare, is version 0.3.0.
 """
 
 
