@@ -425,20 +425,87 @@ static int save(const struct index *x, struct dht_hash *hash)
 	return f->status;
 }
 
-/* Returns whether the path is in a shared folder, and warns if it is not. */
-static bool check_shared(const struct index *x, const char *path)
-{
-	int fd = sharer_find(path, &(struct folders_top){0});
+/* ---- Whether other machines can fetch it ---- */
 
-	if (fd >= 0)
-		close(fd);
-	else
+/* Looks at the path, and at the folders between it and the shared one. Returns true if dht share
+ * may not read one of them, whose path is then in `out`. */
+static bool find_closed_above(const struct sharer_user *user, const struct folders_top *top,
+	const char *path, char out[static PATH_MAX])
+{
+	struct stat st;
+
+	if (!realpath(path, out))
+		return false;
+	for (char *slash; (slash = strrchr(out, '/')); *slash = '\0') {
+		if (stat(out, &st) != 0 || (st.st_dev == top->device && st.st_ino == top->inode))
+			break;
+		if (sharer_is_shut_out(user, out))
+			return true;
+	}
+	return false;
+}
+
+static void warn_closed(const struct index *x, const char *path, size_t count)
+{
+	char more[40] = "";
+
+	if (count > 1)
+		snprintf(more, sizeof(more), " and %zu more", count - 1);
+	console_warn(x->console,
+		"dht share may not read %s%s, so other machines cannot fetch all files: use chmod "
+		"a+rX or --exclude, and index again",
+		path, more);
+}
+
+/* Returns whether dht share offers the path, and warns if it does not. */
+static bool check_shared(const struct index *x, const char *path, struct sharer_user *user)
+{
+	struct folders_top top;
+	char closed[PATH_MAX];
+	int fd = sharer_find(path, &top);
+
+	if (fd < 0) {
 		console_warn(x->console,
 			"%s is not shared by a running dht share, so other machines cannot fetch "
-			"it yet",
+			"it yet: see ADDING A FOLDER in dht-cluster(7)",
 			path);
-	return fd >= 0;
+		return false;
+	}
+	*user = sharer_user_of(fd);
+	close(fd);
+	if (!find_closed_above(user, &top, path, closed))
+		return true;
+	warn_closed(x, closed, 1);
+	return false;
 }
+
+static void check_entries(const struct index *x, const struct sharer_user *user)
+{
+	char path[2 * PATH_MAX], first[2 * PATH_MAX];
+	size_t count = 0;
+
+	for (size_t i = 0; i < x->sums.count; i++) {
+		if (x->sums.entries[i].access == SUMS_PUBLIC)
+			continue;
+		snprintf(path, sizeof(path), "%s/%s", x->folder, x->sums.entries[i].name);
+		if (sharer_is_shut_out(user, path) && count++ == 0)
+			memcpy(first, path, sizeof(first));
+	}
+	if (count > 0)
+		warn_closed(x, first, count);
+}
+
+static void check_offer(const struct index *x)
+{
+	struct sharer_user user;
+
+	if (!check_shared(x, x->folder, &user))
+		return;
+	check_entries(x, &user);
+	check_shared(x, x->list, &user);
+}
+
+/* ---- The command ---- */
 
 static int show_hash(const struct index *x, const struct dht_hash *hash)
 {
@@ -478,10 +545,10 @@ static int index_run(const struct invocation *v)
 		sums_sort(&x.sums);
 		status = save(&x, &hash);
 	}
-	if (status == 0 && check_shared(&x, x.folder) && x.given->to)
-		check_shared(&x, x.list);
-	if (status == 0)
+	if (status == 0) {
+		check_offer(&x);
 		status = show_hash(&x, &hash);
+	}
 	user_cache_fini(&x.cache);
 	sums_free(&x.sums);
 	return status;

@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <sys/xattr.h>
 #include <unistd.h>
 
 socklen_t sharer_address(const struct folders_top *top, struct sockaddr_un *out)
@@ -48,4 +49,33 @@ int sharer_find(const char *path, struct folders_top *top)
 		if (strcmp(at, "/") == 0)
 			return -1;
 	}
+}
+
+struct sharer_user sharer_user_of(int fd)
+{
+	struct sharer_user u = {0};
+	socklen_t len = sizeof(u.groups) - sizeof(gid_t);
+	struct ucred peer;
+
+	if (getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &peer, &(socklen_t){sizeof(peer)}) != 0 ||
+		getsockopt(fd, SOL_SOCKET, SO_PEERGROUPS, u.groups, &len) != 0)
+		return u;
+	u.uid = peer.uid;
+	u.group_count = len / sizeof(gid_t);
+	u.groups[u.group_count++] = peer.gid;
+	return u;
+}
+
+bool sharer_is_shut_out(const struct sharer_user *u, const char *path)
+{
+	bool is_member = false;
+	struct stat st;
+
+	if (u->uid == 0 || stat(path, &st) != 0)
+		return false;
+	for (size_t i = 0; i < u->group_count; i++)
+		is_member = is_member || u->groups[i] == st.st_gid;
+	mode_t has = st.st_mode >> (st.st_uid == u->uid ? 6 : is_member ? 3 : 0);
+	mode_t needs = S_ISDIR(st.st_mode) ? S_IROTH | S_IXOTH : S_IROTH;
+	return (has & needs) != needs && getxattr(path, "system.posix_acl_access", NULL, 0) < 0;
 }

@@ -22,4 +22,18 @@ int sharer_connect(const struct folders_top *top);
  * The end of the path need not exist. Returns a descriptor, or -1 if no such folder is shared. */
 int sharer_find(const char *path, struct folders_top *top);
 
+/* The user that a dht share runs as. */
+struct sharer_user {
+	uid_t uid;
+	gid_t groups[64];
+	size_t group_count;
+};
+
+/* Reads that from a connection to it. If it cannot be told, the result is root. */
+struct sharer_user sharer_user_of(int fd);
+
+/* Whether the mode of a file or folder keeps that user from reading it. One that has an ACL is
+ * taken to be open. */
+bool sharer_is_shut_out(const struct sharer_user *u, const char *path);
+
 #endif
