@@ -1,8 +1,10 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /* dht fetch: downloads files by their hashes. */
+#include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include "base/exitcode.h"
 #include "share/commands.h"
@@ -13,6 +15,7 @@
 #include "tools/common/bad_hash.h"
 #include "tools/common/cells.h"
 #include "tools/dht/connect.h"
+#include "tools/dht/sums.h"
 
 #define WAIT_MAX_MS (30U * 86400 * 1000)
 
@@ -67,8 +70,8 @@ int fetch_parse_hash(const char *text, struct dht_hash *out, struct fault *f)
 		return bad_hash_fault(text, "give sha256:... or 64 hexadecimal digits", f);
 	if (out->len != 32 || is_other_hash(text))
 		return fault_set(f, EXIT_USAGE, "notSha256",
-			"files can be fetched by their SHA-256 only", "'%.200s' is not a SHA-256",
-			text);
+			"files can be fetched by their SHA-256 only: 64 hexadecimal digits",
+			"'%.200s' is not a SHA-256", text);
 	return 0;
 }
 
@@ -143,6 +146,17 @@ static bool has_url_part(const struct verify *a)
 	return false;
 }
 
+static bool is_index(const char *path)
+{
+	int fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+
+	if (fd < 0)
+		return false;
+	bool is_list = lseek(fd, 0, SEEK_END) > 0 && sums_is_index_file(fd);
+	close(fd);
+	return is_list;
+}
+
 /* Fetches one file, and returns its row of the output. On an error, returns NULL and sets the
  * session's fault. */
 static json_t *fetch_one(
@@ -155,6 +169,9 @@ static json_t *fetch_one(
 
 	if (wait_fetch(await, hash, given->to, given->from ? &given->origin : NULL) != 0)
 		return NULL;
+	if (is_index(f->dest.path))
+		console_note(c, "%s is only the list of a folder: to get its files, use --list",
+			f->dest.name);
 	bool from_url = given->from && has_url_part(a);
 	return json_pack("{s:o, s:o, s:I, s:o, s:o*}", "hash", hash_json(hash), "file",
 		render_text(c, f->dest.name), "bytes",

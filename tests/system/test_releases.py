@@ -12,6 +12,7 @@ import socket
 import subprocess
 import termios
 import threading
+import unittest
 
 import lab
 import provider
@@ -62,11 +63,12 @@ class ReleaseTest(lab.FolderTest):
                          run.stderr)
         return run.stdout.strip()
 
-    def share(self, folder=None):
+    def share(self, folder=None, **how):
         address, conf = lab.address(), self.folder / "share.conf"
         conf.write_text(f'share: {{ metrics = ( "{address}:8481" ); patience = "1m"; }};\n')
         process = lab.start_dht("-S", self.server.address, "share", "--config", conf, *NEAR, "--to",
-                                "127.0.0.0/8", "--listen", f"{address}:8480", folder or self.source)
+                                "127.0.0.0/8", "--listen", f"{address}:8480", folder or self.source,
+                                **how)
         self.addCleanup(process.communicate)
         self.addCleanup(process.terminate)
         self.assertIn("sharing", process.stdout.readline())
@@ -228,6 +230,38 @@ class Index(ReleaseTest):
         self.assertIn("list is not shared",
                       lab.dht("index", self.source, "--save", self.folder / "list").stderr)
 
+    @unittest.skipUnless(os.geteuid() == 0, "it needs root")
+    def test_what_the_service_may_not_read_gets_a_warning(self):
+        user, group, further, stranger = range(61001, 61005)
+        fill(self.source, {"up/in/a": b"1", "up/in/sub/b": b"2"})
+        self.folder.chmod(0o755)
+        try:
+            self.share(user=user, group=group, extra_groups=[further])
+        except (PermissionError, AssertionError):
+            self.skipTest("other users cannot run what was built")
+        folder = self.source / "up/in"
+
+        def closed(**how):
+            run = lab.dht("index", folder, **how)
+            self.assertEqual(run.returncode, 0)
+            return re.findall(r"dht share may not read (.*), so other", run.stderr)
+
+        self.assertEqual(closed(umask=0o077), [f"{folder}/SHA256SUMS"])
+        (folder / "SHA256SUMS").unlink()
+        for path, owners, mode, is_open in (
+                (folder / "a", (0, 0), 0o600, False), (folder / "a", (user, 0), 0o600, True),
+                (folder / "a", (0, group), 0o640, True), (folder / "a", (0, further), 0o640, True),
+                (folder / "a", (0, stranger), 0o640, False), (folder / "sub", (0, 0), 0o700, False),
+                (folder / "sub", (0, group), 0o750, True), (folder, (0, 0), 0o700, False),
+                (folder.parent, (0, 0), 0o700, False)):
+            os.chown(path, *owners)
+            path.chmod(mode)
+            self.assertEqual(closed(), [] if is_open else [str(path)], (owners, oct(mode)))
+            path.chmod(0o755)
+        for name in ("a", "sub/b"):
+            (folder / name).chmod(0o600)
+        self.assertEqual(closed(), [f"{folder}/a and 1 more"])
+
     def test_no_folder(self):
         fill(self.source, {"file": b""})
         for name, say in (("file", "Not a directory"), ("none", "No such file")):
@@ -237,6 +271,14 @@ class Index(ReleaseTest):
 
 
 class Fetch(ReleaseTest):
+    def test_a_list_that_is_fetched_as_a_file_gets_a_hint(self):
+        fill(self.source, {"a": b"# dht", "empty": b""})
+        name = self.index()
+        self.share()
+        for wanted in (name, sha(b"# dht"), sha(b"")):
+            run = lab.dht(*self.words(wanted))
+            self.assertEqual((run.returncode, "use --list" in run.stderr), (0, wanted == name))
+
     def test_a_release_and_the_next_one(self):
         large = seeded.data(LARGE)
         fill(self.source,

@@ -73,8 +73,8 @@ static void explain_refusal(struct passing *p, const char *file)
 			mode & ACCESSPERMS);
 	else
 		snprintf(p->why, sizeof(p->why),
-			"dht share may not read the file: its mode is %03o, from the file that it "
-			"replaces or from an earlier fetch",
+			"dht share may not read the file: its mode is %03o, from the list, the "
+			"file that it replaces, or an earlier fetch",
 			mode & ACCESSPERMS);
 }
 
