@@ -88,13 +88,27 @@ class Readme(unittest.TestCase):
     def test_3_rollout(self):
         for name, data in FILES.items():
             self.first.machine.put(data, f"{FOLDER}/{name}")
-        digest, = set(re.findall(r"\b[0-9a-f]{64}\b",
-                                 self.type(self.first, self.take("dht index").text)))
-        fetch = self.take("dht fetch").text.replace("HASH", digest)
-        days.at_once(lambda host: self.type(host, fetch), self.hosts[1:])
-        for host in self.hosts:
-            self.assertEqual({name: host.machine.path(f"{FOLDER}/{name}").read_bytes()
-                              for name in FILES}, FILES)
+        index, fetch = self.take("dht index").text, self.take("dht fetch").text
+
+        def roll_out(files, more=""):
+            digest, = set(re.findall(r"\b[0-9a-f]{64}\b", self.type(self.first, index)))
+            days.at_once(lambda host: self.type(host, fetch.replace("HASH", digest) + more),
+                         self.hosts[1:])
+            for host in self.hosts:
+                top = host.machine.path(FOLDER)
+                self.assertEqual({str(path.relative_to(top)): path.read_bytes()
+                                  for path in top.rglob("*")
+                                  if path.is_file() and path.name != "SHA256SUMS"}, files)
+            return digest
+
+        roll_out(FILES)
+        self.first.machine.put(b"[]\n", f"{FOLDER}/config.json")
+        self.first.type("rm", "-r", f"{FOLDER}/tokens")
+        self.first.type("chmod", "600", f"{FOLDER}/config.json")
+        self.assertIn(f"may not read {FOLDER}/config.json",
+                      self.first.type("dht", "index", FOLDER).stderr)
+        self.first.type("chmod", "a+rX", f"{FOLDER}/config.json")
+        digest = roll_out({"weights": FILES["weights"], "config.json": b"[]\n"}, " --delete")
         progress = self.take("dht progress").text.replace("HASH", digest)
         lab.wait_for(lambda: "4 machines: 4 complete" in self.type(self.member, progress, False),
                      "all machines to be complete")
