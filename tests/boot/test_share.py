@@ -114,8 +114,8 @@ class Share(unittest.TestCase):
         self.first.type("systemctl", "reload", "dht-share")
         lab.wait_for(lambda: self.providers() == [f"{FIRST}:8480"], "the announcement")
         self.assertEqual(self.fetch(), 0)
-        status = self.first.machine.show("dht-share", "StatusText")["StatusText"]
-        self.assertRegex(status, r"^sharing 1 file, ")
+        lab.wait_for(lambda: self.first.machine.show("dht-share", "StatusText")["StatusText"]
+                     .startswith("sharing 1 file, "), "the status text")
 
     def test_05_stop_and_start(self):
         self.first.type("systemctl", "stop", "dht-share")
