@@ -1,11 +1,13 @@
 # SPDX-License-Identifier: BSD-2-Clause
 """Machines that run dht share and dht fetch on loopback addresses, and a web server whose replies a
 test decides."""
+import contextlib
 import copy
 import hashlib
 import http.client
 import json
 import pathlib
+import re
 import threading
 import time
 
@@ -13,7 +15,15 @@ import lab
 import seeded
 import webserver
 
-PORT, NEAR = 8480, "127.0.0.0/8"
+PORT, METRICS, NEAR = 8480, 8481, "127.0.0.0/8"
+
+
+def sent_bytes(ip):
+    """How many bytes the dht share at this address has sent, by its metrics."""
+    with contextlib.closing(http.client.HTTPConnection(ip, METRICS, lab.PATIENCE)) as connection:
+        connection.request("GET", "/metrics")
+        return int(re.search(rb"(?m)^dht_share_sent_bytes_total (\d+)$",
+                             connection.getresponse().read())[1])
 
 
 class Request(webserver.Handler):

@@ -1,9 +1,9 @@
 # SPDX-License-Identifier: BSD-2-Clause
 """Machines that fetch one file at the same time: lines, --from, and --wait-for-first.
 
-The origin holds the file back in the middle, so that each case finds the line at a known state. A
-slow test machine may make members move up, so no case counts on the order after that. What a line
-costs in time and copies is measured by bench/rollout.py.
+A file arrives without a line too, so the cases count the copies that each machine has sent. The
+source holds the file back until all machines have their positions. It goes on sending a few bytes,
+so that no member gives it up, however long that takes. bench/rollout.py measures the time.
 
 DHT_RELEASED: a folder with the programs of an earlier version, for a fleet with both.
 """
@@ -26,14 +26,19 @@ import provider
 import raw
 import seeded
 import webserver
+from machines import METRICS, NEAR, PORT, sent_bytes
 
-PORT, SIZE = 8480, 3 << 20
+SIZE = 3 << 20
 HALF = SIZE // 2
-NEAR = "127.0.0.0/8"
+# Bytes per second from a source that holds the file back, and after that. In a burst a member that
+# waits a moment for the CPU would fall behind, and overtake the one ahead.
+CRAWL, STEADY = 16 << 10, 2 << 20
+CHUNK = 4096
 
 
 class Origin(webserver.Handler):
-    """A web server. It sends the second half of the file only once `rest` is set."""
+    """A web server. It sends the second half of the file at a crawl until `rest` is set, and counts
+    the bytes in `sent`."""
 
     def do_GET(self):
         web = self.server
@@ -53,30 +58,41 @@ class Origin(webserver.Handler):
         if not self.path.endswith("/stream"):
             self.send_header("Content-Length", str(size - start))
         self.end_headers()
-        self.wfile.write(web.data[start:HALF])
-        if self.path.endswith("/breaks") and start == 0:
-            return
-        web.rest.wait(lab.PATIENCE)
-        self.wfile.write(web.data[max(start, HALF):])
+        end = HALF if self.path.endswith("/breaks") and start == 0 else size
+        for at in range(start, end, CHUNK):
+            if at >= HALF and web.holds and web.rest.wait(web.pause_s):
+                time.sleep(CHUNK / STEADY)
+            web.sent.append(self.wfile.write(web.data[at:at + CHUNK]))
 
 
 class Machine:
-    """Runs dht share on its folder."""
+    """Runs dht share on its folder. holds: it sends at a crawl until let_go(). counts: it has
+    metrics, which earlier versions lack."""
 
-    def __init__(self, test, *options, data=None, program=lab.DHT, spool="8G"):
+    def __init__(self, test, *options, data=None, program=lab.DHT, spool="8G", holds=False,
+                 counts=True):
         self.test, self.ip, self.program = test, lab.address(), program
         self.folder = test.folder / self.ip
         (self.folder / "below").mkdir(parents=True)
         self.file, self.part = self.folder / "below/file", self.folder / f"below/{test.hash}.part"
         if data:
             self.file.write_bytes(data)
+        self.conf = test.folder / f"{self.ip}.conf"
+        settings = {"metrics": [f"{self.ip}:{METRICS}"]} if counts else {}
         if "--wait-for-first" in options:
-            conf = test.folder / f"{self.ip}.conf"
-            conf.write_text(lab.config_text({"share": {"patience": "1m", "spool": spool}}))
-            options += ("--config", conf)
+            settings.update(patience="1m", spool=spool)
+        if holds:
+            settings.update(upload_rate=str(CRAWL))
+        if settings:
+            self.conf.write_text(lab.config_text({"share": settings}))
+            options += ("--config", self.conf)
         self.sharing = ("share", "--to", NEAR, "--neighbours", NEAR, "--listen",
                         f"{self.ip}:{PORT}", *options, self.folder)
         self.service, self.process = self.start(*self.sharing), None
+
+    def let_go(self):
+        self.conf.write_text(self.conf.read_text().replace(f'"{CRAWL}"', f'"{STEADY}"'))
+        self.test.assertEqual(lab.dht("share", "--reload", self.service.pid).returncode, 0)
 
     def stop_service(self):
         self.service.terminate()
@@ -107,7 +123,12 @@ class Machine:
             return json.load(answer) if answer.status == 200 else {}
 
     def has_half(self):
-        lab.wait_for(lambda: self.status().get("bytes") == HALF, f"{self.ip} has half of it")
+        lab.wait_for(lambda: self.status().get("bytes", 0) >= HALF, f"{self.ip} has half of it")
+
+    def has_begun(self):
+        """Waits until it has a position in a line, and bytes from there."""
+        lab.wait_for(lambda: (now := self.status()).get("line") and now["bytes"],
+                     f"{self.ip} is in the line")
 
     def finish(self, file=None):
         """The fetch must bring the right file. Returns its row, or without JSON its notes."""
@@ -131,23 +152,40 @@ class LineTest(lab.FolderTest):
 
     def web(self, holds=True, context=None):
         web = webserver.Server((lab.address(), 0), Origin)
-        web.data, web.requests, web.rest, web.moved_to = self.data, [], threading.Event(), "/"
+        web.data, web.rest, web.moved_to = self.data, threading.Event(), "/"
+        web.requests, web.sent, web.holds, web.pause_s = [], [], holds, CHUNK / CRAWL
         if context:
             web.socket = context.wrap_socket(web.socket, server_side=True)
         web.url = f"http://{web.at}/file"
         web.start(self)
         self.addCleanup(web.rest.set)
-        if not holds:
-            web.rest.set()
         return web
 
-    def line(self, count):
-        """A line whose machines have half of the file. The first one loads it from the URL."""
-        web, machines = self.web(), self.machines(count)
+    def assert_copies(self, expected, size=SIZE):
+        """expected: how many times each machine or web server has sent `size` bytes, to the nearest
+        half. The rest is headers, and what was on its way when a connection ended."""
+        sent = [sent_bytes(one.ip) if isinstance(one, Machine) else sum(one.sent)
+                for one in expected]
+        self.assertEqual([round(2 * count / size) / 2 for count in sent], list(expected.values()),
+                         f"bytes sent, for copies of {size}: {sent}")
+
+    def line(self, count, programs=(lab.DHT,)):
+        """A line whose machines have half of the file. The first one loads it from the URL. They
+        run the programs in turn."""
+        web = self.web()
+        machines = [self.machines(1, program=programs[i % len(programs)])[0] for i in range(count)]
         for one in machines:
             one.fetch("--from", web.url)
             one.has_half()
+        self.assert_copies({**dict.fromkeys([web, *machines], 1), machines[-1]: 0}, sum(web.sent))
         return web, machines
+
+    def finish_as_line(self, holder, line):
+        """Lets the holder send the rest. Each machine must send one copy, to the one behind it."""
+        holder.let_go()
+        self.assertEqual([[sender["ip"] for sender in one.finish()["providers"]] for one in line],
+                         [[one.ip] for one in (holder, *line[:-1])])
+        self.assert_copies({**dict.fromkeys([holder, *line], 1), line[-1]: 0})
 
 
 class Line(LineTest):
@@ -160,15 +198,16 @@ class Line(LineTest):
         web.rest.set()
         self.assertEqual(head.finish()["origin"], f"http://{web.at}")
         self.assertEqual(second.finish()["providers"][0]["ip"], head.ip)
-        self.assertIn(third.finish()["providers"][0]["ip"], (second.ip, head.ip))
+        self.assertEqual(third.finish()["providers"][0]["ip"], second.ip)
+        self.assert_copies({web: 1, head: 1, second: 1, third: 0})
 
     def test_all_at_once_from_a_machine_that_has_it(self):
-        self.machines(1, data=self.data)
-        machines = self.machines(4)
+        (holder,), machines = self.machines(1, data=self.data, holds=True), self.machines(4)
         for one in machines:
             one.fetch()
         for one in machines:
-            one.finish()
+            one.has_begun()
+        self.finish_as_line(holder, sorted(machines, key=lambda one: one.status()["number"]))
 
     def test_a_killed_fetch_is_passed_and_goes_on_where_it_was(self):
         web, (head, second, third) = self.line(3)
@@ -176,25 +215,26 @@ class Line(LineTest):
         lab.wait_for(lambda: not second.status(), "its service forgets the part")
         web.rest.set()
         head.finish()
-        third.finish()
+        self.assertEqual([one["ip"] for one in third.finish()["providers"]], [second.ip, head.ip])
+        self.assert_copies({web: 1, head: 1, third: 0})
         # A first half that is sent again would spoil the file.
         for one in (head, third):
             one.service.kill()
         web.data = bytes(HALF) + self.data[HALF:]
         second.fetch("--from", web.url)
         second.finish()
-        self.assertEqual(web.requests[-1][1], HALF)
+        self.assertGreaterEqual(web.requests[-1][1], HALF)
 
     def test_the_next_one_goes_on_when_the_head_dies(self):
         web, (head, second, third) = self.line(3)
-        before = len(web.requests)  # on a slow machine, one may have left the head already
+        before = len(web.requests)
         head.process.kill()
         head.service.kill()
-        lab.wait_for(lambda: len(web.requests) > 1, "another machine loads it")
+        lab.wait_for(lambda: len(web.requests) > before, "another machine loads it")
         web.rest.set()
         second.finish()
         third.finish()
-        self.assertLessEqual({start for _, start, _ in web.requests[before:]}, {HALF})
+        self.assert_copies({web: 1, second: 1, third: 0})
 
     def test_wrong_bytes_cost_only_time(self):
         """A machine passes on a wrong part that an earlier fetch has left."""
@@ -205,14 +245,13 @@ class Line(LineTest):
             one.fetch("--from", web.url, form="plain")
             lab.wait_for(lambda one=one: one.status().get("line"), "it has a place")
             one.has_half()
-        misled = [one for one in (victim, last) if one.part.read_bytes()[:HALF] == bytes(HALF)]
+        for one in (victim, last):
+            self.assertTrue(one.part.read_bytes()[:HALF] == bytes(HALF))
         web.rest.set()
         head.finish()
         self.assertIn("do not match the partial file on the disk", culprit.finish())
         for one in (victim, last):
-            notes = one.finish()
-            if one in misled:
-                self.assertRegex(notes, "wrong bytes|do not match")
+            self.assertRegex(one.finish(), "wrong bytes|do not match")
 
     def test_what_lands_outside_the_shared_folder_is_not_passed_on(self):
         web, (head,) = self.line(1)
@@ -220,10 +259,11 @@ class Line(LineTest):
         (leaf.folder / "link").symlink_to(self.folder)
         leaf.fetch("--from", web.url, to=leaf.folder / "link/elsewhere")
         part = self.folder / f"{self.hash}.part"
-        lab.wait_for(lambda: part.exists() and part.stat().st_size == HALF, "it has half of it")
+        lab.wait_for(lambda: part.exists() and part.stat().st_size >= HALF, "it has half of it")
         self.assertEqual(leaf.status(), {})
         web.rest.set()
         self.assertEqual(leaf.finish(elsewhere)["providers"][0]["ip"], head.ip)
+        self.assert_copies({web: 1, head: 1, leaf: 0})
 
     def test_a_head_may_name_only_neighbours(self):
         stranger, (head,) = self.web(), self.machines(1, data=self.data)
@@ -281,12 +321,29 @@ class Line(LineTest):
         asker.finish()
         self.assertEqual(sorted(one.gets()[0] > 0 for one in both), [False, True])
 
+    def test_a_line_with_an_earlier_version_takes_one_copy(self):
+        old = lab.released((0, 4)) / "dht-share"
+        for first, second in ((old, lab.DHT), (lab.DHT, old)):
+            self.setUp()
+            holder, = self.machines(1, data=self.data, holds=True, program=first)
+            machines = [self.machines(1, program=one)[0] for one in (second, second, first, second)]
+            for one in machines:
+                one.fetch()
+                one.has_begun()
+            self.finish_as_line(holder, machines)
+            self.setUp()
+            web, machines = self.line(3, (first, second))
+            web.rest.set()
+            for one in machines:
+                one.finish()
+            self.assert_copies({**dict.fromkeys([web, *machines], 1), machines[-1]: 0})
+
     def test_with_an_earlier_version(self):
         old = lab.released((0, 2)) / "dht-share"
         for holders, askers in ((lab.DHT, (old, lab.DHT) * 2), (old, (lab.DHT,) * 2)):
             self.setUp()
-            self.machines(1, data=self.data, program=holders)
-            machines = [self.machines(1, program=program)[0] for program in askers]
+            self.machines(1, data=self.data, program=holders, counts=False)
+            machines = [self.machines(1, program=program, counts=False)[0] for program in askers]
             for one in machines:
                 one.fetch()
             for one in machines:
@@ -310,6 +367,7 @@ class Zones(LineTest):
         web.rest.set()
         for one in (head, *others):
             one.finish()
+        self.assert_copies({web: 1})
 
     def test_a_holder_in_the_own_zone_is_preferred(self):
         class Labelled(provider.Provider):
@@ -340,17 +398,18 @@ class Zones(LineTest):
 
 
 class Releases(LineTest):
-    def origin(self):
+    def origin(self, **more):
         """Returns a machine that has a release of small and large files."""
-        self.files = {**{f"below/{i}": seeded.data(50_000 + i) for i in range(30)},
-                      "shard-1": self.data, "shard-2": self.data[::-1]}
+        self.files = {**{f"below/{i}": seeded.data(2000 + i) for i in range(30)},
+                      "shard-1": self.data, "shard-2": self.data[:HALF]}
         source = self.folder / "source"
         (source / "below").mkdir(parents=True)
         for name, data in self.files.items():
             (source / name).write_bytes(data)
         self.list = lab.dht("-o", "plain", "index", source).stdout.strip()[-64:]
         self.hash = hashlib.sha256(b"dht release " + bytes.fromhex(self.list)).hexdigest()
-        return self.machines(1, source)[0]
+        self.total = sum(map(len, self.files.values()))
+        return self.machines(1, source, **more)[0]
 
     def fetch(self, machine, *options):
         machine.process = machine.start("fetch", "--neighbours", NEAR, "--list", self.list, "-o",
@@ -365,20 +424,43 @@ class Releases(LineTest):
         self.assertTrue(found == self.files, sorted(found))
         return err
 
+    def each_sends_one_copy(self, origins_program, *programs):
+        self.setUp()
+        origin = self.origin(holds=True, program=origins_program)
+        machines = [self.machines(1, program=one)[0] for one in programs]
+        for one in machines:
+            self.fetch(one)
+            lab.wait_for(lambda one=one: one.status().get("line"), "it is in the line")
+        # The small files come first, and are too few to show in the copies.
+        lab.wait_for(lambda: machines[-1].status()["bytes"] >= CRAWL, "small files arrive")
+        for one in machines[:-1]:
+            self.assertGreaterEqual(sent_bytes(one.ip), CRAWL)
+        origin.let_go()
+        for one in machines:
+            self.finish(one)
+        self.assert_copies({**dict.fromkeys([origin, *machines], 1), machines[-1]: 0}, self.total)
+
+    def test_each_machine_sends_one_copy_of_a_release(self):
+        self.each_sends_one_copy(*[lab.DHT] * 4)
+
     def test_a_release_has_one_status_and_outlasts_the_machine_ahead(self):
-        self.origin()
+        origin = self.origin(holds=True)
         first, second, third = self.machines(3)
-        self.fetch(first, "--limit-rate", "1K")
         for one in (first, second, third):
-            if one is not first:
-                self.fetch(one)
-            status = lab.wait_for(lambda one=one: one.status().get("totalBytes") and one.status(),
-                                  "it is in the line")
-            self.assertEqual(status["totalBytes"], sum(map(len, self.files.values())))
+            self.fetch(one)
+            lab.wait_for(lambda one=one: one.status().get("line"), "it is in the line")
+            self.assertEqual(one.status()["totalBytes"], self.total)
         self.assertEqual(first.ask(f"/sha256/{self.list}?hop=1").status, 404)
         first.process.kill()
+        origin.let_go()
         self.finish(second)
         self.finish(third)
+        self.assert_copies({origin: 1, first: 0}, self.total)
+
+    def test_a_line_with_an_earlier_version_takes_one_copy(self):
+        old = lab.released((0, 4)) / "dht-share"
+        for first, second in ((old, lab.DHT), (lab.DHT, old)):
+            self.each_sends_one_copy(first, second, first, second)
 
     def test_a_file_that_nobody_has_holds_up_nobody(self):
         self.origin()
@@ -432,10 +514,12 @@ class Restarts(LineTest):
         web.rest.set()
         for one in machines:
             one.finish()
+        self.assert_copies({web: 1})
 
     def test_a_fetch_waits_for_the_service_of_the_only_holder(self):
         """A web server poses as a member, and keeps the fetch at half of the file."""
         member, (head,), (asker,) = self.web(), self.machines(1, data=self.data), self.machines(1)
+        member.pause_s = lab.PATIENCE
 
         def is_behind_the_member():
             """On a slow machine the head may have begun a new line in between."""
@@ -495,6 +579,7 @@ class From(LineTest):
         web.rest.set()
         head.finish()
         other.finish()
+        self.assert_copies({web: 1, head: 1})
 
     def test_a_password_goes_to_its_host_alone(self):
         web, mirror = self.web(), self.web(holds=False)

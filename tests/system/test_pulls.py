@@ -2,9 +2,9 @@
 """Machines that pull one layer together, and what dht share finds out about containerd.
 
 Pull acts as containerd does: it asks the mirror, then the registry, resumes after a cut, and keeps
-the layout of the content store. The registry holds the second half back. A starved machine may
-take the elected one for dead, so no case counts on exactly one copy: bench/rollout.py measures
-that.
+the layout of the content store. The registry holds the second half back. After five seconds of
+that the others take the elected machine for stalled, so only the copies of the first half are
+counted: bench/rollout.py measures the whole.
 """
 import contextlib
 import hashlib
@@ -21,6 +21,7 @@ import unittest
 
 import lab
 import seeded
+from machines import sent_bytes
 
 PORT, SIZE = 8480, 6 << 20
 HALF = SIZE // 2
@@ -157,7 +158,12 @@ class Together(PullTest):
         """The first machine's pull, and three that have got half of the layer during it."""
         nodes = [Node(self) for _ in range(3)]
         first = Pull(first or Node(self)).has_begun()
-        return first, [pull.has_begun() for pull in [Pull(node) for node in nodes]]
+        others = [pull.has_begun() for pull in [Pull(node) for node in nodes]]
+        self.assertEqual([pull.from_registry // (1 << 20) for pull in others], [0, 0, 0])
+        # A machine of the line also sends the layer to its own containerd.
+        copies = [round(sent_bytes(pull.node.ip) / HALF) for pull in (first, *others)]
+        self.assertEqual((copies[0], sorted(copies[1:])), (1, [1, 2, 2]))
+        return first, others
 
     def finish(self, pulls):
         self.rest.set()
