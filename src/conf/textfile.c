@@ -10,7 +10,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <sys/statvfs.h>
 #include <sys/sysmacros.h>
 #include <unistd.h>
 
@@ -66,18 +65,17 @@ bool textfile_read_up_to(
 {
 	/* O_NONBLOCK: opening a FIFO must not wait for a writer. */
 	int fd = open(file, O_RDONLY | O_CLOEXEC | O_NOCTTY | O_NONBLOCK);
-	struct statvfs fs;
 	struct stat st;
 
 	*t = (struct textfile){0};
-	if (fd < 0 || fstat(fd, &st) != 0 || fstatvfs(fd, &fs) != 0) {
+	if (fd < 0 || fstat(fd, &st) != 0) {
 		readable_error(why, file, errno);
 		if (fd >= 0)
 			close(fd);
 		return false;
 	}
 	t->mode = st.st_mode;
-	t->read_only_mount = fs.f_flag & ST_RDONLY;
+	t->read_only_mount = readable_is_mounted(fd);
 	const char *wrong = wrong_kind(&st);
 	if (!wrong)
 		wrong = read_text(fd, (size_t)st.st_size, max, &t->text);

@@ -17,7 +17,7 @@
 struct textfile {
 	char *text; /* the caller frees it, with secret_free() if it may have a secret */
 	mode_t mode;
-	bool read_only_mount; /* the file is on a read-only mount, so chmod fails */
+	bool read_only_mount; /* readable_is_mounted() */
 };
 
 /* Reads a regular file or /dev/null. On failure returns false, writes the reason to why, and sets

@@ -12,12 +12,20 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <sys/statvfs.h>
 #include <unistd.h>
 
 #include "base/secretfile.h"
 
 #define NAME_TEXT_MAX  40
 #define SERVICE_FOLDER DHT_SYSCONFDIR "/dht/"
+
+static const char *service_name = SECRETFILE_SERVICE;
+
+void readable_set_group(const char *name)
+{
+	service_name = name;
+}
 
 /* Writes a user's or group's name, or its id if name is NULL. */
 static void write_name(char to[static NAME_TEXT_MAX], const char *name, unsigned id)
@@ -50,7 +58,14 @@ bool readable_is_service(void)
 	return getenv("INVOCATION_ID") != NULL;
 }
 
-/* Returns the group of dht.service if a person is checking, by hand, a file that the service may
+bool readable_is_mounted(int fd)
+{
+	struct statvfs fs;
+
+	return !readable_is_service() && fstatvfs(fd, &fs) == 0 && (fs.f_flag & ST_RDONLY);
+}
+
+/* Returns the service's group if a person is checking, by hand, a file that the service may
  * need. Otherwise returns NULL. */
 static const struct group *service_group(const char *file)
 {
@@ -58,7 +73,7 @@ static const struct group *service_group(const char *file)
 
 	if (readable_is_service() || (geteuid() != 0 && !its_file))
 		return NULL;
-	return getgrnam(SECRETFILE_SERVICE);
+	return getgrnam(service_name);
 }
 
 void readable_protect(char *text, size_t size, const char *file)
@@ -103,7 +118,7 @@ void readable_error(char text[static READABLE_TEXT_MAX], const char *file, int e
 	size_t used = strlen(text);
 	if (is_for_service(path)) {
 		snprintf(text + used, READABLE_TEXT_MAX - used,
-			": only root and the group " SECRETFILE_SERVICE " may read it: use sudo");
+			": only root and the group %s may read it: use sudo", service_name);
 		return;
 	}
 	used += (size_t)snprintf(

@@ -15,11 +15,19 @@
 void readable_error(char text[static READABLE_TEXT_MAX], const char *file, int error);
 
 /* Writes the command that makes a secret file unreadable for other users, but leaves it readable
- * for the server. If an administrator runs this program by hand to check the files of dht.service,
+ * for the server. If an administrator runs this program by hand to check the files of its service,
  * the command is for that service's group. */
 void readable_protect(char *text, size_t size, const char *file);
 
+/* Names the group of the service that this program is, if that is not dht.service. Call it before
+ * any thread starts. The name is borrowed. */
+void readable_set_group(const char *name);
+
 /* Whether systemd has started this process. */
 bool readable_is_service(void);
+
+/* Whether the file is on a read-only mount, on which its mode cannot be fixed. A unit's sandbox
+ * makes /etc look like one, so in a service no mount counts. */
+bool readable_is_mounted(int fd);
 
 #endif

@@ -110,12 +110,16 @@ class Commands(unittest.TestCase):
     def ctl(self, *words):
         return self.run_there(lab.DHTCTL, "-s", self.run_in / "control", *words)
 
-    def test_the_service_starts_with_an_open_secret_and_is_degraded(self):
+    def test_the_service_refuses_an_open_secret(self):
         """The unit's read-only /etc looks like a container's mount of secrets."""
         for name in SECRETS:
             with self.subTest(name=name):
                 self.configure(name, 0o644)
+                refused = self.check(service=True, read_only=True)
+                self.assertEqual(refused.returncode, 78, refused.stderr)
+                self.type_command(refused.stderr)
                 server = self.start(read_only=True)
+                (self.etc / name).chmod(0o644)
                 status = self.ctl("status")
                 self.assertEqual(status.returncode, 8, status.stdout)
                 self.type_command(status.stdout)
@@ -125,8 +129,10 @@ class Commands(unittest.TestCase):
                 self.is_protected(name)
 
     def test_saving_keys_into_an_open_file(self):
-        self.configure("cluster.key", 0o644)
+        self.configure("cluster.key", 0o640)
+        os.chown(self.etc / "cluster.key", 0, ID)
         self.start(read_only=True)
+        (self.etc / "cluster.key").chmod(0o644)
         self.type_command(self.ctl("keys", "save").stderr)
         self.assertEqual(self.ctl("keys", "save").returncode, 0)
         self.is_protected("cluster.key")

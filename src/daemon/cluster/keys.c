@@ -82,9 +82,7 @@ void daemon_keys_trouble(const struct daemon *d, char told[static HEALTH_FAULT_M
 			!daemon_keys_are_in_file(&d->conf), told);
 }
 
-/* At startup a world-readable secret on a read-only mount is accepted, because containers get their
- * secrets that way. But /etc is read-only for dht.service too, although an administrator can fix
- * the mode there. So the status reports such a file. */
+/* A secret that has become world-readable would keep the service from starting again. */
 void daemon_secrets_trouble(const struct daemon *d, char told[static HEALTH_FAULT_MAX])
 {
 	const struct config *c = &d->conf.c;

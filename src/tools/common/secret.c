@@ -7,13 +7,13 @@
 #include <signal.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <sys/statvfs.h>
 #include <termios.h>
 #include <unistd.h>
 
 #include "base/bom.h"
 #include "base/exitcode.h"
 #include "base/secretfile.h"
+#include "sys/readable.h"
 
 /* Reads a line, whose end has to come within size bytes, without the byte order mark that some
  * editors put before a text. False on an error, with errno: EMSGSIZE when the line is longer,
@@ -100,13 +100,6 @@ static const struct form first_line = {
 static const struct form first_entry = {read_entry, "is empty, or has nothing but comments",
 	"the secret must be on one of its lines"};
 
-static bool is_read_only_mount(int fd)
-{
-	struct statvfs fs;
-
-	return fstatvfs(fd, &fs) == 0 && (fs.f_flag & ST_RDONLY);
-}
-
 void secret_hint_protect(struct fault *f, const char *path, bool shared)
 {
 	const struct group *g = shared ? getgrnam(SECRETFILE_SERVICE) : NULL;
@@ -137,7 +130,7 @@ static int file_read(
 
 	if (fstat(fd, &st) < 0)
 		return fault_set(f, EXIT_FAILED, "system", NULL, "%s: %s", path, strerror(errno));
-	enum secretfile_care care = secretfile_care(st.st_mode, is_read_only_mount(fd));
+	enum secretfile_care care = secretfile_care(st.st_mode, readable_is_mounted(fd));
 	if (care == SECRETFILE_SHOWN)
 		fprintf(stderr, "%s: warning: others can read %s\n", program_invocation_short_name,
 			path);
