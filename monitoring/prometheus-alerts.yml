@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-2-Clause
-# Alerts for Prometheus about dht servers. List this file under rule_files: in prometheus.yml.
+# Alerts for Prometheus about dht. List this file under rule_files: in prometheus.yml.
 # critical: a server is down, or records are lost or refused unless somebody acts. warning: look at
 # it today.
 groups:
@@ -137,3 +137,30 @@ groups:
           description: >-
             Other servers or the disk are slow. Check the round-trip times in 'dhtctl peers', and
             the load of the machines. With storage.mode "sync" each change waits for the disk.
+
+      # The next two need share.metrics. A switch-over to a key sets this one off if it stalls.
+      - alert: DhtShareUnencrypted
+        expr: >-
+          (dht_share_encryption{mode="off"} == 1
+          and on (job) dht_share_encryption{mode!="off"} == 1)
+          or (dht_share_encryption{mode=~"accept|use"} == 1
+          and on (job) dht_share_encryption{mode="require"} == 1)
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: '{{ $labels.instance }} shares files without encryption, unlike other machines.'
+          description: >-
+            Its mode is "{{ $labels.mode }}". If that is "off", it has no share key: let it join
+            again with a new token. Otherwise remove share.encryption there, and reload dht-share.
+
+      - alert: DhtShareNotAnnounced
+        expr: dht_share_hashes - dht_share_announced_hashes > 0
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: '{{ $value }} files of {{ $labels.instance }} are not announced.'
+          description: >-
+            Other machines cannot find them. 'journalctl -u dht-share' there says why: the servers
+            do not answer or refuse them, or the machine has no address in share.to.

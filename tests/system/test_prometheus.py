@@ -22,6 +22,14 @@ METRICS, PROMETHEUS = 9470, 9090
 HOUR = "+0x60"  # as promtool writes a value that stays for an hour, a minute each
 LABELS = '{job="dht", instance="a"}'
 
+
+def modes(**machines):
+    """The series of machines with these modes. Each has its job as the first letter of its name."""
+    return {f'dht_share_encryption{{job="{name[0]}", instance="{name}", mode="{mode}"}}':
+            f"{int(mode == own)}{HOUR}"
+            for name, own in machines.items() for mode in ("off", "accept", "use", "require")}
+
+
 # For each alert: series that must set it off, after how many minutes at least, and at most. And
 # series that look alike but must not.
 CASES = {
@@ -62,6 +70,13 @@ CASES = {
         15, 18,
         {'dhtd_request_duration_seconds_bucket{job="dht", instance="a", le="0.262144"}': "0+99x60",
          'dhtd_request_duration_seconds_bucket{job="dht", instance="a", le="+Inf"}': "0+99x60"}),
+    "DhtShareUnencrypted": (modes(a1="off", a2="require", a3="require"), 14, 16,
+                            modes(a1="off", a2="off", b1="require", c1="accept", c2="use")),
+    "DhtShareNotAnnounced": (
+        {f"dht_share_hashes{LABELS}": "5" + HOUR,
+         f"dht_share_announced_hashes{LABELS}": "4" + HOUR}, 14, 16,
+        {f"dht_share_hashes{LABELS}": "5" + HOUR,
+         f"dht_share_announced_hashes{LABELS}": "5x29 0x10 5" + HOUR}),
 }
 
 
@@ -161,6 +176,11 @@ class Shipped(unittest.TestCase):
         self.check([test for name, (series, quiet, fires, harmless) in CASES.items()
                     for test in (self.case(name, series, {quiet: 0, fires: 1}),
                                  self.case(name, harmless, {40: 0}))])
+
+    def test_a_machine_that_is_left_behind_in_a_switch_over(self):
+        self.check([self.case("DhtShareUnencrypted", modes(a1=behind, a2=ahead), {16: 1})
+                    for behind, ahead in (("off", "accept"), ("accept", "require"),
+                                          ("use", "require"))])
 
     def test_a_server_that_stays_away(self):
         """The alert goes on for days, and ends when the server is back."""
