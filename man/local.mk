@@ -111,5 +111,5 @@ if WHOLE
 # Writes the files in etc, and the lists of settings in the manual, from the tables of settings.
 noinst_PROGRAMS += mkconf
 mkconf_SOURCES = man/mkconf.c
-mkconf_LDADD = $(dhtd_LDADD) libshare.la
+mkconf_LDADD = libshare.la $(dhtd_LDADD)
 endif

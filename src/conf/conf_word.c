@@ -36,7 +36,7 @@ static bool is_list(const struct setting *s)
 {
 	return s->type == SETTING_ADDRESSES || s->type == SETTING_PREFIXES ||
 	       s->type == SETTING_SERVERS || s->type == SETTING_ENDPOINTS ||
-	       s->type == SETTING_FOLDERS;
+	       s->type == SETTING_FOLDERS || s->type == SETTING_USERS;
 }
 
 static config_setting_t *add_text(config_setting_t *to, const char *name, const char *text)

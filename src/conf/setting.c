@@ -73,6 +73,7 @@ const struct setting_type_names setting_types[] = {
 	[SETTING_SERVERS] = {"servers", "a list of servers"},
 	[SETTING_ENDPOINTS] = {"endpoints", "a list of addresses with ports"},
 	[SETTING_FOLDERS] = {"folders", "a list of folders"},
+	[SETTING_USERS] = {"users", "a list of users and groups"},
 	[SETTING_CHOICE] = {"choice", "a word"},
 };
 

@@ -61,6 +61,15 @@ struct folder_list {
 	size_t count;
 };
 
+struct user_name {
+	char name[64]; /* a name or a number; with @ before it, a group's */
+};
+
+struct user_list {
+	struct user_name *v;
+	size_t count;
+};
+
 enum setting_type {
 	SETTING_GROUP,     /* has no value, only member settings */
 	SETTING_BOOL,      /* bool */
@@ -77,6 +86,7 @@ enum setting_type {
 	SETTING_SERVERS,   /* struct server_list of up to max entries */
 	SETTING_ENDPOINTS, /* struct endpoint_list of up to max entries, each with a port */
 	SETTING_FOLDERS,   /* struct folder_list of up to max paths, each like SETTING_PATH */
+	SETTING_USERS,     /* struct user_list of up to max entries */
 	SETTING_CHOICE,    /* uint64_t, an index into the setting's `words` */
 };
 

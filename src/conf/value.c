@@ -225,6 +225,18 @@ static int read_folder(const struct reading *r)
 	return len < sizeof(folder->path) ? 0 : fault(r, "is too long for a folder's name");
 }
 
+static int read_user(const struct reading *r)
+{
+	struct user_name *user = r->field;
+	size_t len = strlen(r->text);
+
+	if (len == strspn(r->text, "@") || len >= sizeof(user->name) || has_control(r->text))
+		return fault(
+			r, "\"%s\" is not a user or a group: \"alice\" or \"@staff\"", r->text);
+	memcpy(user->name, r->text, len);
+	return 0;
+}
+
 static int read_host(const struct reading *r)
 {
 	struct addr addr;
@@ -450,6 +462,7 @@ static void print_one(const struct setting *s, const void *value, FILE *out)
 	case SETTING_PREFIXES: prefix_format(value, text); break;
 	case SETTING_SERVERS: server_name_format(value, text); break;
 	case SETTING_FOLDERS: print_quoted(((const struct folder_name *)value)->path, out); return;
+	case SETTING_USERS: print_quoted(((const struct user_name *)value)->name, out); return;
 	case SETTING_ENDPOINT:
 	case SETTING_ENDPOINTS:
 	case SETTING_ANNOUNCED: format_addr(value, text); break;
@@ -488,6 +501,8 @@ static const struct kind kinds[] = {
 		"a list of addresses with ports, such as ( \"192.0.2.7:8480\" )"},
 	[SETTING_FOLDERS] = {CONFIG_TYPE_LIST, read_folder, sizeof(struct folder_list),
 		sizeof(struct folder_name), "a list of folders, such as ( \"/srv/models\" )"},
+	[SETTING_USERS] = {CONFIG_TYPE_LIST, read_user, sizeof(struct user_list),
+		sizeof(struct user_name), "a list of users, such as ( \"alice\", \"@staff\" )"},
 	[SETTING_CHOICE] = {CONFIG_TYPE_STRING, read_choice, sizeof(uint64_t), 0,
 		"a string in quotes"},
 };

@@ -33,7 +33,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
-#include <sys/types.h>
+#include <sys/stat.h>
 
 #include "client/dht.h"
 
@@ -164,6 +164,10 @@ struct folders_top {
  * their number. A single file, or a folder that is missing, gets zeros. Any thread may call
  * this. */
 size_t folders_tops(struct folders *f, struct folders_top *out, size_t most);
+
+/* Writes the status of the shared folder with the index top; zeros for a single file, or a folder
+ * that is missing. Returns false if there is no such index. Any thread may call this. */
+bool folders_stat_top(struct folders *f, size_t top, struct stat *st);
 
 /* Opens a regular file below the shared folder with the index top, whether or not the file was
  * hashed. Follows no link. Returns a descriptor, or -1 with errno. Any thread may call this. */

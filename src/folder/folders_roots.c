@@ -208,6 +208,17 @@ size_t folders_tops(struct folders *f, struct folders_top *out, size_t most)
 	return count;
 }
 
+bool folders_stat_top(struct folders *f, size_t top, struct stat *st)
+{
+	pthread_mutex_lock(&f->lock);
+	bool exists = top < f->root_count;
+	int folder = exists && f->roots[top].shared.inode != 0 ? f->roots[top].fd : -1;
+	pthread_mutex_unlock(&f->lock);
+	if (folder < 0 || fstat(folder, st) != 0)
+		*st = (struct stat){0};
+	return exists;
+}
+
 int folders_open_below(struct folders *f, size_t top, const char *path)
 {
 	struct stat st;

@@ -66,6 +66,7 @@ enum http_refusal {
 	HTTP_EXPIRED,
 	HTTP_WRONG_SECRET, /* it does not have the secret of its identity */
 	HTTP_UNPROVED,     /* newer connections have evicted it before it had proved anything */
+	HTTP_OTHER_USER,   /* for handle(): its user on this machine may not ask */
 	HTTP_REFUSALS
 };
 

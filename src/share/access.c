@@ -13,10 +13,10 @@
 #include "base/exitcode.h"
 #include "folder/fs_thread.h"
 #include "share/unit.h"
+#include "sys/local_user.h"
 
 #define STAT_MS      5000
 #define GROUPS_MAX   256
-#define SERVICE_USER "_dht-share"
 #define HINT_SERVICE "see THE SERVICE in dht-share(1)"
 
 static void stat_path(struct fs_thread *p)
@@ -111,7 +111,7 @@ static size_t check_settings(const struct share_config *o, const char *user, str
 
 	if ((access(folder, F_OK) == 0 || errno != ENOENT) && warn_of(folder, folder, user, c))
 		return 1;
-	if (*o->conf.key_file)
+	if (*o->conf.key_file && !o->may_have_credential)
 		bad += warn_of(o->conf.key_file, o->conf.key_file, user, c);
 	for (const struct conf_name *n = o->sources.names; n; n = n->next)
 		bad += warn_of(n->name, n->name, user, c);
@@ -126,7 +126,7 @@ int access_check(const struct share_config *o, struct console *c)
 
 	if (geteuid() == 0 && (!file || strcmp(file, CONF_SHARE_FILE) == 0)) {
 		unit_ask(&u);
-		user = u.user[0] ? u.user : SERVICE_USER;
+		user = u.user[0] ? u.user : LOCAL_USER_SHARE;
 		if (become(user, u.groups))
 			settings = check_settings(o, user, c);
 		else

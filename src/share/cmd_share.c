@@ -692,7 +692,7 @@ const struct subcommand cmd_share = {
 	.summary = "offer files to other machines",
 	.notes =
 		"Without --to, only this machine can get the files. With it, each machine in that\n"
-		"network can read every file whose hash it knows, unless you give --key-file.",
+		"network can read every file whose hash it knows, unless there is a share key.",
 	.options = {options},
 	.args_size = sizeof(struct share_args),
 	.example = "dht share /srv/models --to 192.0.2.0/24",

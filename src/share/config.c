@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 #include "share/config.h"
 
+#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -11,8 +12,12 @@
 #include "share/tls/peer_tls.h"
 #include "share/tls/share_keys.h"
 #include "share/serve/service.h"
+#include "sys/group.h"
+#include "sys/local_user.h"
 
 #define KEY_SETTING    "share.key_file"
+#define MODE_SETTING   "share.encryption"
+#define USERS_SETTING  "share.users"
 #define KEY_CREDENTIAL "dht.share_key"
 
 /* Prints all errors but the last, which becomes the command's error. Returns `status`, or 0 if
@@ -47,8 +52,7 @@ static void take_options(struct share_config *o, const struct share_args *args,
 		args->neighbours.count, f);
 	take_list(o, "share.zone", "--zone", &args->zone, args->zone != NULL, f);
 	take_list(o, KEY_SETTING, "--key-file", &args->key_file, args->key_file != NULL, f);
-	take_list(o, "share.encryption", "--encryption", &args->encryption,
-		args->encryption != NULL, f);
+	take_list(o, MODE_SETTING, "--encryption", &args->encryption, args->encryption != NULL, f);
 	if (args->ttl_s)
 		o->conf.ttl_ms = (uint64_t)args->ttl_s * 1000;
 }
@@ -96,38 +100,104 @@ static bool is_shared(const struct share_config *o, const char *file)
 	return false;
 }
 
-/* Reads the keys from share.key_file or, if that is not set, from a systemd credential. */
+static struct place place_of(const struct share_config *o, const char *path)
+{
+	return o->sources.from[setting_table_find(&share_settings, path) - share_settings.rows];
+}
+
+static void inherit(struct share_config *o, struct share_values *machine, const char *path)
+{
+	value_swap(setting_table_find(&share_settings, path), &o->conf, machine);
+}
+
+/* Where the options and the file are silent, the machine's key and users hold. If its settings are
+ * broken, nobody knows whom they would admit. */
+static void take_machine(struct share_config *o, bool has_key)
+{
+	struct share_values machine = {0};
+	struct conf_sources sources;
+	bool is_intact = share_settings_load_machine(&sources, &machine);
+
+	if (!place_of(o, USERS_SETTING).file) {
+		inherit(o, &machine, USERS_SETTING);
+		if (!is_intact && share_settings_demand_key(&machine))
+			strcpy(o->encryption.users[0].name, "0");
+	}
+	if (!has_key && machine.key_file)
+		inherit(o, &machine, KEY_SETTING);
+	if (!has_key && !place_of(o, MODE_SETTING).file)
+		inherit(o, &machine, MODE_SETTING);
+	reader_fini(&sources, &machine);
+}
+
+/* A name that is unknown now is no error: the user database may come up later. */
+static void take_users(struct share_config *o, struct console *c)
+{
+	for (size_t i = 0; i < o->conf.users.count; i++) {
+		const char *name = o->conf.users.v[i].name;
+		o->encryption.users[i] = o->conf.users.v[i];
+		if (name[0] == '@' ? group_find(name + 1) == GROUP_NONE
+				   : local_user_find(name) == LOCAL_USER_NONE)
+			console_warn(c, "warning: " USERS_SETTING ": there is no %s %s",
+				name[0] == '@' ? "group" : "user", name);
+	}
+}
+
+/* Reads a key that no setting of this dht share names. One who may not read it can still share in
+ * plain HTTP, if he says so. */
+static int read_machine_key(struct share_config *o, struct console *c)
+{
+	const char *file = o->conf.key_file;
+	bool is_closed = access(file, R_OK) != 0 && errno == EACCES;
+
+	if (is_closed && o->encryption.mode == ENCRYPTION_ACCEPT) {
+		console_warn(c, "warning: %s cannot be read: files are sent unencrypted", file);
+		return 0;
+	}
+	int status = share_config_read_keys(file, (struct place){0}, NULL, &o->encryption.keys, c);
+	if (status != 0 && is_closed)
+		fault_hint(&c->fault,
+			"this machine has a share key: to share in plain HTTP all the "
+			"same, give --encryption accept");
+	return status;
+}
+
+/* Reads the keys from share.key_file, or else from a systemd credential, or else the machine's. */
 static int take_keys(struct share_config *o, const struct share_args *args, struct console *c)
 {
-	const char *file = o->conf.key_file, *folder = getenv("CREDENTIALS_DIRECTORY");
-	struct place at = o->sources.from[setting_table_find(&share_settings, KEY_SETTING) -
-					  share_settings.rows];
-	char credential[PATH_MAX];
+	const char *folder = getenv("CREDENTIALS_DIRECTORY");
+	bool is_named = *o->conf.key_file || args->key_file;
+	char credential[PATH_MAX] = "";
 
-	o->encryption.mode = share_settings_mode(&o->conf);
-	if (!*file && folder) {
+	if (!is_named && folder)
 		snprintf(credential, sizeof(credential), "%s/" KEY_CREDENTIAL, folder);
-		file = access(credential, F_OK) == 0 ? credential : "";
-	}
+	bool has_credential = access(credential, F_OK) == 0;
+	take_machine(o, is_named || has_credential);
+	take_users(o, c);
+	const char *file = has_credential ? credential : o->conf.key_file;
+	o->encryption.mode = share_settings_mode(&o->conf);
+	/* Outside the unit, --check cannot see its credentials. */
+	o->may_have_credential = args->check && !is_named && share_settings_demand_key(&o->conf);
 	if (*file && is_shared(o, file))
 		return fault_set(&c->fault, EXIT_BAD_CONFIG, "config", "move it out of there",
 			"the key's file %s is in a shared folder", file);
+	if (*file && !is_named && !has_credential)
+		return read_machine_key(o, c);
 	if (*file)
-		return share_config_read_keys(
-			file, at, args->key_file ? NULL : KEY_SETTING, &o->encryption.keys, c);
+		return share_config_read_keys(file, place_of(o, KEY_SETTING),
+			args->key_file ? NULL : KEY_SETTING, &o->encryption.keys, c);
 	if (args->key_file || (args->encryption && !o->from_file))
 		return fault_set(&c->fault, EXIT_USAGE, "usage", "give --key-file FILE", "%s",
 			args->key_file ? "the name of the key's file is empty"
 				       : "--encryption needs a key");
-	/* Outside the unit, --check cannot see its credentials. */
-	if (share_settings_demand_key(&o->conf) && !args->check)
+	if (o->may_have_credential)
+		console_warn(c, "warning: " KEY_SETTING " is not set, so the service starts only "
+				"with the credential " KEY_CREDENTIAL);
+	else if (share_settings_demand_key(&o->conf))
 		return fault_set(&c->fault, EXIT_BAD_CONFIG, "config",
 			"set " KEY_SETTING ", or give the service the credential " KEY_CREDENTIAL,
 			"share.encryption is \"%s\", but there is no key",
 			encryption_mode_names[o->encryption.mode]);
-	if (share_settings_demand_key(&o->conf))
-		console_warn(c, "warning: " KEY_SETTING " is not set, so the service starts only "
-				"with the credential " KEY_CREDENTIAL);
 	return 0;
 }
 

@@ -3,7 +3,8 @@
  * config: what `dht share` offers, to which networks, and at which addresses.
  *
  * The settings come from share.conf, and the command line overrides that file's lists. Both are
- * parsed by src/conf, so the same mistake gets the same message.
+ * parsed by src/conf, so the same mistake gets the same message. A dht share that names no key
+ * or no users takes the machine's, so that it never works in the clear by oversight.
  */
 #ifndef DHT_SHARE_CONFIG_H
 #define DHT_SHARE_CONFIG_H
@@ -34,6 +35,7 @@ struct share_config {
 	struct conf_sources sources;
 	struct encryption_conf encryption; /* with --print-config it has no keys */
 	bool from_file;                    /* --config was given */
+	bool may_have_credential; /* for --check: the service may get its key from systemd */
 	const char *folders[SHARE_FOLDERS_MAX];
 	size_t folder_count;
 	struct addr listen[SHARE_LISTEN_MAX];

@@ -11,13 +11,11 @@ static bool is_service_expected(void)
 {
 	struct share_values values = {0};
 	struct conf_sources sources;
-	struct faults ignored = {0};
 
-	(void)reader_load(&sources, &values, &share_settings, NULL, NULL, &ignored);
+	(void)share_settings_load_machine(&sources, &values);
 	bool is = share_settings_demand_key(&values) ||
-	          (values.key_file && *values.key_file && values.encryption != ENCRYPTION_ACCEPT);
+	          (*values.key_file && values.encryption != ENCRYPTION_ACCEPT);
 	reader_fini(&sources, &values);
-	faults_fini(&ignored);
 	return is;
 }
 

@@ -51,7 +51,7 @@ libshare_la_SOURCES = \
 	src/share/fetch/small_files.c src/share/fetch/small_files.h \
 	src/share/fetch/wait.c src/share/fetch/wait.h \
 	src/share/key_choice.c src/share/key_choice.h \
-	src/share/line/agent_protocol.c src/share/line/agent_protocol.h \
+	src/share/line/agent_protocol.h \
 	src/share/line/client.c src/share/line/client.h \
 	src/share/line/lend_protocol.c src/share/line/lend_protocol.h \
 	src/share/line/protocol.c src/share/line/protocol.h \

@@ -4,6 +4,8 @@
 #include <stddef.h>
 
 #include "share/commands.h"
+#include "sys/local_user.h"
+#include "sys/readable.h"
 #include "tools/dht/session.h"
 
 static const struct subcommand *const commands[] = {
@@ -20,5 +22,6 @@ static const struct program program = {
 
 int main(int argc, char **argv)
 {
+	readable_set_group(LOCAL_USER_SHARE);
 	return session_main(&program, argc, argv);
 }

@@ -1,6 +1,11 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 #include "share/settings.h"
 
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+
 #define AT(member) .offset = offsetof(struct share_values, member)
 #define AUTO       ENCRYPTION_MODES
 
@@ -21,7 +26,8 @@ static const struct setting settings[] = {
 		.help = "The file with the share keys, one a line, as dhtctl keygen prints them. "
 			"With it, machines talk by TLS, and only those with a key get the files. "
 			"The first key is used, and all are accepted. If this is not set, the "
-			"systemd credential dht.share_key is used, if there is one."},
+			"systemd credential dht.share_key is used, or else /etc/dht/share.key, if "
+			"either exists."},
 	{"share.encryption", SETTING_CHOICE, AT(encryption), .words = modes, .live = true,
 		.initial = "\"auto\"",
 		.help = "The steps by which a running fleet switches over to a share key. "
@@ -29,6 +35,11 @@ static const struct setting settings[] = {
 			"TLS, and \"require\" serves plain HTTP only to loopback addresses. "
 			"With the last two, a missing key is an error. "
 			"\"auto\" is \"require\" if there is a key."},
+	{"share.users", SETTING_USERS, 0, ENCRYPTION_USERS_MAX, AT(users), .live = true,
+		.initial = "()",
+		.help = "The local users that get passes, and files at 127.0.0.1, besides root and "
+			"the service's own: \"alice\", or \"@staff\" for a group. If the list is "
+			"empty, all do."},
 	{"share.listen", SETTING_ENDPOINTS, 0, 16, AT(listen), .live = true, .initial = "()",
 		.help = "The addresses and ports to listen on, such as \"192.0.2.7:8480\". If the "
 			"list is empty, port 8480 of this machine's addresses in the networks of "
@@ -110,6 +121,24 @@ const struct setting_table share_settings = {
 	.other_names = dhtd_names,
 	.other_file = "dht.conf, which dhtd reads",
 };
+
+bool share_settings_load_machine(struct conf_sources *src, struct share_values *v)
+{
+	struct faults ignored = {0};
+	struct stat st;
+	bool is_intact = reader_load(src, v, &share_settings, NULL, NULL, &ignored) == 0;
+
+	faults_fini(&ignored);
+	if (v->key_file && !*v->key_file &&
+		(lstat(CONF_SHARE_KEY_FILE, &st) == 0 || errno != ENOENT)) {
+		free(v->key_file);
+		v->key_file = strdup(CONF_SHARE_KEY_FILE);
+	}
+	/* Without memory, nothing is known. */
+	if (!v->key_file || (!is_intact && *v->key_file))
+		v->encryption = ENCRYPTION_REQUIRE;
+	return is_intact;
+}
 
 bool share_settings_demand_key(const struct share_values *v)
 {

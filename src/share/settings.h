@@ -7,7 +7,8 @@
 #include "conf/reader.h"
 #include "share/tls/encryption.h"
 
-#define CONF_SHARE_FILE DHT_SYSCONFDIR "/dht/share.conf"
+#define CONF_SHARE_FILE     DHT_SYSCONFDIR "/dht/share.conf"
+#define CONF_SHARE_KEY_FILE DHT_SYSCONFDIR "/dht/share.key"
 
 struct share_values {
 	struct folder_list folders;
@@ -24,11 +25,18 @@ struct share_values {
 	uint64_t connections, client_connections;
 	uint64_t idle_ms;
 	uint64_t upload_rate;
+	struct user_list users;
 	char *key_file;
 	uint64_t encryption; /* an enum encryption_mode */
 };
 
 extern const struct setting_table share_settings;
+
+/* Loads this machine's own settings, as reader_load() does, for a program that does not run by
+ * them. key_file is CONF_SHARE_KEY_FILE if they name none, unless that is known not to exist.
+ * Returns false if they have errors, or cannot be read: they then do not allow plain HTTP beside a
+ * key. */
+bool share_settings_load_machine(struct conf_sources *src, struct share_values *v);
 
 /* Whether share.encryption names a mode that sends by TLS. */
 bool share_settings_demand_key(const struct share_values *v);

@@ -69,7 +69,7 @@ void status_format(const struct folders_status *f, char out[static STATUS_TEXT_M
 
 void status_format_keys(const struct encryption_status *e, char out[static STATUS_KEYS_MAX])
 {
-	uint64_t plain = e->requests[ENCRYPTION_PLAIN];
+	uint64_t plain = e->requests[ENCRYPTION_PLAIN], other = e->requests[ENCRYPTION_OTHER_KEY];
 	size_t len = 0;
 
 	out[0] = '\0';
@@ -84,8 +84,11 @@ void status_format_keys(const struct encryption_status *e, char out[static STATU
 	len += (size_t)snprintf(out + len, STATUS_KEYS_MAX - len, ", encryption \"%s\"",
 		encryption_mode_names[e->mode]);
 	if (e->mode != ENCRYPTION_REQUIRE)
-		snprintf(out + len, STATUS_KEYS_MAX - len, ", %" PRIu64 " plain request%s", plain,
-			plain == 1 ? "" : "s");
+		len += (size_t)snprintf(out + len, STATUS_KEYS_MAX - len,
+			", %" PRIu64 " plain request%s", plain, plain == 1 ? "" : "s");
+	if (e->key_count > 1)
+		snprintf(out + len, STATUS_KEYS_MAX - len,
+			", %" PRIu64 " request%s with another key", other, other == 1 ? "" : "s");
 }
 
 const char *status_refusal(enum http_refusal why, bool from_file)
@@ -100,6 +103,7 @@ const char *status_refusal(enum http_refusal why, bool from_file)
 		[HTTP_EXPIRED] = "its pass has expired, or one of the two clocks is wrong",
 		[HTTP_WRONG_SECRET] = "its pass is forged or damaged",
 		[HTTP_UNPROVED] = "it had not finished its handshake, and too many others wait",
+		[HTTP_OTHER_USER] = "its user is not in share.users",
 	};
 
 	return why == HTTP_NOT_ALLOWED && !from_file ? "it is in no network of --to" : reasons[why];

@@ -18,7 +18,7 @@
 #include "tools/common/console.h"
 
 #define STATUS_TEXT_MAX 440
-#define STATUS_KEYS_MAX 200
+#define STATUS_KEYS_MAX 240
 
 struct status {
 	struct console *console;

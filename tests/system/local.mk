@@ -57,6 +57,7 @@ scenario_tests = \
 	tests/system/test_health.py \
 	tests/system/test_updates.py \
 	tests/system/test_join_key.py \
+	tests/system/test_local_users.py \
 	tests/system/test_crash.py \
 	tests/system/test_day_machines.py \
 	tests/system/test_day_settings.py \

@@ -147,6 +147,7 @@ class Machines(test_init.OwnEtc):
         if NO_MACHINE:
             raise unittest.SkipTest(NO_MACHINE)
         run("ip", "link", "add", "hub", "address", "02:00:00:00:00:01", "type", "bridge")
+        cls.addClassCleanup(run, "ip", "link", "delete", "hub")
         for address in ("198.51.100.1", *(f"192.0.2.{n}" for n in range(1, 10))):
             run("ip", "address", "add", f"{address}/24", "dev", "hub")
         run("ip", "link", "set", "hub", "up")
@@ -184,7 +185,7 @@ class Machines(test_init.OwnEtc):
         process = subprocess.Popen(machine.command(*words), env=machine.env, text=True,
                                    stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
                                    stderr=subprocess.PIPE)
-        self.addCleanup(process.wait)
+        self.addCleanup(process.__exit__, None, None, None)
         self.addCleanup(machine.end)
         return process
 
@@ -327,6 +328,18 @@ class Join(Machines):
         said = far.join(made.stdout).stderr
         self.assertRegex(said, "^dht: warning: .* --neighbours 192.0.0.0/5.*\n$")
         self.assertEqual(far.fetch(first.share("one"), "--neighbours", "192.0.0.0/5"), "one")
+
+    def test_init_does_not_seem_to_narrow_a_network(self):
+        machine = self.machine(11)
+        narrow = ("dhtctl", "init", "192.0.2.0/25", *WAIT)
+        machine.type("dhtctl", "init", NETWORK, *WAIT)
+        self.refuses(machine, 78, f"listen.address has the wider network {NETWORK}", *narrow)
+        machine.type("dhtctl", "init", NETWORK, *WAIT, "--share", "/srv/files")
+        for more in ((), ("--share", "/srv/files"), ("--share", "/srv/other", "--force")):
+            self.refuses(machine, 78, r"20-cluster.conf:\d+: share.to has the wider", *narrow,
+                         *more)
+        machine.type("sh", "-ec", f"sed -i s,/24,/25, {machine.etc}/*.conf.d/20-cluster.conf")
+        machine.type(*narrow, "--share", "/srv/files")
 
     def test_what_force_takes_away_is_named(self):
         machine = self.machine(11)

@@ -55,19 +55,35 @@ class JoinKey(test_join.Machines):
         running = first.path("/run/dht-share.pid").read_text()
         self.assertIn("until they join again", first.type(*init, "--encrypt").stderr)
         self.assertEqual(first.path("/run/dht-share.pid").read_text(), running)
-        self.assertIn("requires a share key: join again", member.join(old.stdout).stderr)
+        self.refuses(member, 78, "requires a share key: join again", "dht", "join",
+                     stdin=old.stdout)
         member.join(first.type("dhtctl", "token", "--client").stdout)
         self.assertEqual(member.fetch(first.share("one")), "one")
         self.assertIn("keeps its own", member.join(old.stdout).stderr)
         self.assertEqual(member.fetch(first.share("two")), "two")
 
-        stale = first.type("dhtctl", "token", "--client").stdout
+        stale, for_server = (first.type("dhtctl", "token", *more).stdout
+                             for more in (["--client"], []))
         first.path(KEY).write_text(first.type("dhtctl", "keygen").stdout)
         first.type("systemctl", "reload", "dht-share")
-        self.assertIn("it has another share key", member.join(stale).stderr)
+        fresh = self.machine(22)
+        for machine, program, token in ((member, "dht", stale), (fresh, "dht", stale),
+                                        (fresh, "dhtctl", for_server)):
+            self.refuses(machine, 78, "it has another share key", program, "join", stdin=token)
         new = first.type("dhtctl", "token", "--client").stdout
         self.assertEqual(member.join(new, "--force").stderr, "")
+        self.refuses(member, 78, "it has another share key", "dht", "join", "--force", stdin=stale)
         self.assertEqual(member.fetch(first.share("three")), "three")
+
+    def test_one_server_with_an_old_key_is_no_hindrance(self):
+        first, second, member = map(self.machine, (11, 12, 21))
+        first.type("dhtctl", "init", NETWORK, *WAIT, "--encrypt", "--share", "/srv/files")
+        second.type("dhtctl", "join", *WAIT, "--share", "/srv/files",
+                    stdin=first.type("dhtctl", "token").stdout)
+        first.path(KEY).write_text(first.type("dhtctl", "keygen").stdout)
+        first.type("systemctl", "reload", "dht-share")
+        self.assertIn("cannot fetch from 192.0.2.12: it has another share key",
+                      member.join(first.type("dhtctl", "token", "--client").stdout).stderr)
 
     def test_the_token_follows_a_change_of_the_key(self):
         cluster, (early, late) = self.cluster(1), map(self.machine, (21, 22))
@@ -104,10 +120,11 @@ class JoinKey(test_join.Machines):
         self.refuses(machine, 78, "mine.key has another share key", "dht", "join",
                      stdin=self.keyed_token(cluster, 64 * "2"))
 
-    def test_a_key_that_is_not_in_use_is_named(self):
+    def test_a_key_that_the_service_cannot_read_is_named(self):
         machine = self.machine(11)
         machine.put(KEY, 64 * "1" + "\n").chmod(0o600)
-        self.assertIn("shares in the clear", machine.type("dhtctl", "init", NETWORK, *WAIT).stderr)
+        self.assertIn("share.key: the service's user _dht-share may not read it",
+                      machine.type("dhtctl", "init", NETWORK, *WAIT).stderr)
         machine.type("dhtctl", "init", NETWORK, *WAIT, "--encrypt")
         self.assertEqual(keys(machine), [64 * "1"])
         self.assertEqual(machine.path(KEY).stat().st_mode & 0o777, 0o640)

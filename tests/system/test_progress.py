@@ -216,6 +216,7 @@ class PassesNothingOn(ProgressTest):
             machine = Machine(self, user=nobody.pw_uid, group=nobody.pw_gid, extra_groups=[])
         except (PermissionError, AssertionError):
             self.skipTest("nobody cannot run what was built")
+        os.chown(machine.folder, nobody.pw_uid, -1)  # or root's fetch takes it for an impostor
         machine.fetch("--limit-rate", "16K", umask=0o027)
         self.assertIn("passes nothing on: the umask is 027", machine.process.stderr.readline())
         self.assertIn("the umask is 027", self.row(machine.ip, state="fetching")["reason"])

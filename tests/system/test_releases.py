@@ -239,6 +239,7 @@ class Index(ReleaseTest):
             self.share(user=user, group=group, extra_groups=[further])
         except (PermissionError, AssertionError):
             self.skipTest("other users cannot run what was built")
+        os.chown(self.source, user, -1)  # or root takes the service for an impostor
         folder = self.source / "up/in"
 
         def closed(**how):

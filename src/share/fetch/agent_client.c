@@ -11,6 +11,7 @@
 
 #include "share/line/protocol.h"
 #include "sys/clock.h"
+#include "tools/dht/sharer.h"
 
 #define ANSWER_MS 2000 /* timeout for dht share to respond */
 #define AGAIN_MS  50   /* between attempts to reach a dht share that has gone */
@@ -26,20 +27,18 @@ static bool say_hello(
 	struct agent_client *g, const char *folder, const char *below, struct line_addresses *out)
 {
 	struct agent_hello k = {0};
-	struct sockaddr_un name;
 	struct stat st;
 
 	if (stat(folder, &st) != 0)
 		return false;
-	socklen_t len = agent_address(&(struct folders_top){st.st_dev, st.st_ino}, &name);
 	*out = (struct line_addresses){0};
 	memcpy(k.sha256, g->sha256, sizeof(k.sha256));
 	snprintf(k.path, sizeof(k.path), "%s", below);
 	const char *slash = strrchr(below, '/');
 	snprintf(g->folder, sizeof(g->folder), "%.*s", slash ? (int)(slash - below) + 1 : 0, below);
-	g->fd = socket(AF_UNIX, SOCK_SEQPACKET | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
-	if (g->fd >= 0 && connect(g->fd, (struct sockaddr *)&name, len) == 0 &&
-		send(g->fd, &k, sizeof(k), MSG_NOSIGNAL) == sizeof(k) && is_ready(g->fd, POLLIN) &&
+	g->fd = sharer_connect_folder(&st);
+	if (g->fd >= 0 && send(g->fd, &k, sizeof(k), MSG_NOSIGNAL) == sizeof(k) &&
+		is_ready(g->fd, POLLIN) &&
 		recv(g->fd, out, sizeof(*out), 0) >=
 			(ssize_t)offsetof(struct line_addresses, knows_zones) &&
 		out->count > 0 && out->count <= LINE_ADDRESSES &&

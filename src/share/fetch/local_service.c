@@ -4,6 +4,7 @@
 #include <poll.h>
 #include <unistd.h>
 
+#include "sys/local_user.h"
 #include "tools/dht/sharer.h"
 
 #define ANSWER_MS 1000
@@ -13,7 +14,6 @@ struct local_service local_service_find(const char *path)
 	static const struct agent_hello nameless;
 	struct line_addresses addresses = {0};
 	struct local_service s = {0};
-	struct ucred peer;
 	int fd = sharer_find(path, &s.top);
 
 	if (fd < 0) {
@@ -22,8 +22,7 @@ struct local_service local_service_find(const char *path)
 	}
 	if (fd < 0)
 		return s;
-	if (getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &peer, &(socklen_t){sizeof(peer)}) == 0)
-		s.uid = peer.uid;
+	s.uid = local_user_of(fd);
 	if (send(fd, &nameless, sizeof(nameless), MSG_NOSIGNAL) == sizeof(nameless) &&
 		poll(&(struct pollfd){.fd = fd, .events = POLLIN}, 1, ANSWER_MS) == 1 &&
 		recv(fd, &addresses, sizeof(addresses), 0) > 0 && addresses.count > 0)

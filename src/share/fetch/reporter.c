@@ -30,6 +30,7 @@ struct sent {
 	char path[PATH_MAX];
 	struct addr service; /* port 0: none is known */
 	bool was_served;     /* a dht share has been found, although it may be restarting now */
+	bool is_refused; /* it takes no report from this user, so the fetch reports as without it */
 	bool is_any;
 	uint16_t port; /* of the record under REPORT_UNSERVED; 0: none */
 	uint64_t announced_ms;
@@ -158,14 +159,17 @@ static bool post(struct reporter *r, const struct addr *service, const uint8_t s
 static void send_report(struct reporter *r, struct sent *s, const uint8_t sha256[static 32],
 	const struct report *report, bool may_announce)
 {
-	if (s->service.port == 0)
+	if (s->service.port == 0 && !s->is_refused)
 		s->service = local_service_find(s->path).at;
-	if (s->service.port != 0 && !s->was_served) {
-		s->was_served = true;
-		s->announced_ms = 0;
+	if (s->service.port != 0) {
+		bool is_taken = post(r, &s->service, sha256, report);
+		s->is_refused = r->call.status == 403;
+		if (s->was_served == s->is_refused)
+			s->announced_ms = 0;
+		s->was_served = !s->is_refused;
+		if (!is_taken)
+			s->service.port = 0;
 	}
-	if (s->service.port != 0 && !post(r, &s->service, sha256, report))
-		s->service.port = 0;
 	s->is_any = true;
 	if (r->lookup && may_announce && (s->service.port != 0 || !s->was_served))
 		announce(r->lookup, s, sha256, report);

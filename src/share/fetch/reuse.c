@@ -12,6 +12,7 @@
 #include "base/hex.h"
 #include "base/sha256.h"
 #include "share/line/lend_protocol.h"
+#include "sys/local_user.h"
 #include "tools/dht/session.h"
 #include "tools/dht/sharer.h"
 
@@ -20,12 +21,12 @@
 #define TRIES     100  /* to connect to a socket that is bound, but does not listen yet */
 #define SOCKET    (SOCK_SEQPACKET | SOCK_NONBLOCK | SOCK_CLOEXEC)
 
-static struct ucred peer_of(int fd)
+static pid_t pid_of(int fd)
 {
-	struct ucred peer = {.pid = -1, .uid = (uid_t)-1};
+	struct ucred peer = {.pid = -1};
 
 	(void)getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &peer, &(socklen_t){sizeof(peer)});
-	return peer;
+	return peer.pid;
 }
 
 static void close_socket(int *fd)
@@ -42,7 +43,7 @@ void reuse_init(struct reuse *u, struct session *s, const char *path, uint64_t r
 
 	*u = (struct reuse){.session = s, .rate = rate, .claim = -1};
 	u->share = sharer_connect(&u->top);
-	if (near >= 0 && peer_of(near).pid != peer_of(u->share).pid) {
+	if (local_user_is_service(local_user_of(near)) && pid_of(near) != pid_of(u->share)) {
 		close_socket(&u->share);
 		u->share = near;
 		u->top = top;
@@ -122,7 +123,7 @@ static bool is_stopped(pid_t pid)
 static bool await_other(int fd, int *file)
 {
 	while (poll(&(struct pollfd){.fd = fd, .events = POLLIN}, 1, LOOK_MS) <= 0)
-		if (is_stopped(peer_of(fd).pid))
+		if (is_stopped(pid_of(fd)))
 			return false;
 	(void)lend_receive(fd, 0, file);
 	return true;
@@ -146,7 +147,7 @@ int reuse_claim(struct reuse *u, const uint8_t sha256[static 32], const char *no
 		if (errno != EADDRINUSE || connect(fd, (struct sockaddr *)&address, len) != 0) {
 			tries += errno == ECONNREFUSED ? 1 : TRIES;
 			poll(NULL, 0, 1);
-		} else if (peer_of(fd).uid != geteuid()) {
+		} else if (local_user_of(fd) != geteuid()) {
 			tries = TRIES; /* another user must not be able to make us wait */
 		} else {
 			if (!was_told)
@@ -166,7 +167,7 @@ void reuse_release(struct reuse *u, const char *path)
 	for (int fd; u->claim >= 0 && (fd = accept4(u->claim, NULL, NULL, SOCK_CLOEXEC)) >= 0;) {
 		if (file < 0)
 			file = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
-		if (peer_of(fd).uid == geteuid())
+		if (local_user_of(fd) == geteuid())
 			(void)lend_send(fd, file);
 		close(fd);
 	}

@@ -15,10 +15,11 @@
  * even if dht share sees the folder at another path. A file outside the shared folders is never
  * passed on.
  *
- * Any local program can connect, or bind such a name. So a fetch passes no descriptor: dht share
- * opens the file with its own permissions, below its folder, and only if it is named like this
- * hash's partial file. When the connection closes, it knows that the fetch has ended. It takes a
- * vouch only from root and from its own user, and hashes the files of other users itself.
+ * Any local program can connect, or bind such a name, so a fetch checks whose socket it is
+ * (tools/dht/sharer.h). It passes no descriptor: dht share opens the file with its own permissions,
+ * below its folder, and only if it is named like this hash's partial file and is the caller's. When
+ * the connection closes, it knows that the fetch has ended. It takes a vouch only from root and
+ * from its own user, and hashes the files of other users itself.
  *
  * Both sides are the same program, but their versions may differ. So the socket's name has a
  * version number, which must change with struct agent_hello. struct line_addresses may grow at its
@@ -28,7 +29,6 @@
 #define DHT_SHARE_LINE_AGENT_PROTOCOL_H
 
 #include <limits.h>
-#include <sys/un.h>
 
 #include "folder/beneath.h"
 #include "folder/folders.h"
@@ -80,8 +80,5 @@ struct agent_arrival {
 	uint8_t sha256[32];
 	char path[PATH_MAX]; /* below the shared folder */
 };
-
-/* Fills in the name of a shared folder's socket. Returns its length. */
-socklen_t agent_address(const struct folders_top *top, struct sockaddr_un *out);
 
 #endif

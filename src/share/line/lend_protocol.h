@@ -7,8 +7,8 @@
  *
  * The question may be repeated on one connection. An older dht share closes the connection.
  *
- * No path is sent: it would show names to the borrower, and an impostor could make the borrower
- * open a secret. The borrower verifies what it gets, so an impostor costs only time.
+ * No path is sent: it would show names to the borrower. Each end checks the other's user, and the
+ * borrower verifies what it gets.
  */
 #ifndef DHT_SHARE_LINE_LEND_PROTOCOL_H
 #define DHT_SHARE_LINE_LEND_PROTOCOL_H

@@ -26,13 +26,15 @@ static const struct {
 } lacks[] = {
 	[PASS_NO_SERVICE] =
 		{"was not asked: this machine has a share key, but dht share is not running",
-			"start dht-share.service, or give the key with --key-file"},
+			"start or reload dht-share.service, or give the key with --key-file"},
 	[PASS_NO_ANSWER] = {"was not asked: this machine's dht share gives no pass",
 		"restart dht-share.service, or give the key with --key-file"},
 	[PASS_FALSE_SERVICE] = {"was not asked: an untrusted user has the socket of this machine's "
 				"dht share",
 		"find the program with ss -xlp | grep dht-share/1/pass. In a user namespace the "
 		"real service looks so too: give the key with --key-file there"},
+	[PASS_REFUSED] = {"was not asked: this machine's dht share gives this user no pass",
+		"an administrator can add the user to share.users"},
 	[PASS_NO_TLS] = {"was not asked: this libcurl cannot use a share key",
 		"install a libcurl that was built with the same OpenSSL as dht-share"},
 };

@@ -15,6 +15,8 @@
 #include "share/serve/upload.h"
 #include "sys/thread.h"
 #include "sys/clock.h"
+#include "sys/local_user.h"
+#include "tools/dht/sharer.h"
 
 #define LOOK_MS  1000
 #define HELLO_MS 5000 /* timeout for a new connection's first message */
@@ -100,6 +102,21 @@ static bool names_a_part(const struct agent_hello *k)
 	return strncmp(name, hash, 64) == 0 && folders_is_partial(name);
 }
 
+/* Opens the partial file if it is the caller's. Others must not tell its state. On a disk without
+ * owners, all may write it. */
+static int open_part(const struct agent *d, const struct client *g, const char *path)
+{
+	int fd = folders_open_below(d->folders, g->listener, path);
+	uid_t uid = local_user_of(g->fd);
+	struct stat st;
+
+	if (fd < 0 || local_user_is_own(uid) ||
+		(fstat(fd, &st) == 0 && (st.st_uid == uid || st.st_mode & S_IWOTH)))
+		return fd;
+	close(fd);
+	return -1;
+}
+
 static bool take_hello(struct agent *d, struct client *g)
 {
 	struct agent_hello k;
@@ -116,7 +133,7 @@ static bool take_hello(struct agent *d, struct client *g)
 	if (d->listeners[g->listener].top.inode == 0 || !names_a_part(&k))
 		return false;
 	memcpy(g->sha256, k.sha256, sizeof(g->sha256));
-	int fd = folders_open_below(d->folders, g->listener, k.path);
+	int fd = open_part(d, g, k.path);
 	g->part = fd >= 0 ? upload_open(d->uploads, k.sha256, fd, 0, 0) : NULL;
 	return g->part && send(g->fd, &d->addresses, sizeof(d->addresses), MSG_NOSIGNAL) > 0;
 }
@@ -124,12 +141,10 @@ static bool take_hello(struct agent *d, struct client *g)
 static bool take_vouch(struct agent *d, const struct client *g, size_t len)
 {
 	const size_t header = offsetof(struct agent_vouch, table);
-	struct ucred peer;
 
-	if (len < header || !piece_table_decode(&d->table, d->vouch.table, len - header) ||
-		getsockopt(g->fd, SOL_SOCKET, SO_PEERCRED, &peer, &(socklen_t){sizeof(peer)}) != 0)
+	if (len < header || !piece_table_decode(&d->table, d->vouch.table, len - header))
 		return false;
-	if (peer.uid == 0 || peer.uid == geteuid())
+	if (local_user_is_own(local_user_of(g->fd)))
 		folders_vouch(d->folders, &d->vouch.stamp, g->sha256, &d->table);
 	return send(g->fd, "", 1, MSG_NOSIGNAL) == 1;
 }
@@ -180,7 +195,7 @@ static void close_listener(struct listener *listener)
 static void open_listener(struct listener *listener)
 {
 	struct sockaddr_un name;
-	socklen_t len = agent_address(&listener->top, &name);
+	socklen_t len = sharer_address(&listener->top, &name);
 
 	listener->fd = socket(AF_UNIX, SOCK_SEQPACKET | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
 	if (listener->fd >= 0 && (bind(listener->fd, (struct sockaddr *)&name, len) != 0 ||

@@ -5,13 +5,13 @@
 #include <libgen.h>
 #include <limits.h>
 #include <string.h>
-#include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/xattr.h>
 #include <unistd.h>
 
 #include "folder/beneath.h"
 #include "share/line/lend_protocol.h"
+#include "sys/local_user.h"
 
 #define ACL_MAX       4096
 #define ACL_HEADER    4
@@ -38,7 +38,7 @@ static bool may_read(uid_t uid, int file)
 {
 	char target[PATH_MAX];
 
-	if (uid == 0 || uid == geteuid())
+	if (local_user_is_own(uid))
 		return true;
 	if (!beneath_path_of(file, target))
 		return false;
@@ -52,12 +52,9 @@ static bool may_read(uid_t uid, int file)
 
 bool lend_answer(int connection, struct folders *folders, const uint8_t sha256[static 32])
 {
-	struct ucred peer;
-
-	if (getsockopt(connection, SOL_SOCKET, SO_PEERCRED, &peer, &(socklen_t){sizeof(peer)}) != 0)
-		return false;
+	uid_t uid = local_user_of(connection);
 	int file = folders_open(folders, sha256, NULL);
-	bool is_sent = lend_send(connection, file >= 0 && may_read(peer.uid, file) ? file : -1);
+	bool is_sent = lend_send(connection, file >= 0 && may_read(uid, file) ? file : -1);
 	if (file >= 0)
 		close(file);
 	return is_sent;

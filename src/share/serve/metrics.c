@@ -84,7 +84,8 @@ static void write_access(struct exposition *e, struct metrics *m)
 		[HTTP_UNKNOWN_KEY] = "unknown_key",
 		[HTTP_EXPIRED] = "expired",
 		[HTTP_WRONG_SECRET] = "wrong_secret",
-		[HTTP_UNPROVED] = "unproved"};
+		[HTTP_UNPROVED] = "unproved",
+		[HTTP_OTHER_USER] = "user"};
 	const struct encryption_status s = encryption_status(m->encryption);
 
 	exposition_family(e, EXPOSITION_GAUGE, "dht_share_encryption",

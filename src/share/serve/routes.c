@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 #include <strings.h>
+#include <unistd.h>
 
 #include "base/hex.h"
 #include "client/dht.h"
@@ -11,6 +12,7 @@
 #include "http/csrf.h"
 #include "share/serve/checkup.h"
 #include "share/serve/routes_impl.h"
+#include "sys/local_user.h"
 
 #define BY_HASH "sha256/"
 #define FOREIGN_NAME                                                                               \
@@ -70,6 +72,16 @@ static bool has_method(const char *list, const char *method)
 bool routes_is_own(const struct addr *client, const struct addr *local)
 {
 	return ip_is_loopback(&client->ip) || ip_equal(&client->ip, &local->ip);
+}
+
+uid_t routes_user(const struct http_request *r)
+{
+	int fd = http_socket(r);
+	uid_t uid = local_user_of(fd);
+
+	if (fd >= 0)
+		close(fd);
+	return uid;
 }
 
 bool routes_admit(const struct routes *routes, const struct addr *client, const struct addr *local)

@@ -27,6 +27,7 @@
 #include "http/http.h"
 
 struct checkup;
+struct encryption;
 struct uploads;
 struct lookup;
 struct folders;
@@ -48,10 +49,11 @@ struct routes {
 	struct relays *relays;           /* NULL: container clients get only local files */
 	/* NULL: this machine takes no part in lines (line/rules.h) */
 	struct uploads *uploads;
-	struct reports *reports;   /* NULL: /v1/progress/ is not served */
-	struct checkup *checkup;   /* NULL: its routes are not served */
-	struct throttle *throttle; /* NULL: no rate limit */
-	const char *zone;          /* the label of share.zone; NULL or "": none */
+	struct reports *reports;       /* NULL: /v1/progress/ is not served */
+	struct checkup *checkup;       /* NULL: its routes are not served */
+	struct throttle *throttle;     /* NULL: no rate limit */
+	const char *zone;              /* the label of share.zone; NULL or "": none */
+	struct encryption *encryption; /* for share.users; needed with `reports` */
 	/* Other machines are asked by TLS, so a client could not follow a redirect to them. */
 	bool must_relay;
 };
@@ -59,6 +61,9 @@ struct routes {
 /* Whether the client is this machine itself: it has the address that it connects to, or a loopback
  * one. */
 bool routes_is_own(const struct addr *client, const struct addr *local);
+
+/* The user of this machine who has sent the request, as local_user_of() tells it. */
+uid_t routes_user(const struct http_request *r);
 
 /* Whether the client may read this machine's files. */
 bool routes_admit(const struct routes *routes, const struct addr *client, const struct addr *local);

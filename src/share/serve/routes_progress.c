@@ -10,7 +10,9 @@
 #include "share/serve/reports.h"
 #include "share/serve/routes_impl.h"
 #include "share/serve/upload.h"
+#include "share/tls/encryption.h"
 #include "sys/clock.h"
+#include "sys/local_user.h"
 
 #define HASHING_MS 60000 /* a file that was fetched is shared within this time, or is gone */
 #define POLL_MS    100
@@ -67,15 +69,29 @@ static void answer_report(
 	answer_value(r, report_json(&report));
 }
 
+/* A report stands for the machine. So its user must be trusted, or be in charge of a shared folder:
+ * as its owner, or in a group that may write there. */
+static bool may_report(const struct routes *routes, uid_t uid)
+{
+	bool may = encryption_trusts(routes->encryption, uid);
+	struct stat st;
+
+	for (size_t i = 0; !may && routes->folders && folders_stat_top(routes->folders, i, &st);
+		i++)
+		may = st.st_uid == uid ||
+		      (st.st_mode & S_IWGRP && local_user_is_in(uid, st.st_gid));
+	return may;
+}
+
 static void take_report(const struct routes *routes, struct http_request *r, const uint8_t *sha256)
 {
-	const struct addr client = http_client(r), local = http_local(r);
 	struct report report;
 	size_t length;
 	const char *body = http_body(r, &length);
 
-	if (!routes_is_own(&client, &local)) {
-		routes_text(r, 403, "Only this machine may report its progress.\n");
+	if (!may_report(routes, routes_user(r))) {
+		routes_text(r, 403,
+			"Only the users in charge of this machine may report its progress.\n");
 	} else if (!body || !report_read(body, length, &report)) {
 		routes_text(r, 400, "The body has to be like {\"state\": \"fetching\"}.\n");
 	} else {

@@ -15,9 +15,11 @@
 #include "share/tls/pass_client.h"
 #include "share/tls/pass_server.h"
 #include "share/serve/reports.h"
+#include "share/serve/routes_impl.h"
 #include "share/serve/throttle.h"
 #include "sys/file_limit.h"
 #include "sys/clock.h"
+#include "sys/local_user.h"
 
 #define TOLD_MS   60000
 #define LINGER_MS 1000
@@ -96,15 +98,30 @@ static void turned_away(void *arg, const struct addr *client, enum http_refusal 
 		s->turned_away(s->arg, &client->ip, why);
 }
 
+/* Whether share.users keeps the request out. One that comes with a pass has been checked before. */
+static bool is_other_user(struct encryption *e, const struct http_request *r)
+{
+	const struct addr client = http_client(r), local = http_local(r);
+
+	if (http_identity(r) || !encryption_limits_users(e))
+		return false;
+	uid_t uid = routes_user(r);
+	return uid == LOCAL_USER_NONE ? routes_is_own(&client, &local) : !encryption_trusts(e, uid);
+}
+
 static void handle(void *arg, struct http_request *r)
 {
 	struct front *f = arg;
 	const struct addr client = http_client(r);
 
-	if (encryption_admit(&f->service->encryption, &client.ip, http_identity(r)))
-		routes_handle(&f->routes, r);
-	else
+	if (!encryption_admit(f->routes.encryption, &client.ip, http_identity(r))) {
 		http_drop(r);
+	} else if (is_other_user(f->routes.encryption, r)) {
+		turned_away(f, &client, HTTP_OTHER_USER);
+		routes_text(r, 403, "This user is not in share.users.\n");
+	} else {
+		routes_handle(&f->routes, r);
+	}
 }
 
 static bool find_secret(void *arg, const char *identity, uint8_t secret[static HTTP_SECRET_LEN],
@@ -225,6 +242,7 @@ static struct front *front_new(struct service *s, const struct service_conf *con
 	f->routes.uploads = s->routes.uploads;
 	f->routes.relays = s->routes.relays;
 	f->routes.checkup = &s->checkup;
+	f->routes.encryption = &s->encryption;
 	f->routes.must_relay = encryption_sends(encryption_of(conf)) != NULL;
 	f->routes.throttle = &s->throttle;
 	f->routes.reports = s->routes.reports;
@@ -368,7 +386,7 @@ static int start_passes(
 
 	if (s->passes || !gives_passes(conf))
 		return 0;
-	s->passes = pass_server_start(encryption_sends(&s->encryption.conf), &is_taken);
+	s->passes = pass_server_start(&s->encryption, &is_taken);
 	if (!s->passes)
 		return no_memory(reason);
 	if (is_taken && !pass_client_would_believe()) {
@@ -466,7 +484,7 @@ int service_update(
 		return err;
 	encryption_update(&s->encryption, encryption_of(conf));
 	if (s->passes)
-		pass_server_update(s->passes, encryption_sends(encryption_of(conf)));
+		pass_server_update(s->passes);
 	throttle_set_rate(&s->throttle, conf->upload_rate);
 	agent_set_addresses(s->agent, &relays.spool.addresses);
 	if (s->routes.lookup)

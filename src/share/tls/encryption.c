@@ -6,6 +6,10 @@
 #include <string.h>
 #include <time.h>
 
+#include "share/tls/share_keys.h"
+#include "sys/group.h"
+#include "sys/local_user.h"
+
 _Static_assert(PASS_SECRET_LEN == HTTP_SECRET_LEN && PASS_NAME_LEN < HTTP_IDENTITY_MAX,
 	"a pass is the pre-shared key");
 
@@ -91,6 +95,42 @@ bool encryption_admit(struct encryption *e, const struct ip *client, const char 
 					       : ENCRYPTION_OTHER_KEY]++;
 	pthread_mutex_unlock(&e->lock);
 	return admits;
+}
+
+bool encryption_issue(struct encryption *e, struct pass *out)
+{
+	pthread_mutex_lock(&e->lock);
+	const struct share_keys *keys = encryption_sends(&e->conf);
+	if (keys)
+		share_keys_issue(keys, out);
+	pthread_mutex_unlock(&e->lock);
+	return keys != NULL;
+}
+
+bool encryption_limits_users(struct encryption *e)
+{
+	pthread_mutex_lock(&e->lock);
+	bool limits = e->conf.users[0].name[0] != '\0';
+	pthread_mutex_unlock(&e->lock);
+	return limits;
+}
+
+bool encryption_trusts(struct encryption *e, uid_t uid)
+{
+	struct user_name users[ENCRYPTION_USERS_MAX];
+
+	if (uid == LOCAL_USER_NONE)
+		return false;
+	pthread_mutex_lock(&e->lock);
+	memcpy(users, e->conf.users, sizeof(users));
+	pthread_mutex_unlock(&e->lock);
+	bool trusts = local_user_is_own(uid);
+	for (size_t i = 0; !trusts && i < ENCRYPTION_USERS_MAX && users[i].name[0]; i++) {
+		const char *name = users[i].name;
+		trusts = name[0] == '@' ? local_user_is_in(uid, group_find(name + 1))
+		                        : uid == local_user_find(name);
+	}
+	return trusts;
 }
 
 struct encryption_status encryption_status(struct encryption *e)

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * encryption: the share keys and the mode that `dht share` has now, and whom they admit.
+ * encryption: the share keys, the mode and the local users that `dht share` has now, and whom they
+ * admit.
  *
  * Each request is checked again, not only each handshake. So a removed key, an expired pass and the
  * mode "require" also count for connections that were opened earlier. A response that has begun is
@@ -11,10 +12,12 @@
 
 #include <pthread.h>
 
+#include "conf/setting.h"
 #include "http/http.h"
 #include "share/tls/pass.h"
 
 #define ENCRYPTION_REFUSAL_MAX 400
+#define ENCRYPTION_USERS_MAX   64
 
 /* The steps of a switch-over, in their order. */
 enum encryption_mode {
@@ -29,6 +32,7 @@ extern const char *const encryption_mode_names[ENCRYPTION_MODES + 1]; /* NULL-te
 struct encryption_conf {
 	struct share_keys keys; /* none: there is no TLS, whatever the mode */
 	enum encryption_mode mode;
+	struct user_name users[ENCRYPTION_USERS_MAX]; /* share.users; the rest are "" */
 };
 
 /* What an admitted request came by, unless it came plain from a loopback address. */
@@ -65,6 +69,16 @@ bool encryption_find_secret(struct encryption *e, const char *identity,
 
 /* Whether a request may be answered; if so, it is counted. identity: that of http_identity(). */
 bool encryption_admit(struct encryption *e, const struct ip *client, const char *identity);
+
+/* Makes a pass for a local program. Returns false if other machines are asked in plain HTTP. */
+bool encryption_issue(struct encryption *e, struct pass *out);
+
+/* Whether share.users is set, so that only trusted users get passes and files. */
+bool encryption_limits_users(struct encryption *e);
+
+/* Whether this is root, the service's own user, or one whom share.users names. Names are resolved
+ * at each call, which may block. */
+bool encryption_trusts(struct encryption *e, uid_t uid);
 
 struct encryption_status encryption_status(struct encryption *e);
 

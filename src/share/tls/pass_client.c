@@ -3,21 +3,17 @@
 
 #include <errno.h>
 #include <poll.h>
-#include <pwd.h>
 #include <sodium.h>
 #include <string.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include "sys/clock.h"
+#include "sys/local_user.h"
 
-#define NAME         "\0dht-share/1/pass"
-#define SERVICE_USER "_dht-share"
-#define STATE_FOLDER "/var/lib/dht-share" /* systemd gives it to the unit's User= */
-#define UNMAPPED     65534                /* any user that a user namespace does not map */
-#define ANSWER_MS    5000
-#define CONNECT_S    1
-#define AGAIN_MS     5000
+#define NAME      "\0dht-share/1/pass"
+#define ANSWER_MS 5000
+#define CONNECT_S 1
+#define AGAIN_MS  5000
 /* A pass is renewed this early in its life, which leaves the rest for clocks that differ. */
 #define RENEWALS 15
 
@@ -30,26 +26,6 @@ socklen_t pass_address(struct sockaddr_un *out)
 void pass_client_init(struct pass_client *c, bool expects_service)
 {
 	*c = (struct pass_client){.fd = -1, .expects_service = expects_service};
-}
-
-static bool is_believed(int fd)
-{
-	struct passwd entry, *user = NULL;
-	char texts[1024];
-	struct ucred peer;
-	struct stat st;
-
-	if (getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &peer, &(socklen_t){sizeof(peer)}) != 0)
-		return false;
-	/* Where not even root is mapped, all users may look like our own. */
-	if (peer.uid == UNMAPPED && (stat("/", &st) != 0 || st.st_uid == UNMAPPED))
-		return false;
-	if (peer.uid == 0 || peer.uid == geteuid())
-		return true;
-	(void)getpwnam_r(SERVICE_USER, &entry, texts, sizeof(texts), &user);
-	return peer.uid != UNMAPPED &&
-	       ((user && peer.uid == user->pw_uid) ||
-		       (stat(STATE_FOLDER, &st) == 0 && peer.uid == st.st_uid));
 }
 
 static void hang_up(struct pass_client *c)
@@ -71,7 +47,7 @@ static void call_service(struct pass_client *c)
 	if (c->fd >= 0 &&
 		setsockopt(c->fd, SOL_SOCKET, SO_SNDTIMEO, &patience, sizeof(patience)) == 0 &&
 		connect(c->fd, (struct sockaddr *)&name, len) == 0) {
-		c->is_waiting = is_believed(c->fd);
+		c->is_waiting = local_user_is_service(local_user_of(c->fd));
 		c->expects_service |= c->is_waiting;
 		c->lack = c->is_waiting        ? PASS_NO_ANSWER
 		          : c->expects_service ? PASS_FALSE_SERVICE
@@ -105,8 +81,12 @@ static void take_grant(struct pass_client *c)
 	struct pass_grant g;
 
 	c->is_waiting = false;
-	if (recv(c->fd, &g, sizeof(g), MSG_DONTWAIT | MSG_TRUNC) == sizeof(g) &&
-		g.pass.name[PASS_NAME_LEN] == '\0') {
+	ssize_t len = recv(c->fd, &g, sizeof(g), MSG_DONTWAIT | MSG_TRUNC);
+	if (len == PASS_REFUSAL_LEN) {
+		c->granted_ms = 0;
+		c->lack = PASS_REFUSED;
+	}
+	if (len == sizeof(g) && g.pass.name[PASS_NAME_LEN] == '\0') {
 		c->grant = g;
 		c->granted_ms = clock_boot_ms();
 	} else {

@@ -3,7 +3,7 @@
  * pass_client: gets passes from this machine's dht share, so that a fetch needs no key.
  *
  *     dht fetch ── connects, and checks whose socket it is ──▶ dht share (tls/pass_server.h)
- *               ◀── struct pass_grant ──
+ *               ◀── struct pass_grant, or a refusal ──
  *               ◀── closes the connection when its settings change: the fetch asks again ──
  *
  * The socket is abstract, so each network namespace has its own. It exists only while a dht share
@@ -28,6 +28,8 @@ struct pass_grant {
 	uint8_t unused[3];
 };
 
+#define PASS_REFUSAL_LEN 1 /* of the message that is sent in place of a grant */
+
 /* How other machines can be asked. After the first two: not at all, and why. */
 enum pass_state {
 	PASS_PLAIN,
@@ -35,7 +37,8 @@ enum pass_state {
 	PASS_NO_SERVICE,
 	PASS_NO_ANSWER,
 	PASS_FALSE_SERVICE,
-	PASS_NO_TLS, /* there is a pass, but this libcurl cannot use it (peer_tls.h) */
+	PASS_REFUSED, /* this user is not in share.users */
+	PASS_NO_TLS,  /* there is a pass, but this libcurl cannot use it (peer_tls.h) */
 };
 
 struct pass_client {

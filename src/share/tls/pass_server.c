@@ -8,7 +8,7 @@
 #include <unistd.h>
 
 #include "share/tls/pass_client.h"
-#include "share/tls/share_keys.h"
+#include "sys/local_user.h"
 #include "sys/thread.h"
 
 #define BIND_MS  1000
@@ -19,8 +19,8 @@ struct pass_server {
 	int fd; /* the listening socket; -1: its name is taken */
 	int stop_fd;
 	pthread_t thread;
-	pthread_mutex_t lock; /* guards the fields below */
-	struct share_keys keys;
+	struct encryption *encryption;
+	pthread_mutex_t lock;             /* guards the fields below */
 	int clients[PASS_SERVER_CLIENTS]; /* a ring; -1: the slot is free */
 	size_t next;
 };
@@ -58,12 +58,16 @@ static void grant_one(struct pass_server *p)
 	 * reset. */
 	shutdown(fd, SHUT_RD);
 	pthread_mutex_lock(&p->lock);
-	if (p->keys.count > 0) {
-		grant.lifetime_s = PASS_LIFETIME_S;
-		share_keys_issue(&p->keys, &grant.pass);
+	if (encryption_limits_users(p->encryption) &&
+		!encryption_trusts(p->encryption, local_user_of(fd))) {
+		(void)send(fd, &grant, PASS_REFUSAL_LEN, MSG_NOSIGNAL);
+		close(fd);
+	} else {
+		if (encryption_issue(p->encryption, &grant.pass))
+			grant.lifetime_s = PASS_LIFETIME_S;
+		(void)send(fd, &grant, sizeof(grant), MSG_NOSIGNAL);
+		set_client(&p->clients[p->next++ % PASS_SERVER_CLIENTS], fd);
 	}
-	(void)send(fd, &grant, sizeof(grant), MSG_NOSIGNAL);
-	set_client(&p->clients[p->next++ % PASS_SERVER_CLIENTS], fd);
 	pthread_mutex_unlock(&p->lock);
 	sodium_memzero(&grant, sizeof(grant));
 }
@@ -86,10 +90,9 @@ static void *run_pass_server(void *arg)
 	}
 }
 
-void pass_server_update(struct pass_server *p, const struct share_keys *keys)
+void pass_server_update(struct pass_server *p)
 {
 	pthread_mutex_lock(&p->lock);
-	p->keys = keys ? *keys : (struct share_keys){0};
 	for (size_t i = 0; i < PASS_SERVER_CLIENTS; i++)
 		set_client(&p->clients[i], -1);
 	pthread_mutex_unlock(&p->lock);
@@ -99,13 +102,12 @@ static void free_pass_server(struct pass_server *p)
 {
 	set_client(&p->fd, -1);
 	set_client(&p->stop_fd, -1);
-	pass_server_update(p, NULL);
+	pass_server_update(p);
 	pthread_mutex_destroy(&p->lock);
-	sodium_memzero(&p->keys, sizeof(p->keys));
 	free(p);
 }
 
-struct pass_server *pass_server_start(const struct share_keys *keys, bool *is_taken)
+struct pass_server *pass_server_start(struct encryption *e, bool *is_taken)
 {
 	struct pass_server *p = calloc(1, sizeof(*p));
 
@@ -114,7 +116,7 @@ struct pass_server *pass_server_start(const struct share_keys *keys, bool *is_ta
 	pthread_mutex_init(&p->lock, NULL);
 	for (size_t i = 0; i < PASS_SERVER_CLIENTS; i++)
 		p->clients[i] = -1;
-	pass_server_update(p, keys);
+	p->encryption = e;
 	p->fd = open_socket();
 	*is_taken = p->fd < 0;
 	p->stop_fd = eventfd(0, EFD_CLOEXEC);

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
  * pass_server: the side of `dht share` of tls/pass_client.h. It gives a pass to each program that
- * connects, and reads nothing. Those are the programs in this network namespace, which can get
- * every file from 127.0.0.1 anyway.
+ * connects, unless share.users leaves its user out, and reads nothing. Those are the programs in
+ * this network namespace that can get every file from 127.0.0.1 anyway.
  *
  * It keeps the latest PASS_SERVER_CLIENTS connections. A fetch whose connection is closed asks
  * again.
@@ -12,19 +12,18 @@
 
 #include <stdbool.h>
 
-#include "share/tls/pass.h"
+#include "share/tls/encryption.h"
 
 #define PASS_SERVER_CLIENTS 128
 
 struct pass_server;
 
-/* Starts its thread. keys: copied; NULL: fetches are told to use plain HTTP. If another program has
- * the socket, *is_taken is set, and the thread tries again each second. Returns NULL if it cannot
- * get memory or a thread. */
-struct pass_server *pass_server_start(const struct share_keys *keys, bool *is_taken);
+/* Starts its thread, and borrows e. If another program has the socket, *is_taken is set, and the
+ * thread tries again each second. Returns NULL if it cannot get memory or a thread. */
+struct pass_server *pass_server_start(struct encryption *e, bool *is_taken);
 
-/* Replaces the keys. A running fetch learns that before its next request. */
-void pass_server_update(struct pass_server *p, const struct share_keys *keys);
+/* Call it after encryption_update(). A running fetch asks again before its next request. */
+void pass_server_update(struct pass_server *p);
 
 /* p may be NULL. */
 void pass_server_stop(struct pass_server *p);

@@ -246,6 +246,8 @@ static int plan_joining(struct joining *j)
 		return s->fault->status;
 	if (j->cluster && s->args->share.count > 0 && check_announcing(j) != 0)
 		return s->fault->status;
+	if (j->cluster && verify_token(s, &j->cluster->members) != 0)
+		return s->fault->status;
 	return plan_servers(j);
 }
 

@@ -10,6 +10,8 @@
 #include <sys/xattr.h>
 #include <unistd.h>
 
+#include "sys/local_user.h"
+
 socklen_t sharer_address(const struct folders_top *top, struct sockaddr_un *out)
 {
 	*out = (struct sockaddr_un){.sun_family = AF_UNIX};
@@ -18,16 +20,32 @@ socklen_t sharer_address(const struct folders_top *top, struct sockaddr_un *out)
 	return (socklen_t)(offsetof(struct sockaddr_un, sun_path) + 1 + (size_t)len);
 }
 
-int sharer_connect(const struct folders_top *top)
+static int connect_checked(const struct folders_top *top, uid_t owner)
 {
 	struct sockaddr_un name;
 	socklen_t len = sharer_address(top, &name);
 	int fd = socket(AF_UNIX, SOCK_SEQPACKET | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
 
-	if (fd < 0 || connect(fd, (struct sockaddr *)&name, len) == 0)
-		return fd;
+	if (fd < 0)
+		return -1;
+	if (connect(fd, (struct sockaddr *)&name, len) == 0) {
+		uid_t peer = local_user_of(fd);
+		if (peer == owner || local_user_is_service(peer))
+			return fd;
+	}
 	close(fd);
 	return -1;
+}
+
+int sharer_connect(const struct folders_top *top)
+{
+	return connect_checked(top, 0);
+}
+
+int sharer_connect_folder(const struct stat *folder)
+{
+	return connect_checked(
+		&(struct folders_top){folder->st_dev, folder->st_ino}, folder->st_uid);
 }
 
 int sharer_find(const char *path, struct folders_top *top)
@@ -42,7 +60,7 @@ int sharer_find(const char *path, struct folders_top *top)
 	for (at = real;; at = dirname(at)) {
 		if (stat(at, &st) == 0 && S_ISDIR(st.st_mode)) {
 			*top = (struct folders_top){st.st_dev, st.st_ino};
-			int fd = sharer_connect(top);
+			int fd = sharer_connect_folder(&st);
 			if (fd >= 0)
 				return fd;
 		}

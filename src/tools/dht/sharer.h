@@ -2,11 +2,15 @@
 /*
  * sharer: finds the `dht share` that shares a folder, by its abstract Unix socket for that folder.
  * share/line/agent_protocol.h says what is sent there.
+ *
+ * Any user can bind such a name. A socket counts only if its user may act as this machine's service
+ * (sys/local_user.h), or owns the folder, in which he can do as he likes anyway.
  */
 #ifndef DHT_TOOLS_DHT_SHARER_H
 #define DHT_TOOLS_DHT_SHARER_H
 
 #include <sys/socket.h>
+#include <sys/stat.h>
 #include <sys/un.h>
 
 #include "folder/folders.h"
@@ -15,8 +19,12 @@
  * socket of the machine's dht share, whatever it shares. */
 socklen_t sharer_address(const struct folders_top *top, struct sockaddr_un *out);
 
-/* Connects to that socket. Returns a descriptor that does not block, or -1. */
+/* Connects to that socket. Returns a descriptor that does not block, or -1. The folder's owner
+ * does not count here. */
 int sharer_connect(const struct folders_top *top);
+
+/* The same for the folder that has this status. */
+int sharer_connect_folder(const struct stat *folder);
 
 /* Connects to the socket of the nearest shared folder that is the path or above it, and sets *top.
  * The end of the path need not exist. Returns a descriptor, or -1 if no such folder is shared. */

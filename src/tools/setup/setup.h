@@ -227,7 +227,11 @@ void changes_ignore_interrupts(struct setup *s);
 /* Restores the files, then `server` unless it is NULL, then dht-share. */
 void changes_take_back(struct setup *s, const struct unit *server);
 
-/* ---- verify.c: each only adds warnings ---- */
+/* ---- verify.c: all but the first only add warnings ---- */
+
+/* Call it for a join, after plan_share_key(). Fails if dht-share on one of these machines would
+ * refuse this one for its share key, and none is known to accept it. */
+int verify_token(struct setup *s, const struct server_names *machines);
 
 /* Passes on what a program's --check says. */
 void verify_program(struct setup *s, const char *const *argv);

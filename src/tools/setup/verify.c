@@ -8,9 +8,11 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "base/exitcode.h"
 #include "base/hex.h"
 #include "client/dht.h"
 #include "sys/clock.h"
+#include "tools/setup/keytext.h"
 #include "tools/setup/machine.h"
 #include "tools/setup/effective_config.h"
 
@@ -89,16 +91,21 @@ static void verify_neighbours(struct setup *s)
 			text);
 }
 
-/* Writes the id of the share key that this machine uses, as dht-share names it; "" if it has
- * none. */
+/* Writes the id of the share key that this machine uses once the plan is applied, as dht-share
+ * names it; "" if it has none. */
 static void own_key_id(const struct setup *s, char id[static 2 * KEY_ID_LEN + 1])
 {
+	const char *planned = s->files[SETUP_SHARE_KEY].text;
 	struct fault ignored = {0};
 	struct token own = {0};
 	uint8_t hash[crypto_generichash_BYTES];
 	json_t *share = plan_read_settings(SETUP_SHARE, s->interrupt_fd, &ignored);
 
-	setup_read_share_keys(share, &own, &ignored);
+	if (planned)
+		own.share_key_count = keytext_all(planned, own.share_keys, 1);
+	else
+		setup_read_share_keys(
+			s->files[SETUP_SHARE_TLS].text ? NULL : share, &own, &ignored);
 	crypto_generichash(hash, sizeof(hash), own.share_keys[0], CLUSTERKEY_LEN, NULL, 0);
 	hex_encode(hash, own.share_key_count > 0 ? KEY_ID_LEN : 0, id);
 	explicit_bzero(&own, sizeof(own));
@@ -114,16 +121,10 @@ static void verify_share_key(struct setup *s)
 	if (!*id)
 		return;
 	json_t *now = plan_read_settings(SETUP_SHARE, s->interrupt_fd, &ignored);
-	const char *mode_origin = effective_config_origin(now, "share.encryption");
-	if (now && !*effective_config_origin(now, "share.key_file") && !*mode_origin)
-		setup_warn(s,
-			"no setting names " SETUP_SHARE_KEY_FILE ", so this machine shares in the "
-			"clear: %s, or remove the file",
-			s->joins ? "join with a token that has the key" : "add --encrypt");
-	else if (setup_allows_plain(now))
+	if (setup_allows_plain(now))
 		setup_warn(s,
 			"%s: with this share.encryption, machines without the key still get files",
-			mode_origin);
+			effective_config_origin(now, "share.encryption"));
 	else if (s->joins && !setup_encrypts(s))
 		setup_warn(s, "the token has no share key, and this machine keeps its own: see "
 			      "dht-security(7) if the cluster's machines share in the clear");
@@ -174,26 +175,42 @@ static bool becomes_ready(int fd, short events, uint64_t end_ms)
 	return poll(&(struct pollfd){.fd = fd, .events = events}, 1, clock_left_ms(end_ms)) > 0;
 }
 
-/* Returns why a machine that has answered this to a plain request will refuse this one, or NULL.
- * If it requires a share key, it names those that it accepts. */
-static const char *judge_keys(const struct setup *s, const char *answer)
+enum probe {
+	PROBE_UNKNOWN,
+	PROBE_WELCOME,
+	PROBE_SILENT,
+	PROBE_CLOSED,
+	PROBE_NO_KEY,
+	PROBE_OTHER_KEY
+};
+
+static const char *const probe_texts[] = {
+	[PROBE_SILENT] =
+		"8480/tcp does not answer: if it shares files, open that port in its firewall",
+	[PROBE_CLOSED] =
+		"it refuses this address: add this network to share.to on the machines that share",
+	[PROBE_NO_KEY] = "it requires a share key: join again with a new token",
+	[PROBE_OTHER_KEY] = "it has another share key: join again with a new token, and --force",
+};
+
+/* Judges a machine's answer to a plain request. If it requires a share key, it names those that it
+ * accepts. */
+static enum probe judge_keys(const struct setup *s, const char *answer)
 {
 	const char *accepted = strstr(answer, KEYS_HEADER);
 	char id[2 * KEY_ID_LEN + 1];
 
-	if (strncmp(answer, WANTS_TLS, strlen(WANTS_TLS)) != 0 || !accepted)
-		return NULL;
 	own_key_id(s, id);
+	if (strncmp(answer, WANTS_TLS, strlen(WANTS_TLS)) != 0 || !accepted)
+		return *id ? PROBE_UNKNOWN : PROBE_WELCOME;
 	if (!*id)
-		return "it requires a share key: join again with a new token";
-	return strstr(accepted, id)
-	               ? NULL
-	               : "it has another share key: join again with a new token, and --force";
+		return PROBE_NO_KEY;
+	return strstr(accepted, id) ? PROBE_WELCOME : PROBE_OTHER_KEY;
 }
 
-/* Returns why this machine cannot fetch from the other end, or NULL. A closed port only means that
- * nothing is shared there. dht-share closes a connection from outside share.to without a word. */
-static const char *finish_probe(const struct setup *s, int fd, uint64_t end_ms)
+/* A closed port only means that nothing is shared there. dht-share closes a connection from outside
+ * share.to without a word. */
+static enum probe finish_probe(const struct setup *s, int fd, uint64_t end_ms)
 {
 	socklen_t len = sizeof(int);
 	int error = ETIMEDOUT;
@@ -202,36 +219,61 @@ static const char *finish_probe(const struct setup *s, int fd, uint64_t end_ms)
 	if (becomes_ready(fd, POLLOUT, end_ms))
 		(void)getsockopt(fd, SOL_SOCKET, SO_ERROR, &error, &len);
 	if (error == ECONNREFUSED)
-		return NULL;
+		return PROBE_UNKNOWN;
 	if (error != 0 && error != ECONNRESET && error != EPIPE)
-		return "8480/tcp does not answer: if it shares files, open that port in its "
-		       "firewall";
+		return PROBE_SILENT;
 	(void)send(fd, REQUEST, strlen(REQUEST), MSG_NOSIGNAL);
 	if (!becomes_ready(fd, POLLIN, clock_ms() + PROBE_MS))
-		return NULL;
+		return PROBE_UNKNOWN;
 	if (recv(fd, answer, sizeof(answer) - 1, 0) <= 0)
-		return "it refuses this address: add this network to share.to on the machines that "
-		       "share";
+		return PROBE_CLOSED;
 	return judge_keys(s, answer);
 }
 
-void verify_fetching(struct setup *s, const struct server_names *machines)
+/* Asks the first machines, and returns how many. */
+static size_t probe_all(const struct setup *s, const struct server_names *machines,
+	enum probe found[static TOKEN_SERVERS_MAX])
 {
 	size_t count = machines->count < TOKEN_SERVERS_MAX ? machines->count : TOKEN_SERVERS_MAX;
 	uint64_t end_ms = clock_ms() + PROBE_MS;
 	int fds[TOKEN_SERVERS_MAX];
 
-	if (!machine_has_program("dht-share"))
-		return;
 	for (size_t i = 0; i < count; i++)
 		fds[i] = start_probe(machines->names[i]);
 	for (size_t i = 0; i < count; i++) {
-		const char *why = fds[i] >= 0 ? finish_probe(s, fds[i], end_ms) : NULL;
-
-		if (why)
-			setup_warn(s, "this machine cannot fetch from %s: %s", machines->names[i],
-				why);
+		found[i] = fds[i] >= 0 ? finish_probe(s, fds[i], end_ms) : PROBE_UNKNOWN;
 		if (fds[i] >= 0)
 			close(fds[i]);
 	}
+	return count;
+}
+
+int verify_token(struct setup *s, const struct server_names *machines)
+{
+	enum probe found[TOKEN_SERVERS_MAX];
+	bool matters = setup_encrypts(s) || machine_has_program("dht-share");
+	size_t count = s->joins && matters ? probe_all(s, machines, found) : 0, refuser = count;
+
+	for (size_t i = 0; i < count; i++) {
+		if (found[i] == PROBE_WELCOME)
+			return 0;
+		if (found[i] == PROBE_NO_KEY || found[i] == PROBE_OTHER_KEY)
+			refuser = i;
+	}
+	if (refuser == count)
+		return 0;
+	return fault_set(s->fault, EXIT_BAD_CONFIG, "otherShareKey", NULL,
+		"this machine could not fetch from %s: %s", machines->names[refuser],
+		probe_texts[found[refuser]]);
+}
+
+void verify_fetching(struct setup *s, const struct server_names *machines)
+{
+	enum probe found[TOKEN_SERVERS_MAX];
+	size_t count = machine_has_program("dht-share") ? probe_all(s, machines, found) : 0;
+
+	for (size_t i = 0; i < count; i++)
+		if (probe_texts[found[i]])
+			setup_warn(s, "this machine cannot fetch from %s: %s", machines->names[i],
+				probe_texts[found[i]]);
 }

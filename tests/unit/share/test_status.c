@@ -121,8 +121,8 @@ static void only_the_first_troubles_are_printed(void **state)
 
 static void the_keys_and_the_mode_are_shown(void **state)
 {
-	struct encryption_status e = {
-		0, {"aa", "bb", "cc"}, ENCRYPTION_USE, {[ENCRYPTION_PLAIN] = 3}};
+	struct encryption_status e = {0, {"aa", "bb", "cc"}, ENCRYPTION_USE,
+		{[ENCRYPTION_PLAIN] = 3, [ENCRYPTION_OTHER_KEY] = 2}};
 	char text[STATUS_KEYS_MAX];
 
 	(void)state;
@@ -134,7 +134,8 @@ static void the_keys_and_the_mode_are_shown(void **state)
 	e.key_count = 3;
 	e.mode = ENCRYPTION_REQUIRE;
 	status_format_keys(&e, text);
-	assert_string_equal(text, "key aa (also bb cc), encryption \"require\"");
+	assert_string_equal(
+		text, "key aa (also bb cc), encryption \"require\", 2 requests with another key");
 }
 
 UNIT_MAIN()

@@ -3,6 +3,7 @@ check_PROGRAMS += tests/unit/sys/all
 tests_unit_sys_all_LDADD = libsys.la $(CMOCKA_LIBS)
 tests_unit_sys_all_SOURCES = $(unit_main) \
 	tests/unit/sys/test_group.c \
+	tests/unit/sys/test_local_user.c \
 	tests/unit/sys/test_notify.c \
 	tests/unit/sys/test_own_memory.c \
 	tests/unit/sys/test_own_process.c \

@@ -225,6 +225,38 @@ static int plan_dhtd(struct setup *s)
 		s, SETUP_SERVER, plan_text(SETUP_SERVER, s->files[SETUP_SERVER].settings), false);
 }
 
+/* Fails if the setting has a network that holds the given one, and more. */
+static int refuse_wider(struct setup *s, const json_t *settings, const char *path)
+{
+	const char *at = effective_config_value(settings, path);
+	const struct prefix *given = &s->token.network;
+	char text[PREFIX_TEXT_MAX];
+	struct prefix one;
+
+	while (effective_config_next(&at, text, sizeof(text)))
+		if (prefix_parse(text, &one) == 0 && one.len < given->len &&
+			prefix_contains(&one, &given->ip))
+			return fault_set(s->fault, EXIT_BAD_CONFIG, "conflict",
+				"give that network, or edit the setting first",
+				"%s: %s has the wider network %s, which init does not narrow",
+				effective_config_origin(settings, path), path, text);
+	return 0;
+}
+
+/* A second init leaves a member's networks alone, so it must not seem to have narrowed them. */
+static int check_network(struct setup *s)
+{
+	struct fault ignored = {0};
+
+	if (s->joins || !s->dhtd->is_member)
+		return 0;
+	json_t *share = plan_read_settings(SETUP_SHARE, s->interrupt_fd, &ignored);
+	if (refuse_wider(s, share, "share.to") == 0)
+		refuse_wider(s, s->server, "listen.address");
+	json_decref(share);
+	return s->fault->status;
+}
+
 static void name_ports(struct setup *s)
 {
 	unsigned client = effective_config_number(s->server, "listen.ports.client", DHT_PORT);
@@ -255,8 +287,8 @@ int plan_all(struct setup *s)
 	s->server = plan_read_settings(SETUP_SERVER, s->interrupt_fd, s->fault);
 	if (!s->server && s->fault->status == EXIT_BAD_CONFIG)
 		fault_hint(s->fault, "fix that first; 'dhtd --check' lists all errors");
-	if (!s->server || plan_dhtd(s) != 0 || plan_clients(s) != 0 || plan_share(s) != 0 ||
-		plan_share_key(s) != 0)
+	if (!s->server || plan_dhtd(s) != 0 || check_network(s) != 0 || plan_clients(s) != 0 ||
+		plan_share(s) != 0 || plan_share_key(s) != 0)
 		return s->fault->status;
 	if (!s->joins && d->is_member && s->files[SETUP_SHARE_TLS].text)
 		setup_warn(s,

@@ -79,17 +79,31 @@ static int show_result(const struct setup *s, const char *token)
 		EXIT_DONE);
 }
 
-static void verify_server(struct setup *s)
+static struct server_names other_servers(const struct setup *s)
 {
 	struct server_names others = {0};
 	char text[IP_TEXT_MAX];
 
-	verify_program(s, (const char *[]){"dhtd", "--check", NULL});
-	verify_settings(s);
 	for (size_t i = 0; i < s->dhtd->seed_count; i++) {
 		ip_format(&s->dhtd->seeds[i].peer.ip, text);
 		server_names_add(&others, text);
 	}
+	return others;
+}
+
+static int check_token(struct setup *s)
+{
+	const struct server_names others = other_servers(s);
+
+	return verify_token(s, &others);
+}
+
+static void verify_server(struct setup *s)
+{
+	const struct server_names others = other_servers(s);
+
+	verify_program(s, (const char *[]){"dhtd", "--check", NULL});
+	verify_settings(s);
 	verify_fetching(s, &others);
 }
 
@@ -128,7 +142,7 @@ static int set_up(struct admin *a, struct setup *s)
 
 	s->console = &a->console;
 	s->dhtd = &dhtd;
-	if (setup_begin(s) == 0 && plan_all(s) == 0) {
+	if (setup_begin(s) == 0 && plan_all(s) == 0 && check_token(s) == 0) {
 		effective_config_unquote(effective_config_value(s->server, "control.socket"),
 			socket, sizeof(socket));
 		if (!a->flags.socket && *socket)

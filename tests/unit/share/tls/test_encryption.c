@@ -7,7 +7,7 @@ static struct encryption_conf conf_of(enum encryption_mode mode, uint8_t first, 
 {
 	struct encryption_conf conf = {
 		{(size_t)(first != 0) + (second != 0), {{.bytes = {first}}, {.bytes = {second}}}},
-		mode};
+		.mode = mode};
 
 	pass_name_key(&conf.keys.key[0]);
 	pass_name_key(&conf.keys.key[1]);

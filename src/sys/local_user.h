@@ -1,0 +1,34 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/*
+ * local_user: which user of this machine is at the other end of a socket, and who he is.
+ *
+ * Any user can bind an abstract Unix socket or connect to a loopback address, so both ends of such
+ * a connection ask here. A user who cannot be told is LOCAL_USER_NONE, and has no rights. All
+ * functions are thread-safe. Those that take or need a name may block on the user database.
+ */
+#ifndef DHT_SYS_LOCAL_USER_H
+#define DHT_SYS_LOCAL_USER_H
+
+#include <stdbool.h>
+#include <sys/types.h>
+
+#define LOCAL_USER_NONE  ((uid_t)-1)
+#define LOCAL_USER_SHARE "_dht-share" /* the user and the group of dht-share.service */
+
+/* The peer of a connected Unix or TCP socket. There is none if our user namespace does not map him,
+ * nor for a TCP socket that is closed already, or in another network namespace. */
+uid_t local_user_of(int fd);
+
+/* Resolves a name or a number. */
+uid_t local_user_find(const char *name);
+
+/* Whether this is root, or the user of this process. */
+bool local_user_is_own(uid_t uid);
+
+/* Whether he may act as this machine's dht share: the above, and the user of dht-share.service. */
+bool local_user_is_service(uid_t uid);
+
+/* Whether the user database lists him in this group. */
+bool local_user_is_in(uid_t uid, gid_t group);
+
+#endif

@@ -1,0 +1,254 @@
+# SPDX-License-Identifier: BSD-2-Clause
+"""A machine with a share key works in the clear only if it is told to, and its other users get only
+what they should. The machines are those of test_join.py."""
+import json
+import re
+import subprocess
+
+import lab
+import test_init
+import test_join
+from test_init import run
+from test_join import NETWORK
+
+KEY, DROP_IN, MINE = "share.key", "share.conf.d/20-key.conf", "share.conf.d/50-mine.conf"
+USERS = {"ann": 61001, "bob": 61002, "eve": 61003}
+# Listens at the sockets of dht share for the given folders, and prints what it is sent.
+IMPOSTOR = """
+import os, select, socket, sys
+names = ["0/0"] + [f"{st.st_dev:x}/{st.st_ino:x}" for st in map(os.stat, sys.argv[1:])]
+ears = [socket.socket(socket.AF_UNIX, socket.SOCK_SEQPACKET) for _ in names]
+for ear, name in zip(ears, names):
+    ear.bind("\\0dht-share/1/" + name)
+os.seteuid(%d)
+for ear in ears:
+    ear.listen()
+print("ready", flush=True)
+while True:
+    with select.select(ears, [], [])[0][0].accept()[0] as one:
+        print(len(one.recv(8192)), flush=True)
+"""
+# Offers a partial file as dht fetch does, and prints whether dht share has taken it.
+HELLO = """
+import os, socket, sys
+top, name = os.stat("/srv/files"), sys.argv[1]
+os.seteuid(int(sys.argv[2]))
+with socket.socket(socket.AF_UNIX, socket.SOCK_SEQPACKET) as one:
+    one.connect(f"\\0dht-share/1/{top.st_dev:x}/{top.st_ino:x}")
+    one.send(bytes.fromhex(name[:64]) + name.encode().ljust(4096, b"\\0"))
+    print(bool(one.recv(8192)))
+"""
+
+
+def as_user(name):
+    return ("setpriv", "--reuid", name, "--regid", name, "--init-groups") if name != "root" else ()
+
+
+class Fleet(test_join.Machines):
+    def setUp(self):
+        super().setUp()
+        run("groupadd", "crew")
+        for name, number in USERS.items():
+            run("useradd", "--uid", number, "--user-group", name)
+        run("usermod", "--append", "--groups", "crew", "bob")
+        if subprocess.run([*as_user("eve"), lab.DHT, "fetch", "--help"], check=False,
+                          capture_output=True).returncode != 0:
+            self.skipTest("other users cannot run what was built")
+
+    def pair(self, has_key=True):
+        """Another machine, which has a file, and this one."""
+        cluster, self.giver, self.own = self.cluster(1), self.machine(21), self.machine(22)
+        token = self.keyed_token(cluster) if has_key else self.token(cluster, "--client")
+        for machine in (self.giver, self.own):
+            machine.join(token, "--share", "/srv/files")
+        self.own.type("install", "-d", "-m", "777", "/run/out")
+        self.far = self.giver.share("far")
+        self.near = self.own.share("near")
+        for digest in (self.far, self.near):
+            self.own.type("dht", "want", digest, "--wait", f"{lab.PATIENCE}s")
+        return self.own
+
+    def configure(self, machine, text):
+        machine.put(MINE, f'share: {{ patience = "1m"; {text} }};\n')
+        machine.type("systemctl", "reload", "dht-share")
+
+    def fetch(self, user, digest=None, status=0):
+        self.own.path("/run/out/got").unlink(missing_ok=True)
+        return self.own.type(*as_user(user), "dht", "fetch", digest or self.far, "-o",
+                             "/run/out/got", status=status).stderr
+
+    def curl(self, user, url, *more):
+        return int(self.own.type(*as_user(user), "curl", "-so", "/dev/null", "-w", "%{http_code}",
+                                 *more, url).stdout)
+
+    def by_hand(self, *words, user="root"):
+        """Shares a folder in place of the service."""
+        self.own.type("systemctl", "stop", "dht-share")
+        process = self.start(self.own, *as_user(user), "sh", "-c", 'echo $$; exec "$@"', "-", "dht",
+                             "share", "--to", NETWORK, *words, "/srv/files")
+        self.own.put("/run/dht-share.pid", process.stdout.readline())
+        self.assertIn("sharing", process.stdout.readline())
+
+
+class NeverInTheClear(Fleet):
+    def test_each_dht_share_takes_the_machines_key(self):
+        own = self.pair()
+        own.put("/run/other.conf", "")
+        self.by_hand()
+        self.assertEqual(self.plain_status(own, self.near), 426)
+        own.path(DROP_IN).unlink()
+        for words in ((), ("--config", "/run/other.conf"), ("--config", own.etc / "share.conf")):
+            self.by_hand(*words)
+            self.assertEqual(self.plain_status(own, self.near), 426)
+            self.fetch("eve")
+        own.type("systemctl", "reload", "dht-share")
+        self.assertEqual(self.plain_status(own, self.near), 426)
+
+        own.path(KEY).rename(own.path("elsewhere.key"))
+        own.put(MINE, 'share: { key_file = "../elsewhere.key"; };\n')
+        self.by_hand()
+        self.assertEqual(self.plain_status(own, self.near), 426)
+
+    def test_plain_http_has_to_be_asked_for(self):
+        own = self.pair()
+        own.type("systemctl", "stop", "dht-share")
+        said = own.type(*as_user("eve"), "dht", "share", "/srv/files", status=78).stderr
+        self.assertRegex(said, "(?s)group _dht-share may read it.*--encryption accept")
+        for user in ("eve", "root"):
+            self.by_hand("--encryption", "accept", user=user)
+            self.assertEqual(self.plain_status(own, self.near), 200)
+        own.put(MINE, 'share: { encryption = "accept"; };\n')
+        self.by_hand()
+        self.assertEqual(self.plain_status(own, self.near), 200)
+        own.put("share.conf.d/60-broken.conf", "share: {")
+        self.by_hand()
+        self.assertEqual(self.plain_status(own, self.near), 426)
+        self.assertEqual(self.curl("eve", f"http://127.0.0.1:8480/sha256/{self.near}"), 403)
+
+    def test_a_key_that_cannot_be_used_stops_the_service(self):
+        own = self.pair()
+        own.type("systemctl", "stop", "dht-share")
+        own.path(DROP_IN).unlink()
+        for damage in (f": >{KEY}", f"ln -sf gone {KEY}"):
+            own.type("sh", "-ec", f"cd {own.etc}; {damage}")
+            own.type("dht", "share", "--config", own.etc / "share.conf", status=78)
+
+    def test_a_fetch_that_does_not_know_the_settings_asks_nobody(self):
+        own = self.pair()
+        self.configure(self.giver, 'encryption = "use";')
+        own.type("systemctl", "stop", "dht-share")
+        own.put(MINE, 'share: { encryption = "accept"; };\n')
+        self.fetch("eve")
+        own.put("share.conf.d/60-later.conf", 'share: { encryption = "auto"; };\n')
+        for damage in ("chmod 600 60-later.conf", "chmod 700 .", "chmod 755 .; rm *",
+                       "echo 'share: {' >broken.conf"):
+            own.type("sh", "-ec", f"cd {own.etc}/share.conf.d; {damage}")
+            self.assertIn("has a share key", self.fetch("eve", status=6), damage)
+        own.path(KEY).unlink()
+        self.fetch("eve")
+
+    def test_an_open_key_is_refused_in_a_units_sandbox(self):
+        own = self.pair()
+        own.path(KEY).chmod(0o644)
+        check = ("dht", "share", "--config", own.etc / "share.conf", "--check")
+        read_only = ("unshare", "-m", "sh", "-ec", 'mount -o bind,ro "$0" "$0"; exec "$@"', own.etc)
+        own.type("chgrp", "root", own.etc / KEY)
+        self.assertIn("others must not be able to read",
+                      own.type("INVOCATION_ID=1", *read_only, *check, status=78).stderr)
+        self.assertIn("everybody who can read this mount",
+                      own.type(*read_only, "dht", "fetch", self.far, "-o", "/run/got", "--key-file",
+                               own.etc / KEY).stderr)
+        own.type("sh", "-ec", re.search("chgrp .*", own.type(*check, status=78).stderr)[0])
+        own.type(*check)
+
+
+class OtherUsers(Fleet):
+    def served(self, digest, ip="127.0.0.1"):
+        return {user for user in ("root", *USERS)
+                if self.curl(user, f"http://{ip}:8480/sha256/{digest}") == 200}
+
+    def test_share_users_names_who_gets_passes_and_files(self):
+        own = self.pair()
+        self.configure(own, "")
+        self.assertEqual(self.served(self.far), {"root", *USERS})
+        self.fetch("eve")
+        self.configure(own, 'users = ( "ann", "@crew", "@no-such-group" );')
+        self.assertIn("there is no group @no-such-group",
+                      own.type("dht", "share", "--check").stderr)
+        own.path("/srv/files/new").chmod(0o600)
+        for digest in (self.near, self.far):
+            self.assertEqual(self.served(digest), {"root", "ann", "bob"})
+            self.assertIn("share.users", self.fetch("eve", digest, status=6))
+            self.fetch("ann", digest)
+            self.fetch("bob", digest)
+        for path in (f"v2/a/blobs/sha256:{self.near}", f"v1/pieces/{self.near}"):
+            self.assertEqual(self.curl("eve", f"http://127.0.0.1:8480/{path}"), 403)
+        self.assertEqual(self.curl("eve", "http://127.0.0.1:8480/v1/withdraw", "-d", "{}"), 403)
+        self.assertIn("not in share.users", own.path("/run/dht-share.log").read_text())
+        self.assertEqual(self.giver.fetch(self.near), "near")
+
+        self.configure(own, f'users = ( "{USERS["eve"]}" );')
+        self.assertEqual(self.served(self.near), {"root", "eve"})
+        self.by_hand()
+        self.assertEqual(self.served(self.near), {"root", "eve"})
+        own.put(MINE, 'share: { users = ( "" ); };\n')
+        self.assertIn("is not a user", own.type("dht", "share", "--check", status=78).stderr)
+
+    def test_share_users_holds_at_all_addresses_without_a_key(self):
+        own = self.pair(has_key=False)
+        for listen in ("", 'listen = ( "0.0.0.0:8480" );'):
+            own.put(MINE, f'share: {{ users = ( "ann" ); {listen} }};\n')
+            own.type("systemctl", "restart", "dht-share")
+            own.type("dht", "want", self.near, "--wait", f"{lab.PATIENCE}s")
+            for ip in ("127.0.0.1", own.address):
+                self.assertEqual(self.served(self.near, ip), {"root", "ann"})
+            self.assertEqual(self.plain_status(own, self.near), 200)
+
+    def test_nobody_is_told_anything_at_a_false_socket(self):
+        own = self.pair(has_key=False)
+        own.type("systemctl", "stop", "dht-share")
+        large = self.giver.share("x" * (4 << 20))
+        impostor = self.start(own, "python3", "-c", IMPOSTOR % USERS["eve"], "/", "/srv",
+                              "/srv/files")
+        self.assertEqual(impostor.stdout.readline(), "ready\n")
+        own.type("dht", "fetch", large, "-o", "/srv/files/got", "--wait", f"{lab.PATIENCE}s")
+        self.assertIn("is not shared", own.type("dht", "index", "/srv/files").stderr)
+        own.type("chown", "eve", "/srv/files")
+        self.assertNotIn("is not shared", own.type("dht", "index", "/srv/files").stderr)
+        own.end()
+        self.assertEqual(set(impostor.stdout.read().split()), {"0"})
+
+    def test_only_its_owner_offers_a_partial_file(self):
+        own = self.pair(has_key=False)
+        name = f"{self.far}.part"
+        own.put(f"/srv/files/{name}", "f")
+        own.type("chown", "ann", f"/srv/files/{name}")
+        self.assertEqual([own.type("python3", "-c", HELLO, name, USERS[user]).stdout
+                          for user in ("eve", "ann")], ["False\n", "True\n"])
+
+    def test_who_speaks_for_the_machine(self):
+        own, missing = self.pair(has_key=False), 64 * "a"
+        url = f"http://127.0.0.1:8480/v1/progress/{missing}"
+
+        def reporters():
+            return {user for user in ("root", *USERS)
+                    if self.curl(user, url, "-d", '{"state": "failed"}') == 200}
+
+        self.assertEqual(self.curl("eve", url, "-d", '{"state": "complete"}'), 403)
+        self.assertEqual(json.loads(own.type("curl", "-s", url).stdout)["state"], "none")
+        # Her fetch shows up like that of a machine without the service.
+        self.fetch("eve", missing, status=5)
+        row, = json.loads(own.type("dht", "progress", missing, "-o", "json",
+                                   status=None).stdout)["machines"]
+        self.assertEqual((row["state"], row.get("port")), ("failed", None))
+        own.type("chown", "ann:crew", "/srv/files")
+        self.assertEqual(reporters(), {"root", "ann"})
+        own.path("/srv/files").chmod(0o775)
+        self.assertEqual(reporters(), {"root", "ann", "bob"})
+        self.configure(own, 'users = ( "eve" );')
+        self.assertEqual(reporters(), {"root", "eve"})
+
+
+if __name__ == "__main__":
+    test_join.NO_MACHINE = test_init.enter()
+    lab.main()
