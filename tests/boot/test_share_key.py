@@ -5,6 +5,7 @@ purge removes it. One server shares files, one has no dht-share, and a third mac
 DHT_DEBS is the folder of the .deb files. The tests tell one story, in the order of their names.
 """
 import hashlib
+import re
 import unittest
 
 import days
@@ -49,6 +50,10 @@ class ShareKey(unittest.TestCase):
     def access(self, host):
         return host.type("stat", "-c", "%U:%G %a", KEY, check=False).stdout.strip()
 
+    def status(self, host, ip, **how):
+        return host.type("curl", "-so", "/dev/null", "-w", "%{http_code}",
+                         f"http://{ip}:8480/sha256/{SUM}", **how).stdout
+
     def join(self, host, program, token):
         return host.type(program, "join", stdin=token, seconds=lab.PATIENCE)
 
@@ -63,8 +68,37 @@ class ShareKey(unittest.TestCase):
         self.assertEqual([self.access(host) for host in (self.first, self.bare, self.member)],
                          ["root:_dht-share 640", "root:root 600", "root:_dht-share 640"])
         self.fetches(self.member)
-        self.assertEqual(self.member.type("curl", "-so", "/dev/null", "-w", "%{http_code}",
-                                          f"http://192.0.2.11:8480/sha256/{SUM}").stdout, "426")
+        self.assertEqual(self.status(self.member, "192.0.2.11"), "426")
+
+    def test_1a_share_users_keeps_a_second_user_out(self):
+        host, users = self.member, "/etc/dht/share.conf.d/50-users.conf"
+        example, = (block.text for block in manual.blocks(PAGE) if "users =" in block.text)
+        host.machine.put(example, users)
+        host.type("sh", "-ec", "groupadd ml; useradd deploy; systemctl reload dht-share")
+        self.assertEqual(self.status(host, "127.0.0.1", user=terminal.USER), "403")
+        run = host.type("dht", "fetch", SUM, "-o", "/var/tmp/other", user=terminal.USER,
+                        check=False)
+        self.assertEqual(run.returncode, 6, run.stderr)
+        self.assertIn("share.users", run.stderr)
+        host.type("runuser", "-u", "deploy", "--", "dht", "fetch", SUM, "-o", "/var/tmp/deployed")
+        host.type("usermod", "-aG", "ml", terminal.USER)
+        self.fetches(host)
+        host.type("sh", "-ec", f"rm {users}; systemctl reload dht-share")
+
+    def test_1b_a_lost_setting_opens_nothing(self):
+        self.first.type("sh", "-ec", "rm /etc/dht/share.conf.d/20-key.conf; dht share --check; "
+                                     "systemctl restart dht-share")
+        self.assertEqual(self.status(self.member, "192.0.2.11"), "426")
+        self.fetches(self.member)
+
+    def test_1c_a_key_that_all_can_read_is_refused(self):
+        host = self.member
+        host.type("sh", "-ec", f"chgrp root {KEY}; chmod 644 {KEY}")
+        self.assertNotEqual(host.type("systemctl", "restart", "dht-share", check=False).returncode,
+                            0)
+        advice = re.search("chgrp .*", host.type("dht", "share", "--check", check=False).stderr)[0]
+        host.type("sh", "-ec", f"{advice}; systemctl restart dht-share")
+        self.fetches(host)
 
     def test_2_a_reader_gets_no_token(self):
         self.first.type("usermod", "-aG", "_dht-read", terminal.USER)
@@ -88,8 +122,11 @@ class ShareKey(unittest.TestCase):
             host.machine.put(new, "/root/new.key", 0o600)
         for block in manual.blocks(PAGE):
             for host in hosts if block.section == "CHANGING THE SHARE KEY" else ():
-                for command in block.commands():
+                for command in 2 * list(block.commands()):
                     host.type("sh", "-ec", f"cd /root; {command.text}")
+                if "rm " not in block.text:
+                    lab.wait_for(lambda h=host: "with another key" in h.machine.show(
+                        "dht-share", "StatusText")["StatusText"], "the count in the status")
         self.assertEqual(self.first.type("cat", KEY).stdout, new)
         self.assertEqual(self.first.machine.pid_of("dht-share"), pid)
         self.fetches(self.member)

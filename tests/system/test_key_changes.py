@@ -70,7 +70,8 @@ class KeyChanges(test_join.Machines):
             curl -fsSL http://127.0.0.1:8480/sha256/{digest}""").stdout, 2 * giver.address)
 
     def follow(self, section, machines):
-        """Takes the three steps, one machine after the other, while a rollout runs."""
+        """Takes the three steps, one machine after the other, while a rollout runs. Each command
+        is run twice."""
         origin, *takers = machines
         for machine in machines:
             # On a busy machine, curl must not get 404 because a provider is late.
@@ -88,11 +89,11 @@ class KeyChanges(test_join.Machines):
             *first, last = machines[2 * number:] + machines[:2 * number]
             lines = [f"cd /run; {line}".replace("/etc/dht", str(self.etc)) for line in step]
             for machine in first:
-                machine.type("sh", "-ec", "\n".join(lines))
+                machine.type("sh", "-ec", "\n".join(2 * lines))
             self.gets(first[-1], last)
             for line in lines:
                 self.gets(last, first[-1])
-                last.type("sh", "-ec", line)
+                last.type("sh", "-ec", f"{line}\n{line}")
             self.rollout_goes_on()
         origin.path(BRAKE).unlink()
         origin.type("systemctl", "reload", "dht-share")
