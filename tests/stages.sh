@@ -6,7 +6,7 @@
 
 stages='scenarios lint asan smoke stress timing seeds sim mutants model browser others boot days
 	fleet deb tidy compilers asan_system tsan fuzz coverage dist demo debian11 debian13 arm64
-	image parts new_gcc upgrade kubernetes'
+	image parts new_gcc upgrade kubernetes rollouts'
 
 # Other names of stages.
 do_quick() { do_gate; }
@@ -106,6 +106,16 @@ beside_release() {
 	run_scripts "upgrade-$1" "$built" "$jobs" \
 		"$(system_tests_with 'lab\.(with_older|released)')"
 	unset DHT_OLD_BUILD DHT_RELEASED
+}
+
+# Fleets that fetch releases while faults come and go. A failure names its seed.
+do_rollouts() {
+	seeds=${DHT_ROLLOUT_SEEDS:-1..100}
+	say "rollouts under random faults, seeds $seeds"
+	packages || return
+	set -- env BUILDDIR="$built" python3 -B tests/rollouts/run.py --logs "$out"
+	step 'rollouts, planted faults' "$@" planted
+	step "rollouts, seeds $seeds" "$@" "$seeds"
 }
 
 # How many lines of src the gate and the scenarios run.

@@ -163,6 +163,14 @@ def sleeps(pid, program):
             "State:\tS" in pathlib.Path(f"/proc/{pid}/status").read_text())
 
 
+def is_stopped(pid):
+    """Whether all threads of a process stand still after SIGSTOP."""
+    with contextlib.suppress(FileNotFoundError, ProcessLookupError):
+        return all("State:\tT" in (task / "status").read_text()
+                   for task in pathlib.Path(f"/proc/{pid}/task").iterdir())
+    return False
+
+
 # ---- Configuration ----
 
 def config_text(value, depth=0):
@@ -328,15 +336,9 @@ class Server:
     def paused(self):
         """Suspends the server (SIGSTOP) for this context. It then receives everything that was sent
         meanwhile at once."""
-        def stands():
-            with contextlib.suppress(FileNotFoundError, ProcessLookupError):
-                return all("State:\tT" in (task / "status").read_text()
-                           for task in pathlib.Path(f"/proc/{self.process.pid}/task").iterdir())
-            return False
-
         self.process.send_signal(signal.SIGSTOP)
         try:
-            wait_for(stands, "the server stands still")
+            wait_for(lambda: is_stopped(self.process.pid), "the server stands still")
             yield
         finally:
             self.process.send_signal(signal.SIGCONT)

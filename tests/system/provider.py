@@ -98,12 +98,12 @@ class Provider:
     ranges = True  # whether it supports Range
     boasts = False  # whether it says that it has every file
 
-    def __init__(self, data, name=None, listener=None, address=None):
+    def __init__(self, data, name=None, listener=None, address=None, port=0):
         self.data, self.hash = data, name or hashlib.sha256(data).hexdigest()
         self.length = len(data)
         self.requests, self.headers, self.sent = [], [], 0
         self.together = None  # a Together, to answer HEAD at the same moment as others
-        self.server = webserver.Server((address or lab.address(), 0), Handler, listener)
+        self.server = webserver.Server((address or lab.address(), port), Handler, listener)
         self.server.provider = self
         self.address, self.port = self.server.start().server_address
 
@@ -165,7 +165,7 @@ class Wrong(Provider):
 
     def answer(self, handler, start):
         self.begin(handler, start, len(self.data))
-        handler.wfile.write(bytes(byte ^ 1 for byte in self.data[start:]))
+        handler.wfile.write(self.data[start:].translate(bytes(byte ^ 1 for byte in range(256))))
 
 
 class Spoiling(Provider):

@@ -1,0 +1,76 @@
+# SPDX-License-Identifier: BSD-2-Clause
+"""For each check of the oracle, a rollout without faults in which dht seems to break that promise.
+
+The harm is done around the real programs, and the oracle is not told of it."""
+import os
+import signal
+
+import provider
+import roles
+from bed import PORT
+from plan import Plan
+
+PATIENCE = 5  # for the checks that wait in vain
+
+
+class Planted:
+    """command: rewrites the words of the update's fetch. after: is called when that has ended.
+    at_end: is called before the oracle's last checks."""
+
+    def __init__(self, command=None, after=None, at_end=None, **plan):
+        self.plan = Plan(receivers=1, **plan)
+        self.at_end = at_end
+
+        class Faulty(roles.Fetcher):
+            def command(self, release):
+                words = super().command(release)
+                return command(self, words) if command and release.number == 2 else words
+
+            def fetch(self, release):
+                if command and release.number == 2:
+                    self.rollout.oracle.patience = PATIENCE
+                job = super().fetch(release)
+                if after and release.number == 2:
+                    after(self.folder, release)
+                return job
+
+        self.receiver_class = Faulty
+
+    def before_the_end(self, rollout):
+        rollout.oracle.patience = PATIENCE
+        if self.at_end:
+            self.at_end(rollout)
+
+
+def _shell(script):
+    """In the place of the fetch, a script in its folder."""
+    return lambda receiver, _: ["sh", "-c", f"cd {receiver.folder} && {script}"]
+
+
+def _lie(rollout):
+    """A web server takes the place of the service."""
+    machine, release = rollout.bed.machines[1], rollout.releases[-1]
+    machine.service.end()
+    provider.Wrong(release.files["model"], release.hash, machine.space.socket(), "127.0.0.1", PORT)
+
+
+def _announce_former(rollout):
+    rollout.bed.machines[1].dht("put", rollout.releases[0].hash, "--port", PORT)
+
+
+PLANTED = dict(
+    wrong_file=Planted(after=lambda folder, _: (folder / "version").write_bytes(b"other")),
+    wrong_reply=Planted(at_end=_lie, kind="file", releases=1),
+    wrong_announcement=Planted(at_end=_announce_former, kind="file"),
+    incomplete=Planted(_shell("true")),
+    failed=Planted(lambda _, words: [*words, "--neighbours", "10.63.255.0/24"]),
+    silent=Planted(_shell("false")),
+    hang=Planted(_shell("exec sleep infinity")),
+    mixed=Planted(_shell("cp ../../../../m0/disk/shared/release2/version . && echo oh && false")),
+    lost=Planted(after=lambda folder, _: (folder / "notes").unlink(missing_ok=True)),
+    left_over=Planted(lambda _, words: [one for one in words if one != "--delete"], delete=True),
+    litter=Planted(after=lambda folder, release: (folder / ".rest").write_bytes(
+        release.files["version"][:-1])),
+    not_found=Planted(at_end=lambda rollout: rollout.bed.machines[1].service.end()),
+    unhealthy=Planted(at_end=lambda rollout: rollout.bed.servers[1].service.end(), servers=3),
+    crash=Planted(at_end=lambda rollout: os.kill(rollout.origin.service.pid, signal.SIGKILL)))
