@@ -88,6 +88,7 @@ complete -c dht -n '__dht_at fetch' -l neighbours -x -d 'Networks to get it from
 complete -c dht -n '__dht_at fetch' -l list -r -F -d 'Fetch all files of a list: a path, -, or a hash'
 complete -c dht -n '__dht_at fetch' -l wait -x -d 'Wait for a machine to have the file'
 complete -c dht -n '__dht_at fetch' -l delete -d 'Remove what only the former list names'
+complete -c dht -n '__dht_at fetch' -l in-place -x -a 'never auto always' -d 'Update file by file'
 complete -c dht -n '__dht_at fetch' -l dry-run -d 'Only print the differences'
 complete -c dht -n '__dht_at fetch' -l verify -d 'Read every byte'
 complete -c dht -n '__dht_at progress' -l once -d 'Print one table'

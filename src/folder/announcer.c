@@ -53,10 +53,13 @@ static bool take_first(struct announcer *a)
 	uint32_t i = a->first;
 	struct content *c = &a->contents->items[i];
 	struct dht_hash hash = hash_of(c);
-	bool wanted = a->set && contents_is_offered(c) && !a->stopping;
+	bool is_offered = contents_is_offered(c), wanted = a->set && is_offered && !a->stopping;
 
 	if (wanted != c->kept && (wanted ? dht_keep_add : dht_keep_remove)(a->set, &hash, 1) != 0)
 		return false;
+	a->withheld -= c->withheld;
+	c->withheld = c->files && !is_offered;
+	a->withheld += c->withheld;
 	c->kept = wanted;
 	c->sent |= wanted;
 	c->queued = false;

@@ -31,11 +31,10 @@ struct announcer {
 	uint32_t queued;      /* the length of the queue */
 	uint64_t since_ms;    /* since when the queue's first hash waits; 0: not set yet */
 	size_t there;         /* hashes that the directory has */
-	/* hashes whose files are all on hung mounts; set by the caller */
-	size_t withheld;
-	uint32_t ttl_s; /* the shortest TTL that a server has granted; 0: none yet */
-	int error;      /* enum dht_error: why the last request failed; 0: none is failing */
-	bool stopping;  /* every hash is to be withdrawn */
+	size_t withheld;      /* hashes that have files, but are not offered */
+	uint32_t ttl_s;       /* the shortest TTL that a server has granted; 0: none yet */
+	int error;            /* enum dht_error: why the last request failed; 0: none is failing */
+	bool stopping;        /* every hash is to be withdrawn */
 };
 
 /* The caller sets dht, contents, lock and told first. places, the provider addresses to announce,

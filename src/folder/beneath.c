@@ -210,6 +210,11 @@ struct stamp stamp_before(const struct stat *st)
 	return make_stamp(st, st->st_dev, st->st_ino);
 }
 
+bool stamp_is_set(const struct stamp *s)
+{
+	return !stamp_same_contents(s, &(struct stamp){0});
+}
+
 bool stamp_equal(const struct stamp *a, const struct stamp *b)
 {
 	return stamp_same_contents(a, b) && a->changed == b->changed;

@@ -48,6 +48,9 @@ struct stamp stamp_before(const struct stat *st);
  * reproducible image, and a copy of the mtime on FAT and sshfs. */
 bool stamp_lasts(const struct stat *st);
 
+/* Zeros stand for a stamp that is not known. */
+bool stamp_is_set(const struct stamp *s);
+
 bool stamp_equal(const struct stamp *a, const struct stamp *b);
 
 /* Whether two stamps differ at most in the ctime. A rename or chmod has that effect, but so has a

@@ -6,6 +6,7 @@
 #include <string.h>
 #include <sys/random.h>
 
+#include "folder/hidden.h"
 #include "folder/tree.h"
 
 #define CAPACITY_MIN 64
@@ -134,16 +135,7 @@ bool contents_is_offered(const struct content *c)
 {
 	const struct entry *e = c->files;
 
-	while (e && e->hung)
+	while (e && (e->hung || (e->parent && hidden_is_stage(e->parent->name))))
 		e = e->next;
 	return e;
-}
-
-uint32_t contents_count_withheld(const struct contents *c)
-{
-	uint32_t count = 0;
-
-	for (uint32_t i = 1; i < c->end; i++)
-		count += c->items[i].files && !contents_is_offered(&c->items[i]);
-	return count;
 }

@@ -23,11 +23,12 @@ struct content {
 	struct entry *files; /* linked by next; NULL: no file has it now */
 	uint32_t chain;      /* the next index in the hash bucket, or in the free list */
 	/* The fields below belong to announcer.c. */
-	uint32_t next;   /* the next index in the announcer's queue */
-	bool queued : 1; /* is in the queue */
-	bool kept : 1;   /* is in libdht's set */
-	bool sent : 1;   /* was in the set, and is not known to be withdrawn */
-	bool there : 1;  /* the directory has confirmed it */
+	uint32_t next;     /* the next index in the announcer's queue */
+	bool queued : 1;   /* is in the queue */
+	bool kept : 1;     /* is in libdht's set */
+	bool sent : 1;     /* was in the set, and is not known to be withdrawn */
+	bool there : 1;    /* the directory has confirmed it */
+	bool withheld : 1; /* has files, but is not offered */
 };
 
 struct contents {
@@ -57,10 +58,9 @@ void contents_remove(struct contents *c, uint32_t i);
 void contents_link(struct contents *c, uint32_t i, struct entry *file);
 void contents_unlink(struct contents *c, struct entry *file);
 
-/* Whether at least one file with this hash is not on a hung mount. */
+/* Whether the hash is to be announced: one of its files is neither on a hung mount, nor staged by
+ * an update (hidden.h). A staged file is still served, to the machines behind this one in a line.
+ */
 bool contents_is_offered(const struct content *c);
-
-/* Counts the hashes whose files are all on hung mounts. Scans the whole table. */
-uint32_t contents_count_withheld(const struct contents *c);
 
 #endif

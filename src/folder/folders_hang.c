@@ -90,7 +90,6 @@ static void mark_all(struct folders *f)
 {
 	tree_each(&f->tree, mark_folder, f);
 	tree_each(&f->tree, mark_file, f);
-	f->announcer.withheld = contents_count_withheld(&f->contents);
 	f->counts.hung_mounts = f->hang_count;
 }
 
@@ -119,8 +118,6 @@ void hang_check(struct folders *f, uint64_t now_ms)
 		mark_all(f);
 		scan_all(f);
 	}
-	if (f->hang_count > 0)
-		f->announcer.withheld = contents_count_withheld(&f->contents);
 }
 
 /* ---- Calls ---- */

@@ -8,6 +8,7 @@
 
 #include "sys/clock.h"
 #include "folder/folders_impl.h"
+#include "folder/hidden.h"
 
 #define SLICE_MS 20
 
@@ -100,7 +101,9 @@ bool scan_is_shared(const struct folders *f, const struct entry *folder, const c
 {
 	const char *only = roots_only(f, folder);
 
-	return only[0] ? strcmp(only, name) == 0 : !folders_is_partial(name);
+	if (only[0])
+		return strcmp(only, name) == 0;
+	return !folders_is_partial(name) && (!hidden_is_own(name) || hidden_is_stage(name));
 }
 
 static void found_folder(struct folders *f, struct entry *parent, const char *name)

@@ -23,10 +23,16 @@ struct fetch_args {
 	const char *to, *from, *list, *limit, *key_file;
 	uint64_t rate; /* made of limit */
 	uint32_t wait_ms;
+	int in_place; /* 0, or an enum list_in_place plus 1 */
 	bool deletes, is_dry, verifies;
 	struct opt_texts neighbours, headers;
 	struct origin_url origin; /* made of from and headers */
 };
+
+static const char *const in_place_words[] = {[LIST_IN_PLACE_AUTO] = "auto",
+	[LIST_IN_PLACE_NEVER] = "never",
+	[LIST_IN_PLACE_ALWAYS] = "always",
+	NULL};
 
 static const struct opt options[] = {
 	{"save", 'o', OPT_TEXT, "FILE", "the file or folder to save to (./HASH)",
@@ -39,6 +45,8 @@ static const struct opt options[] = {
 		offsetof(struct fetch_args, list), 0, 0, NULL},
 	{"delete", 0, OPT_FLAG, NULL, "remove what only the folder's former list names",
 		offsetof(struct fetch_args, deletes), 0, 0, NULL},
+	{"in-place", 0, OPT_CHOICE, "WHEN", "update file by file: never, auto or always",
+		offsetof(struct fetch_args, in_place), 0, 0, in_place_words},
 	{"dry-run", 0, OPT_FLAG, NULL, "only print how the folder differs from LIST",
 		offsetof(struct fetch_args, is_dry), 0, 0, NULL},
 	{"verify", 0, OPT_FLAG, NULL, "read every byte, whatever the hash cache says",
@@ -83,9 +91,11 @@ static int check_args(const struct invocation *v, struct neighbours *near, struc
 	if (given->list && v->argc > 0)
 		return fault_set(f, EXIT_USAGE, "usage", "use -o to name the folder",
 			"--list cannot be combined with hashes");
-	if (!given->list && (given->deletes || given->is_dry))
+	if (!given->list && (given->deletes || given->is_dry || given->in_place))
 		return fault_set(f, EXIT_USAGE, "usage", NULL, "%s works only with --list",
-			given->deletes ? "--delete" : "--dry-run");
+			given->deletes  ? "--delete"
+			: given->is_dry ? "--dry-run"
+					: "--in-place");
 	if (!given->list && v->argc == 0)
 		return fault_set(f, EXIT_USAGE, "usage", NULL, "no hash is given");
 	for (int i = 0; i < v->argc; i++)
@@ -257,6 +267,7 @@ static int fetch_list(const struct invocation *v, const struct neighbours *near)
 		.folder = given->to ? given->to : ".",
 		.near = near,
 		.deletes = given->deletes,
+		.in_place = given->in_place ? given->in_place - 1 : LIST_IN_PLACE_AUTO,
 		.is_dry = given->is_dry,
 		.verifies = given->verifies,
 		.wait_ms = given->wait_ms,
@@ -298,6 +309,7 @@ static int fetch_run(const struct invocation *v)
 		fe->fetch = (struct fetch){.session = s,
 			.progress = progress_bar_show,
 			.arg = &fe->bar,
+			.verifies = given->verifies,
 			.rate = given->rate};
 		status = fetch_init(&fe->fetch, &near);
 		if (status == 0)

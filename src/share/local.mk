@@ -36,12 +36,14 @@ libshare_la_SOURCES = \
 	src/share/fetch/dest_folder.c \
 	src/share/fetch/fetch_file.c src/share/fetch/fetch_file.h \
 	src/share/fetch/list.c src/share/fetch/list.h \
+	src/share/fetch/list_check.c \
 	src/share/fetch/list_former.c \
 	src/share/fetch/list_impl.h \
 	src/share/fetch/list_load.c \
 	src/share/fetch/list_own.c \
 	src/share/fetch/list_plan.c \
 	src/share/fetch/list_reuse.c \
+	src/share/fetch/list_space.c \
 	src/share/fetch/list_stage.c \
 	src/share/fetch/local_service.c src/share/fetch/local_service.h \
 	src/share/fetch/passing.c src/share/fetch/passing.h \

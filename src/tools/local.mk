@@ -65,6 +65,7 @@ libdhttool_la_SOURCES = \
 	src/tools/dht/put_keep.c src/tools/dht/put_keep.h \
 	src/tools/dht/sharer.c src/tools/dht/sharer.h \
 	src/tools/dht/sums.c src/tools/dht/sums.h \
+	src/tools/dht/sums_readers.c src/tools/dht/sums_readers.h \
 	src/tools/dht/user_cache.c src/tools/dht/user_cache.h \
 	src/tools/dht/survey.c src/tools/dht/survey.h \
 	src/tools/dht/session.c src/tools/dht/session.h

@@ -298,7 +298,8 @@ class Fetch(ReleaseTest):
         self.assertEqual(self.served(), once)
         self.assertEqual(json.loads(self.fetch(name, "--output", "json").stdout),
                          {"files": FILES + len(ODD) + 7, "new": 0, "bytes": 0, "missing": [],
-                          "changed": False, "reusedBytes": 0, "deleted": 0, "leftOver": 0})
+                          "changed": False, "reusedBytes": 0, "deleted": 0, "leftOver": 0,
+                          "modesChanged": 0})
 
         # What is damaged comes again, from this folder where it can. What is not listed stays.
         fill(self.target, {"weights": bytes(LARGE), "many/0/0": b"x", "mine": b"stays"})
@@ -373,7 +374,7 @@ class Fetch(ReleaseTest):
         steady = self.offer(provider.Steady, seeded.data(LARGE))
         (self.folder / "list").write_text(f"{steady.hash}  in/file\n")
         process = self.start("--list", self.folder / "list")
-        part = self.target / "in" / f"{steady.hash}.part"
+        part = self.target / ".dht-stage" / f"{steady.hash}.part"
         lab.wait_for(lambda: part.exists() and part.stat().st_size >= LARGE // 2, "half has come")
         process.kill()
         process.wait()

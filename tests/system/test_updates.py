@@ -37,7 +37,7 @@ def build(folder, tree):
 def named(folder):
     """The contents, without the files that dht keeps between two fetches."""
     return {name: value for name, value in contents(folder).items()
-            if not name.endswith(".part") and name != ".dht-former"}
+            if not any(part.startswith(".dht-") for part in name.split("/"))}
 
 
 def everything(folder):
@@ -152,13 +152,13 @@ class Staging(UpdateTest):
             wanted = second if number % 2 else first
             self.fetch(wanted, "--delete")
             self.is_release(wanted)
-        self.assertEqual(seen, ["old"] * 6 + ["new"] * (len(seen) - 6))
-        self.assertGreater(len(seen), 6)
+        self.assertEqual(seen, ["old"] * 8 + ["new"] * (len(seen) - 8))
+        self.assertGreater(len(seen), 8)
 
     def test_after_a_failed_rename_nothing_is_replaced(self):
         first, second = map(self.publish, revisions())
         self.fetch(first)
-        with renames.hitting(self.target, 4, errno.EIO) as (variables, _):
+        with renames.hitting(self.target, 6, errno.EIO) as (variables, _):
             run = lab.dht(*self.words("--list", second, "--delete"), env=variables)
         self.assertEqual(run.returncode, 7)
         self.assertIn("Input/output error", run.stderr)
@@ -169,7 +169,7 @@ class Staging(UpdateTest):
     def test_a_signal_waits_for_the_last_rename(self):
         first, second = (self.publish({name: seeded.data(9) for name in "abc"}) for _ in range(2))
         self.fetch(first)
-        with renames.hitting(self.target, 3) as (variables, rule):
+        with renames.hitting(self.target, 4) as (variables, rule):
             with subprocess.Popen([lab.DHT, *self.words("--list", second)],
                                   env=lab.clean_environment(**variables)) as process:
                 self.addCleanup(process.kill)
@@ -399,8 +399,11 @@ class Private(UpdateTest):
         (self.folder / "list").write_text(f"{text}# file {LARGE}\n{steady.hash}  big\n")
         process = self.start("--list", self.folder / "list")
         lab.wait_for(steady.gets, "the large file arrives")
-        self.assertEqual([mode(path) for path in self.target.glob("*.part")], [0o600] * 4)
-        self.assertEqual(len(list(self.target.glob("home/*.part"))), 1)
+        self.assertEqual([mode(path) for path in self.target.glob(".dht-stage/*.part")
+                          if path.stat().st_size > 0 or steady.hash in path.name], [0o600] * 3)
+        self.assertEqual(mode(self.target / ".dht-stage-owner"), 0o700)
+        for stage in ".dht-stage-owner", "home/.dht-stage":
+            self.assertEqual(len(os.listdir(self.target / stage)), 1)
         steady.hurry.set()
         self.assertEqual(process.wait(lab.PATIENCE), 0)
         self.assertEqual([mode(self.target / one) for one in ("mine", "big", "keys", "keys/new")],

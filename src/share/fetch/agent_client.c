@@ -2,13 +2,13 @@
 #include "share/fetch/agent_client.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "folder/hidden.h"
 #include "share/line/protocol.h"
 #include "sys/clock.h"
 #include "tools/dht/sharer.h"
@@ -67,18 +67,8 @@ static bool find_service(struct agent_client *g, struct line_addresses *out)
 
 static bool outlet_open(void *arg, uint64_t total, struct line_addresses *out)
 {
-	struct agent_client *g = arg;
-
 	(void)total;
-	if (!g->is_release)
-		return find_service(g, out);
-	int fd = open(g->part, O_RDONLY | O_CREAT | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC, 0666);
-	if (fd < 0)
-		return false;
-	close(fd);
-	bool is_found = find_service(g, out);
-	unlink(g->part);
-	return is_found;
+	return find_service(arg, out);
 }
 
 /* Offers the file again after dht share was restarted. A service that hangs must not take much of
@@ -151,7 +141,8 @@ void agent_client_vouch(
 void agent_client_arrived(struct agent_client *g, const uint8_t sha256[static 32], const char *path)
 {
 	struct agent_arrival a;
-	int len = snprintf(a.path, sizeof(a.path), "%s%s", g->folder, path);
+	int top_len = (int)strlen(g->folder) - (int)strlen(HIDDEN_STAGE "/");
+	int len = snprintf(a.path, sizeof(a.path), "%.*s%s", top_len, g->folder, path);
 
 	a.kind = AGENT_ARRIVAL;
 	memcpy(a.sha256, sha256, sizeof(a.sha256));

@@ -10,8 +10,6 @@ struct agent_client {
 	const char *part; /* the path of the partial file */
 	const uint8_t *sha256;
 	int fd;
-	/* It stands for a release. The file `part` is then made for the hello, and removed. */
-	bool is_release;
 	char folder[PATH_MAX]; /* that of `part`, below the shared one, with its slash */
 	struct line_status told;
 	uint64_t again_ms; /* when to try again after the connection was lost */
@@ -25,7 +23,8 @@ struct outlet agent_client_outlet(struct agent_client *g);
 void agent_client_vouch(
 	struct agent_client *g, const struct stat *st, const struct piece_table *table);
 
-/* Says where a small file of the release is. path: relative to the folder of `part`. */
+/* Says where a small file of the release is. path: relative to the release's folder, which has
+ * `part` in its stage (folder/hidden.h). */
 void agent_client_arrived(
 	struct agent_client *g, const uint8_t sha256[static 32], const char *path);
 

@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 #include "share/fetch/dest.h"
 
+#include <endian.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <linux/fs.h>
+#include <linux/posix_acl.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
@@ -11,18 +13,56 @@
 #include <sys/ioctl.h>
 #include <sys/sendfile.h>
 #include <sys/stat.h>
+#include <sys/xattr.h>
 #include <unistd.h>
 
 #include "base/exitcode.h"
 #include "base/sha256.h"
-#include "sys/replace.h"
+#include "folder/beneath.h"
 
 #define NAMES    100 /* most names to try for the partial file */
 #define SUFFIX   ".part"
 #define COPY_MAX ((size_t)1 << 30)
+#define ACL      "system.posix_acl_access"
 #define READ_LEN (128 * 1024)
 
 /* ---- Owners and modes ---- */
+
+bool dest_access_like(struct dest_access *a, int folder, const char *name)
+{
+	bool is_folder = strcmp(name, ".") == 0;
+	struct stat st;
+
+	if (fstatat(folder, name, &st, AT_SYMLINK_NOFOLLOW) != 0 ||
+		!(is_folder || S_ISREG(st.st_mode)))
+		return false;
+	int fd = is_folder ? beneath_open_folder(folder, name)
+	                   : beneath_open_file(folder, name, &st);
+	a->is_like = true;
+	a->mode = st.st_mode & ALLPERMS;
+	a->uid = st.st_uid;
+	a->gid = st.st_gid;
+	a->acl_len = fd >= 0 ? fgetxattr(fd, ACL, &a->acl, sizeof(a->acl)) : -1;
+	if (fd >= 0 && a->acl_len < 0 && (errno == ENODATA || errno == ENOTSUP))
+		a->acl_len = 0;
+	if (fd >= 0)
+		close(fd);
+	return true;
+}
+
+/* Replaces the ACL that the file has from its folder. The new one grants nothing until a chmod sets
+ * its mask. Returns false if that fails. */
+static bool give_acl(const struct dest_access *a, int fd)
+{
+	if (a->acl_len <= 0)
+		return a->acl_len == 0 &&
+		       (fgetxattr(fd, ACL, NULL, 0) <= 0 || fremovexattr(fd, ACL) == 0);
+	struct dest_acl acl = a->acl;
+	for (struct posix_acl_xattr_entry *e = acl.entries; e < acl.entries + DEST_ACL_ENTRIES; e++)
+		if (le16toh(e->e_tag) == ACL_MASK || le16toh(e->e_tag) == ACL_OTHER)
+			e->e_perm = 0;
+	return fsetxattr(fd, ACL, &acl, (size_t)a->acl_len, 0) == 0;
+}
 
 mode_t dest_access_mode(const struct dest_access *a, mode_t own)
 {
@@ -45,21 +85,21 @@ void dest_access_apply(const struct dest_access *a, int fd)
 	/* Drop set-user-ID and the like if they were meant for another owner. */
 	if (a->is_like && (a->uid != own.st_uid || a->gid != own.st_gid) &&
 		fchown(fd, a->uid, a->gid) != 0) {
-		mode = (mode & ACCESSPERMS) | S_IRUSR;
+		mode = (mode & (ACCESSPERMS | S_ISVTX)) | S_IRUSR;
 		/* Our own group gets no more than all others. */
 		if (a->gid != own.st_gid && fchown(fd, (uid_t)-1, a->gid) != 0)
 			mode &= ~(mode_t)S_IRWXG | (mode & S_IRWXO) << 3;
 	}
-	if (mode != (own.st_mode & ALLPERMS))
+	if (a->is_like && !give_acl(a, fd))
+		mode &= S_IRWXU;
+	if (mode != (own.st_mode & ALLPERMS) || a->acl_len > 0)
 		(void)fchmod(fd, mode);
 }
 
 mode_t dest_access_first(const struct dest_access *a)
 {
-	mode_t mode = 0666 & ~a->denied & (a->is_like ? a->mode | S_IRWXU : ACCESSPERMS);
-
-	/* The file begins in our own group, which may be another one. */
-	return a->is_like && a->gid != getegid() && !(mode & S_IROTH) ? mode & S_IRWXU : mode;
+	/* The file begins with our own group, and with the ACL of its folder. */
+	return a->is_like ? 0600 : 0666 & ~a->denied;
 }
 
 /* ---- Reading and copying ---- */
@@ -123,16 +163,21 @@ int dest_copy(int from, int to, const uint8_t sha256[static 32], const struct de
 
 /* ---- A single file ---- */
 
+const char *dest_last_name(const char *path)
+{
+	const char *slash = strrchr(path, '/');
+
+	return slash ? slash + 1 : path;
+}
+
 static struct dest_access access_of(const struct dest *p)
 {
-	struct stat st;
+	struct dest_access a = {0};
 
 	if (p->access)
 		return *p->access;
-	if (stat(p->path, &st) != 0)
-		return (struct dest_access){0};
-	return (struct dest_access){
-		.is_like = true, .mode = st.st_mode, .uid = st.st_uid, .gid = st.st_gid};
+	(void)dest_access_like(&a, p->folder, dest_last_name(p->path));
+	return a;
 }
 
 static int write_fault(const struct dest *p, int error, struct fault *f)
@@ -149,54 +194,109 @@ bool dest_is_folder(const char *name)
 	return (stat(name, &st) == 0 && S_ISDIR(st.st_mode)) || (len > 0 && name[len - 1] == '/');
 }
 
-int dest_find(struct dest *p, const char *to, const char *hash, struct fault *f)
+/* Takes over the descriptor of the folder, and names the partial file. Returns 0 or an errno. */
+static int settle_in(struct dest *p, int folder, const char *hash)
 {
-	bool inside = to && dest_is_folder(to);
-	const char *gap = inside && to[strlen(to) - 1] != '/' ? "/" : "";
-	struct stat st;
-	int n, folder;
+	int len = (int)(dest_last_name(p->path) - p->path);
 
-	p->fd = -1;
-	p->is_busy = p->is_apart = false;
-	n = snprintf(
-		p->name, sizeof(p->name), "%s%s%s", to ? to : "", gap, !to || inside ? hash : "");
-	if (n >= (int)sizeof(p->name))
-		return write_fault(p, ENAMETOOLONG, f);
-	if (!realpath(p->name, p->path))
-		strcpy(p->path, p->name);
-	const char *slash = strrchr(p->path, '/');
-	folder = slash ? (int)(slash - p->path) + 1 : 0;
-	n = snprintf(p->part, sizeof(p->part), "%.*s%s" SUFFIX, folder, p->path, hash);
-	if (n >= (int)sizeof(p->part))
-		return write_fault(p, ENAMETOOLONG, f);
-	if (lstat(p->path, &st) != 0)
-		return errno == ENOENT ? 0 : write_fault(p, errno, f);
+	if (folder < 0)
+		return errno;
+	p->folder = p->part_folder = folder;
+	p->is_found = true;
+	return snprintf(p->part, PATH_MAX, "%.*s%s" SUFFIX, len, p->path, hash) < PATH_MAX
+	               ? 0
+	               : ENAMETOOLONG;
+}
+
+/* Returns 0 if the name is free, or is that of a regular file. wanted: the file that it must be, or
+ * NULL. */
+static int check_name(const struct dest *p, const struct stat *wanted, struct fault *f)
+{
+	struct stat st;
+
+	if (fstatat(p->folder, dest_last_name(p->path), &st, AT_SYMLINK_NOFOLLOW) != 0)
+		return errno == ENOENT && !wanted ? 0 : write_fault(p, errno, f);
 	if (S_ISLNK(st.st_mode))
 		return fault_set(f, EXIT_FAILED, "file", NULL,
-			"%s is a symbolic link to a file that does not exist", p->name);
+			"%s is a symbolic link to a file that does not exist, or was made just now",
+			p->name);
 	if (S_ISDIR(st.st_mode))
 		return write_fault(p, EISDIR, f);
 	if (!S_ISREG(st.st_mode))
 		return fault_set(f, EXIT_FAILED, "file", NULL,
 			"%s is not a regular file, so it is not replaced", p->name);
-	return 0;
+	return !wanted || (wanted->st_dev == st.st_dev && wanted->st_ino == st.st_ino)
+	               ? 0
+	               : write_fault(p, ESTALE, f);
+}
+
+int dest_find(struct dest *p, const char *to, const char *hash, struct fault *f)
+{
+	bool inside = to && dest_is_folder(to);
+	const char *gap = inside && to[strlen(to) - 1] != '/' ? "/" : "";
+	char folder[PATH_MAX + 1];
+	struct stat st;
+
+	dest_close(p);
+	if (snprintf(p->name, PATH_MAX, "%s%s%s", to ? to : "", gap, !to || inside ? hash : "") >=
+		PATH_MAX)
+		return write_fault(p, ENAMETOOLONG, f);
+	/* realpath() follows links that the kernel refuses to (fs.protected_symlinks). So it only
+	 * finds the name of the file that the kernel has found. */
+	bool exists = stat(p->name, &st) == 0;
+	if (!exists && errno != ENOENT)
+		return write_fault(p, errno, f);
+	if (!exists || !realpath(p->name, p->path))
+		strcpy(p->path, p->name);
+	snprintf(
+		folder, sizeof(folder), "%.*s.", (int)(dest_last_name(p->path) - p->path), p->path);
+	int error = settle_in(p, open(folder, O_PATH | O_DIRECTORY | O_CLOEXEC), hash);
+	int status = error ? write_fault(p, error, f) : check_name(p, exists ? &st : NULL, f);
+	if (status != 0)
+		dest_close(p);
+	return status;
+}
+
+int dest_find_staged(struct dest *p, struct dest_folder *d, const char *path, const char *hash)
+{
+	const char *name;
+
+	dest_close(p);
+	if (snprintf(p->name, PATH_MAX, "%s/%s", d->path, path) >= PATH_MAX)
+		return ENAMETOOLONG;
+	strcpy(p->path, p->name);
+	p->is_staged = true;
+	int folder = dest_folder_parent(d, path, true, &name);
+	return folder < 0 ? errno : settle_in(p, fcntl(folder, F_DUPFD_CLOEXEC, 0), hash);
+}
+
+void dest_close(struct dest *p)
+{
+	if (p->is_found && p->is_apart)
+		close(p->part_folder);
+	if (p->is_found)
+		close(p->folder);
+	p->fd = -1;
+	p->is_found = p->is_staged = p->is_busy = p->is_apart = false;
 }
 
 /* Opens the partial file, unless it belongs to another user, who could change it after it is
- * verified. A file that this call creates counts as ours, whatever owner the mount gives it (NFS,
- * SMB, FAT). Returns 0 or an errno; EEXIST: try another name. */
+ * verified, or has another name too. A file that this call creates counts as ours, whatever owner
+ * the mount gives it (NFS, SMB, FAT). Returns 0 or an errno; EEXIST: try another name. */
 static int open_own(struct dest *p)
 {
 	const int flags = O_RDWR | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC;
 	const struct dest_access access = access_of(p);
+	const char *name = dest_last_name(p->part);
 	struct stat st;
 
-	p->fd = open(
-		p->part, flags | O_CREAT | O_EXCL, p->is_apart ? 0600 : dest_access_first(&access));
+	p->fd = openat(p->part_folder, name, flags | O_CREAT | O_EXCL,
+		p->is_apart ? 0600 : dest_access_first(&access));
 	if (p->fd >= 0 || errno != EEXIST)
 		return p->fd >= 0 ? 0 : errno;
-	p->fd = open(p->part, flags);
-	if (p->fd >= 0 && fstat(p->fd, &st) == 0 && S_ISREG(st.st_mode) && st.st_uid == geteuid())
+	p->fd = openat(p->part_folder, name, flags);
+	if (p->fd >= 0 && fstat(p->fd, &st) == 0 && S_ISREG(st.st_mode) && st.st_uid == geteuid() &&
+		st.st_nlink <= 1)
 		return 0;
 	if (p->fd >= 0)
 		close(p->fd);
@@ -207,9 +307,11 @@ static int open_own(struct dest *p)
 /* Tries HASH.part, HASH.1.part and so on. Returns 0 or an errno. */
 static int open_any(struct dest *p)
 {
-	size_t stem = strlen(p->part) - strlen(SUFFIX), room = sizeof(p->part) - stem;
-	int error = open_own(p);
+	const char *name = dest_last_name(p->part);
+	size_t stem = (size_t)(name - p->part) + strcspn(name, "."), room = sizeof(p->part) - stem;
 
+	strcpy(p->part + stem, SUFFIX);
+	int error = open_own(p);
 	for (int i = 1; i < NAMES && error == EEXIST; i++)
 		error = snprintf(p->part + stem, room, ".%d" SUFFIX, i) < (int)room ? open_own(p)
 		                                                                    : ENAMETOOLONG;
@@ -218,12 +320,15 @@ static int open_any(struct dest *p)
 
 static int open_apart(struct dest *p)
 {
-	const char *folder = getenv("TMPDIR"), *slash = strrchr(p->part, '/');
+	const char *given = getenv("TMPDIR"), *folder = given && *given ? given : "/var/tmp";
 	char part[PATH_MAX];
 
-	if (snprintf(part, sizeof(part), "%s/%s", folder && *folder ? folder : "/var/tmp",
-		    slash ? slash + 1 : p->part) >= (int)sizeof(part))
+	if (snprintf(part, sizeof(part), "%s/%s", folder, dest_last_name(p->part)) >= PATH_MAX)
 		return ENAMETOOLONG;
+	int fd = open(folder, O_PATH | O_DIRECTORY | O_CLOEXEC);
+	if (fd < 0)
+		return errno;
+	p->part_folder = fd;
 	strcpy(p->part, part);
 	p->is_apart = true;
 	return open_any(p);
@@ -235,7 +340,8 @@ static bool is_still_the_part(const struct dest *p)
 {
 	struct stat ours, there;
 
-	return fstat(p->fd, &ours) == 0 && stat(p->part, &there) == 0 &&
+	return fstat(p->fd, &ours) == 0 &&
+	       fstatat(p->part_folder, dest_last_name(p->part), &there, AT_SYMLINK_NOFOLLOW) == 0 &&
 	       ours.st_ino == there.st_ino && ours.st_dev == there.st_dev;
 }
 
@@ -243,30 +349,35 @@ static bool is_still_the_part(const struct dest *p)
  * share could pass on a file that it may not read. */
 static void hide(const struct dest *p)
 {
-	const struct dest_access access = access_of(p);
+	struct dest_access access = access_of(p);
 	struct stat st;
 
 	if (p->is_apart || fstat(p->fd, &st) != 0)
 		return;
-	mode_t mode = st.st_mode & dest_access_first(&access);
-	if (access.is_like &&
-		(access.gid == st.st_gid || fchown(p->fd, (uid_t)-1, access.gid) == 0))
-		mode |= access.mode & ~access.denied & S_IRGRP;
-	if (mode != (st.st_mode & ALLPERMS))
-		(void)fchmod(p->fd, mode);
+	access.uid = st.st_uid;
+	access.mode = (access.mode & 0644) | 0600;
+	access.kind = DEST_ANY;
+	dest_access_apply(&access, p->fd);
+}
+
+static bool is_writable(const struct dest *p)
+{
+	return !p->is_staged && faccessat(p->folder, dest_last_name(p->path), W_OK, 0) == 0;
 }
 
 int dest_open(struct dest *p, struct fault *f)
 {
-	bool exists = access(p->path, W_OK) == 0;
-
-	if (!exists && errno != ENOENT)
+	if (!p->is_staged && check_name(p, NULL, f) != 0)
+		return f->status;
+	bool exists = is_writable(p);
+	if (!exists && !p->is_staged && errno != ENOENT)
 		return write_fault(p, errno, f);
 	/* With SIGXFSZ ignored, exceeding the file size limit is a write error, like a full
 	 * disk. */
 	signal(SIGXFSZ, SIG_IGN);
 	int error = open_any(p);
-	if (exists && (error == EACCES || error == EPERM || error == EROFS) && open_apart(p) == 0)
+	bool is_refused = error == EACCES || error == EPERM || error == EROFS;
+	if (exists && is_refused && !p->is_apart && open_apart(p) == 0)
 		error = 0;
 	if (error != 0)
 		return write_fault(p, error, f);
@@ -307,13 +418,14 @@ static int copy_part(const struct dest *p, int fd)
 /* Copies the partial file over the destination, and removes it. Returns 0 or an errno. */
 static int overwrite(const struct dest *p)
 {
-	int fd = open(p->path, O_WRONLY | O_NOFOLLOW | O_CLOEXEC);
+	int fd = openat(
+		p->folder, dest_last_name(p->path), O_WRONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
 	int error = fd < 0 || copy_part(p, fd) != 0 ? errno : 0;
 
 	if (fd >= 0)
 		close(fd);
 	if (error == 0)
-		unlink(p->part);
+		unlinkat(p->part_folder, dest_last_name(p->part), 0);
 	return error;
 }
 
@@ -326,15 +438,18 @@ static int give_name(const struct dest *p)
 	dest_access_apply(&wanted, p->fd);
 	if (fsync(p->fd) != 0)
 		return errno;
-	if (rename(p->part, p->path) == 0) {
-		replace_sync_folder(p->path);
+	if (renameat(p->folder, dest_last_name(p->part), p->folder, dest_last_name(p->path)) == 0) {
+		int folder = beneath_open_folder(p->folder, ".");
+		(void)fsync(folder); /* not every file system can sync a folder */
+		if (folder >= 0)
+			close(folder);
 		return 0;
 	}
 	int error = errno;
 	/* rename() cannot replace a mount point, or another user's file in a sticky folder like
 	 * /tmp. */
 	bool is_fixed = error == EBUSY || error == EXDEV || error == EPERM || error == EACCES;
-	return is_fixed && access(p->path, W_OK) == 0 ? overwrite(p) : error;
+	return is_fixed && is_writable(p) ? overwrite(p) : error;
 }
 
 int dest_finish(struct dest *p, struct fault *f)
@@ -353,7 +468,7 @@ void dest_leave(struct dest *p)
 	if (p->fd < 0)
 		return;
 	if (!p->is_busy && fstat(p->fd, &st) == 0 && st.st_size == 0)
-		unlink(p->part);
+		unlinkat(p->part_folder, dest_last_name(p->part), 0);
 	close(p->fd);
 	p->fd = -1;
 }

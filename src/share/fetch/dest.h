@@ -7,37 +7,53 @@
  * behind, and the next fetch resumes it. One process at a time locks it, and others wait. If it
  * belongs to another user, HASH.1.part is used, and so on.
  *
- * An existing file is replaced, as by cp: it must be writable, and keeps its owner and mode. If it
- * is a symbolic link, the link's target is replaced; a dangling link is refused. Where rename()
- * cannot replace the file, as at a mount point, the partial file is copied into it. If its folder
- * is not writable, the partial file goes into $TMPDIR or /var/tmp.
+ * The destination's folder is opened once, and all further work goes through that descriptor. So
+ * a link that somebody makes while the fetch waits is never followed.
+ *
+ * An existing single file is replaced, as by cp: it must be writable, and keeps its owner, mode and
+ * ACL. If it is a symbolic link that the kernel follows, the link's target is replaced; a dangling
+ * link is refused. Where rename() cannot replace the file, as at a mount point, the partial file is
+ * copied into it. If its folder is not writable, the partial file goes into $TMPDIR or /var/tmp.
  */
 #ifndef DHT_SHARE_FETCH_DEST_H
 #define DHT_SHARE_FETCH_DEST_H
 
 #include <limits.h>
+#include <linux/posix_acl_xattr.h>
 #include <stdbool.h>
 #include <stdint.h>
 #include <sys/types.h>
 
 #include "tools/common/fault.h"
 
+#define DEST_ACL_ENTRIES 512 /* as many as ext4 can store */
+#define DEST_HOLDER_MAX  160
+
 /* The owner and mode that a new file is to get. Zeros: those that the kernel gives it. */
 struct dest_access {
-	bool is_like; /* start from mode, uid and gid, such as those of the file that it replaces */
+	bool is_like; /* start from mode, uid, gid and acl, such as those of the old file */
 	mode_t mode;
 	uid_t uid;
 	gid_t gid;
 	enum { DEST_ANY, DEST_PLAIN, DEST_EXECUTABLE } kind;
-	mode_t denied; /* permission bits that it must not have */
+	mode_t denied;   /* permission bits that it must not have */
+	ssize_t acl_len; /* in bytes; 0: it has none; -1: it cannot be read */
+	struct dest_acl {
+		uint32_t version;
+		struct posix_acl_xattr_entry entries[DEST_ACL_ENTRIES];
+	} acl;
 };
+
+/* Makes *a like the regular file with this name, or like the folder itself for ".". Returns false,
+ * and leaves *a alone, if there is no such file. Follows no link. */
+bool dest_access_like(struct dest_access *a, int folder, const char *name);
 
 /* Returns the mode for a file that has the mode `own` now. An executable file may be run by each
  * user that may read it. */
 mode_t dest_access_mode(const struct dest_access *a, mode_t own);
 
-/* Gives the open file its owner and mode. Errors are tolerated: not every file system has owners
- * and modes, and only root may change the owner. */
+/* Gives the open file its owner, mode and ACL. Errors are tolerated: not every file system has
+ * these, and only root may change the owner. The file then gets fewer rights, never more. */
 void dest_access_apply(const struct dest_access *a, int fd);
 
 /* Returns the mode with which to create the file, so that no more users can read it while it is
@@ -62,6 +78,9 @@ int dest_copy(
 /* Returns 0 or an errno. */
 int dest_write(int fd, const void *data, size_t len);
 
+/* Returns the last component of a path. */
+const char *dest_last_name(const char *path);
+
 /* ---- A single file ---- */
 
 struct dest {
@@ -69,26 +88,39 @@ struct dest {
 	const struct dest_access *access;
 
 	char name[PATH_MAX]; /* the destination as the user gave it */
-	char path[PATH_MAX]; /* the same, with symbolic links resolved */
-	char part[PATH_MAX];
-	int fd;        /* of the partial file */
-	bool is_busy;  /* another process has locked the partial file */
-	bool is_apart; /* the partial file is in a temporary folder */
+	/* The same with symbolic links resolved, and the partial file. Only their last components
+	 * are used to open them, in the two folders. */
+	char path[PATH_MAX], part[PATH_MAX];
+	int folder, part_folder;
+	bool is_found;  /* the folders are open */
+	bool is_staged; /* it is from dest_find_staged() */
+	int fd;         /* of the partial file */
+	bool is_busy;   /* another process has locked the partial file */
+	bool is_apart;  /* the partial file is in a temporary folder */
 };
 
 /* Whether the name is a folder. A file saved there is named by its hash. */
 bool dest_is_folder(const char *name);
 
-/* Fills in the paths. to: a file or folder; NULL: the current folder. Returns 0, or the exit status
- * of the error in *f. */
+/* Fills in the paths, and opens the folder. to: a file or folder; NULL: the current folder. Returns
+ * 0, or the exit status of the error in *f. */
 int dest_find(struct dest *p, const char *to, const char *hash, struct fault *f);
+
+struct dest_folder;
+
+/* The same for a temporary name below a list's folder. Whatever has that name is replaced, and
+ * never opened. Returns 0 or an errno. */
+int dest_find_staged(struct dest *p, struct dest_folder *d, const char *path, const char *hash);
+
+/* Closes the folder, if it is open. The paths stay. */
+void dest_close(struct dest *p);
 
 /* Opens and locks the partial file. Returns 0, or the exit status of the error in *f. If it sets
  * is_busy, the file must not be used: call dest_wait(). */
 int dest_open(struct dest *p, struct fault *f);
 
 /* Waits until the other process has released the partial file, and closes it. The destination may
- * be complete then; if not, call dest_find() and dest_open() again. */
+ * be complete then; if not, call dest_open() again. */
 void dest_wait(struct dest *p);
 
 /* Syncs the partial file, renames it to the destination, and closes it. Returns 0, or the exit
@@ -104,19 +136,30 @@ void dest_leave(struct dest *p);
  * functions return 0 or an errno, unless they say otherwise. ELOOP: the path has a link. */
 struct dest_folder {
 	const char *path;
-	int top;   /* -1: the folder does not exist */
-	int inner; /* cached descriptor of the last subfolder used; -1: none */
-	char inner_name[PATH_MAX];
+	int top;     /* -1: the folder does not exist */
+	bool is_new; /* dest_folder_open() has made it */
+	int lock;    /* the locked file, or -1 */
+	/* The last subfolder that was used, and the last stage (folder/hidden.h). */
+	struct dest_inner {
+		int fd; /* -1: none */
+		char name[PATH_MAX];
+	} inner[2];
 };
+
+#define DEST_FOLDER_CLOSED ((struct dest_folder){.top = -1, .lock = -1, .inner = {{-1}, {-1}}})
 
 /* Opens the folder; if `creates` is set, as mkdir -p does. Borrows path. Call dest_folder_close()
  * either way. */
 int dest_folder_open(struct dest_folder *d, const char *path, bool creates);
 void dest_folder_close(struct dest_folder *d);
 
-/* Locks the folder against other fetches of a list, until it is closed. Returns false if it is
- * locked already and `waits` is false. */
-bool dest_folder_lock(const struct dest_folder *d, bool waits);
+/* Tries to lock the folder against other fetches of a list, until it is closed. EWOULDBLOCK: it is
+ * locked, and `holder` says by whom. Unless `takes` is set, and for a user who may not write to the
+ * folder, this only looks. */
+int dest_folder_lock(struct dest_folder *d, bool takes, char holder[static DEST_HOLDER_MAX]);
+
+/* Closes the cached subfolders, as others may have removed them. */
+void dest_folder_forget(struct dest_folder *d);
 
 /* Returns a descriptor of the folder that `path` is in, or -1 with errno. It belongs to d, and is
  * valid until the next call. If `creates` is set, missing folders are made. *name is set to the

@@ -1,7 +1,10 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /* Names in the folder that `dht fetch --list` writes into. */
+#include <dirent.h>
+#include <endian.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <linux/posix_acl.h>
 #include <signal.h>
 #include <string.h>
 #include <sys/file.h>
@@ -9,13 +12,18 @@
 #include <unistd.h>
 
 #include "folder/beneath.h"
+#include "folder/hidden.h"
 #include "share/fetch/dest.h"
+
+#define LOCK_TRIES 8 /* while others make and remove the lock file */
 
 int dest_folder_open(struct dest_folder *d, const char *path, bool creates)
 {
 	char above[PATH_MAX];
 
-	*d = (struct dest_folder){.path = path, .top = -1, .inner = -1};
+	*d = DEST_FOLDER_CLOSED;
+	d->path = path;
+	d->is_new = access(path, F_OK) != 0;
 	if (snprintf(above, sizeof(above), "%s/", path) >= (int)sizeof(above))
 		return ENAMETOOLONG;
 	/* With SIGXFSZ ignored, exceeding the file size limit is a write error, like a full
@@ -30,48 +38,195 @@ int dest_folder_open(struct dest_folder *d, const char *path, bool creates)
 	return d->top < 0 ? errno : 0;
 }
 
-static void close_inner(struct dest_folder *d)
+void dest_folder_forget(struct dest_folder *d)
 {
-	if (d->inner >= 0)
-		close(d->inner);
-	d->inner = -1;
+	for (size_t i = 0; i < 2; i++) {
+		if (d->inner[i].fd >= 0)
+			close(d->inner[i].fd);
+		d->inner[i].fd = -1;
+	}
+}
+
+static bool is_the_lock(const struct dest_folder *d, int fd)
+{
+	struct stat ours, there;
+
+	return fstat(fd, &ours) == 0 &&
+	       fstatat(d->top, HIDDEN_LOCK, &there, AT_SYMLINK_NOFOLLOW) == 0 &&
+	       ours.st_ino == there.st_ino;
 }
 
 void dest_folder_close(struct dest_folder *d)
 {
-	close_inner(d);
+	dest_folder_forget(d);
+	if (d->lock >= 0 && is_the_lock(d, d->lock))
+		unlinkat(d->top, HIDDEN_LOCK, 0);
+	if (d->lock >= 0)
+		close(d->lock);
 	if (d->top >= 0)
 		close(d->top);
-	d->top = -1;
+	d->top = d->lock = -1;
 }
 
-/* Other errors count as success, because some network file systems cannot lock a folder. */
-bool dest_folder_lock(const struct dest_folder *d, bool waits)
+/* ---- The lock ---- */
+
+/* Any user who can open a file can lock it. So only the writers of the folder may. */
+static void open_to_writers(int folder, int fd)
 {
-	while (flock(d->top, waits ? LOCK_EX : LOCK_EX | LOCK_NB) != 0)
-		if (errno != EINTR)
-			return errno != EWOULDBLOCK;
-	return true;
+	struct dest_access a = {0};
+
+	if (!dest_access_like(&a, folder, "."))
+		return;
+	a.mode = 0600 | (a.mode & 0022) | (a.mode & 0022) << 1;
+	for (struct posix_acl_xattr_entry *e = a.acl.entries; e->e_tag != 0; e++) {
+		e->e_perm = htole16(le16toh(e->e_perm) & ACL_WRITE ? ACL_READ | ACL_WRITE : 0);
+		if (le16toh(e->e_tag) == ACL_OTHER)
+			break;
+	}
+	dest_access_apply(&a, fd);
 }
 
-/* Opens a folder below `top`, creating missing ones as mkdir -p does. Returns a descriptor, or -1
- * with errno. */
-static int make_folders(int top, const char *path)
+/* Opens the lock file that is there. ESTALE: it is gone. */
+static int open_lock(const struct dest_folder *d, bool takes)
 {
-	int fd = beneath_open_folder(top, path), at = top;
-	char name[NAME_MAX + 1];
+	struct stat st;
+	bool is_odd = fstatat(d->top, HIDDEN_LOCK, &st, AT_SYMLINK_NOFOLLOW) == 0 &&
+	              !S_ISREG(st.st_mode);
+
+	if (is_odd && takes && unlinkat(d->top, HIDDEN_LOCK, 0) != 0)
+		return -1;
+	int fd = is_odd ? -1
+	                : openat(d->top, HIDDEN_LOCK, O_RDWR | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
+	if (fd < 0 && (is_odd || errno == ENOENT))
+		errno = ESTALE;
+	return fd;
+}
+
+/* Only a fetch that has locked the file removes it. One that is left from a crash is replaced, so
+ * that nothing is written to a file of others. ESTALE: try again. */
+static int try_lock(struct dest_folder *d, bool takes, char holder[static DEST_HOLDER_MAX])
+{
+	char host[HOST_NAME_MAX + 1] = "";
+	int fd = takes ? openat(d->top, HIDDEN_LOCK, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0600)
+	               : -1;
+	bool is_new = fd >= 0;
+
+	if (takes && !is_new && errno != EEXIST)
+		return errno;
+	if (is_new)
+		open_to_writers(d->top, fd);
+	else if ((fd = open_lock(d, takes)) < 0)
+		return !takes ? 0 : errno == EACCES ? EWOULDBLOCK : errno;
+	/* Other errors count as success, because some file systems have no locks. */
+	bool is_held = flock(fd, LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK;
+	ssize_t len = is_held ? pread(fd, holder, DEST_HOLDER_MAX - 1, 0) : 0;
+	if (len > 0)
+		holder[len] = '\0';
+	if (is_held || !takes || !is_the_lock(d, fd) ||
+		(!is_new && unlinkat(d->top, HIDDEN_LOCK, 0) == 0)) {
+		close(fd);
+		return is_held && !is_new ? EWOULDBLOCK : takes ? ESTALE : 0;
+	}
+	d->lock = fd;
+	if (is_new && gethostname(host, sizeof(host) - 1) == 0 &&
+		dprintf(fd, "process %d of user %u on %s", (int)getpid(), geteuid(), host) > 0 &&
+		beneath_kind(fd) == BENEATH_REMOTE)
+		(void)fdatasync(fd); /* for other machines to read */
+	return 0;
+}
+
+int dest_folder_lock(struct dest_folder *d, bool takes, char holder[static DEST_HOLDER_MAX])
+{
+	int error = ESTALE;
+
+	snprintf(holder, DEST_HOLDER_MAX, "it has made " HIDDEN_LOCK);
+	takes = takes && faccessat(d->top, ".", W_OK, 0) == 0;
+	for (int i = 0; i < LOCK_TRIES && error == ESTALE; i++)
+		error = try_lock(d, takes, holder);
+	return error == ESTALE ? EWOULDBLOCK : error;
+}
+
+/* ---- Subfolders ---- */
+
+static bool is_empty(int folder)
+{
+	int fd = beneath_open_folder(folder, "."), count = 0;
+	DIR *dir = fd >= 0 ? fdopendir(fd) : NULL;
+
+	while (dir && count <= 2 && readdir(dir))
+		count++;
+	if (fd >= 0)
+		(void)(dir ? closedir(dir) : close(fd));
+	return dir && count <= 2;
+}
+
+/* Gives a new stage the rights of its folder, so that all who may update that can finish what this
+ * fetch leaves. One that is not empty is another folder, which somebody has put in its place. */
+static void share_stage(int folder, int stage)
+{
+	struct dest_access a = {0};
+
+	if (!dest_access_like(&a, folder, ".") || !is_empty(stage))
+		return;
+	/* A chmod by a user outside the group would clear set-group-ID. */
+	if (geteuid() != 0 && (a.mode & S_ISGID) && a.gid != getegid() && !group_member(a.gid))
+		return;
+	a.uid = geteuid() == 0 ? a.uid : geteuid();
+	a.mode |= 0711;
+	dest_access_apply(&a, stage);
+}
+
+/* In a sticky folder such as /tmp, another user must not get to replace our files. */
+static bool is_foreign_stage(int folder, const struct stat *stage)
+{
 	struct stat st;
 
-	if (fd >= 0)
+	return stage->st_uid != geteuid() && fstat(folder, &st) == 0 && (st.st_mode & S_ISVTX) &&
+	       stage->st_uid != st.st_uid;
+}
+
+static int open_one(int at, const char *name, bool creates)
+{
+	mode_t mode = strcmp(name, HIDDEN_STAGE_OWNER) == 0   ? 0700
+	              : strcmp(name, HIDDEN_STAGE_GROUP) == 0 ? 0750
+	                                                      : 0777;
+	bool is_stage = hidden_is_stage(name);
+	struct stat st;
+	bool is_there = fstatat(at, name, &st, AT_SYMLINK_NOFOLLOW) == 0;
+
+	if (is_there && is_stage && creates && !S_ISDIR(st.st_mode))
+		is_there = unlinkat(at, name, 0) != 0;
+	bool is_new = !is_there && creates && mkdirat(at, name, mode) == 0;
+	if (!is_there && !is_new && errno != EEXIST)
+		return -1;
+	int fd = beneath_open_folder(at, name);
+	if (fd < 0 && is_there && S_ISLNK(st.st_mode))
+		errno = ELOOP;
+	if (fd >= 0 && is_stage && (fstat(fd, &st) != 0 || is_foreign_stage(at, &st))) {
+		close(fd);
+		errno = EPERM;
+		return -1;
+	}
+	if (fd >= 0 && is_new && strcmp(name, HIDDEN_STAGE) == 0)
+		share_stage(at, fd);
+	return fd;
+}
+
+/* Opens a folder below `top`; if `creates` is set, as mkdir -p does. Returns a descriptor, or -1
+ * with errno. */
+static int open_below(int top, const char *path, bool creates)
+{
+	bool is_stage = hidden_is_stage(path);
+	int fd = is_stage ? -1 : beneath_open_folder(top, path), at = top;
+	char name[NAME_MAX + 1];
+
+	if (fd >= 0 || (!creates && !is_stage))
 		return fd;
 	for (size_t len; *path && at >= 0; path += len + (path[len] == '/'), at = fd) {
 		len = strcspn(path, "/");
 		snprintf(name, sizeof(name), "%.*s", (int)len, path);
-		bool is_there = fstatat(at, name, &st, AT_SYMLINK_NOFOLLOW) == 0;
-		fd = is_there || mkdirat(at, name, 0777) == 0 || errno == EEXIST
-		             ? beneath_open_folder(at, name)
-		             : -1;
-		int error = is_there && S_ISLNK(st.st_mode) ? ELOOP : errno;
+		fd = open_one(at, name, creates);
+		int error = errno;
 		if (at != top)
 			close(at);
 		errno = error;
@@ -81,21 +236,22 @@ static int make_folders(int top, const char *path)
 
 int dest_folder_parent(struct dest_folder *d, const char *path, bool creates, const char **name)
 {
-	const char *slash = strrchr(path, '/');
-	size_t len = slash ? (size_t)(slash - path) : 0;
-
-	*name = slash ? slash + 1 : path;
+	*name = dest_last_name(path);
 	errno = ENOENT;
-	if (!slash || d->top < 0)
+	if (*name == path || d->top < 0)
 		return d->top;
-	if (d->inner < 0 || strncmp(d->inner_name, path, len) != 0 || d->inner_name[len]) {
-		close_inner(d);
-		snprintf(d->inner_name, sizeof(d->inner_name), "%.*s", (int)len, path);
-		d->inner = creates ? make_folders(d->top, d->inner_name)
-		                   : beneath_open_folder(d->top, d->inner_name);
+	size_t len = (size_t)(*name - path) - 1;
+	struct dest_inner *in = &d->inner[hidden_is_own(path) && !hidden_is_own(*name)];
+	if (in->fd < 0 || strncmp(in->name, path, len) != 0 || in->name[len]) {
+		if (in->fd >= 0)
+			close(in->fd);
+		snprintf(in->name, sizeof(in->name), "%.*s", (int)len, path);
+		in->fd = open_below(d->top, in->name, creates);
 	}
-	return d->inner;
+	return in->fd;
 }
+
+/* ---- Files ---- */
 
 int dest_folder_create(struct dest_folder *d, const char *path, const struct dest_access *a)
 {
@@ -106,6 +262,11 @@ int dest_folder_create(struct dest_folder *d, const char *path, const struct des
 	if (folder < 0)
 		return -1;
 	int fd = openat(folder, name, flags, dest_access_first(a));
+	if (fd < 0 && errno == ENOENT) { /* somebody has removed the cached folder */
+		dest_folder_forget(d);
+		if ((folder = dest_folder_parent(d, path, true, &name)) >= 0)
+			fd = openat(folder, name, flags, dest_access_first(a));
+	}
 	if (fd < 0 && errno == EEXIST && unlinkat(folder, name, 0) == 0)
 		fd = openat(folder, name, flags, dest_access_first(a));
 	return fd;
@@ -135,6 +296,6 @@ int dest_folder_remove(struct dest_folder *d, const char *path)
 		return 0;
 	if (errno != EISDIR || unlinkat(folder, name, AT_REMOVEDIR) != 0)
 		return errno;
-	close_inner(d); /* it may be the folder that is gone */
+	dest_folder_forget(d);
 	return 0;
 }

@@ -21,7 +21,8 @@
 
 void fetch_observe(struct fetch *f, const struct transfer *t, const char *file)
 {
-	if (passing_step(&f->passing, &f->download, file)) {
+	/* A list is closed to dht share on purpose, until it is known not to be private. */
+	if (!f->wants && passing_step(&f->passing, &f->download, file)) {
 		f->progress(f->arg, NULL);
 		console_note(
 			&f->session->console, "this machine passes nothing on: %s", f->passing.why);
@@ -51,12 +52,12 @@ static void on_note(void *arg, const char *line)
 	console_note(&fe->session->console, "%s", line);
 }
 
-static int nobody_fault(const struct download *d, struct fault *f)
+int fetch_nobody_fault(
+	const struct lookup_answer *a, const uint8_t sha256[static 32], struct fault *f)
 {
-	const struct lookup_answer *a = &d->answer;
 	char hash[65], text[PEER_ERROR_TEXT_MAX];
 
-	hex_encode(d->verify.sha256, 32, hash);
+	hex_encode(sha256, 32, hash);
 	if (a->named == 0)
 		return fault_set(f, EXIT_NOT_FOUND, "nobody", NULL, "nobody has %s", hash);
 	if (a->outside == a->named)
@@ -80,7 +81,7 @@ static int complete(struct fetch *fe, const char *name)
 	switch (download_run(d)) {
 	case DOWNLOAD_DONE: return 0;
 	case DOWNLOAD_NO_DIRECTORY: return connect_fault(fe->session, fe->unanswered = d->error);
-	case DOWNLOAD_NO_PROVIDER: return nobody_fault(d, f);
+	case DOWNLOAD_NO_PROVIDER: return fetch_nobody_fault(&d->answer, d->verify.sha256, f);
 	case DOWNLOAD_NO_ROOM:
 		return fault_set(f, EXIT_FAILED, "file", NULL, "cannot write %s: %s: %s", name,
 			strerror(ENOSPC), d->failure);
@@ -95,16 +96,52 @@ static int complete(struct fetch *fe, const char *name)
 	}
 }
 
-/* Whether the file already exists with the right hash. */
-static bool is_there(const char *path, const struct dht_hash *hash)
+int fetch_hash(struct fetch *f, int fd, const struct stat *st, const struct dest_reading *reading,
+	uint8_t sha256[static 32], struct stamp *stamp)
 {
-	int fd = open(path, O_RDONLY | O_CLOEXEC);
-	struct dht_hash found;
-	bool same;
+	const struct user_cache_key key = user_cache_key(fd, st);
+	struct stat after;
+
+	if (stamp && key.may_keep)
+		*stamp = stamp_of(st, 0);
+	if (!f->verifies && user_cache_find(&f->cache, &key, sha256))
+		return 0;
+	int error = dest_hash(fd, reading, sha256);
+	if (error == 0 && key.may_keep && fstat(fd, &after) == 0) {
+		const struct stamp old = stamp_of(st, 0), now = stamp_of(&after, 0);
+		if (stamp_equal(&old, &now))
+			user_cache_keep(&f->cache, &key, sha256);
+	}
+	return error;
+}
+
+void fetch_remember(struct fetch *f, int folder, const char *path, const struct stamp *stamp,
+	const uint8_t sha256[static 32], bool is_new)
+{
+	struct stat st;
+	int fd = stamp_is_set(stamp) ? beneath_open_file(folder, path, &st) : -1;
+
+	if (fd < 0)
+		return;
+	const struct stamp now = stamp_of(&st, 0);
+	struct user_cache_key key = user_cache_key(fd, &st);
+	key.may_keep = key.may_keep || (key.may_find && is_new && user_cache_settle(&st.st_ctim));
+	if (stamp_same_contents(stamp, &now))
+		user_cache_keep(&f->cache, &key, sha256);
+	close(fd);
+}
+
+/* Whether the file already exists with the right hash. */
+static bool is_there(struct fetch *fe, const struct dest *p, const struct dht_hash *hash)
+{
+	uint8_t found[32];
+	struct stat st;
+	int fd = p->is_staged ? -1 : beneath_open_file(p->folder, dest_last_name(p->path), &st);
 
 	if (fd < 0)
 		return false;
-	same = dht_hash_fd(fd, &found) == 0 && memcmp(found.bytes, hash->bytes, hash->len) == 0;
+	bool same = fetch_hash(fe, fd, &st, &(struct dest_reading){0}, found, NULL) == 0 &&
+	            memcmp(found, hash->bytes, sizeof(found)) == 0;
 	close(fd);
 	return same;
 }
@@ -147,11 +184,13 @@ static int fetch_into(struct fetch *fe, struct dest *p, const struct dht_hash *h
 	struct verify *v = &fe->download.verify;
 	struct partial file;
 	struct stat st;
+	char link[32];
 
 	if (fstat(p->fd, &st) != 0)
 		return fault_set(f, EXIT_FAILED, "file", NULL, "cannot read %s: %s", p->part,
 			strerror(errno));
-	int watch = inotify_add_watch(fe->watcher, p->part, IN_CLOSE_WRITE), status;
+	snprintf(link, sizeof(link), "/proc/self/fd/%d", p->fd);
+	int watch = inotify_add_watch(fe->watcher, link, IN_CLOSE_WRITE), status;
 	partial_init(&file, p->fd, (uint64_t)st.st_size);
 	if (verify_init(v, &file, &owner, hash->bytes)) {
 		fe->download.outlet = agent_client_outlet(&agent);
@@ -162,8 +201,10 @@ static int fetch_into(struct fetch *fe, struct dest *p, const struct dht_hash *h
 		status = fault_set(f, EXIT_FAILED, "memory", NULL, "out of memory");
 	}
 	/* Without the watch, a write of another process could have gone unnoticed. */
-	if (status == 0 && watch >= 0 && is_untouched(fe, p->fd, &st))
+	if (status == 0 && watch >= 0 && is_untouched(fe, p->fd, &st)) {
+		fe->stamp = user_cache_stamp(&st);
 		agent_client_vouch(&agent, &st, pieces_table(v->pieces));
+	}
 	(void)inotify_rm_watch(fe->watcher, watch);
 	(void)was_touched(fe); /* the events so far are not about the next file */
 	agent_client_close(&agent);
@@ -183,23 +224,28 @@ static void on_copying(void *arg, uint64_t done, uint64_t total)
 static int fill(struct fetch *fe, struct dest *p, const struct dht_hash *hash, int source)
 {
 	const struct dest_reading reading = {on_copying, fe};
+	uint8_t found[32];
+	struct stat st;
 
-	if (source >= 0) {
+	/* A copy overwrites what has been downloaded, so its source has to prove itself first. */
+	if (source >= 0 && (lseek(p->fd, 0, SEEK_END) == 0 ||
+				   (dest_hash(source, &reading, found) == 0 &&
+					   memcmp(found, hash->bytes, sizeof(found)) == 0))) {
 		fe->is_reused = dest_copy(source, p->fd, hash->bytes, &reading) == 0;
 		fe->progress(fe->arg, NULL);
 	}
+	if (fe->is_reused && fstat(p->fd, &st) == 0)
+		fe->stamp = user_cache_stamp(&st);
 	return fe->is_reused ? dest_finish(p, &fe->session->console.fault)
 	                     : fetch_into(fe, p, hash);
 }
 
 /* Opens the partial file and fills it. Waits while another process has that file. */
-static void open_and_fill(struct fetch *fe, const char *to, const struct dht_hash *hash, int source)
+static void open_and_fill(struct fetch *fe, const struct dht_hash *hash, int source)
 {
 	struct console *c = &fe->session->console;
 	struct dest *p = &fe->dest;
-	char text[HASH_TEXT_MAX];
 
-	dht_hash_format(hash, text);
 	for (bool told = source >= 0; dest_open(p, &c->fault) == 0; told = true) {
 		if (!p->is_busy) {
 			fill(fe, p, hash, source);
@@ -208,7 +254,7 @@ static void open_and_fill(struct fetch *fe, const char *to, const struct dht_has
 		if (!told)
 			console_note(c, "%s" IN_USE, p->part);
 		dest_wait(p);
-		if (dest_find(p, to, text, &c->fault) != 0 || is_there(p->path, hash))
+		if (is_there(fe, p, hash))
 			return;
 	}
 }
@@ -222,7 +268,7 @@ static int provide(struct fetch *fe, struct dest *p, const char *to, const struc
 	bool has_waited = false;
 
 	dht_hash_format(hash, text);
-	if (dest_find(p, to, text, f) != 0 || is_there(p->path, hash))
+	if ((!p->is_found && dest_find(p, to, text, f) != 0) || is_there(fe, p, hash))
 		return f->status;
 	reuse_init(&reuse, fe->session, p->path, fe->rate);
 	/* A copy cannot be cancelled. */
@@ -235,12 +281,15 @@ static int provide(struct fetch *fe, struct dest *p, const char *to, const struc
 						     "the same file: waiting");
 		has_waited = source >= 0;
 	}
-	if (!has_waited || !is_there(p->path, hash))
-		open_and_fill(fe, to, hash, source);
+	if (!has_waited || !is_there(fe, p, hash))
+		open_and_fill(fe, hash, source);
 	if (source >= 0)
 		close(source);
 	if (f->status == 0)
-		reuse_release(&reuse, p->path);
+		reuse_release(&reuse, p->folder, dest_last_name(p->path));
+	if (f->status == 0 && !p->is_staged)
+		fetch_remember(
+			fe, p->folder, dest_last_name(p->path), &fe->stamp, hash->bytes, true);
 	reuse_fini(&reuse);
 	return f->status;
 }
@@ -250,6 +299,7 @@ int fetch_file(
 {
 	f->download.verify = (struct verify){0};
 	f->is_reused = false;
+	f->stamp = (struct stamp){0};
 	f->download.url = url;
 	int status = provide(f, &f->dest, to, hash);
 	if (status != 0)
@@ -299,6 +349,8 @@ void fetch_fini(struct fetch *f)
 {
 	if (f->watcher > 0)
 		close(f->watcher);
+	dest_close(&f->dest);
+	user_cache_fini(&f->cache);
 	reporter_free(f->reporter);
 	passing_fini(&f->passing);
 	download_fini(&f->download);

@@ -19,6 +19,7 @@
 #include "share/fetch/passing.h"
 #include "share/fetch/reporter.h"
 #include "share/peers/neighbours.h"
+#include "tools/dht/user_cache.h"
 
 struct session;
 
@@ -41,6 +42,7 @@ struct fetch {
 	bool (*wants)(void *arg, const struct fetch_progress *p);
 	void *arg;
 	uint64_t rate; /* the limit of --limit-rate, in bytes per second; 0: none */
+	bool verifies; /* do not believe the hash cache */
 
 	struct download download; /* download.verify records where the last file came from */
 	const struct neighbours *near;
@@ -49,7 +51,10 @@ struct fetch {
 	struct dest dest; /* the paths of the last file */
 	int watcher;      /* inotify, for writes of others to the partial file; or -1 */
 	bool is_reused;   /* the last file was copied from this machine (reuse.h) */
-	int unanswered;   /* the enum dht_error of a failed lookup, or 0 */
+	struct stamp
+		stamp; /* of the last file when it was verified; zeros: others may have written */
+	struct user_cache cache;
+	int unanswered; /* the enum dht_error of a failed lookup, or 0 */
 };
 
 /* Starts the lookup thread. Returns 0, or the exit status of the error. Call fetch_fini() either
@@ -65,9 +70,24 @@ int fetch_connect(struct fetch *f);
  * itself. t may be NULL. file: one that dht share should be passing on. */
 void fetch_observe(struct fetch *f, const struct transfer *t, const char *file);
 
+/* Says in *f why a lookup has found no provider, and returns the exit status. */
+int fetch_nobody_fault(
+	const struct lookup_answer *a, const uint8_t sha256[static 32], struct fault *f);
+
+/* Hashes an open file with the stat *st, or takes its hash from the cache. Sets *stamp, which may
+ * be NULL, if any later write would change it. Returns 0 or an errno. */
+int fetch_hash(struct fetch *f, int fd, const struct stat *st, const struct dest_reading *reading,
+	uint8_t sha256[static 32], struct stamp *stamp);
+
+/* Puts a file into the hash cache, if it still has the stamp with which it was verified. is_new:
+ * this command has made it, so nobody has had time to map it. */
+void fetch_remember(struct fetch *f, int folder, const char *path, const struct stamp *stamp,
+	const uint8_t sha256[static 32], bool is_new);
+
 /* Fetches one file, unless it is already there with the right hash. hash: a SHA-256. to: as for
- * dest_find(). url: the fallback if no neighbour has the file, or NULL. Returns 0, or the exit
- * status of the error, which is stored in the session. */
+ * dest_find(), and unused while f->dest is open, as it stays until the caller's dest_close(). url:
+ * the fallback if no neighbour has the file, or NULL. Returns 0, or the exit status of the error,
+ * which is stored in the session. */
 int fetch_file(
 	struct fetch *f, const struct dht_hash *hash, const char *to, const struct origin_url *url);
 

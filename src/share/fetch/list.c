@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 #include <errno.h>
+#include <poll.h>
 #include <signal.h>
 #include <stdarg.h>
 #include <stdlib.h>
@@ -9,9 +10,12 @@
 
 #include "base/exitcode.h"
 #include "share/fetch/list_impl.h"
+#include "sys/clock.h"
 #include "sys/text_json.h"
 #include "tools/common/text.h"
 #include "tools/dht/session.h"
+
+#define LOCK_POLL_MS 100
 
 /* ---- Progress and messages ---- */
 
@@ -133,7 +137,9 @@ void list_write_failed(struct release *r, struct item *it, int error)
 
 	fault_set(error == ENOSPC || error == EDQUOT ? r->fault : &f, EXIT_FAILED, "file",
 		is_in_the_way ? "move away what dht has not written, or what was changed since"
-			      : NULL,
+		: it->change == ITEM_MODE && error == EPERM
+			? "the list has it private: fetch into a folder of your own"
+			: NULL,
 		"cannot write %s/%s: %s", r->target.path, it->entry->name,
 		error == ELOOP       ? "a symbolic link is in the way"
 		: error == ENOTDIR   ? "a file is in the way"
@@ -198,7 +204,7 @@ static json_t *tell_missing(const struct release *r)
 static int show_result(struct release *r)
 {
 	struct console *c = &r->session->console;
-	char bytes[TEXT_DURATION_MAX], reused[TEXT_DURATION_MAX], more[100] = "";
+	char bytes[TEXT_DURATION_MAX], reused[TEXT_DURATION_MAX], more[160] = "";
 	size_t there = 0, fetched = 0, changed = r->deleted, missing = count_missing(r);
 
 	for (const struct item *it = r->items; it < r->items + r->count; it++) {
@@ -217,15 +223,21 @@ static int show_result(struct release *r)
 	int len = r->reused > 0 ? snprintf(more, sizeof(more), ", %s from this machine", reused)
 	                        : 0;
 	if (r->deleted > 0)
-		snprintf(more + len, sizeof(more) - (size_t)len, ", %zu deleted", r->deleted);
+		len += snprintf(
+			more + len, sizeof(more) - (size_t)len, ", %zu deleted", r->deleted);
+	if (r->modes_changed > 0)
+		snprintf(more + len, sizeof(more) - (size_t)len, ", %zu mode%s changed",
+			r->modes_changed, r->modes_changed > 1 ? "s" : "");
 	if (!console_json(c))
 		console_line(c, "%s has %zu of %zu files: %zu new, %s downloaded%s",
 			r->conf->folder, there, r->files, fetched, bytes, more);
 	return render_document(c,
-		json_pack("{s:I, s:I, s:I, s:o, s:b, s:I, s:I, s:I}", "files", (json_int_t)r->files,
-			"new", (json_int_t)fetched, "bytes", (json_int_t)r->bytes, "missing", list,
-			"changed", changed > 0, "reusedBytes", (json_int_t)r->reused, "deleted",
-			(json_int_t)r->deleted, "leftOver", (json_int_t)leftovers),
+		json_pack("{s:I, s:I, s:I, s:o, s:b, s:I, s:I, s:I, s:I}", "files",
+			(json_int_t)r->files, "new", (json_int_t)fetched, "bytes",
+			(json_int_t)r->bytes, "missing", list, "changed", changed > 0,
+			"reusedBytes", (json_int_t)r->reused, "deleted", (json_int_t)r->deleted,
+			"leftOver", (json_int_t)leftovers, "modesChanged",
+			(json_int_t)r->modes_changed),
 		missing > 0 ? EXIT_PARTIAL : EXIT_DONE);
 }
 
@@ -270,6 +282,8 @@ static int show_differences(struct release *r)
 	} else {
 		leftovers = list_tell_leftovers(r);
 	}
+	if (r->conf->verifies)
+		list_tell_extras(r);
 	json_t *missing = tell_missing(r);
 	text_bytes(total, bytes);
 	text_bytes(r->space, space);
@@ -290,17 +304,41 @@ static int show_differences(struct release *r)
 
 /* ---- The steps ---- */
 
+/* Waits for the lock; with --wait, no longer than that allows. */
+static int lock_folder(struct release *r)
+{
+	uint64_t end_ms = clock_ms() + r->await.left_ms;
+	char holder[DEST_HOLDER_MAX];
+	int error;
+
+	for (bool was_told = false;
+		(error = dest_folder_lock(&r->target, !r->conf->is_dry, holder)) == EWOULDBLOCK;
+		was_told = true) {
+		text_clean(holder, true);
+		if (r->conf->wait_ms > 0 && clock_left_ms(end_ms) == 0)
+			return fault_set(r->fault, EXIT_FAILED, "busy", NULL,
+				"%s is still in use by another dht fetch (%s)", r->conf->folder,
+				holder);
+		if (!was_told) {
+			list_note(r, "%s is in use by another dht fetch (%s): waiting",
+				r->conf->folder, holder);
+			reporter_wait(r->fetch.reporter, "another dht fetch has the folder");
+		}
+		poll(NULL, 0, LOCK_POLL_MS);
+		uint64_t now_ms = clock_ms();
+		r->await.left_ms = end_ms > now_ms ? end_ms - now_ms : 0;
+	}
+	list_note_stage(r, HIDDEN_STAGE "/");
+	return error ? list_folder_fault(r, error) : 0;
+}
+
 static int open_folder(struct release *r)
 {
 	int error = dest_folder_open(&r->target, r->conf->folder, !r->conf->is_dry);
 
 	if (error != 0)
 		return error == ENOENT && r->conf->is_dry ? 0 : list_folder_fault(r, error);
-	if (!dest_folder_lock(&r->target, false)) {
-		list_note(r, "%s is in use by another dht fetch: waiting", r->conf->folder);
-		dest_folder_lock(&r->target, true);
-	}
-	return 0;
+	return lock_folder(r);
 }
 
 /* Stages or places every file that can be had. */
@@ -327,37 +365,57 @@ static void gather(struct release *r)
 		list_load(r);
 }
 
-static int sync_folder(struct release *r)
+static int sync_disks(struct release *r)
 {
-	return syncfs(r->target.top) == 0 ? 0 : list_folder_fault(r, errno);
+	if (r->disk_count == LIST_DISKS)
+		sync();
+	for (size_t i = 0; i < r->disk_count; i++)
+		if (syncfs(r->disks[i].folder) != 0)
+			return list_folder_fault(r, errno);
+	return 0;
 }
 
-/* Turns the folder into the release. A signal to stop has to wait: it would leave a mix of two. */
+/* Whether an update has all its files, on the disk and unchanged. Gets those again that are not. */
+static bool is_ready(struct release *r)
+{
+	while (r->fault->status == 0 && count_missing(r) == 0) {
+		if (r->arrived == 0 || (sync_disks(r) == 0 && list_check_before(r)))
+			return list_own_begin(r) == 0;
+		list_reuse_all(r);
+		if (r->fault->status == 0 && count_missing(r) == 0)
+			list_load(r);
+	}
+	return false;
+}
+
+/* Turns the folder into the release. A signal to stop is blocked from now on: it would leave a mix
+ * of two. */
 static void switch_over(struct release *r)
 {
-	sigset_t stops, before;
-	bool is_changed = false;
+	sigset_t stops;
+	bool is_changed = r->is_saved && !r->own_name;
 
-	if (r->is_staging && ((r->arrived > 0 && sync_folder(r) != 0) || list_own_begin(r) != 0))
-		return;
 	sigemptyset(&stops);
 	sigaddset(&stops, SIGINT);
 	sigaddset(&stops, SIGTERM);
 	sigaddset(&stops, SIGHUP);
-	pthread_sigmask(SIG_BLOCK, &stops, &before);
+	pthread_sigmask(SIG_BLOCK, &stops, NULL);
 	list_commit(r);
 	bool is_whole = r->fault->status == 0 && count_missing(r) == 0;
 	if (is_whole)
 		list_delete_partial(r, true);
-	if (is_whole && r->conf->deletes)
+	if (is_whole && r->conf->deletes) {
+		list_remove_stages(r);
 		list_delete(r);
+	}
 	for (const struct item *it = r->items; it < r->items + r->count; it++)
 		is_changed = is_changed || it->is_changed;
-	if (is_changed || r->deleted > 0)
-		sync_folder(r);
-	if (is_whole && r->fault->status == 0)
+	if (is_changed || r->deleted > 0) {
+		sync_disks(r);
+		list_check_after(r);
+	}
+	if (r->fault->status == 0 && count_missing(r) == 0)
 		list_own_finish(r);
-	pthread_sigmask(SIG_SETMASK, &before, NULL);
 }
 
 static int run_release(struct release *r)
@@ -385,11 +443,13 @@ static int run_release(struct release *r)
 	if (r->conf->deletes)
 		list_delete_partial(r, false);
 	list_plan_space(r);
+	if (r->is_refused)
+		return r->fault->status ? r->fault->status : show_result(r);
 	if (r->fault->status == 0)
 		gather(r);
-	if (r->fault->status == 0 && (!r->is_staging || count_missing(r) == 0))
+	if (r->fault->status == 0 && (!r->is_staging || is_ready(r)))
 		switch_over(r);
-	reuse_release(&r->reuse, r->target.path);
+	reuse_release(&r->reuse, r->target.top, ".");
 	list_remember(r);
 	list_wipe(r);
 	return r->fault->status ? r->fault->status : show_result(r);
@@ -412,7 +472,10 @@ static void report_end(struct release *r)
 
 static void release_free(struct release *r)
 {
-	list_own_fini(r);
+	for (size_t i = 0; i < r->disk_count; i++)
+		close(r->disks[i].folder);
+	if (r->utf8)
+		freelocale(r->utf8);
 	for (size_t i = 0; i < r->count; i++) {
 		free(r->items[i].why);
 		free(r->items[i].source);
@@ -425,9 +488,9 @@ static void release_free(struct release *r)
 	sums_free(&r->former);
 	sums_free(&r->opened);
 	sums_free(&r->partial);
-	user_cache_fini(&r->cache);
+	sums_free(&r->stages);
+	free(r->folded);
 	reuse_fini(&r->reuse);
-	dest_folder_close(&r->target);
 	fetch_fini(&r->fetch);
 	free(r);
 }
@@ -435,22 +498,34 @@ static void release_free(struct release *r)
 int list_fetch(struct session *s, const struct list_conf *conf)
 {
 	struct release *r = calloc(1, sizeof(*r));
+	sigset_t blocked;
 
 	if (!r)
 		return fault_set(&s->console.fault, EXIT_FAILED, "memory", NULL, "out of memory");
 	r->conf = conf;
 	r->session = s;
 	r->fault = &s->console.fault;
-	r->fetch = (struct fetch){
-		.session = s, .progress = on_progress, .arg = r, .rate = conf->rate};
+	r->fetch = (struct fetch){.session = s,
+		.progress = on_progress,
+		.arg = r,
+		.rate = conf->rate,
+		.verifies = conf->verifies};
 	r->await = (struct fetch_wait){.fetch = &r->fetch, .left_ms = conf->wait_ms};
-	r->target.top = r->target.inner = r->reuse.share = r->reuse.claim = -1;
+	r->target = r->temp = DEST_FOLDER_CLOSED;
+	r->own_fd = r->reuse.share = r->reuse.claim = -1;
 	r->differences = json_array();
 	r->umask = umask(0077);
 	umask(r->umask);
 	progress_start(&r->reading, "");
+	pthread_sigmask(SIG_BLOCK, NULL, &blocked);
 	int status = run_release(r);
 	list_wipe(r);
+	list_own_fini(r);
+	list_remove_stages(r);
+	/* The next fetch may begin now, and has to find what this one has read in the cache. */
+	user_cache_fini(&r->fetch.cache);
+	dest_folder_close(&r->target);
+	pthread_sigmask(SIG_SETMASK, &blocked, NULL);
 	report_end(r);
 	release_free(r);
 	return status;

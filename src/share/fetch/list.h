@@ -3,16 +3,21 @@
  * list: `dht fetch --list`. Makes a folder what a list (tools/dht/sums.h) says.
  *
  *     list_own.c     gets the list, and reads the folder's former lists
- *     list_plan.c    compares each entry with the folder, and the total with the free space
+ *     list_plan.c    compares each entry with the folder
+ *     list_space.c   compares the total with the free space
  *     list_reuse.c   copies the missing files that this machine has
  *     list_load.c    downloads the others
  *     list_stage.c   keeps what has arrived, and then gives it its names
+ *     list_check.c   checks the files before that, and the names afterwards
  *     list_former.c  removes what only former releases had
  *     list_own.c     saves the list
  *
- * An update is a fetch that replaces something, or goes into a folder with another list. It stages
- * each file as HASH.new.part, and changes no name until all are there. Any other fetch names each
- * file as it arrives, and so does an update for which the disk has no room otherwise.
+ * Each file arrives in a hidden folder, a stage (folder/hidden.h). An update is a fetch that
+ * replaces something, or goes into a folder with another list. It changes no name until all files
+ * are staged. Any other fetch names each file as it arrives, and so does an update in place.
+ *
+ * The folder may belong to another user, who may change it at any time. So all work goes through
+ * the descriptor of the folder (dest.h), and only files that the fetch has made are written to.
  *
  * All machines fetch the large files in the same order, so that they form a line for each file
  * (line/rules.h). Each machine starts the small files at a different point of the list, so that
@@ -27,6 +32,12 @@ struct dht_hash;
 struct origin_url;
 struct session;
 
+enum list_in_place {
+	LIST_IN_PLACE_AUTO, /* if the new files fit only in place of the old ones */
+	LIST_IN_PLACE_NEVER,
+	LIST_IN_PLACE_ALWAYS,
+};
+
 struct list_conf {
 	const char *list;             /* the list's path, or "-" for standard input */
 	const struct dht_hash *hash;  /* fetch the list by this hash instead; or NULL */
@@ -35,9 +46,10 @@ struct list_conf {
 	const struct neighbours *near;
 	uint64_t wait_ms; /* see wait.h */
 	uint64_t rate;    /* bytes per second; 0: no limit */
-	bool deletes;     /* remove what only the folder's former lists name */
-	bool is_dry;      /* change nothing, and print the differences */
-	bool verifies;    /* do not believe the hash cache */
+	enum list_in_place in_place;
+	bool deletes;  /* remove what only the folder's former lists name */
+	bool is_dry;   /* change nothing, and print the differences */
+	bool verifies; /* do not believe the hash cache */
 };
 
 /* Fetches the list's files, and prints the result. Returns the exit status. */

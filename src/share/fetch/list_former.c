@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /* What earlier fetches have left in the folder. Only this file removes anything but dht's own
  * temporary files, and only what a former list names and nobody has changed. */
-#include <ctype.h>
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/file.h>
 #include <unistd.h>
@@ -70,8 +70,11 @@ bool list_walk(
 
 bool list_is_partial(const char *path, uint8_t sha256[static 32])
 {
-	const char *slash = strrchr(path, '/'), *name = slash ? slash + 1 : path;
+	const char *name = dest_last_name(path);
 
+	memset(sha256, 0, 32);
+	if (strcmp(name, HIDDEN_TEMP) == 0)
+		return true;
 	if (!sums_is_part(name) || hex_decode(name, 64, sha256, 32) != 32)
 		return false;
 	const char *word = name + 65;
@@ -99,18 +102,15 @@ enum sums_access list_former_access(const struct release *r, const char *name)
 static bool matches_former(struct release *r, const struct sums_entry *first)
 {
 	const char *path = first->name, *name;
-	char target[PATH_MAX];
 	uint8_t sha256[32];
 	struct stat st;
 	bool is_hashed = false, is_same = false;
 	int fd = beneath_open_file(r->target.top, path, &st);
 	int folder = fd < 0 ? dest_folder_parent(&r->target, path, false, &name) : -1;
-	ssize_t len = folder >= 0 ? readlinkat(folder, name, target, sizeof(target)) : -1;
 
 	for (const struct sums_entry *e = first; is_named(r, e, path) && !is_same; e++) {
 		if (e->kind == SUMS_LINK)
-			is_same = len == (ssize_t)strlen(e->target) &&
-			          memcmp(target, e->target, (size_t)len) == 0;
+			is_same = folder >= 0 && list_is_link_to(folder, name, e->target);
 		if (fd < 0 || !sums_is_file(e) ||
 			(e->size != SUMS_NO_SIZE && e->size != (uint64_t)st.st_size))
 			continue;
@@ -136,8 +136,7 @@ static bool is_unchanged(struct release *r, const char *path, bool is_fresh)
 	return *verdict == VERDICT_UNCHANGED;
 }
 
-/* Whether a partial file is there, and no fetch is writing it. */
-static bool is_stale(const struct release *r, const char *path)
+bool list_is_stale(const struct release *r, const char *path)
 {
 	struct stat st;
 	int fd = beneath_open_file(r->target.top, path, &st);
@@ -163,7 +162,8 @@ static bool clear_one(struct release *r, const char *path, unsigned char type, v
 
 	if (type == DT_DIR || c->error != 0)
 		return c->error == 0;
-	if (list_is_partial(path, sha256) ? !is_stale(r, path) : !is_unchanged(r, path, c->removes))
+	if (list_is_partial(path, sha256) ? !list_is_stale(r, path)
+					  : !is_unchanged(r, path, c->removes))
 		c->error = ENOTEMPTY;
 	else if (c->removes && (c->error = dest_folder_remove(&r->target, path)) == 0)
 		r->deleted++;
@@ -211,9 +211,10 @@ int list_clear(struct release *r, const char *path)
 
 /* ---- Leftovers ---- */
 
-static bool is_listed(const struct release *r, const char *name)
+static bool is_listed(struct release *r, const char *name)
 {
-	return sums_find(&r->sums, name) || sums_has_below(&r->sums, name);
+	return sums_find(&r->sums, name) || sums_has_below(&r->sums, name) ||
+	       list_has_alias(r, name);
 }
 
 static bool count_entry(struct release *r, const char *path, unsigned char type, void *count)
@@ -223,34 +224,12 @@ static bool count_entry(struct release *r, const char *path, unsigned char type,
 	return false;
 }
 
-/* Whether the list has this name in another case, on a file system that ignores case. */
-static bool is_listed_in_other_case(const struct release *r, const char *name, ino_t inode)
-{
-	char other[PATH_MAX];
-	struct stat st;
-	size_t len = 0;
-
-	for (; name[len]; len++) {
-		int c = (unsigned char)name[len];
-		other[len] = (char)(islower(c) ? toupper(c) : tolower(c));
-	}
-	other[len] = '\0';
-	if (strcmp(other, name) == 0 || beneath_stat(r->target.top, other, &st) != 0 ||
-		st.st_ino != inode)
-		return false;
-	for (size_t i = 0; i < r->sums.count; i++)
-		if (strcasecmp(r->sums.entries[i].name, name) == 0)
-			return true;
-	return false;
-}
-
 bool list_is_leftover(struct release *r, const struct sums_entry *e)
 {
 	size_t inside = 0;
 	struct stat st;
 
-	if (is_listed(r, e->name) || beneath_stat(r->target.top, e->name, &st) != 0 ||
-		is_listed_in_other_case(r, e->name, st.st_ino))
+	if (is_listed(r, e->name) || beneath_stat(r->target.top, e->name, &st) != 0)
 		return false;
 	if (e->kind != SUMS_FOLDER)
 		return e->kind == SUMS_LINK ? S_ISLNK(st.st_mode) : S_ISREG(st.st_mode);
@@ -276,9 +255,8 @@ uint64_t list_leftover_bytes(struct release *r, const struct list_disk *disk)
 		const struct sums_entry *e = &r->former.entries[i];
 		if (sums_is_file(e) && is_first_leftover(r, e) &&
 			beneath_stat(r->target.top, e->name, &st) == 0 &&
-			st.st_dev == disk->device && st.st_nlink == 1 &&
-			is_unchanged(r, e->name, false))
-			bytes += (uint64_t)st.st_blocks * 512;
+			st.st_dev == disk->device && is_unchanged(r, e->name, false))
+			bytes += list_freed_by(r, e->name);
 	}
 	return bytes;
 }
@@ -306,6 +284,9 @@ static void delete_one(struct release *r, const char *path)
 		list_differs(r, "delete", path);
 		return;
 	}
+	const char *name;
+	(void)list_find_disk(
+		r, dest_folder_parent(&r->target, path, false, &name)); /* to flush it */
 	int error = dest_folder_remove(&r->target, path);
 	if (error == 0)
 		r->deleted++;
@@ -338,32 +319,72 @@ void list_delete_early(struct release *r)
 {
 	char staged[LIST_PATH_MAX];
 
-	r->is_staging = true; /* list_resume() looks where an update stages */
 	for (struct item *first = r->items; first < r->items + r->count; first++) {
 		struct item *it = first->source ? list_first_wanted(first) : NULL;
 		if (!it || is_listed(r, first->source) || !is_unchanged(r, first->source, false))
 			continue;
-		list_staged_path(r, it, staged);
-		if (dest_folder_rename(&r->target, first->source, staged) == 0)
-			list_resume(r, it);
+		list_staged_path(it, staged);
+		if (dest_folder_rename(&r->target, first->source, staged) != 0)
+			continue;
+		list_resume(r, it);
+		/* If it cannot be taken as it is, it is copied from there. */
+		free(first->source);
+		first->source = strdup(staged);
 	}
-	r->is_staging = false;
 	list_delete(r);
 }
 
-void list_delete_partial(struct release *r, bool listed)
+/* Whether no fetch can use this partial file once the folder has the list. Only the partial files
+ * of other releases are worth keeping. */
+static bool is_spent(const struct release *r, const struct sums_entry *e)
+{
+	const char *name = dest_last_name(e->name);
+	uint8_t key[32];
+
+	line_release_key(r->own_sha256, key);
+	return list_find_hash(r, e->sha256) || memcmp(e->sha256, r->own_sha256, 32) == 0 ||
+	       memcmp(e->sha256, key, 32) == 0 || strstr(name, ".list.") ||
+	       strcmp(name, HIDDEN_TEMP) == 0;
+}
+
+void list_delete_partial(struct release *r, bool spent)
 {
 	for (size_t i = 0; i < r->partial.count; i++) {
 		const struct sums_entry *e = &r->partial.entries[i];
-		if ((list_find_hash(r, e->sha256) != NULL) != listed || !is_stale(r, e->name))
+		if (is_spent(r, e) != spent || !list_is_stale(r, e->name))
 			continue;
-		if (listed)
+		if (spent)
 			(void)dest_folder_remove(&r->target, e->name);
 		else
 			delete_one(r, e->name);
 		if (r->conf->deletes)
 			prune(r, e->name);
 	}
+}
+
+static bool tell_extra(struct release *r, const char *path, unsigned char type, void *arg)
+{
+	const struct sums_entry *old = sums_find(&r->former, path);
+	uint8_t sha256[32];
+
+	(void)arg;
+	if (hidden_is_own(path) || strcmp(path, "lost+found") == 0)
+		return false;
+	if (type == DT_DIR || is_listed(r, path) || list_is_partial(path, sha256) ||
+		(old && is_unchanged(r, path, false)) || list_own_may_replace(r, path))
+		return true;
+	if (r->conf->deletes)
+		list_differs(r, "extra", path);
+	else
+		list_note(r, "%s/%s is in no list", r->conf->folder, path);
+	return true;
+}
+
+void list_tell_extras(struct release *r)
+{
+	if (r->target.top >= 0 && !list_walk(r, "", tell_extra, NULL, NULL))
+		list_note(r, "not all folders in %s can be read: they may have further files",
+			r->conf->folder);
 }
 
 size_t list_tell_leftovers(struct release *r)
@@ -376,7 +397,7 @@ size_t list_tell_leftovers(struct release *r)
 		const struct sums_entry *e = is_former ? &r->former.entries[i]
 		                                       : &r->partial.entries[i - r->former.count];
 		if (is_former ? !is_first_leftover(r, e)
-			      : list_find_hash(r, e->sha256) || !is_stale(r, e->name))
+			      : is_spent(r, e) || !list_is_stale(r, e->name))
 			continue;
 		if (count++ < NAMES_TOLD)
 			len += (size_t)snprintf(names + len, sizeof(names) - len, "%s%.200s",

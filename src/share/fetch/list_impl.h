@@ -4,6 +4,8 @@
 #ifndef DHT_SHARE_FETCH_LIST_IMPL_H
 #define DHT_SHARE_FETCH_LIST_IMPL_H
 
+#include <locale.h>
+
 #include "share/fetch/agent_client.h"
 #include "share/fetch/list.h"
 #include "share/fetch/progress.h"
@@ -11,7 +13,6 @@
 #include "share/fetch/small_files.h"
 #include "share/fetch/wait.h"
 #include "tools/dht/sums.h"
-#include "tools/dht/user_cache.h"
 
 #define LIST_PATH_MAX (PATH_MAX + 100) /* a folder of the list, and a staged file's name */
 
@@ -38,29 +39,34 @@ struct item {
 	enum item_change change;
 	enum item_state state;
 	bool is_changed; /* this fetch has made the change */
-	bool is_resumed; /* an earlier fetch has staged it */
 	bool was_read;   /* the plan has hashed the file that has its name */
 	bool may_come;   /* --wait may still bring it */
+	uint8_t losses;  /* how often others have changed it during this fetch */
 
 	/* Prefixes of the name, each with its slash. */
 	uint16_t near_len;       /* the deepest folder that exists */
-	uint16_t stage_len;      /* the folder in which an update stages it */
+	uint16_t stage_len;      /* the folder that has its stage */
 	uint8_t disk;            /* the index of its file system in `disks` */
-	enum sums_access hidden; /* that of the most private folder that it is in */
-	uint64_t old_size;       /* the bytes that replacing it frees */
+	enum sums_access hidden; /* the strictest of its folders that are not yet that private */
+	bool is_in_private;      /* the list has it in a private folder */
+	mode_t old_mode;         /* of the file or folder that has its name; 0: there is none */
+	uint64_t old_size;       /* the bytes that this file has on the disk */
 	char *source;       /* first of its hash only: an unlisted copy in the folder, or NULL */
-	struct stamp stamp; /* of a large file, when it was verified; zeros: not known */
+	struct stamp seen;  /* of the file, when it was last found to be right */
+	struct stamp stamp; /* the same if it is large, and any write would show; or zeros */
 
 	enum small_files_result batched;
 	const char *code; /* the error code if it could not be fetched, or NULL */
 	char *why;
 };
 
-#define LIST_DISKS 16 /* the space on further file systems is not checked */
+#define LIST_DISKS 16 /* space and modes are not checked on further file systems */
 
 struct list_disk {
 	dev_t device;
-	uint64_t free, block;
+	int folder;           /* the highest one on it */
+	uint64_t free, block; /* free: UINT64_MAX if it is not known */
+	enum { MODES_UNTRIED, MODES_KEPT, MODES_FIXED, MODES_FIXED_AND_TOLD } modes;
 };
 
 struct release {
@@ -73,7 +79,6 @@ struct release {
 	struct agent_client agent; /* reports the line's status */
 	char agent_part[PATH_MAX];
 	struct reuse reuse;
-	struct user_cache cache;
 	struct dest_folder target;
 	mode_t umask;
 
@@ -84,16 +89,19 @@ struct release {
 
 	struct sums sums;
 	struct sums former;  /* what dht has written into the folder; a name may repeat */
-	struct sums opened;  /* folders that were private in a former list, and are not now */
+	struct sums opened;  /* folders without an entry whose mode matters, such as "." */
 	struct sums partial; /* the partial and staged files that earlier fetches have left */
+	struct sums stages;  /* those that may exist */
 	uint8_t *verdicts;   /* list_former.c: for each former entry, whether it is unchanged */
 
 	/* The list itself. */
 	uint8_t own_sha256[32];
-	char own_path[PATH_MAX]; /* its temporary file, with the folder; "": none */
-	char own_temp[PATH_MAX]; /* a dry run's temporary folder; "": none */
-	const char *own_name;    /* its name, if the folder has it already */
-	bool is_saved;           /* it is to be saved in the folder */
+	int own_fd;                   /* its download, or -1 */
+	char own_path[LIST_PATH_MAX]; /* the name of that; "": none */
+	char own_temp[PATH_MAX];      /* a dry run's temporary folder for it; "": none */
+	struct dest_folder temp;      /* the same, opened */
+	const char *own_name;         /* its name, if the folder has it already */
+	bool is_saved;                /* it is to be saved in the folder */
 	bool own_begins_well;
 
 	struct item *items; /* those of `sums`, in its order, and then those of `opened` */
@@ -102,8 +110,12 @@ struct release {
 	size_t files;
 	struct list_disk disks[LIST_DISKS];
 	size_t disk_count;
+	struct folded *folded; /* list_check.c: the entries, sorted by their names in lower case */
+	locale_t utf8;
 
-	bool is_staging;       /* no name changes until all files are there */
+	bool is_staging; /* no name changes until all files are there */
+	bool is_refused; /* it would have to work in place, and may not */
+	size_t modes_changed;
 	size_t arrived;        /* files that this fetch has staged or placed */
 	size_t deleted;        /* names that it has removed */
 	uint64_t bytes, total; /* bytes downloaded, and to download in all (0: not known) */
@@ -129,6 +141,8 @@ struct dest_reading list_reading(struct release *r, const char *path);
 
 /* Whether the item is a file that is still to be got. */
 bool list_is_wanted(const struct item *it);
+
+bool list_wants_any(const struct release *r);
 
 /* If `it` is the first of a group of identical files, returns the group's file to get. Otherwise,
  * or if none is wanted, returns NULL. */
@@ -166,6 +180,10 @@ int list_own_begin(struct release *r);
 /* The last step: saves the list, and records only those names that it does not have. */
 int list_own_finish(struct release *r);
 
+/* Whether the name is one under which a list is saved, and is free or has a list of dht. */
+bool list_own_may_replace(struct release *r, const char *name);
+
+/* Removes the list's download. */
 void list_own_fini(struct release *r);
 
 /* ---- list_plan.c ---- */
@@ -178,16 +196,51 @@ int list_hash(struct release *r, const char *path, int fd, const struct stat *st
  * of the error in r->fault. */
 int list_plan(struct release *r);
 
-/* Compares the missing files with the free space. May clear is_staging, or set r->fault. */
+/* Returns the index of the open folder's file system in r->disks, or LIST_DISKS. */
+uint8_t list_find_disk(struct release *r, int folder);
+
+/* Whether the item's file or folder has the right mode, as far as its file system keeps modes. */
+bool list_has_mode(struct release *r, const struct item *it, const struct stat *st);
+
+bool list_is_link_to(int folder, const char *name, const char *target);
+
+/* ---- list_space.c ---- */
+
+/* Compares the missing files with the free space. May clear is_staging, or set is_refused or
+ * r->fault. */
 void list_plan_space(struct release *r);
+
+/* Returns the bytes that are sure to come free if this file is removed. */
+uint64_t list_freed_by(const struct release *r, const char *path);
+
+/* ---- list_check.c ---- */
+
+/* Gives up the entries whose names the file system takes for those of others. */
+void list_check_case(struct release *r);
+
+/* Whether the file system takes this name, which is not listed, for one that is. */
+bool list_has_alias(struct release *r, const char *name);
+
+/* Whether the item's staged file is still right. If not, the item is missing again. */
+bool list_check_staged(struct release *r, struct item *it);
+
+/* The same for all that is staged, or was there already. */
+bool list_check_before(struct release *r);
+
+/* Gives up the items whose names do not have what they should. Counts the changes of modes. */
+void list_check_after(struct release *r);
 
 /* ---- list_reuse.c ---- */
 
 /* Records that a file in the folder has this hash, if the list wants that. */
 void list_offer(struct release *r, const char *path, const uint8_t sha256[static 32]);
 
-/* Searches the folder for files that the list wants under another name, and for partial files. */
+/* Searches the folder for files that the list wants under another name, and for partial files.
+ * Moves those that it can use to their stages. */
 void list_survey(struct release *r);
+
+/* Whether the group's file is on this machine, and stays there during an update in place. */
+bool list_is_at_hand(struct release *r, const struct item *first);
 
 /* Whether the group's file is on this machine, and a reflink of it would need no space. */
 bool list_can_reflink(struct release *r, struct item *first);
@@ -201,33 +254,43 @@ void list_claim(struct release *r);
 
 /* ---- list_load.c ---- */
 
+/* Whether each file to download has a provider. Waits for that while --wait allows, and then gives
+ * up those that have none. */
+bool list_await_providers(struct release *r);
+
 /* Downloads the missing files, and retries them while --wait allows. */
 void list_load(struct release *r);
 
 /* ---- list_stage.c ---- */
 
-/* Writes the path of the item's staged file. */
-void list_staged_path(
-	const struct release *r, const struct item *it, char out[static LIST_PATH_MAX]);
+/* These write the path of the item's staged file, and that of its partial download. */
+void list_staged_path(const struct item *it, char out[static LIST_PATH_MAX]);
+void list_partial_path(const struct item *it, char out[static LIST_PATH_MAX]);
+
+/* Notes the stage that a path is in, for list_remove_stages(). That removes the empty ones. */
+void list_note_stage(struct release *r, const char *path);
+void list_remove_stages(struct release *r);
 
 /* Returns the path that a staged or placed file has now. It may use the buffer. */
-const char *list_path(
-	const struct release *r, const struct item *it, char buffer[static LIST_PATH_MAX]);
+const char *list_path(const struct item *it, char buffer[static LIST_PATH_MAX]);
 
-/* Returns the owner and mode for the item. old: what has its name now, or NULL. */
-struct dest_access list_access(
-	const struct release *r, const struct item *it, const struct stat *old);
+/* Returns the mode that the item must have, if what has its name has this one now. */
+mode_t list_mode(const struct release *r, const struct item *it, mode_t old);
 
 /* Takes over the item's staged file if an earlier fetch has left it. */
 void list_resume(struct release *r, struct item *it);
 
-/* For a file that the caller writes itself: clears its staged name, and returns that with the
- * target folder in front, and the owner and mode that the file must get. */
-int list_prepare(
-	struct release *r, struct item *it, char path[static PATH_MAX], struct dest_access *a);
+/* Moves a partial or staged file of the item's hash to where the item would have it, unless that
+ * name is taken. Returns whether it has, and then sets `to`. */
+bool list_adopt(
+	struct release *r, struct item *it, const char *path, char to[static LIST_PATH_MAX]);
 
-/* Call it when the item's staged file is complete and verified. */
-void list_arrived(struct release *r, struct item *it);
+/* For a file that fetch_file() writes: opens r->fetch.dest, and fills in the owner and mode. */
+int list_prepare(struct release *r, struct item *it, struct dest_access *a);
+
+/* Call it when the item's staged file is complete. verified: its stamp when it was verified, or
+ * zeros. Returns its size. */
+uint64_t list_arrived(struct release *r, struct item *it, struct stamp verified);
 
 /* Makes the item's file of these bytes, which the caller has verified. */
 void list_write(struct release *r, struct item *it, const void *data, size_t len);
@@ -258,6 +321,9 @@ bool list_walk(
 /* Whether the path is named as dht names its partial and staged files. If so, sets sha256. */
 bool list_is_partial(const char *path, uint8_t sha256[static 32]);
 
+/* Whether a partial file is there, and no fetch is writing it. */
+bool list_is_stale(const struct release *r, const char *path);
+
 /* Returns the most private access that a former list gave the name. */
 enum sums_access list_former_access(const struct release *r, const char *name);
 
@@ -282,9 +348,12 @@ void list_delete(struct release *r);
  * another name is staged instead. Clears is_staging. */
 void list_delete_early(struct release *r);
 
-/* Removes the partial files of this list's hashes (`listed`), or those of other hashes, unless a
+/* Removes the partial files that the finished list makes useless (`spent`), or the others, unless a
  * running fetch has them. A dry run only reports them. */
-void list_delete_partial(struct release *r, bool listed);
+void list_delete_partial(struct release *r, bool spent);
+
+/* For a dry run: reports the files and links that neither this list nor a former one has. */
+void list_tell_extras(struct release *r);
 
 /* Prints one line with the leftovers, if there are any. Returns their number. */
 size_t list_tell_leftovers(struct release *r);

@@ -3,12 +3,12 @@
  * All go through one line. */
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/exitcode.h"
 #include "base/hex.h"
 #include "share/fetch/list_impl.h"
+#include "share/fetch/local_service.h"
 #include "sys/clock.h"
 #include "tools/dht/connect.h"
 
@@ -38,17 +38,41 @@ static uint64_t step_of(const struct release *r, const struct item *it, unsigned
 	return 1 + round * r->sums.count + (size_t)(it - r->items);
 }
 
+/* dht share takes a release as it takes a file, by a partial file that is named after its key. */
+static bool make_token(struct release *r)
+{
+	char key[65], path[LIST_PATH_MAX];
+
+	hex_encode(r->line.key, sizeof(r->line.key), key);
+	snprintf(path, sizeof(path), HIDDEN_STAGE "/%s.part", key);
+	if (snprintf(r->agent_part, PATH_MAX, "%s/%s", r->target.path, path) >= PATH_MAX) {
+		r->agent_part[0] = '\0';
+		return false;
+	}
+	int fd = dest_folder_create(&r->target, path, &(struct dest_access){0});
+	if (fd >= 0)
+		close(fd);
+	return true;
+}
+
+static void leave_line(struct release *r, bool is_whole)
+{
+	release_end(&r->fetch.download, is_whole);
+	agent_client_close(&r->agent);
+	if (r->agent_part[0])
+		(void)dest_folder_remove(&r->target, r->agent_part + strlen(r->target.path) + 1);
+	r->agent_part[0] = '\0';
+}
+
 static void join_line(struct release *r)
 {
 	struct release_line *line = &r->line;
 	struct download *d = &r->fetch.download;
 	const struct item *last = NULL;
 	bool has_sizes = true;
-	char key[65];
 
 	*line = (struct release_line){.outlet = agent_client_outlet(&r->agent), .step = 1};
-	r->agent = (struct agent_client){
-		.part = r->agent_part, .sha256 = line->key, .fd = -1, .is_release = true};
+	r->agent = (struct agent_client){.part = r->agent_part, .sha256 = line->key, .fd = -1};
 	for (struct item *it = r->items; it < r->items + r->count; it++) {
 		uint64_t size = it->entry->size == SUMS_NO_SIZE ? 0 : it->entry->size;
 		if (!sums_is_file(it->entry) || it->ordinal > 0)
@@ -61,10 +85,8 @@ static void join_line(struct release *r)
 			last = it;
 	}
 	line_release_key(r->own_sha256, line->key);
-	hex_encode(line->key, sizeof(line->key), key);
 	if (!last || !d->lookup || r->fetch.unanswered || r->fault->status != 0 ||
-		(has_sizes && line->total - line->had < LINE_FILE_MIN) ||
-		snprintf(r->agent_part, PATH_MAX, "%s/%s.part", r->target.path, key) >= PATH_MAX)
+		(has_sizes && line->total - line->had < LINE_FILE_MIN) || !make_token(r))
 		return;
 	line->total = has_sizes ? line->total : 0;
 	/* A machine that has the list, or the file that comes last, probably has all. */
@@ -92,7 +114,7 @@ static bool on_small(void *arg, const struct small_file *job, const void *data, 
 		if (list_is_wanted(it))
 			list_write(r, it, data, len);
 	if (first->state != ITEM_MISSING) {
-		const char *name = list_path(r, first, path);
+		const char *name = list_path(first, path);
 		agent_client_arrived(&r->agent, job->sha256, name);
 		if (snprintf(whole, sizeof(whole), "%s/%s", r->target.path, name) < PATH_MAX)
 			fetch_observe(&r->fetch, NULL, whole);
@@ -163,12 +185,11 @@ static void fetch_one(struct release *r, struct item *first, struct fault *f)
 {
 	struct dht_hash hash = hash_of(first->entry);
 	struct dest_access access;
-	char path[PATH_MAX];
-	struct stat st;
+	const char *path = r->fetch.dest.name;
 	struct item *it;
 
 	while (r->fault->status == 0 && (it = list_first_wanted(first))) {
-		int error = list_prepare(r, it, path, &access);
+		int error = list_prepare(r, it, &access);
 		if (error != 0) {
 			list_write_failed(r, it, error);
 			continue;
@@ -180,6 +201,7 @@ static void fetch_one(struct release *r, struct item *first, struct fault *f)
 		int status = fetch_file(&r->fetch, &hash, path, NULL);
 		reporter_end(r->fetch.reporter, REPORTER_FILE, r->fault, !r->fetch.unanswered);
 		r->fetch.dest.access = NULL;
+		dest_close(&r->fetch.dest);
 		if (status != 0) {
 			if (!r->fetch.unanswered) {
 				*f = *r->fault;
@@ -188,10 +210,9 @@ static void fetch_one(struct release *r, struct item *first, struct fault *f)
 			}
 			return;
 		}
-		uint64_t size = stat(path, &st) == 0 ? (uint64_t)st.st_size : 0;
+		uint64_t size = list_arrived(r, it, r->fetch.stamp);
 		*(r->fetch.is_reused ? &r->reused : &r->bytes) += size;
 		r->line.had += size;
-		list_arrived(r, it);
 		list_reuse_one(r, first);
 	}
 }
@@ -217,6 +238,50 @@ static void fetch_rest(struct release *r, enum small_files_result which)
 	}
 }
 
+/* Gives the group up unless a machine proves that it has the file. own: this machine's dht share,
+ * which may have it only under a name that the update replaces. */
+static bool find_provider(struct release *r, struct item *first, const struct addr *own)
+{
+	const struct lookup_wish wish = {first->entry->sha256, true, own, own->port != 0};
+	struct lookup_answer answer = {0};
+	struct fault f = {0};
+
+	if (!r->fetch.unanswered)
+		r->fetch.unanswered = lookup_wait(r->fetch.download.lookup, &wish, &answer);
+	if (r->fetch.unanswered)
+		connect_fault(r->session, r->fetch.unanswered);
+	if (r->fetch.unanswered || answer.count > 0)
+		return answer.count > 0;
+	fetch_nobody_fault(&answer, first->entry->sha256, &f);
+	give_up_all(first, &f);
+	return false;
+}
+
+bool list_await_providers(struct release *r)
+{
+	const struct addr own = local_service_find(r->target.path).at;
+	struct dht_hash hashes[WAIT_HASHES];
+	uint64_t begun_ms;
+	size_t missing;
+
+	do {
+		begun_ms = clock_ms();
+		missing = 0;
+		for (struct item *it = r->items; it < r->items + r->count; it++) {
+			if (!list_first_wanted(it))
+				continue;
+			for (struct item *twin = it; twin; twin = twin->twin)
+				twin->code = twin->may_come ? NULL : twin->code;
+			if (!list_is_at_hand(r, it) && !find_provider(r, it, &own) &&
+				missing++ < WAIT_HASHES)
+				hashes[missing - 1] = hash_of(it->entry);
+		}
+	} while (missing > 0 && (r->fault->status ? wait_for_servers(&r->await)
+						  : wait_more(&r->await, hashes, missing,
+							    clock_ms() - begun_ms + 1)));
+	return missing == 0;
+}
+
 void list_load(struct release *r)
 {
 	struct dht_hash hashes[WAIT_HASHES];
@@ -237,12 +302,11 @@ void list_load(struct release *r)
 		for (size_t i = 0; i < r->count; i++)
 			if (list_first_wanted(&r->items[i]) && missing++ < WAIT_HASHES)
 				hashes[missing - 1] = hash_of(r->items[i].entry);
-		release_end(&r->fetch.download, missing == 0);
-		agent_client_close(&r->agent);
+		leave_line(r, missing == 0);
 		idle_ms = r->arrived > before ? 0 : clock_ms() - begun_ms + 1;
 		/* Other fetches of this list must not have to wait as long as this one may. */
 		if (missing > 0)
-			reuse_release(&r->reuse, r->target.path);
+			reuse_release(&r->reuse, r->target.top, ".");
 	} while (
 		missing > 0 && (r->fault->status ? wait_for_servers(&r->await)
 						 : wait_more(&r->await, hashes, missing, idle_ms)));

@@ -3,8 +3,9 @@
  * The list itself, and what a folder remembers of its lists.
  *
  * The list is saved as SUMS_NAME, or as SUMS_OTHER_NAME if the first is somebody else's. A file
- * there is dht's own if dht index has made it, or if it has the attribute SUMS_FETCHED.
- * SUMS_FORMER_NAME exists only while the folder has names from dht that this list lacks.
+ * there is dht's own if dht index has made it, or if it has the attribute SUMS_FETCHED. Where
+ * there are no attributes, HIDDEN_SAVED has the hashes of the last two lists instead.
+ * HIDDEN_FORMER exists only while the folder has names from dht that this list lacks.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -20,27 +21,18 @@
 #include "sys/replace.h"
 #include "tools/common/waiting.h"
 #include "tools/dht/session.h"
+#include "tools/dht/sharer.h"
+#include "tools/dht/sums_readers.h"
 
-#define STAGED      ".list.part"
-#define STAGED_MAX  (64 + sizeof(STAGED))
 #define SNIFF_AT    (1 << 20) /* a smaller file is verified before it is judged */
 #define SNIFF_LEN   (64 * 1024)
 #define SNIFF_TRIES 8 /* providers that may send something else than a list */
 #define BAR_MS      60000
 
-static const char *const own_names[] = {SUMS_NAME, SUMS_OTHER_NAME};
-
-static void staged_name(const struct release *r, char out[static STAGED_MAX])
-{
-	hex_encode(r->own_sha256, sizeof(r->own_sha256), out);
-	strcat(out, STAGED);
-}
-
 /* ---- Getting the list ---- */
 
-static int read_list(struct release *r, const char *path, const char *source)
+static int read_list(struct release *r, int fd, const char *source)
 {
-	int fd = strcmp(path, "-") == 0 ? dup(STDIN_FILENO) : open(path, O_RDONLY | O_CLOEXEC);
 	const struct console *c = &r->session->console;
 
 	if (fd < 0)
@@ -49,7 +41,6 @@ static int read_list(struct release *r, const char *path, const char *source)
 	waiting_for_input(fd, "a list");
 	int status = sums_read(&r->sums, fd, source, r->fault);
 	waiting_end();
-	close(fd);
 	if (status == 0 && r->sums.remark)
 		console_warn(c, "%s %s", source, r->sums.remark);
 	if (status == 0 && r->sums.is_signed && !r->conf->hash)
@@ -67,11 +58,15 @@ static ssize_t hash_text(void *state, const char *text, size_t len)
 int list_own_read(struct release *r)
 {
 	const char *path = r->conf->list;
+	bool is_input = strcmp(path, "-") == 0;
+	int fd = is_input ? dup(STDIN_FILENO) : open(path, O_RDONLY | O_CLOEXEC);
+	int status = read_list(r, fd, is_input ? "standard input" : path);
 	struct sha256_ctx state;
 
-	if (read_list(r, path, strcmp(path, "-") ? path : "standard input") != 0)
-		return r->fault->status;
-	sums_remove(&r->sums, SUMS_FORMER_NAME);
+	if (fd >= 0)
+		close(fd);
+	if (status != 0)
+		return status;
 	sha256_init(&state);
 	FILE *out = fopencookie(&state, "w", (cookie_io_functions_t){.write = hash_text});
 	if (!out)
@@ -98,6 +93,53 @@ static bool wants_list(void *arg, const struct fetch_progress *p)
 	return r->own_begins_well;
 }
 
+/* The list may be that of private files. So until it is read, only dht share may pass it on. */
+static struct dest_access download_access(const struct release *r)
+{
+	struct dest_access a = {.is_like = true, .mode = 0600, .uid = geteuid(), .gid = getegid()};
+	struct folders_top top;
+	int fd = sharer_find(r->target.path, &top);
+
+	if (fd < 0)
+		return a;
+	const struct sharer_user service = sharer_user_of(fd);
+	close(fd);
+	if (geteuid() == 0 && service.uid != 0) {
+		a.gid = service.groups[service.group_count - 1];
+		a.mode = 0640;
+	}
+	return a;
+}
+
+static struct dest_folder *download_folder(struct release *r)
+{
+	return r->own_temp[0] ? &r->temp : &r->target;
+}
+
+static void remove_partial(struct release *r)
+{
+	char path[LIST_PATH_MAX];
+
+	snprintf(path, sizeof(path), "%.*s%s", (int)(dest_last_name(r->own_path) - r->own_path),
+		r->own_path, dest_last_name(r->fetch.dest.part));
+	(void)dest_folder_remove(download_folder(r), path);
+}
+
+static int try_download(struct release *r)
+{
+	const struct dest_access access = download_access(r);
+	char hex[65];
+
+	hex_encode(r->own_sha256, sizeof(r->own_sha256), hex);
+	int error = dest_find_staged(&r->fetch.dest, download_folder(r), r->own_path, hex);
+	if (error != 0)
+		return list_folder_fault(r, error);
+	r->fetch.dest.access = &access;
+	int status = wait_fetch(&r->await, r->conf->hash, r->fetch.dest.name, r->conf->url);
+	r->fetch.dest.access = NULL;
+	return status;
+}
+
 /* The first bytes are not verified, so one provider's word is not enough to refuse the list. */
 static int download_list(struct release *r)
 {
@@ -105,9 +147,8 @@ static int download_list(struct release *r)
 	int refused = 0;
 
 	r->fetch.wants = wants_list;
-	while (wait_fetch(&r->await, r->conf->hash, r->own_path, r->conf->url) != 0 &&
-		strcmp(r->fault->code, "unwanted") == 0) {
-		unlink(r->fetch.dest.part);
+	while (try_download(r) != 0 && strcmp(r->fault->code, "unwanted") == 0) {
+		remove_partial(r);
 		if (++refused == SNIFF_TRIES || d->source.port == 0)
 			break;
 		lookup_bar(d->lookup, &(struct peer_error){d->source, PEER_ERR_LIED, 0},
@@ -127,11 +168,11 @@ static int download_list(struct release *r)
 }
 
 /* Opens the folder's file of this name, and hashes it. Returns -1 if it cannot be a list. */
-static int open_saved(struct release *r, const char *name, uint8_t sha256[static 32])
+static int open_hashed(struct release *r, int folder, const char *name, uint8_t sha256[static 32])
 {
 	const struct dest_reading reading = list_reading(r, name);
 	struct stat st;
-	int fd = beneath_open_file(r->target.top, name, &st);
+	int fd = beneath_open_file(folder, name, &st);
 
 	if (fd < 0 ||
 		((uint64_t)st.st_size <= SUMS_BYTES_MAX && dest_hash(fd, &reading, sha256) == 0))
@@ -140,46 +181,48 @@ static int open_saved(struct release *r, const char *name, uint8_t sha256[static
 	return -1;
 }
 
-/* Returns the name under which the folder has the list, or NULL. */
-static const char *find_saved(struct release *r)
+/* Sets r->own_fd if the file is the list. */
+static bool open_own(struct release *r, int folder, const char *name)
 {
 	uint8_t sha256[32];
+	int fd = open_hashed(r, folder, name, sha256);
 
-	for (size_t i = 0; i < 2; i++) {
-		int fd = open_saved(r, own_names[i], sha256);
-		if (fd >= 0)
-			close(fd);
-		if (fd >= 0 && memcmp(sha256, r->own_sha256, sizeof(sha256)) == 0)
-			return own_names[i];
-	}
-	return NULL;
+	if (fd >= 0 && memcmp(sha256, r->own_sha256, sizeof(sha256)) == 0)
+		r->own_fd = fd;
+	else if (fd >= 0)
+		close(fd);
+	errno = ESTALE;
+	return r->own_fd >= 0;
+}
+
+static int make_temp(struct release *r)
+{
+	const char *temp = getenv("TMPDIR");
+
+	snprintf(r->own_temp, sizeof(r->own_temp), "%s/dht-XXXXXX", temp && *temp ? temp : "/tmp");
+	int error = mkdtemp(r->own_temp) ? dest_folder_open(&r->temp, r->own_temp, false) : errno;
+	return error ? fault_set(r->fault, fault_file_status(error), "file", "set TMPDIR",
+			       "cannot make a temporary folder for the list: %s", strerror(error))
+	             : 0;
 }
 
 int list_own_fetch(struct release *r)
 {
-	const char *folder = r->target.path, *temp = getenv("TMPDIR");
-	char name[STAGED_MAX], path[PATH_MAX];
+	char hex[65];
 
 	memcpy(r->own_sha256, r->conf->hash->bytes, sizeof(r->own_sha256));
 	r->is_saved = true;
-	staged_name(r, name);
-	const char *saved = find_saved(r);
-	if (!saved && r->conf->is_dry) {
-		snprintf(path, sizeof(path), "%s/dht-XXXXXX", temp && *temp ? temp : "/tmp");
-		if (!mkdtemp(path))
-			return fault_set(r->fault, fault_file_status(errno), "file", "set TMPDIR",
-				"cannot make a temporary folder for the list: %s", strerror(errno));
-		folder = strcpy(r->own_temp, path);
-	} else if (!saved) {
-		(void)dest_folder_remove(&r->target, name); /* it may be a link */
+	if (!open_own(r, r->target.top, SUMS_NAME) &&
+		!open_own(r, r->target.top, SUMS_OTHER_NAME)) {
+		hex_encode(r->own_sha256, sizeof(r->own_sha256), hex);
+		snprintf(r->own_path, sizeof(r->own_path), "%s%s.list.part",
+			r->conf->is_dry ? "" : HIDDEN_STAGE "/", hex);
+		if ((r->conf->is_dry && make_temp(r) != 0) || download_list(r) != 0)
+			return r->fault->status;
+		(void)open_own(r, download_folder(r)->top, r->own_path);
 	}
-	if (snprintf(path, sizeof(path), "%s/%s", folder, saved ? saved : name) >= PATH_MAX)
-		return list_folder_fault(r, ENAMETOOLONG);
-	if (!saved)
-		strcpy(r->own_path, path);
-	if ((!saved && download_list(r) != 0) || read_list(r, path, "the list") != 0)
+	if (read_list(r, r->own_fd, "the list") != 0)
 		return r->fault->status;
-	sums_remove(&r->sums, SUMS_FORMER_NAME);
 	if (!r->sums.is_index)
 		sums_remove(&r->sums, SUMS_NAME); /* a list cannot contain its own hash */
 	return 0;
@@ -187,13 +230,27 @@ int list_own_fetch(struct release *r)
 
 /* ---- Former lists ---- */
 
-static bool is_ours(int fd, const uint8_t sha256[static 32])
+/* Reads the hashes of the last two lists that were saved without an attribute, or zeros. */
+static void read_marks(const struct release *r, uint8_t marks[static 64])
 {
-	uint8_t mark[32];
+	struct stat st;
+	int fd = beneath_open_file(r->target.top, HIDDEN_SAVED, &st);
 
-	return sums_is_index_file(fd) ||
-	       (fgetxattr(fd, SUMS_FETCHED, mark, sizeof(mark)) == sizeof(mark) &&
-		       memcmp(mark, sha256, sizeof(mark)) == 0);
+	if (fd < 0 || read(fd, marks, 64) != 64)
+		memset(marks, 0, 64);
+	if (fd >= 0)
+		close(fd);
+}
+
+static bool is_ours(const struct release *r, int fd, const uint8_t sha256[static 32])
+{
+	uint8_t marks[64];
+
+	if (sums_is_index_file(fd) ||
+		(fgetxattr(fd, SUMS_FETCHED, marks, 32) == 32 && memcmp(marks, sha256, 32) == 0))
+		return true;
+	read_marks(r, marks);
+	return memcmp(marks, sha256, 32) == 0 || memcmp(marks + 32, sha256, 32) == 0;
 }
 
 static bool was_indexed_here(int fd)
@@ -209,16 +266,16 @@ static void recall(struct release *r, const char *name)
 {
 	struct fault f = {0};
 	uint8_t sha256[32];
-	int fd = open_saved(r, name, sha256);
+	int fd = open_hashed(r, r->target.top, name, sha256);
 
 	if (fd < 0)
 		return;
-	if (r->is_saved && strcmp(name, SUMS_FORMER_NAME) != 0 &&
+	if (r->is_saved && strcmp(name, HIDDEN_FORMER) != 0 &&
 		memcmp(sha256, r->own_sha256, sizeof(sha256)) == 0) {
 		r->own_name = r->own_name ? r->own_name : name;
 		if (!r->conf->is_dry && was_indexed_here(fd))
 			(void)fremovexattr(fd, SUMS_INDEXED); /* it is a release now */
-	} else if (is_ours(fd, sha256) && !was_indexed_here(fd)) {
+	} else if (is_ours(r, fd, sha256) && !was_indexed_here(fd)) {
 		size_t before = r->former.count;
 		if (sums_read_more(&r->former, fd, name, &f) != 0)
 			list_note(r, "the folder's former list is ignored: %s", f.message);
@@ -236,7 +293,7 @@ int list_own_recall(struct release *r)
 {
 	recall(r, SUMS_NAME);
 	recall(r, SUMS_OTHER_NAME);
-	recall(r, SUMS_FORMER_NAME);
+	recall(r, HIDDEN_FORMER);
 	if (r->conf->deletes && r->former.count == 0 && !r->own_name && r->target.top >= 0)
 		list_note(r,
 			"%s has no former list, so --delete removes only partial files this time",
@@ -265,12 +322,11 @@ static bool is_recorded(struct release *r, const struct sums_entry *e, bool is_d
 	return !r->conf->deletes && list_is_leftover(r, e);
 }
 
-/* Rewrites SUMS_FORMER_NAME, or removes it if it would be empty. */
+/* Rewrites HIDDEN_FORMER, or removes it if it would be empty. */
 static int write_record(struct release *r, bool is_done)
 {
-	char temp[STAGED_MAX];
-	struct replace w = {
-		.folder = r->target.top, .name = SUMS_FORMER_NAME, .temp = temp, .sync = true};
+	struct replace w = {r->target.top, HIDDEN_FORMER, HIDDEN_TEMP, .sync = true};
+	struct sums_readers readers;
 	struct sums names = {0};
 	int error = 0;
 
@@ -281,14 +337,15 @@ static int write_record(struct release *r, bool is_done)
 		if (is_done || r->items[i].change != ITEM_SAME)
 			sums_add(&names, &r->sums.entries[i], r->fault);
 	if (r->fault->status == 0 && names.count > 0) {
-		staged_name(r, temp);
-		temp[0] = temp[0] == '0' ? '1' : '0'; /* the list itself may be staged */
-		replace_open(&w, 0666);
+		sums_sort(&names);
+		sums_readers_find(&readers, &names, r->target.top, false);
+		replace_open(&w, readers.mode);
+		sums_readers_apply(&readers, w.fd);
 		if (replace_stream(&w))
 			sums_write(&names, w.file);
 		error = replace_finish(&w);
 	} else if (r->fault->status == 0 && is_done) {
-		(void)dest_folder_remove(&r->target, SUMS_FORMER_NAME);
+		(void)dest_folder_remove(&r->target, HIDDEN_FORMER);
 	}
 	sums_free(&names);
 	return error;
@@ -316,64 +373,108 @@ int list_own_begin(struct release *r)
 {
 	if ((r->former.count == 0 && !r->conf->deletes) || !has_changes(r))
 		return 0;
-	return saving_fault(r, SUMS_FORMER_NAME, write_record(r, false));
+	return saving_fault(r, HIDDEN_FORMER, write_record(r, false));
 }
 
-/* Whether the list may get this name. */
-static bool is_free(struct release *r, const char *name)
+bool list_own_may_replace(struct release *r, const char *name)
 {
 	uint8_t sha256[32];
 	struct stat st;
 
-	if (sums_find(&r->sums, name) || sums_has_below(&r->sums, name))
+	if ((strcmp(name, SUMS_NAME) != 0 && strcmp(name, SUMS_OTHER_NAME) != 0) ||
+		sums_find(&r->sums, name) || sums_has_below(&r->sums, name))
 		return false;
+	if (r->own_name && strcmp(name, r->own_name) == 0 && r->conf->is_dry)
+		return true;
 	if (fstatat(r->target.top, name, &st, AT_SYMLINK_NOFOLLOW) != 0)
 		return true;
-	int fd = open_saved(r, name, sha256);
+	int fd = open_hashed(r, r->target.top, name, sha256);
 	if (fd < 0)
 		return false;
-	bool is_own = is_ours(fd, sha256);
+	bool is_own = is_ours(r, fd, sha256);
 	close(fd);
 	return is_own;
 }
 
-static int save_as(struct release *r, const char *name)
+/* Marks the list where its file takes no attribute. The list that it replaces stays marked, in case
+ * the fetch ends before that. */
+static int write_marks(struct release *r, const char *name)
 {
-	char temp[STAGED_MAX];
-	struct replace w = {.folder = r->target.top, .name = name, .temp = temp, .sync = true};
+	struct replace w = {r->target.top, HIDDEN_SAVED, HIDDEN_TEMP, .sync = true};
+	uint8_t marks[64] = {0};
+	int fd = open_hashed(r, r->target.top, name, marks + 32);
 
-	staged_name(r, temp);
-	if (r->own_path[0]) {
-		(void)lsetxattr(r->own_path, SUMS_FETCHED, r->own_sha256, sizeof(r->own_sha256), 0);
-		return dest_folder_rename(&r->target, temp, name);
-	}
+	if (fd >= 0)
+		close(fd);
+	memcpy(marks, r->own_sha256, 32);
 	replace_open(&w, 0666);
-	(void)fsetxattr(w.fd, SUMS_FETCHED, r->own_sha256, sizeof(r->own_sha256), 0);
-	if (replace_stream(&w))
-		sums_write(&r->sums, w.file);
+	replace_write(&w, marks, sizeof(marks));
 	return replace_finish(&w);
+}
+
+static int save_as(struct release *r, const char *name, const struct sums_readers *readers)
+{
+	struct replace w = {r->target.top, name, HIDDEN_TEMP, .sync = true};
+	bool needs_mark = !r->sums.is_index && fgetxattr(r->own_fd, SUMS_FETCHED, NULL, 0) < 0 &&
+	                  errno == ENOTSUP;
+	int error = needs_mark ? write_marks(r, name) : 0;
+
+	if (error != 0)
+		return error;
+	const struct dest_access access = {.denied = 0666 & ~readers->mode};
+	if ((w.fd = dest_folder_create(&r->target, HIDDEN_TEMP, &access)) < 0)
+		return errno;
+	(void)fsetxattr(w.fd, SUMS_FETCHED, r->own_sha256, sizeof(r->own_sha256), 0);
+	sums_readers_apply(readers, w.fd);
+	if (r->own_fd >= 0)
+		w.error = dest_copy(r->own_fd, w.fd, r->own_sha256, &(struct dest_reading){0});
+	else if (replace_stream(&w))
+		sums_write(&r->sums, w.file);
+	error = replace_finish(&w);
+	if (error == 0 && !needs_mark)
+		(void)dest_folder_remove(&r->target, HIDDEN_SAVED);
+	return error;
+}
+
+/* Closes the list that the folder has already, if its files have become private. */
+static void narrow(struct release *r, const struct sums_readers *readers)
+{
+	uint8_t sha256[32];
+	int fd = readers->mode & S_IROTH ? -1 : open_hashed(r, r->target.top, r->own_name, sha256);
+
+	if (fd < 0)
+		return;
+	if (memcmp(sha256, r->own_sha256, sizeof(sha256)) == 0)
+		sums_readers_apply(readers, fd);
+	close(fd);
 }
 
 int list_own_finish(struct release *r)
 {
 	bool keeps_track = r->is_saved || r->conf->deletes || r->former.count > 0;
 	bool is_new = r->is_saved && !r->own_name;
-	const char *name = !is_new                       ? NULL
-	                   : is_free(r, SUMS_NAME)       ? SUMS_NAME
-	                   : is_free(r, SUMS_OTHER_NAME) ? SUMS_OTHER_NAME
-	                                                 : NULL;
+	const char *name = !is_new                                    ? NULL
+	                   : list_own_may_replace(r, SUMS_NAME)       ? SUMS_NAME
+	                   : list_own_may_replace(r, SUMS_OTHER_NAME) ? SUMS_OTHER_NAME
+	                                                              : NULL;
 
 	/* The record comes first: the list replaces the one that names the leftovers. */
 	r->own_name = is_new ? name : r->own_name;
-	if (keeps_track && saving_fault(r, SUMS_FORMER_NAME, write_record(r, true)) != 0)
+	if (keeps_track && saving_fault(r, HIDDEN_FORMER, write_record(r, true)) != 0)
 		return r->fault->status;
-	if (!name)
+	if (!r->own_name)
 		return 0;
+	struct sums_readers readers;
+	sums_readers_find(&readers, &r->sums, r->target.top, false);
+	if (!name) {
+		narrow(r, &readers);
+		return 0;
+	}
 	if (strcmp(name, SUMS_NAME) != 0 && !sums_find(&r->sums, SUMS_NAME))
 		list_note(r, "%s/" SUMS_NAME " is not from dht, so it stays: the list is %s",
 			r->conf->folder, name);
-	int error = save_as(r, name);
-	if (error == 0 && strcmp(name, SUMS_NAME) == 0 && is_free(r, SUMS_OTHER_NAME))
+	int error = save_as(r, name, &readers);
+	if (error == 0 && strcmp(name, SUMS_NAME) == 0 && list_own_may_replace(r, SUMS_OTHER_NAME))
 		(void)dest_folder_remove(&r->target, SUMS_OTHER_NAME);
 	(void)fsync(r->target.top); /* not every file system can sync a folder */
 	return saving_fault(r, name, error);
@@ -381,10 +482,13 @@ int list_own_finish(struct release *r)
 
 void list_own_fini(struct release *r)
 {
+	if (r->own_fd >= 0)
+		close(r->own_fd);
 	if (r->own_path[0])
-		unlink(r->own_path);
+		(void)dest_folder_remove(download_folder(r), r->own_path);
 	if (r->own_temp[0]) {
-		unlink(r->fetch.dest.part);
+		remove_partial(r);
+		dest_folder_close(&r->temp);
 		rmdir(r->own_temp);
 	}
 }

@@ -6,16 +6,18 @@
 #include <linux/fs.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/file.h>
 #include <sys/ioctl.h>
 #include <unistd.h>
 
-#include "base/sha256.h"
 #include "share/fetch/list_impl.h"
 
 /* The target may be a large folder of the user's. Without --delete, the search stops after so many
  * names that no list has. */
 #define STRANGERS_MAX 100000
+
+static const uint8_t empty_hash[32] = {0xe3, 0xb0, 0xc4, 0x42, 0x98, 0xfc, 0x1c, 0x14, 0x9a, 0xfb,
+	0xf4, 0xc8, 0x99, 0x6f, 0xb9, 0x24, 0x27, 0xae, 0x41, 0xe4, 0x64, 0x9b, 0x93, 0x4c, 0xa4,
+	0x95, 0x99, 0x1b, 0x78, 0x52, 0xb8, 0x55};
 
 /* ---- Searching the folder ---- */
 
@@ -69,7 +71,7 @@ static void examine(
 			list_offer(r, path, sha256);
 	} else if (st.st_size >= USER_CACHE_MIN) {
 		const struct user_cache_key key = user_cache_key(fd, &st);
-		if (user_cache_find(&r->cache, &key, sha256))
+		if (user_cache_find(&r->fetch.cache, &key, sha256))
 			list_offer(r, path, sha256);
 	}
 	close(fd);
@@ -78,38 +80,54 @@ static void examine(
 /* Keeps out of other file systems, which may hang, and out of the folders of other fetches. */
 static bool may_enter(struct release *r, struct survey *s, const char *path)
 {
+	char inside[LIST_PATH_MAX];
 	struct stat st;
 
+	snprintf(inside, sizeof(inside), "%s/" HIDDEN_LOCK, path);
+	if (hidden_is_stage(path)) {
+		list_note_stage(r, inside);
+		return true;
+	}
 	if (!sums_has_below(&r->sums, path) && !sums_has_below(&r->former, path) &&
 		((s->strangers++ >= STRANGERS_MAX && !r->conf->deletes) ||
 			beneath_stat(r->target.top, path, &st) != 0 || st.st_dev != s->device))
 		return false;
-	int fd = beneath_open_folder(r->target.top, path);
-	if (fd < 0)
-		return false;
-	bool is_free = flock(fd, LOCK_SH | LOCK_NB) == 0 || errno != EWOULDBLOCK;
-	close(fd);
-	return is_free;
+	return beneath_stat(r->target.top, inside, &st) != 0;
+}
+
+/* Takes note of a partial or staged file. dht 0.4.0 has kept those beside the others, and a file's
+ * stage can change with the folders above it. */
+static void survey_partial(
+	struct release *r, const struct survey *s, const char *path, struct sums_entry *part)
+{
+	struct item *first = list_find_hash(r, part->sha256);
+	bool is_needed = first != NULL;
+	char name[LIST_PATH_MAX];
+
+	for (const struct item *it = first; it; it = it->twin)
+		is_needed = is_needed && list_is_wanted(it);
+	if (!is_needed || r->conf->is_dry || !list_adopt(r, first, path, name))
+		snprintf(name, sizeof(name), "%s", path);
+	part->name = name;
+	if (strcmp(name, r->own_path) != 0)
+		sums_add(&r->partial, part, r->fault);
+	if (is_needed && first->state == ITEM_MISSING && strstr(dest_last_name(name), ".new"))
+		examine(r, s, name, part->sha256);
+	part->name = NULL;
 }
 
 static bool survey_one(struct release *r, const char *path, unsigned char type, void *arg)
 {
 	struct survey *s = arg;
 	struct sums_entry part = {.size = SUMS_NO_SIZE};
-	char name[PATH_MAX];
 
 	if (type == DT_DIR)
 		return may_enter(r, s, path);
 	if (list_is_partial(path, part.sha256)) {
-		part.name = strcpy(name, path);
-		if (memcmp(part.sha256, r->own_sha256, sizeof(part.sha256)) != 0)
-			sums_add(&r->partial, &part, r->fault);
-		if (type == DT_REG && wants_hash(r, part.sha256) &&
-			strstr(strrchr(path, '.') - 12, ".new"))
-			examine(r, s, path, part.sha256);
+		survey_partial(r, s, path, &part);
 		return true;
 	}
-	if (type != DT_REG || s->size_count == 0)
+	if (type != DT_REG || s->size_count == 0 || hidden_is_own(path))
 		return true;
 	const struct sums_entry *e = sums_find(&r->sums, path), *old = sums_find(&r->former, path);
 	const struct item *it = e ? &r->items[e - r->sums.entries] : NULL;
@@ -131,7 +149,7 @@ void list_survey(struct release *r)
 		if (list_first_wanted(it))
 			s.sizes[s.size_count++] = it->entry->size;
 	qsort(s.sizes, s.size_count, sizeof(*s.sizes), by_size);
-	if ((s.size_count > 0 || r->conf->deletes || r->former.count > 0 || r->own_name) &&
+	if ((s.size_count > 0 || r->conf->deletes || r->former.count > 0 || r->is_saved) &&
 		r->target.top >= 0 && fstat(r->target.top, &st) == 0) {
 		s.device = st.st_dev;
 		(void)list_walk(r, "", survey_one, NULL, &s);
@@ -154,8 +172,22 @@ static int open_source(struct release *r, const struct item *first, enum source 
 		return reuse_borrow(&r->reuse, first->entry->sha256);
 	for (const struct item *it = first; which == SOURCE_TWIN && it && !path; it = it->twin)
 		if (it->state != ITEM_MISSING)
-			path = list_path(r, it, buffer);
+			path = list_path(it, buffer);
 	return path ? beneath_open_file(r->target.top, path, &st) : -1;
+}
+
+bool list_is_at_hand(struct release *r, const struct item *first)
+{
+	/* dht share may lend the very file that is about to be replaced. */
+	bool is_replaced = first->source && sums_find(&r->sums, first->source);
+	int fd = -1;
+
+	for (enum source which = 0; which < (is_replaced ? SOURCE_FOLDER : SOURCES) && fd < 0;
+		which++)
+		fd = open_source(r, first, which);
+	if (fd >= 0)
+		close(fd);
+	return fd >= 0 || list_find_hash(r, empty_hash) == first;
 }
 
 bool list_can_reflink(struct release *r, struct item *it)
@@ -165,8 +197,8 @@ bool list_can_reflink(struct release *r, struct item *it)
 	const char *name;
 	bool can = false;
 
-	list_staged_path(r, it, path);
-	int folder = dest_folder_parent(&r->target, path, false, &name);
+	list_staged_path(it, path);
+	int folder = dest_folder_parent(&r->target, path, true, &name);
 	int probe = openat(
 		folder >= 0 ? folder : r->target.top, ".", O_TMPFILE | O_RDWR | O_CLOEXEC, 0600);
 	for (enum source which = 0; probe >= 0 && which < SOURCES && !can; which++) {
@@ -209,19 +241,14 @@ void list_reuse_one(struct release *r, struct item *first)
 
 void list_reuse_all(struct release *r)
 {
-	struct sha256_ctx state;
-	uint8_t empty[32];
-
-	sha256_init(&state);
-	sha256_result(&state, empty);
-	for (struct item *it = list_find_hash(r, empty); it && !r->conf->is_dry; it = it->twin)
+	for (struct item *it = list_find_hash(r, empty_hash); it && !r->conf->is_dry; it = it->twin)
 		if (list_is_wanted(it) && r->fault->status == 0)
 			list_write(r, it, "", 0);
 	for (struct item *it = r->items; it < r->items + r->count && r->fault->status == 0; it++)
 		list_reuse_one(r, it);
 }
 
-static bool wants_any(struct release *r)
+bool list_wants_any(const struct release *r)
 {
 	for (const struct item *it = r->items; it < r->items + r->count; it++)
 		if (list_is_wanted(it))
@@ -239,7 +266,7 @@ void list_claim(struct release *r)
 	/* The list's own hash is claimed by those that download the list. */
 	for (size_t i = 0; i < sizeof(key); i++)
 		key[i] = (uint8_t)~r->own_sha256[i];
-	for (int folder; wants_any(r) && (folder = reuse_claim(&r->reuse, key, note)) >= 0;) {
+	for (int folder; list_wants_any(r) && (folder = reuse_claim(&r->reuse, key, note)) >= 0;) {
 		for (struct item *it = r->items; it < r->items + r->count; it++)
 			if (list_first_wanted(it))
 				copy_to_group(

@@ -11,78 +11,90 @@
 
 static const mode_t denied_by[] = {[SUMS_GROUP] = S_IRWXO, [SUMS_OWNER] = S_IRWXG | S_IRWXO};
 
-static void staged_in(const struct item *it, size_t len, char out[static LIST_PATH_MAX])
+static void path_in_stage(const struct item *it, const char *word, char out[static LIST_PATH_MAX])
 {
-	char hex[65], ordinal[16] = "";
+	static const char *const stages[] = {[SUMS_PUBLIC] = HIDDEN_STAGE,
+		[SUMS_GROUP] = HIDDEN_STAGE_GROUP,
+		[SUMS_OWNER] = HIDDEN_STAGE_OWNER};
+	char hex[65];
 
 	hex_encode(it->entry->sha256, sizeof(it->entry->sha256), hex);
+	snprintf(out, LIST_PATH_MAX, "%.*s%s/%s%s.part", (int)it->stage_len, it->entry->name,
+		stages[it->hidden], hex, word);
+}
+
+void list_staged_path(const struct item *it, char out[static LIST_PATH_MAX])
+{
+	char word[16] = ".new";
+
 	if (it->ordinal > 0)
-		snprintf(ordinal, sizeof(ordinal), "%u", it->ordinal);
-	snprintf(out, LIST_PATH_MAX, "%.*s%s.new%s.part", (int)len, it->entry->name, hex, ordinal);
+		snprintf(word, sizeof(word), ".new%u", it->ordinal);
+	path_in_stage(it, word, out);
 }
 
-static size_t folder_len(const struct item *it)
+void list_partial_path(const struct item *it, char out[static LIST_PATH_MAX])
 {
-	const char *slash = strrchr(it->entry->name, '/');
-
-	return slash ? (size_t)(slash - it->entry->name) + 1 : 0;
+	path_in_stage(it, "", out);
 }
 
-void list_staged_path(
-	const struct release *r, const struct item *it, char out[static LIST_PATH_MAX])
-{
-	staged_in(it, r->is_staging || it->is_resumed ? it->stage_len : folder_len(it), out);
-}
-
-const char *list_path(
-	const struct release *r, const struct item *it, char buffer[static LIST_PATH_MAX])
+const char *list_path(const struct item *it, char buffer[static LIST_PATH_MAX])
 {
 	if (it->state == ITEM_PLACED)
 		return it->entry->name;
-	list_staged_path(r, it, buffer);
+	list_staged_path(it, buffer);
 	return buffer;
+}
+
+void list_note_stage(struct release *r, const char *path)
+{
+	char stage[LIST_PATH_MAX];
+
+	snprintf(stage, sizeof(stage), "%.*s", (int)(dest_last_name(path) - path) - 1, path);
+	if (r->stages.count == 0 || strcmp(r->stages.entries[r->stages.count - 1].name, stage) != 0)
+		sums_add(&r->stages, &(struct sums_entry){.name = stage}, r->fault);
+}
+
+void list_remove_stages(struct release *r)
+{
+	for (size_t i = 0; i < r->stages.count && !r->conf->is_dry; i++)
+		(void)dest_folder_remove(&r->target, r->stages.entries[i].name);
 }
 
 /* ---- Owners and modes ---- */
 
-struct dest_access list_access(
-	const struct release *r, const struct item *it, const struct stat *old)
+/* Adds what the list says to *a, which may be like the old file. */
+static void add_listed(const struct release *r, const struct item *it, struct dest_access *a)
 {
 	const struct sums_entry *e = it->entry;
-	struct dest_access a = {.denied = denied_by[e->access]};
 
+	a->denied = denied_by[e->access];
+	a->mode &= ACCESSPERMS;
 	if (sums_is_file(e) && e->size != SUMS_NO_SIZE)
-		a.kind = e->kind == SUMS_EXECUTABLE ? DEST_EXECUTABLE : DEST_PLAIN;
-	if (!old)
-		return a;
-	a.is_like = true;
-	a.mode = old->st_mode & ACCESSPERMS;
-	a.uid = old->st_uid;
-	a.gid = old->st_gid;
+		a->kind = e->kind == SUMS_EXECUTABLE ? DEST_EXECUTABLE : DEST_PLAIN;
 	/* What a list has made private, a later one opens again. What the user has, stays so. */
 	enum sums_access before = r->sums.is_index ? list_former_access(r, e->name) : SUMS_PUBLIC;
 	if (before > e->access)
-		a.mode |= (a.mode & S_IXUSR ? 0777 : 0666) & denied_by[before] & ~r->umask;
-	return a;
+		a->mode |= (a->mode & S_IXUSR ? 0777 : 0666) & denied_by[before] & ~r->umask;
 }
 
-/* Whether the staged file needs a stricter mode than its final one, because the private folder that
- * will hide it may not be there yet. */
-static bool is_hidden(const struct release *r, const struct item *it)
+mode_t list_mode(const struct release *r, const struct item *it, mode_t old)
 {
-	return (r->is_staging || it->is_resumed) && it->hidden > it->entry->access;
+	struct dest_access a = {.is_like = true, .mode = old};
+
+	add_listed(r, it, &a);
+	return dest_access_mode(&a, old);
 }
 
-static struct dest_access file_access(struct release *r, const struct item *it, bool is_staged)
+static struct dest_access file_access(struct release *r, const struct item *it)
 {
-	struct stat st;
-	bool has_old = it->change == ITEM_REPLACED &&
-	               beneath_stat(r->target.top, it->entry->name, &st) == 0 &&
-	               S_ISREG(st.st_mode);
-	struct dest_access a = list_access(r, it, has_old ? &st : NULL);
+	struct dest_access a = {0};
+	const char *name;
 
-	if (is_staged && is_hidden(r, it))
-		a.denied |= denied_by[it->hidden];
+	if (it->change == ITEM_REPLACED) {
+		int folder = dest_folder_parent(&r->target, it->entry->name, false, &name);
+		(void)dest_access_like(&a, folder, name);
+	}
+	add_listed(r, it, &a);
 	return a;
 }
 
@@ -104,15 +116,16 @@ static int clear_way(struct release *r, const struct item *it)
 	return list_clear(r, path);
 }
 
-/* Two folders of one mount may still refuse a rename between them, as with project quotas. */
+/* Two folders of one mount may still refuse a rename between them, as in a union of disks. */
 static int move_by_copy(struct release *r, struct item *it, const char *staged)
 {
-	const struct dest_access access = file_access(r, it, true);
+	const struct dest_access access = file_access(r, it);
 	const struct dest_reading reading = list_reading(r, it->entry->name);
 	char near[LIST_PATH_MAX];
 	struct stat st;
 
-	staged_in(it, folder_len(it), near);
+	snprintf(near, sizeof(near), "%.*s" HIDDEN_TEMP,
+		(int)(dest_last_name(it->entry->name) - it->entry->name), it->entry->name);
 	int from = beneath_open_file(r->target.top, staged, &st);
 	if (from < 0)
 		return errno;
@@ -130,9 +143,9 @@ static int move_by_copy(struct release *r, struct item *it, const char *staged)
 	return error;
 }
 
-static int set_mode(
-	struct release *r, const struct item *it, const char *name, const struct dest_access *given)
+static int set_mode(struct release *r, const struct item *it)
 {
+	const char *name = it->entry->name;
 	struct stat st;
 	int fd = it->entry->kind == SUMS_FOLDER ? beneath_open_folder(r->target.top, name)
 	                                        : beneath_open_file(r->target.top, name, &st);
@@ -140,28 +153,25 @@ static int set_mode(
 	if (fd < 0)
 		return errno;
 	int error = fstat(fd, &st) == 0 ? 0 : errno;
-	const struct dest_access access = given ? *given : list_access(r, it, &st);
-	mode_t mode = dest_access_mode(&access, 0666 & ~r->umask);
-	if (error == 0 && fchmod(fd, mode | (S_ISDIR(st.st_mode) ? st.st_mode & 07000 : 0)) != 0)
+	const struct stamp now = stamp_of(&st, 0);
+	/* It has to be the file that was verified, and must have no name outside the folder. */
+	if (error == 0 && S_ISREG(st.st_mode) &&
+		(st.st_nlink > 1 || !stamp_same_contents(&it->seen, &now)))
+		error = ESTALE;
+	mode_t special = S_ISDIR(st.st_mode) ? st.st_mode & 07000 : 0;
+	if (error == 0 && !list_has_mode(r, it, &st) &&
+		fchmod(fd, list_mode(r, it, st.st_mode) | special) != 0)
 		error = errno;
 	close(fd);
-	/* Not every file system has modes. That is an error only for what must be private. */
+	/* The folder may be another user's. That is an error only for what must be private. */
 	return it->entry->access == SUMS_PUBLIC && (error == EPERM || error == ENOTSUP) ? 0 : error;
 }
 
 static int place_file(struct release *r, struct item *it)
 {
-	char staged[LIST_PATH_MAX], inside[LIST_PATH_MAX];
+	char staged[LIST_PATH_MAX];
 
-	list_staged_path(r, it, staged);
-	staged_in(it, folder_len(it), inside);
-	/* A hidden file gets its mode inside its folder, but before its name: the next fetch would
-	 * take a stricter mode for the user's wish. */
-	if (is_hidden(r, it) && dest_folder_rename(&r->target, staged, inside) == 0) {
-		const struct dest_access access = file_access(r, it, false);
-		(void)set_mode(r, it, inside, &access);
-		strcpy(staged, inside);
-	}
+	list_staged_path(it, staged);
 	int error = dest_folder_rename(&r->target, staged, it->entry->name);
 	return error == EXDEV ? move_by_copy(r, it, staged) : error;
 }
@@ -171,7 +181,7 @@ static int place_link(struct release *r, const struct item *it)
 	char staged[LIST_PATH_MAX];
 	const char *name;
 
-	staged_in(it, r->is_staging ? it->stage_len : folder_len(it), staged);
+	list_staged_path(it, staged);
 	int folder = dest_folder_parent(&r->target, staged, true, &name);
 	if (folder < 0)
 		return errno;
@@ -191,7 +201,7 @@ static int place_folder(struct release *r, const struct item *it)
 
 	if (folder >= 0 && mkdirat(folder, name, 0777 & ~denied_by[it->entry->access]) == 0)
 		return 0;
-	return folder >= 0 && errno == EEXIST ? set_mode(r, it, it->entry->name, NULL) : errno;
+	return folder >= 0 && errno == EEXIST ? set_mode(r, it) : errno;
 }
 
 /* Makes the item's change. Returns whether it has worked. */
@@ -200,7 +210,7 @@ static bool place(struct release *r, struct item *it)
 	int error = clear_way(r, it);
 
 	if (error == 0)
-		error = it->change == ITEM_MODE          ? set_mode(r, it, it->entry->name, NULL)
+		error = it->change == ITEM_MODE          ? set_mode(r, it)
 		        : it->entry->kind == SUMS_FOLDER ? place_folder(r, it)
 		        : it->entry->kind == SUMS_LINK   ? place_link(r, it)
 		                                         : place_file(r, it);
@@ -256,13 +266,16 @@ void list_commit(struct release *r)
 
 void list_make_way(struct release *r)
 {
+	/* The top folder is the last item, and has to hide the others. */
+	if (r->sums.top != SUMS_PUBLIC && step_of(&r->items[r->count - 1]) != STEP_NONE)
+		place(r, &r->items[r->count - 1]);
 	for (struct item *it = r->items; it < r->items + r->count && r->fault->status == 0; it++) {
 		int error = it->code ? 0 : clear_way(r, it);
 		if (error != 0)
 			list_write_failed(r, it, error);
 		else if ((step_of(it) != STEP_NONE && it->entry->kind == SUMS_FOLDER &&
 				 it->entry->access != SUMS_PUBLIC) ||
-			 (it->state == ITEM_STAGED && !it->code))
+			 (it->state == ITEM_STAGED && !it->code && list_check_staged(r, it)))
 			place(r, it);
 	}
 }
@@ -276,64 +289,88 @@ void list_resume(struct release *r, struct item *it)
 	uint8_t sha256[32];
 	struct stat st;
 
-	staged_in(it, it->stage_len, path);
+	list_staged_path(it, path);
 	int fd = beneath_open_file(r->target.top, path, &st);
 	if (fd < 0)
 		return;
-	it->is_resumed = true;
-	const struct dest_access access = file_access(r, it, true);
+	const struct dest_access access = file_access(r, it);
 	/* Another user could change the file after it is verified. */
-	it->is_resumed = (st.st_uid == geteuid() || (access.is_like && st.st_uid == access.uid)) &&
-	                 st.st_nlink == 1 && list_hash(r, path, fd, &st, sha256, &it->stamp) == 0 &&
-	                 memcmp(sha256, e->sha256, sizeof(sha256)) == 0;
-	if (it->is_resumed && !r->conf->is_dry)
-		dest_access_apply(&access, fd);
+	if ((st.st_uid == geteuid() || (access.is_like && st.st_uid == access.uid)) &&
+		st.st_nlink == 1 && list_hash(r, path, fd, &st, sha256, &it->stamp) == 0 &&
+		memcmp(sha256, e->sha256, sizeof(sha256)) == 0) {
+		if (!r->conf->is_dry)
+			dest_access_apply(&access, fd);
+		it->state = ITEM_STAGED;
+		r->arrived++;
+	}
 	close(fd);
-	it->state = it->is_resumed ? ITEM_STAGED : ITEM_MISSING;
-	r->arrived += it->is_resumed;
 }
 
-int list_prepare(
-	struct release *r, struct item *it, char path[static PATH_MAX], struct dest_access *a)
+bool list_adopt(struct release *r, struct item *it, const char *path, char to[static LIST_PATH_MAX])
 {
-	char staged[LIST_PATH_MAX];
-	const char *name;
-
-	list_staged_path(r, it, staged);
-	int folder = dest_folder_parent(&r->target, staged, true, &name);
-	if (folder < 0 || (unlinkat(folder, name, 0) != 0 && errno != ENOENT))
-		return errno;
-	*a = file_access(r, it, true);
-	return snprintf(path, PATH_MAX, "%s/%s", r->target.path, staged) < PATH_MAX ? 0
-	                                                                            : ENAMETOOLONG;
-}
-
-void list_arrived(struct release *r, struct item *it)
-{
-	char path[LIST_PATH_MAX];
+	bool is_whole = strstr(dest_last_name(path), ".new") != NULL;
 	struct stat st;
 
+	(is_whole ? list_staged_path : list_partial_path)(it, to);
+	if (beneath_stat(r->target.top, to, &st) == 0 || !list_is_stale(r, path) ||
+		dest_folder_rename(&r->target, path, to) != 0)
+		return false;
+	/* dht 0.4.0 has hidden the files of a private folder by their own modes. */
+	int fd = it->is_in_private && !hidden_is_own(path) && it->change != ITEM_REPLACED
+	                 ? beneath_open_file(r->target.top, to, &st)
+	                 : -1;
+	if (fd >= 0 && st.st_nlink == 1 && st.st_uid == geteuid())
+		(void)fchmod(fd, 0666 & ~r->umask & ~denied_by[it->entry->access]);
+	if (fd >= 0)
+		close(fd);
+	if (is_whole)
+		list_resume(r, it);
+	return true;
+}
+
+int list_prepare(struct release *r, struct item *it, struct dest_access *a)
+{
+	char staged[LIST_PATH_MAX], hex[65];
+
+	*a = file_access(r, it);
+	list_staged_path(it, staged);
+	hex_encode(it->entry->sha256, sizeof(it->entry->sha256), hex);
+	dest_folder_forget(&r->target);
+	return dest_find_staged(&r->fetch.dest, &r->target, staged, hex);
+}
+
+/* Outside an update the file gets its name at once. is_fresh: it was made just now. */
+static void arrive(struct release *r, struct item *it, const char *path, bool is_fresh)
+{
 	it->state = ITEM_STAGED;
 	it->code = NULL;
-	it->stamp = (struct stamp){0};
 	r->arrived++;
-	list_staged_path(r, it, path);
-	/* From the clock's next tick on, a write gives the file another stamp. */
-	if (it->entry->size >= USER_CACHE_MIN && beneath_stat(r->target.top, path, &st) == 0 &&
-		st.st_size >= USER_CACHE_MIN && user_cache_settle(&st.st_mtim))
-		it->stamp = stamp_of(&st, 0);
-	if (!r->is_staging && !place(r, it))
+	if (!r->is_staging && (is_fresh || list_check_staged(r, it)) && !place(r, it))
 		(void)dest_folder_remove(&r->target, path);
+}
+
+uint64_t list_arrived(struct release *r, struct item *it, struct stamp verified)
+{
+	char path[LIST_PATH_MAX];
+	struct stat st = {0};
+
+	list_staged_path(it, path);
+	(void)beneath_stat(r->target.top, path, &st);
+	it->seen = stamp_of(&st, 0);
+	it->stamp = stamp_same_contents(&verified, &it->seen) ? it->seen : (struct stamp){0};
+	arrive(r, it, path, false);
+	return (uint64_t)st.st_size;
 }
 
 /* Makes the staged file, from `data` or else from `source`. */
 static int make_file(struct release *r, struct item *it, const void *data, size_t len, int source)
 {
-	const struct dest_access access = file_access(r, it, true);
+	const struct dest_access access = file_access(r, it);
 	const struct dest_reading reading = list_reading(r, it->entry->name);
 	char path[LIST_PATH_MAX];
+	struct stat st = {0};
 
-	list_staged_path(r, it, path);
+	list_staged_path(it, path);
 	int fd = dest_folder_create(&r->target, path, &access);
 	if (fd < 0)
 		return errno;
@@ -341,10 +378,13 @@ static int make_file(struct release *r, struct item *it, const void *data, size_
 	                 : dest_copy(source, fd, it->entry->sha256, &reading);
 	if (error == 0)
 		dest_access_apply(&access, fd);
+	(void)fstat(fd, &st);
+	it->seen = stamp_of(&st, 0);
+	it->stamp = user_cache_stamp(&st);
 	if (close(fd) != 0 && error == 0)
 		error = errno;
 	if (error == 0)
-		list_arrived(r, it);
+		arrive(r, it, path, true);
 	else
 		(void)dest_folder_remove(&r->target, path);
 	return error;
@@ -370,22 +410,9 @@ bool list_copy(struct release *r, struct item *it, int source)
 void list_remember(struct release *r)
 {
 	char buffer[LIST_PATH_MAX];
-	struct stat st;
 
-	for (const struct item *it = r->items; it < r->items + r->count; it++) {
-		if (it->state == ITEM_MISSING || it->change == ITEM_SAME ||
-			stamp_same_contents(&it->stamp, &(struct stamp){0}))
-			continue;
-		int fd = beneath_open_file(r->target.top, list_path(r, it, buffer), &st);
-		if (fd < 0)
-			continue;
-		const struct stamp now = stamp_of(&st, 0);
-		struct user_cache_key key = user_cache_key(fd, &st);
-		/* Nobody has had time to map a file that we have just made. */
-		key.may_keep = key.may_keep || (key.may_find && it->change != ITEM_MODE &&
-						       user_cache_settle(&st.st_ctim));
-		if (stamp_same_contents(&it->stamp, &now))
-			user_cache_keep(&r->cache, &key, it->entry->sha256);
-		close(fd);
-	}
+	for (const struct item *it = r->items; it < r->items + r->count; it++)
+		if (it->state != ITEM_MISSING && it->change != ITEM_SAME)
+			fetch_remember(&r->fetch, r->target.top, list_path(it, buffer), &it->stamp,
+				it->entry->sha256, it->change != ITEM_MODE);
 }

@@ -160,13 +160,13 @@ int reuse_claim(struct reuse *u, const uint8_t sha256[static 32], const char *no
 	return file;
 }
 
-void reuse_release(struct reuse *u, const char *path)
+void reuse_release(struct reuse *u, int folder, const char *name)
 {
 	int file = -1;
 
 	for (int fd; u->claim >= 0 && (fd = accept4(u->claim, NULL, NULL, SOCK_CLOEXEC)) >= 0;) {
 		if (file < 0)
-			file = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+			file = openat(folder, name, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
 		if (local_user_of(fd) == geteuid())
 			(void)lend_send(fd, file);
 		close(fd);

@@ -41,6 +41,6 @@ int reuse_borrow(struct reuse *u, const uint8_t sha256[static 32]);
 int reuse_claim(struct reuse *u, const uint8_t sha256[static 32], const char *note);
 
 /* Gives up the claim, if there is one, and lends the file or folder to those that wait. */
-void reuse_release(struct reuse *u, const char *path);
+void reuse_release(struct reuse *u, int folder, const char *name);
 
 #endif

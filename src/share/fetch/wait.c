@@ -138,6 +138,7 @@ int wait_fetch(struct fetch_wait *a, const struct dht_hash *hash, const char *to
 
 	reporter_begin(f->reporter, REPORTER_FILE, hash->bytes, to ? to : ".");
 	int status = fetch_until_over(a, hash, to, url);
+	dest_close(&f->dest);
 	reporter_end(f->reporter, REPORTER_FILE, &f->session->console.fault, !f->unanswered);
 	return status;
 }

@@ -18,10 +18,11 @@
 #include "tools/dht/input.h"
 #include "tools/dht/session.h"
 #include "tools/dht/sharer.h"
-#include "tools/dht/sums.h"
+#include "tools/dht/sums_readers.h"
 #include "tools/dht/user_cache.h"
 
-#define ROUNDS 3 /* how often a file is read if it changes meanwhile */
+#define WRITTEN_TOLD 10 /* most files that are named as open for writing */
+#define ROUNDS       3  /* how often a file is read if it changes meanwhile */
 
 struct index_args {
 	struct opt_texts excludes;
@@ -50,7 +51,8 @@ struct index {
 	struct sums sums;      /* a file's size is SUMS_NO_SIZE until it is hashed */
 	struct user_cache cache;
 	bool has_matched[OPTS_TEXTS_MAX]; /* for each --exclude */
-	size_t files, left_out;
+	struct sums_readers readers;
+	size_t files, left_out, written; /* written: files that are open for writing */
 	uint64_t bytes;
 };
 
@@ -126,14 +128,15 @@ static bool is_bookkeeping(const struct index *x, const FTSENT *e, const char *n
 {
 	const struct stat *st = e->fts_statp;
 
+	if (hidden_is_own(name))
+		return true;
 	if (is_folder)
 		return strcmp(name, "lost+found") == 0 && st->st_uid == 0 &&
 		       access_of(st->st_mode) == SUMS_OWNER;
 	if (strcmp(name, SUMS_NAME) == 0 || strcmp(name, SUMS_OTHER_NAME) == 0)
 		return is_own_list(e->fts_path);
-	return sums_is_part(name) || strcmp(name, SUMS_FORMER_NAME) == 0 ||
-	       (e->fts_info == FTS_F && st->st_ino == x->old_list.st_ino &&
-		       st->st_dev == x->old_list.st_dev);
+	return sums_is_part(name) || (e->fts_info == FTS_F && st->st_ino == x->old_list.st_ino &&
+					     st->st_dev == x->old_list.st_dev);
 }
 
 static bool is_skipped(struct index *x, const FTSENT *e, const char *name)
@@ -192,8 +195,10 @@ static int visit_entry(void *index, FTSENT *e)
 			return e->fts_info == FTS_D ? FILES_SKIP : 0;
 		return take_found(x, e, name);
 	}
-	if (e->fts_info == FTS_D || e->fts_info == FTS_DP)
+	if (e->fts_info == FTS_D || e->fts_info == FTS_DP) {
+		x->sums.top = access_of(e->fts_statp->st_mode);
 		return 0;
+	}
 	return unreadable(x, x->folder, e->fts_errno ? e->fts_errno : ENOTDIR);
 }
 
@@ -225,13 +230,19 @@ struct reading {
 };
 
 /* Fills in *r. Returns true if the cache has the file's hash, so that the entry is complete. */
-static bool is_cached(struct index *x, const char *path, struct reading *r)
+static bool is_cached(struct index *x, const char *path, struct reading *r, bool is_first)
 {
 	struct stat st;
 
 	if (stat(path, &st) != 0)
 		return false;
-	int fd = st.st_size >= USER_CACHE_MIN ? open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC) : -1;
+	int fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+	if (fd >= 0 && is_first && beneath_writers(fd) == BENEATH_WRITTEN &&
+		x->written++ < WRITTEN_TOLD)
+		console_warn(x->console,
+			"%s is open for writing, so dht share leaves it out: close it and index "
+			"again, or use --exclude",
+			path);
 	if (fd >= 0 && fstat(fd, &st) == 0)
 		r->key = user_cache_key(fd, &st);
 	if (fd >= 0)
@@ -261,7 +272,7 @@ static bool take_hash(struct index *x, const struct file *file, const struct rea
 
 /* Hashes the files that have no hash yet. One unreadable file fails the command, because a list
  * without it would be taken for the whole folder. readings has room for all files. */
-static int hash_round(struct index *x, struct reading *readings, bool is_last)
+static int hash_round(struct index *x, struct reading *readings, int round)
 {
 	struct fault *f = &x->console->fault;
 	struct files files = {0};
@@ -273,7 +284,8 @@ static int hash_round(struct index *x, struct reading *readings, bool is_last)
 			continue;
 		snprintf(path, sizeof(path), "%s/%s", x->folder, e->name);
 		readings[files.count] = (struct reading){.entry = e};
-		if (is_cached(x, path, &readings[files.count]) || files_add(&files, path, f) != 0)
+		if (is_cached(x, path, &readings[files.count], round == 1) ||
+			files_add(&files, path, f) != 0)
 			continue;
 		files.items[files.count - 1].walked = true;
 		files.items[files.count - 1].is_link = x->given->follows;
@@ -282,7 +294,7 @@ static int hash_round(struct index *x, struct reading *readings, bool is_last)
 		fault_set(f, EXIT_FAILED, "unreadable", "to leave them out, use --exclude",
 			"no list is written, because files cannot be read");
 	for (size_t i = 0; i < files.count && f->status == 0; i++)
-		if (!take_hash(x, &files.items[i], &readings[i]) && is_last)
+		if (!take_hash(x, &files.items[i], &readings[i]) && round == ROUNDS)
 			fault_set(f, EXIT_FAILED, "changing",
 				"wait until it is written, or leave it out with --exclude",
 				"no list is written, because %s keeps changing",
@@ -299,8 +311,11 @@ static int hash_all(struct index *x)
 	if (!readings)
 		return fault_set(&x->console->fault, EXIT_FAILED, "memory", NULL, "out of memory");
 	for (int round = 1; round <= ROUNDS && status == 0; round++)
-		status = hash_round(x, readings, round == ROUNDS);
+		status = hash_round(x, readings, round);
 	free(readings);
+	if (x->written > WRITTEN_TOLD)
+		console_warn(x->console, "%zu more files are open for writing",
+			x->written - WRITTEN_TOLD);
 	for (size_t i = 0; i < x->sums.count && status == 0; i++)
 		x->bytes += sums_is_file(&x->sums.entries[i]) ? x->sums.entries[i].size : 0;
 	return status;
@@ -341,16 +356,23 @@ static int choose_list(struct index *x)
 static void keep_fetched(const char *path, int list)
 {
 	const char *slash = strrchr(path, '/');
-	char record[PATH_MAX + sizeof(SUMS_FORMER_NAME)], block[BUFSIZ];
+	char record[PATH_MAX + sizeof(HIDDEN_FORMER)], block[BUFSIZ];
+	struct stat st, own;
 
-	if (fgetxattr(list, SUMS_FETCHED, NULL, 0) < 0)
+	if (fgetxattr(list, SUMS_FETCHED, NULL, 0) < 0 || fstat(list, &st) != 0)
 		return;
-	snprintf(record, sizeof(record), "%.*s" SUMS_FORMER_NAME,
-		slash ? (int)(slash - path) + 1 : 0, path);
-	int fd = open(
-		record, O_WRONLY | O_APPEND | O_CREAT | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC, 0666);
+	snprintf(record, sizeof(record), "%.*s" HIDDEN_FORMER, slash ? (int)(slash - path) + 1 : 0,
+		path);
+	int fd = open(record, O_WRONLY | O_APPEND | O_CREAT | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC,
+		st.st_mode & S_IROTH ? 0666 : 0600);
 	if (fd < 0)
 		return;
+	/* The record is as private as the lists in it. A further name of it may be anywhere. */
+	if (fstat(fd, &own) != 0 || own.st_nlink > 1 ||
+		(!(st.st_mode & S_IROTH) && fchmod(fd, 0600) != 0)) {
+		close(fd);
+		return;
+	}
 	lseek(list, 0, SEEK_SET);
 	for (ssize_t n;
 		(n = read(list, block, sizeof(block))) > 0 && write(fd, block, (size_t)n) == n;)
@@ -359,44 +381,48 @@ static void keep_fetched(const char *path, int list)
 }
 
 /* Looks at the list that is there. Returns true if it has this hash already. */
-static bool check_old_list(const char *path, const struct dht_hash *hash)
+static bool check_old_list(const struct index *x, const struct dht_hash *hash)
 {
-	int fd = open(path, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
+	int fd = open(x->list, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
 	struct dht_hash old;
 
 	if (fd < 0)
 		return false;
 	bool is_same = dht_hash_fd(fd, &old) == 0 && memcmp(old.bytes, hash->bytes, hash->len) == 0;
-	if (!is_same)
-		keep_fetched(path, fd);
+	if (is_same)
+		sums_readers_apply(&x->readers, fd);
+	else
+		keep_fetched(x->list, fd);
 	close(fd);
 	return is_same;
 }
 
 /* Replaces the list atomically. Returns 0, or an errno. */
-static int replace_list(const char *path, const char *text, size_t len, const struct dht_hash *hash)
+static int replace_list(
+	const struct index *x, const char *text, size_t len, const struct dht_hash *hash)
 {
-	const char *slash = strrchr(path, '/');
+	const char *path = x->list, *slash = strrchr(path, '/');
 	char hex[HASH_TEXT_MAX], part[PATH_MAX];
 	struct replace r = {.folder = AT_FDCWD, .name = path, .temp = part, .sync = true};
 	struct stat st;
 
-	if (check_old_list(path, hash))
+	if (check_old_list(x, hash))
 		return 0;
 	dht_hash_format(hash, hex);
 	if (snprintf(part, sizeof(part), "%.*s%s.index.part", slash ? (int)(slash - path) + 1 : 0,
 		    path, hex) >= (int)sizeof(part))
 		return ENAMETOOLONG;
-	replace_open(&r, 0666);
+	replace_open(&r, x->readers.mode);
 	/* This list names the user's own files, so dht fetch --delete must not go by it. */
 	if (r.fd >= 0 && fstat(r.fd, &st) == 0)
 		(void)fsetxattr(r.fd, SUMS_INDEXED, &st.st_ino, sizeof(st.st_ino), 0);
+	sums_readers_apply(&x->readers, r.fd);
 	if (replace_stream(&r))
 		(void)fwrite(text, 1, len, r.file);
 	return replace_finish(&r);
 }
 
-static int save(const struct index *x, struct dht_hash *hash)
+static int save(struct index *x, struct dht_hash *hash)
 {
 	struct fault *f = &x->console->fault;
 	struct sha256_ctx state;
@@ -405,6 +431,10 @@ static int save(const struct index *x, struct dht_hash *hash)
 	FILE *out = open_memstream(&text, &len);
 	int error = 0;
 
+	int folder = open(x->folder, O_PATH | O_DIRECTORY | O_CLOEXEC);
+	sums_readers_find(&x->readers, &x->sums, folder, x->given->to != NULL);
+	if (folder >= 0)
+		close(folder);
 	if (out)
 		sums_write(&x->sums, out);
 	if (!out || (ferror(out) | fclose(out)))
@@ -415,7 +445,7 @@ static int save(const struct index *x, struct dht_hash *hash)
 		sha256_init(&state);
 		sha256_update(&state, len, (const uint8_t *)text);
 		sha256_result(&state, hash->bytes);
-		error = replace_list(x->list, text, len, hash);
+		error = replace_list(x, text, len, hash);
 	}
 	if (error != 0)
 		fault_set(f, fault_file_status(error), "file",
@@ -479,7 +509,8 @@ static bool check_shared(const struct index *x, const char *path, struct sharer_
 	return false;
 }
 
-static void check_entries(const struct index *x, const struct sharer_user *user)
+/* Returns whether dht share may read all entries, and warns if not. */
+static bool check_entries(const struct index *x, const struct sharer_user *user)
 {
 	char path[2 * PATH_MAX], first[2 * PATH_MAX];
 	size_t count = 0;
@@ -493,16 +524,15 @@ static void check_entries(const struct index *x, const struct sharer_user *user)
 	}
 	if (count > 0)
 		warn_closed(x, first, count);
+	return count == 0;
 }
 
 static void check_offer(const struct index *x)
 {
 	struct sharer_user user;
 
-	if (!check_shared(x, x->folder, &user))
-		return;
-	check_entries(x, &user);
-	check_shared(x, x->list, &user);
+	if (check_shared(x, x->folder, &user) && check_entries(x, &user))
+		check_shared(x, x->list, &user);
 }
 
 /* ---- The command ---- */

@@ -32,6 +32,9 @@ static const char *const words[] = {[SUMS_FILE] = "# file ",
 static const char *const access_words[] = {
 	[SUMS_GROUP] = "# private to group", [SUMS_OWNER] = "# private"};
 
+static const char *const top_words[] = {
+	[SUMS_GROUP] = "# top private to group", [SUMS_OWNER] = "# top private"};
+
 int sums_add(struct sums *s, const struct sums_entry *e, struct fault *f)
 {
 	if (s->count == SUMS_ENTRIES_MAX)
@@ -228,6 +231,8 @@ void sums_write_entry(const struct sums_entry *e, FILE *out)
 void sums_write(const struct sums *s, FILE *out)
 {
 	fputs(HEADER "\n", out);
+	if (s->top != SUMS_PUBLIC)
+		fprintf(out, "%s\n", top_words[s->top]);
 	for (size_t i = 0; i < s->count; i++)
 		sums_write_entry(&s->entries[i], out);
 }
@@ -256,6 +261,12 @@ static int refuse_line(const struct reader *r, const char *why, const char *hint
 		r->source, r->lines.number, r->whole, why);
 }
 
+static int refuse_cut(const struct reader *r, const char *where)
+{
+	return fault_set(r->fault, EXIT_USAGE, "badList", NULL, "%s is cut off: it ends %s",
+		r->source, where);
+}
+
 static int take_entry(struct reader *r, struct sums_entry *e)
 {
 	const char *why = tidy_name(e->name);
@@ -265,16 +276,19 @@ static int take_entry(struct reader *r, struct sums_entry *e)
 		why = "is a link that may lead out of the folder";
 	if (why)
 		return refuse_line(r, why, "a list may only name what is inside its folder");
-	return sums_add(r->sums, e, r->fault);
+	return hidden_is_own(e->name) ? 0 : sums_add(r->sums, e, r->fault);
 }
 
 static int read_comment(struct reader *r, char *line)
 {
 	struct sums_entry e = {.size = SUMS_NO_SIZE, .access = r->next.access};
 
-	for (enum sums_access access = SUMS_GROUP; access <= SUMS_OWNER; access++)
+	for (enum sums_access access = SUMS_GROUP; access <= SUMS_OWNER; access++) {
 		if (strcmp(line, access_words[access]) == 0)
 			r->next.access = access;
+		if (strcmp(line, top_words[access]) == 0)
+			r->sums->top = access;
+	}
 	while (strncmp(line, words[e.kind], strlen(words[e.kind])) != 0)
 		if (e.kind++ == SUMS_LINK)
 			return 0;
@@ -382,7 +396,11 @@ static int read_line(struct reader *r, char *line, size_t len)
 		return refuse_line(r, "comes after the signature", NULL);
 	if (r->armor == ARMOR_TEXT && strncmp(line, "- ", 2) == 0)
 		line += 2;
-	if (strncmp(line, FORMAT, strlen(FORMAT)) == 0 && strspn(line + strlen(FORMAT), DIGITS) > 0)
+	bool is_header = strncmp(line, FORMAT, strlen(FORMAT)) == 0 &&
+	                 strspn(line + strlen(FORMAT), DIGITS) > 0;
+	if ((r->is_index || is_header) && r->lines.at_end)
+		return refuse_cut(r, "within a line");
+	if (is_header)
 		return read_header(r, line);
 	return r->is_index && *line == '#' ? read_comment(r, line) : read_file_line(r, line);
 }
@@ -474,6 +492,8 @@ static int drop_columns(struct reader *r)
 		columns_drop(form, name);
 		snprintf(r->whole, sizeof(r->whole), "%s", name);
 		const char *why = tidy_name(name);
+		if (!why && hidden_is_own(name))
+			why = "is a name that dht keeps for itself";
 		if (why)
 			return fault_set(r->fault, EXIT_USAGE, "badList",
 				"a list may only name what is inside its folder", "%s: '%.200s' %s",
@@ -495,8 +515,9 @@ int sums_read_more(struct sums *s, int fd, const char *source, struct fault *f)
 	lines_init(&r.lines, fd);
 	int status = read_lines(&r);
 	if (status == 0 && r.armor != ARMOR_NONE && r.armor != ARMOR_END)
-		status = fault_set(f, EXIT_USAGE, "badList", NULL,
-			"%s is cut off: it ends before its signature does", source);
+		status = refuse_cut(&r, "before its signature does");
+	if (status == 0 && (r.next.size != SUMS_NO_SIZE || r.next.access != SUMS_PUBLIC))
+		status = refuse_cut(&r, "within an entry");
 	if (status == 0)
 		status = drop_columns(&r);
 	s->is_index = r.is_index;

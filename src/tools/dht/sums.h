@@ -14,8 +14,9 @@
  * sha256sum -c can read this format too. The comments have a meaning only in a list that begins
  * with "# dht index 1". Other lists may have any format that hashline_read() accepts. Names are
  * escaped as sha256sum does it; in comments ">" is escaped too. "# private" and "# private to
- * group" apply to the next file or folder. Unknown comments are skipped, so that new ones can be
- * added; a list with another version number is refused.
+ * group" apply to the next file or folder; "# top private" and "# top private to group" to the
+ * list's folder itself. Unknown comments are skipped, so that new ones can be added. A list with
+ * another version number is refused, and so is one that ends within an entry.
  *
  * A list may be wrapped in an OpenPGP cleartext signature (RFC 4880, section 7), which is not
  * checked.
@@ -24,6 +25,7 @@
  *
  * - Each name is relative, unique, and has no component "." or "..".
  * - No name is below a file or link of the list, or is that of a partial download (sums_is_part()).
+ * - The names of folder/hidden.h are left out.
  * - No link leads out of the folder (sums_stays_inside()).
  */
 #ifndef DHT_TOOLS_DHT_SUMS_H
@@ -31,13 +33,11 @@
 
 #include <stdint.h>
 
+#include "folder/hidden.h"
 #include "tools/common/fault.h"
 
 #define SUMS_NAME       "SHA256SUMS"
 #define SUMS_OTHER_NAME "SHA256SUMS.dht" /* where SUMS_NAME is somebody else's file */
-#define SUMS_FORMER_NAME                                                                           \
-	".dht-former" /* what fetches have written beside the saved list's names                   \
-	               */
 /* Extended attributes of a saved list. The first has its hash, and says that a fetch has saved it.
  * The second has its inode number, and says that dht index has made it in this very folder. */
 #define SUMS_FETCHED     "user.dht.list"
@@ -64,8 +64,9 @@ struct sums_entry {
 struct sums {
 	struct sums_entry *entries;
 	size_t count, capacity;
-	bool is_index;  /* it has the format of dht index */
-	bool is_signed; /* it has a signature, which was not checked */
+	enum sums_access top; /* of the folder itself; SUMS_PUBLIC: the list does not say */
+	bool is_index;        /* it has the format of dht index */
+	bool is_signed;       /* it has a signature, which was not checked */
 	/* How the names were read, if that was a guess: static text that continues "the list".
 	 * Otherwise NULL. */
 	const char *remark;

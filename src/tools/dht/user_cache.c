@@ -3,9 +3,12 @@
 
 #include <errno.h>
 #include <poll.h>
+#include <pwd.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
+#include <unistd.h>
 
 #include "client/profile.h"
 
@@ -44,12 +47,38 @@ struct user_cache_key user_cache_key(int fd, const struct stat *st)
 	return key;
 }
 
+struct stamp user_cache_stamp(const struct stat *st)
+{
+	return st->st_size >= USER_CACHE_MIN && stamp_lasts(st) && user_cache_settle(&st->st_mtim)
+	               ? stamp_of(st, 0)
+	               : (struct stamp){0};
+}
+
+/* Timers and cloud-init set no HOME. */
+static bool find_by_user(char out[static PATH_MAX])
+{
+	struct passwd entry, *user = NULL;
+	char buffer[4 * PATH_MAX];
+
+	if (getpwuid_r(geteuid(), &entry, buffer, sizeof(buffer), &user) != 0 || !user ||
+		user->pw_dir[0] != '/' ||
+		snprintf(out, PATH_MAX, "%s/.cache/dht/hashes", user->pw_dir) >= PATH_MAX)
+		return false;
+	for (char *slash = out + strlen(user->pw_dir); (slash = strchr(slash + 1, '/'));
+		*slash = '/') {
+		*slash = '\0';
+		(void)mkdir(out, 0700);
+	}
+	return true;
+}
+
 static void open_cache(struct user_cache *c)
 {
 	char path[PATH_MAX];
 
 	if (!c->is_open)
-		(void)hash_cache_init(&c->cache, profile_cache_file(path) ? path : NULL);
+		(void)hash_cache_init(
+			&c->cache, profile_cache_file(path) || find_by_user(path) ? path : NULL);
 	c->is_open = true;
 }
 

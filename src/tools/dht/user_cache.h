@@ -40,6 +40,10 @@ struct user_cache_key user_cache_key(int fd, const struct stat *st);
  * future. */
 bool user_cache_settle(const struct timespec *t);
 
+/* Returns the stamp of a file that has just been written, once a further write would change it.
+ * Returns zeros if it would not, or if the file is too small for the cache. */
+struct stamp user_cache_stamp(const struct stat *st);
+
 /* Looks up a file's hash. Returns false if the cache does not have it. */
 bool user_cache_find(
 	struct user_cache *c, const struct user_cache_key *key, uint8_t sha256[static 32]);

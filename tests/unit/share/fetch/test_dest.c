@@ -195,8 +195,28 @@ static void places_that_no_file_can_have(void **state)
 		assert_int_equal(dest_find(&p, wrong[i], HASH, &f), EXIT_FAILED);
 	}
 	f = (struct fault){0};
-	assert_int_equal(dest_find(&p, scratch_path("none/file"), HASH, &f), 0);
-	assert_int_equal(dest_open(&p, &f), EXIT_FAILED);
+	assert_int_equal(dest_find(&p, scratch_path("none/file"), HASH, &f), EXIT_FAILED);
+}
+
+/* The folder's owner swaps names while a fetch waits. */
+static void a_later_link_is_not_followed(void **state)
+{
+	struct fault f = {0};
+	struct dest p = {0};
+	char outside[PATH_MAX];
+
+	(void)state;
+	strcpy(outside, scratch_write("outside", "precious", 0600));
+	assert_int_equal(mkdir(scratch_path("in"), 0700), 0);
+	assert_int_equal(dest_find(&p, scratch_path("in/outside"), HASH, &f), 0);
+	assert_int_equal(rename(scratch_path("in"), scratch_path("moved")), 0);
+	assert_int_equal(symlink(".", scratch_path("in")), 0);
+	open_and_write(&p, "new");
+	assert_int_equal(symlink(outside, scratch_path("moved/outside")), 0);
+	assert_int_equal(dest_finish(&p, &f), 0);
+	assert_content(outside, "precious");
+	assert_content(scratch_path("moved/outside"), "new");
+	dest_close(&p);
 }
 
 UNIT_MAIN()
@@ -209,6 +229,7 @@ UNIT_MAIN()
 		cmocka_unit_test(what_was_written_stays),
 		cmocka_unit_test(the_parts_of_others_are_not_used),
 		cmocka_unit_test(the_mount_may_decide_who_owns_a_file),
+		cmocka_unit_test(a_later_link_is_not_followed),
 		cmocka_unit_test(places_that_no_file_can_have),
 	};
 

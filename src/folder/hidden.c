@@ -1,0 +1,35 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+#include "folder/hidden.h"
+
+#include <string.h>
+
+#define STAGES 3 /* the first names are those of folders */
+
+static const char *const names[] = {HIDDEN_STAGE, HIDDEN_STAGE_GROUP, HIDDEN_STAGE_OWNER,
+	HIDDEN_LOCK, HIDDEN_TEMP, HIDDEN_FORMER, HIDDEN_SAVED, HIDDEN_NO_MODES};
+
+/* Compares the path's first component. It ignores case, as some file systems do. */
+static bool begins_with_one(const char *path, size_t count)
+{
+	size_t len = *path == '.' ? strcspn(path, "/") : 0;
+
+	for (size_t i = 0; i < count && len > 0; i++)
+		if (strlen(names[i]) == len && strncasecmp(path, names[i], len) == 0)
+			return true;
+	return false;
+}
+
+bool hidden_is_stage(const char *path)
+{
+	const char *slash = strrchr(path, '/');
+
+	return begins_with_one(slash ? slash + 1 : path, STAGES);
+}
+
+bool hidden_is_own(const char *path)
+{
+	for (const char *at = path; at; at = strchr(at, '/'))
+		if (begins_with_one(at += *at == '/', sizeof(names) / sizeof(names[0])))
+			return true;
+	return false;
+}

@@ -1,0 +1,27 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/* hidden: the names under which `dht fetch --list` keeps things of its own in a folder. At any
+ * depth, nothing with such a name or below it is announced, or is part of a list. */
+#ifndef DHT_FOLDER_HIDDEN_H
+#define DHT_FOLDER_HIDDEN_H
+
+#include <stdbool.h>
+
+/* Folders for files that do not have their names yet. The last two are closed to other users, and
+ * stand in for a private folder that is not there yet. */
+#define HIDDEN_STAGE       ".dht-stage"
+#define HIDDEN_STAGE_GROUP ".dht-stage-group"
+#define HIDDEN_STAGE_OWNER ".dht-stage-owner"
+
+#define HIDDEN_LOCK     ".dht-lock"     /* locked by the running fetch, and says which it is */
+#define HIDDEN_TEMP     ".dht-new"      /* a file that is about to be renamed in its folder */
+#define HIDDEN_FORMER   ".dht-former"   /* names from dht that the saved list lacks */
+#define HIDDEN_SAVED    ".dht-saved"    /* stands in for the saved list's extended attribute */
+#define HIDDEN_NO_MODES ".dht-no-modes" /* chmod has no effect on this file system */
+
+/* Whether the last component of the path is one of these folders. */
+bool hidden_is_stage(const char *path);
+
+/* Whether any component of the path is one of these names. */
+bool hidden_is_own(const char *path);
+
+#endif
