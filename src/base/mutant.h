@@ -80,7 +80,13 @@
 	X(56, "late is new", "a change that has waited in a paused server is stamped as new")      \
 	X(57, "passes its successor", "a retried write overwrites a change that arrived after it") \
 	X(58, "over is nothing", "a record that expires on its way leaves the older version")      \
-	X(59, "forgotten for ever", "a server never contacts the members that it has forgotten")
+	X(59, "forgotten for ever", "a server never contacts the members that it has forgotten")   \
+	X(60, "cut off denies", "a server that is cut off says at once that nobody has a hash")    \
+	X(61, "stale event", "a watch reports the providers of an incomplete copy")                \
+	X(62, "stale have", "a WANT is answered from an incomplete copy")                          \
+	X(63, "early last try", "a write is not sent again after an outage of 4 s")                \
+	X(64, "only owners repair", "a server that is no owner gives a withdrawal up")             \
+	X(65, "blind to graves", "a watch does not learn of withdrawals from before it began")
 
 #ifdef DHT_MUTANTS
 extern unsigned dht_mutant;

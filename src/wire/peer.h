@@ -288,7 +288,7 @@ struct peer_subscribe {
 
 enum peer_subscribed_status {
 	PEER_SUBSCRIBED_NOW = 0,
-	PEER_SUBSCRIBED_HAS = 1,  /* subscribed, and there are providers already */
+	PEER_SUBSCRIBED_HAS = 1,  /* subscribed, and there are providers or tombstones */
 	PEER_SUBSCRIBED_FULL = 2, /* not subscribed */
 };
 

@@ -67,6 +67,7 @@ scenario_tests = \
 	tests/system/test_restart.py \
 	tests/system/test_nemesis.py \
 	tests/system/test_watch_cluster.py \
+	tests/system/test_outages.py \
 	tests/system/test_ports.py \
 	tests/system/test_disk_faults.py \
 	tests/system/test_storage_damage.py \

@@ -10,7 +10,7 @@ import lab
 import raw
 
 V4 = "192.0.2.1"
-SERVERS = lab.size(4, 5)  # three of them own a hash
+SERVERS = 5  # three of them own a hash
 MANY = lab.size(40, 120)  # hashes
 QUIET = lab.size(0.1, 0.5)  # seconds in which an event could come a second time
 EACH = 20   # hashes in one request

@@ -10,7 +10,9 @@
  * lane_tick() sends the queued legs, and packs those for one server into shared datagrams. It also
  * retries unanswered legs, asks the next server when one is slow, replies to clients, and ends ops
  * that have timed out. After a write is acknowledged, its op *lingers*: it keeps sending to the
- * owners that have not confirmed it, for OP_LINGER_MS. After that, repair copies the record.
+ * owners that have not confirmed it, for OP_LINGER_MS. The last try comes after more than 4 s, so
+ * it reaches an owner whose outage was too short to be noticed. After that, repair copies the
+ * record. A server that is no owner keeps a withdrawal for that, and offers it to the owners.
  *
  * PUT, ANNOUNCE, WITHDRAW: the coordinator assigns the version, stores the record at once if this
  * server is an owner, and sends STORE to the other owners. The client gets a status for each hash:
@@ -55,6 +57,8 @@
  *   version wins. If this server is an owner, it also merges them into its table.
  * - At the timeout the client gets the providers found so far. But while this server is not
  *   bootstrapped (see below), the client gets no reply, and asks another server.
+ * - A server that is cut off (authority.h) answers a miss only at the timeout. If too many reads
+ *   wait like that (op_crowds_out()), further ones get no reply.
  * - If no server in the row was complete, the partition may be moving from one server to another.
  *   All are then asked once more.
  * - If the servers disagree about who owns the partition, the coordinator asks them again, and also
@@ -97,7 +101,7 @@
 #define OPS_MAX       4096
 #define READS_WAITING (OPS_MAX / 8) /* with more reads open, none waits for new owners */
 #define LEGS_MAX      16384
-#define OP_TRIES      5
+#define OP_TRIES      6
 #define OP_READ_MS    1500 /* the timeout of a read */
 #define OP_ANEW_MS    800  /* a read that starts over gets at least this long */
 #define OP_WRITE_MS   3000 /* the timeout of a write */

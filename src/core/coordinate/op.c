@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "core/state/apply.h"
 #include "wire/list.h"
 #include "wire/tracker.h"
 
@@ -75,6 +76,26 @@ static bool has_room(const struct coordinator *c, size_t hashes)
 	return c->ops < OPS_MAX && c->hashes + hashes <= HASHES_MAX;
 }
 
+/* Whether reads have more than so many eighths of the ops, or of their hashes. */
+static bool reads_exceed(const struct coordinator *c, uint32_t eighths)
+{
+	return c->reads > eighths * READS_WAITING || c->read_hashes > eighths * (HASHES_MAX / 8);
+}
+
+bool op_few_wait(const struct coordinator *c)
+{
+	return !reads_exceed(c, 1);
+}
+
+bool op_crowds_out(const struct coordinator *c, const struct op *op)
+{
+	unsigned hits = 0;
+
+	for (unsigned i = 0; i < op->count; i++)
+		hits += (op->hashes[i].flags & READ_DONE) != 0;
+	return hits < op->count && reads_exceed(c, hits ? 6 : 4);
+}
+
 struct op *op_new(struct coordinator *c, const struct client *client,
 	const struct hash_list *hashes, const struct now *now)
 {
@@ -120,14 +141,28 @@ void leg_free(struct coordinator *c, struct leg *leg)
 	c->legs--;
 }
 
-/* Marks the partitions in which an owner has not confirmed this write. That owner may lack the
- * change without knowing it. */
+/* Leaves hash i of a write to repair. Repair starts from this server's own copy, so a server that
+ * is no owner keeps the tombstone of a withdrawal, until all owners have confirmed it. It keeps no
+ * announcement: that would take the room of records that it owns. */
+static void leave_to_repair(struct coordinator *c, const struct op *op, unsigned i)
+{
+	struct server *s = c->lane->server;
+	struct table_key key = op_key(&op->hashes[i]);
+
+	marks_set(&s->uneven, key.partition);
+	if (op->hashes[i].flags & WRITE_KEPT || op->client.type != MSG_WITHDRAW || MUTANT(64))
+		return;
+	if (lane_apply_from(c->lane, &key, &op->record, op->origin, op->start_us / 1000) >= 0)
+		marks_set(&s->imported, key.partition);
+}
+
+/* An owner that has not confirmed a write may lack the change without knowing it. */
 static void note_uneven(struct coordinator *c, const struct op *op)
 {
 	for (const struct leg *leg = leg_first(op); leg; leg = leg_after(op, leg))
 		for (unsigned i = 0; i < op->count; i++)
 			if (leg->of[i] & LEG_WAITS)
-				marks_set(&c->lane->server->uneven, op->hashes[i].partition);
+				leave_to_repair(c, op, i);
 }
 
 void op_free(struct coordinator *c, struct op *op)

@@ -222,6 +222,15 @@ struct op *op_new(struct coordinator *c, const struct client *client,
 	const struct hash_list *hashes, const struct now *now);
 void op_free(struct coordinator *c, struct op *op);
 
+/* Whether few reads are open. After all servers have started at once, a partition may have no
+ * complete owner for half a minute. Reads that wait for one must not use up all ops. */
+bool op_few_wait(const struct coordinator *c);
+
+/* Whether a new read would have to wait, and too many do so already. Reads that have found nothing
+ * may take half of the ops and hashes, and those that have found something three quarters. The rest
+ * is for writes, and for reads that need not wait. */
+bool op_crowds_out(const struct coordinator *c, const struct op *op);
+
 /* Indexes the op by its request's fingerprint, so that a retry finds it. */
 void op_set_fingerprint(struct coordinator *c, struct op *op, uint64_t fingerprint);
 

@@ -8,8 +8,6 @@
 #include "wire/list.h"
 
 #define SAMPLE_LATE_MS 2000
-/* With more hashes in open reads, no read waits for new owners. */
-#define HASHES_WAITING (HASHES_MAX / 8)
 #define ASK_ANEW_US    UINT64_C(300000) /* delay before all servers are asked again */
 /* The shorter delay before the first such retry, if the servers agree on the owners. */
 #define ASK_TWICE_US UINT64_C(20000)
@@ -100,21 +98,27 @@ static void tell_nobody(struct coordinator *c, struct op_hash *h)
 		tell_all(c, h);
 }
 
+/* Whether a miss says nothing yet, however many reads are open. */
+static bool must_wait(const struct view *v, const struct op *op)
+{
+	return op->unasked || !v->bootstrapped || authority_is_cut_off(v);
+}
+
 /*
  * Whether it is worth asking again about a hash, although every candidate has been asked.
  *
  * With some providers found: only while this server is starting, as it may not know all members and
  * their withdrawals yet.
  *
- * With none found: also if a server was skipped at the limit of legs, or no owner has a complete
- * copy. There may then be a new owner that this server has not heard of, a former owner may still
- * have the hash, or it may have reached an owner just after we asked.
+ * With none found: also if a server was skipped at the limit of legs, this server is cut off, or no
+ * owner has a complete copy. There may then be a new owner that this server has not heard of, a
+ * former owner may still have the hash, or it may have reached an owner just after we asked.
  */
 static bool may_be_more(const struct view *v, const struct op *op, const struct op_hash *h)
 {
 	if (h->total != 0 || h->flags & READ_HAS)
 		return !v->bootstrapped && v->known > 1;
-	if (op->unasked || !v->bootstrapped)
+	if (must_wait(v, op))
 		return true;
 	if (h->nobody > 0 || !leg_first(op))
 		return false;
@@ -122,16 +126,9 @@ static bool may_be_more(const struct view *v, const struct op *op, const struct 
 	       (h->flags & (READ_OTHERS | READ_TWICE)) == READ_OTHERS;
 }
 
-/* Whether few reads are open. After all servers have started at once, a partition may have no
- * complete owner for half a minute. Reads that wait for one must not use up all ops. */
-static bool few_wait(const struct coordinator *c)
-{
-	return c->reads <= READS_WAITING && c->read_hashes <= HASHES_WAITING;
-}
-
 static bool may_wait(const struct coordinator *c, const struct view *v, const struct op *op)
 {
-	if (op->unasked || !v->bootstrapped || few_wait(c))
+	if (must_wait(v, op) || op_few_wait(c))
 		return true;
 	op_count(c, STATS_CLUSTER_OPS_CUT);
 	return false;
@@ -155,7 +152,7 @@ static bool ask_outsiders(struct coordinator *c, const struct view *v, struct op
 	const struct op_hash *h = &op->hashes[i];
 	bool asked = false;
 
-	if (h->nobody > 0 || !few_wait(c))
+	if (h->nobody > 0 || !op_few_wait(c))
 		return false;
 	for (uint32_t k = 0, n = 0; k < v->slots && n < OUTSIDERS; k++) {
 		uint16_t slot = (uint16_t)((op->salt + k) % v->slots);
@@ -289,7 +286,8 @@ static void look_at_own(struct coordinator *c, const struct view *v, const struc
 }
 
 /* Starts a read. Returns false if the limit of legs kept it from asking a server, as the reply
- * could then be a false 'not found'. */
+ * could then be a false 'not found'. A cut-off server drops a read that has no room to wait: an
+ * error would make the client ask here again, and silence makes it ask another server. */
 static bool start_read(
 	struct coordinator *c, const struct view *v, struct op *op, const struct now *now)
 {
@@ -304,6 +302,11 @@ static bool start_read(
 		op_free(c, op);
 		op_count(c, STATS_CLUSTER_OPS_REFUSED);
 		return false;
+	}
+	if (v->bootstrapped && authority_is_cut_off(v) && op_crowds_out(c, op)) {
+		op_free(c, op);
+		op_count(c, STATS_CLUSTER_OPS_REFUSED);
+		return true;
 	}
 	op_count(c, STATS_CLUSTER_FORWARDED);
 	settle_read(c, op);

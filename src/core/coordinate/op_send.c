@@ -8,6 +8,9 @@
 /* The retry interval of reads. They time out soon, so there is no backoff. */
 #define READ_AGAIN_US 300000
 
+/* The backoff of writes ends here, so that their last try is made within OP_LINGER_MS. */
+#define WRITE_AGAIN_MAX_US 1600000
+
 #define CONFIRM_PAGE_MIN 4 /* records; fewer could make table_page() skip some */
 
 /* The state while legs are sent to one member. */
@@ -124,7 +127,8 @@ static uint64_t wait_us(const struct coordinator *c, const struct leg *leg)
 		return rtt_timeout_us(&c->rtt, leg->slot, &leg->peer);
 	if (op_is_read(leg->op))
 		return READ_AGAIN_US;
-	return (uint64_t)RTT_TIMEOUT_MAX_US << (leg->tries - 1);
+	uint64_t us = (uint64_t)RTT_TIMEOUT_MAX_US << (leg->tries - 1);
+	return MUTANT(63) ? us : earlier(us, WRITE_AGAIN_MAX_US);
 }
 
 static void leg_send(struct sending *s, struct leg *leg)

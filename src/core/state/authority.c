@@ -16,6 +16,9 @@
  *  5. Its table was full lately, and refused a record of the partition (the partition has
  *     overflowed). The other owners may have acknowledged that record. So the server answers alone
  *     only if its providers fill the reply.
+ *  6. Its table has no provider, and it is cut off: it expects other servers, and has none in
+ *     sight. They may have the hash, and the client may reach them. So the read waits until it
+ *     times out, which gives the client the time to ask another server.
  *
  * A server that is the cluster's only member (view.alone) never asks. A server that is too busy to
  * ask answers a GET with the providers that it has, and drops the GET if it has none.
@@ -28,6 +31,13 @@
  * asking.
  */
 #include "core/state/authority.h"
+
+#include "base/mutant.h"
+
+bool authority_is_cut_off(const struct view *v)
+{
+	return v->expected > 1 && v->known - v->lost == 1 && !MUTANT(60);
+}
 
 bool authority_knows_hits(const struct partition_states *p, uint32_t partition)
 {
@@ -62,7 +72,7 @@ uint32_t authority_misses_needed(const struct view *v, uint32_t partition)
  * owners have to confirm it. */
 bool authority_may_deny(const struct partition_states *p, const struct view *v, uint32_t partition)
 {
-	return authority_knows_misses(p, partition) &&
+	return authority_knows_misses(p, partition) && !authority_is_cut_off(v) &&
 	       (v->confirm_misses || authority_knows_hits(p, partition));
 }
 
@@ -70,7 +80,7 @@ bool authority_denies_alone(
 	const struct partition_states *p, const struct view *v, uint32_t partition)
 {
 	return authority_misses_needed(v, partition) <= 1 && authority_has_all(p, v, partition) &&
-	       authority_knows_misses(p, partition);
+	       authority_may_deny(p, v, partition);
 }
 
 enum sure authority_sure(const struct partition_states *p, const struct view *v, uint32_t partition)

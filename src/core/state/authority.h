@@ -9,6 +9,10 @@
 #include "core/member/partition_state.h"
 #include "core/member/view.h"
 
+/* Whether this server expects other servers, and has none of them in sight. Members that were
+ * drained or forgotten are not expected. */
+bool authority_is_cut_off(const struct view *v);
+
 /* Whether the table has all providers of the partition's hashes: this server's copy of the
  * partition is complete, and has not lately refused a record for lack of space. */
 bool authority_knows_hits(const struct partition_states *p, uint32_t partition);

@@ -72,7 +72,7 @@ struct server {
 	struct journal **journals; /* one per lane, the cluster's last; NULL: storage is off */
 	struct marks missed;       /* partitions with a change that is in no journal */
 	struct marks uneven;       /* partitions with a write that an owner never confirmed */
-	struct marks imported;     /* partitions changed by an import, on this server only */
+	struct marks imported;     /* partitions changed outside repair, owned or not */
 	struct marks small;        /* partitions with small TTL changes, not journaled */
 	struct saving saving;      /* how far the changes in the journals have been saved */
 	bool save_first;           /* a change is acknowledged only when it is saved */

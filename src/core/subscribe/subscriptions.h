@@ -28,8 +28,9 @@
  * with one page of an owner's providers (FETCH). It compares with each owner right after
  * subscribing there, because a change may have come before that. At each renewal it compares with
  * one owner, in rotation, because a NOTIFY may have been lost. Clients get events for the
- * differences, so a lost event is only delayed. A WANT is also answered when an owner reports that
- * there are providers already.
+ * differences, so a lost event is only delayed. Of an incomplete copy only the tombstones count,
+ * and it is fetched again after SUBSCRIPTION_DOUBT_MS. A WANT is also answered when an owner
+ * reports that there are providers already.
  *
  * Limits: a lane subscribes to at most SUBSCRIPTION_MAX hashes. Further ones are counted and
  * refused, a WATCH with STATUS_FULL. A WANT is already refused at three quarters of that limit,

@@ -3,6 +3,7 @@ check_PROGRAMS += tests/unit/core/coordinate/all
 tests_unit_core_coordinate_all_LDADD = $(core_test_ldadd)
 tests_unit_core_coordinate_all_SOURCES = $(unit_main) $(server_rigs) \
 	tests/unit/core/coordinate/test_coordinate.c \
+	tests/unit/core/coordinate/test_coordinate_cut_off.c \
 	tests/unit/core/coordinate/test_coordinate_follow.c \
 	tests/unit/core/coordinate/test_coordinate_forged.c \
 	tests/unit/core/coordinate/test_coordinate_late.c \

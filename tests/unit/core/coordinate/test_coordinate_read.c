@@ -298,19 +298,6 @@ static void a_suspect_is_asked_last(void **state)
 	assert_int_equal(net_stat(net, 2, STATS_CLUSTER_FETCHES_TAKEN), 20);
 }
 
-/* There is no live server to ask, so the answer is what this one knows. */
-static void alone_among_the_dead(void **state)
-{
-	struct net *net = *state;
-
-	for (unsigned i = 0; i < 5; i++)
-		net->state[i] = PEER_DEAD;
-	net_publish(net);
-	net_send(net, ASKED, NET_CLIENT, GET);
-	net_run(net, 1);
-	net_expect(net, NOBODY);
-}
-
 static void owners_that_die_meanwhile(void **state)
 {
 	struct net *net = *state;
@@ -663,7 +650,6 @@ UNIT_MAIN()
 		TEST(who_stood_still_tells_nothing_old),
 		TEST(dead_members_are_not_asked),
 		TEST(a_suspect_is_asked_last),
-		TEST(alone_among_the_dead),
 		TEST(owners_that_die_meanwhile),
 		TEST(what_partial_owners_have_is_put_together),
 		TEST(a_partial_owner_learns),

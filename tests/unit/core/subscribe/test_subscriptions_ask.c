@@ -181,6 +181,53 @@ static void a_hash_that_is_blocked_here(void **state)
 	assert_int_equal(net->answer_count, 0);
 }
 
+/* Whether the provider is still there shows only when the copy is complete. */
+static void an_incomplete_copy_is_not_believed(void **state)
+{
+	struct net *net = *state;
+
+	watch_done(net);
+	net_restart(net, 0);
+	net_parts(net, 0, PARTITION_PARTIAL);
+	net_put(net, 0, NET_HASH, 7, version_now(net), LIFE_MS);
+	net_publish(net);
+	net_run(net, 1000);
+	assert_int_equal(net->answer_count, 0);
+	net_parts(net, 0, PARTITION_COMPLETE);
+	net_run(net, SUBSCRIPTION_DOUBT_MS - 500);
+	expect_event(net, EVENT_APPEARED);
+}
+
+/* Owner 0 has missed a withdrawal, and does not know that. */
+static void a_withdrawal_from_before_the_watch_counts(void **state)
+{
+	struct net *net = *state;
+
+	net_put(net, 0, NET_HASH, 7, version_now(net), LIFE_MS);
+	net_run(net, 10);
+	net_put(net, 1, NET_HASH, 7, version_withdrawal(version_now(net)), LIFE_MS);
+	cut(net, ASKED, 0, true);
+	watch_done(net);
+	cut(net, ASKED, 0, false);
+	net_run(net, 1000);
+	assert_int_equal(net->answer_count, 0);
+}
+
+static void a_want_at_an_incomplete_owner(void **state)
+{
+	struct net *net = *state;
+
+	net_parts(net, 0, PARTITION_PARTIAL);
+	net_put(net, 0, NET_HASH, 7, STORED_V, LIFE_MS);
+	net_put(net, 1, NET_HASH, 7, version_withdrawal(2 * STORED_V), LIFE_MS);
+	net_send(net, 0, NET_CLIENT, WANT);
+	net_run(net, 1000);
+	assert_int_equal(net->answer_count, 0);
+	net_send(net, 3, "10.0.0.9:9", PUT);
+	net_run(net, 100);
+	net_expect(net, HAVE_7);
+}
+
 #define TEST(name)                                                                                 \
 	cmocka_unit_test_setup_teardown(name, subscriptions_setup, subscriptions_teardown)
 
@@ -195,6 +242,9 @@ UNIT_MAIN()
 		TEST(an_owner_that_is_full),
 		TEST(a_hash_that_many_have),
 		TEST(a_hash_that_is_blocked_here),
+		TEST(an_incomplete_copy_is_not_believed),
+		TEST(a_withdrawal_from_before_the_watch_counts),
+		TEST(a_want_at_an_incomplete_owner),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
