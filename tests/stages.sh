@@ -175,6 +175,7 @@ do_mutants() {
 	# Few seeds find this one. After a change to the core, look for the first without --quick.
 	step 'mutant of a stored member list' "$@" --with admin --start 108 49
 	step 'mutants of order and forgetting' "$@" --with hasty,forget 57 58 59
+	step 'mutants of outages' "$@" --without admin 60 61 62 63 64 65
 }
 
 do_model() {

@@ -21,6 +21,7 @@
 #define PROBE_US      (3 * SIM_SECOND)  /* for subscriptions to be made, and for events to arrive */
 #define WANT_US       (25 * SIM_SECOND) /* for servers to renew their subscriptions */
 #define QUIET_US      (30 * SIM_SECOND)
+#define CALL_US       (5 * SIM_SECOND) /* the core's MEMBER_DEAD_EVERY_US */
 #define CHECK_S       30
 
 struct audit {
@@ -462,9 +463,21 @@ static void probe(struct sim *s)
 
 /* ---- Do idle servers stay quiet? ---- */
 
+/* How many members a server has forgotten, or has seen leave. */
+static uint64_t former_members(const struct node *n)
+{
+	const struct view *v = cluster_view(n->cluster);
+	uint64_t count = 0;
+
+	for (uint16_t slot = 0; slot < v->slots; slot++)
+		count += v->members[slot].id.port != 0 && v->members[slot].state == PEER_LEFT;
+	return count;
+}
+
 /* The most datagrams that an idle server may send in QUIET_US. In each keep-alive interval it pings
  * each member, and answers each. In each repair interval it compares its partitions with the other
- * owners, and if it is full, pulls records that it then cannot store. */
+ * owners, and if it is full, pulls records that it then cannot store. It also calls each
+ * former member, which may only be behind a network split. */
 static uint64_t quiet_most(const struct sim *s, const struct node *of)
 {
 	const struct plan *p = &s->plan;
@@ -472,8 +485,9 @@ static uint64_t quiet_most(const struct sim *s, const struct node *of)
 	uint64_t alive = 2 * (n - 1) * (QUIET_US / p->interval_us);
 	uint64_t compared = cluster_status(of->cluster).repair.owned * (r - 1) / 100;
 	uint64_t vain = plan_has(p, FAULT_FULL) ? p->hashes : 0;
+	uint64_t calls = former_members(of) * (QUIET_US / CALL_US + 1);
 
-	return 2 * alive + 3 * (compared + vain + n) * (QUIET_US / p->repair_us + 1) + 64;
+	return calls + 2 * alive + 3 * (compared + vain + n) * (QUIET_US / p->repair_us + 1) + 64;
 }
 
 static void quiet_ends(struct sim *s, struct event *e)

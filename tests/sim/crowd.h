@@ -90,6 +90,7 @@ struct ask {
 	/* Counts of this request's datagrams into and out of servers, kept by witness.c. */
 	uint32_t asked_count, asked_bytes, told_bytes, told_haves;
 	uint32_t asked_server, asked_life; /* the first server that received it */
+	uint64_t cut_off_epoch; /* that server's view, if it was cut off then; otherwise 0 */
 	bool asked_proven, asked_several;
 
 	/* NULL, or called when it is answered or given up. */

@@ -17,6 +17,7 @@ libsim_la_SOURCES = \
 	tests/sim/net.c tests/sim/net.h \
 	tests/sim/admin.c tests/sim/admin.h \
 	tests/sim/oracle.c tests/sim/oracle.h tests/sim/oracle_provider.c \
+	tests/sim/outage.c tests/sim/outage.h \
 	tests/sim/place.c tests/sim/place.h \
 	tests/sim/plan.c tests/sim/plan.h \
 	tests/sim/post.c tests/sim/post.h \

@@ -280,17 +280,24 @@ static uint64_t between_servers_us(struct sim *s, uint32_t from, uint32_t to)
 }
 
 /* Sends a datagram from one server to another. Takes ownership of p. */
+/* Whether a cut stops the datagram. If so, it is released. */
+static bool is_stopped(struct sim *s, struct datagram *p, uint32_t from, uint32_t to)
+{
+	if (from == UINT32_MAX || to == UINT32_MAX || !wire_at(s->net, from, to)->cuts)
+		return false;
+	sim_count(s, TALLY_CUT);
+	net_release(s, p);
+	return true;
+}
+
 static void to_server(struct sim *s, struct datagram *p, uint32_t from, uint32_t to)
 {
 	struct net *n = s->net;
 	bool lost = chance(&n->rng[STREAM_LOSS], wire_at(n, from, to)->loss);
 	bool twice = chance(&n->rng[STREAM_REPEAT], s->plan.repeat);
 
-	if (wire_at(n, from, to)->cuts) {
-		sim_count(s, TALLY_CUT);
-		net_release(s, p);
+	if (is_stopped(s, p, from, to))
 		return;
-	}
 	replay(s, p);
 	if (twice && plan_has(&s->plan, FAULT_REPEAT)) {
 		sim_count(s, TALLY_REPEATED);
@@ -343,6 +350,8 @@ void net_send(struct sim *s, const struct addr *from, const struct addr *to, con
 	memcpy(p->bytes, bytes, len);
 	if (s->tap)
 		s->tap(s->tap_to, p);
+	if (s->healed && is_stopped(s, p, here, there))
+		return;
 	if (s->healed)
 		depart(s, p, s->now_us + lan_us(s->net));
 	else if (here != UINT32_MAX && there != UINT32_MAX)

@@ -8,7 +8,7 @@
  *
  * Each direction of a link between servers has its own loss (up to the plan's), cuts (counted, so
  * that they may overlap) and clogs. Between clients and servers there is loss, delay and
- * repetition. After healing there is only a delay of a fraction of a millisecond.
+ * repetition. After healing there is only a delay of a fraction of a millisecond, and new cuts.
  *
  * Datagrams come from a pool. When SIM_EVENTS events wait, further datagrams are lost and counted.
  */

@@ -67,6 +67,7 @@
 #include "base/addr.h"
 #include "wire/hash.h"
 
+#include "outage.h"
 #include "sim.h"
 
 /* No record may be served for longer than this after it expires. It is also the precision with
@@ -77,8 +78,9 @@
 #define ORACLE_PROVIDERS (PLAN_PROVIDERS_MAX + PLAN_CLIENTS_MAX)
 #define ORACLE_NONE      UINT32_MAX
 
-/* The plan's hashes are followed by one for each of the auditor's probes, counted from 1. */
-#define ORACLE_HASHES (PLAN_HASHES_MAX + PLAN_ROUNDS_MAX + 1)
+/* The plan's hashes are followed by one for each of the auditor's probes, counted from 1, and by
+ * one for each scene of outage.h. */
+#define ORACLE_HASHES (PLAN_HASHES_MAX + PLAN_ROUNDS_MAX + 1 + OUTAGE_SCENES)
 
 struct oracle;
 struct node;

@@ -4,6 +4,7 @@
 #include "crowd.h"
 #include "fleet.h"
 #include "oracle.h"
+#include "outage.h"
 #include "selfcheck.h"
 
 #define HASH     PLAN_HASHES_MAX /* no client and no probe uses it */
@@ -41,10 +42,9 @@ static void judge(struct sim *s, struct event *e)
 {
 	const struct node *n = holder(s);
 
-	(void)e;
 	if (n)
 		sim_fail(s, "immortality", "server %u keeps a record that was shortened", n->index);
-	s->over = true;
+	outage_check(s, e);
 }
 
 static void shorten(struct sim *s, struct event *e)

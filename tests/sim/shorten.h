@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * shorten: the last check of a run. A record's TTL is cut to a second while one of its owners is
- * paused for longer than that. The owner must not keep the older version, which has the long TTL.
+ * shorten: a check at the end of a run. A record's TTL is cut to a second while one of its owners
+ * is paused for longer than that. The owner must not keep the older version with the long TTL.
  *
  *     announce ─▶ an owner pauses; announce for a second ─▶ the owner resumes ─▶ is it gone there?
  *
@@ -13,7 +13,8 @@
 
 #include "sim.h"
 
-/* Makes the check, and then ends the run. e is an event that nothing else uses any more. */
+/* Makes the check, and then those of outage.h, which end the run. e is an event that nothing else
+ * uses any more. */
 void shorten_check(struct sim *s, struct event *e);
 
 #endif

@@ -15,6 +15,7 @@
 #include "net.h"
 #include "admin.h"
 #include "oracle.h"
+#include "outage.h"
 #include "promises.h"
 #include "visitor.h"
 
@@ -35,8 +36,9 @@ static bool make_parts(struct sim *s)
 	s->chaos = chaos_new(s);
 	s->admin = admin_new(s);
 	s->visitor = visitor_new(s);
+	s->outage = calloc(1, sizeof(*s->outage));
 	return s->net && s->oracle && s->fleet && s->crowd && s->audit && s->promises && s->chaos &&
-	       s->admin && s->visitor;
+	       s->admin && s->visitor && s->outage;
 }
 
 struct sim *sim_with(const struct plan *p)
@@ -74,6 +76,7 @@ void sim_free(struct sim *s)
 		return;
 	/* The fleet goes first, because it still cancels events in the queue. */
 	fleet_free(s);
+	free(s->outage);
 	visitor_free(s->visitor);
 	admin_free(s->admin);
 	chaos_free(s->chaos);

@@ -56,6 +56,9 @@
  *                   run with an administrator at any time
  *     loss          an announcement was acknowledged, and after healing a server does not find it
  *     miss          the same in a calm run, at any time
+ *     denial        a server that is cut off said at once that nobody has a hash that somebody has
+ *     ghost         a WATCH or WANT reported a provider that was withdrawn before (outage.h)
+ *     behind        an owner lacks a change 5 s after a short outage (outage.h)
  *     overtaking    a change queued in a paused server got a version newer than its arrival
  *     forgotten     a server was stopped cleanly, and is back without a record that it had
  *     silence       a request, WANT or WATCH got no answer though nothing was wrong
@@ -192,6 +195,7 @@ struct sim {
 	struct admin *admin;
 	struct visitor *visitor;
 	struct audit *audit;
+	struct outage *outage;
 
 	struct heap queue;
 	uint64_t order;

@@ -19,12 +19,24 @@
 
 /* duplicate events are allowed for so long after the faults */
 #define ECHO_US       (40 * SIM_SECOND)
-#define FAILS_OVER_US (500 * SIM_MS) /* a client may fail over to another server after so long */
-#define AT_ONCE       2u             /* requests that may change one record at the same moment */
+#define FAILS_OVER_US (500 * SIM_MS)  /* a client may fail over to another server after so long */
+#define DENIES_US     (1400 * SIM_MS) /* a little less than the core's OP_READ_MS */
+#define AT_ONCE       2u              /* requests that may change one record at the same moment */
 
 static bool changes(const struct ask *r)
 {
 	return r->kind == ASK_PUT || r->kind == ASK_ANNOUNCE || r->kind == ASK_WITHDRAW;
+}
+
+/* The epoch of n's view if it expects other servers and takes them all for dead; otherwise 0. */
+static uint64_t cut_off_epoch(const struct node *n)
+{
+	const struct view *v = atomic_load(&n->server->view);
+
+	for (uint16_t slot = 0; slot < v->slots; slot++)
+		if (view_can_ask(v, slot))
+			return 0;
+	return v->expected > 1 ? v->epoch : 0;
 }
 
 void witness_asked(struct sim *s, struct node *n, const struct datagram *p)
@@ -39,6 +51,7 @@ void witness_asked(struct sim *s, struct node *n, const struct datagram *p)
 	if (r->asked_count++ == 0) {
 		r->asked_server = n->index;
 		r->asked_life = n->life;
+		r->cut_off_epoch = cut_off_epoch(n);
 	}
 	r->asked_several |= r->asked_server != n->index || r->asked_life != n->life;
 	r->asked_proven |= r->has_cookie && p->len > r->plain_len;
@@ -99,6 +112,19 @@ static void check_amount(
 			n->index, r->told_bytes, r->number, r->asked_bytes);
 }
 
+/* Checks a reply that nobody has the hash. A server that is cut off may be wrong about that, but
+ * only after its client has had the time to ask another one. */
+static void check_denial(struct sim *s, const struct node *n, const struct ask *r, uint32_t hash)
+{
+	if (!r->cut_off_epoch || r->asked_several || s->now_us - r->start_us >= DENIES_US ||
+		r->cut_off_epoch != cut_off_epoch(n))
+		return;
+	for (uint32_t p = 0; p < ORACLE_PROVIDERS; p++)
+		if (oracle_say(s, hash, p, r->start_us, s->now_us, false) == ORACLE_MUST)
+			sim_fail(s, "denial", "server %u is cut off, and denies hash %u at once",
+				n->index, hash);
+}
+
 static void told_have(struct sim *s, struct node *n, struct ask *r, const struct msg *m)
 {
 	struct span rest = m->have.ips;
@@ -109,6 +135,8 @@ static void told_have(struct sim *s, struct node *n, struct ask *r, const struct
 	if (++r->told_haves > r->asked_count)
 		sim_fail(s, "echo", "server %u sends HAVE %u to request %u, which came %u times",
 			n->index, r->told_haves, r->number, r->asked_count);
+	if (rest.len == 0)
+		check_denial(s, n, r, r->hashes[0]);
 	while (ip_next(&rest, &ip)) {
 		uint32_t provider = oracle_find(s, &ip, NULL);
 		if (provider == ORACLE_NONE)
@@ -129,6 +157,8 @@ static void told_section(
 			section->index, r->number);
 		return;
 	}
+	if (section->total == 0)
+		check_denial(s, n, r, r->hashes[i]);
 	while (provider_next(&section->providers, &p)) {
 		uint32_t provider = oracle_find(s, &p.ip, &p.port);
 		if (provider == ORACLE_NONE)
