@@ -33,10 +33,7 @@ static uint64_t cut_off_epoch(const struct node *n)
 {
 	const struct view *v = atomic_load(&n->server->view);
 
-	for (uint16_t slot = 0; slot < v->slots; slot++)
-		if (view_can_ask(v, slot))
-			return 0;
-	return v->expected > 1 ? v->epoch : 0;
+	return v->alive == 1 && v->expected > 1 ? v->epoch : 0;
 }
 
 void witness_asked(struct sim *s, struct node *n, const struct datagram *p)
