@@ -21,7 +21,7 @@ dist_catalog_DATA = systemd/dht.catalog
 dist_examples_DATA += systemd/examples/notify-reload.conf systemd/examples/without-dbus.conf
 endif
 if SHARE
-systemdsystemunit_DATA += systemd/dht-share.service
+systemdsystemunit_DATA += systemd/dht-share.service systemd/dht-follow@.service
 dist_sysusers_DATA += systemd/sysusers.d/dht-share.conf
 endif
 CLEANFILES += $(systemdsystemunit_DATA)
@@ -29,6 +29,9 @@ CLEANFILES += $(systemdsystemunit_DATA)
 systemd/dht-share.service: systemd/dht-share.service.in Makefile
 	@$(MKDIR_P) systemd
 	$(AM_V_GEN)$(systemd_edit) '$(srcdir)/systemd/dht-share.service.in' >'$@'
+systemd/dht-follow@.service: systemd/dht-follow@.service.in Makefile
+	@$(MKDIR_P) systemd
+	$(AM_V_GEN)$(systemd_edit) '$(srcdir)/systemd/dht-follow@.service.in' >'$@'
 systemd/dht-wait-online.service: systemd/dht-wait-online.service.in Makefile
 	@$(MKDIR_P) systemd
 	$(AM_V_GEN)$(systemd_edit) '$(srcdir)/systemd/dht-wait-online.service.in' >'$@'
@@ -40,6 +43,7 @@ systemd/dht@.service: systemd/dht.service.in Makefile
 	$(AM_V_GEN)$(systemd_edit) $(systemd_many) '$(srcdir)/systemd/dht.service.in' >'$@'
 
 EXTRA_DIST += \
+	systemd/dht-follow@.service.in \
 	systemd/dht-share.service.in \
 	systemd/dht-wait-online.service.in \
 	systemd/dht.service.in

@@ -251,7 +251,7 @@ do_fleet() {
 				DEB_BUILD_OPTIONS='nocheck noautodbgsym noopt' \
 				dpkg-buildpackage -b -us -uc -j"$jobs" || return
 	fi
-	boot_tests test_fleet test_share_key test_upgrade
+	boot_tests test_fleet test_channels test_share_key test_upgrade
 	unset DHT_OLD_DEBS
 }
 

@@ -403,10 +403,23 @@ static bool find(struct folders *f, const uint8_t *sha256, size_t i, struct hash
 	return e;
 }
 
+bool folders_has(struct folders *f, const uint8_t sha256[static 32])
+{
+	return find(f, sha256, 0, &(struct hash_job){0}, &(struct stamp){0});
+}
+
 static void doubt(struct folders *f)
 {
 	atomic_store(&f->doubt, true);
 	hash_wake(f);
+}
+
+/* inotify does not tell the other names of a file that it has lost one. */
+void folders_vouch_link(
+	struct folders *f, const struct stamp *stamp, const uint8_t sha256[static 32])
+{
+	folders_vouch(f, stamp, sha256, NULL);
+	doubt(f);
 }
 
 int folders_open(struct folders *f, const uint8_t sha256[static 32], uint64_t *size)

@@ -155,6 +155,9 @@ int folders_list(struct folders *f,
  * call this. */
 int folders_open(struct folders *f, const uint8_t sha256[static 32], uint64_t *size);
 
+/* Whether a file with this hash is shared. It asks no disk. Any thread may call this. */
+bool folders_has(struct folders *f, const uint8_t sha256[static 32]);
+
 struct folders_top {
 	dev_t device;
 	ino_t inode;
@@ -185,6 +188,10 @@ bool folders_hold(struct folders *f, int fd);
  * file gets its name, it is announced without being read. Any thread may call this. */
 void folders_vouch(struct folders *f, const struct stamp *stamp, const uint8_t sha256[static 32],
 	const struct piece_table *table);
+
+/* The same, without a table, for a file that gains or loses a hard link just now. */
+void folders_vouch_link(
+	struct folders *f, const struct stamp *stamp, const uint8_t sha256[static 32]);
 
 /* The table of pieces for a hash, as piece_store.h has it. Any thread may call these. */
 bool folders_has_table(const struct folders *f, const uint8_t sha256[static 32]);

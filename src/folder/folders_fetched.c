@@ -7,7 +7,8 @@
 #include "sys/clock.h"
 
 #define VOUCH_MS    300000 /* the rename follows a sync, which may take long */
-#define RENAMES_MAX 3      /* how often a file may be renamed during one check */
+#define LINK_MS     30000
+#define RENAMES_MAX 3 /* how often a file may be renamed during one check */
 
 bool folders_is_partial(const char *name)
 {
@@ -67,10 +68,13 @@ bool folders_hold(struct folders *f, int fd)
 void folders_vouch(struct folders *f, const struct stamp *stamp, const uint8_t sha256[static 32],
 	const struct piece_table *table)
 {
-	piece_store_save(f->tables, sha256, table);
+	if (table)
+		piece_store_save(f->tables, sha256, table);
 	pthread_mutex_lock(&f->lock);
 	struct vouch *v = &f->vouches[f->vouch_count++ % VOUCHES_MAX];
-	*v = (struct vouch){.stamp = *stamp, .until_ms = clock_boot_ms() + VOUCH_MS};
+	*v = (struct vouch){.stamp = *stamp,
+		.until_ms = clock_boot_ms() + (table ? VOUCH_MS : LINK_MS),
+		.is_link = !table};
 	memcpy(v->sha256, sha256, sizeof(v->sha256));
 	pthread_mutex_unlock(&f->lock);
 }
@@ -89,7 +93,7 @@ bool fetched_is_vouched(struct folders *f, const struct entry *e, struct hash_re
 		found = stamp_same_contents(&v->stamp, &r->stamp) && clock_boot_ms() < v->until_ms;
 		if (found) {
 			memcpy(r->sha256, v->sha256, sizeof(r->sha256));
-			v->until_ms = 0;
+			v->until_ms = v->is_link ? v->until_ms : 0;
 		}
 	}
 	pthread_mutex_unlock(&f->lock);

@@ -49,6 +49,7 @@ struct hang {
 
 /* What folders_vouch() was told. */
 struct vouch {
+	bool is_link; /* it is for all names of the file */
 	struct stamp stamp;
 	uint8_t sha256[32];
 	uint64_t until_ms;

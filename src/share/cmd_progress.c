@@ -1,24 +1,21 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* dht progress: shows each machine that has a file or a list, or fetches it. */
+/* dht progress: shows each machine that has a file or a list, fetches it, or follows a
+ * channel. */
 #include <curl/curl.h>
 #include <poll.h>
-#include <sys/ioctl.h>
 #include <unistd.h>
 
 #include "base/exitcode.h"
 #include "share/commands.h"
+#include "share/follow/roll_call.h"
 #include "share/key_choice.h"
-#include "share/line/rollout.h"
+#include "share/progress_table.h"
 #include "sys/clock.h"
-#include "tools/common/cells.h"
-#include "tools/common/text.h"
 #include "tools/dht/connect.h"
-
-#define CLEAR       "\033[H\033[J"
-#define SPARE_LINES 4 /* of the terminal: the header, the summary and the cursor */
 
 struct progress_args {
 	bool once, watch;
+	uint32_t expected;
 	const char *key_file;
 	struct opt_texts neighbours;
 };
@@ -28,119 +25,14 @@ static const struct opt options[] = {
 		offsetof(struct progress_args, once), 0, 0, NULL},
 	{"watch", 0, OPT_FLAG, NULL, "print it each second, until interrupted",
 		offsetof(struct progress_args, watch), 0, 0, NULL},
+	{"expect", 0, OPT_NUMBER, "N", "fail unless N machines are complete",
+		offsetof(struct progress_args, expected), 1, INT32_MAX, NULL},
 	{"neighbours", 0, OPT_TEXTS, "NETWORK", "networks to ask (private and attached)",
 		offsetof(struct progress_args, neighbours), 0, 0, NULL},
 	{"key-file", 0, OPT_TEXT, "FILE", "the share key, if dht share does not run here",
 		offsetof(struct progress_args, key_file), 0, 0, NULL},
 	{0},
 };
-
-/* ---- The table ---- */
-
-static json_t *cell_machine(const json_t *row, const char *key)
-{
-	return json_object_get(row, "port") ? cell_place(row, key) : cell_text(row, key);
-}
-
-static json_t *cell_percent(const json_t *row, const char *key)
-{
-	return json_object_get(row, key) ? json_sprintf("%u%%", (unsigned)reply_number(row, key))
-	                                 : NULL;
-}
-
-static json_t *cell_speed(const json_t *row, const char *key)
-{
-	char text[TEXT_DURATION_MAX];
-
-	text_bytes(reply_number(row, key), text);
-	return json_object_get(row, key) ? json_sprintf("%s/s", text) : NULL;
-}
-
-static enum tone tone_of_state(const char *text)
-{
-	for (int state = 0; state < REPORT_FETCHING; state++)
-		if (strcmp(text, report_state_name((enum report_state)state)) == 0)
-			return state < REPORT_STUCK ? TONE_BAD : TONE_WARN;
-	return strcmp(text, report_state_name(REPORT_COMPLETE)) == 0 ? TONE_GOOD : TONE_NONE;
-}
-
-static const struct column columns[] = {
-	{.key = "ip", .title = "MACHINE", .value = cell_machine},
-	{.key = "zone", .title = "ZONE"},
-	{.key = "state", .title = "STATE", .tone = tone_of_state},
-	{.key = "percent", .title = "DONE", .right = true, .value = cell_percent},
-	{.key = "bytesPerSecond",
-		.title = "SPEED",
-		.right = true,
-		.only = OUTPUT_TABLE,
-		.value = cell_speed},
-	{.key = "bytesPerSecond", .only = OUTPUT_PLAIN},
-	{.key = "source", .title = "FROM"},
-	{.key = "reason", .title = "WHY"},
-	{0},
-};
-
-static json_t *machine_json(const struct rollout_machine *m)
-{
-	char ip[IP_TEXT_MAX];
-
-	ip_format(&m->at.ip, ip);
-	json_t *row = json_pack(
-		"{s:s, s:o*}", "ip", ip, "port", m->at.port ? json_integer(m->at.port) : NULL);
-	json_t *report = report_json(&m->report);
-	json_object_update(row, report);
-	json_decref(report);
-	json_object_del(row, "list");
-	if (m->percent >= 0)
-		json_object_set_new(row, "percent", json_integer(m->percent));
-	if (m->at.port == 0)
-		json_object_del(row, "bytesPerSecond");
-	return row;
-}
-
-/* Returns the JSON document, with the first `most` machines. */
-static json_t *rollout_json(const struct rollout *found, const struct dht_hash *hash, size_t most)
-{
-	json_t *list = json_array();
-
-	for (size_t i = 0; i < found->count && i < most; i++)
-		json_array_append_new(list, machine_json(&found->machines[i]));
-	return json_pack("{s:o, s:o}", "hash", hash_json(hash), "machines", list);
-}
-
-/* Prints a line like "9 machines: 1 failed, 6 fetching, 2 complete". */
-static void print_summary(const struct console *c, const struct rollout *found)
-{
-	size_t counts[REPORT_STATES] = {0};
-	const char *gap = ": ";
-
-	for (size_t i = 0; i < found->count; i++)
-		counts[found->machines[i].report.state]++;
-	fprintf(c->out, "%zu machine%s", found->count, found->count == 1 ? "" : "s");
-	for (int state = 0; state < REPORT_STATES; state++)
-		if (counts[state] > 0) {
-			fprintf(c->out, "%s%zu %s", gap, counts[state],
-				report_state_name((enum report_state)state));
-			gap = ", ";
-		}
-	fputc('\n', c->out);
-}
-
-/* How many machines fit on the terminal. A reason may take two more lines. */
-static size_t rows_that_fit(const struct rollout *found)
-{
-	struct winsize size = {0};
-	size_t rows = 0, lines = SPARE_LINES;
-
-	if (ioctl(STDOUT_FILENO, TIOCGWINSZ, &size) != 0 || size.ws_row == 0)
-		return found->count;
-	while (rows < found->count &&
-		(lines += found->machines[rows].report.reason[0] ? 3 : 1) <= size.ws_row)
-		rows++;
-	return rows;
-}
-
-/* ---- The command ---- */
 
 static bool is_running(const struct rollout *found)
 {
@@ -150,45 +42,65 @@ static bool is_running(const struct rollout *found)
 	return false;
 }
 
+/* What the user asks about. */
+struct subject {
+	bool is_channel;
+	struct channel channel;
+	struct dht_hash hash;
+	struct neighbours near;
+	struct roll_call roll_call; /* for a hash, only its followers are used */
+};
+
+/* Asks the machines anew, and returns the document for them. After an error, returns NULL. */
+static json_t *collect(struct session *s, struct subject *what, bool may_be_empty)
+{
+	struct roll_call *roll_call = &what->roll_call;
+	char text[HASH_TEXT_MAX];
+
+	roll_call_fini(roll_call);
+	int err = what->is_channel ? roll_call_take(roll_call, false)
+	                           : rollout_collect(&roll_call->followers, s->dht, &what->hash,
+					     &what->near);
+	dht_hash_format(&what->hash, text);
+	if (err != 0)
+		connect_fault(s, err);
+	else if (roll_call->followers.count == 0 && roll_call->newest.sequence == 0 &&
+		 !may_be_empty)
+		fault_set(&s->console.fault, EXIT_NOT_FOUND, "nobody", NULL, "nobody has %s, or %s",
+			what->is_channel ? what->channel.text : text,
+			what->is_channel ? "follows it" : "is fetching it");
+	if (s->console.fault.status != 0)
+		return NULL;
+	return what->is_channel ? progress_table_channel(&what->channel, &roll_call->newest)
+	                        : json_pack("{s:s}", "hash", text);
+}
+
 /* Shows the machines, and again while `given` asks for that. Returns the exit status. */
-static int show_rounds(struct session *s, const struct progress_args *given,
-	const struct dht_hash *hash, const struct neighbours *near)
+static int show_rounds(struct session *s, const struct progress_args *given, struct subject *what)
 {
 	struct console *c = &s->console;
-	bool is_table = c->output == OUTPUT_TABLE ||
-	                (c->output == OUTPUT_AUTO && isatty(STDOUT_FILENO));
-	bool is_live = is_table && isatty(STDOUT_FILENO) && !given->once, goes_on = true;
-	struct rollout found = {0};
-	char text[HASH_TEXT_MAX];
-	int status = EXIT_DONE;
+	const struct rollout *found = &what->roll_call.followers;
+	struct progress_table table = {c, what->is_channel ? &what->roll_call.newest : NULL,
+		.is_live = progress_table_is_used(c) && isatty(STDOUT_FILENO) && !given->once,
+		.is_stream = given->watch};
 
-	dht_hash_format(hash, text);
-	for (bool is_first = true; goes_on && status == EXIT_DONE; is_first = false) {
+	for (bool goes_on = true; goes_on;) {
 		uint64_t next_ms = clock_ms() + REPORT_MS;
-		int err = rollout_collect(&found, s->dht, hash, near);
-		goes_on = given->watch || (is_live && is_running(&found));
-		if (err != 0)
-			status = connect_fault(s, err);
-		else if (found.count == 0 && !given->watch)
-			status = fault_set(&c->fault, EXIT_NOT_FOUND, "nobody", NULL,
-				"nobody has %s, or is fetching it", text);
+		json_t *document = collect(s, what, given->watch);
+		if (c->fault.status != 0)
+			return c->fault.status;
+		goes_on = given->watch || (table.is_live && is_running(found));
+		int status = progress_table_show(&table, document, found, goes_on);
 		if (status != EXIT_DONE)
-			break;
-		if (is_live && (goes_on || !is_first))
-			fputs(CLEAR, c->out);
-		json_t *all = rollout_json(
-			&found, hash, is_live && goes_on ? rows_that_fit(&found) : SIZE_MAX);
-		status = console_json(c) && given->watch
-		                 ? render_event(c, columns, all)
-		                 : render_rows(c, columns, "machines", all, EXIT_DONE);
-		if (is_table)
-			print_summary(c, &found);
-		status = console_written(c, status);
+			return status;
 		if (goes_on)
 			poll(NULL, 0, clock_left_ms(next_ms));
 	}
-	rollout_fini(&found);
-	return status;
+	size_t complete = rollout_count(found, REPORT_COMPLETE);
+	if (complete >= given->expected)
+		return EXIT_DONE;
+	console_note(c, "only %zu of %u expected machines are complete", complete, given->expected);
+	return EXIT_PARTIAL;
 }
 
 static int progress_run(const struct invocation *v)
@@ -196,36 +108,40 @@ static int progress_run(const struct invocation *v)
 	const struct progress_args *given = v->args;
 	struct session *s = v->context;
 	struct fault *f = &s->console.fault;
-	struct neighbours near;
-	struct dht_hash hash;
+	struct subject what = {0};
 
 	if (v->argc == 0)
 		return fault_set(f, EXIT_USAGE, "usage", NULL, "no hash is given");
-	if (given->once && given->watch)
-		return fault_set(
-			f, EXIT_USAGE, "usage", NULL, "--once cannot be combined with --watch");
+	if (given->watch && (given->once || given->expected))
+		return fault_set(f, EXIT_USAGE, "usage", NULL, "%s cannot be combined with --watch",
+			given->once ? "--once" : "--expect");
+	what.is_channel = channel_is_meant(v->argv[0]) &&
+	                  dht_hash_parse(v->argv[0], &what.hash) != 0;
 	if (session_no_base(s, "dht progress") != 0 ||
-		fetch_parse_hash(v->argv[0], &hash, f) != 0 ||
-		neighbours_parse(&near, &given->neighbours, f) != 0 ||
+		(what.is_channel ? channel_parse(&what.channel, v->argv[0], f)
+				 : fetch_parse_hash(v->argv[0], &what.hash, f)) != 0 ||
+		neighbours_parse(&what.near, &given->neighbours, f) != 0 ||
 		key_choice_make(given->key_file, &s->console) != 0 || connect_open(s) != 0)
 		return f->status;
-	if (near.count == 0)
-		neighbours_default(&near);
+	if (what.near.count == 0)
+		neighbours_default(&what.near);
+	what.roll_call = (struct roll_call){s->dht, &what.channel, .near = &what.near};
 	connect_learn(s);
 	curl_global_init(CURL_GLOBAL_NOTHING);
-	int status = show_rounds(s, given, &hash, &near);
+	int status = show_rounds(s, given, &what);
+	roll_call_fini(&what.roll_call);
 	curl_global_cleanup();
 	return status;
 }
 
 const struct subcommand cmd_progress = {
 	.name = "progress",
-	.operands = "HASH",
+	.operands = "HASH|CHANNEL",
 	.operands_max = 1,
-	.summary = "show how far each machine is with a file or a list",
+	.summary = "show how far each machine is with a file, a list or a channel",
 	.notes = "On a terminal the table is live, until no machine is fetching any more.\n"
 		 "For a list, HASH is the one that 'dht index' printed.\n"
-		 "Exit status: 0 shown, 5 nobody has it or is fetching it.",
+		 "Exit status: 0 shown, 5 nobody has it or is fetching it, 7 fewer than expected.",
 	.options = {options},
 	.args_size = sizeof(struct progress_args),
 	.example = "dht progress sha256:$sum",

@@ -72,17 +72,6 @@ static const struct opt options[] = {
 	{0},
 };
 
-/* Writes the path of the cache of file hashes: in systemd's state folder for the service, otherwise
- * in the user's cache. Returns false if there is no such place. */
-static bool find_cache(char out[static PATH_MAX])
-{
-	const char *state = getenv("STATE_DIRECTORY");
-
-	if (state && *state)
-		return snprintf(out, PATH_MAX, "%s/hashes", state) < PATH_MAX;
-	return profile_cache_file(out);
-}
-
 static int print_config(const struct share_config *o, struct console *c)
 {
 	if (conf_print_values(&o->sources, &o->conf, NULL, c->out) == 0)
@@ -201,7 +190,7 @@ static int start_folders(struct sharing *sh)
 	struct folders_conf conf = {
 		.paths = o->folders,
 		.path_count = o->folder_count,
-		.cache_file = find_cache(cache) ? cache : NULL,
+		.cache_file = share_config_cache_file(cache) ? cache : NULL,
 		.places = o->places,
 		.place_count = o->place_count,
 		.event = on_event,
@@ -302,9 +291,11 @@ static struct service_conf service_conf_of(struct sharing *sh, const struct shar
 static int start_service(struct sharing *sh)
 {
 	const struct share_config *o = sh->offer;
-	const struct service_conf conf = service_conf_of(sh, o);
+	struct service_conf conf = service_conf_of(sh, o);
 	struct console *c = &sh->session->console;
-	char reason[HTTP_REASON];
+	char reason[HTTP_REASON], cache[PATH_MAX];
+
+	conf.cache_file = share_config_cache_file(cache) ? cache : NULL;
 	int err = service_start(&sh->service, &conf, reason);
 
 	if (err)

@@ -6,8 +6,10 @@
 #include "tools/common/subcommand.h"
 
 extern const struct subcommand cmd_fetch;
+extern const struct subcommand cmd_follow;
 extern const struct subcommand cmd_mirror;
 extern const struct subcommand cmd_progress;
+extern const struct subcommand cmd_publish;
 extern const struct subcommand cmd_share;
 
 struct dht_hash;

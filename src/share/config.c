@@ -14,6 +14,7 @@
 #include "share/serve/service.h"
 #include "sys/group.h"
 #include "sys/local_user.h"
+#include "tools/dht/session.h"
 
 #define KEY_SETTING    "share.key_file"
 #define MODE_SETTING   "share.encryption"
@@ -414,4 +415,13 @@ void share_config_fini(struct share_config *o)
 {
 	reader_fini(&o->sources, &o->conf);
 	explicit_bzero(&o->encryption.keys, sizeof(o->encryption.keys));
+}
+
+bool share_config_cache_file(char out[static PATH_MAX])
+{
+	const char *state = getenv("STATE_DIRECTORY");
+
+	if (state && *state)
+		return snprintf(out, PATH_MAX, "%s/hashes", state) < PATH_MAX;
+	return profile_cache_file(out);
 }

@@ -9,6 +9,8 @@
 #ifndef DHT_SHARE_CONFIG_H
 #define DHT_SHARE_CONFIG_H
 
+#include <limits.h>
+
 #include "client/dht.h"
 #include "conf/reader.h"
 #include "http/http.h"
@@ -81,5 +83,9 @@ size_t share_config_gone(const struct share_config *o, const struct share_config
 	struct dht_put_options gone[static SHARE_LISTEN_MAX]);
 
 void share_config_fini(struct share_config *o);
+
+/* Writes the path of the cache of file hashes: in systemd's state folder for the service, otherwise
+ * in the user's cache. Returns false if there is no such place. */
+bool share_config_cache_file(char out[static PATH_MAX]);
 
 #endif

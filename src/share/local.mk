@@ -5,8 +5,10 @@ noinst_LTLIBRARIES += libshare.la
 libshare_la_SOURCES = \
 	src/share/access.c src/share/access.h \
 	src/share/cmd_fetch.c \
+	src/share/cmd_follow.c \
 	src/share/cmd_mirror.c \
 	src/share/cmd_progress.c \
+	src/share/cmd_publish.c \
 	src/share/cmd_share.c \
 	src/share/commands.h \
 	src/share/config.c src/share/config.h \
@@ -52,6 +54,17 @@ libshare_la_SOURCES = \
 	src/share/fetch/reuse.c src/share/fetch/reuse.h \
 	src/share/fetch/small_files.c src/share/fetch/small_files.h \
 	src/share/fetch/wait.c src/share/fetch/wait.h \
+	src/share/follow/assemble.c src/share/follow/assemble.h \
+	src/share/follow/roll_call.c src/share/follow/roll_call.h \
+	src/share/follow/finder.c src/share/follow/finder.h \
+	src/share/follow/follower.c src/share/follow/follower.h \
+	src/share/follow/job.c src/share/follow/job.h \
+	src/share/follow/links.c src/share/follow/links.h \
+	src/share/follow/message.c src/share/follow/message.h \
+	src/share/follow/presence.c src/share/follow/presence.h \
+	src/share/follow/record.c src/share/follow/record.h \
+	src/share/follow/signing_key.c src/share/follow/signing_key.h \
+	src/share/follow/store.c src/share/follow/store.h \
 	src/share/key_choice.c src/share/key_choice.h \
 	src/share/line/agent_protocol.h \
 	src/share/line/client.c src/share/line/client.h \
@@ -74,9 +87,11 @@ libshare_la_SOURCES = \
 	src/share/peers/peer_request.c src/share/peers/peer_request.h \
 	src/share/peers/peer_table.c src/share/peers/peer_table.h \
 	src/share/peers/zone.c src/share/peers/zone.h \
+	src/share/progress_table.c src/share/progress_table.h \
 	src/share/reload_signal.c src/share/reload_signal.h \
 	src/share/serve/agent.c src/share/serve/agent.h \
 	src/share/serve/arrivals.c src/share/serve/arrivals.h \
+	src/share/serve/channels.c src/share/serve/channels.h \
 	src/share/serve/checkup.c src/share/serve/checkup.h \
 	src/share/serve/elected.c src/share/serve/elected.h \
 	src/share/serve/lend.c src/share/serve/lend.h \

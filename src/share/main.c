@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* dht-share: the program that dht runs for its commands `share`, `fetch`, `progress` and `mirror`.
+/* dht-share: the program that dht runs for its commands that move files.
  * Users type 'dht share' and so on, so it calls itself dht in messages. */
 #include <stddef.h>
 
@@ -9,7 +9,7 @@
 #include "tools/dht/session.h"
 
 static const struct subcommand *const commands[] = {
-	&cmd_share, &cmd_fetch, &cmd_progress, &cmd_mirror, NULL};
+	&cmd_share, &cmd_fetch, &cmd_publish, &cmd_follow, &cmd_progress, &cmd_mirror, NULL};
 
 static const struct program program = {
 	.name = "dht",

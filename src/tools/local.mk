@@ -5,6 +5,7 @@ noinst_LTLIBRARIES += libtools.la libsetup.la libdhttool.la
 libtools_la_SOURCES = \
 	src/tools/common/bad_hash.c src/tools/common/bad_hash.h \
 	src/tools/common/cells.c src/tools/common/cells.h \
+	src/tools/common/channel.c src/tools/common/channel.h \
 	src/tools/common/child.c src/tools/common/child.h \
 	src/tools/common/console.c src/tools/common/console.h \
 	src/tools/common/fault.c src/tools/common/fault.h \
@@ -18,16 +19,18 @@ libtools_la_SOURCES = \
 	src/tools/common/text.c src/tools/common/text.h \
 	src/tools/common/waiting.c src/tools/common/waiting.h \
 	src/tools/common/render.c src/tools/common/render.h
-libtools_la_LIBADD = libsys.la $(JANSSON_LIBS)
+libtools_la_LIBADD = libsys.la $(SODIUM_LIBS) $(JANSSON_LIBS)
 
 # What dhtctl init, dhtctl join and dht join have in common.
 libsetup_la_SOURCES = \
 	src/tools/setup/changes.c \
 	src/tools/setup/effective_config.c src/tools/setup/effective_config.h \
+	src/tools/setup/follow_unit.c src/tools/setup/follow_unit.h \
 	src/tools/setup/keytext.c src/tools/setup/keytext.h \
 	src/tools/setup/machine.c src/tools/setup/machine.h \
 	src/tools/setup/plan.c \
 	src/tools/setup/plan_client.c \
+	src/tools/setup/plan_follow.c \
 	src/tools/setup/plan_share.c \
 	src/tools/setup/plan_share_key.c \
 	src/tools/setup/setup.c src/tools/setup/setup.h \

@@ -17,6 +17,7 @@ EXTRA_DIST += \
 	tests/boot/swarm.py \
 	tests/boot/terminal.py \
 	tests/boot/test_boot.py \
+	tests/boot/test_channels.py \
 	tests/boot/test_containerd.py \
 	tests/boot/test_day_changes.py \
 	tests/boot/test_day_losses.py \

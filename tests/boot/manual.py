@@ -26,8 +26,8 @@ OTHER_TESTS = {
     **{("dht-share-recipes.7", section): "tests/boot/test_recipes.py"
        for section in ("DESCRIPTION", "CONTAINERD", "NIX", "ARIA2", "CURL AND WGET", "NGINX")},
     **{("dht-share-rollouts.7", section): "tests/system/test_rollout_recipes.py"
-       for section in ("A MODEL FOLDER", "A FOLDER FOR EACH VERSION", "APT", "HUGGING FACE",
-                       "OLLAMA")},
+       for section in ("A MODEL FOLDER", "APT", "HUGGING FACE", "OLLAMA")},
+    ("dht-share-rollouts.7", "CHANNELS"): "tests/boot/test_channels.py",
 }
 
 # Hashes of files, shortened or not, times, numbers of tries, and the width of columns.

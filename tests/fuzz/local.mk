@@ -4,7 +4,7 @@
 fuzz_replays = tests/fuzz/replay_client tests/fuzz/replay_conf tests/fuzz/replay_dump \
 	tests/fuzz/replay_head tests/fuzz/replay_http tests/fuzz/replay_inside \
 	tests/fuzz/replay_checkpoint tests/fuzz/replay_msg tests/fuzz/replay_pages tests/fuzz/replay_peer \
-	tests/fuzz/replay_server tests/fuzz/replay_sums tests/fuzz/replay_line \
+	tests/fuzz/replay_server tests/fuzz/replay_sums tests/fuzz/replay_line tests/fuzz/replay_record \
 	tests/fuzz/replay_pass tests/fuzz/replay_pieces tests/fuzz/replay_tracker tests/fuzz/replay_varlink
 
 EXTRA_PROGRAMS += $(fuzz_replays)
@@ -58,6 +58,9 @@ fuzz_sums_ldadd = libdhttool.la libtools.la libdht.la $(JANSSON_LIBS)
 tests_fuzz_replay_sums_SOURCES = tests/fuzz/fuzz_sums.c tests/fuzz/fuzz.h tests/fuzz/replay.c
 tests_fuzz_replay_sums_LDADD = $(fuzz_sums_ldadd)
 
+tests_fuzz_replay_record_SOURCES = tests/fuzz/fuzz_record.c tests/fuzz/fuzz.h tests/fuzz/replay.c
+tests_fuzz_replay_record_LDADD = $(share_ldadd)
+
 tests_fuzz_replay_line_SOURCES = tests/fuzz/fuzz_line.c tests/fuzz/fuzz.h tests/fuzz/replay.c
 tests_fuzz_replay_line_LDADD = libshare.la libsys.la libbase.la $(JANSSON_LIBS) $(NETTLE_LIBS)
 
@@ -73,7 +76,8 @@ noinst_PROGRAMS += tests/fuzz/fuzz_client tests/fuzz/fuzz_conf tests/fuzz/fuzz_d
 	tests/fuzz/fuzz_head tests/fuzz/fuzz_http tests/fuzz/fuzz_inside tests/fuzz/fuzz_checkpoint \
 	tests/fuzz/fuzz_msg tests/fuzz/fuzz_pages tests/fuzz/fuzz_peer tests/fuzz/fuzz_server \
 	tests/fuzz/fuzz_pass tests/fuzz/fuzz_pieces \
-	tests/fuzz/fuzz_sums tests/fuzz/fuzz_line tests/fuzz/fuzz_tracker tests/fuzz/fuzz_varlink
+	tests/fuzz/fuzz_sums tests/fuzz/fuzz_line tests/fuzz/fuzz_record \
+	tests/fuzz/fuzz_tracker tests/fuzz/fuzz_varlink
 tests_fuzz_fuzz_client_SOURCES = tests/fuzz/fuzz_client.c tests/fuzz/fuzz.h
 tests_fuzz_fuzz_client_LDADD = libclient.la
 tests_fuzz_fuzz_client_LDFLAGS = $(fuzz_ldflags)
@@ -116,6 +120,9 @@ tests_fuzz_fuzz_server_LDFLAGS = $(fuzz_ldflags)
 tests_fuzz_fuzz_sums_SOURCES = tests/fuzz/fuzz_sums.c tests/fuzz/fuzz.h
 tests_fuzz_fuzz_sums_LDADD = $(fuzz_sums_ldadd)
 tests_fuzz_fuzz_sums_LDFLAGS = $(fuzz_ldflags)
+tests_fuzz_fuzz_record_SOURCES = tests/fuzz/fuzz_record.c tests/fuzz/fuzz.h
+tests_fuzz_fuzz_record_LDADD = $(share_ldadd)
+tests_fuzz_fuzz_record_LDFLAGS = $(fuzz_ldflags)
 tests_fuzz_fuzz_line_SOURCES = tests/fuzz/fuzz_line.c tests/fuzz/fuzz.h
 tests_fuzz_fuzz_line_LDADD = libshare.la libsys.la libbase.la $(JANSSON_LIBS) $(NETTLE_LIBS)
 tests_fuzz_fuzz_line_LDFLAGS = $(fuzz_ldflags)

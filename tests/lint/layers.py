@@ -29,7 +29,7 @@ MAY = {
     "tools/dhtctl": ("base/", "sys/", "client/dht.h", "wire/saved.h",
                      "tools/common/", "tools/setup/", "tools/dhtctl/"),
     "share": ("base/", "sys/", "conf/", "client/dht.h", "folder/", "http/",
-              "tools/common/", "tools/dht/", "share/"),
+              "tools/common/", "tools/setup/follow_unit.h", "tools/dht/", "share/"),
 }
 # The folders of a layer, and the modules beside them, lowest first. A file may include the headers
 # of its own entry and of earlier ones.
@@ -39,9 +39,10 @@ ORDER = {
     "daemon": ("log", "conf", "store", "net", "control", "web", "service", "state", "load",
                "sockets", "persistence", "cluster", "health", "reload", "api", "startup", "daemon",
                "main"),
-    "share": ("tls", "peers", "line", "download", "fetch", "containerd", "serve", "commands",
-              "settings", "config", "key_choice", "status", "unit", "access", "reload_signal",
-              "cmd_fetch", "cmd_progress", "cmd_mirror", "cmd_share", "main"),
+    "share": ("tls", "peers", "line", "download", "fetch", "follow", "containerd", "serve",
+              "commands", "settings", "config", "key_choice", "status", "unit", "access",
+              "reload_signal", "progress_table", "cmd_fetch", "cmd_progress", "cmd_publish",
+              "cmd_follow", "cmd_mirror", "cmd_share", "main"),
 }
 # Folders that must not include each other, whatever their order.
 APART = {"share/serve": "share/fetch/"}

@@ -10,9 +10,9 @@ import tempfile
 
 import tree
 
-UNITS = ["dht.service", "dht-wait-online.service", "dht@one.service"]
-EXPOSURE = {"dht.service": 1.2, "dht@one.service": 1.2}
-PROGRAMS = {"sbin": "dhtd", "bin": "dhtctl"}
+UNITS = ["dht.service", "dht-wait-online.service", "dht@one.service", "dht-follow@one.service"]
+EXPOSURE = {"dht.service": 1.2, "dht@one.service": 1.2, "dht-follow@one.service": 3}
+PROGRAMS = [("sbin", "dhtd"), ("bin", "dhtctl"), ("bin", "dht-share")]
 # Targets that every system has. The units refer to them, and to nothing else that is missing.
 TARGETS = ["sysinit", "basic", "shutdown", "multi-user", "network-online", "nss-lookup"]
 
@@ -37,14 +37,14 @@ def variable(name):
 
 
 def source_of(unit):
-    return "systemd/" + re.sub(r"@one", "", unit) + ".in"
+    return "systemd/" + unit.replace("dht@one", "dht").replace("@one", "@") + ".in"
 
 
 def install(root, found):
     """Installs the units below root, and puts a stand-in where each program belongs."""
     make("install-systemdsystemunitDATA", f"DESTDIR={root}")
     folder = variable("systemdsystemunitdir")
-    for kind, program in PROGRAMS.items():
+    for kind, program in PROGRAMS:
         if program not in variable(f"{kind}_PROGRAMS").split():
             found.add("systemd/dht.service.in", 1, f"{program} is not installed in {kind}dir")
         path = root / f"{variable(kind + 'dir')}/{program}".lstrip("/")

@@ -51,6 +51,8 @@ gate_tests = \
 
 # Sequences of changes and faults, most of them on several machines: ./check scenarios.
 scenario_tests = \
+	tests/system/test_channel_records.py \
+	tests/system/test_channels.py \
 	tests/system/test_key_changes.py \
 	tests/system/test_join.py \
 	tests/system/test_forget.py \
@@ -115,6 +117,7 @@ system_tests += $(gate_tests) $(scenario_tests)
 EXTRA_DIST += tests/system/released
 EXTRA_DIST += $(gate_tests) $(scenario_tests) $(browser_tests) $(others_tests) \
 	tests/system/browser.py \
+	tests/system/channels.py \
 	tests/system/crash.py \
 	tests/system/day.py \
 	tests/system/faulty.py \

@@ -49,7 +49,7 @@ class Cli(lab.FolderTest):
         whole = lab.dht("--help")
         self.assertEqual((whole.returncode, whole.stderr), (0, ""))
         for command in COMMANDS:
-            self.assertRegex(whole.stdout, rf"\n +{command}\b")
+            self.assertRegex(whole.stdout, rf"  {command}  ")
             run = lab.dht(command, "--help")
             self.assertEqual((run.returncode, run.stderr), (0, ""))
             self.assertIn(f"dht {command}", run.stdout)

@@ -135,6 +135,60 @@ class Progress(ProgressTest):
         self.ends(self.fetch("--list", by_path, "-o", machine.folder, "--wait", "1h"))
         self.row(machine.ip, name, state="complete", totalBytes=4 * SIZE)
 
+    def indexed(self, folder, **files):
+        folder.mkdir()
+        for name, data in files.items():
+            (folder / name).write_bytes(data)
+        return lab.dht("index", folder).stdout.strip()
+
+    def leaves(self, ip, name):
+        lab.wait_for(lambda: f'"{ip}"' not in self.progress(name=name).stdout, f"{ip} is not shown")
+
+    def test_a_machine_is_complete_only_while_it_has_the_release(self):
+        origin, machine = Machine(self), Machine(self)
+        names = [self.indexed(origin.folder / str(n), a=seeded.data(n), b=self.data, empty=b"")
+                 for n in (1, 2)]
+        folder = machine.folder / "model"
+        losses = (lambda: self.ends(self.fetch("--list", names[1], "-o", folder, "--wait", "1h")),
+                  lambda: (folder / "a").unlink(), lambda: (folder / "b").write_bytes(b"other"),
+                  lambda: shutil.rmtree(folder))
+        for lose in losses:
+            self.ends(self.fetch("--list", names[0], "-o", folder, "--wait", "1h"))
+            self.row(machine.ip, names[0], state="complete")
+            self.assertEqual([self.progress("--expect", n, name=names[0]).returncode
+                              for n in (2, 3)], [0, 7])
+            lose()
+            self.leaves(machine.ip, names[0])
+        only_list = Machine(self, files={"list": (origin.folder / "1/SHA256SUMS").read_bytes()})
+        self.leaves(only_list.ip, names[0])
+
+    def test_a_fetch_behind_another_waits(self):
+        origin, machine = Machine(self), Machine(self)
+        names = [self.indexed(origin.folder / str(n), a=seeded.data(SIZE)) for n in (1, 2)]
+        self.fetch("--list", names[0], "-o", machine.folder, "--limit-rate", "4K", "--wait", "1h")
+        self.row(machine.ip, names[0], state="fetching", totalBytes=SIZE)
+        self.fetch("--list", names[1], "-o", machine.folder, "--wait", "1h")
+        row = self.row(machine.ip, names[1], state="waiting")
+        self.assertIn("another dht fetch", row["reason"])
+
+    def test_a_reboot_does_not_hide_a_fetch(self):
+        machine = Machine(self)
+        machine.fetch("--wait", "1h")
+        begun = hashlib.sha256(b"dht progress begun " + bytes.fromhex(self.hash)).hexdigest()
+        lab.wait_for(lambda: lab.dht("-S", self.server.address, "get", begun).returncode == 0,
+                     "it has begun")
+        for process in (machine.process, machine.service):
+            process.kill()
+            process.wait()
+        self.assertIn("sharing", self.start(*machine.service.args[3:]).stdout.readline())
+        self.row(machine.ip, state="interrupted")
+        machine.fetch("--wait", "1h")
+        self.row(machine.ip, state="waiting")
+        Machine(self, files={"file": self.data})
+        machine.finish()
+        machine.file.unlink()
+        self.leaves(machine.ip, self.hash)
+
     def test_it_is_live_on_a_terminal_until_all_are_done(self):
         web, machine = self.held(), Machine(self)
         machine.fetch("--from", web.url)

@@ -134,25 +134,6 @@ class Recipes(test_share.ShareTest):
         self.assertEqual(contents(self.other.root / "srv"), contents(self.first.root / "srv"))
         self.assertIn("no difference", self.other.run(check))
 
-    def test_a_folder_for_each_version(self):
-        switch, roll_back = self.begin("A FOLDER FOR EACH VERSION")
-        app, current = self.first.root / "srv/app", self.other.root / "srv/releases/current"
-        fill(app, {"weights": seeded.data(LARGE)})
-        versions = []
-        for number in b"1", b"2":
-            fill(app, {"version": number})
-            self.hand_over("dht index /srv/app", switch)
-            versions.append((self.other.variables["list"], contents(app)))
-            self.assertEqual(contents(current), contents(app))
-            lab.wait_for(lambda: len(self.providers(current / "weights")) > 1, "it is shared")
-        self.other.variables["list"] = sha(b"a version that nobody has")
-        self.other.run(f"! ({switch.replace('10m', '0s')})")
-        self.assertEqual(contents(current), versions[1][1])
-        self.first.sharer.stop()
-        self.other.variables["old"] = versions[0][0]
-        self.other.run(roll_back)
-        self.assertEqual(contents(current), versions[0][1])
-
     def add_package(self, name, version, size, more=""):
         """Returns its paragraph for the index."""
         control = (f"Package: {name}\nVersion: {version}\nArchitecture: all\n{more}"

@@ -271,6 +271,7 @@ static int provide(struct fetch *fe, struct dest *p, const char *to, const struc
 	if ((!p->is_found && dest_find(p, to, text, f) != 0) || is_there(fe, p, hash))
 		return f->status;
 	reuse_init(&reuse, fe->session, p->path, fe->rate);
+	reuse.reporter = fe->reporter;
 	/* A copy cannot be cancelled. */
 	int source = fe->wants ? -1 : reuse_borrow(&reuse, hash->bytes);
 	if (source < 0) {

@@ -328,6 +328,7 @@ static int lock_folder(struct release *r)
 		uint64_t now_ms = clock_ms();
 		r->await.left_ms = end_ms > now_ms ? end_ms - now_ms : 0;
 	}
+	reporter_wait(r->fetch.reporter, "");
 	list_note_stage(r, HIDDEN_STAGE "/");
 	return error ? list_folder_fault(r, error) : 0;
 }
@@ -429,6 +430,7 @@ static int run_release(struct release *r)
 		list_own_recall(r) != 0)
 		return r->fault->status;
 	reuse_init(&r->reuse, r->session, r->conf->folder, r->conf->rate);
+	r->reuse.reporter = r->fetch.reporter;
 	if (list_plan(r) != 0)
 		return r->fault->status;
 	list_survey(r);

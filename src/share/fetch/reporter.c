@@ -5,11 +5,13 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "base/checksum.h"
 #include "share/fetch/local_service.h"
 #include "share/line/report.h"
 #include "sys/clock.h"
 #include "sys/thread.h"
 #include "tools/common/text.h"
+#include "tools/dht/sums.h"
 
 #define STUCK_MS       3000  /* without a byte from a source */
 #define RENEW_MS       20000 /* of the record for dht share; a server may have lost it */
@@ -34,6 +36,9 @@ struct sent {
 	bool is_any;
 	uint16_t port; /* of the record under REPORT_UNSERVED; 0: none */
 	uint64_t announced_ms;
+	bool is_asked_for; /* by the user, and not as a file of a list */
+	bool is_begun;     /* it is announced under REPORT_BEGUN, for this address or our own */
+	struct addr begun_at;
 };
 
 struct reporter {
@@ -139,6 +144,27 @@ static void announce(struct lookup *lookup, struct sent *s, const uint8_t sha256
 	s->port = port;
 }
 
+static void announce_begun(
+	struct lookup *lookup, struct sent *s, const uint8_t sha256[static 32], bool runs)
+{
+	const struct dht_hash key = report_key(sha256, REPORT_BEGUN);
+
+	if (s->is_begun && (!runs || (s->service.port != 0 && s->begun_at.port == 0))) {
+		put(lookup, &key,
+			&(struct dht_put_options){.ip = s->begun_at.port ? s->begun_at.ip.b : NULL},
+			true, true);
+		s->is_begun = false;
+	}
+	if (s->is_begun || !runs)
+		return;
+	s->is_begun = true;
+	s->begun_at = s->service;
+	put(lookup, &key,
+		&(struct dht_put_options){
+			s->service.port ? s->service.ip.b : NULL, 0, REPORT_TTL_S},
+		false, false);
+}
+
 static bool post(struct reporter *r, const struct addr *service, const uint8_t sha256[static 32],
 	const struct report *report)
 {
@@ -173,6 +199,8 @@ static void send_report(struct reporter *r, struct sent *s, const uint8_t sha256
 	s->is_any = true;
 	if (r->lookup && may_announce && (s->service.port != 0 || !s->was_served))
 		announce(r->lookup, s, sha256, report);
+	if (r->lookup && may_announce && s->is_asked_for)
+		announce_begun(r->lookup, s, sha256, report_is_running(report));
 }
 
 static void report_if_due(struct reporter *r, enum reporter_topic which)
@@ -266,13 +294,33 @@ void reporter_begin(struct reporter *r, enum reporter_topic topic, const uint8_t
 			  memcmp(r->topics[REPORTER_LIST].sha256, sha256, 32) == 0))
 		return;
 	/* The thread does not use sent[topic] while the topic is off. */
-	r->sent[topic] = (struct sent){0};
+	r->sent[topic] = (struct sent){
+		.is_asked_for = topic == REPORTER_LIST || !r->topics[REPORTER_LIST].is_on};
 	snprintf(r->sent[topic].path, PATH_MAX, "%s", path);
 	pthread_mutex_lock(&r->lock);
 	r->grown_ms = clock_ms();
 	r->topics[topic] = (struct topic){true, .begun_ms = r->grown_ms, .sample_ms = r->grown_ms};
 	memcpy(r->topics[topic].sha256, sha256, 32);
 	pthread_mutex_unlock(&r->lock);
+}
+
+/* Says where the result is, so that dht share can tell when it has gone. */
+static void add_target(struct report *report, const char *given)
+{
+	char path[PATH_MAX], list[PATH_MAX + sizeof(SUMS_NAME)];
+	struct stat st;
+
+	/* A follower keeps its list under such a name until it has the files. */
+	if (!report->is_list && sums_is_part(given))
+		report->state = REPORT_NONE;
+	/* A folder holds any number of single files. */
+	if (!realpath(given, path) || stat(path, &st) != 0 ||
+		S_ISDIR(st.st_mode) != report->is_list)
+		return;
+	report->target = (uint32_t)checksum64(path, strlen(path));
+	snprintf(list, sizeof(list), "%s%s", path, report->is_list ? "/" SUMS_NAME : "");
+	report->is_shared = !report->reason[0] && stat(list, &st) == 0 && (st.st_mode & S_IROTH) &&
+	                    local_service_find(path).top.inode != 0;
 }
 
 void reporter_end(
@@ -283,7 +331,7 @@ void reporter_end(
 	pthread_mutex_lock(&r->sending);
 	pthread_mutex_lock(&r->lock);
 	struct report report = describe(r, topic, clock_ms());
-	bool is_asked_for = topic == REPORTER_LIST || !r->topics[REPORTER_LIST].is_on;
+	bool is_asked_for = r->sent[topic].is_asked_for;
 	r->topics[topic].is_on = false;
 	r->failure[0] = r->waits[0] = '\0';
 	if (is_asked_for)
@@ -294,6 +342,8 @@ void reporter_end(
 	pthread_mutex_unlock(&r->lock);
 	if (f->status == 0)
 		report.bytes = report.total = report.total ? report.total : report.bytes;
+	if (f->status == 0 && is_asked_for)
+		add_target(&report, r->sent[topic].path);
 	/* Even a quick success replaces the service's report of an earlier failure. */
 	bool is_news = r->sent[topic].is_any || (is_asked_for && f->status != 0);
 	if (is_news || is_asked_for)

@@ -46,7 +46,7 @@ void reporter_count(struct reporter *r, uint64_t bytes, uint64_t total, const ch
 void reporter_step(
 	struct reporter *r, const struct download *d, const struct transfer *t, const char *why);
 
-/* Says what the fetch waits for, until the next bytes arrive. */
+/* Says what the fetch waits for, until the next bytes arrive, or the reason is "". */
 void reporter_wait(struct reporter *r, const char *reason);
 
 #endif

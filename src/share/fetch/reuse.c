@@ -11,6 +11,7 @@
 
 #include "base/hex.h"
 #include "base/sha256.h"
+#include "share/fetch/reporter.h"
 #include "share/line/lend_protocol.h"
 #include "sys/local_user.h"
 #include "tools/dht/session.h"
@@ -153,7 +154,9 @@ int reuse_claim(struct reuse *u, const uint8_t sha256[static 32], const char *no
 			if (!was_told)
 				console_note(&u->session->console, "%s", note);
 			was_told = true;
+			reporter_wait(u->reporter, "another dht fetch there is loading the same");
 			tries = await_other(fd, &file) ? tries : TRIES;
+			reporter_wait(u->reporter, "");
 		}
 		close(fd);
 	}

@@ -17,14 +17,16 @@
 
 #include "folder/folders.h"
 
+struct reporter;
 struct session;
 
 struct reuse {
 	struct session *session;
-	struct folders_top top; /* names the socket of dht share; zeros: the machine's own */
-	uint64_t rate;          /* the fetch's rate limit, or 0 */
-	int share;              /* the connection to it, or -1 */
-	int claim;              /* the listening socket, or -1 */
+	struct reporter *reporter; /* is told of a wait; the caller may set it */
+	struct folders_top top;    /* names the socket of dht share; zeros: the machine's own */
+	uint64_t rate;             /* the fetch's rate limit, or 0 */
+	int share;                 /* the connection to it, or -1 */
+	int claim;                 /* the listening socket, or -1 */
 };
 
 /* Finds the dht share for a fetch to this path, which need not exist. */

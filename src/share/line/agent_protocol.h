@@ -72,6 +72,13 @@ struct agent_vouch {
 	uint8_t table[PIECE_TABLE_MAX];
 };
 
+/* In place of a hello: a follower changes the number of hard links to the file that has this stamp
+ * and this hash. It counts as a vouch does. */
+struct agent_link {
+	struct stamp stamp;
+	uint8_t sha256[32];
+};
+
 #define AGENT_ARRIVAL 'A'
 
 /* A small file of the release that the hello stands for. It is sent only up to the path's NUL. */

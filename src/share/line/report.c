@@ -15,8 +15,9 @@ static const char *const states[REPORT_STATES] = {
 
 struct dht_hash report_key(const uint8_t sha256[static 32], enum report_key kind)
 {
-	const char *words = kind == REPORT_SERVED ? "dht progress served "
-	                                          : "dht progress unserved ";
+	static const char *const all[] = {
+		"dht progress served ", "dht progress unserved ", "dht progress begun "};
+	const char *words = all[kind];
 	struct dht_hash key = {.len = 32};
 	struct sha256_ctx hash;
 
@@ -62,37 +63,48 @@ json_t *report_json(const struct report *r)
 {
 	int percent = report_percent(r);
 
-	return json_pack("{s:o*, s:s, s:o*, s:o*, s:o*, s:o*, s:o*, s:o*, s:o*}", "zone",
-		text_if_any(r->zone), "state", states[r->state], "percent",
+	return json_pack("{s:o*, s:s, s:o*, s:o*, s:o*, s:o*, s:o*, s:o*, s:o*, s:o*, s:o*}",
+		"zone", text_if_any(r->zone), "state", states[r->state], "percent",
 		number_if(percent >= 0, (uint64_t)percent), "bytes",
 		number_if(r->bytes > 0 || r->total > 0, r->bytes), "totalBytes",
 		number_if(r->total > 0, r->total), "bytesPerSecond",
 		number_if(report_is_running(r), r->rate), "source", text_if_any(r->source),
-		"reason", text_if_any(r->reason), "list", r->is_list ? json_true() : NULL);
+		"reason", text_if_any(r->reason), "list", r->is_list ? json_true() : NULL, "target",
+		number_if(r->target != 0, r->target), "shared", r->is_shared ? json_true() : NULL);
 }
 
-bool report_read(const char *text, size_t len, struct report *out)
+bool report_unpack(json_t *all, struct report *out)
 {
-	json_t *all = json_loadb(text, len, 0, NULL);
 	const char *state = "", *zone = "", *source = "", *reason = "";
-	json_int_t bytes = 0, total = 0, rate = 0;
-	int is_list = 0;
+	json_int_t bytes = 0, total = 0, rate = 0, target = 0;
+	int is_list = 0, is_shared = 0;
 	bool ok = all &&
-	          json_unpack(all, "{s:s, s?s, s?I, s?I, s?I, s?s, s?s, s?b}", "state", &state,
-			  "zone", &zone, "bytes", &bytes, "totalBytes", &total, "bytesPerSecond",
-			  &rate, "source", &source, "reason", &reason, "list", &is_list) == 0 &&
+	          json_unpack(all, "{s:s, s?s, s?I, s?I, s?I, s?s, s?s, s?b, s?I, s?b}", "state",
+			  &state, "zone", &zone, "bytes", &bytes, "totalBytes", &total,
+			  "bytesPerSecond", &rate, "source", &source, "reason", &reason, "list",
+			  &is_list, "target", &target, "shared", &is_shared) == 0 &&
 	          bytes >= 0 && total >= 0 && rate >= 0;
 
 	*out = (struct report){.is_list = is_list,
 		.bytes = (uint64_t)bytes,
 		.total = (uint64_t)total,
-		.rate = (uint64_t)rate};
+		.rate = (uint64_t)rate,
+		.target = (uint32_t)target,
+		.is_shared = is_shared};
 	while (out->state < REPORT_NONE && strcmp(state, states[out->state]) != 0)
 		out->state++;
 	ok = ok && strcmp(state, states[out->state]) == 0;
 	snprintf(out->zone, sizeof(out->zone), "%s", zone);
 	snprintf(out->source, sizeof(out->source), "%s", source);
 	snprintf(out->reason, sizeof(out->reason), "%s", reason);
+	return ok;
+}
+
+bool report_read(const char *text, size_t len, struct report *out)
+{
+	json_t *all = json_loadb(text, len, 0, NULL);
+	bool ok = report_unpack(all, out);
+
 	json_decref(all);
 	return ok;
 }

@@ -6,7 +6,8 @@
  *         └── announces that dht share under REPORT_SERVED ──▶ the directory ◀──┘
  *
  * A fetch that no dht share serves has only the directory. It announces its own address under
- * REPORT_UNSERVED, with its state and percentage in place of a port.
+ * REPORT_UNSERVED, with its state and percentage in place of a port. Either kind stays under
+ * REPORT_BEGUN, with no port, until it ends in order: so a reboot does not hide it.
  *
  * A report is for people to read, and decides nothing. Its texts come from other machines, and may
  * have any characters.
@@ -48,11 +49,15 @@ struct report {
 	char source[REPORT_SOURCE_MAX]; /* an address, or a URL's scheme and host; or "" */
 	/* why it has failed, is stuck, was skipped or passes nothing on; or "" */
 	char reason[REPORT_REASON_MAX];
+	/* Only from a fetch that has succeeded to its dht share, which can then tell when that is
+	 * no longer true. */
+	uint32_t target; /* a hash of the path that it has written to; 0: not known */
+	bool is_shared;  /* dht share can see the file, or the saved list */
 };
 
-enum report_key { REPORT_SERVED, REPORT_UNSERVED };
+enum report_key { REPORT_SERVED, REPORT_UNSERVED, REPORT_BEGUN };
 
-/* The SHA-256 of "dht progress served " or "dht progress unserved ", and the hash's 32 bytes. */
+/* The SHA-256 of "dht progress served ", "… unserved " or "… begun ", and the hash's 32 bytes. */
 struct dht_hash report_key(const uint8_t sha256[static 32], enum report_key kind);
 
 const char *report_state_name(enum report_state state);
@@ -68,6 +73,7 @@ json_t *report_json(const struct report *r);
 
 /* Accepts any bytes, and ignores unknown fields. Returns false if the text is no report. */
 bool report_read(const char *text, size_t len, struct report *out);
+bool report_unpack(json_t *all, struct report *out);
 
 /* The port of a record under REPORT_UNSERVED. report_from_port() gives `bytes` in percent, with a
  * total of 100 or 0, and returns false if the port means nothing. */

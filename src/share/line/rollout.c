@@ -9,11 +9,11 @@
 
 #define POLL_MS 2
 
-enum { PROVIDERS, SERVED, UNSERVED, KEYS };
+enum { PROVIDERS, SERVED, UNSERVED, BEGUN, KEYS };
 
 /* ---- The directory ---- */
 
-static struct addr address_of(const struct dht_provider *p)
+struct addr rollout_address(const struct dht_provider *p)
 {
 	struct addr at = {.port = p->port};
 
@@ -36,8 +36,8 @@ static void add_served(struct rollout *s, const struct dht_answer answers[static
 		for (size_t i = 0; i < answers[key].provider_count; i++)
 			if (answers[key].providers[i].port != 0)
 				s->machines[count++] = (struct rollout_machine){
-					address_of(&answers[key].providers[i]), key == PROVIDERS,
-					.report.state = REPORT_UNREACHABLE};
+					rollout_address(&answers[key].providers[i]),
+					key == PROVIDERS, .report.state = REPORT_UNREACHABLE};
 	qsort(s->machines, count, sizeof(*s->machines), by_address);
 	for (size_t i = 0; i < count; i++)
 		if (s->count > 0 && addr_equal(&s->machines[s->count - 1].at, &s->machines[i].at))
@@ -79,7 +79,7 @@ static void add_unserved(struct rollout *s, struct dht_answer *a)
 	if (a->provider_count > 0)
 		qsort(a->providers, a->provider_count, sizeof(*a->providers), by_news);
 	for (size_t i = 0; i < a->provider_count; i++) {
-		struct rollout_machine m = {.at.ip = address_of(&a->providers[i]).ip};
+		struct rollout_machine m = {.at.ip = rollout_address(&a->providers[i]).ip};
 		if ((s->count > served && ip_equal(&s->machines[s->count - 1].at.ip, &m.at.ip)) ||
 			!report_from_port(a->providers[i].port, &m.report) ||
 			(!report_is_running(&m.report) && has_machine(s, served, &m.at.ip)))
@@ -92,17 +92,28 @@ static void add_unserved(struct rollout *s, struct dht_answer *a)
 	}
 }
 
+/* Adds the fetches that have not ended, and of which nothing else is known any more. */
+static void add_lost(struct rollout *s, const struct dht_answer *a)
+{
+	for (size_t i = 0; i < a->provider_count; i++) {
+		const struct ip ip = rollout_address(&a->providers[i]).ip;
+		if (!has_machine(s, s->count, &ip))
+			s->machines[s->count++] = (struct rollout_machine){.at.ip = ip,
+				.percent = -1,
+				.report = {REPORT_INTERRUPTED,
+					.reason =
+						"its dht fetch has begun, and no longer reports"}};
+	}
+}
+
 /* ---- The machines ---- */
 
-static void take_answer(struct rollout_machine *m, const struct line_client *call)
+static bool take_answer(
+	struct rollout_machine *m, const struct line_client *call, const struct rollout_question *q)
 {
-	if (call->status == 200 && report_read(call->text, call->len, &m->report))
-		return;
-	m->report = (struct report){.state = REPORT_UNREACHABLE};
-	/* A web server, or dht 0.3.0, has no reports. */
-	if (call->status == 404 || call->status == 200)
-		m->report.state = m->is_provider ? REPORT_COMPLETE : REPORT_NONE;
-	else if (call->status == PEER_UPGRADE_REQUIRED)
+	if (call->status == 200 || call->status == 404)
+		return q->take(q->arg, m, call->status == 200 ? call->text : NULL, call->len);
+	if (call->status == PEER_UPGRADE_REQUIRED)
 		strcpy(m->report.reason, "it requires a share key: give it with --key-file");
 	else if (call->status != 0)
 		snprintf(m->report.reason, REPORT_REASON_MAX, "it answered %ld", call->status);
@@ -115,6 +126,7 @@ static void take_answer(struct rollout_machine *m, const struct line_client *cal
 	else
 		strcpy(m->report.reason, "no answer: is its dht share up, its port open, and this "
 					 "machine in its share.to?");
+	return false;
 }
 
 /* Returns the next machine to ask, or NULL. */
@@ -130,20 +142,24 @@ static struct rollout_machine *next_allowed(
 	return NULL;
 }
 
-static int ask_all(struct rollout *s, const struct dht_hash *hash, const struct neighbours *near)
+int rollout_ask(struct rollout_machine *machines, size_t count, const struct rollout_question *q)
 {
 	struct line_client *calls = calloc(ROLLOUT_WIDTH, sizeof(*calls));
 	struct rollout_machine *asked[ROLLOUT_WIDTH] = {0};
-	bool is_busy = calls != NULL;
+	struct rollout all = {machines, count};
+	bool is_busy = true, has_enough = false;
 
-	for (size_t next = 0; is_busy; poll(NULL, 0, POLL_MS)) {
+	if (!calls)
+		return DHT_ERR_MEMORY;
+	for (size_t i = 0; i < count; i++)
+		machines[i].report = (struct report){.state = REPORT_UNREACHABLE};
+	for (size_t next = 0; is_busy && !has_enough; poll(NULL, 0, POLL_MS)) {
 		is_busy = false;
-		for (size_t i = 0; i < ROLLOUT_WIDTH; i++) {
-			if (!asked[i] && (asked[i] = next_allowed(s, &next, near))) {
+		for (size_t i = 0; i < ROLLOUT_WIDTH && !has_enough; i++) {
+			if (!asked[i] && (asked[i] = next_allowed(&all, &next, q->near))) {
 				calls[i] = (struct line_client){
-					.route = REPORT_ROUTE, .timeout_ms = ROLLOUT_MS};
-				line_client_start(
-					&calls[i], &asked[i]->at, hash->bytes, NULL, NULL);
+					.route = q->route, .timeout_ms = ROLLOUT_MS};
+				line_client_start(&calls[i], &asked[i]->at, q->key, q->body, NULL);
 			}
 			if (!asked[i])
 				continue;
@@ -151,16 +167,26 @@ static int ask_all(struct rollout *s, const struct dht_hash *hash, const struct 
 			line_client_advance(&calls[i], 0);
 			if (line_client_is_running(&calls[i]))
 				continue;
-			take_answer(asked[i], &calls[i]);
+			has_enough = take_answer(asked[i], &calls[i], q);
 			line_client_fini(&calls[i]);
 			asked[i] = NULL;
 		}
 	}
-	int err = calls ? 0 : DHT_ERR_MEMORY;
+	for (size_t i = 0; i < ROLLOUT_WIDTH; i++)
+		if (asked[i])
+			line_client_fini(&calls[i]);
 	free(calls);
-	for (struct rollout_machine *m = s->machines; m < s->machines + s->count; m++)
-		m->percent = report_percent(&m->report);
-	return err;
+	return 0;
+}
+
+static bool take_report(void *arg, struct rollout_machine *m, const char *text, size_t len)
+{
+	(void)arg;
+	/* A web server, or dht 0.3.0, has no reports. */
+	if (!text || !report_read(text, len, &m->report))
+		m->report = (struct report){
+			.state = m->is_provider ? REPORT_COMPLETE : REPORT_NONE};
+	return false;
 }
 
 static int by_state(const void *a, const void *b)
@@ -172,7 +198,7 @@ static int by_state(const void *a, const void *b)
 	return order ? order : by_address(a, b);
 }
 
-static void sort_machines(struct rollout *s)
+void rollout_sort(struct rollout *s)
 {
 	for (struct rollout_machine *m = s->machines; m < s->machines + s->count; m++)
 		if (!m->report.zone[0] && m->report.state != REPORT_UNREACHABLE && m->at.port != 0)
@@ -186,7 +212,7 @@ int rollout_collect(struct rollout *s, struct dht *dht, const struct dht_hash *h
 	const struct neighbours *near)
 {
 	const struct dht_hash keys[KEYS] = {*hash, report_key(hash->bytes, REPORT_SERVED),
-		report_key(hash->bytes, REPORT_UNSERVED)};
+		report_key(hash->bytes, REPORT_UNSERVED), report_key(hash->bytes, REPORT_BEGUN)};
 	struct dht_answer *answers = NULL;
 	int err = dht_get(dht, keys, KEYS, &answers);
 	size_t most = 1;
@@ -201,12 +227,26 @@ int rollout_collect(struct rollout *s, struct dht *dht, const struct dht_hash *h
 		err = DHT_ERR_MEMORY;
 	if (err == 0) {
 		add_served(s, answers);
-		err = ask_all(s, hash, near);
+		err = rollout_ask(s->machines, s->count,
+			&(struct rollout_question){
+				REPORT_ROUTE, hash->bytes, NULL, near, take_report, NULL});
+		for (struct rollout_machine *m = s->machines; m < s->machines + s->count; m++)
+			m->percent = report_percent(&m->report);
 		add_unserved(s, &answers[UNSERVED]);
-		sort_machines(s);
+		add_lost(s, &answers[BEGUN]);
+		rollout_sort(s);
 	}
 	dht_answers_free(answers, KEYS);
 	return err;
+}
+
+size_t rollout_count(const struct rollout *s, enum report_state state)
+{
+	size_t count = 0;
+
+	for (size_t i = 0; i < s->count; i++)
+		count += s->machines[i].report.state == state;
+	return count;
 }
 
 void rollout_fini(struct rollout *s)

@@ -20,6 +20,7 @@ struct rollout_machine {
 	bool is_provider; /* it has announced the hash itself */
 	int percent;      /* -1: not known */
 	struct report report;
+	uint32_t release; /* for a channel: the one that it has switched to; 0: none */
 };
 
 /* Initialize it with zeros. */
@@ -33,5 +34,28 @@ int rollout_collect(struct rollout *s, struct dht *dht, const struct dht_hash *h
 	const struct neighbours *near);
 
 void rollout_fini(struct rollout *s);
+
+/* ---- The parts, for other questions to many machines ---- */
+
+struct rollout_question {
+	const char *route; /* the path is /v1/ROUTE/KEY */
+	const uint8_t *key;
+	const char *body; /* for a POST; NULL: a GET */
+	const struct neighbours *near;
+	/* Gets each answer, with no text for a 404. Returns true if no more are needed. */
+	bool (*take)(void *arg, struct rollout_machine *m, const char *text, size_t len);
+	void *arg;
+};
+
+/* Asks the machines. Those that take() has not seen are REPORT_UNREACHABLE afterwards, with a
+ * reason if they were tried. Returns 0 or DHT_ERR_MEMORY. */
+int rollout_ask(struct rollout_machine *machines, size_t count, const struct rollout_question *q);
+
+struct addr rollout_address(const struct dht_provider *p);
+
+/* Sorts the machines, and drops those with REPORT_NONE. */
+void rollout_sort(struct rollout *s);
+
+size_t rollout_count(const struct rollout *s, enum report_state state);
 
 #endif

@@ -11,7 +11,9 @@
 #include "base/hex.h"
 #include "folder/folders.h"
 #include "share/line/lend_protocol.h"
+#include "share/serve/channels.h"
 #include "share/serve/lend.h"
+#include "share/serve/routes.h"
 #include "share/serve/upload.h"
 #include "sys/thread.h"
 #include "sys/clock.h"
@@ -34,11 +36,13 @@ struct client {
 	struct upload *part; /* NULL: it has not named its file yet */
 	uint64_t size;       /* the file's size in its last status; UINT64_MAX: none yet */
 	uint8_t sha256[32];
+	struct channels *channels; /* not NULL: it is a dht follow */
 };
 
 struct agent {
 	struct uploads *uploads;
 	struct folders *folders;
+	const struct routes *routes;
 	struct line_addresses addresses; /* the thread's copy of `given` */
 	pthread_mutex_t lock;            /* guards `given` */
 	struct line_addresses given;
@@ -65,6 +69,8 @@ static void close_client(struct client *g)
 {
 	if (g->part)
 		upload_close(g->part);
+	if (g->channels)
+		channels_part(g->channels, g->fd);
 	close(g->fd);
 	*g = (struct client){.fd = -1};
 }
@@ -117,6 +123,17 @@ static int open_part(const struct agent *d, const struct client *g, const char *
 	return -1;
 }
 
+/* Returns false, because the end of the connection is the answer. */
+static bool take_link(const struct agent *d, const struct client *g, const void *message)
+{
+	struct agent_link link;
+
+	memcpy(&link, message, sizeof(link));
+	if (local_user_is_own(local_user_of(g->fd)))
+		folders_vouch_link(d->folders, &link.stamp, link.sha256);
+	return false;
+}
+
 static bool take_hello(struct agent *d, struct client *g)
 {
 	struct agent_hello k;
@@ -125,6 +142,13 @@ static bool take_hello(struct agent *d, struct client *g)
 	if (len == LEND_QUESTION_LEN) {
 		g->came_ms = clock_ms();
 		return lend_answer(g->fd, d->folders, k.sha256);
+	}
+	if (len == sizeof(struct agent_link))
+		return take_link(d, g, &k);
+	if (len > 0 && len < MESSAGE_MAX) {
+		g->channels = d->routes->channels;
+		return channels_hear(g->channels, g->fd, (const char *)&k, (size_t)len,
+			d->addresses.at, routes_may_report(d->routes, local_user_of(g->fd)));
 	}
 	if (len != sizeof(k) || !memchr(k.path, '\0', sizeof(k.path)))
 		return false;
@@ -234,7 +258,7 @@ static void update_listeners(struct agent *d)
 			open_listener(listener);
 	}
 	for (struct client *g = d->clients; g < d->clients + AGENT_CLIENTS; g++)
-		if (g->fd >= 0 && !g->part && clock_ms() > g->came_ms + HELLO_MS)
+		if (g->fd >= 0 && !g->part && !g->channels && clock_ms() > g->came_ms + HELLO_MS)
 			close_client(g);
 	uploads_tidy(d->uploads);
 }
@@ -295,16 +319,17 @@ static void free_agent(struct agent *d)
 	free(d);
 }
 
-struct agent *agent_start(struct uploads *uploads, struct folders *folders,
-	const struct line_addresses *addresses, _Atomic(uint64_t) *loaded)
+struct agent *agent_start(const struct routes *routes, const struct line_addresses *addresses,
+	_Atomic(uint64_t) *loaded)
 {
 	struct agent *d = calloc(1, sizeof(*d));
 
 	if (!d)
 		return NULL;
-	d->uploads = uploads;
+	d->uploads = routes->uploads;
 	d->loaded = loaded;
-	d->folders = folders;
+	d->folders = routes->folders;
+	d->routes = routes;
 	d->given = *addresses;
 	pthread_mutex_init(&d->lock, NULL);
 	for (size_t i = 0; i < AGENT_FOLDERS; i++)

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
  * agent: the side of `dht share` of line/agent_protocol.h. It listens at a Unix socket for each
- * shared folder, and gives the partial files of this machine's fetches to upload.h.
+ * shared folder, and gives the partial files of this machine's fetches to upload.h, and the
+ * messages of its followers to channels.h.
  *
  * One thread serves up to AGENT_CLIENTS fetches. Further fetches do not pass their files on.
  */
@@ -14,15 +15,14 @@
 #define AGENT_FOLDERS 256
 
 struct agent;
-struct folders;
-struct uploads;
+struct routes;
 
-/* Starts the thread that serves the sockets. Borrows uploads and folders, and copies `addresses`,
+/* Starts the thread that serves the sockets. Borrows routes, and copies `addresses`,
  * this machine's addresses. If there are none, the thread opens no socket, and only calls
  * uploads_tidy(). *loaded counts the bytes that the connected fetches download. Returns NULL if it
  * cannot get memory or a thread. */
-struct agent *agent_start(struct uploads *uploads, struct folders *folders,
-	const struct line_addresses *addresses, _Atomic(uint64_t) *loaded);
+struct agent *agent_start(const struct routes *routes, const struct line_addresses *addresses,
+	_Atomic(uint64_t) *loaded);
 
 /* Replaces the addresses. Fetches that are connected keep those that they were told. */
 void agent_set_addresses(struct agent *d, const struct line_addresses *addresses);

@@ -12,6 +12,7 @@
 
 #include "http/http.h"
 
+struct channels;
 struct checkup;
 struct encryption;
 struct folders;
@@ -35,6 +36,7 @@ struct metrics_counts {
 
 struct metrics {
 	struct metrics_counts counts;
+	struct channels *channels;
 	struct checkup *checkup;
 	struct folders *folders; /* NULL: nothing is shared */
 	struct encryption *encryption;

@@ -59,6 +59,9 @@ void reports_put(struct reports *all, const uint8_t sha256[static 32], const str
 	uint64_t now_ms)
 {
 	pthread_mutex_lock(&all->lock);
+	for (struct entry *e = all->entries; r->target != 0 && e < all->entries + all->count; e++)
+		if (e->report.target == r->target)
+			e->report = (struct report){.state = REPORT_NONE};
 	struct entry *e = find_entry(all, sha256);
 	if (!e)
 		e = make_room(all);

@@ -8,6 +8,7 @@
  *                                           relayed (relay.h), or 404; never a redirect
  *     GET /v2/NAME/manifests/sha256:HASH    the same, with the manifest's type
  *     GET, POST /v1/progress/HASH           JSON: how far this machine is (line/report.h)
+ *     GET, POST /v1/channel/ID              JSON: its newest record (follow/message.h)
  *     POST /v1/reach/HASH                   JSON: whether the client can be connected to
  *     GET /v1/providers/HASH                JSON: who has it
  *     GET, POST /v1/line/HASH               JSON: for the machines of a line (line/protocol.h)
@@ -26,6 +27,7 @@
 
 #include "http/http.h"
 
+struct channels;
 struct checkup;
 struct encryption;
 struct uploads;
@@ -50,6 +52,7 @@ struct routes {
 	/* NULL: this machine takes no part in lines (line/rules.h) */
 	struct uploads *uploads;
 	struct reports *reports;       /* NULL: /v1/progress/ is not served */
+	struct channels *channels;     /* NULL: /v1/channel/ is not served */
 	struct checkup *checkup;       /* NULL: its routes are not served */
 	struct throttle *throttle;     /* NULL: no rate limit */
 	const char *zone;              /* the label of share.zone; NULL or "": none */
@@ -64,6 +67,10 @@ bool routes_is_own(const struct addr *client, const struct addr *local);
 
 /* The user of this machine who has sent the request, as local_user_of() tells it. */
 uid_t routes_user(const struct http_request *r);
+
+/* A report stands for the machine. So its user must be trusted, or be in charge of a shared folder:
+ * as its owner, or in a group that may write there. */
+bool routes_may_report(const struct routes *routes, uid_t uid);
 
 /* Whether the client may read this machine's files. */
 bool routes_admit(const struct routes *routes, const struct addr *client, const struct addr *local);

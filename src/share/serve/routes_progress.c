@@ -1,20 +1,24 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* The endpoints that let an operator see a rollout: this machine's progress (line/report.h), and a
- * test of whether a member of a line can be reached. */
+/* The endpoints that let an operator see a rollout: this machine's progress (line/report.h), its
+ * channels, and a test of whether a member of a line can be reached. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
 
 #include "folder/folders.h"
 #include "share/line/client.h"
+#include "share/serve/channels.h"
 #include "share/serve/reports.h"
 #include "share/serve/routes_impl.h"
 #include "share/serve/upload.h"
 #include "share/tls/encryption.h"
 #include "sys/clock.h"
 #include "sys/local_user.h"
+#include "tools/dht/sums.h"
 
-#define HASHING_MS 60000 /* a file that was fetched is shared within this time, or is gone */
+#define HASHING_MS 60000      /* a file that was fetched is shared within this time, or is gone */
+#define NOTICE_MS  2000       /* and is noticed within this time */
+#define CHECK_MAX  (64 << 20) /* the files of a longer list are taken to be there */
 #define POLL_MS    100
 
 /* Responds with this JSON value, and releases it. */
@@ -33,45 +37,82 @@ static void answer_value(struct http_request *r, json_t *value)
 	json_decref(value);
 }
 
-/* Replaces the report if this machine has the file, or its relay downloads it. */
-static void look_at_file(const struct routes *routes, const uint8_t *sha256, struct report *out)
+/* Whether the file is a list of dht index, and a file that it names is in no shared folder. dht
+ * share may be unable to see private files, so a list with some is taken at its word. */
+static bool lacks_listed(struct folders *folders, int fd, uint64_t size)
+{
+	struct sums sums = {0};
+	bool lacks = false, is_public = size <= CHECK_MAX && sums_is_index_file(fd) &&
+	                                lseek(fd, 0, SEEK_SET) == 0 &&
+	                                sums_read(&sums, fd, "", &(struct fault){0}) == 0;
+
+	is_public = is_public && sums.top == SUMS_PUBLIC;
+	for (size_t i = 0; is_public && i < sums.count; i++) {
+		const struct sums_entry *e = &sums.entries[i];
+		is_public = e->access == SUMS_PUBLIC;
+		lacks = lacks || (sums_is_file(e) && !folders_has(folders, e->sha256));
+	}
+	sums_free(&sums);
+	return is_public && lacks;
+}
+
+/* What the shared folders and the relay say: complete, fetching or none; or waiting, for a list
+ * whose files may be among those that are not hashed yet. */
+static struct report look_at_file(
+	const struct routes *routes, const uint8_t *sha256, bool is_settled)
 {
 	struct upload_request file = {.sha256 = sha256, .fd = -1};
+	struct report found = {.state = REPORT_NONE};
 	struct line_status status;
 
 	if (routes->folders)
 		file.fd = folders_open(routes->folders, sha256, &file.size);
-	if (upload_status(routes->uploads, &file, NULL, &status) == 200 &&
-		(status.role == LINE_WHOLE ? out->state != REPORT_COMPLETE
-					   : out->state == REPORT_NONE))
-		*out = (struct report){
+	if (upload_status(routes->uploads, &file, NULL, &status) == 200)
+		found = (struct report){
 			status.role == LINE_WHOLE ? REPORT_COMPLETE : REPORT_FETCHING,
 			.bytes = status.size, .total = status.total, .rate = status.rate};
+	if (file.fd >= 0 && lacks_listed(routes->folders, file.fd, file.size))
+		found = (struct report){is_settled ? REPORT_NONE : REPORT_WAITING,
+			.reason = "dht share has the list, and is still hashing files"};
 	if (file.fd >= 0)
 		close(file.fd);
+	return found;
 }
 
+static void name_zone(const struct routes *routes, const struct http_request *r, struct report *out)
+{
+	const struct addr local = http_local(r);
+
+	out->zone[0] = '\0';
+	if ((routes->zone && *routes->zone) || !ip_is_unspecified(&local.ip))
+		zone_name(routes->zone, &local.ip, out->zone);
+}
+
+/* A fetch's last report stands until the shared folders show that it is no longer true. */
 static void answer_report(
 	const struct routes *routes, struct http_request *r, const uint8_t *sha256)
 {
-	const struct addr local = http_local(r);
+	struct folders_status folders = {0};
 	struct report report;
 	uint64_t age_ms = reports_get(routes->reports, sha256, &report, clock_ms());
+	bool was_complete = report.state == REPORT_COMPLETE;
 
-	if (report.state == REPORT_COMPLETE && !report.is_list && age_ms > HASHING_MS)
-		report = (struct report){.state = REPORT_NONE};
-	/* To have a list is not to have its files, so the report for a list stands. */
-	if (!report.is_list && !report_is_running(&report))
-		look_at_file(routes, sha256, &report);
-	report.zone[0] = '\0';
-	if ((routes->zone && *routes->zone) || !ip_is_unspecified(&local.ip))
-		zone_name(routes->zone, &local.ip, report.zone);
+	if (routes->folders)
+		folders_status(routes->folders, &folders);
+	bool should_see = (report.is_shared && folders.settled && age_ms > NOTICE_MS) ||
+	                  (!report.is_list && age_ms > HASHING_MS);
+	if (!report_is_running(&report) && (was_complete ? should_see : !report.is_list)) {
+		const struct report found = look_at_file(routes, sha256, folders.settled);
+		if (was_complete != (found.state == REPORT_COMPLETE) || report.state == REPORT_NONE)
+			report = found;
+	}
+	report.target = 0;
+	report.is_shared = false;
+	name_zone(routes, r, &report);
 	answer_value(r, report_json(&report));
 }
 
-/* A report stands for the machine. So its user must be trusted, or be in charge of a shared folder:
- * as its owner, or in a group that may write there. */
-static bool may_report(const struct routes *routes, uid_t uid)
+bool routes_may_report(const struct routes *routes, uid_t uid)
 {
 	bool may = encryption_trusts(routes->encryption, uid);
 	struct stat st;
@@ -89,7 +130,7 @@ static void take_report(const struct routes *routes, struct http_request *r, con
 	size_t length;
 	const char *body = http_body(r, &length);
 
-	if (!may_report(routes, routes_user(r))) {
+	if (!routes_may_report(routes, routes_user(r))) {
 		routes_text(r, 403,
 			"Only the users in charge of this machine may report its progress.\n");
 	} else if (!body || !report_read(body, length, &report)) {
@@ -110,6 +151,45 @@ void routes_progress(const struct routes *routes, struct http_request *r, const 
 		take_report(routes, r, sha256);
 	else
 		answer_report(routes, r, sha256);
+}
+
+/* A follower does not know how far its fetch is, but that has reported here too. */
+static void add_fetch(const struct routes *routes, struct follower_status *f)
+{
+	struct report fetch;
+
+	reports_get(routes->reports, f->list, &fetch, clock_ms());
+	if (f->report.state != REPORT_FETCHING || !report_is_running(&fetch))
+		return;
+	if (!fetch.reason[0])
+		strcpy(fetch.reason, f->report.reason);
+	f->report = fetch;
+}
+
+void routes_channel(const struct routes *routes, struct http_request *r, const char *rest)
+{
+	char text[MESSAGE_MAX];
+	struct message answer;
+	uint8_t id[32];
+	size_t length;
+	const char *body = http_body(r, &length);
+	unsigned status = routes->channels && routes->reports && routes_read_hash(rest, id)
+	                          ? channels_exchange(routes->channels, id, body, length, &answer)
+	                          : 404;
+
+	if (status != 200) {
+		routes_text(r, status,
+			status == 404
+				? "This machine has no such channel.\n"
+				: "The body has no record that is signed for this channel.\n");
+		return;
+	}
+	add_fetch(routes, &answer.follower);
+	name_zone(routes, r, &answer.follower.report);
+	http_answer(r, &(struct http_answer){.status = 200,
+			       .type = "application/json",
+			       .body = text,
+			       .length = message_write(&answer, text)});
 }
 
 /* Connects only to the client's own IP address, so that nobody can use it to scan others. It blocks

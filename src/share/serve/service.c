@@ -10,6 +10,7 @@
 #include "conf/setting.h"
 #include "share/peers/lookup.h"
 #include "share/serve/agent.h"
+#include "share/serve/channels.h"
 #include "share/serve/checkup.h"
 #include "share/serve/metrics.h"
 #include "share/tls/pass_client.h"
@@ -49,6 +50,7 @@ struct service {
 	struct checkup checkup;
 	struct throttle throttle;
 	struct agent *agent;
+	struct line_addresses addresses;
 	struct encryption encryption;
 	struct pass_server *passes; /* NULL: none are given */
 	void (*turned_away)(void *arg, const struct ip *client, enum http_refusal why);
@@ -246,6 +248,7 @@ static struct front *front_new(struct service *s, const struct service_conf *con
 	f->routes.must_relay = encryption_sends(encryption_of(conf)) != NULL;
 	f->routes.throttle = &s->throttle;
 	f->routes.reports = s->routes.reports;
+	f->routes.channels = s->routes.channels;
 	snprintf(f->zone, sizeof(f->zone), "%s", conf->routes.zone ? conf->routes.zone : "");
 	f->routes.zone = f->zone;
 	if (conf->routes.names)
@@ -415,11 +418,13 @@ static int start_parts(struct service *s, const struct service_conf *conf, char 
 	if (routes->lookup)
 		(void)lookup_set_zone(routes->lookup, addresses.zone);
 	routes->counts = &s->metrics.counts;
+	routes->encryption = &s->encryption;
 	routes->reports = reports_new();
 	routes->uploads = uploads_new(routes->folders, conf->warn, conf->arg);
-	if (routes->uploads)
-		s->agent = agent_start(routes->uploads, routes->folders, &addresses,
-			&routes->counts->fetched_bytes);
+	routes->channels = s->metrics.channels = channels_new(conf->cache_file);
+	s->addresses = addresses;
+	if (routes->uploads && routes->channels)
+		s->agent = agent_start(routes, &addresses, &routes->counts->fetched_bytes);
 	const struct relays_conf relays = relays_conf_of(s, conf);
 	if (s->agent && routes->lookup)
 		routes->relays = relays_new(&relays);
@@ -486,7 +491,8 @@ int service_update(
 	if (s->passes)
 		pass_server_update(s->passes);
 	throttle_set_rate(&s->throttle, conf->upload_rate);
-	agent_set_addresses(s->agent, &relays.spool.addresses);
+	s->addresses = relays.spool.addresses;
+	agent_set_addresses(s->agent, &s->addresses);
 	if (s->routes.lookup)
 		(void)lookup_set_zone(s->routes.lookup, s->front->zone);
 	if (s->routes.relays)
@@ -497,6 +503,8 @@ int service_update(
 void service_beat(struct service *s)
 {
 	s->checkup.beat_ms = clock_ms();
+	if (s->routes.lookup)
+		channels_announce(s->routes.channels, s->routes.lookup, &s->addresses);
 }
 
 void service_look(struct service *s)
@@ -538,6 +546,7 @@ void service_stop(struct service *s)
 	agent_stop(s->agent);
 	uploads_free(s->routes.uploads);
 	reports_free(s->routes.reports);
+	channels_free(s->routes.channels);
 	pass_server_stop(s->passes);
 	encryption_fini(&s->encryption);
 	throttle_fini(&s->throttle);

@@ -50,6 +50,7 @@ struct service_conf {
 	uint64_t first_ms;   /* for this field and the next two, see struct relays_conf */
 	const char *spool_folder;
 	uint64_t spool_limit;
+	const char *cache_file;                   /* of the hashes; see channels_new() */
 	uint64_t upload_rate;                     /* bytes per second; 0: no limit */
 	const struct encryption_conf *encryption; /* copied; NULL: there is no key */
 	/* Reports a refused client, from any thread. Rate-limited: each client and reason at most

@@ -282,6 +282,7 @@ const struct subcommand cmd_bench = {
 	.name = "bench",
 	.operands = "",
 	.summary = "measure a server's request rate and latency",
+	.brief = "measure a server",
 	.notes = "Announces random hashes of this machine first, and withdraws them in the end.\n"
 		 "A request is one hash; the library may put several in a datagram.\n"
 		 "Plain output: operation, requests, per second, and p50 p90 p99 p99.9 max in\n"

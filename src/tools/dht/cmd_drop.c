@@ -54,6 +54,7 @@ const struct subcommand cmd_drop = {
 	.operands = "HASH...",
 	.operands_max = SUBCOMMAND_OPERANDS,
 	.summary = "withdraw an announced hash",
+	.brief = "withdraw a hash",
 	.notes = "Address and port must be those that the hash was announced with.\n"
 		 "Exit status: 0 all done, 4 refused, 6 no answer or too few servers, 7 in part.",
 	.options = {input_options, announce_options},

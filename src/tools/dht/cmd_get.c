@@ -194,6 +194,7 @@ const struct subcommand cmd_get = {
 	.operands = "HASH...",
 	.operands_max = SUBCOMMAND_OPERANDS,
 	.summary = "print who has a hash",
+	.brief = "print who has a hash",
 	.notes = "Prints ADDRESS[:PORT] of each provider, after its HASH when there are several.\n"
 		 "Exit status: 0 all found, 5 none, 7 in part, 3 unreachable, 6 no answer.",
 	.options = {input_options, options},

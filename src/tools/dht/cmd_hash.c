@@ -102,6 +102,7 @@ const struct subcommand cmd_hash = {
 	.operands = "FILE...",
 	.operands_max = SUBCOMMAND_OPERANDS,
 	.summary = "print the SHA-256 of files",
+	.brief = "print a file's SHA-256",
 	.notes = "The output has the format of sha256sum, which dht put --stdin reads.",
 	.options = {options},
 	.args_size = sizeof(struct hash_args),

@@ -133,7 +133,8 @@ static bool is_bookkeeping(const struct index *x, const FTSENT *e, const char *n
 	if (is_folder)
 		return strcmp(name, "lost+found") == 0 && st->st_uid == 0 &&
 		       access_of(st->st_mode) == SUMS_OWNER;
-	if (strcmp(name, SUMS_NAME) == 0 || strcmp(name, SUMS_OTHER_NAME) == 0)
+	if (strcmp(name, SUMS_NAME) == 0 || strcmp(name, SUMS_OTHER_NAME) == 0 ||
+		strcmp(name, SUMS_PUBLISHED) == 0)
 		return is_own_list(e->fts_path);
 	return sums_is_part(name) || (e->fts_info == FTS_F && st->st_ino == x->old_list.st_ino &&
 					     st->st_dev == x->old_list.st_dev);
@@ -589,6 +590,7 @@ const struct subcommand cmd_index = {
 	.operands = "FOLDER",
 	.operands_max = 1,
 	.summary = "write a folder's checksum list, print its hash",
+	.brief = "write a folder's list",
 	.notes = "It writes FOLDER/" SUMS_NAME
 		 ", and prints the hash that dht fetch --list takes.\n"
 		 "Exit status: 7 if a link to the outside or a special file is left out.",

@@ -33,6 +33,8 @@ struct joining {
 static const struct opt options[] = {
 	{"share", 0, OPT_TEXTS, "FOLDER", "let the cluster's whole subnet read FOLDER",
 		offsetof(struct setup_args, share), 0, 0, NULL},
+	{"follow", 0, OPT_TEXTS, "CHANNEL", "keep its newest release in the shared folder",
+		offsetof(struct setup_args, follow), 0, 0, NULL},
 	{"force", 0, OPT_FLAG, NULL, "replace conflicting settings",
 		offsetof(struct setup_args, force), 0, 0, NULL},
 	{"wait", 't', OPT_MS, "T", "how long to wait for the cluster (30s)",
@@ -239,7 +241,8 @@ static int plan_joining(struct joining *j)
 		token_client_address(&s->token, i, text);
 		server_names_add(&j->given, text);
 	}
-	if (plan_read_client(s, &s->client) != 0 || plan_share(s) != 0 || plan_share_key(s) != 0)
+	if (plan_read_client(s, &s->client) != 0 || plan_share(s) != 0 || plan_share_key(s) != 0 ||
+		plan_follow(s) != 0)
 		return s->fault->status;
 	plan_known_servers(s, &j->known);
 	if (!s->args->offline && meet_cluster(j) != 0)
@@ -280,7 +283,7 @@ static int start_service(struct setup *s)
 
 static int apply_joining(struct setup *s)
 {
-	if (changes_write(s) == 0 && start_service(s) == 0)
+	if (changes_write(s) == 0 && start_service(s) == 0 && changes_follow(s) == 0)
 		return 0;
 	setup_pause(s, 0);
 	changes_ignore_interrupts(s);
@@ -358,6 +361,7 @@ const struct subcommand cmd_join_client = {
 	.operands = "[TOKEN]",
 	.operands_max = 1,
 	.summary = "set this machine up to use a cluster",
+	.brief = "set this machine up",
 	.notes = "TOKEN is from 'dhtctl token --client' on a server. Without it, or with -, it is\n"
 		 "read from standard input. The machine runs no server, and may vanish at any "
 		 "time.\n"

@@ -208,6 +208,7 @@ const struct subcommand cmd_put = {
 	.operands = "HASH...",
 	.operands_max = SUBCOMMAND_OPERANDS,
 	.summary = "announce that this machine (or --ip) has a hash",
+	.brief = "announce a hash",
 	.notes = "With --stdin --keep, a line -HASH withdraws that hash.\n"
 		 "Exit status: 0 all stored, 4 refused, 6 no answer or too few servers, 7 part.",
 	.options = {input_options, announce_options, options},

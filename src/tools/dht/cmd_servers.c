@@ -43,6 +43,7 @@ const struct subcommand cmd_servers = {
 	.name = "servers",
 	.operands = "",
 	.summary = "list the servers of the cluster",
+	.brief = "list the servers",
 	.notes = "Prints the ADDRESS:PORT at which each server answers clients.",
 	.example = "dht -S 192.0.2.11 servers",
 	.run = servers_run,

@@ -244,6 +244,7 @@ const struct subcommand cmd_want = {
 	.operands = "HASH...",
 	.operands_max = SUBCOMMAND_OPERANDS,
 	.summary = "wait until somebody has a hash, and print who",
+	.brief = "wait for a provider",
 	.notes = "--follow prints appeared, withdrawn or expired, HASH and provider, a line each.\n"
 		 "Exit status: 0 somebody has it, 6 nobody within --wait.",
 	.options = {input_options, options},

@@ -8,18 +8,24 @@
 #define SHARE_PROGRAM "dht-share"
 
 static const struct subcommand share = {
-	.name = "share", .summary = "offer files to other machines", .program = SHARE_PROGRAM};
+	.name = "share", .summary = "offer files to others", .program = SHARE_PROGRAM};
 static const struct subcommand fetch = {
-	.name = "fetch", .summary = "get a file or a folder by its hash", .program = SHARE_PROGRAM};
+	.name = "fetch", .summary = "get files by their hash", .program = SHARE_PROGRAM};
+static const struct subcommand publish = {
+	.name = "publish", .summary = "sign the next release", .program = SHARE_PROGRAM};
+static const struct subcommand follow = {
+	.name = "follow", .summary = "keep the newest release", .program = SHARE_PROGRAM};
 static const struct subcommand progress = {
-	.name = "progress", .summary = "show each machine of a rollout", .program = SHARE_PROGRAM};
-static const struct subcommand mirror = {.name = "mirror",
-	.summary = "let containerd get images from machines nearby",
-	.program = SHARE_PROGRAM};
+	.name = "progress", .summary = "watch a rollout", .program = SHARE_PROGRAM};
+static const struct subcommand mirror = {
+	.name = "mirror", .summary = "serve containerd", .program = SHARE_PROGRAM};
 
-static const struct subcommand *const commands[] = {&cmd_get, &cmd_put, &cmd_drop, &cmd_want,
-	&share, &fetch, &progress, &mirror, &cmd_hash, &cmd_index, &cmd_join_client, &cmd_ping,
-	&cmd_servers, &cmd_exit, &cmd_bench, NULL};
+static const struct subcommand *const commands[] = {&share, &fetch, &publish, &follow, &progress,
+	&mirror, &cmd_hash, &cmd_index, &cmd_get, &cmd_put, &cmd_drop, &cmd_want, &cmd_join_client,
+	&cmd_ping, &cmd_servers, &cmd_exit, &cmd_bench, NULL};
+
+static const struct command_group groups[] = {
+	{"Files", &share}, {"The directory", &cmd_get}, {"The cluster", &cmd_join_client}, {0}};
 
 static const struct slip slips[] = {
 	{"status peers partitions stats metrics monitor report explain export import config reload "
@@ -39,6 +45,7 @@ static const struct program program = {
 	.summary = "Asks dht servers who has a hash, and tells them what you have.",
 	.options = session_options,
 	.commands = commands,
+	.groups = groups,
 	.slips = slips,
 	.example = "dht put --file debian.iso --port 8000 && dht get --file debian.iso",
 	.footer = "HASH is hexadecimal, sha256:..., or a magnet link. See dht(1).",

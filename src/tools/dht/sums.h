@@ -38,6 +38,7 @@
 
 #define SUMS_NAME       "SHA256SUMS"
 #define SUMS_OTHER_NAME "SHA256SUMS.dht" /* where SUMS_NAME is somebody else's file */
+#define SUMS_PUBLISHED  ".dht-published" /* where dht publish saves its list */
 /* Extended attributes of a saved list. The first has its hash, and says that a fetch has saved it.
  * The second has its inode number, and says that dht index has made it in this very folder. */
 #define SUMS_FETCHED     "user.dht.list"

@@ -122,8 +122,7 @@ bool machine_may_read(const char *user, const char *folder)
 	return pid > 0 && waitpid(pid, &status, 0) == pid && status == 0;
 }
 
-/* Writes the path of a program that is installed beside this one, or else its bare name. */
-static void locate(const char *name, char path[static PATH_MAX])
+void machine_locate(const char *name, char path[static PATH_MAX])
 {
 	static const char *const folders[] = {"", "/../sbin"};
 	char own[PATH_MAX];
@@ -141,7 +140,7 @@ bool machine_has_program(const char *name)
 {
 	char path[PATH_MAX];
 
-	locate(name, path);
+	machine_locate(name, path);
 	return path[0] == '/';
 }
 
@@ -149,7 +148,7 @@ static int run_program(const char *const *argv, int out, int errors, int interru
 {
 	char path[PATH_MAX], *words[WORDS_MAX + 1] = {path};
 
-	locate(argv[0], path);
+	machine_locate(argv[0], path);
 	for (size_t i = 1; i < WORDS_MAX && argv[i]; i++)
 		words[i] = (char *)argv[i];
 	return child_run(words, out, errors, interrupt_fd, RUN_MS);

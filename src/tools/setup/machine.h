@@ -4,6 +4,8 @@
 #ifndef DHT_TOOLS_SETUP_MACHINE_H
 #define DHT_TOOLS_SETUP_MACHINE_H
 
+#include <limits.h>
+
 #include "base/addr.h"
 #include "tools/common/fault.h"
 
@@ -31,6 +33,9 @@ char *machine_run(const char *const *argv, int interrupt_fd, struct fault *f);
 
 /* Like machine_run(), but returns the standard error, whatever the exit status is; or NULL. */
 char *machine_complaints(const char *const *argv, int interrupt_fd);
+
+/* Writes the path of a program that is installed beside this one, or else its bare name. */
+void machine_locate(const char *name, char path[static PATH_MAX]);
 
 /* Whether one of dht's programs is installed beside this one. */
 bool machine_has_program(const char *name);

@@ -37,7 +37,7 @@
 #define SETUP_TIMEOUT_MAX_MS (24 * 3600 * 1000)
 
 struct setup_args {
-	struct opt_texts share;
+	struct opt_texts share, follow;
 	uint32_t timeout_ms;
 	bool force;
 	bool offline; /* only dht join has this option */
@@ -88,6 +88,7 @@ struct setup {
 	json_t *server, *share; /* the settings on the disk (effective_config.h); NULL: not read */
 	struct profile client;  /* the same for /etc/dht/client.ini */
 	json_t *folders;        /* the folders of --share, as absolute paths */
+	char follow_top[PATH_MAX]; /* the shared folder for the channels of --follow */
 	struct planned files[SETUP_FILES];
 
 	/* The changes. */
@@ -181,6 +182,14 @@ const char *plan_share_ports(const struct setup *s);
 /* Whether this machine shares folders, but not with all of the network. If so, writes a warning.
  * interrupt_fd may be -1. */
 bool plan_share_excludes(const struct prefix *network, int interrupt_fd, char *out, size_t size);
+
+/* ---- plan_follow.c ---- */
+
+/* Call it after plan_share(). */
+int plan_follow(struct setup *s);
+
+/* The last change. If it fails, it has taken its own part back. */
+int changes_follow(struct setup *s);
 
 /* ---- plan_share_key.c ---- */
 

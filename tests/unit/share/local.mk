@@ -19,6 +19,8 @@ tests_unit_share_all_SOURCES = $(unit_main) \
 	tests/unit/share/line/test_roster.c \
 	tests/unit/share/line/test_report.c \
 	tests/unit/share/serve/test_reports.c \
+	tests/unit/share/serve/test_channels.c \
+	tests/unit/share/follow/test_record.c \
 	tests/unit/share/line/test_rules.c \
 	tests/unit/share/line/test_rules_fleet.c \
 	tests/unit/share/line/test_protocol.c \

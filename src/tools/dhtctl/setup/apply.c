@@ -104,7 +104,8 @@ int apply_all(struct setup *s)
 	s->share_unit.was_active = changes_systemctl("is-active", &s->share_unit, NULL);
 	if (setup_pause(s, 0) == 0 && changes_write(s) == 0 && start_server(s) == 0 &&
 		(d->seed_count == 0 || meet_cluster(s) == 0) && forget_discovered(s) == 0 &&
-		changes_start_share(s, wants_share(s), d->unit.restarted) == 0)
+		changes_start_share(s, wants_share(s), d->unit.restarted) == 0 &&
+		changes_follow(s) == 0)
 		return 0;
 	setup_pause(s, 0);
 	take_back(s);

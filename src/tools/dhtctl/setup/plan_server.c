@@ -288,7 +288,7 @@ int plan_all(struct setup *s)
 	if (!s->server && s->fault->status == EXIT_BAD_CONFIG)
 		fault_hint(s->fault, "fix that first; 'dhtd --check' lists all errors");
 	if (!s->server || plan_dhtd(s) != 0 || check_network(s) != 0 || plan_clients(s) != 0 ||
-		plan_share(s) != 0 || plan_share_key(s) != 0)
+		plan_share(s) != 0 || plan_share_key(s) != 0 || plan_follow(s) != 0)
 		return s->fault->status;
 	if (!s->joins && d->is_member && s->files[SETUP_SHARE_TLS].text)
 		setup_warn(s,

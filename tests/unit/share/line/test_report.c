@@ -8,7 +8,7 @@
 static void a_report_survives_json(void **state)
 {
 	const struct report sent = {REPORT_STUCK, true, 5000000000, 10000000000, 7, "rack-1",
-		"192.0.2.7:8480", "a \"name\" \xff"};
+		"192.0.2.7:8480", .reason = "a \"name\" \xff"};
 	json_t *value = report_json(&sent);
 	char *text = json_dumps(value, 0);
 	struct report got;

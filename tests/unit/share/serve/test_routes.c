@@ -44,6 +44,24 @@ int folders_open_below(struct folders *f, size_t top, const char *path)
 	return -1;
 }
 
+void folders_status(struct folders *f, struct folders_status *out)
+{
+	(void)f;
+	*out = (struct folders_status){.settled = true};
+}
+
+bool folders_stat_top(struct folders *f, size_t top, struct stat *st)
+{
+	(void)f, (void)top, (void)st;
+	return false;
+}
+
+bool folders_has(struct folders *f, const uint8_t sha256[static 32])
+{
+	(void)f;
+	return is(sha256, HERE) || is(sha256, MANIFEST);
+}
+
 int folders_open(struct folders *f, const uint8_t sha256[static 32], uint64_t *size)
 {
 	const char *text = is(sha256, HERE)       ? "here\n"

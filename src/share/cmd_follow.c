@@ -1,0 +1,210 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/* dht follow: keeps a folder at the newest release of a channel. */
+#include <curl/curl.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#include "base/exitcode.h"
+#include "share/commands.h"
+#include "share/download/ratelimit.h"
+#include "share/follow/assemble.h"
+#include "share/follow/follower.h"
+#include "share/follow/presence.h"
+#include "share/key_choice.h"
+#include "tools/dht/connect.h"
+#include "tools/setup/follow_unit.h"
+
+struct follow_args {
+	const char *command, *limit, *key_file;
+	uint32_t keep;
+	bool once, service, removes;
+	struct opt_texts neighbours;
+};
+
+static const struct opt options[] = {
+	{"keep", 0, OPT_NUMBER, "N", "keep N releases, with the current one (2)",
+		offsetof(struct follow_args, keep), 1, 1000, NULL},
+	{"run", 0, OPT_TEXT, "COMMAND", "run it after each switch, until it succeeds",
+		offsetof(struct follow_args, command), 0, 0, NULL},
+	{"once", 0, OPT_FLAG, NULL, "catch up, and exit", offsetof(struct follow_args, once), 0, 0,
+		NULL},
+	{"service", 0, OPT_FLAG, NULL, "set up a service that follows, and exit",
+		offsetof(struct follow_args, service), 0, 0, NULL},
+	{"remove", 0, OPT_FLAG, NULL, "stop being a follower, and remove that service",
+		offsetof(struct follow_args, removes), 0, 0, NULL},
+	{"limit-rate", 0, OPT_TEXT, "RATE", "download at most RATE bytes a second (50M)",
+		offsetof(struct follow_args, limit), 0, 0, NULL},
+	{"neighbours", 0, OPT_TEXTS, "NETWORK", "networks to fetch from (private and attached)",
+		offsetof(struct follow_args, neighbours), 0, 0, NULL},
+	{"key-file", 0, OPT_TEXT, "FILE", "the share key, if dht share does not run here",
+		offsetof(struct follow_args, key_file), 0, 0, NULL},
+	{0},
+};
+
+/* ---- Options for other processes ---- */
+
+struct words {
+	char *items[ASSEMBLE_OPTIONS_MAX];
+	size_t count;
+	bool is_cut; /* memory was lacking */
+};
+
+static void add_text(struct words *w, const char *name, const char *folder, const char *value)
+{
+	if (value && asprintf(&w->items[w->count], "--%s=%s%s", name, folder, value) > 0)
+		w->count++;
+	else if (value)
+		w->is_cut = true;
+	w->items[w->count] = NULL;
+}
+
+static void add_number(struct words *w, const char *name, uint32_t value, const char *unit)
+{
+	char text[20];
+
+	snprintf(text, sizeof(text), "%u", value);
+	add_text(w, name, text, value ? unit : NULL);
+}
+
+/* Writes what makes the path absolute: "", or the working folder and a slash. Links stay, because
+ * a mounted secret is replaced by changing one. */
+static const char *base_of(const char *path, char out[static PATH_MAX])
+{
+	if (!path || *path == '/' || !getcwd(out, PATH_MAX - 1))
+		return "";
+	return strcat(out, "/");
+}
+
+/* Adds the options that dht fetch has too. */
+static void add_common(struct words *w, const struct flags *flags, const struct follow_args *given)
+{
+	const struct settings *set = &flags->settings;
+	char base[PATH_MAX];
+
+	add_text(w, "server", "", set->server);
+	add_text(w, "profile", "", flags->profile);
+	add_number(w, "timeout", set->timeout_ms, "ms");
+	add_number(w, "tries", set->tries, "");
+	add_text(w, "key", base_of(set->key_file, base), set->key_file);
+	add_text(w, "key-file", base_of(given->key_file, base), given->key_file);
+	add_text(w, "limit-rate", "", given->limit);
+	for (size_t i = 0; i < given->neighbours.count; i++)
+		add_text(w, "neighbours", "", given->neighbours.items[i]);
+}
+
+/* ---- The service ---- */
+
+static int add_service(struct session *s, const struct follower_conf *conf, struct words *w)
+{
+	struct console *c = &s->console;
+	char base[PATH_MAX], folder[2 * PATH_MAX];
+
+	snprintf(folder, sizeof(folder), "%s%s", base_of(conf->folder, base), conf->folder);
+	if (realpath(folder, base))
+		strcpy(folder, base);
+	const struct follow_unit unit = {conf->channel, folder, (const char *const *)w->items,
+		.has_command = conf->command != NULL};
+	if (follow_unit_add(&unit, &c->fault) != 0)
+		return c->fault.status;
+	if (!console_json(c))
+		console_line(c, "dht-follow@%s.service keeps %s/current at the newest release.",
+			conf->channel.name, folder);
+	return render_document(c,
+		json_pack("{s:s, s:o}", "channel", conf->channel.text, "folder",
+			render_text(c, folder)),
+		EXIT_DONE);
+}
+
+static int remove_follower(struct session *s, const struct follower_conf *conf)
+{
+	struct console *c = &s->console;
+	char folder[PATH_MAX] = ".";
+	bool has_unit = follow_unit_exists(&conf->channel, folder);
+
+	if ((has_unit && follow_unit_remove(&conf->channel, &c->fault) != 0) ||
+		connect_open(s) != 0)
+		return c->fault.status;
+	int err = presence_withdraw(s->dht, conf->folder ? conf->folder : folder, &conf->channel);
+	if (err != 0)
+		return connect_fault(s, err);
+	if (!console_json(c))
+		console_line(c, "%s The files stay.",
+			has_unit ? "The service is removed."
+				 : "No service follows this channel here, and none is waited for.");
+	return render_document(c,
+		json_pack("{s:s, s:b}", "channel", conf->channel.text, "changed", has_unit),
+		EXIT_DONE);
+}
+
+/* ---- The command ---- */
+
+static int check_args(const struct invocation *v, struct follower_conf *conf, struct fault *f)
+{
+	const struct follow_args *given = v->args;
+
+	if (v->argc < (given->removes ? 1 : 2))
+		return fault_set(f, EXIT_USAGE, "usage", "dht follow CHANNEL FOLDER",
+			"no %s is given", v->argc == 0 ? "channel" : "folder");
+	if (given->once + given->service + given->removes > 1)
+		return fault_set(f, EXIT_USAGE, "usage", NULL,
+			"--once, --service and --remove cannot be combined");
+	if (given->limit && !ratelimit_parse(given->limit, &(uint64_t){0}))
+		return fault_set(f, EXIT_USAGE, "usage",
+			"give bytes per second, such as 500K, 2.5M or 1G, and at least 1K",
+			"'%.200s' is not a valid value for --limit-rate", given->limit);
+	*conf = (struct follower_conf){.folder = v->argc > 1 ? v->argv[1] : NULL,
+		.command = given->command,
+		.keep = given->keep ? given->keep : 2,
+		.is_once = given->once};
+	if (conf->folder && !*conf->folder)
+		return fault_set(f, EXIT_USAGE, "usage", NULL, "the folder's name is empty");
+	if (channel_parse(&conf->channel, v->argv[0], f) != 0)
+		return f->status;
+	return neighbours_parse(&conf->near, &given->neighbours, f);
+}
+
+static int follow_run(const struct invocation *v)
+{
+	const struct follow_args *given = v->args;
+	struct session *s = v->context;
+	struct follower_conf conf = {0};
+	struct words w = {0};
+	int status = session_no_base(s, "dht follow");
+
+	if (status != 0 || (status = check_args(v, &conf, &s->console.fault)) != 0)
+		return status;
+	if (given->removes)
+		return remove_follower(s, &conf);
+	add_common(&w, &s->flags, given);
+	if (given->service) {
+		add_number(&w, "keep", given->keep, "");
+		add_text(&w, "run", "", given->command);
+	} else {
+		add_text(&w, "wait", "", given->once ? "30s" : "10m");
+	}
+	conf.fetch_options = (const char *const *)w.items;
+	curl_global_init(CURL_GLOBAL_NOTHING);
+	if (w.is_cut)
+		status = connect_fault(s, DHT_ERR_MEMORY);
+	else if (given->service)
+		status = add_service(s, &conf, &w);
+	else if ((status = key_choice_make(given->key_file, &s->console)) == 0)
+		status = follower_run(s, &conf);
+	curl_global_cleanup();
+	while (w.count > 0)
+		free(w.items[--w.count]);
+	return status;
+}
+
+const struct subcommand cmd_follow = {
+	.name = "follow",
+	.operands = "CHANNEL FOLDER",
+	.operands_max = 2,
+	.summary = "keep a folder at the newest release of a channel",
+	.notes = "CHANNEL is what 'dht publish' printed. Programs use FOLDER/current, a link that\n"
+		 "changes in one step. To pass files on, FOLDER has to be in a shared folder.",
+	.options = {options},
+	.args_size = sizeof(struct follow_args),
+	.example = "dht follow llama@$key /srv/models/llama --service",
+	.run = follow_run,
+};

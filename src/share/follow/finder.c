@@ -1,0 +1,186 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+#include "share/follow/finder.h"
+
+#include <stdlib.h>
+
+#include "share/follow/message.h"
+#include "share/line/rollout.h"
+#include "sys/clock.h"
+
+#define FEW          2
+#define PAUSE_MS     100
+#define PAUSE_MAX_MS 10000
+#define RETRY_MS     1000
+
+static uint64_t doubled(uint64_t ms, uint64_t least, uint64_t most)
+{
+	return ms < least ? least : 2 * ms < most ? 2 * ms : most;
+}
+
+/* Brings the next lookup forward after a failure. */
+static void look_soon(struct finder *f)
+{
+	uint64_t due_ms = clock_ms() + f->retry_ms;
+
+	f->look_ms = due_ms < f->look_ms ? due_ms : f->look_ms;
+}
+
+/* ---- The directory ---- */
+
+static void add_named(struct finder *f, const struct dht_provider *p)
+{
+	const struct addr at = rollout_address(p);
+
+	for (size_t i = 0; i < f->count; i++)
+		if (addr_equal(&f->named[i], &at))
+			return;
+	if (at.port != 0 && f->count < FINDER_NAMED)
+		f->named[f->count++] = at;
+}
+
+static void on_event(void *arg, const struct dht_hash *hash, enum dht_event_kind kind, int error,
+	const struct dht_provider *provider)
+{
+	struct finder *f = arg;
+
+	(void)hash, (void)error;
+	if (kind == DHT_APPEARED)
+		add_named(f, provider);
+	if (kind == DHT_WATCH_ENDED) {
+		f->watch = NULL;
+		look_soon(f);
+	}
+}
+
+static void take_holders(struct finder *f, int error, const struct dht_answer *a, size_t most)
+{
+	f->pending--;
+	for (size_t i = 0; a && i < a->provider_count && i < most; i++)
+		add_named(f, &a->providers[i]);
+	if (error != 0) {
+		f->error = error;
+		look_soon(f);
+	}
+}
+
+static void on_newer(void *arg, const struct dht_hash *hash, int error, uint8_t status,
+	const struct dht_answer *a)
+{
+	(void)hash, (void)status;
+	take_holders(arg, error, a, SIZE_MAX);
+}
+
+static void on_same(void *arg, const struct dht_hash *hash, int error, uint8_t status,
+	const struct dht_answer *a)
+{
+	(void)hash, (void)status;
+	take_holders(arg, error, a, FEW);
+}
+
+static void look(struct finder *f, uint64_t now)
+{
+	struct dht_hash keys[RECORD_KEYS_MAX];
+	/* Without a release, any holder has a newer one. */
+	struct dht_hash key = record_key(
+		f->channel, RECORD_HOLDER, f->sequence ? f->sequence + 1 : 0);
+
+	if (f->error != 0)
+		(void)dht_look_up_again(f->dht, FINDER_LOOK_MS / 4);
+	f->count = f->asked = 0;
+	f->error = 0;
+	f->silence[0] = '\0';
+	f->look_ms = now + FINDER_LOOK_MS;
+	f->retry_ms = doubled(f->retry_ms, RETRY_MS, FINDER_LOOK_MS);
+	if (!f->watch)
+		f->watch = dht_start_watch(f->dht, &key, on_event, f);
+	for (size_t i = record_newer_keys(f->channel, f->sequence, keys); i-- > 0;)
+		f->pending += dht_start_get(f->dht, &keys[i], on_newer, f) != NULL;
+	if (now < f->tie_ms)
+		return;
+	f->tie_ms = now + FINDER_TIE_MS;
+	key = record_key(f->channel, RECORD_HOLDER, f->sequence);
+	f->pending += dht_start_get(f->dht, &key, on_same, f) != NULL;
+}
+
+/* ---- The machines ---- */
+
+static bool take_answer(void *arg, struct rollout_machine *m, const char *text, size_t len)
+{
+	struct finder *f = arg;
+	struct message answer;
+
+	m->report.state = REPORT_NONE;
+	return text && message_read(&answer, text, len, f->channel) &&
+	       record_take(f->newest, &answer.record);
+}
+
+/* Asks the next `count` machines, until one has a newer record. Returns whether one had. */
+static bool ask(struct finder *f, size_t count)
+{
+	struct rollout_machine *machines = calloc(count, sizeof(*machines));
+	struct neighbours near = *f->near;
+	const struct record before = *f->newest;
+	char body[MESSAGE_MAX], at[ADDR_TEXT_MAX];
+
+	if (near.count == 0)
+		neighbours_default(&near);
+	message_write(&(struct message){*f->channel, .record = before}, body);
+	for (size_t i = 0; machines && i < count; i++)
+		machines[i] = (struct rollout_machine){.at = f->named[f->asked + i]};
+	f->asked += count;
+	if (machines)
+		(void)rollout_ask(machines, count,
+			&(struct rollout_question){
+				MESSAGE_ROUTE, f->channel->id, body, &near, take_answer, f});
+	bool has_news = memcmp(before.bytes, f->newest->bytes, RECORD_LEN) != 0;
+	for (size_t i = 0; machines && !has_news && i < count; i++)
+		if (machines[i].report.state == REPORT_UNREACHABLE) {
+			addr_format(&machines[i].at, at);
+			snprintf(f->silence, sizeof(f->silence), "%s: %.190s", at,
+				machines[i].report.reason);
+			look_soon(f);
+		}
+	free(machines);
+	return has_news;
+}
+
+static void ask_named(struct finder *f)
+{
+	size_t count = f->count - f->asked;
+
+	if (ask(f, count < FEW ? count : FEW) || (count > FEW && ask(f, count - FEW)))
+		return;
+	f->pause_ms = doubled(f->pause_ms, PAUSE_MS, PAUSE_MAX_MS);
+	f->ask_ms = clock_ms() + f->pause_ms;
+}
+
+uint64_t finder_step(struct finder *f)
+{
+	if (f->sequence == f->newest->sequence && f->pending == 0 && f->asked < f->count &&
+		clock_ms() >= f->ask_ms)
+		ask_named(f);
+	if (f->pending > 0)
+		return CLOCK_NEVER;
+	if (f->sequence != f->newest->sequence) {
+		dht_cancel(f->dht, f->watch);
+		f->watch = NULL;
+		f->sequence = f->newest->sequence;
+		f->asked = f->count;
+		f->look_ms = f->ask_ms = f->retry_ms = f->pause_ms = 0;
+	}
+	if (f->asked < f->count)
+		return f->ask_ms;
+	if (clock_ms() < f->look_ms)
+		return f->look_ms;
+	/* A lookup that was not brought forward means that the trouble is over. */
+	if (f->error == 0 && !f->silence[0] && f->watch)
+		f->retry_ms = f->pause_ms = 0;
+	look(f, clock_ms());
+	return f->look_ms;
+}
+
+bool finder_is_done(const struct finder *f)
+{
+	return f->look_ms != 0 && f->sequence == f->newest->sequence && f->pending == 0 &&
+	       f->asked == f->count;
+}

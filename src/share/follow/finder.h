@@ -1,0 +1,46 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/*
+ * finder: gets a channel's newer records from other machines.
+ *
+ * It watches the key of the next release, so all followers hear of that at once. Every
+ * FINDER_LOOK_MS it also looks up the keys of all newer ones (record.h). It asks a few of the
+ * machines that are named there, and if they have nothing newer, the rest. Every FINDER_TIE_MS it
+ * compares its record with two holders of the same number, because two publishers can choose that.
+ *
+ * Anybody can announce these keys. A machine that was asked in vain cannot wake the finder again
+ * before the next lookup, and each vain round doubles the pause before the next one.
+ */
+#ifndef DHT_SHARE_FOLLOW_FINDER_H
+#define DHT_SHARE_FOLLOW_FINDER_H
+
+#include "share/follow/record.h"
+#include "share/peers/neighbours.h"
+
+#define FINDER_LOOK_MS 60000
+#define FINDER_TIE_MS  900000
+#define FINDER_NAMED   1024 /* machines between two lookups; further ones wait for the next */
+
+/* The caller sets the first four fields, and zeros the rest. It must not move. */
+struct finder {
+	struct dht *dht; /* the caller runs dht_process(), and closes it before the finder goes */
+	const struct channel *channel;
+	const struct neighbours *near; /* with no network: the default ones */
+	struct record *newest;         /* the caller may replace it by a newer one too */
+
+	uint32_t sequence; /* what the rest is about */
+	struct dht_request *watch;
+	size_t pending;                    /* lookups */
+	int error;                         /* the enum dht_error of the last lookup */
+	char silence[ADDR_TEXT_MAX + 200]; /* a machine that could not be asked, and why; or "" */
+	struct addr named[FINDER_NAMED];
+	size_t count, asked; /* the first `asked` of them were asked in vain */
+	uint64_t look_ms, tie_ms, ask_ms, retry_ms, pause_ms;
+};
+
+/* Does what is due. It blocks while it asks machines. Returns the time of the next call. */
+uint64_t finder_step(struct finder *f);
+
+/* Whether it has looked for releases after *newest, and has nobody left to ask. */
+bool finder_is_done(const struct finder *f);
+
+#endif

@@ -1,0 +1,33 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/*
+ * follower: `dht follow`. It keeps a folder at a channel's newest release.
+ *
+ *     finder.h, presence.h ─▶ a record ─▶ assemble.h ─▶ the switch ─▶ the command ─▶ deleting
+ *
+ * The next step follows from the newest record and from what is on the disk (store.h), so a restart
+ * goes on where the follower was. A step that fails is tried again, less and less often. A newer
+ * record stops a download at once, and a command after FOLLOWER_PATIENCE_MS.
+ */
+#ifndef DHT_SHARE_FOLLOW_FOLLOWER_H
+#define DHT_SHARE_FOLLOW_FOLLOWER_H
+
+#include "share/peers/neighbours.h"
+#include "tools/common/channel.h"
+#include "tools/dht/session.h"
+
+#define FOLLOWER_PATIENCE_MS 10000
+
+struct follower_conf {
+	struct channel channel;
+	const char *folder;
+	const char *command; /* for sh -c; or NULL */
+	size_t keep;
+	bool is_once;           /* end when there is no more to do, or at the first failure */
+	struct neighbours near; /* with no network: the default ones */
+	const char *const *fetch_options; /* see assemble_release() */
+};
+
+/* Runs until a signal arrives. Returns the exit status. */
+int follower_run(struct session *s, const struct follower_conf *conf);
+
+#endif

@@ -1,0 +1,128 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+#include "share/follow/message.h"
+
+#include <errno.h>
+#include <limits.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#include "base/hex.h"
+#include "folder/beneath.h"
+#include "sys/replace.h"
+
+static json_t *follower_json(const struct follower_status *f)
+{
+	char list[65];
+
+	hex_encode(f->list, sizeof(f->list), list);
+	return json_pack("{s:i, s:i, s:s, s:b, s:b, s:o}", "current", (int)f->current, "sequence",
+		(int)f->sequence, "list", list, "once", f->is_once, "gone", f->is_gone, "progress",
+		report_json(&f->report));
+}
+
+size_t message_write(const struct message *m, char out[static MESSAGE_MAX])
+{
+	char record[2 * RECORD_LEN + 1], at[ADDR_TEXT_MAX];
+
+	hex_encode(m->record.bytes, RECORD_LEN, record);
+	addr_format(&m->at, at);
+	json_t *all = json_pack("{s:s, s:s*, s:s*, s:o*}", "channel", m->channel.text, "record",
+		m->record.sequence ? record : NULL, "address", m->at.port ? at : NULL, "follower",
+		m->has_follower ? follower_json(&m->follower) : NULL);
+	size_t len = all ? json_dumpb(all, out, MESSAGE_MAX - 1, JSON_COMPACT) : 0;
+	json_decref(all);
+	len = len < MESSAGE_MAX ? len : 0;
+	out[len] = '\0';
+	return len;
+}
+
+static bool is_sequence(json_int_t number)
+{
+	return number >= 0 && number <= RECORD_SEQUENCE_MAX;
+}
+
+static bool read_follower(struct follower_status *f, json_t *value)
+{
+	json_int_t current, sequence;
+	int is_once = 0, is_gone = 0;
+	const char *list;
+	json_t *progress;
+
+	if (json_unpack(value, "{s:I, s:I, s:s, s?b, s?b, s:o}", "current", &current, "sequence",
+		    &sequence, "list", &list, "once", &is_once, "gone", &is_gone, "progress",
+		    &progress) != 0 ||
+		!is_sequence(current) || !is_sequence(sequence))
+		return false;
+	*f = (struct follower_status){.current = (uint32_t)current,
+		.sequence = (uint32_t)sequence,
+		.is_once = is_once,
+		.is_gone = is_gone};
+	return hex_decode(list, strlen(list), f->list, sizeof(f->list)) == (int)sizeof(f->list) &&
+	       report_unpack(progress, &f->report);
+}
+
+static bool read_fields(struct message *m, json_t *all, const struct channel *expected)
+{
+	const char *channel, *record = NULL, *at = NULL;
+	uint8_t bytes[RECORD_LEN];
+	json_t *follower = NULL;
+
+	if (json_unpack(all, "{s:s, s?s, s?s, s?o}", "channel", &channel, "record", &record,
+		    "address", &at, "follower", &follower) != 0)
+		return false;
+	if (expected)
+		m->channel = *expected;
+	if (expected ? strcmp(channel, expected->text) != 0
+		     : channel_parse(&m->channel, channel, &(struct fault){0}) != 0)
+		return false;
+	if (record && (hex_decode(record, strlen(record), bytes, RECORD_LEN) != RECORD_LEN ||
+			      !record_read(&m->record, &m->channel, bytes, RECORD_LEN)))
+		return false;
+	m->has_follower = follower != NULL;
+	return (!at || addr_parse(at, 0, &m->at) == 0) &&
+	       (!follower || read_follower(&m->follower, follower));
+}
+
+bool message_read(struct message *m, const char *text, size_t len, const struct channel *expected)
+{
+	json_t *all = len < MESSAGE_MAX ? json_loadb(text, len, 0, NULL) : NULL;
+
+	*m = (struct message){0};
+	bool ok = all && read_fields(m, all, expected);
+	json_decref(all);
+	return ok;
+}
+
+int message_load(struct message *m, int folder, const char *name)
+{
+	char text[MESSAGE_MAX];
+	struct stat st;
+	int fd = beneath_open_file(folder, name, &st);
+
+	if (fd < 0)
+		return errno;
+	ssize_t len = read(fd, text, sizeof(text));
+	int error = len < 0 ? errno : message_read(m, text, (size_t)len, NULL) ? 0 : EBADMSG;
+	close(fd);
+	return error;
+}
+
+int message_save(const struct message *m, int folder, const char *name, bool syncs)
+{
+	char text[MESSAGE_MAX], temp[NAME_MAX + 1];
+	struct replace file = {.folder = folder, .name = name, .temp = temp, .sync = syncs};
+	size_t len = message_write(&(struct message){m->channel, .record = m->record}, text);
+
+	if (len == 0)
+		return ENOMEM;
+	snprintf(temp, sizeof(temp), "%s.new", name);
+	replace_open(&file, 0666);
+	replace_write(&file, text, len);
+	return replace_finish(&file);
+}
+
+bool follower_has(const struct follower_status *f, const struct record *r)
+{
+	return f->report.state == REPORT_COMPLETE && f->sequence == r->sequence &&
+	       memcmp(f->list, r->list, sizeof(r->list)) == 0;
+}

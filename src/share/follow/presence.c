@@ -1,0 +1,143 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+#include "share/follow/presence.h"
+
+#include <errno.h>
+#include <poll.h>
+
+#include "sys/clock.h"
+#include "tools/dht/sharer.h"
+
+#define ANSWER_MS  2000
+#define CONNECT_MS 1000
+#define RETRY_MS   5000
+
+/* ---- dht share ---- */
+
+/* Returns 1 for a message, 0 if none is waiting, and -1 if the connection is of no more use. */
+static int receive(int fd, const struct channel *c, struct message *out)
+{
+	char text[MESSAGE_MAX];
+	ssize_t len = recv(fd, text, sizeof(text), MSG_DONTWAIT);
+
+	if (len < 0 && errno == EAGAIN)
+		return 0;
+	return len > 0 && message_read(out, text, (size_t)len, c) ? 1 : -1;
+}
+
+int presence_tell(const char *folder, const struct message *m, struct message *answer)
+{
+	struct folders_top top;
+	char text[MESSAGE_MAX];
+	int fd = sharer_find(folder, &top);
+
+	if (fd < 0 && (fd = sharer_connect(&(struct folders_top){0})) < 0)
+		return -1;
+	if (send(fd, text, message_write(m, text), MSG_NOSIGNAL) > 0 &&
+		poll(&(struct pollfd){.fd = fd, .events = POLLIN}, 1, ANSWER_MS) == 1 &&
+		receive(fd, &m->channel, answer) > 0)
+		return fd;
+	close(fd);
+	return -1;
+}
+
+static void take_answer(struct presence *p, struct message *own, const struct message *answer)
+{
+	record_take(&own->record, &answer->record);
+	if (answer->at.port != 0)
+		p->at = answer->at;
+}
+
+static void talk(struct presence *p, struct message *own)
+{
+	char text[MESSAGE_MAX];
+	struct message answer;
+	int result;
+
+	if (p->fd < 0 && clock_ms() >= p->connect_ms) {
+		p->fd = presence_tell(p->folder, own, &answer);
+		p->connect_ms = clock_ms() + CONNECT_MS;
+		p->told[0] = '\0';
+		if (p->fd >= 0)
+			take_answer(p, own, &answer);
+	}
+	if (p->fd < 0)
+		return;
+	while ((result = receive(p->fd, &own->channel, &answer)) > 0)
+		take_answer(p, own, &answer);
+	size_t len = message_write(own, text);
+	if (result == 0 &&
+		(strcmp(text, p->told) == 0 || send(p->fd, text, len, MSG_NOSIGNAL) > 0)) {
+		memcpy(p->told, text, len + 1);
+		return;
+	}
+	close(p->fd);
+	p->fd = -1;
+}
+
+/* ---- The directory ---- */
+
+static struct dht_put_options place_of(const struct addr *at)
+{
+	return (struct dht_put_options){at->port ? at->ip.b : NULL, at->port, RECORD_TTL_S};
+}
+
+static void on_put(void *arg, const struct dht_hash *hash, int error, uint8_t status,
+	const struct dht_answer *a)
+{
+	struct presence *p = arg;
+
+	(void)hash, (void)status, (void)a;
+	p->pending--;
+	if (error != 0)
+		p->announce_ms = clock_ms() + RETRY_MS;
+}
+
+static void announce(struct presence *p, const struct message *own, uint32_t done)
+{
+	const struct dht_put_options place = place_of(&p->at), before = place_of(&p->announced);
+	const struct dht_hash follower = record_key(&own->channel, RECORD_FOLLOWER, 0);
+	struct dht_hash keys[RECORD_KEYS_MAX + 1];
+	size_t count = 0;
+
+	if (p->has_announced && !addr_equal(&p->at, &p->announced))
+		p->pending += dht_start_drop(p->dht, &follower, &before, on_put, p) != NULL;
+	/* dht share announces these too, but only some seconds later. */
+	if (p->at.port != 0 && done != 0 && done != p->done)
+		count = record_held_keys(&own->channel, done, keys);
+	if (p->at.port == 0 && done != 0 && !own->follower.is_once)
+		keys[count++] = record_key(&own->channel, RECORD_DONE, done);
+	if (!own->follower.is_once)
+		keys[count++] = follower;
+	for (size_t i = 0; i < count; i++)
+		p->pending += dht_start_put(p->dht, &keys[i], &place, on_put, p) != NULL;
+	p->has_announced = true;
+	p->announced = p->at;
+	p->done = done;
+	p->announce_ms = clock_ms() + RECORD_RENEW_MS;
+}
+
+uint64_t presence_step(struct presence *p, struct message *own)
+{
+	bool is_due = clock_ms() >= p->announce_ms;
+
+	if (is_due)
+		p->told[0] = '\0'; /* the answer has the service's address, which may change */
+	talk(p, own);
+	uint32_t done = follower_has(&own->follower, &own->record) ? own->record.sequence : p->done;
+	if (is_due || done != p->done || !addr_equal(&p->at, &p->announced))
+		announce(p, own, done);
+	return p->fd < 0 && p->connect_ms < p->announce_ms ? p->connect_ms : p->announce_ms;
+}
+
+int presence_withdraw(struct dht *dht, const char *folder, const struct channel *c)
+{
+	const struct dht_hash key = record_key(c, RECORD_FOLLOWER, 0);
+	struct message answer = {0};
+	int fd = presence_tell(folder, &(struct message){.channel = *c}, &answer);
+	const struct dht_put_options place = place_of(&answer.at);
+
+	if (fd >= 0)
+		close(fd);
+	int err = dht_drop(dht, &key, 1, &place, NULL);
+	return err == 0 && place.port != 0 ? dht_drop(dht, &key, 1, NULL, NULL) : err;
+}

@@ -1,0 +1,64 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/*
+ * record: the signed statement "release N of this channel is that list", and the keys under which
+ * the directory names those who hold one. Pure.
+ *
+ *     SIGNATURE 64, SEQUENCE u32, TIME u64, LIST 32, PREVIOUS 32        numbers are big-endian
+ *
+ * The signature is Ed25519 (RFC 8032) over "dht release 1", the channel's id, and the other fields.
+ * The highest sequence wins, and of two with the same the greater SHA-256. A rollback is a new
+ * record with an old list.
+ *
+ * A holder of release 13, binary 1101, announces the numbers 1101, 1100, 1000 and 0. So a machine
+ * with an older release finds all holders of any newer one under a few numbers, and the directory's
+ * answer is empty while there is nothing new. Holders of old releases cannot hide them.
+ */
+#ifndef DHT_SHARE_FOLLOW_RECORD_H
+#define DHT_SHARE_FOLLOW_RECORD_H
+
+#include "client/dht.h"
+#include "tools/common/channel.h"
+
+#define RECORD_LEN          (64 + 4 + 8 + 32 + 32)
+#define RECORD_BITS         24
+#define RECORD_SEQUENCE_MAX ((UINT32_C(1) << RECORD_BITS) - 1)
+#define RECORD_KEYS_MAX     (RECORD_BITS + 1)
+#define RECORD_TTL_S        1800  /* of all announcements for a channel */
+#define RECORD_RENEW_MS     60000 /* a server may have lost them */
+
+/* All zeros: there is no release. */
+struct record {
+	uint32_t sequence;
+	uint64_t time_s;      /* Unix time by the publisher's clock; it decides nothing */
+	uint8_t list[32];     /* the SHA-256 of the release's list */
+	uint8_t previous[32]; /* that of the release before; for the first one, zeros */
+	uint8_t bytes[RECORD_LEN];
+};
+
+/* Fills in r->bytes from the other fields. secret: as libsodium has it, with the public key. */
+void record_sign(struct record *r, const struct channel *c, const uint8_t secret[static 64]);
+
+/* Accepts any bytes. Returns false, and leaves *out alone, unless the channel's key has signed
+ * them for this channel. */
+bool record_read(struct record *out, const struct channel *c, const uint8_t *bytes, size_t len);
+
+/* Replaces *own by `other` if that wins, and returns whether it did. */
+bool record_take(struct record *own, const struct record *other);
+
+enum record_role {
+	RECORD_HOLDER,   /* its dht share has a record whose sequence begins with this number */
+	RECORD_FOLLOWER, /* it runs dht follow; the number is 0 */
+	RECORD_DONE,     /* it has switched to this release, and has no dht share to say so */
+};
+
+/* It has 24 bytes, so it is the hash of no file. */
+struct dht_hash record_key(const struct channel *c, enum record_role role, uint32_t number);
+
+/* The keys that a holder of this release announces, and those under which the holders of all newer
+ * ones are. Both return the number of keys. */
+size_t record_held_keys(
+	const struct channel *c, uint32_t sequence, struct dht_hash out[static RECORD_KEYS_MAX]);
+size_t record_newer_keys(
+	const struct channel *c, uint32_t sequence, struct dht_hash out[static RECORD_KEYS_MAX]);
+
+#endif

@@ -1,0 +1,20 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/* signing_key: the file with a publisher's secret. It has one line: "dht-signing-key-1 ", and the
+ * seed of an Ed25519 key in hexadecimal. */
+#ifndef DHT_SHARE_FOLLOW_SIGNING_KEY_H
+#define DHT_SHARE_FOLLOW_SIGNING_KEY_H
+
+#include <stdint.h>
+
+#include "tools/common/console.h"
+
+/* The caller wipes it. */
+struct signing_key {
+	uint8_t public_key[32], secret[64];
+};
+
+/* Reads the key. path: NULL for the user's own, dht/signing.key in his folder of settings.
+ * may_make: make a new key if the file is missing. Returns 0, or the exit status of the error. */
+int signing_key_load(struct signing_key *k, const char *path, bool may_make, struct console *c);
+
+#endif

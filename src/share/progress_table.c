@@ -1,0 +1,165 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+#include "share/progress_table.h"
+
+#include <sys/ioctl.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "base/exitcode.h"
+#include "base/hex.h"
+#include "tools/common/cells.h"
+#include "tools/common/render.h"
+#include "tools/common/text.h"
+
+#define CLEAR       "\033[H\033[J"
+#define SPARE_LINES 5 /* of the terminal: the header, the summary, the release and the cursor */
+
+static json_t *cell_machine(const json_t *row, const char *key)
+{
+	return json_object_get(row, "port") ? cell_place(row, key) : cell_text(row, key);
+}
+
+static json_t *cell_percent(const json_t *row, const char *key)
+{
+	return json_object_get(row, key) ? json_sprintf("%u%%", (unsigned)reply_number(row, key))
+	                                 : NULL;
+}
+
+static json_t *cell_speed(const json_t *row, const char *key)
+{
+	char text[TEXT_DURATION_MAX];
+
+	text_bytes(reply_number(row, key), text);
+	return json_object_get(row, key) ? json_sprintf("%s/s", text) : NULL;
+}
+
+static enum tone tone_of_state(const char *text)
+{
+	for (int state = 0; state < REPORT_FETCHING; state++)
+		if (strcmp(text, report_state_name((enum report_state)state)) == 0)
+			return state < REPORT_STUCK ? TONE_BAD : TONE_WARN;
+	return strcmp(text, report_state_name(REPORT_COMPLETE)) == 0 ? TONE_GOOD : TONE_NONE;
+}
+
+static const struct column columns[] = {
+	{.key = "ip", .title = "MACHINE", .value = cell_machine},
+	{.key = "zone", .title = "ZONE"},
+	{.key = "sequence", .title = "RELEASE", .right = true},
+	{.key = "state", .title = "STATE", .tone = tone_of_state},
+	{.key = "percent", .title = "DONE", .right = true, .value = cell_percent},
+	{.key = "bytesPerSecond",
+		.title = "SPEED",
+		.right = true,
+		.only = OUTPUT_TABLE,
+		.value = cell_speed},
+	{.key = "bytesPerSecond", .only = OUTPUT_PLAIN},
+	{.key = "source", .title = "FROM"},
+	{.key = "reason", .title = "WHY"},
+	{0},
+};
+
+static json_t *machine_json(const struct rollout_machine *m)
+{
+	char ip[IP_TEXT_MAX];
+
+	ip_format(&m->at.ip, ip);
+	json_t *row = json_pack(
+		"{s:s, s:o*}", "ip", ip, "port", m->at.port ? json_integer(m->at.port) : NULL);
+	json_t *report = report_json(&m->report);
+	json_object_update(row, report);
+	json_decref(report);
+	json_object_del(row, "list");
+	if (m->release != 0)
+		json_object_set_new(row, "sequence", json_integer(m->release));
+	if (m->percent >= 0)
+		json_object_set_new(row, "percent", json_integer(m->percent));
+	if (m->at.port == 0)
+		json_object_del(row, "bytesPerSecond");
+	return row;
+}
+
+/* Prints a line like "9 machines: 1 failed, 6 fetching, 2 complete". */
+static void print_summary(const struct console *c, const struct rollout *found)
+{
+	size_t counts[REPORT_STATES] = {0};
+	const char *gap = ": ";
+
+	for (size_t i = 0; i < found->count; i++)
+		counts[found->machines[i].report.state]++;
+	fprintf(c->out, "%zu machine%s", found->count, found->count == 1 ? "" : "s");
+	for (int state = 0; state < REPORT_STATES; state++)
+		if (counts[state] > 0) {
+			fprintf(c->out, "%s%zu %s", gap, counts[state],
+				report_state_name((enum report_state)state));
+			gap = ", ";
+		}
+	fputc('\n', c->out);
+}
+
+/* How many machines fit on the terminal. A reason may take two more lines. */
+static size_t rows_that_fit(const struct rollout *found)
+{
+	struct winsize size = {0};
+	size_t rows = 0, lines = SPARE_LINES;
+
+	if (ioctl(STDOUT_FILENO, TIOCGWINSZ, &size) != 0 || size.ws_row == 0)
+		return found->count;
+	while (rows < found->count &&
+		(lines += found->machines[rows].report.reason[0] ? 3 : 1) <= size.ws_row)
+		rows++;
+	return rows;
+}
+
+static void print_release(const struct console *c, const struct record *r)
+{
+	uint64_t now_s = (uint64_t)time(NULL);
+	char age[TEXT_DURATION_MAX], list[65];
+
+	text_duration(now_s > r->time_s ? now_s - r->time_s : 0, age);
+	hex_encode(r->list, 6, list);
+	if (r->sequence != 0)
+		fprintf(c->out, "newest known release: %u, list %s, published %s ago\n",
+			r->sequence, list, age);
+}
+
+json_t *progress_table_channel(const struct channel *channel, const struct record *r)
+{
+	char list[65];
+
+	hex_encode(r->list, sizeof(r->list), list);
+	return json_pack("{s:s, s:i, s:s*, s:o*}", "channel", channel->text, "sequence",
+		(int)r->sequence, "list", r->sequence ? list : NULL, "publishedUnixSeconds",
+		r->sequence ? json_integer((json_int_t)r->time_s) : NULL);
+}
+
+bool progress_table_is_used(const struct console *c)
+{
+	return c->output == OUTPUT_TABLE || (c->output == OUTPUT_AUTO && isatty(STDOUT_FILENO));
+}
+
+int progress_table_show(
+	struct progress_table *t, json_t *document, const struct rollout *found, bool goes_on)
+{
+	struct console *c = t->console;
+	size_t most = t->is_live && goes_on ? rows_that_fit(found) : found->count;
+	struct column shown[sizeof(columns) / sizeof(columns[0])] = {{0}};
+	json_t *list = json_array();
+
+	for (size_t i = 0, count = 0; columns[i].key; i++)
+		if (t->release || strcmp(columns[i].key, "sequence") != 0)
+			shown[count++] = columns[i];
+	for (size_t i = 0; i < most; i++)
+		json_array_append_new(list, machine_json(&found->machines[i]));
+	json_object_set_new(document, "machines", list);
+	if (t->is_live && (goes_on || t->was_shown))
+		fputs(CLEAR, c->out);
+	t->was_shown = true;
+	int status = console_json(c) && t->is_stream
+	                     ? render_event(c, shown, document)
+	                     : render_rows(c, shown, "machines", document, EXIT_DONE);
+	if (progress_table_is_used(c))
+		print_summary(c, found);
+	if (progress_table_is_used(c) && t->release)
+		print_release(c, t->release);
+	return console_written(c, status);
+}

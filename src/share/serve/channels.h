@@ -1,0 +1,48 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/*
+ * channels: the newest record of each channel that this machine publishes or follows, and the
+ * status of its followers (follow/message.h).
+ *
+ * Only a program of this machine can add a channel. Any client may bring a newer record for one,
+ * because that is signed. Records are announced, and kept on the disk, so that a release can be
+ * found after its publisher has ended, and after a restart. Beyond CHANNELS_MAX, a new channel
+ * replaces the one without a follower that was used least recently. All functions are thread-safe.
+ */
+#ifndef DHT_SHARE_SERVE_CHANNELS_H
+#define DHT_SHARE_SERVE_CHANNELS_H
+
+#include "share/follow/message.h"
+#include "share/line/agent_protocol.h"
+
+#define CHANNELS_MAX       256
+#define CHANNELS_FOLLOWERS 64 /* a further one goes on as if no dht share ran */
+
+struct channels;
+struct exposition;
+struct lookup;
+
+/* The records are kept in the folder "channels" beside this file, unless it is NULL. Returns NULL
+ * if out of memory. */
+struct channels *channels_new(const char *cache_file);
+void channels_free(struct channels *all);
+
+/* Takes a message from a program of this machine, and answers on its connection fd. at: this
+ * service's address. A program that is not trusted may only publish, and only while there is room.
+ * Returns whether that is a follower, whose connection is to stay open. Call channels_part() before
+ * closing it. */
+bool channels_hear(struct channels *all, int fd, const char *text, size_t len,
+	const struct addr *at, bool is_trusted);
+void channels_part(struct channels *all, int fd);
+
+/* Takes the message of an HTTP client, unless text is NULL, and fills in the answer. Of several
+ * followers it has the one that is furthest behind. Returns the HTTP status. */
+unsigned channels_exchange(struct channels *all, const uint8_t id[static 32], const char *text,
+	size_t len, struct message *out);
+
+/* Announces what is due. Call it every few seconds. */
+void channels_announce(
+	struct channels *all, struct lookup *lookup, const struct line_addresses *addresses);
+
+void channels_write_metrics(struct channels *all, struct exposition *e);
+
+#endif

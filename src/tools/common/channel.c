@@ -1,0 +1,52 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+#include "tools/common/channel.h"
+
+#include <sodium.h>
+#include <string.h>
+
+#include "base/exitcode.h"
+#include "base/hex.h"
+
+#define ALPHANUMERIC "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789"
+#define HINT         "give NAME@KEY, as 'dht publish' has printed it"
+
+int channel_make(struct channel *c, const char *name, const uint8_t key[static 32], struct fault *f)
+{
+	size_t len = strlen(name);
+
+	if (len >= CHANNEL_NAME_MAX || strspn(name, ALPHANUMERIC) == 0 ||
+		strspn(name, ALPHANUMERIC "._-") != len)
+		return fault_set(f, EXIT_USAGE, "badChannel",
+			"use up to 63 letters, digits and . _ -, with a letter or digit first",
+			"'%.200s' cannot be the name of a channel", name);
+	*c = (struct channel){0};
+	memcpy(c->name, name, len);
+	memcpy(c->key, key, sizeof(c->key));
+	memcpy(c->text, name, len);
+	c->text[len] = '@';
+	hex_encode(key, sizeof(c->key), c->text + len + 1);
+	crypto_hash_sha256(c->id, (const uint8_t *)c->text, strlen(c->text));
+	return 0;
+}
+
+int channel_parse(struct channel *c, const char *text, struct fault *f)
+{
+	const char *at = strchr(text, '@');
+	char name[CHANNEL_NAME_MAX + 1];
+	uint8_t key[32];
+
+	if (!at)
+		return fault_set(f, EXIT_USAGE, "badChannel", HINT, "'%.200s' is no channel", text);
+	/* Only one in 16 of all values is a valid key, so this finds most typing errors. */
+	if (hex_decode(at + 1, strlen(at + 1), key, sizeof(key)) != (int)sizeof(key) ||
+		!crypto_core_ed25519_is_valid_point(key))
+		return fault_set(f, EXIT_USAGE, "badChannel", HINT,
+			"the key in '%.200s' is mistyped or cut short", text);
+	snprintf(name, sizeof(name), "%.*s", (int)(at - text), text);
+	return channel_make(c, name, key, f);
+}
+
+bool channel_is_meant(const char *text)
+{
+	return strchr(text, '@') && !strchr(text, ':');
+}

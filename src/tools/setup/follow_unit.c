@@ -1,0 +1,172 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+#include "tools/setup/follow_unit.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/exitcode.h"
+#include "tools/common/outfile.h"
+#include "tools/setup/machine.h"
+#include "tools/setup/setup.h"
+
+#define HEADER "# Written by dht follow --service, for "
+
+struct names {
+	char unit[CHANNEL_NAME_MAX + 20], folder[CHANNEL_NAME_MAX + 50],
+		file[CHANNEL_NAME_MAX + 70];
+};
+
+static struct names names_of(const struct channel *c)
+{
+	struct names n;
+
+	snprintf(n.unit, sizeof(n.unit), "dht-follow@%s.service", c->name);
+	snprintf(n.folder, sizeof(n.folder), FOLLOW_UNIT_FOLDERS "%s.service.d", c->name);
+	snprintf(n.file, sizeof(n.file), FOLLOW_UNIT_FOLDERS "%s.service.d/channel.conf", c->name);
+	return n;
+}
+
+/* Writes one word, as systemd.syntax(7) quotes it. Only a command line expands variables. */
+static void write_word(const char *word, bool is_command, FILE *out)
+{
+	fputs(" \"", out);
+	for (const unsigned char *c = (const unsigned char *)word; *c; c++)
+		if (*c < ' ')
+			fprintf(out, "\\x%02x", *c);
+		else if (*c == '"' || *c == '\\')
+			fprintf(out, "\\%c", *c);
+		else if (*c == '%' || (*c == '$' && is_command))
+			fprintf(out, "%c%c", *c, *c);
+		else
+			fputc(*c, out);
+	fputc('"', out);
+}
+
+/* Returns the drop-in, which the caller frees, or NULL. */
+static char *text_of(const struct follow_unit *u)
+{
+	char program[PATH_MAX], *text = NULL;
+	size_t len;
+	FILE *out = open_memstream(&text, &len);
+
+	if (!out)
+		return NULL;
+	machine_locate("dht-share", program);
+	fprintf(out, HEADER "%s\n# in %s\n[Service]\nExecStart=\nExecStart=%s follow %s",
+		u->channel.text, u->folder, program, u->channel.text);
+	write_word(u->folder, true, out);
+	for (size_t i = 0; u->options[i]; i++)
+		write_word(u->options[i], true, out);
+	fputs("\nReadWritePaths=", out);
+	write_word(u->folder, false, out);
+	fputs(u->has_command ? "\nInaccessiblePaths=\n" : "\n", out);
+	fputs("[Unit]\nRequiresMountsFor=", out);
+	write_word(u->folder, false, out);
+	fputc('\n', out);
+	fclose(out);
+	return text;
+}
+
+static int write_text(const struct names *n, const char *text, struct fault *f)
+{
+	struct outfile out;
+
+	if (mkdir(n->folder, 0755) != 0 && errno != EEXIST)
+		return changes_file_fault(f, "make", n->folder);
+	if (outfile_open(&out, n->file, f) != 0)
+		return f->status;
+	fchmod(fileno(out.file), 0644);
+	fputs(text, out.file);
+	return outfile_finish(&out, f);
+}
+
+static bool systemctl(const char *verb, const char *unit, struct fault *f)
+{
+	return changes_systemctl(verb, &(struct unit){.name = unit}, f);
+}
+
+static int start_unit(const struct follow_unit *u, const char *unit, bool is_new, struct fault *f)
+{
+	if (!systemctl("enable", unit, f) || !setup_has_systemd())
+		return f->status;
+	if ((is_new && !systemctl("daemon-reload", NULL, f)) || u->starts_later)
+		return f->status;
+	systemctl("reset-failed", unit, NULL);
+	if (!systemctl(is_new ? "restart" : "start", unit, f))
+		fault_hint(f, "'journalctl -e -u %s' says why", unit);
+	return f->status;
+}
+
+static int check_root(struct fault *f)
+{
+	return geteuid() == 0 ? 0
+	                      : fault_set(f, EXIT_NOT_PERMITTED, "notPermitted", "run it with sudo",
+					"only root may change a service");
+}
+
+int follow_unit_add(const struct follow_unit *u, struct fault *f)
+{
+	const struct names n = names_of(&u->channel);
+	struct fault ignored = {0};
+
+	if (check_root(f) != 0)
+		return f->status;
+	if (strpbrk(u->folder, "\t\n\r\\"))
+		return fault_set(f, EXIT_USAGE, "noFolder", NULL,
+			"a service cannot have a folder with such a name");
+	if (access(n.file, F_OK) == 0 && !follow_unit_exists(&u->channel, NULL))
+		return fault_set(f, EXIT_BAD_CONFIG, "conflict",
+			"remove that with dht follow --remove first",
+			"%s is for another channel of this name", n.file);
+	bool is_made = mkdir(u->folder, 0755) == 0;
+	if (is_made ? chmod(u->folder, 0755) != 0 : errno != EEXIST)
+		return changes_file_fault(f, "make", u->folder);
+	char *old = machine_read(n.file, f), *text = text_of(u);
+	bool is_new = old && text && strcmp(old, text) != 0;
+	if (!old || !text)
+		fault_set(f, EXIT_FAILED, "memory", NULL, "out of memory");
+	else if ((!is_new || write_text(&n, text, f) == 0) &&
+		 start_unit(u, n.unit, is_new, f) != 0) {
+		if (!*old)
+			follow_unit_remove(&u->channel, &ignored);
+		else if (is_new && write_text(&n, old, &ignored) == 0)
+			start_unit(u, n.unit, true, &ignored);
+	}
+	if (f->status != 0 && is_made)
+		rmdir(u->folder);
+	free(old);
+	free(text);
+	return f->status;
+}
+
+bool follow_unit_exists(const struct channel *c, char *folder)
+{
+	char start[sizeof(HEADER) + CHANNEL_TEXT_MAX + 10];
+	char *text = machine_read(names_of(c).file, &(struct fault){0});
+	size_t len = (size_t)snprintf(start, sizeof(start), HEADER "%s\n# in ", c->text);
+	bool exists = text && strncmp(text, start, len) == 0;
+
+	if (exists && folder)
+		snprintf(folder, PATH_MAX, "%.*s", (int)strcspn(text + len, "\n"), text + len);
+	free(text);
+	return exists;
+}
+
+int follow_unit_remove(const struct channel *c, struct fault *f)
+{
+	const struct names n = names_of(c);
+
+	if (check_root(f) != 0 || (setup_has_systemd() && !systemctl("stop", n.unit, f)))
+		return f->status;
+	systemctl("disable", n.unit, NULL);
+	if (unlink(n.file) != 0)
+		return changes_file_fault(f, "remove", n.file);
+	rmdir(n.folder);
+	if (setup_has_systemd()) {
+		systemctl("reset-failed", n.unit, NULL);
+		systemctl("daemon-reload", NULL, f);
+	}
+	return f->status;
+}

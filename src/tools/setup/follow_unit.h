@@ -1,0 +1,32 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/* follow_unit: sets up dht-follow@NAME.service for a channel, by a drop-in with its command line
+ * and its folder. Functions return 0, or an exit status with f set. */
+#ifndef DHT_TOOLS_SETUP_FOLLOW_UNIT_H
+#define DHT_TOOLS_SETUP_FOLLOW_UNIT_H
+
+#include <stdbool.h>
+
+#include "tools/common/channel.h"
+
+#define FOLLOW_UNIT_FOLDERS "/etc/systemd/system/dht-follow@" /* of drop-ins: how they begin */
+
+struct follow_unit {
+	struct channel channel;
+	const char *folder;         /* absolute; made if it is missing */
+	const char *const *options; /* of dht follow, up to a NULL */
+	bool has_command;           /* --run is among them, so the unit may talk to systemd */
+	bool starts_later;          /* only enable it */
+};
+
+/* Writes the drop-in, and enables and starts the unit. A running one is restarted only if the
+ * drop-in has changed. After a failure all is as it was. */
+int follow_unit_add(const struct follow_unit *u, struct fault *f);
+
+/* Whether the unit is set up for this channel, with whatever options. Unless the result is false,
+ * or folder is NULL, writes its folder there, which has PATH_MAX bytes. */
+bool follow_unit_exists(const struct channel *c, char *folder);
+
+/* Stops and disables it, and removes the drop-in. */
+int follow_unit_remove(const struct channel *c, struct fault *f);
+
+#endif

@@ -1,0 +1,69 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/* Sets up a service for each channel of --follow. */
+#include "tools/setup/setup.h"
+
+#include <glob.h>
+
+#include "base/exitcode.h"
+#include "tools/setup/effective_config.h"
+#include "tools/setup/follow_unit.h"
+
+int plan_follow(struct setup *s)
+{
+	struct channel channel;
+
+	for (size_t i = 0; i < s->args->follow.count; i++)
+		if (channel_parse(&channel, s->args->follow.items[i], s->fault) != 0)
+			return s->fault->status;
+	if (s->args->follow.count == 0)
+		return 0;
+	if (json_array_size(s->folders) > 0) {
+		snprintf(s->follow_top, sizeof(s->follow_top), "%s",
+			json_string_value(json_array_get(s->folders, 0)));
+		return 0;
+	}
+	json_t *share = plan_read_settings(SETUP_SHARE, s->interrupt_fd, s->fault);
+	const char *folders = effective_config_value(share, "share.folders");
+	if (!effective_config_next(&folders, s->follow_top, sizeof(s->follow_top)))
+		fault_set(s->fault, EXIT_USAGE, "usage", "add --share FOLDER",
+			"--follow needs a shared folder for the releases");
+	json_decref(share);
+	return s->fault->status;
+}
+
+/* A follower reads the servers' names only at its start. */
+static void restart_followers(void)
+{
+	glob_t found = {0};
+
+	if (setup_has_systemd() && glob(FOLLOW_UNIT_FOLDERS "*", 0, NULL, &found) == 0)
+		changes_systemctl("try-restart", &(struct unit){.name = "dht-follow@*"}, NULL);
+	globfree(&found);
+}
+
+/* A channel that is followed already keeps its folder and its options. */
+int changes_follow(struct setup *s)
+{
+	struct follow_unit u = {.options = (const char *[]){NULL},
+		.starts_later = s->args->offline && !s->share_unit.was_active};
+	char folder[PATH_MAX + CHANNEL_NAME_MAX];
+	bool is_added[OPTS_TEXTS_MAX] = {0};
+
+	u.folder = folder;
+	if (s->files[SETUP_CLIENT].text)
+		restart_followers();
+	for (size_t i = 0; i < s->args->follow.count && s->fault->status == 0; i++) {
+		channel_parse(&u.channel, s->args->follow.items[i], s->fault);
+		snprintf(folder, sizeof(folder), "%s/%s", s->follow_top, u.channel.name);
+		is_added[i] = !follow_unit_exists(&u.channel, NULL) &&
+		              follow_unit_add(&u, s->fault) == 0;
+		if (is_added[i])
+			json_array_append_new(s->written,
+				json_sprintf(FOLLOW_UNIT_FOLDERS "%s.service.d", u.channel.name));
+	}
+	for (size_t i = 0; i < s->args->follow.count && s->fault->status != 0; i++)
+		if (is_added[i] && channel_parse(&u.channel, s->args->follow.items[i],
+					   &(struct fault){0}) == 0)
+			follow_unit_remove(&u.channel, &(struct fault){0});
+	return s->fault->status;
+}

@@ -1,0 +1,200 @@
+# SPDX-License-Identifier: BSD-2-Clause
+"""A channel on booted machines with a share key, by the commands of dht-share-rollouts(7): the
+server publishes, two members follow, and a third comes later.
+
+DHT_DEBS is the folder of the .deb files. The tests tell one story, in the order of their names.
+"""
+import json
+import re
+import unittest
+
+import days
+import lab
+import manual
+import terminal
+import test_boot
+import test_fleet
+import wire
+
+SOURCE, FOLDER, UNIT = "/srv/models/next", "/srv/models/llama", "dht-follow@llama"
+SAME, SIZE = lab.random_bytes(2 << 20), 3 << 20
+# A program that reads the release. Its reload fails while /etc/broken exists.
+LLAMA = f"""[Service]
+ExecStart=/bin/sleep infinity
+ExecReload=/bin/sh -ec 'test ! -e /etc/broken; cp {FOLDER}/current/version /var/lib/loaded'
+[Install]
+WantedBy=multi-user.target
+"""
+
+
+def units_of(host):
+    return list(host.machine.path("/etc/systemd/system").rglob("dht-follow*"))
+
+
+class Channels(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        cls.wire = wire.Wire()
+        cls.addClassCleanup(cls.wire.end)
+        cls.first, cls.one, cls.two, cls.new = hosts = [
+            days.Host(address, cls.wire.plug(address))
+            for address in ("192.0.2.11", "192.0.2.21", "192.0.2.22", "192.0.2.23")]
+        for host in hosts:
+            cls.addClassCleanup(host.machine.end)
+
+        def prepare(host):
+            host.boot()
+            terminal.make_user(host.machine)
+            host.machine.install(*(test_boot.debs("dht-share") if host is cls.first
+                                   else test_fleet.member_debs()))
+        days.at_once(prepare, hosts)
+        cls.first.type("dhtctl", "init", "192.0.2.0/24", "--encrypt", "--share", "/srv/models",
+                       seconds=lab.PATIENCE)
+        cls.variables = {"token": cls.first.type("dhtctl", "token", "--client").stdout.strip()}
+        cls.commands = [command for block in manual.blocks("dht-share-rollouts.7")
+                        if block.section == "CHANNELS" for command in block.commands()]
+        cls.typed, cls.releases = set(), {}
+
+    def type(self, host, end, more="", status=0):
+        """Types the manual's command that ends so, and returns what it prints."""
+        command, = (command for command in self.commands if command.text.endswith(end))
+        self.typed.add(command.text)
+        with terminal.Terminal(host.machine, command.root, **self.variables) as shell:
+            got, printed = shell.type(command.text + more, seconds=2 * lab.PATIENCE)
+        self.assertEqual(got, status, f"{host.address}: {command.text}\n{printed}")
+        return printed
+
+    def write(self, version):
+        self.releases[version] = {"same": SAME, "own/weights": lab.random_bytes(SIZE),
+                                  "version": b"%d" % version}
+        for name, data in self.releases[version].items():
+            self.first.machine.put(data, f"{SOURCE}/{name}")
+
+    def publish(self, more="", status=0):
+        return self.type(self.first, "next --wait 10m", more, status)
+
+    def have(self, version, *hosts):
+        for host in hosts:
+            top = host.machine.path(f"{FOLDER}/current")
+            self.assertTrue({str(path.relative_to(top)): path.read_bytes()
+                             for path in top.rglob("*") if path.is_file()} ==
+                            self.releases[version], host.address)
+
+    def row(self, host, why="", **wanted):
+        def rows():
+            run = self.one.type("dht", "-o", "json", "progress", self.variables["channel"])
+            return json.loads(run.stdout)["machines"]
+        lab.wait_for(lambda: any({**wanted, "ip": host.address}.items() <= row.items() and
+                                 why in row.get("reason", "") for row in rows()), rows)
+
+    def follow(self, host, *options):
+        return host.type("dht", "follow", self.variables["channel"], FOLDER, "--service", *options)
+
+    def loaded(self):
+        return self.one.machine.path("/var/lib/loaded").read_bytes()
+
+    def test_1_setting_up(self):
+        self.write(1)
+        self.variables["channel"], = set(re.findall(r"llama@\w+", self.type(self.first, SOURCE)))
+        self.one.machine.put(LLAMA, "/etc/systemd/system/llama.service")
+        self.one.type("systemctl", "enable", "--now", "llama")
+        self.one.type("dht", "join", "--share", "/srv/models", stdin=self.variables["token"])
+        self.type(self.one, "reload llama'")
+        self.type(self.two, "--follow $channel")
+        self.publish(" --expect 2")
+        self.have(1, self.one, self.two)
+        self.assertEqual(self.loaded(), b"1")
+        self.assertEqual(self.one.machine.show(UNIT, "StatusText"), {"StatusText": "at release 1"})
+
+    def test_2_a_second_run_changes_nothing(self):
+        before = self.one.machine.show(UNIT, "MainPID")
+        self.type(self.one, "reload llama'")
+        self.assertIn("set up already", self.type(self.one, "--follow $channel"))
+        self.assertEqual(self.one.machine.show(UNIT, "MainPID"), before)
+
+    def test_3_three_releases_and_a_rollback(self):
+        for version in (2, 3):
+            self.write(version)
+            self.assertIn("2 machines: 2 complete", self.publish())
+            self.have(version, self.one, self.two)
+        self.variables["list"] = self.first.type(
+            "sha256sum", f"{SOURCE}/.dht-published").stdout.split()[0]
+        self.type(self.first, "--rollback --wait 1m")
+        self.have(2, self.one, self.two)
+        self.assertEqual(self.loaded(), b"2")
+        self.assertEqual(self.two.machine.path(f"{FOLDER}/current/same").stat().st_nlink, 2)
+        self.type(self.first, "$list --wait 10m")
+        self.have(3, self.one, self.two)
+        self.assertIn("release: 5,", self.type(self.two, "progress $channel"))
+
+    def test_4_a_power_cut_in_the_middle(self):
+        self.follow(self.two, "--limit-rate", "32K")
+        self.write(4)
+        self.type(self.first, SOURCE)
+        self.row(self.two, state="fetching", sequence=5, totalBytes=len(SAME) + SIZE + 1)
+        self.two.lose_power()
+        self.assertRegex(self.publish(" --wait 1s", 7), rf"{self.two.address}.* unreachable")
+        self.two.boot()
+        self.have(3, self.two)
+        self.row(self.two, state="fetching", sequence=5)
+        self.follow(self.two)
+        self.publish()
+        self.have(4, self.one, self.two)
+
+    def test_5_a_machine_that_was_off_and_a_new_one(self):
+        self.two.shut_down()
+        for version in (5, 6):
+            self.write(version)
+            self.publish(f" --ignore {self.two.address}")
+        self.first.type("systemctl", "stop", "dht-share")
+        self.two.boot()
+        self.type(self.new, "--follow $channel")
+        for host in (self.two, self.new):
+            self.row(host, state="complete", sequence=8)
+        self.have(6, self.two, self.new)
+        self.first.type("systemctl", "start", "dht-share")
+
+    def test_6_a_full_disk_and_a_command_that_fails(self):
+        self.type(self.new, "--remove")
+        self.new.type("mount", "-t", "tmpfs", "-o", "size=7m,mode=755", "none", FOLDER)
+        self.follow(self.new)
+        self.publish(" --expect 3")
+        self.one.type("touch", "/etc/broken")
+        self.write(7)
+        self.type(self.first, SOURCE)
+        self.row(self.new, "No space left", state="failed", sequence=8)
+        self.row(self.one, "command", state="failed", sequence=9)
+        printed = " ".join(self.publish(" --wait 1s", 7).split())
+        self.assertIn("2 of 3 machines are not done", printed)
+        self.have(6, self.new)
+        self.assertIn("No space left", self.new.machine.show(UNIT, "StatusText")["StatusText"])
+        self.new.type("mount", "-o", "remount,size=20m", FOLDER)
+        self.one.type("rm", "/etc/broken")
+        self.publish()
+        self.have(7, self.one, self.two, self.new)
+        self.assertEqual(self.loaded(), b"7")
+
+    def test_7_the_command_is_in_the_sandbox_and_keeps_its_text(self):
+        text = "100% $HOME \\\\ \"x\"\n;"
+        self.follow(self.two, "--run", f"! touch /etc/out && printf %s '{text}' >{FOLDER}/said")
+        self.type(self.first, "--rollback --wait 1m")
+        self.assertEqual(self.two.machine.path(f"{FOLDER}/said").read_text(), text)
+
+    def test_8_a_setup_that_fails_is_taken_back(self):
+        self.type(self.new, "--remove")
+        self.new.type("rm", f"{FOLDER}/current")
+        self.new.type("mkdir", f"{FOLDER}/current")
+        self.type(self.new, "--follow $channel", status=1)
+        self.assertEqual(units_of(self.new), [])
+        self.assertIn("2 machines: 2 complete", self.type(self.two, "progress $channel"))
+
+    def test_9_a_purge_leaves_only_the_releases(self):
+        self.two.type("apt-get", "-qy", "purge", "dht-share", seconds=lab.PATIENCE)
+        self.assertEqual(units_of(self.two), [])
+        self.assertEqual(self.two.machine.show(UNIT, "MainPID"), {"MainPID": "0"})
+        self.have(6, self.two)
+        self.assertEqual(self.typed, {command.text for command in self.commands})
+
+
+if __name__ == "__main__":
+    days.main()

@@ -1,0 +1,193 @@
+# SPDX-License-Identifier: BSD-2-Clause
+"""Machines on loopback addresses that publish and follow channels, and a channel's records as
+dht-share-http(7) describes them."""
+import ctypes
+import ctypes.util
+import hashlib
+import http.client
+import json
+import os
+import pathlib
+import shutil
+import struct
+
+import lab
+import seeded
+from machines import NEAR, PORT, MachinesTest
+
+HOLDER, FOLLOWER = 0, 1
+_sodium = ctypes.CDLL(ctypes.util.find_library("sodium") or "libsodium.so.23")
+
+
+class Signer:
+    """A signing key, and one of its channels."""
+
+    def __init__(self, name="model", seed=None):
+        self.seed, public = seed or seeded.data(32), ctypes.create_string_buffer(32)
+        self.secret = ctypes.create_string_buffer(64)
+        _sodium.crypto_sign_seed_keypair(public, self.secret, self.seed)
+        self.channel = f"{name}@{public.raw.hex()}"
+        self.id = hashlib.sha256(self.channel.encode()).digest()
+
+    def save(self, path):
+        path.touch(0o600)
+        path.write_text(f"dht-signing-key-1 {self.seed.hex()}\n")
+        return path
+
+    def record(self, sequence, listed, previous=bytes(32), channel_id=None):
+        fields = struct.pack(">IQ32s32s", sequence, 1, bytes.fromhex(listed), previous)
+        text = b"dht release 1" + (channel_id or self.id) + fields
+        signature = ctypes.create_string_buffer(64)
+        _sodium.crypto_sign_detached(signature, None, text, ctypes.c_ulonglong(len(text)),
+                                     self.secret)
+        return signature.raw + fields
+
+    def message(self, record):
+        return json.dumps({"channel": self.channel, "record": record.hex()}).encode()
+
+    def key(self, number, role=HOLDER):
+        return hashlib.sha256(self.id + struct.pack(">BI", role, number)).hexdigest()[:48]
+
+
+def contents(folder):
+    """All that is in a folder: bytes for a file, text for a link, None for an empty folder."""
+    found = {}
+    for path in pathlib.Path(folder).rglob("*"):
+        name = str(path.relative_to(folder))
+        if path.is_symlink():
+            found[name] = os.readlink(path)
+        elif path.is_file():
+            found[name] = path.read_bytes()
+        elif not any(path.iterdir()):
+            found[name] = None
+    return found
+
+
+def write(folder, files):
+    """The reverse of contents()."""
+    shutil.rmtree(folder, ignore_errors=True)
+    for name, data in files.items():
+        path = folder / name
+        path.parent.mkdir(parents=True, exist_ok=True)
+        if data is None:
+            path.mkdir()
+        elif isinstance(data, str):
+            path.symlink_to(data)
+        else:
+            path.write_bytes(data)
+
+
+class Node:
+    """A machine with a home folder of its own, whose dht share serves `shared`."""
+
+    def __init__(self, test, *options, serves=True):
+        self.test, self.ip, self.options = test, lab.address(), options
+        self.home = test.folder / self.ip
+        self.shared = self.home / "shared"
+        self.shared.mkdir(parents=True)
+        self.folder, self.source = self.shared / "model", self.shared / "next"
+        self.current = self.folder / "current"
+        self.service = self.follower = None
+        if serves:
+            self.serve()
+
+    def start(self, *arguments, **more):
+        process = lab.start_dht(f"HOME={self.home}", lab.DHT, "-S", self.test.server.address,
+                                *arguments, "--neighbours", NEAR, program="env",
+                                **{"cwd": self.shared, **more})
+        self.test.addCleanup(process.communicate)
+        self.test.addCleanup(process.kill)
+        return process
+
+    def serve(self):
+        self.service = self.start("share", "--to", NEAR, "--listen", f"{self.ip}:{PORT}",
+                                  "--metrics", f"{self.ip}:{PORT + 1}", *self.options, self.shared)
+        self.test.assertIn("sharing", self.service.stdout.readline())
+
+    def follow(self, *options, channel=None, **more):
+        self.follower = self.start("follow", channel or self.test.channel, self.folder, *options,
+                                   **more)
+        return self
+
+    def publish(self, *arguments, files=None, status=0, name="model", **more):
+        """Returns the JSON output."""
+        if files is not None:
+            write(self.source, files)
+            arguments = (self.source, *arguments)
+        process = self.start("-o", "json", "publish", name, "--signing-key", self.test.key,
+                             *arguments, **more)
+        text, notes = process.communicate(timeout=2 * lab.PATIENCE)
+        self.test.assertEqual(process.returncode, status, text + notes)
+        return json.loads(text)
+
+    def switch_off(self):
+        for process in (self.follower, self.service):
+            if process:
+                process.kill()
+                process.wait()
+
+    def sequence(self):
+        return int(os.readlink(self.current)[9:].split("-")[0]) if self.current.exists() else 0
+
+    def reaches(self, sequence):
+        lab.wait_for(lambda: self.sequence() == sequence, f"{self.ip} has release {sequence}")
+
+    def releases(self):
+        names = (path.name for path in (self.folder / "releases").iterdir() if path.is_dir())
+        return sorted(int(name.split("-")[0]) for name in names if name[0].isdigit())
+
+    def ask(self, path, body=None, port=PORT):
+        connection = http.client.HTTPConnection(self.ip, port, timeout=lab.PATIENCE)
+        try:
+            connection.request("POST" if body else "GET", path, body)
+            answer = connection.getresponse()
+            return answer.status, answer.read().decode(errors="replace")
+        finally:
+            connection.close()
+
+    def metrics(self):
+        lines = self.ask("/metrics", port=PORT + 1)[1].splitlines()
+        return {line.split()[0]: float(line.split()[1]) for line in lines if line[0] != "#"}
+
+
+class ChannelsTest(MachinesTest):
+    """Each case has a channel of its own, and a machine that can publish it."""
+    WAIT = ("--wait", f"{lab.PATIENCE}s")
+
+    def setUp(self):
+        super().setUp()
+        self.signer = Signer()
+        self.channel, self.key = self.signer.channel, self.signer.save(self.folder / "key")
+        self.origin = Node(self)
+
+    def release(self, version, **more):
+        return {"same": self.data, "sub/own": seeded.data(self.SIZE), "link": "sub/own",
+                "empty": None, "version": str(version).encode(), **more}
+
+    def followers(self, count, *options):
+        nodes = [Node(self).follow(*options) for _ in range(count)]
+        for node in nodes:
+            self.row(node)
+        return nodes
+
+    def progress(self, *more, form="json", name=None):
+        return lab.dht("-S", self.server.address, "-o", form, "progress", "--neighbours", NEAR,
+                       name or self.channel, *more)
+
+    def row(self, node, why="", name=None, **wanted):
+        """Waits until a machine's row has these values, and `why` in its reason."""
+        seen = []
+
+        def found():
+            seen[:] = json.loads(self.progress(name=name).stdout).get("machines", [])
+            return next((row for row in seen if row["ip"] == node.ip and
+                         wanted.items() <= row.items() and why in row.get("reason", "")), None)
+
+        try:
+            return lab.wait_for(found, f"{node.ip} has {wanted} {why}")
+        except AssertionError as error:
+            raise AssertionError(f"{error}: {seen}") from None
+
+    def have(self, nodes, files):
+        for node in nodes:
+            self.assertTrue(contents(node.current) == files, sorted(contents(node.current)))

@@ -1,0 +1,377 @@
+# SPDX-License-Identifier: BSD-2-Clause
+"""dht publish and dht follow: releases, the verdict, and machines that come and go."""
+import hashlib
+import json
+import os
+import pathlib
+import pty
+import re
+import shutil
+import signal
+import subprocess
+
+import lab
+import mounts
+import seeded
+from channels import ChannelsTest, Node, contents, write
+from machines import NEAR
+
+
+def bytes_read(pid):
+    """By a process, and by those of its children that have ended."""
+    return int(re.search(r"rchar: (\d+)", pathlib.Path(f"/proc/{pid}/io").read_text())[1])
+
+
+class Releases(ChannelsTest):
+    def test_three_releases_and_a_rollback(self):
+        nodes, releases = self.followers(3), [self.release(n) for n in (1, 2, 3)]
+        releases[2]["moved/same"] = releases[2].pop("same")
+        lists = []
+        for sequence, files in enumerate(releases, 1):
+            result = self.origin.publish(*self.WAIT, "--expect", 3, files=files)
+            self.assertEqual((result["channel"], result["sequence"], len(result["machines"])),
+                             (self.channel, sequence, 3))
+            self.have(nodes, files)
+            lists.append(result["list"])
+        self.assertEqual(set(contents(self.origin.source)) - set(releases[2]), {".dht-published"})
+        for node in nodes:
+            self.assertEqual(node.releases(), [2, 3])
+            self.assertFalse(os.path.isabs(os.readlink(node.current)))
+            self.assertEqual((node.current / "moved/same").stat().st_nlink, 2)
+        # No file can come from the network now: each follower has only itself.
+        shutil.rmtree(self.origin.source)
+        for node in nodes[1:]:
+            node.switch_off()
+        ignored = [word for node in nodes[1:] for word in ("--ignore", node.ip)]
+        result = self.origin.publish("--rollback", *self.WAIT, *ignored)
+        self.assertEqual((result["sequence"], result["list"]), (4, lists[1]))
+        self.have(nodes[:1], releases[1])
+        self.assertEqual(self.origin.publish("--rollback", *self.WAIT, *ignored)["list"], lists[2])
+
+    def test_the_origin_sends_one_copy(self):
+        nodes = self.followers(4, "--limit-rate", "4M")
+        self.origin.publish(*self.WAIT, files={"file": seeded.data(4 * self.SIZE)})
+        self.assertLess(self.origin.metrics()["dht_share_sent_bytes_total"], 1.5 * 4 * self.SIZE)
+        self.have(nodes, {"file": (self.origin.source / "file").read_bytes()})
+
+    def test_unchanged_files_are_not_read_again(self):
+        (node,), large = self.followers(1), seeded.data(8 * self.SIZE)
+        self.origin.publish(*self.WAIT, files={"large": large, "version": b"0"})
+        pids = (node.follower.pid, node.service.pid)
+        self.settles(node, 1)
+        before = sum(map(bytes_read, pids))
+        for version in (b"1", b"2", b"3"):
+            self.origin.publish(*self.WAIT, files={"large": large, "version": version})
+            self.settles(node, 2)
+        self.assertEqual(node.ask(f"/sha256/{hashlib.sha256(large).hexdigest()}?hop=1")[0], 200)
+        self.assertLess(sum(map(bytes_read, pids)) - before, 2 * len(large))  # one is that request
+
+    def settles(self, node, releases):
+        """Waits until dht share has hashed all of so many releases."""
+        def has_all():
+            found = node.metrics()
+            return found["dht_share_files"] == found["dht_share_hashed_files"] > 3 * releases
+        lab.wait_for(has_all, "all is hashed")
+
+    def test_modes_and_kinds_change_only_in_the_new_release(self):
+        (node,), files = self.followers(1), {"tool": self.data, "a": b"a", "twin": b"a", "b/c": b""}
+        self.origin.publish(*self.WAIT, files=files)
+        first = node.current.resolve()
+        (node.current / "twin").write_bytes(b"x")
+        second = {"tool": self.data, "a/b": b"a", "twin": b"a", "b": "tool", "SHA256SUMS": b"mine"}
+        write(self.origin.source, second)
+        (self.origin.source / "tool").chmod(0o755)
+        self.origin.publish(self.origin.source, *self.WAIT)
+        self.have([node], second)
+        self.assertEqual([(top / "tool").stat().st_mode & 0o100 for top in (first, node.current)],
+                         [0, 0o100])
+        self.assertEqual(contents(first), {**files, "twin": b"x"})
+
+    def test_what_is_private_stays_so_and_no_longer(self):
+        (node,), files = self.followers(1), {"keys/same": self.data, "keys/new": b"1"}
+        self.origin.publish(*self.WAIT, files=files)
+        for mode in (0o700, 0o755):
+            for path in (self.origin.source, self.origin.source / "keys"):
+                path.chmod(mode)
+            (self.origin.source / ".dht-published").unlink()
+            self.origin.publish(self.origin.source, *self.WAIT)
+            listed = node.folder / f"releases/.{node.current.resolve().name}.list"
+            self.assertEqual([path.stat().st_mode & 0o004 for path in
+                              (node.current, node.current / "keys", listed)], [mode & 0o004] * 3)
+
+    def test_it_deletes_only_what_it_made(self):
+        node = Node(self)
+        mine = {"notes": b"1", "releases/7-0123456789ab/file": b"2"}
+        write(node.folder, mine)
+        self.row(node.follow("--keep", 1))
+        self.origin.publish(*self.WAIT, files=self.release(1))
+        first = node.current.resolve()
+        (first / "sub/cache").write_bytes(b"3")
+        self.origin.publish(*self.WAIT, files=self.release(2))
+        self.origin.publish(*self.WAIT, files=self.release(3))
+        self.assertEqual((contents(first), node.releases()), ({"sub/cache": b"3"}, [1, 3, 7]))
+        self.assertLessEqual(mine.items(), contents(node.folder).items())
+
+    def test_the_same_list_again_is_the_same_release(self):
+        files = self.release(1)
+        results = [self.origin.publish(files=files) for _ in range(2)]
+        self.assertEqual([(r["sequence"], r["changed"]) for r in results], [(1, True), (1, False)])
+        self.origin.publish("--rollback", status=5)
+
+    def test_a_canary_is_promoted(self):
+        files = self.release(1, **{"skip.log": b"x"})
+        canary = self.origin.publish("--exclude", "*.log", files=files, name="canary")
+        del files["skip.log"]
+        nodes = self.followers(1)
+        result = self.origin.publish("--list", canary["list"], *self.WAIT)
+        self.assertEqual((result["sequence"], result["list"]), (1, canary["list"]))
+        self.have(nodes, files)
+
+    def test_the_first_use_makes_a_key(self):
+        write(self.origin.source, self.release(1))
+        runs = [self.origin.start("publish", "model", self.origin.source).communicate()
+                for _ in range(2)]
+        key = self.origin.home / ".config/dht/signing.key"
+        self.assertRegex(runs[0][0], r"^model@[0-9a-f]{64}\n$")
+        self.assertEqual((runs[1][0], key.stat().st_mode & 0o777), (runs[0][0], 0o600))
+        for text in (str(key), f"dht follow {runs[0][0].strip()} FOLDER", "leave"):
+            self.assertIn(text, runs[0][1])
+        self.assertNotIn(str(key), runs[1][1])
+
+    def test_what_is_not_published(self):
+        self.origin.publish(files={"empty": None}, status=1)
+        self.origin.publish(files={"a": b"a", "out": "/etc"}, status=1)
+        self.origin.publish("--list", self.hash, status=5)
+        self.origin.publish(self.folder / "missing", status=1)
+        self.origin.publish(files={"a": b"a"}, name="a/b", status=2)
+        self.origin.publish(files={"a": b"a"}, name=type(self.signer)().channel, status=4)
+        for arguments in ((), (".", "--rollback"), (".", "--expect", 1), ("--rollback", "--verify"),
+                          (".", "--ignore", "x")):
+            self.origin.publish(*arguments, status=2)
+        self.key.chmod(0o644)
+        self.origin.publish(files={"a": b"a"}, status=4)
+        self.assertEqual(self.progress().returncode, 5)
+
+    def test_what_is_not_followed(self):
+        self.origin.publish(files=self.release(1))
+        (node,), other = self.followers(1), Node(self)
+        node.reaches(1)
+        for channel in ("model", self.channel[:-1], "model@" + "0" * 64, f"../{self.channel}"):
+            self.ends(other.follow(channel=channel).follower, 2)
+        running = node.follower
+        self.assertIn("in use", self.ends(node.follow("--once").follower, 1))
+        running.terminate()
+        self.ends(running)
+        self.assertIn("follows", self.ends(node.follow(channel=f"x{self.channel}").follower, 78))
+        write(other.folder, {"current": "elsewhere"})
+        self.assertIn("not from dht", self.ends(other.follow().follower, 1))
+
+
+class Command(ChannelsTest):
+    def test_it_runs_until_it_succeeds(self):
+        log, broken = self.folder / "log", self.folder / "broken"
+        (node,) = self.followers(1, "--keep", 1, "--run", f"""test ! -e {broken} || exit 3
+            echo $DHT_CHANNEL $DHT_SEQUENCE $DHT_LIST $DHT_RELEASE >>{log}""")
+        first = self.origin.publish(*self.WAIT, files=self.release(1))
+        self.assertEqual(log.read_text().split(),
+                         [self.channel, "1", first["list"], str(node.current.resolve())])
+        broken.touch()
+        self.origin.publish(files=self.release(2))
+        self.row(node, "status 3", state="failed", sequence=2)
+        verdict = self.origin.start("publish", "model", self.origin.source, "--signing-key",
+                                    self.key, "--wait", "1ms")
+        self.assertIn(f"{node.ip} is not done: failed: the command ended with status 3",
+                      self.ends(verdict, 7))
+        self.assertEqual(node.releases(), [1, 2])
+        broken.unlink()
+        self.origin.publish(self.origin.source, *self.WAIT)
+        self.assertEqual((node.releases(), len(log.read_text().splitlines())), ([2], 2))
+
+    def test_it_runs_after_a_crash_and_not_again_after_that(self):
+        log, node = self.folder / "log", Node(self)
+        self.origin.publish(files=self.release(1))
+        self.row(node.follow("--run", "exec sleep 1000"), "command is running")
+        node.follower.kill()
+        node.follower.wait()
+        self.row(node, state="interrupted")
+        lab.wait_for(lambda: node.follow("--once", "--run", f"echo >>{log}").follower.wait() == 0,
+                     "the killed follower's child has ended too")
+        self.ends(node.follow("--once", "--run", f"echo >>{log}").follower)
+        self.assertEqual(log.read_text(), "\n")
+
+    def test_one_that_hangs_does_not_hold_up_the_next_release(self):
+        (node,) = self.followers(1, "--run", "test $DHT_SEQUENCE = 2 || sleep 1000")
+        self.origin.publish(files=self.release(1))
+        self.row(node, "command is running")
+        self.origin.publish(*self.WAIT, files=self.release(2))
+
+
+class ComingAndGoing(ChannelsTest):
+    def test_machines_catch_up_without_the_publisher(self):
+        stays, away = self.followers(2)
+        self.origin.publish(*self.WAIT, files=self.release(1))
+        away.switch_off()
+        for version in (2, 3):
+            files = self.release(version)
+            self.origin.publish(*self.WAIT, "--ignore", away.ip, files=files)
+        verdict = self.origin.publish(self.origin.source, "--wait", "1ms", status=7)
+        self.assertEqual([(row["ip"], row["state"]) for row in verdict["machines"]],
+                         [(away.ip, "unreachable"), (stays.ip, "complete")])
+        self.origin.switch_off()
+        away.serve()
+        new, once = Node(self).follow(), Node(self, serves=False).follow("--once")
+        away.follow().reaches(3)
+        new.reaches(3)
+        self.ends(once.follower)
+        self.have((away, new, once), files)
+
+    def test_a_restarted_service_still_has_the_release(self):
+        files = self.release(1)
+        self.origin.publish(files=files)
+        self.origin.switch_off()
+        self.origin.serve()
+        node = Node(self).follow()
+        node.reaches(1)
+        node.service.kill()
+        node.service.wait()
+        node.serve()
+        self.assertEqual(self.origin.publish(*self.WAIT, files=self.release(2))["sequence"], 2)
+
+    def test_a_newer_release_overtakes_one_that_cannot_arrive(self):
+        first = self.release(1)
+        self.origin.publish(files=first)
+        node = Node(self).follow()
+        node.reaches(1)
+        node.follower.send_signal(signal.SIGSTOP)
+        second = self.release(2, new=seeded.data(self.SIZE))
+        self.origin.publish(files=second)
+        (self.origin.source / "sub/own").unlink()
+        node.follower.send_signal(signal.SIGCONT)
+        self.row(node, "nobody has", state="waiting", sequence=1, percent=66)
+        self.have([node], first)
+        # Only the overtaken release has this file now.
+        third = {"new": second["new"], "other": b"3"}
+        node.follower.send_signal(signal.SIGSTOP)
+        self.origin.publish(files=third)
+        (self.origin.source / "new").unlink()
+        node.follower.send_signal(signal.SIGCONT)
+        self.row(node, state="complete", sequence=3)
+        self.have([node], third)
+        self.assertEqual(node.releases(), [1, 3])
+
+    def test_a_kill_in_the_middle(self):
+        (node,), first, second = self.followers(1), self.release(1), self.release(2)
+        self.origin.publish(*self.WAIT, files=first)
+        node.follower.terminate()
+        self.ends(node.follower)
+        self.row(node, state="complete")
+        self.origin.publish(files=second)
+        self.row(node, "does not run", state="interrupted", sequence=1)
+        node.follow("--limit-rate", "4K")
+        row = self.row(node, state="fetching", totalBytes=2 * self.SIZE + 1)
+        self.assertEqual(row["sequence"], 1)
+        node.switch_off()
+        self.have([node], first)
+        node.serve()
+        self.row(node.follow(), state="complete", sequence=2)
+        self.have([node], second)
+
+    def test_a_deleted_release_comes_back(self):
+        files, node = self.release(1), Node(self)
+        self.origin.publish(files=files)
+        self.ends(node.follow("--once").follower)
+        shutil.rmtree(node.current.resolve())
+        self.ends(node.follow("--once").follower)
+        self.have([node], files)
+
+    def test_once_says_when_it_fails(self):
+        node = Node(self)
+        self.assertIn("nobody has a release", self.ends(node.follow("--once").follower, 5))
+        self.origin.publish(files=self.release(1))
+        self.assertIn("status 9", self.ends(node.follow("--once", "--run", "exit 9").follower, 1))
+        self.row(node, "status 9", state="failed")
+        self.origin.publish("--wait", "1ms", files=self.release(2), status=7)
+        self.assertEqual(json.loads(self.progress().stdout)["machines"], [])
+
+    def test_a_publisher_without_a_memory(self):
+        (node,), first = self.followers(1), self.release(1)
+        self.origin.publish(*self.WAIT, files=first)
+        self.origin.publish(*self.WAIT, files=self.release(2))
+        self.origin.switch_off()
+        job = Node(self, serves=False)
+        self.assertEqual(job.publish("--rollback", *self.WAIT)["sequence"], 3)
+        self.have([node], first)
+        node.switch_off()
+        result = Node(self).publish(files=self.release(4), status=6)
+        self.assertIn("not known", result["error"]["message"])
+
+    def test_a_follower_without_dht_share_and_its_removal(self):
+        node = Node(self, serves=False).follow()
+        self.origin.publish(*self.WAIT, files=self.release(1))
+        self.assertEqual(node.sequence(), 1)
+        served = self.followers(1)[0]
+        for one in (node, served):
+            one.follower.kill()
+        verdict = self.origin.publish("--wait", "1ms", files=self.release(2), status=7)
+        self.assertEqual(len(verdict["machines"]), 2)
+        self.ends(served.follow("--remove").follower)
+        self.ends(node.follow("--remove").follower)
+        self.assertEqual(json.loads(self.progress().stdout)["machines"], [])
+
+    def test_a_full_disk(self):
+        mounts.own_mounts()
+        node, first = Node(self), self.release(1)
+        node.folder.mkdir()
+        mounts.mount("none", node.folder, "tmpfs", options="size=5m,mode=755")
+        self.addCleanup(mounts.unmount, node.folder)
+        self.row(node.follow())
+        self.origin.publish(*self.WAIT, files=first)
+        second = self.release(2)
+        self.origin.publish(files=second)
+        self.row(node, "No space left", state="failed", sequence=1)
+        self.have([node], first)
+        mounts.mount("none", node.folder, "tmpfs", mounts.REMOUNT, "size=7m")
+        self.row(node, state="complete", sequence=2)
+        self.have([node], second)
+
+
+class Showing(ChannelsTest):
+    def test_progress_and_the_metrics(self):
+        (node,) = self.followers(1)
+        self.row(node, "no release", state="waiting")
+        result = self.origin.publish(*self.WAIT, files=self.release(1))
+        table = self.progress(form="table").stdout
+        self.assertRegex(table, rf"RELEASE +STATE.*\n{node.ip}:8480 .* 1 +complete")
+        self.assertRegex(table, rf"release: 1, list {result['list'][:12]}, published .* ago\n")
+        self.assertEqual([self.progress("--expect", n).returncode for n in (1, 2)], [0, 7])
+        self.row(node, name=result["list"], state="complete")
+        self.origin.publish(self.origin.source, "--wait", "1ms", "--expect", 2, status=7)
+        label = f'{{channel="{self.channel}"}}'
+        for name in ("channel_newest", "follower_current", "follower_complete", "follower_running"):
+            self.assertEqual(node.metrics()[f"dht_share_{name}{label}"], 1)
+        node.follower.kill()
+        lab.wait_for(lambda: node.metrics()[f"dht_share_follower_running{label}"] == 0, "its end")
+
+    def test_the_verdict_is_live_on_a_terminal(self):
+        go = self.folder / "go"
+        self.followers(1, "--run", f"until test -e {go}; do sleep 0.05; done")
+        write(self.origin.source, self.release(1))
+        ours, theirs = pty.openpty()
+        self.addCleanup(os.close, ours)
+        process = subprocess.Popen(
+            [lab.DHT, "-S", self.server.address, "publish", "model", self.origin.source,
+             "--neighbours", NEAR, "--signing-key", self.key, *self.WAIT],
+            stdout=theirs, stderr=theirs, env=lab.clean_environment())
+        self.addCleanup(process.wait)
+        self.addCleanup(process.kill)
+        os.close(theirs)
+        shown = b""
+        while b"running" not in shown:
+            shown += os.read(ours, 4096)
+        go.touch()
+        while not re.search(b"1 machine: 1 complete.*model@", shown, re.S):
+            shown += os.read(ours, 4096)
+        self.assertEqual(process.wait(lab.PATIENCE), 0)
+
+
+lab.main()

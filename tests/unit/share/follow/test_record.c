@@ -1,0 +1,119 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+#include <sodium.h>
+#include <string.h>
+
+#include "share/follow/record.h"
+#include "../../unit.h"
+
+struct signer {
+	struct channel channel;
+	uint8_t secret[64];
+};
+
+static struct signer signer_of(const char *name, uint8_t number)
+{
+	const uint8_t seed[32] = {number};
+	struct signer s;
+	uint8_t key[32];
+
+	crypto_sign_seed_keypair(key, s.secret, seed);
+	assert_int_equal(channel_make(&s.channel, name, key, &(struct fault){0}), 0);
+	return s;
+}
+
+static struct record signed_by(const struct signer *s, uint32_t sequence, uint8_t list)
+{
+	struct record r = {sequence, 1800000000, {list}, .previous = {9}};
+
+	record_sign(&r, &s->channel, s->secret);
+	return r;
+}
+
+static void each_byte_is_signed(void **state)
+{
+	const struct signer s = signer_of("model", 1);
+	const struct record r = signed_by(&s, 5, 3);
+	uint8_t bytes[RECORD_LEN + 1] = {0};
+	struct record read = {0};
+
+	(void)state;
+	memcpy(bytes, r.bytes, RECORD_LEN);
+	for (size_t i = 0; i < RECORD_LEN; i++) {
+		bytes[i] ^= 1;
+		assert_false(record_read(&read, &s.channel, bytes, RECORD_LEN));
+		bytes[i] ^= 1;
+		assert_false(record_read(&read, &s.channel, bytes, i));
+	}
+	assert_false(record_read(&read, &s.channel, bytes, RECORD_LEN + 1));
+	assert_int_equal(read.sequence, 0);
+	assert_true(record_read(&read, &s.channel, bytes, RECORD_LEN));
+	assert_true(read.sequence == 5 && read.time_s == r.time_s && read.list[0] == 3 &&
+		    read.previous[0] == 9);
+}
+
+static void a_record_is_for_one_name_and_one_key(void **state)
+{
+	const struct signer s = signer_of("model", 1), canary = signer_of("canary", 1);
+	struct signer thief = signer_of("model", 2);
+	struct record read;
+
+	(void)state;
+	thief.channel = s.channel;
+	const struct record wrong[] = {signed_by(&canary, 1, 1), signed_by(&thief, 1, 1),
+		signed_by(&s, 0, 1), signed_by(&s, RECORD_SEQUENCE_MAX + 1, 1)};
+	for (size_t i = 0; i < sizeof(wrong) / sizeof(wrong[0]); i++)
+		assert_false(record_read(&read, &s.channel, wrong[i].bytes, RECORD_LEN));
+}
+
+static void all_orders_end_at_the_same_record(void **state)
+{
+	const struct signer s = signer_of("model", 1);
+	const struct record old = signed_by(&s, 1, 1), a = signed_by(&s, 2, 1),
+			    b = signed_by(&s, 2, 2);
+	struct record x = {0}, y = {0};
+
+	(void)state;
+	assert_true(record_take(&x, &old) && record_take(&x, &a) && record_take(&y, &b));
+	assert_false(record_take(&x, &a) || record_take(&x, &old) ||
+		     record_take(&x, &(struct record){0}));
+	assert_true(record_take(&x, &b) != record_take(&y, &a));
+	assert_memory_equal(x.bytes, y.bytes, RECORD_LEN);
+}
+
+static size_t keys_in_common(const struct channel *c, uint32_t held, uint32_t own)
+{
+	struct dht_hash announced[RECORD_KEYS_MAX], asked[RECORD_KEYS_MAX];
+	size_t common = 0, count = record_newer_keys(c, own, asked);
+
+	for (size_t i = record_held_keys(c, held, announced); i-- > 0;)
+		for (size_t j = 0; j < count; j++)
+			common += memcmp(&announced[i], &asked[j], sizeof(asked[j])) == 0;
+	return common;
+}
+
+static void only_newer_holders_are_found_and_all_of_them(void **state)
+{
+	static const uint32_t numbers[] = {0, 1, 2, 3, 4, 5, 6, 7, 8, 12, 13, 255, 256, 257, 70000,
+		RECORD_SEQUENCE_MAX - 1, RECORD_SEQUENCE_MAX};
+	const size_t count = sizeof(numbers) / sizeof(numbers[0]);
+	const struct signer s = signer_of("model", 1);
+
+	(void)state;
+	for (size_t held = 0; held < count; held++)
+		for (size_t own = 0; own < count; own++)
+			assert_int_equal(keys_in_common(&s.channel, numbers[held], numbers[own]),
+				held > own);
+	assert_int_not_equal(record_key(&s.channel, RECORD_HOLDER, 0).len, 32);
+}
+
+UNIT_MAIN()
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(each_byte_is_signed),
+		cmocka_unit_test(a_record_is_for_one_name_and_one_key),
+		cmocka_unit_test(all_orders_end_at_the_same_record),
+		cmocka_unit_test(only_newer_holders_are_found_and_all_of_them),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}

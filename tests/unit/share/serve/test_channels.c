@@ -1,0 +1,91 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+#include <sodium.h>
+
+#include "share/serve/channels.h"
+#include "../../unit.h"
+
+#define STRANGER 2000 /* a client whose user is not trusted */
+
+/* Release 1 of a channel, from a follower in this state; REPORT_NONE: from a publisher. */
+static struct message message_of(unsigned number, enum report_state state)
+{
+	static const uint8_t seed[32];
+	struct message m = {.record.sequence = 1,
+		.has_follower = state != REPORT_NONE,
+		.follower = {.sequence = 1, .report.state = state}};
+	uint8_t key[32], secret[64];
+	char name[20];
+
+	snprintf(name, sizeof(name), "c%u", number);
+	crypto_sign_seed_keypair(key, secret, seed);
+	channel_make(&m.channel, name, key, &(struct fault){0});
+	record_sign(&m.record, &m.channel, secret);
+	return m;
+}
+
+/* The answers are lost: these numbers are no descriptors. */
+static bool say(struct channels *all, int client, unsigned number, enum report_state state)
+{
+	const struct message m = message_of(number, state);
+	char text[MESSAGE_MAX];
+
+	return channels_hear(
+		all, -client, text, message_write(&m, text), &(struct addr){0}, client < STRANGER);
+}
+
+static unsigned ask(struct channels *all, unsigned number, struct message *out)
+{
+	const struct message m = message_of(number, REPORT_NONE);
+	char text[MESSAGE_MAX];
+
+	return channels_exchange(all, m.channel.id, text, message_write(&m, text), out);
+}
+
+static void a_machine_is_as_far_as_its_slowest_follower(void **state)
+{
+	struct channels *all = channels_new(NULL);
+	struct message m;
+
+	(void)state;
+	assert_true(say(all, 1, 0, REPORT_COMPLETE) && say(all, 2, 0, REPORT_FAILED) &&
+		    say(all, 3, 0, REPORT_COMPLETE));
+	assert_int_equal(ask(all, 0, &m), 200);
+	assert_int_equal(m.follower.report.state, REPORT_FAILED);
+	channels_part(all, -1);
+	channels_part(all, -3);
+	assert_true(say(all, 2, 0, REPORT_FETCHING) && ask(all, 0, &m) == 200);
+	assert_true(m.follower.report.state == REPORT_FETCHING && !m.follower.is_gone);
+	channels_part(all, -2);
+	assert_true(ask(all, 0, &m) == 200 && m.has_follower && m.follower.is_gone);
+	channels_free(all);
+}
+
+static void the_tables_have_limits(void **state)
+{
+	struct channels *all = channels_new(NULL);
+	struct message m;
+
+	(void)state;
+	assert_int_equal(ask(all, 0, &m), 404); /* another machine cannot add a channel */
+	assert_false(say(all, STRANGER, 0, REPORT_COMPLETE));
+	for (int client = 1; client <= CHANNELS_FOLLOWERS + 1; client++)
+		assert_int_equal(say(all, client, 0, REPORT_WAITING), client <= CHANNELS_FOLLOWERS);
+	for (unsigned number = 1; number <= CHANNELS_MAX; number++)
+		assert_false(say(all, 1000, number, REPORT_NONE));
+	say(all, STRANGER, CHANNELS_MAX + 1, REPORT_NONE);
+	assert_int_equal(ask(all, CHANNELS_MAX + 1, &m), 404);
+	assert_int_equal(ask(all, 0, &m), 200);
+	assert_int_equal(ask(all, 1, &m), 404);
+	assert_int_equal(ask(all, CHANNELS_MAX, &m), 200);
+	channels_free(all);
+}
+
+UNIT_MAIN()
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(a_machine_is_as_far_as_its_slowest_follower),
+		cmocka_unit_test(the_tables_have_limits),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
