@@ -12,6 +12,7 @@ import typing
 import lab
 import oracle
 import provider
+import webserver
 from bed import DISK_BYTES, LINK_KBIT, note, until
 
 FAULTS = {}
@@ -256,3 +257,26 @@ def liars(rollout, host, rng):
 @fault("outsider", is_early=True)
 def laggards(rollout, host, rng):
     yield from _offer(rollout, host, rng, LAGGARDS)
+
+
+class Forger(webserver.Handler):
+    def do_POST(self):
+        self.rfile.read(int(self.headers.get("Content-Length", 0)))
+        self.reply(200, self.server.body)
+
+    do_GET = do_POST
+
+
+@fault("outsider", is_early=True, fits=lambda plan: plan.kind == "channel")
+def forger(rollout, host, rng):
+    """It claims to hold the next releases. Its record is forged, cut or too long, or is one that
+    the origin had. It never withdraws that."""
+    signer, number, listed = rollout.publisher.signer, len(rollout.prepared), "00" * 32
+    record = signer.record(number + 1, listed)
+    web = webserver.Server((host.ip, 0), Forger, host.space.socket()).start()
+    web.body = signer.message(rng.choice([rng.randbytes(64) + record[64:], record[:-1], record * 40,
+                                          *rollout.publisher.records[:1]]))
+    host.dht("put", *map(signer.key, range(number, number + 3)), "--port", web.server_address[1])
+    yield
+    yield
+    web.end()

@@ -1,11 +1,12 @@
 # SPDX-License-Identifier: BSD-2-Clause
-"""Judges a rollout by promises 10, 11, 13 and 14 of HACKING.md.
+"""Judges a rollout by promises 10, 11, 13, 14 and 16 of HACKING.md.
 
 It knows the names that the releases have. Any other file is dht's own, whatever it is called. Its
 only bound on time is `patience`, against hangs. planted.py has a fault for each check."""
 import contextlib
 import hashlib
 import http.client
+import os
 import re
 import signal
 
@@ -19,13 +20,15 @@ CHECKS = {
     "incomplete": "11: a fetch has succeeded, and the folder lacks a part of the release",
     "failed": "11: a fetch has failed, and no fault excuses that",
     "silent": "11: a fetch has failed without a message",
-    "hang": "11: a program does not end, though all faults are over",
+    "hang": "11, 16: a program does not get done, though all faults are over",
     "mixed": "13: an update has failed, and has changed the folder",
     "lost": "13: a file was deleted or overwritten unasked",
     "left_over": "13: a former release's file is still there after --delete",
     "litter": "13: a fetch has succeeded, and has left a partial file",
     "not_found": "14: what a live machine shares is not found",
     "unhealthy": "14: the cluster does not get healthy",
+    "not_whole": "16: a follower's link does not lead to exactly one release",
+    "backwards": "16: it leads to an older release than before, or to none",
     "crash": "a program has ended unasked, or a sanitizer has found something",
 }
 # What a user keeps in each target folder.
@@ -140,6 +143,23 @@ class Oracle:
             return False
         has_all = {sha(data) for data in after.values()} >= release.blobs.keys() - {release.hash}
         return not (has_all and (signal.SIGKILL in job.hits or "disk" in excuses))
+
+    # ---- A follower ----
+
+    def judge_link(self, link, before):
+        """Returns the number of the release that it leads to; `before` if that is not certain."""
+        def target():
+            return link.is_symlink() and os.readlink(link)
+
+        seen = target()
+        files = read_folder(link.parent / seen) if seen else {}
+        number = next((one.number for one in self.rollout.prepared if one.files == files), 0)
+        if seen != target():  # that release may have been deleted meanwhile
+            return before
+        check = "not_whole" if seen and not number else "backwards" if number < before else None
+        if check and check not in dict(self.findings):
+            self.report(check, f"{link} leads to {seen}, after release {before}")
+        return max(number, before)
 
     # ---- What dht share sends ----
 

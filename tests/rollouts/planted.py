@@ -42,6 +42,28 @@ class Planted:
             self.at_end(rollout)
 
 
+class PlantedLink(Planted):
+    """harm: is called with the follower's folder when that has its second release."""
+
+    def __init__(self, harm):
+        super().__init__(kind="channel")
+
+        class Faulty(roles.Follower):
+            def run(self):
+                self.keep = 2
+                super().run()
+                self.machine.job.end()
+                harm(self.folder)
+                self.look()
+
+        self.receiver_class = Faulty
+
+
+def _go_back(folder):
+    (folder / "current").unlink()
+    (folder / "current").symlink_to(next(folder.glob("releases/1-*")))
+
+
 def _shell(script):
     """In the place of the fetch, a script in its folder."""
     return lambda receiver, _: ["sh", "-c", f"cd {receiver.folder} && {script}"]
@@ -73,4 +95,6 @@ PLANTED = dict(
         release.files["version"][:-1])),
     not_found=Planted(at_end=lambda rollout: rollout.bed.machines[1].service.end()),
     unhealthy=Planted(at_end=lambda rollout: rollout.bed.servers[1].service.end(), servers=3),
+    not_whole=PlantedLink(lambda folder: (folder / "current/more").touch()),
+    backwards=PlantedLink(_go_back),
     crash=Planted(at_end=lambda rollout: os.kill(rollout.origin.service.pid, signal.SIGKILL)))

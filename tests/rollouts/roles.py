@@ -3,11 +3,17 @@
 
 KINDS has a pair of them for each way to roll out. Faults and the oracle need no more of a receiver
 than the class Receiver has."""
+import contextlib
 import hashlib
+import json
+import os
+import pathlib
 import re
 import shutil
+import signal
 import time
 
+import channels
 import lab
 import oracle
 import plan
@@ -75,6 +81,31 @@ class ListPublisher(FilePublisher):
         self.machine.dht("index", self.folder(number))
         listed = (self.folder(number) / "SHA256SUMS").read_bytes()
         return Release(number, {**self.files, "SHA256SUMS": listed}, "SHA256SUMS")
+
+
+class ChannelPublisher(FilePublisher):
+    files = {}
+
+    def __init__(self, rollout, rng):
+        super().__init__(rollout, rng)
+        self.signer = channels.Signer(seed=rng.randbytes(32))
+        self.key = self.signer.save(self.machine.home / "signing.key")
+        self.records = []
+
+    def prepare(self, number):
+        self.files = plan.draw_folder(self.rng, self.files, True)
+        self.write(number, self.files)
+        return Release(number, self.files, "version")
+
+    def publish(self, release):
+        """It may fail while the servers are away, and is then repeated."""
+        def complaint():
+            said = self.machine.dht("publish", self.signer.channel, self.folder(release.number),
+                                    "--signing-key", self.key)
+            return said.get("sequence") != release.number and f"dht publish says {said}"
+        self.rollout.oracle.settles("failed", complaint)
+        kept = self.machine.home / ".cache/dht/channels" / self.signer.channel
+        self.records.append(bytes.fromhex(json.loads(kept.read_text())["record"]))
 
 
 class Site(webserver.Handler):
@@ -197,6 +228,52 @@ class Fetcher(Receiver):
                 self.has = release.number
 
 
+class Family(Process):
+    """A process that is stopped and continued together with its descendants."""
+
+    def send_signal(self, sig):
+        super().send_signal(sig)
+        family = [self.pid] * (sig in (signal.SIGSTOP, signal.SIGCONT))
+        for parent in family:
+            for stat in pathlib.Path("/proc").glob("[0-9]*/stat"):
+                with contextlib.suppress(OSError):
+                    if int(stat.read_text().rpartition(")")[2].split()[1]) == parent:
+                        family.append(int(stat.parent.name))
+                        os.kill(family[-1], sig)
+
+
+class Follower(Receiver):
+    """Keeps dht follow running, as systemd would, and has the oracle judge its link."""
+
+    def __init__(self, rollout, machine, rng):
+        super().__init__(rollout, machine, rng)
+        self.keep = rng.choice([1, 2, 3])
+
+    def look(self):
+        self.has = self.rollout.oracle.judge_link(self.folder / "current", self.has)
+
+    def run(self):
+        rollout, machine, known, begun = self.rollout, self.machine, 0, now()
+        time.sleep(self.rng.random() * rollout.plan.stagger_s)
+        while not self.is_done(rollout.plan.releases):
+            job = machine.job
+            if machine.is_up and (not job or job.poll() is not None):
+                if job and not job.hits & oracle.ENDING:
+                    rollout.oracle.report("crash", f"{job.log.stem}: {job.said()[-200:]!r}")
+                    self.has_given_up = True
+                machine.job = Family(machine, "follow", [
+                    lab.DHT, "follow", rollout.publisher.signer.channel, self.folder,
+                    "--limit-rate", self.rate, "--keep", self.keep])
+            elif not machine.is_up and job:
+                job.kill()
+            time.sleep(0.2)
+            self.look()
+            if known < len(rollout.releases):
+                known, begun = len(rollout.releases), now()
+            if self.has < known and machine.job and rollout.oracle.hangs(machine.job, begun):
+                self.has_given_up = True
+
+
 # Each kind's publisher and receiver, and its weight in the draw.
 KINDS = {"file": (FilePublisher, Fetcher, 1), "url": (UrlPublisher, Fetcher, 1),
-         "list": (ListPublisher, Fetcher, 3)}
+         "list": (ListPublisher, Fetcher, 3), "channel": (ChannelPublisher, Follower, 2)}
