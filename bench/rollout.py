@@ -24,8 +24,8 @@ from collections.abc import Sequence
 import rollout_damage
 import rollout_racks
 import testbed
-from rollout_case import (CASES, LEGEND, case, fetching, has, has_folder, indexed, measure, release,
-                          running, sharing)
+from rollout_case import (CASES, LEGEND, Job, case, fetching, has, has_folder, indexed, measure,
+                          release, running, sharing)
 from testbed import Bed, Machine
 
 HERE = pathlib.Path(__file__).resolve().parent
@@ -33,7 +33,8 @@ TABLE = ("curl:4 torrent:4 dht:4 curl:16 torrent:16 dht:16 curl:32 torrent:32 dh
          "dht_key:32 url:16 "
          "staggered:8 holders:16 cut_off:16 slow_uplink:16 slow_downlink:16 url_dies:16 "
          "slow_provider:8 containerd_plain:8 containerd:8 small_files small_files_key "
-         "model_folder model_to_many:16 small_to_many:8 slow_and_shards:8 limited:8").split()
+         "model_folder model_to_many:16 small_to_many:8 slow_and_shards:8 limited:8 "
+         "channel:16").split()
 TABLE += rollout_damage.TABLE + rollout_racks.TABLE
 SYSTEM_PYTHON = "/usr/bin/python3"  # Debian's libtorrent is for that one
 FAULT_AT = 0.4  # of the file
@@ -331,6 +332,40 @@ def slow_and_shards(bed: Bed, count: int) -> None:
     slow.slow_down(8)
     measure("16 shards, the others beside a slow uplink", origin, rest, fetch, has_folder,
             gap=0.01, fault=lambda: slow)
+
+
+@case
+def channel(bed: Bed, count: int) -> None:
+    """From the start of dht publish --wait to its end. The second release has no file of the first.
+    """
+    origin, *rest = bed.machines(count + 1)
+    testbed.share([origin, *rest])
+    source = origin.files / "next"
+    source.mkdir()
+
+    def publishing(*options: object) -> Job:
+        return running("dht", "publish", "model", *options, "--wait", "5m", "--expect", count)
+
+    def write(size: int) -> Job:
+        data = os.urandom(size)
+        (source / "release").write_bytes(data)
+        name = hashlib.sha256(data).hexdigest()
+        return lambda _: all(testbed.hash_of(one.files / "model/current/release") == name
+                             for one in rest)
+
+    has_first = write(bed.size // 8)
+    said = origin.start("dht", "publish", "model", source, stdout=subprocess.PIPE).communicate()[0]
+    for machine in rest:
+        machine.start("dht", "follow", said.decode().strip(), "files/model")
+    if not publishing(source)(origin):
+        raise SystemExit(origin.log.read_text())
+    measure("dht publish --wait", origin, [origin], publishing(source),
+            write(bed.size), count=count)
+    received = sum(machine.bytes_sent() for machine in rest)
+    measure("dht publish --rollback --wait", origin, [origin], publishing("--rollback"), has_first,
+            count=count)
+    if sum(machine.bytes_sent() for machine in rest) - received > bed.size // 8:
+        raise SystemExit("the rollback has moved a file")
 
 
 # ---- The table ----

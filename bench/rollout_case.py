@@ -39,10 +39,10 @@ def processor_ticks() -> tuple[int, int]:
 
 
 def measure(title: str, origin: Machine, machines: Sequence[Machine], job: Job, is_right: Job, *,
-            size: int = 0, gap: float = 0, at_once: bool = True,
+            size: int = 0, gap: float = 0, at_once: bool = True, count: int = 0,
             fault: Callable[[], Machine] | None = None) -> None:
     """Prints a row. gap: seconds between the starts. fault: returns a machine that does not count.
-    """
+    count: the machines that the job is about, if it runs on fewer."""
     size = size or origin.bed.size
     title += ", key" * bool(origin.bed.key)
 
@@ -70,9 +70,9 @@ def measure(title: str, origin: Machine, machines: Sequence[Machine], job: Job, 
             raise SystemExit(f"{title}: {machine.name} failed: {machine.log.read_text()[-999:]}")
     times = [seconds / origin.bed.limit(size) for seconds, _ in results.values()]
     crossed = [(rack.bytes_received() - before) / size for rack, before in zip(racks, entered)]
-    print(f"{title:46} {len(machines):8} {max(times):6.2f} {statistics.median(times):6.2f} "
-          f"{sent / size:6.2f} {f'{max(crossed):.2f}' if racks else '':>6} "
-          f"{1 - idle / every:5.0%}", flush=True)
+    print(f"{title:46} {count or len(machines):8} {max(times):6.2f} "
+          f"{statistics.median(times):6.2f} {sent / size:6.2f} "
+          f"{f'{max(crossed):.2f}' if racks else '':>6} {1 - idle / every:5.0%}", flush=True)
 
 
 def running(*command: object) -> Job:
