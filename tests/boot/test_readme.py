@@ -15,7 +15,7 @@ import terminal
 import test_boot
 import wire
 
-FOLDER = "/srv/models/llama"
+FOLDER, CURRENT = "/srv/models/next", "/srv/models/llama/current"
 FILES = {"weights": bytes(range(256)) * 20000, "config.json": b"{}\n", "tokens/words": b"a b c\n"}
 SUM = hashlib.sha256(FILES["weights"]).hexdigest()
 
@@ -46,8 +46,8 @@ class Readme(unittest.TestCase):
                     if ("README.md", block.section) not in manual.OTHER_TESTS]
 
     def take(self, part):
-        """README's one command with this part."""
-        command, = (command for command in self.left if part in command.text)
+        """README's first command with this part that was not taken yet."""
+        command = next(command for command in self.left if part in command.text)
         self.left.remove(command)
         return command
 
@@ -88,30 +88,30 @@ class Readme(unittest.TestCase):
     def test_3_rollout(self):
         for name, data in FILES.items():
             self.first.machine.put(data, f"{FOLDER}/{name}")
-        index, fetch = self.take("dht index").text, self.take("dht fetch").text
+        printed = self.type(self.first, self.take("dht publish").text)
+        channel, = set(re.findall(r"llama@\w+", printed))
+        follow = self.take("dht follow").text.replace("CHANNEL", channel)
+        publish, progress = self.take("dht publish").text, self.take("dht progress").text
+        days.at_once(lambda host: self.type(host, follow), self.hosts[1:])
 
-        def roll_out(files, more=""):
-            digest, = set(re.findall(r"\b[0-9a-f]{64}\b", self.type(self.first, index)))
-            days.at_once(lambda host: self.type(host, fetch.replace("HASH", digest) + more),
-                         self.hosts[1:])
-            for host in self.hosts:
-                top = host.machine.path(FOLDER)
+        def all_have(files, command):
+            self.assertIn("3 machines: 3 complete", self.type(self.first, command))
+            for host in self.hosts[1:]:
+                top = host.machine.path(CURRENT)
                 self.assertEqual({str(path.relative_to(top)): path.read_bytes()
-                                  for path in top.rglob("*")
-                                  if path.is_file() and path.name != "SHA256SUMS"}, files)
-            return digest
+                                  for path in top.rglob("*") if path.is_file()}, files)
 
-        roll_out(FILES)
+        all_have(FILES, publish)
         self.first.machine.put(b"[]\n", f"{FOLDER}/config.json")
         self.first.type("rm", "-r", f"{FOLDER}/tokens")
         self.first.type("chmod", "600", f"{FOLDER}/config.json")
         self.assertIn(f"may not read {FOLDER}/config.json",
                       self.first.type("dht", "index", FOLDER).stderr)
         self.first.type("chmod", "a+rX", f"{FOLDER}/config.json")
-        digest = roll_out({"weights": FILES["weights"], "config.json": b"[]\n"}, " --delete")
-        progress = self.take("dht progress").text.replace("HASH", digest)
-        lab.wait_for(lambda: "4 machines: 4 complete" in self.type(self.member, progress, False),
-                     "all machines to be complete")
+        all_have({"weights": FILES["weights"], "config.json": b"[]\n"}, publish)
+        all_have(FILES, self.take("--rollback").text)
+        self.assertIn("3 machines: 3 complete",
+                      self.type(self.member, progress.replace("CHANNEL", channel), False))
 
     def test_4_it_is_encrypted(self):
         """Plain HTTP gets the file from a machine's own service, and not from another's."""
