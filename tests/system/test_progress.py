@@ -6,12 +6,14 @@ import os
 import pty
 import pwd
 import re
+import select
 import shutil
 import subprocess
 import unittest
 
 import lab
 import network
+import raw
 import seeded
 from machines import NEAR, Machine, MachinesTest
 
@@ -243,22 +245,36 @@ class Progress(ProgressTest):
 
 
 class PassesNothingOn(ProgressTest):
+    def told(self, process, name=None):
+        """Lets another machine seem to fetch too, until the fetch has a message. Ends it then."""
+        key = hashlib.sha256(b"dht progress served " + bytes.fromhex(name or self.hash)).digest()
+        client, other = self.client(), lab.address()
+        lab.wait_for(lambda: client.ask(raw.announce(raw.txid(), [key], other, 8480, ttl=3600))
+                     and select.select([process.stderr], [], [], 0)[0], "it says something")
+        process.kill()
+        process.wait()
+        return process.stderr.read()
+
     def test_a_folder_that_is_not_shared(self):
         Machine(self, files={"file": self.data})
-        machine = Machine(self)
-        machine.fetch()
-        self.assertEqual(machine.finish(), "")
-        machine.file.unlink()
-        machine.fetch(to=self.folder / "got")
-        self.assertRegex(machine.finish(self.folder / "got"),
-                         f"^dht: this machine passes nothing on: {self.folder} is not shared.*$")
+        machine, later = Machine(self), Machine(self)
+        machine.fetch("--limit-rate", "1M", to=self.folder / "alone")
+        self.assertEqual(machine.finish(self.folder / "alone"), "")
+        machine.fetch("--limit-rate", "4K", to=self.folder / "got")
+        lab.wait_for(lambda: '"fetching"' in self.progress().stdout, "it has begun alone")
+        later.fetch("--limit-rate", "4K")
+        self.assertRegex(machine.process.stderr.readline(),
+                         f"^dht: this machine passes nothing on: {self.folder} is not shared")
 
     def test_a_list_of_small_files(self):
-        files = {str(i): seeded.data(300000) for i in range(5)}
+        files = {str(i): seeded.data(3000) for i in range(400)}
         Machine(self, files=files)
-        (self.folder / "list").write_text("".join(
-            f"{hashlib.sha256(data).hexdigest()}  {name}\n" for name, data in files.items()))
-        notes = self.ends(self.fetch("--list", self.folder / "list", "-o", self.folder / "got"))
+        text = "# dht index 1\n" + "".join(f"{hashlib.sha256(data).hexdigest()}  {name}\n"
+                                           for name, data in sorted(files.items()))
+        (self.folder / "list").write_text(text)
+        process = self.fetch("--list", self.folder / "list", "-o", self.folder / "got",
+                             "--limit-rate", "8K")
+        notes = self.told(process, hashlib.sha256(text.encode()).hexdigest())
         self.assertEqual(notes.count(f"passes nothing on: {self.folder}/got is not shared"), 1)
 
     @unittest.skipUnless(os.geteuid() == 0, "it needs root")
@@ -272,17 +288,14 @@ class PassesNothingOn(ProgressTest):
             self.skipTest("nobody cannot run what was built")
         os.chown(machine.folder, nobody.pw_uid, -1)  # or root's fetch takes it for an impostor
         machine.fetch("--limit-rate", "16K", umask=0o027)
-        self.assertIn("passes nothing on: the umask is 027", machine.process.stderr.readline())
-        self.assertIn("the umask is 027", self.row(machine.ip, state="fetching")["reason"])
-        machine.process.kill()
-        machine.process.wait()
-        machine.fetch(umask=0o022)
-        self.assertIn("its mode is 640", machine.finish())
-        machine.file.unlink()
+        lab.wait_for(lambda: "the umask is 027" in self.progress().stdout, "dht progress has it")
+        self.assertIn("passes nothing on: the umask is 027", self.told(machine.process))
+        machine.fetch("--limit-rate", "16K", umask=0o022)
+        self.assertIn("its mode is 640", self.told(machine.process))
         closed = machine.folder / "closed"
         closed.mkdir(0o700)
-        machine.fetch(to=closed / "file", umask=0o022)
-        self.assertIn(f"may not enter {closed}", machine.finish(closed / "file"))
+        machine.fetch("--limit-rate", "16K", to=closed / "file", umask=0o022)
+        self.assertIn(f"may not enter {closed}", self.told(machine.process))
 
     def test_a_closed_port(self):
         wire = network.Wire()

@@ -22,7 +22,9 @@
 void fetch_observe(struct fetch *f, const struct transfer *t, const char *file)
 {
 	/* A list is closed to dht share on purpose, until it is known not to be private. */
-	if (!f->wants && passing_step(&f->passing, &f->download, file)) {
+	if (!f->wants)
+		passing_step(&f->passing, &f->download, file);
+	if (passing_is_news(&f->passing, &f->download, t, file)) {
 		f->progress(f->arg, NULL);
 		console_note(
 			&f->session->console, "this machine passes nothing on: %s", f->passing.why);

@@ -512,6 +512,7 @@ int list_fetch(struct session *s, const struct list_conf *conf)
 		.arg = r,
 		.rate = conf->rate,
 		.verifies = conf->verifies};
+	r->fetch.passing.list = r->own_sha256;
 	r->await = (struct fetch_wait){.fetch = &r->fetch, .left_ms = conf->wait_ms};
 	r->target = r->temp = DEST_FOLDER_CLOSED;
 	r->own_fd = r->reuse.share = r->reuse.claim = -1;

@@ -4,7 +4,6 @@
 #include <poll.h>
 #include <unistd.h>
 
-#include "sys/local_user.h"
 #include "tools/dht/sharer.h"
 
 #define ANSWER_MS 1000
@@ -22,7 +21,6 @@ struct local_service local_service_find(const char *path)
 	}
 	if (fd < 0)
 		return s;
-	s.uid = local_user_of(fd);
 	if (send(fd, &nameless, sizeof(nameless), MSG_NOSIGNAL) == sizeof(nameless) &&
 		poll(&(struct pollfd){.fd = fd, .events = POLLIN}, 1, ANSWER_MS) == 1 &&
 		recv(fd, &addresses, sizeof(addresses), 0) > 0 && addresses.count > 0)

@@ -8,7 +8,6 @@
 
 struct local_service {
 	struct folders_top top; /* the shared folder that has the path; zeros: there is none */
-	uid_t uid;              /* the service's user */
 	struct addr at;         /* where other machines reach it; port 0: not known */
 };
 

@@ -5,9 +5,15 @@
 #include <libgen.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
+#include "folder/hidden.h"
 #include "share/fetch/local_service.h"
+#include "share/line/report.h"
+#include "sys/clock.h"
+#include "tools/dht/sharer.h"
 
 #define ASK_MS (2 * LINE_REACH_MS)
 
@@ -26,37 +32,24 @@ static unsigned own_umask(void)
 	return mask;
 }
 
-/* Cuts the path down to its last folder or file that is closed to other users, below the shared
- * folder. Returns its mode, or 0 if there is none. */
-static mode_t find_closed(const struct local_service *s, char *path)
-{
-	struct stat st;
-
-	for (char *slash; s->uid != 0 && (slash = strrchr(path, '/')); *slash = '\0') {
-		if (stat(path, &st) != 0 ||
-			(st.st_dev == s->top.device && st.st_ino == s->top.inode))
-			break;
-		if (st.st_uid != s->uid &&
-			!(st.st_mode & (S_ISDIR(st.st_mode) ? S_IXOTH : S_IROTH)))
-			return st.st_mode;
-	}
-	return 0;
-}
-
 /* Explains why dht share has not taken the file. */
 static void explain_refusal(struct passing *p, const char *file)
 {
-	const struct local_service s = local_service_find(file);
+	struct folders_top top;
 	char path[PATH_MAX];
-
-	if (!realpath(file, path))
-		snprintf(path, sizeof(path), "%s", file);
-	mode_t mode = s.top.inode != 0 ? find_closed(&s, path) : 0;
+	int fd = sharer_find(file, &top);
+	const struct sharer_user user = sharer_user_of(fd);
+	mode_t mode = fd >= 0 ? sharer_find_closed(&user, &top, file, path) : 0;
 	unsigned mask = own_umask();
-	if (s.top.inode == 0)
+
+	if (fd >= 0)
+		close(fd);
+	else if (!realpath(file, path))
+		snprintf(path, sizeof(path), "%s", file);
+	if (fd < 0)
 		snprintf(p->why, sizeof(p->why),
 			"%.300s is not shared: no dht share here offers it to other machines",
-			dirname(path));
+			dirname(hidden_is_own(path) ? dirname(path) : path));
 	else if (mode == 0)
 		snprintf(p->why, sizeof(p->why), "%s",
 			"dht share has not taken the file: another fetch may be downloading it "
@@ -109,7 +102,7 @@ static void read_answer(struct passing *p)
 	line_client_fini(&p->call);
 }
 
-bool passing_step(struct passing *p, const struct download *d, const char *file)
+void passing_step(struct passing *p, const struct download *d, const char *file)
 {
 	const struct membership *m = &d->line;
 	/* Machines that fetch a small file from a URL form a line too, but little depends on it. */
@@ -118,14 +111,68 @@ bool passing_step(struct passing *p, const struct download *d, const char *file)
 	                       : m->is_placed && !m->head_loads;
 
 	if (p->why[0])
-		return false;
+		return;
 	if (matters && (m->addresses.count == 0 || m->is_withheld))
 		explain_refusal(p, file);
 	else if (m->addresses.count > 0 && m->is_placed && !p->has_asked)
 		ask_head(p, d);
 	else if (line_client_advance(&p->call, 0))
 		read_answer(p);
-	return p->why[0] != '\0';
+}
+
+/* ---- Whether another machine is there ---- */
+
+/* A fetch with a dht share announces that, for an hour. So only a new record counts. */
+static void on_served(void *arg, int error, const struct dht_answer *answer)
+{
+	struct passing *p = arg;
+	uint64_t age_max_s = (clock_ms() - p->begun_ms) / 1000 + 1;
+
+	for (size_t i = 0; error == 0 && i < answer->provider_count; i++) {
+		const struct dht_provider *one = &answer->providers[i];
+		if (one->ttl_s + age_max_s >= REPORT_TTL_S &&
+			(one->port != p->service.port || memcmp(one->ip, p->service.ip.b, 16) != 0))
+			p->has_company = true;
+	}
+}
+
+/* Any other fetch announces its state. Without a dht share, one of these records is our own. */
+static void on_unserved(void *arg, int error, const struct dht_answer *answer)
+{
+	struct passing *p = arg;
+	const uint8_t *first = NULL;
+	struct report report;
+
+	for (size_t i = 0; error == 0 && i < answer->provider_count; i++) {
+		const struct dht_provider *one = &answer->providers[i];
+		if (!report_from_port(one->port, &report) || !report_is_running(&report))
+			continue;
+		first = first ? first : one->ip;
+		if (p->service.port != 0 || memcmp(first, one->ip, 16) != 0)
+			p->has_company = true;
+	}
+}
+
+bool passing_is_news(
+	struct passing *p, const struct download *d, const struct transfer *t, const char *file)
+{
+	if (!p->why[0] || p->was_told)
+		return false;
+	if (p->begun_ms == 0) {
+		p->begun_ms = clock_ms();
+		p->service = local_service_find(file).at;
+	}
+	if (d->lookup && clock_ms() >= p->looked_ms + REPORT_MS) {
+		const uint8_t *subject = p->list ? p->list : d->verify.sha256;
+		const struct dht_hash served = report_key(subject, REPORT_SERVED),
+				      unserved = report_key(subject, REPORT_UNSERVED);
+		p->looked_ms = clock_ms();
+		lookup_list(d->lookup, &served, on_served, p);
+		lookup_list(d->lookup, &unserved, on_unserved, p);
+	}
+	bool is_behind_another = t && t->accepted && d->line.status.role == LINE_MEMBER &&
+	                         d->line.is_placed;
+	return p->was_told = p->has_company || is_behind_another;
 }
 
 void passing_fini(struct passing *p)

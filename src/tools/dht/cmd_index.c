@@ -458,24 +458,6 @@ static int save(struct index *x, struct dht_hash *hash)
 
 /* ---- Whether other machines can fetch it ---- */
 
-/* Looks at the path, and at the folders between it and the shared one. Returns true if dht share
- * may not read one of them, whose path is then in `out`. */
-static bool find_closed_above(const struct sharer_user *user, const struct folders_top *top,
-	const char *path, char out[static PATH_MAX])
-{
-	struct stat st;
-
-	if (!realpath(path, out))
-		return false;
-	for (char *slash; (slash = strrchr(out, '/')); *slash = '\0') {
-		if (stat(out, &st) != 0 || (st.st_dev == top->device && st.st_ino == top->inode))
-			break;
-		if (sharer_is_shut_out(user, out))
-			return true;
-	}
-	return false;
-}
-
 static void warn_closed(const struct index *x, const char *path, size_t count)
 {
 	char more[40] = "";
@@ -504,7 +486,7 @@ static bool check_shared(const struct index *x, const char *path, struct sharer_
 	}
 	*user = sharer_user_of(fd);
 	close(fd);
-	if (!find_closed_above(user, &top, path, closed))
+	if (sharer_find_closed(user, &top, path, closed) == 0)
 		return true;
 	warn_closed(x, closed, 1);
 	return false;

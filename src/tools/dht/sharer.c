@@ -97,3 +97,19 @@ bool sharer_is_shut_out(const struct sharer_user *u, const char *path)
 	mode_t needs = S_ISDIR(st.st_mode) ? S_IROTH | S_IXOTH : S_IROTH;
 	return (has & needs) != needs && getxattr(path, "system.posix_acl_access", NULL, 0) < 0;
 }
+
+mode_t sharer_find_closed(const struct sharer_user *u, const struct folders_top *top,
+	const char *path, char out[static PATH_MAX])
+{
+	struct stat st;
+
+	if (!realpath(path, out))
+		return 0;
+	for (char *slash; (slash = strrchr(out, '/')); *slash = '\0') {
+		if (stat(out, &st) != 0 || (st.st_dev == top->device && st.st_ino == top->inode))
+			break;
+		if (sharer_is_shut_out(u, out))
+			return st.st_mode;
+	}
+	return 0;
+}

@@ -9,6 +9,7 @@
 #ifndef DHT_TOOLS_DHT_SHARER_H
 #define DHT_TOOLS_DHT_SHARER_H
 
+#include <limits.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/un.h>
@@ -43,5 +44,10 @@ struct sharer_user sharer_user_of(int fd);
 /* Whether the mode of a file or folder keeps that user from reading it. One that has an ACL is
  * taken to be open. */
 bool sharer_is_shut_out(const struct sharer_user *u, const char *path);
+
+/* Looks at the path, and at the folders between it and the shared one. Returns the mode of the
+ * first that the user may not read, and writes its path; or returns 0. */
+mode_t sharer_find_closed(const struct sharer_user *u, const struct folders_top *top,
+	const char *path, char out[static PATH_MAX]);
 
 #endif
