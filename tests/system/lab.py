@@ -402,12 +402,12 @@ def dhtctl(*arguments, **more):
     return _run(DHTCTL, arguments, **more)
 
 
-def start_dht(*arguments, program=DHT, **more):
+def start_dht(*arguments, program=DHT, env=None, **more):
     """Starts the client program. The caller ends it with kill() and communicate()."""
     return subprocess.Popen([str(program), *map(str, arguments)], text=True,
                             stdin=subprocess.DEVNULL,
                             stdout=subprocess.PIPE, stderr=subprocess.PIPE,
-                            env=clean_environment(), preexec_fn=_die_with_parent, **more)
+                            env=clean_environment(**env or {}), preexec_fn=_die_with_parent, **more)
 
 
 def start_dhtctl(*arguments):

@@ -58,6 +58,8 @@ scenario_tests = \
 	tests/system/test_forget.py \
 	tests/system/test_health.py \
 	tests/system/test_updates.py \
+	tests/system/test_update_safety.py \
+	tests/system/test_update_disks.py \
 	tests/system/test_join_key.py \
 	tests/system/test_local_users.py \
 	tests/system/test_crash.py \

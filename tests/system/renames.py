@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-2-Clause
-"""Stops a program at one of its renames, or makes that fail, with faulty.c."""
+"""Stops a program at one of its renames or other calls, or makes that fail, with faulty.c."""
 import contextlib
 import ctypes
 import mmap
@@ -12,14 +12,14 @@ import lab
 
 
 @contextlib.contextmanager
-def hitting(folder, number, error=0):
+def hitting(folder, number, error=0, kind=faulty.RENAME):
     """Yields the variables for a program, and the rule, whose `hits` is set once it has come to
-    this rename in the folder. The rename fails with `error`, or else hangs."""
+    this call in the folder. The call fails with `error`, or else hangs."""
     if not faulty.LIBRARY.exists():
         raise unittest.SkipTest("no faulty.so: make check builds it")
     with tempfile.NamedTemporaryFile() as file:
         file.truncate(ctypes.sizeof(faulty.Control))
-        rule = faulty.Control.from_buffer(mmap.mmap(file.fileno(), 0)).rules[faulty.RENAME]
+        rule = faulty.Control.from_buffer(mmap.mmap(file.fileno(), 0)).rules[kind]
         rule.first, rule.count, rule.error = number, 1, error
         rule.delay_ms = 0 if error else faulty.HANGS
         yield {"LD_PRELOAD": str(faulty.LIBRARY), "ASAN_OPTIONS": "verify_asan_link_order=0",

@@ -20,9 +20,9 @@ from test_releases import LARGE, NEAR, contents, fill, sha
 from test_updates import MB, NOBODY, UpdateTest
 
 
-def bytes_read(*arguments):
+def bytes_read(*arguments, env=None):
     """Runs dht, and returns how many MB it has read."""
-    with subprocess.Popen([lab.DHT, *map(str, arguments)], env=lab.clean_environment(),
+    with subprocess.Popen([lab.DHT, *map(str, arguments)], env=env or lab.clean_environment(),
                           stdout=subprocess.DEVNULL, stderr=subprocess.PIPE) as process:
         errors = process.stderr.read()
         os.waitid(os.P_PID, process.pid, os.WEXITED | os.WNOWAIT)

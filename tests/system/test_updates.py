@@ -3,6 +3,7 @@
 
 DHT_RELEASED: a folder with the programs of an earlier version, for lists between the two.
 """
+import contextlib
 import errno
 import itertools
 import json
@@ -11,6 +12,7 @@ import shutil
 import signal
 import subprocess
 
+import faulty
 import lab
 import mounts
 import provider
@@ -90,6 +92,28 @@ class UpdateTest(ReleaseTest):
 
     def is_release(self, name):
         self.assertEqual(contents(self.target), contents(self.releases[name]))
+
+    @contextlib.contextmanager
+    def stopped_at(self, kind, number, *arguments, error=0):
+        """Runs a fetch up to this call in the target. Yields the process, and whether it has come
+        that far. It goes on after the context, and the call then fails with `error`, if any."""
+        with renames.hitting(self.target, number, error, kind) as (variables, rule):
+            process = lab.start_dht(*self.words(*arguments), env=variables)
+            try:
+                lab.wait_for(lambda: rule.hits or process.poll() is not None, f"call {number}")
+                yield process, rule.hits > 0
+                rule.first = 0
+                process.said = process.communicate(timeout=lab.PATIENCE)[1]
+            finally:
+                process.kill()
+
+    def each_step(self, visit):
+        """Calls visit(kind, number) for each call of a fetch, until it returns False for a kind."""
+        for kind in faulty.OPEN, faulty.WRITE, faulty.FSYNC, faulty.RENAME, faulty.UNLINK:
+            number = 1
+            while visit(kind, number):
+                number += 1 if kind != faulty.WRITE or number < 8 else number
+            self.assertGreater(number, 2, faulty.NAMES[kind])
 
     def needs_attributes(self):
         try:

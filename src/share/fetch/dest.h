@@ -173,6 +173,9 @@ int dest_folder_create(struct dest_folder *d, const char *path, const struct des
 /* Renames a file or link, and makes the folders that `to` needs. */
 int dest_folder_rename(struct dest_folder *d, const char *from, const char *to);
 
+/* Gives a file or link a second name. */
+int dest_folder_link(struct dest_folder *d, const char *from, const char *to);
+
 /* Removes a file, a link or an empty folder. */
 int dest_folder_remove(struct dest_folder *d, const char *path);
 

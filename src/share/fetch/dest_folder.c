@@ -272,7 +272,7 @@ int dest_folder_create(struct dest_folder *d, const char *path, const struct des
 	return fd;
 }
 
-int dest_folder_rename(struct dest_folder *d, const char *from, const char *to)
+static int give_name(struct dest_folder *d, const char *from, const char *to, bool keeps_old)
 {
 	const char *old_name, *new_name;
 	int source = dest_folder_parent(d, from, false, &old_name);
@@ -280,9 +280,22 @@ int dest_folder_rename(struct dest_folder *d, const char *from, const char *to)
 	if (source < 0 || (source = fcntl(source, F_DUPFD_CLOEXEC, 0)) < 0)
 		return errno;
 	int folder = dest_folder_parent(d, to, true, &new_name);
-	int error = folder >= 0 && renameat(source, old_name, folder, new_name) == 0 ? 0 : errno;
+	int error = folder >= 0 && (keeps_old ? linkat(source, old_name, folder, new_name, 0)
+					      : renameat(source, old_name, folder, new_name)) == 0
+	                    ? 0
+	                    : errno;
 	close(source);
 	return error;
+}
+
+int dest_folder_rename(struct dest_folder *d, const char *from, const char *to)
+{
+	return give_name(d, from, to, false);
+}
+
+int dest_folder_link(struct dest_folder *d, const char *from, const char *to)
+{
+	return give_name(d, from, to, true);
 }
 
 int dest_folder_remove(struct dest_folder *d, const char *path)

@@ -344,7 +344,7 @@ static bool is_spent(const struct release *r, const struct sums_entry *e)
 	line_release_key(r->own_sha256, key);
 	return list_find_hash(r, e->sha256) || memcmp(e->sha256, r->own_sha256, 32) == 0 ||
 	       memcmp(e->sha256, key, 32) == 0 || strstr(name, ".list.") ||
-	       strcmp(name, HIDDEN_TEMP) == 0;
+	       memcmp(e->sha256, (uint8_t[32]){0}, 32) == 0; /* a temporary name, or a backup */
 }
 
 void list_delete_partial(struct release *r, bool spent)

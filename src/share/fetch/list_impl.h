@@ -39,6 +39,7 @@ struct item {
 	enum item_change change;
 	enum item_state state;
 	bool is_changed; /* this fetch has made the change */
+	bool has_backup; /* what it replaces has a second name in the stage */
 	bool was_read;   /* the plan has hashed the file that has its name */
 	bool may_come;   /* --wait may still bring it */
 	uint8_t losses;  /* how often others have changed it during this fetch */
@@ -301,7 +302,8 @@ bool list_copy(struct release *r, struct item *it, int source);
 /* Makes the folders ready for files that get their names as they arrive. */
 void list_make_way(struct release *r);
 
-/* Makes all changes that can be made, in an order that keeps the old release usable longest. */
+/* Makes all changes that can be made, in an order that keeps the old release usable longest.
+ * If one fails in an update, the others are taken back where that is possible. */
 void list_commit(struct release *r);
 
 /* Puts the large files that have arrived into the hash cache. */

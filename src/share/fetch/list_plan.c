@@ -408,6 +408,11 @@ int list_plan(struct release *r)
 		}
 	}
 	list_check_case(r);
+	/* The mark may be from a crash, or have come with a copy of the folder. */
+	for (struct list_disk *d = r->disks; d < r->disks + r->disk_count; d++)
+		if (d->modes == MODES_UNTRIED &&
+			faccessat(d->folder, HIDDEN_NO_MODES, F_OK, 0) == 0)
+			d->modes = keeps_modes(r, d->folder) ? MODES_KEPT : MODES_FIXED;
 	for (struct item *it = r->items; it < r->items + r->count; it++)
 		if (list_is_wanted(it))
 			list_resume(r, it);

@@ -104,6 +104,9 @@ static void survey_partial(
 	bool is_needed = first != NULL;
 	char name[LIST_PATH_MAX];
 
+	/* A backup from a crash would hold on to space that this fetch may need. */
+	if (!r->conf->is_dry && memcmp(part->sha256, (uint8_t[32]){0}, 32) == 0)
+		(void)dest_folder_remove(&r->target, path);
 	for (const struct item *it = first; it; it = it->twin)
 		is_needed = is_needed && list_is_wanted(it);
 	if (!is_needed || r->conf->is_dry || !list_adopt(r, first, path, name))

@@ -121,6 +121,10 @@ static struct demand demand_of(struct release *r, uint8_t disk, uint64_t block, 
 	struct demand d = {0};
 	uint64_t freed = 0;
 
+	/* What an earlier fetch has staged gets its name first. */
+	for (const struct item *it = r->items; frees && it < r->items + r->count; it++)
+		if (it->disk == disk && it->state == ITEM_STAGED && it->old_size > 0)
+			freed += list_freed_by(r, it->entry->name);
 	for (size_t i = 0; i < 2 * r->count; i++) {
 		struct item *it = &r->items[i % r->count];
 		bool is_large = it->batched == SMALL_LARGE;

@@ -11,14 +11,15 @@
 
 static const mode_t denied_by[] = {[SUMS_GROUP] = S_IRWXO, [SUMS_OWNER] = S_IRWXG | S_IRWXO};
 
-static void path_in_stage(const struct item *it, const char *word, char out[static LIST_PATH_MAX])
+static void path_in_stage(const struct item *it, const uint8_t sha256[static 32], const char *word,
+	char out[static LIST_PATH_MAX])
 {
 	static const char *const stages[] = {[SUMS_PUBLIC] = HIDDEN_STAGE,
 		[SUMS_GROUP] = HIDDEN_STAGE_GROUP,
 		[SUMS_OWNER] = HIDDEN_STAGE_OWNER};
 	char hex[65];
 
-	hex_encode(it->entry->sha256, sizeof(it->entry->sha256), hex);
+	hex_encode(sha256, 32, hex);
 	snprintf(out, LIST_PATH_MAX, "%.*s%s/%s%s.part", (int)it->stage_len, it->entry->name,
 		stages[it->hidden], hex, word);
 }
@@ -29,12 +30,22 @@ void list_staged_path(const struct item *it, char out[static LIST_PATH_MAX])
 
 	if (it->ordinal > 0)
 		snprintf(word, sizeof(word), ".new%u", it->ordinal);
-	path_in_stage(it, word, out);
+	path_in_stage(it, it->entry->sha256, word, out);
 }
 
 void list_partial_path(const struct item *it, char out[static LIST_PATH_MAX])
 {
-	path_in_stage(it, "", out);
+	path_in_stage(it, it->entry->sha256, "", out);
+}
+
+/* It is named like a partial file, so that dht share ignores it, and a later fetch removes it. */
+static void backup_path(
+	const struct release *r, const struct item *it, char out[static LIST_PATH_MAX])
+{
+	char word[24];
+
+	snprintf(word, sizeof(word), ".%zu", (size_t)(it - r->items));
+	path_in_stage(it, (uint8_t[32]){0}, word, out);
 }
 
 const char *list_path(const struct item *it, char buffer[static LIST_PATH_MAX])
@@ -143,7 +154,8 @@ static int move_by_copy(struct release *r, struct item *it, const char *staged)
 	return error;
 }
 
-static int set_mode(struct release *r, const struct item *it)
+/* is_undone: back to the mode that it had. */
+static int set_mode(struct release *r, const struct item *it, bool is_undone)
 {
 	const char *name = it->entry->name;
 	struct stat st;
@@ -159,8 +171,8 @@ static int set_mode(struct release *r, const struct item *it)
 		(st.st_nlink > 1 || !stamp_same_contents(&it->seen, &now)))
 		error = ESTALE;
 	mode_t special = S_ISDIR(st.st_mode) ? st.st_mode & 07000 : 0;
-	if (error == 0 && !list_has_mode(r, it, &st) &&
-		fchmod(fd, list_mode(r, it, st.st_mode) | special) != 0)
+	mode_t mode = is_undone ? it->old_mode & ALLPERMS : list_mode(r, it, st.st_mode) | special;
+	if (error == 0 && (is_undone || !list_has_mode(r, it, &st)) && fchmod(fd, mode) != 0)
 		error = errno;
 	close(fd);
 	/* The folder may be another user's. That is an error only for what must be private. */
@@ -201,7 +213,7 @@ static int place_folder(struct release *r, const struct item *it)
 
 	if (folder >= 0 && mkdirat(folder, name, 0777 & ~denied_by[it->entry->access]) == 0)
 		return 0;
-	return folder >= 0 && errno == EEXIST ? set_mode(r, it) : errno;
+	return folder >= 0 && errno == EEXIST ? set_mode(r, it, false) : errno;
 }
 
 /* Makes the item's change. Returns whether it has worked. */
@@ -210,7 +222,7 @@ static bool place(struct release *r, struct item *it)
 	int error = clear_way(r, it);
 
 	if (error == 0)
-		error = it->change == ITEM_MODE          ? set_mode(r, it)
+		error = it->change == ITEM_MODE          ? set_mode(r, it, false)
 		        : it->entry->kind == SUMS_FOLDER ? place_folder(r, it)
 		        : it->entry->kind == SUMS_LINK   ? place_link(r, it)
 		                                         : place_file(r, it);
@@ -238,14 +250,11 @@ enum step {
 	STEP_NONE,
 };
 
-static enum step step_of(const struct item *it)
+static enum step turn_of(const struct item *it)
 {
 	const struct sums_entry *e = it->entry;
 	unsigned order = e->kind == SUMS_LINK ? 2 : it->batched == SMALL_LARGE ? 0 : 1;
 
-	if (it->change == ITEM_SAME || it->is_changed || it->code ||
-		(sums_is_file(e) && it->state == ITEM_MISSING))
-		return STEP_NONE;
 	if (it->change == ITEM_KIND)
 		return STEP_KINDS;
 	if (e->kind == SUMS_FOLDER && (it->change == ITEM_NEW || e->access != SUMS_PUBLIC))
@@ -255,13 +264,94 @@ static enum step step_of(const struct item *it)
 	return (it->change == ITEM_NEW ? STEP_NEW_LARGE : STEP_LARGE) + order;
 }
 
+/* Returns STEP_NONE if there is nothing to do for the item, or nothing that can be done. */
+static enum step step_of(const struct item *it)
+{
+	bool is_missing = sums_is_file(it->entry) && it->state == ITEM_MISSING;
+
+	return it->change == ITEM_SAME || it->is_changed || it->code || is_missing ? STEP_NONE
+	                                                                           : turn_of(it);
+}
+
+/* Takes back the item's change. A new file goes back to its stage, for the next fetch. */
+static int undo(struct release *r, struct item *it)
+{
+	const char *name = it->entry->name;
+	char staged[LIST_PATH_MAX], backup[LIST_PATH_MAX];
+
+	if (it->change == ITEM_MODE)
+		return set_mode(r, it, true);
+	list_staged_path(it, staged);
+	backup_path(r, it, backup);
+	it->state = ITEM_MISSING;
+	if (it->change == ITEM_NEW)
+		return sums_is_file(it->entry) ? dest_folder_rename(&r->target, name, staged)
+		                               : dest_folder_remove(&r->target, name);
+	if (sums_is_file(it->entry))
+		(void)dest_folder_link(&r->target, name, staged);
+	return dest_folder_rename(&r->target, backup, name);
+}
+
+/* Removes the folders that were made for the item, as far as they are empty. */
+static void unmake_folders(struct release *r, const struct item *it)
+{
+	char path[PATH_MAX];
+
+	snprintf(path, sizeof(path), "%s", it->entry->name);
+	for (char *slash; (slash = strrchr(path, '/')) && slash - path > it->near_len;) {
+		*slash = '\0';
+		(void)dest_folder_remove(&r->target, path);
+	}
+}
+
+static void undo_all(struct release *r)
+{
+	for (enum step step = STEP_NONE; step-- > 0;)
+		for (struct item *it = r->items + r->count; it-- > r->items;) {
+			if (it->is_changed && turn_of(it) == step)
+				it->is_changed = undo(r, it) != 0;
+			if (it->change == ITEM_NEW && turn_of(it) == step)
+				unmake_folders(r, it);
+		}
+}
+
+/* With a second name, the old file can come back, and a rename need not wait for its blocks to be
+ * freed. */
+static void back_up(struct release *r)
+{
+	char backup[LIST_PATH_MAX];
+
+	for (struct item *it = r->items; it < r->items + r->count; it++) {
+		if (it->change != ITEM_REPLACED || step_of(it) == STEP_NONE)
+			continue;
+		backup_path(r, it, backup);
+		(void)dest_folder_remove(&r->target, backup);
+		it->has_backup = dest_folder_link(&r->target, it->entry->name, backup) == 0;
+	}
+}
+
 void list_commit(struct release *r)
 {
+	bool may_undo = r->is_staging, goes_on = true;
+	char backup[LIST_PATH_MAX];
+
+	if (r->is_staging)
+		back_up(r);
 	for (enum step step = 0; step < STEP_NONE; step++)
-		for (struct item *it = r->items; it < r->items + r->count; it++)
-			if (step_of(it) == step && !place(r, it) &&
-				(r->is_staging || r->fault->status))
-				return;
+		for (struct item *it = r->items; it < r->items + r->count && goes_on; it++) {
+			if (step_of(it) != step)
+				continue;
+			goes_on = place(r, it) || (!r->is_staging && r->fault->status == 0);
+			if (it->change == ITEM_KIND || (goes_on && it->change == ITEM_REPLACED))
+				may_undo = may_undo && it->has_backup;
+		}
+	if (!goes_on && may_undo)
+		undo_all(r);
+	for (struct item *it = r->items; it < r->items + r->count; it++)
+		if (it->has_backup) {
+			backup_path(r, it, backup);
+			(void)dest_folder_remove(&r->target, backup);
+		}
 }
 
 void list_make_way(struct release *r)
