@@ -37,6 +37,7 @@ TABLE = ("curl:4 torrent:4 dht:4 curl:16 torrent:16 dht:16 curl:32 torrent:32 dh
          "channel:16").split()
 TABLE += rollout_damage.TABLE + rollout_racks.TABLE
 SYSTEM_PYTHON = "/usr/bin/python3"  # Debian's libtorrent is for that one
+IDLE_S = 180
 FAULT_AT = 0.4  # of the file
 ON_DISK = {"small_files", "small_files_key", "model_folder"}  # their machines have a real disk
 
@@ -366,6 +367,30 @@ def channel(bed: Bed, count: int) -> None:
             count=count)
     if sum(machine.bytes_sent() for machine in rest) - received > bed.size // 8:
         raise SystemExit("the rollback has moved a file")
+
+
+@case
+def channel_idle(bed: Bed, count: int) -> None:
+    """Not in the table: it prints the traffic of a follower that has the newest release, beyond
+    that of a machine that only shares the same files."""
+    def traffic(machine: Machine) -> int:
+        link = json.loads(subprocess.check_output(["ip", "-s", "-j", "link", "show", machine.name]))
+        return sum(link[0]["stats64"][way]["bytes"] for way in ("rx", "tx"))
+
+    bed.make_key()
+    origin, other, *rest = bed.machines(count + 2)
+    release([origin, other], 1000)
+    testbed.share([origin, other, *rest])
+    said = origin.start("dht", "publish", "a", "files", stdout=subprocess.PIPE).communicate()[0]
+    for machine in rest:
+        machine.start("dht", "follow", said.decode().strip(), "files/a")
+    assert running("dht", "publish", "a", "files", "--wait", "1m", "--expect", count)(origin)
+    time.sleep(10)
+    before = [traffic(machine) for machine in (other, *rest)]
+    time.sleep(IDLE_S)
+    base, *own = (traffic(machine) - was for machine, was in zip((other, *rest), before))
+    print(f"an idle follower, key: {(max(own) - base) / IDLE_S:.0f} bytes a second, in and out, "
+          f"beside {base / IDLE_S:.0f} of dht share")
 
 
 # ---- The table ----
