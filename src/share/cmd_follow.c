@@ -12,6 +12,7 @@
 #include "share/follow/presence.h"
 #include "share/key_choice.h"
 #include "tools/dht/connect.h"
+#include "tools/dht/sharer.h"
 #include "tools/setup/follow_unit.h"
 
 struct follow_args {
@@ -175,6 +176,10 @@ static int follow_run(const struct invocation *v)
 		return status;
 	if (given->removes)
 		return remove_follower(s, &conf);
+	if (!sharer_offers(conf.folder))
+		console_note(&s->console,
+			"this machine passes nothing on: no dht share offers %s to other machines",
+			conf.folder);
 	add_common(&w, &s->flags, given);
 	if (given->service) {
 		add_number(&w, "keep", given->keep, "");

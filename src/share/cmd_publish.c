@@ -137,19 +137,12 @@ static int index_folder(struct publication *p)
 	return p->fault->status;
 }
 
-static bool is_shared(const char *path)
-{
-	int fd = sharer_find(path, &(struct folders_top){0});
-
-	return fd >= 0 && close(fd) == 0;
-}
-
 /* A dht share that has the list may be busy with a large file, and announce it later. */
 static int check_list(struct publication *p)
 {
 	char text[HASH_TEXT_MAX];
 
-	if (p->folder && is_shared(p->given->to ? p->given->to : p->folder))
+	if (p->folder && sharer_offers(p->given->to ? p->given->to : p->folder))
 		return 0;
 	int err = dht_want(p->session->dht, &p->list, 1, LIST_MS, NULL, NULL);
 	dht_hash_format(&p->list, text);
@@ -186,10 +179,19 @@ static int learn_newest(struct publication *p)
 	const struct roll_call *roll_call = &p->roll_call;
 
 	tell_service(p);
+	bool remembers = roll_call->newest.sequence != 0;
 	int err = roll_call_take(&p->roll_call, false);
 	if (err != 0)
 		return connect_fault(p->session, err);
-	if (roll_call->newest.sequence == 0 && roll_call->silent > 0)
+	bool may_miss = roll_call->newest.sequence == 0 ? roll_call->silent > 0
+	                                                : roll_call_may_miss(roll_call);
+	/* Anybody can claim a newer release, and must not be able to stop the usual publisher. */
+	if (may_miss && remembers)
+		console_warn(&p->session->console,
+			"a machine that cannot be asked may have a release after %u, which would "
+			"win",
+			roll_call->newest.sequence);
+	else if (may_miss)
 		return fault_set(p->fault, EXIT_NO_ANSWER, "noAnswer",
 			"check --neighbours and the share key, or use --ignore for machines that "
 			"are gone",

@@ -145,8 +145,9 @@ int progress_table_show(
 	struct column shown[sizeof(columns) / sizeof(columns[0])] = {{0}};
 	json_t *list = json_array();
 
+	/* With both of these, a row would not fit in 80 columns. */
 	for (size_t i = 0, count = 0; columns[i].key; i++)
-		if (t->release || strcmp(columns[i].key, "sequence") != 0)
+		if (strcmp(columns[i].key, t->release ? "zone" : "sequence") != 0)
 			shown[count++] = columns[i];
 	for (size_t i = 0; i < most; i++)
 		json_array_append_new(list, machine_json(&found->machines[i]));

@@ -222,7 +222,7 @@ class ComingAndGoing(ChannelsTest):
         new, once = Node(self).follow(), Node(self, serves=False).follow("--once")
         away.follow().reaches(3)
         new.reaches(3)
-        self.ends(once.follower)
+        self.assertIn("passes nothing on", self.ends(once.follower))
         self.have((away, new, once), files)
 
     def test_a_restarted_service_still_has_the_release(self):
@@ -300,10 +300,17 @@ class ComingAndGoing(ChannelsTest):
         self.origin.switch_off()
         job = Node(self, serves=False)
         self.assertEqual(job.publish("--rollback", *self.WAIT)["sequence"], 3)
+        lab.wait_for(lambda: lab.dht("-S", self.server.address, "get",
+                                     self.signer.key(3)).returncode == 0, "it is announced")
         self.have([node], first)
         node.switch_off()
         result = Node(self).publish(files=self.release(4), status=6)
         self.assertIn("not known", result["error"]["message"])
+        # The first publisher answers with release 2, but the directory knows of release 3.
+        self.origin.serve()
+        job.publish("--rollback", status=6)
+        self.assertIn("after 2", self.ends(self.origin.start(
+            "publish", "model", self.origin.source, "--signing-key", self.key)))
 
     def test_a_follower_without_dht_share_and_its_removal(self):
         node = Node(self, serves=False).follow()
@@ -341,7 +348,7 @@ class Showing(ChannelsTest):
         self.row(node, "no release", state="waiting")
         result = self.origin.publish(*self.WAIT, files=self.release(1))
         table = self.progress(form="table").stdout
-        self.assertRegex(table, rf"RELEASE +STATE.*\n{node.ip}:8480 .* 1 +complete")
+        self.assertRegex(table, rf"RELEASE +STATE.*\n{node.ip}:8480 +1 +complete")
         self.assertRegex(table, rf"release: 1, list {result['list'][:12]}, published .* ago\n")
         self.assertEqual([self.progress("--expect", n).returncode for n in (1, 2)], [0, 7])
         self.row(node, name=result["list"], state="complete")

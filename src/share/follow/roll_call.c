@@ -73,6 +73,8 @@ static bool take_answer(void *arg, struct rollout_machine *asked, const char *te
 	struct roll_call_machine *m = find_machine(c, c->count, asked->at);
 	struct message answer;
 
+	if (!m)
+		return false;
 	if (!text || !message_read(&answer, text, len, c->channel))
 		answer = (struct message){0};
 	asked->report.state = REPORT_NONE;
@@ -184,6 +186,23 @@ int roll_call_take(struct roll_call *c, bool pushes)
 		err = add_named(c, RECORD_DONE, c->newest.sequence);
 	int summed = sum_up(c);
 	return err ? err : asked ? asked : summed;
+}
+
+bool roll_call_may_miss(const struct roll_call *c)
+{
+	struct dht_hash keys[RECORD_KEYS_MAX];
+	struct dht_answer *answers = NULL;
+	size_t count = c->silent ? record_newer_keys(c->channel, c->newest.sequence, keys) : 0;
+	bool may = count > 0 && dht_get(c->dht, keys, count, &answers) != 0;
+
+	for (size_t key = 0; answers && key < count; key++)
+		for (size_t i = 0; i < answers[key].provider_count; i++) {
+			const struct roll_call_machine *m = find_machine(
+				c, c->count, rollout_address(&answers[key].providers[i]));
+			may = may || (m && m->is_silent);
+		}
+	dht_answers_free(answers, count);
+	return may;
 }
 
 void roll_call_fini(struct roll_call *c)

@@ -32,6 +32,9 @@ struct roll_call {
 /* Makes a round. pushes: send the newest record along. Returns 0, or an enum dht_error. */
 int roll_call_take(struct roll_call *c, bool pushes);
 
+/* Whether the directory has a newer release for a machine that could not be asked. */
+bool roll_call_may_miss(const struct roll_call *c);
+
 void roll_call_fini(struct roll_call *c);
 
 #endif

@@ -69,6 +69,13 @@ int sharer_find(const char *path, struct folders_top *top)
 	}
 }
 
+bool sharer_offers(const char *path)
+{
+	int fd = sharer_find(path, &(struct folders_top){0});
+
+	return fd >= 0 && close(fd) == 0;
+}
+
 struct sharer_user sharer_user_of(int fd)
 {
 	struct sharer_user u = {0};
