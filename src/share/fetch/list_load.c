@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /* Downloads the missing files of a list: the small ones side by side, then the large ones in order.
  * All go through one line. */
+#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -110,6 +111,7 @@ static bool on_small(void *arg, const struct small_file *job, const void *data, 
 	struct item *first = job->arg;
 	char at[ADDR_TEXT_MAX], path[LIST_PATH_MAX], whole[PATH_MAX];
 
+	assert(first);
 	for (struct item *it = first; it && r->fault->status == 0; it = it->twin)
 		if (list_is_wanted(it))
 			list_write(r, it, data, len);
@@ -257,6 +259,13 @@ static bool find_provider(struct release *r, struct item *first, const struct ad
 	return false;
 }
 
+static void forget_failures(struct item *first)
+{
+	do
+		first->code = first->may_come ? NULL : first->code;
+	while ((first = first->twin));
+}
+
 bool list_await_providers(struct release *r)
 {
 	const struct addr own = local_service_find(r->target.path).at;
@@ -270,8 +279,7 @@ bool list_await_providers(struct release *r)
 		for (struct item *it = r->items; it < r->items + r->count; it++) {
 			if (!list_first_wanted(it))
 				continue;
-			for (struct item *twin = it; twin; twin = twin->twin)
-				twin->code = twin->may_come ? NULL : twin->code;
+			forget_failures(it);
 			if (!list_is_at_hand(r, it) && !find_provider(r, it, &own) &&
 				missing++ < WAIT_HASHES)
 				hashes[missing - 1] = hash_of(it->entry);

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /* Compares a list with its folder, before anything is written. */
+#include <assert.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <linux/fs.h>
@@ -395,6 +396,7 @@ int list_plan(struct release *r)
 		return r->fault->status;
 	r->is_staging = r->former.count > 0;
 	for (struct item *it = r->items; it < r->items + r->count; it++) {
+		assert(it->entry);
 		const char *name = it->entry->name, *slash = strrchr(name, '/');
 		size_t len = slash ? (size_t)(slash - name) + 1 : 0;
 		bool is_new = it == r->items || strncmp(way.folder, name, len) != 0 ||

@@ -126,7 +126,7 @@ static struct demand demand_of(struct release *r, uint8_t disk, uint64_t block, 
 		if (it->disk == disk && it->state == ITEM_STAGED && it->old_size > 0)
 			freed += list_freed_by(r, it->entry->name);
 	for (size_t i = 0; i < 2 * r->count; i++) {
-		struct item *it = &r->items[i % r->count];
+		struct item *it = &r->items[i < r->count ? i : i - r->count];
 		bool is_large = it->batched == SMALL_LARGE;
 		if (it->disk != disk || !list_is_wanted(it) || is_large != (i >= r->count) ||
 			(is_large && is_tight && !r->conf->is_dry && list_can_reflink(r, it)))

@@ -33,12 +33,12 @@ static void look_at(struct sums_readers *r, const struct sums *s, int folder, co
 		*r = (struct sums_readers){0600, .uid = st.st_uid, .gid = st.st_gid};
 	else if (st.st_uid != r->uid)
 		r->uid = (uid_t)-1;
-	/* With an ACL, the group's bits are only a mask. */
-	if (fd < 0 || st.st_gid != r->gid || !(st.st_mode & needed << 3))
-		r->gid = (gid_t)-1;
-	else if (r->acl_len == 0 && (r->acl_len = len) > 0)
+	if (r->acl_len == 0 && (r->acl_len = len) > 0)
 		memcpy(r->acl, acl, (size_t)len);
-	else if (len != r->acl_len || (len > 0 && memcmp(acl, r->acl, (size_t)len) != 0))
+	/* With an ACL, the group's bits are only a mask. */
+	bool has_same_acl = len == r->acl_len &&
+	                    (len <= 0 || memcmp(acl, r->acl, (size_t)len) == 0);
+	if (fd < 0 || st.st_gid != r->gid || !(st.st_mode & needed << 3) || !has_same_acl)
 		r->gid = (gid_t)-1;
 }
 
