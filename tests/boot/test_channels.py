@@ -181,13 +181,19 @@ class Channels(unittest.TestCase):
         self.type(self.first, "--rollback --wait 1m")
         self.assertEqual(self.two.machine.path(f"{FOLDER}/said").read_text(), text)
 
-    def test_8_a_setup_that_fails_is_taken_back(self):
+    def test_8_a_join_that_fails_is_taken_back_and_a_server_follows_too(self):
         self.type(self.new, "--remove")
         self.new.type("rm", f"{FOLDER}/current")
         self.new.type("mkdir", f"{FOLDER}/current")
         self.type(self.new, "--follow $channel", status=1)
         self.assertEqual(units_of(self.new), [])
         self.assertIn("2 machines: 2 complete", self.type(self.two, "progress $channel"))
+        self.new.type("rmdir", f"{FOLDER}/current")
+        self.new.machine.install(*test_boot.debs("dht-share"))
+        self.new.type("dhtctl", "join", "--follow", self.variables["channel"],
+                      stdin=self.first.type("dhtctl", "token").stdout, seconds=lab.PATIENCE)
+        self.row(self.new, state="complete", sequence=10)
+        self.have(6, self.new)
 
     def test_9_a_purge_leaves_only_the_releases(self):
         self.two.type("apt-get", "-qy", "purge", "dht-share", seconds=lab.PATIENCE)
