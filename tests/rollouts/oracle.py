@@ -45,7 +45,8 @@ def sha(data):
 def read_folder(top):
     """The contents of all files below a folder, by their names."""
     files = {}
-    for path in top.rglob("*"):
+    # os.walk() skips a folder that is deleted meanwhile.
+    for path in (top / folder / name for folder, _, names in os.walk(top) for name in names):
         with contextlib.suppress(FileNotFoundError, IsADirectoryError, NotADirectoryError):
             files[str(path.relative_to(top))] = path.read_bytes()
     return files
