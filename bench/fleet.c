@@ -9,7 +9,7 @@
 
 #define SEEDS 20
 #define METHOD                                                                                     \
-	"\nThis is a model, which runs the real rules of the line in virtual time. 1,000\n"        \
+	"\nThis is a model, which runs the real code of the line in virtual time. 1,000\n"         \
 	"machines in 25 racks fetch 10 GB at 10 Gbit/s. A hop takes 2 ms, a rack's link has\n"     \
 	"40 Gbit/s, and a machine pauses for 20 ms after each shard. *Faulty* machines send or\n"  \
 	"receive at a tenth, die, stop, or have a closed port.\n\n"                                \
@@ -39,7 +39,7 @@ static bool print_row(const char *title, unsigned shards, int faulty)
 			crossed += f->racks[i].got * 100 / f->conf.total;
 		sent += f->m[0].sent * 100 / f->conf.total;
 		cycles += f->cycles;
-		free(f);
+		fleet_free(f);
 	}
 	qsort(times, SEEDS, sizeof(times[0]), by_value);
 	uint64_t median = times[SEEDS / 2];

@@ -6,7 +6,7 @@
 
 #include "base/exitcode.h"
 #include "share/commands.h"
-#include "share/download/ratelimit.h"
+#include "share/peers/ratelimit.h"
 #include "share/follow/assemble.h"
 #include "share/follow/follower.h"
 #include "share/follow/presence.h"

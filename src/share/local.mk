@@ -20,16 +20,15 @@ libshare_la_SOURCES = \
 	src/share/containerd/toml.c src/share/containerd/toml.h \
 	src/share/download/download.c src/share/download/download.h \
 	src/share/download/download_impl.h \
-	src/share/download/from_elected.c \
 	src/share/download/from_line.c \
-	src/share/download/from_pieces.c \
 	src/share/download/from_provider.c \
 	src/share/download/from_url.c \
 	src/share/download/partial.c src/share/download/partial.h \
 	src/share/download/pieces.c src/share/download/pieces.h \
-	src/share/download/release.c src/share/download/release.h \
+	src/share/download/release.h \
+	src/share/download/repair.c \
 	src/share/download/sha256_lanes.c src/share/download/sha256_lanes.h \
-	src/share/download/ratelimit.c src/share/download/ratelimit.h \
+	src/share/download/small_files.c src/share/download/small_files.h \
 	src/share/download/transfer.c src/share/download/transfer.h \
 	src/share/download/url_request.c src/share/download/url_request.h \
 	src/share/download/verify.c src/share/download/verify.h \
@@ -52,7 +51,6 @@ libshare_la_SOURCES = \
 	src/share/fetch/progress.c src/share/fetch/progress.h \
 	src/share/fetch/reporter.c src/share/fetch/reporter.h \
 	src/share/fetch/reuse.c src/share/fetch/reuse.h \
-	src/share/fetch/small_files.c src/share/fetch/small_files.h \
 	src/share/fetch/wait.c src/share/fetch/wait.h \
 	src/share/follow/assemble.c src/share/follow/assemble.h \
 	src/share/follow/roll_call.c src/share/follow/roll_call.h \
@@ -69,6 +67,10 @@ libshare_la_SOURCES = \
 	src/share/line/agent_protocol.h \
 	src/share/line/client.c src/share/line/client.h \
 	src/share/line/lend_protocol.c src/share/line/lend_protocol.h \
+	src/share/line/member.c src/share/line/member.h \
+	src/share/line/member_impl.h \
+	src/share/line/member_join.c \
+	src/share/line/member_report.c \
 	src/share/line/protocol.c src/share/line/protocol.h \
 	src/share/line/report.c src/share/line/report.h \
 	src/share/line/roster.c src/share/line/roster.h \
@@ -84,8 +86,11 @@ libshare_la_SOURCES = \
 	src/share/peers/origin_url.c src/share/peers/origin_url.h \
 	src/share/peers/pace.c src/share/peers/pace.h \
 	src/share/peers/peer_error.c src/share/peers/peer_error.h \
-	src/share/peers/peer_request.c src/share/peers/peer_request.h \
 	src/share/peers/peer_table.c src/share/peers/peer_table.h \
+	src/share/peers/ratelimit.c src/share/peers/ratelimit.h \
+	src/share/peers/request.c src/share/peers/request.h \
+	src/share/peers/sources.c src/share/peers/sources.h \
+	src/share/peers/table_request.c src/share/peers/table_request.h \
 	src/share/peers/zone.c src/share/peers/zone.h \
 	src/share/progress_table.c src/share/progress_table.h \
 	src/share/reload_signal.c src/share/reload_signal.h \

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: BSD-2-Clause
 """Checks that base, wire, core and client are pure: their objects use only the external symbols in
-the list pure-symbols (no clock, file, socket or thread), and have no global variables.
+the list pure-symbols (no clock, file, socket or thread), and have no global variables. So are
+the modules of dht-share that decide for a download.
 
 The files in the list face-files are libdht's interface to the system. They may use any symbol, but
 must have no global variables either. Usage: purity.py [BUILDDIR]"""
@@ -16,7 +17,11 @@ USES = {
     "wire": ("base", "wire"),
     "core": ("base", "wire", "core"),
     "client": ("base", "wire", "client"),
+    "share": ("base", "share"),
 }
+# Of share, only these are pure.
+DECIDERS = ("line/member*.c", "line/rules.c", "line/roster.c", "peers/sources.c", "peers/pace.c",
+            "peers/zone.c")
 
 
 def main():
@@ -29,6 +34,7 @@ def main():
         if not (tree.SRC / name).exists():
             found.add("tests/lint/face-files", 1, f"no such file: {name}")
     objects = {layer: symbols.load(f"src/{layer}", found) for layer in USES}
+    objects["share"] = [one for one in objects["share"] if any(map(one.source.match, DECIDERS))]
     pure = {layer: set() for layer in USES}
     for layer in USES:
         for one in objects[layer]:

@@ -29,33 +29,41 @@ struct retries {
 
 /* ---- Among the machines ---- */
 
+static void become_head(struct download *d)
+{
+	member_elected(d->member, clock_ms());
+	from_line_tell(d, NULL);
+}
+
 static bool accept_head(void *arg, const struct addr *winner)
 {
-	return member_join(arg, winner, true);
+	struct download *d = arg;
+
+	member_found_winner(d->member, winner, clock_ms());
+	return from_line_join(d);
 }
 
 /* Runs the election for downloading from the URL. Returns false if another machine has won, and
  * this one has joined its line. */
 static bool is_elected(struct download *d)
 {
-	struct membership *m = &d->line;
-	struct election *e = &m->election;
+	struct election *e = &d->election;
 
-	member_open(d, 0);
+	(void)from_line_offer(d, 0);
 	e->lookup = d->lookup;
 	e->sha256 = d->verify.sha256;
 	e->purpose = "fetch";
-	e->self = m->addresses.count > 0 ? m->addresses.at[0] : (struct addr){0};
+	e->self = d->file.self;
 	e->accept = accept_head;
 	e->arg = d;
 	if (!election_run(e))
 		return false;
-	member_become(d, LINE_HEAD);
+	become_head(d);
 	if (!election_proclaim(e))
 		return false;
 	/* Set the role again: election_proclaim() may have changed it by trying to join another
 	 * winner. */
-	member_become(d, LINE_HEAD);
+	become_head(d);
 	return true;
 }
 
@@ -74,7 +82,7 @@ static void testify(struct download *d)
 
 	/* A small file may be a sign-in page that only this machine gets. */
 	if (url && d->verify.size >= LINE_FILE_MIN)
-		election_testify(&d->line.election, url);
+		election_testify(&d->election, url);
 	free(url);
 }
 
@@ -83,7 +91,7 @@ static void testify(struct download *d)
 static bool is_refuted(struct download *d)
 {
 	char *url = d->line.head_loads ? public_url(d->url) : NULL;
-	bool refuted = url && election_witnesses(&d->line.election, url, d->url_ms) >= WITNESSES;
+	bool refuted = url && election_witnesses(&d->election, url, d->file.url_ms) >= WITNESSES;
 
 	free(url);
 	return refuted;
@@ -91,11 +99,12 @@ static bool is_refuted(struct download *d)
 
 static enum download_end discard(struct download *d, uint64_t from, enum download_end end)
 {
-	member_become(d, LINE_JOINING);
-	if (from >= d->verify.size || verify_rewind(&d->verify, from) == 0)
-		return end;
-	d->error = errno;
-	return DOWNLOAD_BROKEN;
+	if (verify_rewind(&d->verify, from) != 0) {
+		d->error = errno;
+		return DOWNLOAD_BROKEN;
+	}
+	from_line_tell(d, NULL);
+	return end;
 }
 
 static enum download_end give_up_with_others(struct download *d)
@@ -103,7 +112,7 @@ static enum download_end give_up_with_others(struct download *d)
 	snprintf(d->failure, sizeof(d->failure),
 		"%s sent a file with another hash to the machines that downloaded it for this one",
 		d->url->name);
-	return discard(d, d->line.unproved_from, DOWNLOAD_UNDELIVERED);
+	return discard(d, d->file.unproved_from, DOWNLOAD_UNDELIVERED);
 }
 
 /* ---- Requests ---- */
@@ -112,9 +121,9 @@ static bool on_step(void *arg, const struct transfer *t)
 {
 	struct download *d = arg;
 
-	election_renew(&d->line.election);
+	election_renew(&d->election);
 	if (t && d->verify.size > t->url->had)
-		d->line.status.is_waiting = false;
+		d->failure[0] = '\0';
 	return download_step(d, t);
 }
 
@@ -124,10 +133,8 @@ static enum download_end back_off(struct download *d, uint64_t pause_ms)
 	uint64_t end_ms = clock_ms() + pause_ms;
 	enum download_end end = DOWNLOAD_GOES_ON;
 
-	d->line.status.is_waiting = true;
-	member_become(d, d->line.status.role);
 	for (int left; end == DOWNLOAD_GOES_ON && (left = clock_left_ms(end_ms)) > 0;) {
-		election_renew(&d->line.election);
+		election_renew(&d->election);
 		end = download_pause(d, left < PAUSE_MS ? (unsigned)left : PAUSE_MS);
 	}
 	return end;
@@ -161,7 +168,6 @@ static enum download_end start_over(
 	struct download *d, struct retries *r, const struct url_request *u)
 {
 	const struct verify *a = &d->verify;
-	enum line_role role = d->line.status.role;
 	bool is_alone = u->had == 0 || u->is_compared || r->was_reset ||
 	                (a->part_count == 1 && addr_equal(&a->parts[0].from, &d->source));
 
@@ -175,10 +181,9 @@ static enum download_end start_over(
 		return DOWNLOAD_UNDELIVERED;
 	d->note(d->arg, d->failure);
 	enum download_end end = discard(d, 0, DOWNLOAD_GOES_ON);
-	d->line.unproved_from = UINT64_MAX;
+	d->file.unproved_from = UINT64_MAX;
 	r->was_reset = true;
 	r->total = 0;
-	member_become(d, role);
 	return end;
 }
 
@@ -217,18 +222,18 @@ enum download_end from_url(struct download *d, bool alone)
 	struct retries r = {.hop.origin = d->url};
 	enum download_end end = DOWNLOAD_GOES_ON;
 
-	if (d->url_ms == 0)
-		d->url_ms = clock_ms();
+	if (d->file.url_ms == 0)
+		d->file.url_ms = clock_ms();
 	if (!alone && is_refuted(d))
 		return give_up_with_others(d);
-	if (!alone && !d->line.is_off && !is_elected(d))
+	if (!alone && d->line.state != MEMBER_ALONE && !is_elected(d))
 		return DOWNLOAD_GOES_ON;
 	/* Ask again: the last witness may have been a moment late. */
 	if (!alone && is_refuted(d))
 		return give_up_with_others(d);
 	/* The time behind another machine that waited for the server counts too. Otherwise the
 	 * machines would wait for a dead server one after the other. */
-	r.idle_ms = d->grown_ms > d->url_ms ? d->grown_ms : d->url_ms;
+	r.idle_ms = d->grown_ms > d->file.url_ms ? d->grown_ms : d->file.url_ms;
 	while (end == DOWNLOAD_GOES_ON)
 		end = ask(d, &r);
 	origin_hop_reset(&r.hop);

@@ -4,8 +4,7 @@
  *
  * All machines take the files in one order, and keep their positions from the first file to the
  * last. So a slow or dead machine is found once. While a download is in such a line, download_run()
- * uses it for each file. A caller that requests small files itself uses release_watch(),
- * release_claim() and release_refused().
+ * uses it for each file. So does small_files.h.
  *
  * A file that the upstream machine does not have comes from a provider. A download that loses its
  * position goes on with a line for each large file.
@@ -20,9 +19,8 @@ struct release_line {
 	struct outlet outlet;
 	uint64_t total; /* bytes of all files; 0: not known */
 	/* The caller keeps these up to date. */
-	uint64_t had;       /* bytes that are here, without those of download_run()'s file */
-	uint64_t step;      /* the current file's turn, from 1; the same on all machines */
-	uint64_t file_size; /* the current file's; 0: not known */
+	uint64_t had;  /* bytes that are here, without those of download_run()'s file */
+	uint64_t step; /* the current file's turn, from 1; the same on all machines */
 
 	uint8_t anchor[32]; /* release_begin()'s */
 	bool is_head_near;  /* the head is in this machine's zone */
@@ -34,22 +32,5 @@ void release_begin(struct download *d, struct release_line *r, const uint8_t anc
 
 /* Leaves the line, if the download is in one. is_whole: this machine has all files. */
 void release_end(struct download *d, bool is_whole);
-
-/* Reports progress, and judges the upstream machine. Call it at least every TRANSFER_STEP_MS.
- * Returns the machine to ask, or NULL for the providers. slack: how many bytes a machine may have
- * received and not yet be able to pass on. *has_moved is set if requests in the line are void. */
-const struct addr *release_watch(struct download *d, uint64_t slack, bool *has_moved);
-
-/* Returns what to send with the request for the file whose turn is `step`. */
-struct line_claim release_claim(const struct download *d, uint64_t step);
-
-/* Handles a request with a claim that has failed. Returns whether the others are void too. */
-bool release_refused(struct download *d, const struct peer_error *why);
-
-/* Whether to ask the head again later, as its dht share may be restarting. */
-bool release_awaits_head(struct download *d);
-
-/* Handles one that has succeeded. */
-void release_served(struct download *d);
 
 #endif

@@ -136,12 +136,12 @@ static bool complain_of_page(struct url_request *u, const struct peer_request *r
 
 /* ---- The request ---- */
 
-bool url_request_aim(struct url_request *u, CURL *curl)
+void url_request_aim(struct url_request *u, struct peer_ask *ask)
 {
 	u->had = u->verify->size;
-	return origin_hop_aim(u->hop, curl) &&
-	       curl_easy_setopt(curl, CURLOPT_ERRORBUFFER, u->error) == CURLE_OK &&
-	       (!u->from_start || curl_easy_setopt(curl, CURLOPT_RANGE, NULL) == CURLE_OK);
+	ask->hop = u->hop;
+	ask->web_error = u->error;
+	ask->first = u->from_start ? 0 : u->had;
 }
 
 bool url_request_drops(struct url_request *u, const struct peer_request *r, size_t len)
@@ -238,7 +238,7 @@ static void judge_body(struct url_request *u, const struct peer_request *r)
 	}
 }
 
-bool url_request_end(struct url_request *u, const struct peer_request *r, CURLcode result)
+bool url_request_end(struct url_request *u, const struct peer_request *r)
 {
 	long status = peer_request_status(r);
 	const char *location = NULL;
@@ -256,8 +256,8 @@ bool url_request_end(struct url_request *u, const struct peer_request *r, CURLco
 		complain_of_status(u, r, status);
 	else if (is_another_file(u))
 		u->result = URL_DIFFERS;
-	else if (result != CURLE_OK)
-		complain_of_error(u, r, result);
+	else if (r->result != CURLE_OK)
+		complain_of_error(u, r, r->result);
 	else
 		judge_body(u, r);
 	return u->result == URL_WHOLE || u->result == URL_PARTLY;

@@ -13,7 +13,7 @@
 
 #include "share/download/verify.h"
 #include "share/peers/origin_url.h"
-#include "share/peers/peer_request.h"
+#include "share/peers/request.h"
 
 #define URL_TEXT_MAX 300
 #define URL_PAGE_MAX ((uint64_t)16 << 20) /* a longer reply is a file, and not a web page */
@@ -49,8 +49,8 @@ struct url_request {
 	char error[CURL_ERROR_SIZE];
 };
 
-/* Points the request's handle at the URL. Returns false if out of memory. */
-bool url_request_aim(struct url_request *u, CURL *curl);
+/* Turns a request for a provider into one for the URL. */
+void url_request_aim(struct url_request *u, struct peer_ask *ask);
 
 /* Returns true if these `len` bytes are the body of a redirect, which is to be dropped. libcurl
  * tells where it leads only if it is read to its end. */
@@ -64,8 +64,8 @@ bool url_request_accept(struct url_request *u, const struct peer_request *r);
  * download, or SIZE_MAX if the request is to be aborted. */
 size_t url_request_skip(struct url_request *u, const void *data, size_t len);
 
-/* Sets u->result, when the request has ended with this result of libcurl. Returns whether the
- * download may be complete now. */
-bool url_request_end(struct url_request *u, const struct peer_request *r, CURLcode result);
+/* Sets u->result, when the request has ended. Returns whether the download may
+ * be complete now. */
+bool url_request_end(struct url_request *u, const struct peer_request *r);
 
 #endif

@@ -333,7 +333,8 @@ int fetch_init(struct fetch *f, const struct neighbours *near)
 {
 	f->near = near;
 	f->reporter = reporter_new();
-	f->download = (struct download){.joins_lines = true,
+	f->download = (struct download){.limits = &sources_patient,
+		.joins_lines = true,
 		.limit.rate = f->rate,
 		.step = on_step,
 		.note = on_note,
@@ -341,6 +342,10 @@ int fetch_init(struct fetch *f, const struct neighbours *near)
 	f->watcher = inotify_init1(IN_NONBLOCK | IN_CLOEXEC);
 	file_limit_raise(); /* many providers may be asked at once, each over its own socket */
 	int err = fetch_connect(f);
+	if (err == DHT_ERR_SYSTEM && errno == EAGAIN)
+		return fault_set(&f->session->console.fault, EXIT_FAILED, "failed",
+			"raise the limit of processes (ulimit -u, or the container's)",
+			"cannot start a thread: %s", strerror(errno));
 	if (err == DHT_ERR_RESOLVE || err == DHT_ERR_UNREACHABLE || err == DHT_ERR_SYSTEM)
 		f->unanswered = err;
 	else if (err != 0)

@@ -10,7 +10,7 @@
 #include "share/fetch/list.h"
 #include "share/fetch/progress.h"
 #include "share/fetch/reuse.h"
-#include "share/fetch/small_files.h"
+#include "share/download/small_files.h"
 #include "share/fetch/wait.h"
 #include "tools/dht/sums.h"
 

@@ -197,13 +197,15 @@ static void fetch_one(struct release *r, struct item *first, struct fault *f)
 			continue;
 		}
 		r->current = it;
-		r->line.file_size = it->entry->size == SUMS_NO_SIZE ? 0 : it->entry->size;
+		r->fetch.download.listed_size = it->entry->size == SUMS_NO_SIZE ? 0
+		                                                                : it->entry->size;
 		r->fetch.dest.access = &access;
 		reporter_begin(r->fetch.reporter, REPORTER_FILE, hash.bytes, path);
 		int status = fetch_file(&r->fetch, &hash, path, NULL);
 		reporter_end(r->fetch.reporter, REPORTER_FILE, r->fault, !r->fetch.unanswered);
 		r->fetch.dest.access = NULL;
 		dest_close(&r->fetch.dest);
+		r->fetch.download.listed_size = 0;
 		if (status != 0) {
 			if (!r->fetch.unanswered) {
 				*f = *r->fault;
@@ -244,7 +246,8 @@ static void fetch_rest(struct release *r, enum small_files_result which)
  * which may have it only under a name that the update replaces. */
 static bool find_provider(struct release *r, struct item *first, const struct addr *own)
 {
-	const struct lookup_wish wish = {first->entry->sha256, true, own, own->port != 0};
+	const struct lookup_wish wish = {
+		first->entry->sha256, true, own, .except_count = own->port != 0};
 	struct lookup_answer answer = {0};
 	struct fault f = {0};
 

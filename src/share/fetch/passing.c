@@ -73,11 +73,11 @@ static void explain_refusal(struct passing *p, const char *file)
 
 static void ask_head(struct passing *p, const struct download *d)
 {
-	const struct membership *m = &d->line;
+	const struct member_view *m = &d->line;
 
 	p->has_asked = true;
 	p->head = m->head;
-	p->self = download_own_address(d, &m->head.ip);
+	p->self = m->self;
 	p->call = (struct line_client){.route = "reach", .timeout_ms = ASK_MS};
 	char *text = line_write_join(&(struct line_join){.member = p->self});
 	if (text)
@@ -104,7 +104,7 @@ static void read_answer(struct passing *p)
 
 void passing_step(struct passing *p, const struct download *d, const char *file)
 {
-	const struct membership *m = &d->line;
+	const struct member_view *m = &d->line;
 	/* Machines that fetch a small file from a URL form a line too, but little depends on it. */
 	bool matters = m->status.total >= LINE_FILE_MIN
 	                       ? m->is_placed || m->status.role == LINE_HEAD
@@ -112,9 +112,9 @@ void passing_step(struct passing *p, const struct download *d, const char *file)
 
 	if (p->why[0])
 		return;
-	if (matters && (m->addresses.count == 0 || m->is_withheld))
+	if (matters && (!m->passes_on || d->file.is_withheld))
 		explain_refusal(p, file);
-	else if (m->addresses.count > 0 && m->is_placed && !p->has_asked)
+	else if (m->passes_on && m->is_placed && !p->has_asked)
 		ask_head(p, d);
 	else if (line_client_advance(&p->call, 0))
 		read_answer(p);

@@ -17,7 +17,6 @@
 #define RENEW_MS       20000 /* of the record for dht share; a server may have lost it */
 #define UNSERVED_MS    3000  /* least time between two records of a fetch without dht share */
 #define UNSERVED_TTL_S 15    /* such a record cannot tell that the fetch was killed */
-#define POLL_MS        100
 
 /* What the fetch has said about a topic. */
 struct topic {
@@ -174,11 +173,9 @@ static bool post(struct reporter *r, const struct addr *service, const uint8_t s
 	json_decref(value);
 	if (!text)
 		return false;
-	line_client_start(&r->call, service, sha256, text, NULL);
+	long status = line_client_call(&r->call, service, sha256, text);
 	free(text);
-	while (line_client_is_running(&r->call))
-		line_client_advance(&r->call, POLL_MS);
-	return r->call.status == 200;
+	return status == 200;
 }
 
 /* The caller holds r->sending. */

@@ -82,7 +82,9 @@ static size_t insert(
 	size_t at = r->count;
 	m->at = j->member;
 	zone_name(j->label, &j->member.ip, m->zone);
-	m->lag = r->front > j->size ? r->front - j->size : 0;
+	/* One that yields is not late: those behind it have waited for it anyway. */
+	if (!m->has_yielded || j->reason != LINE_FAR)
+		m->lag = r->front > j->size ? r->front - j->size : 0;
 	uint32_t group = m->is_exiled || !j->knows_zones ? 0 : find_group(r, m, total, &at);
 	r->last++;
 	m->place = (struct line_place){

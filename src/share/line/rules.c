@@ -175,12 +175,38 @@ void line_excuse(struct line_watch *w, uint64_t now_ms)
 	begin_watch(w, now_ms);
 }
 
+static bool is_far(const struct line_watch *w)
+{
+	return w->source.zone[0] != '\0' && strcmp(w->source.zone, w->zone) != 0;
+}
+
+static void learn_next(struct line_watch *w, const struct addr *next)
+{
+	struct line_ticket *t = &w->ticket;
+
+	for (size_t i = 0; i < t->count; i++)
+		if (addr_equal(&t->before[i], next))
+			return;
+	if (w->at >= t->count || t->count > LINE_BEFORE || t->place.is_probe ||
+		was_skipped(w, next))
+		return;
+	struct addr *slot = &t->before[w->at + 1];
+	memmove(slot + 1, slot, (t->count++ - w->at - 1) * sizeof(*slot));
+	*slot = *next;
+}
+
 void line_heard(
 	struct line_watch *w, const struct line_status *source, uint32_t rtt_ms, uint64_t now_ms)
 {
 	w->rtt_ms[1] = w->rtt_ms[0];
 	w->rtt_ms[0] = rtt_ms > 0 ? rtt_ms : 1;
 	w->source = *source;
+	if (is_far(w))
+		w->least_rtt_ms = (uint32_t)line_lower_limit(w->least_rtt_ms, w->rtt_ms[0]);
+	bool is_ahead = source->place.line == w->ticket.place.line &&
+	                is_behind(&w->ticket.place, &source->place);
+	if (is_ahead && source->role == LINE_MEMBER && source->source.port != 0)
+		learn_next(w, &source->source);
 	w->source_ms = w->heard_ms = now_ms;
 	if (source->depth > 0 && source->depth < UINT32_MAX)
 		w->depth = source->depth + 1;
@@ -196,11 +222,6 @@ static uint64_t beyond(uint64_t a, uint64_t b)
 uint64_t line_lower_limit(uint64_t a, uint64_t b)
 {
 	return a != 0 && (b == 0 || a < b) ? a : b;
-}
-
-static bool is_far(const struct line_watch *w)
-{
-	return w->source.zone[0] != '\0' && strcmp(w->source.zone, w->zone) != 0;
 }
 
 void line_describe(struct line_watch *w, struct line_status *out, uint64_t now_ms)
@@ -250,7 +271,8 @@ static bool is_stalled(struct line_watch *w, uint64_t now_ms)
  * end. */
 static bool has_own_queue(const struct line_watch *w)
 {
-	uint64_t most_ms = 2 * (uint64_t)w->source.rtt_ms + QUEUE_MS;
+	uint64_t distance_ms = is_far(w) ? w->least_rtt_ms : 0;
+	uint64_t most_ms = distance_ms + 2 * (uint64_t)w->source.rtt_ms + QUEUE_MS;
 
 	return w->source.rtt_ms > 0 && w->rtt_ms[0] > most_ms && w->rtt_ms[1] > most_ms;
 }
@@ -290,8 +312,8 @@ static bool is_lagging(const struct line_watch *w, const struct line_sample *now
 
 	if (w->source.was_passed && w->source.top_rate > theirs)
 		theirs = stock < w->source.top_rate ? stock : w->source.top_rate;
-	return theirs > (is_far(w) ? FAR_FACTOR : 2) * rate && lag > LAG + w->slack &&
-	       lag > w->ticket.total / LAG_SHARE;
+	uint64_t factor = is_far(w) && !has_own_queue(w) ? FAR_FACTOR : 2;
+	return theirs > factor * rate && lag > LAG + w->slack && lag > w->ticket.total / LAG_SHARE;
 }
 
 static enum line_verdict overtake(struct line_watch *w)
@@ -333,12 +355,19 @@ static enum line_verdict begin_probe(struct line_watch *w, uint64_t rate)
 	return LINE_MOVE_UP;
 }
 
+/* Lets the next machine of its zone try the link that seems narrow. */
+static enum line_verdict yield(struct line_watch *w, uint64_t narrow_rate)
+{
+	w->narrow_rate = narrow_rate;
+	w->reason = LINE_FAR;
+	return LINE_TO_END;
+}
+
 static enum line_verdict end_probe(struct line_watch *w, uint64_t rate)
 {
 	if (2 * rate < 3 * w->probe_rate) {
 		return_from_probe(w);
-		w->reason = LINE_FAR;
-		return LINE_TO_END;
+		return yield(w, w->probe_rate);
 	}
 	w->ticket.place.is_probe = false;
 	for (size_t i = w->probe_from; i < w->at; i++)
@@ -371,6 +400,9 @@ static enum line_verdict judge_speed(struct line_watch *w, const struct line_sam
 		return LINE_STAY;
 	if (has_proved_slow(w, rate) || (lags && !is_far(w) && is_own_fault(w, rate)))
 		return call_self_slow(w, now->ms);
+	/* No other source would be faster through the same queue. */
+	if (lags && w->narrow_rate == 0 && has_own_queue(w))
+		return yield(w, rate + 1);
 	/* A probe is compared with a whole measurement in which there was something to send. */
 	if (lags && needs_probe(w))
 		return beyond(w->window.theirs, w->window.own) > LAG ? begin_probe(w, rate)
@@ -379,9 +411,9 @@ static enum line_verdict judge_speed(struct line_watch *w, const struct line_sam
 		w->left_rate = rate + 1;
 		return overtake(w);
 	}
-	/* Only its own group has to share a narrow link with it. */
+	/* Only its own group has to share a narrow link with it, which shows after catching up. */
 	if (w->source.is_narrow && w->source.place.group != w->ticket.place.group)
-		return begin_probe(w, rate);
+		return rate <= 2 * w->source.rate ? begin_probe(w, rate) : LINE_STAY;
 	/* Wait for a second such measurement: during the first, the upstream machine may have fixed
 	 * the bottleneck itself. */
 	w->doubts = is_worth_a_trial(w, seconds_left) ? w->doubts + 1 : 0;
@@ -398,9 +430,11 @@ static bool is_dead(const struct line_watch *w, uint64_t now_ms)
 	unsigned haste = is_quick(w) ? 2 : 1;
 	unsigned silent_ms = w->source.is_waiting ? BUSY_MS : SILENT_MS / haste;
 
+	/* A head goes on reporting while it waits for its web server. */
+	if (w->source.role == LINE_HEAD)
+		silent_ms = STALL_MS;
 	return now_ms - w->heard_ms >= LINE_DEAD_MS / haste ||
-	       (w->source.role != LINE_HEAD && w->source.silent_ms >= silent_ms &&
-		       now_ms - w->byte_ms >= LINE_DEAD_MS / haste);
+	       (w->source.silent_ms >= silent_ms && now_ms - w->byte_ms >= LINE_DEAD_MS / haste);
 }
 
 enum line_verdict line_step(struct line_watch *w, uint64_t size, uint64_t now_ms)

@@ -18,7 +18,8 @@
  *   knows of the other, which it has then overtaken; otherwise the newcomer. So each machine sends
  *   one copy. The loser learns that from its source, and joins again.
  * - A narrow link between zones is not a slow machine. So before a member overtakes a machine of
- *   another zone, it probes: it measures the next one upstream, without displacing anybody.
+ *   another zone, it probes: it measures the next one upstream, without displacing anybody. If
+ *   that is no faster, or a queue shows that it would not be, the next of its zone goes first.
  *
  * A line has no length limit: a branch would halve the speed of both parts, while one more machine
  * adds only milliseconds. A head with LINE_LONG members sends newcomers to other holders of the
@@ -184,8 +185,9 @@ struct line_watch {
 		uint64_t ms, own, theirs;
 	} window, grown, metered; /* at the start of a comparison, the last progress, of `rate` */
 	struct line_status source;
-	uint32_t rtt_ms[2]; /* round-trip times of the last two status polls; 0: none yet */
-	uint64_t source_ms; /* when `source` was received; 0: not yet */
+	uint32_t rtt_ms[2];    /* round-trip times of the last two status polls; 0: none yet */
+	uint32_t least_rtt_ms; /* the shortest to a source in another zone; 0: none yet */
+	uint64_t source_ms;    /* when `source` was received; 0: not yet */
 };
 
 enum line_verdict {
@@ -209,7 +211,8 @@ void line_move_up(struct line_watch *w, uint64_t now_ms);
 /* Gives the upstream machine its full time again. */
 void line_excuse(struct line_watch *w, uint64_t now_ms);
 
-/* Records the status of the upstream machine, which took rtt_ms to arrive. */
+/* Records the status of the upstream machine, which took rtt_ms to arrive. The machine that it
+ * downloads from is added to the ticket, which may be older than that machine's position. */
 void line_heard(
 	struct line_watch *w, const struct line_status *source, uint32_t rtt_ms, uint64_t now_ms);
 

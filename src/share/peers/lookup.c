@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 #include "share/peers/lookup.h"
 
+#include <errno.h>
 #include <semaphore.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -8,6 +9,7 @@
 #include <sys/random.h>
 
 #include "share/peers/lookup_impl.h"
+#include "share/peers/sources.h"
 #include "sys/thread.h"
 #include "sys/clock.h"
 
@@ -25,7 +27,7 @@ void lookup_hand_over(struct lookup *f, struct call *c)
 	pthread_mutex_lock(&f->lock);
 	link_append(&f->calls, &c->link);
 	pthread_mutex_unlock(&f->lock);
-	curl_multi_wakeup(f->multi);
+	curl_multi_wakeup(f->pool.multi);
 }
 
 /* ---- Failing fast while the directory does not answer ---- */
@@ -117,6 +119,22 @@ int lookup_wait(struct lookup *f, const struct lookup_wish *wish, struct lookup_
 	return w.error;
 }
 
+int lookup_sources(struct lookup *f, const struct lookup_wish *wish, struct sources *sources,
+	struct lookup_answer *out)
+{
+	struct addr except[SOURCES_MAX];
+	struct lookup_wish others = *wish;
+
+	others.except = except;
+	others.except_count = sources->round.count;
+	for (size_t i = 0; i < others.except_count; i++)
+		except[i] = sources->all[i].at;
+	int error = lookup_wait(f, &others, out);
+	sources_found(sources, out, error);
+	lookup_inform(f, sources);
+	return error;
+}
+
 /* ---- The cache ---- */
 
 void lookup_bar(
@@ -164,12 +182,17 @@ void lookup_measured(
 	pthread_mutex_unlock(&f->lock);
 }
 
-struct pace lookup_pace(struct lookup *f, const struct addr *provider)
+void lookup_inform(struct lookup *f, struct sources *sources)
 {
+	uint64_t now = clock_ms();
+
 	pthread_mutex_lock(&f->lock);
-	struct pace pace = peer_table_pace(&f->known, provider, clock_ms());
+	for (struct provider *one = sources->all; one < sources->all + sources->round.count;
+		one++) {
+		one->has_lied = peer_table_lies(&f->known, &one->at, now);
+		one->pace = peer_table_pace(&f->known, &one->at, now);
+	}
 	pthread_mutex_unlock(&f->lock);
-	return pace;
 }
 
 bool lookup_set_zone(struct lookup *f, const char *label)
@@ -278,7 +301,7 @@ static void *run(void *arg)
 		uint64_t due_ms = searches_process(f);
 		if (f->unanswered)
 			look_up_again(f);
-		curl_multi_poll(f->multi, &directory, !failed,
+		curl_multi_poll(f->pool.multi, &directory, !failed,
 			failed ? RETRY_MS : pause_ms(f, due_ms), NULL);
 	}
 	dht_close(f->dht);
@@ -288,7 +311,7 @@ static void *run(void *arg)
 
 static void discard(struct lookup *f)
 {
-	curl_multi_cleanup(f->multi);
+	peer_pool_fini(&f->pool);
 	curl_global_cleanup();
 	pthread_mutex_destroy(&f->lock);
 	free(f);
@@ -332,9 +355,8 @@ int lookup_new(struct lookup **out, const struct lookup_conf *conf)
 	f->learn_ms = conf->learns ? 0 : CLOCK_NEVER;
 	pthread_mutex_init(&f->lock, NULL);
 	curl_global_init(CURL_GLOBAL_NOTHING);
-	f->multi = curl_multi_init();
-	curl_multi_setopt(f->multi, CURLMOPT_MAXCONNECTS, (long)CONNECTIONS);
-	err = f->multi ? dht_open(&f->dht, &servers) : DHT_ERR_MEMORY;
+	f->pool.connections = CONNECTIONS;
+	err = peer_pool_open(&f->pool) ? dht_open(&f->dht, &servers) : DHT_ERR_MEMORY;
 	if (err == 0)
 		dht_set_learning(f->dht, conf->learns);
 	if (err == 0 && (getrandom(f->known.key, KEYED_KEY_LEN, 0) != KEYED_KEY_LEN ||
@@ -344,8 +366,10 @@ int lookup_new(struct lookup **out, const struct lookup_conf *conf)
 		*out = f;
 		return 0;
 	}
+	int why = errno;
 	dht_close(f->dht);
 	discard(f);
+	errno = why;
 	return err;
 }
 
@@ -356,7 +380,7 @@ void lookup_free(struct lookup *f)
 	pthread_mutex_lock(&f->lock);
 	f->stopping = true;
 	pthread_mutex_unlock(&f->lock);
-	curl_multi_wakeup(f->multi);
+	curl_multi_wakeup(f->pool.multi);
 	pthread_join(f->thread, NULL);
 	discard(f);
 }

@@ -71,6 +71,7 @@ struct lookup_answer {
 	uint32_t named;                   /* number of providers that the directory returned */
 	uint32_t outside;                 /* how many of those are outside `neighbours` */
 	uint32_t unheard;          /* how many more may have it, but have not responded yet */
+	bool has_late;             /* one has missed the usual time for its proof */
 	struct peer_error failure; /* the most informative failure of a provider */
 };
 
@@ -86,10 +87,22 @@ struct lookup_wish {
 	bool patient;              /* wait each provider's full timeout, until one has the file */
 	const struct addr *except; /* providers to skip */
 	size_t except_count;
+	uint32_t proof_ms; /* replaces LOOKUP_PROOF_MS, if it is longer */
+	/* A provider to ask in any case; port 0: none. If it has the file, the query does not wait
+	 * long for the directory, and does not fail with it. */
+	struct addr known;
 };
 
 /* Runs a query, and blocks until it is answered. Returns 0, or the error as for lookup_done. */
 int lookup_wait(struct lookup *f, const struct lookup_wish *wish, struct lookup_answer *out);
+
+/* The same for providers that are not among the sources yet, to which it adds them. */
+struct sources;
+int lookup_sources(struct lookup *f, const struct lookup_wish *wish, struct sources *sources,
+	struct lookup_answer *out);
+
+/* Tells the sources what is known of their providers' lies and speeds. */
+void lookup_inform(struct lookup *f, struct sources *sources);
 
 /* Excludes a provider from the answers. sha256: for this file only; NULL: for all files. span_ms:
  * for how long; 0: the usual backoff after a failure. */
@@ -105,11 +118,9 @@ bool lookup_is_barred(
 void lookup_lied(struct lookup *f, const struct addr *provider);
 bool lookup_lies(struct lookup *f, const struct addr *provider);
 
-/* lookup_measured() records that a provider has sent so many bytes in took_ms. lookup_pace()
- * returns its speed, if that was measured lately. */
+/* Records that a provider has sent so many bytes in took_ms. */
 void lookup_measured(
 	struct lookup *f, const struct addr *provider, uint64_t bytes, uint64_t took_ms);
-struct pace lookup_pace(struct lookup *f, const struct addr *provider);
 
 /* Sets this machine's label (zone.h) for later queries. Returns whether it has changed. */
 bool lookup_set_zone(struct lookup *f, const char *label);

@@ -3,17 +3,16 @@
 #ifndef DHT_SHARE_PEERS_LOOKUP_IMPL_H
 #define DHT_SHARE_PEERS_LOOKUP_IMPL_H
 
-#include <curl/curl.h>
 #include <pthread.h>
 
 #include "base/link.h"
 #include "share/peers/peer_table.h"
 #include "share/peers/neighbours.h"
-#include "share/peers/zone.h"
+#include "share/peers/request.h"
 
 struct lookup {
 	struct dht *dht;
-	CURLM *multi;
+	struct peer_pool pool;
 	_Atomic(uint32_t) patience_ms, directory_ms;
 	pthread_t thread;
 
@@ -21,10 +20,9 @@ struct lookup {
 	struct link searches; /* the oldest first */
 	size_t search_count;
 	struct link checks; /* running HEAD requests of all searches */
-	size_t check_count;
-	int unanswered;    /* the enum dht_error of a lookup that has just failed, or 0 */
-	uint64_t heard_ms; /* when the directory last answered */
-	uint64_t learn_ms; /* when to do the next dummy lookup, to learn servers */
+	int unanswered;     /* the enum dht_error of a lookup that has just failed, or 0 */
+	uint64_t heard_ms;  /* when the directory last answered */
+	uint64_t learn_ms;  /* when to do the next dummy lookup, to learn servers */
 
 	pthread_mutex_t lock; /* guards what follows; never held during a callback */
 	struct link calls;    /* queued by other threads, not started yet */

@@ -6,7 +6,6 @@
 #include <string.h>
 
 #include "share/peers/lookup_impl.h"
-#include "share/peers/peer_request.h"
 #include "sys/clock.h"
 
 #define CHECKS 16 /* providers that a search checks in parallel at first */
@@ -28,7 +27,10 @@ struct search {
 	struct link questions;
 	/* `shared`: the result is cached, for lookup_ask(). `patient`: see struct lookup_wish. */
 	bool shared, patient;
+	uint32_t proof_ms;
+	struct addr known;           /* see struct lookup_wish */
 	struct dht_request *request; /* the running lookup; NULL once it is answered */
+	int error;                   /* with which it has failed, or 0 */
 	struct addr *candidates;     /* the providers that may be checked */
 	size_t candidate_count, next;
 	size_t near_count;     /* so many of them, the first, are in a /24 or /64 of this machine */
@@ -56,13 +58,15 @@ static uint64_t sooner(uint64_t a, uint64_t b)
 	return a < b ? a : b;
 }
 
-static uint32_t proof_ms(const struct lookup *f)
+static uint64_t later(uint64_t a, uint64_t b)
 {
-	return f->patience_ms > LOOKUP_PROOF_MS ? f->patience_ms : LOOKUP_PROOF_MS;
+	return a > b ? a : b;
 }
 
 static void note_trouble(struct search *s, const struct peer_error *t)
 {
+	if (t->kind == PEER_ERR_SILENT && t->code != PEER_SILENT_AGAIN)
+		s->answer.has_late = true;
 	if (t->kind > s->answer.failure.kind)
 		s->answer.failure = *t;
 }
@@ -74,8 +78,7 @@ static size_t count_checks(const struct lookup *f, const struct addr *provider)
 	size_t count = 0;
 
 	for (struct link *l = f->checks.next; l != &f->checks; l = l->next)
-		count += addr_equal(
-			&container_of(l, struct check, link)->request.provider, provider);
+		count += addr_equal(&container_of(l, struct check, link)->request.ask.to, provider);
 	return count;
 }
 
@@ -87,53 +90,48 @@ static void set_due(struct check *c)
 	struct lookup *f = s->lookup;
 
 	pthread_mutex_lock(&f->lock);
-	uint64_t late_ms = peer_table_lateness(&f->known, &c->request.provider, c->begun_ms);
+	uint64_t late_ms = peer_table_lateness(&f->known, &c->request.ask.to, c->begun_ms);
 	pthread_mutex_unlock(&f->lock);
 	c->due_ms = c->begun_ms + f->patience_ms;
 	if (2 * late_ms <= f->patience_ms)
 		return;
-	c->due_ms = c->begun_ms + sooner(2 * late_ms, proof_ms(f));
+	c->due_ms = c->begun_ms + sooner(2 * late_ms, s->proof_ms);
 	if (s->answer.count == 0 && s->due_ms < c->due_ms)
 		s->due_ms = c->due_ms;
 }
 
-static bool start_check(struct search *s, const struct addr *provider)
+static bool start_check(struct search *s, const struct addr *provider, bool is_near)
 {
 	struct lookup *f = s->lookup;
 	struct check *c = calloc(1, sizeof(*c));
-	long closes = count_checks(f, provider) >= KEPT;
 
 	if (!c)
 		return false;
-	CURL *curl = peer_request_init(&c->request, provider, s->sha256) ? c->request.curl : NULL;
-	if (!curl || curl_easy_setopt(curl, CURLOPT_PRIVATE, c) != CURLE_OK ||
-		curl_easy_setopt(curl, CURLOPT_NOBODY, 1L) != CURLE_OK ||
-		curl_easy_setopt(curl, CURLOPT_FORBID_REUSE, closes) != CURLE_OK ||
-		curl_easy_setopt(curl, CURLOPT_TIMEOUT_MS, (long)proof_ms(f)) != CURLE_OK ||
-		curl_multi_add_handle(f->multi, curl) != CURLM_OK) {
+	peer_request_start(&c->request, &f->pool,
+		&(struct peer_ask){.to = *provider,
+			.sha256 = s->sha256,
+			.is_head = true,
+			.closes = count_checks(f, provider) >= KEPT,
+			.timeout_ms = s->proof_ms});
+	if (!peer_request_is_running(&c->request)) {
 		peer_request_fini(&c->request);
 		free(c);
 		return false;
 	}
 	c->search = s;
-	c->is_near = provider < s->candidates + s->near_count;
+	c->is_near = is_near;
 	c->begun_ms = clock_ms();
 	set_due(c);
 	link_init(&c->link);
 	link_append(&f->checks, &c->link);
-	f->check_count++;
 	s->running++;
 	return true;
 }
 
 static void free_check(struct check *c)
 {
-	struct lookup *f = c->search->lookup;
-
-	curl_multi_remove_handle(f->multi, c->request.curl);
 	peer_request_fini(&c->request);
 	link_remove(&c->link);
-	f->check_count--;
 	c->search->running--;
 	free(c);
 }
@@ -174,7 +172,7 @@ static void note_proof(const struct check *c)
 		a->has_table[at] = a->has_table[at - 1];
 		a->is_near[at] = false;
 	}
-	a->providers[at] = c->request.provider;
+	a->providers[at] = c->request.ask.to;
 	a->sizes[at] = peer_request_length(&c->request);
 	a->has_table[at] = c->request.head.has_table;
 	a->is_near[at] = is_near;
@@ -182,17 +180,19 @@ static void note_proof(const struct check *c)
 		remember(s);
 }
 
-static void note_failure(const struct check *c, const struct peer_error *t)
+static void note_failure(const struct check *c, struct peer_error why)
 {
 	struct search *s = c->search;
-	bool is_there = t->kind != PEER_ERR_SILENT && t->kind != PEER_ERR_UNREACHABLE;
+	bool is_there = why.kind != PEER_ERR_SILENT && why.kind != PEER_ERR_UNREACHABLE;
 
-	note_trouble(s, t);
-	if (t->kind != PEER_ERR_FULL)
-		lookup_bar(s->lookup, t, is_there ? s->sha256 : NULL, 0);
+	if (why.kind == PEER_ERR_SILENT && s->proof_ms > LOOKUP_PROOF_MS)
+		why.code = PEER_SILENT_AGAIN;
+	note_trouble(s, &why);
+	if (why.kind != PEER_ERR_FULL)
+		lookup_bar(s->lookup, &why, is_there ? s->sha256 : NULL, 0);
 }
 
-static void end_check(struct check *c, CURLcode result)
+static void end_check(struct check *c)
 {
 	struct lookup *f = c->search->lookup;
 	long status = peer_request_status(&c->request);
@@ -200,16 +200,13 @@ static void end_check(struct check *c, CURLcode result)
 
 	if (status != 0 && (c->overdue || now - c->begun_ms > f->patience_ms)) {
 		pthread_mutex_lock(&f->lock);
-		peer_table_late(
-			&f->known, &c->request.provider, (uint32_t)(now - c->begun_ms), now);
+		peer_table_late(&f->known, &c->request.ask.to, (uint32_t)(now - c->begun_ms), now);
 		pthread_mutex_unlock(&f->lock);
 	}
-	if (result == CURLE_OK && status == 200 && c->request.head.proves) {
+	if (c->request.result == CURLE_OK && status == 200 && c->request.head.proves)
 		note_proof(c);
-	} else {
-		struct peer_error t = peer_request_error(&c->request, result);
-		note_failure(c, &t);
-	}
+	else
+		note_failure(c, peer_request_error(&c->request));
 	free_check(c);
 }
 
@@ -225,8 +222,7 @@ static uint64_t mark_overdue(struct lookup *f, uint64_t now)
 			next = sooner(next, c->due_ms);
 		} else if (!c->overdue) {
 			c->overdue = true;
-			note_failure(
-				c, &(struct peer_error){c->request.provider, PEER_ERR_SILENT, 0});
+			note_failure(c, (struct peer_error){c->request.ask.to, PEER_ERR_SILENT, 0});
 		}
 	}
 	return next;
@@ -239,6 +235,8 @@ static void tell(struct search *s, int error)
 {
 	if (error == 0)
 		remember(s);
+	else
+		s->answer = (struct lookup_answer){0};
 	while (!link_alone(&s->questions)) {
 		struct question *q = container_of(s->questions.next, struct question, call.link);
 		link_remove(&q->call.link);
@@ -278,6 +276,8 @@ static bool is_excepted(const struct search *s, const struct addr *provider)
 {
 	if (s->shared)
 		return false;
+	if (addr_equal(provider, &s->known))
+		return true;
 	const struct lookup_wish *wish =
 		container_of(s->questions.next, struct question, call.link)->wish;
 	for (size_t i = 0; i < wish->except_count; i++)
@@ -298,7 +298,6 @@ static int choose(struct search *s, const struct dht_answer *a)
 	if (!s->candidates)
 		return DHT_ERR_MEMORY;
 	pthread_mutex_lock(&f->lock);
-	memcpy(s->zone, f->zone, sizeof(s->zone));
 	if (f->by_default && a->provider_count > 0)
 		neighbours_default(&f->neighbours);
 	for (size_t i = 0; i < a->provider_count; i++) {
@@ -315,7 +314,10 @@ static int choose(struct search *s, const struct dht_answer *a)
 	s->near_count = neighbours_near_first(s->candidates, s->candidate_count);
 	s->width = CHECKS;
 	s->widen_ms = now + f->patience_ms / WIDEN + 1;
-	s->due_ms = s->patient ? CLOCK_NEVER : now + f->patience_ms;
+	if (s->answer.count > 0)
+		s->due_ms = now + f->patience_ms / GRACE;
+	else
+		s->due_ms = s->patient ? CLOCK_NEVER : now + f->patience_ms;
 	return 0;
 }
 
@@ -328,12 +330,9 @@ static void on_named(void *arg, const struct dht_hash *hash, int error, uint8_t 
 	(void)status;
 	s->request = NULL;
 	note_directory(s, error);
-	if (error == 0)
-		error = choose(s, answer);
-	if (error == 0)
-		return;
-	tell(s, error);
-	free_search(s);
+	s->error = error ? error : choose(s, answer);
+	if (s->error != 0 && s->answer.count == 0)
+		s->due_ms = CLOCK_NEVER;
 }
 
 static struct search *find_search(const struct lookup *f, const uint8_t sha256[static 32])
@@ -348,6 +347,14 @@ static struct search *find_search(const struct lookup *f, const uint8_t sha256[s
 	return NULL;
 }
 
+static void check_known(struct search *s, const struct lookup_wish *wish)
+{
+	if (wish->known.port == 0 || is_excepted(s, &wish->known))
+		return;
+	s->known = wish->known;
+	(void)start_check(s, &s->known, neighbours_near_first(&s->known, 1) == 1);
+}
+
 static struct search *new_search(struct lookup *f, const struct question *q)
 {
 	struct search *s = calloc(1, sizeof(*s));
@@ -358,6 +365,11 @@ static struct search *new_search(struct lookup *f, const struct question *q)
 	s->lookup = f;
 	s->shared = !q->wish;
 	s->patient = q->wish && q->wish->patient;
+	s->proof_ms = (uint32_t)later(
+		later(LOOKUP_PROOF_MS, f->patience_ms), q->wish ? q->wish->proof_ms : 0);
+	pthread_mutex_lock(&f->lock);
+	memcpy(s->zone, f->zone, sizeof(s->zone));
+	pthread_mutex_unlock(&f->lock);
 	memcpy(s->sha256, q->sha256, sizeof(s->sha256));
 	memcpy(hash.bytes, q->sha256, sizeof(s->sha256));
 	s->begun_ms = clock_ms();
@@ -379,9 +391,12 @@ bool searches_add(struct lookup *f, struct question *q)
 
 	if (!s)
 		s = new_search(f, q);
-	if (s)
-		link_append(&s->questions, &q->call.link);
-	return s != NULL;
+	if (!s)
+		return false;
+	link_append(&s->questions, &q->call.link);
+	if (q->wish)
+		check_known(s, q->wish);
+	return true;
 }
 
 bool searches_make_room(struct lookup *f)
@@ -413,9 +428,11 @@ static uint64_t start_checks(struct search *s, uint64_t now)
 		                                    : CLOCK_NEVER;
 	}
 	while (s->next < s->candidate_count && s->running < s->width &&
-		(s->running < CHECKS || f->check_count < CHECKS_ALL))
-		if (!start_check(s, &s->candidates[s->next++]))
+		(s->running < CHECKS || f->pool.count < CHECKS_ALL)) {
+		size_t i = s->next++;
+		if (!start_check(s, &s->candidates[i], i < s->near_count))
 			break;
+	}
 	return s->answer.count == 0 && s->next < s->candidate_count ? s->widen_ms : CLOCK_NEVER;
 }
 
@@ -426,6 +443,13 @@ static uint64_t await_directory(struct search *s, uint64_t now)
 	struct lookup *f = s->lookup;
 	int error = f->unanswered ? f->unanswered : DHT_ERR_TIMEOUT;
 
+	/* A known provider has proved that it has the file. */
+	if (s->answer.count > 0 && now >= s->due_ms) {
+		dht_cancel(f->dht, s->request);
+		s->request = NULL;
+	}
+	if (s->answer.count > 0)
+		return s->due_ms;
 	if (f->directory_ms == 0)
 		return CLOCK_NEVER;
 	if (!f->unanswered && now < s->begun_ms + f->directory_ms)
@@ -445,7 +469,7 @@ static uint64_t advance(struct search *s, uint64_t now)
 		return await_directory(s, now);
 	uint64_t next = start_checks(s, now);
 	if (s->running == 0) {
-		tell(s, 0);
+		tell(s, s->answer.count > 0 ? 0 : s->error);
 		free_search(s);
 		return now;
 	}
@@ -455,7 +479,8 @@ static uint64_t advance(struct search *s, uint64_t now)
 		return sooner(next, s->due_ms);
 	/* The search has timed out, even if none of its HEAD requests has. Report the last provider
 	 * asked as silent. */
-	note_trouble(s, &(struct peer_error){s->candidates[s->next - 1], PEER_ERR_SILENT, 0});
+	const struct addr *last = s->next > 0 ? &s->candidates[s->next - 1] : &s->known;
+	note_trouble(s, &(struct peer_error){*last, PEER_ERR_SILENT, 0});
 	tell(s, 0);
 	return now;
 }
@@ -463,14 +488,13 @@ static uint64_t advance(struct search *s, uint64_t now)
 uint64_t searches_process(struct lookup *f)
 {
 	uint64_t due_ms = CLOCK_NEVER;
-	struct CURLMsg *m;
-	int count;
 
-	curl_multi_perform(f->multi, &count);
-	while ((m = curl_multi_info_read(f->multi, &count))) {
-		struct check *c = NULL;
-		curl_easy_getinfo(m->easy_handle, CURLINFO_PRIVATE, &c);
-		end_check(c, m->data.result);
+	peer_pool_run(&f->pool, 0);
+	for (struct link *l = f->checks.next, *next; l != &f->checks; l = next) {
+		struct check *c = container_of(l, struct check, link);
+		next = l->next;
+		if (!peer_request_is_running(&c->request))
+			end_check(c);
 	}
 	uint64_t now = clock_ms();
 	(void)mark_overdue(f, now);
@@ -486,7 +510,6 @@ void searches_cancel(struct lookup *f)
 	for (struct link *l = f->searches.next, *next; l != &f->searches; l = next) {
 		struct search *s = container_of(l, struct search, link);
 		next = l->next;
-		s->answer = (struct lookup_answer){0};
 		tell(s, DHT_ERR_CANCELLED);
 		free_search(s);
 	}

@@ -3,10 +3,13 @@
 
 #include <ctype.h>
 #include <errno.h>
+#include <limits.h>
+#include <pwd.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
+#include <unistd.h>
 
 #include "base/exitcode.h"
 
@@ -228,12 +231,29 @@ const char *origin_hop_url(const struct origin_hop *h)
 	return h->location ? h->location : h->origin->text;
 }
 
-bool origin_hop_follow(struct origin_hop *h, const char *location)
+/* Some servers send a path as it is. Returns a copy with %XX for its spaces and for bytes beyond
+ * ASCII, as curl does; NULL if out of memory. */
+static char *escape_path(const char *url)
+{
+	const char *host = strstr(url, "://"), *path = host ? strpbrk(host + 3, "/?") : NULL;
+	char *text = malloc(3 * strlen(url) + 1), *end = text;
+
+	for (const char *at = url; text && *at; at++)
+		if (path && at >= path && (*at == ' ' || (unsigned char)*at >= 0x80))
+			end += sprintf(end, "%%%02X", (unsigned char)*at);
+		else
+			*end++ = *at;
+	if (text)
+		*end = '\0';
+	return text;
+}
+
+bool origin_hop_follow(struct origin_hop *h, const char *given)
 {
 	CURLU *from = curl_url(), *to = curl_url();
-	char name[ORIGIN_URL_NAME_MAX], *next = NULL;
+	char name[ORIGIN_URL_NAME_MAX], *next = NULL, *location = escape_path(given);
 
-	if (from && to && origin_url_name(location, name) &&
+	if (from && to && location && origin_url_name(location, name) &&
 		curl_url_set(from, CURLUPART_URL, origin_hop_url(h), 0) == CURLUE_OK &&
 		curl_url_set(to, CURLUPART_URL, location, 0) == CURLUE_OK) {
 		h->has_left = h->has_left || !is_same_server(from, to, name[4] == 's');
@@ -245,6 +265,7 @@ bool origin_hop_follow(struct origin_hop *h, const char *location)
 	}
 	curl_url_cleanup(from);
 	curl_url_cleanup(to);
+	free(location);
 	if (!next)
 		return false;
 	curl_free(h->location);
@@ -281,6 +302,47 @@ static bool trust_as_curl_does(CURL *curl)
 	       (!folder || !*folder || curl_easy_setopt(curl, CURLOPT_CAPATH, folder) == CURLE_OK);
 }
 
+/* Whether .netrc has an entry of its own for the URL's host. */
+static bool is_in_netrc(const char *url)
+{
+	const char *home = getenv("HOME"), *named = first_set("NETRC", NULL);
+	const struct passwd *user = named || (home && *home) ? NULL : getpwuid(geteuid());
+	char path[PATH_MAX], before[256] = "", word[256] = "", *host = NULL;
+	CURLU *parsed = curl_url();
+	bool is_there = false;
+
+	home = user ? user->pw_dir : home;
+	snprintf(path, sizeof(path), "%s%s",
+		named  ? named
+		: home ? home
+		       : "",
+		named ? "" : "/.netrc");
+	FILE *file = fopen(path, "re");
+	if (parsed && curl_url_set(parsed, CURLUPART_URL, url, 0) == CURLUE_OK)
+		(void)curl_url_get(parsed, CURLUPART_HOST, &host, 0);
+	while (file && host && !is_there && fscanf(file, " %*[\"]") != EOF &&
+		fscanf(file, "%255[^\" \t\r\n]", word) != EOF) {
+		is_there = strcasecmp(before, "machine") == 0 && strcasecmp(word, host) == 0;
+		strcpy(before, word);
+	}
+	if (file)
+		fclose(file);
+	curl_free(host);
+	curl_url_cleanup(parsed);
+	return is_there;
+}
+
+/* The default entry of .netrc is not for a host that the user has not named. And an object store
+ * refuses a signed URL that comes with a password. */
+static long netrc_use(const struct origin_hop *h)
+{
+	const char *url = origin_hop_url(h), *query = strchr(url, '?');
+	bool is_signed = query && (strcasestr(query, "signature=") || strstr(query, "sig="));
+
+	return (h->has_left || is_signed) && !is_in_netrc(url) ? CURL_NETRC_IGNORED
+	                                                       : CURL_NETRC_OPTIONAL;
+}
+
 bool origin_hop_aim(const struct origin_hop *h, CURL *curl)
 {
 	const struct curl_slist *headers = h->has_left ? NULL : h->origin->headers;
@@ -289,7 +351,7 @@ bool origin_hop_aim(const struct origin_hop *h, CURL *curl)
 	       allow_the_web(curl) == CURLE_OK && trust_as_curl_does(curl) &&
 	       curl_easy_setopt(curl, CURLOPT_PROXY, NULL) == CURLE_OK &&
 	       curl_easy_setopt(curl, CURLOPT_HTTPHEADER, headers) == CURLE_OK &&
-	       curl_easy_setopt(curl, CURLOPT_NETRC, (long)CURL_NETRC_OPTIONAL) == CURLE_OK &&
+	       curl_easy_setopt(curl, CURLOPT_NETRC, netrc_use(h)) == CURLE_OK &&
 	       curl_easy_setopt(curl, CURLOPT_NETRC_FILE, first_set("NETRC", NULL)) == CURLE_OK &&
 	       curl_easy_setopt(curl, CURLOPT_CONNECTTIMEOUT_MS, CONNECT_MS) == CURLE_OK &&
 	       curl_easy_setopt(curl, CURLOPT_LOW_SPEED_LIMIT, 1L) == CURLE_OK &&

@@ -8,7 +8,8 @@
  *
  * What always holds: the headers, and a user name and password in the URL, go to the URL's own
  * scheme, host and port, or from http to https there. They are never sent after a redirect to
- * anywhere else. Path and query may be secret too, so messages show only scheme, host and port.
+ * anywhere else, and neither is the default entry of .netrc. Path and query may be secret too, so
+ * messages show only scheme, host and port.
  */
 #ifndef DHT_SHARE_PEERS_ORIGIN_URL_H
 #define DHT_SHARE_PEERS_ORIGIN_URL_H
@@ -60,7 +61,7 @@ bool origin_hop_follow(struct origin_hop *h, const char *location);
 /* Goes back to the origin, and frees what the hop holds. */
 void origin_hop_reset(struct origin_hop *h);
 
-/* Points a libcurl handle from peer_request.h at the hop's URL. Returns false if out of memory. */
+/* Points a libcurl handle at the hop's URL. Returns false if out of memory. */
 bool origin_hop_aim(const struct origin_hop *h, CURL *curl);
 
 #endif

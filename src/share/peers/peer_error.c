@@ -44,7 +44,7 @@ const char *peer_error_format(const struct peer_error *t, char out[static PEER_E
 	char at[ADDR_TEXT_MAX], error[80];
 
 	addr_format(&t->provider, at);
-	if (t->code == 0)
+	if (t->code == 0 || t->kind == PEER_ERR_SILENT)
 		snprintf(out, PEER_ERROR_TEXT_MAX, "%s %s", at, words[t->kind]);
 	else if (t->kind == PEER_ERR_NO_PASS)
 		snprintf(out, PEER_ERROR_TEXT_MAX, "%s %s", at, lacks[t->code].words);

@@ -7,13 +7,14 @@
 
 #define PEER_ERROR_TEXT_MAX   (ADDR_TEXT_MAX + 160)
 #define PEER_NO_HANDSHAKE     (-1)
+#define PEER_SILENT_AGAIN     (-2)
 #define PEER_UPGRADE_REQUIRED 426 /* the HTTP status for a plain request where TLS is required */
 
 /* Ordered from least to most informative: if several providers fail, the highest kind is
  * reported. */
 enum peer_error_kind {
 	PEER_ERR_NONE,
-	PEER_ERR_SILENT,      /* no answer in time */
+	PEER_ERR_SILENT, /* no answer in time; code: 0, or PEER_SILENT_AGAIN if it had longer */
 	PEER_ERR_UNREACHABLE, /* code: the errno of the connection */
 	PEER_ERR_GARBLED,     /* its response is not HTTP */
 	PEER_ERR_STATUS,      /* code: the unexpected HTTP status */

@@ -1,47 +1,68 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 #include "share/serve/proxy.h"
 
-#include <inttypes.h>
 #include <poll.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/sha256.h"
-#include "share/peers/peer_request.h"
+#include "share/peers/sources.h"
+#include "share/peers/table_request.h"
 #include "sys/clock.h"
 
-#define BUFFER     ((size_t)256 * 1024)
+#define BLOCK      ((uint64_t)256 << 10) /* for bytes that cannot be verified alone */
+#define PIECE_MAX  ((uint64_t)32 << 20)  /* a table with larger pieces is not used */
 #define WAIT_MS    100
-#define CONNECT_MS 3000L
-#define SILENT_MS  10000 /* a provider that sends nothing for so long has failed */
-#define BUSY_MS    30000 /* how long to wait for providers at their connection limit */
-#define RETRY_MS   250
+#define UNFIT_MAX  8 /* blocks that may be wrong before the response is given up */
 #define SUSPECT_MS 60000
+#define SPOILED_MS 3600000
+
+/* The client has its status already, so it cannot be told to retry. */
+static const struct sources_limits limits = {.full_ms = 30000};
+
+/* Barring this address for a file records that a client has been sent wrong bytes of it. */
+static const struct addr spoiled;
+
+enum check {
+	CHECK_NOTHING,
+	CHECK_AT_END, /* the hash of all blocks, before the last is sent */
+	CHECK_WHOLE,  /* the file is one block */
+	CHECK_PIECES, /* each block is a piece */
+};
+
+enum phase {
+	PHASE_TABLE,
+	PHASE_LOADING, /* it fills the block */
+	PHASE_SENDING, /* the client takes the block */
+	PHASE_FAILED,
+};
 
 struct proxy {
 	struct lookup *lookup;
 	_Atomic(uint64_t) *loaded;
 	uint8_t sha256[32];
+	struct lookup_answer found; /* those that report `size` */
 	uint64_t size;
-	uint64_t next, end; /* the bytes that have yet to arrive */
-	bool is_whole, is_wrong;
-	struct sha256_ctx hash; /* only of a whole file */
+	uint64_t wanted, end; /* the bytes that the client has yet to get */
+	bool wants_rest;      /* of the file, so they are verified */
+	enum phase phase;
+	enum check check;
 
-	struct addr providers[LOOKUP_PROVIDERS];
-	bool has_sent[LOOKUP_PROVIDERS];
-	size_t count, current;
-	size_t failures;   /* of requests, since the last byte arrived */
-	size_t waits;      /* for busy providers, since then */
-	uint64_t retry_ms; /* no request starts before this */
+	struct table_request *table; /* NULL: there is none */
+	size_t table_next;           /* the index in `found` of the next to ask for one */
+	unsigned table_tries, unfit;
+	struct sha256_ctx hash; /* for CHECK_AT_END */
 
-	CURLM *multi;
-	struct peer_request request; /* its handle is NULL between two requests */
-	bool is_accepted, is_paused;
-	uint64_t heard_ms;
+	struct sources sources;
+	struct peer_pool pool;
+	struct peer_request request;
+	struct provider *source; /* of the request; NULL: there is none */
+	size_t partly;           /* so many of the bytes that it offers next have been taken */
+	uint64_t retry_ms;       /* no request starts before this */
+	unsigned senders; /* a bit for each of `found` that has sent bytes not verified yet */
 
-	size_t filled, taken;
-	uint8_t buffer[BUFFER];
+	uint8_t *block;
+	uint64_t block_size;
+	uint64_t first, next; /* the offsets of the block, and of the next byte to arrive */
 };
 
 static bool has_right_hash(const struct sha256_ctx *hash, const uint8_t sha256[static 32])
@@ -52,146 +73,209 @@ static bool has_right_hash(const struct sha256_ctx *hash, const uint8_t sha256[s
 	return memcmp(digest, sha256, sizeof(digest)) == 0;
 }
 
-/* ---- One request to a provider ---- */
-
-/* Whether the response's body is the file, from the offset `next` on. */
-static bool is_expected(const struct proxy *p)
+static void bar(const struct proxy *p, const struct addr *provider, uint32_t span_ms)
 {
-	const struct head *head = &p->request.head;
-	long status = peer_request_status(&p->request);
+	lookup_bar(
+		p->lookup, &(struct peer_error){*provider, PEER_ERR_LIED, 0}, p->sha256, span_ms);
+}
 
-	if (!head->proves || head->encoded)
+/* ---- Choosing how to verify ---- */
+
+static void begin_loading(struct proxy *p, enum check check, uint64_t block_size)
+{
+	bool is_aligned = check == CHECK_WHOLE || check == CHECK_PIECES;
+
+	p->check = check;
+	p->block_size = block_size;
+	p->first = p->next = is_aligned ? p->wanted - p->wanted % block_size : p->wanted;
+	p->block = malloc(block_size);
+	p->phase = p->block ? PHASE_LOADING : PHASE_FAILED;
+	sha256_init(&p->hash);
+}
+
+/* Returns false if no provider is left to ask. */
+static bool ask_for_table(struct proxy *p)
+{
+	while (p->table_next < p->found.count && !p->found.has_table[p->table_next])
+		p->table_next++;
+	if (p->table_next == p->found.count || p->table_tries++ == TABLE_REQUEST_TRIES ||
+		!(p->table = malloc(sizeof(*p->table))))
 		return false;
-	if (status == 206)
-		return head->has_range && head->first == p->next && head->total == p->size;
-	return status == 200 && p->next == 0 && peer_request_length(&p->request) == p->size;
+	table_request_start(p->table, &p->pool, &p->found.providers[p->table_next++], p->sha256);
+	return true;
 }
 
-static void verify(struct proxy *p)
+static void choose_check(struct proxy *p)
 {
-	p->is_wrong = !has_right_hash(&p->hash, p->sha256);
-	for (size_t i = 0; p->is_wrong && i < p->count; i++)
-		if (p->has_sent[i])
-			lookup_bar(p->lookup,
-				&(struct peer_error){p->providers[i], PEER_ERR_LIED, 0}, p->sha256,
-				SUSPECT_MS);
+	if (p->table && peer_request_is_running(&p->table->request)) {
+		peer_pool_run(&p->pool, WAIT_MS);
+	} else if (p->table) {
+		if (table_request_end(p->table, p->size) && p->table->table.piece <= PIECE_MAX) {
+			begin_loading(p, CHECK_PIECES, p->table->table.piece);
+			return;
+		}
+		free(p->table);
+		p->table = NULL;
+	} else if (!p->wants_rest) {
+		begin_loading(p, CHECK_NOTHING, BLOCK);
+	} else if (p->size <= PROXY_WHOLE_MAX) {
+		begin_loading(p, CHECK_WHOLE, p->size);
+	} else if (!ask_for_table(p)) {
+		begin_loading(p, p->wanted == 0 ? CHECK_AT_END : CHECK_NOTHING, BLOCK);
+	}
 }
 
-static size_t on_body(char *data, size_t one, size_t len, void *arg)
+/* ---- Loading a block ---- */
+
+static uint64_t block_end(const struct proxy *p)
+{
+	return p->end - p->first < p->block_size ? p->end : p->first + p->block_size;
+}
+
+/* libcurl's portions do not end where a block does. It offers a portion again as a whole, so the
+ * part that was taken the first time is left out. */
+static enum peer_take take_bytes(void *arg, const void *data, size_t len)
 {
 	struct proxy *p = arg;
-	size_t n = len < p->end - p->next ? len : (size_t)(p->end - p->next);
+	size_t done = p->partly < len ? p->partly : len, room = (size_t)(block_end(p) - p->next);
+	size_t n = len - done < room ? len - done : room;
 
-	(void)one;
-	p->is_accepted = p->is_accepted || is_expected(p);
-	if (!p->is_accepted || n == 0)
-		return 0;
-	p->is_paused = n > BUFFER - p->filled;
-	if (p->is_paused)
-		return CURL_WRITEFUNC_PAUSE;
-	memcpy(p->buffer + p->filled, data, n);
-	p->filled += n;
+	if (!p->request.head.proves)
+		return PEER_STOP;
+	memcpy(p->block + (p->next - p->first), (const uint8_t *)data + done, n);
 	p->next += n;
 	*p->loaded += n;
-	p->has_sent[p->current] = true;
-	p->failures = p->waits = 0;
-	if (p->is_whole)
-		sha256_update(&p->hash, n, (const uint8_t *)data);
-	if (p->is_whole && p->next == p->end)
-		verify(p);
-	return len;
+	for (size_t i = 0; n > 0 && i < p->found.count; i++)
+		p->senders |= (unsigned)addr_equal(&p->found.providers[i], &p->source->at) << i;
+	p->partly = done + n == len ? p->partly - done : done + n;
+	return done + n == len ? PEER_TAKEN : PEER_NO_ROOM;
 }
 
-static bool start_request(struct proxy *p)
+static void end_request(struct proxy *p, const struct peer_error *why)
 {
-	char range[48];
-
-	snprintf(range, sizeof(range), "%" PRIu64 "-%" PRIu64, p->next, p->end - 1);
-	p->is_accepted = p->is_paused = false;
-	p->heard_ms = clock_ms();
-	if (lookup_is_barred(p->lookup, &p->providers[p->current], p->sha256) ||
-		(!p->multi && !(p->multi = curl_multi_init())) ||
-		!peer_request_init(&p->request, &p->providers[p->current], p->sha256))
-		return false;
-	CURL *curl = p->request.curl;
-	return curl_easy_setopt(curl, CURLOPT_RANGE, range) == CURLE_OK &&
-	       curl_easy_setopt(curl, CURLOPT_WRITEFUNCTION, on_body) == CURLE_OK &&
-	       curl_easy_setopt(curl, CURLOPT_WRITEDATA, p) == CURLE_OK &&
-	       curl_easy_setopt(curl, CURLOPT_CONNECTTIMEOUT_MS, CONNECT_MS) == CURLE_OK &&
-	       curl_multi_add_handle(p->multi, curl) == CURLM_OK;
-}
-
-static void end_request(struct proxy *p)
-{
-	if (!p->request.curl)
-		return;
-	curl_multi_remove_handle(p->multi, p->request.curl);
 	peer_request_fini(&p->request);
+	sources_end(&p->sources, p->source, ASKED_FAILED, why);
+	p->source = NULL;
 }
 
-/* Fills the empty buffer with what has arrived. Returns false if the request is over. */
-static bool receive(struct proxy *p)
+/* A provider that has sent some gets another turn in the next round: it closes the connection if
+ * the client pauses for long. */
+static void ask_provider(struct proxy *p)
 {
-	int running = 0;
+	const struct sources_step step = sources_next(&p->sources, p->next, clock_ms());
 
-	if (p->is_paused) {
-		p->is_paused = false;
-		if (curl_easy_pause(p->request.curl, CURLPAUSE_CONT) != CURLE_OK)
-			return false;
+	if (step.verb == SOURCES_LOOK_UP) {
+		sources_found(&p->sources, &p->found, 0);
+	} else if (step.verb == SOURCES_WAIT) {
+		p->retry_ms = clock_ms() + step.pause_ms;
+	} else if (step.verb != SOURCES_ASK) {
+		p->phase = PHASE_FAILED;
+	} else if (lookup_is_barred(p->lookup, &step.source->at, p->sha256)) {
+		sources_distrust(&p->sources, step.source);
+	} else {
+		p->source = step.source;
+		p->partly = 0;
+		sources_begin(&p->sources, p->source);
+		peer_request_start(&p->request, &p->pool,
+			&(struct peer_ask){.to = p->source->at,
+				.sha256 = p->sha256,
+				.first = p->next,
+				.end = p->end,
+				.size = p->size,
+				.least_rate = PEER_SLOW_RATE,
+				.is_bulky = true,
+				.take = take_bytes,
+				.arg = p});
 	}
-	if (curl_multi_perform(p->multi, &running) != CURLM_OK || running == 0)
-		return false;
-	if (p->filled > 0) {
-		p->heard_ms = clock_ms();
+}
+
+/* The last piece is empty if the file ends where a piece does. */
+static bool piece_fits(const struct proxy *p)
+{
+	const struct piece_table *table = &p->table->table;
+	size_t piece = (size_t)(p->first / table->piece);
+	struct sha256_ctx hash;
+
+	piece_table_start(table, piece, &hash);
+	sha256_update(&hash, (size_t)(p->next - p->first), p->block);
+	return piece_table_fits(table, piece, &hash, p->sha256) &&
+	       (p->next < p->size || has_right_hash(&hash, p->sha256));
+}
+
+static bool block_is_right(struct proxy *p)
+{
+	if (p->check == CHECK_NOTHING)
 		return true;
+	if (p->check == CHECK_PIECES)
+		return piece_fits(p);
+	sha256_update(&p->hash, (size_t)(p->next - p->first), p->block);
+	return p->next < p->size || has_right_hash(&p->hash, p->sha256);
+}
+
+/* Of several senders of a block that can be loaded again, none is blamed yet. */
+static void reject_block(struct proxy *p)
+{
+	bool is_final = p->check == CHECK_AT_END || ++p->unfit == UNFIT_MAX;
+	bool has_one_sender = (p->senders & (p->senders - 1)) == 0;
+
+	for (size_t i = 0; i < p->found.count; i++)
+		if ((is_final || has_one_sender) && (p->senders >> i & 1))
+			bar(p, &p->found.providers[i], SUSPECT_MS);
+	if (p->check == CHECK_AT_END)
+		bar(p, &spoiled, SPOILED_MS);
+	if (p->source)
+		end_request(p, NULL);
+	sources_rewound(&p->sources);
+	sha256_init(&p->hash);
+	p->senders = 0;
+	p->next = p->first;
+	p->phase = is_final ? PHASE_FAILED : PHASE_LOADING;
+}
+
+/* Works for up to WAIT_MS. */
+static void load_block(struct proxy *p)
+{
+	if (p->source && !peer_request_is_running(&p->request)) {
+		const struct peer_error why = peer_request_error(&p->request);
+		end_request(p, &why);
+	} else if (p->source) {
+		peer_pool_run(&p->pool, WAIT_MS);
+	} else if (clock_ms() < p->retry_ms) {
+		poll(NULL, 0, WAIT_MS);
+	} else {
+		ask_provider(p);
 	}
-	if (clock_ms() - p->heard_ms > SILENT_MS)
-		return false;
-	curl_multi_poll(p->multi, NULL, 0, WAIT_MS, NULL);
-	return true;
+	if (p->next < block_end(p))
+		return;
+	if (block_is_right(p))
+		p->phase = PHASE_SENDING;
+	else
+		reject_block(p);
 }
 
 /* ---- The client's side ---- */
-
-/* Works for up to WAIT_MS. Returns false if no more bytes will come. A provider that has sent some
- * gets another turn: it closes the connection if the client pauses for long. */
-static bool refill(struct proxy *p)
-{
-	p->filled = p->taken = 0;
-	if (p->next == p->end || p->failures > p->count)
-		return false;
-	if (clock_ms() < p->retry_ms) {
-		poll(NULL, 0, WAIT_MS);
-		return true;
-	}
-	if ((p->request.curl || start_request(p)) && receive(p))
-		return true;
-	/* The client has its status already, so it cannot be told to retry. */
-	if (p->request.curl && peer_request_error(&p->request, CURLE_OK).kind == PEER_ERR_FULL &&
-		p->waits++ < BUSY_MS / RETRY_MS) {
-		p->retry_ms = clock_ms() + RETRY_MS;
-		p->failures = 0;
-	} else {
-		p->failures++;
-	}
-	end_request(p);
-	p->current = (p->current + 1) % p->count;
-	return true;
-}
 
 static ssize_t stream_read(void *arg, uint64_t at, void *buffer, size_t max)
 {
 	struct proxy *p = arg;
 
 	(void)at; /* calls are sequential */
-	if ((p->taken == p->filled && !refill(p)) || p->is_wrong)
+	if (p->phase == PHASE_FAILED || p->wanted == p->end)
 		return -1;
-	size_t n = p->filled - p->taken < max ? p->filled - p->taken : max;
-	memcpy(buffer, p->buffer + p->taken, n);
-	p->taken += n;
-	/* Time that the client takes is not the provider's silence. */
-	if (n > 0)
-		p->heard_ms = clock_ms();
+	if (p->phase == PHASE_TABLE)
+		choose_check(p);
+	else if (p->phase == PHASE_LOADING)
+		load_block(p);
+	if (p->phase != PHASE_SENDING)
+		return 0;
+	size_t n = p->next - p->wanted < max ? (size_t)(p->next - p->wanted) : max;
+	memcpy(buffer, p->block + (p->wanted - p->first), n);
+	p->wanted += n;
+	if (p->wanted == p->next) {
+		p->first = p->next;
+		p->senders = p->check == CHECK_AT_END ? p->senders : 0;
+		p->phase = PHASE_LOADING;
+	}
 	return (ssize_t)n;
 }
 
@@ -199,16 +283,20 @@ static void stream_close(void *arg)
 {
 	struct proxy *p = arg;
 
-	end_request(p);
-	if (p->multi)
-		curl_multi_cleanup(p->multi);
+	if (p->table)
+		peer_request_fini(&p->table->request);
+	peer_request_fini(&p->request);
+	peer_pool_fini(&p->pool);
+	free(p->table);
+	free(p->block);
 	free(p);
 }
 
 /* Takes the providers that report the same size as the first. An empty response would have no last
  * bytes to hold back, so that size is checked here. */
-static void choose_providers(struct proxy *p, const struct lookup_answer *found)
+static void take_providers(struct proxy *p, const struct lookup_answer *found)
 {
+	struct lookup_answer *own = &p->found;
 	struct sha256_ctx nothing;
 
 	sha256_init(&nothing);
@@ -217,33 +305,46 @@ static void choose_providers(struct proxy *p, const struct lookup_answer *found)
 		uint64_t size = found->sizes[i];
 
 		if (size == UINT64_MAX || (size == 0) != is_empty ||
-			(p->count > 0 && size != p->size))
+			(own->count > 0 && size != p->size))
 			continue;
-		p->size = size;
-		p->providers[p->count++] = found->providers[i];
+		own->sizes[own->count] = p->size = size;
+		own->has_table[own->count] = found->has_table[i];
+		own->is_near[own->count] = found->is_near[i];
+		own->providers[own->count++] = found->providers[i];
 	}
 }
 
-bool proxy_open(const struct proxy_job *job, struct http_stream *stream, uint64_t *size)
+static bool is_open_ended(const char *range)
+{
+	return range && *range && range[strlen(range) - 1] == '-';
+}
+
+const char *proxy_open(const struct proxy_job *job, struct http_stream *stream, uint64_t *size)
 {
 	struct proxy *p = calloc(1, sizeof(*p));
+	const char *why_not = NULL;
 
 	if (!p)
-		return false;
+		return "Out of memory.\n";
 	p->lookup = job->lookup;
 	p->loaded = job->loaded;
 	memcpy(p->sha256, job->sha256, sizeof(p->sha256));
-	choose_providers(p, job->found);
-	if (p->count == 0) {
-		free(p);
-		return false;
-	}
+	take_providers(p, job->found);
 	struct range part = http_part(job->request, job->etag, p->size);
-	p->next = part.first;
+	p->wanted = part.first;
 	p->end = part.first + part.length;
-	p->is_whole = part.length == p->size;
-	sha256_init(&p->hash);
+	p->wants_rest = part.length == p->size || is_open_ended(http_header(job->request, "Range"));
+	if (p->found.count == 0)
+		why_not = "No machine that has this file reports its size.\n";
+	else if (p->wanted > 0 && p->end == p->size &&
+		 lookup_is_barred(p->lookup, &spoiled, p->sha256))
+		why_not = "A download of this file had wrong bytes. Begin it anew.\n";
+	if (why_not) {
+		free(p);
+		return why_not;
+	}
+	sources_init(&p->sources, &limits);
 	*stream = (struct http_stream){stream_read, stream_close, p};
 	*size = p->size;
-	return true;
+	return NULL;
 }

@@ -5,10 +5,15 @@
  *
  *     a provider ── TLS ──▶ a buffer ─▶ http_stream ─▶ the client
  *
- * Unlike relay.h, it loads only the range that the client wants, and nothing for HEAD. So resuming
- * a large file, or loading its parts in parallel, costs what it does after a redirect. A range
- * cannot be verified. A whole file is: the client gets its last bytes only if the hash is right,
- * and otherwise its providers are avoided for a minute.
+ * Unlike relay.h, it loads only what the client wants, and nothing for HEAD. So resuming a large
+ * file, or loading its parts in parallel, costs what it does after a redirect.
+ *
+ * A client keeps what it was sent, and may resume behind it. So a whole file, and the rest of one
+ * ("Range: bytes=N-"), are verified before they are sent: piece by piece, or as a whole up to
+ * PROXY_WHOLE_MAX bytes. A provider that has sent wrong bytes is avoided for a minute. A larger
+ * file without a table of pieces can be verified only at its end, and only if all of it is wanted.
+ * If it is wrong, the client does not get the last bytes, and nobody may resume that file for an
+ * hour. Other ranges are not verified.
  *
  * If a provider fails, the next one resumes. One at its connection limit is asked again for half a
  * minute. None of the client's headers reaches a provider. The connection's thread does all the
@@ -20,6 +25,8 @@
 #include "http/http.h"
 #include "share/peers/lookup.h"
 
+#define PROXY_WHOLE_MAX ((uint64_t)4 << 20)
+
 struct proxy_job {
 	struct http_request *request;
 	const uint8_t *sha256;
@@ -30,8 +37,8 @@ struct proxy_job {
 	_Atomic(uint64_t) *loaded; /* counter of downloaded bytes */
 };
 
-/* Makes the stream for the response, and sets the file's size. It does not block. Returns false if
- * no provider has reported a possible size, or memory is short. */
-bool proxy_open(const struct proxy_job *job, struct http_stream *stream, uint64_t *size);
+/* Makes the stream for the response, and sets the file's size. It does not block. Returns NULL, or
+ * a static line that says why there is no stream. */
+const char *proxy_open(const struct proxy_job *job, struct http_stream *stream, uint64_t *size);
 
 #endif

@@ -366,7 +366,7 @@ static void become_first(struct relay *r)
 		*f = (struct first){.all = all,
 			.note = r->conf.note,
 			.arg = r->conf.arg,
-			.elected = {.election = r->download.line.election,
+			.elected = {.election = r->download.election,
 				.folders = r->conf.folders,
 				.uploads = r->conf.spool.uploads,
 				.stores = r->conf.stores,
@@ -382,7 +382,7 @@ static void become_first(struct relay *r)
 	if (has_room)
 		return;
 	free(f);
-	election_resign(&r->download.line.election);
+	election_resign(&r->download.election);
 	on_note(r, "this machine is elected for too many blobs at once: another one pulls it too");
 }
 
@@ -403,13 +403,13 @@ static enum wait_end await_winner(struct relay *r)
 		silences = head == DOWNLOAD_HEAD_SILENT ? silences + 1 : 0;
 		if (!pause_for_first(r, begun_ms))
 			return WAIT_OVER;
-		bool stands = election_stands(&d->line.election, &r->winner);
+		bool stands = election_stands(&d->election, &r->winner);
 		if (lookup_wait(d->lookup, &wish, &found) == 0 && found.count > 0)
 			return WAIT_FOUND;
 		if (!stands)
 			break;
 	}
-	election_shun(&d->line.election, &r->winner);
+	election_shun(&d->election, &r->winner);
 	return WAIT_WINNER_GONE;
 }
 
@@ -418,7 +418,7 @@ static enum wait_end await_winner(struct relay *r)
 static bool await_first(void *arg)
 {
 	struct relay *r = arg;
-	struct election *e = &r->download.line.election;
+	struct election *e = &r->download.election;
 	enum wait_end end = WAIT_WINNER_GONE;
 
 	end_turn(r);
@@ -475,7 +475,8 @@ static bool load(struct relay *r)
 	r->spool = (struct spool){
 		.conf = &r->conf.spool, .file = &r->file, .sha256 = r->job.sha256};
 	*d = (struct download){.lookup = r->conf.lookup,
-		.hurried = true,
+		.limits = &sources_hurried,
+		.shares_lookup = true,
 		.client = r->job.is_for_another ? &r->job.client : NULL,
 		.joins_lines = joins_lines(r),
 		.outlet = spool_outlet(&r->spool),

@@ -191,11 +191,12 @@ static void answer_by_proxy(const struct wanted *w, const struct lookup_answer *
 		w->request, w->hash, w->etag, found, w->proxy_lookup, w->proxy_bytes};
 	struct http_stream stream;
 	uint64_t size;
+	const char *why_not = proxy_open(&job, &stream, &size);
 
-	if (proxy_open(&job, &stream, &size))
-		answer_file(w, -1, size, "application/octet-stream", &stream);
+	if (why_not)
+		answer_nobody(w, 404, why_not);
 	else
-		answer_nobody(w, 404, "No machine that has this file reports its size.\n");
+		answer_file(w, -1, size, "application/octet-stream", &stream);
 }
 
 /* The lookup's callback: leads the client to the providers, or explains why there are none.

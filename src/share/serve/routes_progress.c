@@ -19,7 +19,6 @@
 #define HASHING_MS 60000      /* a file that was fetched is shared within this time, or is gone */
 #define NOTICE_MS  2000       /* and is noticed within this time */
 #define CHECK_MAX  (64 << 20) /* the files of a longer list are taken to be there */
-#define POLL_MS    100
 
 /* Responds with this JSON value, and releases it. */
 static void answer_value(struct http_request *r, json_t *value)
@@ -210,9 +209,7 @@ void routes_reach(const struct routes *routes, struct http_request *r, const cha
 	} else if (!ip_equal(&join.member.ip, &client.ip)) {
 		routes_text(r, 403, "A machine may only have its own address tested.\n");
 	} else {
-		line_client_start(&call, &join.member, sha256, NULL, NULL);
-		while (line_client_is_running(&call))
-			line_client_advance(&call, POLL_MS);
+		(void)line_client_call(&call, &join.member, sha256, NULL);
 		line_client_fini(&call);
 		answer_value(r, json_pack("{s:b}", "reached", call.status != 0));
 	}

@@ -11,7 +11,7 @@
 #include <pthread.h>
 
 #include "http/http.h"
-#include "share/download/ratelimit.h"
+#include "share/peers/ratelimit.h"
 
 struct throttle {
 	pthread_mutex_t lock;

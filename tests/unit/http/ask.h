@@ -13,7 +13,7 @@
 
 #include "../unit.h"
 
-static char answer[1 << 20]; /* the last one */
+static char answer[6 << 20]; /* the last one */
 
 /* source: the client's address; NULL: any. */
 static inline int ask_connect(const struct addr *at, const char *source)

@@ -7,7 +7,7 @@ tests_unit_share_all_SOURCES = $(unit_main) \
 	tests/unit/share/containerd/test_audit.c \
 	tests/unit/share/download/test_pieces.c \
 	tests/unit/share/download/test_sha256_lanes.c \
-	tests/unit/share/download/test_ratelimit.c \
+	tests/unit/share/peers/test_ratelimit.c \
 	tests/unit/share/download/test_verify.c \
 	tests/unit/share/peers/test_pace.c \
 	tests/unit/share/tls/test_pass.c \
@@ -22,7 +22,9 @@ tests_unit_share_all_SOURCES = $(unit_main) \
 	tests/unit/share/serve/test_channels.c \
 	tests/unit/share/follow/test_record.c \
 	tests/unit/share/line/test_rules.c \
-	tests/unit/share/line/test_rules_fleet.c \
+	tests/unit/share/line/test_member.c \
+	tests/unit/share/peers/test_sources.c \
+	tests/unit/share/line/test_member_fleet.c \
 	tests/unit/share/line/test_protocol.c \
 	tests/unit/share/fetch/test_progress.c \
 	tests/unit/share/peers/test_head.c \

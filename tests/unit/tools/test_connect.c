@@ -5,6 +5,8 @@
 #include "scratch.h"
 #include "tools/dht/connect.h"
 
+#include <unistd.h>
+
 #define KEY "000102030405060708090a0b0c0d0e0f101112131415161718191a1b1c1d1e1f"
 
 #define ANYWHERE "is dhtd running there?"
@@ -41,10 +43,14 @@ static void errors_become_an_exit_status(void **state)
 
 static void the_server_is_named_with_its_port(void **state)
 {
-	static const struct {
+	/* Without any setting, the hint depends on whether the service has ever run here. */
+	const char *unset = access("/run/dht", F_OK) == 0 ? HERE
+	                                                  : HERE
+	                            ". To use a cluster's servers, run dht join";
+	const struct {
 		const char *server, *message, *hint;
 	} cases[] = {
-		{NULL, "127.0.0.1:8470 cannot be reached", HERE},
+		{NULL, "127.0.0.1:8470 cannot be reached", unset},
 		{"[::1]:7", "[::1]:7 cannot be reached", HERE},
 		{"192.0.2.7", "192.0.2.7:8470 cannot be reached", ANYWHERE},
 		{"192.0.2.7:1", "192.0.2.7:1 cannot be reached", ANYWHERE},

@@ -4,8 +4,10 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#define NEVER  UINT64_MAX
-#define NOBODY (-1)
+#define NEVER     UINT64_MAX
+#define NOBODY    (-1)
+#define SILENT_MS 1500 /* a join at a machine that does not answer takes so long */
+#define SLOW_MS   5000 /* and a request to a provider */
 
 static struct addr address_of(int i)
 {
@@ -33,17 +35,26 @@ struct fleet *fleet_new(const struct fleet_conf *conf, int askers, int heads, ui
 			.dies_ms = NEVER,
 			.up = conf->speed,
 			.down = conf->speed,
-			.must_join = true,
+			.member = member_new(),
+			.polled = NOBODY,
 			.source = NOBODY,
 			.first_reader = NOBODY};
 	for (int i = 0; i < FLEET_HEADS; i++) {
 		f->rosters[i].line = (uint64_t)i + 1;
 		strcpy(f->rosters[i].zone, "0");
-		f->m[i].status = (struct line_status){
-			.role = LINE_HEAD, .total = conf->total, .zone = "0"};
 	}
 	f->m[0].size = conf->total;
+	f->m[0].status = (struct line_status){
+		.role = LINE_WHOLE, .size = conf->total, .total = conf->total, .zone = "0"};
+	f->m[0].done_ms = 1;
 	return f;
+}
+
+void fleet_free(struct fleet *f)
+{
+	for (int i = 0; i < f->count; i++)
+		member_free(f->m[i].member);
+	free(f);
 }
 
 static void break_machine(struct fleet *f, struct machine *m, int kind)
@@ -76,6 +87,9 @@ struct fleet *fleet_data_centre(unsigned shards, int faulty, uint64_t seed)
 
 bool fleet_is_healthy(const struct fleet *f, const struct machine *m)
 {
+	for (int i = 0; i < FLEET_FAULTS; i++)
+		if (m->faults[i].to_ms != 0)
+			return false;
 	return m->up == f->conf.speed && m->down == f->conf.speed && m->dies_ms == NEVER &&
 	       !m->stalls && !m->is_closed;
 }
@@ -85,53 +99,32 @@ static bool is_alive(const struct fleet *f, int i)
 	return f->now < f->m[i].dies_ms;
 }
 
+static bool has_fault(const struct fleet *f, int i, enum fleet_fault fault)
+{
+	return f->now >= f->m[i].faults[fault].from_ms && f->now < f->m[i].faults[fault].to_ms;
+}
+
 static bool is_loading(const struct fleet *f, int i)
 {
-	return i >= FLEET_HEADS && f->now >= f->m[i].starts_ms && is_alive(f, i) &&
-	       !f->m[i].done_ms;
+	return f->now >= f->m[i].starts_ms && is_alive(f, i) && !f->m[i].done_ms &&
+	       !has_fault(f, i, FLEET_STOP);
 }
 
-/* ---- One machine ---- */
+/* ---- A machine's dht share ---- */
 
-/* The machine loads from machine 0 in no line, and serves nobody until it has the file. */
-static void leave(struct machine *m)
+static bool is_silent(const struct fleet *f, int from, int to)
 {
-	m->gave_up = true;
-	m->status.role = LINE_MEMBER;
-	m->watch.ticket.place = (struct line_place){.number = UINT32_MAX};
-	m->watch.at = m->watch.ticket.count;
+	return !is_alive(f, to) || has_fault(f, to, FLEET_CUT) || has_fault(f, from, FLEET_CUT);
 }
 
-static void join(struct fleet *f, int i)
+static bool is_refusing(const struct fleet *f, int i)
 {
-	struct machine *m = &f->m[i];
-	struct line_join j = {.member.port = m->is_leaf ? 0 : address_of(i).port,
-		.knows_zones = !m->is_old,
-		.reason = m->is_old ? LINE_NEW : m->watch.reason,
-		.size = m->size};
-	struct line_ticket ticket;
+	return f->m[i].is_closed || has_fault(f, i, FLEET_RESTART);
+}
 
-	m->must_join = false;
-	if (!line_may_join(&m->joins, m->size)) {
-		leave(m);
-		return;
-	}
-	if (m->watch.reason == LINE_NEW || !is_alive(f, m->head))
-		m->head = is_alive(f, 1) ? (int)rng_below(&f->rng, (uint32_t)f->heads) : 0;
-	snprintf(j.label, sizeof(j.label), "%u", m->rack);
-	strcpy(m->watch.zone, j.label);
-	strcpy(m->status.zone, m->is_old ? "" : j.label);
-	line_enrol(&f->rosters[m->head], &j, f->conf.total, &ticket);
-	if (m->is_old)
-		ticket.place.group = ticket.place.seen = 0;
-	if (m->head == 1)
-		ticket.before[ticket.count++] = address_of(1);
-	line_joined(&m->joins, &m->watch.ticket.place, &ticket.place);
-	line_follow(&m->watch, &ticket, m->size, f->now);
-	m->watch.head = address_of(m->head);
-	m->status.role = LINE_MEMBER;
-	m->status.total = f->conf.total;
-	m->check_ms = 0;
+static bool answers(const struct fleet *f, int from, int to)
+{
+	return !is_silent(f, from, to) && !is_refusing(f, to);
 }
 
 static bool is_beaten(const struct fleet *f, int source, const struct line_place *asker)
@@ -156,59 +149,208 @@ static bool is_choked(const struct fleet *f, const struct machine *m)
 
 static uint32_t delay_ms(const struct fleet *f, const struct machine *m)
 {
-	return is_choked(f, m) || (m->queues && m->down < f->conf.speed) ? 200 : 5;
+	bool is_full = m->queues && m->down < f->conf.speed && m->size > 0;
+
+	return (is_choked(f, m) && m->sent > 0) || is_full ? 200 : 5;
 }
 
-static enum line_verdict ask(struct fleet *f, int i, int source)
+/* ---- A machine's download ---- */
+
+static void cut_readers(struct fleet *f, int source)
+{
+	for (int r = f->m[source].first_reader; r != NOBODY; r = f->m[r].next_reader)
+		f->m[r].was_cut = f->m[r].source == source;
+}
+
+static void report(struct fleet *f, int i)
 {
 	struct machine *m = &f->m[i];
-	const struct machine *theirs = &f->m[source];
+	const struct member_progress progress = {
+		.size = m->size, .is_service_away = has_fault(f, i, FLEET_RESTART)};
 
-	if (!is_alive(f, source) || theirs->is_closed)
-		return LINE_STAY;
-	if (f->now >= m->check_ms) {
-		line_heard(
-			&m->watch, &theirs->status, delay_ms(f, m) + delay_ms(f, theirs), f->now);
-		m->check_ms = f->now + line_check_ms(&m->watch);
-		if (source < FLEET_HEADS && m->size > f->rosters[source].front)
-			f->rosters[source].front = m->size;
+	member_progressed(m->member, &progress, f->now);
+	while (member_report(m->member, f->now, &m->status)) {
+		m->told_ms = f->now;
+		m->status.rate_limit = line_lower_limit(m->status.rate_limit, m->upload_limit);
+		if (m->status.role == LINE_JOINING)
+			cut_readers(f, i);
 	}
-	switch (admit(theirs, m->status.place, is_beaten(f, source, &m->status.place))) {
-	case LINE_SERVE: m->source = source; break;
-	case LINE_LATER: break;
-	case LINE_GONE: return LINE_MOVE_UP;
-	case LINE_PASSED: return LINE_TO_END;
-	}
-	return LINE_STAY;
 }
 
-/* What a download does in one tick. When its ticket names nobody more, it loads from machine 0. */
+static void begin(struct fleet *f, int i)
+{
+	struct machine *m = &f->m[i];
+	struct line_addresses own = {{address_of(i)}, !m->is_leaf, .knows_zones = !m->is_old,
+		.is_limited = m->upload_limit != 0};
+	const struct member_conf conf = {
+		.joins_lines = true, .restart_ms = sources_patient.restart_ms};
+	const struct addr winner = address_of(1);
+
+	snprintf(own.zone, sizeof(own.zone), "%u", m->rack);
+	sources_init(&m->sources, &sources_patient);
+	member_begin(m->member, &conf, f->now);
+	member_opened(m->member, &own);
+	if (i == 1) {
+		member_elected(m->member, f->now);
+		member_sized(m->member, f->conf.total);
+	} else if (f->heads == 0 || (is_alive(f, 1) && rng_below(&f->rng, (uint32_t)f->heads))) {
+		member_found_winner(m->member, &winner, f->now);
+	}
+}
+
+static void join(struct fleet *f, int i, const struct member_action *action)
+{
+	struct machine *m = &f->m[i];
+	int head = action->to.port - 1;
+	struct line_ticket ticket;
+
+	if (!answers(f, i, head)) {
+		m->blocked_ms = is_silent(f, i, head) ? f->now + SILENT_MS : 0;
+		member_joined(m->member, 0, NULL, f->now);
+		return;
+	}
+	line_enrol(&f->rosters[head], &action->join, f->conf.total, &ticket);
+	if (m->is_old)
+		ticket.place.group = ticket.place.seen = 0;
+	member_joined(m->member, 200, &ticket, f->now);
+}
+
+static void poll_status(struct fleet *f, int i)
+{
+	struct machine *m = &f->m[i];
+	struct addr to;
+
+	if (m->polled == NOBODY && member_poll(m->member, f->now, &to)) {
+		m->polled = to.port - 1;
+		m->polled_ms = f->now + delay_ms(f, m) + delay_ms(f, &f->m[m->polled]);
+	}
+	if (m->polled == NOBODY || f->now < m->polled_ms)
+		return;
+	const struct machine *other = &f->m[m->polled];
+	struct line_status status = other->status;
+	status.silent_ms = other->done_ms ? 0 : (uint32_t)(f->now - other->told_ms);
+	if (!other->is_old)
+		snprintf(status.zone, sizeof(status.zone), "%u", other->rack);
+	if (answers(f, i, m->polled))
+		member_polled(m->member, &status, f->now);
+	if (m->polled < FLEET_HEADS && m->size > f->rosters[m->polled].front)
+		f->rosters[m->polled].front = m->size;
+	m->polled = NOBODY;
+}
+
+/* Sends a request for bytes. Returns how it has failed at once, if it has. */
+static struct peer_error ask(struct fleet *f, int i, int source)
+{
+	static const int statuses[] = {[LINE_LATER] = LINE_HTTP_LATER,
+		[LINE_GONE] = LINE_HTTP_GONE,
+		[LINE_PASSED] = LINE_HTTP_PASSED};
+	const struct line_place *place = &f->m[i].status.place;
+	const struct addr at = address_of(source);
+
+	member_asks(f->m[i].member, &at);
+	f->m[i].byte_ms = f->now;
+	if (is_silent(f, i, source))
+		return (struct peer_error){at, PEER_ERR_SILENT, 0};
+	if (is_refusing(f, source))
+		return (struct peer_error){at, PEER_ERR_UNREACHABLE, 0};
+	enum line_answer answer = admit(&f->m[source], *place, is_beaten(f, source, place));
+	if (answer != LINE_SERVE)
+		return (struct peer_error){at, PEER_ERR_STATUS, statuses[answer]};
+	f->m[i].source = source;
+	return (struct peer_error){at, PEER_ERR_NONE, 0};
+}
+
+/* Ends the request for bytes. why: NULL if it is void. */
+static void hang_up(struct fleet *f, struct machine *m, const struct peer_error *why)
+{
+	bool is_passed = why && why->code == LINE_HTTP_PASSED;
+
+	if (m->provider)
+		sources_end(&m->sources, m->provider,
+			why && why->kind == PEER_ERR_STOPPED ? ASKED_CUT : ASKED_FAILED, why);
+	if (!m->provider || !why || is_passed)
+		sources_restart(&m->sources);
+	if (why && (m->provider ? is_passed : why->kind != PEER_ERR_SILENT))
+		member_refused(m->member, why, f->now);
+	m->provider = NULL;
+	m->source = NOBODY;
+	m->was_cut = false;
+}
+
+/* Machine 0 is the only provider. A download that gives up tries again, as with --wait. */
+static void load(struct fleet *f, int i)
+{
+	struct machine *m = &f->m[i];
+	const struct sources_step step = sources_next(&m->sources, m->size, f->now);
+	const struct lookup_answer found = {
+		answers(f, i, 0), {address_of(0)}, .sizes = {f->conf.total}};
+
+	if (step.verb == SOURCES_LOOK_UP) {
+		sources_found(&m->sources, &found, 0);
+		(void)member_found_holders(m->member, &m->sources, f->now);
+	} else if (step.verb == SOURCES_ASK) {
+		sources_begin(&m->sources, m->provider = step.source);
+		const struct peer_error why = ask(f, i, 0);
+		if (why.kind != PEER_ERR_NONE)
+			hang_up(f, m, &why);
+		else
+			member_served(m->member);
+	} else if (step.verb == SOURCES_WAIT) {
+		m->blocked_ms = f->now + step.pause_ms;
+	} else {
+		(void)member_awaits_head(m->member, f->now);
+		sources_start_over(&m->sources);
+		m->blocked_ms = f->now + LINE_BEAT_MS;
+	}
+}
+
+/* Returns whether there is more to do in this tick. */
+static bool act_once(struct fleet *f, int i)
+{
+	struct machine *m = &f->m[i];
+	const struct member_action action = member_next(m->member, f->now);
+
+	if (m->turn != member_turn(m->member)) {
+		if (m->source != NOBODY)
+			hang_up(f, m, NULL);
+		m->turn = member_turn(m->member);
+		m->polled = NOBODY;
+		m->gave_up = member_view(m->member).state == MEMBER_ALONE;
+	}
+	report(f, i);
+	if (m->source != NOBODY || action.verb == MEMBER_PAUSE)
+		return false;
+	if (action.verb == MEMBER_JOIN) {
+		join(f, i, &action);
+	} else if (action.verb == MEMBER_LOAD) {
+		load(f, i);
+	} else {
+		const struct peer_error why = ask(f, i, action.to.port - 1);
+		if (why.kind != PEER_ERR_NONE)
+			hang_up(f, m, &why);
+		return why.kind != PEER_ERR_NONE && why.kind != PEER_ERR_SILENT;
+	}
+	return m->source == NOBODY && f->now >= m->blocked_ms;
+}
+
+/* What a download does in one tick. */
 static void act(struct fleet *f, int i)
 {
 	struct machine *m = &f->m[i];
 
-	m->source = NOBODY;
-	if (m->must_join)
-		join(f, i);
-	m->status.place = m->watch.ticket.place;
-	if (m->stalls) {
-		m->status.silent_ms = (uint32_t)(f->now - m->starts_ms);
+	if (m->told_ms == 0)
+		begin(f, i);
+	if (i == 1 || f->now < m->blocked_ms) {
+		report(f, i);
 		return;
 	}
-	const struct addr *source = line_source(&m->watch);
-	enum line_verdict verdict = ask(f, i, source ? source->port - 1 : 0);
-	m->status.role = source ? LINE_MEMBER : LINE_FIRST;
-	if (source && verdict == LINE_STAY)
-		verdict = line_step(&m->watch, m->size, f->now);
-	if (verdict == LINE_STAY)
-		return;
-	m->source = NOBODY;
-	m->check_ms = 0;
-	if (verdict == LINE_MOVE_UP)
-		line_move_up(&m->watch, f->now);
-	m->must_join = verdict == LINE_TO_END;
-	if (verdict == LINE_LEAVE)
-		m->watch.at = m->watch.ticket.count;
+	if (m->was_cut || (m->provider && f->now >= m->byte_ms + SLOW_MS))
+		hang_up(f, m, &(struct peer_error){address_of(m->source), PEER_ERR_STOPPED, 0});
+	while (act_once(f, i))
+		;
+	poll_status(f, i);
+	if (m->stalls && m->status.place.line != 0)
+		m->faults[FLEET_STOP] = (struct fleet_span){f->now, NEVER};
 }
 
 /* ---- All machines ---- */
@@ -227,16 +369,29 @@ static void list_readers(struct fleet *f)
 		if (m->source == NOBODY)
 			continue;
 		struct machine *source = &f->m[m->source];
-		if (!is_loading(f, i) || admit(source, m->status.place, false) != LINE_SERVE) {
-			m->source = NOBODY;
+		m->was_cut = m->was_cut || has_fault(f, m->source, FLEET_RESTART) ||
+		             admit(source, m->status.place, false) != LINE_SERVE;
+		if (m->was_cut || !is_loading(f, i) || is_silent(f, i, m->source))
 			continue;
-		}
 		m->next_reader = source->first_reader;
 		source->first_reader = i;
 		source->readers++;
 		f->racks[m->rack].in += m->rack != source->rack;
 		f->racks[source->rack].out += m->rack != source->rack;
 	}
+}
+
+static void cut_overtaken(struct fleet *f)
+{
+	for (int source = 0; source < f->count; source++)
+		for (int r = f->m[source].first_reader; f->m[source].readers > 1 && r != NOBODY;
+			r = f->m[r].next_reader)
+			f->m[r].was_cut = is_beaten(f, source, &f->m[r].status.place);
+}
+
+static int source_of(const struct fleet *f, int i)
+{
+	return f->m[i].was_cut || !is_loading(f, i) ? NOBODY : f->m[i].source;
 }
 
 static void count_cycles(struct fleet *f)
@@ -246,7 +401,7 @@ static void count_cycles(struct fleet *f)
 	for (int i = FLEET_HEADS; i < f->count; i++) {
 		int at = i;
 		f->walks++;
-		for (; at != NOBODY && f->m[at].seen <= before; at = f->m[at].source)
+		for (; at != NOBODY && f->m[at].seen <= before; at = source_of(f, at))
 			f->m[at].seen = f->walks;
 		f->cycles += at != NOBODY && f->m[at].seen == f->walks;
 	}
@@ -265,6 +420,8 @@ static void receive(struct fleet *f, struct machine *m, struct machine *source)
 		f->racks[m->rack].got += bytes;
 	}
 	m->size += bytes;
+	m->byte_ms = f->now;
+	member_served(m->member);
 	source->sent += bytes;
 	if (bytes == rest)
 		m->pause_ms = f->now + f->conf.shard_ms;
@@ -272,20 +429,35 @@ static void receive(struct fleet *f, struct machine *m, struct machine *source)
 
 static void move_bytes(struct fleet *f)
 {
-	f->m[1].size = least(f->conf.total, f->m[1].size + f->conf.speed);
-	for (struct machine *m = f->m + FLEET_HEADS; m < f->m + f->count; m++)
-		if (m->source != NOBODY && f->m[m->source].status.size > m->size &&
-			f->now > m->pause_ms)
-			receive(f, m, &f->m[m->source]);
-	for (struct machine *m = f->m; m < f->m + f->count; m++) {
-		m->status.size = m->size;
-		line_describe(&m->watch, &m->status, f->now);
-		m->status.rate_limit = line_lower_limit(m->status.rate_limit, m->upload_limit);
-		if (m->size == f->conf.total && !m->done_ms) {
-			m->status.role = LINE_WHOLE;
-			m->done_ms = f->now;
-		}
+	if (is_loading(f, 1) && !has_fault(f, 1, FLEET_HANG))
+		f->m[1].size = least(f->conf.total, f->m[1].size + f->conf.speed);
+	for (struct machine *source = f->m; source < f->m + f->count; source++)
+		for (int r = source->first_reader; r != NOBODY; r = f->m[r].next_reader)
+			if (!f->m[r].was_cut && source->status.size > f->m[r].size &&
+				f->now > f->m[r].pause_ms)
+				receive(f, &f->m[r], source);
+	for (int i = 1; i < f->count; i++) {
+		struct machine *m = &f->m[i];
+		if (!is_loading(f, i))
+			continue;
+		report(f, i);
+		if (m->size < f->conf.total)
+			continue;
+		member_end(m->member, true);
+		report(f, i);
+		m->done_ms = f->now;
 	}
+}
+
+/* A head that is restarted begins a new line. */
+static void restart_heads(struct fleet *f)
+{
+	for (int i = 0; i < FLEET_HEADS; i++)
+		if (has_fault(f, i, FLEET_RESTART) && f->rosters[i].count > 0) {
+			struct line_roster *r = &f->rosters[i];
+			r->line += FLEET_HEADS;
+			r->front = r->count = r->last = r->closed = 0;
+		}
 }
 
 bool fleet_run(struct fleet *f, uint64_t limits, bool only_healthy)
@@ -295,14 +467,17 @@ bool fleet_run(struct fleet *f, uint64_t limits, bool only_healthy)
 	for (f->now = FLEET_BEGIN_MS; left > 0 && f->now <= FLEET_BEGIN_MS + limits * f->limit_ms;
 		f->now += f->conf.tick_ms) {
 		left = 0;
-		for (int i = FLEET_HEADS; i < f->count; i++) {
+		restart_heads(f);
+		for (int i = 1; i < f->count; i++) {
 			const struct machine *m = &f->m[i];
-			left += !m->done_ms && (only_healthy ? fleet_is_healthy(f, m)
-							     : is_alive(f, i) && !m->stalls);
+			bool counts = only_healthy ? fleet_is_healthy(f, m)
+			                           : is_alive(f, i) && !m->stalls;
+			left += i >= FLEET_HEADS && counts && !m->done_ms;
 			if (is_loading(f, i))
 				act(f, i);
 		}
 		list_readers(f);
+		cut_overtaken(f);
 		count_cycles(f);
 		move_bytes(f);
 	}

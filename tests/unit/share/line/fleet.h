@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * fleet: whole fleets under the rules of the line, in virtual time. For the unit tests and
- * bench/fleet.c.
+ * fleet: whole fleets in virtual time. Each machine runs the real member and sources, and its dht
+ * share the real rules and roster. For the unit tests and bench/fleet.c.
  *
  * A machine's uplink, and each rack's link in each direction, is shared equally among the transfers
  * that use it. Each machine delays the bytes by one tick. Every tick is searched for a cycle.
@@ -10,7 +10,7 @@
 #define DHT_TESTS_FLEET_H
 
 #include "base/rng.h"
-#include "share/line/roster.h"
+#include "share/line/member.h"
 
 #define FLEET_BEGIN_MS 1000
 #define FLEET_HEADS    2 /* machine 0 has the file, and machine 1 loads it from a URL */
@@ -24,9 +24,22 @@ struct fleet_conf {
 	uint64_t shard_ms;   /* a machine's pause after each, to sync it and ask for the next */
 };
 
+enum fleet_fault {
+	FLEET_RESTART, /* its dht share refuses connections, and forgets its line */
+	FLEET_CUT,     /* no packet gets to it or from it */
+	FLEET_STOP,    /* its download is stopped, while its dht share goes on */
+	FLEET_HANG,    /* machine 1: its web server sends nothing */
+	FLEET_FAULTS,
+};
+
+struct fleet_span {
+	uint64_t from_ms, to_ms;
+};
+
 struct machine {
 	/* A test may change these before the run. */
 	uint64_t starts_ms, dies_ms;
+	struct fleet_span faults[FLEET_FAULTS];
 	uint64_t up, down;     /* bytes in a tick */
 	uint64_t upload_limit; /* bytes per second that its dht share says it keeps to */
 	unsigned rack;
@@ -37,13 +50,18 @@ struct machine {
 	bool is_old;    /* it joins and asks as dht 0.3.0 does */
 
 	bool gave_up; /* it has reached the limit of joins */
-	bool must_join;
-	struct line_status status;
-	struct line_watch watch;
-	struct line_joins joins;
-	uint64_t size, done_ms, sent, check_ms, pause_ms;
-	int head;
+	struct member *member;
+	struct sources sources;
+	struct provider *provider; /* of its request, if that is not to an upstream machine */
+	struct line_status status; /* as its dht share has it */
+	uint64_t size, done_ms, sent, told_ms, pause_ms;
+	uint64_t blocked_ms; /* it sleeps, or waits for a response, until then */
+	uint64_t byte_ms;    /* when its request began, or last brought a byte */
+	int polled;          /* whose status it waits for, */
+	uint64_t polled_ms;  /* until then */
+	unsigned turn;
 	int source;                    /* that serves it now */
+	bool was_cut;                  /* by that machine */
 	int first_reader, next_reader; /* lists by source, made in each tick */
 	unsigned readers;
 	uint64_t seen; /* by the search for cycles */
@@ -64,8 +82,11 @@ struct fleet {
 	struct machine m[];
 };
 
-/* Returns healthy machines in rack 0, which the caller frees. heads: how many of them are used. */
+/* Returns healthy machines in rack 0, for fleet_free(). heads: with 1 all use machine 0; with 2
+ * each begins at either; with 0 each begins at machine 1. */
 struct fleet *fleet_new(const struct fleet_conf *conf, int askers, int heads, uint64_t seed);
+
+void fleet_free(struct fleet *f);
 
 /* 1,000 machines in 25 racks fetch 10 GB at 10 Gbit/s, with 2 ms a hop and 40 Gbit/s for each rack.
  * They start within half a second. `faulty` of them have, in turn: an uplink of a tenth, a downlink

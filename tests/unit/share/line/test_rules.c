@@ -147,10 +147,60 @@ static void only_progress_allows_more_than_twelve_joins(void **state)
 	assert_int_equal(j.count, 1);
 }
 
+static uint16_t moves_up_to(const struct line_place *place_of_source)
+{
+	const struct line_status source = {
+		.role = LINE_MEMBER, .place = *place_of_source, .source.port = 3};
+	struct line_watch w = {0};
+
+	line_follow(
+		&w, &(struct line_ticket){ticket.place, 100, 2, {{.port = 1}, {.port = 2}}}, 0, 1);
+	line_heard(&w, &source, 1, 1);
+	line_move_up(&w, 1);
+	return line_source(&w)->port;
+}
+
+static void the_source_knows_better_than_an_old_ticket(void **state)
+{
+	(void)state;
+	assert_int_equal(moves_up_to(PLACE(.number = 4)), 3);
+	assert_int_equal(moves_up_to(PLACE(.number = 6)), 2);
+}
+
+/* Lags behind a machine of another zone, whose first status takes first_ms, and all others 300 ms.
+ * Returns its first verdict. */
+static enum line_verdict lag_far_behind(uint32_t first_ms)
+{
+	enum line_verdict verdict = LINE_STAY;
+	struct line_watch w = {.zone = "a"};
+
+	line_follow(&w, &ticket, 0, 1000);
+	for (uint64_t ms = 0; verdict == LINE_STAY; ms += LINE_CHECK_MS) {
+		const struct line_status source = {.role = LINE_MEMBER,
+			.size = 5000 * ms,
+			.total = ticket.total,
+			.rtt_ms = 5,
+			.zone = "b"};
+		line_heard(&w, &source, ms == 0 ? first_ms : 300, 1000 + ms);
+		verdict = line_step(&w, 500 * ms, 1000 + ms);
+	}
+	assert_true(verdict == LINE_TO_END ? w.reason == LINE_FAR : w.ticket.place.is_probe);
+	return verdict;
+}
+
+static void a_queue_needs_no_probe_but_a_distance_does(void **state)
+{
+	(void)state;
+	assert_int_equal(lag_far_behind(5), LINE_TO_END);
+	assert_int_equal(lag_far_behind(300), LINE_MOVE_UP);
+}
+
 UNIT_MAIN()
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(only_those_behind_are_served),
+		cmocka_unit_test(the_source_knows_better_than_an_old_ticket),
+		cmocka_unit_test(a_queue_needs_no_probe_but_a_distance_does),
 		cmocka_unit_test(of_two_machines_one_is_served),
 		cmocka_unit_test(a_source_is_left_only_for_its_own_fault),
 		cmocka_unit_test(a_source_without_a_size_is_waited_for_only_if_nobody_knows_it),

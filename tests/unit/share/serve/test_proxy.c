@@ -6,20 +6,24 @@
 #include <stdatomic.h>
 
 #include "base/hex.h"
-#include "base/sha256.h"
+#include "folder/piece_table.h"
 
 #include "../../http/ask.h"
 
-#define SIZE 900000 /* several times the proxy's buffer */
+#define SMALL 900000 /* several blocks */
+#define LARGE (PROXY_WHOLE_MAX + PIECE_MIN)
 
 enum kind { GOOD, LIAR, QUITTER, REFUSER, BUSY, KINDS };
 
-static char data[SIZE + 1], etag[80];
+static char data[LARGE + 1], etag[80];
+static size_t size, damaged; /* the liar sends a wrong byte at that offset */
+static struct piece_table table;
 static uint8_t hash[32];
 static struct http_server *front, *providers[KINDS];
 static struct lookup_answer found;
 static _Atomic(uint64_t) loaded;
 static atomic_uint barred_port;
+static atomic_bool is_spoiled;
 static atomic_int busy_answers;
 
 void lookup_bar(
@@ -28,7 +32,10 @@ void lookup_bar(
 	(void)f;
 	(void)sha256;
 	(void)span_ms;
-	barred_port = t->provider.port;
+	if (t->provider.port == 0)
+		is_spoiled = true;
+	else
+		barred_port = t->provider.port;
 }
 
 bool lookup_is_barred(
@@ -36,19 +43,19 @@ bool lookup_is_barred(
 {
 	(void)f;
 	(void)sha256;
-	return provider->port == barred_port;
+	return provider->port == 0 ? is_spoiled : provider->port == barred_port;
 }
 
 static ssize_t provide(void *arg, uint64_t at, void *buffer, size_t max)
 {
 	enum kind kind = *(enum kind *)arg;
-	size_t n = max < 1000 ? max : 1000;
+	size_t n = max < 7000 ? max : 7000;
 
-	if (kind == QUITTER && at > SIZE / 2)
+	if (kind == QUITTER && at > size / 2)
 		return -1;
 	memcpy(buffer, data + at, n);
-	if (kind == LIAR && at == 0)
-		*(char *)buffer = '!';
+	if (kind == LIAR && damaged >= at && damaged < at + n)
+		((char *)buffer)[damaged - at] = '!';
 	return (ssize_t)n;
 }
 
@@ -57,9 +64,9 @@ static void ignore(void *arg)
 	(void)arg;
 }
 
-static void answer_with(struct http_request *r, uint64_t size, const struct http_stream *stream)
+static void answer_with(struct http_request *r, uint64_t total, const struct http_stream *stream)
 {
-	const struct http_file file = {-1, size, etag};
+	const struct http_file file = {-1, total, etag};
 
 	http_answer(r, &(struct http_answer){.status = 200, .file = &file, .stream = stream});
 }
@@ -67,25 +74,30 @@ static void answer_with(struct http_request *r, uint64_t size, const struct http
 static void as_provider(void *arg, struct http_request *r)
 {
 	const struct http_header later = {"Retry-After", "1"};
+	uint8_t bytes[PIECE_TABLE_MAX];
 
-	if (*(enum kind *)arg == BUSY && busy_answers-- > 0)
+	if (strncmp(http_path(r), "/v1/pieces/", 11) == 0)
+		http_answer(r, &(struct http_answer){.status = 200,
+				       .body = bytes,
+				       .length = piece_table_encode(&table, bytes)});
+	else if (*(enum kind *)arg == BUSY && busy_answers-- > 0)
 		http_answer(r,
 			&(struct http_answer){.status = 503, .headers = &later, .header_count = 1});
 	else if (*(enum kind *)arg == REFUSER || http_header(r, "Authorization"))
 		http_answer(r, &(struct http_answer){.status = 404, .body = "no", .length = 2});
 	else
-		answer_with(r, SIZE, &(struct http_stream){provide, ignore, arg});
+		answer_with(r, size, &(struct http_stream){provide, ignore, arg});
 }
 
 static void as_front(void *arg, struct http_request *r)
 {
 	const struct proxy_job job = {r, hash, etag, &found, NULL, &loaded};
 	struct http_stream stream;
-	uint64_t size;
+	uint64_t total;
 
 	(void)arg;
-	if (proxy_open(&job, &stream, &size))
-		answer_with(r, size, &stream);
+	if (!proxy_open(&job, &stream, &total))
+		answer_with(r, total, &stream);
 	else
 		http_answer(r, &(struct http_answer){.status = 404});
 }
@@ -105,18 +117,9 @@ static struct http_server *serve(void (*handle)(void *, struct http_request *), 
 static int start(void **state)
 {
 	static enum kind kinds[] = {GOOD, LIAR, QUITTER, REFUSER, BUSY};
-	struct sha256_ctx sum;
-	char hex[65];
 
 	(void)state;
 	curl_global_init(CURL_GLOBAL_DEFAULT);
-	for (size_t i = 0; i < SIZE; i++)
-		data[i] = (char)('a' + (i + i / 101) % 26);
-	sha256_init(&sum);
-	sha256_update(&sum, SIZE, (const uint8_t *)data);
-	sha256_result(&sum, hash);
-	hex_encode(hash, sizeof(hash), hex);
-	snprintf(etag, sizeof(etag), "\"sha256:%s\"", hex);
 	for (size_t i = 0; i < KINDS; i++)
 		providers[i] = serve(as_provider, &kinds[i]);
 	front = serve(as_front, NULL);
@@ -133,12 +136,29 @@ static int stop(void **state)
 	return 0;
 }
 
+static void make_file(size_t bytes)
+{
+	char hex[65];
+
+	size = bytes;
+	for (size_t i = 0; i < size; i++)
+		data[i] = (char)('a' + (i + i / 101) % 26);
+	data[size] = '\0';
+	piece_table_init(&table);
+	piece_table_add(&table, data, size);
+	sha256_result(&table.hash, hash);
+	hex_encode(hash, sizeof(hash), hex);
+	snprintf(etag, sizeof(etag), "\"sha256:%s\"", hex);
+	damaged = 0;
+	is_spoiled = false;
+}
+
 static void offer(enum kind first, enum kind second)
 {
 	found = (struct lookup_answer){.count = 2,
 		.providers = {http_address(providers[first], 0),
 			http_address(providers[second], 0)},
-		.sizes = {SIZE, SIZE}};
+		.sizes = {size, size}};
 	loaded = 0;
 	barred_port = 0;
 }
@@ -155,34 +175,37 @@ static const char *ask(const char *lines)
 static void only_what_is_wanted_is_loaded(void **state)
 {
 	(void)state;
+	make_file(SMALL);
 	offer(GOOD, GOOD);
 	assert_string_equal(ask("HEAD / HTTP/1.1\r\n"), "");
 	has("Content-Length: 900000\r\n");
 	ask(GET "Range: bytes=900000-\r\n");
 	has("HTTP/1.1 416 ");
 	assert_int_equal(loaded, 0);
-	assert_string_equal(ask(GET "Range: bytes=-10\r\n"), data + SIZE - 10);
+	assert_string_equal(ask(GET "Range: bytes=-10\r\n"), data + size - 10);
 	assert_memory_equal(ask(GET "Range: bytes=0-4\r\n"), "abcde", 6);
 	assert_int_equal(loaded, 15);
 	assert_string_equal(ask(GET), data);
-	assert_int_equal(loaded, 15 + SIZE);
+	assert_int_equal(loaded, 15 + size);
 }
 
 static void the_next_provider_resumes(void **state)
 {
 	(void)state;
+	make_file(SMALL);
 	offer(QUITTER, GOOD);
 	assert_string_equal(ask(GET), data);
-	assert_int_equal(loaded, SIZE);
+	assert_int_equal(loaded, size);
 	offer(REFUSER, GOOD);
 	assert_string_equal(ask(GET "Range: bytes=7-\r\n"), data + 7);
 	offer(QUITTER, REFUSER);
-	assert_in_range(strlen(ask(GET)), 0, SIZE - 1);
+	assert_in_range(strlen(ask(GET)), 0, size - 1);
 }
 
 static void a_busy_provider_is_awaited(void **state)
 {
 	(void)state;
+	make_file(SMALL);
 	offer(BUSY, REFUSER);
 	busy_answers = 3;
 	assert_string_equal(ask(GET), data);
@@ -191,14 +214,43 @@ static void a_busy_provider_is_awaited(void **state)
 static void wrong_bytes_never_make_a_whole_file(void **state)
 {
 	(void)state;
+	make_file(SMALL);
 	offer(LIAR, GOOD);
-	assert_in_range(strlen(ask(GET "Range: bytes=0-\r\n")), 0, SIZE - 1);
-	assert_string_equal(ask(GET), data);
+	assert_string_equal(ask(GET "Range: bytes=0-\r\n"), data);
+	offer(LIAR, REFUSER);
+	assert_string_equal(ask(GET), "");
+	offer(LIAR, GOOD);
 	found.sizes[0] = 0;
 	assert_string_equal(ask(GET), data);
 	found.sizes[1] = UINT64_MAX;
 	ask(GET);
 	has("HTTP/1.1 404 ");
+}
+
+/* The file ends where a piece does. */
+static void no_wrong_piece_is_sent(void **state)
+{
+	(void)state;
+	make_file(LARGE);
+	damaged = 3 * PIECE_MIN + 5;
+	offer(LIAR, REFUSER);
+	found.has_table[0] = true;
+	assert_int_equal(strlen(ask(GET)), 3 * PIECE_MIN);
+	offer(LIAR, GOOD);
+	found.has_table[0] = true;
+	assert_string_equal(ask(GET "Range: bytes=3000000-\r\n"), data + 3000000);
+	assert_in_range(loaded, 3 * PIECE_MIN, 5 * PIECE_MIN);
+}
+
+static void without_a_table_nobody_resumes_behind_wrong_bytes(void **state)
+{
+	(void)state;
+	make_file(LARGE);
+	offer(LIAR, GOOD);
+	assert_in_range(strlen(ask(GET)), 1, LARGE - 1);
+	ask(GET "Range: bytes=4000000-\r\n");
+	has("HTTP/1.1 404 ");
+	assert_string_equal(ask(GET), data);
 }
 
 UNIT_MAIN()
@@ -208,6 +260,8 @@ UNIT_MAIN()
 		cmocka_unit_test(the_next_provider_resumes),
 		cmocka_unit_test(a_busy_provider_is_awaited),
 		cmocka_unit_test(wrong_bytes_never_make_a_whole_file),
+		cmocka_unit_test(no_wrong_piece_is_sent),
+		cmocka_unit_test(without_a_table_nobody_resumes_behind_wrong_bytes),
 	};
 
 	return cmocka_run_group_tests(tests, start, stop);

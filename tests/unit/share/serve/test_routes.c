@@ -135,12 +135,12 @@ void relay_start(struct relays *all, const struct relay_job *job)
 	job->answer(job->arg, is(job->sha256, AWAY) ? &file : NULL);
 }
 
-bool proxy_open(const struct proxy_job *job, struct http_stream *stream, uint64_t *size)
+const char *proxy_open(const struct proxy_job *job, struct http_stream *stream, uint64_t *size)
 {
 	(void)job;
 	*stream = (struct http_stream){read_away, close_away, NULL};
 	*size = 5;
-	return true;
+	return NULL;
 }
 
 static _Atomic(uint64_t) stuck_ms;

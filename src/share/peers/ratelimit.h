@@ -6,8 +6,8 @@
  * ratelimit_pay() returns. Transfers that share a limit so take turns. An idle limit saves up for
  * RATELIMIT_BURST_MS at most. The caller does any locking.
  */
-#ifndef DHT_SHARE_DOWNLOAD_RATELIMIT_H
-#define DHT_SHARE_DOWNLOAD_RATELIMIT_H
+#ifndef DHT_SHARE_PEERS_RATELIMIT_H
+#define DHT_SHARE_PEERS_RATELIMIT_H
 
 #include <stdbool.h>
 #include <stddef.h>

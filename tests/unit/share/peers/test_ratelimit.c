@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-#include "share/download/ratelimit.h"
+#include "share/peers/ratelimit.h"
 #include "../../unit.h"
 
 static void rates_are_read_as_by_curl(void **state)

@@ -4,18 +4,18 @@
  *
  * It looks up SMALL_LOOKUP hashes at a time, and downloads up to SMALL_SLOTS files at once over
  * kept-alive connections. Providers are not checked with HEAD first, which would double the
- * requests: a wrong response costs less than SMALL_FILE_MAX bytes. Each file is requested from the
- * provider with the fewest open requests, so a slow one gets few. The peer table
- * (peers/lookup.h) bars a provider that does not respond, and knows which have sent wrong bytes.
+ * requests: a wrong response costs less than SMALL_FILE_MAX bytes. peers/sources.h picks the
+ * provider for each file. The table of peers bars one that does not respond.
  *
  * In the line of a release (download/release.h), files are requested from the upstream machine, and
- * only as many at once as keep the link busy: each is passed on when it is complete.
+ * only as many at once as keep the link busy: each is passed on when it is complete. That goes on
+ * without the directory.
  *
  * This is only the fast path. Files that it fails to get are left to download.h, which can wait and
  * retry, and reports what is wrong. The calling thread does the work, and blocks meanwhile.
  */
-#ifndef DHT_SHARE_FETCH_SMALL_FILES_H
-#define DHT_SHARE_FETCH_SMALL_FILES_H
+#ifndef DHT_SHARE_DOWNLOAD_SMALL_FILES_H
+#define DHT_SHARE_DOWNLOAD_SMALL_FILES_H
 
 #include "share/download/release.h"
 

@@ -32,7 +32,7 @@ static void finishes_within(struct fleet *f, uint64_t time, uint64_t copies)
 			assert_in_range(
 				(f->m[i].done_ms - f->m[i].starts_ms) * 100 / LIMIT_MS, 99, time);
 	assert_in_range(f->m[0].sent * 100 / TOTAL, 100, copies);
-	free(f);
+	fleet_free(f);
 }
 
 static void all_at_once_take_one_download(void **state)
@@ -89,7 +89,17 @@ static void a_long_line_is_left_in_peace(void **state)
 	run_fleet(f, 2 + 1000 * TICK_MS / LIMIT_MS);
 	assert_in_range(f->rosters[0].last, 1000, 1010);
 	assert_int_equal(f->m[0].sent, TOTAL);
-	free(f);
+	fleet_free(f);
+}
+
+/* Gives one machine in `odds` this fault, for up to the time of a download. */
+static void draw_fault(struct fleet *f, struct machine *m, enum fleet_fault fault, uint32_t odds)
+{
+	uint64_t from_ms = m->starts_ms + rng_below(&f->rng, LIMIT_MS);
+
+	if (rng_below(&f->rng, odds) == 0)
+		m->faults[fault] = (struct fleet_span){
+			from_ms, from_ms + rng_below(&f->rng, LIMIT_MS)};
 }
 
 static void draw_machine(struct fleet *f, struct machine *m, uint32_t spread_ms, uint32_t racks)
@@ -106,6 +116,8 @@ static void draw_machine(struct fleet *f, struct machine *m, uint32_t spread_ms,
 	m->stalls = rng_below(&f->rng, 100) == 0;
 	m->rack = rng_below(&f->rng, racks);
 	m->is_old = racks == 3 && rng_below(&f->rng, 4) == 0;
+	for (int fault = FLEET_RESTART; fault <= FLEET_STOP; fault++)
+		draw_fault(f, m, fault, 30);
 }
 
 /* Returns the number of machines that gave up on lines. */
@@ -117,13 +129,16 @@ static int run_random_fleet(uint64_t seed, int round)
 
 	if (round % 2)
 		f->m[1].dies_ms = BEGIN_MS + rng_below(&f->rng, LIMIT_MS);
+	for (int fault = 0; fault < FLEET_FAULTS; fault++)
+		draw_fault(f, &f->m[1], fault, 4);
+	draw_fault(f, &f->m[0], FLEET_RESTART, 4);
 	for (int i = HEADS; i < f->count; i++)
 		draw_machine(f, &f->m[i], spread_ms, 1 + (uint32_t)round % 4);
 	run_fleet(f, 40 + (uint64_t)count / 10);
 	int gave_up = 0;
 	for (int i = HEADS; i < f->count; i++)
 		gave_up += f->m[i].gave_up;
-	free(f);
+	fleet_free(f);
 	return gave_up;
 }
 
@@ -148,6 +163,46 @@ static void few_machines_give_up_on_lines(void **state)
 	assert_in_range(gave_up, 1, 50);
 }
 
+#define DURING(from, to) ((struct fleet_span){BEGIN_MS + (from), BEGIN_MS + (to)})
+
+static void a_head_that_waits_for_its_web_server_keeps_its_line(void **state)
+{
+	struct fleet *f = fleet_new(&slow_links, 16, 0, 1);
+
+	(void)state;
+	f->m[1].faults[FLEET_HANG] = DURING(2000, 42000);
+	run_fleet(f, 7);
+	assert_int_equal(f->m[0].sent, 0);
+	assert_int_equal(f->m[1].sent, TOTAL);
+	fleet_free(f);
+}
+
+static void a_head_that_is_stopped_while_it_waits_is_skipped(void **state)
+{
+	struct fleet *f = fleet_new(&slow_links, 16, 0, 1);
+
+	(void)state;
+	f->m[1].faults[FLEET_HANG] = DURING(2000, 42000);
+	f->m[1].faults[FLEET_STOP] = DURING(4000, 1000000);
+	run_fleet(f, 2);
+	assert_int_equal(f->m[0].sent + f->m[1].sent, TOTAL);
+	fleet_free(f);
+}
+
+static void a_line_outlasts_a_restart_of_all_services(void **state)
+{
+	struct fleet *f = sixteen();
+
+	(void)state;
+	for (int i = 0; i < f->count; i++)
+		f->m[i].faults[FLEET_RESTART] = DURING(3000, 7000);
+	run_fleet(f, 2);
+	for (int i = HEADS; i < f->count - 1; i++)
+		assert_int_equal(f->m[i].sent, TOTAL);
+	assert_int_equal(f->m[0].sent, TOTAL);
+	fleet_free(f);
+}
+
 /* Sixteen machines that start a tick apart, from each of four racks in turn. */
 static struct fleet *four_racks(void)
 {
@@ -165,7 +220,7 @@ static void racks_finish_within(struct fleet *f, uint64_t time, uint64_t crossed
 	assert_true(fleet_run(f, 30, true));
 	assert_in_range(fleet_slowest(f), 99, time);
 	assert_in_range(fleet_crossed(f), 100, crossed);
-	free(f);
+	fleet_free(f);
 }
 
 static void one_copy_enters_each_rack(void **state)
@@ -231,11 +286,10 @@ static void machines_with_one_limit_stay_in_their_order(void **state)
 	for (int i = HEADS; i < f->count; i++) {
 		f->m[i].up = SPEED / 4;
 		f->m[i].upload_limit = SPEED / 4 * 1000 / TICK_MS;
-		f->m[i].watch.is_sender_limited = true;
 	}
 	run_fleet(f, 5);
 	assert_int_equal(f->rosters[0].last, 16);
-	free(f);
+	fleet_free(f);
 }
 
 static void a_data_centre_with_faulty_machines(void **state)
@@ -256,6 +310,9 @@ UNIT_MAIN()
 		cmocka_unit_test(a_long_line_is_left_in_peace),
 		cmocka_unit_test(each_live_machine_finishes),
 		cmocka_unit_test(few_machines_give_up_on_lines),
+		cmocka_unit_test(a_head_that_waits_for_its_web_server_keeps_its_line),
+		cmocka_unit_test(a_head_that_is_stopped_while_it_waits_is_skipped),
+		cmocka_unit_test(a_line_outlasts_a_restart_of_all_services),
 		cmocka_unit_test(one_copy_enters_each_rack),
 		cmocka_unit_test(a_narrow_link_is_not_a_slow_machine),
 		cmocka_unit_test(a_late_machine_does_not_hold_up_later_racks),

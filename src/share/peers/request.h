@@ -1,0 +1,142 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/*
+ * request: an HTTP request to another machine, or to a web server. It never blocks.
+ *
+ * Requests run side by side in a pool, which keeps their connections for later ones:
+ *
+ *     peer_request_start() ─▶ peer_pool_run(), until it has ended ─▶ peer_request_fini()
+ *
+ * A request to a machine connects to that address and to nothing else: it follows no redirect, uses
+ * no proxy, and sends no credential. It uses TLS if the process does (peer_tls.h). If that has no
+ * pass, the request fails before it connects. The bytes of a file reach the caller only if the
+ * response has the range and the size that were asked for.
+ *
+ * The rule for slow: a request fails if fewer than least_rate bytes per second arrive during
+ * PEER_SLOW_MS. The requests of a pool share that minimum, as they share this machine's link. Only
+ * the time in which the pool waits for the network counts, so the caller may take as long as it
+ * likes for the disk or for a client. A provider that has a rate limit only has to keep sending.
+ *
+ * One thread uses a pool and its requests.
+ */
+#ifndef DHT_SHARE_PEERS_REQUEST_H
+#define DHT_SHARE_PEERS_REQUEST_H
+
+#include <curl/curl.h>
+
+#include "base/link.h"
+#include "share/peers/head.h"
+#include "share/peers/origin_url.h"
+#include "share/peers/peer_error.h"
+#include "share/peers/ratelimit.h"
+#include "share/tls/pass_client.h"
+
+#define PEER_SLOW_RATE 100000 /* the usual least_rate */
+#define PEER_SLOW_MS   5000
+#define PEER_BUFFER    ((size_t)512 << 10) /* most bytes that are received at once */
+
+/* The caller sets the first two, and zeros the rest. It must not move once it is used. */
+struct peer_pool {
+	long connections;        /* how many to keep open; 0: libcurl decides */
+	struct ratelimit *limit; /* for all that its requests receive; NULL: none */
+
+	CURLM *multi;
+	struct link running; /* the oldest first */
+	size_t count;
+};
+
+enum peer_take {
+	PEER_TAKEN,
+	PEER_NO_ROOM, /* offer the same bytes again in the next peer_pool_run() */
+	PEER_STOP,    /* end the request */
+};
+
+/* What to ask for. Nothing is borrowed but `hop`, `web_error` and `arg`. */
+struct peer_ask {
+	struct addr to;
+	const struct origin_hop *hop; /* ask this web server instead; its response is not checked */
+	char *web_error;              /* with hop: CURL_ERROR_SIZE bytes for libcurl's message */
+
+	const uint8_t *sha256;
+	const char *route;  /* ask for /v1/ROUTE/HASH; NULL: for the file */
+	const char *post;   /* the body of a POST, or NULL */
+	const char *header; /* a further header line, or NULL */
+	bool is_head;       /* send HEAD */
+	bool closes;        /* do not keep the connection */
+
+	/* For the file. */
+	uint64_t first, end;     /* the range; end 0: up to the file's end */
+	uint64_t size;           /* refuse a file of another size; 0: any */
+	uint64_t size_max;       /* refuse a larger one; 0: any */
+	bool may_lack_length;    /* take() limits the size then */
+	const struct ip *client; /* the provider must confirm that this machine may read it */
+
+	uint32_t timeout_ms; /* for the whole request; 0: none */
+	uint32_t least_rate; /* for the rule for slow; 0: the caller decides what is too slow */
+	bool is_bulky;       /* receive up to PEER_BUFFER bytes at once */
+	/* Gets the body; of a file, only the range. It may run other pools. NULL with is_head. */
+	enum peer_take (*take)(void *arg, const void *data, size_t len);
+	void *arg;
+};
+
+/* Initialize it with zeros. It must not move between its start and peer_request_fini(). */
+struct peer_request {
+	struct peer_ask ask; /* its pointers to what was not borrowed are stale */
+	uint8_t sha256[32];
+	enum pass_state pass;
+	struct head head; /* the parsed response headers */
+	bool is_accepted; /* the body is the file, */
+	uint64_t total;   /* which has so many bytes; also set if it is refused for its size */
+
+	/* When it has ended. */
+	CURLcode result;  /* CURLE_WRITE_ERROR: take() has ended it, or the response was refused */
+	const char *flaw; /* why it was refused, as words after the provider's name; or NULL */
+
+	CURL *curl; /* for details of the response */
+
+	/* Private to request.c. */
+	struct peer_pool *pool; /* NULL: it is not running */
+	struct link link;
+	struct curl_slist *headers;
+	bool needs_admission, is_paused;
+	uint64_t at;                   /* the offset in the file of the body's next byte */
+	uint64_t waited_ms, got_bytes; /* the current measurement of its speed */
+};
+
+/* The flaw of a response with more than size_max bytes. */
+extern const char peer_request_too_large[];
+
+/* Starts a request in r, which is unused. Without memory it ends at once, with CURLE_OUT_OF_MEMORY.
+ */
+void peer_request_start(struct peer_request *r, struct peer_pool *pool, const struct peer_ask *ask);
+
+/* Cancels the request if it is running, and makes r unused. Only `pass` stays. */
+void peer_request_fini(struct peer_request *r);
+
+static inline bool peer_request_is_running(const struct peer_request *r)
+{
+	return r->pool != NULL;
+}
+
+/* The HTTP status of the response; 0 if none arrived. */
+long peer_request_status(const struct peer_request *r);
+
+/* The response's Content-Length; UINT64_MAX if it has none. */
+uint64_t peer_request_length(const struct peer_request *r);
+
+/* How long it took to connect; 0 if the connection was there already. */
+uint64_t peer_request_connect_us(const struct peer_request *r);
+
+/* Classifies why a request that has ended did not deliver the file. The kind is PEER_ERR_NONE if it
+ * has a flaw. */
+struct peer_error peer_request_error(const struct peer_request *r);
+
+/* Prepares the pool. Returns false if out of memory. peer_request_start() does this itself. */
+bool peer_pool_open(struct peer_pool *pool);
+
+/* Waits up to wait_ms until something happens, and advances all requests. */
+void peer_pool_run(struct peer_pool *pool, int wait_ms);
+
+/* Closes the connections. No request may be running. The pool may be used again. */
+void peer_pool_fini(struct peer_pool *pool);
+
+#endif
