@@ -54,6 +54,8 @@ scenario_tests = \
 	tests/system/test_channel_records.py \
 	tests/system/test_channels.py \
 	tests/system/test_key_changes.py \
+	tests/system/test_line_faults.py \
+	tests/system/test_sources.py \
 	tests/system/test_join.py \
 	tests/system/test_forget.py \
 	tests/system/test_health.py \

@@ -36,6 +36,9 @@ class Handler(webserver.Handler):
 
     def do_GET(self):
         provider = self.server.provider
+        if self.path.startswith("/v1/line/"):  # the first member of a line measures round trips
+            self.reply(404)
+            return
         match = re.match(r"bytes=(\d+)-$", self.headers.get("Range", ""))
         start = int(match.group(1)) if match and provider.ranges else 0
         provider.requests.append(("GET", start))

@@ -397,7 +397,7 @@ class Zones(LineTest):
             self.assertIn("--zone", run.stderr)
 
 
-class Releases(LineTest):
+class ReleaseLineTest(LineTest):
     def origin(self, **more):
         """Returns a machine that has a release of small and large files."""
         self.files = {**{f"below/{i}": seeded.data(2000 + i) for i in range(30)},
@@ -424,6 +424,8 @@ class Releases(LineTest):
         self.assertTrue(found == self.files, sorted(found))
         return err
 
+
+class Releases(ReleaseLineTest):
     def each_sends_one_copy(self, origins_program, *programs):
         self.setUp()
         origin = self.origin(holds=True, program=origins_program)
@@ -663,4 +665,5 @@ class WaitForFirst(LineTest):
         self.assertEqual(self.first_then(others, stop)[0][0], 404)
 
 
-lab.main()
+if __name__ == "__main__":
+    lab.main()

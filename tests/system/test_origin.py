@@ -103,6 +103,14 @@ class Private(OriginTest):
             self.assertEqual([one.requests[-1].headers["Authorization"] for one in (web, far)],
                              ["Basic " + base64.b64encode(b"user:secret").decode(), None])
 
+    def test_the_default_of_netrc_does_not_follow_a_redirect(self):
+        """An object store refuses a signed URL that comes with a password."""
+        store = self.web(lambda r: r.file(self.data))
+        web = self.web(lambda r: r.reply(302, Location=f"{store.url}?Signature=00"))
+        self.write(".netrc", "default login anonymous password secret\n")
+        self.run_fetch(web.url, HOME=str(self.folder))
+        self.assertEqual([r.headers["Authorization"] for r in store.requests], [None])
+
     def test_other_machines_get_no_header(self):
         web, seen = self.web(lambda r: r.file(self.data)), []
         stranger = self.web(lambda r: seen.append(r.headers) or r.reply(404))
@@ -227,6 +235,17 @@ class Odd(OriginTest):
         web = self.web(lambda r: r.file(self.data))
         self.run_fetch(web.url)
         self.assertEqual([r.start for r in web.requests], [HALF])
+
+    def test_a_redirect_with_characters_that_a_url_may_not_have(self):
+        store = self.web(lambda r: r.file(self.data))
+        web = self.web(lambda r: r.reply(302, Location=place) if r.path == "/file"
+                       else r.file(self.data))
+        for start, server in ((f"http://{store.at}", store), (f"//{store.at}", store), ("", web)):
+            for name, encoded in (("my model", "my%20model"), ("a%20b c", "a%20b%20c"),
+                                  ("gr\xc3\xbcn", "gr%c3%bcn")):
+                place = f"{start}/{name}"
+                self.run_fetch(web.url)
+                self.assertEqual(server.requests[-1].path.lower(), f"/{encoded}", place)
 
     def test_short_ranges_add_up(self):
         web = self.web(lambda r: r.file(self.data, most=SIZE // 4))

@@ -1,0 +1,159 @@
+# SPDX-License-Identifier: BSD-2-Clause
+"""Lines whose near holders refuse, whose dht server is gone, or whose head is stopped or waits."""
+import hashlib
+import signal
+import time
+
+import lab
+import machines
+import provider
+import raw
+import test_line
+from test_line import HALF, SIZE
+
+
+class Near(provider.Missing):
+    """Says that it has the file in the zone "near", but heads no line and sends nothing."""
+
+    def prove(self, handler):
+        handler.head(200, self.length, ETag=f'"sha256:{self.hash}"', Dht_Zone="near")
+
+
+class LineFaultTest(test_line.ReleaseLineTest):
+    def holder(self, is_release):
+        """Returns a machine that holds back a new file or release."""
+        self.setUp()
+        self.is_release = is_release
+        if is_release:
+            return self.origin(holds=True)
+        self.total = SIZE
+        return self.machines(1, data=self.data, holds=True)[0]
+
+    def line_up(self, *options):
+        line = self.machines(3, *options)
+        for one in line:
+            self.fetch(one) if self.is_release else one.fetch()
+            one.has_begun()
+        return line
+
+    def finish_all(self, line):
+        for one in line:
+            self.finish(one) if self.is_release else one.finish()
+
+
+class Zones(LineFaultTest):
+    def refuse_nearby(self, data):
+        one = Near(data)
+        self.addCleanup(one.end)
+        self.client().ask(raw.announce(raw.txid(), [hashlib.sha256(data).digest()], one.address,
+                                       one.port))
+
+    def forms_a_line(self, is_release):
+        holder = self.holder(is_release)
+        for _ in range(2):
+            self.refuse_nearby((self.folder / "source/SHA256SUMS").read_bytes() if is_release
+                               else self.data)
+        line = self.line_up("--zone", "near")
+        holder.let_go()
+        self.finish_all(line)
+        self.assert_copies({holder: 1, line[0]: 1, line[1]: 1, line[2]: 0}, self.total)
+
+    def test_a_far_holder_heads_the_line_of_a_file(self):
+        self.forms_a_line(is_release=False)
+
+    def test_a_far_holder_heads_the_line_of_a_release(self):
+        self.forms_a_line(is_release=True)
+
+
+class NoServer(LineFaultTest):
+    def goes_on(self, is_release, victim):
+        self.server = self.other_server()
+        holder = self.holder(is_release)
+        line = self.line_up()
+        self.server.kill()
+        if victim is not None:
+            line.pop(victim).process.terminate()
+        holder.let_go()
+        self.finish_all(line)
+        self.assert_copies({holder: 1}, self.total)
+
+    def test_a_file_whose_first_member_is_interrupted(self):
+        self.goes_on(is_release=False, victim=0)
+
+    def test_a_file_whose_second_member_is_interrupted(self):
+        self.goes_on(is_release=False, victim=1)
+
+    def test_a_release(self):
+        self.goes_on(is_release=True, victim=None)
+
+    def test_a_release_whose_first_member_is_interrupted(self):
+        self.goes_on(is_release=True, victim=0)
+
+
+class Head(machines.MachinesTest):
+    SIZE = SIZE
+
+    def line_behind_a_busy_server(self, sent):
+        """The web server sends so many bytes, and is then busy until `free` is set."""
+        def answer(r):
+            if self.free.is_set():
+                r.file(self.data)
+            elif r.start < sent:
+                r.file(self.data, sent)
+            else:
+                r.reply(503, Retry_After=1)
+
+        self.free = self.event()
+        web, line = self.web(answer), [machines.Machine(self) for _ in range(3)]
+        for one in line:
+            one.fetch("--from", web.url)
+            lab.wait_for(lambda one=one: one.status().get("waiting"), "it knows why it waits")
+            one.has(sent)
+        return web, line
+
+    def finish(self, web, line):
+        """Only one of the machines may ask the web server for the rest."""
+        self.free.set()
+        before = len(web.requests)
+        for one in line:
+            one.finish()
+        self.assertLessEqual(len(web.requests) - before, 1)
+
+    def is_skipped(self, sent):
+        web, (head, *others) = self.line_behind_a_busy_server(sent)
+        head.process.send_signal(signal.SIGSTOP)
+        self.finish(web, others)
+        head.process.send_signal(signal.SIGCONT)
+        head.finish()
+
+    def test_one_that_is_stopped_before_the_first_byte_is_skipped(self):
+        self.is_skipped(0)
+
+    def test_one_that_is_stopped_in_the_middle_is_skipped(self):
+        self.is_skipped(HALF)
+
+    def test_one_that_waits_for_its_web_server_is_not(self):
+        """Its retries take longer than a member waits for a stopped or stalled machine."""
+        web, line = self.line_behind_a_busy_server(0)
+        before = len(web.requests)
+        lab.wait_for(lambda: len(web.requests) >= before + 4, "it tries again and again")
+        self.assertEqual([one.status()["role"] for one in line], ["head", "member", "member"])
+        self.finish(web, line)
+
+    def test_nor_is_one_whose_web_server_hangs(self):
+        """In the long form, for longer than a member waits for a stalled machine."""
+        self.free = self.event()
+        web = self.web(lambda r: r.file(self.data, HALF, hold=self.free))
+        line = [machines.Machine(self) for _ in range(3)]
+        for one in line:
+            one.fetch("--from", web.url)
+            one.has(HALF)
+        lab.wait_for(lambda: line[-1].status().get("waiting"), "the last one knows why it waits")
+        if lab.STRESS:
+            time.sleep(10)
+        self.assertEqual([one.status()["role"] for one in line], ["head", "member", "member"])
+        self.finish(web, line)
+
+
+if __name__ == "__main__":
+    lab.main()
