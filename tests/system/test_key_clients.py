@@ -60,7 +60,7 @@ class KeyClients(test_join.Machines):
         self.assertEqual(self.relayed(), 100)
         self.curl("-f", "-C", "-", "-o", "/run/got", self.url)
         self.has(self.data)
-        self.assertEqual(self.relayed(), SIZE)
+        self.assertEqual(self.relayed(), 100 + SIZE)  # the first piece is verified as a whole
         self.curl("-f", "-o", "/run/got", self.url)
         self.has(self.data)
 
