@@ -419,6 +419,7 @@ class PartialFiles(PiecesTest):
 
     def test_one_that_has_become_private_is_not_sent(self):
         machine = Service(self, **self.nobody())
+        shutil.chown(machine.folder, "nobody")  # a fetch trusts the service of its owner
         read = self.passing_on(machine)
         machine.part.chmod(0o600)
         self.assertFalse(read())
