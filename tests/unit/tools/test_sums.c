@@ -69,8 +69,10 @@ static void flaws_are_named(void **state)
 		{HEX " 12 a", "mode or a size"}, {SIGNED HEX "  a\n", "cut off"},
 		{SIGNED HEX "  a\n" SIGNATURE HEX "  b", "after the signature"},
 		{HEX "  b\n" SIGNED HEX "  a\n" SIGNATURE, "no SHA-256"},
-		{"# dht index 1\n# file -1", "no size"}, {"# dht index 1\n# link a", "no target"},
-		{"# dht index 1\n# link a -> b\n# link a -> c", "twice"}};
+		{"# dht index 1\n# file -1\n", "no size"},
+		{"# dht index 1\n# link a\n", "no target"},
+		{"# dht index 1\n# link a -> b\n# link a -> c\n", "twice"},
+		{"# dht index 1\n" HEX "  a", "within a line"}};
 
 	(void)state;
 	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
@@ -87,7 +89,7 @@ static void a_column_counts_only_if_all_lines_have_it(void **state)
 	static const char *const cases[][3] = {{HEX "   a \n" HEX "  b", " a ", "b"},
 		{HEX " Ua\n" HEX " b", "Ua", "b"}, {HEX " * a\n" HEX " *b", " a", "b"},
 		{HEX " * a\n" HEX " - b", "a", "b"}, {HEX "    9 a\n" HEX " 1000 b", "a", "b"},
-		{"# dht index 1\n" HEX "   a\n" HEX "   b", " a", " b"}};
+		{"# dht index 1\n" HEX "   a\n" HEX "   b\n", " a", " b"}};
 
 	(void)state;
 	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
