@@ -36,6 +36,7 @@ include $(top_srcdir)/src/wire/local.mk
 include $(top_srcdir)/src/sys/local.mk
 include $(top_srcdir)/src/client/local.mk
 include $(top_srcdir)/src/folder/local.mk
+include $(top_srcdir)/src/list/local.mk
 include $(top_srcdir)/src/tools/local.mk
 if SERVICES
 include $(top_srcdir)/src/conf/local.mk
@@ -77,6 +78,7 @@ include $(top_srcdir)/tests/unit/core/local.mk
 include $(top_srcdir)/tests/unit/daemon/local.mk
 include $(top_srcdir)/tests/unit/http/local.mk
 include $(top_srcdir)/tests/unit/tools/local.mk
+include $(top_srcdir)/tests/unit/list/local.mk
 endif
 if WHOLE
 include $(top_srcdir)/tests/unit/conf/local.mk

@@ -15,7 +15,7 @@
 #include "tools/common/bad_hash.h"
 #include "tools/common/cells.h"
 #include "tools/dht/connect.h"
-#include "tools/dht/sums.h"
+#include "list/sums.h"
 
 #define WAIT_MAX_MS (30U * 86400 * 1000)
 

@@ -16,7 +16,7 @@
 #include "tools/dht/commands.h"
 #include "tools/dht/connect.h"
 #include "tools/dht/sharer.h"
-#include "tools/dht/sums.h"
+#include "list/sums.h"
 
 #define WAIT_MAX_MS (30U * 86400 * 1000)
 #define LIST_MS     5000 /* for a list that has just been written to be announced */

@@ -46,14 +46,10 @@ libshare_la_SOURCES = \
 	src/share/fetch/list_reuse.c \
 	src/share/fetch/list_space.c \
 	src/share/fetch/list_stage.c \
-	src/share/fetch/local_service.c src/share/fetch/local_service.h \
-	src/share/fetch/passing.c src/share/fetch/passing.h \
 	src/share/fetch/progress.c src/share/fetch/progress.h \
-	src/share/fetch/reporter.c src/share/fetch/reporter.h \
 	src/share/fetch/reuse.c src/share/fetch/reuse.h \
 	src/share/fetch/wait.c src/share/fetch/wait.h \
 	src/share/follow/assemble.c src/share/follow/assemble.h \
-	src/share/follow/roll_call.c src/share/follow/roll_call.h \
 	src/share/follow/finder.c src/share/follow/finder.h \
 	src/share/follow/follower.c src/share/follow/follower.h \
 	src/share/follow/job.c src/share/follow/job.h \
@@ -61,21 +57,21 @@ libshare_la_SOURCES = \
 	src/share/follow/message.c src/share/follow/message.h \
 	src/share/follow/presence.c src/share/follow/presence.h \
 	src/share/follow/record.c src/share/follow/record.h \
+	src/share/follow/roll_call.c src/share/follow/roll_call.h \
 	src/share/follow/signing_key.c src/share/follow/signing_key.h \
 	src/share/follow/store.c src/share/follow/store.h \
 	src/share/key_choice.c src/share/key_choice.h \
 	src/share/line/agent_protocol.h \
 	src/share/line/client.c src/share/line/client.h \
 	src/share/line/lend_protocol.c src/share/line/lend_protocol.h \
+	src/share/line/local_service.c src/share/line/local_service.h \
 	src/share/line/member.c src/share/line/member.h \
 	src/share/line/member_impl.h \
 	src/share/line/member_join.c \
 	src/share/line/member_report.c \
 	src/share/line/protocol.c src/share/line/protocol.h \
-	src/share/line/report.c src/share/line/report.h \
 	src/share/line/roster.c src/share/line/roster.h \
 	src/share/line/rules.c src/share/line/rules.h \
-	src/share/line/rollout.c src/share/line/rollout.h \
 	src/share/peers/election.c src/share/peers/election.h \
 	src/share/peers/head.c src/share/peers/head.h \
 	src/share/peers/lookup.c src/share/peers/lookup.h \
@@ -92,20 +88,24 @@ libshare_la_SOURCES = \
 	src/share/peers/sources.c src/share/peers/sources.h \
 	src/share/peers/table_request.c src/share/peers/table_request.h \
 	src/share/peers/zone.c src/share/peers/zone.h \
+	src/share/progress/passing.c src/share/progress/passing.h \
+	src/share/progress/report.c src/share/progress/report.h \
+	src/share/progress/reporter.c src/share/progress/reporter.h \
+	src/share/progress/reports.c src/share/progress/reports.h \
+	src/share/progress/rollout.c src/share/progress/rollout.h \
 	src/share/progress_table.c src/share/progress_table.h \
 	src/share/reload_signal.c src/share/reload_signal.h \
 	src/share/serve/agent.c src/share/serve/agent.h \
 	src/share/serve/arrivals.c src/share/serve/arrivals.h \
 	src/share/serve/channels.c src/share/serve/channels.h \
 	src/share/serve/checkup.c src/share/serve/checkup.h \
+	src/share/serve/discovery.c src/share/serve/discovery.h \
 	src/share/serve/elected.c src/share/serve/elected.h \
 	src/share/serve/lend.c src/share/serve/lend.h \
 	src/share/serve/manifest.c src/share/serve/manifest.h \
 	src/share/serve/metrics.c src/share/serve/metrics.h \
 	src/share/serve/proxy.c src/share/serve/proxy.h \
 	src/share/serve/relay.c src/share/serve/relay.h \
-	src/share/serve/discovery.c src/share/serve/discovery.h \
-	src/share/serve/reports.c src/share/serve/reports.h \
 	src/share/serve/routes.c src/share/serve/routes.h \
 	src/share/serve/routes_file.c \
 	src/share/serve/routes_impl.h \

@@ -4,7 +4,7 @@
 #define DHT_SHARE_PROGRESS_TABLE_H
 
 #include "share/follow/record.h"
-#include "share/line/rollout.h"
+#include "share/progress/rollout.h"
 #include "tools/common/console.h"
 
 struct progress_table {

@@ -54,25 +54,19 @@ libdhttool_la_SOURCES = \
 	src/tools/dht/cmd_put.c \
 	src/tools/dht/cmd_servers.c \
 	src/tools/dht/cmd_want.c \
-	src/tools/dht/columns.c src/tools/dht/columns.h \
 	src/tools/dht/commands.h \
 	src/tools/dht/connect.c src/tools/dht/connect.h \
 	src/tools/dht/exec_share.c src/tools/dht/exec_share.h \
 	src/tools/dht/files.c src/tools/dht/files.h \
-	src/tools/dht/hashline.c src/tools/dht/hashline.h \
 	src/tools/dht/histogram.c src/tools/dht/histogram.h \
 	src/tools/dht/input.c src/tools/dht/input.h \
-	src/tools/dht/lines.c src/tools/dht/lines.h \
 	src/tools/dht/load.c src/tools/dht/load.h \
 	src/tools/dht/put_dirs.c src/tools/dht/put_dirs.h \
 	src/tools/dht/put_keep.c src/tools/dht/put_keep.h \
 	src/tools/dht/sharer.c src/tools/dht/sharer.h \
-	src/tools/dht/sums.c src/tools/dht/sums.h \
-	src/tools/dht/sums_readers.c src/tools/dht/sums_readers.h \
-	src/tools/dht/user_cache.c src/tools/dht/user_cache.h \
 	src/tools/dht/survey.c src/tools/dht/survey.h \
 	src/tools/dht/session.c src/tools/dht/session.h
-libdhttool_la_LIBADD = libfolder.la libsetup.la libtools.la libdht.la $(JANSSON_LIBS) \
+libdhttool_la_LIBADD = liblist.la libfolder.la libsetup.la libtools.la libdht.la $(JANSSON_LIBS) \
 	$(NETTLE_LIBS) $(FTS_LIBS) -lpthread
 
 bin_PROGRAMS += dht

@@ -5,7 +5,7 @@
 
 #include "fuzz.h"
 #include "share/line/protocol.h"
-#include "share/line/report.h"
+#include "share/progress/report.h"
 
 static void assert_fits(char *text)
 {

@@ -7,7 +7,7 @@
 #include <unistd.h>
 
 #include "fuzz.h"
-#include "tools/dht/sums.h"
+#include "list/sums.h"
 
 static void check_entry(const struct sums *s, const struct sums_entry *e)
 {

@@ -21,14 +21,16 @@ MAY = {
     "http": ("base/", "sys/", "http/"),
     "folder": ("base/", "sys/", "client/dht.h", "folder/"),
     "tools/common": ("base/", "sys/", "client/dht.h", "tools/common/"),
+    "list": ("base/", "sys/", "client/dht.h", "client/profile.h", "folder/", "tools/common/",
+             "list/"),
     "tools/setup": ("base/", "sys/", "client/dht.h", "client/profile.h", "client/server_names.h",
                     "tools/common/", "tools/setup/"),
     "tools/dht": ("base/", "sys/", "client/dht.h", "client/profile.h", "client/server_names.h",
-                  "folder/", "tools/common/", "tools/setup/", "tools/dht/"),
+                  "folder/", "list/", "tools/common/", "tools/setup/", "tools/dht/"),
     # dhtctl writes records to files in the same form as dhtd.
     "tools/dhtctl": ("base/", "sys/", "client/dht.h", "wire/saved.h",
                      "tools/common/", "tools/setup/", "tools/dhtctl/"),
-    "share": ("base/", "sys/", "conf/", "client/dht.h", "folder/", "http/",
+    "share": ("base/", "sys/", "conf/", "client/dht.h", "folder/", "http/", "list/",
               "tools/common/", "tools/setup/follow_unit.h", "tools/dht/", "share/"),
 }
 # The folders of a layer, and the modules beside them, lowest first. A file may include the headers
@@ -39,8 +41,8 @@ ORDER = {
     "daemon": ("log", "conf", "store", "net", "control", "web", "service", "state", "load",
                "sockets", "persistence", "cluster", "health", "reload", "api", "startup", "daemon",
                "main"),
-    "share": ("tls", "peers", "line", "download", "fetch", "follow", "containerd", "serve",
-              "commands", "settings", "config", "key_choice", "status", "unit", "access",
+    "share": ("tls", "peers", "line", "download", "progress", "fetch", "follow", "containerd",
+              "serve", "commands", "settings", "config", "key_choice", "status", "unit", "access",
               "reload_signal", "progress_table", "cmd_fetch", "cmd_progress", "cmd_publish",
               "cmd_follow", "cmd_mirror", "cmd_share", "main"),
 }

@@ -16,10 +16,10 @@
 
 #include "share/download/download.h"
 #include "share/fetch/dest.h"
-#include "share/fetch/passing.h"
-#include "share/fetch/reporter.h"
+#include "share/progress/passing.h"
+#include "share/progress/reporter.h"
 #include "share/peers/neighbours.h"
-#include "tools/dht/user_cache.h"
+#include "list/user_cache.h"
 
 struct session;
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * list: `dht fetch --list`. Makes a folder what a list (tools/dht/sums.h) says.
+ * list: `dht fetch --list`. Makes a folder what a list (list/sums.h) says.
  *
  *     list_own.c     gets the list, and reads the folder's former lists
  *     list_plan.c    compares each entry with the folder

@@ -12,7 +12,7 @@
 #include "share/fetch/reuse.h"
 #include "share/download/small_files.h"
 #include "share/fetch/wait.h"
-#include "tools/dht/sums.h"
+#include "list/sums.h"
 
 #define LIST_PATH_MAX (PATH_MAX + 100) /* a folder of the list, and a staged file's name */
 

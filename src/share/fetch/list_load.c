@@ -9,7 +9,7 @@
 #include "base/exitcode.h"
 #include "base/hex.h"
 #include "share/fetch/list_impl.h"
-#include "share/fetch/local_service.h"
+#include "share/line/local_service.h"
 #include "sys/clock.h"
 #include "tools/dht/connect.h"
 

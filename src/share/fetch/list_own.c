@@ -22,7 +22,7 @@
 #include "tools/common/waiting.h"
 #include "tools/dht/session.h"
 #include "tools/dht/sharer.h"
-#include "tools/dht/sums_readers.h"
+#include "list/sums_readers.h"
 
 #define SNIFF_AT    (1 << 20) /* a smaller file is verified before it is judged */
 #define SNIFF_LEN   (64 * 1024)

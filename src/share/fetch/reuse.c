@@ -11,7 +11,7 @@
 
 #include "base/hex.h"
 #include "base/sha256.h"
-#include "share/fetch/reporter.h"
+#include "share/progress/reporter.h"
 #include "share/line/lend_protocol.h"
 #include "sys/local_user.h"
 #include "tools/dht/session.h"

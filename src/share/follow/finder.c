@@ -4,7 +4,7 @@
 #include <stdlib.h>
 
 #include "share/follow/message.h"
-#include "share/line/rollout.h"
+#include "share/progress/rollout.h"
 #include "sys/clock.h"
 
 #define FEW          2

@@ -9,8 +9,8 @@
 #ifndef DHT_SHARE_FOLLOW_LINKS_H
 #define DHT_SHARE_FOLLOW_LINKS_H
 
-#include "tools/dht/sums.h"
-#include "tools/dht/user_cache.h"
+#include "list/sums.h"
+#include "list/user_cache.h"
 
 /* Initialize it with zeros. */
 struct links {

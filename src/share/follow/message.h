@@ -13,7 +13,7 @@
 #define DHT_SHARE_FOLLOW_MESSAGE_H
 
 #include "share/follow/record.h"
-#include "share/line/report.h"
+#include "share/progress/report.h"
 
 #define MESSAGE_ROUTE "channel"
 #define MESSAGE_MAX   4096

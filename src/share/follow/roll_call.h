@@ -10,7 +10,7 @@
 #define DHT_SHARE_FOLLOW_ROLL_CALL_H
 
 #include "share/follow/message.h"
-#include "share/line/rollout.h"
+#include "share/progress/rollout.h"
 
 struct roll_call_machine;
 

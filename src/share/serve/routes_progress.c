@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* The endpoints that let an operator see a rollout: this machine's progress (line/report.h), its
- * channels, and a test of whether a member of a line can be reached. */
+/* The endpoints that let an operator see a rollout: this machine's progress (progress/report.h),
+ * its channels, and a test of whether a member of a line can be reached. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
@@ -8,13 +8,13 @@
 #include "folder/folders.h"
 #include "share/line/client.h"
 #include "share/serve/channels.h"
-#include "share/serve/reports.h"
+#include "share/progress/reports.h"
 #include "share/serve/routes_impl.h"
 #include "share/serve/upload.h"
 #include "share/tls/encryption.h"
 #include "sys/clock.h"
 #include "sys/local_user.h"
-#include "tools/dht/sums.h"
+#include "list/sums.h"
 
 #define HASHING_MS 60000      /* a file that was fetched is shared within this time, or is gone */
 #define NOTICE_MS  2000       /* and is noticed within this time */

@@ -15,7 +15,7 @@
 #include "share/serve/metrics.h"
 #include "share/tls/pass_client.h"
 #include "share/tls/pass_server.h"
-#include "share/serve/reports.h"
+#include "share/progress/reports.h"
 #include "share/serve/routes_impl.h"
 #include "share/serve/throttle.h"
 #include "sys/file_limit.h"

@@ -18,8 +18,8 @@
 #include "tools/dht/input.h"
 #include "tools/dht/session.h"
 #include "tools/dht/sharer.h"
-#include "tools/dht/sums_readers.h"
-#include "tools/dht/user_cache.h"
+#include "list/sums_readers.h"
+#include "list/user_cache.h"
 
 #define WRITTEN_TOLD 10 /* most files that are named as open for writing */
 #define ROUNDS       3  /* how often a file is read if it changes meanwhile */

@@ -18,7 +18,7 @@
 #include "tools/common/terminal.h"
 #include "tools/common/text.h"
 #include "tools/common/waiting.h"
-#include "tools/dht/hashline.h"
+#include "list/hashline.h"
 
 #define HASH_HINT  "hexadecimal of 1 to 64 bytes, sha256:..., or a magnet link"
 #define LINK_MAX   4         /* a hybrid torrent's link has two hashes */

@@ -4,7 +4,7 @@
  *
  * They come from the command line, from hashing files (--file, and --dir for all files below a
  * folder), and from standard input. That has a hash on each line, in the formats of checksum tools
- * (tools/dht/hashline.h). The sources may be combined.
+ * (list/hashline.h). The sources may be combined.
  *
  * Standard input is streamed: a command reads the lines that are available, at most INPUT_BATCH,
  * processes them, and reads the next batch. So its memory does not grow, and another program can
@@ -20,7 +20,7 @@
 #include "client/dht.h"
 #include "tools/common/opts.h"
 #include "tools/dht/files.h"
-#include "tools/dht/lines.h"
+#include "list/lines.h"
 
 #define INPUT_HASHES_MAX (1 << 24)
 #define INPUT_BATCH      ((size_t)16384)

@@ -17,8 +17,8 @@ tests_unit_share_all_SOURCES = $(unit_main) \
 	tests/unit/share/serve/test_upload.c \
 	tests/unit/share/line/fleet.c tests/unit/share/line/fleet.h \
 	tests/unit/share/line/test_roster.c \
-	tests/unit/share/line/test_report.c \
-	tests/unit/share/serve/test_reports.c \
+	tests/unit/share/progress/test_report.c \
+	tests/unit/share/progress/test_reports.c \
 	tests/unit/share/serve/test_channels.c \
 	tests/unit/share/follow/test_record.c \
 	tests/unit/share/line/test_rules.c \

@@ -19,15 +19,12 @@ tests_unit_tools_all_SOURCES = $(unit_main) tests/unit/tools/command.h tests/uni
 	tests/unit/tools/test_effective_config.c \
 	tests/unit/tools/test_fault.c \
 	tests/unit/tools/test_files.c \
-	tests/unit/tools/test_hashline.c \
 	tests/unit/tools/test_put_keep.c \
-	tests/unit/tools/test_sums.c \
 	tests/unit/tools/test_histogram.c \
 	tests/unit/tools/test_input.c \
 	tests/unit/tools/test_interrupt.c \
 	tests/unit/tools/test_keytext.c \
 	tests/unit/tools/test_layout.c \
-	tests/unit/tools/test_lines.c \
 	tests/unit/tools/test_load.c \
 	tests/unit/tools/test_opts.c \
 	tests/unit/tools/test_outfile.c \

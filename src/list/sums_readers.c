@@ -1,0 +1,85 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+#include "list/sums_readers.h"
+
+#include <fcntl.h>
+#include <limits.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <sys/xattr.h>
+#include <unistd.h>
+
+#define ACL "system.posix_acl_access"
+
+/* A name that is not there yet is as private as the list says. */
+static void look_at(struct sums_readers *r, const struct sums *s, int folder, const char *path)
+{
+	char acl[sizeof(r->acl)];
+	struct stat st;
+
+	if (fstatat(folder, path, &st, 0) != 0) {
+		const struct sums_entry *e = sums_find(s, path);
+		if (e && e->access != SUMS_PUBLIC)
+			*r = (struct sums_readers){0600, .uid = (uid_t)-1, .gid = (gid_t)-1};
+		return;
+	}
+	mode_t needed = S_ISDIR(st.st_mode) ? S_IXOTH : S_IROTH;
+	if (st.st_mode & needed)
+		return;
+	int fd = openat(folder, path, O_RDONLY | O_NONBLOCK | O_NOCTTY | O_CLOEXEC);
+	ssize_t len = fd >= 0 ? fgetxattr(fd, ACL, acl, sizeof(acl)) : -1;
+	if (fd >= 0)
+		close(fd);
+	if (r->mode & S_IROTH)
+		*r = (struct sums_readers){0600, .uid = st.st_uid, .gid = st.st_gid};
+	else if (st.st_uid != r->uid)
+		r->uid = (uid_t)-1;
+	if (r->acl_len == 0 && (r->acl_len = len) > 0)
+		memcpy(r->acl, acl, (size_t)len);
+	/* With an ACL, the group's bits are only a mask. */
+	bool has_same_acl = len == r->acl_len &&
+	                    (len <= 0 || memcmp(acl, r->acl, (size_t)len) == 0);
+	if (fd < 0 || st.st_gid != r->gid || !(st.st_mode & needed << 3) || !has_same_acl)
+		r->gid = (gid_t)-1;
+}
+
+void sums_readers_find(struct sums_readers *r, const struct sums *s, int folder, bool with_top)
+{
+	const char *before = "";
+	char path[PATH_MAX];
+
+	*r = (struct sums_readers){.mode = 0666};
+	if (with_top)
+		look_at(r, s, folder, ".");
+	for (const struct sums_entry *e = s->entries; e < s->entries + s->count; e++) {
+		if (!sums_is_file(e))
+			continue;
+		for (const char *slash = e->name; (slash = strchr(slash, '/')); slash++) {
+			size_t len = (size_t)(slash - e->name);
+			if (strncmp(before, e->name, len + 1) == 0)
+				continue;
+			snprintf(path, sizeof(path), "%.*s", (int)len, e->name);
+			look_at(r, s, folder, path);
+		}
+		look_at(r, s, folder, before = e->name);
+	}
+}
+
+void sums_readers_apply(const struct sums_readers *r, int fd)
+{
+	struct stat st;
+
+	/* Another name of the file may be anywhere. */
+	if ((r->mode & S_IROTH) || fstat(fd, &st) != 0 || st.st_nlink > 1)
+		return;
+	bool has_acl = fgetxattr(fd, ACL, NULL, 0) > 0, has_group = r->gid != (gid_t)-1;
+	if ((r->uid == st.st_uid || r->uid == (uid_t)-1) && (!has_group || r->gid == st.st_gid) &&
+		!has_acl && r->acl_len <= 0 && (st.st_mode & ALLPERMS) == (has_group ? 0640 : 0600))
+		return;
+	(void)fchmod(fd, 0600);
+	if (has_group && fchown(fd, (uid_t)-1, r->gid) == 0 &&
+		(r->acl_len > 0 ? fsetxattr(fd, ACL, r->acl, (size_t)r->acl_len, 0) == 0
+				: !has_acl || fremovexattr(fd, ACL) == 0))
+		(void)fchmod(fd, 0640);
+	if (r->uid != st.st_uid && fchown(fd, r->uid, (gid_t)-1) != 0)
+		return; /* only root may give it away */
+}

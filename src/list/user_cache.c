@@ -1,0 +1,136 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+#include "list/user_cache.h"
+
+#include <errno.h>
+#include <poll.h>
+#include <pwd.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "client/profile.h"
+
+#define TICK_MAX_MS 50 /* a timestamp further ahead comes from another clock */
+#define QUIET_S     60 /* a write through a mapping has set a timestamp by then */
+#define SAVE_TRIES  50 /* while another process is saving */
+#define SAVE_GAP_MS 20
+
+bool user_cache_settle(const struct timespec *t)
+{
+	for (struct timespec now; clock_gettime(CLOCK_REALTIME_COARSE, &now) == 0;
+		poll(NULL, 0, 1)) {
+		if (t->tv_sec < now.tv_sec || (t->tv_sec == now.tv_sec && t->tv_nsec < now.tv_nsec))
+			return true;
+		if (t->tv_sec > now.tv_sec + 1 ||
+			(t->tv_sec - now.tv_sec) * 1000 + (t->tv_nsec - now.tv_nsec) / 1000000 >
+				TICK_MAX_MS)
+			break;
+	}
+	return false;
+}
+
+struct user_cache_key user_cache_key(int fd, const struct stat *st)
+{
+	struct user_cache_key key = {0};
+
+	if (st->st_size < USER_CACHE_MIN || !stamp_lasts(st))
+		return key;
+	enum beneath_kind kind = beneath_kind(fd);
+	enum beneath_writers writers = beneath_writers(fd);
+	key.stamp = stamp_of(st, beneath_place(fd));
+	key.may_find = (kind == BENEATH_LOCAL || kind == BENEATH_REMOTE) &&
+	               writers != BENEATH_WRITTEN;
+	key.may_keep = key.may_find && user_cache_settle(&st->st_ctim) &&
+	               (writers == BENEATH_COMPLETE || time(NULL) - st->st_ctim.tv_sec >= QUIET_S);
+	return key;
+}
+
+struct stamp user_cache_stamp(const struct stat *st)
+{
+	return st->st_size >= USER_CACHE_MIN && stamp_lasts(st) && user_cache_settle(&st->st_mtim)
+	               ? stamp_of(st, 0)
+	               : (struct stamp){0};
+}
+
+/* Timers and cloud-init set no HOME. */
+static bool find_by_user(char out[static PATH_MAX])
+{
+	struct passwd entry, *user = NULL;
+	char buffer[4 * PATH_MAX];
+
+	if (getpwuid_r(geteuid(), &entry, buffer, sizeof(buffer), &user) != 0 || !user ||
+		user->pw_dir[0] != '/' ||
+		snprintf(out, PATH_MAX, "%s/.cache/dht/hashes", user->pw_dir) >= PATH_MAX)
+		return false;
+	for (char *slash = out + strlen(user->pw_dir); (slash = strchr(slash + 1, '/'));
+		*slash = '/') {
+		*slash = '\0';
+		(void)mkdir(out, 0700);
+	}
+	return true;
+}
+
+static void open_cache(struct user_cache *c)
+{
+	char path[PATH_MAX];
+
+	if (!c->is_open)
+		(void)hash_cache_init(
+			&c->cache, profile_cache_file(path) || find_by_user(path) ? path : NULL);
+	c->is_open = true;
+}
+
+static void add_note(struct user_cache *c, const struct stamp *stamp, const uint8_t *sha256)
+{
+	if (c->count == c->capacity) {
+		size_t capacity = c->capacity > 0 ? 2 * c->capacity : 64;
+		struct user_cache_note *notes = reallocarray(c->notes, capacity, sizeof(*notes));
+		if (!notes)
+			return;
+		c->notes = notes;
+		c->capacity = capacity;
+	}
+	c->notes[c->count].stamp = *stamp;
+	memcpy(c->notes[c->count++].sha256, sha256, sizeof(c->notes->sha256));
+}
+
+bool user_cache_find(
+	struct user_cache *c, const struct user_cache_key *key, uint8_t sha256[static 32])
+{
+	if (!key->may_find)
+		return false;
+	open_cache(c);
+	if (!hash_cache_find(&c->cache, &key->stamp, sha256))
+		return false;
+	add_note(c, &key->stamp, sha256); /* a record that is not saved again expires */
+	return true;
+}
+
+void user_cache_keep(
+	struct user_cache *c, const struct user_cache_key *key, const uint8_t sha256[static 32])
+{
+	if (!key->may_keep)
+		return;
+	open_cache(c);
+	add_note(c, &key->stamp, sha256);
+}
+
+void user_cache_fini(struct user_cache *c)
+{
+	struct hash_cache_item *items = c->count > 0 ? calloc(c->count, sizeof(*items)) : NULL;
+
+	for (size_t i = 0; items && i < c->count; i++)
+		items[i] = (struct hash_cache_item){&c->notes[i].stamp, c->notes[i].sha256};
+	for (int i = 0; items && i < SAVE_TRIES; i++) {
+		if (hash_cache_save(&c->cache, items, c->count) != EWOULDBLOCK)
+			break;
+		poll(NULL, 0, SAVE_GAP_MS);
+	}
+	free(items);
+	free(c->notes);
+	if (c->is_open)
+		hash_cache_fini(&c->cache);
+	*c = (struct user_cache){0};
+}

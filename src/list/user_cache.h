@@ -1,0 +1,59 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/*
+ * user_cache: the user's hash cache (folder/hash_cache.h), for a command that runs once.
+ *
+ * It has only files of USER_CACHE_MIN bytes or more: smaller ones are quick to read. A file is
+ * known by its stamp. A stamp proves nothing if a write may leave it as it is: within one tick of
+ * the kernel's clock, through a mapping that is still open, or on a file system with coarse or
+ * fixed times. Such files are not kept.
+ *
+ * The cache is only an aid, so its errors are ignored.
+ */
+#ifndef DHT_LIST_USER_CACHE_H
+#define DHT_LIST_USER_CACHE_H
+
+#include "folder/hash_cache.h"
+
+#define USER_CACHE_MIN (1 << 20)
+
+/* Initialize it with zeros. The cache file is opened on demand. */
+struct user_cache {
+	bool is_open;
+	struct hash_cache cache;
+	struct user_cache_note {
+		struct stamp stamp;
+		uint8_t sha256[32];
+	} * notes;
+	size_t count, capacity;
+};
+
+struct user_cache_key {
+	struct stamp stamp;
+	bool may_find, may_keep;
+};
+
+/* Returns the key of an open file, whose fstat() is st. Call it before reading the file. If the
+ * file has just changed, this sleeps until the clock's next tick. */
+struct user_cache_key user_cache_key(int fd, const struct stat *st);
+
+/* Sleeps until a write would give a file a later timestamp than t. Returns false if t is in the
+ * future. */
+bool user_cache_settle(const struct timespec *t);
+
+/* Returns the stamp of a file that has just been written, once a further write would change it.
+ * Returns zeros if it would not, or if the file is too small for the cache. */
+struct stamp user_cache_stamp(const struct stat *st);
+
+/* Looks up a file's hash. Returns false if the cache does not have it. */
+bool user_cache_find(
+	struct user_cache *c, const struct user_cache_key *key, uint8_t sha256[static 32]);
+
+/* Records a file's hash. The caller has made sure that the file did not change while it was read.
+ */
+void user_cache_keep(
+	struct user_cache *c, const struct user_cache_key *key, const uint8_t sha256[static 32]);
+
+/* Saves what was recorded, and frees the cache. */
+void user_cache_fini(struct user_cache *c);
+
+#endif

@@ -1,0 +1,30 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+#include "share/line/local_service.h"
+
+#include <poll.h>
+#include <unistd.h>
+
+#include "tools/dht/sharer.h"
+
+#define ANSWER_MS 1000
+
+struct local_service local_service_find(const char *path)
+{
+	static const struct agent_hello nameless;
+	struct line_addresses addresses = {0};
+	struct local_service s = {0};
+	int fd = sharer_find(path, &s.top);
+
+	if (fd < 0) {
+		s.top = (struct folders_top){0};
+		fd = sharer_connect(&s.top);
+	}
+	if (fd < 0)
+		return s;
+	if (send(fd, &nameless, sizeof(nameless), MSG_NOSIGNAL) == sizeof(nameless) &&
+		poll(&(struct pollfd){.fd = fd, .events = POLLIN}, 1, ANSWER_MS) == 1 &&
+		recv(fd, &addresses, sizeof(addresses), 0) > 0 && addresses.count > 0)
+		s.at = addresses.at[0];
+	close(fd);
+	return s;
+}

@@ -1,0 +1,17 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/* local_service: finds the dht share of this machine for a path: the one that shares it, or else
+ * the machine's own (tools/dht/sharer.h). It asks with a hello that names no file. */
+#ifndef DHT_SHARE_LINE_LOCAL_SERVICE_H
+#define DHT_SHARE_LINE_LOCAL_SERVICE_H
+
+#include "share/line/agent_protocol.h"
+
+struct local_service {
+	struct folders_top top; /* the shared folder that has the path; zeros: there is none */
+	struct addr at;         /* where other machines reach it; port 0: not known */
+};
+
+/* path: a file or folder, which need not exist yet. May block for a second. */
+struct local_service local_service_find(const char *path);
+
+#endif

@@ -1,0 +1,256 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+#include "share/progress/rollout.h"
+
+#include <poll.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "share/line/client.h"
+
+#define POLL_MS 2
+
+enum { PROVIDERS, SERVED, UNSERVED, BEGUN, KEYS };
+
+/* ---- The directory ---- */
+
+struct addr rollout_address(const struct dht_provider *p)
+{
+	struct addr at = {.port = p->port};
+
+	memcpy(at.ip.b, p->ip, sizeof(at.ip.b));
+	return at;
+}
+
+static int by_address(const void *a, const void *b)
+{
+	return addr_cmp(
+		&((const struct rollout_machine *)a)->at, &((const struct rollout_machine *)b)->at);
+}
+
+/* Adds each machine that can be asked, once. */
+static void add_served(struct rollout *s, const struct dht_answer answers[static KEYS])
+{
+	size_t count = 0;
+
+	for (int key = PROVIDERS; key <= SERVED; key++)
+		for (size_t i = 0; i < answers[key].provider_count; i++)
+			if (answers[key].providers[i].port != 0)
+				s->machines[count++] = (struct rollout_machine){
+					rollout_address(&answers[key].providers[i]),
+					key == PROVIDERS, .report.state = REPORT_UNREACHABLE};
+	qsort(s->machines, count, sizeof(*s->machines), by_address);
+	for (size_t i = 0; i < count; i++)
+		if (s->count > 0 && addr_equal(&s->machines[s->count - 1].at, &s->machines[i].at))
+			s->machines[s->count - 1].is_provider |= s->machines[i].is_provider;
+		else
+			s->machines[s->count++] = s->machines[i];
+}
+
+/* Running fetches come first. Of those that have ended, the latest has the longest TTL. */
+static int by_news(const void *a, const void *b)
+{
+	const struct dht_provider *both[] = {a, b};
+	uint32_t rank[2];
+
+	for (size_t i = 0; i < 2; i++) {
+		struct report r;
+		bool runs = report_from_port(both[i]->port, &r) && report_is_running(&r);
+		rank[i] = both[i]->ttl_s + (runs ? REPORT_TTL_S : 0);
+	}
+	int order = memcmp(both[0]->ip, both[1]->ip, sizeof(both[0]->ip));
+	return order ? order : (rank[0] < rank[1]) - (rank[0] > rank[1]);
+}
+
+static bool has_machine(const struct rollout *s, size_t count, const struct ip *ip)
+{
+	for (size_t i = 0; i < count; i++)
+		if (ip_equal(&s->machines[i].at.ip, ip) &&
+			s->machines[i].report.state != REPORT_NONE)
+			return true;
+	return false;
+}
+
+/* Adds the latest fetch of each address that has only the directory to report to. One that has
+ * ended is left out if the machine's dht share has something to say. */
+static void add_unserved(struct rollout *s, struct dht_answer *a)
+{
+	size_t served = s->count;
+
+	if (a->provider_count > 0)
+		qsort(a->providers, a->provider_count, sizeof(*a->providers), by_news);
+	for (size_t i = 0; i < a->provider_count; i++) {
+		struct rollout_machine m = {.at.ip = rollout_address(&a->providers[i]).ip};
+		if ((s->count > served && ip_equal(&s->machines[s->count - 1].at.ip, &m.at.ip)) ||
+			!report_from_port(a->providers[i].port, &m.report) ||
+			(!report_is_running(&m.report) && has_machine(s, served, &m.at.ip)))
+			continue;
+		m.percent = report_percent(&m.report);
+		m.report.bytes = m.report.total = 0;
+		strcpy(m.report.reason,
+			"passes nothing on: no dht share serves other machines there");
+		s->machines[s->count++] = m;
+	}
+}
+
+/* Adds the fetches that have not ended, and of which nothing else is known any more. */
+static void add_lost(struct rollout *s, const struct dht_answer *a)
+{
+	for (size_t i = 0; i < a->provider_count; i++) {
+		const struct ip ip = rollout_address(&a->providers[i]).ip;
+		if (!has_machine(s, s->count, &ip))
+			s->machines[s->count++] = (struct rollout_machine){.at.ip = ip,
+				.percent = -1,
+				.report = {REPORT_INTERRUPTED,
+					.reason =
+						"its dht fetch has begun, and no longer reports"}};
+	}
+}
+
+/* ---- The machines ---- */
+
+static bool take_answer(
+	struct rollout_machine *m, const struct line_client *call, const struct rollout_question *q)
+{
+	if (call->status == 200 || call->status == 404)
+		return q->take(q->arg, m, call->status == 200 ? call->text : NULL, call->len);
+	if (call->status == PEER_UPGRADE_REQUIRED)
+		strcpy(m->report.reason, "it requires a share key: give it with --key-file");
+	else if (call->status != 0)
+		snprintf(m->report.reason, REPORT_REASON_MAX, "it answered %ld", call->status);
+	else if (call->request.pass > PASS_READY)
+		strcpy(m->report.reason,
+			"not asked: dht share gives no pass here; give the key with --key-file");
+	else if (call->request.pass == PASS_READY)
+		strcpy(m->report.reason, "no answer: is its dht share up, with the same share key, "
+					 "and this machine in its share.to?");
+	else
+		strcpy(m->report.reason, "no answer: is its dht share up, its port open, and this "
+					 "machine in its share.to?");
+	return false;
+}
+
+/* Returns the next machine to ask, or NULL. */
+static struct rollout_machine *next_allowed(
+	struct rollout *s, size_t *next, const struct neighbours *near)
+{
+	while (*next < s->count) {
+		struct rollout_machine *m = &s->machines[(*next)++];
+		if (neighbours_allow(near, &m->at.ip))
+			return m;
+		strcpy(m->report.reason, "not asked: allow its network with --neighbours");
+	}
+	return NULL;
+}
+
+int rollout_ask(struct rollout_machine *machines, size_t count, const struct rollout_question *q)
+{
+	struct line_client *calls = calloc(ROLLOUT_WIDTH, sizeof(*calls));
+	struct rollout_machine *asked[ROLLOUT_WIDTH] = {0};
+	struct rollout all = {machines, count};
+	bool is_busy = true, has_enough = false;
+
+	if (!calls)
+		return DHT_ERR_MEMORY;
+	for (size_t i = 0; i < count; i++)
+		machines[i].report = (struct report){.state = REPORT_UNREACHABLE};
+	for (size_t next = 0; is_busy && !has_enough; poll(NULL, 0, POLL_MS)) {
+		is_busy = false;
+		for (size_t i = 0; i < ROLLOUT_WIDTH && !has_enough; i++) {
+			if (!asked[i] && (asked[i] = next_allowed(&all, &next, q->near))) {
+				calls[i] = (struct line_client){
+					.route = q->route, .timeout_ms = ROLLOUT_MS};
+				line_client_start(&calls[i], &asked[i]->at, q->key, q->body, NULL);
+			}
+			if (!asked[i])
+				continue;
+			is_busy = true;
+			line_client_advance(&calls[i], 0);
+			if (line_client_is_running(&calls[i]))
+				continue;
+			has_enough = take_answer(asked[i], &calls[i], q);
+			line_client_fini(&calls[i]);
+			asked[i] = NULL;
+		}
+	}
+	for (size_t i = 0; i < ROLLOUT_WIDTH; i++)
+		if (asked[i])
+			line_client_fini(&calls[i]);
+	free(calls);
+	return 0;
+}
+
+static bool take_report(void *arg, struct rollout_machine *m, const char *text, size_t len)
+{
+	(void)arg;
+	/* A web server, or dht 0.3.0, has no reports. */
+	if (!text || !report_read(text, len, &m->report))
+		m->report = (struct report){
+			.state = m->is_provider ? REPORT_COMPLETE : REPORT_NONE};
+	return false;
+}
+
+static int by_state(const void *a, const void *b)
+{
+	const struct report *x = &((const struct rollout_machine *)a)->report,
+			    *y = &((const struct rollout_machine *)b)->report;
+	int order = x->state != y->state ? (int)x->state - (int)y->state : strcmp(x->zone, y->zone);
+
+	return order ? order : by_address(a, b);
+}
+
+void rollout_sort(struct rollout *s)
+{
+	for (struct rollout_machine *m = s->machines; m < s->machines + s->count; m++)
+		if (!m->report.zone[0] && m->report.state != REPORT_UNREACHABLE && m->at.port != 0)
+			zone_name(NULL, &m->at.ip, m->report.zone);
+	qsort(s->machines, s->count, sizeof(*s->machines), by_state);
+	while (s->count > 0 && s->machines[s->count - 1].report.state == REPORT_NONE)
+		s->count--;
+}
+
+int rollout_collect(struct rollout *s, struct dht *dht, const struct dht_hash *hash,
+	const struct neighbours *near)
+{
+	const struct dht_hash keys[KEYS] = {*hash, report_key(hash->bytes, REPORT_SERVED),
+		report_key(hash->bytes, REPORT_UNSERVED), report_key(hash->bytes, REPORT_BEGUN)};
+	struct dht_answer *answers = NULL;
+	int err = dht_get(dht, keys, KEYS, &answers);
+	size_t most = 1;
+
+	rollout_fini(s);
+	for (size_t key = 0; answers && key < KEYS; key++) {
+		most += answers[key].provider_count;
+		if (err == DHT_ERR_PARTIAL && answers[key].error != 0)
+			err = answers[key].error;
+	}
+	if (err == 0 && (!answers || !(s->machines = calloc(most, sizeof(*s->machines)))))
+		err = DHT_ERR_MEMORY;
+	if (err == 0) {
+		add_served(s, answers);
+		err = rollout_ask(s->machines, s->count,
+			&(struct rollout_question){
+				REPORT_ROUTE, hash->bytes, NULL, near, take_report, NULL});
+		for (struct rollout_machine *m = s->machines; m < s->machines + s->count; m++)
+			m->percent = report_percent(&m->report);
+		add_unserved(s, &answers[UNSERVED]);
+		add_lost(s, &answers[BEGUN]);
+		rollout_sort(s);
+	}
+	dht_answers_free(answers, KEYS);
+	return err;
+}
+
+size_t rollout_count(const struct rollout *s, enum report_state state)
+{
+	size_t count = 0;
+
+	for (size_t i = 0; i < s->count; i++)
+		count += s->machines[i].report.state == state;
+	return count;
+}
+
+void rollout_fini(struct rollout *s)
+{
+	free(s->machines);
+	*s = (struct rollout){0};
+}
