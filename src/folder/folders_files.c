@@ -408,8 +408,8 @@ static void sweep_one(void *sweep, struct entry *e)
 	struct sweep *s = sweep;
 	bool gone = s->unseen && e->round != s->folders->round && e->parent && !e->parent->hung;
 
-	for (const struct entry *p = e->parent; p && !gone; p = p->parent)
-		gone = p->gone;
+	for (const struct entry *entry = e->parent; entry && !gone; entry = entry->parent)
+		gone = entry->gone;
 	if (!gone || !e->parent)
 		return;
 	bool folder = e->state == ENTRY_FOLDER;

@@ -46,11 +46,12 @@ bool roots_have(const struct folders *f, const struct entry *folder, const char 
 	if (roots_only(f, folder)[0])
 		return false; /* this is the file that the user has named */
 	for (size_t i = 0; i < f->root_count; i++) {
-		const struct root_path *t = &f->roots[i].where;
+		const struct root_path *root = &f->roots[i].where;
 		if (f->roots[i].folder &&
-			strcmp(t->only[0] ? t->only : strrchr(t->path, '/') + 1, name) == 0 &&
+			strcmp(root->only[0] ? root->only : strrchr(root->path, '/') + 1, name) ==
+				0 &&
 			roots_path(f, folder, in) && join(in, name, path) &&
-			join(t->path, t->only, named) && strcmp(path, named) == 0)
+			join(root->path, root->only, named) && strcmp(path, named) == 0)
 			return true;
 	}
 	return false;
@@ -115,16 +116,16 @@ static int add_top(struct folders *f, struct root *r, int fd)
 
 static void check_root(struct folders *f, struct root *r)
 {
-	struct fs_thread *p = f->fs;
+	struct fs_thread *thread = f->fs;
 
-	p->where = r->where;
+	thread->where = r->where;
 	if (!hang_call(f, r->folder ? fs_thread_check_root : fs_thread_open_root, NULL, r) ||
-		!p->is_new)
+		!thread->is_new)
 		return;
 	lose_top(f, r);
-	r->where = p->where;
-	int err = p->error ? p->error : add_top(f, r, p->fd);
-	p->fd = -1;
+	r->where = thread->where;
+	int err = thread->error ? thread->error : add_top(f, r, thread->fd);
+	thread->fd = -1;
 	if (err && !r->told)
 		events_send(f, &(struct folders_event){
 				       .kind = FOLDERS_TROUBLE,

@@ -162,21 +162,21 @@ static bool is_remote(const struct entry *folder)
 
 void scan_name(struct folders *f, struct entry *folder, const char *name, bool complete)
 {
-	struct fs_thread *p = f->fs;
+	struct fs_thread *t = f->fs;
 
-	if (f->interrupted || folder->hung || !tree_path(folder, p->path))
+	if (f->interrupted || folder->hung || !tree_path(folder, t->path))
 		return;
-	size_t len = strlen(p->path), room = sizeof(p->path) - len;
-	if ((size_t)snprintf(p->path + len, room, "/%s", name) >= room)
-		p->error = ENAMETOOLONG;
-	else if (!fs_thread_set_base(p, tree_root(folder)->fd))
-		p->error = errno;
+	size_t len = strlen(t->path), room = sizeof(t->path) - len;
+	if ((size_t)snprintf(t->path + len, room, "/%s", name) >= room)
+		t->error = ENAMETOOLONG;
+	else if (!fs_thread_set_base(t, tree_root(folder)->fd))
+		t->error = errno;
 	/* a local inode that was just used is cached, and cannot block */
 	else if (!is_remote(folder))
-		fs_thread_stat(p);
+		fs_thread_stat(t);
 	else if (!hang_call(f, fs_thread_stat, folder, NULL))
 		return;
-	found(f, folder, name, &p->st, p->error, complete);
+	found(f, folder, name, &t->st, t->error, complete);
 }
 
 static void cannot_read(struct folders *f, struct entry *e, int err)
@@ -208,38 +208,38 @@ static void close_this(struct folders *f)
 /* Processes the batch of names that the helper thread has read. */
 static void take_names(struct folders *f)
 {
-	const struct fs_thread *p = f->fs;
+	const struct fs_thread *t = f->fs;
 	struct entry *folder = f->reading;
 
-	for (size_t i = 0; i < p->count; i++)
-		found(f, folder, p->names[i].name, &p->names[i].st, p->names[i].error, true);
-	if (p->error)
-		cannot_read(f, folder, p->error);
-	else if (!p->dir)
+	for (size_t i = 0; i < t->count; i++)
+		found(f, folder, t->names[i].name, &t->names[i].st, t->names[i].error, true);
+	if (t->error)
+		cannot_read(f, folder, t->error);
+	else if (!t->dir)
 		events_left_out(f, folder, FOLDERS_NO_REASON, 0);
-	if (p->error || !p->dir)
+	if (t->error || !t->dir)
 		close_this(f);
 }
 
 static void take_folder(struct folders *f, struct entry *e)
 {
-	const struct fs_thread *p = f->fs;
+	const struct fs_thread *t = f->fs;
 
 	pthread_mutex_lock(&f->lock);
 	f->last_place = e->place;
-	e->place = p->place;
-	e->kind = (uint8_t)p->kind;
+	e->place = t->place;
+	e->kind = (uint8_t)t->kind;
 	pthread_mutex_unlock(&f->lock);
-	e->device = (uint32_t)p->st.st_dev;
+	e->device = (uint32_t)t->st.st_dev;
 	if (!f->once)
-		watch_add(f, e, p->watch);
+		watch_add(f, e, t->watch);
 }
 
 /* Opens the next folder, and reads its first names. */
 static void open_next(struct folders *f)
 {
 	struct entry *e = f->unread;
-	struct fs_thread *p = f->fs;
+	struct fs_thread *t = f->fs;
 
 	f->unread = e->next;
 	e->next = NULL;
@@ -249,16 +249,16 @@ static void open_next(struct folders *f)
 		close_this(f);
 		return;
 	}
-	p->events = f->once ? 0 : WATCH_EVENTS;
-	strcpy(p->only, roots_only(f, e));
+	t->events = f->once ? 0 : WATCH_EVENTS;
+	strcpy(t->only, roots_only(f, e));
 	errno = ENAMETOOLONG;
-	if (!tree_path(e, p->path) || !fs_thread_set_base(p, tree_root(e)->fd)) {
+	if (!tree_path(e, t->path) || !fs_thread_set_base(t, tree_root(e)->fd)) {
 		cannot_read(f, e, errno);
 		close_this(f);
 	} else if (!hang_call(f, fs_thread_open_folder, e, NULL)) {
 		close_this(f);
 	} else {
-		if (p->count > 0 || !p->error)
+		if (t->count > 0 || !t->error)
 			take_folder(f, e);
 		take_names(f);
 	}

@@ -15,11 +15,11 @@
 
 /* ---- The thread ---- */
 
-static void close_folder(struct fs_thread *p)
+static void close_folder(struct fs_thread *t)
 {
-	if (p->dir)
-		closedir(p->dir);
-	p->dir = NULL;
+	if (t->dir)
+		closedir(t->dir);
+	t->dir = NULL;
 }
 
 static void close_if_open(int *fd)
@@ -29,193 +29,193 @@ static void close_if_open(int *fd)
 	*fd = -1;
 }
 
-static void destroy(struct fs_thread *p)
+static void destroy(struct fs_thread *t)
 {
-	close_folder(p);
-	close_if_open(&p->base);
-	close_if_open(&p->fd);
-	close_if_open(&p->inotify_fd);
-	pthread_cond_destroy(&p->changed);
-	pthread_mutex_destroy(&p->lock);
-	free(p);
+	close_folder(t);
+	close_if_open(&t->base);
+	close_if_open(&t->fd);
+	close_if_open(&t->inotify_fd);
+	pthread_cond_destroy(&t->changed);
+	pthread_mutex_destroy(&t->lock);
+	free(t);
 }
 
 static void *make_calls(void *fs)
 {
-	struct fs_thread *p = fs;
+	struct fs_thread *t = fs;
 
-	pthread_mutex_lock(&p->lock);
-	while (!p->freed) {
-		fs_thread_call *call = p->call;
+	pthread_mutex_lock(&t->lock);
+	while (!t->freed) {
+		fs_thread_call *call = t->call;
 		if (!call) {
-			pthread_cond_wait(&p->changed, &p->lock);
+			pthread_cond_wait(&t->changed, &t->lock);
 			continue;
 		}
-		pthread_mutex_unlock(&p->lock);
-		call(p);
-		pthread_mutex_lock(&p->lock);
-		p->call = NULL;
-		pthread_cond_broadcast(&p->changed);
+		pthread_mutex_unlock(&t->lock);
+		call(t);
+		pthread_mutex_lock(&t->lock);
+		t->call = NULL;
+		pthread_cond_broadcast(&t->changed);
 	}
-	bool is_left = p->is_left;
-	pthread_mutex_unlock(&p->lock);
+	bool is_left = t->is_left;
+	pthread_mutex_unlock(&t->lock);
 	if (is_left)
-		destroy(p);
+		destroy(t);
 	return NULL;
 }
 
 struct fs_thread *fs_thread_new(int inotify_fd)
 {
-	struct fs_thread *p = calloc(1, sizeof(*p));
+	struct fs_thread *t = calloc(1, sizeof(*t));
 	sigset_t all, before;
 	int err;
 
-	if (!p)
+	if (!t)
 		return NULL;
-	p->base = p->fd = -1;
-	p->inotify_fd = fcntl(inotify_fd, F_DUPFD_CLOEXEC, 0);
-	pthread_mutex_init(&p->lock, NULL);
-	thread_cond_init(&p->changed);
+	t->base = t->fd = -1;
+	t->inotify_fd = fcntl(inotify_fd, F_DUPFD_CLOEXEC, 0);
+	pthread_mutex_init(&t->lock, NULL);
+	thread_cond_init(&t->changed);
 	sigfillset(&all); /* the new thread must not receive signals */
 	pthread_sigmask(SIG_SETMASK, &all, &before);
-	err = pthread_create(&p->thread, NULL, make_calls, p);
+	err = pthread_create(&t->thread, NULL, make_calls, t);
 	pthread_sigmask(SIG_SETMASK, &before, NULL);
 	if (err == 0)
-		return p;
-	destroy(p);
+		return t;
+	destroy(t);
 	errno = err;
 	return NULL;
 }
 
-void fs_thread_free(struct fs_thread *p)
+void fs_thread_free(struct fs_thread *t)
 {
-	if (!p)
+	if (!t)
 		return;
-	pthread_t thread = p->thread;
-	pthread_mutex_lock(&p->lock);
-	bool is_left = p->is_left = p->call != NULL;
-	p->freed = true;
-	pthread_cond_broadcast(&p->changed);
-	pthread_mutex_unlock(&p->lock);
+	pthread_t thread = t->thread;
+	pthread_mutex_lock(&t->lock);
+	bool is_left = t->is_left = t->call != NULL;
+	t->freed = true;
+	pthread_cond_broadcast(&t->changed);
+	pthread_mutex_unlock(&t->lock);
 	if (is_left) {
 		pthread_detach(thread);
 	} else {
 		pthread_join(thread, NULL);
-		destroy(p);
+		destroy(t);
 	}
 }
 
-bool fs_thread_set_base(struct fs_thread *p, int folder)
+bool fs_thread_set_base(struct fs_thread *t, int folder)
 {
-	close_if_open(&p->base);
-	p->base = fcntl(folder, F_DUPFD_CLOEXEC, 0);
-	return p->base >= 0;
+	close_if_open(&t->base);
+	t->base = fcntl(folder, F_DUPFD_CLOEXEC, 0);
+	return t->base >= 0;
 }
 
-void fs_thread_start(struct fs_thread *p, fs_thread_call *call)
+void fs_thread_start(struct fs_thread *t, fs_thread_call *call)
 {
-	pthread_mutex_lock(&p->lock);
-	p->call = call;
-	pthread_mutex_unlock(&p->lock);
-	pthread_cond_broadcast(&p->changed);
+	pthread_mutex_lock(&t->lock);
+	t->call = call;
+	pthread_mutex_unlock(&t->lock);
+	pthread_cond_broadcast(&t->changed);
 }
 
-bool fs_thread_wait(struct fs_thread *p, unsigned wait_ms)
+bool fs_thread_wait(struct fs_thread *t, unsigned wait_ms)
 {
 	struct timespec end = clock_deadline(CLOCK_MONOTONIC, wait_ms);
 	bool returned;
 
-	pthread_mutex_lock(&p->lock);
-	while (p->call && pthread_cond_timedwait(&p->changed, &p->lock, &end) == 0)
+	pthread_mutex_lock(&t->lock);
+	while (t->call && pthread_cond_timedwait(&t->changed, &t->lock, &end) == 0)
 		continue;
-	returned = !p->call;
-	pthread_mutex_unlock(&p->lock);
+	returned = !t->call;
+	pthread_mutex_unlock(&t->lock);
 	return returned;
 }
 
 /* ---- The calls ---- */
 
-void fs_thread_open_root(struct fs_thread *p)
+void fs_thread_open_root(struct fs_thread *t)
 {
-	close_if_open(&p->fd);
-	p->is_new = true;
-	p->fd = root_path_open(&p->where);
-	p->error = p->fd < 0 ? errno : 0;
+	close_if_open(&t->fd);
+	t->is_new = true;
+	t->fd = root_path_open(&t->where);
+	t->error = t->fd < 0 ? errno : 0;
 }
 
-void fs_thread_check_root(struct fs_thread *p)
+void fs_thread_check_root(struct fs_thread *t)
 {
-	p->is_new = false;
-	if (!root_path_is_there(&p->where))
-		fs_thread_open_root(p);
+	t->is_new = false;
+	if (!root_path_is_there(&t->where))
+		fs_thread_open_root(t);
 }
 
-void fs_thread_stat(struct fs_thread *p)
+void fs_thread_stat(struct fs_thread *t)
 {
-	p->error = beneath_stat(p->base, p->path, &p->st) == 0 ? 0 : errno;
-	close_if_open(&p->base);
+	t->error = beneath_stat(t->base, t->path, &t->st) == 0 ? 0 : errno;
+	close_if_open(&t->base);
 }
 
 /* Adds the inotify watch through /proc/self/fd, so that it is on the opened folder even if the path
  * has changed. */
-static int watch_folder(const struct fs_thread *p, int fd)
+static int watch_folder(const struct fs_thread *t, int fd)
 {
 	char path[32];
 	int watch;
 
 	snprintf(path, sizeof(path), "/proc/self/fd/%d", fd);
-	watch = inotify_add_watch(p->inotify_fd, path, p->events);
+	watch = inotify_add_watch(t->inotify_fd, path, t->events);
 	return watch >= 0 ? watch : -errno;
 }
 
-void fs_thread_open_folder(struct fs_thread *p)
+void fs_thread_open_folder(struct fs_thread *t)
 {
-	int fd = beneath_open_folder(p->base, p->path);
+	int fd = beneath_open_folder(t->base, t->path);
 
-	p->error = fd < 0 ? errno : 0;
-	p->count = 0;
-	p->watch = 0;
-	close_folder(p);
-	close_if_open(&p->base);
+	t->error = fd < 0 ? errno : 0;
+	t->count = 0;
+	t->watch = 0;
+	close_folder(t);
+	close_if_open(&t->base);
 	if (fd < 0)
 		return;
-	p->kind = beneath_kind(fd);
-	p->dir = p->kind == BENEATH_KERNEL ? NULL : fdopendir(fd);
-	if (!p->dir) {
-		p->error = p->kind == BENEATH_KERNEL ? EOPNOTSUPP : errno;
+	t->kind = beneath_kind(fd);
+	t->dir = t->kind == BENEATH_KERNEL ? NULL : fdopendir(fd);
+	if (!t->dir) {
+		t->error = t->kind == BENEATH_KERNEL ? EOPNOTSUPP : errno;
 		close(fd);
 		return;
 	}
-	(void)fstat(fd, &p->st);
-	p->place = beneath_place(fd);
-	if (p->events)
-		p->watch = watch_folder(p, fd);
-	fs_thread_read_folder(p);
+	(void)fstat(fd, &t->st);
+	t->place = beneath_place(fd);
+	if (t->events)
+		t->watch = watch_folder(t, fd);
+	fs_thread_read_folder(t);
 }
 
-static void add_name(struct fs_thread *p, const struct dirent *d)
+static void add_name(struct fs_thread *t, const struct dirent *d)
 {
-	struct fs_thread_name *n = &p->names[p->count++];
+	struct fs_thread_name *n = &t->names[t->count++];
 
 	strcpy(n->name, d->d_name);
 	n->st.st_mode = S_IFDIR;
 	n->error = 0;
-	if (d->d_type != DT_DIR && fstatat(dirfd(p->dir), n->name, &n->st, AT_SYMLINK_NOFOLLOW))
+	if (d->d_type != DT_DIR && fstatat(dirfd(t->dir), n->name, &n->st, AT_SYMLINK_NOFOLLOW))
 		n->error = errno;
 }
 
-void fs_thread_read_folder(struct fs_thread *p)
+void fs_thread_read_folder(struct fs_thread *t)
 {
-	for (p->count = 0, p->error = 0; p->count < FS_THREAD_NAMES;) {
+	for (t->count = 0, t->error = 0; t->count < FS_THREAD_NAMES;) {
 		errno = 0;
-		const struct dirent *d = readdir(p->dir);
+		const struct dirent *d = readdir(t->dir);
 		if (!d) {
-			p->error = errno;
-			close_folder(p);
+			t->error = errno;
+			close_folder(t);
 			return;
 		}
-		if (p->only[0] ? strcmp(d->d_name, p->only) == 0
+		if (t->only[0] ? strcmp(d->d_name, t->only) == 0
 			       : strcmp(d->d_name, ".") != 0 && strcmp(d->d_name, "..") != 0)
-			add_name(p, d);
+			add_name(t, d);
 	}
 }

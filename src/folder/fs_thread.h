@@ -20,7 +20,7 @@
 
 struct fs_thread;
 
-typedef void fs_thread_call(struct fs_thread *p);
+typedef void fs_thread_call(struct fs_thread *t);
 
 struct fs_thread_name {
 	char name[NAME_MAX + 1];
@@ -62,17 +62,17 @@ struct fs_thread {
  */
 struct fs_thread *fs_thread_new(int inotify_fd);
 
-/* Frees p without waiting for a call in progress. p may be NULL. */
-void fs_thread_free(struct fs_thread *p);
+/* Frees t without waiting for a call in progress. t may be NULL. */
+void fs_thread_free(struct fs_thread *t);
 
-/* Sets p->base to a duplicate of folder. Returns false with errno on failure. */
-bool fs_thread_set_base(struct fs_thread *p, int folder);
+/* Sets t->base to a duplicate of folder. Returns false with errno on failure. */
+bool fs_thread_set_base(struct fs_thread *t, int folder);
 
 /* Starts a call in the thread. A call that cannot hang may be made directly instead. */
-void fs_thread_start(struct fs_thread *p, fs_thread_call *call);
+void fs_thread_start(struct fs_thread *t, fs_thread_call *call);
 
 /* Waits up to wait_ms for the call, and returns whether it has finished. */
-bool fs_thread_wait(struct fs_thread *p, unsigned wait_ms);
+bool fs_thread_wait(struct fs_thread *t, unsigned wait_ms);
 
 /* ---- The calls, each with its arguments ─▶ results ---- */
 

@@ -60,78 +60,78 @@ static size_t read_checked(int fd, size_t number, struct record block[static BLO
 	return count;
 }
 
-static void forget(struct hash_cache *m)
+static void forget(struct hash_cache *c)
 {
-	free(m->starts);
-	m->starts = NULL;
-	m->count = 0;
-	if (m->fd >= 0)
-		close(m->fd);
-	m->fd = -1;
+	free(c->starts);
+	c->starts = NULL;
+	c->count = 0;
+	if (c->fd >= 0)
+		close(c->fd);
+	c->fd = -1;
 }
 
 /* Validates the whole file, and builds the index of each block's first stamp. */
-static bool read_starts(struct hash_cache *m, size_t size)
+static bool read_starts(struct hash_cache *c, size_t size)
 {
 	struct record block[BLOCK];
 	struct stamp last = {0};
 
-	m->count = size / sizeof(*block);
-	m->starts = calloc(m->count / BLOCK + 1, sizeof(*m->starts));
-	if (!m->starts || size % sizeof(*block) != 0)
+	c->count = size / sizeof(*block);
+	c->starts = calloc(c->count / BLOCK + 1, sizeof(*c->starts));
+	if (!c->starts || size % sizeof(*block) != 0)
 		return false;
-	for (size_t i = 0; i * BLOCK < m->count; i++) {
-		size_t left = m->count - i * BLOCK;
-		if (read_checked(m->fd, i, block) != (left < BLOCK ? left : BLOCK))
+	for (size_t i = 0; i * BLOCK < c->count; i++) {
+		size_t left = c->count - i * BLOCK;
+		if (read_checked(c->fd, i, block) != (left < BLOCK ? left : BLOCK))
 			return false;
 		if (i > 0 && compare(&last, &block[0].stamp) >= 0)
 			return false;
-		m->starts[i] = block[0].stamp;
+		c->starts[i] = block[0].stamp;
 		last = block[BLOCK - 1].stamp;
 	}
 	return true;
 }
 
-static void load(struct hash_cache *m)
+static void load(struct hash_cache *c)
 {
 	struct stat st;
 
-	forget(m);
-	m->fd = open(m->path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
-	if (m->fd >= 0 && (fstat(m->fd, &st) != 0 || !S_ISREG(st.st_mode) ||
-				  st.st_uid != geteuid() || !read_starts(m, (size_t)st.st_size)))
-		forget(m);
+	forget(c);
+	c->fd = open(c->path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
+	if (c->fd >= 0 && (fstat(c->fd, &st) != 0 || !S_ISREG(st.st_mode) ||
+				  st.st_uid != geteuid() || !read_starts(c, (size_t)st.st_size)))
+		forget(c);
 }
 
-bool hash_cache_init(struct hash_cache *m, const char *path)
+bool hash_cache_init(struct hash_cache *c, const char *path)
 {
-	*m = (struct hash_cache){.fd = -1, .path = path ? strdup(path) : NULL};
-	if (m->path)
-		load(m);
-	return m->path || !path;
+	*c = (struct hash_cache){.fd = -1, .path = path ? strdup(path) : NULL};
+	if (c->path)
+		load(c);
+	return c->path || !path;
 }
 
-void hash_cache_fini(struct hash_cache *m)
+void hash_cache_fini(struct hash_cache *c)
 {
-	forget(m);
-	free(m->path);
+	forget(c);
+	free(c->path);
 }
 
 bool hash_cache_find(
-	const struct hash_cache *m, const struct stamp *stamp, uint8_t sha256[static 32])
+	const struct hash_cache *c, const struct stamp *stamp, uint8_t sha256[static 32])
 {
-	size_t low = 0, high = (m->count + BLOCK - 1) / BLOCK, count;
+	size_t low = 0, high = (c->count + BLOCK - 1) / BLOCK, count;
 	struct record block[BLOCK];
 
 	/* Binary search for the last block whose first stamp is not above stamp. */
 	while (high - low > 1) {
 		size_t middle = low + (high - low) / 2;
-		if (compare(&m->starts[middle], stamp) <= 0)
+		if (compare(&c->starts[middle], stamp) <= 0)
 			low = middle;
 		else
 			high = middle;
 	}
-	count = high > 0 ? read_block(m->fd, low, block) : 0;
+	count = high > 0 ? read_block(c->fd, low, block) : 0;
 	for (size_t i = 0; i < count; i++)
 		if (compare(&block[i].stamp, stamp) == 0 && block[i].check == check_of(&block[i])) {
 			memcpy(sha256, block[i].sha256, sizeof(block[i].sha256));
@@ -185,38 +185,38 @@ static void write_all(
 	}
 }
 
-static int replace_cache(struct hash_cache *m, const struct hash_cache_item *items, size_t count)
+static int replace_cache(struct hash_cache *c, const struct hash_cache_item *items, size_t count)
 {
 	char temp[PATH_MAX];
-	struct replace r = {.folder = AT_FDCWD, .name = m->path, .temp = temp};
+	struct replace r = {.folder = AT_FDCWD, .name = c->path, .temp = temp};
 
-	if (snprintf(temp, sizeof(temp), "%s.new", m->path) >= (int)sizeof(temp))
+	if (snprintf(temp, sizeof(temp), "%s.new", c->path) >= (int)sizeof(temp))
 		return ENAMETOOLONG;
 	replace_open(&r, 0600);
 	if (replace_stream(&r)) {
-		load(m);
-		write_all(m, r.file, items, count);
+		load(c);
+		write_all(c, r.file, items, count);
 	}
 	int err = replace_finish(&r);
 	if (err == 0)
-		load(m);
+		load(c);
 	return err;
 }
 
-int hash_cache_save(struct hash_cache *m, struct hash_cache_item *items, size_t count)
+int hash_cache_save(struct hash_cache *c, struct hash_cache_item *items, size_t count)
 {
 	char folder[PATH_MAX];
 	int lock, err;
 
-	if (!m->path)
+	if (!c->path)
 		return 0;
 	if (count > 0)
 		qsort(items, count, sizeof(*items), compare_items);
-	snprintf(folder, sizeof(folder), "%s", m->path);
+	snprintf(folder, sizeof(folder), "%s", c->path);
 	lock = open(dirname(folder), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	if (lock < 0)
 		return errno;
-	err = flock(lock, LOCK_EX | LOCK_NB) != 0 ? errno : replace_cache(m, items, count);
+	err = flock(lock, LOCK_EX | LOCK_NB) != 0 ? errno : replace_cache(c, items, count);
 	close(lock);
 	return err;
 }

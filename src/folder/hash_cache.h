@@ -32,15 +32,15 @@ struct hash_cache {
 };
 
 /* Opens the cache file if it exists. path may be NULL. Returns false when out of memory. */
-bool hash_cache_init(struct hash_cache *m, const char *path);
-void hash_cache_fini(struct hash_cache *m);
+bool hash_cache_init(struct hash_cache *c, const char *path);
+void hash_cache_fini(struct hash_cache *c);
 
 /* Looks up the hash of the file with this stamp. Returns false if the cache does not have it. */
 bool hash_cache_find(
-	const struct hash_cache *m, const struct stamp *stamp, uint8_t sha256[static 32]);
+	const struct hash_cache *c, const struct stamp *stamp, uint8_t sha256[static 32]);
 
 /* Replaces the cache file with a merge of these items and its present records. Sorts items. Returns
  * 0 or an errno, which is EWOULDBLOCK while another process is saving. */
-int hash_cache_save(struct hash_cache *m, struct hash_cache_item *items, size_t count);
+int hash_cache_save(struct hash_cache *c, struct hash_cache_item *items, size_t count);
 
 #endif

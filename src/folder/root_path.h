@@ -28,9 +28,9 @@ struct root_path {
 
 /* Whether the path still leads to the folder that was opened last. Others may have renamed or
  * replaced it, or have mounted something there. */
-bool root_path_is_there(struct root_path *t);
+bool root_path_is_there(struct root_path *p);
 
 /* Opens the folder that the path leads to now. Returns a descriptor, or -1 with errno. */
-int root_path_open(struct root_path *t);
+int root_path_open(struct root_path *p);
 
 #endif

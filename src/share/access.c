@@ -19,34 +19,34 @@
 #define GROUPS_MAX   256
 #define HINT_SERVICE "see THE SERVICE in dht-share(1)"
 
-static void stat_path(struct fs_thread *p)
+static void stat_path(struct fs_thread *t)
 {
-	p->error = stat(p->path, &p->st) == 0 ? 0 : errno;
+	t->error = stat(t->path, &t->st) == 0 ? 0 : errno;
 }
 
-static void read_path(struct fs_thread *p)
+static void read_path(struct fs_thread *t)
 {
-	stat_path(p);
-	if (p->error == 0 && access(p->path, S_ISDIR(p->st.st_mode) ? R_OK | X_OK : R_OK) != 0)
-		p->error = errno;
+	stat_path(t);
+	if (t->error == 0 && access(t->path, S_ISDIR(t->st.st_mode) ? R_OK | X_OK : R_OK) != 0)
+		t->error = errno;
 }
 
 static const char *fault_of(const char *path, fs_thread_call *call, const char *if_hung)
 {
-	struct fs_thread *p = strlen(path) < PATH_MAX ? fs_thread_new(-1) : NULL;
+	struct fs_thread *t = strlen(path) < PATH_MAX ? fs_thread_new(-1) : NULL;
 	const char *fault = NULL;
 
-	if (!p)
+	if (!t)
 		return NULL;
-	strcpy(p->path, path);
-	fs_thread_start(p, call);
-	if (!fs_thread_wait(p, STAT_MS))
+	strcpy(t->path, path);
+	fs_thread_start(t, call);
+	if (!fs_thread_wait(t, STAT_MS))
 		fault = if_hung;
-	else if (p->error)
-		fault = strerror(p->error);
-	else if (!S_ISDIR(p->st.st_mode) && !S_ISREG(p->st.st_mode))
+	else if (t->error)
+		fault = strerror(t->error);
+	else if (!S_ISDIR(t->st.st_mode) && !S_ISREG(t->st.st_mode))
 		fault = "neither a folder nor a file";
-	fs_thread_free(p);
+	fs_thread_free(t);
 	return fault;
 }
 
@@ -88,39 +88,39 @@ static bool warn_of(const char *path, const char *seen_as, const char *user, str
 	return fault;
 }
 
-static size_t check_folders(
-	const struct share_config *o, const struct unit *u, const char *user, struct console *c)
+static size_t check_folders(const struct share_config *config, const struct unit *u,
+	const char *user, struct console *c)
 {
 	char seen_as[PATH_MAX];
 	size_t bad = 0;
 
-	for (size_t i = 0; i < o->folder_count; i++) {
-		const char *hidden_by = unit_locate(u, o->folders[i], seen_as);
+	for (size_t i = 0; i < config->folder_count; i++) {
+		const char *hidden_by = unit_locate(u, config->folders[i], seen_as);
 		if (hidden_by)
 			console_warn(c, "%s: %s hides it from the service: " HINT_SERVICE,
-				o->folders[i], hidden_by);
-		bad += hidden_by || warn_of(o->folders[i], seen_as, user, c);
+				config->folders[i], hidden_by);
+		bad += hidden_by || warn_of(config->folders[i], seen_as, user, c);
 	}
 	return bad;
 }
 
-static size_t check_settings(const struct share_config *o, const char *user, struct console *c)
+static size_t check_settings(const struct share_config *config, const char *user, struct console *c)
 {
 	static const char folder[] = CONF_SHARE_FILE ".d";
 	size_t bad = 0;
 
 	if ((access(folder, F_OK) == 0 || errno != ENOENT) && warn_of(folder, folder, user, c))
 		return 1;
-	if (*o->conf.key_file && !o->may_have_credential)
-		bad += warn_of(o->conf.key_file, o->conf.key_file, user, c);
-	for (const struct conf_name *n = o->sources.names; n; n = n->next)
+	if (*config->conf.key_file && !config->may_have_credential)
+		bad += warn_of(config->conf.key_file, config->conf.key_file, user, c);
+	for (const struct conf_name *n = config->sources.names; n; n = n->next)
 		bad += warn_of(n->name, n->name, user, c);
 	return bad;
 }
 
-int access_check(const struct share_config *o, struct console *c)
+int access_check(const struct share_config *config, struct console *c)
 {
-	const char *file = o->sources.main_file, *user = NULL;
+	const char *file = config->sources.main_file, *user = NULL;
 	struct unit u = {0};
 	size_t settings = 0;
 
@@ -128,11 +128,11 @@ int access_check(const struct share_config *o, struct console *c)
 		unit_ask(&u);
 		user = u.user[0] ? u.user : LOCAL_USER_SHARE;
 		if (become(user, u.groups))
-			settings = check_settings(o, user, c);
+			settings = check_settings(config, user, c);
 		else
 			user = NULL;
 	}
-	size_t folders = check_folders(o, &u, user, c);
+	size_t folders = check_folders(config, &u, user, c);
 	unit_fini(&u);
 	if (settings > 0)
 		return fault_set(&c->fault, EXIT_BAD_CONFIG, "config",
@@ -141,6 +141,6 @@ int access_check(const struct share_config *o, struct console *c)
 	if (folders > 0)
 		return fault_set(&c->fault, EXIT_UNHEALTHY, "noFolder",
 			"the settings are valid, and a folder is shared as soon as it can be read",
-			"%zu of %zu folders cannot be shared", folders, o->folder_count);
+			"%zu of %zu folders cannot be shared", folders, config->folder_count);
 	return 0;
 }

@@ -13,6 +13,6 @@ const char *access_fault_of(const char *path);
 /* For --check: warns of each folder that is missing or cannot be read, and returns 0 or the exit
  * status. If root checks the service's own file, the process becomes the service's user for good,
  * and also warns of settings that this user cannot read. */
-int access_check(const struct share_config *o, struct console *c);
+int access_check(const struct share_config *config, struct console *c);
 
 #endif

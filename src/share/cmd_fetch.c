@@ -131,13 +131,13 @@ struct command {
 };
 
 /* Returns a JSON array with {"ip", "port"} of each provider that sent a part of the file. */
-static json_t *providers_json(const struct verify *a)
+static json_t *providers_json(const struct verify *verify)
 {
 	json_t *list = json_array();
 	char ip[IP_TEXT_MAX];
 
-	for (size_t i = 0; i < a->part_count; i++) {
-		const struct addr *from = &a->parts[i].from;
+	for (size_t i = 0; i < verify->part_count; i++) {
+		const struct addr *from = &verify->parts[i].from;
 		ip_format(&from->ip, ip);
 		if (from->port != 0)
 			json_array_append_new(
@@ -146,12 +146,12 @@ static json_t *providers_json(const struct verify *a)
 	return list;
 }
 
-static bool has_url_part(const struct verify *a)
+static bool has_url_part(const struct verify *verify)
 {
 	const struct ip url = ip_dummy();
 
-	for (size_t i = 0; i < a->part_count; i++)
-		if (ip_equal(&a->parts[i].from.ip, &url))
+	for (size_t i = 0; i < verify->part_count; i++)
+		if (ip_equal(&verify->parts[i].from.ip, &url))
 			return true;
 	return false;
 }
@@ -174,7 +174,7 @@ static json_t *fetch_one(
 {
 	const struct fetch *f = await->fetch;
 	struct console *c = &f->session->console;
-	const struct verify *a = &f->download.verify;
+	const struct verify *verify = &f->download.verify;
 	struct stat st;
 
 	if (wait_fetch(await, hash, given->to, given->from ? &given->origin : NULL) != 0)
@@ -182,11 +182,12 @@ static json_t *fetch_one(
 	if (is_index(f->dest.path))
 		console_note(c, "%s is only the list of a folder: to get its files, use --list",
 			f->dest.name);
-	bool from_url = given->from && has_url_part(a);
+	bool from_url = given->from && has_url_part(verify);
 	return json_pack("{s:o, s:o, s:I, s:o, s:o*}", "hash", hash_json(hash), "file",
 		render_text(c, f->dest.name), "bytes",
 		(json_int_t)(stat(f->dest.path, &st) == 0 ? st.st_size : 0), "providers",
-		providers_json(a), "origin", from_url ? render_text(c, given->origin.name) : NULL);
+		providers_json(verify), "origin",
+		from_url ? render_text(c, given->origin.name) : NULL);
 }
 
 /* Formats where the file came from: "192.0.2.7:8480, 192.0.2.8:8480". */

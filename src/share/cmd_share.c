@@ -72,9 +72,9 @@ static const struct opt options[] = {
 	{0},
 };
 
-static int print_config(const struct share_config *o, struct console *c)
+static int print_config(const struct share_config *config, struct console *c)
 {
-	if (conf_print_values(&o->sources, &o->conf, NULL, c->out) == 0)
+	if (conf_print_values(&config->sources, &config->conf, NULL, c->out) == 0)
 		return EXIT_DONE;
 	return fault_set(&c->fault, EXIT_FAILED, "memory", NULL, "out of memory");
 }
@@ -139,10 +139,10 @@ static void on_event(void *arg, const struct folders_event *e)
 		"dht-share(1)");
 }
 
-static struct lookup_conf lookup_conf_of(const struct session *s, const struct share_config *o)
+static struct lookup_conf lookup_conf_of(const struct session *s, const struct share_config *config)
 {
-	const struct prefix_list *neighbours = &o->conf.neighbours;
-	uint32_t patience_ms = (uint32_t)o->conf.patience_ms;
+	const struct prefix_list *neighbours = &config->conf.neighbours;
+	uint32_t patience_ms = (uint32_t)config->conf.patience_ms;
 
 	return (struct lookup_conf){
 		.neighbours = neighbours->v,
@@ -172,9 +172,9 @@ static int start_finder(struct sharing *sh)
 }
 
 /* Opens the handle for announcements, if there is an address to announce and none is open. */
-static int connect_for(struct session *s, const struct share_config *o)
+static int connect_for(struct session *s, const struct share_config *config)
 {
-	if (o->place_count == 0 || s->dht)
+	if (config->place_count == 0 || s->dht)
 		return 0;
 	int status = connect_open(s);
 	if (status == 0)
@@ -184,20 +184,20 @@ static int connect_for(struct session *s, const struct share_config *o)
 
 static int start_folders(struct sharing *sh)
 {
-	const struct share_config *o = sh->offer;
+	const struct share_config *config = sh->offer;
 	struct session *s = sh->session;
 	char cache[PATH_MAX];
 	struct folders_conf conf = {
-		.paths = o->folders,
-		.path_count = o->folder_count,
+		.paths = config->folders,
+		.path_count = config->folder_count,
 		.cache_file = share_config_cache_file(cache) ? cache : NULL,
-		.places = o->places,
-		.place_count = o->place_count,
+		.places = config->places,
+		.place_count = config->place_count,
 		.event = on_event,
 		.arg = sh,
 	};
 
-	if (connect_for(s, o) != 0)
+	if (connect_for(s, config) != 0)
 		return s->console.fault.status;
 	conf.dht = s->dht;
 	int err = folders_new(&sh->folders, &conf);
@@ -232,13 +232,13 @@ static void tell_limit(void *arg, const char *line)
 	console_note(&sh->session->console, "%s", line);
 }
 
-static struct line_addresses announced_places(const struct share_config *o)
+static struct line_addresses announced_places(const struct share_config *config)
 {
 	struct line_addresses places = {0};
 
-	for (; places.count < o->place_count && places.count < LINE_ADDRESSES; places.count++)
+	for (; places.count < config->place_count && places.count < LINE_ADDRESSES; places.count++)
 		places.at[places.count] = (struct addr){
-			o->announced[places.count], o->places[places.count].port};
+			config->announced[places.count], config->places[places.count].port};
 	return places;
 }
 
@@ -252,46 +252,46 @@ static const char *spool_folder(void)
 }
 
 /* The service's settings, for the start and for each reload. */
-static struct service_conf service_conf_of(struct sharing *sh, const struct share_config *o)
+static struct service_conf service_conf_of(struct sharing *sh, const struct share_config *config)
 {
 	struct ingest_stores stores;
 
-	ingest_find_stores(&stores, o->folders, o->folder_count);
+	ingest_find_stores(&stores, config->folders, config->folder_count);
 	return (struct service_conf){
-		.listen = o->listen,
-		.listen_count = o->listen_count,
-		.metrics = o->conf.metrics.v,
-		.metrics_count = o->conf.metrics.count,
-		.to = o->conf.to.v,
-		.to_count = o->conf.to.count,
+		.listen = config->listen,
+		.listen_count = config->listen_count,
+		.metrics = config->conf.metrics.v,
+		.metrics_count = config->conf.metrics.count,
+		.to = config->conf.to.v,
+		.to_count = config->conf.to.count,
 		.routes = {.folders = sh->folders,
 			.lookup = sh->lookup,
-			.names = &o->conf.names,
-			.zone = o->conf.zone,
-			.announcers = o->conf.announcers.v,
-			.announcer_count = o->conf.announcers.count},
-		.addresses = announced_places(o),
+			.names = &config->conf.names,
+			.zone = config->conf.zone,
+			.announcers = config->conf.announcers.v,
+			.announcer_count = config->conf.announcers.count},
+		.addresses = announced_places(config),
 		.stores = stores,
 		.audit = sh->audit,
-		.first_ms = o->conf.wait_for_first_ms,
+		.first_ms = config->conf.wait_for_first_ms,
 		.spool_folder = spool_folder(),
-		.spool_limit = o->conf.spool,
-		.upload_rate = o->conf.upload_rate,
-		.encryption = &o->encryption,
+		.spool_limit = config->conf.spool,
+		.upload_rate = config->conf.upload_rate,
+		.encryption = &config->encryption,
 		.turned_away = tell_turned_away,
 		.note = tell_relay_trouble,
 		.warn = tell_limit,
 		.arg = sh,
-		.connections = (unsigned)o->conf.connections,
-		.connections_each = (unsigned)o->conf.client_connections,
-		.idle_s = (uint32_t)(o->conf.idle_ms / 1000),
+		.connections = (unsigned)config->conf.connections,
+		.connections_each = (unsigned)config->conf.client_connections,
+		.idle_s = (uint32_t)(config->conf.idle_ms / 1000),
 	};
 }
 
 static int start_service(struct sharing *sh)
 {
-	const struct share_config *o = sh->offer;
-	struct service_conf conf = service_conf_of(sh, o);
+	const struct share_config *config = sh->offer;
+	struct service_conf conf = service_conf_of(sh, config);
 	struct console *c = &sh->session->console;
 	char reason[HTTP_REASON], cache[PATH_MAX];
 
@@ -307,12 +307,13 @@ static int start_service(struct sharing *sh)
 			"%s", reason);
 	if (service_is_local(sh->service))
 		return 0;
-	if (o->listen_count == 0)
+	if (config->listen_count == 0)
 		return fault_set(&c->fault, EXIT_FAILED, "noService",
-			o->from_file ? "find it with ss -tlpn, or set another address and port "
-				       "with share.listen in share.conf"
-				     : "is dht-share.service running? Choose another address and "
-				       "port with --listen",
+			config->from_file
+				? "find it with ss -tlpn, or set another address and port "
+				  "with share.listen in share.conf"
+				: "is dht-share.service running? Choose another address and "
+				  "port with --listen",
 			"another program listens at " LOCAL);
 	console_note(c, LOCAL " is in use: if that is dht-share.service, this machine's programs "
 			      "go on using that service");
@@ -323,13 +324,13 @@ static int start_service(struct sharing *sh)
  * announced. */
 static void tell_unannounced(const struct sharing *sh)
 {
-	const struct share_config *o = sh->offer;
+	const struct share_config *config = sh->offer;
 
-	if (o->conf.to.count > 0 && o->listen_count > 0 && o->place_count == 0)
+	if (config->conf.to.count > 0 && config->listen_count > 0 && config->place_count == 0)
 		console_note(&sh->session->console,
 			"the files are not announced: the allowed networks cannot reach any "
 			"address that dht share listens at: choose one with %s",
-			o->from_file ? "share.listen" : "--listen ADDRESS:PORT");
+			config->from_file ? "share.listen" : "--listen ADDRESS:PORT");
 }
 
 /* Prints which machines can get the files, and at which addresses. */
@@ -424,23 +425,23 @@ static void process(struct sharing *sh)
 
 /* ---- Reloading ---- */
 
-static int read_config(struct share_config *o, const struct invocation *v)
+static int read_config(struct share_config *config, const struct invocation *v)
 {
 	struct session *s = v->context;
 
-	return share_config_read(o, v->args, v->argv, (size_t)v->argc, &s->console);
+	return share_config_read(config, v->args, v->argv, (size_t)v->argc, &s->console);
 }
 
 /* Announces for the addresses of `next`, and withdraws the others. */
 static void move_announcements(struct sharing *sh, const struct share_config *next)
 {
-	const struct share_config *o = sh->offer;
+	const struct share_config *config = sh->offer;
 	struct dht_put_options gone[SHARE_LISTEN_MAX];
 	const struct folders_move move = {
-		next->places, next->place_count, gone, share_config_gone(o, next, gone)};
+		next->places, next->place_count, gone, share_config_gone(config, next, gone)};
 
-	if (move.gone_count > 0 || o->place_count != next->place_count ||
-		o->conf.ttl_ms != next->conf.ttl_ms)
+	if (move.gone_count > 0 || config->place_count != next->place_count ||
+		config->conf.ttl_ms != next->conf.ttl_ms)
 		sh->must_restart = folders_move(sh->folders, sh->session->dht, &move) != 0;
 }
 
@@ -570,21 +571,21 @@ static int share_once(const struct sharing *first, bool *moved)
 {
 	struct sharing sh = *first;
 	struct session *s = sh.session;
-	struct share_config *o = sh.offer;
-	int status = share_config_locate(o, &s->console.fault);
+	struct share_config *config = sh.offer;
+	int status = share_config_locate(config, &s->console.fault);
 
 	*moved = false;
 	if (status != 0)
 		return status;
 	status_init(&sh.status, &s->console);
-	peer_tls_use_keys(encryption_sends(&o->encryption), NULL);
+	peer_tls_use_keys(encryption_sends(&config->encryption), NULL);
 	status = start_finder(&sh);
 	if (status == 0)
 		status = start_folders(&sh);
 	if (status == 0)
 		status = start_service(&sh);
 	if (status == 0)
-		status = discovery_start(&sh.discovery, s, o->from_file);
+		status = discovery_start(&sh.discovery, s, config->from_file);
 	if (status == 0) {
 		tell_places(&sh);
 		notify_state("READY=1");
@@ -614,10 +615,12 @@ static bool awaits_servers(struct sharing *sh, int *status)
 	return poll(&signals, 1, PAUSE_MS) <= 0;
 }
 
-static int share_folders(const struct invocation *v, struct share_config *o)
+static int share_folders(const struct invocation *v, struct share_config *config)
 {
-	struct sharing sh = {
-		.session = v->context, .command = v, .offer = o, .from_file = o->from_file};
+	struct sharing sh = {.session = v->context,
+		.command = v,
+		.offer = config,
+		.from_file = config->from_file};
 	int status;
 	bool moved;
 
@@ -626,7 +629,7 @@ static int share_folders(const struct invocation *v, struct share_config *o)
 	sh.had_terminal = isatty(STDERR_FILENO);
 	/* before any thread starts, so that all threads block the signals */
 	sh.signals = interrupt_open();
-	sh.reloads = reload_signal_open(sh.signals, o->from_file);
+	sh.reloads = reload_signal_open(sh.signals, config->from_file);
 	do
 		status = share_once(&sh, &moved);
 	while (moved || awaits_servers(&sh, &status));
@@ -655,7 +658,7 @@ static int share_run(const struct invocation *v)
 	const struct share_args *args = v->args;
 	struct session *s = v->context;
 	bool only_look = args->check || args->print_config;
-	struct share_config o;
+	struct share_config config;
 	int status;
 
 	if (args->reload)
@@ -663,16 +666,16 @@ static int share_run(const struct invocation *v)
 	if (!args->config && v->argc == 0 && !only_look)
 		return fault_set(&s->console.fault, EXIT_USAGE, "usage",
 			"dht share FOLDER, or --config " CONF_SHARE_FILE, "no folder is given");
-	status = read_config(&o, v);
+	status = read_config(&config, v);
 	if (status == 0 && args->print_config)
-		status = print_config(&o, &s->console);
+		status = print_config(&config, &s->console);
 	else if (status == 0 && args->check)
-		status = access_check(&o, &s->console);
+		status = access_check(&config, &s->console);
 	else if (status == 0)
 		status = check_folders(v, &s->console.fault);
 	if (status == 0 && !only_look)
-		status = share_folders(v, &o);
-	share_config_fini(&o);
+		status = share_folders(v, &config);
+	share_config_fini(&config);
 	return status;
 }
 

@@ -35,38 +35,41 @@ static int show_faults(const struct faults *found, int status, struct console *c
 		found->v[last].text);
 }
 
-static void take_list(struct share_config *o, const char *path, const char *option,
+static void take_list(struct share_config *config, const char *path, const char *option,
 	const char *const *texts, size_t count, struct faults *f)
 {
 	if (count > 0)
-		(void)reader_set_list(&o->sources, &o->conf, path, option, texts, count, f);
+		(void)reader_set_list(
+			&config->sources, &config->conf, path, option, texts, count, f);
 }
 
-static void take_options(struct share_config *o, const struct share_args *args,
+static void take_options(struct share_config *config, const struct share_args *args,
 	char *const *folders, size_t count, struct faults *f)
 {
-	take_list(o, "share.folders", "FOLDER", (const char *const *)folders, count, f);
-	take_list(o, "share.to", "--to", args->to.items, args->to.count, f);
-	take_list(o, "share.listen", "--listen", args->listen.items, args->listen.count, f);
-	take_list(o, "share.metrics", "--metrics", args->metrics.items, args->metrics.count, f);
-	take_list(o, "share.neighbours", "--neighbours", args->neighbours.items,
+	take_list(config, "share.folders", "FOLDER", (const char *const *)folders, count, f);
+	take_list(config, "share.to", "--to", args->to.items, args->to.count, f);
+	take_list(config, "share.listen", "--listen", args->listen.items, args->listen.count, f);
+	take_list(
+		config, "share.metrics", "--metrics", args->metrics.items, args->metrics.count, f);
+	take_list(config, "share.neighbours", "--neighbours", args->neighbours.items,
 		args->neighbours.count, f);
-	take_list(o, "share.zone", "--zone", &args->zone, args->zone != NULL, f);
-	take_list(o, KEY_SETTING, "--key-file", &args->key_file, args->key_file != NULL, f);
-	take_list(o, MODE_SETTING, "--encryption", &args->encryption, args->encryption != NULL, f);
+	take_list(config, "share.zone", "--zone", &args->zone, args->zone != NULL, f);
+	take_list(config, KEY_SETTING, "--key-file", &args->key_file, args->key_file != NULL, f);
+	take_list(config, MODE_SETTING, "--encryption", &args->encryption, args->encryption != NULL,
+		f);
 	if (args->ttl_s)
-		o->conf.ttl_ms = (uint64_t)args->ttl_s * 1000;
+		config->conf.ttl_ms = (uint64_t)args->ttl_s * 1000;
 }
 
 /* Parses --wait-for-first. It is passed as text, so that 0 can be told from "not given" and
  * overrides the file. Returns 0, or the exit status of the error. */
-static int take_wait(struct share_config *o, const char *text, struct fault *f)
+static int take_wait(struct share_config *config, const char *text, struct fault *f)
 {
 	static const struct opt time = {.kind = OPT_MS, .max = 86400000};
 	uint32_t ms = 0;
 	int status = opts_assign(&time, "--wait-for-first", text, &ms, f);
 
-	o->conf.wait_for_first_ms = ms;
+	config->conf.wait_for_first_ms = ms;
 	return status;
 }
 
@@ -86,12 +89,12 @@ int share_config_read_keys(const char *file, struct place at, const char *settin
 }
 
 /* Only relative names of folders are resolved, because a mount may hang. */
-static bool is_shared(const struct share_config *o, const char *file)
+static bool is_shared(const struct share_config *config, const char *file)
 {
 	char real[PATH_MAX], resolved[PATH_MAX];
 
-	for (size_t i = 0; i < o->conf.folders.count && realpath(file, real); i++) {
-		const char *folder = o->conf.folders.v[i].path;
+	for (size_t i = 0; i < config->conf.folders.count && realpath(file, real); i++) {
+		const char *folder = config->conf.folders.v[i].path;
 		if (folder[0] != '/' && realpath(folder, resolved))
 			folder = resolved;
 		size_t len = strlen(folder);
@@ -101,42 +104,43 @@ static bool is_shared(const struct share_config *o, const char *file)
 	return false;
 }
 
-static struct place place_of(const struct share_config *o, const char *path)
+static struct place place_of(const struct share_config *config, const char *path)
 {
-	return o->sources.from[setting_table_find(&share_settings, path) - share_settings.rows];
+	return config->sources
+	        .from[setting_table_find(&share_settings, path) - share_settings.rows];
 }
 
-static void inherit(struct share_config *o, struct share_values *machine, const char *path)
+static void inherit(struct share_config *config, struct share_values *machine, const char *path)
 {
-	value_swap(setting_table_find(&share_settings, path), &o->conf, machine);
+	value_swap(setting_table_find(&share_settings, path), &config->conf, machine);
 }
 
 /* Where the options and the file are silent, the machine's key and users hold. If its settings are
  * broken, nobody knows whom they would admit. */
-static void take_machine(struct share_config *o, bool has_key)
+static void take_machine(struct share_config *config, bool has_key)
 {
 	struct share_values machine = {0};
 	struct conf_sources sources;
 	bool is_intact = share_settings_load_machine(&sources, &machine);
 
-	if (!place_of(o, USERS_SETTING).file) {
-		inherit(o, &machine, USERS_SETTING);
+	if (!place_of(config, USERS_SETTING).file) {
+		inherit(config, &machine, USERS_SETTING);
 		if (!is_intact && share_settings_demand_key(&machine))
-			strcpy(o->encryption.users[0].name, "0");
+			strcpy(config->encryption.users[0].name, "0");
 	}
 	if (!has_key && machine.key_file)
-		inherit(o, &machine, KEY_SETTING);
-	if (!has_key && !place_of(o, MODE_SETTING).file)
-		inherit(o, &machine, MODE_SETTING);
+		inherit(config, &machine, KEY_SETTING);
+	if (!has_key && !place_of(config, MODE_SETTING).file)
+		inherit(config, &machine, MODE_SETTING);
 	reader_fini(&sources, &machine);
 }
 
 /* A name that is unknown now is no error: the user database may come up later. */
-static void take_users(struct share_config *o, struct console *c)
+static void take_users(struct share_config *config, struct console *c)
 {
-	for (size_t i = 0; i < o->conf.users.count; i++) {
-		const char *name = o->conf.users.v[i].name;
-		o->encryption.users[i] = o->conf.users.v[i];
+	for (size_t i = 0; i < config->conf.users.count; i++) {
+		const char *name = config->conf.users.v[i].name;
+		config->encryption.users[i] = config->conf.users.v[i];
 		if (name[0] == '@' ? group_find(name + 1) == GROUP_NONE
 				   : local_user_find(name) == LOCAL_USER_NONE)
 			console_warn(c, "warning: " USERS_SETTING ": there is no %s %s",
@@ -146,16 +150,17 @@ static void take_users(struct share_config *o, struct console *c)
 
 /* Reads a key that no setting of this dht share names. One who may not read it can still share in
  * plain HTTP, if he says so. */
-static int read_machine_key(struct share_config *o, struct console *c)
+static int read_machine_key(struct share_config *config, struct console *c)
 {
-	const char *file = o->conf.key_file;
+	const char *file = config->conf.key_file;
 	bool is_closed = access(file, R_OK) != 0 && errno == EACCES;
 
-	if (is_closed && o->encryption.mode == ENCRYPTION_ACCEPT) {
+	if (is_closed && config->encryption.mode == ENCRYPTION_ACCEPT) {
 		console_warn(c, "warning: %s cannot be read: files are sent unencrypted", file);
 		return 0;
 	}
-	int status = share_config_read_keys(file, (struct place){0}, NULL, &o->encryption.keys, c);
+	int status = share_config_read_keys(
+		file, (struct place){0}, NULL, &config->encryption.keys, c);
 	if (status != 0 && is_closed)
 		fault_hint(&c->fault,
 			"this machine has a share key: to share in plain HTTP all the "
@@ -164,53 +169,54 @@ static int read_machine_key(struct share_config *o, struct console *c)
 }
 
 /* Reads the keys from share.key_file, or else from a systemd credential, or else the machine's. */
-static int take_keys(struct share_config *o, const struct share_args *args, struct console *c)
+static int take_keys(struct share_config *config, const struct share_args *args, struct console *c)
 {
 	const char *folder = getenv("CREDENTIALS_DIRECTORY");
-	bool is_named = *o->conf.key_file || args->key_file;
+	bool is_named = *config->conf.key_file || args->key_file;
 	char credential[PATH_MAX] = "";
 
 	if (!is_named && folder)
 		snprintf(credential, sizeof(credential), "%s/" KEY_CREDENTIAL, folder);
 	bool has_credential = access(credential, F_OK) == 0;
-	take_machine(o, is_named || has_credential);
-	take_users(o, c);
-	const char *file = has_credential ? credential : o->conf.key_file;
-	o->encryption.mode = share_settings_mode(&o->conf);
+	take_machine(config, is_named || has_credential);
+	take_users(config, c);
+	const char *file = has_credential ? credential : config->conf.key_file;
+	config->encryption.mode = share_settings_mode(&config->conf);
 	/* Outside the unit, --check cannot see its credentials. */
-	o->may_have_credential = args->check && !is_named && share_settings_demand_key(&o->conf);
-	if (*file && is_shared(o, file))
+	config->may_have_credential = args->check && !is_named &&
+	                              share_settings_demand_key(&config->conf);
+	if (*file && is_shared(config, file))
 		return fault_set(&c->fault, EXIT_BAD_CONFIG, "config", "move it out of there",
 			"the key's file %s is in a shared folder", file);
 	if (*file && !is_named && !has_credential)
-		return read_machine_key(o, c);
+		return read_machine_key(config, c);
 	if (*file)
-		return share_config_read_keys(file, place_of(o, KEY_SETTING),
-			args->key_file ? NULL : KEY_SETTING, &o->encryption.keys, c);
-	if (args->key_file || (args->encryption && !o->from_file))
+		return share_config_read_keys(file, place_of(config, KEY_SETTING),
+			args->key_file ? NULL : KEY_SETTING, &config->encryption.keys, c);
+	if (args->key_file || (args->encryption && !config->from_file))
 		return fault_set(&c->fault, EXIT_USAGE, "usage", "give --key-file FILE", "%s",
 			args->key_file ? "the name of the key's file is empty"
 				       : "--encryption needs a key");
-	if (o->may_have_credential)
+	if (config->may_have_credential)
 		console_warn(c, "warning: " KEY_SETTING " is not set, so the service starts only "
 				"with the credential " KEY_CREDENTIAL);
-	else if (share_settings_demand_key(&o->conf))
+	else if (share_settings_demand_key(&config->conf))
 		return fault_set(&c->fault, EXIT_BAD_CONFIG, "config",
 			"set " KEY_SETTING ", or give the service the credential " KEY_CREDENTIAL,
 			"share.encryption is \"%s\", but there is no key",
-			encryption_mode_names[o->encryption.mode]);
+			encryption_mode_names[config->encryption.mode]);
 	return 0;
 }
 
-int share_config_read(struct share_config *o, const struct share_args *args, char *const *folders,
-	size_t count, struct console *c)
+int share_config_read(struct share_config *config, const struct share_args *args,
+	char *const *folders, size_t count, struct console *c)
 {
 	const char *file = args->config || count == 0 ? args->config : "/dev/null";
 	struct faults f = {0};
 	int status;
 
-	*o = (struct share_config){.from_file = args->config != NULL};
-	(void)reader_load(&o->sources, &o->conf, &share_settings, file, NULL, &f);
+	*config = (struct share_config){.from_file = args->config != NULL};
+	(void)reader_load(&config->sources, &config->conf, &share_settings, file, NULL, &f);
 	for (size_t i = 0; i < f.note_count && !args->print_config; i++)
 		console_warn(c, "warning: %s", f.notes[i]);
 	status = show_faults(&f, EXIT_BAD_CONFIG, c);
@@ -218,62 +224,64 @@ int share_config_read(struct share_config *o, const struct share_args *args, cha
 	if (status != 0)
 		return status;
 	f = (struct faults){0};
-	take_options(o, args, folders, count, &f);
+	take_options(config, args, folders, count, &f);
 	status = show_faults(&f, EXIT_USAGE, c);
 	faults_fini(&f);
 	if (status == 0 && args->wait_for_first)
-		status = take_wait(o, args->wait_for_first, &c->fault);
+		status = take_wait(config, args->wait_for_first, &c->fault);
 	if (status == 0 && !args->print_config)
-		status = take_keys(o, args, c);
-	o->folder_count = o->conf.folders.count;
-	for (size_t i = 0; i < o->folder_count; i++)
-		o->folders[i] = o->conf.folders.v[i].path;
+		status = take_keys(config, args, c);
+	config->folder_count = config->conf.folders.count;
+	for (size_t i = 0; i < config->folder_count; i++)
+		config->folders[i] = config->conf.folders.v[i].path;
 	return status;
 }
 
 /* ---- Addresses ---- */
 
-static bool is_known(const struct share_config *o, const struct addr *a)
+static bool is_known(const struct share_config *config, const struct addr *a)
 {
-	for (size_t i = 0; i < o->listen_count; i++)
-		if (addr_equal(&o->listen[i], a))
+	for (size_t i = 0; i < config->listen_count; i++)
+		if (addr_equal(&config->listen[i], a))
 			return true;
 	return false;
 }
 
 /* Finds this machine's address number `index` in one of the allowed networks (the setting
  * share.to). Returns false if it has no such address. */
-static bool find_own(const struct share_config *o, size_t network, size_t index, struct ip *own)
+static bool find_own(
+	const struct share_config *config, size_t network, size_t index, struct ip *own)
 {
 	const struct ip none = ip_dummy();
 
-	*own = named_address_in(&o->conf.to.v[network], index);
+	*own = named_address_in(&config->conf.to.v[network], index);
 	return !ip_equal(own, &none);
 }
 
-bool share_config_is_away(const struct share_config *o, size_t network)
+bool share_config_is_away(const struct share_config *config, size_t network)
 {
 	struct ip own;
 
-	return o->conf.listen.count == 0 && !find_own(o, network, 0, &own);
+	return config->conf.listen.count == 0 && !find_own(config, network, 0, &own);
 }
 
 /* Listens at this machine's addresses in each allowed network. An address may appear later, such as
  * that of a VPN. But if the networks are from the command line and none has an address, that is
  * probably a typo, and an error. */
-static int listen_there(struct share_config *o, struct fault *f)
+static int listen_there(struct share_config *config, struct fault *f)
 {
-	const struct prefix_list *to = &o->conf.to;
+	const struct prefix_list *to = &config->conf.to;
 	char text[PREFIX_TEXT_MAX];
 
 	for (size_t i = 0; i < to->count; i++) {
 		struct addr own = {.port = SERVICE_PORT};
-		for (size_t n = 0; o->listen_count < SHARE_LISTEN_MAX && find_own(o, i, n, &own.ip);
+		for (size_t n = 0;
+			config->listen_count < SHARE_LISTEN_MAX && find_own(config, i, n, &own.ip);
 			n++)
-			if (!is_known(o, &own))
-				o->listen[o->listen_count++] = own;
+			if (!is_known(config, &own))
+				config->listen[config->listen_count++] = own;
 	}
-	if (o->listen_count > 0 || to->count == 0 || o->from_file)
+	if (config->listen_count > 0 || to->count == 0 || config->from_file)
 		return 0;
 	prefix_format(&to->v[0], text);
 	return fault_set(f, EXIT_FAILED, "noAddress",
@@ -281,19 +289,19 @@ static int listen_there(struct share_config *o, struct fault *f)
 		"this machine has no address in %s", text);
 }
 
-static bool is_announced(const struct share_config *o, const struct ip *ip, uint16_t port)
+static bool is_announced(const struct share_config *config, const struct ip *ip, uint16_t port)
 {
-	for (size_t i = 0; i < o->place_count; i++)
-		if (ip_equal(&o->announced[i], ip) && o->places[i].port == port)
+	for (size_t i = 0; i < config->place_count; i++)
+		if (ip_equal(&config->announced[i], ip) && config->places[i].port == port)
 			return true;
 	return false;
 }
 
 /* Whether machines in one of the allowed networks can use this address. For example, another
  * machine would take 127.0.0.1 to mean itself. */
-static bool is_reached(const struct share_config *o, const struct ip *ip)
+static bool is_reached(const struct share_config *config, const struct ip *ip)
 {
-	const struct prefix_list *to = &o->conf.to;
+	const struct prefix_list *to = &config->conf.to;
 
 	for (size_t i = 0; i < to->count; i++)
 		if (ip_reach(&to->v[i].ip) <= ip_reach(ip))
@@ -301,63 +309,63 @@ static bool is_reached(const struct share_config *o, const struct ip *ip)
 	return false;
 }
 
-static void announce(struct share_config *o, const struct ip *ip, uint16_t port)
+static void announce(struct share_config *config, const struct ip *ip, uint16_t port)
 {
-	size_t i = o->place_count;
+	size_t i = config->place_count;
 
-	if (i == SHARE_LISTEN_MAX || is_announced(o, ip, port) || !is_reached(o, ip))
+	if (i == SHARE_LISTEN_MAX || is_announced(config, ip, port) || !is_reached(config, ip))
 		return;
-	o->announced[i] = *ip;
-	o->places[i] = (struct dht_put_options){
-		.ip = o->announced[i].b,
+	config->announced[i] = *ip;
+	config->places[i] = (struct dht_put_options){
+		.ip = config->announced[i].b,
 		.port = port,
-		.ttl_s = (uint32_t)(o->conf.ttl_ms / 1000),
+		.ttl_s = (uint32_t)(config->conf.ttl_ms / 1000),
 	};
-	o->place_count++;
+	config->place_count++;
 }
 
 /* For a wildcard address, announces this machine's addresses of the same family in each allowed
  * network. "::" accepts no IPv4 connections. */
-static void announce_wildcard(struct share_config *o, const struct addr *any)
+static void announce_wildcard(struct share_config *config, const struct addr *any)
 {
 	struct ip own;
 
-	for (size_t i = 0; i < o->conf.to.count; i++)
-		for (size_t n = 0; find_own(o, i, n, &own); n++)
+	for (size_t i = 0; i < config->conf.to.count; i++)
+		for (size_t n = 0; find_own(config, i, n, &own); n++)
 			if (ip_is_v4(&own) == ip_is_v4(&any->ip))
-				announce(o, &own, any->port);
+				announce(config, &own, any->port);
 }
 
-int share_config_locate(struct share_config *o, struct fault *f)
+int share_config_locate(struct share_config *config, struct fault *f)
 {
-	const struct endpoint_list *given = &o->conf.listen;
+	const struct endpoint_list *given = &config->conf.listen;
 	int status = 0;
 
-	o->listen_count = o->place_count = 0;
+	config->listen_count = config->place_count = 0;
 	for (size_t i = 0; i < given->count; i++)
-		if (!is_known(o, &given->v[i]))
-			o->listen[o->listen_count++] = given->v[i];
+		if (!is_known(config, &given->v[i]))
+			config->listen[config->listen_count++] = given->v[i];
 	if (given->count == 0)
-		status = listen_there(o, f);
-	if (o->conf.to.count == 0)
+		status = listen_there(config, f);
+	if (config->conf.to.count == 0)
 		return status;
-	for (size_t i = 0; i < o->listen_count; i++) {
-		if (ip_is_unspecified(&o->listen[i].ip))
-			announce_wildcard(o, &o->listen[i]);
+	for (size_t i = 0; i < config->listen_count; i++) {
+		if (ip_is_unspecified(&config->listen[i].ip))
+			announce_wildcard(config, &config->listen[i]);
 		else
-			announce(o, &o->listen[i].ip, o->listen[i].port);
+			announce(config, &config->listen[i].ip, config->listen[i].port);
 	}
 	return status;
 }
 
-bool share_config_has_moved(const struct share_config *o)
+bool share_config_has_moved(const struct share_config *config)
 {
-	struct share_config now = *o;
+	struct share_config now = *config;
 	struct fault ignored = {0};
 
 	(void)share_config_locate(&now, &ignored);
 	for (size_t i = 0; i < now.place_count; i++)
-		if (!is_announced(o, &now.announced[i], now.places[i].port))
+		if (!is_announced(config, &now.announced[i], now.places[i].port))
 			return true;
 	return false;
 }
@@ -371,18 +379,18 @@ static bool differs(
 }
 
 void share_config_replace(
-	struct share_config *o, struct share_config *next, const struct console *c)
+	struct share_config *config, struct share_config *next, const struct console *c)
 {
-	size_t changes = memcmp(&o->encryption.keys, &next->encryption.keys,
-				 sizeof(o->encryption.keys)) != 0;
+	size_t changes = memcmp(&config->encryption.keys, &next->encryption.keys,
+				 sizeof(config->encryption.keys)) != 0;
 
 	for (const struct setting *s = share_settings.rows;
 		s < share_settings.rows + share_settings.count; s++) {
-		if (!differs(s, o, next))
+		if (!differs(s, config, next))
 			continue;
 		if (!s->live) {
 			console_warn(c, "warning: the change of %s takes a restart", s->path);
-			value_swap(s, &o->conf, &next->conf);
+			value_swap(s, &config->conf, &next->conf);
 			continue;
 		}
 		char *text = value_text(s, &next->conf);
@@ -390,31 +398,31 @@ void share_config_replace(
 		free(text);
 		changes++;
 	}
-	if (o->encryption.keys.count > 0 && next->encryption.keys.count == 0)
+	if (config->encryption.keys.count > 0 && next->encryption.keys.count == 0)
 		console_warn(c, "warning: there is no share key now: files are sent unencrypted");
 	console_note(c, "the settings are reloaded%s", changes > 0 ? "" : ": nothing has changed");
-	share_config_fini(o);
-	*o = *next;
+	share_config_fini(config);
+	*config = *next;
 	explicit_bzero(&next->encryption.keys, sizeof(next->encryption.keys));
-	for (size_t i = 0; i < o->place_count; i++)
-		o->places[i].ip = o->announced[i].b;
+	for (size_t i = 0; i < config->place_count; i++)
+		config->places[i].ip = config->announced[i].b;
 }
 
-size_t share_config_gone(const struct share_config *o, const struct share_config *next,
+size_t share_config_gone(const struct share_config *config, const struct share_config *next,
 	struct dht_put_options gone[static SHARE_LISTEN_MAX])
 {
 	size_t count = 0;
 
-	for (size_t i = 0; i < o->place_count; i++)
-		if (!is_announced(next, &o->announced[i], o->places[i].port))
-			gone[count++] = o->places[i];
+	for (size_t i = 0; i < config->place_count; i++)
+		if (!is_announced(next, &config->announced[i], config->places[i].port))
+			gone[count++] = config->places[i];
 	return count;
 }
 
-void share_config_fini(struct share_config *o)
+void share_config_fini(struct share_config *config)
 {
-	reader_fini(&o->sources, &o->conf);
-	explicit_bzero(&o->encryption.keys, sizeof(o->encryption.keys));
+	reader_fini(&config->sources, &config->conf);
+	explicit_bzero(&config->encryption.keys, sizeof(config->encryption.keys));
 }
 
 bool share_config_cache_file(char out[static PATH_MAX])

@@ -51,8 +51,8 @@ struct share_config {
 /* Reads the configuration file and the options. folders: the `count` operands. Returns 0, or the
  * exit status of the last error; earlier errors are printed. Call share_config_fini() either way.
  */
-int share_config_read(struct share_config *o, const struct share_args *args, char *const *folders,
-	size_t count, struct console *c);
+int share_config_read(struct share_config *config, const struct share_args *args,
+	char *const *folders, size_t count, struct console *c);
 
 /* Reads a file with share keys, and prints its warnings. `at` and `setting` are as for
  * share_keys_read(). Returns 0, or the exit status of the last error. */
@@ -62,27 +62,27 @@ int share_config_read_keys(const char *file, struct place at, const char *settin
 /* Determines the addresses to listen at and to announce. Without allowed networks nothing is
  * announced. Returns 0, or the exit status of an error, as when this machine has no address in any
  * network of --to. */
-int share_config_locate(struct share_config *o, struct fault *f);
+int share_config_locate(struct share_config *config, struct fault *f);
 
 /* Whether this machine currently has no address in the allowed network with this index (the setting
  * share.to). That network is then not served. */
-bool share_config_is_away(const struct share_config *o, size_t network);
+bool share_config_is_away(const struct share_config *config, size_t network);
 
 /* Whether this machine has a new address to announce, as after a new DHCP lease. Sharing must then
  * restart, beginning with share_config_locate(). */
-bool share_config_has_moved(const struct share_config *o);
+bool share_config_has_moved(const struct share_config *config);
 
-/* Logs each setting whose value changes, and replaces o by next, which must not be used again. A
- * setting that is not marked as live keeps its old value, and gets a warning. */
+/* Logs each setting whose value changes, and replaces config by next, which must not be used again.
+ * A setting that is not marked as live keeps its old value, and gets a warning. */
 void share_config_replace(
-	struct share_config *o, struct share_config *next, const struct console *c);
+	struct share_config *config, struct share_config *next, const struct console *c);
 
-/* Writes to gone the addresses that o announces and next does not, and returns their number. They
- * point into o. */
-size_t share_config_gone(const struct share_config *o, const struct share_config *next,
+/* Writes to gone the addresses that config announces and next does not, and returns their number.
+ * They point into config. */
+size_t share_config_gone(const struct share_config *config, const struct share_config *next,
 	struct dht_put_options gone[static SHARE_LISTEN_MAX]);
 
-void share_config_fini(struct share_config *o);
+void share_config_fini(struct share_config *config);
 
 /* Writes the path of the cache of file hashes: in systemd's state folder for the service, otherwise
  * in the user's cache. Returns false if there is no such place. */

@@ -173,8 +173,8 @@ static bool lists_layer(const struct blob *manifest, const struct blob *layer)
 /* Whether the blob is a layer of a manifest that has arrived, and is still there. */
 static bool is_layer(const struct audit *a, const struct blob *b)
 {
-	for (const struct blob *m = a->blobs; m < a->blobs + AUDIT_BLOBS; m++)
-		if (m->path && m->is_small && m->gone_ms == 0 && lists_layer(m, b))
+	for (const struct blob *blob = a->blobs; blob < a->blobs + AUDIT_BLOBS; blob++)
+		if (blob->path && blob->is_small && blob->gone_ms == 0 && lists_layer(blob, b))
 			return true;
 	return false;
 }

@@ -167,9 +167,9 @@ static enum download_end retry(struct download *d, struct retries *r, uint64_t a
 static enum download_end start_over(
 	struct download *d, struct retries *r, const struct url_request *u)
 {
-	const struct verify *a = &d->verify;
+	const struct verify *v = &d->verify;
 	bool is_alone = u->had == 0 || u->is_compared || r->was_reset ||
-	                (a->part_count == 1 && addr_equal(&a->parts[0].from, &d->source));
+	                (v->part_count == 1 && addr_equal(&v->parts[0].from, &d->source));
 
 	if (u->result == URL_WHOLE && is_alone) {
 		testify(d);

@@ -23,42 +23,43 @@ static bool is_ready(int fd, short events)
 
 /* Offers the partial file to the dht share that shares this folder, if there is one. below: the
  * file's path relative to the folder. */
-static bool say_hello(
-	struct agent_client *g, const char *folder, const char *below, struct line_addresses *out)
+static bool say_hello(struct agent_client *agent, const char *folder, const char *below,
+	struct line_addresses *out)
 {
-	struct agent_hello k = {0};
+	struct agent_hello h = {0};
 	struct stat st;
 
 	if (stat(folder, &st) != 0)
 		return false;
 	*out = (struct line_addresses){0};
-	memcpy(k.sha256, g->sha256, sizeof(k.sha256));
-	snprintf(k.path, sizeof(k.path), "%s", below);
+	memcpy(h.sha256, agent->sha256, sizeof(h.sha256));
+	snprintf(h.path, sizeof(h.path), "%s", below);
 	const char *slash = strrchr(below, '/');
-	snprintf(g->folder, sizeof(g->folder), "%.*s", slash ? (int)(slash - below) + 1 : 0, below);
-	g->fd = sharer_connect_folder(&st);
-	if (g->fd >= 0 && send(g->fd, &k, sizeof(k), MSG_NOSIGNAL) == sizeof(k) &&
-		is_ready(g->fd, POLLIN) &&
-		recv(g->fd, out, sizeof(*out), 0) >=
+	snprintf(agent->folder, sizeof(agent->folder), "%.*s", slash ? (int)(slash - below) + 1 : 0,
+		below);
+	agent->fd = sharer_connect_folder(&st);
+	if (agent->fd >= 0 && send(agent->fd, &h, sizeof(h), MSG_NOSIGNAL) == sizeof(h) &&
+		is_ready(agent->fd, POLLIN) &&
+		recv(agent->fd, out, sizeof(*out), 0) >=
 			(ssize_t)offsetof(struct line_addresses, knows_zones) &&
 		out->count > 0 && out->count <= LINE_ADDRESSES &&
 		memchr(out->zone, '\0', sizeof(out->zone)))
 		return true;
-	agent_client_close(g);
+	agent_client_close(agent);
 	return false;
 }
 
-static bool find_service(struct agent_client *g, struct line_addresses *out)
+static bool find_service(struct agent_client *agent, struct line_addresses *out)
 {
 	char path[PATH_MAX];
 
-	if (!realpath(g->part, path))
+	if (!realpath(agent->part, path))
 		return false;
 	for (size_t at = strlen(path); at-- > 0;) {
 		if (path[at] != '/')
 			continue;
 		path[at] = '\0';
-		if (say_hello(g, at > 0 ? path : "/", path + at + 1, out))
+		if (say_hello(agent, at > 0 ? path : "/", path + at + 1, out))
 			return true;
 		path[at] = '/';
 	}
@@ -73,88 +74,89 @@ static bool outlet_open(void *arg, uint64_t total, struct line_addresses *out)
 
 /* Offers the file again after dht share was restarted. A service that hangs must not take much of
  * the download's time. */
-static void reconnect(struct agent_client *g)
+static void reconnect(struct agent_client *agent)
 {
 	uint64_t begun_ms = clock_ms();
 
-	if (begun_ms < g->again_ms)
+	if (begun_ms < agent->again_ms)
 		return;
-	(void)outlet_open(g, 0, &(struct line_addresses){0});
-	g->told = (struct line_status){0};
-	g->again_ms = begun_ms + AGAIN_MS + 10 * (clock_ms() - begun_ms);
+	(void)outlet_open(agent, 0, &(struct line_addresses){0});
+	agent->told = (struct line_status){0};
+	agent->again_ms = begun_ms + AGAIN_MS + 10 * (clock_ms() - begun_ms);
 }
 
 /* Sends a status to dht share. If the socket is full, a mere progress update is dropped. A change
  * of role or position must arrive: if it cannot be sent, the connection is closed. */
 static void outlet_tell(void *arg, const struct line_status *status)
 {
-	struct agent_client *g = arg;
+	struct agent_client *agent = arg;
 
-	if (g->fd < 0)
-		reconnect(g);
-	if (g->fd < 0)
+	if (agent->fd < 0)
+		reconnect(agent);
+	if (agent->fd < 0)
 		return;
-	bool matters = status->role != g->told.role || status->size < g->told.size ||
-	               status->total != g->told.total ||
-	               !line_is_same_place(&status->place, &g->told.place);
+	bool matters = status->role != agent->told.role || status->size < agent->told.size ||
+	               status->total != agent->told.total ||
+	               !line_is_same_place(&status->place, &agent->told.place);
 	char *text = line_write_status(status);
-	if (text && (!matters || is_ready(g->fd, POLLOUT)) &&
-		send(g->fd, text, strlen(text), MSG_NOSIGNAL) > 0)
-		g->told = *status;
+	if (text && (!matters || is_ready(agent->fd, POLLOUT)) &&
+		send(agent->fd, text, strlen(text), MSG_NOSIGNAL) > 0)
+		agent->told = *status;
 	else if (matters || errno != EAGAIN)
-		agent_client_close(g);
+		agent_client_close(agent);
 	free(text);
 }
 
 static bool outlet_is_away(void *arg)
 {
-	const struct agent_client *g = arg;
+	const struct agent_client *agent = arg;
 
-	return g->fd < 0;
+	return agent->fd < 0;
 }
 
-struct outlet agent_client_outlet(struct agent_client *g)
+struct outlet agent_client_outlet(struct agent_client *agent)
 {
-	return (struct outlet){outlet_open, outlet_tell, g, outlet_is_away};
+	return (struct outlet){outlet_open, outlet_tell, agent, outlet_is_away};
 }
 
 void agent_client_vouch(
-	struct agent_client *g, const struct stat *st, const struct piece_table *table)
+	struct agent_client *agent, const struct stat *st, const struct piece_table *table)
 {
 	const struct line_status whole = {
 		.role = LINE_WHOLE, .size = table->size, .total = table->size};
 	struct agent_vouch *v;
 
-	if (g->fd < 0 && table->size >= LINE_FILE_MIN &&
-		outlet_open(g, table->size, &(struct line_addresses){0}))
-		outlet_tell(g, &whole);
-	if (g->fd < 0 || !(v = calloc(1, sizeof(*v))))
+	if (agent->fd < 0 && table->size >= LINE_FILE_MIN &&
+		outlet_open(agent, table->size, &(struct line_addresses){0}))
+		outlet_tell(agent, &whole);
+	if (agent->fd < 0 || !(v = calloc(1, sizeof(*v))))
 		return;
 	v->kind[0] = AGENT_VOUCH;
 	v->stamp = stamp_of(st, 0);
 	size_t len = offsetof(struct agent_vouch, table) + piece_table_encode(table, v->table);
-	if (is_ready(g->fd, POLLOUT) && send(g->fd, v, len, MSG_NOSIGNAL) > 0)
-		(void)is_ready(g->fd, POLLIN);
+	if (is_ready(agent->fd, POLLOUT) && send(agent->fd, v, len, MSG_NOSIGNAL) > 0)
+		(void)is_ready(agent->fd, POLLIN);
 	free(v);
 }
 
-void agent_client_arrived(struct agent_client *g, const uint8_t sha256[static 32], const char *path)
+void agent_client_arrived(
+	struct agent_client *agent, const uint8_t sha256[static 32], const char *path)
 {
 	struct agent_arrival a;
-	int top_len = (int)strlen(g->folder) - (int)strlen(HIDDEN_STAGE "/");
-	int len = snprintf(a.path, sizeof(a.path), "%.*s%s", top_len, g->folder, path);
+	int top_len = (int)strlen(agent->folder) - (int)strlen(HIDDEN_STAGE "/");
+	int len = snprintf(a.path, sizeof(a.path), "%.*s%s", top_len, agent->folder, path);
 
 	a.kind = AGENT_ARRIVAL;
 	memcpy(a.sha256, sha256, sizeof(a.sha256));
 	/* If this is lost, the next machine asks a provider. */
-	if (g->fd >= 0 && len < PATH_MAX)
-		(void)send(g->fd, &a, offsetof(struct agent_arrival, path) + (size_t)len + 1,
+	if (agent->fd >= 0 && len < PATH_MAX)
+		(void)send(agent->fd, &a, offsetof(struct agent_arrival, path) + (size_t)len + 1,
 			MSG_NOSIGNAL);
 }
 
-void agent_client_close(struct agent_client *g)
+void agent_client_close(struct agent_client *agent)
 {
-	if (g->fd >= 0)
-		close(g->fd);
-	g->fd = -1;
+	if (agent->fd >= 0)
+		close(agent->fd);
+	agent->fd = -1;
 }

@@ -16,18 +16,18 @@ struct agent_client {
 };
 
 /* Returns the callbacks by which a download reports to dht share over this connection. */
-struct outlet agent_client_outlet(struct agent_client *g);
+struct outlet agent_client_outlet(struct agent_client *a);
 
 /* Tells dht share that the partial file with this stat is verified and has this table, so that it
  * need not read the file. Call it before the file is renamed. */
 void agent_client_vouch(
-	struct agent_client *g, const struct stat *st, const struct piece_table *table);
+	struct agent_client *a, const struct stat *st, const struct piece_table *table);
 
 /* Says where a small file of the release is. path: relative to the release's folder, which has
  * `part` in its stage (folder/hidden.h). */
 void agent_client_arrived(
-	struct agent_client *g, const uint8_t sha256[static 32], const char *path);
+	struct agent_client *a, const uint8_t sha256[static 32], const char *path);
 
-void agent_client_close(struct agent_client *g);
+void agent_client_close(struct agent_client *a);
 
 #endif

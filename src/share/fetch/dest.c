@@ -170,20 +170,20 @@ const char *dest_last_name(const char *path)
 	return slash ? slash + 1 : path;
 }
 
-static struct dest_access access_of(const struct dest *p)
+static struct dest_access access_of(const struct dest *dest)
 {
 	struct dest_access a = {0};
 
-	if (p->access)
-		return *p->access;
-	(void)dest_access_like(&a, p->folder, dest_last_name(p->path));
+	if (dest->access)
+		return *dest->access;
+	(void)dest_access_like(&a, dest->folder, dest_last_name(dest->path));
 	return a;
 }
 
-static int write_fault(const struct dest *p, int error, struct fault *f)
+static int write_fault(const struct dest *dest, int error, struct fault *f)
 {
-	return fault_set(f, fault_file_status(error), "file", NULL, "cannot write %s: %s", p->name,
-		strerror(error));
+	return fault_set(f, fault_file_status(error), "file", NULL, "cannot write %s: %s",
+		dest->name, strerror(error));
 }
 
 bool dest_is_folder(const char *name)
@@ -195,251 +195,256 @@ bool dest_is_folder(const char *name)
 }
 
 /* Takes over the descriptor of the folder, and names the partial file. Returns 0 or an errno. */
-static int settle_in(struct dest *p, int folder, const char *hash)
+static int settle_in(struct dest *dest, int folder, const char *hash)
 {
-	int len = (int)(dest_last_name(p->path) - p->path);
+	int len = (int)(dest_last_name(dest->path) - dest->path);
 
 	if (folder < 0)
 		return errno;
-	p->folder = p->part_folder = folder;
-	p->is_found = true;
-	return snprintf(p->part, PATH_MAX, "%.*s%s" SUFFIX, len, p->path, hash) < PATH_MAX
+	dest->folder = dest->part_folder = folder;
+	dest->is_found = true;
+	return snprintf(dest->part, PATH_MAX, "%.*s%s" SUFFIX, len, dest->path, hash) < PATH_MAX
 	               ? 0
 	               : ENAMETOOLONG;
 }
 
 /* Returns 0 if the name is free, or is that of a regular file. wanted: the file that it must be, or
  * NULL. */
-static int check_name(const struct dest *p, const struct stat *wanted, struct fault *f)
+static int check_name(const struct dest *dest, const struct stat *wanted, struct fault *f)
 {
 	struct stat st;
 
-	if (fstatat(p->folder, dest_last_name(p->path), &st, AT_SYMLINK_NOFOLLOW) != 0)
-		return errno == ENOENT && !wanted ? 0 : write_fault(p, errno, f);
+	if (fstatat(dest->folder, dest_last_name(dest->path), &st, AT_SYMLINK_NOFOLLOW) != 0)
+		return errno == ENOENT && !wanted ? 0 : write_fault(dest, errno, f);
 	if (S_ISLNK(st.st_mode))
 		return fault_set(f, EXIT_FAILED, "file", NULL,
 			"%s is a symbolic link to a file that does not exist, or was made just now",
-			p->name);
+			dest->name);
 	if (S_ISDIR(st.st_mode))
-		return write_fault(p, EISDIR, f);
+		return write_fault(dest, EISDIR, f);
 	if (!S_ISREG(st.st_mode))
 		return fault_set(f, EXIT_FAILED, "file", NULL,
-			"%s is not a regular file, so it is not replaced", p->name);
+			"%s is not a regular file, so it is not replaced", dest->name);
 	return !wanted || (wanted->st_dev == st.st_dev && wanted->st_ino == st.st_ino)
 	               ? 0
-	               : write_fault(p, ESTALE, f);
+	               : write_fault(dest, ESTALE, f);
 }
 
-int dest_find(struct dest *p, const char *to, const char *hash, struct fault *f)
+int dest_find(struct dest *dest, const char *to, const char *hash, struct fault *f)
 {
 	bool inside = to && dest_is_folder(to);
 	const char *gap = inside && to[strlen(to) - 1] != '/' ? "/" : "";
 	char folder[PATH_MAX + 1];
 	struct stat st;
 
-	dest_close(p);
-	if (snprintf(p->name, PATH_MAX, "%s%s%s", to ? to : "", gap, !to || inside ? hash : "") >=
-		PATH_MAX)
-		return write_fault(p, ENAMETOOLONG, f);
+	dest_close(dest);
+	if (snprintf(dest->name, PATH_MAX, "%s%s%s", to ? to : "", gap,
+		    !to || inside ? hash : "") >= PATH_MAX)
+		return write_fault(dest, ENAMETOOLONG, f);
 	/* realpath() follows links that the kernel refuses to (fs.protected_symlinks). So it only
 	 * finds the name of the file that the kernel has found. */
-	bool exists = stat(p->name, &st) == 0;
+	bool exists = stat(dest->name, &st) == 0;
 	if (!exists && errno != ENOENT)
-		return write_fault(p, errno, f);
-	if (!exists || !realpath(p->name, p->path))
-		strcpy(p->path, p->name);
-	snprintf(
-		folder, sizeof(folder), "%.*s.", (int)(dest_last_name(p->path) - p->path), p->path);
-	int error = settle_in(p, open(folder, O_PATH | O_DIRECTORY | O_CLOEXEC), hash);
-	int status = error ? write_fault(p, error, f) : check_name(p, exists ? &st : NULL, f);
+		return write_fault(dest, errno, f);
+	if (!exists || !realpath(dest->name, dest->path))
+		strcpy(dest->path, dest->name);
+	snprintf(folder, sizeof(folder), "%.*s.", (int)(dest_last_name(dest->path) - dest->path),
+		dest->path);
+	int error = settle_in(dest, open(folder, O_PATH | O_DIRECTORY | O_CLOEXEC), hash);
+	int status = error ? write_fault(dest, error, f) : check_name(dest, exists ? &st : NULL, f);
 	if (status != 0)
-		dest_close(p);
+		dest_close(dest);
 	return status;
 }
 
-int dest_find_staged(struct dest *p, struct dest_folder *d, const char *path, const char *hash)
+int dest_find_staged(struct dest *dest, struct dest_folder *d, const char *path, const char *hash)
 {
 	const char *name;
 
-	dest_close(p);
-	if (snprintf(p->name, PATH_MAX, "%s/%s", d->path, path) >= PATH_MAX)
+	dest_close(dest);
+	if (snprintf(dest->name, PATH_MAX, "%s/%s", d->path, path) >= PATH_MAX)
 		return ENAMETOOLONG;
-	strcpy(p->path, p->name);
-	p->is_staged = true;
+	strcpy(dest->path, dest->name);
+	dest->is_staged = true;
 	int folder = dest_folder_parent(d, path, true, &name);
-	return folder < 0 ? errno : settle_in(p, fcntl(folder, F_DUPFD_CLOEXEC, 0), hash);
+	return folder < 0 ? errno : settle_in(dest, fcntl(folder, F_DUPFD_CLOEXEC, 0), hash);
 }
 
-void dest_close(struct dest *p)
+void dest_close(struct dest *dest)
 {
-	if (p->is_found && p->is_apart)
-		close(p->part_folder);
-	if (p->is_found)
-		close(p->folder);
-	p->fd = -1;
-	p->is_found = p->is_staged = p->is_busy = p->is_apart = false;
+	if (dest->is_found && dest->is_apart)
+		close(dest->part_folder);
+	if (dest->is_found)
+		close(dest->folder);
+	dest->fd = -1;
+	dest->is_found = dest->is_staged = dest->is_busy = dest->is_apart = false;
 }
 
 /* Opens the partial file, unless it belongs to another user, who could change it after it is
  * verified, or has another name too. A file that this call creates counts as ours, whatever owner
  * the mount gives it (NFS, SMB, FAT). Returns 0 or an errno; EEXIST: try another name. */
-static int open_own(struct dest *p)
+static int open_own(struct dest *dest)
 {
 	const int flags = O_RDWR | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC;
-	const struct dest_access access = access_of(p);
-	const char *name = dest_last_name(p->part);
+	const struct dest_access access = access_of(dest);
+	const char *name = dest_last_name(dest->part);
 	struct stat st;
 
-	p->fd = openat(p->part_folder, name, flags | O_CREAT | O_EXCL,
-		p->is_apart ? 0600 : dest_access_first(&access));
-	if (p->fd >= 0 || errno != EEXIST)
-		return p->fd >= 0 ? 0 : errno;
-	p->fd = openat(p->part_folder, name, flags);
-	if (p->fd >= 0 && fstat(p->fd, &st) == 0 && S_ISREG(st.st_mode) && st.st_uid == geteuid() &&
-		st.st_nlink <= 1)
+	dest->fd = openat(dest->part_folder, name, flags | O_CREAT | O_EXCL,
+		dest->is_apart ? 0600 : dest_access_first(&access));
+	if (dest->fd >= 0 || errno != EEXIST)
+		return dest->fd >= 0 ? 0 : errno;
+	dest->fd = openat(dest->part_folder, name, flags);
+	if (dest->fd >= 0 && fstat(dest->fd, &st) == 0 && S_ISREG(st.st_mode) &&
+		st.st_uid == geteuid() && st.st_nlink <= 1)
 		return 0;
-	if (p->fd >= 0)
-		close(p->fd);
-	p->fd = -1;
+	if (dest->fd >= 0)
+		close(dest->fd);
+	dest->fd = -1;
 	return EEXIST;
 }
 
 /* Tries HASH.part, HASH.1.part and so on. Returns 0 or an errno. */
-static int open_any(struct dest *p)
+static int open_any(struct dest *dest)
 {
-	const char *name = dest_last_name(p->part);
-	size_t stem = (size_t)(name - p->part) + strcspn(name, "."), room = sizeof(p->part) - stem;
+	const char *name = dest_last_name(dest->part);
+	size_t stem = (size_t)(name - dest->part) + strcspn(name, "."),
+	       room = sizeof(dest->part) - stem;
 
-	strcpy(p->part + stem, SUFFIX);
-	int error = open_own(p);
+	strcpy(dest->part + stem, SUFFIX);
+	int error = open_own(dest);
 	for (int i = 1; i < NAMES && error == EEXIST; i++)
-		error = snprintf(p->part + stem, room, ".%d" SUFFIX, i) < (int)room ? open_own(p)
-		                                                                    : ENAMETOOLONG;
+		error = snprintf(dest->part + stem, room, ".%d" SUFFIX, i) < (int)room
+		                ? open_own(dest)
+		                : ENAMETOOLONG;
 	return error;
 }
 
-static int open_apart(struct dest *p)
+static int open_apart(struct dest *dest)
 {
 	const char *given = getenv("TMPDIR"), *folder = given && *given ? given : "/var/tmp";
 	char part[PATH_MAX];
 
-	if (snprintf(part, sizeof(part), "%s/%s", folder, dest_last_name(p->part)) >= PATH_MAX)
+	if (snprintf(part, sizeof(part), "%s/%s", folder, dest_last_name(dest->part)) >= PATH_MAX)
 		return ENAMETOOLONG;
 	int fd = open(folder, O_PATH | O_DIRECTORY | O_CLOEXEC);
 	if (fd < 0)
 		return errno;
-	p->part_folder = fd;
-	strcpy(p->part, part);
-	p->is_apart = true;
-	return open_any(p);
+	dest->part_folder = fd;
+	strcpy(dest->part, part);
+	dest->is_apart = true;
+	return open_any(dest);
 }
 
 /* Whether the open file is still the partial file: another process may have finished and renamed
  * it. */
-static bool is_still_the_part(const struct dest *p)
+static bool is_still_the_part(const struct dest *dest)
 {
 	struct stat ours, there;
 
-	return fstat(p->fd, &ours) == 0 &&
-	       fstatat(p->part_folder, dest_last_name(p->part), &there, AT_SYMLINK_NOFOLLOW) == 0 &&
+	return fstat(dest->fd, &ours) == 0 &&
+	       fstatat(dest->part_folder, dest_last_name(dest->part), &there,
+		       AT_SYMLINK_NOFOLLOW) == 0 &&
 	       ours.st_ino == there.st_ino && ours.st_dev == there.st_dev;
 }
 
 /* Lets those read the partial file who may read the complete one, and no others. Otherwise dht
  * share could pass on a file that it may not read. */
-static void hide(const struct dest *p)
+static void hide(const struct dest *dest)
 {
-	struct dest_access access = access_of(p);
+	struct dest_access access = access_of(dest);
 	struct stat st;
 
-	if (p->is_apart || fstat(p->fd, &st) != 0)
+	if (dest->is_apart || fstat(dest->fd, &st) != 0)
 		return;
 	access.uid = st.st_uid;
 	access.mode = (access.mode & 0644) | 0600;
 	access.kind = DEST_ANY;
-	dest_access_apply(&access, p->fd);
+	dest_access_apply(&access, dest->fd);
 }
 
-static bool is_writable(const struct dest *p)
+static bool is_writable(const struct dest *dest)
 {
-	return !p->is_staged && faccessat(p->folder, dest_last_name(p->path), W_OK, 0) == 0;
+	return !dest->is_staged &&
+	       faccessat(dest->folder, dest_last_name(dest->path), W_OK, 0) == 0;
 }
 
-int dest_open(struct dest *p, struct fault *f)
+int dest_open(struct dest *dest, struct fault *f)
 {
-	if (!p->is_staged && check_name(p, NULL, f) != 0)
+	if (!dest->is_staged && check_name(dest, NULL, f) != 0)
 		return f->status;
-	bool exists = is_writable(p);
-	if (!exists && !p->is_staged && errno != ENOENT)
-		return write_fault(p, errno, f);
+	bool exists = is_writable(dest);
+	if (!exists && !dest->is_staged && errno != ENOENT)
+		return write_fault(dest, errno, f);
 	/* With SIGXFSZ ignored, exceeding the file size limit is a write error, like a full
 	 * disk. */
 	signal(SIGXFSZ, SIG_IGN);
-	int error = open_any(p);
+	int error = open_any(dest);
 	bool is_refused = error == EACCES || error == EPERM || error == EROFS;
-	if (exists && is_refused && !p->is_apart && open_apart(p) == 0)
+	if (exists && is_refused && !dest->is_apart && open_apart(dest) == 0)
 		error = 0;
 	if (error != 0)
-		return write_fault(p, error, f);
-	p->is_busy = (flock(p->fd, LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK) ||
-	             !is_still_the_part(p);
-	if (!p->is_busy)
-		hide(p);
+		return write_fault(dest, error, f);
+	dest->is_busy = (flock(dest->fd, LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK) ||
+	                !is_still_the_part(dest);
+	if (!dest->is_busy)
+		hide(dest);
 	return 0;
 }
 
-void dest_wait(struct dest *p)
+void dest_wait(struct dest *dest)
 {
-	while (flock(p->fd, LOCK_EX) != 0 && errno == EINTR)
+	while (flock(dest->fd, LOCK_EX) != 0 && errno == EINTR)
 		;
-	close(p->fd);
-	p->fd = -1;
+	close(dest->fd);
+	dest->fd = -1;
 }
 
 /* Copies the partial file into the existing destination. Returns 0, or -1 with errno. */
-static int copy_part(const struct dest *p, int fd)
+static int copy_part(const struct dest *dest, int fd)
 {
 	struct stat st;
 	off_t at = 0;
 	ssize_t n;
 
-	if (fstat(p->fd, &st) != 0)
+	if (fstat(dest->fd, &st) != 0)
 		return -1;
 	/* Reserve the space first, so that a full disk shows before the old contents are
 	 * overwritten. */
 	if (st.st_size > 0 && fallocate(fd, FALLOC_FL_KEEP_SIZE, 0, st.st_size) != 0 &&
 		(errno == ENOSPC || errno == EDQUOT))
 		return -1;
-	while ((n = sendfile(fd, p->fd, &at, COPY_MAX)) > 0)
+	while ((n = sendfile(fd, dest->fd, &at, COPY_MAX)) > 0)
 		;
 	return n < 0 || ftruncate(fd, at) != 0 ? -1 : fsync(fd);
 }
 
 /* Copies the partial file over the destination, and removes it. Returns 0 or an errno. */
-static int overwrite(const struct dest *p)
+static int overwrite(const struct dest *dest)
 {
-	int fd = openat(
-		p->folder, dest_last_name(p->path), O_WRONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
-	int error = fd < 0 || copy_part(p, fd) != 0 ? errno : 0;
+	int fd = openat(dest->folder, dest_last_name(dest->path),
+		O_WRONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
+	int error = fd < 0 || copy_part(dest, fd) != 0 ? errno : 0;
 
 	if (fd >= 0)
 		close(fd);
 	if (error == 0)
-		unlinkat(p->part_folder, dest_last_name(p->part), 0);
+		unlinkat(dest->part_folder, dest_last_name(dest->part), 0);
 	return error;
 }
 
 /* Moves the partial file to the destination. Returns 0 or an errno. */
-static int give_name(const struct dest *p)
+static int give_name(const struct dest *dest)
 {
-	if (p->is_apart)
-		return overwrite(p);
-	const struct dest_access wanted = access_of(p);
-	dest_access_apply(&wanted, p->fd);
-	if (fsync(p->fd) != 0)
+	if (dest->is_apart)
+		return overwrite(dest);
+	const struct dest_access wanted = access_of(dest);
+	dest_access_apply(&wanted, dest->fd);
+	if (fsync(dest->fd) != 0)
 		return errno;
-	if (renameat(p->folder, dest_last_name(p->part), p->folder, dest_last_name(p->path)) == 0) {
-		int folder = beneath_open_folder(p->folder, ".");
+	if (renameat(dest->folder, dest_last_name(dest->part), dest->folder,
+		    dest_last_name(dest->path)) == 0) {
+		int folder = beneath_open_folder(dest->folder, ".");
 		(void)fsync(folder); /* not every file system can sync a folder */
 		if (folder >= 0)
 			close(folder);
@@ -449,26 +454,26 @@ static int give_name(const struct dest *p)
 	/* rename() cannot replace a mount point, or another user's file in a sticky folder like
 	 * /tmp. */
 	bool is_fixed = error == EBUSY || error == EXDEV || error == EPERM || error == EACCES;
-	return is_fixed && is_writable(p) ? overwrite(p) : error;
+	return is_fixed && is_writable(dest) ? overwrite(dest) : error;
 }
 
-int dest_finish(struct dest *p, struct fault *f)
+int dest_finish(struct dest *dest, struct fault *f)
 {
-	int error = give_name(p);
+	int error = give_name(dest);
 
-	close(p->fd);
-	p->fd = -1;
-	return error ? write_fault(p, error, f) : 0;
+	close(dest->fd);
+	dest->fd = -1;
+	return error ? write_fault(dest, error, f) : 0;
 }
 
-void dest_leave(struct dest *p)
+void dest_leave(struct dest *dest)
 {
 	struct stat st;
 
-	if (p->fd < 0)
+	if (dest->fd < 0)
 		return;
-	if (!p->is_busy && fstat(p->fd, &st) == 0 && st.st_size == 0)
-		unlinkat(p->part_folder, dest_last_name(p->part), 0);
-	close(p->fd);
-	p->fd = -1;
+	if (!dest->is_busy && fstat(dest->fd, &st) == 0 && st.st_size == 0)
+		unlinkat(dest->part_folder, dest_last_name(dest->part), 0);
+	close(dest->fd);
+	dest->fd = -1;
 }

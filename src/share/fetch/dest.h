@@ -104,31 +104,31 @@ bool dest_is_folder(const char *name);
 
 /* Fills in the paths, and opens the folder. to: a file or folder; NULL: the current folder. Returns
  * 0, or the exit status of the error in *f. */
-int dest_find(struct dest *p, const char *to, const char *hash, struct fault *f);
+int dest_find(struct dest *dest, const char *to, const char *hash, struct fault *f);
 
 struct dest_folder;
 
 /* The same for a temporary name below a list's folder. Whatever has that name is replaced, and
  * never opened. Returns 0 or an errno. */
-int dest_find_staged(struct dest *p, struct dest_folder *d, const char *path, const char *hash);
+int dest_find_staged(struct dest *dest, struct dest_folder *d, const char *path, const char *hash);
 
 /* Closes the folder, if it is open. The paths stay. */
-void dest_close(struct dest *p);
+void dest_close(struct dest *dest);
 
 /* Opens and locks the partial file. Returns 0, or the exit status of the error in *f. If it sets
  * is_busy, the file must not be used: call dest_wait(). */
-int dest_open(struct dest *p, struct fault *f);
+int dest_open(struct dest *dest, struct fault *f);
 
 /* Waits until the other process has released the partial file, and closes it. The destination may
  * be complete then; if not, call dest_open() again. */
-void dest_wait(struct dest *p);
+void dest_wait(struct dest *dest);
 
 /* Syncs the partial file, renames it to the destination, and closes it. Returns 0, or the exit
  * status of the error in *f; the partial file then remains. */
-int dest_finish(struct dest *p, struct fault *f);
+int dest_finish(struct dest *dest, struct fault *f);
 
 /* Closes the partial file, and removes it if it is empty. */
-void dest_leave(struct dest *p);
+void dest_leave(struct dest *dest);
 
 /* ---- A folder ---- */
 

@@ -34,24 +34,24 @@ void fetch_observe(struct fetch *f, const struct transfer *t, const char *file)
 
 static bool on_step(void *arg, const struct transfer *t)
 {
-	struct fetch *fe = arg;
-	struct fetch_progress p = {.name = fe->dest.name, .bytes = fe->download.verify.size};
+	struct fetch *fetch = arg;
+	struct fetch_progress p = {.name = fetch->dest.name, .bytes = fetch->download.verify.size};
 
 	if (t && t->accepted) {
 		p.total = t->total;
 		p.from = t->name;
 	}
-	fetch_observe(fe, t, fe->dest.part);
-	fe->progress(fe->arg, &p);
-	return !fe->wants || fe->wants(fe->arg, &p);
+	fetch_observe(fetch, t, fetch->dest.part);
+	fetch->progress(fetch->arg, &p);
+	return !fetch->wants || fetch->wants(fetch->arg, &p);
 }
 
 static void on_note(void *arg, const char *line)
 {
-	struct fetch *fe = arg;
+	struct fetch *fetch = arg;
 
-	fe->progress(fe->arg, NULL);
-	console_note(&fe->session->console, "%s", line);
+	fetch->progress(fetch->arg, NULL);
+	console_note(&fetch->session->console, "%s", line);
 }
 
 int fetch_nobody_fault(
@@ -73,16 +73,17 @@ int fetch_nobody_fault(
 }
 
 /* Downloads the bytes that the partial file lacks. Returns 0, or the exit status of the error. */
-static int complete(struct fetch *fe, const char *name)
+static int complete(struct fetch *fetch, const char *name)
 {
-	struct fault *f = &fe->session->console.fault;
-	struct download *d = &fe->download;
+	struct fault *f = &fetch->session->console.fault;
+	struct download *d = &fetch->download;
 
-	if (fe->unanswered && !d->url && !verify_is_right(&d->verify))
-		return connect_fault(fe->session, fe->unanswered);
+	if (fetch->unanswered && !d->url && !verify_is_right(&d->verify))
+		return connect_fault(fetch->session, fetch->unanswered);
 	switch (download_run(d)) {
 	case DOWNLOAD_DONE: return 0;
-	case DOWNLOAD_NO_DIRECTORY: return connect_fault(fe->session, fe->unanswered = d->error);
+	case DOWNLOAD_NO_DIRECTORY:
+		return connect_fault(fetch->session, fetch->unanswered = d->error);
 	case DOWNLOAD_NO_PROVIDER: return fetch_nobody_fault(&d->answer, d->verify.sha256, f);
 	case DOWNLOAD_NO_ROOM:
 		return fault_set(f, EXIT_FAILED, "file", NULL, "cannot write %s: %s: %s", name,
@@ -134,15 +135,16 @@ void fetch_remember(struct fetch *f, int folder, const char *path, const struct 
 }
 
 /* Whether the file already exists with the right hash. */
-static bool is_there(struct fetch *fe, const struct dest *p, const struct dht_hash *hash)
+static bool is_there(struct fetch *fetch, const struct dest *dest, const struct dht_hash *hash)
 {
 	uint8_t found[32];
 	struct stat st;
-	int fd = p->is_staged ? -1 : beneath_open_file(p->folder, dest_last_name(p->path), &st);
+	int fd = dest->is_staged ? -1
+	                         : beneath_open_file(dest->folder, dest_last_name(dest->path), &st);
 
 	if (fd < 0)
 		return false;
-	bool same = fetch_hash(fe, fd, &st, &(struct dest_reading){0}, found, NULL) == 0 &&
+	bool same = fetch_hash(fetch, fd, &st, &(struct dest_reading){0}, found, NULL) == 0 &&
 	            memcmp(found, hash->bytes, sizeof(found)) == 0;
 	close(fd);
 	return same;
@@ -151,11 +153,11 @@ static bool is_there(struct fetch *fe, const struct dest *p, const struct dht_ha
 /* Whether another process has written to the partial file, and closed it. */
 static bool was_touched(void *arg)
 {
-	const struct fetch *fe = arg;
+	const struct fetch *fetch = arg;
 	struct inotify_event event;
 	bool was = false;
 
-	while (read(fe->watcher, &event, sizeof(event)) > 0)
+	while (read(fetch->watcher, &event, sizeof(event)) > 0)
 		was = was || (event.mask & IN_CLOSE_WRITE);
 	return was;
 }
@@ -163,7 +165,7 @@ static bool was_touched(void *arg)
 /* Whether the verified file is as this process has left it, with the stat *st. The kernel tells of
  * writers that still have it open only if we are none, so `fd` becomes read-only. Its lock stays,
  * as a shared one. */
-static bool is_untouched(struct fetch *fe, int fd, struct stat *st)
+static bool is_untouched(struct fetch *fetch, int fd, struct stat *st)
 {
 	char link[32];
 
@@ -172,127 +174,130 @@ static bool is_untouched(struct fetch *fe, int fd, struct stat *st)
 	if (reader < 0)
 		return false;
 	bool is = flock(fd, LOCK_SH) == 0 && flock(reader, LOCK_SH) == 0 && fstat(fd, st) == 0 &&
-	          (uint64_t)st->st_size == fe->download.verify.size && !was_touched(fe) &&
+	          (uint64_t)st->st_size == fetch->download.verify.size && !was_touched(fetch) &&
 	          dup3(reader, fd, O_CLOEXEC) == fd && beneath_writers(fd) == BENEATH_COMPLETE;
 	close(reader);
 	return is;
 }
 
-static int fetch_into(struct fetch *fe, struct dest *p, const struct dht_hash *hash)
+static int fetch_into(struct fetch *fetch, struct dest *dest, const struct dht_hash *hash)
 {
-	struct fault *f = &fe->session->console.fault;
-	struct agent_client agent = {.part = p->part, .sha256 = hash->bytes, .fd = -1};
-	const struct verify_owner owner = {.was_touched = was_touched, .arg = fe};
-	struct verify *v = &fe->download.verify;
+	struct fault *f = &fetch->session->console.fault;
+	struct agent_client agent = {.part = dest->part, .sha256 = hash->bytes, .fd = -1};
+	const struct verify_owner owner = {.was_touched = was_touched, .arg = fetch};
+	struct verify *v = &fetch->download.verify;
 	struct partial file;
 	struct stat st;
 	char link[32];
 
-	if (fstat(p->fd, &st) != 0)
-		return fault_set(f, EXIT_FAILED, "file", NULL, "cannot read %s: %s", p->part,
+	if (fstat(dest->fd, &st) != 0)
+		return fault_set(f, EXIT_FAILED, "file", NULL, "cannot read %s: %s", dest->part,
 			strerror(errno));
-	snprintf(link, sizeof(link), "/proc/self/fd/%d", p->fd);
-	int watch = inotify_add_watch(fe->watcher, link, IN_CLOSE_WRITE), status;
-	partial_init(&file, p->fd, (uint64_t)st.st_size);
+	snprintf(link, sizeof(link), "/proc/self/fd/%d", dest->fd);
+	int watch = inotify_add_watch(fetch->watcher, link, IN_CLOSE_WRITE), status;
+	partial_init(&file, dest->fd, (uint64_t)st.st_size);
 	if (verify_init(v, &file, &owner, hash->bytes)) {
-		fe->download.outlet = agent_client_outlet(&agent);
-		on_step(fe, NULL);
-		status = complete(fe, p->name);
-		fe->progress(fe->arg, NULL);
+		fetch->download.outlet = agent_client_outlet(&agent);
+		on_step(fetch, NULL);
+		status = complete(fetch, dest->name);
+		fetch->progress(fetch->arg, NULL);
 	} else {
 		status = fault_set(f, EXIT_FAILED, "memory", NULL, "out of memory");
 	}
 	/* Without the watch, a write of another process could have gone unnoticed. */
-	if (status == 0 && watch >= 0 && is_untouched(fe, p->fd, &st)) {
-		fe->stamp = user_cache_stamp(&st);
+	if (status == 0 && watch >= 0 && is_untouched(fetch, dest->fd, &st)) {
+		fetch->stamp = user_cache_stamp(&st);
 		agent_client_vouch(&agent, &st, pieces_table(v->pieces));
 	}
-	(void)inotify_rm_watch(fe->watcher, watch);
-	(void)was_touched(fe); /* the events so far are not about the next file */
+	(void)inotify_rm_watch(fetch->watcher, watch);
+	(void)was_touched(fetch); /* the events so far are not about the next file */
 	agent_client_close(&agent);
 	verify_fini(v);
 	partial_fini(&file);
-	return status ? status : dest_finish(p, f);
+	return status ? status : dest_finish(dest, f);
 }
 
 static void on_copying(void *arg, uint64_t done, uint64_t total)
 {
-	struct fetch *fe = arg;
+	struct fetch *fetch = arg;
 
-	fe->progress(fe->arg, &(struct fetch_progress){fe->dest.name, done, total, "this machine"});
+	fetch->progress(fetch->arg,
+		&(struct fetch_progress){fetch->dest.name, done, total, "this machine"});
 }
 
 /* Fills the partial file, from `source` unless that is -1 or wrong, and gives it its name. */
-static int fill(struct fetch *fe, struct dest *p, const struct dht_hash *hash, int source)
+static int fill(struct fetch *fetch, struct dest *dest, const struct dht_hash *hash, int source)
 {
-	const struct dest_reading reading = {on_copying, fe};
+	const struct dest_reading reading = {on_copying, fetch};
 	uint8_t found[32];
 	struct stat st;
 
 	/* A copy overwrites what has been downloaded, so its source has to prove itself first. */
-	if (source >= 0 && (lseek(p->fd, 0, SEEK_END) == 0 ||
+	if (source >= 0 && (lseek(dest->fd, 0, SEEK_END) == 0 ||
 				   (dest_hash(source, &reading, found) == 0 &&
 					   memcmp(found, hash->bytes, sizeof(found)) == 0))) {
-		fe->is_reused = dest_copy(source, p->fd, hash->bytes, &reading) == 0;
-		fe->progress(fe->arg, NULL);
+		fetch->is_reused = dest_copy(source, dest->fd, hash->bytes, &reading) == 0;
+		fetch->progress(fetch->arg, NULL);
 	}
-	if (fe->is_reused && fstat(p->fd, &st) == 0)
-		fe->stamp = user_cache_stamp(&st);
-	return fe->is_reused ? dest_finish(p, &fe->session->console.fault)
-	                     : fetch_into(fe, p, hash);
+	if (fetch->is_reused && fstat(dest->fd, &st) == 0)
+		fetch->stamp = user_cache_stamp(&st);
+	return fetch->is_reused ? dest_finish(dest, &fetch->session->console.fault)
+	                        : fetch_into(fetch, dest, hash);
 }
 
 /* Opens the partial file and fills it. Waits while another process has that file. */
-static void open_and_fill(struct fetch *fe, const struct dht_hash *hash, int source)
+static void open_and_fill(struct fetch *fetch, const struct dht_hash *hash, int source)
 {
-	struct console *c = &fe->session->console;
-	struct dest *p = &fe->dest;
+	struct console *c = &fetch->session->console;
+	struct dest *dest = &fetch->dest;
 
-	for (bool told = source >= 0; dest_open(p, &c->fault) == 0; told = true) {
-		if (!p->is_busy) {
-			fill(fe, p, hash, source);
+	for (bool told = source >= 0; dest_open(dest, &c->fault) == 0; told = true) {
+		if (!dest->is_busy) {
+			fill(fetch, dest, hash, source);
 			return;
 		}
 		if (!told)
-			console_note(c, "%s" IN_USE, p->part);
-		dest_wait(p);
-		if (is_there(fe, p, hash))
+			console_note(c, "%s" IN_USE, dest->part);
+		dest_wait(dest);
+		if (is_there(fetch, dest, hash))
 			return;
 	}
 }
 
 /* Fetches the file unless it is already there. Returns 0, or the exit status of the error. */
-static int provide(struct fetch *fe, struct dest *p, const char *to, const struct dht_hash *hash)
+static int provide(
+	struct fetch *fetch, struct dest *dest, const char *to, const struct dht_hash *hash)
 {
-	struct fault *f = &fe->session->console.fault;
+	struct fault *f = &fetch->session->console.fault;
 	char text[HASH_TEXT_MAX], note[PATH_MAX + sizeof(IN_USE)];
 	struct reuse reuse;
 	bool has_waited = false;
 
 	dht_hash_format(hash, text);
-	if ((!p->is_found && dest_find(p, to, text, f) != 0) || is_there(fe, p, hash))
+	if ((!dest->is_found && dest_find(dest, to, text, f) != 0) || is_there(fetch, dest, hash))
 		return f->status;
-	reuse_init(&reuse, fe->session, p->path, fe->rate);
-	reuse.reporter = fe->reporter;
+	reuse_init(&reuse, fetch->session, dest->path, fetch->rate);
+	reuse.reporter = fetch->reporter;
 	/* A copy cannot be cancelled. */
-	int source = fe->wants ? -1 : reuse_borrow(&reuse, hash->bytes);
+	int source = fetch->wants ? -1 : reuse_borrow(&reuse, hash->bytes);
 	if (source < 0) {
-		snprintf(note, sizeof(note), "%s" IN_USE, p->part);
+		snprintf(note, sizeof(note), "%s" IN_USE, dest->part);
 		source = reuse_claim(&reuse, hash->bytes,
-			access(p->part, F_OK) == 0 ? note
-						   : "another dht fetch on this machine is loading "
-						     "the same file: waiting");
+			access(dest->part, F_OK) == 0
+				? note
+				: "another dht fetch on this machine is loading "
+				  "the same file: waiting");
 		has_waited = source >= 0;
 	}
-	if (!has_waited || !is_there(fe, p, hash))
-		open_and_fill(fe, hash, source);
+	if (!has_waited || !is_there(fetch, dest, hash))
+		open_and_fill(fetch, hash, source);
 	if (source >= 0)
 		close(source);
 	if (f->status == 0)
-		reuse_release(&reuse, p->folder, dest_last_name(p->path));
-	if (f->status == 0 && !p->is_staged)
-		fetch_remember(
-			fe, p->folder, dest_last_name(p->path), &fe->stamp, hash->bytes, true);
+		reuse_release(&reuse, dest->folder, dest_last_name(dest->path));
+	if (f->status == 0 && !dest->is_staged)
+		fetch_remember(fetch, dest->folder, dest_last_name(dest->path), &fetch->stamp,
+			hash->bytes, true);
 	reuse_fini(&reuse);
 	return f->status;
 }

@@ -325,7 +325,7 @@ static bool is_recorded(struct release *r, const struct sums_entry *e, bool is_d
 /* Rewrites HIDDEN_FORMER, or removes it if it would be empty. */
 static int write_record(struct release *r, bool is_done)
 {
-	struct replace w = {r->target.top, HIDDEN_FORMER, HIDDEN_TEMP, .sync = true};
+	struct replace replace = {r->target.top, HIDDEN_FORMER, HIDDEN_TEMP, .sync = true};
 	struct sums_readers readers;
 	struct sums names = {0};
 	int error = 0;
@@ -339,11 +339,11 @@ static int write_record(struct release *r, bool is_done)
 	if (r->fault->status == 0 && names.count > 0) {
 		sums_sort(&names);
 		sums_readers_find(&readers, &names, r->target.top, false);
-		replace_open(&w, readers.mode);
-		sums_readers_apply(&readers, w.fd);
-		if (replace_stream(&w))
-			sums_write(&names, w.file);
-		error = replace_finish(&w);
+		replace_open(&replace, readers.mode);
+		sums_readers_apply(&readers, replace.fd);
+		if (replace_stream(&replace))
+			sums_write(&names, replace.file);
+		error = replace_finish(&replace);
 	} else if (r->fault->status == 0 && is_done) {
 		(void)dest_folder_remove(&r->target, HIDDEN_FORMER);
 	}
@@ -400,21 +400,21 @@ bool list_own_may_replace(struct release *r, const char *name)
  * the fetch ends before that. */
 static int write_marks(struct release *r, const char *name)
 {
-	struct replace w = {r->target.top, HIDDEN_SAVED, HIDDEN_TEMP, .sync = true};
+	struct replace replace = {r->target.top, HIDDEN_SAVED, HIDDEN_TEMP, .sync = true};
 	uint8_t marks[64] = {0};
 	int fd = open_hashed(r, r->target.top, name, marks + 32);
 
 	if (fd >= 0)
 		close(fd);
 	memcpy(marks, r->own_sha256, 32);
-	replace_open(&w, 0666);
-	replace_write(&w, marks, sizeof(marks));
-	return replace_finish(&w);
+	replace_open(&replace, 0666);
+	replace_write(&replace, marks, sizeof(marks));
+	return replace_finish(&replace);
 }
 
 static int save_as(struct release *r, const char *name, const struct sums_readers *readers)
 {
-	struct replace w = {r->target.top, name, HIDDEN_TEMP, .sync = true};
+	struct replace replace = {r->target.top, name, HIDDEN_TEMP, .sync = true};
 	bool needs_mark = !r->sums.is_index && fgetxattr(r->own_fd, SUMS_FETCHED, NULL, 0) < 0 &&
 	                  errno == ENOTSUP;
 	int error = needs_mark ? write_marks(r, name) : 0;
@@ -422,15 +422,16 @@ static int save_as(struct release *r, const char *name, const struct sums_reader
 	if (error != 0)
 		return error;
 	const struct dest_access access = {.denied = 0666 & ~readers->mode};
-	if ((w.fd = dest_folder_create(&r->target, HIDDEN_TEMP, &access)) < 0)
+	if ((replace.fd = dest_folder_create(&r->target, HIDDEN_TEMP, &access)) < 0)
 		return errno;
-	(void)fsetxattr(w.fd, SUMS_FETCHED, r->own_sha256, sizeof(r->own_sha256), 0);
-	sums_readers_apply(readers, w.fd);
+	(void)fsetxattr(replace.fd, SUMS_FETCHED, r->own_sha256, sizeof(r->own_sha256), 0);
+	sums_readers_apply(readers, replace.fd);
 	if (r->own_fd >= 0)
-		w.error = dest_copy(r->own_fd, w.fd, r->own_sha256, &(struct dest_reading){0});
-	else if (replace_stream(&w))
-		sums_write(&r->sums, w.file);
-	error = replace_finish(&w);
+		replace.error = dest_copy(
+			r->own_fd, replace.fd, r->own_sha256, &(struct dest_reading){0});
+	else if (replace_stream(&replace))
+		sums_write(&r->sums, replace.file);
+	error = replace_finish(&replace);
 	if (error == 0 && !needs_mark)
 		(void)dest_folder_remove(&r->target, HIDDEN_SAVED);
 	return error;

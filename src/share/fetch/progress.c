@@ -60,40 +60,40 @@ void progress_bar_format(const struct fetch_progress *p, uint64_t rate, size_t w
 }
 
 /* Returns the speed in bytes per second, over the last one to two SAMPLE_MS. */
-static uint64_t measure(struct progress_bar *m, uint64_t bytes)
+static uint64_t measure(struct progress_bar *b, uint64_t bytes)
 {
 	struct progress_bar_sample now = {clock_ms(), bytes};
 
-	if (!m->has_bytes || bytes < m->newer.bytes)
-		m->older = m->newer = now;
-	m->has_bytes = true;
-	if (now.ms - m->newer.ms >= SAMPLE_MS) {
-		m->older = m->newer;
-		m->newer = now;
+	if (!b->has_bytes || bytes < b->newer.bytes)
+		b->older = b->newer = now;
+	b->has_bytes = true;
+	if (now.ms - b->newer.ms >= SAMPLE_MS) {
+		b->older = b->newer;
+		b->newer = now;
 	}
-	return now.ms > m->older.ms ? (bytes - m->older.bytes) * 1000 / (now.ms - m->older.ms) : 0;
+	return now.ms > b->older.ms ? (bytes - b->older.bytes) * 1000 / (now.ms - b->older.ms) : 0;
 }
 
 void progress_bar_show(void *bar, const struct fetch_progress *p)
 {
-	struct progress_bar *m = bar;
+	struct progress_bar *b = bar;
 	char line[PROGRESS_BAR_MAX];
 
 	if (!p) {
-		progress_end(&m->progress);
-		m->is_on = m->has_bytes = false;
+		progress_end(&b->progress);
+		b->is_on = b->has_bytes = false;
 		return;
 	}
-	if (!m->is_on) {
-		progress_start(&m->progress, "");
-		m->is_on = m->progress.waiting = true;
+	if (!b->is_on) {
+		progress_start(&b->progress, "");
+		b->is_on = b->progress.waiting = true;
 		waiting_start("for a provider to send the file");
 	}
-	if (!m->progress.file || (!p->from && !m->has_bytes))
+	if (!b->progress.file || (!p->from && !b->has_bytes))
 		return;
-	uint64_t rate = measure(m, p->bytes);
-	if (!progress_is_due(&m->progress))
+	uint64_t rate = measure(b, p->bytes);
+	if (!progress_is_due(&b->progress))
 		return;
 	progress_bar_format(p, rate, (size_t)terminal_width(STDERR_FILENO), line);
-	progress_draw(&m->progress, line);
+	progress_draw(&b->progress, line);
 }

@@ -37,48 +37,48 @@ static void close_socket(int *fd)
 	*fd = -1;
 }
 
-void reuse_init(struct reuse *u, struct session *s, const char *path, uint64_t rate)
+void reuse_init(struct reuse *r, struct session *s, const char *path, uint64_t rate)
 {
 	struct folders_top top;
 	int near = sharer_find(path, &top);
 
-	*u = (struct reuse){.session = s, .rate = rate, .claim = -1};
-	u->share = sharer_connect(&u->top);
-	if (local_user_is_service(local_user_of(near)) && pid_of(near) != pid_of(u->share)) {
-		close_socket(&u->share);
-		u->share = near;
-		u->top = top;
+	*r = (struct reuse){.session = s, .rate = rate, .claim = -1};
+	r->share = sharer_connect(&r->top);
+	if (local_user_is_service(local_user_of(near)) && pid_of(near) != pid_of(r->share)) {
+		close_socket(&r->share);
+		r->share = near;
+		r->top = top;
 	} else {
 		close_socket(&near);
 	}
 }
 
-void reuse_fini(struct reuse *u)
+void reuse_fini(struct reuse *r)
 {
-	close_socket(&u->share);
-	close_socket(&u->claim);
+	close_socket(&r->share);
+	close_socket(&r->claim);
 }
 
 /* ---- From dht share ---- */
 
-static bool ask(const struct reuse *u, const uint8_t *sha256, int *file)
+static bool ask(const struct reuse *r, const uint8_t *sha256, int *file)
 {
-	return send(u->share, sha256, LEND_QUESTION_LEN, MSG_NOSIGNAL) == LEND_QUESTION_LEN &&
-	       lend_receive(u->share, ANSWER_MS, file);
+	return send(r->share, sha256, LEND_QUESTION_LEN, MSG_NOSIGNAL) == LEND_QUESTION_LEN &&
+	       lend_receive(r->share, ANSWER_MS, file);
 }
 
-int reuse_borrow(struct reuse *u, const uint8_t sha256[static 32])
+int reuse_borrow(struct reuse *r, const uint8_t sha256[static 32])
 {
 	struct stat st;
 	int file = -1;
 
 	/* dht share closes a connection that is idle. */
-	if (u->share >= 0 && poll(&(struct pollfd){.fd = u->share, .events = POLLIN}, 1, 0) == 1) {
-		close_socket(&u->share);
-		u->share = sharer_connect(&u->top);
+	if (r->share >= 0 && poll(&(struct pollfd){.fd = r->share, .events = POLLIN}, 1, 0) == 1) {
+		close_socket(&r->share);
+		r->share = sharer_connect(&r->top);
 	}
-	if (u->share >= 0 && !ask(u, sha256, &file))
-		close_socket(&u->share);
+	if (r->share >= 0 && !ask(r, sha256, &file))
+		close_socket(&r->share);
 	if (file >= 0 && (fstat(file, &st) != 0 || !S_ISREG(st.st_mode)))
 		close_socket(&file);
 	return file;
@@ -89,10 +89,10 @@ int reuse_borrow(struct reuse *u, const uint8_t sha256[static 32])
 /* Fetches wait for each other only if they have the same user, servers, rate limit and dht share.
  * With two services, each has to get its own copy to pass on. */
 static socklen_t claim_address(
-	const struct reuse *u, const uint8_t *sha256, struct sockaddr_un *out)
+	const struct reuse *r, const uint8_t *sha256, struct sockaddr_un *out)
 {
-	const uint64_t numbers[] = {geteuid(), u->top.device, u->top.inode, u->rate};
-	const char *servers = u->session->settings.server ? u->session->settings.server : "";
+	const uint64_t numbers[] = {geteuid(), r->top.device, r->top.inode, r->rate};
+	const char *servers = r->session->settings.server ? r->session->settings.server : "";
 	struct sha256_ctx state;
 	uint8_t key[32];
 	char hex[65];
@@ -130,19 +130,19 @@ static bool await_other(int fd, int *file)
 	return true;
 }
 
-int reuse_claim(struct reuse *u, const uint8_t sha256[static 32], const char *note)
+int reuse_claim(struct reuse *r, const uint8_t sha256[static 32], const char *note)
 {
 	struct sockaddr_un address;
-	socklen_t len = claim_address(u, sha256, &address);
+	socklen_t len = claim_address(r, sha256, &address);
 	bool was_told = false;
 	int file = -1;
 
-	for (int tries = 0; u->claim < 0 && file < 0 && tries < TRIES;) {
+	for (int tries = 0; r->claim < 0 && file < 0 && tries < TRIES;) {
 		int fd = socket(AF_UNIX, SOCKET, 0);
 		if (fd < 0)
 			break;
 		if (bind(fd, (struct sockaddr *)&address, len) == 0 && listen(fd, SOMAXCONN) == 0) {
-			u->claim = fd;
+			r->claim = fd;
 			break;
 		}
 		if (errno != EADDRINUSE || connect(fd, (struct sockaddr *)&address, len) != 0) {
@@ -152,22 +152,22 @@ int reuse_claim(struct reuse *u, const uint8_t sha256[static 32], const char *no
 			tries = TRIES; /* another user must not be able to make us wait */
 		} else {
 			if (!was_told)
-				console_note(&u->session->console, "%s", note);
+				console_note(&r->session->console, "%s", note);
 			was_told = true;
-			reporter_wait(u->reporter, "another dht fetch there is loading the same");
+			reporter_wait(r->reporter, "another dht fetch there is loading the same");
 			tries = await_other(fd, &file) ? tries : TRIES;
-			reporter_wait(u->reporter, "");
+			reporter_wait(r->reporter, "");
 		}
 		close(fd);
 	}
 	return file;
 }
 
-void reuse_release(struct reuse *u, int folder, const char *name)
+void reuse_release(struct reuse *r, int folder, const char *name)
 {
 	int file = -1;
 
-	for (int fd; u->claim >= 0 && (fd = accept4(u->claim, NULL, NULL, SOCK_CLOEXEC)) >= 0;) {
+	for (int fd; r->claim >= 0 && (fd = accept4(r->claim, NULL, NULL, SOCK_CLOEXEC)) >= 0;) {
 		if (file < 0)
 			file = openat(folder, name, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
 		if (local_user_of(fd) == geteuid())
@@ -175,5 +175,5 @@ void reuse_release(struct reuse *u, int folder, const char *name)
 		close(fd);
 	}
 	close_socket(&file);
-	close_socket(&u->claim);
+	close_socket(&r->claim);
 }

@@ -30,19 +30,19 @@ struct reuse {
 };
 
 /* Finds the dht share for a fetch to this path, which need not exist. */
-void reuse_init(struct reuse *u, struct session *s, const char *path, uint64_t rate);
+void reuse_init(struct reuse *r, struct session *s, const char *path, uint64_t rate);
 
 /* Gives up a claim too. */
-void reuse_fini(struct reuse *u);
+void reuse_fini(struct reuse *r);
 
 /* Returns a descriptor of the regular file that dht share has for this hash, or -1. */
-int reuse_borrow(struct reuse *u, const uint8_t sha256[static 32]);
+int reuse_borrow(struct reuse *r, const uint8_t sha256[static 32]);
 
 /* Claims the hash, and returns -1. If another fetch has claimed it, this prints the note,
  * waits, and returns a descriptor of that fetch's result instead. */
-int reuse_claim(struct reuse *u, const uint8_t sha256[static 32], const char *note);
+int reuse_claim(struct reuse *r, const uint8_t sha256[static 32], const char *note);
 
 /* Gives up the claim, if there is one, and lends the file or folder to those that wait. */
-void reuse_release(struct reuse *u, int folder, const char *name);
+void reuse_release(struct reuse *r, int folder, const char *name);
 
 #endif

@@ -41,103 +41,103 @@ static bool is_answered(struct fetch *f)
 	               0;
 }
 
-bool wait_for_servers(struct fetch_wait *a)
+bool wait_for_servers(struct fetch_wait *w)
 {
 	static const char *const codes[] = {
 		"unresolved", "unreachable", "shuttingDown", "noAnswer", NULL};
-	struct console *c = &a->fetch->session->console;
-	uint64_t begun_ms = clock_ms(), end_ms = begun_ms + a->left_ms;
+	struct console *c = &w->fetch->session->console;
+	uint64_t begun_ms = clock_ms(), end_ms = begun_ms + w->left_ms;
 	char span[TEXT_DURATION_MAX];
 	bool is_back = false;
 
 	/* Servers that answer this lookup, but soon fail another one again, were never back. */
-	if (a->outage_ms == 0 || begun_ms > a->back_ms + WAIT_OUTAGE_MS ||
-		a->fetch->download.grown_ms > a->back_ms)
-		a->outage_ms = begun_ms;
-	if (a->fetch->download.was_answered && end_ms < a->outage_ms + WAIT_OUTAGE_MS)
-		end_ms = a->outage_ms + WAIT_OUTAGE_MS;
-	if (!has_code(&c->fault, codes) || a->has_given_up || end_ms <= begun_ms)
+	if (w->outage_ms == 0 || begun_ms > w->back_ms + WAIT_OUTAGE_MS ||
+		w->fetch->download.grown_ms > w->back_ms)
+		w->outage_ms = begun_ms;
+	if (w->fetch->download.was_answered && end_ms < w->outage_ms + WAIT_OUTAGE_MS)
+		end_ms = w->outage_ms + WAIT_OUTAGE_MS;
+	if (!has_code(&c->fault, codes) || w->has_given_up || end_ms <= begun_ms)
 		return false;
 	text_duration((end_ms - begun_ms + 500) / 1000, span);
-	a->fetch->progress(a->fetch->arg, NULL);
-	reporter_wait(a->fetch->reporter, c->fault.message);
+	w->fetch->progress(w->fetch->arg, NULL);
+	reporter_wait(w->fetch->reporter, c->fault.message);
 	console_note(c, "%s: waiting for up to %s", c->fault.message, span);
 	while (!is_back && clock_left_ms(end_ms) > 0) {
 		poll(NULL, 0, (int)less((uint64_t)clock_left_ms(end_ms), WAIT_PAUSE_MS / 2));
-		is_back = is_answered(a->fetch);
+		is_back = is_answered(w->fetch);
 	}
-	a->back_ms = clock_ms();
-	a->left_ms -= less(a->left_ms, a->back_ms - begun_ms);
-	a->has_given_up = !is_back;
+	w->back_ms = clock_ms();
+	w->left_ms -= less(w->left_ms, w->back_ms - begun_ms);
+	w->has_given_up = !is_back;
 	if (!is_back)
 		return false;
 	c->fault = (struct fault){0};
-	a->fetch->unanswered = 0;
+	w->fetch->unanswered = 0;
 	return true;
 }
 
 bool wait_more(
-	struct fetch_wait *a, const struct dht_hash *hashes, size_t missing, uint64_t idle_ms)
+	struct fetch_wait *w, const struct dht_hash *hashes, size_t missing, uint64_t idle_ms)
 {
-	struct session *s = a->fetch->session;
+	struct session *s = w->fetch->session;
 
-	a->left_ms -= less(a->left_ms, idle_ms);
-	if (a->left_ms == 0 || (!s->dht && connect_open(s) != 0))
+	w->left_ms -= less(w->left_ms, idle_ms);
+	if (w->left_ms == 0 || (!s->dht && connect_open(s) != 0))
 		return false;
-	uint64_t end_ms = clock_ms() + a->left_ms;
-	reporter_wait(a->fetch->reporter, missing > 1 ? "nobody has the files yet, or delivers them"
+	uint64_t end_ms = clock_ms() + w->left_ms;
+	reporter_wait(w->fetch->reporter, missing > 1 ? "nobody has the files yet, or delivers them"
 						      : "nobody has the file yet, or delivers it");
 	connect_tell_unjoined(s);
 	waiting_start("until somebody has %s", missing > 1 ? "the files" : "the file");
-	if (a->was_told && idle_ms > 0)
-		poll(NULL, 0, (int)less(a->left_ms, WAIT_PAUSE_MS));
+	if (w->was_told && idle_ms > 0)
+		poll(NULL, 0, (int)less(w->left_ms, WAIT_PAUSE_MS));
 	uint64_t wait_ms = less(
 		(uint64_t)clock_left_ms(end_ms), missing > WAIT_HASHES ? TURN_MS : UINT64_MAX);
 	int err = wait_ms == 0 ? DHT_ERR_TIMEOUT
 	                       : dht_want(s->dht, hashes, less(missing, WAIT_HASHES),
 					 (uint32_t)wait_ms, NULL, NULL);
 	waiting_end();
-	a->left_ms = end_ms - less(end_ms, clock_ms());
+	w->left_ms = end_ms - less(end_ms, clock_ms());
 	/* Go on even after an error from the directory: the next attempt will report it. */
-	a->was_told = true;
-	if (a->fetch->download.lookup)
-		lookup_forget(a->fetch->download.lookup);
-	return err == 0 || a->left_ms > 0 || missing > WAIT_HASHES;
+	w->was_told = true;
+	if (w->fetch->download.lookup)
+		lookup_forget(w->fetch->download.lookup);
+	return err == 0 || w->left_ms > 0 || missing > WAIT_HASHES;
 }
 
-static int fetch_until_over(struct fetch_wait *a, const struct dht_hash *hash, const char *to,
+static int fetch_until_over(struct fetch_wait *w, const struct dht_hash *hash, const char *to,
 	const struct origin_url *url)
 {
-	struct fault *f = &a->fetch->session->console.fault;
+	struct fault *f = &w->fetch->session->console.fault;
 
-	a->was_told = false;
+	w->was_told = false;
 	for (;;) {
 		uint64_t begun_ms = clock_ms();
-		bool is_last = a->left_ms == 0;
+		bool is_last = w->left_ms == 0;
 
-		if (fetch_file(a->fetch, hash, to, is_last ? url : NULL) == 0)
+		if (fetch_file(w->fetch, hash, to, is_last ? url : NULL) == 0)
 			return 0;
-		if (!url && wait_for_servers(a))
+		if (!url && wait_for_servers(w))
 			continue;
 		if (is_last)
 			return f->status;
-		if (url && a->fetch->unanswered)
-			a->left_ms = 0;
+		if (url && w->fetch->unanswered)
+			w->left_ms = 0;
 		else if (!wait_may_help(f))
 			return f->status;
 		*f = (struct fault){0};
-		if (!wait_more(a, hash, 1, clock_ms() - begun_ms + 1) && f->status != 0)
+		if (!wait_more(w, hash, 1, clock_ms() - begun_ms + 1) && f->status != 0)
 			return f->status;
 	}
 }
 
-int wait_fetch(struct fetch_wait *a, const struct dht_hash *hash, const char *to,
+int wait_fetch(struct fetch_wait *w, const struct dht_hash *hash, const char *to,
 	const struct origin_url *url)
 {
-	struct fetch *f = a->fetch;
+	struct fetch *f = w->fetch;
 
 	reporter_begin(f->reporter, REPORTER_FILE, hash->bytes, to ? to : ".");
-	int status = fetch_until_over(a, hash, to, url);
+	int status = fetch_until_over(w, hash, to, url);
 	dest_close(&f->dest);
 	reporter_end(f->reporter, REPORTER_FILE, &f->session->console.fault, !f->unanswered);
 	return status;

@@ -33,15 +33,15 @@ bool wait_may_help(const struct fault *f);
  * them. idle_ms: how long the attempt took, or 0 if it brought a file. Returns true to try again,
  * and false if the time is over or the session has an error. */
 bool wait_more(
-	struct fetch_wait *a, const struct dht_hash *hashes, size_t missing, uint64_t idle_ms);
+	struct fetch_wait *w, const struct dht_hash *hashes, size_t missing, uint64_t idle_ms);
 
 /* Call it when the session has an error. If that says that no dht server answers, waits for one.
  * Returns true, with the error cleared, when one has answered. */
-bool wait_for_servers(struct fetch_wait *a);
+bool wait_for_servers(struct fetch_wait *w);
 
 /* Retries fetch_file() while there is time left. The URL is used only when the time is over, or
  * when the directory does not answer. */
-int wait_fetch(struct fetch_wait *a, const struct dht_hash *hash, const char *to,
+int wait_fetch(struct fetch_wait *w, const struct dht_hash *hash, const char *to,
 	const struct origin_url *url);
 
 #endif

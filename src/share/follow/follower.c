@@ -46,37 +46,38 @@ struct follower {
 
 static void fetch_release(const void *arg, struct fault *f)
 {
-	const struct follower *w = arg;
+	const struct follower *follower = arg;
 
-	assemble_release(&w->store, &w->target, w->conf->fetch_options, f);
+	assemble_release(&follower->store, &follower->target, follower->conf->fetch_options, f);
 }
 
 static void clean_up(const void *arg, struct fault *f)
 {
-	const struct follower *w = arg;
+	const struct follower *follower = arg;
 
-	assemble_clean(&w->store, w->conf->keep, f);
+	assemble_clean(&follower->store, follower->conf->keep, f);
 }
 
 /* After a restart the current release need not be that of the newest record. */
 static void run_command(const void *arg, struct fault *f)
 {
-	const struct follower *w = arg;
+	const struct follower *follower = arg;
 	char text[PATH_MAX + 64] = "";
 	struct dht_hash list;
-	int fd = openat(
-		w->store.releases, store_mark(&w->current, STORE_WHOLE).text, O_RDONLY | O_CLOEXEC);
+	int fd = openat(follower->store.releases, store_mark(&follower->current, STORE_WHOLE).text,
+		O_RDONLY | O_CLOEXEC);
 
 	if (fd >= 0 && dht_hash_fd(fd, &list) == 0)
 		dht_hash_format(&list, text);
 	setenv("DHT_LIST", text, 1);
-	snprintf(text, sizeof(text), "%u", w->own.follower.current);
+	snprintf(text, sizeof(text), "%u", follower->own.follower.current);
 	setenv("DHT_SEQUENCE", text, 1);
-	snprintf(text, sizeof(text), "%s/" STORE_RELEASES "/%s", w->store.path, w->current.text);
+	snprintf(text, sizeof(text), "%s/" STORE_RELEASES "/%s", follower->store.path,
+		follower->current.text);
 	setenv("DHT_RELEASE", text, 1);
-	setenv("DHT_CHANNEL", w->conf->channel.text, 1);
-	int status = job_exec(
-		"/bin/sh", (const char *[]){"sh", "-c", w->conf->command, NULL}, STDERR_FILENO);
+	setenv("DHT_CHANNEL", follower->conf->channel.text, 1);
+	int status = job_exec("/bin/sh",
+		(const char *[]){"sh", "-c", follower->conf->command, NULL}, STDERR_FILENO);
 	if (status != 0)
 		fault_set(f, EXIT_FAILED, "command", NULL, "the command ended with status %d",
 			status);
@@ -84,163 +85,167 @@ static void run_command(const void *arg, struct fault *f)
 
 /* ---- The steps ---- */
 
-static enum step next_step(struct follower *w)
+static enum step next_step(struct follower *follower)
 {
-	const struct store_name name = store_name_of(&w->target);
+	const struct store_name name = store_name_of(&follower->target);
 
-	w->own.follower.current = store_current(&w->store, &w->current);
-	bool is_current = strcmp(w->current.text, name.text) == 0;
-	bool owes_command = w->conf->command && w->current.text[0] &&
-	                    store_is_command_due(&w->store);
-	if (owes_command && (is_current || !w->has_run_command))
+	follower->own.follower.current = store_current(&follower->store, &follower->current);
+	bool is_current = strcmp(follower->current.text, name.text) == 0;
+	bool owes_command = follower->conf->command && follower->current.text[0] &&
+	                    store_is_command_due(&follower->store);
+	if (owes_command && (is_current || !follower->has_run_command))
 		return STEP_COMMAND;
-	if (w->target.sequence == 0)
+	if (follower->target.sequence == 0)
 		return STEP_NONE;
 	if (!is_current)
-		return store_is_whole(&w->store, &name) ? STEP_SWITCH : STEP_FETCH;
-	return w->is_clean ? STEP_NONE : STEP_CLEAN;
+		return store_is_whole(&follower->store, &name) ? STEP_SWITCH : STEP_FETCH;
+	return follower->is_clean ? STEP_NONE : STEP_CLEAN;
 }
 
-static void tell_switch(const struct follower *w)
+static void tell_switch(const struct follower *follower)
 {
-	struct console *c = &w->session->console;
+	struct console *c = &follower->session->console;
 	char list[65];
 
-	hex_encode(w->target.list, sizeof(w->target.list), list);
+	hex_encode(follower->target.list, sizeof(follower->target.list), list);
 	if (console_json(c))
 		render_event(c, NULL,
-			json_pack("{s:s, s:i, s:s}", "channel", w->conf->channel.text, "sequence",
-				(int)w->target.sequence, "list", list));
+			json_pack("{s:s, s:i, s:s}", "channel", follower->conf->channel.text,
+				"sequence", (int)follower->target.sequence, "list", list));
 	else
-		console_line(c, "%s/current is release %u", w->store.path, w->target.sequence);
+		console_line(c, "%s/current is release %u", follower->store.path,
+			follower->target.sequence);
 	fflush(c->out);
 }
 
-static void end_step(struct follower *w, const struct fault *result)
+static void end_step(struct follower *follower, const struct fault *result)
 {
-	w->failure = *result;
-	if (w->step == STEP_CLEAN) {
+	follower->failure = *result;
+	if (follower->step == STEP_CLEAN) {
 		if (result->status != 0)
-			console_warn(&w->session->console, "%s", result->message);
-		w->failure = (struct fault){0};
-		w->is_clean = true;
+			console_warn(&follower->session->console, "%s", result->message);
+		follower->failure = (struct fault){0};
+		follower->is_clean = true;
 	}
-	if (w->failure.status != 0) {
-		w->pause_ms = w->pause_ms ? 2 * w->pause_ms : RETRY_MS;
-		w->pause_ms = w->pause_ms < RETRY_MAX_MS ? w->pause_ms : RETRY_MAX_MS;
-		w->retry_ms = clock_ms() + w->pause_ms;
+	if (follower->failure.status != 0) {
+		follower->pause_ms = follower->pause_ms ? 2 * follower->pause_ms : RETRY_MS;
+		follower->pause_ms = follower->pause_ms < RETRY_MAX_MS ? follower->pause_ms
+		                                                       : RETRY_MAX_MS;
+		follower->retry_ms = clock_ms() + follower->pause_ms;
 		return;
 	}
-	w->pause_ms = 0;
-	if (w->step == STEP_SWITCH) {
-		w->has_run_command = w->is_clean = false;
-		tell_switch(w);
+	follower->pause_ms = 0;
+	if (follower->step == STEP_SWITCH) {
+		follower->has_run_command = follower->is_clean = false;
+		tell_switch(follower);
 	}
-	if (w->step == STEP_COMMAND || (w->step == STEP_SWITCH && !w->conf->command))
-		store_command_done(&w->store);
+	if (follower->step == STEP_COMMAND ||
+		(follower->step == STEP_SWITCH && !follower->conf->command))
+		store_command_done(&follower->store);
 }
 
-static void start_step(struct follower *w)
+static void start_step(struct follower *follower)
 {
 	static job_work *const works[] = {[STEP_FETCH] = fetch_release,
 		[STEP_COMMAND] = run_command,
 		[STEP_CLEAN] = clean_up};
 	struct fault f = {0};
 
-	w->has_run_command = w->has_run_command || w->step == STEP_COMMAND;
-	if (w->step == STEP_SWITCH)
-		store_switch(&w->store, &w->target, &f);
-	else if (job_start(&w->job, works[w->step], w, &f) == 0)
+	follower->has_run_command = follower->has_run_command || follower->step == STEP_COMMAND;
+	if (follower->step == STEP_SWITCH)
+		store_switch(&follower->store, &follower->target, &f);
+	else if (job_start(&follower->job, works[follower->step], follower, &f) == 0)
 		return;
-	end_step(w, &f);
+	end_step(follower, &f);
 }
 
-static bool is_overtaken(const struct follower *w)
+static bool is_overtaken(const struct follower *follower)
 {
-	return memcmp(w->target.bytes, w->own.record.bytes, RECORD_LEN) != 0;
+	return memcmp(follower->target.bytes, follower->own.record.bytes, RECORD_LEN) != 0;
 }
 
 /* A command that hangs must not hold up the release that would fix it. */
-static void take_newest(struct follower *w)
+static void take_newest(struct follower *follower)
 {
-	bool runs_command = w->job.pid != 0 && w->step == STEP_COMMAND;
+	bool runs_command = follower->job.pid != 0 && follower->step == STEP_COMMAND;
 
 	/* On a full disk this fails. The switch tries again, and does not go on without it. */
-	(void)store_save(&w->store, &w->own.record, &(struct fault){0});
-	if (runs_command && w->stop_ms == CLOCK_NEVER)
-		w->stop_ms = clock_ms() + FOLLOWER_PATIENCE_MS;
-	if (runs_command && clock_ms() < w->stop_ms)
+	(void)store_save(&follower->store, &follower->own.record, &(struct fault){0});
+	if (runs_command && follower->stop_ms == CLOCK_NEVER)
+		follower->stop_ms = clock_ms() + FOLLOWER_PATIENCE_MS;
+	if (runs_command && clock_ms() < follower->stop_ms)
 		return;
-	job_stop(&w->job, runs_command ? GRACE_MS : 0);
-	w->target = w->own.record;
-	w->failure = (struct fault){0};
-	w->retry_ms = w->pause_ms = 0;
-	w->stop_ms = CLOCK_NEVER;
+	job_stop(&follower->job, runs_command ? GRACE_MS : 0);
+	follower->target = follower->own.record;
+	follower->failure = (struct fault){0};
+	follower->retry_ms = follower->pause_ms = 0;
+	follower->stop_ms = CLOCK_NEVER;
 }
 
 /* Returns when it has more to do, unless a job ends first. */
-static uint64_t advance(struct follower *w)
+static uint64_t advance(struct follower *follower)
 {
-	if (is_overtaken(w))
-		take_newest(w);
-	while (w->job.pid == 0 && clock_ms() >= w->retry_ms) {
-		enum step step = next_step(w);
-		if (step != w->step)
-			w->failure = (struct fault){0};
-		w->step = step;
+	if (is_overtaken(follower))
+		take_newest(follower);
+	while (follower->job.pid == 0 && clock_ms() >= follower->retry_ms) {
+		enum step step = next_step(follower);
+		if (step != follower->step)
+			follower->failure = (struct fault){0};
+		follower->step = step;
 		if (step == STEP_NONE)
 			return CLOCK_NEVER;
-		start_step(w);
+		start_step(follower);
 	}
-	return w->job.pid != 0 ? w->stop_ms : w->retry_ms;
+	return follower->job.pid != 0 ? follower->stop_ms : follower->retry_ms;
 }
 
 /* ---- The status ---- */
 
-static struct report describe(const struct follower *w)
+static struct report describe(const struct follower *follower)
 {
-	const struct fault *f = &w->failure;
+	const struct fault *f = &follower->failure;
 	struct report r = {.state = REPORT_WAITING};
 
 	if (f->status != 0) {
-		r.state = w->step == STEP_FETCH && w->job.pid != 0 ? REPORT_FETCHING
-		                                                   : REPORT_FAILED;
+		r.state = follower->step == STEP_FETCH && follower->job.pid != 0 ? REPORT_FETCHING
+		                                                                 : REPORT_FAILED;
 		snprintf(r.reason, sizeof(r.reason), "%.350s%s%.140s", f->message,
 			f->hint[0] ? ": " : "", f->hint);
-	} else if (w->step == STEP_FETCH) {
+	} else if (follower->step == STEP_FETCH) {
 		r.state = REPORT_FETCHING;
-	} else if (w->step != STEP_NONE) {
-		strcpy(r.reason, w->step == STEP_COMMAND ? "the command is running"
-							 : "old releases are being deleted");
-	} else if (w->target.sequence != 0) {
+	} else if (follower->step != STEP_NONE) {
+		strcpy(r.reason, follower->step == STEP_COMMAND ? "the command is running"
+								: "old releases are being deleted");
+	} else if (follower->target.sequence != 0) {
 		r.state = REPORT_COMPLETE;
 	} else {
 		snprintf(r.reason, sizeof(r.reason), "no release is known yet%s%s",
-			w->finder.error || w->finder.silence[0] ? ": " : "",
-			w->finder.error ? dht_strerror(w->finder.error) : w->finder.silence);
+			follower->finder.error || follower->finder.silence[0] ? ": " : "",
+			follower->finder.error ? dht_strerror(follower->finder.error)
+					       : follower->finder.silence);
 	}
 	return r;
 }
 
-static void update_status(struct follower *w)
+static void update_status(struct follower *follower)
 {
-	struct follower_status *s = &w->own.follower;
+	struct follower_status *s = &follower->own.follower;
 	const struct report *r = &s->report;
-	bool is_trouble = w->failure.status != 0 || w->finder.error != 0;
+	bool is_trouble = follower->failure.status != 0 || follower->finder.error != 0;
 	char trouble[REPORT_REASON_MAX] = "", current[40] = "no release yet";
 
-	s->report = describe(w);
-	s->sequence = w->target.sequence;
-	memcpy(s->list, w->target.list, sizeof(s->list));
-	if (w->failure.status != 0)
+	s->report = describe(follower);
+	s->sequence = follower->target.sequence;
+	memcpy(s->list, follower->target.list, sizeof(s->list));
+	if (follower->failure.status != 0)
 		snprintf(trouble, sizeof(trouble), "release %u: %.470s", s->sequence, r->reason);
-	else if (w->finder.error != 0)
+	else if (follower->finder.error != 0)
 		snprintf(trouble, sizeof(trouble), "cannot look for new releases: %s",
-			dht_strerror(w->finder.error));
-	if (is_trouble && !w->conf->is_once && strcmp(trouble, w->logged) != 0)
-		console_warn(&w->session->console, "%s: trying again", trouble);
-	if (w->finder.pending == 0 || is_trouble)
-		strcpy(w->logged, trouble);
+			dht_strerror(follower->finder.error));
+	if (is_trouble && !follower->conf->is_once && strcmp(trouble, follower->logged) != 0)
+		console_warn(&follower->session->console, "%s: trying again", trouble);
+	if (follower->finder.pending == 0 || is_trouble)
+		strcpy(follower->logged, trouble);
 	if (s->current != 0)
 		snprintf(current, sizeof(current), "at release %u", s->current);
 	if (is_trouble)
@@ -254,31 +259,32 @@ static void update_status(struct follower *w)
 /* ---- The loop ---- */
 
 /* For --once: whether nothing more will happen, except for further attempts. */
-static bool is_over(const struct follower *w)
+static bool is_over(const struct follower *follower)
 {
 	/* The newer release may be the one that lets the command succeed. */
-	bool is_old_command = w->step == STEP_COMMAND &&
-	                      w->own.follower.current < w->target.sequence;
+	bool is_old_command = follower->step == STEP_COMMAND &&
+	                      follower->own.follower.current < follower->target.sequence;
 
-	return w->job.pid == 0 && !is_overtaken(w) && finder_is_done(&w->finder) &&
-	       w->presence.pending == 0 && !is_old_command;
+	return follower->job.pid == 0 && !is_overtaken(follower) &&
+	       finder_is_done(&follower->finder) && follower->presence.pending == 0 &&
+	       !is_old_command;
 }
 
-static int once_result(struct follower *w)
+static int once_result(struct follower *follower)
 {
-	struct console *c = &w->session->console;
+	struct console *c = &follower->session->console;
 
-	if (w->failure.status != 0)
-		c->fault = w->failure;
-	else if (w->finder.error != 0)
-		connect_fault(w->session, w->finder.error);
-	else if (w->target.sequence == 0)
-		fault_set(&c->fault, w->finder.silence[0] ? EXIT_NO_ANSWER : EXIT_NOT_FOUND,
-			"nobody", w->finder.silence, "nobody has a release of %s",
-			w->conf->channel.text);
-	else if (w->finder.silence[0])
+	if (follower->failure.status != 0)
+		c->fault = follower->failure;
+	else if (follower->finder.error != 0)
+		connect_fault(follower->session, follower->finder.error);
+	else if (follower->target.sequence == 0)
+		fault_set(&c->fault, follower->finder.silence[0] ? EXIT_NO_ANSWER : EXIT_NOT_FOUND,
+			"nobody", follower->finder.silence, "nobody has a release of %s",
+			follower->conf->channel.text);
+	else if (follower->finder.silence[0])
 		console_warn(c, "a machine that may have a newer release cannot be asked: %s",
-			w->finder.silence);
+			follower->finder.silence);
 	return c->fault.status;
 }
 
@@ -288,12 +294,13 @@ static uint64_t sooner(uint64_t a, uint64_t b)
 }
 
 /* Returns false after a signal. */
-static bool await_event(struct follower *w, uint64_t due_ms)
+static bool await_event(struct follower *follower, uint64_t due_ms)
 {
-	struct dht *dht = w->session->dht;
-	struct pollfd fds[] = {{.fd = w->signals, .events = POLLIN},
-		{.fd = w->job.pid != 0 ? w->job.fd : -1, .events = POLLIN},
-		{.fd = w->presence.fd, .events = POLLIN}, {.fd = dht_fd(dht), .events = POLLIN}};
+	struct dht *dht = follower->session->dht;
+	struct pollfd fds[] = {{.fd = follower->signals, .events = POLLIN},
+		{.fd = follower->job.pid != 0 ? follower->job.fd : -1, .events = POLLIN},
+		{.fd = follower->presence.fd, .events = POLLIN},
+		{.fd = dht_fd(dht), .events = POLLIN}};
 	int dht_ms = dht_timeout_ms(dht);
 	struct fault result;
 
@@ -301,66 +308,66 @@ static bool await_event(struct follower *w, uint64_t due_ms)
 		due_ms = sooner(due_ms, clock_ms() + (uint64_t)dht_ms);
 	poll(fds, sizeof(fds) / sizeof(fds[0]), clock_left_ms(due_ms));
 	if (fds[1].revents) {
-		job_finish(&w->job, &result);
-		end_step(w, &result);
+		job_finish(&follower->job, &result);
+		end_step(follower, &result);
 	}
 	if (dht_process(dht) != 0)
 		poll(NULL, 0, RETRY_MS);
 	return fds[0].revents == 0;
 }
 
-static int follow(struct follower *w)
+static int follow(struct follower *follower)
 {
 	/* dht share may know a newer record than the folder, which saves a needless start. */
-	w->own.follower.report.state = REPORT_WAITING;
-	presence_step(&w->presence, &w->own);
+	follower->own.follower.report.state = REPORT_WAITING;
+	presence_step(&follower->presence, &follower->own);
 	notify_state("READY=1");
 	for (;;) {
-		uint64_t due_ms = finder_step(&w->finder);
-		due_ms = sooner(due_ms, advance(w));
-		update_status(w);
-		const struct record before = w->own.record;
-		due_ms = sooner(due_ms, presence_step(&w->presence, &w->own));
-		if (memcmp(before.bytes, w->own.record.bytes, RECORD_LEN) != 0)
+		uint64_t due_ms = finder_step(&follower->finder);
+		due_ms = sooner(due_ms, advance(follower));
+		update_status(follower);
+		const struct record before = follower->own.record;
+		due_ms = sooner(due_ms, presence_step(&follower->presence, &follower->own));
+		if (memcmp(before.bytes, follower->own.record.bytes, RECORD_LEN) != 0)
 			continue;
-		if (w->conf->is_once && is_over(w))
-			return once_result(w);
-		if (!await_event(w, due_ms))
+		if (follower->conf->is_once && is_over(follower))
+			return once_result(follower);
+		if (!await_event(follower, due_ms))
 			break;
 	}
 	notify_state("STOPPING=1");
-	return w->conf->is_once ? fault_set(&w->session->console.fault, EXIT_FAILED, "interrupted",
-					  NULL, "interrupted")
-	                        : EXIT_DONE;
+	return follower->conf->is_once ? fault_set(&follower->session->console.fault, EXIT_FAILED,
+						 "interrupted", NULL, "interrupted")
+	                               : EXIT_DONE;
 }
 
 int follower_run(struct session *s, const struct follower_conf *conf)
 {
-	struct follower *w = calloc(1, sizeof(*w));
+	struct follower *follower = calloc(1, sizeof(*follower));
 
-	if (!w)
+	if (!follower)
 		return connect_fault(s, DHT_ERR_MEMORY);
-	w->session = s;
-	w->conf = conf;
-	w->stop_ms = CLOCK_NEVER;
-	int status = store_open(&w->store, conf->folder, &conf->channel, &s->console.fault);
+	follower->session = s;
+	follower->conf = conf;
+	follower->stop_ms = CLOCK_NEVER;
+	int status = store_open(&follower->store, conf->folder, &conf->channel, &s->console.fault);
 	if (status == 0 && (status = connect_open(s)) == 0) {
 		connect_learn(s);
-		w->own = (struct message){conf->channel, w->store.saved, .has_follower = true,
-			.follower.is_once = conf->is_once};
-		w->finder = (struct finder){
-			s->dht, &conf->channel, &conf->near, .newest = &w->own.record};
-		w->presence = (struct presence){s->dht, w->store.path, .fd = -1};
-		w->signals = interrupt_open();
-		status = follow(w);
-		job_stop(&w->job, w->step == STEP_COMMAND ? GRACE_MS : 0);
+		follower->own = (struct message){conf->channel, follower->store.saved,
+			.has_follower = true, .follower.is_once = conf->is_once};
+		follower->finder = (struct finder){
+			s->dht, &conf->channel, &conf->near, .newest = &follower->own.record};
+		follower->presence = (struct presence){s->dht, follower->store.path, .fd = -1};
+		follower->signals = interrupt_open();
+		status = follow(follower);
+		job_stop(&follower->job, follower->step == STEP_COMMAND ? GRACE_MS : 0);
 		dht_close(s->dht);
 		s->dht = NULL;
-		if (w->presence.fd >= 0)
-			close(w->presence.fd);
-		close(w->signals);
+		if (follower->presence.fd >= 0)
+			close(follower->presence.fd);
+		close(follower->signals);
 	}
-	store_close(&w->store);
-	free(w);
+	store_close(&follower->store);
+	free(follower);
 	return status;
 }

@@ -56,11 +56,11 @@ struct lookup_conf {
 int lookup_new(struct lookup **out, const struct lookup_conf *conf);
 
 /* Applies the neighbours and the times of conf, and clears the cache. */
-void lookup_update(struct lookup *f, const struct lookup_conf *conf);
+void lookup_update(struct lookup *l, const struct lookup_conf *conf);
 
 /* Stops the thread. Pending queries get DHT_ERR_CANCELLED before it returns. No thread may start
- * another query. f may be NULL. */
-void lookup_free(struct lookup *f);
+ * another query. l may be NULL. */
+void lookup_free(struct lookup *l);
 
 struct lookup_answer {
 	size_t count; /* number of providers that have proved to have the file */
@@ -79,7 +79,7 @@ struct lookup_answer {
  * and otherwise by the lookup thread. It must not block. error: 0, or the enum dht_error of the
  * failed lookup; the answer is empty then. */
 typedef void lookup_done(void *arg, int error, const struct lookup_answer *answer);
-void lookup_ask(struct lookup *f, const uint8_t sha256[static 32], lookup_done *done, void *arg);
+void lookup_ask(struct lookup *l, const uint8_t sha256[static 32], lookup_done *done, void *arg);
 
 /* A query that bypasses the cache: its answer is neither read from there nor stored. */
 struct lookup_wish {
@@ -94,58 +94,58 @@ struct lookup_wish {
 };
 
 /* Runs a query, and blocks until it is answered. Returns 0, or the error as for lookup_done. */
-int lookup_wait(struct lookup *f, const struct lookup_wish *wish, struct lookup_answer *out);
+int lookup_wait(struct lookup *l, const struct lookup_wish *wish, struct lookup_answer *out);
 
 /* The same for providers that are not among the sources yet, to which it adds them. */
 struct sources;
-int lookup_sources(struct lookup *f, const struct lookup_wish *wish, struct sources *sources,
+int lookup_sources(struct lookup *l, const struct lookup_wish *wish, struct sources *sources,
 	struct lookup_answer *out);
 
 /* Tells the sources what is known of their providers' lies and speeds. */
-void lookup_inform(struct lookup *f, struct sources *sources);
+void lookup_inform(struct lookup *l, struct sources *sources);
 
 /* Excludes a provider from the answers. sha256: for this file only; NULL: for all files. span_ms:
  * for how long; 0: the usual backoff after a failure. */
 void lookup_bar(
-	struct lookup *f, const struct peer_error *t, const uint8_t *sha256, uint32_t span_ms);
+	struct lookup *l, const struct peer_error *e, const uint8_t *sha256, uint32_t span_ms);
 
 /* Whether the provider is excluded, for this file or for all. */
 bool lookup_is_barred(
-	struct lookup *f, const struct addr *provider, const uint8_t sha256[static 32]);
+	struct lookup *l, const struct addr *provider, const uint8_t sha256[static 32]);
 
 /* lookup_lied() records that a provider has sent wrong bytes. lookup_lies() returns whether it has
  * in the last ten minutes. */
-void lookup_lied(struct lookup *f, const struct addr *provider);
-bool lookup_lies(struct lookup *f, const struct addr *provider);
+void lookup_lied(struct lookup *l, const struct addr *provider);
+bool lookup_lies(struct lookup *l, const struct addr *provider);
 
 /* Records that a provider has sent so many bytes in took_ms. */
 void lookup_measured(
-	struct lookup *f, const struct addr *provider, uint64_t bytes, uint64_t took_ms);
+	struct lookup *l, const struct addr *provider, uint64_t bytes, uint64_t took_ms);
 
 /* Sets this machine's label (zone.h) for later queries. Returns whether it has changed. */
-bool lookup_set_zone(struct lookup *f, const char *label);
+bool lookup_set_zone(struct lookup *l, const char *label);
 
 /* Whether the address is in `neighbours`. */
-bool lookup_allows(struct lookup *f, const struct ip *ip);
+bool lookup_allows(struct lookup *l, const struct ip *ip);
 
 /* Clears the cached answers and failures, so that the next query does a new lookup. */
-void lookup_forget(struct lookup *f);
+void lookup_forget(struct lookup *l);
 
 /* ---- Plain requests to the directory, without checking providers ---- */
 
 /* Calls dht_add_servers() for the module's own handle. `servers` is copied. */
-void lookup_add_servers(struct lookup *f, const char *servers);
+void lookup_add_servers(struct lookup *l, const char *servers);
 
 /* Called by the lookup thread. `answer` has all announced providers, unchecked, and is valid only
  * during the call. It is NULL on an error. */
 typedef void lookup_listed(void *arg, int error, const struct dht_answer *answer);
-void lookup_list(struct lookup *f, const struct dht_hash *hash, lookup_listed *done, void *arg);
+void lookup_list(struct lookup *l, const struct dht_hash *hash, lookup_listed *done, void *arg);
 
 /* lookup_put() announces or withdraws hashes. The lookup thread calls `done` when all are
  * finished. `statuses` has an enum dht_status for each hash, and is valid only during the call.
  * `error` is the first error of any hash; that hash's status is DHT_NO_ANSWER. */
 typedef void lookup_put_done(void *arg, int error, const uint8_t *statuses, size_t count);
-void lookup_put(struct lookup *f, bool withdraw, const struct dht_hash *hashes, size_t count,
+void lookup_put(struct lookup *l, bool withdraw, const struct dht_hash *hashes, size_t count,
 	const struct dht_put_options *options, lookup_put_done *done, void *arg);
 
 #endif

@@ -11,15 +11,15 @@ struct addition {
 	char servers[];
 };
 
-static void start_addition(struct lookup *f, struct call *c)
+static void start_addition(struct lookup *lookup, struct call *c)
 {
 	struct addition *a = container_of(c, struct addition, call);
 
-	(void)dht_add_servers(f->dht, a->servers);
+	(void)dht_add_servers(lookup->dht, a->servers);
 	free(a);
 }
 
-void lookup_add_servers(struct lookup *f, const char *servers)
+void lookup_add_servers(struct lookup *lookup, const char *servers)
 {
 	size_t size = strlen(servers) + 1;
 	struct addition *a = malloc(sizeof(*a) + size);
@@ -28,7 +28,7 @@ void lookup_add_servers(struct lookup *f, const char *servers)
 		return;
 	a->call = (struct call){.start = start_addition};
 	memcpy(a->servers, servers, size);
-	lookup_hand_over(f, &a->call);
+	lookup_hand_over(lookup, &a->call);
 }
 
 struct listing {
@@ -49,15 +49,15 @@ static void on_listed(void *arg, const struct dht_hash *hash, int error, uint8_t
 	free(l);
 }
 
-static void start_listing(struct lookup *f, struct call *c)
+static void start_listing(struct lookup *lookup, struct call *c)
 {
 	struct listing *l = container_of(c, struct listing, call);
 
-	if (!dht_start_get(f->dht, &l->hash, on_listed, l))
+	if (!dht_start_get(lookup->dht, &l->hash, on_listed, l))
 		on_listed(l, &l->hash, DHT_ERR_MEMORY, 0, NULL);
 }
 
-void lookup_list(struct lookup *f, const struct dht_hash *hash, lookup_listed *done, void *arg)
+void lookup_list(struct lookup *lookup, const struct dht_hash *hash, lookup_listed *done, void *arg)
 {
 	struct listing *l = malloc(sizeof(*l));
 
@@ -66,7 +66,7 @@ void lookup_list(struct lookup *f, const struct dht_hash *hash, lookup_listed *d
 		return;
 	}
 	*l = (struct listing){{.start = start_listing}, *hash, done, arg};
-	lookup_hand_over(f, &l->call);
+	lookup_hand_over(lookup, &l->call);
 }
 
 struct put_item {
@@ -105,7 +105,7 @@ static void on_put(void *arg, const struct dht_hash *hash, int error, uint8_t st
 	free(p);
 }
 
-static void start_put(struct lookup *f, struct call *c)
+static void start_put(struct lookup *lookup, struct call *c)
 {
 	struct put *p = container_of(c, struct put, call);
 	size_t count = p->count; /* the last on_put() frees p */
@@ -113,14 +113,14 @@ static void start_put(struct lookup *f, struct call *c)
 	for (size_t i = 0; i < count; i++) {
 		struct put_item *item = &p->items[i];
 		if (!(p->withdraw ? dht_start_drop : dht_start_put)(
-			    f->dht, &item->hash, &p->options, on_put, item))
+			    lookup->dht, &item->hash, &p->options, on_put, item))
 			on_put(item, &item->hash,
 				errno == EINVAL ? DHT_ERR_ARGUMENT : DHT_ERR_MEMORY, DHT_NO_ANSWER,
 				NULL);
 	}
 }
 
-void lookup_put(struct lookup *f, bool withdraw, const struct dht_hash *hashes, size_t count,
+void lookup_put(struct lookup *lookup, bool withdraw, const struct dht_hash *hashes, size_t count,
 	const struct dht_put_options *options, lookup_put_done *done, void *arg)
 {
 	size_t size = sizeof(struct put) + count * sizeof(struct put_item);
@@ -138,5 +138,5 @@ void lookup_put(struct lookup *f, bool withdraw, const struct dht_hash *hashes, 
 	}
 	for (size_t i = 0; i < count; i++)
 		p->items[i] = (struct put_item){p, hashes[i]};
-	lookup_hand_over(f, &p->call);
+	lookup_hand_over(lookup, &p->call);
 }

@@ -38,7 +38,7 @@ struct lookup {
 /* A piece of work that another thread queues for the lookup thread. */
 struct call {
 	struct link link;
-	void (*start)(struct lookup *f, struct call *c);
+	void (*start)(struct lookup *l, struct call *c);
 };
 
 /* A pending query for the providers of a hash. */
@@ -51,22 +51,22 @@ struct question {
 };
 
 /* lookup.c: queues a call for the lookup thread, and wakes it. */
-void lookup_hand_over(struct lookup *f, struct call *c);
+void lookup_hand_over(struct lookup *l, struct call *c);
 
 /* ---- lookup_search.c, for the lookup thread ---- */
 
 /* Takes ownership of the query, which is answered and freed later. False if out of memory. */
-bool searches_add(struct lookup *f, struct question *q);
+bool searches_add(struct lookup *l, struct question *q);
 
 /* Whether another search can start. At the limit of searches, it first ends one that no query waits
  * for. */
-bool searches_make_room(struct lookup *f);
+bool searches_make_room(struct lookup *l);
 
 /* Handles the providers' responses and timeouts. Returns the latest time for the next call, on
  * clock_ms(). */
-uint64_t searches_process(struct lookup *f);
+uint64_t searches_process(struct lookup *l);
 
 /* Ends all searches with DHT_ERR_CANCELLED. The libdht handle must be closed first. */
-void searches_cancel(struct lookup *f);
+void searches_cancel(struct lookup *l);
 
 #endif

@@ -63,21 +63,21 @@ static uint64_t later(uint64_t a, uint64_t b)
 	return a > b ? a : b;
 }
 
-static void note_trouble(struct search *s, const struct peer_error *t)
+static void note_trouble(struct search *s, const struct peer_error *e)
 {
-	if (t->kind == PEER_ERR_SILENT && t->code != PEER_SILENT_AGAIN)
+	if (e->kind == PEER_ERR_SILENT && e->code != PEER_SILENT_AGAIN)
 		s->answer.has_late = true;
-	if (t->kind > s->answer.failure.kind)
-		s->answer.failure = *t;
+	if (e->kind > s->answer.failure.kind)
+		s->answer.failure = *e;
 }
 
 /* ---- Checks ---- */
 
-static size_t count_checks(const struct lookup *f, const struct addr *provider)
+static size_t count_checks(const struct lookup *lookup, const struct addr *provider)
 {
 	size_t count = 0;
 
-	for (struct link *l = f->checks.next; l != &f->checks; l = l->next)
+	for (struct link *l = lookup->checks.next; l != &lookup->checks; l = l->next)
 		count += addr_equal(&container_of(l, struct check, link)->request.ask.to, provider);
 	return count;
 }
@@ -87,13 +87,13 @@ static size_t count_checks(const struct lookup *f, const struct addr *provider)
 static void set_due(struct check *c)
 {
 	struct search *s = c->search;
-	struct lookup *f = s->lookup;
+	struct lookup *lookup = s->lookup;
 
-	pthread_mutex_lock(&f->lock);
-	uint64_t late_ms = peer_table_lateness(&f->known, &c->request.ask.to, c->begun_ms);
-	pthread_mutex_unlock(&f->lock);
-	c->due_ms = c->begun_ms + f->patience_ms;
-	if (2 * late_ms <= f->patience_ms)
+	pthread_mutex_lock(&lookup->lock);
+	uint64_t late_ms = peer_table_lateness(&lookup->known, &c->request.ask.to, c->begun_ms);
+	pthread_mutex_unlock(&lookup->lock);
+	c->due_ms = c->begun_ms + lookup->patience_ms;
+	if (2 * late_ms <= lookup->patience_ms)
 		return;
 	c->due_ms = c->begun_ms + sooner(2 * late_ms, s->proof_ms);
 	if (s->answer.count == 0 && s->due_ms < c->due_ms)
@@ -102,16 +102,16 @@ static void set_due(struct check *c)
 
 static bool start_check(struct search *s, const struct addr *provider, bool is_near)
 {
-	struct lookup *f = s->lookup;
+	struct lookup *lookup = s->lookup;
 	struct check *c = calloc(1, sizeof(*c));
 
 	if (!c)
 		return false;
-	peer_request_start(&c->request, &f->pool,
+	peer_request_start(&c->request, &lookup->pool,
 		&(struct peer_ask){.to = *provider,
 			.sha256 = s->sha256,
 			.is_head = true,
-			.closes = count_checks(f, provider) >= KEPT,
+			.closes = count_checks(lookup, provider) >= KEPT,
 			.timeout_ms = s->proof_ms});
 	if (!peer_request_is_running(&c->request)) {
 		peer_request_fini(&c->request);
@@ -123,7 +123,7 @@ static bool start_check(struct search *s, const struct addr *provider, bool is_n
 	c->begun_ms = clock_ms();
 	set_due(c);
 	link_init(&c->link);
-	link_append(&f->checks, &c->link);
+	link_append(&lookup->checks, &c->link);
 	s->running++;
 	return true;
 }
@@ -140,14 +140,14 @@ static void free_check(struct check *c)
  * be stale at once. */
 static void remember(struct search *s)
 {
-	struct lookup *f = s->lookup;
+	struct lookup *lookup = s->lookup;
 
 	s->answer.unheard = (uint32_t)(s->candidate_count - s->next + s->running + s->surplus);
 	if (!s->shared || (s->answer.count == 0 && s->answer.failure.kind == PEER_ERR_FULL))
 		return;
-	pthread_mutex_lock(&f->lock);
-	peer_table_keep(&f->known, s->sha256, clock_ms(), &s->answer);
-	pthread_mutex_unlock(&f->lock);
+	pthread_mutex_lock(&lookup->lock);
+	peer_table_keep(&lookup->known, s->sha256, clock_ms(), &s->answer);
+	pthread_mutex_unlock(&lookup->lock);
 }
 
 static void note_proof(const struct check *c)
@@ -194,14 +194,15 @@ static void note_failure(const struct check *c, struct peer_error why)
 
 static void end_check(struct check *c)
 {
-	struct lookup *f = c->search->lookup;
+	struct lookup *lookup = c->search->lookup;
 	long status = peer_request_status(&c->request);
 	uint64_t now = clock_ms();
 
-	if (status != 0 && (c->overdue || now - c->begun_ms > f->patience_ms)) {
-		pthread_mutex_lock(&f->lock);
-		peer_table_late(&f->known, &c->request.ask.to, (uint32_t)(now - c->begun_ms), now);
-		pthread_mutex_unlock(&f->lock);
+	if (status != 0 && (c->overdue || now - c->begun_ms > lookup->patience_ms)) {
+		pthread_mutex_lock(&lookup->lock);
+		peer_table_late(
+			&lookup->known, &c->request.ask.to, (uint32_t)(now - c->begun_ms), now);
+		pthread_mutex_unlock(&lookup->lock);
 	}
 	if (c->request.result == CURLE_OK && status == 200 && c->request.head.proves)
 		note_proof(c);
@@ -212,11 +213,11 @@ static void end_check(struct check *c)
 
 /* Marks providers that missed their deadline as silent, so that other searches skip them until they
  * respond after all. Returns the next deadline. */
-static uint64_t mark_overdue(struct lookup *f, uint64_t now)
+static uint64_t mark_overdue(struct lookup *lookup, uint64_t now)
 {
 	uint64_t next = CLOCK_NEVER;
 
-	for (struct link *l = f->checks.next; l != &f->checks; l = l->next) {
+	for (struct link *l = lookup->checks.next; l != &lookup->checks; l = l->next) {
 		struct check *c = container_of(l, struct check, link);
 		if (!c->overdue && c->due_ms > now) {
 			next = sooner(next, c->due_ms);
@@ -247,15 +248,15 @@ static void tell(struct search *s, int error)
 
 static void free_search(struct search *s)
 {
-	struct lookup *f = s->lookup;
+	struct lookup *lookup = s->lookup;
 
-	for (struct link *l = f->checks.next, *next; s->running > 0; l = next) {
+	for (struct link *l = lookup->checks.next, *next; s->running > 0; l = next) {
 		next = l->next;
 		if (container_of(l, struct check, link)->search == s)
 			free_check(container_of(l, struct check, link));
 	}
 	link_remove(&s->link);
-	f->search_count--;
+	lookup->search_count--;
 	free(s->candidates);
 	free(s);
 }
@@ -264,12 +265,12 @@ static void free_search(struct search *s)
  * was answered meanwhile. */
 static void note_directory(const struct search *s, int error)
 {
-	struct lookup *f = s->lookup;
+	struct lookup *lookup = s->lookup;
 
 	if (error == 0)
-		f->heard_ms = clock_ms();
-	else if (f->heard_ms < s->begun_ms)
-		f->unanswered = error;
+		lookup->heard_ms = clock_ms();
+	else if (lookup->heard_ms < s->begun_ms)
+		lookup->unanswered = error;
 }
 
 static bool is_excepted(const struct search *s, const struct addr *provider)
@@ -289,7 +290,7 @@ static bool is_excepted(const struct search *s, const struct addr *provider)
 /* Selects the candidates: the providers in allowed networks that have not failed recently. */
 static int choose(struct search *s, const struct dht_answer *a)
 {
-	struct lookup *f = s->lookup;
+	struct lookup *lookup = s->lookup;
 	uint64_t now = clock_ms();
 	struct peer_error before;
 
@@ -297,27 +298,27 @@ static int choose(struct search *s, const struct dht_answer *a)
 	s->candidates = calloc(a->provider_count + 1, sizeof(*s->candidates));
 	if (!s->candidates)
 		return DHT_ERR_MEMORY;
-	pthread_mutex_lock(&f->lock);
-	if (f->by_default && a->provider_count > 0)
-		neighbours_default(&f->neighbours);
+	pthread_mutex_lock(&lookup->lock);
+	if (lookup->by_default && a->provider_count > 0)
+		neighbours_default(&lookup->neighbours);
 	for (size_t i = 0; i < a->provider_count; i++) {
 		struct addr one = {.port = a->providers[i].port};
 		memcpy(one.ip.b, a->providers[i].ip, sizeof(one.ip.b));
-		if (!neighbours_allow(&f->neighbours, &one.ip))
+		if (!neighbours_allow(&lookup->neighbours, &one.ip))
 			s->answer.outside++;
-		else if (peer_table_fails(&f->known, &one, s->sha256, now, &before))
+		else if (peer_table_fails(&lookup->known, &one, s->sha256, now, &before))
 			note_trouble(s, &before);
 		else if (one.port != 0 && !is_excepted(s, &one))
 			s->candidates[s->candidate_count++] = one;
 	}
-	pthread_mutex_unlock(&f->lock);
+	pthread_mutex_unlock(&lookup->lock);
 	s->near_count = neighbours_near_first(s->candidates, s->candidate_count);
 	s->width = CHECKS;
-	s->widen_ms = now + f->patience_ms / WIDEN + 1;
+	s->widen_ms = now + lookup->patience_ms / WIDEN + 1;
 	if (s->answer.count > 0)
-		s->due_ms = now + f->patience_ms / GRACE;
+		s->due_ms = now + lookup->patience_ms / GRACE;
 	else
-		s->due_ms = s->patient ? CLOCK_NEVER : now + f->patience_ms;
+		s->due_ms = s->patient ? CLOCK_NEVER : now + lookup->patience_ms;
 	return 0;
 }
 
@@ -335,9 +336,9 @@ static void on_named(void *arg, const struct dht_hash *hash, int error, uint8_t 
 		s->due_ms = CLOCK_NEVER;
 }
 
-static struct search *find_search(const struct lookup *f, const uint8_t sha256[static 32])
+static struct search *find_search(const struct lookup *lookup, const uint8_t sha256[static 32])
 {
-	for (struct link *l = f->searches.next; l != &f->searches; l = l->next) {
+	for (struct link *l = lookup->searches.next; l != &lookup->searches; l = l->next) {
 		struct search *s = container_of(l, struct search, link);
 		/* A search that has already answered its queries is stale, and is not joined. */
 		if (s->shared && !link_alone(&s->questions) &&
@@ -355,42 +356,42 @@ static void check_known(struct search *s, const struct lookup_wish *wish)
 	(void)start_check(s, &s->known, neighbours_near_first(&s->known, 1) == 1);
 }
 
-static struct search *new_search(struct lookup *f, const struct question *q)
+static struct search *new_search(struct lookup *lookup, const struct question *q)
 {
 	struct search *s = calloc(1, sizeof(*s));
 	struct dht_hash hash = {.len = 32};
 
 	if (!s)
 		return NULL;
-	s->lookup = f;
+	s->lookup = lookup;
 	s->shared = !q->wish;
 	s->patient = q->wish && q->wish->patient;
 	s->proof_ms = (uint32_t)later(
-		later(LOOKUP_PROOF_MS, f->patience_ms), q->wish ? q->wish->proof_ms : 0);
-	pthread_mutex_lock(&f->lock);
-	memcpy(s->zone, f->zone, sizeof(s->zone));
-	pthread_mutex_unlock(&f->lock);
+		later(LOOKUP_PROOF_MS, lookup->patience_ms), q->wish ? q->wish->proof_ms : 0);
+	pthread_mutex_lock(&lookup->lock);
+	memcpy(s->zone, lookup->zone, sizeof(s->zone));
+	pthread_mutex_unlock(&lookup->lock);
 	memcpy(s->sha256, q->sha256, sizeof(s->sha256));
 	memcpy(hash.bytes, q->sha256, sizeof(s->sha256));
 	s->begun_ms = clock_ms();
-	s->request = dht_start_get(f->dht, &hash, on_named, s);
+	s->request = dht_start_get(lookup->dht, &hash, on_named, s);
 	if (!s->request) {
 		free(s);
 		return NULL;
 	}
 	link_init(&s->questions);
 	link_init(&s->link);
-	link_append(&f->searches, &s->link);
-	f->search_count++;
+	link_append(&lookup->searches, &s->link);
+	lookup->search_count++;
 	return s;
 }
 
-bool searches_add(struct lookup *f, struct question *q)
+bool searches_add(struct lookup *lookup, struct question *q)
 {
-	struct search *s = q->wish ? NULL : find_search(f, q->sha256);
+	struct search *s = q->wish ? NULL : find_search(lookup, q->sha256);
 
 	if (!s)
-		s = new_search(f, q);
+		s = new_search(lookup, q);
 	if (!s)
 		return false;
 	link_append(&s->questions, &q->call.link);
@@ -399,11 +400,11 @@ bool searches_add(struct lookup *f, struct question *q)
 	return true;
 }
 
-bool searches_make_room(struct lookup *f)
+bool searches_make_room(struct lookup *lookup)
 {
-	if (f->search_count < LOOKUP_SEARCHES)
+	if (lookup->search_count < LOOKUP_SEARCHES)
 		return true;
-	for (struct link *l = f->searches.next; l != &f->searches; l = l->next) {
+	for (struct link *l = lookup->searches.next; l != &lookup->searches; l = l->next) {
 		struct search *s = container_of(l, struct search, link);
 		if (link_alone(&s->questions)) {
 			free_search(s);
@@ -416,7 +417,7 @@ bool searches_make_room(struct lookup *f)
 /* Starts more HEAD requests, unless enough providers are confirmed. Returns when to try again. */
 static uint64_t start_checks(struct search *s, uint64_t now)
 {
-	const struct lookup *f = s->lookup;
+	const struct lookup *lookup = s->lookup;
 
 	bool seeks_zone = s->zone[0] && !s->answer.is_near[0] && s->next < ZONE_CHECKS;
 	if ((s->answer.count == LOOKUP_PROVIDERS && !seeks_zone) ||
@@ -424,11 +425,11 @@ static uint64_t start_checks(struct search *s, uint64_t now)
 		return CLOCK_NEVER;
 	if (s->answer.count == 0 && now >= s->widen_ms) {
 		s->width = sooner(2 * s->width, CHECKS_ALL);
-		s->widen_ms = s->width < CHECKS_ALL ? now + f->patience_ms / WIDEN + 1
+		s->widen_ms = s->width < CHECKS_ALL ? now + lookup->patience_ms / WIDEN + 1
 		                                    : CLOCK_NEVER;
 	}
 	while (s->next < s->candidate_count && s->running < s->width &&
-		(s->running < CHECKS || f->pool.count < CHECKS_ALL)) {
+		(s->running < CHECKS || lookup->pool.count < CHECKS_ALL)) {
 		size_t i = s->next++;
 		if (!start_check(s, &s->candidates[i], i < s->near_count))
 			break;
@@ -440,21 +441,21 @@ static uint64_t start_checks(struct search *s, uint64_t now)
  * failed, it fails the search instead. */
 static uint64_t await_directory(struct search *s, uint64_t now)
 {
-	struct lookup *f = s->lookup;
-	int error = f->unanswered ? f->unanswered : DHT_ERR_TIMEOUT;
+	struct lookup *lookup = s->lookup;
+	int error = lookup->unanswered ? lookup->unanswered : DHT_ERR_TIMEOUT;
 
 	/* A known provider has proved that it has the file. */
 	if (s->answer.count > 0 && now >= s->due_ms) {
-		dht_cancel(f->dht, s->request);
+		dht_cancel(lookup->dht, s->request);
 		s->request = NULL;
 	}
 	if (s->answer.count > 0)
 		return s->due_ms;
-	if (f->directory_ms == 0)
+	if (lookup->directory_ms == 0)
 		return CLOCK_NEVER;
-	if (!f->unanswered && now < s->begun_ms + f->directory_ms)
-		return s->begun_ms + f->directory_ms;
-	dht_cancel(f->dht, s->request);
+	if (!lookup->unanswered && now < s->begun_ms + lookup->directory_ms)
+		return s->begun_ms + lookup->directory_ms;
+	dht_cancel(lookup->dht, s->request);
 	note_directory(s, error);
 	tell(s, error);
 	free_search(s);
@@ -485,29 +486,29 @@ static uint64_t advance(struct search *s, uint64_t now)
 	return now;
 }
 
-uint64_t searches_process(struct lookup *f)
+uint64_t searches_process(struct lookup *lookup)
 {
 	uint64_t due_ms = CLOCK_NEVER;
 
-	peer_pool_run(&f->pool, 0);
-	for (struct link *l = f->checks.next, *next; l != &f->checks; l = next) {
+	peer_pool_run(&lookup->pool, 0);
+	for (struct link *l = lookup->checks.next, *next; l != &lookup->checks; l = next) {
 		struct check *c = container_of(l, struct check, link);
 		next = l->next;
 		if (!peer_request_is_running(&c->request))
 			end_check(c);
 	}
 	uint64_t now = clock_ms();
-	(void)mark_overdue(f, now);
-	for (struct link *l = f->searches.next, *next; l != &f->searches; l = next) {
+	(void)mark_overdue(lookup, now);
+	for (struct link *l = lookup->searches.next, *next; l != &lookup->searches; l = next) {
 		next = l->next;
 		due_ms = sooner(due_ms, advance(container_of(l, struct search, link), now));
 	}
-	return sooner(due_ms, mark_overdue(f, now));
+	return sooner(due_ms, mark_overdue(lookup, now));
 }
 
-void searches_cancel(struct lookup *f)
+void searches_cancel(struct lookup *lookup)
 {
-	for (struct link *l = f->searches.next, *next; l != &f->searches; l = next) {
+	for (struct link *l = lookup->searches.next, *next; l != &lookup->searches; l = next) {
 		struct search *s = container_of(l, struct search, link);
 		next = l->next;
 		tell(s, DHT_ERR_CANCELLED);

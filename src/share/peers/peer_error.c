@@ -39,47 +39,47 @@ static const struct {
 		"install a libcurl that was built with the same OpenSSL as dht-share"},
 };
 
-const char *peer_error_format(const struct peer_error *t, char out[static PEER_ERROR_TEXT_MAX])
+const char *peer_error_format(const struct peer_error *e, char out[static PEER_ERROR_TEXT_MAX])
 {
 	char at[ADDR_TEXT_MAX], error[80];
 
-	addr_format(&t->provider, at);
-	if (t->code == 0 || t->kind == PEER_ERR_SILENT)
-		snprintf(out, PEER_ERROR_TEXT_MAX, "%s %s", at, words[t->kind]);
-	else if (t->kind == PEER_ERR_NO_PASS)
-		snprintf(out, PEER_ERROR_TEXT_MAX, "%s %s", at, lacks[t->code].words);
-	else if (t->code == PEER_NO_HANDSHAKE)
+	addr_format(&e->provider, at);
+	if (e->code == 0 || e->kind == PEER_ERR_SILENT)
+		snprintf(out, PEER_ERROR_TEXT_MAX, "%s %s", at, words[e->kind]);
+	else if (e->kind == PEER_ERR_NO_PASS)
+		snprintf(out, PEER_ERROR_TEXT_MAX, "%s %s", at, lacks[e->code].words);
+	else if (e->code == PEER_NO_HANDSHAKE)
 		snprintf(out, PEER_ERROR_TEXT_MAX, "%s failed the TLS handshake", at);
-	else if (t->code == PEER_UPGRADE_REQUIRED && t->kind == PEER_ERR_STATUS)
+	else if (e->code == PEER_UPGRADE_REQUIRED && e->kind == PEER_ERR_STATUS)
 		snprintf(out, PEER_ERROR_TEXT_MAX, "%s answered %d: it requires a share key", at,
-			t->code);
-	else if (t->kind == PEER_ERR_UNREACHABLE)
-		snprintf(out, PEER_ERROR_TEXT_MAX, "%s %s (%s)", at, words[t->kind],
-			strerror_r(t->code, error, sizeof(error)));
+			e->code);
+	else if (e->kind == PEER_ERR_UNREACHABLE)
+		snprintf(out, PEER_ERROR_TEXT_MAX, "%s %s (%s)", at, words[e->kind],
+			strerror_r(e->code, error, sizeof(error)));
 	else
-		snprintf(out, PEER_ERROR_TEXT_MAX, "%s answered %d", at, t->code);
+		snprintf(out, PEER_ERROR_TEXT_MAX, "%s answered %d", at, e->code);
 	return out;
 }
 
-const char *peer_error_hint(const struct peer_error *t)
+const char *peer_error_hint(const struct peer_error *e)
 {
-	switch (t->kind) {
+	switch (e->kind) {
 	case PEER_ERR_SILENT: return "is that machine up, and does its firewall let this one in?";
 	case PEER_ERR_UNREACHABLE:
-		return t->code == ECONNREFUSED ? "is dht share running there?"
+		return e->code == ECONNREFUSED ? "is dht share running there?"
 		                               : "is that machine up?";
 	case PEER_ERR_STATUS:
-		return t->code == PEER_UPGRADE_REQUIRED
+		return e->code == PEER_UPGRADE_REQUIRED
 		               ? "set share.key_file for this machine's dht "
 		                 "share, or give the key with --key-file"
 		               : NULL;
-	case PEER_ERR_NO_PASS: return lacks[t->code].hint;
+	case PEER_ERR_NO_PASS: return lacks[e->code].hint;
 	case PEER_ERR_REFUSED:
-		if (t->code == PEER_NO_HANDSHAKE)
+		if (e->code == PEER_NO_HANDSHAKE)
 			return "check that both machines have the same share key and the right "
 			       "time, and that its share.to includes this machine. Its log has the "
 			       "reason";
-		return t->code ? NULL
+		return e->code ? NULL
 		               : "check that its --to or share.to includes this machine. Its log "
 		                 "has the reason";
 	case PEER_ERR_FULL:

@@ -35,9 +35,9 @@ struct peer_error {
 };
 
 /* Formats a message such as "192.0.2.7:8480 answered 404". Returns out. */
-const char *peer_error_format(const struct peer_error *t, char out[static PEER_ERROR_TEXT_MAX]);
+const char *peer_error_format(const struct peer_error *e, char out[static PEER_ERROR_TEXT_MAX]);
 
 /* Returns a static hint on what to do about it, or NULL. */
-const char *peer_error_hint(const struct peer_error *t);
+const char *peer_error_hint(const struct peer_error *e);
 
 #endif

@@ -3,45 +3,46 @@
 
 #include <string.h>
 
-static size_t place_of(const struct peer_table *k, const uint8_t sha256[static 32])
+static size_t place_of(const struct peer_table *table, const uint8_t sha256[static 32])
 {
-	return keyed_hash64(k->key, sha256, 32) % PEER_ANSWERS;
+	return keyed_hash64(table->key, sha256, 32) % PEER_ANSWERS;
 }
 
-bool peer_table_find(const struct peer_table *k, const uint8_t sha256[static 32], uint64_t now_ms,
-	struct lookup_answer *out)
+bool peer_table_find(const struct peer_table *table, const uint8_t sha256[static 32],
+	uint64_t now_ms, struct lookup_answer *out)
 {
-	size_t i = place_of(k, sha256);
+	size_t i = place_of(table, sha256);
 
-	if (k->answers[i].until_ms <= now_ms || memcmp(k->answers[i].sha256, sha256, 32) != 0)
+	if (table->answers[i].until_ms <= now_ms ||
+		memcmp(table->answers[i].sha256, sha256, 32) != 0)
 		return false;
-	*out = k->answers[i].answer;
+	*out = table->answers[i].answer;
 	return true;
 }
 
-void peer_table_keep(struct peer_table *k, const uint8_t sha256[static 32], uint64_t now_ms,
+void peer_table_keep(struct peer_table *table, const uint8_t sha256[static 32], uint64_t now_ms,
 	const struct lookup_answer *answer)
 {
-	size_t i = place_of(k, sha256);
+	size_t i = place_of(table, sha256);
 
-	memcpy(k->answers[i].sha256, sha256, 32);
-	k->answers[i].until_ms = now_ms + (answer->count > 0 ? PEER_FOUND_MS : PEER_NOBODY_MS);
-	k->answers[i].answer = *answer;
+	memcpy(table->answers[i].sha256, sha256, 32);
+	table->answers[i].until_ms = now_ms + (answer->count > 0 ? PEER_FOUND_MS : PEER_NOBODY_MS);
+	table->answers[i].answer = *answer;
 }
 
 static uint64_t fingerprint_of(
-	const struct peer_table *k, const struct addr *provider, const uint8_t *sha256)
+	const struct peer_table *table, const struct addr *provider, const uint8_t *sha256)
 {
-	uint64_t fingerprint = keyed_addr64(k->key, provider);
+	uint64_t fingerprint = keyed_addr64(table->key, provider);
 
-	return sha256 ? fingerprint ^ keyed_hash64(k->key, sha256, 32) : fingerprint;
+	return sha256 ? fingerprint ^ keyed_hash64(table->key, sha256, 32) : fingerprint;
 }
 
-void peer_table_failed(struct peer_table *k, const struct peer_error *t, const uint8_t *sha256,
+void peer_table_failed(struct peer_table *table, const struct peer_error *e, const uint8_t *sha256,
 	uint32_t span_ms, uint64_t now_ms)
 {
-	uint64_t fingerprint = fingerprint_of(k, &t->provider, sha256);
-	struct peer_table_failure *f = &k->failures[fingerprint % PEER_FAILURES];
+	uint64_t fingerprint = fingerprint_of(table, &e->provider, sha256);
+	struct peer_table_failure *f = &table->failures[fingerprint % PEER_FAILURES];
 	bool again = f->fingerprint == fingerprint && now_ms < f->until_ms + f->span_ms;
 
 	if (span_ms == 0 && again && now_ms < f->until_ms)
@@ -50,19 +51,20 @@ void peer_table_failed(struct peer_table *k, const struct peer_error *t, const u
 		span_ms = f->span_ms < PEER_FAILED_MAX_MS / 2 ? 2 * f->span_ms : PEER_FAILED_MAX_MS;
 	else if (span_ms == 0)
 		span_ms = PEER_FAILED_MS;
-	*f = (struct peer_table_failure){fingerprint, now_ms + span_ms, span_ms, t->kind, t->code};
+	*f = (struct peer_table_failure){fingerprint, now_ms + span_ms, span_ms, e->kind, e->code};
 	if (sha256)
-		k->answers[place_of(k, sha256)].until_ms = 0;
+		table->answers[place_of(table, sha256)].until_ms = 0;
 }
 
-bool peer_table_fails(const struct peer_table *k, const struct addr *provider,
+bool peer_table_fails(const struct peer_table *table, const struct addr *provider,
 	const uint8_t sha256[static 32], uint64_t now_ms, struct peer_error *out)
 {
 	const uint64_t fingerprints[] = {
-		fingerprint_of(k, provider, sha256), fingerprint_of(k, provider, NULL)};
+		fingerprint_of(table, provider, sha256), fingerprint_of(table, provider, NULL)};
 
 	for (size_t i = 0; i < 2; i++) {
-		const struct peer_table_failure *f = &k->failures[fingerprints[i] % PEER_FAILURES];
+		const struct peer_table_failure *f =
+			&table->failures[fingerprints[i] % PEER_FAILURES];
 		if (f->fingerprint == fingerprints[i] && f->until_ms > now_ms) {
 			*out = (struct peer_error){*provider, f->kind, f->code};
 			return true;
@@ -72,63 +74,64 @@ bool peer_table_fails(const struct peer_table *k, const struct addr *provider,
 }
 
 void peer_table_late(
-	struct peer_table *k, const struct addr *provider, uint32_t took_ms, uint64_t now_ms)
+	struct peer_table *table, const struct addr *provider, uint32_t took_ms, uint64_t now_ms)
 {
-	uint64_t fingerprint = fingerprint_of(k, provider, NULL);
-	struct peer_table_failure *f = &k->failures[fingerprint % PEER_FAILURES];
+	uint64_t fingerprint = fingerprint_of(table, provider, NULL);
+	struct peer_table_failure *f = &table->failures[fingerprint % PEER_FAILURES];
 
 	if (f->fingerprint == fingerprint)
 		*f = (struct peer_table_failure){0};
-	k->late[fingerprint % PEER_HABITS] = (struct peer_table_habit){
+	table->late[fingerprint % PEER_HABITS] = (struct peer_table_habit){
 		fingerprint, now_ms + PEER_HABIT_MS, took_ms};
 }
 
 uint32_t peer_table_lateness(
-	const struct peer_table *k, const struct addr *provider, uint64_t now_ms)
+	const struct peer_table *table, const struct addr *provider, uint64_t now_ms)
 {
-	uint64_t fingerprint = fingerprint_of(k, provider, NULL);
-	const struct peer_table_habit *h = &k->late[fingerprint % PEER_HABITS];
+	uint64_t fingerprint = fingerprint_of(table, provider, NULL);
+	const struct peer_table_habit *h = &table->late[fingerprint % PEER_HABITS];
 
 	return h->fingerprint == fingerprint && h->until_ms > now_ms ? (uint32_t)h->value : 0;
 }
 
-void peer_table_lied(struct peer_table *k, const struct addr *provider, uint64_t now_ms)
+void peer_table_lied(struct peer_table *table, const struct addr *provider, uint64_t now_ms)
 {
-	uint64_t fingerprint = fingerprint_of(k, provider, NULL);
+	uint64_t fingerprint = fingerprint_of(table, provider, NULL);
 
-	k->liars[fingerprint % PEER_HABITS] = (struct peer_table_habit){
+	table->liars[fingerprint % PEER_HABITS] = (struct peer_table_habit){
 		fingerprint, now_ms + PEER_HABIT_MS, 0};
 }
 
-bool peer_table_lies(const struct peer_table *k, const struct addr *provider, uint64_t now_ms)
+bool peer_table_lies(const struct peer_table *table, const struct addr *provider, uint64_t now_ms)
 {
-	uint64_t fingerprint = fingerprint_of(k, provider, NULL);
-	const struct peer_table_habit *h = &k->liars[fingerprint % PEER_HABITS];
+	uint64_t fingerprint = fingerprint_of(table, provider, NULL);
+	const struct peer_table_habit *h = &table->liars[fingerprint % PEER_HABITS];
 
 	return h->fingerprint == fingerprint && h->until_ms > now_ms;
 }
 
-void peer_table_paced(struct peer_table *k, const struct addr *provider, const struct pace *pace)
+void peer_table_paced(
+	struct peer_table *table, const struct addr *provider, const struct pace *pace)
 {
-	uint64_t fingerprint = fingerprint_of(k, provider, NULL);
+	uint64_t fingerprint = fingerprint_of(table, provider, NULL);
 
-	k->speeds[fingerprint % PEER_HABITS] = (struct peer_table_habit){
+	table->speeds[fingerprint % PEER_HABITS] = (struct peer_table_habit){
 		fingerprint, pace->until_ms, pace->rate};
 }
 
 struct pace peer_table_pace(
-	const struct peer_table *k, const struct addr *provider, uint64_t now_ms)
+	const struct peer_table *table, const struct addr *provider, uint64_t now_ms)
 {
-	uint64_t fingerprint = fingerprint_of(k, provider, NULL);
-	const struct peer_table_habit *h = &k->speeds[fingerprint % PEER_HABITS];
+	uint64_t fingerprint = fingerprint_of(table, provider, NULL);
+	const struct peer_table_habit *h = &table->speeds[fingerprint % PEER_HABITS];
 
 	return h->fingerprint == fingerprint && h->until_ms > now_ms
 	               ? (struct pace){h->value, h->until_ms}
 	               : (struct pace){0};
 }
 
-void peer_table_clear(struct peer_table *k)
+void peer_table_clear(struct peer_table *table)
 {
-	memset(k->answers, 0, sizeof(k->answers));
-	memset(k->failures, 0, sizeof(k->failures));
+	memset(table->answers, 0, sizeof(table->answers));
+	memset(table->failures, 0, sizeof(table->failures));
 }

@@ -46,38 +46,39 @@ struct peer_table {
 };
 
 /* Looks up a cached answer. Returns false if there is none, or it has expired. */
-bool peer_table_find(const struct peer_table *k, const uint8_t sha256[static 32], uint64_t now_ms,
-	struct lookup_answer *out);
-void peer_table_keep(struct peer_table *k, const uint8_t sha256[static 32], uint64_t now_ms,
+bool peer_table_find(const struct peer_table *table, const uint8_t sha256[static 32],
+	uint64_t now_ms, struct lookup_answer *out);
+void peer_table_keep(struct peer_table *table, const uint8_t sha256[static 32], uint64_t now_ms,
 	const struct lookup_answer *answer);
 
 /* Records that a provider is to be skipped. sha256: for this file only; NULL: for all files, as it
  * does not respond. span_ms: for how long; 0: PEER_FAILED_MS, or longer after repeated
  * failures. */
-void peer_table_failed(struct peer_table *k, const struct peer_error *t, const uint8_t *sha256,
+void peer_table_failed(struct peer_table *table, const struct peer_error *e, const uint8_t *sha256,
 	uint32_t span_ms, uint64_t now_ms);
 
 /* Whether the provider failed lately, for this file or for all, and how. */
-bool peer_table_fails(const struct peer_table *k, const struct addr *provider,
+bool peer_table_fails(const struct peer_table *table, const struct addr *provider,
 	const uint8_t sha256[static 32], uint64_t now_ms, struct peer_error *out);
 
 /* Records that a provider answered late, after took_ms. It is no longer skipped as silent. */
 void peer_table_late(
-	struct peer_table *k, const struct addr *provider, uint32_t took_ms, uint64_t now_ms);
+	struct peer_table *table, const struct addr *provider, uint32_t took_ms, uint64_t now_ms);
 
 /* The latency of the provider's last late response; 0 if there was none recently. */
 uint32_t peer_table_lateness(
-	const struct peer_table *k, const struct addr *provider, uint64_t now_ms);
+	const struct peer_table *table, const struct addr *provider, uint64_t now_ms);
 
-void peer_table_lied(struct peer_table *k, const struct addr *provider, uint64_t now_ms);
-bool peer_table_lies(const struct peer_table *k, const struct addr *provider, uint64_t now_ms);
+void peer_table_lied(struct peer_table *table, const struct addr *provider, uint64_t now_ms);
+bool peer_table_lies(const struct peer_table *table, const struct addr *provider, uint64_t now_ms);
 
 /* The provider's measured speed; all zeros if there is none, or it has expired. */
-void peer_table_paced(struct peer_table *k, const struct addr *provider, const struct pace *pace);
+void peer_table_paced(
+	struct peer_table *table, const struct addr *provider, const struct pace *pace);
 struct pace peer_table_pace(
-	const struct peer_table *k, const struct addr *provider, uint64_t now_ms);
+	const struct peer_table *table, const struct addr *provider, uint64_t now_ms);
 
 /* Forgets answers and failures. */
-void peer_table_clear(struct peer_table *k);
+void peer_table_clear(struct peer_table *table);
 
 #endif

@@ -28,22 +28,24 @@ static int by_address(const void *a, const void *b)
 }
 
 /* Adds each machine that can be asked, once. */
-static void add_served(struct rollout *s, const struct dht_answer answers[static KEYS])
+static void add_served(struct rollout *rollout, const struct dht_answer answers[static KEYS])
 {
 	size_t count = 0;
 
 	for (int key = PROVIDERS; key <= SERVED; key++)
 		for (size_t i = 0; i < answers[key].provider_count; i++)
 			if (answers[key].providers[i].port != 0)
-				s->machines[count++] = (struct rollout_machine){
+				rollout->machines[count++] = (struct rollout_machine){
 					rollout_address(&answers[key].providers[i]),
 					key == PROVIDERS, .report.state = REPORT_UNREACHABLE};
-	qsort(s->machines, count, sizeof(*s->machines), by_address);
+	qsort(rollout->machines, count, sizeof(*rollout->machines), by_address);
 	for (size_t i = 0; i < count; i++)
-		if (s->count > 0 && addr_equal(&s->machines[s->count - 1].at, &s->machines[i].at))
-			s->machines[s->count - 1].is_provider |= s->machines[i].is_provider;
+		if (rollout->count > 0 && addr_equal(&rollout->machines[rollout->count - 1].at,
+						  &rollout->machines[i].at))
+			rollout->machines[rollout->count - 1].is_provider |=
+				rollout->machines[i].is_provider;
 		else
-			s->machines[s->count++] = s->machines[i];
+			rollout->machines[rollout->count++] = rollout->machines[i];
 }
 
 /* Running fetches come first. Of those that have ended, the latest has the longest TTL. */
@@ -61,44 +63,45 @@ static int by_news(const void *a, const void *b)
 	return order ? order : (rank[0] < rank[1]) - (rank[0] > rank[1]);
 }
 
-static bool has_machine(const struct rollout *s, size_t count, const struct ip *ip)
+static bool has_machine(const struct rollout *rollout, size_t count, const struct ip *ip)
 {
 	for (size_t i = 0; i < count; i++)
-		if (ip_equal(&s->machines[i].at.ip, ip) &&
-			s->machines[i].report.state != REPORT_NONE)
+		if (ip_equal(&rollout->machines[i].at.ip, ip) &&
+			rollout->machines[i].report.state != REPORT_NONE)
 			return true;
 	return false;
 }
 
 /* Adds the latest fetch of each address that has only the directory to report to. One that has
  * ended is left out if the machine's dht share has something to say. */
-static void add_unserved(struct rollout *s, struct dht_answer *a)
+static void add_unserved(struct rollout *rollout, struct dht_answer *a)
 {
-	size_t served = s->count;
+	size_t served = rollout->count;
 
 	if (a->provider_count > 0)
 		qsort(a->providers, a->provider_count, sizeof(*a->providers), by_news);
 	for (size_t i = 0; i < a->provider_count; i++) {
 		struct rollout_machine m = {.at.ip = rollout_address(&a->providers[i]).ip};
-		if ((s->count > served && ip_equal(&s->machines[s->count - 1].at.ip, &m.at.ip)) ||
+		if ((rollout->count > served &&
+			    ip_equal(&rollout->machines[rollout->count - 1].at.ip, &m.at.ip)) ||
 			!report_from_port(a->providers[i].port, &m.report) ||
-			(!report_is_running(&m.report) && has_machine(s, served, &m.at.ip)))
+			(!report_is_running(&m.report) && has_machine(rollout, served, &m.at.ip)))
 			continue;
 		m.percent = report_percent(&m.report);
 		m.report.bytes = m.report.total = 0;
 		strcpy(m.report.reason,
 			"passes nothing on: no dht share serves other machines there");
-		s->machines[s->count++] = m;
+		rollout->machines[rollout->count++] = m;
 	}
 }
 
 /* Adds the fetches that have not ended, and of which nothing else is known any more. */
-static void add_lost(struct rollout *s, const struct dht_answer *a)
+static void add_lost(struct rollout *rollout, const struct dht_answer *a)
 {
 	for (size_t i = 0; i < a->provider_count; i++) {
 		const struct ip ip = rollout_address(&a->providers[i]).ip;
-		if (!has_machine(s, s->count, &ip))
-			s->machines[s->count++] = (struct rollout_machine){.at.ip = ip,
+		if (!has_machine(rollout, rollout->count, &ip))
+			rollout->machines[rollout->count++] = (struct rollout_machine){.at.ip = ip,
 				.percent = -1,
 				.report = {REPORT_INTERRUPTED,
 					.reason =
@@ -131,10 +134,10 @@ static bool take_answer(
 
 /* Returns the next machine to ask, or NULL. */
 static struct rollout_machine *next_allowed(
-	struct rollout *s, size_t *next, const struct neighbours *near)
+	struct rollout *rollout, size_t *next, const struct neighbours *near)
 {
-	while (*next < s->count) {
-		struct rollout_machine *m = &s->machines[(*next)++];
+	while (*next < rollout->count) {
+		struct rollout_machine *m = &rollout->machines[(*next)++];
 		if (neighbours_allow(near, &m->at.ip))
 			return m;
 		strcpy(m->report.reason, "not asked: allow its network with --neighbours");
@@ -198,17 +201,19 @@ static int by_state(const void *a, const void *b)
 	return order ? order : by_address(a, b);
 }
 
-void rollout_sort(struct rollout *s)
+void rollout_sort(struct rollout *rollout)
 {
-	for (struct rollout_machine *m = s->machines; m < s->machines + s->count; m++)
+	for (struct rollout_machine *m = rollout->machines; m < rollout->machines + rollout->count;
+		m++)
 		if (!m->report.zone[0] && m->report.state != REPORT_UNREACHABLE && m->at.port != 0)
 			zone_name(NULL, &m->at.ip, m->report.zone);
-	qsort(s->machines, s->count, sizeof(*s->machines), by_state);
-	while (s->count > 0 && s->machines[s->count - 1].report.state == REPORT_NONE)
-		s->count--;
+	qsort(rollout->machines, rollout->count, sizeof(*rollout->machines), by_state);
+	while (rollout->count > 0 &&
+		rollout->machines[rollout->count - 1].report.state == REPORT_NONE)
+		rollout->count--;
 }
 
-int rollout_collect(struct rollout *s, struct dht *dht, const struct dht_hash *hash,
+int rollout_collect(struct rollout *rollout, struct dht *dht, const struct dht_hash *hash,
 	const struct neighbours *near)
 {
 	const struct dht_hash keys[KEYS] = {*hash, report_key(hash->bytes, REPORT_SERVED),
@@ -217,40 +222,42 @@ int rollout_collect(struct rollout *s, struct dht *dht, const struct dht_hash *h
 	int err = dht_get(dht, keys, KEYS, &answers);
 	size_t most = 1;
 
-	rollout_fini(s);
+	rollout_fini(rollout);
 	for (size_t key = 0; answers && key < KEYS; key++) {
 		most += answers[key].provider_count;
 		if (err == DHT_ERR_PARTIAL && answers[key].error != 0)
 			err = answers[key].error;
 	}
-	if (err == 0 && (!answers || !(s->machines = calloc(most, sizeof(*s->machines)))))
+	if (err == 0 &&
+		(!answers || !(rollout->machines = calloc(most, sizeof(*rollout->machines)))))
 		err = DHT_ERR_MEMORY;
 	if (err == 0) {
-		add_served(s, answers);
-		err = rollout_ask(s->machines, s->count,
+		add_served(rollout, answers);
+		err = rollout_ask(rollout->machines, rollout->count,
 			&(struct rollout_question){
 				REPORT_ROUTE, hash->bytes, NULL, near, take_report, NULL});
-		for (struct rollout_machine *m = s->machines; m < s->machines + s->count; m++)
+		for (struct rollout_machine *m = rollout->machines;
+			m < rollout->machines + rollout->count; m++)
 			m->percent = report_percent(&m->report);
-		add_unserved(s, &answers[UNSERVED]);
-		add_lost(s, &answers[BEGUN]);
-		rollout_sort(s);
+		add_unserved(rollout, &answers[UNSERVED]);
+		add_lost(rollout, &answers[BEGUN]);
+		rollout_sort(rollout);
 	}
 	dht_answers_free(answers, KEYS);
 	return err;
 }
 
-size_t rollout_count(const struct rollout *s, enum report_state state)
+size_t rollout_count(const struct rollout *rollout, enum report_state state)
 {
 	size_t count = 0;
 
-	for (size_t i = 0; i < s->count; i++)
-		count += s->machines[i].report.state == state;
+	for (size_t i = 0; i < rollout->count; i++)
+		count += rollout->machines[i].report.state == state;
 	return count;
 }
 
-void rollout_fini(struct rollout *s)
+void rollout_fini(struct rollout *rollout)
 {
-	free(s->machines);
-	*s = (struct rollout){0};
+	free(rollout->machines);
+	*rollout = (struct rollout){0};
 }

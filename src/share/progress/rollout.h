@@ -30,10 +30,10 @@ struct rollout {
 };
 
 /* Replaces the machines. Returns 0, or an enum dht_error. */
-int rollout_collect(struct rollout *s, struct dht *dht, const struct dht_hash *hash,
+int rollout_collect(struct rollout *r, struct dht *dht, const struct dht_hash *hash,
 	const struct neighbours *near);
 
-void rollout_fini(struct rollout *s);
+void rollout_fini(struct rollout *r);
 
 /* ---- The parts, for other questions to many machines ---- */
 
@@ -54,8 +54,8 @@ int rollout_ask(struct rollout_machine *machines, size_t count, const struct rol
 struct addr rollout_address(const struct dht_provider *p);
 
 /* Sorts the machines, and drops those with REPORT_NONE. */
-void rollout_sort(struct rollout *s);
+void rollout_sort(struct rollout *r);
 
-size_t rollout_count(const struct rollout *s, enum report_state state);
+size_t rollout_count(const struct rollout *r, enum report_state state);
 
 #endif

@@ -65,19 +65,19 @@ struct agent {
 
 /* ---- Connections of dht fetch ---- */
 
-static void close_client(struct client *g)
+static void close_client(struct client *c)
 {
-	if (g->part)
-		upload_close(g->part);
-	if (g->channels)
-		channels_part(g->channels, g->fd);
-	close(g->fd);
-	*g = (struct client){.fd = -1};
+	if (c->part)
+		upload_close(c->part);
+	if (c->channels)
+		channels_part(c->channels, c->fd);
+	close(c->fd);
+	*c = (struct client){.fd = -1};
 }
 
-static void accept_client(struct agent *d, size_t listener)
+static void accept_client(struct agent *a, size_t listener)
 {
-	int fd = accept4(d->listeners[listener].fd, NULL, NULL, SOCK_NONBLOCK | SOCK_CLOEXEC);
+	int fd = accept4(a->listeners[listener].fd, NULL, NULL, SOCK_NONBLOCK | SOCK_CLOEXEC);
 
 	if (fd < 0) {
 		/* Without free descriptors the socket stays readable: sleep, to avoid a busy
@@ -85,35 +85,35 @@ static void accept_client(struct agent *d, size_t listener)
 		poll(NULL, 0, 10);
 		return;
 	}
-	for (struct client *g = d->clients; g < d->clients + AGENT_CLIENTS; g++)
-		if (g->fd < 0) {
-			*g = (struct client){.fd = fd,
+	for (struct client *c = a->clients; c < a->clients + AGENT_CLIENTS; c++)
+		if (c->fd < 0) {
+			*c = (struct client){.fd = fd,
 				.listener = listener,
 				.came_ms = clock_ms(),
 				.size = UINT64_MAX};
 			return;
 		}
-	uploads_full(d->uploads,
+	uploads_full(a->uploads,
 		"too many dht fetch commands run at once: further ones pass nothing on");
 	close(fd);
 }
 
 /* Whether the path names the hash's partial file: HASH.part, HASH.1.part and so on (dest.h). */
-static bool names_a_part(const struct agent_hello *k)
+static bool names_a_part(const struct agent_hello *h)
 {
-	const char *slash = strrchr(k->path, '/'), *name = slash ? slash + 1 : k->path;
+	const char *slash = strrchr(h->path, '/'), *name = slash ? slash + 1 : h->path;
 	char hash[65];
 
-	hex_encode(k->sha256, sizeof(k->sha256), hash);
+	hex_encode(h->sha256, sizeof(h->sha256), hash);
 	return strncmp(name, hash, 64) == 0 && folders_is_partial(name);
 }
 
 /* Opens the partial file if it is the caller's. Others must not tell its state. On a disk without
  * owners, all may write it. */
-static int open_part(const struct agent *d, const struct client *g, const char *path)
+static int open_part(const struct agent *a, const struct client *c, const char *path)
 {
-	int fd = folders_open_below(d->folders, g->listener, path);
-	uid_t uid = local_user_of(g->fd);
+	int fd = folders_open_below(a->folders, c->listener, path);
+	uid_t uid = local_user_of(c->fd);
 	struct stat st;
 
 	if (fd < 0 || local_user_is_own(uid) ||
@@ -124,85 +124,85 @@ static int open_part(const struct agent *d, const struct client *g, const char *
 }
 
 /* Returns false, because the end of the connection is the answer. */
-static bool take_link(const struct agent *d, const struct client *g, const void *message)
+static bool take_link(const struct agent *a, const struct client *c, const void *message)
 {
 	struct agent_link link;
 
 	memcpy(&link, message, sizeof(link));
-	if (local_user_is_own(local_user_of(g->fd)))
-		folders_vouch_link(d->folders, &link.stamp, link.sha256);
+	if (local_user_is_own(local_user_of(c->fd)))
+		folders_vouch_link(a->folders, &link.stamp, link.sha256);
 	return false;
 }
 
-static bool take_hello(struct agent *d, struct client *g)
+static bool take_hello(struct agent *a, struct client *c)
 {
-	struct agent_hello k;
-	ssize_t len = recv(g->fd, &k, sizeof(k), 0);
+	struct agent_hello h;
+	ssize_t len = recv(c->fd, &h, sizeof(h), 0);
 
 	if (len == LEND_QUESTION_LEN) {
-		g->came_ms = clock_ms();
-		return lend_answer(g->fd, d->folders, k.sha256);
+		c->came_ms = clock_ms();
+		return lend_answer(c->fd, a->folders, h.sha256);
 	}
 	if (len == sizeof(struct agent_link))
-		return take_link(d, g, &k);
+		return take_link(a, c, &h);
 	if (len > 0 && len < MESSAGE_MAX) {
-		g->channels = d->routes->channels;
-		return channels_hear(g->channels, g->fd, (const char *)&k, (size_t)len,
-			d->addresses.at, routes_may_report(d->routes, local_user_of(g->fd)));
+		c->channels = a->routes->channels;
+		return channels_hear(c->channels, c->fd, (const char *)&h, (size_t)len,
+			a->addresses.at, routes_may_report(a->routes, local_user_of(c->fd)));
 	}
-	if (len != sizeof(k) || !memchr(k.path, '\0', sizeof(k.path)))
+	if (len != sizeof(h) || !memchr(h.path, '\0', sizeof(h.path)))
 		return false;
-	if (k.path[0] == '\0') /* it asks only for the addresses */
-		(void)send(g->fd, &d->addresses, sizeof(d->addresses), MSG_NOSIGNAL);
-	if (d->listeners[g->listener].top.inode == 0 || !names_a_part(&k))
+	if (h.path[0] == '\0') /* it asks only for the addresses */
+		(void)send(c->fd, &a->addresses, sizeof(a->addresses), MSG_NOSIGNAL);
+	if (a->listeners[c->listener].top.inode == 0 || !names_a_part(&h))
 		return false;
-	memcpy(g->sha256, k.sha256, sizeof(g->sha256));
-	int fd = open_part(d, g, k.path);
-	g->part = fd >= 0 ? upload_open(d->uploads, k.sha256, fd, 0, 0) : NULL;
-	return g->part && send(g->fd, &d->addresses, sizeof(d->addresses), MSG_NOSIGNAL) > 0;
+	memcpy(c->sha256, h.sha256, sizeof(c->sha256));
+	int fd = open_part(a, c, h.path);
+	c->part = fd >= 0 ? upload_open(a->uploads, h.sha256, fd, 0, 0) : NULL;
+	return c->part && send(c->fd, &a->addresses, sizeof(a->addresses), MSG_NOSIGNAL) > 0;
 }
 
-static bool take_vouch(struct agent *d, const struct client *g, size_t len)
+static bool take_vouch(struct agent *a, const struct client *c, size_t len)
 {
 	const size_t header = offsetof(struct agent_vouch, table);
 
-	if (len < header || !piece_table_decode(&d->table, d->vouch.table, len - header))
+	if (len < header || !piece_table_decode(&a->table, a->vouch.table, len - header))
 		return false;
-	if (local_user_is_own(local_user_of(g->fd)))
-		folders_vouch(d->folders, &d->vouch.stamp, g->sha256, &d->table);
-	return send(g->fd, "", 1, MSG_NOSIGNAL) == 1;
+	if (local_user_is_own(local_user_of(c->fd)))
+		folders_vouch(a->folders, &a->vouch.stamp, c->sha256, &a->table);
+	return send(c->fd, "", 1, MSG_NOSIGNAL) == 1;
 }
 
-static bool take_arrival(const struct agent *d, const struct client *g, size_t len)
+static bool take_arrival(const struct agent *a, const struct client *c, size_t len)
 {
 	const size_t header = offsetof(struct agent_arrival, path);
 
-	if (len <= header || len > sizeof(d->arrival) || d->arrival.path[len - header - 1] != '\0')
+	if (len <= header || len > sizeof(a->arrival) || a->arrival.path[len - header - 1] != '\0')
 		return false;
-	upload_arrived(g->part, d->arrival.sha256, g->listener, d->arrival.path);
+	upload_arrived(c->part, a->arrival.sha256, c->listener, a->arrival.path);
 	return true;
 }
 
 /* Reads status messages from a dht fetch. Returns false if it has disconnected, or sent garbage. */
-static bool take_statuses(struct agent *d, struct client *g)
+static bool take_statuses(struct agent *a, struct client *c)
 {
 	struct line_status status;
 
 	for (int i = 0; i < BATCH; i++) {
-		ssize_t n = recv(g->fd, &d->vouch, sizeof(d->vouch), 0);
+		ssize_t n = recv(c->fd, &a->vouch, sizeof(a->vouch), 0);
 		if (n <= 0)
 			return n < 0 && errno == EAGAIN;
-		if (d->text[0] == AGENT_VOUCH)
-			return take_vouch(d, g, (size_t)n);
-		if (d->text[0] == AGENT_ARRIVAL && take_arrival(d, g, (size_t)n))
+		if (a->text[0] == AGENT_VOUCH)
+			return take_vouch(a, c, (size_t)n);
+		if (a->text[0] == AGENT_ARRIVAL && take_arrival(a, c, (size_t)n))
 			continue;
-		if ((size_t)n > sizeof(d->text) || !line_read_status(d->text, (size_t)n, &status))
+		if ((size_t)n > sizeof(a->text) || !line_read_status(a->text, (size_t)n, &status))
 			return false;
 		/* A release's bytes are counted with its files. */
-		if (status.step == 0 && status.size > g->size)
-			*d->loaded += status.size - g->size;
-		g->size = status.size;
-		upload_update(g->part, &status);
+		if (status.step == 0 && status.size > c->size)
+			*a->loaded += status.size - c->size;
+		c->size = status.size;
+		upload_update(c->part, &status);
 	}
 	return true;
 }
@@ -228,28 +228,28 @@ static void open_listener(struct listener *listener)
 }
 
 /* A service that only loopback addresses reach does not stand for this machine. */
-static bool serves_machine(const struct agent *d)
+static bool serves_machine(const struct agent *a)
 {
-	for (size_t i = 0; i < d->addresses.count; i++)
-		if (!ip_is_loopback(&d->addresses.at[i].ip))
+	for (size_t i = 0; i < a->addresses.count; i++)
+		if (!ip_is_loopback(&a->addresses.at[i].ip))
 			return true;
 	return false;
 }
 
 /* The last listener has a top of zeros: it is the machine's own socket (tools/dht/sharer.h). */
-static void update_listeners(struct agent *d)
+static void update_listeners(struct agent *a)
 {
 	struct folders_top tops[AGENT_FOLDERS] = {{0}};
 
-	pthread_mutex_lock(&d->lock);
-	d->addresses = d->given;
-	pthread_mutex_unlock(&d->lock);
-	if (d->folders && d->addresses.count > 0)
-		d->listener_count = folders_tops(d->folders, tops, AGENT_FOLDERS - 1) + 1;
-	for (size_t i = 0; i < d->listener_count; i++) {
-		struct listener *listener = &d->listeners[i];
+	pthread_mutex_lock(&a->lock);
+	a->addresses = a->given;
+	pthread_mutex_unlock(&a->lock);
+	if (a->folders && a->addresses.count > 0)
+		a->listener_count = folders_tops(a->folders, tops, AGENT_FOLDERS - 1) + 1;
+	for (size_t i = 0; i < a->listener_count; i++) {
+		struct listener *listener = &a->listeners[i];
 		bool is_due = tops[i].inode != 0 ||
-		              (i == d->listener_count - 1 && serves_machine(d));
+		              (i == a->listener_count - 1 && serves_machine(a));
 		if (!is_due || listener->top.device != tops[i].device ||
 			listener->top.inode != tops[i].inode)
 			close_listener(listener);
@@ -257,115 +257,115 @@ static void update_listeners(struct agent *d)
 		if (listener->fd < 0 && is_due)
 			open_listener(listener);
 	}
-	for (struct client *g = d->clients; g < d->clients + AGENT_CLIENTS; g++)
-		if (g->fd >= 0 && !g->part && !g->channels && clock_ms() > g->came_ms + HELLO_MS)
-			close_client(g);
-	uploads_tidy(d->uploads);
+	for (struct client *c = a->clients; c < a->clients + AGENT_CLIENTS; c++)
+		if (c->fd >= 0 && !c->part && !c->channels && clock_ms() > c->came_ms + HELLO_MS)
+			close_client(c);
+	uploads_tidy(a->uploads);
 }
 
 /* Polls all sockets once, and handles them. Returns true if agent_wake() was called. */
-static bool serve(struct agent *d, int wait_ms)
+static bool serve(struct agent *a, int wait_ms)
 {
 	struct pollfd fds[1 + AGENT_FOLDERS + AGENT_CLIENTS] = {
-		{.fd = d->wake_fd, .events = POLLIN}};
-	struct pollfd *listeners = fds + 1, *clients = listeners + d->listener_count;
+		{.fd = a->wake_fd, .events = POLLIN}};
+	struct pollfd *listeners = fds + 1, *clients = listeners + a->listener_count;
 	size_t seats = AGENT_CLIENTS;
 
-	while (seats > 0 && d->clients[seats - 1].fd < 0)
+	while (seats > 0 && a->clients[seats - 1].fd < 0)
 		seats--;
-	for (size_t i = 0; i < d->listener_count; i++)
-		listeners[i] = (struct pollfd){.fd = d->listeners[i].fd, .events = POLLIN};
+	for (size_t i = 0; i < a->listener_count; i++)
+		listeners[i] = (struct pollfd){.fd = a->listeners[i].fd, .events = POLLIN};
 	for (size_t i = 0; i < seats; i++)
-		clients[i] = (struct pollfd){.fd = d->clients[i].fd, .events = POLLIN};
-	if (poll(fds, 1 + d->listener_count + seats, wait_ms) <= 0)
+		clients[i] = (struct pollfd){.fd = a->clients[i].fd, .events = POLLIN};
+	if (poll(fds, 1 + a->listener_count + seats, wait_ms) <= 0)
 		return false;
 	for (size_t i = 0; i < seats; i++) {
-		struct client *g = &d->clients[i];
-		if (clients[i].revents && !(g->part ? take_statuses(d, g) : take_hello(d, g)))
-			close_client(g);
+		struct client *c = &a->clients[i];
+		if (clients[i].revents && !(c->part ? take_statuses(a, c) : take_hello(a, c)))
+			close_client(c);
 	}
-	for (size_t i = 0; i < d->listener_count; i++)
+	for (size_t i = 0; i < a->listener_count; i++)
 		if (listeners[i].revents)
-			accept_client(d, i);
-	return fds[0].revents && eventfd_read(d->wake_fd, &(eventfd_t){0}) == 0;
+			accept_client(a, i);
+	return fds[0].revents && eventfd_read(a->wake_fd, &(eventfd_t){0}) == 0;
 }
 
 static void *run_agent(void *arg)
 {
-	struct agent *d = arg;
+	struct agent *a = arg;
 	uint64_t look_ms = clock_ms() + LOOK_MS;
 
 	thread_name("agent");
-	while (!d->stopping)
-		if (serve(d, clock_left_ms(look_ms)) || clock_left_ms(look_ms) == 0) {
-			bool was_woken = d->was_woken;
-			update_listeners(d);
-			d->has_looked = was_woken;
+	while (!a->stopping)
+		if (serve(a, clock_left_ms(look_ms)) || clock_left_ms(look_ms) == 0) {
+			bool was_woken = a->was_woken;
+			update_listeners(a);
+			a->has_looked = was_woken;
 			look_ms = clock_ms() + LOOK_MS;
 		}
 	return NULL;
 }
 
-static void free_agent(struct agent *d)
+static void free_agent(struct agent *a)
 {
-	for (size_t i = 0; i < d->listener_count; i++)
-		close_listener(&d->listeners[i]);
-	for (struct client *g = d->clients; g < d->clients + AGENT_CLIENTS; g++)
-		if (g->fd >= 0)
-			close_client(g);
-	if (d->wake_fd >= 0)
-		close(d->wake_fd);
-	pthread_mutex_destroy(&d->lock);
-	free(d);
+	for (size_t i = 0; i < a->listener_count; i++)
+		close_listener(&a->listeners[i]);
+	for (struct client *c = a->clients; c < a->clients + AGENT_CLIENTS; c++)
+		if (c->fd >= 0)
+			close_client(c);
+	if (a->wake_fd >= 0)
+		close(a->wake_fd);
+	pthread_mutex_destroy(&a->lock);
+	free(a);
 }
 
 struct agent *agent_start(const struct routes *routes, const struct line_addresses *addresses,
 	_Atomic(uint64_t) *loaded)
 {
-	struct agent *d = calloc(1, sizeof(*d));
+	struct agent *a = calloc(1, sizeof(*a));
 
-	if (!d)
+	if (!a)
 		return NULL;
-	d->uploads = routes->uploads;
-	d->loaded = loaded;
-	d->folders = routes->folders;
-	d->routes = routes;
-	d->given = *addresses;
-	pthread_mutex_init(&d->lock, NULL);
+	a->uploads = routes->uploads;
+	a->loaded = loaded;
+	a->folders = routes->folders;
+	a->routes = routes;
+	a->given = *addresses;
+	pthread_mutex_init(&a->lock, NULL);
 	for (size_t i = 0; i < AGENT_FOLDERS; i++)
-		d->listeners[i].fd = -1;
+		a->listeners[i].fd = -1;
 	for (size_t i = 0; i < AGENT_CLIENTS; i++)
-		d->clients[i].fd = -1;
-	update_listeners(d);
-	d->wake_fd = eventfd(0, EFD_CLOEXEC);
-	if (d->wake_fd >= 0 && thread_start(&d->thread, run_agent, d) == 0)
-		return d;
-	free_agent(d);
+		a->clients[i].fd = -1;
+	update_listeners(a);
+	a->wake_fd = eventfd(0, EFD_CLOEXEC);
+	if (a->wake_fd >= 0 && thread_start(&a->thread, run_agent, a) == 0)
+		return a;
+	free_agent(a);
 	return NULL;
 }
 
-void agent_set_addresses(struct agent *d, const struct line_addresses *addresses)
+void agent_set_addresses(struct agent *a, const struct line_addresses *addresses)
 {
-	pthread_mutex_lock(&d->lock);
-	d->given = *addresses;
-	pthread_mutex_unlock(&d->lock);
-	agent_wake(d);
+	pthread_mutex_lock(&a->lock);
+	a->given = *addresses;
+	pthread_mutex_unlock(&a->lock);
+	agent_wake(a);
 }
 
-void agent_wake(struct agent *d)
+void agent_wake(struct agent *a)
 {
-	d->was_woken = true;
-	eventfd_write(d->wake_fd, 1);
-	while (!d->has_looked && !d->stopping)
+	a->was_woken = true;
+	eventfd_write(a->wake_fd, 1);
+	while (!a->has_looked && !a->stopping)
 		poll(NULL, 0, 1);
 }
 
-void agent_stop(struct agent *d)
+void agent_stop(struct agent *a)
 {
-	if (!d)
+	if (!a)
 		return;
-	d->stopping = true;
-	agent_wake(d);
-	pthread_join(d->thread, NULL);
-	free_agent(d);
+	a->stopping = true;
+	agent_wake(a);
+	pthread_join(a->thread, NULL);
+	free_agent(a);
 }

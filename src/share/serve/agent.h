@@ -25,13 +25,13 @@ struct agent *agent_start(const struct routes *routes, const struct line_address
 	_Atomic(uint64_t) *loaded);
 
 /* Replaces the addresses. Fetches that are connected keep those that they were told. */
-void agent_set_addresses(struct agent *d, const struct line_addresses *addresses);
+void agent_set_addresses(struct agent *a, const struct line_addresses *addresses);
 
 /* Makes the thread update its sockets, because the shared folders may have changed. The first call
  * waits for that, so that a fetch finds the sockets once dht share says that it is sharing. */
-void agent_wake(struct agent *d);
+void agent_wake(struct agent *a);
 
-/* d may be NULL. */
-void agent_stop(struct agent *d);
+/* a may be NULL. */
+void agent_stop(struct agent *a);
 
 #endif

@@ -264,11 +264,11 @@ static bool await_turn(struct relay *r)
  * one it is barred already, and otherwise it may be innocent. */
 static void bar_senders(struct relay *r, bool is_whole)
 {
-	const struct verify *a = &r->download.verify;
+	const struct verify *v = &r->download.verify;
 
-	for (size_t i = 0; i + is_whole < a->part_count; i++)
+	for (size_t i = 0; i + is_whole < v->part_count; i++)
 		lookup_bar(r->conf.lookup,
-			&(struct peer_error){a->parts[i].from, PEER_ERR_STOPPED, 0}, a->sha256,
+			&(struct peer_error){v->parts[i].from, PEER_ERR_STOPPED, 0}, v->sha256,
 			SUSPECT_MS);
 }
 

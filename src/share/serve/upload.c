@@ -78,224 +78,224 @@ static const struct line_status whole = {.role = LINE_WHOLE};
 
 /* ---- Files ---- */
 
-static void drop_part(struct upload *p)
+static void drop_part(struct upload *u)
 {
-	if (p->fd >= 0)
-		close(p->fd);
-	p->uploads->spooled -= p->spooled;
-	p->spooled = 0;
-	p->fd = -1;
-	p->round++;
-	pthread_cond_broadcast(&p->changed);
+	if (u->fd >= 0)
+		close(u->fd);
+	u->uploads->spooled -= u->spooled;
+	u->spooled = 0;
+	u->fd = -1;
+	u->round++;
+	pthread_cond_broadcast(&u->changed);
 }
 
-static void free_file(struct upload *p)
+static void free_file(struct upload *u)
 {
-	drop_part(p);
-	link_remove(&p->link);
-	p->uploads->count--;
-	pthread_cond_destroy(&p->changed);
-	free(p->roster);
-	arrivals_free(p->arrivals);
-	free(p);
+	drop_part(u);
+	link_remove(&u->link);
+	u->uploads->count--;
+	pthread_cond_destroy(&u->changed);
+	free(u->roster);
+	arrivals_free(u->arrivals);
+	free(u);
 }
 
-static uint64_t quiet_ms(const struct upload *p)
+static uint64_t quiet_ms(const struct upload *u)
 {
-	return p->is_release ? RELEASE_QUIET_MS : LINE_QUIET_MS;
+	return u->is_release ? RELEASE_QUIET_MS : LINE_QUIET_MS;
 }
 
-static void tidy(struct uploads *d, uint64_t now)
+static void tidy(struct uploads *all, uint64_t now)
 {
-	for (struct link *l = d->files.next, *next; l != &d->files; l = next) {
-		struct upload *p = container_of(l, struct upload, link);
-		uint64_t since = p->used_ms > p->closed_ms ? p->used_ms : p->closed_ms;
+	for (struct link *l = all->files.next, *next; l != &all->files; l = next) {
+		struct upload *u = container_of(l, struct upload, link);
+		uint64_t since = u->used_ms > u->closed_ms ? u->used_ms : u->closed_ms;
 		next = l->next;
-		if (!p->is_open && p->users == 0 && link_alone(&p->readers) &&
-			now >= since + (p->fd >= 0 ? UPLOAD_LINGER_MS : quiet_ms(p)))
-			free_file(p);
+		if (!u->is_open && u->users == 0 && link_alone(&u->readers) &&
+			now >= since + (u->fd >= 0 ? UPLOAD_LINGER_MS : quiet_ms(u)))
+			free_file(u);
 	}
 }
 
-static struct upload *find_file(const struct uploads *d, const uint8_t sha256[static 32])
+static struct upload *find_file(const struct uploads *all, const uint8_t sha256[static 32])
 {
-	for (struct link *l = d->files.next; l != &d->files; l = l->next) {
-		struct upload *p = container_of(l, struct upload, link);
-		if (memcmp(p->sha256, sha256, sizeof(p->sha256)) == 0)
-			return p;
+	for (struct link *l = all->files.next; l != &all->files; l = l->next) {
+		struct upload *u = container_of(l, struct upload, link);
+		if (memcmp(u->sha256, sha256, sizeof(u->sha256)) == 0)
+			return u;
 	}
 	return NULL;
 }
 
 /* Makes room for the next file of a long release: frees the oldest download that only lingers. */
-static void evict(struct uploads *d)
+static void evict(struct uploads *all)
 {
-	for (struct link *l = d->files.next; l != &d->files; l = l->next) {
-		struct upload *p = container_of(l, struct upload, link);
-		if (p->fd >= 0 && !p->is_open && !p->roster && p->users == 0 &&
-			link_alone(&p->readers)) {
-			free_file(p);
+	for (struct link *l = all->files.next; l != &all->files; l = l->next) {
+		struct upload *u = container_of(l, struct upload, link);
+		if (u->fd >= 0 && !u->is_open && !u->roster && u->users == 0 &&
+			link_alone(&u->readers)) {
+			free_file(u);
 			return;
 		}
 	}
 }
 
 /* Returns NULL if UPLOAD_FILES is reached, or if out of memory. */
-static struct upload *find_or_add(struct uploads *d, const uint8_t sha256[static 32])
+static struct upload *find_or_add(struct uploads *all, const uint8_t sha256[static 32])
 {
-	struct upload *p = find_file(d, sha256);
+	struct upload *u = find_file(all, sha256);
 
-	if (!p && d->count == UPLOAD_FILES)
-		evict(d);
-	if (!p && d->count == UPLOAD_FILES)
-		uploads_full(d, "too many files are being passed on at once: further ones get no "
-				"line, so their providers send more copies");
-	if (p || d->count == UPLOAD_FILES || !(p = calloc(1, sizeof(*p))))
-		return p;
-	p->uploads = d;
-	p->fd = -1;
-	memcpy(p->sha256, sha256, sizeof(p->sha256));
-	thread_cond_init(&p->changed);
-	link_init(&p->readers);
-	link_init(&p->link);
-	link_append(&d->files, &p->link);
-	d->count++;
-	return p;
+	if (!u && all->count == UPLOAD_FILES)
+		evict(all);
+	if (!u && all->count == UPLOAD_FILES)
+		uploads_full(all, "too many files are being passed on at once: further ones get no "
+				  "line, so their providers send more copies");
+	if (u || all->count == UPLOAD_FILES || !(u = calloc(1, sizeof(*u))))
+		return u;
+	u->uploads = all;
+	u->fd = -1;
+	memcpy(u->sha256, sha256, sizeof(u->sha256));
+	thread_cond_init(&u->changed);
+	link_init(&u->readers);
+	link_init(&u->link);
+	link_append(&all->files, &u->link);
+	all->count++;
+	return u;
 }
 
-/* Waits for a change, and keeps p meanwhile. Returns false on a timeout at end_ms. */
-static bool await(struct upload *p, pthread_cond_t *cond, uint64_t end_ms)
+/* Waits for a change, and keeps u meanwhile. Returns false on a timeout at end_ms. */
+static bool await(struct upload *u, pthread_cond_t *cond, uint64_t end_ms)
 {
 	const struct timespec end = {(time_t)(end_ms / 1000), (long)(end_ms % 1000) * 1000000};
 
-	p->users++;
-	int error = pthread_cond_timedwait(cond, &p->uploads->lock, &end);
-	p->users--;
+	u->users++;
+	int error = pthread_cond_timedwait(cond, &u->uploads->lock, &end);
+	u->users--;
 	return error == 0;
 }
 
-static bool await_change(struct upload *p, uint64_t end_ms)
+static bool await_change(struct upload *u, uint64_t end_ms)
 {
-	return await(p, &p->changed, end_ms);
+	return await(u, &u->changed, end_ms);
 }
 
 struct uploads *uploads_new(struct folders *folders, uploads_warn *warn, void *arg)
 {
-	struct uploads *d = calloc(1, sizeof(*d));
+	struct uploads *all = calloc(1, sizeof(*all));
 
-	if (!d)
+	if (!all)
 		return NULL;
-	d->folders = folders;
-	d->warn = warn;
-	d->arg = arg;
-	pthread_mutex_init(&d->lock, NULL);
-	thread_cond_init(&d->changed);
-	link_init(&d->files);
-	return d;
+	all->folders = folders;
+	all->warn = warn;
+	all->arg = arg;
+	pthread_mutex_init(&all->lock, NULL);
+	thread_cond_init(&all->changed);
+	link_init(&all->files);
+	return all;
 }
 
-void uploads_free(struct uploads *d)
+void uploads_free(struct uploads *all)
 {
-	if (!d)
+	if (!all)
 		return;
-	tidy(d, CLOCK_NEVER);
-	pthread_cond_destroy(&d->changed);
-	pthread_mutex_destroy(&d->lock);
-	free(d);
+	tidy(all, CLOCK_NEVER);
+	pthread_cond_destroy(&all->changed);
+	pthread_mutex_destroy(&all->lock);
+	free(all);
 }
 
-void uploads_full(struct uploads *d, const char *line)
+void uploads_full(struct uploads *all, const char *line)
 {
 	uint64_t now = clock_ms();
 
-	if (!d->warn || now < d->quiet_ms)
+	if (!all->warn || now < all->quiet_ms)
 		return;
-	d->quiet_ms = now + WARN_MS;
-	d->warn(d->arg, line);
+	all->quiet_ms = now + WARN_MS;
+	all->warn(all->arg, line);
 }
 
-void uploads_tidy(struct uploads *d)
+void uploads_tidy(struct uploads *all)
 {
-	pthread_mutex_lock(&d->lock);
-	tidy(d, clock_ms());
-	pthread_mutex_unlock(&d->lock);
+	pthread_mutex_lock(&all->lock);
+	tidy(all, clock_ms());
+	pthread_mutex_unlock(&all->lock);
 }
 
 /* ---- Files that are still being downloaded ---- */
 
-struct upload *upload_open(struct uploads *d, const uint8_t sha256[static 32], int fd,
+struct upload *upload_open(struct uploads *all, const uint8_t sha256[static 32], int fd,
 	uint64_t spooled, uint64_t spool_max)
 {
-	pthread_mutex_lock(&d->lock);
-	struct upload *p = find_or_add(d, sha256);
-	if (p && !p->is_open &&
-		(spooled == 0 || (spooled <= spool_max && d->spooled <= spool_max - spooled))) {
-		drop_part(p);
-		p->fd = fd;
-		p->is_open = true;
-		p->is_trusted = false;
-		p->status = (struct line_status){.role = LINE_JOINING};
-		p->told_ms = clock_ms();
-		p->spooled = spooled;
-		d->spooled += spooled;
+	pthread_mutex_lock(&all->lock);
+	struct upload *u = find_or_add(all, sha256);
+	if (u && !u->is_open &&
+		(spooled == 0 || (spooled <= spool_max && all->spooled <= spool_max - spooled))) {
+		drop_part(u);
+		u->fd = fd;
+		u->is_open = true;
+		u->is_trusted = false;
+		u->status = (struct line_status){.role = LINE_JOINING};
+		u->told_ms = clock_ms();
+		u->spooled = spooled;
+		all->spooled += spooled;
 	} else {
 		close(fd);
-		p = NULL;
+		u = NULL;
 	}
-	pthread_mutex_unlock(&d->lock);
-	return p;
+	pthread_mutex_unlock(&all->lock);
+	return u;
 }
 
-void upload_trust(struct upload *p)
+void upload_trust(struct upload *u)
 {
-	pthread_mutex_lock(&p->uploads->lock);
-	p->is_trusted = true;
-	pthread_mutex_unlock(&p->uploads->lock);
+	pthread_mutex_lock(&u->uploads->lock);
+	u->is_trusted = true;
+	pthread_mutex_unlock(&u->uploads->lock);
 }
 
-void upload_arrived(struct upload *p, const uint8_t sha256[static 32], size_t top, const char *path)
+void upload_arrived(struct upload *u, const uint8_t sha256[static 32], size_t top, const char *path)
 {
-	pthread_mutex_lock(&p->uploads->lock);
-	arrivals_add(&p->arrivals, sha256, top, path);
-	pthread_cond_broadcast(&p->uploads->changed);
-	pthread_mutex_unlock(&p->uploads->lock);
+	pthread_mutex_lock(&u->uploads->lock);
+	arrivals_add(&u->arrivals, sha256, top, path);
+	pthread_cond_broadcast(&u->uploads->changed);
+	pthread_mutex_unlock(&u->uploads->lock);
 }
 
-static void cut_overtaken(const struct upload *p, uint64_t now);
+static void cut_overtaken(const struct upload *u, uint64_t now);
 
-void upload_update(struct upload *p, const struct line_status *status)
+void upload_update(struct upload *u, const struct line_status *status)
 {
-	pthread_mutex_lock(&p->uploads->lock);
-	if (status->role == LINE_WHOLE && p->status.role != LINE_WHOLE)
-		(void)fstat(p->fd, &p->complete);
-	p->round += status->role == LINE_JOINING || status->size < p->status.size;
-	p->status = *status;
-	p->is_release = status->step > 0;
-	p->told_ms = clock_ms();
-	cut_overtaken(p, p->told_ms);
-	pthread_cond_broadcast(&p->changed);
-	pthread_cond_broadcast(&p->uploads->changed);
-	pthread_mutex_unlock(&p->uploads->lock);
+	pthread_mutex_lock(&u->uploads->lock);
+	if (status->role == LINE_WHOLE && u->status.role != LINE_WHOLE)
+		(void)fstat(u->fd, &u->complete);
+	u->round += status->role == LINE_JOINING || status->size < u->status.size;
+	u->status = *status;
+	u->is_release = status->step > 0;
+	u->told_ms = clock_ms();
+	cut_overtaken(u, u->told_ms);
+	pthread_cond_broadcast(&u->changed);
+	pthread_cond_broadcast(&u->uploads->changed);
+	pthread_mutex_unlock(&u->uploads->lock);
 }
 
-void upload_close(struct upload *p)
+void upload_close(struct upload *u)
 {
-	struct uploads *d = p->uploads;
+	struct uploads *all = u->uploads;
 
-	pthread_mutex_lock(&d->lock);
-	p->is_open = false;
-	p->closed_ms = clock_ms();
-	if (p->status.role != LINE_WHOLE)
-		drop_part(p);
-	pthread_mutex_unlock(&d->lock);
+	pthread_mutex_lock(&all->lock);
+	u->is_open = false;
+	u->closed_ms = clock_ms();
+	if (u->status.role != LINE_WHOLE)
+		drop_part(u);
+	pthread_mutex_unlock(&all->lock);
 }
 
 /* ---- Which downstream machine may read ---- */
 
 /* Records when the readers that the kernel serves have last taken bytes. */
-static void note_progress(struct upload *p, uint64_t now)
+static void note_progress(struct upload *u, uint64_t now)
 {
-	for (struct link *l = p->readers.next; l != &p->readers; l = l->next) {
+	for (struct link *l = u->readers.next; l != &u->readers; l = l->next) {
 		struct reader *r = container_of(l, struct reader, link);
 		struct tcp_info info;
 		socklen_t len = sizeof(info);
@@ -307,8 +307,8 @@ static void note_progress(struct upload *p, uint64_t now)
 		                           : info.tcpi_last_ack_recv;
 		if (now > r->read_ms + idle_ms)
 			r->read_ms = now - idle_ms;
-		if (r->read_ms > p->used_ms)
-			p->used_ms = r->read_ms;
+		if (r->read_ms > u->used_ms)
+			u->used_ms = r->read_ms;
 	}
 }
 
@@ -317,23 +317,23 @@ static bool is_active(const struct reader *r, uint64_t now)
 	return now < r->read_ms + ACTIVE_MS;
 }
 
-static bool is_beaten(const struct upload *p, const struct line_place *asker, uint64_t now)
+static bool is_beaten(const struct upload *u, const struct line_place *asker, uint64_t now)
 {
-	for (struct link *l = p->readers.next; l != &p->readers; l = l->next) {
+	for (struct link *l = u->readers.next; l != &u->readers; l = l->next) {
 		const struct reader *r = container_of(l, struct reader, link);
 		if (is_active(r, now) && line_beats(&r->place, asker))
 			return true;
 	}
-	return now < p->last_read_ms + ACTIVE_MS && line_beats(&p->last_reader, asker);
+	return now < u->last_read_ms + ACTIVE_MS && line_beats(&u->last_reader, asker);
 }
 
 /* Whether the file is being sent to a machine outside the line with the id `line`. If line is 0,
  * any machine counts. */
-static bool is_busy(const struct upload *p, uint64_t line, uint64_t now)
+static bool is_busy(const struct upload *u, uint64_t line, uint64_t now)
 {
-	if (p->is_release && p->last_reader.line != line && now < p->last_read_ms + ACTIVE_MS)
+	if (u->is_release && u->last_reader.line != line && now < u->last_read_ms + ACTIVE_MS)
 		return true;
-	for (struct link *l = p->readers.next; l != &p->readers; l = l->next) {
+	for (struct link *l = u->readers.next; l != &u->readers; l = l->next) {
 		const struct reader *r = container_of(l, struct reader, link);
 		if ((line == 0 || r->place.line != line) && is_active(r, now))
 			return true;
@@ -343,19 +343,19 @@ static bool is_busy(const struct upload *p, uint64_t line, uint64_t now)
 
 static enum line_answer admit(const struct reader *r, uint64_t now)
 {
-	const struct upload *p = r->line;
-	bool is_whole = p->is_release ? p->fd < 0 : r->is_checked;
+	const struct upload *u = r->line;
+	bool is_whole = u->is_release ? u->fd < 0 : r->is_checked;
 
-	if (!r->is_checked && (p->fd < 0 || r->file->fd < 0))
+	if (!r->is_checked && (u->fd < 0 || r->file->fd < 0))
 		return LINE_GONE;
-	return line_admit(is_whole ? &whole : &p->status, &r->place, is_beaten(p, &r->place, now));
+	return line_admit(is_whole ? &whole : &u->status, &r->place, is_beaten(u, &r->place, now));
 }
 
 /* Disconnects the readers that the kernel serves, and that may no longer read. The others notice
  * that at their next chunk. */
-static void cut_overtaken(const struct upload *p, uint64_t now)
+static void cut_overtaken(const struct upload *u, uint64_t now)
 {
-	for (struct link *l = p->readers.next; l != &p->readers; l = l->next) {
+	for (struct link *l = u->readers.next; l != &u->readers; l = l->next) {
 		const struct reader *r = container_of(l, struct reader, link);
 		if (r->socket >= 0 && admit(r, now) != LINE_SERVE)
 			shutdown(r->socket, SHUT_RDWR);
@@ -368,17 +368,17 @@ static void cut_overtaken(const struct upload *p, uint64_t now)
  * the reader must be disconnected. */
 static ssize_t await_bytes(struct reader *r, uint64_t at, size_t max)
 {
-	struct upload *p = r->file;
+	struct upload *u = r->file;
 	uint64_t end_ms = clock_ms() + WAIT_MS;
 
 	do {
-		r->line->used_ms = p->used_ms = r->read_ms = clock_ms();
-		if ((!r->is_checked && r->round != p->round) || admit(r, r->read_ms) != LINE_SERVE)
+		r->line->used_ms = u->used_ms = r->read_ms = clock_ms();
+		if ((!r->is_checked && r->round != u->round) || admit(r, r->read_ms) != LINE_SERVE)
 			return -1;
-		uint64_t size = r->is_checked ? (uint64_t)r->opened.st_size : p->status.size;
+		uint64_t size = r->is_checked ? (uint64_t)r->opened.st_size : u->status.size;
 		if (size > at)
 			return (ssize_t)(size - at < max ? size - at : max);
-	} while (await_change(p, end_ms));
+	} while (await_change(u, end_ms));
 	return 0;
 }
 
@@ -394,23 +394,23 @@ static bool is_unchanged(int fd, const struct stat *before)
 /* Whether what was just read may be sent. If a download's file may not, it is dropped. */
 static bool is_still_shared(const struct reader *r)
 {
-	struct upload *p = r->file;
-	struct uploads *d = p->uploads;
+	struct upload *u = r->file;
+	struct uploads *all = u->uploads;
 
 	if (r->is_checked)
 		return is_unchanged(r->fd, &r->opened);
-	pthread_mutex_lock(&d->lock);
-	bool is_own = p->spooled > 0 || p->is_trusted || !d->folders;
-	bool is_whole = p->status.role == LINE_WHOLE && !p->is_trusted;
-	struct stat complete = p->complete;
-	pthread_mutex_unlock(&d->lock);
-	if ((is_own || folders_hold(d->folders, r->fd)) &&
+	pthread_mutex_lock(&all->lock);
+	bool is_own = u->spooled > 0 || u->is_trusted || !all->folders;
+	bool is_whole = u->status.role == LINE_WHOLE && !u->is_trusted;
+	struct stat complete = u->complete;
+	pthread_mutex_unlock(&all->lock);
+	if ((is_own || folders_hold(all->folders, r->fd)) &&
 		(!is_whole || is_unchanged(r->fd, &complete)))
 		return true;
-	pthread_mutex_lock(&d->lock);
-	if (r->round == p->round)
-		drop_part(p);
-	pthread_mutex_unlock(&d->lock);
+	pthread_mutex_lock(&all->lock);
+	if (r->round == u->round)
+		drop_part(u);
+	pthread_mutex_unlock(&all->lock);
 	return false;
 }
 
@@ -447,14 +447,14 @@ static void reader_close(void *arg)
 	struct reader *r = arg;
 
 	if (r->file) {
-		struct uploads *d = r->file->uploads;
-		pthread_mutex_lock(&d->lock);
+		struct uploads *all = r->file->uploads;
+		pthread_mutex_lock(&all->lock);
 		note_progress(r->line, clock_ms());
 		if (line_is_same_place(&r->line->last_reader, &r->place))
 			r->line->last_read_ms = r->read_ms;
 		r->file->users--;
 		link_remove(&r->link);
-		pthread_mutex_unlock(&d->lock);
+		pthread_mutex_unlock(&all->lock);
 	}
 	if (r->socket >= 0)
 		close(r->socket);
@@ -471,13 +471,13 @@ static const unsigned codes[] = {[LINE_SERVE] = 200,
 /* Applies the line's rules to a new request. */
 static enum line_answer admit_new(struct reader *r)
 {
-	struct upload *p = r->line;
+	struct upload *u = r->line;
 
-	p->used_ms = r->read_ms = clock_ms();
+	u->used_ms = r->read_ms = clock_ms();
 	enum line_answer answer = admit(r, r->read_ms);
-	if (answer == LINE_SERVE && p->is_release && !r->place.is_probe && !r->place.is_leaf) {
-		p->last_reader = r->place;
-		p->last_read_ms = r->read_ms;
+	if (answer == LINE_SERVE && u->is_release && !r->place.is_probe && !r->place.is_leaf) {
+		u->last_reader = r->place;
+		u->last_read_ms = r->read_ms;
 	}
 	return answer;
 }
@@ -485,14 +485,14 @@ static enum line_answer admit_new(struct reader *r)
 /* Adds r to the line's readers, if the rules admit it. Returns the HTTP status. */
 static unsigned seat(struct reader *r, bool if_idle, uint64_t *total)
 {
-	struct upload *p = r->line;
+	struct upload *u = r->line;
 	uint64_t end_ms = clock_ms() + UPLOAD_HOLD_MS;
 	enum line_answer answer;
 
-	note_progress(p, clock_ms());
-	if (if_idle && is_busy(p, r->place.line, clock_ms()))
+	note_progress(u, clock_ms());
+	if (if_idle && is_busy(u, r->place.line, clock_ms()))
 		return LINE_HTTP_PASSED;
-	while ((answer = admit_new(r)) == LINE_LATER && await_change(p, end_ms))
+	while ((answer = admit_new(r)) == LINE_LATER && await_change(u, end_ms))
 		;
 	if (answer != LINE_SERVE)
 		return codes[answer];
@@ -500,26 +500,26 @@ static unsigned seat(struct reader *r, bool if_idle, uint64_t *total)
 		return LINE_HTTP_LATER;
 	*total = r->is_checked ? (uint64_t)r->opened.st_size : r->file->status.total;
 	r->round = r->file->round;
-	link_append(&p->readers, &r->link);
-	cut_overtaken(p, r->read_ms);
+	link_append(&u->readers, &r->link);
+	cut_overtaken(u, r->read_ms);
 	return 200;
 }
 
 /* Opens a small file that has just arrived. Releases the lock meanwhile. */
 static bool open_arrived(struct reader *r, const uint8_t sha256[static 32])
 {
-	struct upload *p = r->line;
-	struct uploads *d = p->uploads;
+	struct upload *u = r->line;
+	struct uploads *all = u->uploads;
 	char path[PATH_MAX];
 	size_t top;
 
-	if (!arrivals_find(p->arrivals, sha256, &top, path))
+	if (!arrivals_find(u->arrivals, sha256, &top, path))
 		return false;
-	p->users++;
-	pthread_mutex_unlock(&d->lock);
-	r->fd = arrivals_open(d->folders, top, path, sha256, &r->opened);
-	pthread_mutex_lock(&d->lock);
-	p->users--;
+	u->users++;
+	pthread_mutex_unlock(&all->lock);
+	r->fd = arrivals_open(all->folders, top, path, sha256, &r->opened);
+	pthread_mutex_lock(&all->lock);
+	u->users--;
 	return r->is_checked = r->fd >= 0;
 }
 
@@ -527,45 +527,45 @@ static bool open_arrived(struct reader *r, const uint8_t sha256[static 32])
  * the HTTP status. */
 static unsigned find_in_release(struct reader *r, const uint8_t sha256[static 32], uint64_t step)
 {
-	struct upload *p = r->line;
+	struct upload *u = r->line;
 	uint64_t end_ms = clock_ms() + UPLOAD_HOLD_MS;
 
 	do {
 		enum line_answer answer = admit_new(r);
-		struct upload *part = find_file(p->uploads, sha256);
+		struct upload *part = find_file(u->uploads, sha256);
 		if (answer == LINE_GONE || answer == LINE_PASSED)
 			return codes[answer];
-		cut_overtaken(p, r->read_ms);
+		cut_overtaken(u, r->read_ms);
 		if (part && part->fd >= 0 && part->status.total > 0) {
 			r->file = part;
 			return 200;
 		}
-		bool is_whole = p->status.role == LINE_WHOLE;
-		bool is_past = is_whole || p->status.step > step;
+		bool is_whole = u->status.role == LINE_WHOLE;
+		bool is_past = is_whole || u->status.step > step;
 		if (open_arrived(r, sha256))
 			return 200;
 		if (is_past)
-			return is_whole && clock_ms() < p->told_ms + RENAMED_MS ? LINE_HTTP_LATER
+			return is_whole && clock_ms() < u->told_ms + RENAMED_MS ? LINE_HTTP_LATER
 			                                                        : LINE_HTTP_LACKS;
-	} while (await(p, &p->uploads->changed, end_ms));
+	} while (await(u, &u->uploads->changed, end_ms));
 	return LINE_HTTP_LATER;
 }
 
-/* Whether p is a release, or a file, as a request says. The first request decides that. */
-static bool is_kind(struct upload *p, bool is_release)
+/* Whether u is a release, or a file, as a request says. The first request decides that. */
+static bool is_kind(struct upload *u, bool is_release)
 {
-	if (p->fd < 0 && !p->roster && link_alone(&p->readers))
-		p->is_release = is_release;
-	return p->is_release == is_release;
+	if (u->fd < 0 && !u->roster && link_alone(&u->readers))
+		u->is_release = is_release;
+	return u->is_release == is_release;
 }
 
-static unsigned find_and_seat(struct uploads *d, struct reader *r, const uint8_t sha256[static 32],
-	const struct line_claim *claim, uint64_t *total)
+static unsigned find_and_seat(struct uploads *all, struct reader *r,
+	const uint8_t sha256[static 32], const struct line_claim *claim, uint64_t *total)
 {
 	const uint8_t *key = claim->in_release ? claim->release : sha256;
 	unsigned status = 200;
 
-	r->file = r->line = r->is_checked ? find_or_add(d, key) : find_file(d, key);
+	r->file = r->line = r->is_checked ? find_or_add(all, key) : find_file(all, key);
 	if (!r->line)
 		return r->is_checked ? 0 : LINE_HTTP_GONE;
 	if (!is_kind(r->line, claim->in_release))
@@ -579,7 +579,7 @@ static unsigned find_and_seat(struct uploads *d, struct reader *r, const uint8_t
 	return status;
 }
 
-unsigned upload_read(struct uploads *d, const struct upload_request *request,
+unsigned upload_read(struct uploads *all, const struct upload_request *request,
 	const struct line_claim *claim, struct http_stream *stream, uint64_t *total)
 {
 	struct reader *r = malloc(sizeof(*r));
@@ -593,9 +593,9 @@ unsigned upload_read(struct uploads *d, const struct upload_request *request,
 		.is_checked = request->fd >= 0};
 	link_init(&r->link);
 	if (!r->is_checked || fstat(r->fd, &r->opened) == 0) {
-		pthread_mutex_lock(&d->lock);
-		status = find_and_seat(d, r, request->sha256, claim, total);
-		pthread_mutex_unlock(&d->lock);
+		pthread_mutex_lock(&all->lock);
+		status = find_and_seat(all, r, request->sha256, claim, total);
+		pthread_mutex_unlock(&all->lock);
 	}
 	if (status == 200) {
 		*stream = (struct http_stream){reader_read, reader_close, r};
@@ -609,89 +609,89 @@ unsigned upload_read(struct uploads *d, const struct upload_request *request,
 
 /* ---- Status and joins ---- */
 
-unsigned upload_status(struct uploads *d, const struct upload_request *r,
+unsigned upload_status(struct uploads *all, const struct upload_request *r,
 	const struct line_claim *claim, struct line_status *out)
 {
 	*out = (struct line_status){.role = LINE_WHOLE, .size = r->size, .total = r->size};
-	pthread_mutex_lock(&d->lock);
-	struct upload *p = find_file(d, r->sha256);
-	bool is_member = p && p->roster && claim && claim->place.line == p->roster->line;
+	pthread_mutex_lock(&all->lock);
+	struct upload *u = find_file(all, r->sha256);
+	bool is_member = u && u->roster && claim && claim->place.line == u->roster->line;
 	if (is_member) {
-		p->used_ms = clock_ms();
-		p->roster->front = claim->size > p->roster->front ? claim->size : p->roster->front;
+		u->used_ms = clock_ms();
+		u->roster->front = claim->size > u->roster->front ? claim->size : u->roster->front;
 	}
-	bool is_part = r->fd < 0 && p && p->fd >= 0;
+	bool is_part = r->fd < 0 && u && u->fd >= 0;
 	if (is_part) {
-		*out = p->status;
-		out->silent_ms = out->role == LINE_WHOLE ? 0 : (uint32_t)(clock_ms() - p->told_ms);
+		*out = u->status;
+		out->silent_ms = out->role == LINE_WHOLE ? 0 : (uint32_t)(clock_ms() - u->told_ms);
 	}
-	bool is_here = r->fd >= 0 || is_part || (is_member && p->is_release);
-	pthread_mutex_unlock(&d->lock);
+	bool is_here = r->fd >= 0 || is_part || (is_member && u->is_release);
+	pthread_mutex_unlock(&all->lock);
 	return is_here ? 200 : LINE_HTTP_GONE;
 }
 
-unsigned upload_members(struct uploads *d, const uint8_t sha256[static 32], char **out)
+unsigned upload_members(struct uploads *all, const uint8_t sha256[static 32], char **out)
 {
-	pthread_mutex_lock(&d->lock);
-	const struct upload *p = find_file(d, sha256);
-	bool is_head = p && p->roster;
-	*out = is_head ? line_write_members(p->roster) : NULL;
-	pthread_mutex_unlock(&d->lock);
+	pthread_mutex_lock(&all->lock);
+	const struct upload *u = find_file(all, sha256);
+	bool is_head = u && u->roster;
+	*out = is_head ? line_write_members(u->roster) : NULL;
+	pthread_mutex_unlock(&all->lock);
 	return is_head ? 200 : LINE_HTTP_GONE;
 }
 
-static bool begin_line(struct upload *p)
+static bool begin_line(struct upload *u)
 {
 	uint64_t random;
 
-	free(p->roster);
-	p->roster = getrandom(&random, sizeof(random), 0) == sizeof(random)
-	                    ? calloc(1, sizeof(*p->roster))
+	free(u->roster);
+	u->roster = getrandom(&random, sizeof(random), 0) == sizeof(random)
+	                    ? calloc(1, sizeof(*u->roster))
 	                    : NULL;
 	/* The line's id stays within 53 bits, so it is exact as a number in JavaScript. */
-	if (p->roster)
-		p->roster->line = (random >> 12) + 1;
-	return p->roster != NULL;
+	if (u->roster)
+		u->roster->line = (random >> 12) + 1;
+	return u->roster != NULL;
 }
 
-static unsigned enrol(struct upload *p, const struct upload_request *r, const char *zone,
+static unsigned enrol(struct upload *u, const struct upload_request *r, const char *zone,
 	const struct line_join *join, struct line_ticket *out)
 {
 	uint64_t end_ms = clock_ms() + UPLOAD_HOLD_MS;
 
-	while (r->fd < 0 && p->fd >= 0 && p->status.role == LINE_JOINING)
-		if (!await_change(p, end_ms))
+	while (r->fd < 0 && u->fd >= 0 && u->status.role == LINE_JOINING)
+		if (!await_change(u, end_ms))
 			return LINE_HTTP_LATER;
 	if (r->fd < 0 &&
-		(p->fd < 0 || (p->status.role != LINE_HEAD && p->status.role != LINE_WHOLE)))
+		(u->fd < 0 || (u->status.role != LINE_HEAD && u->status.role != LINE_WHOLE)))
 		return LINE_HTTP_GONE;
 	uint64_t now = clock_ms();
 	/* A member of a release may have some of its files, and is no head for it. */
-	if (!is_kind(p, join->is_release) ||
-		(p->is_release && p->is_open && p->status.role != LINE_WHOLE))
+	if (!is_kind(u, join->is_release) ||
+		(u->is_release && u->is_open && u->status.role != LINE_WHOLE))
 		return LINE_HTTP_GONE;
-	note_progress(p, now);
-	if ((!p->roster || p->roster->line == join->spoiled || now >= p->used_ms + quiet_ms(p)) &&
-		!begin_line(p))
+	note_progress(u, now);
+	if ((!u->roster || u->roster->line == join->spoiled || now >= u->used_ms + quiet_ms(u)) &&
+		!begin_line(u))
 		return LINE_HTTP_GONE;
-	if (join->if_idle && (is_busy(p, p->roster->line, now) || p->roster->count >= LINE_LONG))
+	if (join->if_idle && (is_busy(u, u->roster->line, now) || u->roster->count >= LINE_LONG))
 		return LINE_HTTP_PASSED;
-	p->used_ms = now;
-	snprintf(p->roster->zone, sizeof(p->roster->zone), "%s", zone);
-	line_enrol(p->roster, join,
+	u->used_ms = now;
+	snprintf(u->roster->zone, sizeof(u->roster->zone), "%s", zone);
+	line_enrol(u->roster, join,
 		join->is_release ? join->total
 		: r->fd >= 0     ? r->size
-				 : p->status.total,
+				 : u->status.total,
 		out);
 	return 200;
 }
 
-unsigned upload_join(struct uploads *d, const struct upload_request *r, const char *zone,
+unsigned upload_join(struct uploads *all, const struct upload_request *r, const char *zone,
 	const struct line_join *join, struct line_ticket *out)
 {
-	pthread_mutex_lock(&d->lock);
-	struct upload *p = r->fd >= 0 ? find_or_add(d, r->sha256) : find_file(d, r->sha256);
-	unsigned status = p ? enrol(p, r, zone, join, out) : LINE_HTTP_GONE;
-	pthread_mutex_unlock(&d->lock);
+	pthread_mutex_lock(&all->lock);
+	struct upload *u = r->fd >= 0 ? find_or_add(all, r->sha256) : find_file(all, r->sha256);
+	unsigned status = u ? enrol(u, r, zone, join, out) : LINE_HTTP_GONE;
+	pthread_mutex_unlock(&all->lock);
 	return status;
 }

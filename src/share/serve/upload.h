@@ -41,13 +41,13 @@ typedef void uploads_warn(void *arg, const char *line);
 struct uploads *uploads_new(struct folders *folders, uploads_warn *warn, void *arg);
 
 /* Logs that a limit is reached, at most once a minute. */
-void uploads_full(struct uploads *d, const char *line);
+void uploads_full(struct uploads *all, const char *line);
 
-/* Frees d, which may be NULL. Every upload and stream must be closed first. */
-void uploads_free(struct uploads *d);
+/* Frees all, which may be NULL. Every upload and stream must be closed first. */
+void uploads_free(struct uploads *all);
 
 /* Frees the entries that are no longer in use. Call it about once a second. */
-void uploads_tidy(struct uploads *d);
+void uploads_tidy(struct uploads *all);
 
 /* ---- Parts: files that are still being downloaded ---- */
 
@@ -55,20 +55,20 @@ void uploads_tidy(struct uploads *d);
  * on failure. spooled: the bytes that it adds to the total of all temporary copies (spool.h), which
  * is limited to spool_max. Returns NULL if a limit is reached, or the file is already being
  * downloaded. */
-struct upload *upload_open(struct uploads *d, const uint8_t sha256[static 32], int fd,
+struct upload *upload_open(struct uploads *all, const uint8_t sha256[static 32], int fd,
 	uint64_t spooled, uint64_t spool_max);
 
 /* Says that the part is sent although it is outside the shared folders, and that its owner may
  * still change its times. */
-void upload_trust(struct upload *p);
+void upload_trust(struct upload *u);
 
-/* Says that a small file of the release p is at `path` below the shared folder `top`. */
+/* Says that a small file of the release u is at `path` below the shared folder `top`. */
 void upload_arrived(
-	struct upload *p, const uint8_t sha256[static 32], size_t top, const char *path);
-void upload_update(struct upload *p, const struct line_status *status);
+	struct upload *u, const uint8_t sha256[static 32], size_t top, const char *path);
+void upload_update(struct upload *u, const struct line_status *status);
 
 /* Ends a download. Unless the file is complete, the machines that read it are disconnected. */
-void upload_close(struct upload *p);
+void upload_close(struct upload *u);
 
 /*
  * ---- Requests from other machines ----
@@ -83,20 +83,20 @@ struct upload_request {
 };
 
 /* claim: the requester's, or NULL. It tells a head how far its line has come. */
-unsigned upload_status(struct uploads *d, const struct upload_request *r,
+unsigned upload_status(struct uploads *all, const struct upload_request *r,
 	const struct line_claim *claim, struct line_status *out);
 
 /* zone: this machine's. For a release, r->fd is the join's anchor. */
-unsigned upload_join(struct uploads *d, const struct upload_request *r, const char *zone,
+unsigned upload_join(struct uploads *all, const struct upload_request *r, const char *zone,
 	const struct line_join *join, struct line_ticket *out);
 
 /* Lists the members of the line that this machine heads, as by line_write_members(). */
-unsigned upload_members(struct uploads *d, const uint8_t sha256[static 32], char **out);
+unsigned upload_members(struct uploads *all, const uint8_t sha256[static 32], char **out);
 
 /* Opens a stream of the file for a downstream machine. If it returns 200, the stream owns r->fd,
  * and the caller must use or close the stream. Returns 0 if UPLOAD_FILES files are tracked already:
  * the caller then sends the verified file as to any client. */
-unsigned upload_read(struct uploads *d, const struct upload_request *r,
+unsigned upload_read(struct uploads *all, const struct upload_request *r,
 	const struct line_claim *claim, struct http_stream *stream, uint64_t *total);
 
 /* Lets the kernel send the verified file of a stream from upload_read(). Returns the file's
