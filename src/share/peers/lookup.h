@@ -139,13 +139,14 @@ void lookup_add_servers(struct lookup *l, const char *servers);
 /* Called by the lookup thread. `answer` has all announced providers, unchecked, and is valid only
  * during the call. It is NULL on an error. */
 typedef void lookup_listed(void *arg, int error, const struct dht_answer *answer);
-void lookup_list(struct lookup *l, const struct dht_hash *hash, lookup_listed *done, void *arg);
+void lookup_list(
+	struct lookup *lookup, const struct dht_hash *hash, lookup_listed *done, void *arg);
 
 /* lookup_put() announces or withdraws hashes. The lookup thread calls `done` when all are
  * finished. `statuses` has an enum dht_status for each hash, and is valid only during the call.
  * `error` is the first error of any hash; that hash's status is DHT_NO_ANSWER. */
 typedef void lookup_put_done(void *arg, int error, const uint8_t *statuses, size_t count);
-void lookup_put(struct lookup *l, bool withdraw, const struct dht_hash *hashes, size_t count,
+void lookup_put(struct lookup *lookup, bool withdraw, const struct dht_hash *hashes, size_t count,
 	const struct dht_put_options *options, lookup_put_done *done, void *arg);
 
 #endif

@@ -444,8 +444,9 @@ static uint64_t await_directory(struct search *s, uint64_t now)
 	struct lookup *lookup = s->lookup;
 	int error = lookup->unanswered ? lookup->unanswered : DHT_ERR_TIMEOUT;
 
-	/* A known provider has proved that it has the file. */
+	/* A known provider has proved that it has the file. The directory may name more. */
 	if (s->answer.count > 0 && now >= s->due_ms) {
+		s->surplus++;
 		dht_cancel(lookup->dht, s->request);
 		s->request = NULL;
 	}

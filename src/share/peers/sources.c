@@ -283,7 +283,7 @@ static struct sources_step judge(struct sources *s, uint64_t size, uint64_t now_
 		s->is_lenient = true;
 		return begin_round(s, size, now_ms);
 	}
-	if (r->lookup_error != 0)
+	if (r->lookup_error != 0 && r->count == 0)
 		return (struct sources_step){.verb = SOURCES_NO_DIRECTORY};
 	if (!s->is_proved)
 		return (struct sources_step){.verb = SOURCES_NOBODY};

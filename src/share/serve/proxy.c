@@ -2,9 +2,11 @@
 #include "share/serve/proxy.h"
 
 #include <poll.h>
+#include <pthread.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/checksum.h"
 #include "share/peers/sources.h"
 #include "share/peers/table_request.h"
 #include "sys/clock.h"
@@ -14,13 +16,21 @@
 #define WAIT_MS    100
 #define UNFIT_MAX  8 /* blocks that may be wrong before the response is given up */
 #define SUSPECT_MS 60000
-#define SPOILED_MS 3600000
+#define CUT_MS     3600000 /* how long a response that was cut short is remembered */
+#define CUTS_MAX   256     /* so many files; a new one replaces the oldest */
+#define SPOILED    0       /* a basis that no response has */
 
 /* The client has its status already, so it cannot be told to retry. */
 static const struct sources_limits limits = {.full_ms = 30000};
 
-/* Barring this address for a file records that a client has been sent wrong bytes of it. */
-static const struct addr spoiled;
+/* The files of which a client may hold a beginning that nothing has proved. They outlast a reload.
+ */
+static struct cut {
+	uint8_t sha256[32];
+	uint64_t basis; /* as in struct proxy; SPOILED: the beginning may be wrong */
+	uint64_t until_ms;
+} cuts[CUTS_MAX];
+static pthread_mutex_t cuts_lock = PTHREAD_MUTEX_INITIALIZER;
 
 enum check {
 	CHECK_NOTHING,
@@ -46,10 +56,13 @@ struct proxy {
 	bool wants_rest;      /* of the file, so they are verified */
 	enum phase phase;
 	enum check check;
+	uint64_t basis; /* a checksum of what the blocks are checked against: size and table */
+	bool resumes, has_sent;
 
 	struct table_request *table; /* NULL: there is none */
 	size_t table_next;           /* the index in `found` of the next to ask for one */
 	unsigned table_tries, unfit;
+	unsigned doubted;       /* a bit for each of `found` whose piece did not fit the table */
 	struct sha256_ctx hash; /* for CHECK_AT_END */
 
 	struct sources sources;
@@ -73,10 +86,71 @@ static bool has_right_hash(const struct sha256_ctx *hash, const uint8_t sha256[s
 	return memcmp(digest, sha256, sizeof(digest)) == 0;
 }
 
-static void bar(const struct proxy *p, const struct addr *provider, uint32_t span_ms)
+static void bar_all(const struct proxy *p, unsigned bits)
 {
-	lookup_bar(
-		p->lookup, &(struct peer_error){*provider, PEER_ERR_LIED, 0}, p->sha256, span_ms);
+	for (size_t i = 0; i < p->found.count; i++)
+		if (bits >> i & 1)
+			lookup_bar(p->lookup,
+				&(struct peer_error){p->found.providers[i], PEER_ERR_LIED, 0},
+				p->sha256, SUSPECT_MS);
+}
+
+static unsigned bit_of(const struct proxy *p, const struct addr *provider)
+{
+	unsigned bit = 0;
+
+	for (size_t i = 0; i < p->found.count; i++)
+		bit |= (unsigned)addr_equal(&p->found.providers[i], provider) << i;
+	return bit;
+}
+
+/* ---- Responses that were cut short ---- */
+
+/* Returns the file's entry, or else the oldest. The caller holds cuts_lock. */
+static struct cut *find_cut(const uint8_t sha256[static 32], bool *is_known)
+{
+	struct cut *oldest = cuts;
+
+	for (struct cut *c = cuts; c < cuts + CUTS_MAX; c++) {
+		*is_known = memcmp(c->sha256, sha256, 32) == 0 && clock_ms() < c->until_ms;
+		if (*is_known)
+			return c;
+		oldest = c->until_ms < oldest->until_ms ? c : oldest;
+	}
+	return oldest;
+}
+
+/* Of two bases one is false, and it is not known which client has which. */
+static void note_cut(const struct proxy *p, uint64_t basis)
+{
+	bool is_known;
+
+	pthread_mutex_lock(&cuts_lock);
+	struct cut *c = find_cut(p->sha256, &is_known);
+	c->basis = is_known && c->basis != basis ? SPOILED : basis;
+	c->until_ms = clock_ms() + CUT_MS;
+	memcpy(c->sha256, p->sha256, 32);
+	pthread_mutex_unlock(&cuts_lock);
+}
+
+/* Returns the basis of the file's cut responses, or `otherwise` if there were none. */
+static uint64_t basis_of_cut(const struct proxy *p, uint64_t otherwise)
+{
+	bool is_known;
+
+	pthread_mutex_lock(&cuts_lock);
+	const struct cut *c = find_cut(p->sha256, &is_known);
+	uint64_t basis = is_known ? c->basis : otherwise;
+	pthread_mutex_unlock(&cuts_lock);
+	return basis;
+}
+
+static void end_response(struct proxy *p)
+{
+	if (p->has_sent && p->wants_rest && p->wanted < p->end && p->check != CHECK_WHOLE)
+		note_cut(p, p->basis);
+	p->has_sent = false;
+	p->phase = PHASE_FAILED;
 }
 
 /* ---- Choosing how to verify ---- */
@@ -91,6 +165,9 @@ static void begin_loading(struct proxy *p, enum check check, uint64_t block_size
 	p->block = malloc(block_size);
 	p->phase = p->block ? PHASE_LOADING : PHASE_FAILED;
 	sha256_init(&p->hash);
+	p->basis = p->size;
+	if (check == CHECK_PIECES)
+		p->basis ^= checksum64(p->table->table.values, 32 * (p->size / block_size));
 }
 
 /* Returns false if no provider is left to ask. */
@@ -120,9 +197,30 @@ static void choose_check(struct proxy *p)
 		begin_loading(p, CHECK_NOTHING, BLOCK);
 	} else if (p->size <= PROXY_WHOLE_MAX) {
 		begin_loading(p, CHECK_WHOLE, p->size);
-	} else if (!ask_for_table(p)) {
-		begin_loading(p, p->wanted == 0 ? CHECK_AT_END : CHECK_NOTHING, BLOCK);
+	} else if (ask_for_table(p)) {
+		return;
+	} else if (p->resumes && p->unfit > 0) {
+		end_response(p); /* somebody lies, and nothing is left to tell who */
+	} else {
+		begin_loading(p, p->resumes ? CHECK_NOTHING : CHECK_AT_END, BLOCK);
 	}
+}
+
+/* Only pieces that do not fit the table are to be had, so its author is the suspect. */
+static void drop_table(struct proxy *p)
+{
+	bar_all(p, bit_of(p, &p->found.providers[p->table_next - 1]));
+	if (p->has_sent) {
+		end_response(p);
+		return;
+	}
+	free(p->table);
+	free(p->block);
+	p->table = NULL;
+	p->block = NULL;
+	p->doubted = p->senders = 0;
+	sources_init(&p->sources, &limits);
+	p->phase = PHASE_TABLE;
 }
 
 /* ---- Loading a block ---- */
@@ -145,8 +243,7 @@ static enum peer_take take_bytes(void *arg, const void *data, size_t len)
 	memcpy(p->block + (p->next - p->first), (const uint8_t *)data + done, n);
 	p->next += n;
 	*p->loaded += n;
-	for (size_t i = 0; n > 0 && i < p->found.count; i++)
-		p->senders |= (unsigned)addr_equal(&p->found.providers[i], &p->source->at) << i;
+	p->senders |= n > 0 ? bit_of(p, &p->source->at) : 0;
 	p->partly = done + n == len ? p->partly - done : done + n;
 	return done + n == len ? PEER_TAKEN : PEER_NO_ROOM;
 }
@@ -168,9 +265,12 @@ static void ask_provider(struct proxy *p)
 		sources_found(&p->sources, &p->found, 0);
 	} else if (step.verb == SOURCES_WAIT) {
 		p->retry_ms = clock_ms() + step.pause_ms;
+	} else if (step.verb != SOURCES_ASK && p->doubted) {
+		drop_table(p);
 	} else if (step.verb != SOURCES_ASK) {
-		p->phase = PHASE_FAILED;
-	} else if (lookup_is_barred(p->lookup, &step.source->at, p->sha256)) {
+		end_response(p);
+	} else if (lookup_is_barred(p->lookup, &step.source->at, p->sha256) ||
+		   (p->doubted & bit_of(p, &step.source->at))) {
 		sources_distrust(&p->sources, step.source);
 	} else {
 		p->source = step.source;
@@ -212,24 +312,39 @@ static bool block_is_right(struct proxy *p)
 	return p->next < p->size || has_right_hash(&p->hash, p->sha256);
 }
 
-/* Of several senders of a block that can be loaded again, none is blamed yet. */
+/* Of several senders of a block that can be loaded again, none is blamed yet. Nor is the sender of
+ * a piece, until the table is proved. */
 static void reject_block(struct proxy *p)
 {
 	bool is_final = p->check == CHECK_AT_END || ++p->unfit == UNFIT_MAX;
 	bool has_one_sender = (p->senders & (p->senders - 1)) == 0;
 
-	for (size_t i = 0; i < p->found.count; i++)
-		if ((is_final || has_one_sender) && (p->senders >> i & 1))
-			bar(p, &p->found.providers[i], SUSPECT_MS);
+	if (has_one_sender && p->check == CHECK_PIECES)
+		p->doubted |= p->senders;
+	if (is_final || (has_one_sender && p->check != CHECK_PIECES))
+		bar_all(p, p->senders);
 	if (p->check == CHECK_AT_END)
-		bar(p, &spoiled, SPOILED_MS);
+		note_cut(p, SPOILED);
 	if (p->source)
 		end_request(p, NULL);
 	sources_rewound(&p->sources);
 	sha256_init(&p->hash);
 	p->senders = 0;
 	p->next = p->first;
-	p->phase = is_final ? PHASE_FAILED : PHASE_LOADING;
+	if (is_final)
+		end_response(p);
+}
+
+/* The rest of a file proves a table, and so a beginning that has fitted this same table. */
+static void accept_block(struct proxy *p)
+{
+	p->phase = PHASE_SENDING;
+	if (p->next == p->size)
+		bar_all(p, p->doubted);
+	if (p->resumes && basis_of_cut(p, p->basis) != p->basis) {
+		note_cut(p, SPOILED);
+		end_response(p);
+	}
 }
 
 /* Works for up to WAIT_MS. */
@@ -245,10 +360,10 @@ static void load_block(struct proxy *p)
 	} else {
 		ask_provider(p);
 	}
-	if (p->next < block_end(p))
+	if (p->phase != PHASE_LOADING || p->next < block_end(p))
 		return;
 	if (block_is_right(p))
-		p->phase = PHASE_SENDING;
+		accept_block(p);
 	else
 		reject_block(p);
 }
@@ -271,6 +386,7 @@ static ssize_t stream_read(void *arg, uint64_t at, void *buffer, size_t max)
 	size_t n = p->next - p->wanted < max ? (size_t)(p->next - p->wanted) : max;
 	memcpy(buffer, p->block + (p->wanted - p->first), n);
 	p->wanted += n;
+	p->has_sent = true;
 	if (p->wanted == p->next) {
 		p->first = p->next;
 		p->senders = p->check == CHECK_AT_END ? p->senders : 0;
@@ -283,6 +399,7 @@ static void stream_close(void *arg)
 {
 	struct proxy *p = arg;
 
+	end_response(p);
 	if (p->table)
 		peer_request_fini(&p->table->request);
 	peer_request_fini(&p->request);
@@ -334,11 +451,11 @@ const char *proxy_open(const struct proxy_job *job, struct http_stream *stream, 
 	p->wanted = part.first;
 	p->end = part.first + part.length;
 	p->wants_rest = part.length == p->size || is_open_ended(http_header(job->request, "Range"));
+	p->resumes = p->wants_rest && p->wanted > 0;
 	if (p->found.count == 0)
 		why_not = "No machine that has this file reports its size.\n";
-	else if (p->wanted > 0 && p->end == p->size &&
-		 lookup_is_barred(p->lookup, &spoiled, p->sha256))
-		why_not = "A download of this file had wrong bytes. Begin it anew.\n";
+	else if (p->wanted > 0 && p->end == p->size && basis_of_cut(p, p->size) == SPOILED)
+		why_not = "A download of this file may have had wrong bytes. Begin it anew.\n";
 	if (why_not) {
 		free(p);
 		return why_not;

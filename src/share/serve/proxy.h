@@ -12,8 +12,11 @@
  * ("Range: bytes=N-"), are verified before they are sent: piece by piece, or as a whole up to
  * PROXY_WHOLE_MAX bytes. A provider that has sent wrong bytes is avoided for a minute. A larger
  * file without a table of pieces can be verified only at its end, and only if all of it is wanted.
- * If it is wrong, the client does not get the last bytes, and nobody may resume that file for an
- * hour. Other ranges are not verified.
+ * If it is wrong, the client does not get the last bytes. Other ranges are not verified.
+ *
+ * A table may be false too, and only its last piece shows that. So a response that was cut short is
+ * resumed only with the same table. After wrong bytes, or two tables that differ, nobody may resume
+ * that file for an hour.
  *
  * If a provider fails, the next one resumes. One at its connection limit is asked again for half a
  * minute. None of the client's headers reaches a provider. The connection's thread does all the

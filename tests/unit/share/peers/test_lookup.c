@@ -333,6 +333,23 @@ static void nobody_waits_for_a_silent_directory(void **state)
 	stop(&s);
 }
 
+static void a_known_provider_does_not_hide_those_of_a_slow_directory(void **state)
+{
+	static const char *const answers[] = {"HTTP/1.1 200 OK\r\n" ETAG_RIGHT "\r\n"};
+	struct lookup_wish wish = {.sha256 = (const uint8_t[32]){1}, .patient = true};
+	struct scene s;
+
+	(void)state;
+	start(&s, answers, 1, "127.8.1.0/24", 100);
+	s.directory.silent = true;
+	assert_int_equal(addr_parse("127.8.1.1", ntohs(s.at[0].sin_port), &wish.known), 0);
+	wish.proof_ms = SLOW_MS;
+	assert_int_equal(lookup_wait(s.lookup, &wish, &s.answer), 0);
+	assert_int_equal(s.answer.count, 1);
+	assert_int_equal(s.answer.unheard, 1);
+	stop(&s);
+}
+
 static void a_silent_server_is_left_for_the_next(void **state)
 {
 	static const char *const answers[] = {"HTTP/1.1 200 OK\r\n" ETAG_RIGHT "\r\n"};
@@ -408,6 +425,7 @@ UNIT_MAIN()
 		cmocka_unit_test(answers_are_remembered_until_forgotten),
 		cmocka_unit_test(open_questions_are_cancelled),
 		cmocka_unit_test(nobody_waits_for_a_silent_directory),
+		cmocka_unit_test(a_known_provider_does_not_hide_those_of_a_slow_directory),
 		cmocka_unit_test(a_silent_server_is_left_for_the_next),
 		cmocka_unit_test(the_directory_can_be_asked_and_told),
 	};

@@ -66,6 +66,17 @@ static void the_best_provider_is_asked_first(void **state)
 		fails(port, PEER_ERR_STATUS);
 }
 
+static void a_known_provider_is_asked_again_while_the_directory_is_silent(void **state)
+{
+	(void)state;
+	begin(&sources_patient, 0);
+	find(1, (struct lookup_answer){.unheard = 1});
+	fails(1, PEER_ERR_STOPPED);
+	expect(SOURCES_LOOK_UP);
+	sources_found(&s, &(struct lookup_answer){0}, DHT_ERR_TIMEOUT);
+	expect(SOURCES_WAIT);
+}
+
 static void rounds_go_on_while_they_make_progress(void **state)
 {
 	(void)state;
@@ -222,6 +233,7 @@ UNIT_MAIN()
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(the_best_provider_is_asked_first),
+		cmocka_unit_test(a_known_provider_is_asked_again_while_the_directory_is_silent),
 		cmocka_unit_test(rounds_go_on_while_they_make_progress),
 		cmocka_unit_test(more_providers_are_looked_up_before_a_round_ends),
 		cmocka_unit_test(a_full_provider_is_awaited_within_the_limits),

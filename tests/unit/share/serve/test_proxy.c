@@ -13,37 +13,36 @@
 #define SMALL 900000 /* several blocks */
 #define LARGE (PROXY_WHOLE_MAX + PIECE_MIN)
 
-enum kind { GOOD, LIAR, QUITTER, REFUSER, BUSY, KINDS };
+/* The forger is a liar whose table fits his bytes. The slanderer has that table, and sends nothing.
+ */
+enum kind { GOOD, LIAR, QUITTER, REFUSER, BUSY, FORGER, SLANDERER, KINDS };
 
 static char data[LARGE + 1], etag[80];
 static size_t size, damaged; /* the liar sends a wrong byte at that offset */
-static struct piece_table table;
+static struct piece_table table, forged;
 static uint8_t hash[32];
 static struct http_server *front, *providers[KINDS];
 static struct lookup_answer found;
 static _Atomic(uint64_t) loaded;
 static atomic_uint barred_port;
-static atomic_bool is_spoiled;
+static size_t forger_quits; /* behind that offset */
 static atomic_int busy_answers;
 
 void lookup_bar(
-	struct lookup *f, const struct peer_error *t, const uint8_t *sha256, uint32_t span_ms)
+	struct lookup *l, const struct peer_error *e, const uint8_t *sha256, uint32_t span_ms)
 {
-	(void)f;
+	(void)l;
 	(void)sha256;
 	(void)span_ms;
-	if (t->provider.port == 0)
-		is_spoiled = true;
-	else
-		barred_port = t->provider.port;
+	barred_port = e->provider.port;
 }
 
 bool lookup_is_barred(
-	struct lookup *f, const struct addr *provider, const uint8_t sha256[static 32])
+	struct lookup *l, const struct addr *provider, const uint8_t sha256[static 32])
 {
-	(void)f;
+	(void)l;
 	(void)sha256;
-	return provider->port == 0 ? is_spoiled : provider->port == barred_port;
+	return provider->port == barred_port;
 }
 
 static ssize_t provide(void *arg, uint64_t at, void *buffer, size_t max)
@@ -51,10 +50,10 @@ static ssize_t provide(void *arg, uint64_t at, void *buffer, size_t max)
 	enum kind kind = *(enum kind *)arg;
 	size_t n = max < 7000 ? max : 7000;
 
-	if (kind == QUITTER && at > size / 2)
+	if ((kind == QUITTER && at > size / 2) || (kind == FORGER && at > forger_quits))
 		return -1;
 	memcpy(buffer, data + at, n);
-	if (kind == LIAR && damaged >= at && damaged < at + n)
+	if ((kind == LIAR || kind == FORGER) && damaged >= at && damaged < at + n)
 		((char *)buffer)[damaged - at] = '!';
 	return (ssize_t)n;
 }
@@ -75,15 +74,17 @@ static void as_provider(void *arg, struct http_request *r)
 {
 	const struct http_header later = {"Retry-After", "1"};
 	uint8_t bytes[PIECE_TABLE_MAX];
+	enum kind kind = *(enum kind *)arg;
 
 	if (strncmp(http_path(r), "/v1/pieces/", 11) == 0)
 		http_answer(r, &(struct http_answer){.status = 200,
 				       .body = bytes,
-				       .length = piece_table_encode(&table, bytes)});
-	else if (*(enum kind *)arg == BUSY && busy_answers-- > 0)
+				       .length = piece_table_encode(
+					       kind >= FORGER ? &forged : &table, bytes)});
+	else if (kind == BUSY && busy_answers-- > 0)
 		http_answer(r,
 			&(struct http_answer){.status = 503, .headers = &later, .header_count = 1});
-	else if (*(enum kind *)arg == REFUSER || http_header(r, "Authorization"))
+	else if (kind == REFUSER || kind == SLANDERER || http_header(r, "Authorization"))
 		http_answer(r, &(struct http_answer){.status = 404, .body = "no", .length = 2});
 	else
 		answer_with(r, size, &(struct http_stream){provide, ignore, arg});
@@ -116,7 +117,7 @@ static struct http_server *serve(void (*handle)(void *, struct http_request *), 
 
 static int start(void **state)
 {
-	static enum kind kinds[] = {GOOD, LIAR, QUITTER, REFUSER, BUSY};
+	static enum kind kinds[] = {GOOD, LIAR, QUITTER, REFUSER, BUSY, FORGER, SLANDERER};
 
 	(void)state;
 	curl_global_init(CURL_GLOBAL_DEFAULT);
@@ -138,11 +139,13 @@ static int stop(void **state)
 
 static void make_file(size_t bytes)
 {
+	static size_t made; /* each file has a hash of its own */
 	char hex[65];
 
 	size = bytes;
+	made++;
 	for (size_t i = 0; i < size; i++)
-		data[i] = (char)('a' + (i + i / 101) % 26);
+		data[i] = (char)('a' + (i + i / 101 * made) % 26);
 	data[size] = '\0';
 	piece_table_init(&table);
 	piece_table_add(&table, data, size);
@@ -150,7 +153,12 @@ static void make_file(size_t bytes)
 	hex_encode(hash, sizeof(hash), hex);
 	snprintf(etag, sizeof(etag), "\"sha256:%s\"", hex);
 	damaged = 0;
-	is_spoiled = false;
+	char right = data[0];
+	data[0] = '!';
+	piece_table_init(&forged);
+	piece_table_add(&forged, data, size);
+	data[0] = right;
+	forger_quits = size;
 }
 
 static void offer(enum kind first, enum kind second)
@@ -253,6 +261,37 @@ static void without_a_table_nobody_resumes_behind_wrong_bytes(void **state)
 	assert_string_equal(ask(GET), data);
 }
 
+static void offer_tables(enum kind first, enum kind second)
+{
+	offer(first, second);
+	found.has_table[0] = found.has_table[1] = true;
+}
+
+static void nobody_resumes_behind_pieces_of_a_false_table(void **state)
+{
+	(void)state;
+	for (int quits = 0; quits < 2; quits++) {
+		make_file(LARGE);
+		forger_quits = quits ? 3 * PIECE_MIN : size;
+		offer_tables(FORGER, REFUSER);
+		assert_int_equal(ask(GET)[0], '!');
+		offer_tables(GOOD, GOOD);
+		assert_string_equal(ask(GET "Range: bytes=1000000-\r\n"), "");
+		ask(GET "Range: bytes=1000000-\r\n");
+		has("HTTP/1.1 404 ");
+		assert_string_equal(ask(GET), data);
+	}
+}
+
+static void a_false_table_is_replaced_and_bars_only_its_author(void **state)
+{
+	(void)state;
+	make_file(LARGE);
+	offer_tables(SLANDERER, GOOD);
+	assert_string_equal(ask(GET), data);
+	assert_int_equal(barred_port, found.providers[0].port);
+}
+
 UNIT_MAIN()
 {
 	const struct CMUnitTest tests[] = {
@@ -262,6 +301,8 @@ UNIT_MAIN()
 		cmocka_unit_test(wrong_bytes_never_make_a_whole_file),
 		cmocka_unit_test(no_wrong_piece_is_sent),
 		cmocka_unit_test(without_a_table_nobody_resumes_behind_wrong_bytes),
+		cmocka_unit_test(nobody_resumes_behind_pieces_of_a_false_table),
+		cmocka_unit_test(a_false_table_is_replaced_and_bars_only_its_author),
 	};
 
 	return cmocka_run_group_tests(tests, start, stop);

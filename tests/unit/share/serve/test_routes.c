@@ -88,11 +88,11 @@ static struct {
 	void *arg;
 } held;
 
-void lookup_ask(struct lookup *f, const uint8_t sha256[static 32], lookup_done *done, void *arg)
+void lookup_ask(struct lookup *l, const uint8_t sha256[static 32], lookup_done *done, void *arg)
 {
 	struct lookup_answer found = {.count = 0};
 
-	(void)f;
+	(void)l;
 	asked++;
 	if (is(sha256, LATE)) {
 		held.done = done;
@@ -151,12 +151,12 @@ uint64_t relays_stuck_ms(struct relays *all)
 	return stuck_ms;
 }
 
-void lookup_list(struct lookup *f, const struct dht_hash *hash, lookup_listed *done, void *arg)
+void lookup_list(struct lookup *lookup, const struct dht_hash *hash, lookup_listed *done, void *arg)
 {
 	struct dht_provider providers[30] = {{.port = 8000, .ttl_s = 1790}};
 	struct dht_answer found = {.total = 30, .provider_count = 30, .providers = providers};
 
-	(void)f;
+	(void)lookup;
 	dht_ip_parse("192.0.2.7", providers[0].ip);
 	if (is(hash->bytes, BROKEN))
 		done(arg, DHT_ERR_TIMEOUT, NULL);
@@ -174,12 +174,12 @@ static struct put {
 	bool own; /* for the address that the directory sees */
 } last;
 
-void lookup_put(struct lookup *f, bool withdraw, const struct dht_hash *hashes, size_t count,
+void lookup_put(struct lookup *lookup, bool withdraw, const struct dht_hash *hashes, size_t count,
 	const struct dht_put_options *options, lookup_put_done *done, void *arg)
 {
 	const uint8_t statuses[] = {DHT_STORED, DHT_REFUSED, DHT_NO_ANSWER};
 
-	(void)f;
+	(void)lookup;
 	(void)hashes;
 	last = (struct put){withdraw, count, options->port, options->ttl_s, !options->ip};
 	done(arg, 0, statuses, count);
