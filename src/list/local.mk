@@ -2,6 +2,7 @@
 noinst_LTLIBRARIES += liblist.la
 liblist_la_SOURCES = \
 	src/list/columns.c src/list/columns.h \
+	src/list/file_hash.c src/list/file_hash.h \
 	src/list/hashline.c src/list/hashline.h \
 	src/list/lines.c src/list/lines.h \
 	src/list/sums.c src/list/sums.h \

@@ -99,7 +99,7 @@ static void add_note(struct user_cache *c, const struct stamp *stamp, const uint
 bool user_cache_find(
 	struct user_cache *c, const struct user_cache_key *key, uint8_t sha256[static 32])
 {
-	if (!key->may_find)
+	if (!key->may_find || c->is_distrusted)
 		return false;
 	open_cache(c);
 	if (!hash_cache_find(&c->cache, &key->stamp, sha256))

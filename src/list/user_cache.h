@@ -18,6 +18,7 @@
 
 /* Initialize it with zeros. The cache file is opened on demand. */
 struct user_cache {
+	bool is_distrusted; /* the caller may set this: nothing is found, but hashes are kept */
 	bool is_open;
 	struct hash_cache cache;
 	struct user_cache_note {

@@ -310,7 +310,7 @@ static int fetch_run(const struct invocation *v)
 		fe->fetch = (struct fetch){.session = s,
 			.progress = progress_bar_show,
 			.arg = &fe->bar,
-			.verifies = given->verifies,
+			.cache.is_distrusted = given->verifies,
 			.rate = given->rate};
 		status = fetch_init(&fe->fetch, &near);
 		if (status == 0)

@@ -93,6 +93,7 @@ libshare_la_SOURCES = \
 	src/share/progress/reporter.c src/share/progress/reporter.h \
 	src/share/progress/reports.c src/share/progress/reports.h \
 	src/share/progress/rollout.c src/share/progress/rollout.h \
+	src/share/progress/snapshot.h \
 	src/share/progress_table.c src/share/progress_table.h \
 	src/share/reload_signal.c src/share/reload_signal.h \
 	src/share/serve/agent.c src/share/serve/agent.h \

@@ -4,27 +4,23 @@
 #include <endian.h>
 #include <errno.h>
 #include <fcntl.h>
-#include <linux/fs.h>
 #include <linux/posix_acl.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/file.h>
-#include <sys/ioctl.h>
 #include <sys/sendfile.h>
 #include <sys/stat.h>
 #include <sys/xattr.h>
 #include <unistd.h>
 
 #include "base/exitcode.h"
-#include "base/sha256.h"
 #include "folder/beneath.h"
 
 #define NAMES    100 /* most names to try for the partial file */
 #define SUFFIX   ".part"
 #define COPY_MAX ((size_t)1 << 30)
 #define ACL      "system.posix_acl_access"
-#define READ_LEN (128 * 1024)
 
 /* ---- Owners and modes ---- */
 
@@ -100,65 +96,6 @@ mode_t dest_access_first(const struct dest_access *a)
 {
 	/* The file begins with our own group, and with the ACL of its folder. */
 	return a->is_like ? 0600 : 0666 & ~a->denied;
-}
-
-/* ---- Reading and copying ---- */
-
-int dest_write(int fd, const void *data, size_t len)
-{
-	for (size_t done = 0; done < len;) {
-		ssize_t n = write(fd, (const uint8_t *)data + done, len - done);
-		if (n < 0 && errno != EINTR)
-			return errno;
-		done += n > 0 ? (size_t)n : 0;
-	}
-	return 0;
-}
-
-/* Hashes a file, and writes it to `copy` unless that is -1. A read error is ESTALE then. */
-static int read_through(int fd, int copy, const struct dest_reading *reading, uint8_t *sha256)
-{
-	uint8_t buffer[READ_LEN];
-	struct sha256_ctx state;
-	struct stat st;
-	int error = fstat(fd, &st) == 0 ? 0 : errno;
-
-	sha256_init(&state);
-	for (off_t done = 0; error == 0 && done < st.st_size;) {
-		ssize_t n = pread(fd, buffer, sizeof(buffer), done);
-		if (n < 0 && errno == EINTR)
-			continue;
-		if (n <= 0)
-			return n == 0 || copy >= 0 ? ESTALE : errno;
-		sha256_update(&state, (size_t)n, buffer);
-		error = copy >= 0 ? dest_write(copy, buffer, (size_t)n) : 0;
-		done += n;
-		if (reading->show)
-			reading->show(reading->arg, (uint64_t)done, (uint64_t)st.st_size);
-	}
-	sha256_result(&state, sha256);
-	return error;
-}
-
-int dest_hash(int fd, const struct dest_reading *reading, uint8_t sha256[static 32])
-{
-	return read_through(fd, -1, reading, sha256);
-}
-
-int dest_copy(int from, int to, const uint8_t sha256[static 32], const struct dest_reading *reading)
-{
-	uint8_t found[32];
-
-	if (lseek(to, 0, SEEK_END) != 0 && (ftruncate(to, 0) != 0 || lseek(to, 0, SEEK_SET) != 0))
-		return errno;
-	/* A reflink is checked after it is made, because the source may change until then. */
-	int error = ioctl(to, FICLONE, from) == 0 ? read_through(to, -1, reading, found)
-	                                          : read_through(from, to, reading, found);
-	if (error == 0 && memcmp(found, sha256, sizeof(found)) != 0)
-		error = ESTALE;
-	if (error != 0 && (ftruncate(to, 0) != 0 || lseek(to, 0, SEEK_SET) != 0))
-		return errno;
-	return error;
 }
 
 /* ---- A single file ---- */

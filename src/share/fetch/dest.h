@@ -60,24 +60,6 @@ void dest_access_apply(const struct dest_access *a, int fd);
  * written than afterwards. */
 mode_t dest_access_first(const struct dest_access *a);
 
-/* Called while a file on this machine is read. */
-struct dest_reading {
-	void (*show)(void *arg, uint64_t done, uint64_t total); /* may be NULL */
-	void *arg;
-};
-
-/* Computes the SHA-256 of a whole file. Returns 0 or an errno. */
-int dest_hash(int fd, const struct dest_reading *reading, uint8_t sha256[static 32]);
-
-/* Makes the file `to` a copy of `from`: a reflink if the file system can do that. Returns 0 or an
- * errno, which is ESTALE if `from` cannot be read or has not this hash. After an error, `to` is
- * empty. `to` must be open for reading and writing. */
-int dest_copy(
-	int from, int to, const uint8_t sha256[static 32], const struct dest_reading *reading);
-
-/* Returns 0 or an errno. */
-int dest_write(int fd, const void *data, size_t len);
-
 /* Returns the last component of a path. */
 const char *dest_last_name(const char *path);
 

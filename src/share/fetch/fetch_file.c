@@ -21,15 +21,27 @@
 
 void fetch_observe(struct fetch *f, const struct transfer *t, const char *file)
 {
+	const struct download *d = &f->download;
+	const struct snapshot now = {.sha256 = d->verify.sha256,
+		.file = file,
+		.bytes = d->verify.size,
+		.total = t && t->accepted ? t->total : 0,
+		.source = t ? t->name : NULL,
+		.is_loading = t && t->accepted,
+		.failure = d->failure,
+		.is_withheld = d->file.is_withheld,
+		.line = &d->line,
+		.lookup = d->lookup};
+
 	/* A list is closed to dht share on purpose, until it is known not to be private. */
 	if (!f->wants)
-		passing_step(&f->passing, &f->download, file);
-	if (passing_is_news(&f->passing, &f->download, t, file)) {
+		passing_step(&f->passing, &now);
+	if (passing_is_news(&f->passing, &now)) {
 		f->progress(f->arg, NULL);
 		console_note(
 			&f->session->console, "this machine passes nothing on: %s", f->passing.why);
 	}
-	reporter_step(f->reporter, &f->download, t, f->passing.why);
+	reporter_step(f->reporter, &now, f->passing.why);
 }
 
 static bool on_step(void *arg, const struct transfer *t)
@@ -99,25 +111,6 @@ static int complete(struct fetch *fetch, const char *name)
 	}
 }
 
-int fetch_hash(struct fetch *f, int fd, const struct stat *st, const struct dest_reading *reading,
-	uint8_t sha256[static 32], struct stamp *stamp)
-{
-	const struct user_cache_key key = user_cache_key(fd, st);
-	struct stat after;
-
-	if (stamp && key.may_keep)
-		*stamp = stamp_of(st, 0);
-	if (!f->verifies && user_cache_find(&f->cache, &key, sha256))
-		return 0;
-	int error = dest_hash(fd, reading, sha256);
-	if (error == 0 && key.may_keep && fstat(fd, &after) == 0) {
-		const struct stamp old = stamp_of(st, 0), now = stamp_of(&after, 0);
-		if (stamp_equal(&old, &now))
-			user_cache_keep(&f->cache, &key, sha256);
-	}
-	return error;
-}
-
 void fetch_remember(struct fetch *f, int folder, const char *path, const struct stamp *stamp,
 	const uint8_t sha256[static 32], bool is_new)
 {
@@ -144,7 +137,8 @@ static bool is_there(struct fetch *fetch, const struct dest *dest, const struct 
 
 	if (fd < 0)
 		return false;
-	bool same = fetch_hash(fetch, fd, &st, &(struct dest_reading){0}, found, NULL) == 0 &&
+	bool same = file_hash(&fetch->cache, fd, &st, &(struct file_reading){0}, found, NULL) ==
+	                    0 &&
 	            memcmp(found, hash->bytes, sizeof(found)) == 0;
 	close(fd);
 	return same;
@@ -228,15 +222,15 @@ static void on_copying(void *arg, uint64_t done, uint64_t total)
 /* Fills the partial file, from `source` unless that is -1 or wrong, and gives it its name. */
 static int fill(struct fetch *fetch, struct dest *dest, const struct dht_hash *hash, int source)
 {
-	const struct dest_reading reading = {on_copying, fetch};
+	const struct file_reading reading = {on_copying, fetch};
 	uint8_t found[32];
 	struct stat st;
 
 	/* A copy overwrites what has been downloaded, so its source has to prove itself first. */
 	if (source >= 0 && (lseek(dest->fd, 0, SEEK_END) == 0 ||
-				   (dest_hash(source, &reading, found) == 0 &&
+				   (file_hash(NULL, source, NULL, &reading, found, NULL) == 0 &&
 					   memcmp(found, hash->bytes, sizeof(found)) == 0))) {
-		fetch->is_reused = dest_copy(source, dest->fd, hash->bytes, &reading) == 0;
+		fetch->is_reused = file_copy(source, dest->fd, hash->bytes, &reading) == 0;
 		fetch->progress(fetch->arg, NULL);
 	}
 	if (fetch->is_reused && fstat(dest->fd, &st) == 0)

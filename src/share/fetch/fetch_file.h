@@ -19,7 +19,7 @@
 #include "share/progress/passing.h"
 #include "share/progress/reporter.h"
 #include "share/peers/neighbours.h"
-#include "list/user_cache.h"
+#include "list/file_hash.h"
 
 struct session;
 
@@ -42,7 +42,6 @@ struct fetch {
 	bool (*wants)(void *arg, const struct fetch_progress *p);
 	void *arg;
 	uint64_t rate; /* the limit of --limit-rate, in bytes per second; 0: none */
-	bool verifies; /* do not believe the hash cache */
 
 	struct download download; /* download.verify records where the last file came from */
 	const struct neighbours *near;
@@ -73,11 +72,6 @@ void fetch_observe(struct fetch *f, const struct transfer *t, const char *file);
 /* Says in *f why a lookup has found no provider, and returns the exit status. */
 int fetch_nobody_fault(
 	const struct lookup_answer *a, const uint8_t sha256[static 32], struct fault *f);
-
-/* Hashes an open file with the stat *st, or takes its hash from the cache. Sets *stamp, which may
- * be NULL, if any later write would change it. Returns 0 or an errno. */
-int fetch_hash(struct fetch *f, int fd, const struct stat *st, const struct dest_reading *reading,
-	uint8_t sha256[static 32], struct stamp *stamp);
 
 /* Puts a file into the hash cache, if it still has the stamp with which it was verified. is_new:
  * this command has made it, so nobody has had time to map it. */

@@ -53,10 +53,10 @@ static void on_reading(void *arg, uint64_t done, uint64_t total)
 	r->reading.label = "";
 }
 
-struct dest_reading list_reading(struct release *r, const char *path)
+struct file_reading list_reading(struct release *r, const char *path)
 {
 	r->read_name = path;
-	return (struct dest_reading){on_reading, r};
+	return (struct file_reading){on_reading, r};
 }
 
 void list_report(struct release *r, uint64_t more, const char *from)
@@ -511,7 +511,7 @@ int list_fetch(struct session *s, const struct list_conf *conf)
 		.progress = on_progress,
 		.arg = r,
 		.rate = conf->rate,
-		.verifies = conf->verifies};
+		.cache.is_distrusted = conf->verifies};
 	r->fetch.passing.list = r->own_sha256;
 	r->await = (struct fetch_wait){.fetch = &r->fetch, .left_ms = conf->wait_ms};
 	r->target = r->temp = DEST_FOLDER_CLOSED;

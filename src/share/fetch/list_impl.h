@@ -138,7 +138,7 @@ void list_note(struct release *r, const char *format, ...) __attribute__((format
 void list_report(struct release *r, uint64_t more, const char *from);
 
 /* Returns the callback that shows the reading of this file. */
-struct dest_reading list_reading(struct release *r, const char *path);
+struct file_reading list_reading(struct release *r, const char *path);
 
 /* Whether the item is a file that is still to be got. */
 bool list_is_wanted(const struct item *it);

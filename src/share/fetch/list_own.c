@@ -170,12 +170,12 @@ static int download_list(struct release *r)
 /* Opens the folder's file of this name, and hashes it. Returns -1 if it cannot be a list. */
 static int open_hashed(struct release *r, int folder, const char *name, uint8_t sha256[static 32])
 {
-	const struct dest_reading reading = list_reading(r, name);
+	const struct file_reading reading = list_reading(r, name);
 	struct stat st;
 	int fd = beneath_open_file(folder, name, &st);
 
-	if (fd < 0 ||
-		((uint64_t)st.st_size <= SUMS_BYTES_MAX && dest_hash(fd, &reading, sha256) == 0))
+	if (fd < 0 || ((uint64_t)st.st_size <= SUMS_BYTES_MAX &&
+			      file_hash(NULL, fd, NULL, &reading, sha256, NULL) == 0))
 		return fd;
 	close(fd);
 	return -1;
@@ -427,8 +427,8 @@ static int save_as(struct release *r, const char *name, const struct sums_reader
 	(void)fsetxattr(replace.fd, SUMS_FETCHED, r->own_sha256, sizeof(r->own_sha256), 0);
 	sums_readers_apply(readers, replace.fd);
 	if (r->own_fd >= 0)
-		replace.error = dest_copy(
-			r->own_fd, replace.fd, r->own_sha256, &(struct dest_reading){0});
+		replace.error = file_copy(
+			r->own_fd, replace.fd, r->own_sha256, &(struct file_reading){0});
 	else if (replace_stream(&replace))
 		sums_write(&r->sums, replace.file);
 	error = replace_finish(&replace);

@@ -20,9 +20,9 @@
 int list_hash(struct release *r, const char *path, int fd, const struct stat *st,
 	uint8_t sha256[static 32], struct stamp *stamp)
 {
-	const struct dest_reading reading = list_reading(r, path);
+	const struct file_reading reading = list_reading(r, path);
 
-	return fetch_hash(&r->fetch, fd, st, &reading, sha256, stamp);
+	return file_hash(&r->fetch.cache, fd, st, &reading, sha256, stamp);
 }
 
 /* ---- Items ---- */

@@ -131,7 +131,7 @@ static int clear_way(struct release *r, const struct item *it)
 static int move_by_copy(struct release *r, struct item *it, const char *staged)
 {
 	const struct dest_access access = file_access(r, it);
-	const struct dest_reading reading = list_reading(r, it->entry->name);
+	const struct file_reading reading = list_reading(r, it->entry->name);
 	char near[LIST_PATH_MAX];
 	struct stat st;
 
@@ -141,7 +141,7 @@ static int move_by_copy(struct release *r, struct item *it, const char *staged)
 	if (from < 0)
 		return errno;
 	int to = dest_folder_create(&r->target, near, &access);
-	int error = to < 0 ? errno : dest_copy(from, to, it->entry->sha256, &reading);
+	int error = to < 0 ? errno : file_copy(from, to, it->entry->sha256, &reading);
 	if (to >= 0) {
 		dest_access_apply(&access, to);
 		error = error == 0 && fsync(to) != 0 ? errno : error;
@@ -456,7 +456,7 @@ uint64_t list_arrived(struct release *r, struct item *it, struct stamp verified)
 static int make_file(struct release *r, struct item *it, const void *data, size_t len, int source)
 {
 	const struct dest_access access = file_access(r, it);
-	const struct dest_reading reading = list_reading(r, it->entry->name);
+	const struct file_reading reading = list_reading(r, it->entry->name);
 	char path[LIST_PATH_MAX];
 	struct stat st = {0};
 
@@ -464,8 +464,8 @@ static int make_file(struct release *r, struct item *it, const void *data, size_
 	int fd = dest_folder_create(&r->target, path, &access);
 	if (fd < 0)
 		return errno;
-	int error = data ? dest_write(fd, data, len)
-	                 : dest_copy(source, fd, it->entry->sha256, &reading);
+	int error = data ? file_write(fd, data, len)
+	                 : file_copy(source, fd, it->entry->sha256, &reading);
 	if (error == 0)
 		dest_access_apply(&access, fd);
 	(void)fstat(fd, &st);

@@ -71,9 +71,9 @@ static void explain_refusal(struct passing *p, const char *file)
 			mode & ACCESSPERMS);
 }
 
-static void ask_head(struct passing *p, const struct download *d)
+static void ask_head(struct passing *p, const struct snapshot *now)
 {
-	const struct member_view *m = &d->line;
+	const struct member_view *m = now->line;
 
 	p->has_asked = true;
 	p->head = m->head;
@@ -81,7 +81,7 @@ static void ask_head(struct passing *p, const struct download *d)
 	p->call = (struct line_client){.route = "reach", .timeout_ms = ASK_MS};
 	char *text = line_write_join(&(struct line_join){.member = p->self});
 	if (text)
-		line_client_start(&p->call, &p->head, d->verify.sha256, text, NULL);
+		line_client_start(&p->call, &p->head, now->sha256, text, NULL);
 	free(text);
 }
 
@@ -102,9 +102,9 @@ static void read_answer(struct passing *p)
 	line_client_fini(&p->call);
 }
 
-void passing_step(struct passing *p, const struct download *d, const char *file)
+void passing_step(struct passing *p, const struct snapshot *now)
 {
-	const struct member_view *m = &d->line;
+	const struct member_view *m = now->line;
 	/* Machines that fetch a small file from a URL form a line too, but little depends on it. */
 	bool matters = m->status.total >= LINE_FILE_MIN
 	                       ? m->is_placed || m->status.role == LINE_HEAD
@@ -112,10 +112,10 @@ void passing_step(struct passing *p, const struct download *d, const char *file)
 
 	if (p->why[0])
 		return;
-	if (matters && (!m->passes_on || d->file.is_withheld))
-		explain_refusal(p, file);
+	if (matters && (!m->passes_on || now->is_withheld))
+		explain_refusal(p, now->file);
 	else if (m->passes_on && m->is_placed && !p->has_asked)
-		ask_head(p, d);
+		ask_head(p, now);
 	else if (line_client_advance(&p->call, 0))
 		read_answer(p);
 }
@@ -153,25 +153,24 @@ static void on_unserved(void *arg, int error, const struct dht_answer *answer)
 	}
 }
 
-bool passing_is_news(
-	struct passing *p, const struct download *d, const struct transfer *t, const char *file)
+bool passing_is_news(struct passing *p, const struct snapshot *now)
 {
 	if (!p->why[0] || p->was_told)
 		return false;
 	if (p->begun_ms == 0) {
 		p->begun_ms = clock_ms();
-		p->service = local_service_find(file).at;
+		p->service = local_service_find(now->file).at;
 	}
-	if (d->lookup && clock_ms() >= p->looked_ms + REPORT_MS) {
-		const uint8_t *subject = p->list ? p->list : d->verify.sha256;
+	if (now->lookup && clock_ms() >= p->looked_ms + REPORT_MS) {
+		const uint8_t *subject = p->list ? p->list : now->sha256;
 		const struct dht_hash served = report_key(subject, REPORT_SERVED),
 				      unserved = report_key(subject, REPORT_UNSERVED);
 		p->looked_ms = clock_ms();
-		lookup_list(d->lookup, &served, on_served, p);
-		lookup_list(d->lookup, &unserved, on_unserved, p);
+		lookup_list(now->lookup, &served, on_served, p);
+		lookup_list(now->lookup, &unserved, on_unserved, p);
 	}
-	bool is_behind_another = t && t->accepted && d->line.status.role == LINE_MEMBER &&
-	                         d->line.is_placed;
+	bool is_behind_another = now->is_loading && now->line->status.role == LINE_MEMBER &&
+	                         now->line->is_placed;
 	return p->was_told = p->has_company || is_behind_another;
 }
 

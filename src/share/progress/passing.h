@@ -12,7 +12,8 @@
 #ifndef DHT_SHARE_PROGRESS_PASSING_H
 #define DHT_SHARE_PROGRESS_PASSING_H
 
-#include "share/download/download.h"
+#include "share/line/client.h"
+#include "share/progress/snapshot.h"
 
 #define PASSING_TEXT_MAX 400
 
@@ -30,14 +31,12 @@ struct passing {
 	bool was_told;
 };
 
-/* Call it at each step of a download. file: its partial file, or a small one that has arrived.
- * May set p->why. */
-void passing_step(struct passing *p, const struct download *d, const char *file);
+/* Call it at each step of a download. May set p->why. */
+void passing_step(struct passing *p, const struct snapshot *now);
 
 /* Call it after passing_step(). Returns true once, when p->why is set and another machine is there
- * that could have taken the file. t may be NULL. */
-bool passing_is_news(
-	struct passing *p, const struct download *d, const struct transfer *t, const char *file);
+ * that could have taken the file. */
+bool passing_is_news(struct passing *p, const struct snapshot *now);
 
 void passing_fini(struct passing *p);
 

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 
 #include "base/checksum.h"
+#include "share/line/client.h"
 #include "share/line/local_service.h"
 #include "share/progress/report.h"
 #include "sys/clock.h"
@@ -54,7 +55,7 @@ struct reporter {
 	uint64_t grown_ms; /* when bytes last arrived, or the last download began */
 	char source[REPORT_SOURCE_MAX];
 	char waits[REPORT_REASON_MAX];   /* what it waits for; "": nothing */
-	char failure[TRANSFER_TEXT_MAX]; /* why the last source has failed, since `grown_ms` */
+	char failure[REPORT_REASON_MAX]; /* why the last source has failed, since `grown_ms` */
 	char why[REPORT_REASON_MAX];     /* why it passes nothing on, or was skipped */
 };
 
@@ -87,8 +88,9 @@ static struct report describe(struct reporter *r, enum reporter_topic which, uin
 	} else if (is_idle && (t->bytes < t->total || t->total == 0) &&
 		   (r->source[0] || r->failure[0])) {
 		out.state = REPORT_STUCK;
-		snprintf(out.reason, sizeof(out.reason), "no byte for %s%s%s", span,
-			r->failure[0] ? ": " : " from ", r->failure[0] ? r->failure : r->source);
+		snprintf(out.reason, sizeof(out.reason), "no byte for %s%s%.*s", span,
+			r->failure[0] ? ": " : " from ", REPORT_REASON_MAX - 20 - TEXT_DURATION_MAX,
+			r->failure[0] ? r->failure : r->source);
 	}
 	return out;
 }
@@ -382,32 +384,30 @@ static const char *why_skipped(const struct line_status *status)
 	                          : "";
 }
 
-void reporter_step(
-	struct reporter *r, const struct download *d, const struct transfer *t, const char *why)
+void reporter_step(struct reporter *r, const struct snapshot *now, const char *why)
 {
 	if (!r)
 		return;
 	struct topic *file = &r->topics[REPORTER_FILE];
-	bool is_loaded = t && t->accepted;
 	pthread_mutex_lock(&r->lock);
-	set_bytes(r, file, d->verify.size, is_loaded);
-	if (t && !d->line.status.is_waiting)
+	set_bytes(r, file, now->bytes, now->is_loading);
+	if (now->source && !now->line->status.is_waiting)
 		r->waits[0] = '\0';
-	if (is_loaded && t->total != 0)
-		file->total = t->total;
-	if (t)
-		snprintf(r->source, sizeof(r->source), "%s", t->name);
-	if (!t && d->failure[0])
-		strcpy(r->failure, d->failure);
-	if (d->line.status.is_waiting)
+	if (now->total != 0)
+		file->total = now->total;
+	if (now->source)
+		snprintf(r->source, sizeof(r->source), "%s", now->source);
+	if (!now->source && now->failure[0])
+		snprintf(r->failure, sizeof(r->failure), "%s", now->failure);
+	if (now->line->status.is_waiting)
 		snprintf(r->waits, sizeof(r->waits), "%s",
-			d->line.status.role == LINE_HEAD
-				? d->failure
+			now->line->status.role == LINE_HEAD
+				? now->failure
 				: "for the head of its line, or its web server");
 	if (*why)
 		snprintf(r->why, sizeof(r->why), "passes nothing on: %s", why);
-	else if (*why_skipped(&d->line.status))
-		strcpy(r->why, why_skipped(&d->line.status));
+	else if (*why_skipped(&now->line->status))
+		strcpy(r->why, why_skipped(&now->line->status));
 	pthread_mutex_unlock(&r->lock);
 }
 

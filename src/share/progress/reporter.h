@@ -12,7 +12,8 @@
 #ifndef DHT_SHARE_PROGRESS_REPORTER_H
 #define DHT_SHARE_PROGRESS_REPORTER_H
 
-#include "share/download/download.h"
+#include "share/progress/snapshot.h"
+#include "tools/common/fault.h"
 
 enum reporter_topic {
 	REPORTER_LIST,
@@ -43,8 +44,7 @@ void reporter_end(
 void reporter_count(struct reporter *r, uint64_t bytes, uint64_t total, const char *from);
 
 /* Call it at each step of a download. why: why this machine passes nothing on, or "". */
-void reporter_step(
-	struct reporter *r, const struct download *d, const struct transfer *t, const char *why);
+void reporter_step(struct reporter *r, const struct snapshot *now, const char *why);
 
 /* Says what the fetch waits for, until the next bytes arrive, or the reason is "". */
 void reporter_wait(struct reporter *r, const char *reason);
