@@ -1,6 +1,6 @@
 # The values of dht's chart, with their defaults. Only `image` is required. See dht-container(7).
 
-# The image that the Containerfile builds, such as registry.example/dht:0.4.0.
+# The image that the Containerfile builds, such as registry.example/dht:0.5.0.
 image: ""
 imagePullPolicy: IfNotPresent
 # Secrets for pulling that image, such as [{ name: my-registry }].
