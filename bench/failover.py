@@ -11,6 +11,7 @@ from __future__ import annotations
 
 import argparse
 import asyncio
+import contextlib
 import importlib
 import json
 import math
@@ -185,10 +186,13 @@ def main() -> None:
         [sys.executable, "-B", __file__, "--measure", "--build", build], stdout=subprocess.PIPE,
         env={**os.environ, "LD_LIBRARY_PATH": str(build / ".libs"),
              "PYTHONPATH": str(results.TOP / "python")}, check=True).stdout) for build in builds]
-    titles = ["", "this build", *(f"commit {results.commit_of(one)}" for one in builds[1:])]
     rows = [[title, *(f"{one[name]:,.{2 if title.endswith('%') else 1}f}" for one in figures)]
             for name, title in ROWS.items()]
-    results.show(titles, rows, LEGEND.format(runs=GET_RUNS))
+    results.show(["", "this build"], (row[:2] for row in rows), LEGEND.format(runs=GET_RUNS))
+    if args.against:
+        with contextlib.redirect_stdout(sys.stderr):  # which does not go into RESULTS.md
+            results.show(["", "this build", "the other"], rows,
+                         f"The other build is commit {results.commit_of(builds[1])}.")
 
 
 if __name__ == "__main__":

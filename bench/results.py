@@ -20,7 +20,7 @@ import subprocess
 import sys
 import textwrap
 import time
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 
 TOP = pathlib.Path(__file__).resolve().parent.parent
 RESULTS = TOP / "bench/RESULTS.md"
@@ -28,25 +28,26 @@ HEAD = """# Measured figures
 
 Each section is written by the command in its heading, which is run in the build folder. Only
 ratios carry over to another machine. Below each table are its legend and method.
-Commit e9c0d571, with which some sections compare, is version 0.3.0.
 """
+# Files first, then the directory. A section that is not named here comes last.
+ORDER = ["bench-rollout", "bench-wire", "bench-releases", "bench-fleet", "bench-fetch",
+         "bench-http", "bench-hash", "bench-folder", "bench", "bench-failover", "bench-restart",
+         "bench-storage", "bench-tracker", "bench-table", "bench-cluster"]
 
 
-def show(titles: Sequence[object], rows: Iterable[Sequence[object]], method: str) -> str:
-    """Prints a Markdown table, each row as it comes, and then the paragraphs of its legend and
-    method. Returns all that."""
-    lines = []
-
-    def say(line: str) -> None:
-        print(line, flush=True)
-        lines.append(line)
-
+def table(titles: Sequence[object], rows: Iterable[Sequence[object]], method: str) -> Iterator[str]:
+    """The lines of a Markdown table, and then the paragraphs of its legend and method."""
     for cells in itertools.chain((titles, ["---"] * len(titles)), rows):
-        say(f"| {' | '.join(map(str, cells))} |")
+        yield f"| {' | '.join(map(str, cells))} |"
     for paragraph in method.split("\n\n"):
-        say("\n" + textwrap.fill(" ".join(paragraph.split()), 100, break_on_hyphens=False))
-    say("")
-    return "\n".join(lines)
+        yield "\n" + textwrap.fill(" ".join(paragraph.split()), 100, break_on_hyphens=False)
+    yield ""
+
+
+def show(titles: Sequence[object], rows: Iterable[Sequence[object]], method: str) -> None:
+    """Prints a table, each row as it comes."""
+    for line in table(titles, rows, method):
+        print(line, flush=True)
 
 
 def commit_of(folder: pathlib.Path) -> str:
@@ -71,13 +72,14 @@ def machine() -> str:
 
 
 def write_section(target: str, body: str) -> None:
-    """Adds or replaces a section. They are sorted by their headings."""
+    """Adds or replaces a section."""
     text = RESULTS.read_text() if RESULTS.exists() else ""
     parts = re.split(r"^## make (.+)\n", text, flags=re.M)
     sections = dict(zip(parts[1::2], parts[2::2]))
     sections[target] = f"Commit {commit_of(TOP)}, {time.strftime('%F')}. {machine()}.\n\n{body}"
-    RESULTS.write_text(HEAD + "".join(f"\n## make {name}\n\n{section.strip()}\n"
-                                      for name, section in sorted(sections.items())))
+    names = [name for name in dict.fromkeys([*ORDER, *sections]) if name in sections]
+    RESULTS.write_text(HEAD + "".join(f"\n## make {name}\n\n{sections[name].strip()}\n"
+                                      for name in names))
 
 
 def main() -> None:

@@ -6,10 +6,9 @@
                  [--rounds N] [--seconds S] [--records N] [--profile]
 
 The baselines are Redis, opentracker, a bare echo server, and the build in --against. METHOD below
-says how they are measured. RESULTS.md has a section for each kind of storage and one for the
-programs, which is written when all its rows have run. With --against, the last line names the rows
-in which this build is worse beyond their range. --profile prints where dhtd spends its time in each
-row, to standard error.
+says how they are measured. RESULTS.md gets the figures of this build with the default storage, if
+all rows have run. With --against, the last line names the rows in which this build is worse beyond
+their range. --profile prints where dhtd spends its time in each row, to standard error.
 
 Needs redis-server, opentracker, iproute2, GNU time, and root for a network of its own; --profile
 needs perf.
@@ -210,28 +209,32 @@ def measure_clients(args: argparse.Namespace) -> Iterator[list[str]]:
 
 
 class Report:
-    """Prints the sections, and remembers in which rows this build is worse."""
+    """Prints the tables, and remembers in which rows this build is worse."""
 
     def __init__(self, args: argparse.Namespace) -> None:
         self.args = args
         self.worse: list[str] = []
 
     def section(self, name: str, titles: list[str], rows: Iterator[list[str]], method: str,
-                whole: bool) -> None:
+                other_titles: list[str]) -> str:
+        """Returns the table without the other build, whose columns come last."""
+        own: list[list[str]] = []
+
         def watched() -> Iterator[list[str]]:
             for cells in rows:
                 if cells[-1] == "worse":
                     self.worse.append(f"{cells[0]} ({name})")
+                own.append(cells[:len(titles)])
                 yield cells
 
         method = method.format(**vars(self.args))
-        if self.args.against:
-            method += AGAINST.format(commit=results.commit_of(self.args.against))
-            titles = titles + AGAINST_TITLES
         print(f"{name}:\n")
-        text = results.show(titles, watched(), method)
-        if whole:
-            results.write_section(f"bench: {name}", text)
+        if self.args.against:
+            results.show(titles + other_titles, watched(),
+                         method + AGAINST.format(commit=results.commit_of(self.args.against)))
+        else:
+            results.show(titles, watched(), method)
+        return "\n".join(results.table(titles, own, method))
 
 
 def list_of(choices: Sequence[str]) -> Callable[[str], list[str]]:
@@ -253,7 +256,7 @@ def parse_arguments() -> argparse.Namespace:
     parser.add_argument("--build", type=build_folder, required=True)
     parser.add_argument("--against", type=build_folder, metavar="BUILD")
     parser.add_argument("--rows", type=list_of(NAMES), default=NAMES, help=",".join(NAMES))
-    parser.add_argument("--storage", type=list_of(["off", "default"]), default=["off", "default"])
+    parser.add_argument("--storage", type=list_of(["off", "default"]), default=["default"])
     parser.add_argument("--rounds", type=int, default=11)
     parser.add_argument("--seconds", type=float, default=1)
     parser.add_argument("--records", type=int, default=1_000_000)
@@ -275,17 +278,18 @@ def main() -> None:
         sys.exit("--profile needs perf")
     servers.own_network()
     report = Report(args)
+    tables = {}
     for storage in args.storage if rows else ():
-        report.section(f"dhtd, storage {storage}",
-                       ["request", "dhtd, µs", "baseline", "µs", "ratio (range)"],
-                       (measure_row(args, row, storage) for row in rows),
-                       METHOD + STORED * (storage != "off") + RATIOS, rows == ROWS)
+        tables[storage] = report.section(
+            f"dhtd, storage {storage}", ["request", "dhtd, µs", "baseline", "µs", "ratio (range)"],
+            (measure_row(args, row, storage) for row in rows),
+            METHOD + STORED * (storage != "off") + RATIOS, AGAINST_TITLES)
     if set(args.rows) & set(CLIENT_ROWS):
-        other = bool(args.against)
-        report.section("dht and dhtctl",
-                       ["program", "µs", "bytes a hash"] + ["other build, bytes"] * other,
-                       measure_clients(args), CLIENT_METHOD + RATIOS * other,
-                       set(args.rows) >= set(CLIENT_ROWS))
+        tables["clients"] = report.section(
+            "dht and dhtctl", ["program", "µs", "bytes a hash"], measure_clients(args),
+            CLIENT_METHOD, ["other build, bytes", *AGAINST_TITLES])
+    if set(args.rows) == set(NAMES) and "default" in tables:
+        results.write_section("bench", f"{tables['default']}\n{tables['clients']}")
     if args.against:
         print(f"Worse than the other build beyond the range: {'; '.join(report.worse) or 'no row'}")
 
