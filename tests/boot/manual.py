@@ -22,11 +22,12 @@ OTHER_TESTS = {
     **{("dht-security.7", section): "tests/system/test_key_changes.py"
        for section in ("SWITCHING TO A SHARE KEY", "CHANGING THE SHARE KEY")},
     ("dht-container.7", "KUBERNETES"): "tests/kubernetes/test_cluster.py",
-    ("dht-share.1", "EXAMPLES"): "tests/boot/test_share.py",
+    ("dht-share.1", "DESCRIPTION"): "tests/boot/test_share.py",
     **{("dht-share-recipes.7", section): "tests/boot/test_recipes.py"
        for section in ("DESCRIPTION", "CONTAINERD", "NIX", "ARIA2", "CURL AND WGET", "NGINX")},
     **{("dht-share-rollouts.7", section): "tests/system/test_rollout_recipes.py"
-       for section in ("A MODEL FOLDER", "APT", "HUGGING FACE", "OLLAMA")},
+       for section in ("A MODEL FOLDER", "ONE DOWNLOAD FROM S3 OR A WEB SERVER", "APT",
+                       "HUGGING FACE", "OLLAMA")},
     ("dht-share-rollouts.7", "CHANNELS"): "tests/boot/test_channels.py",
 }
 

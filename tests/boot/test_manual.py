@@ -32,7 +32,6 @@ ELSEWHERE = {
     "podman build": "test_image.py builds the image",
     "docker build": "the same, with podman",
     "pip install": "tests/system/test_python.py installs the module from the source's folder",
-    "-o /srv/models/model.bin": "tests/system/test_line.py, on several machines at once",
 }
 if debian.SUITE == "bookworm":
     ELSEWHERE["varlinkctl"] = "./check debian13: Debian 12 does not have it"
@@ -233,6 +232,9 @@ class Manual(unittest.TestCase):
             client.machine.put(block.text, "/etc/dht/dht.conf.d/example")
             self.assertEqual(client.type("dhtd", "--check", "-c",
                                          "/etc/dht/dht.conf.d/example").stdout, "")
+        elif block.text.startswith("share: {"):
+            client.machine.put(block.text, "/etc/dht/share-example")
+            client.type("dht", "share", "--print-config", "--config", "/etc/dht/share-example")
         elif block.text.startswith("import "):
             self.assertIn(CLIENT, client.type("python3", "-", stdin=block.text).stdout)
 

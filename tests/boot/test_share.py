@@ -38,8 +38,11 @@ class Share(unittest.TestCase):
         cls.before = test_boot.files(cls.second.machine)
         days.at_once(cls.install, hosts)
         cls.first.machine.put(MODEL, "/srv/models/model.bin")
+        # The examples that repeat the guide are typed by its tests.
+        guide = [command for block in manual.blocks("dht-share-rollouts.7")
+                 for command in block.commands()]
         cls.commands = [command for block in manual.blocks("dht-share.1")
-                        if block.section == "EXAMPLES" for command in block.commands()]
+                        for command in block.commands() if command not in guide]
 
     @staticmethod
     def prepare(host):

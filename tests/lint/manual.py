@@ -66,6 +66,12 @@ def check_quotes(path, text, found):
         found.add(path, line_of(text, match.start()), "these quotes are not shown: use .Bd")
 
 
+def check_lost_words(path, text, found):
+    """Reports a first word that mdoc takes for one of its macros, and does not show."""
+    for match in re.finditer(r"^\.(?:It|Ss|Em|Sx) (An|At|In) ", text, re.M):
+        found.add(path, line_of(text, match.start()), f"write \\&{match[1]}: it is a macro")
+
+
 def check_references(path, text, found):
     for match in re.finditer(r"^\.Xr (\S+) (\d)", text, re.M):
         name = f"{match.group(1)}.{match.group(2)}"
@@ -358,6 +364,7 @@ def main():
         if mandoc:
             check_mandoc(path, found)
         check_quotes(path, text, found)
+        check_lost_words(path, text, found)
         check_references(path, text, found)
         check_statuses(path, text, found)
         if not re.search(rf"\bman/{re.escape(path.name)}\b", (MAN / "local.mk").read_text()):

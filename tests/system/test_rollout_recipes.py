@@ -27,13 +27,16 @@ import manual  # noqa: E402
 
 ORIGIN = "127.0.0.1:8000"
 LARGE = 3 << 20
+TOKEN = "Bearer a-secret"
 
 
 class Origin(webserver.Handler):
-    """Serves server.files: path → (bytes, headers)."""
+    """Serves server.files: path → (bytes, headers). Below /private it wants TOKEN."""
 
     def do_HEAD(self):
         data, headers = self.server.files.get(self.path.partition("?")[0], (b"", None))
+        if self.path.startswith("/private") and self.headers["Authorization"] != TOKEN:
+            data, headers = b"", None
         self.head(404 if headers is None else 200,
                   **{"Content-Length": len(data), **(headers or {})})
         return data
@@ -133,6 +136,20 @@ class Recipes(test_share.ShareTest):
         self.hand_over(index, update)
         self.assertEqual(contents(self.other.root / "srv"), contents(self.first.root / "srv"))
         self.assertIn("no difference", self.other.run(check))
+
+    def test_one_download_from_a_web_server(self):
+        signed, with_token = self.begin("ONE DOWNLOAD FROM S3 OR A WEB SERVER")
+        for command, path in ((signed, "/signed?sig=1"), (with_token, "/private")):
+            data, url = seeded.data(LARGE) + path.encode(), f"http://{ORIGIN}{path}"
+            self.origin.files[path.partition("?")[0]] = data, {}
+            self.origin.asked.clear()
+            self.everywhere(sum=sha(data), url=url)
+            for machine in (self.first, self.other):
+                fill(machine.root, {"url.txt": f"{url}\n".encode(), "srv/models/other": b"",
+                                    "token.txt": f"Authorization: {TOKEN}\n".encode()})
+                machine.run(f"cd && {command} && dht want --wait 1h $sum")
+                self.assertEqual((machine.root / "srv/models/model.bin").read_bytes(), data)
+            self.assertEqual(self.origin.asked, [path])
 
     def add_package(self, name, version, size, more=""):
         """Returns its paragraph for the index."""
