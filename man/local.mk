@@ -2,9 +2,11 @@
 # The pages, and for each further name of a page a file that leads to it.
 dist_man_MANS = \
 	man/dht-client.ini.5 \
+	man/dht-metrics.7 \
 	man/dht-protocol.7 \
 	man/dht-python.7 \
 	man/dht-security.7 \
+	man/dht-troubleshooting.7 \
 	man/dht.1 \
 	man/dht_get.3 \
 	man/dht_hash_parse.3 \
@@ -21,10 +23,8 @@ dist_man_MANS += \
 	man/dht-cluster.7 \
 	man/dht-container.7 \
 	man/dht-control.7 \
-	man/dht-metrics.7 \
 	man/dht-storage.7 \
 	man/dht-tracker.7 \
-	man/dht-troubleshooting.7 \
 	man/dht.conf.5 \
 	man/dhtctl.8 \
 	man/dhtd.8
