@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: BSD-2-Clause
-"""A new user follows README.md, from three fresh Debians and a fourth that is no server to an
-encrypted rollout. The commands are typed as they stand there, and none may print a warning.
+"""A new user follows README.md, on three fresh Debians and a fourth that is no server: the
+directory, and encrypted releases. The commands are typed as they stand there, and none may print a
+warning.
 
 DHT_DEBS is the folder of the .deb files. The tests tell one story, in the order of their names.
 """
@@ -73,19 +74,34 @@ class Readme(unittest.TestCase):
             self.type(host, text if host in self.servers else re.sub(r"\S+/dht_\S+", "", text))
         days.at_once(install, self.hosts)
 
-    def test_2_init_and_join(self):
+    def test_2_the_directory(self):
+        """Twice, so that the server is also started after its shutdown."""
+        start, put, get, status, peers, stats, shutdown = map(self.take, (
+            "systemctl start", "dht put", "dht get", "dhtctl status", "dhtctl peers",
+            "dhtctl stats", "dhtctl shutdown"))
+        for _ in range(2):
+            self.type(self.first, start.text)
+            for command in (put, get):
+                self.assertEqual(manual.masked(self.type(self.first, command.text, command.root)),
+                                 manual.masked("\n".join(command.shown)))
+            self.assertIn("healthy", self.type(self.first, status.text))
+            self.type(self.first, peers.text)
+            self.assertRegex(self.type(self.first, stats.text), r"announce +1\b")
+            self.type(self.first, shutdown.text)
+            lab.wait_for(lambda: self.first.machine.show("dht", "ActiveState") ==
+                         {"ActiveState": "inactive"}, "the end of the server")
+
+    def test_3_init_and_join(self):
         printed = self.type(self.first, self.take("dhtctl init").text).splitlines()[-1].strip()
         self.assertEqual(re.sub(r"echo \S+", "echo TOKEN", printed), self.take("dhtctl join").text)
         for host in self.servers[1:]:
             self.type(host, printed)
         token = self.first.type("dhtctl", "token", "--client").stdout.strip()
         self.type(self.member, self.take("dht join").text.replace("TOKEN", token))
-        status = self.take("dhtctl status").text
         for host in self.servers:
             host.type("dhtctl", "wait", "--healthy", "--members", 3, seconds=lab.PATIENCE)
-            self.type(host, status)
 
-    def test_3_rollout(self):
+    def test_4_releases(self):
         for name, data in FILES.items():
             self.first.machine.put(data, f"{FOLDER}/{name}")
         printed = self.type(self.first, self.take("dht publish").text)
@@ -113,7 +129,7 @@ class Readme(unittest.TestCase):
         self.assertIn("3 machines: 3 complete",
                       self.type(self.member, progress.replace("CHANNEL", channel), False))
 
-    def test_4_it_is_encrypted(self):
+    def test_5_it_is_encrypted(self):
         """Plain HTTP gets the file from a machine's own service, and not from another's."""
         def get(address):
             run = self.member.type("sh", "-c", f"curl -sf --noproxy '*' "
@@ -123,13 +139,22 @@ class Readme(unittest.TestCase):
         for host in self.servers:
             self.assertEqual(get(host.address), hashlib.sha256().hexdigest())
 
-    def test_5_the_directory(self):
-        for host, part in zip(self.servers[1:], ("dht put", "dht get")):
-            command = self.take(part)
-            self.assertEqual(manual.masked(self.type(host, command.text, command.root)),
-                             manual.masked("\n".join(command.shown)))
+    def test_6_a_file_from_a_web_server(self):
+        """Its log has the requests."""
+        data = FILES["weights"][::-1]
+        url, log = f"http://{self.first.address}:8000/model", "/root/web.log"
+        self.first.machine.put(data, "/srv/web/model")
+        self.first.type("systemd-run", "--working-directory=/srv/web",
+                        f"--property=StandardError=file:{log}", "python3", "-m", "http.server")
+        text = self.take("--from").text.replace("URL", url)
+        text = text.replace("HASH", hashlib.sha256(data).hexdigest())
+        lab.wait_for(lambda: ":8000" in self.first.type("ss", "-Hltn").stdout, "the web server")
+        days.at_once(lambda host: self.type(host, text), self.hosts)
+        for host in self.hosts:
+            self.assertEqual(host.machine.path("/srv/models/model.bin").read_bytes(), data)
+        self.assertEqual(self.first.type("cat", log).stdout.count("GET /model"), 1)
 
-    def test_6_all_was_typed(self):
+    def test_7_all_was_typed(self):
         self.assertEqual({next(filter(command.text.startswith, ELSEWHERE), command.text)
                           for command in self.left}, set(ELSEWHERE))
 
