@@ -182,13 +182,15 @@ struct http_file {
 	const char *etag; /* with its quotes */
 };
 
-/* The bytes of a file that is still arriving. Its size has to be known. */
+#define HTTP_STREAM_END (-2)
+
+/* The bytes of a file that is still arriving, or of a body whose size is not known. */
 struct http_stream {
 	/* Copies up to max bytes from offset `at` of the file, and returns how many. Calls are
 	 * sequential, starting at the offset that http_part() returns. It may block briefly, about
 	 * 100 ms. 0: no data yet; it is called again unless the client has left. -1: no more data
 	 * will come; the connection is closed, so that the client sees that the response is
-	 * incomplete. */
+	 * incomplete. HTTP_STREAM_END: the body of unknown size is complete. */
 	ssize_t (*read)(void *arg, uint64_t at, void *buffer, size_t max);
 	/* Called once, as the last call, from any thread, possibly before http_answer() returns. */
 	void (*close)(void *arg);
@@ -208,7 +210,8 @@ struct http_answer {
 	size_t length;
 	const struct http_file *file; /* in place of a body; NULL: none */
 	/* Supplies the file's bytes if its fd is -1. Otherwise the file is sent from fd, and only
-	 * close() is called, when that has ended. May be NULL. */
+	 * close() is called, when that has ended. Without a file it supplies the body. May be NULL.
+	 */
 	const struct http_stream *stream;
 };
 

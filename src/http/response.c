@@ -120,6 +120,8 @@ static ssize_t read_stream(void *arg, uint64_t at, char *buffer, size_t max)
 		n = s->stream.read(s->stream.arg, s->first + at, buffer, max);
 	while (n == 0 && !conns_has_left(s->conn));
 	conns_set_sending(s->conns, s->conn, -1, conns_now_ms());
+	if (n == HTTP_STREAM_END)
+		return (ssize_t)MHD_CONTENT_READER_END_OF_STREAM;
 	return n > 0 ? n : (ssize_t)MHD_CONTENT_READER_END_WITH_ERROR;
 }
 
@@ -141,7 +143,8 @@ static struct MHD_Response *stream_response(
 	if (s) {
 		*s = (struct streaming){*stream, part->first, way->conns, way->conn};
 		response = MHD_create_response_from_callback(
-			length_of(a->file, part), STREAM_BLOCK, read_stream, s, close_stream);
+			a->file ? length_of(a->file, part) : MHD_SIZE_UNKNOWN, STREAM_BLOCK,
+			read_stream, s, close_stream);
 	}
 	if (response)
 		return response;
@@ -153,7 +156,7 @@ static struct MHD_Response *stream_response(
 static struct MHD_Response *body_response(
 	const struct http_answer *a, const struct range *part, const struct response_way *way)
 {
-	if (a->file && a->file->fd < 0 && a->stream)
+	if (a->stream && (!a->file || a->file->fd < 0))
 		return stream_response(a, part, way);
 	if (a->file)
 		return file_response(a->file, part, way->is_tls);
