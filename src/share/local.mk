@@ -62,6 +62,7 @@ libshare_la_SOURCES = \
 	src/share/follow/store.c src/share/follow/store.h \
 	src/share/key_choice.c src/share/key_choice.h \
 	src/share/line/agent_protocol.h \
+	src/share/line/bulk.c src/share/line/bulk.h \
 	src/share/line/client.c src/share/line/client.h \
 	src/share/line/lend_protocol.c src/share/line/lend_protocol.h \
 	src/share/line/local_service.c src/share/line/local_service.h \
@@ -108,6 +109,7 @@ libshare_la_SOURCES = \
 	src/share/serve/proxy.c src/share/serve/proxy.h \
 	src/share/serve/relay.c src/share/serve/relay.h \
 	src/share/serve/routes.c src/share/serve/routes.h \
+	src/share/serve/routes_bulk.c \
 	src/share/serve/routes_file.c \
 	src/share/serve/routes_impl.h \
 	src/share/serve/routes_json.c \

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "fuzz.h"
+#include "share/line/bulk.h"
 #include "share/line/protocol.h"
 #include "share/progress/report.h"
 
@@ -11,6 +12,41 @@ static void assert_fits(char *text)
 {
 	assert(text && strlen(text) < LINE_TEXT_MAX);
 	free(text);
+}
+
+static void try_bulk_request(const char *text, size_t size)
+{
+	static struct bulk_file files[BULK_FILES_MAX - 1], again[BULK_FILES_MAX - 1];
+	char line[BULK_LINE_MAX];
+	size_t count, one;
+
+	if (bulk_read_request(text, size, files, &count) != 200)
+		return;
+	for (const struct bulk_file *f = files; f < files + count; f++) {
+		size_t len = bulk_write_line(f->sha256, f->step, line);
+		assert(bulk_read_request(line, len, again, &one) == 200 && one == 1);
+		assert(again->step == f->step && memcmp(again->sha256, f->sha256, 32) == 0);
+	}
+}
+
+/* Reads a response that arrives in parts of `part` bytes. Returns how many files are whole. */
+static size_t read_bulk_response(const uint8_t *data, size_t size, size_t part)
+{
+	uint8_t file[300];
+	const struct bulk_reader fresh = {.data = file, .size_max = sizeof(file)};
+	struct bulk_reader r = fresh;
+	size_t count = 0;
+
+	for (const uint8_t *at = data, *end = data + size; at < end;) {
+		size_t len = (size_t)(end - at) < part ? (size_t)(end - at) : part;
+		enum bulk_state state = bulk_read_file(&r, &at, &len);
+		if (state == BULK_TOO_LARGE)
+			break;
+		assert(state == BULK_WHOLE ? memcmp(file, at - r.len, r.len) == 0 : len == 0);
+		count += state == BULK_WHOLE;
+		r = state == BULK_WHOLE ? fresh : r;
+	}
+	return count;
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
@@ -24,6 +60,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	struct report report;
 
 	assert(header);
+	try_bulk_request(text, size);
+	assert(read_bulk_response((const uint8_t *)text, size, 3) ==
+		read_bulk_response((const uint8_t *)text, size, size));
 	if (line_read_claim(header, &claim)) {
 		line_write_claim(&claim, written);
 		assert(line_read_claim(written, &again) && again.place.line == claim.place.line &&

@@ -196,9 +196,7 @@ void release_begin(struct download *d, struct release_line *r, const uint8_t anc
 	(void)from_line_offer(d, r->total);
 	download_look_up(d, anchor, &(struct sources_step){0});
 	from_line_join_holder(d, anchor);
-	if (d->line.is_placed)
-		r->is_head_near = sources_get(&d->sources, &d->line.head)->is_near;
-	else
+	if (!d->line.is_placed)
 		release_end(d, false);
 }
 

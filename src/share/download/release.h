@@ -23,7 +23,6 @@ struct release_line {
 	uint64_t step; /* the current file's turn, from 1; the same on all machines */
 
 	uint8_t anchor[32]; /* release_begin()'s */
-	bool is_head_near;  /* the head is in this machine's zone */
 };
 
 /* Joins the line at a machine that has the file `anchor`. Sets d->release if that works, and

@@ -6,30 +6,38 @@
 
 #include "base/sha256.h"
 #include "share/download/download_impl.h"
+#include "share/line/bulk.h"
 #include "sys/clock.h"
 
-#define CANDIDATES   4 /* most providers to try for one file */
-#define WIDTH        8 /* parallel requests to one provider */
+#define CANDIDATES   4   /* most providers to try for one file */
+#define WIDTH        8   /* parallel requests to a provider that sends one file in each */
+#define GROWTH       8   /* a request asks for so many times the files that the last one brought */
+#define LAST_RATE    200 /* the least_rate of a file's last provider: the link may be slow */
 #define POLL_MS      500
 #define LINE_POLL_MS 15 /* in a line, which measures round trips */
+/* Outside a line a request is for no more than this, so that a slow provider holds up little. */
+#define REQUEST_BYTES ((uint64_t)4 << 20)
 
-/* A job that has been looked up, with the providers that were not tried yet. */
+/* A job that has been begun. It is waiting, or in a slot. */
 struct wish {
+	struct link link;
 	struct small_file *job;
-	struct addr candidates[CANDIDATES]; /* port 0: none */
+	bool is_looked_up;                  /* until then, only the line's head is a provider */
+	struct addr candidates[CANDIDATES]; /* those that were not tried yet; port 0: none */
 	bool is_lacking;                    /* the upstream machine cannot deliver it */
+	uint64_t again_ms;
 };
 
 struct slot {
-	struct wish wish; /* wish.job == NULL: the slot is free */
-	struct provider
-		*source; /* that is being asked; NULL: it waits until one can take a request */
+	struct batch *batch;
+	struct provider *source; /* that is being asked; NULL: the slot is free */
 	struct peer_request request;
-	bool has_claim; /* the request is part of a line */
-	bool follows;   /* it goes to the upstream machine */
-	uint8_t *data;  /* SMALL_FILE_MAX bytes */
-	size_t len;
-	uint64_t again_ms;
+	struct link wishes;      /* that have yet to come */
+	struct bulk_reader file; /* the first of them; its data has SMALL_FILE_MAX bytes */
+	unsigned delivered;      /* files that have come */
+	bool has_claim;          /* the request is part of a line */
+	bool follows;            /* it goes to the upstream machine */
+	bool is_wrong, is_too_large;
 };
 
 struct batch {
@@ -38,20 +46,70 @@ struct batch {
 	struct lookup *lookup;
 	struct peer_pool pool;
 	struct sources sources;
-	struct small_file *jobs; /* not looked up yet */
+	struct small_file *jobs; /* not begun yet */
 	size_t job_count;
-	struct wish wishes[SMALL_LOOKUP];
-	size_t wish_count, next_wish;
+	struct link waiting; /* wishes, in the order of the jobs */
 	struct slot slots[SMALL_SLOTS];
-	struct member_action action;              /* MEMBER_LOAD outside a line */
-	unsigned turn;                            /* the member's, for the requests with a claim */
-	uint64_t begun_ms, bytes, files, largest; /* of the files so far */
-	uint64_t had;                             /* of the release, before the first */
-	uint64_t rtt_us; /* the shortest time that a connection took; 0: none yet */
-	bool has_lost_directory;
+	struct member_action action; /* MEMBER_LOAD outside a line */
+	unsigned turn;               /* the member's, for the requests with a claim */
+	uint64_t had;                /* bytes of the release, without those in the slots */
+	uint64_t largest;            /* of the files so far */
+	uint64_t told_ms;
+	bool doubts_head; /* it has failed to deliver a file, so all files are looked up */
 	bool is_ended;
 	int error;
+	char body[BULK_FILES_MAX * BULK_LINE_MAX];
 };
+
+/* ---- Wishes ---- */
+
+/* The wish that follows `link` in a list, or NULL. */
+static struct wish *wish_after(const struct link *list, const struct link *link)
+{
+	return link->next == list ? NULL : container_of(link->next, struct wish, link);
+}
+
+static struct wish *first_wish(const struct link *list)
+{
+	return wish_after(list, list);
+}
+
+static void end_wish(struct wish *w)
+{
+	link_remove(&w->link);
+	free(w);
+}
+
+static void run_out_of_memory(struct batch *b)
+{
+	b->error = DHT_ERR_MEMORY;
+	b->is_ended = true;
+}
+
+static void add_wishes(struct batch *b)
+{
+	for (size_t i = 0; i < SMALL_LOOKUP && b->job_count > 0; i++, b->job_count--) {
+		struct wish *w = malloc(sizeof(*w));
+		if (!w) {
+			run_out_of_memory(b);
+			return;
+		}
+		*w = (struct wish){.job = b->jobs++};
+		link_append(&b->waiting, &w->link);
+	}
+}
+
+static void put_back(struct batch *b, struct slot *s)
+{
+	struct wish *later = first_wish(&b->waiting);
+
+	for (struct wish *w; (w = first_wish(&s->wishes));) {
+		while (later && later->job < w->job)
+			later = wish_after(&b->waiting, &later->link);
+		link_remove(&w->link);
+		link_append(later ? &later->link : &b->waiting, &w->link);
+	}
+}
 
 /* ---- Looking up ---- */
 
@@ -75,176 +133,285 @@ static bool is_preferred(const struct batch *b, const struct addr *provider)
 /* Picks the providers to try for a file. The directory returns them in random order, so the first
  * ones are taken. For the last pick, the line's head is preferred, or else a provider that has
  * already delivered a file. */
-static void add_wish(struct batch *b, struct small_file *job, const struct dht_answer *a)
+static void pick_candidates(struct batch *b, struct wish *w, const struct dht_answer *a)
 {
-	struct lookup *lookup = b->lookup;
-	struct wish w = {.job = job};
 	size_t count = 0;
 
-	/* In a line, download.h waits for a head whose dht share is being restarted. */
-	if (a->error == 0 && a->provider_count == 0 && !b->download->release)
-		job->result = SMALL_NOBODY;
+	w->is_looked_up = true;
+	/* A head whose dht share is being restarted announces nothing. */
+	if (a->provider_count == 0 && b->download->release)
+		w->candidates[0] = b->download->line.head;
+	else if (a->provider_count == 0 && a->error == 0)
+		w->job->result = SMALL_NOBODY;
 	for (size_t i = 0; i < a->provider_count; i++) {
 		struct addr one = {.port = a->providers[i].port};
 		memcpy(one.ip.b, a->providers[i].ip, sizeof(one.ip.b));
-		if (one.port == 0 || !lookup_allows(lookup, &one.ip) ||
-			lookup_is_barred(lookup, &one, job->sha256))
+		if (one.port == 0 || !lookup_allows(b->lookup, &one.ip) ||
+			lookup_is_barred(b->lookup, &one, w->job->sha256))
 			continue;
 		bool is_good = is_preferred(b, &one);
 		if (count < CANDIDATES)
-			w.candidates[count++] = one;
+			w->candidates[count++] = one;
 		else if (is_good)
-			w.candidates[CANDIDATES - 1] = one;
+			w->candidates[CANDIDATES - 1] = one;
 		if (count == CANDIDATES && is_good)
 			break;
 	}
-	if (count > 0)
-		b->wishes[b->wish_count++] = w;
 }
 
-static void look_up(struct batch *b)
+/* Looks up this wish, and those that wait behind it. */
+static void look_up(struct batch *b, struct wish *w)
 {
-	size_t count = b->job_count < SMALL_LOOKUP ? b->job_count : SMALL_LOOKUP;
+	static const struct dht_answer lost = {.error = DHT_ERR_TIMEOUT};
+	struct wish *wishes[SMALL_LOOKUP];
 	struct dht_hash hashes[SMALL_LOOKUP];
 	struct dht_answer *answers = NULL;
+	size_t count = 0;
 
-	for (size_t i = 0; i < count; i++) {
-		hashes[i].len = 32;
-		memcpy(hashes[i].bytes, b->jobs[i].sha256, 32);
+	for (; w && count < SMALL_LOOKUP; w = wish_after(&b->waiting, &w->link)) {
+		wishes[count] = w;
+		hashes[count].len = 32;
+		memcpy(hashes[count].bytes, w->job->sha256, 32);
+		count += !w->is_looked_up;
 	}
-	int err = b->has_lost_directory ? 0 : dht_get(b->conf->dht, hashes, count, &answers);
-	b->has_lost_directory = b->has_lost_directory || (err != 0 && err != DHT_ERR_PARTIAL);
-	b->wish_count = b->next_wish = 0;
-	if (b->has_lost_directory && !b->download->release) {
-		b->error = err != 0 ? err : DHT_ERR_TIMEOUT;
-		b->job_count = count = 0;
+	int err = b->error ? b->error : dht_get(b->conf->dht, hashes, count, &answers);
+	bool is_lost = err != 0 && err != DHT_ERR_PARTIAL;
+	/* A line goes on with its head, and asks the directory again when that fails again. */
+	b->doubts_head = b->doubts_head && !is_lost;
+	if (is_lost && !b->download->release) {
+		b->error = err;
+		b->job_count = 0;
 	}
 	for (size_t i = 0; i < count; i++)
-		if (b->has_lost_directory)
-			b->wishes[b->wish_count++] = (struct wish){
-				.job = &b->jobs[i], .candidates = {b->download->line.head}};
-		else
-			add_wish(b, &b->jobs[i], &answers[i]);
-	b->jobs += count;
-	b->job_count -= count;
+		pick_candidates(b, wishes[i], is_lost ? &lost : &answers[i]);
 	dht_answers_free(answers, count);
 }
 
-/* ---- Asking for one file ---- */
+/* ---- Receiving ---- */
 
-static enum peer_take take_bytes(void *arg, const void *data, size_t len)
+/* Brings the release's step and bytes up to date. */
+static void count_progress(struct batch *b)
 {
-	struct slot *s = arg;
+	struct release_line *line = b->download->release;
+	const struct wish *w = first_wish(&b->waiting);
+	uint64_t step = w ? w->job->step : b->job_count > 0 ? b->jobs[0].step : UINT64_MAX;
 
-	if (len > s->request.ask.size_max - s->len)
-		return PEER_STOP;
-	memcpy(s->data + s->len, data, len);
-	s->len += len;
-	return PEER_TAKEN;
-}
-
-static void start_request(struct batch *b, struct slot *s, struct provider *source, bool has_claim)
-{
-	const struct small_file *job = s->wish.job;
-	char header[LINE_HEADER_MAX];
-
-	if (!s->data && !(s->data = malloc(SMALL_FILE_MAX))) {
-		b->error = DHT_ERR_MEMORY;
-		b->is_ended = true;
-		return;
-	}
-	if (has_claim) {
-		struct line_claim claim = member_claim(b->download->member);
-		claim.step = job->step;
-		line_write_header(&claim, header);
-	}
-	s->source = source;
-	s->has_claim = has_claim;
-	s->follows = has_claim && b->action.verb == MEMBER_FOLLOW;
-	s->len = 0;
-	sources_begin(&b->sources, source);
-	peer_request_start(&s->request, &b->pool,
-		&(struct peer_ask){.to = source->at,
-			.sha256 = job->sha256,
-			.header = has_claim ? header : NULL,
-			.size_max = job->size > 0 && job->size < SMALL_FILE_MAX
-	                                    ? job->size
-	                                    : SMALL_FILE_MAX - 1,
-			.may_lack_length = true,
-			.least_rate = s->follows ? 0 : PEER_SLOW_RATE,
-			.take = take_bytes,
-			.arg = s});
-}
-
-static void end_request(
-	struct batch *b, struct slot *s, enum source_end end, const struct peer_error *why)
-{
-	peer_request_fini(&s->request);
-	sources_end(&b->sources, s->source, end, why);
-	s->source = NULL;
-}
-
-/* Returns the machine's entry, with what is known of it now. */
-static struct provider *describe(struct batch *b, const struct addr *machine)
-{
-	struct provider *source = sources_get(&b->sources, machine);
-
-	source->has_lied = lookup_lies(b->lookup, machine);
-	source->is_near = is_head(b, machine) && b->download->release->is_head_near;
-	source->awaited = 0;
+	line->had = b->had;
 	for (const struct slot *s = b->slots; s < b->slots + SMALL_SLOTS; s++) {
-		if (s->source != source || !s->has_claim)
+		if (!(w = first_wish(&s->wishes)))
 			continue;
-		uint64_t size = s->wish.job->size != UINT64_MAX ? s->wish.job->size
-		                                                : b->bytes / (b->files + 1);
-		source->awaited += size > s->len ? size - s->len : 0;
+		line->had += s->file.len;
+		step = w->job->step < step ? w->job->step : step;
 	}
-	return source;
+	line->step = step == UINT64_MAX ? line->step : step;
+	b->told_ms = clock_ms();
 }
 
-/* Requests the slot's file from its best candidate, as soon as that can take a request. Frees the
- * slot if no candidate is left. */
-static void ask_provider(struct batch *b, struct slot *s)
+static void await_file(struct slot *s)
 {
-	struct provider *best = NULL;
+	const struct wish *w = first_wish(&s->wishes);
+	uint64_t size = w ? w->job->size : 0;
 
-	for (struct addr *p = s->wish.candidates; p < s->wish.candidates + CANDIDATES; p++) {
-		if (p->port == 0 || lookup_is_barred(b->lookup, p, s->wish.job->sha256))
-			continue;
-		struct provider *one = describe(b, p);
-		if (!best || sources_is_better(&b->sources, one, best))
-			best = one;
-	}
-	if (!best)
-		s->wish.job = NULL;
-	else if (sources_has_room(&b->sources, best))
-		start_request(b, s, best, is_head(b, &best->at) && b->action.verb == MEMBER_LOAD);
+	s->file = (struct bulk_reader){.data = s->file.data,
+		.size_max = size > 0 && size < SMALL_FILE_MAX ? size : SMALL_FILE_MAX - 1};
 }
 
-static void ask_next(struct batch *b, struct slot *s)
+/* Hands the file that has arrived to the caller, if it is right. */
+static void take_file(struct batch *b, struct slot *s)
 {
-	if (b->action.verb == MEMBER_PAUSE || clock_ms() < s->again_ms)
-		return;
-	if (b->action.verb == MEMBER_LOAD || s->wish.is_lacking) {
-		ask_provider(b, s);
-		return;
-	}
-	struct provider *upstream = describe(b, &b->action.to);
-	if (sources_has_room(&b->sources, upstream))
-		start_request(b, s, upstream, true);
-}
-
-/* ---- A request has ended ---- */
-
-static bool is_right(const struct slot *s)
-{
+	struct wish *w = first_wish(&s->wishes);
 	struct sha256_ctx state;
 	uint8_t found[32];
 
 	sha256_init(&state);
-	sha256_update(&state, s->len, s->data);
+	sha256_update(&state, s->file.len, s->file.data);
 	sha256_result(&state, found);
-	return memcmp(found, s->wish.job->sha256, sizeof(found)) == 0;
+	s->is_wrong = memcmp(found, w->job->sha256, sizeof(found)) != 0;
+	if (s->is_wrong)
+		return;
+	w->job->result = SMALL_DONE;
+	s->delivered++;
+	b->had += s->file.len;
+	b->largest = s->file.len > b->largest ? s->file.len : b->largest;
+	if (s->has_claim)
+		member_served(b->download->member);
+	if (!b->is_ended &&
+		!b->conf->take(b->conf->arg, w->job, s->file.data, s->file.len, &s->source->at))
+		b->is_ended = true;
+	end_wish(w);
+	await_file(s);
+	/* On a slow disk, the files of one read from the socket take long. */
+	if (b->download->release && clock_ms() >= b->told_ms + LINE_POLL_MS) {
+		count_progress(b);
+		from_line_tell(b->download, NULL);
+	}
+}
+
+static enum peer_take take_one(void *arg, const void *data, size_t len)
+{
+	struct bulk_reader *file = &((struct slot *)arg)->file;
+
+	if (len > file->size_max - file->len)
+		return PEER_STOP;
+	memcpy(file->data + file->len, data, len);
+	file->len += len;
+	return PEER_TAKEN;
+}
+
+static enum peer_take take_many(void *arg, const void *data, size_t len)
+{
+	struct slot *s = arg;
+	const uint8_t *bytes = data;
+
+	if (peer_request_status(&s->request) != 200)
+		return PEER_STOP;
+	while (len > 0) {
+		if (link_alone(&s->wishes))
+			return PEER_STOP;
+		enum bulk_state state = bulk_read_file(&s->file, &bytes, &len);
+		if (state == BULK_WHOLE)
+			take_file(s->batch, s);
+		s->is_too_large = state == BULK_TOO_LARGE;
+		if (s->is_too_large || s->is_wrong)
+			return PEER_STOP;
+	}
+	return PEER_TAKEN;
+}
+
+/* ---- Asking ---- */
+
+static bool follows_line(const struct batch *b, const struct wish *w)
+{
+	return b->action.verb == MEMBER_FOLLOW && !w->is_lacking;
+}
+
+static bool is_candidate(const struct batch *b, const struct wish *w, const struct addr *provider)
+{
+	bool is_known = !w->is_looked_up && !b->doubts_head && is_head(b, provider);
+
+	for (size_t i = 0; i < CANDIDATES; i++)
+		is_known = is_known || addr_equal(&w->candidates[i], provider);
+	return is_known && !lookup_is_barred(b->lookup, provider, w->job->sha256);
+}
+
+static bool may_have_others(const struct wish *w, const struct addr *provider)
+{
+	for (const struct addr *p = w->candidates; p < w->candidates + CANDIDATES; p++)
+		if (p->port != 0 && !addr_equal(p, provider))
+			return true;
+	return !w->is_looked_up;
+}
+
+/* Moves w into the slot, and those behind it that the same request may ask for. Returns their
+ * number, and writes the request's body. */
+static size_t gather(struct batch *b, struct slot *s, struct wish *w)
+{
+	size_t count = 0, len = 0;
+	uint64_t bytes = 0;
+
+	for (struct wish *next; w && (count == 0 || count < s->source->files_at_once); w = next) {
+		next = wish_after(&b->waiting, &w->link);
+		if (follows_line(b, w) != s->follows ||
+			(!s->follows && !is_candidate(b, w, &s->source->at)))
+			continue;
+		if (count++ > 0)
+			len += bulk_write_line(w->job->sha256, w->job->step, b->body + len);
+		link_remove(&w->link);
+		link_append(&s->wishes, &w->link);
+		if (w->job->size != UINT64_MAX && w->job->size > b->largest)
+			b->largest = w->job->size;
+		bytes += w->job->size != UINT64_MAX ? w->job->size : b->largest;
+		if (bytes >= REQUEST_BYTES && !s->has_claim)
+			break;
+	}
+	return count;
+}
+
+static void start_request(struct batch *b, struct slot *s, struct wish *w, struct provider *source)
+{
+	char header[LINE_HEADER_MAX];
+
+	if (!s->file.data && !(s->file.data = malloc(SMALL_FILE_MAX))) {
+		run_out_of_memory(b);
+		return;
+	}
+	s->source = source;
+	s->follows = follows_line(b, w);
+	s->has_claim = s->follows || (is_head(b, &source->at) && b->action.verb == MEMBER_LOAD);
+	s->delivered = 0;
+	s->is_wrong = s->is_too_large = false;
+	if (s->has_claim) {
+		struct line_claim claim = member_claim(b->download->member);
+		claim.step = w->job->step;
+		line_write_header(&claim, header);
+	}
+	uint32_t least_rate = may_have_others(w, &source->at) ? PEER_SLOW_RATE : LAST_RATE;
+	bool is_bulk = gather(b, s, w) > 1;
+	await_file(s);
+	sources_begin(&b->sources, source);
+	peer_request_start(&s->request, &b->pool,
+		&(struct peer_ask){.to = source->at,
+			.sha256 = w->job->sha256,
+			.route = is_bulk ? "files" : NULL,
+			.post = is_bulk ? b->body : NULL,
+			.header = s->has_claim ? header : NULL,
+			.size_max = s->file.size_max,
+			.may_lack_length = true,
+			.least_rate = s->follows ? 0 : least_rate,
+			.is_bulky = is_bulk,
+			.take = is_bulk ? take_many : take_one,
+			.arg = s});
+}
+
+/* The head is in this machine's zone if any holder of the list is. The others may be anywhere. */
+static struct provider *best_provider(struct batch *b, const struct wish *w)
+{
+	const struct addr *all = w->is_looked_up ? w->candidates : &b->download->line.head;
+	struct provider *best = NULL;
+
+	for (const struct addr *p = all; p < all + (w->is_looked_up ? CANDIDATES : 1); p++) {
+		if (p->port == 0 || !is_candidate(b, w, p))
+			continue;
+		struct provider *one = sources_get(&b->sources, p);
+		one->has_lied = lookup_lies(b->lookup, p);
+		one->is_near = is_head(b, p);
+		if (!best || sources_is_better(&b->sources, one, best))
+			best = one;
+	}
+	return best;
+}
+
+/* Does the next thing for a wish. Returns false if it has to wait. */
+static bool advance(struct batch *b, struct slot *s, struct wish *w)
+{
+	if (b->action.verb == MEMBER_PAUSE || clock_ms() < w->again_ms)
+		return false;
+	struct provider *source = follows_line(b, w) ? sources_get(&b->sources, &b->action.to)
+	                                             : best_provider(b, w);
+	if (!source && !w->is_looked_up)
+		look_up(b, w);
+	else if (!source)
+		end_wish(w);
+	else if (sources_has_room(&b->sources, source))
+		start_request(b, s, w, source);
+	else
+		return false;
+	return true;
+}
+
+/* ---- A request has ended ---- */
+
+static void end_request(
+	struct batch *b, struct slot *s, enum source_end end, const struct peer_error *why)
+{
+	unsigned more = s->request.head.has_files ? GROWTH * s->delivered : 0;
+
+	if (end != ASKED_LEFT)
+		s->source->files_at_once = more < BULK_FILES_MAX ? more : BULK_FILES_MAX;
+	put_back(b, s);
+	peer_request_fini(&s->request);
+	sources_end(&b->sources, s->source, end, why);
+	s->source = NULL;
 }
 
 static void blame(struct batch *b, const struct addr *p)
@@ -258,41 +425,19 @@ static void blame(struct batch *b, const struct addr *p)
 	lookup_lied(b->lookup, p);
 }
 
-static void take_file(struct batch *b, struct slot *s)
+static void drop_provider(struct batch *b, const struct slot *s, struct wish *w)
 {
-	uint64_t connect_us = peer_request_connect_us(&s->request);
-	struct small_file *job = s->wish.job;
-
-	job->result = SMALL_DONE;
-	b->bytes += s->len;
-	b->files++;
-	if (connect_us > 0 && (b->rtt_us == 0 || connect_us < b->rtt_us))
-		b->rtt_us = connect_us;
-	if (s->has_claim)
-		member_served(b->download->member);
-	if (!b->is_ended && !b->conf->take(b->conf->arg, job, s->data, s->len, &s->source->at))
-		b->is_ended = true;
-}
-
-static void drop_provider(struct slot *s)
-{
-	s->wish.is_lacking = s->wish.is_lacking || s->follows;
+	w->is_lacking = w->is_lacking || s->follows;
+	b->doubts_head = b->doubts_head || is_head(b, &s->source->at);
 	for (size_t i = 0; i < CANDIDATES; i++)
-		if (addr_equal(&s->wish.candidates[i], &s->source->at))
-			s->wish.candidates[i].port = 0;
+		if (addr_equal(&w->candidates[i], &s->source->at))
+			w->candidates[i].port = 0;
 }
 
-static bool has_other_provider(const struct slot *s)
-{
-	for (const struct addr *p = s->wish.candidates; p < s->wish.candidates + CANDIDATES; p++)
-		if (p->port != 0 && !addr_equal(p, &s->source->at))
-			return true;
-	return false;
-}
-
-/* Lets the member deal with a failed request, after which the file is asked for again. Returns
+/* Lets the member deal with a failed request, after which the files are asked for again. Returns
  * false if it is not the member's business. */
-static bool fail_in_line(struct batch *b, struct slot *s, const struct peer_error *why)
+static bool fail_in_line(
+	struct batch *b, const struct slot *s, struct wish *w, const struct peer_error *why)
 {
 	int status = why->kind == PEER_ERR_STATUS ? why->code : 0;
 
@@ -300,10 +445,10 @@ static bool fail_in_line(struct batch *b, struct slot *s, const struct peer_erro
 		member_refused(b->download->member, why, clock_ms());
 		return true;
 	}
-	if (!is_head(b, &s->source->at) || has_other_provider(s) ||
+	if (!is_head(b, &s->source->at) || may_have_others(w, &s->source->at) ||
 		!from_line_awaits_head(b->download))
 		return false;
-	s->again_ms = clock_ms() + POLL_MS;
+	w->again_ms = clock_ms() + POLL_MS;
 	return true;
 }
 
@@ -312,71 +457,51 @@ static bool is_void(const struct batch *b, const struct slot *s)
 	return s->has_claim && b->turn != member_turn(b->download->member);
 }
 
+/* A failure counts against the file that was to come next. */
 static void judge(struct batch *b, struct slot *s)
 {
 	const struct peer_request *r = &s->request;
-	const struct peer_error why = peer_request_error(r);
-	struct small_file *job = s->wish.job;
-	bool has_come = r->is_accepted && r->result == CURLE_OK;
-	enum source_end end = r->result == CURLE_OPERATION_TIMEDOUT ? ASKED_TOO_SLOW : ASKED_FAILED;
+	struct peer_error why = peer_request_error(r);
 
-	b->largest = s->len > b->largest ? s->len : b->largest;
-	if (has_come && is_right(s)) {
+	if (r->is_accepted && r->result == CURLE_OK)
 		take_file(b, s);
-		end = ASKED_DELIVERED;
-	} else if (has_come) {
+	struct wish *w = first_wish(&s->wishes);
+	if (!w || (r->result == CURLE_OK && s->delivered > 0 && s->file.size_len == 0)) {
+		end_request(b, s, ASKED_DELIVERED, NULL);
+		return;
+	}
+	if (s->delivered > 0 || s->file.size_len > 0)
+		why.kind = PEER_ERR_STOPPED;
+	bool is_too_large = s->is_too_large || r->flaw == peer_request_too_large;
+	if (is_too_large && w->job->size >= SMALL_FILE_MAX) {
+		w->job->result = SMALL_LARGE;
+		end_wish(w);
+		end_request(b, s, ASKED_LEFT, NULL);
+		return;
+	}
+	if (s->is_wrong) {
 		blame(b, &why.provider);
-	} else if (r->flaw == peer_request_too_large && job->size >= SMALL_FILE_MAX) {
-		job->result = SMALL_LARGE;
-	} else if (is_void(b, s) || fail_in_line(b, s, &why)) {
+	} else if (is_void(b, s) || fail_in_line(b, s, w, &why)) {
 		end_request(b, s, ASKED_LEFT, NULL);
 		return;
 	} else if (why.kind == PEER_ERR_SILENT ||
 		   (why.kind == PEER_ERR_UNREACHABLE && !is_head(b, &why.provider))) {
 		lookup_bar(b->lookup, &why, NULL, 0);
 	}
-	drop_provider(s);
-	if (job->result != SMALL_LEFT)
-		s->wish.job = NULL;
-	end_request(b, s, end, &why);
+	drop_provider(b, s, w);
+	end_request(
+		b, s, r->result == CURLE_OPERATION_TIMEDOUT ? ASKED_TOO_SLOW : ASKED_FAILED, &why);
 }
 
 /* ---- All files ---- */
-
-static bool take_wish(struct batch *b, struct slot *s)
-{
-	while (b->next_wish == b->wish_count && b->job_count > 0)
-		look_up(b);
-	if (b->next_wish == b->wish_count)
-		return false;
-	s->wish = b->wishes[b->next_wish++];
-	if (s->wish.job->size != UINT64_MAX && s->wish.job->size > b->largest)
-		b->largest = s->wish.job->size;
-	return true;
-}
-
-static void count_progress(const struct batch *b, struct release_line *line)
-{
-	uint64_t step = b->next_wish < b->wish_count ? b->wishes[b->next_wish].job->step
-	                : b->job_count > 0           ? b->jobs[0].step
-	                                             : UINT64_MAX;
-
-	line->had = b->had + b->bytes;
-	for (const struct slot *s = b->slots; s < b->slots + SMALL_SLOTS; s++) {
-		line->had += s->source ? s->len : 0;
-		step = s->wish.job && s->wish.job->step < step ? s->wish.job->step : step;
-	}
-	line->step = step == UINT64_MAX ? line->step : step;
-}
 
 /* Tells the member how far this machine is, and finds out which machine to ask. */
 static void follow_line(struct batch *b)
 {
 	struct download *d = b->download;
 
-	count_progress(b, d->release);
-	b->sources.window = sources_window(b->bytes, clock_ms() - b->begun_ms, b->rtt_us);
-	d->file.slack = 2 * (b->sources.window + b->largest);
+	count_progress(b);
+	d->file.slack = WIDTH * b->largest;
 	do {
 		if (!from_line_join(d))
 			release_end(d, false);
@@ -390,36 +515,31 @@ static void follow_line(struct batch *b)
 	b->turn = member_turn(d->member);
 }
 
-/* Returns the slot that has waited longest, of those that were not tried yet. */
-static struct slot *next_waiting(struct batch *b, const bool was_tried[static SMALL_SLOTS])
-{
-	struct slot *next = NULL;
-
-	for (struct slot *s = b->slots; s < b->slots + SMALL_SLOTS; s++)
-		if (s->wish.job && !s->source && !was_tried[s - b->slots] &&
-			(!next || s->wish.job < next->wish.job))
-			next = s;
-	return next;
-}
-
-/* Starts a request in each idle slot, in the order of the files. Returns false when all work is
+/* Starts requests in the free slots, in the order of the files. Returns false when all work is
  * done. */
 static bool fill_slots(struct batch *b)
 {
-	bool was_tried[SMALL_SLOTS] = {0}, is_busy = false;
+	const struct link *passed = &b->waiting;
+	unsigned passed_count = 0;
+	bool is_busy = false;
 
 	if (b->download->release)
 		follow_line(b);
-	for (struct slot *s; !b->is_ended && (s = next_waiting(b, was_tried));) {
-		was_tried[s - b->slots] = true;
-		ask_next(b, s);
+	for (struct slot *s = b->slots; s < b->slots + SMALL_SLOTS; s++) {
+		while (!s->source && passed_count < SMALL_SLOTS && !b->is_ended) {
+			if (!wish_after(&b->waiting, passed))
+				add_wishes(b);
+			struct wish *w = wish_after(&b->waiting, passed);
+			if (!w)
+				break;
+			if (!advance(b, s, w)) {
+				passed = &w->link;
+				passed_count++;
+			}
+		}
+		is_busy = is_busy || !link_alone(&s->wishes);
 	}
-	for (struct slot *s = b->slots; s < b->slots + SMALL_SLOTS && !b->is_ended; s++) {
-		while (!s->wish.job && take_wish(b, s))
-			ask_next(b, s);
-		is_busy = is_busy || s->wish.job;
-	}
-	return is_busy && !b->is_ended;
+	return (is_busy || passed_count > 0) && !b->is_ended;
 }
 
 int small_files_fetch(const struct small_files_conf *conf, struct small_file *jobs, size_t count)
@@ -433,14 +553,18 @@ int small_files_fetch(const struct small_files_conf *conf, struct small_file *jo
 	b->download = d;
 	b->lookup = d->lookup;
 	b->pool = (struct peer_pool){.connections = 4L * SMALL_SLOTS, .limit = &d->limit};
-	b->begun_ms = clock_ms();
 	b->had = d->release ? d->release->had : 0;
 	b->jobs = jobs;
 	b->job_count = count;
+	link_init(&b->waiting);
+	for (struct slot *s = b->slots; s < b->slots + SMALL_SLOTS; s++) {
+		s->batch = b;
+		link_init(&s->wishes);
+	}
 	sources_init(&b->sources, d->limits);
 	b->sources.width = WIDTH;
-	b->error = peer_pool_open(&b->pool) ? 0 : DHT_ERR_MEMORY;
-	b->is_ended = b->error != 0;
+	if (!peer_pool_open(&b->pool))
+		run_out_of_memory(b);
 	while (fill_slots(b)) {
 		peer_pool_run(&b->pool, d->release ? LINE_POLL_MS : POLL_MS);
 		for (struct slot *s = b->slots; s < b->slots + SMALL_SLOTS; s++)
@@ -448,13 +572,18 @@ int small_files_fetch(const struct small_files_conf *conf, struct small_file *jo
 				judge(b, s);
 	}
 	for (struct slot *s = b->slots; s < b->slots + SMALL_SLOTS; s++) {
+		put_back(b, s);
 		peer_request_fini(&s->request);
-		free(s->data);
+		free(s->file.data);
+	}
+	for (struct wish *w = first_wish(&b->waiting), *next; w; w = next) {
+		next = wish_after(&b->waiting, &w->link);
+		free(w);
 	}
 	/* download.h gets the files that are left, and gives each provider another chance. */
 	lookup_forget(b->lookup);
 	if (d->release)
-		d->release->had = b->had + b->bytes;
+		d->release->had = b->had;
 	int error = b->error;
 	peer_pool_fini(&b->pool);
 	free(b);

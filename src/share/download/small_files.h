@@ -2,14 +2,14 @@
 /*
  * small_files: downloads many small files in parallel, into memory.
  *
- * It looks up SMALL_LOOKUP hashes at a time, and downloads up to SMALL_SLOTS files at once over
- * kept-alive connections. Providers are not checked with HEAD first, which would double the
- * requests: a wrong response costs less than SMALL_FILE_MAX bytes. peers/sources.h picks the
- * provider for each file. The table of peers bars one that does not respond.
+ * It has up to SMALL_SLOTS requests at once, over kept-alive connections. A provider that offers it
+ * gets one request at a time, for many files (line/bulk.h). Providers are not checked with HEAD
+ * first: a wrong response costs less than SMALL_FILE_MAX bytes. peers/sources.h picks the provider
+ * for each file. The table of peers bars one that does not respond.
  *
- * In the line of a release (download/release.h), files are requested from the upstream machine, and
- * only as many at once as keep the link busy: each is passed on when it is complete. That goes on
- * without the directory.
+ * In the line of a release (download/release.h), files are requested from the upstream machine or
+ * the head, in their order: each is passed on when it is complete. That needs no directory. Outside
+ * a line, or once the head has failed, files are looked up, SMALL_LOOKUP at a time.
  *
  * This is only the fast path. Files that it fails to get are left to download.h, which can wait and
  * retry, and reports what is wrong. The calling thread does the work, and blocks meanwhile.

@@ -19,6 +19,8 @@
 #define HEAD_ADMITS "Dht-Admits"
 /* With this header in the response to HEAD, a provider offers the file's table of pieces. */
 #define HEAD_PIECES "Dht-Pieces"
+/* With this header a provider offers to send many files in one response. */
+#define HEAD_FILES "Dht-Files"
 /* With this header a provider says that it sends no more than so many bytes per second in all. */
 #define HEAD_LIMIT "Dht-Rate-Limit"
 
@@ -29,6 +31,7 @@ struct head {
 	bool retry_after;    /* it has a Retry-After */
 	bool admits;         /* it has a HEAD_ADMITS */
 	bool has_table;      /* it has a HEAD_PIECES */
+	bool has_files;      /* it has a HEAD_FILES */
 	bool is_limited;     /* it has a HEAD_LIMIT */
 	bool has_range;      /* it has a Content-Range with bytes */
 	uint64_t first;      /* the offset of that range's first byte */

@@ -39,16 +39,6 @@ uint64_t peer_request_length(const struct peer_request *r)
 	return length < 0 ? UINT64_MAX : (uint64_t)length;
 }
 
-uint64_t peer_request_connect_us(const struct peer_request *r)
-{
-	curl_off_t us = 0;
-	long connections = 0;
-
-	curl_easy_getinfo(r->curl, CURLINFO_NUM_CONNECTS, &connections);
-	curl_easy_getinfo(r->curl, CURLINFO_CONNECT_TIME_T, &us);
-	return connections > 0 ? (uint64_t)us : 0;
-}
-
 static bool wants_file(const struct peer_request *r)
 {
 	return !r->ask.hop && !r->ask.route && !r->ask.is_head;

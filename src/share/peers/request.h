@@ -123,9 +123,6 @@ long peer_request_status(const struct peer_request *r);
 /* The response's Content-Length; UINT64_MAX if it has none. */
 uint64_t peer_request_length(const struct peer_request *r);
 
-/* How long it took to connect; 0 if the connection was there already. */
-uint64_t peer_request_connect_us(const struct peer_request *r);
-
 /* Classifies why a request that has ended did not deliver the file. The kind is PEER_ERR_NONE if it
  * has a flaw. */
 struct peer_error peer_request_error(const struct peer_request *r);

@@ -6,8 +6,6 @@
 #define IDLE_PAUSE_MS 500  /* after the first such round; later pauses are longer */
 #define WAIT_PAUSE_MS 250  /* the first pause while waiting for a provider */
 #define WAIT_GROWTH   4    /* it grows to so many times that */
-#define WINDOW_BYTES  65536
-#define WINDOW_MS     10 /* the window has the bytes of this time and of two round trips */
 
 const struct sources_limits sources_patient = {.full_ms = 600000,
 	.refused_ms = 5000,
@@ -94,18 +92,11 @@ bool sources_is_credible(const struct sources *s, const struct provider *source)
 	return !source->has_lied && source->size != UINT64_MAX && source->size == sources_size(s);
 }
 
-uint64_t sources_window(uint64_t bytes, uint64_t took_ms, uint64_t rtt_us)
-{
-	uint64_t window = bytes * (WINDOW_MS + 2 * rtt_us / 1000) / (took_ms + 1);
-
-	return window > WINDOW_BYTES ? window : WINDOW_BYTES;
-}
-
 bool sources_has_room(const struct sources *s, const struct provider *source)
 {
-	if (s->window != 0 && source->awaited >= s->window)
-		return false;
-	return source->running < (source->has_delivered ? s->width : 1);
+	bool is_wide = source->has_delivered && source->files_at_once == 0;
+
+	return source->running < (is_wide ? s->width : 1);
 }
 
 bool sources_is_better(const struct sources *s, const struct provider *a, const struct provider *b)

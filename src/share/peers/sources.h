@@ -16,8 +16,9 @@
  * 7. is the head of this machine's line.
  *
  * Several requests may be in flight. A provider gets one until it has delivered, and then up to
- * `width`; a provider at its connection limit halves that. A round holds up to SOURCES_MAX
- * providers, and ignores further ones.
+ * `width`; a provider at its connection limit halves that. One that sends many files in a response
+ * gets one request, so they arrive in order. A round holds up to SOURCES_MAX providers, and ignores
+ * further ones.
  */
 #ifndef DHT_SHARE_PEERS_SOURCES_H
 #define DHT_SHARE_PEERS_SOURCES_H
@@ -59,7 +60,7 @@ struct provider {
 	uint64_t size; /* of the file, as it reports it; UINT64_MAX: not known */
 	bool is_near, has_table, has_lied;
 	struct pace pace;
-	uint64_t awaited; /* bytes that were requested from it, and count against the window */
+	unsigned files_at_once; /* to ask for in one request (line/bulk.h); 0: it takes only one */
 
 	enum source_state state;
 	unsigned running; /* requests in flight */
@@ -85,7 +86,6 @@ struct sources {
 	/* The caller may set these at any time. */
 	struct addr head; /* of this machine's line; port 0: none */
 	unsigned width;   /* most requests to a provider that has delivered */
-	uint64_t window;  /* a provider with so many `awaited` gets no further request; 0: any */
 
 	struct sources_round round;
 	unsigned rounds;
@@ -187,9 +187,5 @@ struct provider *sources_get(struct sources *s, const struct addr *at);
 
 bool sources_is_better(const struct sources *s, const struct provider *a, const struct provider *b);
 bool sources_has_room(const struct sources *s, const struct provider *source);
-
-/* The window for a machine that passes files on in order, and has got `bytes` in took_ms. More
- * would arrive out of order, and hold up the next machine. */
-uint64_t sources_window(uint64_t bytes, uint64_t took_ms, uint64_t rtt_us);
 
 #endif

@@ -27,6 +27,7 @@ static const struct route {
 	{"/v2/", "GET, HEAD", routes_v2},
 	{"/v1/providers/", "GET, HEAD", routes_providers},
 	{"/v1/line/", "GET, HEAD, POST", routes_line},
+	{"/v1/files/", "POST", routes_bulk},
 	{"/v1/pieces/", "GET, HEAD", routes_pieces},
 	{"/v1/progress/", "GET, HEAD, POST", routes_progress},
 	{"/v1/channel/", "GET, HEAD, POST", routes_channel},

@@ -12,6 +12,7 @@
  *     POST /v1/reach/HASH                   JSON: whether the client can be connected to
  *     GET /v1/providers/HASH                JSON: who has it
  *     GET, POST /v1/line/HASH               JSON: for the machines of a line (line/protocol.h)
+ *     POST /v1/files/HASH                   the file and further ones, from here (line/bulk.h)
  *     GET /v1/pieces/HASH                   the file's table of pieces (folder/piece_table.h)
  *     GET /v1/health, /v1/mirror            whether it works (checkup.h)
  *     POST /v1/announce, /v1/withdraw       JSON: tells the directory what this machine has

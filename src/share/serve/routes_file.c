@@ -46,6 +46,7 @@ struct wanted {
 	bool is_admitted;
 	struct throttle *throttle; /* NULL: the response has no rate limit */
 	bool has_table;            /* the response says that /v1/pieces/ has the file's table */
+	bool offers_bulk;          /* the response says that /v1/files/ may be asked */
 	const char *zone;          /* the label to send, or NULL */
 	/* Set for a local program that could not follow a redirect (proxy.h). */
 	struct lookup *proxy_lookup;
@@ -112,13 +113,15 @@ static void answer_file(const struct wanted *w, int fd, uint64_t size, const cha
 	char sum[SUM_SIZE], digest[ETAG_SIZE], rate[24];
 	struct http_file file = {fd, size, w->etag};
 	struct http_stream paced;
-	struct http_header headers[6] = {{"Digest", sum}, {"Cache-Control", "no-transform"}};
+	struct http_header headers[7] = {{"Digest", sum}, {"Cache-Control", "no-transform"}};
 	size_t count = 2;
 
 	if (w->is_container)
 		headers[count++] = (struct http_header){"Docker-Content-Digest", digest};
 	else if (w->is_admitted)
 		headers[count++] = (struct http_header){HEAD_ADMITS, "yes"};
+	if (w->offers_bulk)
+		headers[count++] = (struct http_header){HEAD_FILES, "yes"};
 	if (w->has_table)
 		headers[count++] = (struct http_header){HEAD_PIECES, "yes"};
 	if (w->zone && *w->zone)
@@ -282,8 +285,8 @@ static bool answer_member(const struct routes *routes, const struct wanted *w, i
 
 	if (!routes->uploads || w->form != PLAIN || !header || !line_read_claim(header, &claim))
 		return false;
-	unsigned status = upload_read(
-		routes->uploads, &(struct upload_request){w->hash, fd, 0}, &claim, &stream, &total);
+	unsigned status = upload_read(routes->uploads, &(struct upload_request){w->hash, .fd = fd},
+		&claim, &stream, &total);
 	if (status == 200) {
 		answer_file(w,
 			fd < 0 || w->throttle
@@ -298,9 +301,18 @@ static bool answer_member(const struct routes *routes, const struct wanted *w, i
 	return status != 0;
 }
 
+struct throttle *routes_throttle(const struct routes *routes, const struct http_request *r)
+{
+	const struct addr client = http_client(r), local = http_local(r);
+
+	/* What stays on this machine crosses no network. */
+	if (throttle_rate(routes->throttle) == 0 || ip_equal(&client.ip, &local.ip))
+		return NULL;
+	return routes->throttle;
+}
+
 static void answer_wanted(const struct routes *routes, struct wanted *w)
 {
-	const struct addr client = http_client(w->request), local = http_local(w->request);
 	char hex[HEX_LEN + 1];
 	struct wanted *kept;
 	uint64_t size;
@@ -309,12 +321,11 @@ static void answer_wanted(const struct routes *routes, struct wanted *w)
 	hex_encode(w->hash, 32, hex);
 	snprintf(w->etag, sizeof(w->etag), "\"sha256:%s\"", hex);
 	w->counts = strcmp(http_method(w->request), "GET") == 0 ? routes->counts : NULL;
-	/* What stays on this machine crosses no network. */
-	if (throttle_rate(routes->throttle) != 0 && !ip_equal(&client.ip, &local.ip))
-		w->throttle = routes->throttle;
+	w->throttle = routes_throttle(routes, w->request);
 	w->has_table = fd >= 0 && size >= PIECES_FILE_MIN && !w->is_container &&
 	               strcmp(http_method(w->request), "HEAD") == 0 &&
 	               folders_has_table(routes->folders, w->hash);
+	w->offers_bulk = !w->is_container && http_query(w->request, "hop");
 	w->zone = strcmp(http_method(w->request), "HEAD") == 0 ? routes->zone : NULL;
 	if (answer_member(routes, w, fd))
 		return;

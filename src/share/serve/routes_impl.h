@@ -17,6 +17,12 @@ routes_run routes_v2;
 /* Parses a bare SHA-256, in hexadecimal or in Nix's base32. */
 bool routes_read_hash(const char *text, uint8_t out[static 32]);
 
+/* The rate limit for the response's files, or NULL. */
+struct throttle *routes_throttle(const struct routes *routes, const struct http_request *r);
+
+/* routes_bulk.c */
+routes_run routes_bulk;
+
 /* routes_line.c */
 routes_run routes_line;
 void routes_line_refuse(struct http_request *r, unsigned status);

@@ -71,7 +71,7 @@ struct reader {
 	bool is_checked;    /* fd is a verified file in a shared folder, not a download */
 	struct stat opened; /* that file's stat when it was opened */
 	unsigned round;
-	uint64_t read_ms;
+	uint64_t read_ms, hold_ms;
 };
 
 static const struct line_status whole = {.role = LINE_WHOLE};
@@ -486,7 +486,7 @@ static enum line_answer admit_new(struct reader *r)
 static unsigned seat(struct reader *r, bool if_idle, uint64_t *total)
 {
 	struct upload *u = r->line;
-	uint64_t end_ms = clock_ms() + UPLOAD_HOLD_MS;
+	uint64_t end_ms = clock_ms() + r->hold_ms;
 	enum line_answer answer;
 
 	note_progress(u, clock_ms());
@@ -528,7 +528,7 @@ static bool open_arrived(struct reader *r, const uint8_t sha256[static 32])
 static unsigned find_in_release(struct reader *r, const uint8_t sha256[static 32], uint64_t step)
 {
 	struct upload *u = r->line;
-	uint64_t end_ms = clock_ms() + UPLOAD_HOLD_MS;
+	uint64_t end_ms = clock_ms() + r->hold_ms;
 
 	do {
 		enum line_answer answer = admit_new(r);
@@ -590,6 +590,7 @@ unsigned upload_read(struct uploads *all, const struct upload_request *request,
 	*r = (struct reader){.place = claim->place,
 		.fd = request->fd,
 		.socket = -1,
+		.hold_ms = request->is_hurried ? 0 : UPLOAD_HOLD_MS,
 		.is_checked = request->fd >= 0};
 	link_init(&r->link);
 	if (!r->is_checked || fstat(r->fd, &r->opened) == 0) {

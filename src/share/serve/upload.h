@@ -80,6 +80,7 @@ struct upload_request {
 	const uint8_t *sha256;
 	int fd; /* the verified file in a shared folder; -1: there is none */
 	uint64_t size;
+	bool is_hurried; /* upload_read() does not wait */
 };
 
 /* claim: the requester's, or NULL. It tells a head how far its line has come. */

@@ -207,16 +207,16 @@ static void a_near_provider_is_worth_the_wait_and_a_slow_one_is_not(void **state
 	assert_true(sources_is_better(&s, ask(1), near));
 }
 
-static void the_window_limits_what_is_awaited(void **state)
+static void a_provider_of_many_files_at_once_gets_one_request(void **state)
 {
 	(void)state;
 	begin(&sources_patient, 1);
-	s.window = sources_window(0, 0, 0);
-	s.all[0].awaited = 65535;
+	s.width = 8;
+	s.all[0].has_delivered = true;
+	sources_begin(&s, &s.all[0]);
 	assert_true(sources_has_room(&s, &s.all[0]));
-	s.all[0].awaited++;
+	s.all[0].files_at_once = 8;
 	assert_false(sources_has_room(&s, &s.all[0]));
-	assert_int_equal(sources_window(SIZE, 999, 20000), SIZE / 20);
 }
 
 static void a_full_table_replaces_only_idle_providers(void **state)
@@ -243,7 +243,7 @@ UNIT_MAIN()
 		cmocka_unit_test(without_a_trusted_provider_it_steps_back),
 		cmocka_unit_test(several_requests_go_to_a_provider_that_has_delivered),
 		cmocka_unit_test(a_near_provider_is_worth_the_wait_and_a_slow_one_is_not),
-		cmocka_unit_test(the_window_limits_what_is_awaited),
+		cmocka_unit_test(a_provider_of_many_files_at_once_gets_one_request),
 		cmocka_unit_test(a_full_table_replaces_only_idle_providers),
 	};
 
