@@ -176,10 +176,6 @@ bool folders_stat_top(struct folders *f, size_t top, struct stat *st);
  * hashed. Follows no link. Returns a descriptor, or -1 with errno. Any thread may call this. */
 int folders_open_below(struct folders *f, size_t top, const char *path);
 
-/* Whether the name is that of a download's partial file: HASH.part, HASH.1.part and so on, or
- * HASH.list.part. Such files are never shared. */
-bool folders_is_partial(const char *name);
-
 /* Whether the open file is now below a shared folder, under any name, and could be opened there.
  * Any thread may call this. */
 bool folders_hold(struct folders *f, int fd);

@@ -10,16 +10,6 @@
 #define LINK_MS     30000
 #define RENAMES_MAX 3 /* how often a file may be renamed during one check */
 
-bool folders_is_partial(const char *name)
-{
-	if (strspn(name, "0123456789abcdef") != 64 || name[64] != '.')
-		return false;
-	if (strcmp(name + 64, ".list.part") == 0)
-		return true;
-	size_t digits = strspn(name + 65, "0123456789");
-	return strcmp(name + (digits > 0 ? 65 + digits : 64), ".part") == 0;
-}
-
 /* Whether `path` is below the open folder, can be opened, and is the file `own`. */
 static bool leads_to(int folder, const char *path, const struct stat *own)
 {

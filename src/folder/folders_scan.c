@@ -9,6 +9,7 @@
 #include "sys/clock.h"
 #include "folder/folders_impl.h"
 #include "folder/hidden.h"
+#include "folder/part_name.h"
 
 #define SLICE_MS 20
 
@@ -103,7 +104,7 @@ bool scan_is_shared(const struct folders *f, const struct entry *folder, const c
 
 	if (only[0])
 		return strcmp(only, name) == 0;
-	return !folders_is_partial(name) && (!hidden_is_own(name) || hidden_is_stage(name));
+	return !part_name_is_unshared(name) && (!hidden_is_own(name) || hidden_is_stage(name));
 }
 
 static void found_folder(struct folders *f, struct entry *parent, const char *name)

@@ -17,6 +17,7 @@
 #include "base/link.h"
 #include "sys/clock.h"
 #include "folder/folders_impl.h"
+#include "folder/part_name.h"
 
 #define SLICE_MS     20
 #define MUTE_MS      50
@@ -180,7 +181,7 @@ static bool take_events(struct folders *f, const char *bytes, size_t len)
 		if (second)
 			lose_moved(f);
 		f->cookie = ev->cookie;
-		downloads |= ev->mask & IN_MODIFY && ev->len > 0 && folders_is_partial(ev->name);
+		downloads |= ev->mask & IN_MODIFY && ev->len > 0 && part_name_is_unshared(ev->name);
 		bytes += size;
 		len -= size;
 	}

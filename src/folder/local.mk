@@ -19,6 +19,7 @@ libfolder_la_SOURCES = \
 	src/folder/folders_roots.c \
 	src/folder/folders_watch.c \
 	src/folder/hidden.c src/folder/hidden.h \
+	src/folder/part_name.c src/folder/part_name.h \
 	src/folder/piece_store.c src/folder/piece_store.h \
 	src/folder/piece_table.c src/folder/piece_table.h \
 	src/folder/root_path.c src/folder/root_path.h \

@@ -147,14 +147,6 @@ bool sums_stays_inside(const char *name, const char *target)
 	return true;
 }
 
-bool sums_is_part(const char *name)
-{
-	const char *slash = strrchr(name, '/'), *last = slash ? slash + 1 : name;
-
-	return strspn(last, "0123456789abcdef") == HEX_LEN && last[HEX_LEN] == '.' &&
-	       strcmp(strrchr(last, '.'), ".part") == 0;
-}
-
 /* Removes "." and doubled slashes. Returns what is wrong with the name, or NULL. */
 static const char *tidy_name(char *name)
 {
@@ -181,7 +173,7 @@ static const char *tidy_name(char *name)
 		return "names no file";
 	if (out - name >= PATH_MAX)
 		return "is too long";
-	return sums_is_part(name) ? "is the name of an unfinished download" : NULL;
+	return part_name_parse(name, NULL) ? "is the name of an unfinished download" : NULL;
 }
 
 /* ---- Writing ---- */

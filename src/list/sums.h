@@ -24,7 +24,7 @@
  * A list is untrusted input. After sums_read() has accepted one:
  *
  * - Each name is relative, unique, and has no component "." or "..".
- * - No name is below a file or link of the list, or is that of a partial download (sums_is_part()).
+ * - No name is below a file or link of the list, or is one of folder/part_name.h.
  * - The names of folder/hidden.h are left out.
  * - No link leads out of the folder (sums_stays_inside()).
  */
@@ -34,6 +34,7 @@
 #include <stdint.h>
 
 #include "folder/hidden.h"
+#include "folder/part_name.h"
 #include "tools/common/fault.h"
 
 #define SUMS_NAME       "SHA256SUMS"
@@ -120,8 +121,5 @@ void sums_free(struct sums *s);
  * at the start of the target, because after a component that is itself a link it could lead
  * anywhere. */
 bool sums_stays_inside(const char *name, const char *target);
-
-/* Whether this is the name of a file that a fetch is still writing: HASH.part, HASH.WORD.part. */
-bool sums_is_part(const char *name);
 
 #endif

@@ -15,10 +15,11 @@
 #include <unistd.h>
 
 #include "base/exitcode.h"
+#include "base/hex.h"
 #include "folder/beneath.h"
+#include "folder/part_name.h"
 
 #define NAMES    100 /* most names to try for the partial file */
-#define SUFFIX   ".part"
 #define COPY_MAX ((size_t)1 << 30)
 #define ACL      "system.posix_acl_access"
 
@@ -132,15 +133,13 @@ bool dest_is_folder(const char *name)
 }
 
 /* Takes over the descriptor of the folder, and names the partial file. Returns 0 or an errno. */
-static int settle_in(struct dest *dest, int folder, const char *hash)
+static int settle_in(struct dest *dest, int folder)
 {
-	int len = (int)(dest_last_name(dest->path) - dest->path);
-
 	if (folder < 0)
 		return errno;
 	dest->folder = dest->part_folder = folder;
 	dest->is_found = true;
-	return snprintf(dest->part, PATH_MAX, "%.*s%s" SUFFIX, len, dest->path, hash) < PATH_MAX
+	return part_name_format(dest->part, PATH_MAX, dest->path, PART_DOWNLOAD, dest->sha256, 0)
 	               ? 0
 	               : ENAMETOOLONG;
 }
@@ -167,14 +166,16 @@ static int check_name(const struct dest *dest, const struct stat *wanted, struct
 	               : write_fault(dest, ESTALE, f);
 }
 
-int dest_find(struct dest *dest, const char *to, const char *hash, struct fault *f)
+int dest_find(struct dest *dest, const char *to, const uint8_t sha256[static 32], struct fault *f)
 {
 	bool inside = to && dest_is_folder(to);
 	const char *gap = inside && to[strlen(to) - 1] != '/' ? "/" : "";
-	char folder[PATH_MAX + 1];
+	char folder[PATH_MAX + 1], hash[65];
 	struct stat st;
 
 	dest_close(dest);
+	memcpy(dest->sha256, sha256, sizeof(dest->sha256));
+	hex_encode(sha256, sizeof(dest->sha256), hash);
 	if (snprintf(dest->name, PATH_MAX, "%s%s%s", to ? to : "", gap,
 		    !to || inside ? hash : "") >= PATH_MAX)
 		return write_fault(dest, ENAMETOOLONG, f);
@@ -187,14 +188,14 @@ int dest_find(struct dest *dest, const char *to, const char *hash, struct fault 
 		strcpy(dest->path, dest->name);
 	snprintf(folder, sizeof(folder), "%.*s.", (int)(dest_last_name(dest->path) - dest->path),
 		dest->path);
-	int error = settle_in(dest, open(folder, O_PATH | O_DIRECTORY | O_CLOEXEC), hash);
+	int error = settle_in(dest, open(folder, O_PATH | O_DIRECTORY | O_CLOEXEC));
 	int status = error ? write_fault(dest, error, f) : check_name(dest, exists ? &st : NULL, f);
 	if (status != 0)
 		dest_close(dest);
 	return status;
 }
 
-int dest_find_staged(struct dest *dest, struct dest_folder *d, const char *path, const char *hash)
+int dest_find_staged(struct dest *dest, struct dest_folder *d, const char *path)
 {
 	const char *name;
 
@@ -202,9 +203,10 @@ int dest_find_staged(struct dest *dest, struct dest_folder *d, const char *path,
 	if (snprintf(dest->name, PATH_MAX, "%s/%s", d->path, path) >= PATH_MAX)
 		return ENAMETOOLONG;
 	strcpy(dest->path, dest->name);
+	(void)part_name_parse(path, dest->sha256);
 	dest->is_staged = true;
 	int folder = dest_folder_parent(d, path, true, &name);
-	return folder < 0 ? errno : settle_in(dest, fcntl(folder, F_DUPFD_CLOEXEC, 0), hash);
+	return folder < 0 ? errno : settle_in(dest, fcntl(folder, F_DUPFD_CLOEXEC, 0));
 }
 
 void dest_close(struct dest *dest)
@@ -241,17 +243,14 @@ static int open_own(struct dest *dest)
 	return EEXIST;
 }
 
-/* Tries HASH.part, HASH.1.part and so on. Returns 0 or an errno. */
-static int open_any(struct dest *dest)
+/* Tries HASH.part, HASH.1.part and so on, in the folder of this path. Returns 0 or an errno. */
+static int open_any(struct dest *dest, const char *beside)
 {
-	const char *name = dest_last_name(dest->part);
-	size_t stem = (size_t)(name - dest->part) + strcspn(name, "."),
-	       room = sizeof(dest->part) - stem;
+	int error = EEXIST;
 
-	strcpy(dest->part + stem, SUFFIX);
-	int error = open_own(dest);
-	for (int i = 1; i < NAMES && error == EEXIST; i++)
-		error = snprintf(dest->part + stem, room, ".%d" SUFFIX, i) < (int)room
+	for (size_t i = 0; i < NAMES && error == EEXIST; i++)
+		error = part_name_format(
+				dest->part, PATH_MAX, beside, PART_DOWNLOAD, dest->sha256, i)
 		                ? open_own(dest)
 		                : ENAMETOOLONG;
 	return error;
@@ -260,17 +259,17 @@ static int open_any(struct dest *dest)
 static int open_apart(struct dest *dest)
 {
 	const char *given = getenv("TMPDIR"), *folder = given && *given ? given : "/var/tmp";
-	char part[PATH_MAX];
+	char inside[PATH_MAX];
 
-	if (snprintf(part, sizeof(part), "%s/%s", folder, dest_last_name(dest->part)) >= PATH_MAX)
+	if (snprintf(inside, sizeof(inside), "%s/", folder) >= PATH_MAX)
 		return ENAMETOOLONG;
-	int fd = open(folder, O_PATH | O_DIRECTORY | O_CLOEXEC);
+	int fd = dest->is_apart ? dest->part_folder
+	                        : open(folder, O_PATH | O_DIRECTORY | O_CLOEXEC);
 	if (fd < 0)
 		return errno;
 	dest->part_folder = fd;
-	strcpy(dest->part, part);
 	dest->is_apart = true;
-	return open_any(dest);
+	return open_any(dest, inside);
 }
 
 /* Whether the open file is still the partial file: another process may have finished and renamed
@@ -316,7 +315,7 @@ int dest_open(struct dest *dest, struct fault *f)
 	/* With SIGXFSZ ignored, exceeding the file size limit is a write error, like a full
 	 * disk. */
 	signal(SIGXFSZ, SIG_IGN);
-	int error = open_any(dest);
+	int error = dest->is_apart ? open_apart(dest) : open_any(dest, dest->path);
 	bool is_refused = error == EACCES || error == EPERM || error == EROFS;
 	if (exists && is_refused && !dest->is_apart && open_apart(dest) == 0)
 		error = 0;

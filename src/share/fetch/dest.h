@@ -69,6 +69,7 @@ struct dest {
 	/* The caller may set this. NULL: the file is like the one that it replaces. */
 	const struct dest_access *access;
 
+	uint8_t sha256[32];
 	char name[PATH_MAX]; /* the destination as the user gave it */
 	/* The same with symbolic links resolved, and the partial file. Only their last components
 	 * are used to open them, in the two folders. */
@@ -86,13 +87,13 @@ bool dest_is_folder(const char *name);
 
 /* Fills in the paths, and opens the folder. to: a file or folder; NULL: the current folder. Returns
  * 0, or the exit status of the error in *f. */
-int dest_find(struct dest *dest, const char *to, const char *hash, struct fault *f);
+int dest_find(struct dest *dest, const char *to, const uint8_t sha256[static 32], struct fault *f);
 
 struct dest_folder;
 
-/* The same for a temporary name below a list's folder. Whatever has that name is replaced, and
- * never opened. Returns 0 or an errno. */
-int dest_find_staged(struct dest *dest, struct dest_folder *d, const char *path, const char *hash);
+/* The same for a name of folder/part_name.h below a list's folder. Whatever has that name is
+ * replaced, and never opened. Returns 0 or an errno. */
+int dest_find_staged(struct dest *dest, struct dest_folder *d, const char *path);
 
 /* Closes the folder, if it is open. The paths stay. */
 void dest_close(struct dest *dest);

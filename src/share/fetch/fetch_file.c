@@ -263,12 +263,12 @@ static int provide(
 	struct fetch *fetch, struct dest *dest, const char *to, const struct dht_hash *hash)
 {
 	struct fault *f = &fetch->session->console.fault;
-	char text[HASH_TEXT_MAX], note[PATH_MAX + sizeof(IN_USE)];
+	char note[PATH_MAX + sizeof(IN_USE)];
 	struct reuse reuse;
 	bool has_waited = false;
 
-	dht_hash_format(hash, text);
-	if ((!dest->is_found && dest_find(dest, to, text, f) != 0) || is_there(fetch, dest, hash))
+	if ((!dest->is_found && dest_find(dest, to, hash->bytes, f) != 0) ||
+		is_there(fetch, dest, hash))
 		return f->status;
 	reuse_init(&reuse, fetch->session, dest->path, fetch->rate);
 	reuse.reporter = fetch->reporter;

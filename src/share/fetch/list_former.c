@@ -10,7 +10,6 @@
 #include <unistd.h>
 
 #include "base/exitcode.h"
-#include "base/hex.h"
 #include "share/fetch/list_impl.h"
 #include "tools/dht/session.h"
 
@@ -70,18 +69,10 @@ bool list_walk(
 
 bool list_is_partial(const char *path, uint8_t sha256[static 32])
 {
-	const char *name = dest_last_name(path);
-
 	memset(sha256, 0, 32);
-	if (strcmp(name, HIDDEN_TEMP) == 0)
-		return true;
-	if (!sums_is_part(name) || hex_decode(name, 64, sha256, 32) != 32)
-		return false;
-	const char *word = name + 65;
-	if (strcmp(word, "part") == 0 || strcmp(word, "list.part") == 0)
-		return true;
-	word += strncmp(word, "new", 3) == 0 ? 3 : 0;
-	return strcmp(word + strspn(word, "0123456789"), ".part") == 0;
+	enum part_kind kind = part_name_parse(path, sha256);
+	return kind == PART_DOWNLOAD || kind == PART_LIST || kind == PART_STAGED ||
+	       strcmp(dest_last_name(path), HIDDEN_TEMP) == 0;
 }
 
 static bool is_named(const struct release *r, const struct sums_entry *e, const char *name)
@@ -338,12 +329,11 @@ void list_delete_early(struct release *r)
  * of other releases are worth keeping. */
 static bool is_spent(const struct release *r, const struct sums_entry *e)
 {
-	const char *name = dest_last_name(e->name);
 	uint8_t key[32];
 
 	line_release_key(r->own_sha256, key);
 	return list_find_hash(r, e->sha256) || memcmp(e->sha256, r->own_sha256, 32) == 0 ||
-	       memcmp(e->sha256, key, 32) == 0 || strstr(name, ".list.") ||
+	       memcmp(e->sha256, key, 32) == 0 || part_name_parse(e->name, NULL) == PART_LIST ||
 	       memcmp(e->sha256, (uint8_t[32]){0}, 32) == 0; /* a temporary name, or a backup */
 }
 

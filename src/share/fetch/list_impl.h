@@ -14,7 +14,7 @@
 #include "share/fetch/wait.h"
 #include "list/sums.h"
 
-#define LIST_PATH_MAX (PATH_MAX + 100) /* a folder of the list, and a staged file's name */
+#define LIST_PATH_MAX (PATH_MAX + 128) /* a folder of the list, and a staged file's name */
 
 /* How an entry differs from what the folder has. */
 enum item_change {

@@ -7,7 +7,6 @@
 #include <unistd.h>
 
 #include "base/exitcode.h"
-#include "base/hex.h"
 #include "share/fetch/list_impl.h"
 #include "share/line/local_service.h"
 #include "sys/clock.h"
@@ -42,10 +41,9 @@ static uint64_t step_of(const struct release *r, const struct item *it, unsigned
 /* dht share takes a release as it takes a file, by a partial file that is named after its key. */
 static bool make_token(struct release *r)
 {
-	char key[65], path[LIST_PATH_MAX];
+	char path[LIST_PATH_MAX];
 
-	hex_encode(r->line.key, sizeof(r->line.key), key);
-	snprintf(path, sizeof(path), HIDDEN_STAGE "/%s.part", key);
+	part_name_format(path, sizeof(path), HIDDEN_STAGE "/", PART_DOWNLOAD, r->line.key, 0);
 	if (snprintf(r->agent_part, PATH_MAX, "%s/%s", r->target.path, path) >= PATH_MAX) {
 		r->agent_part[0] = '\0';
 		return false;

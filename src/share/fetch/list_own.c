@@ -15,7 +15,6 @@
 #include <unistd.h>
 
 #include "base/exitcode.h"
-#include "base/hex.h"
 #include "base/sha256.h"
 #include "share/fetch/list_impl.h"
 #include "sys/replace.h"
@@ -128,10 +127,8 @@ static void remove_partial(struct release *r)
 static int try_download(struct release *r)
 {
 	const struct dest_access access = download_access(r);
-	char hex[65];
 
-	hex_encode(r->own_sha256, sizeof(r->own_sha256), hex);
-	int error = dest_find_staged(&r->fetch.dest, download_folder(r), r->own_path, hex);
+	int error = dest_find_staged(&r->fetch.dest, download_folder(r), r->own_path);
 	if (error != 0)
 		return list_folder_fault(r, error);
 	r->fetch.dest.access = &access;
@@ -208,15 +205,12 @@ static int make_temp(struct release *r)
 
 int list_own_fetch(struct release *r)
 {
-	char hex[65];
-
 	memcpy(r->own_sha256, r->conf->hash->bytes, sizeof(r->own_sha256));
 	r->is_saved = true;
 	if (!open_own(r, r->target.top, SUMS_NAME) &&
 		!open_own(r, r->target.top, SUMS_OTHER_NAME)) {
-		hex_encode(r->own_sha256, sizeof(r->own_sha256), hex);
-		snprintf(r->own_path, sizeof(r->own_path), "%s%s.list.part",
-			r->conf->is_dry ? "" : HIDDEN_STAGE "/", hex);
+		part_name_format(r->own_path, sizeof(r->own_path),
+			r->conf->is_dry ? "" : HIDDEN_STAGE "/", PART_LIST, r->own_sha256, 0);
 		if ((r->conf->is_dry && make_temp(r) != 0) || download_list(r) != 0)
 			return r->fault->status;
 		(void)open_own(r, download_folder(r)->top, r->own_path);

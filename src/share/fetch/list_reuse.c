@@ -114,7 +114,7 @@ static void survey_partial(
 	part->name = name;
 	if (strcmp(name, r->own_path) != 0)
 		sums_add(&r->partial, part, r->fault);
-	if (is_needed && first->state == ITEM_MISSING && strstr(dest_last_name(name), ".new"))
+	if (is_needed && first->state == ITEM_MISSING && part_name_parse(name, NULL) == PART_STAGED)
 		examine(r, s, name, part->sha256);
 	part->name = NULL;
 }

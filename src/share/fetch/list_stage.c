@@ -6,46 +6,38 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "base/hex.h"
 #include "share/fetch/list_impl.h"
 
 static const mode_t denied_by[] = {[SUMS_GROUP] = S_IRWXO, [SUMS_OWNER] = S_IRWXG | S_IRWXO};
 
-static void path_in_stage(const struct item *it, const uint8_t sha256[static 32], const char *word,
-	char out[static LIST_PATH_MAX])
+static void path_in_stage(const struct item *it, enum part_kind kind,
+	const uint8_t sha256[static 32], size_t number, char out[static LIST_PATH_MAX])
 {
 	static const char *const stages[] = {[SUMS_PUBLIC] = HIDDEN_STAGE,
 		[SUMS_GROUP] = HIDDEN_STAGE_GROUP,
 		[SUMS_OWNER] = HIDDEN_STAGE_OWNER};
-	char hex[65];
+	char stage[LIST_PATH_MAX];
 
-	hex_encode(sha256, 32, hex);
-	snprintf(out, LIST_PATH_MAX, "%.*s%s/%s%s.part", (int)it->stage_len, it->entry->name,
-		stages[it->hidden], hex, word);
+	snprintf(stage, sizeof(stage), "%.*s%s/", (int)it->stage_len, it->entry->name,
+		stages[it->hidden]);
+	part_name_format(out, LIST_PATH_MAX, stage, kind, sha256, number);
 }
 
 void list_staged_path(const struct item *it, char out[static LIST_PATH_MAX])
 {
-	char word[16] = ".new";
-
-	if (it->ordinal > 0)
-		snprintf(word, sizeof(word), ".new%u", it->ordinal);
-	path_in_stage(it, it->entry->sha256, word, out);
+	path_in_stage(it, PART_STAGED, it->entry->sha256, it->ordinal, out);
 }
 
 void list_partial_path(const struct item *it, char out[static LIST_PATH_MAX])
 {
-	path_in_stage(it, it->entry->sha256, "", out);
+	path_in_stage(it, PART_DOWNLOAD, it->entry->sha256, 0, out);
 }
 
 /* It is named like a partial file, so that dht share ignores it, and a later fetch removes it. */
 static void backup_path(
 	const struct release *r, const struct item *it, char out[static LIST_PATH_MAX])
 {
-	char word[24];
-
-	snprintf(word, sizeof(word), ".%zu", (size_t)(it - r->items));
-	path_in_stage(it, (uint8_t[32]){0}, word, out);
+	path_in_stage(it, PART_DOWNLOAD, (uint8_t[32]){0}, (size_t)(it - r->items), out);
 }
 
 const char *list_path(const struct item *it, char buffer[static LIST_PATH_MAX])
@@ -398,7 +390,7 @@ void list_resume(struct release *r, struct item *it)
 
 bool list_adopt(struct release *r, struct item *it, const char *path, char to[static LIST_PATH_MAX])
 {
-	bool is_whole = strstr(dest_last_name(path), ".new") != NULL;
+	bool is_whole = part_name_parse(path, NULL) == PART_STAGED;
 	struct stat st;
 
 	(is_whole ? list_staged_path : list_partial_path)(it, to);
@@ -420,13 +412,12 @@ bool list_adopt(struct release *r, struct item *it, const char *path, char to[st
 
 int list_prepare(struct release *r, struct item *it, struct dest_access *a)
 {
-	char staged[LIST_PATH_MAX], hex[65];
+	char staged[LIST_PATH_MAX];
 
 	*a = file_access(r, it);
 	list_staged_path(it, staged);
-	hex_encode(it->entry->sha256, sizeof(it->entry->sha256), hex);
 	dest_folder_forget(&r->target);
-	return dest_find_staged(&r->fetch.dest, &r->target, staged, hex);
+	return dest_find_staged(&r->fetch.dest, &r->target, staged);
 }
 
 /* Outside an update the file gets its name at once. is_fresh: it was made just now. */

@@ -16,15 +16,13 @@
 #include "share/follow/links.h"
 #include "tools/dht/files.h"
 
-#define LIST_PART ".list.part" /* dht share announces no such file */
-
 struct assembly {
 	const struct store *store;
 	const char *const *options;
 	struct fault *fault;
 	struct store_name name;
-	char hash[65];                     /* of the list */
-	char list[64 + sizeof(LIST_PART)]; /* its file until the release is whole */
+	char hash[65];            /* of the list */
+	char list[PART_NAME_MAX]; /* its file until the release is whole */
 	struct sums sums;
 };
 
@@ -195,9 +193,10 @@ static void remove_other_lists(const struct assembly *a)
 {
 	glob_t found = {0};
 
-	if (glob("*.part", 0, NULL, &found) == 0)
+	if (glob("*", 0, NULL, &found) == 0)
 		for (char **path = found.gl_pathv; *path; path++)
-			if (sums_is_part(*path) && strncmp(*path, a->hash, strlen(a->hash)) != 0)
+			if (part_name_parse(*path, NULL) &&
+				strncmp(*path, a->hash, strlen(a->hash)) != 0)
 				unlink(*path);
 	globfree(&found);
 }
@@ -352,7 +351,7 @@ int assemble_release(
 	struct store_name *kept;
 
 	hex_encode(r->list, sizeof(r->list), a.hash);
-	snprintf(a.list, sizeof(a.list), "%s" LIST_PART, a.hash);
+	part_name_format(a.list, sizeof(a.list), "", PART_LIST, r->list, 0);
 	if (fchdir(s->releases) != 0)
 		return file_fault(s, "", f);
 	if (make_folder(&a) != 0)

@@ -310,7 +310,7 @@ static void add_target(struct report *report, const char *given)
 	struct stat st;
 
 	/* A follower keeps its list under such a name until it has the files. */
-	if (!report->is_list && sums_is_part(given))
+	if (!report->is_list && part_name_parse(given, NULL))
 		report->state = REPORT_NONE;
 	/* A folder holds any number of single files. */
 	if (!realpath(given, path) || stat(path, &st) != 0 ||

@@ -8,8 +8,8 @@
 #include <sys/eventfd.h>
 #include <unistd.h>
 
-#include "base/hex.h"
 #include "folder/folders.h"
+#include "folder/part_name.h"
 #include "share/line/lend_protocol.h"
 #include "share/serve/channels.h"
 #include "share/serve/lend.h"
@@ -98,14 +98,12 @@ static void accept_client(struct agent *a, size_t listener)
 	close(fd);
 }
 
-/* Whether the path names the hash's partial file: HASH.part, HASH.1.part and so on (dest.h). */
 static bool names_a_part(const struct agent_hello *h)
 {
-	const char *slash = strrchr(h->path, '/'), *name = slash ? slash + 1 : h->path;
-	char hash[65];
+	uint8_t sha256[32];
 
-	hex_encode(h->sha256, sizeof(h->sha256), hash);
-	return strncmp(name, hash, 64) == 0 && folders_is_partial(name);
+	return part_name_parse(h->path, sha256) == PART_DOWNLOAD &&
+	       memcmp(sha256, h->sha256, sizeof(sha256)) == 0;
 }
 
 /* Opens the partial file if it is the caller's. Others must not tell its state. On a disk without

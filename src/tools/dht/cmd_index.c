@@ -136,8 +136,9 @@ static bool is_bookkeeping(const struct index *x, const FTSENT *e, const char *n
 	if (strcmp(name, SUMS_NAME) == 0 || strcmp(name, SUMS_OTHER_NAME) == 0 ||
 		strcmp(name, SUMS_PUBLISHED) == 0)
 		return is_own_list(e->fts_path);
-	return sums_is_part(name) || (e->fts_info == FTS_F && st->st_ino == x->old_list.st_ino &&
-					     st->st_dev == x->old_list.st_dev);
+	return part_name_parse(name, NULL) ||
+	       (e->fts_info == FTS_F && st->st_ino == x->old_list.st_ino &&
+		       st->st_dev == x->old_list.st_dev);
 }
 
 static bool is_skipped(struct index *x, const FTSENT *e, const char *name)
@@ -402,16 +403,14 @@ static bool check_old_list(const struct index *x, const struct dht_hash *hash)
 static int replace_list(
 	const struct index *x, const char *text, size_t len, const struct dht_hash *hash)
 {
-	const char *path = x->list, *slash = strrchr(path, '/');
-	char hex[HASH_TEXT_MAX], part[PATH_MAX];
+	const char *path = x->list;
+	char part[PATH_MAX];
 	struct replace r = {.folder = AT_FDCWD, .name = path, .temp = part, .sync = true};
 	struct stat st;
 
 	if (check_old_list(x, hash))
 		return 0;
-	dht_hash_format(hash, hex);
-	if (snprintf(part, sizeof(part), "%.*s%s.index.part", slash ? (int)(slash - path) + 1 : 0,
-		    path, hex) >= (int)sizeof(part))
+	if (!part_name_format(part, sizeof(part), path, PART_INDEX, hash->bytes, 0))
 		return ENAMETOOLONG;
 	replace_open(&r, x->readers.mode);
 	/* This list names the user's own files, so dht fetch --delete must not go by it. */

@@ -8,7 +8,9 @@
 #include "base/exitcode.h"
 #include "share/fetch/dest.h"
 
-#define HASH "0123abcd"
+#define HASH "0123abcd00000000000000000000000000000000000000000000000000000000"
+
+static const uint8_t sha256[32] = {0x01, 0x23, 0xab, 0xcd};
 
 static uid_t user; /* that geteuid() tells; 0: the real one */
 
@@ -24,7 +26,7 @@ static void find(struct dest *p, const char *name, const char *at, const char *p
 {
 	struct fault f = {0};
 
-	assert_int_equal(dest_find(p, name, HASH, &f), 0);
+	assert_int_equal(dest_find(p, name, sha256, &f), 0);
 	assert_string_equal(p->path, at);
 	assert_string_equal(p->part, part);
 }
@@ -192,10 +194,10 @@ static void places_that_no_file_can_have(void **state)
 	assert_int_equal(mkdir(scratch_path("taken/" HASH), 0700), 0);
 	for (size_t i = 0; i < COUNT(wrong); i++) {
 		f = (struct fault){0};
-		assert_int_equal(dest_find(&p, wrong[i], HASH, &f), EXIT_FAILED);
+		assert_int_equal(dest_find(&p, wrong[i], sha256, &f), EXIT_FAILED);
 	}
 	f = (struct fault){0};
-	assert_int_equal(dest_find(&p, scratch_path("none/file"), HASH, &f), EXIT_FAILED);
+	assert_int_equal(dest_find(&p, scratch_path("none/file"), sha256, &f), EXIT_FAILED);
 }
 
 /* The folder's owner swaps names while a fetch waits. */
@@ -208,7 +210,7 @@ static void a_later_link_is_not_followed(void **state)
 	(void)state;
 	strcpy(outside, scratch_write("outside", "precious", 0600));
 	assert_int_equal(mkdir(scratch_path("in"), 0700), 0);
-	assert_int_equal(dest_find(&p, scratch_path("in/outside"), HASH, &f), 0);
+	assert_int_equal(dest_find(&p, scratch_path("in/outside"), sha256, &f), 0);
 	assert_int_equal(rename(scratch_path("in"), scratch_path("moved")), 0);
 	assert_int_equal(symlink(".", scratch_path("in")), 0);
 	open_and_write(&p, "new");
