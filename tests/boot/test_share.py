@@ -16,7 +16,7 @@ import test_boot
 import wire
 
 FIRST, SECOND = "192.0.2.11", "192.0.2.12"
-EXPOSURE_MAX = 1.6
+EXPOSURE_MAX = 1.5
 MODEL = bytes(range(256)) * 20000
 SUM = hashlib.sha256(MODEL).hexdigest()
 LISTEN = 'listen: { address = "192.0.2.0/24"; client_addresses = ( "127.0.0.1" ); };\n'
