@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 #include "list/sums_readers.h"
 
-#include <fcntl.h>
+#include <errno.h>
 #include <limits.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -10,25 +10,23 @@
 
 #define ACL "system.posix_acl_access"
 
-/* A name that is not there yet is as private as the list says. */
-static void look_at(struct sums_readers *r, const struct sums *s, int folder, const char *path)
+/* A name that is not private yet is as private as the list says. Nothing is opened, because the
+ * owner of the folder may have made the name a link to a device. */
+static void look_at(struct sums_readers *r, int folder, const char *path, enum sums_access listed)
 {
-	char acl[sizeof(r->acl)];
+	char acl[sizeof(r->acl)], whole[PATH_MAX + 32];
 	struct stat st;
+	bool is_there = fstatat(folder, path, &st, 0) == 0;
+	mode_t needed = is_there && S_ISDIR(st.st_mode) ? S_IXOTH : S_IROTH;
 
-	if (fstatat(folder, path, &st, 0) != 0) {
-		const struct sums_entry *e = sums_find(s, path);
-		if (e && e->access != SUMS_PUBLIC)
+	if (!is_there || (st.st_mode & needed)) {
+		if (listed != SUMS_PUBLIC)
 			*r = (struct sums_readers){0600, .uid = (uid_t)-1, .gid = (gid_t)-1};
 		return;
 	}
-	mode_t needed = S_ISDIR(st.st_mode) ? S_IXOTH : S_IROTH;
-	if (st.st_mode & needed)
-		return;
-	int fd = openat(folder, path, O_RDONLY | O_NONBLOCK | O_NOCTTY | O_CLOEXEC);
-	ssize_t len = fd >= 0 ? fgetxattr(fd, ACL, acl, sizeof(acl)) : -1;
-	if (fd >= 0)
-		close(fd);
+	snprintf(whole, sizeof(whole), "/proc/self/fd/%d/%s", folder, path);
+	ssize_t len = getxattr(whole, ACL, acl, sizeof(acl));
+	bool is_known = len >= 0 || errno == ENODATA || errno == ENOTSUP;
 	if (r->mode & S_IROTH)
 		*r = (struct sums_readers){0600, .uid = st.st_uid, .gid = st.st_gid};
 	else if (st.st_uid != r->uid)
@@ -38,7 +36,7 @@ static void look_at(struct sums_readers *r, const struct sums *s, int folder, co
 	/* With an ACL, the group's bits are only a mask. */
 	bool has_same_acl = len == r->acl_len &&
 	                    (len <= 0 || memcmp(acl, r->acl, (size_t)len) == 0);
-	if (fd < 0 || st.st_gid != r->gid || !(st.st_mode & needed << 3) || !has_same_acl)
+	if (!is_known || st.st_gid != r->gid || !(st.st_mode & needed << 3) || !has_same_acl)
 		r->gid = (gid_t)-1;
 }
 
@@ -49,8 +47,10 @@ void sums_readers_find(struct sums_readers *r, const struct sums *s, int folder,
 
 	*r = (struct sums_readers){.mode = 0666};
 	if (with_top)
-		look_at(r, s, folder, ".");
+		look_at(r, folder, ".", SUMS_PUBLIC);
 	for (const struct sums_entry *e = s->entries; e < s->entries + s->count; e++) {
+		if (e->kind == SUMS_FOLDER && sums_has_below(s, e->name))
+			look_at(r, folder, e->name, e->access);
 		if (!sums_is_file(e))
 			continue;
 		for (const char *slash = e->name; (slash = strchr(slash, '/')); slash++) {
@@ -58,9 +58,9 @@ void sums_readers_find(struct sums_readers *r, const struct sums *s, int folder,
 			if (strncmp(before, e->name, len + 1) == 0)
 				continue;
 			snprintf(path, sizeof(path), "%.*s", (int)len, e->name);
-			look_at(r, s, folder, path);
+			look_at(r, folder, path, SUMS_PUBLIC);
 		}
-		look_at(r, s, folder, before = e->name);
+		look_at(r, folder, before = e->name, e->access);
 	}
 }
 

@@ -424,6 +424,17 @@ class Rights(SafetyTest):
         self.fetch(name)
         self.assertEqual(self.readers(self.target / "SHA256SUMS"), [])
 
+    def test_the_record_of_an_update_is_as_private_as_the_new_files(self):
+        first = self.publish({"key": b"1", "in/key": b"2"})
+        for changed, modes in (("key", {"key": 0o600}), ("in/key", {"in": 0o700}),
+                               ("new/key", {"new": 0o700})):
+            self.target = self.folder / changed.replace("/", "-")
+            self.fetch(first)
+            name = self.publish({"key": b"1", "in/key": b"2", changed: b"secret"}, modes)
+            with self.stopped_at(faulty.RENAME, 3, "--list", name):
+                self.assertIn(sha(b"secret"), (self.target / ".dht-former").read_text())
+                self.assertEqual(self.readers(self.target / ".dht-former"), [], changed)
+
 
 class Unattended(SafetyTest):
     def test_the_cache_is_found_without_home(self):
