@@ -451,7 +451,8 @@ static int apply(struct sharing *sh, struct share_config *next)
 	struct session *s = sh->session;
 	char reason[HTTP_REASON];
 
-	if (share_config_locate(next, &s->console.fault) != 0 || connect_for(s, next) != 0)
+	if (share_config_check_change(sh->offer, next, &s->console.fault) != 0 ||
+		share_config_locate(next, &s->console.fault) != 0 || connect_for(s, next) != 0)
 		return s->console.fault.status;
 	const struct service_conf service = service_conf_of(sh, next);
 	const struct lookup_conf lookup = lookup_conf_of(s, next);
@@ -461,7 +462,7 @@ static int apply(struct sharing *sh, struct share_config *next)
 			err == DHT_EBUSY ? "find the program that listens there with ss -tlpn"
 					 : NULL,
 			"%s", reason);
-	peer_tls_use_keys(encryption_sends(&next->encryption), NULL);
+	share_config_use_keys(next);
 	lookup_update(sh->lookup, &lookup);
 	folders_set_paths(sh->folders, next->folders, next->folder_count);
 	move_announcements(sh, next);
@@ -578,7 +579,7 @@ static int share_once(const struct sharing *first, bool *moved)
 	if (status != 0)
 		return status;
 	status_init(&sh.status, &s->console);
-	peer_tls_use_keys(encryption_sends(&config->encryption), NULL);
+	share_config_use_keys(config);
 	status = start_finder(&sh);
 	if (status == 0)
 		status = start_folders(&sh);

@@ -78,6 +78,7 @@ int share_config_read_keys(const char *file, struct place at, const char *settin
 {
 	struct faults f = {0};
 
+	at.file = at.file ? at.file : "the share key";
 	if (share_keys_read(file, at, setting, keys, &f) == 0 && !peer_tls_is_supported())
 		faults_add(
 			&f, at, setting, "a share key needs a libcurl that is built with OpenSSL");
@@ -116,16 +117,17 @@ static void inherit(struct share_config *config, struct share_values *machine, c
 }
 
 /* Where the options and the file are silent, the machine's key and users hold. If its settings are
- * broken, nobody knows whom they would admit. */
-static void take_machine(struct share_config *config, bool has_key)
+ * broken, nobody knows whom they would admit. Returns whether they demand a key. */
+static bool take_machine(struct share_config *config, bool has_key)
 {
 	struct share_values machine = {0};
 	struct conf_sources sources;
 	bool is_intact = share_settings_load_machine(&sources, &machine);
+	bool demands_key = share_settings_demand_key(&machine);
 
 	if (!place_of(config, USERS_SETTING).file) {
 		inherit(config, &machine, USERS_SETTING);
-		if (!is_intact && share_settings_demand_key(&machine))
+		if (!is_intact && demands_key)
 			strcpy(config->encryption.users[0].name, "0");
 	}
 	if (!has_key && machine.key_file)
@@ -133,6 +135,7 @@ static void take_machine(struct share_config *config, bool has_key)
 	if (!has_key && !place_of(config, MODE_SETTING).file)
 		inherit(config, &machine, MODE_SETTING);
 	reader_fini(&sources, &machine);
+	return demands_key;
 }
 
 /* A name that is unknown now is no error: the user database may come up later. */
@@ -178,7 +181,7 @@ static int take_keys(struct share_config *config, const struct share_args *args,
 	if (!is_named && folder)
 		snprintf(credential, sizeof(credential), "%s/" KEY_CREDENTIAL, folder);
 	bool has_credential = access(credential, F_OK) == 0;
-	take_machine(config, is_named || has_credential);
+	bool machine_has_key = take_machine(config, is_named || has_credential);
 	take_users(config, c);
 	const char *file = has_credential ? credential : config->conf.key_file;
 	config->encryption.mode = share_settings_mode(&config->conf);
@@ -193,7 +196,7 @@ static int take_keys(struct share_config *config, const struct share_args *args,
 	if (*file)
 		return share_config_read_keys(file, place_of(config, KEY_SETTING),
 			args->key_file ? NULL : KEY_SETTING, &config->encryption.keys, c);
-	if (args->key_file || (args->encryption && !config->from_file))
+	if (args->key_file || (args->encryption && !config->from_file && !machine_has_key))
 		return fault_set(&c->fault, EXIT_USAGE, "usage", "give --key-file FILE", "%s",
 			args->key_file ? "the name of the key's file is empty"
 				       : "--encryption needs a key");
@@ -235,6 +238,14 @@ int share_config_read(struct share_config *config, const struct share_args *args
 	for (size_t i = 0; i < config->folder_count; i++)
 		config->folders[i] = config->conf.folders.v[i].path;
 	return status;
+}
+
+void share_config_use_keys(const struct share_config *config)
+{
+	const struct share_keys *keys = encryption_sends(&config->encryption);
+
+	peer_tls_use_keys(keys, NULL);
+	share_settings_mark(keys != NULL);
 }
 
 /* ---- Addresses ---- */
@@ -376,6 +387,17 @@ static bool differs(
 	const struct setting *s, const struct share_config *a, const struct share_config *b)
 {
 	return s->type != SETTING_GROUP && !value_equal(s, &a->conf, &b->conf);
+}
+
+int share_config_check_change(
+	const struct share_config *config, const struct share_config *next, struct fault *f)
+{
+	if (!encryption_sends(&config->encryption) || next->encryption.keys.count > 0 ||
+		next->encryption.mode == ENCRYPTION_ACCEPT)
+		return 0;
+	return fault_set(f, EXIT_BAD_CONFIG, "config",
+		"put it back, or set share.encryption to \"accept\"",
+		"the share key has gone, so files would be sent unencrypted");
 }
 
 void share_config_replace(

@@ -72,6 +72,14 @@ bool share_config_is_away(const struct share_config *config, size_t network);
  * restart, beginning with share_config_locate(). */
 bool share_config_has_moved(const struct share_config *config);
 
+/* Makes this process ask other machines with the configuration's keys, if it sends by TLS. */
+void share_config_use_keys(const struct share_config *config);
+
+/* Refuses a reload from TLS to plain HTTP that no setting asks for. Returns 0, or the exit status
+ * of the error in *f. */
+int share_config_check_change(
+	const struct share_config *config, const struct share_config *next, struct fault *f);
+
 /* Logs each setting whose value changes, and replaces config by next, which must not be used again.
  * A setting that is not marked as live keeps its old value, and gets a warning. */
 void share_config_replace(

@@ -2,12 +2,18 @@
 #include "share/settings.h"
 
 #include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <unistd.h>
+
+#include "sys/local_user.h"
 
 #define AT(member) .offset = offsetof(struct share_values, member)
 #define AUTO       ENCRYPTION_MODES
+#define MARK       "/encrypts" /* an empty file in the service's state folder */
 
 static const char *const modes[] = {[ENCRYPTION_ACCEPT] = "accept",
 	[ENCRYPTION_USE] = "use",
@@ -134,10 +140,25 @@ bool share_settings_load_machine(struct conf_sources *src, struct share_values *
 		free(v->key_file);
 		v->key_file = strdup(CONF_SHARE_KEY_FILE);
 	}
+	bool is_marked = access(LOCAL_USER_STATE MARK, F_OK) == 0;
 	/* Without memory, nothing is known. */
-	if (!v->key_file || (!is_intact && *v->key_file))
+	if (!v->key_file || (!is_intact && (*v->key_file || is_marked)))
 		v->encryption = ENCRYPTION_REQUIRE;
 	return is_intact;
+}
+
+void share_settings_mark(bool encrypts)
+{
+	const char *state = getenv("STATE_DIRECTORY");
+	char path[PATH_MAX];
+
+	if (!state || !*state || snprintf(path, sizeof(path), "%s" MARK, state) >= PATH_MAX)
+		return;
+	int fd = encrypts ? open(path, O_WRONLY | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600) : -1;
+	if (fd >= 0)
+		close(fd);
+	if (!encrypts)
+		(void)unlink(path);
 }
 
 bool share_settings_demand_key(const struct share_values *v)

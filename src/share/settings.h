@@ -35,8 +35,12 @@ extern const struct setting_table share_settings;
 /* Loads this machine's own settings, as reader_load() does, for a program that does not run by
  * them. key_file is CONF_SHARE_KEY_FILE if they name none, unless that is known not to exist.
  * Returns false if they have errors, or cannot be read: they then do not allow plain HTTP beside a
- * key. */
+ * key, or beside the service's mark. */
 bool share_settings_load_machine(struct conf_sources *src, struct share_values *v);
+
+/* The service leaves a mark while it asks others by TLS. Its key may be anywhere, so only the mark
+ * tells that to a user who cannot read the settings, while the service is down. */
+void share_settings_mark(bool encrypts);
 
 /* Whether share.encryption names a mode that sends by TLS. */
 bool share_settings_demand_key(const struct share_values *v);

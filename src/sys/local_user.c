@@ -20,8 +20,7 @@
 #include "base/addr.h"
 #include "sys/group.h"
 
-#define STATE_FOLDER      "/var/lib/dht-share" /* systemd gives it to the unit's User= */
-#define INITIAL_NAMESPACE 0xEFFFFFFDU          /* the inode of the first user namespace */
+#define INITIAL_NAMESPACE 0xEFFFFFFDU /* the inode of the first user namespace */
 #define ENTRY_MAX         4096
 #define GROUPS_MAX        1024
 
@@ -122,7 +121,7 @@ bool local_user_is_service(uid_t uid)
 		return true;
 	return uid != LOCAL_USER_NONE &&
 	       (uid == local_user_find(LOCAL_USER_SHARE) ||
-		       (stat(STATE_FOLDER, &st) == 0 && uid == st.st_uid));
+		       (stat(LOCAL_USER_STATE, &st) == 0 && uid == st.st_uid));
 }
 
 bool local_user_is_in(uid_t uid, gid_t group)

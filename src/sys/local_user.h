@@ -13,7 +13,8 @@
 #include <sys/types.h>
 
 #define LOCAL_USER_NONE  ((uid_t)-1)
-#define LOCAL_USER_SHARE "_dht-share" /* the user and the group of dht-share.service */
+#define LOCAL_USER_SHARE "_dht-share"         /* the user and the group of dht-share.service */
+#define LOCAL_USER_STATE "/var/lib/dht-share" /* systemd gives it to the unit's User= */
 
 /* The peer of a connected Unix or TCP socket. There is none if our user namespace does not map him,
  * nor for a TCP socket that is closed already, or in another network namespace. */

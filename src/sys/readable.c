@@ -94,7 +94,7 @@ void readable_protect(char *text, size_t size, const char *file)
  * program. A chown to that user's group would then lock the service out. */
 static bool is_for_service(const char *file)
 {
-	const struct group *g = service_group(file);
+	const struct group *g = readable_is_service() ? NULL : getgrnam(service_name);
 	struct stat st;
 
 	return g && stat(file, &st) == 0 && st.st_gid == g->gr_gid && st.st_mode & S_IRGRP &&

@@ -147,6 +147,37 @@ class NeverInTheClear(Fleet):
         own.path(KEY).unlink()
         self.fetch("eve")
 
+    def test_the_service_leaves_word_of_a_key_that_is_elsewhere(self):
+        own = self.pair()
+        self.configure(self.giver, 'encryption = "use";')
+        own.path(KEY).rename(own.path("elsewhere.key"))
+        own.path(DROP_IN).unlink()
+        own.type("install", "-d", "-m", "711", "/var/lib/dht-share")
+        for mode, status in ("require", 6), ("accept", 0):
+            own.put(MINE, f'share: {{ key_file = "../elsewhere.key"; encryption = "{mode}"; }};\n')
+            own.path(MINE).chmod(0o600)
+            own.type("STATE_DIRECTORY=/var/lib/dht-share", "systemctl", "restart", "dht-share")
+            own.type("systemctl", "stop", "dht-share")
+            self.fetch("eve", status=status)
+            if status:
+                own.type(*as_user("eve"), "dht", "share", "/srv/files", status=78)
+                self.by_hand("--encryption", "accept", user="eve")
+        own.type("chgrp", "_dht-share", own.etc / "elsewhere.key")
+        own.type("cp", "-p", own.etc / "elsewhere.key", "/run/key")
+        self.assertIn("use sudo", own.type(*as_user("eve"), "dht", "fetch", self.far, "--key-file",
+                                           "/run/key", status=78).stderr)
+
+    def test_a_reload_does_not_take_a_lost_key_for_a_wish(self):
+        own = self.pair()
+        own.path(DROP_IN).unlink()
+        own.path(KEY).chmod(0o644)
+        self.assertNotIn("dhtd", own.type("dht", "share", "/srv/files", status=78).stderr)
+        own.path(KEY).unlink()
+        own.type("systemctl", "reload", "dht-share", status=78)
+        self.assertEqual(self.plain_status(own, self.near), 426)
+        self.configure(own, 'encryption = "accept";')
+        self.assertEqual(self.plain_status(own, self.near), 200)
+
     def test_an_open_key_is_refused_in_a_units_sandbox(self):
         own = self.pair()
         own.path(KEY).chmod(0o644)
