@@ -3,6 +3,9 @@
 import contextlib
 import ctypes
 import mmap
+import os
+import pathlib
+import signal
 import subprocess
 import tempfile
 import unittest
@@ -26,14 +29,24 @@ def hitting(folder, number, error=0, kind=faulty.RENAME):
                "FAULTY_FOLDER": str(folder), "FAULTY_CONTROL": file.name}, rule
 
 
+def crash(process):
+    """Kills a process that hangs in a call, and first the child that would finish its work."""
+    children = pathlib.Path(f"/proc/{process.pid}/task/{process.pid}/children")
+    for child in children.read_text().split():
+        os.kill(int(child), signal.SIGKILL)
+    process.kill()
+
+
 def kill_at(number, folder, command, environment):
-    """Runs a command, and kills it just before this rename. Returns False if it has fewer."""
+    """Runs a command, and crashes it just before this rename. Returns False if it has fewer."""
     with hitting(folder, number) as (variables, rule):
         with subprocess.Popen(list(map(str, command)), env={**environment, **variables}, text=True,
                               stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL,
                               stderr=subprocess.PIPE) as process:
             try:
                 lab.wait_for(lambda: rule.hits or process.poll() is not None, f"rename {number}")
+                if rule.hits:
+                    crash(process)
             finally:
                 process.kill()
             assert rule.hits or process.wait() == 0, process.stderr.read()

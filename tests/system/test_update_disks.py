@@ -2,6 +2,7 @@
 """An update on disks as people have them: tight, failing, layered, shared, or without modes."""
 import contextlib
 import errno
+import itertools
 import mmap
 import os
 import shutil
@@ -79,8 +80,7 @@ class Steps(DiskTest):
             else:
                 seen.add("mix")
                 self.assertNotEqual(process.returncode, 0, where)
-                is_switching = not error and kind in (faulty.RENAME, faulty.UNLINK)
-                self.assertTrue(IN_PLACE in process.said or is_switching, where)
+                self.assertIn(IN_PLACE, process.said, where)
             again = self.fetch(second, "--delete")
             self.assertEqual(contents(self.target), wanted[1], where + again.stderr)
             shutil.rmtree(self.target)
@@ -89,10 +89,44 @@ class Steps(DiskTest):
         return seen
 
     def test_killed(self):
-        self.assertLessEqual({"old", "new"}, self.try_each_step("20M", 0))
+        self.assertEqual(self.try_each_step("20M", 0), {"old", "new"})
 
     def test_failing(self):
         self.assertEqual(self.try_each_step("20M", errno.EIO), {"old", "new"})
+
+    def test_a_killed_switch_is_finished_without_litter(self):
+        first = self.shards(old=b"1", kind=b"2", link="a")
+        second = self.shards(**{"kind/in": b"3", "link": "b"})
+        for number in itertools.count(3):
+            self.fetch(first, "--delete")
+            with self.stopped_at(faulty.RENAME, number, "--list", second,
+                                 "--delete") as (process, is_hit):
+                is_switching = named(self.target) != contents(self.releases[first])
+                process.kill()
+            if is_switching:
+                self.is_release(second)
+            if not is_hit:
+                break
+        self.assertGreater(number, 10)
+
+    def test_a_name_that_cannot_change_its_kind_changes_nothing(self):
+        first = self.publish({"kind/a": b"1", "kind/b": b"2", "kind/c": b"3"})
+        second = self.publish({"kind": b"4", "new": b"5"})
+        for name in "abc":
+            self.fetch(first, "--delete")
+            with self.stopped_at(faulty.RENAME, 2, "--list", second) as (process, _):
+                fill(self.target, {f"kind/{name}": b"edited"})
+                before = named(self.target)
+            self.assertEqual((process.returncode, named(self.target)), (7, before), process.said)
+
+    def test_a_disk_without_room_for_the_lock(self):
+        self.mount(self.target, "20M,nr_inodes=64")
+        name = self.shards()
+        self.fetch(name)
+        with contextlib.suppress(OSError):
+            for number in itertools.count():
+                (self.target / str(number)).touch()
+        self.assertFalse(self.result(name)["changed"])
 
     def test_killed_on_a_tight_disk(self):
         self.assertEqual(self.try_each_step("5M", 0), {"old", "mix", "new"})

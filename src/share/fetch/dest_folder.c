@@ -111,8 +111,10 @@ static int try_lock(struct dest_folder *d, bool takes, char holder[static DEST_H
 	               : -1;
 	bool is_new = fd >= 0;
 
+	/* Without the file nobody has the lock. A full disk must not fail a fetch that has nothing
+	 * to write, or that makes room. */
 	if (takes && !is_new && errno != EEXIST)
-		return errno;
+		return errno == ENOSPC || errno == EDQUOT ? 0 : errno;
 	if (is_new)
 		open_to_writers(d->top, fd);
 	else if ((fd = open_lock(d, takes)) < 0)

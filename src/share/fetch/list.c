@@ -1,11 +1,13 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 #include <errno.h>
+#include <fcntl.h>
 #include <poll.h>
 #include <signal.h>
 #include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 #include "base/exitcode.h"
@@ -92,6 +94,14 @@ static void on_progress(void *arg, const struct fetch_progress *p)
 bool list_is_wanted(const struct item *it)
 {
 	return sums_is_file(it->entry) && it->state == ITEM_MISSING && (!it->code || it->may_come);
+}
+
+bool list_has_changes(const struct release *r)
+{
+	for (const struct item *it = r->items; it < r->items + r->count; it++)
+		if (it->change != ITEM_SAME)
+			return true;
+	return false;
 }
 
 struct item *list_first_wanted(struct item *it)
@@ -389,18 +399,11 @@ static bool is_ready(struct release *r)
 	return false;
 }
 
-/* Turns the folder into the release. A signal to stop is blocked from now on: it would leave a mix
- * of two. */
+/* Turns the folder into the release. */
 static void switch_over(struct release *r)
 {
-	sigset_t stops;
 	bool is_changed = r->is_saved && !r->own_name;
 
-	sigemptyset(&stops);
-	sigaddset(&stops, SIGINT);
-	sigaddset(&stops, SIGTERM);
-	sigaddset(&stops, SIGHUP);
-	pthread_sigmask(SIG_BLOCK, &stops, NULL);
 	list_commit(r);
 	bool is_whole = r->fault->status == 0 && count_missing(r) == 0;
 	if (is_whole)
@@ -417,6 +420,51 @@ static void switch_over(struct release *r)
 	}
 	if (r->fault->status == 0 && count_missing(r) == 0)
 		list_own_finish(r);
+}
+
+static void leave_folder(struct release *r)
+{
+	list_own_fini(r);
+	list_remove_stages(r);
+	/* The next fetch may begin now, and has to find what this one has read in the cache. */
+	user_cache_fini(&r->fetch.cache);
+	dest_folder_close(&r->target);
+}
+
+/* The child shares the folder's lock, and learns of the fetch's death by the end of the pipe. */
+static _Noreturn void stand_by(struct release *r, const int ends[static 2])
+{
+	char byte;
+
+	close(ends[1]);
+	if (read(ends[0], &byte, 1) == 0) {
+		list_take_over(r);
+		switch_over(r);
+		leave_folder(r);
+	}
+	_exit(EXIT_DONE);
+}
+
+/* A signal would leave a mix of two releases, so all are blocked from now on. SIGKILL cannot be, so
+ * a child in another process group stands by to finish an update. */
+static void switch_guarded(struct release *r)
+{
+	sigset_t all;
+	int ends[2];
+
+	sigfillset(&all);
+	pthread_sigmask(SIG_BLOCK, &all, NULL);
+	bool has_pipe = r->is_staging && list_has_changes(r) && pipe2(ends, O_CLOEXEC) == 0;
+	pid_t child = has_pipe ? fork() : -1;
+	if (child == 0)
+		stand_by(r, ends);
+	if (child > 0)
+		(void)setpgid(child, child);
+	switch_over(r);
+	if (child > 0 && kill(child, SIGKILL) == 0)
+		(void)waitpid(child, NULL, 0);
+	for (size_t i = 0; i < 2 && has_pipe; i++)
+		close(ends[i]);
 }
 
 static int run_release(struct release *r)
@@ -450,7 +498,7 @@ static int run_release(struct release *r)
 	if (r->fault->status == 0)
 		gather(r);
 	if (r->fault->status == 0 && (!r->is_staging || is_ready(r)))
-		switch_over(r);
+		switch_guarded(r);
 	reuse_release(&r->reuse, r->target.top, ".");
 	list_remember(r);
 	list_wipe(r);
@@ -523,11 +571,7 @@ int list_fetch(struct session *s, const struct list_conf *conf)
 	pthread_sigmask(SIG_BLOCK, NULL, &blocked);
 	int status = run_release(r);
 	list_wipe(r);
-	list_own_fini(r);
-	list_remove_stages(r);
-	/* The next fetch may begin now, and has to find what this one has read in the cache. */
-	user_cache_fini(&r->fetch.cache);
-	dest_folder_close(&r->target);
+	leave_folder(r);
 	pthread_sigmask(SIG_SETMASK, &blocked, NULL);
 	report_end(r);
 	release_free(r);

@@ -195,8 +195,9 @@ bool list_may_clear(struct release *r, const char *path)
 
 int list_clear(struct release *r, const char *path)
 {
+	/* All or nothing: a file may have been changed since the plan. */
+	memset(r->verdicts, VERDICT_OPEN, r->former.count);
 	int error = clear(r, path, false);
-
 	return error ? error : clear(r, path, true);
 }
 

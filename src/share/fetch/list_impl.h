@@ -144,6 +144,7 @@ struct file_reading list_reading(struct release *r, const char *path);
 bool list_is_wanted(const struct item *it);
 
 bool list_wants_any(const struct release *r);
+bool list_has_changes(const struct release *r);
 
 /* If `it` is the first of a group of identical files, returns the group's file to get. Otherwise,
  * or if none is wanted, returns NULL. */
@@ -305,6 +306,9 @@ void list_make_way(struct release *r);
 /* Makes all changes that can be made, in an order that keeps the old release usable longest.
  * If one fails in an update, the others are taken back where that is possible. */
 void list_commit(struct release *r);
+
+/* Finds out how far another process has come with list_commit(), so that this one can go on. */
+void list_take_over(struct release *r);
 
 /* Puts the large files that have arrived into the hash cache. */
 void list_remember(struct release *r);

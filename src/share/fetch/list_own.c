@@ -345,27 +345,19 @@ static int write_record(struct release *r, bool is_done)
 	return error;
 }
 
-static bool has_changes(const struct release *r)
-{
-	for (const struct item *it = r->items; it < r->items + r->count; it++)
-		if (it->change != ITEM_SAME)
-			return true;
-	return false;
-}
-
 /* A folder that the user may not write to can still have subfolders that the fetch can update. */
 static int saving_fault(struct release *r, const char *name, int error)
 {
 	if (error != EACCES && error != EROFS && error != EPERM)
 		return error ? list_folder_fault(r, error) : r->fault->status;
-	if (has_changes(r))
+	if (list_has_changes(r))
 		list_note(r, "cannot write %s/%s: %s", r->conf->folder, name, strerror(error));
 	return 0;
 }
 
 int list_own_begin(struct release *r)
 {
-	if ((r->former.count == 0 && !r->conf->deletes) || !has_changes(r))
+	if ((r->former.count == 0 && !r->conf->deletes) || !list_has_changes(r))
 		return 0;
 	return saving_fault(r, HIDDEN_FORMER, write_record(r, false));
 }

@@ -325,6 +325,7 @@ static void back_up(struct release *r)
 void list_commit(struct release *r)
 {
 	bool may_undo = r->is_staging, goes_on = true;
+	const size_t deleted = r->deleted;
 	char backup[LIST_PATH_MAX];
 
 	if (r->is_staging)
@@ -334,16 +335,33 @@ void list_commit(struct release *r)
 			if (step_of(it) != step)
 				continue;
 			goes_on = place(r, it) || (!r->is_staging && r->fault->status == 0);
-			if (it->change == ITEM_KIND || (goes_on && it->change == ITEM_REPLACED))
+			if (goes_on && (it->change == ITEM_KIND || it->change == ITEM_REPLACED))
 				may_undo = may_undo && it->has_backup;
 		}
-	if (!goes_on && may_undo)
+	if (!goes_on && may_undo && r->deleted == deleted)
 		undo_all(r);
 	for (struct item *it = r->items; it < r->items + r->count; it++)
 		if (it->has_backup) {
 			backup_path(r, it, backup);
 			(void)dest_folder_remove(&r->target, backup);
 		}
+}
+
+/* All other changes can be made twice. */
+void list_take_over(struct release *r)
+{
+	char path[LIST_PATH_MAX];
+	struct stat st;
+
+	for (struct item *it = r->items; it < r->items + r->count; it++) {
+		list_staged_path(it, path);
+		if (it->state != ITEM_STAGED || beneath_stat(r->target.top, path, &st) == 0)
+			continue;
+		it->state = ITEM_PLACED;
+		it->is_changed = true;
+		backup_path(r, it, path);
+		it->has_backup = beneath_stat(r->target.top, path, &st) == 0;
+	}
 }
 
 void list_make_way(struct release *r)
