@@ -171,6 +171,20 @@ class SlowProvider(SourcesTest):
             self.gets(data, is_listed)
             self.assertLess(first[sha(data)].sent, SMALL // 4)
 
+    def test_a_fast_one_that_comes_later_takes_over(self):
+        """The first says that it has a rate limit, so it is not given up as too slow."""
+        test = self
+
+        class Limited(provider.Provider):
+            def answer(self, handler, start):
+                handler.head(200, self.length, Dht_Rate_Limit="2000")
+                test.offer(provider.Provider, self.data)
+                for at in range(0, self.length, 500):
+                    handler.send(at, at + 500)
+                    time.sleep(0.25)
+
+        self.gets(self.offer(Limited, seeded.data(LARGE)).data, False)
+
 
 @unittest.skipUnless(os.geteuid() == 0, "it needs root")
 class NoThreads(SourcesTest):

@@ -6,12 +6,14 @@
 #include "share/download/download_impl.h"
 #include "sys/clock.h"
 
+#define LOOK_MS 10000  /* between lookups, while the rest would take several times as long */
 #define LIAR_MS 600000 /* how long a provider that surely lied is barred for that file */
 
 struct visit {
 	struct download *download;
 	struct provider *source;
 	uint64_t window_ms, window_size; /* at the start of the measurement of its speed */
+	uint64_t looked_ms;
 };
 
 /* Handles a complete file with the wrong hash: reports the provider, and discards its part. */
@@ -63,6 +65,19 @@ static void measure(struct visit *v, uint64_t now)
 	v->window_size = d->verify.size;
 }
 
+/* A faster provider may have come. With the present one known, a silent directory costs little. */
+static void look_for_more(struct visit *v, uint64_t now)
+{
+	struct download *d = v->download;
+	const struct lookup_wish wish = {.sha256 = d->verify.sha256, .known = v->source->at};
+	struct lookup_answer found;
+
+	if (lookup_wait(d->lookup, &wish, &found) == 0)
+		sources_found(&d->sources, &found, 0);
+	lookup_inform(d->lookup, &d->sources);
+	v->looked_ms = now;
+}
+
 /* Whether another provider may be faster, and is worth the change. After wrong bytes none is: with
  * fewer parts it is easier to find the provider at fault. */
 static bool is_outpaced(struct visit *v, uint64_t now)
@@ -74,6 +89,8 @@ static bool is_outpaced(struct visit *v, uint64_t now)
 	bool is_at_own_limit = d->limit.rate != 0 && v->source->pace.rate > d->limit.rate / 4 * 3;
 	if (is_at_own_limit || left < LINE_FILE_MIN || d->verify.blamed_count > 0)
 		return false;
+	if (now >= v->looked_ms + LOOK_MS && left / (v->source->pace.rate / 1000 + 1) > 3 * LOOK_MS)
+		look_for_more(v, now);
 	return sources_prefer_other(&d->sources, v->source, left, now);
 }
 
@@ -138,7 +155,7 @@ static enum download_end judge(
 
 enum download_end from_provider(struct download *d, const struct sources_step *step)
 {
-	struct visit v = {d, step->source, clock_ms(), d->verify.size};
+	struct visit v = {d, step->source, clock_ms(), d->verify.size, clock_ms()};
 	bool claims = needs_claim(d, v.source);
 	struct line_claim claim = claims ? member_claim(d->member) : (struct line_claim){0};
 	struct transfer t = {.from = v.source->at,
