@@ -6,8 +6,8 @@
 
 #include <stdbool.h>
 
-/* Folders for files that do not have their names yet. The last two are closed to other users, and
- * stand in for a private folder that is not there yet. */
+/* Folders for files that do not have their names yet. The last two are closed to other users, for
+ * private files, and for those of a private folder that is not there yet. */
 #define HIDDEN_STAGE       ".dht-stage"
 #define HIDDEN_STAGE_GROUP ".dht-stage-group"
 #define HIDDEN_STAGE_OWNER ".dht-stage-owner"

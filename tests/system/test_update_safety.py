@@ -424,6 +424,19 @@ class Rights(SafetyTest):
         self.fetch(name)
         self.assertEqual(self.readers(self.target / "SHA256SUMS"), [])
 
+    def test_staged_names_do_not_tell_the_hashes_of_private_files(self):
+        self.fetch(self.publish({"a": b"1", "key": b"2"}))
+        _, finish = self.held_update({"a": b"3", "key": b"4", "team": b"5"},
+                                     {"key": 0o600, "team": 0o640})
+        with as_user(STRANGER):
+            seen = str(list(os.walk(self.target)))
+        self.assertEqual([sha(data) in seen for data in (b"3", b"4", b"5")], [True, False, False])
+        finish()
+        self.assertEqual(list(self.target.glob(".dht-stage*")), [])
+        os.chown(self.target, OWNER, GROUP)
+        self.held_update({"key": b"6"}, {"key": 0o600})
+        self.assertEqual([path.name for path in self.target.glob(".dht-stage*")], [".dht-stage"])
+
     def test_the_record_of_an_update_is_as_private_as_the_new_files(self):
         first = self.publish({"key": b"1", "in/key": b"2"})
         for changed, modes in (("key", {"key": 0o600}), ("in/key", {"in": 0o700}),

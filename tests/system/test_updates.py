@@ -424,10 +424,10 @@ class Private(UpdateTest):
         process = self.start("--list", self.folder / "list")
         lab.wait_for(steady.gets, "the large file arrives")
         self.assertEqual([mode(path) for path in self.target.glob(".dht-stage/*.part")
-                          if path.stat().st_size > 0 or steady.hash in path.name], [0o600] * 3)
+                          if path.stat().st_size > 0 or steady.hash in path.name], [0o600] * 2)
         self.assertEqual(mode(self.target / ".dht-stage-owner"), 0o700)
-        for stage in ".dht-stage-owner", "home/.dht-stage":
-            self.assertEqual(len(os.listdir(self.target / stage)), 1)
+        for stage, count in (".dht-stage-owner", 2), ("home/.dht-stage", 1):
+            self.assertEqual(len(os.listdir(self.target / stage)), count)
         steady.hurry.set()
         self.assertEqual(process.wait(lab.PATIENCE), 0)
         self.assertEqual([mode(self.target / one) for one in ("mine", "big", "keys", "keys/new")],

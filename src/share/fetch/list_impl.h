@@ -48,7 +48,7 @@ struct item {
 	uint16_t near_len;       /* the deepest folder that exists */
 	uint16_t stage_len;      /* the folder that has its stage */
 	uint8_t disk;            /* the index of its file system in `disks` */
-	enum sums_access hidden; /* the strictest of its folders that are not yet that private */
+	enum sums_access hidden; /* who may look into its stage */
 	bool is_in_private;      /* the list has it in a private folder */
 	mode_t old_mode;         /* of the file or folder that has its name; 0: there is none */
 	uint64_t old_size;       /* the bytes that this file has on the disk */

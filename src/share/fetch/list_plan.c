@@ -109,7 +109,7 @@ struct way {
 	size_t near_len, stage_len;
 	uint8_t disk;
 	enum sums_access hidden;
-	bool is_in_private;
+	bool is_in_private, has_other_writers;
 	int blocked;   /* ELOOP or ENOTDIR: a link or file is at near_len; or another errno */
 	int read_only; /* why nothing can be written at near_len, or 0 */
 };
@@ -194,6 +194,7 @@ static void descend(struct release *r, struct way *w)
 		w->disk = here.device == above.device ? w->disk : list_find_disk(r, at);
 		w->stage_len = are_alike(&above, &here) ? w->stage_len : w->near_len;
 	}
+	w->has_other_writers = above.uid != geteuid() || (above.mode & (S_IWGRP | S_IWOTH));
 	if (faccessat(at, ".", W_OK | X_OK, 0) != 0)
 		w->read_only = errno;
 	if (at != r->target.top)
@@ -356,6 +357,17 @@ static int foresee(struct release *r, const struct item *it)
 	                                                                                 : 0;
 }
 
+/* A staged name has the file's hash, which is enough to fetch it. So a private file gets a private
+ * stage, unless others need to get in: another writer, to finish what this fetch leaves, or dht
+ * share, by the group that the file keeps. */
+static enum sums_access hiding_of(const struct item *it, const struct way *w)
+{
+	enum sums_access own = sums_is_file(it->entry) ? it->entry->access : SUMS_PUBLIC;
+	bool keeps_group = own == SUMS_GROUP && it->change == ITEM_REPLACED;
+
+	return own > w->hidden && !w->has_other_writers && !keeps_group ? own : w->hidden;
+}
+
 static void plan_item(struct release *r, struct item *it, const struct way *w)
 {
 	const char *name = it->entry->name;
@@ -365,9 +377,9 @@ static void plan_item(struct release *r, struct item *it, const struct way *w)
 	it->near_len = (uint16_t)w->near_len;
 	it->stage_len = (uint16_t)w->stage_len;
 	it->disk = w->disk;
-	it->hidden = w->hidden;
 	it->is_in_private = w->is_in_private;
 	it->change = error ? ITEM_KIND : w->folder[w->near_len] ? ITEM_NEW : compare(r, it, &error);
+	it->hidden = hiding_of(it, w);
 	if (it->change == ITEM_REPLACED || it->change == ITEM_MODE)
 		error = foresee(r, it);
 	if (it->change == ITEM_REPLACED || (it->change == ITEM_MODE && error != 0))
@@ -404,7 +416,7 @@ int list_plan(struct release *r)
 		if (is_new)
 			find_way(r, &way, name, len);
 		plan_item(r, it, &way);
-		if (is_new) {
+		if (is_new || it->hidden != it[-1].hidden) {
 			list_staged_path(it, staged);
 			list_note_stage(r, staged);
 		}
