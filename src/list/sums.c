@@ -425,7 +425,7 @@ static int read_lines(struct reader *r)
 	}
 }
 
-static bool are_equal(const struct sums_entry *a, const struct sums_entry *b)
+bool sums_are_alike(const struct sums_entry *a, const struct sums_entry *b)
 {
 	return a->kind == b->kind && a->access == b->access &&
 	       memcmp(a->sha256, b->sha256, sizeof(a->sha256)) == 0 &&
@@ -440,7 +440,7 @@ static const char *drop_doubles(struct sums *s)
 
 	for (size_t i = 1; i < s->count; i++)
 		if (by_name(&s->entries[i - 1], &s->entries[i]) == 0 &&
-			!are_equal(&s->entries[i - 1], &s->entries[i]))
+			!sums_are_alike(&s->entries[i - 1], &s->entries[i]))
 			return s->entries[i].name;
 	for (size_t i = 0; i < s->count; i++) {
 		if (kept > 0 && by_name(&s->entries[kept - 1], &s->entries[i]) == 0) {

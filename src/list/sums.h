@@ -79,6 +79,9 @@ static inline bool sums_is_file(const struct sums_entry *e)
 	return e->kind == SUMS_FILE || e->kind == SUMS_EXECUTABLE;
 }
 
+/* Whether two entries have the same kind, access and contents. */
+bool sums_are_alike(const struct sums_entry *a, const struct sums_entry *b);
+
 /* Appends a copy of the entry and its strings. Returns 0, or the exit status of the error in f. */
 int sums_add(struct sums *s, const struct sums_entry *e, struct fault *f);
 

@@ -108,6 +108,14 @@ const char *dest_last_name(const char *path)
 	return slash ? slash + 1 : path;
 }
 
+bool dest_has_name(int folder, const char *name, int fd)
+{
+	struct stat ours, there;
+
+	return fstat(fd, &ours) == 0 && fstatat(folder, name, &there, AT_SYMLINK_NOFOLLOW) == 0 &&
+	       ours.st_ino == there.st_ino && ours.st_dev == there.st_dev;
+}
+
 static struct dest_access access_of(const struct dest *dest)
 {
 	struct dest_access a = {0};
@@ -272,18 +280,6 @@ static int open_apart(struct dest *dest)
 	return open_any(dest, inside);
 }
 
-/* Whether the open file is still the partial file: another process may have finished and renamed
- * it. */
-static bool is_still_the_part(const struct dest *dest)
-{
-	struct stat ours, there;
-
-	return fstat(dest->fd, &ours) == 0 &&
-	       fstatat(dest->part_folder, dest_last_name(dest->part), &there,
-		       AT_SYMLINK_NOFOLLOW) == 0 &&
-	       ours.st_ino == there.st_ino && ours.st_dev == there.st_dev;
-}
-
 /* Lets those read the partial file who may read the complete one, and no others. Otherwise dht
  * share could pass on a file that it may not read. */
 static void hide(const struct dest *dest)
@@ -322,7 +318,7 @@ int dest_open(struct dest *dest, struct fault *f)
 	if (error != 0)
 		return write_fault(dest, error, f);
 	dest->is_busy = (flock(dest->fd, LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK) ||
-	                !is_still_the_part(dest);
+	                !dest_has_name(dest->part_folder, dest_last_name(dest->part), dest->fd);
 	if (!dest->is_busy)
 		hide(dest);
 	return 0;

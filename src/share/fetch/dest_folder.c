@@ -47,19 +47,10 @@ void dest_folder_forget(struct dest_folder *d)
 	}
 }
 
-static bool is_the_lock(const struct dest_folder *d, int fd)
-{
-	struct stat ours, there;
-
-	return fstat(fd, &ours) == 0 &&
-	       fstatat(d->top, HIDDEN_LOCK, &there, AT_SYMLINK_NOFOLLOW) == 0 &&
-	       ours.st_ino == there.st_ino;
-}
-
 void dest_folder_close(struct dest_folder *d)
 {
 	dest_folder_forget(d);
-	if (d->lock >= 0 && is_the_lock(d, d->lock))
+	if (d->lock >= 0 && dest_has_name(d->top, HIDDEN_LOCK, d->lock))
 		unlinkat(d->top, HIDDEN_LOCK, 0);
 	if (d->lock >= 0)
 		close(d->lock);
@@ -124,7 +115,7 @@ static int try_lock(struct dest_folder *d, bool takes, char holder[static DEST_H
 	ssize_t len = is_held ? pread(fd, holder, DEST_HOLDER_MAX - 1, 0) : 0;
 	if (len > 0)
 		holder[len] = '\0';
-	if (is_held || !takes || !is_the_lock(d, fd) ||
+	if (is_held || !takes || !dest_has_name(d->top, HIDDEN_LOCK, fd) ||
 		(!is_new && unlinkat(d->top, HIDDEN_LOCK, 0) == 0)) {
 		close(fd);
 		return is_held && !is_new ? EWOULDBLOCK : takes ? ESTALE : 0;

@@ -298,20 +298,13 @@ int list_own_recall(struct release *r)
 
 /* ---- Saving ---- */
 
-static bool is_listed_alike(const struct release *r, const struct sums_entry *e)
-{
-	const struct sums_entry *now = sums_find(&r->sums, e->name);
-
-	return now && now->kind == e->kind && now->access == e->access &&
-	       memcmp(now->sha256, e->sha256, sizeof(e->sha256)) == 0 &&
-	       (!e->target || strcmp(now->target, e->target) == 0);
-}
-
 /* Whether the record needs this former entry. */
 static bool is_recorded(struct release *r, const struct sums_entry *e, bool is_done)
 {
+	const struct sums_entry *now = sums_find(&r->sums, e->name);
+
 	if (!is_done)
-		return !is_listed_alike(r, e) || !r->is_saved || r->own_name ||
+		return !now || !sums_are_alike(now, e) || !r->is_saved || r->own_name ||
 		       sums_find(&r->sums, SUMS_NAME);
 	return !r->conf->deletes && list_is_leftover(r, e);
 }
