@@ -73,7 +73,7 @@ void sums_readers_apply(const struct sums_readers *r, int fd)
 		return;
 	bool has_acl = fgetxattr(fd, ACL, NULL, 0) > 0, has_group = r->gid != (gid_t)-1;
 	if ((r->uid == st.st_uid || r->uid == (uid_t)-1) && (!has_group || r->gid == st.st_gid) &&
-		!has_acl && r->acl_len <= 0 && (st.st_mode & ALLPERMS) == (has_group ? 0640 : 0600))
+		!has_acl && r->acl_len <= 0 && (st.st_mode & 07777) == (has_group ? 0640 : 0600))
 		return;
 	(void)fchmod(fd, 0600);
 	if (has_group && fchown(fd, (uid_t)-1, r->gid) == 0 &&

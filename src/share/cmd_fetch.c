@@ -268,7 +268,8 @@ static int fetch_list(const struct invocation *v, const struct neighbours *near)
 		.folder = given->to ? given->to : ".",
 		.near = near,
 		.deletes = given->deletes,
-		.in_place = given->in_place ? given->in_place - 1 : LIST_IN_PLACE_AUTO,
+		.in_place = given->in_place ? (enum list_in_place)(given->in_place - 1)
+	                                    : LIST_IN_PLACE_AUTO,
 		.is_dry = given->is_dry,
 		.verifies = given->verifies,
 		.wait_ms = given->wait_ms,

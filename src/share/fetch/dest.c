@@ -36,7 +36,7 @@ bool dest_access_like(struct dest_access *a, int folder, const char *name)
 	int fd = is_folder ? beneath_open_folder(folder, name)
 	                   : beneath_open_file(folder, name, &st);
 	a->is_like = true;
-	a->mode = st.st_mode & ALLPERMS;
+	a->mode = st.st_mode & 07777;
 	a->uid = st.st_uid;
 	a->gid = st.st_gid;
 	a->acl_len = fd >= 0 ? fgetxattr(fd, ACL, &a->acl, sizeof(a->acl)) : -1;
@@ -63,7 +63,7 @@ static bool give_acl(const struct dest_access *a, int fd)
 
 mode_t dest_access_mode(const struct dest_access *a, mode_t own)
 {
-	mode_t mode = (a->is_like ? a->mode : own) & ALLPERMS;
+	mode_t mode = (a->is_like ? a->mode : own) & 07777;
 
 	if (a->kind == DEST_EXECUTABLE && !(mode & S_IXUSR))
 		mode |= (mode & 0444) >> 2;
@@ -89,7 +89,7 @@ void dest_access_apply(const struct dest_access *a, int fd)
 	}
 	if (a->is_like && !give_acl(a, fd))
 		mode &= S_IRWXU;
-	if (mode != (own.st_mode & ALLPERMS) || a->acl_len > 0)
+	if (mode != (own.st_mode & 07777) || a->acl_len > 0)
 		(void)fchmod(fd, mode);
 }
 

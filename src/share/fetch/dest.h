@@ -63,7 +63,7 @@ mode_t dest_access_first(const struct dest_access *a);
 /* Returns the last component of a path. */
 const char *dest_last_name(const char *path);
 
-/* Whether the open file still has this name. Whoever held its lock may have taken that away. */
+/* Whether the open file still has this name. Its last holder may have renamed it. */
 bool dest_has_name(int folder, const char *name, int fd);
 
 /* ---- A single file ---- */

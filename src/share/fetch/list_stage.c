@@ -163,7 +163,7 @@ static int set_mode(struct release *r, const struct item *it, bool is_undone)
 		(st.st_nlink > 1 || !stamp_same_contents(&it->seen, &now)))
 		error = ESTALE;
 	mode_t special = S_ISDIR(st.st_mode) ? st.st_mode & 07000 : 0;
-	mode_t mode = is_undone ? it->old_mode & ALLPERMS : list_mode(r, it, st.st_mode) | special;
+	mode_t mode = is_undone ? it->old_mode & 07777 : list_mode(r, it, st.st_mode) | special;
 	if (error == 0 && (is_undone || !list_has_mode(r, it, &st)) && fchmod(fd, mode) != 0)
 		error = errno;
 	close(fd);

@@ -6,7 +6,7 @@
 #include "../../unit.h"
 
 static const uint8_t hash[32] = {1}, other[32] = {2};
-static const struct upload_request arriving = {hash, -1, 0};
+static const struct upload_request arriving = {.sha256 = hash, .fd = -1};
 static struct uploads *uploads;
 
 static int ten_bytes(void)
