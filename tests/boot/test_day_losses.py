@@ -25,8 +25,8 @@ class Losses(days.Day):
         self.wire.put_back(cut.address)
         cut.reached = True
         self.members(3)
+        self.is_healthy()  # the copies have been compared
         self.is_true("the cable is back")
-        self.is_healthy()
 
     def test_3_a_machine_is_replaced(self):
         """Another machine takes its address, with an empty disk."""

@@ -6,6 +6,7 @@ bindfs stands for NFS: inotify is silent behind it, and it stops answering when 
 """
 import hashlib
 import os
+import pathlib
 import shutil
 import signal
 import socket
@@ -96,6 +97,23 @@ class Mounts(test_share.ShareTest):
         lab.wait_for((place / "first").exists, "it is mounted")
         return far, server
 
+    def hang(self, server, reader):
+        """Stops the mount's server between two requests, while the reader has no file open there.
+        Linux would otherwise keep even a killed reader waiting."""
+        def stop(process):
+            process.send_signal(signal.SIGSTOP)
+            lab.wait_for(lambda: lab.is_stopped(process.pid), "it stands still")
+
+        def stop_if_unused():
+            stop(reader)
+            is_used = any(str(fd.readlink()).startswith(f"{self.folder}/nas/")
+                          for fd in pathlib.Path(f"/proc/{reader.pid}/fd").iterdir())
+            if not is_used:
+                stop(server)
+            reader.send_signal(signal.SIGCONT)
+            return not is_used
+        lab.wait_for(stop_if_unused, "no file of the mount is open")
+
     def status_socket(self):
         """Returns a function that gives the last status that systemd would show."""
         notify = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM)
@@ -124,7 +142,7 @@ class Mounts(test_share.ShareTest):
         (far / "second").write_text("from the other side")
         lab.wait_for(lambda: status() and self.is_announced("from the other side"), "it is seen")
 
-        server.send_signal(signal.SIGSTOP)
+        self.hang(server, sharer.process)
         with self.space.socket(socket.AF_INET, socket.SOCK_STREAM) as stuck:
             stuck.connect(("127.0.0.1", 8480))
             digest = hashlib.sha256(b"far away").hexdigest()
