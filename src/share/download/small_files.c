@@ -175,7 +175,7 @@ static void look_up(struct batch *b, struct wish *w)
 		count += !w->is_looked_up;
 	}
 	int err = b->error ? b->error : dht_get(b->conf->dht, hashes, count, &answers);
-	bool is_lost = err != 0 && err != DHT_ERR_PARTIAL;
+	bool is_lost = !answers || (err != 0 && err != DHT_ERR_PARTIAL);
 	/* A line goes on with its head, and asks the directory again when that fails again. */
 	b->doubts_head = b->doubts_head && !is_lost;
 	if (is_lost && !b->download->release) {
