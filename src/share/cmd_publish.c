@@ -16,7 +16,6 @@
 #include "tools/dht/commands.h"
 #include "tools/dht/connect.h"
 #include "tools/dht/sharer.h"
-#include "list/sums.h"
 
 #define WAIT_MAX_MS (30U * 86400 * 1000)
 #define LIST_MS     5000 /* for a list that has just been written to be announced */
@@ -24,10 +23,11 @@
 #define MACHINE_MS  5    /* and for each machine that is not done */
 
 struct publish_args {
-	const char *list, *signing_key, *key_file, *to;
-	bool rolls_back, follows, verifies;
+	struct index_args index; /* first, for index_options */
+	const char *list, *signing_key, *key_file;
+	bool rolls_back;
 	uint32_t wait_ms, expected;
-	struct opt_texts excludes, ignored, neighbours;
+	struct opt_texts ignored, neighbours;
 };
 
 static const struct opt options[] = {
@@ -43,14 +43,6 @@ static const struct opt options[] = {
 		offsetof(struct publish_args, ignored), 0, 0, NULL},
 	{"signing-key", 0, OPT_TEXT, "FILE", "sign with it (~/.config/dht/signing.key)",
 		offsetof(struct publish_args, signing_key), 0, 0, NULL},
-	{"exclude", 0, OPT_TEXTS, "GLOB", "leave out the names that match; repeatable",
-		offsetof(struct publish_args, excludes), 0, 0, NULL},
-	{"follow", 0, OPT_FLAG, NULL, "list what symbolic links lead to, not the links",
-		offsetof(struct publish_args, follows), 0, 0, NULL},
-	{"save", 0, OPT_TEXT, "FILE", "write the list there (FOLDER/" SUMS_PUBLISHED ")",
-		offsetof(struct publish_args, to), 0, 0, NULL},
-	{"verify", 0, OPT_FLAG, NULL, "read every byte, whatever the hash cache says",
-		offsetof(struct publish_args, verifies), 0, 0, NULL},
 	{"neighbours", 0, OPT_TEXTS, "NETWORK", "networks to ask (private and attached)",
 		offsetof(struct publish_args, neighbours), 0, 0, NULL},
 	{"key-file", 0, OPT_TEXT, "FILE", "the share key, if dht share does not run here",
@@ -74,66 +66,30 @@ struct publication {
 
 /* ---- The list ---- */
 
-/* Runs dht index in this process, and returns its JSON output, or NULL. */
-static json_t *run_index(struct publication *p, const char *to)
+/* A release that lacks files by accident would reach every machine, so that is an error here. */
+static int check_contents(struct publication *p, const struct index_result *r)
 {
-	static const struct subcommand *const commands[] = {&cmd_index, NULL};
-	const char *argv[2 * OPTS_TEXTS_MAX + 9] = {"dht", "index", "--save", to};
-	struct console *c = &p->session->console;
-	const struct console before = *c;
-	struct invocation v;
-	char *text = NULL;
-	size_t len = 0;
-	int argc = 4;
-
-	for (size_t i = 0; i < p->given->excludes.count; i++) {
-		argv[argc++] = "--exclude";
-		argv[argc++] = p->given->excludes.items[i];
-	}
-	if (p->given->follows)
-		argv[argc++] = "--follow";
-	if (p->given->verifies)
-		argv[argc++] = "--verify";
-	argv[argc++] = "--";
-	argv[argc++] = p->folder;
-	subcommand_parse(
-		&(struct program){.name = "dht", .options = session_options, .commands = commands},
-		&(struct flags){0}, argc, (char **)argv, &v, p->fault);
-	v.context = p->session;
-	c->output = OUTPUT_JSON;
-	if (p->fault->status == 0 && (c->out = open_memstream(&text, &len))) {
-		subcommand_run(&v, p->fault);
-		fclose(c->out);
-	}
-	c->out = before.out;
-	c->output = before.output;
-	invocation_free(&v);
-	json_t *result = text ? json_loadb(text, len, 0, NULL) : NULL;
-	free(text);
-	return result;
+	if (r->left_out > 0)
+		return fault_set(p->fault, EXIT_FAILED, "leftOut", "use --follow or --exclude",
+			"nothing is published, because the release would lack some names");
+	if (r->files == 0)
+		return fault_set(p->fault, EXIT_FAILED, "empty", NULL,
+			"nothing is published, because %s has no file", p->folder);
+	return 0;
 }
 
-/* A release that lacks files by accident would reach every machine, so that is an error here. */
 static int index_folder(struct publication *p)
 {
-	json_int_t files, left_out;
+	struct index_args given = p->given->index;
 	char to[PATH_MAX + sizeof(SUMS_PUBLISHED)];
-	const char *hash;
+	struct index_result r;
 
 	snprintf(to, sizeof(to), "%s/" SUMS_PUBLISHED, p->folder);
-	json_t *result = run_index(p, p->given->to ? p->given->to : to);
-	if (json_unpack(result, "{s:s, s:I, s:I}", "hash", &hash, "files", &files, "leftOut",
-		    &left_out) != 0)
-		connect_fault(p->session, DHT_ERR_MEMORY); /* unless it has set an error */
-	else if (left_out > 0)
-		fault_set(p->fault, EXIT_FAILED, "leftOut", "use --follow or --exclude",
-			"nothing is published, because the release would lack some names");
-	else if (files == 0)
-		fault_set(p->fault, EXIT_FAILED, "empty", NULL,
-			"nothing is published, because %s has no file", p->folder);
-	else
-		fetch_parse_hash(hash, &p->list, p->fault);
-	json_decref(result);
+	given.to = given.to ? given.to : to;
+	if (index_write(&p->session->console, &given, p->folder, &r) == 0)
+		check_contents(p, &r);
+	p->list = r.hash;
+	sums_free(&r.sums);
 	return p->fault->status;
 }
 
@@ -142,7 +98,7 @@ static int check_list(struct publication *p)
 {
 	char text[HASH_TEXT_MAX];
 
-	if (p->folder && sharer_offers(p->given->to ? p->given->to : p->folder))
+	if (p->folder && sharer_offers(p->given->index.to ? p->given->index.to : p->folder))
 		return 0;
 	int err = dht_want(p->session->dht, &p->list, 1, LIST_MS, NULL, NULL);
 	dht_hash_format(&p->list, text);
@@ -352,7 +308,8 @@ static int await_verdict(struct publication *p)
 static int check_args(struct publication *p, const struct invocation *v)
 {
 	const struct publish_args *given = p->given;
-	bool indexes = given->excludes.count > 0 || given->follows || given->to || given->verifies;
+	const struct index_args *index = &given->index;
+	bool indexes = index->excludes.count > 0 || index->follows || index->to || index->verifies;
 
 	if (v->argc == 0 || (v->argc > 1) + (given->list != NULL) + given->rolls_back != 1)
 		return fault_set(p->fault, EXIT_USAGE, "usage", "dht publish NAME FOLDER",
@@ -438,7 +395,7 @@ const struct subcommand cmd_publish = {
 	.summary = "make a folder the next release of a channel",
 	.notes = "It prints the channel, NAME@KEY, which 'dht follow' takes. That is no secret.\n"
 		 "Exit status with --wait: 0 all followers have switched, 7 not all in time.",
-	.options = {options},
+	.options = {options, index_options},
 	.args_size = sizeof(struct publish_args),
 	.example = "dht publish llama /srv/models/next --wait 10m",
 	.run = publish_run,

@@ -95,3 +95,17 @@ void replace_sync_folder(const char *path)
 	(void)fsync(fd);
 	close(fd);
 }
+
+int replace_make_folders(const char *path, mode_t mode)
+{
+	char part[PATH_MAX];
+
+	if (!*path || snprintf(part, sizeof(part), "%s/", path) >= PATH_MAX)
+		return *path ? ENAMETOOLONG : ENOENT;
+	for (char *slash = part + 1; (slash = strchr(slash, '/')); *slash++ = '/') {
+		*slash = '\0';
+		if (access(part, F_OK) != 0 && mkdir(part, mode) != 0 && errno != EEXIST)
+			return errno;
+	}
+	return 0;
+}

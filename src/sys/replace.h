@@ -51,4 +51,7 @@ int replace_copy_access(int fd, const char *path, const struct stat *like);
  * because not every file system can sync a folder. */
 void replace_sync_folder(const char *path);
 
+/* Makes the folder for such files, as mkdir -p does. Returns 0 or an errno. */
+int replace_make_folders(const char *path, mode_t mode);
+
 #endif

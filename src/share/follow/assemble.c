@@ -7,19 +7,21 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
-#include <sys/sendfile.h>
 #include <unistd.h>
 
 #include "base/exitcode.h"
 #include "base/hex.h"
+#include "list/file_hash.h"
 #include "share/follow/job.h"
 #include "share/follow/links.h"
+#include "sys/replace.h"
 #include "tools/dht/files.h"
 
 struct assembly {
 	const struct store *store;
 	const char *const *options;
 	struct fault *fault;
+	const struct record *record;
 	struct store_name name;
 	char hash[65];            /* of the list */
 	char list[PART_NAME_MAX]; /* its file until the release is whole */
@@ -121,12 +123,10 @@ static bool is_listed(const struct pruner *p, const FTSENT *e)
 
 static void sync_folder(const char *path)
 {
-	int fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	char inside[PATH_MAX];
 
-	if (fd >= 0) {
-		(void)fsync(fd); /* not every file system can sync a folder */
-		close(fd);
-	}
+	snprintf(inside, sizeof(inside), "%s/", path);
+	replace_sync_folder(inside);
 }
 
 /* An overtaken release may have had this name with other rights, which dht fetch would take for the
@@ -261,42 +261,32 @@ static int run_fetch(const struct assembly *a, const char *what, const char *to)
 	return status;
 }
 
-static bool has_list(const struct assembly *a)
+/* Copies a kept release's list, if that is the same. Not a link: each mark has a time of its own.
+ */
+static bool copy_list(const struct assembly *a, const struct store_name *kept)
 {
-	int fd = open(a->list, O_RDONLY | O_NOFOLLOW | O_CLOEXEC);
-	struct dht_hash hash;
-	char text[2 * DHT_HASH_MAX + 1] = "";
+	if (strcmp(strchr(kept->text, '-'), strchr(a->name.text, '-')) != 0)
+		return false;
+	int from = open(store_mark(kept, STORE_WHOLE).text, O_RDONLY | O_NOFOLLOW | O_CLOEXEC);
+	int to = open(a->list, O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0666);
+	int error = file_copy(from, to, a->record->list, &(struct file_reading){0});
 
-	if (fd >= 0 && dht_hash_fd(fd, &hash) == 0)
-		dht_hash_format(&hash, text);
-	if (fd >= 0)
-		close(fd);
-	return strcmp(text, a->hash) == 0;
-}
-
-/* Not a link: each mark has a time of its own. */
-static void copy_list(const char *from, const char *to)
-{
-	int source = open(from, O_RDONLY | O_NOFOLLOW | O_CLOEXEC);
-	int copy = open(to, O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC, 0666);
-
-	while (sendfile(copy, source, NULL, SUMS_BYTES_MAX) > 0)
-		continue;
-	(void)fsync(copy);
-	close(source);
-	close(copy);
+	(void)fsync(to);
+	close(from);
+	close(to);
+	return error == 0;
 }
 
 /* For a rollback a kept release has the list, so no other machine is needed. */
 static int get_list(struct assembly *a, const struct store_name *kept, size_t count)
 {
 	char to[sizeof("--save=") + sizeof(a->list)];
+	bool has_list = false;
 
-	for (size_t i = 0; i < count; i++)
-		if (strcmp(strchr(kept[i].text, '-'), strchr(a->name.text, '-')) == 0)
-			copy_list(store_mark(&kept[i], STORE_WHOLE).text, a->list);
+	for (size_t i = 0; i < count && !has_list; i++)
+		has_list = copy_list(a, &kept[i]);
 	snprintf(to, sizeof(to), "--save=%s", a->list);
-	if (!has_list(a) && run_fetch(a, a->hash, to) != 0)
+	if (!has_list && run_fetch(a, a->hash, to) != 0)
 		return a->fault->status;
 	if (read_list(a->store, a->list, &a->sums, a->fault) != 0)
 		return a->fault->status;
@@ -347,7 +337,7 @@ static int fill_folder(struct assembly *a, const struct store_name *kept, size_t
 int assemble_release(
 	const struct store *s, const struct record *r, const char *const *options, struct fault *f)
 {
-	struct assembly a = {s, options, f, .name = store_name_of(r)};
+	struct assembly a = {s, options, f, r, .name = store_name_of(r)};
 	struct store_name *kept;
 
 	hex_encode(r->list, sizeof(r->list), a.hash);

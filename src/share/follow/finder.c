@@ -132,7 +132,7 @@ static bool ask(struct finder *f, size_t count)
 		(void)rollout_ask(machines, count,
 			&(struct rollout_question){
 				MESSAGE_ROUTE, f->channel->id, body, &near, take_answer, f});
-	bool has_news = memcmp(before.bytes, f->newest->bytes, RECORD_LEN) != 0;
+	bool has_news = !record_equal(&before, f->newest);
 	for (size_t i = 0; machines && !has_news && i < count; i++)
 		if (machines[i].report.state == REPORT_UNREACHABLE) {
 			addr_format(&machines[i].at, at);

@@ -8,7 +8,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/prctl.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include "base/exitcode.h"
@@ -21,16 +20,6 @@ static pid_t fork_bound(void)
 	if (pid == 0 && (prctl(PR_SET_PDEATHSIG, SIGKILL) != 0 || getppid() != parent))
 		_exit(EXIT_FAILED);
 	return pid;
-}
-
-static int reap(pid_t pid)
-{
-	int status = 0;
-
-	while (waitpid(pid, &status, 0) < 0)
-		if (errno != EINTR)
-			return CHILD_MISSING;
-	return WIFEXITED(status) ? WEXITSTATUS(status) : CHILD_SIGNALLED + WTERMSIG(status);
 }
 
 int job_start(struct job *j, job_work *work, const void *arg, struct fault *f)
@@ -63,7 +52,7 @@ int job_start(struct job *j, job_work *work, const void *arg, struct fault *f)
 void job_finish(struct job *j, struct fault *f)
 {
 	bool has_result = read(j->fd, f, sizeof(*f)) == sizeof(*f);
-	int status = reap(j->pid);
+	int status = child_wait(j->pid);
 
 	if (!has_result) {
 		*f = (struct fault){0};
@@ -91,7 +80,7 @@ int job_exec(const char *path, const char *const *argv, int out_fd)
 	sigset_t none;
 
 	if (pid != 0)
-		return pid > 0 ? reap(pid) : CHILD_MISSING;
+		return pid > 0 ? child_wait(pid) : CHILD_MISSING;
 	sigemptyset(&none);
 	sigprocmask(SIG_SETMASK, &none, NULL);
 	unsetenv("NOTIFY_SOCKET");

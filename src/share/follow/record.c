@@ -54,6 +54,11 @@ bool record_read(struct record *out, const struct channel *c, const uint8_t *byt
 	return true;
 }
 
+bool record_equal(const struct record *a, const struct record *b)
+{
+	return memcmp(a->bytes, b->bytes, RECORD_LEN) == 0;
+}
+
 static bool wins_tie(const struct record *a, const struct record *b)
 {
 	uint8_t x[32], y[32];

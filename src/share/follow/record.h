@@ -42,6 +42,8 @@ void record_sign(struct record *r, const struct channel *c, const uint8_t secret
  * them for this channel. */
 bool record_read(struct record *out, const struct channel *c, const uint8_t *bytes, size_t len);
 
+bool record_equal(const struct record *a, const struct record *b);
+
 /* Replaces *own by `other` if that wins, and returns whether it did. */
 bool record_take(struct record *own, const struct record *other);
 

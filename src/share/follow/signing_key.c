@@ -10,7 +10,6 @@
 
 #include "base/exitcode.h"
 #include "base/hex.h"
-#include "share/follow/store.h"
 #include "sys/replace.h"
 #include "tools/common/secret.h"
 #include "tools/dht/session.h"
@@ -79,7 +78,7 @@ int signing_key_load(struct signing_key *k, const char *path, bool may_make, str
 				"there is no home folder for the signing key");
 		*slash = '\0';
 		if (may_make)
-			(void)store_make_folders(own, 0700);
+			(void)replace_make_folders(own, 0700);
 		snprintf(slash, (size_t)(own + sizeof(own) - slash), "/signing.key");
 		path = own;
 	}

@@ -11,6 +11,7 @@
 #include "base/hex.h"
 #include "folder/beneath.h"
 #include "share/follow/message.h"
+#include "sys/replace.h"
 
 #define CURRENT     "current"
 #define NEW_CURRENT ".current"
@@ -105,7 +106,7 @@ static int write_fault(const char *path, int error, struct fault *f)
 
 int store_save(struct store *s, const struct record *r, struct fault *f)
 {
-	if (memcmp(s->saved.bytes, r->bytes, RECORD_LEN) == 0)
+	if (record_equal(&s->saved, r))
 		return 0;
 	int error = message_save(
 		&(struct message){s->channel, .record = *r}, s->releases, STATE, true);
@@ -148,23 +149,9 @@ void store_command_done(const struct store *s)
 
 /* ---- Opening ---- */
 
-int store_make_folders(const char *path, mode_t mode)
-{
-	char part[PATH_MAX];
-
-	if (!*path || snprintf(part, sizeof(part), "%s/", path) >= PATH_MAX)
-		return *path ? ENAMETOOLONG : ENOENT;
-	for (char *slash = part + 1; (slash = strchr(slash, '/')); *slash++ = '/') {
-		*slash = '\0';
-		if (access(part, F_OK) != 0 && mkdir(part, mode) != 0 && errno != EEXIST)
-			return errno;
-	}
-	return 0;
-}
-
 static int open_folders(struct store *s, const char *path, struct fault *f)
 {
-	int error = store_make_folders(path, 0777);
+	int error = replace_make_folders(path, 0777);
 	struct stat st;
 
 	if (error != 0 || !realpath(path, s->path) || (s->top = beneath_open_top(s->path)) < 0)

@@ -63,7 +63,4 @@ int store_switch(struct store *s, const struct record *r, struct fault *f);
 bool store_is_command_due(const struct store *s);
 void store_command_done(const struct store *s);
 
-/* As mkdir -p. Returns 0 or an errno. */
-int store_make_folders(const char *path, mode_t mode);
-
 #endif

@@ -3,13 +3,14 @@
 
 #include <dirent.h>
 #include <fcntl.h>
+#include <limits.h>
 #include <pthread.h>
 #include <stdlib.h>
 
 #include "http/exposition.h"
-#include "share/follow/store.h"
 #include "share/peers/lookup.h"
 #include "sys/clock.h"
+#include "sys/replace.h"
 
 /* By then the other followers no longer watch the record's key, and get no event for it. */
 #define FIRST_ANNOUNCE_MS 1000
@@ -61,7 +62,7 @@ static const struct follower_status *slowest(const struct channels *all, const s
  * ignored. */
 static void save_held(const struct channels *all, const struct held *h)
 {
-	int folder = store_make_folders(all->folder, 0700) == 0
+	int folder = replace_make_folders(all->folder, 0700) == 0
 	                     ? open(all->folder, O_PATH | O_DIRECTORY | O_CLOEXEC)
 	                     : -1;
 

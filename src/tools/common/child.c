@@ -33,13 +33,20 @@ static int end_of(int status)
 	return WIFEXITED(status) ? WEXITSTATUS(status) : CHILD_SIGNALLED + WTERMSIG(status);
 }
 
-static int end_it(pid_t pid, int why)
+int child_wait(pid_t pid)
 {
 	int status;
 
+	while (waitpid(pid, &status, 0) < 0)
+		if (errno != EINTR)
+			return CHILD_MISSING;
+	return end_of(status);
+}
+
+static int end_it(pid_t pid, int why)
+{
 	kill(pid, SIGKILL);
-	while (waitpid(pid, &status, 0) < 0 && errno == EINTR)
-		;
+	child_wait(pid);
 	return why;
 }
 

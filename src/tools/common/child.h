@@ -9,6 +9,7 @@
 #define DHT_TOOLS_CHILD_H
 
 #include <stdint.h>
+#include <sys/types.h>
 
 #define CHILD_MISSING   127 /* the program could not be run */
 #define CHILD_SIGNALLED 128 /* plus the number of the signal that ended it */
@@ -21,5 +22,8 @@ enum child_end {
 /* Runs argv, which ends with NULL. Returns the program's exit status, CHILD_MISSING,
  * CHILD_SIGNALLED plus a signal, or an enum child_end. */
 int child_run(char *const *argv, int out_fd, int err_fd, int interrupt_fd, uint32_t timeout_ms);
+
+/* Waits for any child's end, without a limit. Returns as above. */
+int child_wait(pid_t pid);
 
 #endif

@@ -24,18 +24,12 @@
 #define WRITTEN_TOLD 10 /* most files that are named as open for writing */
 #define ROUNDS       3  /* how often a file is read if it changes meanwhile */
 
-struct index_args {
-	struct opt_texts excludes;
-	const char *to;
-	bool follows, verifies;
-};
-
-static const struct opt options[] = {
+const struct opt index_options[] = {
 	{"exclude", 0, OPT_TEXTS, "GLOB", "leave out the names that match; repeatable",
 		offsetof(struct index_args, excludes), 0, 0, NULL},
 	{"follow", 0, OPT_FLAG, NULL, "list what symbolic links lead to, not the links",
 		offsetof(struct index_args, follows), 0, 0, NULL},
-	{"save", 0, OPT_TEXT, "FILE", "write the list there (FOLDER/" SUMS_NAME ")",
+	{"save", 0, OPT_TEXT, "FILE", "write the list there, and not into FOLDER",
 		offsetof(struct index_args, to), 0, 0, NULL},
 	{"verify", 0, OPT_FLAG, NULL, "read every byte, whatever the hash cache says",
 		offsetof(struct index_args, verifies), 0, 0, NULL},
@@ -519,35 +513,19 @@ static void check_offer(const struct index *x)
 
 /* ---- The command ---- */
 
-static int show_hash(const struct index *x, const struct dht_hash *hash)
+int index_write(struct console *c, const struct index_args *given, const char *folder,
+	struct index_result *out)
 {
-	int status = x->left_out > 0 ? EXIT_PARTIAL : EXIT_DONE;
-	char text[HASH_TEXT_MAX];
-
-	dht_hash_format(hash, text);
-	if (!console_json(x->console))
-		console_line(x->console, "%s", text);
-	return render_document(x->console,
-		json_pack("{s:s, s:I, s:I, s:I}", "hash", text, "files", (json_int_t)x->files,
-			"bytes", (json_int_t)x->bytes, "leftOut", (json_int_t)x->left_out),
-		status);
-}
-
-static int index_run(const struct invocation *v)
-{
-	struct session *s = v->context;
-	struct index x = {.console = &s->console, .given = v->args};
+	struct index x = {.console = c, .given = given};
 	struct dht_hash hash = {.len = 32};
+	size_t len = strlen(folder);
 
-	if (v->argc == 0)
-		return fault_set(
-			&s->console.fault, EXIT_USAGE, "usage", NULL, "no folder is given");
-	size_t len = strlen(v->argv[0]);
-	while (len > 1 && v->argv[0][len - 1] == '/')
+	*out = (struct index_result){0};
+	while (len > 1 && folder[len - 1] == '/')
 		len--;
 	if (len == 0 || len >= sizeof(x.folder))
-		return unreadable(&x, v->argv[0], len ? ENAMETOOLONG : ENOENT);
-	memcpy(x.folder, v->argv[0], len);
+		return unreadable(&x, folder, len ? ENAMETOOLONG : ENOENT);
+	memcpy(x.folder, folder, len);
 	int status = choose_list(&x);
 	if (status == 0)
 		status = collect(&x);
@@ -557,13 +535,32 @@ static int index_run(const struct invocation *v)
 		sums_sort(&x.sums);
 		status = save(&x, &hash);
 	}
-	if (status == 0) {
+	if (status == 0)
 		check_offer(&x);
-		status = show_hash(&x, &hash);
-	}
 	user_cache_fini(&x.cache);
-	sums_free(&x.sums);
+	*out = (struct index_result){hash, x.sums, x.files, x.left_out, x.bytes};
 	return status;
+}
+
+static int index_run(const struct invocation *v)
+{
+	struct console *c = &((struct session *)v->context)->console;
+	char text[HASH_TEXT_MAX];
+	struct index_result r;
+
+	if (v->argc == 0)
+		return fault_set(&c->fault, EXIT_USAGE, "usage", NULL, "no folder is given");
+	int status = index_write(c, v->args, v->argv[0], &r);
+	sums_free(&r.sums);
+	if (status != 0)
+		return status;
+	dht_hash_format(&r.hash, text);
+	if (!console_json(c))
+		console_line(c, "%s", text);
+	return render_document(c,
+		json_pack("{s:s, s:I, s:I, s:I}", "hash", text, "files", (json_int_t)r.files,
+			"bytes", (json_int_t)r.bytes, "leftOut", (json_int_t)r.left_out),
+		r.left_out > 0 ? EXIT_PARTIAL : EXIT_DONE);
 }
 
 const struct subcommand cmd_index = {
@@ -575,7 +572,7 @@ const struct subcommand cmd_index = {
 	.notes = "It writes FOLDER/" SUMS_NAME
 		 ", and prints the hash that dht fetch --list takes.\n"
 		 "Exit status: 7 if a link to the outside or a special file is left out.",
-	.options = {options},
+	.options = {index_options},
 	.args_size = sizeof(struct index_args),
 	.example = "dht index /srv/models/llama",
 	.run = index_run,
