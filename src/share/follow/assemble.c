@@ -208,6 +208,7 @@ static int make_folder(struct assembly *a)
 	struct store_name *others;
 
 	unlink(store_mark(&a->name, STORE_WHOLE).text); /* somebody has deleted its folder */
+	unlink(store_mark(&a->name, STORE_LEAVING).text);
 	remove_other_lists(a);
 	int fd = open(mark.text, O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC, 0666);
 	if (fd < 0)
@@ -291,8 +292,13 @@ static int get_list(struct assembly *a, const struct store_name *kept, size_t co
 	if (read_list(a->store, a->list, &a->sums, a->fault) != 0)
 		return a->fault->status;
 	bool is_private = a->sums.top != SUMS_PUBLIC;
-	for (size_t i = 0; i < a->sums.count; i++)
+	size_t files = 0;
+	for (size_t i = 0; i < a->sums.count; i++) {
 		is_private = is_private || a->sums.entries[i].access != SUMS_PUBLIC;
+		files += sums_is_file(&a->sums.entries[i]);
+	}
+	if (files == 0)
+		return fault_set(a->fault, EXIT_FAILED, "empty", NULL, "the release has no file");
 	/* A hash is enough to ask for its file. */
 	return is_private && chmod(a->list, 0600) != 0 ? file_fault(a->store, a->list, a->fault)
 	                                               : 0;

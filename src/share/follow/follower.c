@@ -16,11 +16,19 @@
 #include "tools/common/interrupt.h"
 #include "tools/dht/connect.h"
 
+#define LOOK_MS      1000 /* between two looks at the folder and the clock */
 #define RETRY_MS     1000
 #define RETRY_MAX_MS 30000
 #define GRACE_MS     5000 /* between SIGTERM and SIGKILL for the command */
 
-enum step { STEP_NONE, STEP_FETCH, STEP_SWITCH, STEP_COMMAND, STEP_CLEAN };
+enum step { STEP_NONE, STEP_FETCH, STEP_SWITCH, STEP_CLEAN };
+
+/* Work that is tried again until it succeeds. */
+struct attempt {
+	struct job job;
+	struct fault failure; /* of the last try */
+	uint64_t retry_ms, pause_ms;
+};
 
 struct follower {
 	struct session *session;
@@ -34,21 +42,19 @@ struct follower {
 	struct record target;      /* the release that the steps are for */
 	struct store_name current; /* as of the last look at the disk */
 	enum step step;            /* the one that runs, or is to be tried again */
-	struct job job;
-	struct fault failure; /* of that step's last attempt */
-	bool has_run_command, is_clean;
-	uint64_t retry_ms, pause_ms;
-	uint64_t stop_ms; /* when an overtaken command is stopped */
+	struct attempt files;      /* at that step */
+	struct attempt command;    /* for the current release */
+	uint64_t stop_ms;          /* when a command that holds up a switch is stopped */
+	bool is_clean;
 	char logged[REPORT_REASON_MAX];
 };
 
 /* ---- The jobs ---- */
 
-static void fetch_release(const void *arg, struct fault *f)
+static bool owes_command(const struct follower *follower)
 {
-	const struct follower *follower = arg;
-
-	assemble_release(&follower->store, &follower->target, follower->conf->fetch_options, f);
+	return follower->conf->command && follower->current.text[0] &&
+	       store_is_command_due(&follower->store);
 }
 
 static void clean_up(const void *arg, struct fault *f)
@@ -58,7 +64,17 @@ static void clean_up(const void *arg, struct fault *f)
 	assemble_clean(&follower->store, follower->conf->keep, f);
 }
 
-/* After a restart the current release need not be that of the newest record. */
+/* It may fail because of old releases: --keep was lowered, or their deletion was cut short. */
+static void fetch_release(const void *arg, struct fault *f)
+{
+	const struct follower *follower = arg;
+
+	assemble_release(&follower->store, &follower->target, follower->conf->fetch_options, f);
+	if (f->status != 0 && follower->current.text[0] && !owes_command(follower))
+		clean_up(follower, &(struct fault){0});
+}
+
+/* The current release need not be that of the newest record. */
 static void run_command(const void *arg, struct fault *f)
 {
 	const struct follower *follower = arg;
@@ -83,6 +99,44 @@ static void run_command(const void *arg, struct fault *f)
 			status);
 }
 
+static bool may_try(const struct attempt *a)
+{
+	return a->job.pid == 0 && clock_ms() >= a->retry_ms;
+}
+
+static uint64_t sooner(uint64_t a, uint64_t b)
+{
+	return a < b ? a : b;
+}
+
+/* Takes the result in a->failure. Returns whether that is a success. */
+static bool end_attempt(const struct follower *follower, struct attempt *a)
+{
+	if (a->failure.status == 0) {
+		a->pause_ms = 0;
+		return true;
+	}
+	a->pause_ms = sooner(a->pause_ms ? 2 * a->pause_ms : RETRY_MS, RETRY_MAX_MS);
+	a->retry_ms = follower->conf->is_once ? CLOCK_NEVER : clock_ms() + a->pause_ms;
+	return false;
+}
+
+/* Returns false if the attempt has ended already. */
+static bool start_attempt(struct follower *follower, struct attempt *a, job_work *work)
+{
+	struct fault f = {0};
+
+	if (job_start(&a->job, work, follower, &f) != 0)
+		a->failure = f;
+	return f.status == 0;
+}
+
+static void drop_attempt(struct attempt *a, int grace_ms)
+{
+	job_stop(&a->job, grace_ms);
+	*a = (struct attempt){0};
+}
+
 /* ---- The steps ---- */
 
 static enum step next_step(struct follower *follower)
@@ -90,16 +144,11 @@ static enum step next_step(struct follower *follower)
 	const struct store_name name = store_name_of(&follower->target);
 
 	follower->own.follower.current = store_current(&follower->store, &follower->current);
-	bool is_current = strcmp(follower->current.text, name.text) == 0;
-	bool owes_command = follower->conf->command && follower->current.text[0] &&
-	                    store_is_command_due(&follower->store);
-	if (owes_command && (is_current || !follower->has_run_command))
-		return STEP_COMMAND;
 	if (follower->target.sequence == 0)
 		return STEP_NONE;
-	if (!is_current)
+	if (strcmp(follower->current.text, name.text) != 0)
 		return store_is_whole(&follower->store, &name) ? STEP_SWITCH : STEP_FETCH;
-	return follower->is_clean ? STEP_NONE : STEP_CLEAN;
+	return follower->is_clean || owes_command(follower) ? STEP_NONE : STEP_CLEAN;
 }
 
 static void tell_switch(const struct follower *follower)
@@ -118,104 +167,120 @@ static void tell_switch(const struct follower *follower)
 	fflush(c->out);
 }
 
-static void end_step(struct follower *follower, const struct fault *result)
+static void end_step(struct follower *follower)
 {
-	follower->failure = *result;
+	struct fault *f = &follower->files.failure;
+
 	if (follower->step == STEP_CLEAN) {
-		if (result->status != 0)
-			console_warn(&follower->session->console, "%s", result->message);
-		follower->failure = (struct fault){0};
+		if (f->status != 0)
+			console_warn(&follower->session->console, "%s", f->message);
+		*f = (struct fault){0};
 		follower->is_clean = true;
 	}
-	if (follower->failure.status != 0) {
-		follower->pause_ms = follower->pause_ms ? 2 * follower->pause_ms : RETRY_MS;
-		follower->pause_ms = follower->pause_ms < RETRY_MAX_MS ? follower->pause_ms
-		                                                       : RETRY_MAX_MS;
-		follower->retry_ms = clock_ms() + follower->pause_ms;
-		return;
-	}
-	follower->pause_ms = 0;
-	if (follower->step == STEP_SWITCH) {
-		follower->has_run_command = follower->is_clean = false;
-		tell_switch(follower);
-	}
-	if (follower->step == STEP_COMMAND ||
-		(follower->step == STEP_SWITCH && !follower->conf->command))
+	end_attempt(follower, &follower->files);
+}
+
+/* A command that hangs must not hold up the release that would fix it. Returns false while the
+ * switch waits for one. */
+static bool switch_over(struct follower *follower)
+{
+	struct fault *f = &follower->files.failure;
+
+	follower->stop_ms = sooner(follower->stop_ms, clock_ms() + FOLLOWER_PATIENCE_MS);
+	if (follower->command.job.pid != 0 && clock_ms() < follower->stop_ms)
+		return false;
+	job_stop(&follower->command.job, GRACE_MS);
+	*f = (struct fault){0};
+	store_switch(&follower->store, &follower->target, f);
+	if (!end_attempt(follower, &follower->files))
+		return true;
+	follower->command = (struct attempt){0};
+	follower->is_clean = false;
+	tell_switch(follower);
+	if (!follower->conf->command)
 		store_command_done(&follower->store);
+	return true;
 }
 
-static void start_step(struct follower *follower)
+/* Returns whether another step may follow at once. */
+static bool start_step(struct follower *follower)
 {
-	static job_work *const works[] = {[STEP_FETCH] = fetch_release,
-		[STEP_COMMAND] = run_command,
-		[STEP_CLEAN] = clean_up};
-	struct fault f = {0};
+	enum step step = next_step(follower);
 
-	follower->has_run_command = follower->has_run_command || follower->step == STEP_COMMAND;
-	if (follower->step == STEP_SWITCH)
-		store_switch(&follower->store, &follower->target, &f);
-	else if (job_start(&follower->job, works[follower->step], follower, &f) == 0)
-		return;
-	end_step(follower, &f);
+	if (step != follower->step)
+		follower->files = (struct attempt){0};
+	follower->step = step;
+	if (step == STEP_NONE)
+		return false;
+	if (step == STEP_SWITCH)
+		return switch_over(follower);
+	if (!start_attempt(
+		    follower, &follower->files, step == STEP_FETCH ? fetch_release : clean_up))
+		end_step(follower);
+	return true;
 }
 
-static bool is_overtaken(const struct follower *follower)
+static void advance(struct follower *follower)
 {
-	return memcmp(follower->target.bytes, follower->own.record.bytes, RECORD_LEN) != 0;
-}
-
-/* A command that hangs must not hold up the release that would fix it. */
-static void take_newest(struct follower *follower)
-{
-	bool runs_command = follower->job.pid != 0 && follower->step == STEP_COMMAND;
-
-	/* On a full disk this fails. The switch tries again, and does not go on without it. */
-	(void)store_save(&follower->store, &follower->own.record, &(struct fault){0});
-	if (runs_command && follower->stop_ms == CLOCK_NEVER)
-		follower->stop_ms = clock_ms() + FOLLOWER_PATIENCE_MS;
-	if (runs_command && clock_ms() < follower->stop_ms)
-		return;
-	job_stop(&follower->job, runs_command ? GRACE_MS : 0);
-	follower->target = follower->own.record;
-	follower->failure = (struct fault){0};
-	follower->retry_ms = follower->pause_ms = 0;
-	follower->stop_ms = CLOCK_NEVER;
-}
-
-/* Returns when it has more to do, unless a job ends first. */
-static uint64_t advance(struct follower *follower)
-{
-	if (is_overtaken(follower))
-		take_newest(follower);
-	while (follower->job.pid == 0 && clock_ms() >= follower->retry_ms) {
-		enum step step = next_step(follower);
-		if (step != follower->step)
-			follower->failure = (struct fault){0};
-		follower->step = step;
-		if (step == STEP_NONE)
-			return CLOCK_NEVER;
-		start_step(follower);
+	if (!record_equal(&follower->target, &follower->own.record)) {
+		/* On a full disk this fails. The switch tries again, and does not go on without it.
+		 */
+		(void)store_save(&follower->store, &follower->own.record, &(struct fault){0});
+		drop_attempt(&follower->files, 0);
+		follower->target = follower->own.record;
 	}
-	return follower->job.pid != 0 ? follower->stop_ms : follower->retry_ms;
+	while (may_try(&follower->files) && start_step(follower))
+		continue;
+	if (!may_try(&follower->command) || !owes_command(follower))
+		return;
+	follower->stop_ms = CLOCK_NEVER;
+	if (!start_attempt(follower, &follower->command, run_command))
+		end_attempt(follower, &follower->command);
+}
+
+/* Opens the folder, or the one that has taken its place. Returns 0 or the exit status. */
+static int open_store(struct follower *follower)
+{
+	int status = store_open(&follower->store, follower->conf->folder, &follower->conf->channel,
+		&follower->session->console.fault);
+
+	record_take(&follower->own.record, &follower->store.saved);
+	follower->target = (struct record){0};
+	return status;
+}
+
+static void close_store(struct follower *follower)
+{
+	drop_attempt(&follower->files, 0);
+	drop_attempt(&follower->command, GRACE_MS);
+	store_close(&follower->store);
 }
 
 /* ---- The status ---- */
 
+/* What stands in the way of the newest release. Its status is 0 if nothing does. */
+static const struct fault *failure_of(const struct follower *follower)
+{
+	bool is_commands_turn = follower->step == STEP_NONE && owes_command(follower);
+
+	return is_commands_turn ? &follower->command.failure : &follower->files.failure;
+}
+
 static struct report describe(const struct follower *follower)
 {
-	const struct fault *f = &follower->failure;
+	const struct fault *f = failure_of(follower);
 	struct report r = {.state = REPORT_WAITING};
 
 	if (f->status != 0) {
-		r.state = follower->step == STEP_FETCH && follower->job.pid != 0 ? REPORT_FETCHING
-		                                                                 : REPORT_FAILED;
+		r.state = follower->files.job.pid != 0 ? REPORT_FETCHING : REPORT_FAILED;
 		snprintf(r.reason, sizeof(r.reason), "%.350s%s%.140s", f->message,
 			f->hint[0] ? ": " : "", f->hint);
 	} else if (follower->step == STEP_FETCH) {
 		r.state = REPORT_FETCHING;
-	} else if (follower->step != STEP_NONE) {
-		strcpy(r.reason, follower->step == STEP_COMMAND ? "the command is running"
-								: "old releases are being deleted");
+	} else if (follower->step == STEP_CLEAN) {
+		strcpy(r.reason, "old releases are being deleted");
+	} else if (owes_command(follower)) {
+		strcpy(r.reason, "the command is running");
 	} else if (follower->target.sequence != 0) {
 		r.state = REPORT_COMPLETE;
 	} else {
@@ -231,13 +296,14 @@ static void update_status(struct follower *follower)
 {
 	struct follower_status *s = &follower->own.follower;
 	const struct report *r = &s->report;
-	bool is_trouble = follower->failure.status != 0 || follower->finder.error != 0;
+	bool has_failed = failure_of(follower)->status != 0;
+	bool is_trouble = has_failed || follower->finder.error != 0;
 	char trouble[REPORT_REASON_MAX] = "", current[40] = "no release yet";
 
 	s->report = describe(follower);
 	s->sequence = follower->target.sequence;
 	memcpy(s->list, follower->target.list, sizeof(s->list));
-	if (follower->failure.status != 0)
+	if (has_failed)
 		snprintf(trouble, sizeof(trouble), "release %u: %.470s", s->sequence, r->reason);
 	else if (follower->finder.error != 0)
 		snprintf(trouble, sizeof(trouble), "cannot look for new releases: %s",
@@ -258,24 +324,19 @@ static void update_status(struct follower *follower)
 
 /* ---- The loop ---- */
 
-/* For --once: whether nothing more will happen, except for further attempts. */
+/* For --once: whether nothing more will happen. */
 static bool is_over(const struct follower *follower)
 {
-	/* The newer release may be the one that lets the command succeed. */
-	bool is_old_command = follower->step == STEP_COMMAND &&
-	                      follower->own.follower.current < follower->target.sequence;
-
-	return follower->job.pid == 0 && !is_overtaken(follower) &&
-	       finder_is_done(&follower->finder) && follower->presence.pending == 0 &&
-	       !is_old_command;
+	return follower->files.job.pid == 0 && follower->command.job.pid == 0 &&
+	       finder_is_done(&follower->finder) && follower->presence.pending == 0;
 }
 
 static int once_result(struct follower *follower)
 {
 	struct console *c = &follower->session->console;
 
-	if (follower->failure.status != 0)
-		c->fault = follower->failure;
+	if (failure_of(follower)->status != 0)
+		c->fault = *failure_of(follower);
 	else if (follower->finder.error != 0)
 		connect_fault(follower->session, follower->finder.error);
 	else if (follower->target.sequence == 0)
@@ -288,28 +349,29 @@ static int once_result(struct follower *follower)
 	return c->fault.status;
 }
 
-static uint64_t sooner(uint64_t a, uint64_t b)
-{
-	return a < b ? a : b;
-}
-
 /* Returns false after a signal. */
 static bool await_event(struct follower *follower, uint64_t due_ms)
 {
 	struct dht *dht = follower->session->dht;
+	struct attempt *files = &follower->files, *command = &follower->command;
 	struct pollfd fds[] = {{.fd = follower->signals, .events = POLLIN},
-		{.fd = follower->job.pid != 0 ? follower->job.fd : -1, .events = POLLIN},
+		{.fd = files->job.pid != 0 ? files->job.fd : -1, .events = POLLIN},
+		{.fd = command->job.pid != 0 ? command->job.fd : -1, .events = POLLIN},
 		{.fd = follower->presence.fd, .events = POLLIN},
 		{.fd = dht_fd(dht), .events = POLLIN}};
 	int dht_ms = dht_timeout_ms(dht);
-	struct fault result;
 
 	if (dht_ms >= 0)
 		due_ms = sooner(due_ms, clock_ms() + (uint64_t)dht_ms);
 	poll(fds, sizeof(fds) / sizeof(fds[0]), clock_left_ms(due_ms));
 	if (fds[1].revents) {
-		job_finish(&follower->job, &result);
-		end_step(follower, &result);
+		job_finish(&files->job, &files->failure);
+		end_step(follower);
+	}
+	if (fds[2].revents) {
+		job_finish(&command->job, &command->failure);
+		if (end_attempt(follower, command))
+			store_command_done(&follower->store);
 	}
 	if (dht_process(dht) != 0)
 		poll(NULL, 0, RETRY_MS);
@@ -323,12 +385,16 @@ static int follow(struct follower *follower)
 	presence_step(&follower->presence, &follower->own);
 	notify_state("READY=1");
 	for (;;) {
-		uint64_t due_ms = finder_step(&follower->finder);
-		due_ms = sooner(due_ms, advance(follower));
+		uint64_t due_ms = sooner(finder_step(&follower->finder), clock_ms() + LOOK_MS);
+		if (store_has_moved(&follower->store)) {
+			close_store(follower);
+			if (open_store(follower) != 0)
+				return follower->session->console.fault.status;
+		}
+		advance(follower);
 		update_status(follower);
-		const struct record before = follower->own.record;
 		due_ms = sooner(due_ms, presence_step(&follower->presence, &follower->own));
-		if (memcmp(before.bytes, follower->own.record.bytes, RECORD_LEN) != 0)
+		if (!record_equal(&follower->target, &follower->own.record))
 			continue;
 		if (follower->conf->is_once && is_over(follower))
 			return once_result(follower);
@@ -349,25 +415,23 @@ int follower_run(struct session *s, const struct follower_conf *conf)
 		return connect_fault(s, DHT_ERR_MEMORY);
 	follower->session = s;
 	follower->conf = conf;
-	follower->stop_ms = CLOCK_NEVER;
-	int status = store_open(&follower->store, conf->folder, &conf->channel, &s->console.fault);
+	follower->own = (struct message){
+		conf->channel, .has_follower = true, .follower.is_once = conf->is_once};
+	int status = open_store(follower);
 	if (status == 0 && (status = connect_open(s)) == 0) {
 		connect_learn(s);
-		follower->own = (struct message){conf->channel, follower->store.saved,
-			.has_follower = true, .follower.is_once = conf->is_once};
 		follower->finder = (struct finder){
 			s->dht, &conf->channel, &conf->near, .newest = &follower->own.record};
 		follower->presence = (struct presence){s->dht, follower->store.path, .fd = -1};
 		follower->signals = interrupt_open();
 		status = follow(follower);
-		job_stop(&follower->job, follower->step == STEP_COMMAND ? GRACE_MS : 0);
 		dht_close(s->dht);
 		s->dht = NULL;
 		if (follower->presence.fd >= 0)
 			close(follower->presence.fd);
 		close(follower->signals);
 	}
-	store_close(&follower->store);
+	close_store(follower);
 	free(follower);
 	return status;
 }

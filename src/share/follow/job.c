@@ -83,6 +83,7 @@ int job_exec(const char *path, const char *const *argv, int out_fd)
 		return pid > 0 ? child_wait(pid) : CHILD_MISSING;
 	sigemptyset(&none);
 	sigprocmask(SIG_SETMASK, &none, NULL);
+	signal(SIGPIPE, SIG_DFL);
 	unsetenv("NOTIFY_SOCKET");
 	dup2(open("/dev/null", O_RDONLY | O_CLOEXEC), STDIN_FILENO);
 	dup2(out_fd, STDOUT_FILENO);

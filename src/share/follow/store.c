@@ -123,15 +123,16 @@ int store_switch(struct store *s, const struct record *r, struct fault *f)
 
 	if (check_link(s, f) != 0 || store_save(s, r, f) != 0)
 		return f->status;
+	snprintf(target, sizeof(target), STORE_RELEASES "/%s", store_name_of(r).text);
+	unlinkat(s->releases, NEW_CURRENT, 0);
+	if (symlinkat(target, s->releases, NEW_CURRENT) != 0)
+		return write_fault(s->path, errno, f);
 	int due = openat(s->releases, DUE, O_WRONLY | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0666);
 	if (due < 0)
 		return write_fault(s->path, errno, f);
 	close(due);
 	(void)fsync(s->releases);
-	snprintf(target, sizeof(target), STORE_RELEASES "/%s", store_name_of(r).text);
-	unlinkat(s->releases, NEW_CURRENT, 0);
-	if (symlinkat(target, s->releases, NEW_CURRENT) != 0 ||
-		renameat(s->releases, NEW_CURRENT, s->top, CURRENT) != 0)
+	if (renameat(s->releases, NEW_CURRENT, s->top, CURRENT) != 0)
 		return write_fault(s->path, errno, f);
 	(void)fsync(s->top);
 	return 0;
@@ -195,6 +196,17 @@ int store_open(struct store *s, const char *path, const struct channel *c, struc
 			s->path, error == EBADMSG ? "it is damaged" : strerror(error));
 	fault_hint(f, "to start anew there, remove " STORE_RELEASES "/" STATE " in it");
 	return f->status;
+}
+
+bool store_has_moved(const struct store *s)
+{
+	char path[PATH_MAX + sizeof(STORE_RELEASES)];
+	struct stat own, named;
+
+	snprintf(path, sizeof(path), "%s/" STORE_RELEASES, s->path);
+	if (fstat(s->releases, &own) != 0 || stat(path, &named) != 0)
+		return errno == ENOENT;
+	return own.st_dev != named.st_dev || own.st_ino != named.st_ino;
 }
 
 void store_close(struct store *s)

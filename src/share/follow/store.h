@@ -44,6 +44,9 @@ struct store {
 int store_open(struct store *s, const char *path, const struct channel *c, struct fault *f);
 void store_close(struct store *s);
 
+/* Whether somebody has deleted, renamed or mounted over the folder. */
+bool store_has_moved(const struct store *s);
+
 struct store_name store_name_of(const struct record *r);
 struct store_name store_mark(const struct store_name *name, const char *kind);
 
