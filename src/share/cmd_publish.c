@@ -75,6 +75,11 @@ static int check_contents(struct publication *p, const struct index_result *r)
 	if (r->files == 0)
 		return fault_set(p->fault, EXIT_FAILED, "empty", NULL,
 			"nothing is published, because %s has no file", p->folder);
+	for (const struct sums_entry *e = r->sums.entries; e < r->sums.entries + r->sums.count; e++)
+		if (sums_is_file(e) && signing_key_is_file(&p->key, e->size, e->sha256))
+			return fault_set(p->fault, EXIT_FAILED, "secret",
+				"move it out of the shared folder",
+				"nothing is published, because %s is the signing key", e->name);
 	return 0;
 }
 
@@ -205,11 +210,13 @@ static int publish(struct publication *p)
 {
 	const struct record *last = &p->roll_call.newest;
 
-	if ((p->folder && index_folder(p) != 0) || learn_newest(p) != 0 || check_list(p) != 0)
+	if ((p->folder && index_folder(p) != 0) || learn_newest(p) != 0)
 		return p->fault->status;
 	p->record = *last;
 	p->is_new = memcmp(last->list, p->list.bytes, sizeof(last->list)) != 0;
 	if (p->is_new) {
+		if (check_list(p) != 0)
+			return p->fault->status;
 		p->record = (struct record){last->sequence + 1, .time_s = (uint64_t)time(NULL)};
 		memcpy(p->record.list, p->list.bytes, sizeof(last->list));
 		memcpy(p->record.previous, last->list, sizeof(last->list));
@@ -351,6 +358,7 @@ static int find_channel(struct publication *p, const char *name)
 static int publish_and_tell(struct publication *p)
 {
 	struct console *c = &p->session->console;
+	char list[HASH_TEXT_MAX];
 
 	if (publish(p) != 0)
 		return p->fault->status;
@@ -359,6 +367,11 @@ static int publish_and_tell(struct publication *p)
 	                               : render_document(c, document_of(p), EXIT_DONE);
 	if (p->folder && rollout_count(&p->roll_call.followers, REPORT_COMPLETE) == 0)
 		console_note(c, "leave %s as it is until a follower has all of it", p->folder);
+	dht_hash_format(&p->list, list);
+	if (p->given->rolls_back && status == EXIT_PARTIAL)
+		console_note(c,
+			"another --rollback would undo this one: to wait again, use --list %s",
+			list);
 	return status;
 }
 

@@ -25,7 +25,7 @@ struct follower_status {
 	uint8_t list[32];     /* with its list, */
 	struct report report; /* and how far it is with that */
 	bool is_once;         /* it runs with --once */
-	bool is_gone;         /* it has ended */
+	bool is_gone;         /* it has ended; if it says so itself, for good */
 };
 
 struct message {

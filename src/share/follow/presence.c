@@ -92,7 +92,7 @@ static void on_put(void *arg, const struct dht_hash *hash, int error, uint8_t st
 		p->announce_ms = clock_ms() + RETRY_MS;
 }
 
-static void announce(struct presence *p, const struct message *own, uint32_t done)
+static void announce(struct presence *p, const struct message *own, const struct record *done)
 {
 	const struct dht_put_options place = place_of(&p->at), before = place_of(&p->announced);
 	const struct dht_hash follower = record_key(&own->channel, RECORD_FOLLOWER, 0);
@@ -102,17 +102,19 @@ static void announce(struct presence *p, const struct message *own, uint32_t don
 	if (p->has_announced && !addr_equal(&p->at, &p->announced))
 		p->pending += dht_start_drop(p->dht, &follower, &before, on_put, p) != NULL;
 	/* dht share announces these too, but only some seconds later. */
-	if (p->at.port != 0 && done != 0 && done != p->done)
-		count = record_held_keys(&own->channel, done, keys);
-	if (p->at.port == 0 && done != 0 && !own->follower.is_once)
-		keys[count++] = record_key(&own->channel, RECORD_DONE, done);
+	if (p->at.port != 0 && !record_equal(done, &p->done))
+		count = record_held_keys(&own->channel, done->sequence, keys);
+	if (p->at.port == 0 && done->sequence != 0 && !own->follower.is_once) {
+		keys[count++] = record_key(&own->channel, RECORD_HOLDER, 0);
+		keys[count++] = record_key(&own->channel, RECORD_DONE, record_tag(done));
+	}
 	if (!own->follower.is_once)
 		keys[count++] = follower;
 	for (size_t i = 0; i < count; i++)
 		p->pending += dht_start_put(p->dht, &keys[i], &place, on_put, p) != NULL;
 	p->has_announced = true;
 	p->announced = p->at;
-	p->done = done;
+	p->done = *done;
 	p->announce_ms = clock_ms() + RECORD_RENEW_MS;
 }
 
@@ -123,9 +125,10 @@ uint64_t presence_step(struct presence *p, struct message *own)
 	if (is_due)
 		p->told[0] = '\0'; /* the answer has the service's address, which may change */
 	talk(p, own);
-	uint32_t done = follower_has(&own->follower, &own->record) ? own->record.sequence : p->done;
-	if (is_due || done != p->done || !addr_equal(&p->at, &p->announced))
-		announce(p, own, done);
+	const struct record done = follower_has(&own->follower, &own->record) ? own->record
+	                                                                      : p->done;
+	if (is_due || !record_equal(&done, &p->done) || !addr_equal(&p->at, &p->announced))
+		announce(p, own, &done);
 	return p->fd < 0 && p->connect_ms < p->announce_ms ? p->connect_ms : p->announce_ms;
 }
 
@@ -133,7 +136,8 @@ int presence_withdraw(struct dht *dht, const char *folder, const struct channel 
 {
 	const struct dht_hash key = record_key(c, RECORD_FOLLOWER, 0);
 	struct message answer = {0};
-	int fd = presence_tell(folder, &(struct message){.channel = *c}, &answer);
+	int fd = presence_tell(folder,
+		&(struct message){*c, .has_follower = true, .follower.is_gone = true}, &answer);
 	const struct dht_put_options place = place_of(&answer.at);
 
 	if (fd >= 0)

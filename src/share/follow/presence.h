@@ -19,8 +19,8 @@ struct presence {
 	int fd; /* the connection to dht share, or -1; call presence_step() when it is readable */
 	struct addr at, announced;
 	bool has_announced;
-	uint32_t done;  /* the release that was last announced as finished */
-	size_t pending; /* announcements */
+	struct record done; /* the release that was last announced as finished */
+	size_t pending;     /* announcements */
 	uint64_t connect_ms, announce_ms;
 	char told[MESSAGE_MAX];
 };

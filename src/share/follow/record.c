@@ -77,6 +77,11 @@ bool record_take(struct record *own, const struct record *other)
 	return true;
 }
 
+uint32_t record_tag(const struct record *r)
+{
+	return load_be32(r->bytes);
+}
+
 struct dht_hash record_key(const struct channel *c, enum record_role role, uint32_t number)
 {
 	uint8_t text[sizeof(c->id) + 1 + 4];

@@ -48,10 +48,13 @@ bool record_equal(const struct record *a, const struct record *b);
 bool record_take(struct record *own, const struct record *other);
 
 enum record_role {
-	RECORD_HOLDER,   /* its dht share has a record whose sequence begins with this number */
+	RECORD_HOLDER,   /* it has a record whose sequence begins with this number */
 	RECORD_FOLLOWER, /* it runs dht follow; the number is 0 */
-	RECORD_DONE,     /* it has switched to this release, and has no dht share to say so */
+	RECORD_DONE,     /* it has finished the release with this tag, and no dht share says so */
 };
+
+/* Tells records apart, also two with the same sequence. */
+uint32_t record_tag(const struct record *r);
 
 /* It has 24 bytes, so it is the hash of no file. */
 struct dht_hash record_key(const struct channel *c, enum record_role role, uint32_t number);

@@ -5,7 +5,7 @@
 
 struct roll_call_machine {
 	struct addr at; /* first, for addr_cmp(); port 0: it has no dht share */
-	bool is_follower;
+	bool is_follower, is_holder;
 	bool is_silent;             /* status.report then says why */
 	bool has_status;            /* its dht share knows of a follower */
 	uint8_t record[RECORD_LEN]; /* the one that it has answered with */
@@ -42,9 +42,10 @@ static int add_named(struct roll_call *c, enum record_role role, uint32_t number
 		if (!m)
 			*(m = &c->machines[c->count++]) = (struct roll_call_machine){.at = at};
 		m->is_follower = m->is_follower || role == RECORD_FOLLOWER;
+		m->is_holder = m->is_holder || role == RECORD_HOLDER;
 		if (role == RECORD_DONE && at.port == 0) {
-			m->status = (struct follower_status){
-				number, number, .report.state = REPORT_COMPLETE};
+			m->status = (struct follower_status){c->newest.sequence, c->newest.sequence,
+				.report.state = REPORT_COMPLETE};
 			memcpy(m->status.list, c->newest.list, sizeof(m->status.list));
 		}
 	}
@@ -163,6 +164,8 @@ static int sum_up(struct roll_call *c)
 		              memcmp(m->record, c->newest.bytes, RECORD_LEN) == 0;
 		if (!counts(c, m))
 			continue;
+		/* It has a release, and no dht share that could say which. */
+		c->silent += c->newest.sequence == 0 && m->at.port == 0 && m->is_holder;
 		struct rollout_machine *row = &found->machines[found->count++];
 		*row = (struct rollout_machine){
 			.at = m->at, .release = m->status.current, .report = judge(c, m)};
@@ -183,7 +186,7 @@ int roll_call_take(struct roll_call *c, bool pushes)
 	for (size_t i = 0; i < c->count; i++)
 		has_unserved = has_unserved || c->machines[i].at.port == 0;
 	if (err == 0 && has_unserved)
-		err = add_named(c, RECORD_DONE, c->newest.sequence);
+		err = add_named(c, RECORD_DONE, record_tag(&c->newest));
 	int summed = sum_up(c);
 	return err ? err : asked ? asked : summed;
 }

@@ -18,10 +18,17 @@
 #define PREFIX_LEN (sizeof(PREFIX) - 1)
 #define LINE_LEN   (PREFIX_LEN + 2 * crypto_sign_SEEDBYTES)
 
+static void write_line(const uint8_t *seed, char out[static LINE_LEN + 1])
+{
+	strcpy(out, PREFIX);
+	hex_encode(seed, crypto_sign_SEEDBYTES, out + PREFIX_LEN);
+	out[LINE_LEN] = '\n';
+}
+
 /* The file appears whole, and if two commands make it at once, both use the first one's. */
 static int make_key(const char *path, struct console *c)
 {
-	char line[LINE_LEN + 1] = PREFIX, temp[PATH_MAX + 8];
+	char line[LINE_LEN + 1], temp[PATH_MAX + 8];
 	uint8_t seed[crypto_sign_SEEDBYTES];
 
 	snprintf(temp, sizeof(temp), "%s.XXXXXX", path);
@@ -29,8 +36,7 @@ static int make_key(const char *path, struct console *c)
 	if (fd < 0)
 		return errno;
 	randombytes_buf(seed, sizeof(seed));
-	hex_encode(seed, sizeof(seed), line + PREFIX_LEN);
-	line[LINE_LEN] = '\n';
+	write_line(seed, line);
 	errno = ENOSPC;
 	bool is_made = write(fd, line, sizeof(line)) == sizeof(line) && fsync(fd) == 0 &&
 	               link(temp, path) == 0;
@@ -88,4 +94,19 @@ int signing_key_load(struct signing_key *k, const char *path, bool may_make, str
 			"--signing-key names another", "cannot make the signing key %s: %s", path,
 			strerror(error));
 	return read_key(k, path, &c->fault);
+}
+
+/* libsodium's secret begins with the seed. A copy may lack the newline. */
+bool signing_key_is_file(
+	const struct signing_key *k, uint64_t size, const uint8_t sha256[static 32])
+{
+	char line[LINE_LEN + 1];
+	uint8_t own[32];
+
+	if (size != LINE_LEN && size != sizeof(line))
+		return false;
+	write_line(k->secret, line);
+	crypto_hash_sha256(own, (const uint8_t *)line, size);
+	explicit_bzero(line, sizeof(line));
+	return memcmp(own, sha256, sizeof(own)) == 0;
 }

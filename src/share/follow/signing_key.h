@@ -17,4 +17,8 @@ struct signing_key {
  * may_make: make a new key if the file is missing. Returns 0, or the exit status of the error. */
 int signing_key_load(struct signing_key *k, const char *path, bool may_make, struct console *c);
 
+/* Whether a file with this size and hash is a copy of the key's. */
+bool signing_key_is_file(
+	const struct signing_key *k, uint64_t size, const uint8_t sha256[static 32]);
+
 #endif

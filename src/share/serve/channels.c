@@ -159,10 +159,11 @@ bool channels_hear(struct channels *all, int fd, const char *text, size_t len,
 {
 	struct message m;
 
-	if (!message_read(&m, text, len, NULL) || (m.has_follower && !is_trusted))
+	if (!message_read(&m, text, len, NULL))
 		return false;
+	bool follows = m.has_follower && !m.follower.is_gone;
 	pthread_mutex_lock(&all->lock);
-	struct client *c = m.has_follower ? find_client(all, fd) : NULL;
+	struct client *c = follows && is_trusted ? find_client(all, fd) : NULL;
 	struct held *h = find_held(all, m.channel.id);
 	if (!h && (c || m.record.sequence != 0) && (is_trusted || all->count < CHANNELS_MAX))
 		h = add_held(all, &m.channel);
@@ -171,10 +172,16 @@ bool channels_hear(struct channels *all, int fd, const char *text, size_t len,
 		take_record(all, h, &m.record);
 		m.record = h->own.record;
 	}
+	if (h && is_trusted && m.follower.is_gone)
+		h->own.has_follower = false;
 	if (c)
 		*c = (struct client){fd, h, m.follower};
-	if (m.has_follower ? c != NULL : h || m.record.sequence == 0)
-		tell_client(fd, &(struct message){m.channel, m.record, .at = *at});
+	/* A follower that gets no address speaks for itself. */
+	struct message answer = {m.channel, .record = m.record};
+	if (c || !follows)
+		answer.at = *at;
+	if (h || m.record.sequence == 0)
+		tell_client(fd, &answer);
 	pthread_mutex_unlock(&all->lock);
 	return c != NULL;
 }

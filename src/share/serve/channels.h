@@ -27,9 +27,9 @@ struct channels *channels_new(const char *cache_file);
 void channels_free(struct channels *all);
 
 /* Takes a message from a program of this machine, and answers on its connection fd. at: this
- * service's address. A program that is not trusted may only publish, and only while there is room.
- * Returns whether that is a follower, whose connection is to stay open. Call channels_part() before
- * closing it. */
+ * service's address. A program that is not trusted brings only its record, and only while there is
+ * room. Returns whether it is taken as a follower, whose connection is to stay open. Call
+ * channels_part() before closing it. */
 bool channels_hear(struct channels *all, int fd, const char *text, size_t len,
 	const struct addr *at, bool is_trusted);
 void channels_part(struct channels *all, int fd);

@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "base/exitcode.h"
+#include "sys/replace.h"
 #include "tools/common/outfile.h"
 #include "tools/setup/machine.h"
 #include "tools/setup/setup.h"
@@ -94,7 +95,13 @@ static int start_unit(const struct follow_unit *u, const char *unit, bool is_new
 	if ((is_new && !systemctl("daemon-reload", NULL, f)) || u->starts_later)
 		return f->status;
 	systemctl("reset-failed", unit, NULL);
-	if (!systemctl(is_new ? "restart" : "start", unit, f))
+	if (systemctl(is_new ? "restart" : "start", unit, f))
+		return 0;
+	const char *hidden = plan_share_hidden_by(u->folder);
+	if (hidden)
+		fault_hint(f, "its sandbox hides %s: choose another folder, such as one in /srv",
+			hidden);
+	else
 		fault_hint(f, "'journalctl -e -u %s' says why", unit);
 	return f->status;
 }
@@ -120,8 +127,11 @@ int follow_unit_add(const struct follow_unit *u, struct fault *f)
 		return fault_set(f, EXIT_BAD_CONFIG, "conflict",
 			"remove that with dht follow --remove first",
 			"%s is for another channel of this name", n.file);
-	bool is_made = mkdir(u->folder, 0755) == 0;
-	if (is_made ? chmod(u->folder, 0755) != 0 : errno != EEXIST)
+	bool is_made = access(u->folder, F_OK) != 0;
+	mode_t mask = umask(0022);
+	errno = replace_make_folders(u->folder, 0755);
+	umask(mask);
+	if (errno != 0)
 		return changes_file_fault(f, "make", u->folder);
 	char *old = machine_read(n.file, f), *text = text_of(u);
 	bool is_new = old && text && strcmp(old, text) != 0;

@@ -20,7 +20,7 @@
 /* Folders that the sandbox of dht-share.service hides (ProtectHome=, PrivateTmp=). */
 static const char *const hidden[] = {"/home", "/root", "/run/user", "/tmp", "/var/tmp"};
 
-static const char *hidden_by(const char *path)
+const char *plan_share_hidden_by(const char *path)
 {
 	for (size_t i = 0; i < sizeof(hidden) / sizeof(hidden[0]); i++) {
 		size_t len = strlen(hidden[i]);
@@ -60,9 +60,9 @@ static int add_folder(struct setup *s, const char *given)
 		return fault_set(s->fault, EXIT_FAILED, "noUser", "install the package dht-share",
 			"there is no user " USER " for dht-share.service");
 	/* --force skips these checks, as an administrator may have changed the unit. */
-	if (!s->args->force && hidden_by(path))
+	if (!s->args->force && plan_share_hidden_by(path))
 		return fault_set(s->fault, EXIT_FAILED, "hiddenFolder", HINT,
-			"the sandbox of dht-share.service hides %s", hidden_by(path));
+			"the sandbox of dht-share.service hides %s", plan_share_hidden_by(path));
 	if (!s->args->force && !machine_may_read(USER, is_there ? path : above))
 		return fault_set(s->fault, EXIT_FAILED, "hiddenFolder", HINT,
 			"the user " USER " may not read %s", is_there ? path : above);

@@ -176,6 +176,9 @@ int plan_client(struct setup *s, const struct server_names *servers, bool may_re
 
 int plan_share(struct setup *s);
 
+/* Returns the folder above this absolute path that the services' sandboxes hide, or NULL. */
+const char *plan_share_hidden_by(const char *path);
+
 /* The ports at which the folders of --share are served, for a firewall. */
 const char *plan_share_ports(const struct setup *s);
 
