@@ -152,6 +152,32 @@ class Releases(ChannelsTest):
         self.origin.publish(files={"a": b"a"}, status=4)
         self.assertEqual(self.progress().returncode, 5)
 
+    def test_the_signing_key_is_not_published(self):
+        line = self.key.read_bytes()
+        for copy in (line, line.strip()):
+            result = self.origin.publish(files={"a": b"a", "ci/key": copy}, status=1)
+            self.assertIn("ci/key", result["error"]["message"])
+        self.assertEqual(self.origin.publish(self.origin.source, "--exclude", "ci")["sequence"], 1)
+
+    def test_a_list_without_a_file_takes_no_release_away(self):
+        (node,), files = self.followers(1, "--keep", 1), self.release(1)
+        self.origin.publish(*self.WAIT, files=files)
+        write(self.origin.shared / "none", {"empty": None})
+        self.origin.publish("--list", lab.dht("index", self.origin.shared / "none").stdout.strip())
+        self.row(node, "no file", state="failed", sequence=1)
+        self.have([node], files)
+
+    def test_the_verdict_on_a_rollback_can_be_repeated(self):
+        node = self.followers(1)[0]
+        first = self.origin.publish(*self.WAIT, files=self.release(1))["list"]
+        self.origin.publish(*self.WAIT, files=self.release(2))
+        node.switch_off()
+        self.assertIn(f"--list {first}", self.ends(self.origin.start(
+            "publish", "model", "--rollback", "--signing-key", self.key, "--wait", "1ms"), 7))
+        node.serve()
+        node.follow()
+        self.assertEqual(self.origin.publish("--list", first, *self.WAIT)["sequence"], 3)
+
     def test_what_is_not_followed(self):
         self.origin.publish(files=self.release(1))
         (node,), other = self.followers(1), Node(self)
@@ -204,6 +230,33 @@ class Command(ChannelsTest):
         self.origin.publish(files=self.release(1))
         self.row(node, "command is running")
         self.origin.publish(*self.WAIT, files=self.release(2))
+
+    def test_nor_does_one_that_hangs_after_a_restart(self):
+        command = ("--run", "test $DHT_SEQUENCE = 2 || exec sleep 1000")
+        (node,) = self.followers(1, *command)
+        self.origin.publish(files=self.release(1))
+        self.row(node, "command is running")
+        node.follower.terminate()
+        self.ends(node.follower)
+        self.origin.publish(files=self.release(2))
+        self.row(node.follow(*command), state="complete", sequence=2)
+
+    def test_it_is_tried_again_while_the_next_release_cannot_arrive(self):
+        go, done = self.folder / "go", self.folder / "done"
+        (node,) = self.followers(1, "--run", f"test -e {go} && echo $DHT_SEQUENCE >{done}")
+        listed = self.origin.publish(files=self.release(1))["list"]
+        self.row(node, "status 1", state="failed")
+        node.ask(f"/v1/channel/{self.signer.id.hex()}",
+                 self.signer.message(self.signer.record(2, self.hash, bytes.fromhex(listed))))
+        lab.wait_for(lambda: list(node.folder.glob("releases/.2-*.next")), "release 2 is begun")
+        go.touch()
+        lab.wait_for(lambda: done.exists() and done.read_text() == "1\n", "the command succeeds")
+
+    def test_it_is_ended_by_a_closed_pipe(self):
+        """systemd starts a service with SIGPIPE ignored."""
+        self.origin.publish(files=self.release(1))
+        node = Node(self).follow("--once", "--run", "kill -PIPE $$", restore_signals=False)
+        self.assertIn(f"status {128 + signal.SIGPIPE}", self.ends(node.follower, 1))
 
 
 class ComingAndGoing(ChannelsTest):
@@ -284,6 +337,45 @@ class ComingAndGoing(ChannelsTest):
         self.ends(node.follow("--once").follower)
         self.have([node], files)
 
+    def test_a_running_follower_replaces_a_folder_that_is_gone(self):
+        (node,), first, second = self.followers(1), self.release(1), self.release(2)
+        self.origin.publish(*self.WAIT, files=first)
+        moved = node.folder.rename(node.home / "moved")
+        self.origin.publish(*self.WAIT, files=second)
+        self.have([node], second)
+        self.assertTrue(contents(moved / "current") == first)
+        node.follower.send_signal(signal.SIGSTOP)
+        shutil.rmtree(node.folder)
+        node.follower.send_signal(signal.SIGCONT)
+        node.reaches(2)
+        self.have([node], second)
+
+    def test_a_release_that_was_being_deleted_can_come_back(self):
+        """Another channel may have the same list under the same number."""
+        files, node = self.release(1), Node(self)
+        self.origin.publish(files=files)
+        self.ends(node.follow("--once").follower)
+        mark, = node.folder.glob("releases/.1-*.list")
+        mark.rename(mark.with_suffix(".old"))
+        node.current.unlink()
+        self.ends(node.follow("--once").follower)
+        self.assertEqual(node.follower.stdout.read().count("is release 1"), 1)
+        self.have([node], files)
+
+    def test_an_overtaken_release_changes_no_mode_of_the_current_one(self):
+        (node,), files = self.followers(1), {"tool": self.data}
+        listed = self.origin.publish(*self.WAIT, files=files)["list"]
+        first = node.current.resolve()
+        write(self.origin.shared / "2", {**files, "lost": b"2"})
+        second = lab.dht("index", self.origin.shared / "2").stdout.strip()
+        (self.origin.shared / "2/lost").unlink()
+        self.assertNotEqual(self.origin.publish("--list", second)["list"], listed)
+        self.row(node, "nobody has", state="waiting")
+        (self.origin.source / "tool").chmod(0o755)
+        self.origin.publish(self.origin.source, *self.WAIT)
+        self.assertEqual([(top / "tool").stat().st_mode & 0o100 for top in (first, node.current)],
+                         [0, 0o100])
+
     def test_once_says_when_it_fails(self):
         node = Node(self)
         self.assertIn("nobody has a release", self.ends(node.follow("--once").follower, 5))
@@ -324,13 +416,40 @@ class ComingAndGoing(ChannelsTest):
         self.ends(served.follow("--remove").follower)
         self.ends(node.follow("--remove").follower)
         self.assertEqual(json.loads(self.progress().stdout)["machines"], [])
+        self.assertEqual([name for name in served.metrics() if "_follower_" in name], [])
+
+    def test_no_number_is_guessed_for_followers_without_dht_share(self):
+        node = Node(self, serves=False).follow()
+        self.origin.publish(*self.WAIT, files=self.release(1))
+        node.follower.send_signal(signal.SIGSTOP)
+        self.origin.switch_off()
+        other, gone = Node(self), ("--ignore", self.origin.ip)
+        other.publish(*gone, files=self.release(2), status=6)
+        # If one is guessed all the same, the follower has not finished that release 1.
+        other.publish(other.source, "--ignore", NEAR)
+        other.publish(other.source, *gone, "--wait", "1ms", status=7)
+
+    def small_disk(self, size):
+        mounts.own_mounts()
+        node = Node(self)
+        node.folder.mkdir()
+        mounts.mount("none", node.folder, "tmpfs", options=f"size={size},mode=755")
+        self.addCleanup(mounts.unmount, node.folder)
+        return node
+
+    def test_a_lower_keep_makes_room_on_a_full_disk(self):
+        node = self.small_disk("7m")
+        self.row(node.follow())
+        for version in (1, 2):
+            self.origin.publish(*self.WAIT, files=self.release(version))
+        self.origin.publish(files=self.release(3))
+        self.row(node, "No space left", state="failed", sequence=2)
+        node.follower.terminate()
+        self.ends(node.follower)
+        self.row(node.follow("--keep", 1), state="complete", sequence=3)
 
     def test_a_full_disk(self):
-        mounts.own_mounts()
-        node, first = Node(self), self.release(1)
-        node.folder.mkdir()
-        mounts.mount("none", node.folder, "tmpfs", options="size=5m,mode=755")
-        self.addCleanup(mounts.unmount, node.folder)
+        node, first = self.small_disk("5m"), self.release(1)
         self.row(node.follow())
         self.origin.publish(*self.WAIT, files=first)
         second = self.release(2)

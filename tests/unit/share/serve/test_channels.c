@@ -68,6 +68,7 @@ static void the_tables_have_limits(void **state)
 	(void)state;
 	assert_int_equal(ask(all, 0, &m), 404); /* another machine cannot add a channel */
 	assert_false(say(all, STRANGER, 0, REPORT_COMPLETE));
+	assert_true(ask(all, 0, &m) == 200 && !m.has_follower);
 	for (int client = 1; client <= CHANNELS_FOLLOWERS + 1; client++)
 		assert_int_equal(say(all, client, 0, REPORT_WAITING), client <= CHANNELS_FOLLOWERS);
 	for (unsigned number = 1; number <= CHANNELS_MAX; number++)

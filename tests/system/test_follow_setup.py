@@ -1,0 +1,70 @@
+# SPDX-License-Identifier: BSD-2-Clause
+"""Followers on machines that dht join has set up: in an image, and of users other than root. The
+machines are those of test_join.py."""
+import json
+import re
+import shlex
+
+import lab
+import test_init
+import test_join
+import test_local_users
+from test_local_users import as_user
+
+NEXT, FOLDER = "/srv/files/next", "/srv/files/model"
+DROP_IN = "/etc/systemd/system/dht-follow@model.service.d/channel.conf"
+
+
+class Followers(test_local_users.Fleet):
+    def publish(self, version, *more):
+        self.giver.put(f"{NEXT}/version", version)
+        return json.loads(self.giver.type("dht", "-o", "json", "publish", "model", NEXT,
+                                          "--signing-key", "/run/signing.key", *more).stdout)
+
+    def test_an_image_follows_when_it_is_started(self):
+        cluster, self.giver, image = self.cluster(1), self.machine(21), self.machine(22)
+        token = self.keyed_token(cluster)
+        self.giver.join(token, "--share", "/srv/files")
+        channel = self.publish("1")["channel"]
+        image.path("/run/systemd/system").rmdir()
+        image.type("ip", "link", "set", "eth0", "down")
+        for _ in range(2):
+            image.join(token, "--offline", "--share", "/srv/files", "--follow", channel)
+        image.type("systemctl", "is-enabled", "dht-follow@model.service")
+        self.assertEqual(list(image.path(FOLDER).iterdir()), [])
+        image.type("ip", "link", "set", "eth0", "up")
+        image.type("systemctl", "restart", "dht-share")
+        line, = re.findall(r"ExecStart=(.+)", image.path(DROP_IN).read_text())
+        self.start(image, "XDG_CACHE_HOME=/run/cache", *shlex.split(line))
+        self.publish("2", "--wait", f"{lab.PATIENCE}s")
+        self.assertEqual(image.path(f"{FOLDER}/current/version").read_text(), "2")
+
+    def test_the_folder_of_a_service(self):
+        own = self.pair()
+        follow = ("dht", "follow", self.publish("1")["channel"], "--service")
+        own.put("/run/dht-follow@model.service.broken", "")
+        self.assertIn("hides /tmp", own.type(*follow, self.folder / "model", status=1).stderr)
+        own.path("/run/systemd/system").rmdir()
+        own.type("sh", "-c", 'umask 077; exec "$@"', "-", *follow, "/srv/files/new-one/model")
+        for name in ("new-one", "new-one/model"):
+            self.assertEqual(own.path(f"/srv/files/{name}").stat().st_mode & 0o777, 0o755)
+
+    def test_a_follower_of_another_user(self):
+        """He owns only his folder, so dht share does not speak for him. It keeps his record."""
+        own = self.pair()
+        own.type("install", "-d", "-o", "ann", FOLDER)
+        channel = self.publish("1")["channel"]
+        self.start(own, *as_user("ann"), "dht", "follow", channel, FOLDER, "--run",
+                   f"id -un >{FOLDER}/user")
+        for version in "23":
+            self.publish(version, "--wait", f"{lab.PATIENCE}s")
+        self.assertEqual(own.path(f"{FOLDER}/user").read_text(), "ann\n")
+        self.giver.type("systemctl", "stop", "dht-share")
+        self.start(self.giver, "XDG_CACHE_HOME=/run/cache", "dht", "follow", channel, "/srv/copy")
+        lab.wait_for(self.giver.path("/srv/copy/current").exists, "it has caught up from him")
+        self.assertEqual(self.giver.path("/srv/copy/current/version").read_text(), "3")
+
+
+if __name__ == "__main__":
+    test_join.NO_MACHINE = test_init.enter()
+    lab.main()
