@@ -103,6 +103,17 @@ static int show_rounds(struct session *s, const struct progress_args *given, str
 	return EXIT_PARTIAL;
 }
 
+static int parse_subject(const char *text, struct subject *what, struct fault *f)
+{
+	what->is_channel = channel_is_meant(text) && dht_hash_parse(text, &what->hash) != 0;
+	if (what->is_channel)
+		return channel_parse(&what->channel, text, f);
+	if (fetch_parse_hash(text, &what->hash, f) != 0 &&
+		channel_make(&what->channel, text, what->channel.id, &(struct fault){0}) == 0)
+		fault_hint(f, "give sha256:..., 64 hexadecimal digits, or a channel as NAME@KEY");
+	return f->status;
+}
+
 static int progress_run(const struct invocation *v)
 {
 	const struct progress_args *given = v->args;
@@ -115,11 +126,7 @@ static int progress_run(const struct invocation *v)
 	if (given->watch && (given->once || given->expected))
 		return fault_set(f, EXIT_USAGE, "usage", NULL, "%s cannot be combined with --watch",
 			given->once ? "--once" : "--expect");
-	what.is_channel = channel_is_meant(v->argv[0]) &&
-	                  dht_hash_parse(v->argv[0], &what.hash) != 0;
-	if (session_no_base(s, "dht progress") != 0 ||
-		(what.is_channel ? channel_parse(&what.channel, v->argv[0], f)
-				 : fetch_parse_hash(v->argv[0], &what.hash, f)) != 0 ||
+	if (session_no_base(s, "dht progress") != 0 || parse_subject(v->argv[0], &what, f) != 0 ||
 		neighbours_parse(&what.near, &given->neighbours, f) != 0 ||
 		key_choice_make(given->key_file, &s->console) != 0 || connect_open(s) != 0)
 		return f->status;

@@ -7,6 +7,7 @@
 
 #include "base/exitcode.h"
 #include "share/commands.h"
+#include "share/fetch/list.h"
 #include "share/follow/roll_call.h"
 #include "share/follow/presence.h"
 #include "share/follow/signing_key.h"
@@ -98,6 +99,26 @@ static int index_folder(struct publication *p)
 	return p->fault->status;
 }
 
+/* Only a dry run, into no folder: it gets the list, and refuses a file that is none. */
+static int read_list(struct publication *p)
+{
+	struct console *c = &p->session->console;
+	FILE *out = c->out, *nowhere = fopen("/dev/null", "we");
+
+	if (!nowhere)
+		return connect_fault(p->session, DHT_ERR_SYSTEM);
+	c->out = nowhere;
+	list_fetch(p->session, &(struct list_conf){.hash = &p->list,
+				       .folder = "/nonexistent",
+				       .near = &p->near,
+				       .is_dry = true});
+	c->out = out;
+	fclose(nowhere);
+	if (p->fault->status != 0)
+		fault_hint(p->fault, "nothing is published");
+	return p->fault->status;
+}
+
 /* A dht share that has the list may be busy with a large file, and announce it later. */
 static int check_list(struct publication *p)
 {
@@ -115,7 +136,9 @@ static int check_list(struct publication *p)
 		return fault_set(p->fault, EXIT_NOT_FOUND, "nobody",
 			"its folder has to be in a shared one",
 			"nothing is published, because nobody has the list %s", text);
-	return err == 0 || err == DHT_ERR_TIMEOUT ? 0 : connect_fault(p->session, err);
+	else if (err != 0)
+		return connect_fault(p->session, err);
+	return p->given->list ? read_list(p) : 0;
 }
 
 /* ---- The record ---- */
@@ -205,6 +228,23 @@ static int spread(struct publication *p)
 	return check_not_overtaken(p);
 }
 
+/* Whether followers are at work on the newest release, and none has switched to it. */
+static bool has_not_arrived(const struct roll_call *c)
+{
+	bool is_awaited = false;
+
+	for (size_t i = 0; i < c->followers.count; i++) {
+		const struct rollout_machine *m = &c->followers.machines[i];
+		bool runs = m->report.state != REPORT_INTERRUPTED &&
+		            m->report.state != REPORT_UNREACHABLE;
+		if (m->release == c->newest.sequence)
+			return false;
+		is_awaited = is_awaited ||
+		             (runs && m->release != 0 && m->release < c->newest.sequence);
+	}
+	return is_awaited;
+}
+
 /* The same list once more is the same release, so a command may be repeated for its verdict. */
 static int publish(struct publication *p)
 {
@@ -219,7 +259,10 @@ static int publish(struct publication *p)
 			return p->fault->status;
 		p->record = (struct record){last->sequence + 1, .time_s = (uint64_t)time(NULL)};
 		memcpy(p->record.list, p->list.bytes, sizeof(last->list));
-		memcpy(p->record.previous, last->list, sizeof(last->list));
+		/* A rollback leads to what the machines ran before. */
+		memcpy(p->record.previous,
+			has_not_arrived(&p->roll_call) ? last->previous : last->list,
+			sizeof(last->list));
 		record_sign(&p->record, &p->channel, p->key.secret);
 		p->roll_call.newest = p->record;
 	}
@@ -268,7 +311,7 @@ static void tell_rest(const struct publication *p, bool is_table)
 			r->reason[0] ? ": " : "", r->reason);
 	}
 	if (done == found->count)
-		console_note(c, "%zu machines follow the channel, and %u are expected", done,
+		console_note(c, "too few machines follow the channel: %zu of %u expected", done,
 			p->given->expected ? p->given->expected : 1);
 	else
 		console_note(c, "%zu of %zu machines are not done, and go on trying%s",
@@ -307,6 +350,8 @@ static int await_verdict(struct publication *p)
 		console_note(c, "the channel is %s", p->channel.text);
 	if (!is_done)
 		tell_rest(p, is_table);
+	else if (!is_table)
+		console_note(c, "all followers have switched: %zu", found->count);
 	return c->fault.status ? c->fault.status : is_done ? EXIT_DONE : EXIT_PARTIAL;
 }
 

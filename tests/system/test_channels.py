@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: BSD-2-Clause
 """dht publish and dht follow: releases, the verdict, and machines that come and go."""
+import contextlib
 import hashlib
 import json
 import os
@@ -8,6 +9,7 @@ import pty
 import re
 import shutil
 import signal
+import socket
 import subprocess
 
 import lab
@@ -77,7 +79,11 @@ class Releases(ChannelsTest):
         (node,), files = self.followers(1), {"tool": self.data, "a": b"a", "twin": b"a", "b/c": b""}
         self.origin.publish(*self.WAIT, files=files)
         first = node.current.resolve()
-        (node.current / "twin").write_bytes(b"x")
+        # A change that only the next release's fetch can notice.
+        twin = node.home / "twin"
+        twin.write_bytes(b"x")
+        os.utime(twin, (0, 0))
+        twin.rename(node.current / "twin")
         second = {"tool": self.data, "a/b": b"a", "twin": b"a", "b": "tool", "SHA256SUMS": b"mine"}
         write(self.origin.source, second)
         (self.origin.source / "tool").chmod(0o755)
@@ -142,6 +148,13 @@ class Releases(ChannelsTest):
         self.origin.publish(files={"empty": None}, status=1)
         self.origin.publish(files={"a": b"a", "out": "/etc"}, status=1)
         self.origin.publish("--list", self.hash, status=5)
+        self.assertIn("NAME@KEY", self.progress(name="model").stdout)
+        for data in (b"text", self.data):
+            (self.origin.shared / "no-list").write_bytes(data)
+            digest = hashlib.sha256(data).hexdigest()
+            self.ends(self.start("want", digest, *self.WAIT))
+            result = self.origin.publish("--list", digest, status=2)
+            self.assertEqual(result["error"]["code"], "badList")
         self.origin.publish(self.folder / "missing", status=1)
         self.origin.publish(files={"a": b"a"}, name="a/b", status=2)
         self.origin.publish(files={"a": b"a"}, name=type(self.signer)().channel, status=4)
@@ -166,6 +179,18 @@ class Releases(ChannelsTest):
         self.origin.publish("--list", lab.dht("index", self.origin.shared / "none").stdout.strip())
         self.row(node, "no file", state="failed", sequence=1)
         self.have([node], files)
+
+    def test_a_rollback_passes_over_a_release_that_never_arrived(self):
+        (node,), first = self.followers(1), self.release(1)
+        self.origin.publish(*self.WAIT, files=first)
+        node.follower.send_signal(signal.SIGSTOP)
+        self.origin.publish(files=self.release(2))
+        self.origin.publish(files=self.release(3))
+        node.follower.send_signal(signal.SIGCONT)
+        self.assertIn("all followers have switched: 1", self.ends(self.origin.start(
+            "publish", "model", self.origin.source, "--signing-key", self.key, *self.WAIT)))
+        self.origin.publish("--rollback", *self.WAIT)
+        self.have([node], first)
 
     def test_the_verdict_on_a_rollback_can_be_repeated(self):
         node = self.followers(1)[0]
@@ -247,7 +272,7 @@ class Command(ChannelsTest):
         listed = self.origin.publish(files=self.release(1))["list"]
         self.row(node, "status 1", state="failed")
         node.ask(f"/v1/channel/{self.signer.id.hex()}",
-                 self.signer.message(self.signer.record(2, self.hash, bytes.fromhex(listed))))
+                 self.signer.message(self.signer.record(2, 32 * "ab", bytes.fromhex(listed))))
         lab.wait_for(lambda: list(node.folder.glob("releases/.2-*.next")), "release 2 is begun")
         go.touch()
         lab.wait_for(lambda: done.exists() and done.read_text() == "1\n", "the command succeeds")
@@ -336,6 +361,33 @@ class ComingAndGoing(ChannelsTest):
         shutil.rmtree(node.current.resolve())
         self.ends(node.follow("--once").follower)
         self.have([node], files)
+
+    def test_what_is_deleted_or_changed_is_restored(self):
+        (node,), files = self.followers(1, "--keep", 1), self.release(1)
+        self.origin.publish(*self.WAIT, files=files)
+        top = node.current.resolve()
+        (top / "mine").write_bytes(b"stays")
+
+        def is_restored():
+            with contextlib.suppress(FileNotFoundError):
+                return contents(node.current) == {**files, "mine": b"stays"}
+        for damage in (node.current.unlink, (top / "link").unlink, (top / "same").unlink,
+                       lambda: (top / "version").write_bytes(b"x")):
+            damage()
+            lab.wait_for(is_restored, "it is restored")
+            self.row(node, state="complete")
+        shutil.rmtree(self.origin.source)
+        (top / "same").unlink()
+        self.row(node, "nobody has", state="waiting")
+        self.origin.publish(*self.WAIT, files={"other": b"2"})
+        self.assertEqual(contents(top), {"mine": b"stays"})
+
+    def test_once_ends_if_no_server_answers(self):
+        with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as silent:
+            silent.bind((lab.address(), 0))
+            run = lab.dht("-S", "%s:%d" % silent.getsockname(), "follow", self.channel,
+                          self.folder / "model", "--once")
+        self.assertEqual(run.returncode, 6, run.stderr)
 
     def test_a_running_follower_replaces_a_folder_that_is_gone(self):
         (node,), first, second = self.followers(1), self.release(1), self.release(2)
@@ -437,16 +489,12 @@ class ComingAndGoing(ChannelsTest):
         self.addCleanup(mounts.unmount, node.folder)
         return node
 
-    def test_a_lower_keep_makes_room_on_a_full_disk(self):
+    def test_a_disk_with_room_for_only_the_kept_releases(self):
         node = self.small_disk("7m")
         self.row(node.follow())
-        for version in (1, 2):
+        for version in (1, 2, 3):
             self.origin.publish(*self.WAIT, files=self.release(version))
-        self.origin.publish(files=self.release(3))
-        self.row(node, "No space left", state="failed", sequence=2)
-        node.follower.terminate()
-        self.ends(node.follower)
-        self.row(node.follow("--keep", 1), state="complete", sequence=3)
+        self.assertEqual(node.releases(), [2, 3])
 
     def test_a_full_disk(self):
         node, first = self.small_disk("5m"), self.release(1)

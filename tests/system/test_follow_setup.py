@@ -60,7 +60,8 @@ class Followers(test_local_users.Fleet):
             self.publish(version, "--wait", f"{lab.PATIENCE}s")
         self.assertEqual(own.path(f"{FOLDER}/user").read_text(), "ann\n")
         self.giver.type("systemctl", "stop", "dht-share")
-        self.start(self.giver, "XDG_CACHE_HOME=/run/cache", "dht", "follow", channel, "/srv/copy")
+        self.start(self.giver, "XDG_CACHE_HOME=/run/cache", "dht", "follow", channel, "/srv/copy",
+                   "--key-file", self.giver.etc / "share.key")
         lab.wait_for(self.giver.path("/srv/copy/current").exists, "it has caught up from him")
         self.assertEqual(self.giver.path("/srv/copy/current/version").read_text(), "3")
 

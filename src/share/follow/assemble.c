@@ -11,9 +11,11 @@
 
 #include "base/exitcode.h"
 #include "base/hex.h"
+#include "folder/hidden.h"
 #include "list/file_hash.h"
 #include "share/follow/job.h"
 #include "share/follow/links.h"
+#include "sys/clock.h"
 #include "sys/replace.h"
 #include "tools/dht/files.h"
 
@@ -42,9 +44,8 @@ static int by_latest(const void *a, const void *b)
 
 	(void)stat(*(char *const *)a, &x);
 	(void)stat(*(char *const *)b, &y);
-	if (x.st_mtim.tv_sec != y.st_mtim.tv_sec)
-		return x.st_mtim.tv_sec < y.st_mtim.tv_sec ? 1 : -1;
-	return (x.st_mtim.tv_nsec < y.st_mtim.tv_nsec) - (x.st_mtim.tv_nsec > y.st_mtim.tv_nsec);
+	uint64_t x_us = clock_us_of(x.st_mtim), y_us = clock_us_of(y.st_mtim);
+	return (x_us < y_us) - (x_us > y_us);
 }
 
 /* Finds the releases with this kind of mark, the latest first. Their numbers would not tell that
@@ -82,7 +83,8 @@ static int read_list(const struct store *s, const char *path, struct sums *out, 
 enum pruning {
 	PRUNE_BEGIN,  /* what the list lacks, except for partial files that it can use */
 	PRUNE_FINISH, /* all that the list lacks; what stays is synced */
-	PRUNE_LISTED, /* what the list has */
+	PRUNE_TRACES, /* what dht fetch has added */
+	PRUNE_OWN,    /* that, and what the list has */
 };
 
 struct pruner {
@@ -121,6 +123,27 @@ static bool is_listed(const struct pruner *p, const FTSENT *e)
 	}
 }
 
+static bool is_trace(const char *name, const char *path)
+{
+	if (strcmp(name, SUMS_NAME) != 0 && strcmp(name, SUMS_OTHER_NAME) != 0)
+		return hidden_is_own(name);
+	int fd = open(path, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
+	bool is_list = fd >= 0 && sums_is_index_file(fd);
+
+	if (fd >= 0)
+		close(fd);
+	return is_list;
+}
+
+static bool is_to_go(const struct pruner *p, const FTSENT *e)
+{
+	if (is_listed(p, e))
+		return p->what == PRUNE_OWN;
+	if (p->what == PRUNE_BEGIN || p->what == PRUNE_FINISH)
+		return true;
+	return e->fts_level > 0 && is_trace(e->fts_path + p->top_len + 1, e->fts_path);
+}
+
 static void sync_folder(const char *path)
 {
 	char inside[PATH_MAX];
@@ -157,7 +180,7 @@ static int prune_entry(void *arg, FTSENT *e)
 
 	if (e->fts_info == FTS_D)
 		return 0;
-	if (is_listed(p, e) != (p->what == PRUNE_LISTED)) {
+	if (!is_to_go(p, e)) {
 		if (is_folder && p->what == PRUNE_FINISH)
 			sync_folder(e->fts_path);
 		if (p->what == PRUNE_BEGIN)
@@ -320,18 +343,24 @@ static void link_kept(struct assembly *a, const struct store_name *kept, size_t 
 	free(has);
 }
 
+static int fetch_files(const struct assembly *a, const char *list)
+{
+	char what[sizeof("--list=./") + sizeof(a->list)], to[sizeof("--save=") + sizeof(a->name)];
+
+	snprintf(what, sizeof(what), "--list=./%s", list);
+	snprintf(to, sizeof(to), "--save=%s", a->name.text);
+	return run_fetch(a, what, to);
+}
+
 /* The list takes the place of the mark first, so that the folder never has two marks. */
 static int fill_folder(struct assembly *a, const struct store_name *kept, size_t count)
 {
 	const struct store_name mark = store_mark(&a->name, STORE_ARRIVING);
-	char what[sizeof("--list=./") + sizeof(a->list)], to[sizeof("--save=") + sizeof(a->name)];
 
-	snprintf(what, sizeof(what), "--list=./%s", a->list);
-	snprintf(to, sizeof(to), "--save=%s", a->name.text);
 	if (prune(&a->name, &a->sums, PRUNE_BEGIN) != 0)
 		return file_fault(a->store, a->name.text, a->fault);
 	link_kept(a, kept, count);
-	if (run_fetch(a, what, to) != 0)
+	if (fetch_files(a, a->list) != 0)
 		return a->fault->status;
 	if (prune(&a->name, &a->sums, PRUNE_FINISH) != 0 ||
 		utimensat(AT_FDCWD, a->list, NULL, 0) != 0 || rename(a->list, mark.text) != 0 ||
@@ -362,6 +391,59 @@ int assemble_release(
 	return f->status;
 }
 
+/* ---- The current release ---- */
+
+/* A time in the future is from before the clock was set back. */
+static bool is_intact(const char *path, const struct sums_entry *e, uint64_t verified_us)
+{
+	struct stat st;
+
+	if (lstat(path, &st) != 0)
+		return errno != ENOENT && errno != ENOTDIR;
+	if (!sums_is_file(e))
+		return true;
+	uint64_t written_us = clock_us_of(st.st_mtim);
+	if (written_us > verified_us && written_us <= clock_wall_us())
+		return false;
+	return e->size == SUMS_NO_SIZE || e->size == (uint64_t)st.st_size;
+}
+
+int assemble_check(const struct store *s, const struct store_name *name, struct fault *f)
+{
+	const struct store_name mark = store_mark(name, STORE_WHOLE);
+	char path[2 * PATH_MAX];
+	struct sums sums = {0};
+	struct stat st;
+	bool has_list = fchdir(s->releases) == 0 && stat(mark.text, &st) == 0 &&
+	                read_list(s, mark.text, &sums, &(struct fault){0}) == 0;
+
+	for (size_t i = 0; has_list && i < sums.count && f->status == 0; i++) {
+		snprintf(path, sizeof(path), "%s/%s", name->text, sums.entries[i].name);
+		if (!is_intact(path, &sums.entries[i], clock_us_of(st.st_mtim)))
+			fault_set(f, EXIT_FAILED, "changed", "restoring it",
+				"%s/" STORE_RELEASES "/%s was deleted or changed", s->path, path);
+	}
+	sums_free(&sums);
+	return f->status;
+}
+
+int assemble_repair(const struct store *s, const struct store_name *name,
+	const char *const *options, struct fault *f)
+{
+	const struct store_name mark = store_mark(name, STORE_WHOLE);
+	struct assembly a = {s, options, f, .name = *name};
+
+	if (fchdir(s->releases) != 0)
+		return file_fault(s, "", f);
+	if (read_list(s, mark.text, &a.sums, f) == 0)
+		fetch_files(&a, mark.text);
+	if (f->status == 0 && (prune(name, &a.sums, PRUNE_TRACES) != 0 ||
+				      utimensat(AT_FDCWD, mark.text, NULL, 0) != 0))
+		file_fault(s, name->text, f);
+	sums_free(&a.sums);
+	return f->status;
+}
+
 /* ---- Old releases ---- */
 
 static void delete_release(const struct store *s, const struct store_name *name, struct fault *f)
@@ -370,7 +452,7 @@ static void delete_release(const struct store *s, const struct store_name *name,
 	struct sums sums = {0};
 	int status = read_list(s, mark.text, &sums, &(struct fault){0});
 
-	if (status == 0 && prune(name, &sums, PRUNE_LISTED) == 0)
+	if (status == 0 && prune(name, &sums, PRUNE_OWN) == 0)
 		unlink(mark.text);
 	else if (status == 0 && errno != ENOTEMPTY)
 		file_fault(s, name->text, f);

@@ -19,8 +19,16 @@
 int assemble_release(
 	const struct store *s, const struct record *r, const char *const *options, struct fault *f);
 
+/* Looks for a file of a whole release that is missing, has another size, or was written since the
+ * release was verified. It reads none. Returns 0, or the exit status of the error that names it. */
+int assemble_check(const struct store *s, const struct store_name *name, struct fault *f);
+
+/* Replaces such files, and leaves those that others have added. As assemble_release(). */
+int assemble_repair(const struct store *s, const struct store_name *name,
+	const char *const *options, struct fault *f);
+
 /* Deletes all but the current release and the latest others, `keep` in all. Only the names of a
- * release's list are deleted. Returns as above. */
+ * release's list, and what dht fetch has left, are deleted. Returns as above. */
 int assemble_clean(const struct store *s, size_t keep, struct fault *f);
 
 #endif

@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 #include "share/follow/follower.h"
 
+#include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
 #include <stdlib.h>
+#include <sys/stat.h>
 
 #include "base/exitcode.h"
 #include "base/hex.h"
@@ -16,12 +18,14 @@
 #include "tools/common/interrupt.h"
 #include "tools/dht/connect.h"
 
-#define LOOK_MS      1000 /* between two looks at the folder and the clock */
-#define RETRY_MS     1000
-#define RETRY_MAX_MS 30000
-#define GRACE_MS     5000 /* between SIGTERM and SIGKILL for the command */
+#define LOOK_MS        1000 /* between two looks at the folder and the clock */
+#define CHECK_MS       2000 /* between two checks of a release, */
+#define CHECK_BYTES_MS 100  /* and 1 ms more for so much of its list */
+#define RETRY_MS       1000
+#define RETRY_MAX_MS   30000
+#define GRACE_MS       5000 /* between SIGTERM and SIGKILL for the command */
 
-enum step { STEP_NONE, STEP_FETCH, STEP_SWITCH, STEP_CLEAN };
+enum step { STEP_NONE, STEP_FETCH, STEP_SWITCH, STEP_CLEAN, STEP_CHECK, STEP_REPAIR };
 
 /* Work that is tried again until it succeeds. */
 struct attempt {
@@ -45,7 +49,8 @@ struct follower {
 	struct attempt files;      /* at that step */
 	struct attempt command;    /* for the current release */
 	uint64_t stop_ms;          /* when a command that holds up a switch is stopped */
-	bool is_clean;
+	uint64_t check_ms;
+	bool is_clean, is_damaged;
 	char logged[REPORT_REASON_MAX];
 };
 
@@ -64,14 +69,29 @@ static void clean_up(const void *arg, struct fault *f)
 	assemble_clean(&follower->store, follower->conf->keep, f);
 }
 
-/* It may fail because of old releases: --keep was lowered, or their deletion was cut short. */
+/* A full disk gets the room of the release that the switch would push out. */
 static void fetch_release(const void *arg, struct fault *f)
 {
 	const struct follower *follower = arg;
 
 	assemble_release(&follower->store, &follower->target, follower->conf->fetch_options, f);
-	if (f->status != 0 && follower->current.text[0] && !owes_command(follower))
-		clean_up(follower, &(struct fault){0});
+	if (strstr(f->message, strerror(ENOSPC)) && follower->current.text[0] &&
+		!owes_command(follower))
+		assemble_clean(&follower->store, follower->conf->keep - 1, &(struct fault){0});
+}
+
+static void check_release(const void *arg, struct fault *f)
+{
+	const struct follower *follower = arg;
+
+	assemble_check(&follower->store, &follower->current, f);
+}
+
+static void repair_release(const void *arg, struct fault *f)
+{
+	const struct follower *follower = arg;
+
+	assemble_repair(&follower->store, &follower->current, follower->conf->fetch_options, f);
 }
 
 /* The current release need not be that of the newest record. */
@@ -98,6 +118,8 @@ static void run_command(const void *arg, struct fault *f)
 		fault_set(f, EXIT_FAILED, "command", NULL, "the command ended with status %d",
 			status);
 }
+
+/* ---- Attempts ---- */
 
 static bool may_try(const struct attempt *a)
 {
@@ -148,7 +170,11 @@ static enum step next_step(struct follower *follower)
 		return STEP_NONE;
 	if (strcmp(follower->current.text, name.text) != 0)
 		return store_is_whole(&follower->store, &name) ? STEP_SWITCH : STEP_FETCH;
-	return follower->is_clean || owes_command(follower) ? STEP_NONE : STEP_CLEAN;
+	if (follower->is_damaged)
+		return STEP_REPAIR;
+	if (!follower->is_clean && !owes_command(follower))
+		return STEP_CLEAN;
+	return clock_ms() >= follower->check_ms ? STEP_CHECK : STEP_NONE;
 }
 
 static void tell_switch(const struct follower *follower)
@@ -167,15 +193,30 @@ static void tell_switch(const struct follower *follower)
 	fflush(c->out);
 }
 
+static void plan_check(struct follower *follower)
+{
+	struct stat list = {0};
+
+	(void)fstatat(follower->store.releases, store_mark(&follower->current, STORE_WHOLE).text,
+		&list, 0);
+	follower->check_ms = clock_ms() + CHECK_MS + (uint64_t)list.st_size / CHECK_BYTES_MS;
+}
+
+/* What cleaning and checking have found is told, and is no reason to try them again. */
 static void end_step(struct follower *follower)
 {
 	struct fault *f = &follower->files.failure;
 
-	if (follower->step == STEP_CLEAN) {
-		if (f->status != 0)
-			console_warn(&follower->session->console, "%s", f->message);
-		*f = (struct fault){0};
+	if (follower->step == STEP_CHECK || follower->step == STEP_REPAIR) {
+		follower->is_damaged = f->status != 0;
+		plan_check(follower);
+	}
+	if (follower->step == STEP_CLEAN)
 		follower->is_clean = true;
+	if (f->status != 0 && (follower->step == STEP_CLEAN || follower->step == STEP_CHECK)) {
+		console_warn(&follower->session->console, "%s%s%s", f->message,
+			f->hint[0] ? ": " : "", f->hint);
+		*f = (struct fault){0};
 	}
 	end_attempt(follower, &follower->files);
 }
@@ -195,7 +236,7 @@ static bool switch_over(struct follower *follower)
 	if (!end_attempt(follower, &follower->files))
 		return true;
 	follower->command = (struct attempt){0};
-	follower->is_clean = false;
+	follower->is_clean = follower->is_damaged = false;
 	tell_switch(follower);
 	if (!follower->conf->command)
 		store_command_done(&follower->store);
@@ -205,6 +246,10 @@ static bool switch_over(struct follower *follower)
 /* Returns whether another step may follow at once. */
 static bool start_step(struct follower *follower)
 {
+	static job_work *const works[] = {[STEP_FETCH] = fetch_release,
+		[STEP_CLEAN] = clean_up,
+		[STEP_CHECK] = check_release,
+		[STEP_REPAIR] = repair_release};
 	enum step step = next_step(follower);
 
 	if (step != follower->step)
@@ -214,8 +259,7 @@ static bool start_step(struct follower *follower)
 		return false;
 	if (step == STEP_SWITCH)
 		return switch_over(follower);
-	if (!start_attempt(
-		    follower, &follower->files, step == STEP_FETCH ? fetch_release : clean_up))
+	if (!start_attempt(follower, &follower->files, works[step]))
 		end_step(follower);
 	return true;
 }
@@ -223,8 +267,7 @@ static bool start_step(struct follower *follower)
 static void advance(struct follower *follower)
 {
 	if (!record_equal(&follower->target, &follower->own.record)) {
-		/* On a full disk this fails. The switch tries again, and does not go on without it.
-		 */
+		/* On a full disk this fails. The switch tries again, and depends on it. */
 		(void)store_save(&follower->store, &follower->own.record, &(struct fault){0});
 		drop_attempt(&follower->files, 0);
 		follower->target = follower->own.record;
@@ -258,29 +301,36 @@ static void close_store(struct follower *follower)
 
 /* ---- The status ---- */
 
+/* Whether `current` is not the newest release, or not all of it. */
+static bool is_behind(const struct follower *follower)
+{
+	return follower->step == STEP_FETCH || follower->step == STEP_SWITCH ||
+	       follower->step == STEP_REPAIR;
+}
+
 /* What stands in the way of the newest release. Its status is 0 if nothing does. */
 static const struct fault *failure_of(const struct follower *follower)
 {
-	bool is_commands_turn = follower->step == STEP_NONE && owes_command(follower);
-
-	return is_commands_turn ? &follower->command.failure : &follower->files.failure;
+	return !is_behind(follower) && owes_command(follower) ? &follower->command.failure
+	                                                      : &follower->files.failure;
 }
 
 static struct report describe(const struct follower *follower)
 {
 	const struct fault *f = failure_of(follower);
+	bool is_fetching = is_behind(follower) && follower->files.job.pid != 0;
 	struct report r = {.state = REPORT_WAITING};
 
 	if (f->status != 0) {
-		r.state = follower->files.job.pid != 0 ? REPORT_FETCHING : REPORT_FAILED;
+		r.state = is_fetching ? REPORT_FETCHING : REPORT_FAILED;
 		snprintf(r.reason, sizeof(r.reason), "%.350s%s%.140s", f->message,
 			f->hint[0] ? ": " : "", f->hint);
-	} else if (follower->step == STEP_FETCH) {
+	} else if (is_fetching) {
 		r.state = REPORT_FETCHING;
-	} else if (follower->step == STEP_CLEAN) {
-		strcpy(r.reason, "old releases are being deleted");
-	} else if (owes_command(follower)) {
+	} else if (is_behind(follower) || owes_command(follower)) {
 		strcpy(r.reason, "the command is running");
+	} else if (follower->target.sequence != 0 && !follower->is_clean) {
+		strcpy(r.reason, "old releases are being deleted");
 	} else if (follower->target.sequence != 0) {
 		r.state = REPORT_COMPLETE;
 	} else {
@@ -327,8 +377,10 @@ static void update_status(struct follower *follower)
 /* For --once: whether nothing more will happen. */
 static bool is_over(const struct follower *follower)
 {
-	return follower->files.job.pid == 0 && follower->command.job.pid == 0 &&
-	       finder_is_done(&follower->finder) && follower->presence.pending == 0;
+	if (follower->files.job.pid != 0 || follower->command.job.pid != 0)
+		return false;
+	return follower->finder.error != 0 ||
+	       (finder_is_done(&follower->finder) && follower->presence.pending == 0);
 }
 
 static int once_result(struct follower *follower)
@@ -339,9 +391,12 @@ static int once_result(struct follower *follower)
 		c->fault = *failure_of(follower);
 	else if (follower->finder.error != 0)
 		connect_fault(follower->session, follower->finder.error);
+	else if (follower->target.sequence == 0 && follower->finder.silence[0])
+		fault_set(&c->fault, EXIT_NO_ANSWER, "noAnswer", follower->finder.silence,
+			"no machine with a release of %s can be asked",
+			follower->conf->channel.text);
 	else if (follower->target.sequence == 0)
-		fault_set(&c->fault, follower->finder.silence[0] ? EXIT_NO_ANSWER : EXIT_NOT_FOUND,
-			"nobody", follower->finder.silence, "nobody has a release of %s",
+		fault_set(&c->fault, EXIT_NOT_FOUND, "nobody", NULL, "nobody has a release of %s",
 			follower->conf->channel.text);
 	else if (follower->finder.silence[0])
 		console_warn(c, "a machine that may have a newer release cannot be asked: %s",

@@ -31,7 +31,7 @@ struct record {
 	uint32_t sequence;
 	uint64_t time_s;      /* Unix time by the publisher's clock; it decides nothing */
 	uint8_t list[32];     /* the SHA-256 of the release's list */
-	uint8_t previous[32]; /* that of the release before; for the first one, zeros */
+	uint8_t previous[32]; /* that to which a rollback leads; for the first release, zeros */
 	uint8_t bytes[RECORD_LEN];
 };
 
