@@ -239,18 +239,21 @@ do_days() {
 	boot_tests test_setup test_day_reboots test_day_changes test_day_losses
 }
 
+# Builds an earlier release into DHT_OLD_DEBS: old_packages VERSION COMMIT
+# Without git's history, its test is skipped.
+old_packages() {
+	git cat-file -e "$2" 2>/dev/null || return 0
+	mkdir -p "$DHT_OLD_DEBS/$1" && git archive "$2" | tar -x -C "$DHT_OLD_DEBS/$1" &&
+		step "the packages of $1" env -C "$DHT_OLD_DEBS/$1" \
+			DEB_BUILD_OPTIONS='nocheck noautodbgsym noopt' \
+			dpkg-buildpackage -b -us -uc -j"$jobs"
+}
+
 do_fleet() {
 	say 'machines that come and go, and an upgrade of the packages, in booted systems'
 	install boot && packages || return
-	# The last version whose dhtctl wrote to client.ini. The test is skipped without it.
-	export DHT_OLD_DEBS="$out/deb-0.3.0"
-	if git cat-file -e e9c0d571 2>/dev/null; then
-		mkdir -p "$DHT_OLD_DEBS/dht" &&
-			git archive e9c0d571 | tar -x -C "$DHT_OLD_DEBS/dht" &&
-			step 'the packages of 0.3.0' env -C "$DHT_OLD_DEBS/dht" \
-				DEB_BUILD_OPTIONS='nocheck noautodbgsym noopt' \
-				dpkg-buildpackage -b -us -uc -j"$jobs" || return
-	fi
+	export DHT_OLD_DEBS="$out/deb-old"
+	old_packages 0.3.0 e9c0d571 && old_packages 0.4.0 b5dc660c || return
 	boot_tests test_fleet test_channels test_share_key test_upgrade
 	unset DHT_OLD_DEBS
 }

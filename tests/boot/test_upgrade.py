@@ -1,12 +1,15 @@
 # SPDX-License-Identifier: BSD-2-Clause
-"""An unattended upgrade of machines that dhtctl 0.3.0 has set up.
+"""Unattended upgrades: of a running fleet of 0.4.0, and of machines that dhtctl 0.3.0 has set up.
 
-DHT_OLD_DEBS is the folder of that version's .deb files, and DHT_DEBS that of the new ones.
+DHT_OLD_DEBS is the folder of these versions' .deb files, and DHT_DEBS that of the new ones.
 """
+import hashlib
+import json
 import os
 import pathlib
 import subprocess
 import tempfile
+import unittest
 
 import days
 import lab
@@ -16,10 +19,16 @@ import test_setup
 OLD_DEBS = pathlib.Path(os.environ.get("DHT_OLD_DEBS") or "/nonexistent")
 PACKAGES = ("dht", "dht-client", "dht-share", "libdht0")
 CLIENT = "/etc/dht/client.ini"
+MODELS = "/srv/models"
+RECORDS = [hashlib.sha256(b"%d" % number).hexdigest() for number in range(1000)]
 
 
 def chosen(paths):
     return [path for path in paths if path.name.split("_")[0] in PACKAGES]
+
+
+def old_debs(version):
+    return chosen(OLD_DEBS.glob(f"*_{version}_*.deb"))
 
 
 def with_other_client_ini(deb, folder):
@@ -33,10 +42,6 @@ def with_other_client_ini(deb, folder):
 
 
 class Upgrade(test_setup.Machines):
-    @staticmethod
-    def debs():
-        return chosen(OLD_DEBS.glob("*.deb"))
-
     def upgrade(self, host, debs):
         """There is no input, so dpkg fails if it has a question."""
         for path in debs:
@@ -47,6 +52,118 @@ class Upgrade(test_setup.Machines):
         self.assertNotIn("/etc/", host.type("dpkg", "--verify", *PACKAGES, check=False).stdout)
         self.assertEqual(host.type("sh", "-c", "ls -d /etc/dht/client*").stdout.split(),
                          [CLIENT, f"{CLIENT}.d"])
+
+
+@unittest.skipUnless(old_debs("0.4.0"), "DHT_OLD_DEBS has no packages of 0.4.0")
+class RunningFleet(Upgrade):
+    """Three servers with a share key. The tests tell one story, in the order of their names."""
+
+    @staticmethod
+    def debs():
+        return old_debs("0.4.0")
+
+    def release(self, origin, takers, files):
+        """Rolls out a folder by its hash, and returns that."""
+        for name, data in files.items():
+            origin.machine.put(data, f"{MODELS}/llama/{name}")
+        name = origin.type("dht", "index", f"{MODELS}/llama").stdout.strip()
+        days.at_once(lambda host: self.fetch_list(host, name), takers)
+        for host in takers:
+            self.assertTrue(all(host.machine.path(f"{MODELS}/llama/{name}").read_bytes() == data
+                                for name, data in files.items()), host.address)
+        return name
+
+    @staticmethod
+    def fetch_list(host, name):
+        return json.loads(host.type("dht", "-o", "json", "fetch", "--list", name, "-o",
+                                    f"{MODELS}/llama", "--wait", "1m", "--delete",
+                                    seconds=lab.PATIENCE).stdout)
+
+    def loses_nothing(self, host):
+        def own_files():
+            return host.type("sh", "-c", f"find /etc/dht/*.key /etc/dht/*.d {MODELS}/llama -type f "
+                             "-printf '%p %u:%g %m %i %T@\\n' | sort").stdout
+
+        def services():
+            return {host.machine.show(unit, "InvocationID")["InvocationID"]
+                    for unit in test_setup.UNITS}
+
+        files, started = own_files(), services()
+        self.upgrade(host, chosen(test_boot.debs("dht-share")))
+        self.assertEqual(own_files(), files)
+        self.assertFalse(services() & started)
+        self.assertNotIn("0.4.0", host.type("dht-share", "--version").stdout)
+        self.is_cluster(*self.hosts)
+        self.assertEqual(host.found(RECORDS), set(RECORDS[1:]))
+
+    def test_1_the_old_version_is_at_work(self):
+        self.first.machine.put(test_setup.MODEL, f"{MODELS}/model.bin")
+        printed = self.first.type("dhtctl", "init", test_setup.NETWORK, "--encrypt", "--share",
+                                  MODELS, seconds=lab.PATIENCE).stdout
+        for host in self.hosts[1:]:
+            host.type("sh", "-c", printed.splitlines()[-1], seconds=lab.PATIENCE)
+        self.is_cluster(*self.hosts)
+        self.first.type("dht", "put", "--stdin", "--ip", "192.0.2.7", "--ttl", "1d",
+                        stdin="\n".join(RECORDS))
+        self.first.type("dht", "drop", RECORDS[0], "--ip", "192.0.2.7")
+        self.release(self.first, self.hosts[1:],
+                     {"weights": lab.random_bytes(3 << 20), "version": b"1"})
+
+    def test_2_a_running_fetch_outlasts_the_upgrade_of_both_ends(self):
+        """It is stopped meanwhile, so that it cannot end before."""
+        part = self.second.machine.path(f"{MODELS}/{test_setup.SUM}.part")
+        self.second.type("systemd-run", "--unit=fetch", "--remain-after-exit", "dht", "fetch",
+                         test_setup.SUM, "-o", f"{MODELS}/model.bin", "--limit-rate", "300K",
+                         "--wait", "1m")
+        lab.wait_for(lambda: part.exists() and part.stat().st_size > 0, "the first bytes")
+        self.second.type("systemctl", "kill", "--signal=STOP", "fetch")
+        self.loses_nothing(self.first)
+        self.loses_nothing(self.second)
+        self.assertTrue(part.exists())
+        self.second.type("systemctl", "kill", "--signal=CONT", "fetch")
+        lab.wait_for(lambda: self.second.machine.show("fetch", "SubState") !=
+                     {"SubState": "running"}, "the end of the fetch")
+        self.assertEqual(self.second.machine.show("fetch", "Result"), {"Result": "success"})
+        self.assertEqual(self.second.machine.path(f"{MODELS}/model.bin").read_bytes(),
+                         test_setup.MODEL)
+
+    def test_3_a_folder_keeps_its_hash(self):
+        name = self.third.type("dht", "index", f"{MODELS}/llama").stdout.strip()
+        self.assertEqual(self.first.type("dht", "index", f"{MODELS}/llama").stdout.strip(), name)
+        self.assertFalse(self.fetch_list(self.second, name)["changed"])
+
+    def test_4_both_versions_roll_out_to_each_other(self):
+        self.release(self.first, (self.second, self.third),
+                     {"weights": lab.random_bytes(3 << 20), "version": b"2"})
+        self.release(self.third, (self.first, self.second),
+                     {"weights": lab.random_bytes(3 << 20), "version": b"3"})
+
+    def test_5_the_upgraded_fleet_is_encrypted_and_follows_a_channel(self):
+        self.loses_nothing(self.third)
+        self.fetches(self.third)
+        self.assertEqual(self.third.type(
+            "curl", "-s", "--noproxy", "*", "-o", "/dev/null", "-w", "%{http_code}",
+            f"http://{self.first.address}:8480/sha256/{test_setup.SUM}").stdout, "426")
+        channel = self.first.type("dht", "publish", "next", f"{MODELS}/llama").stdout.strip()
+        self.third.type("dht", "follow", channel, f"{MODELS}/next", "--service")
+        self.first.type("dht", "publish", "next", f"{MODELS}/llama", "--wait", "1m",
+                        seconds=lab.PATIENCE)
+        self.assertEqual(self.third.type("cat", f"{MODELS}/next/current/version").stdout, "3")
+
+    def test_6_the_next_upgrade_restarts_the_follower(self):
+        before = self.third.machine.show("dht-follow@next", "InvocationID")
+        self.loses_nothing(self.third)
+        self.third.type("systemctl", "is-active", "dht-follow@next")
+        self.assertNotEqual(self.third.machine.show("dht-follow@next", "InvocationID"), before)
+
+
+@unittest.skipUnless(old_debs("0.3.0"), "DHT_OLD_DEBS has no packages of 0.3.0")
+class ClientIni(Upgrade):
+    """0.3.0 is the last version whose dhtctl wrote to client.ini."""
+
+    @staticmethod
+    def debs():
+        return old_debs("0.3.0")
 
     def test_it_asks_nothing_and_the_machines_stay_in_their_cluster(self):
         first, second, third = self.hosts
@@ -79,7 +196,7 @@ class Upgrade(test_setup.Machines):
 
 
 if __name__ == "__main__":
-    if not Upgrade.debs():
+    if not any(OLD_DEBS.glob("*.deb")):
         print("SKIP: no packages in DHT_OLD_DEBS")
         raise SystemExit(77)
     days.main()
