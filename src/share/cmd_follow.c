@@ -2,6 +2,7 @@
 /* dht follow: keeps a folder at the newest release of a channel. */
 #include <curl/curl.h>
 #include <stdlib.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/exitcode.h"
@@ -131,7 +132,7 @@ static int remove_follower(struct session *s, const struct follower_conf *conf)
 	if (!console_json(c))
 		console_line(c, "%s The files stay.",
 			has_unit ? "The service is removed."
-				 : "No service follows this channel here, and none is waited for.");
+				 : "This machine is taken out, unless dht follow runs here.");
 	return render_document(c,
 		json_pack("{s:s, s:b}", "channel", conf->channel.text, "changed", has_unit),
 		EXIT_DONE);
@@ -164,6 +165,22 @@ static int check_args(const struct invocation *v, struct follower_conf *conf, st
 	return neighbours_parse(&conf->near, &given->neighbours, f);
 }
 
+static void tell_if_withheld(const struct console *c, const char *folder, bool is_service)
+{
+	mode_t mask = umask(0077);
+
+	umask(mask);
+	if (!sharer_offers(folder))
+		console_note(c,
+			"this machine passes nothing on: no dht share offers %s to other machines",
+			folder);
+	else if (!is_service && (mask & S_IROTH))
+		console_note(c,
+			"with the umask %03o, a dht share of another user may be unable to pass "
+			"new files on: use 022",
+			(unsigned)mask);
+}
+
 static int follow_run(const struct invocation *v)
 {
 	const struct follow_args *given = v->args;
@@ -176,10 +193,7 @@ static int follow_run(const struct invocation *v)
 		return status;
 	if (given->removes)
 		return remove_follower(s, &conf);
-	if (!sharer_offers(conf.folder))
-		console_note(&s->console,
-			"this machine passes nothing on: no dht share offers %s to other machines",
-			conf.folder);
+	tell_if_withheld(&s->console, conf.folder, given->service);
 	add_common(&w, &s->flags, given);
 	if (given->service) {
 		add_number(&w, "keep", given->keep, "");

@@ -4,6 +4,7 @@
 #include <poll.h>
 #include <sodium.h>
 #include <stdlib.h>
+#include <sys/stat.h>
 
 #include "base/exitcode.h"
 #include "share/commands.h"
@@ -73,6 +74,9 @@ static int check_contents(struct publication *p, const struct index_result *r)
 	if (r->left_out > 0)
 		return fault_set(p->fault, EXIT_FAILED, "leftOut", "use --follow or --exclude",
 			"nothing is published, because the release would lack some names");
+	if (r->is_withheld)
+		return fault_set(p->fault, EXIT_FAILED, "withheld", NULL,
+			"nothing is published, because dht share cannot offer all files");
 	if (r->files == 0)
 		return fault_set(p->fault, EXIT_FAILED, "empty", NULL,
 			"nothing is published, because %s has no file", p->folder);
@@ -92,6 +96,8 @@ static int index_folder(struct publication *p)
 
 	snprintf(to, sizeof(to), "%s/" SUMS_PUBLISHED, p->folder);
 	given.to = given.to ? given.to : to;
+	/* dht share has to read the list, which is as private as its files in any case. */
+	umask(0022);
 	if (index_write(&p->session->console, &given, p->folder, &r) == 0)
 		check_contents(p, &r);
 	p->list = r.hash;

@@ -165,6 +165,13 @@ class Releases(ChannelsTest):
         self.origin.publish(files={"a": b"a"}, status=4)
         self.assertEqual(self.progress().returncode, 5)
 
+    def test_a_folder_that_is_being_written_is_not_published(self):
+        write(self.origin.source, {"a": b"a"})
+        with (self.origin.source / "a").open("ab"):
+            result = self.origin.publish(self.origin.source, status=1)
+        self.assertEqual(result["error"]["code"], "withheld")
+        self.assertEqual(self.origin.publish(self.origin.source)["sequence"], 1)
+
     def test_the_signing_key_is_not_published(self):
         line = self.key.read_bytes()
         for copy in (line, line.strip()):

@@ -49,6 +49,20 @@ class Followers(test_local_users.Fleet):
         for name in ("new-one", "new-one/model"):
             self.assertEqual(own.path(f"/srv/files/{name}").stat().st_mode & 0o777, 0o755)
 
+    def test_what_dht_share_may_not_read_is_not_published(self):
+        own, other = self.pair(has_key=False), self.giver
+        own.type("chown", "ann", "/srv/files")
+        self.by_hand(user="ann")
+        strict = ("sh", "-c", 'umask 027; exec "$@"', "-", "dht")
+        publish = (*strict, "publish", "model", NEXT, "--signing-key", "/run/signing.key")
+        own.put(f"{NEXT}/version", "1")
+        own.type("chmod", "600", f"{NEXT}/version")
+        self.assertIn("nothing is published", own.type(*publish, status=1).stderr)
+        own.type("chmod", "644", f"{NEXT}/version")
+        channel = own.type(*publish).stdout.strip()
+        self.assertIn("umask 027", other.type(*strict, "follow", channel, FOLDER, "--once").stderr)
+        self.assertEqual(other.path(f"{FOLDER}/current/version").read_text(), "1")
+
     def test_a_follower_of_another_user(self):
         """He owns only his folder, so dht share does not speak for him. It keeps his record."""
         own = self.pair()

@@ -48,6 +48,7 @@ struct index {
 	struct sums_readers readers;
 	size_t files, left_out, written; /* written: files that are open for writing */
 	uint64_t bytes;
+	bool is_closed; /* dht share shares the folder, and may not read all of it */
 };
 
 static int unreadable(const struct index *x, const char *path, int error)
@@ -451,10 +452,11 @@ static int save(struct index *x, struct dht_hash *hash)
 
 /* ---- Whether other machines can fetch it ---- */
 
-static void warn_closed(const struct index *x, const char *path, size_t count)
+static void warn_closed(struct index *x, const char *path, size_t count)
 {
 	char more[40] = "";
 
+	x->is_closed = true;
 	if (count > 1)
 		snprintf(more, sizeof(more), " and %zu more", count - 1);
 	console_warn(x->console,
@@ -464,7 +466,7 @@ static void warn_closed(const struct index *x, const char *path, size_t count)
 }
 
 /* Returns whether dht share offers the path, and warns if it does not. */
-static bool check_shared(const struct index *x, const char *path, struct sharer_user *user)
+static bool check_shared(struct index *x, const char *path, struct sharer_user *user)
 {
 	struct folders_top top;
 	char closed[PATH_MAX];
@@ -486,7 +488,7 @@ static bool check_shared(const struct index *x, const char *path, struct sharer_
 }
 
 /* Returns whether dht share may read all entries, and warns if not. */
-static bool check_entries(const struct index *x, const struct sharer_user *user)
+static bool check_entries(struct index *x, const struct sharer_user *user)
 {
 	char path[2 * PATH_MAX], first[2 * PATH_MAX];
 	size_t count = 0;
@@ -503,7 +505,7 @@ static bool check_entries(const struct index *x, const struct sharer_user *user)
 	return count == 0;
 }
 
-static void check_offer(const struct index *x)
+static void check_offer(struct index *x)
 {
 	struct sharer_user user;
 
@@ -538,7 +540,8 @@ int index_write(struct console *c, const struct index_args *given, const char *f
 	if (status == 0)
 		check_offer(&x);
 	user_cache_fini(&x.cache);
-	*out = (struct index_result){hash, x.sums, x.files, x.left_out, x.bytes};
+	*out = (struct index_result){hash, x.sums, x.files, x.left_out, x.bytes,
+		.is_withheld = x.is_closed || x.written > 0};
 	return status;
 }
 

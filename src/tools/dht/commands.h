@@ -35,6 +35,7 @@ struct index_result {
 	struct sums sums;
 	size_t files, left_out;
 	uint64_t bytes;
+	bool is_withheld; /* dht share cannot offer all files; a warning has said why */
 };
 
 /* Writes a folder's list. Returns 0, or the exit status of the console's error. The caller frees
