@@ -191,6 +191,19 @@ class Progress(ProgressTest):
         machine.file.unlink()
         self.leaves(machine.ip, self.hash)
 
+    def test_a_quick_success_ends_an_interruption_for_good(self):
+        machine = Machine(self)
+        machine.fetch("--wait", "1h")
+        begun = hashlib.sha256(b"dht progress begun " + bytes.fromhex(self.hash)).hexdigest()
+        self.ends(self.start("want", begun, "--wait", f"{lab.PATIENCE}s"))
+        machine.process.kill()
+        machine.process.wait()
+        Machine(self, files={"file": self.data})
+        machine.fetch("--wait", "1h")
+        machine.finish()
+        machine.file.unlink()
+        self.leaves(machine.ip, self.hash)
+
     def test_it_is_live_on_a_terminal_until_all_are_done(self):
         web, machine = self.held(), Machine(self)
         machine.fetch("--from", web.url)

@@ -95,12 +95,23 @@ static void add_unserved(struct rollout *rollout, struct dht_answer *a)
 	}
 }
 
+/* A quick fetch does not withdraw what an interrupted one has announced. It tells only its dht
+ * share, which then has a reason even if the files have gone. */
+static bool is_accounted_for(const struct rollout *rollout, const struct ip *ip)
+{
+	for (size_t i = 0; i < rollout->count; i++)
+		if (ip_equal(&rollout->machines[i].at.ip, ip) &&
+			rollout->machines[i].report.reason[0])
+			return true;
+	return has_machine(rollout, rollout->count, ip);
+}
+
 /* Adds the fetches that have not ended, and of which nothing else is known any more. */
 static void add_lost(struct rollout *rollout, const struct dht_answer *a)
 {
 	for (size_t i = 0; i < a->provider_count; i++) {
 		const struct ip ip = rollout_address(&a->providers[i]).ip;
-		if (!has_machine(rollout, rollout->count, &ip))
+		if (!is_accounted_for(rollout, &ip))
 			rollout->machines[rollout->count++] = (struct rollout_machine){.at.ip = ip,
 				.percent = -1,
 				.report = {REPORT_INTERRUPTED,

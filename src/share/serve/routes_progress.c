@@ -105,6 +105,8 @@ static void answer_report(
 		if (was_complete != (found.state == REPORT_COMPLETE) || report.state == REPORT_NONE)
 			report = found;
 	}
+	if (report.state == REPORT_NONE)
+		strcpy(report.reason, age_ms > 0 ? "its last fetch has ended" : "");
 	report.target = 0;
 	report.is_shared = false;
 	name_zone(routes, r, &report);
