@@ -85,6 +85,7 @@ complete -c dht -n '__dht_at fetch' -s o -l save -r -F -d 'The file or folder to
 complete -c dht -n '__dht_at fetch' -l from -x -d 'Download from this URL if no machine has the file'
 complete -c dht -n '__dht_at fetch' -l header -x -d 'Send the headers in @FILE to the host of the URL'
 complete -c dht -n '__dht_at fetch follow' -l limit-rate -x -d 'Download at most this many bytes a second'
+complete -c dht -n '__dht_at fetch follow' -l connections -x -d 'Use up to this many connections for a file'
 complete -c dht -n '__dht_at fetch' -l key-file -r -F -d 'The share key'
 complete -c dht -n '__dht_at fetch' -l neighbours -x -d 'Networks to get it from'
 complete -c dht -n '__dht_at fetch' -l list -r -F -d 'Fetch all files of a list: a path, -, or a hash'

@@ -22,7 +22,7 @@
 struct fetch_args {
 	const char *to, *from, *list, *limit, *key_file;
 	uint64_t rate; /* made of limit */
-	uint32_t wait_ms;
+	uint32_t wait_ms, connections;
 	int in_place; /* 0, or an enum list_in_place plus 1 */
 	bool deletes, is_dry, verifies;
 	struct opt_texts neighbours, headers;
@@ -55,6 +55,8 @@ static const struct opt options[] = {
 		offsetof(struct fetch_args, wait_ms), 0, WAIT_MAX_MS, NULL},
 	{"limit-rate", 0, OPT_TEXT, "RATE", "download at most RATE bytes a second (50M)",
 		offsetof(struct fetch_args, limit), 0, 0, NULL},
+	{"connections", 0, OPT_NUMBER, "N", "use up to N connections for a file (8)",
+		offsetof(struct fetch_args, connections), 1, WIDTH_MAX, NULL},
 	{"neighbours", 0, OPT_TEXTS, "NETWORK", "networks to fetch from (private and attached)",
 		offsetof(struct fetch_args, neighbours), 0, 0, NULL},
 	{"key-file", 0, OPT_TEXT, "FILE", "the share key, if dht share does not run here",
@@ -273,7 +275,8 @@ static int fetch_list(const struct invocation *v, const struct neighbours *near)
 		.is_dry = given->is_dry,
 		.verifies = given->verifies,
 		.wait_ms = given->wait_ms,
-		.rate = given->rate};
+		.rate = given->rate,
+		.connections = given->connections};
 	struct dht_hash hash;
 	struct stat st;
 
@@ -312,7 +315,8 @@ static int fetch_run(const struct invocation *v)
 			.progress = progress_bar_show,
 			.arg = &fe->bar,
 			.cache.is_distrusted = given->verifies,
-			.rate = given->rate};
+			.rate = given->rate,
+			.connections = given->connections};
 		status = fetch_init(&fe->fetch, &near);
 		if (status == 0)
 			status = fetch_all(&fe->fetch, v);

@@ -7,6 +7,7 @@
 
 #include "base/exitcode.h"
 #include "share/commands.h"
+#include "share/download/width.h"
 #include "share/peers/ratelimit.h"
 #include "share/follow/assemble.h"
 #include "share/follow/follower.h"
@@ -18,7 +19,7 @@
 
 struct follow_args {
 	const char *command, *limit, *key_file;
-	uint32_t keep;
+	uint32_t keep, connections;
 	bool once, service, removes;
 	struct opt_texts neighbours;
 };
@@ -36,6 +37,8 @@ static const struct opt options[] = {
 		offsetof(struct follow_args, removes), 0, 0, NULL},
 	{"limit-rate", 0, OPT_TEXT, "RATE", "download at most RATE bytes a second (50M)",
 		offsetof(struct follow_args, limit), 0, 0, NULL},
+	{"connections", 0, OPT_NUMBER, "N", "use up to N connections for a file (8)",
+		offsetof(struct follow_args, connections), 1, WIDTH_MAX, NULL},
 	{"neighbours", 0, OPT_TEXTS, "NETWORK", "networks to fetch from (private and attached)",
 		offsetof(struct follow_args, neighbours), 0, 0, NULL},
 	{"key-file", 0, OPT_TEXT, "FILE", "the share key, if dht share does not run here",
@@ -90,6 +93,7 @@ static void add_common(struct words *w, const struct flags *flags, const struct 
 	add_text(w, "key", base_of(set->key_file, base), set->key_file);
 	add_text(w, "key-file", base_of(given->key_file, base), given->key_file);
 	add_text(w, "limit-rate", "", given->limit);
+	add_number(w, "connections", given->connections, "");
 	for (size_t i = 0; i < given->neighbours.count; i++)
 		add_text(w, "neighbours", "", given->neighbours.items[i]);
 }

@@ -26,12 +26,14 @@ libshare_la_SOURCES = \
 	src/share/download/partial.c src/share/download/partial.h \
 	src/share/download/pieces.c src/share/download/pieces.h \
 	src/share/download/release.h \
+	src/share/download/ranges.c src/share/download/ranges.h \
 	src/share/download/repair.c \
 	src/share/download/sha256_lanes.c src/share/download/sha256_lanes.h \
 	src/share/download/small_files.c src/share/download/small_files.h \
 	src/share/download/transfer.c src/share/download/transfer.h \
 	src/share/download/url_request.c src/share/download/url_request.h \
 	src/share/download/verify.c src/share/download/verify.h \
+	src/share/download/width.c src/share/download/width.h \
 	src/share/fetch/agent_client.c src/share/fetch/agent_client.h \
 	src/share/fetch/dest.c src/share/fetch/dest.h \
 	src/share/fetch/dest_folder.c \

@@ -99,6 +99,7 @@ scenario_tests = \
 	tests/system/test_share_reload.py \
 	tests/system/test_key_clients.py \
 	tests/system/test_origin.py \
+	tests/system/test_ranges.py \
 	tests/system/test_reuse.py \
 	tests/system/test_hints.py \
 	tests/system/test_translated.py \

@@ -33,6 +33,9 @@ enum download_end download_transfer(struct download *d, struct transfer *t, enum
 	t->client = d->client;
 	t->size_max = d->listed_size;
 	t->verify = &d->verify;
+	t->width = &d->width;
+	if (d->width.count == 0 || !addr_equal(&d->source, &t->from))
+		d->width = (struct width){.most = d->connections, .count = 1};
 	d->source = t->from;
 	member_asks(d->member, &t->from);
 	(void)download_step(d, NULL); /* a short transfer may end before its first step */
@@ -209,7 +212,7 @@ bool download_prepare(struct download *d)
 	if (d->url)
 		limits.late_ms = 0;
 	sources_init(&d->sources, &limits);
-	d->pool.connections = CONNECTIONS;
+	d->pool.connections = d->connections > CONNECTIONS ? d->connections : CONNECTIONS;
 	d->pool.limit = d->repairs.limit = &d->limit;
 	d->file = (struct download_file){.unproved_from = UINT64_MAX};
 	d->is_cancelled = false;

@@ -59,6 +59,7 @@ struct download {
 	const struct ip *client;
 	bool joins_lines;
 	struct ratelimit limit;       /* for all that it receives, over all files */
+	unsigned connections;         /* most for one file, which must be on the disk; 0: one */
 	struct outlet outlet;         /* passes the file on; zeros: to no other machine */
 	const struct origin_url *url; /* fallback if no provider delivers; NULL: none */
 	/* Called if no machine has the file and there is no URL; may be NULL. It may wait, and use
@@ -86,6 +87,7 @@ struct download {
 	struct member *member;
 	struct sources sources;
 	struct peer_pool pool, repairs; /* for transfers, and for bad pieces during a transfer */
+	struct width width;             /* for `source` */
 	struct line_client call;
 	unsigned call_turn; /* the member's turn when `call` began */
 };

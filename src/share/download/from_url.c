@@ -192,9 +192,14 @@ static enum download_end ask(struct download *d, struct retries *r)
 {
 	struct url_request u = {&r->hop, &d->verify, r->from_start, .total = r->total};
 	struct transfer t = {.url = &u, .from.ip = ip_dummy(), .step = on_step, .arg = d};
+	uint64_t had = d->verify.size;
 	enum transfer_end how;
 	enum download_end end = download_transfer(d, &t, &how);
 
+	if (d->verify.size >= had + (u.result == URL_PARTLY ? 1 : STEP_MIN)) {
+		r->failures = 0;
+		r->idle_ms = clock_ms();
+	}
 	if (end != DOWNLOAD_GOES_ON || u.result == URL_REDIRECTED)
 		return end;
 	/* Each retry starts at the origin: a redirect often leads to a URL that expires. */
@@ -212,8 +217,6 @@ static enum download_end ask(struct download *d, struct retries *r)
 		return r->from_start ? DOWNLOAD_GOES_ON : DOWNLOAD_UNDELIVERED;
 	if (d->verify.size < u.had + (u.result == URL_PARTLY ? 1 : STEP_MIN))
 		return retry(d, r, u.retry_after_s);
-	r->failures = 0;
-	r->idle_ms = clock_ms();
 	return DOWNLOAD_GOES_ON;
 }
 

@@ -7,9 +7,11 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "sys/clock.h"
 #include "tools/common/text.h"
 
 #define LINE_STEP_MS 15 /* how often step() runs in a line, as it measures round trips */
+#define FAR_MS       3  /* with a shorter round trip to a machine, one connection fills the link */
 
 /* Writes the error message into t->text, after the provider's name. Returns false. */
 __attribute__((format(printf, 2, 3))) static bool complain(
@@ -97,10 +99,9 @@ static enum peer_take take_bytes(void *arg, const void *data, size_t len)
 
 static void start(struct transfer *t)
 {
-	char header[LINE_HEADER_MAX];
 	struct peer_ask ask = {.to = t->from,
 		.sha256 = t->verify->sha256,
-		.header = t->claim ? header : NULL,
+		.header = t->claim ? t->header : NULL,
 		.first = t->verify->size,
 		.size = t->size,
 		.size_max = t->size_max,
@@ -110,17 +111,58 @@ static void start(struct transfer *t)
 		.take = take_bytes,
 		.arg = t};
 
-	if (t->claim)
-		line_write_header(t->claim, header);
 	if (t->url)
 		url_request_aim(t->url, &ask);
 	peer_request_start(&t->request, t->pool, &ask);
 }
 
+/* Prepares for ranges, if they may help. A provider's rate limit is for all its connections. */
+static void consider_ranges(struct transfer *t)
+{
+	const struct peer_request *r = &t->request;
+
+	t->is_considered = true;
+	if (t->width->most <= 1 || t->total == 0 || r->head.is_limited)
+		return;
+	t->width->trip_ms = t->url ? peer_request_trip_ms(r) : peer_pool_rtt_ms(t->pool);
+	if (t->url ? t->url->is_compared : t->width->trip_ms < FAR_MS)
+		return;
+	t->ranges = ranges_new(r, t->verify->file, t->total, t->width);
+}
+
+/* Adds what the ranges have brought. Returns false if the transfer has to end. */
+static bool run_ranges(struct transfer *t)
+{
+	const uint8_t *data;
+
+	for (size_t len; (len = ranges_next(t->ranges, &data, clock_ms())) > 0;) {
+		peer_request_fini(&t->request);
+		t->is_replaced = true;
+		if (!goes_on(t, verify_add(t->verify, data, len)))
+			return false;
+	}
+	if (ranges_advance(t->ranges, clock_ms()) || !t->is_replaced)
+		return true;
+	ranges_free(t->ranges);
+	t->ranges = NULL;
+	if (t->verify->size == t->total)
+		return true;
+	if (t->url)
+		url_request_replace(t->url);
+	t->is_replaced = t->is_considered = t->accepted = false;
+	start(t);
+	return true;
+}
+
+static bool is_running(const struct transfer *t)
+{
+	return t->is_replaced ? t->verify->size < t->total : peer_request_is_running(&t->request);
+}
+
 /* Runs the request until it ends, or has to be ended. Returns false if step() has ended it. */
 static bool run_request(struct transfer *t)
 {
-	while (peer_request_is_running(&t->request)) {
+	while (is_running(t)) {
 		peer_pool_run(t->pool, t->claim ? LINE_STEP_MS : TRANSFER_STEP_MS);
 		/* A provider that ignores the range sends much before the first byte that is new.
 		 */
@@ -128,7 +170,11 @@ static bool run_request(struct transfer *t)
 			(void)accept_response(t);
 		if (!flush(t) || t->refusal)
 			break;
-		if (peer_request_is_running(&t->request) && !t->step(t->arg, t))
+		if (t->accepted && !t->is_considered && is_running(t))
+			consider_ranges(t);
+		if (t->ranges && is_running(t) && !run_ranges(t))
+			break;
+		if (is_running(t) && !t->step(t->arg, t))
 			return false;
 	}
 	if (!peer_request_is_running(&t->request) && t->request.result == CURLE_OUT_OF_MEMORY)
@@ -141,6 +187,10 @@ static bool is_whole(struct transfer *t)
 {
 	const struct peer_request *r = &t->request;
 
+	if (t->is_replaced && t->url)
+		url_request_replace(t->url);
+	if (t->is_replaced)
+		return true;
 	if (t->url && r->result == CURLE_OK)
 		(void)accept_response(t);
 	if (t->refusal)
@@ -177,12 +227,18 @@ enum transfer_end transfer_run(struct transfer *t)
 		t->error = ENOMEM;
 		return TRANSFER_BROKEN;
 	}
+	struct line_claim claim = t->claim ? *t->claim : (struct line_claim){0};
+	line_write_header(&claim, t->header);
 	start(t);
+	/* For further requests the provider is busy, with this transfer. */
+	claim.if_idle = false;
+	line_write_header(&claim, t->header);
 	if (!run_request(t))
 		end = TRANSFER_LEFT;
 	else if (t->error == 0 && !t->is_stopped && is_whole(t) &&
 		 goes_on(t, verify_settle(t->verify)))
 		end = TRANSFER_WHOLE;
+	ranges_free(t->ranges);
 	peer_request_fini(&t->request);
 	free(t->block);
 	return t->error != 0 ? TRANSFER_BROKEN : end;

@@ -1,13 +1,15 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
  * transfer: one HTTP request, to a provider or a URL, for the bytes that a download still lacks
- * (Range). It adds the response's body to the download.
+ * (Range). It adds the response's body to the download. If one connection is too slow for a web
+ * server or a far machine, ranges (ranges.h) take the request's place.
  *
  * The calling thread does the work, and blocks meanwhile.
  */
 #ifndef DHT_SHARE_DOWNLOAD_TRANSFER_H
 #define DHT_SHARE_DOWNLOAD_TRANSFER_H
 
+#include "share/download/ranges.h"
 #include "share/download/url_request.h"
 #include "share/line/protocol.h"
 #include "share/peers/request.h"
@@ -19,6 +21,7 @@ struct transfer {
 	/* The caller sets these, and zeros the rest. */
 	struct peer_pool *pool;
 	struct verify *verify;
+	struct width *width; /* what is known about this server */
 	struct addr from;
 	/* the machine that the file is fetched for, which the provider must allow; or NULL */
 	const struct ip *client;
@@ -42,7 +45,11 @@ struct transfer {
 
 	/* Private to transfer.c. */
 	struct peer_request request;
-	uint8_t *block; /* bytes that are not in the file yet */
+	char header[LINE_HEADER_MAX];
+	bool is_considered;    /* whether to use ranges */
+	struct ranges *ranges; /* NULL: it keeps to one connection */
+	bool is_replaced;      /* they have taken the place of `request` */
+	uint8_t *block;        /* bytes that are not in the file yet */
 	size_t block_len;
 	bool is_stopped; /* verify.h has ended the transfer */
 };

@@ -238,6 +238,16 @@ static void judge_body(struct url_request *u, const struct peer_request *r)
 	}
 }
 
+void url_request_replace(struct url_request *u)
+{
+	if (u->verify->size == u->total) {
+		complain(u, URL_WHOLE, " sent a file with another hash");
+		return;
+	}
+	origin_hop_reset(u->hop);
+	*u = (struct url_request){u->hop, u->verify, .total = u->total};
+}
+
 bool url_request_end(struct url_request *u, const struct peer_request *r)
 {
 	long status = peer_request_status(r);

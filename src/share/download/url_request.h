@@ -64,6 +64,10 @@ bool url_request_accept(struct url_request *u, const struct peer_request *r);
  * download, or SIZE_MAX if the request is to be aborted. */
 size_t url_request_skip(struct url_request *u, const void *data, size_t len);
 
+/* Call it when ranges have taken the request's place, and have ended. Sets u->result if the file is
+ * complete; otherwise prepares u for another request. */
+void url_request_replace(struct url_request *u);
+
 /* Sets u->result, when the request has ended. Returns whether the download may
  * be complete now. */
 bool url_request_end(struct url_request *u, const struct peer_request *r);

@@ -335,6 +335,7 @@ int fetch_init(struct fetch *f, const struct neighbours *near)
 	f->download = (struct download){.limits = &sources_patient,
 		.joins_lines = true,
 		.limit.rate = f->rate,
+		.connections = f->connections ? f->connections : WIDTH_USUAL,
 		.step = on_step,
 		.note = on_note,
 		.arg = f};

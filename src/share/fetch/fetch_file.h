@@ -41,7 +41,8 @@ struct fetch {
 	 * error code "unwanted". */
 	bool (*wants)(void *arg, const struct fetch_progress *p);
 	void *arg;
-	uint64_t rate; /* the limit of --limit-rate, in bytes per second; 0: none */
+	uint64_t rate;        /* the limit of --limit-rate, in bytes per second; 0: none */
+	uint32_t connections; /* of --connections; 0: the usual number */
 
 	struct download download; /* download.verify records where the last file came from */
 	const struct neighbours *near;

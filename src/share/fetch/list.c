@@ -559,6 +559,7 @@ int list_fetch(struct session *s, const struct list_conf *conf)
 		.progress = on_progress,
 		.arg = r,
 		.rate = conf->rate,
+		.connections = conf->connections,
 		.cache.is_distrusted = conf->verifies};
 	r->fetch.passing.list = r->own_sha256;
 	r->await = (struct fetch_wait){.fetch = &r->fetch, .left_ms = conf->wait_ms};

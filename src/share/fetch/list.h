@@ -44,8 +44,9 @@ struct list_conf {
 	const struct origin_url *url; /* fallback URL for the list with that hash; or NULL */
 	const char *folder;
 	const struct neighbours *near;
-	uint64_t wait_ms; /* see wait.h */
-	uint64_t rate;    /* bytes per second; 0: no limit */
+	uint64_t wait_ms;     /* see wait.h */
+	uint64_t rate;        /* bytes per second; 0: no limit */
+	uint32_t connections; /* as in struct fetch */
 	enum list_in_place in_place;
 	bool deletes;  /* remove what only the folder's former lists name */
 	bool is_dry;   /* change nothing, and print the differences */

@@ -74,6 +74,25 @@ static void read_zone(const struct text *t, char out[static ZONE_MAX])
 	out[len] = '\0';
 }
 
+static void read_validator(struct head *h, const struct text *t)
+{
+	for (const char *at = t->at; at < t->end; at++)
+		if (*at < ' ' || *at > '~')
+			return;
+	if (length_of(t) >= sizeof(h->validator))
+		return;
+	memcpy(h->validator, t->at, length_of(t));
+	h->validator[length_of(t)] = '\0';
+}
+
+/* There may be several ETag headers: nginx adds its own to a configured one. */
+static void read_etag(struct head *h, const uint8_t sha256[static 32], const struct text *t)
+{
+	h->proves = h->proves || is_proof(t, sha256);
+	if (length_of(t) > 0 && *t->at == '"')
+		read_validator(h, t);
+}
+
 void head_add(struct head *h, const uint8_t sha256[static 32], const char *line, size_t len)
 {
 	struct text t = {line, line + len};
@@ -82,9 +101,10 @@ void head_add(struct head *h, const uint8_t sha256[static 32], const char *line,
 		t.end--;
 	if (skip_word(&t, "HTTP/"))
 		*h = (struct head){0};
-	/* There may be several ETag headers: nginx adds its own to a configured one. */
 	else if (skip_word(&t, "ETag:"))
-		h->proves = h->proves || is_proof(&t, sha256);
+		read_etag(h, sha256, &t);
+	else if (!h->validator[0] && skip_word(&t, "Last-Modified:"))
+		read_validator(h, &t);
 	else if (skip_word(&t, "Content-Encoding:"))
 		h->encoded = true;
 	else if (skip_word(&t, "Retry-After:"))

@@ -24,6 +24,8 @@
 /* With this header a provider says that it sends no more than so many bytes per second in all. */
 #define HEAD_LIMIT "Dht-Rate-Limit"
 
+#define HEAD_VALIDATOR_MAX 128
+
 /* Initialize it with zeros. */
 struct head {
 	bool proves;         /* an ETag header is "sha256:HASH" */
@@ -37,6 +39,8 @@ struct head {
 	uint64_t first;      /* the offset of that range's first byte */
 	uint64_t total;      /* the file's size in the Content-Range; 0: it has none */
 	char zone[ZONE_MAX]; /* the label in a ZONE_HEADER, or "" */
+	/* For If-Range: a strong ETag, or else Last-Modified, or "". It is printable ASCII. */
+	char validator[HEAD_VALIDATOR_MAX];
 };
 
 /* Parses one header line, with or without CRLF. A status line resets h, as after 100 Continue.

@@ -4,6 +4,8 @@
 #include "share/peers/request.h"
 
 #include <inttypes.h>
+#include <linux/tcp.h>
+#include <netinet/in.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -11,11 +13,9 @@
 #include "share/tls/peer_tls.h"
 #include "sys/clock.h"
 
-#define CONNECT_MS 3000L
-#define LIMITED_RATE                                                                               \
-	200 /* bytes per second from a provider that shares a rate limit among many                \
-	     */
-#define URL_MAX (ADDR_TEXT_MAX + IP_TEXT_MAX + 160)
+#define CONNECT_MS   3000L
+#define LIMITED_RATE 200 /* bytes per second from a provider that shares its limit among many */
+#define URL_MAX      (ADDR_TEXT_MAX + IP_TEXT_MAX + 160)
 
 #define SET(r, option, value) (curl_easy_setopt((r)->curl, option, value) == CURLE_OK)
 
@@ -39,9 +39,18 @@ uint64_t peer_request_length(const struct peer_request *r)
 	return length < 0 ? UINT64_MAX : (uint64_t)length;
 }
 
+uint64_t peer_request_trip_ms(const struct peer_request *r)
+{
+	curl_off_t sent_us = 0, answered_us = 0;
+
+	curl_easy_getinfo(r->curl, CURLINFO_PRETRANSFER_TIME_T, &sent_us);
+	curl_easy_getinfo(r->curl, CURLINFO_STARTTRANSFER_TIME_T, &answered_us);
+	return answered_us > sent_us ? (uint64_t)(answered_us - sent_us) / 1000 : 0;
+}
+
 static bool wants_file(const struct peer_request *r)
 {
-	return !r->ask.hop && !r->ask.route && !r->ask.is_head;
+	return (!r->ask.hop || r->ask.end > 0) && !r->ask.route && !r->ask.is_head;
 }
 
 static bool is_ranged(const struct peer_ask *ask)
@@ -121,6 +130,7 @@ static size_t on_body(char *data, size_t one, size_t len, void *arg)
 	if (r->is_paused)
 		return CURL_WRITEFUNC_PAUSE;
 	r->got_bytes += len;
+	r->pool->got_bytes += len;
 	if (r->pool->limit && r->pool->limit->rate)
 		ratelimit_pay(r->pool->limit, len, clock_ms());
 	return took == PEER_TAKEN ? len : 0;
@@ -211,12 +221,29 @@ static bool aim_at_machine(struct peer_request *r, const struct peer_ask *ask)
 			ask->client ? "&for=" : "", client);
 	if (r->pass > PASS_READY && !SET(r, CURLOPT_OPENSOCKETFUNCTION, open_no_socket))
 		return false;
-	if (ask->header && !(r->headers = curl_slist_append(NULL, ask->header)))
-		return false;
 	return allow_only(r, is_tls) && (!is_tls || peer_tls_prepare(r->curl)) &&
 	       SET(r, CURLOPT_URL, url) && SET(r, CURLOPT_PROXY, "") &&
-	       SET(r, CURLOPT_HTTPHEADER, r->headers) &&
 	       (ask->timeout_ms != 0 || SET(r, CURLOPT_CONNECTTIMEOUT_MS, CONNECT_MS));
+}
+
+static bool add_header(struct peer_request *r, const char *line)
+{
+	struct curl_slist *longer = curl_slist_append(r->headers, line);
+
+	r->headers = longer ? longer : r->headers;
+	return longer != NULL;
+}
+
+static bool set_headers(struct peer_request *r, const struct peer_ask *ask)
+{
+	const struct origin_hop *hop = ask->hop;
+	const struct curl_slist *given = hop && !hop->has_left ? hop->origin->headers : NULL;
+
+	for (; given; given = given->next)
+		if (!add_header(r, given->data))
+			return false;
+	return (!ask->header || add_header(r, ask->header)) &&
+	       SET(r, CURLOPT_HTTPHEADER, r->headers);
 }
 
 static bool set_range(struct peer_request *r)
@@ -238,7 +265,7 @@ static bool prepare(
 		buffer = ratelimit_chunk(pool->limit, buffer);
 	if (ask->hop ? !origin_hop_aim(ask->hop, r->curl) : !aim_at_machine(r, ask))
 		return false;
-	if (is_ranged(ask) && !set_range(r))
+	if (!set_headers(r, ask) || (is_ranged(ask) && !set_range(r)))
 		return false;
 	if (ask->post && !SET(r, CURLOPT_COPYPOSTFIELDS, ask->post))
 		return false;
@@ -269,27 +296,27 @@ void peer_request_start(struct peer_request *r, struct peer_pool *pool, const st
 	pool->count++;
 }
 
-static void leave_pool(struct peer_request *r)
+static void leave_pool(struct peer_pool *pool, struct peer_request *r)
 {
-	curl_multi_remove_handle(r->pool->multi, r->curl);
+	curl_multi_remove_handle(pool->multi, r->curl);
 	link_remove(&r->link);
-	r->pool->count--;
+	pool->count--;
 	r->pool = NULL;
 }
 
-static void end_request(struct peer_request *r, CURLcode result)
+static void end_request(struct peer_pool *pool, struct peer_request *r, CURLcode result)
 {
 	r->result = result;
 	/* The response may have had no body. Headers alone do not count against a timeout. */
 	if (wants_file(r) && !r->is_accepted && !r->flaw && result != CURLE_OPERATION_TIMEDOUT)
 		(void)accept_file(r);
-	leave_pool(r);
+	leave_pool(pool, r);
 }
 
 void peer_request_fini(struct peer_request *r)
 {
 	if (r->pool)
-		leave_pool(r);
+		leave_pool(r->pool, r);
 	curl_easy_cleanup(r->curl);
 	curl_slist_free_all(r->headers);
 	*r = (struct peer_request){.pass = r->pass};
@@ -302,10 +329,26 @@ bool peer_pool_open(struct peer_pool *pool)
 	if (pool->multi)
 		return true;
 	link_init(&pool->running);
-	pool->multi = curl_multi_init();
-	if (pool->multi && pool->connections > 0)
+	if (!(pool->multi = curl_multi_init()))
+		return false;
+	/* HTTP/2 would put all ranges on one connection. */
+	curl_multi_setopt(pool->multi, CURLMOPT_PIPELINING, (long)CURLPIPE_NOTHING);
+	if (pool->connections > 0)
 		curl_multi_setopt(pool->multi, CURLMOPT_MAXCONNECTS, pool->connections);
-	return pool->multi != NULL;
+	return true;
+}
+
+/* libcurl names the socket of a running request only in this way. */
+uint64_t peer_pool_rtt_ms(const struct peer_pool *pool)
+{
+	fd_set sets[3] = {0};
+	struct tcp_info info = {0};
+	socklen_t len = sizeof(info);
+	int fd = -1;
+
+	curl_multi_fdset(pool->multi, &sets[0], &sets[1], &sets[2], &fd);
+	(void)getsockopt(fd, IPPROTO_TCP, TCP_INFO, &info, &len);
+	return info.tcpi_min_rtt == UINT32_MAX ? 0 : info.tcpi_min_rtt / 1000;
 }
 
 void peer_pool_fini(struct peer_pool *pool)
@@ -332,11 +375,13 @@ static int shorten_wait(struct peer_pool *pool, int wait_ms)
 static void await_network(struct peer_pool *pool, int wait_ms)
 {
 	uint64_t begun_ms = clock_ms();
+	bool is_limited = limit_left_ms(pool) > 0;
 
 	curl_multi_poll(pool->multi, NULL, 0, wait_ms, NULL);
 	/* It may have been longer, if this process was stopped. */
 	uint64_t took_ms = clock_ms() - begun_ms;
 	took_ms = took_ms < (uint64_t)wait_ms ? took_ms : (uint64_t)wait_ms;
+	pool->waited_ms += is_limited ? 0 : took_ms;
 	for (struct link *l = pool->running.next; l != &pool->running; l = l->next)
 		request_at(l)->waited_ms += request_at(l)->is_paused ? 0 : took_ms;
 }
@@ -351,18 +396,18 @@ static void resume(struct peer_pool *pool)
 			continue;
 		r->is_paused = false;
 		if (curl_easy_pause(r->curl, CURLPAUSE_CONT) != CURLE_OK)
-			end_request(r, CURLE_WRITE_ERROR);
+			end_request(pool, r, CURLE_WRITE_ERROR);
 	}
 }
 
 /* A new period begins as soon as the minimum has arrived. */
-static bool is_slow(struct peer_request *r)
+static bool is_slow(const struct peer_pool *pool, struct peer_request *r)
 {
 	uint64_t rate = r->head.is_limited ? LIMITED_RATE : r->ask.least_rate;
 
 	if (r->ask.least_rate == 0)
 		return false;
-	if (r->got_bytes * r->pool->count >= rate * PEER_SLOW_MS / 1000)
+	if (r->got_bytes * pool->count >= rate * PEER_SLOW_MS / 1000)
 		r->got_bytes = r->waited_ms = 0;
 	return r->waited_ms >= PEER_SLOW_MS;
 }
@@ -381,13 +426,13 @@ void peer_pool_run(struct peer_pool *pool, int wait_ms)
 	while ((message = curl_multi_info_read(pool->multi, &count))) {
 		struct peer_request *r = NULL;
 		curl_easy_getinfo(message->easy_handle, CURLINFO_PRIVATE, &r);
-		end_request(r, message->data.result);
+		end_request(pool, r, message->data.result);
 	}
 	for (struct link *l = pool->running.next, *next; l != &pool->running; l = next) {
 		next = l->next;
 		if (has_failed)
-			end_request(request_at(l), CURLE_OUT_OF_MEMORY);
-		else if (is_slow(request_at(l)))
-			end_request(request_at(l), CURLE_OPERATION_TIMEDOUT);
+			end_request(pool, request_at(l), CURLE_OUT_OF_MEMORY);
+		else if (is_slow(pool, request_at(l)))
+			end_request(pool, request_at(l), CURLE_OPERATION_TIMEDOUT);
 	}
 }

@@ -42,6 +42,8 @@ struct peer_pool {
 	CURLM *multi;
 	struct link running; /* the oldest first */
 	size_t count;
+	/* So far. Waits for the rate limit do not count. */
+	uint64_t got_bytes, waited_ms;
 };
 
 enum peer_take {
@@ -53,7 +55,7 @@ enum peer_take {
 /* What to ask for. Nothing is borrowed but `hop`, `web_error` and `arg`. */
 struct peer_ask {
 	struct addr to;
-	const struct origin_hop *hop; /* ask this web server instead; its response is not checked */
+	const struct origin_hop *hop; /* ask this web server instead; checked only with `end` */
 	char *web_error;              /* with hop: CURL_ERROR_SIZE bytes for libcurl's message */
 
 	const uint8_t *sha256;
@@ -123,6 +125,9 @@ long peer_request_status(const struct peer_request *r);
 /* The response's Content-Length; UINT64_MAX if it has none. */
 uint64_t peer_request_length(const struct peer_request *r);
 
+/* The time from sending the request to the first byte of its response. */
+uint64_t peer_request_trip_ms(const struct peer_request *r);
+
 /* Classifies why a request that has ended did not deliver the file. The kind is PEER_ERR_NONE if it
  * has a flaw. */
 struct peer_error peer_request_error(const struct peer_request *r);
@@ -132,6 +137,10 @@ bool peer_pool_open(struct peer_pool *pool);
 
 /* Waits up to wait_ms until something happens, and advances all requests. */
 void peer_pool_run(struct peer_pool *pool, int wait_ms);
+
+/* The shortest round trip that the kernel has seen on the connection of the pool's only request; 0
+ * if it is not known. */
+uint64_t peer_pool_rtt_ms(const struct peer_pool *pool);
 
 /* Closes the connections. No request may be running. The pool may be used again. */
 void peer_pool_fini(struct peer_pool *pool);

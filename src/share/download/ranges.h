@@ -1,0 +1,43 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/*
+ * ranges: loads a file over several connections to one server, as many as width.h says.
+ *
+ *     0                size                                                  total
+ *     |=================|##--|###-|#---|----|..................................|
+ *        in the file      a window of neighbouring ranges, in memory
+ *
+ * The window moves through the file in order. So the file never has a hole, and is verified, passed
+ * on and resumed as with one connection.
+ *
+ * A transfer begins with one request for all the rest, the lead. The caller ends that only when a
+ * range continues the file, so a server that does not serve ranges loses nothing. Each range begins
+ * with the last bytes before it, its seam, and is used only if the file has the same. A range that
+ * fails is asked for again. When one connection is left, the caller starts a new lead, whose
+ * response says what is wrong.
+ */
+#ifndef DHT_SHARE_DOWNLOAD_RANGES_H
+#define DHT_SHARE_DOWNLOAD_RANGES_H
+
+#include "share/download/partial.h"
+#include "share/download/width.h"
+#include "share/peers/request.h"
+
+struct ranges;
+
+/* Begins beside a lead that runs, and whose response has said that the file has `total` bytes.
+ * Borrows everything, also what the lead has asked with; `file` is on the disk. Returns
+ * NULL if out of memory. */
+struct ranges *ranges_new(const struct peer_request *lead, const struct partial *file,
+	uint64_t total, struct width *width);
+
+/* Cancels all requests. Accepts NULL. */
+void ranges_free(struct ranges *r);
+
+/* Returns how many bytes at *data continue the file. The caller ends the lead, and appends them. */
+size_t ranges_next(struct ranges *r, const uint8_t **data, uint64_t now_ms);
+
+/* Measures, and starts requests. Call it after each run of the pool, when ranges_next() has no
+ * more. Returns false if the rest of the file needs a lead. */
+bool ranges_advance(struct ranges *r, uint64_t now_ms);
+
+#endif

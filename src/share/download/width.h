@@ -1,0 +1,52 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/*
+ * width: decides how many connections a download uses, and how large their ranges are. Pure.
+ *
+ * Only a trial shows whether a connection is slow, or the link. So when the speed has stopped
+ * growing, the number is doubled. If that is soon a quarter faster it stays, and is doubled again.
+ * Otherwise it goes back, until the speed changes or a long time has passed. Each refusal by the
+ * server takes one connection away.
+ */
+#ifndef DHT_SHARE_DOWNLOAD_WIDTH_H
+#define DHT_SHARE_DOWNLOAD_WIDTH_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#define WIDTH_USUAL  8
+#define WIDTH_MAX    32
+#define WIDTH_WINDOW ((uint64_t)32 << 20) /* the bytes of all ranges at a time */
+
+/* For one server. The caller sets the first three, and zeros the rest. */
+struct width {
+	unsigned most;
+	unsigned count;   /* connections to use now; 1 at first */
+	uint64_t trip_ms; /* from a request to its first byte, at best */
+
+	uint64_t rate;     /* bytes per second, before a trial */
+	bool is_warm;      /* the first connection has stopped gaining speed */
+	unsigned before;   /* `count` before the current trial; 0: there is none */
+	unsigned misses;   /* measurements of that trial that were not faster */
+	unsigned failures; /* trials that have brought nothing */
+	/* No trial before early_ms; nor before late_ms, if the speed is still about futile_rate. */
+	uint64_t early_ms, late_ms, futile_rate;
+};
+
+struct width_sample {
+	uint64_t ms, bytes; /* its duration, and what all connections have received */
+	uint64_t waited_ms; /* for the network: not for the CPU, the disk or a rate limit */
+	uint64_t left;      /* bytes of the file that are still to come */
+};
+
+/* How long to measure for each width_judge(). */
+uint64_t width_period_ms(const struct width *w);
+
+void width_judge(struct width *w, const struct width_sample *s, uint64_t now_ms);
+
+/* A request for a range has brought nothing usable. */
+void width_refused(struct width *w, uint64_t now_ms);
+
+/* How many bytes to ask for in the next range. */
+uint64_t width_range(const struct width *w);
+
+#endif

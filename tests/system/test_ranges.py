@@ -1,0 +1,212 @@
+# SPDX-License-Identifier: BSD-2-Clause
+"""dht fetch --from over several connections, from origins that give each only a little."""
+import os
+import re
+import threading
+import time
+
+import lab
+import webserver
+from machines import Machine, MachinesTest
+
+CHUNK, GAP = 16384, 0.02
+ETAG = '"first"'
+
+
+class Request(webserver.Handler):
+    def do_GET(self):
+        origin, data = self.server, self.server.data
+        first, last = re.fullmatch(r"bytes=(\d+)-(\d*)",
+                                   self.headers.get("Range", "bytes=0-")).groups()
+        self.first, self.end = int(first), int(last or len(data) - 1) + 1
+        with origin.lock:
+            asked = origin.ranges if last else origin.leads
+            self.number = len(asked)
+            asked.append((self.first, self.end, self.headers))
+            origin.open += 1
+            origin.peak = max(origin.peak, origin.open)
+            self.is_enough = origin.open >= origin.fast_at
+        self.is_open = True
+        try:
+            if not origin.fault(self, bool(last)):
+                self.part(data[self.first:self.end])
+        finally:
+            self.leave()
+
+    def end_headers(self):
+        super().end_headers()
+        if self.is_enough:
+            self.server.is_fast.set()
+
+    def leave(self):
+        with self.server.lock:
+            self.server.open -= self.is_open
+            self.is_open = False
+
+    def part(self, body, first=None):
+        """Sends this as the range, or as one that begins at `first`."""
+        said = f"bytes {self.first if first is None else first}-{self.end - 1}/{self.server.size}"
+        self.head(206 if "Range" in self.headers else 200, self.end - self.first, ETag=ETAG,
+                  Content_Range=said)
+        self.close_connection = len(body) < self.end - self.first
+        self.send(body)
+        return True
+
+    def send(self, body):
+        for at in range(0, len(body), CHUNK):
+            self.server.is_fast.wait(GAP)
+            if at + CHUNK >= len(body):
+                self.leave()  # before the client can send its next request
+            self.wfile.write(body[at:at + CHUNK])
+
+
+class RangesTest(MachinesTest):
+    SIZE = 16 << 20
+
+    def origin(self, fault=lambda request, is_range: False, fast_at=2):
+        """Each connection is slow until it answers fast_at requests at once. fault() may reply."""
+        web = webserver.Server((lab.address(), 0), Request)
+        web.data, web.size, web.fault, web.fast_at = self.data, self.SIZE, fault, fast_at
+        web.lock, web.is_fast, web.url = threading.Lock(), self.event(), f"http://{web.at}/file"
+        web.leads, web.ranges, web.open, web.peak = [], [], 0, 0
+        return web.start(self)
+
+    def load(self, web, *options):
+        got = self.folder / "got"
+        notes = self.ends(self.fetch(self.hash, "-o", got, "--from", web.url, *options))
+        self.assertTrue(got.read_bytes() == self.data)
+        got.unlink()
+        self.assertNotIn("trying again", notes)
+
+
+class Number(RangesTest):
+    def test_it_grows_to_the_most_and_loads_each_range_once_in_order(self):
+        for most, options in ((8, ()), (3, ("--connections", "3"))):
+            web = self.origin(fast_at=most)
+            self.load(web, "--header", "X-Key: 1", *options)
+            # The server may not have noticed yet that the first request was ended.
+            self.assertIn(web.peak, (most, most + 1))
+            self.assertLess(sum(end - first for first, end, _ in web.ranges), self.SIZE)
+            self.assertEqual({(one["If-Range"], one["X-Key"]) for _, _, one in web.ranges},
+                             {(ETAG, "1")})
+
+    def test_one_connection_if_the_user_says_so(self):
+        web = self.origin(fast_at=99)
+        process = self.fetch(self.hash, "-o", self.folder / "got", "--from", web.url,
+                             "--connections", "1")
+        part = self.folder / f"{self.hash}.part"
+        lab.wait_for(lambda: part.exists() and part.stat().st_size > 1 << 20, "1 MiB is there")
+        web.is_fast.set()
+        self.ends(process)
+        self.assertEqual((len(web.leads), web.ranges), (1, []))
+        for bad in ("0", "33", "x"):
+            self.assertIn("--connections",
+                          self.ends(self.fetch(self.hash, "--connections", bad), 2))
+
+    def test_the_rate_limit_counts_all_connections(self):
+        web, begun = self.origin(), time.monotonic()
+        self.load(web, "--limit-rate", "8M")
+        self.assertGreater(time.monotonic() - begun, 1.9)
+        self.assertTrue(web.ranges)
+
+    def test_the_line_passes_the_file_on_while_ranges_arrive(self):
+        rest = self.event()
+
+        def hold(r, _):
+            if r.first > self.SIZE // 2:
+                rest.wait(lab.PATIENCE)
+
+        web, machines = self.origin(hold), [Machine(self), Machine(self)]
+        for one in machines:
+            one.fetch("--from", web.url)
+        lab.wait_for(lambda: all(one.status().get("bytes", 0) >= self.SIZE // 2
+                                 for one in machines), "both have half of it")
+        rest.set()
+        for one in machines:
+            one.finish()
+        self.assertEqual([first for first, _, _ in web.leads].count(0), 1)
+
+
+class Origins(RangesTest):
+    def test_the_first_request_goes_on_if_the_first_range_is_no_good(self):
+        def whole(r, data):
+            r.head(200, len(data))
+            r.send(data)
+            return True
+
+        other = self.data[::-1]
+        faults = {"ignores ranges": lambda r: whole(r, self.data),
+                  "429": lambda r: not r.reply(429, Retry_After=60),
+                  "503": lambda r: not r.reply(503),
+                  "a link for one use": lambda r: not r.reply(403),
+                  "has changed": lambda r: whole(r, other),
+                  "has changed, and does not know If-Range": lambda r: r.part(other[r.first:r.end]),
+                  "another range": lambda r: r.part(self.data[:r.end - r.first], 0),
+                  "another range by its name": lambda r: r.part(self.data[:r.end - r.first])}
+        for name, fault in faults.items():
+            with self.subTest(name):
+                web = self.origin(lambda r, is_range, fault=fault: is_range and fault(r))
+                self.load(web)
+                self.assertEqual(len(web.leads), 1)
+                if "by its name" not in name and "If-Range" not in name:
+                    self.assertEqual(len(web.ranges), 1)
+
+    def test_a_later_range_that_fails_is_loaded_again(self):
+        faults = {"breaks": lambda r: r.part(self.data[r.first:(r.first + r.end) // 2]),
+                  "is empty": lambda r: r.part(b""),
+                  "429": lambda r: not r.reply(429, Retry_After=60),
+                  "another range": lambda r: r.part(self.data[:r.end - r.first], 0),
+                  "another range by its name": lambda r: r.part(self.data[:r.end - r.first])}
+        for name, fault in faults.items():
+            for is_lasting in (False, True):
+                with self.subTest(name, is_lasting=is_lasting):
+                    web = self.origin(self.from_the_middle(fault, is_lasting))
+                    self.load(web)
+                    self.assertTrue(self.has_failed)
+
+    def from_the_middle(self, fault, is_lasting):
+        """A fault for the first range after the file's middle, or for all. The first request ends
+        before that."""
+        def reply(r, is_range):
+            if not is_range and r.number == 0:
+                return self.short_lead(r)
+            if not is_range or r.first < self.SIZE // 2 or (self.has_failed and not is_lasting):
+                return False
+            self.has_failed = True
+            return fault(r)
+
+        self.has_failed = False
+        return reply
+
+    def short_lead(self, r):
+        r.head(200, self.SIZE)
+        r.send(self.data[:self.SIZE // 4])
+        r.rfile.read(1)  # until the fetch closes the connection
+        return True
+
+    def test_a_redirect_is_followed_once_and_again_when_it_has_expired(self):
+        def sign(r):
+            r.reply(302, Location=f"{store.url}?signature={r.number}")
+
+        def expire(r, is_range):
+            if not r.path.endswith("=0"):
+                return False
+            if r.first > self.SIZE // 2:
+                return not r.reply(403)
+            return not is_range and self.short_lead(r)
+
+        store, web = self.origin(expire), self.web(sign)
+        self.load(web, "--header", "X-Key: 1")
+        self.assertEqual(len(web.requests), 2)
+        self.assertFalse(any("X-Key" in one for _, _, one in store.leads + store.ranges))
+
+    def test_a_file_that_is_wrong_is_loaded_once(self):
+        web = self.origin()
+        web.data = self.data[:-1] + bytes([self.data[-1] ^ 1])
+        notes = self.ends(self.fetch(self.hash, "-o", self.folder / "got", "--from", web.url), 1)
+        self.assertIn("sent a file with another hash", notes)
+        self.assertEqual([first for first, _, _ in web.leads].count(0), 1)
+        self.assertFalse(os.path.exists(self.folder / "got"))
+
+
+lab.main()

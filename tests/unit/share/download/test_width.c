@@ -1,0 +1,128 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+#include "share/download/width.h"
+#include "../../unit.h"
+
+#define MB UINT64_C(1000000)
+
+struct bed {
+	struct width width;
+	uint64_t link, each; /* bytes per second, in all and for a connection */
+	uint64_t left;
+	bool is_busy;
+	uint64_t now_ms;
+	unsigned trials, peak;
+};
+
+static struct bed bed_of(uint64_t link, uint64_t each)
+{
+	return (struct bed){{.most = WIDTH_USUAL, .count = 1}, link, each, .left = 100000 * MB};
+}
+
+static unsigned count_after(struct bed *b, uint64_t ms)
+{
+	for (uint64_t end_ms = b->now_ms + ms; b->now_ms < end_ms;) {
+		unsigned count = b->width.count;
+		uint64_t period = width_period_ms(&b->width);
+		uint64_t rate = count * b->each < b->link ? count * b->each : b->link;
+		const struct width_sample sample = {
+			period, rate * period / 1000, b->is_busy ? 0 : period, b->left};
+		width_judge(&b->width, &sample, b->now_ms += period);
+		b->trials += b->width.count > count;
+		b->peak = b->width.count > b->peak ? b->width.count : b->peak;
+	}
+	return b->width.count;
+}
+
+static void it_finds_the_number_that_fills_the_link(void **state)
+{
+	static const unsigned found[][2] = {{1, 1}, {2, 2}, {3, 4}, {4, 4}, {6, 8}, {100, 8}};
+
+	(void)state;
+	for (size_t i = 0; i < COUNT(found); i++) {
+		struct bed b = bed_of(found[i][0] * MB, MB);
+		assert_int_equal(count_after(&b, 1500), found[i][1]);
+	}
+	struct bed b = bed_of(100 * MB, MB);
+	b.width.most = 3;
+	assert_int_equal(count_after(&b, 10000), 3);
+	assert_int_equal(b.peak, 3);
+}
+
+static void a_futile_trial_is_repeated_late_or_at_another_speed(void **state)
+{
+	struct bed b = bed_of(5 * MB, 5 * MB);
+
+	(void)state;
+	assert_int_equal(count_after(&b, 50000), 1);
+	assert_int_equal(b.trials, 1);
+	assert_int_equal(count_after(&b, 550000), 1);
+	assert_int_equal(b.trials, 4);
+	b.each = b.link / 8;
+	assert_int_equal(count_after(&b, 5000), 8);
+}
+
+static void there_is_no_trial_that_could_not_help(void **state)
+{
+	struct bed beds[] = {
+		bed_of(8 * MB, MB), bed_of(8 * MB, MB), bed_of(800 * MB, 100 * MB), bed_of(0, 0)};
+
+	(void)state;
+	beds[0].is_busy = true;
+	beds[1].left = 3 * MB;
+	beds[2].left = 50 * MB;
+	for (size_t i = 0; i < COUNT(beds); i++) {
+		(void)count_after(&beds[i], 5000);
+		assert_int_equal(beds[i].peak, 1);
+	}
+}
+
+static void a_slow_start_is_not_taken_for_a_gain(void **state)
+{
+	struct bed b = bed_of(MB, 100 * MB);
+
+	(void)state;
+	for (; b.link < 64 * MB; b.link *= 2)
+		assert_int_equal(count_after(&b, 1), 1);
+	assert_int_equal(count_after(&b, 5000), 1);
+}
+
+static void each_refusal_takes_a_connection_for_long(void **state)
+{
+	struct bed b = bed_of(100 * MB, MB);
+
+	(void)state;
+	assert_int_equal(count_after(&b, 2000), 8);
+	width_refused(&b.width, b.now_ms);
+	width_refused(&b.width, b.now_ms);
+	assert_int_equal(count_after(&b, 50000), 6);
+	assert_int_equal(count_after(&b, 20000), 8);
+}
+
+static void ranges_grow_with_the_round_trip_and_fit_the_window(void **state)
+{
+	struct width w = {.count = 4, .rate = 8 * MB};
+
+	(void)state;
+	assert_int_equal(width_range(&w), 300000);
+	w.trip_ms = 100;
+	assert_int_equal(width_range(&w), 1600000);
+	w.rate = 1000 * MB;
+	assert_int_equal(width_range(&w), WIDTH_WINDOW / 5);
+	struct bed b = bed_of(1000 * MB, 100 * MB);
+	b.width.trip_ms = 100;
+	assert_int_equal(count_after(&b, 800), 4);
+}
+
+UNIT_MAIN()
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(it_finds_the_number_that_fills_the_link),
+		cmocka_unit_test(a_futile_trial_is_repeated_late_or_at_another_speed),
+		cmocka_unit_test(there_is_no_trial_that_could_not_help),
+		cmocka_unit_test(a_slow_start_is_not_taken_for_a_gain),
+		cmocka_unit_test(each_refusal_takes_a_connection_for_long),
+		cmocka_unit_test(ranges_grow_with_the_round_trip_and_fit_the_window),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
