@@ -47,7 +47,7 @@ struct http_request {
 	struct MHD_Connection *connection; /* NULL: it was closed */
 	struct link link;                  /* in server.waiting until it is answered */
 	pthread_cond_t wake;
-	bool answered;
+	bool answered, ignores_range;
 	struct MHD_Response *response; /* NULL: not answered yet, or out of memory */
 	unsigned status;
 	int file;                    /* descriptor that the response sends; -1: none */
@@ -118,9 +118,9 @@ static struct range part_of(struct http_request *r, const struct http_file *file
 
 	pthread_mutex_lock(&s->lock);
 	if (r->connection) {
+		bool has_range = strcmp(r->method, "GET") == 0 && !r->ignores_range;
 		struct range_asked asked = {
-			.range = strcmp(r->method, "GET") == 0 ? header_of(r->connection, "Range")
-		                                               : NULL,
+			.range = has_range ? header_of(r->connection, "Range") : NULL,
 			.if_range = header_of(r->connection, "If-Range"),
 			.if_match = header_of(r->connection, "If-Match"),
 			.if_none_match = header_of(r->connection, "If-None-Match"),
@@ -129,6 +129,11 @@ static struct range part_of(struct http_request *r, const struct http_file *file
 	}
 	pthread_mutex_unlock(&s->lock);
 	return part;
+}
+
+void http_ignore_range(struct http_request *r)
+{
+	r->ignores_range = true;
 }
 
 struct range http_part(struct http_request *r, const char *etag, uint64_t size)

@@ -197,6 +197,9 @@ struct http_stream {
 	void *arg;
 };
 
+/* Makes the response have the whole file, whatever range the request names. */
+void http_ignore_range(struct http_request *r);
+
 /* Returns which part of a streamed file the request gets. A range that covers the whole file is
  * treated as no range. May be called until the request is answered, even after http_stop(). */
 struct range http_part(struct http_request *r, const char *etag, uint64_t size);

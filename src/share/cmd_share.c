@@ -242,15 +242,6 @@ static struct line_addresses announced_places(const struct share_config *config)
 	return places;
 }
 
-static const char *spool_folder(void)
-{
-	const char *folder = getenv("STATE_DIRECTORY");
-
-	if (!folder || !*folder)
-		folder = getenv("TMPDIR");
-	return folder && *folder ? folder : "/var/tmp";
-}
-
 /* The service's settings, for the start and for each reload. */
 static struct service_conf service_conf_of(struct sharing *sh, const struct share_config *config)
 {
@@ -274,8 +265,6 @@ static struct service_conf service_conf_of(struct sharing *sh, const struct shar
 		.stores = stores,
 		.audit = sh->audit,
 		.first_ms = config->conf.wait_for_first_ms,
-		.spool_folder = spool_folder(),
-		.spool_limit = config->conf.spool,
 		.upload_rate = config->conf.upload_rate,
 		.encryption = &config->encryption,
 		.turned_away = tell_turned_away,

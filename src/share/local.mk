@@ -119,7 +119,7 @@ libshare_la_SOURCES = \
 	src/share/serve/routes_pieces.c \
 	src/share/serve/routes_progress.c \
 	src/share/serve/service.c src/share/serve/service.h \
-	src/share/serve/spool.c src/share/serve/spool.h \
+	src/share/serve/silence.c src/share/serve/silence.h \
 	src/share/serve/throttle.c src/share/serve/throttle.h \
 	src/share/serve/upload.c src/share/serve/upload.h \
 	src/share/settings.c src/share/settings.h \

@@ -70,8 +70,7 @@ static const struct setting settings[] = {
 			"same layer, before it pulls from the registry itself."},
 	{"share.spool", SETTING_SIZE, 0, UINT64_C(1) << 50, AT(spool), .live = true,
 		.initial = "\"8G\"",
-		.help = "With share.wait_for_first: the disk space for copies of layers that this "
-			"machine forwards to others while it downloads them."},
+		.help = "Has no effect: layers are passed on from containerd's own files."},
 	{"share.ttl", SETTING_DURATION, 1000, 365 * SETTING_DAY_MS, AT(ttl_ms), .live = true,
 		.initial = "\"30m\"",
 		.help = "The lifetime (TTL) of the announcements. If this machine goes down, they "

@@ -69,8 +69,7 @@ class Machine:
     """Runs dht share on its folder. holds: it sends at a crawl until let_go(). counts: it has
     metrics, which earlier versions lack."""
 
-    def __init__(self, test, *options, data=None, program=lab.DHT, spool="8G", holds=False,
-                 counts=True):
+    def __init__(self, test, *options, data=None, program=lab.DHT, holds=False, counts=True):
         self.test, self.ip, self.program = test, lab.address(), program
         self.folder = test.folder / self.ip
         (self.folder / "below").mkdir(parents=True)
@@ -80,7 +79,7 @@ class Machine:
         self.conf = test.folder / f"{self.ip}.conf"
         settings = {"metrics": [f"{self.ip}:{METRICS}"]} if counts else {}
         if "--wait-for-first" in options:
-            settings.update(patience="1m", spool=spool)
+            settings.update(patience="1m", spool="8G")
         if holds:
             settings.update(upload_rate=str(CRAWL))
         if settings:
@@ -645,8 +644,7 @@ class WaitForFirst(LineTest):
             return [pull.result() for pull in pulls]
 
     def test_the_others_get_it_from_the_first(self):
-        others = (self.machines(2, "--wait-for-first", "5m") +
-                  self.machines(1, "--wait-for-first", "5m", spool="1M"))
+        others = self.machines(3, "--wait-for-first", "5m")
         got = self.first_then(others, lambda first: first.file.write_bytes(self.data))
         self.assertTrue(got == [(200, self.data)] * 3)
         self.assertEqual(others[2].status(), {})

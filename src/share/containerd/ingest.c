@@ -19,6 +19,7 @@
 
 #define WAIT_MS     100
 #define POLL_MS     25 /* without inotify */
+#define EXCUSE_MS   1000
 #define ENTRIES_MAX 4096
 #define REF_MAX     1024
 #define READING     (O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC)
@@ -44,6 +45,18 @@ void ingest_find_stores(struct ingest_stores *out, const char *const *folders, s
 	}
 }
 
+bool ingest_lacks_store(const struct ingest_stores *stores)
+{
+	char path[PATH_MAX];
+
+	for (size_t n = 0; n < stores->count; n++) {
+		snprintf(path, sizeof(path), "%s/blobs", stores->paths[n]);
+		if (access(path, R_OK) == 0)
+			return false;
+	}
+	return stores->count > 0;
+}
+
 /* ---- Finding the download ---- */
 
 /* The state of one pass over the stores. */
@@ -54,6 +67,7 @@ struct search {
 	int fd;             /* the most recently written download of the blob, or -1 */
 	uint64_t total;
 	struct timespec written;
+	time_t busy_s; /* when any download last grew or ended */
 };
 
 static bool read_line(int folder, const char *name, char *out, size_t size)
@@ -72,11 +86,19 @@ static bool is_later(struct timespec a, struct timespec b)
 	return a.tv_sec != b.tv_sec ? a.tv_sec > b.tv_sec : a.tv_nsec > b.tv_nsec;
 }
 
+static void note_busy(struct search *s, const struct stat *st)
+{
+	if (st->st_mtime > s->busy_s && st->st_mtime <= time(NULL) + 1)
+		s->busy_s = st->st_mtime;
+}
+
 static void consider(const struct ingest *i, struct search *s, int entry)
 {
 	char ref[REF_MAX], total[24];
 	struct stat st;
 
+	if (fstatat(entry, "data", &st, AT_SYMLINK_NOFOLLOW) == 0 && st.st_size > 0)
+		note_busy(s, &st);
 	if (!read_line(entry, "ref", ref, sizeof(ref))) {
 		s->is_strange = true;
 		return;
@@ -104,6 +126,9 @@ static void search_store(const struct ingest *i, struct search *s, size_t store)
 	const struct dirent *e;
 	struct stat st;
 
+	snprintf(path, sizeof(path), "%s/blobs/sha256", i->stores->paths[store]);
+	if (stat(path, &st) == 0)
+		note_busy(s, &st);
 	snprintf(path, sizeof(path), "%s/blobs", i->stores->paths[store]);
 	if (stat(path, &st) != 0)
 		return;
@@ -153,17 +178,26 @@ static void watch(struct ingest *i)
 	}
 }
 
-/* Downloads that were aborted long ago are left out, until containerd resumes one. */
-static enum ingest_state search(struct ingest *i)
+static struct search search_stores(const struct ingest *i)
 {
-	struct search s = {.fd = -1, .written.tv_sec = time(NULL) - INGEST_STALL_MS / 1000};
+	struct search s = {.fd = -1};
 
 	for (size_t n = 0; n < i->stores->count; n++)
 		search_store(i, &s, n);
+	return s;
+}
+
+static enum ingest_state search(struct ingest *i)
+{
+	const struct search s = search_stores(i);
+	struct stat st;
+
 	if (s.fd >= 0) {
 		i->fd = s.fd;
+		i->size = fstat(s.fd, &st) == 0 ? (uint64_t)st.st_size : 0;
 		i->total = s.total;
 		i->grown_ms = clock_ms();
+		i->is_queued = true;
 		watch(i);
 		return INGEST_RUNNING;
 	}
@@ -186,6 +220,19 @@ static void read_events(struct ingest *i)
 			i->is_closed = events[k].mask & IN_CLOSE_WRITE;
 }
 
+static bool is_stalled(struct ingest *i)
+{
+	if (clock_ms() < i->grown_ms + INGEST_STALL_MS || clock_ms() < i->excused_ms)
+		return false;
+	if (!i->is_queued)
+		return true;
+	const struct search s = search_stores(i);
+	if (s.fd >= 0)
+		close(s.fd);
+	i->excused_ms = clock_ms() + EXCUSE_MS;
+	return time(NULL) - s.busy_s > INGEST_STALL_MS / 1000;
+}
+
 static enum ingest_state measure(struct ingest *i)
 {
 	bool stored = is_stored(i);
@@ -193,14 +240,16 @@ static enum ingest_state measure(struct ingest *i)
 
 	if (fstat(i->fd, &st) != 0 || (uint64_t)st.st_size > i->total)
 		return INGEST_STOPPED;
-	if ((uint64_t)st.st_size != i->size)
+	if ((uint64_t)st.st_size != i->size) {
 		i->grown_ms = clock_ms();
+		i->is_queued = false;
+	}
 	i->size = (uint64_t)st.st_size;
 	if (stored)
 		return INGEST_DONE;
 	uint64_t idle_ms = clock_ms() - i->grown_ms;
 	bool is_over = i->size == i->total ? idle_ms >= INGEST_COMMIT_MS
-	                                   : i->is_closed || idle_ms >= INGEST_STALL_MS;
+	                                   : i->is_closed || is_stalled(i);
 	return is_over || st.st_nlink == 0 ? INGEST_STOPPED : INGEST_RUNNING;
 }
 

@@ -10,6 +10,9 @@
  * containerd does not promise this layout, so the caller has to do without it if it is not found.
  * An aborted download stays behind. It is recognized at once if inotify reports that containerd has
  * closed the file, and otherwise when that has not grown for INGEST_STALL_MS.
+ *
+ * Since 2.1 containerd opens all files of a pull at once, and queues their downloads. So one that
+ * has not begun to grow is not stalled while others in the store do.
  */
 #ifndef DHT_SHARE_CONTAINERD_INGEST_H
 #define DHT_SHARE_CONTAINERD_INGEST_H
@@ -32,6 +35,9 @@ struct ingest_stores {
 /* Judges shared folders by their names: a store, its blobs, or blobs/sha256. Does no I/O. */
 void ingest_find_stores(struct ingest_stores *out, const char *const *folders, size_t count);
 
+/* Whether there are such paths, and none of them has a folder of blobs. */
+bool ingest_lacks_store(const struct ingest_stores *stores);
+
 enum ingest_state {
 	INGEST_HIDDEN,  /* there is no store whose downloads can be read */
 	INGEST_AWAITED, /* the download has not begun */
@@ -49,8 +55,10 @@ struct ingest {
 	/* Private. */
 	const struct ingest_stores *stores;
 	char digest[sizeof("sha256:") + 64];
-	int events; /* inotify; or -1 */
+	int events;          /* inotify; or -1 */
+	uint64_t excused_ms; /* when to look at the other downloads again */
 	bool is_closed;
+	bool is_queued; /* it has not grown since it was found */
 };
 
 /* Borrows stores, and takes the first look. */

@@ -10,7 +10,7 @@
 
 #define SERVED_BYTES 32768 /* a request that brings so many shows that the machine works */
 /* containerd writes 1 MiB at a time. Such a burst does not show that a machine lags. */
-#define ELECTED_SLACK ((uint64_t)2 << 20)
+#define RELAY_SLACK ((uint64_t)2 << 20)
 
 /* ---- This machine's dht share, which passes the file on ---- */
 
@@ -155,6 +155,7 @@ static void begin_member(struct download *d, struct member_conf *conf)
 void from_line_begin(struct download *d)
 {
 	d->file.is_open = true;
+	d->file.slack = d->verify.file->ring_size > 0 ? RELAY_SLACK : 0;
 	if (!d->line.is_placed)
 		d->release = NULL;
 	if (!d->release)
@@ -286,7 +287,6 @@ enum download_follow download_follow(struct download *d, const struct addr *head
 	if ((status.role != LINE_HEAD && status.role != LINE_WHOLE) || status.total < LINE_FILE_MIN)
 		return DOWNLOAD_HEAD_NOT_READY;
 	(void)from_line_offer(d, status.total);
-	d->file.slack = ELECTED_SLACK;
 	member_found_winner(d->member, head, clock_ms());
 	return from_line_join(d) ? DOWNLOAD_HEAD_JOINED : DOWNLOAD_HEAD_NOT_READY;
 }

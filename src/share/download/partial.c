@@ -97,8 +97,6 @@ static int store(struct partial *p, uint64_t at, const uint8_t *data, size_t len
 {
 	if (p->ring_size == 0)
 		return write_file(p->fd, at, data, len);
-	if (p->fd >= 0 && write_file(p->fd, at, data, len) != 0)
-		p->fd = -1;
 	for (size_t done = 0, n; done < len; done += n) {
 		n = len - done;
 		uint8_t *to = ring_at(p, at + done, &n);

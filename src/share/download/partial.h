@@ -13,8 +13,7 @@
  *
  * Without a table of pieces nothing can be verified before the end, so the client may take
  * everything that has arrived. Either way, the last PARTIAL_HELD bytes of its range are held back
- * until the whole file is verified. A ring may be copied to a file as well, for the next machine of
- * a line.
+ * until the whole file is verified.
  *
  * One thread writes. The functions take the lock themselves.
  */
@@ -33,7 +32,7 @@
 
 struct partial {
 	/* Only the writer changes these. */
-	int fd; /* borrowed. Beside a ring it may be -1, and becomes that if a write fails */
+	int fd;           /* borrowed; -1 for a ring */
 	size_t ring_size; /* 0: there is no ring */
 	uint8_t *ring;    /* followed by PARTIAL_HELD bytes, for the end of the client's range */
 

@@ -22,6 +22,7 @@ struct tally {
 	/* ascending; only other machines that are allowed and not ignored */
 	struct addr lowest[LOWEST];
 	size_t count;
+	bool has_self;
 	uint64_t age_s; /* for witnesses: ignore older ones */
 };
 
@@ -89,6 +90,7 @@ static void on_listed(void *arg, int error, const struct dht_answer *answer)
 	for (size_t i = 0; answer && i < answer->provider_count; i++) {
 		struct addr one = {.port = answer->providers[i].port};
 		memcpy(one.ip.b, answer->providers[i].ip, sizeof(one.ip.b));
+		t->has_self |= addr_equal(&one, &t->election->self);
 		keep_if_low(t, &one);
 	}
 	sem_post(&t->told);
@@ -181,9 +183,14 @@ static bool count_votes(struct election *e)
 	return true;
 }
 
+bool election_has_winner(struct election *e)
+{
+	return accept_a_winner(e, false);
+}
+
 bool election_run(struct election *e)
 {
-	if (accept_a_winner(e, false))
+	if (election_has_winner(e))
 		return false;
 	bool stands = e->self.port != 0 && announce(e, candidates);
 	if (stands)
@@ -204,6 +211,13 @@ bool election_proclaim(struct election *e)
 		return true;
 	start_put(e, winners, true, NULL);
 	return false;
+}
+
+bool election_is_won(struct election *e)
+{
+	struct tally t;
+
+	return !look_up(e, winners, &t) || t.has_self || (election_run(e) && election_proclaim(e));
 }
 
 void election_renew(struct election *e)

@@ -46,6 +46,12 @@ struct election {
  * the others. Returns false if it has accepted another winner. */
 bool election_run(struct election *e);
 
+/* Returns true if a winner is announced, and accept() has agreed to download from it. */
+bool election_has_winner(struct election *e);
+
+/* Holds the election, unless this machine is a winner already. Returns whether it is one. */
+bool election_is_won(struct election *e);
+
 /* Announces this machine as the winner. Returns false if a machine with a lower address has won
  * too, and accept() has agreed to download from it. */
 bool election_proclaim(struct election *e);

@@ -156,7 +156,7 @@ static bool take_hello(struct agent *a, struct client *c)
 		return false;
 	memcpy(c->sha256, h.sha256, sizeof(c->sha256));
 	int fd = open_part(a, c, h.path);
-	c->part = fd >= 0 ? upload_open(a->uploads, h.sha256, fd, 0, 0) : NULL;
+	c->part = fd >= 0 ? upload_open(a->uploads, h.sha256, fd) : NULL;
 	return c->part && send(c->fd, &a->addresses, sizeof(a->addresses), MSG_NOSIGNAL) > 0;
 }
 

@@ -4,9 +4,9 @@
  *
  *     the registry ─▶ containerd ─▶ ingest.h ─▶ upload.h ─▶ a line of other machines
  *
- * It keeps its win announced until the blob is in a shared folder, and heads a line from
- * containerd's running download. If that stops, it withdraws the win, and the others elect anew.
- * Where it cannot see the download, they wait for the whole blob.
+ * It keeps its win, and its lead of the repository, announced until the blob is in a shared folder,
+ * and heads a line from containerd's running download. If that stops, it withdraws the win, and the
+ * others elect anew. Where it cannot see the download, they wait for the whole blob.
  */
 #ifndef DHT_SHARE_SERVE_ELECTED_H
 #define DHT_SHARE_SERVE_ELECTED_H
@@ -19,14 +19,20 @@ struct elected {
 	/* The caller sets these, and zeros the rest. */
 	uint8_t sha256[32];
 	struct election election; /* a copy of the one that was won */
+	uint8_t repository[32];
 	struct folders *folders;
 	struct uploads *uploads;
 	struct ingest_stores stores;
 	uint64_t first_ms; /* how long to keep the win without seeing a download */
 
+	struct election lead; /* for the repository */
 	struct ingest ingest;
 	struct upload *part; /* the download as offered to other machines, or NULL */
 };
+
+/* Offers a running download to other machines. Returns NULL if there is none, or at a limit. */
+struct upload *elected_offer(
+	struct uploads *uploads, const struct ingest *i, const uint8_t sha256[static 32]);
 
 /* Looks for the download. Call it before the client is sent to the registry: a download that fails
  * at once leaves no trace. */

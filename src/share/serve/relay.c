@@ -11,6 +11,7 @@
 #include "share/download/download.h"
 #include "share/serve/elected.h"
 #include "share/serve/manifest.h"
+#include "share/serve/silence.h"
 #include "sys/thread.h"
 #include "sys/clock.h"
 
@@ -21,11 +22,13 @@
 #define SPOILED    32 /* how many files to remember that a line has corrupted */
 /* first polling interval for the elected machine; it grows twentyfold */
 #define FIRST_PAUSE_MS 50
-#define FIRST_SILENCES 2 /* so many requests without a response: the elected machine is gone */
+#define FIRST_TRY_MS   500 /* for the first request to it, and for a connection after that */
+#define FIRST_SILENCES 2   /* so many requests without a response: the elected machine is gone */
 
 static_assert(MANIFEST_MAX <= PARTIAL_RING, "a manifest is read in the ring");
 
 struct relays {
+	struct silence silence;
 	pthread_mutex_t lock; /* guards what follows */
 	struct relays_conf conf;
 	pthread_cond_t changed;
@@ -53,13 +56,13 @@ struct relay {
 	struct relay_job job;
 	bool is_head;
 	uint64_t begun_ms;
-	bool is_patient;           /* the client has no time limit for the response to begin */
 	_Atomic(uint64_t) beat_ms; /* the last sign of life */
 
 	/* Used only by the relay's thread. */
 	struct download download;
-	struct spool spool;
+	struct upload *part; /* containerd's download as offered to other machines, or NULL */
 	struct addr winner;  /* the machine that has won the election */
+	bool has_old_leader; /* that one was the leader before this relay asked */
 	struct first *first; /* if this machine has won it; otherwise NULL */
 	bool works;          /* it counts towards the limit RELAY_AT_ONCE */
 	bool answered;       /* the response has begun, so job.request is invalid */
@@ -149,23 +152,10 @@ static bool is_due(struct relay *r)
 	return clock_ms() >= r->answer_ms && partial_is_ready(&r->file);
 }
 
-/* containerd before 2.3 waits for a response as long as it takes. */
-static bool is_patient(const char *agent)
-{
-	static const char name[] = "containerd/";
-	char *end;
-
-	if (!agent || strncmp(agent, name, strlen(name)) != 0)
-		return false;
-	agent += strlen(name);
-	unsigned long major = strtoul(agent + (*agent == 'v'), &end, 10);
-	return *end == '.' && (major == 1 || (major == 2 && strtoul(end + 1, NULL, 10) < 3));
-}
-
 /* Whether the client is about to give up on a response that has not begun. */
 static bool is_late(const struct relay *r)
 {
-	return !r->answered && !r->is_patient && clock_ms() >= r->begun_ms + RELAY_SILENCE_MS;
+	return !r->answered && !r->job.is_patient && clock_ms() >= r->begun_ms + RELAY_SILENCE_MS;
 }
 
 /* Whether to go on. Each wait calls this, so it is also the relay's sign of life. */
@@ -222,16 +212,50 @@ static void count_loaded(struct relay *r)
 	r->counted = size;
 }
 
+static void note_spoiled(const struct relay *r)
+{
+	struct relays *all = r->all;
+
+	pthread_mutex_lock(&all->lock);
+	memcpy(all->spoiled[all->spoiled_count++ % SPOILED], r->job.sha256, 32);
+	pthread_mutex_unlock(&all->lock);
+}
+
 static bool on_step(void *arg, const struct transfer *t)
 {
 	struct relay *r = arg;
 
 	count_loaded(r);
-	/* A client that resumes far into the file gets its first byte late. */
-	if (!r->answered && t && t->accepted &&
-		(is_due(r) || (is_late(r) && r->answer_ms != CLOCK_NEVER && r->counted > 0)))
+	bool is_queued = r->counted == 0 && r->download.line.head_loads;
+	if (is_queued && clock_ms() >= r->begun_ms + r->conf.first_ms) {
+		note_spoiled(r);
+		return false;
+	}
+	/* A client that resumes far into the file gets its first byte late too. */
+	bool will_come = r->answer_ms != CLOCK_NEVER && (r->counted > 0 || is_queued);
+	if (!r->answered && t && t->accepted && (is_due(r) || (is_late(r) && will_come)))
 		answer(r);
 	return is_wanted(r);
+}
+
+static bool outlet_open(void *arg, uint64_t total, struct line_addresses *out)
+{
+	struct relay *r = arg;
+	struct ingest ingest;
+
+	*out = r->conf.addresses;
+	ingest_init(&ingest, &r->conf.stores, r->job.sha256);
+	if (ingest.total == total && out->count > 0)
+		r->part = elected_offer(r->conf.uploads, &ingest, r->job.sha256);
+	ingest_fini(&ingest);
+	return r->part != NULL;
+}
+
+static void outlet_tell(void *arg, const struct line_status *status)
+{
+	const struct relay *r = arg;
+
+	upload_update(r->part, status);
 }
 
 static void on_note(void *arg, const char *line)
@@ -284,27 +308,17 @@ static void end_turn(struct relay *r)
 }
 
 /* Whether the file may come through a line of other machines. After a line has sent wrong bytes,
- * the client's retry must not use one. */
+ * or none in time, the client's retry must not use one. */
 static bool joins_lines(const struct relay *r)
 {
 	struct relays *all = r->all;
-	bool joins = r->conf.first_ms > 0 && !r->is_head && !r->job.is_manifest &&
-	             !r->job.is_for_another;
+	bool joins = r->conf.first_ms > 0 && !r->is_head && !r->job.is_for_another;
 
 	pthread_mutex_lock(&all->lock);
 	for (size_t i = 0; i < SPOILED; i++)
 		joins = joins && memcmp(all->spoiled[i], r->job.sha256, 32) != 0;
 	pthread_mutex_unlock(&all->lock);
 	return joins;
-}
-
-static void note_spoiled(const struct relay *r)
-{
-	struct relays *all = r->all;
-
-	pthread_mutex_lock(&all->lock);
-	memcpy(all->spoiled[all->spoiled_count++ % SPOILED], r->job.sha256, 32);
-	pthread_mutex_unlock(&all->lock);
 }
 
 /* ---- Waiting for the machine that is elected to pull from the registry ---- */
@@ -323,7 +337,7 @@ static bool may_wait(struct relay *r)
 	uint64_t since_ms = r->counted > 0 ? r->download.grown_ms : r->begun_ms;
 
 	return is_wanted(r) && clock_ms() - since_ms < r->conf.first_ms &&
-	       (r->is_patient || clock_ms() - since_ms < RELAY_SILENCE_MS);
+	       (r->job.is_patient || clock_ms() - since_ms < RELAY_SILENCE_MS);
 }
 
 /* Sleeps between two polls, longer as time goes on. */
@@ -368,10 +382,11 @@ static void become_first(struct relay *r)
 			.arg = r->conf.arg,
 			.elected = {.election = r->download.election,
 				.folders = r->conf.folders,
-				.uploads = r->conf.spool.uploads,
+				.uploads = r->conf.uploads,
 				.stores = r->conf.stores,
 				.first_ms = r->conf.first_ms}};
 		memcpy(f->elected.sha256, r->job.sha256, 32);
+		memcpy(f->elected.repository, r->job.repository, 32);
 		link_init(&f->link);
 		link_append(&all->firsts, &f->link);
 		all->first_count++;
@@ -388,29 +403,55 @@ static void become_first(struct relay *r)
 
 enum wait_end { WAIT_FOUND, WAIT_WINNER_GONE, WAIT_OVER };
 
-/* Waits until the elected machine has a line, or any machine has the file. */
-static enum wait_end await_winner(struct relay *r)
+/* Waits until r->winner has a line, or any machine has the file. until_ms: it is only the leader
+ * so far, and has that long to win the blob; otherwise 0. */
+static enum wait_end await_winner(struct relay *r, uint64_t until_ms)
 {
 	const struct lookup_wish wish = {.sha256 = r->job.sha256};
 	struct download *d = &r->download;
 	struct lookup_answer found;
 	uint64_t begun_ms = clock_ms();
 
-	for (unsigned silences = 0; silences < FIRST_SILENCES;) {
+	d->call.timeout_ms = FIRST_TRY_MS;
+	bool has_answered = line_client_call(&d->call, &r->winner, r->job.sha256, NULL) != 0;
+	int error = has_answered ? 0 : silence_knock(&r->winner, FIRST_TRY_MS);
+	d->call.timeout_ms = 0;
+	for (unsigned silences = 0; error == 0 && silences < FIRST_SILENCES;) {
 		enum download_follow head = download_follow(d, &r->winner);
+		silences = head == DOWNLOAD_HEAD_SILENT ? silences + 1 : 0;
+		if (silences == 0)
+			silence_end(&r->all->silence);
 		if (head == DOWNLOAD_HEAD_JOINED)
 			return WAIT_FOUND;
-		silences = head == DOWNLOAD_HEAD_SILENT ? silences + 1 : 0;
 		if (!pause_for_first(r, begun_ms))
 			return WAIT_OVER;
 		bool stands = election_stands(&d->election, &r->winner);
 		if (lookup_wait(d->lookup, &wish, &found) == 0 && found.count > 0)
 			return WAIT_FOUND;
-		if (!stands)
-			break;
+		if (!stands && until_ms == 0)
+			election_shun(&d->election, &r->winner);
+		if (!stands && clock_ms() >= until_ms)
+			return WAIT_WINNER_GONE;
 	}
+	/* A lead outlasts the pull, so its service may simply have been stopped since. */
+	if (until_ms == 0 || !r->has_old_leader || error != ECONNREFUSED)
+		silence_of_winner(&r->all->silence, &r->winner);
 	election_shun(&d->election, &r->winner);
 	return WAIT_WINNER_GONE;
+}
+
+/* Whether another machine leads the repository, and has not had its time yet. That is r->winner
+ * then. *leader: the last one that has had it. */
+static bool defers(struct relay *r, struct addr *leader)
+{
+	struct election lead = r->download.election;
+
+	lead.sha256 = r->job.repository;
+	r->has_old_leader = election_has_winner(&lead);
+	if (election_is_won(&lead) || addr_equal(&r->winner, leader))
+		return false;
+	*leader = r->winner;
+	return true;
 }
 
 /* Called when no machine has the file. Elects one machine to pull it, and waits for that machine.
@@ -420,6 +461,7 @@ static bool await_first(void *arg)
 	struct relay *r = arg;
 	struct election *e = &r->download.election;
 	enum wait_end end = WAIT_WINNER_GONE;
+	struct addr leader = {0};
 
 	end_turn(r);
 	e->lookup = r->conf.lookup;
@@ -427,16 +469,19 @@ static bool await_first(void *arg)
 	e->purpose = "pull";
 	e->accept = accept_winner;
 	e->arg = r;
-	if (r->conf.folders)
-		e->self = r->conf.spool.addresses.at[0];
-	while (end == WAIT_WINNER_GONE && may_wait(r) && !is_first_already(r)) {
-		if (!election_run(e) || !election_proclaim(e)) {
-			end = await_winner(r);
-			continue;
+	if (r->conf.folders && !ingest_lacks_store(&r->conf.stores))
+		e->self = r->conf.addresses.at[0];
+	while (end == WAIT_WINNER_GONE && may_wait(r) && !is_first_already(r) &&
+		silence_allows(&r->all->silence, e)) {
+		if (!election_has_winner(e) && defers(r, &leader)) {
+			end = await_winner(r, clock_ms() + RELAY_DEFER_MS);
+		} else if (!election_run(e) || !election_proclaim(e)) {
+			end = await_winner(r, 0);
+		} else {
+			if (e->self.port != 0)
+				become_first(r);
+			return false;
 		}
-		if (e->self.port != 0)
-			become_first(r);
-		return false;
 	}
 	return end == WAIT_FOUND && await_turn(r);
 }
@@ -472,14 +517,12 @@ static bool load(struct relay *r)
 	struct download *d = &r->download;
 	const struct verify_owner owner = {.expect = expect, .is_full = answer, .arg = r};
 
-	r->spool = (struct spool){
-		.conf = &r->conf.spool, .file = &r->file, .sha256 = r->job.sha256};
 	*d = (struct download){.lookup = r->conf.lookup,
 		.limits = &sources_hurried,
 		.shares_lookup = true,
 		.client = r->job.is_for_another ? &r->job.client : NULL,
 		.joins_lines = joins_lines(r),
-		.outlet = spool_outlet(&r->spool),
+		.outlet = {outlet_open, outlet_tell, r, NULL},
 		.step = on_step,
 		.note = on_note,
 		.arg = r};
@@ -490,7 +533,9 @@ static bool load(struct relay *r)
 	download_fini(d);
 	verify_fini(&d->verify);
 	count_loaded(r);
-	spool_discard(&r->spool);
+	if (r->part)
+		upload_close(r->part);
+	silence_of_providers(&r->all->silence, &d->answer);
 	if (d->line.spoiled > 0)
 		note_spoiled(r);
 	/* Set the size again: a provider may have reported a larger size than the verified file
@@ -552,7 +597,6 @@ void relay_start(struct relays *all, const struct relay_job *job)
 	r->all = all;
 	r->job = *job;
 	r->is_head = strcmp(http_method(job->request), "HEAD") == 0;
-	r->is_patient = is_patient(http_header(job->request, "User-Agent"));
 	r->beat_ms = r->begun_ms = clock_ms();
 	partial_init(&r->file, -1, 0);
 	link_init(&r->link);
@@ -581,6 +625,7 @@ struct relays *relays_new(const struct relays_conf *conf)
 	link_init(&all->relays);
 	link_init(&all->firsts);
 	pthread_mutex_init(&all->lock, NULL);
+	pthread_mutex_init(&all->silence.lock, NULL);
 	thread_cond_init(&all->changed);
 	return all;
 }
@@ -590,6 +635,19 @@ void relays_update(struct relays *all, const struct relays_conf *conf)
 	pthread_mutex_lock(&all->lock);
 	all->conf = *conf;
 	pthread_mutex_unlock(&all->lock);
+}
+
+struct relays_conf relays_conf(struct relays *all)
+{
+	pthread_mutex_lock(&all->lock);
+	const struct relays_conf conf = all->conf;
+	pthread_mutex_unlock(&all->lock);
+	return conf;
+}
+
+struct silence *relays_silence(struct relays *all)
+{
+	return &all->silence;
 }
 
 uint64_t relays_stuck_ms(struct relays *all)
@@ -618,5 +676,6 @@ void relays_free(struct relays *all)
 	pthread_mutex_unlock(&all->lock);
 	pthread_cond_destroy(&all->changed);
 	pthread_mutex_destroy(&all->lock);
+	pthread_mutex_destroy(&all->silence.lock);
 	free(all);
 }

@@ -16,12 +16,17 @@
  * provider that recently sent wrong bytes; if it is larger than the buffer, that provider is not
  * used.
  *
- * With first_ms, the relays of several machines form lines (line/rules.h), and each passes its
- * file on from a temporary copy (spool.h). If no machine has a blob, they elect one machine. Its
- * client gets 404 and pulls from the registry, and the others follow that download (elected.h). If
- * it stops they elect again: the winner cuts its response short, so that its client turns to the
- * registry, and the other responses go on. A relay waits up to first_ms for a byte, and does not
- * count as working meanwhile.
+ * With first_ms, the relays of several machines form lines (line/rules.h). Each passes its file on
+ * from containerd's own download (ingest.h), so it writes nothing to the disk. If no machine has a
+ * blob or a manifest, they elect one machine. Its client gets 404 and pulls from the registry, and
+ * the others follow that download (elected.h). If it stops they elect again: the winner cuts its
+ * response short, so that its client turns to the registry, and the other responses go on. A relay
+ * waits up to first_ms for a byte, and not for machines that it cannot reach (silence.h).
+ *
+ * containerd makes three requests at a time, and since 2.1 queues anew after a 404. Two machines
+ * that had won different layers could then wait for each other. So they first elect one that leads
+ * the repository, and leave each blob to it for RELAY_DEFER_MS. One that wins a blob after that
+ * leads as well: it pulls another image.
  *
  * containerd 2.3 gives a mirror 30 s to begin its response. So that begins after RELAY_SILENCE_MS
  * at the latest, if need be with 404, unless the client names itself as an older containerd.
@@ -36,16 +41,19 @@
 
 #include "http/http.h"
 #include "share/containerd/ingest.h"
-#include "share/serve/spool.h"
+#include "share/line/agent_protocol.h"
+#include "share/serve/upload.h"
 
 #define RELAY_AT_ONCE    32
 #define RELAY_FIRSTS     256
+#define RELAY_DEFER_MS   3000
 #define RELAY_LEAD_MS    500
 #define RELAY_SILENCE_MS 20000
 
 struct lookup;
 struct folders;
 struct relays;
+struct silence;
 
 /* Logs what went wrong with a file. The relays' threads call it. */
 typedef void relays_note(void *arg, const uint8_t sha256[static 32], const char *line);
@@ -57,7 +65,8 @@ struct relays_conf {
 	/* how long to wait for the elected machine; 0: no election, and no lines */
 	uint64_t first_ms;
 	struct ingest_stores stores;
-	struct spool_conf spool;
+	struct uploads *uploads;
+	struct line_addresses addresses;
 	_Atomic(uint64_t) *loaded; /* counter of downloaded bytes */
 	relays_note *note;
 	void *arg;
@@ -68,6 +77,9 @@ struct relays *relays_new(const struct relays_conf *conf);
 
 /* Replaces conf for the relays that start from now on. */
 void relays_update(struct relays *all, const struct relays_conf *conf);
+
+struct relays_conf relays_conf(struct relays *all);
+struct silence *relays_silence(struct relays *all);
 
 /* The longest time for which a relay has given no sign of life, although it does not wait for its
  * client. */
@@ -86,8 +98,10 @@ struct relay_file {
 struct relay_job {
 	struct http_request *request;
 	uint8_t sha256[32];
-	const char *etag; /* the response's ETag; borrowed until answer() is called */
+	uint8_t repository[32]; /* a hash of its name */
+	const char *etag;       /* the response's ETag; borrowed until answer() is called */
 	bool is_manifest;
+	bool is_patient; /* the client has no time limit for the response to begin */
 	/* the client is another machine: use only providers that allow its address */
 	bool is_for_another;
 	struct ip client;

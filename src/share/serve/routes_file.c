@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "base/hex.h"
+#include "base/sha256.h"
 #include "client/dht.h"
 #include "folder/folders.h"
 #include "folder/piece_table.h"
@@ -241,6 +242,32 @@ static bool may_ask_others(const struct routes *routes, const struct wanted *w)
 	return w->is_container ? routes->relays != NULL : routes->lookup != NULL;
 }
 
+/* 201 for containerd 2.1; 0 for another client. */
+static unsigned long containerd_version(const char *agent)
+{
+	static const char name[] = "containerd/";
+	char *end;
+
+	if (!agent || strncmp(agent, name, strlen(name)) != 0)
+		return 0;
+	agent += strlen(name);
+	unsigned long major = strtoul(agent + (*agent == 'v'), &end, 10);
+	return *end == '.' ? 100 * major + strtoul(end + 1, NULL, 10) : 0;
+}
+
+/* Hashes the registry, and the path up to /blobs/ or /manifests/. */
+static void name_repository(struct http_request *r, uint8_t out[static 32])
+{
+	const char *registry = http_query(r, "ns"), *path = http_path(r);
+	const char *end = memrchr(path, '/', (size_t)(strrchr(path, '/') - path));
+	struct sha256_ctx hash;
+
+	sha256_init(&hash);
+	sha256_update(&hash, strlen(registry), (const uint8_t *)registry);
+	sha256_update(&hash, (size_t)(end - path), (const uint8_t *)path);
+	sha256_result(&hash, out);
+}
+
 /* Gets the file from other machines, and takes ownership of w. A container client is never
  * redirected: it would send the registry's password to any provider that asks for one. */
 static void ask_others(const struct routes *routes, struct wanted *w)
@@ -253,6 +280,13 @@ static void ask_others(const struct routes *routes, struct wanted *w)
 		.arg = w};
 
 	memcpy(job.sha256, w->hash, sizeof(job.sha256));
+	if (w->is_container)
+		name_repository(w->request, job.repository);
+	unsigned long version = containerd_version(http_header(w->request, "User-Agent"));
+	job.is_patient = version > 0 && version < 203;
+	/* After a 206 it may ask for each chunk apart, and each relay loads the whole file. */
+	if (w->is_container && version >= 201)
+		http_ignore_range(w->request);
 	/* A provider sees only this machine's address. So a request from another machine is marked
 	 * as such; otherwise it would bypass the provider's allowed networks (share.to). Requests
 	 * from local containers are not marked: they would reach the provider from this machine's

@@ -356,8 +356,8 @@ static struct relays_conf relays_conf_of(const struct service *s, const struct s
 		.folders = s->routes.folders,
 		.first_ms = conf->first_ms,
 		.stores = conf->stores,
-		.spool = {s->routes.uploads, conf->spool_folder, conf->spool_limit,
-			addresses_of(conf)},
+		.uploads = s->routes.uploads,
+		.addresses = addresses_of(conf),
 		.loaded = &s->routes.counts->relayed_bytes,
 		.note = conf->note,
 		.arg = conf->arg};
@@ -491,7 +491,7 @@ int service_update(
 	if (s->passes)
 		pass_server_update(s->passes);
 	throttle_set_rate(&s->throttle, conf->upload_rate);
-	s->addresses = relays.spool.addresses;
+	s->addresses = relays.addresses;
 	agent_set_addresses(s->agent, &s->addresses);
 	if (s->routes.lookup)
 		(void)lookup_set_zone(s->routes.lookup, s->front->zone);

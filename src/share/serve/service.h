@@ -38,18 +38,15 @@ struct service_conf {
 	const struct addr *local;   /* replaces 127.0.0.1:8480 in tests; otherwise NULL */
 	const struct addr *metrics; /* addresses that serve the metrics, to any client */
 	size_t metrics_count;
-	/* The lists are copied. The folders, routes.lookup and spool_folder are borrowed until
-	 * service_stop(). */
+	/* The lists are copied. The folders and routes.lookup are borrowed until service_stop(). */
 	const struct prefix *to; /* these networks are served besides this machine */
 	size_t to_count;
 	/* service_start() sets routes.uploads, and routes.relays if routes.lookup is set */
 	struct routes routes;
 	struct line_addresses addresses; /* the addresses that are announced */
 	struct ingest_stores stores;
-	struct audit *audit; /* borrowed; may be NULL */
-	uint64_t first_ms;   /* for this field and the next two, see struct relays_conf */
-	const char *spool_folder;
-	uint64_t spool_limit;
+	struct audit *audit;                      /* borrowed; may be NULL */
+	uint64_t first_ms;                        /* see struct relays_conf */
 	const char *cache_file;                   /* of the hashes; see channels_new() */
 	uint64_t upload_rate;                     /* bytes per second; 0: no limit */
 	const struct encryption_conf *encryption; /* copied; NULL: there is no key */

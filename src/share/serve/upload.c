@@ -3,6 +3,7 @@
 
 #include <netinet/in.h>
 #include <netinet/tcp.h>
+#include <poll.h>
 #include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -17,6 +18,7 @@
 #include "sys/thread.h"
 
 #define WAIT_MS   100 /* how often a waiting stream checks that its client is still there */
+#define LAG_MS    3   /* how often it looks at a part that lags behind its status */
 #define WARN_MS   60000
 #define ACTIVE_MS 2000 /* a reader that is idle for so long no longer blocks others */
 /* The line of a release is quiet while its first member syncs a file. */
@@ -32,7 +34,6 @@ struct uploads {
 	pthread_cond_t changed;     /* any status */
 	struct link files;
 	size_t count;
-	uint64_t spooled;
 };
 
 /* The state of one file: its download, its readers, and the line that this machine heads for
@@ -50,7 +51,7 @@ struct upload {
 	int fd;       /* the file being downloaded; -1: there is none */
 	bool is_open; /* a download is writing it */
 	bool is_trusted;
-	uint64_t closed_ms, spooled;
+	uint64_t closed_ms;
 	unsigned round; /* incremented to disconnect the current readers */
 	struct line_status status;
 	uint64_t told_ms;          /* when the download last reported */
@@ -82,8 +83,6 @@ static void drop_part(struct upload *u)
 {
 	if (u->fd >= 0)
 		close(u->fd);
-	u->uploads->spooled -= u->spooled;
-	u->spooled = 0;
 	u->fd = -1;
 	u->round++;
 	pthread_cond_broadcast(&u->changed);
@@ -223,21 +222,17 @@ void uploads_tidy(struct uploads *all)
 
 /* ---- Files that are still being downloaded ---- */
 
-struct upload *upload_open(struct uploads *all, const uint8_t sha256[static 32], int fd,
-	uint64_t spooled, uint64_t spool_max)
+struct upload *upload_open(struct uploads *all, const uint8_t sha256[static 32], int fd)
 {
 	pthread_mutex_lock(&all->lock);
 	struct upload *u = find_or_add(all, sha256);
-	if (u && !u->is_open &&
-		(spooled == 0 || (spooled <= spool_max && all->spooled <= spool_max - spooled))) {
+	if (u && !u->is_open) {
 		drop_part(u);
 		u->fd = fd;
 		u->is_open = true;
 		u->is_trusted = false;
 		u->status = (struct line_status){.role = LINE_JOINING};
 		u->told_ms = clock_ms();
-		u->spooled = spooled;
-		all->spooled += spooled;
 	} else {
 		close(fd);
 		u = NULL;
@@ -400,7 +395,7 @@ static bool is_still_shared(const struct reader *r)
 	if (r->is_checked)
 		return is_unchanged(r->fd, &r->opened);
 	pthread_mutex_lock(&all->lock);
-	bool is_own = u->spooled > 0 || u->is_trusted || !all->folders;
+	bool is_own = u->is_trusted || !all->folders;
 	bool is_whole = u->status.role == LINE_WHOLE && !u->is_trusted;
 	struct stat complete = u->complete;
 	pthread_mutex_unlock(&all->lock);
@@ -420,10 +415,15 @@ static ssize_t reader_read(void *arg, uint64_t at, void *buffer, size_t max)
 
 	pthread_mutex_lock(&r->file->uploads->lock);
 	ssize_t n = await_bytes(r, at, max);
+	bool may_lag = !r->is_checked && r->file->is_trusted;
 	pthread_mutex_unlock(&r->file->uploads->lock);
 	if (n <= 0)
 		return n;
 	n = pread(r->fd, buffer, (size_t)n, (off_t)at);
+	if (n == 0 && may_lag) {
+		poll(NULL, 0, LAG_MS);
+		return 0;
+	}
 	return n > 0 && is_still_shared(r) ? n : -1;
 }
 

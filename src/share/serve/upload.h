@@ -5,7 +5,7 @@
  *
  *     dht fetch ─▶ agent.h ─┐                     ┌─▶ the next machine
  *                           ├─▶ a part ─▶ uploads ◀── joins, and requests for the status
- *     spool.h, elected.h ───┘    folders.h ──────▶┘
+ *     relay.h, elected.h ───┘    folders.h ──────▶┘
  *
  * A part is a file that is still being downloaded. It is read from where it is being written. It is
  * sent only to requests with the Dht-Line header (protocol.h), because those clients verify the
@@ -52,14 +52,11 @@ void uploads_tidy(struct uploads *all);
 /* ---- Parts: files that are still being downloaded ---- */
 
 /* Registers a file that is being downloaded, in the role LINE_JOINING. Takes ownership of fd, even
- * on failure. spooled: the bytes that it adds to the total of all temporary copies (spool.h), which
- * is limited to spool_max. Returns NULL if a limit is reached, or the file is already being
- * downloaded. */
-struct upload *upload_open(struct uploads *all, const uint8_t sha256[static 32], int fd,
-	uint64_t spooled, uint64_t spool_max);
+ * on failure. Returns NULL if a limit is reached, or the file is already being downloaded. */
+struct upload *upload_open(struct uploads *all, const uint8_t sha256[static 32], int fd);
 
 /* Says that the part is sent although it is outside the shared folders, and that its owner may
- * still change its times. */
+ * still change its times. It may be shorter than its status says: readers then wait. */
 void upload_trust(struct upload *u);
 
 /* Says that a small file of the release u is at `path` below the shared folder `top`. */

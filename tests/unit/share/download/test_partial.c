@@ -113,16 +113,10 @@ static void another_range_needs_its_bytes(void **state)
 	assert_true(partial_want(&ring, 150, 200));
 }
 
-static void a_ring_outlasts_its_copy_but_not_its_client(void **state)
+static void a_ring_ends_with_its_client(void **state)
 {
-	int copy = ring.fd = memfd_create("copy", MFD_CLOEXEC);
-
 	(void)state;
 	add_until(100);
-	assert_int_equal(lseek(copy, 0, SEEK_END), 100);
-	close(copy);
-	add_until(200);
-	assert_true(ring.size == 200 && ring.fd == -1);
 	ring.is_closed = true;
 	assert_int_equal(partial_append(&ring, "x", 1), -1);
 	assert_int_equal(errno, EPIPE);
@@ -152,7 +146,7 @@ UNIT_MAIN()
 		CASE(with_a_table_only_checked_bytes_pass),
 		CASE(only_what_the_client_lacks_is_taken_back),
 		CASE(another_range_needs_its_bytes),
-		CASE(a_ring_outlasts_its_copy_but_not_its_client),
+		CASE(a_ring_ends_with_its_client),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -5,7 +5,7 @@
 #include "share/serve/upload.h"
 #include "../../unit.h"
 
-static const uint8_t hash[32] = {1}, other[32] = {2};
+static const uint8_t hash[32] = {1};
 static const struct upload_request arriving = {.sha256 = hash, .fd = -1};
 static struct uploads *uploads;
 
@@ -19,7 +19,7 @@ static int ten_bytes(void)
 
 static struct upload *member(enum line_role role, uint64_t size)
 {
-	struct upload *p = upload_open(uploads, hash, ten_bytes(), 0, 0);
+	struct upload *p = upload_open(uploads, hash, ten_bytes());
 
 	upload_update(p, &(struct line_status){.role = role,
 				 .place = {.line = 7, .number = 2},
@@ -121,15 +121,14 @@ static void a_quiet_or_spoiled_line_is_not_continued(void **state)
 	upload_close(p);
 }
 
-static void parts_have_limits(void **state)
+static void a_file_has_one_part(void **state)
 {
-	struct upload *p = upload_open(uploads, hash, ten_bytes(), 10, 15);
+	struct upload *p = upload_open(uploads, hash, ten_bytes());
 
 	(void)state;
-	assert_null(upload_open(uploads, hash, ten_bytes(), 0, 0));
-	assert_null(upload_open(uploads, other, ten_bytes(), 10, 15));
+	assert_null(upload_open(uploads, hash, ten_bytes()));
 	upload_close(p);
-	assert_non_null(p = upload_open(uploads, other, ten_bytes(), 10, 15));
+	assert_non_null(p = upload_open(uploads, hash, ten_bytes()));
 	upload_close(p);
 }
 
@@ -157,7 +156,7 @@ UNIT_MAIN()
 		CASE(readers_go_when_they_are_passed_or_the_place_changes),
 		CASE(a_whole_part_lingers),
 		CASE(a_quiet_or_spoiled_line_is_not_continued),
-		CASE(parts_have_limits),
+		CASE(a_file_has_one_part),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
