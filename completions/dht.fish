@@ -116,6 +116,7 @@ complete -c dht -n '__dht_at mirror' -l dir -x -a '(__fish_complete_directories)
     -d "containerd's config_path"
 complete -c dht -n '__dht_at mirror' -l url -x -d 'Where dht share listens'
 complete -c dht -n '__dht_at mirror' -l containerd-config -r -F -d 'The file to check'
+complete -c dht -n '__dht_at mirror' -l fetch -x -d 'Ask another machine for this file'
 complete -c dht -n '__dht_at mirror' -l keep -d 'Remove it when interrupted'
 complete -c dht -n '__dht_at index publish' -l exclude -x -d 'Leave out the names that match'
 complete -c dht -n '__dht_at index publish' -l follow -d 'List what links lead to'

@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "base/exitcode.h"
+#include "base/hex.h"
 #include "share/commands.h"
 #include "share/containerd/config_check.h"
 #include "share/containerd/hosts.h"
@@ -26,10 +27,11 @@
 #define URL_MAX     300
 #define REPLY_MAX   4096
 #define STATUS_MS   5000L
+#define FETCH_MS    60000L
 #define KEEP_MS     5000
 
 struct mirror_args {
-	const char *dir, *url, *config;
+	const char *dir, *url, *config, *fetch;
 	bool keep;
 };
 
@@ -40,6 +42,8 @@ static const struct opt options[] = {
 		offsetof(struct mirror_args, url), 0, 0, NULL},
 	{"containerd-config", 0, OPT_TEXT, "FILE", "the file to check (config.toml beside FOLDER)",
 		offsetof(struct mirror_args, config), 0, 0, NULL},
+	{"fetch", 0, OPT_TEXT, "HASH", "for status: ask another machine for this file",
+		offsetof(struct mirror_args, fetch), 0, 0, NULL},
 	{"keep", 0, OPT_FLAG, NULL, "keep adding it until interrupted, then remove it",
 		offsetof(struct mirror_args, keep), 0, 0, NULL},
 	{0},
@@ -56,6 +60,7 @@ struct mirror {
 	const struct mirror_args *given;
 	struct hosts_job job;
 	char url[URL_MAX];
+	char fetch[2 * 32 + 1]; /* in hexadecimal; "": none */
 	/* The results of one pass over the folder. */
 	json_t *files, *warnings;
 	size_t failed;
@@ -232,17 +237,18 @@ static const struct column sheet[] = {
 };
 
 /* Writes the response's body to `out`. */
-static CURLcode ask_service(const char *base, FILE *out)
+static CURLcode ask_service(const struct mirror *m, FILE *out)
 {
-	char url[URL_MAX + 20];
+	char url[URL_MAX + 100];
 	CURL *curl = curl_easy_init();
 
 	if (!curl)
 		return CURLE_OUT_OF_MEMORY;
-	snprintf(url, sizeof(url), "%s/v1/mirror", base);
+	snprintf(
+		url, sizeof(url), "%s/v1/mirror%s%s", m->url, *m->fetch ? "?fetch=" : "", m->fetch);
 	curl_easy_setopt(curl, CURLOPT_URL, url);
 	curl_easy_setopt(curl, CURLOPT_PROXY, "");
-	curl_easy_setopt(curl, CURLOPT_TIMEOUT_MS, STATUS_MS);
+	curl_easy_setopt(curl, CURLOPT_TIMEOUT_MS, *m->fetch ? FETCH_MS : STATUS_MS);
 	curl_easy_setopt(curl, CURLOPT_WRITEDATA, out);
 	CURLcode result = curl_easy_perform(curl);
 	curl_easy_cleanup(curl);
@@ -279,7 +285,7 @@ static int run_status(struct mirror *m)
 	FILE *out = fmemopen(text, sizeof(text) - 1, "w");
 
 	curl_global_init(CURL_GLOBAL_NOTHING);
-	CURLcode result = out ? ask_service(m->url, out) : CURLE_OUT_OF_MEMORY;
+	CURLcode result = out ? ask_service(m, out) : CURLE_OUT_OF_MEMORY;
 	curl_global_cleanup();
 	if (out)
 		fclose(out);
@@ -287,6 +293,10 @@ static int run_status(struct mirror *m)
 		return fault_set(&m->console->fault, EXIT_UNREACHABLE, "unreachable",
 			"is dht share running?", "%s: %s", m->url, curl_easy_strerror(result));
 	json_t *status = json_loads(text, 0, NULL), *problems = json_object_get(status, "problems");
+	if (json_is_true(json_object_get(status, "fetched")))
+		console_note(m->console, "another machine has sent the file");
+	else if (*m->fetch && json_array_size(problems) == 0)
+		console_warn(m->console, "no other machine offers the file, so none was tested");
 	if (json_is_array(problems) && (m->given->dir || m->given->config))
 		add_config_problems(m, status);
 	if (json_is_array(problems))
@@ -327,7 +337,15 @@ static int read_url(struct mirror *m, const char *url)
 static int run_action(struct mirror *m, const char *action)
 {
 	struct fault *f = &m->console->fault;
+	struct dht_hash hash = {0};
 
+	if (m->given->fetch &&
+		(strcmp(action, "status") != 0 || dht_hash_parse(m->given->fetch, &hash) != 0 ||
+			hash.len != 32))
+		return fault_set(f, EXIT_USAGE, "usage", NULL,
+			"--fetch takes a SHA-256, and is only for dht mirror status");
+	if (m->given->fetch)
+		hex_encode(hash.bytes, hash.len, m->fetch);
 	if (strcmp(action, "add") == 0)
 		return run_add(m);
 	if (strcmp(action, "remove") != 0 && strcmp(action, "status") != 0)

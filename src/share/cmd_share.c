@@ -294,6 +294,7 @@ static int start_service(struct sharing *sh)
 				  "with --listen, or with share.listen in share.conf"
 				: NULL,
 			"%s", reason);
+	audit_begin(sh->audit);
 	if (service_is_local(sh->service))
 		return 0;
 	if (config->listen_count == 0)

@@ -209,6 +209,26 @@ class Mirror(unittest.TestCase):
         self.assertIn("FIRST move", warnings(f'{old}."docker.io"]\nendpoint = []\n'))
         self.assertNotIn("FIRST move", warnings(f"{old}]\n"))
 
+    def test_settings_that_containerd_does_not_read(self):
+        right, new = CONFIG.format(self.dir), "cri.v1.images"
+        listed = CONFIG.format(f"{self.dir}:/etc/docker/certs.d")
+        three = right.replace("version = 2", "version = 3")
+        discard = ('[plugins."io.containerd.grpc.v1.cri".containerd]\n'
+                   'discard_unpacked_layers = false')
+        self.put("../gpu.toml", '[plugins."io.containerd.grpc.v1.cri".containerd.runtimes.gpu]\n')
+        self.put("../last.toml", right)
+        for config, warning in (
+                (listed, "a list in config_path"),
+                (f'{listed}[plugins."io.containerd.{new}"]\nuse_local_image_pull = true', None),
+                (three, f"config_path in a section .*{new}"),
+                (right.replace("grpc.v1.cri", new), "config_path in a section .*grpc"),
+                (three.replace("grpc.v1.cri", new) + discard, "discard_unpacked_layers in a sec"),
+                (f'imports = ["gpu.toml"]\n{right}', "replaces all of it"),
+                (f'imports = ["gpu.toml", "last.toml"]\n{right}', None),
+                ('imports = ["gpu.toml"]\n' + three.replace("grpc.v1.cri", new), None)):
+            self.put("../config.toml", config)
+            self.assertRegex(self.mirror("add").stderr, warning or r"\A\Z", config)
+
     def test_it_hides_no_folder_of_a_later_root(self):
         docker = self.dir.with_name("docker")
         self.put("../config.toml", CONFIG.format(f"{self.dir}:{docker}"))

@@ -6,6 +6,7 @@ the layout of the content store. The registry holds the second half back. After 
 that the others take the elected machine for stalled, so only the copies of the first half are
 counted: bench/rollout.py measures the whole.
 """
+import concurrent.futures
 import contextlib
 import hashlib
 import http.client
@@ -15,11 +16,13 @@ import pathlib
 import re
 import shutil
 import signal
+import socket
 import threading
 import time
 import unittest
 
 import lab
+import raw
 import seeded
 from machines import sent_bytes
 
@@ -56,8 +59,8 @@ class Node:
         connection.request("GET", path, headers=headers)
         return connection.getresponse()
 
-    def ask_mirror(self, name, agent=PATIENT, start=0):
-        return self.ask(f"/v2/app/blobs/sha256:{name}?ns=registry.example",
+    def ask_mirror(self, name, agent=PATIENT, start=0, kind="app/blobs"):
+        return self.ask(f"/v2/{kind}/sha256:{name}?ns=registry.example",
                         **{"User-Agent": agent, "Range": f"bytes={start}-"})
 
     def ingest(self, name, number, total=SIZE):
@@ -75,6 +78,15 @@ class Node:
         (self.store / "new").rename(self.blobs / name)
         lab.wait_for(lambda: self.ask(f"/sha256/{name}?hop=1").status == 200, "the blob's hash")
         return self.blobs / name
+
+    def written_files(self):
+        """The large files that the service has open for writing."""
+        found = []
+        for link in pathlib.Path(f"/proc/{self.service.pid}/fd").iterdir():
+            with contextlib.suppress(FileNotFoundError):
+                if link.is_file() and link.lstat().st_mode & 0o200 and link.stat().st_size >> 20:
+                    found.append(os.readlink(link))
+        return found
 
     def problems(self):
         return [one["code"] for one in json.load(self.ask("/v1/mirror"))["problems"]]
@@ -148,9 +160,19 @@ class PullTest(lab.FolderTest):
         self.rest = threading.Event()
         self.addCleanup(self.rest.set)
 
-    def winners(self):
-        key = hashlib.sha256(b"dht pull winners " + bytes.fromhex(self.hash)).hexdigest()
-        return lab.dht("-S", self.server.address, "get", key).stdout
+    def winners_key(self, name=None):
+        return hashlib.sha256(b"dht pull winners " + bytes.fromhex(name or self.hash)).digest()
+
+    def winners(self, name=None):
+        return lab.dht("-S", self.server.address, "get", self.winners_key(name).hex()).stdout
+
+    def closed_port(self, *keys):
+        """Announces a machine that drops all connections, as its queue is full."""
+        listener = socket.create_server((lab.address(), PORT), backlog=0)
+        self.addCleanup(listener.close)
+        self.addCleanup(socket.create_connection(listener.getsockname()).close)
+        with self.client() as client:
+            client.ask(raw.announce(raw.txid(), list(keys), *listener.getsockname()))
 
 
 class Together(PullTest):
@@ -178,6 +200,8 @@ class Together(PullTest):
         os.utime(stale, (1, 1))
         first, others = self.begin(node)
         self.assertEqual(node.ask(f"/sha256/{self.hash}?hop=1").status, 404)
+        for pull in others:
+            self.assertEqual(pull.node.written_files(), [])
         self.finish([first, *others])
         status = json.loads(min(others, key=lambda pull: pull.from_registry).node.status(
             "-o", "json").stdout)
@@ -205,6 +229,65 @@ class Together(PullTest):
 
     def test_the_elected_service_is_frozen(self):
         self.take_over(lambda first: first.node.service.send_signal(signal.SIGSTOP), 12)
+
+    def test_a_manifest_leaves_the_registry_once(self):
+        first, second = Node(self), Node(self)
+        manifest = b'{"layers": []}'
+        name = hashlib.sha256(manifest).hexdigest()
+        first.ingest(name, 1, len(manifest)).touch()
+        self.assertEqual(first.ask_mirror(name, kind="app/manifests").status, 404)
+        self.assertIn(first.ip, self.winners(name))
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            answer = pool.submit(second.ask_mirror, name, kind="app/manifests")
+            first.put(manifest)
+            self.assertEqual(answer.result().read(), manifest)
+
+    def test_the_leader_of_a_repository_gets_the_next_layer_too(self):
+        """Although another machine asks first. Other repositories have their own leader."""
+        leader, other = Node(self), Node(self)
+        self.assertEqual(leader.ask_mirror(lab.fresh_hash(32).hex(), kind="led/blobs").status, 404)
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            answer = pool.submit(other.ask_mirror, self.hash, kind="led/blobs")
+            elsewhere = lab.fresh_hash(32).hex()
+            self.assertEqual(other.ask_mirror(elsewhere, kind="other/blobs").status, 404)
+            self.assertEqual(leader.ask_mirror(self.hash, kind="led/blobs").status, 404)
+            leader.put(self.data)
+            self.assertTrue(answer.result().read() == self.data)
+
+    @SLOW
+    def test_a_queued_download_is_not_stalled_while_another_grows(self):
+        first, second = Node(self), Node(self)
+        first.ingest(self.hash, 1).touch()
+        self.assertEqual(first.ask_mirror(self.hash).status, 404)
+        pull = Pull(second)
+        with open(first.ingest("0" * 64, 2), "wb", buffering=0) as running:
+            for _ in range(24):
+                running.write(b"x")
+                time.sleep(0.5)
+                self.assertEqual(pull.from_registry, 0)
+        lab.wait_for(lambda: pull.from_registry, "a second election, now that nothing grows")
+        self.finish([pull])
+
+    def test_containerd_2_resumes_with_one_request(self):
+        holder, node = Node(self), Node(self)
+        holder.put(self.data)
+        lab.wait_for(lambda: holder.ip in lab.dht("-S", self.server.address, "get",
+                                                  self.hash).stdout, "the announcement")
+        for agent, status, start in ((PATIENT, 206, HALF), ("containerd/2.1.9+ds1", 200, 0)):
+            answer = node.ask_mirror(self.hash, agent, HALF)
+            self.assertTrue((answer.status, answer.read()) == (status, self.data[start:]))
+
+    def test_after_two_silent_winners_it_waits_for_no_other(self):
+        node, first = Node(self), Node(self)
+        silent = lab.fresh_hash(32).hex()
+        for _ in range(2):
+            self.closed_port(self.winners_key(silent))
+        self.assertEqual(node.ask_mirror(silent).status, 404)
+        self.assertEqual((self.winners(silent).count(node.ip), node.problems()),
+                         (0, ["no_neighbours"]))
+        self.assertEqual(first.ask_mirror(self.hash).status, 404)
+        self.assertEqual(node.ask_mirror(self.hash).status, 404)
+        self.assertNotIn(node.ip, self.winners())
 
     def test_a_link_in_place_of_the_download_is_not_sent(self):
         node = Node(self)
@@ -272,6 +355,42 @@ class DoesItWork(PullTest):
         self.assertEqual((status.returncode, "has no config_path" in status.stdout), (8, True))
         node.ask_mirror(self.hash).read()
         self.assertEqual(node.status(*option).returncode, 0)
+
+    def test_without_its_store_a_machine_says_so_and_is_not_elected(self):
+        node = Node(self)
+        shutil.rmtree(node.store / "blobs")
+        self.assertEqual(node.ask_mirror(self.hash).status, 404)
+        self.assertEqual((node.problems(), self.winners().count(node.ip)), (["no_store"], 0))
+
+    def test_the_servers_are_gone(self):
+        self.server = self.other_server()
+        node = Node(self)
+        self.server.stop()
+        self.assertEqual((node.status().returncode, node.problems()), (8, ["no_servers"]))
+
+    def test_the_servers_want_a_key(self):
+        keys = self.folder / "keys"
+        keys.write_text(f"nodes {lab.fresh_hash(32).hex()}\n")
+        keys.chmod(0o600)
+        self.server = self.other_server({"clients": {"require_auth": True, "keys_file": str(keys)}})
+        node = Node(self)
+        node.put(b"a")
+        lab.wait_for(lambda: node.problems() == ["key_refused"], "the refusal")
+
+    def test_it_fetches_from_another_machine(self):
+        def fetch():
+            done = node.status("-o", "json", "--fetch", f"sha256:{self.hash}")
+            return done.returncode, json.loads(done.stdout)["fetched"]
+
+        node, other = Node(self), Node(self)
+        node.put(self.data)
+        self.assertEqual(fetch(), (0, False))
+        other.put(self.data)
+        lab.wait_for(lambda: fetch() == (0, True), "the other machine's file")
+        other.service.kill()
+        other.service.wait(lab.PATIENCE)
+        self.assertEqual(fetch(), (8, False))
+        self.assertEqual(node.status("--fetch", "a&b").returncode, 2)
 
     def test_the_dashboard_names_only_metrics_that_exist(self):
         text = (pathlib.Path(__file__).parents[2] / "monitoring/grafana-dashboard.json").read_text()

@@ -39,7 +39,7 @@ struct blob {
 
 struct audit {
 	struct timespec begun;
-	atomic_bool was_asked, discards;
+	atomic_bool was_asked, has_manifest, discards;
 	atomic_size_t count; /* of all arrivals */
 	uint64_t look_ms, discarded_ms;
 	struct blob blobs[AUDIT_BLOBS];
@@ -53,10 +53,15 @@ struct audit *audit_new(void)
 
 	if (!a)
 		return NULL;
-	/* File systems take their times from this clock. */
-	clock_gettime(CLOCK_REALTIME_COARSE, &a->begun);
+	audit_begin(a);
 	a->events = -1;
 	return a;
+}
+
+void audit_begin(struct audit *a)
+{
+	/* File systems take their times from this clock. */
+	clock_gettime(CLOCK_REALTIME_COARSE, &a->begun);
 }
 
 static void forget(struct blob *b)
@@ -81,7 +86,9 @@ void audit_asked(struct audit *a)
 
 bool audit_has(const struct audit *a, enum audit_problem problem)
 {
-	return problem == AUDIT_DISCARDS ? a->discards : !a->was_asked && a->count >= AUDIT_IMAGE;
+	if (problem == AUDIT_DISCARDS)
+		return a->discards;
+	return !a->was_asked && a->has_manifest && a->count >= AUDIT_IMAGE;
 }
 
 static const char *hex_of(const struct blob *b)
@@ -122,6 +129,11 @@ static void remember(struct audit *a, const char *path, uint64_t now_ms)
 	struct blob *b = &a->blobs[a->count++ % AUDIT_BLOBS];
 	forget(b);
 	*b = (struct blob){strdup(path), is_there && st.stx_size <= MANIFEST_MAX, now_ms, 0};
+	if (b->is_small && !a->was_asked && !a->has_manifest) {
+		json_t *document = json_load_file(path, 0, NULL);
+		a->has_manifest = json_object_get(document, "layers") != NULL;
+		json_decref(document);
+	}
 }
 
 /* On a busy machine containerd discards a layer before that is hashed. So the folder is watched as

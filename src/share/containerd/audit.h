@@ -3,7 +3,7 @@
  * audit: tells from containerd's content store whether it works with the mirror.
  *
  * dht share cannot read containerd's settings, but it sees their effects:
- * - An image arrives, and containerd has never asked the mirror: config_path.
+ * - An image arrives, from its manifest on, and containerd has never asked the mirror: config_path.
  * - A layer goes, and its manifest stays: discard_unpacked_layers. A deleted image loses both.
  *
  * It remembers the last AUDIT_BLOBS blobs that have arrived. One thread calls audit_arrived() and
@@ -35,6 +35,9 @@ struct audit;
 /* Blobs whose download began before now do not count. Returns NULL if out of memory. */
 struct audit *audit_new(void);
 void audit_free(struct audit *a);
+
+/* The same for a mirror that begins to listen only now. */
+void audit_begin(struct audit *a);
 
 /* containerd has sent a request. */
 void audit_asked(struct audit *a);

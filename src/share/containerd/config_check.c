@@ -16,6 +16,9 @@
 /* What containerd 2.2 takes if config.toml has no config_path. */
 #define DEFAULT_ROOTS "/etc/containerd/certs.d:/etc/docker/certs.d"
 
+#define SECTION_2 "io.containerd.grpc.v1.cri"
+#define SECTION_3 "io.containerd.cri.v1.images"
+
 __attribute__((format(printf, 2, 3))) static void complain(
 	const struct config_check *c, const char *format, ...)
 {
@@ -28,27 +31,49 @@ __attribute__((format(printf, 2, 3))) static void complain(
 	c->warn(c->arg, line);
 }
 
-static void read_settings(struct config_check *c, const char *text)
+/* One file. An import may have another version than config.toml. */
+struct reading {
+	bool is_version_3;
+	bool has_section, has_path;
+};
+
+static void read_setting(struct config_check *c, struct reading *r, struct toml *t)
+{
+	struct toml_span key = t->path[t->depth - 1], string;
+	bool is_registry = t->depth > 3 && toml_is(t->path[2], "registry");
+	bool is_stray = toml_is(t->path[1], r->is_version_3 ? SECTION_2 : SECTION_3);
+
+	c->has_mirrors |= is_registry && ((t->depth > 4 && toml_is(t->path[3], "mirrors")) ||
+						 (t->depth > 5 && toml_is(t->path[5], "tls")));
+	r->has_section |= !r->is_version_3 && toml_is(t->path[1], SECTION_2);
+	if (t->is_table)
+		return;
+	if (toml_is(key, "use_local_image_pull"))
+		c->pulls_locally = toml_is(t->value, "true");
+	if (toml_is(key, "discard_unpacked_layers") && is_stray)
+		c->has_stray_discard = true;
+	else if (toml_is(key, "discard_unpacked_layers"))
+		c->discards = toml_is(t->value, "true");
+	if (!is_registry || t->depth != 4 || !toml_is(key, "config_path") ||
+		!toml_next_string(&t->value, &string))
+		return;
+	c->has_stray_path |= is_stray;
+	r->has_path |= !is_stray;
+	if (!is_stray)
+		snprintf(c->config_path, PATH_MAX, "%.*s", (int)string.len, string.at);
+}
+
+static struct reading read_settings(struct config_check *c, const char *text)
 {
 	struct toml t = {.text = text, .at = text};
-	struct toml_span string;
+	struct reading r = {.is_version_3 = c->is_version_3};
 
-	while (toml_next(&t)) {
-		struct toml_span key = t.path[t.depth - 1];
-		bool is_registry = t.depth > 3 && toml_is(t.path[2], "registry");
-		c->has_mirrors |= is_registry &&
-		                  ((t.depth > 4 && toml_is(t.path[3], "mirrors")) ||
-					  (t.depth > 5 && toml_is(t.path[5], "tls")));
-		if (t.is_table)
-			continue;
-		if (t.depth == 1 && toml_is(key, "version"))
-			c->is_version_3 |= strtol(t.value.at, NULL, 10) >= 3;
-		if (toml_is(key, "discard_unpacked_layers"))
-			c->discards = toml_is(t.value, "true");
-		if (is_registry && t.depth == 4 && toml_is(key, "config_path") &&
-			toml_next_string(&t.value, &string))
-			snprintf(c->config_path, PATH_MAX, "%.*s", (int)string.len, string.at);
-	}
+	while (toml_next(&t))
+		if (t.depth > 1)
+			read_setting(c, &r, &t);
+		else if (!t.is_table && toml_is(t.path[0], "version"))
+			r.is_version_3 = strtol(t.value.at, NULL, 10) >= 3;
+	return r;
 }
 
 static void read_import(struct config_check *c, struct toml_span name)
@@ -64,8 +89,9 @@ static void read_import(struct config_check *c, struct toml_span name)
 		return;
 	for (size_t i = 0; i < found.gl_pathc; i++) {
 		char *text = toml_read(found.gl_pathv[i]);
-		if (text)
-			read_settings(c, text);
+		const struct reading r = read_settings(c, text ? text : "");
+		if (r.has_section && !c->is_version_3)
+			c->is_replaced = !r.has_path;
 		free(text);
 	}
 	globfree(&found);
@@ -96,7 +122,7 @@ int config_check_read(struct config_check *c)
 
 	if (!text)
 		return errno;
-	read_settings(c, text);
+	c->is_version_3 = read_settings(c, text).is_version_3;
 	read_imports(c, text);
 	free(text);
 	return 0;
@@ -162,12 +188,14 @@ static bool names_dir(const struct config_check *c)
 	return false;
 }
 
-void config_check_warn(const struct config_check *c)
+static void warn_of_path(const struct config_check *c, const char *plugin)
 {
-	const char *plugin = c->is_version_3 ? "io.containerd.cri.v1.images"
-	                                     : "io.containerd.grpc.v1.cri";
-
-	if (!c->is_asked && !names_dir(c))
+	if (!names_dir(c) && c->has_stray_path)
+		complain(c,
+			"%s has config_path in a section that its version does not read: move it "
+			"to [plugins.\"%s\".registry], and restart containerd",
+			c->file, plugin);
+	else if (!names_dir(c))
 		complain(c,
 			"%s has %s%s, so Kubernetes may never ask the mirror: %sset config_path = "
 			"\"%s\" under [plugins.\"%s\".registry], and restart containerd",
@@ -178,6 +206,31 @@ void config_check_warn(const struct config_check *c)
 					 "config_path; then "
 				       : "",
 			c->dir, plugin);
+	else if (strchr(c->config_path, ':') && !c->pulls_locally)
+		complain(c,
+			"%s has a list in config_path, which containerd 2.1 and later may take "
+			"for one name, and then never ask the mirror: copy the other folders into "
+			"%s, name that alone, and restart containerd",
+			c->file, c->dir);
+	else if (c->is_replaced)
+		complain(c,
+			"%s imports a file with a part of [plugins.\"%s\"], which in containerd 1 "
+			"replaces all of it: set config_path in the last such file too, and "
+			"restart containerd",
+			c->file, plugin);
+}
+
+void config_check_warn(const struct config_check *c)
+{
+	const char *plugin = c->is_version_3 ? SECTION_3 : SECTION_2;
+
+	if (!c->is_asked)
+		warn_of_path(c, plugin);
+	if (c->has_stray_discard)
+		complain(c,
+			"%s has discard_unpacked_layers in a section that its version does not "
+			"read: move it to [plugins.\"%s\"%s], or delete it",
+			c->file, plugin, c->is_version_3 ? "" : ".containerd");
 	if (c->discards)
 		complain(c,
 			"%s has discard_unpacked_layers = true, so this machine keeps no layers "

@@ -20,7 +20,10 @@ struct config_check {
 
 	bool is_version_3; /* or later: containerd 2 */
 	bool discards;
-	bool has_mirrors; /* in the old form, which rules out config_path */
+	bool has_mirrors;   /* in the old form, which rules out config_path */
+	bool pulls_locally; /* use_local_image_pull: config_path may be a list */
+	bool is_replaced;   /* an import has the CRI section, without config_path */
+	bool has_stray_path, has_stray_discard; /* in the section of another version */
 	char config_path[PATH_MAX];
 };
 

@@ -5,10 +5,32 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "folder/folders.h"
 #include "share/containerd/audit.h"
+#include "share/peers/request.h"
 #include "share/serve/metrics.h"
 #include "share/serve/relay.h"
+#include "share/serve/routes_impl.h"
+#include "share/serve/silence.h"
 #include "sys/clock.h"
+
+#define FETCH_MS 5000
+
+enum problem { NO_STORE, NO_SERVERS, REFUSED, NO_NEIGHBOURS, PROBLEMS };
+
+static const struct audit_text texts[PROBLEMS] = {
+	[NO_STORE] = {"no_store", NULL,
+		"containerd's folder of layers is missing or unreadable, so nothing is shared: "
+		"check share.folders, or the chart's platform and containerd.root"},
+	[NO_SERVERS] = {"no_servers", NULL,
+		"no dht server answers: check that they run, and that 8470/udp is open to them"},
+	[REFUSED] = {"key_refused", NULL,
+		"the dht servers refuse this machine's announcements: give it a key of their "
+		"clients.keys_file"},
+	[NO_NEIGHBOURS] = {"no_neighbours", NULL,
+		"other machines do not answer: check that 8480/tcp is open between them, and that "
+		"they have the same share key"},
+};
 
 static void answer(struct http_request *r, unsigned status, const char *type, const char *text)
 {
@@ -29,19 +51,99 @@ static void answer_health(struct checkup *c, struct http_request *r)
 		answer(r, 200, "text/plain", "ok\n");
 }
 
+static enum peer_take take_one(void *has_come, const void *data, size_t len)
+{
+	(void)data;
+	*(bool *)has_come = len > 0;
+	return PEER_STOP;
+}
+
+static bool delivers(const struct addr *provider, const uint8_t sha256[static 32])
+{
+	struct peer_pool pool = {0};
+	struct peer_request request = {0};
+	bool has_come = false;
+
+	peer_request_start(&request, &pool,
+		&(struct peer_ask){.to = *provider,
+			.sha256 = sha256,
+			.timeout_ms = FETCH_MS,
+			.take = take_one,
+			.arg = &has_come});
+	while (peer_request_is_running(&request))
+		peer_pool_run(&pool, FETCH_MS);
+	peer_request_fini(&request);
+	peer_pool_fini(&pool);
+	return has_come;
+}
+
+/* Asks the servers, and for a hash the other machines. Returns whether one has delivered. */
+static bool try_others(struct relays *relays, const char *hash, bool has[static PROBLEMS])
+{
+	const struct relays_conf conf = relays_conf(relays);
+	uint8_t sha256[32] = {0};
+	const struct lookup_wish wish = {.sha256 = sha256,
+		.patient = true,
+		.except = conf.addresses.at,
+		.except_count = conf.addresses.count};
+	bool fetches = hash && routes_read_hash(hash, sha256);
+	struct lookup_answer found;
+
+	if (fetches) /* the firewall may have been opened just now */
+		lookup_forget(conf.lookup);
+	int error = lookup_wait(conf.lookup, &wish, &found);
+	has[NO_SERVERS] = error == DHT_ERR_TIMEOUT || error == DHT_ERR_UNREACHABLE;
+	has[REFUSED] |= error == DHT_ERR_AUTH_NEEDED || error == DHT_ERR_AUTH_FAILED;
+	if (!fetches || (found.count == 0 && found.failure.kind == PEER_ERR_NONE))
+		return false;
+	has[NO_NEIGHBOURS] = found.count == 0 || !delivers(&found.providers[0], sha256);
+	if (!has[NO_NEIGHBOURS])
+		silence_end(relays_silence(relays));
+	return !has[NO_NEIGHBOURS];
+}
+
+static void recall_problems(struct relays *relays, bool has[static PROBLEMS])
+{
+	const struct relays_conf conf = relays_conf(relays);
+	struct folders_status now = {0};
+
+	if (conf.folders)
+		folders_status(conf.folders, &now);
+	has[NO_STORE] = ingest_lacks_store(&conf.stores);
+	has[NO_SERVERS] = now.error == DHT_ERR_TIMEOUT || now.error == DHT_ERR_UNREACHABLE;
+	has[REFUSED] = now.error == DHT_ERR_AUTH_NEEDED || now.error == DHT_ERR_AUTH_FAILED;
+	has[NO_NEIGHBOURS] = silence_lasts(relays_silence(relays));
+}
+
+static void add_problem(json_t *problems, const struct audit_text *text)
+{
+	json_array_append_new(
+		problems, json_pack("{s:s, s:s}", "code", text->code, "message", text->message));
+}
+
 static void answer_mirror(struct checkup *c, struct http_request *r)
 {
+	const struct addr client = http_client(r), local = http_local(r);
+	const char *hash = http_query(r, "fetch");
 	json_t *problems = json_array();
 	uint64_t hits = c->hits, requests = c->requests;
+	bool has[PROBLEMS] = {0}, is_fetched = false;
 
+	if (c->relays)
+		recall_problems(c->relays, has);
+	if (c->relays && routes_is_own(&client, &local))
+		is_fetched = try_others(c->relays, hash, has);
 	for (int i = 0; c->audit && i < AUDIT_PROBLEMS; i++)
 		if (audit_has(c->audit, (enum audit_problem)i))
-			json_array_append_new(
-				problems, json_pack("{s:s, s:s}", "code", audit_texts[i].code,
-						  "message", audit_texts[i].message));
+			add_problem(problems, &audit_texts[i]);
+	for (int i = 0; i < PROBLEMS; i++)
+		if (has[i])
+			add_problem(problems, &texts[i]);
 	json_t *all = json_pack("{s:I, s:I, s:I, s:I, s:o}", "requests", (json_int_t)requests,
 		"hits", (json_int_t)hits, "misses", (json_int_t)(requests - hits), "receivedBytes",
 		(json_int_t)c->counts->relayed_bytes, "problems", problems);
+	if (hash)
+		json_object_set_new(all, "fetched", json_boolean(is_fetched));
 	char *text = json_dumps(all, 0);
 
 	if (text)

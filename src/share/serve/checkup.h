@@ -5,6 +5,9 @@
  *     GET /v1/health   200, or 503 if the main thread or a relay is stuck; for a liveness probe
  *     GET /v1/mirror   JSON: what the mirror has done for containerd, and what is wrong (audit.h)
  *
+ * For a program of this machine the second one also asks the servers. With ?fetch=HASH it loads the
+ * beginning of that file from another machine.
+ *
  * Health does not depend on the dht servers or on containerd, because a restart would not fix
  * those. Neither route names a file or a machine, so the metrics' addresses serve them too.
  */

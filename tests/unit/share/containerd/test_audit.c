@@ -96,6 +96,20 @@ static void an_image_without_a_request(void **state)
 	assert_false(audit_has(audit, AUDIT_NOT_ASKED));
 }
 
+static void the_rest_of_an_earlier_pull_does_not_count(void **state)
+{
+	(void)state;
+	image_arrives(1);
+	poll(NULL, 0, 30); /* for the next tick of the file system's clock */
+	audit_free(audit);
+	audit = audit_new();
+	for (int i = 1; i <= 8; i++) {
+		fclose(fopen(blob(i), "a"));
+		audit_arrived(audit, blob(i), now_ms);
+	}
+	assert_false(audit_has(audit, AUDIT_NOT_ASKED));
+}
+
 static void images_from_before_the_start_do_not_count(void **state)
 {
 	(void)state;
@@ -163,6 +177,8 @@ UNIT_MAIN()
 		cmocka_unit_test_setup_teardown(an_image_without_a_request, start, stop),
 		cmocka_unit_test_setup_teardown(
 			images_from_before_the_start_do_not_count, start, stop),
+		cmocka_unit_test_setup_teardown(
+			the_rest_of_an_earlier_pull_does_not_count, start, stop),
 		cmocka_unit_test_setup_teardown(an_oci_folder_is_no_content_store, start, stop),
 		cmocka_unit_test_setup_teardown(a_deleted_image_is_not_discarded, start, stop),
 		cmocka_unit_test_setup_teardown(

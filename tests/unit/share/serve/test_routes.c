@@ -13,6 +13,7 @@
 #include "share/serve/proxy.h"
 #include "share/serve/checkup.h"
 #include "share/serve/relay.h"
+#include "share/serve/silence.h"
 #include "sys/clock.h"
 
 #include "../../http/ask.h"
@@ -149,6 +150,38 @@ uint64_t relays_stuck_ms(struct relays *all)
 {
 	(void)all;
 	return stuck_ms;
+}
+
+struct relays_conf relays_conf(struct relays *all)
+{
+	(void)all;
+	return (struct relays_conf){0};
+}
+
+struct silence *relays_silence(struct relays *all)
+{
+	static struct silence silence = {.lock = PTHREAD_MUTEX_INITIALIZER};
+
+	(void)all;
+	return &silence;
+}
+
+int lookup_wait(struct lookup *l, const struct lookup_wish *wish, struct lookup_answer *out)
+{
+	(void)l, (void)wish;
+	*out = (struct lookup_answer){0};
+	return 0;
+}
+
+void lookup_forget(struct lookup *l)
+{
+	(void)l;
+}
+
+bool lookup_allows(struct lookup *l, const struct ip *ip)
+{
+	(void)l, (void)ip;
+	return true;
 }
 
 void lookup_list(struct lookup *lookup, const struct dht_hash *hash, lookup_listed *done, void *arg)
