@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-2-Clause
-# An image with dhtd, dhtctl, dht and dht-share, and nothing else:
+# An image with dhtd, dhtctl, dht and dht-share, and chown for the Helm chart:
 #
 #     podman build --format docker -t dht .      (or: docker build -t dht -f Containerfile .)
 #
@@ -10,7 +10,8 @@ COPY . /src
 WORKDIR /src/build-image
 RUN ../.ci/setup container && ../bootstrap && ../configure --prefix=/usr --sysconfdir=/etc \
 	&& make -j"$(nproc)" dht dht-share dhtctl dhtd \
-	&& LD_LIBRARY_PATH=.libs ../container/root /image dhtd .libs/dhtctl .libs/dht .libs/dht-share
+	&& LD_LIBRARY_PATH=.libs ../container/root /image dhtd .libs/dhtctl .libs/dht .libs/dht-share \
+		/usr/bin/chown
 
 FROM scratch
 COPY --from=build /image /

@@ -125,7 +125,7 @@ if SHARE
 etc_files += share.conf
 endif
 EXTRA_DIST += doc etc/dht.conf etc/share.conf Containerfile .dockerignore container/compose.yaml \
-	container/daemonset.yaml container/dht.conf container/root container/chart
+	container/daemonset.yaml container/dht.conf container/root container/chart container/models
 etcdht = $(DESTDIR)$(sysconfdir)/dht
 install-data-local:
 	@set -- $(etc_files); for file; do \

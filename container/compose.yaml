@@ -1,5 +1,6 @@
 # Three servers on this machine. Before it, in this folder:
-# docker run --rm --entrypoint dhtctl dht keygen > cluster.key && chmod 644 cluster.key
+# [ -s cluster.key ] || docker run --rm --entrypoint dhtctl dht keygen > cluster.key
+# chmod 644 cluster.key
 x-server: &server
   image: dht
   restart: unless-stopped

@@ -1,5 +1,6 @@
-# A server on each node, under the node's address. Before it: dhtctl keygen > cluster.key and
-# kubectl create secret generic dht --from-file=cluster.key
+# A server on each node, under the node's address. Before it:
+# kubectl get secret dht || dhtctl keygen | kubectl create secret generic dht \
+#     --from-file=cluster.key=/dev/stdin
 apiVersion: apps/v1
 kind: DaemonSet
 metadata: { name: dht }

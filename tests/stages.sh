@@ -6,7 +6,7 @@
 
 stages='scenarios lint asan smoke stress timing seeds sim mutants model browser others boot days
 	fleet deb tidy compilers asan_system tsan fuzz coverage dist demo debian11 debian13 arm64
-	image parts new_gcc upgrade kubernetes rollouts'
+	image parts new_gcc upgrade kubernetes helm rollouts'
 
 # Other names of stages.
 do_quick() { do_gate; }
@@ -306,19 +306,35 @@ do_image() {
 
 # The Helm chart on real kubelets. Debian has no Kubernetes; without micromamba, PATH must have it.
 do_kubernetes() {
-	say 'the chart on Kubernetes'
+	say 'the chart on Kubernetes, with containerd 2'
 	install image kubernetes || return
+	step 'containerd 2' python3 -B tests/kubernetes/containerd2.py "$out/containerd2" &&
+		cluster_tests "$out/containerd2/usr/bin:$PATH" test_cluster test_images
+}
+
+do_helm() {
+	say "the chart's tests, upgrades and channels, with Debian's containerd"
+	install image kubernetes && cluster_tests "$PATH" test_helm test_images
+}
+
+# cluster_tests PATH NAME…
+cluster_tests() {
+	programs=$1
+	shift
+	names=$*
 	if command -v micromamba >/dev/null; then
 		step 'Kubernetes and Helm' micromamba create -y -p "$out/kube" --override-channels \
 			-c conda-forge kubernetes-server=1.34 kubernetes-node=1.34 \
 			kubernetes-client=1.34 kubernetes-helm=4 etcd coredns || return
 	fi
-	set -- env PATH="$out/kube/bin:$PATH" DHT_BED= DHT_IMAGE="$out/image.tar" python3 -B
+	set -- env PATH="$out/kube/bin:$programs" DHT_BED= DHT_IMAGE="$out/image.tar" python3 -B
 	step 'kubernetes/test_chart' "$@" tests/kubernetes/test_chart.py
 	step 'a cluster can run here' "$@" tests/kubernetes/bed.py possible &&
 		step 'the image' "$@" tests/boot/containerfile.py "$out/image.tar" || return
-	step 'kubernetes/test_cluster' "$@" tests/kubernetes/test_cluster.py
-	grep -a '^FIGURE: ' "$out/kubernetes-test-cluster.log"
+	for name in $names; do
+		step "kubernetes/$name" "$@" "tests/kubernetes/$name.py"
+		grep -a '^FIGURE: ' "$out/kubernetes-test-${name#test_}.log"
+	done
 }
 
 # Another architecture, on this machine: the packages, and the tests of each module in an emulator.

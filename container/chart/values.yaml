@@ -1,7 +1,9 @@
-# The values of dht's chart, with their defaults. Only `image` is required. See dht-container(7).
+# The values of dht's chart, with their defaults. Only the image is required. See README.md.
 
-# The image that the Containerfile builds, such as registry.example/dht:0.5.0.
-image: ""
+# The image that the Containerfile builds. One name works too: image: registry.example/dht:0.5.0
+image:
+  repository: ""
+  tag: "" # if empty, the chart's appVersion
 imagePullPolicy: IfNotPresent
 # Secrets for pulling that image, such as [{ name: my-registry }].
 imagePullSecrets: []
@@ -19,6 +21,18 @@ containerd:
 # The registries for whose images containerd asks dht, such as [docker.io, "registry.example:5000"].
 # An empty list means all. Whatever is listed, each node offers all its layers to the others.
 registries: []
+
+# Channels that each node keeps in NODEFOLDER/channels/NAME, as `dht publish` prints them: NAME@KEY.
+follow: []
+# Each channel has a container in the node's pod.
+follower:
+  keep: 2 # releases, with the current one
+  resources:
+    requests: { cpu: 10m, memory: 32Mi }
+    limits: { memory: 512Mi }
+
+# dht's folder on each node, for the channels and the layers' hashes. helm uninstall leaves it.
+nodeFolder: /var/lib/dht-node
 
 # Helm generates the keys, and keeps them over an upgrade. Tools that run `helm template`, such as
 # Argo CD, would generate new ones each time. For these, name a Secret of your own with cluster.key,
@@ -39,9 +53,10 @@ share:
   nodeSelector: { kubernetes.io/os: linux }
   affinity: {}
   tolerations: [{ operator: Exists }]
-  # How many pods an upgrade replaces at once. Pods on dead nodes count towards this, so a smaller
-  # value can stall the upgrade. A node whose pod is being replaced pulls from the registry.
-  maxUnavailable: 100%
+  # How many pods an upgrade replaces at once. If those do not start, the others stay. Pods on dead
+  # nodes count towards this. A node whose pod is being replaced pulls from the registry.
+  maxUnavailable: 25%
+  podLabels: {}
   podAnnotations: {}
   # Added to the pod's securityContext, such as seLinuxOptions.
   podSecurityContext: {}
@@ -49,6 +64,7 @@ share:
 # The second container of that pod writes containerd's hosts.toml files, and restores them when the
 # pod ends.
 mirror:
+  enabled: true # false: you name http://127.0.0.1:8480 in those files yourself
   resources:
     requests: { cpu: 1m, memory: 8Mi }
     limits: { memory: 64Mi }
@@ -71,6 +87,7 @@ servers:
   - { key: node.kubernetes.io/unreachable, operator: Exists, effect: NoExecute, tolerationSeconds: 20 }
   - { key: node.kubernetes.io/not-ready, operator: Exists, effect: NoExecute, tolerationSeconds: 20 }
   - { key: CriticalAddonsOnly, operator: Exists }
+  podLabels: {}
   podAnnotations: {}
 
 # Metrics for Prometheus. Anybody who can reach these ports can read them.

@@ -59,7 +59,8 @@ podman exec dht-pod-dht dhtctl status || [ $? = 8 ] # degraded: its seeds have n
 
 def typed():
     """The lines to type: those in the Compose file's own comment, then those of the manual."""
-    first = re.findall(r"^# (docker .*)", (SOURCE / "container/compose.yaml").read_text(), re.M)
+    first = re.findall(r"^# (.*cluster\.key)$", (SOURCE / "container/compose.yaml").read_text(),
+                       re.M)
     return first + [command.text for block in manual.blocks("dht-container.7")
                     for command in block.commands() if block.section == "EXAMPLES"]
 

@@ -169,7 +169,19 @@ class ClusterTest(unittest.TestCase):
 
     def uninstall(self):
         self.helm("uninstall", "dht")
+        self.kubectl("delete", "pods", "-n", "dht", "-l", "app.kubernetes.io/component=test")
         wait_for(lambda: not self.get("pods", "-n", "dht"), "the end of dht's pods")
+
+    def keys(self):
+        return json.loads(self.kubectl("get", "secret", "-n", "dht", "dht-keys", "-o",
+                                       "json").stdout)["data"]
+
+    def close_port(self, nodes):
+        """Drops what comes to 8480/tcp from other machines, until the test ends."""
+        for node in nodes:
+            self.bed.run(node, "iptables", "-A", "INPUT", "-i", "eth0", "-p", "tcp", "--dport",
+                         "8480", "-j", "DROP")
+            self.addCleanup(self.bed.run, node, "iptables", "-F", "INPUT")
 
     def pods(self, component):
         """dht's ready pods of a kind: share or server."""

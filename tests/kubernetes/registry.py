@@ -52,7 +52,8 @@ def dht_image():
     build = pathlib.Path(os.environ.get("BUILDDIR") or SOURCE / "build")
     # With this variable the programs read /etc/dht/client.ini, whatever the build's prefix is.
     return ({"Entrypoint": ["/usr/bin/dhtd"], "User": "8470:8470", "Env": ["XDG_CONFIG_HOME=/etc"]},
-            [layer_of_programs("dhtd", ".libs/dhtctl", ".libs/dht", ".libs/dht-share", cwd=build)])
+            [layer_of_programs("dhtd", ".libs/dhtctl", ".libs/dht", ".libs/dht-share",
+                               shutil.which("chown"), cwd=build)])
 
 
 @dataclasses.dataclass
@@ -115,6 +116,11 @@ class Registry:
         rows = re.findall(r'"GET \S+/blobs/sha256:(\w+)\S* HTTP/\S+" 20[06] (\d+)', log.read_text())
         return (sum(int(size) for layer, size in rows if layer in image.layers) /
                 sum(image.layers.values()))
+
+    def manifests(self, image):
+        """How often the registry has sent an image's manifest."""
+        log = self.bed.folder / f"{re.split('[:/]', image.name)[0]}.log"
+        return len(re.findall(rf'"GET \S+/manifests/sha256:{image.digest}', log.read_text()))
 
     def sent_to(self, address):
         """The bytes that the registries have sent on their open connections to an address."""

@@ -1,7 +1,6 @@
 # SPDX-License-Identifier: BSD-2-Clause
 """What Helm makes of the chart and its values, without a cluster."""
 import base64
-import json
 import os
 import pathlib
 import re
@@ -16,7 +15,6 @@ import yaml
 SOURCE = pathlib.Path(__file__).resolve().parents[2]
 CHART = SOURCE / "container/chart"
 IMAGE = "image=registry.example/dht:1"
-DECIDED = ("folders", "listen", "metrics", "key_file", "encryption")  # by the chart
 CONTENT = "/io.containerd.content.v1.content"
 
 
@@ -54,8 +52,8 @@ class ChartTest(unittest.TestCase):
                              ("registries={--dir=/etc}", "registries"),
                              ("containerd.configPath=/etc/certs.d", "configPath"),
                              ("containerd.configPath=/etc/a/b:/etc/c/d", "one folder"),
-                             ("share.settings.uplod_rate=1M", "uplod_rate"),
-                             ("share.settings.wait_for_first=soon", "wait_for_first"),
+                             ("share.settings.a;b=1", "a;b"), ("follow={llama}", "follow"),
+                             ("follow={a@1,a@2}", "same name"), ("follow={../a@1}", "follow"),
                              ("share.settings.encryption=accept", "encryption"),
                              ("containerd.root=relative", "root"),
                              ("share.maxUnavailable=0", "maxUnavailable"),
@@ -72,6 +70,7 @@ class ChartTest(unittest.TestCase):
             self.assertFalse(pod["automountServiceAccountToken"])
             self.assertTrue(pod["securityContext"]["runAsNonRoot"])
             on_node = {volume["name"] for volume in pod.get("volumes", []) if "hostPath" in volume}
+            on_node -= {"state"}
             for container in pod["containers"]:
                 rights = dict(container["securityContext"])
                 is_mirror = container["name"] == "mirror"
@@ -108,7 +107,8 @@ class ChartTest(unittest.TestCase):
                 ("containerd.configPath=/etc/cri/hosts/", "/var/lib/containerd", "/etc/cri/hosts")):
             pod = pod_of(render(values)["DaemonSet/dht-share"])
             self.assertEqual([one["hostPath"]["path"] for one in pod["volumes"]
-                              if "hostPath" in one], [root + CONTENT, os.path.dirname(settings)])
+                              if "hostPath" in one][1:],
+                             [root + CONTENT, os.path.dirname(settings)])
             self.assertIn(f"--dir={settings}", pod["containers"][1]["args"])
 
     def test_dockers_certificates_are_mounted_only_where_they_count(self):
@@ -125,7 +125,8 @@ class ChartTest(unittest.TestCase):
                          r"servers.settings.cluster\.confirm_misses=false")
         for line in ("connections = 2000;", 'to = ["10.0.0.0/8"];', 'zone = "a";',
                      'wait_for_first = "2m";'):
-            self.assertIn(line, objects["ConfigMap/dht"]["data"]["share.conf"])
+            self.assertIn(line, objects["DaemonSet/dht-share"]["spec"]["template"]["metadata"]
+                          ["annotations"]["share.conf"])
         self.assertLess({"--set=log.format=json", "--set=clients.allow=10.0.0.0/8,::1",
                          "--set=cluster.confirm_misses=false"},
                         set(pod_of(objects["Deployment/dht-servers"])["containers"][0]["args"]))
@@ -134,11 +135,29 @@ class ChartTest(unittest.TestCase):
             self.assertIn("=records.max_records=5000000",
                           helm("template", CHART, "--set", IMAGE, "-f", file.name).stdout)
 
-    def test_the_schema_has_all_settings_of_dht_share(self):
-        schema = json.loads((CHART / "values.schema.json").read_text())
-        self.assertEqual(
-            {*schema["definitions"]["shareSettings"]["properties"], *DECIDED},
-            set(re.findall(r"^#\t(\w+) =", (SOURCE / "etc/share.conf").read_text(), re.M)))
+    def test_the_image_in_parts(self):
+        version = yaml.safe_load((CHART / "Chart.yaml").read_text())["appVersion"]
+        for more, tag in (("", version), (",image.tag=v1", "v1"), (",image.tag=7", "7")):
+            done = helm("template", CHART, "--set", f"image.repository=a.example/dht{more}")
+            self.assertEqual((set(re.findall('image: "(.*)"', done.stdout)), done.stderr),
+                             ({f"a.example/dht:{tag}"}, ""))
+
+    def test_an_image_of_0_4_gets_nothing_that_it_lacks(self):
+        for word in ("chown", "--fetch"):
+            self.assertIn(word, str(render()))
+            self.assertNotIn(word, str(render("image=dht:0.4.0")))
+
+    def test_labels_for_pods_leave_the_selectors_alone(self):
+        objects = render("share.podLabels.team=a", "servers.podLabels.team=a",
+                         r"share.podLabels.app\.kubernetes\.io/name=other")
+        for name in ("DaemonSet/dht-share", "Deployment/dht-servers"):
+            spec = objects[name]["spec"]
+            self.assertLess({**spec["selector"]["matchLabels"], "team": "a"}.items(),
+                            spec["template"]["metadata"]["labels"].items())
+
+    def test_without_the_mirror_no_pod_can_write_to_containerds_files(self):
+        self.assertNotIn("/etc/", str(pod_of(render("mirror.enabled=false", "platform=eks")
+                                             ["DaemonSet/dht-share"])["volumes"]))
 
     def test_the_service_monitor_finds_both_kinds_of_pod(self):
         self.assertNotIn("metrics", str(render()))

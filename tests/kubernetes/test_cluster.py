@@ -4,7 +4,6 @@
     test_cluster.py [-k PATTERN]        bed.py says how to keep the cluster between runs
 """
 import base64
-import json
 import os
 import re
 import shutil
@@ -39,10 +38,6 @@ def commands_in(document, section=None):
 class KubernetesTest(cluster.ClusterTest):
     """The tests run in the order of their numbers, which saves starts of nodes."""
     without_chart = ("test_12_the_plain_daemon_set_is_updated_after_a_scale_in",)
-
-    def keys(self):
-        return json.loads(self.kubectl("get", "secret", "-n", "dht", "dht-keys", "-o",
-                                       "json").stdout)["data"]
 
     def type(self, command):
         """Runs a command of the manual, in the source folder."""
@@ -163,8 +158,7 @@ class KubernetesTest(cluster.ClusterTest):
         # waits, and its port stays closed.
         self.bed.run("node3", "iptables", "-A", "OUTPUT", "-p", "udp", "-j", "DROP")
         self.addCleanup(self.bed.run, "node3", "iptables", "-F", "OUTPUT")
-        for path in (self.bed.folder / "node3/var/lib/kubelet").glob("pods/*/*/*/state/servers"):
-            path.unlink()
+        (self.bed.folder / "node3/var/lib/dht-node/state/servers").unlink(missing_ok=True)
         self.bed.run("node3", "kill", "-KILL", self.share_pid("node3"))
         pod, = self.run_on(image.name, ["node3"])
         self.assertEqual(self.pull_errors(pod), [])
@@ -253,7 +247,8 @@ class KubernetesTest(cluster.ClusterTest):
         self.set_up_registries(fresh)
         for node in NODES:
             self.assertEqual(files_in(self.bed.folder / node / "etc/containerd"), files_in(fresh))
-            self.assertEqual(list((self.bed.folder / node / "var/lib").glob("dht*")), [])
+            self.assertEqual([path.name for path in (self.bed.folder / node).glob("var/lib/dht*")],
+                             ["dht-node"])
         self.assertEqual(self.get("all,secrets,configmaps,poddisruptionbudgets", "-n", "dht", "-l",
                                   "app.kubernetes.io/name=dht"), [])
         image = self.registry.new_image(2 * MB, registry=bed.PRIVATE_CA)
@@ -297,13 +292,13 @@ class KubernetesTest(cluster.ClusterTest):
         for pod in self.run_on(self.registry.new_image(2 * MB).name, left):
             self.assertEqual(self.pull_errors(pod), [])
 
-        # While Kubernetes still lists the dead nodes, an upgrade replaces all pods on the others.
+        # While Kubernetes still lists the dead nodes, an upgrade needs a larger part.
         def upgraded(component):
             return [pod for pod in self.pods(component) if pod["spec"]["nodeName"] in left and
                     pod["metadata"]["annotations"].get("upgrade") == "first"]
 
         self.install("--set", "share.podAnnotations.upgrade=first", "--set",
-                     "servers.podAnnotations.upgrade=first", wait=False)
+                     "servers.podAnnotations.upgrade=first,share.maxUnavailable=100%", wait=False)
         wait_for(lambda: len(upgraded("share")) == len(upgraded("server")) == 3, "the upgrade")
         for node in gone:
             self.remove_node(node)
@@ -318,9 +313,13 @@ class KubernetesTest(cluster.ClusterTest):
         self.helm("test", "dht")
 
     def test_12_the_plain_daemon_set_is_updated_after_a_scale_in(self):
-        self.kubectl("create", "secret", "generic", "dht", "--from-literal",
-                     f"cluster.key={os.urandom(32).hex()}")
         manifest = (bed.SOURCE / "container/daemonset.yaml").read_text()
+        comment = re.search(r"(?s)# (kubectl .*?)\napiVersion", manifest)[1].replace("\n#", "\n")
+        keys = set()
+        for _ in range(2):
+            self.type(f'dhtctl() {{ openssl rand -hex 32; }}; {comment}')
+            keys.add(self.get("secrets")[0]["data"]["cluster.key"])
+        self.assertEqual(len(keys), 1)
         self.kubectl("apply", "-f", "-", stdin=manifest.replace("registry.example/dht",
                                                                 self.image.name))
         pod = next(pod for pod in self.await_pods("dht", NODES)

@@ -1,3 +1,5 @@
+{{/* helm upgrade --reuse-values brings no defaults, so any value that 0.4.0 lacked may be missing. */}}
+
 {{/* The beginning of every object's name. A Service's name must begin with a letter, and has no dot. */}}
 {{- define "dht.name" -}}
 {{- $name := .Release.Name | replace "." "-" -}}
@@ -18,6 +20,12 @@ app.kubernetes.io/instance: {{ .Release.Name | quote }}
 {{ include "dht.selector" . }}
 app.kubernetes.io/version: {{ .Chart.AppVersion | quote }}
 app.kubernetes.io/managed-by: {{ .Release.Service }}
+{{- end }}
+
+{{/* A pod's labels. The argument is (list $ COMPONENT USER'S-LABELS). */}}
+{{- define "dht.podLabels" -}}
+{{- $own := set (include "dht.labels" (first .) | fromYaml) "app.kubernetes.io/component" (index . 1) -}}
+{{- merge $own (last . | default dict) | toYaml -}}
 {{- end }}
 
 {{/* Not empty if the metrics are on. */}}
@@ -45,6 +53,23 @@ app.kubernetes.io/managed-by: {{ .Release.Service }}
 {{- $_ := set (first $) $path $value -}}
 {{- end -}}
 {{- end -}}
+{{- end }}
+
+{{/*
+Any address may connect, because the key decides who gets a byte. Any address may be a neighbour,
+because only dht's own pods can announce one.
+*/}}
+{{- define "dht.shareConf" -}}
+{{- $anywhere := list "0.0.0.0/0" "::/0" -}}
+{{- $settings := mergeOverwrite (dict "to" $anywhere "neighbours" $anywhere) .Values.share.settings -}}
+{{- $folders := list "/run/images/blobs" "/run/test" (empty .Values.follow | ternary "" "/run/channels") -}}
+{{- $_ := set $settings "folders" (compact $folders) -}}
+{{- $_ := set $settings "key_file" "/run/secrets/dht/share.key" -}}
+share: {
+{{- range $name, $value := $settings }}
+  {{ $name }} = {{ toRawJson $value }};
+{{- end }}
+};
 {{- end }}
 
 {{/* ---- Keys ---- */}}
@@ -105,8 +130,24 @@ fsGroup: 8470
 seccompProfile: { type: RuntimeDefault }
 {{- end }}
 
+{{- define "dht.imageName" -}}
+{{- $image := .Values.image -}}
+{{- $advice := "name dht's image: --set image=REGISTRY/dht:TAG, or image.repository" -}}
+{{- if kindIs "map" $image -}}
+{{- $tag := $image.tag | default .Chart.AppVersion -}}
+{{ required $advice $image.repository }}:{{ kindIs "string" $tag | ternary $tag (int64 $tag) }}
+{{- else -}}
+{{ required $advice $image }}
+{{- end -}}
+{{- end }}
+
+{{/* Not empty if the tag is that of an image without chown, dht follow and status --fetch. */}}
+{{- define "dht.isOld" -}}
+{{ regexFind `:v?0\.4\.[0-9]+(@|$)` (include "dht.imageName" .) }}
+{{- end }}
+
 {{- define "dht.image" -}}
-image: {{ required "name dht's image: --set image=REGISTRY/dht:TAG" .Values.image | quote }}
+image: {{ include "dht.imageName" . | quote }}
 imagePullPolicy: {{ .Values.imagePullPolicy }}
 terminationMessagePolicy: FallbackToLogsOnError
 {{- end }}

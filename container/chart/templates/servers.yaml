@@ -23,8 +23,7 @@ spec:
     rollingUpdate: { maxSurge: 1, maxUnavailable: 0 }
   template:
     metadata:
-      labels: {{- include "dht.labels" . | nindent 8 }}
-        app.kubernetes.io/component: server
+      labels: {{- include "dht.podLabels" (list . "server" $servers.podLabels) | nindent 8 }}
       annotations:
         cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: run
         {{- include "dht.keysChecksum" . | nindent 8 }}

@@ -1,6 +1,20 @@
 {{- $configPath := include "dht.path" (list . "configPath") -}}
 {{- $dockerCerts := include "dht.path" (list . "dockerCerts") -}}
 {{- $share := .Values.share -}}
+{{- $hasMirror := ne (toString .Values.mirror.enabled) "false" -}}
+{{- $isOld := include "dht.isOld" . -}}
+{{- $nodeFolder := .Values.nodeFolder | default "/var/lib/dht-node" | clean -}}
+{{- $follower := .Values.follower | default dict -}}
+{{- $channels := dict -}}
+{{- range .Values.follow }}
+{{- $_ := set $channels (splitList "@" . | first) . }}
+{{- end }}
+{{- if ne (len $channels) (len (.Values.follow | default list)) }}
+{{- fail "follow: two channels have the same name" }}
+{{- end }}
+{{- if and $channels $isOld }}
+{{- fail "follow needs an image of dht 0.5.0 or later" }}
+{{- end }}
 {{- if not (regexMatch "^(/[A-Za-z0-9_.@+-]+){3,}$" $configPath) }}
 {{- fail "containerd.configPath must be one folder, at least three levels deep, because the folder above it is mounted. For /etc/docker/certs.d, see containerd.dockerCerts" }}
 {{- end }}
@@ -23,15 +37,17 @@ spec:
   selector:
     matchLabels: {{- include "dht.selector" . | nindent 6 }}
       app.kubernetes.io/component: share
+  minReadySeconds: 5
   updateStrategy:
     type: RollingUpdate
     rollingUpdate: { maxUnavailable: {{ toJson $share.maxUnavailable }} }
   template:
     metadata:
-      labels: {{- include "dht.labels" . | nindent 8 }}
-        app.kubernetes.io/component: share
+      labels: {{- include "dht.podLabels" (list . "share" $share.podLabels) | nindent 8 }}
       annotations:
         kubectl.kubernetes.io/default-container: share
+        # Each pod has its own copy, so a wrong setting never reaches those that an upgrade has left.
+        share.conf: | {{- include "dht.shareConf" . | nindent 10 }}
         checksum/config: {{ include (print .Template.BasePath "/configmap.yaml") . | sha256sum | quote }}
         {{- include "dht.keysChecksum" . | nindent 8 }}
         {{- with $share.podAnnotations }}{{ toYaml . | nindent 8 }}{{ end }}
@@ -45,6 +61,23 @@ spec:
       affinity: {{ toJson $share.affinity }}
       tolerations: {{ toJson $share.tolerations }}
       securityContext: {{ mergeOverwrite (include "dht.user" . | fromYaml) $share.podSecurityContext | toJson }}
+      {{- if not $isOld }}
+      # Kubernetes makes a node's folders for root.
+      initContainers:
+      - name: folders
+        {{- include "dht.image" . | nindent 8 }}
+        command: [/usr/bin/chown, "8470:8470", /run/state{{ if $channels }}, /run/channels{{ end }}]
+        resources: {{ toJson .Values.mirror.resources }}
+        securityContext: {{- include "dht.root" . | nindent 10 }}
+          allowPrivilegeEscalation: false
+          capabilities: { drop: [ALL], add: [CHOWN] }
+          readOnlyRootFilesystem: true
+        volumeMounts:
+        - { name: state, mountPath: /run/state }
+        {{- if $channels }}
+        - { name: channels, mountPath: /run/channels }
+        {{- end }}
+      {{- end }}
       containers:
       - name: share
         {{- include "dht.image" . | nindent 8 }}
@@ -92,7 +125,11 @@ spec:
         - { name: keys, mountPath: /run/secrets/dht, readOnly: true }
         - { name: images, mountPath: /run/images, readOnly: true }
         - { name: state, mountPath: /var/lib/dht-share }
-      # Only this container can write to the node. It listens at no port, and has no key.
+        {{- if $channels }}
+        - { name: channels, mountPath: /run/channels, readOnly: true }
+        {{- end }}
+      {{- if $hasMirror }}
+      # Only this container can change containerd's files. It listens at no port, and has no key.
       - name: mirror
         {{- include "dht.image" . | nindent 8 }}
         command: [/usr/bin/dht, mirror, add]
@@ -105,19 +142,59 @@ spec:
         {{- with $dockerCerts }}
         - { name: docker-certs, mountPath: {{ quote . }}, readOnly: true }
         {{- end }}
+      {{- end }}
+      {{- range $name, $channel := $channels }}
+      - name: follow-{{ regexReplaceAll "[^a-z0-9]" (lower $name) "-" | trunc 40 }}-{{ sha256sum $name | trunc 4 }}
+        {{- include "dht.image" $ | nindent 8 }}
+        command: [/usr/bin/dht, follow]
+        args:
+        - {{ quote $channel }}
+        - /run/channels/{{ $name }}
+        - --keep={{ $follower.keep | default 2 }}
+        - --key-file=/run/secrets/dht/share.key
+        {{- range $share.settings.neighbours | default (list "0.0.0.0/0" "::/0") }}
+        - {{ print "--neighbours=" . | quote }}
+        {{- end }}
+        env:
+        - { name: XDG_CACHE_HOME, value: /run/cache }
+        resources: {{ $follower.resources | default $share.resources | toJson }}
+        securityContext: {{- include "dht.unprivileged" $ | nindent 10 }}
+        volumeMounts:
+        - { name: config, mountPath: /etc/dht, readOnly: true }
+        - { name: keys, mountPath: /run/secrets/dht, readOnly: true }
+        - { name: channels, mountPath: /run/channels }
+        - { name: state, mountPath: /run/cache }
+      {{- end }}
       volumes:
-      - { name: config, configMap: { name: {{ include "dht.name" . }} } }
+      - name: config
+        projected:
+          sources:
+          - configMap:
+              name: {{ include "dht.name" . }}
+              items: [{ key: client.ini, path: client.ini }, { key: test-file, path: test-file }]
+          - downwardAPI:
+              items:
+              - { path: share.conf, fieldRef: { fieldPath: "metadata.annotations['share.conf']" } }
       - {{ include "dht.keysVolume" (list . "share.key" "client.key") | indent 8 | trim }}
+      {{- if $isOld }}
       - { name: state, emptyDir: {} }
+      {{- else }}
+      - { name: state, hostPath: { path: {{ $nodeFolder }}/state, type: DirectoryOrCreate } }
+      {{- end }}
+      {{- if $channels }}
+      - { name: channels, hostPath: { path: {{ $nodeFolder }}/channels, type: DirectoryOrCreate } }
+      {{- end }}
       # containerd 2 creates this folder only at its first pull, which on a new node may be dht's own.
       - name: images
         hostPath:
           path: {{ include "dht.path" (list . "root") }}/io.containerd.content.v1.content
           type: DirectoryOrCreate
+      {{- if $hasMirror }}
       # The folder above config_path: dht checks config.toml there, and removes a config_path that
       # it has created.
       - name: containerd
         hostPath: { path: {{ dir $configPath | quote }}, type: DirectoryOrCreate }
       {{- with $dockerCerts }}
       - { name: docker-certs, hostPath: { path: {{ quote . }}, type: DirectoryOrCreate } }
+      {{- end }}
       {{- end }}

@@ -37,7 +37,7 @@ spec:
   - {{ include "dht.keysVolume" (list . "share.key") | indent 4 | trim }}
   - { name: files, emptyDir: {} }
 ---
-# On one node, it checks that containerd uses the mirror and keeps its layers.
+# On one node, it checks containerd's settings, the store and the key, and fetches from another node.
 apiVersion: v1
 kind: Pod
 metadata:
@@ -66,6 +66,9 @@ spec:
   - name: status
     {{- include "dht.image" . | nindent 4 }}
     command: [/usr/bin/dht, mirror, status, {{ print "--dir=" $configPath | quote }}]
+    {{- if not (include "dht.isOld" .) }}
+    args: ["--fetch=sha256:{{ $hash }}"]
+    {{- end }}
     resources: {{ toJson .Values.mirror.resources }}
     securityContext: {{- include "dht.unprivileged" . | nindent 6 }}
       {{- include "dht.root" . | nindent 6 }}

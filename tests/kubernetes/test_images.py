@@ -1,0 +1,60 @@
+# SPDX-License-Identifier: BSD-2-Clause
+"""What a pull costs the registry and the nodes, with the containerd that is in PATH.
+
+    test_images.py [-k PATTERN]         bed.py says how to keep the cluster between runs
+"""
+import re
+
+import cluster
+from cluster import MB, NODES, figure, name_of
+
+MOST_COPIES = 1.1
+MOST_DELAY = 5  # seconds
+LAYERS = 12
+
+
+class ImagesTest(cluster.ClusterTest):
+    without_chart = ("test_2_a_closed_port_delays_little",)
+
+    def test_1_twelve_layers_take_one_copy(self):
+        """The last layers are queued for much longer than a download may stall."""
+        image = self.registry.new_image(*[5 * MB] * LAYERS)
+        self.registry.limit("16mbit")
+        pods = self.run_on(image.name, NODES[:4])
+        copies, manifests = self.registry.copies(image), self.registry.manifests(image)
+        figure(f"{self.get('nodes')[0]['status']['nodeInfo']['containerRuntimeVersion']}, twelve "
+               f"layers on four nodes: {copies:.2f} copies, {manifests} of the manifest")
+        self.assertEqual([error for pod in pods for error in self.pull_errors(pod)], [])
+        self.assertTrue(1 <= copies <= MOST_COPIES, copies)
+        self.assertEqual(manifests, 1)
+
+    def longest_pull(self, nodes):
+        """The seconds that the kubelets report for a new image."""
+        image = self.registry.new_image(*[MB] * LAYERS)
+        pods = self.run_on(image.name, nodes)
+        times = [re.search(r" in (?:(\d+)m(?!s))?([\d.]+)(m?)s", event["message"]).groups()
+                 for event in self.get("events", "--field-selector=reason=Pulled")
+                 if event["involvedObject"]["name"] in map(name_of, pods)]
+        self.assertEqual(len(times), len(nodes))
+        return max(60 * int(minutes or 0) + float(number) / (1000 if milli else 1)
+                   for minutes, number, milli in times)
+
+    def test_2_a_closed_port_delays_little(self):
+        nodes = [*NODES, "node6", "node7", "node8"]
+        self.add_nodes(*nodes[len(NODES):])
+        self.run_on(self.registry.new_image(MB).name, nodes)  # for the layer that all images have
+        alone = self.longest_pull(nodes)
+        self.install()
+        self.await_dht(nodes)
+        self.close_port(nodes)
+        closed = self.longest_pull(nodes)
+        figure(f"twelve layers on eight nodes: {alone:.1f} s without dht, {closed:.1f} s with "
+               f"8480/tcp closed")
+        self.assertIn("8480/tcp", "".join(
+            self.execute(self.share_pod(node), "dht", "mirror", "status", check=False).stdout
+            for node in nodes[-3:]))
+        self.assertLessEqual(closed - alone, MOST_DELAY)
+
+
+if __name__ == "__main__":
+    cluster.main()
