@@ -113,6 +113,8 @@ int folders_new(struct folders **out, const struct folders_conf *conf)
 	f->event = conf->event;
 	f->arg = conf->arg;
 	f->once = conf->once;
+	hmap_init(&f->vouches, f->vouch_chains, VOUCH_CHAINS);
+	link_init(&f->vouch_order);
 	f->tables = piece_store_path(conf->cache_file);
 	pthread_mutex_init(&f->lock, NULL);
 	pthread_cond_init(&f->room, NULL);
@@ -262,6 +264,7 @@ void folders_free(struct folders *f)
 	if (!ended) /* a stuck hasher thread may still wake up and use f */
 		return;
 	free_entries(f);
+	fetched_expire(f, UINT64_MAX);
 	close_all(f);
 	hash_cache_fini(&f->cache);
 	free(f->tables);
@@ -418,7 +421,7 @@ static void doubt(struct folders *f)
 void folders_vouch_link(
 	struct folders *f, const struct stamp *stamp, const uint8_t sha256[static 32])
 {
-	folders_vouch(f, stamp, sha256, NULL);
+	fetched_add(f, stamp, sha256, true);
 	doubt(f);
 }
 

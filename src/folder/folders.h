@@ -180,8 +180,8 @@ int folders_open_below(struct folders *f, size_t top, const char *path);
  * Any thread may call this. */
 bool folders_hold(struct folders *f, int fd);
 
-/* Takes a download's word that the partial file with this stamp has this hash and table. When the
- * file gets its name, it is announced without being read. Any thread may call this. */
+/* Takes a download's word that the file with this stamp has this hash and table, which may be NULL.
+ * When the file gets its name, it is announced without being read. Any thread may call this. */
 void folders_vouch(struct folders *f, const struct stamp *stamp, const uint8_t sha256[static 32],
 	const struct piece_table *table);
 

@@ -237,6 +237,8 @@ void files_modified(struct folders *f, struct entry *e)
 {
 	if (e->state == ENTRY_OTHER)
 		return;
+	if (e->state != ENTRY_WRITTEN) /* not by the fetch that has made it */
+		fetched_forget(f, &e->stamp);
 	set_open(f, e, true);
 	files_written(f, e);
 }
@@ -366,8 +368,11 @@ void files_found(struct folders *f, struct entry *folder, const char *name, cons
 	f->learned |= same || f->moved; /* the cache needs the hash under the new stamp */
 	if (same)
 		return;
-	if (!e->held && (has_moved(f, st, &r) || fetched_is_vouched(f, e, &r) ||
-				is_remembered(f, e, st, &r)))
+	bool is_known = !e->held && (has_moved(f, st, &r) || is_remembered(f, e, st, &r));
+	/* A new file has waited for its writer, who may have vouched for it. */
+	if (complete && e->state == ENTRY_WRITTEN)
+		change(f, e, ENTRY_IDLE);
+	if (is_known || (!e->held && fetched_is_vouched(f, e, complete, &r)))
 		files_read(f, e, &r);
 	else if (complete)
 		change(f, e, ENTRY_WAITING);

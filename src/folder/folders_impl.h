@@ -14,6 +14,7 @@
 #include <stdatomic.h>
 #include <sys/inotify.h>
 
+#include "base/link.h"
 #include "folder/announcer.h"
 #include "folder/contents.h"
 #include "folder/folders.h"
@@ -25,7 +26,8 @@
 
 #define SIZE_CLASSES 65 /* one queue for each power of two of the file size */
 #define RESULTS_MAX  256
-#define VOUCHES_MAX  128 /* a further one evicts the oldest, whose file is then hashed */
+#define VOUCHES_MAX  131072 /* a further one evicts the oldest, whose file is then hashed */
+#define VOUCH_CHAINS 8192
 #define WATCH_CHAINS 4096
 #define HANGS_MAX    16 /* with more hung mounts, all work but the renewals blocks */
 
@@ -45,14 +47,6 @@ struct hang {
 	struct fs_thread *fs;
 	char path[PATH_MAX];     /* nothing below this path is accessed; may be "" */
 	const struct root *root; /* the root that the call was checking, or NULL */
-};
-
-/* What folders_vouch() was told. */
-struct vouch {
-	bool is_link; /* it is for all names of the file */
-	struct stamp stamp;
-	uint8_t sha256[32];
-	uint64_t until_ms;
 };
 
 struct folders {
@@ -113,8 +107,11 @@ struct folders {
 	struct hash_result results[RESULTS_MAX];
 	size_t result_count;
 	pthread_cond_t room; /* signalled when results has free slots again */
-	struct vouch vouches[VOUCHES_MAX];
-	size_t vouch_count; /* of all times */
+	struct hmap vouches; /* what folders_vouch() was told, by the stamps */
+	struct hmap_node *vouch_chains[VOUCH_CHAINS];
+	struct link vouch_order; /* the oldest first */
+	size_t vouch_count;
+	_Atomic(uint64_t) vouched_ms; /* when the last one came */
 	bool closing;
 	bool more;        /* there are new files for the hasher */
 	bool learned;     /* there are hashes that the cache file lacks */
@@ -175,8 +172,20 @@ void files_set_hung(struct folders *f, struct entry *e, bool hung);
 
 /* ---- folders_fetched.c ---- */
 
-/* Whether a download has vouched for the file with r->stamp; if so, copies its hash to r. */
-bool fetched_is_vouched(struct folders *f, const struct entry *e, struct hash_result *r);
+/* is_link: the vouch is for all names of the file. */
+void fetched_add(struct folders *f, const struct stamp *stamp, const uint8_t sha256[static 32],
+	bool is_link);
+
+/* Whether a download has vouched for the file with r->stamp; if so, copies its hash to r. Unless
+ * the file is complete, only a vouch for a link counts. */
+bool fetched_is_vouched(
+	struct folders *f, const struct entry *e, bool complete, struct hash_result *r);
+
+/* The file with this stamp is written to, and its writer may set the mtime back. */
+void fetched_forget(struct folders *f, const struct stamp *stamp);
+
+/* Drops the oldest vouches, as far as they have ended by this time. The caller has the lock. */
+void fetched_expire(struct folders *f, uint64_t now_ms);
 
 /* ---- folders_events.c: events for the user ---- */
 

@@ -21,7 +21,8 @@
 
 #define SLICE_MS     20
 #define MUTE_MS      50
-#define PAIR_WAIT_MS 2 /* how long IN_MOVED_TO may lag behind its IN_MOVED_FROM */
+#define VOUCHING_MS  1000 /* so long after a vouch, more are expected */
+#define PAIR_WAIT_MS 2    /* how long IN_MOVED_TO may lag behind its IN_MOVED_FROM */
 
 void watch_add(struct folders *f, struct entry *folder, int watch)
 {
@@ -189,7 +190,8 @@ static bool take_events(struct folders *f, const char *bytes, size_t len)
 }
 
 /* inotify cannot leave out a name, and a fast download writes thousands of times a second. While
- * nobody reads the events, the kernel merges equal ones. */
+ * nobody reads the events, the kernel merges equal ones. The vouch for a small file follows its
+ * events, so the delay also lets that arrive. */
 static void mute(struct folders *f, uint64_t until_ms)
 {
 	struct epoll_event event = {.events = until_ms ? 0 : EPOLLIN};
@@ -204,8 +206,10 @@ void watch_run(struct folders *f)
 	_Alignas(struct inotify_event) char bytes[16384];
 	struct pollfd fd = {.fd = f->inotify_fd, .events = POLLIN};
 	uint64_t end_ms = clock_boot_ms() + SLICE_MS;
-	bool downloads = false, is_drained = false;
+	bool downloads = clock_boot_ms() < f->vouched_ms + VOUCHING_MS, is_drained = false;
 
+	if (clock_boot_ms() < f->muted_ms)
+		return;
 	while (f->moved || (!f->interrupted && clock_boot_ms() < end_ms)) {
 		if (f->moved)
 			(void)poll(&fd, 1, PAIR_WAIT_MS);

@@ -6,8 +6,10 @@ DHT_RELEASED: a folder with the programs of an earlier version, for a fleet with
 import contextlib
 import http.client
 import os
+import pathlib
 import socket
 import socketserver
+import subprocess
 import threading
 import time
 import unittest
@@ -24,6 +26,10 @@ from test_releases import ReleaseTest, contents, fill, sha
 
 def framed(data):
     return len(data).to_bytes(8, "big") + data
+
+
+def bytes_read(pid):
+    return int(pathlib.Path(f"/proc/{pid}/io").read_text().split()[1])
 
 
 class Many(provider.Handler):
@@ -201,6 +207,40 @@ class Line(BulkTest):
         # Only a file that is downloaded alone is asked for with HEAD first.
         self.assertEqual({names[0] for method, names in web.requests if method == "HEAD"},
                          {sha(self.files[0])})
+
+
+class Vouches(BulkTest):
+    """More files than the socket to the service holds vouches, so that most come in time."""
+    COUNT, SIZE = 1200, 20_000
+
+    def read_for_update(self, **user):
+        """The part of an update's bytes that the target's service reads."""
+        self.release(self.COUNT, self.SIZE)
+        self.share()
+        self.is_shared(self.source)
+        fill(self.target, {"0000": b"old"})
+        for path, mode in ((self.folder, 0o755), (self.target, 0o777)):
+            path.chmod(mode)
+        address = self.share(self.target)
+        before = bytes_read(self.service.pid)
+        run = lab.dht(*self.words("--list", self.name), **user)
+        self.assertEqual(run.returncode, 0, run.stderr)
+        self.is_shared(self.target, address)
+        return (bytes_read(self.service.pid) - before) / self.COUNT / self.SIZE
+
+    def test_the_service_does_not_read_what_a_fetch_has_verified(self):
+        self.assertLess(self.read_for_update(), 1)
+
+    def test_the_word_of_another_user_does_not_count(self):
+        self.assertGreater(self.read_for_update(**self.nobody()), 1)
+
+    def nobody(self):
+        how = {"user": 65534, "group": 65534, "extra_groups": []}
+        try:
+            subprocess.run([lab.DHT, "share", "--help"], check=True, capture_output=True, **how)
+        except (PermissionError, subprocess.CalledProcessError):
+            self.skipTest("this needs root, and a build that other users can run")
+        return how
 
 
 class Route(BulkTest):

@@ -72,7 +72,7 @@ class ReleaseTest(lab.FolderTest):
         self.addCleanup(process.communicate)
         self.addCleanup(process.terminate)
         self.assertIn("sharing", process.stdout.readline())
-        self.scraped = self.scraped if folder else address
+        self.scraped, self.service = self.scraped if folder else address, process
         return address
 
     def get(self, path, port=8481):

@@ -139,8 +139,8 @@ void agent_client_vouch(
 	free(v);
 }
 
-void agent_client_arrived(
-	struct agent_client *agent, const uint8_t sha256[static 32], const char *path)
+void agent_client_arrived(struct agent_client *agent, const uint8_t sha256[static 32],
+	const char *path, const struct stamp *stamp)
 {
 	struct agent_arrival a;
 	int top_len = (int)strlen(agent->folder) - (int)strlen(HIDDEN_STAGE "/");
@@ -148,10 +148,18 @@ void agent_client_arrived(
 
 	a.kind = AGENT_ARRIVAL;
 	memcpy(a.sha256, sha256, sizeof(a.sha256));
-	/* If this is lost, the next machine asks a provider. */
-	if (agent->fd >= 0 && len < PATH_MAX)
-		(void)send(agent->fd, &a, offsetof(struct agent_arrival, path) + (size_t)len + 1,
-			MSG_NOSIGNAL);
+	size_t end = (size_t)len + 1 + sizeof(*stamp);
+	if (agent->fd < 0 || end >= PATH_MAX)
+		return;
+	memcpy(a.path + len + 1, stamp, sizeof(*stamp));
+	a.path[end] = '\0';
+	/* If this is lost, the next machine asks a provider, and dht share reads the file. */
+	while (send(agent->fd, &a, offsetof(struct agent_arrival, path) + end + 1, MSG_NOSIGNAL) <
+		0)
+		if (errno != EAGAIN || !is_ready(agent->fd, POLLOUT)) {
+			agent_client_close(agent);
+			return;
+		}
 }
 
 void agent_client_close(struct agent_client *agent)

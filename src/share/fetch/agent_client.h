@@ -23,10 +23,10 @@ struct outlet agent_client_outlet(struct agent_client *a);
 void agent_client_vouch(
 	struct agent_client *a, const struct stat *st, const struct piece_table *table);
 
-/* Says where a small file of the release is. path: relative to the release's folder, which has
- * `part` in its stage (folder/hidden.h). */
-void agent_client_arrived(
-	struct agent_client *a, const uint8_t sha256[static 32], const char *path);
+/* Says where a small file of the release is, and vouches for it. path: relative to the release's
+ * folder, which has `part` in its stage (folder/hidden.h). */
+void agent_client_arrived(struct agent_client *a, const uint8_t sha256[static 32], const char *path,
+	const struct stamp *stamp);
 
 void agent_client_close(struct agent_client *a);
 

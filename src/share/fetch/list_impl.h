@@ -54,7 +54,7 @@ struct item {
 	uint64_t old_size;       /* the bytes that this file has on the disk */
 	char *source;       /* first of its hash only: an unlisted copy in the folder, or NULL */
 	struct stamp seen;  /* of the file, when it was last found to be right */
-	struct stamp stamp; /* the same if it is large, and any write would show; or zeros */
+	struct stamp stamp; /* the same if any write would show; or zeros */
 
 	enum small_files_result batched;
 	const char *code; /* the error code if it could not be fetched, or NULL */

@@ -110,12 +110,14 @@ static bool on_small(void *arg, const struct small_file *job, const void *data, 
 	char at[ADDR_TEXT_MAX], path[LIST_PATH_MAX], whole[PATH_MAX];
 
 	assert(first);
-	for (struct item *it = first; it && r->fault->status == 0; it = it->twin)
-		if (list_is_wanted(it))
-			list_write(r, it, data, len);
-	if (first->state != ITEM_MISSING) {
-		const char *name = list_path(first, path);
-		agent_client_arrived(&r->agent, job->sha256, name);
+	for (struct item *it = first; it && r->fault->status == 0; it = it->twin) {
+		if (!list_is_wanted(it))
+			continue;
+		list_write(r, it, data, len);
+		if (it->state == ITEM_MISSING)
+			continue;
+		const char *name = list_path(it, path);
+		agent_client_arrived(&r->agent, job->sha256, name, &it->seen);
 		if (snprintf(whole, sizeof(whole), "%s/%s", r->target.path, name) < PATH_MAX)
 			fetch_observe(&r->fetch, NULL, whole);
 	}

@@ -236,10 +236,36 @@ static void copy_to_group(struct release *r, struct item *first, int fd)
 	close(fd);
 }
 
+/* Tries the sources before `end`. */
+static void copy_from(struct release *r, struct item *first, enum source end)
+{
+	for (enum source which = 0; which < end && list_first_wanted(first); which++)
+		copy_to_group(r, first, open_source(r, first, which));
+}
+
 void list_reuse_one(struct release *r, struct item *first)
 {
-	for (enum source which = 0; which < SOURCES && list_first_wanted(first); which++)
-		copy_to_group(r, first, open_source(r, first, which));
+	copy_from(r, first, SOURCES);
+}
+
+/* Takes up to LEND_MANY wanted files from `it` on, and returns the item after them. */
+static struct item *reuse_some(struct release *r, struct item *it)
+{
+	uint8_t hashes[LEND_MANY * LEND_QUESTION_LEN] = {0}, has[LEND_MANY];
+	struct item *wanted[LEND_MANY];
+	size_t count = 0;
+
+	for (; it < r->items + r->count && count < LEND_MANY; it++)
+		if (list_first_wanted(it)) {
+			memcpy(hashes + count * LEND_QUESTION_LEN, it->entry->sha256,
+				LEND_QUESTION_LEN);
+			wanted[count++] = it;
+		}
+	if (count > 0)
+		reuse_ask_many(&r->reuse, hashes, has);
+	for (size_t i = 0; i < count && r->fault->status == 0; i++)
+		copy_from(r, wanted[i], has[i] ? SOURCES : SOURCE_SHARE);
+	return it;
 }
 
 void list_reuse_all(struct release *r)
@@ -247,8 +273,8 @@ void list_reuse_all(struct release *r)
 	for (struct item *it = list_find_hash(r, empty_hash); it && !r->conf->is_dry; it = it->twin)
 		if (list_is_wanted(it) && r->fault->status == 0)
 			list_write(r, it, "", 0);
-	for (struct item *it = r->items; it < r->items + r->count && r->fault->status == 0; it++)
-		list_reuse_one(r, it);
+	for (struct item *it = r->items; it < r->items + r->count && r->fault->status == 0;)
+		it = reuse_some(r, it);
 }
 
 bool list_wants_any(const struct release *r)

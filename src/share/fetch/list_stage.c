@@ -461,6 +461,16 @@ uint64_t list_arrived(struct release *r, struct item *it, struct stamp verified)
 	return (uint64_t)st.st_size;
 }
 
+/* Sets the mtime of a small file back by a nanosecond, so that even a write in this tick of the
+ * clock changes its stamp. Returns that, or zeros. A large file waits for the next tick instead. */
+static struct stamp seal(int fd, struct stat *st)
+{
+	const struct timespec times[] = {
+		{.tv_nsec = UTIME_OMIT}, {st->st_mtim.tv_sec, st->st_mtim.tv_nsec - 1}};
+
+	return futimens(fd, times) == 0 && fstat(fd, st) == 0 ? stamp_of(st, 0) : (struct stamp){0};
+}
+
 /* Makes the staged file, from `data` or else from `source`. */
 static int make_file(struct release *r, struct item *it, const void *data, size_t len, int source)
 {
@@ -478,8 +488,9 @@ static int make_file(struct release *r, struct item *it, const void *data, size_
 	if (error == 0)
 		dest_access_apply(&access, fd);
 	(void)fstat(fd, &st);
+	bool is_small = st.st_size < USER_CACHE_MIN && st.st_mtim.tv_nsec > 0;
+	it->stamp = is_small && r->is_staging ? seal(fd, &st) : user_cache_stamp(&st);
 	it->seen = stamp_of(&st, 0);
-	it->stamp = user_cache_stamp(&st);
 	if (close(fd) != 0 && error == 0)
 		error = errno;
 	if (error == 0)
@@ -511,7 +522,8 @@ void list_remember(struct release *r)
 	char buffer[LIST_PATH_MAX];
 
 	for (const struct item *it = r->items; it < r->items + r->count; it++)
-		if (it->state != ITEM_MISSING && it->change != ITEM_SAME)
+		if (it->state != ITEM_MISSING && it->change != ITEM_SAME &&
+			it->entry->size >= USER_CACHE_MIN)
 			fetch_remember(&r->fetch, r->target.top, list_path(it, buffer), &it->stamp,
 				it->entry->sha256, it->change != ITEM_MODE);
 }

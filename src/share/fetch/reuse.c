@@ -12,7 +12,6 @@
 #include "base/hex.h"
 #include "base/sha256.h"
 #include "share/progress/reporter.h"
-#include "share/line/lend_protocol.h"
 #include "sys/local_user.h"
 #include "tools/dht/session.h"
 #include "tools/dht/sharer.h"
@@ -67,17 +66,35 @@ static bool ask(const struct reuse *r, const uint8_t *sha256, int *file)
 	       lend_receive(r->share, ANSWER_MS, file);
 }
 
+/* dht share closes a connection that is idle. */
+static bool is_connected(struct reuse *r)
+{
+	if (r->share >= 0 && poll(&(struct pollfd){.fd = r->share, .events = POLLIN}, 1, 0) == 1) {
+		close_socket(&r->share);
+		r->share = sharer_connect(&r->top);
+	}
+	return r->share >= 0;
+}
+
+void reuse_ask_many(struct reuse *r, const uint8_t *hashes, uint8_t has[static LEND_MANY])
+{
+	const ssize_t len = LEND_MANY * LEND_QUESTION_LEN;
+
+	memset(has, 1, LEND_MANY);
+	if (!is_connected(r) || send(r->share, hashes, (size_t)len, MSG_NOSIGNAL) != len)
+		return;
+	if (poll(&(struct pollfd){.fd = r->share, .events = POLLIN}, 1, ANSWER_MS) == 1)
+		(void)recv(r->share, has, LEND_MANY, 0);
+	else
+		close_socket(&r->share);
+}
+
 int reuse_borrow(struct reuse *r, const uint8_t sha256[static 32])
 {
 	struct stat st;
 	int file = -1;
 
-	/* dht share closes a connection that is idle. */
-	if (r->share >= 0 && poll(&(struct pollfd){.fd = r->share, .events = POLLIN}, 1, 0) == 1) {
-		close_socket(&r->share);
-		r->share = sharer_connect(&r->top);
-	}
-	if (r->share >= 0 && !ask(r, sha256, &file))
+	if (is_connected(r) && !ask(r, sha256, &file))
 		close_socket(&r->share);
 	if (file >= 0 && (fstat(file, &st) != 0 || !S_ISREG(st.st_mode)))
 		close_socket(&file);

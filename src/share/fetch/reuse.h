@@ -16,6 +16,7 @@
 #define DHT_SHARE_FETCH_REUSE_H
 
 #include "folder/folders.h"
+#include "share/line/lend_protocol.h"
 
 struct reporter;
 struct session;
@@ -34,6 +35,9 @@ void reuse_init(struct reuse *r, struct session *s, const char *path, uint64_t r
 
 /* Gives up a claim too. */
 void reuse_fini(struct reuse *r);
+
+/* Sets has[i] to 0 if dht share says that it lacks the i-th of these LEND_MANY hashes. */
+void reuse_ask_many(struct reuse *r, const uint8_t *hashes, uint8_t has[static LEND_MANY]);
 
 /* Returns a descriptor of the regular file that dht share has for this hash, or -1. */
 int reuse_borrow(struct reuse *r, const uint8_t sha256[static 32]);

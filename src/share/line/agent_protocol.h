@@ -81,7 +81,8 @@ struct agent_link {
 
 #define AGENT_ARRIVAL 'A'
 
-/* A small file of the release that the hello stands for. It is sent only up to the path's NUL. */
+/* A small file of the release that the hello stands for. It is sent only up to the path's NUL.
+ * After that may come the file's stamp, as a vouch, and another NUL. */
 struct agent_arrival {
 	char kind; /* AGENT_ARRIVAL */
 	uint8_t sha256[32];

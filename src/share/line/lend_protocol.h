@@ -4,8 +4,10 @@
  *
  *     dht fetch ── a SHA-256: 32 bytes ──▶ dht share, at a socket of agent_protocol.h
  *               ◀── one byte, with a descriptor for reading if it has the file ──
+ *               ── LEND_MANY of them ──▶
+ *               ◀── a byte for each: 1 if it has the file ──
  *
- * The question may be repeated on one connection. An older dht share closes the connection.
+ * Questions may be repeated on one connection. An older dht share closes the connection.
  *
  * No path is sent: it would show names to the borrower. Each end checks the other's user, and the
  * borrower verifies what it gets.
@@ -16,6 +18,7 @@
 #include <stdbool.h>
 
 #define LEND_QUESTION_LEN 32
+#define LEND_MANY         128 /* no other message to that socket is so long */
 
 /* Sends the answer. file: -1 for none; the caller still owns it. Returns false on an error. */
 bool lend_send(int connection, int file);

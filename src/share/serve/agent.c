@@ -11,6 +11,7 @@
 #include "folder/folders.h"
 #include "folder/part_name.h"
 #include "share/line/lend_protocol.h"
+#include "share/serve/arrivals.h"
 #include "share/serve/channels.h"
 #include "share/serve/lend.h"
 #include "share/serve/routes.h"
@@ -32,6 +33,7 @@ struct listener {
 struct client {
 	int fd; /* the connection of a dht fetch; -1: the slot is free */
 	size_t listener;
+	bool is_own; /* its user is root or this process's, so its vouches count */
 	uint64_t came_ms;
 	struct upload *part; /* NULL: it has not named its file yet */
 	uint64_t size;       /* the file's size in its last status; UINT64_MAX: none yet */
@@ -89,6 +91,7 @@ static void accept_client(struct agent *a, size_t listener)
 		if (c->fd < 0) {
 			*c = (struct client){.fd = fd,
 				.listener = listener,
+				.is_own = local_user_is_own(local_user_of(fd)),
 				.came_ms = clock_ms(),
 				.size = UINT64_MAX};
 			return;
@@ -127,7 +130,7 @@ static bool take_link(const struct agent *a, const struct client *c, const void 
 	struct agent_link link;
 
 	memcpy(&link, message, sizeof(link));
-	if (local_user_is_own(local_user_of(c->fd)))
+	if (c->is_own)
 		folders_vouch_link(a->folders, &link.stamp, link.sha256);
 	return false;
 }
@@ -137,9 +140,10 @@ static bool take_hello(struct agent *a, struct client *c)
 	struct agent_hello h;
 	ssize_t len = recv(c->fd, &h, sizeof(h), 0);
 
-	if (len == LEND_QUESTION_LEN) {
+	if (len == LEND_QUESTION_LEN || len == LEND_MANY * LEND_QUESTION_LEN) {
 		c->came_ms = clock_ms();
-		return lend_answer(c->fd, a->folders, h.sha256);
+		return (len == LEND_QUESTION_LEN ? lend_answer : lend_answer_many)(
+			c->fd, a->folders, (const uint8_t *)&h);
 	}
 	if (len == sizeof(struct agent_link))
 		return take_link(a, c, &h);
@@ -166,18 +170,25 @@ static bool take_vouch(struct agent *a, const struct client *c, size_t len)
 
 	if (len < header || !piece_table_decode(&a->table, a->vouch.table, len - header))
 		return false;
-	if (local_user_is_own(local_user_of(c->fd)))
+	if (c->is_own)
 		folders_vouch(a->folders, &a->vouch.stamp, c->sha256, &a->table);
 	return send(c->fd, "", 1, MSG_NOSIGNAL) == 1;
 }
 
-static bool take_arrival(const struct agent *a, const struct client *c, size_t len)
+static bool take_arrival(struct agent *a, const struct client *c, size_t len)
 {
 	const size_t header = offsetof(struct agent_arrival, path);
 
 	if (len <= header || len > sizeof(a->arrival) || a->arrival.path[len - header - 1] != '\0')
 		return false;
-	upload_arrived(c->part, a->arrival.sha256, c->listener, a->arrival.path);
+	struct arrival one = {.top = c->listener, .path = a->arrival.path};
+	size_t end = strlen(one.path) + 1;
+	memcpy(one.sha256, a->arrival.sha256, sizeof(one.sha256));
+	if (c->is_own && len == header + end + sizeof(one.stamp) + 1) {
+		memcpy(&one.stamp, one.path + end, sizeof(one.stamp));
+		folders_vouch(a->folders, &one.stamp, one.sha256, NULL);
+	}
+	upload_arrived(c->part, &one);
 	return true;
 }
 

@@ -11,33 +11,31 @@
 
 struct arrivals {
 	size_t count; /* of all that were added */
-	struct arrival {
-		uint8_t sha256[32];
-		size_t top;
-		char *path;
-	} ring[ARRIVALS_MAX];
+	size_t found; /* the index of the last one found; readers mostly want the next */
+	struct arrival ring[ARRIVALS_MAX];
 };
 
-void arrivals_add(
-	struct arrivals **a, const uint8_t sha256[static 32], size_t top, const char *path)
+void arrivals_add(struct arrivals **a, const struct arrival *one)
 {
 	if (!*a && !(*a = calloc(1, sizeof(**a))))
 		return;
-	struct arrival *one = &(*a)->ring[(*a)->count++ % ARRIVALS_MAX];
-	free(one->path);
-	*one = (struct arrival){.top = top, .path = strdup(path)};
-	memcpy(one->sha256, sha256, sizeof(one->sha256));
+	struct arrival *copy = &(*a)->ring[(*a)->count++ % ARRIVALS_MAX];
+	free(copy->path);
+	*copy = *one;
+	copy->path = strdup(one->path);
 }
 
-bool arrivals_find(const struct arrivals *a, const uint8_t sha256[static 32], size_t *top,
-	char path[static PATH_MAX])
+bool arrivals_find(struct arrivals *a, const uint8_t sha256[static 32], struct arrival *out)
 {
-	for (size_t age = 1; a && age <= a->count && age <= ARRIVALS_MAX; age++) {
-		const struct arrival *one = &a->ring[(a->count - age) % ARRIVALS_MAX];
-		if (one->path && memcmp(one->sha256, sha256, sizeof(one->sha256)) == 0) {
-			*top = one->top;
-			return snprintf(path, PATH_MAX, "%s", one->path) < PATH_MAX;
-		}
+	for (size_t i = 1; a && i <= ARRIVALS_MAX; i++) {
+		const struct arrival *one = &a->ring[(a->found + i) % ARRIVALS_MAX];
+		if (!one->path || memcmp(one->sha256, sha256, sizeof(one->sha256)) != 0)
+			continue;
+		char *path = out->path;
+		*out = *one;
+		out->path = path;
+		a->found = (size_t)(one - a->ring);
+		return snprintf(path, PATH_MAX, "%s", one->path) < PATH_MAX;
 	}
 	return false;
 }
@@ -49,13 +47,20 @@ void arrivals_free(struct arrivals *a)
 	free(a);
 }
 
-int arrivals_open(struct folders *folders, size_t top, const char *path,
-	const uint8_t sha256[static 32], struct stat *st)
+static bool is_right(int fd, const struct stat *st, const struct arrival *one)
 {
-	int fd = folders_open_below(folders, top, path);
+	const struct stamp now = stamp_of(st, 0);
+
+	return stamp_same_contents(&one->stamp, &now) ||
+	       hasher_confirms(fd, st->st_size, one->sha256);
+}
+
+int arrivals_open(struct folders *folders, const struct arrival *one, struct stat *st)
+{
+	int fd = folders_open_below(folders, one->top, one->path);
 
 	if (fd < 0 || (fstat(fd, st) == 0 && (uint64_t)st->st_size < LINE_FILE_MIN &&
-			      hasher_confirms(fd, st->st_size, sha256)))
+			      is_right(fd, st, one)))
 		return fd;
 	close(fd);
 	return -1;

@@ -5,6 +5,7 @@
 #include <libgen.h>
 #include <limits.h>
 #include <string.h>
+#include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/xattr.h>
 #include <unistd.h>
@@ -58,4 +59,18 @@ bool lend_answer(int connection, struct folders *folders, const uint8_t sha256[s
 	if (file >= 0)
 		close(file);
 	return is_sent;
+}
+
+bool lend_answer_many(int connection, struct folders *folders, const uint8_t *hashes)
+{
+	uid_t uid = local_user_of(connection);
+	uint8_t has[LEND_MANY];
+
+	for (size_t i = 0; i < LEND_MANY; i++) {
+		int file = folders_open(folders, hashes + i * LEND_QUESTION_LEN, NULL);
+		has[i] = file >= 0 && may_read(uid, file);
+		if (file >= 0)
+			close(file);
+	}
+	return send(connection, has, sizeof(has), MSG_NOSIGNAL) == sizeof(has);
 }

@@ -14,4 +14,7 @@
 /* Answers one question. Returns false if the connection is broken. */
 bool lend_answer(int connection, struct folders *folders, const uint8_t sha256[static 32]);
 
+/* The same for a question with LEND_MANY hashes. */
+bool lend_answer_many(int connection, struct folders *folders, const uint8_t *hashes);
+
 #endif

@@ -248,10 +248,10 @@ void upload_trust(struct upload *u)
 	pthread_mutex_unlock(&u->uploads->lock);
 }
 
-void upload_arrived(struct upload *u, const uint8_t sha256[static 32], size_t top, const char *path)
+void upload_arrived(struct upload *u, const struct arrival *one)
 {
 	pthread_mutex_lock(&u->uploads->lock);
-	arrivals_add(&u->arrivals, sha256, top, path);
+	arrivals_add(&u->arrivals, one);
 	pthread_cond_broadcast(&u->uploads->changed);
 	pthread_mutex_unlock(&u->uploads->lock);
 }
@@ -511,13 +511,13 @@ static bool open_arrived(struct reader *r, const uint8_t sha256[static 32])
 	struct upload *u = r->line;
 	struct uploads *all = u->uploads;
 	char path[PATH_MAX];
-	size_t top;
+	struct arrival one = {.path = path};
 
-	if (!arrivals_find(u->arrivals, sha256, &top, path))
+	if (!arrivals_find(u->arrivals, sha256, &one))
 		return false;
 	u->users++;
 	pthread_mutex_unlock(&all->lock);
-	r->fd = arrivals_open(all->folders, top, path, sha256, &r->opened);
+	r->fd = arrivals_open(all->folders, &one, &r->opened);
 	pthread_mutex_lock(&all->lock);
 	u->users--;
 	return r->is_checked = r->fd >= 0;

@@ -30,6 +30,7 @@
 #define UPLOAD_HOLD_MS   500 /* a request waits this long before it gets LINE_HTTP_LATER */
 
 struct folders;
+struct arrival;
 struct uploads;
 struct upload;
 
@@ -59,9 +60,8 @@ struct upload *upload_open(struct uploads *all, const uint8_t sha256[static 32],
  * still change its times. It may be shorter than its status says: readers then wait. */
 void upload_trust(struct upload *u);
 
-/* Says that a small file of the release u is at `path` below the shared folder `top`. */
-void upload_arrived(
-	struct upload *u, const uint8_t sha256[static 32], size_t top, const char *path);
+/* Says where a small file of the release u is. */
+void upload_arrived(struct upload *u, const struct arrival *one);
 void upload_update(struct upload *u, const struct line_status *status);
 
 /* Ends a download. Unless the file is complete, the machines that read it are disconnected. */

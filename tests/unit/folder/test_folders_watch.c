@@ -480,6 +480,62 @@ static void an_overflow_loses_nothing(void **state)
 	rig_end(&r);
 }
 
+/* Vouches that the file has `text`. Where it has not, the directory shows what was believed. */
+static struct stat vouch(struct rig *r, const char *name, const char *text)
+{
+	uint8_t sha256[32];
+	struct stat st;
+
+	assert_int_equal(stat(scratch_path(name), &st), 0);
+	const struct stamp stamp = stamp_of(&st, 0);
+	sha256_of(text, sha256);
+	folders_vouch(r->folders, &stamp, sha256, NULL);
+	return st;
+}
+
+static void files_with_a_vouch_are_not_read(void **state)
+{
+	struct rig r;
+	char name[32];
+
+	(void)state;
+	begin(&r);
+	mkdir(scratch_path("d/fetched"), 0700);
+	for (int i = 0; i < 500; i++) {
+		snprintf(name, sizeof(name), "d/fetched/%d", i);
+		scratch_write(name, "unread", 0600);
+		vouch(&r, name, name);
+	}
+	rig_wait(&r, name, true);
+	rig_complete(&r);
+	assert_int_equal(r.status.hashes, 502);
+	assert_false(directory_has(&r.dht, "unread"));
+	rig_end(&r);
+	for (int i = 0; i < 500; i++) {
+		snprintf(name, sizeof(name), "d/fetched/%d", i);
+		assert_int_equal(unlink(scratch_path(name)), 0);
+	}
+}
+
+static void a_write_ends_a_vouch_that_came_late(void **state)
+{
+	struct rig r;
+
+	(void)state;
+	begin(&r);
+	scratch_write("d/late", "old", 0600);
+	rig_wait(&r, "old", true);
+	const struct stat st = vouch(&r, "d/late", "old");
+	int fd = open(scratch_path("d/late"), O_WRONLY | O_CLOEXEC);
+	assert_int_equal(write(fd, "new", 3), 3);
+	assert_int_equal(futimens(fd, (struct timespec[]){st.st_atim, st.st_mtim}), 0);
+	close(fd);
+	rig_wait(&r, "new", true);
+	rig_wait(&r, "old", false);
+	rig_end(&r);
+	assert_int_equal(unlink(scratch_path("d/late")), 0);
+}
+
 static bool set(const char *path, const char *text)
 {
 	int fd = open(path, O_WRONLY | O_CLOEXEC);
@@ -528,6 +584,8 @@ UNIT_MAIN()
 		cmocka_unit_test(a_link_in_the_place_of_a_folder_is_not_followed),
 		cmocka_unit_test(a_link_that_the_user_named_is_followed),
 		cmocka_unit_test(what_a_link_leaves_stays_shared_with_its_folder),
+		cmocka_unit_test(files_with_a_vouch_are_not_read),
+		cmocka_unit_test(a_write_ends_a_vouch_that_came_late),
 		cmocka_unit_test(an_overflow_loses_nothing),
 		cmocka_unit_test(beyond_the_limit_of_watches_it_looks_again),
 	};
