@@ -2,22 +2,26 @@
 # SPDX-License-Identifier: BSD-2-Clause
 """What the second release costs with dht index and dht fetch --list.
 
-    bench/releases.py [--gigabytes N] [--files N] [CASE ...]
+    bench/releases.py [--gigabytes N] [--files N] [--tree FOLDER] [CASE ...]
 
 It needs root. Two machines, each a network namespace, share their folders.
 
 again   the bytes that a second dht index, and a second fetch, read of a folder of 8 files
 shard   the bytes sent for a new version in a new folder, with 1 of 8 shards changed
 many    CPU time and memory for many small files, beside a tenth as many; they are in tmpfs
+tree    a real tree, by default this Python's library, beside rsync; it is in tmpfs
 """
 import argparse
+import contextlib
 import dataclasses
 import os
 import pathlib
 import re
 import subprocess
 import sys
+import sysconfig
 import tempfile
+import time
 
 import results
 import testbed
@@ -31,6 +35,11 @@ SHARD = """The second machine has the first version in another shared folder. Se
 all headers."""
 MANY = """`dht fetch --list --delete` of {count:,} files of 500 bytes, in tmpfs. The figures are
 those of the fetch alone, from one run. The ratios are to the same with {few:,} files."""
+TREE = """{count:,} files of an installed tree, {size:,.0f} MB, in tmpfs, with no limit on the link:
+`rsync -a --delete` from a daemon, and `dht fetch --list --delete` into a shared folder. The CPU
+time is that of both machines and of dhtd, until the services are idle again. Each figure is the
+best of {rounds}."""
+TREE_ROUNDS = 3
 
 
 @dataclasses.dataclass
@@ -74,7 +83,7 @@ def model(bed: Bed) -> list[Machine]:
     return machines
 
 
-def again(bed: Bed, _: int) -> None:
+def again(bed: Bed, _: argparse.Namespace) -> None:
     origin, other = model(bed)
     origin.files.joinpath("model/config.json").write_text("{}")
     indexed = [run(origin, "dht", "index", "files/model", *more) for more in (["--verify"], [])]
@@ -86,7 +95,7 @@ def again(bed: Bed, _: int) -> None:
                  AGAIN.format(size=bed.size / 1e9, shards=SHARDS))
 
 
-def shard(bed: Bed, _: int) -> None:
+def shard(bed: Bed, _: argparse.Namespace) -> None:
     origin, other = model(bed)
     fetch(other, run(origin, "dht", "index", "files/model").output, "files/v1")
     write_shard(origin.files / "model/shard-3", bed.size // SHARDS)
@@ -117,7 +126,8 @@ def costs(origin: Machine, other: Machine, count: int) -> dict[str, list[Cost]]:
     return found
 
 
-def many(bed: Bed, count: int) -> None:
+def many(bed: Bed, args: argparse.Namespace) -> None:
+    count = args.files
     origin, other = bed.machines(2)
     testbed.share([origin])
     few, all_of_them = costs(origin, other, count // 10), costs(origin, other, count)
@@ -131,7 +141,78 @@ def many(bed: Bed, count: int) -> None:
                  MANY.format(count=count, few=count // 10))
 
 
-CASES = {"again": again, "shard": shard, "many": many}
+def cpu_of_others() -> float:
+    """The seconds that all other processes of the bed have used, also those that have ended."""
+    ticks = 0
+    for path in pathlib.Path("/proc").glob("[0-9]*/stat"):
+        with contextlib.suppress(OSError):
+            times = path.read_text().rpartition(")")[2].split()[11:15]
+            ticks += sum(map(int, times[2:] if path.parent.name == str(os.getpid()) else times))
+    return ticks / os.sysconf("SC_CLK_TCK")
+
+
+def settle() -> float:
+    """Waits until the services have dealt with all new files. Returns cpu_of_others()."""
+    before = -1.0
+    while (now := cpu_of_others()) > before + 0.015:
+        before = now
+        time.sleep(0.5)
+    return now
+
+
+def timed(machine: Machine, *command: object) -> tuple[float, float]:
+    """The seconds that a command takes, and the CPU time that it causes anywhere."""
+    cpu, begun = settle(), time.monotonic()
+    run(machine, *command)
+    return time.monotonic() - begun, settle() - cpu
+
+
+def serve_tree(origin: Machine, source: pathlib.Path) -> list[pathlib.Path]:
+    """Gives the origin the releases 1 and 2 of a tree, and an rsync daemon. Returns the files of
+    the second."""
+    first, second = origin.files / "1", origin.files / "2"
+    run(origin, "rsync", "-rl", "--safe-links", "--executability", "--chmod=a+rX", f"{source}/",
+        first)
+    run(origin, "cp", "-a", first, second)
+    files = sorted(path for path in second.rglob("*") if path.is_file() and not path.is_symlink())
+    for path in files[::100]:
+        path.write_bytes(path.read_bytes() + b"\n")
+    (origin.home / "rsyncd.conf").write_text(
+        f"uid = 0\ngid = 0\nreverse lookup = no\n[files]\npath = {origin.files}\n")
+    origin.start("rsync", "--daemon", "--no-detach", "--config=rsyncd.conf")
+    return files
+
+
+def tree(bed: Bed, args: argparse.Namespace) -> None:
+    origin, other = machines = bed.machines(2)
+    for machine in machines:
+        testbed.batch(["tc", "-n", machine.name], "qdisc del dev eth0 root")
+        testbed.batch(["tc"], f"qdisc del dev {machine.name} root")
+    files = serve_tree(origin, args.tree)
+    names = {one: run(origin, "dht", "index", f"files/{one}").output for one in "12"}
+    testbed.share(machines)
+    steps = {"first copy": "1", "every 100th file changed": "2", "no change": "2"}
+    found: dict[str, list[tuple[float, ...]]] = {title: [] for title in steps}
+    for _ in range(TREE_ROUNDS):
+        run(other, "rm", "-rf", "copy", "files/tree")
+        for title, one in steps.items():
+            found[title].append(
+                timed(other, "rsync", "-a", "--delete", f"{origin.ip}::files/{one}/", "copy") +
+                timed(other, "dht-share", "fetch", "--list", names[one], "-o", "files/tree",
+                      "--delete", "--wait", "10m"))
+        run(other, "diff", "-rq", "--no-dereference", "-x", "SHA256SUMS*", "copy", "files/tree")
+    rows = []
+    for title, rounds in found.items():
+        peer, peer_cpu, own, own_cpu = map(min, zip(*rounds))
+        rows.append((title, *(f"{figure:.2f}" for figure in (
+            peer, own, own / peer, peer_cpu, own_cpu, own_cpu / peer_cpu))))
+    results.show(["a real tree", "rsync, s", "dht, s", "ratio", "rsync's CPU time, s",
+                  "dht's CPU time, s", "ratio"], rows,
+                 TREE.format(count=len(files), rounds=TREE_ROUNDS,
+                             size=sum(path.stat().st_size for path in files) / 1e6))
+
+
+CASES = {"again": again, "shard": shard, "many": many, "tree": tree}
 
 
 def main() -> None:
@@ -139,6 +220,7 @@ def main() -> None:
     parser.add_argument("cases", nargs="*", metavar="CASE", help=", ".join(CASES))
     parser.add_argument("--gigabytes", type=float, default=2)
     parser.add_argument("--files", type=int, default=100000)
+    parser.add_argument("--tree", type=pathlib.Path, default=sysconfig.get_path("stdlib"))
     parser.add_argument("--build", type=pathlib.Path, default=HERE.parent / "build")
     parser.add_argument("--inside", action="store_true", help=argparse.SUPPRESS)
     args = parser.parse_args()
@@ -146,15 +228,16 @@ def main() -> None:
         parser.error(f"it needs root, and the cases are: {', '.join(CASES)}")
     if args.inside:
         bed = Bed(args.build, int(args.gigabytes * 1e9), 10000)
-        bed.start(in_memory=args.cases[0] == "many")
-        CASES[args.cases[0]](bed, args.files)
+        bed.start(in_memory=args.cases[0] in ("many", "tree"))
+        CASES[args.cases[0]](bed, args)
         return
     for name in args.cases or CASES:
         with tempfile.TemporaryDirectory(prefix="dht-bench-", dir="/var/tmp") as folder:
             subprocess.run(testbed.isolated([
                 sys.executable, "-B", str(HERE / "releases.py"), name, "--inside",
                 f"--gigabytes={args.gigabytes}", f"--files={args.files}",
-                f"--build={args.build.resolve()}"]), cwd=folder, check=True)
+                f"--tree={args.tree.resolve()}", f"--build={args.build.resolve()}"]),
+                cwd=folder, check=True)
 
 
 main()
