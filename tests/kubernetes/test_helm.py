@@ -13,7 +13,7 @@ import bed
 import cluster
 import registry
 from bed import wait_for
-from cluster import MB, NODES, figure, is_ready, name_of
+from cluster import MB, NODES, figure, name_of
 
 RELEASED = "b5dc660c"  # 0.4.0
 MOST_COPIES = 1.1
@@ -77,8 +77,8 @@ class HelmTest(cluster.ClusterTest):
         self.await_announced(image.layers, NODES[:1])
         self.assertLess(self.read_bytes("node1"), 10 * MB)
 
-    def start_publisher(self, node):
-        """Returns the folder of its volume, as this machine sees it."""
+    def make_claim(self, node):
+        """Returns the model's folder in the claim `models`, as this machine sees it."""
         volume = self.bed.folder / node / "var/lib/models"
         (volume / "shared/llama").mkdir(parents=True, exist_ok=True)
         subprocess.run(["chown", "-R", "8470:8470", volume], check=True)
@@ -90,41 +90,48 @@ class HelmTest(cluster.ClusterTest):
                                  "hostPath": {"path": "/var/lib/models"}}}),
             json.dumps({"apiVersion": "v1", "kind": "PersistentVolumeClaim",
                         "metadata": {"name": "models"},
-                        "spec": {**spec, "resources": {"requests": {"storage": "1Gi"}}}}),
-            re.sub(r"registry\.example/\S+", self.image.name,
-                   (bed.SOURCE / "container/models/publisher.yaml").read_text())
-            .replace("\nspec:\n", f"\nspec:\n  nodeName: {node}\n")))
+                        "spec": {**spec, "resources": {"requests": {"storage": "1Gi"}}}})))
         self.kubectl("apply", "-n", "dht", "-f", "-", stdin=text)
         self.addCleanup(self.kubectl, "delete", "-n", "dht", "-f", "-", stdin=text)
+        self.addCleanup(self.kubectl, "delete", "pod", "-n", "dht", "publisher", check=False)
         return volume / "shared/llama"
 
-    def test_3_pods_read_a_model_and_its_next_release(self):
-        folder, nodes = self.start_publisher("node5"), NODES[:4]
-        publisher, = wait_for(lambda: [pod for pod in self.get("pods", "-n", "dht") if name_of(pod)
-                                       == "publisher" and is_ready(pod)], "the publisher")
+    def write_example(self):
+        """Copies container/ with this cluster's images. The publisher runs on node5, and the
+        readers and followers on the nodes with a label."""
         busybox = self.registry.push("busybox:1", {"Env": ["PATH=/usr/bin"]}, [
             registry.layer_of_programs(*map(shutil.which, ("sh", "sleep", "sha256sum")))])
-        self.kubectl("apply", "-f", "-", stdin=(bed.SOURCE / "container/models/reader.yaml")
-                     .read_text().replace("busybox", busybox.name)
-                     .replace("      initC", "      nodeSelector: { model: llama }\n      initC"))
+        copy = self.bed.folder / "example/container"
+        shutil.copytree(bed.SOURCE / "container", copy, dirs_exist_ok=True)
+        for file, old, new in (
+                ("publisher", r"registry\.example/\S+", self.image.name),
+                ("publisher", "\nspec:\n", "\nspec:\n  nodeName: node5\n"),
+                ("reader", "busybox", busybox.name),
+                ("reader", "initC", "nodeSelector: { model: llama }\n      initC")):
+            path = copy / f"models/{file}.yaml"
+            path.write_text(re.sub(old, new, path.read_text()))
+        return copy.parent
+
+    def test_3_pods_read_a_model_and_its_next_release(self):
+        """Types the commands of the chart's README."""
+        folder, example, nodes = self.make_claim("node5"), self.write_example(), NODES[:4]
+        section = (cluster.CHART / "README.md").read_text().partition("## Models for pods")[2]
+        *first, second = re.findall(r"(?m)^    (.*)", section)
+        publish, = [line for line in first if line.startswith("publish=")]
+        first = [line.replace("--wait", "--wait --set share.nodeSelector.model=llama")
+                 for line in first]
         self.kubectl("label", "nodes", *nodes, "model=llama", "--overwrite")
 
         def sent():
             rules = self.bed.run("node5", "iptables", "-nvxL", "FORWARD").stdout
             return int(rules.splitlines()[2].split()[1])
 
-        self.bed.run("node5", "iptables", "-I", "FORWARD", "-s", publisher["status"]["podIP"])
+        self.bed.run("node5", "iptables", "-I", "FORWARD", "-s", "10.62.5.0/24", "-p", "tcp")
         self.addCleanup(self.bed.run, "node5", "iptables", "-F", "FORWARD")
-        publish = ("dht", "publish", "llama", "/models/shared/llama",
-                   "--signing-key=/models/signing.key")
-        for release in (1, 2):
+        for release, lines in enumerate((first, [publish, second]), 1):
             weights, before = os.urandom(MODEL), sent()
             (folder / "weights").write_bytes(weights)
-            if release == 1:
-                channel = self.execute(publisher, *publish).stdout.strip()
-                self.install("--set", f"follow={{{channel}}}", "--set",
-                             "share.nodeSelector.model=llama")
-            self.execute(publisher, *publish, "--wait=3m", "--expect=4")
+            self.bed.run("control", "env", "-C", example, "sh", "-ec", "\n".join(lines))
             for pod in self.await_pods("reader", nodes):
                 wait_for(lambda pod=pod, weights=weights: registry.digest(weights) in self.kubectl(
                     "logs", name_of(pod)).stdout, f"release {release} in {name_of(pod)}")
