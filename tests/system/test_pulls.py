@@ -254,6 +254,31 @@ class Together(PullTest):
             leader.put(self.data)
             self.assertTrue(answer.result().read() == self.data)
 
+    def test_a_machine_says_which_downloads_it_has_queued(self):
+        node = Node(self)
+        node.ingest(self.hash, 1).touch()
+        node.ingest("0" * 64, 2).write_bytes(b"x")
+        self.assertEqual([node.ask(f"/v1/line/{name}").status
+                          for name in (self.hash, "0" * 64, "1" * 64)], [425, 404, 404])
+        for path in (node.blobs, node.store / "ingest/2/data"):
+            os.utime(path, (0, 0))
+        self.assertEqual(node.ask(f"/v1/line/{self.hash}").status, 404)
+
+    @SLOW
+    def test_a_layer_that_the_leader_has_queued_is_left_to_it(self):
+        """Its containerd asks the mirror only when one of its other downloads has ended."""
+        leader, other = Node(self), Node(self)
+        self.assertEqual(leader.ask_mirror("2" * 64, kind="queued/blobs").status, 404)
+        leader.ingest(self.hash, 1).touch()
+        with concurrent.futures.ThreadPoolExecutor() as pool, \
+                open(leader.ingest("2" * 64, 2), "wb", buffering=0) as running:
+            answer = pool.submit(other.ask_mirror, self.hash, kind="queued/blobs")
+            for _ in range(12):
+                running.write(b"x")
+                self.assertFalse(concurrent.futures.wait([answer], 0.5).done)
+            leader.put(self.data)
+            self.assertTrue(answer.result().read() == self.data)
+
     @SLOW
     def test_a_queued_download_is_not_stalled_while_another_grows(self):
         first, second = Node(self), Node(self)
@@ -266,7 +291,8 @@ class Together(PullTest):
                 time.sleep(0.5)
                 self.assertEqual(pull.from_registry, 0)
         lab.wait_for(lambda: pull.from_registry, "a second election, now that nothing grows")
-        self.finish([pull])
+        self.rest.set()
+        pull.finish()
 
     def test_containerd_2_resumes_with_one_request(self):
         holder, node = Node(self), Node(self)

@@ -220,17 +220,23 @@ static void read_events(struct ingest *i)
 			i->is_closed = events[k].mask & IN_CLOSE_WRITE;
 }
 
+static bool is_store_busy(const struct ingest *i)
+{
+	const struct search s = search_stores(i);
+
+	if (s.fd >= 0)
+		close(s.fd);
+	return time(NULL) - s.busy_s <= INGEST_STALL_MS / 1000;
+}
+
 static bool is_stalled(struct ingest *i)
 {
 	if (clock_ms() < i->grown_ms + INGEST_STALL_MS || clock_ms() < i->excused_ms)
 		return false;
 	if (!i->is_queued)
 		return true;
-	const struct search s = search_stores(i);
-	if (s.fd >= 0)
-		close(s.fd);
 	i->excused_ms = clock_ms() + EXCUSE_MS;
-	return time(NULL) - s.busy_s > INGEST_STALL_MS / 1000;
+	return !is_store_busy(i);
 }
 
 static enum ingest_state measure(struct ingest *i)
@@ -290,4 +296,14 @@ void ingest_fini(struct ingest *i)
 		close(i->events);
 	if (i->fd >= 0)
 		close(i->fd);
+}
+
+bool ingest_is_queued(const struct ingest_stores *stores, const uint8_t sha256[static 32])
+{
+	struct ingest i;
+
+	ingest_init(&i, stores, sha256);
+	bool is_queued = i.state == INGEST_RUNNING && i.size == 0 && is_store_busy(&i);
+	ingest_fini(&i);
+	return is_queued;
 }

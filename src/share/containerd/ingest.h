@@ -70,4 +70,7 @@ void ingest_advance(struct ingest *i);
 
 void ingest_fini(struct ingest *i);
 
+/* Whether containerd has opened this download, and is busy with others. */
+bool ingest_is_queued(const struct ingest_stores *stores, const uint8_t sha256[static 32]);
+
 #endif

@@ -423,6 +423,8 @@ static enum wait_end await_winner(struct relay *r, uint64_t until_ms)
 			silence_end(&r->all->silence);
 		if (head == DOWNLOAD_HEAD_JOINED)
 			return WAIT_FOUND;
+		if (until_ms > 0 && d->call.status == LINE_HTTP_LATER)
+			until_ms = clock_ms() + RELAY_DEFER_MS;
 		if (!pause_for_first(r, begun_ms))
 			return WAIT_OVER;
 		bool stands = election_stands(&d->election, &r->winner);

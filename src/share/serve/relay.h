@@ -25,8 +25,8 @@
  *
  * containerd makes three requests at a time, and since 2.1 queues anew after a 404. Two machines
  * that had won different layers could then wait for each other. So they first elect one that leads
- * the repository, and leave each blob to it for RELAY_DEFER_MS. One that wins a blob after that
- * leads as well: it pulls another image.
+ * the repository, and leave each blob to it for RELAY_DEFER_MS, or while its containerd has the
+ * blob queued. One that wins a blob after that leads as well: it pulls another image.
  *
  * containerd 2.3 gives a mirror 30 s to begin its response. So that begins after RELAY_SILENCE_MS
  * at the latest, if need be with 404, unless the client names itself as an older containerd.

@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include "folder/folders.h"
+#include "share/serve/relay.h"
 #include "share/serve/upload.h"
 #include "share/serve/routes_impl.h"
 #include "share/serve/throttle.h"
@@ -69,6 +70,14 @@ static void answer_join(
 		routes_line_refuse(r, status);
 }
 
+static bool is_queued(const struct routes *routes, const uint8_t sha256[static 32])
+{
+	if (!routes->relays)
+		return false;
+	const struct relays_conf conf = relays_conf(routes->relays);
+	return conf.first_ms > 0 && ingest_is_queued(&conf.stores, sha256);
+}
+
 static void answer_status(
 	const struct routes *routes, struct http_request *r, struct upload_request *file)
 {
@@ -79,7 +88,8 @@ static void answer_status(
 	open_file(routes, file->sha256, file);
 	if (upload_status(routes->uploads, file,
 		    header && line_read_claim(header, &claim) ? &claim : NULL, &status) != 200) {
-		routes_line_refuse(r, LINE_HTTP_GONE);
+		routes_line_refuse(r, !header && is_queued(routes, file->sha256) ? LINE_HTTP_LATER
+										 : LINE_HTTP_GONE);
 		return;
 	}
 	own_zone(routes, r, status.zone);
