@@ -147,6 +147,10 @@ class ChartTest(unittest.TestCase):
             self.assertIn(word, str(render()))
             self.assertNotIn(word, str(render("image=dht:0.4.0")))
 
+    def test_the_nodes_folders_are_given_to_the_pods_user(self):
+        pod = pod_of(render("share.podSecurityContext.runAsUser=1000000")["DaemonSet/dht-share"])
+        self.assertEqual(pod["initContainers"][0]["command"][1], "1000000:8470")
+
     def test_labels_for_pods_leave_the_selectors_alone(self):
         objects = render("share.podLabels.team=a", "servers.podLabels.team=a",
                          r"share.podLabels.app\.kubernetes\.io/name=other")

@@ -5,6 +5,7 @@
 {{- $isOld := include "dht.isOld" . -}}
 {{- $nodeFolder := .Values.nodeFolder | default "/var/lib/dht-node" | clean -}}
 {{- $follower := .Values.follower | default dict -}}
+{{- $user := mergeOverwrite (include "dht.user" . | fromYaml) $share.podSecurityContext -}}
 {{- $channels := dict -}}
 {{- range .Values.follow }}
 {{- $_ := set $channels (splitList "@" . | first) . }}
@@ -60,13 +61,14 @@ spec:
       nodeSelector: {{ toJson $share.nodeSelector }}
       affinity: {{ toJson $share.affinity }}
       tolerations: {{ toJson $share.tolerations }}
-      securityContext: {{ mergeOverwrite (include "dht.user" . | fromYaml) $share.podSecurityContext | toJson }}
+      securityContext: {{ toJson $user }}
       {{- if not $isOld }}
       # Kubernetes makes a node's folders for root.
       initContainers:
       - name: folders
         {{- include "dht.image" . | nindent 8 }}
-        command: [/usr/bin/chown, "8470:8470", /run/state{{ if $channels }}, /run/channels{{ end }}]
+        command: [/usr/bin/chown, "{{ int64 $user.runAsUser }}:{{ int64 $user.runAsGroup }}"]
+        args: [/run/state{{ if $channels }}, /run/channels{{ end }}]
         resources: {{ toJson .Values.mirror.resources }}
         securityContext: {{- include "dht.root" . | nindent 10 }}
           allowPrivilegeEscalation: false
