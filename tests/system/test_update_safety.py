@@ -437,6 +437,20 @@ class Rights(SafetyTest):
         self.held_update({"key": b"6"}, {"key": 0o600})
         self.assertEqual([path.name for path in self.target.glob(".dht-stage*")], [".dht-stage"])
 
+    def test_a_file_is_staged_in_the_highest_folder_that_is_like_its_own(self):
+        deep = "d/" * 17
+        names = ["a/b/file", "a/file", "ab/file", f"{deep}e/f/file", f"{deep}e/file", f"{deep}file",
+                 "gone"]
+        self.fetch(self.publish({name: b"old" for name in names}))
+        for folder in "a", "a/b", f"{deep}e", f"{deep}e/f":
+            (self.target / folder).chmod(0o711)
+        name = self.publish({name: name.encode() for name in names})
+        self.fetch(self.without(name, "gone"), status=7)
+        self.assertEqual({path.read_text(): path.parent.parent
+                          for path in self.target.rglob("*.new.part")},
+                         {name: self.target / folder for name, folder
+                          in zip(names, ["a", "a", "", f"{deep}e", f"{deep}e", ""])})
+
     def test_the_record_of_an_update_is_as_private_as_the_new_files(self):
         first = self.publish({"key": b"1", "in/key": b"2"})
         for changed, modes in (("key", {"key": 0o600}), ("in/key", {"in": 0o700}),

@@ -16,6 +16,7 @@
 
 #define BLOCK_MAX 4096 /* network file systems report blocks that small files do not fill */
 #define ACL_MAX   512
+#define TRAIL_MAX 16 /* deeper folders are examined again for each folder below them */
 
 int list_hash(struct release *r, const char *path, int fd, const struct stat *st,
 	uint8_t sha256[static 32], struct stamp *stamp)
@@ -114,6 +115,17 @@ struct way {
 	int read_only; /* why nothing can be written at near_len, or 0 */
 };
 
+/* The folders on the last way that exist, from the top down. The next way mostly shares them. */
+struct trail {
+	char path[PATH_MAX];
+	size_t count;
+	struct level {
+		size_t len, stage_len; /* of its path with the slash, and of its stage's folder */
+		uint8_t disk;
+		struct likeness likeness;
+	} levels[TRAIL_MAX];
+};
+
 static void get_likeness(int folder, struct likeness *out)
 {
 	struct statx mount;
@@ -165,19 +177,39 @@ uint8_t list_find_disk(struct release *r, int folder)
 	return (uint8_t)r->disk_count++;
 }
 
+/* Opens the deepest folder of the trail that is on the way to `folder`, and cuts the trail there.
+ */
+static int turn_back(struct release *r, struct trail *t, const char *folder)
+{
+	int fd = -1;
+
+	for (; t->count > 1; t->count--) {
+		size_t len = t->levels[t->count - 1].len;
+		t->path[len - 1] = '\0';
+		if (strncmp(t->path, folder, len - 1) == 0 && folder[len - 1] == '/' &&
+			(fd = beneath_open_folder(r->target.top, t->path)) >= 0)
+			break;
+	}
+	if (t->count == 0) {
+		t->levels[t->count++] = (struct level){.disk = list_find_disk(r, r->target.top)};
+		get_likeness(r->target.top, &t->levels[0].likeness);
+	}
+	strcpy(t->path, folder);
+	return fd >= 0 ? fd : r->target.top;
+}
+
 /* Goes down the folders that exist. A file is staged in the highest one that is like its own:
  * programs would take a strange name among their refs or manifests for one of those. */
-static void descend(struct release *r, struct way *w)
+static void descend(struct release *r, struct way *w, struct trail *t)
 {
-	struct likeness above, here;
+	int at = turn_back(r, t, w->folder);
+	struct level l = t->levels[t->count - 1];
 	char name[NAME_MAX + 1];
 	struct stat st;
-	int at = r->target.top;
 
-	get_likeness(at, &above);
-	w->disk = list_find_disk(r, at);
-	for (size_t len; (len = strcspn(w->folder + w->near_len, "/")) > 0; above = here) {
-		snprintf(name, sizeof(name), "%.*s", (int)len, w->folder + w->near_len);
+	for (size_t len; (len = strcspn(w->folder + l.len, "/")) > 0;) {
+		const struct likeness above = l.likeness;
+		snprintf(name, sizeof(name), "%.*s", (int)len, w->folder + l.len);
 		int next = beneath_open_folder(at, name), error = errno;
 		if (next < 0) {
 			if (fstatat(at, name, &st, AT_SYMLINK_NOFOLLOW) == 0)
@@ -189,12 +221,18 @@ static void descend(struct release *r, struct way *w)
 		if (at != r->target.top)
 			close(at);
 		at = next;
-		get_likeness(at, &here);
-		w->near_len += len + 1;
-		w->disk = here.device == above.device ? w->disk : list_find_disk(r, at);
-		w->stage_len = are_alike(&above, &here) ? w->stage_len : w->near_len;
+		get_likeness(at, &l.likeness);
+		l.len += len + 1;
+		l.disk = l.likeness.device == above.device ? l.disk : list_find_disk(r, at);
+		l.stage_len = are_alike(&above, &l.likeness) ? l.stage_len : l.len;
+		if (t->count < TRAIL_MAX)
+			t->levels[t->count++] = l;
 	}
-	w->has_other_writers = above.uid != geteuid() || (above.mode & (S_IWGRP | S_IWOTH));
+	w->near_len = l.len;
+	w->stage_len = l.stage_len;
+	w->disk = l.disk;
+	w->has_other_writers = l.likeness.uid != geteuid() ||
+	                       (l.likeness.mode & (S_IWGRP | S_IWOTH));
 	if (faccessat(at, ".", W_OK | X_OK, 0) != 0)
 		w->read_only = errno;
 	if (at != r->target.top)
@@ -223,8 +261,6 @@ static void find_way(struct release *r, struct way *w, const char *name, size_t 
 		const struct sums_entry *e = sums_find(&r->sums, w->folder);
 		note_private(r, w, w->folder, e ? e->access : SUMS_PUBLIC);
 	}
-	if (r->target.top >= 0)
-		descend(r, w);
 }
 
 /* ---- What has the item's name ---- */
@@ -402,6 +438,7 @@ static void plan_item(struct release *r, struct item *it, const struct way *w)
 int list_plan(struct release *r)
 {
 	char staged[LIST_PATH_MAX];
+	struct trail trail = {0};
 	struct way way;
 
 	if (find_opened(r) != 0 || make_items(r) != 0)
@@ -415,6 +452,8 @@ int list_plan(struct release *r)
 		              way.folder[len];
 		if (is_new)
 			find_way(r, &way, name, len);
+		if (is_new && r->target.top >= 0)
+			descend(r, &way, &trail);
 		plan_item(r, it, &way);
 		if (is_new || it->hidden != it[-1].hidden) {
 			list_staged_path(it, staged);
