@@ -3,14 +3,22 @@
 bridge.
 
 No datagram leaves them, nothing outside is read or changed, and they disappear with the test."""
+import collections
 import ctypes
+import fcntl
+import os
+import select
 import socket
+import struct
 import subprocess
+import threading
+import time
 import unittest
 
 import lab
 
 HUB = "hub"
+TUNSETIFF, IFF_TUN, IFF_NO_PI = 0x400454ca, 0x1, 0x1000
 
 
 def setns(file):
@@ -52,11 +60,14 @@ class Space:
 
     def socket(self, *arguments):
         """A socket in this namespace, for a process that is outside."""
+        return self.call(socket.socket, *arguments)
+
+    def call(self, function, *arguments):
         with open("/proc/thread-self/ns/net", "rb") as home:
             with open(self.path, "rb") as there:
                 setns(there)
             try:
-                return socket.socket(*arguments)
+                return function(*arguments)
             finally:
                 setns(home)
 
@@ -67,6 +78,38 @@ class Space:
         self.holder.stdin.close()
         self.holder.stdout.close()
         self.holder.wait(lab.PATIENCE)
+
+
+class FarLink:
+    """Two namespaces with these addresses, whose packets take so many seconds each way."""
+
+    def __init__(self, addresses, seconds):
+        if not os.access("/dev/net/tun", os.W_OK):
+            raise unittest.SkipTest("this needs /dev/net/tun")
+        self.spaces, self.is_up = [Space(), Space()], True
+        self.ends = [one.call(os.open, "/dev/net/tun", os.O_RDWR) for one in self.spaces]
+        for space, end, address in zip(self.spaces, self.ends, addresses):
+            fcntl.ioctl(end, TUNSETIFF, struct.pack("16sH22x", b"eth0", IFF_TUN | IFF_NO_PI))
+            space.add(address)
+            space.run("ip", "link", "set", "eth0", "mtu", 9000, "up")
+        self.thread = threading.Thread(target=self.carry, args=(seconds,), daemon=True)
+        self.thread.start()
+
+    def carry(self, seconds):
+        packets, other = collections.deque(), dict(zip(self.ends, self.ends[::-1]))
+        while self.is_up:
+            wait = max(0, packets[0][0] - time.monotonic()) if packets else seconds
+            for end in select.select(self.ends, [], [], wait)[0]:
+                packets.append((time.monotonic() + seconds, other[end], os.read(end, 9000)))
+            while packets and packets[0][0] <= time.monotonic():
+                os.write(*packets.popleft()[1:])
+
+    def end(self):
+        self.is_up = False
+        self.thread.join()
+        for space, end in zip(self.spaces, self.ends):
+            os.close(end)
+            space.end()
 
 
 class Wire:

@@ -1,11 +1,14 @@
 # SPDX-License-Identifier: BSD-2-Clause
-"""dht fetch --from over several connections, from origins that give each only a little."""
+"""dht fetch over several connections: from origins that give each only a little, and from afar."""
 import os
 import re
+import subprocess
 import threading
 import time
 
 import lab
+import machines
+import network
 import webserver
 from machines import Machine, MachinesTest
 
@@ -116,13 +119,13 @@ class Number(RangesTest):
             if r.first > self.SIZE // 2:
                 rest.wait(lab.PATIENCE)
 
-        web, machines = self.origin(hold), [Machine(self), Machine(self)]
-        for one in machines:
+        web, line = self.origin(hold), [Machine(self), Machine(self)]
+        for one in line:
             one.fetch("--from", web.url)
         lab.wait_for(lambda: all(one.status().get("bytes", 0) >= self.SIZE // 2
-                                 for one in machines), "both have half of it")
+                                 for one in line), "both have half of it")
         rest.set()
-        for one in machines:
+        for one in line:
             one.finish()
         self.assertEqual([first for first, _, _ in web.leads].count(0), 1)
 
@@ -207,6 +210,66 @@ class Origins(RangesTest):
         self.assertIn("sent a file with another hash", notes)
         self.assertEqual([first for first, _, _ in web.leads].count(0), 1)
         self.assertFalse(os.path.exists(self.folder / "got"))
+
+
+class Far(RangesTest):
+    """A connection carries 64 kB in each round trip of 40 ms."""
+    THERE, HERE = "10.0.0.1", "10.0.0.2"
+
+    def setUp(self):
+        super().setUp()
+        link = network.FarLink([f"{self.THERE}/24", f"{self.HERE}/24"], 0.02)
+        self.addCleanup(link.end)
+        self.there, self.here = link.spaces
+        self.there.run("sh", "-c", "echo 4096 65536 65536 > /proc/sys/net/ipv4/tcp_wmem")
+        self.other_server({"listen": {"address": self.THERE}}, starter=self.there.starter)
+        self.shared = self.share(self.there, "there")
+
+    def inside(self, space, *words):
+        process = subprocess.Popen([*space.starter, lab.DHT, "-S", self.THERE, *words], text=True,
+                                   stdout=subprocess.PIPE, stderr=subprocess.PIPE,
+                                   env=lab.clean_environment(HOME=str(self.folder)))
+        self.addCleanup(process.communicate)
+        self.addCleanup(process.kill)
+        return process
+
+    def share(self, space, name):
+        folder = self.folder / name
+        folder.mkdir()
+        self.assertIn("sharing",
+                      self.inside(space, "share", "--to", "10.0.0.0/24", folder).stdout.readline())
+        return folder
+
+    def loads_over_several(self, *options, then=lambda: None):
+        got = self.share(self.here, "here") / "file"
+        process = self.inside(self.here, "fetch", self.hash, "-o", got, *options)
+        used = set()
+
+        def look():
+            lines = self.here.run("ss", "-HOtni", "dst", self.THERE)
+            used.update(re.findall(rf"{self.HERE}:(\d+) .* bytes_received:\d{{5}}", lines))
+            return len(used) > 1
+
+        lab.wait_for(look, "two connections have brought a part of the file")
+        then()
+        self.ends(process)
+        self.assertTrue(got.read_bytes() == self.data)
+
+    def test_a_provider(self):
+        (self.shared / "file").write_bytes(self.data)
+        self.loads_over_several("--wait", "1m")
+
+    def test_a_member_that_has_only_half_of_the_file(self):
+        rest = self.event()
+        web = webserver.Server((self.THERE, 0), machines.Request, self.there.socket()).start(self)
+        web.answer, web.requests = lambda r: r.file(self.data, self.SIZE // 2, hold=rest), []
+        url = f"http://{web.at}/file"
+        head = self.inside(self.there, "fetch", self.hash, "--from", url, "--connections", "1",
+                           "-o", self.shared / "file")
+        lab.wait_for(lambda: web.requests, "the head loads")
+        self.loads_over_several("--from", url, then=rest.set)
+        self.ends(head)
+        self.assertEqual([one.start for one in web.requests].count(0), 1)
 
 
 lab.main()
