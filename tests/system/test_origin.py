@@ -107,7 +107,8 @@ class Private(OriginTest):
         """An object store refuses a signed URL that comes with a password."""
         store = self.web(lambda r: r.file(self.data))
         web = self.web(lambda r: r.reply(302, Location=f"{store.url}?Signature=00"))
-        self.write(".netrc", "default login anonymous password secret\n")
+        self.write(".netrc", f"# machine {store.server_address[0]}\n"
+                             "default login anonymous password secret\n")
         self.run_fetch(web.url, HOME=str(self.folder))
         self.assertEqual([r.headers["Authorization"] for r in store.requests], [None])
 

@@ -320,9 +320,15 @@ static bool is_in_netrc(const char *url)
 	FILE *file = fopen(path, "re");
 	if (parsed && curl_url_set(parsed, CURLUPART_URL, url, 0) == CURLUE_OK)
 		(void)curl_url_get(parsed, CURLUPART_HOST, &host, 0);
-	while (file && host && !is_there && fscanf(file, " %*[\"]") != EOF &&
+	/* An IPv6 address has no brackets there. */
+	const char *name = host ? host + (*host == '[') : NULL;
+	if (host)
+		host[strcspn(host, "]")] = '\0';
+	while (file && name && !is_there && fscanf(file, " %*[\"]") != EOF &&
 		fscanf(file, "%255[^\" \t\r\n]", word) != EOF) {
-		is_there = strcasecmp(before, "machine") == 0 && strcasecmp(word, host) == 0;
+		is_there = strcasecmp(before, "machine") == 0 && strcasecmp(word, name) == 0;
+		if (word[0] == '#' && fscanf(file, "%*[^\n]") == EOF)
+			break;
 		strcpy(before, word);
 	}
 	if (file)
