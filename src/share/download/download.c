@@ -41,6 +41,9 @@ enum download_end download_transfer(struct download *d, struct transfer *t, enum
 	(void)download_step(d, NULL); /* a short transfer may end before its first step */
 	*how = transfer_run(t);
 	from_line_tell(d, t);
+	/* Its answer would come late, and count as a round trip to the next provider. */
+	if (d->line.state == MEMBER_FIRST && !d->release)
+		line_client_cancel(&d->call);
 	if (d->verify.taken_back > taken_back)
 		sources_rewound(&d->sources);
 	if (*how == TRANSFER_BROKEN) {

@@ -94,13 +94,19 @@ static bool is_outpaced(struct visit *v, uint64_t now)
 	return sources_prefer_other(&d->sources, v->source, left, now);
 }
 
+/* A provider that stands in for one file says nothing about the upstream machine. */
+static void note_served(struct download *d, const struct transfer *t)
+{
+	if (t->accepted && d->line.state != MEMBER_FOLLOWING)
+		member_served(d->member);
+}
+
 static bool on_step(void *arg, const struct transfer *t)
 {
 	struct visit *v = arg;
 	uint64_t now = clock_ms();
 
-	if (t->accepted)
-		member_served(v->download->member);
+	note_served(v->download, t);
 	if (!download_step(v->download, t))
 		return false;
 	return now < v->window_ms + PACE_WINDOW_MS || !is_outpaced(v, now);
@@ -171,8 +177,7 @@ enum download_end from_provider(struct download *d, const struct sources_step *s
 	claim.if_idle = step->is_trial;
 	sources_begin(&d->sources, v.source);
 	enum download_end end = download_transfer(d, &t, &how);
-	if (t.accepted)
-		member_served(d->member);
+	note_served(d, &t);
 	if (end == DOWNLOAD_DONE && d->release && d->verify.size >= v.window_size + LINE_FILE_MIN)
 		measure(&v, clock_ms());
 	return end == DOWNLOAD_GOES_ON ? judge(&v, &t, how, step->is_trial) : end;

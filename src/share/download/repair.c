@@ -27,22 +27,25 @@ static void await_request(struct download *d, struct peer_pool *pool, struct pee
 
 void repair_get_table(struct download *d)
 {
-	const struct sources *s = &d->sources;
+	struct sources *s = &d->sources;
 	struct table_request *t = NULL;
 
+	d->pool.limit = NULL; /* a low one would make the request time out */
 	for (size_t i = 0; i < s->round.count && d->verify.table_tries < TABLE_REQUEST_TRIES; i++) {
-		const struct provider *one = &s->all[i];
+		struct provider *one = &s->all[i];
 		if (!one->has_table || !sources_is_credible(s, one))
 			continue;
 		if (!t && !(t = malloc(sizeof(*t))))
 			break;
 		d->verify.table_tries++;
+		one->has_table = false; /* the next try is for another provider */
 		table_request_start(t, &d->pool, &one->at, d->verify.sha256);
 		await_request(d, &d->pool, &t->request);
 		if (table_request_end(t, one->size) &&
 			verify_use_table(&d->verify, &t->table, &one->at))
 			d->verify.table_tries = TABLE_REQUEST_TRIES;
 	}
+	d->pool.limit = &d->limit;
 	free(t);
 }
 
