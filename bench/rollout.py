@@ -5,7 +5,7 @@
     bench/rollout.py [--megabytes N] [--mbit N] [CASE[:MACHINES] ...]
 
 It needs root, and Debian's iproute2, nftables, curl, nginx-light, rsync, python3-libtorrent,
-containerd and docker-registry. --help names the cases; some are in the other rollout_*.py.
+aria2, containerd and docker-registry. --help names the cases; some are in the other rollout_*.py.
 """
 import argparse
 import gzip
@@ -30,7 +30,7 @@ from testbed import Bed, Machine
 
 HERE = pathlib.Path(__file__).resolve().parent
 TABLE = ("curl:4 torrent:4 dht:4 curl:16 torrent:16 dht:16 curl:32 torrent:32 dht:32 "
-         "dht_key:32 url:16 "
+         "dht_key:32 torrent_long:16 dht_long:16 url:16 bucket:4 "
          "staggered:8 holders:16 cut_off:16 slow_uplink:16 slow_downlink:16 url_dies:16 "
          "slow_provider:8 containerd_plain:8 containerd:8 small_files small_files_key "
          "model_folder model_to_many:16 small_to_many:8 slow_and_shards:8 limited:8 "
@@ -38,6 +38,7 @@ TABLE = ("curl:4 torrent:4 dht:4 curl:16 torrent:16 dht:16 curl:32 torrent:32 dh
 TABLE += rollout_damage.TABLE + rollout_racks.TABLE
 SYSTEM_PYTHON = "/usr/bin/python3"  # Debian's libtorrent is for that one
 IDLE_S = 180
+LONG = 8  # times the size
 FAULT_AT = 0.4  # of the file
 ON_DISK = {"small_files", "small_files_key", "model_folder"}  # their machines have a real disk
 
@@ -75,7 +76,7 @@ def curl(bed: Bed, count: int) -> None:
 
 
 @case
-def torrent(bed: Bed, count: int) -> None:
+def torrent(bed: Bed, count: int, title: str = "libtorrent, with dhtd as its tracker") -> None:
     origin, *rest = bed.machines(count + 1)
     name, file = release([origin]), pathlib.Path("release.torrent").resolve()
     peer = (SYSTEM_PYTHON, "-I", HERE / "torrent_peer.py")
@@ -96,13 +97,26 @@ def torrent(bed: Bed, count: int) -> None:
     if not all(says(machine, b"ready") for machine in peers) or not load(origin):
         raise SystemExit(origin.log.read_text())
     time.sleep(2)  # until the seed is at the tracker
-    measure("libtorrent, with dhtd as its tracker", origin, rest, load, has(name))
+    measure(title, origin, rest, load, has(name))
 
 
 @case
-def dht(bed: Bed, count: int) -> None:
+def dht(bed: Bed, count: int, title: str = "dht fetch") -> None:
     origin, rest, name = sharing(bed, count)
-    measure("dht fetch", origin, rest, fetching(name), has(name))
+    measure(title, origin, rest, fetching(name), has(name))
+
+
+@case
+def torrent_long(bed: Bed, count: int) -> None:
+    """libtorrent takes some seconds to start, which weighs less in a long download."""
+    bed.size *= LONG
+    torrent(bed, count, f"a download of {bed.limit(bed.size):g} s: libtorrent")
+
+
+@case
+def dht_long(bed: Bed, count: int) -> None:
+    bed.size *= LONG
+    dht(bed, count, f"a download of {bed.limit(bed.size):g} s: dht fetch")
 
 
 @case
@@ -189,6 +203,20 @@ def url(bed: Bed, count: int) -> None:
 @case
 def url_dies(bed: Bed, count: int) -> None:
     from_url(bed, count, "dht fetch --from, the head dies at 40 %", True)
+
+
+@case
+def bucket(bed: Bed, count: int) -> None:
+    """Like an object store, the origin gives each connection only a part of the link."""
+    origin, alone, *rest = bed.machines(count + 2)
+    name, link = release([origin]), f"http://{origin.ip}/release"
+    origin.start_nginx(f"limit_rate {int(bed.mbit * 1e6 / 8 / 6)};")
+    testbed.share(rest)
+    measure("a sixth for each connection: aria2 -x8", origin, [alone],
+            running("aria2c", "-q", "--no-conf", "-x8", "-s8", "-k1M", "-d", "files", link),
+            has(name))
+    measure("a sixth for each connection: dht fetch --from", origin, rest,
+            fetching(name, "--from", link), has(name))
 
 
 # ---- A container image ----

@@ -9,6 +9,7 @@ import subprocess
 import sys
 import time
 from collections.abc import Callable, Sequence
+from typing import TypeVar
 
 import testbed
 from testbed import Bed, Machine
@@ -23,11 +24,12 @@ key: the machines have a share key, so all that they send each other is TLS.
 BUSY: CPU time. Near 100 % the processors may have been the limit, and not the links."""
 
 Case = Callable[[Bed, int], None]
+SomeCase = TypeVar("SomeCase", bound=Case)
 Job = Callable[[Machine], bool]  # False: it has failed
 CASES: dict[str, Case] = {}
 
 
-def case(function: Case) -> Case:
+def case(function: SomeCase) -> SomeCase:
     CASES[function.__name__] = function
     return function
 

@@ -153,13 +153,14 @@ class Machine:
         text = curl.communicate()[0].decode()
         return text if curl.returncode == 0 else None
 
-    def start_nginx(self) -> None:
+    def start_nginx(self, more: str = "") -> None:
+        """more: directives for its server."""
         folders = " ".join(f"{kind}_temp_path .;"
                            for kind in ("client_body", "fastcgi", "proxy", "scgi", "uwsgi"))
         (self.home / "nginx.conf").write_text(
             "user root; daemon off; pid nginx.pid; events {}\n"
             f"http {{ {folders} access_log off; sendfile on;\n"
-            f"server {{ listen 80; root files; }} }}")
+            f"server {{ listen 80; root files; {more} }} }}")
         self.start("nginx", "-e", "stderr", "-p", self.home, "-c", "nginx.conf")
         self.answers(80)
 

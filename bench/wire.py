@@ -25,6 +25,7 @@ from testbed import Bed, Machine
 HERE = pathlib.Path(__file__).resolve().parent
 BLOCK = 10**6
 FAR_MS = 30
+EACH = 30 * 10**6  # bytes per second for a connection, where they are limited
 AFTER_S = 1  # what the services do with a new file counts too
 FETCH = "dht-share fetch"
 LEGEND = """
@@ -44,13 +45,10 @@ class Run:
     rounds: int
     notes: list[str] = dataclasses.field(default_factory=list)
 
-    def machines(self, count: int, files: int = 1,
-                 size: int = 0) -> tuple[list[Machine], list[str]]:
+    def machines(self, count: int, files: int = 1, size: int = 0,
+                 nginx: str = "") -> tuple[list[Machine], list[str]]:
         """An origin with that many files and `count` others, all sharing; and the files' hashes."""
-        machines, names = self.bed.machines(count + 1), []
-        for one in machines:
-            testbed.batch(["tc", "-n", one.name], "qdisc del dev eth0 root")
-            testbed.batch(["tc"], f"qdisc del dev {one.name} root")
+        machines, names = unlimited(self.bed.machines(count + 1)), []
         for i in range(files):
             block, digest = os.urandom(BLOCK), hashlib.sha256()
             with open(machines[0].files / f"f{i}", "wb") as file:
@@ -59,7 +57,7 @@ class Run:
                     file.write(data)
                     digest.update(data)
             names.append(digest.hexdigest())
-        machines[0].start_nginx()
+        machines[0].start_nginx(nginx)
         testbed.share(machines)
         return machines, names
 
@@ -87,12 +85,15 @@ class Run:
         for one in machines:
             if [testbed.hash_of(one.files / f"f{i}") for i in range(len(names))] != list(names):
                 raise SystemExit(f"{title}: {one.name} has wrong contents")
-        print_row(title, other[0], results)
+        cells = [f"{statistics.median(column):.2f}" for column in zip(*results)]
+        print("| " + " | ".join([title, *cells[:2], other[0], *cells[2:]]) + " |", flush=True)
 
 
-def print_row(title: str, other: str, results: Sequence[Sequence[float]]) -> None:
-    cells = [f"{statistics.median(column):.2f}" for column in zip(*results)]
-    print("| " + " | ".join([title, *cells[:2], other, *cells[2:]]) + " |", flush=True)
+def unlimited(machines: list[Machine]) -> list[Machine]:
+    for one in machines:
+        testbed.batch(["tc", "-n", one.name], "qdisc del dev eth0 root")
+        testbed.batch(["tc"], f"qdisc del dev {one.name} root")
+    return machines
 
 
 def busy_seconds() -> float:
@@ -117,20 +118,16 @@ def one_file(run: Run) -> None:
 
 
 def key(run: Run) -> None:
-    """Two pairs of machines take turns, one without a share key and one with it."""
-    (_, plain), (plain_name,) = run.machines(1)
+    """nginx gets the cipher that dht uses."""
     run.bed.make_key()
-    (_, keyed), (keyed_name,) = run.machines(1)
-    results: list[tuple[float, ...]] = []
-    while len(results) < run.rounds:
-        theirs = run.once([plain], f"{FETCH} {plain_name} -o files/f0", ":")
-        own = run.once([keyed], f"{FETCH} {keyed_name} -o files/f0", ":")
-        results.append((*own, *theirs, own[0] / theirs[0], own[1] / theirs[1]))
-    if testbed.hash_of(keyed.files / "f0") != keyed_name:
-        raise SystemExit(f"{keyed.name} has wrong contents")
-    print_row("one file, with a share key", "dht without it", results)
-    more = statistics.median(one[1] - one[3] for one in results)
-    run.notes.append(f"A share key costs {more:.2f} s of CPU more for each GB, both ends together.")
+    pem = pathlib.Path("tls.pem").resolve()
+    subprocess.run(["openssl", "req", "-x509", "-newkey", "ed25519", "-nodes", "-subj", "/CN=web",
+                    "-keyout", pem, "-out", pem], check=True, capture_output=True)
+    (origin, machine), names = run.machines(
+        1, nginx=f"listen 443 ssl; ssl_certificate {pem}; ssl_certificate_key {pem}; "
+        "ssl_protocols TLSv1.3; ssl_conf_command Ciphersuites TLS_AES_128_GCM_SHA256;")
+    run.row("one file, with a share key", [machine], names, f"{FETCH} {names[0]} -o files/f0",
+            ("curl by TLS", f"curl -fsSk -o plain/f0 https://{origin.ip}/f0"))
 
 
 def shards(run: Run) -> None:
@@ -147,7 +144,7 @@ def three(run: Run) -> None:
 
 
 def far(run: Run) -> None:
-    """What limits one connection over a long round trip, and what more connections would bring."""
+    """The first limit is the default of Linux."""
     (origin, machine), names = run.machines(1)
     testbed.batch(["ip"], "link add far up type bridge", f"link set {machine.name} master far")
     testbed.join_with_delay(["lan", "far"], FAR_MS / 2000, is_fast=True)
@@ -168,22 +165,42 @@ def disk(run: Run) -> None:
             ("curl, sync", f"{curl(origin)}; sync plain/f0"))
 
 
+def peak_of(machine: Machine, *arguments: str) -> str:
+    """The peak memory of a fetch."""
+    if machine.start("time", "-f", "%M", "-o", "peak", *FETCH.split(), *arguments, "-o",
+                     "files/f0").wait() != 0:
+        raise SystemExit(machine.log.read_text()[-999:])
+    return f"{int((machine.home / 'peak').read_text()) * 1024 / 1e6:.0f} MB"
+
+
 def disk_memory(run: Run) -> None:
     peaks = []
     for size in (run.bed.size, 10 * run.bed.size):
         (origin, machine), names = run.machines(1, size=size)
-        if machine.start("time", "-f", "%M", "-o", "peak", *FETCH.split(), names[0], "-o",
-                         "files/f0").wait() != 0:
-            raise SystemExit(machine.log.read_text()[-999:])
-        peaks.append(f"{int((machine.home / 'peak').read_text()) * 1024 / 1e6:.0f} MB for "
-                     f"{size / 1e9:g} GB")
+        peaks.append(f"{peak_of(machine, names[0])} for {size / 1e9:g} GB")
         for one in (origin, machine):
             (one.files / "f0").unlink()
     run.notes.append(f"Peak memory (RSS) of a fetch: {', '.join(peaks)}.")
 
 
+def disk_ranges(run: Run) -> None:
+    """The origin's file is sparse, and no machine shares it."""
+    size, zeros, digest = 10 * run.bed.size, bytes(BLOCK), hashlib.sha256()
+    origin, machine = unlimited(run.bed.machines(2))
+    with open(origin.files / "f0", "wb") as file:
+        file.truncate(size)
+    for _ in range(size // BLOCK):
+        digest.update(zeros)
+    origin.start_nginx(f"limit_rate {EACH};")
+    start = time.monotonic()
+    peak = peak_of(machine, digest.hexdigest(), "--from", f"http://{origin.ip}/f0")
+    run.notes.append(f"From a URL, at {size / (time.monotonic() - start) / EACH:.1f} times the "
+                     f"{EACH / 1e6:g} MB/s that a connection gets: {peak} for {size / 1e9:g} GB.")
+
+
 CASES: dict[str, Callable[[Run], None]] = {
-    case.__name__: case for case in (one_file, key, shards, three, far, disk, disk_memory)}
+    case.__name__: case
+    for case in (one_file, key, shards, three, far, disk, disk_memory, disk_ranges)}
 
 
 def main() -> None:
