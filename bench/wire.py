@@ -35,7 +35,8 @@ two commands of a row take turns, {rounds} times. Each figure is the median, and
 median of the rounds' ratios. GB/s is the size over the longest wait. CPU is the time of all CPUs,
 with both ends and the kernel, until {after} s after the end, for each GB that arrives. The complete
 partial file is in the page cache, and its time includes the lookup and the table. The rows with a
-delay have one round, and curl loads four quarters; a Python thread delays the packets.
+delay have one round, and curl loads four quarters; a Python thread delays the packets. Just before
+each command, as much memory as it needs is written and freed.
 """
 
 
@@ -66,6 +67,7 @@ class Run:
         for one in machines:
             one.start("sh", "-ec", f"rm -rf files/* plain; mkdir plain; {before}; sync -f .").wait()
         time.sleep(AFTER_S / 2)
+        warm_memory(self.bed.size * len(machines))
         busy, start = busy_seconds(), time.monotonic()
         for one, process in [(one, one.start("sh", "-ec", line)) for one in machines]:
             if process.wait() != 0:
@@ -94,6 +96,15 @@ def unlimited(machines: list[Machine]) -> list[Machine]:
         testbed.batch(["tc", "-n", one.name], "qdisc del dev eth0 root")
         testbed.batch(["tc"], f"qdisc del dev {one.name} root")
     return machines
+
+
+def warm_memory(size: int) -> None:
+    """The host of a virtual machine takes back memory that stays free. The command that uses it
+    next would pay for that."""
+    zeros = bytes(BLOCK)
+    with open(os.memfd_create("warm"), "wb") as file:
+        for _ in range(size // BLOCK):
+            file.write(zeros)
 
 
 def busy_seconds() -> float:
