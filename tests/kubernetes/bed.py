@@ -60,6 +60,19 @@ config_path = "/etc/containerd/certs.d"
 [plugins."io.containerd.grpc.v1.cri".containerd]
 discard_unpacked_layers = false
 """
+# The same in the form of containerd 2.
+CONTAINERD_3 = """version = 3
+[plugins."io.containerd.internal.v1.opt"]
+path = "/run/opt"
+[plugins."io.containerd.cri.v1.runtime"]
+restrict_oom_score_adj = true
+cni = {{ bin_dirs = ["{cni}"], conf_dir = "/var/lib/cni-settings" }}
+[plugins."io.containerd.cri.v1.images"]
+pinned_images = {{ sandbox = "registry.test/pause:1" }}
+discard_unpacked_layers = false
+[plugins."io.containerd.cri.v1.images".registry]
+config_path = "/etc/containerd/certs.d"
+"""
 COREFILE = """. {
     bind 10.61.0.1
     kubernetes cluster.local {

@@ -202,12 +202,14 @@ class KubernetesTest(cluster.ClusterTest):
                           for error in self.pull_errors(pod)], [])
 
     def test_09_a_node_with_wrong_settings_is_told_which(self):
+        # containerd 2.1 takes no discard_unpacked_layers from a file of version 2.
+        runtime = self.get("nodes")[0]["status"]["nodeInfo"]["containerRuntimeVersion"]
+        config = (bed.CONTAINERD if "//1." in runtime else bed.CONTAINERD_3).format(cni=bed.CNI)
         for node, setting, right, wrong in (
                 ("node7", "discard_unpacked_layers", "false", "true"),
                 ("node8", "config_path", '"/etc/containerd/certs.d"', '""')):
             def spoil(folder, old=f"{setting} = {right}", new=f"{setting} = {wrong}"):
-                path = folder / "config.toml"
-                path.write_text(path.read_text().replace(old, new))
+                (folder / "config.toml").write_text(config.replace(old, new))
 
             self.add_nodes(node, prepare=spoil)
             self.await_dht([node])
