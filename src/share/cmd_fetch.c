@@ -122,6 +122,8 @@ static int check_args(const struct invocation *v, struct neighbours *near, struc
 			"--header needs --from");
 	if (given->from && origin_url_parse(&given->origin, given->from, &given->headers, f) != 0)
 		return f->status;
+	if (given->connections == 0 && given->origin.has_token)
+		given->connections = 1;
 	return neighbours_parse(near, &given->neighbours, f);
 }
 

@@ -93,15 +93,38 @@ class Number(RangesTest):
             self.assertEqual({(one["If-Range"], one["X-Key"]) for _, _, one in web.ranges},
                              {(ETAG, "1")})
 
-    def test_one_connection_if_the_user_says_so(self):
+    def loads_by_one(self, query, *options):
         web = self.origin(fast_at=99)
-        process = self.fetch(self.hash, "-o", self.folder / "got", "--from", web.url,
-                             "--connections", "1")
+        process = self.fetch(self.hash, "-o", self.folder / "got", "--from", web.url + query,
+                             *options)
         part = self.folder / f"{self.hash}.part"
         lab.wait_for(lambda: part.exists() and part.stat().st_size > 1 << 20, "1 MiB is there")
         web.is_fast.set()
         self.ends(process)
         self.assertEqual((len(web.leads), web.ranges), (1, []))
+        (self.folder / "got").unlink()
+
+    def test_one_connection_if_a_later_request_may_be_refused(self):
+        self.loads_by_one("", "--header", "Authorization: Bearer 1")
+        self.loads_by_one(f"?Expires={int(time.time()) + 60}")
+        web = self.origin()
+        self.load(web, "--header", "Authorization: Bearer 1", "--connections", "2")
+        self.assertTrue(web.ranges)
+
+    def test_one_request_takes_over_before_the_url_expires(self):
+        last = int(time.time()) + 4
+
+        def hold(r, _):
+            if r.first > self.SIZE // 4:
+                lab.wait_for(lambda: time.time() > last + 1, "the last minute has begun")
+
+        web = self.origin(hold)
+        web.url += f"?Expires={last + 60}"
+        self.load(web)
+        self.assertFalse([end for _, end, _ in web.ranges if end == self.SIZE])
+
+    def test_one_connection_if_the_user_says_so(self):
+        self.loads_by_one("", "--connections", "1")
         for bad in ("0", "33", "x"):
             self.assertIn("--connections",
                           self.ends(self.fetch(self.hash, "--connections", bad), 2))

@@ -12,6 +12,7 @@
 
 #define LINE_STEP_MS 15 /* how often step() runs in a line, as it measures round trips */
 #define FAR_MS       3  /* with a shorter round trip to a machine, one connection fills the link */
+#define LAST_S       60 /* so long before a signature expires, the last request begins: clocks differ */
 
 /* Writes the error message into t->text, after the provider's name. Returns false. */
 __attribute__((format(printf, 2, 3))) static bool complain(
@@ -116,6 +117,15 @@ static void start(struct transfer *t)
 	peer_request_start(&t->request, t->pool, &ask);
 }
 
+/* Leaves the rest of the file to one request, while the URL is still accepted. */
+static void mind_expiry(struct transfer *t)
+{
+	time_t expires = t->url ? t->url->hop->origin->expires : 0;
+
+	if (expires != 0 && time(NULL) + LAST_S >= expires)
+		*t->width = (struct width){.most = 1, .count = 1};
+}
+
 /* Prepares for ranges, if they may help. A provider's rate limit is for all its connections. */
 static void consider_ranges(struct transfer *t)
 {
@@ -170,6 +180,7 @@ static bool run_request(struct transfer *t)
 			(void)accept_response(t);
 		if (!flush(t) || t->refusal)
 			break;
+		mind_expiry(t);
 		if (t->accepted && !t->is_considered && is_running(t))
 			consider_ranges(t);
 		if (t->ranges && is_running(t) && !run_ranges(t))

@@ -16,6 +16,7 @@
 
 #include <curl/curl.h>
 #include <stdbool.h>
+#include <time.h>
 
 #include "tools/common/opts.h"
 
@@ -28,6 +29,9 @@ struct origin_url {
 	char *text;
 	struct curl_slist *headers;
 	char name[ORIGIN_URL_NAME_MAX]; /* as from origin_url_name() */
+	/* A server checks a signature or a token only when a request begins. */
+	time_t expires; /* the end of the URL's signature; 0: it names none */
+	bool has_token; /* a header has a token, which may expire at any time */
 };
 
 /* Takes the values of --from and --header. Each may be @FILE, or @- for standard input. Returns 0,

@@ -52,11 +52,38 @@ static void secrets_stay_at_their_server(void **state)
 	}
 }
 
+static void the_end_of_a_signature_is_read(void **state)
+{
+	static const struct {
+		const char *url;
+		time_t expires;
+	} cases[] = {
+		{"http://a.example/f?X-Amz-Date=20010909T014000Z&X-Amz-Expires=400", 1000000000},
+		{"http://a.example/f?x-goog-expires=1&x-goog-date=20010909T014639Z", 1000000000},
+		{"http://a.example/f?Signature=x&Expires=1000000000", 1000000000},
+		{"http://a.example/f?sp=r&se=2001-09-09T01%3A46%3A40Z", 999999960},
+		{"http://a.example/f?se=2001-09-09", 999993600},
+		{"http://a.example/f?use=2001-09-09&Expires=soon&&se", 0},
+		{"http://a.example/Expires=1", 0},
+	};
+
+	(void)state;
+	for (size_t i = 0; i < COUNT(cases); i++) {
+		struct origin_url o = {0};
+		assert_int_equal(origin_url_parse(&o, cases[i].url, &(struct opt_texts){0},
+					 &(struct fault){0}),
+			0);
+		assert_int_equal(o.expires, cases[i].expires);
+		origin_url_fini(&o);
+	}
+}
+
 UNIT_MAIN()
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_name_has_no_secret),
 		cmocka_unit_test(only_the_web_is_taken),
+		cmocka_unit_test(the_end_of_a_signature_is_read),
 		cmocka_unit_test(secrets_stay_at_their_server),
 	};
 
