@@ -12,7 +12,7 @@
 
 #define LINE_STEP_MS 15 /* how often step() runs in a line, as it measures round trips */
 #define FAR_MS       3  /* with a shorter round trip to a machine, one connection fills the link */
-#define LAST_S       60 /* so long before a signature expires, the last request begins: clocks differ */
+#define LAST_S       60 /* no range begins so shortly before a signature expires: clocks differ */
 
 /* Writes the error message into t->text, after the provider's name. Returns false. */
 __attribute__((format(printf, 2, 3))) static bool complain(
