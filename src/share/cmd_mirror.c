@@ -264,7 +264,7 @@ static void add_problem(void *problems, const char *line)
 /* The configuration shows a problem before any pull does. */
 static void add_config_problems(const struct mirror *m, json_t *status)
 {
-	char beside[PATH_MAX];
+	char beside[PATH_MAX], line[PATH_MAX + 200];
 	struct config_check config = {.file = m->given->config ? m->given->config : beside,
 		.dir = m->job.dir,
 		.is_asked = json_integer_value(json_object_get(status, "requests")) > 0,
@@ -273,10 +273,13 @@ static void add_config_problems(const struct mirror *m, json_t *status)
 
 	config_beside(m->job.dir, beside);
 	int error = config_check_read(&config);
+	snprintf(line, sizeof(line), "cannot read %s: %s", config.file, strerror(error));
 	if (error == 0)
 		config_check_warn(&config);
-	else
-		console_warn(m->console, "cannot read %s: %s", config.file, strerror(error));
+	else if (m->given->config)
+		add_problem(config.arg, line);
+	else /* containerd may run on its defaults */
+		console_warn(m->console, "%s", line);
 }
 
 static int run_status(struct mirror *m)

@@ -219,6 +219,8 @@ class Mirror(unittest.TestCase):
         self.put("../last.toml", right)
         for config, warning in (
                 (listed, "a list in config_path"),
+                (f'{right}[plugins."io.containerd.grpc.v1.cri".registry.mirrors.a]\nendpoint = []',
+                 "no pods with both"),
                 (f'{listed}[plugins."io.containerd.{new}"]\nuse_local_image_pull = true', None),
                 (three, f"config_path in a section .*{new}"),
                 (right.replace("grpc.v1.cri", new), "config_path in a section .*grpc"),

@@ -403,6 +403,10 @@ class DoesItWork(PullTest):
         node.put(b"a")
         lab.wait_for(lambda: node.problems() == ["key_refused"], "the refusal")
 
+    def test_a_configuration_that_cannot_be_checked(self):
+        done = Node(self).status("--containerd-config", self.folder / "missing.toml")
+        self.assertEqual((done.returncode, "cannot read" in done.stdout), (8, True))
+
     def test_it_fetches_from_another_machine(self):
         def fetch():
             done = node.status("-o", "json", "--fetch", f"sha256:{self.hash}")

@@ -206,6 +206,11 @@ static void warn_of_path(const struct config_check *c, const char *plugin)
 					 "config_path; then "
 				       : "",
 			c->dir, plugin);
+	else if (c->has_mirrors)
+		complain(c,
+			"%s has registry.mirrors or tls tables beside config_path, and containerd "
+			"runs no pods with both: move them into hosts.toml files",
+			c->file);
 	else if (strchr(c->config_path, ':') && !c->pulls_locally)
 		complain(c,
 			"%s has a list in config_path, which containerd 2.1 and later may take "
