@@ -128,6 +128,10 @@ class HelmTest(cluster.ClusterTest):
 
         self.bed.run("node5", "iptables", "-I", "FORWARD", "-s", "10.62.5.0/24", "-p", "tcp")
         self.addCleanup(self.bed.run, "node5", "iptables", "-F", "FORWARD")
+        # Without a limit so small a model has arrived before the next node asks for it.
+        self.bed.run("node5", *"tc qdisc add dev eth0 root tbf rate 80mbit burst 128k".split(),
+                     "latency", "50ms")
+        self.addCleanup(self.bed.run, "node5", "tc", "qdisc", "delete", "dev", "eth0", "root")
         for release, lines in enumerate((first, [publish, second]), 1):
             weights, before = os.urandom(MODEL), sent()
             (folder / "weights").write_bytes(weights)
