@@ -149,7 +149,9 @@ static bool is_due(struct relay *r)
 {
 	if (r->file.first == r->file.end)
 		return r->total > PARTIAL_RING || clock_ms() >= r->answer_ms;
-	return clock_ms() >= r->answer_ms && partial_is_ready(&r->file);
+	/* The next machine of a line gets only what the client has written. */
+	bool is_awaited = r->part && r->answer_ms != CLOCK_NEVER;
+	return (is_awaited || clock_ms() >= r->answer_ms) && partial_is_ready(&r->file);
 }
 
 /* Whether the client is about to give up on a response that has not begun. */
