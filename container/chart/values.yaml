@@ -3,7 +3,7 @@
 # The image that the Containerfile builds. One name works too: image: registry.example/dht:0.5.0
 image:
   repository: ""
-  tag: "" # if empty, the chart's appVersion
+  tag: "" # or a digest; if empty, the chart's appVersion
 imagePullPolicy: IfNotPresent
 # Secrets for pulling that image, such as [{ name: my-registry }].
 imagePullSecrets: []

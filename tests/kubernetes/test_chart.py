@@ -137,10 +137,15 @@ class ChartTest(unittest.TestCase):
 
     def test_the_image_in_parts(self):
         version = yaml.safe_load((CHART / "Chart.yaml").read_text())["appVersion"]
-        for more, tag in (("", version), (",image.tag=v1", "v1"), (",image.tag=7", "7")):
-            done = helm("template", CHART, "--set", f"image.repository=a.example/dht{more}")
+        digest = "sha256:" + "a" * 64
+        for tag, end in (("", f":{version}"), ("v1", ":v1"), ("7", ":7"), (digest, f"@{digest}"),
+                         (f"@{digest}", f"@{digest}"), (f"v1@{digest}", f":v1@{digest}")):
+            done = helm("template", CHART, "--set", f"image.repository=a:5000/dht,image.tag={tag}")
             self.assertEqual((set(re.findall('image: "(.*)"', done.stdout)), done.stderr),
-                             ({f"a.example/dht:{tag}"}, ""))
+                             ({f"a:5000/dht{end}"}, ""))
+        for name in ("a/dht:v1", f"a/dht@{digest}"):
+            done = helm("template", CHART, "--set", f"image.repository={name}")
+            self.assertIn("put that into image.tag", done.stderr)
 
     def test_an_image_of_0_4_gets_nothing_that_it_lacks(self):
         for word in ("chown", "--fetch"):

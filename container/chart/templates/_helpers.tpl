@@ -135,7 +135,11 @@ seccompProfile: { type: RuntimeDefault }
 {{- $advice := "name dht's image: --set image=REGISTRY/dht:TAG, or image.repository" -}}
 {{- if kindIs "map" $image -}}
 {{- $tag := $image.tag | default .Chart.AppVersion -}}
-{{ required $advice $image.repository }}:{{ kindIs "string" $tag | ternary $tag (int64 $tag) }}
+{{- $tag = kindIs "string" $tag | ternary $tag (int64 $tag) | toString | trimPrefix "@" -}}
+{{- if regexMatch `:[^/]*$` (required $advice $image.repository) -}}
+{{ fail "image.repository has a tag or digest: put that into image.tag" }}
+{{- end -}}
+{{ $image.repository }}{{ hasPrefix "sha256:" $tag | ternary "@" ":" }}{{ $tag }}
 {{- else -}}
 {{ required $advice $image }}
 {{- end -}}
