@@ -195,8 +195,9 @@ static enum download_end ask(struct download *d, struct retries *r)
 	uint64_t had = d->verify.size;
 	enum transfer_end how;
 	enum download_end end = download_transfer(d, &t, &how);
+	uint64_t step = u.result == URL_PARTLY ? 1 : STEP_MIN; /* fewer new bytes are no progress */
 
-	if (d->verify.size >= had + (u.result == URL_PARTLY ? 1 : STEP_MIN)) {
+	if (d->verify.size >= had + step) {
 		r->failures = 0;
 		r->idle_ms = clock_ms();
 	}
@@ -215,7 +216,7 @@ static enum download_end ask(struct download *d, struct retries *r)
 		return start_over(d, r, &u);
 	if (u.result == URL_FAILED || u.result == URL_TOO_SHORT)
 		return r->from_start ? DOWNLOAD_GOES_ON : DOWNLOAD_UNDELIVERED;
-	if (d->verify.size < u.had + (u.result == URL_PARTLY ? 1 : STEP_MIN))
+	if (d->verify.size < u.had + step) /* the last request, after ranges, has its own start */
 		return retry(d, r, u.retry_after_s);
 	return DOWNLOAD_GOES_ON;
 }

@@ -7,7 +7,8 @@
  *        in the file      a window of neighbouring ranges, in memory
  *
  * The window moves through the file in order. So the file never has a hole, and is verified, passed
- * on and resumed as with one connection.
+ * on and resumed as with one connection. But each range is a new request, for which a signature or
+ * token has to be valid still.
  *
  * A transfer begins with one request for all the rest, the lead. The caller ends that only when a
  * range continues the file, so a server that does not serve ranges loses nothing. Each range begins
