@@ -132,7 +132,8 @@ struct dest_folder {
 	} inner[2];
 };
 
-#define DEST_FOLDER_CLOSED ((struct dest_folder){.top = -1, .lock = -1, .inner = {{-1}, {-1}}})
+#define DEST_FOLDER_CLOSED                                                                         \
+	((struct dest_folder){.top = -1, .lock = -1, .inner = {{.fd = -1}, {.fd = -1}}})
 
 /* Opens the folder; if `creates` is set, as mkdir -p does. Borrows path. Call dest_folder_close()
  * either way. */
