@@ -116,7 +116,7 @@ static void draw_machine(struct fleet *f, struct machine *m, uint32_t spread_ms,
 	m->stalls = rng_below(&f->rng, 100) == 0;
 	m->rack = rng_below(&f->rng, racks);
 	m->is_old = racks == 3 && rng_below(&f->rng, 4) == 0;
-	for (int fault = FLEET_RESTART; fault <= FLEET_STOP; fault++)
+	for (enum fleet_fault fault = FLEET_RESTART; fault <= FLEET_STOP; fault++)
 		draw_fault(f, m, fault, 30);
 }
 
@@ -129,7 +129,7 @@ static int run_random_fleet(uint64_t seed, int round)
 
 	if (round % 2)
 		f->m[1].dies_ms = BEGIN_MS + rng_below(&f->rng, LIMIT_MS);
-	for (int fault = 0; fault < FLEET_FAULTS; fault++)
+	for (enum fleet_fault fault = 0; fault < FLEET_FAULTS; fault++)
 		draw_fault(f, &f->m[1], fault, 4);
 	draw_fault(f, &f->m[0], FLEET_RESTART, 4);
 	for (int i = HEADS; i < f->count; i++)
