@@ -412,6 +412,25 @@ static bool is_slow(const struct peer_pool *pool, struct peer_request *r)
 	return r->waited_ms >= PEER_SLOW_MS;
 }
 
+/* Under TLS, libcurl 7 reads one record of 16 KiB in each call. Each run has a fixed cost for the
+ * caller, so this goes on while more is there and no request has ended. */
+static bool receive(struct peer_pool *pool)
+{
+	uint64_t first = pool->got_bytes, before;
+	int running;
+	static int lp = -1;
+	if (lp < 0)
+		lp = !!getenv("X_LOOP");
+
+	do {
+		before = pool->got_bytes;
+		if (curl_multi_perform(pool->multi, &running) != CURLM_OK)
+			return false;
+	} while (pool->got_bytes > before && pool->got_bytes - first < PEER_BUFFER / 2 &&
+		 (size_t)running == pool->count);
+	return true;
+}
+
 void peer_pool_run(struct peer_pool *pool, int wait_ms)
 {
 	const struct CURLMsg *message;
@@ -422,7 +441,7 @@ void peer_pool_run(struct peer_pool *pool, int wait_ms)
 	if ((wait_ms = shorten_wait(pool, wait_ms)) > 0)
 		await_network(pool, wait_ms);
 	resume(pool);
-	bool has_failed = curl_multi_perform(pool->multi, &count) != CURLM_OK;
+	bool has_failed = !receive(pool);
 	while ((message = curl_multi_info_read(pool->multi, &count))) {
 		struct peer_request *r = NULL;
 		curl_easy_getinfo(message->easy_handle, CURLINFO_PRIVATE, &r);
