@@ -418,9 +418,6 @@ static bool receive(struct peer_pool *pool)
 {
 	uint64_t first = pool->got_bytes, before;
 	int running;
-	static int lp = -1;
-	if (lp < 0)
-		lp = !!getenv("X_LOOP");
 
 	do {
 		before = pool->got_bytes;
