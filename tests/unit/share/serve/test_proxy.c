@@ -26,7 +26,7 @@ static struct lookup_answer found;
 static _Atomic(uint64_t) loaded;
 static atomic_uint barred_port;
 static size_t forger_quits; /* behind that offset */
-static atomic_int busy_answers;
+static atomic_int busy_answers, open_streams;
 
 void lookup_bar(
 	struct lookup *l, const struct peer_error *e, const uint8_t *sha256, uint32_t span_ms)
@@ -58,9 +58,10 @@ static ssize_t provide(void *arg, uint64_t at, void *buffer, size_t max)
 	return (ssize_t)n;
 }
 
-static void ignore(void *arg)
+static void close_stream(void *arg)
 {
 	(void)arg;
+	open_streams--;
 }
 
 static void answer_with(struct http_request *r, uint64_t total, const struct http_stream *stream)
@@ -68,6 +69,12 @@ static void answer_with(struct http_request *r, uint64_t total, const struct htt
 	const struct http_file file = {-1, total, etag};
 
 	http_answer(r, &(struct http_answer){.status = 200, .file = &file, .stream = stream});
+}
+
+static void send_file(struct http_request *r, enum kind *kind)
+{
+	open_streams++;
+	answer_with(r, size, &(struct http_stream){provide, close_stream, kind});
 }
 
 static void as_provider(void *arg, struct http_request *r)
@@ -87,7 +94,7 @@ static void as_provider(void *arg, struct http_request *r)
 	else if (kind == REFUSER || kind == SLANDERER || http_header(r, "Authorization"))
 		http_answer(r, &(struct http_answer){.status = 404, .body = "no", .length = 2});
 	else
-		answer_with(r, size, &(struct http_stream){provide, ignore, arg});
+		send_file(r, arg);
 }
 
 static void as_front(void *arg, struct http_request *r)
@@ -171,11 +178,14 @@ static void offer(enum kind first, enum kind second)
 	barred_port = 0;
 }
 
+/* A provider that the proxy has left goes on reading the file for a moment. */
 static const char *ask(const char *lines)
 {
 	const struct addr at = http_address(front, 0);
+	const char *body = ask_from(&at, NULL, lines, "");
 
-	return ask_from(&at, NULL, lines, "");
+	WAIT_UNTIL(open_streams == 0);
+	return body;
 }
 
 #define GET "GET / HTTP/1.1\r\nAuthorization: secret\r\n"
