@@ -120,7 +120,7 @@ class ContainerTest(unittest.TestCase):
         cls.image.chmod(0o755)
         # The folder is that of Containerfile, where the libraries have a relative path.
         subprocess.run([SOURCE.resolve() / "container/root", cls.image, lab.DHTD, lab.DHTCTL,
-                        lab.DHT, lab.DHT.with_name("dht-share")],
+                        lab.DHT, lab.DHT.with_name("dht-share"), shutil.which("chown")],
                        check=True, timeout=lab.PATIENCE, cwd=lab.BUILD,
                        env={**os.environ, "LD_LIBRARY_PATH": ".libs"})
 
@@ -133,7 +133,7 @@ class ContainerTest(unittest.TestCase):
         files = [path for path in self.image.rglob("*") if path.is_file()]
         self.assertLess(sum(path.stat().st_size for path in files), MAXIMUM)
         self.assertEqual({path.name for path in files if path.parent.name in ("bin", "sbin")},
-                         {"dht", "dht-share", "dhtctl", "dhtd"})
+                         {"chown", "dht", "dht-share", "dhtctl", "dhtd"})
 
     def test_it_serves_as_process_1(self):
         container = self.start()
