@@ -49,6 +49,7 @@ static struct pair connect_at(const char *ip)
 /* The kernel reports a closed socket as root's. */
 static void check_tcp(const char *ip)
 {
+	SKIP_IF_EMULATED("there is no NETLINK_SOCK_DIAG");
 	const uid_t user = geteuid() == 0 ? 61001 : geteuid();
 	struct pair p = connect_at(ip);
 
