@@ -76,6 +76,7 @@ class KeyChanges(test_join.Machines):
         for machine in machines:
             # On a busy machine, curl must not get 404 because a provider is late.
             machine.put("share.conf", 'share: { patience = "1m"; };\n')
+            machine.type("systemctl", "reload", "dht-share")
             machine.put("/run/new.key", f"# a comment\n{NEW}\n")
             machine.type("dht", "want", machine.share(machine.address), "--wait",
                          f"{lab.PATIENCE}s")
