@@ -1,11 +1,13 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 #include "http/conns.h"
 
+#include <linux/sockios.h>
 #include <linux/tcp.h>
 #include <netinet/in.h>
 #include <poll.h>
 #include <sodium.h>
 #include <string.h>
+#include <sys/ioctl.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 
@@ -43,10 +45,26 @@ static uint64_t taken(int fd)
 	return info.tcpi_bytes_acked + 1;
 }
 
+/* The kernel still sends what a closed socket has queued, unless a reset has taken its peer. */
+static uint64_t sent_in_all(int fd)
+{
+	struct sockaddr_storage peer;
+	socklen_t len = sizeof(peer);
+	uint64_t before = 0;
+	int queued = 0;
+
+	if (getpeername(fd, (struct sockaddr *)&peer, &len) != 0)
+		return taken(fd) - 1;
+	/* The two numbers fit only if nothing was acknowledged in between. */
+	for (uint64_t now; (now = taken(fd)) != before; before = now)
+		(void)ioctl(fd, SIOCOUTQ, &queued);
+	return before - 1 + (uint64_t)queued;
+}
+
 static void forget(struct conns *c, struct conn *one)
 {
 	if (!link_alone(&one->member))
-		c->sent += taken(one->fd) - 1;
+		c->sent += sent_in_all(one->fd);
 	link_remove(&one->link);
 	link_remove(&one->member);
 }

@@ -86,7 +86,7 @@ void conns_check(struct conns *c, uint64_t now_ms);
 /* From now on conns_check() also ends each connection that is idle after a response. */
 void conns_retire(struct conns *c);
 
-/* The bytes that all clients have acknowledged so far. */
+/* The bytes that all clients have acknowledged so far, or that closed sockets still send. */
 uint64_t conns_sent(struct conns *c);
 
 /* Whether the client has closed its side, or the connection was ended. */

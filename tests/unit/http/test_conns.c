@@ -206,6 +206,35 @@ static void slow_readers_end(void **state)
 	}
 }
 
+/* Returns how many bytes the sockets' buffers have taken. */
+static uint64_t fill(struct end *e)
+{
+	static const char block[1 << 16];
+	uint64_t written = 0;
+
+	add(e, 0);
+	for (ssize_t n; (n = send(e->server, block, sizeof(block), MSG_DONTWAIT)) > 0;)
+		written += (uint64_t)n;
+	return written;
+}
+
+static void what_a_closed_socket_sends_counts(void **state)
+{
+	(void)state;
+	SKIP_IF_EMULATED("TCP_INFO does not say how much was sent");
+	uint64_t written = fill(&ends[0]);
+	conns_remove(&conns, &ends[0].conn);
+	uint64_t sent = conns_sent(&conns);
+	assert_int_equal(sent, written);
+
+	written = fill(&ends[1]);
+	close(ends[1].client); /* with unread bytes, that is a reset */
+	ends[1].client = -1;
+	WAIT_UNTIL(conns_has_left(&ends[1].conn));
+	conns_remove(&conns, &ends[1].conn);
+	assert_true(conns_sent(&conns) - sent < written);
+}
+
 static void a_file_that_changes_ends_it(void **state)
 {
 	int file = memfd_create("file", 0);
@@ -256,6 +285,7 @@ UNIT_MAIN()
 		cmocka_unit_test_setup_teardown(a_client_at_its_limit_is_told, start, stop),
 		cmocka_unit_test_setup_teardown(two_are_not_many, start, stop),
 		cmocka_unit_test_setup_teardown(slow_readers_end, start, stop),
+		cmocka_unit_test_setup_teardown(what_a_closed_socket_sends_counts, start, stop),
 		cmocka_unit_test_setup_teardown(a_file_that_changes_ends_it, start, stop),
 	};
 
