@@ -58,6 +58,9 @@ class Request(webserver.Handler):
     def send(self, body):
         for at in range(0, len(body), CHUNK):
             self.server.is_fast.wait(GAP)
+            if self.headers is self.server.leads[0][2]:
+                with self.server.gate:
+                    self.server.lead_end = at + CHUNK
             if at + CHUNK >= len(body):
                 self.leave()  # before the client can send its next request
             self.wfile.write(body[at:at + CHUNK])
@@ -72,6 +75,7 @@ class RangesTest(MachinesTest):
         web.data, web.size, web.fault, web.fast_at = self.data, self.SIZE, fault, fast_at
         web.lock, web.is_fast, web.url = threading.Lock(), self.event(), f"http://{web.at}/file"
         web.leads, web.ranges, web.open, web.peak = [], [], 0, 0
+        web.gate, web.lead_end = threading.Lock(), 0  # the first request waits, and is so far
         return web.start(self)
 
     def load(self, web, *options):
@@ -160,6 +164,12 @@ class Origins(RangesTest):
             r.send(data)
             return True
 
+        def answer(r, fault):
+            """The client drops a range that the first request has passed, and asks for the next."""
+            with r.server.gate:
+                r.server.in_time += r.server.lead_end < r.end
+                return fault(r)
+
         other = self.data[::-1]
         faults = {"ignores ranges": lambda r: whole(r, self.data),
                   "429": lambda r: not r.reply(429, Retry_After=60),
@@ -171,11 +181,13 @@ class Origins(RangesTest):
                   "another range by its name": lambda r: r.part(self.data[:r.end - r.first])}
         for name, fault in faults.items():
             with self.subTest(name):
-                web = self.origin(lambda r, is_range, fault=fault: is_range and fault(r))
+                web = self.origin(lambda r, is_range, fault=fault: is_range and answer(r, fault))
+                web.in_time = 0
                 self.load(web)
                 self.assertEqual(len(web.leads), 1)
+                self.assertTrue(web.ranges)
                 if "by its name" not in name and "If-Range" not in name:
-                    self.assertEqual(len(web.ranges), 1)
+                    self.assertLessEqual(web.in_time, 1)
 
     def test_a_later_range_that_fails_is_loaded_again(self):
         faults = {"breaks": lambda r: r.part(self.data[r.first:(r.first + r.end) // 2]),
