@@ -77,7 +77,7 @@ class PodmanTest(unittest.TestCase):
 
     def test_three_servers_by_compose(self):
         lines = typed()
-        self.assertEqual(len(lines), 5)
+        self.assertEqual(len(lines), 6)
         start = time.monotonic()
         said = self.run_there("\n".join([
             "echo 'an image of a disk' >disk.img", *lines,
