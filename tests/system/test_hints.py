@@ -123,10 +123,10 @@ class Commands(unittest.TestCase):
                 status = self.ctl("status")
                 self.assertEqual(status.returncode, 8, status.stdout)
                 self.type_command(status.stdout)
-                # On a busy machine it may have other problems.
                 again = self.ctl("status")
                 self.assertIn(again.returncode, (0, 8), again.stderr)
                 self.assertNotRegex(again.stdout, COMMAND)
+                lab.wait_for(lambda: self.ctl("status").returncode == 0, "the server is healthy")
                 server.terminate()
                 server.wait()
                 self.is_protected(name)
