@@ -13,8 +13,8 @@
 #include "share/follow/follower.h"
 #include "share/follow/presence.h"
 #include "share/key_choice.h"
-#include "tools/dht/connect.h"
-#include "tools/dht/sharer.h"
+#include "tools/session/connect.h"
+#include "tools/session/sharer.h"
 #include "tools/setup/follow_unit.h"
 
 struct follow_args {

@@ -19,7 +19,7 @@
 #include "tools/common/cells.h"
 #include "tools/common/interrupt.h"
 #include "tools/common/render.h"
-#include "tools/dht/session.h"
+#include "tools/session/session.h"
 
 #define DEFAULT_DIR "/etc/containerd/certs.d"
 #define DEFAULT_URL "http://127.0.0.1:8480"

@@ -11,7 +11,7 @@
 #include "share/key_choice.h"
 #include "share/progress_table.h"
 #include "sys/clock.h"
-#include "tools/dht/connect.h"
+#include "tools/session/connect.h"
 
 struct progress_args {
 	bool once, watch;

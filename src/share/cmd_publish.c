@@ -15,9 +15,9 @@
 #include "share/key_choice.h"
 #include "share/progress_table.h"
 #include "sys/clock.h"
-#include "tools/dht/commands.h"
-#include "tools/dht/connect.h"
-#include "tools/dht/sharer.h"
+#include "tools/session/index.h"
+#include "tools/session/connect.h"
+#include "tools/session/sharer.h"
 
 #define WAIT_MAX_MS (30U * 86400 * 1000)
 #define LIST_MS     5000 /* for a list that has just been written to be announced */

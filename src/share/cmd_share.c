@@ -24,8 +24,8 @@
 #include "tools/common/cells.h"
 #include "sys/clock.h"
 #include "tools/common/interrupt.h"
-#include "tools/dht/connect.h"
-#include "tools/dht/session.h"
+#include "tools/session/connect.h"
+#include "tools/session/session.h"
 
 #define TTL_MAX_S    (365 * 86400)
 #define STOP_S       15

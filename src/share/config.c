@@ -14,7 +14,7 @@
 #include "share/serve/service.h"
 #include "sys/group.h"
 #include "sys/local_user.h"
-#include "tools/dht/session.h"
+#include "tools/session/session.h"
 
 #define KEY_SETTING    "share.key_file"
 #define MODE_SETTING   "share.encryption"

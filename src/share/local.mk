@@ -133,7 +133,7 @@ libshare_la_SOURCES = \
 	src/share/unit.c src/share/unit.h
 
 # For the program and its tests.
-share_ldadd = libshare.la libhttp.la libfolder.la libdhttool.la libconf.la \
+share_ldadd = libshare.la libhttp.la libfolder.la libsession.la libconf.la \
 	libtools.la libdht.la $(HTTPD_LIBS) $(CURL_LIBS) $(CONFIG_LIBS) $(INIH_LIBS) \
 	$(JANSSON_LIBS) $(SODIUM_LIBS) $(NETTLE_LIBS) -lpthread
 

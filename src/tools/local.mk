@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-2-Clause
-noinst_LTLIBRARIES += libtools.la libsetup.la libdhttool.la
+noinst_LTLIBRARIES += libtools.la libsetup.la libsession.la libdhttool.la
 
 # What dht and dhtctl have in common.
 libtools_la_SOURCES = \
@@ -39,6 +39,19 @@ libsetup_la_SOURCES = \
 	src/tools/setup/verify.c
 libsetup_la_LIBADD = libprofile.la $(SODIUM_LIBS) $(JANSSON_LIBS)
 
+# What dht and dht-share have in common.
+libsession_la_SOURCES = \
+	src/tools/session/connect.c src/tools/session/connect.h \
+	src/tools/session/exec_share.c src/tools/session/exec_share.h \
+	src/tools/session/files.c src/tools/session/files.h \
+	src/tools/session/index.c src/tools/session/index.h \
+	src/tools/session/input.c src/tools/session/input.h \
+	src/tools/session/session.c src/tools/session/session.h \
+	src/tools/session/sharer.c src/tools/session/sharer.h \
+	src/tools/session/survey.c src/tools/session/survey.h
+libsession_la_LIBADD = liblist.la libfolder.la libsetup.la libtools.la libdht.la $(JANSSON_LIBS) \
+	$(NETTLE_LIBS) $(FTS_LIBS) -lpthread
+
 # All of dht but main, so that the tests can link it.
 libdhttool_la_SOURCES = \
 	src/tools/dht/announce.c src/tools/dht/announce.h \
@@ -55,19 +68,11 @@ libdhttool_la_SOURCES = \
 	src/tools/dht/cmd_servers.c \
 	src/tools/dht/cmd_want.c \
 	src/tools/dht/commands.h \
-	src/tools/dht/connect.c src/tools/dht/connect.h \
-	src/tools/dht/exec_share.c src/tools/dht/exec_share.h \
-	src/tools/dht/files.c src/tools/dht/files.h \
 	src/tools/dht/histogram.c src/tools/dht/histogram.h \
-	src/tools/dht/input.c src/tools/dht/input.h \
 	src/tools/dht/load.c src/tools/dht/load.h \
 	src/tools/dht/put_dirs.c src/tools/dht/put_dirs.h \
-	src/tools/dht/put_keep.c src/tools/dht/put_keep.h \
-	src/tools/dht/sharer.c src/tools/dht/sharer.h \
-	src/tools/dht/survey.c src/tools/dht/survey.h \
-	src/tools/dht/session.c src/tools/dht/session.h
-libdhttool_la_LIBADD = liblist.la libfolder.la libsetup.la libtools.la libdht.la $(JANSSON_LIBS) \
-	$(NETTLE_LIBS) $(FTS_LIBS) -lpthread
+	src/tools/dht/put_keep.c src/tools/dht/put_keep.h
+libdhttool_la_LIBADD = libsession.la
 
 bin_PROGRAMS += dht
 dht_SOURCES = src/tools/dht/main.c

@@ -25,13 +25,16 @@ MAY = {
              "list/"),
     "tools/setup": ("base/", "sys/", "client/dht.h", "client/profile.h", "client/server_names.h",
                     "tools/common/", "tools/setup/"),
+    "tools/session": ("base/", "sys/", "client/dht.h", "client/profile.h", "client/server_names.h",
+                      "folder/", "list/", "tools/common/", "tools/session/"),
     "tools/dht": ("base/", "sys/", "client/dht.h", "client/profile.h", "client/server_names.h",
-                  "folder/", "list/", "tools/common/", "tools/setup/", "tools/dht/"),
+                  "folder/", "list/", "tools/common/", "tools/setup/", "tools/session/",
+                  "tools/dht/"),
     # dhtctl writes records to files in the same form as dhtd.
     "tools/dhtctl": ("base/", "sys/", "client/dht.h", "wire/saved.h",
                      "tools/common/", "tools/setup/", "tools/dhtctl/"),
     "share": ("base/", "sys/", "conf/", "client/dht.h", "folder/", "http/", "list/",
-              "tools/common/", "tools/setup/follow_unit.h", "tools/dht/", "share/"),
+              "tools/common/", "tools/setup/follow_unit.h", "tools/session/", "share/"),
 }
 # The folders of a layer, and the modules beside them, lowest first. A file may include the headers
 # of its own entry and of earlier ones.
@@ -51,7 +54,8 @@ APART = {"share/serve": "share/fetch/"}
 # A main.c starts its program. It may include only its own layer and the library's header.
 MAY_MAIN = {
     "daemon": ("daemon/",),
-    "tools/dht": ("base/exitcode.h", "client/dht.h", "tools/common/", "tools/dht/"),
+    "tools/dht": ("base/exitcode.h", "client/dht.h", "tools/common/", "tools/session/",
+                  "tools/dht/"),
     "tools/dhtctl": ("base/exitcode.h", "tools/common/", "tools/dhtctl/"),
 }
 # Headers that only one folder may include.

@@ -11,7 +11,7 @@
 #include "folder/hidden.h"
 #include "share/line/protocol.h"
 #include "sys/clock.h"
-#include "tools/dht/sharer.h"
+#include "tools/session/sharer.h"
 
 #define ANSWER_MS 2000 /* timeout for dht share to respond */
 #define AGAIN_MS  50   /* between attempts to reach a dht share that has gone */

@@ -15,7 +15,7 @@
 #include "share/fetch/reuse.h"
 #include "sys/file_limit.h"
 #include "tools/common/cells.h"
-#include "tools/dht/connect.h"
+#include "tools/session/connect.h"
 
 #define IN_USE " is in use by another dht fetch: waiting"
 

@@ -15,7 +15,7 @@
 #include "sys/clock.h"
 #include "sys/text_json.h"
 #include "tools/common/text.h"
-#include "tools/dht/session.h"
+#include "tools/session/session.h"
 
 #define LOCK_POLL_MS 100
 

@@ -11,7 +11,7 @@
 
 #include "base/exitcode.h"
 #include "share/fetch/list_impl.h"
-#include "tools/dht/session.h"
+#include "tools/session/session.h"
 
 #define NAMES_TOLD 10 /* most leftovers that the note names */
 

@@ -10,7 +10,7 @@
 #include "share/fetch/list_impl.h"
 #include "share/line/local_service.h"
 #include "sys/clock.h"
-#include "tools/dht/connect.h"
+#include "tools/session/connect.h"
 
 /* After so many small files in a row have each taken this long to fail, the remaining small files
  * are given up. */

@@ -19,8 +19,8 @@
 #include "share/fetch/list_impl.h"
 #include "sys/replace.h"
 #include "tools/common/waiting.h"
-#include "tools/dht/session.h"
-#include "tools/dht/sharer.h"
+#include "tools/session/session.h"
+#include "tools/session/sharer.h"
 #include "list/sums_readers.h"
 
 #define SNIFF_AT    (1 << 20) /* a smaller file is verified before it is judged */

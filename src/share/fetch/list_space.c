@@ -14,7 +14,7 @@
 #include "base/exitcode.h"
 #include "share/fetch/list_impl.h"
 #include "tools/common/text.h"
-#include "tools/dht/session.h"
+#include "tools/session/session.h"
 
 #define EXTENTS 64 /* to read at a time */
 

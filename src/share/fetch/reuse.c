@@ -13,8 +13,8 @@
 #include "base/sha256.h"
 #include "share/progress/reporter.h"
 #include "sys/local_user.h"
-#include "tools/dht/session.h"
-#include "tools/dht/sharer.h"
+#include "tools/session/session.h"
+#include "tools/session/sharer.h"
 
 #define ANSWER_MS 2000 /* timeout for dht share to respond */
 #define LOOK_MS   1000 /* interval for checking that the fetch with the claim is running */

@@ -7,7 +7,7 @@
 #include "sys/clock.h"
 #include "tools/common/text.h"
 #include "tools/common/waiting.h"
-#include "tools/dht/connect.h"
+#include "tools/session/connect.h"
 
 #define TURN_MS 5000 /* polling interval, when there are too many hashes to watch */
 

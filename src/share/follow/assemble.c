@@ -17,7 +17,7 @@
 #include "share/follow/links.h"
 #include "sys/clock.h"
 #include "sys/replace.h"
-#include "tools/dht/files.h"
+#include "tools/session/files.h"
 
 struct assembly {
 	const struct store *store;

@@ -16,7 +16,7 @@
 #include "sys/clock.h"
 #include "sys/notify.h"
 #include "tools/common/interrupt.h"
-#include "tools/dht/connect.h"
+#include "tools/session/connect.h"
 
 #define LOOK_MS        1000 /* between two looks at the folder and the clock */
 #define CHECK_MS       2000 /* between two checks of a release, */

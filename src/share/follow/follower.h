@@ -15,7 +15,7 @@
 
 #include "share/peers/neighbours.h"
 #include "tools/common/channel.h"
-#include "tools/dht/session.h"
+#include "tools/session/session.h"
 
 #define FOLLOWER_PATIENCE_MS 10000
 

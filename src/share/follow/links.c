@@ -9,7 +9,7 @@
 #include <unistd.h>
 
 #include "share/line/agent_protocol.h"
-#include "tools/dht/sharer.h"
+#include "tools/session/sharer.h"
 
 #define ANSWER_MS 1000
 

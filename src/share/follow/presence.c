@@ -5,7 +5,7 @@
 #include <poll.h>
 
 #include "sys/clock.h"
-#include "tools/dht/sharer.h"
+#include "tools/session/sharer.h"
 
 #define ANSWER_MS  2000
 #define CONNECT_MS 1000

@@ -12,7 +12,7 @@
 #include "base/hex.h"
 #include "sys/replace.h"
 #include "tools/common/secret.h"
-#include "tools/dht/session.h"
+#include "tools/session/session.h"
 
 #define PREFIX     "dht-signing-key-1 "
 #define PREFIX_LEN (sizeof(PREFIX) - 1)

@@ -16,10 +16,10 @@
  * passed on.
  *
  * Any local program can connect, or bind such a name, so a fetch checks whose socket it is
- * (tools/dht/sharer.h). It passes no descriptor: dht share opens the file with its own permissions,
- * below its folder, and only if it is named like this hash's partial file and is the caller's. When
- * the connection closes, it knows that the fetch has ended. It takes a vouch only from root and
- * from its own user, and hashes the files of other users itself.
+ * (tools/session/sharer.h). It passes no descriptor: dht share opens the file with its own
+ * permissions, below its folder, and only if it is named like this hash's partial file and is the
+ * caller's. When the connection closes, it knows that the fetch has ended. It takes a vouch only
+ * from root and from its own user, and hashes the files of other users itself.
  *
  * Both sides are the same program, but their versions may differ. So the socket's name has a
  * version number, which must change with struct agent_hello. struct line_addresses may grow at its

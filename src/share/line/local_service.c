@@ -4,7 +4,7 @@
 #include <poll.h>
 #include <unistd.h>
 
-#include "tools/dht/sharer.h"
+#include "tools/session/sharer.h"
 
 #define ANSWER_MS 1000
 

@@ -13,7 +13,7 @@
 #include "share/line/local_service.h"
 #include "share/progress/report.h"
 #include "sys/clock.h"
-#include "tools/dht/sharer.h"
+#include "tools/session/sharer.h"
 
 #define ASK_MS (2 * LINE_REACH_MS)
 

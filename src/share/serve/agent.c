@@ -19,7 +19,7 @@
 #include "sys/thread.h"
 #include "sys/clock.h"
 #include "sys/local_user.h"
-#include "tools/dht/sharer.h"
+#include "tools/session/sharer.h"
 
 #define LOOK_MS  1000
 #define HELLO_MS 5000 /* timeout for a new connection's first message */
@@ -245,7 +245,7 @@ static bool serves_machine(const struct agent *a)
 	return false;
 }
 
-/* The last listener has a top of zeros: it is the machine's own socket (tools/dht/sharer.h). */
+/* The last listener has a top of zeros: it is the machine's own socket (tools/session/sharer.h). */
 static void update_listeners(struct agent *a)
 {
 	struct folders_top tops[AGENT_FOLDERS] = {{0}};

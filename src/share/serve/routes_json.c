@@ -11,7 +11,7 @@
 #include "client/dht.h"
 #include "share/peers/lookup.h"
 #include "share/serve/routes_impl.h"
-#include "tools/dht/session.h"
+#include "tools/session/session.h"
 
 #define PROVIDERS     20 /* providers in a response, unless the query sets "max" */
 #define PROVIDERS_MAX 1000

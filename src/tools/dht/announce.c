@@ -7,7 +7,7 @@
 
 #include "base/addr.h"
 #include "base/exitcode.h"
-#include "tools/dht/connect.h"
+#include "tools/session/connect.h"
 
 #define SCREEN_ROWS 20
 #define NOT_THERE   "notThere"

@@ -4,8 +4,8 @@
 #ifndef DHT_TOOLS_DHT_ANNOUNCE_H
 #define DHT_TOOLS_DHT_ANNOUNCE_H
 
-#include "tools/dht/input.h"
-#include "tools/dht/session.h"
+#include "tools/session/input.h"
+#include "tools/session/session.h"
 
 struct announce_args {
 	struct input_args input;

@@ -10,9 +10,9 @@
 #include "sys/text_json.h"
 #include "tools/common/cells.h"
 #include "tools/dht/commands.h"
-#include "tools/dht/connect.h"
+#include "tools/session/connect.h"
 #include "tools/dht/load.h"
-#include "tools/dht/session.h"
+#include "tools/session/session.h"
 
 #define CONNECTIONS_MAX 64
 #define HASH_BYTES      32

@@ -3,7 +3,7 @@
 #include "base/exitcode.h"
 #include "tools/dht/announce.h"
 #include "tools/dht/commands.h"
-#include "tools/dht/connect.h"
+#include "tools/session/connect.h"
 
 static int drop_hashes(
 	struct dht *d, const struct announce *a, uint8_t *statuses, uint32_t *granted_ttl_s)

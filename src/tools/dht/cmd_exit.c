@@ -7,8 +7,8 @@
 #include "tools/common/secret.h"
 #include "tools/common/waiting.h"
 #include "tools/dht/commands.h"
-#include "tools/dht/connect.h"
-#include "tools/dht/session.h"
+#include "tools/session/connect.h"
+#include "tools/session/session.h"
 
 #define PASSWORD_MAX 1024
 #define WAIT_MS      10000 /* a server stops within 5 s */

@@ -8,8 +8,8 @@
 #include "base/exitcode.h"
 #include "tools/common/cells.h"
 #include "tools/dht/commands.h"
-#include "tools/dht/input.h"
-#include "tools/dht/session.h"
+#include "tools/session/input.h"
+#include "tools/session/session.h"
 
 struct hash_args {
 	struct opt_texts dirs;

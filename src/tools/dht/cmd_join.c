@@ -8,8 +8,8 @@
 #include "base/units.h"
 #include "sys/clock.h"
 #include "tools/dht/commands.h"
-#include "tools/dht/connect.h"
-#include "tools/dht/survey.h"
+#include "tools/session/connect.h"
+#include "tools/session/survey.h"
 #include "tools/setup/machine.h"
 #include "tools/setup/setup.h"
 

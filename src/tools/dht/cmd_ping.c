@@ -5,8 +5,8 @@
 #include "tools/common/cells.h"
 #include "tools/common/waiting.h"
 #include "tools/dht/commands.h"
-#include "tools/dht/connect.h"
-#include "tools/dht/session.h"
+#include "tools/session/connect.h"
+#include "tools/session/session.h"
 
 static const struct column columns[] = {
 	{.key = "server", .title = "server"},

@@ -8,7 +8,7 @@
 #include "tools/common/interrupt.h"
 #include "tools/dht/announce.h"
 #include "tools/dht/commands.h"
-#include "tools/dht/connect.h"
+#include "tools/session/connect.h"
 #include "tools/dht/put_dirs.h"
 #include "tools/dht/put_keep.h"
 

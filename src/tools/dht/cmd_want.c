@@ -13,9 +13,9 @@
 #include "tools/common/text.h"
 #include "tools/common/waiting.h"
 #include "tools/dht/commands.h"
-#include "tools/dht/connect.h"
-#include "tools/dht/input.h"
-#include "tools/dht/session.h"
+#include "tools/session/connect.h"
+#include "tools/session/input.h"
+#include "tools/session/session.h"
 
 #define WAIT_MAX_MS (UINT32_MAX - 1) /* libdht takes UINT32_MAX for 'for ever' */
 #define QUIET_MS    1000             /* watches fail in batches: wait this long, then warn once */

@@ -3,7 +3,7 @@
 
 #include "base/exitcode.h"
 #include "scratch.h"
-#include "tools/dht/connect.h"
+#include "tools/session/connect.h"
 
 #include <unistd.h>
 

@@ -7,7 +7,7 @@
 #include <unistd.h>
 
 #include "base/exitcode.h"
-#include "tools/dht/exec_share.h"
+#include "tools/session/exec_share.h"
 
 static void a_missing_program_is_named(void **state)
 {

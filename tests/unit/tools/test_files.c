@@ -4,7 +4,7 @@
 #include <errno.h>
 
 #include "scratch.h"
-#include "tools/dht/files.h"
+#include "tools/session/files.h"
 
 /* The SHA-256 of "abc" (FIPS 180-2). */
 #define ABC "ba7816bf8f01cfea414140de5dae2223b00361a396177a9cb410ff61f20015ad"

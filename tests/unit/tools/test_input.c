@@ -3,7 +3,7 @@
 
 #include "base/exitcode.h"
 #include "scratch.h"
-#include "tools/dht/input.h"
+#include "tools/session/input.h"
 
 #define ABC "ba7816bf8f01cfea414140de5dae2223b00361a396177a9cb410ff61f20015ad"
 

@@ -3,7 +3,7 @@
 
 #include "base/exitcode.h"
 #include "scratch.h"
-#include "tools/dht/session.h"
+#include "tools/session/session.h"
 
 /* Checks which server is asked, with this environment and command line. */
 static void assert_server(const char *env_server, const char *env_profile, const char *profile,

@@ -3,7 +3,7 @@
 
 #include <stdio.h>
 
-#include "tools/dht/survey.h"
+#include "tools/session/survey.h"
 
 static struct survey survey;
 

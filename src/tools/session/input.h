@@ -14,12 +14,12 @@
  * A file that cannot be read does not stop the others. It is reported on standard error, and the
  * exit status is EXIT_PARTIAL.
  */
-#ifndef DHT_TOOLS_DHT_INPUT_H
-#define DHT_TOOLS_DHT_INPUT_H
+#ifndef DHT_TOOLS_SESSION_INPUT_H
+#define DHT_TOOLS_SESSION_INPUT_H
 
 #include "client/dht.h"
 #include "tools/common/opts.h"
-#include "tools/dht/files.h"
+#include "tools/session/files.h"
 #include "list/lines.h"
 
 #define INPUT_HASHES_MAX (1 << 24)

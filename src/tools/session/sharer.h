@@ -6,8 +6,8 @@
  * Any user can bind such a name. A socket counts only if its user may act as this machine's service
  * (sys/local_user.h), or owns the folder, in which he can do as he likes anyway.
  */
-#ifndef DHT_TOOLS_DHT_SHARER_H
-#define DHT_TOOLS_DHT_SHARER_H
+#ifndef DHT_TOOLS_SESSION_SHARER_H
+#define DHT_TOOLS_SESSION_SHARER_H
 
 #include <limits.h>
 #include <sys/socket.h>

@@ -8,8 +8,8 @@
  * Unlike folder/folders.h, this takes a folder as it is: with duplicates, with files that are being
  * written, and on any file system.
  */
-#ifndef DHT_TOOLS_DHT_FILES_H
-#define DHT_TOOLS_DHT_FILES_H
+#ifndef DHT_TOOLS_SESSION_FILES_H
+#define DHT_TOOLS_SESSION_FILES_H
 
 #include <fts.h>
 #include <stdbool.h>

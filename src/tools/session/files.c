@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-#include "tools/dht/files.h"
+#include "tools/session/files.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /* connect: opens a libdht handle with the user's settings, and turns libdht's errors into messages
  * and exit statuses. */
-#ifndef DHT_TOOLS_DHT_CONNECT_H
-#define DHT_TOOLS_DHT_CONNECT_H
+#ifndef DHT_TOOLS_SESSION_CONNECT_H
+#define DHT_TOOLS_SESSION_CONNECT_H
 
 #include "base/secretfile.h"
-#include "tools/dht/session.h"
+#include "tools/session/session.h"
 
 #define CONNECT_DEFAULT_SERVER "127.0.0.1"
 #define CONNECT_SERVER_TEXT    (DHT_ADDRESS_TEXT + 256)

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /* exec_share: runs dht-share for the commands that it implements. That program has a Debian package
  * of its own, and may be missing. */
-#ifndef DHT_TOOLS_DHT_EXEC_SHARE_H
-#define DHT_TOOLS_DHT_EXEC_SHARE_H
+#ifndef DHT_TOOLS_SESSION_EXEC_SHARE_H
+#define DHT_TOOLS_SESSION_EXEC_SHARE_H
 
 #include "tools/common/subcommand.h"
 

@@ -8,8 +8,8 @@
  *
  * A survey takes as long as the slowest server: about a second if one is dead.
  */
-#ifndef DHT_TOOLS_DHT_SURVEY_H
-#define DHT_TOOLS_DHT_SURVEY_H
+#ifndef DHT_TOOLS_SESSION_SURVEY_H
+#define DHT_TOOLS_SESSION_SURVEY_H
 
 #include "client/dht.h"
 #include "client/server_names.h"

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-#include "tools/dht/exec_share.h"
+#include "tools/session/exec_share.h"
 
 #include <errno.h>
 #include <limits.h>

@@ -6,8 +6,8 @@
  * merged. The command connects, does its work, prints the result (render.h), and returns an exit
  * status. It stores an error in console.fault, which main() prints.
  */
-#ifndef DHT_TOOLS_DHT_SESSION_H
-#define DHT_TOOLS_DHT_SESSION_H
+#ifndef DHT_TOOLS_SESSION_SESSION_H
+#define DHT_TOOLS_SESSION_SESSION_H
 
 #include <stdbool.h>
 #include <stdint.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-#include "tools/dht/connect.h"
+#include "tools/session/connect.h"
 
 #include <errno.h>
 #include <stdlib.h>

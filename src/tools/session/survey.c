@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-#include "tools/dht/survey.h"
+#include "tools/session/survey.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 #include "config.h"
 
-#include "tools/dht/session.h"
+#include "tools/session/session.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -10,8 +10,8 @@
 #include "base/exitcode.h"
 #include "tools/common/cells.h"
 #include "tools/common/text.h"
-#include "tools/dht/exec_share.h"
-#include "tools/dht/connect.h"
+#include "tools/session/exec_share.h"
+#include "tools/session/connect.h"
 
 const struct opt session_options[] = {
 	{"server", 'S', OPT_TEXT, "S[,S]...", "HOST, HOST:PORT or [IPV6]:PORT, tried in order",

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-#include "tools/dht/input.h"
+#include "tools/session/input.h"
 
 #include <assert.h>
 #include <ctype.h>

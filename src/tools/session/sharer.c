@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-#include "tools/dht/sharer.h"
+#include "tools/session/sharer.h"
 
 #include <libgen.h>
 #include <limits.h>
