@@ -6,7 +6,7 @@
 
 stages='scenarios lint asan smoke stress timing seeds sim mutants model browser others boot days
 	fleet deb tidy compilers asan_system tsan fuzz coverage dist demo debian11 debian13 arm64
-	image parts new_gcc upgrade kubernetes helm rollouts'
+	image parts new_gcc upgrade kubernetes helm rollouts rules'
 
 # Other names of stages.
 do_quick() { do_gate; }
@@ -116,6 +116,12 @@ do_rollouts() {
 	set -- env BUILDDIR="$built" python3 -B tests/rollouts/run.py --logs "$out"
 	step 'rollouts, planted faults' "$@" planted
 	step "rollouts, seeds $seeds" "$@" "$seeds"
+}
+
+# Whether the unit tests notice each condition of the pure modules.
+do_rules() {
+	say 'each condition of the pure modules, switched off in turn'
+	step 'rules' python3 -B tests/rules/run.py
 }
 
 # How many lines of src the gate and the scenarios run.

@@ -65,6 +65,16 @@ static void a_record_is_for_one_name_and_one_key(void **state)
 		assert_false(record_read(&read, &s.channel, wrong[i].bytes, RECORD_LEN));
 }
 
+static void a_time_has_to_fit_a_time_t(void **state)
+{
+	const struct signer s = signer_of("model", 1);
+	struct record r = {1, .time_s = (uint64_t)INT64_MAX + 1}, read;
+
+	(void)state;
+	record_sign(&r, &s.channel, s.secret);
+	assert_false(record_read(&read, &s.channel, r.bytes, RECORD_LEN));
+}
+
 static void all_orders_end_at_the_same_record(void **state)
 {
 	const struct signer s = signer_of("model", 1);
@@ -111,6 +121,7 @@ UNIT_MAIN()
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(each_byte_is_signed),
 		cmocka_unit_test(a_record_is_for_one_name_and_one_key),
+		cmocka_unit_test(a_time_has_to_fit_a_time_t),
 		cmocka_unit_test(all_orders_end_at_the_same_record),
 		cmocka_unit_test(only_newer_holders_are_found_and_all_of_them),
 	};
