@@ -20,8 +20,8 @@ import tempfile
 
 import conditions
 
-# A module is src/share/FOLDER/NAME.c with its NAME_*.c, and its test is
-# tests/unit/share/FOLDER/test_NAME.c. Its row names the other files in src that the test needs.
+# A module is src/share/FOLDER/NAME.c with its NAME_*.c. Its tests are the files in tests/unit that
+# mirror these, such as test_NAME.c. Its row names the other files in src that the tests need.
 MODULES = {
     "line/member": "share/line/rules share/peers/sources share/peers/pace share/peers/zone",
     "peers/sources": "share/peers/pace",
@@ -54,23 +54,23 @@ def compile_all(sources, folder):
 
 def build(module, folder, common):
     """Returns the test program, and the file and the condition for each number."""
-    sources, rules = [], []
+    sources, tests, rules = [], [], []
     for path in [SHARE / f"{module}.c", *sorted(SHARE.glob(f"{module}_*.c"))]:
         text, found = conditions.rewrite(path.read_text(), len(rules))
         rules += [(path.relative_to(TOP), one) for one in found]
         sources.append(folder / path.name)
         sources[-1].write_text(f'#include "{HERE}/rule.h"\n#line 1 "{path}"\n{text}')
-    sources.append(TOP / "tests/unit/share" / (module.replace("/", "/test_") + ".c"))
+        tests += (TOP / "tests/unit/share" / path.parent.name).glob(f"test_{path.name}")
     others = [TOP / f"src/{name}.c" for name in MODULES[module].split()]
-    objects = compile_all(sources + others, folder)
-    program = folder / sources[-1].stem
+    objects = compile_all(sources + tests + others, folder)
+    program = folder / f"test_{sources[0].stem}"
     subprocess.run([*CC, *objects, *common, *LIBRARIES, "-o", program], check=True)
     return program, rules
 
 
 def run_test(program, **variables):
     variables.update(ASAN_OPTIONS="detect_leaks=0:symbolize=0", CMOCKA_TEST_ABORT="1")
-    return subprocess.run(["prlimit", f"--cpu={CPU_S}", "--core=0", program, program.name],
+    return subprocess.run(["prlimit", f"--cpu={CPU_S}", "--core=0", program],
                           env={"PATH": os.environ["PATH"], **variables}, capture_output=True,
                           text=True, errors="replace", check=False)
 
@@ -79,7 +79,7 @@ def survivors(program, rules):
     whole = run_test(program)
     if whole.returncode != 0:
         sys.exit(f"{whole.stdout}{whole.stderr}\n{program.name} fails with all conditions on")
-    deciding = {int(number) for number in re.findall(r"RULE (\d+)$", whole.stderr, re.M)}
+    deciding = {int(number) for number in re.findall(r"RULE (\d+)$", whole.stdout, re.M)}
 
     def survives(number):
         return number not in deciding or run_test(program, DHT_RULE=str(number)).returncode == 0

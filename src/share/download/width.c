@@ -82,7 +82,8 @@ void width_judge(struct width *w, const struct width_sample *s, uint64_t now_ms)
 	w->is_warm = w->is_warm || !has_gained;
 	w->before = w->misses = 0;
 	/* While the average lags behind a speed that has fallen, a trial would seem to fail. */
-	if (!w->is_warm || is_faster(w->rate, rate) || !is_worth_a_trial(w, s, now_ms))
+	bool is_steady = w->is_warm && !is_faster(w->rate, rate);
+	if (!is_steady || !is_worth_a_trial(w, s, now_ms))
 		return;
 	/* If the window keeps the ranges short, two connections lose too much in round trips. */
 	unsigned factor = w->trip_ms * RANGE_TRIPS * w->rate / 1000 > WIDTH_WINDOW / 2 ? 4 : 2;

@@ -21,6 +21,7 @@ void member_free(struct member *m)
 
 void member_begin(struct member *m, const struct member_conf *conf, uint64_t now_ms)
 {
+	assert(conf->is_release || conf->total == 0);
 	*m = (struct member){.conf = *conf,
 		.turn = m->turn,
 		.has.size = conf->size,
@@ -40,8 +41,10 @@ unsigned member_turn(const struct member *m)
 /* Whether it has only fallen behind a machine that works. The origin would be no faster then. */
 static bool only_lags(const struct member *m, uint64_t now_ms)
 {
-	return m->conf.is_paced && m->watch.source.size > m->has.size &&
-	       now_ms - m->watch.heard_ms < LINE_DEAD_MS / 2;
+	bool is_behind = m->watch.source.size > m->has.size;
+	bool upstream_works = now_ms - m->watch.heard_ms < LINE_DEAD_MS / 2;
+
+	return m->conf.is_paced && is_behind && upstream_works;
 }
 
 static void obey(struct member *m, enum line_verdict verdict, uint64_t now_ms)
@@ -56,19 +59,22 @@ static void obey(struct member *m, enum line_verdict verdict, uint64_t now_ms)
 		if (verdict == LINE_MOVE_UP)
 			line_move_up(&m->watch, now_ms);
 		member_enter(m, line_source(&m->watch) ? MEMBER_FOLLOWING : MEMBER_FIRST);
-		m->blames_head = blames && verdict == LINE_MOVE_UP && m->state == MEMBER_FIRST;
+		bool has_passed_all = verdict == LINE_MOVE_UP && m->state == MEMBER_FIRST;
+		m->blames_head = blames && has_passed_all;
 	}
 }
 
 /* If dht share is being restarted here, it probably is on the upstream machine too. */
 static bool is_restarting(struct member *m, uint64_t now_ms)
 {
+	bool is_upstream_down = m->upstream == UPSTREAM_DOWN;
+
 	if (m->has.is_service_away && m->away_ms == 0)
 		m->away_ms = now_ms;
-	if (!m->has.is_service_away && m->upstream != UPSTREAM_DOWN)
+	if (!m->has.is_service_away && !is_upstream_down)
 		m->away_ms = 0;
-	return m->upstream == UPSTREAM_DOWN && m->away_ms != 0 &&
-	       now_ms < m->away_ms + m->conf.restart_ms;
+	bool was_away_lately = m->away_ms != 0 && now_ms < m->away_ms + m->conf.restart_ms;
+	return is_upstream_down && was_away_lately;
 }
 
 /* A machine that needs only a little of a release does not wait for one that needs all. */
@@ -77,8 +83,9 @@ static bool is_far_ahead(const struct member *m)
 	const struct line_status *source = &m->watch.source;
 	bool knows_sizes = m->conf.total > 0 && source->total > 0;
 
-	return m->conf.is_release && knows_sizes && source->role != LINE_WHOLE &&
-	       m->has.size > source->size + m->conf.total / 2;
+	if (!knows_sizes || source->role == LINE_WHOLE)
+		return false;
+	return m->has.size > source->size + m->conf.total / 2;
 }
 
 static void judge(struct member *m, uint64_t now_ms)
@@ -91,11 +98,12 @@ static void judge(struct member *m, uint64_t now_ms)
 
 struct member_action member_next(struct member *m, uint64_t now_ms)
 {
+	member_check(m);
 	if (m->state == MEMBER_FOLLOWING && now_ms >= m->judged_ms)
 		judge(m, now_ms);
 	if (now_ms < m->resume_ms)
 		return (struct member_action){.verb = MEMBER_PAUSE, .until_ms = m->resume_ms};
-	if (m->state == MEMBER_JOINING || m->state == MEMBER_DISPLACED)
+	if (member_is_asking(m))
 		return member_join_next(m);
 	if (m->state == MEMBER_FOLLOWING)
 		return (struct member_action){.verb = MEMBER_FOLLOW,
@@ -160,9 +168,9 @@ void member_refused(struct member *m, const struct peer_error *why, uint64_t now
 {
 	int status = why->kind == PEER_ERR_STATUS ? why->code : 0;
 	bool is_closed = why->kind == PEER_ERR_UNREACHABLE || why->kind == PEER_ERR_REFUSED;
+	bool loads_in_line = m->state == MEMBER_FOLLOWING || m->state == MEMBER_FIRST;
 
-	if (status == LINE_HTTP_PASSED &&
-		(m->state == MEMBER_FOLLOWING || m->state == MEMBER_FIRST))
+	if (status == LINE_HTTP_PASSED && loads_in_line)
 		obey(m, LINE_TO_END, now_ms);
 	if (m->state != MEMBER_FOLLOWING)
 		return;
@@ -179,7 +187,9 @@ void member_refused(struct member *m, const struct peer_error *why, uint64_t now
 
 bool member_awaits_head(struct member *m, uint64_t now_ms)
 {
-	if (m->head.port == 0 || m->head_loads || m->conf.is_paced)
+	bool head_is_provider = m->head.port != 0 && !m->head_loads;
+
+	if (!head_is_provider || m->conf.is_paced)
 		return false;
 	if (m->head_gone_ms == 0)
 		m->head_gone_ms = now_ms;

@@ -3,6 +3,8 @@
 #ifndef DHT_SHARE_LINE_MEMBER_IMPL_H
 #define DHT_SHARE_LINE_MEMBER_IMPL_H
 
+#include <assert.h>
+
 #include "share/line/member.h"
 
 #define MEMBER_HEADS 32 /* most providers that are asked for a position, for one file */
@@ -72,6 +74,24 @@ static inline bool member_is_placed(const struct member *m)
 	       m->state == MEMBER_DISPLACED;
 }
 
+static inline bool member_is_asking(const struct member *m)
+{
+	return m->state == MEMBER_JOINING || m->state == MEMBER_DISPLACED;
+}
+
+/* What each state takes for granted. */
+static inline void member_check(const struct member *m)
+{
+	if (member_is_placed(m))
+		assert(m->watch.ticket.place.line != 0);
+	if (member_is_asking(m))
+		assert(m->attempt.insists || m->attempt.next < m->attempt.count);
+	if (m->state == MEMBER_FOLLOWING)
+		assert(line_source(&m->watch) != NULL);
+	if (m->state == MEMBER_FIRST)
+		assert(line_source(&m->watch) == NULL);
+}
+
 /* Changes the state, and begins a new turn. */
 static inline void member_enter(struct member *m, enum member_state state)
 {
@@ -80,6 +100,7 @@ static inline void member_enter(struct member *m, enum member_state state)
 	m->has_news = true;
 	m->upstream = UPSTREAM_UNTRIED;
 	m->resume_ms = m->polled_ms = m->judged_ms = m->cuts = 0;
+	member_check(m);
 }
 
 /* ---- member_join.c ---- */

@@ -62,8 +62,9 @@ static void add_heads(
 
 	for (size_t i = 0; i < holders->round.count; i++) {
 		const struct provider *one = &holders->all[i];
-		if (one->is_near != near || !sources_is_credible(holders, one) ||
-			has_refused(m, &one->at) || a->count + m->refuser_count == MEMBER_HEADS)
+		bool may_head = sources_is_credible(holders, one) && !has_refused(m, &one->at);
+		bool is_full = a->count + m->refuser_count == MEMBER_HEADS;
+		if (one->is_near != near || !may_head || is_full)
 			continue;
 		size_t at = a->count++;
 		for (; at > first && is_nearer(m, &one->at, &a->heads[at - 1]); at--)
@@ -87,7 +88,9 @@ static void begin_attempt(
 
 bool member_wants_line(const struct member *m, uint64_t total)
 {
-	if ((m->state != MEMBER_NEW && m->state != MEMBER_OUTSIDE) || total == UINT64_MAX)
+	bool is_free = m->state == MEMBER_NEW || m->state == MEMBER_OUTSIDE;
+
+	if (!is_free || total == UINT64_MAX)
 		return false;
 	return m->conf.is_release || total >= m->has.size + LINE_FILE_MIN;
 }
@@ -157,11 +160,12 @@ static void take_ticket(struct member *m, const struct line_ticket *given, uint6
 	struct line_ticket t = {
 		.place = given->place, .total = m->conf.is_release ? m->conf.total : given->total};
 
+	assert(given->count <= LINE_BEFORE);
 	m->head = asked.to;
 	m->head_loads = m->attempt.head_loads;
 	m->blames_head = false;
 	t.place.is_leaf = asked.join.member.port == 0;
-	for (size_t i = 0; i < given->count && i < LINE_BEFORE; i++)
+	for (size_t i = 0; i < given->count; i++)
 		if (!addr_equal(&given->before[i], &asked.join.member))
 			t.before[t.count++] = given->before[i];
 	if (m->head_loads)
@@ -181,6 +185,7 @@ void member_joined(
 {
 	struct member_attempt *a = &m->attempt;
 
+	assert(member_is_asking(m));
 	if (ticket) {
 		take_ticket(m, ticket, now_ms);
 		return;

@@ -52,7 +52,7 @@ static bool is_due(const struct member *m, uint64_t now_ms)
 
 bool member_report(struct member *m, uint64_t now_ms, struct line_status *out)
 {
-	if (!m->must_cut && !is_due(m, now_ms))
+	if (!is_due(m, now_ms))
 		return false;
 	const struct addr *upstream = member_is_placed(m) ? line_source(&m->watch) : NULL;
 	*out = (struct line_status){.role = m->must_cut ? LINE_JOINING : role_of(m),
@@ -62,7 +62,8 @@ bool member_report(struct member *m, uint64_t now_ms, struct line_status *out)
 		.step = m->has.step,
 		.source = upstream ? *upstream : m->source};
 	line_describe(&m->watch, out, now_ms);
-	if (m->is_waiting || (m->state == MEMBER_HEAD && now_ms >= m->grown_ms + WAITING_MS))
+	bool awaits_origin = m->state == MEMBER_HEAD && now_ms >= m->grown_ms + WAITING_MS;
+	if (m->is_waiting || awaits_origin)
 		out->is_waiting = true;
 	m->told = *out;
 	m->told_ms = now_ms;

@@ -65,8 +65,8 @@ void sources_found(struct sources *s, const struct lookup_answer *answer, int er
 		one->has_table = answer->has_table[i];
 	}
 	s->is_proved = s->is_proved || answer->count > 0;
-	r->has_more = answer->count > 0 && answer->unheard > 0 &&
-	              r->count + LOOKUP_PROVIDERS <= s->limits.providers;
+	bool has_room = r->count + LOOKUP_PROVIDERS <= s->limits.providers;
+	r->has_more = answer->count > 0 && answer->unheard > 0 && has_room;
 	r->has_late = r->has_late || answer->has_late;
 	r->lookup_error = error;
 	note_failure(s, &answer->failure);
@@ -165,9 +165,11 @@ void sources_distrust(struct sources *s, struct provider *source)
 
 static bool may_replace(const struct provider *other, const struct provider *current)
 {
-	return other != current && other->state != SOURCE_FAILED && other->state != SOURCE_BUSY &&
-	       !other->has_lied && other->size == current->size &&
-	       other->is_near >= current->is_near;
+	bool is_available = other->state != SOURCE_FAILED && other->state != SOURCE_BUSY;
+	bool has_same_file = !other->has_lied && other->size == current->size;
+	bool is_as_near = other->is_near >= current->is_near;
+
+	return other != current && is_available && has_same_file && is_as_near;
 }
 
 bool sources_prefer_other(
@@ -258,19 +260,22 @@ static bool shall_wait(struct sources *s, uint64_t now_ms)
 static struct sources_step judge(struct sources *s, uint64_t size, uint64_t now_ms)
 {
 	struct sources_round *r = &s->round;
+	bool trusts_none = r->count > 0 && r->asked == 0;
+	bool has_progressed = size >= r->size + PROGRESS_MIN || r->was_rewound;
+	bool may_be_lenient = s->limits.late_ms != 0 && !s->is_lenient;
 
-	if (r->count > 0 && r->asked == 0 && !r->has_stepped_back) {
+	if (trusts_none && !r->has_stepped_back) {
 		r->has_stepped_back = true;
 		return (struct sources_step){.verb = SOURCES_STEP_BACK};
 	}
-	if (size >= r->size + PROGRESS_MIN || r->was_rewound) {
+	if (has_progressed) {
 		s->idle = s->waits = 0;
 		return begin_round(s, size, now_ms);
 	}
 	if (shall_wait(s, now_ms))
 		return pause_for(
 			s, WAIT_PAUSE_MS * (s->waits < WAIT_GROWTH ? s->waits : WAIT_GROWTH));
-	if (r->has_late && s->limits.late_ms != 0 && !s->is_lenient) {
+	if (r->has_late && may_be_lenient) {
 		s->is_lenient = true;
 		return begin_round(s, size, now_ms);
 	}

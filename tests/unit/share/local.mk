@@ -23,7 +23,9 @@ tests_unit_share_all_SOURCES = $(unit_main) \
 	tests/unit/share/serve/test_channels.c \
 	tests/unit/share/follow/test_record.c \
 	tests/unit/share/line/test_rules.c \
-	tests/unit/share/line/test_member.c \
+	tests/unit/share/line/test_member.c tests/unit/share/line/one_member.h \
+	tests/unit/share/line/test_member_join.c \
+	tests/unit/share/line/test_member_report.c \
 	tests/unit/share/peers/test_sources.c \
 	tests/unit/share/line/test_member_fleet.c \
 	tests/unit/share/line/test_protocol.c \

@@ -113,6 +113,51 @@ static void ranges_grow_with_the_round_trip_and_fit_the_window(void **state)
 	assert_int_equal(count_after(&b, 800), 4);
 }
 
+static void a_link_that_has_become_faster_gets_a_new_trial(void **state)
+{
+	struct bed b = bed_of(MB, 2 * MB);
+
+	(void)state;
+	assert_int_equal(count_after(&b, 5000), 1);
+	b.link = 16 * MB;
+	assert_int_equal(count_after(&b, 5000), 8);
+}
+
+static void the_pause_between_futile_trials_stops_growing(void **state)
+{
+	struct bed b = bed_of(5 * MB, 5 * MB);
+	const uint64_t longest_ms = 64 * 60000;
+
+	(void)state;
+	(void)count_after(&b, 2 * longest_ms);
+	b.trials = 0;
+	(void)count_after(&b, 3 * longest_ms);
+	assert_int_equal(b.trials, 3);
+}
+
+static void one_odd_measurement_moves_the_speed_only_a_little(void **state)
+{
+	struct bed b = bed_of(MB, 100 * MB);
+
+	(void)state;
+	b.width.most = 1;
+	(void)count_after(&b, 1);
+	b.link = 0;
+	(void)count_after(&b, 1);
+	assert_int_equal(b.width.rate, 3 * MB / 4);
+	b.link = 7 * MB / 4;
+	(void)count_after(&b, 1);
+	assert_int_equal(b.width.rate, MB);
+}
+
+static void a_trial_that_gains_is_followed_by_the_next_at_once(void **state)
+{
+	struct bed b = bed_of(100 * MB, MB);
+
+	(void)state;
+	assert_int_equal(count_after(&b, 4 * width_period_ms(&b.width)), 8);
+}
+
 UNIT_MAIN()
 {
 	const struct CMUnitTest tests[] = {
@@ -122,6 +167,10 @@ UNIT_MAIN()
 		cmocka_unit_test(a_slow_start_is_not_taken_for_a_gain),
 		cmocka_unit_test(each_refusal_takes_a_connection_for_long),
 		cmocka_unit_test(ranges_grow_with_the_round_trip_and_fit_the_window),
+		cmocka_unit_test(a_link_that_has_become_faster_gets_a_new_trial),
+		cmocka_unit_test(the_pause_between_futile_trials_stops_growing),
+		cmocka_unit_test(one_odd_measurement_moves_the_speed_only_a_little),
+		cmocka_unit_test(a_trial_that_gains_is_followed_by_the_next_at_once),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,173 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-#include "share/line/member.h"
-
-#include <errno.h>
-
-#include "../../unit.h"
-
-#define TOTAL      UINT64_C(100000000)
-#define RESTART_MS 15000
-#define SELF       "10.0.1.9"
-#define HEAD       "10.0.1.1"
-#define BEFORE     "10.0.1.8"
-#define EARLIER    "10.0.1.7"
-
-static struct member *m;
-static uint64_t now;
-
-static struct addr at(const char *ip)
-{
-	struct addr a;
-
-	assert_int_equal(addr_parse(ip, 8480, &a), 0);
-	return a;
-}
-
-static void begin(struct member_conf conf)
-{
-	conf.joins_lines = true;
-	conf.restart_ms = RESTART_MS;
-	now = 1000;
-	member_begin(m, &conf, now);
-	member_opened(m, &(struct line_addresses){{at(SELF)}, 1, .knows_zones = true});
-}
-
-static struct member_action expect(enum member_verb verb, const char *to)
-{
-	const struct member_action action = member_next(m, now);
-	const struct addr right = to ? at(to) : (struct addr){0};
-
-	assert_int_equal(action.verb, verb);
-	assert_true(addr_equal(&action.to, &right));
-	return action;
-}
-
-/* Offers holders; the first near_count of them are near. */
-static bool offer(const char *const *ips, size_t count, size_t near_count)
-{
-	static struct sources s;
-	struct lookup_answer found = {.count = count};
-
-	for (size_t i = 0; i < count; i++) {
-		found.providers[i] = at(ips[i]);
-		found.sizes[i] = TOTAL;
-		found.is_near[i] = i < near_count;
-	}
-	sources_init(&s, &sources_patient);
-	sources_found(&s, &found, 0);
-	return member_found_holders(m, &s, now);
-}
-
-/* count: of the upstream machines, up to 2. */
-static void give_ticket(uint32_t number, size_t count)
-{
-	const struct line_ticket t = {
-		{.line = 5, .number = number}, TOTAL, count, {at(BEFORE), at(EARLIER)}};
-
-	member_joined(m, 200, &t, now);
-}
-
-static void follow(struct member_conf conf)
-{
-	begin(conf);
-	assert_true(offer((const char *[]){HEAD}, 1, 1));
-	give_ticket(3, 2);
-	expect(MEMBER_FOLLOW, BEFORE);
-}
-
-static void hear(uint64_t size)
-{
-	member_polled(
-		m, &(struct line_status){.role = LINE_MEMBER, .size = size, .total = TOTAL}, now);
-}
-
-static void refuse(enum peer_error_kind kind, int code)
-{
-	member_refused(m, &(struct peer_error){at(BEFORE), kind, code}, now);
-}
-
-/* Lets the time pass in the steps of a download. */
-static void pass(uint64_t ms)
-{
-	for (uint64_t end = now + ms; now < end; now += 50)
-		(void)member_next(m, now);
-}
-
-/* The roles that dht share is told, as digits. */
-static const char *roles(void)
-{
-	static char text[8];
-	struct line_status status;
-	size_t len = 0;
-
-	while (member_report(m, now, &status))
-		text[len++] = (char)('0' + status.role);
-	text[len] = '\0';
-	return text;
-}
-
-static void a_rack_asks_its_own_holder_first(void **state)
-{
-	(void)state;
-	begin((struct member_conf){0});
-	assert_true(offer((const char *[]){"10.0.0.1", "10.0.1.10", "10.0.1.2"}, 3, 3));
-	expect(MEMBER_JOIN, "10.0.1.2");
-	member_joined(m, 404, NULL, now);
-	expect(MEMBER_JOIN, "10.0.1.10");
-	member_joined(m, 404, NULL, now);
-	expect(MEMBER_JOIN, "10.0.0.1");
-}
-
-static void an_idle_holder_is_preferred_and_a_busy_one_will_do(void **state)
-{
-	(void)state;
-	begin((struct member_conf){0});
-	assert_true(offer((const char *[]){HEAD, "10.0.1.2", "10.9.0.1"}, 3, 2));
-	assert_true(expect(MEMBER_JOIN, HEAD).join.if_idle);
-	member_joined(m, LINE_HTTP_PASSED, NULL, now);
-	assert_true(expect(MEMBER_JOIN, "10.0.1.2").join.if_idle);
-	member_joined(m, LINE_HTTP_PASSED, NULL, now);
-	assert_false(expect(MEMBER_JOIN, HEAD).join.if_idle);
-}
-
-static void far_holders_are_asked_when_all_near_ones_refuse(void **state)
-{
-	const char *const holders[] = {HEAD, "10.9.0.1", "10.9.0.2"};
-
-	(void)state;
-	begin((struct member_conf){0});
-	assert_true(offer(holders, 2, 1));
-	assert_false(expect(MEMBER_JOIN, HEAD).join.if_idle);
-	member_joined(m, LINE_HTTP_GONE, NULL, now);
-	expect(MEMBER_JOIN, "10.9.0.1");
-	member_joined(m, 0, NULL, now);
-	expect(MEMBER_LOAD, NULL);
-	assert_false(offer(holders, 2, 1));
-	assert_true(offer(holders, 3, 1));
-	expect(MEMBER_JOIN, "10.9.0.2");
-}
-
-static void the_rest_of_a_file_may_be_too_small_for_a_line(void **state)
-{
-	(void)state;
-	begin((struct member_conf){.size = TOTAL - LINE_FILE_MIN + 1});
-	assert_false(offer((const char *[]){HEAD}, 1, 1));
-}
-
-static void it_serves_nobody_between_two_positions(void **state)
-{
-	(void)state;
-	follow((struct member_conf){0});
-	assert_string_equal(roles(), "1");
-	refuse(PEER_ERR_STATUS, LINE_HTTP_PASSED);
-	assert_int_equal(expect(MEMBER_JOIN, HEAD).join.reason, LINE_OVERTAKEN);
-	assert_string_equal(roles(), "1");
-	give_ticket(3, 2);
-	assert_string_equal(roles(), "1");
-	refuse(PEER_ERR_STATUS, LINE_HTTP_PASSED);
-	give_ticket(9, 0);
-	assert_string_equal(roles(), "02");
-}
+#include "one_member.h"
 
 static void after_a_cut_it_asks_again_but_not_for_ever(void **state)
 {
@@ -278,27 +110,219 @@ static void the_first_member_waits_for_a_head_that_restarts(void **state)
 	assert_false(member_awaits_head(m, now + RESTART_MS));
 }
 
-static int start(void **state)
+static void a_relay_blames_a_winner_that_has_gone_silent(void **state)
 {
 	(void)state;
-	return (m = member_new()) ? 0 : -1;
+	follow_winner((struct member_conf){.is_paced = true}, 0);
+	hear(5000000);
+	pass(LINE_DEAD_MS + 100);
+	expect(MEMBER_LOAD, HEAD);
 }
 
-static int stop(void **state)
+static void a_winner_is_not_blamed_for_a_machine_behind_it(void **state)
 {
 	(void)state;
-	member_free(m);
-	return 0;
+	follow_winner((struct member_conf){0}, 1);
+	refuse(PEER_ERR_STATUS, LINE_HTTP_GONE);
+	expect(MEMBER_FOLLOW, HEAD);
+	member_quit(m);
+	expect(MEMBER_LOAD, NULL);
+}
+
+static void a_winner_is_not_blamed_after_a_probe(void **state)
+{
+	const struct line_status narrow = {
+		LINE_MEMBER, .place.group = 7, .total = TOTAL, .is_narrow = true};
+	uint64_t size = 0;
+
+	(void)state;
+	follow_winner((struct member_conf){0}, 0);
+	for (int i = 0; i < 100 && member_next(m, now).verb == MEMBER_FOLLOW; i++) {
+		now += 100;
+		size += member_claim(m).place.is_probe ? 100000 : 0;
+		progress((struct member_progress){.size = size});
+		member_polled(m, &narrow, now);
+	}
+	assert_true(size > 0);
+	assert_int_equal(member_view(m).state, MEMBER_FIRST);
+	expect(MEMBER_LOAD, NULL);
+}
+
+/* Lets the time pass while the upstream machine answers. */
+static void pass_in_touch(uint64_t ms)
+{
+	for (uint64_t end = now + ms; now < end; pass(100))
+		member_polled(m, &(struct line_status){LINE_MEMBER, .is_waiting = true}, now);
+}
+
+static void expect_usual_patience(void)
+{
+	expect(MEMBER_FOLLOW, BEFORE);
+	pass(LINE_DEAD_MS + 100);
+	expect(MEMBER_FOLLOW, EARLIER);
+}
+
+static void only_a_restart_on_both_sides_at_one_time_is_awaited(void **state)
+{
+	const struct member_progress away = {.is_service_away = true};
+
+	(void)state;
+	/* Its own service is back before the other goes. */
+	follow((struct member_conf){0});
+	progress(away);
+	pass_in_touch(200);
+	progress((struct member_progress){0});
+	pass_in_touch(200);
+	refuse(PEER_ERR_REFUSED, 0);
+	pass(100);
+	expect_usual_patience();
+	/* Its own has been away for too long. */
+	follow((struct member_conf){0});
+	progress(away);
+	pass_in_touch(RESTART_MS);
+	refuse(PEER_ERR_REFUSED, 0);
+	pass(100);
+	expect_usual_patience();
+	/* The other refuses no connection, but is silent. */
+	follow((struct member_conf){0});
+	progress(away);
+	expect_usual_patience();
+}
+
+static void only_a_release_in_progress_is_left_by_who_is_ahead(void **state)
+{
+	const struct member_conf ahead = {.is_release = true, .total = TOTAL, .size = TOTAL - 1};
+
+	(void)state;
+	follow((struct member_conf){.size = TOTAL / 10 * 9});
+	hear(0);
+	pass(100);
+	expect(MEMBER_FOLLOW, BEFORE);
+	follow(ahead);
+	member_polled(m, &(struct line_status){LINE_WHOLE, .size = 1, .total = 1}, now);
+	pass(100);
+	expect(MEMBER_FOLLOW, BEFORE);
+}
+
+static void the_upstream_machine_is_not_judged_for_each_chunk(void **state)
+{
+	(void)state;
+	follow((struct member_conf){.is_release = true, .total = TOTAL, .size = TOTAL - 1});
+	hear(0);
+	now += 9;
+	expect(MEMBER_FOLLOW, BEFORE);
+	now += 1;
+	expect(MEMBER_LOAD, NULL);
+}
+
+static void the_first_member_judges_nobody(void **state)
+{
+	(void)state;
+	lead((struct member_conf){0});
+	const unsigned turn = member_turn(m);
+	pass(2 * LINE_DEAD_MS);
+	assert_int_equal(member_turn(m), turn);
+}
+
+static void a_machine_that_is_not_ready_is_asked_again_after_a_pause(void **state)
+{
+	(void)state;
+	follow((struct member_conf){0});
+	refuse(PEER_ERR_STATUS, LINE_HTTP_LATER);
+	now = expect(MEMBER_PAUSE, NULL).until_ms;
+	expect(MEMBER_FOLLOW, BEFORE);
+}
+
+static void only_a_machine_with_a_position_can_be_overtaken(void **state)
+{
+	(void)state;
+	lead((struct member_conf){0});
+	refuse(PEER_ERR_STATUS, LINE_HTTP_PASSED);
+	expect(MEMBER_JOIN, HEAD);
+	member_joined(m, 404, NULL, now);
+	refuse(PEER_ERR_STATUS, LINE_HTTP_PASSED);
+	expect(MEMBER_LOAD, NULL);
+}
+
+static void a_file_has_one_size_and_a_release_has_many(void **state)
+{
+	(void)state;
+	follow((struct member_conf){0});
+	assert_int_equal(expect(MEMBER_FOLLOW, BEFORE).total, TOTAL);
+	member_sized(m, TOTAL + 1);
+	assert_int_equal(expect(MEMBER_FOLLOW, BEFORE).total, TOTAL + 1);
+	follow((struct member_conf){.is_release = true, .total = TOTAL / 2});
+	assert_string_equal(roles(), "1");
+	member_sized(m, 5);
+	assert_string_equal(roles(), "");
+	assert_int_equal(expect(MEMBER_FOLLOW, BEFORE).total, 0);
+}
+
+/* A leaf leaves a machine that has all, if much is left. The ticket says that much is. */
+static void the_rest_of_a_release_is_not_the_heads_to_say(void **state)
+{
+	(void)state;
+	begin((struct member_conf){.is_release = true, .total = 1000, .size = 999});
+	member_opened(m, &(struct line_addresses){0});
+	assert_true(offer((const char *[]){HEAD}, 1, 1));
+	give_ticket(3, 2);
+	for (int i = 0; i < 30; i++, pass(100))
+		member_polled(m, &(struct line_status){LINE_WHOLE, .total = 1000}, now);
+	expect(MEMBER_FOLLOW, BEFORE);
+}
+
+/* ip: NULL for no poll. */
+static void expect_poll(const char *ip)
+{
+	struct addr to;
+
+	assert_int_equal(member_poll(m, now, &to), ip != NULL);
+	if (ip) {
+		const struct addr right = at(ip);
+		assert_true(addr_equal(&to, &right));
+	}
+}
+
+static void a_follower_polls_at_intervals(void **state)
+{
+	(void)state;
+	follow((struct member_conf){0});
+	expect_poll(BEFORE);
+	now += LINE_CHECK_MS - 1;
+	expect_poll(NULL);
+	now += 1;
+	expect_poll(BEFORE);
+}
+
+static void the_first_member_polls_for_the_machine_behind_it(void **state)
+{
+	(void)state;
+	lead((struct member_conf){0});
+	expect_poll(NULL);
+	ask(EARLIER);
+	expect_poll(EARLIER);
+	member_quit(m);
+	expect_poll(NULL);
+	lead((struct member_conf){.is_release = true});
+	ask(EARLIER);
+	expect_poll(HEAD);
+	now += LINE_CHECK_MS;
+	member_opened(m, &(struct line_addresses){0});
+	expect_poll(NULL);
+}
+
+static void no_winner_is_awaited_and_a_relay_awaits_nobody(void **state)
+{
+	(void)state;
+	follow_winner((struct member_conf){0}, 0);
+	assert_false(member_awaits_head(m, now));
+	lead((struct member_conf){.is_paced = true});
+	assert_false(member_awaits_head(m, now));
 }
 
 UNIT_MAIN()
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(a_rack_asks_its_own_holder_first),
-		cmocka_unit_test(an_idle_holder_is_preferred_and_a_busy_one_will_do),
-		cmocka_unit_test(far_holders_are_asked_when_all_near_ones_refuse),
-		cmocka_unit_test(the_rest_of_a_file_may_be_too_small_for_a_line),
-		cmocka_unit_test(it_serves_nobody_between_two_positions),
 		cmocka_unit_test(after_a_cut_it_asks_again_but_not_for_ever),
 		cmocka_unit_test(a_machine_that_has_answered_may_come_back),
 		cmocka_unit_test(it_waits_longer_while_its_own_service_restarts_too),
@@ -306,6 +330,20 @@ UNIT_MAIN()
 		cmocka_unit_test(who_needs_little_of_a_release_leaves_its_line),
 		cmocka_unit_test(it_tries_one_new_line_after_wrong_bytes),
 		cmocka_unit_test(the_first_member_waits_for_a_head_that_restarts),
+		cmocka_unit_test(a_relay_blames_a_winner_that_has_gone_silent),
+		cmocka_unit_test(a_winner_is_not_blamed_for_a_machine_behind_it),
+		cmocka_unit_test(a_winner_is_not_blamed_after_a_probe),
+		cmocka_unit_test(only_a_restart_on_both_sides_at_one_time_is_awaited),
+		cmocka_unit_test(only_a_release_in_progress_is_left_by_who_is_ahead),
+		cmocka_unit_test(the_upstream_machine_is_not_judged_for_each_chunk),
+		cmocka_unit_test(the_first_member_judges_nobody),
+		cmocka_unit_test(a_machine_that_is_not_ready_is_asked_again_after_a_pause),
+		cmocka_unit_test(only_a_machine_with_a_position_can_be_overtaken),
+		cmocka_unit_test(a_file_has_one_size_and_a_release_has_many),
+		cmocka_unit_test(the_rest_of_a_release_is_not_the_heads_to_say),
+		cmocka_unit_test(a_follower_polls_at_intervals),
+		cmocka_unit_test(the_first_member_polls_for_the_machine_behind_it),
+		cmocka_unit_test(no_winner_is_awaited_and_a_relay_awaits_nobody),
 	};
 
 	return cmocka_run_group_tests(tests, start, stop);

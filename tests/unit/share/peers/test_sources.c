@@ -229,6 +229,229 @@ static void a_full_table_replaces_only_idle_providers(void **state)
 	assert_int_equal(busy->at.port, 1);
 }
 
+static void a_round_takes_only_so_many_providers(void **state)
+{
+	struct sources_limits few = sources_hurried;
+	struct lookup_answer found = {.count = LOOKUP_PROVIDERS};
+
+	(void)state;
+	few.providers = LOOKUP_PROVIDERS;
+	begin(&few, 0);
+	find(1, (struct lookup_answer){.unheard = 1});
+	fails(1, PEER_ERR_STATUS);
+	expect(SOURCES_UNDELIVERED);
+	begin(&sources_patient, 1);
+	for (uint16_t port = 2; port < 2 * SOURCES_MAX; sources_found(&s, &found, 0))
+		for (size_t i = 0; i < found.count; i++)
+			found.providers[i].port = port++;
+	assert_int_equal(s.all[0].at.port, 1);
+}
+
+static void a_lookup_that_finds_nobody_is_the_last_of_its_round(void **state)
+{
+	(void)state;
+	begin(&sources_patient, 0);
+	find(0, (struct lookup_answer){.unheard = 1});
+	expect(SOURCES_NOBODY);
+	sources_restart(&s);
+	expect(SOURCES_LOOK_UP);
+	sources_found(&s, &(struct lookup_answer){0}, DHT_ERR_TIMEOUT);
+	expect(SOURCES_NO_DIRECTORY);
+}
+
+static void a_late_proof_is_remembered_for_the_round(void **state)
+{
+	(void)state;
+	begin(&sources_patient, 0);
+	find(1, (struct lookup_answer){.has_late = true, .unheard = 1});
+	fails(1, PEER_ERR_STATUS);
+	find(0, (struct lookup_answer){0});
+	assert_int_equal(expect(SOURCES_LOOK_UP).proof_ms, sources_patient.late_ms);
+	begin(&sources_hurried, 0);
+	find(0, (struct lookup_answer){.has_late = true});
+	expect(SOURCES_NOBODY);
+}
+
+static void only_an_honest_provider_of_the_smallest_size_is_credible(void **state)
+{
+	(void)state;
+	begin(&sources_patient, 3);
+	s.all[1].has_lied = true;
+	s.all[2].size = SIZE + 1;
+	assert_true(sources_is_credible(&s, &s.all[0]));
+	assert_false(sources_is_credible(&s, &s.all[1]));
+	assert_false(sources_is_credible(&s, &s.all[2]));
+	begin(&sources_patient, 1);
+	s.all[0].size = UINT64_MAX;
+	assert_false(sources_is_credible(&s, &s.all[0]));
+}
+
+static void requests_are_spread_and_a_busy_provider_comes_last(void **state)
+{
+	(void)state;
+	begin(&sources_patient, 2);
+	s.width = 4;
+	s.all[0].has_delivered = s.all[1].has_delivered = true;
+	struct provider *first = ask(1), *second = ask(2);
+	sources_end(&s, first, ASKED_BUSY, NULL);
+	assert_true(sources_is_better(&s, second, first));
+	/* Once it has served a request, it is no longer busy. */
+	sources_begin(&s, first);
+	sources_end(&s, first, ASKED_LEFT, NULL);
+	assert_true(sources_is_better(&s, first, second));
+}
+
+static void a_provider_stays_slow_until_it_delivers(void **state)
+{
+	(void)state;
+	begin(&sources_patient, 1);
+	struct provider *one = ask(1);
+	sources_begin(&s, one);
+	sources_begin(&s, one);
+	sources_end(&s, one, ASKED_TOO_SLOW, NULL);
+	sources_end(&s, one, ASKED_FAILED, NULL);
+	assert_true(one->was_slow);
+	sources_end(&s, one, ASKED_DELIVERED, NULL);
+	assert_false(one->was_slow);
+}
+
+static void only_a_full_provider_halves_the_width(void **state)
+{
+	(void)state;
+	begin(&sources_patient, 3);
+	s.width = 2;
+	fails(1, PEER_ERR_STOPPED);
+	assert_int_equal(s.width, 2);
+	fails(2, PEER_ERR_FULL);
+	fails(3, PEER_ERR_FULL);
+	assert_int_equal(s.width, 1);
+	assert_int_equal(s.round.failure.kind, PEER_ERR_FULL);
+}
+
+static bool would_try(struct provider other)
+{
+	begin(&sources_patient, 2);
+	struct provider *current = ask(1);
+	current->is_near = true;
+	s.all[1] = other;
+	return sources_prefer_other(&s, current, SIZE, now);
+}
+
+static void only_an_equal_provider_is_tried(void **state)
+{
+	const struct provider equal = {.size = SIZE, .is_near = true};
+	struct provider worse[] = {equal, equal, equal, equal};
+
+	(void)state;
+	assert_true(would_try(equal));
+	worse[0].state = SOURCE_FAILED;
+	worse[1].has_lied = true;
+	worse[2].size++;
+	worse[3].is_near = false;
+	for (size_t i = 0; i < COUNT(worse); i++)
+		assert_false(would_try(worse[i]));
+}
+
+static void a_relay_hurries_until_its_first_byte(void **state)
+{
+	(void)state;
+	begin(&sources_hurried, 0);
+	assert_false(expect(SOURCES_LOOK_UP).is_patient);
+	sources_restart(&s);
+	size = 1;
+	assert_true(expect(SOURCES_LOOK_UP).is_patient);
+}
+
+static void only_the_first_lookup_of_a_later_round_is_a_retry(void **state)
+{
+	const struct lookup_answer more = {.count = 1, .providers = {{.port = 1}}, .unheard = 1};
+
+	(void)state;
+	begin(&sources_patient, 0);
+	assert_false(expect(SOURCES_LOOK_UP).is_retry);
+	sources_found(&s, &more, 0);
+	fails(1, PEER_ERR_STATUS);
+	assert_false(expect(SOURCES_LOOK_UP).is_retry);
+	sources_restart(&s);
+	assert_true(expect(SOURCES_LOOK_UP).is_retry);
+}
+
+static void the_pauses_for_an_absent_provider_grow_and_a_liar_is_not_awaited(void **state)
+{
+	struct sources_limits waiting = sources_patient;
+
+	(void)state;
+	waiting.absent_ms = 30000;
+	assert_int_equal(time_waited(&waiting, PEER_ERR_NONE), 30);
+	assert_int_equal(time_waited(&waiting, PEER_ERR_LIED), 0);
+	begin(&waiting, 0);
+	for (unsigned i = 1; i < 7; i++) {
+		find(0, (struct lookup_answer){0});
+		assert_int_equal(expect(SOURCES_WAIT).pause_ms, i < 4 ? 250 * i : 1000);
+	}
+}
+
+static void the_time_for_a_full_provider_begins_when_one_is_full(void **state)
+{
+	(void)state;
+	begin(&sources_patient, 1);
+	fails(1, PEER_ERR_STOPPED);
+	expect(SOURCES_WAIT);
+	now += sources_patient.full_ms;
+	find(0, (struct lookup_answer){.failure.kind = PEER_ERR_FULL});
+	assert_int_equal(expect(SOURCES_WAIT).pause_ms, 250);
+}
+
+static void discarding_wrong_bytes_is_progress(void **state)
+{
+	(void)state;
+	begin(&sources_hurried, 1);
+	fails(1, PEER_ERR_LIED);
+	sources_rewound(&s);
+	expect(SOURCES_LOOK_UP);
+}
+
+static void the_disk_is_too_small_only_if_all_providers_say_so(void **state)
+{
+	(void)state;
+	begin(&sources_hurried, 1);
+	sources_end(&s, ask(1), ASKED_TOO_LARGE, NULL);
+	expect(SOURCES_NO_ROOM);
+	begin(&sources_hurried, 2);
+	sources_end(&s, ask(1), ASKED_TOO_LARGE, NULL);
+	fails(2, PEER_ERR_STATUS);
+	expect(SOURCES_UNDELIVERED);
+}
+
+static void a_long_round_without_progress_is_the_last(void **state)
+{
+	(void)state;
+	begin(&sources_patient, 1);
+	now += 5000;
+	fails(1, PEER_ERR_SILENT);
+	expect(SOURCES_UNDELIVERED);
+}
+
+static void a_round_lasts_while_any_request_runs(void **state)
+{
+	(void)state;
+	begin(&sources_hurried, 2);
+	ask(1);
+	fails(2, PEER_ERR_STATUS);
+	assert_int_equal(expect(SOURCES_WAIT).pause_ms, 0);
+}
+
+static void a_provider_is_tried_only_once(void **state)
+{
+	(void)state;
+	begin(&sources_patient, 2);
+	struct provider *first = ask(1);
+	assert_true(sources_prefer_other(&s, first, SIZE, now));
+	sources_end(&s, first, ASKED_LEFT, NULL);
+	assert_true(sources_prefer_other(&s, ask(2), SIZE, now));
+	assert_false(expect(SOURCES_ASK).is_trial);
+}
+
 UNIT_MAIN()
 {
 	const struct CMUnitTest tests[] = {
@@ -245,6 +468,23 @@ UNIT_MAIN()
 		cmocka_unit_test(a_near_provider_is_worth_the_wait_and_a_slow_one_is_not),
 		cmocka_unit_test(a_provider_of_many_files_at_once_gets_one_request),
 		cmocka_unit_test(a_full_table_replaces_only_idle_providers),
+		cmocka_unit_test(a_round_takes_only_so_many_providers),
+		cmocka_unit_test(a_lookup_that_finds_nobody_is_the_last_of_its_round),
+		cmocka_unit_test(a_late_proof_is_remembered_for_the_round),
+		cmocka_unit_test(only_an_honest_provider_of_the_smallest_size_is_credible),
+		cmocka_unit_test(requests_are_spread_and_a_busy_provider_comes_last),
+		cmocka_unit_test(a_provider_stays_slow_until_it_delivers),
+		cmocka_unit_test(only_a_full_provider_halves_the_width),
+		cmocka_unit_test(only_an_equal_provider_is_tried),
+		cmocka_unit_test(a_relay_hurries_until_its_first_byte),
+		cmocka_unit_test(only_the_first_lookup_of_a_later_round_is_a_retry),
+		cmocka_unit_test(the_pauses_for_an_absent_provider_grow_and_a_liar_is_not_awaited),
+		cmocka_unit_test(the_time_for_a_full_provider_begins_when_one_is_full),
+		cmocka_unit_test(discarding_wrong_bytes_is_progress),
+		cmocka_unit_test(the_disk_is_too_small_only_if_all_providers_say_so),
+		cmocka_unit_test(a_long_round_without_progress_is_the_last),
+		cmocka_unit_test(a_round_lasts_while_any_request_runs),
+		cmocka_unit_test(a_provider_is_tried_only_once),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
