@@ -392,6 +392,17 @@ class Encrypt(machines.MachinesTest):
         self.assertIn("certificate", self.client.fetch(*options, status=1))
         self.assertEqual(requests, [])
         self.client.fetch(*options, before=["env", f"CURL_CA_BUNDLE={certificate}"])
+        for path in ("pki/tls/certs/ca-bundle.crt", "ssl/ca-bundle.pem",
+                     "pki/ca-trust/extracted/pem/tls-ca-bundle.pem"):
+            with self.subTest(path):
+                self.client.fetch(*options, before=self.with_authorities(certificate, path))
+
+    @staticmethod
+    def with_authorities(certificate, path):
+        """Returns a command prefix for a system that has its CA certificates in /etc/PATH."""
+        return ["unshare", "--mount", "env", "-u", "CURL_CA_BUNDLE", "-u", "SSL_CERT_FILE", "sh",
+                "-c", 'mount -t tmpfs none /etc && install -D "$0" "/etc/$1" && shift && exec "$@"',
+                certificate, path]
 
     def with_settings(self, text):
         """Returns a command prefix that gives the machine this share.conf."""

@@ -342,15 +342,36 @@ static CURLcode allow_the_web(CURL *curl)
 #endif
 }
 
+/* A libcurl that was built on Debian looks for CA certificates in Debian's file. On a system that
+ * has them elsewhere, returns that file. Otherwise returns NULL. */
+static const char *other_systems_ca_file(void)
+{
+	static const char *const files[] = {
+		"/etc/pki/tls/certs/ca-bundle.crt",                  /* RHEL 9, Amazon Linux */
+		"/etc/pki/ca-trust/extracted/pem/tls-ca-bundle.pem", /* Fedora */
+		"/etc/ssl/ca-bundle.pem",                            /* SUSE */
+	};
+
+	if (access("/etc/ssl/certs/ca-certificates.crt", F_OK) == 0)
+		return NULL;
+	for (size_t i = 0; i < sizeof(files) / sizeof(files[0]); i++)
+		if (access(files[i], F_OK) == 0)
+			return files[i];
+	return NULL;
+}
+
 /* Applies the environment variables for CA certificates, which curl reads but libcurl does not. */
 static bool trust_as_curl_does(CURL *curl)
 {
-	const char *file = getenv("CURL_CA_BUNDLE"), *folder = getenv("SSL_CERT_DIR");
+	const char *file = first_set("CURL_CA_BUNDLE", "SSL_CERT_FILE");
+	const char *folder = first_set("SSL_CERT_DIR", NULL), *systems = other_systems_ca_file();
 
-	if (!file || !*file)
-		file = getenv("SSL_CERT_FILE");
-	return (!file || !*file || curl_easy_setopt(curl, CURLOPT_CAINFO, file) == CURLE_OK) &&
-	       (!folder || !*folder || curl_easy_setopt(curl, CURLOPT_CAPATH, folder) == CURLE_OK);
+	if (!file)
+		file = systems;
+	if (systems && curl_easy_setopt(curl, CURLOPT_PROXY_CAINFO, systems) != CURLE_OK)
+		return false;
+	return (!file || curl_easy_setopt(curl, CURLOPT_CAINFO, file) == CURLE_OK) &&
+	       (!folder || curl_easy_setopt(curl, CURLOPT_CAPATH, folder) == CURLE_OK);
 }
 
 /* Whether .netrc has an entry of its own for the URL's host. */
