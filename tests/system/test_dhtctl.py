@@ -523,7 +523,7 @@ class Shown(Ctl):
         server = self.other_server(SETTINGS)
         run = self.as_nobody(server, "status")
         self.assertEqual(run.returncode, 4, run.stderr)
-        self.assertIn("use sudo, or run 'adduser YOU _dht'", run.stderr)
+        self.assertIn("use sudo, or run 'usermod -aG _dht YOU'", run.stderr)
         with tempfile.TemporaryDirectory(prefix="dht-lab-") as folder:
             os.chmod(folder, 0o777)
             run = self.as_nobody(server, "report", "--file", f"{folder}/report")

@@ -64,10 +64,13 @@ const char *peer_error_format(const struct peer_error *e, char out[static PEER_E
 const char *peer_error_hint(const struct peer_error *e)
 {
 	switch (e->kind) {
-	case PEER_ERR_SILENT: return "is that machine up, and does its firewall let this one in?";
+	case PEER_ERR_SILENT:
 	case PEER_ERR_UNREACHABLE:
-		return e->code == ECONNREFUSED ? "is dht share running there?"
-		                               : "is that machine up?";
+		/* A firewall that rejects can pose as a closed port, or as a missing route. */
+		if (e->kind == PEER_ERR_UNREACHABLE && e->code == ECONNREFUSED)
+			return "is dht share running there, and does the firewall let this machine "
+			       "in?";
+		return "is that machine up, and does its firewall let this one in?";
 	case PEER_ERR_STATUS:
 		return e->code == PEER_UPGRADE_REQUIRED
 		               ? "set share.key_file for this machine's dht "

@@ -5,7 +5,7 @@
  * The function that detects an error describes it here, and returns its exit status. Only main
  * prints it, as one line
  *
- *     dht: 127.0.0.1:8470 cannot be reached: is dhtd running there?
+ *     dht: 192.0.2.7:8470 is shutting down: try again, or name another server with -S
  *          ^ message                         ^ hint
  *
  * on standard error, or with JSON output as {"error": {"code", "message", "hint"}} on standard

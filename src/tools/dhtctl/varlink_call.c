@@ -38,8 +38,8 @@ static const struct meaning meanings[] = {
 	{ECONNREFUSED, EXIT_UNREACHABLE, "refused", CANNOT, ": nobody listens there any more",
 		"systemctl status dht"},
 	{EACCES, EXIT_NOT_PERMITTED, "notPermitted", CANNOT, ": you may not open it",
-		"use sudo, or run 'adduser YOU _dht' and log in again; for read-only access, the "
-		"group _dht-read is enough"},
+		"use sudo, or run 'usermod -aG _dht YOU' and log in again; for read-only access, "
+		"the group _dht-read is enough"},
 	{ENOTSOCK, EXIT_UNREACHABLE, "notASocket", CANNOT, ": it is not a stream socket",
 		"give dhtd's control socket with -s SOCKET"},
 	{ENAMETOOLONG, EXIT_USAGE, "usage", CANNOT, ": the path is too long for a socket",

@@ -115,8 +115,8 @@ int varlink_reply_fault(const struct varlink_reply *r, const char *method, struc
 	method = short_name(method);
 	if (strcmp(r->error, SERVICE "PermissionDenied") == 0)
 		return fault_set(f, EXIT_NOT_PERMITTED, "notPermitted",
-			"use sudo, or join the group of control.admin_group with 'adduser YOU "
-			"_dht' and log in again",
+			"use sudo, or join the group of control.admin_group with 'usermod -aG "
+			"_dht YOU' and log in again",
 			"dhtd does not let you do this (%s)", method);
 	if (strcmp(r->error, SERVICE "MethodNotFound") == 0 ||
 		strcmp(r->error, SERVICE "MethodNotImplemented") == 0 ||

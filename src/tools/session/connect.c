@@ -33,7 +33,7 @@ static const struct meaning meanings[] = {
 	{DHT_ERR_RESOLVE, EXIT_UNREACHABLE, "unresolved", "has no address",
 		"is the name right, and does name resolution work? (getent hosts NAME)"},
 	{DHT_ERR_UNREACHABLE, EXIT_UNREACHABLE, "unreachable", "cannot be reached",
-		"is dhtd running there?"},
+		"is dhtd running there, and do firewalls let UDP through?"},
 	{DHT_ERR_SHUTTING_DOWN, EXIT_UNREACHABLE, "shuttingDown", "is shutting down",
 		"try again, or name another server with -S"},
 	{DHT_ERR_TIMEOUT, EXIT_NO_ANSWER, "noAnswer", "does not answer",

@@ -57,7 +57,7 @@ static int add_folder(struct setup *s, const char *given)
 		return fault_set(
 			s->fault, EXIT_FAILED, "noFolder", NULL, "%s is not a folder", given);
 	if (!s->args->force && !getpwnam(USER))
-		return fault_set(s->fault, EXIT_FAILED, "noUser", "install the package dht-share",
+		return fault_set(s->fault, EXIT_FAILED, "noUser", "run systemd-sysusers",
 			"there is no user " USER " for dht-share.service");
 	/* --force skips these checks, as an administrator may have changed the unit. */
 	if (!s->args->force && plan_share_hidden_by(path))

@@ -268,7 +268,7 @@ static void waiting_ends(void **state)
 	(void)state;
 	assert_table("wait", &denied, EXIT_NOT_PERMITTED, "",
 		"dhtctl: dhtd does not let you do this (GetStatus): use sudo, or join the group of "
-		"control.admin_group with 'adduser YOU _dht' and log in again\n");
+		"control.admin_group with 'usermod -aG _dht YOU' and log in again\n");
 	assert_run("wait", false, steps, 1, EXIT_DONE, "members  1\n", "");
 	assert_run("wait --members 3", true, steps, 3, EXIT_DONE, "{\n  \"members\": 3\n}\n", "");
 	assert_run("wait --members 3 --timeout 60ms", false, few, COUNT(few), EXIT_NO_ANSWER, "",

@@ -15,7 +15,11 @@ static void the_address_and_what_happened(void **state)
 	assert_int_equal(addr_parse("192.0.2.7:8480", 0, &t.provider), 0);
 	assert_string_equal(peer_error_format(&t, text),
 		"192.0.2.7:8480 cannot be reached (Connection refused)");
-	assert_string_equal(peer_error_hint(&t), "is dht share running there?");
+	assert_string_equal(peer_error_hint(&t),
+		"is dht share running there, and does the firewall let this machine in?");
+	t.code = EHOSTUNREACH; /* as firewalld rejects */
+	assert_string_equal(
+		peer_error_hint(&t), "is that machine up, and does its firewall let this one in?");
 	t = (struct peer_error){t.provider, PEER_ERR_STATUS, 401};
 	assert_string_equal(peer_error_format(&t, text), "192.0.2.7:8480 answered 401");
 	assert_null(peer_error_hint(&t));
