@@ -46,6 +46,8 @@ AS_CASE([$enable_sanitizers],
 AS_IF([test -n "$DHT_SANITIZE"], [DHT_CFLAGS="$DHT_CFLAGS -fno-omit-frame-pointer $DHT_SANITIZE"])
 # _FORTIFY_SOURCE warns without optimisation, and hides reads from the sanitizers.
 AS_CASE([" $CFLAGS "], [*" -O0 "*], [DHT_CPPFLAGS=])
+# A distribution's own level, such as Ubuntu's 3, must not meet ours: that is a warning in each file.
+AS_CASE([$CPPFLAGS], [*-D_FORTIFY_SOURCE=*], [DHT_CPPFLAGS=-U_FORTIFY_SOURCE])
 
 AC_ARG_ENABLE([fuzzers],
 	[AS_HELP_STRING([--enable-fuzzers], [link the fuzz targets with libFuzzer (clang only)])],

@@ -66,9 +66,16 @@ static struct node *any(struct bench *b)
 
 static size_t in_use(void)
 {
+#if __GLIBC_PREREQ(2, 33)
 	struct mallinfo2 info = mallinfo2();
 
 	return info.uordblks + info.hblkhd;
+#else
+	/* These counters wrap at 4 GiB, so a difference is wrong if they have just done so. */
+	struct mallinfo info = mallinfo();
+
+	return (unsigned)info.uordblks + (unsigned)info.hblkhd;
+#endif
 }
 
 static void measure_memory(struct bench *b)
