@@ -11,7 +11,8 @@ WORKDIR /src/build-image
 RUN ../.ci/setup container && ../bootstrap && ../configure --prefix=/usr --sysconfdir=/etc \
 	&& make -j"$(nproc)" dht dht-share dhtctl dhtd \
 	&& LD_LIBRARY_PATH=.libs ../container/root /image dhtd .libs/dhtctl .libs/dht .libs/dht-share \
-		/usr/bin/chown
+		/usr/bin/chown \
+	&& ../archive/libraries updates /image/usr/share/doc/dht/licences
 
 FROM scratch
 COPY --from=build /image /

@@ -19,7 +19,7 @@ check_PROGRAMS =
 check_LTLIBRARIES =
 check_DATA =
 EXTRA_PROGRAMS =
-EXTRA_DIST = bootstrap demo README.md HACKING.md PROTOCOL.md NEWS COPYING .clang-format .clang-tidy .ci/run .ci/setup \
+EXTRA_DIST = archive bootstrap demo package README.md HACKING.md PROTOCOL.md NEWS COPYING .clang-format .clang-tidy .ci/run .ci/setup \
 	tests/driver tests/link tests/stages.sh tests/musl/build.sh tests/musl/glibc.c \
 	tests/model/README.md tests/model/complete.pml tests/model/run.sh \
 	tests/rules/conditions.py tests/rules/rule.c tests/rules/rule.h tests/rules/run.py \

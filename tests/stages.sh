@@ -6,7 +6,7 @@
 
 stages='scenarios lint asan smoke stress timing seeds sim mutants model browser others boot days
 	fleet deb tidy compilers asan_system tsan fuzz coverage dist demo debian11 debian13 arm64
-	image parts new_gcc upgrade kubernetes helm rollouts rules'
+	image parts new_gcc package ubuntu upgrade kubernetes helm rollouts rules'
 
 # Other names of stages.
 do_quick() { do_gate; }
@@ -264,7 +264,39 @@ do_fleet() {
 	unset DHT_OLD_DEBS
 }
 
-# Its libraries, gcc and systemd are no newer than those of Ubuntu 22.04 and RHEL 9.
+# The archive and the rpm, from the gate's packages. conda-forge's sysroot has Alma 9's glibc.
+do_package() {
+	say 'the archive and the rpm, in booted systems'
+	install boot archive && packages || return
+	step 'package: the systems to be booted' python3 -B tests/boot/debian.py bookworm:bare \
+		bookworm:firewalls bookworm:boot bullseye:bare trixie:bare || return
+	step './package' env DHT_DEBS="$out/deb" ./package "$out/package" || return
+	sysroot=
+	if ! command -v micromamba >/dev/null || [ "$(uname -m)" != x86_64 ]; then
+		echo "SKIP: Alma 9's glibc: it needs micromamba, on x86-64"
+	elif step "Alma 9's glibc" micromamba create -y -p "$out/alma" --override-channels \
+		-c conda-forge sysroot_linux-64=2.34; then
+		sysroot=$out/alma/x86_64-conda-linux-gnu/sysroot
+	fi
+	step 'boot/test_package' env DHT_DEBS="$out/package" DHT_SYSROOT="$sysroot" \
+		python3 -B tests/boot/test_package.py
+}
+
+# The packages with their unit tests, and with the flags that dpkg has on Ubuntu 24.04.
+do_ubuntu() {
+	say "Ubuntu's flags"
+	clean_copy "$out/ubuntu/dht"
+	printf 'Vendor: Ubuntu\nParent: Debian\n' >"$out/ubuntu/ubuntu"
+	cp /etc/dpkg/origins/debian "$out/ubuntu"
+	step 'ubuntu: dpkg-buildpackage' env -C "$out/ubuntu/dht" DPKG_ORIGINS_DIR="$out/ubuntu" \
+		DEB_VENDOR=Ubuntu DEB_CPPFLAGS_SET='-Wdate-time -D_FORTIFY_SOURCE=3' \
+		dpkg-buildpackage -b -us -uc || return
+	step 'ubuntu: no macro is defined twice' \
+		sh -c "! grep 'warning: .* redefined' '$out/ubuntu--dpkg-buildpackage.log'"
+}
+
+# Its libraries, gcc and systemd are no newer than those of Ubuntu 22.04 and RHEL 9. It also runs
+# the tests that debian/rules runs without 'nocheck'.
 do_debian11() {
 	say 'Debian 11'
 	install boot || return
@@ -275,7 +307,7 @@ do_debian11() {
 	[ "$status" = 0 ] || return
 	run_tests debian11 python3 -B tests/boot/packages.py bullseye:build "$out/deb11" \
 		make -s -C build-deb -j "$jobs" check CFLAGS=-O1 "$link" \
-		'TESTS=$(filter tests/unit/%,$(check_PROGRAMS))' &
+		lint_tests= replay_tests= system_tests= &
 	step '11: boot/test_setup' env DHT_BOOT_SUITE=bullseye DHT_DEBS="$out/deb11" \
 		python3 -B tests/boot/test_setup.py
 	wait
@@ -486,8 +518,8 @@ do_dist() {
 # Prints the files of the tree that are not in the tarball; there are none.
 tarball_is_whole() {
 	tar -tf "$out"/dist/dht-*.tar.xz | sed 's|^[^/]*/||' | sort >"$out/dist/has"
-	(cd "$top" && find bench completions container debian etc examples man monitoring python \
-		src systemd tests -type f ! -name '*.pyc' | sort) >"$out/dist/should"
+	(cd "$top" && find archive bench completions container debian etc examples man monitoring \
+		python src systemd tests -type f ! -name '*.pyc' | sort) >"$out/dist/should"
 	comm -13 "$out/dist/has" "$out/dist/should" >"$out/dist/missing"
 	cat "$out/dist/missing"
 	[ -s "$out/dist/should" ] && [ ! -s "$out/dist/missing" ]

@@ -11,6 +11,7 @@ import itertools
 import json
 import unittest
 
+import debian
 import lab
 import test_boot
 import wire
@@ -31,9 +32,9 @@ def at_once(work, things):
 class Host:
     """One machine, and what its administrator types there."""
 
-    def __init__(self, address, network, purpose="boot"):
+    def __init__(self, address, network, purpose="boot", suite=debian.SUITE):
         self.address, self.network = address, network
-        self.machine = lab.Machine(network=network, purpose=purpose)
+        self.machine = lab.Machine(network=network, suite=suite, purpose=purpose)
         self.up = self.joined = False
         self.reached = True  # by the others, and by clients
 

@@ -7,6 +7,8 @@ mmdebstrap makes a root from the mirror that this machine's own apt uses. Each i
 
 - "boot" has systemd and the libraries that dht's packages depend on, so that apt can install them
   without a network, and the programs that examples in the manual use.
+- "bare" has systemd and rpm, and only those of dht's libraries that Debian itself needs.
+- "firewalls" is "bare" with firewalld and ufw.
 - "build" has what the packages are built with.
 - "cross" has that for another architecture too, and an emulator for its programs.
 - "recipes" is "boot" with the programs of dht-share-recipes(7), and a registry of images.
@@ -35,10 +37,11 @@ import sys
 SUITE = os.environ.get("DHT_BOOT_SUITE") or "bookworm"  # unless a test asks for another one
 CACHE = pathlib.Path(os.environ.get("DHT_BOOT_CACHE") or "/var/cache/dht-boot")
 FOREIGN = "arm64"  # the architecture of "cross"
-PURPOSES = ("boot", "recipes", "build", "cross", "podman", "torrents")
+PURPOSES = ("boot", "bare", "firewalls", "recipes", "build", "cross", "podman", "torrents")
 BUILD_ROOT = 1800  # seconds for making a root
 
 SYSTEM = ("systemd", "systemd-sysv", "dbus", "python3", "procps", "iproute2", "adduser")
+BARE = ("systemd", "systemd-sysv", "dbus", "rpm")
 EXAMPLES = ("curl", "jq", "nftables", "openssl", "socat", "xxd")
 TORRENTS = ("aria2", "python3-libtorrent", "transmission-cli", "transmission-daemon")
 RECIPES = ("aria2", "containerd", "docker-registry", "nginx-light", "nix-bin", "wget")
@@ -143,6 +146,10 @@ def apt_files(suite):
 def _packages(suite, purpose):
     if purpose == "boot":
         return SYSTEM + EXAMPLES + LIBRARIES[suite]
+    if purpose == "bare":
+        return BARE
+    if purpose == "firewalls":
+        return BARE + ("firewalld", "ufw")
     if purpose == "recipes":
         return _packages(suite, "boot") + RECIPES
     if purpose == "torrents":

@@ -154,6 +154,7 @@ class Machine:
         self.suite = suite
         self.binds = dict(binds or {})
         self.network = f"--network-namespace-path={network}" if network else "--private-network"
+        self.options = []  # more of nspawn's, for the boot
         self.nspawn = self.pid = None
         self.boot_seconds = None
         self.console = tempfile.TemporaryFile()
@@ -234,7 +235,8 @@ class Machine:
         start = time.monotonic()
         binds = [f"--bind-ro={here}:{inside}" for here, inside in self.binds.items()]
         line = self._nspawn_line(self.network, "--resolv-conf=off", "--console=read-only",
-                                 "--kill-signal=SIGRTMIN+3", *binds, "/usr/lib/dht-boot-init")
+                                 "--kill-signal=SIGRTMIN+3", *binds, *self.options,
+                                 "/usr/lib/dht-boot-init")
         self.nspawn = subprocess.Popen(
             self._outside(self.groups, *line), stdin=subprocess.DEVNULL, stdout=self.console,
             stderr=subprocess.STDOUT, start_new_session=True)

@@ -25,6 +25,7 @@ EXTRA_DIST += \
 	tests/boot/test_fleet.py \
 	tests/boot/test_image.py \
 	tests/boot/test_manual.py \
+	tests/boot/test_package.py \
 	tests/boot/test_podman.py \
 	tests/boot/test_readme.py \
 	tests/boot/test_recipes.py \

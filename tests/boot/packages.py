@@ -4,8 +4,8 @@
     packages.py SUITE:PURPOSE FOLDER [COMMAND…]
 
 FOLDER/dht is a clean copy of the tree; the packages are put into FOLDER. The purpose is "build", or
-"cross" for another architecture (debian.py). With a COMMAND it runs that instead, in what was built
-before.
+"cross" for another architecture (debian.py). It types README.md's command. With a COMMAND it runs
+that instead, in FOLDER/dht.
 
 The root has only what debian/control asks for, and no network.
 """
@@ -14,14 +14,16 @@ import sys
 
 import debian
 import lab
+import manual
 
 SECONDS = 3600  # for the build, as the machine may be busy
 
 
 def build_line(purpose):
-    """The command that builds the packages."""
-    line = ["dpkg-buildpackage", "-b", "-us", "-uc", f"-j{os.cpu_count()}"]
-    return line + [f"--host-arch={debian.FOREIGN}"] if purpose == "cross" else line
+    """README.md's command that builds the packages."""
+    text, = (command.text for block in manual.blocks("README.md") for command in block.commands()
+             if "dpkg-buildpackage" in command.text)
+    return ["sh", "-c", f"{text} --host-arch={debian.FOREIGN}" if purpose == "cross" else text]
 
 
 def main():
@@ -32,9 +34,8 @@ def main():
         return 77
     with lab.Machine(suite=suite, purpose=purpose) as machine:
         run = machine.prepare(
-            "env", "--chdir=/build/dht", "DEB_BUILD_OPTIONS=nocheck",
-            *(sys.argv[3:] or build_line(purpose)), binds={folder: "/build"}, seconds=SECONDS,
-            check=False)
+            "env", "--chdir=/build/dht", *(sys.argv[3:] or build_line(purpose)),
+            binds={folder: "/build"}, seconds=SECONDS, check=False)
     print(run.stdout, run.stderr, sep="\n")
     return run.returncode
 

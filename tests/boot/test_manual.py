@@ -28,6 +28,8 @@ CLIENT, FIRST, OLD, LAST, NEW = (f"192.0.2.{number}" for number in (7, 11, 12, 1
 # What is in commands that are not typed here → what runs them instead.
 ELSEWHERE = {
     "dht join": "test_fleet.py, on machines without a server",
+    "firewall-cmd": "test_package.py, on a machine that has firewalld",
+    "ufw allow": "the same, with ufw",
     "transmission-create": "test_swarm.py",
     "podman build": "test_image.py builds the image",
     "docker build": "the same, with podman",

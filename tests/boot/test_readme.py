@@ -23,7 +23,10 @@ SUM = hashlib.sha256(FILES["weights"]).hexdigest()
 # The start of commands that are not typed here → what runs them instead.
 ELSEWHERE = {
     "apt-get update": "nothing: these machines reach no mirror, and have the libraries",
-    "dpkg-buildpackage": "./check builds the packages, which are installed here",
+    "DEB_BUILD_OPTIONS=": "packages.py, in ./check debian11 and debian13",
+    "./package": "./check package",
+    "tar -xf": "test_package.py, which also types the first release",
+    "dnf install": "nothing, as Debian has no use for dnf: test_package.py runs rpm",
     "./check": "CI, and ./check boot runs this test",
     "./demo": "./check demo",
     "make bench": "nothing: these measure for minutes, and need a machine of their own",
@@ -93,22 +96,23 @@ class Readme(unittest.TestCase):
 
     def test_3_init_and_join(self):
         printed = self.type(self.first, self.take("dhtctl init").text).splitlines()[-1].strip()
-        self.assertEqual(re.sub(r"echo \S+", "echo TOKEN", printed), self.take("dhtctl join").text)
+        for name, data in FILES.items():
+            self.first.machine.put(data, f"{FOLDER}/{name}")
+        published = self.type(self.first, self.take("dht publish").text)
+        type(self).channel, = set(re.findall(r"llama@\w+", published))
+        self.assertEqual(re.sub(r"echo \S+", "echo TOKEN", printed) + " --follow CHANNEL",
+                         self.take("dhtctl join").text)
         for host in self.servers[1:]:
-            self.type(host, printed)
+            self.type(host, f"{printed} --follow {self.channel}")
         token = self.first.type("dhtctl", "token", "--client").stdout.strip()
         self.type(self.member, self.take("dht join").text.replace("TOKEN", token))
         for host in self.servers:
             host.type("dhtctl", "wait", "--healthy", "--members", 3, seconds=lab.PATIENCE)
 
     def test_4_releases(self):
-        for name, data in FILES.items():
-            self.first.machine.put(data, f"{FOLDER}/{name}")
-        printed = self.type(self.first, self.take("dht publish").text)
-        channel, = set(re.findall(r"llama@\w+", printed))
-        follow = self.take("dht follow").text.replace("CHANNEL", channel)
+        channel = self.channel
+        self.type(self.member, self.take("dht follow").text.replace("CHANNEL", channel))
         publish, progress = self.take("dht publish").text, self.take("dht progress").text
-        days.at_once(lambda host: self.type(host, follow), self.hosts[1:])
 
         def all_have(files, command):
             self.assertIn("3 machines: 3 complete", self.type(self.first, command))

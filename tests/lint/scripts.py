@@ -5,9 +5,9 @@ import subprocess
 
 import tree
 
-TOP = ["bootstrap", "check", "demo", ".ci/run", ".ci/setup"]
+TOP = ["bootstrap", "check", "demo", "package", ".ci/run", ".ci/setup"]
 FOLDERS = ["src", "tests", "bench", "debian", "completions", "container", "examples", "man",
-           "python"]
+           "python", "archive"]
 TYPED = ["python/dht", "examples/keep.py", "bench/client.py", "bench/failover.py",
          "bench/rollout.py", "bench/testbed.py", "bench/torrent_peer.py"]
 

@@ -135,6 +135,18 @@ class ContainerTest(unittest.TestCase):
         self.assertEqual({path.name for path in files if path.parent.name in ("bin", "sbin")},
                          {"chown", "dht", "dht-share", "dhtctl", "dhtd"})
 
+    def test_it_has_the_licences_and_versions(self):
+        folder = self.image / "usr/share/doc/dht/licences"
+        rows = [row.split() for row in (folder / "VERSIONS").read_text().splitlines()]
+        packages = [row[0] for row in rows if row[0] != "#"]
+        for package in packages:
+            self.assertRegex((folder / package).read_text(), "(?i)copyright")
+        # A program, the C library, one of ours, and one that only libcurl needs.
+        for name in ("coreutils", "libc6", "libsodium", "libnghttp2"):
+            self.assertTrue(any(package.startswith(name) for package in packages), name)
+        self.assertTrue((folder / "common-licenses/LGPL-2.1").is_file())
+        self.assertTrue((folder.parent / "COPYING").is_file())
+
     def test_it_serves_as_process_1(self):
         container = self.start()
         self.assertEqual(container.run("/usr/bin/dhtctl", "wait", "-t", "2m").returncode, 0)
