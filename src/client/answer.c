@@ -37,7 +37,7 @@ static void take_section(
 	if (err == 0 && section->next != 0 && !q->cancelled) {
 		q->cursor = section->next;
 		q->page_server = server;
-		if (q->one_page) {
+		if (q->most != 0) {
 			err = DHT_ERR_PARTIAL;
 		} else if (++q->pages >= PAGES_MAX) {
 			err = DHT_ERR_PROTOCOL;

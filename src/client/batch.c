@@ -95,7 +95,7 @@ static bool go_together(const struct request *first, const struct request *q)
 	if (q->server != first->server || q->tries != first->tries)
 		return false;
 	if (first->kind == REQUEST_GET)
-		return first->cursor == 0 && q->cursor == 0;
+		return first->cursor == 0 && q->cursor == 0 && first->most == q->most;
 	if (first->kind == REQUEST_PUT || first->kind == REQUEST_DROP)
 		return q->port == first->port && q->ttl_s == first->ttl_s &&
 		       ip_equal(&q->ip, &first->ip);

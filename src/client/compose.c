@@ -44,7 +44,7 @@ static const struct form {
 static void write_head(struct writer *w, const struct request *first)
 {
 	if (first->kind == REQUEST_GET) {
-		write_u16(w, 0);
+		write_u16(w, first->most);
 		write_u32(w, first->cursor);
 	} else if (first->kind == REQUEST_PUT || first->kind == REQUEST_DROP) {
 		if (first->kind == REQUEST_PUT)

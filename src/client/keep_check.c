@@ -7,8 +7,9 @@
  * one of our addresses, the whole set is renewed. There is no stampede: each client checks at a
  * random time, and paces its renewals. If they do not help, the pause doubles each time.
  *
- * A hash may have thousands of providers. So one lookup of a sample fetches all pages, and the
- * others count only if their first page is the last.
+ * A hash may have thousands of providers, and the traffic must not grow with their number. So a
+ * lookup asks for only as many as we have addresses, and counts only if there are no more. One
+ * lookup of a sample then goes on to fetch all, but the less often the more there are.
  */
 #include <stdlib.h>
 
@@ -17,6 +18,8 @@
 #define CHECK_US     (10 * SECOND_US) /* the shortest pause; the longest is twice that */
 #define DOUBLED_MAX  5
 #define SAMPLE_PLAIN 8 /* in the base protocol, where each lookup takes a socket */
+/* The lookup that fetches all providers is made only so often that a check averages so many. */
+#define PROVIDERS_EACH 32
 
 static void check_after(struct dht_keep *k, uint64_t us)
 {
@@ -83,32 +86,33 @@ static void end_check(struct dht_keep *k)
 		k->callback(k->callback_arg, NULL, DHT_KEEP_LOST, DHT_NO_ANSWER);
 }
 
-static void on_looked_up(struct dht_request *q, const struct outcome *o)
-{
-	struct dht_keep *k = q->arg;
+static void on_looked_up(struct dht_request *q, const struct outcome *o);
 
-	q->request = NULL;
-	k->check.lost |= is_lost(k, o);
-	free(o->answer.providers);
-	if (--k->check.left == 0)
-		end_check(k);
-}
-
-static void look_up(struct dht_keep *k, const struct hashset_entry *e, bool all_pages)
+/* most: as in struct request_spec. */
+static void look_up(
+	struct dht_keep *k, struct dht_request *q, const struct dht_hash *hash, size_t most)
 {
-	struct dht_request *q = &k->check.requests[k->check.left];
-	struct dht_hash hash = entry_hash(e);
-	struct request_spec spec = {
-		.kind = REQUEST_GET,
-		.hash = &hash,
-		.one_page = !all_pages,
-		.server = -1,
-		.user = q,
-	};
+	const struct request_spec spec = {
+		.kind = REQUEST_GET, .hash = hash, .most = (uint16_t)most, .server = -1, .user = q};
 
 	*q = (struct dht_request){.outcome = on_looked_up, .arg = k};
 	q->request = requester_start(k->requester, &spec);
 	k->check.left += q->request != NULL;
+}
+
+static void on_looked_up(struct dht_request *q, const struct outcome *o)
+{
+	struct dht_keep *k = q->arg;
+	bool may_go_on = q == k->check.chosen && o->error == DHT_ERR_PARTIAL;
+	uint32_t total = o->answer.total;
+
+	q->request = NULL;
+	if (may_go_on && (total <= PROVIDERS_EACH || rng_below(&k->rng, total) < PROVIDERS_EACH))
+		look_up(k, q, o->hash, 0);
+	k->check.lost |= is_lost(k, o);
+	free(o->answer.providers);
+	if (--k->check.left == 0)
+		end_check(k);
 }
 
 void keep_check_run(struct dht_keep *k)
@@ -123,10 +127,13 @@ void keep_check_run(struct dht_keep *k)
 	if (k->wanted == 0)
 		return;
 	uint32_t whole = rng_below(&k->rng, k->wanted < size ? (uint32_t)k->wanted : size);
+	c->chosen = &c->requests[whole];
 	for (uint32_t i = 1; i < k->hashes.end && c->left < size; i++) {
 		c->slot = c->slot + 1 < k->hashes.end ? c->slot + 1 : 1;
-		if (is_announced(hashset_at(&k->hashes, c->slot)))
-			look_up(k, hashset_at(&k->hashes, c->slot), c->left == whole);
+		const struct hashset_entry *e = hashset_at(&k->hashes, c->slot);
+		const struct dht_hash hash = entry_hash(e);
+		if (is_announced(e))
+			look_up(k, &c->requests[c->left], &hash, k->place_count);
 	}
 }
 

@@ -49,6 +49,7 @@ struct check {
 	uint32_t losses; /* checks in a row that have found a loss */
 	bool lost;       /* this one has */
 	struct dht_request requests[KEEP_SAMPLE];
+	const struct dht_request *chosen; /* the one that may go on to fetch all providers */
 };
 
 struct dht_keep {

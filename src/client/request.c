@@ -62,7 +62,7 @@ static struct request *request_new(struct requester *r, const struct request_spe
 	q->kind = (uint8_t)spec->kind;
 	q->server = spec->server;
 	q->tries = spec->tries;
-	q->one_page = spec->one_page;
+	q->most = spec->most;
 	q->user = spec->user;
 	q->status = DHT_NO_ANSWER;
 	if (spec->hash) {
@@ -256,6 +256,8 @@ static void fill_end(struct requester *r, struct request *q, struct outcome *out
 	if (q->kind != REQUEST_GET && q->kind != REQUEST_WANT && q->kind != REQUEST_SERVERS)
 		return;
 	out->answer.error = q->error;
+	if (q->error == DHT_ERR_PARTIAL)
+		out->answer.total = q->total;
 	if (q->error)
 		return;
 	/* For SERVERS the order stays: the first one is the server that was asked. */

@@ -138,8 +138,10 @@ struct request_spec {
 	struct span password;              /* EXIT; copied */
 	int server;                        /* index of the only server to ask; -1: any */
 	uint32_t tries;                    /* 0: as configured */
-	bool one_page; /* GET: if there is a second page, end with DHT_ERR_PARTIAL */
-	void *user;    /* comes back in the outcomes */
+	/* GET: if not 0, and the hash has more providers than this or than fit one page, end with
+	 * DHT_ERR_PARTIAL and only their number. */
+	uint16_t most;
+	void *user; /* comes back in the outcomes */
 };
 
 struct request;

@@ -93,7 +93,7 @@ struct request {
 	uint8_t kind;
 	uint8_t place;
 	bool cancelled;
-	bool one_page;    /* GET: fetch no second page */
+	uint16_t most;    /* GET: as in struct request_spec */
 	bool established; /* WANT: its first lookup has found that nobody has the hash */
 	uint8_t status;   /* PUT, DROP: the best status from any server */
 	struct dht_hash hash;

@@ -24,6 +24,8 @@ struct bench {
 	size_t expired;                         /* renewals that came too late */
 	uint16_t port;                          /* of the provider that lookups list */
 	uint32_t next;                          /* the cursor in the first page of each answer */
+	uint32_t total;                         /* of providers that it claims; 0: the true one */
+	size_t unlimited;                       /* lookups without a MAX */
 	size_t events[DHT_KEEP_LOST + 1];
 };
 
@@ -103,12 +105,13 @@ static void answer_lookup(struct bench *b, const struct rig_sent *to)
 		uint8_t section[11 + 22] = {i, [21] = 0xff, 0xff, 10, 0, 0, 1};
 		struct msg m = {.type = MSG_PROVIDERS,
 			.providers.sections = {section, count ? sizeof(section) : 11}};
-		store_be32(section + 1, count);
+		store_be32(section + 1, b->total ? b->total : count);
 		store_be32(section + 5, to->m.lookup.cursor ? 0 : b->next);
 		store_be16(section + 9, count);
 		store_be16(section + 27, b->port);
 		rig_answer(&b->rig, to, &m);
 		b->looked_up++;
+		b->unlimited += to->m.lookup.max == 0;
 	}
 }
 
@@ -343,10 +346,31 @@ static void renewals_that_do_not_help_get_rare(void **state)
 		pages += b.looked_up;
 	}
 	assert_int_equal(b.events[DHT_KEEP_LOST], 1);
-	assert_int_equal(pages, KEEP_SAMPLE + 1);
+	assert_int_equal(pages, KEEP_SAMPLE + 2);
 	pass(&b, 800000, DHT_STORED);
 	assert_in_range(b.events[DHT_KEEP_LOST], 5, 7);
 	bench_stop(&b);
+}
+
+/* Returns how many of 100 checks fetch all providers of a hash, if each hash has so many. */
+static size_t whole_lookups_among(uint32_t providers)
+{
+	struct bench b;
+
+	start_many(&b, KEEP_SAMPLE);
+	b.total = providers;
+	b.next = 1;
+	pass(&b, 1500000, DHT_STORED);
+	assert_int_equal(b.events[DHT_KEEP_LOST], 0);
+	bench_stop(&b);
+	return b.unlimited / 2; /* each has two pages */
+}
+
+static void the_more_providers_the_rarer_all_are_fetched(void **state)
+{
+	(void)state;
+	assert_in_range(whole_lookups_among(30), 90, 110);
+	assert_in_range(whole_lookups_among(320), 2, 25);
 }
 
 static void silence_is_no_loss(void **state)
@@ -376,6 +400,7 @@ UNIT_MAIN()
 		cmocka_unit_test(each_hash_has_its_turn),
 		cmocka_unit_test(renewals_that_do_not_help_get_rare),
 		cmocka_unit_test(silence_is_no_loss),
+		cmocka_unit_test(the_more_providers_the_rarer_all_are_fetched),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
