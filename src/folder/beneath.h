@@ -57,6 +57,12 @@ bool stamp_equal(const struct stamp *a, const struct stamp *b);
  * write after which somebody has reset the mtime. */
 bool stamp_same_contents(const struct stamp *a, const struct stamp *b);
 
+/* The part of a stamp that stamp_same_contents() compares. */
+static inline uint64_t stamp_key(const struct stamp *s)
+{
+	return (uint64_t)s->file[0] << 32 | s->file[1];
+}
+
 /* Opens a folder by an absolute path that has no symbolic links. Returns a descriptor for reading,
  * or -1 with errno. */
 int beneath_open_top(const char *path);

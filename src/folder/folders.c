@@ -114,6 +114,7 @@ int folders_new(struct folders **out, const struct folders_conf *conf)
 	f->arg = conf->arg;
 	f->once = conf->once;
 	hmap_init(&f->vouches, f->vouch_chains, VOUCH_CHAINS);
+	hmap_init(&f->inodes, f->inode_chains, INODE_CHAINS);
 	link_init(&f->vouch_order);
 	f->tables = piece_store_path(conf->cache_file);
 	pthread_mutex_init(&f->lock, NULL);
@@ -415,14 +416,6 @@ static void doubt(struct folders *f)
 {
 	atomic_store(&f->doubt, true);
 	hash_wake(f);
-}
-
-/* inotify does not tell the other names of a file that it has lost one. */
-void folders_vouch_link(
-	struct folders *f, const struct stamp *stamp, const uint8_t sha256[static 32])
-{
-	fetched_add(f, stamp, sha256, true);
-	doubt(f);
 }
 
 int folders_open(struct folders *f, const uint8_t sha256[static 32], uint64_t *size)

@@ -18,7 +18,7 @@
  * so all folders are scanned every two seconds, or less often if scanning would take over 2% of the
  * time. It also misses writes through a hard link outside the folders, so all folders are always
  * scanned every ten minutes. A file whose ctime has changed is hashed again, and folders_open()
- * does not return it before that.
+ * does not return it before that, unless a rename or a hard link within the folders explains it.
  *
  * Everything in a folder but the partial files of downloads is either shared, or counted with the
  * reason why it is left out. A hung mount delays the work on other mounts by some seconds, and
@@ -184,10 +184,6 @@ bool folders_hold(struct folders *f, int fd);
  * When the file gets its name, it is announced without being read. Any thread may call this. */
 void folders_vouch(struct folders *f, const struct stamp *stamp, const uint8_t sha256[static 32],
 	const struct piece_table *table);
-
-/* The same, without a table, for a file that gains or loses a hard link just now. */
-void folders_vouch_link(
-	struct folders *f, const struct stamp *stamp, const uint8_t sha256[static 32]);
 
 /* The table of pieces for a hash, as piece_store.h has it. Any thread may call these. */
 bool folders_has_table(const struct folders *f, const uint8_t sha256[static 32]);

@@ -9,8 +9,7 @@
 #include "sys/clock.h"
 
 #define VOUCH_MS    300000 /* the rename follows a sync, which may take long */
-#define LINK_MS     30000
-#define RENAMES_MAX 3 /* how often a file may be renamed during one check */
+#define RENAMES_MAX 3      /* how often a file may be renamed during one check */
 
 /* Whether `path` is below the open folder, can be opened, and is the file `own`. */
 static bool leads_to(int folder, const char *path, const struct stat *own)
@@ -60,16 +59,9 @@ bool folders_hold(struct folders *f, int fd)
 struct vouch {
 	struct hmap_node by_stamp;
 	struct link link;
-	bool is_link;
 	uint8_t sha256[32];
 	uint64_t until_ms;
 };
-
-/* The part of a stamp that stamp_same_contents() compares. */
-static uint64_t key_of(const struct stamp *stamp)
-{
-	return (uint64_t)stamp->file[0] << 32 | stamp->file[1];
-}
 
 static void drop(struct folders *f, struct vouch *v)
 {
@@ -90,37 +82,29 @@ void fetched_expire(struct folders *f, uint64_t now_ms)
 	}
 }
 
-void fetched_add(
-	struct folders *f, const struct stamp *stamp, const uint8_t sha256[static 32], bool is_link)
-{
-	struct vouch *v = malloc(sizeof(*v));
-	uint64_t now_ms = clock_boot_ms();
-
-	if (!v)
-		return;
-	*v = (struct vouch){
-		.is_link = is_link, .until_ms = now_ms + (is_link ? LINK_MS : VOUCH_MS)};
-	memcpy(v->sha256, sha256, sizeof(v->sha256));
-	f->vouched_ms = now_ms;
-	pthread_mutex_lock(&f->lock);
-	fetched_expire(f, now_ms);
-	hmap_add(&f->vouches, &v->by_stamp, key_of(stamp));
-	link_append(&f->vouch_order, &v->link);
-	f->vouch_count++;
-	pthread_mutex_unlock(&f->lock);
-}
-
 void folders_vouch(struct folders *f, const struct stamp *stamp, const uint8_t sha256[static 32],
 	const struct piece_table *table)
 {
 	if (table)
 		piece_store_save(f->tables, sha256, table);
-	fetched_add(f, stamp, sha256, false);
+	struct vouch *v = malloc(sizeof(*v));
+	uint64_t now_ms = clock_boot_ms();
+	if (!v)
+		return;
+	*v = (struct vouch){.until_ms = now_ms + VOUCH_MS};
+	memcpy(v->sha256, sha256, sizeof(v->sha256));
+	f->vouched_ms = now_ms;
+	pthread_mutex_lock(&f->lock);
+	fetched_expire(f, now_ms);
+	hmap_add(&f->vouches, &v->by_stamp, stamp_key(stamp));
+	link_append(&f->vouch_order, &v->link);
+	f->vouch_count++;
+	pthread_mutex_unlock(&f->lock);
 }
 
 static struct vouch *find(struct folders *f, const struct stamp *stamp)
 {
-	struct hmap_node *n = hmap_first(&f->vouches, key_of(stamp));
+	struct hmap_node *n = hmap_first(&f->vouches, stamp_key(stamp));
 
 	return n ? container_of(n, struct vouch, by_stamp) : NULL;
 }
@@ -129,31 +113,27 @@ void fetched_forget(struct folders *f, const struct stamp *stamp)
 {
 	pthread_mutex_lock(&f->lock);
 	struct vouch *v = find(f, stamp);
-	if (v && !v->is_link)
+	if (v)
 		drop(f, v);
 	pthread_mutex_unlock(&f->lock);
 }
 
-bool fetched_is_vouched(
-	struct folders *f, const struct entry *e, bool complete, struct hash_result *r)
+bool fetched_is_vouched(struct folders *f, const struct entry *e, struct hash_result *r)
 {
-	char path[PATH_MAX];
-
 	/* The rename has changed the ctime, so only the mtime can show a later write. A network
 	 * file system may set that late. */
 	if (e->parent->kind != BENEATH_LOCAL)
 		return false;
 	pthread_mutex_lock(&f->lock);
 	struct vouch *v = find(f, &r->stamp);
-	bool found = v && (complete || v->is_link) && clock_boot_ms() < v->until_ms;
-	if (found)
+	bool found = v && clock_boot_ms() < v->until_ms;
+	if (found) {
 		memcpy(r->sha256, v->sha256, sizeof(r->sha256));
-	if (found && !v->is_link)
 		drop(f, v);
+	}
 	pthread_mutex_unlock(&f->lock);
 	/* A list may have files that this process may not read. They must not be announced. */
-	found = found && tree_path(e, path) &&
-	        faccessat(tree_root(e)->fd, path, R_OK, AT_EACCESS) == 0;
+	found = found && files_may_read(e);
 	f->learned |= found;
 	return found;
 }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /* The state of each file: whether it has to be hashed, and which hash it has. */
 #include <errno.h>
+#include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -91,8 +92,10 @@ static void change(struct folders *f, struct entry *e, enum entry_state state)
 
 	pthread_mutex_lock(&f->lock);
 	count(f, e, -1);
-	if (had)
+	if (had) {
 		contents_unlink(&f->contents, e);
+		names_remove(f, e);
+	}
 	e->state = (uint8_t)state;
 	count(f, e, 1);
 	if (e->held)
@@ -181,6 +184,7 @@ void files_read(struct folders *f, struct entry *e, const struct hash_result *r)
 		count(f, e, -1);
 		e->state = ENTRY_KNOWN;
 		contents_link(&f->contents, i, e);
+		names_add(f, e);
 		count(f, e, 1);
 	}
 	pthread_mutex_unlock(&f->lock);
@@ -241,6 +245,8 @@ void files_modified(struct folders *f, struct entry *e)
 		fetched_forget(f, &e->stamp);
 	set_open(f, e, true);
 	files_written(f, e);
+	for (struct entry *other; (other = names_other(f, e, &e->stamp));)
+		files_written(f, other);
 }
 
 void files_closed(struct folders *f, struct entry *e, bool moved)
@@ -307,6 +313,13 @@ void files_found_closed(struct folders *f, struct entry *folder, const char *nam
 	set_stamp(f, e, &(struct hash_result){0});
 }
 
+bool files_may_read(const struct entry *e)
+{
+	char path[PATH_MAX];
+
+	return tree_path(e, path) && faccessat(tree_root(e)->fd, path, R_OK, AT_EACCESS) == 0;
+}
+
 /* Whether this is the file that was just renamed, and its hash is still valid; if so, copies the
  * hash to r. The rename has changed the ctime, which could hide a write. So this holds only where
  * inotify reports every write. */
@@ -356,9 +369,11 @@ void files_found(struct folders *f, struct entry *folder, const char *name, cons
 	/* The file is unchanged, and only its folder was renamed. That changes the stamp on file
 	 * systems without stable inode numbers. */
 	bool same = e->state == ENTRY_KNOWN && stamp_equal(&e->stamp, &before);
+	bool is_linked = !same && e->state != ENTRY_WRITTEN && !e->held &&
+	                 names_explain(f, e, st, &r);
+	bool has_changed = e->state == ENTRY_KNOWN || e->state == ENTRY_WRITTEN || !complete;
 	/* The file's other hard links have changed too, and inotify does not report those. */
-	if (!same && st->st_nlink > 1 &&
-		(e->state == ENTRY_KNOWN || e->state == ENTRY_WRITTEN || !complete))
+	if (!same && !is_linked && has_changed && st->st_nlink > 1)
 		scan_all(f);
 	/* Forget the old hash before setting the new stamp. Otherwise folders_open() could return
 	 * the changed file for the old hash. */
@@ -368,11 +383,13 @@ void files_found(struct folders *f, struct entry *folder, const char *name, cons
 	f->learned |= same || f->moved; /* the cache needs the hash under the new stamp */
 	if (same)
 		return;
-	bool is_known = !e->held && (has_moved(f, st, &r) || is_remembered(f, e, st, &r));
+	e->links = names_count(folder, st);
+	bool is_known = is_linked ||
+	                (!e->held && (has_moved(f, st, &r) || is_remembered(f, e, st, &r)));
 	/* A new file has waited for its writer, who may have vouched for it. */
 	if (complete && e->state == ENTRY_WRITTEN)
 		change(f, e, ENTRY_IDLE);
-	if (is_known || (!e->held && fetched_is_vouched(f, e, complete, &r)))
+	if (is_known || (complete && !e->held && fetched_is_vouched(f, e, &r)))
 		files_read(f, e, &r);
 	else if (complete)
 		change(f, e, ENTRY_WAITING);

@@ -29,6 +29,7 @@
 #define VOUCHES_MAX  131072 /* a further one evicts the oldest, whose file is then hashed */
 #define VOUCH_CHAINS 8192
 #define WATCH_CHAINS 4096
+#define INODE_CHAINS 65536
 #define HANGS_MAX    16 /* with more hung mounts, all work but the renewals blocks */
 
 /* A path that the user has named to be shared: a folder, or a single file. A root never moves, as
@@ -53,6 +54,8 @@ struct folders {
 	pthread_mutex_t lock;
 	struct tree tree;
 	struct contents contents;
+	struct hmap inodes; /* the known files, by stamp_key(); only this thread uses it */
+	struct hmap_node *inode_chains[INODE_CHAINS];
 	struct announcer announcer;
 	struct hash_cache cache;
 	char *tables;                 /* the folder of piece_store.h; NULL: none */
@@ -170,16 +173,32 @@ void files_found_closed(struct folders *f, struct entry *folder, const char *nam
 /* Records that the file's mount hangs, or responds again. */
 void files_set_hung(struct folders *f, struct entry *e, bool hung);
 
+bool files_may_read(const struct entry *e);
+
+/* ---- folders_names.c: files with several names ---- */
+
+/* The file's number of hard links; 0 if its names cannot share a hash. */
+uint8_t names_count(const struct entry *folder, const struct stat *st);
+
+/* The file's hash has become known, or is forgotten. */
+void names_add(struct folders *f, struct entry *e);
+void names_remove(struct folders *f, struct entry *e);
+
+/* A known name other than e of the file with this stamp, whatever its ctime; or NULL. */
+struct entry *names_other(const struct folders *f, const struct entry *e, const struct stamp *s);
+
+/* Whether the file with r->stamp is known by another name, and has only gained or lost a link
+ * since. If so, copies its hash to r, and gives the other names that stamp. */
+bool names_explain(
+	struct folders *f, struct entry *e, const struct stat *st, struct hash_result *r);
+
+/* Call it before files_lost() for a deleted name: inotify does not report the others. */
+void names_deleted(struct folders *f, struct entry *e);
+
 /* ---- folders_fetched.c ---- */
 
-/* is_link: the vouch is for all names of the file. */
-void fetched_add(struct folders *f, const struct stamp *stamp, const uint8_t sha256[static 32],
-	bool is_link);
-
-/* Whether a download has vouched for the file with r->stamp; if so, copies its hash to r. Unless
- * the file is complete, only a vouch for a link counts. */
-bool fetched_is_vouched(
-	struct folders *f, const struct entry *e, bool complete, struct hash_result *r);
+/* Whether a download has vouched for the file with r->stamp; if so, copies its hash to r. */
+bool fetched_is_vouched(struct folders *f, const struct entry *e, struct hash_result *r);
 
 /* The file with this stamp is written to, and its writer may set the mtime back. */
 void fetched_forget(struct folders *f, const struct stamp *stamp);

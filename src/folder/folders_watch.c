@@ -103,6 +103,8 @@ static void changed_name(struct folders *f, struct entry *folder, const struct i
 	struct entry *e = tree_find(&f->tree, folder, ev->name);
 	bool is_folder = e && e->state == ENTRY_FOLDER;
 
+	if (ev->mask & IN_DELETE && e)
+		names_deleted(f, e);
 	if (ev->mask & (IN_MOVED_FROM | IN_DELETE)) {
 		/* The entry may already be a newer one of another kind with the same name, so
 		 * compare the kinds. */

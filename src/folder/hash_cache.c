@@ -170,17 +170,20 @@ static void write_all(
 			i = old->count;
 		for (; at < count; at++) {
 			struct record own = {.stamp = *items[at].stamp, .day = today};
-			int order = i < old->count ? compare(&own.stamp, &r->stamp) : -1;
-			if (order > 0)
+			if (i < old->count && compare(&own.stamp, &r->stamp) > 0)
 				break;
-			if (order == 0)
-				r->day = 0; /* expire the old record: the new one replaces it */
 			if (at > 0 && compare(items[at - 1].stamp, items[at].stamp) == 0)
 				continue; /* a hard link to the file before */
 			memcpy(own.sha256, items[at].sha256, sizeof(own.sha256));
 			write_record(file, &own);
 		}
-		if (i < old->count && r->day + DAYS_KEPT > today)
+		if (i == old->count)
+			break;
+		/* An item replaces the file's records with any ctime. Those are its neighbours. */
+		bool is_replaced = (at > 0 &&
+					   stamp_same_contents(items[at - 1].stamp, &r->stamp)) ||
+		                   (at < count && stamp_same_contents(items[at].stamp, &r->stamp));
+		if (!is_replaced && r->day + DAYS_KEPT > today)
 			write_record(file, r);
 	}
 }

@@ -7,7 +7,7 @@
  * replaced as a whole. If it is corrupt, or belongs to another user, it counts as empty.
  *
  * Several processes may share one cache, and each preserves the records of the others. Records that
- * nobody has used for 30 days are dropped.
+ * nobody has used for 30 days are dropped, and so are those of a file that has a new ctime.
  */
 #ifndef DHT_FOLDER_HASH_CACHE_H
 #define DHT_FOLDER_HASH_CACHE_H

@@ -16,6 +16,7 @@ libfolder_la_SOURCES = \
 	src/folder/folders_hang.c \
 	src/folder/folders_hash.c \
 	src/folder/folders_list.c \
+	src/folder/folders_names.c \
 	src/folder/folders_roots.c \
 	src/folder/folders_watch.c \
 	src/folder/hidden.c src/folder/hidden.h \

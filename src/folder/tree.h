@@ -40,8 +40,9 @@ struct entry {
 		struct {
 			uint64_t size;
 			struct stamp stamp;
-			uint32_t content;     /* an index for contents.h; 0: none */
-			struct entry *before; /* the previous file with this hash */
+			uint32_t content;          /* an index for contents.h; 0: none */
+			struct entry *before;      /* the previous file with this hash */
+			struct hmap_node by_inode; /* folders_names.c */
 		};
 		struct {
 			struct hmap_node by_watch; /* keyed by the watch descriptor */
@@ -55,6 +56,7 @@ struct entry {
 		uint32_t device;  /* a folder: the low bits of its device's number */
 	};
 	uint8_t errors; /* a file: how often reading it has failed since it last worked */
+	uint8_t links;  /* a file: names_count() when it was last seen */
 	uint8_t state;
 	uint8_t hashing; /* enum hashing; needs the lock */
 	uint8_t round;   /* the number of the last full scan that has found it */

@@ -67,6 +67,25 @@ static void two_processes_keep_each_others_records(void **state)
 	hash_cache_fini(&one);
 }
 
+static void a_file_has_one_record_however_often_its_ctime_changes(void **state)
+{
+	static struct known known[MANY];
+	struct hash_cache_item items[MANY];
+	struct hash_cache cache;
+
+	(void)state;
+	assert_true(hash_cache_init(&cache, scratch_path("relinked")));
+	for (uint32_t round = 0; round < 4; round++) {
+		make(known, items, 0);
+		for (size_t i = 0; i < MANY; i++)
+			known[i].stamp.changed = round ^ 1; /* up and down */
+		assert_int_equal(hash_cache_save(&cache, items, MANY), 0);
+		assert_int_equal(cache.count, MANY);
+		assert_int_equal(count_known(&cache, known), MANY);
+	}
+	hash_cache_fini(&cache);
+}
+
 static void one_of_them_waits(void **state)
 {
 	struct hash_cache m;
@@ -151,6 +170,7 @@ UNIT_MAIN()
 		cmocka_unit_test(a_damaged_file_counts_as_empty),
 		cmocka_unit_test(something_else_counts_as_empty),
 		cmocka_unit_test(a_missing_folder_is_an_error),
+		cmocka_unit_test(a_file_has_one_record_however_often_its_ctime_changes),
 	};
 
 	return cmocka_run_group_tests(tests, scratch_make, scratch_remove);

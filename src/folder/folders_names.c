@@ -1,0 +1,91 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/*
+ * Files that have several names in the shared folders, as the releases of a channel do.
+ *
+ * Making or removing a hard link changes the file's ctime, which otherwise means that it has to be
+ * read again. So where a name that has come or gone explains the new ctime, and size and mtime are
+ * the same, all names keep the hash. inotify reports a write through any of them.
+ */
+#include <stdio.h>
+#include <string.h>
+
+#include "folder/folders_impl.h"
+
+#define LINKS_MAX  64 /* a file with more is read again, as each change visits all its names */
+#define LINKS_GONE UINT8_MAX
+
+uint8_t names_count(const struct entry *folder, const struct stat *st)
+{
+	bool has_inodes = folder->kind == BENEATH_LOCAL && folder->place == 0;
+	/* A new file may get the inode of a deleted one. Archives give both the same mtime. */
+	bool has_own_time = st->st_mtim.tv_nsec != 0;
+
+	return has_inodes && has_own_time && st->st_nlink <= LINKS_MAX ? (uint8_t)st->st_nlink : 0;
+}
+
+void names_add(struct folders *f, struct entry *e)
+{
+	if (e->links > 0)
+		hmap_add(&f->inodes, &e->by_inode, stamp_key(&e->stamp));
+}
+
+void names_remove(struct folders *f, struct entry *e)
+{
+	if (e->links > 0)
+		hmap_remove(&f->inodes, &e->by_inode);
+}
+
+/* The first known name from n on that is on e's file system, and is not e. */
+static struct entry *other_from(struct hmap_node *n, const struct entry *e)
+{
+	for (; n; n = hmap_next(n)) {
+		struct entry *other = container_of(n, struct entry, by_inode);
+		if (other != e && other->parent->device == e->parent->device)
+			return other;
+	}
+	return NULL;
+}
+
+struct entry *names_other(const struct folders *f, const struct entry *e, const struct stamp *s)
+{
+	return other_from(hmap_first(&f->inodes, stamp_key(s)), e);
+}
+
+bool names_explain(struct folders *f, struct entry *e, const struct stat *st, struct hash_result *r)
+{
+	uint8_t links = names_count(e->parent, st);
+	bool is_new_name = !stamp_same_contents(&e->stamp, &r->stamp) && !f->moved;
+	struct entry *first = links > 0 ? names_other(f, e, &r->stamp) : NULL, *known = first;
+
+	while (known && !is_new_name && known->links == links)
+		known = other_from(hmap_next(&known->by_inode), e);
+	if (!known || !((st->st_mode & S_IROTH) || files_may_read(e)))
+		return false;
+	memcpy(r->sha256, f->contents.items[known->content].sha256, sizeof(r->sha256));
+	r->unsure = known->unsure;
+	pthread_mutex_lock(&f->lock);
+	for (struct entry *one = first; one; one = other_from(hmap_next(&one->by_inode), e)) {
+		one->stamp = r->stamp;
+		one->links = links;
+	}
+	pthread_mutex_unlock(&f->lock);
+	f->learned = true;
+	return true;
+}
+
+void names_deleted(struct folders *f, struct entry *e)
+{
+	char name[NAME_MAX + 1];
+	struct entry *other;
+
+	if (e->state != ENTRY_KNOWN || e->links == 0)
+		return;
+	e->links = LINKS_GONE;
+	/* The other name may have gone too, which leaves the tree with one entry less. */
+	for (size_t count = SIZE_MAX;
+		f->tree.count < count && (other = names_other(f, e, &e->stamp));) {
+		count = f->tree.count;
+		snprintf(name, sizeof(name), "%s", other->name);
+		scan_name(f, other->parent, name, true);
+	}
+}
