@@ -539,11 +539,11 @@ static void a_write_ends_a_vouch_that_came_late(void **state)
 /* Makes d/claimed, which is believed to have "claim" until it is read. */
 static struct stat begin_with_claim(struct rig *r, long mtime_ns)
 {
+	const struct timespec times[] = {{0}, {1000, mtime_ns}};
+
 	begin(r);
 	scratch_write("d/claimed", "truth", 0600);
-	assert_int_equal(utimensat(AT_FDCWD, scratch_path("d/claimed"),
-				 (struct timespec[]){{0}, {1000, mtime_ns}}, 0),
-		0);
+	assert_int_equal(utimensat(AT_FDCWD, scratch_path("d/claimed"), times, 0), 0);
 	const struct stat st = vouch(r, "d/claimed", "claim");
 	rig_wait(r, "claim", true);
 	return st;
@@ -578,9 +578,8 @@ static void names_come_and_go_and_the_file_is_not_read(void **state)
 	mkdir(scratch_path("d/fresh"), 0700);
 	link_name("d/claimed", "d/fresh/3");
 	expect_claim(&r, 5);
-	/* The number of links stays the same. */
 	remove_name("d/claimed");
-	link_name("d/2", "d/4");
+	link_name("d/2", "d/4"); /* so the number of links stays the same */
 	expect_claim(&r, 5);
 	remove_name("d/2");
 	remove_name("d/4");
