@@ -148,6 +148,8 @@ class Fleet(unittest.TestCase):
         cls.sealed.machine.binds[debian.path_of("trixie", "bare") / "usr"] = "/usr"
         days.at_once(Host.boot, cls.hosts)
         days.at_once(Host.receive, cls.hosts)
+        for host in (cls.second, cls.member):
+            host.enter("ln -sf bash /usr/bin/sh")  # as on RHEL
         cls.fresh = {host: host.files() for host in cls.hosts}
 
     def quietly(self, host, text):
@@ -260,12 +262,25 @@ class Fleet(unittest.TestCase):
             self.all_are_healthy()
         self.release("third")
 
-    def test_7_another_version_starts_nothing_that_was_stopped(self):
-        """It is the first one again, unpacked over the later one."""
-        self.second.type("systemctl", "stop", FOLLOWER)
-        self.second.receive()
-        self.second.enter(INSTALL)
-        self.assertEqual(set(self.second.processes()), {"dht", "dht-share"})
+    def test_7_a_run_that_broke_off_is_finished(self):
+        """It goes back to the first version, and starts nothing that was stopped."""
+        host, step = self.second, "/usr/bin/systemd-tmpfiles"
+        host.type("systemctl", "stop", FOLLOWER)
+        before = host.processes()
+        host.receive()
+        host.enter(f"mount --bind /usr/bin/false {step}; {INSTALL}", status=1)
+        self.assertEqual(host.processes(), before)
+        host.enter(f"umount {step}; {INSTALL}")
+        self.assertEqual(set(host.processes()), {"dht", "dht-share"})
+        self.assertFalse(set(host.processes().values()) & set(before.values()))
+
+    def test_7_a_service_that_does_not_start_is_reported(self):
+        host, file = self.second, "/etc/dht/share.conf.d/90-wrong.conf"
+        host.enter(f"{Host.removing} && echo wrong > {file}")
+        for _ in range(2):
+            self.assertIn("a service did not start", host.enter(INSTALL, status=1))
+        host.enter(f"rm {file} && {INSTALL}")
+        self.assertEqual(set(host.processes()), set(UNITS))
 
     def test_8_a_reboot(self):
         days.at_once(Host.shut_down, self.hosts)
