@@ -103,7 +103,8 @@ SH_LOG_COMPILER = sh
 EXTRA_DIST += debian/.gitignore debian/changelog debian/control debian/copyright \
 	debian/dht-client.install debian/dht-client.postinst \
 	debian/dht-client.preinst debian/dht-client.postrm debian/dht-share.dirs debian/dht-share.install \
-	debian/dht-share.postinst debian/dht-share.postrm debian/dht-share.prerm \
+	debian/dht-share.postinst debian/dht-share.postrm debian/dht-share.preinst \
+	debian/dht-share.prerm \
 	debian/dht.README.Debian debian/dht.dirs debian/dht.docs \
 	debian/dht.install debian/dht.postinst debian/dht.postrm debian/dht.prerm \
 	debian/libdht-dev.install debian/libdht0.install debian/libdht0.symbols debian/not-installed \

@@ -88,6 +88,7 @@ complete -c dhtctl -n '__dhtctl_at none' -a report -d 'An archive for a bug repo
 complete -c dhtctl -n '__dhtctl_at init join' -l share -x -a '(__fish_complete_directories)' \
     -d 'Share this folder'
 complete -c dhtctl -n '__dhtctl_at init join' -l follow -x -d 'Keep the newest release of this channel'
+complete -c dhtctl -n '__dhtctl_at init join' -l run -x -d 'Run this after each switch'
 complete -c dhtctl -n '__dhtctl_at init' -l encrypt -d 'Make a share key: only its holders get files'
 complete -c dhtctl -n '__dhtctl_at token' -l client -d 'For dht join, without the cluster key'
 complete -c dhtctl -n '__dhtctl_at init join' -l force -d 'Replace conflicting settings'

@@ -90,6 +90,7 @@ do_upgrade() {
 	beside_release 4da745b0
 	beside_release e9c0d571
 	beside_release b5dc660c
+	beside_release 50fc6514
 }
 
 beside_release() {

@@ -6,10 +6,10 @@
 #include <unistd.h>
 
 #include "base/exitcode.h"
+#include "base/units.h"
 #include "share/commands.h"
 #include "share/download/width.h"
 #include "share/peers/ratelimit.h"
-#include "share/follow/assemble.h"
 #include "share/follow/follower.h"
 #include "share/follow/presence.h"
 #include "share/key_choice.h"
@@ -18,7 +18,7 @@
 #include "tools/setup/follow_unit.h"
 
 struct follow_args {
-	const char *command, *limit, *key_file;
+	const char *command, *limit, *min_free, *key_file;
 	uint32_t keep, connections;
 	bool once, service, removes;
 	struct opt_texts neighbours;
@@ -27,6 +27,8 @@ struct follow_args {
 static const struct opt options[] = {
 	{"keep", 0, OPT_NUMBER, "N", "keep N releases, with the current one (2)",
 		offsetof(struct follow_args, keep), 1, 1000, NULL},
+	{"min-free", 0, OPT_TEXT, "SIZE", "leave this much of the disk free, or N%",
+		offsetof(struct follow_args, min_free), 0, 0, NULL},
 	{"run", 0, OPT_TEXT, "COMMAND", "run it after each switch, until it succeeds",
 		offsetof(struct follow_args, command), 0, 0, NULL},
 	{"once", 0, OPT_FLAG, NULL, "catch up, and exit", offsetof(struct follow_args, once), 0, 0,
@@ -46,10 +48,12 @@ static const struct opt options[] = {
 	{0},
 };
 
-/* ---- Options for other processes ---- */
+/* ---- The options of the service ---- */
+
+#define WORDS_MAX (OPTS_TEXTS_MAX + OPTS_MAX)
 
 struct words {
-	char *items[ASSEMBLE_OPTIONS_MAX];
+	char *items[WORDS_MAX];
 	size_t count;
 	bool is_cut; /* memory was lacking */
 };
@@ -80,8 +84,7 @@ static const char *base_of(const char *path, char out[static PATH_MAX])
 	return strcat(out, "/");
 }
 
-/* Adds the options that dht fetch has too. */
-static void add_common(struct words *w, const struct flags *flags, const struct follow_args *given)
+static void add_options(struct words *w, const struct flags *flags, const struct follow_args *given)
 {
 	const struct settings *set = &flags->settings;
 	char base[PATH_MAX];
@@ -96,22 +99,30 @@ static void add_common(struct words *w, const struct flags *flags, const struct 
 	add_number(w, "connections", given->connections, "");
 	for (size_t i = 0; i < given->neighbours.count; i++)
 		add_text(w, "neighbours", "", given->neighbours.items[i]);
+	add_number(w, "keep", given->keep, "");
+	add_text(w, "min-free", "", given->min_free);
+	add_text(w, "run", "", given->command);
 }
 
 /* ---- The service ---- */
 
-static int add_service(struct session *s, const struct follower_conf *conf, struct words *w)
+static int add_service(
+	struct session *s, const struct follower_conf *conf, const struct follow_args *given)
 {
 	struct console *c = &s->console;
-	char base[PATH_MAX], folder[2 * PATH_MAX];
+	struct words w = {0};
+	char folder[PATH_MAX];
 
-	snprintf(folder, sizeof(folder), "%s%s", base_of(conf->folder, base), conf->folder);
-	if (realpath(folder, base))
-		strcpy(folder, base);
-	const struct follow_unit unit = {conf->channel, folder, (const char *const *)w->items,
+	add_options(&w, &s->flags, given);
+	const struct follow_unit unit = {conf->channel, conf->folder, (const char *const *)w.items,
 		.has_command = conf->command != NULL};
-	if (follow_unit_add(&unit, &c->fault) != 0)
-		return c->fault.status;
+	int status = w.is_cut ? connect_fault(s, DHT_ERR_MEMORY)
+	                      : follow_unit_add(&unit, &c->fault);
+	while (w.count > 0)
+		free(w.items[--w.count]);
+	if (status != 0)
+		return status;
+	follow_unit_exists(&conf->channel, folder);
 	if (!console_json(c))
 		console_line(c, "dht-follow@%s.service keeps %s/current at the newest release.",
 			conf->channel.name, folder);
@@ -127,6 +138,8 @@ static int remove_follower(struct session *s, const struct follower_conf *conf)
 	char folder[PATH_MAX] = ".";
 	bool has_unit = follow_unit_exists(&conf->channel, folder);
 
+	if (follow_unit_check_channel(&conf->channel, &c->fault) != 0)
+		return c->fault.status;
 	if ((has_unit && follow_unit_remove(&conf->channel, &c->fault) != 0) ||
 		connect_open(s) != 0)
 		return c->fault.status;
@@ -154,14 +167,20 @@ static int check_args(const struct invocation *v, struct follower_conf *conf, st
 	if (given->once + given->service + given->removes > 1)
 		return fault_set(f, EXIT_USAGE, "usage", NULL,
 			"--once, --service and --remove cannot be combined");
-	if (given->limit && !ratelimit_parse(given->limit, &(uint64_t){0}))
-		return fault_set(f, EXIT_USAGE, "usage",
-			"give bytes per second, such as 500K, 2.5M or 1G, and at least 1K",
-			"'%.200s' is not a valid value for --limit-rate", given->limit);
 	*conf = (struct follower_conf){.folder = v->argc > 1 ? v->argv[1] : NULL,
 		.command = given->command,
 		.keep = given->keep ? given->keep : 2,
-		.is_once = given->once};
+		.is_once = given->once,
+		.connections = given->connections};
+	if (given->limit && !ratelimit_parse(given->limit, &conf->rate))
+		return fault_set(f, EXIT_USAGE, "usage",
+			"give bytes per second, such as 500K, 2.5M or 1G, and at least 1K",
+			"'%.200s' is not a valid value for --limit-rate", given->limit);
+	if (given->min_free && strcmp(given->min_free, "0%") != 0 &&
+		size_parse(given->min_free, &conf->min_free) != 0)
+		return fault_set(f, EXIT_USAGE, "usage",
+			"give a size such as 20G, or a share such as 15%",
+			"'%.200s' is not a valid value for --min-free", given->min_free);
 	if (conf->folder && !*conf->folder)
 		return fault_set(f, EXIT_USAGE, "usage", NULL, "the folder's name is empty");
 	if (channel_parse(&conf->channel, v->argv[0], f) != 0)
@@ -190,7 +209,6 @@ static int follow_run(const struct invocation *v)
 	const struct follow_args *given = v->args;
 	struct session *s = v->context;
 	struct follower_conf conf = {0};
-	struct words w = {0};
 	int status = session_no_base(s, "dht follow");
 
 	if (status != 0 || (status = check_args(v, &conf, &s->console.fault)) != 0)
@@ -198,24 +216,12 @@ static int follow_run(const struct invocation *v)
 	if (given->removes)
 		return remove_follower(s, &conf);
 	tell_if_withheld(&s->console, conf.folder, given->service);
-	add_common(&w, &s->flags, given);
-	if (given->service) {
-		add_number(&w, "keep", given->keep, "");
-		add_text(&w, "run", "", given->command);
-	} else {
-		add_text(&w, "wait", "", given->once ? "30s" : "10m");
-	}
-	conf.fetch_options = (const char *const *)w.items;
+	if (given->service)
+		return add_service(s, &conf, given);
 	curl_global_init(CURL_GLOBAL_NOTHING);
-	if (w.is_cut)
-		status = connect_fault(s, DHT_ERR_MEMORY);
-	else if (given->service)
-		status = add_service(s, &conf, &w);
-	else if ((status = key_choice_make(given->key_file, &s->console)) == 0)
+	if ((status = key_choice_make(given->key_file, &s->console)) == 0)
 		status = follower_run(s, &conf);
 	curl_global_cleanup();
-	while (w.count > 0)
-		free(w.items[--w.count]);
 	return status;
 }
 

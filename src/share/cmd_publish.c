@@ -96,6 +96,7 @@ static int index_folder(struct publication *p)
 
 	snprintf(to, sizeof(to), "%s/" SUMS_PUBLISHED, p->folder);
 	given.to = given.to ? given.to : to;
+	given.is_release = true;
 	/* dht share has to read the list, which is as private as its files in any case. */
 	umask(0022);
 	if (index_write(&p->session->console, &given, p->folder, &r) == 0)

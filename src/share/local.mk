@@ -52,16 +52,24 @@ libshare_la_SOURCES = \
 	src/share/fetch/reuse.c src/share/fetch/reuse.h \
 	src/share/fetch/wait.c src/share/fetch/wait.h \
 	src/share/follow/assemble.c src/share/follow/assemble.h \
+	src/share/follow/assemble_check.c \
+	src/share/follow/assemble_impl.h \
+	src/share/follow/assemble_prune.c \
+	src/share/follow/assemble_space.c \
+	src/share/follow/command.c src/share/follow/command.h \
 	src/share/follow/finder.c src/share/follow/finder.h \
 	src/share/follow/follower.c src/share/follow/follower.h \
 	src/share/follow/job.c src/share/follow/job.h \
+	src/share/follow/keep.c src/share/follow/keep.h \
 	src/share/follow/links.c src/share/follow/links.h \
 	src/share/follow/message.c src/share/follow/message.h \
+	src/share/follow/modes.c src/share/follow/modes.h \
 	src/share/follow/presence.c src/share/follow/presence.h \
 	src/share/follow/record.c src/share/follow/record.h \
 	src/share/follow/roll_call.c src/share/follow/roll_call.h \
 	src/share/follow/signing_key.c src/share/follow/signing_key.h \
 	src/share/follow/store.c src/share/follow/store.h \
+	src/share/follow/walk.c src/share/follow/walk.h \
 	src/share/key_choice.c src/share/key_choice.h \
 	src/share/line/agent_protocol.h \
 	src/share/line/bulk.c src/share/line/bulk.h \

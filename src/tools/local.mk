@@ -13,6 +13,7 @@ libtools_la_SOURCES = \
 	src/tools/common/layout.c src/tools/common/layout.h \
 	src/tools/common/opts.c src/tools/common/opts.h \
 	src/tools/common/outfile.c src/tools/common/outfile.h \
+	src/tools/common/own_path.c src/tools/common/own_path.h \
 	src/tools/common/secret.c src/tools/common/secret.h \
 	src/tools/common/subcommand.c src/tools/common/subcommand.h \
 	src/tools/common/terminal.c src/tools/common/terminal.h \

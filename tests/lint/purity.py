@@ -21,7 +21,7 @@ USES = {
 }
 # Of share, only these are pure.
 DECIDERS = ("line/member*.c", "line/rules.c", "line/roster.c", "peers/sources.c", "peers/pace.c",
-            "peers/zone.c", "download/width.c")
+            "peers/zone.c", "download/width.c", "follow/keep.c")
 
 
 def main():

@@ -12,6 +12,7 @@ import shutil
 import struct
 
 import lab
+import mounts
 import seeded
 from machines import NEAR, PORT, MachinesTest
 
@@ -169,6 +170,14 @@ class ChannelsTest(MachinesTest):
         for node in nodes:
             self.row(node)
         return nodes
+
+    def small_disk(self, size):
+        mounts.own_mounts()
+        node = Node(self)
+        node.folder.mkdir()
+        mounts.mount("none", node.folder, "tmpfs", options=f"size={size},mode=755")
+        self.addCleanup(mounts.unmount, node.folder)
+        return node
 
     def progress(self, *more, form="json", name=None):
         return lab.dht("-S", self.server.address, "-o", form, "progress", "--neighbours", NEAR,

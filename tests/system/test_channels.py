@@ -217,7 +217,7 @@ class Releases(ChannelsTest):
         for channel in ("model", self.channel[:-1], "model@" + "0" * 64, f"../{self.channel}"):
             self.ends(other.follow(channel=channel).follower, 2)
         running = node.follower
-        self.assertIn("in use", self.ends(node.follow("--once").follower, 1))
+        self.assertIn("in use", self.ends(node.follow().follower, 1))
         running.terminate()
         self.ends(running)
         self.assertIn("follows", self.ends(node.follow(channel=f"x{self.channel}").follower, 78))
@@ -487,14 +487,6 @@ class ComingAndGoing(ChannelsTest):
         # If one is guessed all the same, the follower has not finished that release 1.
         other.publish(other.source, "--ignore", NEAR)
         other.publish(other.source, *gone, "--wait", "1ms", status=7)
-
-    def small_disk(self, size):
-        mounts.own_mounts()
-        node = Node(self)
-        node.folder.mkdir()
-        mounts.mount("none", node.folder, "tmpfs", options=f"size={size},mode=755")
-        self.addCleanup(mounts.unmount, node.folder)
-        return node
 
     def test_a_disk_with_room_for_only_the_kept_releases(self):
         node = self.small_disk("7m")

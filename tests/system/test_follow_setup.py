@@ -9,6 +9,7 @@ import lab
 import test_init
 import test_join
 import test_local_users
+from channels import Signer
 from test_local_users import as_user
 
 NEXT, FOLDER = "/srv/files/next", "/srv/files/model"
@@ -62,6 +63,41 @@ class Followers(test_local_users.Fleet):
         channel = own.type(*publish).stdout.strip()
         self.assertIn("umask 027", other.type(*strict, "follow", channel, FOLDER, "--once").stderr)
         self.assertEqual(other.path(f"{FOLDER}/current/version").read_text(), "1")
+
+    def test_private_files_are_passed_on_and_stay_private(self):
+        own = self.pair(has_key=False)
+        own.type("chown", "ann", "/srv/files")
+        self.by_hand(user="ann")
+        for name, mode in (("keys/own", "600"), ("group", "640")):
+            self.giver.put(f"{NEXT}/{name}", name)
+            self.giver.type("chmod", mode, f"{NEXT}/{name}")
+        self.giver.type("chmod", "700", f"{NEXT}/keys")
+        channel = self.publish("1")["channel"]
+        self.start(own, "XDG_CACHE_HOME=/run/cache", "dht", "follow", channel, FOLDER)
+        self.publish("2", "--wait", f"{lab.PATIENCE}s")
+        own.type("chgrp", "-R", "crew", f"{FOLDER}/current/")
+        for user, name, status in (("eve", "version", 0), ("eve", "group", 1), ("bob", "group", 0),
+                                   ("bob", "keys/own", 1)):
+            own.type(*as_user(user), "cat", f"{FOLDER}/current/{name}", status=status)
+        self.giver.type("systemctl", "stop", "dht-share")
+        self.giver.type("dht", "follow", channel, "/srv/copy", "--once")
+        self.assertEqual(self.giver.path("/srv/copy/current/keys/own").stat().st_mode, 0o100600)
+
+    def test_a_join_with_a_command_and_a_drop_in_that_a_tool_has_edited(self):
+        cluster, self.giver, own = self.cluster(1), self.machine(21), self.machine(22)
+        token = self.keyed_token(cluster)
+        self.giver.join(token, "--share", "/srv/files")
+        channel = self.publish("1")["channel"]
+        own.path("/run/systemd/system").rmdir()
+        join = ("dht", "join", "--offline", "--share", "/srv/files", "--run", "echo $A")
+        own.type(*join, stdin=token, status=2)
+        own.type(*join, "--follow", channel, stdin=token)
+        text = own.path(DROP_IN).read_text()
+        self.assertIn('"--run" "echo $$A"', text)
+        own.put(DROP_IN, "# Managed by a tool\n" + re.sub(r"(?m)^#.*\n", "", text))
+        own.type("dht", "follow", Signer().channel, "--remove", status=78)
+        own.type("dht", "follow", channel, "--remove")
+        self.assertFalse(own.path(DROP_IN).exists())
 
     def test_a_follower_of_another_user(self):
         """He owns only his folder, so dht share does not speak for him. It keeps his record."""

@@ -206,6 +206,7 @@ class OtherUsers(Fleet):
         self.configure(own, 'users = ( "ann", "@crew", "@no-such-group" );')
         self.assertIn("there is no group @no-such-group",
                       own.type("dht", "share", "--check").stderr)
+        self.assertIn("share.users", self.fetch("eve", self.near, status=6))
         own.path("/srv/files/new").chmod(0o600)
         for digest in (self.near, self.far):
             self.assertEqual(self.served(digest), {"root", "ann", "bob"})

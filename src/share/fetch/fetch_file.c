@@ -98,13 +98,13 @@ static int complete(struct fetch *fetch, const char *name)
 		return connect_fault(fetch->session, fetch->unanswered = d->error);
 	case DOWNLOAD_NO_PROVIDER: return fetch_nobody_fault(&d->answer, d->verify.sha256, f);
 	case DOWNLOAD_NO_ROOM:
-		return fault_set(f, EXIT_FAILED, "file", NULL, "cannot write %s: %s: %s", name,
-			strerror(ENOSPC), d->failure);
+		return fault_set(fault_because(f, ENOSPC), EXIT_FAILED, "file", NULL,
+			"cannot write %s: %s: %s", name, strerror(ENOSPC), d->failure);
 	case DOWNLOAD_CANCELLED:
 		return fault_set(f, EXIT_FAILED, "unwanted", NULL, "the download is cancelled");
 	case DOWNLOAD_BROKEN:
-		return fault_set(f, EXIT_FAILED, "file", NULL, "cannot write %s: %s", name,
-			strerror(d->error));
+		return fault_set(fault_because(f, d->error), EXIT_FAILED, "file", NULL,
+			"cannot write %s: %s", name, strerror(d->error));
 	default:
 		return fault_set(f, EXIT_FAILED, "undelivered", NULL,
 			"no machine could deliver the file: %s", d->failure);

@@ -137,6 +137,7 @@ void list_give_up(struct item *it, const struct fault *f)
 	if (asprintf(&it->why, "%s%s%s", f->message, f->hint[0] ? ": " : "", f->hint) < 0)
 		it->why = NULL;
 	it->code = f->code;
+	it->cause = f->cause;
 	it->may_come = wait_may_help(f);
 }
 
@@ -145,7 +146,8 @@ void list_write_failed(struct release *r, struct item *it, int error)
 	struct fault f = {0};
 	bool is_in_the_way = error == ELOOP || error == ENOTDIR || error == ENOTEMPTY;
 
-	fault_set(error == ENOSPC || error == EDQUOT ? r->fault : &f, EXIT_FAILED, "file",
+	fault_set(fault_because(error == ENOSPC || error == EDQUOT ? r->fault : &f, error),
+		EXIT_FAILED, "file",
 		is_in_the_way ? "move away what dht has not written, or what was changed since"
 		: it->change == ITEM_MODE && error == EPERM
 			? "the list has it private: fetch into a folder of your own"
@@ -160,8 +162,8 @@ void list_write_failed(struct release *r, struct item *it, int error)
 
 int list_folder_fault(struct release *r, int error)
 {
-	return fault_set(r->fault, fault_file_status(error), "file", NULL, "cannot write to %s: %s",
-		r->conf->folder, strerror(error));
+	return fault_set(fault_because(r->fault, error), fault_file_status(error), "file", NULL,
+		"cannot write to %s: %s", r->conf->folder, strerror(error));
 }
 
 int list_memory_fault(struct release *r)
@@ -211,12 +213,29 @@ static json_t *tell_missing(const struct release *r)
 	return list;
 }
 
+/* Sets *f if files are missing, and returns its exit status. */
+static int missing_fault(const struct release *r, struct fault *f)
+{
+	const struct item *named = NULL;
+
+	for (const struct item *it = r->items; it < r->items + r->count; it++)
+		if (is_missing(it) && (!named || (it->cause != 0 && named->cause == 0)))
+			named = it;
+	if (!named)
+		return f->status;
+	return fault_set(fault_because(f, named->cause), EXIT_PARTIAL, "missing", NULL,
+		"%zu missing, such as %s: %s", count_missing(r), named->entry->name,
+		named->why ? named->why : "out of memory");
+}
+
 static int show_result(struct release *r)
 {
 	struct console *c = &r->session->console;
 	char bytes[TEXT_DURATION_MAX], reused[TEXT_DURATION_MAX], more[160] = "";
 	size_t there = 0, fetched = 0, changed = r->deleted, missing = count_missing(r);
 
+	if (r->conf->is_bare)
+		return missing_fault(r, r->fault);
 	for (const struct item *it = r->items; it < r->items + r->count; it++) {
 		bool is_there = sums_is_file(it->entry) && it->state == ITEM_PLACED;
 		there += is_there;
@@ -471,10 +490,11 @@ static int run_release(struct release *r)
 {
 	if ((!r->conf->hash && list_own_read(r) != 0) || fetch_init(&r->fetch, r->conf->near) != 0)
 		return r->fault->status;
-	if (!r->conf->is_dry)
+	if (!r->conf->is_dry && !r->conf->list_fd)
 		reporter_begin(r->fetch.reporter, REPORTER_LIST,
-			r->conf->hash ? r->conf->hash->bytes : r->own_sha256, r->conf->folder);
-	if (open_folder(r) != 0 || (r->conf->hash && list_own_fetch(r) != 0) ||
+			r->conf->hash ? r->conf->hash->bytes : r->own_sha256,
+			r->conf->is_bare ? r->conf->list : r->conf->folder);
+	if (open_folder(r) != 0 || (r->conf->hash && list_own_fetch(r) != 0) || r->conf->list_fd ||
 		list_own_recall(r) != 0)
 		return r->fault->status;
 	reuse_init(&r->reuse, r->session, r->conf->folder, r->conf->rate);
@@ -508,15 +528,9 @@ static int run_release(struct release *r)
 /* Tells `dht progress` how the list has ended. */
 static void report_end(struct release *r)
 {
-	const struct item *first = r->items;
-	size_t missing = count_missing(r);
 	struct fault f = *r->fault;
 
-	while (missing > 0 && !is_missing(first))
-		first++;
-	if (missing > 0)
-		fault_set(&f, EXIT_PARTIAL, "missing", NULL, "%zu missing, such as %s: %s", missing,
-			first->entry->name, first->why ? first->why : "out of memory");
+	missing_fault(r, &f);
 	reporter_end(r->fetch.reporter, REPORTER_LIST, &f, !r->fetch.unanswered);
 }
 

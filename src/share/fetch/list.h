@@ -51,6 +51,11 @@ struct list_conf {
 	bool deletes;  /* remove what only the folder's former lists name */
 	bool is_dry;   /* change nothing, and print the differences */
 	bool verifies; /* do not believe the hash cache */
+
+	/* For dht follow, which keeps the list and sets the modes itself. */
+	const int *list_fd; /* only copy the list with that hash into this file; or NULL */
+	bool is_bare; /* print nothing, save no list, change no mode; a missing file is an error */
+	bool is_closed; /* only dht share can enter the folder, so it may read private files too */
 };
 
 /* Fetches the list's files, and prints the result. Returns the exit status. */

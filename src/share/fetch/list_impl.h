@@ -59,6 +59,7 @@ struct item {
 	enum small_files_result batched;
 	const char *code; /* the error code if it could not be fetched, or NULL */
 	char *why;
+	int cause; /* as in struct fault */
 };
 
 #define LIST_DISKS 16 /* space and modes are not checked on further file systems */

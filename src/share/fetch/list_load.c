@@ -230,8 +230,8 @@ static void fetch_rest(struct release *r, enum small_files_result which)
 		if (!list_first_wanted(it) || it->batched != which)
 			continue;
 		if (which == SMALL_LEFT && failures >= SLOW_FAILURES) {
-			give_up_all(it, &(struct fault){EXIT_FAILED, "undelivered", false,
-						"its providers have failed too often", ""});
+			give_up_all(it, &(struct fault){EXIT_FAILED, "undelivered",
+						.message = "its providers have failed too often"});
 			continue;
 		}
 		uint64_t begun_ms = clock_ms();

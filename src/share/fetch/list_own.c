@@ -73,7 +73,11 @@ int list_own_read(struct release *r)
 	sums_write(&r->sums, out);
 	fclose(out);
 	sha256_result(&state, r->own_sha256);
-	r->is_saved = r->sums.is_index;
+	r->is_saved = r->sums.is_index && !r->conf->is_bare;
+	if (r->conf->is_bare)
+		r->sums.top = SUMS_PUBLIC;
+	for (size_t i = 0; r->conf->is_closed && i < r->sums.count; i++)
+		r->sums.entries[i].access = SUMS_PUBLIC;
 	return 0;
 }
 
@@ -219,7 +223,10 @@ int list_own_fetch(struct release *r)
 		return r->fault->status;
 	if (!r->sums.is_index)
 		sums_remove(&r->sums, SUMS_NAME); /* a list cannot contain its own hash */
-	return 0;
+	int error = r->conf->list_fd ? file_copy(r->own_fd, *r->conf->list_fd, r->own_sha256,
+					       &(struct file_reading){0})
+	                             : 0;
+	return error ? list_folder_fault(r, error) : 0;
 }
 
 /* ---- Former lists ---- */
@@ -285,9 +292,11 @@ static void recall(struct release *r, const char *name)
 
 int list_own_recall(struct release *r)
 {
-	recall(r, SUMS_NAME);
-	recall(r, SUMS_OTHER_NAME);
-	recall(r, HIDDEN_FORMER);
+	if (!r->conf->is_bare) {
+		recall(r, SUMS_NAME);
+		recall(r, SUMS_OTHER_NAME);
+		recall(r, HIDDEN_FORMER);
+	}
 	if (r->conf->deletes && r->former.count == 0 && !r->own_name && r->target.top >= 0)
 		list_note(r,
 			"%s has no former list, so --delete removes only partial files this time",

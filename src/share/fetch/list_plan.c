@@ -295,8 +295,10 @@ bool list_has_mode(struct release *r, const struct item *it, const struct stat *
 {
 	bool has = list_mode(r, it, st->st_mode) == (st->st_mode & ACCESSPERMS);
 
-	if (has || it->disk == LIST_DISKS)
-		return has;
+	if (has || r->conf->is_bare)
+		return true;
+	if (it->disk == LIST_DISKS)
+		return false;
 	struct list_disk *disk = &r->disks[it->disk];
 	if (disk->modes == MODES_UNTRIED)
 		disk->modes = keeps_modes(r, disk->folder) ? MODES_KEPT : MODES_FIXED;

@@ -187,7 +187,7 @@ static void plan_disk(struct release *r, uint8_t index, struct choice *choice)
 		console_warn(&r->session->console, "%s needs %s, and has only %s free",
 			r->conf->folder, needed, free);
 	} else if (d.sure > room) {
-		fault_set(r->fault, EXIT_FAILED, "file", hint_for(r, &d),
+		fault_set(fault_because(r->fault, ENOSPC), EXIT_FAILED, "file", hint_for(r, &d),
 			"cannot write to %s: %s: it needs %s, and has %s free", r->conf->folder,
 			strerror(ENOSPC), needed, free);
 	}

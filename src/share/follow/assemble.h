@@ -1,34 +1,57 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * assemble: makes the folder of a release in a store (store.h), and deletes old ones. Both change
- * the working folder and take long, so they run as jobs (job.h), and may be killed at any point.
+ * assemble: makes the folder of a release in a store (store.h), checks it, and deletes old ones.
+ * That changes the working folder and takes long, so it runs in jobs (job.h), and may be killed at
+ * any point.
  *
- * A new folder begins as hard links to the files that the kept releases have too. `dht fetch
- * --list` then verifies those, and gets the rest. It never changes a linked file, and replaces one
- * that is wrong. What an overtaken release has got so far is taken over.
+ *     assemble.c         gets the list, links, makes room, and fetches the rest
+ *     assemble_check.c   compares a folder with its list, and sets the modes (modes.h)
+ *     assemble_prune.c   removes names from a folder
+ *     assemble_space.c   measures the disk, and deletes what keep.h says
+ *
+ * A new folder begins as hard links to the files that the kept releases have too. fetch/list.h then
+ * verifies those, and gets the rest. It never changes a linked file, and replaces one that is
+ * wrong. What an overtaken release has got so far is taken over.
+ *
+ * A release's fingerprint is a hash of its files' inode numbers, sizes and mtimes. While that stays
+ * the same, a check reads no file.
  */
 #ifndef DHT_SHARE_FOLLOW_ASSEMBLE_H
 #define DHT_SHARE_FOLLOW_ASSEMBLE_H
 
+#include "share/fetch/list.h"
+#include "share/follow/job.h"
 #include "share/follow/store.h"
 
-#define ASSEMBLE_OPTIONS_MAX 300
+struct assemble_conf {
+	const struct store *store;
+	struct session *session;
+	struct list_conf fetch; /* with the neighbours, the limits and the time to wait */
+	size_t keep;
+	uint64_t min_free; /* bytes or a percentage, as size_parse() gives it */
+	uint64_t former;   /* as in struct keep_rules */
+};
 
-/* Makes the release whole. options: for dht fetch, with absolute paths; NULL ends them. Returns 0,
- * or the exit status of the error in f. */
-int assemble_release(
-	const struct store *s, const struct record *r, const char *const *options, struct fault *f);
+/* These set r->fault, or else r->fingerprint. known: the fingerprint so far; 0: not known. */
 
-/* Looks for a file of a whole release that is missing, has another size, or was written since the
- * release was verified. It reads none. Returns 0, or the exit status of the error that names it. */
-int assemble_check(const struct store *s, const struct store_name *name, struct fault *f);
+/* Makes the release whole. If a kept folder has its list, that is checked and repaired instead. */
+void assemble_release(const struct assemble_conf *conf, const struct record *record, uint64_t known,
+	struct job_result *r);
 
-/* Replaces such files, and leaves those that others have added. As assemble_release(). */
-int assemble_repair(const struct store *s, const struct store_name *name,
-	const char *const *options, struct fault *f);
+/* Restores the modes of a whole release. Fails if a name of its list is missing, or has other
+ * contents. Without a fingerprint, it reads the files that have changed since the last check. */
+void assemble_check(const struct assemble_conf *conf, const struct store_name *folder,
+	uint64_t known, struct job_result *r);
 
-/* Deletes all but the current release and the latest others, `keep` in all. Only the names of a
- * release's list, and what dht fetch has left, are deleted. Returns as above. */
-int assemble_clean(const struct store *s, size_t keep, struct fault *f);
+/* Replaces such names, and leaves those that others have added. */
+void assemble_repair(
+	const struct assemble_conf *conf, const struct store_name *folder, struct job_result *r);
+
+/* Deletes the releases that --keep and --min-free have no place for. Only the names of a release's
+ * list are deleted, with what a fetch has left, and Python's bytecode. */
+void assemble_clean(const struct assemble_conf *conf, struct fault *f);
+
+/* Whether less is free than --min-free asks for. It can be called outside a job. */
+bool assemble_lacks_reserve(const struct store *s, uint64_t min_free);
 
 #endif

@@ -2,7 +2,6 @@
 #include "share/follow/follower.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <poll.h>
 #include <stdlib.h>
 #include <sys/stat.h>
@@ -10,15 +9,18 @@
 #include "base/exitcode.h"
 #include "base/hex.h"
 #include "share/follow/assemble.h"
+#include "share/follow/command.h"
 #include "share/follow/finder.h"
-#include "share/follow/job.h"
 #include "share/follow/presence.h"
 #include "sys/clock.h"
 #include "sys/notify.h"
 #include "tools/common/interrupt.h"
 #include "tools/session/connect.h"
 
-#define LOOK_MS        1000 /* between two looks at the folder and the clock */
+#define LOOK_MS        1000   /* between two looks at the folder and the clock */
+#define GUARD_MS       100    /* the same while a download may use up --min-free */
+#define WAIT_MS        600000 /* for a machine to have the files, in one try */
+#define WAIT_ONCE_MS   30000
 #define CHECK_MS       2000 /* between two checks of a release, */
 #define CHECK_BYTES_MS 100  /* and 1 ms more for so much of its list */
 #define RETRY_MS       1000
@@ -43,14 +45,18 @@ struct follower {
 	struct message own; /* with the newest record, and the status */
 	int signals;
 
-	struct record target;      /* the release that the steps are for */
-	struct store_name current; /* as of the last look at the disk */
-	enum step step;            /* the one that runs, or is to be tried again */
-	struct attempt files;      /* at that step */
-	struct attempt command;    /* for the current release */
-	uint64_t stop_ms;          /* when a command that holds up a switch is stopped */
+	struct record target;       /* the release that the steps are for */
+	struct store_name current;  /* as of the last look at the disk, */
+	struct store_name folder;   /* with its folder, */
+	uint64_t fingerprint;       /* and that as it was last verified; 0: not known */
+	uint64_t ready_fingerprint; /* of the target's folder, once that is whole and verified */
+	enum step step;             /* the one that runs, or is to be tried again */
+	struct attempt files;       /* at that step */
+	struct attempt command;     /* for the current release */
+	uint64_t stop_ms;           /* when a command that holds up a switch is stopped */
 	uint64_t check_ms;
 	bool is_clean, is_damaged;
+	char left_over[REPORT_REASON_MAX]; /* what stays in old releases; or "" */
 	char logged[REPORT_REASON_MAX];
 };
 
@@ -58,65 +64,49 @@ struct follower {
 
 static bool owes_command(const struct follower *follower)
 {
-	return follower->conf->command && follower->current.text[0] &&
-	       store_is_command_due(&follower->store);
+	return follower->current.sequence != 0 && store_is_command_due(&follower->store);
 }
 
-static void clean_up(const void *arg, struct fault *f)
+/* A job makes connections of its own, and prints only warnings. Nobody else may write to a release
+ * from which a command may run something. */
+static struct assemble_conf enter_job(const struct follower *follower)
+{
+	const struct follower_conf *conf = follower->conf;
+
+	follower->session->dht = NULL;
+	follower->session->console.output = OUTPUT_JSON;
+	if (conf->command)
+		umask(umask(0077) | S_IWGRP | S_IWOTH);
+	return (struct assemble_conf){&follower->store, follower->session,
+		{.near = &conf->near,
+			.wait_ms = conf->is_once ? WAIT_ONCE_MS : WAIT_MS,
+			.rate = conf->rate,
+			.connections = conf->connections},
+		conf->keep, .min_free = conf->min_free};
+}
+
+static void work_at_step(const void *arg, struct job_result *r)
+{
+	const struct follower *follower = arg;
+	const struct assemble_conf conf = enter_job(follower);
+	bool has_current_list = store_name_of(&follower->target).list == follower->current.list;
+
+	if (follower->step == STEP_FETCH)
+		assemble_release(
+			&conf, &follower->target, has_current_list ? follower->fingerprint : 0, r);
+	else if (follower->step == STEP_CHECK)
+		assemble_check(&conf, &follower->folder, follower->fingerprint, r);
+	else if (follower->step == STEP_REPAIR)
+		assemble_repair(&conf, &follower->folder, r);
+	else
+		assemble_clean(&conf, &r->fault);
+}
+
+static void run_command(const void *arg, struct job_result *r)
 {
 	const struct follower *follower = arg;
 
-	assemble_clean(&follower->store, follower->conf->keep, f);
-}
-
-/* A full disk gets the room of the release that the switch would push out. */
-static void fetch_release(const void *arg, struct fault *f)
-{
-	const struct follower *follower = arg;
-
-	assemble_release(&follower->store, &follower->target, follower->conf->fetch_options, f);
-	if (strstr(f->message, strerror(ENOSPC)) && follower->current.text[0] &&
-		!owes_command(follower))
-		assemble_clean(&follower->store, follower->conf->keep - 1, &(struct fault){0});
-}
-
-static void check_release(const void *arg, struct fault *f)
-{
-	const struct follower *follower = arg;
-
-	assemble_check(&follower->store, &follower->current, f);
-}
-
-static void repair_release(const void *arg, struct fault *f)
-{
-	const struct follower *follower = arg;
-
-	assemble_repair(&follower->store, &follower->current, follower->conf->fetch_options, f);
-}
-
-/* The current release need not be that of the newest record. */
-static void run_command(const void *arg, struct fault *f)
-{
-	const struct follower *follower = arg;
-	char text[PATH_MAX + 64] = "";
-	struct dht_hash list;
-	int fd = openat(follower->store.releases, store_mark(&follower->current, STORE_WHOLE).text,
-		O_RDONLY | O_CLOEXEC);
-
-	if (fd >= 0 && dht_hash_fd(fd, &list) == 0)
-		dht_hash_format(&list, text);
-	setenv("DHT_LIST", text, 1);
-	snprintf(text, sizeof(text), "%u", follower->own.follower.current);
-	setenv("DHT_SEQUENCE", text, 1);
-	snprintf(text, sizeof(text), "%s/" STORE_RELEASES "/%s", follower->store.path,
-		follower->current.text);
-	setenv("DHT_RELEASE", text, 1);
-	setenv("DHT_CHANNEL", follower->conf->channel.text, 1);
-	int status = job_exec("/bin/sh",
-		(const char *[]){"sh", "-c", follower->conf->command, NULL}, STDERR_FILENO);
-	if (status != 0)
-		fault_set(f, EXIT_FAILED, "command", NULL, "the command ended with status %d",
-			status);
+	command_run(follower->conf->command, &follower->store, &r->fault);
 }
 
 /* ---- Attempts ---- */
@@ -165,14 +155,16 @@ static enum step next_step(struct follower *follower)
 {
 	const struct store_name name = store_name_of(&follower->target);
 
-	follower->own.follower.current = store_current(&follower->store, &follower->current);
+	follower->current = store_current(&follower->store, &follower->folder);
 	if (follower->target.sequence == 0)
 		return STEP_NONE;
 	if (strcmp(follower->current.text, name.text) != 0)
-		return store_is_whole(&follower->store, &name) ? STEP_SWITCH : STEP_FETCH;
+		return follower->ready_fingerprint != 0 ? STEP_SWITCH : STEP_FETCH;
 	if (follower->is_damaged)
 		return STEP_REPAIR;
-	if (!follower->is_clean && !owes_command(follower))
+	/* Until the command has had its try, the program may still run in the release before. */
+	bool awaits_command = owes_command(follower) && follower->command.failure.status == 0;
+	if (!follower->is_clean && !awaits_command)
 		return STEP_CLEAN;
 	return clock_ms() >= follower->check_ms ? STEP_CHECK : STEP_NONE;
 }
@@ -197,23 +189,44 @@ static void plan_check(struct follower *follower)
 {
 	struct stat list = {0};
 
-	(void)fstatat(follower->store.releases, store_mark(&follower->current, STORE_WHOLE).text,
+	(void)fstatat(follower->store.releases, store_mark(&follower->folder, STORE_WHOLE).text,
 		&list, 0);
 	follower->check_ms = clock_ms() + CHECK_MS + (uint64_t)list.st_size / CHECK_BYTES_MS;
 }
 
+static void find_left_over(struct follower *follower)
+{
+	char text[REPORT_REASON_MAX] = "";
+	struct store_name *names;
+	size_t count = store_list(&follower->store, STORE_LEFT_OVER, &names);
+
+	if (count > 0)
+		snprintf(text, sizeof(text),
+			"files that dht has not written are left over in %zu old release%s "
+			"%.300s/" STORE_RELEASES "/%s",
+			count, count > 1 ? "s, such as" : ",", follower->store.path, names[0].text);
+	free(names);
+	if (*text && strcmp(text, follower->left_over) != 0)
+		console_warn(&follower->session->console, "%s: remove them yourself", text);
+	strcpy(follower->left_over, text);
+}
+
 /* What cleaning and checking have found is told, and is no reason to try them again. */
-static void end_step(struct follower *follower)
+static void end_step(struct follower *follower, uint64_t fingerprint)
 {
 	struct fault *f = &follower->files.failure;
+	bool only_tells = follower->step == STEP_CLEAN || follower->step == STEP_CHECK;
 
+	if (follower->step == STEP_FETCH && f->status == 0)
+		follower->ready_fingerprint = fingerprint | (fingerprint == 0);
 	if (follower->step == STEP_CHECK || follower->step == STEP_REPAIR) {
 		follower->is_damaged = f->status != 0;
+		follower->fingerprint = fingerprint;
 		plan_check(follower);
 	}
-	if (follower->step == STEP_CLEAN)
-		follower->is_clean = true;
-	if (f->status != 0 && (follower->step == STEP_CLEAN || follower->step == STEP_CHECK)) {
+	if (only_tells)
+		find_left_over(follower);
+	if (only_tells && f->status != 0) {
 		console_warn(&follower->session->console, "%s%s%s", f->message,
 			f->hint[0] ? ": " : "", f->hint);
 		*f = (struct fault){0};
@@ -221,35 +234,48 @@ static void end_step(struct follower *follower)
 	end_attempt(follower, &follower->files);
 }
 
+static void end_command(struct follower *follower)
+{
+	if (!end_attempt(follower, &follower->command))
+		return;
+	store_command_done(&follower->store);
+	follower->is_clean = false;
+}
+
 /* A command that hangs must not hold up the release that would fix it. Returns false while the
  * switch waits for one. */
 static bool switch_over(struct follower *follower)
 {
+	const struct store_name name = store_name_of(&follower->target);
+	const struct store_name folder = store_find(&follower->store, &name);
 	struct fault *f = &follower->files.failure;
 
+	if (folder.sequence == 0) { /* somebody has deleted it meanwhile */
+		follower->ready_fingerprint = 0;
+		return true;
+	}
 	follower->stop_ms = sooner(follower->stop_ms, clock_ms() + FOLLOWER_PATIENCE_MS);
 	if (follower->command.job.pid != 0 && clock_ms() < follower->stop_ms)
 		return false;
 	job_stop(&follower->command.job, GRACE_MS);
 	*f = (struct fault){0};
-	store_switch(&follower->store, &follower->target, f);
+	if (store_save(&follower->store, &follower->target, f) == 0)
+		store_switch(&follower->store, &name, &folder, f);
 	if (!end_attempt(follower, &follower->files))
 		return true;
 	follower->command = (struct attempt){0};
 	follower->is_clean = follower->is_damaged = false;
+	follower->fingerprint = follower->ready_fingerprint;
+	follower->ready_fingerprint = 0;
 	tell_switch(follower);
 	if (!follower->conf->command)
-		store_command_done(&follower->store);
+		end_command(follower);
 	return true;
 }
 
 /* Returns whether another step may follow at once. */
 static bool start_step(struct follower *follower)
 {
-	static job_work *const works[] = {[STEP_FETCH] = fetch_release,
-		[STEP_CLEAN] = clean_up,
-		[STEP_CHECK] = check_release,
-		[STEP_REPAIR] = repair_release};
 	enum step step = next_step(follower);
 
 	if (step != follower->step)
@@ -259,36 +285,63 @@ static bool start_step(struct follower *follower)
 		return false;
 	if (step == STEP_SWITCH)
 		return switch_over(follower);
-	if (!start_attempt(follower, &follower->files, works[step]))
-		end_step(follower);
+	follower->is_clean = follower->is_clean || step == STEP_CLEAN;
+	if (!start_attempt(follower, &follower->files, work_at_step))
+		end_step(follower, 0);
 	return true;
+}
+
+static bool guards_reserve(const struct follower *follower)
+{
+	return follower->conf->min_free != 0 && follower->step == STEP_FETCH &&
+	       follower->files.job.pid != 0;
+}
+
+/* The release did fit when its download began, but other programs write to the disk too. */
+static void guard_reserve(struct follower *follower)
+{
+	struct attempt *a = &follower->files;
+
+	if (!guards_reserve(follower) || !a->job.result->is_loading ||
+		!assemble_lacks_reserve(&follower->store, follower->conf->min_free))
+		return;
+	job_stop(&a->job, 0);
+	a->failure = (struct fault){0};
+	fault_set(&a->failure, EXIT_FAILED, "noRoom", NULL,
+		"%s has less free space than --min-free", follower->store.path);
+	end_attempt(follower, a);
 }
 
 static void advance(struct follower *follower)
 {
 	if (!record_equal(&follower->target, &follower->own.record)) {
-		/* On a full disk this fails. The switch tries again, and depends on it. */
+		/* If this fails, the switch tries again, and depends on it. */
 		(void)store_save(&follower->store, &follower->own.record, &(struct fault){0});
 		drop_attempt(&follower->files, 0);
 		follower->target = follower->own.record;
+		follower->ready_fingerprint = 0;
 	}
+	guard_reserve(follower);
 	while (may_try(&follower->files) && start_step(follower))
 		continue;
 	if (!may_try(&follower->command) || !owes_command(follower))
 		return;
 	follower->stop_ms = CLOCK_NEVER;
-	if (!start_attempt(follower, &follower->command, run_command))
-		end_attempt(follower, &follower->command);
+	if (!follower->conf->command || !start_attempt(follower, &follower->command, run_command))
+		end_command(follower);
 }
 
 /* Opens the folder, or the one that has taken its place. Returns 0 or the exit status. */
 static int open_store(struct follower *follower)
 {
-	int status = store_open(&follower->store, follower->conf->folder, &follower->conf->channel,
+	const struct follower_conf *conf = follower->conf;
+	int status = store_open(&follower->store, conf->folder, &conf->channel,
+		(struct store_use){conf->command != NULL, conf->is_once},
 		&follower->session->console.fault);
 
 	record_take(&follower->own.record, &follower->store.saved);
 	follower->target = (struct record){0};
+	follower->fingerprint = follower->ready_fingerprint = 0;
 	return status;
 }
 
@@ -325,14 +378,19 @@ static struct report describe(const struct follower *follower)
 		r.state = is_fetching ? REPORT_FETCHING : REPORT_FAILED;
 		snprintf(r.reason, sizeof(r.reason), "%.350s%s%.140s", f->message,
 			f->hint[0] ? ": " : "", f->hint);
+		if (!f->hint[0] && follower->left_over[0] && is_behind(follower))
+			snprintf(r.reason, sizeof(r.reason), "%.250s; %.240s", f->message,
+				follower->left_over);
 	} else if (is_fetching) {
 		r.state = REPORT_FETCHING;
 	} else if (is_behind(follower) || owes_command(follower)) {
 		strcpy(r.reason, "the command is running");
-	} else if (follower->target.sequence != 0 && !follower->is_clean) {
+	} else if (follower->target.sequence != 0 &&
+		   (!follower->is_clean || follower->step == STEP_CLEAN)) {
 		strcpy(r.reason, "old releases are being deleted");
 	} else if (follower->target.sequence != 0) {
 		r.state = REPORT_COMPLETE;
+		strcpy(r.reason, follower->left_over);
 	} else {
 		snprintf(r.reason, sizeof(r.reason), "no release is known yet%s%s",
 			follower->finder.error || follower->finder.silence[0] ? ": " : "",
@@ -351,6 +409,7 @@ static void update_status(struct follower *follower)
 	char trouble[REPORT_REASON_MAX] = "", current[40] = "no release yet";
 
 	s->report = describe(follower);
+	s->current = follower->current.sequence;
 	s->sequence = follower->target.sequence;
 	memcpy(s->list, follower->target.list, sizeof(s->list));
 	if (has_failed)
@@ -418,16 +477,16 @@ static bool await_event(struct follower *follower, uint64_t due_ms)
 
 	if (dht_ms >= 0)
 		due_ms = sooner(due_ms, clock_ms() + (uint64_t)dht_ms);
+	if (guards_reserve(follower))
+		due_ms = sooner(due_ms, clock_ms() + GUARD_MS);
 	poll(fds, sizeof(fds) / sizeof(fds[0]), clock_left_ms(due_ms));
-	if (fds[1].revents) {
-		job_finish(&files->job, &files->failure);
-		end_step(follower);
-	}
+	if (fds[1].revents)
+		end_step(follower, job_finish(&files->job, &files->failure));
 	if (fds[2].revents) {
 		job_finish(&command->job, &command->failure);
-		if (end_attempt(follower, command))
-			store_command_done(&follower->store);
+		end_command(follower);
 	}
+	job_reap_orphans((const struct job *[]){&files->job, &command->job}, 2);
 	if (dht_process(dht) != 0)
 		poll(NULL, 0, RETRY_MS);
 	return fds[0].revents == 0;
@@ -462,10 +521,30 @@ static int follow(struct follower *follower)
 	                               : EXIT_DONE;
 }
 
+/* For --once beside a follower that stays. It does not wait for the command, which may be starting
+ * the very program that waits here. Returns false if there is no such follower, or it ends. */
+static bool await_first_release(const struct console *c, const struct follower_conf *conf)
+{
+	bool has_release = false, was_told = false;
+
+	while (store_is_followed(conf->folder, &conf->channel, &has_release)) {
+		if (has_release)
+			return true;
+		if (!was_told)
+			console_note(c,
+				"another dht follow keeps %s: waiting for its first release",
+				conf->folder);
+		was_told = true;
+		poll(NULL, 0, GUARD_MS);
+	}
+	return false;
+}
+
 int follower_run(struct session *s, const struct follower_conf *conf)
 {
+	if (conf->is_once && await_first_release(&s->console, conf))
+		return EXIT_DONE;
 	struct follower *follower = calloc(1, sizeof(*follower));
-
 	if (!follower)
 		return connect_fault(s, DHT_ERR_MEMORY);
 	follower->session = s;

@@ -26,7 +26,9 @@ struct follower_conf {
 	size_t keep;
 	bool is_once;           /* end when there is no more to do, or at the first failure */
 	struct neighbours near; /* with no network: the default ones */
-	const char *const *fetch_options; /* see assemble_release() */
+	uint64_t min_free;      /* bytes or a percentage, as size_parse() gives it */
+	uint64_t rate;          /* as in struct list_conf */
+	uint32_t connections;
 };
 
 /* Runs until a signal arrives. Returns the exit status. */

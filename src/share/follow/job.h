@@ -1,34 +1,46 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
  * job: runs a function in a child process, so that the follower goes on listening, and can stop it
- * at any point. A job has a process group of its own, and ends with the follower, however that
- * ends. Only a process without threads may start one.
+ * at any point. A job has a session of its own, so it has no terminal that could stop it. It ends
+ * with the follower, however that ends. Only a process without threads may start one.
  */
 #ifndef DHT_SHARE_FOLLOW_JOB_H
 #define DHT_SHARE_FOLLOW_JOB_H
 
+#include <stdint.h>
 #include <sys/types.h>
 
 #include "tools/common/fault.h"
 
+/* The job writes it, and the follower can read it meanwhile. */
+struct job_result {
+	struct fault fault;
+	uint64_t fingerprint;     /* of a release that was verified (assemble.h) */
+	_Atomic(bool) is_loading; /* it has made room, and fills the disk now */
+};
+
 struct job {
 	pid_t pid; /* 0: none runs */
 	int fd;    /* readable when it has ended */
+	struct job_result *result;
 };
 
-typedef void job_work(const void *arg, struct fault *f);
+typedef void job_work(const void *arg, struct job_result *r);
 
 /* Returns 0, or the exit status of the error in f. */
 int job_start(struct job *j, job_work *work, const void *arg, struct fault *f);
 
-/* Waits for the job's end, and stores its error, if any, in *f. */
-void job_finish(struct job *j, struct fault *f);
+/* Waits for the job's end, and stores its error, if any, in *f. Returns its fingerprint. */
+uint64_t job_finish(struct job *j, struct fault *f);
 
 /* Ends the job, if one runs. With grace_ms, the programs that it has started get SIGTERM, and that
  * much time, before SIGKILL. */
 void job_stop(struct job *j, int grace_ms);
 
-/* In a job: runs a program with no input, and with its output in out_fd. Returns as child_run(). */
-int job_exec(const char *path, const char *const *argv, int out_fd);
+/* Collects the ended children that are none of these jobs. Process 1 inherits all orphans. */
+void job_reap_orphans(const struct job *const *jobs, size_t count);
+
+/* As fork(), for a child that is killed when its parent ends. */
+pid_t job_fork(void);
 
 #endif

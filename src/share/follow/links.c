@@ -4,30 +4,34 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
+#include <search.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
+#include "share/fetch/dest.h"
 #include "share/line/agent_protocol.h"
 #include "tools/session/sharer.h"
 
 #define ANSWER_MS 1000
 
-/* A file whose number of links is about to change. */
+/* A file whose ctime is about to change. */
 struct carried {
 	int fd; /* -1: its hash is not known */
 	struct stamp stamp;
 	uint8_t sha256[32];
 };
 
-static struct carried carry_begin(struct links *l, const char *path, const struct stat *st)
+static struct carried carry_begin(
+	struct links *l, int folder, const char *name, const struct stat *listed)
 {
 	struct carried c = {.fd = -1};
+	struct stat st;
 
-	if (!S_ISREG(st->st_mode) || st->st_size < USER_CACHE_MIN ||
-		(c.fd = open(path, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC)) < 0)
+	if (!S_ISREG(listed->st_mode) || listed->st_size < USER_CACHE_MIN ||
+		(c.fd = beneath_open_file(folder, name, &st)) < 0)
 		return c;
-	const struct user_cache_key key = user_cache_key(c.fd, st);
+	const struct user_cache_key key = user_cache_key(c.fd, &st);
 	c.stamp = key.stamp;
 	if (!user_cache_find(&l->cache, &key, c.sha256)) {
 		close(c.fd);
@@ -64,50 +68,101 @@ static void carry_end(struct links *l, const struct carried *c)
 	close(c->fd);
 }
 
-int links_remove(struct links *l, const char *path)
+int links_remove(struct links *l, int folder, const char *name, const struct stat *st)
 {
-	struct carried c = {.fd = -1};
-	struct stat st;
+	const struct carried c = st->st_nlink > 1 ? carry_begin(l, folder, name, st)
+	                                          : (struct carried){.fd = -1};
+	int error = unlinkat(folder, name, 0) == 0 ? 0 : errno;
 
-	if (lstat(path, &st) == 0 && st.st_nlink > 1)
-		c = carry_begin(l, path, &st);
-	int error = unlink(path) == 0 ? 0 : errno;
 	vouch(l, &c);
 	carry_end(l, &c);
 	return error;
 }
 
-/* Makes the folders on the way to `path`. name points into it, to what the list calls the file. */
-static void make_way(char *path, char *name, const struct sums *wanted)
+int links_set_mode(struct links *l, const struct modes *m, const struct sums_entry *e, int folder,
+	const char *name, const struct stat *st)
 {
-	for (char *slash = name; (slash = strchr(slash, '/')); *slash++ = '/') {
-		*slash = '\0';
-		const struct sums_entry *e = sums_find(wanted, name);
-		(void)mkdir(path, links_mode(e ? e->access : SUMS_PUBLIC));
-	}
+	int fd = openat(folder, name, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_NOCTTY | O_CLOEXEC);
+	struct stat opened;
+
+	if (fd < 0)
+		return errno;
+	const struct carried c = carry_begin(l, folder, name, st);
+	vouch(l, &c);
+	bool is_same = fstat(fd, &opened) == 0 && opened.st_ino == st->st_ino;
+	int error = is_same ? modes_set(m, e, fd) : ESTALE;
+	carry_end(l, &c);
+	close(fd);
+	return error;
 }
 
-static bool link_file(
-	struct links *l, const char *source, char *path, char *name, const struct sums *wanted)
-{
-	struct stat st, there;
+/* ---- Counting a file's names ---- */
 
-	if (lstat(source, &st) != 0 || !S_ISREG(st.st_mode))
-		return false;
-	bool exists = lstat(path, &there) == 0;
-	if (exists && there.st_ino == st.st_ino)
-		return true;
-	if (exists)
-		(void)links_remove(l, path);
-	const struct carried c = carry_begin(l, source, &st);
-	vouch(l, &c);
-	bool is_linked = link(source, path) == 0;
-	if (!is_linked && errno == ENOENT) {
-		make_way(path, name, wanted);
-		is_linked = link(source, path) == 0;
+struct count {
+	ino_t inode;
+	nlink_t times;
+};
+
+static int by_inode(const void *a, const void *b)
+{
+	const struct count *x = a, *y = b;
+
+	return (x->inode > y->inode) - (x->inode < y->inode);
+}
+
+nlink_t links_count(struct links *l, const struct stat *st)
+{
+	struct count *new = malloc(sizeof(*new)), **found = NULL;
+
+	if (new) {
+		*new = (struct count){st->st_ino, 0};
+		found = tsearch(new, &l->counts, by_inode);
 	}
-	carry_end(l, &c);
-	return is_linked;
+	if (!found || *found != new)
+		free(new);
+	return found ? ++(*found)->times : 0;
+}
+
+/* ---- Linking ---- */
+
+struct linking {
+	struct links *links;
+	struct dest_folder from, to;
+	mode_t others_writing; /* the rights to write that the umask does not allow */
+};
+
+/* Returns whether the file needs no download. On a full disk that is so even without the link, as
+ * the caller tries again when it has made room. */
+static bool link_file(struct linking *k, const char *old_path, const char *new_path)
+{
+	const char *old_name, *name;
+	struct stat st, there;
+	int source = dest_folder_parent(&k->from, old_path, false, &old_name);
+
+	if (source < 0 || fstatat(source, old_name, &st, AT_SYMLINK_NOFOLLOW) != 0)
+		return false;
+	bool is_ours = st.st_uid == geteuid() && !(st.st_mode & k->others_writing);
+	if (!S_ISREG(st.st_mode) || !is_ours || links_count(k->links, &st) != 1)
+		return false;
+	int folder = dest_folder_parent(&k->to, new_path, true, &name);
+	if (folder < 0)
+		return errno == ENOSPC;
+	if (fstatat(folder, name, &there, AT_SYMLINK_NOFOLLOW) == 0) {
+		if (there.st_ino == st.st_ino)
+			return true;
+		(void)links_remove(k->links, folder, name, &there);
+	}
+	const struct carried c = carry_begin(k->links, source, old_name, &st);
+	vouch(k->links, &c);
+	int error = linkat(source, old_name, folder, name, 0) == 0 ? 0 : errno;
+	carry_end(k->links, &c);
+	if (error != 0)
+		return error == ENOSPC;
+	/* The old folder may be open to a user who has put his own file there meanwhile. */
+	if (fstatat(folder, name, &there, AT_SYMLINK_NOFOLLOW) == 0 && there.st_ino == st.st_ino)
+		return true;
+	unlinkat(folder, name, 0);
+	return false;
 }
 
 static int by_contents(const void *a, const void *b)
@@ -120,30 +175,50 @@ static int by_contents(const void *a, const void *b)
 	return order ? order : (int)x->access - (int)y->access;
 }
 
-void links_make(struct links *l, const char *from, const struct sums *had, const char *to,
-	const struct sums *wanted, bool *has)
+/* Links the files that have moved to another name. */
+static void link_moved(
+	struct linking *k, const struct sums *had, const struct sums *wanted, bool *has)
 {
-	struct sums_entry *sorted = had->count ? calloc(had->count, sizeof(*sorted)) : NULL;
-	char source[PATH_MAX], path[PATH_MAX];
+	struct sums_entry *sorted = calloc(had->count + 1, sizeof(*sorted));
 
 	if (!sorted)
 		return;
 	memcpy(sorted, had->entries, had->count * sizeof(*sorted));
 	qsort(sorted, had->count, sizeof(*sorted), by_contents);
 	for (size_t i = 0; i < wanted->count; i++) {
-		const struct sums_entry *e = &wanted->entries[i], *old = sums_find(had, e->name);
+		const struct sums_entry *e = &wanted->entries[i];
 		if (has[i] || !sums_is_file(e))
 			continue;
-		if (!old || by_contents(old, e) != 0)
-			old = bsearch(e, sorted, had->count, sizeof(*sorted), by_contents);
-		has[i] = old && snprintf(source, PATH_MAX, "%s/%s", from, old->name) < PATH_MAX &&
-		         snprintf(path, PATH_MAX, "%s/%s", to, e->name) < PATH_MAX &&
-		         link_file(l, source, path, path + strlen(to) + 1, wanted);
+		const struct sums_entry *old = bsearch(
+			e, sorted, had->count, sizeof(*sorted), by_contents);
+		has[i] = old && link_file(k, old->name, e->name);
 	}
 	free(sorted);
+}
+
+void links_make(struct links *l, struct links_folder from, struct links_folder to, bool *has)
+{
+	mode_t mask = umask(0077);
+	struct linking k = {l, DEST_FOLDER_CLOSED, DEST_FOLDER_CLOSED, mask & (S_IWGRP | S_IWOTH)};
+
+	umask(mask);
+	k.from.top = from.fd;
+	k.to.top = to.fd;
+	for (size_t i = 0; i < to.sums->count; i++) {
+		const struct sums_entry *e = &to.sums->entries[i],
+					*old = sums_find(from.sums, e->name);
+		if (!has[i] && sums_is_file(e) && old && by_contents(old, e) == 0)
+			has[i] = link_file(&k, old->name, e->name);
+	}
+	if (from.sums->count > 0)
+		link_moved(&k, from.sums, to.sums, has);
+	dest_folder_forget(&k.from);
+	dest_folder_forget(&k.to);
 }
 
 void links_fini(struct links *l)
 {
 	user_cache_fini(&l->cache);
+	tdestroy(l->counts, free);
+	l->counts = NULL;
 }

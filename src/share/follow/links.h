@@ -4,34 +4,41 @@
  *
  * That changes a file's ctime, so the hash cache would forget it, and each release would read all
  * unchanged files again. A hash that the cache has just before is therefore kept for the new ctime,
- * and vouched for to the dht share of the working folder.
+ * and vouched for to the dht share of the working folder. The same holds for a change of the mode.
  */
 #ifndef DHT_SHARE_FOLLOW_LINKS_H
 #define DHT_SHARE_FOLLOW_LINKS_H
 
-#include "list/sums.h"
 #include "list/user_cache.h"
+#include "share/follow/modes.h"
 
 /* Initialize it with zeros. */
 struct links {
 	struct user_cache cache;
 	bool is_unheard;
+	void *counts; /* for links_count() */
 };
 
-/* The widest mode for a file or folder. */
-static inline mode_t links_mode(enum sums_access access)
-{
-	return access == SUMS_PUBLIC ? 0777 : access == SUMS_GROUP ? 0770 : 0700;
-}
+/* A release's folder, opened, and its list. */
+struct links_folder {
+	int fd;
+	const struct sums *sums;
+};
 
-/* Links each file of the list `wanted` into the folder `to`, if the folder `from` has it by its
- * list `had`, under any name, with the same mode. has[i] says that entry i is there, and is
- * updated. A link that cannot be made is left out. */
-void links_make(struct links *l, const char *from, const struct sums *had, const char *to,
-	const struct sums *wanted, bool *has);
+/* Links each file of `to` that `from` has too, under any name, with the same mode. No file gets two
+ * names in `to`, and none is taken that another user could change. has[i] says that entry i needs
+ * no download, and is updated. A link that cannot be made is left out. */
+void links_make(struct links *l, struct links_folder from, struct links_folder to, bool *has);
 
-/* As unlink(). Returns 0 or an errno. */
-int links_remove(struct links *l, const char *path);
+/* As unlinkat(), for a file or link with the stat *st. Returns 0 or an errno. */
+int links_remove(struct links *l, int folder, const char *name, const struct stat *st);
+
+/* As modes_set(). */
+int links_set_mode(struct links *l, const struct modes *m, const struct sums_entry *e, int folder,
+	const char *name, const struct stat *st);
+
+/* Returns how often it has been called for this file, this time included. */
+nlink_t links_count(struct links *l, const struct stat *st);
 
 /* Saves the cache. */
 void links_fini(struct links *l);

@@ -2,6 +2,7 @@
 #include "share/follow/message.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <limits.h>
 #include <stdlib.h>
 #include <unistd.h>
@@ -20,20 +21,31 @@ static json_t *follower_json(const struct follower_status *f)
 		report_json(&f->report));
 }
 
-size_t message_write(const struct message *m, char out[static MESSAGE_MAX])
+static json_t *message_json(const struct message *m)
 {
 	char record[2 * RECORD_LEN + 1], at[ADDR_TEXT_MAX];
 
 	hex_encode(m->record.bytes, RECORD_LEN, record);
 	addr_format(&m->at, at);
-	json_t *all = json_pack("{s:s, s:s*, s:s*, s:o*}", "channel", m->channel.text, "record",
+	return json_pack("{s:s, s:s*, s:s*, s:o*}", "channel", m->channel.text, "record",
 		m->record.sequence ? record : NULL, "address", m->at.port ? at : NULL, "follower",
 		m->has_follower ? follower_json(&m->follower) : NULL);
+}
+
+/* Releases the value. */
+static size_t write_value(json_t *all, char out[static MESSAGE_MAX])
+{
 	size_t len = all ? json_dumpb(all, out, MESSAGE_MAX - 1, JSON_COMPACT) : 0;
+
 	json_decref(all);
 	len = len < MESSAGE_MAX ? len : 0;
 	out[len] = '\0';
 	return len;
+}
+
+size_t message_write(const struct message *m, char out[static MESSAGE_MAX])
+{
+	return write_value(message_json(m), out);
 }
 
 static bool is_sequence(json_int_t number)
@@ -93,7 +105,7 @@ bool message_read(struct message *m, const char *text, size_t len, const struct 
 	return ok;
 }
 
-int message_load(struct message *m, int folder, const char *name)
+int message_load(struct message *m, json_t **all, int folder, const char *name)
 {
 	char text[MESSAGE_MAX];
 	struct stat st;
@@ -104,21 +116,42 @@ int message_load(struct message *m, int folder, const char *name)
 	ssize_t len = read(fd, text, sizeof(text));
 	int error = len < 0 ? errno : message_read(m, text, (size_t)len, NULL) ? 0 : EBADMSG;
 	close(fd);
+	if (error == 0 && all)
+		*all = json_loadb(text, (size_t)len, 0, NULL);
 	return error;
 }
 
-int message_save(const struct message *m, int folder, const char *name, bool syncs)
+/* A message fits into the block that the file has already. Spaces cover the rest of the old one. */
+static bool overwrite(int folder, const char *name, char text[static MESSAGE_MAX], size_t len)
+{
+	int fd = openat(folder, name, O_WRONLY | O_NOFOLLOW | O_CLOEXEC);
+	off_t old_len = fd >= 0 ? lseek(fd, 0, SEEK_END) : -1;
+
+	while ((off_t)len < old_len && len < MESSAGE_MAX - 1)
+		text[len++] = ' ';
+	bool is_written = old_len > 0 && pwrite(fd, text, len, 0) == (ssize_t)len && fsync(fd) == 0;
+	if (fd >= 0)
+		close(fd);
+	return is_written;
+}
+
+int message_save(const struct message *m, json_t *more, int folder, const char *name)
 {
 	char text[MESSAGE_MAX], temp[NAME_MAX + 1];
-	struct replace file = {.folder = folder, .name = name, .temp = temp, .sync = syncs};
-	size_t len = message_write(&(struct message){m->channel, .record = m->record}, text);
+	struct replace file = {.folder = folder, .name = name, .temp = temp, .sync = true};
+	json_t *all = message_json(m);
 
+	json_object_update(all, more);
+	json_decref(more);
+	size_t len = write_value(all, text);
 	if (len == 0)
 		return ENOMEM;
 	snprintf(temp, sizeof(temp), "%s.new", name);
-	replace_open(&file, 0666);
+	replace_open(&file, 0644);
 	replace_write(&file, text, len);
-	return replace_finish(&file);
+	int error = replace_finish(&file);
+	bool is_full = error == ENOSPC || error == EDQUOT;
+	return is_full && overwrite(folder, name, text, len) ? 0 : error;
 }
 
 bool follower_has(const struct follower_status *f, const struct record *r)

@@ -44,11 +44,13 @@ size_t message_write(const struct message *m, char out[static MESSAGE_MAX]);
  * be NULL. */
 bool message_read(struct message *m, const char *text, size_t len, const struct channel *expected);
 
-/* Reads a file below `folder`. Returns 0, an errno, or EBADMSG if it has no message. */
-int message_load(struct message *m, int folder, const char *name);
+/* Reads a file below `folder`. Unless `all` is NULL, it gets the whole JSON value, which the caller
+ * releases. Returns 0, an errno, or EBADMSG if the file has no message. */
+int message_load(struct message *m, json_t **all, int folder, const char *name);
 
-/* Replaces such a file, with only the channel and the record. Returns 0 or an errno. */
-int message_save(const struct message *m, int folder, const char *name, bool syncs);
+/* Replaces such a file, and syncs it. more: an object with further fields, which is released; or
+ * NULL. It works on a full disk too, if the file exists. Returns 0 or an errno. */
+int message_save(const struct message *m, json_t *more, int folder, const char *name);
 
 /* Whether the follower has switched to this release, and its command has succeeded. */
 bool follower_has(const struct follower_status *f, const struct record *r);

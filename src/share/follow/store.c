@@ -1,17 +1,19 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 #include "share/follow/store.h"
 
+#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <inttypes.h>
 #include <stdlib.h>
 #include <sys/file.h>
 #include <unistd.h>
 
+#include "base/bytes.h"
 #include "base/exitcode.h"
-#include "base/hex.h"
 #include "folder/beneath.h"
 #include "share/follow/message.h"
-#include "sys/replace.h"
+#include "tools/common/own_path.h"
 
 #define CURRENT     "current"
 #define NEW_CURRENT ".current"
@@ -20,51 +22,58 @@
 #define LOCK        ".dht-lock"
 #define HASH_DIGITS 12
 
+static const char *const marks[] = {
+	[STORE_WHOLE] = "list", [STORE_ARRIVING] = "next", [STORE_LEAVING] = "old"};
+
 /* ---- Names ---- */
 
-struct store_name store_name_of(const struct record *r)
+struct store_name store_name_for(uint32_t sequence, uint64_t list)
 {
-	char hex[HASH_DIGITS + 1];
-	struct store_name name;
+	struct store_name name = {.sequence = sequence, .list = list};
 
-	hex_encode(r->list, HASH_DIGITS / 2, hex);
-	snprintf(name.text, sizeof(name.text), "%u-%s", r->sequence, hex);
+	snprintf(name.text, sizeof(name.text), "%u-%0*" PRIx64, sequence, HASH_DIGITS, list);
 	return name;
 }
 
-struct store_name store_mark(const struct store_name *name, const char *kind)
+struct store_name store_name_of(const struct record *r)
 {
-	struct store_name mark;
+	return store_name_for(r->sequence, load_be64(r->list) >> (64 - 4 * HASH_DIGITS));
+}
 
-	snprintf(mark.text, sizeof(mark.text), ".%.24s.%.4s", name->text, kind);
+struct store_name store_mark(const struct store_name *name, enum store_state state)
+{
+	struct store_name mark = *name;
+
+	snprintf(mark.text, sizeof(mark.text), ".%.24s.%.4s", name->text, marks[state]);
 	return mark;
 }
 
-uint32_t store_parse_name(const char *text, size_t len, struct store_name *out)
+/* Reads the name at the start of the text. The caller compares the result with all of it. */
+static struct store_name parse_start(const char *text)
 {
-	size_t digits = strspn(text, "0123456789");
+	char *end;
+	unsigned long sequence = strtoul(text, &end, 10);
+	bool is_name = sequence > 0 && sequence <= RECORD_SEQUENCE_MAX && *end == '-' &&
+	               strspn(end + 1, "0123456789abcdef") == HASH_DIGITS;
 
-	*out = (struct store_name){0};
-	if (digits == 0 || digits > 8 || len != digits + 1 + HASH_DIGITS || text[digits] != '-' ||
-		strspn(text + digits + 1, "0123456789abcdef") != HASH_DIGITS)
-		return 0;
-	memcpy(out->text, text, len);
-	return (uint32_t)strtoul(text, NULL, 10);
+	return is_name ? store_name_for((uint32_t)sequence, strtoull(end + 1, NULL, 16))
+	               : (struct store_name){0};
 }
 
-/* ---- The link ---- */
-
-static uint32_t read_link(const struct store *s, struct store_name *out)
+/* Returns the release that a link names after this prefix, or zeros. */
+static struct store_name read_link(int folder, const char *link, const char *prefix)
 {
-	const size_t prefix = strlen(STORE_RELEASES "/");
 	char target[64] = "";
+	size_t len = strlen(prefix);
 
-	*out = (struct store_name){0};
-	if (readlinkat(s->top, CURRENT, target, sizeof(target) - 1) < 0 ||
-		strncmp(target, STORE_RELEASES "/", prefix) != 0)
-		return 0;
-	return store_parse_name(target + prefix, strlen(target + prefix), out);
+	if (readlinkat(folder, link, target, sizeof(target) - 1) < 0 ||
+		strncmp(target, prefix, len) != 0)
+		return (struct store_name){0};
+	const struct store_name name = parse_start(target + len);
+	return strcmp(name.text, target + len) == 0 ? name : (struct store_name){0};
 }
+
+/* ---- What is there ---- */
 
 static bool has_entry(int folder, const char *name)
 {
@@ -73,57 +82,129 @@ static bool has_entry(int folder, const char *name)
 	return fstatat(folder, name, &st, AT_SYMLINK_NOFOLLOW) == 0 || errno != ENOENT;
 }
 
+static bool has_any_mark(const struct store *s, const struct store_name *name)
+{
+	for (enum store_state state = STORE_WHOLE; state <= STORE_LEAVING; state++)
+		if (has_entry(s->releases, store_mark(name, state).text))
+			return true;
+	return false;
+}
+
+/* Whether this entry of `releases` shows that the release is in this state. */
+static bool shows_state(const struct store *s, const char *entry, const struct store_name *name,
+	enum store_state state)
+{
+	if (state <= STORE_LEAVING)
+		return strcmp(entry, store_mark(name, state).text) == 0;
+	if (strcmp(entry, name->text) != 0)
+		return false;
+	bool is_alias = read_link(s->releases, entry, "").sequence != 0;
+	return state == STORE_ALIAS ? is_alias : !is_alias && !has_any_mark(s, name);
+}
+
+static int by_falling_number(const void *a, const void *b)
+{
+	const struct store_name *x = a, *y = b;
+
+	return (x->sequence < y->sequence) - (x->sequence > y->sequence);
+}
+
+size_t store_list(const struct store *s, enum store_state state, struct store_name **out)
+{
+	struct dirent **entries = NULL;
+	int total = scandirat(s->releases, ".", &entries, NULL, NULL);
+	size_t count = 0;
+
+	*out = total > 0 ? calloc((size_t)total, sizeof(**out)) : NULL;
+	for (int i = 0; i < total; i++) {
+		const char *entry = entries[i]->d_name;
+		const struct store_name name = parse_start(entry + (*entry == '.'));
+		if (*out && name.sequence != 0 && shows_state(s, entry, &name, state))
+			(*out)[count++] = name;
+		free(entries[i]);
+	}
+	free(entries);
+	if (count > 0)
+		qsort(*out, count, sizeof(**out), by_falling_number);
+	return count;
+}
+
+struct store_name store_find(const struct store *s, const struct store_name *name)
+{
+	struct store_name *whole, found = {0};
+
+	for (size_t i = store_list(s, STORE_WHOLE, &whole); i-- > 0;)
+		if (whole[i].list == name->list && has_entry(s->releases, whole[i].text) &&
+			found.sequence != name->sequence)
+			found = whole[i];
+	free(whole);
+	return found;
+}
+
+struct store_name store_current(const struct store *s, struct store_name *folder)
+{
+	const struct store_name name = read_link(s->top, CURRENT, STORE_RELEASES "/");
+
+	*folder = read_link(s->releases, name.text, "");
+	if (folder->sequence == 0)
+		*folder = name;
+	if (name.sequence == 0 || has_entry(s->releases, folder->text))
+		return name;
+	unlinkat(s->top, CURRENT, 0);
+	return *folder = (struct store_name){0};
+}
+
+/* ---- Changes ---- */
+
+static int write_fault(const char *path, int error, struct fault *f)
+{
+	return fault_set(fault_because(f, error), fault_file_status(error), "file", NULL,
+		"cannot write to %s: %s", path, strerror(error));
+}
+
 static int check_link(const struct store *s, struct fault *f)
 {
-	if (!has_entry(s->top, CURRENT) || read_link(s, &(struct store_name){0}) != 0)
+	if (!has_entry(s->top, CURRENT) || read_link(s->top, CURRENT, STORE_RELEASES "/").sequence)
 		return 0;
 	return fault_set(f, EXIT_FAILED, "file", "move it away, or choose another folder",
 		"%s/" CURRENT " is not from dht follow", s->path);
 }
 
-uint32_t store_current(const struct store *s, struct store_name *out)
+static int write_state(const struct store *s, const struct record *r)
 {
-	uint32_t sequence = read_link(s, out);
+	json_t *worked = json_array();
 
-	if (sequence == 0 || has_entry(s->releases, out->text))
-		return sequence;
-	unlinkat(s->top, CURRENT, 0);
-	*out = (struct store_name){0};
-	return 0;
-}
-
-bool store_is_whole(const struct store *s, const struct store_name *name)
-{
-	return faccessat(s->releases, store_mark(name, STORE_WHOLE).text, F_OK, 0) == 0 &&
-	       faccessat(s->releases, name->text, F_OK, 0) == 0;
-}
-
-static int write_fault(const char *path, int error, struct fault *f)
-{
-	return fault_set(f, fault_file_status(error), "file", NULL, "cannot write to %s: %s", path,
-		strerror(error));
+	for (size_t i = 0; i < s->worked.count; i++)
+		json_array_append_new(worked, json_integer((json_int_t)s->worked.lists[i]));
+	int error = message_save(&(struct message){s->channel, .record = *r},
+		json_pack("{s:o}", "worked", worked), s->releases, STATE);
+	(void)fsync(s->releases); /* not every file system can sync a folder */
+	return error;
 }
 
 int store_save(struct store *s, const struct record *r, struct fault *f)
 {
-	if (record_equal(&s->saved, r))
-		return 0;
-	int error = message_save(
-		&(struct message){s->channel, .record = *r}, s->releases, STATE, true);
+	int error = record_equal(&s->saved, r) ? 0 : write_state(s, r);
+
 	if (error != 0)
 		return write_fault(s->path, error, f);
-	(void)fsync(s->releases); /* not every file system can sync a folder */
 	s->saved = *r;
 	return 0;
 }
 
-int store_switch(struct store *s, const struct record *r, struct fault *f)
+int store_switch(struct store *s, const struct store_name *name, const struct store_name *folder,
+	struct fault *f)
 {
 	char target[64];
 
-	if (check_link(s, f) != 0 || store_save(s, r, f) != 0)
+	if (check_link(s, f) != 0)
 		return f->status;
-	snprintf(target, sizeof(target), STORE_RELEASES "/%s", store_name_of(r).text);
+	if (strcmp(name->text, folder->text) != 0) {
+		unlinkat(s->releases, name->text, 0);
+		if (symlinkat(folder->text, s->releases, name->text) != 0)
+			return write_fault(s->path, errno, f);
+	}
+	snprintf(target, sizeof(target), STORE_RELEASES "/%s", name->text);
 	unlinkat(s->releases, NEW_CURRENT, 0);
 	if (symlinkat(target, s->releases, NEW_CURRENT) != 0)
 		return write_fault(s->path, errno, f);
@@ -143,21 +224,30 @@ bool store_is_command_due(const struct store *s)
 	return faccessat(s->releases, DUE, F_OK, 0) == 0;
 }
 
-void store_command_done(const struct store *s)
+void store_command_done(struct store *s)
 {
+	keep_note_success(&s->worked, store_current(s, &(struct store_name){0}).list);
+	(void)write_state(s, &s->saved);
 	unlinkat(s->releases, DUE, 0);
 }
 
 /* ---- Opening ---- */
 
-static int open_folders(struct store *s, const char *path, struct fault *f)
+/* A shared lock on the top folder shows every user that a follower runs, and none can withhold it.
+ * The jobs do not inherit this kind of lock. */
+static struct flock sign_of_life(short type)
 {
-	int error = replace_make_folders(path, 0777);
+	return (struct flock){.l_type = type, .l_whence = SEEK_SET};
+}
+
+static int open_folders(struct store *s, const char *path, struct store_use use, struct fault *f)
+{
+	mode_t mask = umask(0077), mode = 0755 & ~mask;
 	struct stat st;
 
-	if (error != 0 || !realpath(path, s->path) || (s->top = beneath_open_top(s->path)) < 0)
-		return write_fault(path, error ? error : errno, f);
-	if (check_link(s, f) != 0)
+	umask(mask);
+	if ((s->top = own_path_open(path, use.has_command, s->path, f)) < 0 ||
+		check_link(s, f) != 0)
 		return f->status;
 	if ((mkdirat(s->top, STORE_RELEASES, 0755) != 0 && errno != EEXIST) ||
 		(s->releases = beneath_open_folder(s->top, STORE_RELEASES)) < 0 ||
@@ -167,24 +257,46 @@ static int open_folders(struct store *s, const char *path, struct fault *f)
 		return fault_set(f, EXIT_NOT_PERMITTED, "file", "run dht follow as that user",
 			"%s/" STORE_RELEASES " belongs to another user", s->path);
 	s->lock = openat(s->releases, LOCK, O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600);
-	if (s->lock >= 0 && flock(s->lock, LOCK_EX | LOCK_NB) == 0)
-		return 0;
-	return errno == EWOULDBLOCK ? fault_set(f, EXIT_FAILED, "busy", NULL,
-					      "%s is in use by another dht follow", s->path)
-	                            : write_fault(path, errno, f);
+	if (s->lock < 0 || flock(s->lock, LOCK_EX | LOCK_NB) != 0)
+		return errno == EWOULDBLOCK ? fault_set(f, EXIT_FAILED, "busy", NULL,
+						      "%s is in use by another dht follow", s->path)
+		                            : write_fault(path, errno, f);
+	/* An earlier run may have had another umask. A sandbox may refuse the set-group-ID bit. */
+	if ((st.st_mode & ACCESSPERMS) != mode &&
+		fchmod(s->releases, mode | (st.st_mode & S_ISGID)))
+		(void)fchmod(s->releases, mode);
+	return 0;
 }
 
-int store_open(struct store *s, const char *path, const struct channel *c, struct fault *f)
+/* dht 0.5.0 has not noted what has worked. All that it has kept before the current one may have. */
+static void guess_worked(struct store *s)
+{
+	struct store_name *whole, current = store_current(s, &(struct store_name){0});
+
+	for (size_t i = store_list(s, STORE_WHOLE, &whole); i-- > 0;)
+		if (whole[i].sequence < current.sequence)
+			keep_note_success(&s->worked, whole[i].list);
+	if (current.sequence != 0 && !store_is_command_due(s))
+		keep_note_success(&s->worked, current.list);
+	free(whole);
+}
+
+static int read_state(struct store *s, struct fault *f)
 {
 	struct message m;
+	json_t *all = NULL;
+	int error = message_load(&m, &all, s->releases, STATE);
+	const json_t *worked = json_object_get(all, "worked");
 
-	*s = (struct store){.top = -1, .releases = -1, .lock = -1, .channel = *c};
-	if (open_folders(s, path, f) != 0)
-		return f->status;
-	int error = message_load(&m, s->releases, STATE);
+	for (size_t i = json_array_size(worked); i-- > 0;)
+		keep_note_success(
+			&s->worked, (uint64_t)json_integer_value(json_array_get(worked, i)));
+	if (!worked)
+		guess_worked(s);
+	json_decref(all);
 	if (error == ENOENT)
 		return 0;
-	if (error == 0 && strcmp(m.channel.text, c->text) == 0) {
+	if (error == 0 && strcmp(m.channel.text, s->channel.text) == 0) {
 		s->saved = m.record;
 		return 0;
 	}
@@ -198,13 +310,42 @@ int store_open(struct store *s, const char *path, const struct channel *c, struc
 	return f->status;
 }
 
+int store_open(struct store *s, const char *path, const struct channel *c, struct store_use use,
+	struct fault *f)
+{
+	struct flock sign = sign_of_life(F_RDLCK);
+
+	*s = (struct store){.top = -1, .releases = -1, .lock = -1, .channel = *c};
+	if (open_folders(s, path, use, f) != 0 || read_state(s, f) != 0)
+		return f->status;
+	if (!use.is_once)
+		(void)fcntl(s->top, F_SETLK, &sign);
+	return 0;
+}
+
+bool store_is_followed(const char *path, const struct channel *c, bool *has_release)
+{
+	struct flock sign = sign_of_life(F_WRLCK);
+	struct message m;
+	int top = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+
+	if (top < 0)
+		return false;
+	bool runs = fcntl(top, F_GETLK, &sign) == 0 && sign.l_type != F_UNLCK;
+	bool is_other = message_load(&m, NULL, top, STORE_RELEASES "/" STATE) == 0 &&
+	                strcmp(m.channel.text, c->text) != 0;
+	*has_release = faccessat(top, CURRENT, F_OK, 0) == 0;
+	close(top);
+	return runs && !is_other;
+}
+
 bool store_has_moved(const struct store *s)
 {
 	char path[PATH_MAX + sizeof(STORE_RELEASES)];
 	struct stat own, named;
 
 	snprintf(path, sizeof(path), "%s/" STORE_RELEASES, s->path);
-	if (fstat(s->releases, &own) != 0 || stat(path, &named) != 0)
+	if (fstat(s->releases, &own) != 0 || lstat(path, &named) != 0)
 		return errno == ENOENT;
 	return own.st_dev != named.st_dev || own.st_ino != named.st_ino;
 }

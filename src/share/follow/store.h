@@ -7,12 +7,16 @@
  *     releases/.7-9f86d081884c.list           its list: the release is whole
  *     releases/.8-5e2b77c0a1d3.next           this one is arriving
  *     releases/.5-2c26b46b68ff.old            this one is being deleted
- *     releases/.channel                       the channel, and its newest record (message.h)
+ *     releases/9-9f86d081884c -> 7-9f86d0…    an alias: release 9 has the list of a kept folder
+ *     releases/.channel                       the newest record (message.h), and what has worked
  *     releases/.command-due                   --run has not succeeded since the last switch
  *
  * Only a folder with such a mark is dht's. `current` changes by one rename, to a whole release, and
- * only after its record is on the disk. All work is below the descriptor of `releases`, which
- * belongs to the follower's user, even if another owns the folder above.
+ * only after its record is on the disk. A rollback writes no new block, and moves no folder: it
+ * makes an alias, so that the link still has the release's number.
+ *
+ * All work is below the descriptor of `releases`. Only the follower's user can write there, even if
+ * another owns the folder above.
  */
 #ifndef DHT_SHARE_FOLLOW_STORE_H
 #define DHT_SHARE_FOLLOW_STORE_H
@@ -20,16 +24,24 @@
 #include <limits.h>
 #include <sys/types.h>
 
+#include "share/follow/keep.h"
 #include "share/follow/record.h"
 
 #define STORE_RELEASES "releases"
-#define STORE_WHOLE    "list"
-#define STORE_ARRIVING "next"
-#define STORE_LEAVING  "old"
 
-/* The name of a release's folder, or of its mark. */
+enum store_state {
+	STORE_WHOLE,
+	STORE_ARRIVING,
+	STORE_LEAVING,
+	STORE_ALIAS,
+	STORE_LEFT_OVER, /* a folder without a mark: it has only what others have written */
+};
+
+/* The name of a release's folder, or of its mark. Zeros: none. */
 struct store_name {
 	char text[32];
+	uint32_t sequence;
+	uint64_t list; /* as keep.h has it */
 };
 
 struct store {
@@ -37,33 +49,51 @@ struct store {
 	int top, releases, lock;
 	struct channel channel;
 	struct record saved;
+	struct keep_worked worked;
+};
+
+struct store_use {
+	bool has_command; /* so no other user may control the path (tools/common/own_path.h) */
+	bool is_once;     /* it does not stay, so nobody is to wait for it */
 };
 
 /* Makes the folder if it is missing, locks it, and reads its record. Returns 0, or the exit status
  * of the error in f. Call store_close() in any case. */
-int store_open(struct store *s, const char *path, const struct channel *c, struct fault *f);
+int store_open(struct store *s, const char *path, const struct channel *c, struct store_use use,
+	struct fault *f);
 void store_close(struct store *s);
+
+/* Whether a running follower keeps the folder at this channel. If so, *has_release says whether
+ * `current` is there. Any user who can read the folder may ask. */
+bool store_is_followed(const char *path, const struct channel *c, bool *has_release);
 
 /* Whether somebody has deleted, renamed or mounted over the folder. */
 bool store_has_moved(const struct store *s);
 
+struct store_name store_name_for(uint32_t sequence, uint64_t list);
 struct store_name store_name_of(const struct record *r);
-struct store_name store_mark(const struct store_name *name, const char *kind);
 
-/* Parses the first len bytes as a release's name. Returns its sequence, or 0. */
-uint32_t store_parse_name(const char *text, size_t len, struct store_name *out);
+/* state: one of the first three. */
+struct store_name store_mark(const struct store_name *name, enum store_state state);
 
-/* Returns the sequence and the name of the current release; 0 and "" if there is none. Removes the
- * link if somebody has deleted that release. */
-uint32_t store_current(const struct store *s, struct store_name *out);
+/* Finds the releases in this state, by falling numbers. The caller frees *out. */
+size_t store_list(const struct store *s, enum store_state state, struct store_name **out);
 
-bool store_is_whole(const struct store *s, const struct store_name *name);
+/* Returns the folder of a whole release with the list of this one, or zeros. */
+struct store_name store_find(const struct store *s, const struct store_name *name);
 
-/* These return 0, or the exit status of the error in f. */
+/* Returns the name that `current` has, or zeros. *folder is the same, or what that is an alias of.
+ * Removes the link if somebody has deleted the release. */
+struct store_name store_current(const struct store *s, struct store_name *folder);
+
+/* These return 0, or the exit status of the error in f. folder: from store_find(). */
 int store_save(struct store *s, const struct record *r, struct fault *f);
-int store_switch(struct store *s, const struct record *r, struct fault *f);
+int store_switch(struct store *s, const struct store_name *name, const struct store_name *folder,
+	struct fault *f);
 
 bool store_is_command_due(const struct store *s);
-void store_command_done(const struct store *s);
+
+/* Notes that the current release has worked. */
+void store_command_done(struct store *s);
 
 #endif

@@ -309,9 +309,10 @@ static void add_target(struct report *report, const char *given)
 	char path[PATH_MAX], list[PATH_MAX + sizeof(SUMS_NAME)];
 	struct stat st;
 
-	/* A follower keeps its list under such a name until it has the files. */
-	if (!report->is_list && part_name_parse(given, NULL))
-		report->state = REPORT_NONE;
+	/* A follower keeps its list under such a name until it has the files. After that, dht
+	 * share sees the release for itself. */
+	if (part_name_parse(given, NULL))
+		*report = (struct report){.state = REPORT_NONE};
 	/* A folder holds any number of single files. */
 	if (!realpath(given, path) || stat(path, &st) != 0 ||
 		S_ISDIR(st.st_mode) != report->is_list)

@@ -16,6 +16,7 @@
 #include "share/serve/lend.h"
 #include "share/serve/routes.h"
 #include "share/serve/upload.h"
+#include "share/tls/encryption.h"
 #include "sys/thread.h"
 #include "sys/clock.h"
 #include "sys/local_user.h"
@@ -130,7 +131,10 @@ static bool take_hello(struct agent *a, struct client *c)
 	ssize_t len = recv(c->fd, &h, sizeof(h), 0);
 
 	if (len == LEND_QUESTION_LEN || len == LEND_MANY * LEND_QUESTION_LEN) {
+		struct encryption *e = a->routes->encryption;
 		c->came_ms = clock_ms();
+		if (encryption_limits_users(e) && !encryption_trusts(e, local_user_of(c->fd)))
+			return false;
 		return (len == LEND_QUESTION_LEN ? lend_answer : lend_answer_many)(
 			c->fd, a->folders, (const uint8_t *)&h);
 	}

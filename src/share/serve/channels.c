@@ -69,7 +69,8 @@ static void save_held(const struct channels *all, const struct held *h)
 	if (folder < 0)
 		return;
 	if (h->own.record.sequence != 0)
-		(void)message_save(&h->own, folder, h->own.channel.text, false);
+		(void)message_save(&(struct message){h->own.channel, .record = h->own.record}, NULL,
+			folder, h->own.channel.text);
 	else
 		unlinkat(folder, h->own.channel.text, 0);
 	close(folder);
@@ -124,7 +125,7 @@ struct channels *channels_new(const char *cache_file)
 			(int)(slash - cache_file), cache_file);
 	DIR *files = opendir(all->folder);
 	for (struct dirent *e; files && all->count < CHANNELS_MAX && (e = readdir(files));)
-		if (message_load(&m, dirfd(files), e->d_name) == 0 &&
+		if (message_load(&m, NULL, dirfd(files), e->d_name) == 0 &&
 			strcmp(m.channel.text, e->d_name) == 0)
 			add_held(all, &m.channel)->own.record = m.record;
 	if (files)

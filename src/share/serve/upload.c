@@ -104,6 +104,16 @@ static uint64_t quiet_ms(const struct upload *u)
 	return u->is_release ? RELEASE_QUIET_MS : LINE_QUIET_MS;
 }
 
+/* A file that was deleted keeps its space on the disk while it is open. */
+static uint64_t linger_ms(const struct upload *u)
+{
+	struct stat st;
+
+	if (u->fd < 0)
+		return quiet_ms(u);
+	return fstat(u->fd, &st) == 0 && st.st_nlink == 0 ? 0 : UPLOAD_LINGER_MS;
+}
+
 static void tidy(struct uploads *all, uint64_t now)
 {
 	for (struct link *l = all->files.next, *next; l != &all->files; l = next) {
@@ -111,7 +121,7 @@ static void tidy(struct uploads *all, uint64_t now)
 		uint64_t since = u->used_ms > u->closed_ms ? u->used_ms : u->closed_ms;
 		next = l->next;
 		if (!u->is_open && u->users == 0 && link_alone(&u->readers) &&
-			now >= since + (u->fd >= 0 ? UPLOAD_LINGER_MS : quiet_ms(u)))
+			now >= since + linger_ms(u))
 			free_file(u);
 	}
 }

@@ -39,6 +39,18 @@ void fault_hint(struct fault *f, const char *format, ...)
 	text_clean(f->hint, true);
 }
 
+struct fault *fault_because(struct fault *f, int error)
+{
+	if (f->status == 0)
+		f->cause = error;
+	return f;
+}
+
+bool fault_is_full(const struct fault *f)
+{
+	return f->status != 0 && (f->cause == ENOSPC || f->cause == EDQUOT);
+}
+
 int fault_file_status(int error)
 {
 	return error == EACCES || error == EPERM ? EXIT_NOT_PERMITTED : EXIT_FAILED;

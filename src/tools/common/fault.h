@@ -24,12 +24,19 @@ struct fault {
 	bool shown;       /* the error was already printed, inside a JSON document */
 	char message[600];
 	char hint[300]; /* what to do about it; may be empty */
+	int cause;      /* the errno of a write that has failed, for callers that act on it; or 0 */
 };
 
 /* Records an error, unless f has one already, and returns the recorded exit status. hint may be
  * NULL; use fault_hint() for a formatted one. */
 int fault_set(struct fault *f, int status, const char *code, const char *hint, const char *format,
 	...) __attribute__((format(printf, 5, 6)));
+
+/* Sets the cause of the error that is recorded next, unless f has one already. Returns f. */
+struct fault *fault_because(struct fault *f, int error);
+
+/* Whether the cause is a full disk, or a quota. */
+bool fault_is_full(const struct fault *f);
 
 /* Returns the exit status for the errno of a failed file operation. */
 int fault_file_status(int error);

@@ -21,7 +21,8 @@
 #include "list/user_cache.h"
 
 #define WRITTEN_TOLD 10 /* most files that are named as open for writing */
-#define ROUNDS       3  /* how often a file is read if it changes meanwhile */
+#define PYTHON_CACHE "__pycache__"
+#define ROUNDS       3 /* how often a file is read if it changes meanwhile */
 
 const struct opt index_options[] = {
 	{"exclude", 0, OPT_TEXTS, "GLOB", "leave out the names that match; repeatable",
@@ -46,6 +47,7 @@ struct index {
 	bool has_matched[OPTS_TEXTS_MAX]; /* for each --exclude */
 	struct sums_readers readers;
 	size_t files, left_out, written; /* written: files that are open for writing */
+	size_t bytecode;                 /* files of Python that are left out of a release */
 	uint64_t bytes;
 	bool is_closed; /* dht share shares the folder, and may not read all of it */
 };
@@ -135,6 +137,24 @@ static bool is_bookkeeping(const struct index *x, const FTSENT *e, const char *n
 		       st->st_dev == x->old_list.st_dev);
 }
 
+/* Whether this is bytecode that Python checks by its source's mtime (PEP 552: the flags are 0). A
+ * list keeps no times, so Python would write it anew on each machine. */
+static bool is_stale_bytecode(const FTSENT *e)
+{
+	uint8_t header[8];
+
+	if (e->fts_info != FTS_F || strcmp(e->fts_parent->fts_name, PYTHON_CACHE) != 0 ||
+		fnmatch("*.pyc", e->fts_name, 0) != 0)
+		return false;
+	int fd = open(e->fts_path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+	if (fd < 0)
+		return false;
+	bool has_hash = read(fd, header, sizeof(header)) == sizeof(header) &&
+	                (header[4] == 1 || header[4] == 3);
+	close(fd);
+	return !has_hash;
+}
+
 static bool is_skipped(struct index *x, const FTSENT *e, const char *name)
 {
 	bool is_folder = e->fts_info == FTS_D || e->fts_info == FTS_DP || e->fts_info == FTS_DC;
@@ -143,6 +163,10 @@ static bool is_skipped(struct index *x, const FTSENT *e, const char *name)
 	for (size_t i = 0; i < x->given->excludes.count; i++)
 		if (matches(x->given->excludes.items[i], e, name, is_folder))
 			is_excluded = x->has_matched[i] = true;
+	if (!is_excluded && x->given->is_release && is_stale_bytecode(e)) {
+		x->bytecode++;
+		return true;
+	}
 	return is_excluded || is_bookkeeping(x, e, name, is_folder);
 }
 
@@ -154,8 +178,19 @@ static int take_found(struct index *x, FTSENT *e, char *name)
 	struct fault *f = &x->console->fault;
 
 	switch (e->fts_info) {
-	case FTS_D: e->fts_number = (long)x->sums.count; return 0;
+	case FTS_D:
+		if (x->given->is_release && strcmp(e->fts_name, ".git") == 0)
+			console_warn(x->console,
+				"%s is published too, with its history and any password in it: to "
+				"leave "
+				"it out, use --exclude .git",
+				e->fts_path);
+		e->fts_number = (long)x->sums.count;
+		return 0;
 	case FTS_DP:
+		if (x->given->is_release && (size_t)e->fts_number == x->sums.count &&
+			strcmp(e->fts_name, PYTHON_CACHE) == 0)
+			return 0;
 		entry.access = access_of(e->fts_statp->st_mode);
 		return (size_t)e->fts_number == x->sums.count || entry.access != SUMS_PUBLIC
 		               ? sums_add(&x->sums, &entry, f)
@@ -209,6 +244,13 @@ static int collect(struct index *x)
 			console_warn(x->console,
 				"--exclude %s matches nothing: patterns are relative to %s",
 				x->given->excludes.items[i], x->folder);
+	if (x->bytecode > 0)
+		console_warn(x->console,
+			"%zu file%s of Python's bytecode %s left out, because each follower's "
+			"Python would "
+			"rewrite them: to keep bytecode, compile it with --invalidation-mode "
+			"checked-hash",
+			x->bytecode, x->bytecode > 1 ? "s" : "", x->bytecode > 1 ? "are" : "is");
 	if (x->files == 0)
 		console_warn(x->console,
 			"the list of %s names no file: dht fetch --delete would empty its copies",

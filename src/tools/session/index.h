@@ -13,6 +13,7 @@ struct index_args {
 	struct opt_texts excludes;
 	const char *to;
 	bool follows, verifies;
+	bool is_release; /* set by dht publish: leave out the bytecode that Python would rewrite */
 };
 
 extern const struct opt index_options[];

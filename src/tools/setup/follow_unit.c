@@ -7,12 +7,16 @@
 #include <unistd.h>
 
 #include "base/exitcode.h"
-#include "sys/replace.h"
 #include "tools/common/outfile.h"
+#include "tools/common/own_path.h"
 #include "tools/setup/machine.h"
 #include "tools/setup/setup.h"
 
 #define HEADER "# Written by dht follow --service, for "
+
+#define FOLDER "# in "
+/* What the unit hides, except for the sockets of systemd, through which a command is started. */
+#define HIDDEN "-" SETUP_FOLDER "/cluster.key -/run/docker.sock -/run/containerd -/run/dht/control"
 
 struct names {
 	char unit[CHANNEL_NAME_MAX + 20], folder[CHANNEL_NAME_MAX + 50],
@@ -30,9 +34,9 @@ static struct names names_of(const struct channel *c)
 }
 
 /* Writes one word, as systemd.syntax(7) quotes it. Only a command line expands variables. */
-static void write_word(const char *word, bool is_command, FILE *out)
+static void write_word(const char *prefix, const char *word, bool is_command, FILE *out)
 {
-	fputs(" \"", out);
+	fprintf(out, " \"%s", prefix);
 	for (const unsigned char *c = (const unsigned char *)word; *c; c++)
 		if (*c < ' ')
 			fprintf(out, "\\x%02x", *c);
@@ -55,16 +59,19 @@ static char *text_of(const struct follow_unit *u)
 	if (!out)
 		return NULL;
 	machine_locate("dht-share", program);
-	fprintf(out, HEADER "%s\n# in %s\n[Service]\nExecStart=\nExecStart=%s follow %s",
+	fprintf(out, HEADER "%s\n" FOLDER "%s\n[Service]\nExecStart=\nExecStart=%s follow %s",
 		u->channel.text, u->folder, program, u->channel.text);
-	write_word(u->folder, true, out);
+	write_word("", u->folder, true, out);
 	for (size_t i = 0; u->options[i]; i++)
-		write_word(u->options[i], true, out);
+		write_word("", u->options[i], true, out);
+	/* The folder may have gone, and inside the sandbox nothing can be made above it. */
 	fputs("\nReadWritePaths=", out);
-	write_word(u->folder, false, out);
-	fputs(u->has_command ? "\nInaccessiblePaths=\n" : "\n", out);
+	write_word("-", u->folder, false, out);
+	fputs("\nExecStartPre=+/bin/mkdir -p", out);
+	write_word("", u->folder, true, out);
+	fputs(u->has_command ? "\nInaccessiblePaths=\nInaccessiblePaths=" HIDDEN "\n" : "\n", out);
 	fputs("[Unit]\nRequiresMountsFor=", out);
-	write_word(u->folder, false, out);
+	write_word("", u->folder, false, out);
 	fputc('\n', out);
 	fclose(out);
 	return text;
@@ -113,26 +120,30 @@ static int check_root(struct fault *f)
 					"only root may change a service");
 }
 
-int follow_unit_add(const struct follow_unit *u, struct fault *f)
+int follow_unit_check_channel(const struct channel *c, struct fault *f)
+{
+	const struct names n = names_of(c);
+
+	if (access(n.file, F_OK) != 0 || follow_unit_exists(c, NULL))
+		return 0;
+	return fault_set(f, EXIT_BAD_CONFIG, "conflict",
+		"give the channel that it names to dht follow --remove first",
+		"%s is for another channel of this name", n.file);
+}
+
+static int check_name(const char *folder, struct fault *f)
+{
+	return strpbrk(folder, "\t\n\r\\")
+	               ? fault_set(f, EXIT_USAGE, "noFolder", NULL,
+				 "a service cannot have a folder with such a name")
+	               : 0;
+}
+
+/* Writes the drop-in, and starts the unit. */
+static int install(const struct follow_unit *u, struct fault *f)
 {
 	const struct names n = names_of(&u->channel);
 	struct fault ignored = {0};
-
-	if (check_root(f) != 0)
-		return f->status;
-	if (strpbrk(u->folder, "\t\n\r\\"))
-		return fault_set(f, EXIT_USAGE, "noFolder", NULL,
-			"a service cannot have a folder with such a name");
-	if (access(n.file, F_OK) == 0 && !follow_unit_exists(&u->channel, NULL))
-		return fault_set(f, EXIT_BAD_CONFIG, "conflict",
-			"remove that with dht follow --remove first",
-			"%s is for another channel of this name", n.file);
-	bool is_made = access(u->folder, F_OK) != 0;
-	mode_t mask = umask(0022);
-	errno = replace_make_folders(u->folder, 0755);
-	umask(mask);
-	if (errno != 0)
-		return changes_file_fault(f, "make", u->folder);
 	char *old = machine_read(n.file, f), *text = text_of(u);
 	bool is_new = old && text && strcmp(old, text) != 0;
 	if (!old || !text)
@@ -144,22 +155,44 @@ int follow_unit_add(const struct follow_unit *u, struct fault *f)
 		else if (is_new && write_text(&n, old, &ignored) == 0)
 			start_unit(u, n.unit, true, &ignored);
 	}
-	if (f->status != 0 && is_made)
-		rmdir(u->folder);
 	free(old);
 	free(text);
 	return f->status;
 }
 
+int follow_unit_add(const struct follow_unit *u, struct fault *f)
+{
+	struct follow_unit resolved = *u;
+	char folder[PATH_MAX];
+
+	if (check_root(f) != 0 || check_name(u->folder, f) != 0 ||
+		follow_unit_check_channel(&u->channel, f) != 0)
+		return f->status;
+	bool is_made = access(u->folder, F_OK) != 0;
+	mode_t mask = umask(0022);
+	int fd = own_path_open(u->folder, u->has_command, folder, f);
+	umask(mask);
+	if (fd < 0)
+		return f->status;
+	close(fd);
+	resolved.folder = folder;
+	if ((check_name(folder, f) != 0 || install(&resolved, f) != 0) && is_made)
+		rmdir(folder);
+	return f->status;
+}
+
+/* Configuration tools add and remove comments, so the command line decides. */
 bool follow_unit_exists(const struct channel *c, char *folder)
 {
-	char start[sizeof(HEADER) + CHANNEL_TEXT_MAX + 10];
 	char *text = machine_read(names_of(c).file, &(struct fault){0});
-	size_t len = (size_t)snprintf(start, sizeof(start), HEADER "%s\n# in ", c->text);
-	bool exists = text && strncmp(text, start, len) == 0;
+	const char *line = text ? strstr(text, "\nExecStart=") : NULL;
+	const char *named = text ? strstr(text, "\n" FOLDER) : NULL;
+	bool exists = line && strstr(line, c->text);
 
-	if (exists && folder)
-		snprintf(folder, PATH_MAX, "%.*s", (int)strcspn(text + len, "\n"), text + len);
+	if (exists && folder && named) {
+		named += strlen("\n" FOLDER);
+		snprintf(folder, PATH_MAX, "%.*s", (int)strcspn(named, "\r\n"), named);
+	}
 	free(text);
 	return exists;
 }

@@ -12,7 +12,7 @@
 
 struct follow_unit {
 	struct channel channel;
-	const char *folder;         /* absolute; made if it is missing */
+	const char *folder;         /* made if it is missing */
 	const char *const *options; /* of dht follow, up to a NULL */
 	bool has_command;           /* --run is among them, so the unit may talk to systemd */
 	bool starts_later;          /* only enable it */
@@ -22,9 +22,12 @@ struct follow_unit {
  * drop-in has changed. After a failure all is as it was. */
 int follow_unit_add(const struct follow_unit *u, struct fault *f);
 
-/* Whether the unit is set up for this channel, with whatever options. Unless the result is false,
- * or folder is NULL, writes its folder there, which has PATH_MAX bytes. */
+/* Whether the unit is set up for this channel, with whatever options. If so, and its drop-in names
+ * its folder, writes that to `folder`, which has PATH_MAX bytes or is NULL. */
 bool follow_unit_exists(const struct channel *c, char *folder);
+
+/* Fails if the unit is set up for another channel of this name. */
+int follow_unit_check_channel(const struct channel *c, struct fault *f);
 
 /* Stops and disables it, and removes the drop-in. */
 int follow_unit_remove(const struct channel *c, struct fault *f);

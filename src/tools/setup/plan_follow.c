@@ -16,7 +16,9 @@ int plan_follow(struct setup *s)
 		if (channel_parse(&channel, s->args->follow.items[i], s->fault) != 0)
 			return s->fault->status;
 	if (s->args->follow.count == 0)
-		return 0;
+		return s->args->command ? fault_set(s->fault, EXIT_USAGE, "usage", NULL,
+						  "--run needs --follow")
+		                        : 0;
 	if (json_array_size(s->folders) > 0) {
 		snprintf(s->follow_top, sizeof(s->follow_top), "%s",
 			json_string_value(json_array_get(s->folders, 0)));
@@ -44,7 +46,10 @@ static void restart_followers(void)
 /* A channel that is followed already keeps its folder and its options. */
 int changes_follow(struct setup *s)
 {
-	struct follow_unit u = {.options = (const char *[]){NULL},
+	const char *command = s->args->command;
+	struct follow_unit u = {
+		.options = (const char *[]){command ? "--run" : NULL, command, NULL},
+		.has_command = command != NULL,
 		.starts_later = s->args->offline && !s->share_unit.was_active};
 	char folder[PATH_MAX + CHANNEL_NAME_MAX];
 	bool is_added[OPTS_TEXTS_MAX] = {0};

@@ -38,6 +38,7 @@
 
 struct setup_args {
 	struct opt_texts share, follow;
+	const char *command; /* for the channels of --follow; or NULL */
 	uint32_t timeout_ms;
 	bool force;
 	bool offline; /* only dht join has this option */

@@ -21,6 +21,7 @@ tests_unit_share_all_SOURCES = $(unit_main) \
 	tests/unit/share/progress/test_report.c \
 	tests/unit/share/progress/test_reports.c \
 	tests/unit/share/serve/test_channels.c \
+	tests/unit/share/follow/test_keep.c \
 	tests/unit/share/follow/test_record.c \
 	tests/unit/share/line/test_rules.c \
 	tests/unit/share/line/test_member.c tests/unit/share/line/one_member.h \

@@ -13,6 +13,8 @@ const struct opt setup_options[] = {
 		offsetof(struct setup_args, share), 0, 0, NULL},
 	{"follow", 0, OPT_TEXTS, "CHANNEL", "keep its newest release in the shared folder",
 		offsetof(struct setup_args, follow), 0, 0, NULL},
+	{"run", 0, OPT_TEXT, "COMMAND", "with --follow: run it after each switch",
+		offsetof(struct setup_args, command), 0, 0, NULL},
 	{"force", 0, OPT_FLAG, NULL, "replace conflicting settings",
 		offsetof(struct setup_args, force), 0, 0, NULL},
 	{"timeout", 't', OPT_MS, "T", "how long to wait for the cluster (30s)",

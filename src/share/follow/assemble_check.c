@@ -1,0 +1,242 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/* Compares the folder of a release with its list, and gives each name its mode. */
+#include <errno.h>
+#include <fcntl.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#include "base/exitcode.h"
+#include "list/file_hash.h"
+#include "share/follow/assemble_impl.h"
+#include "sys/clock.h"
+#include "tools/session/session.h"
+
+/* Which files are read. */
+enum suspects {
+	SUSPECT_NONE,
+	SUSPECT_ALL,
+	SUSPECT_CHANGED, /* those with a ctime since since_us */
+	SUSPECT_WRITTEN, /* those that another release has too, with an mtime since then */
+};
+
+struct inspection {
+	struct assembly *assembly;
+	enum suspects suspects;
+	uint64_t since_us;
+	bool sets_modes;
+	bool tells; /* a wrong mode is worth a warning */
+
+	struct modes modes;
+	struct links links;
+	bool *is_found; /* for each entry */
+	bool has_wrong_mode;
+	uint64_t fingerprint;
+};
+
+static void note_damage(const struct assembly *a, const char *path)
+{
+	fault_set(a->fault, EXIT_FAILED, "changed", "restoring it",
+		"%s/" STORE_RELEASES "/%s/%s was deleted or changed", a->conf->store->path,
+		a->name.text, path);
+}
+
+/* ---- Contents ---- */
+
+static bool is_suspect(const struct inspection *x, const struct stat *st)
+{
+	switch (x->suspects) {
+	case SUSPECT_CHANGED: return clock_us_of(st->st_ctim) >= x->since_us;
+	case SUSPECT_WRITTEN: return st->st_nlink > 1 && clock_us_of(st->st_mtim) >= x->since_us;
+	default: return x->suspects == SUSPECT_ALL;
+	}
+}
+
+static bool has_contents(struct inspection *x, const struct walk_entry *e, const uint8_t *wanted)
+{
+	uint8_t sha256[32];
+	struct stat st;
+	int fd = beneath_open_file(e->folder, e->name, &st);
+
+	if (fd < 0)
+		return false;
+	int error = file_hash(&x->links.cache, fd, &st, &(struct file_reading){0}, sha256, NULL);
+	close(fd);
+	return error == 0 && memcmp(sha256, wanted, sizeof(sha256)) == 0;
+}
+
+static bool is_intact(
+	struct inspection *x, const struct walk_entry *e, const struct sums_entry *entry)
+{
+	char target[PATH_MAX] = "";
+
+	if (entry->kind == SUMS_FOLDER)
+		return true;
+	if (entry->kind == SUMS_LINK)
+		return readlinkat(e->folder, e->name, target, sizeof(target) - 1) >= 0 &&
+		       strcmp(target, entry->target) == 0;
+	/* An odd factor makes the sum differ when two files have changed places. */
+	const struct stamp stamp = stamp_of(&e->st, 0);
+	x->fingerprint += ((uint64_t)stamp.file[0] << 32 | stamp.file[1]) *
+	                  (2 * (uint64_t)(entry - x->assembly->sums.entries) + 1);
+	if (entry->size != SUMS_NO_SIZE && entry->size != (uint64_t)e->st.st_size)
+		return false;
+	return !is_suspect(x, &e->st) || has_contents(x, e, entry->sha256);
+}
+
+/* ---- Modes ---- */
+
+static void set_mode(
+	struct inspection *x, const struct walk_entry *e, const struct sums_entry *entry)
+{
+	const struct assembly *a = x->assembly;
+	struct console *c = &a->conf->session->console;
+	const char *top = a->conf->store->path;
+	struct stat st;
+
+	if (entry->kind == SUMS_LINK ||
+		modes_are_right(&x->modes, entry, e->folder, e->name, &e->st))
+		return;
+	x->has_wrong_mode = true;
+	if (!x->sets_modes)
+		return;
+	int error = links_set_mode(&x->links, &x->modes, entry, e->folder, e->name, &e->st);
+	if (error != 0 && error != ENOTSUP)
+		fault_set(fault_because(a->fault, error), fault_file_status(error), "file", NULL,
+			"cannot set the mode of %s/" STORE_RELEASES "/%s/%s: %s", top, a->name.text,
+			e->path, strerror(error));
+	if (x->tells && fstatat(e->folder, e->name, &st, AT_SYMLINK_NOFOLLOW) == 0 &&
+		st.st_mode != e->st.st_mode) {
+		console_warn(c,
+			"%s/" STORE_RELEASES "/%s/%s had the mode %03o: restoring the modes", top,
+			a->name.text, e->path, e->st.st_mode & 07777);
+		x->tells = false;
+	}
+}
+
+/* The list is as private as its files, because a hash is enough to ask for a file. */
+static void finish_list(struct inspection *x, const struct timespec *checked)
+{
+	const struct assembly *a = x->assembly;
+	const struct sums_entry entry = {.access = x->modes.has_private ? SUMS_OWNER : SUMS_PUBLIC};
+	int releases = a->conf->store->releases;
+	struct stat st;
+	int fd = beneath_open_file(releases, a->list, &st);
+
+	if (fd < 0)
+		return;
+	if (!modes_are_right(&x->modes, &entry, releases, a->list, &st))
+		(void)modes_set(&x->modes, &entry, fd);
+	if (checked)
+		(void)futimens(fd, (struct timespec[]){*checked, *checked});
+	close(fd);
+}
+
+/* ---- The folder ---- */
+
+static bool is_listed(void *arg, const struct walk_entry *e)
+{
+	const struct inspection *x = arg;
+
+	return assemble_listed(&x->assembly->sums, e, &(struct sums_entry){0}) != NULL;
+}
+
+static void inspect_entry(void *arg, const struct walk_entry *e)
+{
+	struct inspection *x = arg;
+	const struct sums *sums = &x->assembly->sums;
+	struct sums_entry implied;
+	const struct sums_entry *entry = assemble_listed(sums, e, &implied);
+
+	if (!entry)
+		return;
+	if (entry != &implied)
+		x->is_found[entry - sums->entries] = true;
+	if (is_intact(x, e, entry))
+		set_mode(x, e, entry);
+	else
+		note_damage(x->assembly, e->path);
+}
+
+static int inspect(struct inspection *x)
+{
+	const struct assembly *a = x->assembly;
+	const struct store *s = a->conf->store;
+
+	x->fingerprint = 1;
+	x->is_found = calloc(a->sums.count + 1, sizeof(*x->is_found));
+	if (!x->is_found)
+		return assemble_fault(s, a->name.text, ENOMEM, a->fault);
+	int error = walk_folder(
+		&(struct walk){inspect_entry, is_listed, x}, s->releases, a->name.text);
+	/* A folder that was closed even to its owner has its mode back now. */
+	if (error != 0 && !(error == EACCES && x->has_wrong_mode))
+		assemble_fault(s, a->name.text, error, a->fault);
+	for (size_t i = 0; i < a->sums.count && error == 0 && a->fault->status == 0; i++)
+		if (!x->is_found[i])
+			note_damage(a, a->sums.entries[i].name);
+	free(x->is_found);
+	links_fini(&x->links);
+	a->result->fingerprint = x->fingerprint;
+	return a->fault->status;
+}
+
+/* The kernel's times of files come from the coarse clock. */
+struct timespec assemble_now(void)
+{
+	struct timespec now;
+
+	clock_gettime(CLOCK_REALTIME_COARSE, &now);
+	return now;
+}
+
+int assemble_seal(struct assembly *a, struct timespec since)
+{
+	struct inspection x = {a, SUSPECT_WRITTEN, clock_us_of(since), .sets_modes = true,
+		.modes = modes_for(&a->sums)};
+
+	if (inspect(&x) != 0)
+		return a->fault->status;
+	if (x.modes.is_withheld)
+		console_warn(&a->conf->session->console,
+			"private files are not passed on, because the file system of %s has no "
+			"ACLs",
+			a->conf->store->path);
+	const struct timespec now = assemble_now();
+	finish_list(&x, &now);
+	return 0;
+}
+
+/* The list's mtime says when all files were last known to be right. A time in the future is from
+ * before the clock was set back. A mode is set only on a file whose contents are right, so that
+ * nobody can have root open a file of his choice. */
+static void check_folder(struct assembly *a, const struct stat *list, uint64_t known)
+{
+	const struct timespec began = assemble_now();
+	struct inspection x = {a, SUSPECT_NONE, clock_us_of(list->st_mtim), .tells = true,
+		.modes = modes_for(&a->sums)};
+
+	bool is_same = known != 0 && inspect(&x) == 0 && known == x.fingerprint;
+	if (is_same && !x.has_wrong_mode) {
+		finish_list(&x, NULL);
+		return;
+	}
+	if (!is_same)
+		x.suspects = known != 0 || x.since_us > clock_wall_us() ? SUSPECT_ALL
+		                                                        : SUSPECT_CHANGED;
+	x.sets_modes = true;
+	if (inspect(&x) == 0)
+		finish_list(&x, &began);
+}
+
+void assemble_check(const struct assemble_conf *conf, const struct store_name *folder,
+	uint64_t known, struct job_result *r)
+{
+	struct assembly a = {conf, r, &r->fault, .name = *folder};
+	struct stat list;
+
+	strcpy(a.list, store_mark(folder, STORE_WHOLE).text);
+	if (fchdir(conf->store->releases) == 0 && stat(a.list, &list) == 0 &&
+		assemble_read_list(conf->store, a.list, &a.sums, &(struct fault){0}) == 0)
+		check_folder(&a, &list, known);
+	sums_free(&a.sums);
+}

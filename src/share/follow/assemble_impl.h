@@ -1,0 +1,78 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/* What the files of assemble.h share. The working folder is the store's `releases`. */
+#ifndef DHT_SHARE_FOLLOW_ASSEMBLE_IMPL_H
+#define DHT_SHARE_FOLLOW_ASSEMBLE_IMPL_H
+
+#include "share/follow/assemble.h"
+#include "share/follow/links.h"
+#include "share/follow/walk.h"
+
+/* A release's folder that a job works on. */
+struct assembly {
+	const struct assemble_conf *conf;
+	struct job_result *result;
+	struct fault *fault;
+	struct store_name name;
+	char list[PART_NAME_MAX]; /* the name of its list's file */
+	struct sums sums;
+};
+
+/* ---- assemble_prune.c ---- */
+
+/* Sets *f to this errno for a name in `releases`, and returns the exit status. */
+int assemble_fault(const struct store *s, const char *name, int error, struct fault *f);
+
+/* Reads a list in `releases`. Returns 0, or the exit status of the error in f. */
+int assemble_read_list(const struct store *s, const char *name, struct sums *out, struct fault *f);
+
+/* Returns the list's entry for a name of the folder, or NULL if that is not listed, or is of
+ * another kind. A folder that the list only implies gets one in *implied. */
+const struct sums_entry *assemble_listed(
+	const struct sums *sums, const struct walk_entry *e, struct sums_entry *implied);
+
+enum pruning {
+	PRUNE_BEGIN,  /* what the list lacks, except for partial files that it can use */
+	PRUNE_FINISH, /* all that the list lacks */
+	PRUNE_TRACES, /* what a fetch has added */
+	PRUNE_OWN,    /* that, what the list has, and Python's bytecode */
+};
+
+struct pruner {
+	enum pruning what;
+	const struct sums *sums;
+	/* For PRUNE_BEGIN, or NULL: any other entry loses a file that has a second name. */
+	const bool *is_linked;
+	uint64_t bytes; /* the result: the space that only the remaining names take */
+	struct links links;
+	int error;
+};
+
+/* The caller sets the first fields. Returns 0, or the first errno. */
+int assemble_prune(const struct store *s, const struct store_name *name, struct pruner *p);
+
+/* Empties the folder of a release that is not whole. */
+void assemble_empty(const struct store *s, const struct store_name *name);
+
+/* Deletes the releases that have not finished arriving, except for `heir`, which may be NULL. That
+ * takes over the folder of one of them, unless it has files of its own. */
+void assemble_drop_arrivals(const struct store *s, const struct assembly *heir);
+
+/* ---- assemble_check.c ---- */
+
+/* The time that a file would get now. */
+struct timespec assemble_now(void);
+
+/* Finishes a folder whose files a fetch has verified since this time: sets the modes, and the
+ * fingerprint. Returns 0, or the exit status of the error. */
+int assemble_seal(struct assembly *a, struct timespec since);
+
+/* ---- assemble_space.c ---- */
+
+/* Deletes old releases until the files of the list that are not linked fit. had: bytes that have
+ * arrived already. Returns how many it has deleted. Sets the error if the files cannot fit. */
+size_t assemble_make_room(struct assembly *a, const bool *is_linked, uint64_t had);
+
+/* For a disk that has refused what seemed to fit: deletes one release. Returns whether it has. */
+bool assemble_delete_one(struct assembly *a);
+
+#endif

@@ -1,0 +1,162 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/* Removes names from the folder of a release. */
+#include <errno.h>
+#include <fcntl.h>
+#include <fnmatch.h>
+#include <glob.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#include "base/hex.h"
+#include "share/follow/assemble_impl.h"
+
+int assemble_fault(const struct store *s, const char *name, int error, struct fault *f)
+{
+	return fault_set(fault_because(f, error), fault_file_status(error), "file", NULL,
+		"%s/" STORE_RELEASES "/%s: %s", s->path, name, strerror(error));
+}
+
+int assemble_read_list(const struct store *s, const char *name, struct sums *out, struct fault *f)
+{
+	struct stat st;
+	int fd = beneath_open_file(s->releases, name, &st);
+
+	if (fd < 0)
+		return assemble_fault(s, name, errno, f);
+	int status = sums_read(out, fd, "the release's list", f);
+	close(fd);
+	return status;
+}
+
+const struct sums_entry *assemble_listed(
+	const struct sums *sums, const struct walk_entry *e, struct sums_entry *implied)
+{
+	const struct sums_entry *entry = sums_find(sums, e->path);
+
+	if (S_ISREG(e->st.st_mode))
+		return entry && sums_is_file(entry) ? entry : NULL;
+	if (S_ISLNK(e->st.st_mode))
+		return entry && entry->kind == SUMS_LINK ? entry : NULL;
+	if (!S_ISDIR(e->st.st_mode))
+		return NULL;
+	if (entry)
+		return entry->kind == SUMS_FOLDER ? entry : NULL;
+	*implied = (struct sums_entry){
+		.kind = SUMS_FOLDER, .access = *e->path ? SUMS_PUBLIC : sums->top};
+	return !*e->path || sums_has_below(sums, e->path) ? implied : NULL;
+}
+
+static bool names_listed_hash(const struct sums *sums, const char *name)
+{
+	uint8_t sha256[32];
+
+	for (; strlen(name) >= 2 * sizeof(sha256); name++)
+		if (hex_decode(name, 2 * sizeof(sha256), sha256, sizeof(sha256)) > 0)
+			for (size_t i = 0; i < sums->count; i++)
+				if (memcmp(sums->entries[i].sha256, sha256, sizeof(sha256)) == 0)
+					return true;
+	return false;
+}
+
+/* The fetch of dht 0.5.0 has saved its list in the folder too. */
+static bool is_trace(const struct walk_entry *e)
+{
+	struct stat st;
+
+	if (strcmp(e->path, SUMS_NAME) != 0 && strcmp(e->path, SUMS_OTHER_NAME) != 0)
+		return hidden_is_own(e->path);
+	int fd = beneath_open_file(e->folder, e->name, &st);
+	bool is_list = fd >= 0 && sums_is_index_file(fd);
+
+	if (fd >= 0)
+		close(fd);
+	return is_list;
+}
+
+/* Python makes it anew when it is missing. An interrupted write leaves NAME.pyc.NUMBER. */
+static bool is_bytecode(const struct walk_entry *e)
+{
+	if (S_ISDIR(e->st.st_mode))
+		return strcmp(e->name, "__pycache__") == 0;
+	return fnmatch("__pycache__/*.pyc*", e->path, 0) == 0 ||
+	       fnmatch("*/__pycache__/*.pyc*", e->path, 0) == 0;
+}
+
+static bool is_to_go(const struct pruner *p, const struct walk_entry *e)
+{
+	struct sums_entry implied;
+	const struct sums_entry *entry = assemble_listed(p->sums, e, &implied);
+	bool is_file = S_ISREG(e->st.st_mode);
+
+	switch (p->what) {
+	case PRUNE_BEGIN:
+		/* An overtaken release may have linked it with another mode, or under two names. */
+		if (entry)
+			return p->is_linked && is_file && e->st.st_nlink > 1 &&
+			       !p->is_linked[entry - p->sums->entries];
+		return !is_file || !names_listed_hash(p->sums, e->name);
+	case PRUNE_FINISH: return !entry;
+	case PRUNE_TRACES: return !entry && is_trace(e);
+	default: return entry || is_trace(e) || is_bytecode(e);
+	}
+}
+
+static void prune_entry(void *arg, const struct walk_entry *e)
+{
+	struct pruner *p = arg;
+	bool is_folder = S_ISDIR(e->st.st_mode);
+
+	if (!is_to_go(p, e)) {
+		if (is_folder || e->st.st_nlink == 1)
+			p->bytes += (uint64_t)e->st.st_blocks * 512;
+		return;
+	}
+	int error = is_folder ? (unlinkat(e->folder, e->name, AT_REMOVEDIR) == 0 ? 0 : errno)
+	                      : links_remove(&p->links, e->folder, e->name, &e->st);
+	bool is_expected = error == ENOENT || (error == ENOTEMPTY && p->what != PRUNE_FINISH);
+	if (p->error == 0 && !is_expected)
+		p->error = error;
+}
+
+int assemble_prune(const struct store *s, const struct store_name *name, struct pruner *p)
+{
+	int error = walk_folder(&(struct walk){prune_entry, .arg = p}, s->releases, name->text);
+
+	links_fini(&p->links);
+	return error ? error : p->error;
+}
+
+void assemble_empty(const struct store *s, const struct store_name *name)
+{
+	(void)assemble_prune(s, name, &(struct pruner){PRUNE_FINISH, .sums = &(struct sums){0}});
+}
+
+static void remove_other_lists(const struct store *s, const struct assembly *heir)
+{
+	glob_t found = {0};
+
+	if (glob("*.part", 0, NULL, &found) == 0)
+		for (char **name = found.gl_pathv; *name; name++)
+			if (part_name_parse(*name, NULL) &&
+				!(heir && strcmp(*name, heir->list) == 0))
+				unlinkat(s->releases, *name, 0);
+	globfree(&found);
+}
+
+void assemble_drop_arrivals(const struct store *s, const struct assembly *heir)
+{
+	struct store_name *names;
+
+	remove_other_lists(s, heir);
+	for (size_t i = 0, count = store_list(s, STORE_ARRIVING, &names); i < count; i++) {
+		if (heir && strcmp(names[i].text, heir->name.text) == 0)
+			continue;
+		if (!heir ||
+			renameat(s->releases, names[i].text, s->releases, heir->name.text) != 0) {
+			assemble_empty(s, &names[i]);
+			unlinkat(s->releases, names[i].text, AT_REMOVEDIR);
+		}
+		unlinkat(s->releases, store_mark(&names[i], STORE_ARRIVING).text, 0);
+	}
+	free(names);
+}

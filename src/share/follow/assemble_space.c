@@ -1,0 +1,253 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/* Measures the disk and the old releases, and deletes those that keep.h says. */
+#include <errno.h>
+#include <fcntl.h>
+#include <poll.h>
+#include <stdlib.h>
+#include <sys/statvfs.h>
+#include <unistd.h>
+
+#include "base/exitcode.h"
+#include "base/units.h"
+#include "share/follow/assemble_impl.h"
+#include "sys/clock.h"
+#include "tools/common/text.h"
+
+#define FREEING_MS 3000
+#define LOOK_MS    20
+#define BLOCK_MAX  4096 /* network file systems report blocks that small files do not fill */
+
+/* ---- The disk ---- */
+
+/* Root may use the blocks that the file system reserves, but they do not count for --min-free. */
+static struct keep_space space_of(const struct store *s, uint64_t min_free, uint64_t *block)
+{
+	struct statvfs fs;
+
+	*block = 1;
+	if (fstatvfs(s->releases, &fs) != 0 || fs.f_blocks == 0 || fs.f_frsize == 0)
+		return (struct keep_space){.free = UINT64_MAX};
+	uint64_t percent = size_percent(min_free), size = (uint64_t)fs.f_blocks * fs.f_frsize;
+	*block = fs.f_frsize < BLOCK_MAX ? fs.f_frsize : BLOCK_MAX;
+	return (struct keep_space){
+		.free = (uint64_t)(geteuid() == 0 && !min_free ? fs.f_bfree : fs.f_bavail) *
+	                fs.f_frsize,
+		.reserve = percent ? size / 100 * percent : min_free};
+}
+
+bool assemble_lacks_reserve(const struct store *s, uint64_t min_free)
+{
+	const struct keep_space space = space_of(s, min_free, &(uint64_t){0});
+
+	return space.free < space.reserve;
+}
+
+/* Whether this name is the first of the sorted list in its folder. */
+static bool begins_folder(const char *name, const char *before)
+{
+	const char *slash = strrchr(name, '/');
+
+	return slash && strncmp(name, before, (size_t)(slash - name) + 1) != 0;
+}
+
+static uint64_t bytes_of_new(const struct sums *sums, const bool *is_linked, uint64_t block)
+{
+	uint64_t bytes = 0;
+
+	for (size_t i = 0; i < sums->count; i++) {
+		const struct sums_entry *e = &sums->entries[i];
+		uint64_t more = begins_folder(e->name, i > 0 ? e[-1].name : "") ? block : 0;
+		if (sums_is_file(e) && !is_linked[i] && e->size != SUMS_NO_SIZE)
+			more += (e->size + block - 1) / block * block;
+		bytes = more > UINT64_MAX - bytes ? UINT64_MAX : bytes + more;
+	}
+	return bytes;
+}
+
+/* ---- The old releases ---- */
+
+struct kept {
+	const struct store *store;
+	struct keep_release *releases; /* in the order in which they go */
+	size_t count, may_go;
+};
+
+/* The caller frees `releases`. */
+static struct kept find_kept(const struct assemble_conf *conf, uint64_t arriving)
+{
+	const struct store *s = conf->store;
+	const struct store_name current = store_current(s, &(struct store_name){0});
+	const struct keep_rules rules = {&s->worked, current.list, arriving, conf->former};
+	struct store_name *names;
+	size_t count = store_list(s, STORE_WHOLE, &names);
+	struct kept k = {s, .releases = calloc(count + 1, sizeof(*k.releases))};
+
+	for (; k.releases && k.count < count; k.count++)
+		k.releases[k.count] = (struct keep_release){
+			names[k.count].list, .sequence = names[k.count].sequence};
+	k.may_go = k.releases ? keep_sort(&rules, k.releases, k.count) : 0;
+	free(names);
+	return k;
+}
+
+struct weighing {
+	struct sums sums;
+	struct links links;
+	uint64_t bytes;
+};
+
+/* A file comes free with the last of its names. */
+static void weigh_entry(void *arg, const struct walk_entry *e)
+{
+	struct weighing *w = arg;
+
+	if (!assemble_listed(&w->sums, e, &(struct sums_entry){0}))
+		return;
+	if (S_ISDIR(e->st.st_mode) || links_count(&w->links, &e->st) == e->st.st_nlink)
+		w->bytes += (uint64_t)e->st.st_blocks * 512;
+}
+
+static void weigh(struct kept *k)
+{
+	struct weighing w = {0};
+
+	for (struct keep_release *r = k->releases; r < k->releases + k->may_go; r++) {
+		const struct store_name name = store_name_for(r->sequence, r->list);
+		w.bytes = 0;
+		w.sums = (struct sums){0};
+		if (assemble_read_list(k->store, store_mark(&name, STORE_WHOLE).text, &w.sums,
+			    &(struct fault){0}) == 0)
+			(void)walk_folder(&(struct walk){weigh_entry, .arg = &w},
+				k->store->releases, name.text);
+		r->bytes = w.bytes;
+		sums_free(&w.sums);
+	}
+	links_fini(&w.links);
+}
+
+/* What others have written stays, in a folder without a mark. */
+static void delete_leaving(const struct store *s, struct fault *f)
+{
+	struct store_name *names;
+
+	for (size_t i = store_list(s, STORE_LEAVING, &names); i-- > 0;) {
+		const struct store_name mark = store_mark(&names[i], STORE_LEAVING);
+		struct sums sums = {0};
+		int error = assemble_read_list(s, mark.text, &sums, &(struct fault){0}) != 0
+		                    ? 0
+		                    : assemble_prune(s, &names[i],
+					      &(struct pruner){PRUNE_OWN, .sums = &sums});
+		if (error == 0)
+			unlinkat(s->releases, mark.text, 0);
+		else
+			assemble_fault(s, names[i].text, error, f);
+		sums_free(&sums);
+	}
+	free(names);
+}
+
+/* Deletes the first `count` releases. Returns how many of them are no longer whole. If they were
+ * weighed, it waits a moment for their space: some file systems free it in the background, and dht
+ * share may still have a file open. */
+static size_t delete_first(const struct kept *k, size_t count, struct fault *f)
+{
+	int releases = k->store->releases;
+	uint64_t expected = 0;
+	size_t marked = 0;
+
+	for (size_t i = 0; i < count; i++)
+		expected += k->releases[i].bytes / 10 * 9;
+	expected += expected ? space_of(k->store, 0, &(uint64_t){0}).free : 0;
+	for (size_t i = 0; i < count; i++) {
+		const struct store_name name = store_name_for(
+			k->releases[i].sequence, k->releases[i].list);
+		marked += renameat(releases, store_mark(&name, STORE_WHOLE).text, releases,
+				  store_mark(&name, STORE_LEAVING).text) == 0;
+	}
+	delete_leaving(k->store, f);
+	for (uint64_t end_ms = clock_ms() + FREEING_MS; clock_ms() < end_ms; poll(NULL, 0, LOOK_MS))
+		if (space_of(k->store, 0, &(uint64_t){0}).free >= expected)
+			break;
+	return marked;
+}
+
+/* ---- The decisions ---- */
+
+static void refuse(struct assembly *a, const struct keep_space *space, const struct kept *k)
+{
+	char needed[TEXT_DURATION_MAX], room[TEXT_DURATION_MAX], reserve[TEXT_DURATION_MAX];
+	uint64_t most = space->free;
+
+	for (size_t i = 0; i < k->may_go; i++)
+		most += k->releases[i].bytes;
+	text_bytes(space->needed, needed);
+	text_bytes(most, room);
+	text_bytes(space->reserve, reserve);
+	fault_set(a->fault, EXIT_FAILED, "noRoom", NULL,
+		"cannot write to %s: %s: the release needs %s, and at most %s can be free%s%s",
+		k->store->path, strerror(ENOSPC), needed, room,
+		space->reserve ? ", of which --min-free keeps " : "",
+		space->reserve ? reserve : "");
+}
+
+size_t assemble_make_room(struct assembly *a, const bool *is_linked, uint64_t had)
+{
+	const struct store *s = a->conf->store;
+	uint64_t block;
+	size_t count = 0;
+
+	delete_leaving(s, &(struct fault){0});
+	struct keep_space space = space_of(s, a->conf->min_free, &block);
+	uint64_t all = bytes_of_new(&a->sums, is_linked, block);
+	space.needed = all > had ? all - had : 0;
+	if (keep_make_room(&space, NULL, 0, &count))
+		return 0;
+	struct kept k = find_kept(a->conf, a->name.list);
+	weigh(&k);
+	if (keep_make_room(&space, k.releases, k.may_go, &count))
+		count = delete_first(&k, count, &(struct fault){0});
+	else
+		refuse(a, &space, &k);
+	free(k.releases);
+	return count;
+}
+
+bool assemble_delete_one(struct assembly *a)
+{
+	struct kept k = find_kept(a->conf, a->name.list);
+
+	k.may_go = k.may_go > 0;
+	weigh(&k);
+	bool has = delete_first(&k, k.may_go, &(struct fault){0}) > 0;
+	free(k.releases);
+	return has;
+}
+
+static void remove_aliases(const struct store *s)
+{
+	const struct store_name current = store_current(s, &(struct store_name){0});
+	struct store_name *names;
+
+	for (size_t i = store_list(s, STORE_ALIAS, &names); i-- > 0;)
+		if (strcmp(names[i].text, current.text) != 0)
+			unlinkat(s->releases, names[i].text, 0);
+	free(names);
+}
+
+void assemble_clean(const struct assemble_conf *conf, struct fault *f)
+{
+	const struct store *s = conf->store;
+
+	if (fchdir(s->releases) != 0) {
+		assemble_fault(s, "", errno, f);
+		return;
+	}
+	remove_aliases(s);
+	assemble_drop_arrivals(s, NULL);
+	struct kept k = find_kept(conf, 0);
+	delete_first(&k, keep_surplus(k.releases, k.count, k.may_go, conf->keep), f);
+	free(k.releases);
+	struct assembly nothing = {conf, .fault = f};
+	while (assemble_lacks_reserve(s, conf->min_free) && assemble_delete_one(&nothing))
+		continue;
+}

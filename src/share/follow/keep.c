@@ -1,0 +1,107 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+#include "share/follow/keep.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#define SPARED SIZE_MAX /* the worth of a release that may not go */
+
+/* Returns w->count if the list has not worked. */
+static size_t position_of(const struct keep_worked *w, uint64_t list)
+{
+	size_t at = 0;
+
+	while (at < w->count && w->lists[at] != list)
+		at++;
+	return at;
+}
+
+bool keep_has_worked(const struct keep_worked *w, uint64_t list)
+{
+	return position_of(w, list) < w->count;
+}
+
+void keep_note_success(struct keep_worked *w, uint64_t list)
+{
+	size_t at = position_of(w, list);
+
+	if (at < w->count) {
+		w->count -= at;
+		memmove(w->lists, w->lists + at, w->count * sizeof(*w->lists));
+		return;
+	}
+	if (w->count < KEEP_WORKED_MAX)
+		w->count++;
+	memmove(w->lists + 1, w->lists, (w->count - 1) * sizeof(*w->lists));
+	w->lists[0] = list;
+}
+
+static size_t worth_of(const struct keep_rules *rules, uint64_t list)
+{
+	size_t at = position_of(rules->worked, list);
+
+	if (list == rules->current || list == rules->arriving || list == rules->former)
+		return SPARED;
+	if (at == rules->worked->count)
+		return 0;
+	return at == 0 ? SPARED : rules->worked->count - at;
+}
+
+static int by_worth(const void *a, const void *b)
+{
+	const struct keep_release *x = a, *y = b;
+
+	if (x->worth != y->worth)
+		return x->worth < y->worth ? -1 : 1;
+	return (x->sequence > y->sequence) - (x->sequence < y->sequence);
+}
+
+size_t keep_sort(const struct keep_rules *rules, struct keep_release *releases, size_t count)
+{
+	size_t may_go = 0;
+
+	for (size_t i = 0; i < count; i++) {
+		releases[i].worth = worth_of(rules, releases[i].list);
+		may_go += releases[i].worth != SPARED;
+	}
+	qsort(releases, count, sizeof(*releases), by_worth);
+	return may_go;
+}
+
+static bool is_among(const struct keep_release *releases, size_t count, uint64_t list)
+{
+	for (size_t i = 0; i < count; i++)
+		if (releases[i].list == list)
+			return true;
+	return false;
+}
+
+size_t keep_surplus(const struct keep_release *releases, size_t count, size_t may_go, size_t keep)
+{
+	size_t lists = 0;
+
+	for (size_t i = count; i-- > 0;) {
+		lists += !is_among(releases + i + 1, count - i - 1, releases[i].list);
+		if (lists > keep && i < may_go)
+			return i + 1;
+	}
+	return 0;
+}
+
+static bool fits(const struct keep_space *space, uint64_t free)
+{
+	return free >= space->reserve && free - space->reserve >= space->needed;
+}
+
+bool keep_make_room(const struct keep_space *space, const struct keep_release *releases,
+	size_t may_go, size_t *to_delete)
+{
+	uint64_t free = space->free;
+
+	for (*to_delete = 0; !fits(space, free); free += releases[(*to_delete)++].bytes)
+		if (*to_delete == may_go) {
+			*to_delete = 0;
+			return false;
+		}
+	return true;
+}

@@ -1,0 +1,73 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+#include "share/follow/walk.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+struct walker {
+	const struct walk *walk;
+	dev_t device;
+	char path[PATH_MAX]; /* it also limits the depth */
+	int error;
+};
+
+static void note_error(struct walker *w, int error)
+{
+	if (w->error == 0 && error != ENOENT)
+		w->error = error;
+}
+
+static void visit_entry(struct walker *w, int folder, const char *name);
+
+static void visit_contents(struct walker *w, const struct walk_entry *e)
+{
+	int fd = openat(e->folder, e->name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+	DIR *dir = fd >= 0 ? fdopendir(fd) : NULL;
+	size_t len = strlen(w->path), room = sizeof(w->path) - len;
+
+	if (!dir) {
+		note_error(w, errno);
+		if (fd >= 0)
+			close(fd);
+		return;
+	}
+	for (const struct dirent *d; (d = readdir(dir));) {
+		if (strcmp(d->d_name, ".") == 0 || strcmp(d->d_name, "..") == 0)
+			continue;
+		if ((size_t)snprintf(w->path + len, room, "%s%s", len ? "/" : "", d->d_name) < room)
+			visit_entry(w, fd, d->d_name);
+		else
+			note_error(w, ENAMETOOLONG);
+	}
+	w->path[len] = '\0';
+	closedir(dir);
+}
+
+static void visit_entry(struct walker *w, int folder, const char *name)
+{
+	struct walk_entry e = {folder, name, .path = w->path};
+
+	if (fstatat(folder, name, &e.st, AT_SYMLINK_NOFOLLOW) != 0) {
+		note_error(w, errno);
+		return;
+	}
+	if (!*w->path)
+		w->device = e.st.st_dev;
+	if (S_ISDIR(e.st.st_mode) &&
+		(w->walk->enters ? w->walk->enters(w->walk->arg, &e) : e.st.st_dev == w->device))
+		visit_contents(w, &e);
+	w->walk->visit(w->walk->arg, &e);
+}
+
+int walk_folder(const struct walk *w, int above, const char *name)
+{
+	struct walker walker = {.walk = w};
+
+	visit_entry(&walker, above, name);
+	return walker.error;
+}

@@ -1,0 +1,179 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+#include "tools/common/own_path.h"
+
+#include <endian.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <linux/posix_acl.h>
+#include <linux/posix_acl_xattr.h>
+#include <stdint.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <sys/xattr.h>
+#include <unistd.h>
+
+#include "base/exitcode.h"
+
+#define LINKS_MAX 40 /* as in the kernel */
+#define ACL_MAX   512
+
+struct way {
+	bool is_strict;
+	uid_t root;              /* the owner of "/", who has another number in a user namespace */
+	int at;                  /* the folder that has been reached, */
+	char *real;              /* its path, without a slash at the end, */
+	char rest[2 * PATH_MAX]; /* and what is left to resolve */
+	struct fault *fault;
+};
+
+static bool is_trusted(const struct way *w, uid_t uid)
+{
+	return uid == 0 || uid == w->root || uid == geteuid();
+}
+
+/* Whether an ACL of the folder lets a user or group write whom it names. */
+static bool names_a_writer(const struct way *w, const char *kind)
+{
+	struct {
+		uint32_t version;
+		struct posix_acl_xattr_entry entries[ACL_MAX];
+	} acl = {0};
+
+	(void)getxattr(*w->real ? w->real : "/", kind, &acl, sizeof(acl));
+	for (const struct posix_acl_xattr_entry *e = acl.entries; e < acl.entries + ACL_MAX; e++) {
+		unsigned tag = le16toh(e->e_tag);
+		bool is_other = tag == ACL_GROUP ||
+		                (tag == ACL_USER && !is_trusted(w, le32toh(e->e_id)));
+		if (is_other && (le16toh(e->e_perm) & ACL_WRITE))
+			return true;
+	}
+	return false;
+}
+
+/* In a sticky folder such as /tmp, others can add names, but cannot replace ours. The last folder's
+ * default ACL counts too, because all that is made in it inherits that. */
+static bool is_open_to_others(const struct way *w, const struct stat *st, bool is_last)
+{
+	if (!is_trusted(w, st->st_uid))
+		return true;
+	if (is_last && names_a_writer(w, "system.posix_acl_default"))
+		return true;
+	if ((st->st_mode & S_ISVTX) && !is_last)
+		return false;
+	if (!(st->st_mode & S_IWGRP))
+		return st->st_mode & S_IWOTH;
+	bool is_own_group = st->st_gid == 0 || st->st_gid == getegid();
+	return (st->st_mode & S_IWOTH) || !is_own_group ||
+	       names_a_writer(w, "system.posix_acl_access");
+}
+
+static int check_folder(const struct way *w, bool is_last)
+{
+	struct stat st;
+
+	if (!w->is_strict || (fstat(w->at, &st) == 0 && !is_open_to_others(w, &st, is_last)))
+		return 0;
+	return fault_set(w->fault, EXIT_BAD_CONFIG, "unsafePath",
+		"choose a folder that only you and root can change, or leave out --run",
+		"another user can change %s, and so could choose what the command runs",
+		*w->real ? w->real : "/");
+}
+
+static int open_or_make(int folder, const char *name)
+{
+	int fd = openat(folder, name, O_PATH | O_NOFOLLOW | O_CLOEXEC);
+
+	if (fd >= 0 || errno != ENOENT)
+		return fd;
+	mode_t mask = umask(0022);
+	umask(mask & 0022);
+	bool is_there = mkdirat(folder, name, 0777) == 0 || errno == EEXIST;
+	umask(mask);
+	return is_there ? openat(folder, name, O_PATH | O_NOFOLLOW | O_CLOEXEC) : -1;
+}
+
+/* Puts the target of the open link before the rest. Returns 0 or an errno. */
+static int expand_link(struct way *w, int link)
+{
+	char target[sizeof(w->rest)];
+	ssize_t len = readlinkat(link, "", target, PATH_MAX);
+
+	if (len < 0)
+		return errno;
+	if (snprintf(target + len, PATH_MAX, "/%s", w->rest) >= PATH_MAX)
+		return ENAMETOOLONG;
+	strcpy(w->rest, target);
+	return 0;
+}
+
+/* Makes the open folder with this name the one that has been reached. Returns 0 or an errno. */
+static int enter(struct way *w, int fd, const char *name)
+{
+	size_t len = strlen(w->real);
+
+	if (w->at >= 0)
+		close(w->at);
+	w->at = fd;
+	if (strcmp(name, "/") == 0)
+		*w->real = '\0';
+	else if (strcmp(name, "..") == 0)
+		*(len > 0 ? strrchr(w->real, '/') : w->real) = '\0';
+	else if (strcmp(name, ".") != 0 &&
+		 (size_t)snprintf(w->real + len, PATH_MAX - len, "/%s", name) >= PATH_MAX - len)
+		return ENAMETOOLONG;
+	return 0;
+}
+
+/* Resolves the first name of the rest. Returns 0 or an errno, unless it sets w->fault. */
+static int take_step(struct way *w, int *links)
+{
+	char name[sizeof(w->rest)];
+	size_t len = *w->rest == '/' ? 1 : strcspn(w->rest, "/");
+	const char *next = w->rest + len + strspn(w->rest + len, "/");
+	struct stat st;
+
+	snprintf(name, sizeof(name), "%.*s", (int)len, w->rest);
+	memmove(w->rest, next, strlen(next) + 1);
+	if (w->at >= 0 && check_folder(w, false) != 0)
+		return 0;
+	int fd = open_or_make(w->at, name);
+	if (fd < 0 || fstat(fd, &st) != 0)
+		return errno;
+	if (S_ISDIR(st.st_mode))
+		return enter(w, fd, name);
+	int error = !S_ISLNK(st.st_mode)   ? ENOTDIR
+	            : ++*links > LINKS_MAX ? ELOOP
+	                                   : expand_link(w, fd);
+	close(fd);
+	if (error == 0 && (w->is_strict || geteuid() == 0) && !is_trusted(w, st.st_uid))
+		fault_set(w->fault, EXIT_BAD_CONFIG, "unsafePath",
+			"give the folder that it leads to", "%s/%s is a link of another user",
+			w->real, name);
+	return error;
+}
+
+int own_path_open(const char *path, bool is_strict, char real[static PATH_MAX], struct fault *f)
+{
+	struct way w = {is_strict, .at = -1, .real = real, .fault = f};
+	struct stat top;
+	int links = 0, fd = -1;
+	int error = stat("/", &top) != 0 || (*path != '/' && !getcwd(w.rest, PATH_MAX)) ? errno : 0;
+
+	if (error == 0 && snprintf(w.rest + strlen(w.rest), PATH_MAX, "/%s", path) >= PATH_MAX)
+		error = ENAMETOOLONG;
+	w.root = error == 0 ? top.st_uid : 0;
+	*real = '\0';
+	while (error == 0 && f->status == 0 && *w.rest)
+		error = take_step(&w, &links);
+	if (error == 0 && f->status == 0 && check_folder(&w, true) == 0 &&
+		(fd = openat(w.at, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC)) < 0)
+		error = errno;
+	if (w.at >= 0)
+		close(w.at);
+	if (!*real)
+		strcpy(real, "/");
+	if (error != 0)
+		fault_set(f, fault_file_status(error), "file", NULL, "cannot write to %s: %s", path,
+			strerror(error));
+	return fd;
+}
