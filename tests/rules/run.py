@@ -27,6 +27,7 @@ MODULES = {
     "peers/sources": "share/peers/pace",
     "download/width": "",
     "follow/record": "tools/common/channel tools/common/fault tools/common/text",
+    "follow/keep": "",
 }
 
 HERE = pathlib.Path(__file__).resolve().parent

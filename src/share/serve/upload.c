@@ -104,24 +104,16 @@ static uint64_t quiet_ms(const struct upload *u)
 	return u->is_release ? RELEASE_QUIET_MS : LINE_QUIET_MS;
 }
 
-/* A file that was deleted keeps its space on the disk while it is open. */
-static uint64_t linger_ms(const struct upload *u)
-{
-	struct stat st;
-
-	if (u->fd < 0)
-		return quiet_ms(u);
-	return fstat(u->fd, &st) == 0 && st.st_nlink == 0 ? 0 : UPLOAD_LINGER_MS;
-}
-
 static void tidy(struct uploads *all, uint64_t now)
 {
 	for (struct link *l = all->files.next, *next; l != &all->files; l = next) {
 		struct upload *u = container_of(l, struct upload, link);
 		uint64_t since = u->used_ms > u->closed_ms ? u->used_ms : u->closed_ms;
+		struct stat st; /* a deleted file goes at once, so that its space comes free */
+		bool is_over = now >= since + (u->fd >= 0 ? UPLOAD_LINGER_MS : quiet_ms(u)) ||
+		               (fstat(u->fd, &st) == 0 && st.st_nlink == 0);
 		next = l->next;
-		if (!u->is_open && u->users == 0 && link_alone(&u->readers) &&
-			now >= since + linger_ms(u))
+		if (!u->is_open && u->users == 0 && link_alone(&u->readers) && is_over)
 			free_file(u);
 	}
 }
