@@ -37,6 +37,11 @@ static int compare(const struct stamp *a, const struct stamp *b)
 	return memcmp(a, b, sizeof(*a));
 }
 
+static uint32_t day_now(void)
+{
+	return (uint32_t)(time(NULL) / 86400);
+}
+
 /* ---- Reading ---- */
 
 /* Reads a block, and returns the number of records in it. It does not validate them. */
@@ -117,7 +122,7 @@ void hash_cache_fini(struct hash_cache *c)
 	free(c->path);
 }
 
-bool hash_cache_find(
+enum hash_cache_found hash_cache_find(
 	const struct hash_cache *c, const struct stamp *stamp, uint8_t sha256[static 32])
 {
 	size_t low = 0, high = (c->count + BLOCK - 1) / BLOCK, count;
@@ -135,9 +140,9 @@ bool hash_cache_find(
 	for (size_t i = 0; i < count; i++)
 		if (compare(&block[i].stamp, stamp) == 0 && block[i].check == check_of(&block[i])) {
 			memcpy(sha256, block[i].sha256, sizeof(block[i].sha256));
-			return true;
+			return block[i].day < day_now() ? HASH_CACHE_AGING : HASH_CACHE_FRESH;
 		}
-	return false;
+	return HASH_CACHE_MISSING;
 }
 
 /* ---- Writing ---- */
@@ -159,7 +164,7 @@ static void write_record(FILE *file, struct record *r)
 static void write_all(
 	const struct hash_cache *old, FILE *file, const struct hash_cache_item *items, size_t count)
 {
-	uint32_t today = (uint32_t)(time(NULL) / 86400);
+	uint32_t today = day_now();
 	struct record block[BLOCK];
 	size_t at = 0;
 

@@ -35,8 +35,14 @@ struct hash_cache {
 bool hash_cache_init(struct hash_cache *c, const char *path);
 void hash_cache_fini(struct hash_cache *c);
 
-/* Looks up the hash of the file with this stamp. Returns false if the cache does not have it. */
-bool hash_cache_find(
+enum hash_cache_found {
+	HASH_CACHE_MISSING,
+	HASH_CACHE_FRESH,
+	HASH_CACHE_AGING, /* it was last saved before today, and expires unless it is saved again */
+};
+
+/* Looks up the hash of the file with this stamp. */
+enum hash_cache_found hash_cache_find(
 	const struct hash_cache *c, const struct stamp *stamp, uint8_t sha256[static 32]);
 
 /* Replaces the cache file with a merge of these items and its present records. Sorts items. Returns

@@ -35,7 +35,7 @@ struct user_cache_key user_cache_key(int fd, const struct stat *st)
 {
 	struct user_cache_key key = {0};
 
-	if (st->st_size < USER_CACHE_MIN || !stamp_lasts(st))
+	if (!stamp_lasts(st))
 		return key;
 	enum beneath_kind kind = beneath_kind(fd);
 	enum beneath_writers writers = beneath_writers(fd);
@@ -45,6 +45,11 @@ struct user_cache_key user_cache_key(int fd, const struct stat *st)
 	key.may_keep = key.may_find && user_cache_settle(&st->st_ctim) &&
 	               (writers == BENEATH_COMPLETE || time(NULL) - st->st_ctim.tv_sec >= QUIET_S);
 	return key;
+}
+
+struct user_cache_key user_cache_quick_key(const struct stat *st)
+{
+	return (struct user_cache_key){stamp_of(st, 0), stamp_lasts(st), stamp_lasts(st)};
 }
 
 struct stamp user_cache_stamp(const struct stat *st)
@@ -102,10 +107,10 @@ bool user_cache_find(
 	if (!key->may_find || c->is_distrusted)
 		return false;
 	open_cache(c);
-	if (!hash_cache_find(&c->cache, &key->stamp, sha256))
-		return false;
-	add_note(c, &key->stamp, sha256); /* a record that is not saved again expires */
-	return true;
+	enum hash_cache_found found = hash_cache_find(&c->cache, &key->stamp, sha256);
+	if (found == HASH_CACHE_AGING)
+		add_note(c, &key->stamp, sha256);
+	return found != HASH_CACHE_MISSING;
 }
 
 void user_cache_keep(

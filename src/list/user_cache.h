@@ -2,10 +2,9 @@
 /*
  * user_cache: the user's hash cache (folder/hash_cache.h), for a command that runs once.
  *
- * It has only files of USER_CACHE_MIN bytes or more: smaller ones are quick to read. A file is
- * known by its stamp. A stamp proves nothing if a write may leave it as it is: within one tick of
- * the kernel's clock, through a mapping that is still open, or on a file system with coarse or
- * fixed times. Such files are not kept.
+ * A file is known by its stamp. A stamp proves nothing if a write may leave it as it is: within one
+ * tick of the kernel's clock, through a mapping that is still open, or on a file system with coarse
+ * or fixed times. Such files are not kept.
  *
  * The cache is only an aid, so its errors are ignored.
  */
@@ -14,6 +13,7 @@
 
 #include "folder/hash_cache.h"
 
+/* A smaller file is quicker to read than to wait a tick for, or to save the cache for. */
 #define USER_CACHE_MIN (1 << 20)
 
 /* Initialize it with zeros. The cache file is opened on demand. */
@@ -36,6 +36,10 @@ struct user_cache_key {
 /* Returns the key of an open file, whose fstat() is st. Call it before reading the file. If the
  * file has just changed, this sleeps until the clock's next tick. */
 struct user_cache_key user_cache_key(int fd, const struct stat *st);
+
+/* The same without a system call, for a file on a local disk. It does not see an open mapping. To
+ * keep a hash with it, the caller has to know that a write would have changed the mtime. */
+struct user_cache_key user_cache_quick_key(const struct stat *st);
 
 /* Sleeps until a write would give a file a later timestamp than t. Returns false if t is in the
  * future. */

@@ -60,6 +60,19 @@ class Cache(UpdateTest):
                 bytes_read("index", self.target)
                 self.assertIn(sha(start + self.data[3:]), (self.target / "SHA256SUMS").read_text())
 
+    def test_small_files_are_not_read_again_either(self):
+        files = {f"in/{i}": seeded.data(MB // 10) for i in range(30)}
+        for version in b"1", b"2":  # the first fetch, and an update
+            name = self.publish({**files, "version": version})
+            read = bytes_read(*self.words("--list", name))
+        self.assertEqual(read, 0)
+        self.assertEqual(bytes_read(*self.words("--list", name)), 0)
+        self.assertEqual(bytes_read("index", self.target), 0)
+        self.assertEqual(bytes_read(*self.words("--list", name, "--verify")), 3)
+        overwrite(self.target / "in/7", b"bad")
+        self.fetch(name)
+        self.is_release(name)
+
     def test_what_was_fetched_is_not_read_again(self):
         for data in seeded.data(LARGE), self.data:
             name = self.publish({"a": data, "twin": data})

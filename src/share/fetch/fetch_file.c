@@ -137,8 +137,8 @@ static bool is_there(struct fetch *fetch, const struct dest *dest, const struct 
 
 	if (fd < 0)
 		return false;
-	bool same = file_hash(&fetch->cache, fd, &st, &(struct file_reading){0}, found, NULL) ==
-	                    0 &&
+	struct user_cache *cache = st.st_size >= USER_CACHE_MIN ? &fetch->cache : NULL;
+	bool same = file_hash(cache, fd, &st, &(struct file_reading){0}, found, NULL) == 0 &&
 	            memcmp(found, hash->bytes, sizeof(found)) == 0;
 	close(fd);
 	return same;

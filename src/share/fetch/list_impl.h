@@ -68,6 +68,7 @@ struct list_disk {
 	dev_t device;
 	int folder;           /* the highest one on it */
 	uint64_t free, block; /* free: UINT64_MAX if it is not known */
+	bool is_local; /* and it has inode numbers: a file's stat is all that the cache needs */
 	enum { MODES_UNTRIED, MODES_KEPT, MODES_FIXED, MODES_FIXED_AND_TOLD } modes;
 };
 
@@ -202,6 +203,13 @@ int list_plan(struct release *r);
 /* Returns the index of the open folder's file system in r->disks, or LIST_DISKS. */
 uint8_t list_find_disk(struct release *r, int folder);
 
+/* Whether the item's file goes by user_cache_quick_key(). */
+static inline bool list_is_quick(const struct release *r, const struct item *it)
+{
+	return it->entry->size < USER_CACHE_MIN && it->disk < LIST_DISKS &&
+	       r->disks[it->disk].is_local;
+}
+
 /* Whether the item's file or folder has the right mode, as far as its file system keeps modes. */
 bool list_has_mode(struct release *r, const struct item *it, const struct stat *st);
 
@@ -311,7 +319,7 @@ void list_commit(struct release *r);
 /* Finds out how far another process has come with list_commit(), so that this one can go on. */
 void list_take_over(struct release *r);
 
-/* Puts the large files that have arrived into the hash cache. */
+/* Puts the large files that have arrived into the hash cache; list_check_after() does the small. */
 void list_remember(struct release *r);
 
 /* ---- list_former.c ---- */

@@ -169,6 +169,7 @@ uint8_t list_find_disk(struct release *r, int folder)
 	if (r->disk_count == LIST_DISKS || (disk.folder = fcntl(folder, F_DUPFD_CLOEXEC, 0)) < 0)
 		return LIST_DISKS;
 	disk.device = st.st_dev;
+	disk.is_local = beneath_kind(folder) == BENEATH_LOCAL && beneath_place(folder) == 0;
 	if (fstatvfs(folder, &fs) == 0 && fs.f_blocks > 0 && fs.f_frsize > 0) {
 		disk.free = (uint64_t)(geteuid() == 0 ? fs.f_bfree : fs.f_bavail) * fs.f_frsize;
 		disk.block = fs.f_frsize < BLOCK_MAX ? fs.f_frsize : BLOCK_MAX;
@@ -321,18 +322,22 @@ bool list_is_link_to(int folder, const char *name, const char *target)
 }
 
 static enum item_change compare_file(
-	struct release *r, struct item *it, int folder, const char *name)
+	struct release *r, struct item *it, int folder, const char *name, struct stat st)
 {
 	const struct sums_entry *e = it->entry;
+	const struct user_cache_key key = user_cache_quick_key(&st);
 	uint8_t sha256[32];
-	struct stat st;
-	int fd = beneath_open_file(folder, name, &st);
 
-	if (fd < 0)
-		return ITEM_REPLACED;
-	it->was_read = (e->size == SUMS_NO_SIZE || e->size == (uint64_t)st.st_size) &&
-	               list_hash(r, e->name, fd, &st, sha256, &it->stamp) == 0;
-	close(fd);
+	it->was_read = list_is_quick(r, it) && e->size == (uint64_t)st.st_size &&
+	               user_cache_find(&r->fetch.cache, &key, sha256);
+	if (!it->was_read) {
+		int fd = beneath_open_file(folder, name, &st);
+		if (fd < 0)
+			return ITEM_REPLACED;
+		it->was_read = (e->size == SUMS_NO_SIZE || e->size == (uint64_t)st.st_size) &&
+		               list_hash(r, e->name, fd, &st, sha256, &it->stamp) == 0;
+		close(fd);
+	}
 	it->seen = stamp_of(&st, 0);
 	if (it->was_read && memcmp(sha256, e->sha256, sizeof(sha256)) == 0) {
 		if (list_has_mode(r, it, &st))
@@ -367,7 +372,7 @@ static enum item_change compare(struct release *r, struct item *it, int *blocked
 	if (e->kind == SUMS_FOLDER)
 		return list_has_mode(r, it, &st) ? ITEM_SAME : ITEM_MODE;
 	if (sums_is_file(e))
-		return S_ISREG(st.st_mode) ? compare_file(r, it, folder, name) : ITEM_REPLACED;
+		return S_ISREG(st.st_mode) ? compare_file(r, it, folder, name, st) : ITEM_REPLACED;
 	return list_is_link_to(folder, name, e->target) ? ITEM_SAME : ITEM_REPLACED;
 }
 

@@ -489,7 +489,8 @@ static int make_file(struct release *r, struct item *it, const void *data, size_
 		dest_access_apply(&access, fd);
 	(void)fstat(fd, &st);
 	bool is_small = st.st_size < USER_CACHE_MIN && st.st_mtim.tv_nsec > 0;
-	it->stamp = is_small && r->is_staging ? seal(fd, &st) : user_cache_stamp(&st);
+	bool needs_stamp = r->is_staging || list_is_quick(r, it);
+	it->stamp = is_small && needs_stamp ? seal(fd, &st) : user_cache_stamp(&st);
 	it->seen = stamp_of(&st, 0);
 	if (close(fd) != 0 && error == 0)
 		error = errno;

@@ -272,19 +272,20 @@ static bool is_cached(struct index *x, const char *path, struct reading *r, bool
 {
 	struct stat st;
 
-	if (stat(path, &st) != 0)
-		return false;
 	int fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
-	if (fd >= 0 && is_first && beneath_writers(fd) == BENEATH_WRITTEN &&
+	bool is_there = (fd >= 0 ? fstat(fd, &st) : stat(path, &st)) == 0;
+	if (fd >= 0 && is_there)
+		r->key = user_cache_key(fd, &st);
+	if (fd >= 0 && is_first && !r->key.may_find && beneath_writers(fd) == BENEATH_WRITTEN &&
 		x->written++ < WRITTEN_TOLD)
 		console_warn(x->console,
 			"%s is open for writing, so dht share leaves it out: close it and index "
 			"again, or use --exclude",
 			path);
-	if (fd >= 0 && fstat(fd, &st) == 0)
-		r->key = user_cache_key(fd, &st);
 	if (fd >= 0)
 		close(fd);
+	if (!is_there)
+		return false;
 	r->stamp = stamp_of(&st, 1);
 	if (x->given->verifies || !user_cache_find(&x->cache, &r->key, r->entry->sha256))
 		return false;
