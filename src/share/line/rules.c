@@ -15,6 +15,7 @@
 /* A machine is not keeping up if it is LAG bytes behind its source, and one in LAG_SHARE of all. */
 #define LAG_SHARE   250
 #define LAG         ((uint64_t)512 << 10)
+#define HEAD_LAGS   3  /* measurements in a row, if the source is a head */
 #define QUEUE_MS    50 /* extra round-trip time that jitter does not explain */
 #define FUTILE_MAX  2
 #define SLOW_MS     20000 /* how long a machine considers its own link slow */
@@ -95,7 +96,7 @@ static void begin_watch(struct line_watch *w, uint64_t now_ms)
 {
 	w->step_ms = w->heard_ms = w->byte_ms = now_ms;
 	w->source_ms = w->window.ms = 0;
-	w->doubts = 0;
+	w->doubts = w->lags = 0;
 	w->source = (struct line_status){0};
 	w->grown = (struct line_sample){now_ms, w->size, 0};
 }
@@ -383,6 +384,10 @@ static enum line_verdict judge_speed(struct line_watch *w, const struct line_sam
 	uint64_t seconds_left = beyond(w->ticket.total, now->own) / (rate + 1);
 	bool lags = is_lagging(w, now, rate);
 
+	/* A head's file grows in bursts if it loads ranges. To leave it costs a second download. */
+	w->lags = lags ? w->lags + 1 : 0;
+	if (w->source.role == LINE_HEAD && w->lags < HEAD_LAGS)
+		lags = false;
 	if (w->ticket.place.is_leaf)
 		return w->source.role == LINE_WHOLE && seconds_left > LEAF_S ? LINE_LEAVE
 		                                                             : LINE_STAY;

@@ -165,6 +165,7 @@ struct line_watch {
 	size_t at;          /* the source's index in the ticket */
 	bool has_tried;     /* since it last joined, it has overtaken a machine as a test */
 	unsigned doubts;    /* consecutive measurements that suggest overtaking as a test */
+	unsigned lags;      /* consecutive measurements in which it has not kept up */
 	unsigned futile;    /* consecutive moves up that have brought no speedup */
 	uint64_t left_rate; /* bytes per second from the previous, slow source; 0: none */
 	uint64_t slow_until_ms;

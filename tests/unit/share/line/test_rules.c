@@ -79,6 +79,30 @@ static void a_source_is_left_only_for_its_own_fault(void **state)
 	assert_int_equal(leaves_after(5000000, -1, 0), 0);
 }
 
+/* The head gets 5 MB/s in the first `busy_s` of each four seconds, and sends 500 kB/s. */
+static uint64_t leaves_head_after(uint64_t busy_s)
+{
+	struct line_status head = {.role = LINE_HEAD, .total = ticket.total};
+	struct line_watch w = {0};
+
+	line_follow(&w, &ticket, 0, 1000);
+	for (uint64_t ms = 0; ms < 60000; ms += 100) {
+		if (ms % LINE_CHECK_MS == 0)
+			line_heard(&w, &head, 1, 1000 + ms);
+		if (line_step(&w, 500 * ms, 1000 + ms) != LINE_STAY)
+			return ms;
+		head.size += ms / 1000 % 4 < busy_s ? 500000 : 0;
+	}
+	return 0;
+}
+
+static void a_head_is_not_left_for_a_burst(void **state)
+{
+	(void)state;
+	assert_int_equal(leaves_head_after(2), 0);
+	assert_int_equal(leaves_head_after(4), 3000);
+}
+
 static void a_source_without_a_size_is_waited_for_only_if_nobody_knows_it(void **state)
 {
 	(void)state;
@@ -203,6 +227,7 @@ UNIT_MAIN()
 		cmocka_unit_test(a_queue_needs_no_probe_but_a_distance_does),
 		cmocka_unit_test(of_two_machines_one_is_served),
 		cmocka_unit_test(a_source_is_left_only_for_its_own_fault),
+		cmocka_unit_test(a_head_is_not_left_for_a_burst),
 		cmocka_unit_test(a_source_without_a_size_is_waited_for_only_if_nobody_knows_it),
 		cmocka_unit_test(a_wait_or_a_limit_is_no_stall_and_is_handed_down),
 		cmocka_unit_test(an_own_pause_is_not_held_against_the_source),
