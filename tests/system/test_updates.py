@@ -387,6 +387,16 @@ class DryRun(UpdateTest):
         self.assertFalse(self.result(second, "--dry-run")["changed"])
         self.fetch(second, "--dry-run", "--delete", status=7)
 
+    def test_what_an_interrupted_fetch_has_left_stays_where_it_is(self):
+        """A real fetch moves these files to its stage, or deletes them."""
+        data = seeded.data(MB)
+        name = self.publish({"sub/file": data})
+        fill(self.target, {f"sub/{sha(data)}.part": data[:1000], f"{sha(data)}.part": data[:10],
+                           f"{'0' * 64}.part": b"a backup"})
+        before = everything(self.target)
+        self.fetch(name, "--dry-run", "--delete", status=7)
+        self.assertEqual(everything(self.target), before)
+
     def test_changed_is_true_for_a_link_a_mode_and_a_folder(self):
         tree = {"a": b"1", "b": b"2", "current": "a"}
         self.fetch(self.publish(tree))
