@@ -122,8 +122,9 @@ static int check_args(const struct invocation *v, struct neighbours *near, struc
 			"--header needs --from");
 	if (given->from && origin_url_parse(&given->origin, given->from, &given->headers, f) != 0)
 		return f->status;
-	if (given->connections == 0 && given->origin.has_token)
-		given->connections = 1;
+	/* With --connections the user says that the URL stays valid. */
+	if (given->connections != 0)
+		given->origin.may_expire = false;
 	return neighbours_parse(near, &given->neighbours, f);
 }
 

@@ -9,6 +9,7 @@ import time
 import lab
 import machines
 import network
+import seeded
 import webserver
 from machines import Machine, MachinesTest
 
@@ -18,10 +19,24 @@ ETAG = '"first"'
 
 class Request(webserver.Handler):
     def do_GET(self):
+        self.is_open = self.is_enough = False
+        if self.path.startswith("/v1/"):
+            self.reply(404)
+            return
         origin, data = self.server, self.server.data
         first, last = re.fullmatch(r"bytes=(\d+)-(\d*)",
                                    self.headers.get("Range", "bytes=0-")).groups()
         self.first, self.end = int(first), int(last or len(data) - 1) + 1
+        if (self.first, self.end) == (origin.size - 64, origin.size - 32):
+            origin.probes += 1
+            if not origin.probe_fault(self):
+                self.part(data[self.first:self.end])
+            return
+        if not last and "If-Range" in self.headers:
+            origin.spares.append(self.first)
+            if not origin.spare_fault(self):
+                self.part(data[self.first:])
+            return
         with origin.lock:
             asked = origin.ranges if last else origin.leads
             self.number = len(asked)
@@ -35,6 +50,11 @@ class Request(webserver.Handler):
                 self.part(data[self.first:self.end])
         finally:
             self.leave()
+
+    def do_HEAD(self):
+        """As a provider proves that it has the file."""
+        self.is_enough = False
+        self.head(200, self.server.size, ETag=f'"sha256:{self.path[8:72]}"')
 
     def end_headers(self):
         super().end_headers()
@@ -69,14 +89,23 @@ class Request(webserver.Handler):
 class RangesTest(MachinesTest):
     SIZE = 16 << 20
 
-    def origin(self, fault=lambda request, is_range: False, fast_at=2):
+    def origin(self, fault=lambda request, is_range: False, fast_at=2, at=None, listener=None):
         """Each connection is slow until it answers fast_at requests at once. fault() may reply."""
-        web = webserver.Server((lab.address(), 0), Request)
+        web = webserver.Server((at or lab.address(), 0), Request, listener)
         web.data, web.size, web.fault, web.fast_at = self.data, self.SIZE, fault, fast_at
         web.lock, web.is_fast, web.url = threading.Lock(), self.event(), f"http://{web.at}/file"
         web.leads, web.ranges, web.open, web.peak = [], [], 0, 0
+        web.probes, web.spares = 0, []
+        web.probe_fault = web.spare_fault = lambda request: False
         web.gate, web.lead_end = threading.Lock(), 0  # the first request waits, and is so far
         return web.start(self)
+
+    def short_lead(self, r):
+        """Stops after a quarter of the file, so that only ranges can go on."""
+        r.head(200, self.SIZE, ETag=ETAG)
+        r.send(self.data[:self.SIZE // 4])
+        r.rfile.read(1)  # until the fetch closes the connection
+        return True
 
     def load(self, web, *options):
         got = self.folder / "got"
@@ -88,14 +117,14 @@ class RangesTest(MachinesTest):
 
 class Number(RangesTest):
     def test_it_grows_to_the_most_and_loads_each_range_once_in_order(self):
-        for most, options in ((8, ()), (3, ("--connections", "3"))):
+        for most, key in ((8, None), (3, "1")):
             web = self.origin(fast_at=most)
-            self.load(web, "--header", "X-Key: 1", *options)
+            self.load(web, *(("--header", "X-Key: 1", "--connections", "3") if key else ()))
             # The server may not have noticed yet that the first request was ended.
             self.assertIn(web.peak, (most, most + 1))
             self.assertLess(sum(end - first for first, end, _ in web.ranges), self.SIZE)
             self.assertEqual({(one["If-Range"], one["X-Key"]) for _, _, one in web.ranges},
-                             {(ETAG, "1")})
+                             {(ETAG, key)})
 
     def loads_by_one(self, query, *options):
         web = self.origin(fast_at=99)
@@ -105,27 +134,20 @@ class Number(RangesTest):
         lab.wait_for(lambda: part.exists() and part.stat().st_size > 1 << 20, "1 MiB is there")
         web.is_fast.set()
         self.ends(process)
-        self.assertEqual((len(web.leads), web.ranges), (1, []))
+        self.assertEqual((len(web.leads), web.probes, web.ranges), (1, 0, []))
         (self.folder / "got").unlink()
 
     def test_one_connection_if_a_later_request_may_be_refused(self):
-        self.loads_by_one("", "--header", "Authorization: Bearer 1")
-        self.loads_by_one(f"?Expires={int(time.time()) + 60}")
-        web = self.origin()
-        self.load(web, "--header", "Authorization: Bearer 1", "--connections", "2")
-        self.assertTrue(web.ranges)
+        self.loads_by_one("", "--header", "X-Key: 1")
+        self.loads_by_one("?Policy=p&Signature=s")
 
-    def test_one_request_takes_over_before_the_url_expires(self):
-        last = int(time.time()) + 4
-
-        def hold(r, _):
-            if r.first > self.SIZE // 4:
-                lab.wait_for(lambda: time.time() > last + 1, "the last minute has begun")
-
-        web = self.origin(hold)
-        web.url += f"?Expires={last + 60}"
-        self.load(web)
-        self.assertFalse([end for _, end, _ in web.ranges if end == self.SIZE])
+    def test_a_slow_download_over_one_connection_names_the_option(self):
+        rest = self.event()
+        web = self.web(lambda r: r.file(self.data, 100_000, hold=rest))
+        process = self.fetch(self.hash, "-o", self.folder / "got", "--from", f"{web.url}?token=1")
+        self.assertIn("--connections 8 may be faster", process.stderr.readline())
+        rest.set()
+        self.assertNotIn("--connections", self.ends(process))
 
     def test_one_connection_if_the_user_says_so(self):
         self.loads_by_one("", "--connections", "1")
@@ -158,6 +180,66 @@ class Number(RangesTest):
 
 
 class Origins(RangesTest):
+    def test_no_range_follows_a_probe_or_a_spare_that_fails(self):
+        def still_loading(r):
+            """As a cache does, which has to load the file up to there."""
+            r.head(206, 32, Content_Range=f"bytes {r.first}-{r.end - 1}/{self.SIZE}")
+            r.wfile.flush()
+            return not r.rfile.read(1)
+
+        def to_the_end(r):
+            r.end = self.SIZE
+            return r.part(self.data[r.first:])
+
+        def fail(r, fault):
+            r.server.failed_at = r.server.lead_end
+            return fault(r)
+
+        for kind, fault in (("probe_fault", still_loading), ("probe_fault", to_the_end),
+                            ("probe_fault", lambda r: not r.reply(403)),
+                            ("spare_fault", lambda r: not r.reply(200, self.data[::-1]))):
+            web = self.origin()
+            web.failed_at = self.SIZE
+            setattr(web, kind, lambda r, fault=fault: fail(r, fault))
+            process = self.fetch(self.hash, "-o", self.folder / "got", "--from", web.url)
+            lab.wait_for(lambda web=web: web.lead_end > web.failed_at + 400_000 or web.ranges,
+                         "ranges could have begun")
+            web.is_fast.set()
+            self.ends(process)
+            (self.folder / "got").unlink()
+            self.assertEqual((len(web.leads), web.probes, web.ranges), (1, 1, []))
+
+    def refusing(self, status, from_offset):
+        """An origin that refuses each request, once one has asked for more than this offset."""
+        def refuses(r):
+            return web.is_over and not r.reply(status, Retry_After=3600)
+
+        def answer(r, is_range):
+            if not is_range and r.number == 0:
+                return self.short_lead(r)
+            web.is_over |= r.first > from_offset
+            return refuses(r)
+
+        web = self.origin(answer)
+        web.is_over, web.spare_fault = False, refuses
+        return web
+
+    def test_the_spare_goes_on_if_the_server_takes_no_more_requests(self):
+        """It has a quota, or the URL has expired."""
+        for status, options in ((429, ()), (403, ("--header", "X-Key: 1", "--connections", "4"))):
+            web = self.refusing(status, self.SIZE // 2)
+            self.load(web, *options)
+            self.assertEqual((len(web.leads), web.is_over), (1, True))
+
+    @lab.stress
+    def test_the_spare_keeps_up_with_the_ranges(self):
+        web = self.origin(fast_at=99)
+        process = self.fetch(self.hash, "-o", self.folder / "got", "--from", web.url,
+                             "--limit-rate", "1M", "--connections", "2")
+        lab.wait_for(lambda: len(web.spares) > 1, "a second spare")
+        self.ends(process)
+        self.assertGreater(web.spares[1], web.spares[0] + (1 << 20))
+
     def test_the_first_request_goes_on_if_the_first_range_is_no_good(self):
         def whole(r, data):
             r.head(200, len(data))
@@ -216,16 +298,14 @@ class Origins(RangesTest):
         self.has_failed = False
         return reply
 
-    def short_lead(self, r):
-        r.head(200, self.SIZE)
-        r.send(self.data[:self.SIZE // 4])
-        r.rfile.read(1)  # until the fetch closes the connection
-        return True
+    def test_ranges_go_where_a_redirect_has_led(self):
+        store = self.origin()
+        web = self.web(lambda r: r.reply(302, Location=f"{store.url}?signature=1"))
+        self.load(web, "--header", "X-Key: 1", "--connections", "2")
+        self.assertEqual((len(web.requests), bool(store.ranges)), (1, True))
+        self.assertFalse(any("X-Key" in one for _, _, one in store.leads + store.ranges))
 
-    def test_a_redirect_is_followed_once_and_again_when_it_has_expired(self):
-        def sign(r):
-            r.reply(302, Location=f"{store.url}?signature={r.number}")
-
+    def test_a_redirect_is_followed_again_if_it_has_expired_and_the_spare_breaks(self):
         def expire(r, is_range):
             if not r.path.endswith("=0"):
                 return False
@@ -233,10 +313,11 @@ class Origins(RangesTest):
                 return not r.reply(403)
             return not is_range and self.short_lead(r)
 
-        store, web = self.origin(expire), self.web(sign)
-        self.load(web, "--header", "X-Key: 1")
+        store = self.origin(expire)
+        store.spare_fault = lambda r: r.part(self.data[r.first:r.first + CHUNK])
+        web = self.web(lambda r: r.reply(302, Location=f"{store.url}?signature={r.number}"))
+        self.load(web)
         self.assertEqual(len(web.requests), 2)
-        self.assertFalse(any("X-Key" in one for _, _, one in store.leads + store.ranges))
 
     def test_a_file_that_is_wrong_is_loaded_once(self):
         web = self.origin()
@@ -258,7 +339,6 @@ class Far(RangesTest):
         self.there, self.here = link.spaces
         self.there.run("sh", "-c", "echo 4096 65536 65536 > /proc/sys/net/ipv4/tcp_wmem")
         self.other_server({"listen": {"address": self.THERE}}, starter=self.there.starter)
-        self.shared = self.share(self.there, "there")
 
     def inside(self, space, *words):
         process = subprocess.Popen([*space.starter, lab.DHT, "-S", self.THERE, *words], text=True,
@@ -268,15 +348,15 @@ class Far(RangesTest):
         self.addCleanup(process.kill)
         return process
 
-    def share(self, space, name):
+    def share(self, space, name, *options):
         folder = self.folder / name
         folder.mkdir()
-        self.assertIn("sharing",
-                      self.inside(space, "share", "--to", "10.0.0.0/24", folder).stdout.readline())
+        service = self.inside(space, "share", "--to", "10.0.0.0/24", *options, folder)
+        self.assertIn("sharing", service.stdout.readline())
         return folder
 
-    def loads_over_several(self, *options, then=lambda: None):
-        got = self.share(self.here, "here") / "file"
+    def loads_over_several(self, *options, then=lambda: None, key=()):
+        got = self.share(self.here, "here", *key) / "file"
         process = self.inside(self.here, "fetch", self.hash, "-o", got, *options)
         used = set()
 
@@ -291,8 +371,31 @@ class Far(RangesTest):
         self.assertTrue(got.read_bytes() == self.data)
 
     def test_a_provider(self):
-        (self.shared / "file").write_bytes(self.data)
+        (self.share(self.there, "there") / "file").write_bytes(self.data)
         self.loads_over_several("--wait", "1m")
+
+    def test_a_provider_that_requires_the_share_key(self):
+        file = self.folder / "key"
+        file.touch(0o600)
+        file.write_text(f"{seeded.data(32).hex()}\n")
+        key = ("--key-file", file, "--encryption", "require")
+        (self.share(self.there, "there", *key) / "file").write_bytes(self.data)
+        self.loads_over_several("--wait", "1m", key=key)
+
+    def test_one_request_takes_over_if_a_provider_refuses_ranges(self):
+        def refuse(r, is_range):
+            if not is_range:
+                return r.number == 0 and self.short_lead(r)
+            return r.first > self.SIZE // 2 and not r.reply(503, Retry_After=1)
+
+        self.there.run("sh", "-c", "echo 4096 65536 1000000 > /proc/sys/net/ipv4/tcp_wmem")
+        one = self.origin(refuse, at=self.THERE, listener=self.there.socket())
+        got = self.folder / "got"
+        self.ends(self.inside(self.there, "put", self.hash, "--port", str(one.server_address[1])))
+        self.ends(self.inside(self.here, "fetch", self.hash, "-o", got))
+        self.assertTrue(got.read_bytes() == self.data)
+        self.assertGreater(one.leads[-1][0], self.SIZE // 4)
+        self.assertLessEqual(sum(first > self.SIZE // 2 for first, _, _ in one.ranges), 16)
 
     def test_a_member_that_has_only_half_of_the_file(self):
         rest = self.event()
@@ -300,7 +403,7 @@ class Far(RangesTest):
         web.answer, web.requests = lambda r: r.file(self.data, self.SIZE // 2, hold=rest), []
         url = f"http://{web.at}/file"
         head = self.inside(self.there, "fetch", self.hash, "--from", url, "--connections", "1",
-                           "-o", self.shared / "file")
+                           "-o", self.share(self.there, "there") / "file")
         lab.wait_for(lambda: web.requests, "the head loads")
         self.loads_over_several("--from", url, then=rest.set)
         self.ends(head)

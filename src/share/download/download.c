@@ -9,7 +9,7 @@
 #include "share/download/download_impl.h"
 #include "sys/clock.h"
 
-#define CONNECTIONS   8   /* kept open for the next file */
+#define CONNECTIONS   8   /* kept open for the next file, besides those for ranges */
 #define HEAD_PAUSE_MS 250 /* between lookups while the head of the line may be restarting */
 
 /* ---- One transfer ---- */
@@ -28,6 +28,7 @@ bool download_step(struct download *d, const struct transfer *t)
 enum download_end download_transfer(struct download *d, struct transfer *t, enum transfer_end *how)
 {
 	unsigned taken_back = d->verify.taken_back;
+	unsigned most = t->url && d->url->may_expire ? 1 : d->connections;
 
 	t->pool = &d->pool;
 	t->client = d->client;
@@ -35,7 +36,7 @@ enum download_end download_transfer(struct download *d, struct transfer *t, enum
 	t->verify = &d->verify;
 	t->width = &d->width;
 	if (d->width.count == 0 || !addr_equal(&d->source, &t->from))
-		d->width = (struct width){.most = d->connections, .count = 1};
+		d->width = (struct width){.most = most, .count = 1};
 	d->source = t->from;
 	member_asks(d->member, &t->from);
 	(void)download_step(d, NULL); /* a short transfer may end before its first step */
@@ -215,7 +216,7 @@ bool download_prepare(struct download *d)
 	if (d->url)
 		limits.late_ms = 0;
 	sources_init(&d->sources, &limits);
-	d->pool.connections = d->connections > CONNECTIONS ? d->connections : CONNECTIONS;
+	d->pool.connections = d->connections + CONNECTIONS;
 	d->pool.limit = d->repairs.limit = &d->limit;
 	d->file = (struct download_file){.unproved_from = UINT64_MAX};
 	d->is_cancelled = false;

@@ -39,6 +39,7 @@ struct download_file {
 	uint64_t slack;         /* see struct member_progress */
 	struct addr spoiler;    /* a provider that was left for its bad pieces; port 0: none */
 	uint64_t url_ms;        /* when the download first turned to the URL; 0: it has not */
+	bool has_suggested;     /* the user was told of --connections */
 	/* In a release. */
 	uint64_t total;   /* its size; 0: not known yet */
 	bool is_withheld; /* dht share may not read it, so the next machine must not wait for it */

@@ -16,6 +16,9 @@
 #define STEP_MIN     4096 /* fewer bytes in a request that fails are no progress */
 /* Believe that the URL has the wrong file when so many machines say so. One could be faulty. */
 #define WITNESSES 2
+/* One connection looks slow if, after HINT_MS, the rest would take HINT_REST times as long. */
+#define HINT_MS   2000
+#define HINT_REST 10
 
 /* The state that is kept from one request to the next. */
 struct retries {
@@ -117,11 +120,29 @@ static enum download_end give_up_with_others(struct download *d)
 
 /* ---- Requests ---- */
 
+/* Names --connections, once, if the download is slow and keeps to one only to be safe. */
+static void suggest_connections(struct download *d, const struct transfer *t)
+{
+	uint64_t got = d->verify.size - t->url->had;
+
+	if (!d->url->may_expire || d->file.has_suggested || d->limit.rate != 0)
+		return;
+	if (clock_ms() < t->begun_ms + HINT_MS || got == 0)
+		return;
+	if (t->total < d->verify.size + HINT_REST * got)
+		return;
+	d->file.has_suggested = true;
+	d->note(d->arg, "using one connection, because the URL or a header may expire: if they "
+			"stay valid, --connections 8 may be faster");
+}
+
 static bool on_step(void *arg, const struct transfer *t)
 {
 	struct download *d = arg;
 
 	election_renew(&d->election);
+	if (t && t->accepted)
+		suggest_connections(d, t);
 	if (t && d->verify.size > t->url->had)
 		d->failure[0] = '\0';
 	return download_step(d, t);

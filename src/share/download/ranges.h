@@ -15,6 +15,14 @@
  * with the last bytes before it, its seam, and is used only if the file has the same. A range that
  * fails is asked for again. When one connection is left, the caller starts a new lead, whose
  * response says what is wrong.
+ *
+ * Two more requests keep a download from a web server from being worse than with the lead alone:
+ *
+ * - The probe asks for a few bytes near the file's end, and no range begins before they have come.
+ *   A cache that is still loading the file has to wait, and would load it anew for each range.
+ * - The spare asks for all the rest, and is not read. When one connection is left it goes on in
+ *   place of a new lead, which the server may refuse. A new spare replaces it every few seconds,
+ *   so that it is never far behind, and the server does not close it.
  */
 #ifndef DHT_SHARE_DOWNLOAD_RANGES_H
 #define DHT_SHARE_DOWNLOAD_RANGES_H

@@ -12,7 +12,6 @@
 
 #define LINE_STEP_MS 15 /* how often step() runs in a line, as it measures round trips */
 #define FAR_MS       3  /* with a shorter round trip to a machine, one connection fills the link */
-#define LAST_S       60 /* no range begins so shortly before a signature expires: clocks differ */
 
 /* Writes the error message into t->text, after the provider's name. Returns false. */
 __attribute__((format(printf, 2, 3))) static bool complain(
@@ -117,22 +116,13 @@ static void start(struct transfer *t)
 	peer_request_start(&t->request, t->pool, &ask);
 }
 
-/* Leaves the rest of the file to one request, while the URL is still accepted. */
-static void mind_expiry(struct transfer *t)
-{
-	time_t expires = t->url ? t->url->hop->origin->expires : 0;
-
-	if (expires != 0 && time(NULL) + LAST_S >= expires)
-		*t->width = (struct width){.most = 1, .count = 1};
-}
-
 /* Prepares for ranges, if they may help. A provider's rate limit is for all its connections. */
 static void consider_ranges(struct transfer *t)
 {
 	const struct peer_request *r = &t->request;
 
 	t->is_considered = true;
-	if (t->width->most <= 1 || t->total == 0 || r->head.is_limited)
+	if (t->width->most <= 1 || t->total < LINE_FILE_MIN || r->head.is_limited)
 		return;
 	t->width->trip_ms = t->url ? peer_request_trip_ms(r) : peer_pool_rtt_ms(t->pool);
 	if (t->url ? t->url->is_compared : t->width->trip_ms < FAR_MS)
@@ -180,7 +170,6 @@ static bool run_request(struct transfer *t)
 			(void)accept_response(t);
 		if (!flush(t) || t->refusal)
 			break;
-		mind_expiry(t);
 		if (t->accepted && !t->is_considered && is_running(t))
 			consider_ranges(t);
 		if (t->ranges && is_running(t) && !run_ranges(t))
@@ -240,6 +229,7 @@ enum transfer_end transfer_run(struct transfer *t)
 	}
 	struct line_claim claim = t->claim ? *t->claim : (struct line_claim){0};
 	line_write_header(&claim, t->header);
+	t->begun_ms = clock_ms();
 	start(t);
 	/* For further requests the provider is busy, with this transfer. */
 	claim.if_idle = false;

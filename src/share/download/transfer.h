@@ -34,6 +34,7 @@ struct transfer {
 	void *arg;
 
 	char name[ORIGIN_URL_NAME_MAX]; /* the provider or URL, for messages */
+	uint64_t begun_ms;
 	bool accepted;  /* the response's headers are valid, and its body is the file */
 	uint64_t total; /* the file's size as reported; 0: a URL gave none */
 	bool was_slow;

@@ -166,53 +166,13 @@ static int set_url(struct origin_url *o, const char *url, const char *source, st
 	return (o->text = strdup(url)) ? 0 : memory_fault(f);
 }
 
-/* Returns the value of a parameter, with the rest of the query after it. "" if there is none. */
-static const char *parameter(const char *query, const char *name)
+/* A signature or a token can be in any of these, and need not say when it ends. */
+static bool may_expire(const struct origin_url *o)
 {
-	size_t len = strlen(name);
+	const char *host = strstr(o->text, "//") + 2;
+	bool has_password = memchr(host, '@', strcspn(host, "/")) != NULL;
 
-	for (; query; query = strchr(query + 1, '&'))
-		if (strncasecmp(query + 1, name, len) == 0 && query[len + 1] == '=')
-			return query + len + 2;
-	return "";
-}
-
-/* Returns 0 if the text does not begin with a time in this format. */
-static time_t read_time(const char *text, const char *format)
-{
-	struct tm tm = {0};
-
-	return strptime(text, format, &tm) ? timegm(&tm) : 0;
-}
-
-/* Reads the end of a signature of S3, Google Cloud Storage, CloudFront or Azure. */
-static time_t signature_end(const char *query)
-{
-	static const char *const names[][2] = {
-		{"X-Amz-Date", "X-Amz-Expires"}, {"X-Goog-Date", "X-Goog-Expires"}};
-	static const char *const azure[] = {
-		"%Y-%m-%dT%H%%3A%M", "%Y-%m-%dT%H%%3a%M", "%Y-%m-%dT%H:%M", "%Y-%m-%d"};
-	time_t end = (uint32_t)strtoul(parameter(query, "Expires"), NULL, 10);
-
-	for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
-		time_t signed_at = read_time(parameter(query, names[i][0]), "%Y%m%dT%H%M%S");
-		if (signed_at != 0)
-			return signed_at +
-			       (uint32_t)strtoul(parameter(query, names[i][1]), NULL, 10);
-	}
-	for (size_t i = 0; i < sizeof(azure) / sizeof(azure[0]) && end == 0; i++)
-		end = read_time(parameter(query, "se"), azure[i]);
-	return end;
-}
-
-static bool has_token(const struct curl_slist *h)
-{
-	for (; h; h = h->next)
-		if (strncasecmp(h->data, "Cookie:", 7) == 0 ||
-			(strncasecmp(h->data, "Authorization:", 14) == 0 &&
-				!strcasestr(h->data, " Basic ")))
-			return true;
-	return false;
+	return has_password || strchr(host, '?') || o->headers;
 }
 
 int origin_url_parse(
@@ -231,8 +191,7 @@ int origin_url_parse(
 	free(text);
 	for (size_t i = 0; i < headers->count && f->status == 0; i++)
 		add_headers(o, headers->items[i], f);
-	o->expires = o->text ? signature_end(strchr(o->text, '?')) : 0;
-	o->has_token = has_token(o->headers);
+	o->may_expire = o->text && may_expire(o);
 	return f->status;
 }
 

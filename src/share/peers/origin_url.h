@@ -16,7 +16,6 @@
 
 #include <curl/curl.h>
 #include <stdbool.h>
-#include <time.h>
 
 #include "tools/common/opts.h"
 
@@ -29,9 +28,9 @@ struct origin_url {
 	char *text;
 	struct curl_slist *headers;
 	char name[ORIGIN_URL_NAME_MAX]; /* as from origin_url_name() */
-	/* A server checks a signature or a token only when a request begins. */
-	time_t expires; /* the end of the URL's signature; 0: it names none */
-	bool has_token; /* a header has a token, which may expire at any time */
+	/* It has a query, a password or a header. A server checks those only when a request begins,
+	 * so it may refuse the next one. */
+	bool may_expire;
 };
 
 /* Takes the values of --from and --header. Each may be @FILE, or @- for standard input. Returns 0,

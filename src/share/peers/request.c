@@ -50,7 +50,7 @@ uint64_t peer_request_trip_ms(const struct peer_request *r)
 
 static bool wants_file(const struct peer_request *r)
 {
-	return (!r->ask.hop || r->ask.end > 0) && !r->ask.route && !r->ask.is_head;
+	return (!r->ask.hop || r->ask.size > 0) && !r->ask.route && !r->ask.is_head;
 }
 
 static bool is_ranged(const struct peer_ask *ask)
@@ -123,7 +123,7 @@ static size_t on_body(char *data, size_t one, size_t len, void *arg)
 	(void)one;
 	if (wants_file(r) && !r->is_accepted && !accept_file(r))
 		return 0;
-	if (limit_left_ms(r->pool) == 0)
+	if (!r->is_resting && limit_left_ms(r->pool) == 0)
 		took = r->is_accepted ? take_range(r, data, len)
 		                      : r->ask.take(r->ask.arg, data, len);
 	r->is_paused = took == PEER_NO_ROOM;
@@ -367,7 +367,7 @@ static struct peer_request *request_at(struct link *l)
 static int shorten_wait(struct peer_pool *pool, int wait_ms)
 {
 	for (struct link *l = pool->running.next; l != &pool->running; l = l->next)
-		if (request_at(l)->is_paused)
+		if (request_at(l)->is_paused && !request_at(l)->is_resting)
 			return limit_left_ms(pool) < wait_ms ? limit_left_ms(pool) : wait_ms;
 	return wait_ms;
 }
@@ -392,7 +392,7 @@ static void resume(struct peer_pool *pool)
 	for (struct link *l = pool->running.next, *next; l != &pool->running; l = next) {
 		struct peer_request *r = request_at(l);
 		next = l->next;
-		if (!r->is_paused || limit_left_ms(pool) > 0)
+		if (!r->is_paused || r->is_resting || limit_left_ms(pool) > 0)
 			continue;
 		r->is_paused = false;
 		if (curl_easy_pause(r->curl, CURLPAUSE_CONT) != CURLE_OK)

@@ -55,7 +55,7 @@ enum peer_take {
 /* What to ask for. Nothing is borrowed but `hop`, `web_error` and `arg`. */
 struct peer_ask {
 	struct addr to;
-	const struct origin_hop *hop; /* ask this web server instead; checked only with `end` */
+	const struct origin_hop *hop; /* ask this web server instead; checked only with `size` */
 	char *web_error;              /* with hop: CURL_ERROR_SIZE bytes for libcurl's message */
 
 	const uint8_t *sha256;
@@ -93,7 +93,8 @@ struct peer_request {
 	CURLcode result;  /* CURLE_WRITE_ERROR: take() has ended it, or the response was refused */
 	const char *flaw; /* why it was refused, as words after the provider's name; or NULL */
 
-	CURL *curl; /* for details of the response */
+	CURL *curl;      /* for details of the response */
+	bool is_resting; /* while the caller has set this, the body is not read */
 
 	/* Private to request.c. */
 	struct peer_pool *pool; /* NULL: it is not running */

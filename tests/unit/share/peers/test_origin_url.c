@@ -52,19 +52,17 @@ static void secrets_stay_at_their_server(void **state)
 	}
 }
 
-static void the_end_of_a_signature_is_read(void **state)
+static void a_query_or_a_password_may_expire(void **state)
 {
 	static const struct {
 		const char *url;
-		time_t expires;
+		bool may_expire;
 	} cases[] = {
-		{"http://a.example/f?X-Amz-Date=20010909T014000Z&X-Amz-Expires=400", 1000000000},
-		{"http://a.example/f?x-goog-expires=1&x-goog-date=20010909T014639Z", 1000000000},
-		{"http://a.example/f?Signature=x&Expires=1000000000", 1000000000},
-		{"http://a.example/f?sp=r&se=2001-09-09T01%3A46%3A40Z", 999999960},
-		{"http://a.example/f?se=2001-09-09", 999993600},
-		{"http://a.example/f?use=2001-09-09&Expires=soon&&se", 0},
-		{"http://a.example/Expires=1", 0},
+		{"http://a.example/f?Policy=p&Signature=s", true},
+		{"http://a.example?t", true},
+		{"https://user:token@a.example/f", true},
+		{"http://a.example/@scope/f", false},
+		{"http://a.example", false},
 	};
 
 	(void)state;
@@ -73,7 +71,7 @@ static void the_end_of_a_signature_is_read(void **state)
 		assert_int_equal(origin_url_parse(&o, cases[i].url, &(struct opt_texts){0},
 					 &(struct fault){0}),
 			0);
-		assert_int_equal(o.expires, cases[i].expires);
+		assert_int_equal(o.may_expire, cases[i].may_expire);
 		origin_url_fini(&o);
 	}
 }
@@ -83,7 +81,7 @@ UNIT_MAIN()
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_name_has_no_secret),
 		cmocka_unit_test(only_the_web_is_taken),
-		cmocka_unit_test(the_end_of_a_signature_is_read),
+		cmocka_unit_test(a_query_or_a_password_may_expire),
 		cmocka_unit_test(secrets_stay_at_their_server),
 	};
 
