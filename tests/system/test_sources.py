@@ -7,6 +7,7 @@ import http.client
 import mmap
 import os
 import pathlib
+import select
 import subprocess
 import tempfile
 import time
@@ -19,6 +20,7 @@ import provider
 import raw
 import seeded
 import test_encrypt
+import webserver
 from test_releases import LARGE, ReleaseTest, fill, sha
 
 SMALL = 300_000
@@ -68,7 +70,52 @@ class GrowingLater(Growing):
         (Growing if start else provider.Stuck).answer(self, handler, start)
 
 
+class Modest(provider.Provider):
+    """Reports one byte less, so that it is asked first, and crawls under a rate limit."""
+
+    def prove(self, handler):
+        handler.head(200, self.length - 1, ETag=f'"sha256:{self.hash}"')
+
+    def answer(self, handler, start):
+        handler.head(200, self.length - 1, Dht_Rate_Limit="2000")
+        for at in range(0, self.length - 1, 500):
+            handler.send(at, at + 500)
+            if select.select([handler.connection], [], [], 0.25)[0]:
+                return  # the fetch has closed the connection
+
+
 class ListedSize(SourcesTest):
+    def test_a_smaller_size_is_a_wrong_reply(self):
+        data = seeded.data(LARGE)
+        self.offer(Modest, data)
+        run = self.fetch(self.listed(data), status=7)
+        self.assertIn("reports a different file size than expected", run.stderr)
+        self.offer(provider.Provider, data)
+        self.gets(data, True)
+
+    def test_without_a_list_a_disputed_size_has_no_excuse_for_crawling(self):
+        data = seeded.data(LARGE)
+        self.offer(Modest, data)
+        self.offer(provider.Provider, data)
+        self.gets(data, False)
+
+    @lab.stress
+    def test_a_list_of_unknown_length_is_given_up_at_its_limit(self):
+        """The kernel refuses the fetch a much larger file."""
+        def endless(r):
+            r.head(200, Connection="close")
+            while True:
+                r.wfile.write(lines)
+
+        lines = f"{'0' * 64}  file\n".encode() * 10000
+        web = webserver.Server((lab.address(), 0), machines.Request).start(self)
+        web.answer, web.requests = endless, []
+        run = self.run_with(["prlimit", f"--fsize={1100 << 20}"], "--list", sha(b"a list"),
+                            "--from", f"http://{web.at}/list")
+        self.assertEqual(run.returncode, 2, run.stderr)
+        self.assertIn("has more than 1 GiB", run.stderr)
+        self.assertEqual(list(self.target.rglob("*.part")), [])
+
     def test_no_provider_gets_more_room_than_the_list_says(self):
         """The kernel refuses the fetch a larger file."""
         for size in (SMALL, LARGE):

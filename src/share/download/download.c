@@ -33,6 +33,7 @@ enum download_end download_transfer(struct download *d, struct transfer *t, enum
 	t->pool = &d->pool;
 	t->client = d->client;
 	t->size_max = d->listed_size;
+	t->size = d->listed_size != 0 ? d->listed_size : t->size;
 	t->verify = &d->verify;
 	t->width = &d->width;
 	if (d->width.count == 0 || !addr_equal(&d->source, &t->from))
@@ -216,6 +217,7 @@ bool download_prepare(struct download *d)
 	if (d->url)
 		limits.late_ms = 0;
 	sources_init(&d->sources, &limits);
+	d->sources.listed_size = d->listed_size;
 	d->pool.connections = d->connections + CONNECTIONS;
 	d->pool.limit = d->repairs.limit = &d->limit;
 	d->file = (struct download_file){.unproved_from = UINT64_MAX};

@@ -54,7 +54,7 @@ struct download {
 	/* Other downloads use the lookup too. So providers that fail are barred there for a time,
 	 * instead of being tried again in each round. */
 	bool shares_lookup;
-	uint64_t listed_size; /* the file has at most so many bytes; 0: not known */
+	uint64_t listed_size; /* a provider that reports another size is refused; 0: not known */
 	/* The machine on whose behalf the file is fetched, or NULL. Cannot be combined with
 	 * joins_lines or url. */
 	const struct ip *client;

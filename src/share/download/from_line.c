@@ -363,7 +363,7 @@ enum download_end from_line(struct download *d, const struct member_action *acti
 	struct visit v = {d, member_turn(d->member)};
 	struct transfer t = {.from = action->to,
 		.claim = &claim,
-		.size = d->release ? d->listed_size : action->total,
+		.size = action->total,
 		.may_wait = true,
 		.step = on_step,
 		.arg = &v};

@@ -166,6 +166,8 @@ enum download_end from_provider(struct download *d, const struct sources_step *s
 	struct line_claim claim = claims ? member_claim(d->member) : (struct line_claim){0};
 	struct transfer t = {.from = v.source->at,
 		.claim = claims || step->is_trial ? &claim : NULL,
+		/* One of them lies, and must not hold the download with a rate limit. */
+		.doubts_limit = sources_is_disputed(&d->sources, v.source),
 		.step = on_step,
 		.arg = &v};
 	enum transfer_end how;

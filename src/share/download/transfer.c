@@ -107,6 +107,7 @@ static void start(struct transfer *t)
 		.size_max = t->size_max,
 		.client = t->client,
 		.least_rate = t->url || t->may_wait ? 0 : PEER_SLOW_RATE,
+		.doubts_limit = t->doubts_limit,
 		.is_bulky = true,
 		.take = take_bytes,
 		.arg = t};

@@ -28,6 +28,7 @@ struct transfer {
 	struct url_request *url;        /* download from here instead, with its timeouts; or NULL */
 	const struct line_claim *claim; /* our position in a line; or NULL */
 	uint64_t size, size_max;        /* as in struct peer_ask */
+	bool doubts_limit;              /* likewise */
 	bool may_wait;                  /* no speed limit here: step() decides what is too slow */
 	/* Called as bytes arrive, and at least every TRANSFER_STEP_MS. Returns false to abort. */
 	bool (*step)(void *arg, const struct transfer *t);

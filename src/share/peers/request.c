@@ -76,9 +76,11 @@ static const char *find_flaw(struct peer_request *r, bool is_part)
 	if (length == UINT64_MAX)
 		return ask->may_lack_length ? NULL : "sent no Content-Length";
 	r->total = !is_part ? length : ask->end > 0 ? r->head.total : ask->first + length;
+	if (ask->size_max != 0 && r->total > ask->size_max)
+		return peer_request_too_large;
 	if (ask->size != 0 && r->total != ask->size)
 		return "reports a different file size than expected";
-	return ask->size_max != 0 && r->total > ask->size_max ? peer_request_too_large : NULL;
+	return NULL;
 }
 
 static bool accept_file(struct peer_request *r)
@@ -403,7 +405,8 @@ static void resume(struct peer_pool *pool)
 /* A new period begins as soon as the minimum has arrived. */
 static bool is_slow(const struct peer_pool *pool, struct peer_request *r)
 {
-	uint64_t rate = r->head.is_limited ? LIMITED_RATE : r->ask.least_rate;
+	bool is_excused = r->head.is_limited && !r->ask.doubts_limit;
+	uint64_t rate = is_excused ? LIMITED_RATE : r->ask.least_rate;
 
 	if (r->ask.least_rate == 0)
 		return false;

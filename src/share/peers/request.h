@@ -74,6 +74,7 @@ struct peer_ask {
 
 	uint32_t timeout_ms; /* for the whole request; 0: none */
 	uint32_t least_rate; /* for the rule for slow; 0: the caller decides what is too slow */
+	bool doubts_limit;   /* that rule holds even if the provider names a rate limit */
 	bool is_bulky;       /* receive up to PEER_BUFFER bytes at once */
 	/* Gets the body; of a file, only the range. It may run other pools. NULL with is_head. */
 	enum peer_take (*take)(void *arg, const void *data, size_t len);

@@ -81,10 +81,20 @@ uint64_t sources_size(const struct sources *s)
 {
 	uint64_t size = UINT64_MAX;
 
-	for (const struct provider *one = s->all; one < s->all + s->round.count; one++)
-		if (!one->has_lied && one->size < size)
+	for (const struct provider *one = s->all; one < s->all + s->round.count; one++) {
+		bool fits_list = s->listed_size == 0 || one->size == s->listed_size;
+		if (!one->has_lied && fits_list && one->size < size)
 			size = one->size;
+	}
 	return size;
+}
+
+bool sources_is_disputed(const struct sources *s, const struct provider *source)
+{
+	for (const struct provider *one = s->all; one < s->all + s->round.count; one++)
+		if (one->state != SOURCE_FAILED && one->size != source->size)
+			return true;
+	return false;
 }
 
 bool sources_is_credible(const struct sources *s, const struct provider *source)

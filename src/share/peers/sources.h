@@ -84,8 +84,9 @@ struct sources_round {
 struct sources {
 	struct sources_limits limits;
 	/* The caller may set these at any time. */
-	struct addr head; /* of this machine's line; port 0: none */
-	unsigned width;   /* most requests to a provider that has delivered */
+	struct addr head;     /* of this machine's line; port 0: none */
+	uint64_t listed_size; /* the file's size, from a list; 0: not known */
+	unsigned width;       /* most requests to a provider that has delivered */
 
 	struct sources_round round;
 	unsigned rounds;
@@ -173,8 +174,12 @@ bool sources_prefer_other(
 
 /* ---- Questions ---- */
 
-/* The size that is tried first: the smallest of an honest provider. UINT64_MAX: there is none. */
+/* The size that is tried first: the smallest of an honest provider that does not contradict the
+ * list. UINT64_MAX: there is none. */
 uint64_t sources_size(const struct sources *s);
+
+/* Whether a provider that has not failed reports another size than this one. */
+bool sources_is_disputed(const struct sources *s, const struct provider *source);
 
 /* Whether the provider is honest, and reports that size. */
 bool sources_is_credible(const struct sources *s, const struct provider *source);

@@ -452,9 +452,33 @@ static void a_provider_is_tried_only_once(void **state)
 	assert_false(expect(SOURCES_ASK).is_trial);
 }
 
+static void a_size_that_contradicts_the_list_is_not_credible(void **state)
+{
+	(void)state;
+	begin(&sources_patient, 2);
+	s.all[0].size = SIZE - 1;
+	assert_int_equal(sources_size(&s), SIZE - 1);
+	s.listed_size = SIZE;
+	assert_int_equal(sources_size(&s), SIZE);
+	assert_false(sources_is_credible(&s, &s.all[0]));
+}
+
+static void a_size_is_disputed_until_the_other_provider_fails(void **state)
+{
+	(void)state;
+	begin(&sources_patient, 2);
+	assert_false(sources_is_disputed(&s, &s.all[1]));
+	s.all[0].size = SIZE - 1;
+	assert_true(sources_is_disputed(&s, &s.all[1]));
+	fails(1, PEER_ERR_STOPPED);
+	assert_false(sources_is_disputed(&s, &s.all[1]));
+}
+
 UNIT_MAIN()
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(a_size_that_contradicts_the_list_is_not_credible),
+		cmocka_unit_test(a_size_is_disputed_until_the_other_provider_fails),
 		cmocka_unit_test(the_best_provider_is_asked_first),
 		cmocka_unit_test(a_known_provider_is_asked_again_while_the_directory_is_silent),
 		cmocka_unit_test(rounds_go_on_while_they_make_progress),
