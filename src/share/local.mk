@@ -16,6 +16,7 @@ libshare_la_SOURCES = \
 	src/share/containerd/config_check.c src/share/containerd/config_check.h \
 	src/share/containerd/hosts.c src/share/containerd/hosts.h \
 	src/share/containerd/hosts_text.c src/share/containerd/hosts_text.h \
+	src/share/containerd/detours.c src/share/containerd/detours.h \
 	src/share/containerd/ingest.c src/share/containerd/ingest.h \
 	src/share/containerd/toml.c src/share/containerd/toml.h \
 	src/share/download/download.c src/share/download/download.h \

@@ -36,7 +36,7 @@ SLOW = unittest.skipUnless(lab.STRESS or lab.TIMING, "it runs in ./check stress 
 class Node:
     """dht share on a content store."""
 
-    def __init__(self, test, ingest=True):
+    def __init__(self, test, ingest=True, **settings):
         self.test, self.ip, self.log = test, lab.address(), b""
         self.store = test.folder / self.ip
         self.blobs = self.store / "blobs/sha256"
@@ -45,7 +45,8 @@ class Node:
             (self.store / "ingest").mkdir()
         conf = self.store / "share.conf"
         conf.write_text(lab.config_text({"share": {"patience": "10s", "wait_for_first": "1h",
-                                                   "metrics": [f"{self.ip}:{PORT + 1}"]}}))
+                                                   "metrics": [f"{self.ip}:{PORT + 1}"],
+                                                   **settings}}))
         self.service = lab.start_dht(
             "-S", test.server.address, "share", "--config", conf, "--to", NEAR, "--neighbours",
             NEAR, "--listen", f"{self.ip}:{PORT}", self.store / "blobs")
@@ -440,4 +441,5 @@ class DoesItWork(PullTest):
         self.assertEqual(node.status().returncode, 3)
 
 
-lab.main()
+if __name__ == "__main__":
+    lab.main()

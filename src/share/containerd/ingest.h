@@ -51,6 +51,7 @@ struct ingest {
 	int fd; /* the file `data`; -1: it has not been found */
 	uint64_t size, total;
 	uint64_t grown_ms;
+	bool is_queued; /* it has not grown since it was found */
 
 	/* Private. */
 	const struct ingest_stores *stores;
@@ -58,7 +59,6 @@ struct ingest {
 	int events;          /* inotify; or -1 */
 	uint64_t excused_ms; /* when to look at the other downloads again */
 	bool is_closed;
-	bool is_queued; /* it has not grown since it was found */
 };
 
 /* Borrows stores, and takes the first look. */

@@ -254,6 +254,15 @@ enum download_end download_run(struct download *d)
 	return end;
 }
 
+void download_bar_senders(const struct download *d, bool is_whole, uint32_t span_ms)
+{
+	const struct verify *v = &d->verify;
+
+	for (size_t i = 0; i + is_whole < v->part_count; i++)
+		lookup_bar(d->lookup, &(struct peer_error){v->parts[i].from, PEER_ERR_STOPPED, 0},
+			v->sha256, span_ms);
+}
+
 void download_fini(struct download *d)
 {
 	peer_pool_fini(&d->pool);

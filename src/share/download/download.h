@@ -118,6 +118,13 @@ enum download_follow {
  * then loses its head, `election` ignores that machine. */
 enum download_follow download_follow(struct download *d, const struct addr *head);
 
+/* Asks the head of its line. Returns whether that has more than the line's length explains. */
+bool download_trails_head(struct download *d);
+
+/* Bars the providers that have sent parts of the file, for that file. If it is whole, the last one
+ * is spared: if it was the only one it is barred already, and otherwise it may be innocent. */
+void download_bar_senders(const struct download *d, bool is_whole, uint32_t span_ms);
+
 /* Closes the connections. */
 void download_fini(struct download *d);
 

@@ -291,6 +291,17 @@ enum download_follow download_follow(struct download *d, const struct addr *head
 	return from_line_join(d) ? DOWNLOAD_HEAD_JOINED : DOWNLOAD_HEAD_NOT_READY;
 }
 
+bool download_trails_head(struct download *d)
+{
+	uint64_t usual_lag = (d->line.status.depth + UINT64_C(1)) * d->file.slack;
+	struct line_status head;
+
+	if (line_client_call(&d->call, &d->line.head, d->verify.sha256, NULL) != 200)
+		return false;
+	return line_read_status(d->call.text, d->call.len, &head) &&
+	       head.size > d->verify.size + usual_lag;
+}
+
 static bool head_has(struct download *d, const uint8_t sha256[static 32])
 {
 	return line_client_call(&d->call, &d->line.head, sha256, NULL) == 200;

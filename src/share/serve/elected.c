@@ -57,6 +57,7 @@ bool elected_step(struct elected *e)
 	election_renew(&e->election);
 	election_renew(&e->lead);
 	ingest_advance(&e->ingest);
+	e->queued_ms = i->state == INGEST_RUNNING && i->is_queued ? clock_ms() - i->grown_ms : 0;
 	offer(e);
 	if (i->state == INGEST_RUNNING || i->state == INGEST_STOPPED)
 		return i->state == INGEST_RUNNING;

@@ -28,6 +28,8 @@ struct elected {
 	struct election lead; /* for the repository */
 	struct ingest ingest;
 	struct upload *part; /* the download as offered to other machines, or NULL */
+	/* How long the download has been open without growing at all. Any thread may read it. */
+	_Atomic(uint64_t) queued_ms;
 };
 
 /* Offers a running download to other machines. Returns NULL if there is none, or at a limit. */

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "base/link.h"
+#include "share/containerd/detours.h"
 #include "share/download/download.h"
 #include "share/serve/elected.h"
 #include "share/serve/manifest.h"
@@ -19,7 +20,6 @@
 #define WAIT_MS 100L
 /* how long to avoid providers that may have sent wrong bytes: longer than a client's retry delay */
 #define SUSPECT_MS 60000
-#define SPOILED    32 /* how many files to remember that a line has corrupted */
 /* first polling interval for the elected machine; it grows twentyfold */
 #define FIRST_PAUSE_MS 50
 #define FIRST_TRY_MS   500 /* for the first request to it, and for a connection after that */
@@ -29,6 +29,7 @@ static_assert(MANIFEST_MAX <= PARTIAL_RING, "a manifest is read in the ring");
 
 struct relays {
 	struct silence silence;
+	struct detours detours;
 	pthread_mutex_t lock; /* guards what follows */
 	struct relays_conf conf;
 	pthread_cond_t changed;
@@ -36,8 +37,6 @@ struct relays {
 	unsigned count; /* of the entries in both lists */
 	unsigned working, first_count;
 	bool stopping;
-	uint8_t spoiled[SPOILED][32];
-	unsigned spoiled_count;
 };
 
 /* A blob that this machine was elected to pull. */
@@ -69,6 +68,7 @@ struct relay {
 	uint64_t total;      /* the file's size, as a provider reports it */
 	uint64_t answer_ms;  /* when to begin the response even if the file is not verified */
 	uint64_t counted;    /* the download's size when conf.loaded was last updated */
+	struct detour_sample pace;
 
 	struct partial file;
 };
@@ -83,14 +83,13 @@ static void wait_a_moment(pthread_cond_t *changed, pthread_mutex_t *lock)
 static void relay_free(struct relay *r)
 {
 	struct relays *all = r->all;
-	bool worked = r->works;
 
 	pthread_mutex_lock(&all->lock);
 	link_remove(&r->link);
+	all->count--;
+	all->working -= r->works;
 	partial_fini(&r->file);
 	free(r);
-	all->count--;
-	all->working -= worked;
 	pthread_cond_broadcast(&all->changed);
 	pthread_mutex_unlock(&all->lock);
 }
@@ -214,25 +213,70 @@ static void count_loaded(struct relay *r)
 	r->counted = size;
 }
 
-static void note_spoiled(const struct relay *r)
+static void on_note(void *arg, const char *line)
+{
+	const struct relay *r = arg;
+
+	r->conf.note(r->conf.arg, r->job.sha256, line);
+}
+
+static void note_detour(const struct relay *r, enum detour kind)
+{
+	detours_note(&r->all->detours, r->job.sha256, kind, clock_ms());
+}
+
+/* Whether the client is better off with the registry. Its next layers avoid the slow machine. */
+static bool gives_up(struct relay *r)
+{
+	struct download *d = &r->download;
+	const struct detour_sample now = {d->pool.waited_ms, r->counted, *r->conf.loaded};
+	uint64_t left = r->total > now.size ? r->total - now.size : 0;
+	bool follows = d->line.state == MEMBER_FOLLOWING;
+	const struct addr slow = follows ? d->line.head : d->source;
+
+	if (!detours_is_slow(&r->all->detours, &r->pace, &now, left, clock_ms()))
+		return false;
+	if (follows && d->line.head_loads) {
+		if (!download_trails_head(d))
+			return false; /* it is the registry that is slow */
+		silence_of_winner(&r->all->silence, &slow);
+	}
+	lookup_bar(d->lookup, &(struct peer_error){slow, PEER_ERR_STOPPED, 0}, NULL, SUSPECT_MS);
+	note_detour(r, r->answered ? DETOUR_CUT : DETOUR_SENT);
+	on_note(r, "other machines send it too slowly: the client is sent to the registry");
+	return true;
+}
+
+/* Whether to stop waiting for a download that this winner has not begun, as others wait for those
+ * that are queued here. The lower address yields first, so that the other may not have to. */
+static bool yields(const struct relay *r, const struct addr *winner)
 {
 	struct relays *all = r->all;
+	bool is_lower = addr_cmp(&r->conf.addresses.at[0], winner) < 0;
+	uint64_t most_ms = is_lower ? RELAY_YIELD_MS : RELAY_DEFER_MS;
+	bool is_held = false;
 
 	pthread_mutex_lock(&all->lock);
-	memcpy(all->spoiled[all->spoiled_count++ % SPOILED], r->job.sha256, 32);
+	for (struct link *l = all->firsts.next; l != &all->firsts; l = l->next)
+		is_held |= container_of(l, struct first, link)->elected.queued_ms >= most_ms;
 	pthread_mutex_unlock(&all->lock);
+	return is_held;
 }
 
 static bool on_step(void *arg, const struct transfer *t)
 {
 	struct relay *r = arg;
+	const struct member_view *line = &r->download.line;
 
 	count_loaded(r);
-	bool is_queued = r->counted == 0 && r->download.line.head_loads;
-	if (is_queued && clock_ms() >= r->begun_ms + r->conf.first_ms) {
-		note_spoiled(r);
+	bool is_queued = r->counted == 0 && line->head_loads;
+	bool is_stuck = is_queued && line->status.is_waiting && yields(r, &line->head);
+	if (is_stuck || (is_queued && clock_ms() >= r->begun_ms + r->conf.first_ms)) {
+		note_detour(r, DETOUR_NO_LINE);
 		return false;
 	}
+	if (gives_up(r))
+		return false;
 	/* A client that resumes far into the file gets its first byte late too. */
 	bool will_come = r->answer_ms != CLOCK_NEVER && (r->counted > 0 || is_queued);
 	if (!r->answered && t && t->accepted && (is_due(r) || (is_late(r) && will_come)))
@@ -260,13 +304,6 @@ static void outlet_tell(void *arg, const struct line_status *status)
 	upload_update(r->part, status);
 }
 
-static void on_note(void *arg, const char *line)
-{
-	const struct relay *r = arg;
-
-	r->conf.note(r->conf.arg, r->job.sha256, line);
-}
-
 /* ---- One relay ---- */
 
 /* Waits until fewer than RELAY_AT_ONCE relays are working. Returns false if the client cannot
@@ -284,20 +321,6 @@ static bool await_turn(struct relay *r)
 	return r->works;
 }
 
-/* Bars the providers of a download that failed after the client got unverified bytes. The client
- * gets the rest elsewhere, and if its file is then wrong, it asks here again. These providers must
- * not corrupt that retry too. The last provider of a complete file is skipped: if it was the only
- * one it is barred already, and otherwise it may be innocent. */
-static void bar_senders(struct relay *r, bool is_whole)
-{
-	const struct verify *v = &r->download.verify;
-
-	for (size_t i = 0; i + is_whole < v->part_count; i++)
-		lookup_bar(r->conf.lookup,
-			&(struct peer_error){v->parts[i].from, PEER_ERR_STOPPED, 0}, v->sha256,
-			SUSPECT_MS);
-}
-
 static void end_turn(struct relay *r)
 {
 	struct relays *all = r->all;
@@ -307,20 +330,6 @@ static void end_turn(struct relay *r)
 	r->works = false;
 	pthread_cond_broadcast(&all->changed);
 	pthread_mutex_unlock(&all->lock);
-}
-
-/* Whether the file may come through a line of other machines. After a line has sent wrong bytes,
- * or none in time, the client's retry must not use one. */
-static bool joins_lines(const struct relay *r)
-{
-	struct relays *all = r->all;
-	bool joins = r->conf.first_ms > 0 && !r->is_head && !r->job.is_for_another;
-
-	pthread_mutex_lock(&all->lock);
-	for (size_t i = 0; i < SPOILED; i++)
-		joins = joins && memcmp(all->spoiled[i], r->job.sha256, 32) != 0;
-	pthread_mutex_unlock(&all->lock);
-	return joins;
 }
 
 /* ---- Waiting for the machine that is elected to pull from the registry ---- */
@@ -427,7 +436,7 @@ static enum wait_end await_winner(struct relay *r, uint64_t until_ms)
 			return WAIT_FOUND;
 		if (until_ms > 0 && d->call.status == LINE_HTTP_LATER)
 			until_ms = clock_ms() + RELAY_DEFER_MS;
-		if (!pause_for_first(r, begun_ms))
+		if (yields(r, &r->winner) || !pause_for_first(r, begun_ms))
 			return WAIT_OVER;
 		bool stands = election_stands(&d->election, &r->winner);
 		if (lookup_wait(d->lookup, &wish, &found) == 0 && found.count > 0)
@@ -516,21 +525,23 @@ static void stay_first(struct first *f)
 /* ---- Downloading ---- */
 
 /* Downloads the file. Returns whether it is complete and verified. */
-static bool load(struct relay *r)
+static bool load(struct relay *r, bool may_join)
 {
 	struct download *d = &r->download;
 	const struct verify_owner owner = {.expect = expect, .is_full = answer, .arg = r};
+	bool wants_line = r->conf.first_ms > 0 && !r->is_head && !r->job.is_for_another;
 
 	*d = (struct download){.lookup = r->conf.lookup,
 		.limits = &sources_hurried,
 		.shares_lookup = true,
 		.client = r->job.is_for_another ? &r->job.client : NULL,
-		.joins_lines = joins_lines(r),
+		.joins_lines = may_join && wants_line,
 		.outlet = {outlet_open, outlet_tell, r, NULL},
 		.step = on_step,
 		.note = on_note,
 		.arg = r};
 	d->await = d->joins_lines ? await_first : NULL;
+	r->pace.loaded = *r->conf.loaded;
 	if (!verify_init(&d->verify, &r->file, &owner, r->job.sha256))
 		return false;
 	enum download_end end = download_run(d);
@@ -541,9 +552,8 @@ static bool load(struct relay *r)
 		upload_close(r->part);
 	silence_of_providers(&r->all->silence, &d->answer);
 	if (d->line.spoiled > 0)
-		note_spoiled(r);
-	/* Set the size again: a provider may have reported a larger size than the verified file
-	 * has. */
+		note_detour(r, DETOUR_NO_LINE);
+	/* Set the size again: a provider may have reported more than the verified file has. */
 	if (end == DOWNLOAD_DONE && believe(r, d->verify.size))
 		return true;
 	/* An elected machine that has stopped has sent nothing wrong. */
@@ -551,12 +561,14 @@ static bool load(struct relay *r)
 		return false;
 	if (end == DOWNLOAD_CANCELLED || (end == DOWNLOAD_BROKEN && d->error == EPIPE))
 		return false;
-	/* With a table, the client has only bytes that its author answers for. */
+	/* The client gets the rest elsewhere, and asks here again if its file is then wrong. Those
+	 * who sent unverified bytes must not corrupt that retry too. With a table, that is its
+	 * author. */
 	if (r->file.has_table && (r->answered || end == DOWNLOAD_BROKEN))
 		lookup_bar(d->lookup, &(struct peer_error){d->verify.author, PEER_ERR_STOPPED, 0},
 			r->job.sha256, SUSPECT_MS);
 	else if (r->answered)
-		bar_senders(r, end == DOWNLOAD_BROKEN);
+		download_bar_senders(d, end == DOWNLOAD_BROKEN, SUSPECT_MS);
 	/* Log the failure, unless it was wrong bytes, which the download has logged already. */
 	if (end == DOWNLOAD_UNDELIVERED && d->verify.taken_back == 0)
 		on_note(r, d->failure);
@@ -568,7 +580,8 @@ static void *run(void *arg)
 	struct relay *r = arg;
 
 	thread_name("relay");
-	bool right = await_turn(r) && load(r);
+	enum detour last = detours_ask(&r->all->detours, r->job.sha256, clock_ms());
+	bool right = last != DETOUR_CUT && await_turn(r) && load(r, last != DETOUR_NO_LINE);
 	struct first *first = r->first;
 	if (first)
 		elected_begin(&first->elected);
@@ -630,6 +643,7 @@ struct relays *relays_new(const struct relays_conf *conf)
 	link_init(&all->firsts);
 	pthread_mutex_init(&all->lock, NULL);
 	pthread_mutex_init(&all->silence.lock, NULL);
+	pthread_mutex_init(&all->detours.lock, NULL);
 	thread_cond_init(&all->changed);
 	return all;
 }
@@ -681,5 +695,6 @@ void relays_free(struct relays *all)
 	pthread_cond_destroy(&all->changed);
 	pthread_mutex_destroy(&all->lock);
 	pthread_mutex_destroy(&all->silence.lock);
+	pthread_mutex_destroy(&all->detours.lock);
 	free(all);
 }

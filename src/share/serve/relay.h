@@ -14,7 +14,7 @@
  * client gets 404. So the response is delayed until the file is verified, the buffer (partial.h) is
  * full, or RELAY_LEAD_MS have passed. A manifest is always verified first. So is a file from a
  * provider that recently sent wrong bytes; if it is larger than the buffer, that provider is not
- * used.
+ * used. If other machines are slow, the client is sent to the registry (detours.h).
  *
  * With first_ms, the relays of several machines form lines (line/rules.h). Each passes its file on
  * from containerd's own download (ingest.h), so it writes nothing to the disk. If no machine has a
@@ -26,7 +26,9 @@
  * containerd makes three requests at a time, and since 2.1 queues anew after a 404. Two machines
  * that had won different layers could then wait for each other. So they first elect one that leads
  * the repository, and leave each blob to it for RELAY_DEFER_MS, or while its containerd has the
- * blob queued. One that wins a blob after that leads as well: it pulls another image.
+ * blob queued. One that wins a blob after that leads as well: it pulls another image. Leaders of
+ * images that share layers can still wait for each other. So one whose own wins have been queued
+ * for RELAY_YIELD_MS or RELAY_DEFER_MS waits for no download that has not begun.
  *
  * containerd 2.3 gives a mirror 30 s to begin its response. So that begins after RELAY_SILENCE_MS
  * at the latest, if need be with 404, unless the client names itself as an older containerd.
@@ -47,6 +49,7 @@
 #define RELAY_AT_ONCE    32
 #define RELAY_FIRSTS     256
 #define RELAY_DEFER_MS   3000
+#define RELAY_YIELD_MS   1000
 #define RELAY_LEAD_MS    500
 #define RELAY_SILENCE_MS 20000
 

@@ -5,6 +5,7 @@ check_PROGRAMS += tests/unit/share/all
 tests_unit_share_all_LDADD = $(share_test_ldadd)
 tests_unit_share_all_SOURCES = $(unit_main) \
 	tests/unit/share/containerd/test_audit.c \
+	tests/unit/share/containerd/test_detours.c \
 	tests/unit/share/download/test_pieces.c \
 	tests/unit/share/download/test_sha256_lanes.c \
 	tests/unit/share/peers/test_ratelimit.c \
