@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
+#include <fcntl.h>
 #include <sys/mman.h>
 #include <unistd.h>
 
@@ -80,10 +81,13 @@ static void readers_go_when_they_are_passed_or_the_place_changes(void **state)
 
 static void a_whole_part_lingers(void **state)
 {
-	struct line_status status;
+	/* Any file that has a name will do: a deleted one does not linger. */
+	struct upload *p = upload_open(uploads, hash, open("/proc/self/exe", O_RDONLY | O_CLOEXEC));
+	struct line_status status = {.role = LINE_WHOLE, .size = 10, .total = 10};
 
 	(void)state;
-	upload_close(member(LINE_WHOLE, 10));
+	upload_update(p, &status);
+	upload_close(p);
 	test_clock_advance(UINT64_C(1000) * (UPLOAD_LINGER_MS - 1));
 	uploads_tidy(uploads);
 	assert_int_equal(upload_status(uploads, &arriving, NULL, &status), 200);
