@@ -58,12 +58,13 @@ class Releases(ChannelsTest):
 
     def test_unchanged_files_are_not_read_again(self):
         (node,), large = self.followers(1), seeded.data(8 * self.SIZE)
-        self.origin.publish(*self.WAIT, files={"large": large, "version": b"0"})
+        files = {"large": large, **{f"small/{i}": seeded.data(self.SIZE // 4) for i in range(32)}}
+        self.origin.publish(*self.WAIT, files={**files, "version": b"0"})
         pids = (node.follower.pid, node.service.pid)
         self.settles(node, 1)
         before = sum(map(bytes_read, pids))
         for version in (b"1", b"2", b"3"):
-            self.origin.publish(*self.WAIT, files={"large": large, "version": version})
+            self.origin.publish(*self.WAIT, files={**files, "version": version})
             self.settles(node, 2)
         self.assertEqual(node.ask(f"/sha256/{hashlib.sha256(large).hexdigest()}?hop=1")[0], 200)
         self.assertLess(sum(map(bytes_read, pids)) - before, 2 * len(large))  # one is that request

@@ -17,65 +17,52 @@
 
 /* A file whose ctime is about to change. */
 struct carried {
-	int fd; /* -1: its hash is not known */
-	struct stamp stamp;
-	uint8_t sha256[32];
+	bool is_known; /* the cache has its hash */
+	struct agent_mode file;
 };
 
-static struct carried carry_begin(
-	struct links *l, int folder, const char *name, const struct stat *listed)
+static struct carried carry_begin(struct links *l, const struct stat *st)
 {
-	struct carried c = {.fd = -1};
-	struct stat st;
+	const struct user_cache_key key = user_cache_quick_key(st);
+	struct carried c = {.file.stamp = key.stamp};
 
-	if (!S_ISREG(listed->st_mode) || listed->st_size < USER_CACHE_MIN ||
-		(c.fd = beneath_open_file(folder, name, &st)) < 0)
-		return c;
-	const struct user_cache_key key = user_cache_key(c.fd, &st);
-	c.stamp = key.stamp;
-	if (!user_cache_find(&l->cache, &key, c.sha256)) {
-		close(c.fd);
-		c.fd = -1;
-	}
+	c.is_known = S_ISREG(st->st_mode) && user_cache_find(&l->cache, &key, c.file.sha256);
 	return c;
 }
 
-/* Tells dht share, and waits until it has listened. One that hangs is told no more. */
-static void vouch(struct links *l, const struct carried *c)
+/* st: the file afterwards. */
+static void carry_end(struct links *l, const struct carried *c, const struct stat *st)
 {
-	struct agent_link link = {.stamp = c->stamp};
-	int fd = c->fd < 0 || l->is_unheard ? -1 : sharer_find(".", &(struct folders_top){0});
+	const struct user_cache_key key = user_cache_quick_key(st);
+
+	if (c->is_known && stamp_same_contents(&c->file.stamp, &key.stamp))
+		user_cache_keep(&l->cache, &key, c->file.sha256);
+}
+
+/* Tells dht share, and waits until it has listened. One that hangs is told no more. */
+static void vouch(struct links *l, const struct agent_mode *file)
+{
+	int fd = l->is_unheard ? -1 : sharer_find(".", &(struct folders_top){0});
 
 	if (fd < 0)
 		return;
-	memcpy(link.sha256, c->sha256, sizeof(link.sha256));
-	l->is_unheard = send(fd, &link, sizeof(link), MSG_NOSIGNAL) < 0 ||
+	l->is_unheard = send(fd, file, sizeof(*file), MSG_NOSIGNAL) < 0 ||
 	                poll(&(struct pollfd){.fd = fd, .events = POLLIN}, 1, ANSWER_MS) != 1;
 	close(fd);
 }
 
-static void carry_end(struct links *l, const struct carried *c)
-{
-	struct stat st;
-
-	if (c->fd < 0)
-		return;
-	if (fstat(c->fd, &st) == 0) {
-		const struct user_cache_key key = user_cache_key(c->fd, &st);
-		if (stamp_same_contents(&c->stamp, &key.stamp))
-			user_cache_keep(&l->cache, &key, c->sha256);
-	}
-	close(c->fd);
-}
-
 int links_remove(struct links *l, int folder, const char *name, const struct stat *st)
 {
-	const struct carried c = st->st_nlink > 1 ? carry_begin(l, folder, name, st)
-	                                          : (struct carried){.fd = -1};
+	const struct carried c = st->st_nlink > 1 ? carry_begin(l, st) : (struct carried){0};
+	int fd = c.is_known ? openat(folder, name, O_PATH | O_NOFOLLOW | O_CLOEXEC) : -1;
 	int error = unlinkat(folder, name, 0) == 0 ? 0 : errno;
+	struct stat after;
 
-	vouch(l, &c);
-	carry_end(l, &c);
+	if (fd < 0)
+		return error;
+	if (fstat(fd, &after) == 0)
+		carry_end(l, &c, &after);
+	close(fd);
 	return error;
 }
 
@@ -87,11 +74,13 @@ int links_set_mode(struct links *l, const struct modes *m, const struct sums_ent
 
 	if (fd < 0)
 		return errno;
-	const struct carried c = carry_begin(l, folder, name, st);
-	vouch(l, &c);
+	const struct carried c = carry_begin(l, st);
+	if (c.is_known && st->st_size >= USER_CACHE_MIN)
+		vouch(l, &c.file);
 	bool is_same = fstat(fd, &opened) == 0 && opened.st_ino == st->st_ino;
 	int error = is_same ? modes_set(m, e, fd) : ESTALE;
-	carry_end(l, &c);
+	if (fstat(fd, &opened) == 0)
+		carry_end(l, &c, &opened);
 	close(fd);
 	return error;
 }
@@ -152,15 +141,14 @@ static bool link_file(struct linking *k, const char *old_path, const char *new_p
 			return true;
 		(void)links_remove(k->links, folder, name, &there);
 	}
-	const struct carried c = carry_begin(k->links, source, old_name, &st);
-	vouch(k->links, &c);
-	int error = linkat(source, old_name, folder, name, 0) == 0 ? 0 : errno;
-	carry_end(k->links, &c);
-	if (error != 0)
-		return error == ENOSPC;
+	const struct carried c = carry_begin(k->links, &st);
+	if (linkat(source, old_name, folder, name, 0) != 0)
+		return errno == ENOSPC;
 	/* The old folder may be open to a user who has put his own file there meanwhile. */
-	if (fstatat(folder, name, &there, AT_SYMLINK_NOFOLLOW) == 0 && there.st_ino == st.st_ino)
+	if (fstatat(folder, name, &there, AT_SYMLINK_NOFOLLOW) == 0 && there.st_ino == st.st_ino) {
+		carry_end(k->links, &c, &there);
 		return true;
+	}
 	unlinkat(folder, name, 0);
 	return false;
 }

@@ -3,8 +3,9 @@
  * links: makes and removes the hard links by which releases share their files.
  *
  * That changes a file's ctime, so the hash cache would forget it, and each release would read all
- * unchanged files again. A hash that the cache has just before is therefore kept for the new ctime,
- * and vouched for to the dht share of the working folder. The same holds for a change of the mode.
+ * unchanged files again. A hash that the cache has just before is therefore kept for the new ctime.
+ * The same holds for a change of the mode. dht share sees links for itself; before a new mode, the
+ * one of the working folder gets a vouch for a large file.
  */
 #ifndef DHT_SHARE_FOLLOW_LINKS_H
 #define DHT_SHARE_FOLLOW_LINKS_H

@@ -72,9 +72,9 @@ struct agent_vouch {
 	uint8_t table[PIECE_TABLE_MAX];
 };
 
-/* In place of a hello: a follower changes the number of hard links to the file that has this stamp
- * and this hash. It counts as a vouch does. */
-struct agent_link {
+/* In place of a hello: a follower changes the mode of the file that has this stamp and this hash.
+ * It counts as a vouch does. */
+struct agent_mode {
 	struct stamp stamp;
 	uint8_t sha256[32];
 };

@@ -125,6 +125,17 @@ static int open_part(const struct agent *a, const struct client *c, const char *
 	return -1;
 }
 
+/* Returns false, because the end of the connection is the answer. */
+static bool take_mode(const struct agent *a, const struct client *c, const void *message)
+{
+	struct agent_mode file;
+
+	memcpy(&file, message, sizeof(file));
+	if (c->is_own)
+		folders_vouch(a->folders, &file.stamp, file.sha256, NULL);
+	return false;
+}
+
 static bool take_hello(struct agent *a, struct client *c)
 {
 	struct agent_hello h;
@@ -138,6 +149,8 @@ static bool take_hello(struct agent *a, struct client *c)
 		return (len == LEND_QUESTION_LEN ? lend_answer : lend_answer_many)(
 			c->fd, a->folders, (const uint8_t *)&h);
 	}
+	if (len == sizeof(struct agent_mode))
+		return take_mode(a, c, &h);
 	if (len > 0 && len < MESSAGE_MAX) {
 		c->channels = a->routes->channels;
 		return channels_hear(c->channels, c->fd, (const char *)&h, (size_t)len,
