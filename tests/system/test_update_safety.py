@@ -24,7 +24,7 @@ import renames
 import seeded
 from test_releases import LARGE, fill, sha
 from test_reuse import bytes_read, overwrite
-from test_updates import MB, UpdateTest, mode, named
+from test_updates import MB, UpdateTest, build, everything, mode, named
 
 OWNER, READER, STRANGER, GROUP = range(61001, 61005)
 NO_SYMFOLLOW = 256
@@ -320,6 +320,26 @@ class Lock(SafetyTest):
         finish()
         self.assertEqual(patient.wait(lab.PATIENCE), 0)
         self.is_release(name)
+
+    def test_a_fetch_with_nothing_to_do_changes_nothing(self):
+        """Not even the folder's mtime, by the lock or by the record of former names."""
+        self.fetch(self.publish({"old": b"0", "in/a": b"1"}))
+        name = self.publish({"in/a": b"2", "link": "in/a"})
+        (self.folder / "plain").write_text(f"{sha(b'2')}  in/a\n")
+        for arguments in ([name], [name, "--verify"], [name, "--delete"],
+                          [self.releases[name] / "SHA256SUMS"], [self.folder / "plain"]):
+            self.fetch(*arguments)
+            before = everything(self.target)
+            self.assertFalse(self.result(*arguments)["changed"])
+            self.assertEqual(everything(self.target), before, arguments)
+
+    def test_but_it_tidies_up(self):
+        name = self.publish({"a": b"1"})
+        self.fetch(name)
+        for litter in {".dht-lock": b""}, {".dht-stage": None}, {f"{sha(b'1')}.part": b""}:
+            build(self.target, litter)
+            self.fetch(name)
+            self.assertEqual(sorted(os.listdir(self.target)), ["SHA256SUMS", "a"])
 
     def test_a_lock_on_the_folder_or_from_a_crash_stops_nothing(self):
         process, _ = self.held_update({"b": b"2"})

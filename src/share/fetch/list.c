@@ -32,6 +32,9 @@ void list_note(struct release *r, const char *format, ...)
 	char line[2 * PATH_MAX];
 	va_list arguments;
 
+	r->has_work = true;
+	if (r->is_looking)
+		return;
 	va_start(arguments, format);
 	vsnprintf(line, sizeof(line), format, arguments);
 	va_end(arguments);
@@ -366,19 +369,82 @@ static int open_folder(struct release *r)
 {
 	int error = dest_folder_open(&r->target, r->conf->folder, !r->conf->is_dry);
 
-	if (error != 0)
-		return error == ENOENT && r->conf->is_dry ? 0 : list_folder_fault(r, error);
-	return lock_folder(r);
+	return error == 0 || (error == ENOENT && r->conf->is_dry) ? 0 : list_folder_fault(r, error);
 }
 
-/* Stages or places every file that can be had. */
-static void gather(struct release *r)
+static void forget_plan(struct release *r)
+{
+	for (size_t i = 0; i < r->disk_count; i++)
+		close(r->disks[i].folder);
+	if (r->utf8)
+		freelocale(r->utf8);
+	for (size_t i = 0; i < r->count; i++) {
+		free(r->items[i].why);
+		free(r->items[i].source);
+	}
+	free(r->items);
+	free(r->by_hash);
+	free(r->verdicts);
+	free(r->folded);
+	sums_free(&r->former);
+	sums_free(&r->opened);
+	sums_free(&r->partial);
+	sums_free(&r->stages);
+	r->items = NULL;
+	r->by_hash = NULL;
+	r->verdicts = NULL;
+	r->folded = NULL;
+	r->own_name = NULL;
+	r->utf8 = (locale_t)0;
+	r->count = r->files = r->disk_count = 0;
+}
+
+/* Whether another fetch is running, or one has left something to tidy up or to try again. */
+static bool has_traces(struct release *r)
+{
+	struct stat st;
+	bool has = r->partial.count > 0 || beneath_stat(r->target.top, HIDDEN_LOCK, &st) == 0;
+
+	for (size_t i = 0; i < r->stages.count; i++)
+		has = has || beneath_stat(r->target.top, r->stages.entries[i].name, &st) == 0;
+	for (size_t i = 0; i < r->disk_count; i++)
+		has = has || r->disks[i].modes != MODES_UNTRIED;
+	for (size_t i = 0; r->conf->deletes && i < r->former.count; i++)
+		has = has || list_is_leftover(r, &r->former.entries[i]);
+	return has;
+}
+
+/* Whether the folder is the release already. Taking the lock would change the folder, and wake
+ * what watches it. So this looks without, and stops at the first difference. */
+static bool is_done_already(struct release *r)
+{
+	const struct list_conf *conf = r->conf;
+	struct list_conf dry = *conf;
+
+	dry.is_dry = r->is_looking = true;
+	r->conf = &dry;
+	r->has_work = false;
+	bool is_done = !has_traces(r) && list_own_recall(r) == 0 && (r->own_name || !r->is_saved) &&
+	               list_plan(r) == 0 && !list_has_changes(r);
+	if (is_done)
+		list_survey(r);
+	is_done = is_done && !has_traces(r) && list_own_finish(r) == 0 && !r->has_work;
+	r->conf = conf;
+	r->is_looking = false;
+	if (is_done)
+		return true;
+	forget_plan(r);
+	dest_folder_forget(&r->target);
+	user_cache_fini(
+		&r->fetch.cache); /* what it has read so far can be found once it is saved */
+	r->fetch.cache.is_distrusted = conf->verifies;
+	return false;
+}
+
+static void add_up_sizes(struct release *r)
 {
 	bool has_sizes = true;
 
-	if (!r->is_staging && list_own_begin(r) == 0)
-		list_make_way(r);
-	list_reuse_all(r);
 	for (struct item *it = r->items; it < r->items + r->count; it++)
 		if (sums_is_file(it->entry) && it->ordinal == 0 && it->entry->size != SUMS_NO_SIZE)
 			r->size += it->entry->size;
@@ -391,6 +457,15 @@ static void gather(struct release *r)
 	r->size = has_sizes ? r->size : 0;
 	list_report(r, 0, NULL);
 	list_wipe(r);
+}
+
+/* Stages or places every file that can be had. */
+static void gather(struct release *r)
+{
+	if (!r->is_staging && list_own_begin(r) == 0)
+		list_make_way(r);
+	list_reuse_all(r);
+	add_up_sizes(r);
 	if (r->fault->status == 0)
 		list_load(r);
 }
@@ -494,7 +569,17 @@ static int run_release(struct release *r)
 		reporter_begin(r->fetch.reporter, REPORTER_LIST,
 			r->conf->hash ? r->conf->hash->bytes : r->own_sha256,
 			r->conf->is_bare ? r->conf->list : r->conf->folder);
-	if (open_folder(r) != 0 || (r->conf->hash && list_own_fetch(r) != 0) || r->conf->list_fd ||
+	if (open_folder(r) != 0)
+		return r->fault->status;
+	bool has_list = !r->conf->hash || list_own_is_there(r);
+	if (has_list && r->conf->hash && list_own_fetch(r) != 0)
+		return r->fault->status;
+	if (has_list && !r->conf->is_dry && !r->conf->is_bare && is_done_already(r)) {
+		add_up_sizes(r);
+		return show_result(r);
+	}
+	if (r->fault->status != 0 || (r->target.top >= 0 && lock_folder(r) != 0) ||
+		(!has_list && list_own_fetch(r) != 0) || r->conf->list_fd ||
 		list_own_recall(r) != 0)
 		return r->fault->status;
 	reuse_init(&r->reuse, r->session, r->conf->folder, r->conf->rate);
@@ -536,24 +621,9 @@ static void report_end(struct release *r)
 
 static void release_free(struct release *r)
 {
-	for (size_t i = 0; i < r->disk_count; i++)
-		close(r->disks[i].folder);
-	if (r->utf8)
-		freelocale(r->utf8);
-	for (size_t i = 0; i < r->count; i++) {
-		free(r->items[i].why);
-		free(r->items[i].source);
-	}
-	free(r->items);
-	free(r->by_hash);
-	free(r->verdicts);
+	forget_plan(r);
 	json_decref(r->differences);
 	sums_free(&r->sums);
-	sums_free(&r->former);
-	sums_free(&r->opened);
-	sums_free(&r->partial);
-	sums_free(&r->stages);
-	free(r->folded);
 	reuse_fini(&r->reuse);
 	fetch_fini(&r->fetch);
 	free(r);

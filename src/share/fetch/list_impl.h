@@ -116,6 +116,8 @@ struct release {
 	struct folded *folded; /* list_check.c: the entries, sorted by their names in lower case */
 	locale_t utf8;
 
+	bool is_looking; /* a silent dry run finds out whether there is anything to do, */
+	bool has_work;   /* and has found that there is */
 	bool is_staging; /* no name changes until all files are there */
 	bool is_refused; /* it would have to work in place, and may not */
 	size_t modes_changed;
@@ -172,7 +174,10 @@ void list_differs(struct release *r, const char *change, const char *path);
 /* Reads a list that is given as a path. */
 int list_own_read(struct release *r);
 
-/* Fetches and reads a list that is given as a hash. */
+/* Whether the folder has the list that is given as a hash. */
+bool list_own_is_there(struct release *r);
+
+/* Reads that list, and fetches it first unless it is there. */
 int list_own_fetch(struct release *r);
 
 /* Reads the folder's former lists. */

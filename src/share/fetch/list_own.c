@@ -54,25 +54,34 @@ static ssize_t hash_text(void *state, const char *text, size_t len)
 	return (ssize_t)len;
 }
 
+/* Hashes the list as it is saved. Returns false when out of memory. */
+static bool hash_sums(const struct sums *sums, uint8_t sha256[static 32])
+{
+	struct sha256_ctx state;
+	FILE *out = fopencookie(&state, "w", (cookie_io_functions_t){.write = hash_text});
+
+	if (!out)
+		return false;
+	sha256_init(&state);
+	sums_write(sums, out);
+	fclose(out);
+	sha256_result(&state, sha256);
+	return true;
+}
+
 int list_own_read(struct release *r)
 {
 	const char *path = r->conf->list;
 	bool is_input = strcmp(path, "-") == 0;
 	int fd = is_input ? dup(STDIN_FILENO) : open(path, O_RDONLY | O_CLOEXEC);
 	int status = read_list(r, fd, is_input ? "standard input" : path);
-	struct sha256_ctx state;
 
 	if (fd >= 0)
 		close(fd);
 	if (status != 0)
 		return status;
-	sha256_init(&state);
-	FILE *out = fopencookie(&state, "w", (cookie_io_functions_t){.write = hash_text});
-	if (!out)
+	if (!hash_sums(&r->sums, r->own_sha256))
 		return list_memory_fault(r);
-	sums_write(&r->sums, out);
-	fclose(out);
-	sha256_result(&state, r->own_sha256);
 	r->is_saved = r->sums.is_index && !r->conf->is_bare;
 	if (r->conf->is_bare)
 		r->sums.top = SUMS_PUBLIC;
@@ -207,12 +216,17 @@ static int make_temp(struct release *r)
 	             : 0;
 }
 
-int list_own_fetch(struct release *r)
+bool list_own_is_there(struct release *r)
 {
 	memcpy(r->own_sha256, r->conf->hash->bytes, sizeof(r->own_sha256));
+	return r->own_fd >= 0 || open_own(r, r->target.top, SUMS_NAME) ||
+	       open_own(r, r->target.top, SUMS_OTHER_NAME);
+}
+
+int list_own_fetch(struct release *r)
+{
 	r->is_saved = true;
-	if (!open_own(r, r->target.top, SUMS_NAME) &&
-		!open_own(r, r->target.top, SUMS_OTHER_NAME)) {
+	if (!list_own_is_there(r)) {
 		part_name_format(r->own_path, sizeof(r->own_path),
 			r->conf->is_dry ? "" : HIDDEN_STAGE "/", PART_LIST, r->own_sha256, 0);
 		if ((r->conf->is_dry && make_temp(r) != 0) || download_list(r) != 0)
@@ -274,6 +288,7 @@ static void recall(struct release *r, const char *name)
 	if (r->is_saved && strcmp(name, HIDDEN_FORMER) != 0 &&
 		memcmp(sha256, r->own_sha256, sizeof(sha256)) == 0) {
 		r->own_name = r->own_name ? r->own_name : name;
+		r->has_work = r->has_work || was_indexed_here(fd);
 		if (!r->conf->is_dry && was_indexed_here(fd))
 			(void)fremovexattr(fd, SUMS_INDEXED); /* it is a release now */
 	} else if (is_ours(r, fd, sha256) && !was_indexed_here(fd)) {
@@ -312,10 +327,32 @@ static bool is_recorded(struct release *r, const struct sums_entry *e, bool is_d
 {
 	const struct sums_entry *now = sums_find(&r->sums, e->name);
 
+	/* A saved list that stays may name it, and the record too. */
+	for (const struct sums_entry *other = sums_find(&r->former, e->name); other < e; other++)
+		if (sums_are_alike(other, e))
+			return false;
 	if (!is_done)
 		return !now || !sums_are_alike(now, e) || !r->is_saved || r->own_name ||
 		       sums_find(&r->sums, SUMS_NAME);
 	return !r->conf->deletes && list_is_leftover(r, e);
+}
+
+/* Whether HIDDEN_FORMER has just these names. If so, closes it if its files have become private. */
+static bool has_record(struct release *r, const struct sums *names)
+{
+	uint8_t found[32], wanted[32];
+	struct sums_readers readers;
+	int fd = open_hashed(r, r->target.top, HIDDEN_FORMER, found);
+
+	if (fd < 0)
+		return names->count == 0;
+	bool has = hash_sums(names, wanted) && memcmp(found, wanted, sizeof(found)) == 0;
+	if (has) {
+		sums_readers_find(&readers, names, r->target.top, false);
+		sums_readers_apply(&readers, fd);
+	}
+	close(fd);
+	return has;
 }
 
 /* Rewrites HIDDEN_FORMER, or removes it if it would be empty. */
@@ -332,8 +369,11 @@ static int write_record(struct release *r, bool is_done)
 	for (size_t i = 0; i < r->sums.count && !(is_done && r->own_name); i++)
 		if (is_done || r->items[i].change != ITEM_SAME)
 			sums_add(&names, &r->sums.entries[i], r->fault);
-	if (r->fault->status == 0 && names.count > 0) {
+	if (names.count > 0)
 		sums_sort(&names);
+	if (r->is_looking) {
+		r->has_work = r->has_work || !has_record(r, &names);
+	} else if (r->fault->status == 0 && names.count > 0) {
 		sums_readers_find(&readers, &names, r->target.top, false);
 		replace_open(&replace, readers.mode);
 		sums_readers_apply(&readers, replace.fd);

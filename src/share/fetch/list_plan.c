@@ -462,6 +462,8 @@ int list_plan(struct release *r)
 		if (is_new && r->target.top >= 0)
 			descend(r, &way, &trail);
 		plan_item(r, it, &way);
+		if (r->is_looking && it->change != ITEM_SAME)
+			return r->fault->status;
 		if (is_new || it->hidden != it[-1].hidden) {
 			list_staged_path(it, staged);
 			list_note_stage(r, staged);
