@@ -31,6 +31,7 @@ dist_man_MANS += \
 endif
 if SHARE
 dist_man_MANS += \
+	man/dht-share-channels.7 \
 	man/dht-share-http.7 \
 	man/dht-share-recipes.7 \
 	man/dht-share-rollouts.7 \

@@ -11,7 +11,7 @@
 #include "share/download/width.h"
 #include "share/peers/ratelimit.h"
 #include "share/follow/follower.h"
-#include "share/follow/presence.h"
+#include "share/channel/presence.h"
 #include "share/key_choice.h"
 #include "tools/session/connect.h"
 #include "tools/session/sharer.h"
@@ -144,6 +144,9 @@ static int remove_follower(struct session *s, const struct follower_conf *conf)
 		connect_open(s) != 0)
 		return c->fault.status;
 	int err = presence_withdraw(s->dht, conf->folder ? conf->folder : folder, &conf->channel);
+	if (err == DHT_ERR_ARGUMENT)
+		return fault_set(&c->fault, EXIT_NOT_PERMITTED, "notPermitted", "run it with sudo",
+			"another user has set this machine to follow %s", conf->channel.text);
 	if (err != 0)
 		return connect_fault(s, err);
 	if (!console_json(c))

@@ -7,7 +7,7 @@
 
 #include "base/exitcode.h"
 #include "share/commands.h"
-#include "share/follow/roll_call.h"
+#include "share/channel/roll_call.h"
 #include "share/key_choice.h"
 #include "share/progress_table.h"
 #include "sys/clock.h"
@@ -58,21 +58,26 @@ static json_t *collect(struct session *s, struct subject *what, bool may_be_empt
 	char text[HASH_TEXT_MAX];
 
 	roll_call_fini(roll_call);
-	int err = what->is_channel ? roll_call_take(roll_call, false)
+	int err = what->is_channel ? roll_call_take(roll_call, ROLL_CALL_LISTEN)
 	                           : rollout_collect(&roll_call->followers, s->dht, &what->hash,
 					     &what->near);
 	dht_hash_format(&what->hash, text);
 	if (err != 0)
 		connect_fault(s, err);
-	else if (roll_call->followers.count == 0 && roll_call->newest.sequence == 0 &&
+	else if (roll_call->followers.count == 0 && news_goal(&roll_call->news)->sequence == 0 &&
 		 !may_be_empty)
 		fault_set(&s->console.fault, EXIT_NOT_FOUND, "nobody", NULL, "nobody has %s, or %s",
 			what->is_channel ? what->channel.text : text,
 			what->is_channel ? "follows it" : "is fetching it");
 	if (s->console.fault.status != 0)
 		return NULL;
-	return what->is_channel ? progress_table_channel(&what->channel, &roll_call->newest)
-	                        : json_pack("{s:s}", "hash", text);
+	if (!what->is_channel)
+		return json_pack("{s:s}", "hash", text);
+	json_t *document = progress_table_channel(&what->channel, &roll_call->news.record);
+	if (news_is_open(&roll_call->news))
+		json_object_set_new(
+			document, "trial", progress_table_channel(NULL, &roll_call->news.trial));
+	return document;
 }
 
 /* Shows the machines, and again while `given` asks for that. Returns the exit status. */
@@ -80,7 +85,7 @@ static int show_rounds(struct session *s, const struct progress_args *given, str
 {
 	struct console *c = &s->console;
 	const struct rollout *found = &what->roll_call.followers;
-	struct progress_table table = {c, what->is_channel ? &what->roll_call.newest : NULL,
+	struct progress_table table = {c, what->is_channel ? &what->roll_call.news : NULL,
 		.is_live = progress_table_is_used(c) && isatty(STDOUT_FILENO) && !given->once,
 		.is_stream = given->watch};
 
@@ -96,6 +101,13 @@ static int show_rounds(struct session *s, const struct progress_args *given, str
 		if (goes_on)
 			poll(NULL, 0, clock_left_ms(next_ms));
 	}
+	if (news_is_open(&what->roll_call.news))
+		console_note(c,
+			"release %u has reached only the machines whose turn has come. If its dht "
+			"publish has "
+			"ended, the fleet stays so: run the same command to go on, or dht publish "
+			"--rollback",
+			what->roll_call.news.trial.sequence);
 	size_t complete = rollout_count(found, REPORT_COMPLETE);
 	if (complete >= given->expected)
 		return EXIT_DONE;

@@ -538,6 +538,8 @@ static void stop(struct sharing *sh, bool for_good)
 
 	alarm(STOP_S);
 	status_wipe(&sh->status);
+	if (for_good)
+		service_leave(sh->service);
 	if (sh->folders) {
 		folders_withdraw(sh->folders, WITHDRAW_MS);
 		folders_status(sh->folders, &now);

@@ -10,6 +10,7 @@ extern const struct subcommand cmd_follow;
 extern const struct subcommand cmd_mirror;
 extern const struct subcommand cmd_progress;
 extern const struct subcommand cmd_publish;
+extern const struct subcommand cmd_releases;
 extern const struct subcommand cmd_share;
 
 struct dht_hash;

@@ -4,11 +4,22 @@ noinst_LTLIBRARIES += libshare.la
 # All of dht-share but main, so that the tests can link it.
 libshare_la_SOURCES = \
 	src/share/access.c src/share/access.h \
+	src/share/channel/finder.c src/share/channel/finder.h \
+	src/share/channel/history.c src/share/channel/history.h \
+	src/share/channel/message.c src/share/channel/message.h \
+	src/share/channel/news.c src/share/channel/news.h \
+	src/share/channel/presence.c src/share/channel/presence.h \
+	src/share/channel/recall.c src/share/channel/recall.h \
+	src/share/channel/record.c src/share/channel/record.h \
+	src/share/channel/roll_call.c src/share/channel/roll_call.h \
+	src/share/channel/signing_key.c src/share/channel/signing_key.h \
+	src/share/channel/verdict.c src/share/channel/verdict.h \
 	src/share/cmd_fetch.c \
 	src/share/cmd_follow.c \
 	src/share/cmd_mirror.c \
 	src/share/cmd_progress.c \
 	src/share/cmd_publish.c \
+	src/share/cmd_releases.c \
 	src/share/cmd_share.c \
 	src/share/commands.h \
 	src/share/config.c src/share/config.h \
@@ -26,8 +37,8 @@ libshare_la_SOURCES = \
 	src/share/download/from_url.c \
 	src/share/download/partial.c src/share/download/partial.h \
 	src/share/download/pieces.c src/share/download/pieces.h \
-	src/share/download/release.h \
 	src/share/download/ranges.c src/share/download/ranges.h \
+	src/share/download/release.h \
 	src/share/download/repair.c \
 	src/share/download/sha256_lanes.c src/share/download/sha256_lanes.h \
 	src/share/download/small_files.c src/share/download/small_files.h \
@@ -58,17 +69,14 @@ libshare_la_SOURCES = \
 	src/share/follow/assemble_prune.c \
 	src/share/follow/assemble_space.c \
 	src/share/follow/command.c src/share/follow/command.h \
-	src/share/follow/finder.c src/share/follow/finder.h \
 	src/share/follow/follower.c src/share/follow/follower.h \
+	src/share/follow/follower_impl.h \
+	src/share/follow/follower_status.c \
+	src/share/follow/follower_steps.c \
 	src/share/follow/job.c src/share/follow/job.h \
 	src/share/follow/keep.c src/share/follow/keep.h \
 	src/share/follow/links.c src/share/follow/links.h \
-	src/share/follow/message.c src/share/follow/message.h \
 	src/share/follow/modes.c src/share/follow/modes.h \
-	src/share/follow/presence.c src/share/follow/presence.h \
-	src/share/follow/record.c src/share/follow/record.h \
-	src/share/follow/roll_call.c src/share/follow/roll_call.h \
-	src/share/follow/signing_key.c src/share/follow/signing_key.h \
 	src/share/follow/store.c src/share/follow/store.h \
 	src/share/follow/walk.c src/share/follow/walk.h \
 	src/share/key_choice.c src/share/key_choice.h \
@@ -107,6 +115,11 @@ libshare_la_SOURCES = \
 	src/share/progress/rollout.c src/share/progress/rollout.h \
 	src/share/progress/snapshot.h \
 	src/share/progress_table.c src/share/progress_table.h \
+	src/share/publish/batch.c src/share/publish/batch.h \
+	src/share/publish/contents.c \
+	src/share/publish/publication.h \
+	src/share/publish/signing.c \
+	src/share/publish/waiting.c \
 	src/share/reload_signal.c src/share/reload_signal.h \
 	src/share/serve/agent.c src/share/serve/agent.h \
 	src/share/serve/arrivals.c src/share/serve/arrivals.h \

@@ -8,8 +8,8 @@
 #include "sys/readable.h"
 #include "tools/session/session.h"
 
-static const struct subcommand *const commands[] = {
-	&cmd_share, &cmd_fetch, &cmd_publish, &cmd_follow, &cmd_progress, &cmd_mirror, NULL};
+static const struct subcommand *const commands[] = {&cmd_share, &cmd_fetch, &cmd_publish,
+	&cmd_follow, &cmd_progress, &cmd_releases, &cmd_mirror, NULL};
 
 static const struct program program = {
 	.name = "dht",

@@ -12,7 +12,7 @@
 #include "tools/common/text.h"
 
 #define CLEAR       "\033[H\033[J"
-#define SPARE_LINES 5 /* of the terminal: the header, the summary, the release and the cursor */
+#define SPARE_LINES 6 /* of the terminal: the header, the summary, the releases and the cursor */
 
 static json_t *cell_machine(const json_t *row, const char *key)
 {
@@ -110,8 +110,9 @@ static size_t rows_that_fit(const struct rollout *found)
 	return rows;
 }
 
-static void print_release(const struct console *c, const struct record *r)
+static void print_release(const struct console *c, const struct news *n)
 {
+	const struct record *r = &n->record;
 	uint64_t now_s = (uint64_t)time(NULL);
 	char age[TEXT_DURATION_MAX], list[65];
 
@@ -120,6 +121,10 @@ static void print_release(const struct console *c, const struct record *r)
 	if (r->sequence != 0)
 		fprintf(c->out, "newest known release: %u, list %s, published %s ago\n",
 			r->sequence, list, age);
+	text_duration(now_s > n->trial.time_s ? now_s - n->trial.time_s : 0, age);
+	if (news_is_open(n))
+		fprintf(c->out, "release %u goes out in batches, begun %s ago\n", n->trial.sequence,
+			age);
 }
 
 json_t *progress_table_channel(const struct channel *channel, const struct record *r)
@@ -127,9 +132,9 @@ json_t *progress_table_channel(const struct channel *channel, const struct recor
 	char list[65];
 
 	hex_encode(r->list, sizeof(r->list), list);
-	return json_pack("{s:s, s:i, s:s*, s:o*}", "channel", channel->text, "sequence",
-		(int)r->sequence, "list", r->sequence ? list : NULL, "publishedUnixSeconds",
-		r->sequence ? json_integer((json_int_t)r->time_s) : NULL);
+	return json_pack("{s:s*, s:i, s:s*, s:o*}", "channel", channel ? channel->text : NULL,
+		"sequence", (int)r->sequence, "list", r->sequence ? list : NULL,
+		"publishedUnixSeconds", r->sequence ? json_integer((json_int_t)r->time_s) : NULL);
 }
 
 bool progress_table_is_used(const struct console *c)

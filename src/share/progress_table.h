@@ -3,22 +3,22 @@
 #ifndef DHT_SHARE_PROGRESS_TABLE_H
 #define DHT_SHARE_PROGRESS_TABLE_H
 
-#include "share/follow/record.h"
+#include "share/channel/news.h"
 #include "share/progress/rollout.h"
 #include "tools/common/console.h"
 
 struct progress_table {
 	struct console *console;
-	const struct record *release; /* a channel's newest; NULL: the rollout is that of a hash */
-	bool is_live;                 /* each table replaces the last one on the terminal */
-	bool is_stream;               /* JSON takes one line each time */
+	const struct news *release; /* a channel's; NULL: the rollout is that of a hash */
+	bool is_live;               /* each table replaces the last one on the terminal */
+	bool is_stream;             /* JSON takes one line each time */
 	bool was_shown;
 };
 
 /* Whether the output is a table for people. */
 bool progress_table_is_used(const struct console *c);
 
-/* Returns a new JSON document about a channel and its release. */
+/* Returns a new JSON document about a release. channel may be NULL. */
 json_t *progress_table_channel(const struct channel *channel, const struct record *r);
 
 /* Adds the machines to the document, prints it, and releases it. goes_on: another table will

@@ -28,7 +28,10 @@ OTHER_TESTS = {
     **{("dht-share-rollouts.7", section): "tests/system/test_rollout_recipes.py"
        for section in ("A MODEL FOLDER", "ONE DOWNLOAD FROM S3 OR A WEB SERVER", "APT",
                        "HUGGING FACE", "OLLAMA")},
-    ("dht-share-rollouts.7", "CHANNELS"): "tests/boot/test_channels.py",
+    **{("dht-share-channels.7", section): "tests/boot/test_channels.py"
+       for section in ("SETTING UP", "PUBLISHING A RELEASE", "THE VERDICT", "GOING BACK")},
+    **{("dht-share-channels.7", section): "tests/boot/test_batches.py"
+       for section in ("BATCHES", "THE FOLLOWER")},
 }
 
 # Hashes of files, shortened or not, times, numbers of tries, and the width of columns.

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-2-Clause
-"""A channel on booted machines with a share key, by the commands of dht-share-rollouts(7): the
+"""A channel on booted machines with a share key, by the commands of dht-share-channels(7): the
 server publishes, two members follow, and a third comes later.
 
 DHT_DEBS is the folder of the .deb files. The tests tell one story, in the order of their names.

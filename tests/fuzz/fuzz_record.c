@@ -5,20 +5,31 @@
 #include <string.h>
 
 #include "fuzz.h"
-#include "share/follow/message.h"
+#include "share/channel/history.h"
+#include "share/channel/message.h"
 
 /* A fuzzer cannot sign, so the input is also laid over a record that is signed here. */
-static void change_record(
-	const struct channel *c, const uint8_t secret[static 64], const uint8_t *data, size_t size)
+static void change_record(const struct channel *c, const uint8_t secret[static 64], bool is_trial,
+	const uint8_t *data, size_t size)
 {
-	struct record own = {.sequence = 7}, read;
-	uint8_t bytes[RECORD_LEN];
+	struct record own = {.sequence = 7, .is_trial = is_trial}, read;
+	uint8_t bytes[RECORD_TRIAL_LEN];
 
 	record_sign(&own, c, secret);
-	for (size_t i = 0; i < RECORD_LEN; i++)
+	for (size_t i = 0; i < sizeof(bytes); i++)
 		bytes[i] = own.bytes[i] ^ (i < size ? data[i] : 0);
-	assert(record_read(&read, c, bytes, RECORD_LEN) ==
-		(memcmp(bytes, own.bytes, RECORD_LEN) == 0));
+	assert(record_read(&read, c, bytes, record_len(&own)) ==
+		(memcmp(bytes, own.bytes, record_len(&own)) == 0));
+	assert(!record_read(&read, c, bytes, is_trial ? RECORD_LEN : RECORD_TRIAL_LEN));
+}
+
+static void read_history(const struct channel *c, const char *text, size_t size)
+{
+	struct history h = {0};
+
+	history_read(&h, c, text, size);
+	for (size_t i = 0; i < h.count; i++)
+		assert(h.records[i].sequence == (h.records[i].is_trial ? 8 : 7));
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
@@ -28,18 +39,22 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	char text[MESSAGE_MAX];
 	struct message m, again;
 	struct channel channel;
+	struct record r;
 
 	crypto_sign_seed_keypair(key, secret, seed);
 	assert(channel_make(&channel, "model", key, &(struct fault){0}) == 0);
-	/* The corpus has one signed record, with the number 7. */
-	assert(!record_read(&m.record, &channel, data, size) || m.record.sequence == 7);
-	change_record(&channel, secret, data, size);
+	/* The corpus has one signed record, with the number 7, and a trial with the number 8. */
+	assert(!record_read(&r, &channel, data, size) || r.sequence == (r.is_trial ? 8 : 7));
+	change_record(&channel, secret, false, data, size);
+	change_record(&channel, secret, true, data, size);
+	read_history(&channel, size > 0 ? (const char *)data : "", size);
 	if (!message_read(&m, size > 0 ? (const char *)data : "", size, NULL))
 		return 0;
-	assert(m.record.sequence == 0 || m.record.sequence == 7);
+	assert(m.news.record.sequence == 0 || m.news.record.sequence == 7);
+	assert(m.news.trial.sequence == 0 || m.news.trial.sequence == 8);
 	assert(!strchr(m.channel.name, '/') && m.channel.name[0] != '.');
 	size_t len = message_write(&m, text);
 	assert(len == 0 || message_read(&again, text, len, &m.channel));
-	assert(len == 0 || memcmp(again.record.bytes, m.record.bytes, RECORD_LEN) == 0);
+	assert(len == 0 || news_equal(&again.news, &m.news));
 	return 0;
 }

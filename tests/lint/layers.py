@@ -44,10 +44,12 @@ ORDER = {
     "daemon": ("log", "conf", "store", "net", "control", "web", "service", "state", "load",
                "sockets", "persistence", "cluster", "health", "reload", "api", "startup", "daemon",
                "main"),
-    "share": ("tls", "peers", "line", "progress", "download", "fetch", "follow", "containerd",
-              "serve", "commands", "settings", "config", "key_choice", "status", "unit", "access",
-              "reload_signal", "progress_table", "cmd_fetch", "cmd_progress", "cmd_publish",
-              "cmd_follow", "cmd_mirror", "cmd_share", "main"),
+    "share": ("tls", "peers", "line", "progress", "download", "fetch", "channel", "follow",
+              "containerd", "serve", "commands", "settings", "config", "key_choice", "status",
+              "unit", "access", "reload_signal", "progress_table", "publish", "cmd_fetch",
+              "cmd_progress", "cmd_publish", "cmd_releases",
+              "cmd_follow", "cmd_mirror",
+              "cmd_share", "main"),
 }
 # Folders that must not include each other, whatever their order.
 APART = {"share/serve": "share/fetch/"}

@@ -26,8 +26,13 @@ MODULES = {
     "line/member": "share/line/rules share/peers/sources share/peers/pace share/peers/zone",
     "peers/sources": "share/peers/pace",
     "download/width": "",
-    "follow/record": "tools/common/channel tools/common/fault tools/common/text",
+    "channel/record": "tools/common/channel tools/common/fault tools/common/text",
+    "channel/news": "share/channel/record",
+    "channel/history": "share/channel/record tools/common/channel tools/common/fault "
+                       "tools/common/text",
+    "channel/verdict": "",
     "follow/keep": "",
+    "publish/batch": "share/channel/verdict",
 }
 
 HERE = pathlib.Path(__file__).resolve().parent

@@ -5,6 +5,7 @@ import ctypes
 import ctypes.util
 import hashlib
 import http.client
+import ipaddress
 import json
 import os
 import pathlib
@@ -17,6 +18,7 @@ import seeded
 from machines import NEAR, PORT, MachinesTest
 
 HOLDER, FOLLOWER = 0, 1
+NOW = 2**32  # for records: an earlier time would make the server look as if it had restarted
 _sodium = ctypes.CDLL(ctypes.util.find_library("sodium") or "libsodium.so.23")
 
 
@@ -35,16 +37,21 @@ class Signer:
         path.write_text(f"dht-signing-key-1 {self.seed.hex()}\n")
         return path
 
-    def record(self, sequence, listed, previous=bytes(32), channel_id=None):
-        fields = struct.pack(">IQ32s32s", sequence, 1, bytes.fromhex(listed), previous)
-        text = b"dht release 1" + (channel_id or self.id) + fields
+    def record(self, sequence, listed, previous=bytes(32), channel_id=None, time=None, place=b""):
+        fields = struct.pack(">IQ32s32s", sequence, time or NOW, bytes.fromhex(listed), previous)
+        text = (b"dht trial 1" if place else b"dht release 1") + (channel_id or self.id)
+        text += fields + place
         signature = ctypes.create_string_buffer(64)
         _sodium.crypto_sign_detached(signature, None, text, ctypes.c_ulonglong(len(text)),
                                      self.secret)
-        return signature.raw + fields
+        return signature.raw + fields + place
 
-    def message(self, record):
-        return json.dumps({"channel": self.channel, "record": record.hex()}).encode()
+    def trial(self, sequence, listed, machine, **more):
+        place = ipaddress.ip_address(f"::ffff:{machine[0]}").packed + struct.pack(">H", machine[1])
+        return self.record(sequence, listed, place=place, **more)
+
+    def message(self, record, field="record"):
+        return json.dumps({"channel": self.channel, field: record.hex()}).encode()
 
     def key(self, number, role=HOLDER):
         return hashlib.sha256(self.id + struct.pack(">BI", role, number)).hexdigest()[:48]
@@ -81,7 +88,8 @@ def write(folder, files):
 class Node:
     """A machine with a home folder of its own, whose dht share serves `shared`."""
 
-    def __init__(self, test, *options, serves=True):
+    def __init__(self, test, *options, serves=True, program=lab.DHT):
+        self.program = program
         self.test, self.ip, self.options = test, lab.address(), options
         self.home = test.folder / self.ip
         self.shared = self.home / "shared"
@@ -93,7 +101,7 @@ class Node:
             self.serve()
 
     def start(self, *arguments, **more):
-        process = lab.start_dht(f"HOME={self.home}", lab.DHT, "-S", self.test.server.address,
+        process = lab.start_dht(f"HOME={self.home}", self.program, "-S", self.test.server.address,
                                 *arguments, "--neighbours", NEAR, program="env",
                                 **{"cwd": self.shared, **more})
         self.test.addCleanup(process.communicate)
@@ -120,6 +128,10 @@ class Node:
         text, notes = process.communicate(timeout=2 * lab.PATIENCE)
         self.test.assertEqual(process.returncode, status, text + notes)
         return json.loads(text)
+
+    def sign(self, *arguments):
+        """Starts dht publish, for its messages."""
+        return self.start("publish", "model", "--signing-key", self.test.key, *arguments)
 
     def switch_off(self):
         for process in (self.follower, self.service):
@@ -196,6 +208,13 @@ class ChannelsTest(MachinesTest):
             return lab.wait_for(found, f"{node.ip} has {wanted} {why}")
         except AssertionError as error:
             raise AssertionError(f"{error}: {seen}") from None
+
+    def states(self):
+        return {row["ip"]: row["state"] for row in json.loads(self.progress().stdout)["machines"]}
+
+    def reads(self, process, text):
+        """Waits until the process prints a message with this text."""
+        self.assertTrue(any(text in line for line in process.stderr), text)
 
     def have(self, nodes, files):
         for node in nodes:

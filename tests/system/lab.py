@@ -402,10 +402,9 @@ def dhtctl(*arguments, **more):
     return _run(DHTCTL, arguments, **more)
 
 
-def start_dht(*arguments, program=DHT, env=None, **more):
+def start_dht(*arguments, program=DHT, env=None, stdin=subprocess.DEVNULL, **more):
     """Starts the client program. The caller ends it with kill() and communicate()."""
-    return subprocess.Popen([str(program), *map(str, arguments)], text=True,
-                            stdin=subprocess.DEVNULL,
+    return subprocess.Popen([str(program), *map(str, arguments)], text=True, stdin=stdin,
                             stdout=subprocess.PIPE, stderr=subprocess.PIPE,
                             env=clean_environment(**env or {}), preexec_fn=_die_with_parent, **more)
 

@@ -52,6 +52,8 @@ gate_tests = \
 # Sequences of changes and faults, most of them on several machines: ./check scenarios.
 scenario_tests = \
 	tests/system/test_bulk.py \
+	tests/system/test_batches.py \
+	tests/system/test_verdict.py \
 	tests/system/test_channel_records.py \
 	tests/system/test_channels.py \
 	tests/system/test_follower.py \

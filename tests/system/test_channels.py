@@ -350,7 +350,6 @@ class ComingAndGoing(ChannelsTest):
         self.origin.publish(*self.WAIT, files=first)
         node.follower.terminate()
         self.ends(node.follower)
-        self.row(node, state="complete")
         self.origin.publish(files=second)
         self.row(node, "does not run", state="interrupted", sequence=1)
         node.follow("--limit-rate", "4K")

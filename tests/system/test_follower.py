@@ -317,11 +317,8 @@ class Upgrade(ChannelsTest):
         old = lab.released((0, 5)) / "dht"
         node, second = Node(self), self.release(2, more=seeded.data(self.SIZE))
         self.origin.publish(files=self.release(1))
-        follower = lab.start_dht(f"HOME={node.home}", old, "-S", self.server.address, "follow",
-                                 self.channel, node.folder, "--neighbours", "127.0.0.0/8",
-                                 program="env")
-        self.addCleanup(follower.communicate)
-        self.addCleanup(follower.kill)
+        node.program = old
+        follower, node.program = node.follow().follower, lab.DHT
         self.row(node, state="complete")
         write(self.origin.source, second)
         listed = lab.dht("index", self.origin.source).stdout.strip()

@@ -44,7 +44,8 @@ stop | restart)
 	if [ "$2" = dht ]; then
 		dhtd </dev/null >"$log" 2>&1 &
 	else
-		dht-share share --config "$ETC/share.conf" </dev/null >"$log" 2>&1 &
+		XDG_CACHE_HOME=/var/lib/cache \\
+			dht-share share --config "$ETC/share.conf" </dev/null >"$log" 2>&1 &
 	fi
 	echo $! >"$pid"
 	until grep -qs 'ready on\\|serving at\\|no folder' "$log"; do

@@ -12,7 +12,7 @@
 #include "base/bytes.h"
 #include "base/exitcode.h"
 #include "folder/beneath.h"
-#include "share/follow/message.h"
+#include "share/channel/message.h"
 #include "tools/common/own_path.h"
 
 #define CURRENT     "current"
@@ -35,9 +35,14 @@ struct store_name store_name_for(uint32_t sequence, uint64_t list)
 	return name;
 }
 
+uint64_t store_list_id(const uint8_t list[static 32])
+{
+	return load_be64(list) >> (64 - 4 * HASH_DIGITS);
+}
+
 struct store_name store_name_of(const struct record *r)
 {
-	return store_name_for(r->sequence, load_be64(r->list) >> (64 - 4 * HASH_DIGITS));
+	return store_name_for(r->sequence, store_list_id(r->list));
 }
 
 struct store_name store_mark(const struct store_name *name, enum store_state state)
@@ -170,25 +175,25 @@ static int check_link(const struct store *s, struct fault *f)
 		"%s/" CURRENT " is not from dht follow", s->path);
 }
 
-static int write_state(const struct store *s, const struct record *r)
+static int write_state(const struct store *s, const struct news *n)
 {
 	json_t *worked = json_array();
 
 	for (size_t i = 0; i < s->worked.count; i++)
 		json_array_append_new(worked, json_integer((json_int_t)s->worked.lists[i]));
-	int error = message_save(&(struct message){s->channel, .record = *r},
-		json_pack("{s:o}", "worked", worked), s->releases, STATE);
+	int error = message_save(&(struct message){s->channel, .news = *n},
+		json_pack("{s:o}", "worked", worked), s->releases, STATE, true);
 	(void)fsync(s->releases); /* not every file system can sync a folder */
 	return error;
 }
 
-int store_save(struct store *s, const struct record *r, struct fault *f)
+int store_save(struct store *s, const struct news *n, struct fault *f)
 {
-	int error = record_equal(&s->saved, r) ? 0 : write_state(s, r);
+	int error = news_equal(&s->saved, n) ? 0 : write_state(s, n);
 
 	if (error != 0)
 		return write_fault(s->path, error, f);
-	s->saved = *r;
+	s->saved = *n;
 	return 0;
 }
 
@@ -297,7 +302,7 @@ static int read_state(struct store *s, struct fault *f)
 	if (error == ENOENT)
 		return 0;
 	if (error == 0 && strcmp(m.channel.text, s->channel.text) == 0) {
-		s->saved = m.record;
+		s->saved = m.news;
 		return 0;
 	}
 	if (error == 0)

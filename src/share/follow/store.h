@@ -8,7 +8,7 @@
  *     releases/.8-5e2b77c0a1d3.next           this one is arriving
  *     releases/.5-2c26b46b68ff.old            this one is being deleted
  *     releases/9-9f86d081884c -> 7-9f86d0…    an alias: release 9 has the list of a kept folder
- *     releases/.channel                       the newest record (message.h), and what has worked
+ *     releases/.channel                       its records (message.h), and what has worked
  *     releases/.command-due                   --run has not succeeded since the last switch
  *
  * Only a folder with such a mark is dht's. `current` changes by one rename, to a whole release, and
@@ -25,7 +25,7 @@
 #include <sys/types.h>
 
 #include "share/follow/keep.h"
-#include "share/follow/record.h"
+#include "share/channel/news.h"
 
 #define STORE_RELEASES "releases"
 
@@ -48,7 +48,7 @@ struct store {
 	char path[PATH_MAX]; /* absolute */
 	int top, releases, lock;
 	struct channel channel;
-	struct record saved;
+	struct news saved;
 	struct keep_worked worked;
 };
 
@@ -71,6 +71,7 @@ bool store_is_followed(const char *path, const struct channel *c, bool *has_rele
 bool store_has_moved(const struct store *s);
 
 struct store_name store_name_for(uint32_t sequence, uint64_t list);
+uint64_t store_list_id(const uint8_t list[static 32]);
 struct store_name store_name_of(const struct record *r);
 
 /* state: one of the first three. */
@@ -87,7 +88,7 @@ struct store_name store_find(const struct store *s, const struct store_name *nam
 struct store_name store_current(const struct store *s, struct store_name *folder);
 
 /* These return 0, or the exit status of the error in f. folder: from store_find(). */
-int store_save(struct store *s, const struct record *r, struct fault *f);
+int store_save(struct store *s, const struct news *n, struct fault *f);
 int store_switch(struct store *s, const struct store_name *name, const struct store_name *folder,
 	struct fault *f);
 

@@ -173,7 +173,8 @@ int rollout_ask(struct rollout_machine *machines, size_t count, const struct rol
 			if (!asked[i] && (asked[i] = next_allowed(&all, &next, q->near))) {
 				calls[i] = (struct line_client){
 					.route = q->route, .timeout_ms = ROLLOUT_MS};
-				line_client_start(&calls[i], &asked[i]->at, q->key, q->body, NULL);
+				line_client_start(&calls[i], &asked[i]->at, q->key,
+					asked[i]->body ? asked[i]->body : q->body, NULL);
 			}
 			if (!asked[i])
 				continue;

@@ -21,6 +21,7 @@ struct rollout_machine {
 	int percent;      /* -1: not known */
 	struct report report;
 	uint32_t release; /* for a channel: the one that it has switched to; 0: none */
+	const char *body; /* for rollout_ask(): replaces that of the question; or NULL */
 };
 
 /* Initialize it with zeros. */

@@ -4,9 +4,12 @@
 #include <dirent.h>
 #include <fcntl.h>
 #include <limits.h>
+#include <poll.h>
 #include <pthread.h>
 #include <stdlib.h>
+#include <time.h>
 
+#include "folder/beneath.h"
 #include "http/exposition.h"
 #include "share/peers/lookup.h"
 #include "sys/clock.h"
@@ -15,8 +18,15 @@
 /* By then the other followers no longer watch the record's key, and get no event for it. */
 #define FIRST_ANNOUNCE_MS 1000
 
+#define LEAVE_MS       2000
+#define HISTORY_SUFFIX ".releases"
+
 struct held {
 	struct message own; /* its follower is the last one that has gone, if any */
+	struct history history;
+	time_t since_s; /* when this machine first heard of the channel */
+	bool follows;   /* the machine is set to follow it, */
+	uid_t user;     /* by this user */
 	uint64_t used_ms, announce_ms;
 };
 
@@ -28,11 +38,84 @@ struct client {
 
 struct channels {
 	pthread_mutex_t lock;
-	char folder[PATH_MAX]; /* "": none */
+	char folder[PATH_MAX];   /* "": none */
+	struct addr self;        /* the address under which a roll call knows this machine */
+	_Atomic(size_t) leaving; /* announcements that channels_leave() waits for */
 	size_t count;
 	struct held held[CHANNELS_MAX];
 	struct client clients[CHANNELS_FOLLOWERS];
 };
+
+/* ---- The disk ---- */
+
+static int open_folder(const struct channels *all)
+{
+	return replace_make_folders(all->folder, 0700) == 0
+	               ? open(all->folder, O_PATH | O_DIRECTORY | O_CLOEXEC)
+	               : -1;
+}
+
+static void save_history(const struct held *h, int folder)
+{
+	char name[CHANNEL_TEXT_MAX + sizeof(HISTORY_SUFFIX)], temp[sizeof(name) + 4];
+	char text[HISTORY_MAX * HISTORY_LINE + 1];
+	struct replace file = {.folder = folder, .name = name, .temp = temp};
+
+	snprintf(name, sizeof(name), "%s" HISTORY_SUFFIX, h->own.channel.text);
+	snprintf(temp, sizeof(temp), "%s.new", name);
+	if (h->history.count == 0) {
+		unlinkat(folder, name, 0);
+		return;
+	}
+	replace_open(&file, 0666);
+	replace_write(&file, text, history_write(&h->history, UINT32_MAX, HISTORY_MAX, text));
+	(void)replace_finish(&file);
+}
+
+/* Saves the channel, or removes it if there is nothing to keep. An error is ignored, because other
+ * machines have the records too, and a follower says again that it follows. */
+static void save_held(const struct channels *all, const struct held *h, bool syncs)
+{
+	int folder = open_folder(all);
+
+	if (folder < 0)
+		return;
+	if (h->history.count > 0 || h->follows)
+		(void)message_save(&(struct message){h->own.channel, .news = h->own.news},
+			json_pack("{s:I, s:o*}", "since", (json_int_t)h->since_s, "followerUser",
+				h->follows ? json_integer(h->user) : NULL),
+			folder, h->own.channel.text, syncs);
+	else
+		unlinkat(folder, h->own.channel.text, 0);
+	save_history(h, folder);
+	close(folder);
+}
+
+static void load_held(struct channels *all, int folder, const char *name)
+{
+	char text[HISTORY_MAX * HISTORY_LINE];
+	struct held *h = &all->held[all->count];
+	json_t *fields = NULL;
+	struct stat st;
+
+	if (message_load(&h->own, &fields, folder, name) == 0 &&
+		strcmp(h->own.channel.text, name) == 0) {
+		const json_t *user = json_object_get(fields, "followerUser"),
+			     *since = json_object_get(fields, "since");
+		h->follows = user != NULL;
+		h->user = (uid_t)json_integer_value(user);
+		h->since_s = since ? (time_t)json_integer_value(since) : time(NULL);
+		snprintf(text, sizeof(text), "%s" HISTORY_SUFFIX, name);
+		int fd = beneath_open_file(folder, text, &st);
+		ssize_t len = fd >= 0 ? read(fd, text, sizeof(text)) : 0;
+		history_read(&h->history, &h->own.channel, text, len > 0 ? (size_t)len : 0);
+		history_add_news(&h->history, &h->own.news);
+		if (fd >= 0)
+			close(fd);
+		all->count++;
+	}
+	json_decref(fields);
+}
 
 /* ---- The records ---- */
 
@@ -48,48 +131,37 @@ static struct held *find_held(struct channels *all, const uint8_t id[static 32])
 static const struct follower_status *slowest(const struct channels *all, const struct held *h)
 {
 	const struct follower_status *found = NULL;
+	const struct record *goal = news_goal(&h->own.news);
 
 	for (const struct client *c = all->clients; c < all->clients + CHANNELS_FOLLOWERS; c++)
 		if (c->channel == h &&
-			(!found || follower_has(found, &h->own.record) ||
-				(!follower_has(&c->status, &h->own.record) &&
+			(!found || follower_has(found, goal) ||
+				(!follower_has(&c->status, goal) &&
 					c->status.report.state < found->report.state)))
 			found = &c->status;
 	return found;
 }
 
-/* Saves the record, or removes it if there is none. Other machines have it too, so an error is
- * ignored. */
-static void save_held(const struct channels *all, const struct held *h)
+static bool is_followed(const struct channels *all, const struct held *h)
 {
-	int folder = replace_make_folders(all->folder, 0700) == 0
-	                     ? open(all->folder, O_PATH | O_DIRECTORY | O_CLOEXEC)
-	                     : -1;
-
-	if (folder < 0)
-		return;
-	if (h->own.record.sequence != 0)
-		(void)message_save(&(struct message){h->own.channel, .record = h->own.record}, NULL,
-			folder, h->own.channel.text);
-	else
-		unlinkat(folder, h->own.channel.text, 0);
-	close(folder);
+	return h->follows || slowest(all, h);
 }
 
+/* Returns NULL if the table is full of channels that are followed. */
 static struct held *add_held(struct channels *all, const struct channel *channel)
 {
 	struct held *place = all->count < CHANNELS_MAX ? &all->held[all->count++] : NULL;
 
 	if (!place) {
-		place = all->held;
 		for (struct held *h = all->held; h < all->held + CHANNELS_MAX; h++)
-			if (!slowest(all, h) &&
-				(slowest(all, place) || h->used_ms < place->used_ms))
+			if (!is_followed(all, h) && (!place || h->used_ms < place->used_ms))
 				place = h;
-		place->own.record = (struct record){0};
-		save_held(all, place);
+		if (!place)
+			return NULL;
+		place->history.count = 0;
+		save_held(all, place, false);
 	}
-	*place = (struct held){.own.channel = *channel};
+	*place = (struct held){.own.channel = *channel, .since_s = time(NULL)};
 	return place;
 }
 
@@ -100,22 +172,26 @@ static void tell_client(int fd, const struct message *m)
 	(void)send(fd, text, message_write(m, text), MSG_NOSIGNAL | MSG_DONTWAIT);
 }
 
-static void take_record(struct channels *all, struct held *h, const struct record *r)
+static void take_news(struct channels *all, struct held *h, const struct news *n)
 {
-	if (!record_take(&h->own.record, r))
+	const struct record old = *news_goal(&h->own.news);
+
+	if (!news_take(&h->own.news, n, &all->self))
 		return;
-	h->announce_ms = clock_ms() + FIRST_ANNOUNCE_MS;
+	if (news_goal(&h->own.news)->sequence != old.sequence ||
+		old.is_trial != news_is_open(&h->own.news))
+		h->announce_ms = clock_ms() + FIRST_ANNOUNCE_MS;
 	for (const struct client *c = all->clients; c < all->clients + CHANNELS_FOLLOWERS; c++)
 		if (c->channel == h)
-			tell_client(c->fd, &(struct message){h->own.channel, .record = *r});
-	save_held(all, h);
+			tell_client(c->fd, &(struct message){h->own.channel, .news = h->own.news});
+	history_add_news(&h->history, &h->own.news);
+	save_held(all, h, false);
 }
 
 struct channels *channels_new(const char *cache_file)
 {
 	const char *slash = cache_file ? strrchr(cache_file, '/') : NULL;
 	struct channels *all = calloc(1, sizeof(*all));
-	struct message m;
 
 	if (!all)
 		return NULL;
@@ -125,9 +201,7 @@ struct channels *channels_new(const char *cache_file)
 			(int)(slash - cache_file), cache_file);
 	DIR *files = opendir(all->folder);
 	for (struct dirent *e; files && all->count < CHANNELS_MAX && (e = readdir(files));)
-		if (message_load(&m, NULL, dirfd(files), e->d_name) == 0 &&
-			strcmp(m.channel.text, e->d_name) == 0)
-			add_held(all, &m.channel)->own.record = m.record;
+		load_held(all, dirfd(files), e->d_name);
 	if (files)
 		closedir(files);
 	return all;
@@ -155,33 +229,72 @@ static struct client *find_client(struct channels *all, int fd)
 	return unused;
 }
 
+/* Only a follower's first message sets the machine to follow. So --remove can come before its end.
+ */
+static void take_status(
+	struct channels *all, struct held *h, struct client *c, const struct message *m, uid_t uid)
+{
+	bool follows = h->follows;
+
+	if (c && !c->channel && !m->follower.is_once) {
+		h->follows = true;
+		h->user = uid;
+	}
+	if (m->follower.is_gone && (!h->follows || uid == 0 || uid == h->user))
+		h->follows = h->own.has_follower = false;
+	if (follows == h->follows)
+		return;
+	h->announce_ms = 0;
+	save_held(all, h, true);
+}
+
+static void name_namesake(const struct channels *all, struct message *answer)
+{
+	for (const struct held *h = all->held; h < all->held + all->count; h++)
+		if (strcmp(h->own.channel.name, answer->channel.name) == 0 &&
+			strcmp(h->own.channel.text, answer->channel.text) != 0 &&
+			(h->history.count > 0 || h->follows))
+			strcpy(answer->namesake, h->own.channel.text);
+}
+
+static uint64_t known_s_of(const struct held *h)
+{
+	return 1 + (uint64_t)(time(NULL) > h->since_s ? time(NULL) - h->since_s : 0);
+}
+
 bool channels_hear(struct channels *all, int fd, const char *text, size_t len,
-	const struct addr *at, bool is_trusted)
+	const struct addr *at, uid_t uid, bool is_trusted)
 {
 	struct message m;
 
 	if (!message_read(&m, text, len, NULL))
 		return false;
-	bool follows = m.has_follower && !m.follower.is_gone;
+	bool follows = m.has_follower && !m.follower.is_gone,
+	     has_news = news_goal(&m.news)->sequence != 0;
+	struct message answer = {m.channel, .news = m.news};
 	pthread_mutex_lock(&all->lock);
+	all->self = *at;
 	struct client *c = follows && is_trusted ? find_client(all, fd) : NULL;
 	struct held *h = find_held(all, m.channel.id);
-	if (!h && (c || m.record.sequence != 0) && (is_trusted || all->count < CHANNELS_MAX))
+	if (!h && (c || has_news) && (is_trusted || all->count < CHANNELS_MAX))
 		h = add_held(all, &m.channel);
+	c = h ? c : NULL;
 	if (h) {
 		h->used_ms = clock_ms();
-		take_record(all, h, &m.record);
-		m.record = h->own.record;
+		take_news(all, h, &m.news);
+		if (is_trusted || h->follows)
+			take_status(all, h, c, &m, uid);
+		answer.news = h->own.news;
+		answer.known_s = known_s_of(h);
+		answer.has_follower = m.follower.is_gone && h->follows; /* it may not remove that */
 	}
-	if (h && is_trusted && m.follower.is_gone)
-		h->own.has_follower = false;
 	if (c)
 		*c = (struct client){fd, h, m.follower};
 	/* A follower that gets no address speaks for itself. */
-	struct message answer = {m.channel, .record = m.record};
 	if (c || !follows)
 		answer.at = *at;
-	if (h || m.record.sequence == 0)
+	name_namesake(all, &answer);
+	if (h || !has_news)
 		tell_client(fd, &answer);
 	pthread_mutex_unlock(&all->lock);
 	return c != NULL;
@@ -191,21 +304,43 @@ void channels_part(struct channels *all, int fd)
 {
 	pthread_mutex_lock(&all->lock);
 	struct client *c = find_client(all, fd);
-	if (c && c->channel) {
-		c->channel->own.has_follower = true;
-		c->channel->own.follower = c->status;
-		c->channel->own.follower.is_gone = true;
-		c->channel = NULL;
+	struct held *h = c ? c->channel : NULL;
+	if (h && h->follows != c->status.is_once) {
+		h->own.has_follower = true;
+		h->own.follower = c->status;
+		h->own.follower.is_gone = true;
 	}
+	if (h)
+		c->channel = NULL;
 	pthread_mutex_unlock(&all->lock);
 }
 
+/* Whether a follower is connected that is meant to stay. */
+static bool has_lasting_client(const struct channels *all, const struct held *h)
+{
+	for (const struct client *c = all->clients; c < all->clients + CHANNELS_FOLLOWERS; c++)
+		if (c->channel == h && !c->status.is_once)
+			return true;
+	return false;
+}
+
+/* A follower that has stopped vouches for nothing, as its folder may have gone since. */
 static struct message describe(const struct channels *all, const struct held *h)
 {
 	const struct follower_status *status = slowest(all, h);
+	struct message m = h->own;
 
-	return status ? (struct message){h->own.channel, h->own.record, true, .follower = *status}
-	              : h->own;
+	m.known_s = known_s_of(h);
+	if (h->follows && !has_lasting_client(all, h)) {
+		m.has_follower = m.follower.is_gone = true;
+		m.follower.is_once = m.follower.is_ready = m.follower.is_failing = false;
+		m.follower.report = (struct report){.state = REPORT_INTERRUPTED};
+	} else if (status) {
+		m.has_follower = true;
+		m.follower = *status;
+		m.follower.is_once = !has_lasting_client(all, h);
+	}
+	return m;
 }
 
 unsigned channels_exchange(struct channels *all, const uint8_t id[static 32], const char *text,
@@ -218,9 +353,28 @@ unsigned channels_exchange(struct channels *all, const uint8_t id[static 32], co
 	pthread_mutex_lock(&all->lock);
 	struct held *h = find_held(all, id);
 	if (h) {
-		take_record(all, h, &m.record);
+		take_news(all, h, &m.news);
 		*out = describe(all, h);
 	}
+	pthread_mutex_unlock(&all->lock);
+	return h ? 200 : 404;
+}
+
+unsigned channels_recall(struct channels *all, const uint8_t id[static 32], const char *text,
+	size_t len, char out[static HISTORY_PAGE * HISTORY_LINE + 1])
+{
+	char number[12];
+
+	if (len > sizeof(number) + HISTORY_PAGE * HISTORY_LINE)
+		return 400;
+	snprintf(number, sizeof(number), "%.*s", (int)len, text ? text : "");
+	uint32_t below = text ? (uint32_t)strtoul(number, NULL, 10) : UINT32_MAX;
+	pthread_mutex_lock(&all->lock);
+	struct held *h = find_held(all, id);
+	if (h && text && history_read(&h->history, &h->own.channel, text, len))
+		save_held(all, h, false);
+	if (h)
+		history_write(&h->history, below, HISTORY_PAGE, out);
 	pthread_mutex_unlock(&all->lock);
 	return h ? 200 : 404;
 }
@@ -229,7 +383,25 @@ unsigned channels_exchange(struct channels *all, const uint8_t id[static 32], co
 
 static void on_put(void *arg, int error, const uint8_t *statuses, size_t count)
 {
-	(void)arg, (void)error, (void)statuses, (void)count;
+	struct channels *leaving = arg;
+
+	(void)error, (void)statuses, (void)count;
+	if (leaving)
+		leaving->leaving--;
+}
+
+static void announce_follower(
+	struct channels *all, const struct held *h, struct lookup *lookup, bool leaves)
+{
+	const struct dht_hash key = record_key(&h->own.channel, RECORD_FOLLOWER, 0);
+
+	if (!h->follows || all->self.port == 0)
+		return;
+	all->leaving += leaves;
+	lookup_put(lookup, false, &key, 1,
+		&(struct dht_put_options){
+			all->self.ip.b, all->self.port, leaves ? RECORD_LEAVING_S : RECORD_TTL_S},
+		on_put, leaves ? all : NULL);
 }
 
 void channels_announce(
@@ -238,13 +410,16 @@ void channels_announce(
 	struct dht_hash keys[RECORD_KEYS_MAX];
 
 	pthread_mutex_lock(&all->lock);
+	all->self = addresses->at[0];
 	for (struct held *h = all->held; h < all->held + all->count; h++) {
-		if (h->own.record.sequence == 0 || clock_ms() < h->announce_ms)
+		if (clock_ms() < h->announce_ms)
 			continue;
 		h->announce_ms = clock_ms() + RECORD_RENEW_MS;
-		size_t count = record_held_keys(&h->own.channel, h->own.record.sequence, keys);
+		announce_follower(all, h, lookup, false);
+		size_t count = record_held_keys(&h->own.channel, h->own.news.record.sequence, keys);
 		/* A roll call counts the addresses under the last key, so that gets only one. */
-		for (size_t i = 0; i < addresses->count; i++)
+		for (size_t i = 0; h->history.count > 0 && i < addresses->count && count > (i > 0);
+			i++)
 			lookup_put(lookup, false, keys, count - (i > 0),
 				&(struct dht_put_options){
 					addresses->at[i].ip.b, addresses->at[i].port, RECORD_TTL_S},
@@ -253,16 +428,31 @@ void channels_announce(
 	pthread_mutex_unlock(&all->lock);
 }
 
+void channels_leave(struct channels *all, struct lookup *lookup)
+{
+	pthread_mutex_lock(&all->lock);
+	for (const struct held *h = all->held; h < all->held + all->count; h++)
+		announce_follower(all, h, lookup, true);
+	pthread_mutex_unlock(&all->lock);
+	for (uint64_t end_ms = clock_ms() + LEAVE_MS; all->leaving > 0 && clock_ms() < end_ms;)
+		poll(NULL, 0, 1);
+}
+
 void channels_write_metrics(struct channels *all, struct exposition *e)
 {
 	static const char *const families[][2] = {
 		{"dht_share_channel_newest", "Number of the newest known release of a channel."},
 		{"dht_share_channel_published_timestamp_seconds",
 			"When that release was published, in Unix seconds."},
+		{"dht_share_channel_trial",
+			"Number of the release that is rolled out in batches, or 0."},
 		{"dht_share_follower_current", "Number of the release that the link leads to."},
 		{"dht_share_follower_complete",
 			"1 if the follower has the newest release, and its command has succeeded."},
+		{"dht_share_follower_failing",
+			"1 if the follower's last download or command has failed."},
 		{"dht_share_follower_running", "1 while dht follow runs for the channel."},
+		{"dht_share_follower_expected", "1 if the machine is set to follow the channel."},
 	};
 
 	pthread_mutex_lock(&all->lock);
@@ -270,10 +460,13 @@ void channels_write_metrics(struct channels *all, struct exposition *e)
 		exposition_family(e, EXPOSITION_GAUGE, families[i][0], families[i][1]);
 		for (const struct held *h = all->held; h < all->held + all->count; h++) {
 			const struct message m = describe(all, h);
-			const uint64_t values[] = {m.record.sequence, m.record.time_s,
-				m.follower.current, follower_has(&m.follower, &m.record),
-				!m.follower.is_gone};
-			if (i < 2 || m.has_follower)
+			const struct follower_status *f = &m.follower;
+			bool is_complete = follower_has(f, news_goal(&m.news)) && !f->is_stale;
+			const uint64_t values[] = {m.news.record.sequence, m.news.record.time_s,
+				news_is_open(&m.news) ? m.news.trial.sequence : 0, f->current,
+				is_complete, f->is_failing || f->report.state == REPORT_FAILED,
+				!f->is_gone, h->follows};
+			if (i < 3 || m.has_follower)
 				exposition_number(e, "channel", m.channel.text, values[i]);
 		}
 	}

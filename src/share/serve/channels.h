@@ -1,7 +1,11 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * channels: the newest record of each channel that this machine publishes or follows, and the
- * status of its followers (follow/message.h).
+ * channels: the records of each channel that this machine publishes or follows, and the status of
+ * its followers (channel/message.h).
+ *
+ * Once a follower has been there, the machine is set to follow. That is kept on the disk, and is
+ * announced, until root or the follower's user removes it. So a follower that has stopped still
+ * counts in a verdict.
  *
  * Only a program of this machine can add a channel. Any client may bring a newer record for one,
  * because that is signed. Records are announced, and kept on the disk, so that a release can be
@@ -11,7 +15,8 @@
 #ifndef DHT_SHARE_SERVE_CHANNELS_H
 #define DHT_SHARE_SERVE_CHANNELS_H
 
-#include "share/follow/message.h"
+#include "share/channel/history.h"
+#include "share/channel/message.h"
 #include "share/line/agent_protocol.h"
 
 #define CHANNELS_MAX       256
@@ -27,11 +32,11 @@ struct channels *channels_new(const char *cache_file);
 void channels_free(struct channels *all);
 
 /* Takes a message from a program of this machine, and answers on its connection fd. at: this
- * service's address. A program that is not trusted brings only its record, and only while there is
- * room. Returns whether it is taken as a follower, whose connection is to stay open. Call
- * channels_part() before closing it. */
+ * service's address. A program that is not trusted brings only its records, and only while there
+ * is room. uid: its user. Returns whether it is taken as a follower, whose connection is to stay
+ * open. Call channels_part() before closing it. */
 bool channels_hear(struct channels *all, int fd, const char *text, size_t len,
-	const struct addr *at, bool is_trusted);
+	const struct addr *at, uid_t uid, bool is_trusted);
 void channels_part(struct channels *all, int fd);
 
 /* Takes the message of an HTTP client, unless text is NULL, and fills in the answer. Of several
@@ -39,9 +44,18 @@ void channels_part(struct channels *all, int fd);
 unsigned channels_exchange(struct channels *all, const uint8_t id[static 32], const char *text,
 	size_t len, struct message *out);
 
+/* Takes a request for the history (channel/history.h), and writes the response. Returns the HTTP
+ * status. */
+unsigned channels_recall(struct channels *all, const uint8_t id[static 32], const char *text,
+	size_t len, char out[static HISTORY_PAGE * HISTORY_LINE + 1]);
+
 /* Announces what is due. Call it every few seconds. */
 void channels_announce(
 	struct channels *all, struct lookup *lookup, const struct line_addresses *addresses);
+
+/* Shortens the announcements as a follower, so that the machine leaves the verdicts unless it is
+ * back soon. It waits a moment for the servers. */
+void channels_leave(struct channels *all, struct lookup *lookup);
 
 void channels_write_metrics(struct channels *all, struct exposition *e);
 

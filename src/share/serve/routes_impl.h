@@ -33,6 +33,7 @@ routes_run routes_pieces;
 /* routes_progress.c */
 routes_run routes_progress;
 routes_run routes_channel;
+routes_run routes_releases;
 routes_run routes_reach;
 
 /* routes_json.c */

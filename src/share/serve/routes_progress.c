@@ -193,6 +193,22 @@ void routes_channel(const struct routes *routes, struct http_request *r, const c
 			       .length = message_write(&answer, text)});
 }
 
+void routes_releases(const struct routes *routes, struct http_request *r, const char *rest)
+{
+	char text[HISTORY_PAGE * HISTORY_LINE + 1];
+	uint8_t id[32];
+	size_t length = 0;
+	const char *body = http_body(r, &length);
+	unsigned status = routes->channels && routes_read_hash(rest, id)
+	                          ? channels_recall(routes->channels, id, body, length, text)
+	                          : 404;
+
+	routes_text(r, status,
+		status == 200   ? text
+		: status == 404 ? "This machine has no such channel.\n"
+				: "The body is too long.\n");
+}
+
 /* Connects only to the client's own IP address, so that nobody can use it to scan others. It blocks
  * the thread of this connection for up to LINE_REACH_MS. */
 void routes_reach(const struct routes *routes, struct http_request *r, const char *rest)

@@ -507,6 +507,12 @@ void service_beat(struct service *s)
 		channels_announce(s->routes.channels, s->routes.lookup, &s->addresses);
 }
 
+void service_leave(struct service *s)
+{
+	if (s && s->routes.lookup)
+		channels_leave(s->routes.channels, s->routes.lookup);
+}
+
 void service_look(struct service *s)
 {
 	agent_wake(s->agent);

@@ -76,6 +76,9 @@ int service_update(
 /* Tells the service that the main thread is alive. Call it every few seconds. */
 void service_beat(struct service *s);
 
+/* Call it before the service stops for good (channels_leave()). s may be NULL. */
+void service_leave(struct service *s);
+
 /* Tells the service that the shared folders may have changed. Call it after folders_process(). */
 void service_look(struct service *s);
 

@@ -8,6 +8,7 @@
 #include "base/hex.h"
 
 #define ALPHANUMERIC "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789"
+#define SPACES       " \t\r\n" /* a variable that was read from a file may have them at its ends */
 #define HINT         "give NAME@KEY, as 'dht publish' has printed it"
 
 int channel_make(struct channel *c, const char *name, const uint8_t key[static 32], struct fault *f)
@@ -31,14 +32,16 @@ int channel_make(struct channel *c, const char *name, const uint8_t key[static 3
 
 int channel_parse(struct channel *c, const char *text, struct fault *f)
 {
-	const char *at = strchr(text, '@');
+	const char *at = strchr(text += strspn(text, SPACES), '@');
 	char name[CHANNEL_NAME_MAX + 1];
 	uint8_t key[32];
 
 	if (!at)
 		return fault_set(f, EXIT_USAGE, "badChannel", HINT, "'%.200s' is no channel", text);
 	/* Only one in 16 of all values is a valid key, so this finds most typing errors. */
-	if (hex_decode(at + 1, strlen(at + 1), key, sizeof(key)) != (int)sizeof(key) ||
+	size_t len = strcspn(at + 1, SPACES);
+	if (at[1 + len + strspn(at + 1 + len, SPACES)] ||
+		hex_decode(at + 1, len, key, sizeof(key)) != (int)sizeof(key) ||
 		!crypto_core_ed25519_is_valid_point(key))
 		return fault_set(f, EXIT_USAGE, "badChannel", HINT,
 			"the key in '%.200s' is mistyped or cut short", text);

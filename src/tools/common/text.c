@@ -56,6 +56,12 @@ static void hide_after(char *s, const char *prefix)
 	}
 }
 
+bool text_is_seed(const char *s)
+{
+	s += strspn(s, " \t\r\n");
+	return strspn(s, "0123456789abcdefABCDEF") == 64 && !s[64 + strspn(s + 64, " \t\r\n")];
+}
+
 void text_hide_tokens(char *s)
 {
 	hide_after(s, TEXT_SERVER_TOKEN);

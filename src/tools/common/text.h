@@ -23,6 +23,12 @@ void text_clean(char *s, bool for_terminal);
 #define TEXT_SERVER_TOKEN "dht1."
 #define TEXT_CLIENT_TOKEN "dhtc1."
 
+/* The first word of a signing key. */
+#define TEXT_SIGNING_KEY "dht-signing-key-1"
+
+/* Whether the text is like the second word, with any spaces around it: 64 hexadecimal digits. */
+bool text_is_seed(const char *s);
+
 /* Cuts each token in s down to its prefix and "...". A token holds keys, and a message may quote an
  * argument that was given in the wrong place. */
 void text_hide_tokens(char *s);

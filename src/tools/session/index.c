@@ -547,11 +547,31 @@ static bool check_entries(struct index *x, const struct sharer_user *user)
 	return count == 0;
 }
 
+/* dht share follows no link, so with --follow each file has to be in a shared folder itself. */
+static bool check_targets(struct index *x)
+{
+	char path[2 * PATH_MAX], top[PATH_MAX], real[PATH_MAX];
+	struct sharer_user user;
+
+	if (!x->given->follows || !realpath(x->folder, top))
+		return true;
+	for (const struct sums_entry *e = x->sums.entries; e < x->sums.entries + x->sums.count;
+		e++) {
+		snprintf(path, sizeof(path), "%s/%s", top, e->name);
+		if (sums_is_file(e) && realpath(path, real) && strcmp(real, path) != 0 &&
+			!check_shared(x, real, &user)) {
+			x->is_closed = true;
+			return false;
+		}
+	}
+	return true;
+}
+
 static void check_offer(struct index *x)
 {
 	struct sharer_user user;
 
-	if (check_shared(x, x->folder, &user) && check_entries(x, &user))
+	if (check_shared(x, x->folder, &user) && check_entries(x, &user) && check_targets(x))
 		check_shared(x, x->list, &user);
 }
 

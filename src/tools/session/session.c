@@ -77,6 +77,24 @@ static int run(struct session *s, const struct program *p, const struct invocati
 	return subcommand_run(v, f);
 }
 
+int session_signing_key_fault(struct fault *f)
+{
+	return fault_set(f, EXIT_USAGE, "keyAsArgument",
+		"give --signing-key the name of its file, or - and the key on standard input",
+		"an argument is a signing key, which other users can see there");
+}
+
+/* Any message may quote an argument. Without quotes, a shell makes two of the key. */
+static void refuse_signing_key(int argc, char **argv, struct fault *f)
+{
+	for (int i = 1; i < argc; i++) {
+		const char *rest = strstr(argv[i], TEXT_SIGNING_KEY);
+		rest = rest ? rest + strlen(TEXT_SIGNING_KEY) : NULL;
+		if (rest && (*rest == ' ' || (!*rest && i + 1 < argc && text_is_seed(argv[i + 1]))))
+			session_signing_key_fault(f);
+	}
+}
+
 int session_main(const struct program *p, int argc, char **argv)
 {
 	struct session s = {0};
@@ -84,6 +102,7 @@ int session_main(const struct program *p, int argc, char **argv)
 	int status;
 
 	console_init(&s.console, p->name);
+	refuse_signing_key(argc, argv, &s.console.fault);
 	subcommand_parse(p, &s.flags, argc, argv, &v, &s.console.fault);
 	v.context = &s;
 	s.console.output = (enum output)s.flags.settings.output;

@@ -87,4 +87,7 @@ json_t *found_json(const struct console *c, const struct dht_hash *hash, const c
 void show_found(struct renderer *r, const struct dht_hash *hash, const char *file,
 	const struct dht_provider *providers, size_t count, json_t *error);
 
+/* Sets the error for a signing key on the command line, without quoting it. Returns its status. */
+int session_signing_key_fault(struct fault *f);
+
 #endif

@@ -23,7 +23,11 @@ tests_unit_share_all_SOURCES = $(unit_main) \
 	tests/unit/share/progress/test_reports.c \
 	tests/unit/share/serve/test_channels.c \
 	tests/unit/share/follow/test_keep.c \
-	tests/unit/share/follow/test_record.c \
+	tests/unit/share/channel/test_history.c \
+	tests/unit/share/channel/test_news.c \
+	tests/unit/share/channel/test_verdict.c \
+	tests/unit/share/publish/test_batch.c \
+	tests/unit/share/channel/test_record.c \
 	tests/unit/share/line/test_rules.c \
 	tests/unit/share/line/test_member.c tests/unit/share/line/one_member.h \
 	tests/unit/share/line/test_member_join.c \

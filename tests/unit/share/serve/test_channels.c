@@ -10,7 +10,7 @@
 static struct message message_of(unsigned number, enum report_state state)
 {
 	static const uint8_t seed[32];
-	struct message m = {.record.sequence = 1,
+	struct message m = {.news.record.sequence = 1,
 		.has_follower = state != REPORT_NONE,
 		.follower = {.sequence = 1, .report.state = state}};
 	uint8_t key[32], secret[64];
@@ -19,7 +19,7 @@ static struct message message_of(unsigned number, enum report_state state)
 	snprintf(name, sizeof(name), "c%u", number);
 	crypto_sign_seed_keypair(key, secret, seed);
 	channel_make(&m.channel, name, key, &(struct fault){0});
-	record_sign(&m.record, &m.channel, secret);
+	record_sign(&m.news.record, &m.channel, secret);
 	return m;
 }
 
@@ -29,8 +29,17 @@ static bool say(struct channels *all, int client, unsigned number, enum report_s
 	const struct message m = message_of(number, state);
 	char text[MESSAGE_MAX];
 
-	return channels_hear(
-		all, -client, text, message_write(&m, text), &(struct addr){0}, client < STRANGER);
+	return channels_hear(all, -client, text, message_write(&m, text), &(struct addr){0},
+		(uid_t)client, client < STRANGER);
+}
+
+static void remove_as(struct channels *all, uid_t uid)
+{
+	struct message m = message_of(0, REPORT_WAITING);
+	char text[MESSAGE_MAX];
+
+	m.follower.is_gone = true;
+	channels_hear(all, -999, text, message_write(&m, text), &(struct addr){0}, uid, true);
 }
 
 static unsigned ask(struct channels *all, unsigned number, struct message *out)
@@ -60,6 +69,31 @@ static void a_machine_is_as_far_as_its_slowest_follower(void **state)
 	channels_free(all);
 }
 
+static void only_root_and_its_user_take_a_follower_out(void **state)
+{
+	struct channels *all = channels_new(NULL);
+	struct message m;
+
+	(void)state;
+	for (uid_t uid = 0; uid <= 7; uid += 7) {
+		say(all, 7, 0, REPORT_COMPLETE);
+		channels_part(all, -7);
+		remove_as(all, 8);
+		assert_true(ask(all, 0, &m) == 200 && m.has_follower);
+		assert_int_equal(m.follower.report.state, REPORT_INTERRUPTED);
+		remove_as(all, uid);
+		assert_true(ask(all, 0, &m) == 200 && !m.has_follower);
+	}
+	/* The removal may come while the follower still runs. */
+	say(all, 7, 0, REPORT_WAITING);
+	remove_as(all, 7);
+	say(all, 7, 0, REPORT_COMPLETE);
+	assert_true(ask(all, 0, &m) == 200 && m.has_follower);
+	channels_part(all, -7);
+	assert_true(ask(all, 0, &m) == 200 && !m.has_follower);
+	channels_free(all);
+}
+
 static void the_tables_have_limits(void **state)
 {
 	struct channels *all = channels_new(NULL);
@@ -85,6 +119,7 @@ UNIT_MAIN()
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_machine_is_as_far_as_its_slowest_follower),
+		cmocka_unit_test(only_root_and_its_user_take_a_follower_out),
 		cmocka_unit_test(the_tables_have_limits),
 	};
 

@@ -57,6 +57,25 @@ bool folders_stat_top(struct folders *f, size_t top, struct stat *st)
 	return false;
 }
 
+bool folders_hold(struct folders *f, int fd)
+{
+	(void)f, (void)fd;
+	return false;
+}
+
+bool folders_has_table(const struct folders *f, const uint8_t sha256[static 32])
+{
+	(void)f, (void)sha256;
+	return false;
+}
+
+uint8_t *folders_table(const struct folders *f, const uint8_t sha256[static 32], size_t *len)
+{
+	(void)f, (void)sha256;
+	*len = 0;
+	return NULL;
+}
+
 bool folders_has(struct folders *f, const uint8_t sha256[static 32])
 {
 	(void)f;

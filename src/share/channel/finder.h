@@ -10,10 +10,10 @@
  * Anybody can announce these keys. A machine that was asked in vain cannot wake the finder again
  * before the next lookup, and each vain round doubles the pause before the next one.
  */
-#ifndef DHT_SHARE_FOLLOW_FINDER_H
-#define DHT_SHARE_FOLLOW_FINDER_H
+#ifndef DHT_SHARE_CHANNEL_FINDER_H
+#define DHT_SHARE_CHANNEL_FINDER_H
 
-#include "share/follow/record.h"
+#include "share/channel/news.h"
 #include "share/peers/neighbours.h"
 
 #define FINDER_LOOK_MS 60000
@@ -25,14 +25,19 @@ struct finder {
 	struct dht *dht; /* the caller runs dht_process(), and closes it before the finder goes */
 	const struct channel *channel;
 	const struct neighbours *near; /* with no network: the default ones */
-	struct record *newest;         /* the caller may replace it by a newer one too */
+	struct news *news;             /* the caller may add to it too */
 
 	uint32_t sequence; /* what the rest is about */
 	struct dht_request *watch;
 	size_t pending;                    /* lookups */
 	int error;                         /* the enum dht_error of the last lookup */
 	char silence[ADDR_TEXT_MAX + 200]; /* a machine that could not be asked, and why; or "" */
+	/* The same for one that is named as having a newer release. It lasts until a lookup has
+	 * ended without such a machine. */
+	char withheld[ADDR_TEXT_MAX + 200];
+	bool was_withheld; /* since the last lookup */
 	struct addr named[FINDER_NAMED];
+	bool is_newer[FINDER_NAMED];
 	size_t count, asked; /* the first `asked` of them were asked in vain */
 	uint64_t look_ms, tie_ms, ask_ms, retry_ms, pause_ms;
 };
@@ -40,7 +45,7 @@ struct finder {
 /* Does what is due. It blocks while it asks machines. Returns the time of the next call. */
 uint64_t finder_step(struct finder *f);
 
-/* Whether it has looked for releases after *newest, and has nobody left to ask. */
+/* Whether it has looked for releases after the newest, and has nobody left to ask. */
 bool finder_is_done(const struct finder *f);
 
 #endif

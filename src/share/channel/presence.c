@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-#include "share/follow/presence.h"
+#include "share/channel/presence.h"
 
 #include <errno.h>
 #include <poll.h>
@@ -10,6 +10,7 @@
 #define ANSWER_MS  2000
 #define CONNECT_MS 1000
 #define RETRY_MS   5000
+#define LEAVE_MS   2000
 
 /* ---- dht share ---- */
 
@@ -42,9 +43,9 @@ int presence_tell(const char *folder, const struct message *m, struct message *a
 
 static void take_answer(struct presence *p, struct message *own, const struct message *answer)
 {
-	record_take(&own->record, &answer->record);
 	if (answer->at.port != 0)
 		p->at = answer->at;
+	news_take(&own->news, &answer->news, &p->at);
 }
 
 static void talk(struct presence *p, struct message *own)
@@ -72,6 +73,7 @@ static void talk(struct presence *p, struct message *own)
 	}
 	close(p->fd);
 	p->fd = -1;
+	p->announce_ms = 0; /* dht share has shortened the announcement if it has stopped */
 }
 
 /* ---- The directory ---- */
@@ -88,6 +90,7 @@ static void on_put(void *arg, const struct dht_hash *hash, int error, uint8_t st
 
 	(void)hash, (void)status, (void)a;
 	p->pending--;
+	p->error = error;
 	if (error != 0)
 		p->announce_ms = clock_ms() + RETRY_MS;
 }
@@ -104,9 +107,16 @@ static void announce(struct presence *p, const struct message *own, const struct
 	/* dht share announces these too, but only some seconds later. */
 	if (p->at.port != 0 && !record_equal(done, &p->done))
 		count = record_held_keys(&own->channel, done->sequence, keys);
-	if (p->at.port == 0 && done->sequence != 0 && !own->follower.is_once) {
+	bool vouches = p->at.port == 0 && !own->follower.is_once &&
+	               follower_has(&own->follower, &own->news.record);
+	if (p->at.port == 0 && done->sequence != 0 && !own->follower.is_once)
 		keys[count++] = record_key(&own->channel, RECORD_HOLDER, 0);
-		keys[count++] = record_key(&own->channel, RECORD_DONE, record_tag(done));
+	if (vouches) {
+		const struct dht_hash key = record_key(
+			&own->channel, RECORD_DONE, record_tag(done));
+		p->pending += dht_start_put(p->dht, &key,
+				      &(struct dht_put_options){.ttl_s = PRESENCE_DONE_S}, on_put,
+				      p) != NULL;
 	}
 	if (!own->follower.is_once)
 		keys[count++] = follower;
@@ -115,7 +125,7 @@ static void announce(struct presence *p, const struct message *own, const struct
 	p->has_announced = true;
 	p->announced = p->at;
 	p->done = *done;
-	p->announce_ms = clock_ms() + RECORD_RENEW_MS;
+	p->announce_ms = clock_ms() + (p->at.port == 0 ? RETRY_MS : RECORD_RENEW_MS);
 }
 
 uint64_t presence_step(struct presence *p, struct message *own)
@@ -125,11 +135,28 @@ uint64_t presence_step(struct presence *p, struct message *own)
 	if (is_due)
 		p->told[0] = '\0'; /* the answer has the service's address, which may change */
 	talk(p, own);
-	const struct record done = follower_has(&own->follower, &own->record) ? own->record
-	                                                                      : p->done;
-	if (is_due || !record_equal(&done, &p->done) || !addr_equal(&p->at, &p->announced))
+	const struct record *newest = &own->news.record;
+	const struct record done = follower_has(&own->follower, newest) ? *newest : p->done;
+	if (is_due || p->announce_ms == 0 || !record_equal(&done, &p->done) ||
+		!addr_equal(&p->at, &p->announced))
 		announce(p, own, &done);
 	return p->fd < 0 && p->connect_ms < p->announce_ms ? p->connect_ms : p->announce_ms;
+}
+
+void presence_leave(struct presence *p, struct message *own)
+{
+	const struct dht_hash key = record_key(&own->channel, RECORD_FOLLOWER, 0);
+	uint64_t end_ms = clock_ms() + LEAVE_MS;
+
+	p->connect_ms = 0;
+	talk(p, own);
+	if (p->fd >= 0 || p->at.port == 0 || own->follower.is_once)
+		return;
+	p->pending += dht_start_put(p->dht, &key,
+			      &(struct dht_put_options){p->at.ip.b, p->at.port, RECORD_LEAVING_S},
+			      on_put, p) != NULL;
+	while (dht_process(p->dht) == 0 && p->pending > 0 && clock_left_ms(end_ms) > 0)
+		poll(&(struct pollfd){.fd = dht_fd(p->dht), .events = POLLIN}, 1, 50);
 }
 
 int presence_withdraw(struct dht *dht, const char *folder, const struct channel *c)
@@ -142,6 +169,8 @@ int presence_withdraw(struct dht *dht, const char *folder, const struct channel 
 
 	if (fd >= 0)
 		close(fd);
-	int err = dht_drop(dht, &key, 1, &place, NULL);
-	return err == 0 && place.port != 0 ? dht_drop(dht, &key, 1, NULL, NULL) : err;
+	int err = dht_drop(dht, &key, 1, NULL, NULL);
+	if (answer.has_follower)
+		return DHT_ERR_ARGUMENT;
+	return err == 0 && place.port != 0 ? dht_drop(dht, &key, 1, &place, NULL) : err;
 }

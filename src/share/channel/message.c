@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-#include "share/follow/message.h"
+#include "share/channel/message.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -11,25 +11,44 @@
 #include "folder/beneath.h"
 #include "sys/replace.h"
 
+static json_t *flag_json(bool is_set)
+{
+	return is_set ? json_true() : NULL;
+}
+
 static json_t *follower_json(const struct follower_status *f)
 {
 	char list[65];
 
 	hex_encode(f->list, sizeof(f->list), list);
-	return json_pack("{s:i, s:i, s:s, s:b, s:b, s:o}", "current", (int)f->current, "sequence",
-		(int)f->sequence, "list", list, "once", f->is_once, "gone", f->is_gone, "progress",
-		report_json(&f->report));
+	return json_pack("{s:i, s:i, s:s, s:b, s:b, s:o, s:o*, s:o*, s:o*, s:o*, s:i}", "current",
+		(int)f->current, "sequence", (int)f->sequence, "list", list, "once", f->is_once,
+		"gone", f->is_gone, "progress", report_json(&f->report), "turns",
+		flag_json(f->takes_turns), "ready", flag_json(f->is_ready), "failing",
+		flag_json(f->is_failing), "stale", flag_json(f->is_stale), "worked",
+		(int)f->worked);
+}
+
+static json_t *record_json(const struct record *r)
+{
+	char text[2 * RECORD_TRIAL_LEN + 1];
+
+	hex_encode(r->bytes, record_len(r), text);
+	return r->sequence ? json_string(text) : NULL;
 }
 
 static json_t *message_json(const struct message *m)
 {
-	char record[2 * RECORD_LEN + 1], at[ADDR_TEXT_MAX];
+	char at[ADDR_TEXT_MAX];
 
-	hex_encode(m->record.bytes, RECORD_LEN, record);
 	addr_format(&m->at, at);
-	return json_pack("{s:s, s:s*, s:s*, s:o*}", "channel", m->channel.text, "record",
-		m->record.sequence ? record : NULL, "address", m->at.port ? at : NULL, "follower",
-		m->has_follower ? follower_json(&m->follower) : NULL);
+	return json_pack("{s:s, s:o*, s:o*, s:o*, s:s*, s:o*, s:o*, s:s*}", "channel",
+		m->channel.text, "record", record_json(&m->news.record), "before",
+		record_json(&m->news.before), "trial", record_json(&m->news.trial), "address",
+		m->at.port ? at : NULL, "follower",
+		m->has_follower ? follower_json(&m->follower) : NULL, "knownSeconds",
+		m->known_s ? json_integer((json_int_t)m->known_s - 1) : NULL, "namesake",
+		m->namesake[0] ? m->namesake : NULL);
 }
 
 /* Releases the value. */
@@ -55,41 +74,57 @@ static bool is_sequence(json_int_t number)
 
 static bool read_follower(struct follower_status *f, json_t *value)
 {
-	json_int_t current, sequence;
-	int is_once = 0, is_gone = 0;
+	json_int_t current, sequence, worked = 0;
 	const char *list;
 	json_t *progress;
 
-	if (json_unpack(value, "{s:I, s:I, s:s, s?b, s?b, s:o}", "current", &current, "sequence",
-		    &sequence, "list", &list, "once", &is_once, "gone", &is_gone, "progress",
-		    &progress) != 0 ||
-		!is_sequence(current) || !is_sequence(sequence))
+	if (json_unpack(value, "{s:I, s:I, s:s, s?I, s:o}", "current", &current, "sequence",
+		    &sequence, "list", &list, "worked", &worked, "progress", &progress) != 0 ||
+		!is_sequence(current) || !is_sequence(sequence) || !is_sequence(worked))
 		return false;
 	*f = (struct follower_status){.current = (uint32_t)current,
 		.sequence = (uint32_t)sequence,
-		.is_once = is_once,
-		.is_gone = is_gone};
+		.is_once = json_is_true(json_object_get(value, "once")),
+		.is_gone = json_is_true(json_object_get(value, "gone")),
+		.takes_turns = json_is_true(json_object_get(value, "turns")),
+		.is_ready = json_is_true(json_object_get(value, "ready")),
+		.is_failing = json_is_true(json_object_get(value, "failing")),
+		.is_stale = json_is_true(json_object_get(value, "stale")),
+		.worked = (uint32_t)worked};
 	return hex_decode(list, strlen(list), f->list, sizeof(f->list)) == (int)sizeof(f->list) &&
 	       report_unpack(progress, &f->report);
 }
 
+/* text: NULL if the field is missing. */
+static bool read_record(struct record *r, const struct channel *c, const char *text, bool is_trial)
+{
+	return !text || (record_parse(r, c, text, strlen(text)) && r->is_trial == is_trial);
+}
+
 static bool read_fields(struct message *m, json_t *all, const struct channel *expected)
 {
-	const char *channel, *record = NULL, *at = NULL;
-	uint8_t bytes[RECORD_LEN];
+	const char *channel, *record = NULL, *before = NULL, *trial = NULL, *at = NULL,
+			     *namesake = "";
+	json_int_t known_s = -1;
 	json_t *follower = NULL;
+	struct news news = {0};
 
-	if (json_unpack(all, "{s:s, s?s, s?s, s?o}", "channel", &channel, "record", &record,
-		    "address", &at, "follower", &follower) != 0)
+	if (json_unpack(all, "{s:s, s?s, s?s, s?s, s?s, s?o, s?I, s?s}", "channel", &channel,
+		    "record", &record, "before", &before, "trial", &trial, "address", &at,
+		    "follower", &follower, "knownSeconds", &known_s, "namesake", &namesake) != 0)
 		return false;
 	if (expected)
 		m->channel = *expected;
 	if (expected ? strcmp(channel, expected->text) != 0
 		     : channel_parse(&m->channel, channel, &(struct fault){0}) != 0)
 		return false;
-	if (record && (hex_decode(record, strlen(record), bytes, RECORD_LEN) != RECORD_LEN ||
-			      !record_read(&m->record, &m->channel, bytes, RECORD_LEN)))
+	if (!read_record(&news.record, &m->channel, record, false) ||
+		!read_record(&news.before, &m->channel, before, false) ||
+		!read_record(&news.trial, &m->channel, trial, true))
 		return false;
+	news_take(&m->news, &news, NULL);
+	m->known_s = known_s >= 0 && known_s < INT32_MAX ? (uint64_t)known_s + 1 : 0;
+	snprintf(m->namesake, sizeof(m->namesake), "%s", namesake);
 	m->has_follower = follower != NULL;
 	return (!at || addr_parse(at, 0, &m->at) == 0) &&
 	       (!follower || read_follower(&m->follower, follower));
@@ -135,10 +170,10 @@ static bool overwrite(int folder, const char *name, char text[static MESSAGE_MAX
 	return is_written;
 }
 
-int message_save(const struct message *m, json_t *more, int folder, const char *name)
+int message_save(const struct message *m, json_t *more, int folder, const char *name, bool syncs)
 {
 	char text[MESSAGE_MAX], temp[NAME_MAX + 1];
-	struct replace file = {.folder = folder, .name = name, .temp = temp, .sync = true};
+	struct replace file = {.folder = folder, .name = name, .temp = temp, .sync = syncs};
 	json_t *all = message_json(m);
 
 	json_object_update(all, more);
@@ -152,10 +187,4 @@ int message_save(const struct message *m, json_t *more, int folder, const char *
 	int error = replace_finish(&file);
 	bool is_full = error == ENOSPC || error == EDQUOT;
 	return is_full && overwrite(folder, name, text, len) ? 0 : error;
-}
-
-bool follower_has(const struct follower_status *f, const struct record *r)
-{
-	return f->report.state == REPORT_COMPLETE && f->sequence == r->sequence &&
-	       memcmp(f->list, r->list, sizeof(r->list)) == 0;
 }

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-#include "share/follow/finder.h"
+#include "share/channel/finder.h"
 
 #include <stdlib.h>
 
-#include "share/follow/message.h"
+#include "share/channel/message.h"
 #include "share/progress/rollout.h"
 #include "sys/clock.h"
 
@@ -27,15 +27,19 @@ static void look_soon(struct finder *f)
 
 /* ---- The directory ---- */
 
-static void add_named(struct finder *f, const struct dht_provider *p)
+static void add_named(struct finder *f, const struct dht_provider *p, bool is_newer)
 {
 	const struct addr at = rollout_address(p);
 
 	for (size_t i = 0; i < f->count; i++)
-		if (addr_equal(&f->named[i], &at))
+		if (addr_equal(&f->named[i], &at)) {
+			f->is_newer[i] = f->is_newer[i] || is_newer;
 			return;
-	if (at.port != 0 && f->count < FINDER_NAMED)
-		f->named[f->count++] = at;
+		}
+	if (at.port == 0 || f->count == FINDER_NAMED)
+		return;
+	f->is_newer[f->count] = is_newer;
+	f->named[f->count++] = at;
 }
 
 static void on_event(void *arg, const struct dht_hash *hash, enum dht_event_kind kind, int error,
@@ -45,7 +49,7 @@ static void on_event(void *arg, const struct dht_hash *hash, enum dht_event_kind
 
 	(void)hash, (void)error;
 	if (kind == DHT_APPEARED)
-		add_named(f, provider);
+		add_named(f, provider, true);
 	if (kind == DHT_WATCH_ENDED) {
 		f->watch = NULL;
 		look_soon(f);
@@ -56,7 +60,7 @@ static void take_holders(struct finder *f, int error, const struct dht_answer *a
 {
 	f->pending--;
 	for (size_t i = 0; a && i < a->provider_count && i < most; i++)
-		add_named(f, &a->providers[i]);
+		add_named(f, &a->providers[i], most != FEW);
 	if (error != 0) {
 		f->error = error;
 		look_soon(f);
@@ -89,6 +93,7 @@ static void look(struct finder *f, uint64_t now)
 	f->count = f->asked = 0;
 	f->error = 0;
 	f->silence[0] = '\0';
+	f->was_withheld = false;
 	f->look_ms = now + FINDER_LOOK_MS;
 	f->retry_ms = doubled(f->retry_ms, RETRY_MS, FINDER_LOOK_MS);
 	if (!f->watch)
@@ -110,8 +115,10 @@ static bool take_answer(void *arg, struct rollout_machine *m, const char *text, 
 	struct message answer;
 
 	m->report.state = REPORT_NONE;
-	return text && message_read(&answer, text, len, f->channel) &&
-	       record_take(f->newest, &answer.record);
+	if (!text || !message_read(&answer, text, len, f->channel))
+		return false;
+	news_take(f->news, &answer.news, NULL);
+	return f->news->record.sequence != f->sequence;
 }
 
 /* Asks the next `count` machines, until one has a newer record. Returns whether one had. */
@@ -119,12 +126,12 @@ static bool ask(struct finder *f, size_t count)
 {
 	struct rollout_machine *machines = calloc(count, sizeof(*machines));
 	struct neighbours near = *f->near;
-	const struct record before = *f->newest;
+	const struct record before = f->news->record;
 	char body[MESSAGE_MAX], at[ADDR_TEXT_MAX];
 
 	if (near.count == 0)
 		neighbours_default(&near);
-	message_write(&(struct message){*f->channel, .record = before}, body);
+	message_write(&(struct message){*f->channel, .news = *f->news}, body);
 	for (size_t i = 0; machines && i < count; i++)
 		machines[i] = (struct rollout_machine){.at = f->named[f->asked + i]};
 	f->asked += count;
@@ -132,12 +139,16 @@ static bool ask(struct finder *f, size_t count)
 		(void)rollout_ask(machines, count,
 			&(struct rollout_question){
 				MESSAGE_ROUTE, f->channel->id, body, &near, take_answer, f});
-	bool has_news = !record_equal(&before, f->newest);
+	bool has_news = !record_equal(&before, &f->news->record);
 	for (size_t i = 0; machines && !has_news && i < count; i++)
 		if (machines[i].report.state == REPORT_UNREACHABLE) {
 			addr_format(&machines[i].at, at);
 			snprintf(f->silence, sizeof(f->silence), "%s: %.190s", at,
 				machines[i].report.reason);
+			if (f->is_newer[f->asked - count + i]) {
+				strcpy(f->withheld, f->silence);
+				f->was_withheld = true;
+			}
 			look_soon(f);
 		}
 	free(machines);
@@ -156,20 +167,23 @@ static void ask_named(struct finder *f)
 
 uint64_t finder_step(struct finder *f)
 {
-	if (f->sequence == f->newest->sequence && f->pending == 0 && f->asked < f->count &&
+	if (f->sequence == f->news->record.sequence && f->pending == 0 && f->asked < f->count &&
 		clock_ms() >= f->ask_ms)
 		ask_named(f);
 	if (f->pending > 0)
 		return CLOCK_NEVER;
-	if (f->sequence != f->newest->sequence) {
+	if (f->sequence != f->news->record.sequence) {
 		dht_cancel(f->dht, f->watch);
 		f->watch = NULL;
-		f->sequence = f->newest->sequence;
+		f->sequence = f->news->record.sequence;
 		f->asked = f->count;
+		f->was_withheld = false;
 		f->look_ms = f->ask_ms = f->retry_ms = f->pause_ms = 0;
 	}
 	if (f->asked < f->count)
 		return f->ask_ms;
+	if (!f->was_withheld && f->error == 0)
+		f->withheld[0] = '\0';
 	if (clock_ms() < f->look_ms)
 		return f->look_ms;
 	/* A lookup that was not brought forward means that the trouble is over. */
@@ -181,6 +195,6 @@ uint64_t finder_step(struct finder *f)
 
 bool finder_is_done(const struct finder *f)
 {
-	return f->look_ms != 0 && f->sequence == f->newest->sequence && f->pending == 0 &&
+	return f->look_ms != 0 && f->sequence == f->news->record.sequence && f->pending == 0 &&
 	       f->asked == f->count;
 }

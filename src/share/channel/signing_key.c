@@ -1,10 +1,12 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-#include "share/follow/signing_key.h"
+#include "share/channel/signing_key.h"
 
 #include <errno.h>
 #include <fcntl.h>
+#include <libgen.h>
 #include <sodium.h>
 #include <stdlib.h>
+#include <sys/prctl.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -12,9 +14,10 @@
 #include "base/hex.h"
 #include "sys/replace.h"
 #include "tools/common/secret.h"
+#include "tools/common/text.h"
 #include "tools/session/session.h"
 
-#define PREFIX     "dht-signing-key-1 "
+#define PREFIX     TEXT_SIGNING_KEY " "
 #define PREFIX_LEN (sizeof(PREFIX) - 1)
 #define LINE_LEN   (PREFIX_LEN + 2 * crypto_sign_SEEDBYTES)
 
@@ -51,44 +54,78 @@ static int make_key(const char *path, struct console *c)
 	return error;
 }
 
-/* The file may be a pipe, so that a CI job need not write its secret to a disk. */
+/* The file may be a pipe, so that a CI job need not write its secret to a disk. A secret that was
+ * pasted into a form may have spaces around it. */
 static int read_key(struct signing_key *k, const char *path, struct fault *f)
 {
-	char line[1000];
+	char line[1000], digits[2 * crypto_sign_SEEDBYTES + 2] = "", more;
 	uint8_t seed[crypto_sign_SEEDBYTES];
+	bool is_input = strcmp(path, "-") == 0;
 
-	if (secret_file(path, line, sizeof(line), f) == 0 && strlen(line) == LINE_LEN &&
-		strncmp(line, PREFIX, PREFIX_LEN) == 0 &&
-		hex_decode(line + PREFIX_LEN, 2 * sizeof(seed), seed, sizeof(seed)) > 0)
+	if (secret_entry(is_input ? NULL : path, line, sizeof(line), f) == 0 &&
+		sscanf(line, " " PREFIX "%65s %c", digits, &more) == 1 &&
+		hex_decode(digits, strlen(digits), seed, sizeof(seed)) == sizeof(seed))
 		crypto_sign_seed_keypair(k->public_key, k->secret, seed);
 	else
-		fault_set(f, EXIT_BAD_CONFIG, "badKey", "dht publish makes a file that is missing",
-			"%s is not a signing key", path);
+		fault_set(f, EXIT_BAD_CONFIG, "badKey",
+			"it is one line that begins with " TEXT_SIGNING_KEY,
+			"%s is not a signing key", is_input ? "standard input" : path);
 	explicit_bzero(seed, sizeof(seed));
+	explicit_bzero(digits, sizeof(digits));
 	explicit_bzero(line, sizeof(line));
 	return f->status;
 }
 
-int signing_key_load(struct signing_key *k, const char *path, bool may_make, struct console *c)
+/* Returns the path, or NULL if the user has no home folder. */
+static const char *path_of(const char *given, char own[static PATH_MAX])
+{
+	if (given)
+		return given;
+	profile_user_file(own);
+	char *slash = strrchr(own, '/');
+	if (!slash)
+		return NULL;
+	snprintf(slash, (size_t)(own + PATH_MAX - slash), "/signing.key");
+	return own;
+}
+
+bool signing_key_is_missing(const char *path)
 {
 	char own[PATH_MAX];
 
-	if (sodium_init() < 0)
-		return fault_set(&c->fault, EXIT_FAILED, "system", NULL,
-			"cannot get random numbers from the system");
-	if (!path) {
-		profile_user_file(own);
-		char *slash = strrchr(own, '/');
-		if (!slash)
-			return fault_set(&c->fault, EXIT_USAGE, "noKey", "use --signing-key FILE",
-				"there is no home folder for the signing key");
-		*slash = '\0';
-		if (may_make)
-			(void)replace_make_folders(own, 0700);
-		snprintf(slash, (size_t)(own + sizeof(own) - slash), "/signing.key");
-		path = own;
-	}
-	int error = may_make && access(path, F_OK) != 0 ? make_key(path, c) : 0;
+	path = path_of(path, own);
+	return path && strcmp(path, "-") != 0 && access(path, F_OK) != 0;
+}
+
+static int start_sodium(struct console *c)
+{
+	(void)prctl(PR_SET_DUMPABLE, 0);
+	return sodium_init() >= 0 ? 0
+	                          : fault_set(&c->fault, EXIT_FAILED, "system", NULL,
+					    "cannot get random numbers from the system");
+}
+
+int signing_key_draw(struct signing_key *k, struct console *c)
+{
+	return start_sodium(c) != 0 ? c->fault.status
+	                            : crypto_sign_keypair(k->public_key, k->secret);
+}
+
+int signing_key_load(struct signing_key *k, const char *given, bool may_make, struct console *c)
+{
+	char own[PATH_MAX], folder[PATH_MAX];
+	const char *path = path_of(given, own);
+
+	if (start_sodium(c) != 0)
+		return c->fault.status;
+	if (!path)
+		return fault_set(&c->fault, EXIT_USAGE, "noKey", "use --signing-key FILE",
+			"there is no home folder for the signing key");
+	if (text_is_seed(path) && signing_key_is_missing(path))
+		return session_signing_key_fault(&c->fault);
+	if (may_make && !given)
+		(void)replace_make_folders(dirname(strcpy(folder, own)), 0700);
+	int error = may_make ? make_key(path, c) : 0;
 	if (error != 0)
 		return fault_set(&c->fault, fault_file_status(error), "noKey",
 			"--signing-key names another", "cannot make the signing key %s: %s", path,

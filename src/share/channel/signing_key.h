@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /* signing_key: the file with a publisher's secret. It has one line: "dht-signing-key-1 ", and the
  * seed of an Ed25519 key in hexadecimal. */
-#ifndef DHT_SHARE_FOLLOW_SIGNING_KEY_H
-#define DHT_SHARE_FOLLOW_SIGNING_KEY_H
+#ifndef DHT_SHARE_CHANNEL_SIGNING_KEY_H
+#define DHT_SHARE_CHANNEL_SIGNING_KEY_H
 
 #include <stdint.h>
 
@@ -13,7 +13,14 @@ struct signing_key {
 	uint8_t public_key[32], secret[64];
 };
 
-/* Reads the key. path: NULL for the user's own, dht/signing.key in his folder of settings.
+/* Makes a key that is kept nowhere. Returns as below. */
+int signing_key_draw(struct signing_key *k, struct console *c);
+
+/* Whether the file of signing_key_load() does not exist. */
+bool signing_key_is_missing(const char *path);
+
+/* Reads the key, and keeps this process out of core dumps from then on. path: "-" for standard
+ * input, or NULL for the user's own, dht/signing.key in his folder of settings.
  * may_make: make a new key if the file is missing. Returns 0, or the exit status of the error. */
 int signing_key_load(struct signing_key *k, const char *path, bool may_make, struct console *c);
 

@@ -6,34 +6,55 @@
  *     SIGNATURE 64, SEQUENCE u32, TIME u64, LIST 32, PREVIOUS 32        numbers are big-endian
  *
  * The signature is Ed25519 (RFC 8032) over "dht release 1", the channel's id, and the other fields.
- * The highest sequence wins, and of two with the same the greater SHA-256. A rollback is a new
- * record with an old list.
+ * A rollback is a new record with an old list.
+ *
+ * A trial is a second kind of record, for a rollout in batches: "release N will be that list, and
+ * the machine at this address may switch to it now". It has the address behind the other fields,
+ * IP 16 and PORT u16, and is signed over "dht trial 1". With zeros there, it lets nobody switch.
+ *
+ * The highest sequence wins. Of two with the same, an ordinary record wins over a trial, then the
+ * later, and then the greater SHA-256.
  *
  * A holder of release 13, binary 1101, announces the numbers 1101, 1100, 1000 and 0. So a machine
  * with an older release finds all holders of any newer one under a few numbers, and the directory's
  * answer is empty while there is nothing new. Holders of old releases cannot hide them.
  */
-#ifndef DHT_SHARE_FOLLOW_RECORD_H
-#define DHT_SHARE_FOLLOW_RECORD_H
+#ifndef DHT_SHARE_CHANNEL_RECORD_H
+#define DHT_SHARE_CHANNEL_RECORD_H
 
+#include "base/addr.h"
 #include "client/dht.h"
 #include "tools/common/channel.h"
 
 #define RECORD_LEN          (64 + 4 + 8 + 32 + 32)
+#define RECORD_TRIAL_LEN    (RECORD_LEN + 16 + 2)
 #define RECORD_BITS         24
 #define RECORD_SEQUENCE_MAX ((UINT32_C(1) << RECORD_BITS) - 1)
 #define RECORD_KEYS_MAX     (RECORD_BITS + 1)
 #define RECORD_TTL_S        1800  /* of all announcements for a channel */
 #define RECORD_RENEW_MS     60000 /* a server may have lost them */
+#define RECORD_LEAVING_S    20    /* the TTL of a follower whose machine shuts down in good order */
 
 /* All zeros: there is no release. */
 struct record {
 	uint32_t sequence;
-	uint64_t time_s;      /* Unix time by the publisher's clock; it decides nothing */
+	uint64_t time_s;      /* Unix time by the publisher's clock */
 	uint8_t list[32];     /* the SHA-256 of the release's list */
 	uint8_t previous[32]; /* that to which a rollback leads; for the first release, zeros */
-	uint8_t bytes[RECORD_LEN];
+	bool is_trial;
+	struct addr machine;             /* of a trial */
+	uint8_t bytes[RECORD_TRIAL_LEN]; /* zeros follow the end */
 };
+
+static inline size_t record_len(const struct record *r)
+{
+	return r->is_trial ? RECORD_TRIAL_LEN : RECORD_LEN;
+}
+
+static inline bool record_has_list(const struct record *r, const uint8_t list[static 32])
+{
+	return memcmp(r->list, list, sizeof(r->list)) == 0;
+}
 
 /* Fills in r->bytes from the other fields. secret: as libsodium has it, with the public key. */
 void record_sign(struct record *r, const struct channel *c, const uint8_t secret[static 64]);
@@ -41,6 +62,9 @@ void record_sign(struct record *r, const struct channel *c, const uint8_t secret
 /* Accepts any bytes. Returns false, and leaves *out alone, unless the channel's key has signed
  * them for this channel. */
 bool record_read(struct record *out, const struct channel *c, const uint8_t *bytes, size_t len);
+
+/* The same for hexadecimal text. */
+bool record_parse(struct record *out, const struct channel *c, const char *text, size_t len);
 
 bool record_equal(const struct record *a, const struct record *b);
 

@@ -1,70 +1,97 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-#include "share/follow/record.h"
+#include "share/channel/record.h"
 
 #include <sodium.h>
 
 #include "base/bytes.h"
+#include "base/hex.h"
 
-#define PURPOSE "dht release 1"
-#define KEY_LEN 24
+#define KEY_LEN  24
+#define TEXT_MAX (16 + 32 + RECORD_TRIAL_LEN)
 
-enum { AT_SEQUENCE = crypto_sign_BYTES, AT_TIME = 68, AT_LIST = 76, AT_PREVIOUS = 108 };
-
-struct signed_text {
-	char purpose[sizeof(PURPOSE) - 1];
-	uint8_t channel[32];
-	uint8_t fields[RECORD_LEN - AT_SEQUENCE];
+enum {
+	AT_SEQUENCE = crypto_sign_BYTES,
+	AT_TIME = 68,
+	AT_LIST = 76,
+	AT_PREVIOUS = 108,
+	AT_IP = 140,
+	AT_PORT = 156
 };
 
-static struct signed_text text_of(const struct channel *c, const uint8_t bytes[static RECORD_LEN])
+/* Writes what is signed, and returns its length. */
+static size_t signed_text(
+	const struct record *r, const struct channel *c, uint8_t out[static TEXT_MAX])
 {
-	struct signed_text t;
+	const char *purpose = r->is_trial ? "dht trial 1" : "dht release 1";
+	size_t len = strlen(purpose), fields = record_len(r) - AT_SEQUENCE;
 
-	memcpy(t.purpose, PURPOSE, sizeof(t.purpose));
-	memcpy(t.channel, c->id, sizeof(t.channel));
-	memcpy(t.fields, bytes + AT_SEQUENCE, sizeof(t.fields));
-	return t;
+	memcpy(out, purpose, len + 1);
+	memcpy(out + len, c->id, sizeof(c->id));
+	memcpy(out + len + sizeof(c->id), r->bytes + AT_SEQUENCE, fields);
+	return len + sizeof(c->id) + fields;
 }
 
 void record_sign(struct record *r, const struct channel *c, const uint8_t secret[static 64])
 {
+	uint8_t text[TEXT_MAX];
+
+	memset(r->bytes, 0, sizeof(r->bytes));
 	store_be32(r->bytes + AT_SEQUENCE, r->sequence);
 	store_be64(r->bytes + AT_TIME, r->time_s);
 	memcpy(r->bytes + AT_LIST, r->list, sizeof(r->list));
 	memcpy(r->bytes + AT_PREVIOUS, r->previous, sizeof(r->previous));
-	const struct signed_text t = text_of(c, r->bytes);
-	crypto_sign_detached(r->bytes, NULL, (const uint8_t *)&t, sizeof(t), secret);
+	if (r->is_trial) {
+		memcpy(r->bytes + AT_IP, r->machine.ip.b, sizeof(r->machine.ip.b));
+		store_be16(r->bytes + AT_PORT, r->machine.port);
+	}
+	crypto_sign_detached(r->bytes, NULL, text, signed_text(r, c, text), secret);
 }
 
 bool record_read(struct record *out, const struct channel *c, const uint8_t *bytes, size_t len)
 {
-	if (len != RECORD_LEN)
+	struct record r = {.is_trial = len == RECORD_TRIAL_LEN};
+	uint8_t text[TEXT_MAX];
+
+	if (len != record_len(&r))
 		return false;
-	const struct signed_text t = text_of(c, bytes);
-	if (crypto_sign_verify_detached(bytes, (const uint8_t *)&t, sizeof(t), c->key) != 0)
+	memcpy(r.bytes, bytes, len);
+	if (crypto_sign_verify_detached(bytes, text, signed_text(&r, c, text), c->key) != 0)
 		return false;
-	struct record r = {
-		.sequence = load_be32(bytes + AT_SEQUENCE), .time_s = load_be64(bytes + AT_TIME)};
+	r.sequence = load_be32(r.bytes + AT_SEQUENCE);
+	r.time_s = load_be64(r.bytes + AT_TIME);
 	if (r.sequence == 0 || r.sequence > RECORD_SEQUENCE_MAX || r.time_s > INT64_MAX)
 		return false;
-	memcpy(r.list, bytes + AT_LIST, sizeof(r.list));
-	memcpy(r.previous, bytes + AT_PREVIOUS, sizeof(r.previous));
-	memcpy(r.bytes, bytes, sizeof(r.bytes));
+	memcpy(r.list, r.bytes + AT_LIST, sizeof(r.list));
+	memcpy(r.previous, r.bytes + AT_PREVIOUS, sizeof(r.previous));
+	memcpy(r.machine.ip.b, r.bytes + AT_IP, sizeof(r.machine.ip.b));
+	r.machine.port = load_be16(r.bytes + AT_PORT);
 	*out = r;
 	return true;
 }
 
+bool record_parse(struct record *out, const struct channel *c, const char *text, size_t len)
+{
+	uint8_t bytes[RECORD_TRIAL_LEN];
+
+	/* The length of an error is that of no record. */
+	return record_read(out, c, bytes, (size_t)hex_decode(text, len, bytes, sizeof(bytes)));
+}
+
 bool record_equal(const struct record *a, const struct record *b)
 {
-	return memcmp(a->bytes, b->bytes, RECORD_LEN) == 0;
+	return memcmp(a->bytes, b->bytes, sizeof(a->bytes)) == 0;
 }
 
 static bool wins_tie(const struct record *a, const struct record *b)
 {
 	uint8_t x[32], y[32];
 
-	crypto_hash_sha256(x, a->bytes, sizeof(a->bytes));
-	crypto_hash_sha256(y, b->bytes, sizeof(b->bytes));
+	if (a->is_trial != b->is_trial)
+		return b->is_trial;
+	if (a->time_s != b->time_s)
+		return a->time_s > b->time_s;
+	crypto_hash_sha256(x, a->bytes, record_len(a));
+	crypto_hash_sha256(y, b->bytes, record_len(b));
 	return memcmp(x, y, sizeof(x)) > 0;
 }
 

@@ -1,0 +1,70 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+#include "share/channel/history.h"
+
+#include "base/hex.h"
+
+/* Returns the index of the first record below this number. */
+static size_t first_below(const struct history *h, uint32_t sequence)
+{
+	size_t at = 0;
+
+	while (at < h->count && h->records[at].sequence >= sequence)
+		at++;
+	return at;
+}
+
+const struct record *history_find(const struct history *h, uint32_t sequence)
+{
+	size_t at = first_below(h, sequence);
+
+	return at > 0 && h->records[at - 1].sequence == sequence ? &h->records[at - 1] : NULL;
+}
+
+bool history_add(struct history *h, const struct record *r)
+{
+	size_t at = first_below(h, r->sequence);
+
+	if (history_find(h, r->sequence))
+		return record_take(&h->records[at - 1], r);
+	if (r->sequence == 0 || at == HISTORY_MAX)
+		return false;
+	if (h->count < HISTORY_MAX)
+		h->count++;
+	memmove(h->records + at + 1, h->records + at, (h->count - at - 1) * sizeof(*r));
+	h->records[at] = *r;
+	return true;
+}
+
+bool history_add_news(struct history *h, const struct news *n)
+{
+	int changes = history_add(h, &n->record);
+
+	changes += history_add(h, &n->before);
+	return changes + history_add(h, &n->trial) > 0;
+}
+
+bool history_read(struct history *h, const struct channel *c, const char *text, size_t len)
+{
+	size_t changes = 0;
+	struct record r;
+
+	for (const char *end; (end = memchr(text, '\n', len)); text = end + 1) {
+		len -= (size_t)(end + 1 - text);
+		if (record_parse(&r, c, text, (size_t)(end - text)))
+			changes += history_add(h, &r);
+	}
+	return changes > 0;
+}
+
+size_t history_write(const struct history *h, uint32_t below, size_t most, char *out)
+{
+	size_t len = 0;
+
+	for (size_t at = first_below(h, below); at < h->count && most-- > 0; at++) {
+		hex_encode(h->records[at].bytes, record_len(&h->records[at]), out + len);
+		len += 2 * record_len(&h->records[at]);
+		out[len++] = '\n';
+	}
+	out[len] = '\0';
+	return len;
+}

@@ -1,0 +1,37 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/*
+ * history: the last records of a channel, one for each number. Pure.
+ *
+ * As text, in a file and between machines, each record is a line of hexadecimal digits. A request
+ * to /v1/releases/ID begins with a line that has a number, and may bring records along. The
+ * response has the next HISTORY_PAGE records below that number, the highest first.
+ */
+#ifndef DHT_SHARE_CHANNEL_HISTORY_H
+#define DHT_SHARE_CHANNEL_HISTORY_H
+
+#include "share/channel/news.h"
+
+#define HISTORY_ROUTE "releases"
+#define HISTORY_MAX   100 /* the lowest number makes room for another */
+#define HISTORY_PAGE  12
+#define HISTORY_LINE  (2 * RECORD_TRIAL_LEN + 1)
+
+/* Initialize it with zeros. */
+struct history {
+	struct record records[HISTORY_MAX]; /* by falling numbers */
+	size_t count;
+};
+
+/* These return whether the history has changed. */
+bool history_add(struct history *h, const struct record *r);
+bool history_add_news(struct history *h, const struct news *n);
+
+/* Accepts any bytes, and skips each line that is not a record of this channel. */
+bool history_read(struct history *h, const struct channel *c, const char *text, size_t len);
+
+/* Writes up to `most` records below this number, and a NUL. Returns the length. */
+size_t history_write(const struct history *h, uint32_t below, size_t most, char *out);
+
+const struct record *history_find(const struct history *h, uint32_t sequence);
+
+#endif

@@ -1,0 +1,317 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+#include "share/channel/roll_call.h"
+
+#include <stdlib.h>
+#include <time.h>
+
+#include "sys/clock.h"
+
+/* What verdict.h need not know of a machine. */
+struct roll_call_note {
+	bool is_holder;
+	bool is_named, is_done; /* in this round's lookups */
+	uint32_t ttl_s;
+	bool is_old;          /* its dht share is of version 0.5.0 */
+	struct record record; /* the goal that it has answered with, */
+	bool has_turn;        /* and whether that is a trial which names it */
+	char silence[REPORT_REASON_MAX];
+};
+
+/* Returns c->count if there is no such machine. */
+static size_t index_of(const struct roll_call *c, struct addr at)
+{
+	size_t i = 0;
+
+	while (i < c->count && !addr_equal(&c->machines[i].at, &at))
+		i++;
+	return i;
+}
+
+/* ---- The directory ---- */
+
+static bool make_room(struct roll_call *c, size_t more)
+{
+	void *machines = reallocarray(c->machines, c->count + more + 1, sizeof(*c->machines));
+
+	c->machines = machines ? machines : c->machines;
+	void *notes = reallocarray(c->notes, c->count + more + 1, sizeof(*c->notes));
+	c->notes = notes ? notes : c->notes;
+	return machines && notes;
+}
+
+static int add_named(struct roll_call *c, enum record_role role, uint32_t number)
+{
+	const struct dht_hash key = record_key(c->channel, role, number);
+	struct dht_answer *a = NULL;
+	int err = dht_get(c->dht, &key, 1, &a);
+
+	if (err == 0 && !make_room(c, a->provider_count))
+		err = DHT_ERR_MEMORY;
+	for (size_t i = 0; err == 0 && i < a->provider_count; i++) {
+		const struct addr at = rollout_address(&a->providers[i]);
+		size_t index = index_of(c, at);
+		struct roll_call_note *note = &c->notes[index];
+		if (index == c->count) {
+			c->machines[c->count++] = (struct verdict_machine){.at = at};
+			*note = (struct roll_call_note){0};
+		}
+		note->is_holder = note->is_holder || role == RECORD_HOLDER;
+		note->is_done = note->is_done || role == RECORD_DONE;
+		note->is_named = note->is_named || role == RECORD_FOLLOWER;
+		note->ttl_s = role == RECORD_FOLLOWER ? a->providers[i].ttl_s : note->ttl_s;
+	}
+	dht_answers_free(a, 1);
+	return err;
+}
+
+/* A follower that has started before its dht share may not have withdrawn its entry without a port.
+ */
+static bool is_ignored(const struct roll_call *c, const struct verdict_machine *m)
+{
+	for (size_t i = 0; m->at.port == 0 && i < c->count; i++)
+		if (c->machines[i].at.port != 0 && c->machines[i].is_follower &&
+			ip_equal(&c->machines[i].at.ip, &m->at.ip))
+			return true;
+	return c->ignored && prefixes_contain(c->ignored->networks, c->ignored->count, &m->at.ip);
+}
+
+/* The uptime is asked for afterwards, so that a restart in between shows. */
+static int look_up(struct roll_call *c)
+{
+	struct dht_server_info server = {0};
+	uint64_t began_ms = clock_ms();
+
+	for (size_t i = 0; i < c->count; i++)
+		c->notes[i].is_named = c->notes[i].is_done = false;
+	int err = add_named(c, RECORD_HOLDER, 0);
+	if (err == 0)
+		err = add_named(c, RECORD_FOLLOWER, 0);
+	for (size_t i = 0; i < c->count; i++)
+		verdict_note_lookup(&c->machines[i],
+			err ? c->machines[i].is_named : c->notes[i].is_named, c->notes[i].ttl_s);
+	for (size_t i = 0; i < c->count; i++)
+		c->machines[i].is_ignored = is_ignored(c, &c->machines[i]);
+	c->question.has_lookup = err == 0 && dht_ping(c->dht, &server) == 0;
+	uint64_t took_s = (clock_ms() - began_ms) / 1000;
+	c->question.uptime_s = server.uptime_s > took_s ? server.uptime_s - (uint32_t)took_s : 0;
+	c->began_s = time(NULL) - (time_t)took_s;
+	return err;
+}
+
+/* Only the directory speaks for a follower without a dht share. */
+static int look_up_unserved(struct roll_call *c)
+{
+	const struct record *goal = news_goal(&c->news);
+	struct follower_status done = {
+		goal->sequence, goal->sequence, .report.state = REPORT_COMPLETE};
+	size_t unserved = 0;
+
+	for (size_t i = 0; i < c->count; i++)
+		unserved += c->machines[i].at.port == 0;
+	int err = unserved > 0 ? add_named(c, RECORD_DONE, record_tag(goal)) : 0;
+	memcpy(done.list, goal->list, sizeof(done.list));
+	for (size_t i = 0; i < c->count; i++)
+		if (c->machines[i].at.port == 0) {
+			c->machines[i].is_fresh = true;
+			c->machines[i].status = c->notes[i].is_done ? done
+			                                            : (struct follower_status){0};
+		}
+	return err;
+}
+
+/* ---- The machines ---- */
+
+void roll_call_hear(struct roll_call *c, const struct message *answer)
+{
+	const struct record *oldest = answer->news.before.sequence ? &answer->news.before
+	                                                           : &answer->news.record;
+	time_t since_s = time(NULL) - (answer->known_s ? (time_t)answer->known_s - 1 : 0);
+
+	if (oldest->sequence != 0 && (time_t)oldest->time_s < since_s)
+		since_s = (time_t)oldest->time_s;
+	if (c->since_s == 0 || since_s < c->since_s)
+		c->since_s = since_s;
+	news_take(&c->news, &answer->news, NULL);
+}
+
+static bool is_to_be_asked(
+	const struct roll_call *c, const struct verdict_machine *m, enum roll_call_round round)
+{
+	if (m->at.port == 0 || m->is_ignored)
+		return false;
+	if (m->is_silent)
+		return m->is_follower || m->has_status;
+	return !follower_has(&m->status, news_goal(&c->news)) ||
+	       (round == ROLL_CALL_CONFIRM && m->is_follower) ||
+	       (m->status.is_gone && m->is_follower);
+}
+
+static bool take_answer(void *arg, struct rollout_machine *asked, const char *text, size_t len)
+{
+	struct roll_call *c = arg;
+	size_t index = index_of(c, asked->at);
+	struct verdict_machine *m = &c->machines[index];
+	struct message answer;
+
+	if (!text || !message_read(&answer, text, len, c->channel))
+		answer = (struct message){0};
+	asked->report.state = REPORT_NONE;
+	roll_call_hear(c, &answer);
+	verdict_note_answer(m, answer.has_follower ? &answer.follower : NULL);
+	c->notes[index].record = *news_goal(&answer.news);
+	c->notes[index].is_old = answer.known_s == 0;
+	c->notes[index].has_turn = news_admits(&answer.news, &m->at);
+	return false;
+}
+
+/* Returns the message that lets this machine switch, or NULL. The caller frees it. */
+static char *turn_of(const struct roll_call *c, const struct verdict_machine *m)
+{
+	struct message turn = {*c->channel, .news = c->news};
+	char *text = m->is_admitted && c->secret && news_is_open(&c->news) &&
+	                             record_equal(&c->news.trial, &c->tried)
+	                     ? malloc(MESSAGE_MAX)
+	                     : NULL;
+
+	if (!text)
+		return NULL;
+	turn.news.trial.machine = m->at;
+	record_sign(&turn.news.trial, c->channel, c->secret);
+	message_write(&turn, text);
+	return text;
+}
+
+static int ask_machines(struct roll_call *c, enum roll_call_round round)
+{
+	struct rollout_machine *asked = calloc(c->count + 1, sizeof(*asked));
+	char body[MESSAGE_MAX];
+	size_t count = 0;
+
+	if (!asked)
+		return DHT_ERR_MEMORY;
+	for (const struct verdict_machine *m = c->machines; m < c->machines + c->count; m++)
+		if (is_to_be_asked(c, m, round))
+			asked[count++] = (struct rollout_machine){m->at, .body = turn_of(c, m)};
+	message_write(&(struct message){*c->channel, .news = c->news}, body);
+	int err = rollout_ask(asked, count,
+		&(struct rollout_question){MESSAGE_ROUTE, c->channel->id,
+			round == ROLL_CALL_LISTEN ? NULL : body, c->near, take_answer, c});
+	for (size_t i = 0; i < count; i++) {
+		size_t index = index_of(c, asked[i].at);
+		c->machines[index].is_silent = asked[i].report.state == REPORT_UNREACHABLE;
+		strcpy(c->notes[index].silence, asked[i].report.reason);
+		free((void *)asked[i].body);
+	}
+	free(asked);
+	return err;
+}
+
+/* ---- The result ---- */
+
+static struct report report_of(const struct roll_call *c, size_t index, enum verdict_state state)
+{
+	const struct report *own = &c->machines[index].status.report;
+	struct report r = {.state = REPORT_WAITING};
+
+	memcpy(r.zone, own->zone, sizeof(r.zone));
+	if (state == VERDICT_SILENT) {
+		r = (struct report){.state = REPORT_UNREACHABLE};
+		strcpy(r.reason, c->notes[index].silence);
+	} else if (state == VERDICT_UNSERVED) {
+		strcpy(r.reason, "it has not finished, and has no dht share that could say why");
+	} else if (state == VERDICT_STOPPED) {
+		r.state = REPORT_INTERRUPTED;
+		strcpy(r.reason,
+			"dht follow does not run there: start it, or run dht follow --remove");
+	} else if (state == VERDICT_NOT_BEGUN) {
+		snprintf(r.reason, sizeof(r.reason), "it has not begun release %u",
+			c->question.goal->sequence);
+	} else {
+		return *own;
+	}
+	return r;
+}
+
+static void count_holder(struct roll_call *c, size_t index)
+{
+	const struct record *goal = c->question.goal, *has = &c->notes[index].record;
+	struct verdict_machine *m = &c->machines[index];
+	bool has_number = goal->sequence != 0 && has->sequence == goal->sequence;
+	bool has_goal = has_number && record_has_list(has, goal->list);
+
+	c->silent += m->is_silent;
+	c->holders += has_goal;
+	c->has_tie = c->has_tie || (has_number && !has_goal && c->notes[index].is_old);
+	if (has_goal && goal->is_trial &&
+		(c->notes[index].has_turn || m->status.current == goal->sequence))
+		m->is_admitted = true;
+}
+
+static int sum_up(struct roll_call *c)
+{
+	struct rollout *found = &c->followers;
+
+	rollout_fini(found);
+	c->question.goal = news_goal(&c->news);
+	c->question.channel_age_s = c->since_s && c->began_s > c->since_s
+	                                    ? (uint64_t)(c->began_s - c->since_s)
+	                                    : 0;
+	if (!(found->machines = calloc(c->count + 1, sizeof(*found->machines))))
+		return DHT_ERR_MEMORY;
+	c->holders = c->silent = 0;
+	c->has_tie = false;
+	for (size_t i = 0; i < c->count; i++) {
+		const struct verdict_machine *m = &c->machines[i];
+		enum verdict_state state = verdict_state(&c->question, m);
+		count_holder(c, i);
+		if (state == VERDICT_OUT)
+			continue;
+		/* It has a release, and no dht share that could say which. */
+		c->silent += c->question.goal->sequence == 0 && m->at.port == 0 &&
+		             c->notes[i].is_holder;
+		struct rollout_machine *row = &found->machines[found->count++];
+		*row = (struct rollout_machine){.at = m->at,
+			.release = m->status.current,
+			.report = report_of(c, i, state)};
+		row->percent = report_percent(&row->report);
+	}
+	rollout_sort(found);
+	return 0;
+}
+
+int roll_call_take(struct roll_call *c, enum roll_call_round round)
+{
+	int err = look_up(c), asked = ask_machines(c, round);
+
+	if (err == 0)
+		err = look_up_unserved(c);
+	c->question.has_lookup = c->question.has_lookup && err == 0 && asked == 0;
+	int summed = sum_up(c);
+	return err ? err : asked ? asked : summed;
+}
+
+bool roll_call_may_miss(const struct roll_call *c)
+{
+	struct dht_hash keys[RECORD_KEYS_MAX];
+	struct dht_answer *answers = NULL;
+	size_t count = c->silent ? record_newer_keys(c->channel, c->news.record.sequence, keys) : 0;
+	bool may = count > 0 && dht_get(c->dht, keys, count, &answers) != 0;
+
+	for (size_t key = 0; answers && key < count; key++)
+		for (size_t i = 0; i < answers[key].provider_count; i++) {
+			size_t index = index_of(c, rollout_address(&answers[key].providers[i]));
+			may = may || (index < c->count && c->machines[index].is_silent);
+		}
+	dht_answers_free(answers, count);
+	return may;
+}
+
+void roll_call_fini(struct roll_call *c)
+{
+	rollout_fini(&c->followers);
+	free(c->machines);
+	free(c->notes);
+	c->machines = NULL;
+	c->notes = NULL;
+	c->count = 0;
+}

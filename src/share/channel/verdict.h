@@ -1,0 +1,116 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/*
+ * verdict: which machines count as followers of a channel, how far each is, and whether the fleet
+ * has a release (promise 18). Pure: roll_call.h asks, and tells this module what it has heard.
+ *
+ * A machine counts if its dht share says that it is set to follow. One that does not answer counts
+ * if the directory has ever named it, or it has said so before. It stops counting when it has
+ * shortened its announcement to shut down, and that has run out. A follower with --once counts only
+ * for a release that it has begun.
+ *
+ * A machine is complete only while its follower vouches for the release, so a success needs a round
+ * in which all have answered.
+ *
+ * The directory is the only source of machines that have not been asked yet. If its server has
+ * started after the channel began, it may have lost them. They announce themselves again within
+ * RECORD_RENEW_MS, and until then there is no success.
+ */
+#ifndef DHT_SHARE_CHANNEL_VERDICT_H
+#define DHT_SHARE_CHANNEL_VERDICT_H
+
+#include "share/channel/record.h"
+#include "share/progress/report.h"
+
+#define VERDICT_DOUBT_S (RECORD_RENEW_MS / 1000 + 15)
+#define VERDICT_SLACK_S 2 /* ages are whole seconds, and are taken at different moments */
+
+/* As a report, it is for people and verdicts. It never decides what a machine runs. */
+struct follower_status {
+	uint32_t current;     /* the release that the link leads to; 0: none */
+	uint32_t sequence;    /* the release that the follower is heading for, */
+	uint8_t list[32];     /* with its list, */
+	struct report report; /* and how far it is with that */
+	bool is_once;         /* it runs with --once */
+	bool is_gone;         /* it has ended; if it says so itself, for good */
+
+	/* dht 0.5.0 says none of these. */
+	bool takes_turns; /* it switches in a batch when a trial lets it */
+	bool is_ready;    /* it has all files of the trial, and waits for its turn */
+	bool is_failing;  /* its last try has failed, even if it is trying again now */
+	bool is_stale;    /* it knows that there is a newer record, and cannot get that */
+	uint32_t worked;  /* the newest ordinary record, if its list has worked there; or 0 */
+};
+
+/* Whether the follower has switched to this release, and its command has succeeded. */
+bool follower_has(const struct follower_status *f, const struct record *r);
+
+/* Initialize it with zeros, and its address. */
+struct verdict_machine {
+	struct addr at; /* port 0: it has no dht share, and only the directory speaks for it */
+	bool is_ignored;
+
+	bool is_named;    /* as a follower, in the last lookup */
+	bool is_leaving;  /* when it was last named, its announcement was about to end */
+	bool is_follower; /* by all that is known so far */
+	bool is_silent;
+	bool has_answered; /* ever */
+	bool is_fresh;     /* in this round */
+	bool has_status;
+	struct follower_status status; /* from its last answer */
+
+	/* For batch.h. */
+	bool is_admitted, has_succeeded;
+	uint64_t trouble_ms; /* since when it has not been heard in its turn; 0: it is heard */
+};
+
+struct verdict_question {
+	const struct record *goal;
+	size_t expected; /* at least so many machines have to count, and at least one */
+	bool ignores_unreachable;
+	bool has_lookup;        /* the directory has answered in this round, */
+	uint32_t uptime_s;      /* and its server had been up for so long before that */
+	uint64_t channel_age_s; /* by the machine that has known it for the longest time */
+};
+
+/* Each round begins with this for all machines. ttl_s: of its announcement as a follower. */
+void verdict_note_lookup(struct verdict_machine *m, bool is_named, uint32_t ttl_s);
+
+/* status: NULL if its dht share knows of no follower. */
+void verdict_note_answer(struct verdict_machine *m, const struct follower_status *status);
+
+enum verdict_state {
+	VERDICT_OUT, /* it does not count */
+	VERDICT_COMPLETE,
+	VERDICT_SILENT,
+	VERDICT_UNSERVED,  /* it is not complete, and has no dht share that could say why */
+	VERDICT_STOPPED,   /* its follower does not run */
+	VERDICT_NOT_BEGUN, /* its status is about another release */
+	VERDICT_AT_WORK,   /* its status says how far it is, or why it has failed */
+};
+
+enum verdict_state verdict_state(const struct verdict_question *q, const struct verdict_machine *m);
+
+/* Whether the directory can be taken to have named all followers. */
+bool verdict_trusts_directory(const struct verdict_question *q);
+
+enum verdict {
+	VERDICT_DONE,
+	VERDICT_UNCONFIRMED, /* it is done if those that were complete earlier say so once more */
+	VERDICT_IN_DOUBT,    /* all that count are complete, but the directory is not trusted */
+	VERDICT_TOO_FEW,
+	VERDICT_OPEN,
+};
+
+enum verdict verdict_judge(
+	const struct verdict_question *q, const struct verdict_machine *machines, size_t count);
+
+/* What the answers say of the newest ordinary record. Without evidence, both are false. */
+struct verdict_past {
+	bool has_not_arrived; /* followers are at work on it, and none has switched to it */
+	bool has_not_worked;  /* that, or its command has succeeded on none */
+};
+
+struct verdict_past verdict_look_back(
+	const struct record *r, const struct verdict_machine *machines, size_t count);
+
+#endif

@@ -1,0 +1,125 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/* dht releases: lists the last releases of a channel, from their signed records. */
+#include <curl/curl.h>
+#include <time.h>
+
+#include "base/exitcode.h"
+#include "share/commands.h"
+#include "share/channel/recall.h"
+#include "share/key_choice.h"
+#include "share/progress_table.h"
+#include "tools/common/cells.h"
+#include "tools/session/connect.h"
+
+struct releases_args {
+	const char *key_file;
+	struct opt_texts neighbours;
+};
+
+static const struct opt options[] = {
+	{"neighbours", 0, OPT_TEXTS, "NETWORK", "networks to ask (private and attached)",
+		offsetof(struct releases_args, neighbours), 0, 0, NULL},
+	{"key-file", 0, OPT_TEXT, "FILE", "the share key, if dht share does not run here",
+		offsetof(struct releases_args, key_file), 0, 0, NULL},
+	{0},
+};
+
+static json_t *cell_time(const json_t *row, const char *key)
+{
+	time_t seconds = (time_t)reply_number(row, key);
+	char text[40];
+	struct tm utc;
+
+	return gmtime_r(&seconds, &utc) && strftime(text, sizeof(text), "%Y-%m-%dT%H:%M:%SZ", &utc)
+	               ? json_string(text)
+	               : NULL;
+}
+
+static json_t *cell_short(const json_t *row, const char *key)
+{
+	return json_sprintf("%.12s", reply_text(row, key));
+}
+
+static const struct column columns[] = {
+	{.key = "sequence", .title = "RELEASE", .right = true},
+	{.key = "publishedUnixSeconds", .title = "PUBLISHED", .value = cell_time},
+	{.key = "list", .title = "LIST", .only = OUTPUT_TABLE, .value = cell_short},
+	{.key = "list", .only = OUTPUT_PLAIN},
+	{.key = "state", .title = "STATE"},
+	{0},
+};
+
+static json_t *releases_json(const struct history *h)
+{
+	json_t *list = json_array();
+	bool has_current = false;
+
+	for (const struct record *r = h->records; r < h->records + h->count; r++) {
+		json_t *row = progress_table_channel(NULL, r);
+		const char *state = !r->is_trial      ? (has_current ? "earlier" : "current")
+		                    : r == h->records ? "trial"
+		                                      : "given-up";
+		has_current = has_current || !r->is_trial;
+		json_object_set_new(row, "state", json_string(state));
+		json_array_append_new(list, row);
+	}
+	return list;
+}
+
+static int show_releases(struct session *s, struct recall *recall)
+{
+	struct console *c = &s->console;
+	int err = recall_collect(recall, s->dht, RECALL_MACHINES);
+
+	if (err != 0)
+		return connect_fault(s, err);
+	if (recall->history.count == 0 && recall->silent > 0)
+		return fault_set(&c->fault, EXIT_NO_ANSWER, "noAnswer",
+			"check --neighbours and the share key",
+			"no machine with a release of %s can be asked", recall->channel->text);
+	if (recall->history.count == 0)
+		return fault_set(&c->fault, EXIT_NOT_FOUND, "nobody", NULL,
+			"nobody has a release of %s", recall->channel->text);
+	return render_rows(c, columns, "releases",
+		json_pack("{s:s, s:o}", "channel", recall->channel->text, "releases",
+			releases_json(&recall->history)),
+		EXIT_DONE);
+}
+
+static int releases_run(const struct invocation *v)
+{
+	const struct releases_args *given = v->args;
+	struct session *s = v->context;
+	struct fault *f = &s->console.fault;
+	struct channel channel;
+	struct neighbours near = {0};
+
+	if (v->argc == 0)
+		return fault_set(
+			f, EXIT_USAGE, "usage", "dht releases NAME@KEY", "no channel is given");
+	if (session_no_base(s, "dht releases") != 0 ||
+		channel_parse(&channel, v->argv[0], f) != 0 ||
+		neighbours_parse(&near, &given->neighbours, f) != 0 ||
+		key_choice_make(given->key_file, &s->console) != 0 || connect_open(s) != 0)
+		return f->status;
+	if (near.count == 0)
+		neighbours_default(&near);
+	connect_learn(s);
+	curl_global_init(CURL_GLOBAL_NOTHING);
+	int status = show_releases(s, &(struct recall){&channel, .near = &near});
+	curl_global_cleanup();
+	return status;
+}
+
+const struct subcommand cmd_releases = {
+	.name = "releases",
+	.operands = "CHANNEL",
+	.operands_max = 1,
+	.summary = "list the last releases of a channel",
+	.notes = "STATE is current, earlier, trial (it goes out in batches) or given-up.\n"
+		 "'dht publish NAME --rollback --to N' leads back to one of them.",
+	.options = {options},
+	.args_size = sizeof(struct releases_args),
+	.example = "dht releases llama@$key",
+	.run = releases_run,
+};

@@ -1,0 +1,98 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/* What the files of follower.h share. */
+#ifndef DHT_SHARE_FOLLOW_FOLLOWER_IMPL_H
+#define DHT_SHARE_FOLLOW_FOLLOWER_IMPL_H
+
+#include "share/follow/assemble.h"
+#include "share/channel/finder.h"
+#include "share/follow/follower.h"
+#include "share/channel/presence.h"
+
+#define WAIT_MS  10000 /* for a machine to have the files, in the first try; it doubles */
+#define GRACE_MS 5000  /* between SIGTERM and SIGKILL for the command */
+
+enum step { STEP_NONE, STEP_FETCH, STEP_SWITCH, STEP_CLEAN, STEP_CHECK, STEP_REPAIR };
+
+/* Work that is tried again until it succeeds. */
+struct attempt {
+	struct job job;
+	struct fault failure; /* of the last try */
+	uint64_t retry_ms, pause_ms;
+};
+
+/* The last release that was made whole, or found to be, and is not current yet. */
+struct ready {
+	struct store_name name;
+	uint64_t fingerprint;
+	bool may_switch; /* it was verified for the switch, and not while it waited for its turn */
+};
+
+struct follower {
+	struct session *session;
+	const struct follower_conf *conf;
+	struct store store;
+	struct finder finder;
+	struct presence presence;
+	struct message own; /* with the newest records, and the status */
+	struct news seen;   /* those records, as the steps know them */
+	int signals;
+
+	struct record target;      /* the release to fetch or to switch to; or zeros */
+	struct store_name current; /* as of the last look at the disk, */
+	struct store_name folder;  /* with its folder, */
+	uint64_t fingerprint;      /* and that as it was last verified; 0: not known */
+	struct ready ready;
+	bool takes_second; /* the last try at the release to run has failed, so another is fetched
+	                    */
+	uint64_t wait_ms, fetch_ms; /* how long the next fetch waits, and when the last one began */
+	enum step step;             /* the one that runs, or is to be tried again */
+	struct attempt files;       /* at that step */
+	struct attempt command;     /* for the current release */
+	uint64_t stop_ms;           /* when a command that holds up a switch is stopped */
+	uint64_t check_ms;
+	struct job recall; /* gets the history that this machine has missed */
+	uint32_t recalled; /* it has the history up to this release */
+	bool is_clean, is_damaged;
+	char left_over[REPORT_REASON_MAX]; /* what stays in old releases; or "" */
+	char logged[REPORT_REASON_MAX];
+};
+
+static inline uint64_t sooner(uint64_t a, uint64_t b)
+{
+	return a < b ? a : b;
+}
+
+/* ---- follower_steps.c ---- */
+
+/* Starts what is due. */
+void follower_advance(struct follower *follower);
+
+/* Call these when a job has ended, with its error in its attempt. */
+void follower_end_step(struct follower *follower, uint64_t fingerprint);
+void follower_end_command(struct follower *follower);
+
+/* Whether a download runs that may use up --min-free. */
+bool follower_guards_reserve(const struct follower *follower);
+
+bool follower_owes_command(const struct follower *follower);
+bool follower_is_current(const struct follower *follower, const struct record *r);
+bool follower_is_ready(const struct follower *follower, const struct record *r);
+
+/* A turn comes through dht share, and only to a follower that stays. */
+bool follower_takes_turns(const struct follower *follower);
+
+/* The release that the status is about. */
+const struct record *follower_goal(const struct follower *follower);
+
+/* Returns the release to which the link is to be switched, or NULL. */
+const struct record *follower_to_run(const struct follower *follower);
+
+/* ---- follower_status.c ---- */
+
+/* What stands in the way of the goal. Its status is 0 if nothing does. */
+const struct fault *follower_failure(const struct follower *follower);
+
+/* Brings own.follower, the log and systemd's status line up to date. */
+void follower_update_status(struct follower *follower);
+
+#endif

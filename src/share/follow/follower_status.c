@@ -1,0 +1,136 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/* What a follower says of itself: to dht share, in its log, and in systemd's status line. */
+#include "share/follow/follower_impl.h"
+#include "sys/notify.h"
+
+/* Whether `current` is not the goal, or not all of it. */
+static bool is_behind(const struct follower *follower)
+{
+	const struct record *goal = follower_goal(follower);
+
+	if (follower->step == STEP_REPAIR)
+		return true;
+	return goal->is_trial ? !follower_is_current(follower, goal)
+	                      : follower_to_run(follower) != NULL;
+}
+
+static bool awaits_turn(const struct follower *follower)
+{
+	const struct record *goal = follower_goal(follower);
+
+	return goal->is_trial && follower_is_ready(follower, goal) &&
+	       follower_to_run(follower) != goal;
+}
+
+const struct fault *follower_failure(const struct follower *follower)
+{
+	return !is_behind(follower) && follower_owes_command(follower) ? &follower->command.failure
+	                                                               : &follower->files.failure;
+}
+
+static void describe_failure(const struct follower *follower, char out[static REPORT_REASON_MAX])
+{
+	const struct fault *f = follower_failure(follower);
+
+	/* What is left over may be why the disk is full. */
+	if (f->hint[0])
+		snprintf(out, REPORT_REASON_MAX, "%.350s: %.140s", f->message, f->hint);
+	else if (follower->left_over[0] && is_behind(follower))
+		snprintf(out, REPORT_REASON_MAX, "%.250s; %.240s", f->message, follower->left_over);
+	else
+		snprintf(out, REPORT_REASON_MAX, "%.490s", f->message);
+}
+
+/* Writes why this machine may not know of the newest release, or "". */
+static void describe_blindness(const struct follower *follower, char out[static REPORT_REASON_MAX])
+{
+	const struct finder *finder = &follower->finder;
+
+	*out = '\0';
+	if (finder->error != 0)
+		snprintf(out, REPORT_REASON_MAX, "cannot look for new releases: %s",
+			dht_strerror(finder->error));
+	else if (finder->withheld[0])
+		snprintf(out, REPORT_REASON_MAX,
+			"there is a newer release, and its holder cannot be asked: %s",
+			finder->withheld);
+	else if (follower->presence.error != 0)
+		snprintf(out, REPORT_REASON_MAX,
+			"cannot announce this follower, so a verdict may miss it: %s",
+			dht_strerror(follower->presence.error));
+}
+
+static struct report describe(const struct follower *follower, const char *blindness)
+{
+	bool is_fetching = is_behind(follower) && follower->files.job.pid != 0 &&
+	                   (follower->step == STEP_FETCH || follower->step == STEP_REPAIR);
+	bool is_cleaning = !news_is_open(&follower->own.news) &&
+	                   (!follower->is_clean || follower->step == STEP_CLEAN);
+	struct report r = {.state = REPORT_WAITING};
+
+	if (follower_failure(follower)->status != 0) {
+		r.state = is_fetching ? REPORT_FETCHING : REPORT_FAILED;
+		describe_failure(follower, r.reason);
+	} else if (is_fetching) {
+		r.state = REPORT_FETCHING;
+	} else if (awaits_turn(follower)) {
+		snprintf(r.reason, sizeof(r.reason),
+			"it has the files of release %u, and waits for its turn",
+			follower_goal(follower)->sequence);
+	} else if (is_behind(follower) || follower_owes_command(follower)) {
+		strcpy(r.reason, "the command is running");
+	} else if (follower_goal(follower)->sequence == 0) {
+		snprintf(r.reason, sizeof(r.reason), "no release is known yet%s%.400s",
+			*blindness ? ": " : "", blindness);
+	} else if (is_cleaning) {
+		strcpy(r.reason, "old releases are being deleted");
+	} else {
+		r.state = REPORT_COMPLETE;
+		strcpy(r.reason, *blindness ? blindness : follower->left_over);
+	}
+	return r;
+}
+
+static void fill_status(struct follower *follower, const char *blindness)
+{
+	struct follower_status *s = &follower->own.follower;
+	const struct record *goal = follower_goal(follower), *newest = &follower->own.news.record;
+
+	s->report = describe(follower, blindness);
+	s->current = follower->current.sequence;
+	s->sequence = goal->sequence;
+	memcpy(s->list, goal->list, sizeof(s->list));
+	s->takes_turns = !follower->conf->is_once;
+	s->is_ready = awaits_turn(follower);
+	s->is_failing = follower_failure(follower)->status != 0;
+	s->is_stale = follower->finder.withheld[0];
+	s->worked = keep_has_worked(&follower->store.worked, store_list_id(newest->list))
+	                    ? newest->sequence
+	                    : 0;
+}
+
+void follower_update_status(struct follower *follower)
+{
+	const struct follower_status *s = &follower->own.follower;
+	const struct report *r = &s->report;
+	char trouble[REPORT_REASON_MAX], current[40] = "no release yet";
+
+	describe_blindness(follower, trouble);
+	fill_status(follower, trouble);
+	if (s->is_failing)
+		snprintf(trouble, sizeof(trouble), "release %u: %.470s",
+			follower->target.sequence ? follower->target.sequence : s->current,
+			r->reason);
+	if (*trouble && !follower->conf->is_once && strcmp(trouble, follower->logged) != 0)
+		console_warn(&follower->session->console, "%s: trying again", trouble);
+	if (follower->finder.pending == 0 || *trouble)
+		strcpy(follower->logged, trouble);
+	if (s->current != 0)
+		snprintf(current, sizeof(current), "at release %u", s->current);
+	if (*trouble)
+		notify_passing("STATUS=%s; %s", current, trouble);
+	else if (r->state == REPORT_FETCHING)
+		notify_passing("STATUS=%s; fetching release %u", current, s->sequence);
+	else
+		notify_passing("STATUS=%s%s%s", current, r->reason[0] ? "; " : "", r->reason);
+}

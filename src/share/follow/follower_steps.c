@@ -1,0 +1,419 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/* Decides what a follower does next, starts it, and takes its result. */
+#include <stdlib.h>
+#include <sys/stat.h>
+
+#include "base/exitcode.h"
+#include "base/hex.h"
+#include "share/follow/command.h"
+#include "share/follow/follower_impl.h"
+#include "share/channel/recall.h"
+#include "sys/clock.h"
+#include "tools/session/connect.h"
+
+#define WAIT_MAX_MS    600000
+#define WAIT_ONCE_MS   30000
+#define CHECK_MS       2000 /* between two checks of a release, */
+#define CHECK_BYTES_MS 100  /* and 1 ms more for so much of its list */
+#define RETRY_MS       1000
+#define RETRY_MAX_MS   30000
+#define RECALL_FROM    3 /* machines that are asked for the history */
+
+/* ---- The jobs ---- */
+
+bool follower_owes_command(const struct follower *follower)
+{
+	return follower->current.sequence != 0 && store_is_command_due(&follower->store);
+}
+
+/* A job makes connections of its own, and prints only warnings. Nobody else may write to a release
+ * from which a command may run something. */
+static struct assemble_conf enter_job(const struct follower *follower)
+{
+	const struct follower_conf *conf = follower->conf;
+	const struct news *news = &follower->own.news;
+
+	follower->session->dht = NULL;
+	follower->session->console.output = OUTPUT_JSON;
+	if (conf->command)
+		umask(umask(0077) | S_IWGRP | S_IWOTH);
+	return (struct assemble_conf){&follower->store, follower->session,
+		{.near = &conf->near,
+			.wait_ms = conf->is_once ? WAIT_ONCE_MS : follower->wait_ms,
+			.rate = conf->rate,
+			.connections = conf->connections},
+		conf->keep, conf->min_free,
+		news_is_open(news) ? store_list_id(news->trial.previous) : 0};
+}
+
+static void work_at_step(const void *arg, struct job_result *r)
+{
+	const struct follower *follower = arg;
+	const struct assemble_conf conf = enter_job(follower);
+	uint64_t list = store_list_id(follower->target.list);
+	uint64_t known = list == follower->current.list      ? follower->fingerprint
+	                 : list == follower->ready.name.list ? follower->ready.fingerprint
+	                                                     : 0;
+
+	if (follower->step == STEP_FETCH)
+		assemble_release(&conf, &follower->target, known, r);
+	else if (follower->step == STEP_CHECK)
+		assemble_check(&conf, &follower->folder, follower->fingerprint, r);
+	else if (follower->step == STEP_REPAIR)
+		assemble_repair(&conf, &follower->folder, r);
+	else
+		assemble_clean(&conf, &r->fault);
+}
+
+static void run_command(const void *arg, struct job_result *r)
+{
+	const struct follower *follower = arg;
+
+	command_run(follower->conf->command, &follower->store, &r->fault);
+}
+
+/* Each dht share keeps the records that it has seen. With those that this one has missed, the
+ * history outlives the machines that were there at the time. */
+static void recall_history(const void *arg, struct job_result *r)
+{
+	const struct follower *follower = arg;
+	struct neighbours near = follower->conf->near;
+	struct recall recall = {&follower->conf->channel, .near = &near};
+
+	(void)enter_job(follower), (void)r;
+	if (near.count == 0)
+		neighbours_default(&near);
+	if (connect_open(follower->session) == 0 &&
+		recall_collect(&recall, follower->session->dht, RECALL_FROM) == 0)
+		recall_hand_over(&recall, &follower->presence.at);
+}
+
+/* ---- Which release ---- */
+
+bool follower_is_current(const struct follower *follower, const struct record *r)
+{
+	return strcmp(follower->current.text, store_name_of(r).text) == 0;
+}
+
+bool follower_is_ready(const struct follower *follower, const struct record *r)
+{
+	return strcmp(follower->ready.name.text, store_name_of(r).text) == 0;
+}
+
+bool follower_takes_turns(const struct follower *follower)
+{
+	return !follower->conf->is_once && follower->presence.at.port != 0;
+}
+
+const struct record *follower_goal(const struct follower *follower)
+{
+	return follower_takes_turns(follower) ? news_goal(&follower->own.news)
+	                                      : &follower->own.news.record;
+}
+
+const struct record *follower_to_run(const struct follower *follower)
+{
+	const struct news *n = &follower->own.news;
+	const struct record *r = news_to_run(n,
+		follower_takes_turns(follower) ? &follower->presence.at : &(struct addr){0},
+		(struct news_current){follower->current.sequence,
+			follower->current.list == store_list_id(n->record.list)});
+
+	return r && !follower_is_current(follower, r) ? r : NULL;
+}
+
+/* Returns what is worth fetching while that is none, or cannot be had: the trial, so that it is
+ * ready for its turn; or for a machine without any release, the one before. Or NULL. */
+static const struct record *second_choice(const struct follower *follower)
+{
+	const struct record *goal = follower_goal(follower), *before = &follower->own.news.before;
+
+	if (goal->is_trial)
+		return follower_is_current(follower, goal) || follower_is_ready(follower, goal)
+		               ? NULL
+		               : goal;
+	return follower->current.sequence == 0 && before->sequence != 0 ? before : NULL;
+}
+
+/* Whether the target is fetched only to be ready for its turn. */
+static bool is_only_tried(const struct follower *follower)
+{
+	const struct record *to_run = follower_to_run(follower);
+
+	return follower->target.is_trial && !(to_run && to_run->is_trial);
+}
+
+/* ---- Attempts ---- */
+
+static bool may_try(const struct attempt *a)
+{
+	return a->job.pid == 0 && clock_ms() >= a->retry_ms;
+}
+
+/* Takes the result in a->failure. Returns whether that is a success. */
+static bool end_attempt(const struct follower *follower, struct attempt *a)
+{
+	if (a->failure.status == 0) {
+		a->pause_ms = 0;
+		return true;
+	}
+	a->pause_ms = sooner(a->pause_ms ? 2 * a->pause_ms : RETRY_MS, RETRY_MAX_MS);
+	a->retry_ms = follower->conf->is_once ? CLOCK_NEVER : clock_ms() + a->pause_ms;
+	return false;
+}
+
+/* Returns false if the attempt has ended already. */
+static bool start_attempt(struct follower *follower, struct attempt *a, job_work *work)
+{
+	struct fault f = {0};
+
+	if (job_start(&a->job, work, follower, &f) != 0)
+		a->failure = f;
+	return f.status == 0;
+}
+
+/* ---- The steps ---- */
+
+/* A newer release stops the download of an older one at once. */
+static void choose_target(struct follower *follower)
+{
+	follower->current = store_current(&follower->store, &follower->folder);
+	const struct record *first = follower_to_run(follower), *second = second_choice(follower);
+	const struct record *r = second && (!first || follower->takes_second) ? second : first;
+	const struct record target = r ? *r : (struct record){0};
+
+	if (strcmp(store_name_of(&target).text, store_name_of(&follower->target).text) != 0) {
+		job_stop(&follower->files.job, 0);
+		follower->files.failure = (struct fault){0};
+		follower->is_clean = false;
+	}
+	follower->target = target;
+}
+
+static enum step next_step(const struct follower *follower)
+{
+	if (follower->target.sequence != 0)
+		return follower_is_ready(follower, &follower->target) &&
+		                       follower->ready.may_switch && !is_only_tried(follower)
+		               ? STEP_SWITCH
+		               : STEP_FETCH;
+	if (follower->current.sequence == 0)
+		return STEP_NONE;
+	if (follower->is_damaged)
+		return STEP_REPAIR;
+	/* Until the command has had its try, the program may still run in the release before. */
+	bool awaits_command = follower_owes_command(follower) &&
+	                      follower->command.failure.status == 0;
+	if (!follower->is_clean && !awaits_command && !news_is_open(&follower->own.news))
+		return STEP_CLEAN;
+	return clock_ms() >= follower->check_ms ? STEP_CHECK : STEP_NONE;
+}
+
+static void tell_switch(const struct follower *follower)
+{
+	struct console *c = &follower->session->console;
+	char list[65];
+
+	hex_encode(follower->target.list, sizeof(follower->target.list), list);
+	if (console_json(c))
+		render_event(c, NULL,
+			json_pack("{s:s, s:i, s:s}", "channel", follower->conf->channel.text,
+				"sequence", (int)follower->target.sequence, "list", list));
+	else
+		console_line(c, "%s/current is release %u", follower->store.path,
+			follower->target.sequence);
+	fflush(c->out);
+}
+
+static void plan_check(struct follower *follower)
+{
+	struct stat list = {0};
+
+	(void)fstatat(follower->store.releases, store_mark(&follower->folder, STORE_WHOLE).text,
+		&list, 0);
+	follower->check_ms = clock_ms() + CHECK_MS + (uint64_t)list.st_size / CHECK_BYTES_MS;
+}
+
+static void find_left_over(struct follower *follower)
+{
+	char text[REPORT_REASON_MAX] = "";
+	struct store_name *names;
+	size_t count = store_list(&follower->store, STORE_LEFT_OVER, &names);
+
+	if (count > 0)
+		snprintf(text, sizeof(text),
+			"files that dht has not written are left over in %zu old release%s "
+			"%.300s/" STORE_RELEASES "/%s",
+			count, count > 1 ? "s, such as" : ",", follower->store.path, names[0].text);
+	free(names);
+	if (*text && strcmp(text, follower->left_over) != 0)
+		console_warn(&follower->session->console, "%s: remove them yourself", text);
+	strcpy(follower->left_over, text);
+}
+
+/* A fetch gives up soon at first, so that the log says what is missing. Having waited, it needs no
+ * further pause. If there is a second choice, the two take turns. */
+static void end_fetch(struct follower *follower, uint64_t fingerprint)
+{
+	if (end_attempt(follower, &follower->files)) {
+		follower->ready = (struct ready){
+			store_name_of(&follower->target), fingerprint, !is_only_tried(follower)};
+		follower->wait_ms = WAIT_MS;
+		return;
+	}
+	bool has_waited = clock_ms() >= follower->fetch_ms + follower->wait_ms;
+	follower->takes_second = !follower->takes_second && second_choice(follower);
+	follower_update_status(follower);
+	if (follower->conf->is_once ? follower->takes_second : has_waited)
+		follower->files.retry_ms = 0;
+	if (has_waited && !second_choice(follower))
+		follower->wait_ms = sooner(2 * follower->wait_ms, WAIT_MAX_MS);
+}
+
+/* What cleaning and checking have found is told, and is no reason to try them again. */
+void follower_end_step(struct follower *follower, uint64_t fingerprint)
+{
+	struct fault *f = &follower->files.failure;
+	bool only_tells = follower->step == STEP_CLEAN || follower->step == STEP_CHECK;
+
+	if (follower->step == STEP_FETCH) {
+		end_fetch(follower, fingerprint);
+		return;
+	}
+	if (follower->step == STEP_CHECK || follower->step == STEP_REPAIR) {
+		follower->is_damaged = f->status != 0;
+		follower->fingerprint = fingerprint;
+		plan_check(follower);
+	}
+	if (only_tells)
+		find_left_over(follower);
+	if (only_tells && f->status != 0) {
+		console_warn(&follower->session->console, "%s%s%s", f->message,
+			f->hint[0] ? ": " : "", f->hint);
+		*f = (struct fault){0};
+	}
+	end_attempt(follower, &follower->files);
+}
+
+void follower_end_command(struct follower *follower)
+{
+	if (!end_attempt(follower, &follower->command))
+		return;
+	store_command_done(&follower->store);
+	follower->is_clean = false;
+}
+
+/* A command that hangs must not hold up the release that would fix it. Returns false while the
+ * switch waits for one. */
+static bool switch_over(struct follower *follower)
+{
+	const struct store_name name = store_name_of(&follower->target);
+	const struct store_name folder = store_find(&follower->store, &name);
+	struct fault *f = &follower->files.failure;
+
+	if (folder.sequence == 0) { /* somebody has deleted it meanwhile */
+		follower->ready = (struct ready){0};
+		return true;
+	}
+	follower->stop_ms = sooner(follower->stop_ms, clock_ms() + FOLLOWER_PATIENCE_MS);
+	if (follower->command.job.pid != 0 && clock_ms() < follower->stop_ms)
+		return false;
+	job_stop(&follower->command.job, GRACE_MS);
+	*f = (struct fault){0};
+	if (store_save(&follower->store, &follower->own.news, f) == 0)
+		store_switch(&follower->store, &name, &folder, f);
+	if (!end_attempt(follower, &follower->files))
+		return true;
+	follower->command = (struct attempt){0};
+	follower->is_clean = follower->is_damaged = false;
+	follower->fingerprint = follower->ready.fingerprint;
+	follower->ready = (struct ready){0};
+	follower->takes_second = false;
+	tell_switch(follower);
+	if (!follower->conf->command)
+		follower_end_command(follower);
+	return true;
+}
+
+/* Returns whether another step may follow at once. */
+static bool start_step(struct follower *follower)
+{
+	choose_target(follower);
+	enum step step = next_step(follower);
+	if (step != follower->step)
+		follower->files = (struct attempt){0};
+	follower->step = step;
+	if (step == STEP_NONE)
+		return false;
+	if (step == STEP_SWITCH)
+		return switch_over(follower);
+	follower->fetch_ms = clock_ms();
+	follower->is_clean = follower->is_clean || step == STEP_CLEAN;
+	if (!start_attempt(follower, &follower->files, work_at_step))
+		follower_end_step(follower, 0);
+	return true;
+}
+
+bool follower_guards_reserve(const struct follower *follower)
+{
+	return follower->conf->min_free != 0 && follower->step == STEP_FETCH &&
+	       follower->files.job.pid != 0;
+}
+
+/* The release did fit when its download began, but other programs write to the disk too. */
+static void guard_reserve(struct follower *follower)
+{
+	struct attempt *a = &follower->files;
+
+	if (!follower_guards_reserve(follower) || !a->job.result->is_loading ||
+		!assemble_lacks_reserve(&follower->store, follower->conf->min_free))
+		return;
+	job_stop(&a->job, 0);
+	a->failure = (struct fault){0};
+	fault_set(&a->failure, EXIT_FAILED, "noRoom", NULL,
+		"%s has less free space than --min-free", follower->store.path);
+	end_attempt(follower, a);
+}
+
+/* Returns whether the fleet is heading for another release than before. */
+static bool take_news(struct follower *follower)
+{
+	const struct news *now = &follower->own.news, old = follower->seen;
+
+	follower->seen = *now;
+	if (news_equal(now, &old))
+		return false;
+	/* If this fails, the switch tries again, and depends on it. */
+	(void)store_save(&follower->store, now, &(struct fault){0});
+	return !record_equal(&now->record, &old.record) || !record_equal(&now->trial, &old.trial);
+}
+
+static void recall_if_due(struct follower *follower)
+{
+	const struct news *n = &follower->own.news;
+
+	if (!follower_takes_turns(follower) || follower->recall.pid != 0)
+		return;
+	if (n->record.sequence > follower->recalled + 1 + (n->trial.sequence != 0))
+		(void)job_start(&follower->recall, recall_history, follower, &(struct fault){0});
+	follower->recalled = n->record.sequence;
+}
+
+void follower_advance(struct follower *follower)
+{
+	if (take_news(follower)) {
+		follower->takes_second = follower->is_clean = false;
+		follower->wait_ms = WAIT_MS;
+		follower->files.retry_ms = follower->files.pause_ms = 0;
+		choose_target(follower);
+	}
+	recall_if_due(follower);
+	guard_reserve(follower);
+	while (may_try(&follower->files) && start_step(follower))
+		continue;
+	if (!may_try(&follower->command) || !follower_owes_command(follower))
+		return;
+	follower->stop_ms = CLOCK_NEVER;
+	if (!follower->conf->command || !start_attempt(follower, &follower->command, run_command))
+		follower_end_command(follower);
+}

@@ -1,0 +1,118 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/* Makes the list of a release, and checks that the followers can get it. */
+#include <sys/stat.h>
+
+#include "base/exitcode.h"
+#include "share/fetch/list.h"
+#include "share/publish/publication.h"
+#include "tools/session/connect.h"
+#include "tools/session/sharer.h"
+
+#define LIST_MS      5000 /* for a list that has just been written to be announced */
+#define PRIVATE_TOLD 10
+
+/* A release that lacks files by accident would reach every machine, so that is an error here. */
+static int check_contents(struct publication *p, const struct index_result *r)
+{
+	if (r->left_out > 0)
+		return fault_set(p->fault, EXIT_FAILED, "leftOut",
+			"use --exclude, or --follow for links into a shared folder",
+			"nothing is published, because the release would lack some names");
+	if (r->is_withheld)
+		return fault_set(p->fault, EXIT_FAILED, "withheld", NULL,
+			"nothing is published, because dht share cannot offer all files");
+	if (r->files == 0)
+		return fault_set(p->fault, EXIT_FAILED, "empty", NULL,
+			"nothing is published, because %s has no file", p->folder);
+	for (const struct sums_entry *e = r->sums.entries; e < r->sums.entries + r->sums.count; e++)
+		if (sums_is_file(e) && signing_key_is_file(&p->key, e->size, e->sha256))
+			return fault_set(p->fault, EXIT_FAILED, "secret",
+				"move it out of the shared folder",
+				"nothing is published, because %s is the signing key", e->name);
+	return 0;
+}
+
+/* The copies belong to the follower's user, so a program of another user cannot read these. */
+static void tell_private(const struct publication *p, const struct sums *sums)
+{
+	const struct console *c = &p->session->console;
+	size_t count = sums->top != SUMS_PUBLIC;
+
+	if (count > 0)
+		console_warn(c, "%s itself is private", p->folder);
+	for (const struct sums_entry *e = sums->entries; e < sums->entries + sums->count; e++)
+		if (e->access != SUMS_PUBLIC && count++ < PRIVATE_TOLD)
+			console_warn(c, "%s/%s is private", p->folder, e->name);
+	if (count > 0)
+		console_warn(c,
+			"other users cannot read %zu name%s of this release on the followers: if "
+			"they are "
+			"to, use chmod -R a+rX, and publish again",
+			count, count > 1 ? "s" : "");
+}
+
+int publication_index(struct publication *p)
+{
+	struct index_args given = p->given->index;
+	char to[PATH_MAX + sizeof(SUMS_PUBLISHED)];
+	struct index_result r;
+
+	snprintf(to, sizeof(to), "%s/" SUMS_PUBLISHED, p->folder);
+	given.to = given.to ? given.to : to;
+	given.is_release = true;
+	/* dht share has to read the list, which is as private as its files in any case. */
+	umask(0022);
+	if (index_write(&p->session->console, &given, p->folder, &r) == 0 &&
+		check_contents(p, &r) == 0)
+		tell_private(p, &r.sums);
+	p->list = r.hash;
+	sums_free(&r.sums);
+	return p->fault->status;
+}
+
+/* Only a dry run, into no folder: it gets the list, and refuses a file that is none. */
+static int read_list(struct publication *p)
+{
+	struct console *c = &p->session->console;
+	FILE *out = c->out, *nowhere = fopen("/dev/null", "we");
+
+	if (!nowhere)
+		return connect_fault(p->session, DHT_ERR_SYSTEM);
+	c->out = nowhere;
+	list_fetch(p->session, &(struct list_conf){.hash = &p->list,
+				       .folder = "/nonexistent",
+				       .near = &p->near,
+				       .is_dry = true});
+	c->out = out;
+	fclose(nowhere);
+	if (p->fault->status != 0)
+		fault_hint(p->fault, "nothing is published");
+	return p->fault->status;
+}
+
+/* A dht share that has the list may be busy with a large file, and announce it later. */
+int publication_check_list(struct publication *p)
+{
+	char text[HASH_TEXT_MAX];
+
+	if (p->folder && sharer_offers(p->given->index.to ? p->given->index.to : p->folder))
+		return 0;
+	int err = dht_want(p->session->dht, &p->list, 1, LIST_MS, NULL, NULL);
+	dht_hash_format(&p->list, text);
+	if (err == DHT_ERR_TIMEOUT && p->given->to)
+		return fault_set(p->fault, EXIT_NOT_FOUND, "nobody",
+			"share a folder with its files, and index that",
+			"nothing is published, because nobody has release %u any more",
+			p->given->to);
+	if (err == DHT_ERR_TIMEOUT && p->given->rolls_back)
+		console_warn(&p->session->console,
+			"nobody shares that release any more: only followers that have kept it can "
+			"go back");
+	else if (err == DHT_ERR_TIMEOUT)
+		return fault_set(p->fault, EXIT_NOT_FOUND, "nobody",
+			"its folder has to be in a shared one",
+			"nothing is published, because nobody has the list %s", text);
+	else if (err != 0)
+		return connect_fault(p->session, err);
+	return p->given->list ? read_list(p) : 0;
+}

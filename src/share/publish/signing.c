@@ -1,0 +1,275 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/* Decides what the next record says, signs it, and brings it to the fleet. */
+#include <sodium.h>
+#include <unistd.h>
+
+#include "base/exitcode.h"
+#include "share/channel/presence.h"
+#include "share/channel/recall.h"
+#include "share/publish/publication.h"
+#include "tools/session/connect.h"
+
+static const uint8_t no_list[32];
+
+/* Exchanges records with this machine's dht share. Without one, the answer is all zeros. */
+static struct message tell_service(struct publication *p)
+{
+	struct message answer = {0};
+	int fd = presence_tell(p->folder ? p->folder : ".",
+		&(struct message){p->channel, .news = p->roll_call.news}, &answer);
+
+	if (fd < 0)
+		return (struct message){0};
+	close(fd);
+	roll_call_hear(&p->roll_call, &answer);
+	return answer;
+}
+
+/* ---- The channel so far ---- */
+
+int publication_check_namesake(struct publication *p)
+{
+	const struct message answer = tell_service(p);
+
+	if (!answer.namesake[0] || p->given->is_first)
+		return 0;
+	return fault_set(p->fault, EXIT_NOT_PERMITTED, "otherKey",
+		"sudo and another HOME have other keys: name the right one with --signing-key, or "
+		"begin a "
+		"second channel of this name with --first",
+		"nothing is published, because this machine knows the channel %s, and its signing "
+		"key is not here",
+		answer.namesake);
+}
+
+/* A fleet that is off, or that the directory has forgotten, would ignore a release 1. */
+static int check_beginning(struct publication *p)
+{
+	if (p->given->rolls_back)
+		return 0;
+	if (!p->was_named_whole)
+		return publication_check_namesake(p);
+	if (p->given->is_first)
+		return 0;
+	return fault_set(p->fault, EXIT_NOT_FOUND, "noRelease",
+		"if its machines are off, start one; if the channel is new, use --first",
+		"nothing is published, because no machine knows a release of %s", p->channel.text);
+}
+
+/* The fleet is the publisher's memory. A number that it has seen already would be ignored. */
+static int learn_newest(struct publication *p)
+{
+	const struct roll_call *roll_call = &p->roll_call;
+
+	tell_service(p);
+	bool remembers = news_goal(&roll_call->news)->sequence != 0;
+	int err = roll_call_take(&p->roll_call, ROLL_CALL_LISTEN);
+	if (err != 0)
+		return connect_fault(p->session, err);
+	uint32_t last = news_goal(&roll_call->news)->sequence;
+	bool may_miss = last == 0 ? roll_call->silent > 0 : roll_call_may_miss(roll_call);
+	/* Anybody can claim a newer release, and must not be able to stop the usual publisher. */
+	if (may_miss && remembers)
+		console_warn(&p->session->console,
+			"a machine that cannot be asked may have a release after %u, which would "
+			"win",
+			last);
+	else if (may_miss)
+		return fault_set(p->fault, EXIT_NO_ANSWER, "noAnswer",
+			"check --neighbours and the share key, or use --ignore for machines that "
+			"are gone",
+			"the channel's last number is not known: %zu of its machines cannot be "
+			"asked",
+			roll_call->silent);
+	/* A trial may need the number after its own, to be given up. */
+	if (last >= RECORD_SEQUENCE_MAX - (p->batch.number != 0))
+		return fault_set(p->fault, EXIT_FAILED, "full", "choose another name",
+			"the channel has no number left");
+	return last == 0 ? check_beginning(p) : 0;
+}
+
+/* ---- Rollbacks ---- */
+
+static void use_list(struct publication *p, const uint8_t list[static 32])
+{
+	p->list.len = sizeof(no_list);
+	memcpy(p->list.bytes, list, sizeof(no_list));
+}
+
+static int choose_numbered(struct publication *p, const struct history *h)
+{
+	const struct record *r = history_find(h, p->given->to);
+
+	if (!r)
+		return fault_set(p->fault, EXIT_NOT_FOUND, "noRelease", "dht releases lists them",
+			"no machine knows a release %u of %s", p->given->to, p->channel.text);
+	use_list(p, r->list);
+	return 0;
+}
+
+/* An open trial is undone, unless it is this very rollback in batches, which then goes on. */
+static int choose_previous(struct publication *p)
+{
+	const struct news *n = &p->roll_call.news;
+	bool goes_on = p->batch.number != 0 && record_has_list(&n->trial, n->record.previous);
+
+	use_list(p, news_is_open(n) && !goes_on ? n->trial.previous : n->record.previous);
+	if (news_is_open(n) && !goes_on)
+		p->batch.number = 0;
+	if (memcmp(p->list.bytes, no_list, sizeof(no_list)) != 0)
+		return 0;
+	return fault_set(p->fault, EXIT_NOT_FOUND, "noRelease", NULL,
+		"%s has no earlier release that has worked", p->channel.text);
+}
+
+static int choose_rollback(struct publication *p)
+{
+	struct recall recall = {&p->channel, .near = &p->near};
+	const struct news *n = &p->roll_call.news;
+
+	history_add_news(&recall.history, n);
+	if (p->given->to || !record_has_list(&n->before, n->record.previous))
+		(void)recall_collect(&recall, p->session->dht, RECALL_MACHINES);
+	if ((p->given->to ? choose_numbered(p, &recall.history) : choose_previous(p)) != 0)
+		return p->fault->status;
+	uint32_t number = p->given->to;
+	for (size_t i = 0; i < recall.history.count && number == 0; i++)
+		if (record_has_list(&recall.history.records[i], p->list.bytes))
+			number = recall.history.records[i].sequence;
+	if (number != 0)
+		console_note(&p->session->console, "the rollback leads to release %u", number);
+	return 0;
+}
+
+/* ---- Signing ---- */
+
+int publication_check_not_overtaken(struct publication *p)
+{
+	const struct record *goal = news_goal(&p->roll_call.news);
+
+	if (record_has_list(goal, p->record.list) &&
+		(!goal->is_trial || goal->sequence == p->record.sequence))
+		return 0;
+	return fault_set(p->fault, EXIT_FAILED, "overtaken", NULL,
+		"another publisher's release %u has overtaken this one, release %u", goal->sequence,
+		p->record.sequence);
+}
+
+/* The announcement wakes all followers at once. The round that follows brings the record to those
+ * that have missed that, and needs no dht share here. */
+static int spread(struct publication *p)
+{
+	struct dht_hash keys[RECORD_KEYS_MAX];
+	const struct addr at = tell_service(p).at;
+	size_t count = record_held_keys(&p->channel, p->roll_call.news.record.sequence, keys);
+	int err = at.port == 0 ? 0
+	                       : dht_put(p->session->dht, keys, count,
+					 &(struct dht_put_options){at.ip.b, at.port, RECORD_TTL_S},
+					 NULL, NULL);
+
+	if (err != 0 && err != DHT_ERR_PARTIAL)
+		console_warn(&p->session->console,
+			"the release is not announced yet, and dht share goes on trying: %s",
+			dht_strerror(err));
+	(void)roll_call_take(&p->roll_call, ROLL_CALL_PUSH);
+	if (at.port == 0 && p->roll_call.holders == 0)
+		return fault_set(p->fault, EXIT_FAILED, "noService",
+			"run it on a machine that shares a folder",
+			"nothing is published, because no dht share has taken the release");
+	return publication_check_not_overtaken(p);
+}
+
+/* Signs the record of these news, or their trial, and makes it the goal. */
+static void sign(struct publication *p, struct news n)
+{
+	struct record *r = n.trial.sequence ? &n.trial : &n.record;
+
+	r->time_s = (uint64_t)time(NULL);
+	record_sign(r, &p->channel, p->key.secret);
+	news_take(&p->roll_call.news, &n, NULL);
+	p->record = *r;
+}
+
+/* A later rollback leads to the last release that has worked somewhere. A new machine may take that
+ * one meanwhile, unless this release is a rollback from it. */
+static struct news plan_release(
+	const struct publication *p, uint32_t sequence, struct verdict_past past)
+{
+	const struct news *last = &p->roll_call.news;
+	bool passes_over = past.has_not_worked || record_has_list(&last->record, p->list.bytes);
+	struct news next = {.record.sequence = sequence};
+
+	memcpy(next.record.list, p->list.bytes, sizeof(no_list));
+	memcpy(next.record.previous, passes_over ? last->record.previous : last->record.list,
+		sizeof(no_list));
+	if (!p->given->rolls_back)
+		next.before = passes_over ? last->before : last->record;
+	return next;
+}
+
+/* A trial that is given up leads back to what the machines have. */
+static void open_trial(struct publication *p, struct verdict_past past)
+{
+	const struct record *last = &p->roll_call.news.record;
+	struct news n = {.trial = p->next.record};
+
+	n.trial.is_trial = true;
+	memcpy(n.trial.previous, past.has_not_arrived ? last->previous : last->list,
+		sizeof(no_list));
+	sign(p, n);
+}
+
+/* If the list has not changed, nothing is signed. So a command can be repeated for its verdict, or
+ * to go on with its batches. Only a higher number settles a tie for a machine of dht 0.5.0. */
+int publication_begin(struct publication *p)
+{
+	struct roll_call *c = &p->roll_call;
+
+	if ((p->folder && publication_index(p) != 0) || learn_newest(p) != 0 ||
+		(p->given->rolls_back && choose_rollback(p) != 0))
+		return p->fault->status;
+	const struct verdict_past past = verdict_look_back(&c->news.record, c->machines, c->count);
+	p->record = *news_goal(&c->news);
+	p->is_new = !record_has_list(&p->record, p->list.bytes) || c->has_tie;
+	if (p->is_new && publication_check_list(p) != 0)
+		return p->fault->status;
+	p->next = plan_release(p, p->record.sequence + p->is_new, past);
+	p->batch.is_resumed = !p->is_new;
+	if (record_has_list(&c->news.record, p->list.bytes))
+		p->batch.number = 0; /* it leads back to what the fleet has */
+	for (size_t i = 0; p->is_new && i < c->count; i++)
+		c->machines[i].is_admitted = false;
+	if (p->is_new && p->batch.number != 0)
+		open_trial(p, past);
+	else if (p->is_new || (p->record.is_trial && p->batch.number == 0))
+		sign(p, p->next);
+	if (p->record.is_trial) {
+		c->secret = p->key.secret;
+		c->tried = p->record;
+	} else {
+		sodium_memzero(p->key.secret, sizeof(p->key.secret));
+	}
+	return spread(p);
+}
+
+int publication_finish(struct publication *p)
+{
+	if (news_is_open(&p->roll_call.news))
+		sign(p, p->next);
+	return spread(p);
+}
+
+/* The release that is given up never becomes the previous one. */
+int publication_undo(struct publication *p)
+{
+	const struct record *tried = &p->roll_call.tried;
+	const struct news *last = &p->roll_call.news;
+	struct news n = {.record.sequence = news_goal(last)->sequence + 1};
+	bool is_restated = news_is_open(last) && record_has_list(&last->record, tried->previous);
+
+	memcpy(n.record.list, tried->previous, sizeof(no_list));
+	memcpy(n.record.previous, is_restated ? last->record.previous : tried->previous,
+		sizeof(no_list));
+	sign(p, n);
+	return spread(p);
+}

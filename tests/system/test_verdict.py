@@ -1,0 +1,207 @@
+# SPDX-License-Identifier: BSD-2-Clause
+"""Status 0 of dht publish means that the fleet has the release (promise 18)."""
+import os
+import pathlib
+import shutil
+import signal
+import socket
+import subprocess
+
+import lab
+from channels import FOLLOWER, ChannelsTest, Node, Signer, write
+
+
+class WhoCounts(ChannelsTest):
+    def forget(self, node):
+        lab.dht("-S", self.server.address, "drop", self.signer.key(0, FOLLOWER), "--ip", node.ip,
+                "--port", 8480)
+
+    def metric(self, node, name):
+        return node.metrics().get(f'dht_share_follower_{name}{{channel="{self.channel}"}}')
+
+    def test_a_machine_that_the_directory_has_forgotten_counts_by_its_own_word(self):
+        (good,), (bad,) = self.followers(1), self.followers(1, "--run", "echo broken >&2; exit 4")
+        self.origin.publish(files=self.release(1))
+        self.row(bad, state="failed")
+        self.row(good, state="complete")
+        self.forget(bad)
+        notes = self.ends(self.origin.sign(self.origin.source, "--wait", "1ms"), 7)
+        self.assertIn(f"{bad.ip} is not done: failed: the command ended with status 4: broken",
+                      notes)
+        self.assertEqual([self.metric(node, "failing") for node in (good, bad)], [0, 1])
+
+    def test_a_stopped_follower_counts_until_it_is_removed(self):
+        _, node = self.followers(2)
+        self.origin.publish(*self.WAIT, files=self.release(1))
+        node.switch_off()
+        self.forget(node)
+        node.serve()
+        self.row(node, "does not run", state="interrupted")
+        self.ends(node.follow("--once").follower)
+        self.origin.publish(self.origin.source, "--wait", "1ms", status=7)
+        self.assertEqual([self.metric(node, name) for name in ("expected", "running", "complete")],
+                         [1, 0, 0])
+        self.ends(node.follow("--remove").follower)
+        node.switch_off()
+        node.serve()
+        self.assertEqual(len(self.origin.publish(self.origin.source, *self.WAIT)["machines"]), 1)
+
+    def test_machines_that_shut_down_leave_and_a_silent_one_does_not(self):
+        stays, first, second, dies, restarts = self.followers(5)
+        self.origin.publish(*self.WAIT, files=self.release(1))
+        restarts.follower.send_signal(signal.SIGSTOP)
+        for process in (first.follower, first.service, second.service, second.follower,
+                        restarts.service):
+            process.terminate()
+            self.ends(process)
+        dies.switch_off()
+        restarts.serve()
+        lab.wait_for(lambda: self.states().keys() == {stays.ip, dies.ip, restarts.ip}, "two leave")
+        restarts.follower.send_signal(signal.SIGCONT)
+        self.origin.publish("--wait", "1ms", files=self.release(2), status=7)
+        result = self.origin.publish(self.origin.source, *self.WAIT, "--ignore", "unreachable")
+        self.assertEqual(len(result["machines"]), 2)
+
+    def test_a_success_is_confirmed_with_those_that_were_done_earlier(self):
+        go = self.folder / "go"
+        (quick,) = self.followers(1)
+        (slow,) = self.followers(1, "--run", f"until test -e {go}; do sleep 0.05; done")
+        write(self.origin.source, self.release(1))
+        waiting = self.origin.sign(self.origin.source, *self.WAIT)
+        self.reads(waiting, f"{quick.ip}: complete")
+        quick.follower.kill()
+        self.row(quick, state="interrupted")
+        go.touch()
+        self.reads(waiting, f"{quick.ip}: interrupted")
+        quick.follow()
+        self.ends(waiting)
+        self.assertEqual(slow.sequence(), 1)
+
+    def test_a_follower_says_when_it_cannot_get_a_release(self):
+        (node,) = self.followers(1)
+        self.origin.publish(*self.WAIT, files=self.release(1))
+        with socket.create_server((lab.address(), 0)) as closed:
+            address = closed.getsockname()
+        place = (self.signer.key(2), "--ip", address[0], "--port", address[1])
+        lab.dht("-S", self.server.address, "put", *place)
+        self.reads(node.follower, "there is a newer release")
+        self.row(node, "there is a newer release")
+        self.assertEqual(self.metric(node, "complete"), 0)
+        lab.dht("-S", self.server.address, "drop", *place)
+        lab.wait_for(lambda: self.metric(node, "complete") == 1, "it is no longer stale")
+        node.ask(f"/v1/channel/{self.signer.id.hex()}",
+                 self.signer.message(self.signer.record(2, 32 * "ab")))
+        self.reads(node.follower, "release 2: nobody has")
+
+
+class Directory(ChannelsTest):
+    def test_one_that_has_just_restarted_proves_nothing(self):
+        self.server = self.other_server()
+        origin, (node,) = Node(self), self.followers(1)
+        listed = origin.publish(*self.WAIT, files=self.release(1))["list"]
+        # This record is from 1970, so the server has started after the channel began.
+        node.ask(f"/v1/channel/{self.signer.id.hex()}",
+                 self.signer.message(self.signer.record(2, listed, time=1)))
+        self.row(node, state="complete", sequence=2)
+        notes = self.ends(origin.sign(origin.source, "--wait", "1ms"), 7)
+        self.assertIn("may have forgotten", notes)
+
+    def test_one_that_is_full_is_named(self):
+        self.server = self.other_server({"records": {"max_records": 1}})
+        lab.dht("-S", self.server.address, "put", self.hash)
+        origin = Node(self)
+        write(origin.source, self.release(1))
+        self.assertIn("the directory is full",
+                      self.ends(origin.sign(origin.source, "--wait", "1ms"), 7))
+
+
+class Publishing(ChannelsTest):
+    def test_a_whole_name_that_nobody_knows_needs_first(self):
+        name = f" {self.channel}\r\n"
+        self.assertIn("--first", self.origin.publish(files={"a": b"a"}, name=name, status=5)[
+            "error"]["hint"])
+        for sequence in (1, 2):
+            self.assertEqual(self.origin.publish("--first", files=self.release(sequence),
+                                                 name=name)["sequence"], sequence)
+
+    def test_no_second_channel_of_one_name_by_accident(self):
+        self.origin.publish(files=self.release(1))
+        publish = ("publish", "model", self.origin.source)
+        other = Signer().save(self.folder / "other")
+        for more in ((), ("--signing-key", self.folder / "new"), ("--signing-key", other)):
+            self.assertIn(self.channel, self.ends(self.origin.start(*publish, *more), 4))
+        self.assertFalse((self.folder / "new").exists() or (self.origin.home / ".config").exists())
+        self.ends(self.origin.start(*publish, "--first"))
+
+    def test_the_key_is_in_no_message_and_no_core_dump(self):
+        line, seed = self.key.read_text().strip(), self.signer.seed.hex()
+        write(self.origin.source, self.release(1))
+        publish = ("publish", "model", self.origin.source, "--signing-key")
+        for arguments in ((*publish, line), (*publish, *line.split()), (*publish, seed),
+                          ("publish", line, "."), ("follow", f"--run={line}")):
+            self.assertNotIn(seed, self.ends(self.origin.start(*arguments), 2))
+        self.assertEqual(os.listdir(self.origin.shared), ["next"])
+        waiting = self.origin.start(*publish, "-", *self.WAIT, stdin=subprocess.PIPE,
+                                    cwd=self.folder)
+        waiting.stdin.write(f"\r\n  {line} \r\n")
+        waiting.stdin.flush()
+        self.assertEqual(waiting.stdout.readline().strip(), self.channel)
+        subprocess.run(["prlimit", "--pid", str(waiting.pid), "--core=unlimited"], check=False,
+                       capture_output=True)
+        waiting.send_signal(signal.SIGABRT)
+        self.assertEqual(os.waitid(os.P_PID, waiting.pid, os.WEXITED | os.WNOWAIT).si_code,
+                         os.CLD_KILLED)
+
+    def test_what_followers_could_not_get_or_read(self):
+        outside = pathlib.Path(shutil.copy(self.key, self.folder / "outside"))
+        outside.write_text("text")
+        self.origin.publish("--follow", files={"link": str(outside)}, status=1)
+        inside = shutil.move(outside, self.origin.shared)
+        write(self.origin.source, {"link": inside})
+        notes = self.ends(self.origin.sign(self.origin.source, "--follow"))
+        self.assertRegex(notes, r"(?s)next/link is private.*must stay up")
+
+    def test_a_rollback_passes_over_releases_that_have_failed_everywhere(self):
+        (node,), good = self.followers(1, "--run", "test -e $DHT_RELEASE/good"), {"good": b""}
+        self.origin.publish(*self.WAIT, files=good)
+        for sequence in (2, 3):
+            self.origin.publish(files=self.release(sequence))
+            self.row(node, state="failed", sequence=sequence)
+        self.assertIn("leads to release 1", self.ends(self.origin.sign("--rollback", *self.WAIT)))
+        self.assertFalse(self.origin.publish("--rollback", *self.WAIT)["changed"])
+        self.have([node], good)
+
+    def test_a_new_machine_takes_the_release_before_unless_a_rollback_has_left_it(self):
+        (old,), first = self.followers(1, "--keep", 1), self.release(1)
+        self.origin.publish(*self.WAIT, files=first)
+        old.follower.send_signal(signal.SIGSTOP)
+        self.origin.publish(files=self.release(2))
+        shutil.rmtree(self.origin.source)
+        new = Node(self).follow()
+        new.reaches(1)
+        self.have([new], first)
+        new.switch_off()
+        old.follower.send_signal(signal.SIGCONT)
+        self.origin.publish(*self.WAIT, "--ignore", new.ip, files=self.release(3))
+        self.origin.publish("--rollback")
+        last = Node(self).follow()
+        self.reads(last.follower, "release 4: ")
+        self.assertEqual([path.name[0] for path in last.folder.glob("releases/?-*")], ["4"])
+
+
+class Mixed(ChannelsTest):
+    def test_either_version_publishes_to_both(self):
+        program = lab.released((0, 5)) / "dht"
+        old, new = Node(self, program=program).follow(), Node(self).follow()
+        for sequence, publisher in enumerate((self.origin, old, self.origin), 1):
+            files = self.release(sequence)
+            publisher.publish(*self.WAIT, "--expect", 2, files=files)
+            self.have([old, new], files)
+        old.publish("--rollback", *self.WAIT, "--expect", 2)
+        self.assertEqual((old.sequence(), new.sequence()), (4, 4))
+        new.follower.kill()
+        self.row(new, state="interrupted")
+        old.publish(old.source, "--wait", "1ms", status=7)
+
+
+lab.main()

@@ -1,0 +1,74 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+#include <sodium.h>
+
+#include "share/channel/history.h"
+#include "../../unit.h"
+
+static struct channel channel;
+
+static struct record signed_record(uint32_t sequence, bool is_trial)
+{
+	static const uint8_t seed[32];
+	struct record r = {sequence, .is_trial = is_trial};
+	uint8_t key[32], secret[64];
+
+	crypto_sign_seed_keypair(key, secret, seed);
+	channel_make(&channel, "model", key, &(struct fault){0});
+	record_sign(&r, &channel, secret);
+	return r;
+}
+
+static bool add(struct history *h, uint32_t sequence, bool is_trial)
+{
+	const struct record r = signed_record(sequence, is_trial);
+
+	return history_add(h, &r);
+}
+
+static void it_has_one_record_for_each_of_the_last_numbers(void **state)
+{
+	static struct history h;
+
+	(void)state;
+	assert_false(add(&h, 0, false) || history_find(&h, 0));
+	assert_true(add(&h, 500, true) && add(&h, 500, false));
+	assert_false(add(&h, 500, true) || add(&h, 500, false) || history_find(&h, 499));
+	for (uint32_t i = 1; i <= HISTORY_MAX; i++)
+		assert_true(add(&h, 10 + i * 7 % 101, false) || i == HISTORY_MAX);
+	assert_true(add(&h, 200, false));
+	assert_false(add(&h, 1, false) || history_find(&h, 12) || history_find(&h, 501));
+	assert_int_equal(h.count, HISTORY_MAX);
+	for (size_t i = 1; i < h.count; i++)
+		assert_true(h.records[i].sequence < h.records[i - 1].sequence);
+	assert_int_equal(history_find(&h, 13)->sequence, 13);
+}
+
+static void pages_carry_only_what_is_signed(void **state)
+{
+	static struct history h, copy;
+	const struct news n = {
+		signed_record(4, false), signed_record(2, false), signed_record(5, true)};
+	char text[3 * HISTORY_LINE + 1];
+
+	(void)state;
+	assert_true(history_add_news(&h, &n) && h.count == 3);
+	assert_false(history_add_news(&h, &n));
+	assert_true(history_read(&copy, &channel, text, history_write(&h, 5, 1, text)));
+	assert_true(copy.count == 1 && copy.records[0].sequence == 4);
+	size_t len = history_write(&h, 9, 9, text);
+	text[0] ^= 1;
+	assert_false(history_read(&copy, &channel, text, len - 1));
+	text[0] ^= 1;
+	assert_true(history_read(&copy, &channel, text, len));
+	assert_true(copy.count == 3 && copy.records[0].is_trial);
+}
+
+UNIT_MAIN()
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(it_has_one_record_for_each_of_the_last_numbers),
+		cmocka_unit_test(pages_carry_only_what_is_signed),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,274 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+#include "base/rng.h"
+#include "share/channel/verdict.h"
+#include "../../test_seed.h"
+#include "../../unit.h"
+
+static const struct record goal = {5, .list = {'e'}};
+static const struct verdict_question usual = {&goal, .has_lookup = true, .uptime_s = 9999};
+static const struct follower_status done = {5, 5, {'e'}, .report.state = REPORT_COMPLETE};
+
+static struct verdict_machine heard(bool is_named, const struct follower_status *status)
+{
+	struct verdict_machine m = {.at.port = 8480};
+
+	verdict_note_lookup(&m, is_named, RECORD_TTL_S);
+	verdict_note_answer(&m, status);
+	return m;
+}
+
+static enum verdict_state state_of(bool is_named, const struct follower_status *status)
+{
+	const struct verdict_machine m = heard(is_named, status);
+
+	return verdict_state(&usual, &m);
+}
+
+static void a_machine_counts_by_its_own_word_and_is_complete_while_it_vouches(void **state)
+{
+	struct follower_status s = done;
+	struct verdict_machine m = {0};
+
+	(void)state;
+	assert_int_equal(state_of(false, NULL), VERDICT_OUT);
+	assert_int_equal(state_of(true, NULL), VERDICT_STOPPED);
+	assert_int_equal(state_of(false, &s), VERDICT_COMPLETE);
+	s.is_gone = true;
+	assert_int_equal(state_of(false, &s), VERDICT_STOPPED);
+	s.report.state = REPORT_FAILED;
+	assert_int_equal(state_of(false, &s), VERDICT_STOPPED);
+	s.is_gone = false;
+	assert_int_equal(state_of(false, &s), VERDICT_AT_WORK);
+	s = done, s.sequence--;
+	assert_int_equal(state_of(false, &s), VERDICT_NOT_BEGUN);
+	s = done, s.list[0]++;
+	assert_int_equal(state_of(false, &s), VERDICT_NOT_BEGUN);
+	verdict_note_lookup(&m, true, RECORD_TTL_S);
+	assert_int_equal(verdict_state(&usual, &m), VERDICT_UNSERVED);
+	m.is_ignored = true;
+	assert_int_equal(verdict_state(&usual, &m), VERDICT_OUT);
+}
+
+static void once_counts_for_a_release_that_it_has_begun(void **state)
+{
+	struct follower_status s = done;
+
+	(void)state;
+	s.is_once = s.is_gone = true;
+	assert_int_equal(state_of(false, &s), VERDICT_COMPLETE);
+	assert_int_equal(state_of(true, &s), VERDICT_STOPPED);
+	s.report.state = REPORT_FAILED;
+	assert_int_equal(state_of(false, &s), VERDICT_AT_WORK);
+	s.report.state = REPORT_FETCHING;
+	assert_int_equal(state_of(false, &s), VERDICT_STOPPED);
+	s.sequence--;
+	assert_int_equal(state_of(false, &s), VERDICT_OUT);
+}
+
+static enum verdict_state silent(struct verdict_machine *m, bool is_named, uint32_t ttl_s)
+{
+	verdict_note_lookup(m, is_named, ttl_s);
+	m->is_silent = true;
+	return verdict_state(&usual, m);
+}
+
+static void a_silent_machine_counts_unless_it_has_left_in_good_order(void **state)
+{
+	struct verdict_machine m = heard(false, &done);
+	struct verdict_question lenient = usual;
+
+	(void)state;
+	assert_int_equal(silent(&m, false, 0), VERDICT_SILENT);
+	assert_int_equal(silent(&m, true, RECORD_LEAVING_S + 1), VERDICT_SILENT);
+	assert_int_equal(silent(&m, false, 0), VERDICT_SILENT);
+	lenient.ignores_unreachable = true;
+	assert_int_equal(verdict_state(&lenient, &m), VERDICT_OUT);
+	assert_int_equal(silent(&m, true, RECORD_LEAVING_S), VERDICT_SILENT);
+	verdict_note_answer(&m, &done);
+	assert_int_equal(verdict_state(&lenient, &m), VERDICT_COMPLETE);
+	assert_int_equal(silent(&m, false, 0), VERDICT_OUT);
+	verdict_note_answer(&m, &done);
+	assert_int_equal(silent(&m, false, 0), VERDICT_SILENT);
+}
+
+static void a_success_needs_all_at_once_and_a_directory_that_remembers(void **state)
+{
+	struct follower_status once = done;
+	struct verdict_question q = usual;
+
+	(void)state;
+	once.is_once = true;
+	struct verdict_machine all[] = {
+		heard(false, NULL), heard(true, &done), heard(false, &once), heard(true, NULL)};
+	assert_int_equal(verdict_judge(&q, all, 1), VERDICT_TOO_FEW);
+	assert_int_equal(verdict_judge(&q, all, 4), VERDICT_OPEN);
+	verdict_note_lookup(&all[2], false, 0);
+	assert_int_equal(verdict_judge(&q, all, 3), VERDICT_DONE);
+	q.expected = 3;
+	assert_int_equal(verdict_judge(&q, all, 3), VERDICT_TOO_FEW);
+	q = (struct verdict_question){
+		&goal, .has_lookup = true, .uptime_s = 9, .channel_age_s = 10};
+	assert_int_equal(verdict_judge(&q, all, 3), VERDICT_DONE);
+	q.channel_age_s = 1000;
+	assert_int_equal(verdict_judge(&q, all, 3), VERDICT_IN_DOUBT);
+	q.uptime_s = VERDICT_DOUBT_S;
+	verdict_note_lookup(&all[1], true, RECORD_TTL_S);
+	assert_int_equal(verdict_judge(&q, all, 3), VERDICT_UNCONFIRMED);
+	q.has_lookup = false;
+	assert_int_equal(verdict_judge(&q, all, 3), VERDICT_IN_DOUBT);
+}
+
+/* 0: it has worked, or nothing is known; 1: it has only not worked; 2: it has not arrived. */
+static int past_of(struct follower_status s)
+{
+	const struct verdict_machine m = heard(true, &s);
+	const struct verdict_past past = verdict_look_back(&goal, &m, 1);
+
+	return past.has_not_worked + past.has_not_arrived;
+}
+
+static void a_release_is_passed_over_only_on_evidence(void **state)
+{
+	(void)state;
+	assert_int_equal(past_of(done), 0);
+	assert_int_equal(past_of((struct follower_status){.current = 5, .worked = 5}), 0);
+	assert_int_equal(past_of((struct follower_status){.current = 5}), 1);
+	assert_int_equal(past_of((struct follower_status){.current = 4}), 2);
+	assert_int_equal(past_of((struct follower_status){.current = 4, .is_gone = true}), 0);
+	assert_int_equal(past_of((struct follower_status){0}), 0);
+}
+
+/* ---- A fleet, second by second ---- */
+
+#define FLEET   1000
+#define RENEW_S (RECORD_RENEW_MS / 1000)
+
+struct host {
+	bool is_up, follows, runs, fails;
+	uint32_t has;     /* the release whose command has succeeded */
+	uint32_t named_s; /* until when the directory names it */
+};
+
+struct fleet {
+	struct rng rng;
+	struct host hosts[FLEET];
+	struct verdict_machine machines[FLEET];
+	struct record goal;
+	uint32_t now_s, started_s; /* and when the directory started */
+};
+
+static void start_host(struct fleet *f, struct host *h)
+{
+	*h = (struct host){true, true, true, .has = h->has, .named_s = f->now_s + RECORD_TTL_S};
+}
+
+static void disturb(struct fleet *f, struct host *h)
+{
+	switch (rng_below(&f->rng, 6)) {
+	case 0: h->is_up = false; break;
+	case 1: /* it shuts down in good order */
+		h->named_s = h->is_up && h->follows ? f->now_s + RECORD_LEAVING_S : h->named_s;
+		h->is_up = false;
+		break;
+	case 2: h->runs = false, h->has = 0; break;
+	case 3: h->fails = true; break;
+	case 4: h->follows = h->runs = false, h->named_s = 0; break;
+	default: start_host(f, h);
+	}
+}
+
+static void pass_a_second(struct fleet *f, bool is_calm)
+{
+	f->now_s++;
+	for (struct host *h = f->hosts; h < f->hosts + FLEET; h++) {
+		bool is_well = h->is_up && h->runs && !h->fails;
+		if (!is_well && rng_below(&f->rng, 40) == 0)
+			start_host(f, h);
+		if (is_well && rng_below(&f->rng, 3) == 0)
+			h->has = f->goal.sequence;
+		if (h->is_up && h->follows && (f->now_s + (uint32_t)(h - f->hosts)) % RENEW_S == 0)
+			h->named_s = f->now_s + RECORD_TTL_S;
+	}
+	if (!is_calm && rng_below(&f->rng, 15) == 0)
+		disturb(f, &f->hosts[rng_below(&f->rng, FLEET)]);
+	if (is_calm || rng_below(&f->rng, 150) > 0)
+		return;
+	f->started_s = f->now_s;
+	for (struct host *h = f->hosts; h < f->hosts + FLEET; h++)
+		h->named_s = 0;
+}
+
+/* As roll_call.c does it. A machine that the directory has never named is not asked. */
+static enum verdict call_roll(struct fleet *f, bool confirms, bool ignores_unreachable)
+{
+	for (size_t i = 0; i < FLEET; i++) {
+		const struct host *h = &f->hosts[i];
+		struct verdict_machine *m = &f->machines[i];
+		struct follower_status s = {h->has, f->goal.sequence, .is_gone = !h->runs,
+			.report.state = h->has == f->goal.sequence ? REPORT_COMPLETE
+		                                                   : REPORT_FETCHING};
+		verdict_note_lookup(m, h->named_s > f->now_s, h->named_s - f->now_s);
+		m->at.port = m->at.port || m->is_named;
+		if (m->at.port == 0 ||
+			(follower_has(&m->status, &f->goal) && !m->is_silent && !confirms))
+			continue;
+		m->is_silent = !h->is_up;
+		if (h->is_up)
+			verdict_note_answer(m, h->follows ? &s : NULL);
+	}
+	return verdict_judge(&(struct verdict_question){&f->goal, 0, ignores_unreachable, true,
+				     f->now_s - f->started_s, .channel_age_s = f->now_s},
+		f->machines, FLEET);
+}
+
+static bool publish(struct fleet *f, uint32_t wait_s, bool is_calm)
+{
+	bool ignores = rng_below(&f->rng, 2);
+
+	f->goal.sequence++;
+	memset(f->machines, 0, sizeof(f->machines));
+	for (; wait_s > 0; wait_s--, pass_a_second(f, is_calm)) {
+		enum verdict verdict = call_roll(f, false, ignores);
+		if (verdict == VERDICT_UNCONFIRMED || wait_s % 10 == 0)
+			verdict = call_roll(f, true, ignores);
+		if (verdict != VERDICT_DONE)
+			continue;
+		for (const struct host *h = f->hosts; h < f->hosts + FLEET; h++)
+			if (h->is_up && h->follows)
+				assert_true(h->runs && h->has == f->goal.sequence);
+		return true;
+	}
+	return false;
+}
+
+static void a_thousand_followers_never_give_a_false_success(void **state)
+{
+	static struct fleet f = {.now_s = 1000};
+	int successes = 0, releases = test_size(10, 500);
+
+	(void)state;
+	rng_init(&f.rng, test_seed());
+	for (size_t i = 0; i < FLEET; i++)
+		start_host(&f, &f.hosts[i]);
+	for (int i = 0; i < releases; i++) {
+		successes += publish(&f, 200, false);
+		for (uint32_t idle_s = rng_below(&f.rng, 200); idle_s > 0; idle_s--)
+			pass_a_second(&f, false);
+	}
+	print_message("%d of %d verdicts were a success\n", successes, releases);
+	assert_true(publish(&f, 2000, true));
+}
+
+UNIT_MAIN()
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(a_machine_counts_by_its_own_word_and_is_complete_while_it_vouches),
+		cmocka_unit_test(once_counts_for_a_release_that_it_has_begun),
+		cmocka_unit_test(a_silent_machine_counts_unless_it_has_left_in_good_order),
+		cmocka_unit_test(a_success_needs_all_at_once_and_a_directory_that_remembers),
+		cmocka_unit_test(a_release_is_passed_over_only_on_evidence),
+		cmocka_unit_test(a_thousand_followers_never_give_a_false_success),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
