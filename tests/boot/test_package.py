@@ -210,8 +210,10 @@ class Fleet(unittest.TestCase):
         self.assertIn("is installed", self.quietly(self.member, self.member.installing))
         token = self.first.type("dhtctl", "token", "--client").stdout.strip()
         self.quietly(self.member, f"echo {token} | dht join --share /srv/models")
-        self.quietly(self.member, f"dht follow {self.channel} /srv/models/llama --service")
+        self.quietly(self.member, f"dht follow {self.channel} /srv/models/llama --service "
+                                  f"--run 'cp {CURRENT}/config.json /root/seen'")
         self.release("second")
+        self.assertEqual(self.member.read("/root/seen"), "second")
         self.assertEqual(set(self.member.processes()), {"dht-share", FOLLOWER})
         self.member.enter(f"{RPM} -V dht")
         for text in (INSTALL, Host.removing):
