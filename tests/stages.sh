@@ -5,8 +5,8 @@
 # builds what it needs, and ends within 15 minutes on two cores.
 
 stages='scenarios lint asan smoke stress timing seeds sim mutants model browser others boot days
-	fleet deb tidy compilers asan_system tsan fuzz coverage dist demo debian11 debian13 arm64
-	image parts new_gcc package ubuntu upgrade kubernetes helm rollouts rules'
+	fleet channels deb tidy compilers asan_system tsan fuzz coverage dist demo debian11 debian13
+	arm64 image parts new_gcc package ubuntu upgrade kubernetes helm rollouts rules'
 
 # Other names of stages.
 do_quick() { do_gate; }
@@ -260,9 +260,17 @@ do_fleet() {
 	say 'machines that come and go, and an upgrade of the packages, in booted systems'
 	install boot && packages || return
 	export DHT_OLD_DEBS="$out/deb-old"
-	old_packages 0.3.0 e9c0d571 && old_packages 0.4.0 b5dc660c || return
-	boot_tests test_fleet test_channels test_share_key test_upgrade
+	old_packages 0.3.0 e9c0d571 && old_packages 0.4.0 b5dc660c &&
+		old_packages 0.5.0 50fc6514 || return
+	boot_tests test_fleet test_share_key test_upgrade
 	unset DHT_OLD_DEBS
+}
+
+do_channels() {
+	say 'releases, batches and the follower as a service, in booted systems'
+	install boot && packages || return
+	step 'channels: the system to be booted' python3 -B tests/boot/debian.py bookworm:web &&
+		boot_tests test_channels test_batches
 }
 
 # The archive and the rpm, from the gate's packages. conda-forge's sysroot has Alma 9's glibc.

@@ -13,6 +13,7 @@ mmdebstrap makes a root from the mirror that this machine's own apt uses. Each i
 - "cross" has that for another architecture too, and an emulator for its programs.
 - "recipes" is "boot" with the programs of dht-share-recipes(7), and a registry of images.
 - "podman" has what runs containers.
+- "web" is "boot" with nginx and Python's virtual environments.
 - "torrents" has BitTorrent clients, and the libraries of dht's packages.
 
 They are in DHT_BOOT_CACHE (/var/cache/dht-boot), one folder for each recipe. A changed recipe makes
@@ -37,7 +38,7 @@ import sys
 SUITE = os.environ.get("DHT_BOOT_SUITE") or "bookworm"  # unless a test asks for another one
 CACHE = pathlib.Path(os.environ.get("DHT_BOOT_CACHE") or "/var/cache/dht-boot")
 FOREIGN = "arm64"  # the architecture of "cross"
-PURPOSES = ("boot", "bare", "firewalls", "recipes", "build", "cross", "podman", "torrents")
+PURPOSES = ("boot", "bare", "firewalls", "recipes", "web", "build", "cross", "podman", "torrents")
 BUILD_ROOT = 1800  # seconds for making a root
 
 SYSTEM = ("systemd", "systemd-sysv", "dbus", "python3", "procps", "iproute2", "adduser")
@@ -152,6 +153,8 @@ def _packages(suite, purpose):
         return BARE + ("firewalld", "ufw")
     if purpose == "recipes":
         return _packages(suite, "boot") + RECIPES
+    if purpose == "web":
+        return _packages(suite, "boot") + ("nginx-light", "python3-venv")
     if purpose == "torrents":
         return SYSTEM + LIBRARIES[suite] + TORRENTS
     if purpose == "podman":

@@ -16,6 +16,7 @@ EXTRA_DIST += \
 	tests/boot/packages.py \
 	tests/boot/swarm.py \
 	tests/boot/terminal.py \
+	tests/boot/test_batches.py \
 	tests/boot/test_boot.py \
 	tests/boot/test_channels.py \
 	tests/boot/test_containerd.py \

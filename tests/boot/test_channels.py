@@ -31,13 +31,16 @@ def units_of(host):
     return list(host.machine.path("/etc/systemd/system").rglob("dht-follow*"))
 
 
-class Channels(unittest.TestCase):
+class Site(unittest.TestCase):
+    """A server that publishes, and three other machines."""
+    purpose, sections = "boot", ()
+
     @classmethod
     def setUpClass(cls):
         cls.wire = wire.Wire()
         cls.addClassCleanup(cls.wire.end)
         cls.first, cls.one, cls.two, cls.new = hosts = [
-            days.Host(address, cls.wire.plug(address))
+            days.Host(address, cls.wire.plug(address), purpose=cls.purpose)
             for address in ("192.0.2.11", "192.0.2.21", "192.0.2.22", "192.0.2.23")]
         for host in hosts:
             cls.addClassCleanup(host.machine.end)
@@ -51,18 +54,34 @@ class Channels(unittest.TestCase):
         cls.first.type("dhtctl", "init", "192.0.2.0/24", "--encrypt", "--share", "/srv/models",
                        seconds=lab.PATIENCE)
         cls.variables = {"token": cls.first.type("dhtctl", "token", "--client").stdout.strip()}
-        cls.commands = [command for block in manual.blocks("dht-share-rollouts.7")
-                        if block.section == "CHANNELS" for command in block.commands()]
+        cls.commands = [command for block in manual.blocks("dht-share-channels.7")
+                        if block.section in cls.sections for command in block.commands()]
         cls.typed, cls.releases = set(), {}
+
+    def command(self, end):
+        """The manual's command that ends so."""
+        command, = (command for command in self.commands if command.text.endswith(end))
+        self.typed.add(command.text)
+        return command
 
     def type(self, host, end, more="", status=0):
         """Types the manual's command that ends so, and returns what it prints."""
-        command, = (command for command in self.commands if command.text.endswith(end))
-        self.typed.add(command.text)
+        command = self.command(end)
         with terminal.Terminal(host.machine, command.root, **self.variables) as shell:
             got, printed = shell.type(command.text + more, seconds=2 * lab.PATIENCE)
         self.assertEqual(got, status, f"{host.address}: {command.text}\n{printed}")
         return printed
+
+    def row(self, host, why="", **wanted):
+        def rows():
+            run = self.one.type("dht", "-o", "json", "progress", self.variables["channel"])
+            return json.loads(run.stdout)["machines"]
+        lab.wait_for(lambda: any({**wanted, "ip": host.address}.items() <= row.items() and
+                                 why in row.get("reason", "") for row in rows()), rows)
+
+
+class Channels(Site):
+    sections = ("SETTING UP", "PUBLISHING A RELEASE", "THE VERDICT", "GOING BACK")
 
     def write(self, version):
         self.releases[version] = {"same": SAME, "own/weights": lab.random_bytes(SIZE),
@@ -79,13 +98,6 @@ class Channels(unittest.TestCase):
             self.assertTrue({str(path.relative_to(top)): path.read_bytes()
                              for path in top.rglob("*") if path.is_file()} ==
                             self.releases[version], host.address)
-
-    def row(self, host, why="", **wanted):
-        def rows():
-            run = self.one.type("dht", "-o", "json", "progress", self.variables["channel"])
-            return json.loads(run.stdout)["machines"]
-        lab.wait_for(lambda: any({**wanted, "ip": host.address}.items() <= row.items() and
-                                 why in row.get("reason", "") for row in rows()), rows)
 
     def follow(self, host, *options):
         return host.type("dht", "follow", self.variables["channel"], FOLDER, "--service", *options)
@@ -112,32 +124,35 @@ class Channels(unittest.TestCase):
         self.assertIn("set up already", self.type(self.one, "--follow $channel"))
         self.assertEqual(self.one.machine.show(UNIT, "MainPID"), before)
 
-    def test_3_three_releases_and_a_rollback(self):
+    def test_3_three_releases_and_rollbacks(self):
         for version in (2, 3):
             self.write(version)
             self.assertIn("2 machines: 2 complete", self.publish())
             self.have(version, self.one, self.two)
-        self.variables["list"] = self.first.type(
-            "sha256sum", f"{SOURCE}/.dht-published").stdout.split()[0]
+            self.variables.setdefault("list", self.first.type(
+                "sha256sum", f"{SOURCE}/.dht-published").stdout.split()[0])
         self.type(self.first, "--rollback --wait 1m")
         self.have(2, self.one, self.two)
         self.assertEqual(self.loaded(), b"2")
         self.assertEqual(self.two.machine.path(f"{FOLDER}/current/same").stat().st_nlink, 2)
-        self.type(self.first, "$list --wait 10m")
+        self.type(self.first, "--to 3 --wait 1m")
         self.have(3, self.one, self.two)
-        self.assertIn("release: 5,", self.type(self.two, "progress $channel"))
+        self.type(self.first, "$list --wait 10m")
+        self.have(2, self.one, self.two)
+        self.assertIn("release: 6,", self.type(self.two, "progress $channel"))
+        self.assertRegex(self.type(self.two, "releases $channel"), r"(?m)^ *6 .*current")
 
     def test_4_a_power_cut_in_the_middle(self):
         self.follow(self.two, "--limit-rate", "32K")
         self.write(4)
         self.type(self.first, SOURCE)
-        self.row(self.two, state="fetching", sequence=5, totalBytes=len(SAME) + SIZE + 1)
+        self.row(self.two, state="fetching", sequence=6, totalBytes=len(SAME) + SIZE + 1)
         self.two.lose_power()
         self.row(self.two, state="unreachable")
         self.assertIn("1 unreachable", self.publish(" --wait 1s", 7))
         self.two.boot()
-        self.have(3, self.two)
-        self.row(self.two, state="fetching", sequence=5)
+        self.have(2, self.two)
+        self.row(self.two, state="fetching", sequence=6)
         self.follow(self.two)
         self.publish()
         self.have(4, self.one, self.two)
@@ -151,7 +166,7 @@ class Channels(unittest.TestCase):
         self.two.boot()
         self.type(self.new, "--follow $channel")
         for host in (self.two, self.new):
-            self.row(host, state="complete", sequence=8)
+            self.row(host, state="complete", sequence=9)
         self.have(6, self.two, self.new)
         self.first.type("systemctl", "start", "dht-share")
 
@@ -163,8 +178,8 @@ class Channels(unittest.TestCase):
         self.one.type("touch", "/etc/broken")
         self.write(7)
         self.type(self.first, SOURCE)
-        self.row(self.new, "No space left", state="failed", sequence=8)
-        self.row(self.one, "command", state="failed", sequence=9)
+        self.row(self.new, "No space left", state="failed", sequence=9)
+        self.row(self.one, "command", state="failed", sequence=10)
         printed = " ".join(self.publish(" --wait 1s", 7).split())
         self.assertIn("2 of 3 machines are not done", printed)
         self.have(6, self.new)
@@ -175,11 +190,11 @@ class Channels(unittest.TestCase):
         self.have(7, self.one, self.two, self.new)
         self.assertEqual(self.loaded(), b"7")
 
-    def test_7_the_command_is_in_the_sandbox_and_keeps_its_text(self):
+    def test_7_the_command_keeps_its_text(self):
         text = "100% $HOME \\\\ \"x\"\n;"
-        self.follow(self.two, "--run", f"! touch /etc/out && printf %s '{text}' >{FOLDER}/said")
+        self.follow(self.two, "--run", f"printf %s '{text}' >/etc/said")
         self.type(self.first, "--rollback --wait 1m")
-        self.assertEqual(self.two.machine.path(f"{FOLDER}/said").read_text(), text)
+        self.assertEqual(self.two.machine.path("/etc/said").read_text(), text)
 
     def test_8_a_join_that_fails_is_taken_back_and_a_server_follows_too(self):
         self.type(self.new, "--remove")
@@ -192,7 +207,7 @@ class Channels(unittest.TestCase):
         self.new.machine.install(*test_boot.debs("dht-share"))
         self.new.type("dhtctl", "join", "--follow", self.variables["channel"],
                       stdin=self.first.type("dhtctl", "token").stdout, seconds=lab.PATIENCE)
-        self.row(self.new, state="complete", sequence=10)
+        self.row(self.new, state="complete", sequence=11)
         self.have(6, self.new)
 
     def test_9_a_purge_leaves_only_the_releases(self):

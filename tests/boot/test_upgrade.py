@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: BSD-2-Clause
-"""Unattended upgrades: of a running fleet of 0.4.0, and of machines that dhtctl 0.3.0 has set up.
+"""Unattended upgrades: of running fleets of 0.4.0 and 0.5.0, and of machines that dhtctl 0.3.0
+has set up.
 
 DHT_OLD_DEBS is the folder of these versions' .deb files, and DHT_DEBS that of the new ones.
 """
@@ -155,6 +156,57 @@ class RunningFleet(Upgrade):
         self.loses_nothing(self.third)
         self.third.type("systemctl", "is-active", "dht-follow@next")
         self.assertNotEqual(self.third.machine.show("dht-follow@next", "InvocationID"), before)
+
+
+@unittest.skipUnless(old_debs("0.5.0"), "DHT_OLD_DEBS has no packages of 0.5.0")
+class InTheMiddleOfARelease(Upgrade):
+    FOLDER, UNIT, SAME = f"{MODELS}/llama", "dht-follow@llama", lab.random_bytes(1 << 20)
+
+    @staticmethod
+    def debs():
+        return old_debs("0.5.0")
+
+    def publish(self, *options, version=None):
+        if version:
+            for name, data in (("same", self.SAME), ("own", lab.random_bytes(3 << 20)),
+                               ("version", version)):
+                self.first.machine.put(data, f"{MODELS}/next/{name}")
+        return self.first.type("dht", "publish", "llama", *options, seconds=lab.PATIENCE).stdout
+
+    def ran(self, host):
+        return host.machine.path(f"{self.FOLDER}/ran").read_text().split()
+
+    def test_nothing_is_lost(self):
+        printed = self.first.type("dhtctl", "init", test_setup.NETWORK, "--encrypt", "--share",
+                                  MODELS, seconds=lab.PATIENCE).stdout
+        source, wait, followers = f"{MODELS}/next", ("--wait", "2m"), self.hosts[1:]
+        channel = self.publish(source, version="1").strip()
+        follow = ("dht", "follow", channel, self.FOLDER, "--service", "--run",
+                  f"echo $(cat $DHT_RELEASE/version) >>{self.FOLDER}/ran")
+        for host in followers:
+            host.type("sh", "-c", printed.splitlines()[-1], seconds=lab.PATIENCE)
+            host.type(*follow)
+        self.publish(source, *wait, "--expect", "2")
+        same = self.second.machine.path(f"{self.FOLDER}/current/same").stat().st_ino
+        self.second.type(*follow, "--limit-rate", "4K")
+        self.publish(source, version="2")
+        self.second.until("sh", "-c", f"find {self.FOLDER} -name '*.part' -size +0 | grep .")
+        self.third.until("grep", "2", f"{self.FOLDER}/ran")
+        for host in self.hosts:
+            self.upgrade(host, chosen(test_boot.debs("dht-share")))
+        self.assertEqual(self.second.type("cat", f"{self.FOLDER}/current/version").stdout, "1")
+        self.second.type(*follow)
+        self.publish(source, *wait, "--expect", "2")
+        self.publish(source, *wait, "--batch", "1", version="3")
+        self.publish("--rollback", *wait)
+        self.assertEqual([self.ran(host) for host in followers], [["1", "2", "3", "2"]] * 2)
+        self.assertEqual(self.second.machine.path(f"{self.FOLDER}/current/same").stat().st_ino,
+                         same)
+        # The drop-in that 0.5.0 wrote can now remake the folder.
+        self.third.type("rm", "-r", self.FOLDER)
+        self.third.type("systemctl", "restart", self.UNIT)
+        self.publish("--rollback", *wait)
+        self.assertEqual(self.ran(self.third)[-1], "3")
 
 
 @unittest.skipUnless(old_debs("0.3.0"), "DHT_OLD_DEBS has no packages of 0.3.0")
