@@ -20,7 +20,7 @@
 struct follow_args {
 	const char *command, *limit, *min_free, *key_file;
 	uint32_t keep, connections;
-	bool once, service, removes;
+	bool once, service, removes, is_managed;
 	struct opt_texts neighbours;
 };
 
@@ -37,6 +37,8 @@ static const struct opt options[] = {
 		offsetof(struct follow_args, service), 0, 0, NULL},
 	{"remove", 0, OPT_FLAG, NULL, "stop being a follower, and remove that service",
 		offsetof(struct follow_args, removes), 0, 0, NULL},
+	{"managed", 0, OPT_FLAG, NULL, "take the folder over, and leave when stopped",
+		offsetof(struct follow_args, is_managed), 0, 0, NULL},
 	{"limit-rate", 0, OPT_TEXT, "RATE", "download at most RATE bytes a second (50M)",
 		offsetof(struct follow_args, limit), 0, 0, NULL},
 	{"connections", 0, OPT_NUMBER, "N", "use up to N connections for a file (8)",
@@ -167,13 +169,14 @@ static int check_args(const struct invocation *v, struct follower_conf *conf, st
 	if (v->argc < (given->removes ? 1 : 2))
 		return fault_set(f, EXIT_USAGE, "usage", "dht follow CHANNEL FOLDER",
 			"no %s is given", v->argc == 0 ? "channel" : "folder");
-	if (given->once + given->service + given->removes > 1)
+	if (given->once + given->service + given->removes + given->is_managed > 1)
 		return fault_set(f, EXIT_USAGE, "usage", NULL,
-			"--once, --service and --remove cannot be combined");
+			"--managed, --once, --service and --remove cannot be combined");
 	*conf = (struct follower_conf){.folder = v->argc > 1 ? v->argv[1] : NULL,
 		.command = given->command,
 		.keep = given->keep ? given->keep : 2,
 		.is_once = given->once,
+		.is_managed = given->is_managed,
 		.connections = given->connections};
 	if (given->limit && !ratelimit_parse(given->limit, &conf->rate))
 		return fault_set(f, EXIT_USAGE, "usage",

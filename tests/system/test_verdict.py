@@ -2,6 +2,7 @@
 """Status 0 of dht publish means that the fleet has the release (promise 18)."""
 import os
 import pathlib
+import re
 import shutil
 import signal
 import socket
@@ -61,6 +62,41 @@ class WhoCounts(ChannelsTest):
         self.origin.publish("--wait", "1ms", files=self.release(2), status=7)
         result = self.origin.publish(self.origin.source, *self.WAIT, "--ignore", "unreachable")
         self.assertEqual(len(result["machines"]), 2)
+
+    def test_a_managed_follower_leaves_unless_it_crashes_or_another_takes_over(self):
+        stopped, crashed, replaced = self.followers(3, "--managed")
+        self.origin.publish(*self.WAIT, files=self.release(1))
+        first, second = replaced.follower, replaced.follow("--managed").follower
+        lab.wait_for(lambda: re.search(rf"-> FLOCK +\w+ +WRITE {second.pid} ",
+                                       pathlib.Path("/proc/locks").read_text()), "it waits")
+        crashed.follower.kill()
+        for process in (first, stopped.follower):
+            process.terminate()
+            self.ends(process)
+        self.row(replaced, state="complete")
+        self.row(crashed, state="interrupted")
+        self.assertEqual([self.metric(node, "expected") or 0
+                          for node in (stopped, crashed, replaced)], [0, 1, 1])
+        lab.wait_for(lambda: self.states().keys() == {crashed.ip, replaced.ip}, "one leaves")
+
+    def test_a_managed_follower_takes_over_the_folder_of_another_key(self):
+        (node,), former = self.followers(1), self.channel
+        for version in (1, 2):
+            self.origin.publish(*self.WAIT, files=self.release(version))
+        files = {name: (node.current / name).stat().st_ino for name in ("same", "sub/own")}
+        node.follower.kill()
+        node.follower.wait()
+        signer = Signer()
+        self.channel, self.key = signer.channel, signer.save(self.key)
+        self.ends(node.follow().follower, 78)
+        self.reads(node.follow("--managed").follower, f"no longer follows {former}")
+        self.origin.publish(self.origin.source, "--first", *self.WAIT, name=self.channel)
+        self.assertEqual(node.sequence(), 1)
+        self.assertEqual({name: (node.current / name).stat().st_ino for name in files}, files)
+        self.assertNotIn(node.ip, self.progress(name=former, form="plain").stdout)
+        node.follower.kill()
+        node.follower.wait()
+        self.ends(node.follow("--once").follower)
 
     def test_a_success_is_confirmed_with_those_that_were_done_earlier(self):
         go = self.folder / "go"

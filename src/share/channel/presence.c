@@ -150,7 +150,8 @@ void presence_leave(struct presence *p, struct message *own)
 
 	p->connect_ms = 0;
 	talk(p, own);
-	if (p->fd >= 0 || p->at.port == 0 || own->follower.is_once)
+	bool stays = p->fd >= 0 && !own->follower.is_gone;
+	if (stays || p->at.port == 0 || own->follower.is_once)
 		return;
 	p->pending += dht_start_put(p->dht, &key,
 			      &(struct dht_put_options){p->at.ip.b, p->at.port, RECORD_LEAVING_S},

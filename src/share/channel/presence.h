@@ -33,7 +33,8 @@ struct presence {
  * of the next call. */
 uint64_t presence_step(struct presence *p, struct message *own);
 
-/* Call it when the follower ends in good order. It may block for two seconds. */
+/* Call it when the follower ends in good order. If it says that it is gone for good, dht share
+ * forgets it, and the announcement is shortened. It may block for two seconds. */
 void presence_leave(struct presence *p, struct message *own);
 
 /* Sends one message to the dht share for this folder, or else to the machine's own, and waits for

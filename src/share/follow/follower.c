@@ -17,7 +17,7 @@ static int open_store(struct follower *follower)
 {
 	const struct follower_conf *conf = follower->conf;
 	int status = store_open(&follower->store, conf->folder, &conf->channel,
-		(struct store_use){conf->command != NULL, conf->is_once},
+		(struct store_use){conf->command != NULL, conf->is_once, conf->is_managed},
 		&follower->session->console.fault);
 
 	news_take(
@@ -100,8 +100,21 @@ static bool await_event(struct follower *follower, uint64_t due_ms)
 	return fds[0].revents == 0;
 }
 
+/* If the servers do not answer, dht share still forgets the channel, and its announcement ends. */
+static void leave_former_channel(const struct follower *follower)
+{
+	const struct store *store = &follower->store;
+
+	if (!store->former.text[0])
+		return;
+	console_note(&follower->session->console, "%s no longer follows %s", store->path,
+		store->former.text);
+	(void)presence_withdraw(follower->session->dht, store->path, &store->former);
+}
+
 static int follow(struct follower *follower)
 {
+	leave_former_channel(follower);
 	/* dht share may know a newer record than the folder, which saves a needless start. */
 	follower->own.follower.report.state = REPORT_WAITING;
 	presence_step(&follower->presence, &follower->own);
@@ -124,6 +137,8 @@ static int follow(struct follower *follower)
 			break;
 	}
 	notify_state("STOPPING=1");
+	/* Before the lock is released, or this would undo what the next follower has said. */
+	follower->own.follower.is_gone = follower->conf->is_managed;
 	presence_leave(&follower->presence, &follower->own);
 	return follower->conf->is_once ? fault_set(&follower->session->console.fault, EXIT_FAILED,
 						 "interrupted", NULL, "interrupted")

@@ -29,6 +29,7 @@ struct follower_conf {
 	const char *command; /* for sh -c; or NULL */
 	size_t keep;
 	bool is_once;           /* end when there is no more to do, or at the first failure */
+	bool is_managed;        /* take the folder over, and stop following at a signal */
 	struct neighbours near; /* with no network: the default ones */
 	uint64_t min_free;      /* bytes or a percentage, as size_parse() gives it */
 	uint64_t rate;          /* as in struct list_conf */

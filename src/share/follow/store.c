@@ -262,7 +262,7 @@ static int open_folders(struct store *s, const char *path, struct store_use use,
 		return fault_set(f, EXIT_NOT_PERMITTED, "file", "run dht follow as that user",
 			"%s/" STORE_RELEASES " belongs to another user", s->path);
 	s->lock = openat(s->releases, LOCK, O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600);
-	if (s->lock < 0 || flock(s->lock, LOCK_EX | LOCK_NB) != 0)
+	if (s->lock < 0 || flock(s->lock, LOCK_EX | (use.takes_over ? 0 : LOCK_NB)) != 0)
 		return errno == EWOULDBLOCK ? fault_set(f, EXIT_FAILED, "busy", NULL,
 						      "%s is in use by another dht follow", s->path)
 		                            : write_fault(path, errno, f);
@@ -286,7 +286,7 @@ static void guess_worked(struct store *s)
 	free(whole);
 }
 
-static int read_state(struct store *s, struct fault *f)
+static int read_state(struct store *s, struct store_use use, struct fault *f)
 {
 	struct message m;
 	json_t *all = NULL;
@@ -305,6 +305,10 @@ static int read_state(struct store *s, struct fault *f)
 		s->saved = m.news;
 		return 0;
 	}
+	if (error == 0 && use.takes_over) {
+		s->former = m.channel;
+		return 0;
+	}
 	if (error == 0)
 		fault_set(f, EXIT_BAD_CONFIG, "otherChannel", NULL, "%s follows %s", s->path,
 			m.channel.text);
@@ -321,7 +325,7 @@ int store_open(struct store *s, const char *path, const struct channel *c, struc
 	struct flock sign = sign_of_life(F_RDLCK);
 
 	*s = (struct store){.top = -1, .releases = -1, .lock = -1, .channel = *c};
-	if (open_folders(s, path, use, f) != 0 || read_state(s, f) != 0)
+	if (open_folders(s, path, use, f) != 0 || read_state(s, use, f) != 0)
 		return f->status;
 	if (!use.is_once)
 		(void)fcntl(s->top, F_SETLK, &sign);

@@ -48,6 +48,7 @@ struct store {
 	char path[PATH_MAX]; /* absolute */
 	int top, releases, lock;
 	struct channel channel;
+	struct channel former; /* that the folder was taken over from; or zeros */
 	struct news saved;
 	struct keep_worked worked;
 };
@@ -55,6 +56,7 @@ struct store {
 struct store_use {
 	bool has_command; /* so no other user may control the path (tools/common/own_path.h) */
 	bool is_once;     /* it does not stay, so nobody is to wait for it */
+	bool takes_over;  /* it waits for the lock, and starts anew in another channel's folder */
 };
 
 /* Makes the folder if it is missing, locks it, and reads its record. Returns 0, or the exit status
