@@ -93,6 +93,14 @@ do_upgrade() {
 	beside_release 50fc6514
 }
 
+# Builds a commit in build-check/COMMIT/build, and installs it in usr beside that.
+build_release() {
+	old=$out/$1
+	mkdir -p "$old/build" && git archive "$1" | tar -x -C "$old" || return
+	step "the release $1" sh -c "cd '$old' && ./bootstrap && cd build &&
+		../configure --prefix='$old/usr' && make -s -j '$jobs' install"
+}
+
 beside_release() {
 	old=$out/$1
 	say "beside the release $1"
@@ -100,9 +108,7 @@ beside_release() {
 		echo "SKIP: upgrade: git has no commit $1 here"
 		return
 	fi
-	packages && mkdir -p "$old/build" && git archive "$1" | tar -x -C "$old" || return
-	step "the release $1" sh -c "cd '$old' && ./bootstrap && cd build &&
-		../configure --prefix='$old/usr' && make -s -j '$jobs' install" || return
+	packages && build_release "$1" || return
 	export DHT_OLD_BUILD="$old/build" DHT_RELEASED="$old/usr/bin"
 	run_scripts "upgrade-$1" "$built" "$jobs" \
 		"$(system_tests_with 'lab\.(with_older|released)')"
@@ -361,7 +367,13 @@ do_kubernetes() {
 
 do_helm() {
 	say "the chart's tests, upgrades and channels, with Debian's containerd"
-	install image kubernetes && cluster_tests "$PATH" test_helm test_images
+	install image kubernetes || return
+	if git cat-file -e 50fc6514 2>/dev/null; then
+		build_release 50fc6514 || return
+		export DHT_OLD_BUILD="$old/build"
+	fi
+	cluster_tests "$PATH" test_helm test_channels test_images
+	unset DHT_OLD_BUILD
 }
 
 # cluster_tests PATH NAME…

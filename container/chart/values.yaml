@@ -22,11 +22,19 @@ containerd:
 # An empty list means all. Whatever is listed, each node offers all its layers to the others.
 registries: []
 
-# Channels that each node keeps in NODEFOLDER/channels/NAME, as `dht publish` prints them: NAME@KEY.
+# Channels that nodes keep in NODEFOLDER/channels/NAME. Each is NAME@KEY, as `dht publish` prints it,
+# for all nodes that share; or it names its nodes among those:
+#
+#   - channel: llama@KEY
+#     nodeSelector: { nvidia.com/gpu.present: "true" }
+#     tolerations: [{ key: nvidia.com/gpu, operator: Exists }] # if left out: share.tolerations
 follow: []
-# Each channel has a container in the node's pod.
+# Each channel has a DaemonSet. Its pods take their other settings from `share`.
 follower:
   keep: 2 # releases, with the current one
+  # A release fails on a node where it would leave less of the disk free. A size such as 50G works
+  # too. By default the kubelet evicts pods below 10%, or below 15% if the images are on that disk.
+  minFree: 15%
   resources:
     requests: { cpu: 10m, memory: 32Mi }
     limits: { memory: 512Mi }

@@ -1,27 +1,32 @@
-# Pods that read the channel llama from their node. They need neither dht nor a key.
+# Pods that read the channel llama from their node, through the claim of volume.yaml. They need
+# neither dht nor a key, and pass the Pod Security level "restricted".
 apiVersion: apps/v1
 kind: Deployment
 metadata: { name: reader }
 spec:
-  replicas: 4
+  replicas: 2
   selector: { matchLabels: { app: reader } }
   template:
     metadata: { labels: { app: reader } }
     spec:
-      securityContext: { runAsUser: 65534 }
+      securityContext: { runAsUser: 65534, runAsNonRoot: true, seccompProfile: { type: RuntimeDefault } }
+      tolerations: [{ key: gpu, operator: Exists }]
       topologySpreadConstraints:
-      - { maxSkew: 1, topologyKey: kubernetes.io/hostname, whenUnsatisfiable: DoNotSchedule,
+      - { maxSkew: 1, topologyKey: kubernetes.io/hostname, whenUnsatisfiable: ScheduleAnyway,
           labelSelector: { matchLabels: { app: reader } } }
-      initContainers:
-      - name: wait
-        image: busybox
-        command: [sh, -c, "until [ -e /model/current ]; do sleep 1; done"]
-        volumeMounts: [{ name: model, mountPath: /model, readOnly: true }]
       containers:
-      - name: app # your server; each path through "current" leads into one whole release
+      - name: app
         image: busybox
-        command: [sh, -c, "while sha256sum /model/current/*; do sleep 5; done"]
+        # In place of your server. It resolves the link once for each release, and so never mixes two.
+        command:
+        - sh
+        - -c
+        - |
+          while sleep 1; do
+            release=$(readlink /model/current) && [ "$release" != "$loaded" ] || continue
+            sha256sum "/model/$release"/* && loaded=$release
+          done
+        securityContext: { allowPrivilegeEscalation: false, capabilities: { drop: [ALL] } }
         volumeMounts: [{ name: model, mountPath: /model, readOnly: true }]
       volumes:
-      # Not DirectoryOrCreate: dht could not write into a folder that Kubernetes has made.
-      - { name: model, hostPath: { path: /var/lib/dht-node/channels/llama, type: Directory } }
+      - { name: model, persistentVolumeClaim: { claimName: llama, readOnly: true } }

@@ -36,7 +36,8 @@ PATIENCE = 240  # seconds for anything that Kubernetes does
 CNI = pathlib.Path("/usr/lib/cni")
 CGROUPS = pathlib.Path("/sys/fs/cgroup")
 CONTROLLERS = "cpu cpuacct cpuset memory devices freezer blkio pids systemd".split()
-PROGRAMS = {"Debian": "containerd ctr runc docker-registry iptables ip ss tc pgrep curl".split(),
+PROGRAMS = {"Debian": "containerd ctr runc docker-registry iptables ip ss tc pgrep curl "
+                      "mkfs.ext4".split(),
             "conda-forge": "kubelet kube-apiserver kube-controller-manager kube-scheduler kubectl "
                            "helm etcd coredns".split()}
 # All nodes trust the certificate of PUBLIC and SECRET. SECRET needs a password.
@@ -172,6 +173,7 @@ class Bed:
         self.write("kubelet.yml", {
             "apiVersion": "kubelet.config.k8s.io/v1beta1", "kind": "KubeletConfiguration",
             "clusterDNS": ["10.61.0.1"], "clusterDomain": "cluster.local",
+            "featureGates": {"ImageVolume": True},
             "failSwapOn": False, "failCgroupV1": False, "volumePluginDir": "/run/flex",
             "oomScoreAdj": int(pathlib.Path("/proc/self/oom_score_adj").read_text()),
             "maxOpenFiles": resource.getrlimit(resource.RLIMIT_NOFILE)[1],
@@ -190,6 +192,11 @@ class Bed:
                 "ipam": {"type": "host-local", "dataDir": "/run/ipam",
                          "subnet": f"10.62.{name.removeprefix('node')}.0/24"}}]})
         return self.folder / name / "etc/containerd"
+
+    def limit_disk(self, name, size):
+        """Moves a new node's /var/lib to a disk of this many bytes."""
+        subprocess.run(["mkfs.ext4", "-q", "-m0", "-d", "var/lib", "disk", f"{size // 1024}k"],
+                       cwd=self.folder / name, check=True, capture_output=True)
 
     # ---- Machines ----
 
@@ -239,6 +246,13 @@ class Bed:
             self.children.pop(machine).wait(PATIENCE)
         for top in self._cgroups():
             wait_for(lambda top=top: _remove_cgroup(top / machine), f"the end of {machine}")
+
+    def shut_down(self, node):
+        """Does what systemd does: stops the kubelet, and gives the pods' programs a SIGTERM."""
+        self.run(node, "sh", "-c", "kill $(pgrep -x kubelet) $(pgrep '^dht')")
+        wait_for(lambda: self.run(node, "pgrep", "^dht", check=False).returncode,
+                 f"the end of dht on {node}")
+        self.switch_off(node)
 
     def command(self, machine, *words):
         return ["nsenter", "--all", "--target", self.pid(machine), *map(str, words)]

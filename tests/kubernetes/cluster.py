@@ -6,6 +6,7 @@ import contextlib
 import json
 import shutil
 import signal
+import subprocess
 import sys
 import time
 import unittest
@@ -167,10 +168,21 @@ class ClusterTest(unittest.TestCase):
         return self.helm("upgrade", "--install", "--create-namespace", "dht", CHART, "--set",
                          f"image={self.image.name}", *words, *(["--wait"] if wait else []))
 
+    def chart_of(self, commit):
+        """Unpacks the chart of an earlier release, and returns its folder."""
+        old = subprocess.run(["git", "-C", bed.SOURCE, "archive", commit, "container/chart"],
+                             capture_output=True)
+        if old.returncode:
+            self.skipTest(f"git has no commit {commit} here")
+        (self.bed.folder / commit).mkdir(exist_ok=True)
+        subprocess.run(["tar", "-xC", self.bed.folder / commit], input=old.stdout, check=True)
+        return self.bed.folder / commit / "container/chart"
+
     def uninstall(self):
         self.helm("uninstall", "dht")
         self.kubectl("delete", "pods", "-n", "dht", "-l", "app.kubernetes.io/component=test")
-        wait_for(lambda: not self.get("pods", "-n", "dht"), "the end of dht's pods")
+        wait_for(lambda: not self.get("pods", "-n", "dht", "-l", "app.kubernetes.io/name=dht"),
+                 "the end of dht's pods")
 
     def keys(self):
         return json.loads(self.kubectl("get", "secret", "-n", "dht", "dht-keys", "-o",
@@ -184,7 +196,7 @@ class ClusterTest(unittest.TestCase):
             self.addCleanup(self.bed.run, node, "iptables", "-F", "INPUT")
 
     def pods(self, component):
-        """dht's ready pods of a kind: share or server."""
+        """dht's ready pods of a kind: share, follower or server."""
         return list(filter(is_ready, self.get(
             "pods", "-n", "dht", "-l", f"app.kubernetes.io/component={component}")))
 

@@ -6,6 +6,7 @@ EXTRA_DIST += \
 	tests/kubernetes/containerd2.py \
 	tests/kubernetes/machine \
 	tests/kubernetes/registry.py \
+	tests/kubernetes/test_channels.py \
 	tests/kubernetes/test_chart.py \
 	tests/kubernetes/test_cluster.py \
 	tests/kubernetes/test_helm.py \

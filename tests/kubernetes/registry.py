@@ -6,7 +6,6 @@ import hashlib
 import io
 import json
 import os
-import pathlib
 import re
 import shutil
 import subprocess
@@ -49,7 +48,10 @@ def dht_image():
             manifest, = json.load(archive.extractfile("manifest.json"))
             return (json.load(archive.extractfile(manifest["Config"]))["config"],
                     [archive.extractfile(name).read() for name in manifest["Layers"]])
-    build = pathlib.Path(os.environ.get("BUILDDIR") or SOURCE / "build")
+    return image_of_build(os.environ.get("BUILDDIR") or SOURCE / "build")
+
+
+def image_of_build(build):
     # With this variable the programs read /etc/dht/client.ini, whatever the build's prefix is.
     return ({"Entrypoint": ["/usr/bin/dhtd"], "User": "8470:8470", "Env": ["XDG_CONFIG_HOME=/etc"]},
             [layer_of_programs("dhtd", ".libs/dhtctl", ".libs/dht", ".libs/dht-share",

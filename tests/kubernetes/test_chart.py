@@ -54,6 +54,12 @@ class ChartTest(unittest.TestCase):
                              ("containerd.configPath=/etc/a/b:/etc/c/d", "one folder"),
                              ("share.settings.a;b=1", "a;b"), ("follow={llama}", "follow"),
                              ("follow={a@1,a@2}", "same name"), ("follow={../a@1}", "follow"),
+                             ("follow[0].nodeSelector.a=b", "channel"),
+                             ("follow[0].channel=a@1,follow[0].nodes=b", "nodes"),
+                             ("follow[0].channel=a@1,follow[0].nodeSelector.a=b,"
+                              "share.nodeSelector.a=c", "leaves out"),
+                             ("follow={a@1},image=dht:0.4.0", "0.6.0 or later"),
+                             ("follower.minFree=100%", "minFree"),
                              ("share.settings.encryption=accept", "encryption"),
                              ("containerd.root=relative", "root"),
                              ("share.maxUnavailable=0", "maxUnavailable"),
@@ -63,9 +69,9 @@ class ChartTest(unittest.TestCase):
             self.assertIn(named, done.stderr)
 
     def test_nothing_is_privileged_and_all_has_a_limit(self):
-        pods = [pod_of(one) for one in render().values()
+        pods = [pod_of(one) for one in render("follow={a@1}").values()
                 if one["kind"] in ("Pod", "DaemonSet", "Deployment")]
-        self.assertEqual(len(pods), 4)
+        self.assertEqual(len(pods), 5)
         for pod in pods:
             self.assertFalse(pod["automountServiceAccountToken"])
             self.assertTrue(pod["securityContext"]["runAsNonRoot"])
@@ -73,7 +79,7 @@ class ChartTest(unittest.TestCase):
             on_node -= {"state"}
             for container in pod["containers"]:
                 rights = dict(container["securityContext"])
-                is_mirror = container["name"] == "mirror"
+                may_write = container["name"] in ("mirror", "follow")
                 if container["name"] in ("mirror", "status"):
                     for name in ("runAsUser", "runAsGroup", "runAsNonRoot"):
                         del rights[name]
@@ -81,7 +87,7 @@ class ChartTest(unittest.TestCase):
                                           "capabilities": {"drop": ["ALL"]},
                                           "readOnlyRootFilesystem": True})
                 self.assertIn("memory", container["resources"]["limits"])
-                self.assertEqual(is_mirror, any(mount["name"] in on_node and "readOnly" not in mount
+                self.assertEqual(may_write, any(mount["name"] in on_node and "readOnly" not in mount
                                                 for mount in container.get("volumeMounts", [])))
 
     def test_keys_are_new_each_time_and_the_pods_follow_them(self):
@@ -107,7 +113,7 @@ class ChartTest(unittest.TestCase):
                 ("containerd.configPath=/etc/cri/hosts/", "/var/lib/containerd", "/etc/cri/hosts")):
             pod = pod_of(render(values)["DaemonSet/dht-share"])
             self.assertEqual([one["hostPath"]["path"] for one in pod["volumes"]
-                              if "hostPath" in one][1:],
+                              if "hostPath" in one][2:],
                              [root + CONTENT, os.path.dirname(settings)])
             self.assertIn(f"--dir={settings}", pod["containers"][1]["args"])
 
@@ -156,6 +162,28 @@ class ChartTest(unittest.TestCase):
         pod = pod_of(render("share.podSecurityContext.runAsUser=1000000")["DaemonSet/dht-share"])
         self.assertEqual(pod["initContainers"][0]["command"][1], "1000000:8470")
 
+    def test_each_channel_has_its_nodes_and_the_mirror_has_all(self):
+        objects = render("existingSecret=ours", "follow[0]=plain@1", "follow[1].channel=llama@2",
+                         "follow[1].nodeSelector.gpu=large", "follow[1].tolerations[0].key=gpu")
+        self.assertEqual(objects["DaemonSet/dht-share"],
+                         render("existingSecret=ours")["DaemonSet/dht-share"])
+        linux = {"kubernetes.io/os": "linux"}
+        for name, nodes, tolerations in (("plain", linux, [{"operator": "Exists"}]),
+                                         ("llama", {**linux, "gpu": "large"}, [{"key": "gpu"}])):
+            pod = pod_of(objects[f"DaemonSet/dht-follow-{name}"])
+            self.assertEqual((pod["nodeSelector"], pod["tolerations"]), (nodes, tolerations))
+
+    def test_channels_with_similar_names_have_their_own_pods(self):
+        names = ("a-b", "a.b", "A-b", "x" * 40 + "1", "x" * 40 + "2")
+        objects = render(f"follow={{{','.join(f'{name}@1' for name in names)}}}")
+        self.assertEqual(len({str(one["spec"]["selector"]) for name, one in objects.items()
+                              if "-follow-" in name}), len(names))
+
+    def test_followers_leave_space_free_also_with_the_values_of_0_5_0(self):
+        for value, option in (("follower.minFree=null", "15%"), ("follower.minFree=50G", "50G")):
+            pod = pod_of(render("follow={a@1}", value)["DaemonSet/dht-follow-a"])
+            self.assertIn(f"--min-free={option}", pod["containers"][0]["args"])
+
     def test_labels_for_pods_leave_the_selectors_alone(self):
         objects = render("share.podLabels.team=a", "servers.podLabels.team=a",
                          r"share.podLabels.app\.kubernetes\.io/name=other")
@@ -180,7 +208,8 @@ class ChartTest(unittest.TestCase):
 
     def test_any_release_name_gives_valid_names(self):
         for release in ("1", "images.prod", "x" * 53):
-            for name in render("metrics.enabled=true", release=release):
+            for name in render("metrics.enabled=true", f"follow={{a-@1,A.b@1,{'c' * 64}@1}}",
+                               release=release):
                 self.assertRegex(name, r"^\w+/[a-z][a-z0-9-]{0,61}[a-z0-9]$")
 
 

@@ -28,6 +28,27 @@ class ImagesTest(cluster.ClusterTest):
         self.assertTrue(1 <= copies <= MOST_COPIES, copies)
         self.assertEqual(manifests, 1)
 
+    def test_3_an_image_volume_takes_one_copy_in_a_restricted_namespace(self):
+        if "//1." in self.get("nodes")[0]["status"]["nodeInfo"]["containerRuntimeVersion"]:
+            self.skipTest("image volumes need containerd 2.1")
+        app, model = self.registry.new_image(MB), self.registry.new_image(20 * MB)
+        level = "pod-security.kubernetes.io/enforce"
+        self.kubectl("label", "namespace", "default", f"{level}=restricted")
+        self.addCleanup(self.kubectl, "label", "namespace", "default", f"{level}-")
+        self.registry.limit("40mbit")
+        pods = self.run_on(
+            app.name, NODES[:4], volumes=[{"name": "model", "image": {"reference": model.name}}],
+            securityContext={"runAsUser": 65534, "runAsNonRoot": True,
+                             "seccompProfile": {"type": "RuntimeDefault"}},
+            containers=[{"name": "app", "image": app.name,
+                         "volumeMounts": [{"name": "model", "mountPath": "/model"}],
+                         "securityContext": {"allowPrivilegeEscalation": False,
+                                             "capabilities": {"drop": ["ALL"]}}}])
+        self.execute(pods[0], "/model/usr/bin/sleep", "0")
+        copies = self.registry.copies(model)
+        figure(f"an image volume on four nodes: {copies:.2f} copies")
+        self.assertTrue(1 <= copies <= MOST_COPIES, copies)
+
     def longest_pull(self, nodes):
         """The seconds that the kubelets report for a new image."""
         image = self.registry.new_image(*[MB] * LAYERS)

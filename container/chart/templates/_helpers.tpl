@@ -62,7 +62,7 @@ because only dht's own pods can announce one.
 {{- define "dht.shareConf" -}}
 {{- $anywhere := list "0.0.0.0/0" "::/0" -}}
 {{- $settings := mergeOverwrite (dict "to" $anywhere "neighbours" $anywhere) .Values.share.settings -}}
-{{- $folders := list "/run/images/blobs" "/run/test" (empty .Values.follow | ternary "" "/run/channels") -}}
+{{- $folders := list "/run/images/blobs" "/run/test" (include "dht.isOld" . | empty | ternary "/run/channels" "") -}}
 {{- $_ := set $settings "folders" (compact $folders) -}}
 {{- $_ := set $settings "key_file" "/run/secrets/dht/share.key" -}}
 share: {
@@ -70,6 +70,39 @@ share: {
   {{ $name }} = {{ toRawJson $value }};
 {{- end }}
 };
+{{- end }}
+
+{{/* ---- dht's folders on a node, for the pods that share and those that follow ---- */}}
+
+{{- define "dht.nodeFolder" -}}
+{{ .Values.nodeFolder | default "/var/lib/dht-node" | clean }}
+{{- end }}
+
+{{- define "dht.nodeUser" -}}
+{{ mergeOverwrite (include "dht.user" . | fromYaml) .Values.share.podSecurityContext | toJson }}
+{{- end }}
+
+{{- define "dht.nodeVolumes" -}}
+- { name: state, hostPath: { path: {{ include "dht.nodeFolder" . }}/state, type: DirectoryOrCreate } }
+- { name: channels, hostPath: { path: {{ include "dht.nodeFolder" . }}/channels, type: DirectoryOrCreate } }
+{{- end }}
+
+{{- define "dht.initFolders" -}}
+{{- $user := include "dht.nodeUser" . | fromJson -}}
+# Kubernetes makes a node's folders for root.
+initContainers:
+- name: folders
+  {{- include "dht.image" . | nindent 2 }}
+  command: [/usr/bin/chown, "{{ int64 $user.runAsUser }}:{{ int64 $user.runAsGroup }}"]
+  args: [/run/state, /run/channels]
+  resources: {{ toJson .Values.mirror.resources }}
+  securityContext: {{- include "dht.root" . | nindent 4 }}
+    allowPrivilegeEscalation: false
+    capabilities: { drop: [ALL], add: [CHOWN] }
+    readOnlyRootFilesystem: true
+  volumeMounts:
+  - { name: state, mountPath: /run/state }
+  - { name: channels, mountPath: /run/channels }
 {{- end }}
 
 {{/* ---- Keys ---- */}}

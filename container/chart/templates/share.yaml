@@ -3,19 +3,6 @@
 {{- $share := .Values.share -}}
 {{- $hasMirror := ne (toString .Values.mirror.enabled) "false" -}}
 {{- $isOld := include "dht.isOld" . -}}
-{{- $nodeFolder := .Values.nodeFolder | default "/var/lib/dht-node" | clean -}}
-{{- $follower := .Values.follower | default dict -}}
-{{- $user := mergeOverwrite (include "dht.user" . | fromYaml) $share.podSecurityContext -}}
-{{- $channels := dict -}}
-{{- range .Values.follow }}
-{{- $_ := set $channels (splitList "@" . | first) . }}
-{{- end }}
-{{- if ne (len $channels) (len (.Values.follow | default list)) }}
-{{- fail "follow: two channels have the same name" }}
-{{- end }}
-{{- if and $channels $isOld }}
-{{- fail "follow needs an image of dht 0.5.0 or later" }}
-{{- end }}
 {{- if not (regexMatch "^(/[A-Za-z0-9_.@+-]+){3,}$" $configPath) }}
 {{- fail "containerd.configPath must be one folder, at least three levels deep, because the folder above it is mounted. For /etc/docker/certs.d, see containerd.dockerCerts" }}
 {{- end }}
@@ -61,24 +48,9 @@ spec:
       nodeSelector: {{ toJson $share.nodeSelector }}
       affinity: {{ toJson $share.affinity }}
       tolerations: {{ toJson $share.tolerations }}
-      securityContext: {{ toJson $user }}
+      securityContext: {{ include "dht.nodeUser" . }}
       {{- if not $isOld }}
-      # Kubernetes makes a node's folders for root.
-      initContainers:
-      - name: folders
-        {{- include "dht.image" . | nindent 8 }}
-        command: [/usr/bin/chown, "{{ int64 $user.runAsUser }}:{{ int64 $user.runAsGroup }}"]
-        args: [/run/state{{ if $channels }}, /run/channels{{ end }}]
-        resources: {{ toJson .Values.mirror.resources }}
-        securityContext: {{- include "dht.root" . | nindent 10 }}
-          allowPrivilegeEscalation: false
-          capabilities: { drop: [ALL], add: [CHOWN] }
-          readOnlyRootFilesystem: true
-        volumeMounts:
-        - { name: state, mountPath: /run/state }
-        {{- if $channels }}
-        - { name: channels, mountPath: /run/channels }
-        {{- end }}
+      {{- include "dht.initFolders" . | nindent 6 }}
       {{- end }}
       containers:
       - name: share
@@ -105,6 +77,10 @@ spec:
         {{- if include "dht.metrics" . }}
         - { name: metrics, containerPort: {{ .Values.metrics.sharePort }} }
         {{- end }}
+        {{- if semverCompare ">=1.30.0-0" .Capabilities.KubeVersion.Version }}
+        # Followers that the same command ends have to tell this container that they leave.
+        lifecycle: { preStop: { sleep: { seconds: 5 } } }
+        {{- end }}
         # The probes use the socket that containerd uses. A pull waits for a frozen relay until the
         # kubelet kills it, and then goes on from the registry.
         startupProbe:
@@ -127,7 +103,7 @@ spec:
         - { name: keys, mountPath: /run/secrets/dht, readOnly: true }
         - { name: images, mountPath: /run/images, readOnly: true }
         - { name: state, mountPath: /var/lib/dht-share }
-        {{- if $channels }}
+        {{- if not $isOld }}
         - { name: channels, mountPath: /run/channels, readOnly: true }
         {{- end }}
       {{- if $hasMirror }}
@@ -145,28 +121,6 @@ spec:
         - { name: docker-certs, mountPath: {{ quote . }}, readOnly: true }
         {{- end }}
       {{- end }}
-      {{- range $name, $channel := $channels }}
-      - name: follow-{{ regexReplaceAll "[^a-z0-9]" (lower $name) "-" | trunc 40 }}-{{ sha256sum $name | trunc 4 }}
-        {{- include "dht.image" $ | nindent 8 }}
-        command: [/usr/bin/dht, follow]
-        args:
-        - {{ quote $channel }}
-        - /run/channels/{{ $name }}
-        - --keep={{ $follower.keep | default 2 }}
-        - --key-file=/run/secrets/dht/share.key
-        {{- range $share.settings.neighbours | default (list "0.0.0.0/0" "::/0") }}
-        - {{ print "--neighbours=" . | quote }}
-        {{- end }}
-        env:
-        - { name: XDG_CACHE_HOME, value: /run/cache }
-        resources: {{ $follower.resources | default $share.resources | toJson }}
-        securityContext: {{- include "dht.unprivileged" $ | nindent 10 }}
-        volumeMounts:
-        - { name: config, mountPath: /etc/dht, readOnly: true }
-        - { name: keys, mountPath: /run/secrets/dht, readOnly: true }
-        - { name: channels, mountPath: /run/channels }
-        - { name: state, mountPath: /run/cache }
-      {{- end }}
       volumes:
       - name: config
         projected:
@@ -181,10 +135,7 @@ spec:
       {{- if $isOld }}
       - { name: state, emptyDir: {} }
       {{- else }}
-      - { name: state, hostPath: { path: {{ $nodeFolder }}/state, type: DirectoryOrCreate } }
-      {{- end }}
-      {{- if $channels }}
-      - { name: channels, hostPath: { path: {{ $nodeFolder }}/channels, type: DirectoryOrCreate } }
+      {{- include "dht.nodeVolumes" . | nindent 6 }}
       {{- end }}
       # containerd 2 creates this folder only at its first pull, which on a new node may be dht's own.
       - name: images
