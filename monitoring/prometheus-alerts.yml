@@ -138,7 +138,7 @@ groups:
             Other servers or the disk are slow. Check the round-trip times in 'dhtctl peers', and
             the load of the machines. With storage.mode "sync" each change waits for the disk.
 
-      # The next two need share.metrics. A switch-over to a key sets this one off if it stalls.
+      # The rest need share.metrics. A switch-over to a key sets this one off if it stalls.
       - alert: DhtShareUnencrypted
         expr: >-
           (dht_share_encryption{mode="off"} == 1
@@ -164,3 +164,61 @@ groups:
           description: >-
             Other machines cannot find them. 'journalctl -u dht-share' there says why: the servers
             do not answer or refuse them, or the machine has no address in share.to.
+
+      # The second term finds a follower that has not even heard of the newest release. While a
+      # release goes out in batches, followers are meant to wait. Those with --once are left out.
+      - alert: DhtFollowerBehind
+        expr: >-
+          (dht_share_follower_complete == 0 or dht_share_follower_complete
+          and dht_share_channel_newest
+          < on (job, channel) group_left max by (job, channel) (dht_share_channel_newest))
+          unless dht_share_follower_expected == 0
+          unless on (job, channel) max by (job, channel) (dht_share_channel_trial)
+          > max by (job, channel) (dht_share_channel_newest)
+        for: 30m
+        labels:
+          severity: warning
+        annotations:
+          summary: '{{ $labels.instance }} does not have the newest release of its channel.'
+          description: >-
+            'dht progress {{ $labels.channel }}' says why. If a download and its command normally
+            take more than 30 minutes, raise the time in this rule.
+
+      - alert: DhtFollowerFailing
+        expr: dht_share_follower_failing == 1
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'The download or the command of a release fails on {{ $labels.instance }}.'
+          description: >-
+            'dht progress {{ $labels.channel }}' shows the error. The follower tries again by
+            itself. If the release is bad, 'dht publish --rollback' leads back.
+
+      - alert: DhtFollowerNotRunning
+        expr: dht_share_follower_running == 0 and dht_share_follower_expected == 1
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: '{{ $labels.instance }} is set to follow a channel, but its follower has ended.'
+          description: >-
+            The machine gets no releases, and 'dht publish --wait' fails. 'journalctl -u
+            "dht-follow@*"' there says why. If the machine is no longer to follow, run
+            'dht follow {{ $labels.channel }} --remove' on it.
+
+      # A machine that was off may still take a finished release for open, so it is compared with
+      # the newest release of all machines. A long rollout is not stuck while machines switch.
+      - alert: DhtBatchesStuck
+        expr: >-
+          max by (job, channel) (dht_share_channel_trial)
+          > max by (job, channel) (dht_share_channel_newest)
+          unless on (job, channel) changes(dht_share_follower_current[5m]) > 0
+        for: 30m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'Release {{ $value }} goes out in batches, and no machine switches any more.'
+          description: >-
+            The fleet may be partly switched: see 'dht progress {{ $labels.channel }}'. If
+            'dht publish --batch' was interrupted, run it again to go on, or use --rollback.

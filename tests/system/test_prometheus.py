@@ -1,18 +1,21 @@
 # SPDX-License-Identifier: BSD-2-Clause
-"""Prometheus reads the servers' metrics. The alerts in the package fire when they should and end
-again, and the dashboard asks only for what there is."""
+"""Prometheus reads the metrics of servers and followers. The alerts in the package fire when they
+should and end again, and the dashboard asks only for what there is."""
 import http.client
 import json
 import pathlib
 import re
 import shutil
+import signal
 import subprocess
 import tempfile
 import unittest
 import urllib.parse
 
+import channels
 import fleet
 import lab
+import machines
 import raw
 import tracker
 
@@ -23,11 +26,20 @@ HOUR = "+0x60"  # as promtool writes a value that stays for an hour, a minute ea
 LABELS = '{job="dht", instance="a"}'
 
 
-def modes(**machines):
+def modes(**own_modes):
     """The series of machines with these modes. Each has its job as the first letter of its name."""
     return {f'dht_share_encryption{{job="{name[0]}", instance="{name}", mode="{mode}"}}':
             f"{int(mode == own)}{HOUR}"
-            for name, own in machines.items() for mode in ("off", "accept", "use", "require")}
+            for name, own in own_modes.items() for mode in ("off", "accept", "use", "require")}
+
+
+def follower(instance, **values):
+    """The series of a follower that has release 1, but for `values`. A number stays for an hour."""
+    values = {"newest": 1, "trial": 0, "current": 1, "complete": 1, "failing": 0, "running": 1,
+              "expected": 1, **values}
+    return {f'dht_share_{"channel" if name in ("newest", "trial") else "follower"}_{name}'
+            f'{{job="dht", instance="{instance}", channel="c"}}':
+            value if isinstance(value, str) else f"{value}{HOUR}" for name, value in values.items()}
 
 
 # For each alert: series that must set it off, after how many minutes at least, and at most. And
@@ -77,6 +89,16 @@ CASES = {
          f"dht_share_announced_hashes{LABELS}": "4" + HOUR}, 14, 16,
         {f"dht_share_hashes{LABELS}": "5" + HOUR,
          f"dht_share_announced_hashes{LABELS}": "5x29 0x10 5" + HOUR}),
+    "DhtFollowerBehind": (
+        follower("a", complete=0), 29, 31,
+        follower("a", complete="1x19 0x25") | follower("once", complete=0, expected=0)),
+    "DhtFollowerFailing": (follower("a", failing=1), 4, 6, follower("a", failing="0x37 1x3 0")),
+    "DhtFollowerNotRunning": (
+        follower("a", running=0), 4, 6,
+        follower("a", running="1x37 0x3 1") | follower("once", running=0, expected=0)),
+    "DhtBatchesStuck": (
+        follower("a", trial=2, current="1 2" + HOUR) | follower("b", trial=2, complete=0), 34, 37,
+        follower("was off", trial=2) | follower("b", newest=2, current=2)),
 }
 
 
@@ -100,13 +122,12 @@ def expressions():
 
 
 class Prometheus:
-    """A Prometheus that reads the metrics of some servers each second."""
+    """A Prometheus that reads the metrics at some addresses each second."""
 
-    def __init__(self, servers, rules):
+    def __init__(self, targets, rules):
         self.address = lab.address()
         self.folder = pathlib.Path(tempfile.mkdtemp(prefix="dht-lab-"))
         (self.folder / "alerts.yml").write_text(rules)
-        targets = [f"{server.address}:{METRICS}" for server in servers]
         conf = {"global": {"scrape_interval": "1s", "evaluation_interval": "1s"},
                 "rule_files": ["alerts.yml"],
                 "scrape_configs": [{"job_name": "dht", "static_configs": [{"targets": targets}]}]}
@@ -182,6 +203,21 @@ class Shipped(unittest.TestCase):
                     for behind, ahead in (("off", "accept"), ("accept", "require"),
                                           ("use", "require"))])
 
+    def test_a_follower_that_has_not_heard_of_a_release(self):
+        """It may take itself for complete, or still wait for its turn."""
+        ahead = follower("b", newest=2, current=2)
+        self.check([self.case("DhtFollowerBehind", behind | ahead, {31: 1})
+                    for behind in (follower("a"), follower("a", trial=2, complete=0))])
+
+    def test_batches_that_take_long(self):
+        """A machine switches every 25 minutes."""
+        series = {}
+        for name, minute in (("a", 5), ("b", 30), ("c", 55)):
+            series |= follower(name, trial=2, current=f"1x{minute} 2{HOUR}",
+                               complete=f"0x{minute} 1{HOUR}")
+        self.check([self.case(name, series, dict.fromkeys(range(60), 0))
+                    for name in ("DhtFollowerBehind", "DhtBatchesStuck")])
+
     def test_a_server_that_stays_away(self):
         """The alert goes on for days, and ends when the server is back."""
         days = 3 * 24 * 60
@@ -238,7 +274,7 @@ class Live(fleet.FleetTest):
         self.servers = self.whole.servers
         # The real times are those of test_when_alerts_fire().
         rules = re.sub(r"for: \d+m", "for: 1s", ALERTS.read_text())
-        self.prometheus = Prometheus(self.servers, rules)
+        self.prometheus = Prometheus([f"{one.address}:{METRICS}" for one in self.servers], rules)
         self.addCleanup(self.prometheus.end)
         lab.wait_for(lambda: self.sees("sum(up)", 3), "Prometheus reads all servers")
 
@@ -292,6 +328,113 @@ class Live(fleet.FleetTest):
         self.assertLessEqual(names_in(alerts), known)
         p99 = "histogram_quantile(0.99, sum by (le) (dhtd_request_duration_seconds_bucket))"
         lab.wait_for(lambda: self.prometheus.query(p99).get((), 0) > 0, p99)
+
+
+class Followers(channels.ChannelsTest):
+    """A Prometheus that reads a publisher and three followers. Their command waits while there is a
+    file `hold`, and fails for a release with a file `bad`."""
+
+    # These fire in states that must set off no alert. So a test knows that the rules have seen one.
+    MARKS = {
+        "AllDone": "sum(dht_share_follower_complete) == 3",
+        "FirstBatch": "count(dht_share_channel_trial == 2) == 4 "
+                      "and count(dht_share_follower_current == 2) == 1 "
+                      "and sum(dht_share_follower_complete) == 0",
+        "AllAtThird": "count(dht_share_channel_newest == 3) == 4",
+        "Removed": "count(dht_share_follower_complete) == 2",
+    }
+
+    def setUp(self):
+        if not shutil.which("prometheus"):
+            self.skipTest("there is no Prometheus: apt-get install prometheus")
+        super().setUp()
+        self.hold = self.folder / "hold"
+        self.command = f"while test -e {self.hold}; do sleep 0.05; done; test ! -e $DHT_RELEASE/bad"
+        self.nodes = self.followers(3, "--run", self.command)
+        self.origin.publish(*self.WAIT, files={"a": b"1"})
+        self.start_prometheus()
+        self.wait_alerts(AllDone=[])
+
+    def start_prometheus(self):
+        # The real times are those of test_when_alerts_fire().
+        rules = re.sub(r"for: \d+m", "for: 0s", ALERTS.read_text())
+        for name, expression in self.MARKS.items():
+            rules += f"      - {json.dumps({'alert': name, 'expr': expression})}\n"
+        self.prometheus = Prometheus(
+            [f"{node.ip}:{machines.METRICS}" for node in (self.origin, *self.nodes)], rules)
+        self.addCleanup(self.prometheus.end)
+
+    def wait_alerts(self, **wanted):
+        """Waits until exactly these alerts fire, each for these machines."""
+        def firing():
+            found = {}
+            for labels in map(dict, self.prometheus.query('ALERTS{alertstate="firing"}')):
+                ips = found.setdefault(labels["alertname"], set())
+                if "instance" in labels:
+                    ips.add(labels["instance"].partition(":")[0])
+            return found
+
+        ips = {name: {node.ip for node in nodes} for name, nodes in wanted.items()}
+        lab.wait_for(lambda: firing() == ips, f"alerts: {ips}")
+
+    def panel(self, title):
+        """{legend: value} for the queries of one of the dashboard's panels."""
+        found, = (one for one in json.loads(DASHBOARD.read_text())["panels"]
+                  if one["title"] == title)
+        return {target["legendFormat"].replace("{{", "{").replace("}}", "}").format(**dict(labels)):
+                value for target in found["targets"]
+                for labels, value in self.prometheus.query(target["expr"]).items()}
+
+    def shows(self, behind, failing, not_running):
+        wanted = {"model: behind": behind, "model: failing": failing,
+                  "model: not running": not_running}
+        lab.wait_for(lambda: self.panel("Followers that are not done") == wanted, f"{wanted}")
+
+    def test_a_follower_that_hangs(self):
+        hung = self.nodes[0]
+        hung.follower.send_signal(signal.SIGSTOP)
+        self.origin.publish(files={"a": b"2"})
+        self.wait_alerts(DhtFollowerBehind=[hung])
+        for node in self.nodes[1:]:
+            self.row(node, state="complete", sequence=2)
+        self.shows(1, 0, 0)
+        lab.wait_for(lambda: self.panel("Followers by release") ==
+                     {"model: release 1": 1, "model: release 2": 2}, "the releases")
+        hung.follower.send_signal(signal.SIGCONT)
+        self.wait_alerts(AllDone=[])
+
+    def test_a_command_that_fails(self):
+        self.origin.publish(files={"bad": b""})
+        self.wait_alerts(DhtFollowerFailing=self.nodes, DhtFollowerBehind=self.nodes)
+        self.shows(3, 3, 0)
+        self.origin.publish(*self.WAIT, files={"a": b"3"})
+        self.wait_alerts(AllDone=[], AllAtThird=[])
+
+    def test_a_follower_that_has_ended_until_it_is_removed(self):
+        node = self.nodes[0]
+        node.follower.kill()
+        self.wait_alerts(DhtFollowerNotRunning=[node], DhtFollowerBehind=[node])
+        self.shows(1, 0, 1)
+        self.ends(node.follow("--remove").follower)
+        self.wait_alerts(Removed=[])
+
+    def test_batches_are_quiet_until_they_are_stuck(self):
+        self.hold.touch()
+        channels.write(self.origin.source, {"a": b"2"})
+        publisher = self.origin.sign(self.origin.source, "--batch", 1, *self.WAIT)
+        self.wait_alerts(FirstBatch=[])
+        publisher.kill()
+        # A new Prometheus has seen no machine switch, as if the last switch were long ago.
+        self.start_prometheus()
+        self.wait_alerts(FirstBatch=[], DhtBatchesStuck=[])
+        self.hold.unlink()
+        self.origin.publish(self.origin.source, "--batch", 1, *self.WAIT)
+        self.wait_alerts(AllDone=[])
+
+    def test_machines_that_a_bad_release_has_never_reached_are_not_behind(self):
+        self.origin.publish("--batch", 1, *self.WAIT, files={"bad": b""}, status=7)
+        self.wait_alerts(AllDone=[], AllAtThird=[])
+        self.shows(0, 0, 0)
 
 
 if __name__ == "__main__":

@@ -425,7 +425,8 @@ class DoesItWork(PullTest):
 
     def test_the_dashboard_names_only_metrics_that_exist(self):
         text = (pathlib.Path(__file__).parents[2] / "monitoring/grafana-dashboard.json").read_text()
-        shown = set(re.findall(r"dht_share_\w+", text))
+        # Only a machine with a channel has the others: see test_prometheus.py.
+        shown = set(re.findall(r"dht_share_(?!channel_|follower_)\w+", text))
         metrics = Node(self).ask("/metrics", PORT + 1).read().decode()
         self.assertIn("dht_share_received_bytes_total", shown)
         self.assertLessEqual(shown, set(re.findall(r"(?m)^\w+", metrics)))
