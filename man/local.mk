@@ -36,7 +36,8 @@ dist_man_MANS += \
 	man/dht-share-recipes.7 \
 	man/dht-share-rollouts.7 \
 	man/dht-share.1 \
-	man/dht-share.conf.5
+	man/dht-share.conf.5 \
+	man/dht-tutorial.7
 endif
 
 man_get_links = man/links/dht_answers_free.3

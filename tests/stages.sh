@@ -243,7 +243,8 @@ do_smoke() {
 do_boot() {
 	say 'the packages as the manual has them, in booted systems'
 	install boot && packages || return
-	boot_tests test_boot test_readme test_share test_manual test_restart test_watchdog
+	boot_tests test_boot test_readme test_tutorial test_share test_manual test_restart \
+		test_watchdog
 }
 
 do_days() {

@@ -1,0 +1,116 @@
+# SPDX-License-Identifier: BSD-2-Clause
+"""A new user follows dht-tutorial.7 on four fresh Debians. The commands are typed in its order, and
+must print what the page shows, where a line of three dots stands for any lines.
+
+DHT_DEBS is the folder of the .deb files. The tests tell one story, in the order of their names.
+"""
+import re
+import unittest
+
+import days
+import lab
+import manual
+import terminal
+import test_boot
+import wire
+
+# Tokens, dates, ages, and which of the web machines is meant, as either may go first.
+VARIES = re.compile(r"\bdhtc?1\.\S+|\b\d{4}-\S+Z|\b\d+[ms]( \d+s)? ago|(?<=192\.0\.2\.2)[12]")
+WAITING = r"(?m)^\w+: waiting .*\n"  # said by a command that takes more than a second
+CLEAR_SCREEN = "\x1b[H\x1b[J"
+
+
+def words(text):
+    """The page breaks long lines, so only the words are compared."""
+    return manual.masked(" ".join(VARIES.sub("*", re.sub(WAITING, "", text)).split()))
+
+
+def matches(shown, printed):
+    """Whether the page shows what stays on the screen."""
+    parts = re.split(r"(?m)^\.\.\.$", "\n".join(shown))
+    return re.fullmatch(".*".join(re.escape(words(part)) for part in parts),
+                        words(printed.split(CLEAR_SCREEN)[-1]))
+
+
+class Tutorial(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        cls.wire = wire.Wire()
+        cls.addClassCleanup(cls.wire.end)
+        hosts = [days.Host(address, cls.wire.plug(address))
+                 for address in ("192.0.2.11", "192.0.2.20", "192.0.2.21", "192.0.2.22")]
+        for host in hosts:
+            cls.addClassCleanup(host.machine.end)
+        days.at_once(days.Host.boot, hosts)
+        for host in hosts:
+            for path in test_boot.debs("dht-share"):
+                host.machine.put(path, f"/tmp/{path.name}")
+        # The reader keeps one shell on each machine, which holds his variables.
+        cls.server, cls.ci, *cls.webs = shells = [terminal.Terminal(host.machine) for host in hosts]
+        for shell in shells:
+            cls.addClassCleanup(shell.__exit__)
+        cls.members = [cls.ci, *cls.webs]
+        cls.left = [command for block in manual.blocks("dht-tutorial.7")
+                    for command in block.commands()]
+
+    def type(self, part, *shells, status=0):
+        """Types the page's next command, which must have this part, in each shell. The page shows
+        the output of the first one, which is returned."""
+        command = self.left.pop(0)
+        self.assertIn(part, command.text)
+        results = days.at_once(lambda shell: shell.type(command.text, seconds=2 * lab.PATIENCE),
+                               shells)
+        for got, printed in results:
+            self.assertEqual(got, status, f"{command.text}\n{printed}")
+        printed = results[0][1]
+        self.assertTrue(matches(command.shown, printed), f"{command.text}\n{printed}")
+        return printed
+
+    def set_variable(self, name, value):
+        for shell in self.members:
+            shell.type(f"{name}={value}")
+
+    def test_1_install_and_join(self):
+        self.type("apt-get install", *self.members)
+        self.type("/tmp/dht_", self.server)
+        self.type("dhtctl init", self.server)
+        self.set_variable("token", self.type("dhtctl token", self.server).split()[-1])
+        self.type("dht join", *self.members)
+
+    def test_2_the_first_release(self):
+        self.type("mkdir", self.ci)
+        self.type("index.html", self.ci)
+        channel, = set(re.findall(r"web@\w+", self.type("dht publish", self.ci)))
+        self.set_variable("channel", channel)
+        self.type("web.service", *self.webs)
+        self.type("dht follow", *self.webs)
+        lab.wait_for(lambda: self.ci.type(self.left[0].text)[0] == 0, "both followers")
+        self.type("dht progress", self.ci)
+        self.type("curl", self.ci)
+
+    def test_3_a_release_from_ci(self):
+        self.type("SIGNING_KEY=", self.ci)
+        self.ci.type("rm ~/.config/dht/signing.key")  # a job has only the variable
+        for part in ("index.html", "--batch", "curl"):
+            self.type(part, self.ci)
+
+    def test_4_a_bad_release_stops(self):
+        starts = "systemctl show -P InvocationID web"
+        before = [shell.type(starts) for shell in self.webs]
+        self.type("mv", self.ci)
+        self.type("--batch", self.ci, status=7)
+        self.type("$?", self.ci)
+        self.type("curl", self.ci)
+        untouched = [shell.type(starts) == old for shell, old in zip(self.webs, before)]
+        self.assertEqual(sorted(untouched), [False, True])
+
+    def test_5_a_rollback(self):
+        for part in ("rm", "index.html", "--batch", "curl", "--rollback", "curl"):
+            self.type(part, self.ci)
+        self.type("dht releases", self.ci)
+        self.type("--remove", self.webs[1])
+        self.assertEqual(self.left, [])
+
+
+if __name__ == "__main__":
+    days.main()
