@@ -138,19 +138,23 @@ static int remove_follower(struct session *s, const struct follower_conf *conf)
 {
 	struct console *c = &s->console;
 	char folder[PATH_MAX] = ".";
-	bool has_unit = follow_unit_exists(&conf->channel, folder);
+	bool has_unit = follow_unit_exists(&conf->channel, folder), was_heard;
 
 	if (follow_unit_check_channel(&conf->channel, &c->fault) != 0)
 		return c->fault.status;
 	if ((has_unit && follow_unit_remove(&conf->channel, &c->fault) != 0) ||
 		connect_open(s) != 0)
 		return c->fault.status;
-	int err = presence_withdraw(s->dht, conf->folder ? conf->folder : folder, &conf->channel);
+	int err = presence_withdraw(
+		s->dht, conf->folder ? conf->folder : folder, &conf->channel, &was_heard);
 	if (err == DHT_ERR_ARGUMENT)
 		return fault_set(&c->fault, EXIT_NOT_PERMITTED, "notPermitted", "run it with sudo",
 			"another user has set this machine to follow %s", conf->channel.text);
 	if (err != 0)
 		return connect_fault(s, err);
+	if (!was_heard)
+		console_warn(c, "no dht share runs here. If one has run, it still remembers the "
+				"follower: start it, and repeat this command");
 	if (!console_json(c))
 		console_line(c, "%s The files stay.",
 			has_unit ? "The service is removed."
@@ -201,7 +205,8 @@ static void tell_if_withheld(const struct console *c, const char *folder, bool i
 	umask(mask);
 	if (!sharer_offers(folder))
 		console_note(c,
-			"this machine passes nothing on: no dht share offers %s to other machines",
+			"this machine passes nothing on: no dht share offers %s to other machines, "
+			"or it is another user's",
 			folder);
 	else if (!is_service && (mask & S_IROTH))
 		console_note(c,

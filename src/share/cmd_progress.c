@@ -104,9 +104,8 @@ static int show_rounds(struct session *s, const struct progress_args *given, str
 	if (news_is_open(&what->roll_call.news))
 		console_note(c,
 			"release %u has reached only the machines whose turn has come. If its dht "
-			"publish has "
-			"ended, the fleet stays so: run the same command to go on, or dht publish "
-			"--rollback",
+			"publish has ended, the fleet stays so: run the same command to go on, or "
+			"dht publish --rollback",
 			what->roll_call.news.trial.sequence);
 	size_t complete = rollout_count(found, REPORT_COMPLETE);
 	if (complete >= given->expected)

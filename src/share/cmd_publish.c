@@ -54,6 +54,18 @@ static bool parse_batch(const char *text, struct batch *b)
 	return number > 0;
 }
 
+/* dht progress prints a machine with its port. */
+static bool parse_ignored(const char *text, struct prefix *out)
+{
+	char ip[IP_TEXT_MAX];
+	struct addr at;
+
+	if (addr_parse(text, 0, &at) != 0)
+		return prefix_parse(text, out) == 0;
+	ip_format(&at.ip, ip);
+	return prefix_parse(ip, out) == 0;
+}
+
 static int check_args(struct publication *p, const struct invocation *v)
 {
 	const struct publish_args *given = p->given;
@@ -79,7 +91,7 @@ static int check_args(struct publication *p, const struct invocation *v)
 	for (size_t i = 0; i < given->ignored.count; i++)
 		if (strcmp(given->ignored.items[i], "unreachable") == 0)
 			p->roll_call.question.ignores_unreachable = true;
-		else if (prefix_parse(
+		else if (!parse_ignored(
 				 given->ignored.items[i], &p->ignored.networks[p->ignored.count++]))
 			return fault_set(p->fault, EXIT_USAGE, "usage",
 				"give an address, a network such as 192.0.2.0/24, or 'unreachable'",
@@ -130,11 +142,24 @@ static void tell_published(const struct publication *p)
 		!p->record.is_trial ? ""
 		: p->is_new         ? ", in batches"
 				    : ": its batches go on");
-	if (p->roll_call.followers.count == 0)
+	if (p->record.is_trial)
+		console_note(c, "if this command is interrupted, the fleet stays partly switched: "
+				"repeat it to go on, or use --rollback");
+	if (p->roll_call.followers.count == 0 && p->ignored.count == 0)
 		console_note(
 			c, "on each machine, run: dht follow %s FOLDER --service", p->channel.text);
 	else if (!p->given->wait_ms)
 		console_note(c, "to watch it arrive, run: dht progress %s", p->channel.text);
+}
+
+static bool has_arrived(const struct publication *p)
+{
+	const struct rollout *found = &p->roll_call.followers;
+
+	for (size_t i = 0; i < found->count; i++)
+		if (found->machines[i].release == p->record.sequence)
+			return true;
+	return false;
 }
 
 static int publish_and_tell(struct publication *p)
@@ -149,11 +174,10 @@ static int publish_and_tell(struct publication *p)
 	                               : render_document(c, publication_document(p), EXIT_DONE);
 	if (p->batch.number != 0)
 		return status;
-	if (p->folder && rollout_count(&p->roll_call.followers, REPORT_COMPLETE) == 0)
+	if (p->folder && !has_arrived(p))
 		console_note(c,
-			"this machine must stay up until a follower has all of the release, and so "
-			"long "
-			"leave %s as it is; --wait waits for that",
+			"this machine must stay up, and %s must not change, until a follower has "
+			"all of the release",
 			p->folder);
 	dht_hash_format(&p->list, list);
 	if (p->given->rolls_back && !p->given->to && status == EXIT_PARTIAL)

@@ -3,6 +3,7 @@
 import json
 import os
 import shutil
+import signal
 
 import lab
 from channels import ChannelsTest, Node, Signer, write
@@ -11,18 +12,18 @@ from machines import NEAR, PORT
 
 class BatchTest(ChannelsTest):
     """The command notes its start and end. It waits while there is a file `hold`, and fails for a
-    release that has a file named after its machine, or `bad`."""
+    release that has a file named after its machine, or `bad`, and while there is a file `fails`."""
 
     def setUp(self):
         super().setUp()
-        self.log, self.hold = self.folder / "log", self.folder / "hold"
+        self.log, self.hold, self.fails = (self.folder / name for name in ("log", "hold", "fails"))
         self.log.touch()
 
     def follow(self, node):
         return node.follow("--run", f"""echo {node.ip} $DHT_SEQUENCE start >>{self.log}
             while test -e {self.hold}; do sleep 0.05; done
             ! ls $DHT_RELEASE/bad 2>/dev/null && test ! -e $DHT_RELEASE/{node.ip} &&
-            echo {node.ip} $DHT_SEQUENCE end >>{self.log}""")
+            test ! -e {self.fails} && echo {node.ip} $DHT_SEQUENCE end >>{self.log}""")
 
     def fleet(self, count, **more):
         """Returns machines at release 1, with an empty log."""
@@ -138,6 +139,40 @@ class Batches(BatchTest):
         self.assertEqual((result["sequence"], result["changed"]), (2, False))
         self.have([*nodes, new], {"a": b"2"})
 
+    def test_a_command_that_would_succeed_at_its_second_try_has_failed(self):
+        nodes = self.fleet(2)
+        publisher, first = self.held(nodes)
+        publisher.kill()
+        self.fails.touch()
+        self.hold.unlink()
+        self.reads(first.follower, "status 1\n")
+        self.fails.unlink()
+        # The follower has gone on: it has repaired the release, which it checks every few seconds.
+        (first.current / "a").unlink()
+        lab.wait_for((first.current / "a").exists, "the repair")
+        self.origin.publish(self.origin.source, "--batch", 1, *self.WAIT, status=7)
+        self.assertEqual(self.events(2), [(first.ip, "start")])
+
+    def test_the_way_back_is_what_the_fleet_has_when_the_trial_fails(self):
+        nodes = self.fleet(2)
+        for arrives, wanted in ((False, self.first), (True, {"a": b"5"})):
+            for node in nodes:
+                node.follower.send_signal(signal.SIGSTOP)
+            source = self.origin.shared / f"{arrives}"
+            write(source, wanted if arrives else {"a": b"2"})
+            self.origin.publish(source)
+            if not arrives:
+                shutil.rmtree(source)
+            write(self.origin.source, {"bad": b""})
+            publisher = self.origin.sign(self.origin.source, "--batch", 1, *self.WAIT)
+            publisher.stdout.readline()
+            for node in nodes:
+                node.follower.send_signal(signal.SIGCONT)
+            self.ends(publisher, 7)
+            for node in nodes:
+                self.row(node, state="complete")
+            self.have(nodes, wanted)
+
     def test_a_rollback_undoes_a_trial_that_was_left(self):
         nodes = self.fleet(2)
         publisher, first = self.held(nodes)
@@ -213,6 +248,8 @@ class GoingLast(BatchTest):
         self.origin.publish("--batch", 2, *self.WAIT, files={node.ip: b""}, status=7)
         self.row(node, state="complete", sequence=6)
         self.have([node], {"a": b"4"})
+        self.assertRegex(self.releases("table"), r"6 .* current\n +5 .* given-up\n +4 .* earlier")
+        self.assertEqual(self.origin.publish("--rollback")["list"], self.releases()[-1]["list"])
 
 
 class Releases(BatchTest):

@@ -236,6 +236,16 @@ class OtherUsers(Fleet):
                 self.assertEqual(self.served(self.near, ip), {"root", "ann"})
             self.assertEqual(self.plain_status(own, self.near), 200)
 
+    def test_a_second_user_cannot_take_the_machine_out_of_a_channel(self):
+        own = self.pair(has_key=False)
+        self.configure(own, 'users = ( "ann", "eve" );')
+        channel = self.giver.type("dht", "publish", "files", "/srv/files").stdout.strip()
+        for user in ("ann", "eve"):
+            follower = self.start(own, *as_user(user), "dht", "follow", channel, f"/run/out/{user}")
+            self.assertIn("release 1", follower.stdout.readline())
+        own.type(*as_user("eve"), "dht", "follow", channel, "--remove", status=6)
+        own.type(*as_user("ann"), "dht", "follow", channel, "--remove")
+
     def test_nobody_is_told_anything_at_a_false_socket(self):
         own = self.pair(has_key=False)
         own.type("systemctl", "stop", "dht-share")

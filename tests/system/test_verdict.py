@@ -47,6 +47,20 @@ class WhoCounts(ChannelsTest):
         node.serve()
         self.assertEqual(len(self.origin.publish(self.origin.source, *self.WAIT)["machines"]), 1)
 
+    def test_once_does_not_cancel_the_command_of_the_follower_that_stays(self):
+        (node,) = self.followers(1, "--run", "false")
+        self.origin.publish(files=self.release(1))
+        self.row(node, state="failed")
+        for sequence in (1, 2):
+            node.follower.terminate()
+            self.ends(node.follower)
+            if sequence == 2:
+                self.origin.publish(files={"a": b"2"})
+            self.ends(node.follow("--once").follower)
+            self.row(node.follow("--run", "exit 3"), "status 3", state="failed", sequence=sequence)
+        node.switch_off()
+        self.assertIn("still remembers", self.ends(node.follow("--remove").follower))
+
     def test_machines_that_shut_down_leave_and_a_silent_one_does_not(self):
         stays, first, second, dies, restarts = self.followers(5)
         self.origin.publish(*self.WAIT, files=self.release(1))

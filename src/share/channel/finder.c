@@ -102,7 +102,8 @@ static void look(struct finder *f, uint64_t now)
 		f->pending += dht_start_get(f->dht, &keys[i], on_newer, f) != NULL;
 	if (now < f->tie_ms)
 		return;
-	f->tie_ms = now + FINDER_TIE_MS;
+	f->tie_pause_ms = doubled(f->tie_pause_ms, FINDER_LOOK_MS / 2, FINDER_TIE_MS);
+	f->tie_ms = now + f->tie_pause_ms;
 	key = record_key(f->channel, RECORD_HOLDER, f->sequence);
 	f->pending += dht_start_get(f->dht, &key, on_same, f) != NULL;
 }
@@ -178,7 +179,9 @@ uint64_t finder_step(struct finder *f)
 		f->sequence = f->news->record.sequence;
 		f->asked = f->count;
 		f->was_withheld = false;
-		f->look_ms = f->ask_ms = f->retry_ms = f->pause_ms = 0;
+		f->look_ms = f->ask_ms = f->retry_ms = f->pause_ms = f->tie_pause_ms = 0;
+		if (f->tie_ms != 0)
+			f->tie_ms = clock_ms() + FINDER_LOOK_MS / 2;
 	}
 	if (f->asked < f->count)
 		return f->ask_ms;

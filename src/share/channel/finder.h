@@ -4,8 +4,9 @@
  *
  * It watches the key of the next release, so all followers hear of that at once. Every
  * FINDER_LOOK_MS it also looks up the keys of all newer ones (record.h). It asks a few of the
- * machines that are named there, and if they have nothing newer, the rest. Every FINDER_TIE_MS it
- * compares its record with two holders of the same number, because two publishers can choose that.
+ * machines that are named there, and if they have nothing newer, the rest. It also compares its
+ * record with two holders of the same number, because two publishers can choose that: soon after
+ * each release, and then less and less often, down to once in FINDER_TIE_MS.
  *
  * Anybody can announce these keys. A machine that was asked in vain cannot wake the finder again
  * before the next lookup, and each vain round doubles the pause before the next one.
@@ -39,7 +40,7 @@ struct finder {
 	struct addr named[FINDER_NAMED];
 	bool is_newer[FINDER_NAMED];
 	size_t count, asked; /* the first `asked` of them were asked in vain */
-	uint64_t look_ms, tie_ms, ask_ms, retry_ms, pause_ms;
+	uint64_t look_ms, tie_ms, ask_ms, retry_ms, pause_ms, tie_pause_ms;
 };
 
 /* Does what is due. It blocks while it asks machines. Returns the time of the next call. */

@@ -22,11 +22,6 @@ static bool is_one_trial(const struct record *a, const struct record *b)
 	return a->sequence == b->sequence && a->time_s == b->time_s && record_has_list(a, b->list);
 }
 
-static bool is_given_up(const struct record *trial, const struct record *r)
-{
-	return trial->sequence + 1 == r->sequence && record_has_list(r, trial->previous);
-}
-
 /* Two trials of one second differ in their lists. Their hashes would also depend on the machine. */
 static bool wins(const struct record *trial, const struct record *own, const struct addr *self)
 {
@@ -50,7 +45,8 @@ bool news_take(struct news *own, const struct news *other, const struct addr *se
 		record_take(&own->before, &other->before);
 	if (wins(&other->trial, &own->trial, self))
 		own->trial = other->trial;
-	if (!news_is_open(own) && !is_given_up(&own->trial, &own->record))
+	bool is_given_up = own->trial.sequence + 1 == own->record.sequence;
+	if (!news_is_open(own) && !is_given_up)
 		own->trial = (struct record){0};
 	return !news_equal(own, &old);
 }

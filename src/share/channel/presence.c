@@ -160,7 +160,7 @@ void presence_leave(struct presence *p, struct message *own)
 		poll(&(struct pollfd){.fd = dht_fd(p->dht), .events = POLLIN}, 1, 50);
 }
 
-int presence_withdraw(struct dht *dht, const char *folder, const struct channel *c)
+int presence_withdraw(struct dht *dht, const char *folder, const struct channel *c, bool *was_heard)
 {
 	const struct dht_hash key = record_key(c, RECORD_FOLLOWER, 0);
 	struct message answer = {0};
@@ -168,6 +168,7 @@ int presence_withdraw(struct dht *dht, const char *folder, const struct channel 
 		&(struct message){*c, .has_follower = true, .follower.is_gone = true}, &answer);
 	const struct dht_put_options place = place_of(&answer.at);
 
+	*was_heard = fd >= 0;
 	if (fd >= 0)
 		close(fd);
 	int err = dht_drop(dht, &key, 1, NULL, NULL);

@@ -42,7 +42,9 @@ void presence_leave(struct presence *p, struct message *own);
 int presence_tell(const char *folder, const struct message *m, struct message *answer);
 
 /* Makes dht share forget that this machine follows the channel, and withdraws the announcement.
- * Returns 0 or an enum dht_error; DHT_ERR_ARGUMENT if another user has set it to follow. */
-int presence_withdraw(struct dht *dht, const char *folder, const struct channel *c);
+ * Returns 0 or an enum dht_error; DHT_ERR_ARGUMENT if another user has set it to follow. *was_heard
+ * says whether a dht share has answered. */
+int presence_withdraw(
+	struct dht *dht, const char *folder, const struct channel *c, bool *was_heard);
 
 #endif

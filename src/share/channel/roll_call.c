@@ -64,8 +64,7 @@ static int add_named(struct roll_call *c, enum record_role role, uint32_t number
 	return err;
 }
 
-/* A follower that has started before its dht share may not have withdrawn its entry without a port.
- */
+/* A follower that has started before its dht share may have left an entry without a port. */
 static bool is_ignored(const struct roll_call *c, const struct verdict_machine *m)
 {
 	for (size_t i = 0; m->at.port == 0 && i < c->count; i++)
@@ -221,8 +220,8 @@ static struct report report_of(const struct roll_call *c, size_t index, enum ver
 		strcpy(r.reason, "it has not finished, and has no dht share that could say why");
 	} else if (state == VERDICT_STOPPED) {
 		r.state = REPORT_INTERRUPTED;
-		strcpy(r.reason,
-			"dht follow does not run there: start it, or run dht follow --remove");
+		strcpy(r.reason, "dht follow does not run there: start it, or run dht follow "
+				 "CHANNEL --remove");
 	} else if (state == VERDICT_NOT_BEGUN) {
 		snprintf(r.reason, sizeof(r.reason), "it has not begun release %u",
 			c->question.goal->sequence);
@@ -242,8 +241,7 @@ static void count_holder(struct roll_call *c, size_t index)
 	c->silent += m->is_silent;
 	c->holders += has_goal;
 	c->has_tie = c->has_tie || (has_number && !has_goal && c->notes[index].is_old);
-	if (has_goal && goal->is_trial &&
-		(c->notes[index].has_turn || m->status.current == goal->sequence))
+	if (has_goal && goal->is_trial && c->notes[index].has_turn)
 		m->is_admitted = true;
 }
 

@@ -98,7 +98,7 @@ struct verdict_past verdict_look_back(
 	for (const struct verdict_machine *m = machines; m < machines + count; m++) {
 		const struct follower_status *s = &m->status;
 		worked += s->worked == r->sequence || follower_has(s, r);
-		switched += s->current >= r->sequence;
+		switched += s->current == r->sequence;
 		older += !s->is_gone && s->current != 0;
 	}
 	bool has_not_worked = worked == 0 && switched + older > 0;

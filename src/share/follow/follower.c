@@ -109,7 +109,7 @@ static void leave_former_channel(const struct follower *follower)
 		return;
 	console_note(&follower->session->console, "%s no longer follows %s", store->path,
 		store->former.text);
-	(void)presence_withdraw(follower->session->dht, store->path, &store->former);
+	(void)presence_withdraw(follower->session->dht, store->path, &store->former, &(bool){0});
 }
 
 static int follow(struct follower *follower)
@@ -174,8 +174,8 @@ int follower_run(struct session *s, const struct follower_conf *conf)
 	follower->session = s;
 	follower->conf = conf;
 	follower->wait_ms = WAIT_MS;
-	follower->own = (struct message){
-		conf->channel, .has_follower = true, .follower.is_once = conf->is_once};
+	follower->own = (struct message){conf->channel, .has_follower = true,
+		.follower = {.is_once = conf->is_once, .takes_turns = !conf->is_once}};
 	int status = open_store(follower);
 	if (status == 0 && (status = connect_open(s)) == 0) {
 		connect_learn(s);

@@ -42,8 +42,7 @@ struct follower {
 	struct store_name folder;  /* with its folder, */
 	uint64_t fingerprint;      /* and that as it was last verified; 0: not known */
 	struct ready ready;
-	bool takes_second; /* the last try at the release to run has failed, so another is fetched
-	                    */
+	bool takes_second;          /* the release to run has just failed, so another is fetched */
 	uint64_t wait_ms, fetch_ms; /* how long the next fetch waits, and when the last one began */
 	enum step step;             /* the one that runs, or is to be tried again */
 	struct attempt files;       /* at that step */
@@ -53,6 +52,7 @@ struct follower {
 	struct job recall; /* gets the history that this machine has missed */
 	uint32_t recalled; /* it has the history up to this release */
 	bool is_clean, is_damaged;
+	bool has_told_none;                /* that nobody has a release */
 	char left_over[REPORT_REASON_MAX]; /* what stays in old releases; or "" */
 	char logged[REPORT_REASON_MAX];
 };
@@ -75,6 +75,11 @@ void follower_end_command(struct follower *follower);
 bool follower_guards_reserve(const struct follower *follower);
 
 bool follower_owes_command(const struct follower *follower);
+
+/* A command that fails in a trial is not tried again, so that the publisher sees the failure
+ * however late it asks. */
+bool follower_has_given_up(const struct follower *follower);
+
 bool follower_is_current(const struct follower *follower, const struct record *r);
 bool follower_is_ready(const struct follower *follower, const struct record *r);
 

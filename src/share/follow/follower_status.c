@@ -100,7 +100,6 @@ static void fill_status(struct follower *follower, const char *blindness)
 	s->current = follower->current.sequence;
 	s->sequence = goal->sequence;
 	memcpy(s->list, goal->list, sizeof(s->list));
-	s->takes_turns = !follower->conf->is_once;
 	s->is_ready = awaits_turn(follower);
 	s->is_failing = follower_failure(follower)->status != 0;
 	s->is_stale = follower->finder.withheld[0];
@@ -122,7 +121,14 @@ void follower_update_status(struct follower *follower)
 			follower->target.sequence ? follower->target.sequence : s->current,
 			r->reason);
 	if (*trouble && !follower->conf->is_once && strcmp(trouble, follower->logged) != 0)
-		console_warn(&follower->session->console, "%s: trying again", trouble);
+		console_warn(&follower->session->console, "%s%s", trouble,
+			follower_has_given_up(follower) ? "" : ": trying again");
+	if (s->sequence == 0 && !*trouble && !follower->conf->is_once && !follower->has_told_none &&
+		finder_is_done(&follower->finder)) {
+		console_note(&follower->session->console, "nobody has a release of %s yet: waiting",
+			follower->conf->channel.text);
+		follower->has_told_none = true;
+	}
 	if (follower->finder.pending == 0 || *trouble)
 		strcpy(follower->logged, trouble);
 	if (s->current != 0)

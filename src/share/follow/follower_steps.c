@@ -100,6 +100,12 @@ bool follower_is_ready(const struct follower *follower, const struct record *r)
 	return strcmp(follower->ready.name.text, store_name_of(r).text) == 0;
 }
 
+bool follower_has_given_up(const struct follower *follower)
+{
+	return follower->command.failure.status != 0 &&
+	       follower_is_current(follower, &follower->own.news.trial);
+}
+
 bool follower_takes_turns(const struct follower *follower)
 {
 	return !follower->conf->is_once && follower->presence.at.port != 0;
@@ -411,7 +417,8 @@ void follower_advance(struct follower *follower)
 	guard_reserve(follower);
 	while (may_try(&follower->files) && start_step(follower))
 		continue;
-	if (!may_try(&follower->command) || !follower_owes_command(follower))
+	if (!may_try(&follower->command) || !follower_owes_command(follower) ||
+		follower_has_given_up(follower))
 		return;
 	follower->stop_ms = CLOCK_NEVER;
 	if (!follower->conf->command || !start_attempt(follower, &follower->command, run_command))

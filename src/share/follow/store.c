@@ -182,7 +182,8 @@ static int write_state(const struct store *s, const struct news *n)
 	for (size_t i = 0; i < s->worked.count; i++)
 		json_array_append_new(worked, json_integer((json_int_t)s->worked.lists[i]));
 	int error = message_save(&(struct message){s->channel, .news = *n},
-		json_pack("{s:o}", "worked", worked), s->releases, STATE, true);
+		json_pack("{s:o, s:b}", "worked", worked, "hasCommand", s->has_command),
+		s->releases, STATE, true);
 	(void)fsync(s->releases); /* not every file system can sync a folder */
 	return error;
 }
@@ -226,11 +227,13 @@ int store_switch(struct store *s, const struct store_name *name, const struct st
 
 bool store_is_command_due(const struct store *s)
 {
-	return faccessat(s->releases, DUE, F_OK, 0) == 0;
+	return !s->leaves_command && faccessat(s->releases, DUE, F_OK, 0) == 0;
 }
 
 void store_command_done(struct store *s)
 {
+	if (s->leaves_command)
+		return;
 	keep_note_success(&s->worked, store_current(s, &(struct store_name){0}).list);
 	(void)write_state(s, &s->saved);
 	unlinkat(s->releases, DUE, 0);
@@ -298,6 +301,7 @@ static int read_state(struct store *s, struct store_use use, struct fault *f)
 			&s->worked, (uint64_t)json_integer_value(json_array_get(worked, i)));
 	if (!worked)
 		guess_worked(s);
+	s->has_command = json_is_true(json_object_get(all, "hasCommand"));
 	json_decref(all);
 	if (error == ENOENT)
 		return 0;
@@ -327,8 +331,15 @@ int store_open(struct store *s, const char *path, const struct channel *c, struc
 	*s = (struct store){.top = -1, .releases = -1, .lock = -1, .channel = *c};
 	if (open_folders(s, path, use, f) != 0 || read_state(s, use, f) != 0)
 		return f->status;
-	if (!use.is_once)
-		(void)fcntl(s->top, F_SETLK, &sign);
+	if (use.is_once) {
+		s->leaves_command = s->has_command && !use.has_command;
+		return 0;
+	}
+	bool has_changed = s->has_command != use.has_command;
+	s->has_command = use.has_command;
+	if (has_changed && news_goal(&s->saved)->sequence != 0)
+		(void)write_state(s, &s->saved);
+	(void)fcntl(s->top, F_SETLK, &sign);
 	return 0;
 }
 

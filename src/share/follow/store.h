@@ -8,7 +8,8 @@
  *     releases/.8-5e2b77c0a1d3.next           this one is arriving
  *     releases/.5-2c26b46b68ff.old            this one is being deleted
  *     releases/9-9f86d081884c -> 7-9f86d0…    an alias: release 9 has the list of a kept folder
- *     releases/.channel                       its records (message.h), and what has worked
+ *     releases/.channel                       its records (message.h), what has worked, and
+ *                                             whether the follower has a command
  *     releases/.command-due                   --run has not succeeded since the last switch
  *
  * Only a folder with such a mark is dht's. `current` changes by one rename, to a whole release, and
@@ -51,6 +52,8 @@ struct store {
 	struct channel former; /* that the folder was taken over from; or zeros */
 	struct news saved;
 	struct keep_worked worked;
+	bool has_command;    /* the last follower that was meant to stay has one */
+	bool leaves_command; /* this one has --once and none, so the command stays due for that */
 };
 
 struct store_use {

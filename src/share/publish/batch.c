@@ -46,6 +46,8 @@ static bool count_machine(struct batch *b, const struct verdict_question *q,
 	} else if (batch_goes_last(q, m)) {
 		b->last++;
 	} else if (state != VERDICT_OUT) {
+		bool is_absent = state == VERDICT_SILENT || state == VERDICT_STOPPED;
+		b->stuck += is_absent || (m->status.is_failing && !m->status.is_ready);
 		t->waiting++;
 		t->in_turn += b->is_resumed && !m->has_answered;
 	}
@@ -68,7 +70,7 @@ enum batch_step batch_decide(struct batch *b, const struct verdict_question *q,
 {
 	struct tally t = {0};
 
-	b->last = 0;
+	b->last = b->stuck = 0;
 	for (b->failed = 0; b->failed < count; b->failed++)
 		if (!count_machine(b, q, &machines[b->failed], &t, now_ms))
 			return BATCH_UNDO;
@@ -77,7 +79,7 @@ enum batch_step batch_decide(struct batch *b, const struct verdict_question *q,
 		b->size = 1;
 	if (t.counted == 0 || t.counted < q->expected)
 		return BATCH_WAIT;
-	size_t most = t.succeeded > 0 ? b->size : 1;
+	size_t most = t.succeeded == 0 ? 1 : b->stuck == 0 ? b->size : 0;
 	if (t.in_turn < most)
 		admit(q, machines, count, most - t.in_turn);
 	bool is_through = t.in_turn + t.waiting == 0;

@@ -5,7 +5,9 @@
  *
  * A machine is in its turn from when it is admitted until its command has succeeded. One machine
  * goes first. After a success, up to `size` are in their turn at a time. Only a machine that has
- * all files is admitted, so a slow download holds nobody up.
+ * all files is admitted, so a slow download holds nobody up. But while a machine is silent, stopped
+ * or failing, no further one follows the first: the rollout could not finish, and all that had
+ * switched would have to go back at once.
  *
  * A failure in a machine's turn ends the rollout, and so does a machine that is not heard from for
  * BATCH_SILENT_MS in its turn. Followers that take no turns wait for the ordinary record, which is
@@ -22,12 +24,12 @@ struct batch {
 	/* The caller sets these. */
 	uint32_t number;
 	bool is_percent; /* of the machines that count */
-	bool is_resumed; /* an earlier command has begun it, so a silent machine may be in its turn
-	                  */
+	bool is_resumed; /* by another command, so a silent machine may be in its turn */
 
 	/* The last decision sets these. */
 	size_t size;
 	size_t last;   /* machines that take no turns */
+	size_t stuck;  /* machines that hold the batches up */
 	size_t failed; /* with BATCH_UNDO: the index of the machine */
 };
 

@@ -16,7 +16,8 @@ static int check_contents(struct publication *p, const struct index_result *r)
 {
 	if (r->left_out > 0)
 		return fault_set(p->fault, EXIT_FAILED, "leftOut",
-			"use --exclude, or --follow for links into a shared folder",
+			"use --exclude, or --follow for links into a shared folder; make a Python "
+			"venv with --copies",
 			"nothing is published, because the release would lack some names");
 	if (r->is_withheld)
 		return fault_set(p->fault, EXIT_FAILED, "withheld", NULL,
@@ -46,8 +47,7 @@ static void tell_private(const struct publication *p, const struct sums *sums)
 	if (count > 0)
 		console_warn(c,
 			"other users cannot read %zu name%s of this release on the followers: if "
-			"they are "
-			"to, use chmod -R a+rX, and publish again",
+			"they should, use chmod -R a+rX, and publish again",
 			count, count > 1 ? "s" : "");
 }
 
@@ -101,7 +101,7 @@ int publication_check_list(struct publication *p)
 	dht_hash_format(&p->list, text);
 	if (err == DHT_ERR_TIMEOUT && p->given->to)
 		return fault_set(p->fault, EXIT_NOT_FOUND, "nobody",
-			"share a folder with its files, and index that",
+			"publish a folder with its files again",
 			"nothing is published, because nobody has release %u any more",
 			p->given->to);
 	if (err == DHT_ERR_TIMEOUT && p->given->rolls_back)

@@ -39,6 +39,7 @@ struct publication {
 	struct dht_hash list;
 	struct record record; /* what was signed, or was the channel's goal already */
 	struct news next;     /* the ordinary record that ends a trial, not signed yet */
+	struct record back;   /* the two lists of the record that undoes a trial */
 	bool is_new;          /* the channel's goal had another list */
 };
 

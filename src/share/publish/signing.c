@@ -35,8 +35,7 @@ int publication_check_namesake(struct publication *p)
 		return 0;
 	return fault_set(p->fault, EXIT_NOT_PERMITTED, "otherKey",
 		"sudo and another HOME have other keys: name the right one with --signing-key, or "
-		"begin a "
-		"second channel of this name with --first",
+		"begin a second channel of this name with --first",
 		"nothing is published, because this machine knows the channel %s, and its signing "
 		"key is not here",
 		answer.namesake);
@@ -107,13 +106,27 @@ static int choose_numbered(struct publication *p, const struct history *h)
 	return 0;
 }
 
+/* A trial that is given up leads back to what the machines have: the ordinary record's release, or
+ * the one before if that has still arrived nowhere. Call it while the trial is open. */
+static void find_way_back(struct publication *p)
+{
+	const struct roll_call *c = &p->roll_call;
+	const struct record *last = &c->news.record;
+
+	p->back = *last;
+	if (!verdict_look_back(last, c->machines, c->count).has_not_arrived)
+		return;
+	memcpy(p->back.list, last->previous, sizeof(no_list));
+	memcpy(p->back.previous, c->news.before.previous, sizeof(no_list));
+}
+
 /* An open trial is undone, unless it is this very rollback in batches, which then goes on. */
 static int choose_previous(struct publication *p)
 {
 	const struct news *n = &p->roll_call.news;
 	bool goes_on = p->batch.number != 0 && record_has_list(&n->trial, n->record.previous);
 
-	use_list(p, news_is_open(n) && !goes_on ? n->trial.previous : n->record.previous);
+	use_list(p, news_is_open(n) && !goes_on ? p->back.list : n->record.previous);
 	if (news_is_open(n) && !goes_on)
 		p->batch.number = 0;
 	if (memcmp(p->list.bytes, no_list, sizeof(no_list)) != 0)
@@ -128,6 +141,7 @@ static int choose_rollback(struct publication *p)
 	const struct news *n = &p->roll_call.news;
 
 	history_add_news(&recall.history, n);
+	find_way_back(p);
 	if (p->given->to || !record_has_list(&n->before, n->record.previous))
 		(void)recall_collect(&recall, p->session->dht, RECALL_MACHINES);
 	if ((p->given->to ? choose_numbered(p, &recall.history) : choose_previous(p)) != 0)
@@ -207,15 +221,13 @@ static struct news plan_release(
 	return next;
 }
 
-/* A trial that is given up leads back to what the machines have. */
-static void open_trial(struct publication *p, struct verdict_past past)
+/* A trial names the release that the followers are to keep meanwhile. */
+static void open_trial(struct publication *p)
 {
-	const struct record *last = &p->roll_call.news.record;
 	struct news n = {.trial = p->next.record};
 
 	n.trial.is_trial = true;
-	memcpy(n.trial.previous, past.has_not_arrived ? last->previous : last->list,
-		sizeof(no_list));
+	memcpy(n.trial.previous, p->roll_call.news.record.list, sizeof(no_list));
 	sign(p, n);
 }
 
@@ -229,6 +241,7 @@ int publication_begin(struct publication *p)
 		(p->given->rolls_back && choose_rollback(p) != 0))
 		return p->fault->status;
 	const struct verdict_past past = verdict_look_back(&c->news.record, c->machines, c->count);
+	p->back = c->news.record;
 	p->record = *news_goal(&c->news);
 	p->is_new = !record_has_list(&p->record, p->list.bytes) || c->has_tie;
 	if (p->is_new && publication_check_list(p) != 0)
@@ -239,8 +252,12 @@ int publication_begin(struct publication *p)
 		p->batch.number = 0; /* it leads back to what the fleet has */
 	for (size_t i = 0; p->is_new && i < c->count; i++)
 		c->machines[i].is_admitted = false;
+	if (p->record.is_trial && (p->is_new || p->batch.number == 0))
+		console_note(&p->session->console, "release %u was going out in batches, and %s",
+			p->record.sequence,
+			p->is_new ? "is given up" : "all other machines now switch at once");
 	if (p->is_new && p->batch.number != 0)
-		open_trial(p, past);
+		open_trial(p);
 	else if (p->is_new || (p->record.is_trial && p->batch.number == 0))
 		sign(p, p->next);
 	if (p->record.is_trial) {
@@ -254,22 +271,25 @@ int publication_begin(struct publication *p)
 
 int publication_finish(struct publication *p)
 {
-	if (news_is_open(&p->roll_call.news))
+	if (news_is_open(&p->roll_call.news)) {
+		find_way_back(p);
 		sign(p, p->next);
+	}
 	return spread(p);
 }
 
 /* The release that is given up never becomes the previous one. */
 int publication_undo(struct publication *p)
 {
-	const struct record *tried = &p->roll_call.tried;
-	const struct news *last = &p->roll_call.news;
-	struct news n = {.record.sequence = news_goal(last)->sequence + 1};
-	bool is_restated = news_is_open(last) && record_has_list(&last->record, tried->previous);
-
-	memcpy(n.record.list, tried->previous, sizeof(no_list));
-	memcpy(n.record.previous, is_restated ? last->record.previous : tried->previous,
-		sizeof(no_list));
-	sign(p, n);
+	if (news_is_open(&p->roll_call.news))
+		find_way_back(p);
+	if (record_has_list(&p->back, no_list)) {
+		console_warn(&p->session->console,
+			"release %u is stopped, and there is no release to go back to",
+			p->record.sequence);
+		return EXIT_PARTIAL;
+	}
+	p->back.sequence = news_goal(&p->roll_call.news)->sequence + 1;
+	sign(p, (struct news){.record = p->back});
 	return spread(p);
 }

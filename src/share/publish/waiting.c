@@ -120,8 +120,7 @@ static bool await_verdict(struct waiter *w)
 			!has_doubted) {
 			console_note(w->console,
 				"a dht server has just restarted, and may have forgotten "
-				"followers: waiting up "
-				"to %d s for them",
+				"followers: waiting up to %d s for them",
 				VERDICT_DOUBT_S);
 			has_doubted = true;
 		}
@@ -166,6 +165,7 @@ static bool await_batches(struct waiter *w)
 	struct publication *p = w->publication;
 	struct roll_call *c = w->roll_call;
 	size_t last = 0;
+	bool has_told_stuck = false;
 	char at[IP_TEXT_MAX];
 
 	while (publication_check_not_overtaken(p) == 0) {
@@ -178,6 +178,12 @@ static bool await_batches(struct waiter *w)
 			tell_last(w);
 		last = p->batch.last > last ? p->batch.last : last;
 		show_round(w);
+		if (p->batch.stuck > 0 && !has_told_stuck)
+			console_warn(w->console,
+				"only the first machine switches while another is unreachable, "
+				"stopped or failing: repair that one, or repeat this with "
+				"--ignore");
+		has_told_stuck = has_told_stuck || p->batch.stuck > 0;
 		if (step == BATCH_UNDO) {
 			ip_format(&c->machines[p->batch.failed].at.ip, at);
 			snprintf(w->culprit, sizeof(w->culprit), "%s has failed in its turn", at);
@@ -213,11 +219,6 @@ static void undo(struct waiter *w, json_t *document)
 	struct publication *p = w->publication;
 	uint32_t tried = p->record.sequence;
 
-	if (sodium_is_zero(w->roll_call->tried.previous, sizeof(p->record.previous))) {
-		console_warn(w->console,
-			"release %u is stopped, and there is no release to go back to", tried);
-		return;
-	}
 	if (publication_undo(p) != 0)
 		return;
 	json_object_set_new(document, "undoneBy", json_integer(p->record.sequence));
@@ -234,7 +235,8 @@ static void undo(struct waiter *w, json_t *document)
 			"%zu of the machines that had switched are not back yet: see dht progress",
 			count_returning(w, true));
 	else
-		console_note(w->console, "all machines that had switched are back");
+		console_note(w->console,
+			"all machines that had switched are back: no rollback is needed");
 }
 
 /* ---- The end ---- */
@@ -253,6 +255,8 @@ static void tell_why_not(const struct waiter *w)
 	const struct publication *p = w->publication;
 	const struct rollout *found = &w->roll_call->followers;
 	size_t done = rollout_count(found, REPORT_COMPLETE);
+	size_t gone = rollout_count(found, REPORT_UNREACHABLE) +
+	              rollout_count(found, REPORT_INTERRUPTED);
 	enum verdict verdict = judge(w);
 
 	for (size_t i = 0; !progress_table_is_used(w->console) && i < found->count - done; i++)
@@ -262,14 +266,12 @@ static void tell_why_not(const struct waiter *w)
 			found->count, p->given->expected ? p->given->expected : 1);
 	else if (verdict != VERDICT_OPEN)
 		console_warn(w->console, "all followers that the directory names have switched, "
-					 "but it may have forgotten "
-					 "others: run the same command again");
+					 "but it may have forgotten others: run it again");
 	else if (p->batch.number == 0)
-		console_note(w->console, "%zu of %zu machines are not done, and go on trying%s",
+		console_note(w->console, "%zu of %zu machines are not done%s%s",
 			found->count - done, found->count,
-			rollout_count(found, REPORT_UNREACHABLE)
-				? "; --ignore passes over one that is gone"
-				: "");
+			gone < found->count - done ? ", and go on trying" : "",
+			gone > 0 ? "; --ignore passes over one that is gone" : "");
 	if (is_directory_full(p))
 		console_warn(w->console, "the directory is full, so machines cannot announce the "
 					 "release's files: see dhtctl status on the servers");
@@ -291,6 +293,8 @@ static int conclude(struct waiter *w, bool is_done)
 	else if (is_done && !is_table)
 		console_note(w->console, "all followers have switched: %zu", w->told.count);
 	int error = is_done ? 0 : w->error;
+	if (error != 0 && p->batch.number != 0)
+		console_warn(w->console, "the directory cannot be asked: %s", dht_strerror(error));
 	if (!is_done && p->batch.number != 0)
 		undo(w, document);
 	else if (error != 0)

@@ -229,21 +229,22 @@ static struct client *find_client(struct channels *all, int fd)
 	return unused;
 }
 
-/* Only a follower's first message sets the machine to follow. So --remove can come before its end.
- */
+/* Only a follower's first message sets the machine to follow, so that --remove can come before the
+ * follower ends. A second user's follower does not take the first one's right to remove it. */
 static void take_status(
 	struct channels *all, struct held *h, struct client *c, const struct message *m, uid_t uid)
 {
-	bool follows = h->follows;
+	bool begins = c && !c->channel && !m->follower.is_once;
+	bool may_remove = !h->follows || uid == 0 || uid == h->user;
 
-	if (c && !c->channel && !m->follower.is_once) {
+	if (begins && (!h->follows || (uid == 0 && h->user != 0))) {
 		h->follows = true;
 		h->user = uid;
-	}
-	if (m->follower.is_gone && (!h->follows || uid == 0 || uid == h->user))
+	} else if (m->follower.is_gone && may_remove) {
 		h->follows = h->own.has_follower = false;
-	if (follows == h->follows)
+	} else {
 		return;
+	}
 	h->announce_ms = 0;
 	save_held(all, h, true);
 }

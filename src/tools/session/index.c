@@ -247,9 +247,8 @@ static int collect(struct index *x)
 	if (x->bytecode > 0)
 		console_warn(x->console,
 			"%zu file%s of Python's bytecode %s left out, because each follower's "
-			"Python would "
-			"rewrite them: to keep bytecode, compile it with --invalidation-mode "
-			"checked-hash",
+			"Python would rewrite it: to keep bytecode, run python3 -m compileall -f "
+			"--invalidation-mode checked-hash",
 			x->bytecode, x->bytecode > 1 ? "s" : "", x->bytecode > 1 ? "are" : "is");
 	if (x->files == 0)
 		console_warn(x->console,

@@ -88,7 +88,7 @@ static void a_trial_is_kept_while_it_is_open_or_just_given_up(void **state)
 	assert_false(
 		news_admits(&(struct news){.trial = trial(2, 'b', 5, NULL)}, &(struct addr){0}));
 	assert_int_equal(after(release(2, 'b', 'a')).trial.sequence, 0);
-	assert_int_equal(after(release(3, 'c', 'a')).trial.sequence, 0);
+	assert_int_equal(after(release(3, 'c', 'a')).trial.sequence, 2);
 	assert_int_equal(after(release(4, 'a', 'c')).trial.sequence, 0);
 }
 

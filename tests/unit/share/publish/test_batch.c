@@ -143,6 +143,18 @@ static void old_followers_go_last_and_absent_ones_are_awaited(void **state)
 	WAITS(&b, "cu", "x-");
 }
 
+static void a_stuck_machine_holds_up_all_but_the_first(void **state)
+{
+	(void)state;
+	for (const char *stuck = "usf"; *stuck; stuck++) {
+		struct bed b = bed_of(2, false);
+		WAITS(&b, ((char[]){'r', 'r', *stuck, '\0'}), "x--");
+		WAITS(&b, ((char[]){'c', 'r', *stuck, '\0'}), "x--");
+		assert_int_equal(b.batch.stuck, 1);
+		WAITS(&b, "crF", "xxx");
+	}
+}
+
 static void after_a_break_a_silent_machine_may_be_in_its_turn(void **state)
 {
 	struct bed b = bed_of(1, false);
@@ -163,6 +175,7 @@ UNIT_MAIN()
 		cmocka_unit_test(only_a_failure_in_a_turn_undoes),
 		cmocka_unit_test(so_does_a_silence_that_lasts),
 		cmocka_unit_test(old_followers_go_last_and_absent_ones_are_awaited),
+		cmocka_unit_test(a_stuck_machine_holds_up_all_but_the_first),
 		cmocka_unit_test(after_a_break_a_silent_machine_may_be_in_its_turn),
 	};
 
