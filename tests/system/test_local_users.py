@@ -243,7 +243,7 @@ class OtherUsers(Fleet):
         for user in ("ann", "eve"):
             follower = self.start(own, *as_user(user), "dht", "follow", channel, f"/run/out/{user}")
             self.assertIn("release 1", follower.stdout.readline())
-        own.type(*as_user("eve"), "dht", "follow", channel, "--remove", status=6)
+        own.type(*as_user("eve"), "dht", "follow", channel, "--remove", status=4)
         own.type(*as_user("ann"), "dht", "follow", channel, "--remove")
 
     def test_nobody_is_told_anything_at_a_false_socket(self):
