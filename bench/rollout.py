@@ -34,12 +34,13 @@ TABLE = ("curl:4 torrent:4 dht:4 curl:16 torrent:16 dht:16 curl:32 torrent:32 dh
          "staggered:8 holders:16 cut_off:16 slow_uplink:16 slow_downlink:16 url_dies:16 "
          "slow_provider:8 containerd_plain:8 containerd:8 small_files small_files_key "
          "model_folder model_to_many:16 small_to_many:8 slow_and_shards:8 limited:8 "
-         "channel:16").split()
+         "channel:16 batches:16").split()
 TABLE += rollout_damage.TABLE + rollout_racks.TABLE
 SYSTEM_PYTHON = "/usr/bin/python3"  # Debian's libtorrent is for that one
 IDLE_S = 180
 LONG = 8  # times the size
 FAULT_AT = 0.4  # of the file
+SOURCE = "files/next"  # the folder that a channel publishes
 ON_DISK = {"small_files", "small_files_key", "model_folder"}  # their machines have a real disk
 
 
@@ -363,38 +364,56 @@ def slow_and_shards(bed: Bed, count: int) -> None:
             gap=0.01, fault=lambda: slow)
 
 
+# ---- A channel ----
+
+def publishing(count: int, *options: object) -> Job:
+    return running("dht", "publish", "model", *options, "--wait", "5m", "--expect", count)
+
+
+def next_release(origin: Machine, followers: Sequence[Machine], size: int) -> Job:
+    """Replaces the file to be published. Returns the check that all followers have it."""
+    data = os.urandom(size)
+    (origin.home / SOURCE).mkdir(exist_ok=True)
+    (origin.home / SOURCE / "release").write_bytes(data)
+    name = hashlib.sha256(data).hexdigest()
+    return lambda _: all(testbed.hash_of(one.files / "model/current/release") == name
+                         for one in followers)
+
+
+def following(bed: Bed, count: int, *options: str) -> tuple[Machine, list[Machine], Job]:
+    """The publisher, followers that have a small first release, and the check for that."""
+    origin, *rest = bed.machines(count + 1)
+    testbed.share([origin, *rest])
+    has_first = next_release(origin, rest, bed.size // 8)
+    said = origin.start("dht", "publish", "model", SOURCE, stdout=subprocess.PIPE).communicate()[0]
+    for machine in rest:
+        machine.start("dht", "follow", said.decode().strip(), "files/model", *options)
+    if not publishing(count, SOURCE)(origin):
+        raise SystemExit(origin.log.read_text())
+    return origin, rest, has_first
+
+
 @case
 def channel(bed: Bed, count: int) -> None:
     """From the start of dht publish --wait to its end. The second release has no file of the first.
     """
-    origin, *rest = bed.machines(count + 1)
-    testbed.share([origin, *rest])
-    source = origin.files / "next"
-    source.mkdir()
-
-    def publishing(*options: object) -> Job:
-        return running("dht", "publish", "model", *options, "--wait", "5m", "--expect", count)
-
-    def write(size: int) -> Job:
-        data = os.urandom(size)
-        (source / "release").write_bytes(data)
-        name = hashlib.sha256(data).hexdigest()
-        return lambda _: all(testbed.hash_of(one.files / "model/current/release") == name
-                             for one in rest)
-
-    has_first = write(bed.size // 8)
-    said = origin.start("dht", "publish", "model", source, stdout=subprocess.PIPE).communicate()[0]
-    for machine in rest:
-        machine.start("dht", "follow", said.decode().strip(), "files/model")
-    if not publishing(source)(origin):
-        raise SystemExit(origin.log.read_text())
-    measure("dht publish --wait", origin, [origin], publishing(source),
-            write(bed.size), count=count)
+    origin, rest, has_first = following(bed, count)
+    measure("dht publish --wait", origin, [origin], publishing(count, SOURCE),
+            next_release(origin, rest, bed.size), count=count)
     received = sum(machine.bytes_sent() for machine in rest)
-    measure("dht publish --rollback --wait", origin, [origin], publishing("--rollback"), has_first,
-            count=count)
+    measure("dht publish --rollback --wait", origin, [origin], publishing(count, "--rollback"),
+            has_first, count=count)
     if sum(machine.bytes_sent() for machine in rest) - received > bed.size // 8:
         raise SystemExit("the rollback has moved a file")
+
+
+@case
+def batches(bed: Bed, count: int) -> None:
+    """The followers' command takes no time, so all that exceeds one download is dht's own."""
+    origin, rest, _ = following(bed, count, "--run", "true")
+    measure("dht publish --batch 4 --wait", origin, [origin],
+            publishing(count, SOURCE, "--batch", 4), next_release(origin, rest, bed.size),
+            count=count)
 
 
 @case
