@@ -43,8 +43,9 @@ static bool counts(const struct verdict_question *q, const struct verdict_machin
 enum verdict_state verdict_state(const struct verdict_question *q, const struct verdict_machine *m)
 {
 	const struct follower_status *s = &m->status;
-	/* A follower with --once leaves its result behind. Any other is meant to go on running. */
-	bool has_result = s->is_once && !m->is_follower;
+	/* A machine that counts and is not set to follow has run --once, which leaves its result
+	 * behind. Any other follower is meant to go on running. */
+	bool has_result = !m->is_follower;
 
 	if (!counts(q, m))
 		return VERDICT_OUT;

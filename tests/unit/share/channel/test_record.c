@@ -126,6 +126,30 @@ static void a_trial_is_no_release_and_signs_its_machine(void **state)
 	}
 }
 
+static bool is_signed_as(const struct record *r, const struct channel *c, const char *purpose)
+{
+	uint8_t text[64 + RECORD_TRIAL_LEN];
+	size_t len = strlen(purpose), fields = record_len(r) - crypto_sign_BYTES;
+
+	memcpy(text, purpose, len + 1);
+	memcpy(text + len, c->id, sizeof(c->id));
+	len += sizeof(c->id);
+	memcpy(text + len, r->bytes + crypto_sign_BYTES, fields);
+	return crypto_sign_verify_detached(r->bytes, text, len + fields, c->key) == 0;
+}
+
+static void each_kind_is_signed_for_its_own_purpose(void **state)
+{
+	const struct signer s = signer_of("model", 1);
+	const struct record ordinary = signed_by(&s, 5, 0);
+	struct record trial = {5, .is_trial = true};
+
+	(void)state;
+	record_sign(&trial, &s.channel, s.secret);
+	assert_true(is_signed_as(&ordinary, &s.channel, "dht release 1"));
+	assert_true(is_signed_as(&trial, &s.channel, "dht trial 1"));
+}
+
 static size_t keys_in_common(const struct channel *c, uint32_t held, uint32_t own)
 {
 	struct dht_hash announced[RECORD_KEYS_MAX], asked[RECORD_KEYS_MAX];
@@ -161,6 +185,7 @@ UNIT_MAIN()
 		cmocka_unit_test(all_orders_end_at_the_same_record),
 		cmocka_unit_test(the_later_wins_and_an_ordinary_record_over_a_trial),
 		cmocka_unit_test(a_trial_is_no_release_and_signs_its_machine),
+		cmocka_unit_test(each_kind_is_signed_for_its_own_purpose),
 		cmocka_unit_test(only_newer_holders_are_found_and_all_of_them),
 	};
 

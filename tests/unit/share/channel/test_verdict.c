@@ -65,6 +65,17 @@ static void once_counts_for_a_release_that_it_has_begun(void **state)
 	assert_int_equal(state_of(false, &s), VERDICT_OUT);
 }
 
+/* roll_call.c gives such a machine a status when the directory says that it has finished. */
+static void without_dht_share_only_a_named_follower_counts(void **state)
+{
+	struct verdict_machine m = {.status = done};
+
+	(void)state;
+	assert_int_equal(verdict_state(&usual, &m), VERDICT_OUT);
+	verdict_note_lookup(&m, true, RECORD_TTL_S);
+	assert_int_equal(verdict_state(&usual, &m), VERDICT_COMPLETE);
+}
+
 static enum verdict_state silent(struct verdict_machine *m, bool is_named, uint32_t ttl_s)
 {
 	verdict_note_lookup(m, is_named, ttl_s);
@@ -264,6 +275,7 @@ UNIT_MAIN()
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_machine_counts_by_its_own_word_and_is_complete_while_it_vouches),
 		cmocka_unit_test(once_counts_for_a_release_that_it_has_begun),
+		cmocka_unit_test(without_dht_share_only_a_named_follower_counts),
 		cmocka_unit_test(a_silent_machine_counts_unless_it_has_left_in_good_order),
 		cmocka_unit_test(a_success_needs_all_at_once_and_a_directory_that_remembers),
 		cmocka_unit_test(a_release_is_passed_over_only_on_evidence),
