@@ -4,9 +4,23 @@
 # The stages of ./check, which reads this file: one function do_STAGE for each. A stage installs and
 # builds what it needs, and ends within 15 minutes on two cores.
 
-stages='scenarios lint asan smoke stress timing seeds sim mutants model browser others boot days
-	fleet channels deb tidy compilers asan_system tsan fuzz coverage dist demo debian11 debian13
-	arm64 image parts new_gcc package ubuntu upgrade kubernetes helm rollouts rules'
+groups='ci core hunt sharing booted packages builds containers'
+
+# The stages of a group. Any other word stands for itself: stages_of WORD
+stages_of() {
+	case $1 in
+	all) for group in $groups; do stages_of "$group"; done ;;
+	ci) echo gate scenarios lint asan clang rules smoke ;;
+	core) echo sim mutants model seeds stress ;;
+	hunt) echo fuzz tsan asan_system timing coverage ;;
+	sharing) echo rollouts upgrade channels others browser demo ;;
+	booted) echo boot days fleet ;;
+	packages) echo deb dist package ubuntu debian11 debian13 ;;
+	builds) echo tidy compilers new_gcc arm64 parts ;;
+	containers) echo image kubernetes helm ;;
+	*) echo "$1" ;;
+	esac
+}
 
 # Other names of stages.
 do_quick() { do_gate; }
@@ -422,6 +436,14 @@ do_tidy() {
 	say 'clang-tidy with its static analyser'
 	step 'configure' configure release --enable-werror || return
 	step 'clang-tidy' env BUILDDIR="$out/release" python3 -B tests/lint/tidy.py
+}
+
+do_clang() {
+	say 'clang, without a warning'
+	install clang &&
+		step 'clang: configure' configure quick-clang --enable-werror CC=clang CFLAGS=-O0 \
+			--disable-static &&
+		step 'clang: the programs' make -s -C "$out/quick-clang" -j "$jobs"
 }
 
 do_compilers() {
