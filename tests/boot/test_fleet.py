@@ -32,7 +32,7 @@ WATCH = "while sleep 0.2; do dhtctl status >/run/status || cat /run/status >>/ru
 def readme(part):
     command, = (command.text for block in manual.blocks("README.md") for command in block.commands()
                 if part in command.text and "--share" in command.text)
-    return command.removesuffix(" --follow CHANNEL")
+    return command.removesuffix(" --follow llama@KEY")
 
 
 def member_debs():

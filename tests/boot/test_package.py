@@ -194,13 +194,13 @@ class Fleet(unittest.TestCase):
         token, = re.findall(r"echo (\S+)", enter(self.first, init))
         type(self).channel, = set(re.findall(r"llama@\w+", enter(self.first, publish)))
         for host in self.servers[1:]:
-            enter(host, join.replace("TOKEN", token).replace("CHANNEL", self.channel))
+            enter(host, join.replace("TOKEN", token).replace("llama@KEY", self.channel))
         for host in self.servers[1:]:
             self.has(host, "first")
             self.assertEqual(host.type("sha256sum", f"{CURRENT}/weights").stdout.split()[0],
                              hashlib.sha256(weights).hexdigest())
         # The follower reports a moment after its switch.
-        progress = progress.replace("CHANNEL", self.channel)
+        progress = progress.replace("llama@KEY", self.channel)
         lab.wait_for(lambda: self.first.type(*progress.split(), check=False).stdout.count(
             " complete ") == 2, "both reports")
         self.assertIn("2 machines: 2 complete", enter(self.first, progress))

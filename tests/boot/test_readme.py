@@ -100,7 +100,7 @@ class Readme(unittest.TestCase):
             self.first.machine.put(data, f"{FOLDER}/{name}")
         published = self.type(self.first, self.take("dht publish").text)
         type(self).channel, = set(re.findall(r"llama@\w+", published))
-        self.assertEqual(re.sub(r"echo \S+", "echo TOKEN", printed) + " --follow CHANNEL",
+        self.assertEqual(re.sub(r"echo \S+", "echo TOKEN", printed) + " --follow llama@KEY",
                          self.take("dhtctl join").text)
         for host in self.servers[1:]:
             self.type(host, f"{printed} --follow {self.channel}")
@@ -110,9 +110,10 @@ class Readme(unittest.TestCase):
             host.type("dhtctl", "wait", "--healthy", "--members", 3, seconds=lab.PATIENCE)
 
     def test_4_releases(self):
-        channel = self.channel
-        self.type(self.member, self.take("dht follow").text.replace("CHANNEL", channel))
-        publish, progress = self.take("dht publish").text, self.take("dht progress").text
+        follow, publish, rollback, progress = (
+            self.take(part).text.replace("llama@KEY", self.channel)
+            for part in ("dht follow", "dht publish", "--rollback", "dht progress"))
+        self.type(self.member, follow)
 
         def all_have(files, command):
             self.assertIn("3 machines: 3 complete", self.type(self.first, command))
@@ -129,9 +130,8 @@ class Readme(unittest.TestCase):
                       self.first.type("dht", "index", FOLDER).stderr)
         self.first.type("chmod", "a+rX", f"{FOLDER}/config.json")
         all_have({"weights": FILES["weights"], "config.json": b"[]\n"}, publish)
-        all_have(FILES, self.take("--rollback").text)
-        self.assertIn("3 machines: 3 complete",
-                      self.type(self.member, progress.replace("CHANNEL", channel), False))
+        all_have(FILES, rollback)
+        self.assertIn("3 machines: 3 complete", self.type(self.member, progress, False))
 
     def test_5_it_is_encrypted(self):
         """Plain HTTP gets the file from a machine's own service, and not from another's."""
