@@ -169,7 +169,8 @@ static int set_url(struct origin_url *o, const char *url, const char *source, st
 /* A signature or a token can be in any of these, and need not say when it ends. */
 static bool may_expire(const struct origin_url *o)
 {
-	const char *host = strstr(o->text, "//") + 2;
+	const char *slashes = strchr(o->text, ':') + 1; /* libcurl takes one to three */
+	const char *host = slashes + strspn(slashes, "/");
 	bool has_password = memchr(host, '@', strcspn(host, "/")) != NULL;
 
 	return has_password || strchr(host, '?') || o->headers;

@@ -63,6 +63,8 @@ static void a_query_or_a_password_may_expire(void **state)
 		{"https://user:token@a.example/f", true},
 		{"http://a.example/@scope/f", false},
 		{"http://a.example", false},
+		{"http:/a.example/f", false},
+		{"http:///user:token@a.example/f", true},
 	};
 
 	(void)state;
