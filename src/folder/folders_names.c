@@ -4,8 +4,9 @@
  *
  * Making or removing a hard link changes the file's ctime, which otherwise means that it has to be
  * read again. So where a name that has come or gone explains the new ctime, and size and mtime are
- * the same, all names keep the hash. inotify reports a write through any of them.
+ * the same, all names keep the hash. inotify reports a write through any name that is watched.
  */
+#include <fcntl.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -51,16 +52,33 @@ struct entry *names_other(const struct folders *f, const struct entry *e, const 
 	return other_from(hmap_first(&f->inodes, stamp_key(s)), e);
 }
 
+/* The name may have been deleted unseen. Then another file may have its inode, size and mtime. */
+static bool still_names(const struct entry *e, const struct stat *st)
+{
+	char path[PATH_MAX];
+	struct stat now;
+
+	if (!tree_path(e, path) || fstatat(tree_root(e)->fd, path, &now, AT_SYMLINK_NOFOLLOW) != 0)
+		return false;
+	return now.st_ino == st->st_ino && now.st_dev == st->st_dev;
+}
+
 bool names_explain(struct folders *f, struct entry *e, const struct stat *st, struct hash_result *r)
 {
 	uint8_t links = names_count(e->parent, st);
-	bool is_new_name = !stamp_same_contents(&e->stamp, &r->stamp) && !f->moved;
-	struct entry *first = links > 0 ? names_other(f, e, &r->stamp) : NULL, *known = first;
+	bool is_same_file = stamp_same_contents(&e->stamp, &r->stamp);
+	bool is_new_name = !is_same_file && !f->moved;
+	bool has_hash = is_same_file && e->state == ENTRY_KNOWN;
+	struct entry *first = links > 0 ? names_other(f, e, &r->stamp) : NULL, *other = first;
 
-	while (known && !is_new_name && known->links == links)
-		known = other_from(hmap_next(&known->by_inode), e);
-	if (!known || !((st->st_mode & S_IROTH) || files_may_read(e)))
+	for (; other; other = other_from(hmap_next(&other->by_inode), e)) {
+		bool explains_ctime = is_new_name || other->links != links;
+		if (explains_ctime && (has_hash || still_names(other, st)))
+			break;
+	}
+	if (!other || !((st->st_mode & S_IROTH) || files_may_read(e)))
 		return false;
+	const struct entry *known = has_hash ? e : other;
 	memcpy(r->sha256, f->contents.items[known->content].sha256, sizeof(r->sha256));
 	r->unsure = known->unsure;
 	pthread_mutex_lock(&f->lock);

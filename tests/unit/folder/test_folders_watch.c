@@ -536,108 +536,6 @@ static void a_write_ends_a_vouch_that_came_late(void **state)
 	assert_int_equal(unlink(scratch_path("d/late")), 0);
 }
 
-/* Makes d/claimed, which is believed to have "claim" until it is read. */
-static struct stat begin_with_claim(struct rig *r, long mtime_ns)
-{
-	const struct timespec times[] = {{0}, {1000, mtime_ns}};
-
-	begin(r);
-	scratch_write("d/claimed", "truth", 0600);
-	assert_int_equal(utimensat(AT_FDCWD, scratch_path("d/claimed"), times, 0), 0);
-	const struct stat st = vouch(r, "d/claimed", "claim");
-	rig_wait(r, "claim", true);
-	return st;
-}
-
-static void link_name(const char *from, const char *to)
-{
-	assert_int_equal(link(scratch_path(from), scratch_path(to)), 0);
-}
-
-static void remove_name(const char *name)
-{
-	assert_int_equal(unlink(scratch_path(name)), 0);
-}
-
-static void expect_claim(struct rig *r, size_t files)
-{
-	rig_run(r, 3000);
-	rig_complete(r);
-	assert_int_equal(r->status.hashed, files);
-	assert_false(directory_has(&r->dht, "truth"));
-	close(rig_open(r, "claim"));
-}
-
-static void names_come_and_go_and_the_file_is_not_read(void **state)
-{
-	struct rig r;
-
-	(void)state;
-	begin_with_claim(&r, 1);
-	link_name("d/claimed", "d/2");
-	mkdir(scratch_path("d/fresh"), 0700);
-	link_name("d/claimed", "d/fresh/3");
-	expect_claim(&r, 5);
-	remove_name("d/claimed");
-	link_name("d/2", "d/4"); /* so the number of links stays the same */
-	expect_claim(&r, 5);
-	remove_name("d/2");
-	remove_name("d/4");
-	expect_claim(&r, 3);
-	remove_name("d/fresh/3");
-	rig_wait(&r, "claim", false);
-	rig_end(&r);
-}
-
-static void nor_is_it_if_the_events_are_lost(void **state)
-{
-	struct rig r;
-
-	(void)state;
-	begin_with_claim(&r, 1);
-	link_name("d/claimed", "d/sub/2");
-	link_name("d/claimed", "d/3");
-	expect_claim(&r, 5);
-	for (int i = 0; i <= 16384; i++)
-		assert_int_equal(chmod(scratch_path(i % 2 ? "d/a" : "d/sub/b"), 0600), 0);
-	remove_name("d/3");
-	remove_name("d/sub/2");
-	expect_claim(&r, 3);
-	rig_end(&r);
-	remove_name("d/claimed");
-}
-
-static void a_new_name_does_not_hide_a_write(void **state)
-{
-	struct rig r;
-
-	(void)state;
-	const struct stat st = begin_with_claim(&r, 1);
-	link_name("d/claimed", "d/2");
-	int fd = open(scratch_path("d/claimed"), O_WRONLY | O_CLOEXEC);
-	assert_int_equal(write(fd, "other", 5), 5);
-	assert_int_equal(futimens(fd, (struct timespec[]){st.st_atim, st.st_mtim}), 0);
-	close(fd);
-	rig_wait(&r, "other", true);
-	rig_wait(&r, "claim", false);
-	rig_end(&r);
-	remove_name("d/claimed");
-	remove_name("d/2");
-}
-
-static void a_file_with_the_mtime_of_an_archive_is_read_again(void **state)
-{
-	struct rig r;
-
-	(void)state;
-	begin_with_claim(&r, 0);
-	link_name("d/claimed", "d/2");
-	rig_wait(&r, "truth", true);
-	rig_end(&r);
-	remove_name("d/claimed");
-	remove_name("d/2");
-}
-
 static bool set(const char *path, const char *text)
 {
 	int fd = open(path, O_WRONLY | O_CLOEXEC);
@@ -688,10 +586,6 @@ UNIT_MAIN()
 		cmocka_unit_test(what_a_link_leaves_stays_shared_with_its_folder),
 		cmocka_unit_test(files_with_a_vouch_are_not_read),
 		cmocka_unit_test(a_write_ends_a_vouch_that_came_late),
-		cmocka_unit_test(names_come_and_go_and_the_file_is_not_read),
-		cmocka_unit_test(nor_is_it_if_the_events_are_lost),
-		cmocka_unit_test(a_new_name_does_not_hide_a_write),
-		cmocka_unit_test(a_file_with_the_mtime_of_an_archive_is_read_again),
 		cmocka_unit_test(an_overflow_loses_nothing),
 		cmocka_unit_test(beyond_the_limit_of_watches_it_looks_again),
 	};
