@@ -9,6 +9,7 @@
 #define EARLY_MS      1000
 #define LATE_MS       60000
 #define DOUBLINGS_MAX 6 /* of those two */
+#define WORSE_MS      3000
 /* A range takes so many round trips, as it wastes one. It takes no longer than it has to, because
  * the next machine of a line gets only what has no hole before it. */
 #define RANGE_TRIPS 8
@@ -55,6 +56,11 @@ void width_refused(struct width *w, uint64_t now_ms)
 	go_back(w, w->count > 1 ? w->count - 1 : 1, LATE_MS, now_ms);
 }
 
+static bool waits_for_network(const struct width_sample *s)
+{
+	return 2 * s->waited_ms >= s->ms;
+}
+
 static bool is_worth_a_trial(const struct width *w, const struct width_sample *s, uint64_t now_ms)
 {
 	bool has_changed = is_faster(w->rate, w->futile_rate) || is_faster(w->futile_rate, w->rate);
@@ -62,7 +68,7 @@ static bool is_worth_a_trial(const struct width *w, const struct width_sample *s
 	if (w->count == w->most || now_ms < (has_changed ? w->early_ms : w->late_ms))
 		return false;
 	/* More connections help neither with a server that has stopped, nor with a busy machine. */
-	if (s->bytes == 0 || 2 * s->waited_ms < s->ms)
+	if (s->bytes == 0 || !waits_for_network(s))
 		return false;
 	return s->left >= LEFT_MIN && s->left > w->rate * WORTH_PERIODS * width_period_ms(w) / 1000;
 }
@@ -81,12 +87,19 @@ void width_judge(struct width *w, const struct width_sample *s, uint64_t now_ms)
 	w->rate = has_gained && !is_settled ? rate : (3 * w->rate + rate) / 4;
 	w->is_warm = w->is_warm || !has_gained;
 	w->before = w->misses = 0;
+	/* A server that limits requests may delay them instead of refusing them. */
+	bool is_worse = w->count > 1 && waits_for_network(s) && is_faster(w->single_rate, w->rate);
+	w->worse_ms = is_worse ? w->worse_ms + s->ms : 0;
+	if (w->worse_ms >= WORSE_MS)
+		go_back(w, 1, LATE_MS, now_ms);
 	/* While the average lags behind a speed that has fallen, a trial would seem to fail. */
 	bool is_steady = w->is_warm && !is_faster(w->rate, rate);
 	if (!is_steady || !is_worth_a_trial(w, s, now_ms))
 		return;
 	/* If the window keeps the ranges short, two connections lose too much in round trips. */
 	unsigned factor = w->trip_ms * RANGE_TRIPS * w->rate / 1000 > WIDTH_WINDOW / 2 ? 4 : 2;
+	if (w->count == 1)
+		w->single_rate = w->rate;
 	w->before = w->count;
 	w->count = (unsigned)clamp((uint64_t)w->count * factor, 1, w->most);
 }

@@ -5,7 +5,7 @@
  * Only a trial shows whether a connection is slow, or the link. So when the speed has stopped
  * growing, the number is doubled. If that is soon a quarter faster it stays, and is doubled again.
  * Otherwise it goes back, until the speed changes or a long time has passed. Each refusal by the
- * server takes one connection away.
+ * server takes one connection away. If all together stay slower than one was, only one is kept.
  */
 #ifndef DHT_SHARE_DOWNLOAD_WIDTH_H
 #define DHT_SHARE_DOWNLOAD_WIDTH_H
@@ -23,11 +23,13 @@ struct width {
 	unsigned count;   /* connections to use now; 1 at first */
 	uint64_t trip_ms; /* from a request to its first byte, at best */
 
-	uint64_t rate;     /* bytes per second, before a trial */
-	bool is_warm;      /* the first connection has stopped gaining speed */
-	unsigned before;   /* `count` before the current trial; 0: there is none */
-	unsigned misses;   /* measurements of that trial that were not faster */
-	unsigned failures; /* trials that have brought nothing */
+	uint64_t rate;        /* bytes per second, before a trial */
+	bool is_warm;         /* the first connection has stopped gaining speed */
+	unsigned before;      /* `count` before the current trial; 0: there is none */
+	unsigned misses;      /* measurements of that trial that were not faster */
+	unsigned failures;    /* trials that have brought nothing */
+	uint64_t single_rate; /* of one connection, before the others came */
+	uint64_t worse_ms;    /* for how long all have been slower than that */
 	/* No trial before early_ms; nor before late_ms, if the speed is still about futile_rate. */
 	uint64_t early_ms, late_ms, futile_rate;
 };

@@ -98,6 +98,31 @@ static void each_refusal_takes_a_connection_for_long(void **state)
 	assert_int_equal(count_after(&b, 20000), 8);
 }
 
+static void several_that_stay_slower_than_one_are_given_up(void **state)
+{
+	struct bed b = bed_of(100 * MB, MB);
+
+	(void)state;
+	assert_int_equal(count_after(&b, 5000), 8);
+	b.link = MB;
+	assert_int_equal(count_after(&b, 10000), 8);
+	for (int i = 0; i < 5; i++) { /* short dips do not add up */
+		b.link = MB / 4;
+		assert_int_equal(count_after(&b, 2000), 8);
+		b.link = 2 * MB;
+		assert_int_equal(count_after(&b, 1000), 8);
+	}
+	b.link = MB / 4;
+	b.is_busy = true;
+	assert_int_equal(count_after(&b, 10000), 8);
+	b.is_busy = false;
+	assert_int_equal(count_after(&b, 3500), 1);
+	b.link = 100 * MB;
+	b.each = MB / 2;
+	assert_int_equal(count_after(&b, 55000), 1);
+	assert_int_equal(count_after(&b, 10000), 8);
+}
+
 static void ranges_grow_with_the_round_trip_and_fit_the_window(void **state)
 {
 	struct width w = {.count = 4, .rate = 8 * MB};
@@ -166,6 +191,7 @@ UNIT_MAIN()
 		cmocka_unit_test(there_is_no_trial_that_could_not_help),
 		cmocka_unit_test(a_slow_start_is_not_taken_for_a_gain),
 		cmocka_unit_test(each_refusal_takes_a_connection_for_long),
+		cmocka_unit_test(several_that_stay_slower_than_one_are_given_up),
 		cmocka_unit_test(ranges_grow_with_the_round_trip_and_fit_the_window),
 		cmocka_unit_test(a_link_that_has_become_faster_gets_a_new_trial),
 		cmocka_unit_test(the_pause_between_futile_trials_stops_growing),
