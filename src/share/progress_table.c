@@ -110,6 +110,16 @@ static size_t rows_that_fit(const struct rollout *found)
 	return rows;
 }
 
+/* Clearing the screen would lose earlier warnings. So they stay in the terminal's history. */
+static void scroll_away(const struct console *c)
+{
+	struct winsize size = {0};
+
+	(void)ioctl(STDOUT_FILENO, TIOCGWINSZ, &size);
+	for (unsigned row = 0; row < size.ws_row; row++)
+		fputc('\n', c->out);
+}
+
 static void print_release(const struct console *c, const struct news *n)
 {
 	const struct record *r = &n->record;
@@ -157,6 +167,8 @@ int progress_table_show(
 	for (size_t i = 0; i < most; i++)
 		json_array_append_new(list, machine_json(&found->machines[i]));
 	json_object_set_new(document, "machines", list);
+	if (t->is_live && goes_on && !t->was_shown)
+		scroll_away(c);
 	if (t->is_live && (goes_on || t->was_shown))
 		fputs(CLEAR, c->out);
 	t->was_shown = true;

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: BSD-2-Clause
 """dht progress, and what a fetch says when it passes nothing on."""
+import fcntl
 import hashlib
 import json
 import os
@@ -8,7 +9,9 @@ import pwd
 import re
 import select
 import shutil
+import struct
 import subprocess
+import termios
 import unittest
 
 import lab
@@ -210,6 +213,7 @@ class Progress(ProgressTest):
         self.row(machine.ip, percent=50)
         ours, theirs = pty.openpty()
         self.addCleanup(os.close, ours)
+        fcntl.ioctl(theirs, termios.TIOCSWINSZ, struct.pack("4H", 24, 80, 0, 0))
         process = subprocess.Popen(
             [lab.DHT, "-S", self.server.address, "progress", "--neighbours", NEAR, self.hash],
             stdout=theirs, env=lab.clean_environment())
@@ -220,6 +224,7 @@ class Progress(ProgressTest):
         while shown.count(b"\033[H") < 2:
             shown += os.read(ours, 4096)
         self.assertIn(b"50%", shown)
+        self.assertTrue(shown.startswith(b"\r\n" * 24), "what was on the screen is scrolled away")
         web.rest.set()
         while b"1 machine: 1 complete" not in shown:
             shown += os.read(ours, 4096)
