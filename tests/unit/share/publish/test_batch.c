@@ -155,6 +155,16 @@ static void a_stuck_machine_holds_up_all_but_the_first(void **state)
 	}
 }
 
+static void a_machine_that_was_ready_and_fell_silent_does_not_go_first(void **state)
+{
+	struct bed b = bed_of(1, false);
+
+	(void)state;
+	b.question.expected = 2;
+	WAITS(&b, "r-", "--");
+	WAITS(&b, "ur", "-x");
+}
+
 static void after_a_break_a_silent_machine_may_be_in_its_turn(void **state)
 {
 	struct bed b = bed_of(1, false);
@@ -176,6 +186,7 @@ UNIT_MAIN()
 		cmocka_unit_test(so_does_a_silence_that_lasts),
 		cmocka_unit_test(old_followers_go_last_and_absent_ones_are_awaited),
 		cmocka_unit_test(a_stuck_machine_holds_up_all_but_the_first),
+		cmocka_unit_test(a_machine_that_was_ready_and_fell_silent_does_not_go_first),
 		cmocka_unit_test(after_a_break_a_silent_machine_may_be_in_its_turn),
 	};
 
