@@ -18,6 +18,8 @@ ETAG = '"first"'
 
 
 class Request(webserver.Handler):
+    is_enough = False  # for the error reply to a POST, by which a fetch asks to join a line
+
     def do_GET(self):
         self.is_open = self.is_enough = False
         if self.path.startswith("/v1/"):
