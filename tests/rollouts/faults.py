@@ -39,6 +39,14 @@ def fault(victims, excuse="", is_early=False, fits=lambda plan: True):
     return register
 
 
+def is_pipeline(plan):
+    return plan.kind == "pipeline"
+
+
+def has_channel(plan):
+    return plan.kind in ("channel", "pipeline")
+
+
 @contextlib.contextmanager
 def stopped(process):
     process.send_signal(signal.SIGSTOP)
@@ -102,12 +110,7 @@ def power_cut(rollout, machine, rng):
         machine.is_sharing()
 
 
-@fault("servers", "outage")
-def restart_servers(rollout, _, rng):
-    """One or all. Now and then they come back with empty disks."""
-    servers = rollout.bed.servers
-    servers = rng.sample(servers, rng.choice([1, len(servers)]))
-    how, loses_disk = rng.choice([signal.SIGKILL, signal.SIGTERM]), rng.random() < 0.15
+def _restart(servers, how, loses_disk):
     note(f"  {[one.name for one in servers]} get {how.name}" + ", and new disks" * loses_disk)
     for server in servers:
         server.service.end(how)
@@ -122,9 +125,49 @@ def restart_servers(rollout, _, rng):
 
 
 @fault("servers", "outage")
+def restart_servers(rollout, _, rng):
+    """One or all. Now and then they come back with empty disks."""
+    servers = rollout.bed.servers
+    servers = rng.sample(servers, rng.choice([1, len(servers)]))
+    yield from _restart(servers, rng.choice([signal.SIGKILL, signal.SIGTERM]), rng.random() < 0.15)
+
+
+@fault("servers", "outage", fits=is_pipeline)
+def forget(rollout, _, rng):
+    """The directory loses all records, and with them the list of followers."""
+    yield from _restart(rollout.bed.servers, signal.SIGKILL, True)
+
+
+@fault("servers", "outage")
 def stop_server(rollout, _, rng):
     with stopped(rng.choice(rollout.bed.servers).service):
         yield
+
+
+@fault("receivers", fits=is_pipeline)
+def broken_command(rollout, machine, rng):
+    (machine.home / "broken").touch()
+    yield
+    (machine.home / "broken").unlink()
+
+
+@fault("receivers", fits=is_pipeline)
+def slow_command(rollout, machine, rng):
+    (machine.home / "slow").write_text(rng.choice(["3", "12"]))
+    yield
+    (machine.home / "slow").write_text(rollout.receivers[machine].usual_s)
+
+
+@fault("receivers", fits=is_pipeline)
+def second_publisher(rollout, machine, rng):
+    """Half of the time it cannot reach the origin, so the two may sign the same number."""
+    ways = [(machine, [rollout.origin]), (rollout.origin, [machine])] * (rng.random() < 0.5)
+    for host, to in ways:
+        host.cut(to, 1)
+    rollout.publisher.compete(machine, rng)
+    for host, to in ways:
+        host.cut(to, -1)
+    yield from ()
 
 
 # ---- The network ----
@@ -160,13 +203,22 @@ def web_trouble(rollout, _, rng):
 
 # ---- Disks ----
 
-@fault("receivers", "disk")
-def full_disk(rollout, machine, rng):
-    room = rng.choice([100_000, 1_000_000, 3_000_000])
+def _leave_room(machine, room):
     with contextlib.suppress(OSError):  # it has grown by more than that meanwhile
         machine.resize_disk(shutil.disk_usage(machine.disk).used + room)
     yield
     machine.resize_disk(DISK_BYTES)
+
+
+@fault("receivers", "disk")
+def full_disk(rollout, machine, rng):
+    yield from _leave_room(machine, rng.choice([100_000, 1_000_000, 3_000_000]))
+
+
+@fault("receivers", "disk", fits=has_channel)
+def tight_disk(rollout, machine, rng):
+    """There is hardly room for a follower's own records, or none."""
+    yield from _leave_room(machine, rng.choice([0, 0, 8192]))
 
 
 @fault("receivers")
@@ -207,7 +259,7 @@ def damage_origin(rollout, _, rng):
     name = max(rng.sample(sorted(release.files.keys() - {"SHA256SUMS"}),
                           (len(release.files) + 1) // 2), key=lambda one: len(release.files[one]))
     data, path = release.files[name], publisher.folder(release.number) / name
-    if not data:
+    if not data or publisher.may_be_reading():
         return
     at = rng.randrange(len(data))
     if rng.random() < 0.5:
@@ -267,7 +319,7 @@ class Forger(webserver.Handler):
     do_GET = do_POST
 
 
-@fault("outsider", is_early=True, fits=lambda plan: plan.kind == "channel")
+@fault("outsider", is_early=True, fits=has_channel)
 def forger(rollout, host, rng):
     """It claims to hold the next releases. Its record is forged, cut or too long, or is one that
     the origin had. It never withdraws that."""

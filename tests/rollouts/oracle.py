@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-2-Clause
-"""Judges a rollout by promises 10, 11, 13, 14 and 16 of HACKING.md.
+"""Judges a rollout by promises 10, 11, 13, 14 and 16 of HACKING.md; verdicts.py adds 18 and 19.
 
 It knows the names that the releases have. Any other file is dht's own, whatever it is called. Its
 only bound on time is `patience`, against hangs. planted.py has a fault for each check."""
@@ -29,6 +29,10 @@ CHECKS = {
     "unhealthy": "14: the cluster does not get healthy",
     "not_whole": "16: a follower's link does not lead to exactly one release",
     "backwards": "16: it leads to an older release than before, or to none",
+    "false_verdict": "18: status 0, though a follower that is up is not done",
+    "too_early": "19: a second machine switches before the first has succeeded",
+    "too_many": "19: more machines switch at a time than a batch has",
+    "no_turn": "19: a machine has had a release that was given up, without a turn",
     "crash": "a program has ended unasked, or a sanitizer has found something",
 }
 # What a user keeps in each target folder.
@@ -148,19 +152,22 @@ class Oracle:
     # ---- A follower ----
 
     def judge_link(self, link, before):
-        """Returns the number of the release that it leads to; `before` if that is not certain."""
+        """before: the number that it has had. Returns its number and its release; None if the link
+        is wrong, or has changed meanwhile."""
         def target():
             return link.is_symlink() and os.readlink(link)
 
         seen = target()
         files = read_folder(link.parent / seen) if seen else {}
-        number = next((one.number for one in self.rollout.prepared if one.files == files), 0)
+        releases = self.rollout.prepared + self.rollout.others
+        release = next((one for one in releases if one.files == files), None)
+        number = int(re.search(r"\d+", seen)[0]) if seen else 0
         if seen != target():  # that release may have been deleted meanwhile
-            return before
-        check = "not_whole" if seen and not number else "backwards" if number < before else None
+            return None
+        check = "not_whole" if seen and not release else "backwards" if number < before else None
         if check and check not in dict(self.findings):
             self.report(check, f"{link} leads to {seen}, after release {before}")
-        return max(number, before)
+        return (number, release) if release and not check else None
 
     # ---- What dht share sends ----
 
@@ -185,12 +192,18 @@ class Oracle:
             self.report(check, complaints())
 
     def unfound(self, machines):
-        """For each machine, how many of these hashes the servers do not list it for."""
+        """For each machine, how many of these hashes the servers do not list it for.
+
+        A killed server may lose single announcements. dht_keep_open(3) is slow to notice that for a
+        hash with several other providers, but the file is still found there."""
         hashes = sorted(set().union(*machines.values()))
         listed = self.rollout.bed.outsider.providers(hashes) if hashes else {}
         if listed is None:
             return "no server answers"
-        counts = {machine.name: sum(machine.ip not in listed[name] for name in names)
+        was_killed = any(process.name.endswith(".dhtd") and signal.SIGKILL in process.hits
+                         for process in self.rollout.bed.processes)
+        excused = {name for name in hashes if was_killed and len(listed[name]) > 1}
+        counts = {machine.name: sum(machine.ip not in listed[name] for name in names - excused)
                   for machine, names in machines.items()}
         return {name: count for name, count in counts.items() if count}
 

@@ -7,7 +7,7 @@ MIB = 1 << 20
 
 @dataclasses.dataclass
 class Plan:
-    kind: str = "list"      # a key of roles.KINDS
+    kind: str = "list"      # a key of rollout.KINDS
     receivers: int = 2
     servers: int = 1
     releases: int = 2
@@ -26,8 +26,37 @@ class Plan:
                         for name, value in vars(self).items() if value)
 
 
+@dataclasses.dataclass
+class Step:
+    """How a pipeline publishes one release."""
+    batch: str = ""        # --batch
+    bad: tuple = ()        # the machines on which its command fails
+    then: str = ""         # "continue" or "rollback", after the publisher has been killed
+    interrupt_at: int = 1  # it is killed when so many machines have switched
+
+    def size(self, machines):
+        if self.batch.endswith("%"):
+            return max(1, machines * int(self.batch[:-1]) // 100)
+        return int(self.batch)
+
+
+def draw_step(rng, machines):
+    if rng.random() < 0.2:
+        return Step()
+    bad = rng.choice([(), (), (), tuple(machines), (rng.choice(machines),)])
+    return Step(rng.choice(["1", "2", "3", "50%"]), bad,
+                rng.choice(["", "", "continue", "continue", "rollback"]), rng.choice([1, 1, 2, 3]))
+
+
 def draw_plan(rng, kinds):
-    kind = rng.choice(kinds)
+    plan = _draw_any_plan(rng, rng.choice(kinds))
+    if plan.kind != "pipeline":
+        return plan
+    # Its first release has no batches, and it needs the former release's folder to go back.
+    return dataclasses.replace(plan, releases=plan.releases + 1, overtakes=False, replaces=False)
+
+
+def _draw_any_plan(rng, kind):
     return Plan(kind=kind, receivers=rng.randint(3, 6), servers=rng.choice([1, 1, 3]),
                 releases=rng.choice([1, 2, 2, 3]), key=rng.random() < 0.4,
                 zones=rng.choice(["", "labels", "subnets"]),

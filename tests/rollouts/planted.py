@@ -5,10 +5,11 @@ The harm is done around the real programs, and the oracle is not told of it."""
 import os
 import signal
 
+import pipeline
 import provider
 import roles
 from bed import PORT
-from plan import Plan
+from plan import Plan, Step
 
 PATIENCE = 5  # for the checks that wait in vain
 
@@ -16,6 +17,7 @@ PATIENCE = 5  # for the checks that wait in vain
 class Planted:
     """command: rewrites the words of the update's fetch. after: is called when that has ended.
     at_end: is called before the oracle's last checks."""
+    publisher_class = None
 
     def __init__(self, command=None, after=None, at_end=None, **plan):
         self.plan = Plan(receivers=1, **plan)
@@ -59,6 +61,59 @@ class PlantedLink(Planted):
         self.receiver_class = Faulty
 
 
+class PlantedPipeline(Planted):
+    """step: for the second release. command: rewrites the words of dht publish for it. script:
+    rewrites the command of the first follower. after: is called when the batches have ended."""
+
+    def __init__(self, step, command=None, script=None, after=None):
+        super().__init__(kind="pipeline")
+        self.plan.receivers = 4
+
+        class FaultyPublisher(pipeline.Pipeline):
+            def draw_step(self, number):
+                return step if number == 2 else Step()
+
+            def wait_seconds(self):
+                return max(pipeline.WAIT_SECONDS)
+
+            def command(self, words):
+                is_faulty = command and self.concluded
+                return super().command(command(self, words) if is_faulty else words)
+
+            def in_batches(self, release, trials):
+                outcome = super().in_batches(release, trials)
+                if after:
+                    after(self, release)
+                return outcome
+
+        class Faulty(pipeline.Service):
+            def script(self):
+                is_faulty = script and self.machine.name == "m1"
+                return script(super().script()) if is_faulty else super().script()
+
+        self.publisher_class, self.receiver_class = FaultyPublisher, Faulty
+
+
+def _batch(size):
+    """Gives dht publish another size of batch, or none. The commands last long enough to meet."""
+    def command(publisher, words):
+        for machine in publisher.rollout.receivers:
+            (machine.home / "slow").write_text("5")
+        if "--batch" not in words:
+            return words
+        at = words.index("--batch")
+        return [*words[:at], *["--batch", size] * bool(size), *words[at + 2:]]
+    return command
+
+
+def _run_without_turn(publisher, release):
+    """A machine that had no turn runs its command for the release that was given up."""
+    name = next(machine.name for machine in publisher.rollout.receivers
+                if machine.name not in publisher.journal.machines(release))
+    with publisher.journal.path.open("a") as file:
+        file.write(f"{name} begins 2 2 -\n")
+
+
 def _go_back(folder):
     (folder / "current").unlink()
     (folder / "current").symlink_to(next(folder.glob("releases/1-*")))
@@ -97,4 +152,9 @@ PLANTED = dict(
     unhealthy=Planted(at_end=lambda rollout: rollout.bed.servers[1].service.end(), servers=3),
     not_whole=PlantedLink(lambda folder: (folder / "current/more").touch()),
     backwards=PlantedLink(_go_back),
+    false_verdict=PlantedPipeline(
+        Step(), script=lambda text: f"test $DHT_SEQUENCE = 2 && exit; {text}"),
+    too_early=PlantedPipeline(Step("2"), _batch(None)),
+    too_many=PlantedPipeline(Step("1"), _batch(3)),
+    no_turn=PlantedPipeline(Step("2", ("m1", "m2", "m3", "m4")), after=_run_without_turn),
     crash=Planted(at_end=lambda rollout: os.kill(rollout.origin.service.pid, signal.SIGKILL)))

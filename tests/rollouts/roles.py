@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: BSD-2-Clause
 """What people do in a rollout: a publisher on the origin, and a receiver on each other machine.
 
-KINDS has a pair of them for each way to roll out. Faults and the oracle need no more of a receiver
-than the class Receiver has."""
+rollout.KINDS has a pair of them for each way to roll out. Faults and the oracle need no more of a
+receiver than the class Receiver has."""
 import contextlib
 import hashlib
 import json
@@ -40,6 +40,7 @@ class FilePublisher:
     """Each release has a folder of its own. Its files have a second link outside the shared folder,
     through which they can be damaged unnoticed."""
     announces = True  # whether the origin does
+    outcomes = ()     # words for the summary
 
     def __init__(self, rollout, rng):
         self.rollout, self.rng, self.machine = rollout, rng, rollout.origin
@@ -67,6 +68,13 @@ class FilePublisher:
 
     def publish(self, release):
         """Called when the receivers are about to be told."""
+
+    def may_be_reading(self):
+        """Whether a change of a file could still become part of the release."""
+        return False
+
+    def see_through(self, release):
+        """Called when they have been told."""
 
     def withdraw(self, release):
         shutil.rmtree(self.folder(release.number))
@@ -101,7 +109,7 @@ class ChannelPublisher(FilePublisher):
         """It may fail while the servers are away, and is then repeated."""
         def complaint():
             said = self.machine.dht("publish", self.signer.channel, self.folder(release.number),
-                                    "--signing-key", self.key)
+                                    "--signing-key", self.key, *["--first"] * (not self.records))
             return said.get("sequence") != release.number and f"dht publish says {said}"
         self.rollout.oracle.settles("failed", complaint)
         kept = self.machine.home / ".cache/dht/channels" / self.signer.channel
@@ -248,9 +256,19 @@ class Follower(Receiver):
     def __init__(self, rollout, machine, rng):
         super().__init__(rollout, machine, rng)
         self.keep = rng.choice([1, 2, 3])
+        self.sequence, self.release = 0, None  # of its link
+
+    def command(self):
+        return [lab.DHT, "follow", self.rollout.publisher.signer.channel, self.folder,
+                "--limit-rate", self.rate, "--keep", self.keep]
 
     def look(self):
-        self.has = self.rollout.oracle.judge_link(self.folder / "current", self.has)
+        if found := self.rollout.oracle.judge_link(self.folder / "current", self.sequence):
+            self.sequence, self.release = found
+            self.has = self.release.number
+
+    def is_waited_for(self, known):
+        return self.has < known and self.machine.job
 
     def run(self):
         rollout, machine, known, begun = self.rollout, self.machine, 0, now()
@@ -261,19 +279,12 @@ class Follower(Receiver):
                 if job and not job.hits & oracle.ENDING:
                     rollout.oracle.report("crash", f"{job.log.stem}: {job.said()[-200:]!r}")
                     self.has_given_up = True
-                machine.job = Family(machine, "follow", [
-                    lab.DHT, "follow", rollout.publisher.signer.channel, self.folder,
-                    "--limit-rate", self.rate, "--keep", self.keep])
+                machine.job = Family(machine, "follow", self.command())
             elif not machine.is_up and job:
                 job.kill()
             time.sleep(0.2)
             self.look()
             if known < len(rollout.releases):
                 known, begun = len(rollout.releases), now()
-            if self.has < known and machine.job and rollout.oracle.hangs(machine.job, begun):
+            if self.is_waited_for(known) and rollout.oracle.hangs(machine.job, begun):
                 self.has_given_up = True
-
-
-# Each kind's publisher and receiver, and its weight in the draw.
-KINDS = {"file": (FilePublisher, Fetcher, 1), "url": (UrlPublisher, Fetcher, 1),
-         "list": (ListPublisher, Fetcher, 3), "channel": (ChannelPublisher, Follower, 2)}

@@ -12,10 +12,17 @@ import time
 
 import faults
 import oracle
+import pipeline
 import roles
 from bed import Bed, note, now, until
 
 FAULT_SECONDS = (0.2, 1, 2.5, 4, 7)  # around the timeouts of a line
+# Each kind's publisher and receiver, and its weight in the draw.
+KINDS = {"file": (roles.FilePublisher, roles.Fetcher, 1),
+         "url": (roles.UrlPublisher, roles.Fetcher, 1),
+         "list": (roles.ListPublisher, roles.Fetcher, 3),
+         "channel": (roles.ChannelPublisher, roles.Follower, 1),
+         "pipeline": (pipeline.Pipeline, pipeline.Service, 3)}
 
 
 @dataclasses.dataclass
@@ -30,10 +37,11 @@ class Span:
 class Rollout:
     """only: the names of the faults to inflict; the others are drawn, and left out."""
 
-    def __init__(self, plan, rng, only, receiver_class=None):
+    def __init__(self, plan, rng, only, receiver_class=None, publisher_class=None):
         note(plan)
         self.plan, self.rng, self.only = plan, rng, only
         self.prepared, self.releases = [], []  # the receivers know only of the latter
+        self.others = []  # the releases of a second publisher
         self.spans, self.tasks = [], []
         self.pool = concurrent.futures.ThreadPoolExecutor(100)
         settings = [{"zone": rng.choice("abc")} if plan.zones == "labels" else {}
@@ -41,8 +49,8 @@ class Rollout:
         self.bed = Bed(self.fork(), plan.servers, settings, 3 if plan.zones == "subnets" else 1,
                        plan.key)
         self.origin, self.oracle = self.bed.machines[0], oracle.Oracle(self)
-        publisher, receiver, _ = roles.KINDS[plan.kind]
-        self.publisher = publisher(self, self.fork())
+        publisher, receiver, _ = KINDS[plan.kind]
+        self.publisher = (publisher_class or publisher)(self, self.fork())
         self.receivers = {machine: (receiver_class or receiver)(self, machine, self.fork())
                           for machine in self.bed.machines[1:]}
 
@@ -144,6 +152,7 @@ class Rollout:
             self.releases.append(release)
             if self.plan.replaces and number > 1:
                 self.publisher.withdraw(self.releases[-2])
+        self.publisher.see_through(release)
         is_overtaken = self.plan.overtakes and number < self.plan.releases
         self.wait(lambda: self.all_have(number) or
                   (is_overtaken and self.progress(self.origin) >= due))
@@ -161,4 +170,4 @@ class Rollout:
         before_the_end(self)
         self.oracle.judge_end()
         return " ".join([f"{now():.0f} s, {copies:.1f} copies | {self.plan} |",
-                         *(span.name for span in self.spans)])
+                         *self.publisher.outcomes, *(span.name for span in self.spans)])

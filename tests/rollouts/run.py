@@ -23,30 +23,30 @@ import lab
 import oracle
 import plan
 import planted
-import roles
-from rollout import Rollout
+from rollout import KINDS, Rollout
 
 LIMIT_S = 900  # against a hang of the test itself
 UNSHARE = ["unshare", "--net", "--pid", "--mount-proc", "--kill-child"]
 
 
-def run_inside(case, only):
+def run_inside(case, only, kind):
     """Runs a seed, or the planted fault of this name. Prints the result as JSON."""
     os.umask(0o022)
     rng = random.Random(case)
     if case in planted.PLANTED:
         one = planted.PLANTED[case]
-        rollout = Rollout(one.plan, rng, (), one.receiver_class)
+        rollout = Rollout(one.plan, rng, (), one.receiver_class, one.publisher_class)
         summary = rollout.run(one.before_the_end)
     else:
-        kinds = [kind for kind, (_, _, weight) in roles.KINDS.items() for _ in range(weight)]
+        kinds = [kind or name for name, (_, _, weight) in KINDS.items() for _ in range(weight)]
         rollout = Rollout(plan.draw_plan(rng, kinds), rng, only)
         summary = rollout.run()
     print(json.dumps([summary, rollout.oracle.findings]), flush=True)
 
 
 def only_of(options):
-    return ["--only", ",".join(options.only) or "none"] * (options.only != list(faults.FAULTS))
+    only = ["--only", ",".join(options.only) or "none"] * (options.only != list(faults.FAULTS))
+    return only + ["--kind", options.kind] * bool(options.kind)
 
 
 def run_case(case, options):
@@ -97,6 +97,7 @@ def main():
                         help="cases at a time; they wait most of the time")
     parser.add_argument("--only", type=faults_of, default=list(faults.FAULTS), metavar="FAULT,…",
                         help="leave out a seed's other faults: none, " + ", ".join(faults.FAULTS))
+    parser.add_argument("--kind", choices=KINDS, help="roll out in this way, whatever the seed")
     parser.add_argument("--logs", metavar="FOLDER", help="where the logs of failures stay")
     parser.add_argument("--inside", action="store_true", help=argparse.SUPPRESS)
     options = parser.parse_args()
@@ -104,7 +105,7 @@ def main():
     assert planted.PLANTED.keys() == oracle.CHECKS.keys(), "each check needs a planted fault"
     if options.inside:
         try:
-            run_inside(cases[0], options.only)
+            run_inside(cases[0], options.only, options.kind)
         except BaseException:
             traceback.print_exc()
             os._exit(1)
