@@ -361,6 +361,25 @@ class Refusals(unittest.TestCase):
         self.refuses(host, "damaged", "dht/install")
         self.refuses(host, "only root", "runuser -u nobody /tmp/dht/install")
 
+    def test_files_of_others_in_its_folder_are_not_deleted(self):
+        host = self.host()
+        host.enter("mkdir -p /opt/dht/models && touch /opt/dht/models/mine && tar -C /opt -xf "
+                   "dht-*.tar.gz")
+        for text in (INSTALL, "/opt/dht/install", host.removing):
+            self.refuses(host, "/opt/dht/models/mine is not dht's", text)
+        host.enter("rm /opt/dht/models/mine && /opt/dht/install")
+        # A file that only the installed version has is dht's.
+        host.enter("sed -i /COPYING/d /opt/dht/SHA256SUMS && /opt/dht/install")
+        host.enter("test ! -e /opt/dht/COPYING")
+
+    def test_a_first_run_that_broke_off_can_be_removed(self):
+        host, last = self.host(), "/etc/tmpfiles.d"
+        before = host.files()
+        host.enter(f"mkdir -p {last} && mount -t tmpfs -o ro none {last} && {INSTALL}", status=1)
+        host.enter(f"test -L /usr/bin/dht && {host.removing}")
+        self.assertEqual([path for path in host.files() - before
+                          if not path.startswith(("/etc/dht/", "/var/lib/dht-install/"))], [])
+
     def test_an_image_that_is_being_built_is_not_refused(self):
         """A user has unpacked the archive, with a strict umask and in its final place."""
         with lab.Machine(suite="bookworm", purpose="bare") as machine:
@@ -437,6 +456,13 @@ class Files(unittest.TestCase):
         here("sha256sum", "--check", "SHA256SUMS", cwd=MADE)
         self.assertEqual(set((MADE / "SHA256SUMS").read_text().split()[1::2]),
                          {path.name for path in MADE.iterdir()} - {"SHA256SUMS"})
+
+    def test_the_checksums_of_other_files_are_not_replaced(self):
+        sums = scratch(self.addCleanup) / "SHA256SUMS"
+        sums.write_text(f"{'0' * 64}  other.tar.gz\n")
+        with self.assertRaisesRegex(AssertionError, "lists other files"):
+            here(manual.SOURCE / "package", sums.parent, env={**os.environ, "DHT_DEBS": str(MADE)})
+        self.assertIn("other.tar.gz", sums.read_text())
 
     def test_the_rpm_has_the_same_files(self):
         def query(*words):
