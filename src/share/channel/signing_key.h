@@ -19,10 +19,10 @@ int signing_key_draw(struct signing_key *k, struct console *c);
 /* Whether the file of signing_key_load() does not exist. */
 bool signing_key_is_missing(const char *path);
 
-/* Reads the key, and keeps this process out of core dumps from then on. path: "-" for standard
+/* Reads the key, and keeps this process out of core dumps from then on. given: "-" for standard
  * input, or NULL for the user's own, dht/signing.key in his folder of settings.
  * may_make: make a new key if the file is missing. Returns 0, or the exit status of the error. */
-int signing_key_load(struct signing_key *k, const char *path, bool may_make, struct console *c);
+int signing_key_load(struct signing_key *k, const char *given, bool may_make, struct console *c);
 
 /* Whether a file with this size and hash is a copy of the key's. */
 bool signing_key_is_file(
