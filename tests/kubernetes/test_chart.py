@@ -59,7 +59,7 @@ class ChartTest(unittest.TestCase):
                              ("follow[0].channel=a@1,follow[0].nodeSelector.a=b,"
                               "share.nodeSelector.a=c", "leaves out"),
                              ("follow={a@1},image=dht:0.4.0", "0.6.0 or later"),
-                             ("follower.minFree=100%", "minFree"),
+                             ("follower.minFree=100%", "minFree"), ("follower.keep=1001", "keep"),
                              ("share.settings.encryption=accept", "encryption"),
                              ("containerd.root=relative", "root"),
                              ("share.maxUnavailable=0", "maxUnavailable"),
@@ -183,6 +183,12 @@ class ChartTest(unittest.TestCase):
         for value, option in (("follower.minFree=null", "15%"), ("follower.minFree=50G", "50G")):
             pod = pod_of(render("follow={a@1}", value)["DaemonSet/dht-follow-a"])
             self.assertIn(f"--min-free={option}", pod["containers"][0]["args"])
+
+    def test_no_job_publishes_files_and_ends_before_the_nodes_have_them(self):
+        done = subprocess.run([SOURCE / "container/models/publish", "llama", "s3://llama"],
+                              env={"PATH": "/nonexistent"}, capture_output=True, text=True)
+        self.assertEqual(done.returncode, 2)
+        self.assertIn("give --wait", done.stderr)
 
     def test_labels_for_pods_leave_the_selectors_alone(self):
         objects = render("share.podLabels.team=a", "servers.podLabels.team=a",
