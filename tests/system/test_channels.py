@@ -141,7 +141,7 @@ class Releases(ChannelsTest):
         key = self.origin.home / ".config/dht/signing.key"
         self.assertRegex(runs[0][0], r"^model@[0-9a-f]{64}\n$")
         self.assertEqual((runs[1][0], key.stat().st_mode & 0o777), (runs[0][0], 0o600))
-        for text in (str(key), f"dht follow {runs[0][0].strip()} FOLDER", "leave"):
+        for text in (str(key), f"dht follow {runs[0][0].strip()} FOLDER", "must stay up"):
             self.assertIn(text, runs[0][1])
         self.assertNotIn(str(key), runs[1][1])
 
