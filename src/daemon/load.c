@@ -157,6 +157,7 @@ static void read_files(struct daemon *d)
 
 void daemon_check_files(struct daemon *d)
 {
-	if (edited_look(&d->edited, &d->conf, time(NULL)))
+	/* The error may be about a file that edited_look() does not watch, such as the key file. */
+	if (edited_look(&d->edited, &d->conf, time(NULL)) || d->faulty[0])
 		read_files(d);
 }

@@ -5,6 +5,7 @@ import os
 import pathlib
 import re
 import tempfile
+import time
 
 import fleet
 import lab
@@ -208,6 +209,17 @@ class Keys(fleet.FleetTest):
         self.assertIn("the next restart would fail: cannot open", self.reasons(a)[0])
         f.key.touch(0o600)
         self.works(a, "keys", "save")
+        self.assertEqual(self.reasons(a), [])
+
+    def test_a_key_file_that_comes_back(self):
+        """The server has missed it while it parsed its edited configuration."""
+        f = self.fleet(1)
+        a, away = f.servers[0], f.key.with_name("away")
+        f.key.rename(away)
+        a.conf.touch()
+        self.assertIn("the next start would fail", " ".join(self.reasons(a)))
+        lab.wait_for(lambda: time.time() > a.conf.stat().st_ctime + 4, "the edit is old")
+        away.rename(f.key)
         self.assertEqual(self.reasons(a), [])
 
     def test_keys_of_a_credential(self):
