@@ -14,7 +14,7 @@ LAYERS = 12
 
 
 class ImagesTest(cluster.ClusterTest):
-    without_chart = ("test_2_a_closed_port_delays_little",)
+    without_chart = ("test_3_a_closed_port_delays_little",)
 
     def test_1_twelve_layers_take_one_copy(self):
         """The last layers are queued for much longer than a download may stall."""
@@ -28,7 +28,7 @@ class ImagesTest(cluster.ClusterTest):
         self.assertTrue(1 <= copies <= MOST_COPIES, copies)
         self.assertEqual(manifests, 1)
 
-    def test_3_an_image_volume_takes_one_copy_in_a_restricted_namespace(self):
+    def test_2_an_image_volume_takes_one_copy_in_a_restricted_namespace(self):
         if "//1." in self.get("nodes")[0]["status"]["nodeInfo"]["containerRuntimeVersion"]:
             self.skipTest("image volumes need containerd 2.1")
         app, model = self.registry.new_image(MB), self.registry.new_image(20 * MB)
@@ -60,7 +60,8 @@ class ImagesTest(cluster.ClusterTest):
         return max(60 * int(minutes or 0) + float(number) / (1000 if milli else 1)
                    for minutes, number, milli in times)
 
-    def test_2_a_closed_port_delays_little(self):
+    def test_3_a_closed_port_delays_little(self):
+        """This comes last, because the nodes then avoid each other for a while."""
         nodes = [*NODES, "node6", "node7", "node8"]
         self.add_nodes(*nodes[len(NODES):])
         self.run_on(self.registry.new_image(MB).name, nodes)  # for the layer that all images have
