@@ -5,10 +5,9 @@
 #include <limits.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <sys/xattr.h>
 #include <unistd.h>
 
-#define ACL "system.posix_acl_access"
+#include "sys/file_acl.h"
 
 /* A name that is not private yet is as private as the list says. Nothing is opened, because the
  * owner of the folder may have made the name a link to a device. */
@@ -25,7 +24,7 @@ static void look_at(struct sums_readers *r, int folder, const char *path, enum s
 		return;
 	}
 	snprintf(whole, sizeof(whole), "/proc/self/fd/%d/%s", folder, path);
-	ssize_t len = getxattr(whole, ACL, acl, sizeof(acl));
+	ssize_t len = getxattr(whole, FILE_ACL_ACCESS, acl, sizeof(acl));
 	bool is_known = len >= 0 || errno == ENODATA || errno == ENOTSUP;
 	if (r->mode & S_IROTH)
 		*r = (struct sums_readers){0600, .uid = st.st_uid, .gid = st.st_gid};
@@ -71,14 +70,14 @@ void sums_readers_apply(const struct sums_readers *r, int fd)
 	/* Another name of the file may be anywhere. */
 	if ((r->mode & S_IROTH) || fstat(fd, &st) != 0 || st.st_nlink > 1)
 		return;
-	bool has_acl = fgetxattr(fd, ACL, NULL, 0) > 0, has_group = r->gid != (gid_t)-1;
+	bool has_acl = fgetxattr(fd, FILE_ACL_ACCESS, NULL, 0) > 0, has_group = r->gid != (gid_t)-1;
 	if ((r->uid == st.st_uid || r->uid == (uid_t)-1) && (!has_group || r->gid == st.st_gid) &&
 		!has_acl && r->acl_len <= 0 && (st.st_mode & 07777) == (has_group ? 0640 : 0600))
 		return;
 	(void)fchmod(fd, 0600);
 	if (has_group && fchown(fd, (uid_t)-1, r->gid) == 0 &&
-		(r->acl_len > 0 ? fsetxattr(fd, ACL, r->acl, (size_t)r->acl_len, 0) == 0
-				: !has_acl || fremovexattr(fd, ACL) == 0))
+		(r->acl_len > 0 ? fsetxattr(fd, FILE_ACL_ACCESS, r->acl, (size_t)r->acl_len, 0) == 0
+				: !has_acl || fremovexattr(fd, FILE_ACL_ACCESS) == 0))
 		(void)fchmod(fd, 0640);
 	if (r->uid != st.st_uid && fchown(fd, r->uid, (gid_t)-1) != 0)
 		return; /* only root may give it away */

@@ -7,8 +7,9 @@
 #include <fcntl.h>
 #include <limits.h>
 #include <string.h>
-#include <sys/xattr.h>
 #include <unistd.h>
+
+#include "sys/file_acl.h"
 
 /* Stores errno in r->error, if this is the first step that has failed. */
 static void check_step(struct replace *r, bool succeeded)
@@ -63,7 +64,6 @@ int replace_finish(struct replace *r)
 
 int replace_copy_access(int fd, const char *path, const struct stat *like)
 {
-	static const char acl[] = "system.posix_acl_access";
 	char list[4096];
 	struct stat st;
 
@@ -76,10 +76,10 @@ int replace_copy_access(int fd, const char *path, const struct stat *like)
 		return errno;
 	if (fchmod(fd, like->st_mode & 07777) != 0)
 		return errno;
-	ssize_t n = getxattr(path, acl, list, sizeof(list));
+	ssize_t n = getxattr(path, FILE_ACL_ACCESS, list, sizeof(list));
 	if (n < 0)
 		return errno == ENODATA || errno == ENOTSUP ? 0 : errno;
-	return fsetxattr(fd, acl, list, (size_t)n, 0) == 0 ? 0 : errno;
+	return fsetxattr(fd, FILE_ACL_ACCESS, list, (size_t)n, 0) == 0 ? 0 : errno;
 }
 
 void replace_sync_folder(const char *path)

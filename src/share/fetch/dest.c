@@ -1,17 +1,14 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 #include "share/fetch/dest.h"
 
-#include <endian.h>
 #include <errno.h>
 #include <fcntl.h>
-#include <linux/posix_acl.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/file.h>
 #include <sys/sendfile.h>
 #include <sys/stat.h>
-#include <sys/xattr.h>
 #include <unistd.h>
 
 #include "base/exitcode.h"
@@ -21,7 +18,6 @@
 
 #define NAMES    100 /* most names to try for the partial file */
 #define COPY_MAX ((size_t)1 << 30)
-#define ACL      "system.posix_acl_access"
 
 /* ---- Owners and modes ---- */
 
@@ -39,7 +35,7 @@ bool dest_access_like(struct dest_access *a, int folder, const char *name)
 	a->mode = st.st_mode & 07777;
 	a->uid = st.st_uid;
 	a->gid = st.st_gid;
-	a->acl_len = fd >= 0 ? fgetxattr(fd, ACL, &a->acl, sizeof(a->acl)) : -1;
+	a->acl_len = fd >= 0 ? fgetxattr(fd, FILE_ACL_ACCESS, &a->acl, sizeof(a->acl)) : -1;
 	if (fd >= 0 && a->acl_len < 0 && (errno == ENODATA || errno == ENOTSUP))
 		a->acl_len = 0;
 	if (fd >= 0)
@@ -52,13 +48,13 @@ bool dest_access_like(struct dest_access *a, int folder, const char *name)
 static bool give_acl(const struct dest_access *a, int fd)
 {
 	if (a->acl_len <= 0)
-		return a->acl_len == 0 &&
-		       (fgetxattr(fd, ACL, NULL, 0) <= 0 || fremovexattr(fd, ACL) == 0);
-	struct dest_acl acl = a->acl;
-	for (struct posix_acl_xattr_entry *e = acl.entries; e < acl.entries + DEST_ACL_ENTRIES; e++)
+		return a->acl_len == 0 && (fgetxattr(fd, FILE_ACL_ACCESS, NULL, 0) <= 0 ||
+						  fremovexattr(fd, FILE_ACL_ACCESS) == 0);
+	struct file_acl acl = a->acl;
+	for (struct posix_acl_xattr_entry *e = acl.entries; e < acl.entries + FILE_ACL_ENTRIES; e++)
 		if (le16toh(e->e_tag) == ACL_MASK || le16toh(e->e_tag) == ACL_OTHER)
 			e->e_perm = 0;
-	return fsetxattr(fd, ACL, &acl, (size_t)a->acl_len, 0) == 0;
+	return fsetxattr(fd, FILE_ACL_ACCESS, &acl, (size_t)a->acl_len, 0) == 0;
 }
 
 mode_t dest_access_mode(const struct dest_access *a, mode_t own)

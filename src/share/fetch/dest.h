@@ -19,15 +19,14 @@
 #define DHT_SHARE_FETCH_DEST_H
 
 #include <limits.h>
-#include <linux/posix_acl_xattr.h>
 #include <stdbool.h>
 #include <stdint.h>
 #include <sys/types.h>
 
+#include "sys/file_acl.h"
 #include "tools/common/fault.h"
 
-#define DEST_ACL_ENTRIES 512 /* as many as ext4 can store */
-#define DEST_HOLDER_MAX  160
+#define DEST_HOLDER_MAX 160
 
 /* The owner and mode that a new file is to get. Zeros: those that the kernel gives it. */
 struct dest_access {
@@ -38,10 +37,7 @@ struct dest_access {
 	enum { DEST_ANY, DEST_PLAIN, DEST_EXECUTABLE } kind;
 	mode_t denied;   /* permission bits that it must not have */
 	ssize_t acl_len; /* in bytes; 0: it has none; -1: it cannot be read */
-	struct dest_acl {
-		uint32_t version;
-		struct posix_acl_xattr_entry entries[DEST_ACL_ENTRIES];
-	} acl;
+	struct file_acl acl;
 };
 
 /* Makes *a like the regular file with this name, or like the folder itself for ".". Returns false,

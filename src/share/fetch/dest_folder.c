@@ -1,10 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /* Names in the folder that `dht fetch --list` writes into. */
 #include <dirent.h>
-#include <endian.h>
 #include <errno.h>
 #include <fcntl.h>
-#include <linux/posix_acl.h>
 #include <signal.h>
 #include <string.h>
 #include <sys/file.h>

@@ -8,7 +8,6 @@
 #include <string.h>
 #include <sys/ioctl.h>
 #include <sys/statvfs.h>
-#include <sys/xattr.h>
 #include <unistd.h>
 
 #include "share/fetch/list_impl.h"
@@ -142,8 +141,8 @@ static void get_likeness(int folder, struct likeness *out)
 		(mount.stx_mask & STATX_MNT_ID))
 		out->mount = mount.stx_mnt_id;
 	(void)ioctl(folder, FS_IOC_FSGETXATTR, &out->attributes);
-	(void)fgetxattr(folder, "system.posix_acl_access", out->acls[0], ACL_MAX);
-	(void)fgetxattr(folder, "system.posix_acl_default", out->acls[1], ACL_MAX);
+	(void)fgetxattr(folder, FILE_ACL_ACCESS, out->acls[0], ACL_MAX);
+	(void)fgetxattr(folder, FILE_ACL_DEFAULT, out->acls[1], ACL_MAX);
 }
 
 static bool are_alike(const struct likeness *a, const struct likeness *b)

@@ -1,17 +1,12 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 #include "share/follow/modes.h"
 
-#include <endian.h>
 #include <errno.h>
-#include <linux/posix_acl.h>
-#include <sys/xattr.h>
 #include <unistd.h>
 
-#include "share/fetch/dest.h"
+#include "sys/file_acl.h"
 #include "tools/session/sharer.h"
 
-#define ACCESS_ACL  "system.posix_acl_access"
-#define DEFAULT_ACL "system.posix_acl_default"
 #define OWN_ENTRIES 5 /* that modes_set() adds to an ACL */
 
 struct modes modes_for(const struct sums *sums)
@@ -27,7 +22,8 @@ struct modes modes_for(const struct sums *sums)
 	uid_t reader = sharer_user_of(fd).uid;
 	close(fd);
 	bool needs_acl = reader != 0 && reader != geteuid();
-	m.is_withheld = needs_acl && getxattr(".", ACCESS_ACL, NULL, 0) < 0 && errno == ENOTSUP;
+	m.is_withheld = needs_acl && getxattr(".", FILE_ACL_ACCESS, NULL, 0) < 0 &&
+	                errno == ENOTSUP;
 	m.reader = needs_acl && !m.is_withheld ? reader : 0;
 	return m;
 }
@@ -57,67 +53,56 @@ bool modes_are_right(const struct modes *m, const struct sums_entry *e, int fold
 {
 	mode_t wanted = mode_of(m, e), mode = st->st_mode & (sums_is_file(e) ? 07777 : 0777);
 	char path[PATH_MAX];
-	struct dest_acl acl = {0};
+	struct file_acl acl = {0};
 
 	if (e->access == SUMS_PUBLIC)
 		return sums_is_file(e) ? mode == wanted : !(wanted & 0555 & ~mode);
 	snprintf(path, sizeof(path), "/proc/self/fd/%d/%s", folder, name);
-	if (lgetxattr(path, ACCESS_ACL, &acl, sizeof(acl)) <= 0)
+	if (lgetxattr(path, FILE_ACL_ACCESS, &acl, sizeof(acl)) <= 0)
 		return mode == wanted && m->reader == 0;
 	/* With an ACL, the group's bits are only a mask for its entries. */
 	if ((mode ^ wanted) & ~(mode_t)(S_IRGRP | S_IXGRP))
 		return false;
-	for (size_t i = 0; i < DEST_ACL_ENTRIES; i++)
+	for (size_t i = 0; i < FILE_ACL_ENTRIES; i++)
 		if (names_reader(m, &acl.entries[i]))
 			return (mode >> 3 & reading_of(e)) == reading_of(e);
 	return m->reader == 0;
 }
 
-struct new_acl {
-	struct dest_acl acl;
-	size_t count;
-};
-
-static void add_entry(struct new_acl *to, unsigned tag, mode_t rights, uid_t id)
+static void copy_entries(struct file_acl *to, size_t *count, const struct file_acl *from,
+	unsigned tag, const struct modes *m)
 {
-	to->acl.entries[to->count++] = (struct posix_acl_xattr_entry){
-		htole16((uint16_t)tag), htole16((uint16_t)(rights & 07)), htole32(id)};
-}
-
-static void copy_entries(
-	struct new_acl *to, const struct dest_acl *from, unsigned tag, const struct modes *m)
-{
-	for (size_t i = 0; i < DEST_ACL_ENTRIES - OWN_ENTRIES; i++)
+	for (size_t i = 0; i < FILE_ACL_ENTRIES - OWN_ENTRIES; i++)
 		if (le16toh(from->entries[i].e_tag) == tag && !names_reader(m, &from->entries[i]))
-			to->acl.entries[to->count++] = from->entries[i];
+			to->entries[(*count)++] = from->entries[i];
 }
 
 /* Entries that the file has inherited stay, unless it is for its owner alone. A folder has them in
  * its default ACL too, where they have outlasted the time in which it was closed. */
 int modes_set(const struct modes *m, const struct sums_entry *e, int fd)
 {
-	const uid_t none = (uid_t)ACL_UNDEFINED_ID;
 	bool needs_reader = e->access != SUMS_PUBLIC && m->reader != 0;
-	struct new_acl new = {.acl.version = htole32(POSIX_ACL_XATTR_VERSION)};
-	struct dest_acl old = {0};
+	struct file_acl new = {0}, old = {0};
+	size_t count = 0;
 	mode_t mode = mode_of(m, e);
 
 	if (e->access != SUMS_OWNER)
-		(void)fgetxattr(fd, sums_is_file(e) ? ACCESS_ACL : DEFAULT_ACL, &old, sizeof(old));
-	add_entry(&new, ACL_USER_OBJ, mode >> 6, none);
-	copy_entries(&new, &old, ACL_USER, m);
+		(void)fgetxattr(fd, sums_is_file(e) ? FILE_ACL_ACCESS : FILE_ACL_DEFAULT, &old,
+			sizeof(old));
+	file_acl_add(&new, &count, ACL_USER_OBJ, mode >> 6, FILE_ACL_NO_ID);
+	copy_entries(&new, &count, &old, ACL_USER, m);
 	if (needs_reader)
-		add_entry(&new, ACL_USER, reading_of(e), m->reader);
-	add_entry(&new, ACL_GROUP_OBJ, mode >> 3, none);
-	copy_entries(&new, &old, ACL_GROUP, m);
-	if (new.count > 2)
-		add_entry(&new, ACL_MASK, mode >> 3 | (needs_reader ? reading_of(e) : 0), none);
-	add_entry(&new, ACL_OTHER, mode, none);
+		file_acl_add(&new, &count, ACL_USER, reading_of(e), m->reader);
+	file_acl_add(&new, &count, ACL_GROUP_OBJ, mode >> 3, FILE_ACL_NO_ID);
+	copy_entries(&new, &count, &old, ACL_GROUP, m);
+	if (count > 2)
+		file_acl_add(&new, &count, ACL_MASK, mode >> 3 | (needs_reader ? reading_of(e) : 0),
+			FILE_ACL_NO_ID);
+	file_acl_add(&new, &count, ACL_OTHER, mode, FILE_ACL_NO_ID);
 	/* Only chmod clears set-user-ID. A folder keeps set-group-ID, so it gets none. */
 	if (sums_is_file(e) && fchmod(fd, mode) != 0)
 		return errno;
-	size_t len = sizeof(new.acl.version) + new.count * sizeof(*new.acl.entries);
-	if (fsetxattr(fd, ACCESS_ACL, &new.acl, len, 0) == 0)
+	if (fsetxattr(fd, FILE_ACL_ACCESS, &new, file_acl_len(count), 0) == 0)
 		return 0;
 	return errno == ENOTSUP && fchmod(fd, mode) == 0 ? 0 : errno;
 }

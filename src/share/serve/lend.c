@@ -7,11 +7,11 @@
 #include <string.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
-#include <sys/xattr.h>
 #include <unistd.h>
 
 #include "folder/beneath.h"
 #include "share/line/lend_protocol.h"
+#include "sys/file_acl.h"
 #include "sys/local_user.h"
 
 #define ACL_MAX       4096
@@ -28,7 +28,7 @@ static bool allows(const char *path, uid_t uid, mode_t right)
 		return false;
 	if (st.st_uid == uid)
 		return st.st_mode & right << 6;
-	ssize_t len = lgetxattr(path, "system.posix_acl_access", acl, sizeof(acl));
+	ssize_t len = lgetxattr(path, FILE_ACL_ACCESS, acl, sizeof(acl));
 	for (ssize_t at = ACL_HEADER; at + ACL_ENTRY_LEN <= len; at += ACL_ENTRY_LEN)
 		if (!(acl[at + 2] & right))
 			return false;

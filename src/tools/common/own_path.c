@@ -1,21 +1,16 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 #include "tools/common/own_path.h"
 
-#include <endian.h>
 #include <errno.h>
 #include <fcntl.h>
-#include <linux/posix_acl.h>
-#include <linux/posix_acl_xattr.h>
-#include <stdint.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <sys/xattr.h>
 #include <unistd.h>
 
 #include "base/exitcode.h"
+#include "sys/file_acl.h"
 
 #define LINKS_MAX 40 /* as in the kernel */
-#define ACL_MAX   512
 
 struct way {
 	bool is_strict;
@@ -34,13 +29,11 @@ static bool is_trusted(const struct way *w, uid_t uid)
 /* Whether an ACL of the folder lets a user or group write whom it names. */
 static bool names_a_writer(const struct way *w, const char *kind)
 {
-	struct {
-		uint32_t version;
-		struct posix_acl_xattr_entry entries[ACL_MAX];
-	} acl = {0};
+	struct file_acl acl = {0};
 
 	(void)getxattr(*w->real ? w->real : "/", kind, &acl, sizeof(acl));
-	for (const struct posix_acl_xattr_entry *e = acl.entries; e < acl.entries + ACL_MAX; e++) {
+	for (size_t i = 0; i < FILE_ACL_ENTRIES; i++) {
+		const struct posix_acl_xattr_entry *e = &acl.entries[i];
 		unsigned tag = le16toh(e->e_tag);
 		bool is_other = tag == ACL_GROUP ||
 		                (tag == ACL_USER && !is_trusted(w, le32toh(e->e_id)));
@@ -56,15 +49,14 @@ static bool is_open_to_others(const struct way *w, const struct stat *st, bool i
 {
 	if (!is_trusted(w, st->st_uid))
 		return true;
-	if (is_last && names_a_writer(w, "system.posix_acl_default"))
+	if (is_last && names_a_writer(w, FILE_ACL_DEFAULT))
 		return true;
 	if ((st->st_mode & S_ISVTX) && !is_last)
 		return false;
 	if (!(st->st_mode & S_IWGRP))
 		return st->st_mode & S_IWOTH;
 	bool is_own_group = st->st_gid == 0 || st->st_gid == getegid();
-	return (st->st_mode & S_IWOTH) || !is_own_group ||
-	       names_a_writer(w, "system.posix_acl_access");
+	return (st->st_mode & S_IWOTH) || !is_own_group || names_a_writer(w, FILE_ACL_ACCESS);
 }
 
 static int check_folder(const struct way *w, bool is_last)

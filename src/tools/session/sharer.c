@@ -7,9 +7,9 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <sys/xattr.h>
 #include <unistd.h>
 
+#include "sys/file_acl.h"
 #include "sys/local_user.h"
 
 socklen_t sharer_address(const struct folders_top *top, struct sockaddr_un *out)
@@ -102,7 +102,7 @@ bool sharer_is_shut_out(const struct sharer_user *u, const char *path)
 		is_member = is_member || u->groups[i] == st.st_gid;
 	mode_t has = st.st_mode >> (st.st_uid == u->uid ? 6 : is_member ? 3 : 0);
 	mode_t needs = S_ISDIR(st.st_mode) ? S_IROTH | S_IXOTH : S_IROTH;
-	return (has & needs) != needs && getxattr(path, "system.posix_acl_access", NULL, 0) < 0;
+	return (has & needs) != needs && getxattr(path, FILE_ACL_ACCESS, NULL, 0) < 0;
 }
 
 mode_t sharer_find_closed(const struct sharer_user *u, const struct folders_top *top,
