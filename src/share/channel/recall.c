@@ -86,12 +86,6 @@ int recall_collect(struct recall *r, struct dht *dht, size_t most)
 	return err;
 }
 
-static bool take_nothing(void *arg, struct rollout_machine *m, const char *text, size_t len)
-{
-	(void)arg, (void)m, (void)text, (void)len;
-	return false;
-}
-
 void recall_hand_over(const struct recall *r, const struct addr *to)
 {
 	const struct neighbours only = {{{to->ip, 128}}, .count = 1};
@@ -103,6 +97,6 @@ void recall_hand_over(const struct recall *r, const struct addr *to)
 			&r->history, r->history.records[at].sequence + 1, HISTORY_PAGE, body + 2);
 		(void)rollout_ask(&m, 1,
 			&(struct rollout_question){
-				HISTORY_ROUTE, r->channel->id, body, &only, take_nothing, NULL});
+				HISTORY_ROUTE, r->channel->id, body, &only, NULL, NULL});
 	}
 }

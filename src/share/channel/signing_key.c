@@ -7,7 +7,6 @@
 #include <sodium.h>
 #include <stdlib.h>
 #include <sys/prctl.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/exitcode.h"

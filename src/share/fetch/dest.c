@@ -112,6 +112,14 @@ bool dest_has_name(int folder, const char *name, int fd)
 	       ours.st_ino == there.st_ino && ours.st_dev == there.st_dev;
 }
 
+bool dest_is_link_to(int folder, const char *name, const char *target)
+{
+	char found[PATH_MAX];
+	ssize_t len = readlinkat(folder, name, found, sizeof(found));
+
+	return len == (ssize_t)strlen(target) && memcmp(found, target, (size_t)len) == 0;
+}
+
 static struct dest_access access_of(const struct dest *dest)
 {
 	struct dest_access a = {0};

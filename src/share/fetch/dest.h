@@ -62,6 +62,8 @@ const char *dest_last_name(const char *path);
 /* Whether the open file still has this name. Its last holder may have renamed it. */
 bool dest_has_name(int folder, const char *name, int fd);
 
+bool dest_is_link_to(int folder, const char *name, const char *target);
+
 /* ---- A single file ---- */
 
 struct dest {

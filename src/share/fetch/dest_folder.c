@@ -12,26 +12,21 @@
 #include "folder/beneath.h"
 #include "folder/hidden.h"
 #include "share/fetch/dest.h"
+#include "sys/replace.h"
 
 #define LOCK_TRIES 8 /* while others make and remove the lock file */
 
 int dest_folder_open(struct dest_folder *d, const char *path, bool creates)
 {
-	char above[PATH_MAX];
-
 	*d = DEST_FOLDER_CLOSED;
 	d->path = path;
 	d->is_new = access(path, F_OK) != 0;
-	if (snprintf(above, sizeof(above), "%s/", path) >= (int)sizeof(above))
-		return ENAMETOOLONG;
 	/* With SIGXFSZ ignored, exceeding the file size limit is a write error, like a full
 	 * disk. */
 	signal(SIGXFSZ, SIG_IGN);
-	for (char *slash = above; creates && (slash = strchr(slash + 1, '/')); *slash = '/') {
-		*slash = '\0';
-		if (access(above, F_OK) != 0 && mkdir(above, 0777) != 0 && errno != EEXIST)
-			return errno;
-	}
+	int error = creates ? replace_make_folders(path, 0777) : 0;
+	if (error != 0)
+		return error;
 	d->top = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	return d->top < 0 ? errno : 0;
 }

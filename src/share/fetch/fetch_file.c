@@ -14,7 +14,6 @@
 #include "share/fetch/agent_client.h"
 #include "share/fetch/reuse.h"
 #include "sys/file_limit.h"
-#include "tools/common/cells.h"
 #include "tools/session/connect.h"
 
 #define IN_USE " is in use by another dht fetch: waiting"

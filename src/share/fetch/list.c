@@ -49,9 +49,8 @@ static void on_reading(void *arg, uint64_t done, uint64_t total)
 
 	if (!progress_is_due(&r->reading))
 		return;
-	const char *slash = strrchr(r->read_name, '/');
 	progress_bar_show(&r->bar, NULL);
-	snprintf(label, sizeof(label), "reading %s", slash ? slash + 1 : r->read_name);
+	snprintf(label, sizeof(label), "reading %s", dest_last_name(r->read_name));
 	text_clean(label, true);
 	r->reading.label = label;
 	progress_bytes(&r->reading, done, total);
@@ -175,14 +174,9 @@ int list_memory_fault(struct release *r)
 	return EXIT_FAILED;
 }
 
-static bool has_failed(const struct item *it)
-{
-	return it->code && !it->may_come;
-}
-
 static bool is_missing(const struct item *it)
 {
-	return has_failed(it) || (it->code && it->state == ITEM_MISSING);
+	return it->code && (!it->may_come || it->state == ITEM_MISSING);
 }
 
 static size_t count_missing(const struct release *r)

@@ -173,7 +173,7 @@ static bool is_in_place(struct release *r, struct item *it, struct stat *st)
 	if (folder < 0 || fstatat(folder, name, st, AT_SYMLINK_NOFOLLOW) != 0)
 		return false;
 	if (!sums_is_file(e))
-		return e->kind == SUMS_LINK ? list_is_link_to(folder, name, e->target)
+		return e->kind == SUMS_LINK ? dest_is_link_to(folder, name, e->target)
 		                            : S_ISDIR(st->st_mode);
 	/* A rename or chmod of ours has changed the ctime. */
 	const struct stamp now = stamp_of(st, 0);

@@ -9,7 +9,6 @@
 #include <sys/file.h>
 #include <unistd.h>
 
-#include "base/exitcode.h"
 #include "share/fetch/list_impl.h"
 #include "tools/session/session.h"
 
@@ -101,7 +100,7 @@ static bool matches_former(struct release *r, const struct sums_entry *first)
 
 	for (const struct sums_entry *e = first; is_named(r, e, path) && !is_same; e++) {
 		if (e->kind == SUMS_LINK)
-			is_same = folder >= 0 && list_is_link_to(folder, name, e->target);
+			is_same = folder >= 0 && dest_is_link_to(folder, name, e->target);
 		if (fd < 0 || !sums_is_file(e) ||
 			(e->size != SUMS_NO_SIZE && e->size != (uint64_t)st.st_size))
 			continue;

@@ -218,8 +218,6 @@ static inline bool list_is_quick(const struct release *r, const struct item *it)
 /* Whether the item's file or folder has the right mode, as far as its file system keeps modes. */
 bool list_has_mode(struct release *r, const struct item *it, const struct stat *st);
 
-bool list_is_link_to(int folder, const char *name, const char *target);
-
 /* ---- list_space.c ---- */
 
 /* Compares the missing files with the free space. May clear is_staging, or set is_refused or

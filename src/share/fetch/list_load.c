@@ -139,15 +139,12 @@ static struct dht_hash hash_of(const struct sums_entry *e)
 
 static void note_batched(struct item *first, enum small_files_result result)
 {
-	struct dht_hash hash = hash_of(first->entry);
-	char text[HASH_TEXT_MAX];
 	struct fault f = {0};
 
 	first->batched = result;
 	if (result != SMALL_NOBODY)
 		return;
-	dht_hash_format(&hash, text);
-	fault_set(&f, EXIT_NOT_FOUND, "nobody", NULL, "nobody has %s", text);
+	fetch_nobody_fault(&(struct lookup_answer){0}, first->entry->sha256, &f);
 	give_up_all(first, &f);
 }
 

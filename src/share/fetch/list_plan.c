@@ -312,14 +312,6 @@ bool list_has_mode(struct release *r, const struct item *it, const struct stat *
 	return disk->modes != MODES_KEPT;
 }
 
-bool list_is_link_to(int folder, const char *name, const char *target)
-{
-	char found[PATH_MAX];
-	ssize_t len = readlinkat(folder, name, found, sizeof(found));
-
-	return len == (ssize_t)strlen(target) && memcmp(found, target, (size_t)len) == 0;
-}
-
 static enum item_change compare_file(
 	struct release *r, struct item *it, int folder, const char *name, struct stat st)
 {
@@ -372,7 +364,7 @@ static enum item_change compare(struct release *r, struct item *it, int *blocked
 		return list_has_mode(r, it, &st) ? ITEM_SAME : ITEM_MODE;
 	if (sums_is_file(e))
 		return S_ISREG(st.st_mode) ? compare_file(r, it, folder, name, st) : ITEM_REPLACED;
-	return list_is_link_to(folder, name, e->target) ? ITEM_SAME : ITEM_REPLACED;
+	return dest_is_link_to(folder, name, e->target) ? ITEM_SAME : ITEM_REPLACED;
 }
 
 /* Returns the errno with which replacing the item, or making its folder private, would fail. */
@@ -452,8 +444,8 @@ int list_plan(struct release *r)
 	r->is_staging = r->former.count > 0;
 	for (struct item *it = r->items; it < r->items + r->count; it++) {
 		assert(it->entry);
-		const char *name = it->entry->name, *slash = strrchr(name, '/');
-		size_t len = slash ? (size_t)(slash - name) + 1 : 0;
+		const char *name = it->entry->name;
+		size_t len = (size_t)(dest_last_name(name) - name);
 		bool is_new = it == r->items || strncmp(way.folder, name, len) != 0 ||
 		              way.folder[len];
 		if (is_new)

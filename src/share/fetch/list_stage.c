@@ -2,7 +2,6 @@
 /* Writes a list's files under their staged names, and gives them their final ones. */
 #include <errno.h>
 #include <fcntl.h>
-#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 

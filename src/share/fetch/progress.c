@@ -29,14 +29,12 @@ static void format_figures(const struct fetch_progress *p, uint64_t rate, char *
 		p->from ? p->from : "");
 }
 
-/* Returns the tail of the name that fits into `columns`. It counts bytes, because a non-ASCII
- * character may take two columns. */
+/* Returns the tail that fits into `columns`, of a name that is longer. It counts bytes, because a
+ * non-ASCII character may take two columns. */
 static const char *end_of(const char *name, size_t columns)
 {
-	const char *at = name + strlen(name);
+	const char *at = name + strlen(name) - columns;
 
-	for (size_t used = 0; at > name && used < columns; used++)
-		at--;
 	while (((unsigned char)*at & 0xc0) == 0x80)
 		at++;
 	return at;

@@ -34,19 +34,6 @@ static int run_fetch(const struct assembly *a, struct list_conf conf)
 
 /* ---- The list ---- */
 
-static bool has_list(const struct store *s, const char *name, const struct record *r)
-{
-	struct dht_hash hash;
-	struct stat st;
-	int fd = beneath_open_file(s->releases, name, &st);
-
-	if (fd < 0)
-		return false;
-	bool has = dht_hash_fd(fd, &hash) == 0 && memcmp(hash.bytes, r->list, sizeof(r->list)) == 0;
-	close(fd);
-	return has;
-}
-
 static int download_list(struct assembly *a, const struct record *r)
 {
 	struct dht_hash hash = {.len = sizeof(r->list)};
@@ -67,7 +54,8 @@ static int get_list(struct assembly *a, const struct record *r)
 {
 	const struct store *s = a->conf->store;
 
-	if (!has_list(s, a->list, r) && download_list(a, r) != 0 && fault_is_full(a->fault)) {
+	if (!assemble_has_hash(NULL, s->releases, a->list, r->list) && download_list(a, r) != 0 &&
+		fault_is_full(a->fault)) {
 		assemble_empty(s, &a->name); /* an overtaken release may fill the disk */
 		*a->fault = (struct fault){0};
 		download_list(a, r);
@@ -216,7 +204,8 @@ static bool take_kept(struct assembly *a, const struct record *record, uint64_t 
 	struct store_name kept;
 
 	while ((kept = store_find(s, &a->name)).sequence != 0 &&
-		!has_list(s, store_mark(&kept, STORE_WHOLE).text, record))
+		!assemble_has_hash(
+			NULL, s->releases, store_mark(&kept, STORE_WHOLE).text, record->list))
 		if (unlinkat(s->releases, store_mark(&kept, STORE_WHOLE).text, 0) != 0)
 			return file_fault(a, errno) != 0;
 	if (kept.sequence == 0)
@@ -248,6 +237,5 @@ void assemble_release(const struct assemble_conf *conf, const struct record *rec
 			get_list(&a, record) == 0)
 			fill_folder(&a);
 		sums_free(&a.sums);
-		a.sums = (struct sums){0};
-	} while (fault_is_full(&r->fault) && assemble_delete_one(&a));
+	} while (fault_is_full(&r->fault) && assemble_delete_one(conf, a.name.list));
 }

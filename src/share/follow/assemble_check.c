@@ -7,6 +7,7 @@
 
 #include "base/exitcode.h"
 #include "list/file_hash.h"
+#include "share/fetch/dest.h"
 #include "share/follow/assemble_impl.h"
 #include "sys/clock.h"
 #include "tools/session/session.h"
@@ -51,15 +52,16 @@ static bool is_suspect(const struct inspection *x, const struct stat *st)
 	}
 }
 
-static bool has_contents(struct inspection *x, const struct walk_entry *e, const uint8_t *wanted)
+bool assemble_has_hash(
+	struct user_cache *cache, int folder, const char *name, const uint8_t wanted[static 32])
 {
 	uint8_t sha256[32];
 	struct stat st;
-	int fd = beneath_open_file(e->folder, e->name, &st);
+	int fd = beneath_open_file(folder, name, &st);
 
 	if (fd < 0)
 		return false;
-	int error = file_hash(&x->links.cache, fd, &st, &(struct file_reading){0}, sha256, NULL);
+	int error = file_hash(cache, fd, &st, &(struct file_reading){0}, sha256, NULL);
 	close(fd);
 	return error == 0 && memcmp(sha256, wanted, sizeof(sha256)) == 0;
 }
@@ -67,20 +69,18 @@ static bool has_contents(struct inspection *x, const struct walk_entry *e, const
 static bool is_intact(
 	struct inspection *x, const struct walk_entry *e, const struct sums_entry *entry)
 {
-	char target[PATH_MAX] = "";
-
 	if (entry->kind == SUMS_FOLDER)
 		return true;
 	if (entry->kind == SUMS_LINK)
-		return readlinkat(e->folder, e->name, target, sizeof(target) - 1) >= 0 &&
-		       strcmp(target, entry->target) == 0;
+		return dest_is_link_to(e->folder, e->name, entry->target);
 	/* An odd factor makes the sum differ when two files have changed places. */
 	const struct stamp stamp = stamp_of(&e->st, 0);
-	x->fingerprint += ((uint64_t)stamp.file[0] << 32 | stamp.file[1]) *
+	x->fingerprint += stamp_key(&stamp) *
 	                  (2 * (uint64_t)(entry - x->assembly->sums.entries) + 1);
 	if (entry->size != SUMS_NO_SIZE && entry->size != (uint64_t)e->st.st_size)
 		return false;
-	return !is_suspect(x, &e->st) || has_contents(x, e, entry->sha256);
+	return !is_suspect(x, &e->st) ||
+	       assemble_has_hash(&x->links.cache, e->folder, e->name, entry->sha256);
 }
 
 /* ---- Modes ---- */

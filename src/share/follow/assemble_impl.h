@@ -59,6 +59,10 @@ void assemble_drop_arrivals(const struct store *s, const struct assembly *heir);
 
 /* ---- assemble_check.c ---- */
 
+/* Whether the regular file with this name has this SHA-256. cache may be NULL. */
+bool assemble_has_hash(
+	struct user_cache *cache, int folder, const char *name, const uint8_t wanted[static 32]);
+
 /* The time that a file would get now. */
 struct timespec assemble_now(void);
 
@@ -73,6 +77,6 @@ int assemble_seal(struct assembly *a, struct timespec since);
 size_t assemble_make_room(struct assembly *a, const bool *is_linked, uint64_t had);
 
 /* For a disk that has refused what seemed to fit: deletes one release. Returns whether it has. */
-bool assemble_delete_one(struct assembly *a);
+bool assemble_delete_one(const struct assemble_conf *conf, uint64_t arriving);
 
 #endif

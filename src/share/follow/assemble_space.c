@@ -114,7 +114,6 @@ static void weigh(struct kept *k)
 	for (struct keep_release *r = k->releases; r < k->releases + k->may_go; r++) {
 		const struct store_name name = store_name_for(r->sequence, r->list);
 		w.bytes = 0;
-		w.sums = (struct sums){0};
 		if (assemble_read_list(k->store, store_mark(&name, STORE_WHOLE).text, &w.sums,
 			    &(struct fault){0}) == 0)
 			(void)walk_folder(&(struct walk){weigh_entry, .arg = &w},
@@ -212,9 +211,9 @@ size_t assemble_make_room(struct assembly *a, const bool *is_linked, uint64_t ha
 	return count;
 }
 
-bool assemble_delete_one(struct assembly *a)
+bool assemble_delete_one(const struct assemble_conf *conf, uint64_t arriving)
 {
-	struct kept k = find_kept(a->conf, a->name.list);
+	struct kept k = find_kept(conf, arriving);
 
 	k.may_go = k.may_go > 0;
 	weigh(&k);
@@ -247,7 +246,6 @@ void assemble_clean(const struct assemble_conf *conf, struct fault *f)
 	struct kept k = find_kept(conf, 0);
 	delete_first(&k, keep_surplus(k.releases, k.count, k.may_go, conf->keep), f);
 	free(k.releases);
-	struct assembly nothing = {conf, .fault = f};
-	while (assemble_lacks_reserve(s, conf->min_free) && assemble_delete_one(&nothing))
+	while (assemble_lacks_reserve(s, conf->min_free) && assemble_delete_one(conf, 0))
 		continue;
 }

@@ -53,6 +53,17 @@ static void set_variables(struct command *c, const struct store *s)
 		putenv(c->variables[i]);
 }
 
+/* For a child: runs a program without the signals that the follower has blocked. */
+static _Noreturn void execute(const char *const *argv)
+{
+	sigset_t none;
+
+	sigemptyset(&none);
+	sigprocmask(SIG_SETMASK, &none, NULL);
+	execvp(argv[0], (char *const *)argv);
+	_exit(CHILD_MISSING);
+}
+
 /* ---- The output ---- */
 
 static void pass_output(struct command *c)
@@ -75,17 +86,12 @@ static void pass_output(struct command *c)
 /* Without a reader, a server that the command has started would die of SIGPIPE. */
 static void leave_reader(const struct command *c)
 {
-	sigset_t none;
-
 	if (fork() != 0)
 		return;
-	sigemptyset(&none);
-	sigprocmask(SIG_SETMASK, &none, NULL);
 	fcntl(c->output[0], F_SETFL, 0);
 	dup2(c->output[0], STDIN_FILENO);
 	dup2(STDERR_FILENO, STDOUT_FILENO);
-	execlp("cat", "cat", NULL);
-	_exit(CHILD_MISSING);
+	execute((const char *[]){"cat", NULL});
 }
 
 /* Writes the last lines as one: ": first | second". */
@@ -111,18 +117,14 @@ static void format_tail(struct command *c, char *out)
 static int run_program(struct command *c, const char *const *argv)
 {
 	pid_t pid = job_fork();
-	sigset_t none;
 
 	if (pid == 0) {
-		sigemptyset(&none);
-		sigprocmask(SIG_SETMASK, &none, NULL);
 		signal(SIGPIPE, SIG_DFL);
 		unsetenv("NOTIFY_SOCKET");
 		dup2(open("/dev/null", O_RDONLY | O_CLOEXEC), STDIN_FILENO);
 		dup2(c->output[1], STDOUT_FILENO);
 		dup2(c->output[1], STDERR_FILENO);
-		execvp(argv[0], (char *const *)argv);
-		_exit(CHILD_MISSING);
+		execute(argv);
 	}
 	for (siginfo_t ended = {0}; pid > 0 && ended.si_pid == 0;) {
 		poll(&(struct pollfd){.fd = c->output[0], .events = POLLIN}, 1, LOOK_MS);

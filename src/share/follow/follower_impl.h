@@ -83,9 +83,6 @@ bool follower_has_given_up(const struct follower *follower);
 bool follower_is_current(const struct follower *follower, const struct record *r);
 bool follower_is_ready(const struct follower *follower, const struct record *r);
 
-/* A turn comes through dht share, and only to a follower that stays. */
-bool follower_takes_turns(const struct follower *follower);
-
 /* The release that the status is about. */
 const struct record *follower_goal(const struct follower *follower);
 

@@ -106,22 +106,22 @@ bool follower_has_given_up(const struct follower *follower)
 	       follower_is_current(follower, &follower->own.news.trial);
 }
 
-bool follower_takes_turns(const struct follower *follower)
+/* A turn comes through dht share, and only to a follower that stays. */
+static bool takes_turns(const struct follower *follower)
 {
 	return !follower->conf->is_once && follower->presence.at.port != 0;
 }
 
 const struct record *follower_goal(const struct follower *follower)
 {
-	return follower_takes_turns(follower) ? news_goal(&follower->own.news)
-	                                      : &follower->own.news.record;
+	return takes_turns(follower) ? news_goal(&follower->own.news) : &follower->own.news.record;
 }
 
 const struct record *follower_to_run(const struct follower *follower)
 {
 	const struct news *n = &follower->own.news;
 	const struct record *r = news_to_run(n,
-		follower_takes_turns(follower) ? &follower->presence.at : &(struct addr){0},
+		takes_turns(follower) ? &follower->presence.at : &(struct addr){0},
 		(struct news_current){follower->current.sequence,
 			follower->current.list == store_list_id(n->record.list)});
 
@@ -398,7 +398,7 @@ static void recall_if_due(struct follower *follower)
 {
 	const struct news *n = &follower->own.news;
 
-	if (!follower_takes_turns(follower) || follower->recall.pid != 0)
+	if (!takes_turns(follower) || follower->recall.pid != 0)
 		return;
 	if (n->record.sequence > follower->recalled + 1 + (n->trial.sequence != 0))
 		(void)job_start(&follower->recall, recall_history, follower, &(struct fault){0});

@@ -126,7 +126,8 @@ static bool take_answer(
 	struct rollout_machine *m, const struct line_client *call, const struct rollout_question *q)
 {
 	if (call->status == 200 || call->status == 404)
-		return q->take(q->arg, m, call->status == 200 ? call->text : NULL, call->len);
+		return q->take &&
+		       q->take(q->arg, m, call->status == 200 ? call->text : NULL, call->len);
 	if (call->status == PEER_UPGRADE_REQUIRED)
 		strcpy(m->report.reason, "it requires a share key: give it with --key-file");
 	else if (call->status != 0)
@@ -145,10 +146,10 @@ static bool take_answer(
 
 /* Returns the next machine to ask, or NULL. */
 static struct rollout_machine *next_allowed(
-	struct rollout *rollout, size_t *next, const struct neighbours *near)
+	struct rollout_machine *machines, size_t count, size_t *next, const struct neighbours *near)
 {
-	while (*next < rollout->count) {
-		struct rollout_machine *m = &rollout->machines[(*next)++];
+	while (*next < count) {
+		struct rollout_machine *m = &machines[(*next)++];
 		if (neighbours_allow(near, &m->at.ip))
 			return m;
 		strcpy(m->report.reason, "not asked: allow its network with --neighbours");
@@ -160,7 +161,6 @@ int rollout_ask(struct rollout_machine *machines, size_t count, const struct rol
 {
 	struct line_client *calls = calloc(ROLLOUT_WIDTH, sizeof(*calls));
 	struct rollout_machine *asked[ROLLOUT_WIDTH] = {0};
-	struct rollout all = {machines, count};
 	bool is_busy = true, has_enough = false;
 
 	if (!calls)
@@ -170,7 +170,8 @@ int rollout_ask(struct rollout_machine *machines, size_t count, const struct rol
 	for (size_t next = 0; is_busy && !has_enough; poll(NULL, 0, POLL_MS)) {
 		is_busy = false;
 		for (size_t i = 0; i < ROLLOUT_WIDTH && !has_enough; i++) {
-			if (!asked[i] && (asked[i] = next_allowed(&all, &next, q->near))) {
+			if (!asked[i] &&
+				(asked[i] = next_allowed(machines, count, &next, q->near))) {
 				calls[i] = (struct line_client){
 					.route = q->route, .timeout_ms = ROLLOUT_MS};
 				line_client_start(&calls[i], &asked[i]->at, q->key,

@@ -43,7 +43,8 @@ struct rollout_question {
 	const uint8_t *key;
 	const char *body; /* for a POST; NULL: a GET */
 	const struct neighbours *near;
-	/* Gets each answer, with no text for a 404. Returns true if no more are needed. */
+	/* Gets each answer, with no text for a 404. Returns true if no more are needed. May be
+	 * NULL. */
 	bool (*take)(void *arg, struct rollout_machine *m, const char *text, size_t len);
 	void *arg;
 };
