@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /* dht follow: keeps a folder at the newest release of a channel. */
-#include <curl/curl.h>
 #include <stdlib.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -229,11 +228,8 @@ static int follow_run(const struct invocation *v)
 	tell_if_withheld(&s->console, conf.folder, given->service);
 	if (given->service)
 		return add_service(s, &conf, given);
-	curl_global_init(CURL_GLOBAL_NOTHING);
-	if ((status = key_choice_make(given->key_file, &s->console)) == 0)
-		status = follower_run(s, &conf);
-	curl_global_cleanup();
-	return status;
+	status = key_choice_make(given->key_file, &s->console);
+	return status != 0 ? status : follower_run(s, &conf);
 }
 
 const struct subcommand cmd_follow = {

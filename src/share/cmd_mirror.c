@@ -287,9 +287,7 @@ static int run_status(struct mirror *m)
 	char text[REPLY_MAX] = "";
 	FILE *out = fmemopen(text, sizeof(text) - 1, "w");
 
-	curl_global_init(CURL_GLOBAL_NOTHING);
 	CURLcode result = out ? ask_service(m, out) : CURLE_OUT_OF_MEMORY;
-	curl_global_cleanup();
 	if (out)
 		fclose(out);
 	if (result != CURLE_OK)

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /* dht progress: shows each machine that has a file or a list, fetches it, or follows a
  * channel. */
-#include <curl/curl.h>
 #include <poll.h>
 #include <unistd.h>
 
@@ -141,14 +140,11 @@ static int progress_run(const struct invocation *v)
 		neighbours_parse(&what.near, &given->neighbours, f) != 0 ||
 		key_choice_make(given->key_file, &s->console) != 0 || connect_open(s) != 0)
 		return f->status;
-	if (what.near.count == 0)
-		neighbours_default(&what.near);
+	neighbours_default(&what.near);
 	what.roll_call = (struct roll_call){s->dht, &what.channel, .near = &what.near};
 	connect_learn(s);
-	curl_global_init(CURL_GLOBAL_NOTHING);
 	int status = show_rounds(s, given, &what);
 	roll_call_fini(&what.roll_call);
-	curl_global_cleanup();
 	return status;
 }
 

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /* dht publish: signs the next release of a channel, and waits until the followers have it. */
-#include <curl/curl.h>
 #include <sodium.h>
 
 #include "base/exitcode.h"
@@ -199,15 +198,12 @@ static int publish_run(const struct invocation *v)
 		key_choice_make(p.given->key_file, &s->console) != 0 || connect_open(s) != 0) {
 		status = p.fault->status;
 	} else {
-		if (p.near.count == 0)
-			neighbours_default(&p.near);
+		neighbours_default(&p.near);
 		p.roll_call.dht = s->dht;
 		connect_learn(s);
 		connect_tell_unjoined(s);
-		curl_global_init(CURL_GLOBAL_NOTHING);
 		status = publish_and_tell(&p);
 		roll_call_fini(&p.roll_call);
-		curl_global_cleanup();
 	}
 	sodium_memzero(&p.key, sizeof(p.key));
 	return status;

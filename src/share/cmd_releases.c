@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /* dht releases: lists the last releases of a channel, from their signed records. */
-#include <curl/curl.h>
 #include <time.h>
 
 #include "base/exitcode.h"
@@ -114,13 +113,9 @@ static int releases_run(const struct invocation *v)
 		neighbours_parse(&near, &given->neighbours, f) != 0 ||
 		key_choice_make(given->key_file, &s->console) != 0 || connect_open(s) != 0)
 		return f->status;
-	if (near.count == 0)
-		neighbours_default(&near);
+	neighbours_default(&near);
 	connect_learn(s);
-	curl_global_init(CURL_GLOBAL_NOTHING);
-	int status = show_releases(s, &(struct recall){&channel, .near = &near});
-	curl_global_cleanup();
-	return status;
+	return show_releases(s, &(struct recall){&channel, .near = &near});
 }
 
 const struct subcommand cmd_releases = {

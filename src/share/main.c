@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /* dht-share: the program that dht runs for its commands that move files.
  * Users type 'dht share' and so on, so it calls itself dht in messages. */
-#include <stddef.h>
+#include <curl/curl.h>
 
 #include "share/commands.h"
 #include "sys/local_user.h"
@@ -23,5 +23,8 @@ static const struct program program = {
 int main(int argc, char **argv)
 {
 	readable_set_group(LOCAL_USER_SHARE);
-	return session_main(&program, argc, argv);
+	curl_global_init(CURL_GLOBAL_NOTHING);
+	int status = session_main(&program, argc, argv);
+	curl_global_cleanup();
+	return status;
 }

@@ -130,8 +130,7 @@ static bool ask(struct finder *f, size_t count)
 	const struct record before = f->news->record;
 	char body[MESSAGE_MAX], at[ADDR_TEXT_MAX];
 
-	if (near.count == 0)
-		neighbours_default(&near);
+	neighbours_default(&near);
 	message_write(&(struct message){*f->channel, .news = *f->news}, body);
 	for (size_t i = 0; machines && i < count; i++)
 		machines[i] = (struct rollout_machine){.at = f->named[f->asked + i]};

@@ -81,8 +81,7 @@ static void recall_history(const void *arg, struct job_result *r)
 	struct recall recall = {&follower->conf->channel, .near = &near};
 
 	(void)enter_job(follower), (void)r;
-	if (near.count == 0)
-		neighbours_default(&near);
+	neighbours_default(&near);
 	if (connect_open(follower->session) == 0 &&
 		recall_collect(&recall, follower->session->dht, RECALL_FROM) == 0)
 		recall_hand_over(&recall, &follower->presence.at);

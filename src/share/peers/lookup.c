@@ -207,8 +207,7 @@ bool lookup_set_zone(struct lookup *l, const char *label)
 bool lookup_allows(struct lookup *l, const struct ip *ip)
 {
 	pthread_mutex_lock(&l->lock);
-	if (l->by_default && l->neighbours.count == 0)
-		neighbours_default(&l->neighbours);
+	neighbours_default(&l->neighbours);
 	bool allowed = neighbours_allow(&l->neighbours, ip);
 	pthread_mutex_unlock(&l->lock);
 	return allowed;

@@ -299,8 +299,10 @@ static int choose(struct search *s, const struct dht_answer *a)
 	if (!s->candidates)
 		return DHT_ERR_MEMORY;
 	pthread_mutex_lock(&lookup->lock);
-	if (lookup->by_default && a->provider_count > 0)
+	if (lookup->by_default && a->provider_count > 0) {
+		lookup->neighbours.count = 0;
 		neighbours_default(&lookup->neighbours);
+	}
 	for (size_t i = 0; i < a->provider_count; i++) {
 		struct addr one = {.port = a->providers[i].port};
 		memcpy(one.ip.b, a->providers[i].ip, sizeof(one.ip.b));

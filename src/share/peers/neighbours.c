@@ -58,7 +58,8 @@ void neighbours_default(struct neighbours *n)
 	struct ifaddrs *all = NULL;
 	struct prefix p;
 
-	n->count = 0;
+	if (n->count > 0)
+		return;
 	for (size_t i = 0; i < sizeof(private_ranges) / sizeof(private_ranges[0]); i++)
 		if (prefix_parse(private_ranges[i], &p) == 0)
 			add(n, &p);

@@ -23,8 +23,8 @@ struct neighbours {
 	size_t count;
 };
 
-/* Fills in the default networks. Call it again from time to time, as the machine's addresses may
- * change. */
+/* Fills in the default networks if n has none. Empty n and call it again from time to time, as the
+ * machine's addresses may change. */
 void neighbours_default(struct neighbours *n);
 
 bool neighbours_allow(const struct neighbours *n, const struct ip *ip);

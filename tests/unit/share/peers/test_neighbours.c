@@ -31,7 +31,7 @@ static void the_default_is_what_is_near(void **state)
 	static const char *const far[] = {"198.51.100.7", "172.32.0.1", "127.0.0.1", "127.9.9.9",
 		"::1", "169.254.169.254", "fe80::1", "224.0.0.1", "255.255.255.255", "0.0.0.0",
 		"::", "ff02::1", "2001:db8::7", "192.0.0.8"};
-	struct neighbours n;
+	struct neighbours n = {0};
 
 	(void)state;
 	neighbours_default(&n);
