@@ -14,7 +14,6 @@
 #include "share/access.h"
 #include "share/commands.h"
 #include "share/peers/lookup.h"
-#include "share/tls/peer_tls.h"
 #include "share/config.h"
 #include "share/reload_signal.h"
 #include "share/serve/discovery.h"
@@ -253,10 +252,10 @@ static struct service_conf service_conf_of(struct sharing *sh, const struct shar
 		.listen_count = config->listen_count,
 		.metrics = config->conf.metrics.v,
 		.metrics_count = config->conf.metrics.count,
-		.to = config->conf.to.v,
-		.to_count = config->conf.to.count,
 		.routes = {.folders = sh->folders,
 			.lookup = sh->lookup,
+			.to = config->conf.to.v,
+			.to_count = config->conf.to.count,
 			.names = &config->conf.names,
 			.zone = config->conf.zone,
 			.announcers = config->conf.announcers.v,

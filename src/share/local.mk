@@ -138,7 +138,6 @@ libshare_la_SOURCES = \
 	src/share/serve/routes_impl.h \
 	src/share/serve/routes_json.c \
 	src/share/serve/routes_line.c \
-	src/share/serve/routes_pieces.c \
 	src/share/serve/routes_progress.c \
 	src/share/serve/service.c src/share/serve/service.h \
 	src/share/serve/silence.c src/share/serve/silence.h \

@@ -14,6 +14,7 @@
 #include "share/serve/arrivals.h"
 #include "share/serve/channels.h"
 #include "share/serve/lend.h"
+#include "share/serve/metrics.h"
 #include "share/serve/routes.h"
 #include "share/serve/upload.h"
 #include "share/tls/encryption.h"
@@ -43,13 +44,10 @@ struct client {
 };
 
 struct agent {
-	struct uploads *uploads;
-	struct folders *folders;
 	const struct routes *routes;
 	struct line_addresses addresses; /* the thread's copy of `given` */
 	pthread_mutex_t lock;            /* guards `given` */
 	struct line_addresses given;
-	_Atomic(uint64_t) *loaded;
 	pthread_t thread;
 	int wake_fd;
 	atomic_bool stopping;
@@ -97,7 +95,7 @@ static void accept_client(struct agent *a, size_t listener)
 				.size = UINT64_MAX};
 			return;
 		}
-	uploads_full(a->uploads,
+	uploads_full(a->routes->uploads,
 		"too many dht fetch commands run at once: further ones pass nothing on");
 	close(fd);
 }
@@ -114,7 +112,7 @@ static bool names_a_part(const struct agent_hello *h)
  * owners, all may write it. */
 static int open_part(const struct agent *a, const struct client *c, const char *path)
 {
-	int fd = folders_open_below(a->folders, c->listener, path);
+	int fd = folders_open_below(a->routes->folders, c->listener, path);
 	uid_t uid = local_user_of(c->fd);
 	struct stat st;
 
@@ -132,7 +130,7 @@ static bool take_mode(const struct agent *a, const struct client *c, const void 
 
 	memcpy(&file, message, sizeof(file));
 	if (c->is_own)
-		folders_vouch(a->folders, &file.stamp, file.sha256, NULL);
+		folders_vouch(a->routes->folders, &file.stamp, file.sha256, NULL);
 	return false;
 }
 
@@ -147,7 +145,7 @@ static bool take_hello(struct agent *a, struct client *c)
 		if (encryption_limits_users(e) && !encryption_trusts(e, local_user_of(c->fd)))
 			return false;
 		return (len == LEND_QUESTION_LEN ? lend_answer : lend_answer_many)(
-			c->fd, a->folders, (const uint8_t *)&h);
+			c->fd, a->routes->folders, (const uint8_t *)&h);
 	}
 	if (len == sizeof(struct agent_mode))
 		return take_mode(a, c, &h);
@@ -165,7 +163,7 @@ static bool take_hello(struct agent *a, struct client *c)
 		return false;
 	memcpy(c->sha256, h.sha256, sizeof(c->sha256));
 	int fd = open_part(a, c, h.path);
-	c->part = fd >= 0 ? upload_open(a->uploads, h.sha256, fd) : NULL;
+	c->part = fd >= 0 ? upload_open(a->routes->uploads, h.sha256, fd) : NULL;
 	return c->part && send(c->fd, &a->addresses, sizeof(a->addresses), MSG_NOSIGNAL) > 0;
 }
 
@@ -176,7 +174,7 @@ static bool take_vouch(struct agent *a, const struct client *c, size_t len)
 	if (len < header || !piece_table_decode(&a->table, a->vouch.table, len - header))
 		return false;
 	if (c->is_own)
-		folders_vouch(a->folders, &a->vouch.stamp, c->sha256, &a->table);
+		folders_vouch(a->routes->folders, &a->vouch.stamp, c->sha256, &a->table);
 	return send(c->fd, "", 1, MSG_NOSIGNAL) == 1;
 }
 
@@ -191,7 +189,7 @@ static bool take_arrival(struct agent *a, const struct client *c, size_t len)
 	memcpy(one.sha256, a->arrival.sha256, sizeof(one.sha256));
 	if (c->is_own && len == header + end + sizeof(one.stamp) + 1) {
 		memcpy(&one.stamp, one.path + end, sizeof(one.stamp));
-		folders_vouch(a->folders, &one.stamp, one.sha256, NULL);
+		folders_vouch(a->routes->folders, &one.stamp, one.sha256, NULL);
 	}
 	upload_arrived(c->part, &one);
 	return true;
@@ -214,7 +212,7 @@ static bool take_statuses(struct agent *a, struct client *c)
 			return false;
 		/* A release's bytes are counted with its files. */
 		if (status.step == 0 && status.size > c->size)
-			*a->loaded += status.size - c->size;
+			a->routes->counts->fetched_bytes += status.size - c->size;
 		c->size = status.size;
 		upload_update(c->part, &status);
 	}
@@ -258,8 +256,8 @@ static void update_listeners(struct agent *a)
 	pthread_mutex_lock(&a->lock);
 	a->addresses = a->given;
 	pthread_mutex_unlock(&a->lock);
-	if (a->folders && a->addresses.count > 0)
-		a->listener_count = folders_tops(a->folders, tops, AGENT_FOLDERS - 1) + 1;
+	if (a->routes->folders && a->addresses.count > 0)
+		a->listener_count = folders_tops(a->routes->folders, tops, AGENT_FOLDERS - 1) + 1;
 	for (size_t i = 0; i < a->listener_count; i++) {
 		struct listener *listener = &a->listeners[i];
 		bool is_due = tops[i].inode != 0 ||
@@ -274,7 +272,7 @@ static void update_listeners(struct agent *a)
 	for (struct client *c = a->clients; c < a->clients + AGENT_CLIENTS; c++)
 		if (c->fd >= 0 && !c->part && !c->channels && clock_ms() > c->came_ms + HELLO_MS)
 			close_client(c);
-	uploads_tidy(a->uploads);
+	uploads_tidy(a->routes->uploads);
 }
 
 /* Polls all sockets once, and handles them. Returns true if agent_wake() was called. */
@@ -333,16 +331,12 @@ static void free_agent(struct agent *a)
 	free(a);
 }
 
-struct agent *agent_start(const struct routes *routes, const struct line_addresses *addresses,
-	_Atomic(uint64_t) *loaded)
+struct agent *agent_start(const struct routes *routes, const struct line_addresses *addresses)
 {
 	struct agent *a = calloc(1, sizeof(*a));
 
 	if (!a)
 		return NULL;
-	a->uploads = routes->uploads;
-	a->loaded = loaded;
-	a->folders = routes->folders;
 	a->routes = routes;
 	a->given = *addresses;
 	pthread_mutex_init(&a->lock, NULL);

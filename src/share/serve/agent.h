@@ -19,10 +19,9 @@ struct routes;
 
 /* Starts the thread that serves the sockets. Borrows routes, and copies `addresses`,
  * this machine's addresses. If there are none, the thread opens no socket, and only calls
- * uploads_tidy(). *loaded counts the bytes that the connected fetches download. Returns NULL if it
- * cannot get memory or a thread. */
-struct agent *agent_start(const struct routes *routes, const struct line_addresses *addresses,
-	_Atomic(uint64_t) *loaded);
+ * uploads_tidy(). It counts the bytes that the connected fetches download in routes->counts.
+ * Returns NULL if it cannot get memory or a thread. */
+struct agent *agent_start(const struct routes *routes, const struct line_addresses *addresses);
 
 /* Replaces the addresses. Fetches that are connected keep those that they were told. */
 void agent_set_addresses(struct agent *a, const struct line_addresses *addresses);

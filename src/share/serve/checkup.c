@@ -32,23 +32,16 @@ static const struct audit_text texts[PROBLEMS] = {
 		"they have the same share key"},
 };
 
-static void answer(struct http_request *r, unsigned status, const char *type, const char *text)
-{
-	http_answer(
-		r, &(struct http_answer){
-			   .status = status, .type = type, .body = text, .length = strlen(text)});
-}
-
 static void answer_health(struct checkup *c, struct http_request *r)
 {
 	uint64_t beat_ms = c->beat_ms;
 
 	if (clock_ms() - beat_ms >= CHECKUP_STUCK_MS)
-		answer(r, 503, "text/plain", "The main thread is stuck.\n");
-	else if (c->relays && relays_stuck_ms(c->relays) >= CHECKUP_STUCK_MS)
-		answer(r, 503, "text/plain", "A relay is stuck.\n");
+		routes_answer(r, 503, "text/plain", "The main thread is stuck.\n");
+	else if (relays_stuck_ms(c->relays) >= CHECKUP_STUCK_MS)
+		routes_answer(r, 503, "text/plain", "A relay is stuck.\n");
 	else
-		answer(r, 200, "text/plain", "ok\n");
+		routes_answer(r, 200, "text/plain", "ok\n");
 }
 
 static enum peer_take take_one(void *has_come, const void *data, size_t len)
@@ -107,8 +100,7 @@ static void recall_problems(struct relays *relays, bool has[static PROBLEMS])
 	const struct relays_conf conf = relays_conf(relays);
 	struct folders_status now = {0};
 
-	if (conf.folders)
-		folders_status(conf.folders, &now);
+	folders_status(conf.folders, &now);
 	has[NO_STORE] = ingest_lacks_store(&conf.stores);
 	has[NO_SERVERS] = now.error == DHT_ERR_TIMEOUT || now.error == DHT_ERR_UNREACHABLE;
 	has[REFUSED] = now.error == DHT_ERR_AUTH_NEEDED || now.error == DHT_ERR_AUTH_FAILED;
@@ -129,11 +121,10 @@ static void answer_mirror(struct checkup *c, struct http_request *r)
 	uint64_t hits = c->hits, requests = c->requests;
 	bool has[PROBLEMS] = {0}, is_fetched = false;
 
-	if (c->relays)
-		recall_problems(c->relays, has);
-	if (c->relays && routes_is_own(&client, &local))
+	recall_problems(c->relays, has);
+	if (routes_is_own(&client, &local))
 		is_fetched = try_others(c->relays, hash, has);
-	for (int i = 0; c->audit && i < AUDIT_PROBLEMS; i++)
+	for (int i = 0; i < AUDIT_PROBLEMS; i++)
 		if (audit_has(c->audit, (enum audit_problem)i))
 			add_problem(problems, &audit_texts[i]);
 	for (int i = 0; i < PROBLEMS; i++)
@@ -147,9 +138,9 @@ static void answer_mirror(struct checkup *c, struct http_request *r)
 	char *text = json_dumps(all, 0);
 
 	if (text)
-		answer(r, 200, "application/json", text);
+		routes_answer(r, 200, "application/json", text);
 	else
-		answer(r, 503, "text/plain", "Out of memory.\n");
+		routes_answer(r, 503, "text/plain", "Out of memory.\n");
 	free(text);
 	json_decref(all);
 }

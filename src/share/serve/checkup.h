@@ -26,8 +26,8 @@ struct relays;
 
 struct checkup {
 	_Atomic(uint64_t) beat_ms; /* when the main thread last went through its loop */
-	struct relays *relays;     /* may be NULL */
-	struct audit *audit;       /* may be NULL */
+	struct relays *relays;
+	struct audit *audit;
 	const struct metrics_counts *counts;
 	/* containerd's GET requests by digest, and how many of them got no 404 */
 	_Atomic(uint64_t) requests, hits;

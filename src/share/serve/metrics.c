@@ -11,6 +11,7 @@
 #include "share/containerd/audit.h"
 #include "share/serve/channels.h"
 #include "share/serve/checkup.h"
+#include "share/serve/routes_impl.h"
 #include "share/tls/encryption.h"
 
 #define CONNECTIONS 16
@@ -70,8 +71,8 @@ static void write_containerd(struct exposition *e, const struct audit *audit)
 		"1 if containerd never asks the mirror (not_asked), or deletes its layers after "
 		"unpacking them (discards_layers).");
 	for (int i = 0; i < AUDIT_PROBLEMS; i++)
-		exposition_number(e, "problem", audit_texts[i].code,
-			audit && audit_has(audit, (enum audit_problem)i));
+		exposition_number(
+			e, "problem", audit_texts[i].code, audit_has(audit, (enum audit_problem)i));
 }
 
 static void write_access(struct exposition *e, struct metrics *m)
@@ -110,13 +111,6 @@ static void write_access(struct exposition *e, struct metrics *m)
 		exposition_number(e, "reason", reasons[i], m->counts.refusals[i]);
 }
 
-static void answer_text(struct http_request *r, unsigned status, const char *type, const char *text)
-{
-	http_answer(
-		r, &(struct http_answer){
-			   .status = status, .type = type, .body = text, .length = strlen(text)});
-}
-
 static void answer_metrics(struct metrics *m, struct http_request *r)
 {
 	enum exposition_form form = exposition_form_of(http_header(r, "Accept"));
@@ -125,8 +119,7 @@ static void answer_metrics(struct metrics *m, struct http_request *r)
 	char *text = NULL;
 	size_t length;
 
-	if (m->folders)
-		folders_status(m->folders, &status);
+	folders_status(m->folders, &status);
 	if (exposition_open(&e, form) == 0) {
 		exposition_family(&e, EXPOSITION_INFO, "dht_share_build", "Version of dht share.");
 		exposition_number(&e, "version", PACKAGE_VERSION, 1);
@@ -138,9 +131,9 @@ static void answer_metrics(struct metrics *m, struct http_request *r)
 		text = exposition_close(&e, &length);
 	}
 	if (text)
-		answer_text(r, 200, exposition_types[form], text);
+		routes_answer(r, 200, exposition_types[form], text);
 	else
-		answer_text(r, 503, "text/plain", "Out of memory.\n");
+		routes_answer(r, 503, "text/plain", "Out of memory.\n");
 	free(text);
 }
 
@@ -150,12 +143,12 @@ static void handle_scrape(void *arg, struct http_request *r)
 	struct metrics *m = arg;
 
 	if (http_is_foreign(r))
-		answer_text(r, 403, "text/plain", HTTP_FOREIGN);
+		routes_answer(r, 403, "text/plain", HTTP_FOREIGN);
 	else if (checkup_answer(m->checkup, r))
 		return;
 	else if (strcmp(http_path(r), "/metrics") != 0 ||
 		 (strcmp(method, "GET") != 0 && strcmp(method, "HEAD") != 0))
-		answer_text(r, 404, "text/plain", "This address serves only GET /metrics.\n");
+		routes_answer(r, 404, "text/plain", "This address serves only GET /metrics.\n");
 	else
 		answer_metrics(m, r);
 }

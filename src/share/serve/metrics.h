@@ -38,7 +38,7 @@ struct metrics {
 	struct metrics_counts counts;
 	struct channels *channels;
 	struct checkup *checkup;
-	struct folders *folders; /* NULL: nothing is shared */
+	struct folders *folders;
 	struct encryption *encryption;
 	uint64_t (*sent)(void *arg); /* returns the bytes that clients have received */
 	void *arg;

@@ -34,7 +34,6 @@ struct relays {
 	struct relays_conf conf;
 	pthread_cond_t changed;
 	struct link relays, firsts;
-	unsigned count; /* of the entries in both lists */
 	unsigned working, first_count;
 	bool stopping;
 };
@@ -86,7 +85,6 @@ static void relay_free(struct relay *r)
 
 	pthread_mutex_lock(&all->lock);
 	link_remove(&r->link);
-	all->count--;
 	all->working -= r->works;
 	partial_fini(&r->file);
 	free(r);
@@ -401,7 +399,6 @@ static void become_first(struct relay *r)
 		link_init(&f->link);
 		link_append(&all->firsts, &f->link);
 		all->first_count++;
-		all->count++;
 		r->first = f;
 	}
 	pthread_mutex_unlock(&all->lock);
@@ -482,7 +479,7 @@ static bool await_first(void *arg)
 	e->purpose = "pull";
 	e->accept = accept_winner;
 	e->arg = r;
-	if (r->conf.folders && !ingest_lacks_store(&r->conf.stores))
+	if (!ingest_lacks_store(&r->conf.stores))
 		e->self = r->conf.addresses.at[0];
 	while (end == WAIT_WINNER_GONE && may_wait(r) && !is_first_already(r) &&
 		silence_allows(&r->all->silence, e)) {
@@ -516,7 +513,6 @@ static void stay_first(struct first *f)
 	pthread_mutex_lock(&all->lock);
 	link_remove(&f->link);
 	all->first_count--;
-	all->count--;
 	pthread_cond_broadcast(&all->changed);
 	pthread_mutex_unlock(&all->lock);
 	free(f);
@@ -619,7 +615,6 @@ void relay_start(struct relays *all, const struct relay_job *job)
 	link_init(&r->link);
 	pthread_mutex_lock(&all->lock);
 	link_append(&all->relays, &r->link);
-	all->count++;
 	r->conf = all->conf;
 	pthread_mutex_unlock(&all->lock);
 	if (thread_start(&thread, run, r) == 0) {
@@ -689,7 +684,7 @@ void relays_free(struct relays *all)
 		return;
 	pthread_mutex_lock(&all->lock);
 	all->stopping = true;
-	while (all->count > 0)
+	while (!link_alone(&all->relays) || !link_alone(&all->firsts))
 		pthread_cond_wait(&all->changed, &all->lock);
 	pthread_mutex_unlock(&all->lock);
 	pthread_cond_destroy(&all->changed);

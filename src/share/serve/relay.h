@@ -63,7 +63,7 @@ typedef void relays_note(void *arg, const uint8_t sha256[static 32], const char 
 
 struct relays_conf {
 	struct lookup *lookup;
-	/* the shared folders, where clients store what they pull; or NULL */
+	/* the shared folders, where clients store what they pull */
 	struct folders *folders;
 	/* how long to wait for the elected machine; 0: no election, and no lines */
 	uint64_t first_ms;

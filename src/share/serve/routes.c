@@ -2,6 +2,7 @@
 #include "share/serve/routes.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 #include <unistd.h>
@@ -37,12 +38,23 @@ static const struct route {
 	{"/v1/withdraw", "POST", routes_withdraw},
 };
 
+void routes_answer(struct http_request *r, unsigned status, const char *type, const char *text)
+{
+	http_answer(r, &(struct http_answer){status, type, .body = text, .length = strlen(text)});
+}
+
 void routes_text(struct http_request *r, unsigned status, const char *line)
 {
-	http_answer(r, &(struct http_answer){.status = status,
-			       .type = "text/plain; charset=utf-8",
-			       .body = line,
-			       .length = strlen(line)});
+	routes_answer(r, status, "text/plain; charset=utf-8", line);
+}
+
+void routes_answer_json(struct http_request *r, char *text)
+{
+	if (text)
+		routes_answer(r, 200, "application/json", text);
+	else
+		routes_text(r, 503, "Out of memory.\n");
+	free(text);
 }
 
 static void refuse_method(struct http_request *r, const char *allow)
@@ -147,7 +159,7 @@ void routes_handle(void *arg, struct http_request *r)
 		routes_text(r, 403, FOREIGN_NAME);
 		return;
 	}
-	if (answer_by_hash(arg, r, path) || (routes->checkup && checkup_answer(routes->checkup, r)))
+	if (answer_by_hash(arg, r, path) || checkup_answer(routes->checkup, r))
 		return;
 	for (size_t i = 0; i < sizeof(table) / sizeof(table[0]); i++) {
 		size_t len = strlen(table[i].path);

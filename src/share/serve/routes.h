@@ -41,20 +41,19 @@ struct server_list;
 struct throttle;
 
 struct routes {
-	struct folders *folders;         /* NULL: nothing is shared */
-	struct lookup *lookup;           /* NULL: no other machine is asked */
+	struct folders *folders;
+	struct lookup *lookup;
 	const struct prefix *announcers; /* other clients that may announce and withdraw */
 	size_t announcer_count;
 	const struct prefix *to; /* the networks that may read, besides this machine */
 	size_t to_count;
 	const struct server_list *names; /* public host names that clients may use; or NULL */
-	struct metrics_counts *counts;   /* NULL: nothing is counted */
-	struct relays *relays;           /* NULL: container clients get only local files */
-	/* NULL: this machine takes no part in lines (line/rules.h) */
-	struct uploads *uploads;
-	struct reports *reports;       /* NULL: /v1/progress/ is not served */
-	struct channels *channels;     /* NULL: /v1/channel/ is not served */
-	struct checkup *checkup;       /* NULL: its routes are not served */
+	struct metrics_counts *counts;
+	struct relays *relays;
+	struct uploads *uploads; /* for the lines (line/rules.h) */
+	struct reports *reports; /* NULL: /v1/progress/ is not served */
+	struct channels *channels;
+	struct checkup *checkup;
 	struct throttle *throttle;     /* NULL: no rate limit */
 	const char *zone;              /* the label of share.zone; NULL or "": none */
 	struct encryption *encryption; /* for share.users; needed with `reports` */

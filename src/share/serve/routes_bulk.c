@@ -36,7 +36,7 @@ static unsigned open_next(struct bulk *b, bool may_wait)
 	const struct bulk_file *file = &b->files[b->done];
 	unsigned status = 0;
 
-	b->fd = b->folders ? folders_open(b->folders, file->sha256, &b->size) : -1;
+	b->fd = folders_open(b->folders, file->sha256, &b->size);
 	b->stream = (struct http_stream){0};
 	b->sent = 0;
 	b->claim.step = file->step;
@@ -50,7 +50,7 @@ static unsigned open_next(struct bulk *b, bool may_wait)
 	b->is_open = status == 200;
 	if (!b->is_open && b->fd >= 0)
 		close(b->fd);
-	if (b->is_open && b->counts)
+	if (b->is_open)
 		b->counts->requests[METRICS_HERE]++;
 	return status;
 }
@@ -157,7 +157,7 @@ void routes_bulk(const struct routes *routes, struct http_request *r, const char
 		answer_files(routes, r, b);
 		return;
 	}
-	if (!b->uploads && b->counts)
+	if (!b->uploads)
 		b->counts->requests[METRICS_MISSED]++;
 	routes_line_refuse(r, status);
 	free(b);

@@ -93,10 +93,7 @@ static void answer_nobody(const struct wanted *w, unsigned status, const char *l
 	if (w->form == PLAIN)
 		routes_text(w->request, status, line);
 	else
-		http_answer(w->request, &(struct http_answer){.status = 404,
-						.type = "application/json",
-						.body = json,
-						.length = strlen(json)});
+		routes_answer(w->request, 404, "application/json", json);
 }
 
 /* Formats the value of a Digest header (RFC 3230), with which aria2 verifies its download. */
@@ -233,15 +230,6 @@ static void answer_found(void *arg, int error, const struct lookup_answer *found
 	free(w);
 }
 
-static bool may_ask_others(const struct routes *routes, const struct wanted *w)
-{
-	const char *hop = http_query(w->request, "hop");
-
-	if (hop && strcmp(hop, "1") == 0)
-		return false;
-	return w->is_container ? routes->relays != NULL : routes->lookup != NULL;
-}
-
 /* 201 for containerd 2.1; 0 for another client. */
 static unsigned long containerd_version(const char *agent)
 {
@@ -317,7 +305,7 @@ static bool answer_member(const struct routes *routes, const struct wanted *w, i
 	struct line_claim claim;
 	uint64_t total;
 
-	if (!routes->uploads || w->form != PLAIN || !header || !line_read_claim(header, &claim))
+	if (w->form != PLAIN || !header || !line_read_claim(header, &claim))
 		return false;
 	unsigned status = upload_read(routes->uploads, &(struct upload_request){w->hash, .fd = fd},
 		&claim, &stream, &total);
@@ -347,10 +335,11 @@ struct throttle *routes_throttle(const struct routes *routes, const struct http_
 
 static void answer_wanted(const struct routes *routes, struct wanted *w)
 {
+	const char *hop = http_query(w->request, "hop");
 	char hex[HEX_LEN + 1];
 	struct wanted *kept;
 	uint64_t size;
-	int fd = routes->folders ? folders_open(routes->folders, w->hash, &size) : -1;
+	int fd = folders_open(routes->folders, w->hash, &size);
 
 	hex_encode(w->hash, 32, hex);
 	snprintf(w->etag, sizeof(w->etag), "\"sha256:%s\"", hex);
@@ -359,7 +348,7 @@ static void answer_wanted(const struct routes *routes, struct wanted *w)
 	w->has_table = fd >= 0 && size >= PIECES_FILE_MIN && !w->is_container &&
 	               strcmp(http_method(w->request), "HEAD") == 0 &&
 	               folders_has_table(routes->folders, w->hash);
-	w->offers_bulk = !w->is_container && http_query(w->request, "hop");
+	w->offers_bulk = !w->is_container && hop;
 	w->zone = strcmp(http_method(w->request), "HEAD") == 0 ? routes->zone : NULL;
 	if (answer_member(routes, w, fd))
 		return;
@@ -367,7 +356,7 @@ static void answer_wanted(const struct routes *routes, struct wanted *w)
 		answer_file(w, fd, size,
 			w->form == MANIFEST ? manifest_type(fd, size) : "application/octet-stream",
 			NULL);
-	} else if (!may_ask_others(routes, w)) {
+	} else if (hop && strcmp(hop, "1") == 0) {
 		answer_nobody(w, 404, "This machine does not share this file.\n");
 	} else if (!(kept = malloc(sizeof(*kept)))) {
 		answer_nobody(w, 503, "Out of memory.\n");
@@ -424,12 +413,30 @@ void routes_v2(const struct routes *routes, struct http_request *r, const char *
 	if (w.checkup && w.checkup->audit)
 		audit_asked(w.checkup->audit);
 	if (!*rest)
-		http_answer(r, &(struct http_answer){.status = 200,
-				       .type = "application/json",
-				       .body = "{}",
-				       .length = 2});
+		routes_answer(r, 200, "application/json", "{}");
 	else if (http_query(r, "ns") && read_v2(rest, &w))
 		answer_wanted(routes, &w);
 	else
 		answer_nobody(&w, 404, "");
+}
+
+/* The endpoint for a file's table of pieces (folder/piece_table.h). */
+void routes_pieces(const struct routes *routes, struct http_request *r, const char *rest)
+{
+	uint8_t sha256[32];
+	size_t len = 0;
+	/* A table outlives its file, but only a machine with the file may speak for it. */
+	int fd = routes_read_hash(rest, sha256) ? folders_open(routes->folders, sha256, NULL) : -1;
+	uint8_t *table = fd >= 0 ? folders_table(routes->folders, sha256, &len) : NULL;
+
+	if (table)
+		http_answer(r, &(struct http_answer){.status = 200,
+				       .type = "application/octet-stream",
+				       .body = table,
+				       .length = len});
+	else
+		routes_text(r, 404, "This machine has no table of pieces for this file.\n");
+	free(table);
+	if (fd >= 0)
+		close(fd);
 }

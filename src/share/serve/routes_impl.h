@@ -13,6 +13,7 @@ typedef void routes_run(const struct routes *routes, struct http_request *r, con
 /* routes_file.c */
 routes_run routes_sha256;
 routes_run routes_v2;
+routes_run routes_pieces;
 
 /* Parses a bare SHA-256, in hexadecimal or in Nix's base32. */
 bool routes_read_hash(const char *text, uint8_t out[static 32]);
@@ -27,9 +28,6 @@ routes_run routes_bulk;
 routes_run routes_line;
 void routes_line_refuse(struct http_request *r, unsigned status);
 
-/* routes_pieces.c */
-routes_run routes_pieces;
-
 /* routes_progress.c */
 routes_run routes_progress;
 routes_run routes_channel;
@@ -40,6 +38,12 @@ routes_run routes_reach;
 routes_run routes_providers;
 routes_run routes_announce;
 routes_run routes_withdraw;
+
+/* Answers with a string as the body. */
+void routes_answer(struct http_request *r, unsigned status, const char *type, const char *text);
+
+/* Responds with this JSON text, and frees it. If text is NULL, responds with 503. */
+void routes_answer_json(struct http_request *r, char *text);
 
 /* Answers with one line of text. */
 void routes_text(struct http_request *r, unsigned status, const char *line);

@@ -11,6 +11,7 @@
 #include "client/dht.h"
 #include "share/peers/lookup.h"
 #include "share/serve/routes_impl.h"
+#include "tools/common/text.h"
 #include "tools/session/session.h"
 
 #define PROVIDERS     20 /* providers in a response, unless the query sets "max" */
@@ -41,20 +42,12 @@ static void refuse(struct http_request *r, unsigned status, const char *code, co
 		r, status, json_pack("{s:{s:s, s:s}}", "error", "code", code, "message", message));
 }
 
-/* Whether a dht server is configured. If not, responds with 503. */
-static bool has_finder(const struct routes *routes, struct http_request *r)
-{
-	if (!routes->lookup)
-		refuse(r, 503, "noDirectory", "no dht server is configured");
-	return routes->lookup;
-}
-
 /* ---- GET /v1/providers/HASH ---- */
 
 struct question {
 	struct http_request *request;
 	struct dht_hash hash;
-	size_t max;
+	uint64_t max;
 };
 
 static json_t *place_json(const struct dht_provider *p)
@@ -87,32 +80,18 @@ static void answer_providers(void *arg, int error, const struct dht_answer *answ
 	free(q);
 }
 
-/* Parses the query parameter "max", a number from 1 to PROVIDERS_MAX. */
-static bool read_max(const char *text, size_t *out)
-{
-	char *end;
-
-	*out = PROVIDERS;
-	if (!text)
-		return true;
-	*out = strtoul(text, &end, 10);
-	return *text >= '0' && *text <= '9' && !*end && *out >= 1 && *out <= PROVIDERS_MAX;
-}
-
 void routes_providers(const struct routes *routes, struct http_request *r, const char *rest)
 {
-	struct question q = {.request = r}, *kept;
+	struct question q = {.request = r, .max = PROVIDERS}, *kept;
+	const char *max = http_query(r, "max");
 
 	if (dht_hash_parse(rest, &q.hash) != 0) {
 		refuse(r, 400, "malformed", "the path does not end in a valid hash");
-	} else if (!read_max(http_query(r, "max"), &q.max)) {
+	} else if (max && (!text_parse_number(max, PROVIDERS_MAX, &q.max) || q.max == 0)) {
 		refuse(r, 400, "malformed", "max has to be a number from 1 to 1000");
-	} else if (has_finder(routes, r)) {
-		kept = malloc(sizeof(*kept));
-		if (!kept) {
-			answer_json(r, 503, NULL);
-			return;
-		}
+	} else if (!(kept = malloc(sizeof(*kept)))) {
+		answer_json(r, 503, NULL);
+	} else {
 		*kept = q;
 		lookup_list(routes->lookup, &kept->hash, answer_providers, kept);
 	}
@@ -287,7 +266,7 @@ static void put(const struct routes *routes, struct http_request *r, bool withdr
 	} else if (p->has_ip && !ip_equal(&p->ip, &client.ip)) {
 		refuse(r, 403, "refused",
 			"\"ip\" has to be the address that the request comes from");
-	} else if (has_finder(routes, r)) {
+	} else {
 		p->options.ip = own && !p->has_ip ? NULL : client.ip.b;
 		lookup_put(routes->lookup, withdraw, p->hashes, p->count, &p->options,
 			withdraw ? answer_withdrawn : answer_announced, r);

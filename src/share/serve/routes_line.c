@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /* The endpoints for a line of machines that pass a file on: joining it, and a machine's
  * status (line/protocol.h). */
-#include <stdlib.h>
 #include <unistd.h>
 
 #include "folder/folders.h"
@@ -20,32 +19,12 @@ void routes_line_refuse(struct http_request *r, unsigned status)
 			: "This machine cannot send you this file. Ask another machine.\n");
 }
 
-/* Responds with this JSON text, and frees it. If text is NULL, responds with 503. */
-static void answer_text(struct http_request *r, char *text)
-{
-	if (text)
-		http_answer(r, &(struct http_answer){.status = 200,
-				       .type = "application/json",
-				       .body = text,
-				       .length = strlen(text)});
-	else
-		routes_text(r, 503, "Out of memory.\n");
-	free(text);
-}
-
 /* This machine's zone, as seen at the address that the request came to. */
 static void own_zone(const struct routes *routes, struct http_request *r, char out[static ZONE_MAX])
 {
 	struct addr local = http_local(r);
 
 	zone_name(routes->zone, &local.ip, out);
-}
-
-static void open_file(
-	const struct routes *routes, const uint8_t sha256[static 32], struct upload_request *file)
-{
-	if (routes->folders)
-		file->fd = folders_open(routes->folders, sha256, &file->size);
 }
 
 static void answer_join(
@@ -62,19 +41,19 @@ static void answer_join(
 		return;
 	}
 	own_zone(routes, r, zone);
-	open_file(routes, join.is_release ? join.anchor : file->sha256, file);
+	file->fd = folders_open(
+		routes->folders, join.is_release ? join.anchor : file->sha256, &file->size);
 	unsigned status = upload_join(routes->uploads, file, zone, &join, &ticket);
 	if (status == 200)
-		answer_text(r, line_write_ticket(&ticket));
+		routes_answer_json(r, line_write_ticket(&ticket));
 	else
 		routes_line_refuse(r, status);
 }
 
 static bool is_queued(const struct routes *routes, const uint8_t sha256[static 32])
 {
-	if (!routes->relays)
-		return false;
 	const struct relays_conf conf = relays_conf(routes->relays);
+
 	return conf.first_ms > 0 && ingest_is_queued(&conf.stores, sha256);
 }
 
@@ -85,7 +64,7 @@ static void answer_status(
 	struct line_status status;
 	struct line_claim claim;
 
-	open_file(routes, file->sha256, file);
+	file->fd = folders_open(routes->folders, file->sha256, &file->size);
 	if (upload_status(routes->uploads, file,
 		    header && line_read_claim(header, &claim) ? &claim : NULL, &status) != 200) {
 		routes_line_refuse(r, !header && is_queued(routes, file->sha256) ? LINE_HTTP_LATER
@@ -94,7 +73,7 @@ static void answer_status(
 	}
 	own_zone(routes, r, status.zone);
 	status.rate_limit = line_lower_limit(status.rate_limit, throttle_rate(routes->throttle));
-	answer_text(r, line_write_status(&status));
+	routes_answer_json(r, line_write_status(&status));
 }
 
 void routes_line(const struct routes *routes, struct http_request *r, const char *rest)
@@ -103,7 +82,7 @@ void routes_line(const struct routes *routes, struct http_request *r, const char
 	struct upload_request file = {.sha256 = sha256, .fd = -1};
 	char *members;
 
-	if (!routes->uploads || !routes_read_hash(rest, sha256)) {
+	if (!routes_read_hash(rest, sha256)) {
 		routes_text(r, 404, ROUTES_NOTHING);
 		return;
 	}
@@ -112,7 +91,7 @@ void routes_line(const struct routes *routes, struct http_request *r, const char
 	else if (!http_query(r, "members"))
 		answer_status(routes, r, &file);
 	else if (upload_members(routes->uploads, sha256, &members) == 200)
-		answer_text(r, members);
+		routes_answer_json(r, members);
 	else
 		routes_text(r, 404, "This machine is not the head of a line for this file.\n");
 	if (file.fd >= 0)

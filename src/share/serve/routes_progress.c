@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /* The endpoints that let an operator see a rollout: this machine's progress (progress/report.h),
  * its channels, and a test of whether a member of a line can be reached. */
-#include <stdio.h>
-#include <stdlib.h>
 #include <unistd.h>
 
 #include "folder/folders.h"
@@ -23,16 +21,7 @@
 /* Responds with this JSON value, and releases it. */
 static void answer_value(struct http_request *r, json_t *value)
 {
-	char *text = value ? json_dumps(value, JSON_COMPACT) : NULL;
-
-	if (text)
-		http_answer(r, &(struct http_answer){.status = 200,
-				       .type = "application/json",
-				       .body = text,
-				       .length = strlen(text)});
-	else
-		routes_text(r, 503, "Out of memory.\n");
-	free(text);
+	routes_answer_json(r, value ? json_dumps(value, JSON_COMPACT) : NULL);
 	json_decref(value);
 }
 
@@ -60,12 +49,11 @@ static bool lacks_listed(struct folders *folders, int fd, uint64_t size)
 static struct report look_at_file(
 	const struct routes *routes, const uint8_t *sha256, bool is_settled)
 {
-	struct upload_request file = {.sha256 = sha256, .fd = -1};
+	struct upload_request file = {.sha256 = sha256};
 	struct report found = {.state = REPORT_NONE};
 	struct line_status status;
 
-	if (routes->folders)
-		file.fd = folders_open(routes->folders, sha256, &file.size);
+	file.fd = folders_open(routes->folders, sha256, &file.size);
 	if (upload_status(routes->uploads, &file, NULL, &status) == 200)
 		found = (struct report){
 			status.role == LINE_WHOLE ? REPORT_COMPLETE : REPORT_FETCHING,
@@ -96,8 +84,7 @@ static void answer_report(
 	uint64_t age_ms = reports_get(routes->reports, sha256, &report, clock_ms());
 	bool was_complete = report.state == REPORT_COMPLETE;
 
-	if (routes->folders)
-		folders_status(routes->folders, &folders);
+	folders_status(routes->folders, &folders);
 	bool should_see = (report.is_shared && folders.settled && age_ms > NOTICE_MS) ||
 	                  (!report.is_list && age_ms > HASHING_MS);
 	if (!report_is_running(&report) && (was_complete ? should_see : !report.is_list)) {
@@ -118,8 +105,7 @@ bool routes_may_report(const struct routes *routes, uid_t uid)
 	bool may = encryption_trusts(routes->encryption, uid);
 	struct stat st;
 
-	for (size_t i = 0; !may && routes->folders && folders_stat_top(routes->folders, i, &st);
-		i++)
+	for (size_t i = 0; !may && folders_stat_top(routes->folders, i, &st); i++)
 		may = st.st_uid == uid ||
 		      (st.st_mode & S_IWGRP && local_user_is_in(uid, st.st_gid));
 	return may;
@@ -146,7 +132,7 @@ void routes_progress(const struct routes *routes, struct http_request *r, const 
 {
 	uint8_t sha256[32];
 
-	if (!routes->reports || !routes->uploads || !routes_read_hash(rest, sha256))
+	if (!routes->reports || !routes_read_hash(rest, sha256))
 		routes_text(r, 404, ROUTES_NOTHING);
 	else if (strcmp(http_method(r), "POST") == 0)
 		take_report(routes, r, sha256);
@@ -174,7 +160,7 @@ void routes_channel(const struct routes *routes, struct http_request *r, const c
 	uint8_t id[32];
 	size_t length;
 	const char *body = http_body(r, &length);
-	unsigned status = routes->channels && routes->reports && routes_read_hash(rest, id)
+	unsigned status = routes->reports && routes_read_hash(rest, id)
 	                          ? channels_exchange(routes->channels, id, body, length, &answer)
 	                          : 404;
 
@@ -199,7 +185,7 @@ void routes_releases(const struct routes *routes, struct http_request *r, const 
 	uint8_t id[32];
 	size_t length = 0;
 	const char *body = http_body(r, &length);
-	unsigned status = routes->channels && routes_read_hash(rest, id)
+	unsigned status = routes_read_hash(rest, id)
 	                          ? channels_recall(routes->channels, id, body, length, text)
 	                          : 404;
 
@@ -220,7 +206,8 @@ void routes_reach(const struct routes *routes, struct http_request *r, const cha
 	size_t length;
 	const char *body = http_body(r, &length);
 
-	if (!routes->uploads || !routes_read_hash(rest, sha256)) {
+	(void)routes;
+	if (!routes_read_hash(rest, sha256)) {
 		routes_text(r, 404, ROUTES_NOTHING);
 	} else if (!body || !line_read_join(body, length, &join) || join.member.port == 0) {
 		routes_text(r, 400, "The body has to be like {\"member\": \"192.0.2.7:8480\"}.\n");

@@ -134,13 +134,6 @@ static bool find_secret(void *arg, const char *identity, uint8_t secret[static H
 	return encryption_find_secret(&f->service->encryption, identity, secret, why);
 }
 
-static const struct encryption_conf *encryption_of(const struct service_conf *conf)
-{
-	static const struct encryption_conf none;
-
-	return conf->encryption ? conf->encryption : &none;
-}
-
 static struct addr default_local(void)
 {
 	static const uint8_t loopback[] = {127, 0, 0, 1};
@@ -195,7 +188,7 @@ static int start_servers(struct front *f, const struct service_conf *conf, char 
 	http.connections = conf->connections;
 	http.connections_each = conf->connections_each;
 	http.idle_s = conf->idle_s;
-	if (encryption_of(conf)->keys.count > 0)
+	if (conf->encryption->keys.count > 0)
 		http.tls = (struct http_tls){
 			find_secret, encryption_refusal(conf->encryption, f->refusal)};
 	if (err == 0 && conf->listen_count > 0)
@@ -239,26 +232,19 @@ static struct front *front_new(struct service *s, const struct service_conf *con
 	if (!f)
 		return NULL;
 	f->service = s;
-	f->routes = conf->routes;
-	f->routes.counts = s->routes.counts;
-	f->routes.uploads = s->routes.uploads;
-	f->routes.relays = s->routes.relays;
-	f->routes.checkup = &s->checkup;
-	f->routes.encryption = &s->encryption;
-	f->routes.must_relay = encryption_sends(encryption_of(conf)) != NULL;
-	f->routes.throttle = &s->throttle;
-	f->routes.reports = s->routes.reports;
-	f->routes.channels = s->routes.channels;
+	f->routes = s->routes;
+	f->routes.must_relay = encryption_sends(conf->encryption) != NULL;
 	snprintf(f->zone, sizeof(f->zone), "%s", conf->routes.zone ? conf->routes.zone : "");
 	f->routes.zone = f->zone;
 	if (conf->routes.names)
 		f->names = *conf->routes.names;
 	f->names.v = copy_of(f->names.v, f->names.count * sizeof(*f->names.v));
 	f->routes.names = &f->names;
-	f->routes.to = f->to = copy_of(conf->to, conf->to_count * sizeof(*f->to));
-	f->routes.to_count = conf->to_count;
+	f->routes.to = f->to = copy_of(conf->routes.to, conf->routes.to_count * sizeof(*f->to));
+	f->routes.to_count = conf->routes.to_count;
 	f->routes.announcers = f->announcers = copy_of(
 		conf->routes.announcers, conf->routes.announcer_count * sizeof(*f->announcers));
+	f->routes.announcer_count = conf->routes.announcer_count;
 	if (f->names.v && f->to && f->announcers)
 		return f;
 	front_free(f);
@@ -377,7 +363,7 @@ static bool stands_for_machine(const struct service_conf *conf)
 
 static bool gives_passes(const struct service_conf *conf)
 {
-	return encryption_of(conf)->keys.count > 0 && stands_for_machine(conf);
+	return conf->encryption->keys.count > 0 && stands_for_machine(conf);
 }
 
 /* Starts the pass server if `conf` needs one, with the keys that are in use so far. Without its
@@ -403,12 +389,6 @@ static int start_passes(
 	return 0;
 }
 
-static void stop_passes(struct service *s)
-{
-	pass_server_stop(s->passes);
-	s->passes = NULL;
-}
-
 /* Starts the components that the HTTP routes use. */
 static int start_parts(struct service *s, const struct service_conf *conf, char reason[HTTP_REASON])
 {
@@ -419,19 +399,21 @@ static int start_parts(struct service *s, const struct service_conf *conf, char 
 		(void)lookup_set_zone(routes->lookup, addresses.zone);
 	routes->counts = &s->metrics.counts;
 	routes->encryption = &s->encryption;
+	routes->checkup = &s->checkup;
+	routes->throttle = &s->throttle;
 	routes->reports = reports_new();
 	routes->uploads = uploads_new(routes->folders, conf->warn, conf->arg);
 	routes->channels = s->metrics.channels = channels_new(conf->cache_file);
 	s->addresses = addresses;
 	if (routes->uploads && routes->channels)
-		s->agent = agent_start(routes, &addresses, &routes->counts->fetched_bytes);
+		s->agent = agent_start(routes, &addresses);
 	const struct relays_conf relays = relays_conf_of(s, conf);
-	if (s->agent && routes->lookup)
+	if (s->agent)
 		routes->relays = relays_new(&relays);
 	s->checkup = (struct checkup){
 		clock_ms(), routes->relays, conf->audit, routes->counts, 0, 0};
 	s->metrics.checkup = &s->checkup;
-	return s->agent && (routes->relays || !routes->lookup) ? 0 : no_memory(reason);
+	return routes->relays ? 0 : no_memory(reason);
 }
 
 int service_start(
@@ -446,7 +428,7 @@ int service_start(
 	s->metrics.sent = all_sent;
 	s->metrics.arg = s;
 	s->metrics.encryption = &s->encryption;
-	encryption_init(&s->encryption, encryption_of(conf));
+	encryption_init(&s->encryption, conf->encryption);
 	s->turned_away = conf->turned_away;
 	s->arg = conf->arg;
 	pthread_mutex_init(&s->lock, NULL);
@@ -483,33 +465,32 @@ int service_update(
 	int err = start_passes(s, conf, reason);
 	if (err == 0)
 		err = add_front(s, conf, reason);
-	if (err ? !gave_passes : !gives_passes(conf))
-		stop_passes(s);
+	if (err ? !gave_passes : !gives_passes(conf)) {
+		pass_server_stop(s->passes);
+		s->passes = NULL;
+	}
 	if (err)
 		return err;
-	encryption_update(&s->encryption, encryption_of(conf));
+	encryption_update(&s->encryption, conf->encryption);
 	if (s->passes)
 		pass_server_update(s->passes);
 	throttle_set_rate(&s->throttle, conf->upload_rate);
 	s->addresses = relays.addresses;
 	agent_set_addresses(s->agent, &s->addresses);
-	if (s->routes.lookup)
-		(void)lookup_set_zone(s->routes.lookup, s->front->zone);
-	if (s->routes.relays)
-		relays_update(s->routes.relays, &relays);
+	(void)lookup_set_zone(s->routes.lookup, s->front->zone);
+	relays_update(s->routes.relays, &relays);
 	return 0;
 }
 
 void service_beat(struct service *s)
 {
 	s->checkup.beat_ms = clock_ms();
-	if (s->routes.lookup)
-		channels_announce(s->routes.channels, s->routes.lookup, &s->addresses);
+	channels_announce(s->routes.channels, s->routes.lookup, &s->addresses);
 }
 
 void service_leave(struct service *s)
 {
-	if (s && s->routes.lookup)
+	if (s)
 		channels_leave(s->routes.channels, s->routes.lookup);
 }
 

@@ -38,24 +38,22 @@ struct service_conf {
 	const struct addr *local;   /* replaces 127.0.0.1:8480 in tests; otherwise NULL */
 	const struct addr *metrics; /* addresses that serve the metrics, to any client */
 	size_t metrics_count;
-	/* The lists are copied. The folders and routes.lookup are borrowed until service_stop(). */
-	const struct prefix *to; /* these networks are served besides this machine */
-	size_t to_count;
-	/* service_start() sets routes.uploads, and routes.relays if routes.lookup is set */
+	/* The lists are copied. The folders and routes.lookup are borrowed until service_stop().
+	 * Besides these two, only `to`, announcers, names and zone count. */
 	struct routes routes;
 	struct line_addresses addresses; /* the addresses that are announced */
 	struct ingest_stores stores;
-	struct audit *audit;                      /* borrowed; may be NULL */
+	struct audit *audit;                      /* borrowed */
 	uint64_t first_ms;                        /* see struct relays_conf */
 	const char *cache_file;                   /* of the hashes; see channels_new() */
 	uint64_t upload_rate;                     /* bytes per second; 0: no limit */
-	const struct encryption_conf *encryption; /* copied; NULL: there is no key */
+	const struct encryption_conf *encryption; /* copied */
 	/* Reports a refused client, from any thread. Rate-limited: each client and reason at most
 	 * once a minute, and up to SERVICE_TOLD in a minute. May be NULL. */
 	void (*turned_away)(void *arg, const struct ip *client, enum http_refusal why);
 	uploads_warn *warn; /* reports a limit or a taken socket; may be NULL */
-	relays_note *note;  /* required if routes.lookup is set */
-	void *arg;          /* passed to the callbacks */
+	relays_note *note;
+	void *arg; /* passed to the callbacks */
 	/* Limits, as in http_conf; 0: the defaults. */
 	unsigned connections, connections_each;
 	uint32_t idle_s;

@@ -27,7 +27,9 @@ static void starts_and_stops(void **state)
 {
 	struct addr listen[] = {parsed("127.88.4.1:0"), parsed("127.88.4.2:0")};
 	struct addr local = parsed("127.88.4.3:0");
-	struct service_conf conf = {.listen = listen, .listen_count = 2, .local = &local};
+	const struct encryption_conf no_key = {0};
+	struct service_conf conf = {
+		.listen = listen, .listen_count = 2, .local = &local, .encryption = &no_key};
 	struct service *s, *other;
 	char reason[HTTP_REASON];
 
@@ -39,11 +41,12 @@ static void starts_and_stops(void **state)
 	assert_true(served(&second, "127.88.4.9"));
 
 	/* Another program has the local address: that is no error. One that was asked for is. */
-	struct service_conf same = {.local = &first};
+	struct service_conf same = {.local = &first, .encryption = &no_key};
 	assert_int_equal(service_start(&other, &same, reason), 0);
 	assert_false(service_is_local(other));
 	service_stop(other);
-	same = (struct service_conf){.listen = &first, .listen_count = 1, .local = &local};
+	same = (struct service_conf){
+		.listen = &first, .listen_count = 1, .local = &local, .encryption = &no_key};
 	assert_int_equal(service_start(&other, &same, reason), DHT_EBUSY);
 	service_stop(s);
 
