@@ -14,7 +14,7 @@
 #include "share/fetch/list.h"
 #include "tools/common/bad_hash.h"
 #include "tools/common/cells.h"
-#include "tools/session/connect.h"
+#include "tools/session/session.h"
 #include "list/sums.h"
 
 #define WAIT_MAX_MS (30U * 86400 * 1000)

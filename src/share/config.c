@@ -383,12 +383,6 @@ bool share_config_has_moved(const struct share_config *config)
 
 /* ---- Reloading ---- */
 
-static bool differs(
-	const struct setting *s, const struct share_config *a, const struct share_config *b)
-{
-	return s->type != SETTING_GROUP && !value_equal(s, &a->conf, &b->conf);
-}
-
 int share_config_check_change(
 	const struct share_config *config, const struct share_config *next, struct fault *f)
 {
@@ -408,7 +402,7 @@ void share_config_replace(
 
 	for (const struct setting *s = share_settings.rows;
 		s < share_settings.rows + share_settings.count; s++) {
-		if (!differs(s, config, next))
+		if (s->type == SETTING_GROUP || value_equal(s, &config->conf, &next->conf))
 			continue;
 		if (!s->live) {
 			console_warn(c, "warning: the change of %s takes a restart", s->path);

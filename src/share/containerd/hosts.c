@@ -72,13 +72,6 @@ static void free_names(struct dirent **names, int count)
 
 /* ---- Certificates, in the layout that containerd has from Docker ---- */
 
-static bool has_suffix(const char *name, const char *suffix)
-{
-	size_t len = strlen(name), tail = strlen(suffix);
-
-	return len >= tail && strcmp(name + len - tail, suffix) == 0;
-}
-
 static void write_string(FILE *f, const char *text)
 {
 	fputc('"', f);
@@ -106,9 +99,9 @@ static void write_pair(FILE *f, const char *folder, const char *cert)
 	fputc(']', f);
 }
 
-/* Sets *out to a TOML array of the folder's certificates with this suffix, or to NULL if it has
- * none. Returns false with errno. */
-static bool list_certificates(const char *folder, const char *suffix, char **out)
+/* Sets *out to a TOML array of the folder's certificates that match the pattern, or to NULL if it
+ * has none. Returns false with errno. */
+static bool list_certificates(const char *folder, const char *pattern, char **out)
 {
 	struct dirent **names = NULL;
 	int count = scandir(folder, &names, NULL, alphasort), listed = 0;
@@ -117,10 +110,10 @@ static bool list_certificates(const char *folder, const char *suffix, char **out
 
 	for (int i = 0; f && i < count; i++) {
 		const char *name = names[i]->d_name;
-		if (!has_suffix(name, suffix) || is_folder(folder, name))
+		if (fnmatch(pattern, name, 0) != 0 || is_folder(folder, name))
 			continue;
 		fputs(listed++ ? ", " : "[", f);
-		if (strcmp(suffix, ".cert") == 0)
+		if (strcmp(pattern, "*.cert") == 0)
 			write_pair(f, folder, name);
 		else
 			write_string(f, name);
@@ -247,8 +240,8 @@ static enum hosts_change add_with_certificates(struct hosts_file *h, const char 
 	char *ca = NULL, *client = NULL;
 	bool is_shared = is_link(h->path) && !hosts_text_has_hosts(h->plain);
 
-	if (!list_certificates(h->folder, ".crt", &ca) ||
-		!list_certificates(h->folder, ".cert", &client))
+	if (!list_certificates(h->folder, "*.crt", &ca) ||
+		!list_certificates(h->folder, "*.cert", &client))
 		cannot(&h->fault, "read", h->folder);
 	else if (is_shared && strcmp(h->text, h->plain) != 0 && strstr(h->text, url))
 		change = HOSTS_FILE_UNCHANGED;
@@ -374,8 +367,8 @@ static bool default_is_in_use(const char *dir)
 	struct hosts_file h = {0};
 	char *ca = NULL, *client = NULL;
 	bool in_use = !load(&h, dir, HOSTS_DEFAULT, false) || *h.plain ||
-	              (list_certificates(h.folder, ".crt", &ca) && ca) ||
-	              (list_certificates(h.folder, ".cert", &client) && client);
+	              (list_certificates(h.folder, "*.crt", &ca) && ca) ||
+	              (list_certificates(h.folder, "*.cert", &client) && client);
 
 	free(ca);
 	free(client);

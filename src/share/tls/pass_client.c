@@ -4,7 +4,6 @@
 #include <errno.h>
 #include <poll.h>
 #include <sodium.h>
-#include <string.h>
 #include <unistd.h>
 
 #include "sys/clock.h"
