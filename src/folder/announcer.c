@@ -83,7 +83,6 @@ static void set_there(struct announcer *a, uint32_t i, bool there)
 		return;
 	a->there = there ? a->there + 1 : a->there - 1;
 	c->there = there;
-	a->told(a->arg, i);
 }
 
 static void on_result(
@@ -93,7 +92,7 @@ static void on_result(
 	struct dht_keep_state now;
 
 	if (event == DHT_KEEP_LOST) {
-		a->told(a->arg, 0);
+		a->lost(a->arg);
 		return;
 	}
 	uint32_t i = contents_find(a->contents, hash->bytes);

@@ -19,9 +19,8 @@
 struct announcer {
 	struct dht *dht; /* NULL: nothing is announced */
 	struct contents *contents;
-	pthread_mutex_t *lock; /* held when a hash is removed from contents */
-	/* called when the directory gains or loses a hash; with 0 when it has lost its records */
-	void (*told)(void *arg, uint32_t content);
+	pthread_mutex_t *lock;   /* held when a hash is removed from contents */
+	void (*lost)(void *arg); /* called when the directory has lost its records */
 	void *arg;
 
 	struct dht_keep *set; /* NULL: there is no address to announce */
@@ -37,7 +36,7 @@ struct announcer {
 	bool stopping;        /* every hash is to be withdrawn */
 };
 
-/* The caller sets dht, contents, lock and told first. places, the provider addresses to announce,
+/* The caller sets dht, contents, lock and lost first. places, the provider addresses to announce,
  * are copied. Returns false when out of memory. */
 bool announcer_init(struct announcer *a, const struct dht_put_options *places, size_t count);
 

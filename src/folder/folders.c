@@ -68,6 +68,13 @@ static int copy_roots(struct folders *f, const struct folders_conf *conf)
 	return 0;
 }
 
+static void tell_lost(void *folders)
+{
+	const char *text = "the servers have lost announcements: announcing all files again";
+
+	events_send(folders, &(struct folders_event){.kind = FOLDERS_NOTE, .text = text});
+}
+
 static int start(struct folders *f, const struct folders_conf *conf)
 {
 	const struct hasher_conf hashing = {
@@ -83,7 +90,7 @@ static int start(struct folders *f, const struct folders_conf *conf)
 	f->announcer.dht = conf->dht;
 	f->announcer.contents = &f->contents;
 	f->announcer.lock = &f->lock;
-	f->announcer.told = files_told;
+	f->announcer.lost = tell_lost;
 	f->announcer.arg = f;
 	hmap_init(&f->watches, f->watch_chains, WATCH_CHAINS);
 	if (!tree_init(&f->tree) || !contents_init(&f->contents) ||

@@ -44,11 +44,9 @@ struct piece_table;
 struct stamp;
 
 enum folders_event_kind {
-	FOLDERS_HASHED,    /* a file's hash is known */
-	FOLDERS_ANNOUNCED, /* the directory has a file's hash now */
-	FOLDERS_WITHDRAWN, /* a hash was withdrawn; path is NULL */
-	FOLDERS_TROUBLE,   /* something cannot be shared or watched; text says why */
-	FOLDERS_NOTE,      /* a notice for the user, which is no error; text has it */
+	FOLDERS_HASHED,  /* a file's hash is known */
+	FOLDERS_TROUBLE, /* something cannot be shared or watched; text says why */
+	FOLDERS_NOTE,    /* a notice for the user, which is no error; text has it */
 };
 
 /* Why something is left out. */
@@ -65,10 +63,9 @@ enum folders_reason {
 /* What the event callback receives. The pointers are valid only during the call. */
 struct folders_event {
 	enum folders_event_kind kind;
-	const char *path;      /* begins with the folder as the caller has named it; or NULL */
-	const uint8_t *sha256; /* 32 bytes, or NULL */
-	const char *text;      /* the message of FOLDERS_TROUBLE or FOLDERS_NOTE; otherwise NULL */
-	int error;             /* for FOLDERS_TROUBLE, the errno that text explains, or 0 */
+	const char *path; /* begins with the folder as the caller has named it; or NULL */
+	const char *text; /* the message of FOLDERS_TROUBLE or FOLDERS_NOTE; otherwise NULL */
+	int error;        /* for FOLDERS_TROUBLE, the errno that text explains, or 0 */
 	enum folders_reason reason; /* set if the event is about something that is left out */
 };
 

@@ -18,31 +18,6 @@
 #define PAUSE_S    4u
 #define ERRORS_MAX 7
 
-/* ---- Events ---- */
-
-static void tell_hash(struct folders *f, const struct entry *e, enum folders_event_kind kind)
-{
-	const uint8_t *sha256 = f->contents.items[e->content].sha256;
-
-	events_about(f, e, (struct folders_event){.kind = kind, .sha256 = sha256});
-}
-
-void files_told(void *folders, uint32_t content)
-{
-	struct folders *f = folders;
-	const struct content *c = &f->contents.items[content];
-
-	if (content == 0)
-		events_send(f, &(struct folders_event){.kind = FOLDERS_NOTE,
-				       .text = "the servers have lost announcements: announcing "
-					       "all files again"});
-	else if (!c->there)
-		events_send(
-			f, &(struct folders_event){.kind = FOLDERS_WITHDRAWN, .sha256 = c->sha256});
-	for (const struct entry *e = c->files; e && c->there; e = e->next)
-		tell_hash(f, e, FOLDERS_ANNOUNCED);
-}
-
 /* ---- Changes of one file ---- */
 
 /* Adds the file to the status counters (sign 1), or subtracts it from them (sign -1). */
@@ -193,11 +168,9 @@ void files_read(struct folders *f, struct entry *e, const struct hash_result *r)
 		return;
 	}
 	events_left_out(f, e, FOLDERS_NO_REASON, 0);
-	tell_hash(f, e, FOLDERS_HASHED);
+	events_about(f, e, (struct folders_event){.kind = FOLDERS_HASHED});
 	if (first)
 		announcer_changed(&f->announcer, i);
-	else if (f->contents.items[i].there)
-		tell_hash(f, e, FOLDERS_ANNOUNCED);
 }
 
 void files_set_hung(struct folders *f, struct entry *e, bool hung)

@@ -161,9 +161,6 @@ void files_lost(struct folders *f, struct entry *e);
 /* Removes all entries that the last full scan has not found. */
 void files_sweep(struct folders *f);
 
-/* The announcer's callback: the directory has gained or lost a hash. Reports that as events. */
-void files_told(void *folders, uint32_t content);
-
 /* Records a name that is neither a regular file nor a folder. */
 void files_found_other(struct folders *f, struct entry *folder, const char *name, bool is_link);
 

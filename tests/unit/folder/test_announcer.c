@@ -13,13 +13,12 @@ struct rig {
 	struct announcer announcer;
 	pthread_mutex_t lock;
 	uint64_t now_ms;
-	size_t told;
+	size_t losses;
 };
 
-static void count_told(void *rig, uint32_t content)
+static void count_loss(void *rig)
 {
-	(void)content;
-	((struct rig *)rig)->told++;
+	((struct rig *)rig)->losses++;
 }
 
 static void begin(struct rig *r)
@@ -30,7 +29,7 @@ static void begin(struct rig *r)
 	r->announcer = (struct announcer){.dht = &r->dht,
 		.contents = &r->contents,
 		.lock = &r->lock,
-		.told = count_told,
+		.lost = count_loss,
 		.arg = r};
 	assert_true(announcer_init(&r->announcer, NULL, 0));
 }
@@ -108,7 +107,7 @@ static void a_hash_waits_for_others(void **state)
 	dht_process(&r.dht);
 	assert_int_equal(announcer_status(&r.announcer, i), DHT_STORED);
 	assert_int_equal(r.announcer.there, 1);
-	assert_int_equal(r.told, 1);
+	assert_int_equal(r.announcer.there, 1);
 	end(&r);
 }
 
@@ -150,7 +149,7 @@ static void what_is_refused_is_not_there(void **state)
 	run(&r, 1000);
 	assert_int_equal(announcer_status(&r.announcer, i), DHT_REFUSED);
 	assert_int_equal(r.announcer.error, DHT_ERR_REFUSED);
-	assert_int_equal(r.announcer.there + r.told, 0);
+	assert_int_equal(r.announcer.there + r.losses, 0);
 	drop(&r, &file);
 	run(&r, 1000);
 	assert_int_equal(r.contents.count, 0);
