@@ -243,21 +243,24 @@ void files_try_again(struct folders *f, uint64_t now_ms)
 
 /* ---- Files that a scan has found ---- */
 
-/* Returns the entry with this name, and creates it if it is missing or of another kind. other: the
- * name is not a regular file. Returns NULL when out of memory. */
-static struct entry *find_file(
-	struct folders *f, struct entry *folder, const char *name, bool other)
+static enum entry_state kind_of(const struct entry *e)
+{
+	return e->state == ENTRY_FOLDER || e->state == ENTRY_OTHER ? e->state : ENTRY_IDLE;
+}
+
+struct entry *files_entry(
+	struct folders *f, struct entry *folder, const char *name, enum entry_state kind)
 {
 	struct entry *e = tree_find(&f->tree, folder, name);
 
-	if (e && (e->state == ENTRY_FOLDER || (e->state == ENTRY_OTHER) != other)) {
+	if (e && kind_of(e) != kind) {
 		files_lost(f, e);
 		e = NULL;
 	}
 	if (!e) {
 		pthread_mutex_lock(&f->lock);
-		e = tree_add(&f->tree, folder, name, other ? ENTRY_OTHER : ENTRY_IDLE);
-		if (e)
+		e = tree_add(&f->tree, folder, name, kind);
+		if (e && kind != ENTRY_FOLDER)
 			count(f, e, 1);
 		pthread_mutex_unlock(&f->lock);
 	}
@@ -268,17 +271,9 @@ static struct entry *find_file(
 	return e;
 }
 
-void files_found_other(struct folders *f, struct entry *folder, const char *name, bool is_link)
-{
-	struct entry *e = find_file(f, folder, name, true);
-
-	if (e)
-		events_left_out(f, e, is_link ? FOLDERS_LINK : FOLDERS_SPECIAL, 0);
-}
-
 void files_found_closed(struct folders *f, struct entry *folder, const char *name, int error)
 {
-	struct entry *e = find_file(f, folder, name, false);
+	struct entry *e = files_entry(f, folder, name, ENTRY_IDLE);
 
 	if (!e)
 		return;
@@ -331,7 +326,7 @@ static bool is_remembered(
 void files_found(struct folders *f, struct entry *folder, const char *name, const struct stat *st,
 	bool complete)
 {
-	struct entry *e = find_file(f, folder, name, false);
+	struct entry *e = files_entry(f, folder, name, ENTRY_IDLE);
 	uint64_t place = beneath_place_of(folder->place, name);
 	uint64_t last = folder == f->reading ? beneath_place_of(f->last_place, name) : place;
 	struct hash_result r = {.size = (uint64_t)st->st_size, .stamp = stamp_of(st, place)};

@@ -6,7 +6,6 @@
  * makes the call is abandoned, and the mount counts as hung. Its files are then neither scanned,
  * read nor announced, but their hashes are kept. The mount is used again when the call returns.
  */
-#include <errno.h>
 #include <mntent.h>
 #include <poll.h>
 #include <stdio.h>

@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
+#include <sys/eventfd.h>
 
 #include "folder/folders_impl.h"
 
@@ -32,9 +32,7 @@ void hash_soon(struct folders *f, struct entry *e)
 
 void hash_wake(struct folders *f)
 {
-	uint64_t one = 1;
-
-	(void)!write(f->wake_fd, &one, sizeof(one));
+	(void)eventfd_write(f->wake_fd, 1);
 }
 
 /* Pops the first file off a list, and frees those that have gone. Returns NULL if the list is

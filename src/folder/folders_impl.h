@@ -129,6 +129,11 @@ struct folders {
 
 /* ---- folders_files.c: the state of each file ---- */
 
+/* Returns the entry with this name, and creates it if it is missing or of another kind. kind is
+ * ENTRY_FOLDER, ENTRY_OTHER, or ENTRY_IDLE for a regular file. Returns NULL when out of memory. */
+struct entry *files_entry(
+	struct folders *f, struct entry *folder, const char *name, enum entry_state kind);
+
 /* Records a regular file that was found. If it is new or has changed, it will be hashed: soon if
  * complete is set, otherwise after the delay of files_written(). */
 void files_found(struct folders *f, struct entry *folder, const char *name, const struct stat *st,
@@ -160,9 +165,6 @@ void files_lost(struct folders *f, struct entry *e);
 
 /* Removes all entries that the last full scan has not found. */
 void files_sweep(struct folders *f);
-
-/* Records a name that is neither a regular file nor a folder. */
-void files_found_other(struct folders *f, struct entry *folder, const char *name, bool is_link);
 
 /* Records a name that exists, but for which stat() has failed with this error. */
 void files_found_closed(struct folders *f, struct entry *folder, const char *name, int error);

@@ -9,6 +9,8 @@
 
 #include "folder/folders_impl.h"
 
+#define RENAMES_MAX 3 /* how often a file may be renamed during one check */
+
 static const struct root *root_of(const struct folders *f, const struct entry *top)
 {
 	for (size_t i = 0; i < f->root_count; i++)
@@ -209,12 +211,22 @@ size_t folders_tops(struct folders *f, struct folders_top *out, size_t most)
 	return count;
 }
 
-bool folders_stat_top(struct folders *f, size_t top, struct stat *st)
+/* The descriptor of the i-th shared path if that is a folder, otherwise -1. Returns false if there
+ * are fewer paths. */
+static bool top_of(struct folders *f, size_t i, int *fd)
 {
 	pthread_mutex_lock(&f->lock);
-	bool exists = top < f->root_count;
-	int folder = exists && f->roots[top].shared.inode != 0 ? f->roots[top].fd : -1;
+	bool exists = i < f->root_count;
+	*fd = exists && f->roots[i].shared.inode != 0 ? f->roots[i].fd : -1;
 	pthread_mutex_unlock(&f->lock);
+	return exists;
+}
+
+bool folders_stat_top(struct folders *f, size_t top, struct stat *st)
+{
+	int folder;
+	bool exists = top_of(f, top, &folder);
+
 	if (folder < 0 || fstat(folder, st) != 0)
 		*st = (struct stat){0};
 	return exists;
@@ -223,10 +235,43 @@ bool folders_stat_top(struct folders *f, size_t top, struct stat *st)
 int folders_open_below(struct folders *f, size_t top, const char *path)
 {
 	struct stat st;
+	int folder;
 
-	pthread_mutex_lock(&f->lock);
-	int folder = f->roots[top].shared.inode != 0 ? f->roots[top].fd : -1;
-	pthread_mutex_unlock(&f->lock);
+	(void)top_of(f, top, &folder);
 	errno = ENOENT;
 	return folder >= 0 ? beneath_open_file(folder, path, &st) : -1;
+}
+
+/* Whether `path` is below the open folder, can be opened, and is the file `own`. */
+static bool leads_to(int folder, const char *path, const struct stat *own)
+{
+	char top[PATH_MAX];
+	struct stat st;
+
+	if (!beneath_path_of(folder, top))
+		return false;
+	size_t len = strcmp(top, "/") == 0 ? 0 : strlen(top);
+	if (strncmp(path, top, len) != 0 || path[len] != '/')
+		return false;
+	int fd = beneath_open_file(folder, path + len + 1, &st);
+	if (fd < 0)
+		return false;
+	close(fd);
+	return st.st_dev == own->st_dev && st.st_ino == own->st_ino;
+}
+
+bool folders_hold(struct folders *f, int fd)
+{
+	char path[PATH_MAX], before[PATH_MAX] = "";
+	struct stat own;
+	int top;
+
+	for (int n = 0; n < RENAMES_MAX && beneath_path_of(fd, path) && strcmp(path, before) != 0;
+		n++) {
+		for (size_t i = 0; top_of(f, i, &top); i++)
+			if (top >= 0 && fstat(fd, &own) == 0 && leads_to(top, path, &own))
+				return true;
+		strcpy(before, path);
+	}
+	return false;
 }

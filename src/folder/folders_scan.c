@@ -107,27 +107,6 @@ bool scan_is_shared(const struct folders *f, const struct entry *folder, const c
 	return !part_name_is_unshared(name) && (!hidden_is_own(name) || hidden_is_stage(name));
 }
 
-static void found_folder(struct folders *f, struct entry *parent, const char *name)
-{
-	struct entry *e = tree_find(&f->tree, parent, name);
-
-	if (e && e->state != ENTRY_FOLDER) {
-		files_lost(f, e);
-		e = NULL;
-	}
-	if (!e) {
-		pthread_mutex_lock(&f->lock);
-		e = tree_add(&f->tree, parent, name, ENTRY_FOLDER);
-		pthread_mutex_unlock(&f->lock);
-	}
-	if (!e) {
-		events_trouble(f, parent, ENOMEM, NULL);
-		return;
-	}
-	e->round = f->round;
-	scan_add(f, e);
-}
-
 static bool means_gone(int error)
 {
 	return error == ENOENT || error == ENOTDIR || error == ELOOP;
@@ -146,11 +125,12 @@ static void found(struct folders *f, struct entry *folder, const char *name, con
 	} else if (error) {
 		files_found_closed(f, folder, name, error);
 	} else if (S_ISDIR(st->st_mode)) {
-		found_folder(f, folder, name);
+		if ((e = files_entry(f, folder, name, ENTRY_FOLDER)))
+			scan_add(f, e);
 	} else if (S_ISREG(st->st_mode)) {
 		files_found(f, folder, name, st, complete);
-	} else {
-		files_found_other(f, folder, name, S_ISLNK(st->st_mode));
+	} else if ((e = files_entry(f, folder, name, ENTRY_OTHER))) {
+		events_left_out(f, e, S_ISLNK(st->st_mode) ? FOLDERS_LINK : FOLDERS_SPECIAL, 0);
 	}
 }
 

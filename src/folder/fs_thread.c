@@ -3,7 +3,6 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -67,8 +66,6 @@ static void *make_calls(void *fs)
 struct fs_thread *fs_thread_new(int inotify_fd)
 {
 	struct fs_thread *t = calloc(1, sizeof(*t));
-	sigset_t all, before;
-	int err;
 
 	if (!t)
 		return NULL;
@@ -76,12 +73,9 @@ struct fs_thread *fs_thread_new(int inotify_fd)
 	t->inotify_fd = fcntl(inotify_fd, F_DUPFD_CLOEXEC, 0);
 	pthread_mutex_init(&t->lock, NULL);
 	thread_cond_init(&t->changed);
-	sigfillset(&all); /* the new thread must not receive signals */
-	pthread_sigmask(SIG_SETMASK, &all, &before);
-	err = pthread_create(&t->thread, NULL, make_calls, t);
-	pthread_sigmask(SIG_SETMASK, &before, NULL);
-	if (err == 0)
+	if (thread_start(&t->thread, make_calls, t) == 0)
 		return t;
+	int err = errno;
 	destroy(t);
 	errno = err;
 	return NULL;
