@@ -190,7 +190,7 @@ static int add_file(struct assembly *a, char *name, struct place from, unsigned 
 	if (depth >= CONF_DEPTH_MAX || t->file_count == CONF_FILES_MAX)
 		faults_add(a->f, from, NULL, "cannot include %s: more than %d files, or %d deep",
 			name, CONF_FILES_MAX, CONF_DEPTH_MAX);
-	else if (!textfile_read(&content, name, why) && from.file)
+	else if (!textfile_read(&content, name, TEXTFILE_MAX, why) && from.file)
 		faults_add(a->f, from, NULL, "cannot include %s: %s", name, why);
 	else if (!content.text)
 		faults_add(a->f, (struct place){.file = name}, NULL, "cannot open: %s", why);

@@ -42,25 +42,23 @@ int secret_read(
 	struct textfile read;
 
 	*text = NULL;
-	if (!textfile_read(&read, file, why)) {
+	if (!textfile_read(&read, file, TEXTFILE_MAX, why)) {
 		faults_add(f, at, setting, "cannot open %s: %s", file, why);
 		return DHT_ESYSTEM;
 	}
 	if (!S_ISREG(read.mode)) {
 		faults_add(f, at, setting, "%s is not a regular file", file);
-		secret_free(read.text);
-		return DHT_ESYSTEM;
-	}
-	if (!secret_is_kept(file, read.mode, read.read_only_mount, f)) {
+	} else if (!secret_is_kept(file, read.mode, read.read_only_mount, f)) {
 		readable_protect(why, SECRET_FIX_MAX, file);
 		faults_add(f, at, setting,
 			"%s has mode %04o: others must not be able to read or change it: %s", file,
 			(unsigned)(read.mode & 07777), why);
-		secret_free(read.text);
-		return DHT_ESYSTEM;
+	} else {
+		*text = read.text;
+		return 0;
 	}
-	*text = read.text;
-	return 0;
+	secret_free(read.text);
+	return DHT_ESYSTEM;
 }
 
 int secret_read_lines(const char *file, struct place at, const char *setting,

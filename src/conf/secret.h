@@ -7,7 +7,6 @@
 #define DHT_CONF_SECRET_H
 
 #include <stdbool.h>
-#include <stddef.h>
 #include <sys/types.h>
 
 #include "conf/faults.h"

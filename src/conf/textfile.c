@@ -55,12 +55,7 @@ static const char *read_text(int fd, size_t size, size_t max, char **text)
 	return NULL;
 }
 
-bool textfile_read(struct textfile *t, const char *file, char why[static READABLE_TEXT_MAX])
-{
-	return textfile_read_up_to(t, file, TEXTFILE_MAX, why);
-}
-
-bool textfile_read_up_to(
+bool textfile_read(
 	struct textfile *t, const char *file, size_t max, char why[static READABLE_TEXT_MAX])
 {
 	/* O_NONBLOCK: opening a FIFO must not wait for a writer. */

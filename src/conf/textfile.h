@@ -12,7 +12,7 @@
 
 #include "sys/readable.h"
 
-#define TEXTFILE_MAX (1u << 20) /* bytes */
+#define TEXTFILE_MAX (1u << 20) /* the limit for settings and secrets, in bytes */
 
 struct textfile {
 	char *text; /* the caller frees it, with secret_free() if it may have a secret */
@@ -20,12 +20,9 @@ struct textfile {
 	bool read_only_mount; /* readable_is_mounted() */
 };
 
-/* Reads a regular file or /dev/null. On failure returns false, writes the reason to why, and sets
- * t->text to NULL. */
-bool textfile_read(struct textfile *t, const char *file, char why[static READABLE_TEXT_MAX]);
-
-/* Like textfile_read(), but with a limit of max bytes instead of TEXTFILE_MAX. */
-bool textfile_read_up_to(
+/* Reads a regular file of at most max bytes, or /dev/null. On failure returns false, writes the
+ * reason to why, and sets t->text to NULL. */
+bool textfile_read(
 	struct textfile *t, const char *file, size_t max, char why[static READABLE_TEXT_MAX]);
 
 #endif

@@ -8,6 +8,7 @@
 #include <limits.h>
 #include <sodium.h>
 #include <stdarg.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -544,7 +545,7 @@ int value_store_default(const struct setting *s, void *values)
 	return err;
 }
 
-void value_print(const struct setting *s, const void *values, FILE *out)
+static void print_value(const struct setting *s, const void *values, FILE *out)
 {
 	const void *field = const_field_of(s, values);
 	size_t element = kinds[s->type].element;
@@ -574,7 +575,7 @@ char *value_text(const struct setting *s, const void *values)
 	FILE *out = open_memstream(&text, &size);
 	if (!out)
 		return NULL;
-	value_print(s, values, out);
+	print_value(s, values, out);
 	if (fclose(out) == 0)
 		return text;
 	free(text);

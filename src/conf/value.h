@@ -11,7 +11,6 @@
 
 #include <libconfig.h>
 #include <stdbool.h>
-#include <stdio.h>
 
 #include "conf/conf_text.h"
 #include "conf/faults.h"
@@ -30,11 +29,8 @@ int value_store(const struct setting *s, const config_setting_t *v, const struct
  * assertion. */
 int value_store_default(const struct setting *s, void *values);
 
-/* Writes the value in the syntax of the file. */
-void value_print(const struct setting *s, const void *values, FILE *out);
-
-/* Like value_print(), but returns a string that the caller frees, or NULL if out of memory. A
- * secret that is set is shown as "(secret)". */
+/* Returns the value in the syntax of the file, as a string that the caller frees, or NULL if out of
+ * memory. A secret that is set is shown as "(secret)". */
 char *value_text(const struct setting *s, const void *values);
 
 /* The value of a number, duration, size or choice. */

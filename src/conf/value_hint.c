@@ -9,7 +9,6 @@
 #include <strings.h>
 
 #include "base/addr.h"
-#include "base/units.h"
 
 static bool is_host_name(const char *text)
 {

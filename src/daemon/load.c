@@ -41,7 +41,7 @@ static const char *credentials(const struct cmdline *o, const char *file)
 
 int daemon_load(const struct cmdline *o, const char *file, struct conf *conf, struct faults *f)
 {
-	if (conf_load_with(conf, file, o->sets, credentials(o, file), f) != 0)
+	if (conf_load(conf, file, o->sets, credentials(o, file), f) != 0)
 		return DHT_EINVAL;
 	return lay_over(conf, o, f);
 }

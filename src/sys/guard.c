@@ -11,12 +11,8 @@ static _Thread_local sigjmp_buf *volatile way_out;
 
 static void leave(int signal_number)
 {
-	sigjmp_buf *out = way_out;
-
-	if (out) {
-		way_out = NULL;
-		siglongjmp(*out, 1);
-	}
+	if (way_out)
+		guard_leave();
 	signal(signal_number, SIG_DFL);
 	raise(signal_number);
 }

@@ -4,7 +4,6 @@
 #include "sys/own_memory.h"
 
 #include <inttypes.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

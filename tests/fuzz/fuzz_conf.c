@@ -41,7 +41,7 @@ static char *load_and_print(const void *data, size_t size, bool *secret)
 
 	assert(fd >= 0 && write(fd, data, size) == (ssize_t)size);
 	snprintf(name, sizeof(name), "/proc/self/fd/%d", fd);
-	int err = conf_load(&conf, name, NULL, &faults);
+	int err = conf_load(&conf, name, NULL, NULL, &faults);
 	close(fd);
 	assert((err != 0) == (faults_count(&faults) != 0));
 	for (size_t i = 0; i < faults.count; i++)

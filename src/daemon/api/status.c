@@ -81,7 +81,7 @@ static json_t *course_json(const struct daemon *d, uint64_t now_us)
 		number_json(d->rate), "uptimeSeconds",
 		number_json((now_us - d->start_us) / 1000000), "workers", (int)d->worker_count,
 		"processId", (int)getpid(), "version", PACKAGE_VERSION, "logLevel",
-		log_level_names[log_get_level()], "configFile", conf_json_file(&d->conf),
+		log_level_names[log_get_level()], "configFile", text_json(d->conf.src.main_file),
 		"restartNeeded", d->restart_needed);
 }
 

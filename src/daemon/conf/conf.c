@@ -12,12 +12,7 @@
 #include "daemon/conf/client_keys.h"
 #include "daemon/conf/conf_check.h"
 
-int conf_load(struct conf *conf, const char *file, const char *credentials, struct faults *f)
-{
-	return conf_load_with(conf, file, NULL, credentials, f);
-}
-
-int conf_load_with(struct conf *conf, const char *file, const char *const *words,
+int conf_load(struct conf *conf, const char *file, const char *const *words,
 	const char *credentials, struct faults *f)
 {
 	size_t before = faults_count(f), first = f->count;

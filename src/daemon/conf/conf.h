@@ -53,14 +53,11 @@ enum conf_cluster {
 };
 
 /* Loads `file` into conf, which need not be initialised. If file is NULL it loads the default file,
- * if that exists. A relative path starts at the working directory. credentials is the folder of
+ * if that exists. A relative path starts at the working directory. words is NULL, or a
+ * NULL-terminated array of "PATH=VALUE" that override the files. credentials is the folder of
  * systemd's credentials, or NULL. Returns 0, or DHT_EINVAL with errors added to f. Call conf_fini()
  * in any case. Another conf may be in use meanwhile. */
-int conf_load(struct conf *conf, const char *file, const char *credentials, struct faults *f);
-
-/* Like conf_load(), with settings that override the files. words is a NULL-terminated array of
- * "PATH=VALUE". */
-int conf_load_with(struct conf *conf, const char *file, const char *const *words,
+int conf_load(struct conf *conf, const char *file, const char *const *words,
 	const char *credentials, struct faults *f);
 
 /*

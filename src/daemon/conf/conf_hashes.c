@@ -62,7 +62,7 @@ struct hashset *conf_read_hashes(
 	char why[READABLE_TEXT_MAX];
 	struct textfile t;
 
-	if (!textfile_read_up_to(&t, file, HASH_FILE_MAX, why)) {
+	if (!textfile_read(&t, file, HASH_FILE_MAX, why)) {
 		faults_add(f, at, setting, "cannot read %s: %s", file, why);
 		return NULL;
 	}

@@ -14,11 +14,14 @@ static json_t *line_json(const char *file, unsigned line)
 	return file && line ? json_integer(line) : json_null();
 }
 
-/* Appends item, which may be NULL after a failed allocation. It takes ownership of item, even on
- * failure. */
-static bool append(json_t *array, json_t *item)
+/* Appends item to *array, and takes ownership of it. If either is NULL after a failed allocation,
+ * or memory runs out now, it frees the array and sets *array to NULL. */
+static void append(json_t **array, json_t *item)
 {
-	return item && json_array_append_new(array, item) == 0;
+	if (json_array_append_new(*array, item) == 0)
+		return;
+	json_decref(*array);
+	*array = NULL;
 }
 
 /* Returns the setting's default, formatted by value_text(), which the caller frees. Returns NULL
@@ -63,24 +66,17 @@ static json_t *setting_json(const struct conf *conf, const struct setting *s)
 	return json;
 }
 
-json_t *conf_json_file(const struct conf *conf)
-{
-	return text_json(conf->src.main_file);
-}
-
 json_t *conf_json(const struct conf *conf)
 {
 	json_t *settings = json_array();
 	const struct setting *s;
 
-	for (size_t i = 0; settings && (s = setting_at(i)); i++) {
-		if (s->type == SETTING_GROUP || append(settings, setting_json(conf, s)))
-			continue;
-		json_decref(settings);
-		settings = NULL;
-	}
+	for (size_t i = 0; (s = setting_at(i)); i++)
+		if (s->type != SETTING_GROUP)
+			append(&settings, setting_json(conf, s));
 	/* If one of the values is NULL, json_pack() frees the others and returns NULL. */
-	return json_pack("{s:o, s:o}", "file", conf_json_file(conf), "settings", settings);
+	return json_pack(
+		"{s:o, s:o}", "file", text_json(conf->src.main_file), "settings", settings);
 }
 
 static json_t *change_json(const struct conf_change *c)
@@ -93,12 +89,9 @@ json_t *conf_json_changes(const struct conf_diff *d, bool live)
 {
 	json_t *changes = json_array();
 
-	for (size_t i = 0; changes && i < d->count; i++) {
-		if (d->changes[i].live != live || append(changes, change_json(&d->changes[i])))
-			continue;
-		json_decref(changes);
-		changes = NULL;
-	}
+	for (size_t i = 0; i < d->count; i++)
+		if (d->changes[i].live == live)
+			append(&changes, change_json(&d->changes[i]));
 	return changes;
 }
 
@@ -118,14 +111,10 @@ static json_t *untold_json(size_t untold)
 json_t *conf_json_faults(const struct faults *f)
 {
 	json_t *faults = json_array();
-	bool good = faults != NULL;
 
-	for (size_t i = 0; good && i < f->count; i++)
-		good = append(faults, fault_json(faults_at(f, i)));
-	if (good && f->untold)
-		good = append(faults, untold_json(f->untold));
-	if (good)
-		return faults;
-	json_decref(faults);
-	return NULL;
+	for (size_t i = 0; i < f->count; i++)
+		append(&faults, fault_json(faults_at(f, i)));
+	if (f->untold)
+		append(&faults, untold_json(f->untold));
+	return faults;
 }

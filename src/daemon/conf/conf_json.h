@@ -10,9 +10,6 @@
 #include "daemon/conf/conf.h"
 #include "daemon/conf/conf_diff.h"
 
-/* The name of the main file; null when there is none. */
-json_t *conf_json_file(const struct conf *conf);
-
 /* The reply to GetConfig. */
 json_t *conf_json(const struct conf *conf);
 

@@ -37,7 +37,7 @@ static void load(struct conf *conf, const char *text)
 {
 	struct faults f = {0};
 
-	if (conf_load(conf, folder_write(&folder, "dht.conf", text, 0600), NULL, &f) != 0)
+	if (conf_load(conf, folder_write(&folder, "dht.conf", text, 0600), NULL, NULL, &f) != 0)
 		fail_msg("%s", f.v[0].text);
 }
 

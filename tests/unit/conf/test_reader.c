@@ -16,7 +16,7 @@ static void expect_faults(const char *want)
 	struct faults f = {0};
 	struct conf conf;
 
-	int err = conf_load(&conf, folder_path(&folder, "dht.conf"), NULL, &f);
+	int err = conf_load(&conf, folder_path(&folder, "dht.conf"), NULL, NULL, &f);
 	folder_faults(&folder, &f, got, sizeof(got));
 	assert_string_equal(got, want);
 	assert_int_equal(err, *want ? DHT_EINVAL : 0);
@@ -37,7 +37,7 @@ static void the_command_line_is_over_the_files(void **state)
 	(void)state;
 	const char *file = folder_write(
 		&folder, "dht.conf", "records: { ttl = \"1m\"; max_ttl = \"9m\"; };\n", 0600);
-	assert_int_equal(conf_load_with(&conf, file, good, NULL, &f), 0);
+	assert_int_equal(conf_load(&conf, file, good, NULL, &f), 0);
 	assert_int_equal(conf.c.records.ttl_ms, 8 * 60000);
 	assert_int_equal(conf.c.records.max_ttl_ms, 9 * 60000);
 	assert_int_equal(conf.c.cluster.seeds.count, 2);
@@ -45,7 +45,7 @@ static void the_command_line_is_over_the_files(void **state)
 	conf_fini(&conf);
 
 	file = folder_path(&folder, "dht.conf");
-	assert_int_equal(conf_load_with(&conf, file, bad, NULL, &f), DHT_EINVAL);
+	assert_int_equal(conf_load(&conf, file, bad, NULL, &f), DHT_EINVAL);
 	folder_faults(&folder, &f, got, sizeof(got));
 	assert_string_equal(got,
 		"--set: records.tll: unknown setting (did you mean records.ttl?)\n"
@@ -110,7 +110,7 @@ static void a_password_on_the_command_line(void **state)
 		const char *const words[] = {cases[i].word, NULL};
 		struct faults f = {0};
 		struct conf conf;
-		int err = conf_load_with(&conf, "/dev/null", words, NULL, &f);
+		int err = conf_load(&conf, "/dev/null", words, NULL, &f);
 		assert_int_equal(err, cases[i].good ? 0 : DHT_EINVAL);
 		conf_fini(&conf);
 		faults_fini(&f);
@@ -133,7 +133,7 @@ static void others_know_it_by_what_it_announces(void **state)
 	for (size_t i = 0; i < COUNT(cases); i++) {
 		const char *const words[] = {cases[i].word, NULL};
 		char client[ADDR_TEXT_MAX], peer[ADDR_TEXT_MAX], keepalive[ADDR_TEXT_MAX];
-		assert_int_equal(conf_load_with(&conf, "/dev/null", words, NULL, &f), 0);
+		assert_int_equal(conf_load(&conf, "/dev/null", words, NULL, &f), 0);
 		struct conf_self self = conf_self(&conf.c);
 		addr_format(&self.client, client);
 		addr_format(&self.peer, peer);
@@ -272,12 +272,12 @@ static void a_file_that_is_not_there(void **state)
 	struct conf conf;
 
 	(void)state;
-	assert_int_equal(conf_load(&conf, "/nowhere/x.conf", NULL, &f), DHT_EINVAL);
+	assert_int_equal(conf_load(&conf, "/nowhere/x.conf", NULL, NULL, &f), DHT_EINVAL);
 	assert_int_equal(f.count, 1);
 	assert_string_equal(f.v[0].text, "/nowhere/x.conf: cannot open: No such file or directory");
 	faults_fini(&f);
 	conf_fini(&conf);
-	assert_int_equal(conf_load(&conf, folder.path, NULL, &f), DHT_EINVAL);
+	assert_int_equal(conf_load(&conf, folder.path, NULL, NULL, &f), DHT_EINVAL);
 	assert_non_null(strstr(f.v[0].text, ": it is a folder"));
 	faults_fini(&f);
 	conf_fini(&conf);
@@ -296,7 +296,7 @@ static void values_and_their_places(void **state)
 		0644);
 	folder_write(&folder, "more.conf", "\nlog: { level = \"debug\"; };\n", 0644);
 	const char *file = folder_path(&folder, "dht.conf");
-	assert_int_equal(conf_load(&conf, file, NULL, &f), 0);
+	assert_int_equal(conf_load(&conf, file, NULL, NULL, &f), 0);
 	assert_int_equal(conf.c.listen.workers, 16);
 	assert_int_equal(conf.c.listen.client_port, 8470);
 	assert_int_equal(conf.c.listen.client_addresses.count, 2);
@@ -331,7 +331,7 @@ static void fragments_are_read_in_order(void **state)
 	folder_write(&folder, "dht.conf.d/30-d.txt", "nonsense", 0644);
 	folder_write(&folder, "dht.conf.d/.40-e.conf", "nonsense", 0644);
 	folder_write(&folder, "dht.conf.d/.conf", "nonsense", 0644);
-	assert_int_equal(conf_load(&conf, folder_path(&folder, "dht.conf"), NULL, &f), 0);
+	assert_int_equal(conf_load(&conf, folder_path(&folder, "dht.conf"), NULL, NULL, &f), 0);
 	assert_int_equal(conf.c.records.ttl_ms, 180000);
 	assert_int_equal(conf.c.records.want_ttl_ms, 540000);
 	assert_string_equal(conf_place(&conf, "records.ttl").file,
@@ -357,13 +357,13 @@ static void a_relative_name_is_made_absolute(void **state)
 	folder_write(&folder, "dht.conf", "clients: { keys_file = \"keys\"; };", 0600);
 	folder_write(&folder, "keys", "", 0600);
 	assert_int_equal(chdir(folder.path), 0);
-	int err = conf_load(&conf, "dht.conf", NULL, &f);
+	int err = conf_load(&conf, "dht.conf", NULL, NULL, &f);
 	assert_int_equal(chdir(cwd), 0);
 	assert_int_equal(err, 0);
 	assert_string_equal(conf.src.main_file, folder_path(&folder, "dht.conf"));
 	assert_string_equal(conf.c.clients.keys_file, folder_path(&folder, "keys"));
 	struct conf again;
-	assert_int_equal(conf_load(&again, conf.src.main_file, NULL, &f), 0);
+	assert_int_equal(conf_load(&again, conf.src.main_file, NULL, NULL, &f), 0);
 	assert_string_equal(again.c.clients.keys_file, conf.c.clients.keys_file);
 	conf_fini(&again);
 	conf_fini(&conf);
@@ -386,7 +386,7 @@ static void a_folder_that_cannot_be_read(void **state)
 	char got[1024];
 	struct faults f = {0};
 	struct conf conf;
-	int err = conf_load(&conf, folder_path(&folder, "dht.conf"), NULL, &f);
+	int err = conf_load(&conf, folder_path(&folder, "dht.conf"), NULL, NULL, &f);
 	if (is_root)
 		assert_int_equal(seteuid(0), 0);
 	assert_int_equal(err, DHT_EINVAL);

@@ -11,7 +11,7 @@ static void expect(const char *bytes, size_t len, const char *want)
 	char why[READABLE_TEXT_MAX];
 	struct textfile t;
 
-	assert_true(textfile_read(&t, file, why));
+	assert_true(textfile_read(&t, file, TEXTFILE_MAX, why));
 	assert_string_equal(t.text, want);
 	assert_int_equal(t.mode & 07777, 0640);
 	assert_false(t.read_only_mount);
@@ -34,7 +34,7 @@ static void refuse(const char *file, const char *want)
 	char why[READABLE_TEXT_MAX];
 	struct textfile t;
 
-	assert_false(textfile_read(&t, file, why));
+	assert_false(textfile_read(&t, file, TEXTFILE_MAX, why));
 	assert_null(t.text);
 	assert_string_equal(why, want);
 }

@@ -88,13 +88,9 @@ static void fini(struct values *c)
 /* Checks how the value is printed. */
 static void expect(const struct values *c, const char *path, const char *want)
 {
-	char *text;
-	size_t size;
-	FILE *out = open_memstream(&text, &size);
+	char *text = value_text(row_of(path), c);
 
-	assert_non_null(out);
-	value_print(row_of(path), c, out);
-	fclose(out);
+	assert_non_null(text);
 	assert_string_equal(text, want);
 	free(text);
 }

@@ -57,7 +57,7 @@ static inline void lab_open(struct lab *lab, const char *address, size_t count)
 	struct faults f = {0};
 
 	*lab = (struct lab){.count = count};
-	assert_int_equal(conf_load(&lab->conf, "/dev/null", NULL, &f), 0);
+	assert_int_equal(conf_load(&lab->conf, "/dev/null", NULL, NULL, &f), 0);
 	lab->policy = policy_of(&lab->conf);
 	lab->server = server_new(&lab->policy, &seed, (uint32_t)count, &now);
 	assert_non_null(lab->server);

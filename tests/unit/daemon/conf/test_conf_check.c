@@ -42,7 +42,7 @@ static void load(struct conf *conf, const char *text, const char *credentials, c
 	struct faults f = {0};
 
 	folder_write(&folder, "dht.conf", text, 0600);
-	int err = conf_load(conf, folder_path(&folder, "dht.conf"), credentials, &f);
+	int err = conf_load(conf, folder_path(&folder, "dht.conf"), NULL, credentials, &f);
 	folder_faults(&folder, &f, got, sizeof(got));
 	assert_string_equal(got, want);
 	assert_int_equal(err, *want ? DHT_EINVAL : 0);
@@ -200,7 +200,8 @@ static void a_socket_that_is_too_long(void **state)
 	snprintf(text, sizeof(text), "control: { socket = \"%s\"; };", name);
 	struct faults f = {0};
 	folder_write(&folder, "dht.conf", text, 0600);
-	assert_int_equal(conf_load(&conf, folder_path(&folder, "dht.conf"), NULL, &f), DHT_EINVAL);
+	assert_int_equal(
+		conf_load(&conf, folder_path(&folder, "dht.conf"), NULL, NULL, &f), DHT_EINVAL);
 	assert_int_equal(f.count, 1);
 	assert_non_null(strstr(f.v[0].message, "is longer than 107 bytes"));
 	faults_fini(&f);

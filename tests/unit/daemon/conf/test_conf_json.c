@@ -11,7 +11,7 @@ static void load(struct conf *conf, const char *text)
 	struct faults f = {0};
 
 	folder_write(&folder, "dht.conf", text, 0600);
-	if (conf_load(conf, folder_path(&folder, "dht.conf"), NULL, &f) != 0)
+	if (conf_load(conf, folder_path(&folder, "dht.conf"), NULL, NULL, &f) != 0)
 		fail_msg("%s", f.v[0].text);
 }
 
@@ -80,7 +80,7 @@ static void a_credential_is_shown_as_one(void **state)
 
 	(void)state;
 	folder_write(&folder, "dht.password", "sesame\n", 0400);
-	assert_int_equal(conf_load(&conf, "/dev/null", folder.path, &f), 0);
+	assert_int_equal(conf_load(&conf, "/dev/null", NULL, folder.path, &f), 0);
 	json_t *json = conf_json(&conf);
 	json_t *one = with_path(json_object_get(json, "settings"), "password");
 	assert_string_equal(json_string_value(json_object_get(one, "value")), "(secret)");
@@ -96,14 +96,14 @@ static void a_default_has_no_place(void **state)
 	struct conf conf;
 
 	(void)state;
-	assert_int_equal(conf_load(&conf, "/dev/null", NULL, &f), 0);
+	assert_int_equal(conf_load(&conf, "/dev/null", NULL, NULL, &f), 0);
 	conf.src.main_file = NULL;
 	json_t *json = conf_json(&conf);
 	assert_true(json_is_null(json_object_get(json, "file")));
 	conf.src.main_file = "b\xff.conf";
-	json_t *file = conf_json_file(&conf);
-	assert_string_equal(json_string_value(file), "b?.conf");
-	json_decref(file);
+	json_t *named = conf_json(&conf);
+	assert_string_equal(json_string_value(json_object_get(named, "file")), "b?.conf");
+	json_decref(named);
 	json_t *one = with_path(json_object_get(json, "settings"), "tracker.port");
 	json_incref(one);
 	json_decref(json);
@@ -121,7 +121,7 @@ static void every_type_has_a_word(void **state)
 	json_t *one;
 
 	(void)state;
-	assert_int_equal(conf_load(&conf, "/dev/null", NULL, &f), 0);
+	assert_int_equal(conf_load(&conf, "/dev/null", NULL, NULL, &f), 0);
 	json_t *json = conf_json(&conf);
 	json_array_foreach(json_object_get(json, "settings"), i, one)
 		assert_string_not_equal(json_string_value(json_object_get(one, "type")), "unknown");

@@ -34,7 +34,7 @@ static void load(struct conf *conf)
 	folder_write(&folder, "dht.conf.d/a.conf", "", 0644);
 	snprintf(text, sizeof(text), "password_file = \"%s\";", folder_path(&folder, "password"));
 	folder_write(&folder, "dht.conf", text, 0644);
-	assert_int_equal(conf_load(conf, folder_path(&folder, "dht.conf"), NULL, &f), 0);
+	assert_int_equal(conf_load(conf, folder_path(&folder, "dht.conf"), NULL, NULL, &f), 0);
 	faults_fini(&f);
 }
 
@@ -80,7 +80,7 @@ static void a_new_file_counts(void **state)
 	(void)state;
 	load(&conf);
 	folder_write(&folder, "dht.conf.d/b.conf", "x = 1;", 0644);
-	assert_int_equal(conf_load(&next, conf.src.main_file, NULL, &f), DHT_EINVAL);
+	assert_int_equal(conf_load(&next, conf.src.main_file, NULL, NULL, &f), DHT_EINVAL);
 	conf_take_names(&conf, &next);
 	conf_fini(&next);
 	faults_fini(&f);

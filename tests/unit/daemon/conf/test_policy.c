@@ -14,7 +14,7 @@ static void defaults_reach_the_core(void **state)
 	char self[ADDR_TEXT_MAX];
 
 	(void)state;
-	assert_int_equal(conf_load(&conf, "/dev/null", NULL, &f), 0);
+	assert_int_equal(conf_load(&conf, "/dev/null", NULL, NULL, &f), 0);
 	struct policy p = policy_of(&conf);
 	assert_int_equal(p.ttl_s, 1800);
 	assert_int_equal(p.max_ttl_s, 86400);
@@ -43,7 +43,7 @@ static void parts_of_a_second_count_as_one(void **state)
 	struct conf conf;
 
 	(void)state;
-	assert_int_equal(conf_load(&conf, "/dev/null", NULL, &f), 0);
+	assert_int_equal(conf_load(&conf, "/dev/null", NULL, NULL, &f), 0);
 	conf.c.records.ttl_ms = 1001;
 	conf.c.records.want_ttl_ms = 1999;
 	conf.c.records.max_ttl_ms = 2000;
@@ -64,7 +64,7 @@ static void peers_outlast_a_client_that_ignores_the_interval(void **state)
 	struct conf conf;
 
 	(void)state;
-	assert_int_equal(conf_load(&conf, "/dev/null", NULL, &f), 0);
+	assert_int_equal(conf_load(&conf, "/dev/null", NULL, NULL, &f), 0);
 	for (size_t i = 0; i < COUNT(cases); i++) {
 		conf.c.tracker.interval_ms = UINT64_C(1000) * cases[i].set_s;
 		conf.c.records.max_ttl_ms = UINT64_C(1000) * cases[i].max_ttl_s;

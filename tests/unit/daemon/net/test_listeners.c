@@ -20,7 +20,7 @@ static void load(struct conf *conf, const char *text)
 	struct faults f = {0};
 
 	folder_write(&folder, "dht.conf", text, 0600);
-	if (conf_load(conf, folder_path(&folder, "dht.conf"), NULL, &f) != 0)
+	if (conf_load(conf, folder_path(&folder, "dht.conf"), NULL, NULL, &f) != 0)
 		fail_msg("%s", f.v[0].text);
 }
 
