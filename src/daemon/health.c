@@ -27,25 +27,18 @@ void daemon_read_counters(const struct daemon *d, uint64_t n[static STATS_COUNT]
 		n[i] += stats_get(exit_auth_stats(d->exit_auth), (enum stats_id)i);
 }
 
-static uint64_t requests_of(const uint64_t n[static STATS_COUNT])
-{
-	uint64_t sum = 0;
-
-	for (int i = 0; i < STATS_COUNT; i++)
-		if (stats_info((enum stats_id)i)->group == STATS_GROUP_REQUESTS)
-			sum += n[i];
-	return sum;
-}
-
 /* The shortest interval over which the request rate is measured. */
 #define RATE_MIN_US UINT64_C(1000000)
 
 static void measure_rate(struct daemon *d, const uint64_t n[static STATS_COUNT], uint64_t now_us)
 {
-	uint64_t requests = requests_of(n);
+	uint64_t requests = 0;
 
 	if (now_us - d->rate_us < RATE_MIN_US)
 		return;
+	for (int i = 0; i < STATS_COUNT; i++)
+		if (stats_info((enum stats_id)i)->group == STATS_GROUP_REQUESTS)
+			requests += n[i];
 	if (d->rate_us && now_us > d->rate_us)
 		d->rate = (requests - d->rate_requests) * 1000000 / (now_us - d->rate_us);
 	d->rate_requests = requests;
@@ -106,7 +99,9 @@ void daemon_check_health(struct daemon *d)
 	};
 
 	own_address_trouble(&d->conf, facts.told[HEALTH_ADDRESS]);
-	daemon_storage_trouble(&d->stored, facts.told[HEALTH_STORAGE]);
+	if (d->stored.why[0])
+		snprintf(
+			facts.told[HEALTH_STORAGE], HEALTH_FAULT_MAX, "storage: %s", d->stored.why);
 	daemon_web_trouble(d, facts.told[HEALTH_WEB]);
 	daemon_keys_trouble(d, facts.told[HEALTH_KEYS]);
 	daemon_secrets_trouble(d, facts.told[HEALTH_SECRET]);

@@ -11,7 +11,6 @@
 #include <unistd.h>
 
 #include "base/exitcode.h"
-#include "conf/value.h"
 #include "daemon/conf/cmdline.h"
 #include "daemon/log/log.h"
 #include "daemon/persistence.h"
@@ -51,13 +50,7 @@ static bool is_ours(const char *folder)
 
 static bool is_default(const char *folder)
 {
-	const struct setting *path = setting_find("storage.path");
-	struct config initial = {0};
-	bool same = value_store_default(path, &initial) == 0 &&
-	            strcmp(folder, initial.storage.path) == 0;
-
-	value_fini(path, &initial);
-	return same;
+	return strcmp(folder, DEFAULT_STORAGE_PATH) == 0;
 }
 
 /* Whether the storage folder is known to belong to this server. That is unknown if a non-default
@@ -250,12 +243,6 @@ bool daemon_compare_clocks(struct daemon *d)
 	return false;
 }
 
-void daemon_configure_storage(struct daemon *d)
-{
-	if (d->storage)
-		storage_set_interval(d->storage, d->conf.c.storage.interval_ms);
-}
-
 struct storage_state daemon_storage_state(const struct daemon *d)
 {
 	struct storage_state state = {0};
@@ -268,11 +255,4 @@ struct storage_state daemon_storage_state(const struct daemon *d)
 bool daemon_keeps_records(struct daemon *d)
 {
 	return d->storage && !daemon_storage_state(d).why[0];
-}
-
-void daemon_storage_trouble(const struct storage_state *state, char told[HEALTH_FAULT_MAX])
-{
-	told[0] = 0;
-	if (state->why[0])
-		snprintf(told, HEALTH_FAULT_MAX, "storage: %s", state->why);
 }

@@ -29,13 +29,7 @@ bool daemon_check_service_storage(const struct conf *conf, const char *user);
  * members (d->census). Returns true if that is not known yet: call again soon. */
 bool daemon_compare_clocks(struct daemon *d);
 
-/* Applies the reloaded settings to the storage thread. */
-void daemon_configure_storage(struct daemon *d);
-
 /* Returns the storage's current state. All fields are 0 if records are not stored. */
 struct storage_state daemon_storage_state(const struct daemon *d);
-
-/* Writes what is wrong with the storage, or "" if nothing is. */
-void daemon_storage_trouble(const struct storage_state *state, char told[HEALTH_FAULT_MAX]);
 
 #endif

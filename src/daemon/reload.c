@@ -15,7 +15,6 @@
 #include "daemon/cluster/keys.h"
 #include "daemon/cluster/members.h"
 #include "daemon/cluster/membership.h"
-#include "daemon/conf/conf_check.h"
 #include "daemon/conf/conf_diff.h"
 #include "daemon/conf/conf_json.h"
 #include "daemon/conf/policy.h"
@@ -23,13 +22,12 @@
 #include "daemon/health.h"
 #include "daemon/load.h"
 #include "daemon/log/log.h"
-#include "daemon/persistence.h"
 #include "daemon/sockets.h"
 #include "daemon/store/now.h"
 #include "sys/notify.h"
 
-/* Applies those settings of next that can change without a restart, and frees the old values. Takes
- * ownership of next. */
+/* Applies those settings of next that can change without a restart. next gets the old values,
+ * which no thread uses afterwards. */
 static int apply(struct daemon *d, struct conf *next, struct faults *f)
 {
 	struct policy *policy = malloc(sizeof(*policy));
@@ -37,12 +35,10 @@ static int apply(struct daemon *d, struct conf *next, struct faults *f)
 
 	if (!policy) {
 		faults_add(f, (struct place){0}, NULL, "%s", err_text(DHT_ENOMEM));
-		conf_fini(next);
 		return DHT_EINVAL;
 	}
 	if (daemon_listen_web(d, next, false, f) != 0) {
 		free(policy);
-		conf_fini(next);
 		return DHT_EINVAL;
 	}
 	conf_swap_live(&d->conf, next);
@@ -50,7 +46,8 @@ static int apply(struct daemon *d, struct conf *next, struct faults *f)
 	server_set_policy(d->server, policy);
 	exit_auth_set_password(d->exit_auth, d->conf.password);
 	daemon_configure_cluster(d);
-	daemon_configure_storage(d);
+	if (d->storage)
+		storage_set_interval(d->storage, d->conf.c.storage.interval_ms);
 	/* Wait until no worker uses the old policy. The cluster thread no longer does, because
 	 * daemon_configure_cluster() has taken its lock. */
 	workers_await(d->worker_heartbeats, d->worker_count);
@@ -58,7 +55,6 @@ static int apply(struct daemon *d, struct conf *next, struct faults *f)
 	d->policy = policy;
 	d->loaded_ms = clock_now().wall_ms;
 	d->reload_failed = false;
-	conf_fini(next);
 	/* A log level set by SetLogLevel stays, unless the files' level has changed. */
 	if (d->conf.c.log.level != level)
 		log_set_level((enum log_level)d->conf.c.log.level);
@@ -101,22 +97,14 @@ static void log_taken(const struct conf_diff *diff)
 		log_event(LOG_EVENT_RELOADED, NULL, "reload: the configuration has not changed");
 }
 
-static size_t count_changes(const struct conf_diff *diff, bool live)
-{
-	size_t n = 0;
-
-	for (size_t i = 0; i < diff->count; i++)
-		n += diff->changes[i].live == live;
-	return n;
-}
-
 static const char *outcome_of(const struct conf_diff *diff, const struct faults *f)
 {
 	if (faults_count(f))
 		return "rejected";
-	if (count_changes(diff, false))
-		return "needsRestart";
-	return count_changes(diff, true) ? "applied" : "unchanged";
+	for (size_t i = 0; i < diff->count; i++)
+		if (!diff->changes[i].live)
+			return "needsRestart";
+	return diff->count > 0 ? "applied" : "unchanged";
 }
 
 /* The result of reading the files. */
@@ -324,12 +312,7 @@ static void remember_restart(struct daemon *d, const struct conf_diff *diff)
 
 /* ---- Reload ---- */
 
-static void tell_systemd_begin(void)
-{
-	notify_state("RELOADING=1\nMONOTONIC_USEC=%" PRIu64, clock_monotonic_us());
-}
-
-/* Compares a valid configuration with the present one, then applies it or frees it. */
+/* Compares a valid configuration with the present one, and applies it unless this is a dry run. */
 static void take_conf(struct daemon *d, struct conf *next, struct reading *r)
 {
 	struct faults *f = &r->faults;
@@ -343,9 +326,7 @@ static void take_conf(struct daemon *d, struct conf *next, struct reading *r)
 	daemon_try_seeds(d, next, conf_diff_has(&r->diff, "cluster.seeds"), unknown);
 	if (r->dry_run && !faults_count(f) && daemon_listen_web(d, next, true, f) == 0)
 		warn_of_all(d, next, r, folder, missing, unknown);
-	if (r->dry_run || faults_count(f)) {
-		conf_fini(next);
-	} else if (apply(d, next, f) == 0) {
+	if (!r->dry_run && !faults_count(f) && apply(d, next, f) == 0) {
 		remember_restart(d, &r->diff);
 		d->rejected[0] = d->unread[0] = d->faulty[0] = '\0';
 		log_taken(&r->diff);
@@ -366,12 +347,11 @@ struct control_answer daemon_reload(void *daemon, const struct control_call *cal
 
 	if (!dry_run) {
 		log_info("reload asked by %s", call->asked_by);
-		tell_systemd_begin();
+		notify_state("RELOADING=1\nMONOTONIC_USEC=%" PRIu64, clock_monotonic_us());
 	}
 	if (daemon_load_again(d, &next, &r.faults) == 0)
 		take_conf(d, &next, &r);
-	else
-		conf_fini(&next);
+	conf_fini(&next);
 	if (faults_count(&r.faults) && !dry_run)
 		log_rejected(d, &r.faults);
 	json_t *answer = answer_of(&r);

@@ -172,13 +172,6 @@ int daemon_start_fdstore(struct daemon *d)
 	return EXIT_DONE;
 }
 
-/* Leaves the sockets in systemd's store. systemd knows whether this is a restart, and closes them
- * if it is not. */
-void daemon_stop_fdstore(struct daemon *d)
-{
-	d->rests = true;
-}
-
 void daemon_retry_fdstore(struct daemon *d)
 {
 	if (!d->rests)

@@ -13,9 +13,9 @@ int daemon_start_listeners(struct daemon *d);
 void daemon_stop_listeners(struct daemon *d);
 
 /* Puts all receiving sockets into systemd's store. Call it when the sockets for other servers are
- * open too. Returns an enum exit_code. */
+ * open too. Returns an enum exit_code. The sockets stay there when dhtd stops: systemd knows
+ * whether that is a restart, and closes them if it is not. */
 int daemon_start_fdstore(struct daemon *d);
-void daemon_stop_fdstore(struct daemon *d);
 
 /* Offers systemd the sockets again that it did not accept at the first attempt. */
 void daemon_retry_fdstore(struct daemon *d);

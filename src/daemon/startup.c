@@ -345,7 +345,7 @@ static void stop_watchdog(struct daemon *d)
 /* stop() is also called for a step whose start() has failed, and has to cope with that. */
 static const struct daemon_part {
 	int (*start)(struct daemon *d);
-	void (*stop)(struct daemon *d);
+	void (*stop)(struct daemon *d); /* may be NULL */
 } steps[] = {
 	{daemon_start_listeners, daemon_stop_listeners},
 	{start_control_socket, stop_control_socket},
@@ -354,7 +354,7 @@ static const struct daemon_part {
 	{daemon_start_census, daemon_stop_census},
 	{daemon_start_storage, daemon_stop_storage},
 	{daemon_start_cluster, daemon_stop_cluster},
-	{daemon_start_fdstore, daemon_stop_fdstore},
+	{daemon_start_fdstore, NULL},
 	{start_loop, stop_loop},
 	{start_probes, stop_probes},
 	{start_exit_auth, stop_exit_auth},
@@ -384,5 +384,6 @@ int daemon_start(struct daemon *d)
 void daemon_stop(struct daemon *d)
 {
 	while (d->started > 0)
-		steps[--d->started].stop(d);
+		if (steps[--d->started].stop)
+			steps[d->started].stop(d);
 }

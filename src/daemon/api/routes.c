@@ -12,7 +12,6 @@
 #include "daemon/cluster/statistics.h"
 #include "daemon/log/log.h"
 #include "daemon/sockets.h"
-#include "daemon/web/metrics.h"
 #include "daemon/web/page.h"
 #include "sys/clock.h"
 #include "sys/number_json.h"

@@ -183,7 +183,7 @@ static const struct setting settings[] = {
 
 	{"storage", SETTING_GROUP,
 		.help = "Storing records on the disk, so that they survive a restart."},
-	{"storage.path", SETTING_PATH, AT(storage.path), .initial = "\"/var/lib/dht\"",
+	{"storage.path", SETTING_PATH, AT(storage.path), .initial = "\"" DEFAULT_STORAGE_PATH "\"",
 		.help = "The folder for stored records. If this is not set, systemd's "
 			"StateDirectory= is used."},
 	{"storage.mode", SETTING_CHOICE, AT(storage.mode), .words = storage_modes,

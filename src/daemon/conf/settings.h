@@ -6,6 +6,8 @@
 
 #include "conf/setting.h"
 
+#define DEFAULT_STORAGE_PATH "/var/lib/dht"
+
 /* The values of all settings. Each field's C type follows from its setting's enum setting_type. */
 struct config {
 	struct {

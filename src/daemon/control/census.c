@@ -60,7 +60,8 @@ void census_take(
 	c->rejected_count = rejected_list(seal_rejected(seal), c->rejected);
 }
 
-bool census_expects(const struct census *c, const struct ip *ip)
+/* Whether a member or a seed has this address. */
+static bool is_expected(const struct census *c, const struct ip *ip)
 {
 	for (size_t i = 0; i < c->seed_count; i++)
 		if (ip_equal(&c->seeds[i].ip, ip))
@@ -375,7 +376,7 @@ static uint64_t ago_ms(const struct census *c, const struct rejected_sender *s)
 static bool counts(const struct census *c, const struct rejected_sender *s)
 {
 	return ago_ms(c, s) <= RECENT_MS &&
-	       (census_expects(c, &s->ip) || (s->fault == REJECTED_ELSEWHERE && !c->clear));
+	       (is_expected(c, &s->ip) || (s->fault == REJECTED_ELSEWHERE && !c->clear));
 }
 
 static void tell_wrong_keys(const struct census *c, char *told)
@@ -605,7 +606,7 @@ static json_t *rejected_json(const struct census *c, const struct rejected_sende
 	return json_pack("{s:s, s:s, s:o, s:o, s:o, s:b}", "address", ip, "fault",
 		fault_names[s->fault], "keyId", clear ? json_null() : key_id(s->key_id),
 		"lastMilliseconds", number_json(ago_ms(c, s)), "count", number_json(s->count),
-		"expected", census_expects(c, &s->ip));
+		"expected", is_expected(c, &s->ip));
 }
 
 static json_t *seed_json(const struct member_seed *s)

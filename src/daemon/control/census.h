@@ -56,9 +56,6 @@ void census_fini(struct census *c);
 void census_take(
 	struct census *c, struct cluster *cluster, struct seal *seal, const struct now *now);
 
-/* Whether a member or a seed has this address. */
-bool census_expects(const struct census *c, const struct ip *ip);
-
 /* Counts the other live members that are draining or drained. */
 unsigned census_leaving(const struct census *c);
 

@@ -41,11 +41,6 @@ struct control {
 	struct connection places[CONTROL_CLIENTS_MAX];
 };
 
-static uint64_t now_ms(void)
-{
-	return clock_monotonic_us() / 1000;
-}
-
 /* ---- Connections ---- */
 
 static bool is_taken(const struct connection *n)
@@ -73,7 +68,7 @@ static void step(struct connection *n)
 {
 	int err = 0;
 
-	switch (control_client_step(&n->client, &n->control->service, now_ms())) {
+	switch (control_client_step(&n->client, &n->control->service, clock_ms())) {
 	case CLIENT_AGAIN: err = sd_event_source_set_enabled(n->turn, SD_EVENT_ONESHOT); break;
 	case CLIENT_READS: err = sd_event_source_set_io_events(n->io, EPOLLIN); break;
 	case CLIENT_WRITES: err = sd_event_source_set_io_events(n->io, EPOLLOUT); break;
@@ -124,7 +119,7 @@ void control_wake(struct control *c)
  * may, because a busy stream could otherwise stay for ever. */
 static bool may_go(const struct connection *n)
 {
-	return is_stream(n) || n->client.active_ms + QUIET_MS <= now_ms();
+	return is_stream(n) || n->client.active_ms + QUIET_MS <= clock_ms();
 }
 
 /* Returns an unused connection entry, if necessary by evicting the client that has been idle
@@ -156,7 +151,7 @@ static bool admit(struct control *c, int fd)
 		return false;
 	}
 	n->control = c;
-	control_client_init(&n->client, fd, &peer, now_ms());
+	control_client_init(&n->client, fd, &peer, clock_ms());
 	if (sd_event_add_io(c->event, &n->io, fd, EPOLLIN, on_io, n) >= 0 &&
 		sd_event_add_time(c->event, &n->turn, CLOCK_MONOTONIC, 0, 1, on_turn, n) >= 0 &&
 		sd_event_source_set_priority(n->io, SD_EVENT_PRIORITY_IDLE) >= 0 &&
@@ -173,7 +168,7 @@ static void rest(struct control *c, int why)
 	uint32_t held;
 
 	sd_event_source_set_enabled(c->listen, SD_EVENT_OFF);
-	if (log_gate_pass(&c->accept_gate, now_ms(), &held))
+	if (log_gate_pass(&c->accept_gate, clock_ms(), &held))
 		log_warning("control: cannot accept connections for now: %s (if file descriptors "
 			    "ran out, raise LimitNOFILE=)",
 			strerror(why));
@@ -204,7 +199,7 @@ static int on_sweep(sd_event_source *s, uint64_t usec, void *arg)
 	(void)usec;
 	for (size_t i = 0; i < CONTROL_CLIENTS_MAX; i++) {
 		struct connection *n = &c->places[i];
-		if (is_taken(n) && control_client_deadline_ms(&n->client) <= now_ms())
+		if (is_taken(n) && control_client_deadline_ms(&n->client) <= clock_ms())
 			cut_off(n);
 	}
 	sd_event_source_set_enabled(c->listen, SD_EVENT_ON);

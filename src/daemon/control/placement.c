@@ -7,7 +7,6 @@
 #include <string.h>
 
 #include "core/reply/reply.h"
-#include "core/serve/server.h"
 #include "daemon/control/census.h"
 #include "daemon/control/control.h"
 

@@ -35,16 +35,11 @@ static int set_group(json_t *object, size_t group, const uint64_t n[static STATS
 	return json_object_set_new(object, group_names[group], members) | err;
 }
 
-static int set_control(json_t *object, const struct control_counts *control)
+static json_t *control_json(const struct control_counts *c)
 {
-	json_t *members = json_object();
-	int err = set_number(members, "accepted", control->accepted);
-
-	err |= set_number(members, "refused", control->refused);
-	err |= set_number(members, "cutOff", control->cut_off);
-	err |= set_number(members, "calls", control->calls);
-	err |= set_number(members, "denied", control->denied);
-	return json_object_set_new(object, "control", members) | err;
+	return json_pack("{s:o, s:o, s:o, s:o, s:o}", "accepted", number_json(c->accepted),
+		"refused", number_json(c->refused), "cutOff", number_json(c->cut_off), "calls",
+		number_json(c->calls), "denied", number_json(c->denied));
 }
 
 json_t *statsjson_new(const uint64_t n[static STATS_COUNT], const struct table_usage *table,
@@ -55,7 +50,7 @@ json_t *statsjson_new(const uint64_t n[static STATS_COUNT], const struct table_u
 
 	for (size_t group = 0; group < GROUPS; group++)
 		err |= set_group(object, group, n);
-	err |= set_control(object, control);
+	err |= json_object_set_new(object, "control", control_json(control));
 	err |= set_number(object, "records", table->records);
 	err |= set_number(object, "tombstones", table->tombstones);
 	err |= set_number(object, "hashes", table->hashes);

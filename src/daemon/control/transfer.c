@@ -36,7 +36,7 @@ struct export
 struct export *export_new(
 	struct server *s, const char *cluster, const char *address, const struct now *now)
 {
-	struct export *e = malloc(sizeof(*e));
+	struct export *e = calloc(1, sizeof(*e));
 	json_t *said = json_pack("{s:s, s:s, s:o}", "cluster", cluster, "server", address,
 		"timeMilliseconds", number_json(now->wall_ms));
 
@@ -49,11 +49,6 @@ struct export *export_new(
 	e->wall_ms = now->wall_ms;
 	e->mono_ms = now_mono_ms(now);
 	e->origin = said;
-	e->partition = 0;
-	e->cursor = 0;
-	e->at = e->count = 0;
-	e->records = 0;
-	e->text[0] = '\0';
 	return e;
 }
 

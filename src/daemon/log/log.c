@@ -9,6 +9,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/eventfd.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <syslog.h>
@@ -229,8 +230,6 @@ static struct {
  * safely close it after log_set_wake(-1). */
 static void keep_line(const struct line *from)
 {
-	static const uint64_t one = 1;
-
 	pthread_mutex_lock(&ring.lock);
 	struct log_line *l = &ring.lines[++ring.newest % LOG_RING];
 	l->sequence = ring.newest;
@@ -239,10 +238,9 @@ static void keep_line(const struct line *from)
 	l->event = from->event;
 	log_text_copy(l->message, sizeof(l->message), from->message);
 	snprintf(l->fields, sizeof(l->fields), "%s", from->fields);
-	if (ring.wake_fd >= 0) {
-		ssize_t written = write(ring.wake_fd, &one, sizeof(one));
-		(void)written; /* fails only when the counter is full, after 2^64 lines */
-	}
+	/* This fails only when the counter is full, after 2^64 lines. */
+	if (ring.wake_fd >= 0)
+		(void)eventfd_write(ring.wake_fd, 1);
 	pthread_mutex_unlock(&ring.lock);
 }
 

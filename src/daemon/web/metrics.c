@@ -4,7 +4,6 @@
 #include "daemon/web/metrics.h"
 
 #include <ctype.h>
-#include <stdlib.h>
 
 #include "base/hex.h"
 

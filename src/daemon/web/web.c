@@ -42,12 +42,12 @@ struct web {
 
 /* ---- Answers ---- */
 
-static void answer(
-	struct http_request *r, unsigned status, const char *type, const void *body, size_t length)
+static void answer(struct http_request *r, unsigned status, const struct http_header *header,
+	const char *type, const void *body, size_t length)
 {
 	http_answer(r, &(struct http_answer){.status = status,
 			       .type = type,
-			       .headers = &fresh,
+			       .headers = header,
 			       .header_count = 1,
 			       .body = body,
 			       .length = length});
@@ -55,12 +55,12 @@ static void answer(
 
 void web_text(struct http_request *r, unsigned status, const char *line)
 {
-	answer(r, status, TEXT_TYPE, line, strlen(line));
+	answer(r, status, &fresh, TEXT_TYPE, line, strlen(line));
 }
 
 void web_body(struct http_request *r, const char *type, const char *text, size_t length)
 {
-	answer(r, 200, type, text, length);
+	answer(r, 200, &fresh, type, text, length);
 }
 
 void web_json(struct http_request *r, json_t *document)
@@ -69,7 +69,7 @@ void web_json(struct http_request *r, json_t *document)
 
 	json_decref(document);
 	if (text)
-		answer(r, 200, "application/json", text, strlen(text));
+		web_body(r, "application/json", text, strlen(text));
 	else
 		web_text(r, 500, "There is not enough memory.\n");
 	free(text);
@@ -79,12 +79,7 @@ void web_json(struct http_request *r, json_t *document)
 static void refuse(
 	struct http_request *r, unsigned status, const struct http_header *header, const char *line)
 {
-	http_answer(r, &(struct http_answer){.status = status,
-			       .type = TEXT_TYPE,
-			       .headers = header,
-			       .header_count = 1,
-			       .body = line,
-			       .length = strlen(line)});
+	answer(r, status, header, TEXT_TYPE, line, strlen(line));
 }
 
 static void refuse_for_now(struct http_request *r)
