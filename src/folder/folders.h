@@ -76,7 +76,7 @@ struct folders_conf {
 	struct dht *dht; /* borrowed; folders_process() drives it. NULL: nothing is announced */
 	const struct dht_put_options *places; /* the provider addresses to announce; copied */
 	size_t place_count;
-	void (*event)(void *arg, const struct folders_event *e); /* may be NULL */
+	void (*event)(void *arg, const struct folders_event *e);
 	void *arg;
 	unsigned threads; /* for hashing; 0: a single thread, at low priority */
 	/* Scan only once, and do not watch for changes. Files that are being written are then

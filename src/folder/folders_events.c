@@ -14,16 +14,13 @@
 
 void events_send(struct folders *f, const struct folders_event *event)
 {
-	if (f->event)
-		f->event(f->arg, event);
+	f->event(f->arg, event);
 }
 
 void events_about(struct folders *f, const struct entry *e, struct folders_event event)
 {
 	char path[PATH_MAX];
 
-	if (!f->event)
-		return;
 	tree_name(e, path);
 	event.path = path;
 	events_send(f, &event);

@@ -107,7 +107,7 @@ static void a_hash_waits_for_others(void **state)
 	dht_process(&r.dht);
 	assert_int_equal(announcer_status(&r.announcer, i), DHT_STORED);
 	assert_int_equal(r.announcer.there, 1);
-	assert_int_equal(r.announcer.there, 1);
+	assert_true(r.contents.items[i].there);
 	end(&r);
 }
 
