@@ -109,21 +109,14 @@ static int on_named(sd_event_source *s, uint64_t now_us, void *owner)
 	return err < 0 ? err : sd_event_source_set_enabled(s, SD_EVENT_ONESHOT);
 }
 
-static int watch_named(struct daemon *d)
-{
-	if (!d->conf.c.listen.address.name[0])
-		return 0;
-	return sd_event_add_time_relative(
-		loop_event(d->loop), NULL, CLOCK_MONOTONIC, NAMED_US, 0, on_named, d);
-}
-
 static int serve(struct daemon *d)
 {
 	d->served = true;
 	int err = sd_event_add_time_relative(
 		loop_event(d->loop), NULL, CLOCK_MONOTONIC, 0, 0, on_reading, d);
-	if (err >= 0)
-		err = watch_named(d);
+	if (err >= 0 && d->conf.c.listen.address.name[0])
+		err = sd_event_add_time_relative(
+			loop_event(d->loop), NULL, CLOCK_MONOTONIC, NAMED_US, 0, on_named, d);
 	if (err >= 0)
 		err = loop_run(d->loop);
 	prepare_stop(d);

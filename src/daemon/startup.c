@@ -16,7 +16,6 @@
 #include "base/err.h"
 #include "base/exitcode.h"
 #include "daemon/api/api.h"
-#include "daemon/api/methods.h"
 #include "daemon/cluster/keys.h"
 #include "daemon/cluster/members.h"
 #include "daemon/cluster/membership.h"
@@ -39,6 +38,13 @@ static size_t cpu_count(void)
 		return (size_t)CPU_COUNT(&set);
 	/* The machine has more CPUs than a cpu_set_t holds. */
 	return WORKERS_MAX;
+}
+
+/* Logs why a part could not be started, and returns the exit code for that. */
+static int failed(const char *what, int error)
+{
+	log_error("%s: %s", what, strerror(error));
+	return EXIT_FAILED;
 }
 
 static void show_stats(struct daemon *d, void (*say)(const char *format, ...))
@@ -153,10 +159,7 @@ static int start_loop(struct daemon *d)
 	d->exit_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
 	if (d->exit_fd >= 0)
 		d->loop = loop_new(&calls, d->exit_fd);
-	if (d->loop)
-		return EXIT_DONE;
-	log_error("cannot create the event loop: %s", strerror(errno));
-	return EXIT_FAILED;
+	return d->loop ? EXIT_DONE : failed("cannot create the event loop", errno);
 }
 
 static void stop_loop(struct daemon *d)
@@ -169,10 +172,9 @@ static void stop_loop(struct daemon *d)
 static int start_exit_auth(struct daemon *d)
 {
 	d->exit_auth = exit_auth_start(d->conf.password, d->exit_fd);
-	if (d->exit_auth)
-		return EXIT_DONE;
-	log_error("cannot start the thread that checks the EXIT password: %s", strerror(errno));
-	return EXIT_FAILED;
+	return d->exit_auth
+	               ? EXIT_DONE
+	               : failed("cannot start the thread that checks the EXIT password", errno);
 }
 
 static void stop_exit_auth(struct daemon *d)
@@ -253,8 +255,7 @@ static int start_member(struct daemon *d)
 {
 	if (!d->cluster || daemon_watch_members(d) == 0)
 		return daemon_start_member(d);
-	log_error("cannot start the cluster's thread: %s", strerror(errno));
-	return EXIT_FAILED;
+	return failed("cannot start the cluster's thread", errno);
 }
 
 static int on_log(sd_event_source *s, int fd, uint32_t events, void *owner)
@@ -282,10 +283,8 @@ static int start_control(struct daemon *d)
 			loop_event(d->loop), &d->control_socket, &daemon_interface, d);
 	if (d->control)
 		err = sd_event_add_io(loop_event(d->loop), NULL, d->log_fd, EPOLLIN, on_log, d);
-	if (!d->control || err < 0) {
-		log_error("cannot serve the control socket: %s", strerror(err < 0 ? -err : errno));
-		return EXIT_FAILED;
-	}
+	if (!d->control || err < 0)
+		return failed("cannot serve the control socket", err < 0 ? -err : errno);
 	log_set_wake(d->log_fd);
 	return EXIT_DONE;
 }
@@ -331,10 +330,7 @@ static int start_watchdog(struct daemon *d)
 			"storage", storage_heartbeat(d->members_storage), -1};
 	d->watchdog = watchdog_new(
 		loop_event(d->loop), watchdog_period_us(), watched, count, d->probes, feed, d);
-	if (d->watchdog)
-		return EXIT_DONE;
-	log_error("cannot start the watchdog: %s", strerror(errno));
-	return EXIT_FAILED;
+	return d->watchdog ? EXIT_DONE : failed("cannot start the watchdog", errno);
 }
 
 static void stop_watchdog(struct daemon *d)

@@ -3,7 +3,7 @@ libdaemon_la_SOURCES += \
 	src/daemon/api/api.h \
 	src/daemon/api/hashes.c \
 	src/daemon/api/keys.c \
-	src/daemon/api/methods.c src/daemon/api/methods.h \
+	src/daemon/api/methods.c \
 	src/daemon/api/metrics.c \
 	src/daemon/api/peers.c \
 	src/daemon/api/records.c \
@@ -17,5 +17,6 @@ control_varlink = $(top_srcdir)/src/daemon/api/org.dht.Control.varlink
 EXTRA_DIST += src/daemon/api/org.dht.Control.varlink
 CLEANFILES += control_idl.c
 control_idl.c: $(control_varlink) Makefile
-	$(AM_V_GEN){ echo '#include "daemon/api/methods.h"'; echo 'const char control_idl[] ='; \
+	$(AM_V_GEN){ echo '#include "config.h"'; echo '#include "daemon/api/api.h"'; \
+		echo 'const char control_idl[] ='; \
 		sed 's/[\\"]/\\&/g; s/.*/"&\\n"/' '$(control_varlink)'; echo ';'; } >$@-t && mv $@-t $@

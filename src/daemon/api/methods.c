@@ -1,13 +1,12 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 #include "config.h"
 
-#include "daemon/api/methods.h"
+#include "daemon/api/api.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "daemon/api/api.h"
 #include "daemon/control/placement.h"
 #include "daemon/log/log.h"
 #include "daemon/log/log_json.h"

@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "daemon/api/methods.h"
+#include "daemon/api/api.h"
 #include "daemon/control/control_service.h"
 #include "daemon/log/log.h"
 
