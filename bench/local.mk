@@ -17,7 +17,7 @@ bench_tracker_SOURCES = bench/tracker.c bench/swarms.c bench/swarms.h \
 	bench/traffic.c bench/traffic.h
 EXTRA_DIST += bench/fetch.py
 EXTRA_DIST += bench/client.py
-EXTRA_DIST += bench/folder.py bench/hash.py bench/http.py bench/run.py bench/storage.py \
+EXTRA_DIST += bench/folder.py bench/hash.py bench/serving.py bench/run.py bench/storage.py \
 	bench/tracker.py
 CLEANFILES += bench/cluster bench/echo bench/load bench/pace bench/ring bench/table bench/tracker
 
@@ -40,7 +40,7 @@ bench-table: bench/ring bench/table
 
 # Files and redirects, beside nginx.
 bench-http: dhtd dht dht-share
-	$(record) python3 -B $(top_srcdir)/bench/http.py --build $(abs_top_builddir)
+	$(record) python3 -B $(top_srcdir)/bench/serving.py --build $(abs_top_builddir)
 
 # Simulated clusters of 3 to 1000 servers: up to an hour, and 10 GB of memory.
 bench-cluster: bench/cluster
@@ -77,7 +77,7 @@ bench-releases: dhtd dht dht-share
 # One file to many machines at once, beside curl and libtorrent: as root, eleven minutes.
 .PHONY: bench-rollout
 EXTRA_DIST += bench/rollout.py bench/rollout_case.py bench/rollout_damage.py \
-	bench/rollout_racks.py bench/testbed.py \
+	bench/rollout_racks.py bench/links.py \
 	bench/torrent_peer.py
 bench-rollout: dhtd dht dht-share
 	$(record) python3 -B $(top_srcdir)/bench/rollout.py --build $(abs_top_builddir)

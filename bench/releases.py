@@ -23,9 +23,9 @@ import sysconfig
 import tempfile
 import time
 
+import links
 import results
-import testbed
-from testbed import Bed, Machine
+from links import Bench, Host
 
 HERE = pathlib.Path(__file__).resolve().parent
 SHARDS, ROUNDS = 8, 1
@@ -50,21 +50,21 @@ class Cost:
     memory: int  # KiB at most
 
 
-def run(machine: Machine, *command: object) -> Cost:
+def run(machine: Host, *command: object) -> Cost:
     """GNU time measures the memory: a child of this process would inherit its peak."""
     report = machine.home / "time"
-    process = machine.start("time", "-o", report, "-f", "%M", *command, stdout=subprocess.PIPE)
-    output = process.stdout.read().decode() if process.stdout else ""
+    process = machine.spawn("time", "-o", report, "-f", "%M", *command, stdout=subprocess.PIPE)
+    output = process.stdout.read() if process.stdout else ""
     os.waitid(os.P_PID, process.pid, os.WEXITED | os.WNOWAIT)
     read = re.findall(r"rchar: (\d+)", pathlib.Path(f"/proc/{process.pid}/io").read_text())
     _, status, usage = os.wait4(process.pid, 0)
     if status != 0:
-        raise SystemExit(f"{command} has failed: {machine.log.read_text()[-999:]}")
+        raise SystemExit(f"{command} has failed: {machine.said()[-999:]}")
     return Cost(output.strip(), int(read[0]), usage.ru_utime + usage.ru_stime,
                 int(report.read_text()))
 
 
-def fetch(machine: Machine, name: str, folder: str, *options: str) -> Cost:
+def fetch(machine: Host, name: str, folder: str, *options: str) -> Cost:
     return run(machine, "dht-share", "fetch", "--wait", "10m", "--list", name, "-o", folder,
                *options)
 
@@ -75,17 +75,17 @@ def write_shard(path: pathlib.Path, size: int) -> None:
         file.writelines([os.urandom(size // 100)] * 100)
 
 
-def model(bed: Bed) -> list[Machine]:
+def model(bed: Bench) -> list[Host]:
     machines = bed.machines(2)
     for number in range(SHARDS):
-        write_shard(machines[0].files / f"model/shard-{number}", bed.size // SHARDS)
-    testbed.share(machines)
+        write_shard(machines[0].shared / f"model/shard-{number}", bed.size // SHARDS)
+    bed.share(machines)
     return machines
 
 
-def again(bed: Bed, _: argparse.Namespace) -> None:
+def again(bed: Bench, _: argparse.Namespace) -> None:
     origin, other = model(bed)
-    origin.files.joinpath("model/config.json").write_text("{}")
+    origin.shared.joinpath("model/config.json").write_text("{}")
     indexed = [run(origin, "dht", "index", "files/model", *more) for more in (["--verify"], [])]
     fetch(other, indexed[0].output, "files/model")
     fetched = [fetch(other, indexed[0].output, "files/model", *more) for more in (["--verify"], [])]
@@ -95,10 +95,10 @@ def again(bed: Bed, _: argparse.Namespace) -> None:
                  AGAIN.format(size=bed.size / 1e9, shards=SHARDS))
 
 
-def shard(bed: Bed, _: argparse.Namespace) -> None:
+def shard(bed: Bench, _: argparse.Namespace) -> None:
     origin, other = model(bed)
     fetch(other, run(origin, "dht", "index", "files/model").output, "files/v1")
-    write_shard(origin.files / "model/shard-3", bed.size // SHARDS)
+    write_shard(origin.shared / "model/shard-3", bed.size // SHARDS)
     name = run(origin, "dht", "index", "files/model").output
     before = origin.bytes_sent()
     fetch(other, name, "files/v2")
@@ -109,11 +109,11 @@ def shard(bed: Bed, _: argparse.Namespace) -> None:
                  SHARD)
 
 
-def costs(origin: Machine, other: Machine, count: int) -> dict[str, list[Cost]]:
+def costs(origin: Host, other: Host, count: int) -> dict[str, list[Cost]]:
     """A first fetch, an update of every file, and a fetch with nothing to do."""
     names = []
     for version in "ab":
-        folder = origin.files / f"{count}{version}"
+        folder = origin.shared / f"{count}{version}"
         for number in range(count):
             (folder / str(number // 100)).mkdir(parents=True, exist_ok=True)
             (folder / f"{number // 100}/{number}").write_bytes(os.urandom(500))
@@ -126,10 +126,10 @@ def costs(origin: Machine, other: Machine, count: int) -> dict[str, list[Cost]]:
     return found
 
 
-def many(bed: Bed, args: argparse.Namespace) -> None:
+def many(bed: Bench, args: argparse.Namespace) -> None:
     count = args.files
     origin, other = bed.machines(2)
-    testbed.share([origin])
+    bed.share([origin])
     few, all_of_them = costs(origin, other, count // 10), costs(origin, other, count)
     rows = []
     for title, rounds in all_of_them.items():
@@ -160,17 +160,17 @@ def settle() -> float:
     return now
 
 
-def timed(machine: Machine, *command: object) -> tuple[float, float]:
+def timed(machine: Host, *command: object) -> tuple[float, float]:
     """The seconds that a command takes, and the CPU time that it causes anywhere."""
     cpu, begun = settle(), time.monotonic()
     run(machine, *command)
     return time.monotonic() - begun, settle() - cpu
 
 
-def serve_tree(origin: Machine, source: pathlib.Path) -> list[pathlib.Path]:
+def serve_tree(origin: Host, source: pathlib.Path) -> list[pathlib.Path]:
     """Gives the origin the releases 1 and 2 of a tree, and an rsync daemon. Returns the files of
     the second."""
-    first, second = origin.files / "1", origin.files / "2"
+    first, second = origin.shared / "1", origin.shared / "2"
     run(origin, "rsync", "-rl", "--safe-links", "--executability", "--chmod=a+rX", f"{source}/",
         first)
     run(origin, "cp", "-a", first, second)
@@ -178,19 +178,16 @@ def serve_tree(origin: Machine, source: pathlib.Path) -> list[pathlib.Path]:
     for path in files[::100]:
         path.write_bytes(path.read_bytes() + b"\n")
     (origin.home / "rsyncd.conf").write_text(
-        f"uid = 0\ngid = 0\nreverse lookup = no\n[files]\npath = {origin.files}\n")
-    origin.start("rsync", "--daemon", "--no-detach", "--config=rsyncd.conf")
+        f"uid = 0\ngid = 0\nreverse lookup = no\n[files]\npath = {origin.shared}\n")
+    origin.spawn("rsync", "--daemon", "--no-detach", "--config=rsyncd.conf")
     return files
 
 
-def tree(bed: Bed, args: argparse.Namespace) -> None:
+def tree(bed: Bench, args: argparse.Namespace) -> None:
     origin, other = machines = bed.machines(2)
-    for machine in machines:
-        testbed.batch(["tc", "-n", machine.name], "qdisc del dev eth0 root")
-        testbed.batch(["tc"], f"qdisc del dev {machine.name} root")
     files = serve_tree(origin, args.tree)
     names = {one: run(origin, "dht", "index", f"files/{one}").output for one in "12"}
-    testbed.share(machines)
+    bed.share(machines)
     steps = {"first copy": "1", "every 100th file changed": "2", "no change": "2"}
     found: dict[str, list[tuple[float, ...]]] = {title: [] for title in steps}
     for _ in range(TREE_ROUNDS):
@@ -227,13 +224,14 @@ def main() -> None:
     if set(args.cases) - set(CASES) or os.geteuid() != 0:
         parser.error(f"it needs root, and the cases are: {', '.join(CASES)}")
     if args.inside:
-        bed = Bed(args.build, int(args.gigabytes * 1e9), 10000)
-        bed.start(in_memory=args.cases[0] in ("many", "tree"))
-        CASES[args.cases[0]](bed, args)
+        name, = args.cases
+        bed = Bench(args.build, int(args.gigabytes * 1e9), 0 if name == "tree" else 10000,
+                    in_memory=name in ("many", "tree"))
+        CASES[name](bed, args)
         return
     for name in args.cases or CASES:
         with tempfile.TemporaryDirectory(prefix="dht-bench-", dir="/var/tmp") as folder:
-            subprocess.run(testbed.isolated([
+            subprocess.run(links.isolated([
                 sys.executable, "-B", str(HERE / "releases.py"), name, "--inside",
                 f"--gigabytes={args.gigabytes}", f"--files={args.files}",
                 f"--tree={args.tree.resolve()}", f"--build={args.build.resolve()}"]),

@@ -21,12 +21,12 @@ import tempfile
 import time
 from collections.abc import Sequence
 
+import links
 import rollout_damage
 import rollout_racks
-import testbed
+from links import Bench, Host
 from rollout_case import (CASES, LEGEND, Job, case, fetching, has, has_folder, indexed, measure,
                           release, running, sharing)
-from testbed import Bed, Machine
 
 HERE = pathlib.Path(__file__).resolve().parent
 TABLE = ("curl:4 torrent:4 dht:4 curl:16 torrent:16 dht:16 curl:32 torrent:32 dht:32 "
@@ -46,27 +46,27 @@ ON_DISK = {"small_files", "small_files_key", "model_folder"}  # their machines h
 
 # ---- One file ----
 
-def unplugging(machines: Sequence[Machine], name: str, key: str, value: object) -> Machine:
+def unplugging(machines: Sequence[Host], name: str, key: str, value: object) -> Host:
     """Waits until FAULT_AT of the file has come to the machine with this status, and unplugs it."""
-    def is_it(machine: Machine) -> bool:
-        text = machine.ask(f":8480/v1/line/{name}", "--fail")
-        return bool(text and json.loads(text)[key] == value)
+    def is_it(machine: Host) -> bool:
+        with machine.request(f"/v1/line/{name}") as answer:
+            return bool(answer.status == 200 and json.load(answer)[key] == value)
 
-    def has_enough(machine: Machine) -> bool:
-        part = machine.files / f"{name}.part"
-        return part.exists() and part.stat().st_size >= FAULT_AT * machine.bed.size
+    def has_enough(machine: Host) -> bool:
+        part = machine.shared / f"{name}.part"
+        return bool(part.exists() and part.stat().st_size >= FAULT_AT * machine.bed.size)
 
-    testbed.wait_until(lambda: all(map(lambda one: any(one.files.iterdir()), machines)),
+    links.wait_until(lambda: all(map(lambda one: any(one.shared.iterdir()), machines)),
                        "all have begun")
     time.sleep(machines[0].bed.limit(machines[0].bed.size) * FAULT_AT / 4)
     victim = next(filter(is_it, machines))
-    testbed.wait_until(lambda: has_enough(victim), "it has its share of the file")
+    links.wait_until(lambda: has_enough(victim), "it has its share of the file")
     victim.unplug()
     return victim
 
 
 @case
-def curl(bed: Bed, count: int) -> None:
+def curl(bed: Bench, count: int) -> None:
     """An eighth of the size, or this case would take longer than all others together."""
     bed.size //= 8
     origin, *rest = bed.machines(count + 1)
@@ -77,91 +77,91 @@ def curl(bed: Bed, count: int) -> None:
 
 
 @case
-def torrent(bed: Bed, count: int, title: str = "libtorrent, with dhtd as its tracker") -> None:
+def torrent(bed: Bench, count: int, title: str = "libtorrent, with dhtd as its tracker") -> None:
     origin, *rest = bed.machines(count + 1)
     name, file = release([origin]), pathlib.Path("release.torrent").resolve()
     peer = (SYSTEM_PYTHON, "-I", HERE / "torrent_peer.py")
-    origin.start(*peer, "make", origin.files / "release",
-                 f"udp://{testbed.DIRECTORY}:6969/announce", file).wait()
-    peers = {machine: machine.start(*peer, "run", machine.ip, file, bufsize=0,
+    origin.spawn(*peer, "make", origin.shared / "release",
+                 f"udp://{links.DIRECTORY}:6969/announce", file).wait()
+    peers = {machine: machine.spawn(*peer, "run", machine.ip, file, bufsize=1,
                                     stdin=subprocess.PIPE, stdout=subprocess.PIPE)
              for machine in (origin, *rest)}
 
-    def says(machine: Machine, word: bytes) -> bool:
+    def says(machine: Host, word: str) -> bool:
         output = peers[machine].stdout
         return output is not None and output.readline().strip() == word
 
-    def load(machine: Machine) -> bool:
+    def load(machine: Host) -> bool:
         start = peers[machine].stdin
-        return start is not None and start.write(b"\n") == 1 and says(machine, b"whole")
+        return start is not None and start.write("\n") == 1 and says(machine, "whole")
 
-    if not all(says(machine, b"ready") for machine in peers) or not load(origin):
-        raise SystemExit(origin.log.read_text())
+    if not all(says(machine, "ready") for machine in peers) or not load(origin):
+        raise SystemExit(origin.said())
     time.sleep(2)  # until the seed is at the tracker
     measure(title, origin, rest, load, has(name))
 
 
 @case
-def dht(bed: Bed, count: int, title: str = "dht fetch") -> None:
+def dht(bed: Bench, count: int, title: str = "dht fetch") -> None:
     origin, rest, name = sharing(bed, count)
     measure(title, origin, rest, fetching(name), has(name))
 
 
 @case
-def torrent_long(bed: Bed, count: int) -> None:
+def torrent_long(bed: Bench, count: int) -> None:
     """libtorrent takes some seconds to start, which weighs less in a long download."""
     bed.size *= LONG
     torrent(bed, count, f"a download of {bed.limit(bed.size):g} s: libtorrent")
 
 
 @case
-def dht_long(bed: Bed, count: int) -> None:
+def dht_long(bed: Bench, count: int) -> None:
     bed.size *= LONG
     dht(bed, count, f"a download of {bed.limit(bed.size):g} s: dht fetch")
 
 
 @case
-def dht_key(bed: Bed, count: int) -> None:
+def dht_key(bed: Bench, count: int) -> None:
     bed.make_key()
     dht(bed, count)
 
 
 @case
-def staggered(bed: Bed, count: int) -> None:
+def staggered(bed: Bench, count: int) -> None:
     origin, rest, name = sharing(bed, count)
     gap = bed.limit(bed.size) / 4
     measure(f"dht fetch, {gap:g} s apart", origin, rest, fetching(name), has(name), gap=gap)
 
 
 @case
-def holders(bed: Bed, count: int) -> None:
+def holders(bed: Bench, count: int) -> None:
     origin, rest, name = sharing(bed, count, holders=4)
     measure("dht fetch, 4 have it", origin, rest, fetching(name), has(name))
 
 
 @case
-def cut_off(bed: Bed, count: int) -> None:
+def cut_off(bed: Bench, count: int) -> None:
     origin, rest, name = sharing(bed, count)
     measure("dht fetch, one is cut off at 40 %", origin, rest, fetching(name), has(name),
             fault=lambda: unplugging(rest, name, "number", count // 3 + 1))
 
 
 @case
-def slow_uplink(bed: Bed, count: int) -> None:
+def slow_uplink(bed: Bench, count: int) -> None:
     """The starts are a little apart, so that the slow one is not the last by chance."""
     origin, rest, name = sharing(bed, count, slow=count // 3 + 1)
     measure("dht fetch, one uplink has a tenth", origin, rest, fetching(name), has(name), gap=0.01)
 
 
 @case
-def slow_downlink(bed: Bed, count: int) -> None:
+def slow_downlink(bed: Bench, count: int) -> None:
     """The slow one needs ten times as long, and is left out of the figures."""
     origin, rest, name = sharing(bed, count)
     slow = rest[count // 3]
-    testbed.batch(["tc"], f"qdisc change dev {slow.name} {testbed.SHAPE} {bed.mbit / 10}mbit")
+    slow.set_speed(bed.mbit / 10, is_down=True)
 
-    def leave_out() -> Machine:
-        testbed.wait_until(lambda: all((one.files / "release").exists() or one is slow
+    def leave_out() -> Host:
+        links.wait_until(lambda: all((one.shared / "release").exists() or one is slow
                                        for one in rest), "the others have it")
         slow.unplug()
         return slow
@@ -171,48 +171,48 @@ def slow_downlink(bed: Bed, count: int) -> None:
 
 
 @case
-def slow_provider(bed: Bed, count: int) -> None:
+def slow_provider(bed: Bench, count: int) -> None:
     """A quarter of the size. The machines ask one after the other, and share nothing."""
     machines = bed.machines(4 + count, slow=0)
     name = release(machines[:4], bed.size // 4)
-    testbed.share(machines[:4])
+    bed.share(machines[:4])
     measure("dht fetch, one of 4 providers has a tenth", machines[0], machines[4:], fetching(name),
             has(name), size=bed.size // 4, at_once=False)
 
 
 @case
-def limited(bed: Bed, count: int) -> None:
+def limited(bed: Bench, count: int) -> None:
     origin, rest, name = sharing(bed, count)
     measure("dht fetch --limit-rate, half of the link", origin, rest,
             fetching(name, "--limit-rate", str(int(bed.mbit * 1e6 / 16))), has(name))
 
 
-def from_url(bed: Bed, count: int, title: str, dies: bool) -> None:
+def from_url(bed: Bench, count: int, title: str, dies: bool) -> None:
     origin, *rest = bed.machines(count + 1)
     name = release([origin])
     origin.start_nginx()
-    testbed.share(rest)
+    bed.share(rest)
     measure(title, origin, rest, fetching(name, "--from", f"http://{origin.ip}/release"), has(name),
             fault=(lambda: unplugging(rest, name, "role", "head")) if dies else None)
 
 
 @case
-def url(bed: Bed, count: int) -> None:
+def url(bed: Bench, count: int) -> None:
     from_url(bed, count, "dht fetch --from", False)
 
 
 @case
-def url_dies(bed: Bed, count: int) -> None:
+def url_dies(bed: Bench, count: int) -> None:
     from_url(bed, count, "dht fetch --from, the head dies at 40 %", True)
 
 
 @case
-def bucket(bed: Bed, count: int) -> None:
+def bucket(bed: Bench, count: int) -> None:
     """Like an object store, the origin gives each connection only a part of the link."""
     origin, alone, *rest = bed.machines(count + 2)
     name, link = release([origin]), f"http://{origin.ip}/release"
     origin.start_nginx(f"limit_rate {int(bed.mbit * 1e6 / 8 / 6)};")
-    testbed.share(rest)
+    bed.share(rest)
     measure("a sixth for each connection: aria2 -x8", origin, [alone],
             running("aria2c", "-q", "--no-conf", "-x8", "-s8", "-k1M", "-d", "files", link),
             has(name))
@@ -222,18 +222,16 @@ def bucket(bed: Bed, count: int) -> None:
 
 # ---- A container image ----
 
-def push_image(registry: Machine, size: int) -> str:
+def push_image(registry: Host, size: int) -> str:
     """Gives the registry the image release:1, with one layer. Returns the layer's hash."""
     def put(path: str, data: bytes, kind: str) -> None:
-        (registry.home / "upload").write_bytes(data)
-        if registry.ask(f":5000{path}", "--fail", "-X", "PUT", "-H", f"Content-Type: {kind}",
-                        "--data-binary", "@upload") is None:
+        if registry.request(path, "PUT", data, 5000, Content_Type=kind).status != 201:
             raise SystemExit(f"the registry refuses {path}")
 
     def blob(kind: str, data: bytes) -> dict[str, object]:
         digest = f"sha256:{hashlib.sha256(data).hexdigest()}"
-        place = registry.ask(":5000/v2/release/blobs/uploads/", "-X", "POST", "-w",
-                             "%header{location}") or ""
+        begun = registry.request("/v2/release/blobs/uploads/", "POST", port=5000)
+        place = begun.headers["Location"]
         put(f"{place.partition(':5000')[2]}&digest={digest}", data, "application/octet-stream")
         return {"mediaType": f"application/vnd.oci.image.{kind}", "digest": digest,
                 "size": len(data)}
@@ -255,53 +253,53 @@ def push_image(registry: Machine, size: int) -> str:
     return str(layer["digest"]).partition(":")[2]
 
 
-def pulling(bed: Bed, count: int, title: str, *options: str) -> None:
+def pulling(bed: Bench, count: int, title: str, *options: str) -> None:
     registry, *rest = bed.machines(count + 1)
     blobs, hosts = "root/io.containerd.content.v1.content/blobs", pathlib.Path("hosts").resolve()
     (registry.home / "registry.json").write_text(json.dumps({
         "version": "0.1", "http": {"addr": ":5000"},
         "storage": {"filesystem": {"rootdirectory": "files"}}}))
-    registry.start("docker-registry", "serve", "registry.json")
+    registry.spawn("docker-registry", "serve", "registry.json")
     assert running("dht", "mirror", "add", "--dir", str(hosts))(registry)
     for machine in rest:
         (machine.home / blobs).mkdir(parents=True)
         (machine.home / "containerd.toml").write_text(
             'version = 2\ndisabled_plugins = ["io.containerd.grpc.v1.cri", '
             '"io.containerd.internal.v1.opt"]\n')
-        machine.start("containerd", "--config", "containerd.toml", "--root", machine.home / "root",
+        machine.spawn("containerd", "--config", "containerd.toml", "--root", machine.home / "root",
                       "--state", machine.home / "state", "--address", machine.home / "socket")
     registry.answers(5000)
     layer = push_image(registry, bed.size)
     for machine in rest:
-        machine.says("containerd successfully booted")
-    testbed.share(rest, blobs, *options)
+        links.wait_until(lambda: "successfully booted" in machine.said(), "containerd runs")
+    bed.share(rest, *options, folders=[blobs])
     measure(title, registry, rest,
             running("sh", "-c", f"ctr -a $PWD/socket images pull --plain-http --snapshotter native "
                                 f"--hosts-dir {hosts} {registry.ip}:5000/release:1 >/dev/null"),
-            lambda machine: testbed.hash_of(machine.home / blobs / "sha256" / layer) == layer)
+            lambda machine: links.hash_of(machine.home / blobs / "sha256" / layer) == layer)
 
 
 @case
-def containerd_plain(bed: Bed, count: int) -> None:
+def containerd_plain(bed: Bench, count: int) -> None:
     pulling(bed, count, "containerd")
 
 
 @case
-def containerd(bed: Bed, count: int) -> None:
+def containerd(bed: Bench, count: int) -> None:
     pulling(bed, count, "containerd, with --wait-for-first", "--wait-for-first", "5m")
 
 
 # ---- A folder ----
 
-def beside_rsync(bed: Bed, title: str, sizes: dict[str, int]) -> None:
+def beside_rsync(bed: Bench, title: str, sizes: dict[str, int]) -> None:
     origin, *rest = bed.machines(4)
     fetch = indexed(origin, sizes)
-    testbed.share([origin, rest[-1]])
+    bed.share([origin, rest[-1]])
     (origin.home / "rsyncd.conf").write_text(
-        f"uid = 0\ngid = 0\nreverse lookup = no\n[files]\npath = {origin.files}\n")
-    origin.start("rsync", "--daemon", "--no-detach", "--config=rsyncd.conf")
+        f"uid = 0\ngid = 0\nreverse lookup = no\n[files]\npath = {origin.shared}\n")
+    origin.spawn("rsync", "--daemon", "--no-detach", "--config=rsyncd.conf")
     module = f"{origin.ip}::files"
-    testbed.wait_until(lambda: running("rsync", f"{origin.ip}::")(origin), "rsync answers")
+    links.wait_until(lambda: running("rsync", f"{origin.ip}::")(origin), "rsync answers")
     jobs = {"rsync -a": running("rsync", "-a", module, "files"),
             "rsync -a --fsync": running("rsync", "-a", "--fsync", module, "files"),
             "dht fetch --list": fetch}
@@ -312,54 +310,54 @@ def beside_rsync(bed: Bed, title: str, sizes: dict[str, int]) -> None:
         measure(f"{title}: {way}", origin, [machine], job, has_folder, size=sum(sizes.values()))
 
 
-def model_sizes(bed: Bed) -> dict[str, int]:
+def model_sizes(bed: Bench) -> dict[str, int]:
     """Three files of weights, and what comes with them: from 2 kB to a tokenizer of 486 kB."""
     return {**{f"model-{i}.safetensors": bed.size // 2 for i in range(3)},
             **{f"more/{i}.json": 2000 * 3 ** i for i in range(6)}}
 
 
 @case
-def small_files(bed: Bed, _: int) -> None:
+def small_files(bed: Bench, _: int) -> None:
     beside_rsync(bed, "5,000 files of 4 kB",
                  {f"{i % 50}/{i}": 500 + i * 7 // 5 for i in range(5000)})
 
 
 @case
-def small_files_key(bed: Bed, count: int) -> None:
+def small_files_key(bed: Bench, count: int) -> None:
     bed.make_key()
     small_files(bed, count)
 
 
 @case
-def model_folder(bed: Bed, _: int) -> None:
+def model_folder(bed: Bench, _: int) -> None:
     beside_rsync(bed, "a model folder", model_sizes(bed))
 
 
 @case
-def model_to_many(bed: Bed, count: int) -> None:
+def model_to_many(bed: Bench, count: int) -> None:
     origin, *rest = bed.machines(count + 1)
     fetch = indexed(origin, model_sizes(bed))
-    testbed.share([origin, *rest])
+    bed.share([origin, *rest])
     measure("a model folder: dht fetch --list", origin, rest, fetch, has_folder,
             size=sum(model_sizes(bed).values()))
 
 
 @case
-def small_to_many(bed: Bed, count: int) -> None:
+def small_to_many(bed: Bench, count: int) -> None:
     origin, *rest = bed.machines(count + 1)
     fetch = indexed(origin, {f"{i}.json": 300_000 for i in range(80)})
-    testbed.share([origin, *rest])
+    bed.share([origin, *rest])
     measure("80 files of 300 kB: dht fetch --list", origin, rest, fetch, has_folder,
             size=80 * 300_000)
 
 
 @case
-def slow_and_shards(bed: Bed, count: int) -> None:
+def slow_and_shards(bed: Bench, count: int) -> None:
     origin, *rest = bed.machines(count + 1)
     fetch = indexed(origin, {f"shard-{i:02}": bed.size // 16 for i in range(16)})
-    testbed.share([origin, *rest])
+    bed.share([origin, *rest])
     slow = rest[count // 3]
-    slow.slow_down(8)
+    slow.set_speed(bed.mbit / 8)
     measure("16 shards, the others beside a slow uplink", origin, rest, fetch, has_folder,
             gap=0.01, fault=lambda: slow)
 
@@ -370,31 +368,31 @@ def publishing(count: int, *options: object) -> Job:
     return running("dht", "publish", "model", *options, "--wait", "5m", "--expect", count)
 
 
-def next_release(origin: Machine, followers: Sequence[Machine], size: int) -> Job:
+def next_release(origin: Host, followers: Sequence[Host], size: int) -> Job:
     """Replaces the file to be published. Returns the check that all followers have it."""
     data = os.urandom(size)
     (origin.home / SOURCE).mkdir(exist_ok=True)
     (origin.home / SOURCE / "release").write_bytes(data)
     name = hashlib.sha256(data).hexdigest()
-    return lambda _: all(testbed.hash_of(one.files / "model/current/release") == name
+    return lambda _: all(links.hash_of(one.shared / "model/current/release") == name
                          for one in followers)
 
 
-def following(bed: Bed, count: int, *options: str) -> tuple[Machine, list[Machine], Job]:
+def following(bed: Bench, count: int, *options: str) -> tuple[Host, list[Host], Job]:
     """The publisher, followers that have a small first release, and the check for that."""
     origin, *rest = bed.machines(count + 1)
-    testbed.share([origin, *rest])
+    bed.share([origin, *rest])
     has_first = next_release(origin, rest, bed.size // 8)
-    said = origin.start("dht", "publish", "model", SOURCE, stdout=subprocess.PIPE).communicate()[0]
+    said = origin.spawn("dht", "publish", "model", SOURCE, stdout=subprocess.PIPE).communicate()[0]
     for machine in rest:
-        machine.start("dht", "follow", said.decode().strip(), "files/model", *options)
+        machine.spawn("dht", "follow", said.strip(), "files/model", *options)
     if not publishing(count, SOURCE)(origin):
-        raise SystemExit(origin.log.read_text())
+        raise SystemExit(origin.said())
     return origin, rest, has_first
 
 
 @case
-def channel(bed: Bed, count: int) -> None:
+def channel(bed: Bench, count: int) -> None:
     """From the start of dht publish --wait to its end. The second release has no file of the first.
     """
     origin, rest, has_first = following(bed, count)
@@ -408,7 +406,7 @@ def channel(bed: Bed, count: int) -> None:
 
 
 @case
-def batches(bed: Bed, count: int) -> None:
+def batches(bed: Bench, count: int) -> None:
     """The followers' command takes no time, so all that exceeds one download is dht's own."""
     origin, rest, _ = following(bed, count, "--run", "true")
     measure("dht publish --batch 4 --wait", origin, [origin],
@@ -417,25 +415,21 @@ def batches(bed: Bed, count: int) -> None:
 
 
 @case
-def channel_idle(bed: Bed, count: int) -> None:
+def channel_idle(bed: Bench, count: int) -> None:
     """Not in the table: it prints the traffic of a follower that has the newest release, beyond
     that of a machine that only shares the same files."""
-    def traffic(machine: Machine) -> int:
-        link = json.loads(subprocess.check_output(["ip", "-s", "-j", "link", "show", machine.name]))
-        return sum(link[0]["stats64"][way]["bytes"] for way in ("rx", "tx"))
-
     bed.make_key()
     origin, other, *rest = bed.machines(count + 2)
     release([origin, other], 1000)
-    testbed.share([origin, other, *rest])
-    said = origin.start("dht", "publish", "a", "files", stdout=subprocess.PIPE).communicate()[0]
+    bed.share([origin, other, *rest])
+    said = origin.spawn("dht", "publish", "a", "files", stdout=subprocess.PIPE).communicate()[0]
     for machine in rest:
-        machine.start("dht", "follow", said.decode().strip(), "files/a")
+        machine.spawn("dht", "follow", said.strip(), "files/a")
     assert running("dht", "publish", "a", "files", "--wait", "1m", "--expect", count)(origin)
     time.sleep(10)
-    before = [traffic(machine) for machine in (other, *rest)]
+    before = [sum(machine.traffic()) for machine in (other, *rest)]
     time.sleep(IDLE_S)
-    base, *own = (traffic(machine) - was for machine, was in zip((other, *rest), before))
+    base, *own = (sum(machine.traffic()) - was for machine, was in zip((other, *rest), before))
     print(f"an idle follower, key: {(max(own) - base) / IDLE_S:.0f} bytes a second, in and out, "
           f"beside {base / IDLE_S:.0f} of dht share")
 
@@ -453,14 +447,13 @@ def main() -> None:
     args = parser.parse_args()
     wanted = [(name, int(count or 4)) for name, _, count in
               (one.partition(":") for one in args.cases)]
-    if any(name not in CASES or not 0 < count <= testbed.MACHINES_MAX - 4
+    if any(name not in CASES or not 0 < count <= links.MACHINES_MAX - 4
            for name, count in wanted):
-        parser.error(f"the cases are {', '.join(CASES)}, with up to {testbed.MACHINES_MAX - 4} "
+        parser.error(f"the cases are {', '.join(CASES)}, with up to {links.MACHINES_MAX - 4} "
                      "machines")
     if args.inside:
         (name, count), = wanted
-        bed = Bed(args.build, int(args.megabytes * 1e6), args.mbit)
-        bed.start(in_memory=name not in ON_DISK)
+        bed = Bench(args.build, int(args.megabytes * 1e6), args.mbit, name not in ON_DISK)
         CASES[name](bed, count)
         return
     print(f"{f'{args.megabytes:g} MB over {args.mbit:g} Mbit/s':46} MACHINES   TIME MEDIAN COPIES  "
@@ -468,7 +461,7 @@ def main() -> None:
     failed = False
     for name, count in wanted:
         with tempfile.TemporaryDirectory(prefix="dht-bench-") as folder:
-            failed |= subprocess.run(testbed.isolated([
+            failed |= subprocess.run(links.isolated([
                 sys.executable, "-B", str(HERE / "rollout.py"), "--inside",
                 f"--build={args.build.resolve()}", f"--megabytes={args.megabytes}",
                 f"--mbit={args.mbit}", f"{name}:{count}"]), cwd=folder, check=False).returncode != 0

@@ -11,8 +11,8 @@ import time
 from collections.abc import Callable, Sequence
 from typing import TypeVar
 
-import testbed
-from testbed import Bed, Machine
+import links
+from links import Bench, Host
 
 LEGEND = """\
 Each row is one run. With a dead or slow machine, TIME and CROSS can double from run to run.
@@ -23,9 +23,9 @@ COPIES: what has left the origin. CROSS: the most that has entered a rack withou
 key: the machines have a share key, so all that they send each other is TLS.
 BUSY: CPU time. Near 100 % the processors may have been the limit, and not the links."""
 
-Case = Callable[[Bed, int], None]
+Case = Callable[[Bench, int], None]
 SomeCase = TypeVar("SomeCase", bound=Case)
-Job = Callable[[Machine], bool]  # False: it has failed
+Job = Callable[[Host], bool]  # False: it has failed
 CASES: dict[str, Case] = {}
 
 
@@ -40,9 +40,9 @@ def processor_ticks() -> tuple[int, int]:
     return sum(ticks), ticks[1] + ticks[3] + ticks[4]
 
 
-def measure(title: str, origin: Machine, machines: Sequence[Machine], job: Job, is_right: Job, *,
+def measure(title: str, origin: Host, machines: Sequence[Host], job: Job, is_right: Job, *,
             size: int = 0, gap: float = 0, at_once: bool = True, count: int = 0,
-            fault: Callable[[], Machine] | None = None) -> None:
+            fault: Callable[[], Host] | None = None) -> None:
     """Prints a row. gap: seconds between the starts. fault: returns a machine that does not count.
     count: the machines that the job is about, if it runs on fewer."""
     size = size or origin.bed.size
@@ -66,10 +66,10 @@ def measure(title: str, origin: Machine, machines: Sequence[Machine], job: Job, 
     sent = origin.bytes_sent() - sent
     for machine, (_, worked) in results.items():
         if os.environ.get("DHT_BENCH_LOGS"):
-            print(machine.ip, f"{results[machine][0]:.1f} s", machine.log.read_text(),
+            print(machine.ip, f"{results[machine][0]:.1f} s", machine.said(),
                   file=sys.stderr)
         if not worked or not is_right(machine):
-            raise SystemExit(f"{title}: {machine.name} failed: {machine.log.read_text()[-999:]}")
+            raise SystemExit(f"{title}: {machine.name} failed: {machine.said()[-999:]}")
     times = [seconds / origin.bed.limit(size) for seconds, _ in results.values()]
     crossed = [(rack.bytes_received() - before) / size for rack, before in zip(racks, entered)]
     print(f"{title:46} {count or len(machines):8} {max(times):6.2f} "
@@ -78,42 +78,42 @@ def measure(title: str, origin: Machine, machines: Sequence[Machine], job: Job, 
 
 
 def running(*command: object) -> Job:
-    return lambda machine: machine.start(*command).wait(testbed.PATIENCE) == 0
+    return lambda machine: bool(machine.spawn(*command).wait(links.PATIENCE) == 0)
 
 
-def release(holders: Sequence[Machine], size: int = 0) -> str:
+def release(holders: Sequence[Host], size: int = 0) -> str:
     """Gives these machines a new file, and returns its hash."""
     data = os.urandom(size or holders[0].bed.size)
     for machine in holders:
-        (machine.files / "release").write_bytes(data)
+        (machine.shared / "release").write_bytes(data)
     return hashlib.sha256(data).hexdigest()
 
 
 def has(name: str) -> Job:
-    return lambda machine: testbed.hash_of(machine.files / "release") == name
+    return lambda machine: links.hash_of(machine.shared / "release") == name
 
 
 def fetching(name: str, *options: str) -> Job:
     return running("dht-share", "--output", "table", "fetch", name, "-o", "files/release", *options)
 
 
-def sharing(bed: Bed, count: int, holders: int = 1,
-            slow: int | None = None) -> tuple[Machine, list[Machine], str]:
+def sharing(bed: Bench, count: int, holders: int = 1,
+            slow: int | None = None) -> tuple[Host, list[Host], str]:
     """The first holder, the machines that want its file, and the hash."""
     machines = bed.machines(holders + count, slow)
     name = release(machines[:holders])
-    testbed.share(machines)
+    bed.share(machines)
     return machines[0], machines[holders:], name
 
 
-def indexed(origin: Machine, sizes: dict[str, int]) -> Job:
+def indexed(origin: Host, sizes: dict[str, int]) -> Job:
     """Gives the machine files of these sizes. Returns the job that fetches them."""
     for name, size in sizes.items():
-        (origin.files / name).parent.mkdir(exist_ok=True)
-        (origin.files / name).write_bytes(os.urandom(size))
-    listed = origin.start("dht", "index", "files", stdout=subprocess.PIPE).communicate()[0]
-    return running("dht-share", "fetch", "--list", listed.decode().strip(), "-o", "files")
+        (origin.shared / name).parent.mkdir(exist_ok=True)
+        (origin.shared / name).write_bytes(os.urandom(size))
+    listed = origin.spawn("dht", "index", "files", stdout=subprocess.PIPE).communicate()[0]
+    return running("dht-share", "fetch", "--list", listed.strip(), "-o", "files")
 
 
-def has_folder(machine: Machine) -> bool:
-    return machine.start("sha256sum", "--quiet", "-c", "SHA256SUMS", cwd=machine.files).wait() == 0
+def has_folder(machine: Host) -> bool:
+    return running("env", "-C", "files", "sha256sum", "--quiet", "-c", "SHA256SUMS")(machine)

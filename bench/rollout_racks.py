@@ -3,9 +3,8 @@
 import random
 import time
 
-import testbed
+from links import Bench, Host, Rack
 from rollout_case import case, fetching, has, measure, release
-from testbed import Bed, Machine, Rack
 
 TABLE = "racks:15 racks_key:15 labels:15 zones:14 sites:11 racks_faults:15".split()
 SCALE = 0.3  # of the size and the speeds, so that the sites' delay keeps up with the packets
@@ -17,65 +16,65 @@ Racks, zones, sites: size and speeds are {SCALE} of the above. Machines are deal
   {WIDE} times that. The link between the sites has half of it, and a round trip of 30 ms."""
 
 
-def lay_out(bed: Bed, count: int, links: list[tuple[float, float]],
-            has_labels: bool = False) -> list[Machine]:
+def lay_out(bed: Bench, count: int, links: list[tuple[float, float]],
+            has_labels: bool = False) -> list[Host]:
     """Returns the origin and the others. links: each rack's speed, in machines' links, and its
     round trip in ms. With labels the addresses do not tell the rack."""
     bed.size, bed.mbit = int(bed.size * SCALE), bed.mbit * SCALE
-    bed.racks = [Rack(i, speed * bed.mbit, ms) for i, (speed, ms) in enumerate(links)]
+    bed.racks = [Rack(bed, i, speed * bed.mbit, ms) for i, (speed, ms) in enumerate(links)]
     dealt = [i * len(links) // (count + 1) for i in range(1, count + 1)]
     random.Random(1).shuffle(dealt)
-    return [Machine(bed, i, bed.mbit, bed.racks[k], 1 + (i * 7 % 11 if has_labels else k))
+    return [Host(bed, i, bed.racks[k], 1 + (i * 7 % 11 if has_labels else k))
             for i, k in enumerate([0, *dealt])]
 
 
-def roll_out(title: str, machines: list[Machine], has_labels: bool = False) -> None:
+def roll_out(title: str, machines: list[Host], has_labels: bool = False) -> None:
     name = release(machines[:1])
     for machine in machines:
-        machine.start_share("files", *(["--zone", machine.rack.name]
-                                       if has_labels and machine.rack else []))
+        machine.configure(**{"zone": machine.rack.name} if has_labels and machine.rack else {})
+        machine.start_service()
     for machine in machines:
-        machine.says("sharing ")
+        machine.wait_sharing()
     measure(title, machines[0], machines[1:], fetching(name), has(name), gap=GAP)
 
 
 @case
-def racks(bed: Bed, count: int) -> None:
+def racks(bed: Bench, count: int) -> None:
     roll_out("4 racks, each its own /24", lay_out(bed, count, [(1, 0)] * 4))
 
 
 @case
-def racks_key(bed: Bed, count: int) -> None:
+def racks_key(bed: Bench, count: int) -> None:
     bed.make_key()
     racks(bed, count)
 
 
 @case
-def labels(bed: Bed, count: int) -> None:
+def labels(bed: Bench, count: int) -> None:
     roll_out("4 racks in one network, with --zone", lay_out(bed, count, [(1, 0)] * 4, True), True)
 
 
 @case
-def zones(bed: Bed, count: int) -> None:
+def zones(bed: Bench, count: int) -> None:
     roll_out("3 zones of a cloud", lay_out(bed, count, [(WIDE, 0)] * 3))
 
 
 @case
-def sites(bed: Bed, count: int) -> None:
+def sites(bed: Bench, count: int) -> None:
     roll_out("2 sites", lay_out(bed, count, [(WIDE, 0), (0.5, 30)]))
 
 
 @case
-def racks_faults(bed: Bed, count: int) -> None:
+def racks_faults(bed: Bench, count: int) -> None:
     """The first machine of one rack sends at an eighth, and that of another is cut off at 40 % of
     the limit. The slow one counts."""
     origin, *rest = lay_out(bed, count, [(1, 0)] * 4)
     slow, dead = (next(one for one in rest if one.rack is rack) for rack in bed.racks[1:3])
     name = release([origin])
-    testbed.share([origin, *rest])
-    slow.slow_down(8)
+    bed.share([origin, *rest])
+    slow.set_speed(bed.mbit / 8)
 
-    def cut_off() -> Machine:
+    def cut_off() -> Host:
         time.sleep(0.4 * bed.limit(bed.size))
         dead.unplug()
         return dead

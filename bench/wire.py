@@ -5,7 +5,7 @@
     bench/wire.py [--gigabytes N] [--rounds N] [CASE ...]
 
 It needs root, and Debian's iproute2, curl, nginx-light, openssl and time. The machines are those of
-testbed.py without their rate limits. The legend below the table has the method.
+links.py without their rate limits. The legend below the table has the method.
 """
 import argparse
 import dataclasses
@@ -19,8 +19,8 @@ import tempfile
 import time
 from collections.abc import Callable, Sequence
 
-import testbed
-from testbed import Bed, Machine
+import links
+from links import Bench, Host
 
 HERE = pathlib.Path(__file__).resolve().parent
 BLOCK = 10**6
@@ -42,42 +42,42 @@ each command, as much memory as it needs is written and freed.
 
 @dataclasses.dataclass
 class Run:
-    bed: Bed
+    bed: Bench
     rounds: int
     notes: list[str] = dataclasses.field(default_factory=list)
 
     def machines(self, count: int, files: int = 1, size: int = 0,
-                 nginx: str = "") -> tuple[list[Machine], list[str]]:
+                 nginx: str = "") -> tuple[list[Host], list[str]]:
         """An origin with that many files and `count` others, all sharing; and the files' hashes."""
-        machines, names = unlimited(self.bed.machines(count + 1)), []
+        machines, names = self.bed.machines(count + 1), []
         for i in range(files):
             block, digest = os.urandom(BLOCK), hashlib.sha256()
-            with open(machines[0].files / f"f{i}", "wb") as file:
+            with open(machines[0].shared / f"f{i}", "wb") as file:
                 for k in range((size or self.bed.size) // files // BLOCK):
                     data = k.to_bytes(8, "big") + block[8:]
                     file.write(data)
                     digest.update(data)
             names.append(digest.hexdigest())
         machines[0].start_nginx(nginx)
-        testbed.share(machines)
+        self.bed.share(machines)
         return machines, names
 
-    def once(self, machines: Sequence[Machine], line: str, before: str) -> tuple[float, float]:
+    def once(self, machines: Sequence[Host], line: str, before: str) -> tuple[float, float]:
         """Runs a line of shell on each machine. Returns GB/s, and CPU seconds for each GB."""
         for one in machines:
-            one.start("sh", "-ec", f"rm -rf files/* plain; mkdir plain; {before}; sync -f .").wait()
+            one.spawn("sh", "-ec", f"rm -rf files/* plain; mkdir plain; {before}; sync -f .").wait()
         time.sleep(AFTER_S / 2)
         warm_memory(self.bed.size * len(machines))
         busy, start = busy_seconds(), time.monotonic()
-        for one, process in [(one, one.start("sh", "-ec", line)) for one in machines]:
+        for one, process in [(one, one.spawn("sh", "-ec", line)) for one in machines]:
             if process.wait() != 0:
-                raise SystemExit(f"{line} has failed: {one.log.read_text()[-999:]}")
+                raise SystemExit(f"{line} has failed: {one.said()[-999:]}")
         seconds = time.monotonic() - start
         time.sleep(AFTER_S)
         gigabytes = self.bed.size / 1e9
         return gigabytes / seconds, (busy_seconds() - busy) / len(machines) / gigabytes
 
-    def row(self, title: str, machines: Sequence[Machine], names: Sequence[str], ours: str,
+    def row(self, title: str, machines: Sequence[Host], names: Sequence[str], ours: str,
             other: tuple[str, str], before: str = ":", rounds: int = 0) -> None:
         """other: the name and the line of the command to compare with."""
         results = []
@@ -85,17 +85,10 @@ class Run:
             theirs, own = self.once(machines, other[1], before), self.once(machines, ours, before)
             results.append((*own, *theirs, own[0] / theirs[0], own[1] / theirs[1]))
         for one in machines:
-            if [testbed.hash_of(one.files / f"f{i}") for i in range(len(names))] != list(names):
+            if [links.hash_of(one.shared / f"f{i}") for i in range(len(names))] != list(names):
                 raise SystemExit(f"{title}: {one.name} has wrong contents")
         cells = [f"{statistics.median(column):.2f}" for column in zip(*results)]
         print("| " + " | ".join([title, *cells[:2], other[0], *cells[2:]]) + " |", flush=True)
-
-
-def unlimited(machines: list[Machine]) -> list[Machine]:
-    for one in machines:
-        testbed.batch(["tc", "-n", one.name], "qdisc del dev eth0 root")
-        testbed.batch(["tc"], f"qdisc del dev {one.name} root")
-    return machines
 
 
 def warm_memory(size: int) -> None:
@@ -112,7 +105,7 @@ def busy_seconds() -> float:
     return (sum(ticks) - ticks[3] - ticks[4]) / os.sysconf("SC_CLK_TCK")
 
 
-def curl(origin: Machine, files: int = 1) -> str:
+def curl(origin: Host, files: int = 1) -> str:
     return f"curl -fsS -o 'plain/f#1' '{origin.ip}/f[0-{files - 1}]'"
 
 
@@ -122,7 +115,7 @@ def one_file(run: Run) -> None:
     run.row("one file", [machine], names, fetch, ("curl", curl(origin)))
     part = f"files/{names[0]}.part"
     run.row("verifying a complete partial file", [machine], names, fetch,
-            ("openssl dgst", f"openssl dgst -sha256 {part}"), f"cp {origin.files}/f0 {part}")
+            ("openssl dgst", f"openssl dgst -sha256 {part}"), f"cp {origin.shared}/f0 {part}")
     for table in origin.home.glob(".cache/dht/hashes.pieces/*"):
         table.unlink()
     run.row("one file without a table", [machine], names, fetch, ("curl", curl(origin)))
@@ -157,14 +150,15 @@ def three(run: Run) -> None:
 def far(run: Run) -> None:
     """The first limit is the default of Linux."""
     (origin, machine), names = run.machines(1)
-    testbed.batch(["ip"], "link add far up type bridge", f"link set {machine.name} master far")
-    testbed.join_with_delay(["lan", "far"], FAR_MS / 2000, is_fast=True)
+    wire = run.bed.wire
+    links.far_bridge(wire.hub, "far", FAR_MS / 2000, is_fast=True)
+    wire.hub.batch([f"link set {wire.ports[machine.space]} master far"])
     step = run.bed.size // 4
     four = "curl --parallel --parallel-immediate " + " --next ".join(
         f"-fsS -r {i * step}-{(i + 1) * step - 1} -o plain/{i} {origin.ip}/f0" for i in range(4))
     for name, most in (("4 MiB", 4 << 20), ("32 MiB", 32 << 20)):
         for one in (origin, machine):
-            one.start("sysctl", "-q", f"net.ipv4.tcp_wmem=4096 16384 {most}",
+            one.spawn("sysctl", "-q", f"net.ipv4.tcp_wmem=4096 16384 {most}",
                       f"net.ipv4.tcp_rmem=4096 131072 {2 * most}").wait()
         run.row(f"one file, {FAR_MS} ms away, tcp_wmem {name}", [machine], names,
                 f"{FETCH} {names[0]} -o files/f0", ("curl, 4 at once", four), rounds=1)
@@ -176,11 +170,11 @@ def disk(run: Run) -> None:
             ("curl, sync", f"{curl(origin)}; sync plain/f0"))
 
 
-def peak_of(machine: Machine, *arguments: str) -> str:
+def peak_of(machine: Host, *arguments: str) -> str:
     """The peak memory of a fetch."""
-    if machine.start("time", "-f", "%M", "-o", "peak", *FETCH.split(), *arguments, "-o",
+    if machine.spawn("time", "-f", "%M", "-o", "peak", *FETCH.split(), *arguments, "-o",
                      "files/f0").wait() != 0:
-        raise SystemExit(machine.log.read_text()[-999:])
+        raise SystemExit(machine.said()[-999:])
     return f"{int((machine.home / 'peak').read_text()) * 1024 / 1e6:.0f} MB"
 
 
@@ -190,15 +184,15 @@ def disk_memory(run: Run) -> None:
         (origin, machine), names = run.machines(1, size=size)
         peaks.append(f"{peak_of(machine, names[0])} for {size / 1e9:g} GB")
         for one in (origin, machine):
-            (one.files / "f0").unlink()
+            (one.shared / "f0").unlink()
     run.notes.append(f"Peak memory (RSS) of a fetch: {', '.join(peaks)}.")
 
 
 def disk_ranges(run: Run) -> None:
     """The origin's file is sparse, and no machine shares it."""
     size, zeros, digest = 10 * run.bed.size, bytes(BLOCK), hashlib.sha256()
-    origin, machine = unlimited(run.bed.machines(2))
-    with open(origin.files / "f0", "wb") as file:
+    origin, machine = run.bed.machines(2)
+    with open(origin.shared / "f0", "wb") as file:
         file.truncate(size)
     for _ in range(size // BLOCK):
         digest.update(zeros)
@@ -225,8 +219,8 @@ def main() -> None:
     if set(args.cases) - set(CASES) or os.geteuid() != 0:
         parser.error(f"it needs root, and the cases are: {', '.join(CASES)}")
     if args.notes:  # in the namespaces of one case
-        run = Run(Bed(args.build, int(args.gigabytes * 1e9), 1000), args.rounds)
-        run.bed.start(in_memory=not args.cases[0].startswith("disk"))
+        in_memory = not args.cases[0].startswith("disk")
+        run = Run(Bench(args.build, int(args.gigabytes * 1e9), 0, in_memory), args.rounds)
         CASES[args.cases[0]](run)
         with open(args.notes, "a", encoding="utf-8") as file:
             file.writelines(f"{note}\n" for note in run.notes)
@@ -236,7 +230,7 @@ def main() -> None:
     with tempfile.NamedTemporaryFile("r") as notes:
         for name in args.cases or CASES:
             with tempfile.TemporaryDirectory(prefix="dht-bench-", dir="/var/tmp") as folder:
-                subprocess.run(testbed.isolated([
+                subprocess.run(links.isolated([
                     sys.executable, "-B", str(HERE / "wire.py"), name, f"--notes={notes.name}",
                     f"--gigabytes={args.gigabytes}", f"--rounds={args.rounds}",
                     f"--build={args.build.resolve()}"]), cwd=folder, check=True)

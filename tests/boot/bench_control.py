@@ -175,7 +175,7 @@ def measure(machine, attack):
 
 
 def main():
-    with lab.Machine() as machine:
+    with lab.System() as machine:
         machine.start()
         machine.install(*test_boot.debs())
         machine.run("systemctl", "start", "dht")

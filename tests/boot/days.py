@@ -9,13 +9,18 @@ import concurrent.futures
 import hashlib
 import itertools
 import json
+import pathlib
+import sys
 import unittest
 
 import debian
 import lab
 import test_boot
-import wire
 
+sys.path.append(str(pathlib.Path(__file__).resolve().parent.parent / "system"))
+import testbed  # noqa: E402
+
+NETWORK = "192.0.2.0/24"
 ADDRESSES = ("192.0.2.11", "192.0.2.12", "192.0.2.13")
 PROVIDER = ("192.0.2.7", 80)
 CONF = """listen: {{ address = "{address}"; client_addresses = ( "127.0.0.1" ); }};
@@ -29,36 +34,47 @@ def at_once(work, things):
         return list(pool.map(work, things))
 
 
-class Host:
-    """One machine, and what its administrator types there."""
+def new_bed(defer):
+    """A switch for booted machines. defer: as for testbed.Bed."""
+    try:
+        return testbed.Bed(defer, network=NETWORK)
+    except unittest.SkipTest as why:
+        raise AssertionError(why) from None  # a stage that boots nothing must not pass
 
-    def __init__(self, address, network, purpose="boot", suite=debian.SUITE):
-        self.address, self.network = address, network
-        self.machine = lab.Machine(network=network, suite=suite, purpose=purpose)
+
+class Host(testbed.Machine):
+    """A machine whose programs run in a booted Debian, `system`, and what its administrator types
+    there."""
+
+    def __init__(self, bed, address, purpose="boot", suite=debian.SUITE):
+        super().__init__(bed, address)
+        self.address = address
+        self.system = lab.System(network=self.space.path, suite=suite, purpose=purpose)
+        bed.defer(self.system.end)
         self.up = self.joined = False
         self.reached = True  # by the others, and by clients
 
     def boot(self):
-        self.machine.start()
+        self.system.start()
         self.up = True
 
     def install(self, again=False):
         """Installs the packages. again: as an upgrade to the next version does."""
-        self.machine.install(*test_boot.debs())
+        self.system.install(*test_boot.debs())
         if again:
             paths = [f"/var/tmp/{path.name}" for path in test_boot.debs()]
             self.type("apt-get", "-qy", "install", "--reinstall", *paths, seconds=120)
 
     def shut_down(self):
         self.up = False
-        self.machine.poweroff()
+        self.system.poweroff()
 
     def lose_power(self):
         self.up = False
-        self.machine.stop()
+        self.system.stop()
 
     def type(self, *words, **more):
-        return self.machine.run(*words, **more)
+        return self.system.run(*words, **more)
 
     def until(self, *words, seconds=30):
         """Repeats a command until it succeeds, as a server hears of what was done at others a
@@ -73,9 +89,9 @@ class Host:
 
     def join(self, key):
         """Makes this machine a server by writing the files, without dhtctl join."""
-        self.machine.put(key, "/etc/dht/cluster.key", mode=0o640, group="_dht")
+        self.system.put(key, "/etc/dht/cluster.key", mode=0o640, group="_dht")
         seeds = ", ".join(f'"{address}"' for address in ADDRESSES)
-        self.machine.put(CONF.format(address=self.address, seeds=seeds),
+        self.system.put(CONF.format(address=self.address, seeds=seeds),
                          "/etc/dht/dht.conf.d/20-cluster.conf")
         self.type("systemctl", "restart", "dht")
         self.joined = True
@@ -95,25 +111,15 @@ class Host:
 
 class Day(unittest.TestCase):
     """The steps of a day, in order, with one site for all of them."""
-    wire, hosts, key = None, (), None
+    bed, hosts, key = None, (), None
 
     @classmethod
     def setUpClass(cls):
-        cls.wire = wire.Wire()
-        cls.addClassCleanup(cls.wire.end)
+        cls.bed = new_bed(cls.addClassCleanup)
         cls.there, cls.gone, cls.numbers = set(), set(), itertools.count()
-        cls.hosts = [cls.new_host(address) for address in ADDRESSES]
+        cls.hosts = [Host(cls.bed, address) for address in ADDRESSES]
         at_once(cls.prepare, cls.hosts)
         cls.key = cls.hosts[0].type("dhtctl", "keygen").stdout
-
-    @classmethod
-    def new_host(cls, address):
-        """A machine that was never on, at an address where no machine is."""
-        spaces = cls.wire.spaces
-        network = spaces[address].path if address in spaces else cls.wire.plug(address)
-        host = Host(address, network)
-        cls.addClassCleanup(host.machine.end)
-        return host
 
     @staticmethod
     def prepare(host):

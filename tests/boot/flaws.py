@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-2-Clause
-"""Web servers that say they have a file, and have a flaw. Each is in a network of wire.py, on port
+"""Web servers that say they have a file, and have a flaw. Each is in a network of its own, on port
 8480 of an address there."""
 import contextlib
 import itertools
@@ -201,7 +201,7 @@ def offered(site, kind, image):
     """Meanwhile the directory names a new address for an image. There is such a server, or for None
     no machine at all. Yields the server."""
     address = f"192.0.2.{next(_numbers)}"
-    server = kind and kind(site.wire.plug(address), address, image.blobs)
+    server = kind and kind(site.bed.plug(address).path, address, image.blobs)
     site.run(site.network, "dht", "-S", images.REGISTRY, "put", *image.blobs, "--ip", address,
              "--port", PORT)
     try:

@@ -53,7 +53,7 @@ class Image:
             file.size = size
             tar.addfile(file, io.BytesIO(lab.random_bytes(size)))
         self.layer = gzip.compress(packed.getvalue(), 1)
-        machine = platform.machine()
+        machine = platform.system()
         here = {"architecture": GO_NAMES.get(machine, machine), "os": "linux"}
         self.config = json.dumps({
             **here, "config": {},
@@ -109,7 +109,7 @@ class Site(namespaces.Site):
         self.put(REGISTRY_CONF, "/srv/registry.yml")
         self.put(f'listen: {{ address = "{REGISTRY}"; }};\nstorage: {{ mode = "off"; }};\n',
                  "/srv/dht.conf")
-        self.network = self.wire.plug(REGISTRY)
+        self.network = self.bed.plug(REGISTRY).path
         self.run(self.network, "dht", "mirror", "add")
         self.start(self.network, "directory", "dhtd", "-c", "/srv/dht.conf")
         self.registry = None
@@ -141,7 +141,7 @@ class Node:
         """kubernetes: the values for KUBERNETES, which switch that interface on."""
         self.site, self.address = site, f"192.0.2.{number}"
         self.folder = f"/srv/{number}"
-        self.network = site.wire.plug(self.address)
+        self.network = site.bed.plug(self.address).path
         self.env = {"HOME": self.folder, "DHT_SERVER": REGISTRY}
         self.blobs = f"{self.folder}/root/{BLOBS}"
         site.path(self.blobs).mkdir(parents=True)

@@ -15,7 +15,7 @@ signals. Needs root; why_not() says what else is missing, as the reason for stat
 
 Limits: where the controllers are on the old hierarchies (cgroup v1), the machine has cpu, cpuacct,
 pids and devices (CPUQuota= and TasksMax= work) but not memory, and IPAddressDeny= does nothing.
-With cgroup v2 alone it has what the root group can give: see Machine.controllers(). A machine has
+With cgroup v2 alone it has what the root group can give: see System.controllers(). A machine has
 the host's kernel and clock, and its sysctls but for those of the network. Files that are written in
 a machine are in memory: they outlive start() and poweroff(), but not the machine. A machine can
 boot within a machine if the outer one has CAP_NET_ADMIN.
@@ -141,12 +141,12 @@ def wait_for(condition, what, seconds=PATIENCE):
 _numbers = itertools.count()
 
 
-class Machine:
+class System:
     """One booted system. Its root exists from the beginning: prepare() and apt() work in it. After
     start() it runs, and run() and the methods after it work. end() removes everything, and so does
     the end of the test, in whatever way. A context manager.
 
-    binds: {path here: path inside}, read-only. network: the namespace that it is in (wire.py);
+    binds: {path here: path inside}, read-only. network: the namespace that it is in (days.py);
     without one it has only a loopback interface. suite, purpose: which Debian it is (debian.py)."""
 
     def __init__(self, binds=None, network=None, suite=debian.SUITE, purpose="boot"):
@@ -215,7 +215,7 @@ class Machine:
 
     def line_beside(self, network, *command, env=None):
         """The command line here that runs a command in the root, though it is not booted, and in
-        a network (wire.py). It ends when the machine does."""
+        a network namespace. It ends when the machine does."""
         root = f"{debian.CACHE}/run/root"
         values = {**ENVIRONMENT, **(env or {})}
         script = 'mountpoint -q "$0/proc" || mount -t proc proc "$0/proc"; exec chroot "$0" "$@"'
@@ -484,7 +484,7 @@ def why_not(suite=debian.SUITE, purpose="boot"):
 class BootTest(unittest.TestCase):
     """A test with one booted machine for all its cases. A subclass may override set_up(machine),
     which is called before the boot."""
-    machine = None
+    system = None
 
     @classmethod
     def set_up(cls, machine):
@@ -492,10 +492,10 @@ class BootTest(unittest.TestCase):
 
     @classmethod
     def setUpClass(cls):
-        cls.machine = Machine()
-        cls.addClassCleanup(cls.machine.end)
-        cls.set_up(cls.machine)
-        cls.machine.start()
+        cls.system = System()
+        cls.addClassCleanup(cls.system.end)
+        cls.set_up(cls.system)
+        cls.system.start()
 
 
 def main(purpose="boot"):

@@ -39,5 +39,4 @@ EXTRA_DIST += \
 	tests/boot/test_tutorial.py \
 	tests/boot/test_upgrade.py \
 	tests/boot/test_watchdog.py \
-	tests/boot/torrent_session.py \
-	tests/boot/wire.py
+	tests/boot/torrent_session.py

@@ -6,12 +6,13 @@ import os
 import pathlib
 import subprocess
 
+import days
 import debian
 import lab
 import test_boot
-import wire
 
 HERE = pathlib.Path(__file__).resolve().parent
+
 
 def hurry():
     """For preexec_fn: these machines share one machine's processors with other tests, and have to
@@ -28,18 +29,17 @@ class Site:
 
     def __init__(self, purpose, *more):
         self.stack = contextlib.ExitStack()
-        self.wire = wire.Wire()
-        self.stack.callback(self.wire.end)
-        self.machine = lab.Machine(purpose=purpose)
-        self.stack.callback(self.machine.end)
+        self.bed = days.new_bed(self.stack.callback)
+        self.system = lab.System(purpose=purpose)
+        self.stack.callback(self.system.end)
         names = [f"/packages/{path.name}" for path in test_boot.debs(*more)]
-        self.machine.prepare("dpkg", "--install", *names, binds={test_boot.DEBS: "/packages"})
+        self.system.prepare("dpkg", "--install", *names, binds={test_boot.DEBS: "/packages"})
 
     def end(self):
         self.stack.close()
 
     def path(self, inside):
-        return self.machine.path_beside(inside)
+        return self.system.path_beside(inside)
 
     def put(self, text, inside):
         self.path(inside).parent.mkdir(parents=True, exist_ok=True)
@@ -49,7 +49,7 @@ class Site:
         """Starts a program, with its output in a log. It ends with the site."""
         with self.path(f"/srv/{name}.log").open("wb") as log:
             process = subprocess.Popen(
-                self.machine.line_beside(network, *command, env=env), stdin=stdin,
+                self.system.line_beside(network, *command, env=env), stdin=stdin,
                 stdout=log, stderr=subprocess.STDOUT, preexec_fn=hurry)
         self.stack.callback(process.wait, lab.PATIENCE)
         self.stack.callback(process.kill)
@@ -57,7 +57,7 @@ class Site:
 
     def run(self, network, *command, check=True, env=None, seconds=lab.PATIENCE):
         run = subprocess.run(
-            self.machine.line_beside(network, *command, env=env), text=True, timeout=seconds,
+            self.system.line_beside(network, *command, env=env), text=True, timeout=seconds,
             stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
             preexec_fn=hurry)
         assert not check or run.returncode == 0, f"{command}: {run.returncode}\n{run.stdout}"

@@ -32,7 +32,7 @@ def main():
     if reason:
         print(f"SKIP: {reason}")
         return 77
-    with lab.Machine(suite=suite, purpose=purpose) as machine:
+    with lab.System(suite=suite, purpose=purpose) as machine:
         run = machine.prepare(
             "env", "--chdir=/build/dht", *(sys.argv[3:] or build_line(purpose)),
             binds={folder: "/build"}, seconds=SECONDS, check=False)

@@ -76,7 +76,7 @@ class Site(namespaces.Site):
 
     def __init__(self):
         super().__init__("torrents")
-        self.network = self.wire.plug("192.0.2.99")
+        self.network = self.bed.plug("192.0.2.99").path
         self.path(SESSION).write_bytes(
             (namespaces.HERE / "torrent_session.py").read_bytes())
         self.put(self.run(self.network, "dhtctl", "keygen").stdout, "/srv/cluster.key")
@@ -89,7 +89,8 @@ class Site(namespaces.Site):
         self.put(CONF.format(address=address, shared=f'"{SHARED}", "{SHARED_V6}"',
                              seeds=", ".join(f'"{other}"' for other in SERVERS)),
                  f"/srv/{address}.conf")
-        return self.start(self.wire.plug(address), address, "dhtd", "-c", f"/srv/{address}.conf")
+        network = self.bed.plug(address).path
+        return self.start(network, address, "dhtd", "-c", f"/srv/{address}.conf")
 
     def control(self, address, *command):
         return self.run(self.network, "dhtctl", "-s", f"/srv/{address}.control", *command).stdout
@@ -97,9 +98,9 @@ class Site(namespaces.Site):
     def give_shared(self, address):
         """The shared addresses are at this server from now on. As a program that moves addresses
         does, it tells the network (RFC 5227, 1.1)."""
-        space = self.wire.spaces[address]
-        self.wire.add(address, SHARED)
-        self.wire.add(address, SHARED_V6)
+        space = self.bed.spaces[address]
+        space.batch([f"address add {SHARED}/24 dev eth0",
+                     f"address add {SHARED_V6}/64 dev eth0 nodad"])
         with lab.socket_in(space.path, socket.AF_PACKET, socket.SOCK_DGRAM) as one:
             arp, everybody, own = 0x0806, b"\xff" * 6, socket.inet_aton(SHARED)
             one.bind(("eth0", arp))
@@ -111,7 +112,7 @@ class Site(namespaces.Site):
         """The server dies, and so does its machine."""
         self.servers[address].kill()
         self.servers[address].wait(lab.PATIENCE)
-        self.wire.pull(address)
+        self.bed.wire.set_link(self.bed.spaces[address], "down")
 
     def providers(self, torrent, address):
         """What dht says who has the torrent."""
@@ -148,7 +149,7 @@ class Client:
         self.folder = f"/srv/{address}"
         torrent.place(self.folder, whole)
         torrent.clients.append(self)
-        self.network = self.site.wire.plug(address)
+        self.network = self.site.bed.plug(address).path
         self.process = self.site.start(self.network, address, *self.line(),
                                        env={"HOME": self.folder}, stdin=subprocess.PIPE)
 

@@ -35,14 +35,14 @@ class Batches(test_channels.Site):
         return host.type("dht", *words, seconds=2 * lab.PATIENCE, **more)
 
     def write(self, answer):
-        self.first.machine.put(SITE % answer, f"{SOURCE}/site.conf")
+        self.first.system.put(SITE % answer, f"{SOURCE}/site.conf")
 
     def answer(self, host):
         return self.first.type("curl", "-fsm", "60", "--noproxy", "*", f"http://{host.address}/",
                                check=False).stdout
 
     def starts(self):
-        return [host.machine.show("nginx", "InvocationID") for host in self.servers]
+        return [host.system.show("nginx", "InvocationID") for host in self.servers]
 
     @contextlib.contextmanager
     def client(self):
@@ -69,7 +69,7 @@ class Batches(test_channels.Site):
         self.write("return 200 one")
         self.variables["channel"] = self.dht(self.first, "publish", "web", SOURCE).stdout.strip()
         for host in self.servers:
-            host.machine.put(SLOW_START, "/etc/systemd/system/nginx.service.d/slow.conf")
+            host.system.put(SLOW_START, "/etc/systemd/system/nginx.service.d/slow.conf")
             host.type("systemctl", "daemon-reload")
             host.type("ln", "-sf", f"{WEB}/current/site.conf", "/etc/nginx/sites-enabled/default")
             host.type("dht", "join", "--share", "/srv/models", stdin=self.variables["token"])
@@ -121,7 +121,7 @@ class Batches(test_channels.Site):
         for command, works in ((f"touch {WEB}/own", True), ("touch /run/systemd/system/x", False),
                                (f"chmod u+s {WEB}/own", False),
                                ("grep -q . /etc/dht/cluster.key", False)):
-            self.first.machine.put(
+            self.first.system.put(
                 f"[Service]\nType=oneshot\nRestart=no\nExecStart=\nExecStart=/bin/{command}\n",
                 "/run/systemd/system/dht-follow@web.service.d/test.conf")
             self.first.type("systemctl", "daemon-reload")
@@ -133,14 +133,14 @@ class Batches(test_channels.Site):
     def test_6_the_service_outlives_its_folder_and_its_package(self):
         self.two.type("rm", "-r", WEB)
         self.new.type("apt-get", "-qy", "remove", "dht-share", seconds=lab.PATIENCE)
-        self.new.machine.install(*test_fleet.member_debs())
+        self.new.system.install(*test_fleet.member_debs())
         self.write("return 200 six")
         self.dht(self.first, "publish", "web", SOURCE, "--wait", "3m", "--expect", "3")
         self.assertEqual([self.answer(self.two), self.answer(self.new)], ["six"] * 2)
 
     def release_program(self, version, *options):
         """The publisher tries it first, which writes bytecode."""
-        self.first.machine.put(f"VERSION = {version}\n" + "#" * version, f"{APP}-next/part.py")
+        self.first.system.put(f"VERSION = {version}\n" + "#" * version, f"{APP}-next/part.py")
         self.first.type(f"{APP}-next/venv/bin/python", f"{APP}-next/main.py")
         return self.dht(self.first, "publish", "app", f"{APP}-next", *options).stdout.strip()
 
@@ -158,8 +158,8 @@ class Batches(test_channels.Site):
     def test_7_a_python_program_with_a_private_file(self):
         self.first.type("python3", "-m", "venv", "--copies", f"{APP}-next/venv",
                         seconds=2 * lab.PATIENCE)
-        self.first.machine.put(PROGRAM, f"{APP}-next/main.py")
-        self.first.machine.put("x", f"{APP}-next/secret", mode=0o640, group="_dht-share")
+        self.first.system.put(PROGRAM, f"{APP}-next/main.py")
+        self.first.system.put("x", f"{APP}-next/secret", mode=0o640, group="_dht-share")
         self.variables["channel"] = channel = self.release_program(1)
         lines, = (block.text for block in manual.blocks("dht-share-channels.7")
                   if block.text.startswith("[Unit]"))
@@ -167,7 +167,7 @@ class Batches(test_channels.Site):
             f"User=app\nRemainAfterExit=yes\nType=exec\nExecStart=/bin/cat {APP}/current/main.py\n")
         for host in self.servers:
             host.type("useradd", "--system", "app")
-            host.machine.put(unit, "/etc/systemd/system/app.service")
+            host.system.put(unit, "/etc/systemd/system/app.service")
         for host in (self.one, self.two):
             self.type(host, "restart app'")
         for version in (1, 2, 3):

@@ -14,7 +14,6 @@ import manual
 import terminal
 import test_boot
 import test_fleet
-import wire
 
 SOURCE, FOLDER, UNIT = "/srv/models/next", "/srv/models/llama", "dht-follow@llama"
 SAME, SIZE = lab.random_bytes(2 << 20), 3 << 20
@@ -28,7 +27,7 @@ WantedBy=multi-user.target
 
 
 def units_of(host):
-    return list(host.machine.path("/etc/systemd/system").rglob("dht-follow*"))
+    return list(host.system.path("/etc/systemd/system").rglob("dht-follow*"))
 
 
 class Site(unittest.TestCase):
@@ -37,18 +36,15 @@ class Site(unittest.TestCase):
 
     @classmethod
     def setUpClass(cls):
-        cls.wire = wire.Wire()
-        cls.addClassCleanup(cls.wire.end)
+        cls.bed = days.new_bed(cls.addClassCleanup)
         cls.first, cls.one, cls.two, cls.new = hosts = [
-            days.Host(address, cls.wire.plug(address), purpose=cls.purpose)
+            days.Host(cls.bed, address, purpose=cls.purpose)
             for address in ("192.0.2.11", "192.0.2.21", "192.0.2.22", "192.0.2.23")]
-        for host in hosts:
-            cls.addClassCleanup(host.machine.end)
 
         def prepare(host):
             host.boot()
-            terminal.make_user(host.machine)
-            host.machine.install(*(test_boot.debs("dht-share") if host is cls.first
+            terminal.make_user(host.system)
+            host.system.install(*(test_boot.debs("dht-share") if host is cls.first
                                    else test_fleet.member_debs()))
         days.at_once(prepare, hosts)
         cls.first.type("dhtctl", "init", "192.0.2.0/24", "--encrypt", "--share", "/srv/models",
@@ -67,7 +63,7 @@ class Site(unittest.TestCase):
     def type(self, host, end, more="", status=0):
         """Types the manual's command that ends so, and returns what it prints."""
         command = self.command(end)
-        with terminal.Terminal(host.machine, command.root, **self.variables) as shell:
+        with terminal.Terminal(host.system, command.root, **self.variables) as shell:
             got, printed = shell.type(command.text + more, seconds=2 * lab.PATIENCE)
         self.assertEqual(got, status, f"{host.address}: {command.text}\n{printed}")
         return printed
@@ -87,14 +83,14 @@ class Channels(Site):
         self.releases[version] = {"same": SAME, "own/weights": lab.random_bytes(SIZE),
                                   "version": b"%d" % version}
         for name, data in self.releases[version].items():
-            self.first.machine.put(data, f"{SOURCE}/{name}")
+            self.first.system.put(data, f"{SOURCE}/{name}")
 
     def publish(self, more="", status=0):
         return self.type(self.first, "next --wait 10m", more, status)
 
     def have(self, version, *hosts):
         for host in hosts:
-            top = host.machine.path(f"{FOLDER}/current")
+            top = host.system.path(f"{FOLDER}/current")
             self.assertTrue({str(path.relative_to(top)): path.read_bytes()
                              for path in top.rglob("*") if path.is_file()} ==
                             self.releases[version], host.address)
@@ -103,12 +99,12 @@ class Channels(Site):
         return host.type("dht", "follow", self.variables["channel"], FOLDER, "--service", *options)
 
     def loaded(self):
-        return self.one.machine.path("/var/lib/loaded").read_bytes()
+        return self.one.system.path("/var/lib/loaded").read_bytes()
 
     def test_1_setting_up(self):
         self.write(1)
         self.variables["channel"], = set(re.findall(r"llama@\w+", self.type(self.first, SOURCE)))
-        self.one.machine.put(LLAMA, "/etc/systemd/system/llama.service")
+        self.one.system.put(LLAMA, "/etc/systemd/system/llama.service")
         self.one.type("systemctl", "enable", "--now", "llama")
         self.one.type("dht", "join", "--share", "/srv/models", stdin=self.variables["token"])
         self.type(self.one, "reload llama'")
@@ -116,13 +112,13 @@ class Channels(Site):
         self.publish(" --expect 2")
         self.have(1, self.one, self.two)
         self.assertEqual(self.loaded(), b"1")
-        self.assertEqual(self.one.machine.show(UNIT, "StatusText"), {"StatusText": "at release 1"})
+        self.assertEqual(self.one.system.show(UNIT, "StatusText"), {"StatusText": "at release 1"})
 
     def test_2_a_second_run_changes_nothing(self):
-        before = self.one.machine.show(UNIT, "MainPID")
+        before = self.one.system.show(UNIT, "MainPID")
         self.type(self.one, "reload llama'")
         self.assertIn("set up already", self.type(self.one, "--follow $channel"))
-        self.assertEqual(self.one.machine.show(UNIT, "MainPID"), before)
+        self.assertEqual(self.one.system.show(UNIT, "MainPID"), before)
 
     def test_3_three_releases_and_rollbacks(self):
         for version in (2, 3):
@@ -134,7 +130,7 @@ class Channels(Site):
         self.type(self.first, "--rollback --wait 1m")
         self.have(2, self.one, self.two)
         self.assertEqual(self.loaded(), b"2")
-        self.assertEqual(self.two.machine.path(f"{FOLDER}/current/same").stat().st_nlink, 2)
+        self.assertEqual(self.two.system.path(f"{FOLDER}/current/same").stat().st_nlink, 2)
         self.type(self.first, "--to 3 --wait 1m")
         self.have(3, self.one, self.two)
         self.type(self.first, "$list --wait 10m")
@@ -183,7 +179,7 @@ class Channels(Site):
         printed = " ".join(self.publish(" --wait 1s", 7).split())
         self.assertIn("2 of 3 machines are not done", printed)
         self.have(6, self.new)
-        self.assertIn("No space left", self.new.machine.show(UNIT, "StatusText")["StatusText"])
+        self.assertIn("No space left", self.new.system.show(UNIT, "StatusText")["StatusText"])
         self.new.type("mount", "-o", "remount,size=20m", FOLDER)
         self.one.type("rm", "/etc/broken")
         self.publish()
@@ -194,7 +190,7 @@ class Channels(Site):
         text = "100% $HOME \\\\ \"x\"\n;"
         self.follow(self.two, "--run", f"printf %s '{text}' >/etc/said")
         self.type(self.first, "--rollback --wait 1m")
-        self.assertEqual(self.two.machine.path("/etc/said").read_text(), text)
+        self.assertEqual(self.two.system.path("/etc/said").read_text(), text)
 
     def test_8_a_join_that_fails_is_taken_back_and_a_server_follows_too(self):
         self.type(self.new, "--remove")
@@ -204,7 +200,7 @@ class Channels(Site):
         self.assertEqual(units_of(self.new), [])
         self.assertIn("2 machines: 2 complete", self.type(self.two, "progress $channel"))
         self.new.type("rmdir", f"{FOLDER}/current")
-        self.new.machine.install(*test_boot.debs("dht-share"))
+        self.new.system.install(*test_boot.debs("dht-share"))
         self.new.type("dhtctl", "join", "--follow", self.variables["channel"],
                       stdin=self.first.type("dhtctl", "token").stdout, seconds=lab.PATIENCE)
         self.row(self.new, state="complete", sequence=11)
@@ -213,7 +209,7 @@ class Channels(Site):
     def test_9_a_purge_leaves_only_the_releases(self):
         self.two.type("apt-get", "-qy", "purge", "dht-share", seconds=lab.PATIENCE)
         self.assertEqual(units_of(self.two), [])
-        self.assertEqual(self.two.machine.show(UNIT, "MainPID"), {"MainPID": "0"})
+        self.assertEqual(self.two.system.show(UNIT, "MainPID"), {"MainPID": "0"})
         self.have(6, self.two)
         self.assertEqual(self.typed, {command.text for command in self.commands})
 

@@ -26,7 +26,7 @@ class Changes(days.Day):
         old = self.hosts[0].keys()
         new = self.hosts[0].type("dhtctl", "keygen").stdout
         for host in self.hosts:
-            host.machine.put(new, "/root/new.key", mode=0o600)
+            host.system.put(new, "/root/new.key", mode=0o600)
             host.type("dhtctl", "keys", "add", "--key-file", "/root/new.key")
         added, = set(self.hosts[0].keys()) - set(old)
         for step, key in (("use", added), ("remove", old[0])):

@@ -16,13 +16,13 @@ class Losses(days.Day):
         """The other servers report it. What they withdrew meanwhile is gone at this one too, once
         the cable is back."""
         cut = self.hosts[2]
-        self.wire.pull(cut.address)
+        cut.set_cable("down")
         cut.reached = False
         self.is_degraded(cut.address)
         self.put(50)
         self.drop(50)
         self.is_true("two of three")
-        self.wire.put_back(cut.address)
+        cut.set_cable("up")
         cut.reached = True
         self.members(3)
         self.is_healthy()  # the copies have been compared
@@ -33,8 +33,8 @@ class Losses(days.Day):
         old = self.hosts[1]
         old.lose_power()
         self.put(50)
-        old.machine.end()
-        self.hosts[1] = self.new_host(old.address)
+        old.system.end()
+        self.hosts[1] = days.Host(self.bed, old.address)
         self.prepare(self.hosts[1])
         self.hosts[1].join(self.key)
         self.members(3)

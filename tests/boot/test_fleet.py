@@ -12,7 +12,6 @@ import lab
 import manual
 import terminal
 import test_boot
-import wire
 
 FOLDER = "/srv/models/release"
 KNOWN = "/var/lib/dht-share/servers"
@@ -45,19 +44,16 @@ class Fleet(unittest.TestCase):
 
     @classmethod
     def setUpClass(cls):
-        cls.wire = wire.Wire()
-        cls.addClassCleanup(cls.wire.end)
+        cls.bed = days.new_bed(cls.addClassCleanup)
 
     @classmethod
     def machines(cls, numbers, debs):
         def prepare(host):
             host.boot()
-            terminal.make_user(host.machine)
-            host.machine.install(*debs)
+            terminal.make_user(host.system)
+            host.system.install(*debs)
         addresses = [f"192.0.2.{number}" for number in numbers]
-        hosts = [days.Host(address, cls.wire.plug(address)) for address in addresses]
-        for host in hosts:
-            cls.addClassCleanup(host.machine.end)
+        hosts = [days.Host(cls.bed, address) for address in addresses]
         days.at_once(prepare, hosts)
         return hosts
 
@@ -68,9 +64,9 @@ class Fleet(unittest.TestCase):
         return self.servers[0].type("dhtctl", "token", *more).stdout.strip()
 
     def vanish(self, host):
-        self.wire.pull(host.address)
+        host.set_cable("down")
         host.lose_power()
-        host.machine.end()
+        host.system.end()
 
     def rollout(self, origin, takers):
         """Brings a new release from one machine to others."""
@@ -78,14 +74,14 @@ class Fleet(unittest.TestCase):
                  **{f"words/{n}": lab.random_bytes(100) for n in range(10)}}
         origin.type("rm", "-rf", FOLDER)
         for name, data in files.items():
-            origin.machine.put(data, f"{FOLDER}/{name}")
+            origin.system.put(data, f"{FOLDER}/{name}")
         digest = origin.type("dht", "index", FOLDER).stdout.split()[0]
 
         def take(host):
             host.type("rm", "-rf", FOLDER)
             host.type("dht", "fetch", "--list", digest, "-o", FOLDER, "--wait", f"{lab.PATIENCE}s",
                       seconds=2 * lab.PATIENCE)
-            self.assertEqual({name: host.machine.path(f"{FOLDER}/{name}").read_bytes()
+            self.assertEqual({name: host.system.path(f"{FOLDER}/{name}").read_bytes()
                               for name in files}, files)
         days.at_once(take, takers)
 
@@ -115,13 +111,13 @@ class Fleet(unittest.TestCase):
         days.at_once(self.vanish, self.members)
         Fleet.members = booting, baked, *others = self.machines(range(31, 36), member_debs())
         command = readme("dht join").replace("TOKEN", self.token)
-        booting.machine.put(FIRST_BOOT.format(command), "/etc/systemd/system/first.service")
+        booting.system.put(FIRST_BOOT.format(command), "/etc/systemd/system/first.service")
         booting.type("systemctl", "enable", "first")
         baked.type("systemctl", "disable", "dht-share")
         days.at_once(days.Host.shut_down, (booting, baked))
-        baked.machine.prepare("sh", "-c", f"{command} --offline")
+        baked.system.prepare("sh", "-c", f"{command} --offline")
         days.at_once(days.Host.boot, (booting, baked))
-        self.assertEqual(booting.machine.show("first", "Result"), {"Result": "success"})
+        self.assertEqual(booting.system.show("first", "Result"), {"Result": "success"})
         days.at_once(lambda host: self.type(host, "dht join", self.token), others)
         self.rollout(baked, [booting, *others])
         self.rollout(booting, [baked, *others])
@@ -159,7 +155,7 @@ class Fleet(unittest.TestCase):
     def test_5_members_reboot_and_run_their_old_command_again(self):
         days.at_once(days.Host.lose_power, self.members)
         days.at_once(days.Host.boot, self.members)
-        self.assertEqual(self.members[0].machine.show("first", "Result"), {"Result": "success"})
+        self.assertEqual(self.members[0].system.show("first", "Result"), {"Result": "success"})
         for host in self.members:
             self.assertIn("set up already", self.type(host, "dht join", self.token).stdout)
             listed = json.loads(host.type("dht", "-o", "json", "servers", user="user").stdout)

@@ -20,7 +20,6 @@ import lab
 import manual
 import terminal
 import test_boot
-import wire
 
 # The client's machine later becomes the new server, and has both addresses.
 CLIENT, FIRST, OLD, LAST, NEW = (f"192.0.2.{number}" for number in (7, 11, 12, 13, 14))
@@ -89,17 +88,15 @@ class Manual(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
         cls.servers, cls.elsewhere = [FIRST, OLD, LAST], set()
-        cls.wire = wire.Wire()
-        cls.addClassCleanup(cls.wire.end)
+        cls.bed = days.new_bed(cls.addClassCleanup)
         cls.hosts = {}
         for address in (CLIENT, *cls.servers):
-            cls.hosts[address] = days.Host(address, cls.wire.plug(address))
-            cls.addClassCleanup(cls.hosts[address].machine.end)
-        cls.wire.add(CLIENT, NEW)
+            cls.hosts[address] = days.Host(cls.bed, address)
+        cls.hosts[CLIENT].space.add(f"{NEW}/24")
         days.at_once(cls.prepare, list(cls.hosts.values()))
         client = cls.hosts[NEW] = cls.hosts[CLIENT]
-        client.machine.put("Debian\n", f"{terminal.HOME}/debian-12.iso")
-        client.machine.put(IMAGE, f"/srv/mirror/{SUM}")
+        client.system.put("Debian\n", f"{terminal.HOME}/debian-12.iso")
+        client.system.put(IMAGE, f"/srv/mirror/{SUM}")
         client.type("systemd-run", "--working-directory=/srv/mirror", "python3", "-m",
                     "http.server", "8000")
 
@@ -107,8 +104,8 @@ class Manual(unittest.TestCase):
     def prepare(host):
         """A Debian with the packages, and a firewall."""
         host.boot()
-        terminal.make_user(host.machine)
-        host.machine.install(*test_boot.debs("dht-share"))
+        terminal.make_user(host.system)
+        host.system.install(*test_boot.debs("dht-share"))
         host.type("nft", "-f", "/etc/nftables.conf")
         host.type("nft", "-f", "-", stdin=FIREWALL)
 
@@ -132,7 +129,7 @@ class Manual(unittest.TestCase):
             self.hosts[FIRST].type("sh", "-c", "dhtctl keygen > /root/new.key")
         key = self.hosts[FIRST].type("cat", "/root/new.key").stdout
         for address in self.servers:
-            self.hosts[address].machine.put(key, "/root/new.key", mode=0o600)
+            self.hosts[address].system.put(key, "/root/new.key", mode=0o600)
         return self.servers
 
     def at_old(self):
@@ -140,12 +137,12 @@ class Manual(unittest.TestCase):
         if NEW not in self.servers:
             self.hosts[FIRST].type("dht", "put", "deadbeef", "--ip", CLIENT)  # for later pages
             new = self.hosts[NEW]
-            new.machine.put(f'listen: {{ address = "{NEW}"; }};\n', "/etc/dht/dht.conf.d/10.conf")
+            new.system.put(f'listen: {{ address = "{NEW}"; }};\n', "/etc/dht/dht.conf.d/10.conf")
             new.type("dhtctl", "join", self.token(), seconds=lab.PATIENCE)
             self.servers = [FIRST, LAST, NEW]
-        self.wire.put_back(OLD)
+        self.hosts[OLD].set_cable("up")
         old, key = self.hosts[OLD], "/etc/dht/cluster.key"
-        old.machine.put(self.hosts[FIRST].type("cat", key).stdout, key, mode=0o640, group="_dht")
+        old.system.put(self.hosts[FIRST].type("cat", key).stdout, key, mode=0o640, group="_dht")
         old.type("systemctl", "enable", "dht")
         old.type("systemctl", "restart", "dht")
         old.type("dhtctl", "wait", "--members", "4")
@@ -154,13 +151,13 @@ class Manual(unittest.TestCase):
     def without_old(self):
         """At another server than the old one, whose cable is pulled."""
         self.at_old()
-        self.wire.pull(OLD)
+        self.hosts[OLD].set_cable("down")
         return [LAST]
 
     def beside_other(self):
         """Where a second server runs."""
         client = self.hosts[CLIENT]
-        client.machine.put('listen: { address = "127.0.0.3"; };\n', "/etc/dht/other.conf")
+        client.system.put('listen: { address = "127.0.0.3"; };\n', "/etc/dht/other.conf")
         client.type("systemctl", "start", "dht@other")
         return [CLIENT]
 
@@ -214,7 +211,7 @@ class Manual(unittest.TestCase):
                 for key in ((address, command.root) for address in addresses):
                     if key not in shells:
                         shells[key] = stack.enter_context(terminal.Terminal(
-                            self.hosts[key[0]].machine, command.root, **VARIABLES))
+                            self.hosts[key[0]].system, command.root, **VARIABLES))
                 for status, printed in days.at_once(lambda address: self.enter(
                         shells[address, command.root], self.typed(text, address)), addresses):
                     self.assertEqual(status, 0, f"{text}\n{printed}")
@@ -226,16 +223,16 @@ class Manual(unittest.TestCase):
         """Uses an example of a file, or of a program."""
         client, folder = self.hosts[CLIENT], f"{terminal.HOME}/.config"
         if block.document == "dht-client.ini.5":
-            client.machine.put(block.text, f"{folder}/dht/client.ini")
+            client.system.put(block.text, f"{folder}/dht/client.ini")
             client.type("chown", "-R", terminal.USER, folder)
         elif re.match(r"(listen|cluster|records|clients|storage): {", block.text):
             client.type("install", "-g", "_dht", "-m", "640", f"{folder}/dht/lab.key",
                         "/etc/dht/keys")
-            client.machine.put(block.text, "/etc/dht/dht.conf.d/example")
+            client.system.put(block.text, "/etc/dht/dht.conf.d/example")
             self.assertEqual(client.type("dhtd", "--check", "-c",
                                          "/etc/dht/dht.conf.d/example").stdout, "")
         elif block.text.startswith("share: {"):
-            client.machine.put(block.text, "/etc/dht/share-example")
+            client.system.put(block.text, "/etc/dht/share-example")
             client.type("dht", "share", "--print-config", "--config", "/etc/dht/share-example")
         elif block.text.startswith("import "):
             self.assertIn(CLIENT, client.type("python3", "-", stdin=block.text).stdout)

@@ -21,7 +21,6 @@ import lab
 import manual
 import terminal
 import test_boot
-import wire
 
 MADE = test_boot.DEBS
 FOLDER, CURRENT = "/srv/models/next", "/srv/models/llama/current"
@@ -73,15 +72,15 @@ class Host(days.Host):
     """A machine that gets dht from the archive."""
     installing, removing = INSTALL, "/opt/dht/install --remove"
 
-    def __init__(self, address, network, suite="bookworm", purpose="bare"):
-        super().__init__(address, network, purpose, suite)
+    def __init__(self, bed, address, suite="bookworm", purpose="bare"):
+        super().__init__(bed, address, purpose, suite)
 
     def type(self, *words, **more):
         return super().type(*words, env={"PATH": PATH}, **more)
 
     def enter(self, text, status=0):
         """Types a line in root's home, and returns what it prints."""
-        with terminal.Terminal(self.machine, PATH=PATH) as shell:
+        with terminal.Terminal(self.system, PATH=PATH) as shell:
             ended, printed = shell.type(text, seconds=2 * lab.PATIENCE)
         assert ended == status, f"{self.address}: {text}: status {ended}\n{printed}"
         return printed
@@ -90,14 +89,14 @@ class Host(days.Host):
         """Gets the files of one version. What was unpacked before stays."""
         self.enter("rm -f dht-*")
         for path in (archive(folder), rpm(folder)):
-            self.machine.put(path, f"/root/{path.name}")
+            self.system.put(path, f"/root/{path.name}")
 
     def read(self, path):
         return self.type("cat", path).stdout
 
     def processes(self):
         """{unit: its main process}, for those that run."""
-        found = {unit: self.machine.pid_of(unit) for unit in UNITS}
+        found = {unit: self.system.pid_of(unit) for unit in UNITS}
         return {unit: pids.host for unit, pids in found.items() if pids}
 
     def files(self, *more):
@@ -134,18 +133,16 @@ class Fleet(unittest.TestCase):
 
     @classmethod
     def setUpClass(cls):
-        cls.wire = wire.Wire()
-        cls.addClassCleanup(cls.wire.end)
+        cls.bed = days.new_bed(cls.addClassCleanup)
         cls.hosts = []
         for kind, address, suite in ((Host, "192.0.2.11", "bookworm"),
                                      (Host, "192.0.2.12", "bookworm"),
                                      (Host, "192.0.2.13", "trixie"),
                                      (RpmHost, "192.0.2.21", "bookworm")):
-            cls.hosts.append(kind(address, cls.wire.plug(address), suite))
-            cls.addClassCleanup(cls.hosts[-1].machine.end)
+            cls.hosts.append(kind(cls.bed, address, suite))
         cls.first, cls.second, cls.sealed, cls.member = cls.hosts
         cls.servers, cls.followers = cls.hosts[:3], cls.hosts[1:]
-        cls.sealed.machine.binds[debian.path_of("trixie", "bare") / "usr"] = "/usr"
+        cls.sealed.system.binds[debian.path_of("trixie", "bare") / "usr"] = "/usr"
         days.at_once(Host.boot, cls.hosts)
         days.at_once(Host.receive, cls.hosts)
         for host in (cls.second, cls.member):
@@ -163,7 +160,7 @@ class Fleet(unittest.TestCase):
                       seconds=2 * lab.PATIENCE)
 
     def release(self, text):
-        self.first.machine.put(text, f"{FOLDER}/config.json")
+        self.first.system.put(text, f"{FOLDER}/config.json")
         self.first.enter(f"dht publish llama {FOLDER} --wait 2m")
         for host in self.followers:
             self.has(host, text)
@@ -181,8 +178,8 @@ class Fleet(unittest.TestCase):
     def test_2_readme_has_a_first_release(self):
         init, publish, join, progress = commands("README.md", "A first release")[:4]
         weights = lab.random_bytes(3 << 20)
-        self.first.machine.put(weights, f"{FOLDER}/weights")
-        self.first.machine.put("first", f"{FOLDER}/config.json")
+        self.first.system.put(weights, f"{FOLDER}/weights")
+        self.first.system.put("first", f"{FOLDER}/config.json")
         typed = []
 
         def enter(host, text):
@@ -259,7 +256,7 @@ class Fleet(unittest.TestCase):
             self.assertEqual(host.read("/etc/dht/share.conf"), mine)
             self.assertIn(NEW, host.read("/etc/dht/dht.conf"))
             self.assertIn(NEW, host.type("systemctl", "cat", "dht").stdout)
-            self.assertEqual(host.machine.show("dht", "NeedDaemonReload")["NeedDaemonReload"], "no")
+            self.assertEqual(host.system.show("dht", "NeedDaemonReload")["NeedDaemonReload"], "no")
             self.assertEqual([path for path in host.files() if "dht-tracker" in path], [])
             self.all_are_healthy()
         self.release("third")
@@ -313,8 +310,7 @@ class Fleet(unittest.TestCase):
 
 class Refusals(unittest.TestCase):
     def host(self, *arguments):
-        host = Host("a machine", None, *arguments)
-        self.addCleanup(host.machine.end)
+        host = Host(days.new_bed(self.addCleanup), "192.0.2.11", *arguments)
         host.boot()
         host.receive()
         return host
@@ -335,7 +331,7 @@ class Refusals(unittest.TestCase):
 
     def test_the_debian_packages(self):
         host = self.host("bookworm", "boot")
-        host.machine.install(*test_boot.debs("dht-share"))
+        host.system.install(*test_boot.debs("dht-share"))
         self.refuses(host, "the Debian package dht is installed")
         before = host.processes()
         host.enter("dht/install --remove")
@@ -382,7 +378,7 @@ class Refusals(unittest.TestCase):
 
     def test_an_image_that_is_being_built_is_not_refused(self):
         """A user has unpacked the archive, with a strict umask and in its final place."""
-        with lab.Machine(suite="bookworm", purpose="bare") as machine:
+        with lab.System(suite="bookworm", purpose="bare") as machine:
             machine.put(archive(), "/root/archive")
             run = machine.prepare("sh", "-ec", "umask 077; tar -C /opt --no-same-permissions -xf "
                                   "/root/archive; chown -R nobody /opt/dht; /opt/dht/install; "
@@ -397,18 +393,15 @@ class Firewalls(unittest.TestCase):
     """A server behind a firewall that rejects, and another machine."""
 
     def test_the_manuals_lines_open_them(self):
-        network = wire.Wire()
-        self.addCleanup(network.end)
-        server = Host("192.0.2.11", network.plug("192.0.2.11"), purpose="firewalls")
-        other = Host("192.0.2.12", network.plug("192.0.2.12"))
-        server.machine.options.append("--capability=CAP_NET_ADMIN")  # for firewalld's service
+        bed = days.new_bed(self.addCleanup)
+        server, other = Host(bed, "192.0.2.11", purpose="firewalls"), Host(bed, "192.0.2.12")
+        server.system.options.append("--capability=CAP_NET_ADMIN")  # for firewalld's service
         for host in (server, other):
-            self.addCleanup(host.machine.end)
             host.boot()
             host.receive()
             host.enter(INSTALL)
         server.enter("systemctl stop firewalld")
-        server.machine.put("shared", "/srv/models/file")
+        server.system.put("shared", "/srv/models/file")
         server.enter("dhtctl init 192.0.2.0/24 --share /srv/models")
         wanted = hashlib.sha256(b"shared").hexdigest()
         fetch = f"rm -f got && dht -S {server.address} fetch {wanted} -o got"

@@ -68,7 +68,7 @@ def typed():
 class PodmanTest(unittest.TestCase):
     def run_there(self, script):
         """Runs a script in the machine, and returns what it prints."""
-        with lab.Machine(suite=SUITE, purpose="podman") as machine:
+        with lab.System(suite=SUITE, purpose="podman") as machine:
             run = machine.prepare("sh", "-c", BEFORE + script, check=False, seconds=2 * MAXIMUM,
                                   binds={SOURCE: "/source", IMAGE.parent.resolve(): "/image"})
         print(run.stderr, run.stdout, sep="\n")

@@ -14,7 +14,6 @@ import lab
 import manual
 import terminal
 import test_boot
-import wire
 
 FOLDER, CURRENT = "/srv/models/next", "/srv/models/llama/current"
 FILES = {"weights": bytes(range(256)) * 20000, "config.json": b"{}\n", "tokens/words": b"a b c\n"}
@@ -37,12 +36,9 @@ ELSEWHERE = {
 class Readme(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
-        cls.wire = wire.Wire()
-        cls.addClassCleanup(cls.wire.end)
-        cls.hosts = [days.Host(address, cls.wire.plug(address))
+        cls.bed = days.new_bed(cls.addClassCleanup)
+        cls.hosts = [days.Host(cls.bed, address)
                      for address in (*days.ADDRESSES, "192.0.2.21")]
-        for host in cls.hosts:
-            cls.addClassCleanup(host.machine.end)
         days.at_once(days.Host.boot, cls.hosts)
         *cls.servers, cls.member = cls.hosts
         cls.first = cls.servers[0]
@@ -56,7 +52,7 @@ class Readme(unittest.TestCase):
         return command
 
     def type(self, host, text, root=True):
-        with terminal.Terminal(host.machine, root) as shell:
+        with terminal.Terminal(host.system, root) as shell:
             status, printed = shell.type(text, seconds=2 * lab.PATIENCE)
         self.assertEqual(status, 0, f"{host.address}: {text}\n{printed}")
         self.assertNotRegex(printed, "(?i)warning|passes nothing on", text)
@@ -71,9 +67,9 @@ class Readme(unittest.TestCase):
         text = self.take("/tmp/dht_").text
 
         def install(host):
-            terminal.make_user(host.machine)
+            terminal.make_user(host.system)
             for path in paths:
-                host.machine.put(path, f"{target.split(':')[1]}/{path.name}")
+                host.system.put(path, f"{target.split(':')[1]}/{path.name}")
             self.type(host, text if host in self.servers else re.sub(r"\S+/dht_\S+", "", text))
         days.at_once(install, self.hosts)
 
@@ -91,13 +87,13 @@ class Readme(unittest.TestCase):
             self.type(self.first, peers.text)
             self.assertRegex(self.type(self.first, stats.text), r"announce +1\b")
             self.type(self.first, shutdown.text)
-            lab.wait_for(lambda: self.first.machine.show("dht", "ActiveState") ==
+            lab.wait_for(lambda: self.first.system.show("dht", "ActiveState") ==
                          {"ActiveState": "inactive"}, "the end of the server")
 
     def test_3_init_and_join(self):
         printed = self.type(self.first, self.take("dhtctl init").text).splitlines()[-1].strip()
         for name, data in FILES.items():
-            self.first.machine.put(data, f"{FOLDER}/{name}")
+            self.first.system.put(data, f"{FOLDER}/{name}")
         published = self.type(self.first, self.take("dht publish").text)
         type(self).channel, = set(re.findall(r"llama@\w+", published))
         self.assertEqual(re.sub(r"echo \S+", "echo TOKEN", printed) + " --follow llama@KEY",
@@ -118,12 +114,12 @@ class Readme(unittest.TestCase):
         def all_have(files, command):
             self.assertIn("3 machines: 3 complete", self.type(self.first, command))
             for host in self.hosts[1:]:
-                top = host.machine.path(CURRENT)
+                top = host.system.path(CURRENT)
                 self.assertEqual({str(path.relative_to(top)): path.read_bytes()
                                   for path in top.rglob("*") if path.is_file()}, files)
 
         all_have(FILES, publish)
-        self.first.machine.put(b"[]\n", f"{FOLDER}/config.json")
+        self.first.system.put(b"[]\n", f"{FOLDER}/config.json")
         self.first.type("rm", "-r", f"{FOLDER}/tokens")
         self.first.type("chmod", "600", f"{FOLDER}/config.json")
         self.assertIn(f"may not read {FOLDER}/config.json",
@@ -147,7 +143,7 @@ class Readme(unittest.TestCase):
         """Its log has the requests."""
         data = FILES["weights"][::-1]
         url, log = f"http://{self.first.address}:8000/model", "/root/web.log"
-        self.first.machine.put(data, "/srv/web/model")
+        self.first.system.put(data, "/srv/web/model")
         self.first.type("systemd-run", "--working-directory=/srv/web",
                         f"--property=StandardError=file:{log}", "python3", "-m", "http.server")
         text = self.take("--from").text.replace("URL", url)
@@ -155,7 +151,7 @@ class Readme(unittest.TestCase):
         lab.wait_for(lambda: ":8000" in self.first.type("ss", "-Hltn").stdout, "the web server")
         days.at_once(lambda host: self.type(host, text), self.hosts)
         for host in self.hosts:
-            self.assertEqual(host.machine.path("/srv/models/model.bin").read_bytes(), data)
+            self.assertEqual(host.system.path("/srv/models/model.bin").read_bytes(), data)
         self.assertEqual(self.first.type("cat", log).stdout.count("GET /model"), 1)
 
     def test_7_all_was_typed(self):

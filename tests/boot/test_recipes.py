@@ -14,7 +14,6 @@ import lab
 import manual
 import terminal
 import test_boot
-import wire
 
 FIRST, SECOND = "192.0.2.11", "192.0.2.12"
 NOBODY = "192.0.2.99"
@@ -27,12 +26,9 @@ SUM = hashlib.sha256(MODEL).hexdigest()
 class Recipes(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
-        cls.wire = wire.Wire()
-        cls.addClassCleanup(cls.wire.end)
+        cls.bed = days.new_bed(cls.addClassCleanup)
         cls.first, cls.second = cls.hosts = [
-            days.Host(address, cls.wire.plug(address), "recipes") for address in (FIRST, SECOND)]
-        for host in cls.hosts:
-            cls.addClassCleanup(host.machine.end)
+            days.Host(cls.bed, address, "recipes") for address in (FIRST, SECOND)]
         days.at_once(cls.prepare, cls.hosts)
         cls.commands = [command for block in manual.blocks(PAGE)
                         for command in block.commands()]
@@ -42,11 +38,11 @@ class Recipes(unittest.TestCase):
     def prepare(host):
         """A Debian with dht's packages. An image is unpacked where overlayfs can be."""
         host.boot()
-        host.machine.install(*test_boot.debs("dht-share"))
-        terminal.make_user(host.machine)
+        host.system.install(*test_boot.debs("dht-share"))
+        terminal.make_user(host.system)
         host.type("mount", "-t", "tmpfs", "tmpfs", "/var/lib/containerd")
         host.type("systemctl", "restart", "containerd")
-        host.machine.put(images.REGISTRY_CONF, "/etc/docker/registry/config.yml")
+        host.system.put(images.REGISTRY_CONF, "/etc/docker/registry/config.yml")
         host.type("systemctl", "restart", "docker-registry")
 
     def follow(self, part, *hosts):
@@ -58,7 +54,7 @@ class Recipes(unittest.TestCase):
 
     def type(self, command, *hosts):
         for host in hosts:
-            with terminal.Terminal(host.machine, command.root, sum=SUM,
+            with terminal.Terminal(host.system, command.root, sum=SUM,
                                    image=self.image.name) as shell:
                 status, printed = shell.type(command.text)
             self.assertEqual(status, 0, f"{command.text}\n{printed}")
@@ -77,14 +73,14 @@ class Recipes(unittest.TestCase):
         second, text = (block.text for block in manual.blocks(PAGE) if "config_path" in block.text)
         self.assertEqual(second.replace("io.containerd.cri.v1.images", "io.containerd.grpc.v1.cri"),
                          text)
-        self.first.machine.put(f"version = 2\n{text}", "/root/config.toml")
+        self.first.system.put(f"version = 2\n{text}", "/root/config.toml")
         shown = self.first.type("containerd", "-c", "/root/config.toml", "config", "dump").stdout
         self.assertIn(f'config_path = "{images.CERTS}"', shown)
 
     # ---- The story ----
 
     def test_01_the_directory(self):
-        self.first.machine.put(f'listen: {{ address = "{FIRST}"; }};\n',
+        self.first.system.put(f'listen: {{ address = "{FIRST}"; }};\n',
                                "/etc/dht/dht.conf.d/10-network.conf")
         self.first.type("systemctl", "restart", "dht")
         self.follow("client.ini", *self.hosts)
@@ -93,12 +89,12 @@ class Recipes(unittest.TestCase):
     def test_02_containerd(self):
         """The second machine gets the image though the registry has stopped."""
         for host in self.hosts:  # this registry has no TLS, which needs a folder of its own
-            host.machine.put(f'server = "http://{FIRST}:5000"\n',
+            host.system.put(f'server = "http://{FIRST}:5000"\n',
                              f"{images.CERTS}/{FIRST}:5000/hosts.toml")
         self.follow("dht mirror add", *self.hosts)
         pull = self.commands[0]
         self.kubernetes_uses_them()
-        images.push(self.first.network, FIRST, self.image)
+        images.push(self.first.space.path, FIRST, self.image)
         self.follow("ctr images pull", self.first)
         for part in ("mkdir", "mkdir", "images.conf", "images.conf", "daemon-reload",
                      "restart dht-share"):
@@ -113,8 +109,8 @@ class Recipes(unittest.TestCase):
 
     def test_03_the_models(self):
         """The first machine shares a folder of files, too."""
-        self.first.machine.put(MODEL, "/srv/models/model.bin")
-        self.first.machine.put('share: { folders = ( "/run/images/blobs", "/srv/models" ); };\n',
+        self.first.system.put(MODEL, "/srv/models/model.bin")
+        self.first.system.put('share: { folders = ( "/run/images/blobs", "/srv/models" ); };\n',
                                "/etc/dht/share.conf.d/models.conf")
         self.first.type("systemctl", "restart", "dht-share")
         lab.wait_for(lambda: self.providers(SUM) == [f"{FIRST}:8480"], "the model")
@@ -122,7 +118,7 @@ class Recipes(unittest.TestCase):
     def test_04_nix(self):
         """The original address is one where nobody is."""
         line = next(block.text for block in manual.blocks(PAGE) if block.section == "NIX")
-        self.second.machine.put(line, "/etc/nix/nix.conf")
+        self.second.system.put(line, "/etc/nix/nix.conf")
         made = self.second.type(
             "nix-build", "--no-out-link", "--option", "build-users-group", "", "-E",
             f'import <nix/fetchurl.nix> {{ url = "http://{NOBODY}/model"; sha256 = "{SUM}"; }}')
@@ -132,7 +128,7 @@ class Recipes(unittest.TestCase):
         """The variable works as in the script by which nixpkgs loads files."""
         sri = "sha256-" + base64.b64encode(bytes.fromhex(SUM)).decode()
         script = "/usr/bin/curl -fL -o $out $NIX_HASHED_MIRRORS/$outputHashAlgo/$outputHash"
-        self.second.machine.put(f"""derivation {{
+        self.second.system.put(f"""derivation {{
             name = "from-nixpkgs"; system = builtins.currentSystem; outputHash = "{sri}";
             builder = "/bin/sh"; args = [ "-c" "{script}" ];
             impureEnvVars = [ "NIX_HASHED_MIRRORS" ];
@@ -155,12 +151,12 @@ class Recipes(unittest.TestCase):
 
     def test_07_nginx(self):
         """aria2 gets parts of the model from nginx and dht share."""
-        self.first.machine.put(MODEL, f"/srv/mirror/{SUM}")
+        self.first.system.put(MODEL, f"/srv/mirror/{SUM}")
         self.assertEqual(self.follow("awk", self.first), "")
         self.follow("by-hash.conf", self.first)
         self.follow("reload nginx", self.first)
         keep = self.commands.pop(0)
-        with terminal.Terminal(self.first.machine, keep.root) as shell:
+        with terminal.Terminal(self.first.system, keep.root) as shell:
             shell.press(keep.text + "\n")
             lab.wait_for(lambda: f"{FIRST}:8000" in self.second.type(
                 "curl", "-sI", f"http://127.0.0.1:8480/sha256/{SUM}").stdout, "nginx to be named")

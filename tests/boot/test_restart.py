@@ -53,21 +53,21 @@ class Restart(lab.BootTest):
     @classmethod
     def setUpClass(cls):
         super().setUpClass()
-        cls.machine.install(*test_boot.debs())
-        cls.machine.put('records: { max_ttl = "2d"; };\n', "/etc/dht/dht.conf.d/50-test.conf")
-        cls.machine.run("systemctl", "restart", "dht")
-        cls.machine.put(KEYS, "/root/keys.py")
-        cls.machine.run("sh", "-c", PUT.format(RECORDS), seconds=300)
+        cls.system.install(*test_boot.debs())
+        cls.system.put('records: { max_ttl = "2d"; };\n', "/etc/dht/dht.conf.d/50-test.conf")
+        cls.system.run("systemctl", "restart", "dht")
+        cls.system.put(KEYS, "/root/keys.py")
+        cls.system.run("sh", "-c", PUT.format(RECORDS), seconds=300)
 
     def restart(self, unit="dht"):
         """Restarts a unit, and returns (start, end)."""
-        self.machine.run("systemctl", "reset-failed", unit)
+        self.system.run("systemctl", "reset-failed", unit)
         start = time.monotonic()
-        self.machine.run("systemctl", "restart", unit)
+        self.system.run("systemctl", "restart", unit)
         return start, time.monotonic()
 
     def lines(self, unit="dht"):
-        return "\n".join(str(entry["MESSAGE"]) for entry in self.machine.journal(unit))
+        return "\n".join(str(entry["MESSAGE"]) for entry in self.system.journal(unit))
 
     def usable_after(self):
         """How long each start waited for its records, in ms, sorted."""
@@ -76,7 +76,7 @@ class Restart(lab.BootTest):
 
     def test_1_restarts_under_load(self):
         moments = []
-        with load.Steady(self.machine, RATE, RECORDS) as clients:
+        with load.Steady(self.system, RATE, RECORDS) as clients:
             time.sleep(1)
             for _ in range(RESTARTS):
                 moments.append(self.restart())
@@ -94,23 +94,23 @@ class Restart(lab.BootTest):
         self.assertNotIn("closed", self.lines())
 
     def test_2_an_upgrade_under_load(self):
-        pid = self.machine.pid_of("dht")
+        pid = self.system.pid_of("dht")
         package = next(path for path in test_boot.debs() if path.name.startswith("dht_"))
-        with load.Steady(self.machine, RATE, RECORDS) as clients:
+        with load.Steady(self.system, RATE, RECORDS) as clients:
             time.sleep(1)
-            self.machine.run("dpkg", "-i", f"/var/tmp/{package.name}", seconds=60)
+            self.system.run("dpkg", "-i", f"/var/tmp/{package.name}", seconds=60)
             time.sleep(1)
-        self.assertNotEqual(self.machine.pid_of("dht"), pid)
+        self.assertNotEqual(self.system.pid_of("dht"), pid)
         longest = max(took for _, took in clients.times) * 1000
         print(f"an upgrade: {clients.sent} requests, {clients.lost} lost, {clients.empty} empty, "
               f"longest {longest:.0f} ms", file=sys.stderr)
         self.assertEqual((clients.lost, clients.empty), (0, 0))
 
     def test_3_a_crash_under_load(self):
-        pid = self.machine.pid_of("dht")
-        with load.Steady(self.machine, RATE, RECORDS) as clients:
+        pid = self.system.pid_of("dht")
+        with load.Steady(self.system, RATE, RECORDS) as clients:
             time.sleep(1)
-            self.machine.run("kill", "-KILL", str(pid.inside))
+            self.system.run("kill", "-KILL", str(pid.inside))
             time.sleep(2)
         longest = max(took for _, took in clients.times) * 1000
         print(f"a crash: {clients.sent} requests, {clients.lost} lost, longest {longest:.0f} ms",
@@ -119,48 +119,48 @@ class Restart(lab.BootTest):
         self.assertLessEqual(clients.lost, 64 * os.cpu_count())
 
     def test_4_a_stop_leaves_nothing(self):
-        self.machine.run("systemctl", "stop", "dht")
-        self.assertNotIn(":8470", self.machine.run("ss", "-ulpn").stdout)
+        self.system.run("systemctl", "stop", "dht")
+        self.assertNotIn(":8470", self.system.run("ss", "-ulpn").stdout)
         before = self.lines().count("taken over")
-        self.machine.run("systemctl", "start", "dht")
+        self.system.run("systemctl", "start", "dht")
         self.assertEqual(self.lines().count("taken over"), before)
 
     def test_4_the_boot_is_known(self):
         """The unit passes the boot's id in the environment. dhtd must write that id into
         its state."""
-        boot = self.machine.run("cat", "/proc/sys/kernel/random/boot_id").stdout.strip()
-        state = self.machine.path("/var/lib/dht/state").read_bytes()
+        boot = self.system.run("cat", "/proc/sys/kernel/random/boot_id").stdout.strip()
+        state = self.system.path("/var/lib/dht/state").read_bytes()
         self.assertTrue(bytes.fromhex(boot.replace("-", "")) in state)
 
     def test_5_another_port(self):
         path = "/etc/dht/dht.conf.d/60-port.conf"
-        self.machine.put("listen: { ports: { client = 8999; }; };\n", path)
+        self.system.put("listen: { ports: { client = 8999; }; };\n", path)
         before = self.lines().count("of an earlier configuration closed")
         self.restart()
-        self.assertNotIn(":8470", self.machine.run("ss", "-uln").stdout)
+        self.assertNotIn(":8470", self.system.run("ss", "-uln").stdout)
         self.assertEqual(self.lines().count("of an earlier configuration closed"), before + 1)
-        self.machine.run("rm", path)
+        self.system.run("rm", path)
         self.restart()
-        self.machine.run("dht", "ping")
+        self.system.run("dht", "ping")
 
     def cluster(self):
         units = [f"dht@{name}" for name in "abc"]
-        self.machine.put("ab" * 32 + "\n", "/etc/dht/cluster.key", mode=0o600)
-        self.machine.put("[Service]\nLoadCredential=dht.cluster_key:/etc/dht/cluster.key\n",
+        self.system.put("ab" * 32 + "\n", "/etc/dht/cluster.key", mode=0o600)
+        self.system.put("[Service]\nLoadCredential=dht.cluster_key:/etc/dht/cluster.key\n",
                          "/etc/systemd/system/dht@.service.d/key.conf")
         for index, name in enumerate("abc"):
-            self.machine.put(CLUSTER.format(11 + index), f"/etc/dht/{name}.conf")
-        self.machine.run("systemctl", "daemon-reload")
-        self.machine.run("systemctl", "start", *units)
+            self.system.put(CLUSTER.format(11 + index), f"/etc/dht/{name}.conf")
+        self.system.run("systemctl", "daemon-reload")
+        self.system.run("systemctl", "start", *units)
         for name in "abc":
-            self.machine.run("dhtctl", "-s", f"/run/dht-{name}/control", "wait", "--members", "3",
+            self.system.run("dhtctl", "-s", f"/run/dht-{name}/control", "wait", "--members", "3",
                              "--timeout", "20s", seconds=30)
         return units
 
     def test_6_the_others_do_not_suspect_it(self):
         units = self.cluster()
-        self.machine.run("sh", "-c", PUT.format(1000), env={"DHT_SERVER": "127.0.0.11"})
-        with load.Steady(self.machine, 500, 1000, address="127.0.0.13") as clients:
+        self.system.run("sh", "-c", PUT.format(1000), env={"DHT_SERVER": "127.0.0.11"})
+        with load.Steady(self.system, 500, 1000, address="127.0.0.13") as clients:
             for _ in range(3):
                 self.restart(units[2])
                 time.sleep(2)
@@ -174,28 +174,28 @@ class Restart(lab.BootTest):
             self.assertNotRegex(self.lines(unit), "has left|does not answer|is dead|hands over")
 
     def test_7_without_a_bus_it_is_a_stop(self):
-        self.machine.run("systemctl", "stop", "dbus.socket", "dbus.service")
+        self.system.run("systemctl", "stop", "dbus.socket", "dbus.service")
         before = self.lines("dht@c").count("this is a restart")
-        with load.Steady(self.machine, 100, RECORDS) as clients:
+        with load.Steady(self.system, 100, RECORDS) as clients:
             self.restart()
         self.restart("dht@c")
-        self.machine.run("systemctl", "start", "dbus.socket")
+        self.system.run("systemctl", "start", "dbus.socket")
         self.assertEqual(clients.lost, 0)
         self.assertEqual(self.lines("dht@c").count("this is a restart"), before)
         for unit in ("dht@a", "dht@b"):
             self.assertIn("127.0.0.13:8471 has stopped", self.lines(unit))
 
     def test_8_without_a_bus_root_can_ask(self):
-        self.machine.run("systemctl", "stop", "dbus.socket", "dbus.service")
-        self.machine.run("cp", "/usr/share/doc/dht/examples/without-dbus.conf",
+        self.system.run("systemctl", "stop", "dbus.socket", "dbus.service")
+        self.system.run("cp", "/usr/share/doc/dht/examples/without-dbus.conf",
                          "/etc/systemd/system/dht@.service.d")
-        self.machine.run("systemctl", "daemon-reload")
+        self.system.run("systemctl", "daemon-reload")
         before = self.lines("dht@c").count("this is a restart")
         self.restart("dht@c")
         self.assertEqual(self.lines("dht@c").count("this is a restart"), before + 1)
-        self.machine.run("systemctl", "stop", "dht@c")
+        self.system.run("systemctl", "stop", "dht@c")
         self.assertEqual(self.lines("dht@c").count("this is a restart"), before + 1)
-        self.machine.run("systemctl", "start", "dbus.socket")
+        self.system.run("systemctl", "start", "dbus.socket")
 
 
 if __name__ == "__main__":

@@ -14,7 +14,6 @@ import lab
 import manual
 import terminal
 import test_boot
-import wire
 
 NETWORK = "192.0.2.0/24"
 MODEL = bytes(range(256)) * 20000
@@ -38,7 +37,7 @@ def files(host):
 
 
 def units(host, *more):
-    return [host.machine.show(unit, "ActiveState", "UnitFileState", *more) for unit in UNITS]
+    return [host.system.show(unit, "ActiveState", "UnitFileState", *more) for unit in UNITS]
 
 
 def state(host):
@@ -57,11 +56,8 @@ class Machines(unittest.TestCase):
 
     @classmethod
     def setUpClass(cls):
-        cls.wire = wire.Wire()
-        cls.addClassCleanup(cls.wire.end)
-        cls.hosts = [days.Host(address, cls.wire.plug(address)) for address in cls.addresses]
-        for host in cls.hosts:
-            cls.addClassCleanup(host.machine.end)
+        cls.bed = days.new_bed(cls.addClassCleanup)
+        cls.hosts = [days.Host(cls.bed, address) for address in cls.addresses]
         days.at_once(cls.prepare, cls.hosts)
         cls.first, cls.second, cls.third = cls.hosts
 
@@ -72,8 +68,8 @@ class Machines(unittest.TestCase):
     @classmethod
     def prepare(cls, host):
         host.boot()
-        terminal.make_user(host.machine)
-        host.machine.install(*cls.debs())
+        terminal.make_user(host.system)
+        host.system.install(*cls.debs())
 
     def is_cluster(self, *hosts):
         for host in hosts:
@@ -85,7 +81,7 @@ class Machines(unittest.TestCase):
             return host.type("dht", "fetch", f"sha256:{SUM}", "-o", "/var/tmp/got", user="user",
                              check=False).returncode == 0
         lab.wait_for(fetched, f"the file at {host.address}")  # once the service has read it
-        self.assertEqual(host.machine.path("/var/tmp/got").read_bytes(), MODEL)
+        self.assertEqual(host.system.path("/var/tmp/got").read_bytes(), MODEL)
         host.type("rm", "/var/tmp/got")
 
 
@@ -97,24 +93,24 @@ class ByTheFile(Machines):
         self.first.type("sh", "-c", once.text)
         key = self.first.type("cat", KEY).stdout
         for host in self.hosts:
-            host.machine.put(key, KEY)
-            host.machine.put(conf.text, "/etc/dht/dht.conf")
+            host.system.put(key, KEY)
+            host.system.put(conf.text, "/etc/dht/dht.conf")
             for command in each:
                 host.type("sh", "-c", command.text)
         self.third.type("sh", "-c", wait.text[2:], seconds=lab.PATIENCE)
         self.is_cluster(*self.hosts)
-        self.second.machine.put(MODEL, "/srv/models/model.bin")
+        self.second.system.put(MODEL, "/srv/models/model.bin")
         for command in others.commands():
             self.second.type("sh", "-c", command.text)
         self.fetches(self.first)
         self.first.type("dht", "put", "0a", "--port", "80", user="user")
         self.assertIn("192.0.2.11:80", self.third.type("dht", "get", "0a", user="user").stdout)
-        self.third.machine.put("a secret\n", "/root/password", mode=0o600)
+        self.third.system.put("a secret\n", "/root/password", mode=0o600)
         self.third.type("dht", "exit", "--password-file", "/root/password")
-        lab.wait_for(lambda: not self.third.machine.pid_of("dht"), "the server's end")
+        lab.wait_for(lambda: not self.third.system.pid_of("dht"), "the server's end")
 
         # A machine with the usual ports joins such a cluster, too.
-        self.third.machine.put("", "/etc/dht/dht.conf")
+        self.third.system.put("", "/etc/dht/dht.conf")
         self.first.type("dhtctl", "drop-peer", "192.0.2.13:9001", seconds=lab.PATIENCE)
         self.third.type("sh", "-c", "rm /var/lib/dht/* " + KEY)
         self.third.type("dhtctl", "join", stdin=self.first.type("dhtctl", "token").stdout,
@@ -127,7 +123,7 @@ class Ipv6(Machines):
     addresses = ("2001:db8::11", "2001:db8::12", "2001:db8::13")
 
     def test_two_commands(self):
-        self.first.machine.put(MODEL, "/srv/models/model.bin")
+        self.first.system.put(MODEL, "/srv/models/model.bin")
         printed = self.first.type("dhtctl", "init", "2001:db8::/64", "--share",
                                   "/srv/models").stdout
         days.at_once(lambda host: host.type("sh", "-c", printed.splitlines()[-1]), self.hosts[1:])
@@ -142,7 +138,7 @@ class Leftovers(Machines):
     def test_a_key_that_is_there_gets_its_owner_and_mode(self):
         for host, mode in ((self.first, 0o600), (self.second, 0o644)):
             key = host.type("dhtctl", "keygen").stdout
-            host.machine.put(key, KEY, mode=mode)
+            host.system.put(key, KEY, mode=mode)
             host.type("dhtctl", "init", NETWORK, seconds=lab.PATIENCE)
             self.assertEqual(host.type("stat", "-c", "%U:%G %a", KEY).stdout, "root:_dht 640\n")
             self.assertEqual(host.type("cat", KEY).stdout, key)
@@ -150,9 +146,9 @@ class Leftovers(Machines):
     def test_a_second_interrupt_does_not_stop_the_taking_back(self):
         """Each start of the server interrupts the whole process group, as Ctrl-C does."""
         host, drop_in = self.third, "/etc/systemd/system/dht.service.d/interrupt.conf"
-        host.machine.put('test ! -e /run/group || kill -INT "-$(cat /run/group)"\n',
+        host.system.put('test ! -e /run/group || kill -INT "-$(cat /run/group)"\n',
                          "/usr/local/interrupt")
-        host.machine.put("[Service]\nExecStartPre=-+/bin/sh /usr/local/interrupt\n", drop_in)
+        host.system.put("[Service]\nExecStartPre=-+/bin/sh /usr/local/interrupt\n", drop_in)
         host.type("systemctl", "daemon-reload")
         before = state(host)
         run = host.type("setsid", "-w", "sh", "-c",
@@ -194,7 +190,7 @@ class Setup(Machines):
 
     def test_02_a_service_that_does_not_start(self):
         host, drop_in = self.first, "/etc/systemd/system/dht-share.service.d/fail.conf"
-        host.machine.put(f"[Service]\nExecStartPre=/usr/bin/test ! -e {SHARE}\n", drop_in)
+        host.system.put(f"[Service]\nExecStartPre=/usr/bin/test ! -e {SHARE}\n", drop_in)
         host.type("systemctl", "daemon-reload")
         self.fails(host, 1, "rolled back\n.*journalctl -e -u dht-share", "init", NETWORK,
                    "--share", "/srv/new", same=state)
@@ -203,11 +199,11 @@ class Setup(Machines):
 
     def test_03_init(self):
         """The command is that of dht-cluster(7)."""
-        self.first.machine.put(MODEL, "/srv/models/model.bin")
+        self.first.system.put(MODEL, "/srv/models/model.bin")
         self.first.type("dht", "put", "0a", "--ip", "192.0.2.7")
         command, = (command for block in manual.blocks("dht-cluster.7")
                     for command in block.commands() if command.text.startswith("dhtctl init"))
-        with terminal.Terminal(self.first.machine) as shell:
+        with terminal.Terminal(self.first.system) as shell:
             shell.type("umask 077")
             status, printed = shell.type(command.text)
         self.assertEqual(status, 0, printed)
@@ -251,7 +247,7 @@ class Setup(Machines):
         self.close(self.first, "udp dport 8471-8472")
         self.second.type("systemctl", "disable", "--now", "dht")
         before = state(self.second)
-        with terminal.Terminal(self.second.machine) as shell:
+        with terminal.Terminal(self.second.system) as shell:
             shell.press(f"dhtctl join {self.token} --share /srv/models -t 1h\n")
             shell.wait_for(WAITING)
             self.fails(self.second, 1, "another dhtctl", "join", self.token)
@@ -264,7 +260,7 @@ class Setup(Machines):
     def test_08_killed_and_run_again(self):
         """The second run also starts what the first one did not get to."""
         self.close(self.first, "udp dport 8471-8472")
-        with terminal.Terminal(self.second.machine) as shell:
+        with terminal.Terminal(self.second.system) as shell:
             shell.press(f"{self.join} -t 1h &\n")
             shell.wait_for(WAITING)
             shell.type("kill -KILL $! && wait $!")
@@ -286,14 +282,14 @@ class Setup(Machines):
                 ("/etc/dht/share.conf.d/mine.conf", 'share: { folders = ( "/opt" ); };\n'),
                 (SERVER, 'cluster: { zone = "a"; };\n')):
             with self.subTest(text):
-                host.machine.put(text, path)
+                host.system.put(text, path)
                 self.fails(host, 78, path, "join", self.token, "--share", "/srv/models")
                 host.type("rm", path)
         later = "/etc/dht/dht.conf.d/mine.conf"
-        host.machine.put('listen: { address = "127.0.0.3"; };\n', later)
+        host.system.put('listen: { address = "127.0.0.3"; };\n', later)
         self.fails(host, 78, f"{later}:1 .* override", "join", self.token, "--force")
         host.type("rm", later)
-        host.machine.put("[default]\nserver = dht.example.org\ntries = 4\n", CLIENT_INI)
+        host.system.put("[default]\nserver = dht.example.org\ntries = 4\n", CLIENT_INI)
         self.fails(host, 78, f"{CLIENT_INI}:2", "join", self.token)
 
     def test_10_another_cluster(self):
@@ -332,10 +328,10 @@ class Setup(Machines):
 
     def test_12_another_folder_is_added(self):
         folder, data = "/srv/it's \"new\", a\\b", b"another file\n"
-        before = self.second.machine.show("dht", "InvocationID")
-        self.second.machine.put(data, f"{folder}/file")
+        before = self.second.system.show("dht", "InvocationID")
+        self.second.system.put(data, f"{folder}/file")
         printed = self.second.type("dhtctl", "init", NETWORK, "--share", folder).stdout
-        self.assertEqual(self.second.machine.show("dht", "InvocationID"), before)
+        self.assertEqual(self.second.system.show("dht", "InvocationID"), before)
         self.assertIn('"/srv/models"', self.second.type("cat", SHARE).stdout)
         self.assertIn("set up already", self.second.type("sh", "-c",
                                                          printed.splitlines()[-1]).stdout)
@@ -355,7 +351,7 @@ class Setup(Machines):
 
     def test_15_check_sees_storage_as_the_service_does(self):
         host, conf = self.second, "/etc/dht/dht.conf.d/30-storage.conf"
-        host.machine.put('storage: { path = "/srv/dht"; };\n', conf)
+        host.system.put('storage: { path = "/srv/dht"; };\n', conf)
         self.addCleanup(host.type, "rm", conf)
         allow = ("mkdir /etc/systemd/system/dht.service.d && cd /etc/systemd/system/dht.service.d"
                  " && printf '[Service]\\nReadWritePaths=-/srv' >a.conf && systemctl daemon-reload")
@@ -370,8 +366,8 @@ class Setup(Machines):
         host = self.first
         key = host.type("tail", "-n1", KEY).stdout
         host.type("apt-get", "-qy", "purge", "dht", seconds=lab.PATIENCE)
-        self.assertFalse(host.machine.path(CLIENT).exists())
-        host.machine.install(*self.debs())
+        self.assertFalse(host.system.path(CLIENT).exists())
+        host.system.install(*self.debs())
         host.type("dhtctl", "init", NETWORK, seconds=lab.PATIENCE)
         self.assertNotEqual(host.type("tail", "-n1", KEY).stdout, key)
         self.assertEqual(host.found(["0a"]), set())

@@ -13,7 +13,6 @@ import lab
 import manual
 import terminal
 import test_boot
-import wire
 
 FIRST, SECOND = "192.0.2.11", "192.0.2.12"
 EXPOSURE_MAX = 1.5
@@ -28,16 +27,13 @@ AT_SECOND = ("fetch",)
 class Share(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
-        cls.wire = wire.Wire()
-        cls.addClassCleanup(cls.wire.end)
-        cls.first, cls.second = hosts = [days.Host(address, cls.wire.plug(address))
+        cls.bed = days.new_bed(cls.addClassCleanup)
+        cls.first, cls.second = hosts = [days.Host(cls.bed, address)
                                          for address in (FIRST, SECOND)]
-        for host in hosts:
-            cls.addClassCleanup(host.machine.end)
         days.at_once(cls.prepare, hosts)
-        cls.before = test_boot.files(cls.second.machine)
+        cls.before = test_boot.files(cls.second.system)
         days.at_once(cls.install, hosts)
-        cls.first.machine.put(MODEL, "/srv/models/model.bin")
+        cls.first.system.put(MODEL, "/srv/models/model.bin")
         # The examples that repeat the guide are typed by its tests.
         guide = [command for page in ("dht-share-rollouts.7", "dht-share-channels.7")
                  for block in manual.blocks(page) for command in block.commands()]
@@ -47,18 +43,18 @@ class Share(unittest.TestCase):
     @staticmethod
     def prepare(host):
         host.boot()
-        terminal.make_user(host.machine)
+        terminal.make_user(host.system)
 
     @staticmethod
     def install(host):
-        host.machine.install(*test_boot.debs("dht-share"))
+        host.system.install(*test_boot.debs("dht-share"))
 
     def follow(self, part, then=()):
         """Types the manual's next command, which has this part. Returns what it prints."""
         command = self.commands.pop(0)
         self.assertIn(part, command.text)
         host = self.second if any(word in command.text for word in AT_SECOND) else self.first
-        with terminal.Terminal(host.machine, command.root, sum=SUM) as shell:
+        with terminal.Terminal(host.system, command.root, sum=SUM) as shell:
             status, printed = shell.type(command.text, then)
         self.assertEqual(status, 0, f"{command.text}\n{printed}")
         return printed
@@ -97,11 +93,11 @@ class Share(unittest.TestCase):
         self.assertLessEqual(score, EXPOSURE_MAX)
 
     def test_03_a_person_shares_a_folder(self):
-        self.first.machine.put(LISTEN, "/etc/dht/dht.conf.d/10-network.conf")
+        self.first.system.put(LISTEN, "/etc/dht/dht.conf.d/10-network.conf")
         self.first.type("systemctl", "restart", "dht")
         command = self.commands.pop(0)
         self.assertIn("dht share", command.text)
-        with terminal.Terminal(self.first.machine, command.root) as shell:
+        with terminal.Terminal(self.first.system, command.root) as shell:
             shell.press(command.text + "\n")
             shell.wait_for("sharing 1 file\r?\n")
             self.follow("fetch")
@@ -113,11 +109,11 @@ class Share(unittest.TestCase):
         self.assertEqual(self.providers(), [])
 
     def test_04_the_service_shares_it(self):
-        self.first.machine.put(SHARE, "/etc/dht/share.conf.d/models.conf")
+        self.first.system.put(SHARE, "/etc/dht/share.conf.d/models.conf")
         self.first.type("systemctl", "reload", "dht-share")
         lab.wait_for(lambda: self.providers() == [f"{FIRST}:8480"], "the announcement")
         self.assertEqual(self.fetch(), 0)
-        lab.wait_for(lambda: self.first.machine.show("dht-share", "StatusText")["StatusText"]
+        lab.wait_for(lambda: self.first.system.show("dht-share", "StatusText")["StatusText"]
                      .startswith("sharing 1 file, "), "the status text")
 
     def test_05_stop_and_start(self):
@@ -133,7 +129,7 @@ class Share(unittest.TestCase):
         lab.wait_for(lambda: self.fetch(check=False) == 0, "the file after a reboot")
 
     def test_07_a_mistake_is_named(self):
-        self.first.machine.put("share: { folder = (); };\n", "/etc/dht/share.conf.d/wrong.conf")
+        self.first.system.put("share: { folder = (); };\n", "/etc/dht/share.conf.d/wrong.conf")
         run = self.first.type("dht", "share", "--check", check=False)
         self.assertEqual(run.returncode, 78)
         self.assertIn("/etc/dht/share.conf.d/wrong.conf:1: share.folder: unknown", run.stderr)
@@ -144,8 +140,8 @@ class Share(unittest.TestCase):
 
     def test_08_a_folder_that_the_unit_hides(self):
         first = self.first
-        first.machine.put(b"mine", "/var/tmp/models/mine")
-        first.machine.put('share: { folders = ( "/var/tmp/models" ); };\n',
+        first.system.put(b"mine", "/var/tmp/models/mine")
+        first.system.put('share: { folders = ( "/var/tmp/models" ); };\n',
                           "/etc/dht/share.conf.d/zz.conf")
         run = first.type("dht", "share", "--check", check=False)
         self.assertEqual(run.returncode, 8)
@@ -153,21 +149,21 @@ class Share(unittest.TestCase):
         first.type("systemctl", "reload", "dht-share")
         lab.wait_for(lambda: "has its own /tmp and /var/tmp" in
                      first.type("journalctl", "-u", "dht-share").stdout, "the hint")
-        lab.wait_for(lambda: first.machine.show("dht-share", "StatusText")["StatusText"].endswith(
+        lab.wait_for(lambda: first.system.show("dht-share", "StatusText")["StatusText"].endswith(
             "; left out: 1 unreadable"), "the status")
 
     def test_08_what_its_user_may_not_read(self):
         """A folder of root, shown to the service as the manual says."""
         first = self.first
-        first.machine.put(b"mine", "/root/models/mine")
-        first.machine.put('share: { folders = ( "/root/models" ); };\n',
+        first.system.put(b"mine", "/root/models/mine")
+        first.system.put('share: { folders = ( "/root/models" ); };\n',
                           "/etc/dht/share.conf.d/zz.conf")
         first.type("systemctl", "restart", "dht-share")
         lab.wait_for(lambda: "may not read, see THE SERVICE in dht-share(1)" in
                      first.type("journalctl", "-u", "dht-share").stdout, "the hint")
         block, = [block for block in manual.blocks("dht-share.1") if "[Service]" in block.text]
-        first.machine.put(block.text, "/etc/systemd/system/dht-share.service.d/folders.conf")
-        first.machine.put('share: { folders = ( "/run/models" ); };\n',
+        first.system.put(block.text, "/etc/systemd/system/dht-share.service.d/folders.conf")
+        first.system.put('share: { folders = ( "/run/models" ); };\n',
                           "/etc/dht/share.conf.d/zz.conf")
         first.type("systemctl", "daemon-reload")
         self.assertRegex(first.type("dht", "share", "--check").stderr,
@@ -182,7 +178,7 @@ class Share(unittest.TestCase):
     def test_10_the_other_packages_stay_as_they_are(self):
         """Purges dht-share, and then the rest."""
         second = self.second
-        second.machine.put("[default]\n", "/etc/dht/client.ini")
+        second.system.put("[default]\n", "/etc/dht/client.ini")
         second.type("apt-get", "-qy", "purge", "dht-share", seconds=120)
         second.type("dht", "ping")
         self.assertEqual(second.type("ls", "/etc/dht").stdout.split(),
@@ -191,7 +187,7 @@ class Share(unittest.TestCase):
             self.assertNotEqual(second.type("getent", kind, "_dht-share", check=False).returncode,
                                 0)
         second.type("apt-get", "-qy", "purge", *test_boot.PACKAGES, seconds=120)
-        left = test_boot.left_behind(second.machine, self.before)
+        left = test_boot.left_behind(second.system, self.before)
         self.assertEqual({path for path in left if not path.startswith(terminal.HOME)}, set())
 
 

@@ -14,7 +14,6 @@ import manual
 import terminal
 import test_boot
 import test_fleet
-import wire
 
 KEY, PAGE = "/etc/dht/share.key", "dht-security.7"
 MODEL = lab.random_bytes(3 << 20)
@@ -24,19 +23,16 @@ SUM = hashlib.sha256(MODEL).hexdigest()
 class ShareKey(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
-        cls.wire = wire.Wire()
-        cls.addClassCleanup(cls.wire.end)
+        cls.bed = days.new_bed(cls.addClassCleanup)
         debs = {"192.0.2.11": test_boot.debs("dht-share"), "192.0.2.12": test_boot.debs(),
                 "192.0.2.21": test_fleet.member_debs()}
         cls.first, cls.bare, cls.member = hosts = [
-            days.Host(address, cls.wire.plug(address)) for address in debs]
-        for host in hosts:
-            cls.addClassCleanup(host.machine.end)
+            days.Host(cls.bed, address) for address in debs]
 
         def prepare(host):
             host.boot()
-            terminal.make_user(host.machine)
-            host.machine.install(*debs[host.address])
+            terminal.make_user(host.system)
+            host.system.install(*debs[host.address])
         days.at_once(prepare, hosts)
 
     def fetches(self, host):
@@ -58,7 +54,7 @@ class ShareKey(unittest.TestCase):
         return host.type(program, "join", stdin=token, seconds=lab.PATIENCE)
 
     def test_1_a_server_without_dht_share_hands_the_key_on(self):
-        self.first.machine.put(MODEL, "/srv/models/model.bin")
+        self.first.system.put(MODEL, "/srv/models/model.bin")
         self.first.type("dhtctl", "init", "192.0.2.0/24", "--encrypt", "--share", "/srv/models",
                         seconds=lab.PATIENCE)
         said = self.join(self.bare, "dhtctl", self.first.type("dhtctl", "token").stdout).stderr
@@ -73,7 +69,7 @@ class ShareKey(unittest.TestCase):
     def test_1a_share_users_keeps_a_second_user_out(self):
         host, users = self.member, "/etc/dht/share.conf.d/50-users.conf"
         example, = (block.text for block in manual.blocks(PAGE) if "users =" in block.text)
-        host.machine.put(example, users)
+        host.system.put(example, users)
         host.type("sh", "-ec", "groupadd ml; useradd deploy; systemctl reload dht-share")
         self.assertEqual(self.status(host, "127.0.0.1", user=terminal.USER), "403")
         run = host.type("dht", "fetch", SUM, "-o", "/var/tmp/other", user=terminal.USER,
@@ -108,8 +104,8 @@ class ShareKey(unittest.TestCase):
         self.assertIn("only root may read", run.stderr)
 
     def test_3_dht_share_comes_later(self):
-        self.bare.machine.install(*test_boot.debs("dht-share"))
-        self.assertNotEqual(self.bare.machine.show("dht-share", "ActiveState")["ActiveState"],
+        self.bare.system.install(*test_boot.debs("dht-share"))
+        self.assertNotEqual(self.bare.system.show("dht-share", "ActiveState")["ActiveState"],
                             "active")
         self.join(self.bare, "dhtctl", self.first.type("dhtctl", "token").stdout)
         self.fetches(self.bare)
@@ -117,25 +113,25 @@ class ShareKey(unittest.TestCase):
     def test_4_reloads_change_the_key(self):
         hosts = self.first, self.bare, self.member
         new = self.first.type("dhtctl", "keygen").stdout
-        pid = self.first.machine.pid_of("dht-share")
+        pid = self.first.system.pid_of("dht-share")
         for host in hosts:
-            host.machine.put(new, "/root/new.key", 0o600)
+            host.system.put(new, "/root/new.key", 0o600)
         for block in manual.blocks(PAGE):
             for host in hosts if block.section == "CHANGING THE SHARE KEY" else ():
                 for command in 2 * list(block.commands()):
                     host.type("sh", "-ec", f"cd /root; {command.text}")
                 if "rm " not in block.text:
-                    lab.wait_for(lambda h=host: "with another key" in h.machine.show(
+                    lab.wait_for(lambda h=host: "with another key" in h.system.show(
                         "dht-share", "StatusText")["StatusText"], "the count in the status")
         self.assertEqual(self.first.type("cat", KEY).stdout, new)
-        self.assertEqual(self.first.machine.pid_of("dht-share"), pid)
+        self.assertEqual(self.first.system.pid_of("dht-share"), pid)
         self.fetches(self.member)
         self.bare.type("systemctl", "stop", "dht-share")
         self.bare.type("dht", "fetch", SUM, "--key-file", KEY, "-o", "/root/got")
 
     def test_5_a_credential(self):
         unit, = (block.text for block in manual.blocks(PAGE) if f":{KEY}" in block.text)
-        self.member.machine.put(unit, "/etc/systemd/system/dht-share.service.d/key.conf")
+        self.member.system.put(unit, "/etc/systemd/system/dht-share.service.d/key.conf")
         self.member.type("sh", "-ec", f"""chgrp root {KEY}; chmod 600 {KEY}
             echo 'share: {{ encryption = "require"; }};' >/etc/dht/share.conf.d/20-key.conf
             systemctl daemon-reload; systemctl restart dht-share; systemctl reload dht-share""")

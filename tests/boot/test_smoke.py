@@ -10,27 +10,27 @@ HASH = "5ca1ab1e" * 8
 
 class Smoke(lab.BootTest):
     def answer(self, program, *arguments):
-        return json.loads(self.machine.run(program, "-o", "json", *arguments).stdout)
+        return json.loads(self.system.run(program, "-o", "json", *arguments).stdout)
 
     def state(self):
-        return self.machine.show("dht", "ActiveState")["ActiveState"]
+        return self.system.show("dht", "ActiveState")["ActiveState"]
 
     def test_a_record_outlives_a_shutdown_and_a_reboot(self):
-        self.machine.install(*test_boot.debs())
-        self.machine.run("systemctl", "stop", "dht")
-        self.machine.run("systemctl", "start", "dht")
+        self.system.install(*test_boot.debs())
+        self.system.run("systemctl", "stop", "dht")
+        self.system.run("systemctl", "start", "dht")
         self.assertEqual(self.answer("dhtctl", "peers"), {"peers": []})
-        self.machine.run("dht", "--timeout", "60s", "put", HASH, "--ip", "192.0.2.7")
+        self.system.run("dht", "--timeout", "60s", "put", HASH, "--ip", "192.0.2.7")
         self.assertGreater(self.answer("dhtctl", "stats")["requests"]["announce"], 0)
 
-        self.machine.run("dhtctl", "shutdown")
+        self.system.run("dhtctl", "shutdown")
         lab.wait_for(lambda: self.state() == "inactive", "the service stops")
-        self.assertEqual(self.machine.show("dht", "Result"), {"Result": "success"})
+        self.assertEqual(self.system.show("dht", "Result"), {"Result": "success"})
 
-        self.machine.poweroff()
-        self.machine.start()
+        self.system.poweroff()
+        self.system.start()
         self.assertEqual(self.state(), "active")
-        self.machine.run("dhtctl", "wait")
+        self.system.run("dhtctl", "wait")
         found, = self.answer("dht", "--timeout", "60s", "get", HASH)["results"]
         self.assertEqual([one["ip"] for one in found["providers"]], ["192.0.2.7"])
 

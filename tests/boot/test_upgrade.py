@@ -46,7 +46,7 @@ class Upgrade(test_setup.Machines):
     def upgrade(self, host, debs):
         """There is no input, so dpkg fails if it has a question."""
         for path in debs:
-            host.machine.put(path, f"/var/tmp/new/{path.name}")
+            host.system.put(path, f"/var/tmp/new/{path.name}")
         said = host.type("apt-get", "-qy", "install", "--reinstall",
                          *(f"/var/tmp/new/{path.name}" for path in debs), seconds=lab.PATIENCE)
         self.assertNotIn("Configuration file", said.stdout + said.stderr)
@@ -66,11 +66,11 @@ class RunningFleet(Upgrade):
     def release(self, origin, takers, files):
         """Rolls out a folder by its hash, and returns that."""
         for name, data in files.items():
-            origin.machine.put(data, f"{MODELS}/llama/{name}")
+            origin.system.put(data, f"{MODELS}/llama/{name}")
         name = origin.type("dht", "index", f"{MODELS}/llama").stdout.strip()
         days.at_once(lambda host: self.fetch_list(host, name), takers)
         for host in takers:
-            self.assertTrue(all(host.machine.path(f"{MODELS}/llama/{name}").read_bytes() == data
+            self.assertTrue(all(host.system.path(f"{MODELS}/llama/{name}").read_bytes() == data
                                 for name, data in files.items()), host.address)
         return name
 
@@ -86,7 +86,7 @@ class RunningFleet(Upgrade):
                              "-printf '%p %u:%g %m %i %T@\\n' | sort").stdout
 
         def services():
-            return {host.machine.show(unit, "InvocationID")["InvocationID"]
+            return {host.system.show(unit, "InvocationID")["InvocationID"]
                     for unit in test_setup.UNITS}
 
         files, started = own_files(), services()
@@ -98,7 +98,7 @@ class RunningFleet(Upgrade):
         self.assertEqual(host.found(RECORDS), set(RECORDS[1:]))
 
     def test_1_the_old_version_is_at_work(self):
-        self.first.machine.put(test_setup.MODEL, f"{MODELS}/model.bin")
+        self.first.system.put(test_setup.MODEL, f"{MODELS}/model.bin")
         printed = self.first.type("dhtctl", "init", test_setup.NETWORK, "--encrypt", "--share",
                                   MODELS, seconds=lab.PATIENCE).stdout
         for host in self.hosts[1:]:
@@ -112,7 +112,7 @@ class RunningFleet(Upgrade):
 
     def test_2_a_running_fetch_outlasts_the_upgrade_of_both_ends(self):
         """It is stopped meanwhile, so that it cannot end before."""
-        part = self.second.machine.path(f"{MODELS}/{test_setup.SUM}.part")
+        part = self.second.system.path(f"{MODELS}/{test_setup.SUM}.part")
         self.second.type("systemd-run", "--unit=fetch", "--remain-after-exit", "dht", "fetch",
                          test_setup.SUM, "-o", f"{MODELS}/model.bin", "--limit-rate", "300K",
                          "--wait", "1m")
@@ -122,10 +122,10 @@ class RunningFleet(Upgrade):
         self.loses_nothing(self.second)
         self.assertTrue(part.exists())
         self.second.type("systemctl", "kill", "--signal=CONT", "fetch")
-        lab.wait_for(lambda: self.second.machine.show("fetch", "SubState") !=
+        lab.wait_for(lambda: self.second.system.show("fetch", "SubState") !=
                      {"SubState": "running"}, "the end of the fetch")
-        self.assertEqual(self.second.machine.show("fetch", "Result"), {"Result": "success"})
-        self.assertEqual(self.second.machine.path(f"{MODELS}/model.bin").read_bytes(),
+        self.assertEqual(self.second.system.show("fetch", "Result"), {"Result": "success"})
+        self.assertEqual(self.second.system.path(f"{MODELS}/model.bin").read_bytes(),
                          test_setup.MODEL)
 
     def test_3_a_folder_keeps_its_hash(self):
@@ -152,10 +152,10 @@ class RunningFleet(Upgrade):
         self.assertEqual(self.third.type("cat", f"{MODELS}/next/current/version").stdout, "3")
 
     def test_6_the_next_upgrade_restarts_the_follower(self):
-        before = self.third.machine.show("dht-follow@next", "InvocationID")
+        before = self.third.system.show("dht-follow@next", "InvocationID")
         self.loses_nothing(self.third)
         self.third.type("systemctl", "is-active", "dht-follow@next")
-        self.assertNotEqual(self.third.machine.show("dht-follow@next", "InvocationID"), before)
+        self.assertNotEqual(self.third.system.show("dht-follow@next", "InvocationID"), before)
 
 
 @unittest.skipUnless(old_debs("0.5.0"), "DHT_OLD_DEBS has no packages of 0.5.0")
@@ -170,11 +170,11 @@ class InTheMiddleOfARelease(Upgrade):
         if version:
             for name, data in (("same", self.SAME), ("own", lab.random_bytes(3 << 20)),
                                ("version", version)):
-                self.first.machine.put(data, f"{MODELS}/next/{name}")
+                self.first.system.put(data, f"{MODELS}/next/{name}")
         return self.first.type("dht", "publish", "llama", *options, seconds=lab.PATIENCE).stdout
 
     def ran(self, host):
-        return host.machine.path(f"{self.FOLDER}/ran").read_text().split()
+        return host.system.path(f"{self.FOLDER}/ran").read_text().split()
 
     def test_nothing_is_lost(self):
         printed = self.first.type("dhtctl", "init", test_setup.NETWORK, "--encrypt", "--share",
@@ -187,7 +187,7 @@ class InTheMiddleOfARelease(Upgrade):
             host.type("sh", "-c", printed.splitlines()[-1], seconds=lab.PATIENCE)
             host.type(*follow)
         self.publish(source, *wait, "--expect", "2")
-        same = self.second.machine.path(f"{self.FOLDER}/current/same").stat().st_ino
+        same = self.second.system.path(f"{self.FOLDER}/current/same").stat().st_ino
         self.second.type(*follow, "--limit-rate", "4K")
         self.publish(source, version="2")
         self.second.until("sh", "-c", f"find {self.FOLDER} -name '*.part' -size +0 | grep .")
@@ -200,7 +200,7 @@ class InTheMiddleOfARelease(Upgrade):
         self.publish(source, *wait, "--batch", "1", version="3")
         self.publish("--rollback", *wait)
         self.assertEqual([self.ran(host) for host in followers], [["1", "2", "3", "2"]] * 2)
-        self.assertEqual(self.second.machine.path(f"{self.FOLDER}/current/same").stat().st_ino,
+        self.assertEqual(self.second.system.path(f"{self.FOLDER}/current/same").stat().st_ino,
                          same)
         # The drop-in that 0.5.0 wrote can now remake the folder.
         self.third.type("rm", "-r", self.FOLDER)
@@ -219,7 +219,7 @@ class ClientIni(Upgrade):
 
     def test_it_asks_nothing_and_the_machines_stay_in_their_cluster(self):
         first, second, third = self.hosts
-        first.machine.put(test_setup.MODEL, "/srv/models/model.bin")
+        first.system.put(test_setup.MODEL, "/srv/models/model.bin")
         printed = first.type("dhtctl", "init", test_setup.NETWORK, "--share", "/srv/models").stdout
         second.type("sh", "-c", printed.splitlines()[-1])
         first.type("dht", "put", "0a", "--ip", "192.0.2.7")

@@ -21,15 +21,15 @@ class Watchdog(lab.BootTest):
     @classmethod
     def setUpClass(cls):
         super().setUpClass()
-        cls.machine.install(*test_boot.debs())
-        cls.machine.run("systemctl", "start", "dht")
+        cls.system.install(*test_boot.debs())
+        cls.system.run("systemctl", "start", "dht")
 
     def restarts(self):
-        return int(self.machine.show("dht", "NRestarts")["NRestarts"])
+        return int(self.system.show("dht", "NRestarts")["NRestarts"])
 
     def running(self):
-        pid = self.machine.pid_of("dht")
-        return pid if pid and self.machine.show("dht", "SubState")["SubState"] == "running" else 0
+        pid = self.system.pid_of("dht")
+        return pid if pid and self.system.show("dht", "SubState")["SubState"] == "running" else 0
 
     def hold(self, name, thread, limit_s):
         """Holds one thread. Returns the seconds until another daemon was ready."""
@@ -42,11 +42,11 @@ class Watchdog(lab.BootTest):
 
     def test_each_thread(self):
         names = list(freeze.threads(self.running().host).values())
-        period = self.machine.show("dht", "WatchdogUSec")["WatchdogUSec"]
+        period = self.system.show("dht", "WatchdogUSec")["WatchdogUSec"]
         limit_s = int(period.rstrip("s")) + GRACE_S
         self.assertGreaterEqual(len(names), 4, names)
         for index, name in enumerate(names):
-            self.machine.run("systemctl", "reset-failed", "dht")
+            self.system.run("systemctl", "reset-failed", "dht")
             pid = self.running().host
             # A daemon that has just started has fed the watchdog once. The worst case comes after
             # that.
@@ -54,8 +54,8 @@ class Watchdog(lab.BootTest):
             seconds = self.hold(name, list(freeze.threads(pid))[index], limit_s)
             print(f"{name} held: another daemon after {seconds:.2f} s", file=sys.stderr)
             self.assertLessEqual(seconds, limit_s)
-            self.machine.run("dht", "ping")
-        stuck = self.machine.journal("dht", "DHT_EVENT=threadStuck")
+            self.system.run("dht", "ping")
+        stuck = self.system.journal("dht", "DHT_EVENT=threadStuck")
         self.assertEqual({entry["DHT_THREAD"] for entry in stuck} & set(names),
                          {name for name in names
                           if name.startswith(("worker", "warden", "cluster", "storage"))})
@@ -63,7 +63,7 @@ class Watchdog(lab.BootTest):
     def busy(self, what):
         """Checks that the daemon answers a load for BUSY_S, and is not restarted."""
         pid, before = self.running(), self.restarts()
-        with load.Load(self.machine, pause=0.005) as client:
+        with load.Load(self.system, pause=0.005) as client:
             time.sleep(BUSY_S)
         print(f"{what}: {client.sent} requests in {BUSY_S} s, {client.lost} lost",
               file=sys.stderr)
@@ -72,20 +72,20 @@ class Watchdog(lab.BootTest):
     def test_busy_processors(self):
         unit = "busy.service"
         loops = "for i in 1 2 3 4; do (while :; do :; done) & done; wait"
-        self.machine.run("systemd-run", "--unit", unit, "sh", "-c", loops)
+        self.system.run("systemd-run", "--unit", unit, "sh", "-c", loops)
         try:
             self.busy("all processors loaded twice")
         finally:
-            self.machine.run("systemctl", "stop", unit)
+            self.system.run("systemctl", "stop", unit)
 
     def test_a_tenth_of_a_processor(self):
-        if "cpu" not in self.machine.controllers():
+        if "cpu" not in self.system.controllers():
             self.skipTest("this machine's control groups have no cpu controller")
-        self.machine.run("systemctl", "set-property", "--runtime", "dht", "CPUQuota=10%")
+        self.system.run("systemctl", "set-property", "--runtime", "dht", "CPUQuota=10%")
         try:
             self.busy("CPUQuota=10%")
         finally:
-            self.machine.run("systemctl", "set-property", "--runtime", "dht", "CPUQuota=")
+            self.system.run("systemctl", "set-property", "--runtime", "dht", "CPUQuota=")
 
 
 if __name__ == "__main__":

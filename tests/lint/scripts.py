@@ -9,7 +9,7 @@ TOP = ["bootstrap", "check", "demo", "package", ".ci/run", ".ci/setup"]
 FOLDERS = ["src", "tests", "bench", "debian", "completions", "container", "examples", "man",
            "python", "archive"]
 TYPED = ["python/dht", "examples/keep.py", "bench/client.py", "bench/failover.py",
-         "bench/rollout.py", "bench/testbed.py", "bench/torrent_peer.py"]
+         "bench/rollout.py", "bench/links.py", "bench/torrent_peer.py"]
 
 
 def shell_scripts():

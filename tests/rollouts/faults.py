@@ -13,7 +13,7 @@ import lab
 import oracle
 import provider
 import webserver
-from bed import DISK_BYTES, LINK_KBIT, note, until
+from bed import DISK_BYTES, LINK_MBIT, note, until
 
 FAULTS = {}
 LIARS = (provider.Wrong, provider.Spoiling, provider.Short, provider.Long, provider.Missing,
@@ -76,7 +76,7 @@ def stop_fetch(rollout, machine, rng):
 def restart_share(rollout, machine, rng):
     machine.service.end(rng.choice([signal.SIGKILL, signal.SIGTERM]))
     yield
-    machine.start()
+    machine.start_service()
     machine.is_sharing()
 
 
@@ -98,14 +98,14 @@ def reload_share(rollout, machine, rng):
 def power_cut(rollout, machine, rng):
     """Some machines never come back; the origin always does."""
     machine.is_up = False
-    rollout.bed.wire.set_link(machine.space, "down")
+    machine.set_cable("down")
     for process in filter(None, (machine.service, machine.job)):
         process.end(signal.SIGKILL)
     machine.is_gone = machine is not rollout.origin and rng.random() < 0.5
     if not machine.is_gone:
         yield
-        rollout.bed.wire.set_link(machine.space, "up")
-        machine.start()
+        machine.set_cable("up")
+        machine.start_service()
         machine.is_up = True
         machine.is_sharing()
 
@@ -119,7 +119,7 @@ def _restart(servers, how, loses_disk):
             server.state.mkdir(0o700)
     yield
     for server in servers:
-        server.start()
+        server.start_service()
     for server in servers:
         server.is_healthy()
 
@@ -189,9 +189,9 @@ def cut(rollout, machine, rng):
 
 @fault("machines", "outage")
 def slow_link(rollout, machine, rng):
-    machine.set_link(rng.choice([400, 2000]))
+    machine.set_speed(rng.choice([0.4, 2]))
     yield
-    machine.set_link(LINK_KBIT)
+    machine.set_speed(LINK_MBIT)
 
 
 @fault("origin", fits=lambda plan: plan.kind == "url")

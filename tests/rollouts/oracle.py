@@ -11,7 +11,8 @@ import re
 import signal
 
 import lab
-from bed import PORT, note, now, until
+from bed import note, now, until
+from testbed import PORT
 
 CHECKS = {
     "wrong_file": "10: a name of a release has contents that no release gives it",

@@ -14,7 +14,8 @@ import lab
 import plan
 import roles
 import verdicts
-from bed import Process, note, now
+from bed import note, now
+from testbed import Process
 
 # With the longest, a verdict outlasts the doubt about a dht server that has restarted.
 WAIT_SECONDS = (4, 20, 100, 100)

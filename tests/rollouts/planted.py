@@ -8,7 +8,7 @@ import signal
 import pipeline
 import provider
 import roles
-from bed import PORT
+from testbed import PORT
 from plan import Plan, Step
 
 PATIENCE = 5  # for the checks that wait in vain

@@ -18,7 +18,8 @@ import lab
 import oracle
 import plan
 import webserver
-from bed import Process, note, now, until
+from bed import note, now, until
+from testbed import Process
 
 RETRY_S = 0.5
 FAILURES_MAX = 3  # a receiver gives up after so many findings

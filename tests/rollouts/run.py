@@ -24,9 +24,9 @@ import oracle
 import plan
 import planted
 from rollout import KINDS, Rollout
+from testbed import ISOLATED
 
 LIMIT_S = 900  # against a hang of the test itself
-UNSHARE = ["unshare", "--net", "--pid", "--mount-proc", "--kill-child"]
 
 
 def run_inside(case, only, kind):
@@ -55,9 +55,9 @@ def run_case(case, options):
     with open(logs / "events", "w") as events:
         try:
             summary, findings = json.loads(subprocess.run(
-                [*UNSHARE, sys.executable, "-B", pathlib.Path(__file__).resolve(), "--inside", case,
-                 *only_of(options)], cwd=logs, env={**os.environ, "BUILDDIR": str(lab.BUILD)},
-                stdout=subprocess.PIPE, stderr=events, timeout=LIMIT_S, check=True).stdout)
+                [*ISOLATED, sys.executable, "-B", pathlib.Path(__file__).resolve(), "--inside",
+                 case, *only_of(options)], cwd=logs, stdout=subprocess.PIPE, stderr=events,
+                env={**os.environ, "BUILDDIR": str(lab.BUILD)}, timeout=LIMIT_S, check=True).stdout)
         except subprocess.SubprocessError:
             summary, findings = "", [("no verdict", (logs / "events").read_text()[-300:])]
     is_planted = case in planted.PLANTED
@@ -110,7 +110,7 @@ def main():
             traceback.print_exc()
             os._exit(1)
         os._exit(0)  # no thread is waited for, and the kernel ends all other processes
-    if not lab.DHTD.exists() or subprocess.run([*UNSHARE, "true"], check=False).returncode:
+    if not lab.DHTD.exists() or subprocess.run([*ISOLATED, "true"], check=False).returncode:
         print(f"SKIP: it needs root, namespaces, and a build in {lab.BUILD}")
         sys.exit(77)
     with concurrent.futures.ThreadPoolExecutor(options.jobs) as pool:

@@ -4,7 +4,6 @@ dht-share-http(7) describes them."""
 import ctypes
 import ctypes.util
 import hashlib
-import http.client
 import ipaddress
 import json
 import os
@@ -15,7 +14,8 @@ import struct
 import lab
 import mounts
 import seeded
-from machines import NEAR, PORT, MachinesTest
+import testbed
+from machines import NEAR, MachinesTest
 
 HOLDER, FOLLOWER = 0, 1
 NOW = 2**32  # for records: an earlier time would make the server look as if it had restarted
@@ -85,33 +85,24 @@ def write(folder, files):
             path.write_bytes(data)
 
 
-class Node:
-    """A machine with a home folder of its own, whose dht share serves `shared`."""
+class Node(testbed.Machine):
+    """A machine that publishes `source`, or follows into `folder`."""
 
-    def __init__(self, test, *options, serves=True, program=lab.DHT):
-        self.program = program
-        self.test, self.ip, self.options = test, lab.address(), options
-        self.home = test.folder / self.ip
-        self.shared = self.home / "shared"
-        self.shared.mkdir(parents=True)
+    def __init__(self, test, *options, serves=True, program=None):
+        super().__init__(test.bed, program=program)
+        self.test, self.options, self.follower = test, options, None
+        self.settings = {"metrics": [f"{self.ip}:{testbed.METRICS}"]}
         self.folder, self.source = self.shared / "model", self.shared / "next"
         self.current = self.folder / "current"
-        self.service = self.follower = None
         if serves:
             self.serve()
 
     def start(self, *arguments, **more):
-        process = lab.start_dht(f"HOME={self.home}", self.program, "-S", self.test.server.address,
-                                *arguments, "--neighbours", NEAR, program="env",
-                                **{"cwd": self.shared, **more})
-        self.test.addCleanup(process.communicate)
-        self.test.addCleanup(process.kill)
-        return process
+        near = ("--neighbours", NEAR) if arguments[0] != "share" else ()
+        return super().start(*arguments, *near, **{"cwd": self.shared, **more})
 
     def serve(self):
-        self.service = self.start("share", "--to", NEAR, "--listen", f"{self.ip}:{PORT}",
-                                  "--metrics", f"{self.ip}:{PORT + 1}", *self.options, self.shared)
-        self.test.assertIn("sharing", self.service.stdout.readline())
+        return super().serve(*self.options)
 
     def follow(self, *options, channel=None, **more):
         self.follower = self.start("follow", channel or self.test.channel, self.folder, *options,
@@ -133,12 +124,6 @@ class Node:
         """Starts dht publish, for its messages."""
         return self.start("publish", "model", "--signing-key", self.test.key, *arguments)
 
-    def switch_off(self):
-        for process in (self.follower, self.service):
-            if process:
-                process.kill()
-                process.wait()
-
     def sequence(self):
         return int(os.readlink(self.current)[9:].split("-")[0]) if self.current.exists() else 0
 
@@ -149,18 +134,9 @@ class Node:
         names = (path.name for path in (self.folder / "releases").iterdir() if path.is_dir())
         return sorted(int(name.split("-")[0]) for name in names if name[0].isdigit())
 
-    def ask(self, path, body=None, port=PORT):
-        connection = http.client.HTTPConnection(self.ip, port, timeout=lab.PATIENCE)
-        try:
-            connection.request("POST" if body else "GET", path, body)
-            answer = connection.getresponse()
+    def ask(self, path, body=None):
+        with self.request(path, "POST" if body else "GET", body) as answer:
             return answer.status, answer.read().decode(errors="replace")
-        finally:
-            connection.close()
-
-    def metrics(self):
-        lines = self.ask("/metrics", port=PORT + 1)[1].splitlines()
-        return {line.split()[0]: float(line.split()[1]) for line in lines if line[0] != "#"}
 
 
 class ChannelsTest(MachinesTest):

@@ -24,8 +24,8 @@ SOON = 30  # seconds in which an undisturbed cluster must make all copies
 TIMES = {} if lab.STRESS or lab.TIMING else fleet.PATIENT
 
 
-class Machine(kept.Kept):
-    """A machine where dhtd is installed as README says: with a key file and the seeds."""
+class Server(kept.Kept):
+    """A dhtd that is installed as README says: with a key file and the seeds."""
 
     def __init__(self, key, seeds, address=None, settings=None):
         settings = lab.merged({"listen": {"workers": 1}, **TIMES}, settings or {})
@@ -72,7 +72,7 @@ class DayTest(unittest.TestCase):
         if not address:
             used = {m.address for m in self.machines}
             address = next((a for a in self.seeds if a not in used), None)
-        m = Machine(self.key, self.seeds, address, lab.merged(self.settings, settings))
+        m = Server(self.key, self.seeds, address, lab.merged(self.settings, settings))
         self.addCleanup(m.end)
         self.machines.append(m)
         m.start()

@@ -202,7 +202,7 @@ def merged(base, more):
 _prctl = ctypes.CDLL(None).prctl
 
 
-def _die_with_parent():
+def die_with_parent():
     _prctl(1, signal.SIGKILL)  # PR_SET_PDEATHSIG
 
 
@@ -242,7 +242,7 @@ class Server:
         self.process = subprocess.Popen(
             [*starter, str(DHTD), "-c", str(self.conf), *arguments], stdin=subprocess.DEVNULL,
             stdout=subprocess.DEVNULL, stderr=subprocess.PIPE, pass_fds=files,
-            env=clean_environment(**(env or {})), preexec_fn=_die_with_parent)
+            env=clean_environment(**(env or {})), preexec_fn=die_with_parent)
         self._rest = b""  # the log's incomplete last line
         self.reader = threading.Thread(target=self._read, daemon=True)
         self.reader.start()
@@ -389,7 +389,7 @@ def _run(program, arguments, seconds=PATIENCE, env=None, stdin=None, stdout=subp
     return subprocess.run([str(program), *map(str, arguments)], input=stdin, stdout=stdout,
                           stderr=subprocess.PIPE, text=True, timeout=seconds,
                           stdin=subprocess.DEVNULL if stdin is None else None,
-                          env=clean_environment(**(env or {})), preexec_fn=_die_with_parent, **more)
+                          env=clean_environment(**(env or {})), preexec_fn=die_with_parent, **more)
 
 
 def dht(*arguments, **more):
@@ -406,7 +406,7 @@ def start_dht(*arguments, program=DHT, env=None, stdin=subprocess.DEVNULL, **mor
     """Starts the client program. The caller ends it with kill() and communicate()."""
     return subprocess.Popen([str(program), *map(str, arguments)], text=True, stdin=stdin,
                             stdout=subprocess.PIPE, stderr=subprocess.PIPE,
-                            env=clean_environment(**env or {}), preexec_fn=_die_with_parent, **more)
+                            env=clean_environment(**env or {}), preexec_fn=die_with_parent, **more)
 
 
 def start_dhtctl(*arguments):

@@ -141,6 +141,7 @@ EXTRA_DIST += $(gate_tests) $(scenario_tests) $(browser_tests) $(others_tests) \
 	tests/system/lab.py \
 	tests/system/ledger.py \
 	tests/system/machines.py \
+	tests/system/testbed.py \
 	tests/system/mounts.py \
 	tests/system/nemesis.py \
 	tests/system/piece_table.py \

@@ -1,29 +1,19 @@
 # SPDX-License-Identifier: BSD-2-Clause
-"""Machines that run dht share and dht fetch on loopback addresses, and a web server whose replies a
-test decides."""
-import contextlib
+"""Machines that fetch a test's file, and a web server whose replies the test decides."""
 import copy
 import hashlib
-import http.client
 import json
+import os
 import pathlib
-import re
 import threading
 import time
+import unittest
 
 import lab
 import seeded
+import testbed
 import webserver
-
-PORT, METRICS, NEAR = 8480, 8481, "127.0.0.0/8"
-
-
-def sent_bytes(ip):
-    """How many bytes the dht share at this address has sent, by its metrics."""
-    with contextlib.closing(http.client.HTTPConnection(ip, METRICS, lab.PATIENCE)) as connection:
-        connection.request("GET", "/metrics")
-        return int(re.search(rb"(?m)^dht_share_sent_bytes_total (\d+)$",
-                             connection.getresponse().read())[1])
+from testbed import LOOPBACK as NEAR
 
 
 class Request(webserver.Handler):
@@ -55,27 +45,20 @@ class Request(webserver.Handler):
             self.wfile.write(data[max(start, until):end])
 
 
-class Machine:
-    """Runs dht share on its folder. settings: for share.conf. more: for Popen."""
+class Peer(testbed.Machine):
+    """Runs dht share. settings: for share.conf. files: what it has. more: for Popen."""
 
     def __init__(self, test, *options, settings=None, files=None, **more):
-        self.test, self.ip, self.settings = test, lab.address(), settings
-        self.at = f"{self.ip}:{PORT}"
-        self.folder = test.folder / self.ip
-        self.folder.mkdir()
-        self.file = self.folder / "file"
+        super().__init__(test.bed)
+        self.test, self.settings, self.file = test, settings or {}, self.shared / "file"
         for name, data in (files or {}).items():
-            (self.folder / name).write_bytes(data)
-        conf = test.folder / f"{self.ip}.conf"
-        conf.write_text(lab.config_text({"share": settings or {}}))
-        self.service = test.start("share", "--to", NEAR, "--neighbours", NEAR, "--listen", self.at,
-                                  "--config", conf, *options, self.folder, **more)
-        test.assertIn("sharing", self.service.stdout.readline())
+            (self.shared / name).write_bytes(data)
+        self.serve(*options, **more)
         lab.wait_for(self.has_socket, "a fetch can find dht share")
         self.process = None
 
     def has_socket(self):
-        top = self.folder.stat()
+        top = self.shared.stat()
         name = f"@dht-share/1/{top.st_dev:x}/{top.st_ino:x}\n"
         return name in pathlib.Path("/proc/net/unix").read_text(errors="replace")
 
@@ -84,13 +67,8 @@ class Machine:
 
     def ask(self, path, method="GET", body=None):
         """Returns the status, and the JSON if that is 200."""
-        connection = http.client.HTTPConnection(self.ip, PORT, timeout=lab.PATIENCE)
-        try:
-            connection.request(method, path, body)
-            answer = connection.getresponse()
+        with self.request(path, method, body) as answer:
             return answer.status, json.load(answer) if answer.status == 200 else {}
-        finally:
-            connection.close()
 
     def status(self):
         return self.ask(f"/v1/line/{self.test.hash}")[1]
@@ -111,8 +89,17 @@ class MachinesTest(lab.FolderTest):
 
     def setUp(self):
         super().setUp()
+        self.bed = self.new_bed()
         self.data = seeded.data(self.SIZE)
         self.hash = hashlib.sha256(self.data).hexdigest()
+
+    def new_bed(self):
+        return testbed.Bed(self.addCleanup, self.folder, DHT_SERVER=self.server.address)
+
+    def use_server(self, settings=None, **more):
+        """From now on the case, and the programs that it starts, have a server of their own."""
+        self.server = self.other_server(settings, **more)
+        self.bed.variables["DHT_SERVER"] = self.server.address
 
     def start(self, *arguments, **more):
         process = lab.start_dht("-S", self.server.address, *arguments, **more)
@@ -140,3 +127,21 @@ class MachinesTest(lab.FolderTest):
         event = threading.Event()
         self.addCleanup(event.set)
         return event
+
+
+class NetworkTest(MachinesTest):
+    """Its machines are network namespaces, and each case has a server of its own."""
+    NETWORK, SERVER = "10.47.0.0/24", "10.47.0.1"
+
+    @classmethod
+    def setUpClass(cls):
+        if os.geteuid() != 0:
+            raise unittest.SkipTest("it needs root")
+
+    def new_bed(self):
+        return testbed.Bed(self.addCleanup, self.folder, self.NETWORK)
+
+    def setUp(self):
+        super().setUp()
+        self.use_server({"listen": {"address": self.SERVER, "workers": 1}},
+                        starter=self.bed.plug(self.SERVER).starter)

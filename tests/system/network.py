@@ -6,7 +6,9 @@ No datagram leaves them, nothing outside is read or changed, and they disappear 
 import collections
 import ctypes
 import fcntl
+import itertools
 import os
+import pathlib
 import select
 import socket
 import struct
@@ -28,10 +30,11 @@ def setns(file):
 
 
 class Space:
-    """A network namespace, held by a process that ends with this one."""
+    """A network namespace, held by a process that ends with this one. more: unshare's options for
+    other namespaces."""
 
-    def __init__(self):
-        self.holder = subprocess.Popen(["unshare", "--net", "sh", "-c", "echo; exec cat"],
+    def __init__(self, *more):
+        self.holder = subprocess.Popen(["unshare", "--net", *more, "sh", "-c", "echo; exec cat"],
                                        stdin=subprocess.PIPE, stdout=subprocess.PIPE,
                                        stderr=subprocess.DEVNULL)
         if not self.holder.stdout.readline():
@@ -55,8 +58,23 @@ class Space:
         assert run.returncode == 0, f"{words}: {run.stdout}"
         return run.stdout
 
+    def batch(self, commands):
+        """Gives ip many commands at once."""
+        self.run("ip", "-batch", "-", stdin="\n".join(commands) + "\n")
+
     def add(self, address, device="eth0"):
         self.run("ip", "address", "add", address, "dev", device)
+
+    def set_speed(self, device, mbit):
+        """Limits what a device sends. None: no limit."""
+        shape = f"tbf burst 96k latency 20ms rate {mbit}mbit" if mbit else "noqueue"
+        self.run("tc", "qdisc", "replace", "dev", device, "root", *shape.split())
+
+    def traffic(self, device):
+        """The bytes that a device has received and sent."""
+        table = pathlib.Path(f"/proc/{self.holder.pid}/net/dev").read_text()
+        counts = table.partition(f" {device}:")[2].split()
+        return int(counts[0]), int(counts[8])
 
     def socket(self, *arguments):
         """A socket in this namespace, for a process that is outside."""
@@ -78,6 +96,17 @@ class Space:
         self.holder.stdin.close()
         self.holder.stdout.close()
         self.holder.wait(lab.PATIENCE)
+
+
+class Own(Space):
+    """The network namespace of a test that has made one for itself."""
+    starter = ()
+
+    def __init__(self):
+        pass
+
+    def end(self):
+        self.run("ip", "link", "delete", HUB)
 
 
 class FarLink:
@@ -113,24 +142,30 @@ class FarLink:
 
 
 class Wire:
-    """One Ethernet segment: a bridge that namespaces are plugged into."""
+    """One Ethernet segment: a bridge that namespaces are plugged into. hub: the namespace that has
+    the bridge; by default a new one."""
 
-    def __init__(self):
-        self.hub, self.spaces, self.inner = Space(), [], []
-        self.hub.run("ip", "link", "add", HUB, "type", "bridge")
-        self.hub.run("ip", "link", "set", HUB, "up")
+    def __init__(self, hub=None):
+        self.hub, self.ports, self.inner = hub or Space(), {}, []
+        self.numbers = itertools.count()
+        # Without an address of its own, a bridge changes it when a certain machine is unplugged.
+        self.hub.batch([f"link add {HUB} up address 02:01:00:00:00:01 type bridge"])
 
-    def plug(self, space, device="eth0"):
-        port = f"port{len(self.spaces)}"
-        self.hub.run("ip", "link", "add", port, "type", "veth", "peer", "name", device, "netns",
-                     space.holder.pid)
-        self.hub.run("ip", "link", "set", port, "master", HUB, "up")
+    def plug(self, space, device="eth0", bridge=HUB):
+        """bridge: another one in the hub's namespace."""
+        port = self.ports[space] = f"port{next(self.numbers)}"
+        self.hub.batch([f"link add {port} up master {bridge} type veth peer name {device} "
+                        f"netns {space.holder.pid}"])
         space.run("ip", "link", "set", device, "up")
-        self.spaces.append(space)
+
+    def unplug(self, space):
+        """Removes a machine, and ends its namespace."""
+        self.hub.run("ip", "link", "delete", self.ports.pop(space))
+        space.end()
 
     def set_link(self, space, state):
         """Pulls a machine's cable ("down"), or puts it back ("up")."""
-        self.hub.run("ip", "link", "set", f"port{self.spaces.index(space)}", state)
+        self.hub.run("ip", "link", "set", self.ports[space], state)
 
     def place(self, *addresses):
         """Adds a machine with these addresses."""
@@ -171,6 +206,6 @@ class Wire:
         return space
 
     def end(self):
-        for space in self.inner + self.spaces:
+        for space in (*self.inner, *self.ports):
             space.end()
         self.hub.end()

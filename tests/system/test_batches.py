@@ -7,7 +7,8 @@ import signal
 
 import lab
 from channels import ChannelsTest, Node, Signer, write
-from machines import NEAR, PORT
+from machines import NEAR
+from testbed import PORT
 
 
 class BatchTest(ChannelsTest):

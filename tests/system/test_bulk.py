@@ -5,17 +5,15 @@ DHT_RELEASED: a folder with the programs of an earlier version, for a fleet with
 """
 import contextlib
 import http.client
-import os
 import pathlib
 import socket
 import socketserver
 import subprocess
 import threading
 import time
-import unittest
 
 import lab
-import network
+import machines
 import provider
 import raw
 import seeded
@@ -274,17 +272,8 @@ class Route(BulkTest):
         self.assertEqual(self.served(), before)
 
 
-@unittest.skipUnless(os.geteuid() == 0, "it needs root")
-class Machines(lab.FolderTest):
+class Machines(machines.NetworkTest):
     FILES = 600
-
-    @classmethod
-    def setUpClass(cls):
-        cls.wire = network.Wire()
-        cls.addClassCleanup(cls.wire.end)
-        cls.server = lab.Server({"listen": {"address": "10.47.0.1", "workers": 1}},
-                                starter=cls.wire.place("10.47.0.1/24").starter)
-        cls.addClassCleanup(cls.server.end)
 
     def publish(self, *keys, **settings):
         self.origin = test_encrypt.Host(self)
@@ -318,7 +307,7 @@ class Machines(lab.FolderTest):
 
     def test_only_the_networks_of_share_to_get_them(self):
         friend, stranger = test_encrypt.Host(self), test_encrypt.Host(self)
-        others = {f"10.47.0.{at + 1}/32" for at in range(len(self.wire.spaces) + 1)}
+        others = {f"10.47.0.{at + 1}/32" for at in range(len(self.bed.spaces) + 1)}
         self.publish(to=sorted(others - {f"{stranger.ip}/32"}), upload_rate="1M")
         answer = self.post(friend)
         self.assertIn(b"Dht-Rate-Limit", answer)

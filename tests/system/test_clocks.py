@@ -9,7 +9,7 @@ import lab
 HOUR_MS = 3600 * 1000
 
 
-class Machine(faulty.Faulty):
+class Server(faulty.Faulty):
     """A server whose clocks the test sets. No real time has to pass."""
 
     def __init__(self, address, seeds):
@@ -32,7 +32,7 @@ class Clocks(day.DayTest):
     def machines_of(self, n):
         faulty.skip_unless_possible()
         seeds = self.seeds[:n]
-        machines = [Machine(address, seeds) for address in seeds]
+        machines = [Server(address, seeds) for address in seeds]
         for m in machines:
             self.addCleanup(m.end)
             m.start()

@@ -8,7 +8,6 @@ import hashlib
 import os
 import pathlib
 import pwd
-import re
 import select
 import signal
 import socket
@@ -18,15 +17,14 @@ import subprocess
 import tempfile
 import threading
 import time
-import unittest
 
 import lab
 import machines
-import network
 import seeded
 import test_init
+import testbed
+from testbed import METRICS, PORT
 
-NET, PORT, METRICS = "10.47.0.0/24", 8480, 8481
 PASS_SOCKET, LIFETIME_S = "\0dht-share/1/pass", 900
 HANDSHAKE = "failed the TLS handshake: check that both machines have the same share key"
 
@@ -62,63 +60,34 @@ def read_all(connection):
     return b"".join(parts)
 
 
-class Host:
+class Host(testbed.Machine):
     """A machine, on which dht share may be started."""
 
     def __init__(self, test):
-        self.test, self.ip = test, f"10.47.0.{len(test.wire.spaces) + 1}"
-        self.space = test.wire.place(f"{self.ip}/24")
-        self.folder = test.folder / self.ip
-        self.shared = self.folder / "shared"
-        self.shared.mkdir(parents=True)
-        self.conf, self.key_file = self.folder / "share.conf", self.folder / "key"
-        self.service, self.log = None, ""
-
-    def start(self, *arguments, before=()):
-        starter = [*self.space.starter, *before]
-        process = lab.start_dht(*starter[1:], lab.DHT, "-S", self.test.server.address, *arguments,
-                                program=starter[0])
-        self.test.addCleanup(process.communicate)
-        self.test.addCleanup(process.kill)
-        return process
+        super().__init__(test.bed)
+        self.test, self.key_file = test, self.home / "key"
+        self.settings = {"metrics": [f"{self.ip}:{METRICS}"], "patience": "1m"}
 
     def write_keys(self, *keys):
-        fresh = self.folder / "key.new"
+        fresh = self.home / "key.new"
         fresh.touch(0o600)
         fresh.write_text("# a comment\n" + "".join(f"{key.hex()}\n" for key in keys))
         return fresh.replace(self.key_file)
 
-    def configure(self, keys, settings):
+    def configure(self, keys=(), **settings):
         if keys:
             settings["key_file"] = self.write_keys(*keys).name
-        self.conf.write_text(lab.config_text({"share": {
-            "folders": [str(self.shared)], "to": [NET], "metrics": [f"{self.ip}:{METRICS}"],
-            "patience": "1m", **settings}}))
+        super().configure(**settings)
 
     def share(self, *keys, before=(), **settings):
-        self.configure(keys, settings)
-        self.service = self.start("share", "--config", self.conf, before=before)
-        self.test.assertIn("sharing", self.service.stdout.readline())
+        self.configure(keys, **settings)
+        self.start_service(before=before)
+        self.wait_sharing()
         return self
 
     def reload(self, *keys, status=0, **settings):
-        self.configure(keys, settings)
+        self.configure(keys, **settings)
         self.test.assertEqual(lab.dht("share", "--reload", self.service.pid).returncode, status)
-
-    def logs(self, text):
-        """Waits for a line of the log."""
-        def has_it():
-            if select.select([self.service.stderr], [], [], 0)[0]:
-                self.log += os.read(self.service.stderr.fileno(), 65536).decode()
-            return text in self.log
-        lab.wait_for(has_it, f"the log says {text}")
-
-    def connect(self, ip, port=PORT):
-        connection = self.space.socket()
-        self.test.addCleanup(connection.close)
-        connection.settimeout(lab.PATIENCE)
-        connection.connect((ip, port))
-        return connection
 
     def get(self, ip, path, port=PORT):
         """Returns the whole response to a plain request."""
@@ -127,8 +96,7 @@ class Host:
         return read_all(connection)
 
     def metric(self, name):
-        text = self.get(self.ip, "/metrics", METRICS).decode()
-        return int(re.search(rf"^dht_share_{re.escape(name)} (\d+)$", text, re.M)[1])
+        return self.metrics()[f"dht_share_{name}"]
 
     def refusals(self, reason):
         return self.metric(f'refused_connections_total{{reason="{reason}"}}')
@@ -138,14 +106,14 @@ class Host:
 
     def fetch(self, *options, status=0, **more):
         """Fetches the test's file, and returns the messages."""
-        file = self.folder / "file"
+        file = self.home / "file"
         file.unlink(missing_ok=True)
         notes = self.test.ends(self.start("fetch", self.test.hash, "-o", file, *options, **more),
                                status)
         if status == 0:
             self.test.assertTrue(file.read_bytes() == self.test.data)
         else:
-            self.test.assertEqual(list(self.folder.glob("*.part")) + list(self.folder.glob("file")),
+            self.test.assertEqual(list(self.home.glob("*.part")) + list(self.home.glob("file")),
                                   [])
         return notes
 
@@ -208,18 +176,8 @@ class Host:
         self.test.ends(self.start("put", self.test.hash, "--port", PORT))
 
 
-class Encrypt(machines.MachinesTest):
+class Encrypt(machines.NetworkTest):
     SIZE = 600_000
-
-    @classmethod
-    def setUpClass(cls):
-        if os.geteuid() != 0:
-            raise unittest.SkipTest("it needs root")
-        cls.wire = network.Wire()
-        cls.addClassCleanup(cls.wire.end)
-        cls.server = lab.Server({"listen": {"address": "10.47.0.1", "workers": 1}},
-                                starter=cls.wire.place("10.47.0.1/24").starter)
-        cls.addClassCleanup(cls.server.end)
 
     def setUp(self):
         super().setUp()
@@ -275,8 +233,8 @@ class Encrypt(machines.MachinesTest):
 
     def test_key_from_a_credential(self):
         provider = Host(self)
-        provider.write_keys(self.key).rename(provider.folder / "dht.share_key")
-        provider.share(before=["env", f"CREDENTIALS_DIRECTORY={provider.folder}"])
+        provider.write_keys(self.key).rename(provider.home / "dht.share_key")
+        provider.share(before=["env", f"CREDENTIALS_DIRECTORY={provider.home}"])
         provider.logs(f"key {key_id(self.key)}")
 
     def test_bad_key_files(self):
@@ -423,7 +381,7 @@ class Encrypt(machines.MachinesTest):
         provider, keyed = self.provider(self.key, encryption="accept"), 'key_file = "k";'
         grants = [(0, ("", b"")), (LIFETIME_S, make_pass(self.key))]
         heard = self.client.pose_as_service(lambda: grants[0], pwd.getpwnam("nobody").pw_uid)
-        self.client.configure([self.key], {})
+        self.client.configure([self.key])
         self.assertIn("another user's program has the socket",
                       self.ends(self.client.start("share", "--config", self.client.conf), 1))
         self.assertIn("an untrusted user has the socket",

@@ -18,8 +18,9 @@ import unittest
 import faulty
 import fleet
 import lab
+import network
 import test_init
-from test_init import run
+import testbed
 
 NETWORK = "192.0.2.0/24"
 DROP_IN = "client.ini.d/20-cluster.ini"
@@ -59,52 +60,41 @@ for folder in /run /var/lib /srv "$ETC"; do mount -t tmpfs -o mode=755 none "$fo
 mkdir -p /run/systemd/system /run/dht /run/bin /var/lib/dht "$ETC/dht.conf.d" "$ETC/share.conf.d"
 echo 'listen: { workers = 1; };' >"$ETC/dht.conf"
 : >"$ETC/share.conf"
-ip link set lo up
-ip address add "$0/24" dev eth0
-ip link set eth0 up
 ip route add default via "${0%.*}.1"
 """
 
 
-class Machine:
-    def __init__(self, address):
-        self.address, self.etc = address, test_init.settings_folder()
-        self.env = lab.clean_environment(PATH=f"/run/bin:{lab.BUILD}:{os.environ['PATH']}",
-                                         ETC=str(self.etc))
-        # All its processes end with the first one, and that one with this test.
-        self.holder = subprocess.Popen(
-            ["unshare", "-nmpf", "--mount-proc", "sh", "-c", "echo; exec cat"],
-            stdin=subprocess.PIPE, stdout=subprocess.PIPE)
-        self.holder.stdout.readline()
-        self.port = f"port{self.holder.pid}"
-        # An address keeps its MAC, which the other machines have cached.
-        mac = "02:00:" + ":".join(f"{int(part):02x}" for part in address.split("."))
-        run("ip", "link", "add", self.port, "type", "veth", "peer", "name", "eth0", "address", mac,
-            "netns", self.holder.pid)
-        run("ip", "link", "set", self.port, "master", "hub", "up")
+class Host(testbed.Machine):
+    """A machine with /etc/dht, /run and /var/lib of its own. All its processes end with it."""
+
+    def __init__(self, bed, address):
+        super().__init__(bed, address, namespaces=("--mount-proc", "--pid", "--fork"))
+        self.address, self.pid = address, self.space.holder.pid
+        self.etc = test_init.settings_folder()
+        self.variables = {"PATH": f"/run/bin:{lab.BUILD}:{os.environ['PATH']}",
+                          "ETC": str(self.etc)}
         self.type("sh", "-ec", PREPARE, address)
         self.put("/run/bin/systemctl", SYSTEMCTL).chmod(0o755)
 
     def end(self):
-        if self.holder.returncode is not None:
-            return
-        run("ip", "link", "delete", self.port)
-        self.holder.communicate(timeout=lab.PATIENCE)
+        if self.space.holder.returncode is None:
+            self.bed.unplug(self.ip)
 
-    def command(self, *words):
-        return ["nsenter", "-t", str(self.holder.pid), "-n", "-m",
-                f"--pid=/proc/{self.holder.pid}/ns/pid_for_children", "env", *map(str, words)]
+    @property
+    def starter(self):
+        return ["nsenter", "-t", str(self.pid), "-n", "-m",
+                f"--pid=/proc/{self.pid}/ns/pid_for_children", "env"]
 
     def type(self, *words, status=0, stdin=""):
         """Runs a command, which must end with this status, unless that is None."""
-        done = subprocess.run(self.command(*words), env=self.env, input=stdin, text=True,
-                              capture_output=True, timeout=2 * lab.PATIENCE)
+        done = subprocess.run([*self.starter, *map(str, words)], env=self.environment(),
+                              input=stdin, text=True, capture_output=True, timeout=2 * lab.PATIENCE)
         assert status in (None, done.returncode), (words, done.returncode, done.stdout, done.stderr)
         return done
 
     def path(self, name):
         """Where this process finds a file. A relative name is below /etc/dht."""
-        return pathlib.Path(f"/proc/{self.holder.pid}/root{self.etc / name}")
+        return pathlib.Path(f"/proc/{self.pid}/root{self.etc / name}")
 
     def put(self, name, text):
         self.path(name).parent.mkdir(parents=True, exist_ok=True)
@@ -147,18 +137,16 @@ class Machines(test_init.OwnEtc):
     def setUpClass(cls):
         if NO_MACHINE:
             raise unittest.SkipTest(NO_MACHINE)
-        run("ip", "link", "add", "hub", "address", "02:00:00:00:00:01", "type", "bridge")
-        cls.addClassCleanup(run, "ip", "link", "delete", "hub")
+        cls.bed = testbed.Bed(cls.addClassCleanup, network=NETWORK, hub=network.Own())
         for address in ("198.51.100.1", *(f"192.0.2.{n}" for n in range(1, 10))):
-            run("ip", "address", "add", f"{address}/24", "dev", "hub")
-        run("ip", "link", "set", "hub", "up")
+            cls.bed.wire.hub.add(f"{address}/24", network.HUB)
 
     def setUp(self):
         super().setUp()
         subprocess.run(["useradd", "--system", "_dht-share"], capture_output=True)
 
     def machine(self, address):
-        machine = Machine(address if "." in str(address) else f"192.0.2.{address}")
+        machine = Host(self.bed, address if "." in str(address) else f"192.0.2.{address}")
         self.addCleanup(machine.end)
         return machine
 
@@ -183,9 +171,7 @@ class Machines(test_init.OwnEtc):
 
     def start(self, machine, *words):
         """Starts a command, which ends with the machine at the latest."""
-        process = subprocess.Popen(machine.command(*words), env=machine.env, text=True,
-                                   stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
-                                   stderr=subprocess.PIPE)
+        process = machine.spawn(*words)
         self.addCleanup(process.__exit__, None, None, None)
         self.addCleanup(machine.end)
         return process

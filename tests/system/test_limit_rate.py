@@ -11,7 +11,7 @@ import urllib.request
 
 import lab
 import seeded
-from machines import Machine, MachinesTest
+from machines import MachinesTest, Peer
 
 SIZE = MachinesTest.SIZE
 SLACK = 0.8  # an idle limit has saved up a little, and the last chunk is not waited for
@@ -28,7 +28,7 @@ class LimitTest(MachinesTest):
     def small_files(self, **more):
         """Shares 32 files of 32 KiB. Returns the path of their list."""
         files = {f"small{i}": seeded.data(32 << 10) for i in range(32)}
-        Machine(self, files=files, **more)
+        Peer(self, files=files, **more)
         (self.folder / "list").write_text("".join(
             f"{hashlib.sha256(data).hexdigest()}  {name}\n" for name, data in files.items()))
         return self.folder / "list"
@@ -36,7 +36,7 @@ class LimitTest(MachinesTest):
 
 class LimitRate(LimitTest):
     def test_from_a_machine_and_from_a_url(self):
-        web, first, second = self.web(lambda r: r.file(self.data)), Machine(self), Machine(self)
+        web, first, second = self.web(lambda r: r.file(self.data)), Peer(self), Peer(self)
         with self.takes(1):
             first.fetch("--limit-rate", "2M", "--from", web.url)
             first.finish()
@@ -59,7 +59,7 @@ class LimitRate(LimitTest):
 
 class UploadRate(LimitTest):
     def test_all_clients_share_it(self):
-        origin = Machine(self, files={"file": self.data}, settings={"upload_rate": "4M"})
+        origin = Peer(self, files={"file": self.data}, settings={"upload_rate": "4M"})
         opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
 
         def get(start):
@@ -77,8 +77,8 @@ class UploadRate(LimitTest):
             self.ends(self.fetch("--list", listed, "-o", self.folder / "got"))
 
     def test_it_paces_the_whole_line(self):
-        Machine(self, files={"file": self.data}, settings={"upload_rate": "1M"})
-        machines = [Machine(self) for _ in range(3)]
+        Peer(self, files={"file": self.data}, settings={"upload_rate": "1M"})
+        machines = [Peer(self) for _ in range(3)]
         with self.takes(2):
             for one in machines:
                 one.fetch()
@@ -87,8 +87,8 @@ class UploadRate(LimitTest):
 
     def test_a_line_stays_as_it_is_at_a_crawl(self):
         """In the long form, for longer than a member waits for a stalled machine."""
-        Machine(self, files={"file": self.data}, settings={"upload_rate": "4K"})
-        machines = [Machine(self) for _ in range(3)]
+        Peer(self, files={"file": self.data}, settings={"upload_rate": "4K"})
+        machines = [Peer(self) for _ in range(3)]
         for one in machines:
             one.fetch()
             lab.wait_for(lambda one=one: one.status().get("rateLimit") == 4096, "it has the limit")
@@ -103,9 +103,9 @@ class NotTooSlow(LimitTest):
 
     def test_a_limited_transfer_needs_one_request(self):
         other = seeded.data(self.SIZE)
-        free = Machine(self, files={"file": self.data},
+        free = Peer(self, files={"file": self.data},
                        settings={"metrics": [f"{lab.address()}:8481"]})
-        limited = Machine(self, files={"file": other},
+        limited = Peer(self, files={"file": other},
                           settings={"upload_rate": "32K", "metrics": [f"{lab.address()}:8481"]})
         with self.takes(6):
             fetches = [self.fetch(self.hash, "-o", self.folder, "--limit-rate", "32K"),

@@ -11,7 +11,6 @@ import base64
 import concurrent.futures
 import contextlib
 import hashlib
-import http.client
 import json
 import shutil
 import signal
@@ -25,8 +24,10 @@ import lab
 import provider
 import raw
 import seeded
+import testbed
 import webserver
-from machines import METRICS, NEAR, PORT, sent_bytes
+from machines import NEAR, MachinesTest
+from testbed import METRICS, PORT
 
 SIZE = 3 << 20
 HALF = SIZE // 2
@@ -65,60 +66,43 @@ class Origin(webserver.Handler):
             web.sent.append(self.wfile.write(web.data[at:at + CHUNK]))
 
 
-class Machine:
-    """Runs dht share on its folder. holds: it sends at a crawl until let_go(). counts: it has
-    metrics, which earlier versions lack."""
+class Member(testbed.Machine):
+    """Its dht share is starting. holds: it sends at a crawl until let_go(). counts: it has metrics,
+    which earlier versions lack."""
 
-    def __init__(self, test, *options, data=None, program=lab.DHT, holds=False, counts=True):
-        self.test, self.ip, self.program = test, lab.address(), program
-        self.folder = test.folder / self.ip
-        (self.folder / "below").mkdir(parents=True)
-        self.file, self.part = self.folder / "below/file", self.folder / f"below/{test.hash}.part"
+    def __init__(self, test, *options, data=None, program=None, holds=False, counts=True):
+        super().__init__(test.bed, program=program)
+        self.test, self.options, self.process = test, options, None
+        (self.shared / "below").mkdir()
+        self.file, self.part = self.shared / "below/file", self.shared / f"below/{test.hash}.part"
         if data:
             self.file.write_bytes(data)
-        self.conf = test.folder / f"{self.ip}.conf"
-        settings = {"metrics": [f"{self.ip}:{METRICS}"]} if counts else {}
+        if counts:
+            self.settings.update(metrics=[f"{self.ip}:{METRICS}"])
         if "--wait-for-first" in options:
-            settings.update(patience="1m", spool="8G")
+            self.settings.update(patience="1m", spool="8G")
         if holds:
-            settings.update(upload_rate=str(CRAWL))
-        if settings:
-            self.conf.write_text(lab.config_text({"share": settings}))
-            options += ("--config", self.conf)
-        self.sharing = ("share", "--to", NEAR, "--neighbours", NEAR, "--listen",
-                        f"{self.ip}:{PORT}", *options, self.folder)
-        self.service, self.process = self.start(*self.sharing), None
+            self.settings.update(upload_rate=str(CRAWL))
+        self.configure()
+        self.start_service(*options)
 
     def let_go(self):
-        self.conf.write_text(self.conf.read_text().replace(f'"{CRAWL}"', f'"{STEADY}"'))
+        self.configure(upload_rate=str(STEADY))
         self.test.assertEqual(lab.dht("share", "--reload", self.service.pid).returncode, 0)
 
     def stop_service(self):
         self.service.terminate()
         self.test.assertEqual(self.service.wait(lab.PATIENCE), 0)
 
-    def start_service(self):
-        self.service = self.start(*self.sharing)
-        self.test.assertIn("sharing", self.service.stdout.readline())
-
-    def start(self, *arguments):
-        process = lab.start_dht("-S", self.test.server.address, *arguments, program=self.program)
-        self.test.addCleanup(process.communicate)
-        self.test.addCleanup(process.kill)
-        return process
+    def sent_bytes(self):
+        return self.metrics()["dht_share_sent_bytes_total"]
 
     def fetch(self, *options, to=None, form="json"):
         self.process = self.start("-o", form, "fetch", "--neighbours", NEAR, self.test.hash, "-o",
                                   to or self.file, *options)
 
-    def ask(self, path, method="GET", body=None, **headers):
-        connection = http.client.HTTPConnection(self.ip, PORT, timeout=lab.PATIENCE)
-        self.test.addCleanup(connection.close)
-        connection.request(method, path, body, {k.replace("_", "-"): v for k, v in headers.items()})
-        return connection.getresponse()
-
     def status(self):
-        with self.ask(f"/v1/line/{self.test.hash}") as answer:
+        with self.request(f"/v1/line/{self.test.hash}") as answer:
             return json.load(answer) if answer.status == 200 else {}
 
     def has_half(self):
@@ -137,16 +121,13 @@ class Machine:
         return json.loads(out)["results"][0] if out.startswith("{") else err
 
 
-class LineTest(lab.FolderTest):
-    def setUp(self):
-        super().setUp()
-        self.data = seeded.data(SIZE)
-        self.hash = hashlib.sha256(self.data).hexdigest()
+class LineTest(MachinesTest):
+    SIZE = SIZE
 
     def machines(self, count, *options, **more):
-        started = [Machine(self, *options, **more) for _ in range(count)]
+        started = [Member(self, *options, **more) for _ in range(count)]
         for one in started:
-            self.assertIn("sharing", one.service.stdout.readline())
+            one.wait_sharing()
         return started
 
     def web(self, holds=True, context=None):
@@ -163,7 +144,7 @@ class LineTest(lab.FolderTest):
     def assert_copies(self, expected, size=SIZE):
         """expected: how many times each machine or web server has sent `size` bytes, to the nearest
         half. The rest is headers, and what was on its way when a connection ended."""
-        sent = [sent_bytes(one.ip) if isinstance(one, Machine) else sum(one.sent)
+        sent = [one.sent_bytes() if isinstance(one, Member) else sum(one.sent)
                 for one in expected]
         self.assertEqual([round(2 * count / size) / 2 for count in sent], list(expected.values()),
                          f"bytes sent, for copies of {size}: {sent}")
@@ -191,8 +172,8 @@ class Line(LineTest):
     def test_a_file_is_passed_on_while_it_arrives(self):
         web, (head, second, third) = self.line(3)
         self.assertEqual(head.status()["role"], "head")
-        self.assertEqual(second.ask(f"/sha256/{self.hash}?hop=1").status, 404)
-        self.assertEqual([path.name for path in second.folder.rglob("*") if path.is_file()],
+        self.assertEqual(second.request(f"/sha256/{self.hash}?hop=1").status, 404)
+        self.assertEqual([path.name for path in second.shared.rglob("*") if path.is_file()],
                          [second.part.name])
         web.rest.set()
         self.assertEqual(head.finish()["origin"], f"http://{web.at}")
@@ -255,8 +236,8 @@ class Line(LineTest):
     def test_what_lands_outside_the_shared_folder_is_not_passed_on(self):
         web, (head,) = self.line(1)
         (leaf,), elsewhere = self.machines(1), self.folder / "elsewhere"
-        (leaf.folder / "link").symlink_to(self.folder)
-        leaf.fetch("--from", web.url, to=leaf.folder / "link/elsewhere")
+        (leaf.shared / "link").symlink_to(self.folder)
+        leaf.fetch("--from", web.url, to=leaf.shared / "link/elsewhere")
         part = self.folder / f"{self.hash}.part"
         lab.wait_for(lambda: part.exists() and part.stat().st_size >= HALF, "it has half of it")
         self.assertEqual(leaf.status(), {})
@@ -267,7 +248,7 @@ class Line(LineTest):
     def test_a_head_may_name_only_neighbours(self):
         stranger, (head,) = self.web(), self.machines(1, data=self.data)
         for _ in range(3):
-            head.ask(f"/v1/line/{self.hash}", "POST", json.dumps({"member": stranger.at})).read()
+            head.request(f"/v1/line/{self.hash}", "POST", json.dumps({"member": stranger.at}))
         run = lab.dht("-S", self.server.address, "fetch", "--neighbours", head.ip, self.hash, "-o",
                       self.folder / "got")
         self.assertEqual((run.returncode, stranger.requests), (0, []), run.stderr)
@@ -278,7 +259,7 @@ class Line(LineTest):
 
         def was_asked():
             """On a slow machine the head may have begun a new line in between."""
-            head.ask(f"/v1/line/{self.hash}", "POST", json.dumps({"member": stranger.at})).read()
+            head.request(f"/v1/line/{self.hash}", "POST", json.dumps({"member": stranger.at}))
             run = lab.dht("-S", self.server.address, "fetch", "--neighbours", NEAR, self.hash,
                           "-o", got)
             self.assertEqual(run.returncode, 0, run.stderr)
@@ -291,10 +272,10 @@ class Line(LineTest):
     def test_bad_requests(self):
         head, = self.machines(1, data=self.data)
         for body in ("", "[", '{"member": "nowhere"}'):
-            self.assertEqual(head.ask(f"/v1/line/{self.hash}", "POST", body).status, 400)
+            self.assertEqual(head.request(f"/v1/line/{self.hash}", "POST", body).status, 400)
         for name in ("0" * 64, "x"):
-            self.assertEqual(head.ask(f"/v1/line/{name}", "POST", "{}").status, 404)
-        self.assertTrue(head.ask(f"/sha256/{self.hash}", Dht_Line="x").read() == self.data)
+            self.assertEqual(head.request(f"/v1/line/{name}", "POST", "{}").status, 404)
+        self.assertTrue(head.request(f"/sha256/{self.hash}", Dht_Line="x").read() == self.data)
 
     def test_a_slow_provider_is_left_for_a_quicker_one(self):
         """The one that is asked first is slow, but not so slow that it counts as stopped."""
@@ -359,7 +340,7 @@ class Zones(LineTest):
             one.has_half()
         zones = ["b", "a", others[2].ip.rpartition(".")[0] + ".0/24"]
         self.assertEqual([one.status()["zone"] for one in others], zones)
-        with head.ask(f"/v1/line/{self.hash}?members=1") as answer:
+        with head.request(f"/v1/line/{self.hash}?members=1") as answer:
             listed = {(one["address"], one["zone"]) for one in json.load(answer)["members"]}
         self.assertTrue(listed and listed <= {(f"{one.ip}:{PORT}", zone)
                                               for one, zone in zip(others, zones)}, listed)
@@ -388,10 +369,10 @@ class Zones(LineTest):
 
     def test_a_label_is_checked_and_sent(self):
         holder, = self.machines(1, "--zone", "eu-west-1a", data=self.data)
-        self.assertEqual(holder.ask(f"/sha256/{self.hash}", "HEAD").getheader("Dht-Zone"),
+        self.assertEqual(holder.request(f"/sha256/{self.hash}", "HEAD").getheader("Dht-Zone"),
                          "eu-west-1a")
         for label in ("a b", "a\r\nb", "a" * 64):
-            run = lab.dht("share", "--check", "--zone", label, holder.folder)
+            run = lab.dht("share", "--check", "--zone", label, holder.shared)
             self.assertEqual(run.returncode, 2)
             self.assertIn("--zone", run.stderr)
 
@@ -412,13 +393,13 @@ class ReleaseLineTest(LineTest):
 
     def fetch(self, machine, *options):
         machine.process = machine.start("fetch", "--neighbours", NEAR, "--list", self.list, "-o",
-                                        machine.folder, *options)
+                                        machine.shared, *options)
 
     def finish(self, machine, status=0):
         out, err = machine.process.communicate(timeout=lab.PATIENCE)
         self.assertEqual(machine.process.returncode, status, out + err)
-        found = {str(path.relative_to(machine.folder)): path.read_bytes()
-                 for path in machine.folder.rglob("*") if path.is_file() and "SUMS" not in path.name
+        found = {str(path.relative_to(machine.shared)): path.read_bytes()
+                 for path in machine.shared.rglob("*") if path.is_file() and "SUMS" not in path.name
                  and not path.name.startswith(".")}
         self.assertTrue(found == self.files, sorted(found))
         return err
@@ -435,7 +416,7 @@ class Releases(ReleaseLineTest):
         # The small files come first, and are too few to show in the copies.
         lab.wait_for(lambda: machines[-1].status()["bytes"] >= CRAWL, "small files arrive")
         for one in machines[:-1]:
-            self.assertGreaterEqual(sent_bytes(one.ip), CRAWL)
+            self.assertGreaterEqual(one.sent_bytes(), CRAWL)
         origin.let_go()
         for one in machines:
             self.finish(one)
@@ -451,7 +432,7 @@ class Releases(ReleaseLineTest):
             self.fetch(one)
             lab.wait_for(lambda one=one: one.status().get("line"), "it is in the line")
             self.assertEqual(one.status()["totalBytes"], self.total)
-        self.assertEqual(first.ask(f"/sha256/{self.list}?hop=1").status, 404)
+        self.assertEqual(first.request(f"/sha256/{self.list}?hop=1").status, 404)
         first.process.kill()
         origin.let_go()
         self.finish(second)
@@ -480,16 +461,16 @@ class Releases(ReleaseLineTest):
         """The test plays a fetch. Its file is still open, so dht share does not hash it."""
         one, = self.machines(1)
         key, right, wrong = bytes.fromhex(self.hash), hashlib.sha256(b"small").digest(), bytes(32)
-        (one.folder / f"{self.hash}.part").touch()
-        top = one.folder.stat()
+        (one.shared / f"{self.hash}.part").touch()
+        top = one.shared.stat()
 
         def ask(name, step):
-            with one.ask(f"/sha256/{name.hex()}?hop=1",
+            with one.request(f"/sha256/{name.hex()}?hop=1",
                          Dht_Line=f"7 2 release={self.hash} step={step}") as answer:
                 return answer.status, answer.read()
 
         with socket.socket(socket.AF_UNIX, socket.SOCK_SEQPACKET) as agent, \
-                open(one.folder / "below/small", "wb", buffering=0) as file:
+                open(one.shared / "below/small", "wb", buffering=0) as file:
             file.write(b"small")
             name = f"\0dht-share/1/{top.st_dev:x}/{top.st_ino:x}"
             lab.wait_for(lambda: agent.connect_ex(name) == 0, "dht share listens")
@@ -510,7 +491,7 @@ class Restarts(LineTest):
         for one in machines[1:]:
             one.stop_service()
         for one in machines[1:]:
-            one.start_service()
+            one.serve(*one.options)
             one.has_half()
         web.rest.set()
         for one in machines:
@@ -524,7 +505,7 @@ class Restarts(LineTest):
 
         def is_behind_the_member():
             """On a slow machine the head may have begun a new line in between."""
-            head.ask(f"/v1/line/{self.hash}", "POST", json.dumps({"member": member.at})).read()
+            head.request(f"/v1/line/{self.hash}", "POST", json.dumps({"member": member.at})).read()
             asker.file.unlink(missing_ok=True)
             asker.fetch(form="plain")
             lab.wait_for(lambda: member.requests or asker.process.poll() is not None, "it loads")
@@ -537,7 +518,7 @@ class Restarts(LineTest):
         asker.process.send_signal(signal.SIGCONT)
         if not was_done:
             self.assertIn("waiting for it", asker.process.stderr.readline())
-        head.start_service()
+        head.serve(*head.options)
         asker.finish()
 
 
@@ -624,7 +605,7 @@ class From(LineTest):
 class WaitForFirst(LineTest):
     def pull(self, machine):
         """Asks as containerd does. Returns the status and the bytes."""
-        with machine.ask(f"/v2/image/blobs/sha256:{self.hash}?ns=registry") as answer:
+        with machine.request(f"/v2/image/blobs/sha256:{self.hash}?ns=registry") as answer:
             return answer.status, answer.read()
 
     def winners(self):

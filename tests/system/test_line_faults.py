@@ -67,7 +67,7 @@ class Zones(LineFaultTest):
 
 class NoServer(LineFaultTest):
     def goes_on(self, is_release, victim):
-        self.server = self.other_server()
+        self.use_server()
         holder = self.holder(is_release)
         line = self.line_up()
         self.server.kill()
@@ -104,7 +104,7 @@ class Head(machines.MachinesTest):
                 r.reply(503, Retry_After=1)
 
         self.free = self.event()
-        web, line = self.web(answer), [machines.Machine(self) for _ in range(3)]
+        web, line = self.web(answer), [machines.Peer(self) for _ in range(3)]
         for one in line:
             one.fetch("--from", web.url)
             lab.wait_for(lambda one=one: one.status().get("waiting"), "it knows why it waits")
@@ -144,7 +144,7 @@ class Head(machines.MachinesTest):
         """In the long form, for longer than a member waits for a stalled machine."""
         self.free = self.event()
         web = self.web(lambda r: r.file(self.data, HALF, hold=self.free))
-        line = [machines.Machine(self) for _ in range(3)]
+        line = [machines.Peer(self) for _ in range(3)]
         for one in line:
             one.fetch("--from", web.url)
             one.has(HALF)

@@ -10,7 +10,7 @@ import time
 
 import lab
 import seeded
-from machines import NEAR, Machine, MachinesTest
+from machines import NEAR, MachinesTest, Peer
 
 SIZE = MachinesTest.SIZE
 HALF = SIZE // 2
@@ -183,7 +183,7 @@ class Busy(OriginTest):
                 r.reply(503, Retry_After=1)
 
         free = self.event()
-        web, machines = self.web(answer), [Machine(self) for _ in range(3)]
+        web, machines = self.web(answer), [Peer(self) for _ in range(3)]
         for one in machines:
             one.fetch("--from", web.url)
             one.has(HALF)
@@ -198,7 +198,7 @@ class Busy(OriginTest):
 
     @lab.stress
     def test_machines_give_a_dead_server_up_together(self):
-        url, machines = "http://%s:%d/" % self.closed_port(), [Machine(self) for _ in range(4)]
+        url, machines = "http://%s:%d/" % self.closed_port(), [Peer(self) for _ in range(4)]
         for one in machines:
             one.fetch("--from", url)
         with lab.within("four machines give up", 60):
@@ -293,7 +293,7 @@ class Odd(OriginTest):
 
 class Wrong(OriginTest):
     def line(self, answer, count):
-        web, machines = self.web(answer), [Machine(self) for _ in range(count)]
+        web, machines = self.web(answer), [Peer(self) for _ in range(count)]
         for one in machines:
             one.fetch("--from", web.url)
             one.has(HALF)
@@ -306,7 +306,7 @@ class Wrong(OriginTest):
         notes = [self.ends(one.process, 1) for one in machines]
         for one, said in zip(machines, notes):
             self.assertIn("sent a file with another hash", said)
-            self.assertEqual(list(one.folder.iterdir()), [])
+            self.assertEqual(list(one.shared.iterdir()), [])
         self.assertTrue(any("downloaded it for this one" in said for said in notes), notes)
         web.answer = lambda r: r.file(self.data)
         for one in machines:
@@ -326,9 +326,7 @@ class Wrong(OriginTest):
 
 class NoServer(OriginTest):
     def own_server(self, address=None):
-        self.server = lab.Server(lab.merged({"listen": {"workers": 1}},
-                                            {"listen": {"address": address}} if address else {}))
-        self.addCleanup(self.server.end)
+        self.use_server({"listen": {"workers": 1, "address": address or lab.address()}})
         return self.server
 
     def test_any_failure_of_the_directory_leads_to_the_url(self):
@@ -343,7 +341,7 @@ class NoServer(OriginTest):
         process = self.fetch("-S", address, self.hash, "-o", self.got, "--wait", "1h")
         self.assertIn("waiting for up to 1h", process.stderr.readline())
         self.own_server(address)
-        Machine(self, files={"file": self.data})
+        Peer(self, files={"file": self.data})
         self.ends(process)
 
     def test_wait_ends_with_the_error_of_the_server(self):

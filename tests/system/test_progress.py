@@ -18,7 +18,7 @@ import lab
 import network
 import raw
 import seeded
-from machines import NEAR, Machine, MachinesTest
+from machines import NEAR, MachinesTest, Peer
 
 SIZE = MachinesTest.SIZE
 HALF = SIZE // 2
@@ -54,8 +54,8 @@ class ProgressTest(MachinesTest):
 class Progress(ProgressTest):
     def test_a_rollout_from_its_start_to_its_end(self):
         self.assertEqual(self.progress().returncode, 5)
-        web, head, second = self.held(), Machine(self, "--zone", "a"), Machine(self, "--zone", "b")
-        idle = Machine(self)
+        web, head, second = self.held(), Peer(self, "--zone", "a"), Peer(self, "--zone", "b")
+        idle = Peer(self)
         head.fetch("--from", web.url)
         head.has(HALF)
         second.fetch("--from", web.url)
@@ -73,14 +73,14 @@ class Progress(ProgressTest):
             self.row(one.ip, state="complete", percent=100, totalBytes=SIZE)
 
     def test_the_speed(self):
-        Machine(self, files={"file": self.data})
-        slow = Machine(self)
+        Peer(self, files={"file": self.data})
+        slow = Peer(self)
         slow.fetch("--limit-rate", "16K")
         lab.wait_for(lambda: 12000 < self.row(slow.ip, state="fetching")["bytesPerSecond"] < 20000,
                      "the speed is that of the limit")
 
     def test_waiting_failed_killed_and_dead_machines_differ(self):
-        waiting, failed, killed, dead = (Machine(self) for _ in range(4))
+        waiting, failed, killed, dead = (Peer(self) for _ in range(4))
         missing = self.web(lambda r: r.reply(404))
         failed.fetch("--from", f"http://user:secret@{missing.at}/secret")
         self.ends(failed.process, 1)
@@ -94,14 +94,14 @@ class Progress(ProgressTest):
                          f": http://{missing.at} answered 404$")
         self.assertIn("no answer", self.row(dead.ip, state="unreachable")["reason"])
         self.assertIn("killed", self.row(killed.ip, state="interrupted")["reason"])
-        Machine(self, files={"file": self.data})
+        Peer(self, files={"file": self.data})
         failed.fetch()
         for one in (waiting, failed):
             one.finish()
             self.row(one.ip, state="complete")
 
     def test_a_quick_success_replaces_a_failure(self):
-        one, web = Machine(self), self.web(lambda r: r.reply(200, self.data))
+        one, web = Peer(self), self.web(lambda r: r.reply(200, self.data))
         one.fetch()
         self.ends(one.process, 5)
         self.row(one.ip, state="failed")
@@ -120,7 +120,7 @@ class Progress(ProgressTest):
         self.row("127.0.0.1", state="complete")
 
     def test_a_list(self):
-        origin, machine = Machine(self), Machine(self)
+        origin, machine = Peer(self), Peer(self)
         files = {"a": self.data, "b": seeded.data(SIZE), "c": seeded.data(2 * SIZE)}
         release = self.folder / "release"
         release.mkdir()
@@ -129,15 +129,15 @@ class Progress(ProgressTest):
         lab.dht("index", release)
         name = hashlib.sha256((release / "SHA256SUMS").read_bytes()).hexdigest()
         for one in ("SHA256SUMS", "a", "b"):
-            shutil.copy(release / one, origin.folder)
-        process = self.fetch("--list", name, "-o", machine.folder, "--wait", "1h")
+            shutil.copy(release / one, origin.shared)
+        process = self.fetch("--list", name, "-o", machine.shared, "--wait", "1h")
         self.row(machine.ip, name, state="waiting", percent=50, totalBytes=4 * SIZE)
         process.kill()
-        self.ends(self.fetch("--list", name, "-o", machine.folder), 7)
+        self.ends(self.fetch("--list", name, "-o", machine.shared), 7)
         self.assertIn("missing", self.row(machine.ip, name, state="failed", percent=50)["reason"])
-        shutil.copy(release / "c", origin.folder)
+        shutil.copy(release / "c", origin.shared)
         by_path = release / "SHA256SUMS"
-        self.ends(self.fetch("--list", by_path, "-o", machine.folder, "--wait", "1h"))
+        self.ends(self.fetch("--list", by_path, "-o", machine.shared, "--wait", "1h"))
         self.row(machine.ip, name, state="complete", totalBytes=4 * SIZE)
 
     def indexed(self, folder, **files):
@@ -150,10 +150,10 @@ class Progress(ProgressTest):
         lab.wait_for(lambda: f'"{ip}"' not in self.progress(name=name).stdout, f"{ip} is not shown")
 
     def test_a_machine_is_complete_only_while_it_has_the_release(self):
-        origin, machine = Machine(self), Machine(self)
-        names = [self.indexed(origin.folder / str(n), a=seeded.data(n), b=self.data, empty=b"")
+        origin, machine = Peer(self), Peer(self)
+        names = [self.indexed(origin.shared / str(n), a=seeded.data(n), b=self.data, empty=b"")
                  for n in (1, 2)]
-        folder = machine.folder / "model"
+        folder = machine.shared / "model"
         losses = (lambda: self.ends(self.fetch("--list", names[1], "-o", folder, "--wait", "1h")),
                   lambda: (folder / "a").unlink(), lambda: (folder / "b").write_bytes(b"other"),
                   lambda: shutil.rmtree(folder))
@@ -164,51 +164,51 @@ class Progress(ProgressTest):
                               for n in (2, 3)], [0, 7])
             lose()
             self.leaves(machine.ip, names[0])
-        only_list = Machine(self, files={"list": (origin.folder / "1/SHA256SUMS").read_bytes()})
+        only_list = Peer(self, files={"list": (origin.shared / "1/SHA256SUMS").read_bytes()})
         self.leaves(only_list.ip, names[0])
 
     def test_a_fetch_behind_another_waits(self):
-        origin, machine = Machine(self), Machine(self)
-        names = [self.indexed(origin.folder / str(n), a=seeded.data(SIZE)) for n in (1, 2)]
-        self.fetch("--list", names[0], "-o", machine.folder, "--limit-rate", "4K", "--wait", "1h")
+        origin, machine = Peer(self), Peer(self)
+        names = [self.indexed(origin.shared / str(n), a=seeded.data(SIZE)) for n in (1, 2)]
+        self.fetch("--list", names[0], "-o", machine.shared, "--limit-rate", "4K", "--wait", "1h")
         self.row(machine.ip, names[0], state="fetching", totalBytes=SIZE)
-        self.fetch("--list", names[1], "-o", machine.folder, "--wait", "1h")
+        self.fetch("--list", names[1], "-o", machine.shared, "--wait", "1h")
         row = self.row(machine.ip, names[1], state="waiting")
         self.assertIn("another dht fetch", row["reason"])
 
     def test_a_reboot_does_not_hide_a_fetch(self):
-        machine = Machine(self)
+        machine = Peer(self)
         machine.fetch("--wait", "1h")
         begun = hashlib.sha256(b"dht progress begun " + bytes.fromhex(self.hash)).hexdigest()
         lab.wait_for(lambda: lab.dht("-S", self.server.address, "get", begun).returncode == 0,
                      "it has begun")
-        for process in (machine.process, machine.service):
-            process.kill()
-            process.wait()
-        self.assertIn("sharing", self.start(*machine.service.args[3:]).stdout.readline())
+        machine.process.kill()
+        machine.process.wait()
+        machine.switch_off()
+        machine.serve()
         self.row(machine.ip, state="interrupted")
         machine.fetch("--wait", "1h")
         self.row(machine.ip, state="waiting")
-        Machine(self, files={"file": self.data})
+        Peer(self, files={"file": self.data})
         machine.finish()
         machine.file.unlink()
         self.leaves(machine.ip, self.hash)
 
     def test_a_quick_success_ends_an_interruption_for_good(self):
-        machine = Machine(self)
+        machine = Peer(self)
         machine.fetch("--wait", "1h")
         begun = hashlib.sha256(b"dht progress begun " + bytes.fromhex(self.hash)).hexdigest()
         self.ends(self.start("want", begun, "--wait", f"{lab.PATIENCE}s"))
         machine.process.kill()
         machine.process.wait()
-        Machine(self, files={"file": self.data})
+        Peer(self, files={"file": self.data})
         machine.fetch("--wait", "1h")
         machine.finish()
         machine.file.unlink()
         self.leaves(machine.ip, self.hash)
 
     def test_it_is_live_on_a_terminal_until_all_are_done(self):
-        web, machine = self.held(), Machine(self)
+        web, machine = self.held(), Peer(self)
         machine.fetch("--from", web.url)
         self.row(machine.ip, percent=50)
         ours, theirs = pty.openpty()
@@ -233,7 +233,7 @@ class Progress(ProgressTest):
     def test_watch_prints_a_line_of_json_each_time(self):
         process = self.start("-o", "json", "progress", "--watch", "--neighbours", NEAR, self.hash)
         self.assertEqual(json.loads(process.stdout.readline()), {"hash": self.hash, "machines": []})
-        Machine(self, files={"file": self.data})
+        Peer(self, files={"file": self.data})
         lab.wait_for(lambda: json.loads(process.stdout.readline())["machines"], "it shows up")
 
     def test_other_providers_and_their_texts(self):
@@ -250,7 +250,7 @@ class Progress(ProgressTest):
         self.assertEqual(("not asked" in run.stdout, len(liar.requests)), (True, asked))
 
     def test_bad_requests(self):
-        machine, other = Machine(self), self.web(lambda r: r.reply(404))
+        machine, other = Peer(self), self.web(lambda r: r.reply(404))
         for body in ("", "[", '{"state": "happy"}', '{"state": "failed", "bytes": -1}'):
             self.assertEqual(machine.ask(f"/v1/progress/{self.hash}", "POST", body)[0], 400)
         self.assertEqual(machine.ask(f"/v1/progress/{self.hash}")[1]["state"], "none")
@@ -274,8 +274,8 @@ class PassesNothingOn(ProgressTest):
         return process.stderr.read()
 
     def test_a_folder_that_is_not_shared(self):
-        Machine(self, files={"file": self.data})
-        machine, later = Machine(self), Machine(self)
+        Peer(self, files={"file": self.data})
+        machine, later = Peer(self), Peer(self)
         machine.fetch("--limit-rate", "1M", to=self.folder / "alone")
         self.assertEqual(machine.finish(self.folder / "alone"), "")
         machine.fetch("--limit-rate", "4K", to=self.folder / "got")
@@ -286,7 +286,7 @@ class PassesNothingOn(ProgressTest):
 
     def test_a_list_of_small_files(self):
         files = {str(i): seeded.data(3000) for i in range(400)}
-        Machine(self, files=files)
+        Peer(self, files=files)
         text = "# dht index 1\n" + "".join(f"{hashlib.sha256(data).hexdigest()}  {name}\n"
                                            for name, data in sorted(files.items()))
         (self.folder / "list").write_text(text)
@@ -299,18 +299,18 @@ class PassesNothingOn(ProgressTest):
     def test_what_the_service_may_not_read(self):
         nobody = pwd.getpwnam("nobody")
         self.folder.chmod(0o755)
-        Machine(self, files={"file": self.data})
+        Peer(self, files={"file": self.data})
         try:
-            machine = Machine(self, user=nobody.pw_uid, group=nobody.pw_gid, extra_groups=[])
+            machine = Peer(self, user=nobody.pw_uid, group=nobody.pw_gid, extra_groups=[])
         except (PermissionError, AssertionError):
             self.skipTest("nobody cannot run what was built")
-        os.chown(machine.folder, nobody.pw_uid, -1)  # or root's fetch takes it for an impostor
+        os.chown(machine.shared, nobody.pw_uid, -1)  # or root's fetch takes it for an impostor
         machine.fetch("--limit-rate", "16K", umask=0o027)
         lab.wait_for(lambda: "the umask is 027" in self.progress().stdout, "dht progress has it")
         self.assertIn("passes nothing on: the umask is 027", self.told(machine.process))
         machine.fetch("--limit-rate", "16K", umask=0o022)
         self.assertIn("its mode is 640", self.told(machine.process))
-        closed = machine.folder / "closed"
+        closed = machine.shared / "closed"
         closed.mkdir(0o700)
         machine.fetch("--limit-rate", "16K", to=closed / "file", umask=0o022)
         self.assertIn(f"may not enter {closed}", self.told(machine.process))

@@ -15,7 +15,7 @@ import urllib.parse
 import channels
 import fleet
 import lab
-import machines
+import testbed
 import raw
 import tracker
 
@@ -361,7 +361,7 @@ class Followers(channels.ChannelsTest):
         for name, expression in self.MARKS.items():
             rules += f"      - {json.dumps({'alert': name, 'expr': expression})}\n"
         self.prometheus = Prometheus(
-            [f"{node.ip}:{machines.METRICS}" for node in (self.origin, *self.nodes)], rules)
+            [f"{node.ip}:{testbed.METRICS}" for node in (self.origin, *self.nodes)], rules)
         self.addCleanup(self.prometheus.end)
 
     def wait_alerts(self, **wanted):

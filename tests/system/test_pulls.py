@@ -9,7 +9,6 @@ counted: bench/rollout.py measures the whole.
 import concurrent.futures
 import contextlib
 import hashlib
-import http.client
 import json
 import os
 import pathlib
@@ -24,45 +23,33 @@ import unittest
 import lab
 import raw
 import seeded
-from machines import sent_bytes
+import testbed
+from machines import MachinesTest
+from testbed import METRICS, PORT
 
-PORT, SIZE = 8480, 6 << 20
+SIZE = 6 << 20
 HALF = SIZE // 2
-NEAR = "127.0.0.0/8"
 PATIENT, HASTY = "containerd/v1.7.27", "containerd/v2.3.0"
 SLOW = unittest.skipUnless(lab.STRESS or lab.TIMING, "it runs in ./check stress and timing")
 
 
-class Node:
+class Node(testbed.Machine):
     """dht share on a content store."""
 
     def __init__(self, test, ingest=True, **settings):
-        self.test, self.ip, self.log = test, lab.address(), b""
-        self.store = test.folder / self.ip
-        self.blobs = self.store / "blobs/sha256"
+        super().__init__(test.bed)
+        self.test, self.store, self.shared = test, self.home, self.home / "blobs"
+        self.blobs = self.shared / "sha256"
         self.blobs.mkdir(parents=True)
         if ingest:
             (self.store / "ingest").mkdir()
-        conf = self.store / "share.conf"
-        conf.write_text(lab.config_text({"share": {"patience": "10s", "wait_for_first": "1h",
-                                                   "metrics": [f"{self.ip}:{PORT + 1}"],
-                                                   **settings}}))
-        self.service = lab.start_dht(
-            "-S", test.server.address, "share", "--config", conf, "--to", NEAR, "--neighbours",
-            NEAR, "--listen", f"{self.ip}:{PORT}", self.store / "blobs")
-        test.addCleanup(self.service.communicate)
-        test.addCleanup(self.service.kill)
-        test.assertIn("sharing", self.service.stdout.readline())
-
-    def ask(self, path, port=PORT, **headers):
-        connection = http.client.HTTPConnection(self.ip, port, timeout=lab.PATIENCE)
-        self.test.addCleanup(connection.close)
-        connection.request("GET", path, headers=headers)
-        return connection.getresponse()
+        self.settings = {"patience": "10s", "wait_for_first": "1h",
+                         "metrics": [f"{self.ip}:{METRICS}"], **settings}
+        self.serve()
 
     def ask_mirror(self, name, agent=PATIENT, start=0, kind="app/blobs"):
-        return self.ask(f"/v2/{kind}/sha256:{name}?ns=registry.example",
-                        **{"User-Agent": agent, "Range": f"bytes={start}-"})
+        return self.request(f"/v2/{kind}/sha256:{name}?ns=registry.example",
+                            User_Agent=agent, Range=f"bytes={start}-")
 
     def ingest(self, name, number, total=SIZE):
         """Makes the folder of a download, and returns the path for its bytes."""
@@ -77,7 +64,7 @@ class Node:
         name = hashlib.sha256(data).hexdigest()
         (self.store / "new").write_bytes(data)
         (self.store / "new").rename(self.blobs / name)
-        lab.wait_for(lambda: self.ask(f"/sha256/{name}?hop=1").status == 200, "the blob's hash")
+        lab.wait_for(lambda: self.request(f"/sha256/{name}?hop=1").status == 200, "the blob's hash")
         return self.blobs / name
 
     def written_files(self):
@@ -90,21 +77,10 @@ class Node:
         return found
 
     def problems(self):
-        return [one["code"] for one in json.load(self.ask("/v1/mirror"))["problems"]]
+        return [one["code"] for one in json.load(self.request("/v1/mirror"))["problems"]]
 
     def status(self, *options):
         return lab.dht("mirror", "status", *options, "--url", f"http://{self.ip}:{PORT}")
-
-    def wait_log(self, text):
-        log = self.service.stderr.fileno()
-        os.set_blocking(log, False)
-
-        def has_come():
-            with contextlib.suppress(BlockingIOError):
-                self.log += os.read(log, 1 << 16)
-            return text.encode() in self.log
-
-        lab.wait_for(has_come, text)
 
 
 class Pull(threading.Thread):
@@ -153,11 +129,11 @@ class Pull(threading.Thread):
         self.test.assertTrue((self.node.blobs / self.test.hash).read_bytes() == self.test.data)
 
 
-class PullTest(lab.FolderTest):
+class PullTest(MachinesTest):
+    SIZE = SIZE
+
     def setUp(self):
         super().setUp()
-        self.data = seeded.data(SIZE)
-        self.hash = hashlib.sha256(self.data).hexdigest()
         self.rest = threading.Event()
         self.addCleanup(self.rest.set)
 
@@ -184,7 +160,8 @@ class Together(PullTest):
         others = [pull.has_begun() for pull in [Pull(node) for node in nodes]]
         self.assertEqual([pull.from_registry // (1 << 20) for pull in others], [0, 0, 0])
         # A machine of the line also sends the layer to its own containerd.
-        copies = [round(sent_bytes(pull.node.ip) / HALF) for pull in (first, *others)]
+        copies = [round(pull.node.metrics()["dht_share_sent_bytes_total"] / HALF)
+                  for pull in (first, *others)]
         self.assertEqual((copies[0], sorted(copies[1:])), (1, [1, 2, 2]))
         return first, others
 
@@ -200,7 +177,7 @@ class Together(PullTest):
         stale.write_bytes(b"x" * HALF)
         os.utime(stale, (1, 1))
         first, others = self.begin(node)
-        self.assertEqual(node.ask(f"/sha256/{self.hash}?hop=1").status, 404)
+        self.assertEqual(node.request(f"/sha256/{self.hash}?hop=1").status, 404)
         for pull in others:
             self.assertEqual(pull.node.written_files(), [])
         self.finish([first, *others])
@@ -222,7 +199,7 @@ class Together(PullTest):
 
     def test_the_elected_pull_is_aborted(self):
         first = self.take_over(lambda first: setattr(first, "fate", "aborted"), 3)
-        first.node.wait_log("containerd's download has stopped")
+        first.node.logs("containerd's download has stopped")
 
     @SLOW
     def test_the_elected_pull_stalls(self):
@@ -259,11 +236,11 @@ class Together(PullTest):
         node = Node(self)
         node.ingest(self.hash, 1).touch()
         node.ingest("0" * 64, 2).write_bytes(b"x")
-        self.assertEqual([node.ask(f"/v1/line/{name}").status
+        self.assertEqual([node.request(f"/v1/line/{name}").status
                           for name in (self.hash, "0" * 64, "1" * 64)], [425, 404, 404])
         for path in (node.blobs, node.store / "ingest/2/data"):
             os.utime(path, (0, 0))
-        self.assertEqual(node.ask(f"/v1/line/{self.hash}").status, 404)
+        self.assertEqual(node.request(f"/v1/line/{self.hash}").status, 404)
 
     @SLOW
     def test_a_layer_that_the_leader_has_queued_is_left_to_it(self):
@@ -322,7 +299,7 @@ class Together(PullTest):
         node.ingest(self.hash, 1).symlink_to(self.folder / "secret")
         self.assertEqual(node.ask_mirror(self.hash).status, 404)
         self.assertIn(node.ip, self.winners())
-        self.assertNotEqual(node.ask(f"/v1/line/{self.hash}").status, 200)
+        self.assertNotEqual(node.request(f"/v1/line/{self.hash}").status, 200)
 
     @SLOW
     def test_a_pull_that_never_begins(self):
@@ -339,7 +316,7 @@ class Together(PullTest):
         time.sleep(1)
         with lab.within("the answer to containerd 2.3", 25):
             self.assertEqual(new.ask_mirror(self.hash, HASTY).status, 404)
-        new.wait_log("no byte has come in time")
+        new.logs("no byte has come in time")
         first.put(self.data)
         self.finish([patient])
 
@@ -357,12 +334,12 @@ class DoesItWork(PullTest):
         node = Node(self)
         self.assertEqual((node.status().returncode, node.problems()), (0, []))
         self.image(node)
-        node.wait_log("set config_path")
+        node.logs("set config_path")
         status = node.status()
         self.assertEqual(status.returncode, 8)
         self.assertIn("config_path", status.stdout)
         self.assertIn(b'dht_share_containerd_problem{problem="not_asked"} 1',
-                      node.ask("/metrics", PORT + 1).read())
+                      node.request("/metrics", port=METRICS).read())
         self.assertEqual(node.ask_mirror(self.hash).status, 404)
         self.assertEqual((node.status().returncode, node.problems()), (0, []))
 
@@ -372,7 +349,7 @@ class DoesItWork(PullTest):
         self.image(node)[0].unlink()
         # An idle service looks only every few seconds.
         lab.wait_for(lambda: os.utime(node.blobs) or node.problems(), "the problem")
-        node.wait_log("set discard_unpacked_layers = false")
+        node.logs("set discard_unpacked_layers = false")
         self.assertEqual(node.problems(), ["discards_layers"])
 
     def test_the_configuration_shows_it_before_a_pull(self):
@@ -390,7 +367,7 @@ class DoesItWork(PullTest):
         self.assertEqual((node.problems(), self.winners().count(node.ip)), (["no_store"], 0))
 
     def test_the_servers_are_gone(self):
-        self.server = self.other_server()
+        self.use_server()
         node = Node(self)
         self.server.stop()
         self.assertEqual((node.status().returncode, node.problems()), (8, ["no_servers"]))
@@ -399,7 +376,7 @@ class DoesItWork(PullTest):
         keys = self.folder / "keys"
         keys.write_text(f"nodes {lab.fresh_hash(32).hex()}\n")
         keys.chmod(0o600)
-        self.server = self.other_server({"clients": {"require_auth": True, "keys_file": str(keys)}})
+        self.use_server({"clients": {"require_auth": True, "keys_file": str(keys)}})
         node = Node(self)
         node.put(b"a")
         lab.wait_for(lambda: node.problems() == ["key_refused"], "the refusal")
@@ -427,16 +404,16 @@ class DoesItWork(PullTest):
         text = (pathlib.Path(__file__).parents[2] / "monitoring/grafana-dashboard.json").read_text()
         # Only a machine with a channel has the others: see test_prometheus.py.
         shown = set(re.findall(r"dht_share_(?!channel_|follower_)\w+", text))
-        metrics = Node(self).ask("/metrics", PORT + 1).read().decode()
+        metrics = Node(self).request("/metrics", port=METRICS).read().decode()
         self.assertIn("dht_share_received_bytes_total", shown)
         self.assertLessEqual(shown, set(re.findall(r"(?m)^\w+", metrics)))
 
     def test_health_needs_no_directory(self):
-        self.server = self.other_server()
+        self.use_server()
         node = Node(self)
         self.server.stop()
         for port in (PORT, PORT + 1):
-            self.assertEqual(node.ask("/v1/health", port).read(), b"ok\n")
+            self.assertEqual(node.request("/v1/health", port=port).read(), b"ok\n")
         node.service.kill()
         node.service.wait(lab.PATIENCE)
         self.assertEqual(node.status().returncode, 3)

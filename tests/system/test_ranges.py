@@ -11,7 +11,7 @@ import machines
 import network
 import seeded
 import webserver
-from machines import Machine, MachinesTest
+from machines import MachinesTest, Peer
 
 CHUNK, GAP = 16384, 0.02
 ETAG = '"first"'
@@ -170,7 +170,7 @@ class Number(RangesTest):
             if r.first > self.SIZE // 2:
                 rest.wait(lab.PATIENCE)
 
-        web, line = self.origin(hold), [Machine(self), Machine(self)]
+        web, line = self.origin(hold), [Peer(self), Peer(self)]
         for one in line:
             one.fetch("--from", web.url)
         lab.wait_for(lambda: all(one.status().get("bytes", 0) >= self.SIZE // 2

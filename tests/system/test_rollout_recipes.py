@@ -46,8 +46,8 @@ class Origin(webserver.Handler):
         self.wfile.write(self.do_HEAD())
 
 
-class Machine:
-    """It has a folder in place of /, and shares /srv and /var there."""
+class Shell:
+    """Types the manual's commands with a folder in place of /, and shares /srv and /var there."""
 
     def __init__(self, test, address):
         self.test, self.root = test, test.home / address
@@ -82,7 +82,7 @@ class Recipes(test_share.ShareTest):
             self.skipTest(f"{program} is not in PATH")
         self.serve()
         self.space.add("192.0.2.8/24", "lo")
-        self.first, self.other = Machine(self, test_share.ADDRESS), Machine(self, "192.0.2.8")
+        self.first, self.other = Shell(self, test_share.ADDRESS), Shell(self, "192.0.2.8")
         self.origin = webserver.Server(("127.0.0.1", 8000), Origin, self.space.socket()).start(self)
         self.origin.files, self.origin.asked = {}, []
         return [command.text for block in manual.blocks("dht-share-rollouts.7")

@@ -26,7 +26,7 @@ class NeverWorse(PullTest):
         pull = Pull(Node(self))
         pull.finish()
         self.assertGreater(pull.from_registry, HALF)
-        pull.node.wait_log("other machines send it too slowly")
+        pull.node.logs("other machines send it too slowly")
         name = hashlib.sha256(other).hexdigest()
         self.assertEqual(pull.node.ask_mirror(name).status, 404)
         self.assertIn(pull.node.ip, self.winners(name))
@@ -39,7 +39,7 @@ class NeverWorse(PullTest):
             self.addCleanup(file.close)
             file.write(data[:size])
             self.assertEqual(head.ask_mirror(name, kind=f"{name[:8]}/blobs").status, 404)
-            lab.wait_for(lambda: head.ask(f"/v1/line/{name}").status == 200, "the line")
+            lab.wait_for(lambda: head.request(f"/v1/line/{name}").status == 200, "the line")
             return file, Node(self), name
 
         def drip(file, data):
@@ -58,7 +58,7 @@ class NeverWorse(PullTest):
             left = pool.submit(read, node, other)
             lab.wait_for(lambda: drip(fast_file, self.data) or drip(slow_file, large) or
                          concurrent.futures.wait([left], 1).done, "the slow head is left")
-            node.wait_log("other machines send it too slowly")
+            node.logs("other machines send it too slowly")
             fast_file.write(self.data[fast_file.tell():])
             self.assertTrue(kept.result() == self.data)
 

@@ -15,11 +15,11 @@ import unittest
 
 import lab
 import machines
-import network
 import provider
 import raw
 import seeded
 import test_encrypt
+import testbed
 import webserver
 from test_releases import LARGE, ReleaseTest, fill, sha
 
@@ -141,7 +141,7 @@ class Refusals(machines.MachinesTest):
     def test_the_url_is_used_after_wrong_bytes(self):
         """The machine has left all lines by then, so it loads without an election."""
         self.offer(provider.Wrong(self.data))
-        asker = machines.Machine(self)
+        asker = machines.Peer(self)
         asker.fetch("--from", self.web(lambda r: r.file(bytes(self.SIZE))).url)
         self.assertIn("another hash", self.ends(asker.process, 1))
         asker.fetch("--from", self.web(lambda r: r.file(self.data)).url)
@@ -160,7 +160,7 @@ class Refusals(machines.MachinesTest):
             self.setUp()
             for one in [*(Refusing(self.data) for _ in range(8)), provider.Provider(self.data)]:
                 self.offer(one)
-            asker = machines.Machine(self, "--zone", "near")
+            asker = machines.Peer(self, "--zone", "near")
             asker.fetch()
             asker.finish()
 
@@ -257,23 +257,14 @@ class NoThreads(SourcesTest):
                             (self.source / "large").read_bytes())
 
 
-@unittest.skipUnless(os.geteuid() == 0, "it needs root")
-class Resumed(machines.MachinesTest):
+class Resumed(machines.NetworkTest):
     """With a share key, a local program gets a file through its own dht share."""
-
-    @classmethod
-    def setUpClass(cls):
-        cls.wire = network.Wire()
-        cls.addClassCleanup(cls.wire.end)
-        cls.server = lab.Server({"listen": {"address": "10.47.0.1", "workers": 1}},
-                                starter=cls.wire.place("10.47.0.1/24").starter)
-        cls.addClassCleanup(cls.server.end)
 
     def begin(self, size, damaged):
         """Returns the program's machine. The only provider's byte at this offset has decayed."""
         memory = tempfile.TemporaryDirectory(prefix="dht-lab-", dir="/dev/shm")
         self.addCleanup(memory.cleanup)
-        self.folder, self.key = pathlib.Path(memory.name), test_encrypt.new_key()
+        self.bed.folder, self.key = pathlib.Path(memory.name), test_encrypt.new_key()
         self.data = seeded.data(size)
         self.hash = hashlib.sha256(self.data).hexdigest()
         # On tmpfs a write to a mapped page that was read before changes none of the file's times.
@@ -284,14 +275,14 @@ class Resumed(machines.MachinesTest):
     def provide(self):
         """Returns a link to the provider's file, outside its shared folder."""
         host = test_encrypt.Host(self)
-        (host.folder / "link").write_bytes(self.data)
-        (host.shared / "file").hardlink_to(host.folder / "link")
+        (host.home / "link").write_bytes(self.data)
+        (host.shared / "file").hardlink_to(host.home / "link")
         host.share(self.key)
-        return host.folder / "link"
+        return host.home / "link"
 
     def resume(self, host, had):
         """Asks for the rest as wget does, and returns all that the program has then."""
-        connection = http.client.HTTPConnection("127.0.0.1", machines.PORT)
+        connection = http.client.HTTPConnection("127.0.0.1", testbed.PORT)
         connection.sock = host.connect("127.0.0.1")
         connection.request("GET", f"/sha256/{self.hash}",
                            headers={"Range": f"bytes={len(had)}-"} if had else {})

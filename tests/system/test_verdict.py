@@ -146,7 +146,7 @@ class WhoCounts(ChannelsTest):
 
 class Directory(ChannelsTest):
     def test_one_that_has_just_restarted_proves_nothing(self):
-        self.server = self.other_server()
+        self.use_server()
         origin, (node,) = Node(self), self.followers(1)
         listed = origin.publish(*self.WAIT, files=self.release(1))["list"]
         # This record is from 1970, so the server has started after the channel began.
@@ -157,7 +157,7 @@ class Directory(ChannelsTest):
         self.assertIn("may have forgotten", notes)
 
     def test_one_that_is_full_is_named(self):
-        self.server = self.other_server({"records": {"max_records": 1}})
+        self.use_server({"records": {"max_records": 1}})
         lab.dht("-S", self.server.address, "put", self.hash)
         origin = Node(self)
         write(origin.source, self.release(1))

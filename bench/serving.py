@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: BSD-2-Clause
 """What it costs `dht share` to serve a large file and to redirect, as a ratio to nginx beside it.
 
-    bench/http.py [--build DIR] [--pairs N] [--seconds S] [--megabytes N]
+    bench/serving.py [--build DIR] [--pairs N] [--seconds S] [--megabytes N]
 
 Needs nginx, curl and wrk.
 """

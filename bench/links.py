@@ -1,0 +1,184 @@
+# SPDX-License-Identifier: BSD-2-Clause
+"""The fleet of the benchmarks: limited links, racks and distant sites, around one dhtd.
+
+It is an isolated bed (tests/system/testbed.py), so no packet leaves, and nothing is left when its
+process ends.
+"""
+import fcntl
+import hashlib
+import os
+import pathlib
+import queue
+import struct
+import subprocess
+import sys
+import threading
+import time
+from collections.abc import Callable, Sequence
+from typing import Any
+
+sys.path.append(str(pathlib.Path(__file__).resolve().parent.parent / "tests/system"))
+import network  # noqa: E402
+import testbed  # noqa: E402
+
+NETWORK, DIRECTORY = "10.88.0.0/16", "10.88.0.254"
+MACHINES_MAX = 70
+PATIENCE = 900  # seconds for anything
+TUNSETIFF, IFF_TAP, IFF_NO_PI, IFF_VNET_HDR = 0x400454ca, 0x2, 0x1000, 0x4000
+TUNSETOFFLOAD, TUN_F_CSUM, TUN_F_TSO4 = 0x400454d0, 0x1, 0x2
+
+
+def isolated(command: Sequence[str]) -> list[str]:
+    return [*testbed.ISOLATED, *command]
+
+
+def wait_until(condition: Callable[[], object], what: str) -> None:
+    deadline = time.monotonic() + PATIENCE
+    while not condition():
+        if time.monotonic() > deadline:
+            raise SystemExit(f"waited in vain until {what}")
+        time.sleep(0.05)
+
+
+def hash_of(path: pathlib.Path) -> str:
+    with open(path, "rb") as file:
+        return hashlib.file_digest(file, "sha256").hexdigest()
+
+
+def far_bridge(hub: Any, name: str, seconds: float, is_fast: bool = False) -> None:
+    """Adds a bridge whose packets to and from the main one are delayed. Not every kernel has netem.
+    is_fast: packets of up to 64 KiB pass whole."""
+    def take(tap: int, packets: "queue.SimpleQueue[tuple[float, bytes]]") -> None:
+        while packet := os.read(tap, 70000):
+            packets.put((time.monotonic() + seconds, packet))
+
+    def give(tap: int, packets: "queue.SimpleQueue[tuple[float, bytes]]") -> None:
+        while True:
+            due, packet = packets.get()
+            time.sleep(max(0, due - time.monotonic()))
+            os.write(tap, packet)
+
+    hub.batch([f"link add {name} up type bridge"])
+    bridges = [network.HUB, name]
+    taps = [hub.call(os.open, "/dev/net/tun", os.O_RDWR) for _ in bridges]
+    for tap, bridge in zip(taps, bridges):
+        fcntl.ioctl(tap, TUNSETIFF, struct.pack("16sH22x", f"{bridge}-tap".encode(),
+                                                IFF_TAP | IFF_NO_PI | IFF_VNET_HDR * is_fast))
+        fcntl.ioctl(tap, TUNSETOFFLOAD, (TUN_F_CSUM | TUN_F_TSO4) * is_fast)
+        hub.batch([f"link set {bridge}-tap up master {bridge}"])
+    for here, there in (taps, taps[::-1]):
+        packets: "queue.SimpleQueue[tuple[float, bytes]]" = queue.SimpleQueue()
+        threading.Thread(target=take, args=(here, packets), daemon=True).start()
+        threading.Thread(target=give, args=(there, packets), daemon=True).start()
+
+
+class Rack:
+    """A bridge, and its link to the main one."""
+
+    def __init__(self, bed: "Bench", number: int, mbit: float, rtt_ms: float = 0) -> None:
+        self.hub, self.number, self.name, self.mbit = bed.wire.hub, number, f"rack{number}", mbit
+        core = f"far{number}" if rtt_ms else network.HUB
+        if rtt_ms:
+            far_bridge(self.hub, core, rtt_ms / 2000)
+        self.hub.batch([
+            f"link add {self.name} up type bridge",
+            f"link add up{number} up master {self.name} type veth peer name down{number}",
+            f"link set down{number} up master {core}"])
+        for end in ("up", "down"):
+            self.hub.set_speed(f"{end}{number}", mbit)
+
+    def bytes_received(self) -> int:
+        return int(self.hub.traffic(f"up{self.number}")[0])
+
+
+class Host(testbed.Machine):  # type: ignore[misc]
+    """Its commands name its shared folder as `files`."""
+
+    def __init__(self, bed: "Bench", number: int, rack: Rack | None = None,
+                 subnet: int = 0) -> None:
+        super().__init__(bed, f"10.88.{subnet}.{number + 1}", f"m{number}", prefix=24,
+                         bridge=rack.name if rack else network.HUB)
+        self.rack = rack
+        self.variables["TMPDIR"] = str(self.home)
+        self.space.batch([f"route replace {NETWORK} dev eth0 congctl cubic"])
+        if bed.mbit:
+            self.set_speed(bed.mbit)
+            self.set_speed(bed.mbit, is_down=True)
+
+    def configure(self, **more: object) -> None:
+        super().configure(**more, **{"key_file": str(self.bed.key)} if self.bed.key else {})
+
+    def answers(self, port: int) -> None:
+        def is_open() -> bool:
+            with self.space.socket() as probe:
+                return bool(probe.connect_ex((self.ip, port)) == 0)
+        wait_until(is_open, f"{self.name} answers at {port}")
+
+    def start_nginx(self, more: str = "") -> None:
+        """more: directives for its server."""
+        folders = " ".join(f"{kind}_temp_path .;"
+                           for kind in ("client_body", "fastcgi", "proxy", "scgi", "uwsgi"))
+        (self.home / "nginx.conf").write_text(
+            "user root; daemon off; pid nginx.pid; events {}\n"
+            f"http {{ {folders} access_log off; sendfile on;\n"
+            f"server {{ listen 80; root files; {more} }} }}")
+        self.spawn("nginx", "-e", "stderr", "-p", self.home, "-c", "nginx.conf")
+        self.answers(80)
+
+    def unplug(self) -> None:
+        """Nobody is told: its packets vanish, and its programs end."""
+        self.set_cable("down")
+        for process in self.processes:
+            process.kill()
+
+    def bytes_sent(self) -> int:
+        return int(self.traffic()[1])
+
+
+class Bench(testbed.Bed):  # type: ignore[misc]
+    """It works in the current folder. size: the bytes of the file. mbit: the speed of each link, in
+    each direction; 0 for no limit. in_memory: as machines do not share one disk."""
+
+    def __init__(self, build: pathlib.Path, size: int, mbit: float, in_memory: bool) -> None:
+        self.size, self.mbit, self.count = size, mbit, 0
+        self.racks: list[Rack] = []  # the origin is in the first
+        self.key: pathlib.Path | None = None  # the share key's file
+        if in_memory:
+            subprocess.run(["mount", "-t", "tmpfs", "bed", "."], check=True)
+            os.chdir(os.getcwd())
+        subprocess.run(["mount", "-t", "tmpfs", "bed", "/run"], check=True)
+        # What libtool puts into the build folder are scripts, which are slow to start.
+        programs = pathlib.Path("programs").resolve()
+        programs.mkdir()
+        for path in [build / "dhtd", build / "dht", build / "dht-share",
+                     *(build / ".libs").glob("libdht.so*")]:
+            linked = build / ".libs" / path.name
+            (programs / path.name).symlink_to(linked if linked.exists() else path)
+        super().__init__(folder=pathlib.Path.cwd(), network=NETWORK, program="dht-share",
+                         ips=[f"10.88.0.{number + 1}" for number in range(MACHINES_MAX)],
+                         PATH=f"{programs}:{os.environ['PATH']}:/usr/sbin", no_proxy="*",
+                         LD_LIBRARY_PATH=str(programs), DHT_SERVER=DIRECTORY)
+        server = testbed.Machine(self, DIRECTORY, "server")
+        (server.home / "dht.conf").write_text(
+            f'listen: {{ address = "{DIRECTORY}"; }}; storage: {{ mode = "off"; }};\n'
+            f'tracker: {{ enabled = true; }}; control: {{ socket = "/run/control"; }};\n')
+        server.spawn("dhtd", "-c", "dht.conf")
+        wait_until(lambda: "ready" in server.said(), "dhtd is ready")
+
+    def make_key(self) -> None:
+        """For the machines that begin to share from now on."""
+        self.key = pathlib.Path("share.key").resolve()
+        self.key.touch(0o600)
+        self.key.write_text(os.urandom(32).hex() + "\n")
+
+    def machines(self, count: int, slow: int | None = None) -> list[Host]:
+        """Adds some. slow: the index of one whose uplink has a tenth of the speed."""
+        first, self.count = self.count, self.count + count
+        added = [Host(self, first + i) for i in range(count)]
+        if slow is not None:
+            added[slow].set_speed(self.mbit / 10)
+        return added
+
+    def limit(self, size: int) -> float:
+        """The seconds that so many bytes need on the narrowest link."""
+        return size * 8 / min([self.mbit, *(rack.mbit for rack in self.racks)]) / 1e6
