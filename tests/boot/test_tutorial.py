@@ -12,7 +12,6 @@ import lab
 import manual
 import terminal
 import test_boot
-import wire
 
 # Tokens, dates, ages, and which of the web machines is meant, as either may go first.
 VARIES = re.compile(r"\bdhtc?1\.\S+|\b\d{4}-\S+Z|\b\d+[ms]( \d+s)? ago|(?<=192\.0\.2\.2)[12]")
@@ -35,18 +34,14 @@ def matches(shown, printed):
 class Tutorial(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
-        cls.wire = wire.Wire()
-        cls.addClassCleanup(cls.wire.end)
-        hosts = [days.Host(address, cls.wire.plug(address))
-                 for address in ("192.0.2.11", "192.0.2.20", "192.0.2.21", "192.0.2.22")]
-        for host in hosts:
-            cls.addClassCleanup(host.machine.end)
+        cls.bed = days.new_bed(cls.addClassCleanup)
+        cls.hosts = hosts = [days.Host(cls.bed, f"192.0.2.{number}") for number in (11, 20, 21, 22)]
         days.at_once(days.Host.boot, hosts)
         for host in hosts:
             for path in test_boot.debs("dht-share"):
-                host.machine.put(path, f"/tmp/{path.name}")
+                host.system.put(path, f"/tmp/{path.name}")
         # The reader keeps one shell on each machine, which holds his variables.
-        cls.server, cls.ci, *cls.webs = shells = [terminal.Terminal(host.machine) for host in hosts]
+        cls.server, cls.ci, *cls.webs = shells = [terminal.Terminal(host.system) for host in hosts]
         for shell in shells:
             cls.addClassCleanup(shell.__exit__)
         cls.members = [cls.ci, *cls.webs]
@@ -83,6 +78,7 @@ class Tutorial(unittest.TestCase):
         channel, = set(re.findall(r"web@\w+", self.type("dht publish", self.ci)))
         self.set_variable("channel", channel)
         self.type("web.service", *self.webs)
+        self.type("systemctl enable", *self.webs)
         self.type("dht follow", *self.webs)
         lab.wait_for(lambda: self.ci.type(self.left[0].text)[0] == 0, "both followers")
         self.type("dht progress", self.ci)
@@ -110,6 +106,13 @@ class Tutorial(unittest.TestCase):
         self.type("dht releases", self.ci)
         self.type("--remove", self.webs[1])
         self.assertEqual(self.left, [])
+
+    def test_6_the_site_is_back_after_a_reboot(self):
+        web = self.hosts[2]
+        web.shut_down()
+        web.boot()
+        lab.wait_for(lambda: "Open from 8 to 6" in self.ci.type(f"curl {web.ip}:8000")[1],
+                     "the site")
 
 
 if __name__ == "__main__":
