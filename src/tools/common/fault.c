@@ -3,6 +3,7 @@
 
 #include <errno.h>
 #include <stdarg.h>
+#include <string.h>
 
 #include "base/exitcode.h"
 #include "sys/text_json.h"
@@ -54,6 +55,17 @@ bool fault_is_full(const struct fault *f)
 int fault_file_status(int error)
 {
 	return error == EACCES || error == EPERM ? EXIT_NOT_PERMITTED : EXIT_FAILED;
+}
+
+int fault_file(struct fault *f, int error, const char *what, const char *path)
+{
+	return fault_set(f, fault_file_status(error), "file", NULL, "cannot %s %s: %s", what, path,
+		strerror(error));
+}
+
+int fault_no_memory(struct fault *f)
+{
+	return fault_set(f, EXIT_FAILED, "memory", NULL, "out of memory");
 }
 
 json_t *fault_json(const struct fault *f)

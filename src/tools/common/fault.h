@@ -41,6 +41,10 @@ bool fault_is_full(const struct fault *f);
 /* Returns the exit status for the errno of a failed file operation. */
 int fault_file_status(int error);
 
+/* Like fault_set(), for "cannot WHAT PATH" with an errno, and for "out of memory". */
+int fault_file(struct fault *f, int error, const char *what, const char *path);
+int fault_no_memory(struct fault *f);
+
 /* Replaces the hint. */
 void fault_hint(struct fault *f, const char *format, ...) __attribute__((format(printf, 2, 3)));
 

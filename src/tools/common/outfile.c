@@ -15,12 +15,6 @@
 #define SUFFIX    ".new-XXXXXX"
 #define LINKS_MAX 40
 
-static int set_file_fault(const struct outfile *o, const char *what, struct fault *f)
-{
-	return fault_set(f, fault_file_status(errno), "file", NULL, "cannot %s %s: %s", what,
-		o->name, strerror(errno));
-}
-
 /* If path is a symbolic link, replaces it by its target and returns 1. Returns 0 if it is no link,
  * or -1 with errno set. */
 static int follow(char path[static PATH_MAX])
@@ -96,11 +90,11 @@ int outfile_open(struct outfile *o, const char *name, struct fault *f)
 	signal(SIGXFSZ, SIG_IGN);
 	int fd = open_it(o);
 	if (fd < 0)
-		return set_file_fault(o, "write", f);
+		return fault_file(f, errno, "write", o->name);
 	o->file = fdopen(fd, "w");
 	if (o->file)
 		return 0;
-	set_file_fault(o, "write", f);
+	fault_file(f, errno, "write", o->name);
 	close(fd);
 	if (o->temp[0])
 		unlink(o->temp);
@@ -114,9 +108,9 @@ int outfile_dress(struct outfile *o, struct fault *f)
 	if (!o->temp[0])
 		return 0;
 	if (stat(o->path, &st) != 0)
-		return errno == ENOENT ? 0 : set_file_fault(o, "write", f);
+		return errno == ENOENT ? 0 : fault_file(f, errno, "write", o->name);
 	errno = replace_copy_access(fileno(o->file), o->path, &st);
-	return errno == 0 ? 0 : set_file_fault(o, "write", f);
+	return errno == 0 ? 0 : fault_file(f, errno, "write", o->name);
 }
 
 void outfile_drop(struct outfile *o)
@@ -150,7 +144,7 @@ int outfile_finish(struct outfile *o, struct fault *f)
 	errno = o->temp[0] ? replace_finish(&r) : close_direct(o->file);
 	o->file = NULL;
 	if (errno != 0)
-		return set_file_fault(o, "write", f);
+		return fault_file(f, errno, "write", o->name);
 	if (o->temp[0])
 		replace_sync_folder(o->path);
 	return 0;

@@ -165,7 +165,6 @@ int own_path_open(const char *path, bool is_strict, char real[static PATH_MAX], 
 	if (!*real)
 		strcpy(real, "/");
 	if (error != 0)
-		fault_set(f, fault_file_status(error), "file", NULL, "cannot write to %s: %s", path,
-			strerror(error));
+		fault_file(f, error, "write to", path);
 	return fd;
 }

@@ -10,11 +10,6 @@
 #include "tools/common/terminal.h"
 #include "tools/common/text.h"
 
-static int no_memory(struct console *c)
-{
-	return fault_set(&c->fault, EXIT_FAILED, "memory", NULL, "out of memory");
-}
-
 /* ---- JSON ---- */
 
 /* Jansson's flags for escaping. JSON allows U+007F to U+009F unescaped, but some terminals treat
@@ -27,9 +22,9 @@ static size_t escapes_for(const struct console *c)
 static int dump(struct console *c, json_t *document, size_t shape, int status)
 {
 	if (!document)
-		return no_memory(c);
+		return fault_no_memory(&c->fault);
 	if (json_dumpf(document, c->out, shape | escapes_for(c)) != 0 && !ferror(c->out))
-		status = no_memory(c);
+		status = fault_no_memory(&c->fault);
 	fputc('\n', c->out);
 	json_decref(document);
 	return console_written(c, status);
@@ -60,7 +55,7 @@ static void flush_rows(struct renderer *r)
 		else
 			fputs(",\n    ", out);
 		if (json_dump_callback(row, write_nested, out, flags) != 0)
-			no_memory(r->console);
+			fault_no_memory(&r->console->fault);
 	}
 	json_array_clear(r->rows);
 }
@@ -128,7 +123,7 @@ static void add_cell(struct renderer *r, const char *text, const char *escape)
 		               : json_string_nocheck(clean);
 	}
 	if (json_array_append_new(r->cells, cell) != 0)
-		no_memory(r->console);
+		fault_no_memory(&r->console->fault);
 	free(clean);
 }
 
@@ -209,7 +204,7 @@ void render_row(struct renderer *r, json_t *row)
 		return;
 	}
 	if (!row)
-		no_memory(r->console);
+		fault_no_memory(&r->console->fault);
 	for (const struct column *c = r->columns; c->key; c++) {
 		json_t *value;
 
@@ -226,7 +221,7 @@ void render_row(struct renderer *r, json_t *row)
 int render_flush(struct renderer *r)
 {
 	if (r->rows && !r->document)
-		return no_memory(r->console);
+		return fault_no_memory(&r->console->fault);
 	if (r->rows)
 		flush_rows(r);
 	if (r->output == OUTPUT_TABLE)
@@ -259,7 +254,7 @@ int render_rows(struct console *c, const struct column *columns, const char *lis
 	size_t i;
 
 	if (!document)
-		return no_memory(c);
+		return fault_no_memory(&c->fault);
 	if (console_json(c))
 		return render_document(c, document, status);
 	render_start(&r, c, columns, list);
@@ -296,7 +291,7 @@ int render_sheet(struct console *c, const struct column *columns, json_t *docume
 	struct renderer r;
 
 	if (!document)
-		return no_memory(c);
+		return fault_no_memory(&c->fault);
 	if (console_json(c))
 		return render_document(c, document, status);
 	render_start(&r, c, line, NULL);

@@ -81,7 +81,7 @@ int subcommand_parse(const struct program *p, void *options_target, int argc, ch
 	if (out->command && out->command->args_size > 0) {
 		out->args = calloc(1, out->command->args_size);
 		if (!out->args)
-			return fault_set(f, EXIT_FAILED, "memory", NULL, "out of memory");
+			return fault_no_memory(f);
 		if (out->command->defaults)
 			memcpy(out->args, out->command->defaults, out->command->args_size);
 		for (size_t i = 0; i < SUBCOMMAND_TABLES; i++)

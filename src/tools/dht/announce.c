@@ -102,7 +102,7 @@ static int parse_where(struct announce *a, const struct announce_args *args, str
 		return 0;
 	a->ips = calloc(args->ips.count, sizeof(*a->ips));
 	if (!a->ips)
-		return fault_set(f, EXIT_FAILED, "memory", NULL, "out of memory");
+		return fault_no_memory(f);
 	for (; a->ip_count < args->ips.count; a->ip_count++)
 		if (dht_ip_parse(args->ips.items[a->ip_count], a->ips[a->ip_count]) != 0)
 			return fault_set(f, EXIT_USAGE, "usage", "such as 192.0.2.7 or 2001:db8::7",
@@ -138,7 +138,7 @@ bool announce_prepare(struct announce *a, struct fault *f)
 		return true;
 	uint8_t *statuses = realloc(a->statuses, room);
 	if (!statuses) {
-		fault_set(f, EXIT_FAILED, "memory", NULL, "out of memory");
+		fault_no_memory(f);
 		return false;
 	}
 	a->statuses = statuses;

@@ -114,7 +114,7 @@ int backlog_start(struct backlog *b, struct console *c)
 	if (!err) {
 		if (out)
 			fclose(out);
-		return fault_set(&c->fault, EXIT_FAILED, "memory", NULL, "out of memory");
+		return fault_no_memory(&c->fault);
 	}
 	*b = (struct backlog){
 		.console = c,

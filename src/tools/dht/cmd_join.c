@@ -343,7 +343,7 @@ static int join_run(const struct invocation *v)
 	struct joining *j = calloc(1, sizeof(*j));
 
 	if (!j)
-		return fault_set(f, EXIT_FAILED, "memory", NULL, "out of memory");
+		return fault_no_memory(f);
 	j->session = session;
 	j->setup = (struct setup){.console = &session->console, .args = v->args, .joins = true};
 	if (session_no_base(session, "dht join") == 0 &&

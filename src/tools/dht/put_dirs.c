@@ -230,7 +230,7 @@ bool put_dirs_settle(struct put_dirs *d, struct announce *a, int signals)
 	}
 	progress_end(&d->progress);
 	if (folders_list(d->folders, add_row, &rows) != 0)
-		fault_set(fault, EXIT_FAILED, "memory", NULL, "out of memory");
+		fault_no_memory(fault);
 	if (a->error == 0)
 		a->error = now.error;
 	if (now.ttl_s && (a->granted_ttl_s == 0 || now.ttl_s < a->granted_ttl_s))

@@ -163,7 +163,7 @@ static int export_run(const struct invocation *v)
 	int status;
 
 	if (!x)
-		return fault_set(&a->console.fault, EXIT_FAILED, "memory", NULL, "out of memory");
+		return fault_no_memory(&a->console.fault);
 	x->admin = a;
 	x->format = given->format ? (enum dump_format)given->format : DUMP_NDJSON;
 	if (v->argc == 0 || strcmp(v->argv[0], "-") == 0)

@@ -199,7 +199,7 @@ static int import_run(const struct invocation *v)
 	varlink_close(&a->varlink);
 	m = calloc(1, sizeof(*m));
 	if (!m)
-		return fault_set(&a->console.fault, EXIT_FAILED, "memory", NULL, "out of memory");
+		return fault_no_memory(&a->console.fault);
 	m->admin = a;
 	m->force = given->force;
 	m->counts = json_pack("{s:i, s:i, s:i, s:i, s:i, s:i, s:i, s:{s:i, s:i, s:i, s:i}}",

@@ -102,7 +102,7 @@ static int reload_run(const struct invocation *v)
 
 	/* Without its parameters, a dry run would become a real reload. */
 	if (!parameters)
-		return fault_set(&a->console.fault, EXIT_FAILED, "memory", NULL, "out of memory");
+		return fault_no_memory(&a->console.fault);
 	status = admin_ask_and_show(v, CONTROL "Reload", parameters, show_reload);
 	/* With --quiet only mistakes in the command line are printed, as the daemon's log does not
 	 * have those. */

@@ -32,7 +32,7 @@ static int write_it(const char *file, const char *text, struct fault *f)
 	int status;
 
 	if (!out)
-		return fault_set(f, EXIT_FAILED, "memory", NULL, "out of memory");
+		return fault_no_memory(f);
 	status = outfile_open(out, file, f);
 	if (status == 0 && outfile_dress(out, f) == 0) {
 		fputs(text, out->file);

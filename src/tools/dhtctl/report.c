@@ -115,7 +115,7 @@ int report_add_json(struct report *r, const char *name, const json_t *value, str
 	int status;
 
 	if (!text)
-		return fault_set(f, EXIT_FAILED, "memory", NULL, "out of memory");
+		return fault_no_memory(f);
 	status = report_add_text(r, name, text, f);
 	free(text);
 	return status;

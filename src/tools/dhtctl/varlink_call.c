@@ -226,7 +226,7 @@ static int send_call(
 	bool sent = false;
 
 	if (!text)
-		return fault_set(f, EXIT_FAILED, "memory", NULL, "out of memory");
+		return fault_no_memory(f);
 	if (varlink_open(v, f) == 0) {
 		v->method = method;
 		v->end_ms = clock_ms() + v->wait_ms;

@@ -347,7 +347,7 @@ static int hash_all(struct index *x)
 	int status = 0;
 
 	if (!readings)
-		return fault_set(&x->console->fault, EXIT_FAILED, "memory", NULL, "out of memory");
+		return fault_no_memory(&x->console->fault);
 	for (int round = 1; round <= ROUNDS && status == 0; round++)
 		status = hash_round(x, readings, round);
 	free(readings);

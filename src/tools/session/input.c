@@ -296,7 +296,7 @@ static int open_lines(struct input *in, int fd, struct fault *f)
 
 	in->lines = malloc(sizeof(*in->lines));
 	if (!in->lines)
-		return fault_set(f, EXIT_FAILED, "memory", NULL, "out of memory");
+		return fault_no_memory(f);
 	lines_init(in->lines, fd);
 	if (fstat(fd, &st) == 0 && S_ISREG(st.st_mode) && check_file(in, fd, f) != 0)
 		return f->status;

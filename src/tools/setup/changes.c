@@ -14,12 +14,6 @@
 #include "tools/setup/machine.h"
 #include "tools/setup/effective_config.h"
 
-int changes_file_fault(struct fault *f, const char *what, const char *path)
-{
-	return fault_set(f, fault_file_status(errno), "file", NULL, "cannot %s %s: %s", what, path,
-		strerror(errno));
-}
-
 /* ---- Files ---- */
 
 static int make_folder(struct setup *s, const char *path)
@@ -29,7 +23,7 @@ static int make_folder(struct setup *s, const char *path)
 	if (access(path, F_OK) == 0)
 		return 0;
 	if (mkdir(path, 0755) != 0)
-		return changes_file_fault(f, "make", path);
+		return fault_file(f, errno, "make", path);
 	json_array_append_new(s->written, json_string(path));
 	return undo_made(&s->undo, path, f);
 }
@@ -41,7 +35,7 @@ static int set_owner(struct outfile *out, enum setup_file file, struct fault *f)
 
 	if (file != SETUP_KEY && file != SETUP_SHARE_KEY)
 		return fchmod(fd, 0644) == 0 ? outfile_dress(out, f)
-		                             : changes_file_fault(f, "write", out->name);
+		                             : fault_file(f, errno, "write", out->name);
 	const struct group *group = plan_key_group(file);
 	if (!group && file == SETUP_SHARE_KEY)
 		return 0; /* the package dht-share is not installed */
@@ -49,7 +43,7 @@ static int set_owner(struct outfile *out, enum setup_file file, struct fault *f)
 		return fault_set(f, EXIT_FAILED, "noGroup", "run systemd-sysusers to create it",
 			"there is no group " SECRETFILE_SERVICE);
 	if (fchown(fd, 0, group->gr_gid) != 0 || fchmod(fd, 0640) != 0)
-		return changes_file_fault(f, "write", out->name);
+		return fault_file(f, errno, "write", out->name);
 	return 0;
 }
 
@@ -155,7 +149,7 @@ int changes_rewrite(struct setup *s, enum setup_file file)
 	struct outfile out;
 
 	if (!text)
-		return fault_set(s->fault, EXIT_FAILED, "memory", NULL, "out of memory");
+		return fault_no_memory(s->fault);
 	if (outfile_open(&out, setup_paths[file], s->fault) == 0) {
 		fputs(text, out.file);
 		if (set_owner(&out, file, s->fault) == 0)

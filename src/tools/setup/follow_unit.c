@@ -82,7 +82,7 @@ static int write_text(const struct names *n, const char *text, struct fault *f)
 	struct outfile out;
 
 	if (mkdir(n->folder, 0755) != 0 && errno != EEXIST)
-		return changes_file_fault(f, "make", n->folder);
+		return fault_file(f, errno, "make", n->folder);
 	if (outfile_open(&out, n->file, f) != 0)
 		return f->status;
 	fchmod(fileno(out.file), 0644);
@@ -147,7 +147,7 @@ static int install(const struct follow_unit *u, struct fault *f)
 	char *old = machine_read(n.file, f), *text = text_of(u);
 	bool is_new = old && text && strcmp(old, text) != 0;
 	if (!old || !text)
-		fault_set(f, EXIT_FAILED, "memory", NULL, "out of memory");
+		fault_no_memory(f);
 	else if ((!is_new || write_text(&n, text, f) == 0) &&
 		 start_unit(u, n.unit, is_new, f) != 0) {
 		if (!*old)
@@ -205,7 +205,7 @@ int follow_unit_remove(const struct channel *c, struct fault *f)
 		return f->status;
 	systemctl("disable", n.unit, NULL);
 	if (unlink(n.file) != 0)
-		return changes_file_fault(f, "remove", n.file);
+		return fault_file(f, errno, "remove", n.file);
 	rmdir(n.folder);
 	if (setup_has_systemd()) {
 		systemctl("reset-failed", n.unit, NULL);

@@ -96,8 +96,7 @@ char *machine_read(const char *path, struct fault *f)
 	char *text = fd >= 0 ? read_whole(fd) : errno == ENOENT ? strdup("") : NULL;
 
 	if (!text)
-		fault_set(f, fault_file_status(errno), "file", NULL, "cannot read %s: %s", path,
-			strerror(errno));
+		fault_file(f, errno, "read", path);
 	if (fd >= 0)
 		close(fd);
 	return text;

@@ -28,11 +28,6 @@ const char *const setup_paths[SETUP_FILES] = {
 	[SETUP_SERVER] = SETUP_SERVER_FILE,
 };
 
-static int no_memory(struct fault *f)
-{
-	return fault_set(f, EXIT_FAILED, "memory", NULL, "out of memory");
-}
-
 json_t *plan_read_settings(enum setup_file file, int interrupt_fd, struct fault *f)
 {
 	static const char *const server[] = {"dhtd", "--print-config", NULL};
@@ -44,7 +39,7 @@ json_t *plan_read_settings(enum setup_file file, int interrupt_fd, struct fault 
 	json_t *settings = effective_config_parse(text);
 	free(text);
 	if (!settings)
-		no_memory(f);
+		fault_no_memory(f);
 	return settings;
 }
 
@@ -71,7 +66,7 @@ int plan_setting(struct setup *s, enum setup_file file, const char *path, json_t
 	char what[sizeof(s->fault->message)];
 
 	if (!value)
-		return no_memory(s->fault);
+		return fault_no_memory(s->fault);
 	fits |= strcmp(old, json_string_value(value)) == 0;
 	if (fits && (is_elsewhere || !*place)) {
 		json_decref(value);
@@ -80,7 +75,7 @@ int plan_setting(struct setup *s, enum setup_file file, const char *path, json_t
 	if (!*settings)
 		*settings = json_object();
 	if (json_object_set_new(*settings, path, value) != 0)
-		return no_memory(s->fault);
+		return fault_no_memory(s->fault);
 	if (!is_elsewhere || is_empty(old))
 		return 0;
 	snprintf(what, sizeof(what), "%s = %s", path, old);
@@ -122,7 +117,7 @@ int plan_file(struct setup *s, enum setup_file file, char *text, bool ours)
 	char *old = machine_read(setup_paths[file], s->fault);
 
 	if (!text)
-		no_memory(s->fault);
+		fault_no_memory(s->fault);
 	if (old && text && strcmp(old, text) != 0) {
 		p->text = text;
 		p->replaces = *old && !ours;

@@ -219,9 +219,6 @@ int changes_write(struct setup *s);
 /* Writes a configuration that changes_write() has written once more, from its planned settings. */
 int changes_rewrite(struct setup *s, enum setup_file file);
 
-/* Sets f from errno: "cannot WHAT PATH". */
-int changes_file_fault(struct fault *f, const char *what, const char *path);
-
 /* Runs systemctl, and returns whether it succeeded. f may be NULL. Ctrl-C does not interrupt it, as
  * systemd would continue the job anyway. */
 bool changes_systemctl(const char *verb, const struct unit *u, struct fault *f);

@@ -40,7 +40,7 @@ static int add(struct undo *u, const char *path, const char *old, bool stays, st
 		    u->files, json_pack("{s:o, s:o, s:b}", "path", json_string_nocheck(path), "old",
 				      json_string_nocheck(old), "stays", (int)stays)) == 0)
 		return 0;
-	return fault_set(f, EXIT_FAILED, "memory", NULL, "out of memory");
+	return fault_no_memory(f);
 }
 
 int undo_remember(struct undo *u, const char *path, bool stays, struct fault *f)
@@ -51,8 +51,7 @@ int undo_remember(struct undo *u, const char *path, bool stays, struct fault *f)
 		return add(u, path, old, stays, f);
 	if (errno == ENOENT)
 		return add(u, path, "", false, f);
-	return fault_set(f, fault_file_status(errno), "file", NULL, "cannot change %s: %s", path,
-		strerror(errno));
+	return fault_file(f, errno, "change", path);
 }
 
 /* Puts a copy of a file in its place. Returns 0 or an errno. */
@@ -82,10 +81,7 @@ int undo_remember_copy(struct undo *u, const char *path, struct fault *f)
 	if (undo_remember(u, path, false, f) != 0)
 		return f->status;
 	int error = replace_by_copy(path);
-	if (error == 0)
-		return 0;
-	return fault_set(f, fault_file_status(error), "file", NULL, "cannot back up %s: %s", path,
-		strerror(error));
+	return error == 0 ? 0 : fault_file(f, error, "back up", path);
 }
 
 int undo_made(struct undo *u, const char *path, struct fault *f)

@@ -23,7 +23,7 @@ static int remember_stored(struct setup *s, const char *name)
 		return undo_remember_copy(&s->undo, path, f);
 	if (undo_remember(&s->undo, path, true, f) != 0)
 		return f->status;
-	return unlink(path) != 0 && errno != ENOENT ? changes_file_fault(f, "remove", path) : 0;
+	return unlink(path) != 0 && errno != ENOENT ? fault_file(f, errno, "remove", path) : 0;
 }
 
 static int start_server(struct setup *s)
@@ -73,7 +73,7 @@ static int forget_discovered(struct setup *s)
 	if ((s->share_unit.was_active && !changes_systemctl("stop", &s->share_unit, s->fault)) ||
 		undo_remember(&s->undo, path, false, s->fault) != 0)
 		return s->fault->status;
-	return unlink(path) == 0 ? 0 : changes_file_fault(s->fault, "remove", path);
+	return unlink(path) == 0 ? 0 : fault_file(s->fault, errno, "remove", path);
 }
 
 static void take_back(struct setup *s)
