@@ -43,7 +43,6 @@ libsetup_la_LIBADD = libprofile.la $(SODIUM_LIBS) $(JANSSON_LIBS)
 # What dht and dht-share have in common.
 libsession_la_SOURCES = \
 	src/tools/session/connect.c src/tools/session/connect.h \
-	src/tools/session/exec_share.c src/tools/session/exec_share.h \
 	src/tools/session/files.c src/tools/session/files.h \
 	src/tools/session/index.c src/tools/session/index.h \
 	src/tools/session/input.c src/tools/session/input.h \

@@ -144,31 +144,21 @@ int opts_assign(
 	return assign_number(o, name, value, place, f);
 }
 
-const struct opt *opts_find(const struct opt *options, const char *name)
-{
-	for (const struct opt *o = options; o && o->name; o++)
-		if (strcmp(o->name, name) == 0)
-			return o;
-	return NULL;
-}
-
-void opts_hint(const struct opt_set *sets, size_t set_count, const char *prefix, const char *word,
-	struct fault *f)
+/* Suggests, in f's hint, the option whose name is most similar to the misspelt `word`, if one is
+ * similar enough. */
+static void hint_option(const struct flat *flat, const char *word, struct fault *f)
 {
 	const char *names[OPTS_MAX], *near;
-	size_t n = 0;
 
-	for (size_t i = 0; i < set_count; i++)
-		for (const struct opt *o = sets[i].options; o && o->name && n < OPTS_MAX; o++)
-			names[n++] = o->name;
-	near = suggest_nearest(word, names, n);
+	for (size_t i = 0; i < flat->count; i++)
+		names[i] = flat->rows[i]->name;
+	near = suggest_nearest(word, names, flat->count);
 	if (near)
-		fault_hint(f, "did you mean %s%s?", prefix, near);
+		fault_hint(f, "did you mean --%s?", near);
 }
 
 /* Explains a '?' from getopt_long(). */
-static void unknown_fault(const struct flat *flat, const struct opt_set *sets, size_t set_count,
-	const char *word, struct fault *f)
+static void unknown_fault(const struct flat *flat, const char *word, struct fault *f)
 {
 	size_t known = flat_index(flat, optopt);
 
@@ -184,7 +174,7 @@ static void unknown_fault(const struct flat *flat, const struct opt_set *sets, s
 		snprintf(name, sizeof(name), "%.*s", (int)strcspn(word + 2, "="), word + 2);
 		fault_set(f, EXIT_USAGE, "usage", "--help lists the options",
 			"'--%s' is not an option", name);
-		opts_hint(sets, set_count, "--", name, f);
+		hint_option(flat, name, f);
 	}
 }
 
@@ -212,7 +202,7 @@ int opts_parse(const struct opt_set *sets, size_t set_count, bool stop_at_operan
 		size_t i = flat_index(&flat, optopt);
 
 		if (value == '?')
-			unknown_fault(&flat, sets, set_count, argv[optind - 1], f);
+			unknown_fault(&flat, argv[optind - 1], f);
 		else if (value == ':' && i < flat.count)
 			fault_set(f, EXIT_USAGE, "usage", NULL, "--%s needs a value (%s)",
 				flat.rows[i]->name, flat.rows[i]->value);

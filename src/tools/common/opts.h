@@ -63,14 +63,6 @@ int opts_parse(const struct opt_set *sets, size_t set_count, bool stop_at_operan
 int opts_assign(
 	const struct opt *o, const char *name, const char *value, void *target, struct fault *f);
 
-/* Returns the option with this name, or NULL. */
-const struct opt *opts_find(const struct opt *options, const char *name);
-
-/* Suggests, in f's hint, the option whose name is most similar to the misspelt `word`, if one is
- * similar enough. */
-void opts_hint(const struct opt_set *sets, size_t set_count, const char *prefix, const char *word,
-	struct fault *f);
-
 /* Prints a line of help for each option. */
 void opts_help(const struct opt *options, FILE *file);
 

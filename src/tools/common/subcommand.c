@@ -2,8 +2,10 @@
 #include "tools/common/subcommand.h"
 
 #include <ctype.h>
+#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "base/exitcode.h"
 #include "base/suggest.h"
@@ -111,6 +113,35 @@ int subcommand_run(const struct invocation *v, struct fault *f)
 	return status ? status : v->command->run(v);
 }
 
+/* Writes the path that program would have in the folder of this process's executable. Returns false
+ * with errno on failure. */
+static bool path_of(const char *program, char out[static PATH_MAX])
+{
+	ssize_t n = readlink("/proc/self/exe", out, PATH_MAX - 1);
+	char *name;
+
+	if (n < 0)
+		return false;
+	out[n] = '\0';
+	name = strrchr(out, '/') + 1;
+	errno = ENAMETOOLONG;
+	return snprintf(name, (size_t)(out + PATH_MAX - name), "%s", program) <
+	       out + PATH_MAX - name;
+}
+
+int subcommand_exec(const struct subcommand *c, char *const *argv, struct fault *f)
+{
+	char path[PATH_MAX];
+
+	if (path_of(c->program, path))
+		execv(path, argv);
+	if (errno == ENOENT)
+		return fault_set(f, EXIT_FAILED, "notInstalled", NULL,
+			"dht %s comes with the package %s", c->name, c->program);
+	return fault_set(f, EXIT_FAILED, "failed", NULL, "%s cannot be started: %s", c->program,
+		strerror(errno));
+}
+
 void invocation_free(struct invocation *v)
 {
 	free(v->args);
@@ -204,8 +235,8 @@ void subcommand_help(const struct program *p, const struct subcommand *command, 
 		return;
 	}
 	fprintf(file, "Usage: %s %s%s%s%s\n%s\n", p->name, command->name,
-		command->args_size > 0 ? " [OPTION]..." : "", command->operands[0] ? " " : "",
-		command->operands, command->summary);
+		command->args_size > 0 ? " [OPTION]..." : "", command->operands ? " " : "",
+		command->operands ? command->operands : "", command->summary);
 	if (command->args_size > 0)
 		fputc('\n', file);
 	for (size_t i = 0; i < SUBCOMMAND_TABLES; i++)

@@ -26,7 +26,7 @@ struct invocation;
 
 struct subcommand {
 	const char *name;
-	const char *operands; /* "HASH...", or "" */
+	const char *operands; /* "HASH...", or NULL */
 	int operands_max;
 	const char *summary; /* one line of the command's --help */
 	const char *brief;   /* a shorter summary for the program's --help; NULL: use `summary` */
@@ -93,6 +93,11 @@ int subcommand_check(const struct invocation *v, int most, struct fault *f);
 
 /* Runs the command, unless there are too many operands. Returns the exit status. */
 int subcommand_run(const struct invocation *v, struct fault *f);
+
+/* Executes c->program in place of this process, with the same arguments. The program must be in the
+ * same folder as this executable, and may be missing, as it has a package of its own. Returns only
+ * on failure, with the exit status of the error in f. */
+int subcommand_exec(const struct subcommand *c, char *const *argv, struct fault *f);
 
 void invocation_free(struct invocation *v);
 

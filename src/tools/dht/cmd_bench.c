@@ -280,7 +280,6 @@ static int bench_run(const struct invocation *v)
 
 const struct subcommand cmd_bench = {
 	.name = "bench",
-	.operands = "",
 	.summary = "measure a server's request rate and latency",
 	.brief = "measure a server",
 	.notes = "Announces random hashes of this machine first, and withdraws them in the end.\n"

@@ -83,7 +83,6 @@ static int exit_run(const struct invocation *v)
 
 const struct subcommand cmd_exit = {
 	.name = "exit",
-	.operands = "",
 	.summary = "ask the server to stop; needs its password",
 	.brief = "stop a server",
 	.notes = "Exit status: 0 it stopped, 4 it still answers, 3 it is unreachable.",

@@ -55,7 +55,6 @@ static int ping_run(const struct invocation *v)
 
 const struct subcommand cmd_ping = {
 	.name = "ping",
-	.operands = "",
 	.summary = "check that a server answers",
 	.brief = "check a server",
 	.notes = "Exit status: 0 it answers, 3 nobody listens there, 6 no answer in time.",

@@ -41,7 +41,6 @@ static int servers_run(const struct invocation *v)
 
 const struct subcommand cmd_servers = {
 	.name = "servers",
-	.operands = "",
 	.summary = "list the servers of the cluster",
 	.brief = "list the servers",
 	.notes = "Prints the ADDRESS:PORT at which each server answers clients.",

@@ -111,7 +111,6 @@ static int drain_run(const struct invocation *v)
 
 const struct subcommand cmd_drain = {
 	.name = "drain",
-	.operands = "",
 	.summary = "move all records of this server to the other servers",
 	.brief = "move all records away",
 	.notes = "The server still answers, and stays a member until you stop it. To end the\n"

@@ -81,7 +81,6 @@ static int hash_password_run(const struct invocation *v)
 
 const struct subcommand cmd_hash_password = {
 	.name = "hash-password",
-	.operands = "",
 	.operands_max = SUBCOMMAND_OPERANDS,
 	.summary = "hash a password for use in dht.conf",
 	.brief = "hash a password",

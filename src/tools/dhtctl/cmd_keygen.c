@@ -45,7 +45,6 @@ static int keygen_run(const struct invocation *v)
 
 const struct subcommand cmd_keygen = {
 	.name = "keygen",
-	.operands = "",
 	.summary = "generate a key for a cluster",
 	.brief = "generate a cluster key",
 	.notes = "Prints the content for cluster.key_file: a comment with the key's id, and the\n"

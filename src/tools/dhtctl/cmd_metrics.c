@@ -22,7 +22,6 @@ static int metrics_run(const struct invocation *v)
 
 const struct subcommand cmd_metrics = {
 	.name = "metrics",
-	.operands = "",
 	.summary = "print the metrics in Prometheus's text format",
 	.brief = "Prometheus metrics",
 	.notes = "The text is that of http://ADDRESS/metrics, where ADDRESS is metrics.listen in\n"

@@ -76,7 +76,6 @@ static int monitor_run(const struct invocation *v)
 
 const struct subcommand cmd_monitor = {
 	.name = "monitor",
-	.operands = "",
 	.summary = "follow the log",
 	.notes = "Shows lines of --level and above, also those that the server's own level\n"
 		 "leaves out of the journal. It ends with status 0 when interrupted.",

@@ -108,7 +108,6 @@ static int partitions_run(const struct invocation *v)
 
 const struct subcommand cmd_partitions = {
 	.name = "partitions",
-	.operands = "",
 	.summary = "show how many of the cluster's partitions each server owns",
 	.brief = "which server owns what",
 	.notes = "HAS counts the partitions of the server that you ask: complete ones, partial\n"

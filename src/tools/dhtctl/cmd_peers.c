@@ -157,7 +157,6 @@ static int peers_run(const struct invocation *v)
 
 const struct subcommand cmd_peers = {
 	.name = "peers",
-	.operands = "",
 	.summary = "list the other servers of the cluster",
 	.brief = "the other servers",
 	.notes = "The list leaves out the server that you ask. CLOCK says how far another's clock\n"

@@ -113,7 +113,6 @@ static int reload_run(const struct invocation *v)
 
 const struct subcommand cmd_reload = {
 	.name = "reload",
-	.operands = "",
 	.summary = "make the server reload its configuration",
 	.brief = "reload the settings",
 	.notes = "If a file has an error, nothing changes. If some members lack the cluster's new\n"

@@ -229,7 +229,6 @@ static int report_run(const struct invocation *v)
 
 const struct subcommand cmd_report = {
 	.name = "report",
-	.operands = "",
 	.summary = "create an archive for a bug report, without secrets",
 	.brief = "data for a bug report",
 	.notes = "Holds the status, counters, peers, settings and newest log lines, versions, and\n"

@@ -70,7 +70,6 @@ static int shutdown_run(const struct invocation *v)
 
 const struct subcommand cmd_shutdown = {
 	.name = "shutdown",
-	.operands = "",
 	.summary = "stop the server, and wait until it has exited",
 	.brief = "stop the server",
 	.notes = "The unit then stays stopped until 'systemctl start dht'.\n"

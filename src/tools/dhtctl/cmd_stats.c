@@ -144,7 +144,6 @@ static int stats_run(const struct invocation *v)
 
 const struct subcommand cmd_stats = {
 	.name = "stats",
-	.operands = "",
 	.summary = "show the counters since the server's start, or rates with --watch",
 	.brief = "counters, or rates",
 	.notes = "Counters are never reset. -o json shows those that are 0 too; with --watch it\n"

@@ -182,7 +182,6 @@ static int status_run(const struct invocation *v)
 
 const struct subcommand cmd_status = {
 	.name = "status",
-	.operands = "",
 	.summary = "the server's health",
 	.notes = "Exit status: 0 healthy, 8 degraded (the reasons are shown), 3 not running,\n"
 		 "4 not permitted, 6 no answer.",

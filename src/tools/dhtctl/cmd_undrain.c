@@ -22,7 +22,6 @@ static int undrain_run(const struct invocation *v)
 
 const struct subcommand cmd_undrain = {
 	.name = "undrain",
-	.operands = "",
 	.summary = "cancel a drain, so that the server owns partitions again",
 	.brief = "cancel a drain",
 	.example = "dhtctl undrain && dhtctl wait --healthy",

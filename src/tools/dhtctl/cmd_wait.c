@@ -168,7 +168,6 @@ static int wait_run(const struct invocation *v)
 
 const struct subcommand cmd_wait = {
 	.name = "wait",
-	.operands = "",
 	.summary = "wait until the server answers, has enough members, or is healthy",
 	.brief = "wait until it is up",
 	.notes = "Exit status: 0 ready, 6 timeout (the last reason is shown),\n"

@@ -10,7 +10,6 @@
 #include "base/exitcode.h"
 #include "tools/common/cells.h"
 #include "tools/common/text.h"
-#include "tools/session/exec_share.h"
 #include "tools/session/connect.h"
 
 const struct opt session_options[] = {
@@ -58,7 +57,7 @@ static int run(struct session *s, const struct program *p, const struct invocati
 	if (f->status != 0)
 		return f->status;
 	if (v->command && v->command->program)
-		return exec_share(v->command, argv, f);
+		return subcommand_exec(v->command, argv, f);
 	if (s->flags.version) {
 		printf("%s %s (libdht %s)\n", p->name, PACKAGE_VERSION, dht_version());
 		return EXIT_DONE;
@@ -95,6 +94,28 @@ static void refuse_signing_key(int argc, char **argv, struct fault *f)
 	}
 }
 
+/* Adds the likely cause to "nobody has it" on a machine that has not joined a cluster. */
+static void explain_not_found(struct session *s)
+{
+	struct fault *f = &s->console.fault;
+
+	if (f->status == EXIT_NOT_FOUND && !f->hint[0])
+		fault_hint(f, CONNECT_UNJOINED);
+	else
+		connect_tell_unjoined(s);
+}
+
+/* Prints the error, if there is one, and frees the session. Returns the program's exit status. */
+static int session_end(struct session *s, int status)
+{
+	if (status == EXIT_NOT_FOUND && connect_is_unjoined(s))
+		explain_not_found(s);
+	status = console_end(&s->console, status);
+	dht_close(s->dht);
+	profile_free(&s->profile);
+	return status;
+}
+
 int session_main(const struct program *p, int argc, char **argv)
 {
 	struct session s = {0};
@@ -108,27 +129,6 @@ int session_main(const struct program *p, int argc, char **argv)
 	s.console.output = (enum output)s.flags.settings.output;
 	status = session_end(&s, run(&s, p, &v, argv));
 	invocation_free(&v);
-	return status;
-}
-
-/* Adds the likely cause to "nobody has it" on a machine that has not joined a cluster. */
-static void explain_not_found(struct session *s)
-{
-	struct fault *f = &s->console.fault;
-
-	if (f->status == EXIT_NOT_FOUND && !f->hint[0])
-		fault_hint(f, CONNECT_UNJOINED);
-	else
-		connect_tell_unjoined(s);
-}
-
-int session_end(struct session *s, int status)
-{
-	if (status == EXIT_NOT_FOUND && connect_is_unjoined(s))
-		explain_not_found(s);
-	status = console_end(&s->console, status);
-	dht_close(s->dht);
-	profile_free(&s->profile);
 	return status;
 }
 

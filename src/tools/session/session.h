@@ -51,9 +51,6 @@ int session_main(const struct program *p, int argc, char **argv);
 /* Merges the settings and chooses the output format. Returns 0, or the exit status of the error. */
 int session_prepare(struct session *s);
 
-/* Prints the error, if there is one, and frees the session. Returns the program's exit status. */
-int session_end(struct session *s, int status);
-
 /* Fails with a usage error if --base was given, for a feature that the protocol's base messages
  * lack. what names that feature in the message. Returns 0, or the exit status of the error. */
 int session_no_base(struct session *s, const char *what);

@@ -54,6 +54,6 @@ tests_unit_tools_commands_SOURCES = $(unit_main) tests/unit/tools/virtual_waits.
 	tests/unit/tools/test_keysave.c
 
 # It starts itself, and so has a main() of its own.
-check_PROGRAMS += tests/unit/tools/test_exec_share
-tests_unit_tools_test_exec_share_SOURCES = tests/unit/tools/test_exec_share.c
-tests_unit_tools_test_exec_share_LDADD = $(tools_test_ldadd)
+check_PROGRAMS += tests/unit/tools/test_subcommand_exec
+tests_unit_tools_test_subcommand_exec_SOURCES = tests/unit/tools/test_subcommand_exec.c
+tests_unit_tools_test_subcommand_exec_LDADD = $(tools_test_ldadd)

@@ -130,17 +130,14 @@ static void reading_goes_on_after_a_fault(void **state)
 static void texts_have_a_limit(void **state)
 {
 	struct opt_texts *texts = calloc(1, sizeof(*texts));
-	const struct opt *o = opts_find(rows, "texts");
-	struct opt row = *o;
+	const struct opt row = {.name = "texts", .kind = OPT_TEXTS};
 	struct fault f = {0};
 
 	(void)state;
-	row.offset = 0;
 	for (int i = 0; i < OPTS_TEXTS_MAX; i++)
 		assert_int_equal(opts_assign(&row, "--texts", "x", texts, &f), 0);
 	assert_int_equal(opts_assign(&row, "--texts", "x", texts, &f), EXIT_USAGE);
 	assert_int_equal(texts->count, OPTS_TEXTS_MAX);
-	assert_null(opts_find(rows, "nothing"));
 	free(texts);
 }
 

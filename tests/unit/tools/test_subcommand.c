@@ -51,7 +51,7 @@ static const struct subcommand get = {
 	.args_size = sizeof(struct get_args),
 	.defaults = &defaults,
 };
-static const struct subcommand ping = {.name = "ping", .operands = "", .summary = "is it there"};
+static const struct subcommand ping = {.name = "ping", .summary = "is it there"};
 static const struct subcommand other = {
 	.name = "other", .summary = "of another program", .program = "another"};
 static const struct subcommand *const commands[] = {&get, &ping, &other, NULL};
@@ -226,7 +226,7 @@ static void help_is_made_of_the_table(void **state)
 static void groups_stand_side_by_side(void **state)
 {
 	static const struct subcommand brief = {
-		.name = "brief", .operands = "", .summary = "long", .brief = "short"};
+		.name = "brief", .summary = "long", .brief = "short"};
 	static const struct subcommand *const all[] = {&get, &ping, &other, &brief, NULL};
 	static const struct command_group groups[] = {
 		{"A", &get}, {"B", &other}, {"C", &brief}, {0}};

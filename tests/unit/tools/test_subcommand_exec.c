@@ -7,7 +7,7 @@
 #include <unistd.h>
 
 #include "base/exitcode.h"
-#include "tools/session/exec_share.h"
+#include "tools/common/subcommand.h"
 
 static void a_missing_program_is_named(void **state)
 {
@@ -16,7 +16,7 @@ static void a_missing_program_is_named(void **state)
 	struct fault f = {0};
 
 	(void)state;
-	assert_int_equal(exec_share(&c, argv, &f), EXIT_FAILED);
+	assert_int_equal(subcommand_exec(&c, argv, &f), EXIT_FAILED);
 	assert_string_equal(f.message, "dht fetch comes with the package dht-no-such-program");
 }
 
@@ -32,7 +32,7 @@ static void the_program_gets_all_arguments(void **state)
 	SKIP_IF_EMULATED("a program cannot start another one of its architecture");
 	pid_t child = fork();
 	if (child == 0)
-		_exit(exec_share(&c, argv, &f));
+		_exit(subcommand_exec(&c, argv, &f));
 	assert_int_equal(waitpid(child, &status, 0), child);
 	assert_true(WIFEXITED(status));
 	assert_int_equal(WEXITSTATUS(status), 42);
