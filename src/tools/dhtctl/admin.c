@@ -106,29 +106,17 @@ bool admin_interrupted(struct admin *a)
 	return true;
 }
 
-int admin_value_status(
-	struct admin *a, int status, const char *value, const char *what, const char *hint)
+int admin_explain_value(struct admin *a, const char *value, const char *what, const char *hint)
 {
 	struct fault *f = &a->console.fault;
 
 	if (f->status == 0 || strcmp(f->code, "invalidParameter") != 0)
-		return status;
+		return f->status;
 	*f = (struct fault){0};
 	return fault_set(f, EXIT_USAGE, "usage", hint, "'%.60s' is not %s", value, what);
 }
 
 /* ---- For commands ---- */
-
-int admin_ask_and_show(
-	const struct invocation *v, const char *method, json_t *parameters, admin_show *show)
-{
-	struct admin *a = v->context;
-	json_t *reply = admin_ask(a, method, parameters);
-	int status = reply ? show(v, reply) : a->console.fault.status;
-
-	json_decref(reply);
-	return status;
-}
 
 /* Sets a usage error unless there is exactly one operand. `what` names it, such as "hash". */
 static int take_one(const struct invocation *v, const char *what)
@@ -144,16 +132,17 @@ static int take_one(const struct invocation *v, const char *what)
 	return EXIT_USAGE;
 }
 
-int admin_ask_about_peer(const struct invocation *v, const char *method, admin_show *show)
+json_t *admin_ask_about_peer(const struct invocation *v, const char *method)
 {
 	const char *address = v->argv[0];
+	struct admin *a = v->context;
 
 	if (take_one(v, "address") != 0)
-		return EXIT_USAGE;
-	int status = admin_ask_and_show(
-		v, method, json_pack("{s:o}", "address", text_json(address)), show);
-	return admin_value_status(v->context, status, address, "the address of a server",
-		"give IP, IPV4:PORT or [IPV6]:PORT");
+		return NULL;
+	json_t *reply = admin_ask(a, method, json_pack("{s:o}", "address", text_json(address)));
+	admin_explain_value(
+		a, address, "the address of a server", "give IP, IPV4:PORT or [IPV6]:PORT");
+	return reply;
 }
 
 int admin_read_hash(const struct invocation *v, char text[static ADMIN_HASH_MAX])

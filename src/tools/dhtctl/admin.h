@@ -74,22 +74,14 @@ bool admin_pause(const struct admin *a, uint64_t end_ms);
 /* Returns whether the pending error is an interrupted call, and if so clears it. */
 bool admin_interrupted(struct admin *a);
 
-/* Returns `status`, the result of a call. But if the server rejected the parameter, replaces the
- * error with the usage error "'VALUE' is not WHAT". */
-int admin_value_status(
-	struct admin *a, int status, const char *value, const char *what, const char *hint);
+/* If the server has rejected the parameter of a call, replaces the error with the usage error
+ * "'VALUE' is not WHAT". Returns the exit status of the error, if there is one. */
+int admin_explain_value(struct admin *a, const char *value, const char *what, const char *hint);
 
 /* ---- For commands, whose context is the struct admin ---- */
 
-/* Shows a reply, which is borrowed. Returns the exit status. */
-typedef int admin_show(const struct invocation *v, json_t *reply);
-
-/* Calls a method and shows the reply. Takes ownership of parameters. Returns the exit status. */
-int admin_ask_and_show(
-	const struct invocation *v, const char *method, json_t *parameters, admin_show *show);
-
-/* Like admin_ask_and_show(), with the only operand, a server's address, as the parameter. */
-int admin_ask_about_peer(const struct invocation *v, const char *method, admin_show *show);
+/* Like admin_ask(), with the only operand, a server's address, as the parameter. */
+json_t *admin_ask_about_peer(const struct invocation *v, const char *method);
 
 /* Parses the only operand as a hash, and writes it in hexadecimal. Returns 0 or an exit status. */
 int admin_read_hash(const struct invocation *v, char text[static ADMIN_HASH_MAX]);

@@ -6,11 +6,14 @@
 #include "tools/dhtctl/admin.h"
 #include "tools/dhtctl/commands.h"
 
-static int show_added_peer(const struct invocation *v, json_t *reply)
+static int add_peer_run(const struct invocation *v)
 {
+	json_t *reply = admin_ask_about_peer(v, CONTROL "AddPeer");
 	const char *member = reply_text(reply, "member");
 	struct admin *a = v->context;
 
+	if (!reply)
+		return a->console.fault.status;
 	if (strcmp(member, "dead") == 0)
 		console_note(&a->console,
 			"that server is a member already, but dead: dhtd tries again to reach it");
@@ -19,12 +22,7 @@ static int show_added_peer(const struct invocation *v, json_t *reply)
 	else
 		console_note(&a->console,
 			"dhtd asks that server to join: dhtctl peers lists it once it has joined");
-	return render_document(&a->console, json_incref(reply), EXIT_DONE);
-}
-
-static int add_peer_run(const struct invocation *v)
-{
-	return admin_ask_about_peer(v, CONTROL "AddPeer", show_added_peer);
+	return render_document(&a->console, reply, EXIT_DONE);
 }
 
 const struct subcommand cmd_add_peer = {

@@ -134,27 +134,25 @@ static const struct column columns[] = {
 	{0},
 };
 
-static int show_settings(const struct invocation *v, json_t *reply)
+static int config_run(const struct invocation *v)
 {
-	json_t *settings = json_object_get(reply, "settings"), *wanted = json_array();
 	const struct config_args *given = v->args;
 	struct admin *a = v->context;
-	int status = check_names(a, settings, v->argc, v->argv);
+	json_t *reply = admin_ask(a, CONTROL "GetConfig", NULL);
+	json_t *settings = json_object_get(reply, "settings");
 
+	if (!reply || check_names(a, settings, v->argc, v->argv) != 0) {
+		json_decref(reply);
+		return a->console.fault.status;
+	}
+	json_t *wanted = json_array();
 	for (size_t i = 0; i < json_array_size(settings); i++)
 		if (is_wanted(json_array_get(settings, i), given, v->argc, v->argv))
 			json_array_append(wanted, json_array_get(settings, i));
-	if (status == 0 && given->changed && json_array_size(wanted) == 0)
+	if (given->changed && json_array_size(wanted) == 0)
 		console_note(&a->console, "all settings have their default values");
 	json_object_set_new(reply, "settings", wanted);
-	return status ? status
-	              : render_rows(
-				&a->console, columns, "settings", json_incref(reply), EXIT_DONE);
-}
-
-static int config_run(const struct invocation *v)
-{
-	return admin_ask_and_show(v, CONTROL "GetConfig", NULL, show_settings);
+	return render_rows(&a->console, columns, "settings", reply, EXIT_DONE);
 }
 
 const struct subcommand cmd_config = {

@@ -21,16 +21,19 @@ static const struct column columns[] = {
 	{0},
 };
 
-static int show_dropped_peer(const struct invocation *v, json_t *reply)
+static int drop_one(const struct invocation *v)
 {
+	json_t *reply = admin_ask_about_peer(v, CONTROL "DropPeer");
 	struct admin *a = v->context;
 
+	if (!reply)
+		return a->console.fault.status;
 	console_note(&a->console, "%s",
 		json_is_true(json_object_get(reply, "forgotten"))
 			? "the dead server is removed, and the other members are told"
 			: "that server is not dead yet: it is removed in a few seconds, unless it "
 			  "answers");
-	return render_document(&a->console, json_incref(reply), EXIT_DONE);
+	return render_document(&a->console, reply, EXIT_DONE);
 }
 
 /* Drops one member of the list from ListPeers, and appends the reply to `dropped`. Returns 0 or an
@@ -77,7 +80,7 @@ static int drop_peer_run(const struct invocation *v)
 	struct admin *a = v->context;
 
 	if (!given->dead)
-		return admin_ask_about_peer(v, CONTROL "DropPeer", show_dropped_peer);
+		return drop_one(v);
 	if (v->argc > 0)
 		return fault_set(&a->console.fault, EXIT_USAGE, "usage", "leave out one of the two",
 			"drop-peer takes an address or --dead, not both");

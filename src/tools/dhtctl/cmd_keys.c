@@ -110,17 +110,21 @@ static void save(struct admin *a, json_t *reply)
 	*f = (struct fault){0};
 }
 
-static int show_keys(const struct invocation *v, json_t *reply)
+static int call_and_show(const struct invocation *v, const char *method, json_t *parameters)
 {
 	struct admin *a = v->context;
+	json_t *reply = admin_ask(a, method, parameters);
 	int status;
 
+	if (!reply)
+		return a->console.fault.status;
 	save(a, reply);
 	status = render_rows(&a->console, columns, "keys", json_incref(reply), EXIT_DONE);
 	if (json_array_size(json_object_get(reply, "keys")) == 0)
 		console_note(&a->console, "no keys: the servers send unencrypted");
 	if (json_is_false(json_object_get(reply, "persistent")))
 		warn(v, reply);
+	json_decref(reply);
 	return status;
 }
 
@@ -203,7 +207,7 @@ static int keys_run(const struct invocation *v)
 		parameters = read_key(given->key_file, f);
 	else if (operand)
 		parameters = read_id(operand, f);
-	return f->status ? f->status : admin_ask_and_show(v, action->method, parameters, show_keys);
+	return f->status ? f->status : call_and_show(v, action->method, parameters);
 }
 
 const struct subcommand cmd_keys = {

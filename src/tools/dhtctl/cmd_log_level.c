@@ -10,31 +10,28 @@ static const struct column columns[] = {
 	{0},
 };
 
-static int show_level(const struct invocation *v, json_t *status)
+static int show_level(struct admin *a)
 {
-	struct admin *a = v->context;
+	json_t *status = admin_ask(a, CONTROL "GetStatus", NULL);
 
-	return render_sheet(&a->console, columns,
-		json_pack("{s:s}", "level", reply_text(status, "logLevel")), EXIT_DONE);
-}
-
-static int show_change(const struct invocation *v, json_t *reply)
-{
-	struct admin *a = v->context;
-
-	return render_sheet(&a->console, columns, json_incref(reply), EXIT_DONE);
+	if (!status)
+		return a->console.fault.status;
+	json_t *level = json_pack("{s:s}", "level", reply_text(status, "logLevel"));
+	json_decref(status);
+	return render_sheet(&a->console, columns, level, EXIT_DONE);
 }
 
 static int log_level_run(const struct invocation *v)
 {
+	struct admin *a = v->context;
 	const char *level = v->argv[0];
-	int status;
 
 	if (v->argc == 0)
-		return admin_ask_and_show(v, CONTROL "GetStatus", NULL, show_level);
-	status = admin_ask_and_show(
-		v, CONTROL "SetLogLevel", json_pack("{s:s}", "level", level), show_change);
-	return admin_value_status(v->context, status, level, "a value for LEVEL", ADMIN_LEVELS);
+		return show_level(a);
+	json_t *reply = admin_ask(a, CONTROL "SetLogLevel", json_pack("{s:s}", "level", level));
+	if (reply)
+		return render_sheet(&a->console, columns, reply, EXIT_DONE);
+	return admin_explain_value(a, level, "a value for LEVEL", ADMIN_LEVELS);
 }
 
 const struct subcommand cmd_log_level = {

@@ -5,19 +5,18 @@
 #include "tools/dhtctl/admin.h"
 #include "tools/dhtctl/commands.h"
 
-static int show_metrics(const struct invocation *v, json_t *reply)
-{
-	struct admin *a = v->context;
-
-	if (console_json(&a->console))
-		return render_document(&a->console, json_incref(reply), EXIT_DONE);
-	fputs(reply_text(reply, "text"), a->console.out);
-	return console_written(&a->console, EXIT_DONE);
-}
-
 static int metrics_run(const struct invocation *v)
 {
-	return admin_ask_and_show(v, CONTROL "GetMetrics", NULL, show_metrics);
+	struct admin *a = v->context;
+	json_t *reply = admin_ask(a, CONTROL "GetMetrics", NULL);
+
+	if (!reply)
+		return a->console.fault.status;
+	if (console_json(&a->console))
+		return render_document(&a->console, reply, EXIT_DONE);
+	fputs(reply_text(reply, "text"), a->console.out);
+	json_decref(reply);
+	return console_written(&a->console, EXIT_DONE);
 }
 
 const struct subcommand cmd_metrics = {

@@ -69,9 +69,9 @@ static int monitor_run(const struct invocation *v)
 	waiting_start("for lines of the log; Ctrl-C ends this");
 	status = follow(a, given);
 	waiting_end();
-	return given->level ? admin_value_status(
-				      a, status, given->level, "a value for --level", ADMIN_LEVELS)
-	                    : status;
+	if (given->level)
+		admin_explain_value(a, given->level, "a value for --level", ADMIN_LEVELS);
+	return status;
 }
 
 const struct subcommand cmd_monitor = {

@@ -128,14 +128,17 @@ static void note_silent_seed(const struct console *c, const json_t *seed)
 	json_decref(at);
 }
 
-static int show_peers(const struct invocation *v, json_t *reply)
+static int peers_run(const struct invocation *v)
 {
+	json_t *reply = admin_ask(v->context, CONTROL "ListPeers", NULL);
 	const json_t *peers = json_object_get(reply, "peers");
 	const json_t *wrong = json_object_get(reply, "wrongKeys");
 	const json_t *silent = json_object_get(reply, "silentSeeds");
 	struct console *c = &((struct admin *)v->context)->console;
-	int status = render_rows(c, columns, "peers", json_incref(reply), EXIT_DONE);
 
+	if (!reply)
+		return c->fault.status;
+	int status = render_rows(c, columns, "peers", json_incref(reply), EXIT_DONE);
 	if (json_array_size(peers) == 0)
 		console_note(c, "no other servers");
 	for (size_t i = 0; i < json_array_size(peers); i++)
@@ -147,12 +150,8 @@ static int show_peers(const struct invocation *v, json_t *reply)
 		note_silent_seed(c, json_array_get(silent, i));
 	if (*reply_text(reply, "seedFault"))
 		console_note(c, "%s", reply_text(reply, "seedFault"));
+	json_decref(reply);
 	return status;
-}
-
-static int peers_run(const struct invocation *v)
-{
-	return admin_ask_and_show(v, CONTROL "ListPeers", NULL, show_peers);
 }
 
 const struct subcommand cmd_peers = {

@@ -76,21 +76,15 @@ static int show_for_people(struct admin *a, const json_t *reply, bool dry_run)
 	return EXIT_DONE;
 }
 
-static int outcome_status(const json_t *reply)
+static int show_reload(struct admin *a, const struct reload_args *given, json_t *reply)
 {
-	return strcmp(reply_text(reply, "outcome"), "rejected") == 0 ? EXIT_BAD_CONFIG : EXIT_DONE;
-}
-
-static int show_reload(const struct invocation *v, json_t *reply)
-{
-	const struct reload_args *given = v->args;
-	struct admin *a = v->context;
+	int status = reply_is(reply, "outcome", "rejected") ? EXIT_BAD_CONFIG : EXIT_DONE;
 
 	if (given->quiet)
-		return outcome_status(reply);
+		return status;
 	if (!console_json(&a->console))
 		return show_for_people(a, reply, given->dry_run);
-	return render_document(&a->console, json_incref(reply), outcome_status(reply));
+	return render_document(&a->console, json_incref(reply), status);
 }
 
 static int reload_run(const struct invocation *v)
@@ -98,12 +92,13 @@ static int reload_run(const struct invocation *v)
 	const struct reload_args *given = v->args;
 	struct admin *a = v->context;
 	json_t *parameters = json_pack("{s:b}", "dryRun", given->dry_run);
-	int status;
 
 	/* Without its parameters, a dry run would become a real reload. */
 	if (!parameters)
 		return fault_no_memory(&a->console.fault);
-	status = admin_ask_and_show(v, CONTROL "Reload", parameters, show_reload);
+	json_t *reply = admin_ask(a, CONTROL "Reload", parameters);
+	int status = reply ? show_reload(a, given, reply) : a->console.fault.status;
+	json_decref(reply);
 	/* With --quiet only mistakes in the command line are printed, as the daemon's log does not
 	 * have those. */
 	if (given->quiet && a->console.fault.status != EXIT_USAGE)

@@ -62,20 +62,20 @@ static void add_group(json_t *rows, const char *group, const json_t *counters, b
 }
 
 /* Prints the counters by group, and then the gauges, which are in no group. */
-static int show_counters(const struct invocation *v, json_t *stats)
+static int show_counters(struct admin *a, bool all)
 {
-	const struct stats_args *given = v->args;
-	struct admin *a = v->context;
-	json_t *rows = json_array(), *value;
+	json_t *stats = admin_ask(a, CONTROL "GetStats", NULL), *value;
 	const char *name;
 
-	if (console_json(&a->console)) {
-		json_decref(rows);
-		return render_document(&a->console, json_incref(stats), EXIT_DONE);
-	}
+	if (!stats)
+		return a->console.fault.status;
+	if (console_json(&a->console))
+		return render_document(&a->console, stats, EXIT_DONE);
+	json_t *rows = json_array();
 	json_object_foreach(stats, name, value) if (json_is_object(value))
-		add_group(rows, name, value, given->all);
-	add_group(rows, "now", stats, given->all);
+		add_group(rows, name, value, all);
+	add_group(rows, "now", stats, all);
+	json_decref(stats);
 	return render_rows(
 		&a->console, columns, "rows", json_pack("{s:o}", "rows", rows), EXIT_DONE);
 }
@@ -139,7 +139,7 @@ static int stats_run(const struct invocation *v)
 	if (given->interval_ms || given->count)
 		return fault_set(&a->console.fault, EXIT_USAGE, "usage", "add --watch",
 			"--interval and --count are for --watch");
-	return admin_ask_and_show(v, CONTROL "GetStats", NULL, show_counters);
+	return show_counters(a, given->all);
 }
 
 const struct subcommand cmd_stats = {

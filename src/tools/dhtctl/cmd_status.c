@@ -142,15 +142,6 @@ static const struct column columns[] = {
 	{0},
 };
 
-static int show_status(const struct invocation *v, json_t *status)
-{
-	bool healthy = strcmp(reply_text(status, "health"), "healthy") == 0;
-	struct admin *a = v->context;
-
-	return render_sheet(
-		&a->console, columns, json_incref(status), healthy ? EXIT_DONE : EXIT_UNHEALTHY);
-}
-
 /* A server that has just started looks for the others, and compares its records with theirs. It is
  * degraded meanwhile, but mostly for less than a second. */
 static bool has_just_started(const json_t *status)
@@ -174,10 +165,10 @@ static int status_run(const struct invocation *v)
 		json_decref(reply);
 		reply = admin_ask(a, CONTROL "GetStatus", NULL);
 	}
-	int status = reply ? show_status(v, reply) : a->console.fault.status;
-
-	json_decref(reply);
-	return status;
+	if (!reply)
+		return a->console.fault.status;
+	bool healthy = reply_is(reply, "health", "healthy");
+	return render_sheet(&a->console, columns, reply, healthy ? EXIT_DONE : EXIT_UNHEALTHY);
 }
 
 const struct subcommand cmd_status = {

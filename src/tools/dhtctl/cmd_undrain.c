@@ -4,20 +4,18 @@
 #include "tools/dhtctl/admin.h"
 #include "tools/dhtctl/commands.h"
 
-static int show_undrained(const struct invocation *v, json_t *reply)
+static int undrain_run(const struct invocation *v)
 {
 	struct admin *a = v->context;
+	json_t *reply = admin_ask(a, CONTROL "Undrain", NULL);
 
+	if (!reply)
+		return a->console.fault.status;
 	console_note(&a->console, "%s",
 		json_is_false(json_object_get(reply, "changed"))
 			? "the server is not being drained: nothing has changed"
 			: "the server takes its partitions back: dhtctl status shows the progress");
-	return render_document(&a->console, json_incref(reply), EXIT_DONE);
-}
-
-static int undrain_run(const struct invocation *v)
-{
-	return admin_ask_and_show(v, CONTROL "Undrain", NULL, show_undrained);
+	return render_document(&a->console, reply, EXIT_DONE);
 }
 
 const struct subcommand cmd_undrain = {
