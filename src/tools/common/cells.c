@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 #include "tools/common/cells.h"
 
+#include <string.h>
+
 #include "base/addr.h"
 #include "tools/common/text.h"
 
@@ -16,6 +18,16 @@ uint64_t reply_number(const json_t *object, const char *key)
 	json_int_t n = json_integer_value(json_object_get(object, key));
 
 	return n > 0 ? (uint64_t)n : 0;
+}
+
+bool reply_flag(const json_t *object, const char *key)
+{
+	return json_is_true(json_object_get(object, key));
+}
+
+bool reply_is(const json_t *object, const char *key, const char *text)
+{
+	return strcmp(reply_text(object, key), text) == 0;
 }
 
 json_t *cell_text(const json_t *row, const char *key)

@@ -8,6 +8,7 @@
 #define DHT_TOOLS_CELLS_H
 
 #include <jansson.h>
+#include <stdbool.h>
 #include <stdint.h>
 
 /* Returns a string field, borrowed; "" if the field is not a string. */
@@ -15,6 +16,10 @@ const char *reply_text(const json_t *object, const char *key);
 
 /* Returns an integer field; 0 if the field is not an integer, or is negative. */
 uint64_t reply_number(const json_t *object, const char *key);
+
+/* Whether a field is true, and whether it is this text. */
+bool reply_flag(const json_t *object, const char *key);
+bool reply_is(const json_t *object, const char *key, const char *text);
 
 /* ---- Cell formatters: each returns a new string, or NULL for an empty cell ---- */
 

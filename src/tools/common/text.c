@@ -104,6 +104,13 @@ void text_fold(const char *text, size_t indent, size_t limit, FILE *out)
 	}
 }
 
+void text_append(char *list, size_t size, const char *separator, const char *item)
+{
+	size_t len = strlen(list);
+
+	snprintf(list + len, size - len, "%s%s", len > 0 ? separator : "", item);
+}
+
 void text_duration(uint64_t seconds, char out[static TEXT_DURATION_MAX])
 {
 	static const struct {

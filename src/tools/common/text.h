@@ -40,6 +40,9 @@ size_t text_width(const char *s);
  * line, with the same indent. */
 void text_fold(const char *text, size_t indent, size_t limit, FILE *out);
 
+/* Appends an item to a list, after the separator unless it is the first. Truncates to size. */
+void text_append(char *list, size_t size, const char *separator, const char *item);
+
 /* In the two largest units: "2d 3h", "29m 58s", "12s". */
 void text_duration(uint64_t seconds, char out[static TEXT_DURATION_MAX]);
 

@@ -81,6 +81,15 @@ int admin_check_answers(struct admin *a)
 	return a->console.fault.status;
 }
 
+int admin_check_health(const json_t *status, const char *reason, struct fault *why)
+{
+	if (reply_is(status, "health", "healthy") && !reply_flag(status, "starting") &&
+		reply_number(json_object_get(status, "partitions"), "partial") == 0)
+		return 0;
+	return fault_set(why, EXIT_NO_ANSWER, "degraded", NULL, "degraded: %s",
+		reason ? reason : "it does not have all its records yet");
+}
+
 bool admin_pause(const struct admin *a, uint64_t end_ms)
 {
 	struct pollfd fds[2] = {

@@ -68,6 +68,11 @@ json_t *admin_ask_all(struct admin *a, const char *method, json_t *parameters, c
 /* Checks that the daemon answers. Returns 0, or the error's exit status. */
 int admin_check_answers(struct admin *a);
 
+/* Returns 0 if the reply to GetStatus says that the server is healthy, and otherwise sets `why`,
+ * with `reason` unless that is NULL. Also checks "starting" and "partial", because dhtd 0.2
+ * reports itself healthy while it still copies records. */
+int admin_check_health(const json_t *status, const char *reason, struct fault *why);
+
 /* Sleeps until end_ms or an interrupt. Returns true if it was interrupted. */
 bool admin_pause(const struct admin *a, uint64_t end_ms);
 

@@ -111,7 +111,7 @@ static json_t *changes_by(const json_t *setting, const char *key)
 {
 	if (json_is_false(json_object_get(setting, "used")))
 		return json_string("not used");
-	return json_string(json_is_true(json_object_get(setting, key)) ? "reload" : "restart");
+	return json_string(reply_flag(setting, key) ? "reload" : "restart");
 }
 
 static json_t *place_of(const json_t *setting, const char *key)

@@ -37,17 +37,6 @@ struct left {
 	uint64_t owned, kept;
 };
 
-static struct left left_of(const json_t *reply)
-{
-	const json_t *partitions = json_object_get(reply, "partitions");
-
-	return (struct left){
-		.drained = json_is_true(json_object_get(reply, "drained")),
-		.owned = reply_number(partitions, "owned"),
-		.kept = reply_number(partitions, "kept"),
-	};
-}
-
 static int show_drained(struct admin *a, const struct left *left)
 {
 	return render_sheet(&a->console, columns,
@@ -74,7 +63,10 @@ static int ask_progress(struct admin *a, const char *method, struct left *left)
 
 	if (!reply)
 		return a->console.fault.status;
-	*left = left_of(reply);
+	const json_t *partitions = json_object_get(reply, "partitions");
+	left->drained = reply_flag(reply, "drained");
+	left->owned = reply_number(partitions, "owned");
+	left->kept = reply_number(partitions, "kept");
 	json_decref(reply);
 	return 0;
 }

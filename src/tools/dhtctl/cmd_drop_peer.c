@@ -29,7 +29,7 @@ static int drop_one(const struct invocation *v)
 	if (!reply)
 		return a->console.fault.status;
 	console_note(&a->console, "%s",
-		json_is_true(json_object_get(reply, "forgotten"))
+		reply_flag(reply, "forgotten")
 			? "the dead server is removed, and the other members are told"
 			: "that server is not dead yet: it is removed in a few seconds, unless it "
 			  "answers");
@@ -58,7 +58,7 @@ static int drop_dead(struct admin *a)
 
 	for (size_t i = 0; i < json_array_size(peers) && status == 0; i++) {
 		const json_t *peer = json_array_get(peers, i);
-		if (strcmp(reply_text(peer, "state"), "dead") == 0)
+		if (reply_is(peer, "state", "dead"))
 			status = drop_listed(a, peer, dropped);
 	}
 	json_decref(reply);

@@ -11,32 +11,27 @@ static enum tone has_tone(const char *text)
 	return strcmp(text, "no answer") == 0 ? TONE_BAD : TONE_NONE;
 }
 
-static bool is(const json_t *replica, const char *key)
-{
-	return json_is_true(json_object_get(replica, key));
-}
-
 static json_t *role_of(const json_t *replica, const char *key)
 {
-	if (is(replica, key))
+	if (reply_flag(replica, key))
 		return json_string("owner");
-	return json_string(is(replica, "self") ? "this server" : "next");
+	return json_string(reply_flag(replica, "self") ? "this server" : "next");
 }
 
 static json_t *has_of(const json_t *replica, const char *key)
 {
-	if (!is(replica, key))
+	if (!reply_flag(replica, key))
 		return json_string("no answer");
-	if (is(replica, "complete"))
+	if (reply_flag(replica, "complete"))
 		return json_string("all");
-	if (is(replica, "owner"))
+	if (reply_flag(replica, "owner"))
 		return json_string("not all yet");
 	return json_string(reply_number(replica, "providers") > 0 ? "a copy" : "nothing");
 }
 
 static json_t *providers_of(const json_t *replica, const char *key)
 {
-	return is(replica, "answered") ? json_incref(json_object_get(replica, key)) : NULL;
+	return reply_flag(replica, "answered") ? json_incref(json_object_get(replica, key)) : NULL;
 }
 
 static const struct column columns[] = {
@@ -58,7 +53,7 @@ static int outcome(const json_t *replicas)
 
 	for (size_t i = 0; i < json_array_size(replicas); i++) {
 		const json_t *one = json_array_get(replicas, i);
-		whole &= is(one, "answered");
+		whole &= reply_flag(one, "answered");
 		found |= reply_number(one, "providers") > 0;
 	}
 	if (!whole)

@@ -29,9 +29,9 @@ static const struct opt options[] = {
 
 static json_t *use_of(const json_t *key, const char *field)
 {
-	if (json_is_true(json_object_get(key, field)))
+	if (reply_flag(key, field))
 		return json_string("encrypts");
-	return json_string(json_is_true(json_object_get(key, "here")) ? "decrypts" : "not here");
+	return json_string(reply_flag(key, "here") ? "decrypts" : "not here");
 }
 
 static json_t *count_of(const json_t *key, const char *field)

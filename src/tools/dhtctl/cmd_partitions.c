@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/exitcode.h"
+#include "tools/common/text.h"
 #include "tools/dhtctl/admin.h"
 #include "tools/dhtctl/commands.h"
 
@@ -56,13 +57,10 @@ static json_t *owners_of(const json_t *row, const char *key)
 {
 	const json_t *owners = json_object_get(row, key);
 	char text[OWNERS_MAX] = "";
-	size_t len = 0;
 
-	for (size_t i = 0; i < json_array_size(owners) && len < sizeof(text); i++) {
+	for (size_t i = 0; i < json_array_size(owners); i++) {
 		const char *at = json_string_value(json_array_get(owners, i));
-		int n = snprintf(
-			text + len, sizeof(text) - len, "%s%s", len ? " " : "", at ? at : "");
-		len += n > 0 ? (size_t)n : 0;
+		text_append(text, sizeof(text), " ", at ? at : "");
 	}
 	return *text ? json_string(text) : NULL;
 }
@@ -84,7 +82,7 @@ static void complete_servers(json_t *reply)
 	{
 		if (reply_number(reply, "total") > 0)
 			json_object_set(server, "total", json_object_get(reply, "total"));
-		if (json_is_true(json_object_get(server, "self")))
+		if (reply_flag(server, "self"))
 			json_object_set(server, "own", json_object_get(reply, "own"));
 	}
 }

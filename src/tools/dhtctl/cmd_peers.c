@@ -35,14 +35,13 @@ static void format_ms(uint64_t ms, char out[static TEXT_DURATION_MAX])
 
 static json_t *state_of(const json_t *peer, const char *key)
 {
-	return json_is_true(json_object_get(peer, "stopped")) ? json_string("stopped")
-	                                                      : cell_text(peer, key);
+	return reply_flag(peer, "stopped") ? json_string("stopped") : cell_text(peer, key);
 }
 
 /* The LINK cell. A link with one of its two ports blocked passes keep-alives, but is not "good". */
 static json_t *link_of(const json_t *peer, const char *key)
 {
-	bool half = strcmp(reply_text(peer, key), "good") == 0 && *reply_text(peer, "linkFault");
+	bool half = reply_is(peer, key, "good") && *reply_text(peer, "linkFault");
 
 	return half ? json_string("portClosed") : cell_text(peer, key);
 }

@@ -9,6 +9,7 @@
 #include "base/exitcode.h"
 #include "client/dht.h"
 #include "sys/text_json.h"
+#include "tools/common/text.h"
 #include "tools/dhtctl/admin.h"
 #include "tools/dhtctl/commands.h"
 #include "tools/dhtctl/report.h"
@@ -141,13 +142,6 @@ static int collect_contents(struct making *m)
 
 /* ---- The summary ---- */
 
-static void add_name(char names[static NAMES_MAX], const char *name)
-{
-	size_t n = strlen(names);
-
-	snprintf(names + n, NAMES_MAX - n, "%s%s", n > 0 ? ", " : "", name);
-}
-
 /* Prints the names of the files that are missing from the report, one line for each reason. */
 static void tell_missing(const struct console *c, const json_t *missing)
 {
@@ -158,7 +152,8 @@ static void tell_missing(const struct console *c, const json_t *missing)
 		char names[NAMES_MAX] = "";
 
 		for (const char *same = reason; i < count && strcmp(same, reason) == 0;) {
-			add_name(names, reply_text(json_array_get(missing, i), "name"));
+			text_append(names, sizeof(names), ", ",
+				reply_text(json_array_get(missing, i), "name"));
 			same = reply_text(json_array_get(missing, ++i), "reason");
 		}
 		console_note(c, "missing: %s: %s", names, reason);
@@ -174,7 +169,8 @@ static void tell_contents(struct making *m)
 	if (strcmp(m->report.file, "-") == 0)
 		c.out = c.err;
 	for (size_t i = 0; i < json_array_size(m->contents); i++)
-		add_name(names, json_string_value(json_array_get(m->contents, i)));
+		text_append(names, sizeof(names), ", ",
+			json_string_value(json_array_get(m->contents, i)));
 	console_line(&c, "%s: %s", m->report.file, names);
 	console_line(&c, "It contains addresses, but no passwords or keys.");
 	tell_missing(&c, m->missing);

@@ -27,9 +27,9 @@ static json_t *members_of(const json_t *status, const char *key)
 	const char *end = "";
 	char of[48] = "";
 
-	if (json_is_true(json_object_get(status, "drained")))
+	if (reply_flag(status, "drained"))
 		end = ", drained";
-	else if (json_is_true(json_object_get(status, "leaving")))
+	else if (reply_flag(status, "leaving"))
 		end = ", draining";
 	if (known > 0)
 		snprintf(of, sizeof(of), " of %" PRIu64 " alive", known);
@@ -48,7 +48,7 @@ static json_t *partitions_of(const json_t *status, const char *key)
 	if (partial)
 		snprintf(more[0], sizeof(more[0]), ", %" PRIu64 " to get", partial);
 	/* After a drain the kept partitions are empty, so they are not shown. */
-	if (kept && !json_is_true(json_object_get(status, "drained")))
+	if (kept && !reply_flag(status, "drained"))
 		snprintf(more[1], sizeof(more[1]), ", %" PRIu64 " kept for others", kept);
 	return json_sprintf(
 		"%" PRIu64 " owned%s%s", reply_number(partitions, "owned"), more[0], more[1]);
@@ -148,7 +148,7 @@ static bool has_just_started(const json_t *status)
 {
 	const json_t *uptime = json_object_get(status, "uptimeSeconds");
 
-	return json_is_true(json_object_get(status, "starting")) ||
+	return reply_flag(status, "starting") ||
 	       (json_is_false(json_object_get(status, "settled")) &&
 		       reply_number(status, "members") > 1 && uptime &&
 		       json_integer_value(uptime) < START_MS / 1000);

@@ -37,21 +37,6 @@ static const struct wait_args defaults = {.members = 1};
 
 static const struct column columns[] = {{.key = "members", .title = "members"}, {0}};
 
-/* Returns 0 if the server is healthy. Also checks "starting" and "partial", because dhtd 0.2
- * reports itself healthy while it still copies records. */
-static int check_health(const json_t *status, struct fault *why)
-{
-	const json_t *reasons = json_object_get(status, "reasons");
-	const char *reason = json_string_value(json_array_get(reasons, 0));
-
-	if (strcmp(reply_text(status, "health"), "healthy") == 0 &&
-		!json_is_true(json_object_get(status, "starting")) &&
-		reply_number(json_object_get(status, "partitions"), "partial") == 0)
-		return 0;
-	return fault_set(why, EXIT_NO_ANSWER, "degraded", NULL, "degraded: %s",
-		reason ? reason : "it does not have all its records yet");
-}
-
 /* Polls the server once. Returns 0 if it meets the conditions; otherwise sets `why` and returns its
  * exit status. */
 static int check_server(
@@ -62,13 +47,15 @@ static int check_server(
 	if (!status)
 		return why->status;
 	*found = reply_number(status, "members");
+	const char *reason = json_string_value(
+		json_array_get(json_object_get(status, "reasons"), 0));
 	int result = 0;
 	if (*found < wanted->members)
 		result = fault_set(why, EXIT_NO_ANSWER, "tooFew",
 			"see dhtctl status and dhtctl peers", "%lu of %u members are up",
 			(unsigned long)*found, wanted->members);
 	else if (wanted->healthy)
-		result = check_health(status, why);
+		result = admin_check_health(status, reason, why);
 	json_decref(status);
 	return result;
 }
@@ -77,33 +64,26 @@ static int check_server(
 struct note {
 	uint64_t due_ms, end_ms, members; /* members: the count printed last */
 	bool degraded;                    /* a reason was printed */
+	char span[UNITS_TEXT_MAX];        /* the timeout */
 };
 
-static void tell_missing_members(
-	struct admin *a, struct note *n, uint64_t members, uint32_t wanted, uint32_t timeout_ms)
+static void tell_missing_members(struct admin *a, struct note *n, uint64_t members, uint32_t wanted)
 {
-	char span[UNITS_TEXT_MAX];
-
 	if (clock_ms() < n->due_ms || members == n->members)
 		return;
 	n->members = members;
-	duration_format(timeout_ms, span);
 	console_note(&a->console,
 		"%lu of %u members are up; dhtctl waits up to %s for the others, and the server "
 		"works meanwhile",
-		(unsigned long)members, wanted, span);
+		(unsigned long)members, wanted, n->span);
 }
 
-static void tell_degraded(
-	struct admin *a, struct note *n, const struct fault *why, uint32_t timeout_ms)
+static void tell_degraded(struct admin *a, struct note *n, const struct fault *why)
 {
-	char span[UNITS_TEXT_MAX];
-
 	if (clock_ms() < n->due_ms || n->degraded || clock_left_ms(n->end_ms) < NOTE_MS)
 		return;
 	n->degraded = true;
-	duration_format(timeout_ms, span);
-	console_note(&a->console, "%s; dhtctl waits up to %s", why->message, span);
+	console_note(&a->console, "%s; dhtctl waits up to %s", why->message, n->span);
 }
 
 /* Whether the error may be temporary, so that a retry makes sense. */
@@ -112,12 +92,10 @@ static bool may_pass(const struct fault *why)
 	return why->status == EXIT_UNREACHABLE || why->status == EXIT_NO_ANSWER;
 }
 
-static int set_wait_fault(struct admin *a, uint32_t timeout_ms, const struct fault *why)
+static int set_wait_fault(struct admin *a, const char *span, const struct fault *why)
 {
 	struct fault *f = &a->console.fault;
-	char span[UNITS_TEXT_MAX];
 
-	duration_format(timeout_ms, span);
 	if (!may_pass(why))
 		*f = *why;
 	else
@@ -131,6 +109,7 @@ static int wait_for(struct admin *a, const struct wait_args *wanted, uint32_t ti
 	uint64_t start = clock_ms(), end = start + timeout_ms, pause = PAUSE_MIN_MS, members = 0;
 	struct note told = {.due_ms = start + NOTE_MS, .end_ms = end};
 
+	duration_format(timeout_ms, told.span);
 	for (;;) {
 		int left = clock_left_ms(end);
 		struct fault why = {0};
@@ -141,11 +120,11 @@ static int wait_for(struct admin *a, const struct wait_args *wanted, uint32_t ti
 			return render_sheet(&a->console, columns,
 				json_pack("{s:I}", "members", (json_int_t)members), EXIT_DONE);
 		if (!may_pass(&why) || clock_left_ms(end) == 0)
-			return set_wait_fault(a, timeout_ms, &why);
+			return set_wait_fault(a, told.span, &why);
 		if (strcmp(why.code, "degraded") == 0)
-			tell_degraded(a, &told, &why, timeout_ms);
+			tell_degraded(a, &told, &why);
 		else if (why.status == EXIT_NO_ANSWER)
-			tell_missing_members(a, &told, members, wanted->members, timeout_ms);
+			tell_missing_members(a, &told, members, wanted->members);
 		admin_pause(a, clock_ms() + pause < end ? clock_ms() + pause : end);
 		pause = pause * 2 < PAUSE_MAX_MS ? pause * 2 : PAUSE_MAX_MS;
 	}

@@ -10,7 +10,9 @@ const char *const dump_formats[] = {"ndjson", "compact", NULL};
 
 static const uint8_t sum_key[KEYED_KEY_LEN + 1] = "dht: dump record";
 
-void dump_sum_add(struct dump_sum *s, struct span hash, const struct record *r)
+/* Adds a record to the count and the digest. Its expiry is wall-clock time, as everywhere in a
+ * dump. */
+static void dump_sum_add(struct dump_sum *s, struct span hash, const struct record *r)
 {
 	uint8_t bytes[16 + 2 + 8 + 8 + 64];
 	struct writer w = writer_of(bytes, sizeof(bytes));

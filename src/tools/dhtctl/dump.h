@@ -62,10 +62,6 @@ struct dump_sum {
 	uint64_t digest;
 };
 
-/* Adds a record to the count and the digest. Its expiry is wall-clock time, as everywhere in a
- * dump. */
-void dump_sum_add(struct dump_sum *s, struct span hash, const struct record *r);
-
 /* ---- Writing ---- */
 
 struct dump_writer {

@@ -17,17 +17,12 @@ static const uint8_t head_key[KEYED_KEY_LEN + 1] = "dht: dump's head";
 
 /* ---- Writing ---- */
 
-static void put_bytes(struct dump_writer *w, const void *bytes, size_t len)
-{
-	fwrite(bytes, 1, len, w->file);
-}
-
 static void put_u64(struct dump_writer *w, uint64_t n)
 {
 	uint8_t bytes[8];
 
 	store_be64(bytes, n);
-	put_bytes(w, bytes, sizeof(bytes));
+	fwrite(bytes, 1, sizeof(bytes), w->file);
 }
 
 static void write_text(struct writer *w, const char *text)
@@ -47,7 +42,7 @@ void dump_compact_begin(struct dump_writer *w, const struct dump_head *head)
 	write_u64(&h, head->time_ms);
 	write_text(&h, head->cluster);
 	write_text(&h, head->server);
-	put_bytes(w, bytes, writer_used(&h));
+	fwrite(bytes, 1, writer_used(&h), w->file);
 	put_u64(w, keyed_hash64(head_key, bytes, writer_used(&h)));
 	pages_begin(&w->pages, w->file);
 }

@@ -28,21 +28,16 @@ static bool is_the_same(const char *file, const char *id)
 
 static int write_it(const char *file, const char *text, struct fault *f)
 {
-	struct outfile *out = calloc(1, sizeof(*out));
-	int status;
+	struct outfile out = {0};
 
-	if (!out)
-		return fault_no_memory(f);
-	status = outfile_open(out, file, f);
-	if (status == 0 && outfile_dress(out, f) == 0) {
-		fputs(text, out->file);
-		status = outfile_finish(out, f);
-	} else if (status == 0) {
-		status = f->status;
-		outfile_drop(out);
+	if (outfile_open(&out, file, f) != 0)
+		return f->status;
+	if (outfile_dress(&out, f) != 0) {
+		outfile_drop(&out);
+		return f->status;
 	}
-	free(out);
-	return status;
+	fputs(text, out.file);
+	return outfile_finish(&out, f);
 }
 
 /* Refuses a file that others can read or write, because the new file inherits its mode. */

@@ -119,7 +119,7 @@ json_t *undo_forget(struct undo *u)
 	for (size_t i = 0; i < json_array_size(u->files); i++) {
 		const json_t *file = json_array_get(u->files, i);
 		const char *old = reply_text(file, "old");
-		if (*old && json_is_true(json_object_get(file, "stays")))
+		if (*old && reply_flag(file, "stays"))
 			json_array_append_new(kept, json_string(old));
 		else if (*old)
 			unlink(old);

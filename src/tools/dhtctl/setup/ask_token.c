@@ -49,7 +49,7 @@ static const char *value_of(const json_t *config, const char *path)
 	const json_t *settings = json_object_get(config, "settings");
 
 	for (size_t i = 0; i < json_array_size(settings); i++)
-		if (strcmp(reply_text(json_array_get(settings, i), "path"), path) == 0)
+		if (reply_is(json_array_get(settings, i), "path", path))
 			return reply_text(json_array_get(settings, i), "value");
 	return "";
 }
@@ -141,7 +141,7 @@ static void add_members(struct admin *a, bool is_leaving, struct token *t)
 		struct token_server one = {.peer.port = (uint16_t)reply_number(peer, "port"),
 			.client_port = (uint16_t)reply_number(peer, "clientPort")};
 
-		if (strcmp(reply_text(peer, "state"), "alive") == 0 && one.client_port != 0 &&
+		if (reply_is(peer, "state", "alive") && one.client_port != 0 &&
 			ip_parse(reply_text(peer, "address"), &one.peer.ip) == 0)
 			t->servers[t->server_count++] = one;
 	}
@@ -172,7 +172,7 @@ int setup_ask_token(struct admin *a, const struct prefix *network, struct token 
 		fault_set(f, EXIT_USAGE, "usage", NULL, "this server needs an IPv%d network",
 			ip_is_v4(&out->servers[0].peer.ip) ? 4 : 6);
 	if (f->status == 0)
-		add_members(a, json_is_true(json_object_get(status, "leaving")), out);
+		add_members(a, reply_flag(status, "leaving"), out);
 	json_decref(status);
 	json_decref(config);
 	return f->status;

@@ -22,7 +22,7 @@ static json_t *ask(struct setup *s, const char *method, json_t *parameters)
 bool await_is_current(struct setup *s)
 {
 	json_t *reply = ask(s, CONTROL "Reload", json_pack("{s:b}", "dryRun", 1));
-	bool is_current = reply && strcmp(reply_text(reply, "outcome"), "needsRestart") != 0;
+	bool is_current = reply && !reply_is(reply, "outcome", "needsRestart");
 
 	if (is_current && json_array_size(json_object_get(reply, "applied")) > 0)
 		setup_warn(s, "edited settings are not in effect yet: run 'dhtctl reload'");
@@ -83,7 +83,7 @@ bool await_renew_seeds(struct setup *s)
 	for (size_t i = 0; i < json_array_size(peers); i++) {
 		const json_t *peer = json_array_get(peers, i);
 
-		if (strcmp(reply_text(peer, "state"), "alive") != 0)
+		if (!reply_is(peer, "state", "alive"))
 			continue;
 		for (size_t k = 0; k < d->seed_count; k++)
 			found += is_at(peer, &d->seeds[k].peer);
@@ -114,12 +114,10 @@ static void explain_silence(const struct setup *s, const json_t *wrong_keys, str
 {
 	char list[TOKEN_SERVERS_MAX * (ADDR_TEXT_MAX + 2)] = "", text[ADDR_TEXT_MAX];
 	const struct dhtd_setup *d = s->dhtd;
-	size_t len = 0;
 
 	for (size_t i = 0; i < d->seed_count; i++) {
 		addr_format(&d->seeds[i].peer, text);
-		len += (size_t)snprintf(
-			list + len, sizeof(list) - len, "%s%s", i ? ", " : "", text);
+		text_append(list, sizeof(list), ", ", text);
 		for (size_t k = 0; k < json_array_size(wrong_keys); k++)
 			if (is_at(json_array_get(wrong_keys, k), &d->seeds[i].peer))
 				fault_set(why, EXIT_NO_ANSWER, "otherKey", "get a new token",
@@ -150,7 +148,7 @@ static bool has_met_cluster(struct setup *s, struct fault *why)
 		if (*trouble)
 			fault_set(why, EXIT_NO_ANSWER, "link", NULL, "%s", trouble);
 		else
-			is_linked |= strcmp(reply_text(peer, "link"), "good") == 0;
+			is_linked |= reply_is(peer, "link", "good");
 	}
 	explain_silence(s, json_object_get(reply, "wrongKeys"), why);
 	json_decref(reply);
@@ -181,10 +179,7 @@ static bool is_healthy(struct setup *s, struct fault *why)
 	s->dhtd->status = varlink_call(&s->dhtd->admin->varlink, CONTROL "GetStatus", NULL, why);
 
 	const char *reason = main_reason(json_object_get(s->dhtd->status, "reasons"));
-	fault_set(why, EXIT_NO_ANSWER, "degraded", NULL, "degraded: %s",
-		reason ? reason : "it does not have all its records yet");
-	return strcmp(reply_text(s->dhtd->status, "health"), "healthy") == 0 &&
-	       !json_is_true(json_object_get(s->dhtd->status, "starting")) && partial_count(s) == 0;
+	return admin_check_health(s->dhtd->status, reason, why) == 0;
 }
 
 int await_health(struct setup *s)
@@ -197,13 +192,12 @@ void await_leaving(struct setup *s)
 	uint64_t end_ms = clock_ms() + LEAVE_MS;
 	json_t *reply = ask(s, CONTROL "Drain", NULL); /* refused if the server is alone */
 
-	while (reply && !json_is_true(json_object_get(reply, "drained")) &&
-		clock_left_ms(end_ms) > 0) {
+	while (reply && !reply_flag(reply, "drained") && clock_left_ms(end_ms) > 0) {
 		admin_pause(s->dhtd->admin, clock_ms() + LOOK_MS);
 		json_decref(reply);
 		reply = ask(s, CONTROL "GetStatus", NULL);
 	}
-	if (reply && !json_is_true(json_object_get(reply, "drained")))
+	if (reply && !reply_flag(reply, "drained"))
 		console_note(s->console,
 			"the other servers may go on waiting for this one: join again, or run "
 			"'dhtctl drop-peer' there");
