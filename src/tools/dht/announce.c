@@ -155,7 +155,7 @@ int announce_add(struct announce *a, const struct dht_hash *hash, const char *fi
 	return 0;
 }
 
-static void send_one(struct announce *a, struct session *s, announce_call *call)
+static void send_one(struct announce *a, struct session *s, bool withdraws)
 {
 	size_t count = a->input.count;
 	uint8_t *statuses = a->statuses + count;
@@ -164,7 +164,11 @@ static void send_one(struct announce *a, struct session *s, announce_call *call)
 	memset(statuses, DHT_NO_ANSWER, count);
 	int err = connect_skips(s);
 	if (err == 0) {
-		err = call(s->dht, a, statuses, &granted_ttl_s);
+		if (withdraws)
+			err = dht_drop(s->dht, a->input.hashes, count, &a->options, statuses);
+		else
+			err = dht_put(s->dht, a->input.hashes, count, &a->options, statuses,
+				&granted_ttl_s);
 		connect_heard(s, err, count);
 	}
 	if (a->error == 0)
@@ -176,7 +180,7 @@ static void send_one(struct announce *a, struct session *s, announce_call *call)
 			a->statuses[i] = statuses[i];
 }
 
-void announce_send(struct announce *a, struct session *s, announce_call *call)
+void announce_send(struct announce *a, struct session *s, bool withdraws)
 {
 	struct progress progress;
 	size_t i = 0;
@@ -190,7 +194,7 @@ void announce_send(struct announce *a, struct session *s, announce_call *call)
 	session_progress(s, &progress, "sending");
 	do {
 		a->options.ip = a->ip_count > 0 ? a->ips[i] : NULL;
-		send_one(a, s, call);
+		send_one(a, s, withdraws);
 	} while (++i < a->ip_count);
 	progress_end(&progress);
 }
@@ -228,6 +232,16 @@ void announce_fini(struct announce *a)
 }
 
 /* ---- The provider's addresses ---- */
+
+size_t announce_places(const struct announce *a, struct dht_put_options out[static OPTS_TEXTS_MAX])
+{
+	out[0] = a->options;
+	for (size_t i = 0; i < a->ip_count; i++) {
+		out[i] = a->options;
+		out[i].ip = a->ips[i];
+	}
+	return a->ip_count > 0 ? a->ip_count : 1;
+}
 
 /* Writes the provider's i-th address to out. Returns false if i is past the last one, or if only
  * the server knows the address. */

@@ -55,10 +55,6 @@ struct announce {
 	uint16_t other_port;
 };
 
-/* Calls libdht once, for all hashes of the batch and the address in options. */
-typedef int announce_call(
-	struct dht *d, const struct announce *a, uint8_t *statuses, uint32_t *granted_ttl_s);
-
 /* Reads the first batch of hashes, which may be empty, and opens the connection. Returns 0, or the
  * exit status of the error. The caller has to call announce_fini() in both cases. */
 int announce_init(struct announce *a, const struct invocation *v, const char *done);
@@ -78,8 +74,11 @@ int announce_ping(struct session *s);
 /* Looks up the batch, so that announce_show() can tell which hashes had not been announced. */
 void announce_look(struct announce *a, struct session *s);
 
-/* Sends the batch: runs call once for each provider address, with a progress bar. */
-void announce_send(struct announce *a, struct session *s, announce_call *call);
+/* Announces or withdraws the batch, once for each provider address, with a progress bar. */
+void announce_send(struct announce *a, struct session *s, bool withdraws);
+
+/* Writes libdht's options for each provider address, and returns their number. */
+size_t announce_places(const struct announce *a, struct dht_put_options out[static OPTS_TEXTS_MAX]);
 
 /* Prints a row for each hash of the batch. A table longer than a screen omits the hashes that have
  * succeeded. Returns false if the command cannot continue, because the output has failed or no

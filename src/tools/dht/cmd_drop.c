@@ -5,13 +5,6 @@
 #include "tools/dht/commands.h"
 #include "tools/session/connect.h"
 
-static int drop_hashes(
-	struct dht *d, const struct announce *a, uint8_t *statuses, uint32_t *granted_ttl_s)
-{
-	(void)granted_ttl_s;
-	return dht_drop(d, a->input.hashes, a->input.count, &a->options, statuses);
-}
-
 static int drop_all(struct announce *a, struct session *s, const struct announce_args *given)
 {
 	struct fault *f = &s->console.fault;
@@ -23,7 +16,7 @@ static int drop_all(struct announce *a, struct session *s, const struct announce
 		if (first && announce_ping(s) != 0)
 			return f->status;
 		announce_look(a, s);
-		announce_send(a, s, drop_hashes);
+		announce_send(a, s, true);
 		if (!announce_show(a, s))
 			break;
 		if (connect_is_lossy(s))

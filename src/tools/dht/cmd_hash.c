@@ -82,17 +82,15 @@ static int hash_run(const struct invocation *v)
 	struct session *s = v->context;
 	struct files files = {0};
 	int status = EXIT_DONE;
-	size_t bad;
+	size_t bad = 0;
 
 	if (v->argc == 0 && given->dirs.count == 0 && !given->from_stdin)
 		return fault_set(&s->console.fault, EXIT_USAGE, "usage",
 			"give a file, --dir or --stdin", "no file is given");
-	if (collect_files(&files, given, v->argc, v->argv, &s->console.fault) != 0)
-		goto out;
-	bad = input_hash_files(&files, &s->console.fault);
+	if (collect_files(&files, given, v->argc, v->argv, &s->console.fault) == 0)
+		bad = input_hash_files(&files, &s->console.fault);
 	if (s->console.fault.status == 0)
 		status = show_files(s, &files, bad > 0 ? EXIT_PARTIAL : EXIT_DONE);
-out:
 	files_free(&files);
 	return s->console.fault.status ? s->console.fault.status : status;
 }

@@ -24,12 +24,6 @@ static const struct opt options[] = {
 	{0},
 };
 
-static int put_hashes(
-	struct dht *d, const struct announce *a, uint8_t *statuses, uint32_t *granted_ttl_s)
-{
-	return dht_put(d, a->input.hashes, a->input.count, &a->options, statuses, granted_ttl_s);
-}
-
 static void leave(int number)
 {
 	(void)number;
@@ -111,7 +105,7 @@ static int put_all(struct announce *a, struct put_dirs *d, struct session *s,
 	struct fault *f = &s->console.fault;
 
 	while (announce_prepare(a, f)) {
-		announce_send(a, s, put_hashes);
+		announce_send(a, s, false);
 		if (!d->started)
 			put_dirs_settle(d, a, -1);
 		if (!announce_show(a, s))

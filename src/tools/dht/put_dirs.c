@@ -99,36 +99,23 @@ static size_t choose(struct put_dirs *d, const struct opt_texts *given, const ch
 	return count;
 }
 
-static struct dht_put_options *make_places(const struct announce *a)
-{
-	struct dht_put_options *places = calloc(a->ip_count + 1, sizeof(*places));
-
-	if (places)
-		places[0] = a->options;
-	for (size_t i = 0; places && i < a->ip_count; i++) {
-		places[i] = a->options;
-		places[i].ip = a->ips[i];
-	}
-	return places;
-}
-
 int put_dirs_start(struct put_dirs *d, const struct announce *a, const struct announce_args *args,
 	struct session *s)
 {
 	const char *paths[OPTS_TEXTS_MAX];
+	struct dht_put_options places[OPTS_TEXTS_MAX];
 	char cache[PATH_MAX];
 	struct folders_conf conf = {
 		.paths = paths,
 		.dht = s->dht,
-		.place_count = a->ip_count > 0 ? a->ip_count : 1,
+		.places = places,
+		.place_count = announce_places(a, places),
 		.event = on_event,
 		.arg = d,
 		.once = !args->keep,
 		.threads = args->keep ? 0 : hasher_cpus(),
 		.cache_file = args->keep && profile_cache_file(cache) ? cache : NULL,
 	};
-	struct dht_put_options *places;
-	int err = DHT_ERR_MEMORY;
 
 	*d = (struct put_dirs){.session = s};
 	if (args->input.dirs.count == 0)
@@ -137,10 +124,7 @@ int put_dirs_start(struct put_dirs *d, const struct announce *a, const struct an
 	conf.path_count = choose(d, &args->input.dirs, paths);
 	if (conf.path_count == 0 && a->input.count == 0)
 		return set_fault(d, &s->console.fault);
-	conf.places = places = make_places(a);
-	if (places)
-		err = folders_new(&d->folders, &conf);
-	free(places);
+	int err = folders_new(&d->folders, &conf);
 	return err ? connect_fault(s, err) : 0;
 }
 

@@ -26,17 +26,14 @@ static void on_result(
 int put_keep_start(
 	struct put_keep *k, const struct announce *a, struct put_dirs *d, struct session *s)
 {
-	struct dht_put_options places[OPTS_TEXTS_MAX] = {a->options};
+	struct dht_put_options places[OPTS_TEXTS_MAX];
+	size_t count = announce_places(a, places);
 
 	_Static_assert(OPTS_TEXTS_MAX <= DHT_KEEP_PLACES_MAX,
 		"libdht must accept as many addresses as --ip does");
 	*k = (struct put_keep){.session = s, .dirs = d, .signals = -1};
-	for (size_t i = 0; i < a->ip_count; i++) {
-		places[i] = a->options;
-		places[i].ip = a->ips[i];
-	}
 	connect_learn(s);
-	int err = dht_keep_open(s->dht, places, a->ip_count > 0 ? a->ip_count : 1, &k->set);
+	int err = dht_keep_open(s->dht, places, count, &k->set);
 	if (err)
 		return connect_fault(s, err);
 	dht_keep_set_callback(k->set, on_result, k);

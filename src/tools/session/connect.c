@@ -27,34 +27,40 @@ struct meaning {
 	const char *code;
 	const char *message;
 	const char *hint;
+	/* The verb for the message "none of SERVERS …", or NULL if the error concerns a single
+	 * server. */
+	const char *none;
 };
 
 static const struct meaning meanings[] = {
 	{DHT_ERR_RESOLVE, EXIT_UNREACHABLE, "unresolved", "has no address",
-		"is the name right, and does name resolution work? (getent hosts NAME)"},
+		"is the name right, and does name resolution work? (getent hosts NAME)",
+		"has an address"},
 	{DHT_ERR_UNREACHABLE, EXIT_UNREACHABLE, "unreachable", "cannot be reached",
-		"is dhtd running there, and do firewalls let UDP through?"},
+		"is dhtd running there, and do firewalls let UDP through?", "can be reached"},
 	{DHT_ERR_SHUTTING_DOWN, EXIT_UNREACHABLE, "shuttingDown", "is shutting down",
-		"try again, or name another server with -S"},
+		"try again, or name another server with -S", NULL},
 	{DHT_ERR_TIMEOUT, EXIT_NO_ANSWER, "noAnswer", "does not answer",
 		"does a dhtd listen there, do firewalls let UDP through, and does its "
-		"clients.allow let this machine in? --timeout and --tries wait longer"},
+		"clients.allow let this machine in? --timeout and --tries wait longer",
+		"answers"},
 	{DHT_ERR_REFUSED, EXIT_NOT_PERMITTED, "refused", "refuses this request",
-		"'clients' in its dht.conf does not allow it"},
+		"'clients' in its dht.conf does not allow it", NULL},
 	{DHT_ERR_AUTH_NEEDED, EXIT_NOT_PERMITTED, "authNeeded", "requires a key",
-		"set key = FILE in client.ini, or give --key FILE"},
+		"set key = FILE in client.ini, or give --key FILE", NULL},
 	{DHT_ERR_AUTH_FAILED, EXIT_NOT_PERMITTED, "authFailed", "does not accept this key",
 		"compare the key and its name with the server's, and the two clocks (60 s apart at "
-		"most)"},
+		"most)",
+		NULL},
 	{DHT_ERR_RATE_LIMITED, EXIT_NOT_PERMITTED, "rateLimited", "is rate-limiting this client",
-		"wait a little, or raise clients.rate there"},
+		"wait a little, or raise clients.rate there", NULL},
 	{DHT_ERR_FULL, EXIT_FAILED, "full", "is full",
-		"one of " CONNECT_FULL " is reached there, or it has too many watchers"},
+		"one of " CONNECT_FULL " is reached there, or it has too many watchers", NULL},
 	{DHT_ERR_PROTOCOL, EXIT_FAILED, "protocol", "and this program do not understand each other",
-		"is it a dhtd? With an old one, try --base"},
+		"is it a dhtd? With an old one, try --base", NULL},
 	{DHT_ERR_ARGUMENT, EXIT_USAGE, "argument",
 		"is not a valid server, or the request is invalid",
-		"write HOST, HOST:PORT or [IPV6]:PORT, with commas between several"},
+		"write HOST, HOST:PORT or [IPV6]:PORT, with commas between several", NULL},
 };
 
 static const struct meaning *find_meaning(int error)
@@ -89,18 +95,6 @@ void connect_server(const struct session *s, char out[static CONNECT_SERVER_TEXT
 	else
 		snprintf(out, CONNECT_SERVER_TEXT, "%s:%d", configured, DHT_PORT);
 	text_clean(out, true);
-}
-
-/* Returns the verb for the message "none of SERVERS …", or NULL if the error concerns a single
- * server. */
-static const char *none_does(int error)
-{
-	switch (error) {
-	case DHT_ERR_RESOLVE: return "has an address";
-	case DHT_ERR_UNREACHABLE: return "can be reached";
-	case DHT_ERR_TIMEOUT: return "answers";
-	default: return NULL;
-	}
 }
 
 /* Whether several servers were tried. If so, writes them to out as "a, b". */
@@ -139,13 +133,13 @@ static int describe(const struct session *s, int error, struct fault *f)
 {
 	const struct meaning *m = find_meaning(error);
 	char server[CONNECT_SERVER_TEXT];
-	const char *hint, *none = none_does(error);
+	const char *hint;
 
 	if (!m)
 		return fault_set(f, EXIT_FAILED, "failed", NULL, "%s",
 			error == DHT_ERR_SYSTEM ? strerror(errno) : dht_strerror(error));
-	if (none && several(s, server))
-		return fault_set(f, m->status, m->code, m->hint, "none of %s %s", server, none);
+	if (m->none && several(s, server))
+		return fault_set(f, m->status, m->code, m->hint, "none of %s %s", server, m->none);
 	connect_server(s, server);
 	hint = error == DHT_ERR_UNREACHABLE && is_here(server) ? HINT_HERE : m->hint;
 	if (error == DHT_ERR_UNREACHABLE && is_unconfigured(s) && access(RUN_FOLDER, F_OK) != 0)
