@@ -31,14 +31,6 @@ struct joining {
 
 /* They differ from dhtctl's, because dht has a --timeout of its own. */
 static const struct opt options[] = {
-	{"share", 0, OPT_TEXTS, "FOLDER", "let the cluster's whole subnet read FOLDER",
-		offsetof(struct setup_args, share), 0, 0, NULL},
-	{"follow", 0, OPT_TEXTS, "CHANNEL", "keep its newest release in the shared folder",
-		offsetof(struct setup_args, follow), 0, 0, NULL},
-	{"run", 0, OPT_TEXT, "COMMAND", "with --follow: run it after each switch",
-		offsetof(struct setup_args, command), 0, 0, NULL},
-	{"force", 0, OPT_FLAG, NULL, "replace conflicting settings",
-		offsetof(struct setup_args, force), 0, 0, NULL},
 	{"wait", 't', OPT_MS, "T", "how long to wait for the cluster (30s)",
 		offsetof(struct setup_args, timeout_ms), 1, SETUP_TIMEOUT_MAX_MS, NULL},
 	{"offline", 0, OPT_FLAG, NULL, "do not look for the cluster: for building an image",
@@ -269,7 +261,7 @@ static int start_service(struct setup *s)
 		return 0;
 	}
 	if (!setup_has_systemd()) {
-		(void)changes_systemctl("enable", u, NULL);
+		(void)changes_systemctl("enable", u->name, NULL);
 		setup_warn(s,
 			"systemd is not running, so dht-share was not started: until it is, "
 			"nothing is shared%s",
@@ -277,7 +269,7 @@ static int start_service(struct setup *s)
 		return 0;
 	}
 	/* Early in a boot, a start would wait for the network, and that for this command. */
-	u->was_active = changes_systemctl("is-active", u, NULL);
+	u->was_active = changes_systemctl("is-active", u->name, NULL);
 	if (s->args->offline && !u->was_active)
 		return changes_enable(s, u);
 	return changes_start_share(s, true, false);
@@ -371,7 +363,7 @@ const struct subcommand cmd_join_client = {
 		 "-S adds servers to those of the token, such as a DNS name that stays.\n"
 		 "A second run changes nothing, and a failure leaves the machine as it was.",
 	.example = "ssh root@192.0.2.11 dhtctl token --client | dht join --share /srv/models",
-	.options = {options},
+	.options = {setup_options, options},
 	.args_size = sizeof(struct setup_args),
 	.defaults = &setup_defaults,
 	.run = join_run,

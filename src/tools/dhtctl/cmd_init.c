@@ -16,7 +16,7 @@ static int init_run(const struct invocation *v)
 
 	if (setup_read_network(v->argc ? v->argv[0] : NULL, &network, &a->console.fault) != 0)
 		return a->console.fault.status;
-	return setup_init(a, v->args, &network);
+	return server_setup_run(a, &(struct setup){.args = v->args, .token.network = network});
 }
 
 const struct subcommand cmd_init = {
@@ -29,7 +29,7 @@ const struct subcommand cmd_init = {
 		 "settings, restarts the services, and prints the command for the other machines.\n"
 		 "A second run changes nothing, and a failure leaves the machine as it was.",
 	.example = "dhtctl init 192.0.2.0/24 --encrypt --share /srv/models",
-	.options = {options, setup_options},
+	.options = {options, setup_options, server_setup_options},
 	.args_size = sizeof(struct setup_args),
 	.defaults = &setup_defaults,
 	.run = init_run,

@@ -16,7 +16,8 @@ static int join_run(const struct invocation *v)
 			"pass it to 'dht join', or get a server's token with 'dhtctl token'",
 			"this token is for machines that are no servers");
 	if (status == 0)
-		status = setup_join(a, v->args, &token);
+		status = server_setup_run(
+			a, &(struct setup){.args = v->args, .token = token, .joins = true});
 	explicit_bzero(&token, sizeof(token));
 	return status;
 }
@@ -32,7 +33,7 @@ const struct subcommand cmd_join = {
 		 "shell's history sees it. A second run changes nothing, and a failure leaves the\n"
 		 "machine as it was. Machines that come and go should use 'dht join' instead.",
 	.example = "ssh root@192.0.2.11 dhtctl token | dhtctl join --share /srv/models",
-	.options = {setup_options},
+	.options = {setup_options, server_setup_options},
 	.args_size = sizeof(struct setup_args),
 	.defaults = &setup_defaults,
 	.run = join_run,

@@ -163,11 +163,11 @@ int changes_rewrite(struct setup *s, enum setup_file file)
 
 /* ---- Services ---- */
 
-bool changes_systemctl(const char *verb, const struct unit *u, struct fault *f)
+bool changes_systemctl(const char *verb, const char *unit, struct fault *f)
 {
 	struct fault ignored = {0};
 	char *text = machine_run(
-		(const char *[]){"systemctl", verb, u->name, NULL}, -1, f ? f : &ignored);
+		(const char *[]){"systemctl", verb, unit, NULL}, -1, f ? f : &ignored);
 	bool done = text != NULL;
 
 	free(text);
@@ -177,17 +177,17 @@ bool changes_systemctl(const char *verb, const struct unit *u, struct fault *f)
 int changes_restart(struct setup *s, struct unit *u)
 {
 	u->restarted = true;
-	changes_systemctl("reset-failed", u, NULL); /* reset systemd's start rate limit */
-	if (!changes_systemctl("restart", u, s->fault))
+	changes_systemctl("reset-failed", u->name, NULL); /* reset systemd's start rate limit */
+	if (!changes_systemctl("restart", u->name, s->fault))
 		fault_hint(s->fault, "'journalctl -e -u %s' says why", u->name);
 	return setup_pause(s, 0);
 }
 
 int changes_enable(struct setup *s, struct unit *u)
 {
-	if (!changes_systemctl("is-enabled", u, NULL) && setup_pause(s, 0) == 0) {
+	if (!changes_systemctl("is-enabled", u->name, NULL) && setup_pause(s, 0) == 0) {
 		u->enabled = true;
-		changes_systemctl("enable", u, s->fault);
+		changes_systemctl("enable", u->name, s->fault);
 	}
 	return setup_pause(s, 0);
 }
@@ -202,7 +202,7 @@ int changes_start_share(struct setup *s, bool is_wanted, bool has_new_server)
 	/* Even if nothing was written, as its files may have been edited since its start. */
 	if (!restarts && (s->args->share.count > 0 || (is_wanted && setup_encrypts(s)))) {
 		u->restarted = true; /* for a rollback */
-		restarts = !changes_systemctl("reload", u, NULL);
+		restarts = !changes_systemctl("reload", u->name, NULL);
 	}
 	if (restarts && changes_restart(s, u) != 0)
 		return s->fault->status;
@@ -213,12 +213,12 @@ int changes_start_share(struct setup *s, bool is_wanted, bool has_new_server)
 
 static bool restore_unit(const struct unit *u)
 {
-	bool whole = !u->enabled || changes_systemctl("disable", u, NULL);
+	bool whole = !u->enabled || changes_systemctl("disable", u->name, NULL);
 
 	if (!u->restarted)
 		return whole;
-	changes_systemctl("reset-failed", u, NULL);
-	return changes_systemctl(u->was_active ? "restart" : "stop", u, NULL) && whole;
+	changes_systemctl("reset-failed", u->name, NULL);
+	return changes_systemctl(u->was_active ? "restart" : "stop", u->name, NULL) && whole;
 }
 
 void changes_ignore_interrupts(struct setup *s)

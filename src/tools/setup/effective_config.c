@@ -144,6 +144,11 @@ void effective_config_unquote(const char *value, char *out, size_t size)
 	out[n] = '\0';
 }
 
+void effective_config_text(const json_t *settings, const char *path, char *out, size_t size)
+{
+	effective_config_unquote(effective_config_value(settings, path), out, size);
+}
+
 bool effective_config_next(const char **at, char *out, size_t size)
 {
 	const char *end = strchr(*at, '"');

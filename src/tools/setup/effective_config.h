@@ -40,6 +40,9 @@ json_t *effective_config_quote(const char *text);
  * string. */
 void effective_config_unquote(const char *value, char *out, size_t size);
 
+/* The same for a setting's value. */
+void effective_config_text(const json_t *settings, const char *path, char *out, size_t size);
+
 /* Unquotes the next string in a value, such as an item of a list, and moves *at behind it. Returns
  * false if there is none. */
 bool effective_config_next(const char **at, char *out, size_t size);

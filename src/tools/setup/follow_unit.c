@@ -90,19 +90,14 @@ static int write_text(const struct names *n, const char *text, struct fault *f)
 	return outfile_finish(&out, f);
 }
 
-static bool systemctl(const char *verb, const char *unit, struct fault *f)
-{
-	return changes_systemctl(verb, &(struct unit){.name = unit}, f);
-}
-
 static int start_unit(const struct follow_unit *u, const char *unit, bool is_new, struct fault *f)
 {
-	if (!systemctl("enable", unit, f) || !setup_has_systemd())
+	if (!changes_systemctl("enable", unit, f) || !setup_has_systemd())
 		return f->status;
-	if ((is_new && !systemctl("daemon-reload", NULL, f)) || u->starts_later)
+	if ((is_new && !changes_systemctl("daemon-reload", NULL, f)) || u->starts_later)
 		return f->status;
-	systemctl("reset-failed", unit, NULL);
-	if (systemctl(is_new ? "restart" : "start", unit, f))
+	changes_systemctl("reset-failed", unit, NULL);
+	if (changes_systemctl(is_new ? "restart" : "start", unit, f))
 		return 0;
 	const char *hidden = plan_share_hidden_by(u->folder);
 	if (hidden)
@@ -201,15 +196,15 @@ int follow_unit_remove(const struct channel *c, struct fault *f)
 {
 	const struct names n = names_of(c);
 
-	if (check_root(f) != 0 || (setup_has_systemd() && !systemctl("stop", n.unit, f)))
+	if (check_root(f) != 0 || (setup_has_systemd() && !changes_systemctl("stop", n.unit, f)))
 		return f->status;
-	systemctl("disable", n.unit, NULL);
+	changes_systemctl("disable", n.unit, NULL);
 	if (unlink(n.file) != 0)
 		return fault_file(f, errno, "remove", n.file);
 	rmdir(n.folder);
 	if (setup_has_systemd()) {
-		systemctl("reset-failed", n.unit, NULL);
-		systemctl("daemon-reload", NULL, f);
+		changes_systemctl("reset-failed", n.unit, NULL);
+		changes_systemctl("daemon-reload", NULL, f);
 	}
 	return f->status;
 }

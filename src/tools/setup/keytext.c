@@ -2,6 +2,7 @@
 #include "tools/setup/keytext.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <time.h>
 
@@ -70,4 +71,11 @@ bool keytext_has(const char *text, const uint8_t key[static CLUSTERKEY_LEN])
 		found = memcmp(other, key, CLUSTERKEY_LEN) == 0;
 	explicit_bzero(other, sizeof(other));
 	return found;
+}
+
+void keytext_free(char *text)
+{
+	if (text)
+		explicit_bzero(text, strlen(text));
+	free(text);
 }

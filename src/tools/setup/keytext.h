@@ -26,4 +26,7 @@ size_t keytext_all(const char *text, uint8_t (*keys)[CLUSTERKEY_LEN], size_t max
 
 bool keytext_has(const char *text, const uint8_t key[static CLUSTERKEY_LEN]);
 
+/* Wipes and frees a text that may have a key, or is NULL. */
+void keytext_free(char *text);
+
 #endif

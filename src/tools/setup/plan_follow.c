@@ -39,7 +39,7 @@ static void restart_followers(void)
 	glob_t found = {0};
 
 	if (setup_has_systemd() && glob(FOLLOW_UNIT_FOLDERS "*", 0, NULL, &found) == 0)
-		changes_systemctl("try-restart", &(struct unit){.name = "dht-follow@*"}, NULL);
+		changes_systemctl("try-restart", "dht-follow@*", NULL);
 	globfree(&found);
 }
 

@@ -14,27 +14,14 @@
 #define KEY_FILE   "share.key_file"
 #define ENCRYPTION "share.encryption"
 
-static void free_secret(char *text)
-{
-	if (text)
-		explicit_bzero(text, strlen(text));
-	free(text);
-}
-
-/* The value of share.key_file; "" if it is not set. */
-static void named_file(const json_t *share, char path[static PATH_MAX])
-{
-	effective_config_unquote(effective_config_value(share, KEY_FILE), path, PATH_MAX);
-}
-
 int setup_read_share_keys(const json_t *share, struct token *t, struct fault *f)
 {
 	char named[PATH_MAX];
 
-	named_file(share, named);
+	effective_config_text(share, KEY_FILE, named, sizeof(named));
 	char *text = machine_read(*named ? named : SETUP_SHARE_KEY_FILE, f);
 	t->share_key_count = text ? keytext_all(text, t->share_keys, TOKEN_SHARE_KEYS_MAX) : 0;
-	free_secret(text);
+	keytext_free(text);
 	if (f->status == EXIT_NOT_PERMITTED)
 		fault_hint(f, "the token holds the share key, which only root may read");
 	if (*named && t->share_key_count == 0)
@@ -90,7 +77,7 @@ static bool has_our_key(struct setup *s, const char *path, bool *has_other)
 
 	*has_other = has_any && !has_ours;
 	explicit_bzero(key, sizeof(key));
-	free_secret(text);
+	keytext_free(text);
 	return has_ours;
 }
 
@@ -165,7 +152,7 @@ int plan_share_key(struct setup *s)
 	if (!s->share && machine_has_program("dht-share") &&
 		!(s->share = plan_read_settings(SETUP_SHARE, s->interrupt_fd, s->fault)))
 		return s->fault->status;
-	named_file(s->share, named);
+	effective_config_text(s->share, KEY_FILE, named, sizeof(named));
 	if (strcmp(named, SETUP_SHARE_KEY_FILE) == 0)
 		return plan_key_file(s);
 	if ((*named && has_our_key(s, named, &has_other)) || s->fault->status != 0 ||

@@ -17,12 +17,25 @@
 #include "sys/text_json.h"
 #include "tools/common/interrupt.h"
 #include "tools/common/secret.h"
+#include "tools/setup/keytext.h"
 
 /* if it is not empty, an earlier run was killed before it restarted the services */
 #define LOCK_FILE      "/run/dhtctl.lock"
 #define SYSTEMD_FOLDER "/run/systemd/system"
 #define INPUT_MAX      2048
 #define LINES_MAX      20 /* lines of input to search for the token */
+
+const struct opt setup_options[] = {
+	{"share", 0, OPT_TEXTS, "FOLDER", "let the cluster's whole subnet read FOLDER",
+		offsetof(struct setup_args, share), 0, 0, NULL},
+	{"follow", 0, OPT_TEXTS, "CHANNEL", "keep its newest release in the shared folder",
+		offsetof(struct setup_args, follow), 0, 0, NULL},
+	{"run", 0, OPT_TEXT, "COMMAND", "with --follow: run it after each switch",
+		offsetof(struct setup_args, command), 0, 0, NULL},
+	{"force", 0, OPT_FLAG, NULL, "replace conflicting settings",
+		offsetof(struct setup_args, force), 0, 0, NULL},
+	{0},
+};
 
 const struct setup_args setup_defaults = {.timeout_ms = SETUP_TIMEOUT_MS};
 
@@ -98,9 +111,7 @@ int setup_end(struct setup *s)
 		close(s->interrupt_fd);
 	explicit_bzero(&s->token, sizeof(s->token));
 	for (size_t i = 0; i < SETUP_FILES; i++) {
-		if (s->files[i].text) /* it may have a key */
-			explicit_bzero(s->files[i].text, strlen(s->files[i].text));
-		free(s->files[i].text);
+		keytext_free(s->files[i].text); /* it may have a key */
 		json_decref(s->files[i].settings);
 	}
 	profile_free(&s->client);

@@ -45,6 +45,7 @@ struct setup_args {
 	bool encrypt; /* only dhtctl init has this one */
 };
 
+extern const struct opt setup_options[]; /* those that all three commands have */
 extern const struct setup_args setup_defaults;
 
 /* The files that the setup writes, in that order. The server's configuration is last, because once
@@ -221,7 +222,7 @@ int changes_rewrite(struct setup *s, enum setup_file file);
 
 /* Runs systemctl, and returns whether it succeeded. f may be NULL. Ctrl-C does not interrupt it, as
  * systemd would continue the job anyway. */
-bool changes_systemctl(const char *verb, const struct unit *u, struct fault *f);
+bool changes_systemctl(const char *verb, const char *unit, struct fault *f);
 
 int changes_restart(struct setup *s, struct unit *u);
 int changes_enable(struct setup *s, struct unit *u);

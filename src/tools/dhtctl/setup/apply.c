@@ -14,8 +14,7 @@ static int remember_stored(struct setup *s, const char *name)
 	char folder[PATH_MAX / 2], path[PATH_MAX];
 	struct fault *f = s->fault;
 
-	effective_config_unquote(
-		effective_config_value(s->server, "storage.path"), folder, sizeof(folder));
+	effective_config_text(s->server, "storage.path", folder, sizeof(folder));
 	snprintf(path, sizeof(path), "%s/%s", folder, name);
 	if (!*folder)
 		return 0;
@@ -36,7 +35,7 @@ static int start_server(struct setup *s)
 	/* A new member copies the cluster's records at once, even if the join then fails. */
 	if (!d->is_member) {
 		d->unit.restarted = true;
-		if (!changes_systemctl("stop", &d->unit, s->fault) ||
+		if (!changes_systemctl("stop", d->unit.name, s->fault) ||
 			((s->joins || d->leaves) && remember_stored(s, "state") != 0) ||
 			remember_stored(s, "members") != 0)
 			return s->fault->status;
@@ -70,7 +69,8 @@ static int forget_discovered(struct setup *s)
 	if (s->dhtd->is_member || access(path, F_OK) != 0)
 		return 0;
 	s->share_unit.restarted |= s->share_unit.was_active;
-	if ((s->share_unit.was_active && !changes_systemctl("stop", &s->share_unit, s->fault)) ||
+	if ((s->share_unit.was_active &&
+		    !changes_systemctl("stop", s->share_unit.name, s->fault)) ||
 		undo_remember(&s->undo, path, false, s->fault) != 0)
 		return s->fault->status;
 	return unlink(path) == 0 ? 0 : fault_file(s->fault, errno, "remove", path);
@@ -85,7 +85,7 @@ static void take_back(struct setup *s)
 	if (d->unit.restarted && !d->is_member) {
 		await_leaving(s);
 		/* Stop the server before the files are restored: it writes them on exit. */
-		changes_systemctl("stop", &d->unit, NULL);
+		changes_systemctl("stop", d->unit.name, NULL);
 	}
 	changes_take_back(s, &d->unit);
 }
@@ -100,8 +100,8 @@ int apply_all(struct setup *s)
 {
 	struct dhtd_setup *d = s->dhtd;
 
-	d->unit.was_active = changes_systemctl("is-active", &d->unit, NULL);
-	s->share_unit.was_active = changes_systemctl("is-active", &s->share_unit, NULL);
+	d->unit.was_active = changes_systemctl("is-active", d->unit.name, NULL);
+	s->share_unit.was_active = changes_systemctl("is-active", s->share_unit.name, NULL);
 	if (setup_pause(s, 0) == 0 && changes_write(s) == 0 && start_server(s) == 0 &&
 		(d->seed_count == 0 || meet_cluster(s) == 0) && forget_discovered(s) == 0 &&
 		changes_start_share(s, wants_share(s), d->unit.restarted) == 0 &&

@@ -28,9 +28,7 @@ static enum keys look_at_keys(struct setup *s, const char *path)
 	if (text &&
 		(s->joins ? keytext_has(text, s->token.key) : keytext_first(text, s->token.key)))
 		keys = KEYS_OURS;
-	if (text)
-		explicit_bzero(text, strlen(text));
-	free(text);
+	keytext_free(text);
 	return keys;
 }
 
@@ -55,8 +53,7 @@ static int plan_key(struct setup *s, bool *in_use)
 {
 	char named[PATH_MAX], text[KEYTEXT_MAX];
 
-	effective_config_unquote(
-		effective_config_value(s->server, "cluster.key_file"), named, sizeof(named));
+	effective_config_text(s->server, "cluster.key_file", named, sizeof(named));
 	*in_use = *named && look_at_keys(s, named) == KEYS_OURS;
 	s->dhtd->leaves = *named && !*in_use;
 	if (*in_use || (s->dhtd->leaves && other_key(s, named) != 0))
@@ -84,8 +81,7 @@ static bool listens_in_network(struct setup *s)
 	struct prefix named, subnet;
 	struct ip own;
 
-	effective_config_unquote(
-		effective_config_value(s->server, "listen.address"), text, sizeof(text));
+	effective_config_text(s->server, "listen.address", text, sizeof(text));
 	if (prefix_parse(text, &named) != 0 || !machine_address(&named, &own, &subnet) ||
 		!prefix_contains(&s->token.network, &own))
 		return false;
@@ -102,11 +98,6 @@ static void format_short(const struct addr *a, unsigned usual_port, char out[sta
 		addr_format(a, out);
 }
 
-static json_t *list_of(const char *text)
-{
-	return json_sprintf("( \"%s\" )", text);
-}
-
 static void plan_listen(struct setup *s, bool listens)
 {
 	const char *more = "listen.client_addresses";
@@ -114,7 +105,7 @@ static void plan_listen(struct setup *s, bool listens)
 
 	prefix_format(&s->token.network, network);
 	plan_setting(s, SETUP_SERVER, "listen.address", effective_config_quote(network), listens);
-	plan_setting(s, SETUP_SERVER, more, list_of(LOOPBACK),
+	plan_setting(s, SETUP_SERVER, more, json_string("( \"" LOOPBACK "\" )"),
 		*effective_config_origin(s->server, more));
 }
 

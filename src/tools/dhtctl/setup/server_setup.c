@@ -8,15 +8,7 @@
 
 #define PLAIN "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789/._-+@:,"
 
-const struct opt setup_options[] = {
-	{"share", 0, OPT_TEXTS, "FOLDER", "let the cluster's whole subnet read FOLDER",
-		offsetof(struct setup_args, share), 0, 0, NULL},
-	{"follow", 0, OPT_TEXTS, "CHANNEL", "keep its newest release in the shared folder",
-		offsetof(struct setup_args, follow), 0, 0, NULL},
-	{"run", 0, OPT_TEXT, "COMMAND", "with --follow: run it after each switch",
-		offsetof(struct setup_args, command), 0, 0, NULL},
-	{"force", 0, OPT_FLAG, NULL, "replace conflicting settings",
-		offsetof(struct setup_args, force), 0, 0, NULL},
+const struct opt server_setup_options[] = {
 	{"timeout", 't', OPT_MS, "T", "how long to wait for the cluster (30s)",
 		offsetof(struct setup_args, timeout_ms), 1, SETUP_TIMEOUT_MAX_MS, NULL},
 	{0},
@@ -137,7 +129,7 @@ static int finish(struct setup *s)
 
 /* ---- A run ---- */
 
-static int set_up(struct admin *a, struct setup *s)
+int server_setup_run(struct admin *a, struct setup *s)
 {
 	struct dhtd_setup dhtd = {.admin = a, .unit.name = "dht"};
 	struct varlink *v = &a->varlink;
@@ -147,8 +139,7 @@ static int set_up(struct admin *a, struct setup *s)
 	s->console = &a->console;
 	s->dhtd = &dhtd;
 	if (setup_begin(s) == 0 && plan_all(s) == 0 && check_token(s) == 0) {
-		effective_config_unquote(effective_config_value(s->server, "control.socket"),
-			socket, sizeof(socket));
+		effective_config_text(s->server, "control.socket", socket, sizeof(socket));
 		if (!a->flags.socket && *socket)
 			v->path = socket;
 		v->interrupt_fd = s->interrupt_fd;
@@ -160,14 +151,4 @@ static int set_up(struct admin *a, struct setup *s)
 	json_decref(dhtd.status);
 	s->dhtd = NULL;
 	return setup_end(s);
-}
-
-int setup_init(struct admin *a, const struct setup_args *args, const struct prefix *network)
-{
-	return set_up(a, &(struct setup){.args = args, .token.network = *network});
-}
-
-int setup_join(struct admin *a, const struct setup_args *args, const struct token *token)
-{
-	return set_up(a, &(struct setup){.args = args, .token = *token, .joins = true});
 }

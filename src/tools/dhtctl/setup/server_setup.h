@@ -15,11 +15,11 @@
 #include "tools/dhtctl/admin.h"
 #include "tools/setup/setup.h"
 
-extern const struct opt setup_options[];
+extern const struct opt server_setup_options[];
 
-/* These run the whole setup, print the result, and return the exit status. */
-int setup_init(struct admin *a, const struct setup_args *args, const struct prefix *network);
-int setup_join(struct admin *a, const struct setup_args *args, const struct token *token);
+/* Runs the whole setup, prints the result, and returns the exit status. The caller sets args, token
+ * and joins in s. */
+int server_setup_run(struct admin *a, struct setup *s);
 
 /* Parses a cluster's network; text is NULL if none was given. Returns 0, or an exit status with f
  * set. */
