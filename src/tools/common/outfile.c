@@ -9,7 +9,6 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "base/exitcode.h"
 #include "sys/replace.h"
 
 #define SUFFIX    ".new-XXXXXX"

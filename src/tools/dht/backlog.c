@@ -9,8 +9,6 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "base/exitcode.h"
-
 #define STALL_MS 1000
 
 static size_t waiting(const struct backlog_queue *q)

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /* dht drop: withdraws what put announced. */
-#include "base/exitcode.h"
 #include "tools/dht/announce.h"
 #include "tools/dht/commands.h"
 #include "tools/session/connect.h"

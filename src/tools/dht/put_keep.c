@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 #include "tools/dht/put_keep.h"
 
-#include <stdlib.h>
-
 #include "base/exitcode.h"
 #include "sys/clock.h"
 #include "tools/common/waiting.h"

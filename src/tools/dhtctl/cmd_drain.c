@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /* dhtctl drain: makes the server hand over all its records, and waits until others have them. */
 #include <inttypes.h>
-#include <stdio.h>
 
 #include "base/exitcode.h"
 #include "base/units.h"

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /* dhtctl drop-peer: forgets a server that is dead, or all of them. */
-#include <string.h>
 
 #include "base/exitcode.h"
 #include "tools/dhtctl/admin.h"

@@ -4,7 +4,6 @@
 
 #include "base/exitcode.h"
 #include "sys/clock.h"
-#include "tools/common/text.h"
 #include "tools/dhtctl/admin.h"
 #include "tools/dhtctl/commands.h"
 #include "tools/dhtctl/rates.h"

@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 #include "tools/dhtctl/dump.h"
 
-#include <string.h>
-
 #include "base/exitcode.h"
 #include "base/keyed.h"
 

@@ -2,7 +2,6 @@
 #include "tools/session/connect.h"
 
 #include <errno.h>
-#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 

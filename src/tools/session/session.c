@@ -3,7 +3,6 @@
 
 #include "tools/session/session.h"
 
-#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 

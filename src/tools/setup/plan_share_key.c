@@ -4,7 +4,6 @@
 #include "tools/setup/setup.h"
 
 #include <sodium.h>
-#include <stdlib.h>
 
 #include "base/exitcode.h"
 #include "tools/setup/keytext.h"

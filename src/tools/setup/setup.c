@@ -7,7 +7,6 @@
 #include <signal.h>
 #include <sodium.h>
 #include <stdarg.h>
-#include <stdlib.h>
 #include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>

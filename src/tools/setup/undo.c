@@ -5,11 +5,9 @@
 #include <fcntl.h>
 #include <limits.h>
 #include <stdio.h>
-#include <string.h>
 #include <sys/sendfile.h>
 #include <unistd.h>
 
-#include "base/exitcode.h"
 #include "sys/replace.h"
 #include "tools/common/cells.h"
 

@@ -3,7 +3,6 @@
 #include "tools/dhtctl/setup/server_setup_impl.h"
 
 #include <sodium.h>
-#include <stdlib.h>
 
 #include "base/exitcode.h"
 #include "tools/setup/keytext.h"
