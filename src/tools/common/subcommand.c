@@ -56,14 +56,6 @@ static void hint_command(const struct program *p, const char *name, struct fault
 		fault_hint(f, "%s --help lists the commands", p->name);
 }
 
-static void unknown_command(const struct program *p, const char *name, struct fault *f)
-{
-	if (f->status != 0)
-		return;
-	fault_set(f, EXIT_USAGE, "usage", NULL, "'%s' is not a command", name);
-	hint_command(p, name, f);
-}
-
 int subcommand_parse(const struct program *p, void *options_target, int argc, char **argv,
 	struct invocation *out, struct fault *f)
 {
@@ -76,8 +68,10 @@ int subcommand_parse(const struct program *p, void *options_target, int argc, ch
 	if (first >= argc || (out->help && argv[first][0] == '-'))
 		return f->status;
 	out->command = find_command(p, argv[first]);
-	if (!out->command)
-		unknown_command(p, argv[first], f);
+	if (!out->command && f->status == 0) {
+		fault_set(f, EXIT_USAGE, "usage", NULL, "'%s' is not a command", argv[first]);
+		hint_command(p, argv[first], f);
+	}
 	if (out->command && out->command->program)
 		return f->status;
 	if (out->command && out->command->args_size > 0) {

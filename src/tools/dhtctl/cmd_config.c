@@ -46,50 +46,39 @@ static bool is_wanted(const json_t *setting, const struct config_args *given, in
 	return argc == 0;
 }
 
-/* The names of the groups of settings, such as "listen" and "listen.ports". */
-struct groups {
-	char names[GROUPS_MAX][SUGGEST_WORD_MAX];
-	size_t count;
-};
-
-static void add_group(struct groups *g, const char *path, size_t len)
+/* Adds the groups that a setting is in, such as "listen" and "listen.ports", to a set of names. */
+static void add_groups(json_t *set, const char *path)
 {
-	if (g->count == GROUPS_MAX || len >= SUGGEST_WORD_MAX)
-		return;
-	for (size_t i = 0; i < g->count; i++)
-		if (strlen(g->names[i]) == len && strncmp(g->names[i], path, len) == 0)
-			return;
-	memcpy(g->names[g->count], path, len);
-	g->names[g->count][len] = '\0';
-	g->count++;
-}
+	char group[SUGGEST_WORD_MAX];
 
-static void add_groups(struct groups *g, const char *path)
-{
 	for (const char *dot = strchr(path, '.'); dot; dot = strchr(dot + 1, '.'))
-		add_group(g, path, (size_t)(dot - path));
+		if (snprintf(group, sizeof(group), "%.*s", (int)(dot - path), path) <
+			SUGGEST_WORD_MAX)
+			json_object_set_new(set, group, json_null());
 }
 
 static int unknown_setting(struct admin *a, const json_t *settings, const char *name)
 {
-	const char *names[PATHS_MAX + GROUPS_MAX], *near;
+	const char *names[PATHS_MAX + GROUPS_MAX], *group, *near;
 	struct fault *f = &a->console.fault;
-	struct groups groups = {.count = 0};
-	size_t n = json_array_size(settings);
+	json_t *groups = json_object(), *value;
+	size_t n = 0;
 
-	if (n > PATHS_MAX)
-		n = PATHS_MAX;
-	for (size_t i = 0; i < n; i++) {
-		names[i] = reply_text(json_array_get(settings, i), "path");
-		add_groups(&groups, names[i]);
+	for (; n < json_array_size(settings) && n < PATHS_MAX; n++) {
+		names[n] = reply_text(json_array_get(settings, n), "path");
+		add_groups(groups, names[n]);
 	}
-	for (size_t i = 0; i < groups.count; i++)
-		names[n + i] = groups.names[i];
-	near = suggest_nearest(name, names, n + groups.count);
+	json_object_foreach(groups, group, value)
+	{
+		if (n < PATHS_MAX + GROUPS_MAX)
+			names[n++] = group;
+	}
+	near = suggest_nearest(name, names, n);
 	fault_set(f, EXIT_USAGE, "unknownSetting", "dhtctl config lists the settings",
 		"'%.200s' is not a setting", name);
 	if (near)
 		fault_hint(f, "did you mean %s?", near);
+	json_decref(groups);
 	return f->status;
 }
 

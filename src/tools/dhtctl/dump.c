@@ -90,7 +90,8 @@ int dump_open(struct dump_reader *r, FILE *file, const char *name, enum dump_for
 	if (r->format == DUMP_NDJSON && look_at(file) == DUMP_COMPACT)
 		return fault_set(f, EXIT_FAILED, "malformed", "leave out --format",
 			"%s: this is a compact export", name);
-	return r->format == DUMP_COMPACT ? dump_compact_open(r, f) : dump_ndjson_open(r, f);
+	int err = r->format == DUMP_COMPACT ? dump_compact_open(r, f) : dump_ndjson_open(r, f);
+	return err == 0 ? 0 : f->status;
 }
 
 int dump_next(struct dump_reader *r, struct record_item *item, struct fault *f)

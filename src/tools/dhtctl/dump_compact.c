@@ -106,7 +106,7 @@ static int get_text(struct dump_reader *r, struct writer *seen, char *text, stru
 	return 0;
 }
 
-static int read_head(struct dump_reader *r, struct fault *f)
+int dump_compact_open(struct dump_reader *r, struct fault *f)
 {
 	uint8_t bytes[HEAD_MAX], check[8];
 	struct writer seen = writer_of(bytes, sizeof(bytes));
@@ -124,11 +124,6 @@ static int read_head(struct dump_reader *r, struct fault *f)
 	if (load_be64(check) != keyed_hash64(head_key, bytes, writer_used(&seen)))
 		return fault_at(r, 0, "malformed", "the header is corrupt", f);
 	return 0;
-}
-
-int dump_compact_open(struct dump_reader *r, struct fault *f)
-{
-	return read_head(r, f) == 0 ? 0 : f->status;
 }
 
 static int read_tail(struct dump_reader *r, struct fault *f)

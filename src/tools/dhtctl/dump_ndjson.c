@@ -359,7 +359,7 @@ int dump_ndjson_open(struct dump_reader *r, struct fault *f)
 	int found = read_object(r, &line, f), err;
 
 	if (found < 0)
-		return f->status;
+		return -1;
 	bool is_head = found == 1 && json_object_get(line, "format");
 	if (is_head)
 		err = read_head(r, line, f);
@@ -370,7 +370,7 @@ int dump_ndjson_open(struct dump_reader *r, struct fault *f)
 	json_decref(line);
 	r->again = found == 1 && !is_head;
 	r->ended = found == 0;
-	return err == 0 ? 0 : f->status;
+	return err;
 }
 
 static int read_again(struct dump_reader *r, json_t **line, struct fault *f)

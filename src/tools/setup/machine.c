@@ -11,7 +11,6 @@
 #include <stdlib.h>
 #include <sys/mman.h>
 #include <sys/stat.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include "base/exitcode.h"
@@ -113,12 +112,11 @@ bool machine_may_read(const char *user, const char *folder)
 {
 	const struct passwd *p = getpwnam(user);
 	pid_t pid = p ? fork() : -1;
-	int status;
 
 	if (pid == 0)
 		_exit(initgroups(user, p->pw_gid) != 0 || setgid(p->pw_gid) != 0 ||
 			setuid(p->pw_uid) != 0 || access(folder, R_OK | X_OK) != 0);
-	return pid > 0 && waitpid(pid, &status, 0) == pid && status == 0;
+	return pid > 0 && child_wait(pid) == 0;
 }
 
 void machine_locate(const char *name, char path[static PATH_MAX])
