@@ -134,6 +134,14 @@ bool addr_equal(const struct addr *a, const struct addr *b)
 	return a->port == b->port && ip_equal(&a->ip, &b->ip);
 }
 
+bool addrs_contain(const struct addr *all, size_t count, const struct addr *a)
+{
+	for (size_t i = 0; i < count; i++)
+		if (addr_equal(&all[i], a))
+			return true;
+	return false;
+}
+
 int addr_cmp(const struct addr *a, const struct addr *b)
 {
 	int order = memcmp(a->ip.b, b->ip.b, sizeof(a->ip.b));
@@ -290,18 +298,21 @@ socklen_t addr_to_sockaddr(const struct addr *a, bool v4_socket, struct sockaddr
 	return sizeof(sin6);
 }
 
-int addr_from_sockaddr(const struct sockaddr_storage *ss, struct addr *out)
+int addr_from_sockaddr(const void *sockaddr, struct addr *out)
 {
-	if (ss->ss_family == AF_INET) {
+	sa_family_t family;
+
+	memcpy(&family, sockaddr, sizeof(family));
+	if (family == AF_INET) {
 		struct sockaddr_in sin;
-		memcpy(&sin, ss, sizeof(sin));
+		memcpy(&sin, sockaddr, sizeof(sin));
 		out->ip = ip_from_v4((const uint8_t *)&sin.sin_addr);
 		out->port = ntohs(sin.sin_port);
 		return 0;
 	}
-	if (ss->ss_family == AF_INET6) {
+	if (family == AF_INET6) {
 		struct sockaddr_in6 sin6;
-		memcpy(&sin6, ss, sizeof(sin6));
+		memcpy(&sin6, sockaddr, sizeof(sin6));
 		memcpy(out->ip.b, &sin6.sin6_addr, 16);
 		out->port = ntohs(sin6.sin6_port);
 		return 0;

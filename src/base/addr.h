@@ -113,6 +113,9 @@ void ip_format(const struct ip *ip, char text[static IP_TEXT_MAX]);
 
 bool addr_equal(const struct addr *a, const struct addr *b);
 
+/* Whether `a` is one of the `count` addresses. */
+bool addrs_contain(const struct addr *all, size_t count, const struct addr *a);
+
 /* Negative, 0 or positive: the order of the IP's bytes, then of the port. */
 int addr_cmp(const struct addr *a, const struct addr *b);
 
@@ -145,7 +148,7 @@ bool prefixes_contain(const struct prefix *prefixes, size_t count, const struct 
  * size. */
 socklen_t addr_to_sockaddr(const struct addr *a, bool v4_socket, struct sockaddr_storage *ss);
 
-/* DHT_EINVAL for another family than IPv4 and IPv6. */
-int addr_from_sockaddr(const struct sockaddr_storage *ss, struct addr *out);
+/* sockaddr: any kind of struct sockaddr. DHT_EINVAL for another family than IPv4 and IPv6. */
+int addr_from_sockaddr(const void *sockaddr, struct addr *out);
 
 #endif

@@ -192,16 +192,6 @@ struct connection *http_connection_of(struct MHD_Connection *connection)
 	        ->socket_context;
 }
 
-static struct addr address_of(const struct sockaddr *sa, socklen_t len)
-{
-	struct sockaddr_storage ss = {0};
-	struct addr a = {0};
-
-	memcpy(&ss, sa, len < sizeof(ss) ? len : sizeof(ss));
-	addr_from_sockaddr(&ss, &a);
-	return a;
-}
-
 static void turn_away(const struct listener *l, const struct addr *client, enum http_refusal why)
 {
 	const struct http_conf *conf = &l->server->conf;
@@ -236,8 +226,10 @@ static bool is_allowed(void *arg, const struct addr *client)
 
 static enum MHD_Result on_accept(void *arg, const struct sockaddr *sa, socklen_t len)
 {
-	struct addr client = address_of(sa, len);
+	struct addr client = {0};
 
+	(void)len;
+	addr_from_sockaddr(sa, &client);
 	return is_allowed(arg, &client) ? MHD_YES : MHD_NO;
 }
 
@@ -253,12 +245,12 @@ static void count_connection(struct http_server *s, bool opened)
 
 static struct addr client_of(struct MHD_Connection *connection)
 {
-	const struct sockaddr *sa = MHD_get_connection_info(
-		connection, MHD_CONNECTION_INFO_CLIENT_ADDRESS)
-	                                    ->client_addr;
+	const union MHD_ConnectionInfo *info = MHD_get_connection_info(
+		connection, MHD_CONNECTION_INFO_CLIENT_ADDRESS);
+	struct addr client = {0};
 
-	return address_of(sa, sa->sa_family == AF_INET ? sizeof(struct sockaddr_in)
-						       : sizeof(struct sockaddr_in6));
+	addr_from_sockaddr(info->client_addr, &client);
+	return client;
 }
 
 /* Returns NULL if out of memory. on_request() then closes the connection. */

@@ -164,10 +164,9 @@ static void name_source(const struct repair *r, const struct addr *by)
 	struct download *d = r->download;
 	const struct addr *source = r->source;
 	char from[ADDR_TEXT_MAX] = "the URL", again[ADDR_TEXT_MAX] = "", line[TRANSFER_TEXT_MAX];
-	bool is_member = source->port != 0;
+	bool is_member = source->port != 0 &&
+	                 !addrs_contain(d->answer.providers, d->answer.count, source);
 
-	for (size_t i = 0; i < d->answer.count; i++)
-		is_member = is_member && !addr_equal(source, &d->answer.providers[i]);
 	if (source->port != 0)
 		addr_format(source, from);
 	if (by)

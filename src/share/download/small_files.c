@@ -289,8 +289,7 @@ static bool is_candidate(const struct batch *b, const struct wish *w, const stru
 {
 	bool is_known = !w->is_looked_up && !b->doubts_head && is_head(b, provider);
 
-	for (size_t i = 0; i < CANDIDATES; i++)
-		is_known = is_known || addr_equal(&w->candidates[i], provider);
+	is_known = is_known || addrs_contain(w->candidates, CANDIDATES, provider);
 	return is_known && !lookup_is_barred(b->lookup, provider, w->job->sha256);
 }
 

@@ -46,14 +46,6 @@ static bool is_nearer(const struct member *m, const struct addr *a, const struct
 	return bits_a != bits_b ? bits_a > bits_b : addr_cmp(a, b) < 0;
 }
 
-static bool has_refused(const struct member *m, const struct addr *holder)
-{
-	for (size_t i = 0; i < m->refuser_count; i++)
-		if (addr_equal(&m->refusers[i], holder))
-			return true;
-	return false;
-}
-
 /* Appends the near holders to the attempt, or the far ones, best first. */
 static void add_heads(
 	const struct member *m, const struct sources *holders, bool near, struct member_attempt *a)
@@ -62,7 +54,8 @@ static void add_heads(
 
 	for (size_t i = 0; i < holders->round.count; i++) {
 		const struct provider *one = &holders->all[i];
-		bool may_head = sources_is_credible(holders, one) && !has_refused(m, &one->at);
+		bool has_refused = addrs_contain(m->refusers, m->refuser_count, &one->at);
+		bool may_head = sources_is_credible(holders, one) && !has_refused;
 		bool is_full = a->count + m->refuser_count == MEMBER_HEADS;
 		if (one->is_near != near || !may_head || is_full)
 			continue;

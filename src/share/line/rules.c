@@ -103,10 +103,7 @@ static void begin_watch(struct line_watch *w, uint64_t now_ms)
 
 static bool was_skipped(const struct line_watch *w, const struct addr *machine)
 {
-	for (size_t i = 0; i < w->skipped_count; i++)
-		if (addr_equal(&w->skipped[i], machine))
-			return true;
-	return false;
+	return addrs_contain(w->skipped, w->skipped_count, machine);
 }
 
 static void skip(struct line_watch *w, size_t at)
@@ -185,9 +182,8 @@ static void learn_next(struct line_watch *w, const struct addr *next)
 {
 	struct line_ticket *t = &w->ticket;
 
-	for (size_t i = 0; i < t->count; i++)
-		if (addr_equal(&t->before[i], next))
-			return;
+	if (addrs_contain(t->before, t->count, next))
+		return;
 	if (w->at >= t->count || t->count > LINE_BEFORE || t->place.is_probe ||
 		was_skipped(w, next))
 		return;

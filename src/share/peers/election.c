@@ -46,10 +46,7 @@ static struct dht_hash key_of(const struct election *e, const char *kind)
 
 static bool is_shunned(const struct election *e, const struct addr *machine)
 {
-	for (size_t i = 0; i < ELECTION_SHUNNED; i++)
-		if (addr_equal(&e->shunned[i], machine))
-			return true;
-	return false;
+	return addrs_contain(e->shunned, ELECTION_SHUNNED, machine);
 }
 
 void election_shun(struct election *e, const struct addr *machine)
@@ -239,10 +236,7 @@ bool election_stands(struct election *e, const struct addr *winner)
 	struct tally t;
 
 	(void)look_up(e, winners, &t);
-	for (size_t i = 0; i < t.count; i++)
-		if (addr_equal(&t.lowest[i], winner))
-			return true;
-	return false;
+	return addrs_contain(t.lowest, t.count, winner);
 }
 
 /* ---- Witnesses ---- */

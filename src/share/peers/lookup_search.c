@@ -281,10 +281,7 @@ static bool is_excepted(const struct search *s, const struct addr *provider)
 		return true;
 	const struct lookup_wish *wish =
 		container_of(s->questions.next, struct question, call.link)->wish;
-	for (size_t i = 0; i < wish->except_count; i++)
-		if (addr_equal(&wish->except[i], provider))
-			return true;
-	return false;
+	return addrs_contain(wish->except, wish->except_count, provider);
 }
 
 /* Selects the candidates: the providers in allowed networks that have not failed recently. */

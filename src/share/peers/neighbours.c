@@ -33,23 +33,14 @@ static uint8_t mask_len(const struct ip *mask, bool v4)
  * link-local addresses, which are the same on every machine. */
 static void add_own(struct neighbours *n, const struct ifaddrs *interface)
 {
-	struct sockaddr_storage ss = {0};
 	struct addr own, mask;
-	size_t len;
 
 	if (!interface->ifa_addr || !interface->ifa_netmask)
 		return;
-	len = interface->ifa_addr->sa_family == AF_INET ? sizeof(struct sockaddr_in)
-	                                                : sizeof(struct sockaddr_in6);
-	ss.ss_family = interface->ifa_addr->sa_family;
-	if (ss.ss_family != AF_INET && ss.ss_family != AF_INET6)
+	if (addr_from_sockaddr(interface->ifa_addr, &own) != 0 ||
+		ip_reach(&own.ip) != IP_REACH_WIDE)
 		return;
-	memcpy(&ss, interface->ifa_addr, len);
-	if (addr_from_sockaddr(&ss, &own) != 0 || ip_reach(&own.ip) != IP_REACH_WIDE)
-		return;
-	memcpy(&ss, interface->ifa_netmask, len);
-	ss.ss_family = interface->ifa_addr->sa_family;
-	if (addr_from_sockaddr(&ss, &mask) == 0)
+	if (addr_from_sockaddr(interface->ifa_netmask, &mask) == 0)
 		add(n, &(struct prefix){own.ip, mask_len(&mask.ip, ip_is_v4(&own.ip))});
 }
 

@@ -155,6 +155,16 @@ static void ip_and_addr_compare_every_byte(void **state)
 	assert_true(ip_equal(&made, &read));
 }
 
+static void a_list_contains_only_its_addresses(void **state)
+{
+	const struct addr all[] = {{.port = 1}, {.port = 2}, {.port = 3}};
+
+	(void)state;
+	assert_true(addrs_contain(all, 2, &all[0]) && addrs_contain(all, 2, &all[1]));
+	assert_false(addrs_contain(all, 2, &all[2]));
+	assert_false(addrs_contain(NULL, 0, &all[0]));
+}
+
 static void addr_order_is_that_of_the_bytes(void **state)
 {
 	static const char *const rising[] = {"10.0.0.9:8471", "10.0.0.10:80", "10.0.0.10:8471",
@@ -378,6 +388,7 @@ UNIT_MAIN()
 		cmocka_unit_test(ip_kinds),
 		cmocka_unit_test(from_where_an_address_leads_to_its_host),
 		cmocka_unit_test(ip_and_addr_compare_every_byte),
+		cmocka_unit_test(a_list_contains_only_its_addresses),
 		cmocka_unit_test(addr_order_is_that_of_the_bytes),
 		cmocka_unit_test(addr_reads_and_writes),
 		cmocka_unit_test(addr_refuses_other_text),
