@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "share/channel/message.h"
+#include "share/peers/lookup.h"
 #include "share/progress/rollout.h"
 #include "sys/clock.h"
 
@@ -29,7 +30,7 @@ static void look_soon(struct finder *f)
 
 static void add_named(struct finder *f, const struct dht_provider *p, bool is_newer)
 {
-	const struct addr at = rollout_address(p);
+	const struct addr at = lookup_address(p);
 
 	for (size_t i = 0; i < f->count; i++)
 		if (addr_equal(&f->named[i], &at)) {

@@ -4,6 +4,7 @@
 #include <stdio.h>
 
 #include "share/channel/message.h"
+#include "share/peers/lookup.h"
 #include "share/progress/rollout.h"
 
 #define PAGES_MAX 40 /* enough for machines whose histories do not overlap */
@@ -65,7 +66,7 @@ int recall_collect(struct recall *r, struct dht *dht, size_t most)
 
 	for (size_t i = 0; err == 0 && i < a->provider_count && count < most; i++)
 		if (a->providers[i].port != 0)
-			machines[count++].at = rollout_address(&a->providers[i]);
+			machines[count++].at = lookup_address(&a->providers[i]);
 	dht_answers_free(a, 1);
 	/* A machine with dht 0.5.0 has only its newest record. */
 	if (err == 0)

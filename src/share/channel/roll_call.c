@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <time.h>
 
+#include "share/peers/lookup.h"
 #include "sys/clock.h"
 
 /* What verdict.h need not know of a machine. */
@@ -48,7 +49,7 @@ static int add_named(struct roll_call *c, enum record_role role, uint32_t number
 	if (err == 0 && !make_room(c, a->provider_count))
 		err = DHT_ERR_MEMORY;
 	for (size_t i = 0; err == 0 && i < a->provider_count; i++) {
-		const struct addr at = rollout_address(&a->providers[i]);
+		const struct addr at = lookup_address(&a->providers[i]);
 		size_t index = index_of(c, at);
 		struct roll_call_note *note = &c->notes[index];
 		if (index == c->count) {
@@ -297,7 +298,7 @@ bool roll_call_may_miss(const struct roll_call *c)
 
 	for (size_t key = 0; answers && key < count; key++)
 		for (size_t i = 0; i < answers[key].provider_count; i++) {
-			size_t index = index_of(c, rollout_address(&answers[key].providers[i]));
+			size_t index = index_of(c, lookup_address(&answers[key].providers[i]));
 			may = may || (index < c->count && c->machines[index].is_silent);
 		}
 	dht_answers_free(answers, count);

@@ -144,8 +144,7 @@ static void pick_candidates(struct batch *b, struct wish *w, const struct dht_an
 	else if (a->provider_count == 0 && a->error == 0)
 		w->job->result = SMALL_NOBODY;
 	for (size_t i = 0; i < a->provider_count; i++) {
-		struct addr one = {.port = a->providers[i].port};
-		memcpy(one.ip.b, a->providers[i].ip, sizeof(one.ip.b));
+		const struct addr one = lookup_address(&a->providers[i]);
 		if (one.port == 0 || !lookup_allows(b->lookup, &one.ip) ||
 			lookup_is_barred(b->lookup, &one, w->job->sha256))
 			continue;

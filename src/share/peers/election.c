@@ -57,13 +57,6 @@ void election_shun(struct election *e, const struct addr *machine)
 
 /* ---- The directory ---- */
 
-static void await(struct tally *t)
-{
-	while (sem_wait(&t->told) != 0)
-		;
-	sem_destroy(&t->told);
-}
-
 static void keep_if_low(struct tally *t, const struct addr *one)
 {
 	const struct election *e = t->election;
@@ -85,56 +78,46 @@ static void on_listed(void *arg, int error, const struct dht_answer *answer)
 
 	t->error = error;
 	for (size_t i = 0; answer && i < answer->provider_count; i++) {
-		struct addr one = {.port = answer->providers[i].port};
-		memcpy(one.ip.b, answer->providers[i].ip, sizeof(one.ip.b));
+		const struct addr one = lookup_address(&answer->providers[i]);
 		t->has_self |= addr_equal(&one, &t->election->self);
 		keep_if_low(t, &one);
 	}
 	sem_post(&t->told);
 }
 
+/* Looks a key up, and waits until `done` has filled in the tally. */
+static void take_tally(const char *kind, lookup_listed *done, struct tally *t)
+{
+	const struct dht_hash key = key_of(t->election, kind);
+
+	sem_init(&t->told, 0, 0);
+	lookup_list(t->election->lookup, &key, done, t);
+	while (sem_wait(&t->told) != 0)
+		;
+	sem_destroy(&t->told);
+}
+
 /* Looks up the candidates or the winners. Returns false if the directory does not answer. */
 static bool look_up(const struct election *e, const char *kind, struct tally *t)
 {
-	const struct dht_hash key = key_of(e, kind);
-
 	*t = (struct tally){.election = e};
-	sem_init(&t->told, 0, 0);
-	lookup_list(e->lookup, &key, on_listed, t);
-	await(t);
+	take_tally(kind, on_listed, t);
 	return t->error == 0;
 }
 
-static void on_put(void *arg, int error, const uint8_t *statuses, size_t count)
-{
-	struct tally *t = arg;
-
-	(void)statuses;
-	(void)count;
-	if (!t)
-		return;
-	t->error = error;
-	sem_post(&t->told);
-}
-
-/* Starts to announce or withdraw this machine. t: signalled on completion; may be NULL. */
-static void start_put(const struct election *e, const char *kind, bool withdraw, struct tally *t)
+/* Announces or withdraws this machine, as lookup_put_one() does. */
+static int put_self(const struct election *e, const char *kind, bool withdraw, bool waits)
 {
 	const struct dht_hash key = key_of(e, kind);
 	const struct dht_put_options self = {e->self.ip.b, e->self.port,
 		kind == candidates || kind == winners ? ELECTION_TTL_S : ELECTION_WRONG_S};
 
-	lookup_put(e->lookup, withdraw, &key, 1, &self, on_put, t);
+	return lookup_put_one(e->lookup, withdraw, &key, &self, waits);
 }
 
 static bool announce(const struct election *e, const char *kind)
 {
-	struct tally t = {0};
-
-	sem_init(&t.told, 0, 0);
-	start_put(e, kind, false, &t);
-	await(&t);
-	return t.error == 0;
+	return put_self(e, kind, false, true) == 0;
 }
 
 /* ---- The election ---- */
@@ -194,7 +177,7 @@ bool election_run(struct election *e)
 		poll(NULL, 0, ELECTION_WAIT_MS);
 	bool won = count_votes(e);
 	if (stands && !won)
-		start_put(e, candidates, true, NULL);
+		put_self(e, candidates, true, false);
 	return won;
 }
 
@@ -203,10 +186,10 @@ bool election_proclaim(struct election *e)
 	e->renew_ms = clock_ms() + RENEW_MS;
 	if (e->self.port == 0 || !announce(e, winners))
 		return true;
-	start_put(e, candidates, true, NULL);
+	put_self(e, candidates, true, false);
 	if (!accept_a_winner(e, true))
 		return true;
-	start_put(e, winners, true, NULL);
+	put_self(e, winners, true, false);
 	return false;
 }
 
@@ -222,13 +205,13 @@ void election_renew(struct election *e)
 	if (e->self.port == 0 || clock_ms() < e->renew_ms)
 		return;
 	e->renew_ms = clock_ms() + RENEW_MS;
-	start_put(e, winners, false, NULL);
+	put_self(e, winners, false, false);
 }
 
 void election_resign(struct election *e)
 {
 	if (e->self.port != 0)
-		start_put(e, winners, true, NULL);
+		put_self(e, winners, true, false);
 }
 
 bool election_stands(struct election *e, const struct addr *winner)
@@ -253,8 +236,7 @@ static void on_witnesses(void *arg, int error, const struct dht_answer *answer)
 
 	(void)error;
 	for (size_t i = 0; answer && i < answer->provider_count; i++) {
-		struct addr one = {.port = answer->providers[i].port};
-		memcpy(one.ip.b, answer->providers[i].ip, sizeof(one.ip.b));
+		const struct addr one = lookup_address(&answer->providers[i]);
 		t->count += answer->providers[i].ttl_s + t->age_s >= ELECTION_WRONG_S &&
 		            !addr_equal(&one, &t->election->self) &&
 		            lookup_allows(t->election->lookup, &one.ip);
@@ -264,11 +246,8 @@ static void on_witnesses(void *arg, int error, const struct dht_answer *answer)
 
 size_t election_witnesses(struct election *e, const char *origin, uint64_t since_ms)
 {
-	const struct dht_hash key = key_of(e, origin);
 	struct tally t = {.election = e, .age_s = (clock_ms() - since_ms) / 1000 + 1};
 
-	sem_init(&t.told, 0, 0);
-	lookup_list(e->lookup, &key, on_witnesses, &t);
-	await(&t);
+	take_tally(origin, on_witnesses, &t);
 	return t.count;
 }

@@ -133,6 +133,8 @@ void lookup_forget(struct lookup *l);
 
 /* ---- Plain requests to the directory, without checking providers ---- */
 
+struct addr lookup_address(const struct dht_provider *p);
+
 /* Calls dht_add_servers() for the module's own handle. `servers` is copied. */
 void lookup_add_servers(struct lookup *l, const char *servers);
 
@@ -148,5 +150,10 @@ void lookup_list(
 typedef void lookup_put_done(void *arg, int error, const uint8_t *statuses, size_t count);
 void lookup_put(struct lookup *lookup, bool withdraw, const struct dht_hash *hashes, size_t count,
 	const struct dht_put_options *options, lookup_put_done *done, void *arg);
+
+/* The same for one hash. If it waits, it blocks until that is finished, and returns the error.
+ * Otherwise it returns 0 at once. */
+int lookup_put_one(struct lookup *lookup, bool withdraw, const struct dht_hash *hash,
+	const struct dht_put_options *options, bool waits);
 
 #endif

@@ -1,10 +1,19 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /* Plain requests to the directory: looking a hash up, announcing and withdrawing. */
 #include <errno.h>
+#include <semaphore.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "share/peers/lookup_impl.h"
+
+struct addr lookup_address(const struct dht_provider *p)
+{
+	struct addr at = {.port = p->port};
+
+	memcpy(at.ip.b, p->ip, sizeof(at.ip.b));
+	return at;
+}
 
 struct addition {
 	struct call call;
@@ -139,4 +148,34 @@ void lookup_put(struct lookup *lookup, bool withdraw, const struct dht_hash *has
 	for (size_t i = 0; i < count; i++)
 		p->items[i] = (struct put_item){p, hashes[i]};
 	lookup_hand_over(lookup, &p->call);
+}
+
+struct put_waiter {
+	sem_t told;
+	int error;
+};
+
+static void wake_put_waiter(void *arg, int error, const uint8_t *statuses, size_t count)
+{
+	struct put_waiter *w = arg;
+
+	(void)statuses;
+	(void)count;
+	if (!w)
+		return;
+	w->error = error;
+	sem_post(&w->told);
+}
+
+int lookup_put_one(struct lookup *lookup, bool withdraw, const struct dht_hash *hash,
+	const struct dht_put_options *options, bool waits)
+{
+	struct put_waiter w = {0};
+
+	sem_init(&w.told, 0, 0);
+	lookup_put(lookup, withdraw, hash, 1, options, wake_put_waiter, waits ? &w : NULL);
+	while (waits && sem_wait(&w.told) != 0)
+		;
+	sem_destroy(&w.told);
+	return w.error;
 }

@@ -301,8 +301,7 @@ static int choose(struct search *s, const struct dht_answer *a)
 		neighbours_default(&lookup->neighbours);
 	}
 	for (size_t i = 0; i < a->provider_count; i++) {
-		struct addr one = {.port = a->providers[i].port};
-		memcpy(one.ip.b, a->providers[i].ip, sizeof(one.ip.b));
+		const struct addr one = lookup_address(&a->providers[i]);
 		if (!neighbours_allow(&lookup->neighbours, &one.ip))
 			s->answer.outside++;
 		else if (peer_table_fails(&lookup->known, &one, s->sha256, now, &before))

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 #include "share/progress/reporter.h"
 
-#include <semaphore.h>
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -97,27 +96,6 @@ static struct report describe(struct reporter *r, enum reporter_topic which, uin
 
 /* ---- Sending it ---- */
 
-static void on_put(void *arg, int error, const uint8_t *statuses, size_t count)
-{
-	(void)error;
-	(void)statuses;
-	(void)count;
-	if (arg)
-		sem_post(arg);
-}
-
-static void put(struct lookup *lookup, const struct dht_hash *key,
-	const struct dht_put_options *options, bool withdraw, bool waits)
-{
-	sem_t told;
-
-	sem_init(&told, 0, 0);
-	lookup_put(lookup, withdraw, key, 1, options, on_put, waits ? &told : NULL);
-	while (waits && sem_wait(&told) != 0)
-		;
-	sem_destroy(&told);
-}
-
 static void announce(struct lookup *lookup, struct sent *s, const uint8_t sha256[static 32],
 	const struct report *report)
 {
@@ -132,16 +110,17 @@ static void announce(struct lookup *lookup, struct sent *s, const uint8_t sha256
 		return;
 	s->announced_ms = now;
 	if (s->was_served) {
-		put(lookup, &key,
+		lookup_put_one(lookup, false, &key,
 			&(struct dht_put_options){s->service.ip.b, s->service.port, REPORT_TTL_S},
-			false, is_last);
+			is_last);
 		return;
 	}
 	if (s->port != 0 && s->port != port)
-		put(lookup, &key, &(struct dht_put_options){.port = s->port}, true, false);
-	put(lookup, &key,
+		lookup_put_one(
+			lookup, true, &key, &(struct dht_put_options){.port = s->port}, false);
+	lookup_put_one(lookup, false, &key,
 		&(struct dht_put_options){NULL, port, is_last ? REPORT_TTL_S : UNSERVED_TTL_S},
-		false, is_last);
+		is_last);
 	s->port = port;
 }
 
@@ -151,19 +130,19 @@ static void announce_begun(
 	const struct dht_hash key = report_key(sha256, REPORT_BEGUN);
 
 	if (s->is_begun && (!runs || (s->service.port != 0 && s->begun_at.port == 0))) {
-		put(lookup, &key,
+		lookup_put_one(lookup, true, &key,
 			&(struct dht_put_options){.ip = s->begun_at.port ? s->begun_at.ip.b : NULL},
-			true, true);
+			true);
 		s->is_begun = false;
 	}
 	if (s->is_begun || !runs)
 		return;
 	s->is_begun = true;
 	s->begun_at = s->service;
-	put(lookup, &key,
+	lookup_put_one(lookup, false, &key,
 		&(struct dht_put_options){
 			s->service.port ? s->service.ip.b : NULL, 0, REPORT_TTL_S},
-		false, false);
+		false);
 }
 
 static bool post(struct reporter *r, const struct addr *service, const uint8_t sha256[static 32],

@@ -6,20 +6,13 @@
 #include <stdlib.h>
 
 #include "share/line/client.h"
+#include "share/peers/lookup.h"
 
 #define POLL_MS 2
 
 enum { PROVIDERS, SERVED, UNSERVED, BEGUN, KEYS };
 
 /* ---- The directory ---- */
-
-struct addr rollout_address(const struct dht_provider *p)
-{
-	struct addr at = {.port = p->port};
-
-	memcpy(at.ip.b, p->ip, sizeof(at.ip.b));
-	return at;
-}
 
 static int by_address(const void *a, const void *b)
 {
@@ -36,7 +29,7 @@ static void add_served(struct rollout *rollout, const struct dht_answer answers[
 		for (size_t i = 0; i < answers[key].provider_count; i++)
 			if (answers[key].providers[i].port != 0)
 				rollout->machines[count++] = (struct rollout_machine){
-					rollout_address(&answers[key].providers[i]),
+					lookup_address(&answers[key].providers[i]),
 					key == PROVIDERS, .report.state = REPORT_UNREACHABLE};
 	qsort(rollout->machines, count, sizeof(*rollout->machines), by_address);
 	for (size_t i = 0; i < count; i++)
@@ -81,7 +74,7 @@ static void add_unserved(struct rollout *rollout, struct dht_answer *a)
 	if (a->provider_count > 0)
 		qsort(a->providers, a->provider_count, sizeof(*a->providers), by_news);
 	for (size_t i = 0; i < a->provider_count; i++) {
-		struct rollout_machine m = {.at.ip = rollout_address(&a->providers[i]).ip};
+		struct rollout_machine m = {.at.ip = lookup_address(&a->providers[i]).ip};
 		if ((rollout->count > served &&
 			    ip_equal(&rollout->machines[rollout->count - 1].at.ip, &m.at.ip)) ||
 			!report_from_port(a->providers[i].port, &m.report) ||
@@ -110,7 +103,7 @@ static bool is_accounted_for(const struct rollout *rollout, const struct ip *ip)
 static void add_lost(struct rollout *rollout, const struct dht_answer *a)
 {
 	for (size_t i = 0; i < a->provider_count; i++) {
-		const struct ip ip = rollout_address(&a->providers[i]).ip;
+		const struct ip ip = lookup_address(&a->providers[i]).ip;
 		if (!is_accounted_for(rollout, &ip))
 			rollout->machines[rollout->count++] = (struct rollout_machine){.at.ip = ip,
 				.percent = -1,

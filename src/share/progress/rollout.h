@@ -53,8 +53,6 @@ struct rollout_question {
  * reason if they were tried. Returns 0 or DHT_ERR_MEMORY. */
 int rollout_ask(struct rollout_machine *machines, size_t count, const struct rollout_question *q);
 
-struct addr rollout_address(const struct dht_provider *p);
-
 /* Sorts the machines, and drops those with REPORT_NONE. */
 void rollout_sort(struct rollout *r);
 
