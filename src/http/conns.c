@@ -136,8 +136,6 @@ enum conns_verdict conns_offer(
 
 	*one = (struct conn){.client = *client, .fd = fd, .since_ms = now_ms, .file = -1};
 	one->source = keyed_hash64(c->key, source.b, sizeof(source.b)) % SOURCES;
-	link_init(&one->link);
-	link_init(&one->member);
 	pthread_mutex_lock(&c->lock);
 	c->count++;
 	link_append(&c->idle, &one->link);

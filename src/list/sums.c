@@ -201,7 +201,7 @@ static void write_file(const struct sums_entry *e, FILE *out)
 	write_escaped(e->name, special, out);
 }
 
-void sums_write_entry(const struct sums_entry *e, FILE *out)
+static void write_entry(const struct sums_entry *e, FILE *out)
 {
 	static const char special[] = "\\\n\r>";
 
@@ -226,7 +226,7 @@ void sums_write(const struct sums *s, FILE *out)
 	if (s->top != SUMS_PUBLIC)
 		fprintf(out, "%s\n", top_words[s->top]);
 	for (size_t i = 0; i < s->count; i++)
-		sums_write_entry(&s->entries[i], out);
+		write_entry(&s->entries[i], out);
 }
 
 /* ---- Reading ---- */

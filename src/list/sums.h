@@ -112,9 +112,6 @@ bool sums_has_below(const struct sums *s, const char *name);
 /* Removes the entry with this name from a sorted list, if it has one. */
 void sums_remove(struct sums *s, const char *name);
 
-/* Writes one entry, to continue what sums_write() has begun. */
-void sums_write_entry(const struct sums_entry *e, FILE *out);
-
 /* Writes the list in the format of dht index. The caller checks ferror(). */
 void sums_write(const struct sums *s, FILE *out);
 

@@ -23,7 +23,6 @@
 
 void lookup_hand_over(struct lookup *l, struct call *c)
 {
-	link_init(&c->link);
 	pthread_mutex_lock(&l->lock);
 	link_append(&l->calls, &c->link);
 	pthread_mutex_unlock(&l->lock);

@@ -122,7 +122,6 @@ static bool start_check(struct search *s, const struct addr *provider, bool is_n
 	c->is_near = is_near;
 	c->begun_ms = clock_ms();
 	set_due(c);
-	link_init(&c->link);
 	link_append(&lookup->checks, &c->link);
 	s->running++;
 	return true;
@@ -378,7 +377,6 @@ static struct search *new_search(struct lookup *lookup, const struct question *q
 		return NULL;
 	}
 	link_init(&s->questions);
-	link_init(&s->link);
 	link_append(&lookup->searches, &s->link);
 	lookup->search_count++;
 	return s;

@@ -385,7 +385,6 @@ bool origin_hop_aim(const struct origin_hop *h, CURL *curl)
 {
 	return curl_easy_setopt(curl, CURLOPT_URL, origin_hop_url(h)) == CURLE_OK &&
 	       allow_the_web(curl) == CURLE_OK && trust_as_curl_does(curl) &&
-	       curl_easy_setopt(curl, CURLOPT_PROXY, NULL) == CURLE_OK &&
 	       curl_easy_setopt(curl, CURLOPT_NETRC, netrc_use(h)) == CURLE_OK &&
 	       curl_easy_setopt(curl, CURLOPT_NETRC_FILE, first_set("NETRC", NULL)) == CURLE_OK &&
 	       curl_easy_setopt(curl, CURLOPT_CONNECTTIMEOUT_MS, CONNECT_MS) == CURLE_OK &&

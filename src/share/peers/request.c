@@ -293,7 +293,6 @@ void peer_request_start(struct peer_request *r, struct peer_pool *pool, const st
 		curl_multi_add_handle(pool->multi, r->curl) != CURLM_OK)
 		return;
 	r->pool = pool;
-	link_init(&r->link);
 	link_append(&pool->running, &r->link);
 	pool->count++;
 }
