@@ -73,6 +73,17 @@ bool peer_table_fails(const struct peer_table *table, const struct addr *provide
 	return false;
 }
 
+/* Returns the provider's entry in one of the tables of habits; zeros if it has none now. */
+static struct peer_table_habit find_habit(const struct peer_table *table,
+	const struct peer_table_habit *habits, const struct addr *provider, uint64_t now_ms)
+{
+	uint64_t fingerprint = fingerprint_of(table, provider, NULL);
+	const struct peer_table_habit *h = &habits[fingerprint % PEER_HABITS];
+
+	return h->fingerprint == fingerprint && h->until_ms > now_ms ? *h
+	                                                             : (struct peer_table_habit){0};
+}
+
 void peer_table_late(
 	struct peer_table *table, const struct addr *provider, uint32_t took_ms, uint64_t now_ms)
 {
@@ -88,10 +99,7 @@ void peer_table_late(
 uint32_t peer_table_lateness(
 	const struct peer_table *table, const struct addr *provider, uint64_t now_ms)
 {
-	uint64_t fingerprint = fingerprint_of(table, provider, NULL);
-	const struct peer_table_habit *h = &table->late[fingerprint % PEER_HABITS];
-
-	return h->fingerprint == fingerprint && h->until_ms > now_ms ? (uint32_t)h->value : 0;
+	return (uint32_t)find_habit(table, table->late, provider, now_ms).value;
 }
 
 void peer_table_lied(struct peer_table *table, const struct addr *provider, uint64_t now_ms)
@@ -104,10 +112,7 @@ void peer_table_lied(struct peer_table *table, const struct addr *provider, uint
 
 bool peer_table_lies(const struct peer_table *table, const struct addr *provider, uint64_t now_ms)
 {
-	uint64_t fingerprint = fingerprint_of(table, provider, NULL);
-	const struct peer_table_habit *h = &table->liars[fingerprint % PEER_HABITS];
-
-	return h->fingerprint == fingerprint && h->until_ms > now_ms;
+	return find_habit(table, table->liars, provider, now_ms).until_ms != 0;
 }
 
 void peer_table_paced(
@@ -122,12 +127,9 @@ void peer_table_paced(
 struct pace peer_table_pace(
 	const struct peer_table *table, const struct addr *provider, uint64_t now_ms)
 {
-	uint64_t fingerprint = fingerprint_of(table, provider, NULL);
-	const struct peer_table_habit *h = &table->speeds[fingerprint % PEER_HABITS];
+	const struct peer_table_habit h = find_habit(table, table->speeds, provider, now_ms);
 
-	return h->fingerprint == fingerprint && h->until_ms > now_ms
-	               ? (struct pace){h->value, h->until_ms}
-	               : (struct pace){0};
+	return (struct pace){h.value, h.until_ms};
 }
 
 void peer_table_clear(struct peer_table *table)
