@@ -11,7 +11,7 @@
 #include "sys/thread.h"
 
 #define RING_PIECES 4
-#define COMPARED    ((size_t)16 << 10) /* bytes that partial_rewrite() reads at a time */
+#define COMPARED    ((size_t)16 << 10) /* bytes that partial_has() reads at a time */
 
 static uint64_t least(uint64_t a, uint64_t b)
 {
@@ -136,7 +136,7 @@ ssize_t partial_append(struct partial *p, const void *data, size_t len)
 	return (ssize_t)len;
 }
 
-int partial_rewrite(struct partial *p, uint64_t at, const void *data, size_t len)
+bool partial_has(const struct partial *p, uint64_t at, const void *data, size_t len)
 {
 	uint8_t buffer[COMPARED];
 
@@ -144,9 +144,16 @@ int partial_rewrite(struct partial *p, uint64_t at, const void *data, size_t len
 		n = (size_t)least(len - done, sizeof(buffer));
 		const uint8_t *old = partial_view(p, at + done, &n, buffer);
 		if (!old || memcmp(old, (const uint8_t *)data + done, n) != 0)
-			return store(p, at, data, len) == 0 ? 1 : -1;
+			return false;
 	}
-	return 0;
+	return true;
+}
+
+int partial_rewrite(struct partial *p, uint64_t at, const void *data, size_t len)
+{
+	if (partial_has(p, at, data, len))
+		return 0;
+	return store(p, at, data, len) == 0 ? 1 : -1;
 }
 
 int partial_cut(struct partial *p, uint64_t at)

@@ -66,6 +66,9 @@ ssize_t partial_append(struct partial *p, const void *data, size_t len);
 /* How many bytes may be appended now. The caller holds the lock. */
 uint64_t partial_room(const struct partial *p);
 
+/* Whether the file has these bytes at offset `at`. False if it cannot be read there. */
+bool partial_has(const struct partial *p, uint64_t at, const void *data, size_t len);
+
 /* Replaces bytes that are not checked. Returns 1 if they were different, 0 if not, or -1 with
  * errno. */
 int partial_rewrite(struct partial *p, uint64_t at, const void *data, size_t len);

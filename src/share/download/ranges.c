@@ -157,15 +157,6 @@ static size_t view(const struct ranges *r, uint64_t end, const uint8_t **data)
 	return (size_t)least(end - size, WIDTH_WINDOW - size % WIDTH_WINDOW);
 }
 
-static bool seam_fits(const struct ranges *r, const struct range *one)
-{
-	uint8_t buffer[SEAM];
-	size_t len = SEAM;
-	const uint8_t *there = partial_view(r->file, one->first - SEAM, &len, buffer);
-
-	return there && memcmp(there, one->seam, SEAM) == 0;
-}
-
 size_t ranges_next(struct ranges *r, const uint8_t **data, uint64_t now_ms)
 {
 	uint64_t size = r->file->size;
@@ -179,7 +170,7 @@ size_t ranges_next(struct ranges *r, const uint8_t **data, uint64_t now_ms)
 	struct range *one = slot(r, 0);
 	if (r->count == 0 || one->at <= size)
 		return 0;
-	if (!one->fits && !(one->fits = seam_fits(r, one))) {
+	if (!one->fits && !(one->fits = partial_has(r->file, one->first - SEAM, one->seam, SEAM))) {
 		end_request(one);
 		one->at = one->first - SEAM;
 		width_refused(r->width, now_ms);

@@ -6,7 +6,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
-#include <unistd.h>
 
 #include "tools/common/text.h"
 
@@ -172,19 +171,6 @@ bool url_request_accept(struct url_request *u, const struct peer_request *r)
 	return u->is_accepted = true;
 }
 
-static bool is_in_file(int fd, uint64_t at, const uint8_t *data, size_t len)
-{
-	uint8_t there[16384];
-
-	for (size_t done = 0, n; done < len; done += n) {
-		n = len - done < sizeof(there) ? len - done : sizeof(there);
-		if (pread(fd, there, n, (off_t)(at + done)) != (ssize_t)n ||
-			memcmp(there, data + done, n) != 0)
-			return false;
-	}
-	return true;
-}
-
 static bool is_another_file(const struct url_request *u)
 {
 	return u->differs && u->seen > URL_PAGE_MAX && u->seen > u->had;
@@ -195,7 +181,7 @@ size_t url_request_skip(struct url_request *u, const void *data, size_t len)
 	if (!u->is_compared)
 		return 0;
 	size_t known = u->differs || len < u->had - u->seen ? len : (size_t)(u->had - u->seen);
-	if (!u->differs && !is_in_file(u->verify->file->fd, u->seen, data, known)) {
+	if (!u->differs && !partial_has(u->verify->file, u->seen, data, known)) {
 		u->differs = true;
 		known = len;
 	}
