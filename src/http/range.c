@@ -52,8 +52,6 @@ static bool read_range(const char *text, uint64_t size, struct range *out)
 	if (!has_from) {
 		from = to < size ? size - to : 0;
 		has_to = false;
-		if (to == 0)
-			from = size;
 	}
 	if (from >= size) {
 		*out = (struct range){.status = 416};
