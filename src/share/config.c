@@ -250,14 +250,6 @@ void share_config_use_keys(const struct share_config *config)
 
 /* ---- Addresses ---- */
 
-static bool is_known(const struct share_config *config, const struct addr *a)
-{
-	for (size_t i = 0; i < config->listen_count; i++)
-		if (addr_equal(&config->listen[i], a))
-			return true;
-	return false;
-}
-
 /* Finds this machine's address number `index` in one of the allowed networks (the setting
  * share.to). Returns false if it has no such address. */
 static bool find_own(
@@ -289,7 +281,7 @@ static int listen_there(struct share_config *config, struct fault *f)
 		for (size_t n = 0;
 			config->listen_count < SHARE_LISTEN_MAX && find_own(config, i, n, &own.ip);
 			n++)
-			if (!is_known(config, &own))
+			if (!addrs_contain(config->listen, config->listen_count, &own))
 				config->listen[config->listen_count++] = own;
 	}
 	if (config->listen_count > 0 || to->count == 0 || config->from_file)
@@ -354,7 +346,7 @@ int share_config_locate(struct share_config *config, struct fault *f)
 
 	config->listen_count = config->place_count = 0;
 	for (size_t i = 0; i < given->count; i++)
-		if (!is_known(config, &given->v[i]))
+		if (!addrs_contain(config->listen, config->listen_count, &given->v[i]))
 			config->listen[config->listen_count++] = given->v[i];
 	if (given->count == 0)
 		status = listen_there(config, f);

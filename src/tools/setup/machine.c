@@ -22,15 +22,9 @@
 
 static bool ip_of(const struct sockaddr *sa, struct ip *out)
 {
-	struct sockaddr_storage ss = {0};
 	struct addr at;
 
-	if (!sa || (sa->sa_family != AF_INET && sa->sa_family != AF_INET6))
-		return false;
-	memcpy(&ss, sa,
-		sa->sa_family == AF_INET ? sizeof(struct sockaddr_in)
-					 : sizeof(struct sockaddr_in6));
-	if (addr_from_sockaddr(&ss, &at) != 0)
+	if (!sa || addr_from_sockaddr(sa, &at) != 0)
 		return false;
 	*out = at.ip;
 	return true;
