@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -12,11 +13,6 @@
 
 #define RING_PIECES 4
 #define COMPARED    ((size_t)16 << 10) /* bytes that partial_has() reads at a time */
-
-static uint64_t least(uint64_t a, uint64_t b)
-{
-	return a < b ? a : b;
-}
 
 void partial_init(struct partial *p, int fd, uint64_t size)
 {
@@ -35,7 +31,7 @@ void partial_fini(struct partial *p)
 /* Where the bytes begin that are held back. */
 static uint64_t held_from(const struct partial *p)
 {
-	return p->end - least(PARTIAL_HELD, p->end - p->first);
+	return p->end - MIN(PARTIAL_HELD, p->end - p->first);
 }
 
 /* The place of the byte `at` in the ring. Shortens *len to the end of the ring. */
@@ -43,7 +39,7 @@ static uint8_t *ring_at(const struct partial *p, uint64_t at, size_t *len)
 {
 	size_t offset = (size_t)(at % p->ring_size);
 
-	*len = (size_t)least(*len, p->ring_size - offset);
+	*len = (size_t)MIN(*len, p->ring_size - offset);
 	return p->ring + offset;
 }
 
@@ -62,7 +58,7 @@ bool partial_fit(struct partial *p, uint64_t piece)
 
 uint64_t partial_room(const struct partial *p)
 {
-	uint64_t kept = p->taken < held_from(p) ? least(p->taken, p->checked) : p->checked;
+	uint64_t kept = p->taken < held_from(p) ? MIN(p->taken, p->checked) : p->checked;
 
 	return p->ring_size > 0 ? kept + p->ring_size - p->size : UINT64_MAX;
 }
@@ -70,9 +66,9 @@ uint64_t partial_room(const struct partial *p)
 /* Gives up the ring's bytes before `until`. Those that are held back move behind the ring. */
 static void lose(struct partial *p, uint64_t until)
 {
-	uint64_t held = held_from(p), end = least(until, p->end);
+	uint64_t held = held_from(p), end = MIN(until, p->end);
 
-	for (uint64_t at = p->lost > held ? p->lost : held; at < end;) {
+	for (uint64_t at = MAX(p->lost, held); at < end;) {
 		size_t n = (size_t)(end - at);
 		const uint8_t *from = ring_at(p, at, &n);
 		memcpy(p->ring + p->ring_size + (at - held), from, n);
@@ -120,7 +116,7 @@ ssize_t partial_append(struct partial *p, const void *data, size_t len)
 		return -1;
 	pthread_mutex_lock(&p->lock);
 	bool is_closed = p->is_closed;
-	len = (size_t)least(len, partial_room(p));
+	len = (size_t)MIN(len, partial_room(p));
 	if (p->ring_size > 0 && p->size + len > p->lost + p->ring_size)
 		lose(p, p->size + len - p->ring_size);
 	pthread_mutex_unlock(&p->lock);
@@ -141,7 +137,7 @@ bool partial_has(const struct partial *p, uint64_t at, const void *data, size_t 
 	uint8_t buffer[COMPARED];
 
 	for (size_t done = 0, n; done < len; done += n) {
-		n = (size_t)least(len - done, sizeof(buffer));
+		n = (size_t)MIN(len - done, sizeof(buffer));
 		const uint8_t *old = partial_view(p, at + done, &n, buffer);
 		if (!old || memcmp(old, (const uint8_t *)data + done, n) != 0)
 			return false;
@@ -164,8 +160,8 @@ int partial_cut(struct partial *p, uint64_t at)
 	bool may = p->taken == p->first || at >= p->taken;
 	if (may) {
 		p->size = at;
-		p->checked = least(p->checked, at);
-		p->lost = least(p->lost, at);
+		p->checked = MIN(p->checked, at);
+		p->lost = MIN(p->lost, at);
 	}
 	pthread_mutex_unlock(&p->lock);
 	errno = ESPIPE;
@@ -204,7 +200,7 @@ bool partial_want(struct partial *p, uint64_t first, uint64_t end)
 /* The offset up to which the client may read now. */
 static uint64_t ready_until(const struct partial *p)
 {
-	return least(p->has_table ? p->checked : p->size, p->is_right ? p->end : held_from(p));
+	return MIN(p->has_table ? p->checked : p->size, p->is_right ? p->end : held_from(p));
 }
 
 bool partial_is_ready(struct partial *p)
@@ -225,9 +221,9 @@ ssize_t partial_take(struct partial *p, uint64_t at, void *buffer, size_t max, u
 		pthread_cond_timedwait(&p->changed, &p->lock, &deadline) == 0)
 		;
 	if (at >= p->taken && at < ready_until(p)) {
-		n = (size_t)least(max, ready_until(p) - at);
+		n = (size_t)MIN(max, ready_until(p) - at);
 		if (at < p->lost)
-			n = (size_t)least(n, p->lost - at);
+			n = (size_t)MIN(n, p->lost - at);
 		const uint8_t *from = at < p->lost ? p->ring + p->ring_size + (at - held_from(p))
 		                                   : ring_at(p, at, &n);
 		memcpy(buffer, from, n);

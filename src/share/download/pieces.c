@@ -5,6 +5,7 @@
 #include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "folder/hasher.h"
 #include "share/download/sha256_lanes.h"
@@ -56,8 +57,7 @@ static bool find_job(const struct pieces *p, struct job *job)
 		return false;
 	if (!file->has_table) {
 		uint64_t left = file->size - file->checked;
-		*job = (struct job){
-			.at = file->checked, .len = left < SERIAL_MAX ? left : SERIAL_MAX};
+		*job = (struct job){.at = file->checked, .len = MIN(left, SERIAL_MAX)};
 		return p->busy == 0 && left >= (p->is_draining ? 1 : SERIAL_MIN);
 	}
 	size_t full = (size_t)(file->size / t->piece);
@@ -76,7 +76,7 @@ static bool find_job(const struct pieces *p, struct job *job)
 static int hash_in_order(struct pieces *p, const struct job *job, uint8_t *buffer)
 {
 	for (uint64_t done = 0; done < job->len;) {
-		size_t n = job->len - done < CHUNK ? (size_t)(job->len - done) : CHUNK;
+		size_t n = (size_t)MIN(job->len - done, CHUNK);
 		const uint8_t *data = partial_view(p->file, job->at + done, &n, buffer);
 		if (!data)
 			return errno;
@@ -95,7 +95,7 @@ static int verify_pieces(const struct pieces *p, struct job *job, uint8_t buffer
 	for (size_t i = 0; i < job->count; i++)
 		piece_table_start(&p->table, job->piece + i, &states[i]);
 	for (uint64_t done = 0; done < job->len; done += CHUNK) {
-		size_t n = job->len - done < CHUNK ? (size_t)(job->len - done) : CHUNK;
+		size_t n = (size_t)MIN(job->len - done, CHUNK);
 		for (size_t i = 0; i < job->count; i++) {
 			data[i] = partial_view(
 				p->file, job->at + i * job->len + done, &n, buffers[i]);
@@ -117,8 +117,7 @@ static void advance(struct pieces *p)
 {
 	while (p->good < p->next && p->states[p->good] == PIECE_GOOD)
 		p->good++;
-	uint64_t end = p->good * p->table.piece;
-	p->file->checked = end < p->table.size ? end : p->table.size;
+	p->file->checked = MIN(p->good * p->table.piece, p->table.size);
 }
 
 static void record(struct pieces *p, const struct job *job)
@@ -157,7 +156,7 @@ static void recruit(struct pieces *p)
 	if (!find_job(p, &job))
 		return;
 	if (p->threads_max == 0)
-		p->threads_max = hasher_cpus() < PIECES_THREADS ? hasher_cpus() : PIECES_THREADS;
+		p->threads_max = MIN(hasher_cpus(), PIECES_THREADS);
 	if (p->idle > 0)
 		pthread_cond_signal(&p->work);
 	/* A writer that waits is one of the threads. */
@@ -320,7 +319,7 @@ static void reopen(struct pieces *p, size_t piece)
 		p->bad_count -= p->states[p->next - 1] == PIECE_BAD;
 		p->states[p->next - 1] = PIECE_OPEN;
 	}
-	p->good = p->good < piece ? p->good : piece;
+	p->good = MIN(p->good, piece);
 	advance(p);
 }
 
@@ -385,7 +384,7 @@ int pieces_cut(struct pieces *p, uint64_t at)
 		piece_table_rewind(&p->table, at);
 		file->checked = p->table.size;
 	}
-	p->writeback = p->writeback < at ? p->writeback : at;
+	p->writeback = MIN(p->writeback, at);
 	resume(p);
 	errno = error;
 	return result;

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #define SLOTS      ((size_t)2 * WIDTH_MAX)
 #define SEAM       32
@@ -39,11 +40,6 @@ struct ranges {
 	size_t front, count;
 	struct range slots[SLOTS]; /* a ring, in the file's order */
 };
-
-static uint64_t least(uint64_t a, uint64_t b)
-{
-	return a < b ? a : b;
-}
 
 static struct range *slot(struct ranges *r, size_t i)
 {
@@ -90,7 +86,7 @@ static void judge(struct ranges *r, struct range *one, uint64_t now_ms)
 	if (!has_brought || request->result == CURLE_OPERATION_TIMEDOUT)
 		width_refused(r->width, now_ms);
 	else
-		r->width->trip_ms = least(r->width->trip_ms, peer_request_trip_ms(request));
+		r->width->trip_ms = MIN(r->width->trip_ms, peer_request_trip_ms(request));
 	end_request(one);
 }
 
@@ -123,7 +119,7 @@ static enum peer_take take_bytes(void *arg, const void *data, size_t len)
 	for (size_t done = 0, n; done < len; done += n, one->at += n) {
 		bool is_seam = one->at < one->first;
 		uint64_t offset = is_seam ? one->at + SEAM - one->first : one->at % WIDTH_WINDOW;
-		n = (size_t)least(len - done, (is_seam ? SEAM : WIDTH_WINDOW) - offset);
+		n = (size_t)MIN(len - done, (is_seam ? SEAM : WIDTH_WINDOW) - offset);
 		memcpy((is_seam ? one->seam : one->all->window) + offset,
 			(const uint8_t *)data + done, n);
 	}
@@ -137,7 +133,7 @@ static enum peer_take take_spare(void *arg, const void *data, size_t len)
 	struct range *one = arg;
 	struct ranges *r = one->all;
 	uint64_t size = r->file->size;
-	size_t known = one->at < size ? (size_t)least(len, size - one->at) : 0;
+	size_t known = one->at < size ? (size_t)MIN(len, size - one->at) : 0;
 
 	if (peer_request_status(&one->request) != 206)
 		return PEER_STOP;
@@ -154,7 +150,7 @@ static size_t view(const struct ranges *r, uint64_t end, const uint8_t **data)
 	uint64_t size = r->file->size;
 
 	*data = r->window + size % WIDTH_WINDOW;
-	return (size_t)least(end - size, WIDTH_WINDOW - size % WIDTH_WINDOW);
+	return (size_t)MIN(end - size, WIDTH_WINDOW - size % WIDTH_WINDOW);
 }
 
 size_t ranges_next(struct ranges *r, const uint8_t **data, uint64_t now_ms)
@@ -185,7 +181,7 @@ size_t ranges_next(struct ranges *r, const uint8_t **data, uint64_t now_ms)
 static bool extend(struct ranges *r)
 {
 	uint64_t first = r->count > 0 ? slot(r, r->count - 1)->end : r->file->size;
-	uint64_t end = least(first + width_range(r->width), r->ask.size);
+	uint64_t end = MIN(first + width_range(r->width), r->ask.size);
 
 	if (first <= SEAM || first >= end || r->count == SLOTS)
 		return false;
@@ -284,7 +280,7 @@ static void start_requests(struct ranges *r, uint64_t now_ms)
 static void measure(struct ranges *r, uint64_t now_ms)
 {
 	const struct width_sample sample = {now_ms - r->begun_ms, r->pool->got_bytes - r->got_bytes,
-		r->pool->waited_ms - r->waited_ms, r->ask.size - least(r->file->size, r->ask.size)};
+		r->pool->waited_ms - r->waited_ms, r->ask.size - MIN(r->file->size, r->ask.size)};
 
 	if (r->file->size != r->grown_size) {
 		r->grown_size = r->file->size;
