@@ -63,7 +63,8 @@ class Peer(testbed.Machine):
         return name in pathlib.Path("/proc/net/unix").read_text(errors="replace")
 
     def fetch(self, *options, to=None, **more):
-        self.process = self.test.fetch(self.test.hash, "-o", to or self.file, *options, **more)
+        self.process = self.start("fetch", "--neighbours", NEAR, self.test.hash, "-o",
+                                  to or self.file, *options, **more)
 
     def ask(self, path, method="GET", body=None):
         """Returns the status, and the JSON if that is 200."""

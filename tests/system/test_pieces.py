@@ -18,6 +18,7 @@ import lab
 import provider
 import raw
 import seeded
+import testbed
 from piece_table import PIECE, damaged, table_of
 
 PORT, NEAR, SIZE = 8480, "127.0.0.0/8", 6 * PIECE + 1000
@@ -98,57 +99,44 @@ class Once(provider.Together):
         super()._answer_all()
 
 
-class Service:
-    """dht share on a folder of its own, with a hash cache of its own."""
+class Service(testbed.Machine):
+    """Runs dht share. more: for Popen."""
 
-    def __init__(self, test, data=None, program=lab.DHT, **more):
-        self.test, self.ip, self.program = test, lab.address(), program
-        self.home = test.folder / self.ip
-        self.folder = self.home / "shared"
-        self.folder.mkdir(parents=True)
-        self.file, self.part = self.folder / "file", self.folder / f"{test.hash}.part"
+    def __init__(self, test, data=None, program=None, **more):
+        super().__init__(test.bed, program=program)
+        self.test, self.settings = test, {"patience": "1m"}
+        self.file, self.part = self.shared / "file", self.shared / f"{test.hash}.part"
         if data:
             self.file.write_bytes(data)
         if more:
             shutil.chown(self.home, more["user"])
-        (self.home / "conf").write_text(lab.config_text({"share": {"patience": "1m"}}))
-        self.more = more
-        self.start()
-
-    def start(self):
-        self.process = self.test.start(
-            "share", "--config", self.home / "conf", "--to", NEAR, "--listen", f"{self.ip}:{PORT}",
-            self.folder, program=self.program, home=self.home, **self.more)
-        self.test.assertIn("sharing", self.process.stdout.readline())
+        self.serve(**more)
 
     def stop(self):
         """Returns its messages."""
-        self.process.terminate()
-        return self.process.communicate(timeout=lab.PATIENCE)[1]
+        self.service.terminate()
+        return self.service.communicate(timeout=lab.PATIENCE)[1]
 
     def get(self, path, **headers):
         """The body, or None if it is refused or cut short."""
-        connection = http.client.HTTPConnection(self.ip, PORT, timeout=lab.PATIENCE)
         try:
-            connection.request("GET", path, headers=headers)
-            answer = connection.getresponse()
-            return answer.read() if answer.status in (200, 206) else None
+            with self.request(path, **headers) as answer:
+                return answer.read() if answer.status in (200, 206) else None
         except http.client.IncompleteRead as cut:
             self.partial = cut.partial
             return None
-        finally:
-            connection.close()
 
     def table(self):
         return self.get(f"/v1/pieces/{self.test.hash}")
 
     def bytes_read(self):
-        return int(pathlib.Path(f"/proc/{self.process.pid}/io").read_text().split()[1])
+        return int(pathlib.Path(f"/proc/{self.service.pid}/io").read_text().split()[1])
 
 
 class PiecesTest(lab.FolderTest):
     def setUp(self):
         super().setUp()
+        self.bed = testbed.Bed(self.addCleanup, self.folder, DHT_SERVER=self.server.address)
         self.new_file()
         self.file = self.folder / "file"
 
@@ -156,11 +144,11 @@ class PiecesTest(lab.FolderTest):
         self.data = seeded.data(SIZE)
         self.hash, self.table = hashlib.sha256(self.data).hexdigest(), table_of(self.data)
 
-    def start(self, command, *arguments, program=lab.DHT, home=None, **more):
+    def start(self, command, *arguments, program=lab.DHT, **more):
         process = subprocess.Popen(
             [program, "-S", self.server.address, command, "--neighbours", NEAR, *arguments],
             stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True,
-            env=lab.clean_environment(HOME=str(home or self.folder)), **more)
+            env=lab.clean_environment(HOME=str(self.folder)), **more)
         self.addCleanup(process.communicate)
         self.addCleanup(process.kill)
         return process
@@ -321,7 +309,7 @@ class Tables(PiecesTest):
         machine = Service(self, self.data)
         self.assertEqual(machine.table(), self.table)
         machine.stop()
-        machine.start()
+        machine.serve()
         self.assertEqual(machine.table(), self.table)
         machine.file.unlink()
         self.assertIsNone(machine.table())
@@ -352,7 +340,7 @@ class Tables(PiecesTest):
 
     def test_the_word_of_another_user_does_not_count(self):
         user, machine = self.nobody(), Service(self)
-        machine.folder.chmod(0o777)
+        machine.shared.chmod(0o777)
         self.offer(self.data)
         before = machine.bytes_read()
         self.fetch(machine.file, **user)
@@ -374,7 +362,7 @@ class Tables(PiecesTest):
 class PartialFiles(PiecesTest):
     def connect(self, machine):
         """A connection to the service's socket for fetches."""
-        folder, link = machine.folder.stat(), socket.socket(socket.AF_UNIX, socket.SOCK_SEQPACKET)
+        folder, link = machine.shared.stat(), socket.socket(socket.AF_UNIX, socket.SOCK_SEQPACKET)
         self.addCleanup(link.close)
         link.settimeout(lab.PATIENCE)
         lab.wait_for(lambda: not link.connect_ex(
@@ -387,7 +375,7 @@ class PartialFiles(PiecesTest):
         web = Holding(self.data, self.hash, self.table)
         self.addCleanup(web.end)
         self.addCleanup(web.rest.set)
-        machine.part = machine.folder / f"{self.hash}.part"
+        machine.part = machine.shared / f"{self.hash}.part"
         self.start("fetch", self.hash, "-o", machine.file, "--from",
                    f"http://{web.address}:{web.port}/sha256/{self.hash}?hop=1")
 
@@ -402,10 +390,10 @@ class PartialFiles(PiecesTest):
         machine = Service(self)
         machine.stop()
         for name in (f"{self.hash}.part", f"{self.hash}.2.part", "video.part"):
-            (machine.folder / name).write_bytes(name.encode())
+            (machine.shared / name).write_bytes(name.encode())
         with open(machine.part, "ab"):
-            machine.start()
-            shared = [path.name for path in machine.folder.iterdir() if machine.get(
+            machine.serve()
+            shared = [path.name for path in machine.shared.iterdir() if machine.get(
                 f"/sha256/{hashlib.sha256(path.name.encode()).hexdigest()}?hop=1")]
             self.assertEqual(shared, ["video.part"])
             self.assertNotIn(".part", machine.stop())
@@ -419,7 +407,7 @@ class PartialFiles(PiecesTest):
 
     def test_one_that_has_become_private_is_not_sent(self):
         machine = Service(self, **self.nobody())
-        shutil.chown(machine.folder, "nobody")  # a fetch trusts the service of its owner
+        shutil.chown(machine.shared, "nobody")  # a fetch trusts the service of its owner
         read = self.passing_on(machine)
         machine.part.chmod(0o600)
         self.assertFalse(read())
@@ -440,7 +428,7 @@ class PartialFiles(PiecesTest):
             self.assertTrue(link.recv(4096))
             link.send(vouch)
             self.assertEqual(link.recv(1), b"")
-        self.assertIsNone(machine.process.poll())
+        self.assertIsNone(machine.service.poll())
 
 
 lab.main()

@@ -15,9 +15,9 @@ import termios
 import unittest
 
 import lab
-import network
 import raw
 import seeded
+import testbed
 from machines import NEAR, MachinesTest, Peer
 
 SIZE = MachinesTest.SIZE
@@ -182,8 +182,6 @@ class Progress(ProgressTest):
         begun = hashlib.sha256(b"dht progress begun " + bytes.fromhex(self.hash)).hexdigest()
         lab.wait_for(lambda: lab.dht("-S", self.server.address, "get", begun).returncode == 0,
                      "it has begun")
-        machine.process.kill()
-        machine.process.wait()
         machine.switch_off()
         machine.serve()
         self.row(machine.ip, state="interrupted")
@@ -316,40 +314,25 @@ class PassesNothingOn(ProgressTest):
         self.assertIn(f"may not enter {closed}", self.told(machine.process))
 
     def test_a_closed_port(self):
-        wire = network.Wire()
-        self.addCleanup(wire.end)
-        origin, closed, fine = (wire.place(f"192.0.2.{i}/24") for i in (1, 2, 3))
-        server = lab.Server({"listen": {"address": "192.0.2.1"}}, starter=origin.starter)
-        self.addCleanup(server.end)
-        closed.run("ip", "rule", "add", "ipproto", "tcp", "sport", "8480", "to", "192.0.2.1",
-                   "blackhole")
-
-        def start(space, *arguments):
-            process = lab.start_dht(*space.starter[1:], lab.DHT, "-S", "192.0.2.1", *arguments,
-                                    program=space.starter[0])
-            self.addCleanup(process.communicate)
-            self.addCleanup(process.kill)
-            return process
-
-        folders = {space: self.folder / str(i) for i, space in enumerate((origin, closed, fine))}
-        for space, folder in folders.items():
-            folder.mkdir()
-            if space is origin:
-                (folder / "file").write_bytes(self.data)
-            service = start(space, "share", "--to", "192.0.2.0/24", folder)
-            self.assertIn("sharing", service.stdout.readline())
-        quiet, loud = (start(space, "fetch", self.hash, "-o", folders[space], "--limit-rate", "4K")
-                       for space in (fine, closed))
+        bed = testbed.Bed(self.addCleanup, self.folder, "192.0.2.0/24", DHT_SERVER="192.0.2.1")
+        origin, closed, fine = machines = [testbed.Machine(bed) for _ in range(3)]
+        self.other_server({"listen": {"address": origin.ip}}, starter=origin.starter)
+        closed.space.run("ip", "rule", "add", "ipproto", "tcp", "sport", "8480", "to", origin.ip,
+                         "blackhole")
+        (origin.shared / "file").write_bytes(self.data)
+        bed.share(machines)
+        quiet, loud = (one.start("fetch", self.hash, "-o", one.shared, "--limit-rate", "4K")
+                       for one in (fine, closed))
         self.assertIn("passes nothing on: 192.0.2.1 cannot connect to 192.0.2.2:8480",
                       loud.stderr.readline())
-        lab.wait_for(lambda: "cannot connect" in start(fine, "progress", self.hash).stdout.read(),
+        lab.wait_for(lambda: "cannot connect" in fine.start("progress", self.hash).stdout.read(),
                      "dht progress says so")
         quiet.kill()
         self.assertEqual(quiet.stderr.read(), "")
         # The machine's dht share also reports for a folder that it does not share.
-        start(fine, "fetch", self.hash, "-o", self.folder / "elsewhere", "--limit-rate", "4K")
+        fine.start("fetch", self.hash, "-o", self.folder / "elsewhere", "--limit-rate", "4K")
         lab.wait_for(lambda: re.search(
-            "192.0.2.3:8480 .* is not shared", start(origin, "progress", self.hash).stdout.read()),
+            "192.0.2.3:8480 .* is not shared", origin.start("progress", self.hash).stdout.read()),
             "it has a port and a reason")
 
 

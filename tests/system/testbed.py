@@ -110,7 +110,8 @@ class Machine:
         return "".join(process.said() for process in self.processes)
 
     def switch_off(self):
-        for process in self.processes:
+        """The newest program ends first, so that no client sees its service go."""
+        for process in reversed(self.processes):
             process.kill()
             process.wait()
 
