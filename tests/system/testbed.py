@@ -29,7 +29,7 @@ ISOLATED = ["unshare", "--net", "--pid", "--mount-proc", "--kill-child"]
 
 def _ethernet(ip):
     """It follows from the IP address, so what others have cached is right for a new machine."""
-    return "02:00:" + ":".join(f"{int(part):02x}" for part in ip.split("."))
+    return "02:00:" + ipaddress.ip_address(ip).packed[-4:].hex(":")
 
 
 class Process(subprocess.Popen):
@@ -244,7 +244,7 @@ class Bed:
 
     def plug(self, ip, prefix=None, bridge=network.HUB, namespaces=()):
         """Returns the namespace that has this address, and makes it if need be. On the loopback
-        there is none. prefix: the length of its subnet. namespaces: for network.Space."""
+        there is none. prefix: the length of its IPv4 subnet. namespaces: for network.Space."""
         if self.wire and ip not in self.spaces:
             space = self.spaces[ip] = network.Space(*namespaces)
             self.wire.plug(space, bridge=bridge)
@@ -252,6 +252,7 @@ class Bed:
             # need no room in it.
             space.batch([
                 f"link set eth0 address {_ethernet(ip)}",
+                f"address add {ip}/64 dev eth0 nodad" if ":" in ip else
                 f"address add {ip}/{prefix or self.network.partition('/')[2]} dev eth0",
                 *(f"neighbour replace {other} dev eth0 lladdr {_ethernet(other)}"
                   for other in self.ips if other != ip)])
