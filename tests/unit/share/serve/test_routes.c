@@ -237,6 +237,26 @@ void lookup_put(struct lookup *lookup, bool withdraw, const struct dht_hash *has
 	done(arg, 0, statuses, count);
 }
 
+int lookup_put_one(struct lookup *lookup, bool withdraw, const struct dht_hash *hash,
+	const struct dht_put_options *options, bool waits)
+{
+	(void)lookup;
+	(void)withdraw;
+	(void)hash;
+	(void)options;
+	(void)waits;
+	fail_msg("no request of these tests makes dht share announce a hash of its own");
+	return 0;
+}
+
+struct addr lookup_address(const struct dht_provider *p)
+{
+	struct addr at = {.port = p->port};
+
+	memcpy(at.ip.b, p->ip, sizeof(at.ip.b));
+	return at;
+}
+
 /* ---- Around each test ---- */
 
 static struct http_server *server;
