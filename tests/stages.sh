@@ -112,7 +112,8 @@ build_release() {
 	old=$out/$1
 	mkdir -p "$old/build" && git archive "$1" | tar -x -C "$old" || return
 	step "the release $1" sh -c "cd '$old' && ./bootstrap && cd build &&
-		../configure --prefix='$old/usr' && make -s -j '$jobs' install"
+		../configure --prefix='$old/usr' --disable-static CFLAGS=-O0 &&
+		make -s -j '$jobs' install"
 }
 
 beside_release() {
@@ -403,7 +404,8 @@ cluster_tests() {
 	fi
 	set -- env PATH="$out/kube/bin:$programs" DHT_BED= DHT_IMAGE="$out/image.tar" python3 -B
 	step 'kubernetes/test_chart' "$@" tests/kubernetes/test_chart.py
-	step 'a cluster can run here' "$@" tests/kubernetes/bed.py possible &&
+	step 'a cluster can run here' "$@" tests/kubernetes/bed.py possible || return
+	[ -e "$out/image.tar" ] ||
 		step 'the image' "$@" tests/boot/containerfile.py "$out/image.tar" || return
 	for name in $names; do
 		step "kubernetes/$name" "$@" "tests/kubernetes/$name.py"
@@ -511,7 +513,7 @@ do_parts() {
 
 do_demo() {
 	say 'the demonstration'
-	step './demo' ./demo
+	step './demo' ./demo && step './demo, a second time' ./demo
 }
 
 # Calls build or build_sim for the folder with AddressSanitizer and UndefinedBehaviorSanitizer.
