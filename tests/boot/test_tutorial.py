@@ -104,11 +104,19 @@ class Tutorial(unittest.TestCase):
         for part in ("rm", "index.html", "--batch", "curl", "--rollback", "curl"):
             self.type(part, self.ci)
         self.type("dht releases", self.ci)
+        for _ in range(2):  # a job that is retried
+            status, printed = self.ci.type('echo "$SIGNING_KEY" | dht publish $channel --rollback '
+                                           '--to 2 --signing-key - --wait 2m', seconds=lab.BOOT)
+            self.assertEqual(status, 0, printed)
+            self.assertIn("Open from 8 to 6", self.ci.type("curl 192.0.2.21:8000")[1])
         self.type("--remove", self.webs[1])
         self.assertEqual(self.left, [])
 
     def test_6_the_site_is_back_after_a_reboot(self):
-        web = self.hosts[2]
+        web, terminal_there = self.hosts[2], self.webs[0]
+        # A shell whose parent is outside of the machine could hold up the shutdown.
+        terminal_there.press("exit\n")
+        terminal_there.shell.wait(lab.PATIENCE)
         web.shut_down()
         web.boot()
         lab.wait_for(lambda: "Open from 8 to 6" in self.ci.type(f"curl {web.ip}:8000")[1],
