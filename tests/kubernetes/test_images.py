@@ -75,6 +75,8 @@ class ImagesTest(cluster.ClusterTest):
         self.assertIn("8480/tcp", "".join(
             self.execute(self.share_pod(node), "dht", "mirror", "status", check=False).stdout
             for node in nodes[-3:]))
+        if alone > MOST_DELAY:  # on an idle machine it is less than half of that
+            self.skipTest(f"this machine is too busy for a timing: a plain pull took {alone:.0f} s")
         self.assertLessEqual(closed - alone, MOST_DELAY)
 
 

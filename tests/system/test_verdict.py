@@ -14,6 +14,9 @@ from channels import FOLLOWER, ChannelsTest, Node, Signer, write
 
 class WhoCounts(ChannelsTest):
     def forget(self, node):
+        """The directory then knows it only as a holder, which dht share announces with a delay."""
+        lab.wait_for(lambda: node.ip in lab.dht("-S", self.server.address, "get",
+                                                self.signer.key(0)).stdout, "it is a holder")
         lab.dht("-S", self.server.address, "drop", self.signer.key(0, FOLLOWER), "--ip", node.ip,
                 "--port", 8480)
 
