@@ -246,6 +246,7 @@ class Hidden(SafetyTest):
         first, second = (self.publish({"small": seeded.data(9), "in/large": seeded.data(MB),
                                        f"only/{number}": seeded.data(MB), "to": f"only/{number}"})
                          for number in range(2))
+        switches = 0
         for number in itertools.count(1):
             self.target = self.folder / f"target-{number}"
             self.fetch(first)
@@ -253,9 +254,15 @@ class Hidden(SafetyTest):
                                    [old / "dht-share", *self.words("--list", second, "--delete")],
                                    lab.clean_environment()):
                 break
-            self.assertEqual(self.result(second, "--delete")["bytes"], 0)
+            # Since 0.5.0 a rename also ends the download of a file.
+            left = set(os.listdir(self.target))
+            was_downloading = ".dht-stage" in left and not left & {".dht-new", ".dht-former"}
+            downloaded = self.result(second, "--delete")["bytes"]
             self.is_release(second)
-        self.assertGreater(number, 5)
+            if not was_downloading:
+                self.assertEqual(downloaded, 0)
+                switches += 1
+        self.assertGreater(switches, 4)
 
 
 class Checks(SafetyTest):
