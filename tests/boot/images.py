@@ -53,7 +53,7 @@ class Image:
             file.size = size
             tar.addfile(file, io.BytesIO(lab.random_bytes(size)))
         self.layer = gzip.compress(packed.getvalue(), 1)
-        machine = platform.system()
+        machine = platform.machine()
         here = {"architecture": GO_NAMES.get(machine, machine), "os": "linux"}
         self.config = json.dumps({
             **here, "config": {},

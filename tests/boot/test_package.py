@@ -94,7 +94,7 @@ class Host(days.Host):
     def read(self, path):
         return self.type("cat", path).stdout
 
-    def processes(self):
+    def main_pids(self):
         """{unit: its main process}, for those that run."""
         found = {unit: self.system.pid_of(unit) for unit in UNITS}
         return {unit: pids.host for unit, pids in found.items() if pids}
@@ -187,7 +187,7 @@ class Fleet(unittest.TestCase):
             return self.quietly(host, text)
 
         days.at_once(lambda host: enter(host, INSTALL), self.servers)
-        self.assertEqual([host.processes() for host in self.servers], [{}] * 3)
+        self.assertEqual([host.main_pids() for host in self.servers], [{}] * 3)
         token, = re.findall(r"echo (\S+)", enter(self.first, init))
         type(self).channel, = set(re.findall(r"llama@\w+", enter(self.first, publish)))
         for host in self.servers[1:]:
@@ -211,14 +211,14 @@ class Fleet(unittest.TestCase):
                                   f"--run 'cp {CURRENT}/config.json /root/seen'")
         self.release("second")
         self.assertEqual(self.member.read("/root/seen"), "second")
-        self.assertEqual(set(self.member.processes()), {"dht-share", FOLLOWER})
+        self.assertEqual(set(self.member.main_pids()), {"dht-share", FOLLOWER})
         self.member.enter(f"{RPM} -V dht")
         for text in (INSTALL, Host.removing):
             self.assertIn("installed from the rpm", self.member.enter(text, status=1))
 
     def test_4_only_glibc_is_the_machines(self):
         for host in self.hosts:
-            for pid in host.processes().values():
+            for pid in host.main_pids().values():
                 maps = pathlib.Path(f"/proc/{pid}/maps").read_text()
                 mapped = set(re.findall(r"/\S+\.so\b", maps))
                 foreign = {path for path in mapped if "/opt/dht/lib/" not in path}
@@ -231,10 +231,10 @@ class Fleet(unittest.TestCase):
 
     def test_5_to_repeat_it_changes_nothing(self):
         for host in self.servers:
-            before = host.processes(), host.files("%i")
+            before = host.main_pids(), host.files("%i")
             for text in (INSTALL, "/opt/dht/install"):
                 self.quietly(host, text)
-            self.assertEqual(host.processes(), before[0])
+            self.assertEqual(host.main_pids(), before[0])
             self.assertEqual({line.split()[0] for line in host.files("%i") ^ before[1]},
                              {"/var/lib/dht-install/files"})
         self.first.enter("rm /opt/dht/lib/libdht.so.0 /usr/bin/dhtctl")
@@ -246,11 +246,11 @@ class Fleet(unittest.TestCase):
         self.first.type("dht", "put", "deadbeef", "--ip", "192.0.2.7")
         for host in self.hosts:
             host.enter("echo '# mine' >> /etc/dht/share.conf")
-            mine, before = host.read("/etc/dht/share.conf"), host.processes()
+            mine, before = host.read("/etc/dht/share.conf"), host.main_pids()
             host.receive(folder)
             self.assertEqual(re.findall(r"kept your ([^;]+)", host.enter(host.installing)),
                              ["/etc/dht/share.conf"])
-            after = host.processes()
+            after = host.main_pids()
             self.assertEqual(set(after), set(before))
             self.assertFalse(set(after.values()) & set(before.values()))
             self.assertEqual(host.read("/etc/dht/share.conf"), mine)
@@ -265,13 +265,13 @@ class Fleet(unittest.TestCase):
         """It goes back to the first version, and starts nothing that was stopped."""
         host, step = self.second, "/usr/bin/systemd-tmpfiles"
         host.type("systemctl", "stop", FOLLOWER)
-        before = host.processes()
+        before = host.main_pids()
         host.receive()
         host.enter(f"mount --bind /usr/bin/false {step}; {INSTALL}", status=1)
-        self.assertEqual(host.processes(), before)
+        self.assertEqual(host.main_pids(), before)
         host.enter(f"umount {step}; {INSTALL}")
-        self.assertEqual(set(host.processes()), {"dht", "dht-share"})
-        self.assertFalse(set(host.processes().values()) & set(before.values()))
+        self.assertEqual(set(host.main_pids()), {"dht", "dht-share"})
+        self.assertFalse(set(host.main_pids().values()) & set(before.values()))
 
     def test_7_a_service_that_does_not_start_is_reported(self):
         host, file = self.second, "/etc/dht/share.conf.d/90-wrong.conf"
@@ -279,7 +279,7 @@ class Fleet(unittest.TestCase):
         for _ in range(2):
             self.assertIn("a service did not start", host.enter(INSTALL, status=1))
         host.enter(f"rm {file} && {INSTALL}")
-        self.assertEqual(set(host.processes()), set(UNITS))
+        self.assertEqual(set(host.main_pids()), set(UNITS))
 
     def test_8_a_reboot(self):
         days.at_once(Host.shut_down, self.hosts)
@@ -291,10 +291,10 @@ class Fleet(unittest.TestCase):
     def test_9_removal_keeps_settings_and_data(self):
         kept = re.compile(r"/etc/dht/|/var/lib/dht(-share|-install)?/|/etc/(passwd|group|g?shadow)-"
                           r"|/etc/\.pwd\.lock|/etc/systemd/system/[^/]+\.(wants|d)/")
-        running = {host: set(host.processes()) for host in self.hosts}
+        running = {host: set(host.main_pids()) for host in self.hosts}
         for host in self.hosts:
             host.enter(host.removing)
-            self.assertEqual(host.processes(), {})
+            self.assertEqual(host.main_pids(), {})
             self.assertEqual([path for path in host.files() - self.fresh[host]
                               if not kept.match(path)], [])
             self.assertEqual(host.read(f"{FOLDER if host is self.first else CURRENT}/config.json"),
@@ -302,7 +302,7 @@ class Fleet(unittest.TestCase):
         self.assertIn("not installed", self.first.enter("dht/install --remove"))
         for host in self.hosts:
             host.enter(host.installing)
-            self.assertEqual(set(host.processes()), running[host])
+            self.assertEqual(set(host.main_pids()), running[host])
         self.all_are_healthy()
         self.assertIn("192.0.2.7", self.member.type("dht", "get", "deadbeef").stdout)
         self.release("fifth")
@@ -333,9 +333,9 @@ class Refusals(unittest.TestCase):
         host = self.host("bookworm", "boot")
         host.system.install(*test_boot.debs("dht-share"))
         self.refuses(host, "the Debian package dht is installed")
-        before = host.processes()
+        before = host.main_pids()
         host.enter("dht/install --remove")
-        self.assertEqual(host.processes(), before)
+        self.assertEqual(host.main_pids(), before)
         # Once they are removed, the archive takes over their settings and records.
         host.type("dht", "put", "deadbeef", "--ip", "192.0.2.7")
         host.type("apt-get", "-qy", "remove", "dht", "dht-client", "dht-share")

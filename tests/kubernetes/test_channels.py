@@ -325,7 +325,7 @@ class ChannelsTest(cluster.ClusterTest):
 
         # The new image comes through the same port, and is not to be counted.
         self.run_on(self.image.name, NODES, tolerations=[{"key": "gpu"}], containers=[
-            {"name": "app", "image": self.image.name, "args": ["--set=listen.address=127.0.0.1"]}])
+            {"name": "app", "image": self.image.name, "args": ["--set=listen.address=127.0.0.2"]}])
         downloaded = self.meter_downloads(NODES)
         self.helm("upgrade", "dht", cluster.CHART, "--reuse-values", "--wait", "--set",
                   f"image={self.image.name}")
