@@ -80,7 +80,7 @@ class Releases(ChannelsTest):
         (node,), files = self.followers(1), {"tool": self.data, "a": b"a", "twin": b"a", "b/c": b""}
         self.origin.publish(*self.WAIT, files=files)
         first = node.current.resolve()
-        # A change that only the next release's fetch can notice.
+        # The next release must not take over a changed file, whatever its mtime is.
         twin = node.home / "twin"
         twin.write_bytes(b"x")
         os.utime(twin, (0, 0))
@@ -92,7 +92,8 @@ class Releases(ChannelsTest):
         self.have([node], second)
         self.assertEqual([(top / "tool").stat().st_mode & 0o100 for top in (first, node.current)],
                          [0, 0o100])
-        self.assertEqual(contents(first), {**files, "twin": b"x"})
+        # The follower's periodic check may have repaired it in the first release meanwhile.
+        self.assertTrue(contents(first) in (files, {**files, "twin": b"x"}))
 
     def test_what_is_private_stays_so_and_no_longer(self):
         (node,), files = self.followers(1), {"keys/same": self.data, "keys/new": b"1"}
