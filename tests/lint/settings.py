@@ -29,6 +29,9 @@ def table_rows(table):
     text = (tree.SRC / table).read_text()
     text = text[text.index("settings[] = {"):]
     text = text[:text.index("\n};")]
+    header = (tree.SRC / table).with_suffix(".h").read_text()
+    for name, value in re.findall(rf"^#define (\w+) +({STRING})$", header, re.M):
+        text = re.sub(rf"\b{name}\b", lambda _, value=value: value, text)
     rows = {}
     for row in re.findall(r'^\t\{("[a-z_.]+", SETTING_.*?)\},$', text, re.M | re.S):
         path, kind = re.match(r'"([a-z_.]+)", SETTING_(\w+)', row).groups()
