@@ -106,18 +106,20 @@ class Head(machines.MachinesTest):
         self.free = self.event()
         web, line = self.web(answer), [machines.Peer(self) for _ in range(3)]
         for one in line:
-            one.fetch("--from", web.url)
+            one.fetch("--from", f"{web.url}/{one.ip}")
             lab.wait_for(lambda one=one: one.status().get("waiting"), "it knows why it waits")
             one.has(sent)
         return web, line
 
     def finish(self, web, line):
-        """Only one of the machines may ask the web server for the rest."""
+        """Only one of these machines may ask the web server for the rest. A request of a head that
+        was stopped may still be on its way, so each machine has a URL of its own."""
         self.free.set()
         before = len(web.requests)
         for one in line:
             one.finish()
-        self.assertLessEqual(len(web.requests) - before, 1)
+        asked = [r.path for r in web.requests[before:]]
+        self.assertLessEqual(sum(asked.count(f"/file/{one.ip}") for one in line), 1, asked)
 
     def is_skipped(self, sent):
         web, (head, *others) = self.line_behind_a_busy_server(sent)
@@ -146,7 +148,7 @@ class Head(machines.MachinesTest):
         web = self.web(lambda r: r.file(self.data, HALF, hold=self.free))
         line = [machines.Peer(self) for _ in range(3)]
         for one in line:
-            one.fetch("--from", web.url)
+            one.fetch("--from", f"{web.url}/{one.ip}")
             one.has(HALF)
         lab.wait_for(lambda: line[-1].status().get("waiting"), "the last one knows why it waits")
         if lab.STRESS:
