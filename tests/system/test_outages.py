@@ -102,13 +102,15 @@ class Outage(fleet.FleetTest):
         return client
 
     def expect_only_new(self, watcher):
-        """Reads events until NEW has appeared for each hash. An event for OLD would come first."""
+        """Reads events until NEW has appeared for each hash. OLD would appear first. The server
+        that returns may report its withdrawal when it learns of it, which is late but true."""
         left = set(self.keys)
         while left:
             event = raw.event_of(watcher.receive())
             watcher.send(raw.seen(event.txid, event.seq))
-            self.assertEqual((event.kind, event.provider[0]), (raw.APPEARED, NEW))
-            left.discard(event.hash)
+            if (event.kind, event.provider[0]) != (raw.WITHDRAWN, OLD):
+                self.assertEqual((event.kind, event.provider[0]), (raw.APPEARED, NEW))
+                left.discard(event.hash)
 
     def test_a_server_starts_with_withdrawn_records(self):
         self.begin({"storage": {"mode": "sync"}})
