@@ -77,9 +77,9 @@ class Request(webserver.Handler):
         self.send(body)
         return True
 
-    def send(self, body):
+    def send(self, body, stays_slow=False):
         for at in range(0, len(body), CHUNK):
-            self.server.is_fast.wait(GAP)
+            time.sleep(GAP) if stays_slow else self.server.is_fast.wait(GAP)
             if self.headers is self.server.leads[0][2]:
                 with self.server.gate:
                     self.server.lead_end = at + CHUNK
@@ -102,11 +102,10 @@ class RangesTest(MachinesTest):
         web.gate, web.lead_end = threading.Lock(), 0  # the first request waits, and is so far
         return web.start(self)
 
-    def short_lead(self, r):
-        """Stops after a quarter of the file, so that only ranges can go on."""
+    def slow_lead(self, r):
+        """Stays slow when the other requests become fast, so that a range takes its place."""
         r.head(200, self.SIZE, ETag=ETAG)
-        r.send(self.data[:self.SIZE // 4])
-        r.rfile.read(1)  # until the fetch closes the connection
+        r.send(self.data, stays_slow=True)
         return True
 
     def load(self, web, *options):
@@ -218,7 +217,7 @@ class Origins(RangesTest):
 
         def answer(r, is_range):
             if not is_range and r.number == 0:
-                return self.short_lead(r)
+                return self.slow_lead(r)
             web.is_over |= r.first > from_offset
             return refuses(r)
 
@@ -232,6 +231,23 @@ class Origins(RangesTest):
             web = self.refusing(status, self.SIZE // 2)
             self.load(web, *options)
             self.assertEqual((len(web.leads), web.is_over), (1, True))
+
+    @lab.timing
+    def test_a_range_stands_in_for_a_first_request_that_stops(self):
+        """On a busy machine, the fetch may have gone back to one connection by then."""
+        def stop(r, is_range):
+            if is_range:
+                return False
+            r.head(200, self.SIZE, ETag=ETAG)
+            for at in range(0, self.SIZE, CHUNK):
+                if web.is_fast.wait(GAP):
+                    break
+                r.wfile.write(self.data[at:at + CHUNK])
+            return not r.rfile.read(1)  # until the fetch closes the connection
+
+        web = self.origin(stop)
+        self.load(web)
+        self.assertEqual(len(web.leads), 1)
 
     @lab.stress
     def test_the_spare_keeps_up_with_the_ranges(self):
@@ -291,7 +307,7 @@ class Origins(RangesTest):
         before that."""
         def reply(r, is_range):
             if not is_range and r.number == 0:
-                return self.short_lead(r)
+                return self.slow_lead(r)
             if not is_range or r.first < self.SIZE // 2 or (self.has_failed and not is_lasting):
                 return False
             self.has_failed = True
@@ -313,7 +329,7 @@ class Origins(RangesTest):
                 return False
             if r.first > self.SIZE // 2:
                 return not r.reply(403)
-            return not is_range and self.short_lead(r)
+            return not is_range and self.slow_lead(r)
 
         store = self.origin(expire)
         store.spare_fault = lambda r: r.part(self.data[r.first:r.first + CHUNK])
@@ -387,7 +403,7 @@ class Far(RangesTest):
     def test_one_request_takes_over_if_a_provider_refuses_ranges(self):
         def refuse(r, is_range):
             if not is_range:
-                return r.number == 0 and self.short_lead(r)
+                return r.number == 0 and self.slow_lead(r)
             return r.first > self.SIZE // 2 and not r.reply(503, Retry_After=1)
 
         self.there.run("sh", "-c", "echo 4096 65536 1000000 > /proc/sys/net/ipv4/tcp_wmem")
@@ -412,4 +428,4 @@ class Far(RangesTest):
         self.assertEqual([one.start for one in web.requests].count(0), 1)
 
 
-lab.main()
+lab.main(timed_cases=["Origins.test_a_range_stands_in_for_a_first_request_that_stops"])
