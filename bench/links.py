@@ -4,40 +4,28 @@
 It is an isolated bed (tests/system/testbed.py), so no packet leaves, and nothing is left when its
 process ends.
 """
-import fcntl
+import functools
 import hashlib
 import os
 import pathlib
-import queue
-import struct
 import subprocess
 import sys
-import threading
-import time
-from collections.abc import Callable, Sequence
+from collections.abc import Sequence
 from typing import Any
 
 sys.path.append(str(pathlib.Path(__file__).resolve().parent.parent / "tests/system"))
+import lab  # noqa: E402
 import network  # noqa: E402
 import testbed  # noqa: E402
 
 NETWORK, DIRECTORY = "10.88.0.0/16", "10.88.0.254"
 MACHINES_MAX = 70
 PATIENCE = 900  # seconds for anything
-TUNSETIFF, IFF_TAP, IFF_NO_PI, IFF_VNET_HDR = 0x400454ca, 0x2, 0x1000, 0x4000
-TUNSETOFFLOAD, TUN_F_CSUM, TUN_F_TSO4 = 0x400454d0, 0x1, 0x2
+wait_for = functools.partial(lab.wait_for, seconds=PATIENCE)
 
 
 def isolated(command: Sequence[str]) -> list[str]:
     return [*testbed.ISOLATED, *command]
-
-
-def wait_until(condition: Callable[[], object], what: str) -> None:
-    deadline = time.monotonic() + PATIENCE
-    while not condition():
-        if time.monotonic() > deadline:
-            raise SystemExit(f"waited in vain until {what}")
-        time.sleep(0.05)
 
 
 def hash_of(path: pathlib.Path) -> str:
@@ -46,30 +34,14 @@ def hash_of(path: pathlib.Path) -> str:
 
 
 def far_bridge(hub: Any, name: str, seconds: float, is_fast: bool = False) -> None:
-    """Adds a bridge whose packets to and from the main one are delayed. Not every kernel has netem.
+    """Adds a bridge whose packets to and from the main one are delayed.
     is_fast: packets of up to 64 KiB pass whole."""
-    def take(tap: int, packets: "queue.SimpleQueue[tuple[float, bytes]]") -> None:
-        while packet := os.read(tap, 70000):
-            packets.put((time.monotonic() + seconds, packet))
-
-    def give(tap: int, packets: "queue.SimpleQueue[tuple[float, bytes]]") -> None:
-        while True:
-            due, packet = packets.get()
-            time.sleep(max(0, due - time.monotonic()))
-            os.write(tap, packet)
-
-    hub.batch([f"link add {name} up type bridge"])
-    bridges = [network.HUB, name]
-    taps = [hub.call(os.open, "/dev/net/tun", os.O_RDWR) for _ in bridges]
-    for tap, bridge in zip(taps, bridges):
-        fcntl.ioctl(tap, TUNSETIFF, struct.pack("16sH22x", f"{bridge}-tap".encode(),
-                                                IFF_TAP | IFF_NO_PI | IFF_VNET_HDR * is_fast))
-        fcntl.ioctl(tap, TUNSETOFFLOAD, (TUN_F_CSUM | TUN_F_TSO4) * is_fast)
-        hub.batch([f"link set {bridge}-tap up master {bridge}"])
-    for here, there in (taps, taps[::-1]):
-        packets: "queue.SimpleQueue[tuple[float, bytes]]" = queue.SimpleQueue()
-        threading.Thread(target=take, args=(here, packets), daemon=True).start()
-        threading.Thread(target=give, args=(there, packets), daemon=True).start()
+    taps = {f"{name}-near": network.HUB, f"{name}-far": name}
+    delay = network.Delay([(hub, tap) for tap in taps], seconds,
+                          network.IFF_TAP | network.IFF_VNET_HDR * is_fast)
+    hub.batch([f"link add {name} up type bridge",
+               *(f"link set {tap} up master {bridge}" for tap, bridge in taps.items())])
+    delay.start()
 
 
 class Rack:
@@ -112,7 +84,7 @@ class Host(testbed.Machine):  # type: ignore[misc]
         def is_open() -> bool:
             with self.space.socket() as probe:
                 return bool(probe.connect_ex((self.ip, port)) == 0)
-        wait_until(is_open, f"{self.name} answers at {port}")
+        wait_for(is_open, f"{self.name} answers at {port}")
 
     def start_nginx(self, more: str = "") -> None:
         """more: directives for its server."""
@@ -163,7 +135,7 @@ class Bench(testbed.Bed):  # type: ignore[misc]
             f'listen: {{ address = "{DIRECTORY}"; }}; storage: {{ mode = "off"; }};\n'
             f'tracker: {{ enabled = true; }}; control: {{ socket = "/run/control"; }};\n')
         server.spawn("dhtd", "-c", "dht.conf")
-        wait_until(lambda: "ready" in server.said(), "dhtd is ready")
+        wait_for(lambda: "ready" in server.said(), "dhtd is ready")
 
     def make_key(self) -> None:
         """For the machines that begin to share from now on."""

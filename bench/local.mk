@@ -74,7 +74,7 @@ EXTRA_DIST += bench/releases.py
 bench-releases: dhtd dht dht-share
 	$(record) python3 -B $(top_srcdir)/bench/releases.py --build $(abs_top_builddir)
 
-# One file to many machines at once, beside curl and libtorrent: as root, eleven minutes.
+# One file to many machines at once, beside curl and libtorrent: as root, twenty minutes.
 .PHONY: bench-rollout
 EXTRA_DIST += bench/rollout.py bench/rollout_case.py bench/rollout_damage.py \
 	bench/rollout_racks.py bench/links.py \

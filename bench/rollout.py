@@ -26,7 +26,7 @@ import rollout_damage
 import rollout_racks
 from links import Bench, Host
 from rollout_case import (CASES, LEGEND, Job, case, fetching, has, has_folder, indexed, measure,
-                          release, running, sharing)
+                          release, running, sharing, time_of)
 
 HERE = pathlib.Path(__file__).resolve().parent
 TABLE = ("curl:4 torrent:4 dht:4 curl:16 torrent:16 dht:16 curl:32 torrent:32 dht:32 "
@@ -36,6 +36,9 @@ TABLE = ("curl:4 torrent:4 dht:4 curl:16 torrent:16 dht:16 curl:32 torrent:32 dh
          "model_folder model_to_many:16 small_to_many:8 slow_and_shards:8 limited:8 "
          "channel:16 batches:16").split()
 TABLE += rollout_damage.TABLE + rollout_racks.TABLE
+FAULTY = ("cut_off slow_uplink slow_downlink url_dies slow_provider slow_and_shards damaged_link "
+          "damaged_forwarder racks_faults").split()
+RUNS = 5  # of each of those
 SYSTEM_PYTHON = "/usr/bin/python3"  # Debian's libtorrent is for that one
 IDLE_S = 180
 LONG = 8  # times the size
@@ -56,11 +59,11 @@ def unplugging(machines: Sequence[Host], name: str, key: str, value: object) -> 
         part = machine.shared / f"{name}.part"
         return bool(part.exists() and part.stat().st_size >= FAULT_AT * machine.bed.size)
 
-    links.wait_until(lambda: all(map(lambda one: any(one.shared.iterdir()), machines)),
-                       "all have begun")
+    links.wait_for(lambda: all(map(lambda one: any(one.shared.iterdir()), machines)),
+                   "all have begun")
     time.sleep(machines[0].bed.limit(machines[0].bed.size) * FAULT_AT / 4)
     victim = next(filter(is_it, machines))
-    links.wait_until(lambda: has_enough(victim), "it has its share of the file")
+    links.wait_for(lambda: has_enough(victim), "it has its share of the file")
     victim.unplug()
     return victim
 
@@ -161,8 +164,8 @@ def slow_downlink(bed: Bench, count: int) -> None:
     slow.set_speed(bed.mbit / 10, is_down=True)
 
     def leave_out() -> Host:
-        links.wait_until(lambda: all((one.shared / "release").exists() or one is slow
-                                       for one in rest), "the others have it")
+        links.wait_for(lambda: all((one.shared / "release").exists() or one is slow
+                                   for one in rest), "the others have it")
         slow.unplug()
         return slow
 
@@ -271,7 +274,7 @@ def pulling(bed: Bench, count: int, title: str, *options: str) -> None:
     registry.answers(5000)
     layer = push_image(registry, bed.size)
     for machine in rest:
-        links.wait_until(lambda: "successfully booted" in machine.said(), "containerd runs")
+        links.wait_for(lambda: "successfully booted" in machine.said(), "containerd runs")
     bed.share(rest, *options, folders=[blobs])
     measure(title, registry, rest,
             running("sh", "-c", f"ctr -a $PWD/socket images pull --plain-http --snapshotter native "
@@ -299,7 +302,7 @@ def beside_rsync(bed: Bench, title: str, sizes: dict[str, int]) -> None:
         f"uid = 0\ngid = 0\nreverse lookup = no\n[files]\npath = {origin.shared}\n")
     origin.spawn("rsync", "--daemon", "--no-detach", "--config=rsyncd.conf")
     module = f"{origin.ip}::files"
-    links.wait_until(lambda: running("rsync", f"{origin.ip}::")(origin), "rsync answers")
+    links.wait_for(lambda: running("rsync", f"{origin.ip}::")(origin), "rsync answers")
     jobs = {"rsync -a": running("rsync", "-a", module, "files"),
             "rsync -a --fsync": running("rsync", "-a", "--fsync", module, "files"),
             "dht fetch --list": fetch}
@@ -436,6 +439,15 @@ def channel_idle(bed: Bench, count: int) -> None:
 
 # ---- The table ----
 
+def run_case(args: argparse.Namespace, name: str) -> "subprocess.CompletedProcess[str]":
+    with tempfile.TemporaryDirectory(prefix="dht-bench-") as folder:
+        return subprocess.run(links.isolated([
+            sys.executable, "-B", str(HERE / "rollout.py"), "--inside",
+            f"--build={args.build.resolve()}", f"--megabytes={args.megabytes}",
+            f"--mbit={args.mbit}", name]), cwd=folder, check=False, stdout=subprocess.PIPE,
+            text=True)
+
+
 def main() -> None:
     parser = argparse.ArgumentParser(description=(__doc__ or "").split("\n", maxsplit=1)[0],
                                      epilog=f"Cases: {' '.join(CASES)}")
@@ -460,11 +472,11 @@ def main() -> None:
           "CROSS  BUSY", flush=True)
     failed = False
     for name, count in wanted:
-        with tempfile.TemporaryDirectory(prefix="dht-bench-") as folder:
-            failed |= subprocess.run(links.isolated([
-                sys.executable, "-B", str(HERE / "rollout.py"), "--inside",
-                f"--build={args.build.resolve()}", f"--megabytes={args.megabytes}",
-                f"--mbit={args.mbit}", f"{name}:{count}"]), cwd=folder, check=False).returncode != 0
+        runs = [run_case(args, f"{name}:{count}") for _ in range(RUNS if name in FAULTY else 1)]
+        failed |= any(run.returncode != 0 for run in runs)
+        for rows in zip(*(run.stdout.splitlines() for run in runs)):
+            print(sorted(rows, key=time_of)[len(rows) // 2] if name in FAULTY else rows[0],
+                  flush=True)
     print(f"\n{LEGEND}\n{rollout_racks.LEGEND}")
     sys.exit(failed)
 

@@ -4,6 +4,7 @@ import concurrent.futures
 import hashlib
 import os
 import pathlib
+import re
 import statistics
 import subprocess
 import sys
@@ -15,7 +16,8 @@ import links
 from links import Bench, Host
 
 LEGEND = """\
-Each row is one run. With a dead or slow machine, TIME and CROSS can double from run to run.
+A row with a dead or slow machine, or with damage, is the run with the median TIME of five. There,
+  TIME and CROSS can double from run to run. Each other row is one run.
 TIME: the wait of the slowest machine, as a multiple of size / speed of the narrowest link. The
   packets' headers alone make 1.05. With racks it runs from the first start to the last end.
 MEDIAN: the wait of the middle machine.
@@ -75,6 +77,11 @@ def measure(title: str, origin: Host, machines: Sequence[Host], job: Job, is_rig
     print(f"{title:46} {count or len(machines):8} {max(times):6.2f} "
           f"{statistics.median(times):6.2f} {sent / size:6.2f} "
           f"{f'{max(crossed):.2f}' if racks else '':>6} {1 - idle / every:5.0%}", flush=True)
+
+
+def time_of(row: str) -> float:
+    """The column TIME of what measure() has printed."""
+    return float(re.findall(r"\d+\.\d\d", row)[0])
 
 
 def running(*command: object) -> Job:

@@ -20,7 +20,8 @@ import unittest
 import lab
 
 HUB = "hub"
-TUNSETIFF, IFF_TUN, IFF_NO_PI = 0x400454ca, 0x1, 0x1000
+TUNSETIFF, IFF_TUN, IFF_TAP, IFF_NO_PI, IFF_VNET_HDR = 0x400454ca, 0x1, 0x2, 0x1000, 0x4000
+TUNSETOFFLOAD, TUN_F_CSUM, TUN_F_TSO4 = 0x400454d0, 0x1, 0x2
 
 
 def setns(file):
@@ -66,9 +67,9 @@ class Space:
         self.run("ip", "address", "add", address, "dev", device)
 
     def set_speed(self, device, mbit):
-        """Limits what a device sends. None: no limit."""
-        shape = f"tbf burst 96k latency 20ms rate {mbit}mbit" if mbit else "noqueue"
-        self.run("tc", "qdisc", "replace", "dev", device, "root", *shape.split())
+        """Limits what a device sends."""
+        self.run("tc", "qdisc", "replace", "dev", device, "root",
+                 *f"tbf burst 96k latency 20ms rate {mbit}mbit".split())
 
     def traffic(self, device):
         """The bytes that a device has received and sent."""
@@ -109,19 +110,21 @@ class Own(Space):
         self.run("ip", "link", "delete", HUB)
 
 
-class FarLink:
-    """Two namespaces with these addresses, whose packets take so many seconds each way."""
+class Delay:
+    """Two devices, each given as (namespace, name). What one sends arrives at the other after so
+    many seconds. Not every kernel has netem. With IFF_VNET_HDR, packets of 64 KiB pass whole."""
 
-    def __init__(self, addresses, seconds):
-        if not os.access("/dev/net/tun", os.W_OK):
-            raise unittest.SkipTest("this needs /dev/net/tun")
-        self.spaces, self.is_up = [Space(), Space()], True
-        self.ends = [one.call(os.open, "/dev/net/tun", os.O_RDWR) for one in self.spaces]
-        for space, end, address in zip(self.spaces, self.ends, addresses):
-            fcntl.ioctl(end, TUNSETIFF, struct.pack("16sH22x", b"eth0", IFF_TUN | IFF_NO_PI))
-            space.add(address)
-            space.run("ip", "link", "set", "eth0", "mtu", 9000, "up")
+    def __init__(self, devices, seconds, flags):
+        self.is_up = True
+        self.ends = [space.call(os.open, "/dev/net/tun", os.O_RDWR) for space, _ in devices]
+        for end, (_, name) in zip(self.ends, devices):
+            fcntl.ioctl(end, TUNSETIFF, struct.pack("16sH22x", name.encode(), flags | IFF_NO_PI))
+            if flags & IFF_VNET_HDR:
+                fcntl.ioctl(end, TUNSETOFFLOAD, TUN_F_CSUM | TUN_F_TSO4)
         self.thread = threading.Thread(target=self.carry, args=(seconds,), daemon=True)
+
+    def start(self):
+        """Both devices must be up."""
         self.thread.start()
 
     def carry(self, seconds):
@@ -129,15 +132,33 @@ class FarLink:
         while self.is_up:
             wait = max(0, packets[0][0] - time.monotonic()) if packets else seconds
             for end in select.select(self.ends, [], [], wait)[0]:
-                packets.append((time.monotonic() + seconds, other[end], os.read(end, 9000)))
+                packets.append((time.monotonic() + seconds, other[end], os.read(end, 70000)))
             while packets and packets[0][0] <= time.monotonic():
                 os.write(*packets.popleft()[1:])
 
     def end(self):
         self.is_up = False
         self.thread.join()
-        for space, end in zip(self.spaces, self.ends):
+        for end in self.ends:
             os.close(end)
+
+
+class FarLink(Delay):
+    """Two namespaces with these addresses, whose packets take so many seconds each way."""
+
+    def __init__(self, addresses, seconds):
+        if not os.access("/dev/net/tun", os.W_OK):
+            raise unittest.SkipTest("this needs /dev/net/tun")
+        self.spaces = [Space(), Space()]
+        super().__init__([(space, "eth0") for space in self.spaces], seconds, IFF_TUN)
+        for space, address in zip(self.spaces, addresses):
+            space.add(address)
+            space.run("ip", "link", "set", "eth0", "mtu", 9000, "up")
+        self.start()
+
+    def end(self):
+        super().end()
+        for space in self.spaces:
             space.end()
 
 

@@ -187,7 +187,7 @@ class Machine:
     # ---- Its link ----
 
     def set_speed(self, mbit, is_down=False):
-        """Limits what it sends, or with is_down what it receives. None: no limit."""
+        """Limits what it sends, or with is_down what it receives."""
         if is_down:
             self.bed.wire.hub.set_speed(self.bed.wire.ports[self.space], mbit)
         else:
