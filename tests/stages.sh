@@ -4,17 +4,17 @@
 # The stages of ./check, which reads this file: one function do_STAGE for each. A stage installs and
 # builds what it needs, and ends within 15 minutes on two cores.
 
-groups='ci core hunt sharing booted packages builds containers'
+groups='ci core hunt sharing system packages builds containers'
 
 # The stages of a group. Any other word stands for itself: stages_of WORD
 stages_of() {
 	case $1 in
 	all) for group in $groups; do stages_of "$group"; done ;;
 	ci) echo gate scenarios lint asan clang rules smoke ;;
-	core) echo sim mutants model seeds stress ;;
+	core) echo sim mutants model seeds ;;
 	hunt) echo fuzz tsan asan_system timing coverage ;;
 	sharing) echo rollouts upgrade channels others browser demo ;;
-	booted) echo boot days fleet ;;
+	system) echo boot days fleet stress ;;
 	packages) echo deb dist package ubuntu debian11 debian13 ;;
 	builds) echo tidy compilers new_gcc arm64 parts ;;
 	containers) echo image kubernetes helm ;;
