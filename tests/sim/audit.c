@@ -481,7 +481,9 @@ static uint64_t former_members(const struct node *n)
 static uint64_t quiet_most(const struct sim *s, const struct node *of)
 {
 	const struct plan *p = &s->plan;
-	uint64_t n = fleet_up(s->fleet) + p->basic, r = p->replicas < n ? p->replicas : n;
+	/* The highest setting of any member holds, which may be above the administrator's. */
+	uint64_t replicas = cluster_view(of->cluster)->replicas;
+	uint64_t n = fleet_up(s->fleet) + p->basic, r = replicas < n ? replicas : n;
 	uint64_t alive = 2 * (n - 1) * (QUIET_US / p->interval_us);
 	uint64_t compared = cluster_status(of->cluster).repair.owned * (r - 1) / 100;
 	uint64_t vain = plan_has(p, FAULT_FULL) ? p->hashes : 0;
