@@ -68,7 +68,8 @@ class Records(ChannelsTest):
 
     def test_a_release_that_was_seen_counts_after_a_restart(self):
         (_, old), node = self.indexed(1), Node(self, serves=False)
-        web = self.holder(self.signer.message(self.signer.record(2, self.hash)), 0, 2)
+        seen = self.signer.record(2, lab.fresh_hash(32).hex())  # nobody has its list
+        web = self.holder(self.signer.message(seen), 0, 2)
         node.follow()
         lab.wait_for(lambda: list(node.folder.glob("releases/.2-*.next")), "release 2 is begun")
         node.follower.terminate()
@@ -77,8 +78,7 @@ class Records(ChannelsTest):
         replayer = self.holder(self.signer.message(self.signer.record(1, old)), 0, 1, 3)
         node.follow()
         lab.wait_for(lambda: replayer.requests, "it is asked")
-        self.assertIn(self.signer.record(2, self.hash).hex(),
-                      (node.folder / "releases/.channel").read_text())
+        self.assertIn(seen.hex(), (node.folder / "releases/.channel").read_text())
         self.assertEqual(node.sequence(), 0)
 
     def test_false_holders_hide_no_true_one(self):
