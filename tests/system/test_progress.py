@@ -317,7 +317,7 @@ class PassesNothingOn(ProgressTest):
         bed = testbed.Bed(self.addCleanup, self.folder, "192.0.2.0/24", DHT_SERVER="192.0.2.1")
         origin, closed, fine = machines = [testbed.Machine(bed) for _ in range(3)]
         self.other_server({"listen": {"address": origin.ip}}, starter=origin.starter)
-        closed.space.run("ip", "rule", "add", "ipproto", "tcp", "sport", "8480", "to", origin.ip,
+        closed.space.run("ip", "rule", "add", "ipproto", 6, "sport", "8480", "to", origin.ip,
                          "blackhole")
         (origin.shared / "file").write_bytes(self.data)
         bed.share(machines)
