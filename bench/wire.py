@@ -34,9 +34,9 @@ Files are in memory (tmpfs), except in the row for the disk. dht fetches into a 
 two commands of a row take turns, {rounds} times. Each figure is the median, and each ratio the
 median of the rounds' ratios. GB/s is the size over the longest wait. CPU is the time of all CPUs,
 with both ends and the kernel, until {after} s after the end, for each GB that arrives. The complete
-partial file is in the page cache, and its time includes the lookup and the table. The rows with a
-delay have one round, and curl loads four quarters; a Python thread delays the packets. Just before
-each command, as much memory as it needs is written and freed.
+partial file is in the page cache, and its time includes the lookup and the table. In the rows
+with a delay, curl loads four quarters, and a Python thread delays the packets. Just before each
+command, as much memory as it needs is written and freed.
 """
 
 
@@ -78,10 +78,10 @@ class Run:
         return gigabytes / seconds, (busy_seconds() - busy) / len(machines) / gigabytes
 
     def row(self, title: str, machines: Sequence[Host], names: Sequence[str], ours: str,
-            other: tuple[str, str], before: str = ":", rounds: int = 0) -> None:
+            other: tuple[str, str], before: str = ":") -> None:
         """other: the name and the line of the command to compare with."""
         results = []
-        for _ in range(rounds or self.rounds):
+        for _ in range(self.rounds):
             theirs, own = self.once(machines, other[1], before), self.once(machines, ours, before)
             results.append((*own, *theirs, own[0] / theirs[0], own[1] / theirs[1]))
         for one in machines:
@@ -161,7 +161,7 @@ def far(run: Run) -> None:
             one.spawn("sysctl", "-q", f"net.ipv4.tcp_wmem=4096 16384 {most}",
                       f"net.ipv4.tcp_rmem=4096 131072 {2 * most}").wait()
         run.row(f"one file, {FAR_MS} ms away, tcp_wmem {name}", [machine], names,
-                f"{FETCH} {names[0]} -o files/f0", ("curl, 4 at once", four), rounds=1)
+                f"{FETCH} {names[0]} -o files/f0", ("curl, 4 at once", four))
 
 
 def disk(run: Run) -> None:
