@@ -79,7 +79,10 @@ class Request(webserver.Handler):
 
     def send(self, body, stays_slow=False):
         for at in range(0, len(body), CHUNK):
-            time.sleep(GAP) if stays_slow else self.server.is_fast.wait(GAP)
+            if stays_slow:
+                time.sleep(GAP)  # this is the connection's speed; it waits for no event
+            else:
+                self.server.is_fast.wait(GAP)
             if self.headers is self.server.leads[0][2]:
                 with self.server.gate:
                     self.server.lead_end = at + CHUNK
