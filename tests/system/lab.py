@@ -386,10 +386,17 @@ class Server:
 
 def _run(program, arguments, seconds=PATIENCE, env=None, stdin=None, stdout=subprocess.PIPE,
          **more):
-    return subprocess.run([str(program), *map(str, arguments)], input=stdin, stdout=stdout,
-                          stderr=subprocess.PIPE, text=True, timeout=seconds,
-                          stdin=subprocess.DEVNULL if stdin is None else None,
-                          env=clean_environment(**(env or {})), preexec_fn=die_with_parent, **more)
+    """Skips the test if it names a user who cannot reach the program, as below /root."""
+    try:
+        return subprocess.run([str(program), *map(str, arguments)], input=stdin, stdout=stdout,
+                              stderr=subprocess.PIPE, text=True, timeout=seconds,
+                              stdin=subprocess.DEVNULL if stdin is None else None,
+                              env=clean_environment(**(env or {})), preexec_fn=die_with_parent,
+                              **more)
+    except PermissionError as error:
+        if "user" not in more:
+            raise
+        raise unittest.SkipTest("other users cannot run what was built") from error
 
 
 def dht(*arguments, **more):
@@ -558,11 +565,8 @@ class CtlTest(FolderTest):
         """Runs ctl() as the user 'nobody', which needs root. Skips the test if that user cannot run
         the program."""
         nobody = pwd.getpwnam("nobody")
-        try:
-            run = self.ctl(*arguments, server=server, user=nobody.pw_uid, group=nobody.pw_gid,
-                           extra_groups=[], **more)
-        except PermissionError:
-            self.skipTest("nobody cannot run what was built")
+        run = self.ctl(*arguments, server=server, user=nobody.pw_uid, group=nobody.pw_gid,
+                       extra_groups=[], **more)
         if run.returncode in (126, 127):
             self.skipTest(f"nobody cannot run what was built: {run.stderr}")
         return run

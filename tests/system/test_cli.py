@@ -589,10 +589,7 @@ class Cli(lab.FolderTest):
         home = self.folder / "home"
         home.mkdir(0o700)
         nobody = {"user": 65534, "group": 65534, "extra_groups": []}
-        try:
-            run = lab.dht("-S", self.server.address, "ping", env={"HOME": str(home)}, **nobody)
-        except PermissionError:
-            self.skipTest("nobody cannot run what was built")
+        run = lab.dht("-S", self.server.address, "ping", env={"HOME": str(home)}, **nobody)
         self.assertEqual((run.returncode, run.stderr), (0, ""))
         # A file that exists but cannot be read is a fault, as it may name the server.
         path = self.write_profile("[default]\n")

@@ -444,12 +444,8 @@ class Permission(Control):
 
     def as_member(self, server, group, *arguments):
         """Runs dhtctl as a user who is only in this group."""
-        try:
-            run = lab.dhtctl("-s", server.folder / "control", *arguments, user=group, group=group,
-                             extra_groups=[], cwd="/")
-        except PermissionError:
-            self.skipTest("others cannot run what was built")
-        return run
+        return lab.dhtctl("-s", server.folder / "control", *arguments, user=group, group=group,
+                          extra_groups=[], cwd="/")
 
     def test_who_may_only_look(self):
         """Members of control.read_group may see the server's state and records, but no keys, and

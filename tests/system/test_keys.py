@@ -129,10 +129,7 @@ class Keys(fleet.FleetTest):
     def as_admin(self, server, *arguments, **more):
         """Runs dhtctl as a member of the admin group who is not root. Skips the test where he
         cannot run it."""
-        try:
-            return self.ctl(server, *arguments, user=ADMINS, group=ADMINS, extra_groups=[], **more)
-        except PermissionError:
-            self.skipTest("others cannot run what was built")
+        return self.ctl(server, *arguments, user=ADMINS, group=ADMINS, extra_groups=[], **more)
 
     def test_a_change_by_root_lasts(self):
         """dhtctl writes the key file where the server may not."""

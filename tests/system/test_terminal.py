@@ -102,11 +102,7 @@ class Words(lab.FolderTest):
         conf = self.folder / "dht.conf"
         conf.write_text(lab.config_text({"listen": {"address": lab.address()},
                                          "storage": {"mode": "off"}}))
-        try:
-            run = lab._run(lab.DHTD, ["-c", conf, "--control", self.folder / "control"],
-                           user="nobody")
-        except PermissionError:
-            self.skipTest("nobody cannot run what was built")
+        run = lab._run(lab.DHTD, ["-c", conf, "--control", self.folder / "control"], user="nobody")
         self.assertIn("a folder of your own with --control", run.stderr)
         self.assertNotIn("remove", run.stderr)
 
